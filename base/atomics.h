@@ -7,6 +7,7 @@
 #define APUS_BASE_ATOMICS_H
 
 #include <stdatomic.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /** Distance that keeps two writers from sharing a line; twice the line because of the adjacent-line
@@ -16,6 +17,11 @@
 
 #define APUS_LIKELY(x)   __builtin_expect(!!(x), 1)
 #define APUS_UNLIKELY(x) __builtin_expect(!!(x), 0)
+
+/** For the path of a sample: a step that is compiled into each caller, where constant arguments
+ *  fold away; a rare step that is kept out, so that its frame and registers are not paid for. */
+#define APUS_ALWAYS_INLINE inline __attribute__((always_inline))
+#define APUS_NOINLINE      __attribute__((noinline))
 
 #define APUS_ARRAY_LENGTH(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -38,6 +44,28 @@ static inline uint64_t apus_counter_get(const struct apus_counter *c)
 {
 	/* Relaxed: a snapshot for a person or a test, ordering nothing. */
 	return atomic_load_explicit(&c->value, memory_order_relaxed);
+}
+
+/** Bytes that move between two cores at a time. */
+#define APUS_LINE_BYTES 64
+
+/** Starts to fetch the lines of `bytes` bytes from the start of a line, to be read; any address. */
+static inline void apus_prefetch(const void *from, size_t bytes)
+{
+	for (size_t at = 0; at < bytes; at += APUS_LINE_BYTES)
+		__builtin_prefetch((const char *)from + at);
+}
+
+/** The same, to be written: other cores give the lines up. */
+static inline void apus_prefetch_owned(const void *from, size_t bytes)
+{
+	for (size_t at = 0; at < bytes; at += APUS_LINE_BYTES)
+#if defined(__x86_64__)
+		/* Without -mprfchw the built-in asks for a shared copy only. */
+		__asm__ volatile("prefetchw %a0" : : "p"((const char *)from + at));
+#else
+		__builtin_prefetch((const char *)from + at, 1);
+#endif
 }
 
 static inline void apus_cpu_relax(void)

@@ -4,6 +4,8 @@
 
 #include "base/atomics.h"
 
+#include <apus/participant.h>
+
 #include <string.h>
 
 /* ---- set-up --------------------------------------------------------------------------------- */
@@ -678,7 +680,7 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 /* ---- runs ------------------------------------------------------------------------------------ */
 
 /** True if nothing but room decides about a sample of the writer at `slot`, and it touches one known instance. */
-static bool is_plain(const struct apus_dp_inbox *inbox, uint32_t slot)
+static inline bool is_plain(const struct apus_dp_inbox *inbox, uint32_t slot)
 {
 	const struct apus_dp_inbox_options *o = &inbox->options;
 
@@ -716,6 +718,27 @@ void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival
 		apus_dp_deadline_activity(&instance->deadline, deadline_ns, now);
 	inbox->counters.available += count;
 	inbox->counters.results[APUS_DP_STORED] += count;
+}
+
+bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot)
+{
+	const struct apus_dp_history *h = &inbox->history;
+	const struct apus_dp_instance *i = apus_dp_instances_only(&h->instances);
+
+	return is_plain(inbox, slot) && !apus_dp_history_is_timed(h) && !inbox->peers.leased &&
+	       inbox->peers.peers[slot].lease.alive && i && i->state == APUS_STATE_ALIVE &&
+	       !i->view_new && apus_dp_instances_is_registered(&h->instances, i, slot);
+}
+
+uint32_t apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t slot_ref,
+			    struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+
+	inbox->peers.peers[slot].lease.since = now;
+	inbox->counters.available++;
+	inbox->counters.results[APUS_DP_STORED]++;
+	return apus_dp_history_pass(h, h->instances.items, slot_ref, now);
 }
 
 /* ---- changes from outside -------------------------------------------------------------------- */

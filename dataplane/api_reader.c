@@ -32,7 +32,7 @@ static struct apus_mono access_time(const struct apus_dp_reader *r)
 }
 
 /* Is there nothing to take, and nothing that an access would change or be refused for? Under the turn. */
-static bool is_idle(const struct apus_dp_reader *r)
+static inline bool is_idle(const struct apus_dp_reader *r)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 
@@ -41,11 +41,35 @@ static bool is_idle(const struct apus_dp_reader *r)
 	       !r->inbox.peers.leased;
 }
 
+/* Under the turn. */
+static APUS_ALWAYS_INLINE int access_turn(struct apus_dp_reader *r, struct apus_sample *samples_out,
+					  uint32_t max, const struct apus_select *select,
+					  const struct apus_dp_predicate *query, bool take)
+{
+	bool takes_any = take && !select && !query;
+	struct apus_mono now;
+	int n;
+
+	/* Who takes in a loop need not poll the worker in between. */
+	if (r->shm_count && r->inbox.history.first == APUS_DP_NONE &&
+	    apus_dp_reader_fetch(r, takes_any && is_idle(r) ? samples_out : NULL))
+		return 1;
+	if (is_idle(r))
+		return 0;
+	now = access_time(r);
+	apus_dp_reader_expire(r, now);
+	n = takes_any ? (int)apus_dp_reader_take_oldest(r, now, samples_out, max) : 0;
+	if (n == 0)
+		n = apus_dp_reader_access_where(r, select, query, take, now, samples_out, max);
+	if (!take && n > 0) /* conditions on read samples may be true now */
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_DATA_AVAILABLE);
+	return n;
+}
+
 int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
 		   const struct apus_select *select, const struct apus_dp_predicate *query,
 		   bool take)
 {
-	struct apus_mono now;
 	int n;
 
 	if (!samples_out || max == 0)
@@ -53,18 +77,7 @@ int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint3
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(r->worker);
-	/* Who takes in a loop need not poll the worker in between. */
-	if (r->dp->shm_count && r->dp->inbox.history.first == APUS_DP_NONE)
-		apus_dp_reader_fetch(r->dp);
-	if (is_idle(r->dp)) {
-		apus_dp_worker_end_turn(r->worker);
-		return 0;
-	}
-	now = access_time(r->dp);
-	apus_dp_reader_expire(r->dp, now);
-	n = apus_dp_reader_access_where(r->dp, select, query, take, now, samples_out, max);
-	if (!take && n > 0) /* conditions on read samples may be true now */
-		apus_dp_watched_tell(&r->dp->watched, APUS_STATUS_DATA_AVAILABLE);
+	n = access_turn(r->dp, samples_out, max, select, query, take);
 	apus_dp_worker_end_turn(r->worker);
 	return n;
 }

@@ -122,7 +122,7 @@ static int find_key(struct apus_writer *w, const struct source *src, uint8_t *ke
 }
 
 /* What the data plane gets as the time of a write; the clock is read only if somebody will look at it. */
-static struct apus_mono write_time(const struct apus_writer *w, uint32_t payload_bytes)
+static inline struct apus_mono write_time(const struct apus_writer *w, uint32_t payload_bytes)
 {
 	if (apus_dp_writer_needs_time(w->dp, payload_bytes))
 		return apus_quick_mono(&w->worker->clock);
@@ -130,7 +130,7 @@ static struct apus_mono write_time(const struct apus_writer *w, uint32_t payload
 }
 
 /* The source time of a sample whose writer gives none. Nothing is older than its batch. */
-static struct apus_wall source_now(struct apus_writer *w)
+static inline struct apus_wall source_now(struct apus_writer *w)
 {
 	const struct apus_dp_writer *dp = w->dp;
 	int64_t tick = w->worker->wheel.tick;
@@ -143,8 +143,8 @@ static struct apus_wall source_now(struct apus_writer *w)
 }
 
 /* One attempt, under the turn: serialise into a free slot, then commit. more: others follow. */
-static int try_write(struct apus_writer *w, const struct source *src, enum apus_change kind,
-		     struct apus_wall source_time, bool more)
+static APUS_NOINLINE int try_write(struct apus_writer *w, const struct source *src,
+				   enum apus_change kind, struct apus_wall source_time, bool more)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
 	uint32_t slot =
@@ -188,6 +188,25 @@ abandon:
 	if (!src->in_place)
 		apus_dp_cache_abandon(cache, slot);
 	return rc;
+}
+
+/* The same for what most streams are made of, a small sample of a fixed layout without a key, if nothing can
+ * refuse it. False: try_write() has to judge. */
+static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *sample,
+					 struct apus_wall source_time, bool more)
+{
+	struct apus_dp_cache *cache = &w->dp->cache;
+	uint32_t bytes = w->fixed.payload_bytes, slot;
+
+	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max ||
+	    !apus_dp_writer_is_clear(w->dp))
+		return false;
+	slot = apus_dp_cache_acquire(cache);
+	if (slot == APUS_SHM_NO_SLOT)
+		return false;
+	apus_wire_fixed_encode(&w->fixed, sample, apus_dp_cache_payload(cache, slot), bytes);
+	apus_dp_writer_write_clear(w->dp, slot, bytes, source_time, more, write_time(w, bytes));
+	return true;
 }
 
 /* Looks at readers in shared memory before somebody sleeps who waits for them: longer than such a reader takes to
@@ -239,20 +258,15 @@ static void look_for_answers(struct apus_writer *w)
 	apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
 }
 
-static int write_source(struct apus_writer *w, const struct source *src, enum apus_change kind,
-			int64_t source_time_ns)
+/* Tries until there is room or the time is up. Called under the turn, which it ends. */
+static APUS_NOINLINE int write_or_wait(struct apus_writer *w, const struct source *src,
+				       enum apus_change kind, struct apus_wall t)
 {
-	struct apus_wall t = {source_time_ns};
 	struct wait wait = {0};
-	int rc;
 
-	if (!apus_dp_alive(w->fork_count))
-		return APUS_ECLOSED;
 	for (;;) {
-		apus_dp_worker_take_turn(w->worker);
-		if (t.ns == INT64_MIN)
-			t = source_now(w);
-		rc = try_write(w, src, kind, t, false);
+		int rc = try_write(w, src, kind, t, false);
+
 		if (rc == 0)
 			look_for_answers(w);
 		wait.is_near = w->dp->shm_count > 0;
@@ -263,7 +277,19 @@ static int write_source(struct apus_writer *w, const struct source *src, enum ap
 			return APUS_EDEADLK; /* acknowledgements are this thread's business */
 		if (!await_room(w, &wait))
 			return APUS_ETIMEDOUT;
+		apus_dp_worker_take_turn(w->worker);
 	}
+}
+
+static int write_source(struct apus_writer *w, const struct source *src, enum apus_change kind,
+			int64_t source_time_ns)
+{
+	struct apus_wall t = {source_time_ns};
+
+	if (!apus_dp_alive(w->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_worker_take_turn(w->worker);
+	return write_or_wait(w, src, kind, t.ns == INT64_MIN ? source_now(w) : t);
 }
 
 /* Writes samples in one turn until one is refused; *done counts them. */
@@ -274,9 +300,10 @@ static int write_turn(struct apus_writer *w, const uint8_t *samples, uint32_t co
 
 	apus_dp_worker_take_turn(w->worker);
 	while (rc == 0 && *done < count) {
-		struct source src = {.sample = samples + (size_t)*done * w->type->size_bytes};
+		const uint8_t *sample = samples + (size_t)*done * w->type->size_bytes;
 
-		rc = try_write(w, &src, APUS_ALIVE, t, true);
+		if (!try_plain(w, sample, t, true))
+			rc = try_write(w, &(struct source){.sample = sample}, APUS_ALIVE, t, true);
 		*done += rc == 0;
 		/* Others get their turn; what has been written leaves with it. */
 		if (*done % MANY_TURN == 0)
@@ -358,7 +385,18 @@ int apus_write_related(struct apus_writer *writer, const void *sample, enum apus
 
 int apus_write(struct apus_writer *writer, const void *sample)
 {
-	return apus_write_as(writer, sample, APUS_ALIVE, INT64_MIN);
+	struct apus_wall t;
+
+	if (!sample)
+		return APUS_EINVAL;
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_worker_take_turn(writer->worker);
+	t = source_now(writer);
+	if (!try_plain(writer, sample, t, false))
+		return write_or_wait(writer, &(struct source){.sample = sample}, APUS_ALIVE, t);
+	apus_dp_worker_end_turn(writer->worker);
+	return 0;
 }
 
 int apus_write_loaned(struct apus_writer *writer, void *sample)

@@ -202,19 +202,6 @@ uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key,
 	return idx;
 }
 
-enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *cache, uint32_t instance_idx)
-{
-	const struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
-
-	if (cache->limits.depth) {
-		if (inst->count >= cache->limits.depth)
-			return APUS_DP_ROOM;
-	} else if (inst->count >= cache->limits.max_samples_per_instance) {
-		return APUS_DP_ROOM_FULL;
-	}
-	return cache->count >= cache->limits.max_samples ? APUS_DP_ROOM_FULL : APUS_DP_ROOM;
-}
-
 /* --- samples ----------------------------------------------------------------------------------- */
 
 static void list_append(struct apus_dp_cache *cache, uint32_t slot)

@@ -155,7 +155,19 @@ enum apus_dp_room {
 	APUS_DP_ROOM = 0,     /* nothing; KEEP_LAST may displace the instance's oldest */
 	APUS_DP_ROOM_FULL = 1 /* a limit: samples must be acknowledged or removed first */
 };
-enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *cache, uint32_t instance_idx);
+static inline enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *cache,
+						   uint32_t instance_idx)
+{
+	const struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
+
+	if (cache->limits.depth) {
+		if (inst->count >= cache->limits.depth)
+			return APUS_DP_ROOM;
+	} else if (inst->count >= cache->limits.max_samples_per_instance) {
+		return APUS_DP_ROOM_FULL;
+	}
+	return cache->count >= cache->limits.max_samples ? APUS_DP_ROOM_FULL : APUS_DP_ROOM;
+}
 
 /**
  * Adds the sample in `slot` as `entry` says (seq, source, payload_bytes, instance_idx, kind, key_only),

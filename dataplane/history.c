@@ -407,7 +407,14 @@ static void append_run(struct apus_dp_history *h, struct apus_dp_instance *i,
 	for (uint32_t n = 0; n < count; n++) {
 		struct apus_dp_sample *e = &h->entries[idx];
 
-		e->record = *common;
+		/* Field by field: copied as a whole, it is put together on the stack anew for each. */
+		e->record.writer = common->writer;
+		e->record.publisher = common->publisher;
+		e->record.reception_time = common->reception_time;
+		e->record.expires_at = common->expires_at;
+		e->record.filter_generation = common->filter_generation;
+		e->record.match_slot = common->match_slot;
+		e->record.marks = (struct apus_dp_marks){0};
 		e->record.seq = items[n].seq;
 		e->record.source_time = items[n].source_time;
 		e->record.slot_ref = items[n].slot_ref;
@@ -447,6 +454,18 @@ void apus_dp_history_store_run(struct apus_dp_history *h, struct apus_dp_instanc
 	h->counters.stored += count;
 	apus_dp_instances_register(&h->instances, instance, common->match_slot);
 	apus_dp_instances_settle(&h->instances, instance);
+}
+
+uint32_t apus_dp_history_pass(struct apus_dp_history *h, struct apus_dp_instance *instance,
+			      uint32_t slot_ref, struct apus_mono now)
+{
+	uint32_t idx = apus_dp_history_take_entry(h);
+
+	apus_dp_history_tick(h, now);
+	h->entries[idx].record.slot_ref = slot_ref;
+	h->entries[idx].instance_idx = apus_dp_instances_idx(&h->instances, instance);
+	h->counters.stored++;
+	return apus_dp_history_lend(h, instance, idx).entry_idx;
 }
 
 /** Puts the instance's entry without data at the end of the history. */

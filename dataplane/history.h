@@ -202,10 +202,14 @@ static inline struct apus_dp_record *apus_dp_history_blank(struct apus_dp_histor
 uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			       const struct apus_dp_record *record, bool *displaced_out);
 /** Stores `count` ≥ 1 samples at once, for which room_for() has found room. Order by reception. *common: their records
- *  but for what differs. */
+ *  but for what differs; they have no marks. */
 void apus_dp_history_store_run(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			       const struct apus_dp_record *common,
 			       const struct apus_dp_run_item *items, uint32_t count);
+/** Stores a sample of a living instance and takes it in one step: the entry, which is returned, is lent and has
+ *  never been in a list. Of its record only the slot is kept. There must be room for a loan. */
+uint32_t apus_dp_history_pass(struct apus_dp_history *h, struct apus_dp_instance *instance,
+			      uint32_t slot_ref, struct apus_mono now);
 /** The instance is disposed of. with_entry: add an entry without data (false if the dispose came with
  *  data that was stored). Returns true if the state changed. record->slot_ref must be APUS_DP_NONE. */
 bool apus_dp_history_dispose(struct apus_dp_history *h, struct apus_dp_instance *instance,
@@ -221,6 +225,24 @@ uint32_t apus_dp_history_writer_gone(struct apus_dp_history *h,
 
 /* ---- reading ------------------------------------------------------------------------------- */
 
+/** Lends an entry of instance `i`; its ranks are left zero. */
+static inline struct apus_dp_loan
+apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t entry_idx)
+{
+	struct apus_dp_sample *e = &h->entries[entry_idx];
+
+	e->loans++;
+	h->loan_count++;
+	i->pins++;
+	return (struct apus_dp_loan){
+		.entry_idx = entry_idx,
+		.entry = e,
+		.instance = h->options.instances.key_bytes_max ? i->handle : APUS_INSTANCE_NONE,
+		.instance_state = i->state,
+		.read_before = e->read,
+		.view_new = i->view_new,
+	};
+}
 /**
  * Reads or takes up to `max` matching entries in order of reception. Samples expired at `now` are
  * stepped over, by take removed. All samples of one call see view state and instance state as they were
@@ -248,6 +270,44 @@ static inline bool apus_dp_history_is_timed(const struct apus_dp_history *h)
 {
 	return h->any_expires || h->purges ||
 	       (h->options.deadline_ns != 0 && h->options.deadline_ns != APUS_INFINITE_NS);
+}
+/** True if the next `count` entries of a take without conditions are the oldest ones, all with data, and their
+ *  ranks follow from their number: nothing is timed, and they are one, or of one generation of one instance. */
+static inline bool apus_dp_history_is_queue(const struct apus_dp_history *h, uint32_t count)
+{
+	const struct apus_dp_instance *i = h->instances.items;
+	const struct apus_dp_sample *e = &h->entries[h->first];
+
+	if (apus_dp_history_is_timed(h) || h->invalid_count || h->options.by_source)
+		return false;
+	return count == 1 || (h->options.instances.key_bytes_max == 0 &&
+			      e->disposed_generation_count == i->disposed_generation_count &&
+			      e->no_writers_generation_count == i->no_writers_generation_count);
+}
+/** Takes the oldest entry where that is so. left: how many more the same access takes. */
+static inline struct apus_dp_loan apus_dp_history_pop(struct apus_dp_history *h, uint32_t left)
+{
+	struct apus_dp_sample *e = &h->entries[h->first];
+	struct apus_dp_instance *i = apus_dp_instances_at(&h->instances, e->instance_idx);
+	struct apus_dp_loan loan = apus_dp_history_lend(h, i, h->first);
+
+	loan.sample_rank = (int32_t)left;
+	loan.absolute_generation_rank =
+		(int32_t)(i->disposed_generation_count - e->disposed_generation_count +
+			  i->no_writers_generation_count - e->no_writers_generation_count);
+	/* The oldest of all is the oldest of its instance. */
+	h->first = e->next;
+	*(e->next == APUS_DP_NONE ? &h->last : &h->entries[e->next].prev) = APUS_DP_NONE;
+	i->first = e->instance_next;
+	*(i->first == APUS_DP_NONE ? &i->last : &h->entries[i->first].instance_prev) = APUS_DP_NONE;
+	e->in_history = false;
+	i->sample_count--;
+	h->sample_count--;
+	if (left == 0) {
+		i->view_new = false;
+		apus_dp_instances_settle(&h->instances, i);
+	}
+	return loan;
 }
 /** Another deadline from here on: what was missed is banked; the new period begins now where one was running, else
  *  with the next sample. */

@@ -5,6 +5,8 @@
  */
 #include "dataplane/history_internal.h"
 
+#include <apus/participant.h>
+
 /** True if a select has conditions; most have none. */
 static bool has_conditions(const struct apus_dp_select *s)
 {
@@ -116,23 +118,6 @@ int apus_dp_history_begin(struct apus_dp_history *h, const struct apus_dp_select
 	return (int)room;
 }
 
-static void lend(struct apus_dp_history *h, struct apus_dp_sample *e, struct apus_dp_loan *out)
-{
-	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
-
-	*out = (struct apus_dp_loan){
-		.entry_idx = (uint32_t)(e - h->entries),
-		.entry = e,
-		.instance = h->options.instances.key_bytes_max ? i->handle : APUS_INSTANCE_NONE,
-		.instance_state = i->state,
-		.read_before = e->read,
-		.view_new = i->view_new,
-	};
-	e->loans++;
-	h->loan_count++;
-	i->pins++;
-}
-
 bool apus_dp_history_next(struct apus_dp_history *h, const struct apus_dp_select *select,
 			  struct apus_dp_walk *walk, struct apus_dp_loan *loan_out)
 {
@@ -146,7 +131,7 @@ bool apus_dp_history_next(struct apus_dp_history *h, const struct apus_dp_select
 		if (!walk->any && !wants(select, apus_dp_history_instance(h, e), e))
 			continue;
 		if (!is_expired(e, walk->now)) {
-			lend(h, e, loan_out);
+			*loan_out = apus_dp_history_lend(h, apus_dp_history_instance(h, e), idx);
 			return true;
 		}
 		if (!walk->take)
@@ -220,7 +205,9 @@ int apus_dp_history_return(struct apus_dp_history *h, uint32_t entry_idx)
 	i->pins--;
 	if (e->loans == 0 && !e->in_history)
 		apus_dp_history_free_entry(h, e);
-	apus_dp_instances_settle(&h->instances, i);
+	/* One that is being written stays where it is, lent or not. */
+	if (i->writer_count == 0 || i->state != APUS_STATE_ALIVE)
+		apus_dp_instances_settle(&h->instances, i);
 	return 0;
 }
 

@@ -19,16 +19,18 @@
 
 /* An entry without data is shown with a key-only payload, built in a spare slot of the pool; it lives as
  * long as the entry is lent. Loans are bounded and each has a slot reserved, so there is always one. */
-static void show_key(struct apus_dp_reader *r, const struct apus_dp_loan *loan,
-		     struct apus_sample *out)
+static APUS_NOINLINE void show_key(struct apus_dp_reader *r, uint32_t entry_idx,
+				   struct apus_sample *out)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
-	uint32_t *place = &r->key_slots[loan->entry_idx];
+	uint32_t *place = &r->key_slots[entry_idx];
 	uint32_t key_bytes;
-	const uint8_t *key = apus_dp_history_key(h, loan->entry, &key_bytes);
+	const uint8_t *key = apus_dp_history_key(h, &h->entries[entry_idx], &key_bytes);
 	uint8_t *payload;
 	int n;
 
+	out->payload = NULL;
+	out->payload_bytes = 0;
 	if (!*place) /* none is NONE, and NONE + 1 is 0 */
 		*place = apus_shm_pool_acquire(&r->pool) + 1;
 	if (!*place)
@@ -42,34 +44,17 @@ static void show_key(struct apus_dp_reader *r, const struct apus_dp_loan *loan,
 	}
 }
 
-static void show(struct apus_dp_reader *r, const struct apus_dp_loan *loan, struct apus_sample *out)
+static APUS_ALWAYS_INLINE void show(struct apus_dp_reader *r, const struct apus_dp_loan *loan,
+				    struct apus_sample *out)
 {
 	const struct apus_dp_sample *e = loan->entry;
 
-	out->payload = NULL;
-	out->payload_bytes = 0;
-	out->reserved = loan->entry_idx;
-	out->info = (struct apus_sample_info){
-		.writer = e->record.writer,
-		.seq = e->record.seq,
-		.source_time_ns = e->record.source_time.ns,
-		.reception_time_ns = e->record.reception_time.ns,
-		.instance = loan->instance,
-		.instance_state = loan->instance_state,
-		.valid_data = e->valid_data,
-		.read_before = loan->read_before,
-		.view_new = loan->view_new,
-		.disposed_generation_count = e->disposed_generation_count,
-		.no_writers_generation_count = e->no_writers_generation_count,
-		.related_writer = e->record.marks.related_writer,
-		.related_seq = e->record.marks.related_seq,
-		.filter_generation = e->record.filter_generation,
-	};
+	apus_dp_reader_describe(loan, out);
 	if (e->valid_data) {
 		out->payload = apus_dp_reader_payload(r, e->record.slot_ref, &out->payload_bytes);
 		apus_dp_lent_show(r, e->record.slot_ref);
 	} else {
-		show_key(r, loan, out);
+		show_key(r, loan->entry_idx, out);
 	}
 }
 
@@ -226,6 +211,39 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 	return apus_dp_history_available(&reader->inbox.history, &s, now);
 }
 
+/* An access that could have had `limit` samples has had `count`. */
+static inline void end_access(struct apus_dp_reader *r, bool take, uint32_t count, uint32_t limit,
+			      struct apus_mono now)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+
+	/* Not where the limit of loans cut the call short: samples are waiting for some to be returned. */
+	if (count < limit && h->loan_count < h->options.max_loans)
+		lower_event(r);
+	r->has_taken |= take && count;
+	if (take && r->any_refused && (count || r->shm_spared))
+		apus_dp_reader_ask_again(r, count && count == limit, now);
+}
+
+uint32_t apus_dp_reader_take_oldest(struct apus_dp_reader *reader, struct apus_mono now,
+				    struct apus_sample *samples_out, uint32_t max)
+{
+	struct apus_dp_history *h = &reader->inbox.history;
+	uint32_t room = h->options.max_loans - h->loan_count;
+	uint32_t limit = max < room ? max : room;
+	uint32_t count = limit < h->sample_count ? limit : h->sample_count;
+
+	if (count == 0 || reader->config.subscriber || !apus_dp_history_is_queue(h, count))
+		return 0;
+	for (uint32_t i = 0; i < count; i++) {
+		struct apus_dp_loan loan = apus_dp_history_pop(h, count - 1 - i);
+
+		show(reader, &loan, &samples_out[i]);
+	}
+	end_access(reader, true, count, limit, now);
+	return count;
+}
+
 int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus_select *select,
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out, uint32_t max)
@@ -246,12 +264,7 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 	while (count < limit && apus_dp_history_next(h, &s, &walk, &loan))
 		show(reader, &loan, &samples_out[count++]);
 	finish(reader, &walk, samples_out, count);
-	/* Not where the limit of loans cut the call short: samples are waiting for some to be returned. */
-	if (count < limit && h->loan_count < h->options.max_loans)
-		lower_event(reader);
-	reader->has_taken |= take && count;
-	if (take && (count || APUS_UNLIKELY(reader->shm_spared)))
-		apus_dp_reader_ask_again(reader, count && count == limit, now);
+	end_access(reader, take, count, limit, now);
 	return count ? (int)count : room < 0 ? room : 0;
 }
 

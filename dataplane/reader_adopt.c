@@ -61,11 +61,14 @@ static void join_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm
 			link = &(*link)->shm_next;
 		*link = s->shm_next;
 		s->reader->shm_count--;
+		s->reader->worker->other_matches++;
 	}
 	s->shm = shm;
 	if (!shm)
 		return;
 	s->reader->shm_count++;
+	s->reader->worker->other_matches--;
+	s->reader->worker->has_shared = true;
 	s->shm_next = s->reader->worker->shm_first;
 	s->reader->worker->shm_first = s;
 	/* This may be another thread's turn, and the worker's asleep: it must raise this bell, too. */
@@ -85,6 +88,7 @@ static void end_state(struct apus_dp_reader *r, uint32_t idx, struct apus_mono n
 	apus_dp_reader_sweep_fragments(s);
 	unqueue_ack(s);
 	join_ring(s, NULL);
+	r->worker->other_matches--;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->timer);
 	unchain(s);
 	s->match_id = 0;
@@ -118,6 +122,7 @@ static struct apus_dp_reader_state *begin_state(struct apus_dp_reader *r,
 	apus_dp_window_init(&s->window, &r->window_bits[s->slot], s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	chain(s);
+	r->worker->other_matches++;
 	return s;
 }
 

@@ -393,9 +393,7 @@ void apus_dp_reader_admit_run(struct apus_dp_reader_state *s, const struct apus_
 		s->began = items[0].seq;
 	apus_dp_admit_run(&r->inbox, &common, items, count, now);
 	note_admitted(s, items[count - 1].seq);
-	apus_counter_add(&r->counters.received, count);
-	apus_counter_add(&r->counters.delivered, count);
-	apus_counter_add(&r->counters.results[APUS_DP_STORED], count);
+	apus_dp_reader_count_stored(r, count);
 	raise_for(r, count);
 	apus_dp_reader_note(r, &stored, now);
 	apus_dp_reader_note_lost(s);

@@ -61,6 +61,34 @@ static inline const uint8_t *apus_dp_reader_payload(const struct apus_dp_reader 
 	return l->payload;
 }
 
+/** Fills in all of a lent sample but its payload. Field by field: a compound literal is cleared first, which
+ *  takes a quarter of a take. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_describe(const struct apus_dp_loan *loan,
+						       struct apus_sample *out)
+{
+	const struct apus_dp_sample *e = loan->entry;
+	struct apus_sample_info *info = &out->info;
+
+	out->reserved = loan->entry_idx;
+	info->writer = e->record.writer;
+	info->seq = e->record.seq;
+	info->source_time_ns = e->record.source_time.ns;
+	info->reception_time_ns = e->record.reception_time.ns;
+	info->instance = loan->instance;
+	info->instance_state = loan->instance_state;
+	info->valid_data = e->valid_data;
+	info->read_before = loan->read_before;
+	info->view_new = loan->view_new;
+	info->disposed_generation_count = e->disposed_generation_count;
+	info->no_writers_generation_count = e->no_writers_generation_count;
+	info->sample_rank = loan->sample_rank;
+	info->generation_rank = loan->generation_rank;
+	info->absolute_generation_rank = loan->absolute_generation_rank;
+	info->related_writer = e->record.marks.related_writer;
+	info->related_seq = e->record.marks.related_seq;
+	info->filter_generation = e->record.filter_generation;
+}
+
 /* reader_lent.c: samples that stay in their writer's slot. */
 
 /** Allocates what that needs. Returns 0 or APUS_ENOMEM. */
@@ -96,6 +124,13 @@ enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
 /** Admits `count` ≥ 1 samples for which apus_dp_admit_run_room() has just found room, their payloads in slots. */
 void apus_dp_reader_admit_run(struct apus_dp_reader_state *s, const struct apus_dp_run_item *items,
 			      uint32_t count, struct apus_mono now);
+/** Counts samples that came and were stored. */
+static inline void apus_dp_reader_count_stored(struct apus_dp_reader *r, uint32_t count)
+{
+	apus_counter_add(&r->counters.received, count);
+	apus_counter_add(&r->counters.delivered, count);
+	apus_counter_add(&r->counters.results[APUS_DP_STORED], count);
+}
 /** Judges the number of a sample or fragment that has come, as apus_dp_window_check(), after a jump that it
  *  contradicts has been taken back. */
 enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,

@@ -99,6 +99,9 @@ static bool understand(const struct apus_dp_reader_state *s, struct found *f)
 	if (f->slot >= end->slot_count || payload_bytes > end->payload_bytes_max)
 		return false;
 	f->in.payload = end->slots + (size_t)f->slot * end->slot_bytes + APUS_DP_SLOT_PAYLOAD;
+	/* All that is needed of the writer's core is asked for at once. */
+	apus_prefetch(f->in.payload - APUS_DP_SLOT_PAYLOAD, apus_dp_shm_warm_bytes(payload_bytes));
+	apus_prefetch_owned(&end->page->returned[f->slot / 64], 1);
 	if (flags & APUS_DP_SHM_MARKED)
 		read_marks(end, f->slot, &f->in.marks);
 	return true;
@@ -221,7 +224,8 @@ static bool take_reliable(struct apus_dp_reader_state *s, struct apus_mono now)
 
 /* Takes the next sample of a reliable writer into a slot, if its payload is in its cell and there is nothing else to it;
  * false: anything else, which take_reliable() judges. */
-static bool take_small(struct apus_dp_reader_state *s, struct apus_dp_run_item *item_out)
+static APUS_ALWAYS_INLINE bool take_small(struct apus_dp_reader_state *s,
+					  struct apus_dp_run_item *item_out)
 {
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_reader *r = s->reader;
@@ -255,7 +259,7 @@ static int take_run(struct apus_dp_reader_state *s, struct apus_mono now)
 		return 0;
 	room = apus_dp_admit_run_room(&s->reader->inbox, s->slot, BURST, now);
 	while (n < room && take_small(s, &items[n]))
-		n++;
+		apus_shm_ring_read_ahead(&s->shm->ring, ++n);
 	if (n)
 		apus_dp_reader_admit_run(s, items, n, now);
 	return (int)n;
@@ -317,7 +321,7 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 		return 0;
 	n = take_run(s, now);
 	while (n < BURST && (s->reliable ? take_reliable(s, now) : take_best_effort(s, now)))
-		n++;
+		apus_shm_ring_read_ahead(&s->shm->ring, (uint32_t)++n);
 	if (n) {
 		s->reader->worker->shm_busy = true;
 		if (s->reliable)
@@ -341,7 +345,7 @@ void apus_dp_shm_drain_all(struct apus_dp_reader_state *s, struct apus_mono now)
 }
 
 /* Looks at each ring once; returns how many samples it took. */
-static int fetch_once(struct apus_dp_reader *reader)
+static APUS_NOINLINE int fetch_once(struct apus_dp_reader *reader)
 {
 	int n = 0;
 
@@ -359,11 +363,66 @@ static int fetch_once(struct apus_dp_reader *reader)
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a sample sooner. */
 #define LOOKS 8
 
-void apus_dp_reader_fetch(struct apus_dp_reader *reader)
+/* The reader's only match, if its next sample may pass the history by: nobody else is to hear of it. */
+static struct apus_dp_reader_state *passing(struct apus_dp_reader *r)
 {
-	for (uint32_t looks = 0; looks < LOOKS; looks += 1 + reader->match_count / 2)
-		if (fetch_once(reader) > 0)
-			return;
+	struct apus_dp_reader_state *s = &r->states[r->order[0]];
+
+	if (r->match_count != 1 || !s->reliable || s->shm_stalled || s->refused ||
+	    r->watched.mask || r->config.subscriber)
+		return NULL;
+	return apus_dp_admit_may_pass(&r->inbox, s->slot) ? s : NULL;
+}
+
+/* Admits and lends the sample at the head of the ring, if it is small and alone: others might displace it. */
+static bool pass(struct apus_dp_reader_state *s, struct apus_sample *out)
+{
+	struct apus_dp_reader *r = s->reader;
+	const struct apus_dp_instance *instance = r->inbox.history.instances.items;
+	struct apus_dp_sample entry; /* as the history would have kept it */
+	struct apus_dp_loan loan = {.entry = &entry, .instance_state = APUS_STATE_ALIVE};
+	struct apus_dp_run_item item;
+	struct apus_mono now;
+
+	if (apus_shm_ring_exceeds(&s->shm->ring, 1) || !take_small(s, &item))
+		return false;
+	now = apus_quick_mono(&r->worker->clock);
+	loan.entry_idx = apus_dp_admit_pass(&r->inbox, s->slot, item.slot_ref, now);
+	entry = (struct apus_dp_sample){
+		.record = {.writer = s->guid,
+			   .seq = item.seq,
+			   .source_time = item.source_time,
+			   .reception_time = now,
+			   .filter_generation = r->inbox.filter_generation},
+		.disposed_generation_count = instance->disposed_generation_count,
+		.no_writers_generation_count = instance->no_writers_generation_count,
+		.valid_data = true,
+	};
+	apus_dp_reader_describe(&loan, out);
+	out->payload = apus_dp_reader_payload(r, item.slot_ref, &out->payload_bytes);
+	apus_dp_reader_count_stored(r, 1);
+	r->news++;
+	r->worker->shm_busy = true;
+	apus_shm_ring_give(&s->shm->ring);
+	return true;
+}
+
+bool apus_dp_reader_fetch(struct apus_dp_reader *reader, struct apus_sample *sample_out)
+{
+	/* Found out before the sample is there. */
+	struct apus_dp_reader_state *s = sample_out ? passing(reader) : NULL;
+	uint32_t looks = 0;
+
+	if (s) {
+		while (!apus_shm_ring_is_ready(&s->shm->ring))
+			if (++looks == LOOKS)
+				return false;
+		if (pass(s, sample_out))
+			return true;
+	}
+	while (looks < LOOKS && fetch_once(reader) == 0)
+		looks += 1 + reader->match_count / 2;
+	return false;
 }
 
 void apus_dp_shm_unstall(struct apus_dp_reader_state *state)

@@ -72,6 +72,13 @@ struct apus_dp_shm_page {
 /** Bytes of a page for a pool of so many slots. */
 size_t apus_dp_shm_page_bytes(uint32_t slot_count);
 
+/** Bytes at the start of a slot that are fetched from the other core before they are needed: its head and up to 1 KiB of
+ *  the payload. The processor fetches what follows by itself. */
+static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)
+{
+	return APUS_LINE_BYTES + (payload_bytes < 1024 ? payload_bytes : 1024);
+}
+
 /** The writer's end. */
 struct apus_dp_shm_out {
 	struct apus_shm_ring_writer ring;

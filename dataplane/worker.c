@@ -197,39 +197,19 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 
 /* --- the turn ------------------------------------------------------------------------------------ */
 
-bool apus_dp_worker_try_turn(struct apus_dp_worker *worker)
+APUS_NOINLINE void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
-	/* T1: acquire, pairs with S2; an older value would only delay a reclaim. */
-	uint64_t epoch = atomic_load_explicit(&worker->config.epoch->current, memory_order_acquire);
-	uint64_t free_word = 0;
-
-	/* A look before the exchange keeps waiting threads from taking the line away from the holder.
-	 * Relaxed: the exchange below decides. */
-	if (atomic_load_explicit(&worker->turn.word, memory_order_relaxed) != 0)
-		return false;
-	/* T2: seq_cst, pairs with S3; also acquires what the previous holder released. */
-	if (!atomic_compare_exchange_strong(&worker->turn.word, &free_word, epoch))
-		return false;
-	/* T3 for all ports at once: seq_cst, pairs with S2, and after T2. What T1 read does not do: control
-	 * may have published and, before T2, found the word free and reclaimed what we adopted last. */
-	epoch = atomic_load(&worker->config.epoch->current);
-	if (APUS_UNLIKELY(epoch != worker->adopted_epoch)) {
+	if (epoch != worker->adopted_epoch) {
 		worker->adopted_epoch = epoch;
 		adopt_news(worker, apus_mono_now());
 	}
-	/* Acquire: P2, pairs with P1. Before anything judges a lease. */
-	if (APUS_UNLIKELY(atomic_load_explicit(&worker->pulse_tail, memory_order_acquire) !=
-			  atomic_load_explicit(&worker->pulse_head, memory_order_relaxed)))
-		drain_pulses(worker);
-	return true;
+	drain_pulses(worker); /* before anything judges a lease */
 }
 
-void apus_dp_worker_take_turn(struct apus_dp_worker *worker)
+APUS_NOINLINE void apus_dp_worker_await_turn(struct apus_dp_worker *worker)
 {
 	uint32_t spins = 0;
 
-	if (apus_dp_worker_try_turn(worker))
-		return;
 	/* Relaxed: a request, looked at between bursts; being seen late only costs the caller a burst. */
 	atomic_fetch_add_explicit(&worker->turn.waiters, 1, memory_order_relaxed);
 	while (!apus_dp_worker_try_turn(worker)) {
@@ -240,13 +220,6 @@ void apus_dp_worker_take_turn(struct apus_dp_worker *worker)
 	}
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&worker->turn.waiters, 1, memory_order_relaxed);
-}
-
-static void release_turn(struct apus_dp_worker *w)
-{
-	/* Release: what this holder did to the worker's state is visible to the next, which acquires it at
-	 * T2. */
-	atomic_store_explicit(&w->turn.word, 0, memory_order_release);
 }
 
 /* Sends the acknowledgements that came due. */
@@ -305,7 +278,7 @@ static void give_way(struct apus_dp_worker *w)
 	sched_yield();
 }
 
-void apus_dp_worker_end_turn(struct apus_dp_worker *worker)
+APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 {
 	bool wake;
 
@@ -315,7 +288,7 @@ void apus_dp_worker_end_turn(struct apus_dp_worker *worker)
 	if (APUS_UNLIKELY(worker->event_fd >= 0))
 		apus_dp_worker_fd_arm(worker);
 	wake = must_wake(worker);
-	release_turn(worker);
+	apus_dp_worker_release_turn(worker);
 	if (wake)
 		apus_dp_worker_wake(worker);
 	/* Relaxed: a hint; see apus_dp_worker_take_turn(). A caller in a loop must not keep others out. */
@@ -346,7 +319,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	/* W1: seq_cst, pairs with W2 in must_wake(); set under the turn, so whoever arms an earlier timer
 	 * afterwards sees it. */
 	atomic_store(&worker->sleep_until_ns, until_ns);
-	release_turn(worker);
+	apus_dp_worker_release_turn(worker);
 	ns = until_ns - now.ns;
 	if (ns > SLEEP_MAX_NS)
 		ns = SLEEP_MAX_NS;
@@ -561,6 +534,7 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	writer->port.link.news = NULL;
+	worker->other_matches -= writer->match_count - writer->shm_count;
 	apus_dp_writer_count_all_skipped(writer);
 	apus_dp_writer_pace_flush(writer);
 	apus_dp_alarm_cancel(&worker->alarms, &writer->alarm);

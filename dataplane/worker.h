@@ -166,8 +166,10 @@ struct apus_dp_worker {
 	struct apus_dp_reader_state *ack_list;
 	/* Matches of readers through shared memory. */
 	struct apus_dp_reader_state *shm_first;
-	bool shm_busy;               /* something came there since the network was looked at */
-	bool shm_dozing;             /* their writers have been asked to wake this worker */
+	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
+	bool has_shared;        /* some match has been */
+	bool shm_busy;          /* something came there since the network was looked at */
+	bool shm_dozing;        /* their writers have been asked to wake this worker */
 	struct apus_mono net_looked; /* when the network was last looked at */
 
 	/* Assertions of liveliness: control appends, whoever takes the turn takes out. */
@@ -232,13 +234,65 @@ int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, 
 /** Ends the thread and joins it; a worker without a thread is allowed. */
 void apus_dp_worker_stop(struct apus_dp_worker *worker);
 
+/** The rare halves of the three calls below, which every sample pays for several times. */
+void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
+void apus_dp_worker_await_turn(struct apus_dp_worker *worker);
+void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
+
 /** Takes the turn if it is free; then adopts what was published. */
-bool apus_dp_worker_try_turn(struct apus_dp_worker *worker);
+static APUS_ALWAYS_INLINE bool apus_dp_worker_try_turn(struct apus_dp_worker *worker)
+{
+	const struct apus_dp_epoch *domain = worker->config.epoch;
+	/* T1: acquire, pairs with S2; an older value would only delay a reclaim. */
+	uint64_t epoch = atomic_load_explicit(&domain->current, memory_order_acquire);
+	uint64_t free_word = 0;
+
+	/* A look before the exchange keeps waiting threads from taking the line away from the holder.
+	 * Relaxed: the exchange below decides. */
+	if (APUS_UNLIKELY(atomic_load_explicit(&worker->turn.word, memory_order_relaxed) != 0))
+		return false;
+	/* T2: seq_cst, pairs with S3; also acquires what the previous holder released. */
+	if (APUS_UNLIKELY(!atomic_compare_exchange_strong(&worker->turn.word, &free_word, epoch)))
+		return false;
+	/* T3 for all ports at once: seq_cst, pairs with S2, and after T2. What T1 read does not do: control
+	 * may have published and, before T2, found the word free and reclaimed what we adopted last. */
+	epoch = atomic_load(&domain->current);
+	/* Relaxed: whether there are pulses; who takes them out acquires (P2). */
+	if (APUS_UNLIKELY(epoch != worker->adopted_epoch ||
+			  atomic_load_explicit(&worker->pulse_tail, memory_order_relaxed) !=
+				  atomic_load_explicit(&worker->pulse_head, memory_order_relaxed)))
+		apus_dp_worker_catch_up(worker, epoch);
+	return true;
+}
+
 /** Takes the turn, asking the holder to give way. Never call it while holding any turn. */
-void apus_dp_worker_take_turn(struct apus_dp_worker *worker);
+static APUS_ALWAYS_INLINE void apus_dp_worker_take_turn(struct apus_dp_worker *worker)
+{
+	if (!apus_dp_worker_try_turn(worker))
+		apus_dp_worker_await_turn(worker);
+}
+
+/** Gives the turn up, and nothing else. */
+static inline void apus_dp_worker_release_turn(struct apus_dp_worker *worker)
+{
+	/* Release: what this holder did to the worker's state is visible to the next, which acquires it at
+	 * T2. */
+	atomic_store_explicit(&worker->turn.word, 0, memory_order_release);
+}
+
 /** Sends what was gathered, and gives the turn up. Wakes the worker's thread if a timer is due earlier
  *  than it meant to sleep. */
-void apus_dp_worker_end_turn(struct apus_dp_worker *worker);
+static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *worker)
+{
+	/* Seq_cst: W2, pairs with W1 (worker.c). Relaxed: a hint that somebody wants the turn. */
+	if (APUS_UNLIKELY(atomic_load(&worker->sleep_until_ns) ||
+			  atomic_load_explicit(&worker->turn.waiters, memory_order_relaxed) ||
+			  worker->ack_list || worker->out.open || worker->out.count ||
+			  worker->event_fd >= 0))
+		apus_dp_worker_end_busy_turn(worker);
+	else
+		apus_dp_worker_release_turn(worker);
+}
 
 /** Queued acknowledgements and gathered datagrams leave; part of ending a turn, for loops that keep it. */
 void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now);
@@ -250,7 +304,7 @@ void apus_dp_worker_wake(struct apus_dp_worker *worker);
 /** worker_fd.c, all under the turn: a descriptor that is readable while a driven worker should be polled; made when
  *  first asked for. Or APUS_EIO. */
 int apus_dp_worker_fd(struct apus_dp_worker *worker);
-/** The turn ends: its timers count. */
+/** The turn ends: its timers count, and writers in shared memory are to ring. */
 void apus_dp_worker_fd_arm(struct apus_dp_worker *worker);
 /** A poll found nothing to do: what raised the descriptor is over, but for what is pending for listeners, which the
  *  caller looks at next. */

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The descriptor of a driven worker: an epoll set of all that such a worker has to be polled for. These are
- * datagrams, timers, and what others tell it (a snapshot to adopt, a listener to call).
+ * datagrams, samples in rings, timers, and what others tell it (a snapshot to adopt, a listener to call).
  *
  * Nothing here runs unless somebody has asked for the descriptor. The timer is armed before the turn is given
  * up, so arming happens in the order of the turns. It may stand for an instant that is too early, never for
  * one that is too late.
  */
+#include "dataplane/shm_match.h"
 #include "dataplane/worker.h"
 
 #include <sys/epoll.h>
@@ -51,6 +52,9 @@ void apus_dp_worker_fd_arm(struct apus_dp_worker *worker)
 	struct apus_mono next = apus_dp_wheel_next(&worker->wheel);
 	struct itimerspec at = {{0, 0}, {0, 1}}; /* what is due already: at once; 0 would disarm */
 
+	/* The application may sleep after any turn. */
+	if (worker->shm_first && !worker->shm_dozing && !apus_dp_shm_doze(worker))
+		apus_dp_worker_wake(worker);
 	if (next.ns >= worker->timer_due_ns)
 		return;
 	worker->timer_due_ns = next.ns;

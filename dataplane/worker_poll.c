@@ -402,12 +402,23 @@ static int receive(struct apus_dp_worker *w, struct apus_mono now)
  * memory all the time: it costs a system call, as much time as some of them. */
 #define NET_LOOK_NS      (5 * APUS_NS_PER_US)
 #define NET_LOOK_BUSY_NS (20 * APUS_NS_PER_US)
+/* With all matches in shared memory nothing that comes there is awaited. */
+#define NET_LOOK_UNUSED_NS APUS_NS_PER_MS
+
+static int64_t net_look_ns(const struct apus_dp_worker *w)
+{
+	if (w->has_shared && w->other_matches == 0)
+		return NET_LOOK_UNUSED_NS;
+	if (!w->shm_first)
+		return 0;
+	return w->shm_busy ? NET_LOOK_BUSY_NS : NET_LOOK_NS;
+}
 
 static bool is_net_due(struct apus_dp_worker *w, struct apus_mono now)
 {
 	/* Somebody who sleeps on a descriptor was woken by the network. */
-	if (w->shm_first && w->event_fd < 0 && now.ns >= w->net_looked.ns &&
-	    now.ns - w->net_looked.ns < (w->shm_busy ? NET_LOOK_BUSY_NS : NET_LOOK_NS))
+	if (w->event_fd < 0 && now.ns >= w->net_looked.ns &&
+	    now.ns - w->net_looked.ns < net_look_ns(w))
 		return false;
 	w->shm_busy = false;
 	w->net_looked = now;

@@ -15,12 +15,10 @@
 
 #define NONE APUS_SHM_NO_SLOT
 
-/* First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured period. */
-#define HB_FIRST_NS (4 * APUS_NS_PER_MS)
 /* While a foreign reader that was sent fragments so recently lags, the period stays short: it may lack what was lost on
  * the way, and asks for that when it is told and not before. An Apus reader asks by itself. */
 #define HB_ANSWERED_NS     (100 * APUS_NS_PER_MS)
-#define HB_ANSWERED_MAX_NS (2 * HB_FIRST_NS)
+#define HB_ANSWERED_MAX_NS (2 * APUS_DP_HB_FIRST_NS)
 
 static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now);
 static void batch_timer_fn(struct apus_dp_timer *timer, struct apus_mono now);
@@ -239,7 +237,8 @@ static void batch_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 }
 
 /* Keeps the newest sample back, or sends what is held with it. */
-static void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more, struct apus_mono now)
+static APUS_ALWAYS_INLINE void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more,
+				    struct apus_mono now)
 {
 	bool first = w->sent + 1 == w->last, batch = w->config.batch_bytes != 0;
 
@@ -258,15 +257,6 @@ static void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more, st
 	if (!apus_dp_timer_armed(&w->batch_timer))
 		apus_dp_wheel_arm(&w->worker->wheel, &w->batch_timer,
 				  apus_mono_add(now, w->config.batch_delay_ns));
-}
-
-bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer, uint32_t payload_bytes)
-{
-	return writer->local_count || writer->filtered_count || writer->has_status ||
-	       payload_bytes > writer->worker->config.fragment_bytes ||
-	       (writer->config.batch_bytes && writer->sent == writer->last) ||
-	       (writer->config.reliable && writer->match_count &&
-		(writer->hb_period_ns != HB_FIRST_NS || !apus_dp_timer_armed(&writer->hb_timer)));
 }
 
 static int try_reserve(struct apus_dp_writer *w, const struct apus_dp_write *change,
@@ -313,11 +303,11 @@ static int reserve(struct apus_dp_writer *w, const struct apus_dp_write *change,
 
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	struct apus_mono due = apus_mono_add(now, HB_FIRST_NS);
+	struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
 
-	if (writer->hb_period_ns == HB_FIRST_NS && apus_dp_timer_armed(&writer->hb_timer))
+	if (writer->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&writer->hb_timer))
 		return;
-	writer->hb_period_ns = HB_FIRST_NS;
+	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
 	if (!apus_dp_timer_armed(&writer->hb_timer) || apus_mono_before(due, writer->hb_timer.due))
 		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
 }
@@ -340,14 +330,54 @@ static void set_marks(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_ma
 	e->marked = apus_dp_marks_any(&marks);
 	if (e->marked)
 		w->cache.marks[slot] = marks;
+	if (w->config.cache.lent_slots)
+		apus_dp_writer_mark_slot(w, slot);
+}
+
+/* Adds a change for which there is room, and sends or holds it. */
+static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
+				      uint32_t instance_idx, const struct apus_dp_write *change,
+				      struct apus_mono now)
+{
+	/* In place: it is the slot's own, and nobody else's until it is added. */
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+	bool alone = !change->more && !w->suspended;
+	uint32_t displaced;
+
+	*e = (struct apus_dp_entry){
+		.seq = w->last + 1,
+		.source = change->source,
+		.offset_bytes = w->written_bytes,
+		.payload_bytes = change->payload_bytes,
+		.instance_idx = instance_idx,
+		.kind = change->kind,
+		.key_only = change->key_only,
+		.expires_at = {INT64_MAX},
+	};
+	if (APUS_UNLIKELY(w->config.publisher || apus_dp_marks_any(&change->marks)))
+		set_marks(w, slot, change->marks);
+	/* The books are kept while the sample travels to other cores. */
+	if (w->shm_count && alone && w->config.batch_bytes == 0)
+		apus_dp_writer_lead_shm(w, slot);
+	if (APUS_UNLIKELY(apus_dp_is_finite(w->config.lifespan_ns)))
+		e->expires_at = apus_dp_writer_expiry(w, change->source, now);
+	w->written_bytes += change->payload_bytes + apus_dp_writer_overhead(w, alone);
+	displaced = apus_dp_cache_add(&w->cache, slot, e);
+	if (APUS_UNLIKELY(w->config.directed))
+		apus_dp_writer_direct(w, slot, change->to);
+	w->last++;
+	apus_counter_add(&w->counters.written, 1);
+	if (w->has_status)
+		apus_dp_writer_wrote(w, instance_idx, change->kind, now);
+	if (displaced)
+		apus_counter_add(&w->counters.displaced, displaced);
+	hold(w, change->payload_bytes, change->more, now);
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now)
 {
-	/* In place: it is the slot's own, and nobody else's until it is added. */
-	struct apus_dp_entry *e = &writer->cache.entries[slot];
-	uint32_t displaced, instance_idx;
+	uint32_t instance_idx;
 	int rc;
 
 	apus_dp_writer_pace_flush(writer);
@@ -356,34 +386,18 @@ int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 		return rc;
 	if (would_displace_held(writer, instance_idx))
 		serve(writer, now, false);
-	*e = (struct apus_dp_entry){
-		.seq = writer->last + 1,
-		.source = change->source,
-		.offset_bytes = writer->written_bytes,
-		.payload_bytes = change->payload_bytes,
-		.instance_idx = instance_idx,
-		.kind = change->kind,
-		.key_only = change->key_only,
-		.expires_at = apus_dp_writer_expiry(writer, change->source, now),
-	};
-	if (writer->config.publisher || apus_dp_marks_any(&change->marks))
-		set_marks(writer, slot, change->marks);
-	writer->written_bytes += change->payload_bytes;
-	writer->written_bytes +=
-		apus_dp_writer_overhead(writer, !change->more && !writer->suspended);
-	if (writer->config.cache.lent_slots)
-		apus_dp_writer_mark_slot(writer, slot);
-	displaced = apus_dp_cache_add(&writer->cache, slot, e);
-	if (writer->config.directed)
-		apus_dp_writer_direct(writer, slot, change->to);
-	writer->last++;
-	apus_counter_add(&writer->counters.written, 1);
-	if (writer->has_status)
-		apus_dp_writer_wrote(writer, instance_idx, change->kind, now);
-	if (displaced)
-		apus_counter_add(&writer->counters.displaced, displaced);
-	hold(writer, change->payload_bytes, change->more, now);
+	commit(writer, slot, instance_idx, change, now);
 	return 0;
+}
+
+void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot,
+				uint32_t payload_bytes, struct apus_wall source, bool more,
+				struct apus_mono now)
+{
+	const struct apus_dp_write change = {
+		.kind = APUS_ALIVE, .source = source, .payload_bytes = payload_bytes, .more = more};
+
+	commit(writer, slot, writer->cache.keyless_idx, &change, now);
 }
 
 /* --- heartbeats -------------------------------------------------------------------------------- */
@@ -423,7 +437,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		    now.ns - s->answered_at.ns < HB_ANSWERED_NS && longest_ns > HB_ANSWERED_MAX_NS)
 			longest_ns = HB_ANSWERED_MAX_NS;
 		if (s->unsent_seq && apus_dp_prefix_is_apus(&s->prefix) &&
-		    now.ns - s->heard.ns >= HB_FIRST_NS)
+		    now.ns - s->heard.ns >= APUS_DP_HB_FIRST_NS)
 			s->unsent_seq = 0; /* no acknowledgement sends it on: it is asked for */
 		if (s->local || s->shm || (s->unsent_seq && !s->held_up))
 			continue; /* a HEARTBEAT follows when all is sent */

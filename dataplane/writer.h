@@ -58,6 +58,9 @@ struct apus_dp_writer_config {
 #define APUS_DP_PROOF_FIRST   ((apus_seq)1 << 18)
 #define APUS_DP_WRONG_ANSWERS 16
 
+/** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured period. */
+#define APUS_DP_HB_FIRST_NS (4 * APUS_NS_PER_MS)
+
 /** What an ACKNACK came to (bits). */
 enum apus_dp_answer {
 	APUS_DP_ANSWER_NONE = 0,
@@ -375,6 +378,21 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer);
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
 
+/** True if the next sample needs nothing done before it is added: the topic has no key, its one instance
+ *  is known, and there is room without sending anything first. */
+static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer)
+{
+	const struct apus_dp_cache *c = &writer->cache;
+
+	return c->limits.key_bytes_max == 0 && c->keys.count && !writer->paces &&
+	       (writer->sent == writer->last || c->limits.depth == 0) &&
+	       apus_dp_cache_room(c, c->keyless_idx) == APUS_DP_ROOM;
+}
+/** apus_dp_writer_write() of a sample with data and without marks, where that is so. */
+void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot,
+				uint32_t payload_bytes, struct apus_wall source, bool more,
+				struct apus_mono now);
+
 /** Sends what is held, unless the writer is suspended. Part of the turn: the datagrams leave with it. */
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now);
 /** After writes with `more`: sends what is held unless the batch has room and time left. */
@@ -391,7 +409,16 @@ void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now);
  * True if the next write of so many bytes looks at its `now`: for local readers, filters, large samples and
  * timers. Else a clock need not be read: any earlier reading will do.
  */
-bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer, uint32_t payload_bytes);
+static inline bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer,
+					     uint32_t payload_bytes)
+{
+	return writer->local_count || writer->filtered_count || writer->has_status ||
+	       payload_bytes > writer->worker->config.fragment_bytes ||
+	       (writer->config.batch_bytes && writer->sent == writer->last) ||
+	       (writer->config.reliable && writer->match_count &&
+		(writer->hb_period_ns != APUS_DP_HB_FIRST_NS ||
+		 !apus_dp_timer_armed(&writer->hb_timer)));
+}
 
 /**
  * Handles an ACKNACK from `reader` that came from address `from`. Returns bits of enum apus_dp_answer.

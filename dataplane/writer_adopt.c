@@ -344,6 +344,7 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
+	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	writer->match_count = merge(writer, snap);
 	writer->order = writer->order_new;
 	writer->order_new = swap;
@@ -353,6 +354,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->inline_bytes = snap->inline_bytes;
 	apus_counter_add(&writer->worker->counters.adoptions, 1);
 	apus_dp_writer_derive(writer);
+	writer->worker->other_matches += writer->match_count - writer->shm_count;
+	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);
 	apus_dp_writer_settle(writer);
 }

@@ -98,7 +98,8 @@ static void displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
 }
 
 /* Room for one more in the ring; where it displaces, there always is. */
-static bool has_cell(struct apus_dp_writer *w, struct apus_dp_shm_out *end, bool reliable)
+static APUS_ALWAYS_INLINE bool has_cell(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
+					bool reliable)
 {
 	struct apus_shm_desc old;
 	bool has_old = false, has_room;
@@ -126,7 +127,7 @@ static bool has_slot(struct apus_dp_writer *w, struct apus_dp_shm_out *end, bool
 }
 
 /* What was put into the ring is there for a reader that sleeps, too. */
-static void publish(struct apus_dp_shm_out *end)
+static inline void publish(struct apus_dp_shm_out *end)
 {
 	uint64_t one = 1;
 
@@ -138,7 +139,8 @@ static void publish(struct apus_dp_shm_out *end)
 
 /* Puts one sample of the cache into the reader's ring, its payload with it if it fits. False: no room, and the reader
  * is to have it later. */
-static bool push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot)
+static APUS_ALWAYS_INLINE bool push(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				    uint32_t slot)
 {
 	struct apus_dp_shm_out *end = s->shm;
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
@@ -305,7 +307,7 @@ static bool push_ends(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 }
 
 /* Serves one reader from its cursor, until its ring or its quota is full. */
-static void advance(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static APUS_NOINLINE void advance(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	uint32_t idx = (uint32_t)(s - w->states);
 
@@ -327,9 +329,36 @@ static void advance(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 		s->shm->cursor = w->sent;
 }
 
+void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (s->shm && s->shm->cursor == w->last && !s->predicate && push(w, s, slot))
+			s->shm->cursor++;
+	}
+}
+
+/* While a sample travels, what the next one needs is got back from the readers' cores: room in their quotas, and the lines
+ * of a slot. */
+static APUS_NOINLINE void prepare_slot(struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_shm_out *end = w->states[w->order[i]].shm;
+
+		if (end && end->held.count >= end->quota)
+			collect(end);
+	}
+	if (c->pool.free_count && c->tail != APUS_SHM_NO_SLOT)
+		apus_prefetch_owned(apus_shm_pool_slot(&c->pool, apus_shm_pool_next(&c->pool)),
+				    apus_dp_shm_warm_bytes(c->entries[c->tail].payload_bytes));
+}
+
 void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
-	bool pending = false;
+	bool pending = false, lends = false;
 
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
@@ -341,11 +370,14 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 		if (!s->reliable)
 			s->acked = s->shm->cursor;
 		pending |= s->acked < w->sent;
+		lends |= s->shm->held.count && s->shm->cursor == w->sent;
 	}
 	/* Telling a reader waits until what was written for it is in the cache; so all are written to first. */
 	for (uint32_t i = 0; i < w->match_count; i++)
 		if (w->states[w->order[i]].shm)
 			publish(w->states[w->order[i]].shm);
+	if (lends)
+		prepare_slot(w);
 	if (pending && !apus_dp_timer_armed(&w->shm_timer))
 		apus_dp_wheel_arm(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, LOOK_NS));
 }

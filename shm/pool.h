@@ -50,6 +50,14 @@ int apus_shm_pool_init(struct apus_shm_pool *pool, uint32_t slot_bytes, uint32_t
 /** Releases the memory, whatever is still held. A zeroed pool is allowed. */
 void apus_shm_pool_fini(struct apus_shm_pool *pool);
 
+/** The slot that is acquired next; there is a free one. */
+static inline uint32_t apus_shm_pool_next(const struct apus_shm_pool *pool)
+{
+	uint32_t top = pool->free_count - 1;
+
+	return apus_shm_pool_code(pool, top, pool->free_slots[top]);
+}
+
 /** Takes a free slot with one hold, or returns APUS_SHM_NO_SLOT. */
 static inline uint32_t apus_shm_pool_acquire(struct apus_shm_pool *pool)
 {
@@ -57,8 +65,8 @@ static inline uint32_t apus_shm_pool_acquire(struct apus_shm_pool *pool)
 
 	if (pool->free_count == 0)
 		return APUS_SHM_NO_SLOT;
+	idx = apus_shm_pool_next(pool);
 	pool->free_count--;
-	idx = apus_shm_pool_code(pool, pool->free_count, pool->free_slots[pool->free_count]);
 	pool->holds[idx] = 1;
 	return idx;
 }

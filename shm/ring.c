@@ -52,11 +52,6 @@ void apus_shm_ring_reader_init(struct apus_shm_ring_reader *ring,
 		.out = out, .in = in, .capacity = capacity, .cell_words = words_for(inline_bytes)};
 }
 
-static size_t cell_at(uint64_t position, uint32_t capacity, uint32_t cell_words)
-{
-	return (size_t)(position & (capacity - 1)) * cell_words;
-}
-
 /* --- the writer's end ---------------------------------------------------------------------------- */
 
 /* Looks at the head again. False: it is nonsense, now and for good. */
@@ -75,7 +70,7 @@ static bool refresh_head(struct apus_shm_ring_writer *r)
 
 static apus_shm_word *writer_cell(const struct apus_shm_ring_writer *r, uint64_t position)
 {
-	return &r->out->cells[cell_at(position, r->capacity, r->cell_words)];
+	return &r->out->cells[apus_shm_ring_cell_at(position, r->capacity, r->cell_words)];
 }
 
 /* Payload into words, the last ones first: a reader that polls the stamp's line then takes it away once. */
@@ -99,19 +94,10 @@ static void put_payload(apus_shm_word *words, const uint8_t *payload, uint32_t b
 	}
 }
 
-/* Cells so far ahead of the tail are fetched for writing: what comes first of them a reader may be looking at. */
-#define AHEAD 2
-
-/* The line of a cell that is written soon is on its way when it is. The reader had it last, and the exchange in
- * publish() would wait for it. */
-static void fetch_ahead(const struct apus_shm_ring_writer *ring)
-{
-#if defined(__x86_64__) && !defined(APUS_SHM_EXPLORED)
-	__asm__ volatile("prefetchw %0" : : "m"(*writer_cell(ring, ring->tail + AHEAD)));
-#else
-	(void)ring;
-#endif
-}
+/* The reader had a cell's lines last, and the exchange in publish() would wait for them: those of the cell so far ahead of
+ * the tail are fetched early. In a burst they are needed sooner, and are asked for further ahead. */
+#define AHEAD          1
+#define AHEAD_IN_BURST 8
 
 void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_desc *desc,
 		       const void *payload, uint32_t payload_bytes)
@@ -125,7 +111,10 @@ void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_
 		apus_shm_store(&cell[1 + i], desc->word[i], relaxed);
 	/* Release: C, pairs with the acquire in apus_shm_ring_peek() and _look(). */
 	apus_shm_store(&cell[0], ++ring->tail, release);
-	fetch_ahead(ring);
+	apus_prefetch_owned(writer_cell(ring, ring->tail + AHEAD), HEAD_WORDS * 8 + payload_bytes);
+	if (ring->tail - ring->published > 1)
+		apus_prefetch_owned(writer_cell(ring, ring->tail + AHEAD_IN_BURST),
+				    HEAD_WORDS * 8 + payload_bytes);
 }
 
 bool apus_shm_ring_publish(struct apus_shm_ring_writer *ring)
@@ -233,11 +222,6 @@ uint64_t apus_shm_ring_oldest(const struct apus_shm_ring_writer *ring)
 
 /* --- the reader's end ---------------------------------------------------------------------------- */
 
-static const apus_shm_word *reader_cell(const struct apus_shm_ring_reader *r)
-{
-	return &r->out->cells[cell_at(r->head, r->capacity, r->cell_words)];
-}
-
 bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring)
 {
 	/* Seq_cst: T; a sleeper looks once more behind its flag (bell.h). What was put and not published yet may
@@ -255,7 +239,7 @@ static void copy_cell(const apus_shm_word *cell, struct apus_shm_desc *desc_out)
 void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payload_out,
 			   uint32_t payload_bytes)
 {
-	const apus_shm_word *words = reader_cell(ring) + HEAD_WORDS;
+	const apus_shm_word *words = apus_shm_ring_cell(ring, 0) + HEAD_WORDS;
 	uint32_t max = apus_shm_ring_inline_bytes(ring->cell_words);
 	uint8_t *out = payload_out;
 	uint64_t word;
@@ -280,7 +264,7 @@ void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payloa
 enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 					     struct apus_shm_desc *desc_out)
 {
-	const apus_shm_word *cell = reader_cell(ring);
+	const apus_shm_word *cell = apus_shm_ring_cell(ring, 0);
 	uint64_t stamp;
 
 	if (ring->broken)
@@ -325,7 +309,7 @@ enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
 		return APUS_SHM_BROKEN;
 	}
 	ring->head = head;
-	cell = reader_cell(ring);
+	cell = apus_shm_ring_cell(ring, 0);
 	/* Acquire: C, pairs with the release in apus_shm_ring_put(). Another stamp is of a lap before, or the writer
 	 * has displaced this one and filled the cell again. */
 	if (apus_shm_load(&cell[0], acquire) != head + 1)

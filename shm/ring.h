@@ -25,6 +25,7 @@
 #ifndef APUS_SHM_RING_H
 #define APUS_SHM_RING_H
 
+#include "base/atomics.h"
 #include "shm/atomic.h"
 
 #include <stddef.h>
@@ -151,13 +152,52 @@ uint64_t apus_shm_ring_oldest(const struct apus_shm_ring_writer *ring);
 /** True if the writer has published more than this side has taken; also of a broken ring. */
 bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring);
 
-/** True if there is something to be taken, or was a moment ago: for who polls. */
+/** The first word of the cell of a position. */
+static inline size_t apus_shm_ring_cell_at(uint64_t position, uint32_t capacity,
+					   uint32_t cell_words)
+{
+	return (size_t)(position & (capacity - 1)) * cell_words;
+}
+
+/** The cell so many places behind the reader's head. */
+static inline const apus_shm_word *apus_shm_ring_cell(const struct apus_shm_ring_reader *ring,
+						      uint32_t behind)
+{
+	return &ring->out->cells[apus_shm_ring_cell_at(ring->head + behind, ring->capacity,
+						       ring->cell_words)];
+}
+
+/** True if more than `count` descriptors wait, or did a moment ago. */
+static inline bool apus_shm_ring_exceeds(const struct apus_shm_ring_reader *ring, uint32_t count)
+{
+	/* Relaxed: a hint; who takes it reads the stamp again. Other stamps are of laps before. */
+	return apus_shm_load(apus_shm_ring_cell(ring, count), relaxed) > ring->head + count;
+}
+
+/**
+ * True if there is something to be taken, or was a moment ago: for who polls. What is read next (the
+ * cell's second line, the next stamp) is asked for as well, so that it travels with the stamp and not
+ * behind it: each trip between two cores takes longer than all the code of a sample.
+ */
 static inline bool apus_shm_ring_is_ready(const struct apus_shm_ring_reader *ring)
 {
-	size_t at = (size_t)(ring->head & (ring->capacity - 1)) * ring->cell_words;
+	if (ring->cell_words > APUS_SHM_CELL_ALIGN)
+		__builtin_prefetch(apus_shm_ring_cell(ring, 0) + APUS_SHM_CELL_ALIGN);
+	__builtin_prefetch(apus_shm_ring_cell(ring, 1));
+	return !ring->broken && apus_shm_ring_exceeds(ring, 0);
+}
 
-	/* Relaxed: a hint; who takes it reads the stamp again. Behind the head are stamps of laps before. */
-	return !ring->broken && apus_shm_load(&ring->out->cells[at], relaxed) > ring->head;
+/** For a reader that has just taken so many descriptors in a row: it is behind, so more are likely to wait, and their
+ *  cells are fetched side by side. Not after the first, or a reader that keeps up would take the lines its writer needs next. */
+static inline void apus_shm_ring_read_ahead(const struct apus_shm_ring_reader *ring, uint32_t taken)
+{
+	const uint32_t ahead = 6;
+
+	if (taken < 2)
+		return;
+	for (uint32_t i = taken == 2 ? 0 : ahead; i <= ahead; i++)
+		apus_prefetch(apus_shm_ring_cell(ring, i),
+			      ring->cell_words * sizeof(apus_shm_word));
 }
 
 /** The oldest descriptor of a ring that pushes back; it stays until apus_shm_ring_advance(). */
