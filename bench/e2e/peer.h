@@ -40,9 +40,9 @@ struct peer_options {
 };
 
 /** Sample sizes that all implementations have a type for. */
-#define PEER_SIZES                                      \
-	{                                               \
-		16, 64, 256, 1024, 4096, 65536, 1048576 \
+#define PEER_SIZES                                          \
+	{                                                   \
+		16, 32, 64, 256, 1024, 4096, 65536, 1048576 \
 	}
 
 /** One implementation. */

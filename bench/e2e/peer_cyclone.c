@@ -39,6 +39,7 @@ static const dds_topic_descriptor_t *descriptor(uint32_t bytes)
 {
 	switch (bytes) {
 	case 16: return &Bench16_desc;
+	case 32: return &Bench32_desc;
 	case 64: return &Bench64_desc;
 	case 256: return &Bench256_desc;
 	case 1024: return &Bench1024_desc;

@@ -424,7 +424,7 @@ static const char usage[] =
 	"usage: routes_NAME [options]\n"
 	"  --mode MODE        latency (round trips), stream, fanout (cost of a write), start\n"
 	"  --route NAME       which way samples take; the first of: %s\n"
-	"  --bytes N[,N]...   of 16, 64, 256, 1024, 4096, 65536, 1048576 (default 64)\n"
+	"  --bytes N[,N]...   of 16, 32, 64, 256, 1024, 4096, 65536, 1048576 (default 64)\n"
 	"  --ms N             time measured for each size, 1 to 60000 (default 100)\n"
 	"  --rate N           latency: so many a second, timed from when each was due (default: as fast as\n"
 	"                     they return)\n"
