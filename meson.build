@@ -14,7 +14,8 @@ hidden = ['-fvisibility=hidden', '-D_GNU_SOURCE', '-Wno-missing-field-initialize
 add_project_arguments(hidden, language: 'c')
 # GCC clears and copies structs of 128 bytes and more by "rep stos", which takes some 30 cycles to begin: several
 # times a sample. Vector stores save an eighth of what a sample costs.
-add_project_arguments(cc.get_supported_arguments(
+# The tuning needs no newer processor; it has structs of up to 256 bytes cleared without a loop.
+add_project_arguments(cc.get_supported_arguments('-mtune=skylake',
   '-mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign'), language: 'c')
 

@@ -204,27 +204,22 @@ uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key,
 
 /* --- samples ----------------------------------------------------------------------------------- */
 
-static void list_append(struct apus_dp_cache *cache, uint32_t slot)
+/* All is read before anything is written: to the compiler any of these stores may change any of the
+ * indices. */
+static void list_append(struct apus_dp_cache *cache, struct apus_dp_cache_instance *inst,
+			uint32_t slot)
 {
-	struct apus_dp_entry *e = &cache->entries[slot];
-	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
+	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
+	uint32_t prev = cache->tail, inst_prev = inst->newest, count = inst->count;
 
-	e->next = NONE;
-	e->prev = cache->tail;
-	if (cache->tail != NONE)
-		cache->entries[cache->tail].next = slot;
-	else
-		cache->head = slot;
-	cache->tail = slot;
-	e->inst_next = NONE;
-	e->inst_prev = inst->newest;
-	if (inst->newest != NONE)
-		cache->entries[inst->newest].inst_next = slot;
-	else
-		inst->oldest = slot;
-	inst->newest = slot;
-	inst->count++;
 	cache->count++;
+	cache->tail = inst->newest = slot;
+	inst->count = count + 1;
+	e->next = e->inst_next = NONE;
+	e->prev = prev;
+	e->inst_prev = inst_prev;
+	*(prev != NONE ? &entries[prev].next : &cache->head) = slot;
+	*(inst_prev != NONE ? &entries[inst_prev].inst_next : &inst->oldest) = slot;
 }
 
 static void list_remove(struct apus_dp_cache *cache, uint32_t slot)
@@ -284,9 +279,9 @@ uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 	}
 	if (entry != &cache->entries[slot])
 		cache->entries[slot] = *entry;
-	inst->unregistered = (entry->kind & APUS_UNREGISTER) != 0;
-	list_append(cache, slot);
 	index_add(cache, slot);
+	list_append(cache, inst, slot);
+	inst->unregistered = (entry->kind & APUS_UNREGISTER) != 0;
 	return displaced;
 }
 
