@@ -84,7 +84,11 @@ void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *
 	apus_dp_shm_out_fini(&r->out);
 	apus_shm_segment_destroy(&r->cells);
 	apus_shm_segment_destroy(&r->page);
-	for (int i = 0; i < 3; i++)
+	if (r->broadcast && --r->broadcast->route_count == 0) {
+		apus_shm_segment_destroy(&r->broadcast->cells);
+		free(r->broadcast);
+	}
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
 		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
 	free(r);
 }
@@ -230,6 +234,41 @@ static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
 	return capacity;
 }
 
+static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm_message *m)
+{
+	struct apus_ctl_shm_broadcast *b = calloc(1, sizeof(*b));
+
+	if (!b)
+		return NULL;
+	if (apus_shm_segment_create(apus_shm_ring_bytes(m->capacity, m->inline_bytes),
+				    APUS_SHM_OWN | APUS_SHM_TOUCH, &b->cells) != 0 ||
+	    apus_shm_seal(&b->cells) != 0) {
+		apus_shm_segment_destroy(&b->cells);
+		free(b);
+		return NULL;
+	}
+	apus_dp_shm_broadcast_init(&b->ring, b->cells.base, m->capacity, m->inline_bytes);
+	return b;
+}
+
+/* Gives a route its writer's broadcast ring, if that could be used. A route does without where
+ * there is no memory. */
+static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			    const struct apus_ctl_shm_message *m)
+{
+	if (m->inline_bytes == 0 || !r->owner->dp->config.reliable || p->config.shm_readers < 2)
+		return;
+	for (const struct apus_ctl_shm_route *o = p->shm->routes; o && !r->broadcast; o = o->next)
+		if (o->owner == r->owner)
+			r->broadcast = o->broadcast;
+	if (!r->broadcast)
+		r->broadcast = new_broadcast(m);
+	if (!r->broadcast)
+		return;
+	r->broadcast->route_count++;
+	r->out.broadcast = &r->broadcast->ring;
+}
+
 /* Makes what a match shares, and offers it. Returns APUS_SHM_POSSIBLE, or why not. */
 static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
 {
@@ -242,7 +281,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 					 .slot_bytes = pool->slot_bytes,
 					 .slot_count = pool->slot_count,
 					 .quota = quota};
-	int fds[3];
+	int fds[4];
 
 	r->is_writer = true;
 	r->state = APUS_CTL_SHM_OFFERED;
@@ -255,11 +294,14 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
 				 pool, quota, -1) != 0)
 		return APUS_SHM_MEMORY;
+	share_broadcast(p, r, &m);
 	fds[0] = pool->segment.fd;
 	fds[1] = r->cells.fd;
 	fds[2] = r->page.fd;
-	return apus_ctl_shm_say(p, r->peer, &m, fds, 3) == 0 ? APUS_SHM_POSSIBLE
-							     : APUS_SHM_UNREACHABLE;
+	fds[3] = r->broadcast ? r->broadcast->cells.fd : -1;
+	return apus_ctl_shm_say(p, r->peer, &m, fds, r->broadcast ? 4 : 3) == 0
+		       ? APUS_SHM_POSSIBLE
+		       : APUS_SHM_UNREACHABLE;
 }
 
 static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -384,15 +426,16 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
 		  const struct apus_shm_message *raw)
 {
-	size_t bytes[3] = {(size_t)m->slot_bytes * m->slot_count,
+	size_t bytes[4] = {(size_t)m->slot_bytes * m->slot_count,
 			   apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
 
-	if (raw->fd_count != 3 || m->slot_count == 0 || bytes[1] == 0)
+	if (raw->fd_count < 3 || raw->fd_count > 4 || m->slot_count == 0 || bytes[1] == 0)
 		return APUS_SHM_REFUSED;
 	if (m->slot_count >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
 		return APUS_SHM_SIZE;
 	bytes[2] = apus_dp_shm_page_bytes(m->slot_count);
-	for (int i = 0; i < 3; i++) {
+	bytes[3] = bytes[1];
+	for (uint32_t i = 0; i < raw->fd_count; i++) {
 		int rc = apus_shm_map(raw->fds[i], bytes[i], i == 2, &r->mapped[i]);
 
 		if (rc != 0)
@@ -404,6 +447,8 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 				r->mapped[0], bytes[0], m->slot_bytes, m->slot_count,
 				m->quota) != 0)
 		return APUS_SHM_REFUSED;
+	if (r->mapped[3])
+		apus_dp_shm_in_add_broadcast(&r->in, r->mapped[3]);
 	return APUS_SHM_POSSIBLE;
 }
 

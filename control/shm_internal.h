@@ -8,7 +8,7 @@
 
 #include "control/domain.h"
 #include "control/domain_shm.h"
-#include "dataplane/shm_match.h"
+#include "dataplane/shm_broadcast.h"
 #include "shm/link.h"
 
 enum apus_ctl_shm_kind {
@@ -69,6 +69,13 @@ struct apus_ctl_shm_connection {
 
 enum apus_ctl_shm_state { APUS_CTL_SHM_WAITING, APUS_CTL_SHM_OFFERED, APUS_CTL_SHM_READY };
 
+/* A writer's broadcast ring; it goes with the last route that has it. */
+struct apus_ctl_shm_broadcast {
+	struct apus_shm_segment cells;
+	struct apus_dp_shm_broadcast ring;
+	uint32_t route_count;
+};
+
 /* A match, or an offer for one that we do not know yet. */
 struct apus_ctl_shm_route {
 	struct apus_ctl_shm_route *next;
@@ -85,10 +92,11 @@ struct apus_ctl_shm_route {
 	struct apus_writer *owner; /* writer */
 	/* Writer. */
 	struct apus_shm_segment cells, page;
+	struct apus_ctl_shm_broadcast *broadcast; /* NULL: none */
 	struct apus_dp_shm_out out;
 	/* Reader. */
-	void *mapped[3]; /* pool, cells, page */
-	size_t mapped_bytes[3];
+	void *mapped[4]; /* pool, cells, page, broadcast cells if any */
+	size_t mapped_bytes[4];
 	struct apus_dp_shm_in in;
 };
 

@@ -162,9 +162,10 @@ void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival
 		       const struct apus_dp_run_item *items, uint32_t count, struct apus_mono now);
 
 /**
- * A run of one that comes while the application is taking from an empty history. may_pass() tells whether storing it
- * would change nothing but counters: no step is asked for, nothing is timed, its instance and writer are known and
- * alive. Then pass() admits and takes it in one step, and returns the entry that is lent.
+ * A run of one that comes while the application is taking from an empty history. may_pass() tells
+ * whether storing it would change nothing but counters: no step is asked for, nothing is timed, its
+ * instance and writer are known and alive. Then pass() admits and takes it in one step, and returns
+ * the entry that is lent.
  */
 bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot);
 uint32_t apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t slot_ref,

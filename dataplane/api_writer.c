@@ -190,8 +190,8 @@ abandon:
 	return rc;
 }
 
-/* The same for what most streams are made of, a small sample of a fixed layout without a key, if nothing can
- * refuse it. False: try_write() has to judge. */
+/* The same for what most streams are made of, a small sample of a fixed layout without a key, if
+ * nothing can refuse it. False: try_write() has to judge. */
 static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *sample,
 					 struct apus_wall source_time, bool more)
 {

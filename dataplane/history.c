@@ -407,7 +407,8 @@ static void append_run(struct apus_dp_history *h, struct apus_dp_instance *i,
 	for (uint32_t n = 0; n < count; n++) {
 		struct apus_dp_sample *e = &h->entries[idx];
 
-		/* Field by field: copied as a whole, it is put together on the stack anew for each. */
+		/* Field by field: copied as a whole, it is put together on the stack anew for
+		 * each. */
 		e->record.writer = common->writer;
 		e->record.publisher = common->publisher;
 		e->record.reception_time = common->reception_time;

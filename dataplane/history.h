@@ -206,8 +206,9 @@ uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instanc
 void apus_dp_history_store_run(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			       const struct apus_dp_record *common,
 			       const struct apus_dp_run_item *items, uint32_t count);
-/** Stores a sample of a living instance and takes it in one step: the entry, which is returned, is lent and has
- *  never been in a list. Of its record only the slot is kept. There must be room for a loan. */
+/** Stores a sample of a living instance and takes it in one step: the entry, which is returned, is
+ *  lent and has never been in a list. Of its record only the slot is kept. There must be room for a
+ *  loan. */
 uint32_t apus_dp_history_pass(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			      uint32_t slot_ref, struct apus_mono now);
 /** The instance is disposed of. with_entry: add an entry without data (false if the dispose came with
@@ -271,8 +272,9 @@ static inline bool apus_dp_history_is_timed(const struct apus_dp_history *h)
 	return h->any_expires || h->purges ||
 	       (h->options.deadline_ns != 0 && h->options.deadline_ns != APUS_INFINITE_NS);
 }
-/** True if the next `count` entries of a take without conditions are the oldest ones, all with data, and their
- *  ranks follow from their number: nothing is timed, and they are one, or of one generation of one instance. */
+/** True if the next `count` entries of a take without conditions are the oldest ones, all with
+ *  data, and their ranks follow from their number: nothing is timed, and they are one, or of one
+ *  generation of one instance. */
 static inline bool apus_dp_history_is_queue(const struct apus_dp_history *h, uint32_t count)
 {
 	const struct apus_dp_instance *i = h->instances.items;

@@ -45,6 +45,7 @@ dataplane_sources = [
   'reader_shm.c',
   'reader_status.c',
   'sets.c',
+  'shm_broadcast.c',
   'status.c',
   'watch.c',
   'wheel.c',

@@ -358,9 +358,10 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader);
  *  once more. False if no such writer is matched, over the network, or the number is not behind us. */
 bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now);
-/** Admits what lies in the rings of the reader's matches through shared memory, a burst of each, as a poll of its worker
- *  would. A look at each ring if there is nothing. sample_out, unless NULL: the history is empty and the caller takes
- *  whatever comes; a sample that comes alone may then be lent there at once, and true is returned. */
+/** Admits what lies in the rings of the reader's matches through shared memory, a burst of each, as
+ *  a poll of its worker would. A look at each ring if there is nothing. sample_out, unless NULL:
+ *  the history is empty and the caller takes whatever comes; a sample that comes alone may then be
+ *  lent there at once, and true is returned. */
 bool apus_dp_reader_fetch(struct apus_dp_reader *reader, struct apus_sample *sample_out);
 /** Asks again for samples that were refused, after room was made. more: whoever made it comes back for samples that are
  *  there; then rings wait until there is room for several. */
@@ -381,7 +382,8 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out,
 				uint32_t max);
-/** A take without conditions, where that is no more than taking from a queue; 0: it is more, or there is nothing. */
+/** A take without conditions, where that is no more than taking from a queue; 0: it is more, or
+ *  there is nothing. */
 uint32_t apus_dp_reader_take_oldest(struct apus_dp_reader *reader, struct apus_mono now,
 				    struct apus_sample *samples_out, uint32_t max);
 /** True if a read with these would return something. */

@@ -217,7 +217,8 @@ static inline void end_access(struct apus_dp_reader *r, bool take, uint32_t coun
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 
-	/* Not where the limit of loans cut the call short: samples are waiting for some to be returned. */
+	/* Not where the limit of loans cut the call short: samples are waiting for some to be
+	 * returned. */
 	if (count < limit && h->loan_count < h->options.max_loans)
 		lower_event(r);
 	r->has_taken |= take && count;

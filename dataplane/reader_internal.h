@@ -61,8 +61,8 @@ static inline const uint8_t *apus_dp_reader_payload(const struct apus_dp_reader 
 	return l->payload;
 }
 
-/** Fills in all of a lent sample but its payload. Field by field: a compound literal is cleared first, which
- *  takes a quarter of a take. */
+/** Fills in all of a lent sample but its payload. Field by field: a compound literal is cleared
+ *  first, which takes a quarter of a take. */
 static APUS_ALWAYS_INLINE void apus_dp_reader_describe(const struct apus_dp_loan *loan,
 						       struct apus_sample *out)
 {

@@ -35,6 +35,12 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 	return 0;
 }
 
+void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out)
+{
+	apus_shm_ring_reader_init(&end->other, out, &end->page->broadcast, end->ring.capacity,
+				  end->inline_bytes);
+}
+
 /* Marks of the sample in a slot, as its writer has written them. */
 static void read_marks(const struct apus_dp_shm_in *end, uint32_t slot, struct apus_dp_marks *out)
 {
@@ -195,6 +201,23 @@ static bool is_assertion(struct apus_dp_reader_state *s, const struct apus_shm_d
 	return true;
 }
 
+/* Goes on in the other ring. False: there is none, or not at that position. */
+static bool switch_rings(struct apus_dp_shm_in *end, uint64_t position)
+{
+	struct apus_shm_ring_reader next = end->other;
+
+	if (!next.out || (!end->follows && !apus_shm_ring_seek(&next, position))) {
+		end->ring.broken = true;
+		return false;
+	}
+	apus_shm_ring_advance(&end->ring);
+	apus_shm_ring_give(&end->ring);
+	end->other = end->ring;
+	end->ring = next;
+	end->follows = !end->follows;
+	return true;
+}
+
 /* Takes one sample of a reliable writer: it leaves the ring when it has been admitted. */
 static bool take_reliable(struct apus_dp_reader_state *s, struct apus_mono now)
 {
@@ -206,6 +229,8 @@ static bool take_reliable(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_shm_ring_advance(&s->shm->ring);
 		return true;
 	}
+	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH)
+		return switch_rings(s->shm, f.desc.word[3]);
 	if (!understand(s, &f)) {
 		refuse_ring(s);
 		return false;
@@ -334,8 +359,8 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 
 void apus_dp_shm_drain_all(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	/* Not as long as somebody goes on writing. */
-	for (uint32_t n = 0; n < s->shm->ring.capacity;) {
+	/* What both rings hold; not as long as somebody goes on writing. */
+	for (uint32_t n = 0; n < 2 * s->shm->ring.capacity;) {
 		int taken = apus_dp_shm_drain(s, now);
 
 		if (taken == 0)
@@ -363,7 +388,8 @@ static APUS_NOINLINE int fetch_once(struct apus_dp_reader *reader)
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a sample sooner. */
 #define LOOKS 8
 
-/* The reader's only match, if its next sample may pass the history by: nobody else is to hear of it. */
+/* The reader's only match, if its next sample may pass the history by: nobody else is to hear of
+ * it. */
 static struct apus_dp_reader_state *passing(struct apus_dp_reader *r)
 {
 	struct apus_dp_reader_state *s = &r->states[r->order[0]];
@@ -374,7 +400,8 @@ static struct apus_dp_reader_state *passing(struct apus_dp_reader *r)
 	return apus_dp_admit_may_pass(&r->inbox, s->slot) ? s : NULL;
 }
 
-/* Admits and lends the sample at the head of the ring, if it is small and alone: others might displace it. */
+/* Admits and lends the sample at the head of the ring, if it is small and alone: others might
+ * displace it. */
 static bool pass(struct apus_dp_reader_state *s, struct apus_sample *out)
 {
 	struct apus_dp_reader *r = s->reader;

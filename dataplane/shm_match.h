@@ -45,6 +45,7 @@
 
 struct apus_dp_worker;
 struct apus_dp_reader_state;
+struct apus_dp_shm_broadcast;
 
 /** A pool that readers of other processes map has less than so many slots: what a descriptor can name. */
 #define APUS_DP_SHM_SLOTS_MAX (UINT32_C(1) << 24)
@@ -59,10 +60,14 @@ struct apus_dp_reader_state;
 #define APUS_DP_SHM_END 0x10u
 /** The payload is in the ring. There is no slot. */
 #define APUS_DP_SHM_INLINE 0x08u
+/** No sample: the match goes on in its other ring (shm_broadcast.h); the broadcast ring at position
+ *  word 3. */
+#define APUS_DP_SHM_SWITCH 0x04u
 
-/** What both processes may write: the reader's half of the ring, its bell, and the slots that come back. */
+/** What both processes may write: the reader's halves of the rings, its bell, and the slots that
+ *  come back. */
 struct apus_dp_shm_page {
-	struct apus_shm_ring_in ring;
+	struct apus_shm_ring_in ring, broadcast;
 	struct apus_shm_bell bell;
 	apus_shm_word asked, answered; /* is anybody there? The reader copies one into the other */
 	uint8_t pad[112];
@@ -72,8 +77,8 @@ struct apus_dp_shm_page {
 /** Bytes of a page for a pool of so many slots. */
 size_t apus_dp_shm_page_bytes(uint32_t slot_count);
 
-/** Bytes at the start of a slot that are fetched from the other core before they are needed: its head and up to 1 KiB of
- *  the payload. The processor fetches what follows by itself. */
+/** Bytes at the start of a slot that are fetched from the other core before they are needed: its
+ *  head and up to 1 KiB of the payload. The processor fetches what follows by itself. */
 static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)
 {
 	return APUS_LINE_BYTES + (payload_bytes < 1024 ? payload_bytes : 1024);
@@ -97,11 +102,19 @@ struct apus_dp_shm_out {
 	uint64_t asked;            /* the question it has not answered; 0: none */
 	uint64_t questions;        /* so far */
 	uint64_t false_returns;    /* slots that came back and were not the reader's */
+	/* See shm_broadcast.h. */
+	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
+	struct apus_dp_shm_out *next_member;
+	bool is_member, follows;
+	struct apus_shm_ring_writer view; /* of a member: the part of that ring it has to read */
 };
 
 /** The reader's end. */
 struct apus_dp_shm_in {
-	struct apus_shm_ring_reader ring;
+	struct apus_shm_ring_reader ring; /* where the next descriptor comes */
+	struct apus_shm_ring_reader
+		other; /* takes its place at a SWITCH; `out` NULL: there is none */
+	bool follows;  /* `ring` is the writer's broadcast ring */
 	struct apus_dp_shm_page *page;
 	const uint8_t *slots; /* the writer's pool */
 	uint32_t slot_bytes, slot_count;
@@ -119,6 +132,20 @@ struct apus_dp_shm_in {
 int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_shm_ring_out *out,
 			 struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
 			 struct apus_shm_pool *pool, uint32_t quota, int bell_fd);
+/** Rings the reader's eventfd. */
+void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end);
+/** Does so if the reader sleeps; after a ring was published. */
+static inline void apus_dp_shm_out_signal(const struct apus_dp_shm_out *end)
+{
+	if (APUS_UNLIKELY(apus_shm_bell_signal(&end->page->bell)))
+		apus_dp_shm_out_wake(end);
+}
+/** What was put into the end's own ring is there for a reader that sleeps, too. */
+static inline void apus_dp_shm_out_publish(struct apus_dp_shm_out *end)
+{
+	if (apus_shm_ring_publish(&end->ring))
+		apus_dp_shm_out_signal(end);
+}
 /** The reader has let go, or is dead: its slots are free. Under the turn of the writer's worker. */
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end);
 /** Frees private memory; after apus_dp_shm_out_drop(). A zeroed one is allowed. */
@@ -130,6 +157,8 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
 			const uint8_t *slots, size_t slots_bytes, uint32_t slot_bytes,
 			uint32_t slot_count, uint32_t quota);
+/** Its writer has a broadcast ring, of the same sizes as its own. Control, right after init. */
+void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out);
 
 /* ---- reader: reader_shm.c, under the turn ---------------------------------------------------------- */
 

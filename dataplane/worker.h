@@ -247,15 +247,16 @@ static APUS_ALWAYS_INLINE bool apus_dp_worker_try_turn(struct apus_dp_worker *wo
 	uint64_t epoch = atomic_load_explicit(&domain->current, memory_order_acquire);
 	uint64_t free_word = 0;
 
-	/* A look before the exchange keeps waiting threads from taking the line away from the holder.
-	 * Relaxed: the exchange below decides. */
+	/* A look before the exchange keeps waiting threads from taking the line away from the
+	 * holder. Relaxed: the exchange below decides. */
 	if (APUS_UNLIKELY(atomic_load_explicit(&worker->turn.word, memory_order_relaxed) != 0))
 		return false;
 	/* T2: seq_cst, pairs with S3; also acquires what the previous holder released. */
 	if (APUS_UNLIKELY(!atomic_compare_exchange_strong(&worker->turn.word, &free_word, epoch)))
 		return false;
-	/* T3 for all ports at once: seq_cst, pairs with S2, and after T2. What T1 read does not do: control
-	 * may have published and, before T2, found the word free and reclaimed what we adopted last. */
+	/* T3 for all ports at once: seq_cst, pairs with S2, and after T2. What T1 read does not do:
+	 * control may have published and, before T2, found the word free and reclaimed what we
+	 * adopted last. */
 	epoch = atomic_load(&domain->current);
 	/* Relaxed: whether there are pulses; who takes them out acquires (P2). */
 	if (APUS_UNLIKELY(epoch != worker->adopted_epoch ||
@@ -275,8 +276,8 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_take_turn(struct apus_dp_worker *w
 /** Gives the turn up, and nothing else. */
 static inline void apus_dp_worker_release_turn(struct apus_dp_worker *worker)
 {
-	/* Release: what this holder did to the worker's state is visible to the next, which acquires it at
-	 * T2. */
+	/* Release: what this holder did to the worker's state is visible to the next, which
+	 * acquires it at T2. */
 	atomic_store_explicit(&worker->turn.word, 0, memory_order_release);
 }
 

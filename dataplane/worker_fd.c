@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The descriptor of a driven worker: an epoll set of all that such a worker has to be polled for. These are
- * datagrams, samples in rings, timers, and what others tell it (a snapshot to adopt, a listener to call).
+ * The descriptor of a driven worker: an epoll set of all that such a worker has to be polled for.
+ * These are datagrams, samples in rings, timers, and what others tell it (a snapshot to adopt, a
+ * listener to call).
  *
  * Nothing here runs unless somebody has asked for the descriptor. The timer is armed before the turn is given
  * up, so arming happens in the order of the turns. It may stand for an instant that is too early, never for

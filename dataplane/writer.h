@@ -29,6 +29,7 @@
 
 struct apus_dp_worker;
 struct apus_dp_publisher;
+struct apus_dp_shm_broadcast;
 
 /** Fixed parameters of a writer. */
 struct apus_dp_writer_config {
@@ -58,7 +59,8 @@ struct apus_dp_writer_config {
 #define APUS_DP_PROOF_FIRST   ((apus_seq)1 << 18)
 #define APUS_DP_WRONG_ANSWERS 16
 
-/** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured period. */
+/** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured
+ *  period. */
 #define APUS_DP_HB_FIRST_NS (4 * APUS_NS_PER_MS)
 
 /** What an ACKNACK came to (bits). */
@@ -94,8 +96,9 @@ struct apus_dp_writer_counters {
 	struct apus_counter refused_instances;
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
-	struct apus_counter demotions; /* readers demoted */
-	struct apus_counter returns;   /* demoted readers that were heard again */
+	struct apus_counter shm_broadcast; /* samples put once for several readers there */
+	struct apus_counter demotions;     /* readers demoted */
+	struct apus_counter returns;       /* demoted readers that were heard again */
 	struct apus_counter
 		demoted_lost; /* samples removed for room that only demoted readers lacked */
 	struct apus_counter matches_refused; /* matches beyond match_max */
@@ -299,7 +302,8 @@ struct apus_dp_writer {
 	bool refilter;           /* a local reader is not indexed yet: to be derived anew */
 	bool chosen;             /* what is being served goes to chosen destinations only */
 	struct apus_dp_writer_filtering filtering;
-	const uint8_t *inline_list; /* of the adopted snapshot */
+	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
+	const uint8_t *inline_list;              /* of the adopted snapshot */
 	uint32_t inline_bytes;
 	struct apus_shm_reserve
 		match_memory; /* what matches need, and the groupings of `filtering` */
@@ -378,8 +382,8 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer);
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
 
-/** True if the next sample needs nothing done before it is added: the topic has no key, its one instance
- *  is known, and there is room without sending anything first. */
+/** True if the next sample needs nothing done before it is added: the topic has no key, its one
+ *  instance is known, and there is room without sending anything first. */
 static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer)
 {
 	const struct apus_dp_cache *c = &writer->cache;

@@ -7,7 +7,7 @@
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
 #include "dataplane/reader.h"
-#include "dataplane/shm_match.h"
+#include "dataplane/shm_broadcast.h"
 #include "dataplane/writer_internal.h"
 
 #include <string.h>
@@ -93,6 +93,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (m->shm && s->shm != m->shm)
 		m->shm->cursor = m->shm->before = s->acked;
 	s->shm = m->shm;
+	if (s->shm && s->shm->broadcast)
+		w->broadcast = s->shm->broadcast;
 	if (s->local || s->shm)
 		s->awaited = false;
 }
@@ -344,6 +346,9 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
+	/* A follower may have a filter now, or no match. */
+	apus_dp_shm_broadcast_dismiss(writer->broadcast);
+	writer->broadcast = NULL;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	writer->match_count = merge(writer, snap);
 	writer->order = writer->order_new;

@@ -46,8 +46,8 @@ uint32_t apus_dp_writer_slot_behind(const struct apus_dp_writer *w, apus_seq cur
 
 /** Serves readers in shared memory from their cursors. */
 void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now);
-/** Gives the sample that is being added, and will be served at once, to those that have all before it and no
- *  filter. Serving does the rest: the others, and waking. */
+/** Gives the sample that is being added, and will be served at once, to those that have all before
+ *  it and no filter. Serving does the rest: the others, and waking. */
 void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot);
 /** Puts what is said of a new sample where readers in shared memory find it. */
 void apus_dp_writer_mark_slot(struct apus_dp_writer *w, uint32_t slot);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writer's end of matches through shared memory; see shm_match.h. */
-#include "dataplane/shm_match.h"
+#include "dataplane/shm_broadcast.h"
 #include "dataplane/writer_internal.h"
 
 #include <apus/core.h>
@@ -40,6 +40,8 @@ static void slot_back(void *user, uint32_t slot)
 
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end)
 {
+	if (end->is_member)
+		apus_dp_shm_broadcast_leave(end);
 	apus_shm_held_drop(&end->held, slot_back, end->pool);
 }
 
@@ -62,8 +64,8 @@ void apus_dp_writer_mark_slot(struct apus_dp_writer *w, uint32_t slot)
 		       sizeof(w->cache.marks[slot]));
 }
 
-static struct apus_shm_desc describe(const struct apus_dp_shm_out *end,
-				     const struct apus_dp_entry *e, uint32_t slot, bool is_inline)
+static struct apus_shm_desc describe(apus_seq before, const struct apus_dp_entry *e, uint32_t slot,
+				     bool is_inline)
 {
 	uint64_t flags = e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0) |
 			 (is_inline   ? APUS_DP_SHM_INLINE
@@ -73,7 +75,7 @@ static struct apus_shm_desc describe(const struct apus_dp_shm_out *end,
 	if (is_inline)
 		slot = SLOT_NONE;
 
-	return (struct apus_shm_desc){{(uint64_t)e->seq, (uint64_t)end->before,
+	return (struct apus_shm_desc){{(uint64_t)e->seq, (uint64_t)before,
 				       (uint64_t)e->payload_bytes << 32 | flags << 24 | slot,
 				       (uint64_t)e->source.ns}};
 }
@@ -126,15 +128,12 @@ static bool has_slot(struct apus_dp_writer *w, struct apus_dp_shm_out *end, bool
 	return end->held.count < end->quota;
 }
 
-/* What was put into the ring is there for a reader that sleeps, too. */
-static inline void publish(struct apus_dp_shm_out *end)
+void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
 {
 	uint64_t one = 1;
 
-	if (!apus_shm_ring_publish(&end->ring) || !apus_shm_bell_signal(&end->page->bell) ||
-	    end->bell_fd < 0)
-		return;
-	(void)!write(end->bell_fd, &one, sizeof(one));
+	if (end->bell_fd >= 0)
+		(void)!write(end->bell_fd, &one, sizeof(one));
 }
 
 /* Puts one sample of the cache into the reader's ring, its payload with it if it fits. False: no room, and the reader
@@ -145,7 +144,7 @@ static APUS_ALWAYS_INLINE bool push(struct apus_dp_writer *w, struct apus_dp_wri
 	struct apus_dp_shm_out *end = s->shm;
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	bool is_inline = e->payload_bytes <= end->inline_bytes && !e->marked;
-	struct apus_shm_desc desc = describe(end, e, slot, is_inline);
+	struct apus_shm_desc desc = describe(end->before, e, slot, is_inline);
 
 	/* Nothing more is owed to a reader that wrote nonsense; its match is about to end. */
 	if (end->ring.broken)
@@ -174,12 +173,12 @@ static APUS_ALWAYS_INLINE bool push(struct apus_dp_writer *w, struct apus_dp_wri
 /* How far the reader has admitted what it was given. */
 static apus_seq admitted(struct apus_dp_shm_out *end)
 {
-	uint32_t waiting = apus_shm_ring_waiting(&end->ring);
-	const struct apus_shm_ring_writer *r = &end->ring;
+	apus_seq there = end->is_member ? apus_dp_shm_broadcast_admitted(end) : INT64_MAX;
+	apus_seq own = end->cursor;
 
-	if (waiting == 0 || r->broken)
-		return end->cursor;
-	return (apus_seq)apus_shm_ring_oldest(r) - 1;
+	if (apus_shm_ring_waiting(&end->ring) > 0 && !end->ring.broken)
+		own = (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
+	return there < own ? there : own;
 }
 
 /* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
@@ -187,8 +186,6 @@ static apus_seq admitted(struct apus_dp_shm_out *end)
 static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end,
 		     struct apus_mono now)
 {
-	uint64_t one = 1;
-
 	/* Relaxed: a number, and nothing goes with it. */
 	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked) {
 		end->asked_at = now;
@@ -203,8 +200,7 @@ static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end
 		end->asked = ++end->questions;
 	/* Relaxed: as above; the system call orders it before the reader wakes. */
 	apus_shm_store(&end->page->asked, end->asked, relaxed);
-	if (end->bell_fd >= 0)
-		(void)!write(end->bell_fd, &one, sizeof(one));
+	apus_dp_shm_out_wake(end);
 	return false;
 }
 
@@ -329,18 +325,78 @@ static APUS_NOINLINE void advance(struct apus_dp_writer *w, struct apus_dp_write
 		s->shm->cursor = w->sent;
 }
 
+/* Samples between two invitations to the broadcast ring: going there and back costs a cell a
+ * reader. */
+#define INVITE_EVERY 64
+
+static bool is_broadcasting(const struct apus_dp_writer *w)
+{
+	return w->broadcast && w->broadcast->is_followed;
+}
+
+/* Can the sample in a slot, if that is one, go in the broadcast ring? */
+static bool suits_all(const struct apus_dp_writer *w, uint32_t slot)
+{
+	return slot != APUS_SHM_NO_SLOT && !w->cache.entries[slot].marked &&
+	       w->cache.entries[slot].payload_bytes <=
+		       apus_shm_ring_inline_bytes(w->broadcast->ring.cell_words);
+}
+
+/* Gives the followers their next sample, or sends them back to be served one by one. */
+static void broadcast(struct apus_dp_writer *w, uint32_t slot)
+{
+	if (suits_all(w, slot)) {
+		const struct apus_dp_entry *e = &w->cache.entries[slot];
+		struct apus_shm_desc desc = describe(e->seq - 1, e, slot, true);
+
+		if (apus_dp_shm_broadcast_put(w->broadcast, &desc,
+					      apus_dp_cache_payload(&w->cache, slot),
+					      e->payload_bytes)) {
+			apus_counter_add(&w->counters.shm_broadcast, 1);
+			return;
+		}
+	}
+	apus_dp_shm_broadcast_dismiss(w->broadcast);
+}
+
+static bool may_follow(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return s->shm && s->shm->broadcast && !s->shm->is_member && s->reliable && !s->predicate &&
+	       !s->demoted && s->shm->cursor == w->sent && s->shm->before == w->sent;
+}
+
+/* Has those follow that may, if they are not alone there and the ring is not about to be full. */
+static APUS_NOINLINE void invite(struct apus_dp_writer *w)
+{
+	struct apus_dp_shm_broadcast *b = w->broadcast;
+	uint32_t count = 0;
+
+	b->invite_at = w->sent + INVITE_EVERY;
+	for (uint32_t i = 0; i < w->match_count; i++)
+		count += may_follow(w, &w->states[w->order[i]]);
+	if (count + b->is_followed < 2 || !suits_all(w, w->cache.tail) ||
+	    apus_dp_shm_broadcast_room(b) <= b->ring.capacity / 2)
+		return;
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (may_follow(w, &w->states[w->order[i]]))
+			apus_dp_shm_broadcast_join(w->states[w->order[i]].shm);
+}
+
 void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot)
 {
+	if (is_broadcasting(w) && w->broadcast->last == w->last)
+		broadcast(w, slot);
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (s->shm && s->shm->cursor == w->last && !s->predicate && push(w, s, slot))
+		if (s->shm && !s->shm->follows && s->shm->cursor == w->last && !s->predicate &&
+		    push(w, s, slot))
 			s->shm->cursor++;
 	}
 }
 
-/* While a sample travels, what the next one needs is got back from the readers' cores: room in their quotas, and the lines
- * of a slot. */
+/* While a sample travels, what the next one needs is got back from the readers' cores: room in
+ * their quotas, and the lines of a slot. */
 static APUS_NOINLINE void prepare_slot(struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache *c = &w->cache;
@@ -360,6 +416,10 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool pending = false, lends = false;
 
+	while (is_broadcasting(w) && w->broadcast->last < w->sent)
+		broadcast(w, apus_dp_cache_find(&w->cache, w->broadcast->last + 1));
+	if (is_broadcasting(w))
+		apus_dp_shm_broadcast_publish(w->broadcast);
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
@@ -375,7 +435,9 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 	/* Telling a reader waits until what was written for it is in the cache; so all are written to first. */
 	for (uint32_t i = 0; i < w->match_count; i++)
 		if (w->states[w->order[i]].shm)
-			publish(w->states[w->order[i]].shm);
+			apus_dp_shm_out_publish(w->states[w->order[i]].shm);
+	if (w->broadcast && w->sent >= w->broadcast->invite_at)
+		invite(w);
 	if (lends)
 		prepare_slot(w);
 	if (pending && !apus_dp_timer_armed(&w->shm_timer))
@@ -403,9 +465,10 @@ void apus_dp_writer_assert_shm(struct apus_dp_writer_state *s)
 	struct apus_shm_desc desc = {
 		{(uint64_t)end->before, 0, (uint64_t)APUS_DP_SHM_ASSERTION << 24 | SLOT_NONE}};
 
+	apus_dp_shm_broadcast_dismiss(end->broadcast);
 	/* A full ring holds samples, and those say as much. */
 	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
 		return;
 	apus_shm_ring_put(&end->ring, &desc, NULL, 0);
-	publish(end);
+	apus_dp_shm_out_publish(end);
 }

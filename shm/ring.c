@@ -52,6 +52,25 @@ void apus_shm_ring_reader_init(struct apus_shm_ring_reader *ring,
 		.out = out, .in = in, .capacity = capacity, .cell_words = words_for(inline_bytes)};
 }
 
+void apus_shm_ring_add_reader(const struct apus_shm_ring_writer *ring, struct apus_shm_ring_in *in,
+			      struct apus_shm_ring_writer *view_out)
+{
+	*view_out = *ring;
+	view_out->in = in;
+	view_out->head = ring->tail;
+	/* Relaxed: C of the cell that tells the reader orders it before the reader's first
+	 * give(). */
+	apus_shm_store(&in->head, ring->tail, relaxed);
+}
+
+bool apus_shm_ring_seek(struct apus_shm_ring_reader *ring, uint64_t position)
+{
+	if (position < ring->head || position > INT64_MAX)
+		return false;
+	ring->head = ring->given = position;
+	return true;
+}
+
 /* --- the writer's end ---------------------------------------------------------------------------- */
 
 /* Looks at the head again. False: it is nonsense, now and for good. */
@@ -94,8 +113,9 @@ static void put_payload(apus_shm_word *words, const uint8_t *payload, uint32_t b
 	}
 }
 
-/* The reader had a cell's lines last, and the exchange in publish() would wait for them: those of the cell so far ahead of
- * the tail are fetched early. In a burst they are needed sooner, and are asked for further ahead. */
+/* The reader had a cell's lines last, and the exchange in publish() would wait for them: those of
+ * the cell so far ahead of the tail are fetched early. In a burst they are needed sooner, and are
+ * asked for further ahead. */
 #define AHEAD          1
 #define AHEAD_IN_BURST 8
 
@@ -106,7 +126,8 @@ void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_
 
 	if (payload_bytes)
 		put_payload(cell + HEAD_WORDS, payload, payload_bytes);
-	/* Relaxed: C, as above. */
+		/* Relaxed: C, as above. */
+#pragma GCC unroll 4
 	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
 		apus_shm_store(&cell[1 + i], desc->word[i], relaxed);
 	/* Release: C, pairs with the acquire in apus_shm_ring_peek() and _look(). */
@@ -232,6 +253,7 @@ bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring)
 static void copy_cell(const apus_shm_word *cell, struct apus_shm_desc *desc_out)
 {
 	/* Relaxed: ordered by C before, and by H behind. */
+#pragma GCC unroll 4
 	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
 		desc_out->word[i] = apus_shm_load(&cell[1 + i], relaxed);
 }

@@ -102,6 +102,17 @@ void apus_shm_ring_reader_init(struct apus_shm_ring_reader *ring,
 			       const struct apus_shm_ring_out *out, struct apus_shm_ring_in *in,
 			       uint32_t capacity, uint32_t inline_bytes);
 
+/**
+ * Several readers of one ring that pushes back: `in` becomes the half of one more, which begins at
+ * the tail. *view_out is the writer's end for that head; the caller keeps its tail up to date and
+ * overwrites nothing behind any head. The reader must be told the position through another ring,
+ * and then calls apus_shm_ring_seek().
+ */
+void apus_shm_ring_add_reader(const struct apus_shm_ring_writer *ring, struct apus_shm_ring_in *in,
+			      struct apus_shm_ring_writer *view_out);
+/** False, and nothing changes, for a position that this side has passed. */
+bool apus_shm_ring_seek(struct apus_shm_ring_reader *ring, uint64_t position);
+
 /** Bytes of payload that fit into a cell: at least as many as asked for. */
 uint32_t apus_shm_ring_inline_bytes(uint32_t cell_words);
 
@@ -175,9 +186,9 @@ static inline bool apus_shm_ring_exceeds(const struct apus_shm_ring_reader *ring
 }
 
 /**
- * True if there is something to be taken, or was a moment ago: for who polls. What is read next (the
- * cell's second line, the next stamp) is asked for as well, so that it travels with the stamp and not
- * behind it: each trip between two cores takes longer than all the code of a sample.
+ * True if there is something to be taken, or was a moment ago: for who polls. What is read next
+ * (the cell's second line, the next stamp) is asked for as well, so that it travels with the stamp
+ * and not behind it: each trip between two cores takes longer than all the code of a sample.
  */
 static inline bool apus_shm_ring_is_ready(const struct apus_shm_ring_reader *ring)
 {
@@ -187,8 +198,9 @@ static inline bool apus_shm_ring_is_ready(const struct apus_shm_ring_reader *rin
 	return !ring->broken && apus_shm_ring_exceeds(ring, 0);
 }
 
-/** For a reader that has just taken so many descriptors in a row: it is behind, so more are likely to wait, and their
- *  cells are fetched side by side. Not after the first, or a reader that keeps up would take the lines its writer needs next. */
+/** For a reader that has just taken so many descriptors in a row: it is behind, so more are likely
+ *  to wait, and their cells are fetched side by side. Not after the first, or a reader that keeps
+ *  up would take the lines its writer needs next. */
 static inline void apus_shm_ring_read_ahead(const struct apus_shm_ring_reader *ring, uint32_t taken)
 {
 	const uint32_t ahead = 6;

@@ -49,6 +49,10 @@ test('api-loan', executable('test_loan', 'test_loan.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-routes', executable('test_routes', 'test_routes.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 240)
+foreach name : ['broadcast', 'take']
+  test('api-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
+endforeach
 # A sanitizer calls the kernel on its own account.
 if get_option('b_sanitize') == 'none'
   test('api-spin', executable('test_spin', 'test_spin.c', 'allocations.c',

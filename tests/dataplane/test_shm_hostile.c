@@ -7,7 +7,7 @@
  * have everything once and in order, and all slots have to be free at the end. Then a process that stores into a
  * writer's payload, which has to fault.
  */
-#include "dataplane/shm_match.h"
+#include "dataplane/shm_broadcast.h"
 #include "shm/link.h"
 #include "wire_pair.h"
 
@@ -24,6 +24,7 @@
 #include <cmocka.h>
 
 #define CAPACITY 8
+#define INLINE   88
 #define QUOTA    6
 #define ROUNDS   1000
 #define SAMPLES  16
@@ -45,6 +46,8 @@ struct fixture {
 	struct wire_endpoints e[2]; /* both readers are of the first one's writer */
 	struct end ends[2];
 	struct apus_dp_writer_snapshot *snapshot;
+	struct apus_shm_ring_out *broadcast_cells;
+	struct apus_dp_shm_broadcast broadcast;
 	size_t page_bytes;
 	uint64_t matches;
 };
@@ -67,9 +70,10 @@ static void begin(struct fixture *f)
 		o.number = i;
 		wire_endpoints_init(&f->p, &f->e[i], &o);
 	}
+	f->broadcast_cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
 	f->page_bytes = apus_dp_shm_page_bytes(f->e[0].writer->cache.pool.slot_count);
 	for (int i = 0; i < 2; i++) {
-		f->ends[i].cells = shared(apus_shm_ring_bytes(CAPACITY, 0));
+		f->ends[i].cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
 		f->ends[i].page = shared(f->page_bytes);
 	}
 }
@@ -110,23 +114,32 @@ static void publish(struct fixture *f, bool matched)
 	f->snapshot = ws;
 }
 
-static void connect_ends(struct fixture *f)
+/* With payloads in the rings both readers share a broadcast ring, too. */
+static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 {
 	struct apus_shm_pool *pool = &f->e[0].writer->cache.pool;
 
 	for (int i = 0; i < 2; i++) {
 		struct end *end = &f->ends[i];
 
-		memset(end->cells, 0, apus_shm_ring_bytes(CAPACITY, 0));
+		memset(end->cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
 		memset(end->page, 0, f->page_bytes);
-		assert_int_equal(apus_dp_shm_out_init(&end->out, end->cells, end->page, CAPACITY, 0,
-						      pool, QUOTA, -1),
+		assert_int_equal(apus_dp_shm_out_init(&end->out, end->cells, end->page, CAPACITY,
+						      inline_bytes, pool, QUOTA, -1),
 				 0);
-		assert_int_equal(apus_dp_shm_in_init(&end->in, end->cells, end->page, CAPACITY, 0,
-						     pool->segment.base, pool->segment.bytes,
-						     pool->slot_bytes, pool->slot_count, QUOTA),
+		assert_int_equal(apus_dp_shm_in_init(&end->in, end->cells, end->page, CAPACITY,
+						     inline_bytes, pool->segment.base,
+						     pool->segment.bytes, pool->slot_bytes,
+						     pool->slot_count, QUOTA),
 				 0);
+		if (inline_bytes == 0)
+			continue;
+		end->out.broadcast = &f->broadcast;
+		apus_dp_shm_in_add_broadcast(&end->in, f->broadcast_cells);
 	}
+	memset(f->broadcast_cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
+	apus_dp_shm_broadcast_init(&f->broadcast, f->broadcast_cells, CAPACITY, INLINE);
+	f->broadcast.invite_at = f->e[0].writer->sent + 1;
 	publish(f, true);
 }
 
@@ -215,7 +228,7 @@ static void test_scribbling_reader(void **state)
 	for (int round = 0; round < ROUNDS; round++) {
 		int32_t next = 1;
 
-		connect_ends(&f);
+		connect_ends(&f, round % 3 ? INLINE : 0);
 		for (int32_t x = 1; x <= SAMPLES; x++) {
 			assert_int_equal(wire_write(&f.p, &f.e[0], "RED", x, APUS_ALIVE), 0);
 			if (x > round % 8) /* whether the other gets to run or not */
@@ -237,8 +250,10 @@ static void test_scribbling_reader(void **state)
 	kill(scribbler, SIGKILL);
 	assert_int_equal(waitpid(scribbler, NULL, 0), scribbler);
 	assert_true(broken > ROUNDS / 10);
+	assert_true(apus_counter_get(&f.e[0].writer->counters.shm_broadcast) > ROUNDS);
+	munmap(f.broadcast_cells, apus_shm_ring_bytes(CAPACITY, INLINE));
 	for (int i = 0; i < 2; i++) {
-		munmap(f.ends[i].cells, apus_shm_ring_bytes(CAPACITY, 0));
+		munmap(f.ends[i].cells, apus_shm_ring_bytes(CAPACITY, INLINE));
 		munmap(f.ends[i].page, f.page_bytes);
 		wire_endpoints_fini(&f.p, &f.e[i]);
 		free(f.ends[i].snapshot);

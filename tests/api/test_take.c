@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the short ways of a take without conditions (the oldest as from a queue; straight from a
+ * ring) show and count exactly what the walk through the history does.
+ * Method: two readers of one writer through shared memory. One takes without a select, the other
+ * with one that asks for nothing and so is walked. Random writes, disposals, reads, takes and new
+ * writers, with and without a key, keeping all and keeping the last; every result is compared.
+ */
+#include "tick_type.h"
+
+#define STEPS 20000
+#define MOST  5
+
+#define SAME(field) assert_int_equal(a->field, b->field)
+
+static void compare(const struct apus_sample *a, const struct apus_sample *b)
+{
+	SAME(payload_bytes);
+	assert_memory_equal(a->payload, b->payload, a->payload_bytes);
+	assert_memory_equal(&a->info.writer, &b->info.writer, sizeof(a->info.writer));
+	SAME(info.seq);
+	SAME(info.source_time_ns);
+	SAME(info.instance);
+	SAME(info.instance_state);
+	SAME(info.valid_data);
+	SAME(info.read_before);
+	SAME(info.view_new);
+	SAME(info.disposed_generation_count);
+	SAME(info.no_writers_generation_count);
+	SAME(info.sample_rank);
+	SAME(info.generation_rank);
+	SAME(info.absolute_generation_rank);
+	SAME(info.related_seq);
+	SAME(info.filter_generation);
+}
+
+static void access_both(struct apus_reader *r[2], bool take, uint32_t max)
+{
+	static const struct apus_select any;
+	struct apus_sample s[2][MOST];
+	int n[2];
+
+	for (int k = 0; k < 2; k++) {
+		memset(s[k], k, sizeof(s[k])); /* what is not filled in differs */
+		n[k] = (take ? apus_take : apus_read)(r[k], s[k], max, k ? &any : NULL);
+	}
+	assert_in_range(n[0], 0, max);
+	assert_int_equal(n[0], n[1]);
+	for (int i = 0; i < n[0]; i++)
+		compare(&s[0][i], &s[1][i]);
+	for (int k = 0; k < 2; k++)
+		assert_int_equal(apus_return(r[k], s[k], (uint32_t)n[k]), 0);
+}
+
+static void same_counter(const struct apus_stat *stat, void *other)
+{
+	assert_int_equal(stat->value, route_reader_stat(other, stat->name));
+}
+
+/* One writer from its creation to its end; what it wrote last is left to be taken with the next
+ * one's. */
+static void writers_life(const struct route_pair *p, struct apus_reader *r[2], const char *topic,
+			 bool is_keyed)
+{
+	struct apus_writer *w = tick_writer(p, topic, is_keyed);
+
+	for (int k = 0; k < 2; k++)
+		route_match(p, w, 2, r[k], 1);
+	for (uint32_t step = 0; step < STEPS; step++) {
+		struct tick t = {(uint32_t)rand() % 3, step};
+		int what = step == 0 || step == STEPS - 1 ? 0 : step == 1 ? 19 : rand() % 20;
+
+		if (what < 8)
+			assert_int_equal(apus_write(w, &t), 0);
+		else if (what == 8 && is_keyed)
+			assert_int_equal((rand() % 2 ? apus_dispose : apus_unregister)(w, &t), 0);
+		else if (what < 19)
+			access_both(r, what > 9, 1 + (uint32_t)rand() % MOST);
+		else
+			route_poll(p);
+	}
+	route_settle(p);
+	apus_writer_destroy(w);
+	for (int k = 0; k < 2; k++)
+		route_match(p, NULL, 0, r[k], 0);
+}
+
+static void test_as_the_walk(void **state)
+{
+	static const char *const topics[] = {"TakeAll", "TakeAllKeyed", "TakeLast",
+					     "TakeLastKeyed"};
+	struct route_pair p;
+
+	(void)state;
+	route_open(&p, ROUTE_SHM, 9, NULL);
+	for (uint32_t i = 0; i < 4; i++) {
+		struct apus_reader *r[2];
+
+		for (int k = 0; k < 2; k++)
+			r[k] = tick_reader(&p, topics[i], i % 2, i / 2 * 2);
+		for (int life = 0; life < 3; life++)
+			writers_life(&p, r, topics[i], i % 2);
+		apus_visit_reader_stats(r[0], same_counter, r[1]);
+	}
+	route_close(&p);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_as_the_walk)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
