@@ -54,7 +54,8 @@ def _arguments():
     parser.add_argument("--build", default="build", help="build directory (default: build)")
     parser.add_argument("--peers", metavar="DIR",
                         help="build directory of the peers, if another (Apus with a sanitizer)")
-    parser.add_argument("--only", default="", metavar="TEXT", help="cases whose name contains TEXT")
+    parser.add_argument("--only", default="", metavar="TEXT,…",
+                        help="cases whose name contains one of these")
     parser.add_argument("--keep", metavar="DIR", help="keep captures there, a directory a case")
     parser.add_argument("--list", action="store_true", help="print the names and stop")
     parser.add_argument("--jobs", type=int, default=1, metavar="N",
@@ -107,7 +108,8 @@ def main():
         os.makedirs(Paths.keep, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     chosen = [index for index, (name, _, long, _) in enumerate(_cases)
-              if options.only in name and (options.long or not long)]
+              if any(text in name for text in options.only.split(","))
+              and (options.long or not long)]
     if options.list:
         print("\n".join(_cases[index][0] for index in chosen))
         return 0
