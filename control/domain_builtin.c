@@ -192,12 +192,28 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 	apus_ctl_domain_on_alive(p, &message, now);
 }
 
+/* One challenge is short enough to be guessed; see docs/decisions/0014. */
+static bool has_two_proofs(struct apus_participant *p, const struct apus_prefix *prefix)
+{
+	int count = 0;
+
+	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
+		struct apus_guid reader =
+			apus_guid_make(prefix, (struct apus_eid){topics[i].reader});
+
+		count += p->builtin[i].writer &&
+			 apus_dp_writer_has_proof(p->builtin[i].writer, &reader);
+	}
+	return count >= 2;
+}
+
 void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint32_t bytes,
 			      bool proved, struct apus_mono now)
 {
 	struct apus_participant *p = user;
 
-	apus_ctl_discovery_on_evidence(p->discovery, source, bytes, proved, now);
+	apus_ctl_discovery_on_evidence(p->discovery, source, bytes,
+				       proved && has_two_proofs(p, source), now);
 }
 
 /* While the built-in endpoints are being made there is no discovery, and nobody to send to. */

@@ -53,10 +53,12 @@ struct apus_dp_writer_config {
 	bool related_fastdds; /* the related sample is named as Fast DDS does; see wire/message.h */
 };
 
-/** The numbers below serve a writer that asks for proof as challenges; its samples come above. Interop: a
- *  Fast DDS 2.9.1 reader counts through every number it is told to skip, so the range cannot be larger;
- *  guessing is stopped after APUS_DP_WRONG_ANSWERS. */
-#define APUS_DP_PROOF_FIRST   ((apus_seq)1 << 18)
+/** The numbers below serve a writer that asks for proof as challenges; its samples come above.
+ *  Interop: a Fast DDS 2.9.1 reader counts through every number it is told to skip, 0.7 us each, so
+ *  the range is small. Guessing is stopped after APUS_DP_WRONG_ANSWERS, and an address has to
+ *  satisfy two writers. */
+#define APUS_DP_PROOF_BITS    13
+#define APUS_DP_PROOF_FIRST   ((apus_seq)1 << APUS_DP_PROOF_BITS)
 #define APUS_DP_WRONG_ANSWERS 16
 
 /** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured
@@ -435,6 +437,9 @@ static inline bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer
 unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus_guid *reader,
 				const struct apus_wire_acknack *acknack,
 				const struct apus_dp_addr *from, struct apus_mono now);
+
+/** True if the writer asks for proof, and this reader has given it at its present address. */
+bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader);
 
 /** Handles a NACK_FRAG from `reader`; false if no such reader is matched. */
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,

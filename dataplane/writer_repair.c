@@ -32,6 +32,13 @@ struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 	return NULL;
 }
 
+bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader)
+{
+	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
+
+	return writer->config.proof_secret && s && s->reliable && !s->awaited;
+}
+
 /* An answer under way. */
 struct repair {
 	struct apus_mono now;
@@ -190,6 +197,10 @@ static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	}
 	if (a->set.base > w->last + 1) {
 		apus_counter_add(&w->counters.acknacks_forged, 1);
+		/* A guess like any other, or counting down would find the numbers that were
+		 * written. */
+		if (apus_dp_writer_unproved(w, s) && s->wrong_answers < APUS_DP_WRONG_ANSWERS)
+			s->wrong_answers++;
 		return false;
 	}
 	return true;

@@ -153,7 +153,9 @@ static void guessing_ends_soon(void **state)
 	wire_run(&p, APUS_NS_PER_MS);
 	challenge = state_of(&e)->challenge;
 	for (apus_seq guess = 0; guess < APUS_DP_WRONG_ANSWERS; guess++)
-		assert_int_equal(answer(&p, &e, challenge + 2 + guess, 9), APUS_DP_ANSWER_MATCHED);
+		assert_int_equal(
+			answer(&p, &e, (guess % 2 ? challenge : e.writer->last) + 2 + guess, 9),
+			APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(answer(&p, &e, challenge + 1, 9), APUS_DP_ANSWER_MATCHED);
 	assert_true(apus_dp_writer_unproved(e.writer, state_of(&e)));
 	wire_endpoints_fini(&p, &e);

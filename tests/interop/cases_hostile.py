@@ -55,6 +55,7 @@ FORGERIES = [
     ("once", []),
     ("repeated", ["--repeat", "20"]),
     ("insisting", ["--repeat", "20", "--insist"]),
+    ("one-lucky-guess", ["--repeat", "2", "--lucky"]),
     ("hundred-names", ["--participants", "100", "--repeat", "3", "--insist"]),
 ]
 
