@@ -17,6 +17,10 @@
  * returned what it was lent in place delays that: the memory stays mapped, and the match counts against shm.matches.
  * DETACH and REFUSE say if the reader is no more: then nothing is begun anew or counted, discovery tells soon.
  *
+ * A match may end and begin again on one side without the other noticing. So the writer's latest
+ * OFFER or NONE for a pair replaces whatever the reader has of it, and a reader that has neither
+ * asks (WAITS).
+ *
  * All under the participant's lock. Messages are of this user's processes, and still nothing in them is believed
  * unchecked: they can make us map memfds that cannot shrink, bounded in number, and refuse their own matches.
  */
@@ -204,8 +208,9 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	uint32_t lent = w->dp->config.cache.lent_slots, readers = 0;
 	uint32_t quota = lent / p->config.shm_readers;
 
+	/* An ended match may still have slots, unless it never began. */
 	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-		readers += r->is_writer && r->owner == w;
+		readers += r->owner == w && (!r->ended || r->state == APUS_CTL_SHM_READY);
 	quota = quota ? quota : 1;
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
@@ -369,7 +374,7 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 {
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
 		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
-		    r->state != APUS_CTL_SHM_OFFERED || raw->fd_count != 1)
+		    r->state != APUS_CTL_SHM_OFFERED || r->ended || raw->fd_count != 1)
 			continue;
 		r->out.bell_fd = raw->fds[0];
 		raw->fds[0] = -1;
@@ -390,6 +395,16 @@ void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer
 		give_up(p, r, m->no_reader ? APUS_SHM_GONE : told(m));
 		return;
 	}
+}
+
+/* NONE may have been said before the reader knew of the match. */
+void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			   const struct apus_ctl_shm_message *m)
+{
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+
+	if (match && p->shm->network[match->idx] == match->id)
+		say_none(p, peer, &m->writer, &m->reader, p->shm->why[match->idx]);
 }
 
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -505,6 +520,7 @@ static enum apus_ctl_route first_in(struct apus_participant *p, const struct apu
 	r->match_id = match->id;
 	r->state = APUS_CTL_SHM_WAITING;
 	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
+	apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WAITS);
 	return APUS_CTL_ROUTE_PENDING;
 }
 
@@ -569,6 +585,10 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 	int why = APUS_SHM_REFUSED;
 	bool waiting;
 
+	if (r && r->peer == peer && r->match_id == 0) {
+		apus_ctl_shm_free_route(p->shm, r);
+		r = NULL;
+	}
 	if (r && r->state == APUS_CTL_SHM_READY && r->peer == peer && m->offer != r->offer) {
 		struct apus_ctl_match *match;
 
@@ -599,14 +619,32 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 	give_up(p, r, why);
 }
 
-/* NONE and WITHDRAW: nothing will come of it. A match in use goes on until discovery ends it. */
 void apus_ctl_shm_on_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			  const struct apus_ctl_shm_message *m)
 {
 	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
 
-	if (r && r->peer == peer && r->state == APUS_CTL_SHM_WAITING)
-		give_up(p, r, m->kind == APUS_CTL_SHM_WITHDRAW ? APUS_SHM_GONE : told(m));
+	if (!r || r->peer != peer)
+		return;
+	if (r->state == APUS_CTL_SHM_WAITING) {
+		give_up(p, r, told(m));
+		return;
+	}
+	/* What we have accepted was for a match that has ended there. */
+	renew(p, r);
+	if (match)
+		to_network(p, match, told(m));
+}
+
+/* An offer that has not been accepted is void. A match in use goes on until discovery ends it. */
+void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			      const struct apus_ctl_shm_message *m)
+{
+	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
+
+	if (r && r->peer == peer && r->match_id == 0 && r->offer == m->offer)
+		apus_ctl_shm_free_route(p->shm, r);
 }
 
 /* --- ends ---------------------------------------------------------------------------------------- */
@@ -662,6 +700,8 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 	}
 	if (!r->let_go && r->state == APUS_CTL_SHM_READY)
 		return false;
+	if (r->state == APUS_CTL_SHM_OFFERED)
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
 	apus_dp_worker_take_turn(r->owner->worker);
 	apus_dp_shm_out_drop(&r->out);
 	apus_dp_worker_end_turn(r->owner->worker);

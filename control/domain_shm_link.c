@@ -354,8 +354,9 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 		return false;
 	switch (m.kind) {
 	case APUS_CTL_SHM_OFFER: apus_ctl_shm_on_offer(p, c->peer, &m, raw); return true;
-	case APUS_CTL_SHM_NONE:
-	case APUS_CTL_SHM_WITHDRAW: apus_ctl_shm_on_none(p, c->peer, &m); return true;
+	case APUS_CTL_SHM_NONE: apus_ctl_shm_on_none(p, c->peer, &m); return true;
+	case APUS_CTL_SHM_WITHDRAW: apus_ctl_shm_on_withdraw(p, c->peer, &m); return true;
+	case APUS_CTL_SHM_WAITS: apus_ctl_shm_on_waits(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_ACCEPT: apus_ctl_shm_on_accept(p, c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_REFUSE: apus_ctl_shm_on_refuse(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_DETACH: apus_ctl_shm_on_detach(p, c->peer, &m); return true;

@@ -21,7 +21,8 @@ enum apus_ctl_shm_kind {
 	APUS_CTL_SHM_WITHDRAW,
 	APUS_CTL_SHM_ASK, /* of no participant: what do you share? */
 	APUS_CTL_SHM_TOLD,
-	APUS_CTL_SHM_BYE /* the last one of a participant that is destroyed */
+	APUS_CTL_SHM_BYE,  /* the last one of a participant that is destroyed */
+	APUS_CTL_SHM_WAITS /* a reader has a match and no offer */
 };
 
 struct apus_ctl_shm_message {
@@ -160,6 +161,10 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw);
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m);
+void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			   const struct apus_ctl_shm_message *m);
+void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			      const struct apus_ctl_shm_message *m);
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m);
 /** Takes a route out of the list, and frees what it maps. */
