@@ -334,6 +334,7 @@ static const struct named writer_counters[] = {
 	COUNTER(apus_dp_writer_counters, matches_refused, "writer.matches_refused"),
 	COUNTER(apus_dp_writer_counters, shm_displaced, "writer.shm_displaced"),
 	COUNTER(apus_dp_writer_counters, shm_broadcast, "writer.shm_broadcast"),
+	COUNTER(apus_dp_writer_counters, shm_broken, "writer.shm_broken"),
 	COUNTER(apus_dp_writer_counters, demotions, "writer.demotions"),
 	COUNTER(apus_dp_writer_counters, returns, "writer.returns"),
 	COUNTER(apus_dp_writer_counters, demoted_lost, "writer.demoted_lost"),

@@ -164,7 +164,7 @@ static struct apus_ctl_match *match_of(struct apus_participant *p, const struct 
 	return w && r ? apus_ctl_graph_match(p->graph, w, r) : NULL;
 }
 
-/* The other side has begun this match anew, for its lease had run out there and not here: so do we. */
+/* Begins the match anew: the other side has done so, or its ring is broken. */
 static void renew(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
 	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
@@ -719,6 +719,10 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	apus_ctl_shm_serve_all(p);
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
 		next = r->next;
+		/* Relaxed: a flag; nothing is read because of it. */
+		if (!r->ended && atomic_load_explicit(r->is_writer ? &r->out.failed : &r->in.failed,
+						      memory_order_relaxed))
+			renew(p, r);
 		if (r->ended && !r->is_writer && is_looked_at(r) && now.ns + LOOK_NS < next_look.ns)
 			next_look = apus_mono_add(now, LOOK_NS);
 		if (r->state == APUS_CTL_SHM_WAITING && r->match_id && !r->ended) {

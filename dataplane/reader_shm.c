@@ -123,6 +123,17 @@ static void look_back(struct apus_dp_reader_state *s, const struct apus_shm_desc
 	s->shm_hole = s->shm_last && (apus_seq)d->word[1] > s->shm_last;
 }
 
+/* How many samples a reliable writer says it has given up since it was last asked. */
+static uint64_t newly_lost(struct apus_dp_shm_in *end)
+{
+	/* Relaxed: ordered by the stamp of the cell behind the hole. */
+	uint64_t total = apus_shm_load(&end->page->lost, relaxed), before = end->lost;
+
+	if (total > before)
+		end->lost = total;
+	return end->lost - before;
+}
+
 /* Numbers that concerned a best-effort reader and never came. Among them may be some that its filter has rejected; of
  * these the ring knows nothing, but how many descriptors went. */
 static void note_skipped(struct apus_dp_reader_state *s, const struct apus_shm_desc *d,
@@ -135,6 +146,8 @@ static void note_skipped(struct apus_dp_reader_state *s, const struct apus_shm_d
 		if (s->reader->inbox.filter && displaced < lost)
 			lost = displaced ? displaced : 1;
 	}
+	if (s->reliable && (apus_seq)d->word[1] > s->shm_last)
+		lost = newly_lost(s->shm);
 	s->window.lost += lost;
 	s->shm_last = (apus_seq)d->word[0];
 	apus_dp_reader_note_lost(s);
@@ -190,14 +203,23 @@ static void refuse_ring(struct apus_dp_reader_state *s)
 	s->shm->ring.broken = true;
 }
 
+/* The writer has asserted its liveliness so often; each time counts once, from the ring or from the
+ * page. */
+static void note_assertions(struct apus_dp_reader_state *s, uint64_t total, struct apus_mono now)
+{
+	if (total <= s->shm->assertions || s->reader->config.sink)
+		return;
+	s->shm->assertions = total;
+	apus_dp_reader_assert_local(s->reader, s->match_id, now);
+}
+
 /* An assertion of liveliness, if it is one. */
 static bool is_assertion(struct apus_dp_reader_state *s, const struct apus_shm_desc *d,
 			 struct apus_mono now)
 {
 	if (!(d->word[2] >> 24 & APUS_DP_SHM_ASSERTION))
 		return false;
-	if (!s->reader->config.sink)
-		apus_dp_reader_assert_local(s->reader, s->match_id, now);
+	note_assertions(s, d->word[3], now);
 	return true;
 }
 
@@ -262,7 +284,7 @@ static APUS_ALWAYS_INLINE bool take_small(struct apus_dp_reader_state *s,
 	bytes = (uint32_t)(d.word[2] >> 32);
 	if ((d.word[2] >> 24 & 0xff) != APUS_DP_SHM_INLINE || bytes == 0 ||
 	    bytes > end->inline_bytes || bytes > r->config.payload_bytes_max ||
-	    (apus_seq)d.word[0] <= s->shm_last)
+	    (apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last)
 		return false;
 	slot = apus_shm_pool_acquire(&r->pool);
 	apus_shm_ring_payload(&end->ring, apus_dp_reader_slot(r, slot), bytes);
@@ -340,10 +362,10 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 
 	if (s->shm_stalled) {
 		answer(s->shm->page);
+		/* Relaxed: a number, and nothing goes with it. */
+		note_assertions(s, apus_shm_load(&s->shm->page->assertions, relaxed), now);
 		return 0;
 	}
-	if (s->shm->ring.broken)
-		return 0;
 	n = take_run(s, now);
 	while (n < BURST && (s->reliable ? take_reliable(s, now) : take_best_effort(s, now)))
 		apus_shm_ring_read_ahead(&s->shm->ring, (uint32_t)++n);
@@ -352,13 +374,16 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 		if (s->reliable)
 			apus_shm_ring_give(&s->shm->ring);
 	}
-	if (s->shm->ring.broken)
+	/* Relaxed: a flag that control finds sooner or later. */
+	if (s->shm->ring.broken &&
+	    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
 		apus_counter_add(&s->reader->counters.shm_broken, 1);
 	return n;
 }
 
 void apus_dp_shm_drain_all(struct apus_dp_reader_state *s, struct apus_mono now)
 {
+	s->shm->ended = true;
 	/* What both rings hold; not as long as somebody goes on writing. */
 	for (uint32_t n = 0; n < 2 * s->shm->ring.capacity;) {
 		int taken = apus_dp_shm_drain(s, now);

@@ -52,7 +52,7 @@ struct apus_dp_shm_broadcast;
 
 /** Flag of a descriptor beside enum apus_change: the payload is a key. */
 #define APUS_DP_SHM_KEY_ONLY 0x80u
-/** No sample: the writer asserts its liveliness. */
+/** No sample: the writer asserts its liveliness; word 3 counts these. */
 #define APUS_DP_SHM_ASSERTION 0x40u
 /** There are marks in front of the slot. */
 #define APUS_DP_SHM_MARKED 0x20u
@@ -70,7 +70,10 @@ struct apus_dp_shm_page {
 	struct apus_shm_ring_in ring, broadcast;
 	struct apus_shm_bell bell;
 	apus_shm_word asked, answered; /* is anybody there? The reader copies one into the other */
-	uint8_t pad[112];
+	/* Totals of the writer's, which a reader learns though its ring is full. */
+	apus_shm_word assertions; /* of its liveliness */
+	apus_shm_word lost;       /* samples it gave up before they were in the ring */
+	uint8_t pad[96];
 	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(slots of the pool) */
 };
 
@@ -102,6 +105,8 @@ struct apus_dp_shm_out {
 	uint64_t asked;            /* the question it has not answered; 0: none */
 	uint64_t questions;        /* so far */
 	uint64_t false_returns;    /* slots that came back and were not the reader's */
+	uint64_t assertions, lost; /* as in the page */
+	_Atomic bool failed;       /* its ring is broken; set under the turn, for control */
 	/* See shm_broadcast.h. */
 	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
 	struct apus_dp_shm_out *next_member;
@@ -122,6 +127,8 @@ struct apus_dp_shm_in {
 	uint32_t inline_bytes;      /* that fit into a cell of the ring */
 	uint32_t lend_max;          /* slots that may stay with the reader's history */
 	bool ended;                 /* the match has; under the turn */
+	uint64_t assertions, lost;  /* of the page's, those that have been acted on */
+	_Atomic bool failed;        /* as in the writer's end */
 	/* Slots that stay. Changed under the turn; as long as there are any, control leaves the memory mapped. */
 	_Atomic uint32_t lent;
 };

@@ -313,12 +313,19 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
 }
 
-/* True if one more sample of the instance makes KEEP_LAST displace one that has not been sent. */
+/* True if one more sample of the instance makes KEEP_LAST displace its oldest. */
+static bool would_displace(const struct apus_dp_writer *w, uint32_t instance_idx)
+{
+	return w->config.cache.depth &&
+	       w->cache.instances[instance_idx].count >= w->config.cache.depth;
+}
+
+/* The same, if that one has not been sent. */
 static bool would_displace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache_instance *inst = &w->cache.instances[instance_idx];
 
-	return w->sent < w->last && w->config.cache.depth && inst->count >= w->config.cache.depth &&
+	return w->sent < w->last && would_displace(w, instance_idx) &&
 	       w->cache.entries[inst->oldest].seq > w->sent;
 }
 
@@ -363,6 +370,8 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 	if (APUS_UNLIKELY(apus_dp_is_finite(w->config.lifespan_ns)))
 		e->expires_at = apus_dp_writer_expiry(w, change->source, now);
 	w->written_bytes += change->payload_bytes + apus_dp_writer_overhead(w, alone);
+	if (APUS_UNLIKELY(w->shm_behind) && would_displace(w, instance_idx))
+		apus_dp_writer_lose_shm(w, w->cache.instances[instance_idx].oldest);
 	displaced = apus_dp_cache_add(&w->cache, slot, e);
 	if (APUS_UNLIKELY(w->config.directed))
 		apus_dp_writer_direct(w, slot, change->to);
@@ -477,7 +486,7 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 			continue;
 		}
 		if (s->shm) {
-			apus_dp_writer_assert_shm(s);
+			apus_dp_writer_assert_shm(w, s);
 			continue;
 		}
 		apus_dp_writer_cover(w, s, last);

@@ -99,6 +99,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
 	struct apus_counter shm_broadcast; /* samples put once for several readers there */
+	struct apus_counter shm_broken;    /* rings given up: their reader wrote nonsense */
 	struct apus_counter demotions;     /* readers demoted */
 	struct apus_counter returns;       /* demoted readers that were heard again */
 	struct apus_counter
@@ -302,6 +303,7 @@ struct apus_dp_writer {
 	uint32_t filtered_count; /* states with a predicate */
 	uint32_t indexed_count;  /* states that are indexed */
 	bool refilter;           /* a local reader is not indexed yet: to be derived anew */
+	bool shm_behind;         /* some ring has had no room for all that was served */
 	bool chosen;             /* what is being served goes to chosen destinations only */
 	struct apus_dp_writer_filtering filtering;
 	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */

@@ -55,7 +55,10 @@ void apus_dp_writer_mark_slot(struct apus_dp_writer *w, uint32_t slot);
  *  it writes, so not at each write. */
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
 /** Tells one that the writer is alive. */
-void apus_dp_writer_assert_shm(struct apus_dp_writer_state *state);
+void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
+/** A sample that was served is about to be given up: those whose ring had no room for it have lost
+ *  it. */
+void apus_dp_writer_lose_shm(struct apus_dp_writer *w, uint32_t slot);
 /** The timer's function. */
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
 

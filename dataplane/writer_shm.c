@@ -321,8 +321,10 @@ static APUS_NOINLINE void advance(struct apus_dp_writer *w, struct apus_dp_write
 			return;
 		s->shm->cursor = seq;
 	}
-	if (push_ends(w, s, w->sent + 1))
-		s->shm->cursor = w->sent;
+	if (!push_ends(w, s, w->sent + 1))
+		return;
+	reach(s->shm, w->sent + 1);
+	s->shm->cursor = w->sent;
 }
 
 /* Samples between two invitations to the broadcast ring: going there and back costs a cell a
@@ -414,7 +416,7 @@ static APUS_NOINLINE void prepare_slot(struct apus_dp_writer *w)
 
 void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
-	bool pending = false, lends = false;
+	bool pending = false, lends = false, behind = false;
 
 	while (is_broadcasting(w) && w->broadcast->last < w->sent)
 		broadcast(w, apus_dp_cache_find(&w->cache, w->broadcast->last + 1));
@@ -425,8 +427,14 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 
 		if (!s->shm)
 			continue;
-		if (s->shm->cursor < w->sent)
+		if (s->shm->cursor < w->sent) {
 			advance(w, s);
+			behind |= s->shm->cursor < w->sent;
+		}
+		/* Relaxed: a flag that control finds sooner or later. */
+		if (APUS_UNLIKELY(s->shm->ring.broken) &&
+		    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
+			apus_counter_add(&w->counters.shm_broken, 1);
 		if (!s->reliable)
 			s->acked = s->shm->cursor;
 		pending |= s->acked < w->sent;
@@ -438,6 +446,7 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 			apus_dp_shm_out_publish(w->states[w->order[i]].shm);
 	if (w->broadcast && w->sent >= w->broadcast->invite_at)
 		invite(w);
+	w->shm_behind = behind;
 	if (lends)
 		prepare_slot(w);
 	if (pending && !apus_dp_timer_armed(&w->shm_timer))
@@ -459,14 +468,31 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		now);
 }
 
-void apus_dp_writer_assert_shm(struct apus_dp_writer_state *s)
+void apus_dp_writer_lose_shm(struct apus_dp_writer *w, uint32_t slot)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_shm_out *end = w->states[w->order[i]].shm;
+
+		if (end && end->cursor < w->cache.entries[slot].seq &&
+		    !apus_dp_writer_is_rejected(w, slot, w->order[i]))
+			/* Relaxed: the stamp of the cell behind the hole orders it. */
+			apus_shm_store(&end->page->lost, ++end->lost, relaxed);
+	}
+}
+
+void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	struct apus_shm_desc desc = {
-		{(uint64_t)end->before, 0, (uint64_t)APUS_DP_SHM_ASSERTION << 24 | SLOT_NONE}};
+	struct apus_shm_desc desc = {{(uint64_t)end->before, 0,
+				      (uint64_t)APUS_DP_SHM_ASSERTION << 24 | SLOT_NONE,
+				      ++end->assertions}};
 
+	/* Relaxed: a number; the system call orders it before the reader wakes. */
+	apus_shm_store(&end->page->assertions, end->assertions, relaxed);
+	/* One that has no room sleeps without its bell up. */
+	if (s->acked < w->sent)
+		apus_dp_shm_out_wake(end);
 	apus_dp_shm_broadcast_dismiss(end->broadcast);
-	/* A full ring holds samples, and those say as much. */
 	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
 		return;
 	apus_shm_ring_put(&end->ring, &desc, NULL, 0);

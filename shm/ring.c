@@ -245,9 +245,10 @@ uint64_t apus_shm_ring_oldest(const struct apus_shm_ring_writer *ring)
 
 bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring)
 {
-	/* Seq_cst: T; a sleeper looks once more behind its flag (bell.h). What was put and not published yet may
-	 * have been taken already: then it is not equal, either, and the sleeper looks again. */
-	return apus_shm_load(&ring->out->tail, seq_cst) != ring->head;
+	/* Seq_cst: T; a sleeper looks once more behind its flag (bell.h). The head may be ahead of
+	 * it, and a tail without a cell is forged: neither keeps anybody awake. */
+	return apus_shm_load(&ring->out->tail, seq_cst) > ring->head &&
+	       apus_shm_ring_exceeds(ring, 0);
 }
 
 static void copy_cell(const apus_shm_word *cell, struct apus_shm_desc *desc_out)
