@@ -82,6 +82,9 @@ static void end_state(struct apus_dp_reader *r, uint32_t idx, struct apus_mono n
 	/* A writer that has left, or was killed, had published what is in the ring. */
 	if (s->shm)
 		apus_dp_shm_drain_all(s, now);
+	/* What was refused will not be offered again. */
+	if (s->reliable && r->inbox.counters.rejected)
+		s->window.lost += s->refused ? 1 : apus_dp_window_refused_count(&s->window);
 	apus_dp_reader_drop_held(s);
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;

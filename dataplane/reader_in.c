@@ -107,9 +107,21 @@ static bool wants_wall(const struct apus_dp_reader_state *s)
 	       inbox->options.lifespan_ns != APUS_INFINITE_NS || inbox->options.history.by_source;
 }
 
-/* Were numbers lost between the last one admitted and this one? */
-static bool has_lost(const struct apus_dp_reader_state *s, apus_seq seq)
+/* A GAP inside a set: unless the reader has asked to be spared samples, one of the set is gone. */
+static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus_dp_incoming *in)
 {
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
+
+	return in->marks.coherent_seq != 0 && in->marks.coherent_seq != in->seq &&
+	       in->seq != s->last_admitted + 1 && inbox->filter_generation == 0 &&
+	       inbox->options.separation_ns <= 0;
+}
+
+/* Were numbers lost between the last one admitted and this one? */
+static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_incoming *in)
+{
+	apus_seq seq = in->seq;
+
 	if (s->damaged)
 		return true;
 	if (s->last_admitted == 0)
@@ -118,6 +130,8 @@ static bool has_lost(const struct apus_dp_reader_state *s, apus_seq seq)
 		return s->shm_hole;
 	if (s->local)
 		return seq != s->last_admitted + 1;
+	if (lacks_member(s, in))
+		return true;
 	/* A count that has run full (a forged jump does that) tells nothing any more. */
 	if (s->window.lost == UINT64_MAX && seq != s->last_admitted + 1)
 		return true;
@@ -152,8 +166,8 @@ static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 		return APUS_DP_IGNORED;
 	/* A marker behind a set that waits for its group waits with it. */
 	waits = inbox->sets[s->slot].ended;
-	if (!apus_dp_inbox_end_set(inbox, s->slot, has_lost(s, in->seq), now, &available) &&
-	    waits && s->reliable)
+	if (!apus_dp_inbox_end_set(inbox, s->slot, has_lost(s, in), now, &available) && waits &&
+	    s->reliable)
 		return APUS_DP_REFUSED;
 	note_admitted(s, in->seq);
 	if (available)
@@ -223,7 +237,7 @@ static enum apus_dp_admit_result to_inbox(struct apus_dp_reader_state *s,
 		.source_time = in->source,
 		.marks = in->marks,
 		.publisher = s->publisher,
-		.lost = has_lost(s, in->seq),
+		.lost = has_lost(s, in),
 		.payload = in->payload,
 		.payload_bytes = in->payload_bytes,
 	};

@@ -435,6 +435,15 @@ bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq)
 	return first;
 }
 
+uint32_t apus_dp_window_refused_count(const struct apus_dp_window *w)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; w->started && i < APUS_DP_WINDOW_WORDS; i++)
+		count += (uint32_t)__builtin_popcountll(w->bits->refused[i]);
+	return count;
+}
+
 bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq)
 {
 	return w->started && in_window(w, seq) && bit_test(w->bits->refused, seq);

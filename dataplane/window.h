@@ -162,6 +162,8 @@ void apus_dp_window_excuse(struct apus_dp_window *w);
 
 /** True if refuse() has been called for this number and it is still missing. */
 bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq);
+/** Of how many numbers that is true. */
+uint32_t apus_dp_window_refused_count(const struct apus_dp_window *w);
 
 /** True if `next` is held: deliver it, then call done() or refuse(). After anything that can advance:
  *  done(), a GAP, a HEARTBEAT. */

@@ -81,7 +81,7 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 	rc = APUS_ENOMEM;
 	if (config->publisher) {
 		for (w->marker_max = APUS_DP_MARKER_MIN;
-		     w->marker_max <= config->cache.max_samples;)
+		     w->marker_max < 2 * config->cache.max_samples;)
 			w->marker_max *= 2;
 		w->markers = apus_fresh_alloc(w->marker_max, sizeof(*w->markers));
 		if (!w->markers)

@@ -258,13 +258,13 @@ struct apus_dp_writer_filtering {
 	uint64_t local_judged; /* samples that indexed readers were chosen for */
 };
 
-/** Ends of coherent sets that are kept for repair, at least: as many as there may be samples, so that the end of
- *  each set that is still held is. */
+/** Room for ends of coherent sets, at least; twice as much as for samples. */
 #define APUS_DP_MARKER_MIN 16
 
 /** The end of a coherent set: a change without data (group.h). */
 struct apus_dp_marker {
-	apus_seq seq; /* 0 = none */
+	apus_seq seq;
+	apus_seq first; /* of its set; 0: the writer has no part in it */
 	struct apus_wall source;
 	struct apus_dp_marks marks;
 };
@@ -331,7 +331,7 @@ struct apus_dp_writer {
 
 	/* As a member of its publisher: writer_group.c. */
 	apus_seq set_first;             /* first number in the publisher's present set; 0 = none */
-	uint64_t marker_count;          /* ever made; the next one's place in the ring */
+	uint32_t marker_count;          /* kept; not 0 once there has been one */
 	uint32_t marker_max;            /* a power of 2 */
 	struct apus_dp_marker *markers; /* marker_max; NULL without a publisher */
 

@@ -3,10 +3,10 @@
  * A writer as a member of its publisher: coherent sets, numbers in the group's count, suspension. What goes
  * onto the wire is in group.h.
  *
- * The end of a set is a change with a number of its own but without data, so it has no place in the history,
- * where it would displace a sample. The last marker_max ends are kept aside and repaired from there, which are those
- * of all sets that have a sample in the history; of an older one a reader that still asks gets a GAP, and takes whatever
- * follows for the end of the set.
+ * The end of a set is a change with a number of its own but without data, so it has no place in the
+ * history, where it would displace a sample. Ends are kept aside, in order, and repaired from
+ * there. When that array is full those are forgotten that nobody needs; a reader that still asks
+ * for one gets a GAP, and takes whatever follows for the end of the set.
  */
 #include "dataplane/group.h"
 #include "dataplane/worker.h"
@@ -41,30 +41,24 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 
 /* --- ends of sets -------------------------------------------------------------------------------- */
 
-static struct apus_dp_marker *marker_at(const struct apus_dp_writer *w, uint64_t number)
-{
-	return &w->markers[number & (w->marker_max - 1)];
-}
-
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to)
 {
-	uint64_t end = w->marker_count;
-	uint64_t begin = end > w->marker_max ? end - w->marker_max : 0;
+	uint32_t begin = 0, end = w->marker_count;
 	const struct apus_dp_marker *m;
 
-	/* Numbers rise along the ring, and mostly the newest is asked for. */
-	if (end == begin || marker_at(w, end - 1)->seq < from)
+	/* Numbers rise along the array, and mostly the newest is asked for. */
+	if (end == begin || w->markers[end - 1].seq < from)
 		return NULL;
 	while (begin < end) {
-		uint64_t middle = begin + (end - begin) / 2;
+		uint32_t middle = begin + (end - begin) / 2;
 
-		if (marker_at(w, middle)->seq < from)
+		if (w->markers[middle].seq < from)
 			begin = middle + 1;
 		else
 			end = middle;
 	}
-	m = marker_at(w, begin);
+	m = &w->markers[begin];
 	return m->seq <= to ? m : NULL;
 }
 
@@ -79,23 +73,52 @@ void apus_dp_writer_put_marker(struct apus_dp_writer *w, const struct apus_dp_ma
 	apus_dp_out_data(&w->worker->out, to, dest, marker->source, &d);
 }
 
+/* Frees at least a quarter of a full array, if all has been sent. What stays: the ends of sets that
+ * have a sample in the history (half at most), the oldest that a reader may be withholding samples
+ * for, and the newest (an eighth each). */
+static void forget_markers(struct apus_dp_writer *w)
+{
+	const struct apus_dp_entry *entries = w->cache.entries;
+	uint32_t slot = w->cache.head, kept = 0, awaited = 0, eighth = w->marker_max / 8;
+
+	for (uint32_t i = 0; i < w->marker_count; i++) {
+		const struct apus_dp_marker *m = &w->markers[i];
+		bool stays = m->seq > w->sent || i + eighth >= w->marker_count;
+
+		for (; slot != APUS_SHM_NO_SLOT && entries[slot].seq < m->seq;
+		     slot = entries[slot].next)
+			stays |= m->first && entries[slot].seq >= m->first;
+		if (stays || (m->first && m->seq > w->min_acked && awaited++ < eighth))
+			w->markers[kept++] = *m;
+	}
+	w->marker_count = kept;
+}
+
+static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
+{
+	forget_markers(w);
+	if (w->marker_count <= w->marker_max - w->marker_max / 4)
+		return;
+	apus_dp_writer_serve(w, now); /* many were never sent: none of those is given up */
+	forget_markers(w);
+}
+
 /* Ends the writer's part of a set. The marker is held or sent like a sample. */
 static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct apus_wall source,
 		    struct apus_mono now)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
-	struct apus_dp_marker *m = marker_at(w, w->marker_count);
 
-	if (m->seq > w->sent)
-		apus_dp_writer_serve(w, now); /* the oldest was never sent: nothing is given up */
-	*m = (struct apus_dp_marker){
+	if (w->marker_count == w->marker_max)
+		make_marker_room(w, now);
+	w->markers[w->marker_count++] = (struct apus_dp_marker){
 		.seq = ++w->last,
+		.first = w->set_first,
 		.source = source,
 		.marks = {.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
 			  .group_coherent_seq = group_coherent,
 			  .group_seq = counts(g) ? ++g->group_seq : 0},
 	};
-	w->marker_count++;
 	w->set_first = 0;
 	apus_dp_writer_release(w, now);
 }

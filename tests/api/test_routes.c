@@ -639,6 +639,87 @@ static void coherent_topic(struct run *c)
 	statuses(c, 0);
 }
 
+/* One set: a sample of each instance from `first` to `last`. */
+static void write_set(struct run *c, struct apus_writer *w, uint32_t first, uint32_t last,
+		      int32_t x)
+{
+	assert_int_equal(apus_publisher_begin_coherent(c->publisher), 0);
+	for (uint32_t id = first; id <= last; id++)
+		write_all(c, w, id, x, x);
+	assert_int_equal(apus_publisher_end_coherent(c->publisher), 0);
+}
+
+/* A late joiner after a set of three instances, and 200 sets of one. */
+static void coherent_past(struct run *c, uint32_t rewritten)
+{
+	struct apus_writer *w;
+
+	groups(c, APUS_SCOPE_TOPIC, false);
+	c->wq.durability = c->rq.durability = APUS_TRANSIENT_LOCAL;
+	c->wq.history = APUS_KEEP_LAST;
+	w = writer(c);
+	write_set(c, w, 1, 3, 0);
+	for (int32_t x = 1; x <= 200; x++)
+		write_set(c, w, rewritten, rewritten, x);
+	reader(c);
+	matched(c);
+	take(c, c->r[0]);
+}
+
+static void coherent_old(struct run *c)
+{
+	coherent_past(c, 4);
+}
+
+static void coherent_displaced(struct run *c)
+{
+	coherent_past(c, 2);
+}
+
+/* A reader that has room for two, and has refused the third. */
+static struct apus_writer *overfill(struct run *c)
+{
+	struct apus_writer *w = writer(c);
+
+	c->rq.max_samples = c->rq.max_samples_per_instance = 2;
+	reader(c);
+	matched(c);
+	write_all(c, w, 1, 1, 3);
+	settle(c);
+	return w;
+}
+
+static void refused_and_gone(struct run *c)
+{
+	overfill(c);
+	destroy_writer(c, 0);
+	route_match(&c->p, NULL, 0, c->r[0], 0);
+	statuses(c, 0);
+}
+
+/* The lease has lapsed; an assertion revives the writer though its samples wait. */
+static void full_and_asserted(struct run *c)
+{
+	struct apus_liveliness_status status;
+	struct apus_writer *w;
+
+	c->wq.liveliness = APUS_MANUAL_BY_TOPIC;
+	c->wq.lease_ns = 100 * MSEC;
+	w = overfill(c);
+	for (uint32_t alive = 0; alive < 2; alive++) {
+		int64_t end = route_now() + 5 * SEC;
+
+		do {
+			if (alive)
+				assert_int_equal(apus_writer_assert_liveliness(w), 0);
+			route_poll(&c->p);
+			assert_true(apus_reader_liveliness_status(c->r[0], &c->seen[0], &status) >=
+				    0);
+		} while (status.alive != alive && route_now() < end);
+		say(c, " alive %u;", status.alive);
+	}
+}
+
 static void coherent_filtered(struct run *c)
 {
 	struct apus_writer *w;

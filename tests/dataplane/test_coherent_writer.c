@@ -195,11 +195,11 @@ static void test_refusals(void **state)
 }
 
 /* The reader asks for the first two numbers. */
-static void ask_for_two(void)
+static void ask_for_two(apus_seq base)
 {
 	static uint32_t count = 1000;
 	struct apus_wire_acknack a = {
-		.set = {.base = 1, .num_bits = 2, .bitmap = {UINT32_C(0xc0000000)}},
+		.set = {.base = base, .num_bits = 2, .bitmap = {UINT32_C(0xc0000000)}},
 		.count = count++,
 		.final = true};
 
@@ -232,14 +232,14 @@ static void test_repair(void **state)
 	write_one(0);
 	end();
 	compare(expected, 2);
-	ask_for_two();
+	ask_for_two(1);
 	compare(expected, 2);
 	write_sets(63);
 	begin();
 	assert_int_equal(wire_write(&pair, &ends[0], "RED", 1, APUS_ALIVE), APUS_EAGAIN);
 	end();
 	seen_count = 0;
-	ask_for_two();
+	ask_for_two(1);
 	compare(expected, 2);
 	close_writers();
 }
@@ -253,7 +253,7 @@ static void test_old_ends_become_gaps(void **state)
 	open_keeping(APUS_SCOPE_TOPIC, false);
 	write_sets(1 + ends[0].writer->marker_max);
 	gaps = apus_counter_get(&ends[0].writer->counters.gaps);
-	ask_for_two();
+	ask_for_two(1 + ends[0].writer->marker_max); /* neither among the oldest nor the newest */
 	compare(NULL, 0);
 	assert_int_equal(apus_counter_get(&ends[0].writer->counters.gaps), gaps + 1);
 	close_writers();

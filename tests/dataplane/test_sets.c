@@ -259,6 +259,7 @@ static void order_is_restored_first(void **state)
 	say(0, 3, "BLUE", 0, 1, 0, 0);
 	say(0, 3, "BLUE", 0, 1, 0, 0);
 	NOTHING(0);
+	reader[0]->inbox.filter_generation = 1;
 	send_gap(0, 2, 3); /* filtered out by the writer */
 	EXPECT(0, 1, 3);
 	close_readers();
@@ -308,6 +309,7 @@ static void best_effort_drops_what_loss_has_torn(void **state)
 	say(0, 13, NULL, 0, END, 0, 0);
 	NOTHING(0);
 	say(0, 14, "RED", 0, 14, 0, 0);
+	reader[0]->inbox.filter_generation = 1;
 	send_gap(0, 15, 17); /* left out, not lost */
 	say(0, 17, "RED", 0, 14, 0, 0);
 	say(0, 18, NULL, 0, END, 0, 0);

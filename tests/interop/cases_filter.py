@@ -6,7 +6,7 @@ import os
 import checks
 from lib import capture
 from lib.runner import case, equal, expect
-from lib.world import VENDOR, World
+from lib.world import VENDOR, Paths, World
 
 FILTER = "color = %0 AND x BETWEEN %1 AND %2"
 PARAMS = ("'RED'", "4", "9")
@@ -226,9 +226,11 @@ def best_effort_readers(reliable):
         checks.traffic_is_clean(world, path)
         expect(len(counted) == 1, f"readers of Square: {counted}")
         equal(counted[0]["status.lost"], 0, "lost")
-        expect(counted[0]["reader.gaps"] >= 1, "no GAP came to our reader")
+        # Shared memory needs none.
+        expect(Paths.shm or counted[0]["reader.gaps"] >= 1, "no GAP came to our reader")
         # The two have a GAP in front of 41 and one in front of 200 each.
-        expect(capture.count_kind(path, capture.GAP, VENDOR["apus"]) >= 4, "GAPs are missing")
+        expect(capture.count_kind(path, capture.GAP, VENDOR["apus"]) >= (2 if Paths.shm else 4),
+               "GAPs are missing")
 
 
 @case("filter/best-effort-readers")

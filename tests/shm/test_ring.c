@@ -263,7 +263,10 @@ static void test_displaces_what_was_put(void **state)
 		assert_int_equal(d.word[0], i);
 	}
 	assert_int_equal(claim(&p->reader, &d, &lost), APUS_SHM_NOTHING);
+	assert_false(apus_shm_ring_has_more(&p->reader)); /* it may sleep, ahead of the tail */
 	assert_true(apus_shm_ring_publish(&p->writer));
+	assert_false(apus_shm_ring_has_more(&p->reader));
+	atomic_store(&p->out->tail, 100 * CAPACITY);
 	assert_false(apus_shm_ring_has_more(&p->reader));
 }
 

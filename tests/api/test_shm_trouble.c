@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a match through shared memory recovers from trouble, and accounts for every sample.
+ * Method: two participants on driven workers. Partitions change faster than discovery tells; a
+ * ring's head is overwritten; a reader falls behind ring and history; a writer leaves with its ring
+ * full.
+ */
+#include "block_type.h"
+#include "control/shm_internal.h"
+#include "route_pair.h"
+
+static struct route_pair pair;
+static struct apus_writer *writer;
+static struct apus_reader *reader;
+static struct apus_qos writer_qos;
+static const struct block sample;
+
+/* The writer keeps the last, the reader all of 256. *state: shm.readers, or NULL. */
+static int set_up(void **state)
+{
+	const char *const settings[] = {"shm.readers", *state ? *state : "8", NULL};
+	struct apus_endpoint_options o = {
+		.topic = "Trouble", .type = &block_type, .qos = &writer_qos};
+	struct apus_qos q;
+
+	route_open(&pair, ROUTE_SHM, 11, settings);
+	apus_qos_writer_default(&writer_qos);
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	apus_qos_reader_default(&q);
+	q.reliability = APUS_RELIABLE;
+	q.history = APUS_KEEP_ALL;
+	q.max_samples = q.max_samples_per_instance = 256;
+	o.qos = &q;
+	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	route_match(&pair, writer, 1, reader, 1);
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	route_close(&pair);
+	return 0;
+}
+
+static void write_some(int count)
+{
+	while (count-- > 0)
+		assert_int_equal(apus_write(writer, &sample), 0);
+}
+
+static int take_all(void)
+{
+	struct apus_sample s;
+	int count = 0;
+
+	route_settle(&pair);
+	while (apus_take(reader, &s, 1, NULL) == 1) {
+		count += s.info.valid_data;
+		assert_int_equal(apus_return(reader, &s, 1), 0);
+	}
+	return count;
+}
+
+static void await_flow(void)
+{
+	int64_t end = route_now() + 20 * SEC;
+
+	take_all();
+	do {
+		assert_true(route_now() < end);
+		write_some(1);
+	} while (take_all() == 0);
+}
+
+static void test_partitions_flip(void **state)
+{
+	static const char *const elsewhere = "elsewhere";
+
+	(void)state;
+	writer_qos.partitions = &elsewhere;
+	for (uint32_t round = 0; round < 12; round++) {
+		for (uint32_t i = 1; i <= 2 * (1 + round % 3); i++) {
+			writer_qos.partition_count = i % 2;
+			assert_int_equal(apus_writer_set_qos(writer, &writer_qos, NULL), 0);
+		}
+		await_flow();
+	}
+}
+
+static void test_broken_ring_is_replaced(void **state)
+{
+	(void)state;
+	write_some(1);
+	assert_int_equal(take_all(), 1);
+	pthread_mutex_lock(&pair.r->lock);
+	pair.r->shm->routes->in.page->ring.head = UINT64_MAX;
+	pthread_mutex_unlock(&pair.r->lock);
+	write_some(1);
+	assert_int_equal(apus_writer_wait_acked(writer, 20 * SEC), 0);
+	await_flow();
+	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
+}
+
+static void test_displaced_is_lost(void **state)
+{
+	struct apus_observer seen = {0};
+	struct apus_lost_status lost;
+	int taken;
+
+	(void)state;
+	write_some(1000);
+	taken = take_all();
+	assert_true(apus_reader_lost_status(reader, &seen, &lost) >= 0);
+	assert_in_range(taken, 1, 999);
+	assert_int_equal(lost.total, 1000 - taken);
+}
+
+static void test_writer_leaves_a_full_ring(void **state)
+{
+	(void)state;
+	await_flow();
+	write_some(120);
+	apus_writer_destroy(writer);
+	/* Nobody polls: control has the ring drained as the match ends. */
+	for (int i = 0; i < 20000 && apus_reader_matched(reader); i++)
+		usleep(1000);
+	assert_int_equal(take_all(), 120);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_partitions_flip, set_up, tear_down),
+		cmocka_unit_test_prestate_setup_teardown(test_partitions_flip, set_up, tear_down,
+							 "1"),
+		cmocka_unit_test_setup_teardown(test_broken_ring_is_replaced, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_displaced_is_lost, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_writer_leaves_a_full_ring, set_up, tear_down),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
