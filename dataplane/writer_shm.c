@@ -374,6 +374,8 @@ static APUS_NOINLINE void invite(struct apus_dp_writer *w)
 	uint32_t count = 0;
 
 	b->invite_at = w->sent + INVITE_EVERY;
+	if (b->members && !b->is_followed)
+		(void)apus_dp_shm_broadcast_room(b); /* finds those that have gone back */
 	for (uint32_t i = 0; i < w->match_count; i++)
 		count += may_follow(w, &w->states[w->order[i]]);
 	if (count + b->is_followed < 2 || !suits_all(w, w->cache.tail) ||
