@@ -192,19 +192,32 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 	apus_ctl_domain_on_alive(p, &message, now);
 }
 
-/* One challenge is short enough to be guessed; see docs/decisions/0014. */
-static bool has_two_proofs(struct apus_participant *p, const struct apus_prefix *prefix)
+/* An address has to answer challenges of PROOF_BITS together (docs/decisions/0014). Interop: a Fast
+ * DDS 2.9.1 reader counts through every number it is told to skip, 0.7 us each, so two short ones
+ * cost it far less than a long one. */
+#define PROOF_BITS       18
+#define SHORT_PROOF_BITS 13
+
+/* Whom a Discovery Server tells of, only the writer of liveliness speaks to. */
+static uint8_t proof_bits(const struct apus_participant *p, uint32_t eid)
 {
-	int count = 0;
+	return p->config.server_count && eid == topics[APUS_CTL_MESSAGE].writer ? PROOF_BITS
+										: SHORT_PROOF_BITS;
+}
+
+static bool has_proved(struct apus_participant *p, const struct apus_prefix *prefix)
+{
+	int bits = 0;
 
 	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
 		struct apus_guid reader =
 			apus_guid_make(prefix, (struct apus_eid){topics[i].reader});
+		struct apus_dp_writer *w = p->builtin[i].writer;
 
-		count += p->builtin[i].writer &&
-			 apus_dp_writer_has_proof(p->builtin[i].writer, &reader);
+		if (w && apus_dp_writer_has_proof(w, &reader))
+			bits += w->config.proof_bits;
 	}
-	return count >= 2;
+	return bits >= PROOF_BITS;
 }
 
 void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint32_t bytes,
@@ -212,8 +225,8 @@ void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint
 {
 	struct apus_participant *p = user;
 
-	apus_ctl_discovery_on_evidence(p->discovery, source, bytes,
-				       proved && has_two_proofs(p, source), now);
+	apus_ctl_discovery_on_evidence(p->discovery, source, bytes, proved && has_proved(p, source),
+				       now);
 }
 
 /* While the built-in endpoints are being made there is no discovery, and nobody to send to. */
@@ -510,6 +523,7 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.transient_local = transient_local,
 		.match_max = p->config.participants,
 		.proof_secret = reliable && eid != APUS_CTL_EID_SPDP_WRITER ? random_secret() : 0,
+		.proof_bits = proof_bits(p, eid),
 		.related_fastdds = eid == APUS_CTL_EID_SPDP_WRITER,
 		.batch_bytes = instances > 4 ? SEDP_BATCH_BYTES : 0,
 		.batch_delay_ns = SEDP_BATCH_DELAY_NS,

@@ -68,8 +68,8 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 	w->shm_timer.fn = apus_dp_writer_shm_fn;
 	w->first = 1;
 	if (config->proof_secret)
-		w->first = APUS_DP_PROOF_FIRST +
-			   (apus_seq)(config->proof_secret >> (64 - APUS_DP_PROOF_BITS));
+		w->first = ((apus_seq)1 << config->proof_bits) +
+			   (apus_seq)(config->proof_secret >> (64 - config->proof_bits));
 	w->last = w->sent = w->min_acked = w->first - 1;
 	for (w->by_addr_mask = 7; w->by_addr_mask < 2 * config->match_max;)
 		w->by_addr_mask = 2 * w->by_addr_mask + 1;

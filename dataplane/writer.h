@@ -48,17 +48,13 @@ struct apus_dp_writer_config {
 	int64_t batch_delay_ns; /* longest time a sample waits for that */
 	/** 0: a reader is sent to as soon as it is matched. Else every matched reader has to prove first
 	 *  that it receives what is sent to its address: see apus_dp_writer_acknack(). Sequence numbers then
-	 *  begin at a random place above APUS_DP_PROOF_FIRST. Random; keeps strangers from guessing. */
+	 *  begin at a random place above the challenges. Random; keeps strangers from guessing. */
 	uint64_t proof_secret;
+	uint8_t proof_bits;   /* with a secret: challenges are below 2 to this power; 8 … 30 */
 	bool related_fastdds; /* the related sample is named as Fast DDS does; see wire/message.h */
 };
 
-/** The numbers below serve a writer that asks for proof as challenges; its samples come above.
- *  Interop: a Fast DDS 2.9.1 reader counts through every number it is told to skip, 0.7 us each, so
- *  the range is small. Guessing is stopped after APUS_DP_WRONG_ANSWERS, and an address has to
- *  satisfy two writers. */
-#define APUS_DP_PROOF_BITS    13
-#define APUS_DP_PROOF_FIRST   ((apus_seq)1 << APUS_DP_PROOF_BITS)
+/** Guessing a challenge is stopped after so many attempts. */
 #define APUS_DP_WRONG_ANSWERS 16
 
 /** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured

@@ -32,7 +32,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx)
 }
 
 /* Asks a reader to prove that it receives what is sent to its present address: it is told a number that
- * depends on the address and on our secret, far enough below APUS_DP_PROOF_FIRST. */
+ * depends on the address and on our secret, far enough below our samples. */
 static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	struct {
@@ -43,7 +43,7 @@ static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_stat
 	uint64_t hash;
 
 	hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
-	s->challenge = (apus_seq)(2 + hash % (uint64_t)(APUS_DP_PROOF_FIRST - 4));
+	s->challenge = (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
 	s->awaited = s->reliable;
 	s->mark = true;
 }

@@ -111,7 +111,7 @@ static void the_challenge_is_proof_from_anywhere(void **state)
 	wire_set(&p, 100, 0, 0);
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
-	assert_in_range(state_of(&e)->challenge, 2, APUS_DP_PROOF_FIRST - 2);
+	assert_in_range(state_of(&e)->challenge, 2, (1 << e.writer->config.proof_bits) - 2);
 	assert_int_equal(answer(&p, &e, state_of(&e)->challenge + 1, 9),
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
 	/* Once is enough; what follows is an ordinary request. */

@@ -235,6 +235,7 @@ static void make_writer(struct wire_pair *p, struct wire_endpoints *e, const str
 		.batch_bytes = o->batch_bytes,
 		.batch_delay_ns = o->batch_delay_ns,
 		.proof_secret = o->proof_secret,
+		.proof_bits = 13,
 		.cache = {.max_samples = o->max_samples,
 			  .lent_slots = o->lent_slots,
 			  .max_instances = 16,
