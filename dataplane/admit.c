@@ -462,7 +462,9 @@ static bool turn_set(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *
 	apus_seq first = a->marks.coherent_seq;
 
 	if (set->first && set->first == first && !set->ended) {
-		if (a->lost && !set->broken)
+		/* Its first sample comes again if it was refused; what is lost before that is not
+		 * of it. */
+		if (a->lost && a->seq != first && !set->broken)
 			break_set(inbox, set);
 		return true;
 	}

@@ -76,3 +76,5 @@
  " lost 1 rejected 1 available 2;"},
 {"full, and its writer asserts", full_and_asserted,
  " alive 0; alive 1;"},
+{"coherent, slow reader", coherent_slow,
+ " 1:1n 2:1n; 1:2 2:2; 1:3 2:3; 1:4 2:4;"},

@@ -676,6 +676,30 @@ static void coherent_displaced(struct run *c)
 	coherent_past(c, 2);
 }
 
+/* Room for one set at a time, and between two of them more ends of empty parts than are kept. */
+static void coherent_slow(struct run *c)
+{
+	struct apus_writer *w, *sibling;
+
+	groups(c, APUS_SCOPE_GROUP, false);
+	c->rq.max_samples = c->rq.max_samples_per_instance = 2;
+	w = writer(c);
+	reader(c);
+	matched(c);
+	c->topic = "Sibling";
+	sibling = writer(c);
+	for (int32_t x = 1; x <= 4; x++) {
+		write_set(c, w, 1, 2, x);
+		for (int i = 0; i < 200; i++)
+			write_set(c, sibling, 1, 1, 0);
+	}
+	for (int i = 0; i < 4; i++) {
+		for (int n = 0; n < 200 && apus_reader_wait(c->r[0], 0) != 0; n++)
+			settle(c);
+		take(c, c->r[0]);
+	}
+}
+
 /* A reader that has room for two, and has refused the third. */
 static struct apus_writer *overfill(struct run *c)
 {
