@@ -110,13 +110,15 @@ enum apus_ip_verdict apus_ip_arp_input(struct apus_ip *ip, const uint8_t *packet
 	    (ip->probing && for_us && apus_ip_load32(sender) == 0)) {
 		conflict(ip, source_mac, now);
 	} else if (operation == ARP_REPLY) {
-		apus_ip_neighbour_claim(ip, AF_INET, from.ip, source_mac, for_us, now);
+		apus_ip_note_neighbour(ip, for_us ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM,
+				       AF_INET, from.ip, source_mac, now);
 	} else if (for_us) {
 		if (apus_ip_load32(sender))
-			apus_ip_neighbour_learn(ip, AF_INET, from.ip, source_mac, now);
+			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET, from.ip,
+					       source_mac, now);
 		answer(ip, packet, now);
 	} else if (apus_ip_load32(sender)) {
-		apus_ip_neighbour_claim(ip, AF_INET, from.ip, source_mac, false, now);
+		apus_ip_note_neighbour(ip, APUS_IP_NOTICE_CLAIM, AF_INET, from.ip, source_mac, now);
 	}
 	return APUS_IP_CONSUMED;
 }

@@ -25,6 +25,7 @@ void apus_ip_config_default(struct apus_ip_config *config)
 		.echo_rate = 100,
 		.unreachable_rate = 10,
 		.neighbour_reply_rate = 1000,
+		.sibling_count = 1,
 		.seed = 1,
 	};
 }
@@ -158,6 +159,10 @@ const char *apus_ip_config_wrong(const struct apus_ip_config *c)
 		return "ttl and multicast_ttl must be 1 to 255";
 	if (!within(c->udp_checksum, APUS_IP_UDP_SOFTWARE, APUS_IP_UDP_NONE))
 		return "no such udp_checksum";
+	if (!within(c->sibling_count, 1, 64) || c->sibling_idx >= c->sibling_count)
+		return "sibling_count must be 1 to 64, and sibling_idx below it";
+	if (c->sibling_count > 1 && c->detect_duplicates)
+		return "detect_duplicates is for an engine without siblings";
 	wrong = wrong_ipv4(c);
 	if (!wrong)
 		wrong = wrong_ipv6(c);

@@ -64,7 +64,7 @@ uint8_t *apus_ip_control_ipv4(struct apus_ip *ip, const uint8_t mac[6], const ui
 	/* Internetwork control (RFC 3376 §4: type of service 0xc0) for reports. */
 	p[1] = router_alert ? 0xc0 : 0;
 	apus_ip_put16(p + 2, header_bytes + bytes);
-	apus_ip_put16(p + 4, ip->packet_id4++);
+	apus_ip_put16(p + 4, apus_ip_next_id4(ip));
 	p[8] = ttl;
 	p[9] = protocol;
 	memcpy(p + 12, ip->config.ipv4, 4);

@@ -39,9 +39,9 @@ bool apus_ip_bucket_take(struct apus_ip *ip, struct apus_ip_bucket *bucket, stru
 	return true;
 }
 
-static struct apus_ip_bucket bucket_of(uint32_t rate)
+static struct apus_ip_bucket bucket_of(uint32_t rate, uint32_t sibling_count)
 {
-	return (struct apus_ip_bucket){.interval_ns = APUS_NS_PER_SEC / rate,
+	return (struct apus_ip_bucket){.interval_ns = APUS_NS_PER_SEC * sibling_count / rate,
 				       .burst_ns = APUS_NS_PER_SEC / 10};
 }
 
@@ -173,13 +173,16 @@ static void init_state(struct apus_ip *ip)
 		apus_ip_random(ip);
 	ip->hash_secret[0] = apus_ip_random(ip);
 	ip->hash_secret[1] = apus_ip_random(ip);
-	ip->packet_id4 = (uint16_t)apus_ip_random(ip);
-	ip->packet_id6 = (uint32_t)apus_ip_random(ip);
+	ip->packet_id_step = 1;
+	while (ip->packet_id_step < c->sibling_count)
+		ip->packet_id_step *= 2;
+	ip->packet_id4 = (uint16_t)(apus_ip_random(ip) * ip->packet_id_step + c->sibling_idx);
+	ip->packet_id6 = (uint32_t)(apus_ip_random(ip) * ip->packet_id_step + c->sibling_idx);
 	ip->querier4 = (struct apus_ip_querier){.version = 3, .report_ns = INT64_MAX};
 	ip->querier6 = (struct apus_ip_querier){.version = 2, .report_ns = INT64_MAX};
-	ip->echo = bucket_of(c->echo_rate);
-	ip->unreachable = bucket_of(c->unreachable_rate);
-	ip->reply = bucket_of(c->neighbour_reply_rate);
+	ip->echo = bucket_of(c->echo_rate, c->sibling_count);
+	ip->unreachable = bucket_of(c->unreachable_rate, c->sibling_count);
+	ip->reply = bucket_of(c->neighbour_reply_rate, c->sibling_count);
 	ip->defend = (struct apus_ip_bucket){.interval_ns = DEFEND_NS};
 	ip->tentative_ns = INT64_MAX;
 	ip->due_ns = INT64_MIN;
@@ -255,7 +258,7 @@ static void start(struct apus_ip *ip, struct apus_mono now)
 {
 	ip->started = true;
 	ip->probing = false;
-	ip->announce_left = ip->config.announce ? ANNOUNCE_COUNT : 0;
+	ip->announce_left = ip->config.announce && ip->config.sibling_idx == 0 ? ANNOUNCE_COUNT : 0;
 	ip->announce_ns = now.ns;
 	for (uint32_t i = 0; i < ip->own6_count; i++)
 		apus_ip_group_solicited(ip, i, now);

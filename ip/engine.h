@@ -204,6 +204,8 @@ struct apus_ip {
 	uint64_t random;
 	uint16_t packet_id4;
 	uint32_t packet_id6;
+	uint16_t packet_id_step;      /* a power of two: siblings differ in the bits below it */
+	struct apus_ip_notice notice; /* of the latest frame that had one */
 	/* Neighbours. */
 	struct apus_ip_neighbour *neighbours;
 	uint32_t *buckets;
@@ -253,6 +255,11 @@ static inline uint32_t apus_ip_own6_find(const struct apus_ip *ip, const uint8_t
 static inline void apus_ip_count(struct apus_ip *ip, enum apus_ip_count counter)
 {
 	apus_counter_add(&ip->counters[counter], 1);
+}
+
+static inline uint16_t apus_ip_next_id4(struct apus_ip *ip)
+{
+	return ip->packet_id4 += ip->packet_id_step;
 }
 
 /** Somebody else claims an address of ours. */
@@ -318,6 +325,12 @@ void apus_ip_neighbour_tick(struct apus_ip *ip, struct apus_mono now);
 bool apus_ip_park(struct apus_ip *ip, uint32_t neighbour_idx, const struct apus_ip_endpoint *to,
 		  uint16_t from_port, const struct iovec *parts, uint32_t part_count,
 		  uint32_t payload_bytes);
+
+/* sibling.c: both act on what a frame has said, and keep it as the notice. */
+void apus_ip_note_neighbour(struct apus_ip *ip, enum apus_ip_notice_kind kind, uint16_t family,
+			    const uint8_t *ip16, const uint8_t mac[6], struct apus_mono now);
+void apus_ip_note_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, uint8_t version,
+			int64_t max_ns, struct apus_mono now);
 
 /* output.c */
 

@@ -240,6 +240,8 @@ void apus_ip_group_reported(struct apus_ip *ip, uint16_t family, const uint8_t *
 static void report(struct apus_ip *ip, const struct apus_ip_group *const *groups, uint32_t count,
 		   enum apus_ip_record type)
 {
+	if (ip->config.sibling_idx != 0)
+		return; /* all join the same groups, and the first speaks for them */
 	if (groups[0]->family == AF_INET)
 		apus_ip_igmp_report(ip, groups, count, type);
 	else

@@ -98,9 +98,7 @@ static enum apus_ip_verdict query(struct apus_ip *ip, const uint8_t *packet, con
 	struct apus_ip_endpoint e = apus_ip_endpoint_v4(group, 0);
 
 	apus_ip_count(ip, APUS_IP_RX_GROUP);
-	apus_ip_querier_heard(ip, &ip->querier4, version, 3, now);
-	apus_ip_group_query(ip, AF_INET, general ? NULL : e.ip, response_ns(message[1], version),
-			    now);
+	apus_ip_note_query(ip, AF_INET, e.ip, version, response_ns(message[1], version), now);
 	return APUS_IP_CONSUMED;
 }
 

@@ -154,6 +154,9 @@ struct apus_ip_config {
 	uint32_t echo_rate;            /* answers to echo requests; default 100 */
 	uint32_t unreachable_rate;     /* port unreachable; default 10 */
 	uint32_t neighbour_reply_rate; /* answers to ARP requests and solicitations; default 1000 */
+	/* Engines that act as one host: how many (1…64; default 1), and which this is. The first
+	 * alone announces addresses and reports groups; rates are those of all together. */
+	uint32_t sibling_count, sibling_idx;
 	/* Of hashes, jitter and packet identifications: random in operation, fixed in a test. */
 	uint64_t seed;
 };
@@ -336,6 +339,33 @@ int apus_ip_neighbour_set(struct apus_ip *ip, const struct apus_ip_endpoint *add
 /** The MAC of a neighbour. Returns 0, or APUS_ENOENT if it is not (or no longer) known. */
 int apus_ip_neighbour_get(const struct apus_ip *ip, const struct apus_ip_endpoint *address,
 			  uint8_t mac_out[6]);
+
+/* --- Siblings --------------------------------------------------------------------------------- */
+
+enum apus_ip_notice_kind {
+	APUS_IP_NOTICE_NONE = 0,
+	APUS_IP_NOTICE_ANSWER,  /* a neighbour has answered a question */
+	APUS_IP_NOTICE_CLAIM,   /* it has named its MAC unasked */
+	APUS_IP_NOTICE_REQUEST, /* it has asked for ours */
+	APUS_IP_NOTICE_QUERY,   /* a router asks who listens to a group; address 0: to any */
+};
+
+/** What one engine has heard and its siblings must know. Opaque to the caller. */
+struct apus_ip_notice {
+	int64_t max_ns; /* query: the time to answer in */
+	uint8_t ip[16];
+	uint8_t mac[6];
+	uint16_t family;
+	uint8_t kind;
+	uint8_t version; /* query: of IGMP or MLD */
+};
+
+/** After APUS_IP_CONSUMED: what that frame said that concerns siblings. False: nothing. */
+bool apus_ip_take_notice(struct apus_ip *ip, struct apus_ip_notice *notice_out);
+
+/** Takes in a sibling's notice. Frames may be due afterwards, as after apus_ip_input(). */
+void apus_ip_hear_notice(struct apus_ip *ip, const struct apus_ip_notice *notice,
+			 struct apus_mono now);
 
 /* --- Counters ------------------------------------------------------------------------------------- */
 

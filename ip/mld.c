@@ -97,9 +97,8 @@ static enum apus_ip_verdict query(struct apus_ip *ip, const uint8_t *packet, con
 	    memcmp(packet + 24, general ? all_nodes : group, 16) != 0)
 		return apus_ip_drop(ip, APUS_IP_DROP_GROUP);
 	apus_ip_count(ip, APUS_IP_RX_GROUP);
-	apus_ip_querier_heard(ip, &ip->querier6, version, 2, now);
-	apus_ip_group_query(ip, AF_INET6, general ? NULL : group,
-			    response_ns(apus_ip_get16(message + 4), version), now);
+	apus_ip_note_query(ip, AF_INET6, group, version,
+			   response_ns(apus_ip_get16(message + 4), version), now);
 	return APUS_IP_CONSUMED;
 }
 

@@ -144,7 +144,7 @@ static void solicited(struct apus_ip *ip, const uint8_t *packet, const uint8_t *
 			apus_ip_nd_announce(ip, (uint32_t)(own - ip->own6));
 		return;
 	}
-	apus_ip_neighbour_learn(ip, AF_INET6, from, source_mac, now);
+	apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET6, from, source_mac, now);
 	if (may_answer(ip, now))
 		send_nd(ip, source_mac, own->ip, from, ADVERTISEMENT,
 			FLAG_SOLICITED | FLAG_OVERRIDE, own->ip, OPTION_TARGET);
@@ -197,7 +197,9 @@ static enum apus_ip_verdict advertisement(struct apus_ip *ip, const uint8_t *pac
 	if (own)
 		conflict(ip, own, source_mac, now);
 	else
-		apus_ip_neighbour_claim(ip, AF_INET6, target, source_mac, solicited_flag, now);
+		apus_ip_note_neighbour(
+			ip, solicited_flag ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM, AF_INET6,
+			target, source_mac, now);
 	return APUS_IP_CONSUMED;
 }
 

@@ -223,9 +223,9 @@ int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, ui
 		return result;
 	s->stage = bytes <= apus_ip_payload_bytes(ip, to->family) ? STAGE_WHOLE : STAGE_FRAGMENTS;
 	if (to->family == AF_INET)
-		s->packet_id = ip->packet_id4++;
+		s->packet_id = apus_ip_next_id4(ip);
 	else if (s->stage == STAGE_FRAGMENTS)
-		s->packet_id = ip->packet_id6++;
+		s->packet_id = ip->packet_id6 += ip->packet_id_step;
 	set_udp_sum(ip, s);
 	apus_ip_count(ip, APUS_IP_TX_UDP);
 	return 0;
