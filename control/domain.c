@@ -179,6 +179,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	claim.meta_fd = -1;
 	for (uint32_t i = 0; i < p->config.worker_count; i++) {
 		queue_config(p, &q);
+		q.worker_idx = i;
 		q.adopt_fd = i == 0 && !p->port;
 		q.unicast_fd = claim.user_fd;
 		q.unicast_port = i == 0 ? claim.ports.user_unicast : 0;

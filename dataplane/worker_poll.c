@@ -361,6 +361,12 @@ static void interpret_placed(struct apus_dp_worker *w, const struct apus_dp_rx *
 	judge_guess(e, e->right);
 }
 
+static int take_burst(struct apus_dp_worker *w, struct apus_mono now, struct apus_dp_rx *rx)
+{
+	w->config.queue->now = now;
+	return apus_dp_queue_rx(w->config.queue, w->rx_burst ? w->rx_burst : RX_BURST, rx);
+}
+
 static int receive(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
@@ -371,9 +377,9 @@ static int receive(struct apus_dp_worker *w, struct apus_mono now)
 	int n;
 
 	expect(w);
-	n = apus_dp_queue_rx(q, w->rx_burst ? w->rx_burst : RX_BURST, rx);
+	n = take_burst(w, now, rx);
 	if (n == 0 && w->config.looks_twice && w->event_fd < 0)
-		n = apus_dp_queue_rx(q, w->rx_burst ? w->rx_burst : RX_BURST, rx);
+		n = take_burst(w, now, rx);
 	if (n == 0)
 		return 0;
 	guess = e->next;

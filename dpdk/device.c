@@ -85,12 +85,12 @@ static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, struct reason
 	return APUS_EINVAL;
 }
 
-/* Several queues: by addresses and ports where the device can, so that each stream stays in its queue and in order. A device
- * that does not tell spreads by itself, as those of several sockets do. */
+/* What no flow rule matches is spread by addresses where the device can. Not by ports: fragments
+ * have none, and a stream must stay in one queue to stay in order. */
 static void spread(const struct apus_dpdk_device *d, const struct rte_eth_dev_info *info,
 		   struct rte_eth_conf *conf)
 {
-	const uint64_t wanted = RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP;
+	const uint64_t wanted = RTE_ETH_RSS_IP;
 
 	if (d->queue_count == 1 || !(info->flow_type_rss_offloads & wanted))
 		return;
@@ -136,30 +136,26 @@ static uint32_t size_pool(struct apus_dpdk_device *d, uint32_t frame_count)
 	d->frame_bytes = d->mtu_bytes + LINK_BYTES + RTE_ETHER_CRC_LEN;
 	d->frame_bytes = (d->frame_bytes < 2048 ? 2048 : (d->frame_bytes + 63) & ~63u) +
 			 RTE_PKTMBUF_HEADROOM;
-	/* AF_PACKET's ring is the kernel's: none of our buffers wait there. */
+	/* AF_PACKET's ring is the kernel's: none of our buffers wait there, and frames stay there
+	 * while none is free. So pairs divide the buffers, which may have 60 KiB each. */
 	if (d->is_af_packet)
-		return frame_count + 4 * APUS_DPDK_BURST;
+		return frame_count / d->queue_count + 4 * APUS_DPDK_BURST;
 	d->room_bytes = d->is_af_xdp ? AF_XDP_ROOM_BYTES : d->frame_bytes;
 	return count < FRAMES_MIN ? FRAMES_MIN : count;
 }
 
-/* Queues share a pool, all of it being under one claim; but AF_XDP's have their frames in one of their own. */
+/* Each pair has a pool of its own, which its claim guards. */
 static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
 {
 	uint32_t count = size_pool(d, frame_count);
 	int rc = 0;
 
-	if (!d->is_af_xdp && !d->is_af_packet)
-		count += (d->queue_count - 1) * d->rx_descriptors;
 	for (uint16_t i = 0; i < d->queue_count && rc == 0; i++) {
-		uint32_t pool = d->is_af_xdp ? i : 0;
-
-		if (!d->pools[pool])
-			d->pools[pool] = apus_dpdk_pool_create(count, d->room_bytes, true);
-		if (!d->pools[pool])
+		d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, true);
+		if (!d->pools[i])
 			return fail(why, "frame buffers", rte_errno ? rte_errno : ENOMEM);
 		rc = rte_eth_rx_queue_setup(d->id, i, d->rx_descriptors, SOCKET_ID_ANY, NULL,
-					    d->pools[pool]);
+					    d->pools[i]);
 		if (rc == 0)
 			rc = rte_eth_tx_queue_setup(d->id, i, d->tx_descriptors, SOCKET_ID_ANY,
 						    NULL);

@@ -24,7 +24,7 @@ struct apus_dpdk_device {
 	bool is_af_xdp, is_af_packet;
 	bool reassembles; /* gives fragments put together, in frames longer than the MTU */
 	struct apus_dpdk_host host;
-	uint32_t queue_count; /* queue pairs; what is sent leaves by the first */
+	uint32_t queue_count; /* queue pairs */
 	char name[64];
 	uint8_t mac[6];
 	uint32_t mtu_bytes; /* of IP packets */
@@ -32,10 +32,8 @@ struct apus_dpdk_device {
 		frame_bytes; /* data room of a buffer for one frame of the MTU, headroom included */
 	uint32_t room_bytes; /* the same of a received frame */
 	uint16_t rx_descriptors, tx_descriptors;
-	uint64_t tx_offloads; /* enabled, RTE_ETH_TX_OFFLOAD_… */
-	struct rte_mempool
-		*pools[APUS_DPDK_QUEUES_MAX]; /* received frames of each queue; in the first
-							     also our own that are not a queue's */
+	uint64_t tx_offloads;                            /* enabled, RTE_ETH_TX_OFFLOAD_… */
+	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
 };
 
 /**
@@ -53,6 +51,15 @@ void apus_dpdk_device_close(struct apus_dpdk_device *device);
 /** pool.c: a pool of `count` buffers of so much data room, headroom included. claimed: it is used by one thread at a time,
  *  else by one that takes and one that gives. NULL: no memory. */
 struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed);
+
+struct rte_flow;
+
+/** flow.c: asks the device to put datagrams for a UDP port into one receive queue. vlan_id 0:
+ *  untagged. NULL: it cannot. Creation time only. */
+struct rte_flow *apus_dpdk_flow_create(const struct apus_dpdk_device *device, uint16_t vlan_id,
+				       uint16_t family, uint16_t udp_port, uint16_t queue_idx);
+/** Removes such a rule; NULL is allowed. */
+void apus_dpdk_flow_destroy(const struct apus_dpdk_device *device, struct rte_flow *flow);
 
 /** Whether the link is up; true where that is not known. */
 bool apus_dpdk_device_is_up(const struct apus_dpdk_device *device);

@@ -22,7 +22,9 @@
 #define ARGUMENTS_MAX 64
 #define CORES_BYTES   4096
 /* Memory taken at once without huge pages, where DPDK cannot take more later. */
-#define MEMORY_MB "128"
+#define MEMORY_MB 128
+/* More for each further queue pair: its buffers, and those that its worker stages. */
+#define PAIR_MB 48
 /* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_PAGES_MIN 48
 
@@ -169,7 +171,9 @@ static bool has(const char *extra, const char *word)
 static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *config, char *extra,
 			   const char *cores)
 {
-	bool huge = config->hugepages && free_huge_pages() >= HUGE_PAGES_MIN;
+	static char memory_mb[16]; /* EAL keeps pointers to its arguments */
+	unsigned more_mb = (config->pair_count - 1) * PAIR_MB;
+	bool huge = config->hugepages && free_huge_pages() >= HUGE_PAGES_MIN + more_mb / 2;
 	char *rest = extra, *word;
 
 	add(s, "apus");
@@ -181,7 +185,8 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 		add(s, "--no-shconf");
 		if (!has(config->extra, "-m")) {
 			add(s, "-m");
-			add(s, MEMORY_MB);
+			snprintf(memory_mb, sizeof(memory_mb), "%u", MEMORY_MB + more_mb);
+			add(s, memory_mb);
 		}
 	}
 	add(s, "--no-telemetry");

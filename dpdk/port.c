@@ -54,13 +54,12 @@ static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dp
 	(void)!getrandom(&c->seed, sizeof(c->seed), GRND_NONBLOCK);
 }
 
-static int set_neighbours(struct apus_dp_port *port, char *why, size_t why_bytes)
+static int set_neighbours(const struct apus_dpdk_settings *s, struct apus_ip *ip, char *why,
+			  size_t why_bytes)
 {
-	const struct apus_dpdk_settings *s = &port->settings;
-
 	for (uint32_t i = 0; i < s->neighbour_count; i++) {
 		struct apus_ip_endpoint e = apus_ip_endpoint_v4(s->neighbour[i].ipv4, 0);
-		int rc = apus_ip_neighbour_set(port->ip, &e, s->neighbour[i].mac);
+		int rc = apus_ip_neighbour_set(ip, &e, s->neighbour[i].mac);
 
 		if (rc != 0) {
 			snprintf(why, why_bytes, "dpdk.neighbours: the one in place %u: %s", i + 1,
@@ -81,20 +80,26 @@ static void note_own(struct apus_dp_port *port)
 		port->own[1] = apus_ip_endpoint_v6(s->ipv6, 0);
 }
 
-static int make_engine(struct apus_dp_port *port, char *why, size_t why_bytes)
+static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t why_bytes)
 {
+	struct apus_dpdk_pair *pair = &port->pair[idx];
+	uint32_t count = port->device.queue_count;
 	struct apus_ip_config c;
 	int rc;
 
+	pair->port = port;
+	pair->idx = idx;
+	pair->pool = port->device.pools[idx];
+	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
+	if (!pair->notices)
+		return APUS_ENOMEM;
+	for (uint32_t i = 0; i < count; i++)
+		apus_dpdk_ring_init(&pair->notices[i].ring, APUS_DPDK_NOTICES);
 	fill_engine(&port->settings, &port->device, &c);
-	rc = apus_ip_create(&c, why, why_bytes, &port->ip);
-	if (rc != 0)
-		return rc;
-	note_own(port);
-	rc = set_neighbours(port, why, why_bytes);
-	if (rc != 0)
-		return rc;
-	return 0;
+	c.sibling_count = count;
+	c.sibling_idx = idx;
+	rc = apus_ip_create(&c, why, why_bytes, &pair->ip);
+	return rc == 0 ? set_neighbours(&port->settings, pair->ip, why, why_bytes) : rc;
 }
 
 /* Whether our address is free on the link. A link that is not up, or comes up later, cannot be asked: then conflicts
@@ -105,11 +110,11 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	char text[INET6_ADDRSTRLEN] = "";
 	uint8_t mac[6];
 
-	for (int i = 0;
-	     i < PROBES && apus_dpdk_device_is_up(&port->device) && !apus_ip_rival(port->ip, mac);
+	for (int i = 0; i < PROBES && apus_dpdk_device_is_up(&port->device) &&
+			!apus_ip_rival(port->pair[0].ip, mac);
 	     i++)
 		apus_dpdk_port_probe(port, PROBE_NS);
-	if (apus_ip_rival(port->ip, mac)) {
+	if (apus_ip_rival(port->pair[0].ip, mac)) {
 		inet_ntop(s->has_ipv4 ? AF_INET : AF_INET6, s->has_ipv4 ? s->ipv4 : s->ipv6, text,
 			  sizeof(text));
 		snprintf(why, why_bytes,
@@ -118,7 +123,8 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 			 mac[3], mac[4], mac[5]);
 		return APUS_EEXIST;
 	}
-	apus_ip_tick(port->ip, apus_mono_now());
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		apus_ip_tick(port->pair[i].ip, apus_mono_now());
 	return 0;
 }
 
@@ -141,7 +147,10 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 		rte_mempool_free(port->place[i].pool);
 		free(port->place[i].large);
 	}
-	apus_ip_destroy(port->ip);
+	for (uint32_t i = 0; i < port->device.queue_count; i++) {
+		apus_ip_destroy(port->pair[i].ip);
+		free(port->pair[i].notices);
+	}
 	free(port);
 }
 
@@ -150,8 +159,10 @@ static void make_names(void);
 static int create(const struct apus_dpdk_settings *s, const char *eal, char *why, size_t why_bytes,
 		  struct apus_dp_port **port_out)
 {
-	struct apus_dpdk_eal_config environment = {
-		.extra = eal, .pci = s->is_pci ? s->device : NULL, .hugepages = s->hugepages};
+	struct apus_dpdk_eal_config environment = {.extra = eal,
+						   .pci = s->is_pci ? s->device : NULL,
+						   .hugepages = s->hugepages,
+						   .pair_count = s->queue_count};
 	struct apus_dp_port *port = aligned_alloc(APUS_CACHE_LINE, sizeof(*port));
 	int rc;
 
@@ -169,7 +180,9 @@ static int create(const struct apus_dpdk_settings *s, const char *eal, char *why
 		free(port);
 		return rc;
 	}
-	rc = make_engine(port, why, why_bytes);
+	note_own(port);
+	for (uint16_t i = 0; i < s->queue_count && rc == 0; i++)
+		rc = make_pair(port, i, why, why_bytes);
 	if (rc == 0)
 		rc = probe(port, why, why_bytes);
 	if (rc != 0) {
@@ -301,9 +314,11 @@ static const struct {
 	const char *name;
 	size_t offset;
 } port_counters[] = {
-	PORT(rx_frames), PORT(rx_bytes), PORT(rx_segmented), PORT(rx_overflow), PORT(rx_no_queue),
-	PORT(tx_frames), PORT(tx_bytes), PORT(tx_full),      PORT(tx_refused),  PORT(tx_no_buffer),
-	PORT(local),     PORT(wakes),    PORT(polls),
+	PORT(rx_frames),    PORT(rx_bytes),      PORT(rx_segmented), PORT(rx_overflow),
+	PORT(rx_no_queue),  PORT(tx_frames),     PORT(tx_bytes),     PORT(tx_full),
+	PORT(tx_refused),   PORT(tx_no_buffer),  PORT(local),        PORT(wakes),
+	PORT(polls),        PORT(rx_other_pair), PORT(notices_lost), PORT(flow_rules),
+	PORT(flow_refused),
 };
 
 /* The engine's names with "ip." in front; made once, with the first port. */
@@ -328,6 +343,25 @@ static uint64_t rx_missed(const struct apus_dp_port *port)
 							       : 0;
 }
 
+static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_counter_get(
+			(const void *)((const char *)&port->pair[i].counters + offset));
+	return sum;
+}
+
+static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_count counter)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_ip_count_get(port->pair[i].ip, counter);
+	return sum;
+}
+
 bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out)
 {
@@ -340,15 +374,13 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 	}
 	if (idx < own) {
 		stat_out->name = port_counters[idx].name;
-		stat_out->value = apus_counter_get(
-			(const struct apus_counter *)((const char *)&port->counters +
-						      port_counters[idx].offset));
+		stat_out->value = sum_of_pairs(port, port_counters[idx].offset);
 		return true;
 	}
 	if (idx - own >= APUS_IP_COUNT_MAX)
 		return false;
 	stat_out->name = ip_names[idx - own];
-	stat_out->value = apus_ip_count_get(port->ip, (enum apus_ip_count)(idx - own));
+	stat_out->value = sum_of_engines(port, (enum apus_ip_count)(idx - own));
 	return true;
 }
 
@@ -356,7 +388,7 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
 {
-	uint64_t conflicts = apus_ip_count_get(port->ip, APUS_IP_ADDRESS_CONFLICT);
+	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
 
 	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes))
 		return true;

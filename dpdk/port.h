@@ -3,26 +3,31 @@
  * A port and the queues on it. Internal to dpdk/.
  *
  *   port.c    opens and closes ports, one object a process and device
- *   poll.c    the claim: receives, steers to queues, sends what they staged
+ *   poll.c    the claim: receives, steers to queues
+ *   send.c    datagrams into frames, frames to the device
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
- * - The *claim*, one word taken by compare-exchange and never waited for on the data path, owns the device, the IP
- *   engine, the tables of UDP ports and groups and the port's counters. Whoever polls a queue tries to take it; who
- *   does not get it goes on, for the holder does the work for everybody.
- * - A queue's owner is the holder of its worker's turn.
- * - Between both are three rings a queue: the inbox (datagrams received, claim to owner), the returns (buffers done
- *   with, owner to claim), the outbox (datagrams staged, owner to claim). Each has one producer and one consumer at
- *   a time.
+ * - A *pair* is one receive and one transmit queue of the device with a pool, an IP engine and
+ *   counters of its own. Its *claim*, one word taken by compare-exchange and never waited for on
+ *   the data path, owns all that. Who does not get it goes on: the holder works for everybody.
+ * - The port's tables of queues, UDP ports and groups are read under any claim and changed under
+ *   all of them.
+ * - A queue's owner is the holder of its worker's turn. It sends on its *home* pair and polls that,
+ *   and also the pairs that nobody else polls.
+ * - A datagram may arrive on any pair. So a queue has two rings for each: the inbox (datagrams,
+ *   claim to owner) and the returns (buffers done with, owner to claim). Its outbox (datagrams
+ *   staged while the claim was taken) leads to the home pair. Each ring has one producer and one
+ *   consumer at a time.
  *
  * Nothing is lost between: who stages a datagram says so in `staged`, and if the claim is taken leaves it at that; the
  * holder looks at `staged` once more after it has given the claim up. Both sides store before they load (seq_cst),
  * so one of them sees the other. Who polls all the time spares itself the fence, because it looks again at once: what is
  * staged in that moment waits for one more poll, of whoever polls next.
  *
- * Buffers: received frames and the port's own come from the device's pool, whose puts and gets are all under the
- * claim. What a queue stages comes from a pool of its place: gets by its owner, puts under the claim. Places and their
- * pools live as long as the port, because what one queue staged may still be read by another queue of this port.
+ * Buffers: frames come from the pair's pool, whose puts and gets are all under its claim. What a
+ * queue stages comes from a pool of its place: gets by its owner, puts under the home pair's claim.
+ * Places live as long as the port, because what one queue staged may still be read by another.
  */
 #ifndef APUS_DPDK_PORT_H
 #define APUS_DPDK_PORT_H
@@ -48,6 +53,8 @@
 #define APUS_DPDK_LARGE_COUNT 4
 /** Datagrams being put together at once. */
 #define APUS_DPDK_ASSEMBLIES 64
+/** Notices on their way from one pair's engine to another's: two bursts of frames. */
+#define APUS_DPDK_NOTICES 64
 
 /** Memory of one datagram that leaves in fragments. */
 struct apus_dpdk_large {
@@ -60,6 +67,7 @@ struct apus_dpdk_hold {
 	struct rte_mbuf *frame;
 	struct apus_dpdk_large *large;
 	int32_t assembly_idx; /* of the IP engine, where neither of the above is set; -1: nothing */
+	uint32_t pair_idx;    /* whose frame or engine that is */
 };
 
 /** A datagram on its way to a queue. */
@@ -83,11 +91,23 @@ struct apus_dpdk_staged {
 struct apus_dpdk_place {
 	struct rte_mempool *pool;
 	struct apus_dpdk_large *large; /* APUS_DPDK_LARGE_COUNT; NULL: never used */
+	struct apus_dpdk_pair *pair;   /* for good, since the pool takes puts from one side only */
+};
+
+/** The rings between a queue and one pair. */
+struct apus_dpdk_channel {
+	struct apus_dpdk_ring inbox, returns;
+	struct apus_dpdk_item *inbox_items;
+	struct rte_mbuf **returned;
+	bool has_news; /* the claim's: the inbox was filled, and the owner may sleep */
 };
 
 struct apus_dpdk_queue {
 	struct apus_dp_queue q;
 	struct apus_dp_port *port;
+	struct apus_dpdk_pair *home;
+	struct apus_dpdk_channel *channel; /* one for each pair */
+	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
 	struct apus_dpdk_place *place;
 	uint8_t place_idx;
 	bool loop; /* multicast is heard by this process too */
@@ -101,7 +121,9 @@ struct apus_dpdk_queue {
 	uint32_t *late_tokens;
 	struct apus_dp_addr group[APUS_DP_GROUP_MAX]; /* family 0: free */
 	bool starved;
-	uint32_t looks, sends;           /* calls; the clock is read every few of them */
+	uint32_t next_inbox; /* the pair whose inbox is emptied first */
+	uint32_t sends;      /* calls since the clock was read */
+	struct apus_quick_clock clock;
 	struct apus_mono now;            /* when it was read last */
 	uint32_t frame_payload_bytes[2]; /* what fits one frame, IPv4 and IPv6 */
 
@@ -111,18 +133,11 @@ struct apus_dpdk_queue {
 	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
 	struct apus_mono timer_due;
 	int64_t timer_period_ns;
-	uint64_t polls_own,
-		polls_seen; /* of the port; by this queue, and by others when last looked at */
+	uint64_t polls_own;  /* of the home pair, by this queue */
+	uint64_t polls_seen; /* by others, when last looked at */
 
-	/* Where the holder of the claim puts what is for itself, if it is this queue's owner; else NULL. */
-	struct apus_dp_rx *direct;
-	int direct_room, direct_count;
-
-	struct apus_dpdk_ring inbox, returns, outbox;
-	struct apus_dpdk_item *inbox_items;
-	struct rte_mbuf **returned;
+	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
-	bool woken; /* the claim's: has something new, and may sleep */
 };
 
 /** One membership of a queue. */
@@ -133,9 +148,12 @@ struct apus_dpdk_member {
 
 struct apus_dpdk_port_counters {
 	struct apus_counter rx_frames, rx_bytes;
-	struct apus_counter rx_segmented; /* frames in several buffers, which nobody asked for */
-	struct apus_counter rx_overflow;  /* datagrams that a queue had no room for */
-	struct apus_counter rx_no_queue;  /* datagrams to UDP ports that nobody has */
+	struct apus_counter rx_segmented;  /* frames in several buffers, which nobody asked for */
+	struct apus_counter rx_overflow;   /* datagrams that a queue had no room for */
+	struct apus_counter rx_no_queue;   /* datagrams to UDP ports that nobody has */
+	struct apus_counter rx_other_pair; /* datagrams for a queue whose home is another pair */
+	struct apus_counter notices_lost;  /* another pair's engine had no room for them */
+	struct apus_counter flow_rules, flow_refused; /* by the device, as queues were opened */
 	struct apus_counter tx_frames, tx_bytes;
 	struct apus_counter tx_full;      /* frames that the device would not take */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
@@ -145,24 +163,47 @@ struct apus_dpdk_port_counters {
 	struct apus_counter polls;
 };
 
-struct apus_dp_port {
+struct apus_dpdk_notices {
+	struct apus_dpdk_ring ring;
+	struct apus_ip_notice items[APUS_DPDK_NOTICES];
+};
+
+struct apus_dpdk_pair {
 	APUS_CACHE_ALIGNED _Atomic uint32_t claim;  /* C1: 0 free, 1 taken */
 	APUS_CACHE_ALIGNED _Atomic uint32_t staged; /* C2: an outbox may have something */
-	/* All below under the claim, from when the port is listed until it is closed. */
-	APUS_CACHE_ALIGNED struct apus_dpdk_device device;
+	/* Until when others need not poll it. A line of its own: read by all, written seldom. */
+	APUS_CACHE_ALIGNED _Atomic int64_t attended_ns;
+	/* Constant. */
+	APUS_CACHE_ALIGNED struct apus_dp_port *port;
+	uint16_t idx;
+	struct rte_mempool *pool;
 	struct apus_ip *ip;
+	struct apus_dpdk_notices *notices; /* from each pair */
+	/* Of the queue in each place, or NULL; written under all claims. Kept here so that a poll
+	 * reads no line that another worker writes. */
+	struct apus_dpdk_channel *channel[APUS_DPDK_PLACES_MAX];
+	/* Under the claim. */
+	APUS_CACHE_ALIGNED struct apus_mono now; /* of the poll under way, or before */
+	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
+	struct apus_dp_rx *direct;
+	int direct_room, direct_count;
+	bool has_news; /* one of its channels has */
+	uint32_t tx_count;
+	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
+	struct apus_dpdk_port_counters counters;
+	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
+};
+
+struct apus_dp_port {
+	struct apus_dpdk_pair pair[APUS_DPDK_QUEUES_MAX]; /* device.queue_count of them */
+	struct apus_dpdk_device device;
+	struct apus_ip_endpoint own[2]; /* our IPv4 and IPv6 address, port 0; family 0: none */
+
+	/* Read under any claim, written under all. */
 	uint32_t queue_count; /* places in use are below it */
 	struct apus_dpdk_queue *queue[APUS_DPDK_PLACES_MAX];
 	uint32_t member_count;
 	struct apus_dpdk_member member[APUS_DPDK_MEMBERS_MAX];
-	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
-	uint32_t tx_count;
-	uint32_t rx_queue; /* of the device, whose turn it is */
-	struct apus_quick_clock clock;
-	struct apus_mono now;           /* of the poll under way, or before */
-	struct apus_ip_endpoint own[2]; /* our IPv4 and IPv6 address, port 0; family 0: none */
-	struct apus_dpdk_port_counters counters;
-	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES];
 	uint8_t by_port[65536]; /* place + 1, 0: nobody, or APUS_DPDK_RESERVED */
 	struct apus_dpdk_place place[APUS_DPDK_PLACES_MAX];
 
@@ -173,32 +214,41 @@ struct apus_dp_port {
 	struct apus_dpdk_settings settings;
 };
 
-/** poll.c: takes the claim, waiting for it; creation time only. */
+/** poll.c: takes all claims, waiting for them; creation time only. */
 void apus_dpdk_port_take(struct apus_dp_port *port);
-/** Gives it up. What was staged meanwhile is sent. */
+/** Gives them up. What was staged meanwhile is sent. */
 void apus_dpdk_port_give(struct apus_dp_port *port);
-/** One poll for `q` (its owner calls): receives a burst, sends what is staged. Up to `max` datagrams for q itself go
- *  straight into `out`; returns how many. 0 also if another thread polls. */
-int apus_dpdk_port_poll(struct apus_dpdk_queue *q, struct apus_mono now, int max,
-			struct apus_dp_rx *out);
-/** Under the claim, before the engine's first tick: sends its probes and hands in what arrives, for up to so long or until
- *  somebody has claimed our address. */
+/** One poll for `q`, by its owner at q->now: receives a burst, sends what is staged. Up to `max`
+ *  datagrams for q itself go straight into `out`; returns how many. 0 also if others poll. */
+int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out);
+/** Before the port is listed: sends the first engine's probes and hands it what arrives on any
+ *  pair, for up to so long or until somebody has claimed our address. */
 void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
-/** Owner of q, to send without a detour: takes the claim if it is free and q has nothing staged. */
-bool apus_dpdk_port_begin_send(struct apus_dpdk_queue *q, struct apus_mono now);
-/** Between begin and end: sends a datagram of q; what it lies in is the device's afterwards. */
-void apus_dpdk_port_send(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
-/** Gives the claim up; all has been handed to the device. */
-void apus_dpdk_port_end_send(struct apus_dpdk_queue *q);
-/** Sends what is staged, unless another thread has the claim, which then does. */
-void apus_dpdk_port_flush(struct apus_dp_port *port);
-/** Under the claim: takes back all buffers that a queue has in its rings and its hands. */
+/** Under all claims: takes back the buffers that a queue has in its rings and its hands. */
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
-/** Owner: one datagram out of an item. */
-void apus_dpdk_queue_accept(struct apus_dpdk_queue *q, const struct apus_dpdk_item *item,
-			    struct apus_dp_rx *out);
+/** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
+ *  nothing staged. */
+bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now);
+/** Hands everything to the device and gives that claim up. */
+void apus_dpdk_end_send(struct apus_dpdk_queue *q);
+/** Sends what is staged, unless another thread has the claim, which then does. */
+void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
+/** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its
+ *  own; the caller keeps its one. `except` does not hear its groups. Returns how many listen. */
+uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
+			 const struct apus_dpdk_queue *except, struct apus_dpdk_item *item);
 /** Lets go of what a datagram lies in; of a frame under the claim only. */
 void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold);
+
+/** send.c, all under the claim. Copies a datagram of q straight into frames. False, and nothing is
+ *  done: it is too long, or a queue of this port hears it, too. */
+bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
+/** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
+void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
+/** Sends what the queues at home on this pair have staged. */
+void apus_dpdk_send_staged(struct apus_dpdk_pair *pair);
+/** Adds what the engine has to send, and hands all frames to the device. */
+void apus_dpdk_send_pending(struct apus_dpdk_pair *pair);
 
 /** port.c; see plugin.h. */
 int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, size_t why_bytes,
@@ -214,6 +264,32 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 /** queue.c; see plugin.h. */
 int apus_dpdk_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			 char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
+
+/** Owner, with a token free: one datagram out of an item. */
+static inline void apus_dpdk_queue_accept(struct apus_dpdk_queue *q,
+					  const struct apus_dpdk_item *item, struct apus_dp_rx *out)
+{
+	uint32_t token = q->free_tokens[--q->free_count];
+
+	q->held[token] = item->hold;
+	out->bytes = item->bytes;
+	out->length = item->length;
+	out->token = token;
+	out->socket_idx = item->socket_idx;
+	out->truncated = false;
+	out->from = item->from;
+	apus_counter_add(&q->q.counters.rx, 1);
+	apus_counter_add(&q->q.counters.rx_bytes, item->length);
+}
+
+static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)
+{
+	uint32_t bytes = 0;
+
+	for (int i = 0; i < tx->iov_count; i++)
+		bytes += (uint32_t)tx->iov[i].iov_len;
+	return bytes;
+}
 
 /** The engine's and the data plane's notion of an address are the same bytes. */
 static inline struct apus_ip_endpoint apus_dpdk_endpoint(const struct apus_dp_addr *a)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A queue on a port: the operations of struct apus_dp_queue. All under the turn of the worker that owns it; what the
- * port's claim owns is reached through poll.c.
+ * claim of a pair owns is reached through poll.c.
  *
  * Sleeping. A port cannot wake anybody. While some thread polls it, that thread raises the descriptor of a sleeper
  * that it has a datagram for; else the sleeper looks itself, every poll_period_ns, by a timer in its descriptor. The
@@ -19,8 +19,8 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-/* The clock is read at one in so many looks that find nothing. */
-#define LOOKS_PER_CLOCK 16
+/* The clock is read at one in so many sends without a receive between them. */
+#define SENDS_PER_CLOCK 16
 /* Looks of others within a period from which on they count as polling, and how much longer it is then. */
 #define POLLING_LOOKS  8
 #define POLLED_FACTOR  10
@@ -33,30 +33,21 @@ static struct apus_dpdk_queue *of(struct apus_dp_queue *q)
 
 /* --- receiving ------------------------------------------------------------------------------------ */
 
-void apus_dpdk_queue_accept(struct apus_dpdk_queue *q, const struct apus_dpdk_item *item,
-			    struct apus_dp_rx *out)
-{
-	uint32_t token = q->free_tokens[--q->free_count];
-
-	q->held[token] = item->hold;
-	out->bytes = item->bytes;
-	out->length = item->length;
-	out->token = token;
-	out->socket_idx = item->socket_idx;
-	out->truncated = false;
-	out->from = item->from;
-	apus_counter_add(&q->q.counters.rx, 1);
-	apus_counter_add(&q->q.counters.rx_bytes, item->length);
-}
-
+/* Another pair comes first each time, so that none can starve the others. */
 static int take_inbox(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
 {
-	uint32_t place;
+	uint32_t count = q->port->device.queue_count, idx = q->next_inbox, place;
 	int n = 0;
 
-	while (n < max && q->free_count > 0 && apus_dpdk_ring_peek(&q->inbox, &place)) {
-		apus_dpdk_queue_accept(q, &q->inbox_items[place], &out[n++]);
-		apus_dpdk_ring_pop(&q->inbox);
+	for (uint32_t i = 0; i < count; i++) {
+		struct apus_dpdk_channel *c = &q->channel[idx];
+
+		idx = idx + 1 < count ? idx + 1 : 0;
+		while (n < max && q->free_count > 0 && apus_dpdk_ring_peek(&c->inbox, &place)) {
+			apus_dpdk_queue_accept(q, &c->inbox_items[place], &out[n++]);
+			apus_dpdk_ring_pop(&c->inbox);
+			q->next_inbox = idx;
+		}
 	}
 	if (q->free_count == 0 && !q->starved)
 		apus_counter_add(&q->q.counters.rx_starved, 1);
@@ -76,7 +67,7 @@ static void set_timer(struct apus_dpdk_queue *q, int64_t period_ns)
 /* The period is over: the descriptor is lowered, and the next period as long as others deserve. */
 static void on_timer(struct apus_dpdk_queue *q)
 {
-	uint64_t others = apus_counter_get(&q->port->counters.polls) - q->polls_own;
+	uint64_t others = apus_counter_get(&q->home->counters.polls) - q->polls_own;
 	int64_t period = q->port->settings.poll_period_ns;
 	uint64_t count;
 
@@ -110,13 +101,14 @@ static void awake(struct apus_dpdk_queue *q)
 static bool give_back(struct apus_dpdk_queue *q, uint32_t token)
 {
 	struct apus_dpdk_hold *hold = &q->held[token];
+	struct apus_dpdk_channel *c = &q->channel[hold->pair_idx];
 	uint32_t place;
 
 	if (!hold->frame) {
 		apus_dpdk_hold_drop(q->port, hold);
-	} else if (apus_dpdk_ring_reserve(&q->returns, &place)) {
-		q->returned[place] = hold->frame;
-		apus_dpdk_ring_push_quietly(&q->returns);
+	} else if (apus_dpdk_ring_reserve(&c->returns, &place)) {
+		c->returned[place] = hold->frame;
+		apus_dpdk_ring_push_quietly(&c->returns);
 	} else {
 		return false;
 	}
@@ -143,17 +135,21 @@ static void give_back_late(struct apus_dpdk_queue *q)
 static int queue_rx(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out)
 {
 	struct apus_dpdk_queue *q = of(queue);
+	uint32_t place;
 	int n;
 
 	if (q->set_fd >= 0)
 		awake(q);
-	else if (q->looks++ % LOOKS_PER_CLOCK == 0)
-		q->now = apus_mono_now();
+	else
+		q->now = queue->now.ns ? queue->now : apus_quick_mono(&q->clock);
+	queue->now.ns = 0;
+	q->sends = 0;
 	if (q->late_count > 0)
 		give_back_late(q);
 	n = take_inbox(q, max, out);
-	if (n < max)
-		n += apus_dpdk_port_poll(q, q->now, max - n, out + n);
+	/* While other pairs keep the inbox full, the home pair is served through the inbox too. */
+	if (n < max || !apus_dpdk_ring_peek(&q->channel[q->home->idx].inbox, &place))
+		n += apus_dpdk_port_poll(q, max - n, out + n);
 	if (q->set_fd < 0)
 		return n;
 	/* A1: seq_cst, before the last look at the inbox; pairs with who fills it and then looks here. Even with
@@ -163,15 +159,6 @@ static int queue_rx(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out
 }
 
 /* --- sending -------------------------------------------------------------------------------------- */
-
-static uint32_t length_of(const struct apus_dp_tx *tx)
-{
-	uint32_t bytes = 0;
-
-	for (int i = 0; i < tx->iov_count; i++)
-		bytes += (uint32_t)tx->iov[i].iov_len;
-	return bytes;
-}
 
 static void gather(const struct apus_dp_tx *tx, uint8_t *out)
 {
@@ -200,7 +187,7 @@ static struct apus_dpdk_large *take_large(struct apus_dpdk_place *place)
 static bool compose(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 		    struct rte_mempool *pool, struct apus_dpdk_staged *out)
 {
-	uint32_t length = length_of(tx);
+	uint32_t length = apus_dpdk_length(tx);
 
 	*out = (struct apus_dpdk_staged){.length = length, .to = tx->to};
 	if (length > APUS_DP_DATAGRAM_MAX_BYTES)
@@ -239,14 +226,14 @@ static bool stage(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
 static void send_off(struct apus_dpdk_queue *q)
 {
 	/* C2: seq_cst, after the outbox is filled and before the look at the claim word. */
-	atomic_store(&q->port->staged, 1);
-	apus_dpdk_port_flush(q->port);
+	atomic_store(&q->home->staged, 1);
+	apus_dpdk_pair_flush(q->home);
 }
 
 /* The clock of what is sent need not be exact: neighbours age by seconds. */
 static struct apus_mono rough_now(struct apus_dpdk_queue *q)
 {
-	if (q->set_fd >= 0 || q->sends++ % LOOKS_PER_CLOCK == 0)
+	if (q->set_fd >= 0 || ++q->sends % SENDS_PER_CLOCK == 0)
 		q->now = apus_mono_now();
 	return q->now;
 }
@@ -258,13 +245,16 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 	struct apus_dpdk_staged s;
 	int sent = 0;
 
-	if (!apus_dpdk_port_begin_send(q, rough_now(q)))
+	if (!apus_dpdk_begin_send(q, rough_now(q)))
 		return 0;
-	while (sent < n && compose(q, &tx[sent], q->port->device.pools[0], &s)) {
-		apus_dpdk_port_send(q, &s);
-		sent++;
+	for (; sent < n; sent++) {
+		if (apus_dpdk_send_gathered(q, &tx[sent]))
+			continue;
+		if (!compose(q, &tx[sent], q->home->pool, &s))
+			break;
+		apus_dpdk_send_composed(q, &s);
 	}
-	apus_dpdk_port_end_send(q);
+	apus_dpdk_end_send(q);
 	return sent;
 }
 
@@ -276,7 +266,7 @@ static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, in
 	for (int i = direct; i < n; i++) {
 		bool staged = stage(q, &tx[i]);
 
-		if (!staged && length_of(&tx[i]) <= APUS_DP_DATAGRAM_MAX_BYTES) {
+		if (!staged && apus_dpdk_length(&tx[i]) <= APUS_DP_DATAGRAM_MAX_BYTES) {
 			/* Full: once the device has had what there is, unless another thread is at it. */
 			send_off(q);
 			staged = stage(q, &tx[i]);
@@ -306,11 +296,13 @@ static int join_claimed(struct apus_dpdk_queue *q, int place, const struct apus_
 {
 	struct apus_ip_endpoint address = apus_dpdk_endpoint(group);
 	struct apus_dp_port *port = q->port;
-	int rc;
+	int rc = 0;
 
 	if (port->member_count == APUS_DPDK_MEMBERS_MAX)
 		return APUS_ELIMIT;
-	rc = apus_ip_join(port->ip, &address, port->now);
+	/* All engines have the same groups, so the first refuses or none does. */
+	for (uint32_t i = 0; i < port->device.queue_count && rc == 0; i++)
+		rc = apus_ip_join(port->pair[i].ip, &address, port->pair[i].now);
 	if (rc != 0)
 		return rc;
 	port->member[port->member_count++] = (struct apus_dpdk_member){
@@ -347,7 +339,8 @@ static void leave_claimed(struct apus_dpdk_queue *q, int place)
 		if (port->member[i].place_idx == q->place_idx &&
 		    port->member[i].socket_idx == place + 1)
 			port->member[i--] = port->member[--port->member_count];
-	apus_ip_leave(port->ip, &address, port->now);
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		apus_ip_leave(port->pair[i].ip, &address, port->pair[i].now);
 	memset(&q->group[place], 0, sizeof(q->group[place]));
 }
 
@@ -414,8 +407,11 @@ static void free_queue(struct apus_dpdk_queue *q)
 	free(q->free_tokens);
 	free(q->held);
 	free(q->late_tokens);
-	free(q->inbox_items);
-	free(q->returned);
+	for (uint32_t i = 0; q->channel && i < q->port->device.queue_count; i++) {
+		free(q->channel[i].inbox_items);
+		free(q->channel[i].returned);
+	}
+	free(q->channel);
 	free(q->outbox_items);
 	free(q);
 }
@@ -429,13 +425,14 @@ static void queue_close(struct apus_dp_queue *queue)
 	for (int i = 0; i < APUS_DP_GROUP_MAX; i++)
 		if (q->group[i].family != 0)
 			leave_claimed(q, i);
-	/* What it staged last leaves before it does. C2: as in send_off(). */
-	atomic_store(&port->staged, 1);
-	apus_dpdk_port_give(port);
-	apus_dpdk_port_take(port);
+	apus_dpdk_send_staged(q->home); /* what it staged last leaves before it does */
+	apus_dpdk_flow_destroy(&port->device, q->flow[0]);
+	apus_dpdk_flow_destroy(&port->device, q->flow[1]);
 	port->by_port[queue->unicast_port] = 0;
 	apus_dpdk_port_reclaim(q);
 	port->queue[q->place_idx] = NULL;
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		port->pair[i].channel[q->place_idx] = NULL;
 	while (port->queue_count > 0 && !port->queue[port->queue_count - 1])
 		port->queue_count--;
 	port->hold_left += 2 * q->limit;
@@ -454,6 +451,25 @@ static const struct apus_dp_queue_ops queue_ops = {
 	.close = queue_close,
 };
 
+static bool create_channels(struct apus_dpdk_queue *q)
+{
+	size_t count = q->port->device.queue_count;
+
+	q->channel = aligned_alloc(APUS_CACHE_LINE, count * sizeof(q->channel[0]));
+	if (!q->channel)
+		return false;
+	memset(q->channel, 0, count * sizeof(q->channel[0]));
+	for (struct apus_dpdk_channel *c = q->channel; c < q->channel + count; c++) {
+		c->inbox_items = calloc(q->limit, sizeof(c->inbox_items[0]));
+		c->returned = calloc(q->limit, sizeof(struct rte_mbuf *));
+		if (!c->inbox_items || !c->returned)
+			return false;
+		apus_dpdk_ring_init(&c->inbox, q->limit);
+		apus_dpdk_ring_init(&c->returns, q->limit);
+	}
+	return true;
+}
+
 static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 					    const struct apus_dp_queue_config *config)
 {
@@ -469,16 +485,15 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->q.kind = APUS_DP_QUEUE_DPDK;
 	q->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
 	q->port = port;
+	q->home = &port->pair[config->worker_idx % port->device.queue_count];
 	q->loop = config->multicast_loop;
 	q->set_fd = q->event_fd = q->timer_fd = -1;
 	q->limit = q->free_count = places;
 	q->free_tokens = calloc(places, sizeof(q->free_tokens[0]));
 	q->held = calloc(places, sizeof(q->held[0]));
 	q->late_tokens = calloc(places, sizeof(q->late_tokens[0]));
-	q->inbox_items = calloc(places, sizeof(q->inbox_items[0]));
-	q->returned = calloc(places, sizeof(struct rte_mbuf *));
 	q->outbox_items = calloc(APUS_DPDK_OUTBOX, sizeof(q->outbox_items[0]));
-	if (!q->free_tokens || !q->held || !q->late_tokens || !q->inbox_items || !q->returned ||
+	if (!q->free_tokens || !q->held || !q->late_tokens || !create_channels(q) ||
 	    !q->outbox_items) {
 		free_queue(q);
 		return NULL;
@@ -487,8 +502,6 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 		q->free_tokens[i] = places - 1 - i;
 		q->held[i].assembly_idx = -1;
 	}
-	apus_dpdk_ring_init(&q->inbox, places);
-	apus_dpdk_ring_init(&q->returns, places);
 	apus_dpdk_ring_init(&q->outbox, APUS_DPDK_OUTBOX);
 	return q;
 }
@@ -513,7 +526,31 @@ static int equip(struct apus_dp_port *port, struct apus_dpdk_place *place)
 	return place->pool && place->large ? 0 : APUS_ENOMEM;
 }
 
-/* Finds a place and enters the queue there. Under the claim. */
+/* Has the device deliver to the queue's home pair. Where it refuses, the pair that receives a
+ * datagram hands it over. */
+static void add_flow_rules(struct apus_dpdk_queue *q)
+{
+	const struct apus_dp_port *port = q->port;
+	struct apus_dpdk_port_counters *counters = &q->home->counters;
+
+	for (int i = 0; i < 2 && port->device.queue_count > 1; i++) {
+		if (port->own[i].family == 0)
+			continue;
+		q->flow[i] =
+			apus_dpdk_flow_create(&port->device, port->settings.vlan,
+					      port->own[i].family, q->q.unicast_port, q->home->idx);
+		apus_counter_add(q->flow[i] ? &counters->flow_rules : &counters->flow_refused, 1);
+	}
+}
+
+static bool is_place_for(const struct apus_dpdk_queue *q, uint32_t idx)
+{
+	const struct apus_dpdk_pair *pair = q->port->place[idx].pair;
+
+	return !q->port->queue[idx] && (!pair || pair == q->home);
+}
+
+/* Finds a place and enters the queue there. Under all claims. */
 static int enter(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 		 struct apus_dpdk_queue *q)
 {
@@ -524,7 +561,7 @@ static int enter(struct apus_dp_port *port, const struct apus_dp_queue_config *c
 	if (udp_port == 0 ||
 	    (port->by_port[udp_port] != 0 && port->by_port[udp_port] != APUS_DPDK_RESERVED))
 		return APUS_EADDRINUSE;
-	while (idx < APUS_DPDK_PLACES_MAX && port->queue[idx])
+	while (idx < APUS_DPDK_PLACES_MAX && !is_place_for(q, idx))
 		idx++;
 	if (idx == APUS_DPDK_PLACES_MAX || port->hold_left < 2 * q->limit)
 		return APUS_ELIMIT;
@@ -532,15 +569,19 @@ static int enter(struct apus_dp_port *port, const struct apus_dp_queue_config *c
 	if (rc != 0)
 		return rc;
 	q->place = &port->place[idx];
+	q->place->pair = q->home;
 	q->place_idx = (uint8_t)idx;
 	q->q.unicast_port = udp_port;
-	q->frame_payload_bytes[0] = apus_ip_payload_bytes(port->ip, AF_INET);
-	q->frame_payload_bytes[1] = apus_ip_payload_bytes(port->ip, AF_INET6);
+	q->frame_payload_bytes[0] = apus_ip_payload_bytes(q->home->ip, AF_INET);
+	q->frame_payload_bytes[1] = apus_ip_payload_bytes(q->home->ip, AF_INET6);
 	port->hold_left -= 2 * q->limit;
 	port->by_port[udp_port] = (uint8_t)(idx + 1);
 	port->queue[idx] = q;
 	if (port->queue_count <= idx)
 		port->queue_count = idx + 1;
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		port->pair[i].channel[idx] = &q->channel[i];
+	add_flow_rules(q);
 	return 0;
 }
 

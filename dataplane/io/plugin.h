@@ -15,7 +15,7 @@
 #include "dataplane/io/transport.h"
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 3
+#define APUS_DP_PLUGIN_VERSION 4
 /** Name of the exported table. */
 #define APUS_DP_PLUGIN_SYMBOL "apus_dp_plugin_entry"
 /** File looked for beside libapus, then where the system keeps libraries. */
@@ -68,8 +68,9 @@ struct apus_dp_plugin {
 	/** Gives up those that no queue was opened with. */
 	void (*port_unreserve)(struct apus_dp_port *port, const uint16_t *udp_ports,
 			       uint32_t count);
-	/** Opens a queue on a port: unicast_port, groups, rx_buffer_count and multicast_loop of the
-	 *  configuration count. APUS_EINVAL, APUS_EADDRINUSE, APUS_ELIMIT, APUS_ENOMEM, APUS_EIO. */
+	/** Opens a queue on a port: unicast_port, groups, rx_buffer_count, multicast_loop and
+	 *  worker_idx of the configuration count.
+	 *  APUS_EINVAL, APUS_EADDRINUSE, APUS_ELIMIT, APUS_ENOMEM, APUS_EIO. */
 	int (*queue_open)(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			  char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
 	/** The counter in place idx; false: there are no more. Any thread. */

@@ -231,6 +231,7 @@ static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client 
 		snprintf(why, why_bytes, "an interface that is not there (any more)");
 		return APUS_ENODEV;
 	}
+	q.worker_idx = c->thread_idx;
 	rc = apus_shm_segment_create(2 * half, APUS_SHM_OWN, &c->segment);
 	if (rc != 0) {
 		snprintf(why, why_bytes, "no memory for the rings");
@@ -312,11 +313,12 @@ static void open_for(struct apus_dp_relay *relay, struct apus_dp_relay_guest *g,
 	}
 	*c = (struct apus_dp_relay_client){.pid = g->pid, .fd = g->fd, .ask = ask, .pidfd = -1};
 	c->pidfd = g->pid ? (int)syscall(SYS_pidfd_open, (pid_t)g->pid, 0) : -1;
+	c->thread_idx = least_busy(relay)->idx;
 	rc = open_client(relay, c, why, sizeof(why));
 	if (rc == 0 && (rc = answer_open(c)) != 0)
 		snprintf(why, sizeof(why), "it did not wait for the answer");
 	if (rc == 0) {
-		struct apus_dp_relay_thread *t = least_busy(relay);
+		struct apus_dp_relay_thread *t = &relay->threads[c->thread_idx];
 		uint16_t port = c->queue->unicast_port;
 
 		g->fd = -1;

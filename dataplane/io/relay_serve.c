@@ -55,7 +55,6 @@ static int watch(struct apus_dp_relay_thread *t, int op, int fd, struct apus_dp_
 
 static void adopt(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c)
 {
-	c->thread_idx = t->idx;
 	c->readable = c->spoken = true;
 	t->clients[t->client_count++] = c;
 	if (watch(t, EPOLL_CTL_ADD, c->fd, c, FROM_APPLICATION, EPOLLIN) != 0 ||

@@ -24,6 +24,7 @@
 #define APUS_DATAPLANE_IO_TRANSPORT_H
 
 #include "base/atomics.h"
+#include "base/clock.h"
 #include "base/guid.h"
 #include "dataplane/io/netif.h"
 
@@ -184,6 +185,8 @@ struct apus_dp_queue_config {
 	/* Buffers are touched when they are used, not now: saves memory where a datagram more may take
 	 * a microsecond. Default false. */
 	bool lazy_memory;
+	/* Of a port: which of its process's workers polls the queue. That chooses the queue pair. */
+	uint32_t worker_idx;
 };
 
 /** What happened on a queue. Written under the turn, read by anybody. */
@@ -242,7 +245,7 @@ struct apus_dp_rx_place {
 	uint32_t placed_bytes;
 };
 
-/** The part of a queue every kind has. All but place and counters is constant after open. */
+/** The part of a queue every kind has. Only place, now and counters change after open. */
 struct apus_dp_queue {
 	const struct apus_dp_queue_ops *ops;
 	enum apus_dp_queue_kind kind;
@@ -251,6 +254,9 @@ struct apus_dp_queue {
 	char fallback_reason[96];      /* why AUTO did not become io_uring; "" otherwise */
 	struct apus_dp_rx_place place; /* under the turn */
 	uint32_t place_min_bytes;      /* smaller payloads are not worth it; 0: it places nothing */
+	/* A caller that has just read the clock may leave the time here before a receive, which
+	 * saves a queue with timers a reading of its own. Used once; 0: none. Under the turn. */
+	struct apus_mono now;
 	struct apus_dp_queue_counters counters;
 };
 

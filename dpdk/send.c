@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Datagrams into frames, and frames to the transmit queue of a pair; all under its claim.
+ *
+ * A sender that has the claim copies its parts once, straight behind the headers. What was staged,
+ * or is heard by a queue of this port too, has been composed in a buffer before.
+ */
+#include "dpdk/port.h"
+
+#include <apus/core.h>
+
+#include <rte_ethdev.h>
+
+/* Times a device that is full is offered the rest of a burst again. */
+#define OFFERS 4
+
+static void tx_flush(struct apus_dpdk_pair *pair)
+{
+	uint32_t sent = 0;
+
+	for (int i = 0; i < OFFERS && sent < pair->tx_count; i++)
+		sent += rte_eth_tx_burst(pair->port->device.id, pair->idx, pair->tx + sent,
+					 (uint16_t)(pair->tx_count - sent));
+	if (sent < pair->tx_count) {
+		apus_counter_add(&pair->counters.tx_full, pair->tx_count - sent);
+		for (; sent < pair->tx_count; sent++)
+			rte_pktmbuf_free(pair->tx[sent]);
+	}
+	pair->tx_count = 0;
+}
+
+static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+{
+	apus_counter_add(&pair->counters.tx_frames, 1);
+	apus_counter_add(&pair->counters.tx_bytes, m->pkt_len);
+	pair->tx[pair->tx_count++] = m;
+	if (pair->tx_count == APUS_DPDK_BURST)
+		tx_flush(pair);
+}
+
+static struct rte_mbuf *own_frame(struct apus_dpdk_pair *pair)
+{
+	struct rte_mbuf *m = rte_pktmbuf_alloc(pair->pool);
+
+	if (!m)
+		apus_counter_add(&pair->counters.tx_no_buffer, 1);
+	return m;
+}
+
+/* What the device is to fill in, which it finds by these lengths. */
+static void set_offloads(struct rte_mbuf *m, const struct apus_ip_frame *f, uint16_t family)
+{
+	if (!f->flags)
+		return;
+	m->l2_len = f->link_bytes;
+	m->l3_len = f->network_bytes;
+	m->ol_flags |= family == AF_INET ? RTE_MBUF_F_TX_IPV4 : RTE_MBUF_F_TX_IPV6;
+	if (f->flags & APUS_IP_TX_IPV4_CHECKSUM)
+		m->ol_flags |= RTE_MBUF_F_TX_IP_CKSUM;
+	if (f->flags & APUS_IP_TX_UDP_CHECKSUM)
+		m->ol_flags |= RTE_MBUF_F_TX_UDP_CKSUM;
+}
+
+/* The frames of a datagram, each put together in a buffer of the pair's. */
+static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send, uint16_t family)
+{
+	struct apus_ip_frame f = {0};
+
+	do {
+		struct rte_mbuf *m = own_frame(pair);
+		uint8_t *at;
+
+		if (!m)
+			return;
+		at = rte_pktmbuf_mtod(m, uint8_t *);
+		(void)apus_ip_send_next(pair->ip, send, at, &f);
+		/* The pool may have less room than the MTU, if the device's arguments say so. */
+		if (!rte_pktmbuf_append(m, (uint16_t)(f.header_bytes + f.payload_bytes))) {
+			apus_counter_add(&pair->counters.tx_no_buffer, 1);
+			rte_pktmbuf_free(m);
+			return;
+		}
+		apus_ip_gather(send->parts, send->part_count, f.payload_offset, f.payload_bytes,
+			       at + f.header_bytes);
+		set_offloads(m, &f, family);
+		tx_frame(pair, m);
+	} while (f.payload_offset + f.payload_bytes < send->payload_bytes);
+}
+
+/* A datagram that lies in a frame behind room for headers, and fits. The frame is the device's afterwards. */
+static void send_framed(struct apus_dpdk_pair *pair, struct apus_ip_send *send, uint16_t family,
+			struct rte_mbuf *m)
+{
+	uint8_t header[APUS_IP_HEADER_MAX_BYTES];
+	struct apus_ip_frame f;
+
+	if (!apus_ip_send_next(pair->ip, send, header, &f)) {
+		rte_pktmbuf_free(m);
+		return;
+	}
+	memcpy(rte_pktmbuf_prepend(m, (uint16_t)f.header_bytes), header, f.header_bytes);
+	set_offloads(m, &f, family);
+	tx_frame(pair, m);
+}
+
+/* To queues of this process: our own address, or members of the group. */
+static void send_local(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
+		       const struct apus_dpdk_staged *s, const uint8_t *payload)
+{
+	struct apus_ip_endpoint from = pair->port->own[s->to.family == AF_INET6];
+	struct apus_dpdk_item item = {
+		.bytes = payload,
+		.length = s->length,
+		.hold = {.frame = s->frame,
+			 .large = s->large,
+			 .assembly_idx = -1,
+			 .pair_idx = pair->idx},
+	};
+	uint32_t n;
+
+	from.port = q->q.unicast_port;
+	item.from = apus_dpdk_addr(&from);
+	n = apus_dpdk_steer(pair, &s->to, q, &item);
+	apus_counter_add(&pair->counters.local, n);
+}
+
+static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_addr *group)
+{
+	const struct apus_dp_port *port = q->port;
+
+	for (uint32_t i = 0; i < port->member_count; i++)
+		if (port->member[i].place_idx != q->place_idx &&
+		    apus_dp_addr_equal(&port->member[i].group, group))
+			return true;
+	return false;
+}
+
+bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
+	uint32_t length = apus_dpdk_length(tx);
+	struct apus_ip_send send;
+	int rc;
+
+	if (length > APUS_DP_DATAGRAM_MAX_BYTES || apus_ip_is_own(pair->ip, &to) ||
+	    (apus_ip_is_multicast(&to) && q->loop && is_heard_here(q, &tx->to)))
+		return false;
+	rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, pair->now,
+				&send);
+	if (rc == 0)
+		send_copied(pair, &send, to.family);
+	else if (rc != APUS_EAGAIN)
+		apus_counter_add(&pair->counters.tx_refused, 1);
+	apus_counter_add(&q->q.counters.tx_bytes, length);
+	return true;
+}
+
+void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	const uint8_t *payload = s->frame ? rte_pktmbuf_mtod(s->frame, uint8_t *) : s->large->bytes;
+	struct apus_ip_endpoint to = apus_dpdk_endpoint(&s->to);
+	struct apus_dpdk_hold hold = {
+		.frame = s->frame, .large = s->large, .assembly_idx = -1, .pair_idx = pair->idx};
+	struct iovec part = {(void *)(uintptr_t)payload, s->length};
+	bool own = apus_ip_is_own(pair->ip, &to);
+	struct apus_ip_send send;
+	int rc = APUS_EAGAIN;
+
+	if (own || (q->loop && apus_ip_is_multicast(&to)))
+		send_local(pair, q, s, payload);
+	if (!own)
+		rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, &part, 1, pair->now,
+					&send);
+	/* The AF_XDP driver copies buffers of other pools than its own: then rather we do. */
+	if (rc == 0 && s->frame && !pair->port->device.is_af_xdp) {
+		send_framed(pair, &send, s->to.family, s->frame);
+		return;
+	}
+	if (rc == 0)
+		send_copied(pair, &send, s->to.family);
+	else if (rc != APUS_EAGAIN)
+		apus_counter_add(&pair->counters.tx_refused, 1);
+	apus_dpdk_hold_drop(pair->port, &hold);
+}
+
+void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
+{
+	struct apus_ip_send send;
+	const uint8_t *frame;
+	uint32_t bytes;
+
+	while ((frame = apus_ip_next_control(pair->ip, &bytes))) {
+		struct rte_mbuf *m = own_frame(pair);
+		char *at = m ? rte_pktmbuf_append(m, (uint16_t)bytes) : NULL;
+
+		if (at) {
+			memcpy(at, frame, bytes);
+			tx_frame(pair, m);
+		} else {
+			rte_pktmbuf_free(m);
+		}
+	}
+	while (apus_ip_next_parked(pair->ip, pair->now, &send))
+		send_copied(pair, &send, send.to.family);
+	tx_flush(pair);
+}
+
+/* In turns of a few each, so that no queue keeps the others waiting. */
+void apus_dpdk_send_staged(struct apus_dpdk_pair *pair)
+{
+	bool more = true;
+	uint32_t place;
+
+	while (more) {
+		more = false;
+		for (uint32_t i = 0; i < pair->port->queue_count; i++) {
+			struct apus_dpdk_queue *q = pair->port->queue[i];
+
+			if (!q || q->home != pair)
+				continue;
+			for (int n = 0; n < APUS_DPDK_BURST; n++) {
+				if (!apus_dpdk_ring_peek(&q->outbox, &place))
+					break;
+				apus_dpdk_send_composed(q, &q->outbox_items[place]);
+				apus_dpdk_ring_pop(&q->outbox);
+				more = n == APUS_DPDK_BURST - 1 || more;
+			}
+		}
+	}
+	apus_dpdk_send_pending(pair);
+}

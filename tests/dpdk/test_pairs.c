@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: each worker sends and receives on a queue pair of its own; what arrives on another pair
+ * reaches it all the same, once and in order, whether or not that pair's worker polls; the device
+ * is asked for a flow rule for each UDP port.
+ * Method: two net_memif ports of three pairs in this process. What is sent on pair i arrives on
+ * pair i, so the sender chooses where. No virtual device takes flow rules everywhere: this program
+ * defines rte_flow_create() and looks at what it is given. Exit 77 where DPDK cannot start.
+ */
+#include "dataplane/io/plugin.h"
+
+#include <apus/core.h>
+
+#include <poll.h>
+#include <pthread.h>
+#include <rte_flow.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define PAIRS       3
+#define FIRST_PORT  7411
+#define PATIENCE_NS (60 * APUS_NS_PER_SEC)
+#define STREAM      4000 /* datagrams from each thread to each queue of the other port */
+#define WINDOW      100  /* of them under way: fewer than an inbox holds */
+
+static const struct apus_dp_plugin *plugin;
+static struct apus_dp_port *ports[2];
+static struct apus_dp_queue *queues[2][PAIRS];
+
+struct rte_flow {
+	bool is_offered, exists, excludes_fragments;
+	uint16_t udp_port, queue_idx;
+};
+
+static struct rte_flow rule;
+
+APUS_API struct rte_flow *rte_flow_create(uint16_t id, const struct rte_flow_attr *attributes,
+					  const struct rte_flow_item *item,
+					  const struct rte_flow_action *actions,
+					  struct rte_flow_error *error)
+{
+	(void)id;
+	(void)error;
+	if (!rule.is_offered)
+		return NULL;
+	assert_true(attributes->ingress && actions[0].type == RTE_FLOW_ACTION_TYPE_QUEUE);
+	rule.queue_idx = ((const struct rte_flow_action_queue *)actions[0].conf)->index;
+	for (; item->type != RTE_FLOW_ITEM_TYPE_END; item++) {
+		const struct rte_flow_item_ipv4 *mask = item->mask;
+		const struct rte_flow_item_udp *udp = item->spec;
+
+		if (item->type == RTE_FLOW_ITEM_TYPE_UDP)
+			rule.udp_port = ntohs(udp->hdr.dst_port);
+		if (item->type == RTE_FLOW_ITEM_TYPE_IPV4)
+			rule.excludes_fragments = ntohs(mask->hdr.fragment_offset) == 0x3fff;
+	}
+	rule.exists = true;
+	return &rule;
+}
+
+APUS_API int rte_flow_destroy(uint16_t id, struct rte_flow *flow, struct rte_flow_error *error)
+{
+	(void)id;
+	(void)error;
+	flow->exists = false;
+	return 0;
+}
+
+static int open_port(int side)
+{
+	char device[128], address[32], why[512] = "";
+	struct apus_dp_port_config c = {.device = device,
+					.eal = "",
+					.address = address,
+					.gateway = "",
+					.ipv6 = "",
+					.neighbours = "",
+					.multicast_ttl = 1,
+					.poll_period_ns = APUS_NS_PER_MS,
+					.hold_count = 512,
+					.queue_count = PAIRS};
+	int rc;
+
+	snprintf(device, sizeof(device), "net_memif%d,role=%s,socket=apus-pairs-%d", side,
+		 side == 0 ? "server" : "client", (int)getpid());
+	snprintf(address, sizeof(address), "10.9.9.%d/24", side + 1);
+	rc = plugin->port_open(&c, why, sizeof(why), &ports[side]);
+	if (rc != 0)
+		fprintf(stderr, "%s\n", why);
+	return rc;
+}
+
+static struct apus_dp_addr group(void)
+{
+	return apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400);
+}
+
+static struct apus_dp_addr address_of(int side, int worker)
+{
+	return apus_dp_addr_v4((const uint8_t[]){10, 9, 9, (uint8_t)(side + 1)},
+			       (uint16_t)(FIRST_PORT + worker));
+}
+
+static struct apus_dp_queue *open_queue(int side, int worker)
+{
+	struct apus_dp_queue_config c;
+	struct apus_dp_queue *q = NULL;
+	char why[256] = "";
+
+	apus_dp_queue_config_default(&c);
+	c.unicast_port = address_of(side, worker).port;
+	c.worker_idx = (uint32_t)worker;
+	c.groups[c.group_count++].group = group();
+	if (plugin->queue_open(ports[side], &c, why, sizeof(why), &q) != 0)
+		fail_msg("%s", why);
+	return q;
+}
+
+static uint64_t counter(int side, const char *name)
+{
+	struct apus_dp_port_stat stat;
+
+	for (uint32_t i = 0; plugin->port_stat(ports[side], i, &stat); i++)
+		if (strcmp(stat.name, name) == 0)
+			return stat.value;
+	fail_msg("no counter %s", name);
+	return 0;
+}
+
+static int send_to(struct apus_dp_queue *q, struct apus_dp_addr to, void *bytes, size_t length)
+{
+	struct apus_dp_tx tx = {.to = to, .iov_count = 1, .iov = {{bytes, length}}};
+
+	return apus_dp_queue_tx(q, &tx, 1);
+}
+
+/* Polls this queue and no other. */
+static void expect(struct apus_dp_queue *q, const void *bytes, size_t length)
+{
+	int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	struct apus_dp_rx rx;
+
+	while (apus_dp_queue_rx(q, 1, &rx) == 0)
+		assert_true(apus_mono_now().ns < end);
+	assert_int_equal(rx.length, length);
+	assert_memory_equal(rx.bytes, bytes, length);
+	apus_dp_queue_release(q, &rx, 1);
+}
+
+/* Polls all queues a few times; returns how many datagrams there were. */
+static int drain(void)
+{
+	struct apus_dp_rx rx;
+	int n = 0;
+
+	for (int i = 0; i < 8 * PAIRS; i++)
+		for (struct apus_dp_queue *q = queues[i % 2][i / 2 % PAIRS];
+		     apus_dp_queue_rx(q, 1, &rx) == 1; n++)
+			apus_dp_queue_release(q, &rx, 1);
+	return n;
+}
+
+/* Until the link is up and all engines know the other side. */
+static int set_up(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2 * PAIRS; i++)
+		queues[i % 2][i / 2] = open_queue(i % 2, i / 2);
+	for (int tries = 0; tries < 20000; tries++, usleep(1000)) {
+		send_to(queues[0][0], group(), "up?", 3);
+		if (drain() < PAIRS)
+			continue;
+		send_to(queues[0][1], address_of(1, 1), "hello", 5);
+		send_to(queues[1][1], address_of(0, 1), "hello", 5);
+		return drain() == 2 ? 0 : -1;
+	}
+	return -1;
+}
+
+/* Only pair 1 has seen ARP. The others send at once, since its engine has told them. */
+static void each_worker_has_its_pair(void **state)
+{
+	uint64_t crossed = counter(1, "port.rx_other_pair"), parked = counter(0, "ip.tx.parked");
+
+	(void)state;
+	for (int i = 0; i < PAIRS; i++) {
+		send_to(queues[0][i], address_of(1, i), &i, sizeof(i));
+		assert_int_equal(counter(0, "ip.tx.parked"), parked);
+		expect(queues[1][i], &i, sizeof(i));
+	}
+	assert_int_equal(counter(1, "port.rx_other_pair"), crossed);
+}
+
+/* More often than there are reassembly buffers: each must return to the engine it came from. */
+static void idle_pairs_are_polled_by_others(void **state)
+{
+	uint64_t crossed = counter(1, "port.rx_other_pair");
+	static uint8_t bytes[5000];
+
+	(void)state;
+	for (int i = 0; i < 200; i++) {
+		size_t length = i % 2 ? sizeof(bytes) : 100;
+
+		memset(bytes, i, length);
+		send_to(queues[0][2], address_of(1, 0), bytes, length);
+		expect(queues[1][0], bytes, length);
+	}
+	assert_int_equal(counter(1, "port.rx_other_pair"), crossed + 200);
+}
+
+static void groups_and_our_address_reach_all_pairs(void **state)
+{
+	(void)state;
+	send_to(queues[0][1], group(), "all", 3);
+	for (int i = 0; i < 2 * PAIRS; i++)
+		if (queues[i % 2][i / 2] != queues[0][1])
+			expect(queues[i % 2][i / 2], "all", 3);
+	send_to(queues[0][1], address_of(0, 2), "near", 4);
+	expect(queues[0][2], "near", 4);
+	assert_int_equal(drain(), 0);
+}
+
+static void another_pair_wakes_a_sleeper(void **state)
+{
+	struct apus_dp_queue *q = open_queue(1, PAIRS);
+	struct pollfd fd = {.fd = apus_dp_queue_fd(q), .events = POLLIN};
+	struct apus_dp_rx rx;
+
+	(void)state;
+	assert_int_equal(apus_dp_queue_rx(q, 1, &rx), 0);
+	send_to(queues[0][2], address_of(1, PAIRS), "wake", 4);
+	assert_int_equal(apus_dp_queue_rx(queues[1][2], 1, &rx), 0);
+	assert_int_equal(counter(1, "port.wakes"), 1);
+	assert_int_equal(poll(&fd, 1, 0), 1);
+	expect(q, "wake", 4);
+	apus_dp_queue_close(q);
+}
+
+static void a_rule_lives_as_long_as_its_queue(void **state)
+{
+	struct apus_dp_queue *q;
+
+	(void)state;
+	assert_int_equal(counter(0, "port.flow_refused"), PAIRS);
+	rule.is_offered = true;
+	q = open_queue(0, PAIRS + 2);
+	rule.is_offered = false;
+	assert_true(rule.exists && rule.excludes_fragments);
+	assert_int_equal(rule.udp_port, q->unicast_port);
+	assert_int_equal(rule.queue_idx, 2);
+	assert_int_equal(counter(0, "port.flow_rules"), 1);
+	apus_dp_queue_close(q);
+	assert_false(rule.exists);
+}
+
+/* By sender and receiver. Relaxed everywhere: it limits senders, and must not order anything that
+ * the code under test should. */
+static _Atomic uint32_t arrived[PAIRS][PAIRS];
+
+/* False: something came out of order. */
+static bool receive_streams(int me)
+{
+	struct apus_dp_rx rx;
+	bool right = true;
+
+	while (right && apus_dp_queue_rx(queues[1][me], 1, &rx) == 1) {
+		/* Relaxed: see above. */
+		uint32_t due = atomic_fetch_add_explicit(&arrived[rx.from.port - FIRST_PORT][me], 1,
+							 memory_order_relaxed);
+
+		right = memcmp(rx.bytes, &due, sizeof(due)) == 0;
+		apus_dp_queue_release(queues[1][me], &rx, 1);
+	}
+	return right;
+}
+
+static uint32_t count_arrived(int from, int to)
+{
+	/* Relaxed: see above. */
+	return atomic_load_explicit(&arrived[from][to], memory_order_relaxed);
+}
+
+static void *stream(void *arg)
+{
+	int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	int me = (int)(intptr_t)arg;
+	uint32_t sent[PAIRS] = {0}, done = 0;
+	struct apus_dp_rx rx;
+
+	while (done < 2 * PAIRS * STREAM) {
+		done = 0;
+		for (int i = 0; i < PAIRS; i++) {
+			while (sent[i] < STREAM && sent[i] < count_arrived(me, i) + WINDOW &&
+			       send_to(queues[0][me], address_of(1, i), &sent[i], 4) == 1)
+				sent[i]++;
+			done += count_arrived(me, i) + count_arrived(i, me);
+		}
+		if (apus_dp_queue_rx(queues[0][me], 1, &rx) || !receive_streams(me) ||
+		    apus_mono_now().ns > end)
+			return "failed";
+		sched_yield();
+	}
+	return NULL;
+}
+
+static void threads_stream_across_all_pairs(void **state)
+{
+	pthread_t threads[PAIRS];
+	void *failed[PAIRS];
+
+	(void)state;
+	for (intptr_t i = 0; i < PAIRS; i++)
+		assert_int_equal(pthread_create(&threads[i], NULL, stream, (void *)i), 0);
+	for (int i = 0; i < PAIRS; i++)
+		pthread_join(threads[i], &failed[i]);
+	for (int i = 0; i < PAIRS; i++)
+		assert_null(failed[i]);
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_worker_has_its_pair),
+		cmocka_unit_test(idle_pairs_are_polled_by_others),
+		cmocka_unit_test(groups_and_our_address_reach_all_pairs),
+		cmocka_unit_test(another_pair_wakes_a_sleeper),
+		cmocka_unit_test(a_rule_lives_as_long_as_its_queue),
+		cmocka_unit_test(threads_stream_across_all_pairs),
+	};
+	char why[512] = "";
+
+	if (argc < 2 || apus_dp_plugin_load(argv[1], why, sizeof(why), &plugin) != 0) {
+		fprintf(stderr, "%s\n", why);
+		return 2;
+	}
+	if (open_port(0) != 0 || open_port(1) != 0)
+		return 77;
+	return cmocka_run_group_tests(tests, set_up, NULL);
+}
