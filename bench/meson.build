@@ -112,6 +112,8 @@ routes_kinds = {
 }
 if dpdk_dep.found()
   routes_kinds += {'frames': [['e2e/peer_frames.c'], [dpdk_dep.as_system()], []]}
+  executable('external_buffers', 'e2e/external_buffers.c', link_with: e2e_lib,
+    dependencies: [apus_dep, threads, dpdk_dep.as_system()])
 endif
 if bench_cyclone.found() and bench_idlc.found()
   routes_kinds += {'cyclone': [['e2e/peer_cyclone.c', bench_peer_idl], [bench_cyclone], ['-w']]}
