@@ -132,7 +132,6 @@ struct apus_dpdk_queue {
 	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
 	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
 	struct apus_mono timer_due;
-	int64_t timer_period_ns;
 	uint64_t polls_own;  /* of the home pair, by this queue */
 	uint64_t polls_seen; /* by others, when last looked at */
 

@@ -55,13 +55,16 @@ static int take_inbox(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out
 	return n;
 }
 
+/* Lowers the descriptor until exactly timer_due. A periodic timer would run ahead of that after a
+ * late look, and its sleeper spin for the difference. */
 static void set_timer(struct apus_dpdk_queue *q, int64_t period_ns)
 {
-	struct timespec ts = {period_ns / APUS_NS_PER_SEC, period_ns % APUS_NS_PER_SEC};
+	struct apus_mono due = apus_mono_add(q->now, period_ns);
+	struct itimerspec once = {.it_value = {due.ns / APUS_NS_PER_SEC, due.ns % APUS_NS_PER_SEC}};
 
-	timerfd_settime(q->timer_fd, 0, &(struct itimerspec){ts, ts}, NULL);
+	timerfd_settime(q->timer_fd, TFD_TIMER_ABSTIME, &once, NULL);
 	apus_counter_add(&q->q.counters.syscalls, 1);
-	q->timer_period_ns = period_ns;
+	q->timer_due = due;
 }
 
 /* The period is over: the descriptor is lowered, and the next period as long as others deserve. */
@@ -69,16 +72,11 @@ static void on_timer(struct apus_dpdk_queue *q)
 {
 	uint64_t others = apus_counter_get(&q->home->counters.polls) - q->polls_own;
 	int64_t period = q->port->settings.poll_period_ns;
-	uint64_t count;
 
 	if (others - q->polls_seen >= POLLING_LOOKS)
 		period *= POLLED_FACTOR;
 	q->polls_seen = others;
-	(void)!read(q->timer_fd, &count, sizeof(count));
-	apus_counter_add(&q->q.counters.syscalls, 1);
-	if (period != q->timer_period_ns)
-		set_timer(q, period);
-	q->timer_due = apus_mono_add(q->now, period);
+	set_timer(q, period);
 }
 
 static void awake(struct apus_dpdk_queue *q)
@@ -395,7 +393,6 @@ static int queue_fd(struct apus_dp_queue *queue)
 	}
 	q->now = apus_mono_now();
 	set_timer(q, q->port->settings.poll_period_ns);
-	q->timer_due = apus_mono_add(q->now, q->timer_period_ns);
 	return set;
 }
 

@@ -13,6 +13,7 @@
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <poll.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -278,6 +279,25 @@ static void both_ends_are_closed_and_opened_again(void **state)
 	}
 }
 
+/* A descriptor that stays readable after a receive has its thread spin. The late look is what a
+ * busy host causes; no delay can make for more than one wake-up a period. */
+static void a_sleeper_wakes_once_a_period(void **state)
+{
+	struct apus_dp_queue *q = open_queue(0, 7411, 0);
+	int64_t start = apus_mono_now().ns;
+	struct pollfd fd = {.fd = apus_dp_queue_fd(q), .events = POLLIN};
+	struct apus_dp_rx rx;
+
+	(void)state;
+	usleep(1500);
+	for (int wakes = 1; wakes <= 30; wakes++) {
+		assert_int_equal(poll(&fd, 1, -1), 1);
+		assert_int_equal(apus_dp_queue_rx(q, 1, &rx), 0);
+		assert_true(wakes <= (apus_mono_now().ns - start) / APUS_NS_PER_MS);
+	}
+	apus_dp_queue_close(q);
+}
+
 /* --- without the kernel --------------------------------------------------------------------------- */
 
 struct trips {
@@ -371,6 +391,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(our_own_address_is_local),
 		cmocka_unit_test(what_cannot_be_is_refused),
 		cmocka_unit_test(both_ends_are_closed_and_opened_again),
+		cmocka_unit_test(a_sleeper_wakes_once_a_period),
 		cmocka_unit_test(no_system_call_and_no_allocation),
 	};
 	char why[512] = "";
