@@ -23,6 +23,8 @@
 /* It also takes the pool for one run of buffers without gaps, while a pool without huge pages never lets a buffer cross
  * a page: buffers outside what it thinks is the pool are lost. So a buffer with its heads (64 + 128 bytes) fills a page. */
 #define AF_XDP_ROOM_BYTES (4096 - 64 - 128)
+/* What the kernel puts in front of a frame, and a link header with its tag behind that. */
+#define AF_PACKET_HEADER_BYTES 128
 
 struct reason {
 	char *text;
@@ -49,26 +51,38 @@ static int fail(struct reason why, const char *what, int error)
 
 /* --- configuration -------------------------------------------------------------------------------- */
 
-/* Interfaces made of memory have none: a local, random one then. */
+/* Interfaces made of memory have none, and that of a tap device is the kernel's, which is at its
+ * other end: a local, random one then. */
 static void read_mac(struct apus_dpdk_device *d)
 {
 	struct rte_ether_addr mac = {0};
 
 	(void)rte_eth_macaddr_get(d->id, &mac);
-	if (!rte_is_valid_assigned_ether_addr(&mac)) {
+	if (!rte_is_valid_assigned_ether_addr(&mac) || strncmp(d->name, "net_tap", 7) == 0) {
 		(void)!getrandom(mac.addr_bytes, sizeof(mac.addr_bytes), GRND_NONBLOCK);
 		mac.addr_bytes[0] = 0x02;
 	}
 	memcpy(d->mac, mac.addr_bytes, sizeof(d->mac));
 }
 
+/* AF_PACKET's driver says 1,500 whatever the interface has, and carries what fits its ring. */
+static uint32_t read_mtu(const struct apus_dpdk_device *d)
+{
+	uint32_t host = d->is_af_packet ? apus_dpdk_host_mtu(&d->host) : 0;
+	uint16_t mtu = 1500;
+
+	if (host)
+		return RTE_MIN(host, d->room_bytes - RTE_PKTMBUF_HEADROOM - AF_PACKET_HEADER_BYTES);
+	(void)rte_eth_dev_get_mtu(d->id, &mtu);
+	return mtu;
+}
+
 /* The device's MTU, or what is wanted instead: smaller is our affair, larger the driver's. */
 static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, struct reason why)
 {
-	uint16_t mtu = 1500;
+	uint32_t mtu = read_mtu(d);
 	int rc;
 
-	(void)rte_eth_dev_get_mtu(d->id, &mtu);
 	if (mtu > 9000)
 		mtu = 9000;
 	d->mtu_bytes = wanted ? wanted : mtu;
@@ -184,8 +198,6 @@ static int start(struct apus_dpdk_device *d, struct reason why)
 #define AF_PACKET_ARGUMENTS       "blocksz=65536,framesz=2048,framecnt=4096"
 #define AF_PACKET_JUMBO_ARGUMENTS "blocksz=65536,framesz=16384,framecnt=1024"
 #define AF_PACKET_WHOLE_ARGUMENTS "blocksz=61440,framesz=61440,framecnt=128"
-/* What the kernel puts in front of a frame, and a link header with its tag behind that. */
-#define AF_PACKET_HEADER_BYTES 128
 
 static const char *af_packet_arguments(const struct apus_dpdk_settings *s,
 				       const struct apus_dpdk_device *d)
