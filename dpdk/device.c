@@ -124,7 +124,10 @@ static int configure(struct apus_dpdk_device *d, struct reason why)
 		return fail(why, "no information", rc);
 	/* Both or none: what a driver does to half a header is not worth knowing. */
 	d->tx_offloads = (info.tx_offload_capa & sums) == sums ? sums : 0;
-	conf.txmode.offloads = d->tx_offloads;
+	/* No capability says when a driver is done with a buffer. AF_PACKET's is known to be at
+	 * once; a card reads it later, when the writer may have reused the slot. */
+	d->attaches = d->is_af_packet && (info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS);
+	conf.txmode.offloads = d->tx_offloads | (d->attaches ? RTE_ETH_TX_OFFLOAD_MULTI_SEGS : 0);
 	conf.rxmode.offloads = info.rx_offload_capa & checks;
 	if (d->queue_count > info.max_rx_queues || d->queue_count > info.max_tx_queues) {
 		snprintf(why.text, why.bytes, "dpdk.queues: %s has %u queue pairs at most", d->name,

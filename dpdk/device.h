@@ -23,6 +23,7 @@ struct apus_dpdk_device {
 	bool is_pci, is_started, is_promiscuous;
 	bool is_af_xdp, is_af_packet;
 	bool reassembles; /* gives fragments put together, in frames longer than the MTU */
+	bool attaches;    /* takes chains of buffers, and has read them when a burst returns */
 	struct apus_dpdk_host host;
 	uint32_t queue_count; /* queue pairs */
 	char name[64];

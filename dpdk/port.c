@@ -89,6 +89,7 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 
 	pair->port = port;
 	pair->idx = idx;
+	rte_mbuf_ext_refcnt_set(&pair->attached, 1);
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
 	if (!pair->notices)
@@ -318,7 +319,7 @@ static const struct {
 	PORT(rx_no_queue),  PORT(tx_frames),     PORT(tx_bytes),     PORT(tx_full),
 	PORT(tx_refused),   PORT(tx_no_buffer),  PORT(local),        PORT(wakes),
 	PORT(polls),        PORT(rx_other_pair), PORT(notices_lost), PORT(flow_rules),
-	PORT(flow_refused),
+	PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
 };
 
 /* The engine's names with "ip." in front; made once, with the first port. */

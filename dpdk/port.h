@@ -154,6 +154,8 @@ struct apus_dpdk_port_counters {
 	struct apus_counter notices_lost;  /* another pair's engine had no room for them */
 	struct apus_counter flow_rules, flow_refused; /* by the device, as queues were opened */
 	struct apus_counter tx_frames, tx_bytes;
+	struct apus_counter tx_attached;  /* frames whose payload was not copied */
+	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
 	struct apus_counter tx_full;      /* frames that the device would not take */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
 	struct apus_counter tx_no_buffer; /* frames for which no buffer was left */
@@ -189,6 +191,8 @@ struct apus_dpdk_pair {
 	bool has_news; /* one of its channels has */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
+	/* Of all attached payloads. The pair keeps a reference, so it never frees anything. */
+	struct rte_mbuf_ext_shared_info attached;
 	struct apus_dpdk_port_counters counters;
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
@@ -239,8 +243,9 @@ uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr 
 /** Lets go of what a datagram lies in; of a frame under the claim only. */
 void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold);
 
-/** send.c, all under the claim. Copies a datagram of q straight into frames. False, and nothing is
- *  done: it is too long, or a queue of this port hears it, too. */
+/** send.c, all under the claim. Puts a datagram of q straight into frames, which may refer to its
+ *  parts until apus_dpdk_send_pending(). False, and nothing is done:
+ *  it is too long, or a queue of this port hears it, too. */
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
 /** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);

@@ -3,7 +3,9 @@
  * Datagrams into frames, and frames to the transmit queue of a pair; all under its claim.
  *
  * A sender that has the claim copies its parts once, straight behind the headers. What was staged,
- * or is heard by a queue of this port too, has been composed in a buffer before.
+ * or is heard by a queue of this port too, has been composed in a buffer before. Large payloads are
+ * attached as external buffers instead where the driver has read them before the sender's call
+ * returns (docs/decisions/0020).
  */
 #include "dpdk/port.h"
 
@@ -13,6 +15,8 @@
 
 /* Times a device that is full is offered the rest of a burst again. */
 #define OFFERS 4
+/* Below this a copy costs about as much as the further buffers do (bench/external_buffers). */
+#define ATTACH_MIN_BYTES 2048
 
 static void tx_flush(struct apus_dpdk_pair *pair)
 {
@@ -48,10 +52,12 @@ static struct rte_mbuf *own_frame(struct apus_dpdk_pair *pair)
 }
 
 /* What the device is to fill in, which it finds by these lengths. */
-static void set_offloads(struct rte_mbuf *m, const struct apus_ip_frame *f, uint16_t family)
+static void set_offloads(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
+			 const struct apus_ip_frame *f, uint16_t family)
 {
 	if (!f->flags)
 		return;
+	apus_counter_add(&pair->counters.tx_offloaded, 1);
 	m->l2_len = f->link_bytes;
 	m->l3_len = f->network_bytes;
 	m->ol_flags |= family == AF_INET ? RTE_MBUF_F_TX_IPV4 : RTE_MBUF_F_TX_IPV6;
@@ -82,9 +88,37 @@ static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send, 
 		}
 		apus_ip_gather(send->parts, send->part_count, f.payload_offset, f.payload_bytes,
 			       at + f.header_bytes);
-		set_offloads(m, &f, family);
+		set_offloads(pair, m, &f, family);
 		tx_frame(pair, m);
 	} while (f.payload_offset + f.payload_bytes < send->payload_bytes);
+}
+
+/* A datagram that fits one frame, as a chain: the headers, then each part where it lies. False,
+ * and nothing is done, without buffers for that. */
+static bool send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
+{
+	struct rte_mbuf *m[1 + APUS_DP_IOV_MAX];
+	struct apus_ip_frame f = {0};
+
+	if (rte_pktmbuf_alloc_bulk(pair->pool, m, 1 + send->part_count) != 0)
+		return false;
+	(void)apus_ip_send_next(pair->ip, send, rte_pktmbuf_mtod(m[0], uint8_t *), &f);
+	m[0]->data_len = (uint16_t)f.header_bytes;
+	m[0]->pkt_len = f.header_bytes + f.payload_bytes;
+	m[0]->nb_segs = (uint16_t)(1 + send->part_count);
+	rte_mbuf_ext_refcnt_update(&pair->attached, (int16_t)send->part_count);
+	for (uint32_t i = 0; i < send->part_count; i++) {
+		uint16_t bytes = (uint16_t)send->parts[i].iov_len;
+
+		rte_pktmbuf_attach_extbuf(m[i + 1], send->parts[i].iov_base, RTE_BAD_IOVA, bytes,
+					  &pair->attached);
+		m[i + 1]->data_len = bytes;
+		m[i]->next = m[i + 1];
+	}
+	apus_counter_add(&pair->counters.tx_attached, 1);
+	set_offloads(pair, m[0], &f, send->to.family);
+	tx_frame(pair, m[0]);
+	return true;
 }
 
 /* A datagram that lies in a frame behind room for headers, and fits. The frame is the device's afterwards. */
@@ -99,7 +133,7 @@ static void send_framed(struct apus_dpdk_pair *pair, struct apus_ip_send *send, 
 		return;
 	}
 	memcpy(rte_pktmbuf_prepend(m, (uint16_t)f.header_bytes), header, f.header_bytes);
-	set_offloads(m, &f, family);
+	set_offloads(pair, m, &f, family);
 	tx_frame(pair, m);
 }
 
@@ -135,6 +169,15 @@ static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_
 	return false;
 }
 
+static void send_parts(const struct apus_dpdk_queue *q, struct apus_ip_send *send)
+{
+	bool attach = send->payload_bytes >= ATTACH_MIN_BYTES && q->port->device.attaches &&
+		      send->payload_bytes <= q->frame_payload_bytes[send->to.family == AF_INET6];
+
+	if (!attach || !send_attached(q->home, send))
+		send_copied(q->home, send, send->to.family);
+}
+
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
@@ -149,7 +192,7 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, pair->now,
 				&send);
 	if (rc == 0)
-		send_copied(pair, &send, to.family);
+		send_parts(q, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_counter_add(&q->q.counters.tx_bytes, length);

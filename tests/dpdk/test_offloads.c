@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: frames are right when the driver computes their checksums, and when their payloads are
+ * attached instead of copied; the sender may overwrite a payload as soon as its call returns.
+ * Method: a UDP socket of the kernel, which verifies checksums, is the other end: of a tap device
+ * (the virtual device that offers checksum offload) and of a veth pair with jumbo frames. All in a
+ * network namespace of this process. Exit 77 (skipped) without the right to make one.
+ */
+#include "dataplane/io/plugin.h"
+
+#include <apus/core.h>
+
+#include <arpa/inet.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define UDP_PORT    7411
+#define PATIENCE_NS (20 * APUS_NS_PER_SEC)
+
+static const struct apus_dp_plugin *plugin;
+
+/* The port is 10.9.NET.1, the kernel 10.9.NET.2. */
+struct rig {
+	uint8_t net;
+	struct apus_dp_port *port;
+	struct apus_dp_queue *queue;
+	int fd;
+};
+
+static int open_port(struct rig *r, const char *device, uint32_t mtu_bytes)
+{
+	char address[32], why[512] = "";
+	struct apus_dp_port_config c = {.device = device,
+					.eal = "",
+					.address = address,
+					.gateway = "",
+					.ipv6 = "",
+					.neighbours = "",
+					.multicast_ttl = 1,
+					.mtu_bytes = mtu_bytes,
+					.accept_partial_checksums =
+						strstr(device, "af_packet") != NULL,
+					.poll_period_ns = APUS_NS_PER_MS,
+					.queue_count = 1};
+	struct apus_dp_queue_config q;
+	int rc;
+
+	snprintf(address, sizeof(address), "10.9.%u.1/24", r->net);
+	apus_dp_queue_config_default(&q);
+	rc = plugin->port_open(&c, why, sizeof(why), &r->port);
+	if (rc == 0)
+		rc = plugin->queue_open(r->port, &q, why, sizeof(why), &r->queue);
+	if (rc != 0)
+		print_message("%s\n", why);
+	return rc;
+}
+
+static void open_socket(struct rig *r, const char *interface)
+{
+	struct sockaddr_in any = {.sin_family = AF_INET, .sin_port = htons(UDP_PORT + r->net)};
+	char command[64];
+
+	snprintf(command, sizeof(command), "ip addr add 10.9.%u.2/24 dev %s", r->net, interface);
+	assert_int_equal(system(command), 0);
+	r->fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	assert_int_equal(bind(r->fd, (struct sockaddr *)&any, sizeof(any)), 0);
+}
+
+static void close_rig(struct rig *r)
+{
+	close(r->fd);
+	apus_dp_queue_close(r->queue);
+	plugin->port_close(r->port);
+}
+
+static uint64_t counter(const struct rig *r, const char *name)
+{
+	struct apus_dp_port_stat stat;
+
+	for (uint32_t i = 0; plugin->port_stat(r->port, i, &stat); i++)
+		if (strcmp(stat.name, name) == 0)
+			return stat.value;
+	fail_msg("no counter %s", name);
+	return 0;
+}
+
+/* Three parts, as a writer's: headers, a payload, a heartbeat. The kernel sends it back. */
+static void round_trip(struct rig *r, size_t length)
+{
+	static uint8_t wanted[20000], bytes[20000];
+	struct apus_dp_tx tx = {
+		.to = apus_dp_addr_v4((const uint8_t[]){10, 9, r->net, 2}, UDP_PORT + r->net),
+		.iov_count = 3,
+		.iov = {{bytes, 21}, {bytes + 21, length - 53}, {bytes + length - 32, 32}},
+	};
+	int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	struct apus_dp_rx rx;
+
+	for (size_t i = 0; i < length; i++)
+		bytes[i] = wanted[i] = (uint8_t)(i * 31 + i / 251 + length);
+	assert_int_equal(apus_dp_queue_tx(r->queue, &tx, 1), 1);
+	memset(bytes, 0, length);
+	while (apus_dp_queue_rx(r->queue, 1, &rx) == 0) {
+		struct sockaddr from;
+		socklen_t from_bytes = sizeof(from);
+		ssize_t n = recvfrom(r->fd, bytes, sizeof(bytes), 0, &from, &from_bytes);
+
+		if (n >= 0)
+			assert_int_equal(sendto(r->fd, bytes, (size_t)n, 0, &from, from_bytes), n);
+		assert_true(apus_mono_now().ns < end);
+	}
+	assert_int_equal(rx.length, length);
+	assert_memory_equal(rx.bytes, wanted, length);
+	apus_dp_queue_release(r->queue, &rx, 1);
+}
+
+static void the_driver_computes_checksums(void **state)
+{
+	struct rig r = {.net = 1};
+
+	(void)state;
+	if (access("/dev/net/tun", R_OK | W_OK) != 0)
+		skip();
+	assert_int_equal(open_port(&r, "net_tap0,iface=tap", 0), 0);
+	open_socket(&r, "tap");
+	round_trip(&r, 64);
+	round_trip(&r, 1471);
+	round_trip(&r, 5000); /* four fragments: the driver sums their IP headers only */
+	assert_int_equal(counter(&r, "port.tx_offloaded"), 6);
+	assert_int_equal(counter(&r, "port.tx_attached"), 0);
+	close_rig(&r);
+}
+
+static void large_payloads_are_attached(void **state)
+{
+	struct rig r = {.net = 2};
+
+	(void)state;
+	assert_int_equal(system("ip link add va mtu 8000 up type veth peer name vb mtu 8000 && "
+				"ip link set va arp off && ip link set vb up"),
+			 0);
+	assert_int_equal(open_port(&r, "net_af_packet0,iface=va", 9000), APUS_EINVAL);
+	assert_int_equal(open_port(&r, "net_af_packet0,iface=va", 0), 0);
+	open_socket(&r, "vb");
+	round_trip(&r, 1400);  /* too small to pay */
+	round_trip(&r, 20000); /* in fragments */
+	assert_int_equal(counter(&r, "port.tx_attached"), 0);
+	for (size_t i = 0; i < 2000; i++) /* more than the pool has: none may leak */
+		round_trip(&r, 7972 - i);
+	assert_int_equal(counter(&r, "port.tx_attached"), 2000);
+	close_rig(&r);
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_driver_computes_checksums),
+		cmocka_unit_test(large_payloads_are_attached),
+	};
+	char why[512] = "";
+
+	if (unshare(CLONE_NEWNET) != 0)
+		return 77;
+	if (argc < 2 || apus_dp_plugin_load(argv[1], why, sizeof(why), &plugin) != 0) {
+		fprintf(stderr, "%s\n", why);
+		return 2;
+	}
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
