@@ -47,8 +47,8 @@
 #define APUS_DPDK_MEMBERS_MAX 256
 /** Datagrams that a queue has staged and that wait for the claim. */
 #define APUS_DPDK_OUTBOX 256
-/** Frame buffers of what a queue stages. */
-#define APUS_DPDK_STAGE_FRAMES 1024
+/** Frame buffers of what a queue stages: its outbox, and what local receivers hold. */
+#define APUS_DPDK_STAGE_FRAMES (2 * APUS_DPDK_OUTBOX)
 /** Buffers for datagrams that do not fit a frame; of each queue. */
 #define APUS_DPDK_LARGE_COUNT 4
 /** Datagrams being put together at once. */
@@ -79,7 +79,7 @@ struct apus_dpdk_item {
 	struct apus_dp_addr from;
 };
 
-/** A datagram on its way out: in a frame behind headroom, or large. */
+/** A datagram on its way out: in a frame buffer, or large. */
 struct apus_dpdk_staged {
 	struct rte_mbuf *frame;
 	struct apus_dpdk_large *large;

@@ -68,7 +68,7 @@ static void set_offloads(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 }
 
 /* The frames of a datagram, each put together in a buffer of the pair's. */
-static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send, uint16_t family)
+static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
 {
 	struct apus_ip_frame f = {0};
 
@@ -88,7 +88,7 @@ static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send, 
 		}
 		apus_ip_gather(send->parts, send->part_count, f.payload_offset, f.payload_bytes,
 			       at + f.header_bytes);
-		set_offloads(pair, m, &f, family);
+		set_offloads(pair, m, &f, send->to.family);
 		tx_frame(pair, m);
 	} while (f.payload_offset + f.payload_bytes < send->payload_bytes);
 }
@@ -119,22 +119,6 @@ static bool send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send
 	set_offloads(pair, m[0], &f, send->to.family);
 	tx_frame(pair, m[0]);
 	return true;
-}
-
-/* A datagram that lies in a frame behind room for headers, and fits. The frame is the device's afterwards. */
-static void send_framed(struct apus_dpdk_pair *pair, struct apus_ip_send *send, uint16_t family,
-			struct rte_mbuf *m)
-{
-	uint8_t header[APUS_IP_HEADER_MAX_BYTES];
-	struct apus_ip_frame f;
-
-	if (!apus_ip_send_next(pair->ip, send, header, &f)) {
-		rte_pktmbuf_free(m);
-		return;
-	}
-	memcpy(rte_pktmbuf_prepend(m, (uint16_t)f.header_bytes), header, f.header_bytes);
-	set_offloads(pair, m, &f, family);
-	tx_frame(pair, m);
 }
 
 /* To queues of this process: our own address, or members of the group. */
@@ -175,7 +159,7 @@ static void send_parts(const struct apus_dpdk_queue *q, struct apus_ip_send *sen
 		      send->payload_bytes <= q->frame_payload_bytes[send->to.family == AF_INET6];
 
 	if (!attach || !send_attached(q->home, send))
-		send_copied(q->home, send, send->to.family);
+		send_copied(q->home, send);
 }
 
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
@@ -216,13 +200,8 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 	if (!own)
 		rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, &part, 1, pair->now,
 					&send);
-	/* The AF_XDP driver copies buffers of other pools than its own: then rather we do. */
-	if (rc == 0 && s->frame && !pair->port->device.is_af_xdp) {
-		send_framed(pair, &send, s->to.family, s->frame);
-		return;
-	}
 	if (rc == 0)
-		send_copied(pair, &send, s->to.family);
+		send_copied(pair, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_dpdk_hold_drop(pair->port, &hold);
@@ -246,7 +225,7 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 		}
 	}
 	while (apus_ip_next_parked(pair->ip, pair->now, &send))
-		send_copied(pair, &send, send.to.family);
+		send_copied(pair, &send);
 	tx_flush(pair);
 }
 
