@@ -8,6 +8,7 @@
 #define APUS_BASE_GUID_H
 
 #include <apus/core.h>
+#include <endian.h>
 #include <string.h>
 
 /** Participant part of a GUID, 12 bytes in wire order (RTPS 2.5 §9.3.1.5). */
@@ -52,12 +53,14 @@ static inline bool apus_prefix_equal(const struct apus_prefix *a, const struct a
 static inline struct apus_guid apus_guid_make(const struct apus_prefix *prefix, struct apus_eid eid)
 {
 	struct apus_guid g;
+	uint32_t rest;
+	uint64_t half;
 
-	memcpy(g.bytes, prefix->bytes, 12);
-	g.bytes[12] = (uint8_t)(eid.value >> 24);
-	g.bytes[13] = (uint8_t)(eid.value >> 16);
-	g.bytes[14] = (uint8_t)(eid.value >> 8);
-	g.bytes[15] = (uint8_t)eid.value;
+	/* In two words, as hashes and comparisons read it: a load that spans stores stalls. */
+	memcpy(&rest, prefix->bytes + 8, 4);
+	half = htobe64((uint64_t)be32toh(rest) << 32 | eid.value);
+	memcpy(g.bytes, prefix->bytes, 8);
+	memcpy(g.bytes + 8, &half, 8);
 	return g;
 }
 

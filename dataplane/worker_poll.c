@@ -44,7 +44,7 @@ static void report_evidence(struct context *c, bool proved)
 	c->evidence = false;
 }
 
-static void note_evidence(struct context *c, bool proved)
+static inline void note_evidence(struct context *c, bool proved)
 {
 	if (c->evidence && !apus_prefix_equal(&c->evident, &c->receiver->source))
 		report_evidence(c, false);
@@ -83,8 +83,8 @@ static void find_writer(struct context *c, struct apus_eid writer)
 }
 
 /* The first state of a reader that a submessage of `writer` is for; next_for(…, &c->writer, …) goes on. */
-static struct apus_dp_reader_state *first_for(struct context *c, struct apus_eid writer,
-					      struct apus_eid reader)
+static inline struct apus_dp_reader_state *first_for(struct context *c, struct apus_eid writer,
+						     struct apus_eid reader)
 {
 	struct apus_dp_reader_state *s;
 
@@ -202,7 +202,7 @@ static void on_acknack(struct context *c, const struct apus_wire_acknack *acknac
 }
 
 /* Are so many submessages from somebody we hear, and to us? Counts them. */
-static bool concern_us(const struct context *c, uint32_t count)
+static inline bool concern_us(const struct context *c, uint32_t count)
 {
 	struct apus_dp_worker *w = c->worker;
 	const struct apus_dp_worker_config *config = &w->config;
@@ -286,7 +286,11 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 		apus_counter_add(&worker->counters.rx_own, 1);
 		return;
 	}
-	for (;;) {
+	while (m.offset < m.length) {
+		uint32_t count = apus_wire_next_context(&m);
+
+		if (count)
+			(void)concern_us(&c, count);
 		if (apus_wire_next_run(&m, &run)) {
 			on_run(&c, &run);
 			continue;

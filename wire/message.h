@@ -309,6 +309,12 @@ enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m,
 				      struct apus_wire_submessage *out);
 
 /**
+ * Takes the little-endian INFO_DST and INFO_TS that usually stand in front of a DATA, either or
+ * both, and returns how many. Never needed: apus_wire_next() would do the same, more slowly.
+ */
+uint32_t apus_wire_next_context(struct apus_wire_message *m);
+
+/**
  * Takes a run from where the iterator is, in one go. Returns how many samples it has; 0: what comes next is something
  * else (or the end), is for apus_wire_next(), and neither *m nor *out mean anything new. Never needed: whatever it
  * takes, apus_wire_next() would have taken as so many DATA with the same contents. O(what is taken).

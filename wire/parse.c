@@ -363,8 +363,8 @@ static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_fr
 
 /* --- Interpreter submessages ---------------------------------------------------------------------- */
 
-static bool parse_info_ts(uint8_t flags, struct apus_wire_cursor *r,
-			  struct apus_wire_receiver *state)
+static inline bool parse_info_ts(uint8_t flags, struct apus_wire_cursor *r,
+				 struct apus_wire_receiver *state)
 {
 	if (flags & FLAG_INVALIDATE) {
 		state->timestamp = APUS_WALL_NONE;
@@ -379,7 +379,7 @@ static bool parse_info_ts(uint8_t flags, struct apus_wire_cursor *r,
 	return true;
 }
 
-static bool parse_info_dst(struct apus_wire_cursor *r, struct apus_wire_receiver *state)
+static inline bool parse_info_dst(struct apus_wire_cursor *r, struct apus_wire_receiver *state)
 {
 	static const struct apus_prefix unknown;
 	struct apus_prefix dest;
@@ -565,6 +565,32 @@ enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_w
 	else
 		m->offset = offset + APUS_WIRE_SUBHEADER_BYTES + out->bytes;
 	return verdict;
+}
+
+/* Steps over the next submessage if its header is exactly this one. */
+static inline bool take_exactly(struct apus_wire_message *m, uint8_t id, uint32_t bytes,
+				struct apus_wire_cursor *body_out)
+{
+	const uint8_t *at = m->bytes + m->offset;
+
+	if (m->length - m->offset < APUS_WIRE_SUBHEADER_BYTES + bytes ||
+	    apus_wire_load_u32(at, true) != (id | FLAG_LITTLE << 8 | bytes << 16))
+		return false;
+	m->offset += APUS_WIRE_SUBHEADER_BYTES + bytes;
+	*body_out = apus_wire_cursor_make(at + APUS_WIRE_SUBHEADER_BYTES, bytes, true);
+	return true;
+}
+
+uint32_t apus_wire_next_context(struct apus_wire_message *m)
+{
+	struct apus_wire_cursor r;
+	uint32_t n = 0;
+
+	if (take_exactly(m, APUS_WIRE_INFO_DST, 12, &r))
+		n += parse_info_dst(&r, &m->receiver);
+	if (take_exactly(m, APUS_WIRE_INFO_TS, 8, &r))
+		n += parse_info_ts(FLAG_LITTLE, &r, &m->receiver);
+	return n;
 }
 
 /* --- Runs of DATA --------------------------------------------------------------------------------- */

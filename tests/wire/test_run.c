@@ -72,6 +72,9 @@ static uint32_t side_by_side(uint32_t length)
 	if (v != APUS_WIRE_ACCEPT)
 		return 0;
 	for (;;) {
+		for (n = apus_wire_next_context(&a); n > 0; n--)
+			assert_int_equal(apus_wire_next(&b, &of_b), APUS_WIRE_ACCEPT);
+		assert_memory_equal(&a.receiver, &b.receiver, sizeof(a.receiver));
 		n = apus_wire_next_run(&a, &run);
 		assert_true(n <= APUS_WIRE_RUN_MAX);
 		for (uint32_t i = 0; i < n; i++)
