@@ -13,7 +13,7 @@
 
 /* --- the claim ------------------------------------------------------------------------------------ */
 
-static bool try_claim(struct apus_dpdk_pair *pair)
+static inline bool try_claim(struct apus_dpdk_pair *pair)
 {
 	uint32_t free_word = 0;
 
@@ -56,7 +56,7 @@ static void hold_share(struct apus_dpdk_pair *pair, const struct apus_dpdk_hold 
 					  memory_order_relaxed);
 }
 
-static void take_returns(struct apus_dpdk_pair *pair)
+static inline void take_returns(struct apus_dpdk_pair *pair)
 {
 	const struct apus_dp_port *port = pair->port;
 	uint32_t place;
@@ -90,8 +90,8 @@ void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q)
 
 /* --- to queues ------------------------------------------------------------------------------------ */
 
-static bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
-		      const struct apus_dpdk_item *item)
+static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
+			     const struct apus_dpdk_item *item)
 {
 	struct apus_dpdk_queue *q = pair->port->queue[place_idx];
 	struct apus_dpdk_channel *c = pair->channel[place_idx];
@@ -113,8 +113,8 @@ static bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 	return true;
 }
 
-static void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, uint8_t socket_idx,
-			 struct apus_dpdk_item *item)
+static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, uint8_t socket_idx,
+				struct apus_dpdk_item *item)
 {
 	item->socket_idx = socket_idx;
 	if (hand_over(pair, place_idx, item))
@@ -233,8 +233,8 @@ static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbu
 	return flags;
 }
 
-/* The reference of the frame goes with it, or is dropped. */
-static void on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
+/* The reference of the frame goes with it, or is dropped. True: a queue has its port. */
+static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 			const struct apus_ip_datagram *d)
 {
 	struct apus_dp_addr to = apus_dpdk_addr(&d->to);
@@ -259,16 +259,18 @@ static void on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 			apus_counter_add(&pair->counters.rx_no_queue, 1);
 	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
 		hand_or_drop(pair, place - 1, 0, &item);
-		return;
+		return true;
 	} else {
 		apus_counter_add(&pair->counters.rx_no_queue, 1);
 		if (!d->multicast)
 			apus_ip_unreachable(pair->ip, d, pair->now);
 	}
 	apus_dpdk_hold_drop(pair->port, &item.hold);
+	return false;
 }
 
-static void on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+/* Returns whether the engine may have something to send because of it. */
+static bool on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
 	struct apus_ip_datagram d;
 
@@ -276,12 +278,11 @@ static void on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 	if (m->nb_segs != 1)
 		apus_counter_add(&pair->counters.rx_segmented, 1);
 	else if (apus_ip_input(pair->ip, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
-			       flags_of(pair, m), pair->now, &d) == APUS_IP_UDP) {
-		on_datagram(pair, m, &d);
-		return;
-	}
+			       flags_of(pair, m), pair->now, &d) == APUS_IP_UDP)
+		return !on_datagram(pair, m, &d);
 	tell_siblings(pair);
 	rte_pktmbuf_free(m);
+	return true;
 }
 
 static uint32_t burst(struct apus_dpdk_pair *pair, struct rte_mbuf *frames[APUS_DPDK_BURST])
@@ -289,19 +290,21 @@ static uint32_t burst(struct apus_dpdk_pair *pair, struct rte_mbuf *frames[APUS_
 	return rte_eth_rx_burst(pair->port->device.id, pair->idx, frames, APUS_DPDK_BURST);
 }
 
-static uint32_t receive(struct apus_dpdk_pair *pair)
+/* Returns as on_frame() does. */
+static bool receive(struct apus_dpdk_pair *pair)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	uint32_t n = burst(pair, frames);
+	bool answers = false;
 
 	if (n == 0)
-		return 0;
+		return false;
 	apus_counter_add(&pair->counters.rx_frames, n);
 	for (uint32_t i = 0; i < n; i++)
 		rte_prefetch0(rte_pktmbuf_mtod(frames[i], void *));
 	for (uint32_t i = 0; i < n; i++)
-		on_frame(pair, frames[i]);
-	return n;
+		answers |= on_frame(pair, frames[i]);
+	return answers;
 }
 
 /* --- turns of the claim --------------------------------------------------------------------------- */
@@ -327,7 +330,7 @@ static void give(struct apus_dpdk_pair *pair)
 
 /* The same for who polls without ever sleeping. The fence would wait until the other side's memory has taken
  * what was just sent, a hundred ns and more. */
-static void give_polling(struct apus_dpdk_pair *pair)
+static inline void give_polling(struct apus_dpdk_pair *pair)
 {
 	do {
 		settle(pair);
@@ -453,7 +456,7 @@ static int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair, int
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	if (receive(pair) > 0 || busy)
+	if (receive(pair) || busy)
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
 	pair->poller = NULL;

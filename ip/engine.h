@@ -188,6 +188,13 @@ struct apus_ip_own6 {
 	bool conflict; /* somebody else had it first: ours no longer */
 };
 
+/** The unicast destination sent to last: checked and routed, neither of which ever changes. */
+struct apus_ip_route {
+	struct apus_ip_key to, hop;
+	uint32_t neighbour_idx; /* where the hop was; the entry may have been reused since */
+	uint16_t family;        /* 0: none */
+};
+
 struct apus_ip {
 	/* Read for each frame. */
 	uint64_t mac;  /* as apus_ip_load_mac() reads it */
@@ -207,6 +214,7 @@ struct apus_ip {
 	uint16_t packet_id_step;      /* a power of two: siblings differ in the bits below it */
 	struct apus_ip_notice notice; /* of the latest frame that had one */
 	/* Neighbours. */
+	struct apus_ip_route route;
 	struct apus_ip_neighbour *neighbours;
 	uint32_t *buckets;
 	uint64_t hash_secret[2];

@@ -12,11 +12,14 @@
 static inline void fill_endpoint(struct apus_ip_endpoint *e, uint16_t family,
 				 const uint8_t *address, const uint8_t *port)
 {
-	e->family = family;
-	e->port = apus_ip_get16(port);
+	/* In two stores, as whoever copies it will read it: a load that spans stores stalls. */
+	uint16_t __attribute__((vector_size(4))) head = {family, apus_ip_get16(port)};
+
+	memcpy(e, &head, sizeof(head));
 	if (family == AF_INET) {
-		memset(e->ip, 0, 12);
-		memcpy(e->ip + 12, address, 4);
+		uint32_t __attribute__((vector_size(16))) ip = {0, 0, 0, apus_ip_load32(address)};
+
+		memcpy(e->ip, &ip, sizeof(ip));
 	} else {
 		memcpy(e->ip, address, 16);
 	}
@@ -263,7 +266,7 @@ enum apus_ip_verdict apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uin
 		return apus_ip_drop(ip, APUS_IP_DROP_NOT_OURS);
 	if (APUS_UNLIKELY(apus_ip_load_mac(source_mac) == ip->mac))
 		return apus_ip_drop(ip, APUS_IP_DROP_OWN);
-	if (APUS_UNLIKELY((source_mac[0] & 1) || apus_ip_all_zero(source_mac, 6)))
+	if (APUS_UNLIKELY((source_mac[0] & 1) || apus_ip_load_mac(source_mac) == 0))
 		return apus_ip_drop(ip, APUS_IP_DROP_LINK);
 	if (APUS_UNLIKELY(!is_our_vlan(ip, frame, frame_bytes, flags, &link_bytes, &type)))
 		return apus_ip_drop(ip, APUS_IP_DROP_VLAN);

@@ -101,12 +101,26 @@ static int find_neighbour(struct apus_ip *ip, struct apus_ip_send *s, struct apu
 
 	if (APUS_LIKELY(idx != APUS_IP_NONE)) {
 		memcpy(s->mac, ip->neighbours[idx].mac, 6);
+		ip->route = (struct apus_ip_route){apus_ip_key_of(to->ip), hop, idx, to->family};
 		return 0;
 	}
 	if (waiting != APUS_IP_NONE &&
 	    apus_ip_park(ip, waiting, to, s->from_port, s->parts, s->part_count, s->payload_bytes))
 		return APUS_EAGAIN;
 	return refuse(ip, APUS_IP_TX_UNRESOLVED, APUS_ELIMIT);
+}
+
+/* The neighbour for `to` if the last datagram went there, too, and its MAC holds; else NULL. */
+static struct apus_ip_neighbour *same_neighbour(struct apus_ip *ip,
+						const struct apus_ip_endpoint *to)
+{
+	const struct apus_ip_route *r = &ip->route;
+	struct apus_ip_neighbour *n = &ip->neighbours[r->neighbour_idx];
+
+	if (r->family != to->family || memcmp(&r->to, to->ip, 16) != 0 || n->family != r->family ||
+	    memcmp(&n->key, &r->hop, 16) != 0 || n->learned)
+		return NULL;
+	return n->state == APUS_IP_REACHABLE || n->state == APUS_IP_STATIC ? n : NULL;
 }
 
 static int find_mac(struct apus_ip *ip, struct apus_ip_send *s, struct apus_mono now)
@@ -202,13 +216,14 @@ int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, ui
 		       struct apus_ip_send *send_out)
 {
 	struct apus_ip_send *s = send_out;
+	struct apus_ip_neighbour *known = same_neighbour(ip, to);
 	uint32_t bytes = 0;
 	uint8_t source_idx = 0;
 
 	if (!can_speak(ip, to, &source_idx))
 		return refuse(ip, APUS_IP_TX_NO_ROUTE, APUS_ENODEV);
 	if (!total_of(parts, part_count, &bytes) || !from_port || !to->port ||
-	    !is_destination(ip, to))
+	    (!known && !is_destination(ip, to)))
 		return refuse(ip, APUS_IP_TX_INVALID, APUS_EINVAL);
 	s->parts = parts;
 	s->part_count = part_count;
@@ -217,7 +232,11 @@ int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, ui
 	s->from_port = from_port;
 	s->source_idx = source_idx;
 	s->to = *to;
-	int result = find_mac(ip, s, now);
+	if (known) {
+		known->used_ns = now.ns;
+		memcpy(s->mac, known->mac, 6);
+	}
+	int result = known ? 0 : find_mac(ip, s, now);
 
 	if (result)
 		return result;
