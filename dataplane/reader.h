@@ -319,6 +319,10 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 /** Handles DATA of a run from a matched writer, as apus_dp_reader_data() would one after the other. */
 void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wire_run *run,
 			const struct apus_dp_origin *origin, struct apus_mono now);
+/** A run for this reader alone, up to `last`, could not be delivered. From a writer of ours it
+ *  stands for a HEARTBEAT which asks for no answer: what is missing is asked for. */
+void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
+			      struct apus_mono now);
 /** Handles a DATA_FRAG from a matched writer. */
 void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_wire_data_frag *frag,
 			 const struct apus_dp_origin *origin, struct apus_mono now);

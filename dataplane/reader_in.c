@@ -445,6 +445,15 @@ void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wi
 	}
 }
 
+void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
+			      struct apus_mono now)
+{
+	/* Below the highest number it is a repair, and more of those may be under way. */
+	if (!state->local && !state->shm && last >= state->window.highest &&
+	    apus_dp_prefix_is_apus(&state->prefix) && apus_dp_window_has_missing(&state->window))
+		apus_dp_reader_ask(state, now, state->reader->worker->config.ack_delay_ns);
+}
+
 void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			      const struct apus_wire_data *data,
 			      const struct apus_dp_origin *origin, struct apus_mono now)

@@ -233,7 +233,11 @@ static void on_run(struct context *c, const struct apus_wire_run *run)
 			return;
 	}
 	if (s && !next_for(s->chain_next, &c->writer, run->reader)) {
+		apus_seq last = run->first + run->count - 1;
+
 		apus_dp_reader_run(s, run, &origin, c->now);
+		if (APUS_UNLIKELY(s->window.next <= last) && run->reader.value)
+			apus_dp_reader_run_ended(s, last, c->now);
 		return;
 	}
 	for (uint32_t i = 0; i < run->count; i++) {

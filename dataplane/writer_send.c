@@ -137,7 +137,7 @@ void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 /* True if [from, to] holds a multiple of n. */
 static bool passes(apus_seq from, apus_seq to, apus_seq n)
 {
-	return to / n != (from - 1) / n;
+	return to % n <= to - from;
 }
 
 static apus_seq ask_every(const struct apus_dp_writer *w)
@@ -282,6 +282,18 @@ static uint32_t send_run(struct apus_dp_writer *w, uint32_t first, uint32_t dest
 	return slot;
 }
 
+/* Would a HEARTBEAT behind a run of plain samples, if it asks for no answer, tell nothing new?
+ * A reader of ours asks for what it lacks as soon as such a run shows a hole
+ * (apus_dp_reader_run_ended()); it only needs to be told of samples that are gone. */
+static bool run_speaks_for_itself(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d)
+{
+	const struct apus_dp_writer_state *s = &w->states[d->first_state];
+
+	return d->eid.value && apus_dp_prefix_is_apus(&d->prefix) && !w->filtering.has_judged &&
+	       !s->unsent_seq && s->confirmed >= s->relevant && first_kept(w) <= s->confirmed + 1;
+}
+
 /* Sends changes to a destination, and one HEARTBEAT. wanted: it is known that somebody there wants them all.
  * Of readers that are not reliable nothing is looked at then: of many, their states are in no cache. */
 static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uint32_t i,
@@ -298,6 +310,9 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	if (first != NONE && sends_runs(w, i) && !(s && (s->waiting_seq || s->lazy))) {
 		uint32_t rest = send_run(w, first, i, s);
 
+		if (rest == NONE &&
+		    (!d->reliable || (run_speaks_for_itself(w, d) && !wants_answer(w, d, from))))
+			return;
 		f.heartbeat = rest != first;
 		first = rest;
 	}

@@ -165,6 +165,42 @@ static void test_holes_are_asked_for(void **state)
 	wire_pair_fini(&p);
 }
 
+/* Writes three samples and loses the second, which must be repaired before any timer is due.
+ * Returns the HEARTBEATs that went with the three. */
+static uint64_t lose_one_of_three(uint16_t vendor)
+{
+	struct wire_options o = {.reliable = true, .keep_all = true, .depth = 1, .max_samples = 64};
+	static struct wire_pair p;
+	struct wire_endpoints e;
+	uint64_t heartbeats;
+
+	taken.count = 0;
+	wire_pair_init_as(&p, 5, vendor, 1344);
+	wire_endpoints_init(&p, &e, &o);
+	wire_match(&p, &e, true, &o);
+	stream(&p, &e, 1);
+	wire_run(&p, 100 * APUS_NS_PER_MS);
+	heartbeats = apus_counter_get(&e.writer->counters.heartbeats);
+	for (int x = 2; x <= 4; x++) {
+		wire_set(&p, x == 3 ? 100 : 0, 0, 0);
+		assert_int_equal(wire_write(&p, &e, "RED", x, APUS_ALIVE), 0);
+	}
+	heartbeats = apus_counter_get(&e.writer->counters.heartbeats) - heartbeats;
+	wire_run(&p, 400 * APUS_NS_PER_US);
+	take_all(&p, &e);
+	assert_int_equal(taken.count, 4);
+	wire_endpoints_fini(&p, &e);
+	wire_pair_fini(&p);
+	return heartbeats;
+}
+
+static void test_only_foreign_readers_need_heartbeats_to_ask(void **state)
+{
+	(void)state;
+	assert_int_equal(lose_one_of_three(0x01ee), 0);
+	assert_int_equal(lose_one_of_three(0x0110), 3);
+}
+
 /* A KEEP_ALL reader that is full refuses, the writer keeps the sample, and nothing is lost. */
 static void test_full_reader_pushes_back(void **state)
 {
@@ -361,6 +397,7 @@ int main(void)
 		cmocka_unit_test(test_loss_10),
 		cmocka_unit_test(test_loss_30_all_faults),
 		cmocka_unit_test(test_holes_are_asked_for),
+		cmocka_unit_test(test_only_foreign_readers_need_heartbeats_to_ask),
 		cmocka_unit_test(test_full_reader_pushes_back),
 		cmocka_unit_test(test_late_joiner),
 		cmocka_unit_test(test_volatile_joiner),
