@@ -188,10 +188,11 @@ for port, pair in (("af_packet", ("apus", "cyclone")), ("af_xdp", ("fastdds", "a
     case(f"dpdk/ipv6/{name}", long=True)(functools.partial(ipv6, port, *pair))
     case(f"dpdk/vlan/{name}", long=True)(functools.partial(vlan, port, *pair))
 
-# Two sockets that share what comes in by the hash of addresses and ports.
+# Two workers with a queue pair each. The kernel spreads frames over both by a hash, ARP included.
 for peer in PEERS:
-    case(f"dpdk/two-queues/{peer}-to-apus", long=True)(
-        functools.partial(shapes, "af_packet", peer, "apus", more=("dpdk.queues=2",)))
+    for pair in both_ways(peer):
+        case(f"dpdk/two-queues/{pair[0]}-to-{pair[1]}", long=True)(
+            functools.partial(shapes, "af_packet", *pair, more=("dpdk.queues=2", "worker.count=2")))
 
 
 @case("dpdk/queue-of-another-process")

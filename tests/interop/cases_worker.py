@@ -109,7 +109,7 @@ case("worker/exchange-two-threads", long=True)(
 
 
 @case("worker/dpdk")
-def dpdk():
+def dpdk(*more):
     """The worker process drives the interface without the kernel, and three applications share its address: two talk to
     the peer, and two to each other."""
     library = os.path.join(Paths.build, "dpdk", "libapus-dpdk.so")
@@ -121,7 +121,8 @@ def dpdk():
         equal(done.returncode, 0, "the kernel gives the address up")
         behind = Behind(world, "transport=dpdk", "dpdk.port=net_af_packet0,iface=va,qdisc_bypass=1",
                         "dpdk.address=10.77.0.1/24", "dpdk.partial_checksums=accept",
-                        "dpdk.library=" + library, "worker.idle=pause", "stats.file=" + world.directory + "/stats")
+                        "dpdk.library=" + library, "worker.idle=pause", "stats.file=" + world.directory + "/stats",
+                        *more)
         there = world.sub("cyclone", "Square", count=COUNT, timeout=60)
         here = world.sub("apus", "Circle", host="a", count=COUNT, timeout=60, extra=behind.extra)
         beside = world.sub("apus", "Square", host="a", count=COUNT, timeout=60, extra=behind.extra)
@@ -144,6 +145,9 @@ def dpdk():
                f"no counters of the port at the end: {end}")
         equal(end["relay.refused"], 0, "refusals: looking for a free index is none")
         expect(end["relay.taken"] > 0 and not os.path.exists(world.directory + "/stats"), "taken ports, or a file left")
+
+
+case("worker/dpdk-two-pairs", long=True)(functools.partial(dpdk, "dpdk.queues=2", "worker.count=2"))
 
 
 @case("worker/one-host")
