@@ -88,6 +88,7 @@ struct apus_ctl_config {
 	uint32_t socket_send_bytes;    /**< 0 = the kernel's default */
 	uint32_t socket_receive_bytes; /**< likewise */
 	bool segment;                  /**< UDP_SEGMENT for bursts */
+	bool gro;                      /**< UDP_GRO for them */
 	int32_t uring_sqpoll;          /**< core of the kernel's thread, or APUS_CTL_AUTO: none */
 
 	/* Of a port that the library drives itself (dataplane/io/plugin.h); texts are parsed there. */

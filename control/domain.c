@@ -57,6 +57,7 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->rcvbuf_bytes = p->config.socket_receive_bytes;
 	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
 	q->segment = p->config.segment;
+	q->gro = p->config.gro;
 	q->sqpoll_core = p->config.uring_sqpoll;
 	q->sqpoll_with = p->sqpoll_queue;
 }
@@ -168,6 +169,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	queue_config(p, &q);
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
+	q.gro = false;
 	q.adopt_fd = !p->port;
 	q.unicast_fd = claim.meta_fd;
 	q.unicast_port = claim.ports.meta_unicast;

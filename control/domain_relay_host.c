@@ -44,7 +44,7 @@ static bool has_effect(const char *name)
 		"interfaces",      "rx.buffers",       "stats.file",          "transport",
 		"transport.ipv6",  "worker.burst",     "worker.applications", "worker.cores",
 		"worker.count",    "worker.directory", "worker.idle",         "worker.name",
-		"worker.priority", "worker.queues",    "worker.ring_bytes",
+		"worker.priority", "worker.queues",    "worker.ring_bytes",   "socket.gro",
 	};
 
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++)
@@ -149,6 +149,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 	apus_dp_queue_config_default(&c->queue);
 	c->queue.kind = kinds[k->transport];
 	c->queue.rx_buffer_count = r->port ? k->relay_burst : k->rx_buffer_count;
+	c->queue.gro = k->gro;
 	c->queue.lazy_memory = true;
 	memcpy(c->interfaces, r->interfaces, sizeof(c->interfaces));
 	for (uint32_t i = 0; i < k->worker_count; i++)

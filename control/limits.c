@@ -123,6 +123,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("socket.segment", "on", segment,
 	       "Hand bursts to the kernel in one piece (UDP_SEGMENT); off for captures and packet "
 	       "filters that must see each datagram."),
+	SWITCH("socket.gro", "off", gro,
+	       "Receive bursts in one piece (UDP_GRO), with transport = socket: faster for large "
+	       "samples over small packets, slower for single datagrams."),
 	OPTION("uring.sqpoll", "", "no", "no | 0…1023", 0, 1023, uring_sqpoll,
 	       "Core on which a thread of the kernel sends and receives for all workers, so that they make no system "
 	       "call; with transport = io_uring. It spins there, and sleeps after a second without work. Let nobody "

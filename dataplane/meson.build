@@ -18,6 +18,7 @@ dataplane_sources = [
   'history_access.c',
   'instance.c',
   'io/direct.c',
+  'io/gro.c',
   'io/netif.c',
   'io/netwatch.c',
   'io/plugin.c',

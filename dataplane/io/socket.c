@@ -42,12 +42,19 @@ void apus_dp_udp_pool_fini(struct apus_dp_udp_pool *pool)
 	if (pool->memory)
 		munmap(pool->memory, pool->count * pool->stride_bytes);
 	free(pool->free_idx);
+	free(pool->sharers);
 	memset(pool, 0, sizeof(*pool));
 }
 
 void apus_dp_udp_pool_release(struct apus_dp_udp_pool *pool, uint32_t token)
 {
-	pool->free_idx[pool->free_count++] = token & ~APUS_DP_UDP_POOL_TOKEN;
+	uint32_t idx = token & ~APUS_DP_UDP_POOL_TOKEN;
+
+	if (pool->sharers && pool->sharers[idx] > 0) {
+		pool->sharers[idx]--;
+		return;
+	}
+	pool->free_idx[pool->free_count++] = idx;
 	pool->starved = false;
 }
 
@@ -199,6 +206,8 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 	int offered = max < s->guess ? max : s->guess;
 	int got;
 
+	if (u->pool.sharers && socket_idx == 0 && max > 0 && (u->run.left_count || !starved(u)))
+		return apus_dp_udp_gro_receive(u, max, out);
 	if (max < 1 || starved(u))
 		return 0;
 	if (socket_idx == 0 && u->q.place.base && !u->q.place.buffer &&
@@ -290,6 +299,8 @@ int apus_dp_socket_attach(struct apus_dp_udp *u)
 {
 	int rc = apus_dp_udp_pool_init(&u->config, &u->pool);
 
+	if (rc == 0 && u->config.gro)
+		rc = apus_dp_udp_gro_init(u);
 	if (rc < 0)
 		return rc;
 	u->q.ops = &socket_ops;

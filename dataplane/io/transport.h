@@ -167,6 +167,9 @@ struct apus_dp_queue_config {
 	 * captured or dropped at an interface of this host: there a whole run is still one
 	 * packet. */
 	bool segment;
+	/* Sockets kind, with buffers for the largest datagram: such runs are received in one piece,
+	 * too (UDP_GRO). Default false. */
+	bool gro;
 	/* Sockets kind: idle group sockets are looked at every so many receive calls (1…255),
 	 * because each look is a system call; default 8. At each call once apus_dp_queue_fd()
 	 * has been used. */

@@ -111,6 +111,9 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 		return "the group poll interval must be at least 1";
 	if (c->sqpoll_core >= 0 && c->kind != APUS_DP_QUEUE_URING)
 		return "a kernel thread that polls needs io_uring";
+	if (c->gro &&
+	    (c->kind != APUS_DP_QUEUE_SOCKET || c->rx_buffer_bytes < APUS_DP_DATAGRAM_MAX_BYTES))
+		return "UDP_GRO needs plain sockets and receive buffers of 65507 bytes or more";
 	if (c->sqpoll_with && c->sqpoll_core < 0)
 		return "no core, but a kernel thread to share";
 	if (c->adopt_fd && c->unicast_fd < 0)
@@ -550,7 +553,9 @@ static int attach_kind(struct apus_dp_udp *u, struct reason why)
 		memcpy(u->q.fallback_reason, refusal, sizeof(refusal));
 	}
 	rc = apus_dp_socket_attach(u);
-	if (rc < 0)
+	if (rc == APUS_ENOTSUP)
+		say(why, "the kernel has no UDP_GRO");
+	else if (rc < 0)
 		say(why, "no memory for %u receive buffers", u->config.rx_buffer_count);
 	return rc;
 }

@@ -7,6 +7,7 @@
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   direct.c  sockets of their own for destinations on this host
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
+ *   gro.c     runs of datagrams that the sockets kind receives in one piece
  *   uring.c   the io_uring kind: receives through a ring, falls back on the above for other threads
  *   sqpoll.c  sends of that kind where a thread of the kernel polls
  *
@@ -65,7 +66,15 @@ struct apus_dp_udp_pool {
 	uint32_t count;
 	uint32_t free_count;
 	uint32_t *free_idx; /* a stack: the buffer released last is still in the cache */
+	uint32_t *sharers;  /* with UDP_GRO: unreleased datagrams of each buffer, less one */
 	bool starved;       /* already counted */
+};
+
+/* What is left to deliver of the run received last; see gro.c. */
+struct apus_dp_udp_run {
+	struct apus_dp_rx next;
+	uint32_t left_count, left_bytes;
+	bool is_shown; /* epoll_fd has been made readable for it */
 };
 
 /* One burst being sent; see send.c. Header h stands for count[h] datagrams from first[h] on. */
@@ -104,6 +113,7 @@ struct apus_dp_udp {
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
 
 	struct apus_dp_udp_pool pool;
+	struct apus_dp_udp_run run;
 	struct mmsghdr rx_header[APUS_DP_BURST_MAX];
 	struct iovec rx_iov[APUS_DP_BURST_MAX];
 	union apus_dp_sockaddr rx_from[APUS_DP_BURST_MAX];
@@ -162,6 +172,11 @@ bool apus_dp_udp_direct_send(struct apus_dp_udp *u, const struct apus_dp_tx *tx,
 void apus_dp_udp_direct_init(struct apus_dp_udp *u);
 /** Closes them all. */
 void apus_dp_udp_direct_fini(struct apus_dp_udp *u);
+
+/** Turns UDP_GRO on, once the pool is there. 0, APUS_ENOTSUP or APUS_ENOMEM. */
+int apus_dp_udp_gro_init(struct apus_dp_udp *u);
+/** Delivers up to `max` datagrams of one run. A buffer must be free unless a run is under way. */
+int apus_dp_udp_gro_receive(struct apus_dp_udp *u, int max, struct apus_dp_rx *out);
 
 /** Maps an errno (positive) of a socket call to a result code. */
 int apus_dp_udp_result(int error);
