@@ -188,7 +188,8 @@ struct apus_dpdk_pair {
 	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
 	struct apus_dp_rx *direct;
 	int direct_room, direct_count;
-	bool has_news; /* one of its channels has */
+	bool has_news;          /* one of its channels has */
+	struct rte_mbuf *spare; /* an empty frame, taken while nobody waited for it; or NULL */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
 	/* Of all attached payloads. The pair keeps a reference, so it never frees anything. */

@@ -17,6 +17,8 @@
 #define OFFERS 4
 /* Below this a copy costs about as much as the further buffers do (bench/external_buffers). */
 #define ATTACH_MIN_BYTES 2048
+/* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
+#define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
 static void tx_flush(struct apus_dpdk_pair *pair)
 {
@@ -162,7 +164,8 @@ static void send_parts(const struct apus_dpdk_queue *q, struct apus_ip_send *sen
 		send_copied(q->home, send);
 }
 
-bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
+__attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
+						    const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
@@ -180,6 +183,28 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_counter_add(&q->q.counters.tx_bytes, length);
+	return true;
+}
+
+bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
+	struct rte_mbuf *m;
+	struct apus_ip_frame f;
+
+	if (!pair->spare)
+		pair->spare = rte_pktmbuf_alloc(pair->pool);
+	m = pair->spare;
+	if (!m || tx->iov_count != 1 || tx->iov[0].iov_len > SHORT_MAX_BYTES ||
+	    !apus_ip_send_again(pair->ip, &to, q->q.unicast_port, tx->iov, pair->now,
+				rte_pktmbuf_mtod(m, uint8_t *), &f))
+		return send_anywhere(q, tx);
+	pair->spare = NULL;
+	m->pkt_len = m->data_len = (uint16_t)(f.header_bytes + f.payload_bytes);
+	set_offloads(pair, m, &f, AF_INET);
+	tx_frame(pair, m);
+	apus_counter_add(&q->q.counters.tx_bytes, f.payload_bytes);
 	return true;
 }
 
@@ -227,6 +252,8 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	while (apus_ip_next_parked(pair->ip, pair->now, &send))
 		send_copied(pair, &send);
 	tx_flush(pair);
+	if (!pair->spare)
+		pair->spare = rte_pktmbuf_alloc(pair->pool);
 }
 
 /* In turns of a few each, so that no queue keeps the others waiting. */

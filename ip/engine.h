@@ -195,8 +195,16 @@ struct apus_ip_route {
 	uint16_t family;        /* 0: none */
 };
 
+/** Of the last untagged frame with a whole unicast datagram of IPv4: what its sender repeats. */
+struct apus_ip_sender {
+	uint8_t head[16]; /* MACs, type, version and header length, type of service */
+	uint8_t addresses[8];
+	bool is_known;
+};
+
 struct apus_ip {
 	/* Read for each frame. */
+	struct apus_ip_sender sender;
 	uint64_t mac;  /* as apus_ip_load_mac() reads it */
 	uint32_t ipv4; /* as apus_ip_load32() reads it; 0: none */
 	uint32_t ipv4_mask;

@@ -7,6 +7,8 @@
  */
 #include "ip/engine.h"
 
+#define DONT_FRAGMENT 0x4000
+
 /* --- UDP ------------------------------------------------------------------------------------------ */
 
 static inline void fill_endpoint(struct apus_ip_endpoint *e, uint16_t family,
@@ -250,9 +252,10 @@ static bool is_our_vlan(const struct apus_ip *ip, const uint8_t *frame, uint32_t
 	return vlan == ip->config.vlan_id;
 }
 
-enum apus_ip_verdict apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes,
-				   uint32_t flags, struct apus_mono now,
-				   struct apus_ip_datagram *out)
+/* Out of line, so that the short way saves no registers for it. */
+__attribute__((noinline)) static enum apus_ip_verdict
+any_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, uint32_t flags,
+	  struct apus_mono now, struct apus_ip_datagram *out)
 {
 	uint32_t link_bytes;
 	uint16_t type;
@@ -280,6 +283,56 @@ enum apus_ip_verdict apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uin
 	if (type == APUS_IP_ETHER_ARP)
 		return apus_ip_arp_input(ip, packet, bytes, source_mac, now);
 	return apus_ip_drop(ip, APUS_IP_DROP_ETHERTYPE);
+}
+
+/* Header prediction: MACs and addresses that passed once pass again, so only what changes from
+ * frame to frame is checked. Whatever fails here takes the long way, which says why. */
+static bool is_predicted(const struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes,
+			 uint32_t flags)
+{
+	if (frame_bytes < APUS_IP_LINK_BYTES + APUS_IP_IPV4_BYTES || !ip->sender.is_known ||
+	    (flags & APUS_IP_RX_VLAN_STRIPPED))
+		return false;
+	const uint8_t *packet = frame + APUS_IP_LINK_BYTES;
+	uint32_t total = apus_ip_get16(packet + 2);
+
+	return memcmp(frame, ip->sender.head, 16) == 0 &&
+	       memcmp(packet + 12, ip->sender.addresses, 8) == 0 &&
+	       packet[9] == APUS_IP_PROTO_UDP && !(apus_ip_get16(packet + 6) & ~DONT_FRAGMENT) &&
+	       total >= APUS_IP_IPV4_BYTES && total <= frame_bytes - APUS_IP_LINK_BYTES &&
+	       total <= ip->config.mtu_bytes && apus_ip_fold(apus_ip_sum20(packet)) == UINT16_MAX;
+}
+
+static void note_sender(struct apus_ip *ip, const uint8_t *frame, const struct apus_ip_datagram *d)
+{
+	if (d->multicast || ip->config.vlan_id || d->packet != frame + APUS_IP_LINK_BYTES ||
+	    d->packet_header_bytes != APUS_IP_IPV4_BYTES)
+		return;
+	memcpy(ip->sender.head, frame, 16);
+	memcpy(ip->sender.addresses, d->packet + 12, 8);
+	ip->sender.is_known = true;
+}
+
+__attribute__((flatten)) enum apus_ip_verdict
+apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, uint32_t flags,
+	      struct apus_mono now, struct apus_ip_datagram *out)
+{
+	if (!is_predicted(ip, frame, frame_bytes, flags)) {
+		enum apus_ip_verdict verdict = any_input(ip, frame, frame_bytes, flags, now, out);
+
+		if (verdict == APUS_IP_UDP)
+			note_sender(ip, frame, out);
+		return verdict;
+	}
+	const uint8_t *packet = frame + APUS_IP_LINK_BYTES;
+
+	out->multicast = false;
+	out->packet = packet;
+	out->packet_header_bytes = APUS_IP_IPV4_BYTES;
+	memcpy(out->source_mac, frame + 6, 6);
+	return apus_ip_udp_input(ip, packet + APUS_IP_IPV4_BYTES,
+				 apus_ip_get16(packet + 2) - APUS_IP_IPV4_BYTES, AF_INET,
+				 packet + 12, flags & APUS_IP_RX_UDP_CHECKSUM_GOOD, out);
 }
 
 uint16_t apus_ip_peek_port(const uint8_t *frame, uint32_t frame_bytes)

@@ -292,6 +292,15 @@ int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, ui
 bool apus_ip_send_next(struct apus_ip *ip, struct apus_ip_send *send, uint8_t *header_out,
 		       struct apus_ip_frame *frame_out);
 
+/**
+ * The short way for a stream: writes the whole frame of a datagram that fits the MTU and goes to
+ * the same IPv4 host as the last one. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES and the
+ * payload. False: nothing was done or counted; it is for apus_ip_send_begin().
+ */
+bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+			const struct iovec *payload, struct apus_mono now, uint8_t *bytes_out,
+			struct apus_ip_frame *frame_out);
+
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,
 		    uint8_t *bytes_out);

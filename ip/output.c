@@ -2,9 +2,9 @@
 /*
  * Datagrams on their way out: where they go, and the headers of each frame.
  *
- * The payload is never copied here: a frame is headers and a range of the payload. What does not fit the MTU
- * becomes fragments (RFC 791 §2.3, RFC 8200 §4.5): all but the last as long as possible in units of 8 bytes,
- * the UDP header in the first.
+ * A frame is headers and a range of the payload, which the caller copies or attaches. What does
+ * not fit the MTU becomes fragments (RFC 791 §2.3, RFC 8200 §4.5): all but the last as long as
+ * possible in units of 8 bytes, the UDP header in the first.
  */
 #include "ip/config.h"
 #include "ip/engine.h"
@@ -374,6 +374,36 @@ bool apus_ip_send_next(struct apus_ip *ip, struct apus_ip_send *send, uint8_t *h
 	s->done_bytes += bytes;
 	if (!more)
 		s->stage = STAGE_DONE;
+	return true;
+}
+
+/* Flattened: with family and stage known, most of what it calls folds away. */
+__attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
+						 const struct apus_ip_endpoint *to,
+						 uint16_t from_port, const struct iovec *payload,
+						 struct apus_mono now, uint8_t *bytes_out,
+						 struct apus_ip_frame *frame_out)
+{
+	struct apus_ip_neighbour *known = to->family == AF_INET ? same_neighbour(ip, to) : NULL;
+
+	if (!known || !from_port || !to->port ||
+	    payload->iov_len > ip->config.mtu_bytes - APUS_IP_IPV4_BYTES - APUS_IP_UDP_BYTES)
+		return false;
+	struct apus_ip_send s = {.parts = payload,
+				 .part_count = 1,
+				 .payload_bytes = (uint32_t)payload->iov_len,
+				 .from_port = from_port,
+				 .packet_id = apus_ip_next_id4(ip),
+				 .stage = STAGE_WHOLE,
+				 .to = apus_ip_endpoint_v4(to->ip + 12, to->port)};
+
+	known->used_ns = now.ns;
+	memcpy(s.mac, known->mac, 6);
+	set_udp_sum(ip, &s);
+	(void)apus_ip_send_next(ip, &s, bytes_out, frame_out);
+	if (payload->iov_len)
+		memcpy(bytes_out + frame_out->header_bytes, payload->iov_base, payload->iov_len);
+	apus_ip_count(ip, APUS_IP_TX_UDP);
 	return true;
 }
 

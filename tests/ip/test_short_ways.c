@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: header prediction and apus_ip_send_again() do exactly what the long ways do.
+ * Method: two equal engines get the same frames and datagrams; only one takes the short way.
+ */
+#include <stdarg.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "apus/core.h"
+#include "tests/ip/link.h"
+
+static const struct apus_mono now = {1};
+
+static void create_two(const struct apus_ip_config *c, struct apus_ip *ip[2])
+{
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(apus_ip_create(c, NULL, 0, &ip[i]), 0);
+}
+
+static void compare_and_destroy(struct apus_ip *ip[2])
+{
+	for (enum apus_ip_count c = 0; c < APUS_IP_COUNT_MAX; c++)
+		assert_int_equal(apus_ip_count_get(ip[0], c), apus_ip_count_get(ip[1], c));
+	apus_ip_destroy(ip[0]);
+	apus_ip_destroy(ip[1]);
+}
+
+/* The first engine has just heard this sender, the second another. */
+static void judge(struct apus_ip *ip[2], const uint8_t *frame, uint32_t bytes)
+{
+	enum apus_ip_verdict verdict[2];
+	struct apus_ip_datagram d[2];
+	uint8_t before[64];
+
+	memset(d, 0, sizeof(d));
+	for (int i = 0; i < 2; i++) {
+		uint32_t length = link_udp4(i ? 77 : 2, 1, 7411, 7411, "x", 1, before);
+
+		assert_int_equal(apus_ip_input(ip[i], before, length, 0, now, &d[i]), APUS_IP_UDP);
+		verdict[i] = apus_ip_input(ip[i], frame, bytes, 0, now, &d[i]);
+	}
+	assert_int_equal(verdict[0], verdict[1]);
+	if (verdict[0] == APUS_IP_UDP)
+		assert_memory_equal(&d[0], &d[1], sizeof(d[0]));
+}
+
+/* Every value of every byte, with the header's checksum wrong and right; every length. */
+static void predicted_frames_are_judged_alike(void **state)
+{
+	struct apus_ip_config c = link_config(1);
+	struct apus_ip *ip[2];
+	uint8_t frame[2000] = {0};
+
+	(void)state;
+	create_two(&c, ip);
+	for (uint32_t i = 0; i < 47 * 256; i++) {
+		uint32_t bytes = link_udp4(2, 1, 7411, 7411, "swift", 5, frame);
+
+		judge(ip, frame, i % bytes);
+		frame[i / 256] = (uint8_t)i;
+		judge(ip, frame, bytes);
+		frame[24] = frame[25] = 0;
+		uint16_t sum = link_checksum(0, frame + 14, 20);
+
+		frame[24] = (uint8_t)(sum >> 8);
+		frame[25] = (uint8_t)sum;
+		judge(ip, frame, bytes);
+		judge(ip, frame, sizeof(frame));
+	}
+	compare_and_destroy(ip);
+}
+
+static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, bool is_short)
+{
+	static uint8_t payload[1600] = {1, 2, 3, [1471] = 4};
+	struct apus_ip_endpoint to = link_v4(10, 0, 0, host, 7400);
+	struct iovec part = {payload, bytes};
+	uint8_t frame[2][1700];
+	struct apus_ip_frame f[2];
+	struct apus_ip_send send;
+
+	assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f), is_short);
+	for (int i = is_short; i < 2; i++) {
+		assert_int_equal(apus_ip_send_begin(ip[i], &to, 7411, &part, 1, now, &send), 0);
+		assert_true(apus_ip_send_next(ip[i], &send, frame[i], &f[i]));
+		memcpy(frame[i] + f[i].header_bytes, payload, f[i].payload_bytes);
+	}
+	assert_int_equal(f[0].flags, f[1].flags);
+	assert_memory_equal(frame[0], frame[1], f[1].header_bytes + f[1].payload_bytes);
+	assert_int_equal(frame[0][5], host);
+}
+
+static void frames_sent_again_are_alike(void **state)
+{
+	(void)state;
+	for (int kind = 0; kind < 6; kind++) {
+		struct apus_ip_config c = link_config(1);
+		struct apus_ip *ip[2];
+
+		c.udp_checksum = (enum apus_ip_udp_checksum)(kind % 3);
+		c.vlan_id = kind < 3 ? 0 : 7;
+		create_two(&c, ip);
+		for (uint8_t host = 2; host <= 3; host++) {
+			struct apus_ip_endpoint e = link_v4(10, 0, 0, host, 0);
+
+			for (int i = 0; i < 2; i++)
+				apus_ip_neighbour_set(ip[i], &e, (uint8_t[]){2, 0, 0, 0, 0, host});
+			send_both_ways(ip, host, 10, false);
+			for (uint32_t bytes = 0; bytes <= 1473; bytes++)
+				send_both_ways(ip, host, bytes, bytes <= 1472);
+		}
+		compare_and_destroy(ip);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(predicted_frames_are_judged_alike),
+		cmocka_unit_test(frames_sent_again_are_alike),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
