@@ -11,6 +11,7 @@
 #include "dpdk/device.h"
 
 #include <errno.h>
+#include <rte_malloc.h>
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 #include <stdio.h>
@@ -24,7 +25,8 @@ struct stack {
 
 static int stack_alloc(struct rte_mempool *pool)
 {
-	struct stack *s = malloc(sizeof(*s) + (size_t)pool->size * sizeof(s->objects[0]));
+	struct stack *s = rte_malloc(NULL, sizeof(*s) + (size_t)pool->size * sizeof(s->objects[0]),
+				     APUS_CACHE_LINE);
 
 	if (!s)
 		return -ENOMEM;
@@ -36,7 +38,7 @@ static int stack_alloc(struct rte_mempool *pool)
 
 static void stack_free(struct rte_mempool *pool)
 {
-	free(pool->pool_data);
+	rte_free(pool->pool_data);
 }
 
 static int stack_put(struct rte_mempool *pool, void *const *objects, unsigned n)
