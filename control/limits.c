@@ -125,7 +125,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "filters that must see each datagram."),
 	SWITCH("socket.gro", "off", gro,
 	       "Receive bursts in one piece (UDP_GRO), with transport = socket: faster for large "
-	       "samples over small packets, slower for single datagrams."),
+	       "samples over small packets. Datagrams that come singly take a call each."),
 	OPTION("uring.sqpoll", "", "no", "no | 0…1023", 0, 1023, uring_sqpoll,
 	       "Core on which a thread of the kernel sends and receives for all workers, so that they make no system "
 	       "call; with transport = io_uring. It spins there, and sleeps after a second without work. Let nobody "

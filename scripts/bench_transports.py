@@ -55,7 +55,8 @@ def contenders(build, cores):
     rows = {
         "plain sockets": ("socket", [], "dressed"),
         "Apus, socket": ("apus", sockets + ["transport=socket"], "dressed"),
-        "Apus, socket with GRO": ("apus", sockets + ["transport=socket", "socket.gro=on"], "dressed"),
+        "Apus, socket with GRO": ("apus", sockets + ["transport=socket", "socket.gro=on"],
+                                  "dressed"),
         "Apus, io_uring": ("apus", sockets + ["transport=io_uring"], "dressed"),
         **({"Apus, SQPOLL": ("apus", sockets + ["transport=io_uring", f"uring.sqpoll={spare[0]}|{spare[1]}"], "dressed")}
            if spare else {}),

@@ -188,7 +188,7 @@ struct apus_dp_queue_config {
 	/* Buffers are touched when they are used, not now: saves memory where a datagram more may take
 	 * a microsecond. Default false. */
 	bool lazy_memory;
-	/* Of a port: which of its process's workers polls the queue. That chooses the queue pair. */
+	/* Of a port: which worker polls the queue. That chooses the queue pair. */
 	uint32_t worker_idx;
 };
 

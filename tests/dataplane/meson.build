@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_forms', 'relay', 'sqpoll', 'transport', 'transport_open', 'transport_v6']
+foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_forms', 'relay',
+                'sqpoll', 'transport', 'transport_open', 'transport_v6']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach

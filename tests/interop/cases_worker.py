@@ -121,8 +121,8 @@ def dpdk(*more):
         equal(done.returncode, 0, "the kernel gives the address up")
         behind = Behind(world, "transport=dpdk", "dpdk.port=net_af_packet0,iface=va,qdisc_bypass=1",
                         "dpdk.address=10.77.0.1/24", "dpdk.partial_checksums=accept",
-                        "dpdk.library=" + library, "worker.idle=pause", "stats.file=" + world.directory + "/stats",
-                        *more)
+                        "dpdk.library=" + library, "worker.idle=pause",
+                        "stats.file=" + world.directory + "/stats", *more)
         there = world.sub("cyclone", "Square", count=COUNT, timeout=60)
         here = world.sub("apus", "Circle", host="a", count=COUNT, timeout=60, extra=behind.extra)
         beside = world.sub("apus", "Square", host="a", count=COUNT, timeout=60, extra=behind.extra)

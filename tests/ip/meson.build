@@ -2,7 +2,8 @@
 # Engines on a link in memory.
 ip_link = static_library('ip_link', 'link.c', include_directories: root, dependencies: cmocka)
 ip_test_dep = declare_dependency(link_with: ip_link, dependencies: [ip_dep, cmocka])
-foreach name : ['arp', 'fragments', 'groups', 'hostile', 'icmp', 'ipv6', 'short_ways', 'siblings', 'udp']
+foreach name : ['arp', 'fragments', 'groups', 'hostile', 'icmp', 'ipv6', 'short_ways',
+                'siblings', 'udp']
   test('ip_' + name, executable('test_ip_' + name, 'test_' + name + '.c', dependencies: ip_test_dep),
     suite: 'unit')
 endforeach
