@@ -26,6 +26,12 @@ static size_t lay_out(struct apus_dp_cache *cache, void *base)
 int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_limits *limits,
 		       unsigned segment_flags)
 {
+	return apus_dp_cache_init_in(NULL, cache, limits, segment_flags);
+}
+
+int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *cache,
+			  const struct apus_dp_cache_limits *limits, unsigned segment_flags)
+{
 	uint32_t slots = limits->max_samples + 1 + limits->lent_slots + limits->loaned_slots;
 	uint32_t buckets = 4;
 	int rc;
@@ -43,17 +49,17 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 	cache->seq_mask = buckets - 1;
 	cache->head = cache->tail = NONE;
 	cache->slot_count = !limits->small_bytes ? slots : limits->alike ? 3 * slots : 2 * slots;
-	rc = apus_shm_reserve(lay_out(cache, NULL), APUS_SHM_LAZY, &cache->reserve);
+	rc = apus_shm_reserve_in(arena, lay_out(cache, NULL), APUS_SHM_LAZY, &cache->reserve);
 	if (rc != 0)
 		goto fini;
 	lay_out(cache, cache->reserve.base);
-	rc = apus_dp_keytable_init(&cache->keys, limits->max_instances, limits->key_bytes_max,
-				   limits->near_keys);
+	rc = apus_dp_keytable_init_in(arena, &cache->keys, limits->max_instances,
+				      limits->key_bytes_max, limits->near_keys);
 	if (rc != 0)
 		goto fini;
-	rc = apus_shm_pool_init(&cache->pool,
-				APUS_DP_SLOT_PAYLOAD + ((limits->payload_bytes_max + 3) & ~3u),
-				slots, segment_flags);
+	rc = apus_shm_pool_init_in(arena, &cache->pool,
+				   APUS_DP_SLOT_PAYLOAD + ((limits->payload_bytes_max + 3) & ~3u),
+				   slots, segment_flags);
 	if (rc == 0 && limits->small_bytes)
 		rc = apus_shm_pool_init(&cache->small,
 					APUS_DP_SLOT_PAYLOAD + ((limits->small_bytes + 3) & ~3u),

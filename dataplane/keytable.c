@@ -34,6 +34,12 @@ static uint32_t code(const struct apus_dp_keytable *table, uint32_t place, uint3
 int apus_dp_keytable_init(struct apus_dp_keytable *table, uint32_t capacity, uint32_t key_bytes_max,
 			  bool near)
 {
+	return apus_dp_keytable_init_in(NULL, table, capacity, key_bytes_max, near);
+}
+
+int apus_dp_keytable_init_in(struct apus_shm_arena *arena, struct apus_dp_keytable *table,
+			     uint32_t capacity, uint32_t key_bytes_max, bool near)
+{
 	uint32_t buckets = 2; /* one is always free */
 
 	memset(table, 0, sizeof(*table));
@@ -45,7 +51,7 @@ int apus_dp_keytable_init(struct apus_dp_keytable *table, uint32_t capacity, uin
 	table->bucket_mask = buckets - 1;
 	if (key_bytes_max > APUS_DP_KEYTABLE_HEAD)
 		table->rest_bytes = key_bytes_max - APUS_DP_KEYTABLE_HEAD;
-	if (apus_shm_reserve(lay_out(table, NULL), APUS_SHM_LAZY, &table->reserve) != 0)
+	if (apus_shm_reserve_in(arena, lay_out(table, NULL), APUS_SHM_LAZY, &table->reserve) != 0)
 		return APUS_ENOMEM;
 	lay_out(table, table->reserve.base);
 	table->free_count = capacity;

@@ -50,6 +50,9 @@ struct apus_dp_keytable {
  *  together. Returns 0 or APUS_ENOMEM. */
 int apus_dp_keytable_init(struct apus_dp_keytable *table, uint32_t capacity, uint32_t key_bytes_max,
 			  bool near);
+/** The same in the memory of an arena; NULL: of its own. */
+int apus_dp_keytable_init_in(struct apus_shm_arena *arena, struct apus_dp_keytable *table,
+			     uint32_t capacity, uint32_t key_bytes_max, bool near);
 /** Frees it; a zeroed table is allowed. */
 void apus_dp_keytable_fini(struct apus_dp_keytable *table);
 /** Index of a key, or APUS_DP_NO_KEY. */

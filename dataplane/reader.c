@@ -164,7 +164,7 @@ static void *lay_out_samples(struct apus_dp_reader *r, void *base, size_t inbox_
 /* Smallest fragment size provided for: peers cut to 1.3 KB and more, the smallest IPv4 MTU leaves 400. */
 #define FRAGMENT_BYTES_MIN 256
 
-static int create_samples(struct apus_dp_reader *r)
+static int create_samples(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 {
 	size_t inbox_bytes = 0, bytes;
 	void *inbox;
@@ -177,48 +177,72 @@ static int create_samples(struct apus_dp_reader *r)
 	}
 	r->assembly_fragments = r->config.payload_bytes_max / FRAGMENT_BYTES_MIN + 1;
 	lay_out_samples(r, NULL, inbox_bytes, &bytes);
-	rc = apus_shm_reserve(bytes, r->worker->config.segment_flags, &r->reserve);
+	rc = apus_shm_reserve_in(arena, bytes, r->worker->config.segment_flags, &r->reserve);
 	if (rc != 0)
 		return rc;
 	inbox = lay_out_samples(r, r->reserve.base, inbox_bytes, &bytes);
-	if (!r->config.sink)
+	/* An arena that only measures has no memory to prepare. */
+	if (inbox && !r->config.sink) {
 		rc = apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox);
+		if (rc != 0)
+			return rc;
+		r->inbox_ready = true;
+	}
+	return apus_shm_pool_init_in(
+		arena, &r->pool, APUS_DP_SLOT_PAYLOAD + ((r->config.payload_bytes_max + 3) & ~3u),
+		slot_count(r), r->worker->config.segment_flags);
+}
+
+int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
+			const struct apus_dp_reader_config *config,
+			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena)
+{
+	int rc;
+
+	r->worker = worker;
+	r->config = *config;
+	r->eid = apus_guid_eid(&config->guid);
+	r->plan = plan;
+	r->alarm.fn = apus_dp_reader_alarm;
+	r->event_fd = -1;
+	if (config->match_max == 0 || config->payload_bytes_max < 4)
+		return APUS_EINVAL;
+	if (!config->sink)
+		complete_options(r);
+	rc = apus_shm_reserve_in(arena, lay_out_matches(r, NULL), APUS_SHM_LAZY, &r->match_memory);
 	if (rc != 0)
 		return rc;
-	r->inbox_ready = !r->config.sink;
-	return apus_shm_pool_init(&r->pool,
-				  APUS_DP_SLOT_PAYLOAD + ((r->config.payload_bytes_max + 3) & ~3u),
-				  slot_count(r), r->worker->config.segment_flags);
+	lay_out_matches(r, r->match_memory.base);
+	rc = create_samples(r, arena);
+	return rc ? rc : apus_dp_lent_init(r);
+}
+
+void apus_dp_reader_fini(struct apus_dp_reader *reader)
+{
+	if (reader->inbox_ready)
+		apus_dp_inbox_fini(&reader->inbox);
+	apus_shm_pool_fini(&reader->pool);
+	apus_shm_unreserve(&reader->reserve);
+	apus_fresh_free(reader->lents, reader->config.lent_max, sizeof(*reader->lents));
+	apus_shm_unreserve(&reader->match_memory);
+	if (reader->event_fd >= 0)
+		close(reader->event_fd);
 }
 
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,
 			  struct apus_dp_reader **reader_out)
 {
-	struct apus_dp_reader *r;
-	int rc = 0;
+	const struct apus_wire_keyplan *plan = NULL;
+	struct apus_dp_reader *r = calloc(1, sizeof(*r));
+	int rc = r ? 0 : APUS_ENOMEM;
 
-	if (config->match_max == 0 || config->payload_bytes_max < 4)
-		return APUS_EINVAL;
-	r = calloc(1, sizeof(*r));
-	if (!r)
-		return APUS_ENOMEM;
-	r->worker = worker;
-	r->config = *config;
-	r->eid = apus_guid_eid(&config->guid);
-	r->alarm.fn = apus_dp_reader_alarm;
-	r->event_fd = -1;
-	if (!config->sink)
-		rc = apus_dp_keyplan_acquire(r->config.type, APUS_DP_KEY_BYTES_MAX, &r->plan);
 	if (rc == 0 && !config->sink)
-		complete_options(r);
-	if (rc == 0)
-		rc = apus_shm_reserve(lay_out_matches(r, NULL), APUS_SHM_LAZY, &r->match_memory);
-	if (rc == 0) {
-		lay_out_matches(r, r->match_memory.base);
-		rc = create_samples(r);
+		rc = apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, &plan);
+	if (rc != 0) {
+		free(r);
+		return rc;
 	}
-	if (rc == 0)
-		rc = apus_dp_lent_init(r);
+	rc = apus_dp_reader_init(r, worker, config, plan, NULL);
 	if (rc == 0)
 		*reader_out = r;
 	else
@@ -230,14 +254,7 @@ void apus_dp_reader_destroy(struct apus_dp_reader *reader)
 {
 	if (!reader)
 		return;
-	if (reader->inbox_ready)
-		apus_dp_inbox_fini(&reader->inbox);
-	apus_shm_pool_fini(&reader->pool);
-	apus_shm_unreserve(&reader->reserve);
-	apus_fresh_free(reader->lents, reader->config.lent_max, sizeof(*reader->lents));
+	apus_dp_reader_fini(reader);
 	apus_dp_keyplan_release(reader->plan);
-	apus_shm_unreserve(&reader->match_memory);
-	if (reader->event_fd >= 0)
-		close(reader->event_fd);
 	free(reader);
 }

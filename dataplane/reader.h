@@ -305,6 +305,12 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 			       const struct apus_dp_reader_timing *timing, struct apus_mono now);
 /** Frees a reader that is no longer registered; lent samples become invalid. NULL is allowed. */
 void apus_dp_reader_destroy(struct apus_dp_reader *reader);
+/** Create and destroy in zeroed memory of the caller's, who also keeps the plan of the type's key;
+ *  fini is due after a failure, too. With an arena only lent_max makes init allocate. */
+int apus_dp_reader_init(struct apus_dp_reader *reader, struct apus_dp_worker *worker,
+			const struct apus_dp_reader_config *config,
+			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena);
+void apus_dp_reader_fini(struct apus_dp_reader *reader);
 
 /** Where a sample came from. */
 struct apus_dp_origin {

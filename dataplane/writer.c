@@ -46,17 +46,13 @@ static size_t lay_out_matches(struct apus_dp_writer *w, void *base)
 }
 _Static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
 
-int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_writer_config *config,
-			  struct apus_dp_writer **writer_out)
+int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
+			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena)
 {
-	struct apus_dp_writer *w;
-	int rc = APUS_ENOMEM;
+	int rc;
 
 	if (config->match_max == 0)
 		return APUS_EINVAL;
-	w = calloc(1, sizeof(*w));
-	if (!w)
-		return APUS_ENOMEM;
 	w->worker = worker;
 	w->config = *config;
 	w->eid = apus_guid_eid(&config->guid);
@@ -74,44 +70,54 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 	for (w->by_addr_mask = 7; w->by_addr_mask < 2 * config->match_max;)
 		w->by_addr_mask = 2 * w->by_addr_mask + 1;
 	/* Of many matches most never are. */
-	rc = apus_shm_reserve(lay_out_matches(w, NULL), APUS_SHM_LAZY, &w->match_memory);
+	rc = apus_shm_reserve_in(arena, lay_out_matches(w, NULL), APUS_SHM_LAZY, &w->match_memory);
 	if (rc != 0)
-		goto fail;
+		return rc;
 	lay_out_matches(w, w->match_memory.base);
-	rc = APUS_ENOMEM;
 	if (config->publisher) {
 		for (w->marker_max = APUS_DP_MARKER_MIN;
 		     w->marker_max < 2 * config->cache.max_samples;)
 			w->marker_max *= 2;
 		w->markers = apus_fresh_alloc(w->marker_max, sizeof(*w->markers));
 		if (!w->markers)
-			goto fail;
+			return APUS_ENOMEM;
 	}
-	rc = apus_dp_cache_init(&w->cache, &config->cache,
-				worker->config.segment_flags |
-					(config->cache.lent_slots ? APUS_SHM_OWN : 0));
+	rc = apus_dp_cache_init_in(arena, &w->cache, &config->cache,
+				   worker->config.segment_flags |
+					   (config->cache.lent_slots ? APUS_SHM_OWN : 0));
 	if (rc == 0)
-		rc = apus_dp_writer_filter_init(w);
+		rc = apus_dp_writer_filter_init(w, arena);
 	if (rc == 0)
 		rc = apus_dp_writer_create_status(w);
-	if (rc != 0)
-		goto fail;
-	*writer_out = w;
-	return 0;
-fail:
-	apus_dp_writer_destroy(w);
 	return rc;
 }
 
-void apus_dp_writer_destroy(struct apus_dp_writer *writer)
+void apus_dp_writer_fini(struct apus_dp_writer *writer)
 {
-	if (!writer)
-		return;
 	apus_dp_cache_fini(&writer->cache);
 	apus_shm_unreserve(&writer->match_memory);
 	apus_fresh_free(writer->markers, writer->marker_max, sizeof(*writer->markers));
 	free(writer->deadlines);
 	apus_dp_writer_filter_fini(writer);
+}
+
+int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_writer_config *config,
+			  struct apus_dp_writer **writer_out)
+{
+	struct apus_dp_writer *w = calloc(1, sizeof(*w));
+	int rc = w ? apus_dp_writer_init(w, worker, config, NULL) : APUS_ENOMEM;
+
+	if (rc == 0)
+		*writer_out = w;
+	else
+		apus_dp_writer_destroy(w);
+	return rc;
+}
+
+void apus_dp_writer_destroy(struct apus_dp_writer *writer)
+{
+	if (writer)
+		apus_dp_writer_fini(writer);
 	free(writer);
 }
 

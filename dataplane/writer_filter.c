@@ -43,9 +43,9 @@ static size_t lay_out(struct apus_dp_writer *w, void *base)
 }
 
 /* What matches without filters need, too, is in the writer's match_memory. */
-int apus_dp_writer_filter_init(struct apus_dp_writer *w)
+int apus_dp_writer_filter_init(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 {
-	int rc = apus_shm_reserve(lay_out(w, NULL), APUS_SHM_LAZY, &w->filtering.reserve);
+	int rc = apus_shm_reserve_in(arena, lay_out(w, NULL), APUS_SHM_LAZY, &w->filtering.reserve);
 
 	if (rc == 0)
 		lay_out(w, w->filtering.reserve.base);

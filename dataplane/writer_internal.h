@@ -65,7 +65,7 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
 /* writer_filter.c */
 
 /** Allocates what filtering needs. Returns 0 or APUS_ENOMEM; fini is for either. */
-int apus_dp_writer_filter_init(struct apus_dp_writer *w);
+int apus_dp_writer_filter_init(struct apus_dp_writer *w, struct apus_shm_arena *arena);
 /** Frees it. */
 void apus_dp_writer_filter_fini(struct apus_dp_writer *w);
 /** Part of apus_dp_writer_derive(): groups states by filter and by destination. */

@@ -47,6 +47,9 @@ static inline uint32_t apus_shm_pool_code(const struct apus_shm_pool *pool, uint
  */
 int apus_shm_pool_init(struct apus_shm_pool *pool, uint32_t slot_bytes, uint32_t slot_count,
 		       unsigned segment_flags);
+/** The same in the memory of an arena (NULL: of its own), which no other process can be given. */
+int apus_shm_pool_init_in(struct apus_shm_arena *arena, struct apus_shm_pool *pool,
+			  uint32_t slot_bytes, uint32_t slot_count, unsigned segment_flags);
 /** Releases the memory, whatever is still held. A zeroed pool is allowed. */
 void apus_shm_pool_fini(struct apus_shm_pool *pool);
 

@@ -133,6 +133,21 @@ int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *rese
 	return rc;
 }
 
+void *apus_shm_arena_take(struct apus_shm_arena *arena, size_t bytes)
+{
+	return apus_shm_reserve_part(arena->base, &arena->used_bytes,
+				     (bytes + UNIT_BYTES - 1) / UNIT_BYTES, UNIT_BYTES);
+}
+
+int apus_shm_reserve_in(struct apus_shm_arena *arena, size_t bytes, unsigned flags,
+			struct apus_shm_reserve *reserve_out)
+{
+	if (!arena)
+		return apus_shm_reserve(bytes, flags, reserve_out);
+	*reserve_out = (struct apus_shm_reserve){.base = apus_shm_arena_take(arena, bytes)};
+	return 0;
+}
+
 void apus_shm_unreserve(struct apus_shm_reserve *reserve)
 {
 	struct apus_shm_shelf *s = reserve->shelf;

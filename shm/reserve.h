@@ -32,6 +32,21 @@ int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *rese
 /** Gives it back; it becomes empty. An empty one is allowed. Any thread. */
 void apus_shm_unreserve(struct apus_shm_reserve *reserve);
 
+/**
+ * One block of zero memory that is handed out piece by piece, which neither allocates nor fails.
+ * With `base` NULL pieces are NULL and only counted: a first pass finds the size of the block.
+ */
+struct apus_shm_arena {
+	void *base; /* 128-byte aligned */
+	size_t used_bytes;
+};
+
+/** The next `bytes` of an arena, 128-byte aligned. */
+void *apus_shm_arena_take(struct apus_shm_arena *arena, size_t bytes);
+/** apus_shm_reserve() if `arena` is NULL; else a piece of the arena, which stays its owner. */
+int apus_shm_reserve_in(struct apus_shm_arena *arena, size_t bytes, unsigned flags,
+			struct apus_shm_reserve *reserve_out);
+
 /** The part of `count` items behind `*at`, which moves behind it, 16-byte aligned. With base NULL only `*at` moves: a
  *  first pass measures, a second one lays out. */
 static inline void *apus_shm_reserve_part(void *base, size_t *at, size_t count, size_t item_bytes)

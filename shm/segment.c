@@ -163,7 +163,7 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 		return APUS_EINVAL;
 	if (!(flags & APUS_SHM_OWN) && bytes <= PIECE_SIZES * PIECE_BYTES)
 		return take_piece(bytes, flags, segment_out);
-	if ((flags & APUS_SHM_HUGE) && bytes >= HUGE_BYTES / 2)
+	if ((flags & APUS_SHM_HUGE) && bytes >= APUS_SHM_HUGE_MIN_BYTES)
 		rc = map_region(round_up(bytes, HUGE_BYTES), true, segment_out);
 	if (rc != 0)
 		rc = map_region(round_up(bytes, PAGE_BYTES), false, segment_out);
@@ -176,7 +176,7 @@ void apus_shm_segment_destroy(struct apus_shm_segment *segment)
 {
 	if (segment->chunk) {
 		return_piece(segment);
-	} else if (segment->base) {
+	} else if (segment->base && segment->fd >= 0) {
 		munmap(segment->base, segment->bytes);
 		close(segment->fd);
 	}

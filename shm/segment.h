@@ -24,13 +24,16 @@
 #define APUS_SHM_OWN   4u /* no piece of a common region, however small */
 #define APUS_SHM_LAZY  8u /* a piece that nobody has had before is not touched */
 
+/** Smaller regions get no huge pages. */
+#define APUS_SHM_HUGE_MIN_BYTES ((size_t)1 << 20)
+
 struct apus_shm_chunk;
 
 /** A mapped region. Plain values; the owner unmaps it. */
 struct apus_shm_segment {
 	void *base;
 	size_t bytes; /* a multiple of the page size, or of 512 for a piece */
-	int fd;       /* the memfd, sealed against resizing; -1: a piece of a common region */
+	int fd;       /* the memfd, sealed against resizing; -1: a piece of other memory */
 	bool huge;    /* backed by 2 MiB pages */
 	struct apus_shm_chunk *chunk; /* what it is a piece of; NULL: of nothing */
 };
