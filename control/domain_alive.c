@@ -64,7 +64,8 @@ void apus_ctl_domain_alive_changed(struct apus_participant *p)
 	for (const struct apus_writer *w = p->writers; w; w = w->next) {
 		const struct apus_dp_writer_config *c = &w->dp->config;
 
-		if (!apus_dp_is_finite(c->lease_ns))
+		/* One with a lease never begins dormant. */
+		if (w->dormant || !apus_dp_is_finite(c->lease_ns))
 			continue;
 		if (c->liveliness == APUS_AUTOMATIC)
 			shorter(&a->automatic_ns, c->lease_ns);

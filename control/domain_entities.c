@@ -165,12 +165,13 @@ static int announce(struct apus_participant *p, struct apus_wire_endpoint_record
 	return rc;
 }
 
-static void withdraw(struct apus_participant *p, struct apus_ctl_endpoint *endpoint,
-		     const struct apus_guid *guid)
+static void withdraw(struct apus_participant *p, struct apus_ctl_endpoint *endpoint)
 {
+	struct apus_guid guid = endpoint->guid;
+
 	apus_ctl_publisher_forget(p->publisher, endpoint);
 	apus_dp_worker_take_turn(p->control);
-	apus_ctl_discovery_remove_local(p->discovery, guid);
+	apus_ctl_discovery_remove_local(p->discovery, &guid);
 	apus_dp_worker_end_turn(p->control);
 }
 
@@ -220,42 +221,71 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
 	}
 }
 
+/* Where latency counts everything is prepared at creation. Routes through shared memory and the
+ * counter file look into every endpoint. */
+static bool allows_dormant(const struct apus_participant *p, const struct apus_dp_worker *worker)
+{
+	return worker->config.lazy_memory && !p->shm && !p->stats;
+}
+
 /* --- writers ------------------------------------------------------------------------------------- */
+
+static void configure_writer(struct apus_participant *p, struct apus_writer *w,
+			     const struct apus_qos *qos, struct apus_dp_writer_config *c)
+{
+	bool keyed = w->plan->max_bytes != 0;
+
+	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
+	c->guid = next_guid(p, &p->writer_key, keyed ? KIND_WRITER_KEYED : KIND_WRITER_KEYLESS);
+	c->reliable = qos->reliability == APUS_RELIABLE;
+	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
+	c->match_max = qos->max_matches;
+	c->deadline_ns = qos->deadline_ns;
+	c->liveliness = qos->liveliness;
+	c->lease_ns = qos->lease_ns;
+	c->lifespan_ns = qos->lifespan_ns;
+	c->publisher = w->publisher ? &w->publisher->dp : NULL;
+	c->batch_bytes = qos->batch_bytes;
+	c->batch_delay_ns = qos->batch_delay_ns;
+	c->cache.max_samples = qos->max_samples;
+	c->cache.max_instances = qos->max_instances;
+	c->cache.max_samples_per_instance = qos->max_samples_per_instance;
+	c->cache.depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0;
+	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos);
+	c->cache.key_bytes_max = w->plan->max_bytes;
+	c->cache.lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos));
+	c->cache.loaned_slots = w->loan_max;
+}
 
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_qos *qos)
 {
-	bool keyed = w->plan->max_bytes != 0;
-	struct apus_dp_writer_config c = {
-		.guid = next_guid(p, &p->writer_key,
-				  keyed ? KIND_WRITER_KEYED : KIND_WRITER_KEYLESS),
-		.reliable = qos->reliability == APUS_RELIABLE,
-		.transient_local = qos->durability == APUS_TRANSIENT_LOCAL,
-		.match_max = qos->max_matches,
-		.deadline_ns = qos->deadline_ns,
-		.liveliness = qos->liveliness,
-		.lease_ns = qos->lease_ns,
-		.lifespan_ns = qos->lifespan_ns,
-		.publisher = w->publisher ? &w->publisher->dp : NULL,
-		.batch_bytes = qos->batch_bytes,
-		.batch_delay_ns = qos->batch_delay_ns,
-		.cache = {.max_samples = qos->max_samples,
-			  .max_instances = qos->max_instances,
-			  .max_samples_per_instance = qos->max_samples_per_instance,
-			  .depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0,
-			  .payload_bytes_max = payload_bytes(p, w->type, qos),
-			  .key_bytes_max = w->plan->max_bytes,
-			  .lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos)),
-			  .loaned_slots = w->loan_max},
-	};
-	int rc = apus_dp_writer_create(w->worker, &c, &w->dp);
+	struct apus_dp_writer_config c;
+	struct apus_dp_blueprint *later;
+	int rc;
 
+	configure_writer(p, w, qos, &c);
+	later = allows_dormant(p, w->worker) ? apus_dp_blueprint_of_writer(w->worker, &c) : NULL;
+	rc = later ? apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &w->dormant)
+		   : apus_dp_writer_create(w->worker, &c, &w->dp);
 	if (rc != 0)
 		return rc;
+	if (w->dormant)
+		w->dp = w->dormant->block.base;
 	apus_dp_worker_take_turn(w->worker);
 	rc = apus_dp_worker_reserve_scratch(w->worker, apus_dp_scratch_bytes(w->type));
 	apus_dp_worker_end_turn(w->worker);
 	return rc;
+}
+
+static void unregister_writer(struct apus_writer *w)
+{
+	apus_dp_worker_take_turn(w->worker);
+	if (w->dormant)
+		apus_dp_dormant_remove(w->dormant);
+	else
+		apus_dp_worker_remove_writer(w->worker, w->dp);
+	apus_dp_worker_end_turn(w->worker);
 }
 
 /* Under lock. */
@@ -263,10 +293,10 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos)
 {
 	struct apus_wire_endpoint_source source = {
-		.guid = w->dp->config.guid,
+		.guid = apus_writer_guid(w),
 		.is_writer = true,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
-		.max_sample_bytes = w->dp->config.cache.payload_bytes_max,
+		.max_sample_bytes = payload_bytes(p, w->type, qos),
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -274,7 +304,8 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.type_information_bytes = o->type->type_information_bytes,
 	};
 	struct apus_ctl_local local = {.owner = w,
-				       .writer_port = &w->dp->port,
+				       .writer_port =
+					       w->dormant ? &w->dormant->writer_port : &w->dp->port,
 				       .type = w->type,
 				       .board = &w->board,
 				       .context = context_of(p, w->worker)};
@@ -284,7 +315,8 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		return rc;
 	apus_ctl_domain_add_locators(p, w->worker, p->scratch);
 	apus_dp_worker_take_turn(w->worker);
-	rc = apus_dp_worker_add_writer(w->worker, w->dp);
+	rc = w->dormant ? apus_dp_dormant_add(w->dormant)
+			: apus_dp_worker_add_writer(w->worker, w->dp);
 	apus_dp_worker_end_turn(w->worker);
 	if (rc != 0)
 		return rc;
@@ -293,15 +325,16 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		w->topic = apus_ctl_graph_topic(p->graph, w->endpoint);
 		return 0;
 	}
-	apus_dp_worker_take_turn(w->worker);
-	apus_dp_worker_remove_writer(w->worker, w->dp);
-	apus_dp_worker_end_turn(w->worker);
+	unregister_writer(w);
 	return rc;
 }
 
 static void free_writer(struct apus_writer *w)
 {
-	apus_dp_writer_destroy(w->dp);
+	if (w->dormant)
+		apus_dp_dormant_destroy(w->dormant);
+	else
+		apus_dp_writer_destroy(w->dp);
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
 	free(w);
@@ -356,7 +389,7 @@ int apus_writer_create(struct apus_participant *participant,
 		participant->writers = w;
 		if (w->publisher)
 			w->publisher->member_count++;
-		if (apus_dp_is_finite(w->dp->config.lease_ns)) /* it looks at all writers */
+		if (apus_dp_is_finite(qos.lease_ns)) /* it looks at all writers */
 			apus_ctl_domain_alive_changed(participant);
 		created(participant, w->endpoint);
 	}
@@ -387,13 +420,11 @@ void apus_writer_destroy(struct apus_writer *writer)
 	if (writer->next)
 		writer->next->link = writer->link;
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
-	apus_dp_worker_take_turn(writer->worker);
-	apus_dp_worker_remove_writer(writer->worker, writer->dp);
-	apus_dp_worker_end_turn(writer->worker);
-	withdraw(p, writer->endpoint, &writer->dp->config.guid);
+	unregister_writer(writer);
+	withdraw(p, writer->endpoint);
 	if (writer->publisher)
 		writer->publisher->member_count--;
-	if (apus_dp_is_finite(writer->dp->config.lease_ns))
+	if (!writer->dormant && apus_dp_is_finite(writer->dp->config.lease_ns))
 		apus_ctl_domain_alive_changed(p);
 	apus_ctl_domain_shm_forget(p, writer);
 	apus_ctl_domain_changed(p);
@@ -430,50 +461,60 @@ static uint32_t lent_max(const struct apus_participant *p, const struct apus_typ
 	return type->plain_xcdr1 || type->plain_xcdr2 ? n : 0;
 }
 
+static void configure_reader(struct apus_participant *p, struct apus_reader *r,
+			     const struct apus_qos *qos, struct apus_dp_reader_config *c)
+{
+	struct apus_dp_history_options *h = &c->inbox.history;
+	bool keyed = apus_type_is_keyed(r->type);
+
+	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
+	c->guid = next_guid(p, &p->reader_key, keyed ? KIND_READER_KEYED : KIND_READER_KEYLESS);
+	c->reliable = qos->reliability == APUS_RELIABLE;
+	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
+	c->type = r->type;
+	c->representation = representation_of(qos);
+	c->payload_bytes_max = payload_bytes(p, r->type, qos);
+	c->match_max = qos->max_matches;
+	c->held_max = held_max(payload_bytes(p, r->type, qos), qos->max_samples);
+	c->assembly_max = payload_bytes(p, r->type, qos) > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1;
+	c->subscriber = r->subscriber ? &r->subscriber->dp : NULL;
+	c->lent_max = lent_max(p, r->type, qos);
+	c->lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL;
+	c->user = r;
+	c->inbox.exclusive = qos->ownership == APUS_EXCLUSIVE;
+	c->inbox.separation_ns = qos->time_filter_ns;
+	c->inbox.late = qos->time_filter_late;
+	c->inbox.lifespan_ns = qos->lifespan_ns;
+	c->inbox.coherent = qos->coherent_access && qos->access_scope > APUS_SCOPE_INSTANCE;
+	h->keep_all = qos->history == APUS_KEEP_ALL;
+	h->depth = qos->depth;
+	h->max_samples = qos->max_samples;
+	h->max_samples_per_instance = qos->max_samples_per_instance;
+	h->max_loans = qos->max_samples;
+	h->deadline_ns = qos->deadline_ns;
+	h->by_source = qos->destination_order == APUS_BY_SOURCE;
+	h->by_instance = !(qos->ordered_access && qos->access_scope > APUS_SCOPE_INSTANCE);
+	h->purge_no_writers_ns = apus_ctl_domain_purge_delay(qos->autopurge_no_writers_ns);
+	h->purge_disposed_ns = apus_ctl_domain_purge_delay(qos->autopurge_disposed_ns);
+	h->instances.capacity = qos->max_instances;
+	memcpy(&h->instances.seed, p->prefix.bytes + 4, 8);
+}
+
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 			  const struct apus_qos *qos)
 {
-	bool keyed = apus_type_is_keyed(r->type);
-	struct apus_dp_reader_config c = {
-		.guid = next_guid(p, &p->reader_key,
-				  keyed ? KIND_READER_KEYED : KIND_READER_KEYLESS),
-		.reliable = qos->reliability == APUS_RELIABLE,
-		.transient_local = qos->durability == APUS_TRANSIENT_LOCAL,
-		.type = r->type,
-		.representation = representation_of(qos),
-		.payload_bytes_max = payload_bytes(p, r->type, qos),
-		.match_max = qos->max_matches,
-		.held_max = held_max(payload_bytes(p, r->type, qos), qos->max_samples),
-		.assembly_max =
-			payload_bytes(p, r->type, qos) > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1,
-		.subscriber = r->subscriber ? &r->subscriber->dp : NULL,
-		.lent_max = lent_max(p, r->type, qos),
-		.lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL,
-		.user = r,
-		.inbox = {.exclusive = qos->ownership == APUS_EXCLUSIVE,
-			  .separation_ns = qos->time_filter_ns,
-			  .late = qos->time_filter_late,
-			  .lifespan_ns = qos->lifespan_ns,
-			  .coherent =
-				  qos->coherent_access && qos->access_scope > APUS_SCOPE_INSTANCE,
-			  .history = {.keep_all = qos->history == APUS_KEEP_ALL,
-				      .depth = qos->depth,
-				      .max_samples = qos->max_samples,
-				      .max_samples_per_instance = qos->max_samples_per_instance,
-				      .max_loans = qos->max_samples,
-				      .deadline_ns = qos->deadline_ns,
-				      .by_source = qos->destination_order == APUS_BY_SOURCE,
-				      .by_instance = !(qos->ordered_access &&
-						       qos->access_scope > APUS_SCOPE_INSTANCE),
-				      .purge_no_writers_ns = apus_ctl_domain_purge_delay(
-					      qos->autopurge_no_writers_ns),
-				      .purge_disposed_ns = apus_ctl_domain_purge_delay(
-					      qos->autopurge_disposed_ns),
-				      .instances = {.capacity = qos->max_instances}}},
-	};
+	struct apus_dp_reader_config c;
+	struct apus_dp_blueprint *later;
+	int rc;
 
-	memcpy(&c.inbox.history.instances.seed, p->prefix.bytes + 4, 8);
-	return apus_dp_reader_create(r->worker, &c, &r->dp);
+	configure_reader(p, r, qos, &c);
+	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
+	if (!later)
+		return apus_dp_reader_create(r->worker, &c, &r->dp);
+	rc = apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &r->dormant);
+	if (rc == 0)
+		r->dp = r->dormant->block.base;
+	return rc;
 }
 
 int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_type *type,
@@ -554,7 +595,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 {
 	char name[APUS_WIRE_NAME_BYTES + 1];
 	struct apus_wire_endpoint_source source = {
-		.guid = r->dp->config.guid,
+		.guid = apus_reader_guid(r),
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -567,7 +608,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 		source.filter_name = o->filter_name;
 		if (!o->filter_name) {
 			snprintf(name, sizeof(name), "%.200s_filtered_%u", o->topic,
-				 r->dp->eid.value >> 8);
+				 apus_guid_eid(&source.guid).value >> 8);
 			source.filter_name = name;
 		}
 		source.filter_class = r->filter_class;
@@ -584,7 +625,10 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 static void unregister_reader(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
-	apus_dp_worker_remove_reader(r->worker, r->dp);
+	if (r->dormant)
+		apus_dp_dormant_remove(r->dormant);
+	else
+		apus_dp_worker_remove_reader(r->worker, r->dp);
 	apus_dp_worker_end_turn(r->worker);
 }
 
@@ -593,13 +637,17 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			   struct apus_dp_predicate *predicate)
 {
-	struct apus_ctl_local local = {
-		.owner = r, .reader_port = &r->dp->port, .type = r->type, .board = &r->board};
+	struct apus_ctl_local local = {.owner = r,
+				       .reader_port =
+					       r->dormant ? &r->dormant->reader_port : &r->dp->port,
+				       .type = r->type,
+				       .board = &r->board};
 	int rc = reader_record(p, r, o, qos);
 
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
-		rc = apus_dp_worker_add_reader(r->worker, r->dp);
+		rc = r->dormant ? apus_dp_dormant_add(r->dormant)
+				: apus_dp_worker_add_reader(r->worker, r->dp);
 		apus_dp_worker_end_turn(r->worker);
 	}
 	if (rc != 0) {
@@ -619,7 +667,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 	rc = apus_ctl_publisher_set_filter(p->publisher, r->endpoint, predicate, 1);
 	if (rc != 0) {
 		unregister_reader(r);
-		withdraw(p, r->endpoint, &r->dp->config.guid);
+		withdraw(p, r->endpoint);
 		apus_ctl_domain_changed(p);
 	}
 	return rc;
@@ -662,6 +710,10 @@ static struct apus_reader *allocate_reader(const struct apus_endpoint_options *o
 
 static void free_reader(struct apus_reader *r)
 {
+	if (r->dormant)
+		apus_dp_dormant_destroy(r->dormant);
+	else
+		apus_dp_reader_destroy(r->dp);
 	apus_dp_board_fini(&r->board);
 	free(r);
 }
@@ -706,7 +758,6 @@ int apus_reader_create(struct apus_participant *participant,
 	}
 	pthread_mutex_unlock(&participant->lock);
 	if (rc != 0) {
-		apus_dp_reader_destroy(r->dp);
 		free_reader(r);
 		return rc;
 	}
@@ -732,12 +783,11 @@ void apus_reader_destroy(struct apus_reader *reader)
 	if (reader->next)
 		reader->next->link = reader->link;
 	unregister_reader(reader);
-	withdraw(p, reader->endpoint, &reader->dp->config.guid);
+	withdraw(p, reader->endpoint);
 	if (reader->subscriber)
 		reader->subscriber->member_count--;
 	apus_ctl_domain_changed(p);
 	pthread_mutex_unlock(&p->lock);
-	apus_dp_reader_destroy(reader->dp);
 	free_reader(reader);
 }
 
@@ -780,7 +830,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 				 apus_wire_record_text(old, old->filter.name));
 		else
 			snprintf(name, sizeof(name), "%.200s_filtered_%u", source.topic,
-				 r->dp->eid.value >> 8);
+				 apus_guid_eid(&source.guid).value >> 8);
 		source.filter_name = name;
 		source.filter_class = r->filter_class;
 		source.filter_expression = expression;

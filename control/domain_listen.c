@@ -58,11 +58,14 @@ void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, u
 	if (endpoint->is_writer) {
 		struct apus_writer *w = endpoint->own->local.owner;
 
-		apus_dp_watched_tell(&w->dp->watched, kinds);
+		/* Watching an endpoint wakes it. */
+		if (apus_dp_dormant_is_awake(w->dormant))
+			apus_dp_watched_tell(&w->dp->watched, kinds);
 	} else {
 		struct apus_reader *r = endpoint->own->local.owner;
 
-		apus_dp_watched_tell(&r->dp->watched, kinds);
+		if (apus_dp_dormant_is_awake(r->dormant))
+			apus_dp_watched_tell(&r->dp->watched, kinds);
 	}
 }
 
@@ -71,7 +74,7 @@ void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, u
 void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *watch, uint32_t mask)
 {
 	pthread_mutex_lock(&w->participant->lock);
-	apus_dp_worker_take_turn(w->worker);
+	apus_dp_writer_turn(w);
 	apus_dp_watched_set(&w->dp->watched, watch, mask);
 	apus_dp_writer_want_alarm(w->dp, apus_mono_now());
 	apus_dp_worker_end_turn(w->worker);
@@ -81,7 +84,7 @@ void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *w
 void apus_ctl_domain_watch_reader(struct apus_reader *r, struct apus_dp_watch *watch, uint32_t mask)
 {
 	pthread_mutex_lock(&r->participant->lock);
-	apus_dp_worker_take_turn(r->worker);
+	apus_dp_reader_turn(r);
 	apus_dp_watched_set(&r->dp->watched, watch, mask);
 	apus_dp_reader_want_alarm(r->dp, apus_mono_now());
 	apus_dp_worker_end_turn(r->worker);

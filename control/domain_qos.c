@@ -158,6 +158,7 @@ static int reserve_deadlines(const struct apus_writer *w, const struct apus_qos 
 			     struct apus_dp_deadline **spare_out)
 {
 	*spare_out = NULL;
+	apus_dp_ensure_awake(w->dormant);
 	if (w->dp->deadlines || !apus_dp_is_finite(qos->deadline_ns))
 		return 0;
 	*spare_out = calloc(w->dp->config.cache.max_instances, sizeof(**spare_out));
@@ -174,7 +175,7 @@ static int change_writer(struct apus_writer *w, const struct apus_qos *next)
 	if (rc == 0)
 		rc = announce(p, w->endpoint, w->worker, next);
 	if (rc == 0) {
-		apus_dp_worker_take_turn(w->worker);
+		apus_dp_writer_turn(w);
 		apus_dp_writer_set_timing(w->dp, next->deadline_ns, next->lifespan_ns, &spare,
 					  apus_mono_now());
 		apus_dp_worker_end_turn(w->worker);
@@ -248,7 +249,7 @@ static int change_reader(struct apus_reader *r, const struct apus_qos *next)
 
 	if (rc != 0)
 		return rc;
-	apus_dp_worker_take_turn(r->worker);
+	apus_dp_reader_turn(r);
 	apus_dp_reader_set_timing(r->dp, &timing, apus_mono_now());
 	apus_dp_worker_end_turn(r->worker);
 	apus_ctl_domain_changed(p);

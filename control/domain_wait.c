@@ -219,7 +219,7 @@ static bool has_samples(struct apus_condition *c)
 	struct apus_reader *r = c->reader;
 	bool has;
 
-	apus_dp_worker_take_turn(r->worker);
+	apus_dp_reader_turn(r);
 	has = apus_dp_reader_has(r->dp, &c->select, c->query, apus_mono_now());
 	apus_dp_worker_end_turn(r->worker);
 	return has;

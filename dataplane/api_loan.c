@@ -47,7 +47,7 @@ int apus_loan(struct apus_writer *writer, void **sample_out)
 		return APUS_ECLOSED;
 	if (!apus_wire_says_plain(writer->type, writer->representation == APUS_XCDR2))
 		return APUS_ENOTSUP;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	rc = lend(writer, sample_out);
 	apus_dp_worker_end_turn(writer->worker);
 	return rc;
@@ -62,7 +62,7 @@ int apus_discard_loan(struct apus_writer *writer, void *sample)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	slot = apus_dp_loan_slot(writer, sample);
 	if (slot != APUS_SHM_NO_SLOT) {
 		c->entries[slot].loaned = false;

@@ -8,7 +8,7 @@
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
-	return reader->dp->config.guid;
+	return reader->dormant ? apus_dp_dormant_guid(reader->dormant) : reader->dp->config.guid;
 }
 
 const char *apus_reader_topic(const struct apus_reader *reader)
@@ -18,6 +18,10 @@ const char *apus_reader_topic(const struct apus_reader *reader)
 
 uint32_t apus_reader_matched(const struct apus_reader *reader)
 {
+	uint8_t matched = apus_dp_dormant_matched(reader->dormant);
+
+	if (matched != APUS_DP_DORMANT_AWAKE)
+		return matched;
 	/* Relaxed: a number to look at; nothing is published with it. */
 	return atomic_load_explicit(&reader->dp->matched, memory_order_relaxed);
 }
@@ -76,6 +80,8 @@ int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint3
 		return APUS_EINVAL;
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
+	if (APUS_UNLIKELY(!apus_dp_dormant_is_awake(r->dormant)))
+		return 0; /* its first sample wakes it */
 	apus_dp_worker_take_turn(r->worker);
 	n = access_turn(r->dp, samples_out, max, select, query, take);
 	apus_dp_worker_end_turn(r->worker);
@@ -134,12 +140,13 @@ apus_instance apus_reader_lookup_instance(struct apus_reader *reader, const void
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	int n;
 
-	if (!sample || reader->dp->plan->max_bytes == 0 || !apus_dp_alive(reader->fork_count))
+	if (!sample || !apus_dp_dormant_is_awake(reader->dormant) ||
+	    reader->dp->plan->max_bytes == 0 || !apus_dp_alive(reader->fork_count))
 		return APUS_INSTANCE_NONE;
 	n = apus_wire_key_from_sample(reader->dp->plan, sample, key, sizeof(key));
 	if (n < 0)
 		return APUS_INSTANCE_NONE;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	i = apus_dp_instances_find(t, key, (size_t)n);
 	/* One that only remembers an owner has never been shown. */
 	if (i && i->ever_stored)
@@ -159,7 +166,7 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	i = r->plan->max_bytes ? apus_dp_instances_get(&r->inbox.history.instances, instance)
 			       : NULL;
 	if (i && i->ever_stored)
@@ -178,7 +185,7 @@ int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	for (uint32_t i = 0; i < count; i++)
 		if (apus_dp_reader_return(reader->dp, &samples[i]) != 0)
 			rc = APUS_EINVAL;
@@ -192,7 +199,7 @@ int apus_reader_fd(struct apus_reader *reader)
 
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	fd = apus_dp_reader_fd(reader->dp, apus_mono_now());
 	apus_dp_worker_end_turn(reader->worker);
 	return fd;
@@ -217,7 +224,7 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 	if (fd < 0)
 		return fd;
 	for (;;) {
-		apus_dp_worker_take_turn(reader->worker);
+		apus_dp_reader_turn(reader);
 		available = apus_dp_reader_available(reader->dp, apus_mono_now());
 		apus_dp_worker_end_turn(reader->worker);
 		if (available)

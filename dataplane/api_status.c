@@ -170,7 +170,7 @@ int apus_writer_deadline_status(struct apus_writer *writer, struct apus_observer
 	uint32_t last;
 
 	CHECK(writer, status_out);
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	total = apus_dp_writer_deadlines(writer->dp, apus_mono_now(), &last);
 	apus_dp_worker_end_turn(writer->worker);
 	*status_out = (struct apus_deadline_status){
@@ -188,7 +188,7 @@ int apus_writer_liveliness_status(struct apus_writer *writer, struct apus_observ
 	uint64_t total;
 
 	CHECK(writer, status_out);
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	apus_dp_writer_expire(writer->dp, apus_mono_now());
 	total = writer->dp->lease.losses;
 	apus_dp_worker_end_turn(writer->worker);
@@ -209,9 +209,9 @@ void apus_dp_writer_totals(struct apus_writer *writer, uint32_t mask,
 	memset(totals_out, 0, APUS_DP_PLACES * sizeof(totals_out[0]));
 	if (mask & BOARD_MASK)
 		board_totals(&writer->board, totals_out);
-	if (!(mask & ~BOARD_MASK) || !w->has_status)
+	if (!(mask & ~BOARD_MASK) || !apus_dp_dormant_is_awake(writer->dormant) || !w->has_status)
 		return;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	now = apus_mono_now();
 	apus_dp_writer_expire(w, now);
 	totals_out[APUS_DP_AT_LIVELINESS_LOST] = w->lease.losses;
@@ -237,11 +237,12 @@ int apus_writer_status_changes(struct apus_writer *writer, const struct apus_obs
 int apus_writer_assert_liveliness(struct apus_writer *writer)
 {
 	CHECK(writer, writer);
-	if (writer->dp->config.liveliness == APUS_AUTOMATIC)
+	/* Only automatic ones begin dormant. */
+	if (writer->dormant || writer->dp->config.liveliness == APUS_AUTOMATIC)
 		return APUS_EINVAL;
 	if (writer->dp->config.liveliness == APUS_MANUAL_BY_PARTICIPANT)
 		return apus_participant_assert_liveliness(writer->participant);
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	apus_dp_writer_assert(writer->dp, apus_mono_now());
 	apus_dp_worker_end_turn(writer->worker);
 	return 0;
@@ -278,7 +279,7 @@ int apus_reader_deadline_status(struct apus_reader *reader, struct apus_observer
 	uint64_t total;
 
 	CHECK(reader, status_out);
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	now = apus_mono_now();
 	apus_dp_reader_expire(reader->dp, now); /* instances without writers miss no deadlines */
 	total = apus_dp_reader_deadlines(reader->dp, now, &last);
@@ -292,8 +293,9 @@ int apus_reader_deadline_status(struct apus_reader *reader, struct apus_observer
 }
 
 /* Under the turn. */
-static void count_writers(struct apus_dp_reader *r, struct apus_liveliness_status *out)
+static void count_writers(struct apus_reader *reader, struct apus_liveliness_status *out)
 {
+	struct apus_dp_reader *r = reader->dp;
 	const struct apus_dp_peers *p = &r->inbox.peers;
 	struct apus_dp_liveliness_cursor none = {0, 0};
 	struct apus_dp_liveliness l;
@@ -305,6 +307,13 @@ static void count_writers(struct apus_dp_reader *r, struct apus_liveliness_statu
 	out->not_alive = l.not_alive_count;
 	out->losses = l.losses;
 	out->last = p->last;
+	/* While it was dormant writers only came and went, which control has noted. */
+	if (reader->dormant && apus_guid_eid(&p->last).value == 0) {
+		struct apus_dp_graph_status g;
+
+		apus_dp_board_read(&reader->board, &g);
+		out->last = g.last_match;
+	}
 }
 
 int apus_reader_liveliness_status(struct apus_reader *reader, struct apus_observer *observer,
@@ -313,8 +322,8 @@ int apus_reader_liveliness_status(struct apus_reader *reader, struct apus_observ
 	struct apus_liveliness_status s = {0};
 
 	CHECK(reader, status_out);
-	apus_dp_worker_take_turn(reader->worker);
-	count_writers(reader->dp, &s);
+	apus_dp_reader_turn(reader);
+	count_writers(reader, &s);
 	apus_dp_worker_end_turn(reader->worker);
 	s.alive_change = (int32_t)moved(observer, APUS_DP_AT_ALIVE, s.alive);
 	s.not_alive_change = (int32_t)moved(observer, APUS_DP_AT_NOT_ALIVE, s.not_alive);
@@ -334,7 +343,7 @@ int apus_reader_lost_status(struct apus_reader *reader, struct apus_observer *ob
 	uint64_t total;
 
 	CHECK(reader, status_out);
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	total = lost_total(reader->dp);
 	apus_dp_worker_end_turn(reader->worker);
 	*status_out = (struct apus_lost_status){
@@ -354,7 +363,7 @@ int apus_reader_rejected_status(struct apus_reader *reader, struct apus_observer
 
 	CHECK(reader, status_out);
 	r = reader->dp;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	*status_out = (struct apus_rejected_status){
 		.total = r->inbox.counters.rejected,
 		.last_reason = r->last_refusal,
@@ -373,7 +382,7 @@ int apus_reader_available_status(struct apus_reader *reader, struct apus_observe
 	uint64_t total, news;
 
 	CHECK(reader, status_out);
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	total = reader->dp->inbox.counters.available;
 	news = reader->dp->news;
 	apus_dp_worker_end_turn(reader->worker);
@@ -396,10 +405,10 @@ void apus_dp_reader_totals(struct apus_reader *reader, uint32_t mask,
 		board_totals(&reader->board, totals_out);
 	if (!(mask & ~BOARD_MASK))
 		return;
-	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_turn(reader);
 	apus_dp_reader_expire(r, apus_mono_now());
 	if (mask & APUS_STATUS_LIVELINESS_CHANGED)
-		count_writers(r, &l);
+		count_writers(reader, &l);
 	totals_out[APUS_DP_AT_ALIVE] = l.alive;
 	totals_out[APUS_DP_AT_NOT_ALIVE] = l.not_alive;
 	totals_out[APUS_DP_AT_LOSSES] = l.losses;

@@ -8,7 +8,7 @@
 
 static int refuse(struct apus_reader *r, int rc)
 {
-	apus_dp_worker_take_turn(r->worker); /* counters belong to who has the turn */
+	apus_dp_reader_turn(r); /* counters belong to who has the turn */
 	apus_counter_add(&r->dp->counters.values_refused, 1);
 	apus_dp_worker_end_turn(r->worker);
 	return rc;

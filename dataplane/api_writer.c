@@ -11,7 +11,7 @@
 
 struct apus_guid apus_writer_guid(const struct apus_writer *writer)
 {
-	return writer->dp->config.guid;
+	return writer->dormant ? apus_dp_dormant_guid(writer->dormant) : writer->dp->config.guid;
 }
 
 const char *apus_writer_topic(const struct apus_writer *writer)
@@ -21,6 +21,10 @@ const char *apus_writer_topic(const struct apus_writer *writer)
 
 uint32_t apus_writer_matched(const struct apus_writer *writer)
 {
+	uint8_t matched = apus_dp_dormant_matched(writer->dormant);
+
+	if (matched != APUS_DP_DORMANT_AWAKE)
+		return matched;
 	/* Relaxed: a number to look at; nothing is published with it. */
 	return atomic_load_explicit(&writer->dp->matched, memory_order_relaxed);
 }
@@ -288,7 +292,7 @@ static int write_source(struct apus_writer *w, const struct source *src, enum ap
 
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(w->worker);
+	apus_dp_writer_turn(w);
 	return write_or_wait(w, src, kind, t.ns == INT64_MIN ? source_now(w) : t);
 }
 
@@ -298,7 +302,7 @@ static int write_turn(struct apus_writer *w, const uint8_t *samples, uint32_t co
 {
 	int rc = 0;
 
-	apus_dp_worker_take_turn(w->worker);
+	apus_dp_writer_turn(w);
 	while (rc == 0 && *done < count) {
 		const uint8_t *sample = samples + (size_t)*done * w->type->size_bytes;
 
@@ -345,7 +349,7 @@ int apus_writer_flush(struct apus_writer *writer)
 {
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(writer->dp, apus_mono_now());
 	apus_dp_worker_end_turn(writer->worker);
 	return 0;
@@ -391,7 +395,7 @@ int apus_write(struct apus_writer *writer, const void *sample)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	t = source_now(writer);
 	if (!try_plain(writer, sample, t, false))
 		return write_or_wait(writer, &(struct source){.sample = sample}, APUS_ALIVE, t);
@@ -441,7 +445,7 @@ int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t paylo
 		return APUS_ECLOSED;
 	if (!is_offered(writer, payload, payload_bytes))
 		return APUS_EENCODING;
-	apus_dp_worker_take_turn(writer->worker); /* the scratch memory is the turn's */
+	apus_dp_writer_turn(writer); /* the scratch memory is the turn's */
 	/* A view: what is not converted needs no room, however large it is. */
 	rc = apus_type_view(writer->type, payload, payload_bytes, false, writer->worker->scratch,
 			    (uint8_t *)writer->worker->scratch + size,
@@ -465,7 +469,7 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_worker_take_turn(writer->worker);
+	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(writer->dp, apus_mono_now()); /* who is not sent to cannot answer */
 	target = writer->dp->last;
 	for (;;) {
@@ -478,7 +482,7 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 		if (apus_dp_worker_thread)
 			return APUS_EDEADLK;
 		apus_dp_pass_time_until(writer->worker, deadline);
-		apus_dp_worker_take_turn(writer->worker);
+		apus_dp_writer_turn(writer);
 	}
 }
 

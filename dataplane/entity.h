@@ -11,6 +11,7 @@
 #include <apus/status.h>
 
 #include "dataplane/batch_time.h"
+#include "dataplane/dormant.h"
 #include "dataplane/group.h"
 #include "dataplane/reader.h"
 #include "dataplane/worker.h"
@@ -44,7 +45,8 @@ struct apus_dp_listening {
 };
 
 struct apus_writer {
-	struct apus_dp_writer *dp;
+	struct apus_dp_writer *dp;       /* all zero while it is dormant */
+	struct apus_dp_dormant *dormant; /* NULL: it was created awake */
 	struct apus_dp_worker *worker;
 	const struct apus_type *type;
 	const struct apus_wire_keyplan *plan; /* shared */
@@ -76,6 +78,7 @@ static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
 
 struct apus_reader {
 	struct apus_dp_reader *dp;
+	struct apus_dp_dormant *dormant; /* as in struct apus_writer */
 	struct apus_dp_worker *worker;
 	const struct apus_type *type;
 	uint8_t *
@@ -95,6 +98,32 @@ struct apus_reader {
 	struct apus_condition *conditions;
 	const char *topic;
 };
+
+/** Takes the turn for a call that needs the writer's state: a dormant one wakes. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)
+{
+	apus_dp_worker_take_turn(w->worker);
+	if (APUS_UNLIKELY(!w->dp->worker))
+		apus_dp_dormant_wake(w->dormant, apus_mono_now());
+}
+
+/** The same for a reader. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_turn(const struct apus_reader *r)
+{
+	apus_dp_worker_take_turn(r->worker);
+	if (APUS_UNLIKELY(!r->dp->worker))
+		apus_dp_dormant_wake(r->dormant, apus_mono_now());
+}
+
+/** Wakes an endpoint for a call that looks at it without the turn. No turn held. */
+static inline void apus_dp_ensure_awake(struct apus_dp_dormant *dormant)
+{
+	if (apus_dp_dormant_is_awake(dormant))
+		return;
+	apus_dp_worker_take_turn(dormant->blueprint->worker);
+	apus_dp_dormant_wake(dormant, apus_mono_now());
+	apus_dp_worker_end_turn(dormant->blueprint->worker);
+}
 
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */
 extern uint32_t apus_dp_fork_count;

@@ -30,6 +30,7 @@
 /** Longest canonical key a reader handles, in bytes. */
 #define APUS_DP_KEY_BYTES_MAX 1024
 
+struct apus_dp_dormant;
 struct apus_dp_worker;
 struct apus_dp_subscriber;
 struct apus_dp_guess;
@@ -382,6 +383,10 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 
 /** Brings states, filter and history in line with the published snapshot. Called when the turn is taken. */
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now);
+/** The same with a snapshot from another port. waking: the record it takes over from, or NULL. */
+void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
+				   const struct apus_dp_reader_snapshot *snap,
+				   const struct apus_dp_dormant *waking, struct apus_mono now);
 
 /** Implements apus_take() and apus_read(). */
 int apus_dp_reader_access(struct apus_dp_reader *reader, const struct apus_select *select,

@@ -4,9 +4,6 @@
 
 #include <stddef.h>
 
-/* Requests to a writer that has not heartbeated yet: the first soon after the match, then ever rarer. */
-#define GREET_FIRST_NS (100 * APUS_NS_PER_MS)
-#define GREET_MAX_NS   (5 * APUS_NS_PER_SEC)
 /* Requests for the same holes are at least this far apart: what was asked for may be on its way. */
 #define ASK_AGAIN_NS (2 * APUS_NS_PER_MS)
 /* The same while the next sample would be refused again; a take asks at once. */
@@ -15,7 +12,6 @@
  * last pause is half a second; after that only the writer's HEARTBEATs say that it is still there. */
 #define REPEAT_FIRST_NS (4 * APUS_NS_PER_MS)
 #define REPEAT_MAX_NS   (APUS_NS_PER_SEC / 2)
-#define ACKNACK_BYTES   64
 
 void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 {
@@ -63,9 +59,9 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		state->asked_end = a.set.base + a.set.num_bits;
 		repeat_later(state, now);
 	}
-	if (apus_wire_acknack(
-		    apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix, ACKNACK_BYTES),
-		    &a) == 0)
+	if (apus_wire_acknack(apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix,
+					     APUS_DP_ACKNACK_BYTES),
+			      &a) == 0)
 		apus_counter_add(&r->counters.acknacks_sent, 1);
 	if (state->assembly_count)
 		apus_dp_reader_send_nack_frags(state, now);
@@ -104,8 +100,9 @@ static void recall(struct apus_dp_reader_state *s)
 	struct apus_wire_acknack a = {.reader = r->eid, .writer = s->eid, .count = ++s->ack_count};
 
 	if (s->addr.family && s->prefix.bytes[0] == 0x01 && s->prefix.bytes[1] == 0x0f &&
-	    apus_wire_acknack(apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, ACKNACK_BYTES),
-			      &a) == 0)
+	    apus_wire_acknack(
+		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, APUS_DP_ACKNACK_BYTES),
+		    &a) == 0)
 		apus_counter_add(&r->counters.acknacks_sent, 1);
 }
 
@@ -137,7 +134,8 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 	if (!s->window.heartbeat_seen) {
 		/* The writer has not been heard: it may not know us yet. Keep asking, ever rarer. */
 		apus_dp_reader_queue_ack(s);
-		s->greet_ns = s->greet_ns * 2 < GREET_MAX_NS ? s->greet_ns * 2 : GREET_MAX_NS;
+		s->greet_ns = s->greet_ns * 2 < APUS_DP_GREET_MAX_NS ? s->greet_ns * 2
+								     : APUS_DP_GREET_MAX_NS;
 		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer,
 				  apus_mono_add(now, s->greet_ns));
 	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window)) {
@@ -149,7 +147,7 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	apus_dp_reader_queue_ack(state);
-	state->greet_ns = GREET_FIRST_NS;
+	state->greet_ns = APUS_DP_GREET_FIRST_NS;
 	apus_dp_wheel_arm(&state->reader->worker->wheel, &state->timer,
 			  apus_mono_add(now, state->greet_ns));
 }

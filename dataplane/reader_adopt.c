@@ -5,6 +5,7 @@
  * tested against it. A sample is never tested against a filter that is partly installed: expression,
  * parameters and program are one immutable object.
  */
+#include "dataplane/dormant.h"
 #include "dataplane/group.h"
 #include "dataplane/reader_internal.h"
 #include "dataplane/cache.h"
@@ -138,7 +139,8 @@ static void refresh_state(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (m->shm != s->shm)
 		join_ring(s, m->shm);
 	s->publisher = m->publisher;
-	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid) != NULL;
+	s->local = m->local && (apus_dp_worker_writer(r->worker, s->eid) ||
+				apus_dp_dormant_find(r->worker, true, s->eid));
 	s->liveliness = m->liveliness;
 	s->filter_trusted = m->filter_trusted;
 	if (!r->config.sink)
@@ -245,7 +247,13 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
-	const struct apus_dp_reader_snapshot *snap = atomic_load(&reader->port.snapshot);
+	apus_dp_reader_adopt_snapshot(reader, atomic_load(&reader->port.snapshot), NULL, now);
+}
+
+void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
+				   const struct apus_dp_reader_snapshot *snap,
+				   const struct apus_dp_dormant *waking, struct apus_mono now)
+{
 	uint32_t *swap = reader->order;
 	bool filter_changed;
 
@@ -256,6 +264,8 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	reader->match_count = merge(reader, snap, now);
 	reader->order = reader->order_new;
 	reader->order_new = swap;
+	if (waking)
+		apus_dp_dormant_reader_hand_over(waking);
 	reader->adopted_generation = snap->generation;
 	tell_writers(reader);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);

@@ -11,6 +11,11 @@
 #include "dataplane/reader.h"
 #include "dataplane/worker.h"
 
+/** Requests to a writer that has sent no HEARTBEAT yet: soon after the match, then ever rarer. */
+#define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)
+#define APUS_DP_GREET_MAX_NS   (5 * APUS_NS_PER_SEC)
+#define APUS_DP_ACKNACK_BYTES  64
+
 /** A hole seen by a DATA is asked for after this time if no HEARTBEAT came meanwhile: some writers
  *  heartbeat only every 3 s, and plain reordering closes most holes sooner. */
 #define APUS_DP_HOLE_NS (5 * APUS_NS_PER_MS)

@@ -129,6 +129,7 @@ struct apus_dp_news_link {
 	struct apus_dp_news *news; /* NULL: of no worker; set under control's lock and the turn */
 	struct apus_dp_news_link *next;
 	_Atomic bool listed;
+	bool of_dormant; /* the port is in a struct apus_dp_dormant; constant */
 };
 
 /** Where control publishes a writer's snapshot. Lives inside the data plane's writer. */

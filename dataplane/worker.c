@@ -4,6 +4,7 @@
 
 #include "base/fresh.h"
 
+#include "dataplane/dormant.h"
 #include "dataplane/group.h"
 #include "dataplane/reader.h"
 #include "dataplane/shm_match.h"
@@ -36,6 +37,25 @@ static struct apus_dp_worker *map_worker(bool lazy)
 	return w;
 }
 
+static bool allocate_dormants(struct apus_dp_worker *w)
+{
+	struct apus_dp_dormants *d = &w->dormant;
+
+	d->by_writer = apus_fresh_alloc((size_t)w->by_writer_mask + 1, sizeof(*d->by_writer));
+	for (int i = 0; i < 2; i++)
+		d->lists[i].at = apus_fresh_alloc(w->config.endpoint_max, sizeof(*d->lists[i].at));
+	return d->by_writer && d->lists[0].at && d->lists[1].at;
+}
+
+static void free_dormants(struct apus_dp_worker *w)
+{
+	struct apus_dp_dormants *d = &w->dormant;
+
+	apus_fresh_free(d->by_writer, (size_t)w->by_writer_mask + 1, sizeof(*d->by_writer));
+	for (int i = 0; i < 2; i++)
+		apus_fresh_free(d->lists[i].at, w->config.endpoint_max, sizeof(*d->lists[i].at));
+}
+
 int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 			  struct apus_dp_worker **worker_out)
 {
@@ -53,7 +73,8 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	w->writers = apus_fresh_alloc(config->endpoint_max, sizeof(*w->writers));
 	w->by_writer = apus_fresh_alloc(buckets, sizeof(*w->by_writer));
 	w->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (!w->readers || !w->writers || !w->by_writer || w->wake_fd < 0) {
+	if (!w->readers || !w->writers || !w->by_writer || !allocate_dormants(w) ||
+	    w->wake_fd < 0) {
 		int rc = w->wake_fd < 0 ? APUS_EIO : APUS_ENOMEM;
 
 		w->config.queue = NULL;
@@ -90,6 +111,7 @@ void apus_dp_worker_destroy(struct apus_dp_worker *worker)
 	apus_fresh_free(worker->writers, worker->config.endpoint_max, sizeof(*worker->writers));
 	apus_fresh_free(worker->by_writer, (size_t)worker->by_writer_mask + 1,
 			sizeof(*worker->by_writer));
+	free_dormants(worker);
 	free(worker->scratch);
 	munmap(worker, sizeof(*worker));
 }
@@ -121,6 +143,12 @@ static struct apus_dp_writer *writer_of(struct apus_dp_news_link *link)
 	return (void *)((char *)link - offsetof(struct apus_dp_writer, port.link));
 }
 
+/* Both kinds of port have their link at one place. */
+static struct apus_dp_dormant *dormant_of(struct apus_dp_news_link *link)
+{
+	return (void *)((char *)link - offsetof(struct apus_dp_dormant, writer_port.link));
+}
+
 /* Readers first: a writer that greets a reader of this worker finds its match there. What is refused until now is asked
  * for last. */
 static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
@@ -129,11 +157,17 @@ static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
 
 	for (; l; l = next) {
 		next = apus_dp_news_begin(l);
-		apus_dp_reader_adopt(reader_of(l), now);
+		if (l->of_dormant)
+			apus_dp_dormant_reader_adopt(dormant_of(l), now);
+		else
+			apus_dp_reader_adopt(reader_of(l), now);
 	}
 	for (l = apus_dp_news_take(&w->news_writers); l; l = next) {
 		next = apus_dp_news_begin(l);
-		apus_dp_writer_adopt(writer_of(l), now);
+		if (l->of_dormant)
+			apus_dp_dormant_writer_adopt(dormant_of(l), now);
+		else
+			apus_dp_writer_adopt(writer_of(l), now);
 	}
 	while (w->ask_first) {
 		struct apus_dp_reader *r = w->ask_first;
@@ -141,6 +175,11 @@ static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
 		w->ask_first = r->ask_next;
 		apus_dp_reader_ask_again(r, false, now);
 	}
+}
+
+void apus_dp_worker_adopt(struct apus_dp_worker *worker)
+{
+	adopt_news(worker, apus_mono_now());
 }
 
 /* From now on what is published for an endpoint is adopted; what was before, with the next publication. */
@@ -439,19 +478,37 @@ void apus_dp_worker_stop(struct apus_dp_worker *worker)
 
 /* --- endpoints ----------------------------------------------------------------------------------- */
 
-static bool full(const struct apus_dp_worker *w)
+bool apus_dp_worker_is_full(const struct apus_dp_worker *w)
 {
-	return w->reader_count + w->writer_count >= w->config.endpoint_max;
+	return w->reader_count + w->writer_count + w->dormant.lists[0].count +
+		       w->dormant.lists[1].count >=
+	       w->config.endpoint_max;
+}
+
+/* Behind all readers with entity ids up to this one. Endpoints wake in any order. */
+static uint32_t reader_place(const struct apus_dp_worker *w, struct apus_eid eid)
+{
+	uint32_t low = 0, high = w->reader_count;
+
+	while (low < high) {
+		uint32_t mid = (low + high) / 2;
+
+		if (w->readers[mid]->eid.value <= eid.value)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
 }
 
 int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader)
 {
-	uint32_t i = worker->reader_count;
+	uint32_t i = reader_place(worker, reader->eid);
 
-	if (full(worker))
+	if (apus_dp_worker_is_full(worker))
 		return APUS_ELIMIT;
-	for (; i > 0 && worker->readers[i - 1]->eid.value > reader->eid.value; i--)
-		worker->readers[i] = worker->readers[i - 1];
+	memmove(&worker->readers[i + 1], &worker->readers[i],
+		(worker->reader_count - i) * sizeof(worker->readers[0]));
 	worker->readers[i] = reader;
 	worker->reader_count++;
 	enter_news(&reader->port.link, &worker->news_readers);
@@ -459,14 +516,30 @@ int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_read
 	return 0;
 }
 
+/* Behind all writers with entity ids up to this one. Endpoints wake in any order. */
+static uint32_t writer_place(const struct apus_dp_worker *w, struct apus_eid eid)
+{
+	uint32_t low = 0, high = w->writer_count;
+
+	while (low < high) {
+		uint32_t mid = (low + high) / 2;
+
+		if (w->writers[mid]->eid.value <= eid.value)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
 int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer)
 {
-	uint32_t i = worker->writer_count;
+	uint32_t i = writer_place(worker, writer->eid);
 
-	if (full(worker))
+	if (apus_dp_worker_is_full(worker))
 		return APUS_ELIMIT;
-	for (; i > 0 && worker->writers[i - 1]->eid.value > writer->eid.value; i--)
-		worker->writers[i] = worker->writers[i - 1];
+	memmove(&worker->writers[i + 1], &worker->writers[i],
+		(worker->writer_count - i) * sizeof(worker->writers[0]));
 	worker->writers[i] = writer;
 	worker->writer_count++;
 	enter_news(&writer->port.link, &worker->news_writers);
@@ -478,36 +551,16 @@ int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writ
 
 struct apus_dp_reader *apus_dp_worker_reader(struct apus_dp_worker *worker, struct apus_eid eid)
 {
-	uint32_t low = 0, high = worker->reader_count;
+	uint32_t i = reader_place(worker, eid);
 
-	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-
-		if (worker->readers[mid]->eid.value == eid.value)
-			return worker->readers[mid];
-		if (worker->readers[mid]->eid.value < eid.value)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return NULL;
+	return i && worker->readers[i - 1]->eid.value == eid.value ? worker->readers[i - 1] : NULL;
 }
 
 struct apus_dp_writer *apus_dp_worker_writer(struct apus_dp_worker *worker, struct apus_eid eid)
 {
-	uint32_t low = 0, high = worker->writer_count;
+	uint32_t i = writer_place(worker, eid);
 
-	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-
-		if (worker->writers[mid]->eid.value == eid.value)
-			return worker->writers[mid];
-		if (worker->writers[mid]->eid.value < eid.value)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return NULL;
+	return i && worker->writers[i - 1]->eid.value == eid.value ? worker->writers[i - 1] : NULL;
 }
 
 void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader)

@@ -135,6 +135,19 @@ struct apus_dp_expected {
 	bool right;
 };
 
+/** Records of endpoints that are not awake, sorted by entity id. */
+struct apus_dp_dormant_list {
+	struct apus_dp_dormant **at;
+	uint32_t count;
+};
+
+/** The dormant endpoints of a worker (dormant.h); under the turn. */
+struct apus_dp_dormants {
+	uint32_t chained_count;                   /* matches in by_writer */
+	struct apus_dp_dormant_match **by_writer; /* those of readers, as the worker's table */
+	struct apus_dp_dormant_list lists[2];     /* [is_writer] */
+};
+
 struct apus_dp_worker {
 	struct apus_dp_turn turn;
 	struct apus_dp_worker_config config;
@@ -161,6 +174,7 @@ struct apus_dp_worker {
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
 	struct apus_dp_reader_state **by_writer;
 	uint32_t by_writer_mask;
+	struct apus_dp_dormants dormant;
 
 	/* Readers with an acknowledgement to send at the end of the burst. */
 	struct apus_dp_reader_state *ack_list;
@@ -321,13 +335,17 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 /** Applies one; under the turn. */
 void apus_dp_worker_apply_pulse(struct apus_dp_worker *worker, const struct apus_dp_pulse *pulse);
 
+/** Adopts what was published since the turn was taken. */
+void apus_dp_worker_adopt(struct apus_dp_worker *worker);
+/** True if it has endpoint_max endpoints, awake or dormant; under the turn. */
+bool apus_dp_worker_is_full(const struct apus_dp_worker *worker);
 /** Registers an endpoint; under the turn. APUS_ELIMIT if endpoint_max is reached. */
 int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer);
 /** Removes one; under the turn. */
 void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer);
-/** Finds an endpoint by entity id; NULL if it is not this worker's. */
+/** Finds an endpoint by entity id; NULL if it is not this worker's, or dormant. */
 struct apus_dp_reader *apus_dp_worker_reader(struct apus_dp_worker *worker, struct apus_eid eid);
 struct apus_dp_writer *apus_dp_worker_writer(struct apus_dp_worker *worker, struct apus_eid eid);
 

@@ -6,6 +6,7 @@
  *
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
+#include "dataplane/dormant.h"
 #include "dataplane/reader.h"
 #include "dataplane/shm_broadcast.h"
 #include "dataplane/writer_internal.h"
@@ -70,6 +71,16 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	apus_dp_writer_owing_begin(s);
 }
 
+/* NULL: it is another worker's. It is still dormant if its own snapshot comes later than ours. */
+static struct apus_dp_reader *local_reader(struct apus_dp_worker *worker, struct apus_eid eid)
+{
+	struct apus_dp_dormant *dormant = apus_dp_dormant_find(worker, false, eid);
+
+	if (dormant)
+		apus_dp_dormant_wake(dormant, apus_mono_now());
+	return apus_dp_worker_reader(worker, eid);
+}
+
 /* What a refreshed match may change: where it is reached. */
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
@@ -88,7 +99,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0)
 		s->signed_from = w->sent + 1;
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
-	s->local = m->local ? apus_dp_worker_reader(w->worker, s->eid) : NULL;
+	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
 	if (m->shm && s->shm != m->shm)
 		m->shm->cursor = m->shm->before = s->acked;
@@ -341,7 +352,13 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_writer_publish(). */
-	const struct apus_dp_writer_snapshot *snap = atomic_load(&writer->port.snapshot);
+	apus_dp_writer_adopt_snapshot(writer, atomic_load(&writer->port.snapshot), NULL, now);
+}
+
+void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
+				   const struct apus_dp_writer_snapshot *snap,
+				   const struct apus_dp_dormant *waking, struct apus_mono now)
+{
 	uint32_t *swap = writer->order;
 
 	if (!snap || snap->generation == writer->adopted_generation)
@@ -353,6 +370,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->match_count = merge(writer, snap);
 	writer->order = writer->order_new;
 	writer->order_new = swap;
+	if (waking)
+		apus_dp_dormant_writer_hand_over(waking);
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;

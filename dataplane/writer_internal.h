@@ -17,6 +17,23 @@
  *  its counter, or the high count was forged. */
 #define APUS_DP_COUNT_FORGET_NS (APUS_NS_PER_SEC / 2)
 
+/** Is it no newer than the one with `count` that was accepted at `heard` (0: none was)? */
+static inline bool apus_dp_acknack_is_stale(const struct apus_wire_acknack *a, uint32_t count,
+					    struct apus_mono heard, struct apus_mono now)
+{
+	return heard.ns && !apus_wire_count_newer(a->count, count) &&
+	       now.ns - heard.ns < APUS_DP_COUNT_FORGET_NS;
+}
+
+/** An ACKNACK that answers a HEARTBEAT, as opposed to the pre-emptive one of a reader that has
+ *  heard none: no bits, base 0 or 1, not final (RTPS 2.5 §8.4.15.5). These are counted, and a
+ *  reader that never sets the final flag is believed at its third. */
+static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknack *a,
+						   uint8_t *early_acks)
+{
+	return a->final || a->set.num_bits || a->set.base > 1 || ++*early_acks >= 3;
+}
+
 /** Time between portions of a large sample that is sent unasked. */
 #define APUS_DP_WRITER_PACE_NS APUS_NS_PER_MS
 

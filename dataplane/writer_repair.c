@@ -190,8 +190,7 @@ void apus_dp_writer_answer(struct apus_dp_writer *w, struct apus_dp_writer_state
 static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	if (s->heard.ns && !apus_wire_count_newer(a->count, s->ack_count) &&
-	    now.ns - s->heard.ns < APUS_DP_COUNT_FORGET_NS) {
+	if (apus_dp_acknack_is_stale(a, s->ack_count, s->heard, now)) {
 		apus_counter_add(&w->counters.acknacks_stale, 1);
 		return false;
 	}
@@ -206,20 +205,12 @@ static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	return true;
 }
 
-/* An ACKNACK that answers a HEARTBEAT, as opposed to the pre-emptive one of a reader that has heard none:
- * no bits, base 0 or 1, not final (RTPS 2.5 §8.4.15.5). One that never sets the final flag is believed at
- * its third. */
-static bool shows_listening(struct apus_dp_writer_state *s, const struct apus_wire_acknack *a)
-{
-	return a->final || a->set.num_bits || a->set.base > 1 || ++s->early_acks >= 3;
-}
-
 /* Has an awaited reader answered? */
 static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
 {
 	if (!w->config.proof_secret)
-		return shows_listening(s, a);
+		return apus_dp_acknack_shows_listening(a, &s->early_acks);
 	if (s->wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
 	if (a->set.base == s->challenge + 1 ||

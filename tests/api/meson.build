@@ -6,6 +6,9 @@ foreach name : ['malloc', 'calloc', 'realloc', 'aligned_alloc', 'posix_memalign'
 endforeach
 test('api-allocations', executable('test_allocations', 'test_allocations.c', 'allocations.c',
   dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120)
+test('api-dormant', executable('test_dormant_api', 'test_dormant.c', 'allocations.c',
+  dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120,
+  is_parallel: false) # a stranger that is discovered meanwhile would count as an allocation
 test('api-entities', executable('test_entities', 'test_entities.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-wake', executable('test_wake', 'test_wake.c',
