@@ -157,6 +157,8 @@ static void *lay_out_samples(struct apus_dp_reader *r, void *base, size_t inbox_
 					      sizeof(*r->assemblies));
 	r->assembly_bits = apus_shm_reserve_part(base, &at, at_least_one(r->config.assembly_max),
 						 words * sizeof(*r->assembly_bits));
+	r->held_small =
+		apus_shm_reserve_part(base, &at, r->config.held_max, r->config.held_small_bytes);
 	*bytes_out = at;
 	return inbox;
 }

@@ -65,7 +65,10 @@ struct apus_dp_reader_config {
 	int representation;                 /* of key-only payloads shown to the application */
 	uint32_t payload_bytes_max;         /* with encapsulation header */
 	uint32_t match_max;
-	uint32_t held_max;     /* samples out of order, all writers together */
+	uint32_t held_max; /* samples out of order, all writers together */
+	/** With a sink: a held payload up to this size, a multiple of 8, takes no slot. Slots are
+	 *  made for the largest, so each would bring in a page of its own. */
+	uint32_t held_small_bytes;
 	uint32_t assembly_max; /* fragmented samples being put together; 0: none accepted */
 	apus_dp_sink_fn *sink;
 	void *sink_user;
@@ -113,7 +116,8 @@ struct apus_dp_held {
 	struct apus_dp_held *next, *prev;
 	apus_seq seq;
 	struct apus_wall source;
-	uint32_t slot; /* APUS_SHM_NO_SLOT: no payload */
+	const uint8_t *payload; /* NULL: none */
+	uint32_t slot;          /* that it lies in, or APUS_SHM_NO_SLOT */
 	uint32_t payload_bytes;
 	uint8_t change;
 	bool key_only;
@@ -242,6 +246,7 @@ struct apus_dp_reader {
 	uint32_t assembly_fragments;             /* most fragments of one sample */
 	struct apus_dp_window_bits *window_bits; /* match_max */
 	struct apus_dp_held *held_memory;
+	uint8_t *held_small; /* held_small_bytes for each of them */
 	struct apus_dp_held
 		*held_free; /* those given back; the others never used are behind held_used */
 	uint32_t held_used;

@@ -41,25 +41,38 @@ static struct apus_dp_held *free_place(struct apus_dp_reader *r)
 	return &r->held_memory[r->held_used];
 }
 
+/* Returns where the payload of `h` is kept, NULL without room; sets *slot if that is a slot. */
+static const uint8_t *keep_payload(struct apus_dp_reader *r, const struct apus_dp_held *h,
+				   const struct apus_dp_incoming *in, uint32_t *slot)
+{
+	size_t small_bytes = r->config.held_small_bytes;
+
+	if (small_bytes && in->payload_bytes <= small_bytes)
+		return memcpy(r->held_small + (size_t)(h - r->held_memory) * small_bytes,
+			      in->payload, in->payload_bytes);
+	/* A sample put together from fragments lies in a slot already. */
+	*slot = apus_dp_reader_slot_of(r, in->payload);
+	if (*slot == NONE)
+		*slot = apus_dp_reader_store(r, in->payload, in->payload_bytes);
+	else
+		apus_shm_pool_hold(&r->pool, *slot);
+	return *slot == NONE ? NULL : apus_dp_reader_slot(r, *slot);
+}
+
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_incoming *in)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_held *h = free_place(r);
+	const uint8_t *payload = NULL;
 	uint32_t slot = NONE;
 
 	if (in->payload_bytes > r->config.payload_bytes_max) {
 		apus_counter_add(&r->counters.too_large, 1);
 		return;
 	}
-	if (h && in->payload) {
-		/* A sample put together from fragments lies in a slot already. */
-		slot = apus_dp_reader_slot_of(r, in->payload);
-		if (slot == NONE)
-			slot = apus_dp_reader_store(r, in->payload, in->payload_bytes);
-		else
-			apus_shm_pool_hold(&r->pool, slot);
-	}
-	if (!h || (in->payload && slot == NONE)) {
+	if (h && in->payload)
+		payload = keep_payload(r, h, in, &slot);
+	if (!h || (in->payload && !payload)) {
 		apus_counter_add(&r->counters.held_full, 1);
 		return;
 	}
@@ -70,6 +83,7 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 	*h = (struct apus_dp_held){
 		.seq = in->seq,
 		.source = in->source,
+		.payload = payload,
 		.slot = slot,
 		.payload_bytes = in->payload_bytes,
 		.change = in->change,
@@ -126,7 +140,7 @@ void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 			.source = h->source,
 			.change = h->change,
 			.key_only = h->key_only,
-			.payload = h->slot == NONE ? NULL : apus_dp_reader_slot(r, h->slot),
+			.payload = h->payload,
 			.payload_bytes = h->payload_bytes,
 			.key_hash = h->has_hash ? h->key_hash : NULL,
 			.marks = h->marks,

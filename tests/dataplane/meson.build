@@ -6,7 +6,7 @@ foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_fo
 endforeach
 
 foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'multicast_writer',
-                'proof', 'run', 'shm_hostile', 'shm_match', 'worker', 'writer_filter']
+                'proof', 'run', 'shm_hostile', 'shm_match', 'sink', 'worker', 'writer_filter']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c', 'wire_pair.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
