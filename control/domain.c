@@ -122,6 +122,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.segment_flags = (is_control ? 0 : APUS_SHM_HUGE | APUS_SHM_TOUCH) |
 				 (is_lazy(p, is_control) ? APUS_SHM_LAZY : 0),
 		.lazy_memory = is_lazy(p, is_control),
+		.short_bursts = is_control,
 		.looks_twice = !is_control && p->config.worker_mode == APUS_CTL_DRIVEN,
 		.hear_own = !is_control && p->config.worker_count > 1,
 		.evidence = is_control ? apus_ctl_domain_evidence : NULL,

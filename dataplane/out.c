@@ -20,6 +20,7 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 	out->copy_bytes = packet_bytes >= APUS_DP_OUT_PACK_LARGE_BYTES
 				  ? APUS_DP_OUT_COPY_LARGE_BYTES
 				  : APUS_DP_OUT_COPY_BYTES;
+	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
 	out->count = 0;
 	out->used = 0;
 	out->open = false;
@@ -92,7 +93,7 @@ static void open_datagram(struct apus_dp_out *out, const struct apus_dp_addr *to
 	uint32_t room = room_of(out);
 
 	close_datagram(out);
-	if (APUS_DP_OUT_ARENA_BYTES - out->used < room)
+	if (out->arena_bytes - out->used < room)
 		apus_dp_out_flush(out);
 	out->tx[out->count].to = *to;
 	out->open = true;

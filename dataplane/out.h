@@ -52,9 +52,10 @@ struct apus_dp_out {
 	struct apus_wire_builder builder;
 	struct apus_counter datagrams, bytes;
 	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
-	uint32_t copy_bytes; /* payloads up to this size are copied */
-	uint32_t pack_bytes; /* a datagram takes no more submessages beyond it */
-	uint32_t used;       /* bytes of the arena that closed datagrams take */
+	uint32_t copy_bytes;  /* payloads up to this size are copied */
+	uint32_t pack_bytes;  /* a datagram takes no more submessages beyond it */
+	uint32_t arena_bytes; /* so much of the arena is used; at least one datagram */
+	uint32_t used;        /* bytes of the arena that closed datagrams take */
 	_Alignas(8) uint8_t arena[APUS_DP_OUT_ARENA_BYTES];
 };
 

@@ -89,6 +89,8 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	}
 	apus_dp_target_init(&w->listeners, w->wake_fd);
 	apus_dp_out_init(&w->out, config->queue, &config->prefix, config->fragment_bytes);
+	if (config->short_bursts)
+		w->out.arena_bytes = 2 * APUS_DP_OUT_PACK_LARGE_BYTES;
 	w->out.may_send = config->may_send;
 	w->out.may_send_user = config->control_user;
 	*worker_out = w;

@@ -75,6 +75,9 @@ struct apus_dp_worker_config {
 	int64_t nack_suppression_ns;
 	unsigned segment_flags; /* APUS_SHM_…, of the pools of its endpoints */
 	bool lazy_memory;       /* output buffers are touched when they are used, not at creation */
+	/** It sends and receives a few datagrams at a time: the buffers of one long burst would
+	 *  stay resident for good, and discovery would save few system calls by it. */
+	bool short_bursts;
 	/** Somebody polls it in a loop, unless it has a descriptor: what comes next is found sooner by a second look at
 	 *  the queue than by all that is around a poll. */
 	bool looks_twice;

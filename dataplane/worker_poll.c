@@ -10,7 +10,8 @@
 #include "dataplane/worker.h"
 #include "dataplane/writer.h"
 
-#define RX_BURST 64
+#define RX_BURST       64
+#define RX_BURST_SHORT 3
 /* About so many bytes are taken from the queue at once: what the first level of a core's own cache and a part of
  * the second hold, with the slots they are copied into. More would be read from further away. */
 #define RX_BURST_BYTES  98304
@@ -439,6 +440,8 @@ static int receive(struct apus_dp_worker *w, struct apus_mono now)
 	w->rx_burst = RX_BURST_BYTES / (int)largest;
 	if (w->rx_burst == 0)
 		w->rx_burst = 1;
+	if (w->config.short_bursts && w->rx_burst > RX_BURST_SHORT)
+		w->rx_burst = RX_BURST_SHORT;
 	return n;
 }
 
