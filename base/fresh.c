@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* From here on the rest of the last page is a fifth at most. */
-#define MAPPED_BYTES_MIN ((size_t)16384)
+/* From here on the rest of the last page is a third at most. */
+#define MAPPED_BYTES_MIN ((size_t)8192)
 #define PAGE_BYTES       ((size_t)4096)
 /* More is a mistake, and no allocator need be asked; sanitizers end the process that does. */
 #define BYTES_MAX ((size_t)1 << 39)

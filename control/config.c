@@ -398,7 +398,9 @@ static bool store(struct apus_ctl_config *config, const struct apus_ctl_setting 
 	case APUS_CTL_KIND_PEERS:
 	case APUS_CTL_KIND_CORES:
 	case APUS_CTL_KIND_ALLOW:
-	case APUS_CTL_KIND_DENY: return store_list(s, value, config);
+	case APUS_CTL_KIND_DENY:
+		/* The same text is the same list: defaults do without the large copy. */
+		return strcmp(at, value) == 0 || store_list(s, value, config);
 	}
 	return false;
 }

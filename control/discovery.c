@@ -86,13 +86,13 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 			      const struct apus_wire_participant_record *self, struct apus_mono now,
 			      struct apus_ctl_discovery **discovery_out)
 {
-	struct apus_ctl_discovery *d = calloc(1, sizeof(*d));
+	struct apus_ctl_discovery *d = apus_fresh_alloc(1, sizeof(*d));
 	int result = APUS_ENOMEM;
 
 	if (config->server_count > APUS_CTL_SERVERS_MAX)
 		result = APUS_ELIMIT;
 	if (!d || result == APUS_ELIMIT) {
-		free(d);
+		apus_fresh_free(d, 1, sizeof(*d));
 		return result;
 	}
 	d->config = *config;
@@ -129,7 +129,7 @@ void apus_ctl_discovery_destroy(struct apus_ctl_discovery *d)
 		return;
 	free(d->peers);
 	apus_fresh_free(d->peer, apus_ctl_graph_participant_capacity(d->graph), sizeof(*d->peer));
-	free(d);
+	apus_fresh_free(d, 1, sizeof(*d));
 }
 
 int apus_ctl_discovery_set_self(struct apus_ctl_discovery *d,

@@ -27,7 +27,7 @@ static bool is_zero(const unsigned char *p, size_t bytes)
 
 static void test_zero_after_use(void **state)
 {
-	static const size_t sizes[] = {1, 64, 16383, 16384, 16385, 300000};
+	static const size_t sizes[] = {1, 64, 8191, 8192, 8193, 300000};
 	uint64_t before = apus_fresh_mapped();
 
 	(void)state;
