@@ -62,6 +62,8 @@ byte trouble = TROUBLE, restarts = RESTARTS;
 #define CURRENT(a, b) (matched[AT(a, b)] && known_life[AT(a, b)] == life[b])
 #if N == 2
 #define ALL_MATCHED (CURRENT(0, 1) && CURRENT(1, 0))
+#elif defined(STAR)
+#define ALL_MATCHED (CURRENT(0, 1) && CURRENT(1, 0) && CURRENT(0, 2) && CURRENT(2, 0))
 #else
 #define ALL_MATCHED                                                                              \
 	(CURRENT(0, 1) && CURRENT(1, 0) && CURRENT(0, 2) && CURRENT(2, 0) && CURRENT(1, 2) &&    \

@@ -32,6 +32,8 @@ QUICK = [
     ("mistake: the dead believed", 2, 2, 1, 5, "safety", False),
 ]
 LONG = [
+    ("three, liveness", 3, 0, 0, 0, "live-coarse", True),
+    ("three, mistake: restarts missed", 3, 0, 1, 4, "live-star", False),
     ("three, safety, all states", 3, 0, 0, 0, "coarse", True),
     ("three, safety under trouble, all states", 3, 1, 0, 0, "coarse", True),
     ("two, safety, more trouble", 2, 3, 1, 0, "safety", True),
@@ -40,14 +42,26 @@ LONG = [
     ("three, safety with a restart, all pairs, some states", 3, 0, 1, 0, "bitstate", True),
 ]
 # Bitstate search visits some states only; it is no proof, and ends at the depth and time given here.
+VARIANT = {
+    "safety": [],
+    "coarse": ["-DCOARSE"],
+    "star": ["-DCOARSE", "-DSTAR"],
+    "liveness": ["-DLIVE"],
+    "live-coarse": ["-DLIVE", "-DCOARSE"],
+    "live-star": ["-DLIVE", "-DCOARSE", "-DSTAR"],
+    "bitstate": ["-DCOARSE"],
+}
 BUILD = {
     "safety": ["-DSAFETY"],
     "coarse": ["-DSAFETY", "-DCOLLAPSE"],
     "star": ["-DSAFETY", "-DCOLLAPSE"],
     "liveness": ["-DNFAIR=3"],
+    "live-coarse": ["-DNFAIR=3", "-DCOLLAPSE"],
+    "live-star": ["-DNFAIR=3", "-DCOLLAPSE"],
     "bitstate": ["-DSAFETY", "-DBITSTATE"],
 }
 RUN = {"safety": [], "coarse": ["-w26"], "star": ["-w26"],
+       "live-coarse": ["-a", "-f", "-w26"], "live-star": ["-a", "-f", "-w26"],
        "liveness": ["-a", "-f"], "bitstate": ["-w28", "-k2", "-Q5"]}
 
 
@@ -55,9 +69,7 @@ def check(name, participants, trouble, restarts, mistake, kind, holds, timeout_s
     """Runs one configuration; returns whether it came out as expected."""
     with tempfile.TemporaryDirectory(prefix="apus-model-") as directory:
         options = [f"-DN={participants}", f"-DTROUBLE={trouble}", f"-DRESTARTS={restarts}",
-                   f"-DBROKEN={mistake}"] + (["-DLIVE"] if kind == "liveness" else []) + (
-                       ["-DCOARSE"] if kind in ("coarse", "star", "bitstate") else []) + (
-                           ["-DSTAR"] if kind == "star" else [])
+                   f"-DBROKEN={mistake}"] + VARIANT[kind]
         shutil.copy(MODEL, directory)
         made = subprocess.run(["spin", *options, "-a", "discovery.pml"], cwd=directory,
                               capture_output=True, text=True)
@@ -75,7 +87,7 @@ def check(name, participants, trouble, restarts, mistake, kind, holds, timeout_s
             return False
         errors = re.search(r"errors: (\d+)", done.stdout)
         states = re.search(r"(\d+) states, stored", done.stdout)
-        complete = "search too small" not in done.stdout and "out of memory" not in done.stdout
+        complete = "depth too small" not in done.stdout and "out of memory" not in done.stdout
         good = errors is not None and complete and (errors.group(1) == "0") == holds
         print(f"{'ok  ' if good else 'FAIL'} {name}: {states.group(1) if states else '?'} states, "
               f"{time.monotonic() - begun:.1f} s", flush=True)
