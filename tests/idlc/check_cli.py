@@ -8,7 +8,8 @@ went in. Wrong files and names are refused with exit code 2; so is whatever the 
 Then every shape of shapes.py: its samples as JSON through `apus filter --idl`, with a condition on its
 first field that always holds.
 
-Usage: check_cli.py APUS DIFFERENTIAL. Exit codes: 0 all hold, 1 some do not, 77 no right to make a namespace.
+Usage: check_cli.py APUS DIFFERENTIAL [N: only every Nth shape].
+Exit codes: 0 all hold, 1 some do not, 77 no right to make a namespace.
 """
 import json
 import os
@@ -17,6 +18,7 @@ import sys
 import tempfile
 
 APUS, DIFFERENTIAL = map(os.path.abspath, sys.argv[1:3])
+EVERY = int(sys.argv[3]) if len(sys.argv) > 3 else 1
 SHAPES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "shapes.py")
 STRING, ARRAY, SEQUENCE = 16, 17, 18
 IDL = """
@@ -146,6 +148,7 @@ def shapes(folder):
             samples = types[first] = (field(json.loads(rest)), [])
         else:
             samples[1].append(rest)
+    types = dict(list(types.items())[::EVERY])
     for name, (where, samples) in types.items():
         done = run("filter", f"{where} IS NULL OR {where} IS NOT NULL", "--idl", path, "--type",
                    name.replace("_", "::", 1), stdin="\n".join(samples) + "\n")
