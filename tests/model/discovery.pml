@@ -26,6 +26,10 @@
  * restarts; and what goes on between 1 and 2, who do not, is what goes on without restarts. So the pairs with 0 are
  * run, both through the same restart.
  *
+ * TIDY takes messages out of the network that can never change anything again; see tidy(). States
+ * that differ in nothing else become one, and three participants with trouble and a restart can be
+ * searched completely. It is 0 that restarts, as STAR needs it.
+ *
  * BROKEN builds a variant with a mistake that must be found; see run.py.
  */
 #ifndef N
@@ -123,6 +127,31 @@ inline on_announcement(a, b, his)
 #endif
 }
 
+/* Of the messages from b to a, those that `a` will still listen to; and the one it listens to now. */
+#define OPEN(a, b)                                                                               \
+	((life[a] -> (OF(0, 1) | OF(1, 1)) : 15) &                                               \
+	 (known_life[AT(a, b)] -> (OF(1, 0) | OF(1, 1)) : 15))
+#define PRESENT(a, b) OF(known_life[AT(a, b)], life[a])
+#define WANTED(a, b, has) (OPEN(a, b) & ~(has[AT(a, b)] -> PRESENT(a, b) : 0))
+/* The places of the challenges that these are the answers to. */
+#define ASKING(set) ((set) & 9 | ((set) & 2) << 1 | ((set) & 4) >> 1)
+
+/* Drops what is of or for a life that has passed, tells `me` what it knows and will not forget, or
+ * only brings such an answer. */
+inline tidy(me, him)
+{
+	records[AT(him, me)] = records[AT(him, me)] & WANTED(me, him, endpoints);
+	answer[AT(him, me)] = answer[AT(him, me)] & WANTED(me, him, proved);
+	challenge[AT(me, him)] =
+		challenge[AT(me, him)] & OPEN(him, me) & ASKING(WANTED(me, him, proved));
+	if
+	:: heard[AT(me, him)] && (me != 0 || !restarts) ->
+		announcement[AT(him, me)] =
+			announcement[AT(him, me)] & ~OF(known_life[AT(me, him)], 0)
+	:: else
+	fi
+}
+
 /* What `a` does about `b`, over and over. */
 proctype side(byte a; byte b)
 {
@@ -188,6 +217,9 @@ proctype side(byte a; byte b)
 		fi;
 		got = false;
 		his = 0;
+#ifdef TIDY
+		d_step { tidy(a, b); tidy(b, a) };
+#endif
 #ifndef LIVE
 		assert(!endpoints[AT(a, b)] || heard[AT(a, b)]);
 		assert(!matched[AT(a, b)] || (heard[AT(a, b)] && endpoints[AT(a, b)]));
@@ -217,7 +249,7 @@ proctype fate()
 	do
 	:: restarts > 0 -> atomic {
 		restarts--;
-#ifndef STAR
+#ifndef TIDY
 		do :: who < N - 1 -> who++ :: break od;
 #endif
 		if
@@ -254,12 +286,12 @@ init
 			:: b < N ->
 				if
 #ifdef STAR
-			:: a != b && (a == 0 || b == 0) -> run side(a, b)
+				:: a != b && (a == 0 || b == 0) -> run side(a, b)
 #else
-			:: a != b -> run side(a, b)
+				:: a != b -> run side(a, b)
 #endif
-			:: else
-			fi;
+				:: else
+				fi;
 				b++
 			:: else -> break
 			od;

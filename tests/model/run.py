@@ -32,37 +32,31 @@ QUICK = [
     ("mistake: the dead believed", 2, 2, 1, 5, "safety", False),
 ]
 LONG = [
-    ("three, liveness", 3, 0, 0, 0, "live-coarse", True),
-    ("three, mistake: restarts missed", 3, 0, 1, 4, "live-star", False),
-    ("three, safety, all states", 3, 0, 0, 0, "coarse", True),
-    ("three, safety under trouble, all states", 3, 1, 0, 0, "coarse", True),
     ("two, safety, more trouble", 2, 3, 1, 0, "safety", True),
     ("two, liveness with a restart under trouble", 2, 1, 1, 0, "liveness", True),
-    ("three, safety with a restart, all states of the pairs it concerns", 3, 0, 1, 0, "star", True),
-    ("three, safety with a restart, all pairs, some states", 3, 0, 1, 0, "bitstate", True),
+    ("three, safety under trouble, no message dropped as idle", 3, 1, 0, 0, "coarse", True),
+    ("three, mistake: matched unproved", 3, 1, 1, 2, "tidy", False),
+    ("three, mistake: restarts missed", 3, 1, 1, 4, "live-tidy", False),
+    ("three, liveness under trouble", 3, 1, 0, 0, "live-tidy", True),
+    ("three, safety with a restart under trouble", 3, 1, 1, 0, "tidy", True),
+    ("three, liveness with a restart under trouble", 3, 1, 1, 0, "live-tidy", True),
 ]
-# Bitstate search visits some states only; it is no proof, and ends at the depth and time given here.
 VARIANT = {
     "safety": [],
     "coarse": ["-DCOARSE"],
-    "star": ["-DCOARSE", "-DSTAR"],
+    "tidy": ["-DCOARSE", "-DTIDY"],
     "liveness": ["-DLIVE"],
-    "live-coarse": ["-DLIVE", "-DCOARSE"],
-    "live-star": ["-DLIVE", "-DCOARSE", "-DSTAR"],
-    "bitstate": ["-DCOARSE"],
+    "live-tidy": ["-DLIVE", "-DCOARSE", "-DTIDY"],
 }
 BUILD = {
     "safety": ["-DSAFETY"],
     "coarse": ["-DSAFETY", "-DCOLLAPSE"],
-    "star": ["-DSAFETY", "-DCOLLAPSE"],
+    "tidy": ["-DSAFETY"],
     "liveness": ["-DNFAIR=3"],
-    "live-coarse": ["-DNFAIR=3", "-DCOLLAPSE"],
-    "live-star": ["-DNFAIR=3", "-DCOLLAPSE"],
-    "bitstate": ["-DSAFETY", "-DBITSTATE"],
+    "live-tidy": ["-DNFAIR=3"],
 }
-RUN = {"safety": [], "coarse": ["-w26"], "star": ["-w26"],
-       "live-coarse": ["-a", "-f", "-w26"], "live-star": ["-a", "-f", "-w26"],
-       "liveness": ["-a", "-f"], "bitstate": ["-w28", "-k2", "-Q5"]}
+RUN = {"safety": [], "coarse": ["-w26"], "tidy": ["-w26"],
+       "liveness": ["-a", "-f"], "live-tidy": ["-a", "-f", "-w26"]}
 
 
 def check(name, participants, trouble, restarts, mistake, kind, holds, timeout_s):
@@ -70,6 +64,8 @@ def check(name, participants, trouble, restarts, mistake, kind, holds, timeout_s
     with tempfile.TemporaryDirectory(prefix="apus-model-") as directory:
         options = [f"-DN={participants}", f"-DTROUBLE={trouble}", f"-DRESTARTS={restarts}",
                    f"-DBROKEN={mistake}"] + VARIANT[kind]
+        if participants == 3 and restarts:
+            options.append("-DSTAR")
         shutil.copy(MODEL, directory)
         made = subprocess.run(["spin", *options, "-a", "discovery.pml"], cwd=directory,
                               capture_output=True, text=True)
