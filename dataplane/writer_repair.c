@@ -196,13 +196,17 @@ static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	}
 	if (a->set.base > w->last + 1) {
 		apus_counter_add(&w->counters.acknacks_forged, 1);
-		/* A guess like any other, or counting down would find the numbers that were
-		 * written. */
-		if (apus_dp_writer_unproved(w, s) && s->wrong_answers < APUS_DP_WRONG_ANSWERS)
-			s->wrong_answers++;
 		return false;
 	}
 	return true;
+}
+
+/* Neither a challenge nor a number that was written: only somebody who is looking for those says
+ * it. They are a wide target, so there is no second attempt. */
+static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
+{
+	return base >= (apus_seq)1 << w->config.proof_bits &&
+	       (base < w->first || base > w->last + 1);
 }
 
 /* Has an awaited reader answered? */
@@ -231,6 +235,8 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 
 	if (!s || !s->reliable || s->local || s->shm)
 		return APUS_DP_ANSWER_NONE;
+	if (apus_dp_writer_unproved(writer, s) && was_never_told(writer, acknack->set.base))
+		s->wrong_answers = APUS_DP_WRONG_ANSWERS;
 	if (!acknack_is_fresh(writer, s, acknack, now))
 		return answer;
 	apus_counter_add(&writer->counters.acknacks, 1);

@@ -140,6 +140,27 @@ static void a_written_number_is_proof_from_its_host_only(void **state)
 	wire_pair_fini(&p);
 }
 
+static void written_numbers_are_guessed_once(void **state)
+{
+	static struct wire_pair p;
+	struct wire_endpoints e;
+
+	(void)state;
+	for (int above = 0; above < 2; above++) {
+		uint8_t host;
+
+		begin(&p, &e, 7);
+		wire_set(&p, 100, 0, 0);
+		wire_match(&p, &e, true, &options);
+		wire_run(&p, APUS_NS_PER_MS);
+		host = state_of(&e)->addr.ip[15];
+		answer(&p, &e, above ? e.writer->last + 2 : e.writer->first - 1, host);
+		assert_int_equal(answer(&p, &e, e.writer->first, host), APUS_DP_ANSWER_MATCHED);
+		wire_endpoints_fini(&p, &e);
+		wire_pair_fini(&p);
+	}
+}
+
 static void guessing_ends_soon(void **state)
 {
 	static struct wire_pair p;
@@ -153,9 +174,7 @@ static void guessing_ends_soon(void **state)
 	wire_run(&p, APUS_NS_PER_MS);
 	challenge = state_of(&e)->challenge;
 	for (apus_seq guess = 0; guess < APUS_DP_WRONG_ANSWERS; guess++)
-		assert_int_equal(
-			answer(&p, &e, (guess % 2 ? challenge : e.writer->last) + 2 + guess, 9),
-			APUS_DP_ANSWER_MATCHED);
+		assert_int_equal(answer(&p, &e, challenge + 2 + guess, 9), APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(answer(&p, &e, challenge + 1, 9), APUS_DP_ANSWER_MATCHED);
 	assert_true(apus_dp_writer_unproved(e.writer, state_of(&e)));
 	wire_endpoints_fini(&p, &e);
@@ -234,6 +253,7 @@ int main(void)
 		cmocka_unit_test(without_an_answer_only_challenges_leave),
 		cmocka_unit_test(the_challenge_is_proof_from_anywhere),
 		cmocka_unit_test(a_written_number_is_proof_from_its_host_only),
+		cmocka_unit_test(written_numbers_are_guessed_once),
 		cmocka_unit_test(guessing_ends_soon),
 		cmocka_unit_test(nothing_leaves_that_the_guard_refuses),
 	};
