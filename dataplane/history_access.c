@@ -32,6 +32,25 @@ static bool is_expired(const struct apus_dp_sample *e, struct apus_mono now)
 	return e->record.expires_at.ns != INT64_MAX && now.ns >= e->record.expires_at.ns;
 }
 
+/** From the front of a list, whose head is *first. */
+static uint32_t shed_list(struct apus_dp_history *h, const uint32_t *first, struct apus_mono now)
+{
+	uint32_t count = 0;
+
+	for (; *first != APUS_DP_NONE && is_expired(&h->entries[*first], now); count++)
+		apus_dp_history_remove(h, &h->entries[*first]);
+	h->counters.expired += count;
+	return count;
+}
+
+uint32_t apus_dp_history_shed(struct apus_dp_history *h, const struct apus_dp_instance *instance,
+			      struct apus_mono now)
+{
+	uint32_t count = shed_list(h, &h->first, now);
+
+	return instance ? count + shed_list(h, &instance->first, now) : count;
+}
+
 /* ---- the walk ------------------------------------------------------------------------------- */
 
 static bool has_wanted(const struct apus_dp_history *h, const struct apus_dp_select *s,

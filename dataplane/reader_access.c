@@ -116,6 +116,13 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 	}
 }
 
+/* Nobody takes what has expired, so no take will make room for what was refused meanwhile. */
+static void shed_expired(struct apus_dp_reader *r, struct apus_mono now)
+{
+	if (r->any_refused && apus_dp_history_shed(&r->inbox.history, NULL, now))
+		apus_dp_reader_ask_again(r, false, now);
+}
+
 /* The conditions of an access that only the reader understands. */
 struct wanted {
 	const struct apus_dp_reader *reader;
@@ -208,6 +215,7 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 	struct apus_dp_select s = select_of(select, &w);
 
 	apus_dp_reader_expire(reader, now);
+	shed_expired(reader, now);
 	return apus_dp_history_available(&reader->inbox.history, &s, now);
 }
 
@@ -254,10 +262,12 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 	struct apus_dp_select s = select_of(select, &w);
 	struct apus_dp_walk walk;
 	struct apus_dp_loan loan;
-	uint32_t count = 0;
-	int room = apus_dp_history_begin(h, &s, take, now, &walk);
-	uint32_t limit = room < 0 ? 0 : (uint32_t)room;
+	uint32_t count = 0, limit;
+	int room;
 
+	shed_expired(reader, now);
+	room = apus_dp_history_begin(h, &s, take, now, &walk);
+	limit = room < 0 ? 0 : (uint32_t)room;
 	if (max < limit)
 		limit = max;
 	if (limit > 1 && one_by_one(reader))
@@ -296,6 +306,7 @@ bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono no
 	struct apus_dp_select s = select_of(NULL, &w);
 
 	apus_dp_reader_expire(reader, now);
+	shed_expired(reader, now);
 	if (apus_dp_history_available(&reader->inbox.history, &s, now))
 		return true;
 	lower_event(reader); /* what raised it has expired or was pruned */

@@ -78,3 +78,5 @@
  " alive 0; alive 1;"},
 {"coherent, slow reader", coherent_slow,
  " 1:1n 2:1n; 1:2 2:2; 1:3 2:3; 1:4 2:4;"},
+{"full of expired samples", full_of_expired,
+ " 0;"},

@@ -713,6 +713,24 @@ static struct apus_writer *overfill(struct run *c)
 	return w;
 }
 
+/* Who waits before he takes is not left waiting by what has expired. */
+static void full_of_expired(struct run *c)
+{
+	int64_t end = route_now() + 5 * SEC;
+	struct apus_writer *w;
+	int rc;
+
+	c->wq.lifespan_ns = 200 * MSEC;
+	w = overfill(c);
+	usleep(250000);
+	do {
+		(void)put(w, 1, 4);
+		settle(c);
+		rc = apus_reader_wait(c->r[0], 0);
+	} while (rc != 0 && route_now() < end);
+	say(c, " %d;", rc);
+}
+
 static void refused_and_gone(struct run *c)
 {
 	overfill(c);
