@@ -107,14 +107,15 @@ static bool wants_wall(const struct apus_dp_reader_state *s)
 	       inbox->options.lifespan_ns != APUS_INFINITE_NS || inbox->options.history.by_source;
 }
 
-/* A GAP inside a set: unless the reader has asked to be spared samples, one of the set is gone. */
+/* A GAP inside a set: unless the reader has asked to be spared samples, one of the set is gone. Our
+ * own writers leave the time-based filter to the reader. */
 static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus_dp_incoming *in)
 {
 	const struct apus_dp_inbox *inbox = &s->reader->inbox;
 
 	return in->marks.coherent_seq != 0 && in->marks.coherent_seq != in->seq &&
 	       in->seq != s->last_admitted + 1 && inbox->filter_generation == 0 &&
-	       inbox->options.separation_ns <= 0;
+	       (inbox->options.separation_ns <= 0 || apus_dp_prefix_is_apus(&s->prefix));
 }
 
 /* Were numbers lost between the last one admitted and this one? */

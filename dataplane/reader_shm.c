@@ -389,9 +389,11 @@ void apus_dp_shm_drain_all(struct apus_dp_reader_state *s, struct apus_mono now)
 		int taken = apus_dp_shm_drain(s, now);
 
 		if (taken == 0)
-			return;
+			break;
 		n += (uint32_t)taken;
 	}
+	if (s->reliable)
+		s->window.lost += newly_lost(s->shm);
 }
 
 /* Looks at each ring once; returns how many samples it took. */
