@@ -64,7 +64,7 @@ static const struct point {
 	 "large samples wait for the socket (not with CAP_NET_ADMIN)",
 	 "sysctl -w net.core.wmem_max=8388608"},
 	{"real-time throttling", "/proc/sys/kernel/sched_rt_runtime_us", IS_NEGATIVE, "",
-	 "threads with worker.priority that poll stop 50 ms in each second",
+	 "threads with worker.priority that poll stop when they have used this up",
 	 "sysctl -w kernel.sched_rt_runtime_us=-1"},
 	{"timer slack", "/proc/self/timerslack_ns", AT_MOST, "50000",
 	 "threads that sleep wake so many ns late (not with worker.priority)",
