@@ -290,6 +290,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 
 	r->is_writer = true;
 	r->state = APUS_CTL_SHM_OFFERED;
+	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
 	m.offer = r->offer = ++p->shm->offers;
 	if (apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
 				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->cells) != 0 ||
@@ -730,6 +731,10 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 				give_up(p, r, APUS_SHM_SILENT);
 			else if (apus_mono_before(r->deadline, next_look))
 				next_look = r->deadline;
+		} else if (r->state == APUS_CTL_SHM_OFFERED && !r->ended &&
+			   !apus_mono_before(now, r->deadline) && !apus_ctl_shm_is_there(r->peer)) {
+			/* It has hung up, for it cannot reach us: no answer will come. */
+			give_up(p, r, APUS_SHM_UNREACHABLE);
 		}
 	}
 	return next_look;

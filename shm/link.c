@@ -156,26 +156,28 @@ int apus_shm_clear(const char *directory, const char *name)
 	return rc ? rc : clear_name(directory, name, &at);
 }
 
-/* One attempt; APUS_EAGAIN if the name was taken away before anybody could be answered there. */
-static int listen_once(const char *directory, const char *name, const struct sockaddr_un *at)
+/* One attempt. Until it listens a socket looks like one of a dead process, and whoever has seen it
+ * so may remove that name at any later time. So it is made under a draft's name and moved into
+ * place. APUS_EAGAIN: the draft was removed. */
+static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un *at)
 {
 	int fd = new_socket(), rc;
 
 	if (fd < 0)
 		return fd;
-	if (bind(fd, (const struct sockaddr *)at, sizeof(*at)) != 0) {
+	if (bind(fd, (const struct sockaddr *)draft, sizeof(*draft)) != 0) {
 		rc = errno == EADDRINUSE ? APUS_EADDRINUSE : APUS_EIO;
 		close(fd);
 		return rc;
 	}
 	APUS_SHM_POINT(true);
 	if (listen(fd, BACKLOG) != 0) {
-		apus_shm_unlisten(directory, name, fd);
+		(void)unlink(draft->sun_path);
+		close(fd);
 		return APUS_EIO;
 	}
 	APUS_SHM_POINT(true);
-	/* Until it listened it looked like one of a dead process: somebody may have swept it. */
-	if (access(at->sun_path, F_OK) == 0)
+	if (rename(draft->sun_path, at->sun_path) == 0)
 		return fd;
 	close(fd);
 	return APUS_EAGAIN;
@@ -183,15 +185,21 @@ static int listen_once(const char *directory, const char *name, const struct soc
 
 int apus_shm_listen(const char *directory, const char *name)
 {
-	struct sockaddr_un at;
+	char draft_name[APUS_SHM_LINK_NAME + 1];
+	struct sockaddr_un at, draft;
 	int rc = address_of(directory, name, &at);
 
+	snprintf(draft_name, sizeof(draft_name), "~%.*s", APUS_SHM_LINK_NAME - 1, name);
+	if (rc == 0)
+		rc = address_of(directory, draft_name, &draft);
 	if (rc == 0)
 		rc = clear_name(directory, name, &at);
+	if (rc == 0)
+		rc = clear_name(directory, draft_name, &draft);
 	if (rc != 0)
 		return rc;
 	for (int i = 0; i < ATTEMPTS; i++) {
-		rc = listen_once(directory, name, &at);
+		rc = listen_once(&draft, &at);
 		if (rc != APUS_EAGAIN)
 			return rc;
 	}

@@ -128,6 +128,21 @@ static void test_writer_leaves_a_full_ring(void **state)
 	assert_int_equal(take_all(), 120);
 }
 
+/* Somebody has cleaned the directory: a later reader cannot answer the writer's offer. */
+static void test_writer_has_no_name(void **state)
+{
+	struct apus_endpoint_options o = {.topic = "Trouble", .type = &block_type};
+	char path[256];
+
+	(void)state;
+	apus_participant_destroy(pair.r);
+	snprintf(path, sizeof(path), "%s/%s", pair.directory, pair.w->shm->name);
+	assert_int_equal(unlink(path), 0);
+	pair.r = route_participant(&pair, 11, NULL);
+	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	await_flow();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +150,7 @@ int main(void)
 		cmocka_unit_test_prestate_setup_teardown(test_partitions_flip, set_up, tear_down,
 							 "1"),
 		cmocka_unit_test_setup_teardown(test_broken_ring_is_replaced, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_writer_has_no_name, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_displaced_is_lost, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_writer_leaves_a_full_ring, set_up, tear_down),
 	};
