@@ -494,9 +494,6 @@ static enum apus_dp_admit_result withhold(struct apus_dp_inbox *inbox,
 	struct apus_dp_set *set = &inbox->sets[a->match_slot];
 	enum apus_dp_refusal refusal = apus_dp_sets_room(h, instance, key_bytes, a->has_data);
 
-	if (refusal != APUS_DP_REFUSED_NOT &&
-	    apus_dp_history_shed(h, instance, record->reception_time))
-		refusal = apus_dp_sets_room(h, instance, key_bytes, a->has_data);
 	if (refusal == APUS_DP_REFUSED_NOT && a->has_data) {
 		record->slot_ref = inbox->options.hold(inbox->options.hold_context, a);
 		if (record->slot_ref == APUS_DP_NONE)
@@ -633,8 +630,6 @@ static enum apus_dp_admit_result admit_data(struct apus_dp_inbox *inbox,
 			return withhold(inbox, a, instance, key_bytes, record, out);
 	}
 	refusal = apus_dp_history_room(&inbox->history, instance, key_bytes);
-	if (refusal != APUS_DP_REFUSED_NOT && apus_dp_history_shed(&inbox->history, instance, now))
-		refusal = apus_dp_history_room(&inbox->history, instance, key_bytes);
 	if (refusal != APUS_DP_REFUSED_NOT)
 		return refuse(inbox, a, refusal, out);
 	slot = inbox->options.hold(inbox->options.hold_context, a);

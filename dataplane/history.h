@@ -318,10 +318,9 @@ void apus_dp_history_set_deadline(struct apus_dp_history *h, int64_t deadline_ns
 /** Other delays of purging, as in the options, from here on and as if all instances had changed state now. */
 void apus_dp_history_set_purge(struct apus_dp_history *h, int64_t no_writers_ns,
 			       int64_t disposed_ns, struct apus_mono now);
-/** Removes the oldest samples of all, and of `instance` unless NULL, as far as they have expired;
- *  for a history that is short of room. Returns how many. O(what goes). */
-uint32_t apus_dp_history_shed(struct apus_dp_history *h, const struct apus_dp_instance *instance,
-			      struct apus_mono now);
+/** Where a limit on samples may have been reached, removes the oldest as far as they have expired.
+ *  Returns how many. O(what goes). */
+uint32_t apus_dp_history_shed(struct apus_dp_history *h, struct apus_mono now);
 /** Gives one loan back. Returns 0 or APUS_EINVAL if that entry is not lent. */
 int apus_dp_history_return(struct apus_dp_history *h, uint32_t entry_idx);
 /** True if an access with this select (NULL = all) would return something. */

@@ -32,23 +32,17 @@ static bool is_expired(const struct apus_dp_sample *e, struct apus_mono now)
 	return e->record.expires_at.ns != INT64_MAX && now.ns >= e->record.expires_at.ns;
 }
 
-/** From the front of a list, whose head is *first. */
-static uint32_t shed_list(struct apus_dp_history *h, const uint32_t *first, struct apus_mono now)
+uint32_t apus_dp_history_shed(struct apus_dp_history *h, struct apus_mono now)
 {
-	uint32_t count = 0;
+	uint32_t count = 0, held = h->sample_count + h->withheld_count;
 
-	for (; *first != APUS_DP_NONE && is_expired(&h->entries[*first], now); count++)
-		apus_dp_history_remove(h, &h->entries[*first]);
+	if (held < h->options.max_samples &&
+	    (!h->options.keep_all || held < h->options.max_samples_per_instance))
+		return 0;
+	for (; h->first != APUS_DP_NONE && is_expired(&h->entries[h->first], now); count++)
+		apus_dp_history_remove(h, &h->entries[h->first]);
 	h->counters.expired += count;
 	return count;
-}
-
-uint32_t apus_dp_history_shed(struct apus_dp_history *h, const struct apus_dp_instance *instance,
-			      struct apus_mono now)
-{
-	uint32_t count = shed_list(h, &h->first, now);
-
-	return instance ? count + shed_list(h, &instance->first, now) : count;
 }
 
 /* ---- the walk ------------------------------------------------------------------------------- */

@@ -119,7 +119,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 /* Nobody takes what has expired, so no take will make room for what was refused meanwhile. */
 static void shed_expired(struct apus_dp_reader *r, struct apus_mono now)
 {
-	if (r->any_refused && apus_dp_history_shed(&r->inbox.history, NULL, now))
+	if (r->any_refused && apus_dp_history_shed(&r->inbox.history, now))
 		apus_dp_reader_ask_again(r, false, now);
 }
 
@@ -230,7 +230,7 @@ static inline void end_access(struct apus_dp_reader *r, bool take, uint32_t coun
 	if (count < limit && h->loan_count < h->options.max_loans)
 		lower_event(r);
 	r->has_taken |= take && count;
-	if (take && r->any_refused && (count || r->shm_spared))
+	if (take && r->any_refused && (count || r->shm_spared || h->first == APUS_DP_NONE))
 		apus_dp_reader_ask_again(r, count && count == limit, now);
 }
 

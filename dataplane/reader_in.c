@@ -269,6 +269,8 @@ static enum apus_dp_admit_result to_inbox(struct apus_dp_reader_state *s,
 	a.wall_now = wants_wall(s) ? apus_wall_now() : APUS_WALL_NONE;
 	if (r->config.inbox.history.by_source && a.source_time.ns == APUS_WALL_NONE.ns)
 		a.source_time = a.wall_now; /* the writer sent none: as if written on arrival */
+	if (r->inbox.history.any_expires)
+		apus_dp_history_shed(&r->inbox.history, now);
 	result = apus_dp_admit(&r->inbox, &a, now, &admission);
 	if (admission.available) {
 		apus_counter_add(&r->counters.delivered, 1);
