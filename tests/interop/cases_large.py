@@ -8,6 +8,7 @@ compares every byte. All traffic is recorded and shown to tshark. On loopback (M
 
 import functools
 import os
+import subprocess
 
 import checks
 from lib.process import Failure
@@ -66,7 +67,13 @@ def exact(events, sizes):
     expect(all(sample["exact"] for sample in samples), "a sample differs from what was written")
 
 
-def told(writer, reader, sent, taken, sizes):
+def frame_bytes(world):
+    """What the writer's host has put on the wire, headers of all layers included."""
+    path = "/sys/class/net/va/statistics/tx_bytes"
+    return int(subprocess.check_output(world.prefix("a") + ["cat", path]))
+
+
+def told(writer, reader, sent, taken, sizes, frames=None):
     """One line for people: how long it took, and what repairs cost."""
     needed = sum(expand(sizes)) + OVERHEAD * len(expand(sizes))
     done = [event for event in sent if event.get("event") == "done"]
@@ -74,6 +81,8 @@ def told(writer, reader, sent, taken, sizes):
     counters = stats(sent)
     if "queue.tx_bytes" in counters:
         line += f", sent / needed {counters['queue.tx_bytes'] / needed:.2f}"
+    if frames:
+        line += f", frames / needed {frames / needed:.2f}"
     for name in ("writer.repairs", "writer.suppressed", "writer.acknacks", "writer.nack_frags",
                  "writer.heartbeats"):
         if name in counters:
@@ -92,7 +101,7 @@ def transfer(sizes, writer, reader, loss=0, two_hosts=False, patience=60, record
         taken = sub.wait(patience + 20)
         sent = pub.wait(patience + 20, code=None if loss or faults else 0)
         exact(taken, sizes)
-        told(writer, reader, sent, taken, sizes)
+        told(writer, reader, sent, taken, sizes, frame_bytes(world) if two_hosts else None)
         if recorded:
             checks.traffic_is_clean(world, path)
 
