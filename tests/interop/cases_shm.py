@@ -363,12 +363,13 @@ def namespaces():
             equal(shm.counter("sub", "shm.deaths"), 1, "deaths")
     with World(two_hosts=True) as world:
         settings = ["-s", "shm=on", "-s", "shm.directory=" + os.path.join(world.directory, "s")]
-        sub = world.apus("sub", "Square", "--json", *RELIABLE, "--count", 50, "--timeout", 60, *settings, host="b")
+        # It stays, so that the match is still there when the writer reports.
+        sub = world.apus("sub", "Square", "--json", *RELIABLE, "--timeout", 60, *settings, host="b")
         pub = world.apus("pub", "Square", *RELIABLE, "--wait-matched", 1, "-v", *settings, host="a", stdin=True)
         write(pub, 1, 50)
         pub.close_input()
         pub.wait(30)
-        sub.wait(30)
+        await_taken(sub, 50, "samples")
         equal(taken(sub), list(range(1, 51)), "samples across network namespaces")
         expect("with 1 participants: 1 matches written" in pub.errors, f"not through memory: {pub.errors}")
 
