@@ -761,7 +761,8 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 	if (!apus_dp_worker_try_turn(w))
 		return APUS_EAGAIN;
 	now = apus_quick_mono(&w->clock);
-	work = apus_dp_worker_poll(w, now);
+	work = apus_dp_worker_poll(w, now) + w->has_untold_work;
+	w->has_untold_work = false;
 	if (work == 0 && w->event_fd >= 0)
 		apus_dp_worker_fd_lower(w, now);
 	apus_dp_worker_end_turn(w);

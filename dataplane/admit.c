@@ -732,17 +732,6 @@ bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot)
 	       !i->view_new && apus_dp_instances_is_registered(&h->instances, i, slot);
 }
 
-uint32_t apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t slot_ref,
-			    struct apus_mono now)
-{
-	struct apus_dp_history *h = &inbox->history;
-
-	inbox->peers.peers[slot].lease.since = now;
-	inbox->counters.available++;
-	inbox->counters.results[APUS_DP_STORED]++;
-	return apus_dp_history_pass(h, h->instances.items, slot_ref, now);
-}
-
 /* ---- changes from outside -------------------------------------------------------------------- */
 
 static uint32_t prune_late(struct apus_dp_inbox *inbox,

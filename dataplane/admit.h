@@ -162,14 +162,23 @@ void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival
 		       const struct apus_dp_run_item *items, uint32_t count, struct apus_mono now);
 
 /**
- * A run of one that comes while the application is taking from an empty history. may_pass() tells
+ * A run that comes while the application is taking from an empty history. may_pass() tells
  * whether storing it would change nothing but counters: no step is asked for, nothing is timed, its
- * instance and writer are known and alive. Then pass() admits and takes it in one step, and returns
- * the entry that is lent.
+ * instance and writer are known and alive. Then pass() admits and takes it in one step: the caller
+ * keeps the payloads, and calls apus_dp_history_unpin() for each that is returned.
  */
 bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot);
-uint32_t apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t slot_ref,
-			    struct apus_mono now);
+static inline void apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t count,
+				      struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+
+	inbox->peers.peers[slot].lease.since = now;
+	inbox->counters.available += count;
+	inbox->counters.results[APUS_DP_STORED] += count;
+	h->counters.stored += count;
+	apus_dp_history_pin(h, h->instances.items, count);
+}
 
 /**
  * The end of a coherent set of the writer at `slot`, said by a marker or by its next change; lost: numbers were

@@ -3,6 +3,7 @@
 #include <apus/status.h>
 
 #include "dataplane/entity.h"
+#include "dataplane/reader_express.h"
 
 #include <poll.h>
 
@@ -46,18 +47,17 @@ static inline bool is_idle(const struct apus_dp_reader *r)
 }
 
 /* Under the turn. */
-static APUS_ALWAYS_INLINE int access_turn(struct apus_dp_reader *r, struct apus_sample *samples_out,
-					  uint32_t max, const struct apus_select *select,
-					  const struct apus_dp_predicate *query, bool take)
+static APUS_NOINLINE int access_turn(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				     uint32_t max, const struct apus_select *select,
+				     const struct apus_dp_predicate *query, bool take)
 {
 	bool takes_any = take && !select && !query;
 	struct apus_mono now;
 	int n;
 
 	/* Who takes in a loop need not poll the worker in between. */
-	if (r->shm_count && r->inbox.history.first == APUS_DP_NONE &&
-	    apus_dp_reader_fetch(r, takes_any && is_idle(r) ? samples_out : NULL))
-		return 1;
+	if (r->shm_count && r->inbox.history.first == APUS_DP_NONE)
+		apus_dp_reader_fetch(r);
 	if (is_idle(r))
 		return 0;
 	now = access_time(r);
@@ -70,11 +70,11 @@ static APUS_ALWAYS_INLINE int access_turn(struct apus_dp_reader *r, struct apus_
 	return n;
 }
 
-int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
-		   const struct apus_select *select, const struct apus_dp_predicate *query,
-		   bool take)
+static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sample *samples_out,
+					   uint32_t max, const struct apus_select *select,
+					   const struct apus_dp_predicate *query, bool take)
 {
-	int n;
+	int n = APUS_DP_EXPRESS_CLOSED;
 
 	if (!samples_out || max == 0)
 		return APUS_EINVAL;
@@ -83,9 +83,19 @@ int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint3
 	if (APUS_UNLIKELY(!apus_dp_dormant_is_awake(r->dormant)))
 		return 0; /* its first sample wakes it */
 	apus_dp_worker_take_turn(r->worker);
-	n = access_turn(r->dp, samples_out, max, select, query, take);
+	if (take && !select && !query)
+		n = apus_dp_reader_express(r->dp, samples_out, max);
+	if (n == APUS_DP_EXPRESS_CLOSED)
+		n = access_turn(r->dp, samples_out, max, select, query, take);
 	apus_dp_worker_end_turn(r->worker);
 	return n;
+}
+
+int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
+		   const struct apus_select *select, const struct apus_dp_predicate *query,
+		   bool take)
+{
+	return access_where(r, samples_out, max, select, query, take);
 }
 
 static int access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
@@ -97,7 +107,7 @@ static int access(struct apus_reader *r, struct apus_sample *samples_out, uint32
 int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 	      const struct apus_select *select)
 {
-	return access(reader, samples_out, max, select, true);
+	return access_where(reader, samples_out, max, select, NULL, true);
 }
 
 int apus_read(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
@@ -177,18 +187,31 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
 	return rc;
 }
 
-int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
+static APUS_NOINLINE int return_many(struct apus_dp_reader *r, struct apus_sample *samples,
+				     uint32_t count)
 {
 	int rc = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (samples[i].reserved & APUS_DP_EXPRESS_LOAN
+			    ? apus_dp_reader_express_return(r, &samples[i]) != 0
+			    : apus_dp_reader_return(r, &samples[i]) != 0)
+			rc = APUS_EINVAL;
+	return rc;
+}
+
+int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
+{
+	int rc;
 
 	if (!samples && count)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
-	for (uint32_t i = 0; i < count; i++)
-		if (apus_dp_reader_return(reader->dp, &samples[i]) != 0)
-			rc = APUS_EINVAL;
+	rc = count == 1 && samples->reserved & APUS_DP_EXPRESS_LOAN
+		     ? apus_dp_reader_express_return(reader->dp, samples)
+		     : return_many(reader->dp, samples, count);
 	apus_dp_worker_end_turn(reader->worker);
 	return rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a writer (include/apus/participant.h). */
 #include "dataplane/entity.h"
+#include "dataplane/writer_express.h"
 #include "wire/cdr.h"
 
 #include <string.h>
@@ -203,13 +204,35 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	uint32_t bytes = w->fixed.payload_bytes, slot;
 
 	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max ||
-	    !apus_dp_writer_is_clear(w->dp))
+	    !apus_dp_writer_is_clear(w->dp) || cache->pool.free_count == 0)
 		return false;
+	if (!more || w->dp->express.shm) /* datagrams are better packed */
+		apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
+				       source_time);
+	if (apus_dp_writer_leave_in_ring(w->dp, more))
+		return true;
 	slot = apus_dp_cache_acquire(cache);
-	if (slot == APUS_SHM_NO_SLOT)
-		return false;
 	apus_wire_fixed_encode(&w->fixed, sample, apus_dp_cache_payload(cache, slot), bytes);
+	if (!more)
+		apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
 	apus_dp_writer_write_clear(w->dp, slot, bytes, source_time, more, write_time(w, bytes));
+	return true;
+}
+
+/* The same for a loan; its size matters to the network only. */
+static APUS_ALWAYS_INLINE bool try_plain_loan(struct apus_writer *w, const void *sample,
+					      struct apus_wall source_time)
+{
+	uint32_t bytes = w->fixed.payload_bytes, slot = apus_dp_loan_slot(w, sample);
+
+	if (bytes == 0 || slot == APUS_SHM_NO_SLOT ||
+	    (bytes >= LOOK_BYTES && w->dp->destination_count) || !apus_dp_writer_is_clear(w->dp))
+		return false;
+	apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample), source_time);
+	memcpy(apus_dp_cache_payload(&w->dp->cache, slot), w->fixed.header, APUS_WIRE_ENCAP_BYTES);
+	apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
+	apus_dp_writer_write_clear(w->dp, slot, bytes, source_time, false, write_time(w, bytes));
+	w->loan_count--;
 	return true;
 }
 
@@ -387,27 +410,34 @@ int apus_write_related(struct apus_writer *writer, const void *sample, enum apus
 	return write_change(writer, &src, kind, source_time_ns);
 }
 
-int apus_write(struct apus_writer *writer, const void *sample)
+static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sample, bool in_place)
 {
+	uint32_t bytes = w->fixed.payload_bytes;
 	struct apus_wall t;
 
 	if (!sample)
 		return APUS_EINVAL;
-	if (!apus_dp_alive(writer->fork_count))
+	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_writer_turn(writer);
-	t = source_now(writer);
-	if (!try_plain(writer, sample, t, false))
-		return write_or_wait(writer, &(struct source){.sample = sample}, APUS_ALIVE, t);
-	apus_dp_worker_end_turn(writer->worker);
+	/* Of a large loan only the descriptor is left to be written. */
+	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
+	apus_dp_writer_turn(w);
+	t = source_now(w);
+	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
+		return write_or_wait(w, &(struct source){.sample = sample, .in_place = in_place},
+				     APUS_ALIVE, t);
+	apus_dp_worker_end_turn(w->worker);
 	return 0;
+}
+
+int apus_write(struct apus_writer *writer, const void *sample)
+{
+	return write_now(writer, sample, false);
 }
 
 int apus_write_loaned(struct apus_writer *writer, void *sample)
 {
-	struct source src = {.sample = sample, .in_place = true};
-
-	return sample ? write_source(writer, &src, APUS_ALIVE, INT64_MIN) : APUS_EINVAL;
+	return write_now(writer, sample, true);
 }
 
 int apus_dispose(struct apus_writer *writer, const void *sample)

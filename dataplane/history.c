@@ -457,18 +457,6 @@ void apus_dp_history_store_run(struct apus_dp_history *h, struct apus_dp_instanc
 	apus_dp_instances_settle(&h->instances, instance);
 }
 
-uint32_t apus_dp_history_pass(struct apus_dp_history *h, struct apus_dp_instance *instance,
-			      uint32_t slot_ref, struct apus_mono now)
-{
-	uint32_t idx = apus_dp_history_take_entry(h);
-
-	apus_dp_history_tick(h, now);
-	h->entries[idx].record.slot_ref = slot_ref;
-	h->entries[idx].instance_idx = apus_dp_instances_idx(&h->instances, instance);
-	h->counters.stored++;
-	return apus_dp_history_lend(h, instance, idx).entry_idx;
-}
-
 /** Puts the instance's entry without data at the end of the history. */
 static void tell_state(struct apus_dp_history *h, struct apus_dp_instance *i,
 		       const struct apus_dp_record *record)

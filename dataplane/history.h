@@ -19,6 +19,8 @@
 #ifndef APUS_DATAPLANE_HISTORY_H
 #define APUS_DATAPLANE_HISTORY_H
 
+#include <apus/participant.h>
+
 #include "dataplane/instance.h"
 #include "dataplane/marks.h"
 
@@ -206,11 +208,6 @@ uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instanc
 void apus_dp_history_store_run(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			       const struct apus_dp_record *common,
 			       const struct apus_dp_run_item *items, uint32_t count);
-/** Stores a sample of a living instance and takes it in one step: the entry, which is returned, is
- *  lent and has never been in a list. Of its record only the slot is kept. There must be room for a
- *  loan. */
-uint32_t apus_dp_history_pass(struct apus_dp_history *h, struct apus_dp_instance *instance,
-			      uint32_t slot_ref, struct apus_mono now);
 /** The instance is disposed of. with_entry: add an entry without data (false if the dispose came with
  *  data that was stored). Returns true if the state changed. record->slot_ref must be APUS_DP_NONE. */
 bool apus_dp_history_dispose(struct apus_dp_history *h, struct apus_dp_instance *instance,
@@ -226,6 +223,22 @@ uint32_t apus_dp_history_writer_gone(struct apus_dp_history *h,
 
 /* ---- reading ------------------------------------------------------------------------------- */
 
+/** Samples of the instance are lent; there must be room for so many loans. */
+static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp_instance *i,
+				       uint32_t count)
+{
+	h->loan_count += count;
+	i->pins += count;
+}
+/** One has been returned. */
+static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_dp_instance *i)
+{
+	h->loan_count--;
+	i->pins--;
+	/* One that is being written stays where it is, lent or not. */
+	if (i->writer_count == 0 || i->state != APUS_STATE_ALIVE)
+		apus_dp_instances_settle(&h->instances, i);
+}
 /** Lends an entry of instance `i`; its ranks are left zero. */
 static inline struct apus_dp_loan
 apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t entry_idx)
@@ -233,8 +246,7 @@ apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_instance *i, uint
 	struct apus_dp_sample *e = &h->entries[entry_idx];
 
 	e->loans++;
-	h->loan_count++;
-	i->pins++;
+	apus_dp_history_pin(h, i, 1);
 	return (struct apus_dp_loan){
 		.entry_idx = entry_idx,
 		.entry = e,

@@ -214,13 +214,9 @@ int apus_dp_history_return(struct apus_dp_history *h, uint32_t entry_idx)
 	e = &h->entries[entry_idx];
 	i = apus_dp_history_instance(h, e);
 	e->loans--;
-	h->loan_count--;
-	i->pins--;
 	if (e->loans == 0 && !e->in_history)
 		apus_dp_history_free_entry(h, e);
-	/* One that is being written stays where it is, lent or not. */
-	if (i->writer_count == 0 || i->state != APUS_STATE_ALIVE)
-		apus_dp_instances_settle(&h->instances, i);
+	apus_dp_history_unpin(h, i);
 	return 0;
 }
 

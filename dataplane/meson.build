@@ -45,6 +45,7 @@ dataplane_sources = [
   'reader_hold.c',
   'reader_in.c',
   'reader_lent.c',
+  'reader_express.c',
   'reader_shm.c',
   'reader_status.c',
   'sets.c',

@@ -98,6 +98,22 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_frag_out *frag);
 
+/** Sends a datagram that the caller has built at the start of the arena. Nothing else is open or
+ *  waits, and there is no `may_send`. */
+static inline void apus_dp_out_send_arena(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					  uint32_t bytes)
+{
+	struct apus_dp_tx *tx = out->tx;
+
+	tx->to = *to;
+	tx->interface_idx = out->interface_idx;
+	tx->iov_count = 1;
+	tx->iov[0] = (struct iovec){out->arena, bytes};
+	(void)apus_dp_queue_tx(out->queue, tx, 1); /* refused is lost, as in a flush */
+	apus_counter_add(&out->datagrams, 1);
+	apus_counter_add(&out->bytes, bytes);
+}
+
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx);
 

@@ -65,8 +65,11 @@ static uint32_t hold_payload(void *context, const struct apus_dp_arrival *arriva
 	struct apus_dp_reader *r = context;
 	uint32_t slot;
 
-	if (r->lending.shm)
-		return apus_dp_lent_hold(r, arrival->payload, (uint32_t)arrival->payload_bytes);
+	if (r->lending.shm) {
+		r->lending.taken = true;
+		return apus_dp_lent_hold(r, r->lending.shm, r->lending.slot, arrival->payload,
+					 (uint32_t)arrival->payload_bytes);
+	}
 	slot = apus_dp_reader_slot_of(r, arrival->payload);
 	if (slot == NONE)
 		return apus_dp_reader_store(r, arrival->payload, arrival->payload_bytes);
@@ -221,6 +224,8 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 
 void apus_dp_reader_fini(struct apus_dp_reader *reader)
 {
+	for (uint32_t i = 0; reader->inbox.history.loan_count && i < reader->config.lent_max; i++)
+		(void)apus_dp_lent_pass_back(reader, APUS_DP_LENT_REF + i);
 	if (reader->inbox_ready)
 		apus_dp_inbox_fini(&reader->inbox);
 	apus_shm_pool_fini(&reader->pool);

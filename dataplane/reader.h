@@ -103,6 +103,7 @@ struct apus_dp_reader_counters {
 	struct apus_counter other_route; /* of a writer that is served on another route */
 	struct apus_counter shm_broken;  /* rings given up: their writer wrote nonsense */
 	struct apus_counter lent;        /* samples kept in their writer's slot */
+	struct apus_counter express;     /* samples lent without entering the history */
 	struct apus_counter filter_info; /* samples that came with the verdict of the filter */
 	struct apus_counter matches_refused;
 	struct apus_counter delivered; /* samples made available */
@@ -162,7 +163,8 @@ struct apus_dp_lent {
 	struct apus_dp_shm_in *shm; /* whose slot it is; NULL: our own pool's */
 	uint32_t slot;
 	uint32_t payload_bytes;
-	uint32_t shown; /* loans of the application */
+	uint32_t shown : 31;     /* loans of the application */
+	uint32_t has_passed : 1; /* the history by: that loan is all that holds it */
 	/* Free: the next free one, as the difference (exclusive or) to the place behind: zero memory is a stack of
 	 * all. */
 	uint32_t next;
@@ -241,6 +243,10 @@ struct apus_dp_reader {
 		uint32_t slot;
 		bool taken; /* it stays, or has stayed */
 	} lending;
+	struct {                                    /* reader_express.h */
+		struct apus_dp_reader_state *match; /* NULL: the lane is closed */
+		bool is_taking; /* the application has taken since the last poll */
+	} express;
 	struct apus_dp_assembly *assemblies; /* assembly_max */
 	uint64_t *assembly_bits;
 	uint32_t assembly_fragments;             /* most fragments of one sample */
@@ -375,10 +381,8 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader);
 bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now);
 /** Admits what lies in the rings of the reader's matches through shared memory, a burst of each, as
- *  a poll of its worker would. A look at each ring if there is nothing. sample_out, unless NULL:
- *  the history is empty and the caller takes whatever comes; a sample that comes alone may then be
- *  lent there at once, and true is returned. */
-bool apus_dp_reader_fetch(struct apus_dp_reader *reader, struct apus_sample *sample_out);
+ *  a poll of its worker would. A look at each ring if there is nothing. */
+void apus_dp_reader_fetch(struct apus_dp_reader *reader);
 /** Asks again for samples that were refused, after room was made. more: whoever made it comes back for samples that are
  *  there; then rings wait until there is room for several. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now);

@@ -249,6 +249,7 @@ uint32_t apus_dp_reader_take_oldest(struct apus_dp_reader *reader, struct apus_m
 
 		show(reader, &loan, &samples_out[i]);
 	}
+	reader->express.is_taking = true;
 	end_access(reader, true, count, limit, now);
 	return count;
 }

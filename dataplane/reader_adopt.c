@@ -259,6 +259,7 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
+	reader->express.match = NULL;
 	apus_dp_reader_count_skipped(reader); /* by the filter of then */
 	filter_changed = adopt_filter(reader, snap);
 	reader->match_count = merge(reader, snap, now);
@@ -291,5 +292,6 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 	for (uint32_t i = 0; i < reader->match_count; i++)
 		end_state(reader, reader->order[i], now);
 	reader->match_count = 0;
+	reader->express.match = NULL;
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }

@@ -295,6 +295,7 @@ enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_reader *r = s->reader;
 	enum apus_dp_admit_result result;
 
+	r->express.match = NULL;
 	if (in->payload_bytes > r->config.payload_bytes_max) {
 		apus_counter_add(&r->counters.too_large, 1);
 		s->damaged = true;

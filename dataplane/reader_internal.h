@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the files of the reader share: reader.c (life), reader_in.c (arrival and admission), reader_hold.c
- * (order), reader_frag.c (reassembly), reader_ack.c (requests), reader_adopt.c, reader_access.c. Nothing
- * else includes this.
+ * (order), reader_frag.c (reassembly), reader_ack.c (requests), reader_adopt.c, reader_access.c,
+ * reader_express.[ch]. Nothing else includes this.
  */
 #ifndef APUS_DATAPLANE_READER_INTERNAL_H
 #define APUS_DATAPLANE_READER_INTERNAL_H
@@ -106,11 +106,16 @@ bool apus_dp_lent_fits(const struct apus_dp_reader_state *s, const uint8_t *payl
  *  taking them. Copied, it would cost who is behind as much again, who would stay behind. */
 bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
 			   struct apus_mono now);
-/** Keeps the sample being admitted where it is; returns the reference. */
-uint32_t apus_dp_lent_hold(struct apus_dp_reader *r, const uint8_t *payload,
-			   uint32_t payload_bytes);
+/** Keeps a sample in its writer's slot; returns the reference. */
+uint32_t apus_dp_lent_hold(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
+			   const uint8_t *payload, uint32_t payload_bytes);
 /** The history lets go of it: its writer has the slot again. */
 void apus_dp_lent_release(struct apus_dp_reader *r, uint32_t slot_ref);
+/** The same two for a sample that passes the history by (reader_express.h), and is lent as long as
+ *  it is held. False: the reference, which may be anything, is not of one. */
+uint32_t apus_dp_lent_pass(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
+			   const uint8_t *payload, uint32_t payload_bytes);
+bool apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref);
 /** The application has been lent it, or has returned it; other references are allowed. */
 void apus_dp_lent_show(struct apus_dp_reader *r, uint32_t slot_ref);
 void apus_dp_lent_unshow(struct apus_dp_reader *r, uint32_t slot_ref);

@@ -34,15 +34,16 @@ int apus_dp_lent_init(struct apus_dp_reader *r)
 }
 
 /* So many of the writer's slots this match holds. */
-static uint32_t lent(const struct apus_dp_reader_state *s)
+static uint32_t lent(const struct apus_dp_shm_in *shm)
 {
 	/* Relaxed: this side's own, under the turn. */
-	return atomic_load_explicit(&s->shm->lent, memory_order_relaxed);
+	return atomic_load_explicit(&shm->lent, memory_order_relaxed);
 }
 
 static bool is_full(const struct apus_dp_reader_state *s)
 {
-	return s->reader->lent_free == s->reader->config.lent_max || lent(s) >= s->shm->lend_max;
+	return s->reader->lent_free == s->reader->config.lent_max ||
+	       lent(s->shm) >= s->shm->lend_max;
 }
 
 bool apus_dp_lent_fits(const struct apus_dp_reader_state *s, const uint8_t *payload,
@@ -62,7 +63,7 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (payload_bytes < BYTES_MIN || lent(s) == 0 || !is_full(s) || s->shm->ended ||
+	if (payload_bytes < BYTES_MIN || lent(s->shm) == 0 || !is_full(s) || s->shm->ended ||
 	    r->inbox.history.first == APUS_DP_NONE)
 		return false;
 	if (r->has_taken) {
@@ -72,19 +73,18 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 	return now.ns - r->taken_at.ns < TAKING_NS;
 }
 
-uint32_t apus_dp_lent_hold(struct apus_dp_reader *r, const uint8_t *payload, uint32_t payload_bytes)
+uint32_t apus_dp_lent_hold(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
+			   const uint8_t *payload, uint32_t payload_bytes)
 {
 	uint32_t idx = r->lent_free;
 	struct apus_dp_lent *l = &r->lents[idx];
 
 	r->lent_free = l->next ^ (idx + 1);
-	*l = (struct apus_dp_lent){.payload = payload,
-				   .shm = r->lending.shm,
-				   .slot = r->lending.slot,
-				   .payload_bytes = payload_bytes};
-	/* Relaxed: control asks only when the match has ended, see detach(). */
-	atomic_fetch_add_explicit(&l->shm->lent, 1, memory_order_relaxed);
-	r->lending.taken = true;
+	*l = (struct apus_dp_lent){
+		.payload = payload, .shm = shm, .slot = slot, .payload_bytes = payload_bytes};
+	/* Relaxed: control asks only when the match has ended, see detach(). Not an atomic
+	 * addition, which would wait for the payload's lines: only the turn's holder writes. */
+	atomic_store_explicit(&shm->lent, lent(shm) + 1, memory_order_relaxed);
 	apus_counter_add(&r->counters.lent, 1);
 	return APUS_DP_LENT_REF + idx;
 }
@@ -97,7 +97,7 @@ static void give_back(struct apus_dp_lent *l)
 	apus_shm_return(shm->page->returned, l->slot);
 	l->shm = NULL;
 	/* Release: pairs with the acquire of control, which unmaps when it reads 0. The last access was before. */
-	atomic_fetch_sub_explicit(&shm->lent, 1, memory_order_release);
+	atomic_store_explicit(&shm->lent, lent(shm) - 1, memory_order_release);
 }
 
 void apus_dp_lent_release(struct apus_dp_reader *r, uint32_t slot_ref)
@@ -112,6 +112,28 @@ void apus_dp_lent_release(struct apus_dp_reader *r, uint32_t slot_ref)
 	l->payload = NULL;
 	l->next = r->lent_free ^ (idx + 1);
 	r->lent_free = idx;
+}
+
+uint32_t apus_dp_lent_pass(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
+			   const uint8_t *payload, uint32_t payload_bytes)
+{
+	uint32_t slot_ref = apus_dp_lent_hold(r, shm, slot, payload, payload_bytes);
+	struct apus_dp_lent *l = &r->lents[slot_ref - APUS_DP_LENT_REF];
+
+	l->shown = l->has_passed = 1;
+	r->has_taken = true;
+	return slot_ref;
+}
+
+bool apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref)
+{
+	uint32_t idx = slot_ref - APUS_DP_LENT_REF;
+
+	if (idx >= r->config.lent_max || !r->lents[idx].has_passed)
+		return false;
+	r->lents[idx].has_passed = false;
+	apus_dp_lent_release(r, slot_ref);
+	return true;
 }
 
 /* The sample moves into our own pool, if there is room, which there is. */

@@ -3,8 +3,9 @@
  * The reader's end of matches through shared memory; see shm_match.h. Everything a descriptor says is bounded
  * before it is used; a writer that writes nonsense loses its own match's samples and nothing else.
  */
-#include "dataplane/reader_internal.h"
+#include "dataplane/reader_express.h"
 #include "dataplane/shm_match.h"
+#include "wire/coder.h"
 
 #include <apus/core.h>
 
@@ -63,6 +64,20 @@ static void understand_end(const struct apus_shm_desc *d, struct apus_dp_incomin
 		in_out->marks.group_coherent_seq = (apus_seq)(d->word[3] + 1 - began);
 }
 
+const uint8_t *apus_dp_shm_in_payload(const struct apus_dp_shm_in *end, uint32_t slot,
+				      uint32_t payload_bytes)
+{
+	const uint8_t *start;
+
+	if (slot >= end->slot_count || payload_bytes > end->payload_bytes_max)
+		return NULL;
+	start = end->slots + (size_t)slot * end->slot_bytes;
+	/* All that is needed of the writer's core is asked for at once. */
+	apus_prefetch(start, apus_dp_shm_warm_bytes(payload_bytes));
+	apus_prefetch_owned(&end->page->returned[slot / 64], 1);
+	return start + APUS_DP_SLOT_PAYLOAD;
+}
+
 /* A sample on its way out of the ring. */
 struct found {
 	struct apus_shm_desc desc;
@@ -102,12 +117,9 @@ static bool understand(const struct apus_dp_reader_state *s, struct found *f)
 		return true;
 	}
 	f->slot = (uint32_t)d->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	if (f->slot >= end->slot_count || payload_bytes > end->payload_bytes_max)
+	f->in.payload = apus_dp_shm_in_payload(end, f->slot, payload_bytes);
+	if (!f->in.payload)
 		return false;
-	f->in.payload = end->slots + (size_t)f->slot * end->slot_bytes + APUS_DP_SLOT_PAYLOAD;
-	/* All that is needed of the writer's core is asked for at once. */
-	apus_prefetch(f->in.payload - APUS_DP_SLOT_PAYLOAD, apus_dp_shm_warm_bytes(payload_bytes));
-	apus_prefetch_owned(&end->page->returned[f->slot / 64], 1);
 	if (flags & APUS_DP_SHM_MARKED)
 		read_marks(end, f->slot, &f->in.marks);
 	return true;
@@ -287,7 +299,8 @@ static APUS_ALWAYS_INLINE bool take_small(struct apus_dp_reader_state *s,
 	    (apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last)
 		return false;
 	slot = apus_shm_pool_acquire(&r->pool);
-	apus_shm_ring_payload(&end->ring, apus_dp_reader_slot(r, slot), bytes);
+	apus_wire_copy_short(apus_dp_reader_slot(r, slot),
+			     apus_shm_ring_content(apus_shm_ring_cell(&end->ring, 0)), bytes);
 	r->slot_payload_bytes[slot] = bytes;
 	*item_out = (struct apus_dp_run_item){
 		.seq = (apus_seq)d.word[0], .source_time = {(int64_t)d.word[3]}, .slot_ref = slot};
@@ -366,14 +379,14 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 		note_assertions(s, apus_shm_load(&s->shm->page->assertions, relaxed), now);
 		return 0;
 	}
+	s->shm->dated = 0;
 	n = take_run(s, now);
 	while (n < BURST && (s->reliable ? take_reliable(s, now) : take_best_effort(s, now)))
 		apus_shm_ring_read_ahead(&s->shm->ring, (uint32_t)++n);
-	if (n) {
+	if (n)
 		s->reader->worker->shm_busy = true;
-		if (s->reliable)
-			apus_shm_ring_give(&s->shm->ring);
-	}
+	if (s->reliable)
+		apus_shm_ring_give(&s->shm->ring);
 	/* Relaxed: a flag that control finds sooner or later. */
 	if (s->shm->ring.broken &&
 	    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
@@ -415,68 +428,10 @@ static APUS_NOINLINE int fetch_once(struct apus_dp_reader *reader)
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a sample sooner. */
 #define LOOKS 8
 
-/* The reader's only match, if its next sample may pass the history by: nobody else is to hear of
- * it. */
-static struct apus_dp_reader_state *passing(struct apus_dp_reader *r)
+void apus_dp_reader_fetch(struct apus_dp_reader *reader)
 {
-	struct apus_dp_reader_state *s = &r->states[r->order[0]];
-
-	if (r->match_count != 1 || !s->reliable || s->shm_stalled || s->refused ||
-	    r->watched.mask || r->config.subscriber)
-		return NULL;
-	return apus_dp_admit_may_pass(&r->inbox, s->slot) ? s : NULL;
-}
-
-/* Admits and lends the sample at the head of the ring, if it is small and alone: others might
- * displace it. */
-static bool pass(struct apus_dp_reader_state *s, struct apus_sample *out)
-{
-	struct apus_dp_reader *r = s->reader;
-	const struct apus_dp_instance *instance = r->inbox.history.instances.items;
-	struct apus_dp_sample entry; /* as the history would have kept it */
-	struct apus_dp_loan loan = {.entry = &entry, .instance_state = APUS_STATE_ALIVE};
-	struct apus_dp_run_item item;
-	struct apus_mono now;
-
-	if (apus_shm_ring_exceeds(&s->shm->ring, 1) || !take_small(s, &item))
-		return false;
-	now = apus_quick_mono(&r->worker->clock);
-	loan.entry_idx = apus_dp_admit_pass(&r->inbox, s->slot, item.slot_ref, now);
-	entry = (struct apus_dp_sample){
-		.record = {.writer = s->guid,
-			   .seq = item.seq,
-			   .source_time = item.source_time,
-			   .reception_time = now,
-			   .filter_generation = r->inbox.filter_generation},
-		.disposed_generation_count = instance->disposed_generation_count,
-		.no_writers_generation_count = instance->no_writers_generation_count,
-		.valid_data = true,
-	};
-	apus_dp_reader_describe(&loan, out);
-	out->payload = apus_dp_reader_payload(r, item.slot_ref, &out->payload_bytes);
-	apus_dp_reader_count_stored(r, 1);
-	r->news++;
-	r->worker->shm_busy = true;
-	apus_shm_ring_give(&s->shm->ring);
-	return true;
-}
-
-bool apus_dp_reader_fetch(struct apus_dp_reader *reader, struct apus_sample *sample_out)
-{
-	/* Found out before the sample is there. */
-	struct apus_dp_reader_state *s = sample_out ? passing(reader) : NULL;
-	uint32_t looks = 0;
-
-	if (s) {
-		while (!apus_shm_ring_is_ready(&s->shm->ring))
-			if (++looks == LOOKS)
-				return false;
-		if (pass(s, sample_out))
-			return true;
-	}
-	while (looks < LOOKS && fetch_once(reader) == 0)
+	for (uint32_t looks = 0; looks < LOOKS && fetch_once(reader) == 0;)
 		looks += 1 + reader->match_count / 2;
-	return false;
 }
 
 void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
@@ -489,12 +444,26 @@ void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
 		apus_dp_worker_wake(state->reader->worker);
 }
 
+/* An application that keeps taking gets samples cheaper from the ring than through the history, so
+ * a poll leaves them there; the first poll that follows no take admits them. */
+static bool is_left_to_takes(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	if (!r->express.is_taking)
+		return false;
+	r->express.is_taking = false;
+	return r->express.match && apus_dp_reader_may_queue(s) && !r->watched.mask &&
+	       !r->event_wanted;
+}
+
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	int n = 0;
 
 	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next)
-		n += apus_dp_shm_drain(s, now);
+		n += is_left_to_takes(s) ? apus_shm_ring_is_ready(&s->shm->ring)
+					 : apus_dp_shm_drain(s, now);
 	return n;
 }
 

@@ -136,6 +136,7 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 
 	apus_dp_reader_expire(reader,
 			      now); /* lapses take effect at their instants, under the old rules */
+	reader->express.match = NULL;
 	inbox->options.separation_ns = timing->separation_ns;
 	inbox->options.lifespan_ns = timing->lifespan_ns;
 	if (o->purge_no_writers_ns != timing->purge_no_writers_ns ||

@@ -64,6 +64,20 @@ struct apus_dp_shm_broadcast;
  *  word 3. */
 #define APUS_DP_SHM_SWITCH 0x04u
 
+/** In a descriptor that has no slot. */
+#define APUS_DP_SHM_NO_SLOT (APUS_DP_SHM_SLOTS_MAX - 1)
+
+/** The descriptor of a sample. */
+static inline struct apus_shm_desc apus_dp_shm_describe(apus_seq seq, apus_seq before,
+							uint64_t flags, uint32_t slot,
+							uint64_t payload_bytes,
+							struct apus_wall source)
+{
+	return (struct apus_shm_desc){{(uint64_t)seq, (uint64_t)before,
+				       payload_bytes << 32 | flags << 24 | slot,
+				       (uint64_t)source.ns}};
+}
+
 /** What both processes may write: the reader's halves of the rings, its bell, and the slots that
  *  come back. */
 struct apus_dp_shm_page {
@@ -126,9 +140,11 @@ struct apus_dp_shm_in {
 	uint32_t payload_bytes_max; /* that fit into a slot */
 	uint32_t inline_bytes;      /* that fit into a cell of the ring */
 	uint32_t lend_max;          /* slots that may stay with the reader's history */
-	bool ended;                 /* the match has; under the turn */
-	uint64_t assertions, lost;  /* of the page's, those that have been acted on */
-	_Atomic bool failed;        /* as in the writer's end */
+	uint32_t dated;             /* so many cells from the head on were there at `dated_at` */
+	struct apus_mono dated_at;
+	bool ended;                /* the match has; under the turn */
+	uint64_t assertions, lost; /* of the page's, those that have been acted on */
+	_Atomic bool failed;       /* as in the writer's end */
 	/* Slots that stay. Changed under the turn; as long as there are any, control leaves the memory mapped. */
 	_Atomic uint32_t lent;
 };
@@ -169,6 +185,9 @@ void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_
 
 /* ---- reader: reader_shm.c, under the turn ---------------------------------------------------------- */
 
+/** The payload that a descriptor names, which is being fetched; NULL if there is no such. */
+const uint8_t *apus_dp_shm_in_payload(const struct apus_dp_shm_in *end, uint32_t slot,
+				      uint32_t payload_bytes);
 /** Takes samples out of all rings of a worker, a burst of each. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** The set that kept a match from going on is out of the way: it is looked at again. */

@@ -175,6 +175,31 @@ static inline uint32_t apus_dp_window_index(apus_seq seq)
 	return (uint32_t)((uint64_t)seq & (APUS_DP_WINDOW_NUMBERS - 1));
 }
 
+/** True if `next` is new and in order, and delivering it would settle no other number and confirm
+ *  no loss. Then apus_dp_window_step() does what apus_dp_window_done() would. */
+static inline bool apus_dp_window_may_step(const struct apus_dp_window *w)
+{
+	uint32_t i = apus_dp_window_index(w->next), behind = apus_dp_window_index(w->next + 1);
+
+	return w->started && w->next < APUS_DP_SEQ_MAX && !w->far_end && !w->lost_pending &&
+	       !(w->bits->held[i / 64] | w->bits->refused[i / 64] | w->bits->settled[behind / 64]);
+}
+
+static inline void apus_dp_window_step(struct apus_dp_window *w)
+{
+	apus_seq seq = w->next;
+
+	if (!w->reliable || w->delivered_end > seq) {
+		apus_dp_window_done(w, seq);
+		return;
+	}
+	if (w->highest < seq)
+		w->highest = seq;
+	w->start_movable = false;
+	w->since_jump += w->since_jump < APUS_DP_WINDOW_NUMBERS;
+	w->delivered_end = w->next = seq + 1;
+}
+
 /** True if a sample is held (its sample is with the caller, to be given back on unmatch). */
 bool apus_dp_window_is_held(const struct apus_dp_window *w, apus_seq seq);
 

@@ -167,6 +167,11 @@ struct apus_dp_worker {
 	struct apus_dp_heard heard;
 	int rx_burst; /* datagrams taken at once next time, after how large the latest were; 0: not known */
 
+	/* A take has received for other readers: who visits those when a poll finds work must
+	 * hear. */
+	bool has_untold_work;
+	bool has_spent; /* a take has left giving this one back to who receives next */
+	struct apus_dp_rx spent;
 	struct apus_dp_expected expected;
 
 	/* Endpoints sorted by entity id, under the turn. */
@@ -352,6 +357,24 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 struct apus_dp_reader *apus_dp_worker_reader(struct apus_dp_worker *worker, struct apus_eid eid);
 struct apus_dp_writer *apus_dp_worker_writer(struct apus_dp_worker *worker, struct apus_eid eid);
 
+/** Most datagrams taken from the queue at once. */
+#define APUS_DP_RX_BURST 64
+
+/** Takes datagrams from the queue and returns how many; under the turn. */
+static inline int apus_dp_worker_take_burst(struct apus_dp_worker *w, struct apus_mono now,
+					    struct apus_dp_rx rx_out[APUS_DP_RX_BURST])
+{
+	if (w->has_spent)
+		apus_dp_queue_release(w->config.queue, &w->spent, 1);
+	w->has_spent = false;
+	w->config.queue->now = now;
+	return apus_dp_queue_rx(w->config.queue, w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST,
+				rx_out);
+}
+
+/** Interprets them, and gives them back. */
+void apus_dp_worker_interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, int n,
+			      struct apus_mono now);
 /** Interprets one datagram as if it had been received; under the turn. For tests and fuzzers, too. */
 void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
 			     const struct apus_dp_addr *from, struct apus_mono now);

@@ -10,7 +10,6 @@
 #include "dataplane/worker.h"
 #include "dataplane/writer.h"
 
-#define RX_BURST       64
 #define RX_BURST_SHORT 3
 /* About so many bytes are taken from the queue at once: what the first level of a core's own cache and a part of
  * the second hold, with the slots they are copied into. More would be read from further away. */
@@ -400,28 +399,14 @@ static void interpret_placed(struct apus_dp_worker *w, const struct apus_dp_rx *
 	judge_guess(e, e->right);
 }
 
-static int take_burst(struct apus_dp_worker *w, struct apus_mono now, struct apus_dp_rx *rx)
-{
-	w->config.queue->now = now;
-	return apus_dp_queue_rx(w->config.queue, w->rx_burst ? w->rx_burst : RX_BURST, rx);
-}
-
-static int receive(struct apus_dp_worker *w, struct apus_mono now)
+void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
+			      struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_expected *e = &w->expected;
-	struct apus_dp_guess guess;
-	struct apus_dp_rx rx[RX_BURST];
-	uint32_t largest = RX_BURST_BYTES / RX_BURST;
-	int n;
+	struct apus_dp_guess guess = e->next;
+	uint32_t largest = RX_BURST_BYTES / APUS_DP_RX_BURST;
 
-	expect(w);
-	n = take_burst(w, now, rx);
-	if (n == 0 && w->config.looks_twice && w->event_fd < 0)
-		n = take_burst(w, now, rx);
-	if (n == 0)
-		return 0;
-	guess = e->next;
 	e->next.reader = NULL;
 	e->pausing -= e->pausing > 0;
 	for (int i = 0; i < n; i++) {
@@ -442,6 +427,19 @@ static int receive(struct apus_dp_worker *w, struct apus_mono now)
 		w->rx_burst = 1;
 	if (w->config.short_bursts && w->rx_burst > RX_BURST_SHORT)
 		w->rx_burst = RX_BURST_SHORT;
+}
+
+static int receive(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_rx rx[APUS_DP_RX_BURST];
+	int n;
+
+	expect(w);
+	n = apus_dp_worker_take_burst(w, now, rx);
+	if (n == 0 && w->config.looks_twice && w->event_fd < 0)
+		n = apus_dp_worker_take_burst(w, now, rx);
+	if (n != 0)
+		apus_dp_worker_interpret(w, rx, n, now);
 	return n;
 }
 

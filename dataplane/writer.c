@@ -6,6 +6,7 @@
  */
 #include "base/fresh.h"
 #include "dataplane/reader.h"
+#include "dataplane/writer_express.h"
 #include "dataplane/writer_internal.h"
 
 #include <apus/participant.h>
@@ -197,6 +198,8 @@ static void serve(struct apus_dp_writer *w, struct apus_mono now, bool leave)
 	apus_dp_writer_settle(w); /* best-effort and unmatched writers forget at once */
 	if (w->min_acked < w->sent)
 		apus_dp_writer_lagging(w, now);
+	if (w->destination_count == 1 && !w->local_count)
+		apus_dp_writer_permit_send(w);
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
@@ -214,11 +217,14 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 {
 	if (writer->config.batch_bytes == 0)
 		apus_dp_writer_release(writer, now);
+	if (writer->express.seq && writer->express.shm)
+		apus_dp_shm_out_publish(writer->express.shm);
 }
 
 void apus_dp_writer_suspend(struct apus_dp_writer *writer)
 {
 	writer->suspended++;
+	writer->express.seq = 0;
 }
 
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
@@ -278,6 +284,8 @@ static int try_reserve(struct apus_dp_writer *w, const struct apus_dp_write *cha
 		return APUS_ELIMIT;
 	if (is_new && change->key_hash)
 		memcpy(w->cache.instances[*idx_out].key_hash, change->key_hash, 16);
+	if (apus_dp_writer_is_ahead(w))
+		return APUS_EAGAIN;
 	return apus_dp_cache_room(&w->cache, *idx_out) == APUS_DP_ROOM ? 0 : APUS_EAGAIN;
 }
 
@@ -348,6 +356,20 @@ static void set_marks(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_ma
 		apus_dp_writer_mark_slot(w, slot);
 }
 
+/* Sends a sample that is being added ahead where it can: the books are kept while it travels. */
+static APUS_ALWAYS_INLINE void lead(struct apus_dp_writer *w, uint32_t slot)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+
+	if (w->shm_count)
+		apus_dp_writer_lead_shm(w, slot);
+	else if (w->express.seq == e->seq && apus_dp_writer_is_plain(w, e))
+		apus_dp_writer_express(w,
+				       apus_wire_parts_of(apus_dp_cache_payload(&w->cache, slot),
+							  e->payload_bytes),
+				       e->source);
+}
+
 /* Adds a change for which there is room, and sends or holds it. */
 static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 				      uint32_t instance_idx, const struct apus_dp_write *change,
@@ -370,9 +392,8 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 	};
 	if (APUS_UNLIKELY(w->config.publisher || apus_dp_marks_any(&change->marks)))
 		set_marks(w, slot, change->marks);
-	/* The books are kept while the sample travels to other cores. */
-	if (w->shm_count && alone && w->config.batch_bytes == 0)
-		apus_dp_writer_lead_shm(w, slot);
+	if (alone && w->config.batch_bytes == 0 && w->express.gone != e->seq)
+		lead(w, slot);
 	if (APUS_UNLIKELY(apus_dp_is_finite(w->config.lifespan_ns)))
 		e->expires_at = apus_dp_writer_expiry(w, change->source, now);
 	w->written_bytes += change->payload_bytes + apus_dp_writer_overhead(w, alone);
@@ -387,6 +408,7 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 		apus_dp_writer_wrote(w, instance_idx, change->kind, now);
 	if (displaced)
 		apus_counter_add(&w->counters.displaced, displaced);
+	apus_counter_add(&w->counters.express, w->express.gone == w->last);
 	hold(w, change->payload_bytes, change->more, now);
 }
 

@@ -96,6 +96,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
 	struct apus_counter shm_broadcast; /* samples put once for several readers there */
+	struct apus_counter express;       /* samples that left before they were booked */
 	struct apus_counter shm_broken;    /* rings given up: their reader wrote nonsense */
 	struct apus_counter demotions;     /* readers demoted */
 	struct apus_counter returns;       /* demoted readers that were heard again */
@@ -266,6 +267,16 @@ struct apus_dp_marker {
 	struct apus_dp_marks marks;
 };
 
+/** A permit for the express lane; see writer_express.h. */
+struct apus_dp_writer_express {
+	apus_seq seq;                /* the number it is for; 0: none */
+	apus_seq gone;               /* the last that went ahead */
+	apus_seq unkept;             /* the last that is in the ring only, not in the history */
+	struct apus_dp_shm_out *shm; /* NULL: to the only destination */
+	uint32_t bytes_max;          /* of the payload */
+	const void *_Atomic cell;    /* where it will probably go; read without the turn */
+};
+
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
@@ -302,6 +313,7 @@ struct apus_dp_writer {
 	bool refilter;           /* a local reader is not indexed yet: to be derived anew */
 	bool shm_behind;         /* some ring has had no room for all that was served */
 	bool chosen;             /* what is being served goes to chosen destinations only */
+	struct apus_dp_writer_express express;
 	struct apus_dp_writer_filtering filtering;
 	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
 	const uint8_t *inline_list;              /* of the adopted snapshot */
@@ -388,6 +400,19 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer);
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
 
+/** True if a KEEP_ALL history would be full had it kept the samples that are only in a ring
+ *  (writer_express.h): it has one instance, and would hold every number not acknowledged. */
+static inline bool apus_dp_writer_is_ahead(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_limits *limits = &w->cache.limits;
+	apus_seq count = w->last - w->min_acked;
+
+	return APUS_UNLIKELY(count >= limits->max_samples ||
+			     count >= limits->max_samples_per_instance) &&
+	       limits->depth == 0 && w->min_acked < w->express.unkept && !w->demoted_count &&
+	       !w->expires;
+}
+
 /** True if the next sample needs nothing done before it is added: the topic has no key, its one
  *  instance is known, and there is room without sending anything first. */
 static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer)
@@ -396,7 +421,8 @@ static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer)
 
 	return c->limits.key_bytes_max == 0 && c->keys.count && !writer->paces &&
 	       (writer->sent == writer->last || c->limits.depth == 0) &&
-	       apus_dp_cache_room(c, c->keyless_idx) == APUS_DP_ROOM;
+	       apus_dp_cache_room(c, c->keyless_idx) == APUS_DP_ROOM &&
+	       !apus_dp_writer_is_ahead(writer);
 }
 /** apus_dp_writer_write() of a sample with data and without marks, where that is so. */
 void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot,
@@ -423,7 +449,8 @@ static inline bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer
 					     uint32_t payload_bytes)
 {
 	return writer->local_count || writer->filtered_count || writer->has_status ||
-	       payload_bytes > writer->worker->config.fragment_bytes ||
+	       (payload_bytes > writer->worker->config.fragment_bytes &&
+		writer->destination_count) ||
 	       (writer->config.batch_bytes && writer->sent == writer->last) ||
 	       (writer->config.reliable && writer->match_count &&
 		(writer->hb_period_ns != APUS_DP_HB_FIRST_NS ||

@@ -279,6 +279,7 @@ static void derive_destinations(struct apus_dp_writer *w)
 
 void apus_dp_writer_derive(struct apus_dp_writer *w)
 {
+	w->express.seq = 0;
 	apus_dp_writer_owing_sync(w);
 	apus_dp_writer_keep_covered(w);
 	apus_dp_writer_derive_indexed(w);

@@ -6,6 +6,8 @@
 #ifndef APUS_DATAPLANE_WRITER_INTERNAL_H
 #define APUS_DATAPLANE_WRITER_INTERNAL_H
 
+#include <apus/participant.h>
+
 #include "dataplane/worker.h"
 #include "dataplane/writer.h"
 
@@ -54,6 +56,16 @@ static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknac
 static inline bool apus_dp_writer_is_large(const struct apus_dp_writer *w, uint32_t slot)
 {
 	return w->cache.entries[slot].payload_bytes > w->worker->config.fragment_bytes;
+}
+
+/** A sample whose DATA is as short as it can be. */
+static inline bool apus_dp_writer_is_plain(const struct apus_dp_writer *w,
+					   const struct apus_dp_entry *e)
+{
+	return e->kind == APUS_ALIVE && !e->key_only && !e->judged &&
+	       e->payload_bytes <= w->worker->out.copy_bytes &&
+	       e->payload_bytes <= w->worker->config.fragment_bytes && e->payload_bytes >= 4 &&
+	       !e->marked;
 }
 
 /** The oldest sample that was served and lies behind a cursor, or APUS_SHM_NO_SLOT. */

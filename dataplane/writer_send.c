@@ -3,7 +3,9 @@
  * A writer's submessages and whom they go to: samples to destinations with the verdicts of the filters,
  * HEARTBEATs behind them, GAPs for what is left out; see writer.h.
  */
+#include "dataplane/writer_express.h"
 #include "dataplane/writer_internal.h"
+#include "wire/lone.h"
 
 #include <apus/participant.h>
 
@@ -150,16 +152,17 @@ static apus_seq ask_every(const struct apus_dp_writer *w)
 }
 
 /* Data messages ask for an answer (a HEARTBEAT without the final flag) when a reader has never been
- * heard, every so many samples, and when a KEEP_ALL history is half full. from: the first of them. */
+ * heard, every so many samples, and when a KEEP_ALL history is half full. from, to: their
+ * numbers. */
 static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			 apus_seq from)
+			 apus_seq from, apus_seq to)
 {
 	const struct apus_dp_writer_state *s = &w->states[d->first_state];
 
 	/* Who is sent to now and then may not be again for long. */
-	return s->heard.ns == 0 || passes(from, w->sent, ask_every(w)) ||
+	return s->heard.ns == 0 || passes(from, to, ask_every(w)) ||
 	       (w->config.cache.depth == 0 && w->cache.count * 2 >= w->config.cache.max_samples &&
-		(d->filtered || passes(from, w->sent, 4)));
+		(d->filtered || passes(from, to, 4)));
 }
 
 void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *to,
@@ -240,15 +243,6 @@ static bool sends_runs(const struct apus_dp_writer *w, uint32_t destination)
 	       !w->config.directed && !d->inline_qos && !d->filtered;
 }
 
-/* A sample whose DATA is as short as it can be. */
-static bool is_plain(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
-{
-	return e->kind == APUS_ALIVE && !e->key_only && !e->judged &&
-	       e->payload_bytes <= w->worker->out.copy_bytes &&
-	       e->payload_bytes <= w->worker->config.fragment_bytes && e->payload_bytes >= 4 &&
-	       !e->marked;
-}
-
 /* Sends the plain samples at the beginning, as far as the window of `s` (or NULL) goes. Returns where the others
  * begin. */
 static uint32_t send_run(struct apus_dp_writer *w, uint32_t first, uint32_t destination,
@@ -266,12 +260,13 @@ static uint32_t send_run(struct apus_dp_writer *w, uint32_t first, uint32_t dest
 	for (slot = first; slot != NONE; n++) {
 		const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-		if (!is_plain(w, e) || e->offset_bytes + e->payload_bytes > end)
+		if (!apus_dp_writer_is_plain(w, e) || e->offset_bytes + e->payload_bytes > end)
 			break;
 		if (slot == first)
 			apus_dp_writer_note(w, e->seq, slot, destination);
-		apus_dp_out_run(&w->worker->out, &run, e->source, e->seq,
-				apus_dp_cache_payload(&w->cache, slot), e->payload_bytes);
+		if (e->seq != w->express.gone)
+			apus_dp_out_run(&w->worker->out, &run, e->source, e->seq,
+					apus_dp_cache_payload(&w->cache, slot), e->payload_bytes);
 		last = e->seq;
 		slot = e->next;
 	}
@@ -310,8 +305,8 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	if (first != NONE && sends_runs(w, i) && !(s && (s->waiting_seq || s->lazy))) {
 		uint32_t rest = send_run(w, first, i, s);
 
-		if (rest == NONE &&
-		    (!d->reliable || (run_speaks_for_itself(w, d) && !wants_answer(w, d, from))))
+		if (rest == NONE && (!d->reliable || (run_speaks_for_itself(w, d) &&
+						      !wants_answer(w, d, from, w->sent))))
 			return;
 		f.heartbeat = rest != first;
 		first = rest;
@@ -342,7 +337,44 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	apus_dp_writer_cover_behind(w, i, last);
 	apus_dp_writer_put_heartbeat(
 		w, apus_dp_out_at(&w->worker->out, &d->addr, dest, APUS_DP_HEARTBEAT_BYTES), d->eid,
-		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from));
+		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
+}
+
+void apus_dp_writer_permit_send(struct apus_dp_writer *w)
+{
+	const struct apus_dp_destination *d = w->destinations;
+	const struct apus_dp_writer_state *s = apus_dp_writer_windowed(w, 0);
+	uint32_t bytes_max = w->worker->config.fragment_bytes;
+
+	if (w->shm_count || w->paces || w->worker->out.may_send || !d->one_participant ||
+	    !sends_runs(w, 0))
+		return;
+	if (d->reliable &&
+	    (!run_speaks_for_itself(w, d) || wants_answer(w, d, w->sent + 1, w->sent + 1)))
+		return;
+	if (bytes_max > APUS_DP_OUT_COPY_BYTES)
+		bytes_max = APUS_DP_OUT_COPY_BYTES;
+	if (s && (s->waiting_seq || s->lazy || w->cache.tail == NONE ||
+		  w->written_bytes + bytes_max > apus_dp_writer_window_end(w, s, w->cache.tail)))
+		return;
+	apus_dp_writer_permit(w, NULL, bytes_max);
+}
+
+void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				 struct apus_wall source)
+{
+	const struct apus_dp_destination *d = w->destinations;
+	struct apus_dp_out *out = &w->worker->out;
+	struct apus_wire_time time = apus_wire_time_from_wall(source);
+	const struct apus_wire_lone_ends ends = {
+		.source = &out->own, .dest = &d->prefix, .writer = w->eid, .reader = d->eid};
+
+	if (out->open || out->count || payload.bytes % 4 || time.seconds == UINT32_MAX)
+		return;
+	w->express.gone = w->express.seq;
+	apus_wire_lone_build(out->arena, &ends, time, w->express.seq, payload.bytes);
+	apus_wire_join(out->arena + APUS_WIRE_LONE_HEAD_BYTES, payload);
+	apus_dp_out_send_arena(out, &d->addr, APUS_WIRE_LONE_HEAD_BYTES + payload.bytes);
 }
 
 /* Judges what is about to be sent, and chooses destinations. False: all of them. */

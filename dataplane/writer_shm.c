@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writer's end of matches through shared memory; see shm_match.h. */
 #include "dataplane/shm_broadcast.h"
+#include "dataplane/writer_express.h"
 #include "dataplane/writer_internal.h"
 
 #include <apus/core.h>
@@ -51,9 +52,6 @@ void apus_dp_shm_out_fini(struct apus_dp_shm_out *end)
 	memset(end, 0, sizeof(*end));
 }
 
-/* In a descriptor that has no slot. */
-#define SLOT_NONE (APUS_DP_SHM_SLOTS_MAX - 1)
-
 _Static_assert(sizeof(struct apus_dp_marks) <= APUS_DP_SLOT_PAYLOAD,
 	       "marks fit in front of a slot");
 
@@ -72,12 +70,8 @@ static struct apus_shm_desc describe(apus_seq before, const struct apus_dp_entry
 			  : e->marked ? APUS_DP_SHM_MARKED
 				      : 0);
 
-	if (is_inline)
-		slot = SLOT_NONE;
-
-	return (struct apus_shm_desc){{(uint64_t)e->seq, (uint64_t)before,
-				       (uint64_t)e->payload_bytes << 32 | flags << 24 | slot,
-				       (uint64_t)e->source.ns}};
+	return apus_dp_shm_describe(e->seq, before, flags, is_inline ? APUS_DP_SHM_NO_SLOT : slot,
+				    e->payload_bytes, e->source);
 }
 
 static void collect(struct apus_dp_shm_out *end)
@@ -277,9 +271,10 @@ static bool push_end(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	uint64_t began = m->marks.group_coherent_seq
 				 ? (uint64_t)(m->marks.group_seq - m->marks.group_coherent_seq) + 1
 				 : 0;
-	struct apus_shm_desc desc = {{(uint64_t)m->seq, (uint64_t)end->before,
-				      began << 32 | (uint64_t)APUS_DP_SHM_END << 24 | SLOT_NONE,
-				      (uint64_t)m->marks.group_seq}};
+	struct apus_shm_desc desc = {
+		{(uint64_t)m->seq, (uint64_t)end->before,
+		 began << 32 | (uint64_t)APUS_DP_SHM_END << 24 | APUS_DP_SHM_NO_SLOT,
+		 (uint64_t)m->marks.group_seq}};
 
 	if (!has_cell(w, end, s->reliable))
 		return end->ring.broken;
@@ -441,6 +436,8 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 			s->acked = s->shm->cursor;
 		pending |= s->acked < w->sent;
 		lends |= s->shm->held.count && s->shm->cursor == w->sent;
+		if (w->match_count == 1 && !behind && !s->predicate)
+			apus_dp_writer_permit(w, s->shm, s->shm->inline_bytes);
 	}
 	/* Telling a reader waits until what was written for it is in the cache; so all are written to first. */
 	for (uint32_t i = 0; i < w->match_count; i++)
@@ -486,7 +483,7 @@ void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_wr
 {
 	struct apus_dp_shm_out *end = s->shm;
 	struct apus_shm_desc desc = {{(uint64_t)end->before, 0,
-				      (uint64_t)APUS_DP_SHM_ASSERTION << 24 | SLOT_NONE,
+				      (uint64_t)APUS_DP_SHM_ASSERTION << 24 | APUS_DP_SHM_NO_SLOT,
 				      ++end->assertions}};
 
 	/* Relaxed: a number; the system call orders it before the reader wakes. */

@@ -291,16 +291,18 @@ static uint32_t burst(struct apus_dpdk_pair *pair, struct rte_mbuf *frames[APUS_
 }
 
 /* Returns as on_frame() does. */
-static bool receive(struct apus_dpdk_pair *pair)
+static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, uint32_t looks_again)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	uint32_t n = burst(pair, frames);
 	bool answers = false;
 
+	for (; n == 0 && looks_again > 0; looks_again--)
+		n = burst(pair, frames);
 	if (n == 0)
 		return false;
 	apus_counter_add(&pair->counters.rx_frames, n);
-	for (uint32_t i = 0; i < n; i++)
+	for (uint32_t i = 1; i < n; i++)
 		rte_prefetch0(rte_pktmbuf_mtod(frames[i], void *));
 	for (uint32_t i = 0; i < n; i++)
 		answers |= on_frame(pair, frames[i]);
@@ -363,6 +365,7 @@ void apus_dpdk_port_take(struct apus_dp_port *port)
 		while (!try_claim(&port->pair[i]))
 			sched_yield();
 		advance(&port->pair[i], apus_mono_now());
+		port->pair[i].ready.queue = NULL;
 	}
 }
 
@@ -383,9 +386,11 @@ bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now)
 	return true;
 }
 
-void apus_dpdk_end_send(struct apus_dpdk_queue *q)
+void apus_dpdk_end_send(struct apus_dpdk_queue *q, const struct apus_dp_tx *lone)
 {
 	apus_dpdk_send_pending(q->home);
+	if (lone)
+		apus_dpdk_make_ready(q, lone);
 	take_returns(q->home); /* only now: nobody waits for it */
 	give_of(q, q->home);
 }
@@ -456,7 +461,7 @@ static int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair, int
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	if (receive(pair) || busy)
+	if (receive(pair, out ? q->q.looks_again : 0) || busy)
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
 	pair->poller = NULL;

@@ -34,7 +34,7 @@ static struct apus_dpdk_queue *of(struct apus_dp_queue *q)
 /* --- receiving ------------------------------------------------------------------------------------ */
 
 /* Another pair comes first each time, so that none can starve the others. */
-static int take_inbox(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
+static APUS_NOINLINE int take_inbox(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
 {
 	uint32_t count = q->port->device.queue_count, idx = q->next_inbox, place;
 	int n = 0;
@@ -53,6 +53,15 @@ static int take_inbox(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out
 		apus_counter_add(&q->q.counters.rx_starved, 1);
 	q->starved = q->free_count == 0;
 	return n;
+}
+
+/* True if take_inbox() would do nothing, where that is quickly told. */
+static inline bool is_inbox_idle(struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	return q->port->device.queue_count == 1 && q->free_count > 0 && !q->starved &&
+	       !apus_dpdk_ring_peek(&q->channel[0].inbox, &place);
 }
 
 /* Lowers the descriptor until exactly timer_due. A periodic timer would run ahead of that after a
@@ -144,10 +153,11 @@ static int queue_rx(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out
 	q->sends = 0;
 	if (q->late_count > 0)
 		give_back_late(q);
-	n = take_inbox(q, max, out);
+	n = is_inbox_idle(q) ? 0 : take_inbox(q, max, out);
 	/* While other pairs keep the inbox full, the home pair is served through the inbox too. */
 	if (n < max || !apus_dpdk_ring_peek(&q->channel[q->home->idx].inbox, &place))
 		n += apus_dpdk_port_poll(q, max - n, out + n);
+	queue->looks_again = 0;
 	if (q->set_fd < 0)
 		return n;
 	/* A1: seq_cst, before the last look at the inbox; pairs with who fills it and then looks here. Even with
@@ -245,6 +255,8 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 
 	if (!apus_dpdk_begin_send(q, rough_now(q)))
 		return 0;
+	if (n == 1 && apus_dpdk_send_ready(q, tx))
+		sent = 1;
 	for (; sent < n; sent++) {
 		if (apus_dpdk_send_gathered(q, &tx[sent]))
 			continue;
@@ -252,7 +264,7 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 			break;
 		apus_dpdk_send_composed(q, &s);
 	}
-	apus_dpdk_end_send(q);
+	apus_dpdk_end_send(q, n == 1 ? tx : NULL);
 	return sent;
 }
 
@@ -479,6 +491,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	while (places < config->rx_buffer_count)
 		places *= 2;
 	q->q.ops = &queue_ops;
+	q->q.is_memory = true;
 	q->q.kind = APUS_DP_QUEUE_DPDK;
 	q->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
 	q->port = port;

@@ -186,6 +186,19 @@ __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
 	return true;
 }
 
+/* The spare has been filled. */
+static void tx_spare(struct apus_dpdk_queue *q, const struct apus_ip_frame *f)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	struct rte_mbuf *m = pair->spare;
+
+	pair->spare = NULL;
+	m->pkt_len = m->data_len = (uint16_t)(f->header_bytes + f->payload_bytes);
+	set_offloads(pair, m, f, AF_INET);
+	tx_frame(pair, m);
+	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
+}
+
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
@@ -200,11 +213,37 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	    !apus_ip_send_again(pair->ip, &to, q->q.unicast_port, tx->iov, pair->now,
 				rte_pktmbuf_mtod(m, uint8_t *), &f))
 		return send_anywhere(q, tx);
-	pair->spare = NULL;
-	m->pkt_len = m->data_len = (uint16_t)(f.header_bytes + f.payload_bytes);
-	set_offloads(pair, m, &f, AF_INET);
-	tx_frame(pair, m);
-	apus_counter_add(&q->q.counters.tx_bytes, f.payload_bytes);
+	tx_spare(q, &f);
+	return true;
+}
+
+void apus_dpdk_make_ready(struct apus_dpdk_queue *q, const struct apus_dp_tx *last)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	struct apus_ip_endpoint to = apus_dpdk_endpoint(&last->to);
+
+	if (!pair->spare || last->iov_count != 1 || last->iov[0].iov_len > SHORT_MAX_BYTES ||
+	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, last->iov[0].iov_len, pair->now,
+			     rte_pktmbuf_mtod(pair->spare, uint8_t *), &pair->ready.frame))
+		return;
+	pair->ready.queue = q;
+	pair->ready.to = last->to;
+}
+
+__attribute__((flatten)) bool apus_dpdk_send_ready(struct apus_dpdk_queue *q,
+						   const struct apus_dp_tx *tx)
+{
+	struct apus_dpdk_pair *pair = q->home;
+	const struct apus_ip_frame *f = &pair->ready.frame;
+
+	if (pair->ready.queue != q || tx->iov_count != 1 ||
+	    tx->iov[0].iov_len != f->payload_bytes || !apus_dp_addr_equal(&tx->to, &pair->ready.to))
+		return false;
+	memcpy(rte_pktmbuf_mtod_offset(pair->spare, void *, f->header_bytes), tx->iov[0].iov_base,
+	       f->payload_bytes);
+	tx_spare(q, f);
+	tx_flush(pair);
+	apus_ip_sent_prepared(pair->ip);
 	return true;
 }
 
@@ -238,6 +277,7 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	const uint8_t *frame;
 	uint32_t bytes;
 
+	pair->ready.queue = NULL;
 	while ((frame = apus_ip_next_control(pair->ip, &bytes))) {
 		struct rte_mbuf *m = own_frame(pair);
 		char *at = m ? rte_pktmbuf_append(m, (uint16_t)bytes) : NULL;

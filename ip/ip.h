@@ -301,6 +301,16 @@ bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 			const struct iovec *payload, struct apus_mono now, uint8_t *bytes_out,
 			struct apus_ip_frame *frame_out);
 
+/**
+ * Writes the headers of such a frame before its payload is known; false also where the engine would
+ * have to sum that. They hold until it ticks, sends, or takes in anything but UDP. Who uses them
+ * calls apus_ip_sent_prepared().
+ */
+bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+		     size_t payload_bytes, struct apus_mono now, uint8_t *header_out,
+		     struct apus_ip_frame *frame_out);
+void apus_ip_sent_prepared(struct apus_ip *ip);
+
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,
 		    uint8_t *bytes_out);

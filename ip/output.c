@@ -377,12 +377,9 @@ bool apus_ip_send_next(struct apus_ip *ip, struct apus_ip_send *send, uint8_t *h
 	return true;
 }
 
-/* Flattened: with family and stage known, most of what it calls folds away. */
-__attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
-						 const struct apus_ip_endpoint *to,
-						 uint16_t from_port, const struct iovec *payload,
-						 struct apus_mono now, uint8_t *bytes_out,
-						 struct apus_ip_frame *frame_out)
+static bool write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+			const struct iovec *payload, struct apus_mono now, uint8_t *bytes_out,
+			struct apus_ip_frame *frame_out)
 {
 	struct apus_ip_neighbour *known = to->family == AF_INET ? same_neighbour(ip, to) : NULL;
 
@@ -401,10 +398,38 @@ __attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
 	memcpy(s.mac, known->mac, 6);
 	set_udp_sum(ip, &s);
 	(void)apus_ip_send_next(ip, &s, bytes_out, frame_out);
+	return true;
+}
+
+/* Flattened, as the next: with family and stage known, most of what it calls folds away. */
+__attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
+						 const struct apus_ip_endpoint *to,
+						 uint16_t from_port, const struct iovec *payload,
+						 struct apus_mono now, uint8_t *bytes_out,
+						 struct apus_ip_frame *frame_out)
+{
+	if (!write_again(ip, to, from_port, payload, now, bytes_out, frame_out))
+		return false;
 	if (payload->iov_len)
 		memcpy(bytes_out + frame_out->header_bytes, payload->iov_base, payload->iov_len);
 	apus_ip_count(ip, APUS_IP_TX_UDP);
 	return true;
+}
+
+__attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to,
+					      uint16_t from_port, size_t payload_bytes,
+					      struct apus_mono now, uint8_t *header_out,
+					      struct apus_ip_frame *frame_out)
+{
+	const struct iovec unread = {header_out, payload_bytes};
+
+	return payload_bytes > 0 && ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE &&
+	       write_again(ip, to, from_port, &unread, now, header_out, frame_out);
+}
+
+void apus_ip_sent_prepared(struct apus_ip *ip)
+{
+	apus_ip_count(ip, APUS_IP_TX_UDP);
 }
 
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

@@ -12,19 +12,16 @@
 
 #define CAPACITY_MAX (UINT32_C(1) << 20)
 
-/* Stamp and descriptor. */
-#define HEAD_WORDS (1 + APUS_SHM_DESC_WORDS)
-
 static uint32_t words_for(uint32_t inline_bytes)
 {
-	uint32_t words = HEAD_WORDS + (inline_bytes + 7) / 8;
+	uint32_t words = APUS_SHM_HEAD_WORDS + (inline_bytes + 7) / 8;
 
 	return (words + APUS_SHM_CELL_ALIGN - 1) / APUS_SHM_CELL_ALIGN * APUS_SHM_CELL_ALIGN;
 }
 
 uint32_t apus_shm_ring_inline_bytes(uint32_t cell_words)
 {
-	return (cell_words - HEAD_WORDS) * 8;
+	return (cell_words - APUS_SHM_HEAD_WORDS) * 8;
 }
 
 size_t apus_shm_ring_bytes(uint32_t capacity, uint32_t inline_bytes)
@@ -87,11 +84,6 @@ static bool refresh_head(struct apus_shm_ring_writer *r)
 	return !r->broken;
 }
 
-static apus_shm_word *writer_cell(const struct apus_shm_ring_writer *r, uint64_t position)
-{
-	return &r->out->cells[apus_shm_ring_cell_at(position, r->capacity, r->cell_words)];
-}
-
 /* Payload into words, the last ones first: a reader that polls the stamp's line then takes it away once. */
 static void put_payload(apus_shm_word *words, const uint8_t *payload, uint32_t bytes)
 {
@@ -113,29 +105,12 @@ static void put_payload(apus_shm_word *words, const uint8_t *payload, uint32_t b
 	}
 }
 
-/* The reader had a cell's lines last, and the exchange in publish() would wait for them: those of
- * the cell so far ahead of the tail are fetched early. In a burst they are needed sooner, and are
- * asked for further ahead. */
-#define AHEAD          1
-#define AHEAD_IN_BURST 8
-
 void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_desc *desc,
 		       const void *payload, uint32_t payload_bytes)
 {
-	apus_shm_word *cell = writer_cell(ring, ring->tail);
-
 	if (payload_bytes)
-		put_payload(cell + HEAD_WORDS, payload, payload_bytes);
-		/* Relaxed: C, as above. */
-#pragma GCC unroll 4
-	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
-		apus_shm_store(&cell[1 + i], desc->word[i], relaxed);
-	/* Release: C, pairs with the acquire in apus_shm_ring_peek() and _look(). */
-	apus_shm_store(&cell[0], ++ring->tail, release);
-	apus_prefetch_owned(writer_cell(ring, ring->tail + AHEAD), HEAD_WORDS * 8 + payload_bytes);
-	if (ring->tail - ring->published > 1)
-		apus_prefetch_owned(writer_cell(ring, ring->tail + AHEAD_IN_BURST),
-				    HEAD_WORDS * 8 + payload_bytes);
+		put_payload(apus_shm_ring_room(ring), payload, payload_bytes);
+	apus_shm_ring_seal(ring, desc, payload_bytes);
 }
 
 bool apus_shm_ring_publish(struct apus_shm_ring_writer *ring)
@@ -176,7 +151,7 @@ enum apus_shm_ring_result apus_shm_ring_push(struct apus_shm_ring_writer *ring,
 /* A full ring: the oldest descriptor back, unless the reader is quicker. */
 static bool take_back(struct apus_shm_ring_writer *r, struct apus_shm_desc *desc_out)
 {
-	const apus_shm_word *cell = writer_cell(r, r->head);
+	const apus_shm_word *cell = apus_shm_ring_own_cell(r, r->head);
 	uint64_t head = r->head++;
 
 	/* Relaxed: no one else writes cells. */
@@ -238,7 +213,7 @@ uint32_t apus_shm_ring_waiting(struct apus_shm_ring_writer *ring)
 uint64_t apus_shm_ring_oldest(const struct apus_shm_ring_writer *ring)
 {
 	/* Relaxed: cells are this side's own. */
-	return apus_shm_load(&writer_cell(ring, ring->head)[1], relaxed);
+	return apus_shm_load(&apus_shm_ring_own_cell(ring, ring->head)[1], relaxed);
 }
 
 /* --- the reader's end ---------------------------------------------------------------------------- */
@@ -251,25 +226,17 @@ bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring)
 	       apus_shm_ring_exceeds(ring, 0);
 }
 
-static void copy_cell(const apus_shm_word *cell, struct apus_shm_desc *desc_out)
-{
-	/* Relaxed: ordered by C before, and by H behind. */
-#pragma GCC unroll 4
-	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
-		desc_out->word[i] = apus_shm_load(&cell[1 + i], relaxed);
-}
-
 void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payload_out,
 			   uint32_t payload_bytes)
 {
-	const apus_shm_word *words = apus_shm_ring_cell(ring, 0) + HEAD_WORDS;
+	const apus_shm_word *words = apus_shm_ring_cell(ring, 0) + APUS_SHM_HEAD_WORDS;
 	uint32_t max = apus_shm_ring_inline_bytes(ring->cell_words);
 	uint8_t *out = payload_out;
 	uint64_t word;
 
 	if (payload_bytes > max)
 		payload_bytes = max;
-	/* Relaxed throughout: as in copy_cell(). */
+	/* Relaxed throughout: as in apus_shm_ring_read(). */
 	for (; payload_bytes >= 8; payload_bytes -= 8, out += 8) {
 		word = apus_shm_load(words++, relaxed);
 		memcpy(out, &word, 8);
@@ -288,33 +255,12 @@ enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 					     struct apus_shm_desc *desc_out)
 {
 	const apus_shm_word *cell = apus_shm_ring_cell(ring, 0);
-	uint64_t stamp;
 
-	if (ring->broken)
-		return APUS_SHM_BROKEN;
-	/* Acquire: C, pairs with the release in apus_shm_ring_put(): the rest of the cell is written. */
-	stamp = apus_shm_load(&cell[0], acquire);
-	if (stamp != ring->head + 1) {
-		/* It is of a lap before; one of a lap to come would have been written too early. */
-		ring->broken = stamp > ring->head;
-		return ring->broken ? APUS_SHM_BROKEN : APUS_SHM_NOTHING;
-	}
-	copy_cell(cell, desc_out);
-	return APUS_SHM_DONE;
-}
-
-void apus_shm_ring_advance(struct apus_shm_ring_reader *ring)
-{
-	ring->head++;
-}
-
-void apus_shm_ring_give(struct apus_shm_ring_reader *ring)
-{
-	if (ring->given == ring->head)
-		return;
-	ring->given = ring->head;
-	/* Release: H, pairs with the acquire in refresh_head(): the cells have been read. */
-	apus_shm_store(&ring->in->head, ring->head, release);
+	if (apus_shm_ring_read(ring, cell, desc_out))
+		return APUS_SHM_DONE;
+	/* Relaxed: only judged. A stamp of a lap to come has been written too early. */
+	ring->broken |= apus_shm_load(cell, relaxed) > ring->head + 1;
+	return ring->broken ? APUS_SHM_BROKEN : APUS_SHM_NOTHING;
 }
 
 enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
@@ -333,12 +279,9 @@ enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
 	}
 	ring->head = head;
 	cell = apus_shm_ring_cell(ring, 0);
-	/* Acquire: C, pairs with the release in apus_shm_ring_put(). Another stamp is of a lap before, or the writer
-	 * has displaced this one and filled the cell again. */
-	if (apus_shm_load(&cell[0], acquire) != head + 1)
-		return APUS_SHM_NOTHING;
-	copy_cell(cell, desc_out);
-	return APUS_SHM_DONE;
+	/* Another stamp is of a lap before, or the writer has displaced this one and filled the
+	 * cell. */
+	return apus_shm_ring_read(ring, cell, desc_out) ? APUS_SHM_DONE : APUS_SHM_NOTHING;
 }
 
 enum apus_shm_ring_result apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *lost_out)

@@ -38,6 +38,8 @@
 #ifndef APUS_SHM_CELL_ALIGN
 #define APUS_SHM_CELL_ALIGN 8
 #endif
+/** Stamp and descriptor. */
+#define APUS_SHM_HEAD_WORDS (1 + APUS_SHM_DESC_WORDS)
 /** Most bytes of a payload in a cell. */
 #define APUS_SHM_INLINE_MAX 472
 
@@ -170,6 +172,51 @@ static inline size_t apus_shm_ring_cell_at(uint64_t position, uint32_t capacity,
 	return (size_t)(position & (capacity - 1)) * cell_words;
 }
 
+/** The writer's cell of a position. */
+static inline apus_shm_word *apus_shm_ring_own_cell(const struct apus_shm_ring_writer *ring,
+						    uint64_t position)
+{
+	return &ring->out->cells[apus_shm_ring_cell_at(position, ring->capacity, ring->cell_words)];
+}
+
+/** True if apus_shm_ring_reserve() succeeds; mostly without the call. */
+static inline bool apus_shm_ring_has_room(struct apus_shm_ring_writer *ring)
+{
+	return APUS_LIKELY(!ring->broken && ring->tail - ring->head < ring->capacity) ||
+	       apus_shm_ring_reserve(ring) == APUS_SHM_DONE;
+}
+
+/** apus_shm_ring_put() in two steps: where the caller writes the payload … */
+static inline void *apus_shm_ring_room(const struct apus_shm_ring_writer *ring)
+{
+	return apus_shm_ring_own_cell(ring, ring->tail) + APUS_SHM_HEAD_WORDS;
+}
+
+/** … and the rest. */
+static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *ring,
+						  const struct apus_shm_desc *desc,
+						  uint32_t payload_bytes)
+{
+	uint64_t stamp = ring->tail + 1;
+	apus_shm_word *cell = apus_shm_ring_own_cell(ring, ring->tail);
+
+	/* Relaxed: C orders them. */
+#pragma GCC unroll 4
+	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
+		apus_shm_store(&cell[1 + i], desc->word[i], relaxed);
+	/* Release: C, pairs with the acquire in apus_shm_ring_read(). */
+	apus_shm_store(&cell[0], stamp, release);
+	ring->tail = stamp;
+	/* The reader had a cell's lines last, and the exchange in publish() would wait for them.
+	 * Not those of the next cell, which it is about to poll. */
+	apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 1),
+			    APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
+	/* In a burst they are needed sooner, and are asked for further ahead. */
+	if (stamp - ring->published > 1)
+		apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 8),
+				    APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
+}
+
 /** The cell so many places behind the reader's head. */
 static inline const apus_shm_word *apus_shm_ring_cell(const struct apus_shm_ring_reader *ring,
 						      uint32_t behind)
@@ -198,6 +245,46 @@ static inline bool apus_shm_ring_is_ready(const struct apus_shm_ring_reader *rin
 	return !ring->broken && apus_shm_ring_exceeds(ring, 0);
 }
 
+/** apus_shm_ring_is_ready(), up to so many times (1 …), of a ring that may be broken. Returns
+ *  how many descriptors wait: 0, 1, or 2 for more. */
+static inline uint32_t apus_shm_ring_await(const struct apus_shm_ring_reader *ring, uint32_t looks)
+{
+	const apus_shm_word *cell = apus_shm_ring_cell(ring, 0),
+			    *next = apus_shm_ring_cell(ring, 1);
+	uint64_t head = ring->head;
+
+	do {
+		__builtin_prefetch(cell + APUS_SHM_CELL_ALIGN);
+		__builtin_prefetch(next);
+		/* Relaxed: a hint, as in apus_shm_ring_exceeds(). */
+		if (apus_shm_load(cell, relaxed) > head)
+			return 1 +
+			       (apus_shm_load(next, relaxed) > head + 1); /* relaxed: likewise */
+	} while (--looks);
+	return 0;
+}
+
+/** Reads the descriptor in the cell at the head. False: it is not there, or the ring is broken. */
+static inline bool apus_shm_ring_read(const struct apus_shm_ring_reader *ring,
+				      const apus_shm_word *cell, struct apus_shm_desc *desc_out)
+{
+	/* Acquire: C, pairs with the release in apus_shm_ring_seal(): the rest is written. */
+	if (ring->broken || apus_shm_load(cell, acquire) != ring->head + 1)
+		return false;
+		/* Relaxed: ordered by C before, and by H behind. */
+#pragma GCC unroll 4
+	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
+		desc_out->word[i] = apus_shm_load(&cell[1 + i], relaxed);
+	return true;
+}
+
+/** The payload in a cell that has been read. To be copied once, never parsed: it is the
+ *  writer's. */
+static inline const void *apus_shm_ring_content(const apus_shm_word *cell)
+{
+	return cell + APUS_SHM_HEAD_WORDS;
+}
+
 /** For a reader that has just taken so many descriptors in a row: it is behind, so more are likely
  *  to wait, and their cells are fetched side by side. Not after the first, or a reader that keeps
  *  up would take the lines its writer needs next. */
@@ -220,9 +307,20 @@ void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payloa
 			   uint32_t payload_bytes);
 
 /** Passes over what peek returned. The writer may use its cell again after apus_shm_ring_give(). */
-void apus_shm_ring_advance(struct apus_shm_ring_reader *ring);
+static inline void apus_shm_ring_advance(struct apus_shm_ring_reader *ring)
+{
+	ring->head++;
+}
+
 /** Lets the writer know how far this side has come: once after any number of apus_shm_ring_advance(). */
-void apus_shm_ring_give(struct apus_shm_ring_reader *ring);
+static inline void apus_shm_ring_give(struct apus_shm_ring_reader *ring)
+{
+	if (ring->given == ring->head)
+		return;
+	ring->given = ring->head;
+	/* Release: H, pairs with the acquire in refresh_head(): the cells have been read. */
+	apus_shm_store(&ring->in->head, ring->head, release);
+}
 
 /**
  * The oldest descriptor of a ring that displaces. It and its payload are this reader's once apus_shm_ring_claim() has

@@ -9,6 +9,7 @@
 
 #include "wire/bytes.h"
 #include "wire/coder.h"
+#include "wire/lone.h"
 #include "wire/record.h"
 
 #define FLAG_LITTLE     0x01u
@@ -21,9 +22,6 @@
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_INVALIDATE 0x02u
 #define FLAG_MULTICAST  0x02u
-
-#define VERSION_MAJOR 2
-#define VERSION_MINOR 3
 
 #define PID_SENTINEL           0x0001u
 #define PID_FILTER_INFO        0x0055u
@@ -108,12 +106,7 @@ int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer, size_t capacit
 	if (capacity > INT32_MAX)
 		capacity = INT32_MAX;
 	*b = (struct apus_wire_builder){buffer, (uint32_t)capacity, APUS_WIRE_HEADER_BYTES, 0};
-	memcpy(buffer, "RTPS", 4);
-	buffer[4] = VERSION_MAJOR;
-	buffer[5] = VERSION_MINOR;
-	buffer[6] = APUS_WIRE_VENDOR >> 8;
-	buffer[7] = APUS_WIRE_VENDOR & 0xff;
-	memcpy(buffer + 8, own->bytes, 12);
+	apus_wire_put_header(buffer, own);
 	return 0;
 }
 
@@ -150,8 +143,8 @@ int apus_wire_info_src(struct apus_wire_builder *b, const struct apus_prefix *so
 		       uint16_t vendor)
 {
 	struct apus_wire_sink w = reserve(b, APUS_WIRE_INFO_SRC, 0, 20, 0);
-	uint8_t version_and_vendor[4] = {VERSION_MAJOR, VERSION_MINOR, (uint8_t)(vendor >> 8),
-					 (uint8_t)vendor};
+	uint8_t version_and_vendor[4] = {APUS_WIRE_VERSION_MAJOR, APUS_WIRE_VERSION_MINOR,
+					 (uint8_t)(vendor >> 8), (uint8_t)vendor};
 
 	if (w.failed)
 		return APUS_ELIMIT;

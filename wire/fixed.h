@@ -8,6 +8,7 @@
 #ifndef APUS_WIRE_FIXED_H
 #define APUS_WIRE_FIXED_H
 
+#include "base/atomics.h"
 #include "wire/coder.h"
 
 /** How samples of a type are copied under one representation. */
@@ -40,6 +41,51 @@ static inline void apus_wire_copy16(uint8_t *to, const uint8_t *from)
 	memcpy(to, part, sizeof(part));
 }
 
+/** A payload whose encapsulation header need not lie in front of the rest. */
+struct apus_wire_parts {
+	const uint8_t *body;
+	uint32_t header; /* as it is in memory */
+	uint32_t bytes;  /* of both */
+};
+
+/** Of a payload of at least APUS_WIRE_ENCAP_BYTES. */
+static inline struct apus_wire_parts apus_wire_parts_of(const uint8_t *payload, uint32_t bytes)
+{
+	struct apus_wire_parts parts = {.body = payload + APUS_WIRE_ENCAP_BYTES, .bytes = bytes};
+
+	memcpy(&parts.header, payload, sizeof(parts.header));
+	return parts;
+}
+
+/** Of a sample, f->payload_bytes not being 0. */
+static inline struct apus_wire_parts apus_wire_fixed_parts(const struct apus_wire_fixed *f,
+							   const void *sample)
+{
+	struct apus_wire_parts parts = {.body = sample, .bytes = f->payload_bytes};
+
+	memcpy(&parts.header, f->header, sizeof(parts.header));
+	return parts;
+}
+
+/** Writes the payload: parts.bytes bytes. */
+static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_parts parts)
+{
+	const size_t bytes = (size_t)parts.bytes - APUS_WIRE_ENCAP_BYTES;
+	const uint8_t *from = parts.body;
+	uint8_t *to = out + APUS_WIRE_ENCAP_BYTES;
+
+	/* From the end: in a ring the first line is polled, and is then written in one go. */
+	if (bytes - 33 < 32) { /* 33 to 64, most often; the parts may overlap */
+		apus_wire_copy16(to + bytes - 16, from + bytes - 16);
+		apus_wire_copy16(to + bytes - 32, from + bytes - 32);
+		apus_wire_copy16(to + 16, from + 16);
+		apus_wire_copy16(to, from);
+	} else {
+		apus_wire_copy_short(to, from, bytes);
+	}
+	memcpy(out, &parts.header, sizeof(parts.header));
+}
+
 /**
  * Writes a payload, f->payload_bytes not being 0. Returns its bytes, or APUS_ELIMIT if `out_bytes` is too
  * small. Any thread; does not allocate.
@@ -47,21 +93,9 @@ static inline void apus_wire_copy16(uint8_t *to, const uint8_t *from)
 static inline int apus_wire_fixed_encode(const struct apus_wire_fixed *f, const void *sample,
 					 uint8_t *out, size_t out_bytes)
 {
-	const size_t bytes = (size_t)f->payload_bytes - APUS_WIRE_ENCAP_BYTES;
-	const uint8_t *from = sample;
-
 	if (out_bytes < f->payload_bytes)
 		return APUS_ELIMIT;
-	memcpy(out, f->header, sizeof(f->header));
-	out += APUS_WIRE_ENCAP_BYTES;
-	if (bytes - 33 < 32) { /* 33 to 64, most often; the parts may overlap */
-		apus_wire_copy16(out, from);
-		apus_wire_copy16(out + 16, from + 16);
-		apus_wire_copy16(out + bytes - 32, from + bytes - 32);
-		apus_wire_copy16(out + bytes - 16, from + bytes - 16);
-	} else {
-		apus_wire_copy_short(out, from, bytes);
-	}
+	apus_wire_join(out, apus_wire_fixed_parts(f, sample));
 	return (int)f->payload_bytes;
 }
 

@@ -70,6 +70,9 @@
 
 /** Our vendor id on the wire. Not registered with the OMG; outside the range it has handed out. */
 #define APUS_WIRE_VENDOR 0x01ee
+/** The version of RTPS that our messages say they are of. */
+#define APUS_WIRE_VERSION_MAJOR 2
+#define APUS_WIRE_VERSION_MINOR 3
 
 /** Locators of one role, in the order announced. */
 struct apus_wire_locators {

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #define BURST       64
-#define POLL_EVERY  16 /* takes, which look at shared memory themselves, to one poll of the worker */
+#define POLL_EVERY  16 /* takes that look for samples themselves, to one poll of the worker */
 #define LOANS       4
 #define BATCH_BYTES 16384
 #define HEAD_BYTES  4 /* of a payload: the encapsulation */
@@ -30,7 +30,7 @@ struct endpoint {
 	struct apus_reader *reader;
 	uint32_t worker_idx;
 	uint32_t takes;
-	bool is_shm;
+	bool take_looks; /* at rings or at a DPDK queue */
 };
 
 static struct apus_participant *participant;
@@ -98,7 +98,9 @@ static void *apus_open(const struct peer_options *o)
 	join(o);
 	e->options = *o;
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
-	e->is_shm = is_route(o, "shm");
+	e->take_looks = is_route(o, "shm");
+	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
+		e->take_looks |= strcmp(o->settings[i], "transport=dpdk") == 0;
 	sized_type_init(&e->type, o->bytes);
 	snprintf(topic, sizeof(topic), "bench_%s_%u_%d_%d", o->topic ? o->topic : "peer", o->bytes,
 		 o->reliable, o->batch);
@@ -152,7 +154,7 @@ static uint32_t apus_poll(void *endpoint)
 
 	if (e->options.spawned)
 		return 0;
-	if (!e->is_shm || !e->reader || ++e->takes % POLL_EVERY == 0)
+	if (!e->take_looks || !e->reader || ++e->takes % POLL_EVERY == 0)
 		(void)apus_worker_poll(participant, e->worker_idx);
 	if (!e->reader)
 		return 0;

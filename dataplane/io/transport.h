@@ -253,13 +253,15 @@ struct apus_dp_queue {
 	const struct apus_dp_queue_ops *ops;
 	enum apus_dp_queue_kind kind;
 	uint16_t unicast_port; /* host order */
-	uint32_t mtu_bytes;    /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
+	bool is_memory; /* a receive is a look at memory, and places nothing; release needs only tokens */
+	uint32_t mtu_bytes; /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
 	char fallback_reason[96];      /* why AUTO did not become io_uring; "" otherwise */
 	struct apus_dp_rx_place place; /* under the turn */
 	uint32_t place_min_bytes;      /* smaller payloads are not worth it; 0: it places nothing */
 	/* A caller that has just read the clock may leave the time here before a receive, which
 	 * saves a queue with timers a reading of its own. Used once; 0: none. Under the turn. */
 	struct apus_mono now;
+	uint32_t looks_again; /* likewise: so often, while it finds nothing; only with is_memory */
 	struct apus_dp_queue_counters counters;
 };
 

@@ -285,11 +285,14 @@ APUS_API struct apus_guid apus_reader_guid(const struct apus_reader *reader);
 APUS_API const char *apus_reader_topic(const struct apus_reader *reader);
 
 /**
- * Takes up to `max` samples, oldest first, those of an instance one after another unless access is ordered
- * at topic or group scope (DDS 1.4 §2.2.2.5.3.8): they leave the reader's history but stay valid until
- * apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are lent already.
- * A reader that has none looks at its matches through shared memory; everything else comes by its worker, so a driven one
- * is to be polled between some calls.
+ * Takes up to `max` samples, oldest first, those of an instance one after another unless access is
+ * ordered at topic or group scope (DDS 1.4 §2.2.2.5.3.8): they leave the reader's history but stay
+ * valid until apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are
+ * lent already. A reader that has none looks at its matches through shared memory; everything else
+ * comes by its worker, so a driven one is to be polled between some calls. One with a single
+ * writer, no key and no QoS that judges samples also looks at a driven worker's DPDK queue, and
+ * gets samples sooner than a poll would bring them (counter reader.express). Fewer than `max` does
+ * not say that no more have come.
  */
 APUS_API int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 		       const struct apus_select *select);

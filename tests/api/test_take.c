@@ -8,6 +8,8 @@
  */
 #include "tick_type.h"
 
+#include "dataplane/entity.h"
+
 #define STEPS 20000
 #define MOST  5
 
@@ -34,6 +36,19 @@ static void compare(const struct apus_sample *a, const struct apus_sample *b)
 	SAME(info.filter_generation);
 }
 
+/* The express lane leaves in the ring what a walk would have admitted, so the two readers may
+ * differ in how many samples they show at once: the walker gets all there are, and asks for as
+ * many. */
+static uint32_t catch_up(struct apus_reader *walker, uint32_t max, int shown)
+{
+	if (walker->dp->plan->max_bytes || !walker->dp->inbox.history.options.keep_all)
+		return max;
+	apus_dp_reader_turn(walker);
+	apus_dp_reader_fetch(walker->dp);
+	apus_dp_worker_end_turn(walker->worker);
+	return shown ? (uint32_t)shown : max;
+}
+
 static void access_both(struct apus_reader *r[2], bool take, uint32_t max)
 {
 	static const struct apus_select any;
@@ -42,7 +57,8 @@ static void access_both(struct apus_reader *r[2], bool take, uint32_t max)
 
 	for (int k = 0; k < 2; k++) {
 		memset(s[k], k, sizeof(s[k])); /* what is not filled in differs */
-		n[k] = (take ? apus_take : apus_read)(r[k], s[k], max, k ? &any : NULL);
+		n[k] = (take ? apus_take : apus_read)(
+			r[k], s[k], k ? catch_up(r[1], max, n[0]) : max, k ? &any : NULL);
 	}
 	assert_in_range(n[0], 0, max);
 	assert_int_equal(n[0], n[1]);
@@ -54,7 +70,8 @@ static void access_both(struct apus_reader *r[2], bool take, uint32_t max)
 
 static void same_counter(const struct apus_stat *stat, void *other)
 {
-	assert_int_equal(stat->value, route_reader_stat(other, stat->name));
+	if (strcmp(stat->name, "reader.express") != 0)
+		assert_int_equal(stat->value, route_reader_stat(other, stat->name));
 }
 
 /* One writer from its creation to its end; what it wrote last is left to be taken with the next
@@ -101,6 +118,8 @@ static void test_as_the_walk(void **state)
 		for (int life = 0; life < 3; life++)
 			writers_life(&p, r, topics[i], i % 2);
 		apus_visit_reader_stats(r[0], same_counter, r[1]);
+		assert_int_equal(route_reader_stat(r[0], "reader.express") > STEPS / 10,
+				 i % 2 == 0);
 	}
 	route_close(&p);
 }

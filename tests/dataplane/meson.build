@@ -5,8 +5,9 @@ foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_fo
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
 
-foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'multicast_writer',
-                'proof', 'run', 'shm_hostile', 'shm_match', 'sink', 'worker', 'writer_filter']
+foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'express',
+                'multicast_writer', 'proof', 'run', 'shm_hostile', 'shm_match', 'sink', 'worker',
+                'writer_filter']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c', 'wire_pair.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: header prediction and apus_ip_send_again() do exactly what the long ways do.
+ * Goal: header prediction, apus_ip_send_again() and apus_ip_prepare() do what the long ways do.
  * Method: two equal engines get the same frames and datagrams; only one takes the short way.
  */
 #include <stdarg.h>
@@ -82,7 +82,14 @@ static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, 
 	struct apus_ip_frame f[2];
 	struct apus_ip_send send;
 
-	assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f), is_short);
+	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, now, frame[0], f)) {
+		memcpy(frame[0] + f[0].header_bytes, payload, part.iov_len);
+		apus_ip_sent_prepared(ip[0]);
+		assert_true(is_short);
+	} else {
+		assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f),
+				 is_short);
+	}
 	for (int i = is_short; i < 2; i++) {
 		assert_int_equal(apus_ip_send_begin(ip[i], &to, 7411, &part, 1, now, &send), 0);
 		assert_true(apus_ip_send_next(ip[i], &send, frame[i], &f[i]));

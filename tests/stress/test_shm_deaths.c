@@ -106,8 +106,9 @@ void apus_shm_point(const char *file, int line, bool after)
 static char directory[64];
 static bool in_ring; /* this session's payloads */
 
+/* Without a key, so that a writer with one reader takes the express lane. */
 static const struct apus_member small_members[] = {
-	{.name = "id", .type = &apus_type_uint32, .offset_bytes = 0, .id = 0, .key = true},
+	{.name = "id", .type = &apus_type_uint32, .offset_bytes = 0, .id = 0},
 	{.name = "number", .type = &apus_type_uint32, .offset_bytes = 4, .id = 1},
 };
 static const struct apus_type small_type = {.name = "Small",
@@ -578,7 +579,7 @@ static void test_deaths(void **state)
 		}
 		random = random * 1664525u + 1013904223u;
 		count = atomic_load(&board->point_count);
-		p = &board->points[(uint32_t)i % count];
+		p = &board->points[(uint32_t)(i - i / 4) % count];
 		is_writer = random >> 16 & 1;
 		if (!p->passed[is_writer]) /* who never comes there cannot be killed there */
 			is_writer = !is_writer;
@@ -586,7 +587,7 @@ static void test_deaths(void **state)
 			run_victim(random >> 17 & 1, POINTS, 0, false,
 				   1 + (int64_t)(random % 20000000), i % 8 == 7);
 		else
-			run_victim(is_writer, (uint32_t)i % count,
+			run_victim(is_writer, (uint32_t)(p - board->points),
 				   (random >> 4) % (p->passed[is_writer] / 2 + 1), false, 0,
 				   i % 8 == 0);
 		if (i % SESSION == SESSION - 1 || i == rounds - 1)

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The reader's half of the express lane; see reader_express.h. */
+#include "dataplane/reader_express.h"
+
+#include "dataplane/shm_match.h"
+#include "wire/fixed.h"
+#include "wire/lone.h"
+
+/* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a
+ * sample sooner. A look at a ring costs half a nanosecond, one at a queue about fifteen. */
+#define RING_LOOKS  64
+#define QUEUE_LOOKS 8
+
+/* Who takes a backlog one by one reads the clock and tells the writer once for so many, as a poll
+ * does for a burst: the two cost as much as the rest of a take. */
+#define DATED_MAX 32
+
+static APUS_NOINLINE bool open_lane(struct apus_dp_reader *r)
+{
+	struct apus_dp_reader_state *s;
+
+	if (r->match_count != 1 || r->plan->max_bytes || r->any_refused || r->config.subscriber)
+		return false;
+	s = &r->states[r->order[0]];
+	if (!s->shm && (s->local || r->worker->spawned || !r->worker->config.queue->is_memory))
+		return false;
+	if (s->refused || s->damaged || !apus_dp_admit_may_pass(&r->inbox, s->slot))
+		return false;
+	r->express.match = s;
+	return true;
+}
+
+/* Nothing comes before the next sample, and nobody else is to hear of it. */
+static inline bool is_vacant(const struct apus_dp_reader *r)
+{
+	return r->inbox.history.first == APUS_DP_NONE && !r->any_refused && !r->event_raised &&
+	       !r->watched.mask;
+}
+
+/* How many more samples can be lent; the pool has a slot for each. */
+static inline uint32_t loan_room(const struct apus_dp_reader *r)
+{
+	return r->inbox.history.options.max_loans - r->inbox.history.loan_count;
+}
+
+/* Copies a payload into the slot that is acquired next, which changes nothing yet … */
+static APUS_ALWAYS_INLINE uint8_t *stage(struct apus_dp_reader *r, const uint8_t *payload,
+					 uint32_t bytes)
+{
+	uint8_t *to = apus_dp_reader_slot(r, apus_shm_pool_next(&r->pool));
+
+	apus_wire_join(to, apus_wire_parts_of(payload, bytes));
+	return to;
+}
+
+/* … and lends it. */
+static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, const uint8_t *staged,
+					   uint32_t bytes, struct apus_sample *out)
+{
+	uint32_t slot = apus_shm_pool_acquire(&r->pool);
+
+	r->slot_payload_bytes[slot] = APUS_DP_EXPRESS_SLOT;
+	out->reserved = slot | APUS_DP_EXPRESS_LOAN;
+	out->payload = staged;
+	out->payload_bytes = bytes;
+}
+
+static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader *r, apus_seq seq,
+					struct apus_wall source, struct apus_mono now,
+					struct apus_sample_info *out)
+{
+	const struct apus_dp_instance *instance = r->inbox.history.instances.items;
+
+	*out = (struct apus_sample_info){
+		.instance_state = APUS_STATE_ALIVE,
+		.valid_data = true,
+		.seq = seq,
+		.source_time_ns = source.ns,
+		.reception_time_ns = now.ns,
+		.disposed_generation_count = instance->disposed_generation_count,
+		.no_writers_generation_count = instance->no_writers_generation_count,
+		.filter_generation = r->inbox.filter_generation,
+	};
+	out->writer = r->express.match->guid;
+}
+
+/* All that admitting and taking so many samples changes. Returns their number. */
+static APUS_ALWAYS_INLINE int book(struct apus_dp_reader *r, uint32_t count, struct apus_mono now)
+{
+	apus_dp_admit_pass(&r->inbox, r->express.match->slot, count, now);
+	apus_dp_reader_count_stored(r, count);
+	apus_counter_add(&r->counters.express, count);
+	r->news += count;
+	r->express.is_taking = true;
+	return (int)count;
+}
+
+/* --- from a ring ------------------------------------------------------------------------------ */
+
+/* Takes the head out of the ring. False: a best-effort writer has displaced it meanwhile. */
+static APUS_ALWAYS_INLINE bool leave_ring(struct apus_dp_reader_state *s)
+{
+	uint64_t displaced;
+
+	if (!s->reliable)
+		return apus_shm_ring_claim(&s->shm->ring, &displaced) == APUS_SHM_DONE;
+	apus_shm_ring_advance(&s->shm->ring);
+	return true;
+}
+
+static APUS_ALWAYS_INLINE bool take_cell(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+					 const apus_shm_word *cell, uint32_t bytes,
+					 struct apus_sample *out)
+{
+	const uint8_t *staged;
+
+	if (bytes > s->shm->inline_bytes || r->pool.free_count == 0)
+		return false;
+	staged = stage(r, apus_shm_ring_content(cell), bytes);
+	if (!leave_ring(s))
+		return false;
+	lend_staged(r, staged, bytes, out);
+	return true;
+}
+
+/* Only where the payload may stay in its writer's slot. */
+static APUS_NOINLINE bool take_slot(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+				    uint32_t slot, uint32_t bytes, struct apus_sample *out)
+{
+	const uint8_t *payload = apus_dp_shm_in_payload(s->shm, slot, bytes);
+
+	if (!payload || !apus_dp_lent_fits(s, payload, bytes) || !leave_ring(s))
+		return false;
+	out->reserved = apus_dp_lent_pass(r, s->shm, slot, payload, bytes) | APUS_DP_EXPRESS_LOAN;
+	out->payload = payload;
+	out->payload_bytes = bytes;
+	return true;
+}
+
+/* Lends the sample in the cell at the head, if it has data and nothing else, and none was lost
+ * before it. Otherwise nothing changes. */
+static APUS_ALWAYS_INLINE bool take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+					 const apus_shm_word *cell, struct apus_mono now,
+					 struct apus_sample *out)
+{
+	struct apus_shm_desc d;
+	uint32_t bytes;
+	uint8_t flags;
+
+	if (!apus_shm_ring_read(&s->shm->ring, cell, &d))
+		return false;
+	bytes = (uint32_t)(d.word[2] >> 32);
+	flags = (uint8_t)(d.word[2] >> 24);
+	if (APUS_UNLIKELY((apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last ||
+			  bytes < APUS_WIRE_ENCAP_BYTES || bytes > r->config.payload_bytes_max))
+		return false;
+	if (APUS_LIKELY(flags == APUS_DP_SHM_INLINE)
+		    ? !take_cell(r, s, cell, bytes, out)
+		    : flags != 0 || !take_slot(r, s, (uint32_t)d.word[2], bytes, out))
+		return false;
+	s->shm_last = (apus_seq)d.word[0];
+	describe(r, (apus_seq)d.word[0], (struct apus_wall){(int64_t)d.word[3]}, now, &out->info);
+	return true;
+}
+
+/* Several samples wait. */
+static APUS_NOINLINE int from_backlog(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+				      struct apus_mono now, struct apus_sample *out, uint32_t max)
+{
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+	uint32_t n = 0;
+
+	if (!apus_dp_reader_may_queue(s))
+		return APUS_DP_EXPRESS_CLOSED;
+	if (max > loan_room(r))
+		max = loan_room(r);
+	for (; n < max && take_head(r, s, apus_shm_ring_cell(ring, 0), now, &out[n]); n++)
+		apus_shm_ring_read_ahead(ring, UINT32_MAX);
+	if (n == 0)
+		return APUS_DP_EXPRESS_CLOSED;
+	for (uint32_t i = 0; i + 1 < n; i++)
+		out[i].info.sample_rank = (int32_t)(n - 1 - i);
+	apus_shm_ring_give(ring);
+	s->shm->dated = max == 1 && apus_shm_ring_exceeds(ring, DATED_MAX - 1) ? DATED_MAX : 0;
+	s->shm->dated_at = now;
+	return book(r, n, now);
+}
+
+static APUS_ALWAYS_INLINE int from_ring(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+					struct apus_sample *out, uint32_t max)
+{
+	struct apus_dp_shm_in *end = s->shm;
+	const apus_shm_word *cell = apus_shm_ring_cell(&end->ring, 0);
+	struct apus_mono now = end->dated_at;
+
+	if (end->dated && max == 1) {
+		end->dated--;
+		apus_shm_ring_read_ahead(&end->ring, UINT32_MAX);
+	} else {
+		uint32_t waiting;
+
+		end->dated = 0;
+		now = apus_quick_mono(&r->worker->clock);
+		waiting = apus_shm_ring_await(&end->ring, RING_LOOKS);
+		if (waiting == 0)
+			return 0;
+		r->worker->shm_busy = true;
+		if (waiting > 1)
+			return from_backlog(r, s, now, out, max);
+	}
+	if (!take_head(r, s, cell, now, out))
+		return APUS_DP_EXPRESS_CLOSED;
+	if (s->reliable && end->dated == 0)
+		apus_shm_ring_give(&end->ring);
+	return book(r, 1, now);
+}
+
+/* --- from the worker's queue ------------------------------------------------------------------ */
+
+static inline bool is_next_sample(const struct apus_dp_reader *r,
+				  const struct apus_dp_reader_state *s, const struct apus_dp_rx *rx)
+{
+	const struct apus_wire_lone_ends ends = {.source = &s->prefix,
+						 .dest = &r->worker->config.prefix,
+						 .writer = s->eid,
+						 .reader = r->eid};
+
+	return !rx->truncated && apus_wire_is_lone(rx->bytes, rx->length, &ends, s->window.next) &&
+	       rx->length - APUS_WIRE_LONE_HEAD_BYTES <= r->config.payload_bytes_max;
+}
+
+static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+				    struct apus_sample *out)
+{
+	struct apus_dp_worker *w = r->worker;
+	struct apus_mono now = apus_quick_mono(&w->clock);
+	struct apus_dp_rx rx[APUS_DP_RX_BURST];
+	apus_seq seq = s->window.next;
+	bool is_in_step =
+		r->pool.free_count && !s->held_first && apus_dp_window_may_step(&s->window);
+	uint32_t bytes;
+	int n;
+
+	if (w->event_fd >= 0) /* who sleeps on it must be woken by what comes */
+		return APUS_DP_EXPRESS_CLOSED;
+	w->config.queue->looks_again = QUEUE_LOOKS - 1;
+	n = apus_dp_worker_take_burst(w, now, rx);
+	if (n == 0)
+		return 0;
+	if (n > 1 || !is_in_step || !is_next_sample(r, s, rx)) {
+		apus_dp_worker_interpret(w, rx, n, now);
+		w->has_untold_work = true;
+		return APUS_DP_EXPRESS_CLOSED;
+	}
+	bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
+	lend_staged(r, stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes), bytes, out);
+	describe(r, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
+	w->spent.token = rx->token;
+	w->has_spent = true;
+	apus_counter_add(&w->counters.rx_submessages, APUS_WIRE_LONE_SUBMESSAGES);
+	apus_dp_heard_note(&w->heard, &s->prefix, now);
+	apus_dp_window_step(&s->window);
+	apus_dp_reader_note_lost(s);
+	return book(r, 1, now);
+}
+
+int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+			   uint32_t max)
+{
+	if ((!reader->express.match && !open_lane(reader)) || !is_vacant(reader) ||
+	    loan_room(reader) == 0)
+		return APUS_DP_EXPRESS_CLOSED;
+	if (reader->express.match->shm)
+		return from_ring(reader, reader->express.match, samples_out, max);
+	return from_queue(reader, reader->express.match, samples_out);
+}

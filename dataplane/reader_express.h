@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The reader's half of the express lane (docs/decisions/0026): a sample that comes while the
+ * application is taking is admitted and lent in one step, and never enters the history.
+ *
+ * The lane is open while the reader has one writer, which can be looked for without a system call,
+ * and admission would ask nothing of its samples (apus_dp_admit_may_pass()). That is found out
+ * once. What could change the answer closes the lane: a sample or notice through
+ * apus_dp_reader_admit(), a snapshot, new QoS. Whatever is not the very sample expected takes the
+ * ordinary way.
+ *
+ * Invariant: no application can tell the two ways apart, by sample, information, status or counter,
+ * but for the counter `express` and for how many samples one call finds. All under the turn.
+ */
+#ifndef APUS_DATAPLANE_READER_EXPRESS_H
+#define APUS_DATAPLANE_READER_EXPRESS_H
+
+#include "dataplane/reader_internal.h"
+
+/** In apus_sample.reserved: the other bits refer to a payload, not to an entry of the history. */
+#define APUS_DP_EXPRESS_LOAN UINT32_C(0x40000000)
+/** In slot_payload_bytes: the slot is lent that way. */
+#define APUS_DP_EXPRESS_SLOT UINT32_MAX
+/** In place of a number of samples: an ordinary take has to tell. */
+#define APUS_DP_EXPRESS_CLOSED (-1)
+
+/** A take without conditions of 1 … max samples. Returns their number, 0 if there are none, or
+ *  APUS_DP_EXPRESS_CLOSED. */
+int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+			   uint32_t max);
+
+/** True if samples are as well off in this match's ring as in the history: none displaces
+ *  another. */
+static inline bool apus_dp_reader_may_queue(const struct apus_dp_reader_state *s)
+{
+	return s->reliable && s->reader->inbox.history.options.keep_all;
+}
+
+/** apus_dp_reader_return() for a sample that has APUS_DP_EXPRESS_LOAN. */
+static APUS_ALWAYS_INLINE int apus_dp_reader_express_return(struct apus_dp_reader *r,
+							    struct apus_sample *sample)
+{
+	uint32_t ref = sample->reserved & ~APUS_DP_EXPRESS_LOAN;
+
+	if (!sample->payload)
+		return APUS_EINVAL;
+	if (APUS_LIKELY(ref < r->pool.slot_count &&
+			r->slot_payload_bytes[ref] == APUS_DP_EXPRESS_SLOT)) {
+		r->slot_payload_bytes[ref] = 0;
+		apus_shm_pool_release(&r->pool, ref);
+	} else if (!apus_dp_lent_pass_back(r, ref)) {
+		return APUS_EINVAL;
+	}
+	sample->payload = NULL;
+	sample->info.seq = 0;
+	apus_dp_history_unpin(&r->inbox.history, r->inbox.history.instances.items);
+	return 0;
+}
+
+#endif

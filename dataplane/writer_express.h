@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The writer's half of the express lane (docs/decisions/0026): a sample leaves first, and the books
+ * are kept while it travels.
+ *
+ * Whether that is right is found out when the sample before it has been served, which nobody waits
+ * for, and is kept as a permit for one sequence number (struct apus_dp_writer_express). Afterwards
+ * the sample is written as any other, and serving finds its work done.
+ *
+ * Invariant: a permit is for a writer without publisher or batches that has served all it wrote, to
+ * one ring or one address, unfiltered. What changes any of that withdraws it: another sample (by
+ * its number), apus_dp_writer_derive(), apus_dp_writer_suspend(). All under the turn.
+ */
+#ifndef APUS_DATAPLANE_WRITER_EXPRESS_H
+#define APUS_DATAPLANE_WRITER_EXPRESS_H
+
+#include "dataplane/shm_match.h"
+#include "dataplane/worker.h"
+#include "dataplane/writer.h"
+#include "wire/fixed.h"
+
+/** The permit passes to the next number. */
+static inline void apus_dp_writer_renew(struct apus_dp_writer *w)
+{
+	const struct apus_dp_shm_out *end = w->express.shm;
+
+	w->express.seq = w->sent + 1;
+	/* Relaxed: a hint for apus_dp_writer_warm(), which never dereferences it. */
+	atomic_store_explicit(&w->express.cell,
+			      end ? apus_shm_ring_own_cell(&end->ring, end->ring.tail) : NULL,
+			      memory_order_relaxed);
+}
+
+/** A write begins: the lines that its reader is polling are got back while the turn is taken and
+ *  the clock is read. Any thread, without the turn. */
+static inline void apus_dp_writer_warm(const struct apus_dp_writer *w, uint32_t payload_bytes)
+{
+	/* Relaxed: see above. */
+	const uint8_t *cell = atomic_load_explicit(&w->express.cell, memory_order_relaxed);
+
+	if (!cell || payload_bytes == 0 || payload_bytes > APUS_SHM_INLINE_MAX)
+		return;
+	apus_prefetch_owned(cell, 1);
+	if (APUS_SHM_HEAD_WORDS * 8 + payload_bytes > APUS_LINE_BYTES)
+		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
+}
+
+/** Lets the next sample take the lane if its payload is no larger: into a ring, or (NULL) to the
+ *  only destination. The caller has just served these. */
+static inline void apus_dp_writer_permit(struct apus_dp_writer *w, struct apus_dp_shm_out *shm,
+					 uint32_t bytes_max)
+{
+	if (w->config.publisher || w->config.batch_bytes || w->suspended)
+		return;
+	w->express.shm = shm;
+	w->express.bytes_max = bytes_max;
+	apus_dp_writer_renew(w);
+}
+
+/** writer_send.c: gives the permit, if the next sample to the only destination would be a datagram
+ *  of wire/lone.h, and within its window. */
+void apus_dp_writer_permit_send(struct apus_dp_writer *w);
+/** The lane to that destination. */
+void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				 struct apus_wall source);
+
+/** Sends the next sample ahead, if it may go. It has data and no marks, nothing can refuse it any
+ *  more, and the caller writes it within this turn. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_express(struct apus_dp_writer *w,
+						      struct apus_wire_parts payload,
+						      struct apus_wall source)
+{
+	struct apus_dp_shm_out *end = w->express.shm;
+	apus_seq seq = w->last + 1;
+	struct apus_shm_desc desc;
+
+	if (w->express.seq != seq || payload.bytes > w->express.bytes_max)
+		return;
+	if (!end) {
+		apus_dp_writer_express_send(w, payload, source);
+		return;
+	}
+	if (APUS_UNLIKELY(!apus_shm_ring_has_room(&end->ring)))
+		return;
+	desc = apus_dp_shm_describe(seq, end->before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT,
+				    payload.bytes, source);
+	apus_wire_join(apus_shm_ring_room(&end->ring), payload);
+	apus_shm_ring_seal(&end->ring, &desc, payload.bytes);
+	end->before = end->cursor = w->express.gone = seq;
+}
+
+/**
+ * Writes a sample of a topic without a key that apus_dp_writer_express() has put into a cell, if
+ * that can be its only copy: the ring keeps it for this reader, and a volatile writer has nothing
+ * for others. False: it is to be written as any other. more: apus_dp_writer_many_done() follows.
+ */
+static APUS_ALWAYS_INLINE bool apus_dp_writer_leave_in_ring(struct apus_dp_writer *w, bool more)
+{
+	if (w->express.gone != w->last + 1 || !w->express.shm || w->config.transient_local ||
+	    w->has_status || w->expires)
+		return false;
+	/* Somebody has to look for the acknowledgement. */
+	if (w->owing_count && !apus_dp_timer_armed(&w->shm_timer))
+		return false;
+	w->express.unkept = w->sent = ++w->last;
+	if (!w->owing_count)
+		w->states[w->order[0]].acked = w->min_acked = w->sent;
+	apus_counter_add(&w->counters.written, 1);
+	apus_counter_add(&w->counters.express, 1);
+	apus_dp_writer_renew(w);
+	if (!more)
+		apus_dp_shm_out_publish(w->express.shm);
+	return true;
+}
+
+/** apus_dp_writer_express() for a sample that is too large for a cell, once it lies in its slot. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_express_slot(struct apus_dp_writer *w, uint32_t slot,
+							   uint32_t bytes, struct apus_wall source)
+{
+	struct apus_dp_shm_out *end = w->express.shm;
+	apus_seq seq = w->last + 1;
+	struct apus_shm_desc desc;
+
+	if (bytes <= w->express.bytes_max || w->express.seq != seq || !end ||
+	    end->held.count >= end->quota || !apus_shm_ring_has_room(&end->ring))
+		return;
+	desc = apus_dp_shm_describe(seq, end->before, 0, slot, bytes, source);
+	apus_shm_ring_seal(&end->ring, &desc, 0);
+	end->before = end->cursor = w->express.gone = seq;
+	apus_shm_held_add(&end->held, slot);
+	apus_shm_pool_hold(end->pool, slot);
+}
+
+#endif
