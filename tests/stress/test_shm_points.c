@@ -560,40 +560,49 @@ static void run(const struct victim *v, uint32_t random)
 	free_memory();
 }
 
+/* One round whose victim is to die at a point; POINTS: at any instant. at_once: when it first comes
+ * there. */
+static void kill_one(uint32_t point, bool at_once)
+{
+	uint32_t bits = (uint32_t)random();
+	struct victim v = {.point = point, .is_writer = bits >> 16 & 1};
+
+	writer_count = 1 + (int)(bits >> 8) % SIDE;
+	reader_count = 1 + (int)(bits >> 12) % SIDE;
+	if (point < POINTS) {
+		const uint32_t *passed = board->points[point].passed;
+
+		if (!passed[v.is_writer]) /* who never comes there cannot be killed there */
+			v.is_writer = !v.is_writer;
+		v.passage = at_once ? 0 : (bits >> 4) % (passed[v.is_writer] / 4 + 1);
+	}
+	v.idx = (int)(bits >> 20) % (v.is_writer ? writer_count : reader_count);
+	run(&v, bits);
+}
+
 static void test_points(void **state)
 {
-	uint32_t random = (uint32_t)getpid() * 2654435761u, never = 0;
 	int rounds = number_of_rounds();
+	uint32_t next = 0;
 
 	(void)state;
+	srandom((unsigned)getpid());
 	writer_count = 1;
 	reader_count = 2; /* both kinds */
 	run(NULL, 0);
 	assert_in_range(board->point_count, 20, POINTS - 1);
-	for (int i = 0; i < rounds; i++) {
-		uint32_t point = (uint32_t)i % board->point_count;
-		struct victim v = {.point = i % 4 == 3 ? POINTS : point};
+	for (int i = 0; i < rounds; i++)
+		kill_one(i % 4 == 3 ? POINTS : next++ % board->point_count, false);
+	/* A victim may end before it has come to its point. */
+	for (uint32_t i = 0; i < board->point_count; i++) {
+		const struct point *p = &board->points[i];
 
-		random = random * 1664525u + 1013904223u;
-		writer_count = 1 + (int)(random >> 8) % SIDE;
-		reader_count = 1 + (int)(random >> 12) % SIDE;
-		v.is_writer = random >> 16 & 1;
-		if (v.point < POINTS) /* who never comes there cannot be killed there */
-			v.is_writer = board->points[point].passed[1] &&
-				      (v.is_writer || !board->points[point].passed[0]);
-		v.idx = (int)(random >> 20) % (v.is_writer ? writer_count : reader_count);
-		v.passage = (random >> 4) % (board->points[point].passed[v.is_writer] / 4 + 1);
-		run(&v, random);
+		for (int tries = 0; tries < 1000 && p->killed == 0; tries++, rounds++)
+			kill_one(i, true);
+		if (p->killed == 0)
+			fail_msg("nobody died at %s:%d", p->file, p->line);
 	}
-	for (uint32_t i = 0; i < board->point_count; i++)
-		if (board->points[i].killed == 0) {
-			never++;
-			print_message("nobody died %s %s:%d\n",
-				      board->points[i].after ? "behind" : "before",
-				      board->points[i].file, board->points[i].line);
-		}
-	print_message("%d rounds, %u points, %u of them killed nobody\n", rounds,
-		      board->point_count, never);
+	print_message("%d rounds; a death at each of %u points\n", rounds, board->point_count);
 }
 
 static int setup(void **state)
