@@ -2,6 +2,10 @@
 /* Reading the system's clocks beside the processor's count; see quick_clock.h. */
 #include "base/quick_clock.h"
 
+#if defined(__x86_64__)
+#include <cpuid.h>
+#endif
+
 /* A reading that took longer was interrupted, and says little of when it was made. */
 #define READING_TICKS_MAX 2048
 /* Between readings whose distance gives the speed. */

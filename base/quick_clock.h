@@ -16,9 +16,8 @@
 #include "base/clock.h"
 
 #if defined(__x86_64__)
-#include <cpuid.h>
-#include <x86intrin.h>
-#define APUS_QUICK_TICKS() __rdtsc()
+/* Not by <x86intrin.h>, which takes longer to compile than most files that include this one. */
+#define APUS_QUICK_TICKS() __builtin_ia32_rdtsc()
 #else
 #define APUS_QUICK_TICKS() UINT64_C(0)
 #endif

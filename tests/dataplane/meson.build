@@ -1,4 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
+wire_pair = static_library('wire_pair', 'wire_pair.c', dependencies: apus_internal_dep.partial_dependency(
+  compile_args: true, includes: true))
+
 foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_forms', 'relay',
                 'sqpoll', 'transport', 'transport_open', 'transport_v6']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c',
@@ -8,16 +11,16 @@ endforeach
 foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'express',
                 'multicast_writer', 'proof', 'run', 'shm_hostile', 'shm_match', 'sink', 'worker',
                 'writer_filter']
-  test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c', 'wire_pair.c',
+  test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c', link_with: wire_pair,
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
 
 # With a clock of its own: see there.
-test('dataplane-blocking', executable('test_blocking', 'test_blocking.c', 'wire_pair.c',
+test('dataplane-blocking', executable('test_blocking', 'test_blocking.c', link_with: wire_pair,
   link_args: ['-Wl,--wrap=clock_gettime', '-Wl,--wrap=nanosleep'],
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
-test('dataplane-stream', executable('test_stream', 'test_stream.c', 'wire_pair.c',
+test('dataplane-stream', executable('test_stream', 'test_stream.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
 foreach name : ['alike', 'cache', 'window', 'status', 'status_model', 'instance', 'history', 'history_model', 'history_order', 'admit']
@@ -25,22 +28,22 @@ foreach name : ['alike', 'cache', 'window', 'status', 'status_model', 'instance'
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
 
-test('dataplane-joins', executable('test_joins', 'test_joins.c', 'wire_pair.c',
+test('dataplane-joins', executable('test_joins', 'test_joins.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
-test('dataplane-frag', executable('test_frag', 'test_frag.c', 'wire_pair.c',
+test('dataplane-frag', executable('test_frag', 'test_frag.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
-test('dataplane-sets', executable('test_sets', 'test_sets.c', 'wire_pair.c',
+test('dataplane-sets', executable('test_sets', 'test_sets.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
-test('dataplane-pair-model', executable('test_pair_model', 'test_pair_model.c', 'wire_pair.c',
+test('dataplane-pair-model', executable('test_pair_model', 'test_pair_model.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 300)
 
-test('dataplane-forged', executable('test_forged', 'test_forged.c', 'wire_pair.c',
+test('dataplane-forged', executable('test_forged', 'test_forged.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
-test('dataplane-lifespan', executable('test_lifespan', 'test_lifespan.c', 'wire_pair.c',
+test('dataplane-lifespan', executable('test_lifespan', 'test_lifespan.c', link_with: wire_pair,
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 
 test('dataplane-derive_model', executable('test_derive_model', 'test_derive_model.c', 'fan.c',
