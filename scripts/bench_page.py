@@ -13,6 +13,7 @@ from bench_routes import FLOORS, LABELS, PACED_RATE
 
 COLOURS = {  # light, dark
     "apus-shm": ("#0b62d6", "#5aa2ff"), "apus-process": ("#0b8f8c", "#3fd0c9"),
+    "apus-keyed": ("#3a3fa8", "#8f93ff"),
     "apus-udp": ("#6f8fd8", "#9db8f5"), "iceoryx": ("#d9730d", "#ff9f45"),
     "cyclone": ("#8a3ffc", "#b98cff"), "fastdds-sharing": ("#c9184a", "#ff6b8e"),
     "fastdds-shm": ("#a3586b", "#d98da0"), "fastdds-udp": ("#8d6e63", "#c7a99d"),

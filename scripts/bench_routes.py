@@ -18,6 +18,7 @@ import time
 # Key, name of the program, route, label, short description.
 CONTENDERS = (
     ("apus-shm", "apus", "shm", "Apus, shared memory", "two processes, payloads through shared memory"),
+    ("apus-keyed", "apus", "shm", "Apus, shared memory, keyed", "the same with a key, which closes the express lane"),
     ("apus-process", "apus", "process", "Apus, one process", "two threads of one participant"),
     ("apus-udp", "apus", "udp", "Apus, UDP", "two processes, RTPS over loopback"),
     ("iceoryx", "iceoryx", "shm", "iceoryx", "two processes, its daemon iox-roudi, polled"),
@@ -106,7 +107,7 @@ def jobs_of(key, quick):
         jobs.append(("lent", ["--mode", "latency", "--lent", "--bytes", latency, "--ms", ms]))
     if polled or key in ("cyclone", "fastdds-sharing"):
         jobs.append(("paced", ["--mode", "latency", "--rate", str(PACED_RATE), "--ms", "200"]))
-    if key not in FLOORS + ("apus-process",):
+    if key not in FLOORS + ("apus-process", "apus-keyed"):
         jobs.append(("start", ["--mode", "start", "--repeats", "3"]))
     return jobs
 
@@ -151,6 +152,8 @@ class Runner:
         key, name, route = contender[:3]
         command = self.prefix if job != "start" else []
         command = command + [self.program(name), "--route", route, "--cores", self.cores, *arguments]
+        if key == "apus-keyed":
+            command.append("--keyed")
         if job in ("latency", "paced"):
             command += ["--hgrm", os.path.join(self.out, job + "_")]
         try:

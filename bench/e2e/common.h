@@ -103,7 +103,7 @@ double hand_line_over(struct meeting *m, uint32_t side);
 /** A keyless final type of exactly `bytes` bytes of CDR: a number, then octets. */
 struct sized_type {
 	struct apus_type octets, type;
-	struct apus_member members[2];
+	struct apus_member members[3];
 	char name[32];
 };
 

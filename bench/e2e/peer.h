@@ -24,8 +24,9 @@ struct peer_options {
 	bool writer;
 	bool reliable;
 	bool batch;
-	uint32_t bytes;                                    /* of PEER_SIZES */
-	uint32_t history;                                  /* KEEP_ALL with room for so many */
+	bool keyed;       /* the last four bytes, which never change, are a key */
+	uint32_t bytes;   /* of PEER_SIZES */
+	uint32_t history; /* KEEP_ALL with room for so many */
 	void (*on_sample)(void *user, const void *sample); /* readers */
 	void *user;
 	/* `routes` only; zero means nothing special. */
@@ -76,6 +77,7 @@ struct peer {
 	bool (*publish)(void *endpoint, void *loan);
 	/** Leaves in order; nothing is called afterwards. */
 	void (*leave)(void);
+	bool has_keys; /* options.keyed has an effect */
 };
 
 /** NULL where not built. */

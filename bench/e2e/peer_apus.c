@@ -85,6 +85,17 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 	}
 }
 
+static void add_key(struct sized_type *t)
+{
+	t->octets.size_bytes = t->octets.bound -= 4;
+	t->members[t->type.member_count++] =
+		(struct apus_member){.name = "key",
+				     .type = &apus_type_uint32,
+				     .offset_bytes = t->type.size_bytes - 4,
+				     .id = 2,
+				     .key = true};
+}
+
 static void *apus_open(const struct peer_options *o)
 {
 	struct endpoint *e = calloc(1, sizeof(*e));
@@ -102,6 +113,8 @@ static void *apus_open(const struct peer_options *o)
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
 		e->take_looks |= strcmp(o->settings[i], "transport=dpdk") == 0;
 	sized_type_init(&e->type, o->bytes);
+	if (o->keyed)
+		add_key(&e->type);
 	snprintf(topic, sizeof(topic), "bench_%s_%u_%d_%d", o->topic ? o->topic : "peer", o->bytes,
 		 o->reliable, o->batch);
 	set_qos(o, &qos);
@@ -188,6 +201,7 @@ static const char *const routes[] = {"shm", "process", "udp", NULL};
 
 static const struct peer apus = {.name = "apus",
 				 .batches = true,
+				 .has_keys = true,
 				 .open = apus_open,
 				 .matched = apus_matched,
 				 .write = apus_write_one,

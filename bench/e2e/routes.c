@@ -115,6 +115,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .writer = writer,
 				 .reliable = o->reliable,
 				 .batch = o->batch,
+				 .keyed = o->keyed,
 				 .bytes = o->bytes[size_idx],
 				 .history = history < 1024 ? history : 1024,
 				 .on_sample = on_sample,
@@ -431,6 +432,7 @@ static const char usage[] =
 	"  --readers N        stream, fanout: 1 to 8 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
 	"  --batch            stream: 64 samples a call, where that exists\n"
+	"  --keyed            a type with a key, of one instance (Apus)\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
 	"  --cores A,B        where the two sides run (default 0,1)\n"
@@ -463,6 +465,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"readers", required_argument, NULL, 'n'},
 		{"repeats", required_argument, NULL, 'c'},
 		{"batch", no_argument, NULL, 'B'},
+		{"keyed", no_argument, NULL, 'K'},
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
 		{"cores", required_argument, NULL, 'k'},
@@ -487,6 +490,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'n': o->readers = number_of(optarg, 1, READERS_MAX); break;
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
 		case 'B': o->batch = true; break;
+		case 'K': o->keyed = true; break;
 		case 'l': o->lent = true; break;
 		case 'e': o->reliable = false; break;
 		case 'k':
@@ -505,6 +509,8 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 	}
 	if (optind < argc)
 		refuse(argv[optind], "no argument is expected (try --help)");
+	if (o->keyed && !peer->has_keys)
+		refuse("--keyed", "not measured with this implementation");
 	if (o->lent && !peer->loan)
 		refuse("--lent", "this implementation has no such thing");
 	if (o->netns[0] &&

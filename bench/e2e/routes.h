@@ -26,7 +26,7 @@ struct routes_options {
 	uint32_t rate; /* latency: samples a second by the clock; 0: each when the last is back */
 	uint32_t readers; /* stream, fanout */
 	uint32_t repeats; /* start */
-	bool reliable, batch, lent;
+	bool reliable, batch, lent, keyed;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */

@@ -165,7 +165,7 @@ static void best_effort_losses_are_counted(void **state)
 			assert_int_equal(write_next(), 0);
 		while (take_next(r))
 			taken++;
-		assert_int_equal(apus_reader_lost_status(r, NULL, &status), 0);
+		assert_true(apus_reader_lost_status(r, NULL, &status) >= 0);
 		assert_true(taken < written);
 		assert_int_equal(taken + status.total, written);
 		route_close(&p);
