@@ -681,14 +681,13 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 
 /* ---- runs ------------------------------------------------------------------------------------ */
 
-/** True if nothing but room decides about a sample of the writer at `slot`, and it touches one known instance. */
+/** True if nothing but room decides about a sample of the writer at `slot`. */
 static inline bool is_plain(const struct apus_dp_inbox *inbox, uint32_t slot)
 {
 	const struct apus_dp_inbox_options *o = &inbox->options;
 
 	return !inbox->filter && !o->exclusive && o->separation_ns <= 0 && !inbox->sets &&
-	       !inbox->late.items && !o->history.by_source &&
-	       o->history.instances.key_bytes_max == 0 && o->lifespan_ns == APUS_INFINITE_NS &&
+	       !inbox->late.items && !o->history.by_source && o->lifespan_ns == APUS_INFINITE_NS &&
 	       slot < inbox->peers.capacity && inbox->peers.peers[slot].used &&
 	       inbox->peers.peers[slot].lifespan_ns == APUS_INFINITE_NS;
 }
@@ -698,7 +697,7 @@ uint32_t apus_dp_admit_run_room(struct apus_dp_inbox *inbox, uint32_t slot, uint
 {
 	const struct apus_dp_instance *instance;
 
-	if (!is_plain(inbox, slot))
+	if (inbox->options.history.instances.key_bytes_max || !is_plain(inbox, slot))
 		return 0;
 	apus_dp_inbox_catch_up(inbox, now);
 	apus_dp_history_purge(&inbox->history, now);
@@ -725,11 +724,11 @@ void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival
 bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot)
 {
 	const struct apus_dp_history *h = &inbox->history;
-	const struct apus_dp_instance *i = apus_dp_instances_only(&h->instances);
 
 	return is_plain(inbox, slot) && !apus_dp_history_is_timed(h) && !inbox->peers.leased &&
-	       inbox->peers.peers[slot].lease.alive && i && i->state == APUS_STATE_ALIVE &&
-	       !i->view_new && apus_dp_instances_is_registered(&h->instances, i, slot);
+	       inbox->peers.peers[slot].lease.alive &&
+	       (h->options.instances.key_bytes_max ||
+		apus_dp_admit_is_steady(inbox, apus_dp_instances_only(&h->instances), slot));
 }
 
 /* ---- changes from outside -------------------------------------------------------------------- */

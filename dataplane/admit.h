@@ -162,12 +162,18 @@ void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival
 		       const struct apus_dp_run_item *items, uint32_t count, struct apus_mono now);
 
 /**
- * A run that comes while the application is taking from an empty history. may_pass() tells
- * whether storing it would change nothing but counters: no step is asked for, nothing is timed, its
- * instance and writer are known and alive. Then pass() admits and takes it in one step: the caller
- * keeps the payloads, and calls apus_dp_history_unpin() for each that is returned.
+ * A run that comes while the application is taking from an empty history. may_pass() tells whether
+ * storing it would change nothing but counters: no step is asked for, nothing is timed, its writer
+ * is alive. With a key, is_steady() has to say so of each instance (NULL: a new one), too. Then
+ * pass() admits and takes it in one step; the caller keeps the payloads and pins the instances.
  */
 bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot);
+static inline bool apus_dp_admit_is_steady(const struct apus_dp_inbox *inbox,
+					   const struct apus_dp_instance *i, uint32_t slot)
+{
+	return i && i->state == APUS_STATE_ALIVE && !i->view_new &&
+	       apus_dp_instances_is_registered(&inbox->history.instances, i, slot);
+}
 static inline void apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t count,
 				      struct apus_mono now)
 {
@@ -177,7 +183,6 @@ static inline void apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot
 	inbox->counters.available += count;
 	inbox->counters.results[APUS_DP_STORED] += count;
 	h->counters.stored += count;
-	apus_dp_history_pin(h, h->instances.items, count);
 }
 
 /**

@@ -195,18 +195,38 @@ abandon:
 	return rc;
 }
 
-/* The same for what most streams are made of, a small sample of a fixed layout without a key, if
+static APUS_NOINLINE uint32_t known_by_key(const struct apus_writer *w, const void *sample)
+{
+	uint8_t key[KEY_BYTES_MAX];
+	int n = apus_wire_key_from_sample(w->plan, sample, key, sizeof(key));
+
+	return n < 0 ? APUS_DP_NO_KEY : apus_dp_keytable_find(&w->dp->cache.keys, key, (uint32_t)n);
+}
+
+/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. */
+static inline uint32_t known_instance(const struct apus_writer *w, const void *sample)
+{
+	const struct apus_dp_cache *c = &w->dp->cache;
+
+	if (c->limits.key_bytes_max)
+		return known_by_key(w, sample);
+	return c->keys.count ? c->keyless_idx : APUS_DP_NO_KEY;
+}
+
+/* try_write() for what most streams are made of, a small sample of a fixed layout, if
  * nothing can refuse it. False: try_write() has to judge. */
 static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *sample,
 					 struct apus_wall source_time, bool more)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
-	uint32_t bytes = w->fixed.payload_bytes, slot;
+	uint32_t bytes = w->fixed.payload_bytes, slot, instance_idx;
 
-	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max ||
-	    !apus_dp_writer_is_clear(w->dp) || cache->pool.free_count == 0)
+	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max)
 		return false;
-	if (!more || w->dp->express.shm) /* datagrams are better packed */
+	instance_idx = known_instance(w, sample);
+	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
+		return false;
+	if (!more || w->dp->express.ring) /* datagrams are better packed */
 		apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
 				       source_time);
 	if (apus_dp_writer_leave_in_ring(w->dp, more))
@@ -215,7 +235,8 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	apus_wire_fixed_encode(&w->fixed, sample, apus_dp_cache_payload(cache, slot), bytes);
 	if (!more)
 		apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
-	apus_dp_writer_write_clear(w->dp, slot, bytes, source_time, more, write_time(w, bytes));
+	apus_dp_writer_write_clear(w->dp, slot, instance_idx, bytes, source_time, more,
+				   write_time(w, bytes));
 	return true;
 }
 
@@ -223,15 +244,19 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 static APUS_ALWAYS_INLINE bool try_plain_loan(struct apus_writer *w, const void *sample,
 					      struct apus_wall source_time)
 {
-	uint32_t bytes = w->fixed.payload_bytes, slot = apus_dp_loan_slot(w, sample);
+	uint32_t bytes = w->fixed.payload_bytes, slot = apus_dp_loan_slot(w, sample), instance_idx;
 
 	if (bytes == 0 || slot == APUS_SHM_NO_SLOT ||
-	    (bytes >= LOOK_BYTES && w->dp->destination_count) || !apus_dp_writer_is_clear(w->dp))
+	    (bytes >= LOOK_BYTES && w->dp->destination_count))
+		return false;
+	instance_idx = known_instance(w, sample);
+	if (!apus_dp_writer_is_clear(w->dp, instance_idx))
 		return false;
 	apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample), source_time);
 	memcpy(apus_dp_cache_payload(&w->dp->cache, slot), w->fixed.header, APUS_WIRE_ENCAP_BYTES);
 	apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
-	apus_dp_writer_write_clear(w->dp, slot, bytes, source_time, false, write_time(w, bytes));
+	apus_dp_writer_write_clear(w->dp, slot, instance_idx, bytes, source_time, false,
+				   write_time(w, bytes));
 	w->loan_count--;
 	return true;
 }

@@ -223,12 +223,11 @@ uint32_t apus_dp_history_writer_gone(struct apus_dp_history *h,
 
 /* ---- reading ------------------------------------------------------------------------------- */
 
-/** Samples of the instance are lent; there must be room for so many loans. */
-static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp_instance *i,
-				       uint32_t count)
+/** A sample of the instance is lent; there must be room for a loan. */
+static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp_instance *i)
 {
-	h->loan_count += count;
-	i->pins += count;
+	h->loan_count++;
+	i->pins++;
 }
 /** One has been returned. */
 static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_dp_instance *i)
@@ -246,7 +245,7 @@ apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_instance *i, uint
 	struct apus_dp_sample *e = &h->entries[entry_idx];
 
 	e->loans++;
-	apus_dp_history_pin(h, i, 1);
+	apus_dp_history_pin(h, i);
 	return (struct apus_dp_loan){
 		.entry_idx = entry_idx,
 		.entry = e,

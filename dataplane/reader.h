@@ -165,9 +165,12 @@ struct apus_dp_lent {
 	uint32_t payload_bytes;
 	uint32_t shown : 31;     /* loans of the application */
 	uint32_t has_passed : 1; /* the history by: that loan is all that holds it */
-	/* Free: the next free one, as the difference (exclusive or) to the place behind: zero memory is a stack of
+	union {
+		/* Free: the next free one, as the difference (exclusive or) to the place behind: zero memory is a stack of
 	 * all. */
-	uint32_t next;
+		uint32_t next;
+		uint32_t instance_idx; /* of one that has passed */
+	};
 };
 
 /** Mutable state of one matched writer. */

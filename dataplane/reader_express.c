@@ -19,7 +19,7 @@ static APUS_NOINLINE bool open_lane(struct apus_dp_reader *r)
 {
 	struct apus_dp_reader_state *s;
 
-	if (r->match_count != 1 || r->plan->max_bytes || r->any_refused || r->config.subscriber)
+	if (r->match_count != 1 || r->any_refused || r->config.subscriber)
 		return false;
 	s = &r->states[r->order[0]];
 	if (!s->shm && (s->local || r->worker->spawned || !r->worker->config.queue->is_memory))
@@ -43,6 +43,25 @@ static inline uint32_t loan_room(const struct apus_dp_reader *r)
 	return r->inbox.history.options.max_loans - r->inbox.history.loan_count;
 }
 
+static APUS_NOINLINE struct apus_dp_instance *find_keyed(const struct apus_dp_reader *r,
+							 const uint8_t *payload, uint32_t bytes)
+{
+	const struct apus_dp_instances *t = &r->inbox.history.instances;
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	int n = apus_wire_key_extract(r->plan, payload, bytes, false, key, sizeof(key));
+	struct apus_dp_instance *i = n < 0 ? NULL : apus_dp_instances_find(t, key, (size_t)n);
+
+	return apus_dp_admit_is_steady(&r->inbox, i, r->express.match->slot) ? i : NULL;
+}
+
+/* The instance of a payload; NULL if the sample would change anything about it. */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+instance_of(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+{
+	return apus_dp_reader_is_keyed(r) ? find_keyed(r, payload, bytes)
+					  : r->inbox.history.instances.items;
+}
+
 /* Copies a payload into the slot that is acquired next, which changes nothing yet … */
 static APUS_ALWAYS_INLINE uint8_t *stage(struct apus_dp_reader *r, const uint8_t *payload,
 					 uint32_t bytes)
@@ -54,24 +73,27 @@ static APUS_ALWAYS_INLINE uint8_t *stage(struct apus_dp_reader *r, const uint8_t
 }
 
 /* … and lends it. */
-static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, const uint8_t *staged,
+static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r,
+					   const struct apus_dp_instance *i, const uint8_t *staged,
 					   uint32_t bytes, struct apus_sample *out)
 {
 	uint32_t slot = apus_shm_pool_acquire(&r->pool);
 
-	r->slot_payload_bytes[slot] = APUS_DP_EXPRESS_SLOT;
+	r->slot_payload_bytes[slot] =
+		APUS_DP_EXPRESS_SLOT | apus_dp_instances_idx(&r->inbox.history.instances, i);
 	out->reserved = slot | APUS_DP_EXPRESS_LOAN;
 	out->payload = staged;
 	out->payload_bytes = bytes;
 }
 
-static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader *r, apus_seq seq,
-					struct apus_wall source, struct apus_mono now,
+/* The loan pins its instance, and the application is told of both. */
+static APUS_ALWAYS_INLINE void describe(struct apus_dp_reader *r, struct apus_dp_instance *instance,
+					apus_seq seq, struct apus_wall source, struct apus_mono now,
 					struct apus_sample_info *out)
 {
-	const struct apus_dp_instance *instance = r->inbox.history.instances.items;
-
+	apus_dp_history_pin(&r->inbox.history, instance);
 	*out = (struct apus_sample_info){
+		.instance = apus_dp_reader_is_keyed(r) ? instance->handle : APUS_INSTANCE_NONE,
 		.instance_state = APUS_STATE_ALIVE,
 		.valid_data = true,
 		.seq = seq,
@@ -108,33 +130,45 @@ static APUS_ALWAYS_INLINE bool leave_ring(struct apus_dp_reader_state *s)
 	return true;
 }
 
-static APUS_ALWAYS_INLINE bool take_cell(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-					 const apus_shm_word *cell, uint32_t bytes,
-					 struct apus_sample *out)
+/* Lends the payload and returns its instance. NULL: nothing has changed. */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+take_cell(struct apus_dp_reader *r, struct apus_dp_reader_state *s, const apus_shm_word *cell,
+	  uint32_t bytes, struct apus_sample *out)
 {
+	struct apus_dp_instance *i;
 	const uint8_t *staged;
 
 	if (bytes > s->shm->inline_bytes || r->pool.free_count == 0)
-		return false;
+		return NULL;
 	staged = stage(r, apus_shm_ring_content(cell), bytes);
-	if (!leave_ring(s))
-		return false;
-	lend_staged(r, staged, bytes, out);
-	return true;
+	i = instance_of(r, staged, bytes);
+	if (!i || !leave_ring(s))
+		return NULL;
+	lend_staged(r, i, staged, bytes, out);
+	return i;
 }
 
-/* Only where the payload may stay in its writer's slot. */
-static APUS_NOINLINE bool take_slot(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-				    uint32_t slot, uint32_t bytes, struct apus_sample *out)
+/* The same where the payload may stay in its writer's slot. */
+static APUS_NOINLINE struct apus_dp_instance *take_slot(struct apus_dp_reader *r,
+							struct apus_dp_reader_state *s,
+							uint32_t slot, uint32_t bytes,
+							struct apus_sample *out)
 {
 	const uint8_t *payload = apus_dp_shm_in_payload(s->shm, slot, bytes);
+	struct apus_dp_instance *i;
+	uint32_t slot_ref;
 
-	if (!payload || !apus_dp_lent_fits(s, payload, bytes) || !leave_ring(s))
-		return false;
-	out->reserved = apus_dp_lent_pass(r, s->shm, slot, payload, bytes) | APUS_DP_EXPRESS_LOAN;
+	if (!payload || !apus_dp_lent_fits(s, payload, bytes))
+		return NULL;
+	i = instance_of(r, payload, bytes);
+	if (!i || !leave_ring(s))
+		return NULL;
+	slot_ref = apus_dp_lent_hold(r, s->shm, slot, payload, bytes);
+	apus_dp_lent_pass(r, slot_ref, apus_dp_instances_idx(&r->inbox.history.instances, i));
+	out->reserved = slot_ref | APUS_DP_EXPRESS_LOAN;
 	out->payload = payload;
 	out->payload_bytes = bytes;
-	return true;
+	return i;
 }
 
 /* Lends the sample in the cell at the head, if it has data and nothing else, and none was lost
@@ -146,6 +180,7 @@ static APUS_ALWAYS_INLINE bool take_head(struct apus_dp_reader *r, struct apus_d
 	struct apus_shm_desc d;
 	uint32_t bytes;
 	uint8_t flags;
+	struct apus_dp_instance *i = NULL;
 
 	if (!apus_shm_ring_read(&s->shm->ring, cell, &d))
 		return false;
@@ -154,12 +189,15 @@ static APUS_ALWAYS_INLINE bool take_head(struct apus_dp_reader *r, struct apus_d
 	if (APUS_UNLIKELY((apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last ||
 			  bytes < APUS_WIRE_ENCAP_BYTES || bytes > r->config.payload_bytes_max))
 		return false;
-	if (APUS_LIKELY(flags == APUS_DP_SHM_INLINE)
-		    ? !take_cell(r, s, cell, bytes, out)
-		    : flags != 0 || !take_slot(r, s, (uint32_t)d.word[2], bytes, out))
+	if (APUS_LIKELY(flags == APUS_DP_SHM_INLINE))
+		i = take_cell(r, s, cell, bytes, out);
+	else if (flags == 0)
+		i = take_slot(r, s, (uint32_t)d.word[2], bytes, out);
+	if (!i)
 		return false;
 	s->shm_last = (apus_seq)d.word[0];
-	describe(r, (apus_seq)d.word[0], (struct apus_wall){(int64_t)d.word[3]}, now, &out->info);
+	describe(r, i, (apus_seq)d.word[0], (struct apus_wall){(int64_t)d.word[3]}, now,
+		 &out->info);
 	return true;
 }
 
@@ -229,6 +267,19 @@ static inline bool is_next_sample(const struct apus_dp_reader *r,
 	       rx->length - APUS_WIRE_LONE_HEAD_BYTES <= r->config.payload_bytes_max;
 }
 
+/* As take_cell(). */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+take_datagram(struct apus_dp_reader *r, const struct apus_dp_rx *rx, struct apus_sample *out)
+{
+	uint32_t bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
+	const uint8_t *staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
+	struct apus_dp_instance *i = instance_of(r, staged, bytes);
+
+	if (i)
+		lend_staged(r, i, staged, bytes, out);
+	return i;
+}
+
 static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 				    struct apus_sample *out)
 {
@@ -238,7 +289,7 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 	apus_seq seq = s->window.next;
 	bool is_in_step =
 		r->pool.free_count && !s->held_first && apus_dp_window_may_step(&s->window);
-	uint32_t bytes;
+	struct apus_dp_instance *i = NULL;
 	int n;
 
 	if (w->event_fd >= 0) /* who sleeps on it must be woken by what comes */
@@ -247,14 +298,14 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 	n = apus_dp_worker_take_burst(w, now, rx);
 	if (n == 0)
 		return 0;
-	if (n > 1 || !is_in_step || !is_next_sample(r, s, rx)) {
+	if (n == 1 && is_in_step && is_next_sample(r, s, rx))
+		i = take_datagram(r, rx, out);
+	if (!i) {
 		apus_dp_worker_interpret(w, rx, n, now);
 		w->has_untold_work = true;
 		return APUS_DP_EXPRESS_CLOSED;
 	}
-	bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
-	lend_staged(r, stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes), bytes, out);
-	describe(r, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
+	describe(r, i, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
 	w->spent.token = rx->token;
 	w->has_spent = true;
 	apus_counter_add(&w->counters.rx_submessages, APUS_WIRE_LONE_SUBMESSAGES);

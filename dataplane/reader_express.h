@@ -19,8 +19,8 @@
 
 /** In apus_sample.reserved: the other bits refer to a payload, not to an entry of the history. */
 #define APUS_DP_EXPRESS_LOAN UINT32_C(0x40000000)
-/** In slot_payload_bytes: the slot is lent that way. */
-#define APUS_DP_EXPRESS_SLOT UINT32_MAX
+/** In slot_payload_bytes: the slot is lent that way, and the other bits are its instance. */
+#define APUS_DP_EXPRESS_SLOT UINT32_C(0x80000000)
 /** In place of a number of samples: an ordinary take has to tell. */
 #define APUS_DP_EXPRESS_CLOSED (-1)
 
@@ -29,31 +29,38 @@
 int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,
 			   uint32_t max);
 
-/** True if samples are as well off in this match's ring as in the history: none displaces
- *  another. */
+static inline bool apus_dp_reader_is_keyed(const struct apus_dp_reader *r)
+{
+	return r->inbox.options.history.instances.key_bytes_max != 0;
+}
+
+/** True if samples are as well off in this match's ring as in the history: none displaces or
+ *  overtakes another, or changes the state that another is shown in. */
 static inline bool apus_dp_reader_may_queue(const struct apus_dp_reader_state *s)
 {
-	return s->reliable && s->reader->inbox.history.options.keep_all;
+	return s->reliable && s->reader->inbox.history.options.keep_all &&
+	       !apus_dp_reader_is_keyed(s->reader);
 }
 
 /** apus_dp_reader_return() for a sample that has APUS_DP_EXPRESS_LOAN. */
 static APUS_ALWAYS_INLINE int apus_dp_reader_express_return(struct apus_dp_reader *r,
 							    struct apus_sample *sample)
 {
-	uint32_t ref = sample->reserved & ~APUS_DP_EXPRESS_LOAN;
+	uint32_t ref = sample->reserved & ~APUS_DP_EXPRESS_LOAN, instance_idx;
 
 	if (!sample->payload)
 		return APUS_EINVAL;
 	if (APUS_LIKELY(ref < r->pool.slot_count &&
-			r->slot_payload_bytes[ref] == APUS_DP_EXPRESS_SLOT)) {
+			r->slot_payload_bytes[ref] & APUS_DP_EXPRESS_SLOT)) {
+		instance_idx = r->slot_payload_bytes[ref] & ~APUS_DP_EXPRESS_SLOT;
 		r->slot_payload_bytes[ref] = 0;
 		apus_shm_pool_release(&r->pool, ref);
-	} else if (!apus_dp_lent_pass_back(r, ref)) {
+	} else if ((instance_idx = apus_dp_lent_pass_back(r, ref)) == APUS_DP_NONE) {
 		return APUS_EINVAL;
 	}
 	sample->payload = NULL;
 	sample->info.seq = 0;
-	apus_dp_history_unpin(&r->inbox.history, r->inbox.history.instances.items);
+	apus_dp_history_unpin(&r->inbox.history, &r->inbox.history.instances.items[instance_idx]);
 	return 0;
 }
 

@@ -111,11 +111,10 @@ uint32_t apus_dp_lent_hold(struct apus_dp_reader *r, struct apus_dp_shm_in *shm,
 			   const uint8_t *payload, uint32_t payload_bytes);
 /** The history lets go of it: its writer has the slot again. */
 void apus_dp_lent_release(struct apus_dp_reader *r, uint32_t slot_ref);
-/** The same two for a sample that passes the history by (reader_express.h), and is lent as long as
- *  it is held. False: the reference, which may be anything, is not of one. */
-uint32_t apus_dp_lent_pass(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
-			   const uint8_t *payload, uint32_t payload_bytes);
-bool apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref);
+/** One that has just been kept passes the history by (reader_express.h), and is lent. */
+void apus_dp_lent_pass(struct apus_dp_reader *r, uint32_t slot_ref, uint32_t instance_idx);
+/** Lets go of such a one and returns its instance; APUS_DP_NONE for any other number. */
+uint32_t apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref);
 /** The application has been lent it, or has returned it; other references are allowed. */
 void apus_dp_lent_show(struct apus_dp_reader *r, uint32_t slot_ref);
 void apus_dp_lent_unshow(struct apus_dp_reader *r, uint32_t slot_ref);

@@ -114,26 +114,25 @@ void apus_dp_lent_release(struct apus_dp_reader *r, uint32_t slot_ref)
 	r->lent_free = idx;
 }
 
-uint32_t apus_dp_lent_pass(struct apus_dp_reader *r, struct apus_dp_shm_in *shm, uint32_t slot,
-			   const uint8_t *payload, uint32_t payload_bytes)
+void apus_dp_lent_pass(struct apus_dp_reader *r, uint32_t slot_ref, uint32_t instance_idx)
 {
-	uint32_t slot_ref = apus_dp_lent_hold(r, shm, slot, payload, payload_bytes);
 	struct apus_dp_lent *l = &r->lents[slot_ref - APUS_DP_LENT_REF];
 
 	l->shown = l->has_passed = 1;
+	l->instance_idx = instance_idx;
 	r->has_taken = true;
-	return slot_ref;
 }
 
-bool apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref)
+uint32_t apus_dp_lent_pass_back(struct apus_dp_reader *r, uint32_t slot_ref)
 {
-	uint32_t idx = slot_ref - APUS_DP_LENT_REF;
+	uint32_t idx = slot_ref - APUS_DP_LENT_REF, instance_idx;
 
 	if (idx >= r->config.lent_max || !r->lents[idx].has_passed)
-		return false;
+		return APUS_DP_NONE;
+	instance_idx = r->lents[idx].instance_idx;
 	r->lents[idx].has_passed = false;
 	apus_dp_lent_release(r, slot_ref);
-	return true;
+	return instance_idx;
 }
 
 /* The sample moves into our own pool, if there is room, which there is. */

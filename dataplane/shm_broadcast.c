@@ -83,10 +83,15 @@ uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b)
 	return known_room(b);
 }
 
+bool apus_dp_shm_broadcast_has_room(struct apus_dp_shm_broadcast *b)
+{
+	return known_room(b) > 0 || apus_dp_shm_broadcast_room(b) > 0;
+}
+
 bool apus_dp_shm_broadcast_put(struct apus_dp_shm_broadcast *b, const struct apus_shm_desc *desc,
 			       const void *payload, uint32_t payload_bytes)
 {
-	if (known_room(b) == 0 && apus_dp_shm_broadcast_room(b) == 0)
+	if (!apus_dp_shm_broadcast_has_room(b))
 		return false;
 	apus_shm_ring_put(&b->ring, desc, payload, payload_bytes);
 	b->last++;

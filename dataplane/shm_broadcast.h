@@ -38,6 +38,8 @@ void apus_dp_shm_broadcast_init(struct apus_dp_shm_broadcast *b, struct apus_shm
 				uint32_t capacity, uint32_t inline_bytes);
 /** Looks how far the members have come, and returns how many samples there is room for. */
 uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b);
+/** True if there is room for one; mostly without that look. */
+bool apus_dp_shm_broadcast_has_room(struct apus_dp_shm_broadcast *b);
 /** Has an end follow that is no member, if its own ring has a cell for saying so. It must have
  *  been given all that the writer has sent. */
 void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end);

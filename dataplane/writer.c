@@ -217,8 +217,8 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 {
 	if (writer->config.batch_bytes == 0)
 		apus_dp_writer_release(writer, now);
-	if (writer->express.seq && writer->express.shm)
-		apus_dp_shm_out_publish(writer->express.shm);
+	if (writer->express.seq && writer->express.ring)
+		apus_dp_writer_express_publish(writer);
 }
 
 void apus_dp_writer_suspend(struct apus_dp_writer *writer)
@@ -428,14 +428,14 @@ int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 	return 0;
 }
 
-void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot,
+void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot, uint32_t instance_idx,
 				uint32_t payload_bytes, struct apus_wall source, bool more,
 				struct apus_mono now)
 {
 	const struct apus_dp_write change = {
 		.kind = APUS_ALIVE, .source = source, .payload_bytes = payload_bytes, .more = more};
 
-	commit(writer, slot, writer->cache.keyless_idx, &change, now);
+	commit(writer, slot, instance_idx, &change, now);
 }
 
 /* --- heartbeats -------------------------------------------------------------------------------- */
@@ -496,6 +496,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 {
+	w->express.seq = 0; /* followers go back to their own rings */
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 		apus_seq last = s->awaited ? s->relevant - 1 : apus_dp_writer_told(w, s);

@@ -269,12 +269,13 @@ struct apus_dp_marker {
 
 /** A permit for the express lane; see writer_express.h. */
 struct apus_dp_writer_express {
-	apus_seq seq;                /* the number it is for; 0: none */
-	apus_seq gone;               /* the last that went ahead */
-	apus_seq unkept;             /* the last that is in the ring only, not in the history */
-	struct apus_dp_shm_out *shm; /* NULL: to the only destination */
-	uint32_t bytes_max;          /* of the payload */
-	const void *_Atomic cell;    /* where it will probably go; read without the turn */
+	apus_seq seq;    /* the number it is for; 0: none */
+	apus_seq gone;   /* the last that went ahead */
+	apus_seq unkept; /* the last that is in the ring only, not in the history */
+	struct apus_shm_ring_writer *ring; /* NULL: to the only destination */
+	struct apus_dp_shm_out *shm;       /* whose own that is; NULL: it is the broadcast ring */
+	uint32_t bytes_max;                /* of the payload */
+	const void *_Atomic cell;          /* where it will probably go; read without the turn */
 };
 
 struct apus_dp_writer {
@@ -413,19 +414,20 @@ static inline bool apus_dp_writer_is_ahead(const struct apus_dp_writer *w)
 	       !w->expires;
 }
 
-/** True if the next sample needs nothing done before it is added: the topic has no key, its one
- *  instance is known, and there is room without sending anything first. */
-static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer)
+/** True if the next sample needs nothing done before it is added: its instance is known (else
+ *  APUS_DP_NO_KEY), and there is room without sending anything first. */
+static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer,
+					   uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &writer->cache;
 
-	return c->limits.key_bytes_max == 0 && c->keys.count && !writer->paces &&
+	return instance_idx != APUS_DP_NO_KEY && !writer->paces &&
 	       (writer->sent == writer->last || c->limits.depth == 0) &&
-	       apus_dp_cache_room(c, c->keyless_idx) == APUS_DP_ROOM &&
+	       apus_dp_cache_room(c, instance_idx) == APUS_DP_ROOM &&
 	       !apus_dp_writer_is_ahead(writer);
 }
 /** apus_dp_writer_write() of a sample with data and without marks, where that is so. */
-void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot,
+void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot, uint32_t instance_idx,
 				uint32_t payload_bytes, struct apus_wall source, bool more,
 				struct apus_mono now);
 

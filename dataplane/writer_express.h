@@ -9,12 +9,12 @@
  *
  * Invariant: a permit is for a writer without publisher or batches that has served all it wrote, to
  * one ring or one address, unfiltered. What changes any of that withdraws it: another sample (by
- * its number), apus_dp_writer_derive(), apus_dp_writer_suspend(). All under the turn.
+ * its number), deriving, suspending, serving rings, asserting liveliness. All under the turn.
  */
 #ifndef APUS_DATAPLANE_WRITER_EXPRESS_H
 #define APUS_DATAPLANE_WRITER_EXPRESS_H
 
-#include "dataplane/shm_match.h"
+#include "dataplane/shm_broadcast.h"
 #include "dataplane/worker.h"
 #include "dataplane/writer.h"
 #include "wire/fixed.h"
@@ -22,12 +22,12 @@
 /** The permit passes to the next number. */
 static inline void apus_dp_writer_renew(struct apus_dp_writer *w)
 {
-	const struct apus_dp_shm_out *end = w->express.shm;
+	const struct apus_shm_ring_writer *ring = w->express.ring;
 
 	w->express.seq = w->sent + 1;
 	/* Relaxed: a hint for apus_dp_writer_warm(), which never dereferences it. */
 	atomic_store_explicit(&w->express.cell,
-			      end ? apus_shm_ring_own_cell(&end->ring, end->ring.tail) : NULL,
+			      ring ? apus_shm_ring_own_cell(ring, ring->tail) : NULL,
 			      memory_order_relaxed);
 }
 
@@ -45,13 +45,15 @@ static inline void apus_dp_writer_warm(const struct apus_dp_writer *w, uint32_t 
 		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
 }
 
-/** Lets the next sample take the lane if its payload is no larger: into a ring, or (NULL) to the
- *  only destination. The caller has just served these. */
-static inline void apus_dp_writer_permit(struct apus_dp_writer *w, struct apus_dp_shm_out *shm,
-					 uint32_t bytes_max)
+/** Lets the next sample take the lane if its payload is no larger; see struct
+ *  apus_dp_writer_express. The caller has just served all readers that way. */
+static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
+					 struct apus_shm_ring_writer *ring,
+					 struct apus_dp_shm_out *shm, uint32_t bytes_max)
 {
 	if (w->config.publisher || w->config.batch_bytes || w->suspended)
 		return;
+	w->express.ring = ring;
 	w->express.shm = shm;
 	w->express.bytes_max = bytes_max;
 	apus_dp_writer_renew(w);
@@ -70,34 +72,51 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_express(struct apus_dp_writer *w,
 						      struct apus_wire_parts payload,
 						      struct apus_wall source)
 {
+	struct apus_shm_ring_writer *ring = w->express.ring;
 	struct apus_dp_shm_out *end = w->express.shm;
 	apus_seq seq = w->last + 1;
 	struct apus_shm_desc desc;
 
 	if (w->express.seq != seq || payload.bytes > w->express.bytes_max)
 		return;
-	if (!end) {
+	if (!ring) {
 		apus_dp_writer_express_send(w, payload, source);
 		return;
 	}
-	if (APUS_UNLIKELY(!apus_shm_ring_has_room(&end->ring)))
+	if (APUS_UNLIKELY(end ? !apus_shm_ring_has_room(ring)
+			      : !apus_dp_shm_broadcast_has_room(w->broadcast)))
 		return;
-	desc = apus_dp_shm_describe(seq, end->before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT,
-				    payload.bytes, source);
-	apus_wire_join(apus_shm_ring_room(&end->ring), payload);
-	apus_shm_ring_seal(&end->ring, &desc, payload.bytes);
-	end->before = end->cursor = w->express.gone = seq;
+	desc = apus_dp_shm_describe(seq, end ? end->before : seq - 1, APUS_DP_SHM_INLINE,
+				    APUS_DP_SHM_NO_SLOT, payload.bytes, source);
+	apus_wire_join(apus_shm_ring_room(ring), payload);
+	apus_shm_ring_seal(ring, &desc, payload.bytes);
+	w->express.gone = seq;
+	if (end) {
+		end->before = end->cursor = seq;
+	} else {
+		w->broadcast->last = seq;
+		apus_counter_add(&w->counters.shm_broadcast, 1);
+	}
+}
+
+/** What went into the permit's ring is there for readers that sleep, too. */
+static inline void apus_dp_writer_express_publish(struct apus_dp_writer *w)
+{
+	if (w->express.shm)
+		apus_dp_shm_out_publish(w->express.shm);
+	else
+		apus_dp_shm_broadcast_publish(w->broadcast);
 }
 
 /**
  * Writes a sample of a topic without a key that apus_dp_writer_express() has put into a cell, if
- * that can be its only copy: the ring keeps it for this reader, and a volatile writer has nothing
+ * that can be its only copy: the ring keeps it for its readers, and a volatile writer has nothing
  * for others. False: it is to be written as any other. more: apus_dp_writer_many_done() follows.
  */
 static APUS_ALWAYS_INLINE bool apus_dp_writer_leave_in_ring(struct apus_dp_writer *w, bool more)
 {
-	if (w->express.gone != w->last + 1 || !w->express.shm || w->config.transient_local ||
-	    w->has_status || w->expires)
+	if (w->express.gone != w->last + 1 || !w->express.ring || w->cache.limits.key_bytes_max ||
+	    w->config.transient_local || w->has_status || w->expires)
 		return false;
 	/* Somebody has to look for the acknowledgement. */
 	if (w->owing_count && !apus_dp_timer_armed(&w->shm_timer))
@@ -109,7 +128,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_leave_in_ring(struct apus_dp_write
 	apus_counter_add(&w->counters.express, 1);
 	apus_dp_writer_renew(w);
 	if (!more)
-		apus_dp_shm_out_publish(w->express.shm);
+		apus_dp_writer_express_publish(w);
 	return true;
 }
 

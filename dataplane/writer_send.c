@@ -357,7 +357,7 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 	if (s && (s->waiting_seq || s->lazy || w->cache.tail == NONE ||
 		  w->written_bytes + bytes_max > apus_dp_writer_window_end(w, s, w->cache.tail)))
 		return;
-	apus_dp_writer_permit(w, NULL, bytes_max);
+	apus_dp_writer_permit(w, NULL, NULL, bytes_max);
 }
 
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,

@@ -411,9 +411,24 @@ static APUS_NOINLINE void prepare_slot(struct apus_dp_writer *w)
 				    apus_dp_shm_warm_bytes(c->entries[c->tail].payload_bytes));
 }
 
+/* The express lane, if one ring reaches all readers. */
+static void permit(struct apus_dp_writer *w, uint32_t followers)
+{
+	const struct apus_dp_writer_state *s = &w->states[w->order[0]];
+
+	w->express.seq = 0;
+	if (w->shm_behind || w->shm_count == 0)
+		return;
+	if (followers == w->match_count)
+		apus_dp_writer_permit(w, &w->broadcast->ring, NULL, s->shm->inline_bytes);
+	else if (w->match_count == 1 && !s->predicate)
+		apus_dp_writer_permit(w, &s->shm->ring, s->shm, s->shm->inline_bytes);
+}
+
 void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool pending = false, lends = false, behind = false;
+	uint32_t followers = 0;
 
 	while (is_broadcasting(w) && w->broadcast->last < w->sent)
 		broadcast(w, apus_dp_cache_find(&w->cache, w->broadcast->last + 1));
@@ -436,8 +451,7 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 			s->acked = s->shm->cursor;
 		pending |= s->acked < w->sent;
 		lends |= s->shm->held.count && s->shm->cursor == w->sent;
-		if (w->match_count == 1 && !behind && !s->predicate)
-			apus_dp_writer_permit(w, s->shm, s->shm->inline_bytes);
+		followers += s->shm->follows;
 	}
 	/* Telling a reader waits until what was written for it is in the cache; so all are written to first. */
 	for (uint32_t i = 0; i < w->match_count; i++)
@@ -446,6 +460,7 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 	if (w->broadcast && w->sent >= w->broadcast->invite_at)
 		invite(w);
 	w->shm_behind = behind;
+	permit(w, followers);
 	if (lends)
 		prepare_slot(w);
 	if (pending && !apus_dp_timer_armed(&w->shm_timer))

@@ -18,7 +18,7 @@ import time
 # Key, name of the program, route, label, short description.
 CONTENDERS = (
     ("apus-shm", "apus", "shm", "Apus, shared memory", "two processes, payloads through shared memory"),
-    ("apus-keyed", "apus", "shm", "Apus, shared memory, keyed", "the same with a key, which closes the express lane"),
+    ("apus-keyed", "apus", "shm", "Apus, shared memory, keyed", "the same with a key of four bytes"),
     ("apus-process", "apus", "process", "Apus, one process", "two threads of one participant"),
     ("apus-udp", "apus", "udp", "Apus, UDP", "two processes, RTPS over loopback"),
     ("iceoryx", "iceoryx", "shm", "iceoryx", "two processes, its daemon iox-roudi, polled"),

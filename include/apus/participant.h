@@ -290,7 +290,7 @@ APUS_API const char *apus_reader_topic(const struct apus_reader *reader);
  * valid until apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are
  * lent already. A reader that has none looks at its matches through shared memory; everything else
  * comes by its worker, so a driven one is to be polled between some calls. One with a single
- * writer, no key and no QoS that judges samples also looks at a driven worker's DPDK queue, and
+ * writer and no QoS that judges samples also looks at a driven worker's DPDK queue, and
  * gets samples sooner than a poll would bring them (counter reader.express). Fewer than `max` does
  * not say that no more have come.
  */

@@ -118,8 +118,7 @@ static void test_as_the_walk(void **state)
 		for (int life = 0; life < 3; life++)
 			writers_life(&p, r, topics[i], i % 2);
 		apus_visit_reader_stats(r[0], same_counter, r[1]);
-		assert_int_equal(route_reader_stat(r[0], "reader.express") > STEPS / 10,
-				 i % 2 == 0);
+		assert_true(route_reader_stat(r[0], "reader.express") > STEPS / 10);
 	}
 	route_close(&p);
 }
