@@ -168,6 +168,9 @@ struct apus_dp_writer_state {
 	apus_seq answered_seq;    /* fragments of the last answer to a NACK_FRAG */
 	uint32_t answered_first, answered_last;
 	struct apus_mono answered_at;
+	/** Digests of the NACK_FRAGs answered last, by sample number modulo the length. */
+	uint32_t answered_digests[16];
+	uint8_t answered_repeats[16];    /* how often each has come again */
 	struct apus_dp_recent repaired;  /* what only it was sent again */
 	struct apus_wire_seqset request; /* waits for an answer; num_bits 0: nothing does */
 	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets

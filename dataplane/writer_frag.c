@@ -20,6 +20,10 @@
  * is sent to it unasked too, in portions of push_bytes every PACE_NS, and the HEARTBEAT that makes it request
  * comes at the end.
  *
+ * A request that is the same as the one answered last for its sample shows that nothing of the
+ * answer has arrived. That may still stand in a queue, so ever less is sent, in the end one
+ * fragment: whichever arrives changes the request.
+ *
  * A best-effort reader gets it all: it could not ask. If all readers of a destination are, see writer_pace.c.
  */
 #include "dataplane/writer_internal.h"
@@ -44,6 +48,11 @@
  * together at a time and throws others away. */
 #define AHEAD_SAMPLES 12
 #define AHEAD_BYTES   ((uint32_t)1024 * 1024)
+
+/* Fragments sent when a request comes again for the first, the second and any further time. With
+ * one from the start, transfers at 30 % loss took 12 % longer. */
+#define REPEATS_MAX 3
+static const uint8_t repeat_fragments[REPEATS_MAX] = {16, 4, 1};
 
 /* Time between portions of a large sample for a foreign reader. */
 #define PACE_NS APUS_DP_WRITER_PACE_NS
@@ -532,6 +541,36 @@ static void send_copy(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 	}
 }
 
+/* Never 0. Where two requests collide, the second costs one more round. */
+static uint32_t digest_of(const struct apus_wire_nack_frag *nack)
+{
+	const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t h = (uint64_t)nack->seq;
+
+	for (uint32_t i = 0; i < nack->set.num_bits; i++)
+		if (apus_wire_bit_test(nack->set.bitmap, i))
+			h = h * odd + nack->set.base + i;
+	return (uint32_t)(h * odd >> 32) | 1;
+}
+
+/* Notes a request; returns how often in a row it has come before. Interop: Fast DDS 2.9.1
+ * asks for all its incomplete samples 5 ms after any HEARTBEAT, however long answers take. Readers
+ * of Apus and Cyclone DDS hold back by themselves. */
+static uint32_t note_request(struct apus_dp_writer_state *s, const struct apus_wire_nack_frag *nack)
+{
+	size_t i = (uint64_t)nack->seq % APUS_ARRAY_LENGTH(s->answered_digests);
+	uint32_t before = s->answered_digests[i];
+
+	if (apus_dp_prefix_is_apus(&s->prefix) || apus_dp_prefix_asks_late(&s->prefix))
+		return 0;
+	s->answered_digests[i] = digest_of(nack);
+	if (s->answered_digests[i] != before)
+		s->answered_repeats[i] = 0;
+	else if (s->answered_repeats[i] < REPEATS_MAX)
+		s->answered_repeats[i]++;
+	return s->answered_repeats[i];
+}
+
 /* Sends requested fragments within the budget; those left over are asked for again. */
 static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 		   const struct apus_wire_nack_frag *nack, struct apus_mono now)
@@ -543,7 +582,10 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 				  : s->push_bytes;
 	struct apus_wire_fragset sent = {.base = nack->set.base};
 	uint32_t first = 0, last = 0, sent_count = 0;
+	uint32_t repeats = note_request(s, nack);
 
+	if (repeats && budget > repeat_fragments[repeats - 1] * size)
+		budget = repeat_fragments[repeats - 1] * size;
 	for (uint32_t i = 0; i < nack->set.num_bits && budget >= size; i++) {
 		uint32_t n = nack->set.base + i;
 
@@ -572,7 +614,8 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 	     c > 1 && !lacks_runs(nack, UINT32_MAX); c--)
 		send_copy(w, s, slot, &sent, &budget);
 	apus_dp_writer_lagging(w, now);
-	invite(w, s, nack->seq, count);
+	if (repeats < REPEATS_MAX)
+		invite(w, s, nack->seq, count);
 }
 
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,

@@ -408,6 +408,44 @@ static void test_requests_are_not_amplified(void **state)
 	finish();
 }
 
+/* Asks for fragments from … 30 of samples 1 … 12, 5 ms later; returns how many are sent. */
+static uint64_t ask_for_all(uint32_t from)
+{
+	static uint32_t count = 1000;
+	uint64_t before;
+
+	wire_run(&p, 5 * APUS_NS_PER_MS);
+	before = apus_counter_get(&e.writer->counters.fragments);
+	apus_dp_worker_take_turn(p.a.worker);
+	for (apus_seq seq = 1; seq <= 12; seq++) {
+		struct apus_wire_nack_frag n = {.seq = seq, .set.base = from, .count = ++count};
+
+		for (uint32_t k = from; k <= 30; k++)
+			assert_true(apus_wire_fragset_add(&n.set, k));
+		assert_true(apus_dp_writer_nack_frag(e.writer, &e.reader->config.guid, &n, p.now));
+	}
+	apus_dp_worker_end_turn(p.a.worker);
+	return apus_counter_get(&e.writer->counters.fragments) - before;
+}
+
+/* A reader behind a long queue asks for the same until the answer is through. */
+static void test_repeated_requests_get_one_fragment(void **state)
+{
+	(void)state;
+	begin(FOREIGN, 1344, &reliable);
+	wire_set(&p, 100, 0, 0);
+	for (int i = 0; i < 12; i++)
+		assert_int_equal(wire_write_blob(&p, &e, 50000), 0);
+	wire_run(&p, 50 * APUS_NS_PER_MS);
+	assert_int_equal(ask_for_all(1), 12 * 30);
+	assert_int_equal(ask_for_all(1), 12 * 16);
+	assert_int_equal(ask_for_all(1), 12 * 4);
+	for (int i = 0; i < 20; i++)
+		assert_int_equal(ask_for_all(1), 12);
+	assert_int_equal(ask_for_all(2), 12 * 29);
+	finish();
+}
+
 /* Who was sent fragments and falls silent, for its request or what it answers to was lost, is told where things stand
  * every 4 to 8 ms for 100 ms, and ever more rarely then. */
 static void test_heartbeats_after_an_answer(void **state)
@@ -468,6 +506,7 @@ int main(void)
 		cmocka_unit_test(test_displaced_on_the_way),
 		cmocka_unit_test(test_forged),
 		cmocka_unit_test(test_requests_are_not_amplified),
+		cmocka_unit_test(test_repeated_requests_get_one_fragment),
 		cmocka_unit_test(test_heartbeats_after_an_answer),
 		cmocka_unit_test(test_window_opens),
 	};

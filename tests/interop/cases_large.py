@@ -91,8 +91,9 @@ def told(writer, reader, sent, taken, sizes, frames=None):
 
 
 def transfer(sizes, writer, reader, loss=0, two_hosts=False, patience=60, recorded=True, extra=(),
-             faults=False, pub_extra=(), sub_extra=()):
-    with World(two_hosts=two_hosts, loss=loss, faults=faults) as world:
+             faults=False, pub_extra=(), sub_extra=(), packets_per_ms=0):
+    """Returns the writer's counters."""
+    with World(two_hosts=two_hosts, loss=loss, faults=faults, packets_per_ms=packets_per_ms) as world:
         path = world.capture() if recorded else None
         sub = start(world, reader, "sub", "b", sizes, "--timeout", patience, "--linger", 0.5, *extra,
                     *sub_extra)
@@ -104,6 +105,7 @@ def transfer(sizes, writer, reader, loss=0, two_hosts=False, patience=60, record
         told(writer, reader, sent, taken, sizes, frame_bytes(world) if two_hosts else None)
         if recorded:
             checks.traffic_is_clean(world, path)
+        return stats(sent)
 
 
 for pair in PAIRS:

@@ -136,6 +136,13 @@ case("writer/faults-large-30/apus-to-apus")(
     functools.partial(matrix, "1000000x6", 30, "apus", "apus"))
 
 
+@case("writer/slow-wire/apus-to-fastdds", long=True)
+def slow_wire():
+    """Behind a queue that overflows and takes a second to pass, repairs do not crowd out the rest."""
+    sent = transfer("1000000x80", "apus", "fastdds", two_hosts=True, faults=True, recorded=False,
+                    extra=("--depth", 64), packets_per_ms=10)["queue.tx_bytes"]
+    expect(sent < 2 * 80e6, f"sent / needed {sent / 80e6:.2f}")
+
 
 def multicast(writer):
     """Two readers of two vendors on one host, both in the group: every sample goes once, and arrives."""

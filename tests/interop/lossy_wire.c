@@ -3,7 +3,9 @@
  * A bad Ethernet cable between two network namespaces, for kernels without netem: a tap device in each, and
  * this process in between, which loses, duplicates and reorders IPv4 packets at random (ARP passes).
  *
- * Usage: lossy_wire NAMESPACE_A NAMESPACE_B LOSS DUPLICATE REORDER   (percent each)
+ * Usage: lossy_wire NAMESPACE_A NAMESPACE_B LOSS DUPLICATE REORDER PACKETS
+ * LOSS, DUPLICATE, REORDER: percent each. PACKETS: so many a millisecond pass at most, the others
+ * wait in the device's queue; 0: no limit.
  * Creates va in the first and vb in the second, prints {"ready":true}, and runs until it is killed or its parent
  * ends. A packet that is reordered is held back until up to three later ones have passed, 2 ms at most.
  */
@@ -101,11 +103,11 @@ static void pass(struct side *from, int to, const uint8_t *frame, ssize_t bytes)
 		let_go(from, to);
 }
 
-static void drain(struct side *from, int to)
+static void drain(struct side *from, int to, int count)
 {
 	uint8_t frame[FRAME_BYTES];
 
-	for (int i = 0; i < BURST; i++) {
+	for (int i = 0; i < count; i++) {
 		ssize_t n = read(from->fd, frame, sizeof(frame));
 
 		if (n <= 0)
@@ -117,16 +119,18 @@ static void drain(struct side *from, int to)
 int main(int argc, char **argv)
 {
 	static struct side sides[2];
+	int packets;
 
-	if (argc != 6) {
+	if (argc != 7) {
 		fprintf(stderr,
-			"usage: lossy_wire NAMESPACE_A NAMESPACE_B LOSS DUPLICATE REORDER\n");
+			"usage: lossy_wire NAMESPACE_A NAMESPACE_B LOSS DUPLICATE REORDER PACKETS\n");
 		return 2;
 	}
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	loss = (uint32_t)atoi(argv[3]);
 	duplicate = (uint32_t)atoi(argv[4]);
 	reorder = (uint32_t)atoi(argv[5]);
+	packets = atoi(argv[6]);
 	sides[0].fd = open_tap(argv[1], "va");
 	sides[1].fd = open_tap(argv[2], "vb");
 	printf("{\"ready\":true}\n");
@@ -141,6 +145,8 @@ int main(int argc, char **argv)
 				if (sides[i].held_bytes)
 					let_go(&sides[i], sides[1 - i].fd);
 		for (int i = 0; i < 2; i++)
-			drain(&sides[i], sides[1 - i].fd);
+			drain(&sides[i], sides[1 - i].fd, packets ? packets : BURST);
+		if (packets)
+			usleep(1000);
 	}
 }

@@ -170,8 +170,10 @@ def peer_flags(reliable, transient_local, depth, keep_all, exclusive, strength):
 class World:
     """Namespaces, processes and the capture of one test; everything is gone after close()."""
 
-    def __init__(self, two_hosts=False, loss=0, domain=0, faults=False, ipv6=False, bare=False, vlan=0):
+    def __init__(self, two_hosts=False, loss=0, domain=0, faults=False, ipv6=False, bare=False, vlan=0,
+                 packets_per_ms=0):
         """faults: between two hosts, 5 % of the packets are doubled and 10 % reordered, too.
+        packets_per_ms: with faults, what the wire carries; up to 10,000 more wait in front of it.
         ipv6: two hosts that the peers reach by IPv6. bare: the kernel has no address on host a's interface.
         vlan: host b's interface is in that VLAN."""
         self.ipv6 = ipv6
@@ -184,7 +186,7 @@ class World:
         self._netns = os.path.join(Paths.source, "scripts", "netns")
         self.directory = tempfile.mkdtemp(prefix="apus-interop-", dir=Paths.keep)
         if faults:
-            self._bad_wire(loss)
+            self._bad_wire(loss, packets_per_ms)
             return
         self._run([self._netns, "up", self._id, "--loss", str(loss)] +
                   ([] if two_hosts else ["--single"]) + (["--bare"] if bare else []))
@@ -206,11 +208,11 @@ class World:
         for way, section in (("egress", "leaves"), ("ingress", "comes")):
             self._run(self.prefix(host) + ["tc", "filter", "add", "dev", device, way, "bpf", "da", "obj", program, "sec", section])
 
-    def _bad_wire(self, loss):
+    def _bad_wire(self, loss, packets_per_ms):
         program = os.path.join(Paths.build, "tests", "interop", "lossy_wire")
         self._run([self._netns, "up", self._id, "--unwired"])
-        wire = self.start([program, f"apus-{self._id}-a", f"apus-{self._id}-b", str(loss), "5", "10"],
-                          "lossy_wire")
+        wire = self.start([program, f"apus-{self._id}-a", f"apus-{self._id}-b", str(loss), "5", "10",
+                           str(packets_per_ms)], "lossy_wire")
         wire.wait_event(lambda event: event.get("ready"), "ready", 10)
         self._run([self._netns, "wire", self._id])
 
