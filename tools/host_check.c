@@ -16,13 +16,13 @@
 
 /* When a value is well. */
 enum test {
-	IS_TEXT,     /* it is `bound`, as a word */
-	HAS_NOT,     /* it does not contain `bound` */
-	NOT_EMPTY,   /* it names something */
-	NOT_ALL,     /* a mask of processors that leaves one out */
-	AT_LEAST,    /* as a number */
-	AT_MOST,     /* as a number */
-	IS_NEGATIVE, /* as a number */
+	IS_TEXT,   /* it is `bound`, as a word */
+	HAS_NOT,   /* it does not contain `bound` */
+	NOT_EMPTY, /* it names something */
+	NOT_ALL,   /* a mask of processors that leaves one out */
+	AT_LEAST,  /* as a number */
+	AT_MOST,   /* as a number */
+	NO_LIMIT,  /* negative, or at least the number in the file `bound` */
 };
 
 static const struct point {
@@ -63,7 +63,8 @@ static const struct point {
 	{"send buffers", "/proc/sys/net/core/wmem_max", AT_LEAST, "4194304",
 	 "large samples wait for the socket (not with CAP_NET_ADMIN)",
 	 "sysctl -w net.core.wmem_max=8388608"},
-	{"real-time throttling", "/proc/sys/kernel/sched_rt_runtime_us", IS_NEGATIVE, "",
+	{"real-time throttling", "/proc/sys/kernel/sched_rt_runtime_us", NO_LIMIT,
+	 "/proc/sys/kernel/sched_rt_period_us",
 	 "threads with worker.priority that poll stop when they have used this up",
 	 "sysctl -w kernel.sched_rt_runtime_us=-1"},
 	{"timer slack", "/proc/self/timerslack_ns", AT_MOST, "50000",
@@ -104,7 +105,15 @@ static bool is_all(const char *mask)
 	return true;
 }
 
-static bool is_well(const struct point *p, const char *value)
+static bool is_no_limit(const char *root, const char *whole_path, long long share)
+{
+	char whole[VALUE_BYTES];
+
+	return share < 0 ||
+	       (read_value(root, whole_path, whole) && share >= strtoll(whole, NULL, 10));
+}
+
+static bool is_well(const char *root, const struct point *p, const char *value)
 {
 	switch (p->test) {
 	case IS_TEXT: return strcmp(value, p->bound) == 0;
@@ -113,7 +122,7 @@ static bool is_well(const struct point *p, const char *value)
 	case NOT_ALL: return !is_all(value);
 	case AT_LEAST: return strtoll(value, NULL, 10) >= strtoll(p->bound, NULL, 10);
 	case AT_MOST: return strtoll(value, NULL, 10) <= strtoll(p->bound, NULL, 10);
-	case IS_NEGATIVE: return strtoll(value, NULL, 10) < 0;
+	case NO_LIMIT: return is_no_limit(root, p->bound, strtoll(value, NULL, 10));
 	}
 	return true;
 }
@@ -135,7 +144,7 @@ static bool find_value(const char *root, const struct point *p, char value[VALUE
 			break;
 		found = true;
 		memcpy(value, one, VALUE_BYTES);
-		if (!is_well(p, one))
+		if (!is_well(root, p, one))
 			break;
 	}
 	return found;
@@ -179,7 +188,7 @@ int host_check(const char *root, bool json, bool findings_only)
 
 		if (!find_value(root, &points[i], value))
 			continue;
-		well = is_well(&points[i], value);
+		well = is_well(root, &points[i], value);
 		findings += !well;
 		if (well && findings_only)
 			continue;

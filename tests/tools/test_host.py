@@ -29,6 +29,7 @@ GOOD = {
     "proc/sys/net/core/rmem_max": "8388608",
     "proc/sys/net/core/wmem_max": "8388608",
     "proc/sys/kernel/sched_rt_runtime_us": "-1",
+    "proc/sys/kernel/sched_rt_period_us": "1000000",
     "proc/self/timerslack_ns": "1",
     "sys/devices/system/clocksource/clocksource0/current_clocksource": "tsc",
 }
@@ -81,6 +82,8 @@ for path, (text, name) in BAD.items():
     found = [row["name"] for row in rows if not row["ok"]]
     assert code == 1 and found == [name], (path, code, found)
     assert all(row["mend"] and row["cost"] for row in rows if not row["ok"]), rows
+# Who may run for the whole period is never throttled.
+assert check({**GOOD, "proc/sys/kernel/sched_rt_runtime_us": "1000000"})[0] == 0
 # What a kernel does not tell is no finding; what is no host is nothing to look at.
 assert check({"proc/x": ""}) == (0, []), check({"proc/x": ""})
 assert check({}) == (2, []), check({})
