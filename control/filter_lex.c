@@ -268,6 +268,10 @@ static int lex_one(struct apus_ctl_filter_lexer *lx, struct apus_ctl_filter_toke
 	switch (p[0]) {
 	case '\'':
 	case '`': return lex_quoted(lx, t, error);
+	case '"':
+		return apus_ctl_filter_fail(
+			error, t->position, 1,
+			"unexpected character '\"': strings take single quotes");
 	case '%': return lex_parameter(lx, t, error);
 	case '(':
 	case ')':

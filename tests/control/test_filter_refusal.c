@@ -119,7 +119,7 @@ static void tokens_are_refused(void **state)
 	static const struct refusal rows[] = {
 		{"color = 'RED", 8, 4, "never closed"},
 		{"color = 'RE''", 8, 5, "never closed"},
-		{"color = \"RED\"", 8, 1, "unexpected character"},
+		{"color = \"RED\"", 8, 1, "strings take single quotes"},
 		{"x & 5", 2, 1, "unexpected character '&'"},
 		{"x = 5;", 5, 1, "unexpected character ';'"},
 		{"x ! 5", 2, 1, "unexpected character '!'"},
