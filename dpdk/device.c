@@ -4,6 +4,7 @@
 
 #include "dpdk/eal.h"
 #include "dpdk/fanout.h"
+#include "dpdk/memif.h"
 
 #include <apus/core.h>
 
@@ -181,10 +182,12 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 }
 
 /* Groups are filtered by the IP layer: all of them must get there. */
-static int start(struct apus_dpdk_device *d, struct reason why)
+static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, struct reason why)
 {
 	int rc = rte_eth_dev_start(d->id);
 
+	if (rc != 0 && apus_dpdk_memif_is_client(s))
+		return apus_dpdk_memif_explain(s, why.text, why.bytes);
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
@@ -347,7 +350,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 	if (rc == 0)
 		rc = set_up_queues(&d, frame_count, why);
 	if (rc == 0)
-		rc = start(&d, why);
+		rc = start(s, &d, why);
 	apus_dpdk_quiet_end();
 	if (rc != 0) {
 		apus_dpdk_device_close(&d);

@@ -6,6 +6,7 @@
 #include "dpdk/port.h"
 
 #include "dpdk/eal.h"
+#include "dpdk/memif.h"
 
 #include <apus/core.h>
 
@@ -190,6 +191,7 @@ static int create(const struct apus_dpdk_settings *s, const char *eal, char *why
 		destroy(port, true);
 		return rc;
 	}
+	apus_dpdk_memif_watch(port);
 	*port_out = port;
 	return 0;
 }
@@ -260,6 +262,7 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 		while (*at != port)
 			at = &(*at)->next;
 		*at = port->next;
+		apus_dpdk_memif_unwatch(port);
 		destroy(port, true);
 	}
 	pthread_mutex_unlock(&list_lock);
@@ -391,7 +394,8 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 {
 	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
 
-	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes))
+	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
+	    apus_dpdk_memif_warning(port, text_out, text_bytes))
 		return true;
 	if (conflicts == 0)
 		return false;

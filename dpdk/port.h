@@ -222,9 +222,11 @@ struct apus_dp_port {
 	uint32_t references;
 	uint32_t hold_left; /* datagrams that queues still to be opened may hold */
 	struct apus_dpdk_settings settings;
+
+	int knock_fd; /* memif.c's, on DPDK's own thread; negative: none */
 };
 
-/** poll.c: takes all claims, waiting for them; creation time only. */
+/** poll.c: takes all claims, waiting for them; never on the data path. */
 void apus_dpdk_port_take(struct apus_dp_port *port);
 /** Gives them up. What was staged meanwhile is sent. */
 void apus_dpdk_port_give(struct apus_dp_port *port);

@@ -258,7 +258,8 @@ void session_report(struct session *session, const struct session_options *optio
 	if (session->verbose)
 		print_but_news(text);
 	tell_news(session);
-	if (strstr(text, "\nshm: in "))
+	/* Shared memory and ports of our own may have something to warn of later. */
+	if (strstr(text, "\nshm: in ") || strstr(text, ", DPDK\n"))
 		session->look_ns = session_deadline(NS_PER_SEC / 10);
 }
 

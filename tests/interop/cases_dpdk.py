@@ -253,3 +253,50 @@ def set_ups():
         refused(world, 0, "warning: va has no carrier")
         ip("link", "set", "va", "down")
         refused(world, 3, "va is down; ip link set dev va up")
+
+
+def memif_server_returns(socket):
+    """A client says that there is no server, warns when its server has gone, and joins the next one."""
+    def port(role, number):
+        return [word for setting in (*settings("af_packet"), f"dpdk.port=net_memif0,role={role}{socket}",
+                                     f"dpdk.address=10.77.0.{number}/24") for word in ("--set", setting)]
+
+    def await_words(process, text):
+        deadline = time.monotonic() + 30
+        while text not in process.errors:
+            expect(time.monotonic() < deadline, f"'{text}' is not in: {process.errors}")
+            time.sleep(0.05)
+
+    def serve(color):
+        server = world.pub("apus", "Square", colors=(color,), matched=1, extra=port("server", 1) + ["--verbose"])
+        await_words(server.process, "metatraffic")
+        return server
+
+    def await_color(color):
+        client.wait_event(lambda event: event.get("data", {}).get("color") == color, color, 30)
+
+    with World() as world:
+        socket = socket.format(world.directory)
+        refused(world, 3, "no memif server listens at /", "dpdk.port=net_memif0,role=client" + socket)
+        server = serve("RED")
+        client = world.sub("apus", "Square", count=0, timeout=120, extra=port("client", 2)).process
+        await_color("RED")
+        second = world.apus("ls", "--wait", 1.5, *port("client", 3))
+        second.wait(20)
+        await_words(second, "warning: net_memif0 has no link")
+        expect("warning" not in client.errors, client.errors)
+        descriptors = len(os.listdir(f"/proc/{client.pid}/fd"))
+        for color in ("GREEN", "BLUE"):
+            # One that is killed would leave its file in the next one's way.
+            (server.finish if socket else server.process.kill)()
+            await_words(client, "warning: net_memif0 has no link")
+            server = serve(color)
+            await_color(color)
+        equal(len(os.listdir(f"/proc/{client.pid}/fd")), descriptors, "descriptors")
+        client.stop()
+        client.wait(5)
+
+
+case("dpdk/memif-server-returns/abstract")(functools.partial(memif_server_returns, ""))
+case("dpdk/memif-server-returns/file", long=True)(
+    functools.partial(memif_server_returns, ",socket-abstract=no,socket={}/memif"))

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See memif.h. */
+#include "dpdk/memif.h"
+
+#include "dpdk/eal.h"
+#include "dpdk/port.h"
+
+#include <apus/core.h>
+
+#include <errno.h>
+#include <rte_alarm.h>
+#include <rte_ethdev.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+/* Between looks at the link; a handshake takes a few ms. */
+#define LOOK_US 250000
+/* How long opening waits for the first handshake, lest that be warned of. */
+#define HANDSHAKE_MS 200
+/* Of a socket's name, such that it fits an abstract address, too. */
+#define NAME_BYTES 107
+
+static bool has_argument(const struct apus_dpdk_settings *s, const char *key, const char *value)
+{
+	char given[16];
+
+	apus_dpdk_argument(s->arguments, key, given, sizeof(given));
+	return strcmp(given, value) == 0;
+}
+
+bool apus_dpdk_memif_is_client(const struct apus_dpdk_settings *s)
+{
+	return strncmp(s->device, "net_memif", 9) == 0 && !has_argument(s, "role=", "server") &&
+	       !has_argument(s, "role=", "master");
+}
+
+static void socket_name(const struct apus_dpdk_settings *s, char name_out[NAME_BYTES])
+{
+	apus_dpdk_argument(s->arguments, "socket=", name_out, NAME_BYTES);
+	if (!name_out[0])
+		strcpy(name_out, "/run/memif.sock"); /* the driver's default */
+}
+
+/* A connection of our own to the server, which never blocks; or -errno. */
+static int knock(const struct apus_dpdk_settings *s)
+{
+	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	char *name = to.sun_path + !has_argument(s, "socket-abstract=", "no");
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
+
+	if (fd < 0)
+		return -errno;
+	socket_name(s, name);
+	if (connect(fd, (struct sockaddr *)&to, (socklen_t)(name + strlen(name) - (char *)&to)) ==
+	    0)
+		return fd;
+	error = errno;
+	close(fd);
+	return -error;
+}
+
+int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
+{
+	char name[NAME_BYTES];
+	int fd = knock(s);
+
+	socket_name(s, name);
+	if (fd == -ECONNREFUSED || fd == -ENOENT) {
+		snprintf(why, why_bytes, "%.63s: no memif server listens at %s; start it first",
+			 s->device, name);
+		return APUS_ENODEV;
+	}
+	if (fd >= 0)
+		close(fd);
+	snprintf(why, why_bytes, "%.63s: cannot connect to %s: %s", s->device, name,
+		 fd < 0 ? strerror(-fd) : apus_dpdk_eal_last_log());
+	return fd == -EACCES ? APUS_EPERM : APUS_EIO;
+}
+
+/* Whether a server has greeted the knock of an earlier look. The driver's own connect() would block
+ * on one that is stopped, with all claims taken. */
+static bool server_answers(struct apus_dp_port *port)
+{
+	ssize_t n;
+	char byte;
+
+	if (port->knock_fd < 0) {
+		port->knock_fd = knock(&port->settings);
+		return false;
+	}
+	n = recv(port->knock_fd, &byte, 1, 0);
+	if (n < 0 && errno == EAGAIN)
+		return false;
+	close(port->knock_fd);
+	port->knock_fd = -1;
+	return n > 0;
+}
+
+static void look(void *arg)
+{
+	struct apus_dp_port *port = arg;
+
+	if (!apus_dpdk_device_is_up(&port->device) && server_answers(port)) {
+		apus_dpdk_port_take(port);
+		(void)rte_eth_dev_stop(port->device.id);
+		port->device.is_started = rte_eth_dev_start(port->device.id) == 0;
+		apus_dpdk_port_give(port);
+	}
+	(void)rte_eal_alarm_set(LOOK_US, look, port);
+}
+
+void apus_dpdk_memif_watch(struct apus_dp_port *port)
+{
+	if (!apus_dpdk_memif_is_client(&port->settings))
+		return;
+	for (int i = 0; i < HANDSHAKE_MS && !apus_dpdk_device_is_up(&port->device); i++)
+		usleep(1000);
+	port->knock_fd = -1;
+	(void)rte_eal_alarm_set(LOOK_US, look, port);
+}
+
+void apus_dpdk_memif_unwatch(struct apus_dp_port *port)
+{
+	if (!apus_dpdk_memif_is_client(&port->settings))
+		return;
+	/* This waits for a look that is under way, and also removes the alarm which that sets. */
+	(void)rte_eal_alarm_cancel(look, port);
+	if (port->knock_fd >= 0)
+		close(port->knock_fd);
+}
+
+bool apus_dpdk_memif_warning(const struct apus_dp_port *port, char *text_out, size_t text_bytes)
+{
+	if (!apus_dpdk_memif_is_client(&port->settings) || apus_dpdk_device_is_up(&port->device))
+		return false;
+	snprintf(text_out, text_bytes,
+		 "%s has no link: its server is gone or does not accept it; trying again",
+		 port->device.name);
+	return true;
+}
