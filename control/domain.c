@@ -131,6 +131,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
 		.may_hear = is_control && p->config.server_count ? apus_ctl_domain_may_hear : NULL,
 		.control_user = p,
+		.has_bells = !is_control && p->shm,
 		.watch_fd = !is_control ? -1
 			    : p->shm    ? apus_ctl_domain_shm_fd(p)
 					: p->netwatch_fd,

@@ -476,8 +476,13 @@ static bool accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *
 					 .writer = r->writer,
 					 .reader = r->reader,
 					 .offer = r->offer};
+	int bell_fd = reader ? apus_shm_bells_add(reader->worker->bells_fd) : -1, rc;
 
-	if (!reader || apus_ctl_shm_say(p, r->peer, &m, &reader->worker->wake_fd, 1) != 0)
+	if (bell_fd < 0)
+		return false;
+	rc = apus_ctl_shm_say(p, r->peer, &m, &bell_fd, 1);
+	close(bell_fd);
+	if (rc != 0)
 		return false;
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_counters.matches, 1);

@@ -107,7 +107,7 @@ struct apus_dp_shm_out {
 	struct apus_shm_held held;
 	struct apus_shm_pool *pool; /* the writer's; slots the reader has are held here */
 	struct apus_dp_shm_page *page;
-	int bell_fd;           /* eventfd of the reader's worker; -1: it never sleeps */
+	int bell_fd;           /* wakes the reader's worker; -1: it never sleeps */
 	uint32_t quota;        /* slots the reader may have at a time */
 	uint32_t inline_bytes; /* payloads up to here go in the ring */
 	apus_seq cursor;       /* everything up to here was put into the ring, or passed over */

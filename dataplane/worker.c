@@ -61,6 +61,7 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 {
 	struct apus_dp_worker *w = map_worker(config->lazy_memory);
 	uint32_t buckets = 16;
+	bool lacks_fd;
 
 	if (!w)
 		return APUS_ENOMEM;
@@ -73,9 +74,10 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	w->writers = apus_fresh_alloc(config->endpoint_max, sizeof(*w->writers));
 	w->by_writer = apus_fresh_alloc(buckets, sizeof(*w->by_writer));
 	w->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (!w->readers || !w->writers || !w->by_writer || !allocate_dormants(w) ||
-	    w->wake_fd < 0) {
-		int rc = w->wake_fd < 0 ? APUS_EIO : APUS_ENOMEM;
+	w->bells_fd = config->has_bells ? apus_shm_bells_open() : -1;
+	lacks_fd = w->wake_fd < 0 || (config->has_bells && w->bells_fd < 0);
+	if (!w->readers || !w->writers || !w->by_writer || !allocate_dormants(w) || lacks_fd) {
+		int rc = lacks_fd ? APUS_EIO : APUS_ENOMEM;
 
 		w->config.queue = NULL;
 		apus_dp_worker_destroy(w);
@@ -108,6 +110,8 @@ void apus_dp_worker_destroy(struct apus_dp_worker *worker)
 	}
 	if (worker->wake_fd >= 0)
 		close(worker->wake_fd);
+	if (worker->bells_fd >= 0)
+		close(worker->bells_fd);
 	apus_dp_alarms_fini(&worker->alarms);
 	apus_fresh_free(worker->readers, worker->config.endpoint_max, sizeof(*worker->readers));
 	apus_fresh_free(worker->writers, worker->config.endpoint_max, sizeof(*worker->writers));
@@ -342,7 +346,8 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 {
 	/* Negative descriptors are passed over. */
-	struct pollfd fds[3] = {{.fd = worker->wake_fd, .events = POLLIN},
+	struct pollfd fds[4] = {{.fd = worker->wake_fd, .events = POLLIN},
+				{.fd = worker->bells_fd, .events = POLLIN},
 				{.fd = apus_dp_queue_fd(worker->config.queue), .events = POLLIN},
 				{.fd = worker->config.watch_fd > 0 ? worker->config.watch_fd : -1,
 				 .events = POLLIN}};
@@ -366,11 +371,14 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 		ns = SLEEP_MAX_NS;
 	if (ns > 0) {
 		ts = (struct timespec){ns / APUS_NS_PER_SEC, ns % APUS_NS_PER_SEC};
-		ppoll(fds, 3, &ts, NULL);
+		ppoll(fds, 4, &ts, NULL);
 	}
 	/* Relaxed: awake again; a needless wake-up costs one more look. */
 	atomic_store_explicit(&worker->sleep_until_ns, 0, memory_order_relaxed);
-	(void)!read(worker->wake_fd, &count, sizeof(count));
+	if (fds[1].revents)
+		apus_shm_bells_silence(worker->bells_fd);
+	if (fds[0].revents || !fds[1].revents)
+		(void)!read(worker->wake_fd, &count, sizeof(count));
 	/* seq_cst: L2 of watch.h; the caller looks at what is pending afterwards. */
 	atomic_store(&worker->listeners.raised, false);
 	return 0;

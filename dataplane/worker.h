@@ -96,6 +96,7 @@ struct apus_dp_worker_config {
 	/** A matched writer says that it has written less than was received of it; may be NULL. */
 	void (*regressed)(void *user, const struct apus_prefix *source, struct apus_mono now);
 	void *control_user; /**< of these */
+	bool has_bells;     /**< writers of other processes may wake it */
 	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */
 	/** Called by the worker's thread between two turns while `listeners` has something pending; may be
 	 *  NULL. */
@@ -215,7 +216,8 @@ struct apus_dp_worker {
 
 	/* Sleeping (idle = block). */
 	_Atomic int64_t sleep_until_ns; /* 0 = awake; W1 */
-	int wake_fd;                    /* eventfd */
+	int wake_fd;                    /* eventfd; never given to a peer */
+	int bells_fd;                   /* shm/bell.h; negative without has_bells */
 	/* Driven, once somebody has asked for a descriptor (worker_fd.c); under the turn. -1: nobody has. */
 	int event_fd, timer_fd;
 	int64_t timer_due_ns; /* what timer_fd is armed for; INT64_MAX: nothing */

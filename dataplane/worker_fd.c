@@ -31,7 +31,8 @@ int apus_dp_worker_fd(struct apus_dp_worker *worker)
 	set = epoll_create1(EPOLL_CLOEXEC);
 	timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (set < 0 || timer < 0 || join(set, apus_dp_queue_fd(worker->config.queue)) != 0 ||
-	    join(set, worker->wake_fd) != 0 || join(set, timer) != 0) {
+	    join(set, worker->wake_fd) != 0 || join(set, timer) != 0 ||
+	    (worker->bells_fd >= 0 && join(set, worker->bells_fd) != 0)) {
 		if (set >= 0)
 			close(set);
 		if (timer >= 0)
@@ -70,6 +71,8 @@ void apus_dp_worker_fd_lower(struct apus_dp_worker *worker, struct apus_mono now
 	uint64_t count;
 
 	apus_dp_target_lower(&worker->listeners);
+	if (worker->bells_fd >= 0)
+		apus_shm_bells_silence(worker->bells_fd);
 	if (now.ns < worker->timer_due_ns)
 		return;
 	(void)!read(worker->timer_fd, &count, sizeof(count));

@@ -124,10 +124,8 @@ static bool has_slot(struct apus_dp_writer *w, struct apus_dp_shm_out *end, bool
 
 void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
 {
-	uint64_t one = 1;
-
 	if (end->bell_fd >= 0)
-		(void)!write(end->bell_fd, &one, sizeof(one));
+		(void)apus_shm_bell_ring(end->bell_fd);
 }
 
 /* Puts one sample of the cache into the reader's ring, its payload with it if it fits. False: no room, and the reader

@@ -9,6 +9,10 @@
 #include "control/shm_internal.h"
 #include "route_pair.h"
 
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+
 static struct route_pair pair;
 static struct apus_writer *writer;
 static struct apus_reader *reader;
@@ -143,6 +147,37 @@ static void test_writer_has_no_name(void **state)
 	await_flow();
 }
 
+/* Either side may make the eventfd a blocking one, and fill or empty it. The alarm ends who waits. */
+static void test_bell_blocks_nobody(void **state)
+{
+	struct pollfd sleeper = {.fd = apus_worker_fd(pair.r, 0), .events = POLLIN};
+	int fd, empty = eventfd(0, 0);
+
+	(void)state;
+	await_flow();
+	pthread_mutex_lock(&pair.w->lock);
+	fd = pair.w->shm->routes->out.bell_fd;
+	pthread_mutex_unlock(&pair.w->lock);
+	alarm(20);
+	assert_int_equal(fcntl(fd, F_SETFL, O_NONBLOCK), 0);
+	for (int bit = 63; bit >= 0; bit--)
+		while (eventfd_write(fd, UINT64_C(1) << bit) == 0)
+			;
+	assert_int_equal(fcntl(fd, F_SETFL, 0), 0);
+	for (int i = 0; i < 3; i++) {
+		write_some(1);
+		assert_int_equal(poll(&sleeper, 1, 0), 1);
+		assert_int_equal(take_all(), 1);
+		while (poll(&sleeper, 1, 0) == 1)
+			(void)apus_worker_poll(pair.r, 0);
+	}
+	assert_int_equal(dup2(empty, fd), fd);
+	write_some(1);
+	assert_int_equal(take_all(), 1);
+	alarm(0);
+	close(empty);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -153,6 +188,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_writer_has_no_name, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_displaced_is_lost, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_writer_leaves_a_full_ring, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_bell_blocks_nobody, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
