@@ -63,6 +63,7 @@ dataplane_sources = [
   'writer_filter.c',
   'writer_local.c',
   'writer_frag.c',
+  'writer_gap.c',
   'writer_group.c',
   'writer_owing.c',
   'writer_pace.c',

@@ -131,7 +131,7 @@ static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_
 		return s->shm_hole;
 	if (s->local)
 		return seq != s->last_admitted + 1;
-	if (lacks_member(s, in))
+	if (lacks_member(s, in) || apus_dp_window_has_hole(&s->window, s->last_admitted, seq))
 		return true;
 	/* A count that has run full (a forged jump does that) tells nothing any more. */
 	if (s->window.lost == UINT64_MAX && seq != s->last_admitted + 1)
@@ -535,14 +535,30 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		answer_later(state, now, delay_ns);
 }
 
+/* Our own writers say why a range does not come: see writer_gap.c. */
+static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap)
+{
+	uint64_t lost = s->window.lost + s->window.lost_pending;
+
+	if (!s->reliable || s->reader->config.sink || !apus_dp_prefix_is_apus(&s->prefix) ||
+	    (gap->has_filtered_count && gap->filtered_count != 0))
+		return;
+	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);
+	/* These have their place, which need not be in front of the next sample. */
+	s->lost_before += s->window.lost + s->window.lost_pending - lost;
+}
+
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now)
 {
+	apus_seq next = state->window.next;
+
 	/* A best-effort reader learns from it what was left out and is not lost. */
 	if (state->local || state->shm)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
-	if (apus_dp_window_gap(&state->window, gap->start, &gap->set))
+	note_hole(state, gap);
+	if (apus_dp_window_gap(&state->window, gap->start, &gap->set) || state->window.next != next)
 		apus_dp_reader_drain(state, now);
 	apus_dp_reader_sweep_fragments(state);
 	apus_dp_reader_note_lost(state);

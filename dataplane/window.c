@@ -65,6 +65,7 @@ static void bit_clear(uint64_t *bits, apus_seq seq)
 static void clear_all(struct apus_dp_window *w)
 {
 	memset(w->bits, 0, sizeof(*w->bits));
+	w->hole_first = w->hole_end = 0;
 	w->far_first = w->far_end = 0;
 }
 
@@ -488,6 +489,25 @@ bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 	return w->next != before;
 }
 
+void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end, bool lost)
+{
+	apus_seq before = w->next;
+
+	first = seq_max(first, w->next);
+	end = seq_min(end, APUS_DP_SEQ_MAX + 1);
+	if (!w->started || first >= end)
+		return;
+	w->hole_first = w->hole_end < w->delivered_end ? first : seq_min(w->hole_first, first);
+	w->hole_end = seq_max(w->hole_end, end);
+	/* Beyond the window nothing was asked for, and the same could be counted twice. */
+	if (!lost || first >= window_end(w))
+		return;
+	uint64_t *count = end > window_end(w) ? &w->lost_pending : &w->lost;
+
+	apus_dp_window_add_lost(count, give_up(w, first, end, true));
+	note_jump(w, before);
+}
+
 /** The window has come from `from`, one above what was delivered, to `to`: a jump in doubt if it is large;
  *  whatever was in doubt before is not any more. */
 static void doubt(struct apus_dp_window *w, apus_seq from, apus_seq to)
@@ -568,6 +588,8 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 	w->denied = false;
 	first = seq_min(first, APUS_DP_SEQ_MAX + 1);
 	last = seq_min(last, APUS_DP_SEQ_MAX);
+	if (w->hole_end - last > APUS_DP_WINDOW_JUMP)
+		w->hole_end = last + 1; /* a forged GAP must not break sets for ever */
 	if (!w->started)
 		start_at(w, last + 1, true);
 	before = w->next;

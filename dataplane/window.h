@@ -108,6 +108,7 @@ struct apus_dp_window {
 	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
 	bool heartbeat_seen;
 	struct apus_dp_window_bits *bits;
+	apus_seq hole_first, hole_end; /* spans the holes behind the last sample delivered */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
@@ -226,6 +227,17 @@ void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
  */
 bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 			const struct apus_wire_seqset *list);
+
+/** Reliable, before apus_dp_window_gap(): what is missing of [first, end) is a *hole*, not known to
+ *  be filtered out. lost: it is known to be gone; it is given up here, and counted. */
+void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end, bool lost);
+
+/** May there be a hole between two numbers? What lies between two holes is taken for one. */
+static inline bool apus_dp_window_has_hole(const struct apus_dp_window *w, apus_seq after,
+					   apus_seq before)
+{
+	return after + 1 < before && after + 1 < w->hole_end && w->hole_first < before;
+}
 
 /** What a HEARTBEAT calls for; bits. */
 enum apus_dp_heartbeat_result {

@@ -148,6 +148,7 @@ struct apus_dp_writer_state {
 	struct apus_dp_reader *local;  /* same worker: delivered directly */
 	struct apus_dp_shm_out *shm;   /* delivered through shared memory */
 	apus_seq relevant;             /* first sample that concerns it */
+	apus_seq matched_after;        /* the writer's last number when it was matched */
 	uint32_t ack_count;
 	uint32_t frag_count;         /* of its last NACK_FRAG */
 	struct apus_mono frag_heard; /* when that was accepted */
@@ -343,9 +344,10 @@ struct apus_dp_writer {
 	struct apus_dp_writer_counters counters;
 
 	/* As a member of its publisher: writer_group.c. */
-	apus_seq set_first;             /* first number in the publisher's present set; 0 = none */
-	uint32_t marker_count;          /* kept; not 0 once there has been one */
-	uint32_t marker_max;            /* a power of 2 */
+	apus_seq set_first;    /* first number in the publisher's present set; 0 = none */
+	uint32_t marker_count; /* kept; not 0 once there has been one */
+	uint32_t marker_max;   /* a power of 2 */
+	apus_seq gone_unsent;  /* the newest sample that left the history while it waited */
 	struct apus_dp_marker *markers; /* marker_max; NULL without a publisher */
 
 	/* Statuses: writer_status.c. */

@@ -439,7 +439,8 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state 
 {
 	if (!s->lazy || s->covered >= last)
 		return;
-	apus_dp_writer_gap(w, s, s->covered + 1, last + 1);
+	apus_dp_writer_gap(w, s, s->covered + 1, last + 1,
+			   s->covered < w->gone_unsent ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED);
 	s->covered = last;
 }
 

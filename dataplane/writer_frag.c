@@ -644,7 +644,8 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 	slot = nack->seq >= s->relevant ? apus_dp_cache_find(&writer->cache, nack->seq) : NONE;
 	if (slot == NONE ||
 	    apus_dp_writer_is_rejected(writer, slot, (uint32_t)(s - writer->states))) {
-		apus_dp_writer_gap(writer, s, nack->seq, nack->seq + 1);
+		apus_dp_writer_gap(writer, s, nack->seq, nack->seq + 1,
+				   apus_dp_writer_gap_kind(writer, s, nack->seq));
 		return true;
 	}
 	if (!apus_dp_writer_is_large(writer, slot))

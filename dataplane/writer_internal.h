@@ -196,9 +196,17 @@ struct apus_dp_writer_target {
 /** Puts the DATA of a sample. */
 void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 			       const struct apus_dp_writer_target *target);
+/** Why the numbers of a GAP do not come: see writer_gap.c. */
+enum apus_dp_gap_kind { APUS_DP_GAP_UNSAID, APUS_DP_GAP_FILTERED, APUS_DP_GAP_GONE };
+/** That of a number which a reader asks for, and which is rejected or not kept. */
+enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s, apus_seq seq);
+/** Numbers from `from` on have waited to be sent: brings `gone_unsent` up to date. */
+void apus_dp_writer_find_gone_unsent(struct apus_dp_writer *w, apus_seq from);
 /** A run of irrelevant numbers on its way into one GAP: start … end - 1; start 0 = none. */
 struct apus_dp_gap_run {
 	apus_seq start, end;
+	enum apus_dp_gap_kind kind;
 };
 /** Puts it for one reader, if there is one, and empties it. */
 void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -233,7 +241,7 @@ void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *
 			   apus_seq end);
 /** Says to one reader that numbers start … end - 1 are irrelevant to it. */
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			apus_seq start, apus_seq end);
+			apus_seq start, apus_seq end, enum apus_dp_gap_kind kind);
 
 /** writer_local.c: serves the readers of this worker with what was sent; true if one has come further. from: the
  *  first number that is new. */

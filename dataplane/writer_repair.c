@@ -110,12 +110,14 @@ static void repair_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		return;
 	}
 	if (slot == NONE || apus_dp_writer_is_rejected(w, slot, (uint32_t)(s - w->states))) {
-		if (r->run.start && r->run.end == seq) {
+		enum apus_dp_gap_kind kind = apus_dp_writer_gap_kind(w, s, seq);
+
+		if (r->run.start && r->run.end == seq && r->run.kind == kind) {
 			r->run.end = seq + 1;
 			return;
 		}
 		apus_dp_writer_put_gap(w, s, &r->run);
-		r->run = (struct apus_dp_gap_run){seq, seq + 1};
+		r->run = (struct apus_dp_gap_run){seq, seq + 1, kind};
 		return;
 	}
 	apus_dp_writer_put_gap(w, s, &r->run);
@@ -135,7 +137,9 @@ static apus_seq skip_past(struct apus_dp_writer *w, const struct apus_dp_writer_
 		first = s->relevant;
 	if (base >= first)
 		return base;
-	*run = (struct apus_dp_gap_run){base, first};
+	*run = (struct apus_dp_gap_run){base, first, apus_dp_writer_gap_kind(w, s, base)};
+	if (run->kind != apus_dp_writer_gap_kind(w, s, first - 1))
+		run->kind = APUS_DP_GAP_UNSAID;
 	return first;
 }
 

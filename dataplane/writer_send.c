@@ -165,32 +165,6 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_de
 		(d->filtered || passes(from, to, 4)));
 }
 
-void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *to,
-			   const struct apus_prefix *dest, struct apus_eid reader, apus_seq start,
-			   apus_seq end)
-{
-	struct apus_wire_gap gap = {
-		.reader = reader, .writer = w->eid, .start = start, .set = {.base = end}};
-
-	if (apus_wire_gap(apus_dp_out_at(&w->worker->out, to, dest, APUS_DP_GAP_BYTES), &gap) == 0)
-		apus_counter_add(&w->counters.gaps, 1);
-}
-
-void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			apus_seq start, apus_seq end)
-{
-	apus_dp_writer_gap_to(w, &s->addr, &s->prefix, s->eid, start, end);
-}
-
-void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			    struct apus_dp_gap_run *run)
-{
-	if (run->start == 0)
-		return;
-	apus_dp_writer_gap(w, s, run->start, run->end);
-	run->start = 0;
-}
-
 void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t i,
 			     struct apus_mono now, struct apus_dp_follow_up *f)
 {

@@ -124,6 +124,8 @@ void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_
 	apus_seq from = s->waiting_seq > s->acked ? s->waiting_seq : s->acked + 1;
 	uint32_t slot = apus_dp_writer_find_from(w, from);
 
+	if (s->lazy && w->expires)
+		apus_dp_writer_find_gone_unsent(w, from);
 	s->waiting_seq = 0;
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
 	     slot = w->cache.entries[slot].next) {

@@ -18,6 +18,7 @@
 #define FLAG_DATA_K     0x08u
 #define FLAG_FRAG_Q     0x02u
 #define FLAG_FRAG_K     0x04u
+#define FLAG_GAP_F      0x04u
 #define FLAG_FINAL      0x02u
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_INVALIDATE 0x02u
@@ -444,11 +445,13 @@ int apus_wire_heartbeat_frag(struct apus_wire_builder *b,
 int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap)
 {
 	const struct apus_wire_seqset *set = &gap->set;
+	bool counted = gap->has_filtered_count;
 
 	if (!seq_valid(gap->start) || !seq_valid(set->base) || set->num_bits > APUS_WIRE_SET_BITS)
 		return APUS_EINVAL;
 	struct apus_wire_sink w =
-		reserve(b, APUS_WIRE_GAP, 0, 8 + 8 + 8 + bitmap_bytes(set->num_bits), 0);
+		reserve(b, APUS_WIRE_GAP, counted ? FLAG_GAP_F : 0,
+			8 + 8 + 8 + bitmap_bytes(set->num_bits) + (counted ? 8 : 0), 0);
 
 	if (w.failed)
 		return APUS_ELIMIT;
@@ -457,6 +460,8 @@ int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap)
 	sink_seq(&w, gap->start);
 	sink_seq(&w, set->base);
 	sink_bitmap(&w, set->num_bits, set->bitmap);
+	if (counted)
+		sink_seq(&w, gap->filtered_count);
 	return 0;
 }
 

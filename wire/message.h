@@ -214,6 +214,8 @@ struct apus_wire_gap {
 	struct apus_eid writer;
 	apus_seq start;              /**< > 0 */
 	struct apus_wire_seqset set; /**< base > 0 */
+	bool has_filtered_count;
+	int64_t filtered_count; /**< so many of them were filtered out, the rest is gone; unchecked */
 };
 
 /** ACKNACK (RTPS 2.5 §8.3.8.1): all below set.base is acknowledged, the members are wanted again.

@@ -16,6 +16,8 @@
 #define FLAG_FRAG_Q     0x02u
 #define FLAG_FRAG_K     0x04u
 #define FLAG_FRAG_N     0x08u
+#define FLAG_GAP_G      0x02u
+#define FLAG_GAP_F      0x04u
 #define FLAG_FINAL      0x02u
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_INVALIDATE 0x02u
@@ -328,12 +330,25 @@ static bool parse_heartbeat_frag(struct apus_wire_cursor *r, struct apus_wire_he
 	return !r->failed && seq_valid(h->seq) && h->last > 0;
 }
 
-static bool parse_gap(struct apus_wire_cursor *r, struct apus_wire_gap *g)
+/* Before RTPS 2.5 the flag meant nothing: without the bytes it is passed over. */
+static void take_filtered_count(uint8_t flags, struct apus_wire_cursor rest,
+				struct apus_wire_gap *g)
+{
+	if (flags & FLAG_GAP_G) {
+		(void)take_seq(&rest);
+		(void)take_seq(&rest);
+	}
+	g->filtered_count = flags & FLAG_GAP_F ? take_seq(&rest) : 0;
+	g->has_filtered_count = flags & FLAG_GAP_F && !rest.failed;
+}
+
+static bool parse_gap(uint8_t flags, struct apus_wire_cursor *r, struct apus_wire_gap *g)
 {
 	g->reader = take_eid(r);
 	g->writer = take_eid(r);
 	g->start = take_seq(r);
 	take_seqset(r, &g->set);
+	take_filtered_count(flags, *r, g);
 	return !r->failed && seq_valid(g->start) && seq_valid(g->set.base);
 }
 
@@ -512,7 +527,7 @@ static enum apus_wire_verdict dispatch(struct apus_wire_message *m, struct apus_
 		return malformed_unless(parse_heartbeat(s->flags, r, &s->heartbeat));
 	case APUS_WIRE_HEARTBEAT_FRAG:
 		return malformed_unless(parse_heartbeat_frag(r, &s->heartbeat_frag));
-	case APUS_WIRE_GAP: return malformed_unless(parse_gap(r, &s->gap));
+	case APUS_WIRE_GAP: return malformed_unless(parse_gap(s->flags, r, &s->gap));
 	case APUS_WIRE_ACKNACK: return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));
 	case APUS_WIRE_INFO_TS: return malformed_unless(parse_info_ts(s->flags, r, state));

@@ -8,7 +8,7 @@ foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_fo
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
 
-foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'express',
+foreach name : ['answer', 'batch', 'coherent_writer', 'demote', 'dormant', 'gap_kinds', 'express',
                 'multicast_writer', 'proof', 'run', 'shm_hostile', 'shm_match', 'sink', 'worker',
                 'writer_filter']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c', link_with: wire_pair,

@@ -151,7 +151,11 @@ static void send_gap(int w, apus_seq start, apus_seq end)
 {
 	uint8_t buffer[256];
 	struct apus_wire_builder b;
-	struct apus_wire_gap gap = {.writer = writer_eid(w), .start = start, .set.base = end};
+	struct apus_wire_gap gap = {.writer = writer_eid(w),
+				    .start = start,
+				    .set.base = end,
+				    .has_filtered_count = true,
+				    .filtered_count = end - start};
 
 	assert_int_equal(apus_wire_begin(&b, buffer, sizeof(buffer), &p.a.prefix), 0);
 	assert_int_equal(apus_wire_gap(&b, &gap), 0);

@@ -266,6 +266,7 @@ static void make_reader(struct wire_pair *p, struct wire_endpoints *e, const str
 		.held_max = o->blob_bytes ? 8 : 64,
 		.assembly_max = o->assembly_max,
 		.inbox = {.lifespan_ns = APUS_INFINITE_NS,
+			  .coherent = o->coherent,
 			  .history = {.keep_all = o->keep_all && !o->reader_depth,
 				      .depth = o->reader_depth ? o->reader_depth : o->depth,
 				      .by_source = o->by_source,

@@ -80,6 +80,7 @@ struct wire_options {
 	bool reliable, transient_local, keep_all;
 	uint32_t depth, max_samples, reader_max_samples;
 	uint32_t reader_depth;       /* not 0: the reader keeps so many, whatever the writer does */
+	bool coherent;               /* the reader requests coherent sets */
 	bool by_source, by_instance; /* of the reader's history */
 	const struct apus_dp_predicate *predicate; /* applied at the writer */
 	/* Not 0: the writer says what became of it under this signature, and the reader, whose filter it is, too,

@@ -66,12 +66,17 @@ def fastdds_reader():
 def apus_both():
     """The same between two Apus processes, with a best-effort reader beside the filtered one."""
     with World() as world:
+        path = world.capture()
         sub = world.sub("apus", "Square", count=3, filter=FILTER, params=PARAMS)
         plain = world.sub("apus", "Square", count=20)
         pub = world.pub("apus", "Square", count=20, colors=("RED", "GREEN"), matched=2, keep_all=True)
         equal(checks.by_color(sub.finish()), {"RED": [5, 7, 9]}, "filtered samples")
         checks.complete(plain.finish(), 20, ("RED", "GREEN"))
         pub.finish()
+        checks.traffic_is_clean(world, path)
+        rows = capture.tshark_fields(path, "rtps.sm.id == 0x08", ["rtps.sm.id", "rtps.sm.flags"])
+        expect(any(("0x08", "0x05") in zip(ids.split(","), flags.split(",")) for ids, flags in rows),
+               "no GAP with a filteredCount")
 
 
 def info_between(reader, writer):

@@ -184,7 +184,8 @@ static int build_all(struct apus_wire_builder *b)
 					       .qos.key_hash = hash};
 	struct apus_wire_heartbeat heartbeat = {{0x107}, {0x102}, 3, 8, 1, false, true};
 	struct apus_wire_heartbeat_frag heartbeat_frag = {{0x107}, {0x102}, 6, 4, 2};
-	struct apus_wire_gap gap = {{0x107}, {0x102}, 3, {7, 33, {0x80000000, 0x80000000}}};
+	struct apus_wire_gap gap = {{0x107}, {0x102}, 3, {7, 33, {0x80000000, 0x80000000}},
+				    true,    5};
 	struct apus_wire_acknack acknack = {{0x107}, {0x102}, {9, 2, {0xc0000000}}, 3, true};
 	struct apus_wire_nack_frag nack = {{0x107}, {0x102}, 6, {1, 4, {0xf0000000}}, 4};
 	int r = apus_wire_info_ts(b, (struct apus_wall){INT64_C(1700000000123456789)});
@@ -262,6 +263,8 @@ static void check_built_protocol(struct apus_wire_message *m)
 	assert_int_equal(s.heartbeat_frag.count, 2);
 	expect(m, APUS_WIRE_GAP, &s);
 	assert_int_equal(s.gap.start, 3);
+	assert_true(s.gap.has_filtered_count);
+	assert_int_equal(s.gap.filtered_count, 5);
 	assert_int_equal(s.gap.set.base, 7);
 	assert_int_equal(s.gap.set.num_bits, 33);
 	assert_true(apus_wire_seqset_test(&s.gap.set, 39));
