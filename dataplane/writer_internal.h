@@ -288,6 +288,9 @@ struct apus_dp_follow_up {
 /** writer_send.c: sends one sample to a destination. */
 void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
 			     struct apus_mono now, struct apus_dp_follow_up *f);
+/** Sends the ends of sets numbered *next … below - 1 to a destination. */
+void apus_dp_writer_send_markers(struct apus_dp_writer *w, uint32_t destination, apus_seq *next,
+				 apus_seq below, struct apus_dp_follow_up *f);
 
 /** writer_window.c: what a small sample takes of a window beside its payload. */
 uint32_t apus_dp_writer_overhead(const struct apus_dp_writer *w, bool alone);

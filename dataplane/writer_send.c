@@ -192,9 +192,8 @@ void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t i
 		f->heartbeat = f->ask = true;
 }
 
-/* Sends the ends of sets numbered *next … below - 1 to a destination. */
-static void send_markers(struct apus_dp_writer *w, uint32_t destination, apus_seq *next,
-			 apus_seq below, struct apus_dp_follow_up *f)
+void apus_dp_writer_send_markers(struct apus_dp_writer *w, uint32_t destination, apus_seq *next,
+				 apus_seq below, struct apus_dp_follow_up *f)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
 	const struct apus_prefix *dest = d->one_participant ? &d->prefix : NULL;
@@ -296,12 +295,12 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 		}
 		if (s && s->waiting_seq)
 			continue; /* only to count what is not wanted */
-		send_markers(w, i, &next, w->cache.entries[slot].seq, &f);
+		apus_dp_writer_send_markers(w, i, &next, w->cache.entries[slot].seq, &f);
 		apus_dp_writer_send_one(w, slot, i, now, &f);
 	}
 	if (s && s->waiting_seq && !f.heartbeat)
 		return;
-	send_markers(w, i, &next, last + 1, &f);
+	apus_dp_writer_send_markers(w, i, &next, last + 1, &f);
 	if (!d->reliable || !f.heartbeat)
 		return;
 	if (d->eid.value && w->states[d->first_state].unsent_seq &&

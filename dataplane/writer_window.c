@@ -133,8 +133,11 @@ void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_
 			continue;
 		if (!apus_dp_writer_window_admits(w, s, slot, now))
 			break;
+		apus_dp_writer_send_markers(w, s->destination, &from, w->cache.entries[slot].seq,
+					    &f);
 		apus_dp_writer_send_one(w, slot, s->destination, now, &f);
 	}
+	apus_dp_writer_send_markers(w, s->destination, &from, apus_dp_writer_told(w, s) + 1, &f);
 	apus_dp_writer_heartbeat(w, s);
 	apus_dp_writer_lagging(w, now);
 }

@@ -189,6 +189,15 @@ static void expired_while_waiting_tears(void **state)
 	assert_int_equal(taken(), 4);
 }
 
+static void the_end_of_a_set_is_not_filtered(void **state)
+{
+	(void)state;
+	begin_beyond_the_window();
+	send_one("B", 1);
+	end();
+	assert_int_equal(taken(), 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -197,6 +206,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(only_the_torn_set_is_dropped, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(filtered_members_tear_nothing, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(expired_while_waiting_tears, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(the_end_of_a_set_is_not_filtered, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
