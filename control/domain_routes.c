@@ -35,7 +35,7 @@ const char *apus_shm_reason_text(int reason)
 	switch (reason) {
 	case APUS_SHM_USED: return "it is used";
 	case APUS_SHM_POSSIBLE: return "it is possible";
-	case APUS_SHM_PROCESS: return "both are of one participant";
+	case APUS_SHM_PROCESS: return "both are of one worker";
 	case APUS_SHM_OFF: return "this participant has shm=off";
 	case APUS_SHM_NOT_OFFERED: return "one side has shm=off, or is no Apus";
 	case APUS_SHM_HOST: return "they are on different hosts";
@@ -75,7 +75,7 @@ static void fill(const struct apus_participant *p, const struct apus_ctl_endpoin
 	memset(out, 0, sizeof(*out));
 	out->matched = match != NULL;
 	out->shm_reason = apus_ctl_domain_shm_why(p, match, w, r);
-	if (w->is_local && r->is_local) {
+	if (w->is_local && r->is_local && out->shm_reason != APUS_SHM_USED) {
 		out->data_reason = out->acks_reason = APUS_ROUTE_PROCESS;
 		return;
 	}

@@ -41,10 +41,11 @@
 
 /* --- routes -------------------------------------------------------------------------------------- */
 
-static struct apus_ctl_shm_route *route_of(const struct apus_ctl_shm *s, uint64_t match_id)
+static struct apus_ctl_shm_route *route_of(const struct apus_ctl_shm *s, uint64_t match_id,
+					   bool is_writer)
 {
 	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
-		if (r->match_id == match_id && !r->ended)
+		if (r->match_id == match_id && r->is_writer == is_writer && !r->ended)
 			return r;
 	return NULL;
 }
@@ -274,8 +275,10 @@ static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_rout
 	r->out.broadcast = &r->broadcast->ring;
 }
 
-/* Makes what a match shares, and offers it. Returns APUS_SHM_POSSIBLE, or why not. */
-static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
+/* Makes what a match shares, and the offer of it; the descriptors stay the route's. False: no
+ * memory. */
+static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
+		       struct apus_ctl_shm_message *offer_out, struct apus_shm_message *raw_out)
 {
 	struct apus_shm_pool *pool = &r->owner->dp->cache.pool;
 	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_OFFER,
@@ -286,7 +289,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 					 .slot_bytes = pool->slot_bytes,
 					 .slot_count = pool->slot_count,
 					 .quota = quota};
-	int fds[4];
+	int *fds = raw_out->fds;
 
 	r->is_writer = true;
 	r->state = APUS_CTL_SHM_OFFERED;
@@ -299,15 +302,27 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	    apus_shm_seal(&r->cells) != 0 || apus_shm_seal(&pool->segment) != 0 ||
 	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
 				 pool, quota, -1) != 0)
-		return APUS_SHM_MEMORY;
+		return false;
 	share_broadcast(p, r, &m);
 	fds[0] = pool->segment.fd;
 	fds[1] = r->cells.fd;
 	fds[2] = r->page.fd;
 	fds[3] = r->broadcast ? r->broadcast->cells.fd : -1;
-	return apus_ctl_shm_say(p, r->peer, &m, fds, r->broadcast ? 4 : 3) == 0
-		       ? APUS_SHM_POSSIBLE
-		       : APUS_SHM_UNREACHABLE;
+	raw_out->fd_count = r->broadcast ? 4 : 3;
+	*offer_out = m;
+	return true;
+}
+
+/* Returns APUS_SHM_POSSIBLE, or why not. */
+static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
+{
+	struct apus_ctl_shm_message m;
+	struct apus_shm_message raw;
+
+	if (!make_offer(p, r, quota, &m, &raw))
+		return APUS_SHM_MEMORY;
+	return apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count) == 0 ? APUS_SHM_POSSIBLE
+									    : APUS_SHM_UNREACHABLE;
 }
 
 static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -348,25 +363,6 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	}
 	say_none(p, peer, &writer->guid, &reader->guid, why);
 	return to_network(p, match, apus_ctl_shm_is_there(peer) ? why : APUS_SHM_GONE);
-}
-
-enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_match *match,
-					    const struct apus_ctl_endpoint *writer,
-					    const struct apus_ctl_endpoint *reader,
-					    struct apus_dp_shm_out **out)
-{
-	struct apus_participant *p = user;
-	struct apus_ctl_shm_route *r;
-
-	if (p->shm->network[match->idx] == match->id)
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id);
-	if (!r)
-		return first_out(p, match, writer, reader);
-	if (r->state != APUS_CTL_SHM_READY)
-		return APUS_CTL_ROUTE_PENDING;
-	*out = &r->out;
-	return APUS_CTL_ROUTE_SHM;
 }
 
 /* The reader has what it needs, and has told where its worker sleeps. */
@@ -530,26 +526,6 @@ static enum apus_ctl_route first_in(struct apus_participant *p, const struct apu
 	return APUS_CTL_ROUTE_PENDING;
 }
 
-enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_match *match,
-					   const struct apus_ctl_endpoint *writer,
-					   const struct apus_ctl_endpoint *reader,
-					   struct apus_dp_shm_in **in_out)
-{
-	struct apus_participant *p = user;
-	struct apus_ctl_shm_route *r;
-
-	if (p->shm->network[match->idx] == match->id)
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id);
-	if (!r && first_in(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK)
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id);
-	if (!r || r->state != APUS_CTL_SHM_READY)
-		return APUS_CTL_ROUTE_PENDING;
-	*in_out = &r->in;
-	return APUS_CTL_ROUTE_SHM;
-}
-
 /* True if this match has been given to the network, or there can be none: the reader is not ours. */
 static bool is_unwanted(struct apus_participant *p, const struct apus_ctl_shm_message *m)
 {
@@ -653,17 +629,127 @@ void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_pe
 		apus_ctl_shm_free_route(p->shm, r);
 }
 
+/* --- between two of our workers --------------------------------------------------------------- */
+
+bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
+				  const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_writer *w = writer->own->local.owner;
+	const struct apus_reader *r = reader->own->local.owner;
+
+	return w->worker != r->worker;
+}
+
+/* Offer and acceptance in one step. The reader maps as a stranger would, so either end may go
+ * first. */
+static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
+		struct apus_ctl_shm_route *in, uint32_t quota, const struct apus_reader *reader)
+{
+	struct apus_ctl_shm_message m;
+	struct apus_shm_message raw;
+
+	if (!make_offer(p, out, quota, &m, &raw))
+		return APUS_SHM_MEMORY;
+	out->out.bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
+	out->state = in->state = APUS_CTL_SHM_READY;
+	return out->out.bell_fd < 0 ? APUS_SHM_MEMORY : attach(in, &m, &raw);
+}
+
+/* Gives such a match both its routes, or the network. It is never pending: what is written once
+ * both endpoints exist arrives, as within one worker. */
+static void first_across(struct apus_participant *p, const struct apus_ctl_match *match,
+			 const struct apus_ctl_endpoint *writer,
+			 const struct apus_ctl_endpoint *reader)
+{
+	struct apus_ctl_shm_route *out = NULL, *in = NULL;
+	uint32_t quota = quota_of(p, writer->own->local.owner);
+	int why = APUS_SHM_READERS;
+
+	if (quota)
+		out = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+	if (out)
+		in = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+	if (in) {
+		out->match_id = in->match_id = match->id;
+		out->owner = writer->own->local.owner;
+		why = join(p, out, in, quota, reader->own->local.owner);
+		if (why == APUS_SHM_POSSIBLE) {
+			apus_counter_add(&p->shm_counters.matches, 1);
+			return;
+		}
+		apus_ctl_shm_free_route(p->shm, in);
+	}
+	if (out)
+		apus_ctl_shm_free_route(p->shm, out);
+	to_network(p, match, why);
+}
+
+/* --- the publisher's questions ---------------------------------------------------------------- */
+
+static bool may_share(struct apus_participant *p, const struct apus_ctl_match *match,
+		      const struct apus_ctl_endpoint *writer,
+		      const struct apus_ctl_endpoint *reader)
+{
+	if (writer->is_local && reader->is_local && p->shm->network[match->idx] != match->id) {
+		if (!apus_ctl_shm_crosses_workers(writer, reader))
+			return false;
+		if (!apus_ctl_domain_shm_has(p, match->id))
+			first_across(p, match, writer, reader);
+	}
+	return p->shm->network[match->idx] != match->id;
+}
+
+enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_match *match,
+					    const struct apus_ctl_endpoint *writer,
+					    const struct apus_ctl_endpoint *reader,
+					    struct apus_dp_shm_out **out)
+{
+	struct apus_participant *p = user;
+	struct apus_ctl_shm_route *r;
+
+	if (!may_share(p, match, writer, reader))
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, true);
+	if (!r)
+		return first_out(p, match, writer, reader);
+	if (r->state != APUS_CTL_SHM_READY)
+		return APUS_CTL_ROUTE_PENDING;
+	*out = &r->out;
+	return APUS_CTL_ROUTE_SHM;
+}
+
+enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_match *match,
+					   const struct apus_ctl_endpoint *writer,
+					   const struct apus_ctl_endpoint *reader,
+					   struct apus_dp_shm_in **in_out)
+{
+	struct apus_participant *p = user;
+	struct apus_ctl_shm_route *r;
+
+	if (!may_share(p, match, writer, reader))
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, false);
+	if (!r && first_in(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK)
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, false);
+	if (!r || r->state != APUS_CTL_SHM_READY)
+		return APUS_CTL_ROUTE_PENDING;
+	*in_out = &r->in;
+	return APUS_CTL_ROUTE_SHM;
+}
+
 /* --- ends ---------------------------------------------------------------------------------------- */
 
 void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match)
 {
 	struct apus_participant *p = user;
-	struct apus_ctl_shm_route *r = route_of(p->shm, match->id);
 
-	if (!r)
-		return;
-	r->ended = true;
-	apus_dp_worker_wake(p->control);
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (r->match_id != match->id || r->ended)
+			continue;
+		r->ended = true;
+		apus_dp_worker_wake(p->control);
+	}
 }
 
 /* The application keeps samples of an ended match, where their writer wrote them. */
@@ -686,6 +772,15 @@ static void drain(struct apus_participant *p, const struct apus_ctl_shm_route *r
 	apus_dp_worker_end_turn(reader->worker);
 }
 
+static void detach(struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	if (r->peer == &p->shm->own)
+		apus_ctl_shm_on_detach(p, r->peer,
+				       &(struct apus_ctl_shm_message){.offer = r->offer});
+	else
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_DETACH);
+}
+
 /* Lets go of what an ended match shared, if nobody can look at it any more. */
 static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
@@ -700,7 +795,7 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 		drain(p, r);
 		if (is_looked_at(r)) /* also what that turn has found */
 			return false;
-		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_DETACH);
+		detach(p, r);
 		apus_ctl_shm_free_route(p->shm, r);
 		return true;
 	}
@@ -766,7 +861,8 @@ bool apus_ctl_domain_shm_reclaim(struct apus_participant *p)
 
 bool apus_ctl_domain_shm_has(const struct apus_participant *p, uint64_t match_id)
 {
-	const struct apus_ctl_shm_route *r = p->shm ? route_of(p->shm, match_id) : NULL;
-
-	return r && r->state == APUS_CTL_SHM_READY;
+	for (const struct apus_ctl_shm_route *r = p->shm ? p->shm->routes : NULL; r; r = r->next)
+		if (r->match_id == match_id && !r->ended)
+			return r->state == APUS_CTL_SHM_READY;
+	return false;
 }

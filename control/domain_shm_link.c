@@ -199,7 +199,7 @@ int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_
 			    const struct apus_ctl_endpoint *writer,
 			    const struct apus_ctl_endpoint *reader)
 {
-	if (writer->is_local && reader->is_local)
+	if (writer->is_local && reader->is_local && !apus_ctl_shm_crosses_workers(writer, reader))
 		return APUS_SHM_PROCESS;
 	if ((writer->is_local || reader->is_local) && !p->shm)
 		return APUS_SHM_OFF;
@@ -528,6 +528,7 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 		return rc;
 	/* Names of those that were killed. */
 	(void)apus_shm_sweep(s->directory, true, ignore, NULL);
+	s->own = (struct apus_ctl_shm_peer){.prefix = p->prefix, .out = -1, .pidfd = -1};
 	name_of(&p->prefix, s->name);
 	s->listener = apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0) {

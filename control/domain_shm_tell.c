@@ -88,6 +88,7 @@ static uint32_t count_unheld(const struct apus_participant *p, const struct apus
 static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
 		      struct apus_ctl_shm_route *r, const char *topic)
 {
+	bool is_own = memcmp(&r->writer, &r->reader, sizeof(struct apus_prefix)) == 0;
 	struct apus_ctl_shm_report_row *row =
 		new_row(report, max, r->is_writer ? APUS_HOST_LENT : APUS_HOST_BORROWED, topic);
 
@@ -95,8 +96,8 @@ static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
 		return;
 	row->writer = r->writer;
 	row->reader = r->reader;
-	row->pid = pid_of(r->peer);
-	row->dead = r->peer->out < 0;
+	row->pid = is_own ? (uint32_t)getpid() : pid_of(r->peer);
+	row->dead = !is_own && r->peer->out < 0;
 	if (!r->is_writer) {
 		row->bytes = r->mapped_bytes[1] + r->mapped_bytes[2];
 		return;

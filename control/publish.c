@@ -467,7 +467,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	struct apus_ctl_shared_filter *filter;
 	struct apus_dp_shm_out *shm = NULL;
 
-	if (p->config.route_out && !writer->is_builtin && !reader->is_local &&
+	if (p->config.route_out && !writer->is_builtin &&
 	    p->config.route_out(p->config.user, match, writer, reader, &shm) ==
 		    APUS_CTL_ROUTE_PENDING)
 		return false;
@@ -507,7 +507,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		apus_ctl_graph_endpoint_at(p->graph, match->writer);
 	struct apus_dp_shm_in *shm = NULL;
 
-	if (p->config.route_in && !reader->is_builtin && !writer->is_local &&
+	if (p->config.route_in && !reader->is_builtin &&
 	    p->config.route_in(p->config.user, match, writer, reader, &shm) ==
 		    APUS_CTL_ROUTE_PENDING)
 		return false;

@@ -106,6 +106,8 @@ struct apus_ctl_shm {
 	char name[2 * sizeof(struct apus_prefix) + 1];
 	int listener, epoll, self;
 	struct apus_ctl_shm_peer *peers;
+	struct apus_ctl_shm_peer
+		own; /* of routes between our workers; not among them, never spoken to */
 	struct apus_ctl_shm_connection *connections;
 	struct apus_ctl_shm_route *routes;
 	uint32_t connection_count, route_count;
@@ -151,6 +153,9 @@ void apus_ctl_shm_tell(struct apus_participant *p, int fd);
 
 /* ---- domain_shm.c ---------------------------------------------------------------------------------- */
 
+/** True for a writer and a reader of this participant that different workers serve. */
+bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
+				  const struct apus_ctl_endpoint *reader);
 /** What a peer says. Descriptors of the message that are taken become -1 there. */
 void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			   const struct apus_ctl_shm_message *m,

@@ -53,7 +53,7 @@ static void join(const struct peer_options *o)
 		goto joined;
 	snprintf(directory, sizeof(directory), "shm.directory=/tmp/apus-bench-%u",
 		 (unsigned)geteuid());
-	settings[n++] = is_route(o, "shm") ? "shm=on" : "shm=off";
+	settings[n++] = is_route(o, "udp") ? "shm=off" : "shm=on";
 	settings[n++] = directory;
 	settings[n++] = is_route(o, "process") ? "worker.count=2" : "worker.count=1";
 	if (o->spawned)
@@ -109,7 +109,7 @@ static void *apus_open(const struct peer_options *o)
 	join(o);
 	e->options = *o;
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
-	e->take_looks = is_route(o, "shm");
+	e->take_looks = !is_route(o, "udp");
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
 		e->take_looks |= strcmp(o->settings[i], "transport=dpdk") == 0;
 	sized_type_init(&e->type, o->bytes);

@@ -466,7 +466,7 @@ enum apus_route_reason {
 enum apus_shm_reason {
 	APUS_SHM_USED = 0, /**< it does */
 	APUS_SHM_POSSIBLE, /**< nothing speaks against it: it is being settled, or is between two others */
-	APUS_SHM_PROCESS, /**< both are this participant's */
+	APUS_SHM_PROCESS, /**< both are of one worker of this participant */
 	APUS_SHM_OFF,     /**< this participant has it off */
 	APUS_SHM_NOT_OFFERED, /**< the other side (of two others: one of them) has it off, or is no Apus */
 	APUS_SHM_HOST,        /**< it is on another host */

@@ -23,15 +23,22 @@
 #define SEC  INT64_C(1000000000)
 #define MSEC INT64_C(1000000)
 
-enum route { ROUTE_SHM, ROUTE_SAME, ROUTE_UDP, ROUTES };
+enum route { ROUTE_SHM, ROUTE_SAME, ROUTE_UDP, ROUTE_WORKERS, ROUTES };
 
-static const char *const route_names[ROUTES] = {"shared memory", "same process", "UDP"};
+static const char *const route_names[ROUTES] = {"shared memory", "same process", "UDP",
+						"two workers"};
 
 struct route_pair {
 	enum route route;
-	struct apus_participant *w, *r; /* of writers, of readers; the same one for ROUTE_SAME */
+	struct apus_participant *w, *r; /* of writers, of readers; the same one within a process */
+	uint32_t worker_idx;            /* for readers */
 	char directory[64];
 };
+
+static inline bool route_shares(enum route route)
+{
+	return route == ROUTE_SHM || route == ROUTE_WORKERS;
+}
 
 static inline int64_t route_now(void)
 {
@@ -57,9 +64,11 @@ static inline struct apus_participant *route_participant(const struct route_pair
 	if (rc == 0)
 		rc = apus_config_set(c, "worker.mode", "driven", why, sizeof(why));
 	if (rc == 0)
-		rc = apus_config_set(c, "shm", p->route == ROUTE_SHM ? "on" : "off", why,
+		rc = apus_config_set(c, "shm", route_shares(p->route) ? "on" : "off", why,
 				     sizeof(why));
-	if (rc == 0 && p->route == ROUTE_SHM)
+	if (rc == 0 && p->worker_idx)
+		rc = apus_config_set(c, "worker.count", "2", why, sizeof(why));
+	if (rc == 0 && route_shares(p->route))
 		rc = apus_config_set(c, "shm.directory", p->directory, why, sizeof(why));
 	for (; rc == 0 && settings && *settings; settings += 2)
 		rc = apus_config_set(c, settings[0], settings[1], why, sizeof(why));
@@ -77,9 +86,11 @@ static inline void route_open(struct route_pair *p, enum route route, int domain
 			      const char *const *settings)
 {
 	p->route = route;
-	snprintf(p->directory, sizeof(p->directory), "/tmp/apus-test-route-%d", (int)getpid());
+	p->worker_idx = route == ROUTE_WORKERS;
+	snprintf(p->directory, sizeof(p->directory), "/tmp/apus-test-route-%d-%u", (int)getpid(),
+		 route);
 	p->w = route_participant(p, domain, settings);
-	p->r = route == ROUTE_SAME ? p->w : route_participant(p, domain, settings);
+	p->r = route == ROUTE_SAME || p->worker_idx ? p->w : route_participant(p, domain, settings);
 }
 
 static inline void route_close(struct route_pair *p)
@@ -87,7 +98,7 @@ static inline void route_close(struct route_pair *p)
 	if (p->r != p->w)
 		apus_participant_destroy(p->r);
 	apus_participant_destroy(p->w);
-	if (p->route == ROUTE_SHM)
+	if (route_shares(p->route))
 		assert_int_equal(rmdir(p->directory), 0); /* nothing is left in it */
 }
 
@@ -96,7 +107,7 @@ static inline int route_poll(const struct route_pair *p)
 {
 	int work = apus_worker_poll(p->w, 0);
 
-	return work + (p->r == p->w ? 0 : apus_worker_poll(p->r, 0));
+	return work + (p->route == ROUTE_SAME ? 0 : apus_worker_poll(p->r, p->worker_idx));
 }
 
 /** Until nothing has been done for a while, and often; who is behind is asked for ever, so that ends, too. */

@@ -45,6 +45,7 @@ static void begin(struct fixture *f, enum route route, const char *const *settin
 	route_open(&f->p, route, 112, settings);
 	assert_int_equal(make_writer(f, 2), 0);
 	qos_of(&qos, false, 64);
+	o.worker_idx = f->p.worker_idx;
 	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
 }
@@ -109,7 +110,8 @@ static void test_every_route(void **state)
 		assert_int_equal(take(&f, s, 8), 6);
 		for (uint32_t i = 0; i < 6; i++)
 			check(&f, &s[i], i + 1);
-		assert_int_equal(route_reader_stat(f.r, "reader.lent"), route == ROUTE_SHM ? 6 : 0);
+		assert_int_equal(route_reader_stat(f.r, "reader.lent"),
+				 route_shares(route) ? 6 : 0);
 		assert_int_equal(apus_return(f.r, s, 6), 0);
 		route_close(&f.p);
 	}

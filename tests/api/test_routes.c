@@ -86,6 +86,7 @@ static struct apus_reader *reader(struct run *c)
 	struct apus_endpoint_options o = {.topic = c->topic,
 					  .type = &item_type,
 					  .qos = &c->rq,
+					  .worker_idx = c->p.worker_idx,
 					  .subscriber = c->subscriber,
 					  .filter_expression = c->filter};
 	struct apus_reader **r = &c->r[c->readers++];
@@ -271,7 +272,7 @@ static void waits_for_room(struct run *c)
 	w = writer(c);
 	reader(c);
 	matched(c);
-	if (c->p.r == c->p.w) {
+	if (c->p.route == ROUTE_SAME) {
 		/* Here nothing is ever behind. */
 		write_all(c, w, 1, 1, 3);
 		settle(c);
@@ -594,7 +595,7 @@ static void related(struct run *c)
 	take(c, c->r[0]);
 }
 
-static const char *const others[ROUTES] = {"Others0", "Others1", "Others2"};
+static const char *const others[ROUTES] = {"Others0", "Others1", "Others2", "Others3"};
 
 static void groups(struct run *c, uint8_t scope, bool ordered)
 {
@@ -602,6 +603,7 @@ static void groups(struct run *c, uint8_t scope, bool ordered)
 		.access_scope = scope, .coherent_access = true, .ordered_access = ordered};
 
 	assert_int_equal(apus_publisher_create(c->p.w, &o, &c->publisher), 0);
+	o.worker_idx = c->p.worker_idx;
 	assert_int_equal(apus_subscriber_create(c->p.r, &o, &c->subscriber), 0);
 	c->wq.access_scope = c->rq.access_scope = scope;
 	c->wq.coherent_access = c->rq.coherent_access = true;
