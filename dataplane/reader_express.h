@@ -16,6 +16,7 @@
 #define APUS_DATAPLANE_READER_EXPRESS_H
 
 #include "dataplane/reader_internal.h"
+#include "dataplane/shm_match.h"
 
 /** In apus_sample.reserved: the other bits refer to a payload, not to an entry of the history. */
 #define APUS_DP_EXPRESS_LOAN UINT32_C(0x40000000)
@@ -39,7 +40,7 @@ static inline bool apus_dp_reader_is_keyed(const struct apus_dp_reader *r)
 static inline bool apus_dp_reader_may_queue(const struct apus_dp_reader_state *s)
 {
 	return s->reliable && s->reader->inbox.history.options.keep_all &&
-	       !apus_dp_reader_is_keyed(s->reader);
+	       !apus_dp_reader_is_keyed(s->reader) && apus_dp_shm_in_pushes_back(s->shm);
 }
 
 /** apus_dp_reader_return() for a sample that has APUS_DP_EXPRESS_LOAN. */

@@ -64,7 +64,7 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 	struct apus_dp_reader *r = s->reader;
 
 	if (payload_bytes < BYTES_MIN || lent(s->shm) == 0 || !is_full(s) || s->shm->ended ||
-	    r->inbox.history.first == APUS_DP_NONE)
+	    r->inbox.history.first == APUS_DP_NONE || !apus_dp_shm_in_pushes_back(s->shm))
 		return false;
 	if (r->has_taken) {
 		r->has_taken = false;

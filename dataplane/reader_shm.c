@@ -380,6 +380,7 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 		return 0;
 	}
 	s->shm->dated = 0;
+	s->shm->drained_at = now;
 	n = take_run(s, now);
 	while (n < BURST && (s->reliable ? take_reliable(s, now) : take_best_effort(s, now)))
 		apus_shm_ring_read_ahead(&s->shm->ring, (uint32_t)++n);
@@ -444,17 +445,23 @@ void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
 		apus_dp_worker_wake(state->reader->worker);
 }
 
+/* A poll admits what waits in a ring at least so often, whatever the application does. */
+#define LEFT_NS (100 * APUS_NS_PER_US)
+
 /* An application that keeps taking gets samples cheaper from the ring than through the history, so
- * a poll leaves them there; the first poll that follows no take admits them. */
-static bool is_left_to_takes(struct apus_dp_reader_state *s)
+ * a poll right behind a take may leave them there. */
+static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
 	if (!r->express.is_taking)
 		return false;
 	r->express.is_taking = false;
-	return r->express.match && apus_dp_reader_may_queue(s) && !r->watched.mask &&
-	       !r->event_wanted;
+	if (now.ns - s->shm->drained_at.ns >= LEFT_NS || !r->express.match ||
+	    !apus_dp_reader_may_queue(s) || r->watched.mask || r->event_wanted)
+		return false;
+	apus_shm_ring_give(&s->shm->ring);
+	return true;
 }
 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
@@ -462,8 +469,8 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 	int n = 0;
 
 	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next)
-		n += is_left_to_takes(s) ? apus_shm_ring_is_ready(&s->shm->ring)
-					 : apus_dp_shm_drain(s, now);
+		n += is_left_to_takes(s, now) ? apus_shm_ring_is_ready(&s->shm->ring)
+					      : apus_dp_shm_drain(s, now);
 	return n;
 }
 

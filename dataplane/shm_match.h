@@ -87,7 +87,9 @@ struct apus_dp_shm_page {
 	/* Totals of the writer's, which a reader learns though its ring is full. */
 	apus_shm_word assertions; /* of its liveliness */
 	apus_shm_word lost;       /* samples it gave up before they were in the ring */
-	uint8_t pad[96];
+	apus_shm_word
+		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
+	uint8_t pad[88];
 	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(slots of the pool) */
 };
 
@@ -142,12 +144,20 @@ struct apus_dp_shm_in {
 	uint32_t lend_max;          /* slots that may stay with the reader's history */
 	uint32_t dated;             /* so many cells from the head on were there at `dated_at` */
 	struct apus_mono dated_at;
-	bool ended;                /* the match has; under the turn */
-	uint64_t assertions, lost; /* of the page's, those that have been acted on */
-	_Atomic bool failed;       /* as in the writer's end */
+	struct apus_mono drained_at; /* when what waited was last admitted */
+	bool ended;                  /* the match has; under the turn */
+	uint64_t assertions, lost;   /* of the page's, those that have been acted on */
+	_Atomic bool failed;         /* as in the writer's end */
 	/* Slots that stay. Changed under the turn; as long as there are any, control leaves the memory mapped. */
 	_Atomic uint32_t lent;
 };
+
+/** True if the writer waits for a reader that leaves samples in the ring. */
+static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
+{
+	/* Relaxed: set before the first cell, whose stamp orders it. */
+	return apus_shm_load(&end->page->keeps_all, relaxed) != 0;
+}
 
 /** Prepares a writer's end; `out` and `page` are zeroed shared memory, the ring has cells for payloads of at least
  *  inline_bytes (apus_shm_ring_bytes()). Returns 0, APUS_EINVAL (sizes) or

@@ -102,8 +102,11 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
-	if (m->shm && s->shm != m->shm)
+	if (m->shm && s->shm != m->shm) {
 		m->shm->cursor = m->shm->before = s->acked;
+		/* Relaxed: see apus_dp_shm_in_pushes_back(). */
+		apus_shm_store(&m->shm->page->keeps_all, w->config.cache.depth == 0, relaxed);
+	}
 	s->shm = m->shm;
 	if (s->shm && s->shm->broadcast)
 		w->broadcast = s->shm->broadcast;

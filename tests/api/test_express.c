@@ -18,6 +18,7 @@ static struct apus_reader *r;
 static struct apus_qos reader_qos;
 static struct apus_endpoint_options options;
 static uint32_t written;
+static bool keeps_last; /* the writer does, and the reader has room for all */
 
 static const struct apus_type *keyless_block(void)
 {
@@ -68,6 +69,10 @@ static void begin(bool is_large, int reliability, int durability)
 	reader_qos.max_samples = reader_qos.max_samples_per_instance = ROOM;
 	q.durability = reader_qos.durability = durability;
 	q.max_blocking_ns = 0;
+	if (keeps_last) {
+		q.history = APUS_KEEP_LAST;
+		reader_qos.max_samples = reader_qos.max_samples_per_instance = 4096;
+	}
 	reader_qos.reliability = reliability;
 	options = (struct apus_endpoint_options){
 		.topic = "Express", .type = is_large ? keyless_block() : tick_types, .qos = &q};
@@ -100,6 +105,37 @@ static void samples_in_the_ring_count_against_the_history(void **state)
 		assert_int_equal(apus_writer_wait_acked(w, 60 * SEC), 0);
 	}
 	route_close(&p);
+}
+
+static void a_slow_taker_does_not_hold_acknowledgements_back(void **state)
+{
+	(void)state;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	for (int i = 0; i < ROOM; i++)
+		assert_int_equal(write_next(), 0);
+	assert_int_not_equal(take_next(r), 0);
+	usleep(1000);
+	route_poll(&p);
+	assert_int_equal(apus_writer_wait_acked(w, 10 * SEC), 0);
+	route_close(&p);
+}
+
+static void nothing_is_left_in_the_ring_of_a_writer_that_displaces(void **state)
+{
+	(void)state;
+	for (int is_large = 0; is_large < 2; is_large++) {
+		uint32_t taken;
+
+		keeps_last = true;
+		begin(is_large, APUS_RELIABLE, APUS_VOLATILE);
+		keeps_last = false;
+		for (taken = written; taken < 3000;) {
+			assert_true(write_next() == 0 && write_next() == 0);
+			route_poll(&p);
+			assert_int_equal(take_next(r), ++taken);
+		}
+		route_close(&p);
+	}
 }
 
 static void a_second_reader_gets_its_share(void **state)
@@ -191,6 +227,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(samples_in_the_ring_count_against_the_history),
+		cmocka_unit_test(a_slow_taker_does_not_hold_acknowledgements_back),
+		cmocka_unit_test(nothing_is_left_in_the_ring_of_a_writer_that_displaces),
 		cmocka_unit_test(a_second_reader_gets_its_share),
 		cmocka_unit_test(a_loan_outlives_its_writer_and_comes_back_once),
 		cmocka_unit_test(new_qos_closes_it),
