@@ -228,6 +228,16 @@ static int meet(struct apus_participant *p, const struct apus_prefix *prefix, co
 	return -1;
 }
 
+/* A link may break between the living, as when one has no descriptor left for a message. */
+static bool still_listens(const struct apus_ctl_shm *s, const char *name)
+{
+	int fd = apus_shm_connect(s->directory, name);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 /* A participant of this host, connected to if need be. NULL: it is not on this host, or does not listen. */
 struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 					       const struct apus_prefix *prefix, int *why_out)
@@ -239,10 +249,14 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 	int fd;
 
 	*why_out = APUS_SHM_GONE;
-	for (peer = s->peers; peer; peer = peer->next)
-		if (apus_prefix_equal(&peer->prefix, prefix))
-			return peer->out < 0 ? NULL : peer;
 	name_of(prefix, name);
+	for (peer = s->peers; peer; peer = peer->next) {
+		if (!apus_prefix_equal(&peer->prefix, prefix))
+			continue;
+		if (peer->out < 0 && !peer->left && still_listens(s, name))
+			*why_out = APUS_SHM_UNREACHABLE;
+		return peer->out < 0 ? NULL : peer;
+	}
 	fd = meet(p, prefix, name, why_out);
 	if (fd < 0)
 		return NULL;
