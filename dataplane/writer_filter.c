@@ -147,7 +147,8 @@ static void find_lazy(struct apus_dp_writer *w)
 		if (s->lazy && !lazy && served)
 			apus_dp_writer_cover(w, s, apus_dp_writer_told(w, s));
 		if (lazy && !s->lazy) {
-			s->covered = apus_dp_writer_told(w, s);
+			/* Not what it was told of: large samples that wait have been noted. */
+			s->covered = s->waiting_seq ? s->waiting_seq - 1 : w->sent;
 			s->pending_bytes = 0;
 		}
 		s->lazy = lazy;

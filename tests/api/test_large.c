@@ -250,12 +250,35 @@ static void test_cdr(void **state)
 	route_close(&p);
 }
 
+/* A filter that comes while samples wait to be sent is no reason to declare them irrelevant. */
+static void test_filter_while_behind(void **state)
+{
+	struct apus_qos wq = qos_of(true, true), rq = qos_of(false, true);
+	struct apus_sample s[16];
+	struct apus_reader *r;
+
+	(void)state;
+	begin(ROUTE_UDP, &wq);
+	r = make_reader(p.r, &rq);
+	route_match(&p, w, 1, r, 1);
+	memory.number = 1;
+	for (int i = 0; i < 15; i++)
+		assert_int_equal(apus_write(w, &memory), 0);
+	assert_true(apus_reader_set_filter(r, "number > 0", NULL, 0, NULL) > 0);
+	usleep(200000); /* control hears of it; no worker runs */
+	assert_int_equal(apus_write(w, &memory), 0);
+	for (int i = 0; i < 1000 && apus_writer_wait_acked(w, 0) != 0; i++)
+		route_settle(&p);
+	assert_int_equal(apus_take(r, s, 16, NULL), 16);
+	route_close(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reliable),    cmocka_unit_test(test_late_joiner),
 		cmocka_unit_test(test_best_effort), cmocka_unit_test(test_beside_local_reader),
-		cmocka_unit_test(test_cdr),
+		cmocka_unit_test(test_cdr),         cmocka_unit_test(test_filter_while_behind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
