@@ -341,13 +341,16 @@ void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_part
 	struct apus_wire_time time = apus_wire_time_from_wall(source);
 	const struct apus_wire_lone_ends ends = {
 		.source = &out->own, .dest = &d->prefix, .writer = w->eid, .reader = d->eid};
+	uint32_t bytes = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
+	uint8_t *place;
 
 	if (out->open || out->count || payload.bytes % 4 || time.seconds == UINT32_MAX)
 		return;
 	w->express.gone = w->express.seq;
-	apus_wire_lone_build(out->arena, &ends, time, w->express.seq, payload.bytes);
-	apus_wire_join(out->arena + APUS_WIRE_LONE_HEAD_BYTES, payload);
-	apus_dp_out_send_arena(out, &d->addr, APUS_WIRE_LONE_HEAD_BYTES + payload.bytes);
+	place = apus_dp_out_place(out, &d->addr, bytes);
+	apus_wire_lone_build(place, &ends, time, w->express.seq, payload.bytes);
+	apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
+	apus_dp_out_built(out, place, bytes);
 }
 
 /* Judges what is about to be sent, and chooses destinations. False: all of them. */

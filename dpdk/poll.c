@@ -365,7 +365,7 @@ void apus_dpdk_port_take(struct apus_dp_port *port)
 		while (!try_claim(&port->pair[i]))
 			sched_yield();
 		advance(&port->pair[i], apus_mono_now());
-		port->pair[i].ready.queue = NULL;
+		port->pair[i].ready_for = NULL;
 	}
 }
 
@@ -386,11 +386,11 @@ bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now)
 	return true;
 }
 
-void apus_dpdk_end_send(struct apus_dpdk_queue *q, const struct apus_dp_tx *lone)
+void apus_dpdk_end_send(struct apus_dpdk_queue *q)
 {
 	apus_dpdk_send_pending(q->home);
-	if (lone)
-		apus_dpdk_make_ready(q, lone);
+	if (q->lone_bytes)
+		apus_dpdk_make_ready(q);
 	take_returns(q->home); /* only now: nobody waits for it */
 	give_of(q, q->home);
 }

@@ -132,8 +132,10 @@ struct apus_dpdk_queue {
 	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
 	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
 	struct apus_mono timer_due;
-	uint64_t polls_own;  /* of the home pair, by this queue */
-	uint64_t polls_seen; /* by others, when last looked at */
+	struct apus_dp_addr lone_to; /* what a place was last asked for; */
+	uint32_t lone_bytes;         /* 0: nothing */
+	uint64_t polls_own;          /* of the home pair, by this queue */
+	uint64_t polls_seen;         /* by others, when last looked at */
 
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
@@ -190,12 +192,10 @@ struct apus_dpdk_pair {
 	int direct_room, direct_count;
 	bool has_news;          /* one of its channels has */
 	struct rte_mbuf *spare; /* an empty frame, taken while nobody waited for it; or NULL */
-	/* The spare has the headers of such a datagram, until the engine does anything else. */
-	struct {
-		const struct apus_dpdk_queue *queue; /* its sender; NULL: of none */
-		struct apus_dp_addr to;
-		struct apus_ip_frame frame;
-	} ready;
+	/* Not NULL: the spare has the headers of this queue's next lone datagram, until the engine
+	 * does anything else. */
+	const struct apus_dpdk_queue *ready_for;
+	struct apus_ip_frame ready;
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
 	/* Of all attached payloads. The pair keeps a reference, so it never frees anything. */
@@ -241,14 +241,13 @@ void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
 /** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
  *  nothing staged. */
 bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now);
-/** Hands everything to the device and gives that claim up. lone: the datagram, if it was one; or
- *  NULL. */
-void apus_dpdk_end_send(struct apus_dpdk_queue *q, const struct apus_dp_tx *lone);
-/** A datagram that went alone is mostly followed by one as long to the same address. Its headers
- *  are written while nobody waits (send.c) … */
-void apus_dpdk_make_ready(struct apus_dpdk_queue *q, const struct apus_dp_tx *last);
-/** … and it is sent at once if the guess was right. False: nothing was done. */
-bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
+/** Hands everything to the device and gives that claim up. */
+void apus_dpdk_end_send(struct apus_dpdk_queue *q);
+/** A datagram that is built in place is mostly followed by one as long to the same address. Its
+ *  headers are written into the spare while nobody waits; with that claim. */
+void apus_dpdk_make_ready(struct apus_dpdk_queue *q);
+/** Sends the spare, which was ready and has got its payload. */
+void apus_dpdk_send_ready(struct apus_dpdk_queue *q);
 /** Sends what is staged, unless another thread has the claim, which then does. */
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
 /** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its

@@ -255,8 +255,6 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 
 	if (!apus_dpdk_begin_send(q, rough_now(q)))
 		return 0;
-	if (n == 1 && apus_dpdk_send_ready(q, tx))
-		sent = 1;
 	for (; sent < n; sent++) {
 		if (apus_dpdk_send_gathered(q, &tx[sent]))
 			continue;
@@ -264,7 +262,7 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 			break;
 		apus_dpdk_send_composed(q, &s);
 	}
-	apus_dpdk_end_send(q, n == 1 ? tx : NULL);
+	apus_dpdk_end_send(q);
 	return sent;
 }
 
@@ -290,6 +288,35 @@ static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, in
 	if (accepted < n)
 		apus_counter_add(&q->q.counters.tx_dropped, (uint64_t)(n - accepted));
 	return accepted;
+}
+
+static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp_addr *to,
+			       uint32_t bytes)
+{
+	struct apus_dpdk_queue *q = of(queue);
+	struct apus_dpdk_pair *pair = q->home;
+
+	if (apus_ip_sums_payloads(pair->ip) || !apus_dpdk_begin_send(q, rough_now(q)))
+		return NULL;
+	if (APUS_UNLIKELY(pair->ready_for != q || bytes != q->lone_bytes ||
+			  !apus_dp_addr_equal(to, &q->lone_to))) {
+		q->lone_to = *to;
+		q->lone_bytes = bytes;
+		pair->ready_for = NULL;
+		apus_dpdk_make_ready(q);
+	}
+	if (pair->ready_for)
+		return rte_pktmbuf_mtod_offset(pair->spare, uint8_t *, pair->ready.header_bytes);
+	q->lone_bytes = 0;
+	apus_dpdk_end_send(q);
+	return NULL;
+}
+
+static void queue_tx_built(struct apus_dp_queue *queue)
+{
+	apus_dpdk_send_ready(of(queue));
+	apus_dpdk_end_send(of(queue));
+	apus_counter_add(&queue->counters.tx, 1);
 }
 
 /* --- groups --------------------------------------------------------------------------------------- */
@@ -453,6 +480,8 @@ static const struct apus_dp_queue_ops queue_ops = {
 	.rx = queue_rx,
 	.release = queue_release,
 	.tx = queue_tx,
+	.tx_place = queue_tx_place,
+	.tx_built = queue_tx_built,
 	.join = queue_join,
 	.leave = queue_leave,
 	.fd = queue_fd,

@@ -217,34 +217,23 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	return true;
 }
 
-void apus_dpdk_make_ready(struct apus_dpdk_queue *q, const struct apus_dp_tx *last)
+void apus_dpdk_make_ready(struct apus_dpdk_queue *q)
 {
 	struct apus_dpdk_pair *pair = q->home;
-	struct apus_ip_endpoint to = apus_dpdk_endpoint(&last->to);
+	struct apus_ip_endpoint to = apus_dpdk_endpoint(&q->lone_to);
+	struct rte_mbuf *m = pair->spare;
 
-	if (!pair->spare || last->iov_count != 1 || last->iov[0].iov_len > SHORT_MAX_BYTES ||
-	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, last->iov[0].iov_len, pair->now,
-			     rte_pktmbuf_mtod(pair->spare, uint8_t *), &pair->ready.frame))
-		return;
-	pair->ready.queue = q;
-	pair->ready.to = last->to;
+	if (m && q->lone_bytes <= SHORT_MAX_BYTES &&
+	    apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, pair->now,
+			    rte_pktmbuf_mtod(m, uint8_t *), &pair->ready))
+		pair->ready_for = q;
 }
 
-__attribute__((flatten)) bool apus_dpdk_send_ready(struct apus_dpdk_queue *q,
-						   const struct apus_dp_tx *tx)
+__attribute__((flatten)) void apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 {
-	struct apus_dpdk_pair *pair = q->home;
-	const struct apus_ip_frame *f = &pair->ready.frame;
-
-	if (pair->ready.queue != q || tx->iov_count != 1 ||
-	    tx->iov[0].iov_len != f->payload_bytes || !apus_dp_addr_equal(&tx->to, &pair->ready.to))
-		return false;
-	memcpy(rte_pktmbuf_mtod_offset(pair->spare, void *, f->header_bytes), tx->iov[0].iov_base,
-	       f->payload_bytes);
-	tx_spare(q, f);
-	tx_flush(pair);
-	apus_ip_sent_prepared(pair->ip);
-	return true;
+	tx_spare(q, &q->home->ready);
+	tx_flush(q->home);
+	apus_ip_sent_prepared(q->home->ip);
 }
 
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)
@@ -277,7 +266,7 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	const uint8_t *frame;
 	uint32_t bytes;
 
-	pair->ready.queue = NULL;
+	pair->ready_for = NULL;
 	while ((frame = apus_ip_next_control(pair->ip, &bytes))) {
 		struct rte_mbuf *m = own_frame(pair);
 		char *at = m ? rte_pktmbuf_append(m, (uint16_t)bytes) : NULL;

@@ -310,6 +310,8 @@ bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint
 		     size_t payload_bytes, struct apus_mono now, uint8_t *header_out,
 		     struct apus_ip_frame *frame_out);
 void apus_ip_sent_prepared(struct apus_ip *ip);
+/** True if UDP checksums are made in software. Any thread. */
+bool apus_ip_sums_payloads(const struct apus_ip *ip);
 
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

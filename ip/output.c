@@ -423,8 +423,13 @@ __attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct a
 {
 	const struct iovec unread = {header_out, payload_bytes};
 
-	return payload_bytes > 0 && ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE &&
+	return payload_bytes > 0 && !apus_ip_sums_payloads(ip) &&
 	       write_again(ip, to, from_port, &unread, now, header_out, frame_out);
+}
+
+bool apus_ip_sums_payloads(const struct apus_ip *ip)
+{
+	return ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE;
 }
 
 void apus_ip_sent_prepared(struct apus_ip *ip)

@@ -230,6 +230,12 @@ struct apus_dp_queue_ops {
 	void (*set_interfaces)(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 			       uint32_t count);
 	void (*close)(struct apus_dp_queue *q);
+	/** Both optional. A place in which to build one datagram of exactly so many bytes, or NULL
+	 *  if there is none just now. Who gets one fills it and calls tx_built, and nothing in
+	 *  between. */
+	uint8_t *(*tx_place)(struct apus_dp_queue *q, const struct apus_dp_addr *to,
+			     uint32_t bytes);
+	void (*tx_built)(struct apus_dp_queue *q);
 };
 
 /**

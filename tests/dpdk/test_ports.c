@@ -173,6 +173,39 @@ static void every_size_arrives_whole(void **state)
 	apus_dp_queue_close(b);
 }
 
+/* Whether or not the headers that were made ready fit, and between ordinary sends. */
+static void what_is_built_in_place_arrives(void **state)
+{
+	struct apus_dp_queue *a = open_queue(0, 7411, 0);
+	struct apus_dp_queue *b[2] = {open_queue(1, 7411, 0), open_queue(1, 7412, 0)};
+	struct apus_dp_rx rx;
+	uint8_t bytes[128];
+
+	(void)state;
+	meet(a, b[0]);
+	for (uint32_t i = 0; i < 100; i++) {
+		struct apus_dp_queue *q = b[i / 7 % 2];
+		struct apus_dp_addr to = address_of(1, q->unicast_port);
+		uint32_t length = 76 + i / 3;
+
+		memset(bytes, (int)i, length);
+		if (i % 5 == 4) {
+			assert_null(a->ops->tx_place(a, &to, 1473));
+			assert_int_equal(send_to(a, to, bytes, length), 1);
+		} else {
+			memcpy(a->ops->tx_place(a, &to, length), bytes, length);
+			a->ops->tx_built(a);
+		}
+		assert_int_equal(await(q, a, &rx), 1);
+		assert_int_equal(rx.length, length);
+		assert_memory_equal(rx.bytes, bytes, length);
+		apus_dp_queue_release(q, &rx, 1);
+	}
+	apus_dp_queue_close(a);
+	apus_dp_queue_close(b[0]);
+	apus_dp_queue_close(b[1]);
+}
+
 /* A group reaches every member on both ports but the sender's own queue, each with a copy to hold. */
 static void a_group_reaches_all_members(void **state)
 {
@@ -387,6 +420,7 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_size_arrives_whole),
+		cmocka_unit_test(what_is_built_in_place_arrives),
 		cmocka_unit_test(a_group_reaches_all_members),
 		cmocka_unit_test(our_own_address_is_local),
 		cmocka_unit_test(what_cannot_be_is_refused),
