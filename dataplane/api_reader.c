@@ -55,6 +55,7 @@ static APUS_NOINLINE int access_turn(struct apus_dp_reader *r, struct apus_sampl
 	struct apus_mono now;
 	int n;
 
+	apus_dp_reader_clear_tray(r);
 	/* Who takes in a loop need not poll the worker in between. */
 	if (r->shm_count && r->inbox.history.first == APUS_DP_NONE)
 		apus_dp_reader_fetch(r);
@@ -187,33 +188,30 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
 	return rc;
 }
 
-static APUS_NOINLINE int return_many(struct apus_dp_reader *r, struct apus_sample *samples,
+static APUS_NOINLINE int return_turn(struct apus_reader *reader, struct apus_sample *samples,
 				     uint32_t count)
 {
 	int rc = 0;
 
-	for (uint32_t i = 0; i < count; i++)
-		if (samples[i].reserved & APUS_DP_EXPRESS_LOAN
-			    ? apus_dp_reader_express_return(r, &samples[i]) != 0
-			    : apus_dp_reader_return(r, &samples[i]) != 0)
+	apus_dp_reader_turn(reader);
+	for (struct apus_sample *s = samples; count > 0; count--, s++)
+		if (s->reserved & APUS_DP_EXPRESS_LOAN
+			    ? apus_dp_reader_express_return(reader->dp, s) != 0
+			    : apus_dp_reader_return(reader->dp, s) != 0)
 			rc = APUS_EINVAL;
+	apus_dp_worker_end_turn(reader->worker);
 	return rc;
 }
 
 int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
 {
-	int rc;
-
 	if (!samples && count)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_reader_turn(reader);
-	rc = count == 1 && samples->reserved & APUS_DP_EXPRESS_LOAN
-		     ? apus_dp_reader_express_return(reader->dp, samples)
-		     : return_many(reader->dp, samples, count);
-	apus_dp_worker_end_turn(reader->worker);
-	return rc;
+	if (count == 1 && samples->reserved == APUS_DP_EXPRESS_TRAY)
+		return apus_dp_reader_return_tray(reader->dp, samples);
+	return return_turn(reader, samples, count);
 }
 
 int apus_reader_fd(struct apus_reader *reader)

@@ -8,7 +8,7 @@
 
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a
  * sample sooner. A look at a ring costs half a nanosecond, one at a queue about fifteen. */
-#define RING_LOOKS  64
+#define RING_LOOKS  128
 #define QUEUE_LOOKS 8
 
 /* Who takes a backlog one by one reads the clock and tells the writer once for so many, as a poll
@@ -62,36 +62,48 @@ instance_of(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t byt
 					  : r->inbox.history.instances.items;
 }
 
-/* Copies a payload into the slot that is acquired next, which changes nothing yet … */
+/* Copies a payload into the tray, or else the slot that is acquired next, which changes nothing yet
+ * … */
 static APUS_ALWAYS_INLINE uint8_t *stage(struct apus_dp_reader *r, const uint8_t *payload,
 					 uint32_t bytes)
 {
-	uint8_t *to = apus_dp_reader_slot(r, apus_shm_pool_next(&r->pool));
+	uint8_t *to = APUS_LIKELY(apus_dp_reader_tray_is_back(r))
+			      ? r->express.tray
+			      : apus_dp_reader_slot(r, apus_shm_pool_next(&r->pool));
 
 	apus_wire_join(to, apus_wire_parts_of(payload, bytes));
 	return to;
 }
 
 /* … and lends it. */
-static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r,
-					   const struct apus_dp_instance *i, const uint8_t *staged,
-					   uint32_t bytes, struct apus_sample *out)
+static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus_dp_instance *i,
+					   uint8_t *staged, uint32_t bytes, struct apus_sample *out)
 {
-	uint32_t slot = apus_shm_pool_acquire(&r->pool);
-
-	r->slot_payload_bytes[slot] =
-		APUS_DP_EXPRESS_SLOT | apus_dp_instances_idx(&r->inbox.history.instances, i);
-	out->reserved = slot | APUS_DP_EXPRESS_LOAN;
 	out->payload = staged;
 	out->payload_bytes = bytes;
+	if (APUS_UNLIKELY(staged != r->express.tray)) {
+		uint32_t slot = apus_shm_pool_acquire(&r->pool);
+
+		apus_dp_history_pin(&r->inbox.history, i);
+		if (r->express.tray || apus_dp_reader_is_keyed(r)) {
+			r->slot_payload_bytes[slot] =
+				APUS_DP_EXPRESS_SLOT |
+				apus_dp_instances_idx(&r->inbox.history.instances, i);
+			out->reserved = slot | APUS_DP_EXPRESS_LOAN;
+			return;
+		}
+		r->express.tray = staged;
+	}
+	out->reserved = APUS_DP_EXPRESS_TRAY;
+	/* Relaxed: who returns the sample has got it from this thread. */
+	atomic_store_explicit(&r->express.tray_is_out, true, memory_order_relaxed);
 }
 
-/* The loan pins its instance, and the application is told of both. */
-static APUS_ALWAYS_INLINE void describe(struct apus_dp_reader *r, struct apus_dp_instance *instance,
-					apus_seq seq, struct apus_wall source, struct apus_mono now,
+static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader *r,
+					const struct apus_dp_instance *instance, apus_seq seq,
+					struct apus_wall source, struct apus_mono now,
 					struct apus_sample_info *out)
 {
-	apus_dp_history_pin(&r->inbox.history, instance);
 	*out = (struct apus_sample_info){
 		.instance = apus_dp_reader_is_keyed(r) ? instance->handle : APUS_INSTANCE_NONE,
 		.instance_state = APUS_STATE_ALIVE,
@@ -136,7 +148,7 @@ take_cell(struct apus_dp_reader *r, struct apus_dp_reader_state *s, const apus_s
 	  uint32_t bytes, struct apus_sample *out)
 {
 	struct apus_dp_instance *i;
-	const uint8_t *staged;
+	uint8_t *staged;
 
 	if (bytes > s->shm->inline_bytes || r->pool.free_count == 0)
 		return NULL;
@@ -163,6 +175,7 @@ static APUS_NOINLINE struct apus_dp_instance *take_slot(struct apus_dp_reader *r
 	i = instance_of(r, payload, bytes);
 	if (!i || !leave_ring(s))
 		return NULL;
+	apus_dp_history_pin(&r->inbox.history, i);
 	slot_ref = apus_dp_lent_hold(r, s->shm, slot, payload, bytes);
 	apus_dp_lent_pass(r, slot_ref, apus_dp_instances_idx(&r->inbox.history.instances, i));
 	out->reserved = slot_ref | APUS_DP_EXPRESS_LOAN;
@@ -211,9 +224,11 @@ static APUS_NOINLINE int from_backlog(struct apus_dp_reader *r, struct apus_dp_r
 	if (!apus_dp_reader_may_queue(s))
 		return APUS_DP_EXPRESS_CLOSED;
 	if (max > loan_room(r))
+		apus_dp_reader_clear_tray(r);
+	if (max > loan_room(r))
 		max = loan_room(r);
 	for (; n < max && take_head(r, s, apus_shm_ring_cell(ring, 0), now, &out[n]); n++)
-		apus_shm_ring_read_ahead(ring, UINT32_MAX);
+		apus_shm_ring_read_ahead(ring, n + 1);
 	if (n == 0)
 		return APUS_DP_EXPRESS_CLOSED;
 	for (uint32_t i = 0; i + 1 < n; i++)
@@ -272,7 +287,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_instance *
 take_datagram(struct apus_dp_reader *r, const struct apus_dp_rx *rx, struct apus_sample *out)
 {
 	uint32_t bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
-	const uint8_t *staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
+	uint8_t *staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
 	struct apus_dp_instance *i = instance_of(r, staged, bytes);
 
 	if (i)

@@ -9,6 +9,9 @@
  * apus_dp_reader_admit(), a snapshot, new QoS. Whatever is not the very sample expected takes the
  * ordinary way.
  *
+ * Without a key, the slot that was lent first stays as the *tray*: it goes out and comes back by a
+ * flag, so that returning it needs no turn. It counts as a loan until an ordinary access clears it.
+ *
  * Invariant: no application can tell the two ways apart, by sample, information, status or counter,
  * but for the counter `express` and for how many samples one call finds. All under the turn.
  */
@@ -20,6 +23,8 @@
 
 /** In apus_sample.reserved: the other bits refer to a payload, not to an entry of the history. */
 #define APUS_DP_EXPRESS_LOAN UINT32_C(0x40000000)
+/** Such a one that refers to the tray. */
+#define APUS_DP_EXPRESS_TRAY UINT32_C(0x7fffffff)
 /** In slot_payload_bytes: the slot is lent that way, and the other bits are its instance. */
 #define APUS_DP_EXPRESS_SLOT UINT32_C(0x80000000)
 /** In place of a number of samples: an ordinary take has to tell. */
@@ -43,12 +48,45 @@ static inline bool apus_dp_reader_may_queue(const struct apus_dp_reader_state *s
 	       !apus_dp_reader_is_keyed(s->reader) && apus_dp_shm_in_pushes_back(s->shm);
 }
 
+/** apus_dp_reader_return() of the tray. Any thread, without the turn. */
+static inline int apus_dp_reader_return_tray(struct apus_dp_reader *r, struct apus_sample *sample)
+{
+	/* Relaxed: while it is out, nobody but its borrower changes that. */
+	if (!sample->payload ||
+	    !atomic_load_explicit(&r->express.tray_is_out, memory_order_relaxed))
+		return APUS_EINVAL;
+	sample->payload = NULL;
+	sample->info.seq = 0;
+	/* Release: pairs with the acquire below: the payload has been read. */
+	atomic_store_explicit(&r->express.tray_is_out, false, memory_order_release);
+	return 0;
+}
+
+static inline bool apus_dp_reader_tray_is_back(const struct apus_dp_reader *r)
+{
+	/* Acquire: pairs with the release above. */
+	return r->express.tray &&
+	       !atomic_load_explicit(&r->express.tray_is_out, memory_order_acquire);
+}
+
+/** Ends the loan of a tray that is back. */
+static inline void apus_dp_reader_clear_tray(struct apus_dp_reader *r)
+{
+	if (!apus_dp_reader_tray_is_back(r))
+		return;
+	apus_shm_pool_release(&r->pool, apus_dp_reader_slot_of(r, r->express.tray));
+	r->express.tray = NULL;
+	apus_dp_history_unpin(&r->inbox.history, r->inbox.history.instances.items);
+}
+
 /** apus_dp_reader_return() for a sample that has APUS_DP_EXPRESS_LOAN. */
 static APUS_ALWAYS_INLINE int apus_dp_reader_express_return(struct apus_dp_reader *r,
 							    struct apus_sample *sample)
 {
 	uint32_t ref = sample->reserved & ~APUS_DP_EXPRESS_LOAN, instance_idx;
 
+	if (sample->reserved == APUS_DP_EXPRESS_TRAY)
+		return apus_dp_reader_return_tray(r, sample);
 	if (!sample->payload)
 		return APUS_EINVAL;
 	if (APUS_LIKELY(ref < r->pool.slot_count &&

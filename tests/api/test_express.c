@@ -177,6 +177,28 @@ static void a_loan_outlives_its_writer_and_comes_back_once(void **state)
 	}
 }
 
+/* Whichever way they come, and with the tray among them. */
+static void as_many_can_be_lent_as_the_history_holds(void **state)
+{
+	struct apus_sample s[ROOM + 1];
+
+	(void)state;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	for (int round = 0; round < 4; round++) {
+		for (int i = 0; i <= ROOM; i++) {
+			assert_int_equal(write_next(), 0);
+			if (round % 2)
+				route_settle(&p);
+			assert_int_equal(apus_take(r, &s[i], 1, NULL), i < ROOM ? 1 : APUS_ELIMIT);
+		}
+		for (int i = 0; i < ROOM; i++)
+			assert_int_equal(number_of(&s[i]), written - ROOM + i);
+		assert_int_equal(apus_return(r, s, ROOM), 0);
+		assert_int_equal(take_next(r), written);
+	}
+	route_close(&p);
+}
+
 static void new_qos_closes_it(void **state)
 {
 	(void)state;
@@ -231,6 +253,7 @@ int main(void)
 		cmocka_unit_test(nothing_is_left_in_the_ring_of_a_writer_that_displaces),
 		cmocka_unit_test(a_second_reader_gets_its_share),
 		cmocka_unit_test(a_loan_outlives_its_writer_and_comes_back_once),
+		cmocka_unit_test(as_many_can_be_lent_as_the_history_holds),
 		cmocka_unit_test(new_qos_closes_it),
 		cmocka_unit_test(best_effort_losses_are_counted),
 		cmocka_unit_test(a_batch_wakes_a_sleeper),

@@ -165,6 +165,7 @@ static void stream(bool reliable)
 	assert_int_equal(taken + ends.reader->window_lost, SAMPLES);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.delivered), taken);
 	assert_in_range(apus_counter_get(&ends.reader->counters.express), SAMPLES / 4, taken - 1);
+	apus_dp_reader_clear_tray(ends.reader);
 	assert_int_equal(ends.reader->pool.free_count, ends.reader->pool.slot_count);
 	close_pair();
 }
