@@ -30,6 +30,7 @@ struct endpoint {
 	struct apus_reader *reader;
 	uint32_t worker_idx;
 	uint32_t takes;
+	bool has_more;   /* the last take was full: a poll would only overrun the history */
 	bool take_looks; /* at rings or at a DPDK queue */
 };
 
@@ -167,12 +168,13 @@ static uint32_t apus_poll(void *endpoint)
 
 	if (e->options.spawned)
 		return 0;
-	if (!e->take_looks || !e->reader || ++e->takes % POLL_EVERY == 0)
+	if (e->take_looks && e->reader ? ++e->takes % POLL_EVERY == 0 : !e->has_more)
 		(void)apus_worker_poll(participant, e->worker_idx);
 	if (!e->reader)
 		return 0;
 	n = apus_take(e->reader, samples, e->options.batch || e->options.settings ? BURST : 1,
 		      NULL);
+	e->has_more = n == BURST;
 	for (int i = 0; i < n; i++)
 		if (samples[i].payload_bytes >= e->options.bytes + HEAD_BYTES)
 			e->options.on_sample(e->options.user,

@@ -108,7 +108,8 @@ static void run_closed(struct side *s)
 	s->closed = false;
 	s->start_ns = now_ns();
 	next_trip(s);
-	while (s->start_ns < end && now_ns() < end + NS_PER_SEC) {
+	/* A slow contender gets up to a second more to come through its warm-up. */
+	while ((s->start_ns < end || s->number < 2 * warm_up(s)) && now_ns() < end + NS_PER_SEC) {
 		routes_poll(s);
 		if (s->peer->poll && s->arrived)
 			next_trip(s);

@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BURST      16 /* writes timed together */
+#define BURST      16            /* writes timed together */
+#define WARM_UP    (100 * BURST) /* writes that are not counted */
 #define IDLE_NS    (300 * NS_PER_MS)
 #define POLL_EVERY 16
 
@@ -150,10 +151,10 @@ static void run_fanout(struct side *s, struct histogram *h)
 		for (uint32_t i = 0; i < BURST; i++)
 			write_single(s);
 		now = now_ns();
-		if (s->number > 100 * BURST)
+		if (s->number > WARM_UP)
 			histogram_add(h, (uint64_t)(now - start) / BURST);
 		await_all(s);
-	} while (now < end);
+	} while (now < end || (s->number < 2 * WARM_UP && now < end + NS_PER_SEC));
 }
 
 void stream_lead(struct side *s)
