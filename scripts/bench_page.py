@@ -342,6 +342,7 @@ def limits_of(results):
     """What the page does not say."""
     data = results.data
     out = [f"{LABELS[k]} was not measured: {why}." for k, why in data["missing"].items()]
+    out += data.get("notes", [])
     out += [f"Failed, and not in the figures: {f}{f' ({n} times)' if n > 1 else ''}."
             for f, n in sorted(collections.Counter(data["failures"]).items())]
     out += [

@@ -35,6 +35,7 @@ LATENCY_BYTES = (64, 1024, 65536, 1048576)
 STREAM_BYTES = (16, 32, 256, 4096, 1048576)
 FANOUT = (1, 2, 4, 8)
 PACED_RATE = 5000
+LINE = "cache_line_one_way_ns"
 FLOORS = ("raw-ring", "raw-flag")
 
 ROUDI_POOLS = ((128, 4096), (2048, 4096), (16384, 1024), (131072, 512), (2097152, 64))
@@ -155,7 +156,7 @@ class Runner:
         if key == "apus-keyed":
             command.append("--keyed")
         if job in ("latency", "paced"):
-            command += ["--hgrm", os.path.join(self.out, job + "_")]
+            command += ["--hgrm", os.path.join(self.out, job + ("_keyed_" if key == "apus-keyed" else "_"))]
         try:
             done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=90,
                                   check=False)
@@ -181,21 +182,52 @@ class Runner:
                     continue
                 self.progress(f"round {i + 1} of {rounds}, {n + 1} of {len(work)}: {contender[3]}, {job}")
                 self.run_one(contender, job, arguments)
-        return self.digest(rounds)
+        return self.digest(rounds, self.even_out(work, rounds))
 
-    def digest(self, rounds):
+    def even_out(self, work, rounds):
+        """Keeps the runs of one placement of the cores, and repeats jobs that are left with few. Returns what the
+        page has to say of that."""
+        is_usual = usual_placement([r[LINE] for runs in self.results.values() for r in runs if LINE in r])
+        if not is_usual:
+            return []
+        usual = lambda runs: [r for r in runs if LINE not in r or is_usual(r[LINE])]
+        for _ in range(2 * rounds):
+            for contender, job, arguments in work:
+                runs = self.results.get((job, contender[0]))
+                if runs and job != "start" and 2 * len(usual(runs)) < rounds:
+                    self.progress(f"once more: {contender[3]}, {job}")
+                    self.run_one(contender, job, arguments)
+        notes, lines = [], {True: [], False: []}
+        for (job, key), runs in sorted(self.results.items()):
+            for line in (r[LINE] for r in runs if LINE in r):
+                lines[is_usual(line)].append(line)
+            if not usual(runs):
+                notes.append(f"{LABELS[key]}, {job}, only ever ran in the other placement.")
+            self.results[job, key] = usual(runs) or runs
+        return [f"The host moved the two cores about. Shown are the {len(lines[True])} runs that began with a cache line "
+                f"taking about {statistics.median(lines[True]):.0f} ns between them; {len(lines[False])} at about "
+                f"{statistics.median(lines[False]):.0f} ns are left out."] + notes
+
+    def digest(self, rounds, notes):
         """All there is to say, as one JSON object; the page is made of it alone."""
         rows = []
         for (job, key), runs in sorted(self.results.items()):
             rows += start_rows(key, runs) if job == "start" else rows_of(job, key, runs)
-        lines = [r["cache_line_one_way_ns"] for v in self.results.values() for r in v
-                 if "cache_line_one_way_ns" in r]
+        lines = [r[LINE] for runs in self.results.values() for r in runs if LINE in r]
         versions = {r[0]["peer"]: r[0]["version"] for r in self.results.values()}
         return {"rounds": rounds, "quick": self.quick, "rows": rows, "versions": versions,
-                "missing": self.missing, "failures": self.failures,
+                "missing": self.missing, "failures": self.failures, "notes": notes,
                 "fifo": bool(self.prefix), "cores": self.cores,
                 "roudi_pss_kib": self.roudi.memory_kib(),
                 "cache_line_ns": spread(lines) if lines else None}
+
+
+def usual_placement(lines):
+    """A host may put two virtual cores now on one die, now on two, and figures of the two placements differ more than
+    contenders do. Returns a test for the cache line's time in the more frequent one; None if there was only one."""
+    middle = statistics.median_low(lines) if lines else 0
+    is_usual = lambda line: middle / 2 <= line <= middle * 2
+    return None if all(map(is_usual, lines)) else is_usual
 
 
 def spread(values):

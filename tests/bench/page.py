@@ -21,6 +21,7 @@ SCRIPT, BUILD = sys.argv[1:3]
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(SCRIPT))
 import bench_page
+import bench_routes
 
 
 def check(condition, what):
@@ -112,7 +113,15 @@ def check_refusals():
     check(subprocess.run([SCRIPT, "--help"], stdout=subprocess.DEVNULL, check=False).returncode == 0, "--help")
 
 
+def check_placements():
+    """Runs are told apart by what a cache line took, if that differs much."""
+    check(bench_routes.usual_placement([45, 50, 62]) is None, "one placement taken for two")
+    is_usual = bench_routes.usual_placement([45, 230, 50, 250, 210])
+    check(is_usual(240) and not is_usual(50), "not the more frequent placement")
+
+
 def main():
+    check_placements()
     check_words()
     if len(os.sched_getaffinity(0)) < 2:
         sys.exit(77)
