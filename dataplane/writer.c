@@ -370,6 +370,16 @@ static APUS_ALWAYS_INLINE void lead(struct apus_dp_writer *w, uint32_t slot)
 				       e->source);
 }
 
+/* All that is left of serving a sample that went ahead to one reliable reader, as the next may. */
+static void follow_express(struct apus_dp_writer *w, struct apus_mono now)
+{
+	w->sent = w->last;
+	apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
+	apus_counter_add(&w->counters.data_sent, 1);
+	apus_dp_writer_lagging(w, now);
+	apus_dp_writer_renew(w);
+}
+
 /* Adds a change for which there is room, and sends or holds it. */
 static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 				      uint32_t instance_idx, const struct apus_dp_write *change,
@@ -409,7 +419,10 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 	if (displaced)
 		apus_counter_add(&w->counters.displaced, displaced);
 	apus_counter_add(&w->counters.express, w->express.gone == w->last);
-	hold(w, change->payload_bytes, change->more, now);
+	if (w->express.gone == w->last && w->last < w->express.until)
+		follow_express(w, now);
+	else
+		hold(w, change->payload_bytes, change->more, now);
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,

@@ -53,6 +53,7 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 {
 	if (w->config.publisher || w->config.batch_bytes || w->suspended)
 		return;
+	w->express.until = 0;
 	w->express.ring = ring;
 	w->express.shm = shm;
 	w->express.bytes_max = bytes_max;

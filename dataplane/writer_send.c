@@ -313,11 +313,24 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
 }
 
+/* Samples that one look ahead may permit. */
+#define PERMIT_SPAN 16
+
+/* Will the next PERMIT_SPAN samples to a reader with a window, of which `room` bytes are left, ask
+ * for no answer and fit, even if it acknowledges nothing meanwhile? */
+static bool is_clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32_t bytes_max)
+{
+	return !w->expires && !passes(w->sent + 1, w->sent + PERMIT_SPAN, ask_every(w)) &&
+	       (w->cache.count + PERMIT_SPAN) * 2 < w->config.cache.max_samples &&
+	       room >= PERMIT_SPAN * (bytes_max + apus_dp_writer_overhead(w, true));
+}
+
 void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 {
 	const struct apus_dp_destination *d = w->destinations;
 	const struct apus_dp_writer_state *s = apus_dp_writer_windowed(w, 0);
 	uint32_t bytes_max = w->worker->config.fragment_bytes;
+	uint64_t end;
 
 	if (w->shm_count || w->paces || w->worker->out.may_send || !d->one_participant ||
 	    !sends_runs(w, 0))
@@ -327,10 +340,14 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 		return;
 	if (bytes_max > APUS_DP_OUT_COPY_BYTES)
 		bytes_max = APUS_DP_OUT_COPY_BYTES;
-	if (s && (s->waiting_seq || s->lazy || w->cache.tail == NONE ||
-		  w->written_bytes + bytes_max > apus_dp_writer_window_end(w, s, w->cache.tail)))
+	if (s && (s->waiting_seq || s->lazy || w->cache.tail == NONE))
+		return;
+	end = s ? apus_dp_writer_window_end(w, s, w->cache.tail) : UINT64_MAX;
+	if (w->written_bytes + bytes_max > end)
 		return;
 	apus_dp_writer_permit(w, NULL, NULL, bytes_max);
+	if (s && is_clear_ahead(w, end - w->written_bytes, bytes_max))
+		w->express.until = w->sent + PERMIT_SPAN;
 }
 
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,

@@ -280,7 +280,8 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	}
 	while (apus_ip_next_parked(pair->ip, pair->now, &send))
 		send_copied(pair, &send);
-	tx_flush(pair);
+	if (pair->tx_count)
+		tx_flush(pair);
 	if (!pair->spare)
 		pair->spare = rte_pktmbuf_alloc(pair->pool);
 }
