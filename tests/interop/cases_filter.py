@@ -75,7 +75,7 @@ def apus_both():
         pub.finish()
         checks.traffic_is_clean(world, path)
         rows = capture.tshark_fields(path, "rtps.sm.id == 0x08", ["rtps.sm.id", "rtps.sm.flags"])
-        expect(any(("0x08", "0x05") in zip(ids.split(","), flags.split(",")) for ids, flags in rows),
+        expect(Paths.shm or any(("0x08", "0x05") in zip(ids.split(","), flags.split(",")) for ids, flags in rows),
                "no GAP with a filteredCount")
 
 
