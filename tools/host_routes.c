@@ -60,6 +60,7 @@ const char *host_routes_text(const struct host_routes *table, const struct apus_
 
 	if (reason == APUS_SHM_USED)
 		return "used, instead of these addresses";
-	return reason == APUS_SHM_POSSIBLE ? "possible, but neither side answers whether it is used"
-					   : apus_shm_reason_text(reason);
+	return reason == APUS_SHM_POSSIBLE
+		       ? "possible, but neither side answers in our shm.directory"
+		       : apus_shm_reason_text(reason);
 }

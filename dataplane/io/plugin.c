@@ -40,7 +40,8 @@ static void *open_file(const char *file, char *why, size_t why_bytes)
 		library = dlopen(file, RTLD_NOW | RTLD_LOCAL);
 	if (!library) {
 		reason = dlerror();
-		snprintf(why, why_bytes, "the DPDK transport cannot be loaded: %s",
+		snprintf(why, why_bytes,
+			 "the DPDK transport cannot be loaded: %s (dpdk.library says where it is)",
 			 reason ? reason : file);
 	}
 	return library;

@@ -346,7 +346,9 @@ APUS_API int apus_sample_value(struct apus_reader *reader, const struct apus_sam
  */
 APUS_API const void *apus_sample_image(const struct apus_reader *reader,
 				       const struct apus_sample *sample);
-/** Gives lent samples back. Returns 0, APUS_EINVAL if one was not lent (the others are returned). */
+/** Gives lent samples back. Returns 0, APUS_EINVAL if one was not lent (the others are returned).
+ *  Of copies of a sample return only one: a second may be taken for a later loan of the same
+ *  place. */
 APUS_API int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count);
 /** Waits until the reader has samples, up to timeout_ns. Returns 0 or APUS_ETIMEDOUT. Sleeps, unless the
  *  reader's worker is driven: then it polls the worker. */
