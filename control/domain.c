@@ -59,7 +59,6 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->segment = p->config.segment;
 	q->gro = p->config.gro;
 	q->sqpoll_core = p->config.uring_sqpoll;
-	q->sqpoll_with = p->sqpoll_queue;
 }
 
 void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp_queue_config *q,
@@ -149,8 +148,6 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 	rc = apus_dp_worker_create(&c, worker_out);
 	if (rc != 0)
 		apus_dp_queue_close(c.queue);
-	else if (q->sqpoll_core >= 0 && !p->sqpoll_queue)
-		p->sqpoll_queue = c.queue;
 	return rc;
 }
 

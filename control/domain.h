@@ -105,8 +105,6 @@ struct apus_participant {
 	struct apus_dp_worker *control;
 	struct apus_dp_worker *workers[APUS_CTL_CORES_MAX];
 	uint32_t worker_count;
-	const struct apus_dp_queue
-		*sqpoll_queue;  /* whose kernel thread further workers share; NULL: none */
 	uint64_t settled_epoch; /* every worker was shown this epoch; under lock */
 	/* Endpoints made in a row; under lock. settle_due: when control publishes them; 0: nothing waits. */
 	struct apus_mono row_last, settle_due;

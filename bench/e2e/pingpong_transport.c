@@ -86,8 +86,6 @@ struct variant {
 };
 
 static int other_core;
-static const struct apus_dp_queue
-	*sharer; /* whose kernel thread the next queue shares: two would fight for the core */
 
 static int plain_socket(uint16_t *port_out)
 {
@@ -117,7 +115,6 @@ static struct apus_dp_queue *open_queue(const struct variant *v)
 	config.ring_after = v->ring_after;
 	config.rx_buffer_bytes = 2048;
 	config.sqpoll_core = v->polled ? other_core : -1;
-	config.sqpoll_with = v->polled ? sharer : NULL;
 	if (apus_dp_netif_lookup("lo", NULL, 0, 1, config.interfaces, &count) != 0)
 		die("no loopback interface");
 	config.interface_count = 1;
@@ -350,9 +347,7 @@ static void batches(const struct variant *v, const struct options *o, uint32_t c
 
 	pin(o->core[0]);
 	open_endpoint(v, &a);
-	sharer = a.q;
 	open_endpoint(v, &b);
-	sharer = NULL;
 	errno = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		if (v->kind == PLAIN)

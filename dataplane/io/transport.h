@@ -181,10 +181,8 @@ struct apus_dp_queue_config {
 	uint8_t ring_after;
 	/* io_uring kind: the core on which a thread of the kernel submits and completes, so that sending and receiving
 	 * make no system call (ring_after has no effect then); -1, the default: none. It spins there, and goes to sleep
-	 * after a second without work. */
+	 * after a second without work. Queues of a process that name the same core share it. */
 	int sqpoll_core;
-	/* An open queue of this process that has such a thread, to share it; NULL: a new thread. */
-	const struct apus_dp_queue *sqpoll_with;
 	/* Buffers are touched when they are used, not now: saves memory where a datagram more may take
 	 * a microsecond. Default false. */
 	bool lazy_memory;

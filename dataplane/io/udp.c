@@ -114,8 +114,6 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 	if (c->gro &&
 	    (c->kind != APUS_DP_QUEUE_SOCKET || c->rx_buffer_bytes < APUS_DP_DATAGRAM_MAX_BYTES))
 		return "UDP_GRO needs plain sockets and receive buffers of 65507 bytes or more";
-	if (c->sqpoll_with && c->sqpoll_core < 0)
-		return "no core, but a kernel thread to share";
 	if (c->adopt_fd && c->unicast_fd < 0)
 		return "no socket to adopt";
 	for (uint32_t i = 1; i < c->interface_count; i++)

@@ -35,6 +35,9 @@ struct apus_dp_uring {
 	uint8_t idle_looks;               /* polled: receive calls that found nothing */
 	int file[APUS_DP_UDP_SOCKET_MAX]; /* polled: the descriptor registered for a place; -1: none */
 	struct apus_dp_sqpoll *sender;    /* polled */
+	pid_t opener;                     /* polled: the process whose thread that is, */
+	int core;                         /* and where */
+	struct apus_dp_uring *next_polled; /* in uring_open.c's list */
 
 	struct io_uring_buf_ring *buffers; /* `count` entries, page-aligned */
 	size_t buffers_bytes;

@@ -10,6 +10,7 @@
 
 #ifdef APUS_HAVE_URING
 
+#include <pthread.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -21,8 +22,36 @@
 #define CLOSE_PAUSES   300
 #define CLOSE_PAUSE_NS 1000000
 
+/* The rings that a kernel thread polls. Two such threads on one core would take turns by scheduler
+ * slices, milliseconds each, so a new ring joins the thread that its core has. */
+static pthread_mutex_t polled_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct apus_dp_uring *polled_first;
+
+/* Under the lock. A child inherits the list, but not the threads. */
+static const struct apus_dp_uring *find_polled(int core)
+{
+	const struct apus_dp_uring *r = polled_first;
+
+	while (r && (r->core != core || r->opener != getpid()))
+		r = r->next_polled;
+	return r;
+}
+
+static void forget_polled(const struct apus_dp_uring *r)
+{
+	struct apus_dp_uring **link = &polled_first;
+
+	pthread_mutex_lock(&polled_lock);
+	while (*link != r)
+		link = &(*link)->next_polled;
+	*link = r->next_polled;
+	pthread_mutex_unlock(&polled_lock);
+}
+
 static void destroy(struct apus_dp_uring *r)
 {
+	if (r->opener)
+		forget_polled(r);
 	if (r->ring.ring_fd >= 0)
 		io_uring_queue_exit(&r->ring);
 	if (r->memory)
@@ -115,11 +144,11 @@ static int create_ring(unsigned cq_entries, struct io_uring *ring)
 	return rc;
 }
 
-/* The same with a thread of the kernel on a core, or that of an earlier queue, and a table of files. */
+/* The same with a thread of the kernel on a core, and a table of files. */
 static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_entries,
 			 struct apus_dp_uring *r)
 {
-	const struct apus_dp_queue *other = config->sqpoll_with;
+	const struct apus_dp_uring *other;
 	struct io_uring_params params = {
 		.flags = IORING_SETUP_CQSIZE | IORING_SETUP_SQPOLL,
 		.cq_entries = cq_entries,
@@ -127,10 +156,11 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 	};
 	int rc;
 
+	pthread_mutex_lock(&polled_lock);
+	other = find_polled(config->sqpoll_core);
 	if (other) {
 		params.flags |= IORING_SETUP_ATTACH_WQ;
-		params.wq_fd = (unsigned)((const struct apus_dp_udp *)(const void *)other)
-				       ->uring->ring.ring_fd;
+		params.wq_fd = (unsigned)other->ring.ring_fd;
 	} else {
 		params.flags |= IORING_SETUP_SQ_AFF;
 		params.sq_thread_cpu = (unsigned)config->sqpoll_core;
@@ -138,6 +168,13 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 	for (int i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		r->file[i] = -1;
 	rc = io_uring_queue_init_params(QUEUE_ENTRIES, &r->ring, &params);
+	if (rc == 0) {
+		r->opener = getpid();
+		r->core = config->sqpoll_core;
+		r->next_polled = polled_first;
+		polled_first = r;
+	}
+	pthread_mutex_unlock(&polled_lock);
 	if (rc < 0) {
 		r->ring.ring_fd = -1;
 		return rc;

@@ -8,6 +8,7 @@
  */
 #include "transport_util.h"
 
+#include <glob.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -29,12 +30,11 @@ static void polled_config(struct apus_dp_queue_config *config)
 	config->sndbuf_bytes = 1 << 22;
 }
 
-static struct apus_dp_queue *open_polled(const struct apus_dp_queue *with)
+static struct apus_dp_queue *open_polled(void)
 {
 	struct apus_dp_queue_config config;
 
 	polled_config(&config);
-	config.sqpoll_with = with;
 	return open_queue(&config);
 }
 
@@ -57,7 +57,7 @@ static void sizes_and_gathers_arrive(void **state)
 {
 	static const uint32_t size[] = {0, 1, 8, 63, 64, 1472, 9000, 65507};
 	static uint8_t bytes[65508];
-	struct apus_dp_queue *a = open_polled(NULL), *b = open_polled(a);
+	struct apus_dp_queue *a = open_polled(), *b = open_polled();
 	struct apus_dp_addr from = addr_of(a);
 	struct apus_dp_tx tx;
 	struct apus_dp_rx rx;
@@ -91,7 +91,7 @@ static void sizes_and_gathers_arrive(void **state)
 static void bursts_stay_in_order(void **state)
 {
 	static uint8_t bytes[64][300];
-	struct apus_dp_queue *a = open_polled(NULL), *b = open_polled(a);
+	struct apus_dp_queue *a = open_polled(), *b = open_polled();
 	struct apus_dp_tx tx[64];
 	struct apus_dp_rx rx[64];
 
@@ -130,7 +130,6 @@ static void more_than_all_slots_at_once(void **state)
 	polled_config(&config);
 	config.rx_buffer_count = 512;
 	a = open_queue(&config);
-	config.sqpoll_with = a;
 	b = open_queue(&config);
 	for (uint32_t i = 0; i < COUNT; i++) {
 		fill(bytes[i], i, 10 + i);
@@ -158,7 +157,7 @@ static void more_than_all_slots_at_once(void **state)
 static void holding_all_buffers_loses_nothing(void **state)
 {
 	struct apus_dp_queue_config config;
-	struct apus_dp_queue *a = open_polled(NULL), *b;
+	struct apus_dp_queue *a = open_polled(), *b;
 	uint8_t bytes[20][48];
 	struct apus_dp_tx tx[20];
 	struct apus_dp_rx rx[20], none;
@@ -166,7 +165,6 @@ static void holding_all_buffers_loses_nothing(void **state)
 	(void)state;
 	polled_config(&config);
 	config.rx_buffer_count = 8;
-	config.sqpoll_with = a;
 	b = open_queue(&config);
 	for (uint32_t i = 0; i < 20; i++) {
 		fill(bytes[i], i, 48);
@@ -195,7 +193,7 @@ static void holding_all_buffers_loses_nothing(void **state)
 static void groups_are_heard(void **state)
 {
 	struct apus_dp_group group = group_of(1, 17481);
-	struct apus_dp_queue *a = open_polled(NULL), *b = open_polled(a), *c = open_polled(a);
+	struct apus_dp_queue *a = open_polled(), *b = open_polled(), *c = open_polled();
 	struct apus_dp_tx tx;
 	struct apus_dp_rx rx;
 
@@ -253,8 +251,8 @@ static void no_system_calls_from_any_thread(void **state)
 	void *calls = NULL;
 
 	(void)state;
-	q[0] = open_polled(NULL);
-	q[1] = open_polled(q[0]);
+	q[0] = open_polled();
+	q[1] = open_polled();
 	for (int i = 0; i < 3; i++) {
 		calls = round_trips(q);
 		assert_true((uintptr_t)calls <
@@ -269,7 +267,7 @@ static void no_system_calls_from_any_thread(void **state)
 
 static void a_sleeper_is_woken(void **state)
 {
-	struct apus_dp_queue *a = open_polled(NULL), *b = open_polled(a);
+	struct apus_dp_queue *a = open_polled(), *b = open_polled();
 	struct pollfd pollfd = {.fd = apus_dp_queue_fd(b), .events = POLLIN};
 	uint8_t byte = 1;
 	struct apus_dp_tx tx = tx_of(addr_of(b), &byte, 1);
@@ -295,7 +293,7 @@ static void a_sleeper_is_woken(void **state)
 /* What was sent last leaves before the queue is closed; its port is free then. */
 static void a_close_sends_first(void **state)
 {
-	struct apus_dp_queue *b = open_polled(NULL), *a;
+	struct apus_dp_queue *b = open_polled(), *a;
 	struct apus_dp_queue_config config;
 	uint8_t bytes[50][40];
 	struct apus_dp_tx tx[50];
@@ -303,7 +301,6 @@ static void a_close_sends_first(void **state)
 
 	(void)state;
 	polled_config(&config);
-	config.sqpoll_with = b;
 	for (int round = 0; round < 5; round++) {
 		a = open_queue(&config);
 		config.unicast_port = a->unicast_port;
@@ -414,11 +411,54 @@ static void what_has_no_effect_is_refused(void **state)
 	assert_int_equal(apus_dp_queue_open(&config, why, sizeof(why), &q), APUS_ENOTSUP);
 	assert_non_null(strstr(why, "core 1023"));
 	assert_null(q);
-	q = open_polled(NULL);
-	config.sqpoll_core = -1;
-	config.sqpoll_with = q;
-	assert_int_equal(apus_dp_queue_open(&config, why, sizeof(why), &q), APUS_EINVAL);
-	apus_dp_queue_close(q);
+}
+
+static int kernel_threads(void)
+{
+	glob_t tasks;
+	int n = 0;
+
+	assert_int_equal(glob("/proc/self/task/*/comm", 0, NULL, &tasks), 0);
+	for (size_t i = 0; i < tasks.gl_pathc; i++) {
+		FILE *file = fopen(tasks.gl_pathv[i], "r");
+		int owner;
+
+		if (!file)
+			continue;
+		n += fscanf(file, "iou-sqp-%d", &owner) == 1;
+		fclose(file);
+	}
+	globfree(&tasks);
+	return n;
+}
+
+static void send_to_itself(struct apus_dp_queue *q)
+{
+	uint8_t byte = 0;
+	struct apus_dp_tx tx = tx_of(addr_of(q), &byte, 1);
+	struct apus_dp_rx rx;
+
+	assert_int_equal(apus_dp_queue_tx(q, &tx, 1), 1);
+	await(q, 1, &rx);
+	apus_dp_queue_release(q, &rx, 1);
+}
+
+/* Also when the queue that started it has gone. */
+static void a_core_has_one_thread(void **state)
+{
+	struct apus_dp_queue *a = open_polled(), *b = open_polled();
+
+	(void)state;
+	apus_dp_queue_close(a);
+	a = open_polled();
+	send_to_itself(a);
+	send_to_itself(b);
+	/* The thread of an earlier test ends in the kernel's own time. */
+	for (int i = 0; i < 5000 && kernel_threads() > 1; i++)
+		usleep(1000);
+	assert_int_equal(kernel_threads(), 1);
+	apus_dp_queue_close(a);
+	apus_dp_queue_close(b);
 }
 
 int main(void)
@@ -433,6 +473,7 @@ int main(void)
 		cmocka_unit_test(a_sleeper_is_woken),
 		cmocka_unit_test(a_close_sends_first),
 		cmocka_unit_test(refused_runs_are_sent_singly),
+		cmocka_unit_test(a_core_has_one_thread),
 		cmocka_unit_test(what_has_no_effect_is_refused),
 	};
 	struct apus_dp_queue_config config;
