@@ -41,25 +41,30 @@ def over_port(device, library):
 
 def spare_cores(cores):
     """Two cores that no side polls on, for the kernel's threads of SQPOLL; none: a core shared by two that spin is a
-    matter of milliseconds, and no measurement (pingpong_transport measures with one thread instead)."""
+    matter of milliseconds, and no measurement (the rows of one thread need two cores only)."""
     taken = {int(core) for core in cores.split(",")}
     free = [core for core in sorted(os.sched_getaffinity(0)) if core not in taken]
     return free[:2] if len(free) >= 2 else None
 
 
 def contenders(build, cores):
-    """Name: (program, settings, whether the kernel has addresses on the pair)."""
+    """Name: (program, settings, whether the kernel has addresses on the pair, options ...)."""
     spare = spare_cores(cores)
     library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
     sockets = ["interfaces=va|vb"]
+    uring = sockets + ["transport=io_uring"]
     rows = {
         "plain sockets": ("socket", [], "dressed"),
         "Apus, socket": ("apus", sockets + ["transport=socket"], "dressed"),
         "Apus, socket with GRO": ("apus", sockets + ["transport=socket", "socket.gro=on"],
                                   "dressed"),
-        "Apus, io_uring": ("apus", sockets + ["transport=io_uring"], "dressed"),
-        **({"Apus, SQPOLL": ("apus", sockets + ["transport=io_uring", f"uring.sqpoll={spare[0]}|{spare[1]}"], "dressed")}
+        "Apus, io_uring": ("apus", uring, "dressed"),
+        **({"Apus, SQPOLL": ("apus", uring + [f"uring.sqpoll={spare[0]}|{spare[1]}"], "dressed")}
            if spare else {}),
+        "one thread, socket": ("apus", sockets + ["transport=socket"], "dressed", "--one-thread"),
+        "one thread, io_uring": ("apus", uring, "dressed", "--one-thread"),
+        "one thread, SQPOLL": ("apus", uring + [f"uring.sqpoll={cores.split(',')[1]}"], "dressed",
+                               "--one-thread"),
         "Cyclone DDS": ("cyclone", [], "dressed"),
         "Fast DDS": ("fastdds", [], "dressed"),
         "frames, af_packet": frames(PACKET),
@@ -110,9 +115,10 @@ class Rig:
 
 def run_one(rig, row, mode, milliseconds, cores, build):
     """One block of one contender: its results, or why there are none."""
-    kind, settings, dress = row
+    kind, settings, dress, *options = row
     command = [program(kind, build), "--mode", mode, "--bytes", SIZES, "--ms", str(milliseconds), "--cores", cores,
                "--netns", rig.names(dress), "--address", ADDRESSES] + (["--route", "udp"] if kind == "apus" else [])
+    command += options
     for setting in settings:
         command += ["--set", setting]
     try:

@@ -34,6 +34,7 @@ struct peer_options {
 	const char *topic; /* NULL: the implementation makes one of the rest */
 	bool spawned;      /* as applications have it by default: nobody polls */
 	bool echoes;       /* samples are written from within on_sample */
+	bool one_thread;   /* drives both sides, so nothing may wait for the other */
 	uint32_t side;     /* 0, 1: which of the two */
 	/* Over an interface instead of loopback: the address of this side, and of the other; else NULL. */
 	const char *address, *other;
@@ -77,7 +78,8 @@ struct peer {
 	bool (*publish)(void *endpoint, void *loan);
 	/** Leaves in order; nothing is called afterwards. */
 	void (*leave)(void);
-	bool has_keys; /* options.keyed has an effect */
+	bool has_keys;    /* options.keyed has an effect */
+	bool takes_turns; /* options.one_thread has */
 };
 
 /** NULL where not built. */

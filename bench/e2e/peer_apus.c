@@ -26,6 +26,7 @@
 struct endpoint {
 	struct peer_options options;
 	struct sized_type type;
+	struct apus_participant *participant;
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	uint32_t worker_idx;
@@ -34,7 +35,7 @@ struct endpoint {
 	bool take_looks; /* at rings or at a DPDK queue */
 };
 
-static struct apus_participant *participant;
+static struct apus_participant *participants[2]; /* the second: of a side that is driven */
 static pthread_mutex_t joining = PTHREAD_MUTEX_INITIALIZER;
 
 static bool is_route(const struct peer_options *o, const char *route)
@@ -42,15 +43,16 @@ static bool is_route(const struct peer_options *o, const char *route)
 	return strcmp(o->route ? o->route : "shm", route) == 0;
 }
 
-static void join(const struct peer_options *o)
+static struct apus_participant *join(const struct peer_options *o)
 {
+	struct apus_participant **participant = &participants[o->one_thread ? o->side : 0];
 	const char *settings[32];
 	uint32_t n = 0;
 	char directory[64];
 
 	/* Of one process there are two sides, each in a thread. */
 	pthread_mutex_lock(&joining);
-	if (participant)
+	if (*participant)
 		goto joined;
 	snprintf(directory, sizeof(directory), "shm.directory=/tmp/apus-bench-%u",
 		 (unsigned)geteuid());
@@ -62,9 +64,10 @@ static void join(const struct peer_options *o)
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
 		settings[n++] = o->settings[i];
 	settings[n] = NULL;
-	participant = open_participant(o->domain, o->settings ? NULL : "auto", settings);
+	*participant = open_participant(o->domain, o->settings ? NULL : "auto", settings);
 joined:
 	pthread_mutex_unlock(&joining);
+	return *participant;
 }
 
 static void set_qos(const struct peer_options *o, struct apus_qos *q)
@@ -79,7 +82,7 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 	q->history = APUS_KEEP_ALL;
 	q->max_samples = q->max_samples_per_instance = o->history;
 	q->max_sample_bytes = o->bytes + 2 * HEAD_BYTES;
-	q->max_blocking_ns = NS_PER_SEC;
+	q->max_blocking_ns = o->one_thread ? 0 : NS_PER_SEC;
 	if (o->writer && o->batch && is_route(o, "udp")) {
 		q->batch_bytes = BATCH_BYTES;
 		q->batch_delay_ns = NS_PER_MS;
@@ -107,7 +110,7 @@ static void *apus_open(const struct peer_options *o)
 
 	if (!e)
 		return NULL;
-	join(o);
+	e->participant = join(o);
 	e->options = *o;
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
 	e->take_looks = !is_route(o, "udp");
@@ -122,8 +125,8 @@ static void *apus_open(const struct peer_options *o)
 	options.type = &e->type.type;
 	options.worker_idx = e->worker_idx;
 	options.loans = o->writer && !o->spawned ? LOANS : 0;
-	rc = o->writer ? apus_writer_create(participant, &options, &e->writer)
-		       : apus_reader_create(participant, &options, &e->reader);
+	rc = o->writer ? apus_writer_create(e->participant, &options, &e->writer)
+		       : apus_reader_create(e->participant, &options, &e->reader);
 	if (rc != 0)
 		fprintf(stderr, "routes: %s\n", apus_strerror(rc));
 	return rc == 0 ? e : NULL;
@@ -169,7 +172,7 @@ static uint32_t apus_poll(void *endpoint)
 	if (e->options.spawned)
 		return 0;
 	if (e->take_looks && e->reader ? ++e->takes % POLL_EVERY == 0 : !e->has_more)
-		(void)apus_worker_poll(participant, e->worker_idx);
+		(void)apus_worker_poll(e->participant, e->worker_idx);
 	if (!e->reader)
 		return 0;
 	n = apus_take(e->reader, samples, e->options.batch || e->options.settings ? BURST : 1,
@@ -189,14 +192,14 @@ static void apus_drain(void *endpoint)
 	struct endpoint *e = endpoint;
 
 	(void)apus_writer_flush(e->writer);
-	if (e->options.reliable)
+	if (e->options.reliable && !e->options.one_thread)
 		(void)apus_writer_wait_acked(e->writer, 2 * NS_PER_SEC);
 }
 
 static void apus_leave(void)
 {
-	apus_participant_destroy(participant);
-	participant = NULL;
+	apus_participant_destroy(participants[0]);
+	apus_participant_destroy(participants[1]);
 }
 
 static const char *const routes[] = {"shm", "process", "udp", NULL};
@@ -204,6 +207,7 @@ static const char *const routes[] = {"shm", "process", "udp", NULL};
 static const struct peer apus = {.name = "apus",
 				 .batches = true,
 				 .has_keys = true,
+				 .takes_turns = true,
 				 .open = apus_open,
 				 .matched = apus_matched,
 				 .write = apus_write_one,

@@ -32,11 +32,12 @@ static const struct {
 	void (*open)(struct side *s);
 	void (*lead)(struct side *s);
 	void (*follow)(struct side *s, uint32_t order);
+	void (*turn)(struct side *s); /* of a follower that is driven */
 } modes[MODES] = {
-	[MODE_LATENCY] = {"latency", latency_open, latency_lead, latency_follow},
-	[MODE_STREAM] = {"stream", stream_open, stream_lead, stream_follow},
-	[MODE_FANOUT] = {"fanout", stream_open, stream_lead, stream_follow},
-	[MODE_START] = {"start", NULL, NULL, NULL},
+	[MODE_LATENCY] = {"latency", latency_open, latency_lead, latency_follow, latency_turn},
+	[MODE_STREAM] = {"stream", stream_open, stream_lead, stream_follow, routes_poll},
+	[MODE_FANOUT] = {"fanout", stream_open, stream_lead, stream_follow, routes_poll},
+	[MODE_START] = {"start", NULL, NULL, NULL, NULL},
 };
 
 /* ---- both sides ---- */
@@ -47,6 +48,8 @@ void routes_poll(struct side *s)
 		usleep(IDLE_US);
 		return;
 	}
+	if (s->driven)
+		modes[s->o->mode].turn(s->driven);
 	for (uint32_t i = 0; i < READERS_MAX && s->in[s->size_idx][i].end; i++)
 		s->peer->poll(s->in[s->size_idx][i].end);
 	if (s->out[s->size_idx] && !s->in[s->size_idx][0].end)
@@ -63,6 +66,10 @@ static void wait_a_little(struct side *s)
 
 void routes_order(struct side *s, uint32_t order)
 {
+	if (s->driven) {
+		s->driven->size_idx = s->size_idx;
+		return;
+	}
 	/* Release, pairs with await_order(): what the order needs is there. */
 	atomic_store_explicit(&s->shared->order, order, memory_order_release);
 	/* Acquire, pairs with follow(): what the last order left is there. */
@@ -123,6 +130,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .route = o->route,
 				 .topic = topic,
 				 .echoes = o->mode == MODE_LATENCY,
+				 .one_thread = o->one_thread,
 				 .side = s->idx,
 				 .address = o->address[s->idx & 1],
 				 .other = o->address[!(s->idx & 1)],
@@ -174,10 +182,9 @@ static void enter_netns(const char *name)
 static void open_side(struct side *s)
 {
 	size_t room = (size_t)BATCH * 65536;
-	int64_t limit = now_ns() + MATCH_NS;
 
 	enter_netns(s->o->netns[s->idx]);
-	pin(s->o->core[s->idx]); /* first: threads of libraries inherit it */
+	pin(s->o->core[s->o->one_thread ? 0 : s->idx]); /* first: threads of libraries inherit it */
 	s->source = aligned_alloc(4096, room);
 	s->sink = aligned_alloc(4096, room);
 	if (!s->source || !s->sink)
@@ -192,7 +199,13 @@ static void open_side(struct side *s)
 	if (s->idx == 0)
 		/* Release: this side can be found. */
 		atomic_store_explicit(&s->shared->opened, 1, memory_order_release);
-	while (!is_matched(s)) {
+}
+
+static void await_matches(struct side *s)
+{
+	int64_t limit = now_ns() + MATCH_NS;
+
+	while (!is_matched(s) || (s->driven && !is_matched(s->driven))) {
 		wait_a_little(s);
 		if (s->peer->poll)
 			for (uint32_t i = 0; i < s->o->size_count; i++)
@@ -211,6 +224,7 @@ static void *follow(void *arg)
 	uint32_t order = 0;
 
 	open_side(s);
+	await_matches(s);
 	for (;;) {
 		order = await_order(s, order);
 		s->size_idx = (order - ORDER_BLOCK) % SIZES_MAX;
@@ -264,8 +278,11 @@ static void lead(struct side *s)
 	double line_ns;
 
 	open_side(s);
+	if (s->driven)
+		open_side(s->driven);
+	await_matches(s);
 	routes_order(s, ORDER_LINE);
-	line_ns = hand_line_over(&s->shared->meeting, 0);
+	line_ns = s->driven ? 0 : hand_line_over(&s->shared->meeting, 0);
 	printf("{\"peer\":\"%s\",\"version\":\"%s\",\"route\":\"%s\",\"mode\":\"%s\",\"reliable\":%s,"
 	       "\"batch\":%s,\"lent\":%s,\"rate\":%u,\"readers\":%u,\"cache_line_one_way_ns\":%.1f,"
 	       "\"results\":[",
@@ -311,7 +328,10 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 		modes[o->mode].open(&leader);
 	leader = (struct side){.o = o, .peer = peer, .shared = shared, .idx = 0};
 	follower = (struct side){.o = o, .peer = peer, .shared = shared, .idx = 1};
-	if (threads) {
+	if (o->one_thread) {
+		alarm(limit_s);
+		leader.driven = &follower;
+	} else if (threads) {
 		alarm(limit_s);
 		rc = pthread_create(&thread, NULL, follow, &follower);
 		if (rc != 0)
@@ -329,7 +349,7 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 	fflush(stdout);
 	if (threads)
 		pthread_join(thread, NULL);
-	else
+	else if (pid > 0)
 		rc = await_follower(pid);
 	if (peer->leave)
 		peer->leave();
@@ -436,6 +456,7 @@ static const char usage[] =
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
 	"  --cores A,B        where the two sides run (default 0,1)\n"
+	"  --one-thread       both sides take turns on core A, which leaves B to the kernel\n"
 	"  --domain N         0 to 230 (default 179)\n"
 	"  --netns A,B        network namespaces (of /run/netns) that the two sides enter\n"
 	"  --address A,B      their addresses there, instead of 127.0.0.1\n"
@@ -454,6 +475,21 @@ static void print_usage(FILE *to, const struct peer *peer)
 	fprintf(to, usage, routes);
 }
 
+static void check_options(const struct peer *peer, const struct routes_options *o)
+{
+	if (o->one_thread && (!peer->takes_turns || !o->netns[0]))
+		refuse("--one-thread", "only of Apus, and with --netns");
+	if (o->keyed && !peer->has_keys)
+		refuse("--keyed", "not measured with this implementation");
+	if (o->lent && !peer->loan)
+		refuse("--lent", "this implementation has no such thing");
+	if (o->netns[0] &&
+	    (o->mode == MODE_START || (o->route && strcmp(o->route, "process") == 0)))
+		refuse("--netns", "only where the sides are processes, and not for their start");
+	if (o->batch && o->mode != MODE_STREAM)
+		refuse("--batch", "only streams are batched");
+}
+
 static void parse(int argc, char **argv, const struct peer *peer, struct routes_options *o)
 {
 	static const struct option longs[] = {
@@ -469,6 +505,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
 		{"cores", required_argument, NULL, 'k'},
+		{"one-thread", no_argument, NULL, '1'},
 		{"domain", required_argument, NULL, 'd'},
 		{"hgrm", required_argument, NULL, 'g'},
 		{"netns", required_argument, NULL, 'N'},
@@ -498,6 +535,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 			    o->core[0] < 0 || o->core[1] < 0)
 				refuse(optarg, "not two cores");
 			break;
+		case '1': o->one_thread = true; break;
 		case 'd': o->domain = number_of(optarg, 0, 230); break;
 		case 'g': o->hgrm = optarg; break;
 		case 'N': parse_two(optarg, o->netns); break;
@@ -509,15 +547,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 	}
 	if (optind < argc)
 		refuse(argv[optind], "no argument is expected (try --help)");
-	if (o->keyed && !peer->has_keys)
-		refuse("--keyed", "not measured with this implementation");
-	if (o->lent && !peer->loan)
-		refuse("--lent", "this implementation has no such thing");
-	if (o->netns[0] &&
-	    (o->mode == MODE_START || (o->route && strcmp(o->route, "process") == 0)))
-		refuse("--netns", "only where the sides are processes, and not for their start");
-	if (o->batch && o->mode != MODE_STREAM)
-		refuse("--batch", "only streams are batched");
+	check_options(peer, o);
 }
 
 int main(int argc, char **argv)

@@ -26,7 +26,7 @@ struct routes_options {
 	uint32_t rate; /* latency: samples a second by the clock; 0: each when the last is back */
 	uint32_t readers; /* stream, fanout */
 	uint32_t repeats; /* start */
-	bool reliable, batch, lent, keyed;
+	bool reliable, batch, lent, keyed, one_thread;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
@@ -67,6 +67,8 @@ struct side {
 	const struct peer *peer;
 	struct shared *shared;
 	uint32_t idx; /* 0 leads */
+	struct side
+		*driven; /* the follower, if it has a turn at each poll of this side; else NULL */
 	void *out[SIZES_MAX];
 	struct inlet in[SIZES_MAX][READERS_MAX];
 	uint8_t *source, *sink; /* BATCH samples, but at least one of the largest */
@@ -102,6 +104,8 @@ void latency_lead(struct side *s);
 void latency_follow(struct side *s, uint32_t order);
 void stream_lead(struct side *s);
 void stream_follow(struct side *s, uint32_t order);
+/** Follower: one look, and the answer if one is due. */
+void latency_turn(struct side *s);
 
 /** Opens one writer, or one reader whose samples come to `on_sample`. Ends the process on failure. */
 void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *topic,

@@ -58,13 +58,17 @@ static void on_ping(void *user, const void *sample)
 		echo(s);
 }
 
+void latency_turn(struct side *s)
+{
+	routes_poll(s);
+	if (s->peer->poll && s->arrived)
+		echo(s);
+}
+
 void latency_follow(struct side *s, uint32_t order)
 {
-	while (routes_order_stands(s, order)) {
-		routes_poll(s);
-		if (s->peer->poll && s->arrived)
-			echo(s);
-	}
+	while (routes_order_stands(s, order))
+		latency_turn(s);
 }
 
 /* ---- the leader ---- */

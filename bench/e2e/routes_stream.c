@@ -157,19 +157,10 @@ static void run_fanout(struct side *s, struct histogram *h)
 	} while (now < end || (s->number < 2 * WARM_UP && now < end + NS_PER_SEC));
 }
 
-void stream_lead(struct side *s)
+static void await_report(struct side *s)
 {
-	static struct histogram h;
 	struct shared *m = s->shared;
-	double seconds;
 
-	memset(&h, 0, sizeof(h));
-	/* Relaxed: the follower has not begun to look at it. */
-	s->number = 0;
-	if (s->o->mode == MODE_FANOUT)
-		run_fanout(s, &h);
-	else
-		run_stream(s);
 	/* Release, pairs with stream_follow(). */
 	atomic_store_explicit(&m->sent, s->number, memory_order_release);
 	/* Acquire, pairs with stream_follow(): the report is there. */
@@ -177,6 +168,33 @@ void stream_lead(struct side *s)
 		routes_poll(s);
 	/* Relaxed: the next order publishes it. */
 	atomic_store_explicit(&m->sent, UINT64_MAX, memory_order_relaxed);
+}
+
+static void drive_to_end(struct side *s)
+{
+	int64_t limit = now_ns() + IDLE_NS;
+
+	while (count_of(s->driven) < s->number * s->o->readers && now_ns() < limit)
+		routes_poll(s);
+	report(s->driven);
+}
+
+void stream_lead(struct side *s)
+{
+	static struct histogram h;
+	struct shared *m = s->shared;
+	double seconds;
+
+	memset(&h, 0, sizeof(h));
+	s->number = 0;
+	if (s->o->mode == MODE_FANOUT)
+		run_fanout(s, &h);
+	else
+		run_stream(s);
+	if (s->driven)
+		drive_to_end(s);
+	else
+		await_report(s);
 	seconds = (double)(m->last_ns - m->first_ns) / 1e9;
 	printf("\"sent\":%llu,\"received\":%llu,\"disordered\":%llu,\"samples_per_second\":%.0f",
 	       (unsigned long long)s->number, (unsigned long long)m->count,
