@@ -248,7 +248,9 @@ struct apus_dp_reader {
 	} lending;
 	struct {                                    /* reader_express.h */
 		struct apus_dp_reader_state *match; /* NULL: the lane is closed */
-		bool is_taking;           /* the application has taken since the last poll */
+		bool is_taking; /* the application has taken since the last poll */
+		uint64_t
+			answer; /* out.datagrams once the last sample from a queue is answered; 0: none */
 		_Atomic bool tray_is_out; /* cleared without the turn */
 		uint8_t *tray;            /* payload of a slot of the pool, or NULL */
 	} express;

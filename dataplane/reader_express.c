@@ -7,9 +7,11 @@
 #include "wire/lone.h"
 
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a
- * sample sooner. A look at a ring costs half a nanosecond, one at a queue about fifteen. */
+ * sample sooner. A look at a ring costs half a nanosecond, one at a queue about thirty. */
 #define RING_LOOKS  128
-#define QUEUE_LOOKS 8
+#define QUEUE_LOOKS 6
+/* Who has answered the last sample probably waits for the next. Any datagram ends the looking. */
+#define ANSWERED_LOOKS 24
 
 /* Who takes a backlog one by one reads the clock and tells the writer once for so many, as a poll
  * does for a burst: the two cost as much as the rest of a take. */
@@ -295,6 +297,15 @@ take_datagram(struct apus_dp_reader *r, const struct apus_dp_rx *rx, struct apus
 	return i;
 }
 
+static inline uint32_t queue_looks(struct apus_dp_reader *r)
+{
+	bool has_answered = r->express.answer &&
+			    apus_counter_get(&r->worker->out.datagrams) >= r->express.answer;
+
+	r->express.answer = 0;
+	return has_answered ? ANSWERED_LOOKS : QUEUE_LOOKS;
+}
+
 static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 				    struct apus_sample *out)
 {
@@ -309,7 +320,7 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 
 	if (w->event_fd >= 0) /* who sleeps on it must be woken by what comes */
 		return APUS_DP_EXPRESS_CLOSED;
-	w->config.queue->looks_again = QUEUE_LOOKS - 1;
+	w->config.queue->looks_again = queue_looks(r) - 1;
 	n = apus_dp_worker_take_burst(w, now, rx);
 	if (n == 0)
 		return 0;
@@ -323,6 +334,7 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 	describe(r, i, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
 	w->spent.token = rx->token;
 	w->has_spent = true;
+	r->express.answer = apus_counter_get(&w->out.datagrams) + 1;
 	apus_counter_add(&w->counters.rx_submessages, APUS_WIRE_LONE_SUBMESSAGES);
 	apus_dp_heard_note(&w->heard, &s->prefix, now);
 	apus_dp_window_step(&s->window);

@@ -90,6 +90,15 @@ void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q)
 
 /* --- to queues ------------------------------------------------------------------------------------ */
 
+/* May a datagram for the poller go straight into its array? */
+static inline bool may_go_direct(const struct apus_dpdk_pair *pair, const struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	return pair->direct_count < pair->direct_room && q->free_count > 0 &&
+	       !apus_dpdk_ring_peek(&pair->channel[q->place_idx]->inbox, &place);
+}
+
 static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 			     const struct apus_dpdk_item *item)
 {
@@ -99,8 +108,7 @@ static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 
 	if (pair->port->place[place_idx].pair != pair)
 		apus_counter_add(&pair->counters.rx_other_pair, 1);
-	if (q == pair->poller && pair->direct_count < pair->direct_room && q->free_count > 0 &&
-	    !apus_dpdk_ring_peek(&c->inbox, &place)) {
+	if (q == pair->poller && may_go_direct(pair, q)) {
 		apus_dpdk_queue_accept(q, item, &pair->direct[pair->direct_count++]);
 		return true;
 	}
@@ -233,6 +241,40 @@ static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbu
 	return flags;
 }
 
+static void learn_flow(struct apus_dpdk_queue *q, const struct rte_mbuf *m,
+		       const struct apus_ip_datagram *d)
+{
+	if (!apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
+				flags_of(q->home, m), d))
+		return;
+	q->has_flow = true;
+	q->flow_flags = m->ol_flags;
+	q->flow_from = apus_dpdk_addr(&d->from);
+}
+
+/* Gives the poller a frame that repeats its flow, which may go direct. False: nothing is done. */
+static APUS_ALWAYS_INLINE bool follow_flow(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
+					   struct rte_mbuf *m, struct apus_dp_rx *out)
+{
+	const uint8_t *frame = rte_pktmbuf_mtod(m, const uint8_t *);
+
+	if (m->ol_flags != q->flow_flags || m->nb_segs != 1 ||
+	    !apus_ip_flow_repeats(&q->rx_flow, frame, m->data_len))
+		return false;
+	apus_dpdk_queue_accept(
+		q,
+		&(struct apus_dpdk_item){
+			.bytes = frame + APUS_IP_FLOW_HEAD_BYTES,
+			.length = q->rx_flow.payload_bytes,
+			.hold = {.frame = m, .assembly_idx = -1, .pair_idx = pair->idx},
+			.from = q->flow_from},
+		out);
+	pair->direct_count++;
+	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
+	apus_ip_repeated(pair->ip);
+	return true;
+}
+
 /* The reference of the frame goes with it, or is dropped. True: a queue has its port. */
 static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 			const struct apus_ip_datagram *d)
@@ -258,6 +300,8 @@ static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 		if (steer_group(pair, &to, NULL, &item) == 0)
 			apus_counter_add(&pair->counters.rx_no_queue, 1);
 	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
+		if (item.hold.frame && place - 1 == pair->poller->place_idx)
+			learn_flow(pair->poller, m, d);
 		hand_or_drop(pair, place - 1, 0, &item);
 		return true;
 	} else {
@@ -285,28 +329,40 @@ static bool on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 	return true;
 }
 
-static uint32_t burst(struct apus_dpdk_pair *pair, struct rte_mbuf *frames[APUS_DPDK_BURST])
+/* Returns as on_frame() does, and so does the next. */
+static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+				    uint32_t n)
 {
-	return rte_eth_rx_burst(pair->port->device.id, pair->idx, frames, APUS_DPDK_BURST);
-}
-
-/* Returns as on_frame() does. */
-static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, uint32_t looks_again)
-{
-	struct rte_mbuf *frames[APUS_DPDK_BURST];
-	uint32_t n = burst(pair, frames);
+	struct apus_dpdk_queue *q = pair->poller;
 	bool answers = false;
 
-	for (; n == 0 && looks_again > 0; looks_again--)
-		n = burst(pair, frames);
-	if (n == 0)
-		return false;
-	apus_counter_add(&pair->counters.rx_frames, n);
 	for (uint32_t i = 1; i < n; i++)
 		rte_prefetch0(rte_pktmbuf_mtod(frames[i], void *));
 	for (uint32_t i = 0; i < n; i++)
-		answers |= on_frame(pair, frames[i]);
+		if (!q->has_flow || !may_go_direct(pair, q) ||
+		    !follow_flow(pair, q, frames[i], &pair->direct[pair->direct_count]))
+			answers |= on_frame(pair, frames[i]);
 	return answers;
+}
+
+static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
+				       struct apus_dp_rx *out)
+{
+	/* Found out while nobody waits for it. */
+	const bool expects = q->has_flow && may_go_direct(pair, q);
+	const uint16_t device = pair->port->device.id, idx = pair->idx;
+	uint32_t looks = out ? q->q.looks_again + 1 : 1, n;
+	struct rte_mbuf *frames[APUS_DPDK_BURST];
+
+	while ((n = rte_eth_rx_burst(device, idx, frames, APUS_DPDK_BURST)) == 0) {
+		if (--looks == 0)
+			return false;
+		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
+	}
+	apus_counter_add(&pair->counters.rx_frames, n);
+	if (n == 1 && expects && follow_flow(pair, q, frames[0], out))
+		return false;
+	return on_frames(pair, frames, n);
 }
 
 /* --- turns of the claim --------------------------------------------------------------------------- */
@@ -409,7 +465,7 @@ static uint32_t probe_burst(struct apus_dpdk_pair *pair, struct apus_ip *ip)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	struct apus_ip_datagram unheard;
-	uint32_t n = burst(pair, frames);
+	uint32_t n = rte_eth_rx_burst(pair->port->device.id, pair->idx, frames, APUS_DPDK_BURST);
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (frames[i]->nb_segs == 1 &&
@@ -461,7 +517,7 @@ static int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair, int
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	if (receive(pair, out ? q->q.looks_again : 0) || busy)
+	if (receive(pair, q, out) || busy)
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
 	pair->poller = NULL;

@@ -35,7 +35,7 @@
 #include "base/quick_clock.h"
 #include "dpdk/device.h"
 #include "dpdk/ring.h"
-#include "ip/ip.h"
+#include "ip/flow.h"
 
 #include <rte_mbuf.h>
 
@@ -110,7 +110,8 @@ struct apus_dpdk_queue {
 	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
 	struct apus_dpdk_place *place;
 	uint8_t place_idx;
-	bool loop; /* multicast is heard by this process too */
+	bool sums_payloads; /* in software, so no headers can be written ahead */
+	bool loop;          /* multicast is heard by this process too */
 
 	/* The owner's. */
 	uint32_t limit; /* datagrams it may hold, and as many in the inbox */
@@ -134,8 +135,13 @@ struct apus_dpdk_queue {
 	struct apus_mono timer_due;
 	struct apus_dp_addr lone_to; /* what a place was last asked for; */
 	uint32_t lone_bytes;         /* 0: nothing */
-	uint64_t polls_own;          /* of the home pair, by this queue */
-	uint64_t polls_seen;         /* by others, when last looked at */
+	/* The last frame that the owner's own poll found for it, if has_flow. */
+	bool has_flow;
+	uint64_t flow_flags; /* its ol_flags */
+	struct apus_ip_flow rx_flow;
+	struct apus_dp_addr flow_from;
+	uint64_t polls_own;  /* of the home pair, by this queue */
+	uint64_t polls_seen; /* by others, when last looked at */
 
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
@@ -195,7 +201,7 @@ struct apus_dpdk_pair {
 	/* Not NULL: the spare has the headers of this queue's next lone datagram, until the engine
 	 * does anything else. */
 	const struct apus_dpdk_queue *ready_for;
-	struct apus_ip_frame ready;
+	uint8_t *ready_payload; /* where that datagram goes */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
 	/* Of all attached payloads. The pair keeps a reference, so it never frees anything. */

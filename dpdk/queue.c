@@ -296,7 +296,7 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 	struct apus_dpdk_queue *q = of(queue);
 	struct apus_dpdk_pair *pair = q->home;
 
-	if (apus_ip_sums_payloads(pair->ip) || !apus_dpdk_begin_send(q, rough_now(q)))
+	if (q->sums_payloads || !apus_dpdk_begin_send(q, rough_now(q)))
 		return NULL;
 	if (APUS_UNLIKELY(pair->ready_for != q || bytes != q->lone_bytes ||
 			  !apus_dp_addr_equal(to, &q->lone_to))) {
@@ -306,7 +306,7 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 		apus_dpdk_make_ready(q);
 	}
 	if (pair->ready_for)
-		return rte_pktmbuf_mtod_offset(pair->spare, uint8_t *, pair->ready.header_bytes);
+		return pair->ready_payload;
 	q->lone_bytes = 0;
 	apus_dpdk_end_send(q);
 	return NULL;
@@ -525,6 +525,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
 	q->port = port;
 	q->home = &port->pair[config->worker_idx % port->device.queue_count];
+	q->sums_payloads = apus_ip_sums_payloads(q->home->ip);
 	q->loop = config->multicast_loop;
 	q->set_fd = q->event_fd = q->timer_fd = -1;
 	q->limit = q->free_count = places;

@@ -35,10 +35,17 @@ static void tx_flush(struct apus_dpdk_pair *pair)
 	pair->tx_count = 0;
 }
 
-static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, uint64_t ol_flags)
 {
 	apus_counter_add(&pair->counters.tx_frames, 1);
-	apus_counter_add(&pair->counters.tx_bytes, m->pkt_len);
+	apus_counter_add(&pair->counters.tx_bytes, bytes);
+	if (ol_flags & RTE_MBUF_F_TX_OFFLOAD_MASK)
+		apus_counter_add(&pair->counters.tx_offloaded, 1);
+}
+
+static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+{
+	count_frame(pair, m->pkt_len, m->ol_flags);
 	pair->tx[pair->tx_count++] = m;
 	if (pair->tx_count == APUS_DPDK_BURST)
 		tx_flush(pair);
@@ -54,12 +61,10 @@ static struct rte_mbuf *own_frame(struct apus_dpdk_pair *pair)
 }
 
 /* What the device is to fill in, which it finds by these lengths. */
-static void set_offloads(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
-			 const struct apus_ip_frame *f, uint16_t family)
+static void set_offloads(struct rte_mbuf *m, const struct apus_ip_frame *f, uint16_t family)
 {
 	if (!f->flags)
 		return;
-	apus_counter_add(&pair->counters.tx_offloaded, 1);
 	m->l2_len = f->link_bytes;
 	m->l3_len = f->network_bytes;
 	m->ol_flags |= family == AF_INET ? RTE_MBUF_F_TX_IPV4 : RTE_MBUF_F_TX_IPV6;
@@ -90,7 +95,7 @@ static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
 		}
 		apus_ip_gather(send->parts, send->part_count, f.payload_offset, f.payload_bytes,
 			       at + f.header_bytes);
-		set_offloads(pair, m, &f, send->to.family);
+		set_offloads(m, &f, send->to.family);
 		tx_frame(pair, m);
 	} while (f.payload_offset + f.payload_bytes < send->payload_bytes);
 }
@@ -118,7 +123,7 @@ static bool send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send
 		m[i]->next = m[i + 1];
 	}
 	apus_counter_add(&pair->counters.tx_attached, 1);
-	set_offloads(pair, m[0], &f, send->to.family);
+	set_offloads(m[0], &f, send->to.family);
 	tx_frame(pair, m[0]);
 	return true;
 }
@@ -186,17 +191,11 @@ __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
 	return true;
 }
 
-/* The spare has been filled. */
-static void tx_spare(struct apus_dpdk_queue *q, const struct apus_ip_frame *f)
+static void describe_spare(struct rte_mbuf *m, const struct apus_ip_frame *f)
 {
-	struct apus_dpdk_pair *pair = q->home;
-	struct rte_mbuf *m = pair->spare;
-
-	pair->spare = NULL;
 	m->pkt_len = m->data_len = (uint16_t)(f->header_bytes + f->payload_bytes);
-	set_offloads(pair, m, f, AF_INET);
-	tx_frame(pair, m);
-	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
+	m->ol_flags = 0;
+	set_offloads(m, f, AF_INET);
 }
 
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
@@ -213,7 +212,10 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	    !apus_ip_send_again(pair->ip, &to, q->q.unicast_port, tx->iov, pair->now,
 				rte_pktmbuf_mtod(m, uint8_t *), &f))
 		return send_anywhere(q, tx);
-	tx_spare(q, &f);
+	pair->spare = NULL;
+	describe_spare(m, &f);
+	tx_frame(pair, m);
+	apus_counter_add(&q->q.counters.tx_bytes, f.payload_bytes);
 	return true;
 }
 
@@ -222,18 +224,31 @@ void apus_dpdk_make_ready(struct apus_dpdk_queue *q)
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&q->lone_to);
 	struct rte_mbuf *m = pair->spare;
+	struct apus_ip_frame f;
 
-	if (m && q->lone_bytes <= SHORT_MAX_BYTES &&
-	    apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, pair->now,
-			    rte_pktmbuf_mtod(m, uint8_t *), &pair->ready))
-		pair->ready_for = q;
+	if (!m || q->lone_bytes > SHORT_MAX_BYTES ||
+	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, pair->now,
+			     rte_pktmbuf_mtod(m, uint8_t *), &f))
+		return;
+	describe_spare(m, &f);
+	pair->ready_payload = rte_pktmbuf_mtod_offset(m, uint8_t *, f.header_bytes);
+	pair->ready_for = q;
 }
 
-__attribute__((flatten)) void apus_dpdk_send_ready(struct apus_dpdk_queue *q)
+void apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 {
-	tx_spare(q, &q->home->ready);
-	tx_flush(q->home);
-	apus_ip_sent_prepared(q->home->ip);
+	struct apus_dpdk_pair *pair = q->home;
+	struct rte_mbuf *m = pair->spare;
+	const uint32_t bytes = m->pkt_len;
+	const uint64_t flags = m->ol_flags;
+
+	if (rte_eth_tx_burst(pair->port->device.id, pair->idx, &m, 1) == 1)
+		count_frame(pair, bytes, flags);
+	else
+		tx_frame(pair, m);
+	pair->spare = NULL;
+	apus_counter_add(&q->q.counters.tx_bytes, q->lone_bytes);
+	apus_ip_sent_prepared(pair->ip);
 }
 
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)

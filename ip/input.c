@@ -6,6 +6,7 @@
  * its length decides, since short frames are padded.
  */
 #include "ip/engine.h"
+#include "ip/flow.h"
 
 #define DONT_FRAGMENT 0x4000
 
@@ -333,6 +334,11 @@ apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, ui
 	return apus_ip_udp_input(ip, packet + APUS_IP_IPV4_BYTES,
 				 apus_ip_get16(packet + 2) - APUS_IP_IPV4_BYTES, AF_INET,
 				 packet + 12, flags & APUS_IP_RX_UDP_CHECKSUM_GOOD, out);
+}
+
+void apus_ip_repeated(struct apus_ip *ip)
+{
+	apus_ip_count(ip, APUS_IP_RX_UDP);
 }
 
 uint16_t apus_ip_peek_port(const uint8_t *frame, uint32_t frame_bytes)

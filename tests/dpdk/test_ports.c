@@ -147,6 +147,35 @@ met:
 	}
 }
 
+/* Runs of three equal frames, between two senders and two receivers; one polls for the other. */
+static void flows_are_kept_apart(void **state)
+{
+	struct apus_dp_queue *from[2] = {open_queue(0, 0, 0), open_queue(0, 0, 0)};
+	struct apus_dp_queue *to[2] = {open_queue(1, 0, 0), open_queue(1, 0, 0)};
+	struct apus_dp_rx rx;
+
+	(void)state;
+	meet(from[0], to[0]);
+	for (uint32_t i = 0; i < 96; i++) {
+		struct apus_dp_queue *sender = from[i / 3 % 2];
+		uint32_t k = i / 6 % 2;
+
+		assert_int_equal(send_to(sender, address_of(1, to[k]->unicast_port), &i, sizeof(i)),
+				 1);
+		if (i % 5 == 0)
+			assert_int_equal(apus_dp_queue_rx(to[!k], 1, &rx), 0);
+		assert_int_equal(await(to[k], NULL, &rx), 1);
+		assert_int_equal(rx.from.port, sender->unicast_port);
+		assert_int_equal(rx.length, sizeof(i));
+		assert_memory_equal(rx.bytes, &i, sizeof(i));
+		apus_dp_queue_release(to[k], &rx, 1);
+	}
+	for (int i = 0; i < 2; i++) {
+		apus_dp_queue_close(from[i]);
+		apus_dp_queue_close(to[i]);
+	}
+}
+
 static void every_size_arrives_whole(void **state)
 {
 	static const uint32_t sizes[] = {0,    1,    64,    1471,  1472, 1473,
@@ -419,6 +448,7 @@ static void no_system_call_and_no_allocation(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(flows_are_kept_apart),
 		cmocka_unit_test(every_size_arrives_whole),
 		cmocka_unit_test(what_is_built_in_place_arrives),
 		cmocka_unit_test(a_group_reaches_all_members),

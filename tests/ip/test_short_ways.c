@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: header prediction, apus_ip_send_again() and apus_ip_prepare() do what the long ways do.
+ * Goal: header prediction, flows, apus_ip_send_again() and apus_ip_prepare() do what the long ways
+ * do.
  * Method: two equal engines get the same frames and datagrams; only one takes the short way.
  */
 #include <stdarg.h>
@@ -10,6 +11,7 @@
 #include <cmocka.h>
 
 #include "apus/core.h"
+#include "ip/flow.h"
 #include "tests/ip/link.h"
 
 static const struct apus_mono now = {1};
@@ -47,6 +49,12 @@ static void judge(struct apus_ip *ip[2], const uint8_t *frame, uint32_t bytes)
 		assert_memory_equal(&d[0], &d[1], sizeof(d[0]));
 }
 
+static void mend_checksum(uint8_t *frame)
+{
+	apus_ip_put16(frame + 24, 0);
+	apus_ip_put16(frame + 24, link_checksum(0, frame + 14, 20));
+}
+
 /* Every value of every byte, with the header's checksum wrong and right; every length. */
 static void predicted_frames_are_judged_alike(void **state)
 {
@@ -62,15 +70,58 @@ static void predicted_frames_are_judged_alike(void **state)
 		judge(ip, frame, i % bytes);
 		frame[i / 256] = (uint8_t)i;
 		judge(ip, frame, bytes);
-		frame[24] = frame[25] = 0;
-		uint16_t sum = link_checksum(0, frame + 14, 20);
-
-		frame[24] = (uint8_t)(sum >> 8);
-		frame[25] = (uint8_t)sum;
+		mend_checksum(frame);
 		judge(ip, frame, bytes);
 		judge(ip, frame, sizeof(frame));
 	}
 	compare_and_destroy(ip);
+}
+
+/* How many of the frames that differ from a learnt one in one byte repeat its flow. */
+static uint32_t count_repeats(struct apus_ip *ip, const uint8_t *learnt, uint32_t bytes,
+			      uint32_t flags)
+{
+	struct apus_ip_datagram first, d;
+	struct apus_ip_flow flow = {0};
+	uint32_t count = 0;
+	uint8_t frame[64];
+
+	assert_int_equal(apus_ip_input(ip, learnt, bytes, flags, now, &first), APUS_IP_UDP);
+	if (!apus_ip_flow_learn(&flow, learnt, bytes, flags, &first))
+		return 0;
+	assert_false(apus_ip_flow_repeats(&flow, learnt, bytes - 1));
+	for (uint32_t i = 0; i < APUS_IP_FLOW_HEAD_BYTES * 512; i++) {
+		memcpy(frame, learnt, bytes);
+		frame[i / 512] = (uint8_t)i;
+		if (i & 256)
+			mend_checksum(frame);
+		if (memcmp(frame, learnt, bytes) == 0 || !apus_ip_flow_repeats(&flow, frame, bytes))
+			continue;
+		assert_int_equal(apus_ip_input(ip, frame, bytes, flags, now, &d), APUS_IP_UDP);
+		assert_int_equal(d.payload_bytes, flow.payload_bytes);
+		assert_memory_equal(&d.from, &first.from, sizeof(d.from));
+		assert_memory_equal(&d.to, &first.to, sizeof(d.to));
+		count++;
+	}
+	return count;
+}
+
+static void what_repeats_a_flow_is_a_datagram_of_it(void **state)
+{
+	struct apus_ip_config c = link_config(1);
+	struct apus_ip *ip;
+	uint8_t frame[64];
+	uint32_t bytes = link_udp4(2, 1, 7411, 7413, "swift", 5, frame), ids;
+
+	(void)state;
+	assert_int_equal(apus_ip_create(&c, NULL, 0, &ip), 0);
+	assert_int_equal(count_repeats(ip, frame, bytes, 0), 0); /* its payload has to be summed */
+	apus_ip_put16(frame + APUS_IP_FLOW_UDP_SUM, 0);
+	ids = count_repeats(ip, frame, bytes, 0);
+	assert_in_range(ids, 255, 2 * 255);
+	assert_int_equal(count_repeats(ip, frame, bytes, APUS_IP_RX_UDP_CHECKSUM_GOOD),
+			 ids + 4 * 255);
+	apus_ip_destroy(ip);
 }
 
 static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, bool is_short)
@@ -127,6 +178,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(predicted_frames_are_judged_alike),
+		cmocka_unit_test(what_repeats_a_flow_is_a_datagram_of_it),
 		cmocka_unit_test(frames_sent_again_are_alike),
 	};
 
