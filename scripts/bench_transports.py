@@ -11,10 +11,13 @@ import json
 import os
 import subprocess
 
+from bench_routes import usual_placement
+
 ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 NETNS = os.path.join(ROOT, "scripts", "netns")
 ADDRESSES = "10.77.0.1,10.77.0.2"
 SIZES = "64,1024"
+MODES = ("latency", "stream")
 LIMIT_S = 60
 
 PACKET = "net_af_packet0,iface=va,qdisc_bypass=1|net_af_packet0,iface=vb,qdisc_bypass=1"
@@ -123,7 +126,8 @@ def run_one(rig, row, mode, milliseconds, cores, build):
         command += ["--set", setting]
     try:
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=LIMIT_S, check=False)
-        return json.loads(done.stdout)["results"], None
+        run = json.loads(done.stdout)
+        return [{**result, "line_ns": run["cache_line_one_way_ns"]} for result in run["results"]], None
     except subprocess.TimeoutExpired:
         return [], "no end in time"
     except json.JSONDecodeError:
@@ -142,11 +146,51 @@ def summary(name, rounds):
         trips = [r["latency"][i] for r in rounds if len(r["latency"]) > i and r["latency"][i]["count"]]
         streams = [r["stream"][i] for r in rounds if len(r["stream"]) > i]
         row[size] = {"p50_ns": median([t["p50_ns"] for t in trips]), "p99_ns": median([t["p99_ns"] for t in trips]),
+                     "runs": min(len(trips), len(streams)),
                      "least_p50_ns": min([t["p50_ns"] for t in trips], default=None),
                      "samples_per_second": median([s["samples_per_second"] for s in streams]),
                      "most_per_second": max([s["samples_per_second"] for s in streams], default=None),
                      "lost": median([1 - s["received"] / s["sent"] if s["sent"] else 1 for s in streams])}
     return row
+
+
+def placements(rounds):
+    """The rounds of all contenders, split by where the host had the two cores, the usual placement first: a list of
+    (a cache line's time, rounds). Blocks of one thread have no such time, and are in each."""
+    lines = [r[mode][0]["line_ns"] for rs in rounds.values() for r in rs for mode in MODES if r[mode]]
+    lines = [line for line in lines if line]
+    is_usual = usual_placement(lines)
+
+    def only(fits):
+        def of(one):
+            return {**one, **{m: [b for b in one[m] if not b["line_ns"] or fits(b["line_ns"])] for m in MODES}}
+        return median(list(filter(fits, lines))), {name: list(map(of, rs)) for name, rs in rounds.items()}
+
+    return [only(is_usual), only(lambda line: not is_usual(line))] if is_usual else [(median(lines), rounds)]
+
+
+def costs(line_ns, rounds):
+    """What Apus adds to bare frames in one placement: an entry for each port and size."""
+    for name in rounds:
+        port = name.removeprefix("frames, ")
+        if f"Apus, {port}" not in rounds:
+            continue
+        bare, ours = (summary(n, rounds[n]) for n in (name, f"Apus, {port}"))
+        for size in SIZES.split(","):
+            trips = bare[size]["p50_ns"], ours[size]["p50_ns"]
+            rates = bare[size]["samples_per_second"], ours[size]["samples_per_second"]
+            if all(trips + rates):
+                yield {"port": port, "line_ns": line_ns, "bytes": int(size), "frames_ns": trips[0],
+                       "runs": min(bare[size]["runs"], ours[size]["runs"]),
+                       "times": trips[1] / trips[0], "added_ns": 1e9 / rates[1] - 1e9 / rates[0]}
+
+
+def costs_markdown(entries):
+    """Their table."""
+    head = ("| port | a cache line, ns | bytes | runs | round trip of frames, ns | Apus, times that "
+            "| Apus adds to a sample of a stream, ns |\n| --- " + "| ---: " * 6 + "|\n")
+    row = "| {port} | {line_ns:.0f} | {bytes} | {runs} | {frames_ns} | {times:.2f} | {added_ns:.0f} |\n"
+    return "\n" + head + "".join(row.format(**entry) for entry in entries) if entries else ""
 
 
 def cell(value, form):
@@ -180,16 +224,21 @@ def main(chosen, build):
         for number in range(chosen.rounds):
             for name, row in table.items():
                 one = {"why": []}
-                for mode in ("latency", "stream"):
+                for mode in MODES:
                     one[mode], why = run_one(rig, row, mode, milliseconds, chosen.cores, build)
                     if why:
                         one["why"].append(f"{mode}: {why}")
                 rounds[name].append(one)
                 print(f"round {number + 1}: {name}{''.join('; failed: ' + w for w in one['why'])}", flush=True)
-    rows = [summary(name, rounds[name]) for name in table]
+    placed = placements(rounds)
+    rows = [summary(name, placed[0][1][name]) for name in table]
+    added = [entry for placement in placed for entry in costs(*placement)]
     with open(os.path.join(chosen.out, "transports.json"), "w", encoding="utf-8") as file:
-        json.dump({"rounds": chosen.rounds, "ms": milliseconds, "rows": rows}, file, indent=1)
+        json.dump({"rounds": chosen.rounds, "ms": milliseconds, "rows": rows, "costs": added}, file, indent=1)
     page = f"Microseconds, medians of {chosen.rounds} rounds of {milliseconds} ms each.\n\n{markdown(rows)}\n"
+    if len(placed) > 1:
+        page += f"\nThe host moved the cores: only runs where a cache line took about {placed[0][0]:.0f} ns count.\n"
+    page += costs_markdown(added)
     with open(os.path.join(chosen.out, "transports.md"), "w", encoding="utf-8") as file:
         file.write(page)
     print(page)

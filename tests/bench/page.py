@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(SCRIPT))
 import bench_page
 import bench_routes
+import bench_transports
 
 
 def check(condition, what):
@@ -120,9 +121,24 @@ def check_placements():
     check(is_usual(240) and not is_usual(50), "not the more frequent placement")
 
 
+def check_placements():
+    """Apus mostly ran on cores far apart, the frames on near ones: like is compared with like all the same."""
+    def one(line, ns):
+        block = {"line_ns": line, "count": 1, "p50_ns": ns, "p99_ns": ns, "samples_per_second": 1e9 / ns,
+                 "received": 1, "sent": 1}
+        return {"why": [], "latency": [block], "stream": [block]}
+
+    rounds = {"frames, memif": [one(50, 500), one(50, 500), one(250, 2000)],
+              "Apus, memif": [one(50, 750), one(250, 2200), one(250, 2200)]}
+    found = [(c["line_ns"], c["times"], round(c["added_ns"]))
+             for placement in bench_transports.placements(rounds) for c in bench_transports.costs(*placement)]
+    check(found == [(50, 1.5, 250), (250, 1.1, 200)], found)
+
+
 def main():
     check_placements()
     check_words()
+    check_placements()
     if len(os.sched_getaffinity(0)) < 2:
         sys.exit(77)
     check_refusals()
