@@ -12,6 +12,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#ifndef MADV_POPULATE_WRITE
+#define MADV_POPULATE_WRITE 23
+#endif
+
 #define HUGE_BYTES ((size_t)2 << 20)
 #define PAGE_BYTES ((size_t)4096)
 
@@ -61,11 +65,29 @@ close_fd:
 	return APUS_ENOMEM;
 }
 
-static void touch(const struct apus_shm_segment *segment)
+/* As with a memfd, only pages that are used count against the system's memory. */
+static int map_private(size_t bytes, struct apus_shm_segment *out)
+{
+	void *base = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
+			  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+	if (base == MAP_FAILED)
+		return APUS_ENOMEM;
+	/* One slot in use must not bring 2 MiB in. A kernel without huge pages refuses. */
+	(void)madvise(base, bytes, MADV_NOHUGEPAGE);
+	*out = (struct apus_shm_segment){
+		.base = base, .bytes = bytes, .fd = -1, .is_private = true};
+	return 0;
+}
+
+void apus_shm_segment_touch(const struct apus_shm_segment *segment)
 {
 	size_t step = segment->huge ? HUGE_BYTES : PAGE_BYTES;
 	volatile char *p = segment->base;
 
+	/* One system call instead of a fault a page, since Linux 5.14. */
+	if (madvise(segment->base, segment->bytes, MADV_POPULATE_WRITE) == 0)
+		return;
 	for (size_t at = 0; at < segment->bytes; at += step)
 		p[at] = 0;
 }
@@ -163,12 +185,14 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 		return APUS_EINVAL;
 	if (!(flags & APUS_SHM_OWN) && bytes <= PIECE_SIZES * PIECE_BYTES)
 		return take_piece(bytes, flags, segment_out);
+	if (flags == APUS_SHM_LAZY)
+		return map_private(round_up(bytes, PAGE_BYTES), segment_out);
 	if ((flags & APUS_SHM_HUGE) && bytes >= APUS_SHM_HUGE_MIN_BYTES)
 		rc = map_region(round_up(bytes, HUGE_BYTES), true, segment_out);
 	if (rc != 0)
 		rc = map_region(round_up(bytes, PAGE_BYTES), false, segment_out);
 	if (rc == 0 && (flags & APUS_SHM_TOUCH))
-		touch(segment_out);
+		apus_shm_segment_touch(segment_out);
 	return rc;
 }
 
@@ -176,6 +200,8 @@ void apus_shm_segment_destroy(struct apus_shm_segment *segment)
 {
 	if (segment->chunk) {
 		return_piece(segment);
+	} else if (segment->is_private) {
+		munmap(segment->base, segment->bytes);
 	} else if (segment->base && segment->fd >= 0) {
 		munmap(segment->base, segment->bytes);
 		close(segment->fd);

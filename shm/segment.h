@@ -5,7 +5,7 @@
  *
  * For the data path every page is written once before the region is handed out, because a first touch
  * costs 7 to 24 us a page on virtual machines. Control's pools are large and rarely used to the full:
- * they are left to be touched as needed.
+ * they are left to be touched as needed, and are private memory, which takes no descriptor.
  *
  * Small regions (up to 8 KiB) are pieces of a common one, 64 of a size: a process with thousands of endpoints
  * needs neither a page nor a descriptor for each. Whoever will hand a region to another process asks for one
@@ -22,7 +22,7 @@
 	1u /* reserved 2 MiB pages where there are any and the region is at least 1 MiB */
 #define APUS_SHM_TOUCH 2u /* write every page now */
 #define APUS_SHM_OWN   4u /* no piece of a common region, however small */
-#define APUS_SHM_LAZY  8u /* a piece that nobody has had before is not touched */
+#define APUS_SHM_LAZY  8u /* a piece that nobody has had before is not touched; alone: no memfd */
 
 /** Smaller regions get no huge pages. */
 #define APUS_SHM_HUGE_MIN_BYTES ((size_t)1 << 20)
@@ -32,9 +32,10 @@ struct apus_shm_chunk;
 /** A mapped region. Plain values; the owner unmaps it. */
 struct apus_shm_segment {
 	void *base;
-	size_t bytes; /* a multiple of the page size, or of 512 for a piece */
-	int fd;       /* the memfd, sealed against resizing; -1: a piece of other memory */
-	bool huge;    /* backed by 2 MiB pages */
+	size_t bytes;                 /* a multiple of the page size, or of 512 for a piece */
+	int fd;                       /* the memfd, sealed against resizing; -1: none of its own */
+	bool huge;                    /* backed by 2 MiB pages */
+	bool is_private;              /* a mapping without a memfd */
 	struct apus_shm_chunk *chunk; /* what it is a piece of; NULL: of nothing */
 };
 
@@ -46,6 +47,9 @@ struct apus_shm_segment {
  * Returns 0, APUS_EINVAL (0 bytes) or APUS_ENOMEM. Any thread.
  */
 int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segment *segment_out);
+
+/** Does what APUS_SHM_TOUCH does, to a region that nobody has used yet. */
+void apus_shm_segment_touch(const struct apus_shm_segment *segment);
 
 /** Unmaps and closes; the struct becomes empty. An empty segment is allowed. */
 void apus_shm_segment_destroy(struct apus_shm_segment *segment);

@@ -12,6 +12,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include <cmocka.h>
 
@@ -140,13 +141,43 @@ static void test_own(void **state)
 	assert_int_equal(apus_shm_segment_create(SIZE_MAX, 0, &s[0]), APUS_EINVAL);
 }
 
+/* Of a region of 16 pages; -1: it is not mapped. */
+static int resident_pages(void *base)
+{
+	unsigned char pages[16];
+	int n = 0;
+
+	if (mincore(base, sizeof(pages) * 4096, pages) != 0)
+		return -1;
+	for (size_t i = 0; i < sizeof(pages); i++)
+		n += pages[i] & 1;
+	return n;
+}
+
+static void test_touch(void **state)
+{
+	int before = descriptors();
+	void *place;
+
+	(void)state;
+	assert_int_equal(apus_shm_segment_create(16 * 4096, APUS_SHM_LAZY, &s[0]), 0);
+	place = s[0].base;
+	assert_int_equal(descriptors(), before);
+	assert_int_equal(resident_pages(place), 0);
+	apus_shm_segment_destroy(&s[0]);
+	assert_int_equal(resident_pages(place), -1);
+	assert_int_equal(apus_shm_segment_create(16 * 4096, APUS_SHM_LAZY | APUS_SHM_TOUCH, &s[0]),
+			 0);
+	assert_int_equal(resident_pages(s[0].base), 16);
+	apus_shm_segment_destroy(&s[0]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pieces),
-		cmocka_unit_test(test_lazy),
-		cmocka_unit_test(test_chunk),
-		cmocka_unit_test(test_own),
+		cmocka_unit_test(test_pieces), cmocka_unit_test(test_lazy),
+		cmocka_unit_test(test_chunk),  cmocka_unit_test(test_own),
+		cmocka_unit_test(test_touch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
