@@ -246,8 +246,8 @@ static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm_me
 
 	if (!b)
 		return NULL;
-	if (apus_shm_segment_create(apus_shm_ring_bytes(m->capacity, m->inline_bytes),
-				    APUS_SHM_OWN | APUS_SHM_TOUCH, &b->cells) != 0 ||
+	if (apus_shm_segment_create(apus_shm_ring_bytes(m->capacity, m->inline_bytes), APUS_SHM_OWN,
+				    &b->cells) != 0 ||
 	    apus_shm_seal(&b->cells) != 0) {
 		apus_shm_segment_destroy(&b->cells);
 		free(b);
@@ -271,7 +271,11 @@ static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_rout
 		r->broadcast = new_broadcast(m);
 	if (!r->broadcast)
 		return;
-	r->broadcast->route_count++;
+	/* It takes two to use it, and most writers never have a second reader. */
+	if (++r->broadcast->route_count > 1 && !r->broadcast->is_touched) {
+		apus_shm_segment_touch(&r->broadcast->cells);
+		r->broadcast->is_touched = true;
+	}
 	r->out.broadcast = &r->broadcast->ring;
 }
 

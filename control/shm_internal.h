@@ -75,6 +75,7 @@ struct apus_ctl_shm_broadcast {
 	struct apus_shm_segment cells;
 	struct apus_dp_shm_broadcast ring;
 	uint32_t route_count;
+	bool is_touched;
 };
 
 /* A match, or an offer for one that we do not know yet. */

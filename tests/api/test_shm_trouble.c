@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 
 static struct route_pair pair;
 static struct apus_writer *writer;
@@ -178,6 +179,29 @@ static void test_bell_blocks_nobody(void **state)
 	close(empty);
 }
 
+static bool has_broadcast_pages(void)
+{
+	struct stat st;
+
+	pthread_mutex_lock(&pair.w->lock);
+	assert_int_equal(fstat(pair.w->shm->routes->broadcast->cells.fd, &st), 0);
+	pthread_mutex_unlock(&pair.w->lock);
+	return st.st_blocks * 512 >= st.st_size;
+}
+
+static void test_second_reader_brings_broadcast_pages(void **state)
+{
+	struct apus_endpoint_options o = {.topic = "Small", .type = &apus_shape_type};
+
+	(void)state;
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	for (uint32_t count = 1; count <= 2; count++) {
+		assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+		route_match(&pair, writer, count, reader, 1);
+		assert_int_equal(has_broadcast_pages(), count == 2);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -189,6 +213,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_displaced_is_lost, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_writer_leaves_a_full_ring, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_bell_blocks_nobody, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_second_reader_brings_broadcast_pages, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
