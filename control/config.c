@@ -474,6 +474,11 @@ static bool is_default(const struct apus_ctl_config *config, const struct apus_c
 	       strcmp(value, s->shown.default_value) == 0;
 }
 
+bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name)
+{
+	return is_default(config, find(name));
+}
+
 /* The kernel's thread belongs to rings, and two that spin on one core wait for each other for milliseconds. */
 static int check_sqpoll(const struct apus_ctl_config *c, struct complaint to)
 {

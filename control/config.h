@@ -185,6 +185,9 @@ void apus_ctl_config_where(const struct apus_config *config, const char *name, c
 /** Fills `*config` with the defaults. */
 void apus_ctl_config_default(struct apus_ctl_config *config);
 
+/** True if a setting, which must exist, has its default value. */
+bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name);
+
 /**
  * Checks what single settings cannot tell: the lease outlasts the announcements, ports exist for the
  * index in the domain, every worker has a core if any has. why (may be NULL) receives a sentence.

@@ -5,7 +5,6 @@
  */
 #include "control/domain.h"
 
-#include "base/fresh.h"
 #include "dataplane/io/relay.h"
 
 #include <stdio.h>
@@ -17,43 +16,23 @@ static bool is_relayed(const struct apus_participant *p)
 	return p->config.transport == APUS_CTL_TRANSPORT_WORKER;
 }
 
-static int check_against(const struct apus_participant *p, const struct apus_ctl_config *d,
-			 char *why, size_t why_bytes)
+int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, size_t why_bytes)
 {
 	static const char *const names[] = {"worker.applications", "worker.queues",
 					    "worker.ring_bytes", "worker.burst"};
 	const struct apus_ctl_config *c = &p->config;
-	bool differs[4];
 
-	differs[0] = c->relay_applications != d->relay_applications;
-	differs[1] = c->relay_queues != d->relay_queues;
-	differs[2] = c->relay_ring_bytes != d->relay_ring_bytes;
-	differs[3] = c->relay_burst != d->relay_burst;
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(differs); i++) {
-		if (!differs[i])
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++) {
+		if (apus_ctl_config_is_default(c, names[i]))
 			continue;
 		snprintf(why, why_bytes, "%s: has no effect but on the worker process", names[i]);
 		return APUS_EINVAL;
 	}
-	if (is_relayed(p) || (strcmp(c->relay_name, d->relay_name) == 0 && !*c->relay_directory))
+	if (is_relayed(p) || (apus_ctl_config_is_default(c, "worker.name") && !*c->relay_directory))
 		return 0;
 	snprintf(why, why_bytes, "worker.%s: has no effect but with transport = worker",
 		 *c->relay_directory ? "directory" : "name");
 	return APUS_EINVAL;
-}
-
-int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, size_t why_bytes)
-{
-	/* 40 KiB, which on the caller's stack would stay resident. */
-	struct apus_ctl_config *defaults = apus_fresh_alloc(1, sizeof(*defaults));
-	int rc;
-
-	if (!defaults)
-		return APUS_ENOMEM;
-	apus_ctl_config_default(defaults);
-	rc = check_against(p, defaults, why, why_bytes);
-	apus_fresh_free(defaults, 1, sizeof(*defaults));
-	return rc;
 }
 
 int apus_ctl_domain_lookup(const struct apus_participant *p, char *why, size_t why_bytes,

@@ -9,6 +9,8 @@
  */
 #include "control/shm_internal.h"
 
+#include "base/fresh.h"
+
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
@@ -527,8 +529,8 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	if (!s)
 		return APUS_ENOMEM;
 	s->listener = s->epoll = s->self = -1;
-	s->network = calloc(p->config.matches, sizeof(*s->network));
-	s->why = calloc(p->config.matches, sizeof(*s->why));
+	s->network = apus_fresh_alloc(p->config.matches, sizeof(*s->network));
+	s->why = apus_fresh_alloc(p->config.matches, sizeof(*s->why));
 	if (!s->network || !s->why)
 		return APUS_ENOMEM;
 	rc = apus_shm_directory(p->config.shm_directory[0] ? p->config.shm_directory : NULL,
@@ -593,8 +595,8 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		close(s->self);
 	if (s->epoll >= 0)
 		close(s->epoll);
-	free(s->network);
-	free(s->why);
+	apus_fresh_free(s->network, p->config.matches, sizeof(*s->network));
+	apus_fresh_free(s->why, p->config.matches, sizeof(*s->why));
 	free(s);
 	p->shm = NULL;
 }

@@ -47,7 +47,7 @@ struct apus_ctl_types {
 	struct apus_ctl_types_config config;
 	struct apus_ctl_types_counters counters;
 	struct entry *entries;
-	uint32_t *buckets;
+	uint32_t *buckets; /* complements of indices: untouched memory says NONE */
 	uint32_t mask;
 	uint32_t
 		free; /* given back; NONE: those from `unused` on are, and have never been touched */
@@ -73,7 +73,7 @@ static uint32_t *bucket_of(const struct apus_ctl_types *t, const struct apus_wir
 
 static struct entry *find(const struct apus_ctl_types *t, const struct apus_wire_type_hash *hash)
 {
-	uint32_t idx = *bucket_of(t, hash);
+	uint32_t idx = ~*bucket_of(t, hash);
 
 	while (idx != NONE && !apus_wire_type_hash_equal(&t->entries[idx].hash, hash))
 		idx = t->entries[idx].next;
@@ -102,8 +102,8 @@ static struct entry *make(struct apus_ctl_types *t, const struct apus_wire_type_
 	e = &t->entries[idx];
 	memset(e, 0, sizeof(*e));
 	e->hash = *hash;
-	e->next = *bucket;
-	*bucket = idx;
+	e->next = ~*bucket;
+	*bucket = ~idx;
 	return e;
 }
 
@@ -116,11 +116,13 @@ static void set_state(struct apus_ctl_types *t, struct entry *e, enum state stat
 
 static void drop(struct apus_ctl_types *t, struct entry *e)
 {
-	uint32_t idx = (uint32_t)(e - t->entries), *link = bucket_of(t, &e->hash);
+	uint32_t idx = (uint32_t)(e - t->entries), *bucket = bucket_of(t, &e->hash);
+	uint32_t first = ~*bucket, *link = &first;
 
 	while (*link != idx)
 		link = &t->entries[*link].next;
 	*link = e->next;
+	*bucket = ~first;
 	t->bytes -= e->memory_bytes;
 	free(e->memory);
 	set_state(t, e, FREE);
@@ -145,12 +147,11 @@ int apus_ctl_types_create(const struct apus_ctl_types_config *config,
 	t->mask = buckets - 1;
 	t->entries = apus_fresh_alloc(config->entries, sizeof(*t->entries));
 	t->stack = apus_fresh_alloc(config->entries, sizeof(*t->stack));
-	t->buckets = calloc(buckets, sizeof(*t->buckets));
+	t->buckets = apus_fresh_alloc(buckets, sizeof(*t->buckets));
 	if (!t->entries || !t->stack || !t->buckets) {
 		apus_ctl_types_destroy(t);
 		return APUS_ENOMEM;
 	}
-	memset(t->buckets, 0xff, buckets * sizeof(*t->buckets));
 	t->free = NONE;
 	*types_out = t;
 	return 0;
@@ -164,7 +165,7 @@ void apus_ctl_types_destroy(struct apus_ctl_types *t)
 		free(t->entries[i].memory);
 	apus_fresh_free(t->entries, t->config.entries, sizeof(*t->entries));
 	apus_fresh_free(t->stack, t->config.entries, sizeof(*t->stack));
-	free(t->buckets);
+	apus_fresh_free(t->buckets, (size_t)t->mask + 1, sizeof(*t->buckets));
 	free(t);
 }
 
