@@ -384,11 +384,6 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	return 0;
 }
 
-struct thread_start {
-	struct apus_dp_worker *worker;
-	enum apus_dp_idle idle;
-};
-
 static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 {
 	int work;
@@ -417,23 +412,20 @@ static void call_listeners(struct apus_dp_worker *w)
 
 static void *thread_main(void *arg)
 {
-	struct thread_start start = *(struct thread_start *)arg;
-	struct apus_dp_worker *w = start.worker;
+	struct apus_dp_worker *w = arg;
 
-	free(arg);
 	apus_dp_worker_thread = true;
 	/* F2's counterpart: only a thread that sleeps needs the descriptor; set before the first sleep. */
-	atomic_store(&w->listeners.interest, start.idle == APUS_DP_IDLE_BLOCK);
+	atomic_store(&w->listeners.interest, w->idle == APUS_DP_IDLE_BLOCK);
 	/* Acquire: pairs with the release in apus_dp_worker_stop(). */
 	while (!atomic_load_explicit(&w->stop, memory_order_acquire)) {
-		one_turn(w, start.idle);
+		one_turn(w, w->idle);
 		call_listeners(w);
 	}
 	return NULL;
 }
 
-static int start_thread(struct apus_dp_worker *w, struct thread_start *start, int core,
-			int priority)
+static int start_thread(struct apus_dp_worker *w, int core, int priority)
 {
 	pthread_attr_t attr;
 	struct sched_param param = {.sched_priority = priority};
@@ -452,7 +444,7 @@ static int start_thread(struct apus_dp_worker *w, struct thread_start *start, in
 		pthread_attr_setschedpolicy(&attr, SCHED_FIFO);
 		pthread_attr_setschedparam(&attr, &param);
 	}
-	rc = pthread_create(&w->thread, &attr, thread_main, start);
+	rc = pthread_create(&w->thread, &attr, thread_main, w);
 	pthread_attr_destroy(&attr);
 	if (rc == EPERM)
 		return APUS_EPERM;
@@ -462,15 +454,10 @@ static int start_thread(struct apus_dp_worker *w, struct thread_start *start, in
 int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, int core,
 			 int priority)
 {
-	struct thread_start *start = malloc(sizeof(*start));
 	int rc;
 
-	if (!start)
-		return APUS_ENOMEM;
-	*start = (struct thread_start){worker, idle};
-	rc = start_thread(worker, start, core, priority);
-	if (rc != 0)
-		free(start);
+	worker->idle = idle;
+	rc = start_thread(worker, core, priority);
 	worker->spawned = rc == 0;
 	return rc;
 }

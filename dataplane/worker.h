@@ -223,6 +223,7 @@ struct apus_dp_worker {
 	int64_t timer_due_ns; /* what timer_fd is armed for; INT64_MAX: nothing */
 	_Atomic bool stop;
 	pthread_t thread;
+	enum apus_dp_idle idle; /* of that thread */
 	bool spawned;
 };
 
