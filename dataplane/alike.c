@@ -25,9 +25,9 @@ static size_t lay_out(struct apus_dp_alike *a, void *base)
 {
 	size_t at = 0;
 
+	a->whole = apus_shm_reserve_part(base, &at, 1, WHOLE_BYTES);
 	a->patterns =
 		apus_shm_reserve_part(base, &at, APUS_DP_ALIKE_PATTERNS, sizeof(*a->patterns));
-	a->whole = apus_shm_reserve_part(base, &at, 1, WHOLE_BYTES);
 	return at;
 }
 
@@ -98,10 +98,10 @@ static bool differ(const struct apus_dp_alike_pattern *p, const uint8_t *payload
 static bool resemble(struct apus_dp_alike *a, const uint8_t *payload, uint32_t bytes,
 		     struct difference *d)
 {
-	uint32_t unused = NO_PATTERN;
+	uint32_t unused = a->patterns_used;
 
-	for (uint32_t i = 0; i < APUS_DP_ALIKE_PATTERNS; i++) {
-		if (!a->patterns[i].users && unused == NO_PATTERN)
+	for (uint32_t i = 0; i < a->patterns_used; i++) {
+		if (!a->patterns[i].users && i < unused)
 			unused = i;
 		d->pattern = (uint8_t)i;
 		if (a->patterns[i].users && differ(&a->patterns[i], payload, bytes, d))
@@ -109,6 +109,7 @@ static bool resemble(struct apus_dp_alike *a, const uint8_t *payload, uint32_t b
 	}
 	if (unused == NO_PATTERN || bytes > APUS_DP_ALIKE_PATTERN_BYTES)
 		return false;
+	a->patterns_used += unused == a->patterns_used;
 	a->patterns[unused].bytes = bytes;
 	memcpy(a->patterns[unused].at, payload, bytes);
 	*d = (struct difference){.pattern = (uint8_t)unused, .first_bytes = (uint16_t)bytes};

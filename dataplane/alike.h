@@ -29,6 +29,7 @@ struct apus_dp_alike_pattern {
 struct apus_dp_alike {
 	struct apus_shm_pool pool;              /* of differences */
 	struct apus_dp_alike_pattern *patterns; /* APUS_DP_ALIKE_PATTERNS */
+	uint32_t patterns_used;                 /* those behind are untouched */
 	uint8_t *whole;                         /* the payload last asked for */
 	struct apus_shm_reserve reserve;        /* both */
 };

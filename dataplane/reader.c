@@ -111,15 +111,16 @@ static uint32_t at_least_one(uint32_t count)
 	return count ? count : 1;
 }
 
-/* What matches need: touched when there are any. */
+/* What matches need: touched when there are any. Short arrays come first, and share their page
+ * with the first states. */
 static size_t lay_out_matches(struct apus_dp_reader *r, void *base)
 {
 	uint32_t n = r->config.match_max;
 	size_t at = 0;
 
-	r->states = apus_shm_reserve_part(base, &at, n, sizeof(*r->states));
 	r->order = apus_shm_reserve_part(base, &at, n, sizeof(*r->order));
 	r->order_new = apus_shm_reserve_part(base, &at, n, sizeof(*r->order_new));
+	r->states = apus_shm_reserve_part(base, &at, n, sizeof(*r->states));
 	if (!r->config.sink)
 		r->config.inbox.peers =
 			apus_shm_reserve_part(base, &at, n, sizeof(*r->config.inbox.peers));

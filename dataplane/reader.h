@@ -263,6 +263,7 @@ struct apus_dp_reader {
 	struct apus_dp_held
 		*held_free; /* those given back; the others never used are behind held_used */
 	uint32_t held_used;
+	uint32_t states_used;                 /* those behind have never had a match */
 	struct apus_shm_reserve match_memory; /* states, their order, peers */
 	struct apus_dp_reader_state *states;  /* match_max */
 	uint32_t *order, *order_new;          /* as in struct apus_dp_writer */

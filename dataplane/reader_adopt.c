@@ -106,9 +106,12 @@ static struct apus_dp_reader_state *begin_state(struct apus_dp_reader *r,
 {
 	struct apus_dp_reader_state *s = NULL;
 
-	for (uint32_t i = 0; i < r->config.match_max && !s; i++)
+	for (uint32_t i = 0; i < r->states_used && !s; i++)
 		if (r->states[i].match_id == 0)
 			s = &r->states[i];
+	/* A fresh page that is read before it is written faults twice. */
+	if (!s && r->states_used < r->config.match_max)
+		s = &r->states[r->states_used++];
 	if (!s) {
 		apus_counter_add(&r->counters.matches_refused, 1);
 		return NULL;

@@ -331,7 +331,8 @@ struct apus_dp_writer {
 	uint32_t *order_new;                 /* scratch of adoption */
 	uint32_t *owing; /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t owing_count;
-	uint32_t free_state; /* no state before it is free */
+	uint32_t states_used; /* those behind have never had a match */
+	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;
 	struct apus_dp_destination *destinations; /* match_max */
 	uint32_t destination_count;

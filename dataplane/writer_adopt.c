@@ -18,10 +18,11 @@
 
 static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 {
-	for (; w->free_state < w->config.match_max; w->free_state++)
+	for (; w->free_state < w->states_used; w->free_state++)
 		if (w->states[w->free_state].match_id == 0)
 			return &w->states[w->free_state];
-	return NULL;
+	/* A fresh page that is read before it is written faults twice. */
+	return w->states_used < w->config.match_max ? &w->states[w->states_used++] : NULL;
 }
 
 static void end_state(struct apus_dp_writer *w, uint32_t idx)
