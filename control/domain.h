@@ -127,6 +127,9 @@ struct apus_participant {
 	struct apus_dp_reader
 		*spdp_server_reader; /* reliable, of Discovery Servers; NULL: none named */
 	struct apus_ctl_builtin_pair builtin[APUS_CTL_BUILTINS];
+	/* The tables and slots of each of these endpoints. */
+	struct apus_shm_segment builtin_blocks[3 + 2 * APUS_CTL_BUILTINS];
+	uint32_t builtin_block_count;
 	struct apus_wire_endpoint_record *scratch; /* decoded SEDP record; too large for a stack */
 	struct apus_wire_participant_record self;
 	/* Of the last user entities made: groups, readers, writers. Each kind counts by itself, so that its numbers lie

@@ -6,6 +6,7 @@
 #include "control/domain.h"
 #include "control/domain_shm.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -516,6 +517,48 @@ static uint64_t random_secret(void)
 	return secret | 1;
 }
 
+/* Gives an arena that has measured an endpoint its memory: one mapping instead of up to eleven. */
+static int map_block(struct apus_participant *p, struct apus_shm_arena *arena)
+{
+	struct apus_shm_segment *block = &p->builtin_blocks[p->builtin_block_count++];
+	int rc = apus_shm_segment_create(arena->used_bytes, APUS_SHM_LAZY, block);
+
+	*arena = (struct apus_shm_arena){.base = block->base};
+	return rc;
+}
+
+static int add_writer(struct apus_participant *p, const struct apus_dp_writer_config *c,
+		      struct apus_dp_writer **writer_out)
+{
+	struct apus_dp_writer trial = {.worker = NULL}, *w;
+	struct apus_shm_arena arena = {0};
+	int rc = apus_dp_writer_init(&trial, p->control, c, &arena);
+
+	if (rc == 0)
+		rc = map_block(p, &arena);
+	if (rc != 0)
+		return rc;
+	w = *writer_out = calloc(1, sizeof(*w));
+	rc = w ? apus_dp_writer_init(w, p->control, c, &arena) : APUS_ENOMEM;
+	return rc ? rc : apus_dp_worker_add_writer(p->control, w);
+}
+
+static int add_reader(struct apus_participant *p, const struct apus_dp_reader_config *c,
+		      struct apus_dp_reader **reader_out)
+{
+	struct apus_dp_reader trial = {.worker = NULL}, *r;
+	struct apus_shm_arena arena = {0};
+	int rc = apus_dp_reader_init(&trial, p->control, c, NULL, &arena);
+
+	if (rc == 0)
+		rc = map_block(p, &arena);
+	if (rc != 0)
+		return rc;
+	r = *reader_out = calloc(1, sizeof(*r));
+	rc = r ? apus_dp_reader_init(r, p->control, c, NULL, &arena) : APUS_ENOMEM;
+	return rc ? rc : apus_dp_worker_add_reader(p->control, r);
+}
+
 static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		       bool transient_local, uint32_t instances, struct apus_dp_writer **writer_out)
 {
@@ -539,9 +582,8 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 			  .alike = true,
 			  .near_keys = true},
 	};
-	int rc = apus_dp_writer_create(p->control, &c, writer_out);
 
-	return rc ? rc : apus_dp_worker_add_writer(p->control, *writer_out);
+	return add_writer(p, &c, writer_out);
 }
 
 /* The writers of the TypeLookup service: keyless, volatile, each sample for one participant. */
@@ -559,9 +601,8 @@ static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t p
 			  .depth = TYPE_SAMPLES,
 			  .payload_bytes_max = payload_bytes},
 	};
-	int rc = apus_dp_writer_create(p->control, &c, writer_out);
 
-	return rc ? rc : apus_dp_worker_add_writer(p->control, *writer_out);
+	return add_writer(p, &c, writer_out);
 }
 
 static int make_pair_writer(struct apus_participant *p, int which,
@@ -596,9 +637,8 @@ static int make_reader(struct apus_participant *p, uint32_t eid, bool reliable,
 		.sink = sink,
 		.sink_user = p,
 	};
-	int rc = apus_dp_reader_create(p->control, &c, reader_out);
 
-	return rc ? rc : apus_dp_worker_add_reader(p->control, *reader_out);
+	return add_reader(p, &c, reader_out);
 }
 
 static int open_pair(struct apus_participant *p, int which)
@@ -696,4 +736,6 @@ void apus_ctl_domain_close_builtin(struct apus_participant *p)
 	drop_writer(p, p->spdp_writer);
 	drop_reader(p, p->spdp_reader);
 	drop_reader(p, p->spdp_server_reader);
+	while (p->builtin_block_count > 0)
+		apus_shm_segment_destroy(&p->builtin_blocks[--p->builtin_block_count]);
 }

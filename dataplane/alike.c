@@ -31,16 +31,17 @@ static size_t lay_out(struct apus_dp_alike *a, void *base)
 	return at;
 }
 
-int apus_dp_alike_init(struct apus_dp_alike *a, uint32_t capacity, unsigned segment_flags)
+int apus_dp_alike_init_in(struct apus_shm_arena *arena, struct apus_dp_alike *a, uint32_t capacity,
+			  unsigned segment_flags)
 {
 	int rc;
 
 	memset(a, 0, sizeof(*a));
-	rc = apus_shm_reserve(lay_out(a, NULL), APUS_SHM_LAZY, &a->reserve);
+	rc = apus_shm_reserve_in(arena, lay_out(a, NULL), APUS_SHM_LAZY, &a->reserve);
 	if (rc != 0)
 		return rc;
 	lay_out(a, a->reserve.base);
-	rc = apus_shm_pool_init(&a->pool, DIFFERENCE_BYTES, capacity, segment_flags);
+	rc = apus_shm_pool_init_in(arena, &a->pool, DIFFERENCE_BYTES, capacity, segment_flags);
 	if (rc != 0)
 		apus_dp_alike_fini(a);
 	return rc;

@@ -34,8 +34,10 @@ struct apus_dp_alike {
 	struct apus_shm_reserve reserve;        /* both */
 };
 
-/** Makes room for `capacity` (≥ 1) payloads. Returns 0, APUS_EINVAL or APUS_ENOMEM. */
-int apus_dp_alike_init(struct apus_dp_alike *alike, uint32_t capacity, unsigned segment_flags);
+/** Makes room for `capacity` (≥ 1) payloads, in an arena or (NULL) memory of its own.
+ *  Returns 0, APUS_EINVAL or APUS_ENOMEM. */
+int apus_dp_alike_init_in(struct apus_shm_arena *arena, struct apus_dp_alike *alike,
+			  uint32_t capacity, unsigned segment_flags);
 /** Frees it; an empty one is allowed. */
 void apus_dp_alike_fini(struct apus_dp_alike *alike);
 /** Keeps a payload; returns its slot, below the capacity, or APUS_SHM_NO_SLOT. */

@@ -61,11 +61,11 @@ int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *ca
 				   APUS_DP_SLOT_PAYLOAD + ((limits->payload_bytes_max + 3) & ~3u),
 				   slots, segment_flags);
 	if (rc == 0 && limits->small_bytes)
-		rc = apus_shm_pool_init(&cache->small,
-					APUS_DP_SLOT_PAYLOAD + ((limits->small_bytes + 3) & ~3u),
-					slots, segment_flags);
+		rc = apus_shm_pool_init_in(arena, &cache->small,
+					   APUS_DP_SLOT_PAYLOAD + ((limits->small_bytes + 3) & ~3u),
+					   slots, segment_flags);
 	if (rc == 0 && limits->small_bytes && limits->alike)
-		rc = apus_dp_alike_init(&cache->alike, slots, segment_flags);
+		rc = apus_dp_alike_init_in(arena, &cache->alike, slots, segment_flags);
 	if (rc == 0)
 		return 0;
 fini:

@@ -90,7 +90,7 @@ struct apus_dp_cache {
 /** Allocates; returns 0, APUS_EINVAL or APUS_ENOMEM. */
 int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_limits *limits,
 		       unsigned segment_flags);
-/** The same in the memory of an arena (NULL: of its own), for a cache without small_bytes. */
+/** The same in the memory of an arena (NULL: of its own). */
 int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *cache,
 			  const struct apus_dp_cache_limits *limits, unsigned segment_flags);
 /** Frees; a zeroed cache is allowed. */

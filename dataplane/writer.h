@@ -394,7 +394,7 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 /** Frees a writer that is no longer registered. NULL is allowed. */
 void apus_dp_writer_destroy(struct apus_dp_writer *writer);
 /** The same two in zeroed memory of the caller's; fini is due after a failure, too. With an arena
- *  only a publisher, a deadline and small_bytes make init allocate. */
+ *  only a publisher and a deadline make init allocate. */
 int apus_dp_writer_init(struct apus_dp_writer *writer, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena);
 void apus_dp_writer_fini(struct apus_dp_writer *writer);

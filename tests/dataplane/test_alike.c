@@ -57,7 +57,7 @@ static void payloads_come_back_as_they_were(void **state)
 
 	(void)state;
 	seed = 3;
-	assert_int_equal(apus_dp_alike_init(&a, CAPACITY, APUS_SHM_LAZY), 0);
+	assert_int_equal(apus_dp_alike_init_in(NULL, &a, CAPACITY, APUS_SHM_LAZY), 0);
 	for (uint32_t i = 0; i < CAPACITY; i++)
 		copies[i].slot = APUS_SHM_NO_SLOT;
 	for (uint32_t step = 0; step < 20000; step++) {
@@ -90,7 +90,7 @@ static void patterns_are_bounded(void **state)
 	struct apus_dp_alike a;
 
 	(void)state;
-	assert_int_equal(apus_dp_alike_init(&a, CAPACITY, APUS_SHM_LAZY), 0);
+	assert_int_equal(apus_dp_alike_init_in(NULL, &a, CAPACITY, APUS_SHM_LAZY), 0);
 	for (uint32_t i = 0; i < APUS_DP_ALIKE_PATTERNS; i++) {
 		memset(payload, (int)i + 1, sizeof(payload));
 		slots[i] = apus_dp_alike_keep(&a, payload, 500);
@@ -115,7 +115,7 @@ static void the_capacity_is_the_capacity(void **state)
 	uint32_t users;
 
 	(void)state;
-	assert_int_equal(apus_dp_alike_init(&a, 3, APUS_SHM_LAZY), 0);
+	assert_int_equal(apus_dp_alike_init_in(NULL, &a, 3, APUS_SHM_LAZY), 0);
 	for (uint8_t i = 0; i < 3; i++) {
 		payload[100] = i;
 		assert_true(apus_dp_alike_keep(&a, payload, sizeof(payload)) < 3);
