@@ -257,6 +257,19 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.loaned_slots = w->loan_max;
 }
 
+/* Touching its slots is most of what an endpoint takes to make, and nobody knows of it yet: the
+ * lock is let go meanwhile, so that discovery goes on. */
+static int prepare_writer(struct apus_participant *p, struct apus_writer *w,
+			  const struct apus_dp_writer_config *c)
+{
+	int rc;
+
+	pthread_mutex_unlock(&p->lock);
+	rc = apus_dp_writer_create(w->worker, c, &w->dp);
+	pthread_mutex_lock(&p->lock);
+	return rc;
+}
+
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_qos *qos)
 {
@@ -267,7 +280,7 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	configure_writer(p, w, qos, &c);
 	later = allows_dormant(p, w->worker) ? apus_dp_blueprint_of_writer(w->worker, &c) : NULL;
 	rc = later ? apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &w->dormant)
-		   : apus_dp_writer_create(w->worker, &c, &w->dp);
+		   : prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;
 	if (w->dormant)
@@ -500,6 +513,18 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	memcpy(&h->instances.seed, p->prefix.bytes + 4, 8);
 }
 
+/* As prepare_writer(). */
+static int prepare_reader(struct apus_participant *p, struct apus_reader *r,
+			  const struct apus_dp_reader_config *c)
+{
+	int rc;
+
+	pthread_mutex_unlock(&p->lock);
+	rc = apus_dp_reader_create(r->worker, c, &r->dp);
+	pthread_mutex_lock(&p->lock);
+	return rc;
+}
+
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 			  const struct apus_qos *qos)
 {
@@ -510,7 +535,7 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 	configure_reader(p, r, qos, &c);
 	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
 	if (!later)
-		return apus_dp_reader_create(r->worker, &c, &r->dp);
+		return prepare_reader(p, r, &c);
 	rc = apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &r->dormant);
 	if (rc == 0)
 		r->dp = r->dormant->block.base;
