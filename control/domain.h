@@ -259,6 +259,8 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p);
  * hear of it. Not under lock; returns at once on a worker's thread.
  */
 void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer);
+/** Sends the records of writers, or readers, that wait for more to join them. Under lock. */
+void apus_ctl_domain_send_records(struct apus_participant *p, bool is_writer);
 /** Callbacks of the control worker. Under lock and the control turn. */
 void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint32_t bytes,
 			      bool proved, struct apus_mono now);

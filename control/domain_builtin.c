@@ -447,6 +447,15 @@ void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer)
 	}
 }
 
+void apus_ctl_domain_send_records(struct apus_participant *p, bool is_writer)
+{
+	int which = is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS;
+
+	apus_dp_worker_take_turn(p->control);
+	apus_dp_writer_release(p->builtin[which].writer, apus_mono_now());
+	apus_dp_worker_end_turn(p->control);
+}
+
 static void ask_again(void *user, const struct apus_guid *writer, apus_seq from)
 {
 	struct apus_participant *p = user;
@@ -500,7 +509,8 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 
 /* --- life ---------------------------------------------------------------------------------------- */
 
-/* Endpoints are made one by one, but often many: their records leave together, a moment later. */
+/* Endpoints are made one by one, but often many: their records leave together, a moment later.
+ * The first of a row do not wait (domain_entities.c). */
 #define SEDP_BATCH_BYTES    16384
 #define SEDP_BATCH_DELAY_NS (APUS_NS_PER_MS / 2)
 

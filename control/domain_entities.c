@@ -212,6 +212,8 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
 		p->row_count = 0;
 	p->row_last = now;
 	p->row_count += p->row_count < ROW_FIRST;
+	if (p->row_count < ROW_FIRST)
+		apus_ctl_domain_send_records(p, e->is_writer);
 	if (!crowded && (p->row_count < ROW_FIRST || most)) {
 		apus_ctl_domain_changed(p);
 	} else if (!p->settle_due.ns) {

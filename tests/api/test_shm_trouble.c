@@ -3,7 +3,7 @@
  * Goal: a match through shared memory recovers from trouble, and accounts for every sample.
  * Method: two participants on driven workers. Partitions change faster than discovery tells; a
  * ring's head is overwritten; a reader falls behind ring and history; a writer leaves with its ring
- * full.
+ * full. Also what a match need not wait for: a batch of records, pages it does not use.
  */
 #include "block_type.h"
 #include "control/shm_internal.h"
@@ -202,6 +202,20 @@ static void test_second_reader_brings_broadcast_pages(void **state)
 	}
 }
 
+static void test_lone_record_is_not_held(void **state)
+{
+	struct apus_endpoint_options o = {.topic = "Lone", .type = &block_type};
+	const struct apus_dp_writer *w = pair.r->builtin[APUS_CTL_SUBSCRIPTIONS].writer;
+	apus_seq held;
+
+	(void)state;
+	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	apus_dp_worker_take_turn(pair.r->control);
+	held = w->last - w->sent;
+	apus_dp_worker_end_turn(pair.r->control);
+	assert_int_equal(held, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -215,6 +229,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_bell_blocks_nobody, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_second_reader_brings_broadcast_pages, set_up,
 						tear_down),
+		cmocka_unit_test_setup_teardown(test_lone_record_is_not_held, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
