@@ -88,6 +88,7 @@ static void consume(const void *slots, const struct apus_shm_ring_out *cells, st
 	for (;;) {
 		switch (apus_shm_ring_peek(&ring, &d)) {
 		case APUS_SHM_NOTHING: sched_yield(); continue;
+		case APUS_SHM_RECALLED:
 		case APUS_SHM_BROKEN: _exit(5);
 		case APUS_SHM_DONE: break;
 		}
