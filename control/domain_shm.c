@@ -262,7 +262,7 @@ static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm_me
 static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_route *r,
 			    const struct apus_ctl_shm_message *m)
 {
-	if (m->inline_bytes == 0 || !r->owner->dp->config.reliable || p->config.shm_readers < 2)
+	if (m->inline_bytes == 0 || p->config.shm_readers < 2)
 		return;
 	for (const struct apus_ctl_shm_route *o = p->shm->routes; o && !r->broadcast; o = o->next)
 		if (o->owner == r->owner)

@@ -244,8 +244,6 @@ static bool switch_rings(struct apus_dp_shm_in *end, uint64_t position)
 		end->ring.broken = true;
 		return false;
 	}
-	apus_shm_ring_advance(&end->ring);
-	apus_shm_ring_give(&end->ring);
 	end->other = end->ring;
 	end->ring = next;
 	end->follows = !end->follows;
@@ -263,8 +261,11 @@ static bool take_reliable(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_shm_ring_advance(&s->shm->ring);
 		return true;
 	}
-	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH)
+	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH) {
+		apus_shm_ring_advance(&s->shm->ring);
+		apus_shm_ring_give(&s->shm->ring);
 		return switch_rings(s->shm, f.desc.word[3]);
+	}
 	if (!understand(s, &f)) {
 		refuse_ring(s);
 		return false;
@@ -325,6 +326,17 @@ static int take_run(struct apus_dp_reader_state *s, struct apus_mono now)
 	return (int)n;
 }
 
+/* What was left in the broadcast ring is in our own now. False: it is nonsense, we are there. */
+static bool obey_recall(struct apus_dp_shm_in *end)
+{
+	if (!end->follows) {
+		end->ring.broken = true;
+		return false;
+	}
+	apus_shm_ring_end_recall(end->ring.in);
+	return switch_rings(end, 0);
+}
+
 /* The writer displaces what is being taken: looked at again so many times. It wins every contest if it is as fast as
  * its reader, which must not wait for it. */
 #define CLAIM_ATTEMPTS 8
@@ -337,8 +349,10 @@ static bool take_best_effort(struct apus_dp_reader_state *s, struct apus_mono no
 	struct found f;
 
 	for (int i = 0; i < CLAIM_ATTEMPTS && !is_claimed; i++) {
-		if (apus_shm_ring_look(ring, &f.desc) != APUS_SHM_DONE)
-			return false;
+		enum apus_shm_ring_result found = apus_shm_ring_look(ring, &f.desc);
+
+		if (found != APUS_SHM_DONE)
+			return found == APUS_SHM_RECALLED && obey_recall(s->shm);
 		/* Before it is ours: its cell is the writer's again then. What it says may be nonsense till then. */
 		is_understood = understand(s, &f);
 		is_claimed = apus_shm_ring_claim(ring, &displaced) == APUS_SHM_DONE;
@@ -347,6 +361,8 @@ static bool take_best_effort(struct apus_dp_reader_state *s, struct apus_mono no
 		return false;
 	if (is_assertion(s, &f.desc, now))
 		return true;
+	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH)
+		return switch_rings(s->shm, f.desc.word[3]);
 	if (!is_understood) {
 		refuse_ring(s);
 		return false;

@@ -16,6 +16,14 @@ static struct apus_shm_desc switch_behind(apus_seq seq, uint64_t position)
 		{(uint64_t)seq + 1, 0, (uint64_t)APUS_DP_SHM_SWITCH << 24, position}};
 }
 
+bool apus_dp_shm_broadcast_may_join(struct apus_dp_shm_out *end)
+{
+	if (end->is_member)
+		return false;
+	return !end->displaces || (apus_shm_ring_waiting(&end->ring) == 0 &&
+				   !apus_shm_ring_is_recalling(&end->page->broadcast));
+}
+
 void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end)
 {
 	struct apus_dp_shm_broadcast *b = end->broadcast;
@@ -110,17 +118,33 @@ void apus_dp_shm_broadcast_publish(struct apus_dp_shm_broadcast *b)
 	}
 }
 
+/* Its own ring has one SWITCH at most, and this one has kept a cell free: all fits. */
+static void recall(struct apus_dp_shm_out *end)
+{
+	end->view.tail = end->broadcast->ring.tail;
+	apus_shm_ring_recall(&end->view, &end->ring);
+	apus_dp_shm_out_publish(end);
+}
+
 void apus_dp_shm_broadcast_dismiss(struct apus_dp_shm_broadcast *b)
 {
+	struct apus_dp_shm_out *next;
 	struct apus_shm_desc desc;
 
 	if (!b || !b->is_followed)
 		return;
+	for (struct apus_dp_shm_out *end = b->members; end; end = end->next_member)
+		if (end->displaces)
+			recall(end);
+	/* Those cannot claim it, but it makes them look. */
 	desc = switch_behind(b->last, 0);
 	apus_shm_ring_put(&b->ring, &desc, NULL, 0);
 	apus_dp_shm_broadcast_publish(b);
-	for (struct apus_dp_shm_out *end = b->members; end; end = end->next_member) {
-		if (end->follows)
+	for (struct apus_dp_shm_out *end = b->members; end; end = next) {
+		next = end->next_member;
+		if (end->displaces)
+			apus_dp_shm_broadcast_leave(end);
+		else if (end->follows)
 			end->view.tail = b->ring.tail;
 		end->follows = false;
 	}

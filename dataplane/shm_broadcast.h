@@ -15,9 +15,14 @@
  * assertion, a new snapshot, a reader so slow that the ring is full. The last cell is kept for that
  * SWITCH. A slow, stopped or hostile reader thus costs the others the saving, and nothing else.
  *
+ * A best-effort reader must lose what it would lose in its own ring, the oldest beyond that ring's
+ * capacity. So nothing is displaced here. It is sent here only while its own ring is empty, and at
+ * the end of the detour it is *recalled*: what it has not taken moves to its own ring, which then
+ * is as if there had been no detour. It holds no cell here afterwards, even if it stands still.
+ *
  * Invariants: a member is an end whose reader may still read the broadcast ring, and no cell from
  * its head on is overwritten, even if its match has ended. Followers are members that have not been
- * sent back: reliable, without a filter, their cursor at `last`. All under the writer's turn.
+ * sent back: without a filter, their cursor at `last`. All under the writer's turn.
  */
 #ifndef APUS_DATAPLANE_SHM_BROADCAST_H
 #define APUS_DATAPLANE_SHM_BROADCAST_H
@@ -40,8 +45,10 @@ void apus_dp_shm_broadcast_init(struct apus_dp_shm_broadcast *b, struct apus_shm
 uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b);
 /** True if there is room for one; mostly without that look. */
 bool apus_dp_shm_broadcast_has_room(struct apus_dp_shm_broadcast *b);
-/** Has an end follow that is no member, if its own ring has a cell for saying so. It must have
- *  been given all that the writer has sent. */
+/** True if an end is done with its last detour and, if it displaces, with its own ring. */
+bool apus_dp_shm_broadcast_may_join(struct apus_dp_shm_out *end);
+/** Has such an end follow, if its own ring has a cell for saying so. It must have been given all
+ *  that the writer has sent. */
 void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end);
 /** Gives all followers the sample behind `last`. False: there is no room; nothing has changed. */
 bool apus_dp_shm_broadcast_put(struct apus_dp_shm_broadcast *b, const struct apus_shm_desc *desc,

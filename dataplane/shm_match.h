@@ -127,6 +127,7 @@ struct apus_dp_shm_out {
 	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
 	struct apus_dp_shm_out *next_member;
 	bool is_member, follows;
+	bool displaces;                   /* the match is best effort */
 	struct apus_shm_ring_writer view; /* of a member: the part of that ring it has to read */
 };
 

@@ -105,6 +105,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->local_generation = s->local ? m->local_generation : 0;
 	if (m->shm && s->shm != m->shm) {
 		m->shm->cursor = m->shm->before = s->acked;
+		m->shm->displaces = !s->reliable;
 		/* Relaxed: see apus_dp_shm_in_pushes_back(). */
 		apus_shm_store(&m->shm->page->keeps_all, w->config.cache.depth == 0, relaxed);
 	}

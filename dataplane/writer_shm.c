@@ -86,7 +86,9 @@ static void displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
 {
 	uint32_t slot = (uint32_t)old->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
 
-	if (old->word[2] >> 24 & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END))
+	if (old->word[2] >> 24 & APUS_DP_SHM_SWITCH)
+		apus_shm_ring_end_recall(&end->page->broadcast);
+	if (old->word[2] >> 24 & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END | APUS_DP_SHM_SWITCH))
 		return;
 	if (!(old->word[2] >> 24 & APUS_DP_SHM_INLINE) && apus_shm_held_remove(&end->held, slot))
 		apus_shm_pool_release(end->pool, slot);
@@ -321,8 +323,8 @@ static APUS_NOINLINE void advance(struct apus_dp_writer *w, struct apus_dp_write
 }
 
 /* Samples between two invitations to the broadcast ring: going there and back costs a cell a
- * reader. */
-#define INVITE_EVERY 64
+ * reader. A prime, so that of regular bursts some begin with one, when rings are empty. */
+#define INVITE_EVERY 61
 
 static bool is_broadcasting(const struct apus_dp_writer *w)
 {
@@ -356,12 +358,14 @@ static void broadcast(struct apus_dp_writer *w, uint32_t slot)
 
 static bool may_follow(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->shm && s->shm->broadcast && !s->shm->is_member && s->reliable && !s->predicate &&
-	       !s->demoted && s->shm->cursor == w->sent && s->shm->before == w->sent;
+	return s->shm && s->shm->broadcast && !s->predicate && !s->demoted &&
+	       s->shm->cursor == w->sent && s->shm->before == w->sent &&
+	       apus_dp_shm_broadcast_may_join(s->shm);
 }
 
-/* Has those follow that may, if they are not alone there and the ring is not about to be full. */
-static APUS_NOINLINE void invite(struct apus_dp_writer *w)
+/* Has those follow that may, if they are not alone there and the ring is not about to be full.
+ * slot: the newest sample, taken as typical. */
+static APUS_NOINLINE void invite(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_shm_broadcast *b = w->broadcast;
 	uint32_t count = 0;
@@ -371,7 +375,7 @@ static APUS_NOINLINE void invite(struct apus_dp_writer *w)
 		(void)apus_dp_shm_broadcast_room(b); /* finds those that have gone back */
 	for (uint32_t i = 0; i < w->match_count; i++)
 		count += may_follow(w, &w->states[w->order[i]]);
-	if (count + b->is_followed < 2 || !suits_all(w, w->cache.tail) ||
+	if (count + b->is_followed < 2 || !suits_all(w, slot) ||
 	    apus_dp_shm_broadcast_room(b) <= b->ring.capacity / 2)
 		return;
 	for (uint32_t i = 0; i < w->match_count; i++)
@@ -381,6 +385,10 @@ static APUS_NOINLINE void invite(struct apus_dp_writer *w)
 
 void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot)
 {
+	/* Before the sample, for behind it no best-effort ring is empty. */
+	if (w->broadcast && w->sent >= w->broadcast->invite_at &&
+	    (!is_broadcasting(w) || w->broadcast->last == w->sent))
+		invite(w, slot);
 	if (is_broadcasting(w) && w->broadcast->last == w->last)
 		broadcast(w, slot);
 	for (uint32_t i = 0; i < w->match_count; i++) {
@@ -455,8 +463,8 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now)
 	for (uint32_t i = 0; i < w->match_count; i++)
 		if (w->states[w->order[i]].shm)
 			apus_dp_shm_out_publish(w->states[w->order[i]].shm);
-	if (w->broadcast && w->sent >= w->broadcast->invite_at)
-		invite(w);
+	if (w->broadcast && w->sent > w->broadcast->invite_at)
+		invite(w, w->cache.tail);
 	w->shm_behind = behind;
 	permit(w, followers);
 	if (lends)

@@ -2,7 +2,7 @@
 /*
  * Goal: readers in shared memory get every sample once and in order however often they are sent to
  * their writer's broadcast ring and back; one that stands still holds no other up; one that sleeps
- * is woken.
+ * is woken; best-effort ones get and lose exactly what they would in their own rings.
  * Method: a writer and three readers on driven workers; writer.shm_broadcast tells which way
  * samples went.
  */
@@ -185,6 +185,94 @@ static void test_descriptor_is_raised(void **state)
 	catch_up();
 }
 
+/* --- best effort ------------------------------------------------------------------------------ */
+
+#define RING_CELLS 1024 /* for ticks */
+
+static uint32_t lost;
+
+/* *state: not NULL if the writer and its last reader are reliable. */
+static int set_up_best_effort(void **state)
+{
+	struct apus_qos q;
+	struct apus_endpoint_options o = {.topic = TOPIC, .type = &tick_types[0], .qos = &q};
+
+	route_open(&pair, ROUTE_SHM, 10, NULL);
+	apus_qos_writer_default(&q);
+	q.reliability = *state ? APUS_RELIABLE : APUS_BEST_EFFORT;
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	apus_qos_reader_default(&q);
+	q.history = APUS_KEEP_ALL;
+	q.max_samples = q.max_samples_per_instance = 2 * RING_CELLS;
+	for (int k = 0; k < READERS; k++) {
+		q.reliability = *state && k == READERS - 1 ? APUS_RELIABLE : APUS_BEST_EFFORT;
+		assert_int_equal(apus_reader_create(pair.r, &o, &readers[k]), 0);
+		route_match(&pair, writer, (uint32_t)k + 1, readers[k], 1);
+		taken[k] = written;
+	}
+	lost = 0;
+	return 0;
+}
+
+/* Reader 0 has rested: it gets the newest that a ring holds, and both ends have counted the rest. */
+static void take_newest(void)
+{
+	struct apus_observer seen = {0};
+	struct apus_lost_status status;
+
+	if (written - taken[0] > RING_CELLS) {
+		lost += written - RING_CELLS - taken[0];
+		taken[0] = written - RING_CELLS;
+	}
+	for (int i = 0; i < RING_CELLS && taken[0] < written; i++)
+		take(0, 32);
+	assert_int_equal(taken[0], written);
+	assert_true(apus_reader_lost_status(readers[0], &seen, &status) >= 0);
+	assert_int_equal(status.total, lost);
+	assert_int_equal(route_writer_stat(writer, "writer.shm_displaced"), lost);
+}
+
+/* Rests begin anywhere between two invitations, and end around a full ring. */
+static void test_best_effort_loses_the_oldest(void **state)
+{
+	struct apus_guid guid = apus_writer_guid(writer);
+
+	(void)state;
+	for (uint32_t round = 0; round < 140; round++) {
+		stream(1 + (uint32_t)rand() % 70, 0);
+		stream(RING_CELLS - 3 + round % 7, 1);
+		if (round % 5 == 0) { /* in a slot */
+			assert_int_equal(apus_write_related(writer, &(struct tick){0, written++},
+							    APUS_ALIVE, INT64_MIN, &guid, 1),
+					 0);
+			for (int k = 1; k < READERS; k++)
+				take(k, 1);
+		}
+		take_newest();
+	}
+	assert_true(lost > 0);
+}
+
+static void test_best_effort_holds_nobody_up(void **state)
+{
+	uint64_t express;
+
+	(void)state;
+	stream(100, 0);
+	stream(RING_CELLS + 100, 1);
+	assert_int_equal(stream(3 * RING_CELLS, 1), 3 * RING_CELLS);
+	take_newest();
+	stream(100, 0);
+	express = route_writer_stat(writer, "writer.express");
+	assert_int_equal(stream(100, 0), 100);
+	assert_int_equal(route_writer_stat(writer, "writer.express"),
+			 express + 100); /* all follow */
+	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
+}
+
+#define BEST_EFFORT(test, mixed) \
+	cmocka_unit_test_prestate_setup_teardown(test, set_up_best_effort, tear_down, mixed)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -192,6 +280,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_filter_ends_following, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_random, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_descriptor_is_raised, set_up, tear_down),
+		BEST_EFFORT(test_best_effort_loses_the_oldest, NULL),
+		BEST_EFFORT(test_best_effort_loses_the_oldest, "mixed"),
+		BEST_EFFORT(test_best_effort_holds_nobody_up, NULL),
+		BEST_EFFORT(test_best_effort_holds_nobody_up, "mixed"),
+		BEST_EFFORT(test_descriptor_is_raised, NULL),
+		BEST_EFFORT(test_descriptor_is_raised, "mixed"),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
