@@ -375,8 +375,13 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 {
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
 		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
-		    r->state != APUS_CTL_SHM_OFFERED || r->ended || raw->fd_count != 1)
+		    r->state != APUS_CTL_SHM_OFFERED || r->ended)
 			continue;
+		if (raw->fd_count != 1) { /* there was no room for the bell */
+			say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
+			give_up(p, r, APUS_SHM_MEMORY);
+			return;
+		}
 		r->out.bell_fd = raw->fds[0];
 		raw->fds[0] = -1;
 		r->state = APUS_CTL_SHM_READY;
@@ -445,6 +450,8 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 	size_t bytes[4] = {(size_t)m->slot_bytes * m->slot_count,
 			   apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
 
+	if (raw->fd_count == 0) /* there was no room for them */
+		return APUS_SHM_MEMORY;
 	if (raw->fd_count < 3 || raw->fd_count > 4 || m->slot_count == 0 || bytes[1] == 0)
 		return APUS_SHM_REFUSED;
 	if (m->slot_count >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
@@ -839,6 +846,9 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 			   !apus_mono_before(now, r->deadline) && !apus_ctl_shm_is_there(r->peer)) {
 			/* It has hung up, for it cannot reach us: no answer will come. */
 			give_up(p, r, APUS_SHM_UNREACHABLE);
+		} else if (r->state == APUS_CTL_SHM_OFFERED && apus_mono_before(now, r->deadline) &&
+			   apus_mono_before(r->deadline, next_look)) {
+			next_look = r->deadline;
 		}
 	}
 	return next_look;

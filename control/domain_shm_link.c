@@ -6,6 +6,9 @@
  * A connection that ends says that its maker has closed; that it is dead its pidfd says, a moment later, which came with
  * its first message. Whoever is destroyed in good order says BYE first, so a death is the end of a process that has not;
  * all that a dead process has said is read before it is judged.
+ *
+ * A lack of descriptors costs the matches that are made meanwhile their route, and no more: a
+ * message counts without its descriptors, and who could not return a HELLO is connected to again.
  */
 #include "control/shm_internal.h"
 
@@ -230,7 +233,7 @@ static int meet(struct apus_participant *p, const struct apus_prefix *prefix, co
 	return -1;
 }
 
-/* A link may break between the living, as when one has no descriptor left for a message. */
+/* A link may break between the living, when one does not understand the other. */
 static bool still_listens(const struct apus_ctl_shm *s, const char *name)
 {
 	int fd = apus_shm_connect(s->directory, name);
@@ -240,30 +243,36 @@ static bool still_listens(const struct apus_ctl_shm *s, const char *name)
 	return fd >= 0;
 }
 
-/* A participant of this host, connected to if need be. NULL: it is not on this host, or does not listen. */
-struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
-					       const struct apus_prefix *prefix, int *why_out)
+/* The newest link to a participant. */
+static struct apus_ctl_shm_peer *find_peer(const struct apus_ctl_shm *s,
+					   const struct apus_prefix *prefix)
+{
+	struct apus_ctl_shm_peer *peer = s->peers;
+
+	while (peer && !apus_prefix_equal(&peer->prefix, prefix))
+		peer = peer->next;
+	return peer;
+}
+
+/* It may die before it has said who it is, or there was no descriptor for what it said. */
+static void watch_listener(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
+{
+	peer->pidfd = apus_shm_listener_process(peer->out);
+	if (peer->pidfd < 0 || watch(s, peer->pidfd) != 0) {
+		drop_fd(s, peer->pidfd);
+		peer->pidfd = -1;
+	}
+}
+
+/* Takes a new connection over, and says HELLO on it. */
+static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
+					  const struct apus_prefix *prefix, int fd, int *why_out)
 {
 	struct apus_ctl_shm *s = p->shm;
 	struct apus_ctl_shm_message hello = {.kind = APUS_CTL_SHM_HELLO};
-	char name[sizeof(s->name)];
-	struct apus_ctl_shm_peer *peer;
-	int fd;
+	struct apus_ctl_shm_peer *peer = calloc(1, sizeof(*peer));
 
-	*why_out = APUS_SHM_GONE;
-	name_of(prefix, name);
-	for (peer = s->peers; peer; peer = peer->next) {
-		if (!apus_prefix_equal(&peer->prefix, prefix))
-			continue;
-		if (peer->out < 0 && !peer->left && still_listens(s, name))
-			*why_out = APUS_SHM_UNREACHABLE;
-		return peer->out < 0 ? NULL : peer;
-	}
-	fd = meet(p, prefix, name, why_out);
-	if (fd < 0)
-		return NULL;
 	*why_out = APUS_SHM_MEMORY;
-	peer = calloc(1, sizeof(*peer));
 	if (!peer) {
 		close(fd);
 		return NULL;
@@ -279,23 +288,57 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 	}
 	*why_out = APUS_SHM_POSSIBLE;
 	apus_counter_add(&p->shm_counters.links, 1);
-	/* It may die before it has said who it is. */
-	peer->pidfd = apus_shm_listener_process(fd);
-	if (peer->pidfd < 0 || watch(s, peer->pidfd) != 0) {
-		drop_fd(s, peer->pidfd);
-		peer->pidfd = -1;
-	}
+	watch_listener(s, peer);
 	return peer;
+}
+
+/* It has hung up without a word, so nothing is shared with it. Routes that wait for it keep the old
+ * link, and are given up in their time. */
+static struct apus_ctl_shm_peer *
+link_anew(struct apus_participant *p, struct apus_ctl_shm_peer *old, const char *name, int *why_out)
+{
+	int fd = apus_shm_connect(p->shm->directory, name);
+
+	if (fd < 0) {
+		*why_out = fd == APUS_ENOENT ? APUS_SHM_GONE : APUS_SHM_UNREACHABLE;
+		return NULL;
+	}
+	drop_fd(p->shm, old->out);
+	drop_fd(p->shm, old->pidfd);
+	old->out = old->pidfd = -1;
+	return add_peer(p, &old->prefix, fd, why_out);
+}
+
+/* A participant of this host, connected to if need be. NULL: it is not on this host, or does not listen. */
+struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
+					       const struct apus_prefix *prefix, int *why_out)
+{
+	struct apus_ctl_shm *s = p->shm;
+	struct apus_ctl_shm_peer *peer = find_peer(s, prefix);
+	char name[sizeof(s->name)];
+
+	name_of(prefix, name);
+	if (!peer) {
+		int fd = meet(p, prefix, name, why_out);
+
+		return fd < 0 ? NULL : add_peer(p, prefix, fd, why_out);
+	}
+	if (!peer->greeted && !apus_ctl_shm_is_there(peer))
+		return link_anew(p, peer, name, why_out);
+	*why_out = APUS_SHM_GONE;
+	if (peer->out < 0 && !peer->left && still_listens(s, name))
+		*why_out = APUS_SHM_UNREACHABLE;
+	if (peer->out >= 0 && peer->pidfd < 0)
+		watch_listener(s, peer);
+	return peer->out < 0 ? NULL : peer;
 }
 
 bool apus_ctl_domain_shm_lives(const struct apus_participant *p, const struct apus_prefix *prefix)
 {
-	for (const struct apus_ctl_shm_peer *peer = p->shm ? p->shm->peers : NULL; peer;
-	     peer = peer->next)
-		if (apus_prefix_equal(&peer->prefix, prefix))
-			return peer->pidfd >= 0 && apus_ctl_shm_is_there(peer) &&
-			       !apus_shm_is_dead(peer->pidfd);
-	return false;
+	const struct apus_ctl_shm_peer *peer = p->shm ? find_peer(p->shm, prefix) : NULL;
+
+	return peer && peer->pidfd >= 0 && apus_ctl_shm_is_there(peer) &&
+	       !apus_shm_is_dead(peer->pidfd);
 }
 
 /* --- messages ------------------------------------------------------------------------------------ */
@@ -307,7 +350,13 @@ static struct apus_ctl_shm_peer *greet(struct apus_participant *p,
 	int why;
 	struct apus_ctl_shm_peer *peer = apus_ctl_shm_peer_of(p, &m->sender, &why);
 
-	if (!peer || peer->told || raw->fd_count != 1 || watch(p->shm, raw->fds[0]) != 0)
+	/* It has gone since; whether in good order, its next messages tell. */
+	if (!peer && why == APUS_SHM_GONE)
+		peer = find_peer(p->shm, &m->sender);
+	if (!peer || peer->out < 0)
+		return NULL;
+	peer->greeted = true;
+	if (peer->told || raw->fd_count != 1 || watch(p->shm, raw->fds[0]) != 0)
 		return peer;
 	drop_fd(p->shm, peer->pidfd);
 	peer->told = true;
@@ -391,6 +440,8 @@ static bool serve(struct apus_participant *p, struct apus_ctl_shm_connection *c)
 		rc = apus_shm_receive(c->fd, &raw);
 		if (rc == APUS_EAGAIN)
 			return true;
+		if (rc == APUS_ENOMEM) /* who needs the descriptors misses them */
+			rc = 0;
 		if (rc != 0)
 			break;
 		good = handle(p, c, &raw);

@@ -54,10 +54,11 @@ struct apus_ctl_shm_peer {
 		**letters_end; /* first written, first sent; NULL: none */
 	uint32_t letter_count;
 	struct apus_prefix prefix;
-	int out;   /* our connection to it; -1: it is gone */
-	int pidfd; /* of its process; -1: not known yet, or dead */
-	bool told; /* pidfd came with its HELLO; else it is of who listened */
-	bool left; /* it has said BYE: what its process does now is no death of a participant */
+	int out;      /* our connection to it; -1: it is gone */
+	int pidfd;    /* of its process; -1: not known yet, or dead */
+	bool greeted; /* its HELLO has come */
+	bool told;    /* pidfd came with its HELLO; else it is of who listened */
+	bool left;    /* it has said BYE: what its process does now is no death of a participant */
 };
 
 /* A connection somebody made to us. */

@@ -297,11 +297,16 @@ int apus_shm_receive(int fd, struct apus_shm_message *message_out)
 		return APUS_ECLOSED;
 	}
 	/* What did not fit the kernel has dropped, and closed. */
-	if (m.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) {
+	if ((m.msg_flags & MSG_TRUNC) ||
+	    ((m.msg_flags & MSG_CTRUNC) && message_out->fd_count == APUS_SHM_LINK_FDS)) {
 		apus_shm_message_close(message_out);
 		return APUS_EENCODING;
 	}
 	message_out->length = (uint32_t)n;
+	if (m.msg_flags & MSG_CTRUNC) {
+		apus_shm_message_close(message_out);
+		return APUS_ENOMEM;
+	}
 	APUS_SHM_POINT(true);
 	return 0;
 }

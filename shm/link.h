@@ -69,7 +69,8 @@ int apus_shm_accept(int listener);
  *  (nobody is there any more), APUS_EINVAL. */
 int apus_shm_send(int fd, const void *bytes, uint32_t length, const int *fds, uint32_t fd_count);
 /** Receives one message. Returns 0, APUS_EAGAIN (none), APUS_ECLOSED (end of the connection), APUS_EENCODING (longer
- *  than a message, or too many descriptors; they are closed). */
+ *  than a message, or too many descriptors; they are closed), APUS_ENOMEM (this process had no room
+ *  for its descriptors: the message is there, without any). */
 int apus_shm_receive(int fd, struct apus_shm_message *message_out);
 /** Closes the descriptors of a message that were not taken (those ≥ 0). */
 void apus_shm_message_close(struct apus_shm_message *message);

@@ -3,7 +3,8 @@
  * Goal: a match through shared memory recovers from trouble, and accounts for every sample.
  * Method: two participants on driven workers. Partitions change faster than discovery tells; a
  * ring's head is overwritten; a reader falls behind ring and history; a writer leaves with its ring
- * full. Also what a match need not wait for: a batch of records, pages it does not use.
+ * full; descriptors run out.
+ * Also what a match need not wait for: a batch of records, pages it does not use.
  */
 #include "block_type.h"
 #include "control/shm_internal.h"
@@ -12,6 +13,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 static struct route_pair pair;
@@ -179,6 +181,113 @@ static void test_bell_blocks_nobody(void **state)
 	close(empty);
 }
 
+/* --- no descriptors for a while --------------------------------------------------------------- */
+
+static uint64_t shared_matches(const struct apus_participant *p)
+{
+	return apus_counter_get(&p->shm_counters.matches);
+}
+
+static void match_on(const char *topic)
+{
+	struct apus_endpoint_options o = {.topic = topic, .type = &block_type};
+
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	route_match(&pair, writer, 1, reader, 1);
+}
+
+static void expect_shared_match(void)
+{
+	uint64_t before = shared_matches(pair.w);
+
+	match_on("Later");
+	assert_int_equal(shared_matches(pair.w), before + 1);
+	await_flow();
+}
+
+/* Reads what has been said to a participant, with one descriptor free or none. Under lock. */
+static void serve_in_want(struct apus_participant *p, bool has_one)
+{
+	struct rlimit usual, low;
+	int lowest = dup(p->shm->epoll);
+
+	close(lowest);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+	low = (struct rlimit){(rlim_t)lowest + has_one, usual.rlim_max};
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
+	apus_ctl_shm_serve_all(p);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+}
+
+static void lock_both(void)
+{
+	pthread_mutex_lock(&pair.w->lock);
+	pthread_mutex_lock(&pair.r->lock);
+}
+
+static void unlock_both(void)
+{
+	apus_dp_worker_wake(pair.w->control);
+	apus_dp_worker_wake(pair.r->control);
+	pthread_mutex_unlock(&pair.r->lock);
+	pthread_mutex_unlock(&pair.w->lock);
+}
+
+/* A match is begun anew, and OFFER comes without its descriptors; or ACCEPT does. */
+static void lose_descriptors(bool of_offer)
+{
+	struct apus_writer *first_writer = writer;
+	struct apus_reader *first_reader = reader;
+
+	match_on("Unlucky");
+	lock_both();
+	pair.w->shm->routes->out.failed = true;
+	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_now());
+	(void)apus_ctl_domain_settle(pair.w);
+	if (!of_offer)
+		apus_ctl_shm_serve_all(pair.r);
+	serve_in_want(of_offer ? pair.r : pair.w, false);
+	unlock_both();
+	await_flow();
+	expect_shared_match();
+	assert_int_equal(apus_counter_get(&pair.w->shm_counters.by_memory), 1);
+	writer = first_writer;
+	reader = first_reader;
+	await_flow();
+}
+
+static void test_no_descriptors_for_offer(void **state)
+{
+	(void)state;
+	lose_descriptors(true);
+}
+
+static void test_no_descriptor_for_accept(void **state)
+{
+	(void)state;
+	lose_descriptors(false);
+}
+
+/* The connection is accepted, and none can be made in return. */
+static void test_no_descriptor_for_hello(void **state)
+{
+	int why;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 11, NULL);
+	lock_both();
+	apus_ctl_shm_serve_all(pair.w);
+	apus_ctl_shm_serve_all(pair.r);
+	assert_non_null(apus_ctl_shm_peer_of(pair.w, &pair.r->prefix, &why));
+	serve_in_want(pair.r, true);
+	assert_false(apus_ctl_shm_is_there(pair.w->shm->peers));
+	unlock_both();
+	expect_shared_match();
+}
+
+/* --- what a match does not wait for ----------------------------------------------------------- */
+
 static bool has_broadcast_pages(void)
 {
 	struct stat st;
@@ -230,6 +339,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_second_reader_brings_broadcast_pages, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(test_lone_record_is_not_held, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_no_descriptors_for_offer, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_no_descriptor_for_accept, set_up, tear_down),
+		cmocka_unit_test_teardown(test_no_descriptor_for_hello, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
