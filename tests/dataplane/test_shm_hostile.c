@@ -50,6 +50,7 @@ struct fixture {
 	struct apus_dp_shm_broadcast broadcast;
 	size_t page_bytes;
 	uint64_t matches;
+	bool is_best_effort; /* the second reader */
 };
 
 static void *shared(size_t bytes)
@@ -93,16 +94,17 @@ static void publish(struct fixture *f, bool matched)
 		ws->match[i] =
 			(struct apus_dp_reader_match){.guid = f->e[i].reader->config.guid,
 						      .match_id = 2 * f->matches + (uint64_t)i,
-						      .reliable = true,
+						      .reliable = i == 0 || !f->is_best_effort,
 						      .shm = &f->ends[i].out};
 		rs->generation = f->matches;
 		rs->match_count = matched;
-		rs->match[0] = (struct apus_dp_writer_match){.guid = f->e[0].writer->config.guid,
-							     .match_id = ws->match[i].match_id,
-							     .reliable = true,
-							     .lease_ns = APUS_INFINITE_NS,
-							     .lifespan_ns = APUS_INFINITE_NS,
-							     .shm = &f->ends[i].in};
+		rs->match[0] =
+			(struct apus_dp_writer_match){.guid = f->e[0].writer->config.guid,
+						      .match_id = ws->match[i].match_id,
+						      .reliable = i == 0 || !f->is_best_effort,
+						      .lease_ns = APUS_INFINITE_NS,
+						      .lifespan_ns = APUS_INFINITE_NS,
+						      .shm = &f->ends[i].in};
 		apus_dp_reader_publish(&f->p.epoch, &f->e[i].reader->port, rs, &retired);
 		f->ends[i].snapshot = rs;
 	}
@@ -228,6 +230,7 @@ static void test_scribbling_reader(void **state)
 	for (int round = 0; round < ROUNDS; round++) {
 		int32_t next = 1;
 
+		f.is_best_effort = round % 5 < 2;
 		connect_ends(&f, round % 3 ? INLINE : 0);
 		for (int32_t x = 1; x <= SAMPLES; x++) {
 			assert_int_equal(wire_write(&f.p, &f.e[0], "RED", x, APUS_ALIVE), 0);
