@@ -32,15 +32,18 @@ struct apus_ctl_table_entry {
 	uint32_t slot; /* plus 1; 0 = empty */
 };
 
-struct apus_ctl_table {
-	struct apus_ctl_table_entry *at;
-	uint32_t mask;      /* of what is used */
-	uint32_t full_mask; /* of what is reserved */
-	uint32_t count;     /* entries */
-};
-
 /** A table begins with so many places. */
 #define APUS_CTL_TABLE_FIRST 64u
+
+/** It points into itself, and must not be moved. */
+struct apus_ctl_table {
+	struct apus_ctl_table_entry *at; /* `first` until it grows, then `reserved` */
+	struct apus_ctl_table_entry *reserved;
+	uint32_t mask;                                           /* of what is used */
+	uint32_t full_mask;                                      /* of what is reserved */
+	uint32_t count;                                          /* entries */
+	struct apus_ctl_table_entry first[APUS_CTL_TABLE_FIRST]; /* a few are not worth a page */
+};
 
 /** Makes room for `capacity` entries; false without memory. */
 static inline bool apus_ctl_table_init(struct apus_ctl_table *t, uint32_t capacity)
@@ -55,10 +58,11 @@ static inline bool apus_ctl_table_init(struct apus_ctl_table *t, uint32_t capaci
 	if (bytes < APUS_CTL_TABLE_HUGE_BYTES) {
 		if (t->mask >= APUS_CTL_TABLE_FIRST)
 			t->mask = APUS_CTL_TABLE_FIRST - 1;
-		t->at = apus_fresh_alloc(size, sizeof(*t->at));
-		return t->at != NULL;
+		t->at = memset(t->first, 0, sizeof(t->first));
+		t->reserved = apus_fresh_alloc(size, sizeof(*t->at));
+		return t->reserved != NULL;
 	}
-	t->at = aligned_alloc(APUS_CTL_TABLE_HUGE_BYTES, bytes);
+	t->at = t->reserved = aligned_alloc(APUS_CTL_TABLE_HUGE_BYTES, bytes);
 	if (!t->at)
 		return false;
 	(void)madvise(t->at, bytes, MADV_HUGEPAGE); /* without them it is slower, not wrong */
@@ -71,10 +75,10 @@ static inline void apus_ctl_table_fini(struct apus_ctl_table *t)
 	size_t size = (size_t)t->full_mask + 1;
 
 	if (size * sizeof(*t->at) < APUS_CTL_TABLE_HUGE_BYTES)
-		apus_fresh_free(t->at, size, sizeof(*t->at));
+		apus_fresh_free(t->reserved, size, sizeof(*t->at));
 	else
-		free(t->at);
-	t->at = NULL;
+		free(t->reserved);
+	t->at = t->reserved = NULL;
 }
 
 /** The bits of a hash a table works with. */
@@ -120,6 +124,8 @@ static inline void apus_ctl_table_grow(struct apus_ctl_table *t)
 {
 	uint32_t old = t->mask, begin = 0;
 
+	if (t->at == t->first)
+		t->at = memcpy(t->reserved, t->first, sizeof(t->first));
 	while (t->at[begin].slot)
 		begin++;
 	t->mask = 2 * old + 1;

@@ -77,7 +77,7 @@ static void run(uint32_t crowd, uint32_t most)
 	while (count)
 		drop(&t, below(count));
 	for (uint32_t i = 0; i <= t.full_mask; i++)
-		assert_int_equal(t.at[i].slot, 0);
+		assert_int_equal((i <= t.mask ? t.at : t.reserved)[i].slot, 0);
 	apus_ctl_table_fini(&t);
 }
 
