@@ -2,6 +2,9 @@
 /* The writer's side of a broadcast ring; see shm_broadcast.h. The reader's is in reader_shm.c. */
 #include "dataplane/shm_broadcast.h"
 
+/* Most cells that a recall copies for one reader; each takes about 17 ns. */
+#define RECALL_CELLS 128
+
 void apus_dp_shm_broadcast_init(struct apus_dp_shm_broadcast *b, struct apus_shm_ring_out *out,
 				uint32_t capacity, uint32_t inline_bytes)
 {
@@ -38,6 +41,7 @@ void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end)
 	end->next_member = b->members;
 	b->members = end;
 	b->last = end->cursor;
+	b->recall_at = 0; /* not known */
 }
 
 void apus_dp_shm_broadcast_leave(struct apus_dp_shm_out *end)
@@ -83,17 +87,22 @@ uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b)
 	struct apus_dp_shm_out *next;
 
 	b->ring.head = b->ring.tail;
+	b->recall_at = UINT64_MAX;
 	for (struct apus_dp_shm_out *end = b->members; end; end = next) {
 		next = end->next_member;
 		if (is_behind(end) && end->view.head < b->ring.head)
 			b->ring.head = end->view.head;
+		if (end->follows && end->displaces && end->view.head + RECALL_CELLS < b->recall_at)
+			b->recall_at = end->view.head + RECALL_CELLS;
 	}
 	return known_room(b);
 }
 
 bool apus_dp_shm_broadcast_has_room(struct apus_dp_shm_broadcast *b)
 {
-	return known_room(b) > 0 || apus_dp_shm_broadcast_room(b) > 0;
+	if (known_room(b) > 0 && b->ring.tail < b->recall_at)
+		return true;
+	return apus_dp_shm_broadcast_room(b) > 0 && b->ring.tail < b->recall_at;
 }
 
 bool apus_dp_shm_broadcast_put(struct apus_dp_shm_broadcast *b, const struct apus_shm_desc *desc,

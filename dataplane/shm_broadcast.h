@@ -19,6 +19,7 @@
  * capacity. So nothing is displaced here. It is sent here only while its own ring is empty, and at
  * the end of the detour it is *recalled*: what it has not taken moves to its own ring, which then
  * is as if there had been no detour. It holds no cell here afterwards, even if it stands still.
+ * One write pays for that copy, so the detour ends when such a reader lags, before the ring is full.
  *
  * Invariants: a member is an end whose reader may still read the broadcast ring, and no cell from
  * its head on is overwritten, even if its match has ended. Followers are members that have not been
@@ -35,6 +36,7 @@ struct apus_dp_shm_broadcast {
 	struct apus_dp_shm_out *members;
 	apus_seq last;      /* the number of its newest sample */
 	apus_seq invite_at; /* readers are asked to follow when this number has been sent */
+	uint64_t recall_at; /* the tail at which a best-effort follower may be too far behind */
 	bool is_followed;
 };
 

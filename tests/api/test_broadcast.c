@@ -259,7 +259,8 @@ static void test_best_effort_holds_nobody_up(void **state)
 
 	(void)state;
 	stream(100, 0);
-	stream(RING_CELLS + 100, 1);
+	assert_int_equal(stream(129, 1), 128); /* no recall copies more */
+	stream(100, 1);
 	assert_int_equal(stream(3 * RING_CELLS, 1), 3 * RING_CELLS);
 	take_newest();
 	stream(100, 0);
