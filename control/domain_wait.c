@@ -31,6 +31,17 @@ enum kind { GUARD, STATUS, READ };
  * different threads at the same time; and by a wait that polls an endpoint's worker, which must not end meanwhile. */
 static pthread_mutex_t life = PTHREAD_MUTEX_INITIALIZER;
 
+/* Its holder is not there in a child, and all that it guarded is dead. */
+static void in_child(void)
+{
+	pthread_mutex_init(&life, NULL);
+}
+
+__attribute__((constructor)) static void watch_forks(void)
+{
+	pthread_atfork(NULL, NULL, in_child);
+}
+
 /* One condition in one waitset. */
 struct attachment {
 	struct apus_dp_watch watch;

@@ -5,6 +5,7 @@
  */
 #include "dataplane/blueprint.h"
 
+#include "base/process_lock.h"
 #include "dataplane/keyplan.h"
 
 #include <assert.h>
@@ -14,8 +15,7 @@
 /* So many of the newest are compared: creation stays O(1), and a duplicate only costs memory. */
 #define COMPARED_MAX 64
 
-/* Under lock: endpoints come and go on any thread. No data path comes here. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* Under the process lock. */
 static struct apus_dp_blueprint *newest;
 
 static int init(const struct apus_dp_blueprint *b, struct apus_guid guid, void *endpoint,
@@ -98,13 +98,13 @@ static struct apus_dp_blueprint *acquire(struct apus_dp_blueprint *wanted)
 {
 	struct apus_dp_blueprint *b;
 
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	b = find(wanted);
 	if (!b)
 		b = add(wanted);
 	if (b)
 		b->refs++;
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 	return b;
 }
 
@@ -143,13 +143,13 @@ void apus_dp_blueprint_release(struct apus_dp_blueprint *b)
 {
 	const struct apus_wire_keyplan *plan = b->plan; /* each user holds it */
 
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	if (--b->refs == 0) {
 		*b->link = b->next;
 		if (b->next)
 			b->next->link = b->link;
 		free(b);
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 	apus_dp_keyplan_release(plan);
 }

@@ -5,9 +5,10 @@
  */
 #include "dataplane/keyplan.h"
 
+#include "base/process_lock.h"
+
 #include <apus/core.h>
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,8 +26,7 @@ struct shared {
 	_Alignas(struct apus_wire_keyplan) uint8_t plan[];
 };
 
-/* Under lock: endpoints come and go on any thread. No data path comes here. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* Under the process lock. */
 static struct shared *plans[BUCKETS];
 
 static struct shared *find(const struct apus_wire_keyplan *plan, size_t bytes, uint64_t hash)
@@ -66,7 +66,7 @@ int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
 		return rc;
 	bytes = apus_wire_keyplan_bytes(&plan);
 	hash = XXH3_64bits(&plan, bytes);
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	s = find(&plan, bytes, hash);
 	if (!s)
 		s = add(&plan, bytes, hash);
@@ -74,7 +74,7 @@ int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
 		s->users++;
 		*plan_out = (const void *)s->plan;
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 	return s ? 0 : APUS_ENOMEM;
 }
 
@@ -85,12 +85,12 @@ void apus_dp_keyplan_release(const struct apus_wire_keyplan *plan)
 	if (!plan)
 		return;
 	s = (struct shared *)((uintptr_t)plan - offsetof(struct shared, plan));
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	if (--s->users == 0) {
 		for (link = &plans[s->hash % BUCKETS]; *link != s;)
 			link = &(*link)->next;
 		*link = s->next;
 		free(s);
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 }

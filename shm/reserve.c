@@ -5,11 +5,11 @@
  */
 #include "shm/reserve.h"
 
+#include "base/process_lock.h"
 #include "base/fresh.h"
 
 #include <apus/core.h>
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -32,8 +32,7 @@ struct apus_shm_shelf {
 	struct apus_shm_shelf *next, *prev; /* in the list of its size while it has room */
 };
 
-/* Under lock: endpoints come and go on any thread. No data path comes here. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* Under the process lock. */
 static struct apus_shm_shelf *with_room[SIZES];
 
 static struct apus_shm_shelf **list_of(const struct apus_shm_shelf *s)
@@ -86,7 +85,7 @@ static int take_piece(size_t piece_bytes, struct apus_shm_reserve *out)
 	bool is_zero = false;
 	uint32_t piece = 0;
 
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	s = shelf_of(piece_bytes);
 	if (s) {
 		piece = (uint32_t)__builtin_ctzll(~s->used);
@@ -96,7 +95,7 @@ static int take_piece(size_t piece_bytes, struct apus_shm_reserve *out)
 		if (s->used == UINT64_MAX)
 			unlink_shelf(s);
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 	if (!s)
 		return APUS_ENOMEM;
 	*out = (struct apus_shm_reserve){.base = s->base + piece * piece_bytes, .shelf = s};
@@ -157,7 +156,7 @@ void apus_shm_unreserve(struct apus_shm_reserve *reserve)
 		apus_fresh_free(reserve->whole, 1, reserve->whole_bytes);
 	} else {
 		piece = (size_t)((char *)reserve->base - s->base) / s->piece_bytes;
-		pthread_mutex_lock(&lock);
+		apus_process_lock();
 		if (s->used == UINT64_MAX)
 			link_shelf(s);
 		s->used &= ~(UINT64_C(1) << piece);
@@ -166,7 +165,7 @@ void apus_shm_unreserve(struct apus_shm_reserve *reserve)
 			munmap(s->base, s->piece_bytes * PIECES);
 			free(s);
 		}
-		pthread_mutex_unlock(&lock);
+		apus_process_unlock();
 	}
 	*reserve = (struct apus_shm_reserve){0};
 }

@@ -2,10 +2,11 @@
 /* Memory for slots; see segment.h. */
 #include "shm/segment.h"
 
+#include "base/process_lock.h"
+
 #include <apus/core.h>
 
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,8 +34,7 @@ struct apus_shm_chunk {
 	struct apus_shm_chunk *next, *prev; /* in the list of its size while it has room */
 };
 
-/* Under lock: endpoints come and go on any thread. No data path comes here. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* Under the process lock. */
 static struct apus_shm_chunk *with_room[PIECE_SIZES];
 
 static size_t round_up(size_t bytes, size_t unit)
@@ -119,8 +119,9 @@ static struct apus_shm_chunk *chunk_of(uint32_t size_idx)
 	if (!c)
 		return NULL;
 	c->size_idx = size_idx;
-	/* Pages that no piece has needed yet cost nothing. */
-	if (map_region((size_idx + 1) * PIECE_BYTES * CHUNK_PIECES, false, &c->region) != 0) {
+	/* Pages that no piece has needed yet cost nothing. Private, or a forked child would
+	 * hand out the same pieces as its parent. */
+	if (map_private((size_idx + 1) * PIECE_BYTES * CHUNK_PIECES, &c->region) != 0) {
 		free(c);
 		return NULL;
 	}
@@ -135,7 +136,7 @@ static int take_piece(size_t bytes, unsigned flags, struct apus_shm_segment *out
 	bool is_zero = false;
 	uint32_t piece;
 
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	c = chunk_of((uint32_t)(piece_bytes / PIECE_BYTES - 1));
 	if (c) {
 		piece = (uint32_t)__builtin_ctzll(~c->used);
@@ -150,7 +151,7 @@ static int take_piece(size_t bytes, unsigned flags, struct apus_shm_segment *out
 						 .fd = -1,
 						 .chunk = c};
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 	if (!c)
 		return APUS_ENOMEM;
 	/* Somebody may have had it before; and this is the first touch. */
@@ -164,17 +165,16 @@ static void return_piece(struct apus_shm_segment *s)
 	struct apus_shm_chunk *c = s->chunk;
 	size_t piece = (size_t)((char *)s->base - (char *)c->region.base) / s->bytes;
 
-	pthread_mutex_lock(&lock);
+	apus_process_lock();
 	if (c->used == UINT64_MAX)
 		link_chunk(c);
 	c->used &= ~(UINT64_C(1) << piece);
 	if (c->used == 0) {
 		unlink_chunk(c);
 		munmap(c->region.base, c->region.bytes);
-		close(c->region.fd);
 		free(c);
 	}
-	pthread_mutex_unlock(&lock);
+	apus_process_unlock();
 }
 
 int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segment *segment_out)

@@ -9,7 +9,7 @@
  *
  * Small regions (up to 8 KiB) are pieces of a common one, 64 of a size: a process with thousands of endpoints
  * needs neither a page nor a descriptor for each. Whoever will hand a region to another process asks for one
- * of its own, because all pieces of a common one can be seen through it.
+ * of its own, because a common one is private memory.
  */
 #ifndef APUS_SHM_SEGMENT_H
 #define APUS_SHM_SEGMENT_H

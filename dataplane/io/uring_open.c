@@ -4,13 +4,14 @@
  */
 #include "dataplane/io/uring.h"
 
+#include "base/process_lock.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #ifdef APUS_HAVE_URING
 
-#include <pthread.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -24,10 +25,9 @@
 
 /* The rings that a kernel thread polls. Two such threads on one core would take turns by scheduler
  * slices, milliseconds each, so a new ring joins the thread that its core has. */
-static pthread_mutex_t polled_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct apus_dp_uring *polled_first;
 
-/* Under the lock. A child inherits the list, but not the threads. */
+/* Under the process lock. A child inherits the list, but not the threads. */
 static const struct apus_dp_uring *find_polled(int core)
 {
 	const struct apus_dp_uring *r = polled_first;
@@ -41,11 +41,11 @@ static void forget_polled(const struct apus_dp_uring *r)
 {
 	struct apus_dp_uring **link = &polled_first;
 
-	pthread_mutex_lock(&polled_lock);
+	apus_process_lock();
 	while (*link != r)
 		link = &(*link)->next_polled;
 	*link = r->next_polled;
-	pthread_mutex_unlock(&polled_lock);
+	apus_process_unlock();
 }
 
 static void destroy(struct apus_dp_uring *r)
@@ -156,7 +156,7 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 	};
 	int rc;
 
-	pthread_mutex_lock(&polled_lock);
+	apus_process_lock();
 	other = find_polled(config->sqpoll_core);
 	if (other) {
 		params.flags |= IORING_SETUP_ATTACH_WQ;
@@ -174,7 +174,7 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 		r->next_polled = polled_first;
 		polled_first = r;
 	}
-	pthread_mutex_unlock(&polled_lock);
+	apus_process_unlock();
 	if (rc < 0) {
 		r->ring.ring_fd = -1;
 		return rc;

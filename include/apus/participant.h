@@ -6,7 +6,8 @@
  * entity that another thread is deleting is the caller's error. Data calls (write, take, read …) run
  * in the caller's thread under the turn of the entity's worker; they allocate nothing.
  *
- * After fork() every handle is dead in the child: calls return APUS_ECLOSED.
+ * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
+ * participants of its own, but for DPDK ports once the parent has had one.
  */
 #ifndef APUS_PARTICIPANT_H
 #define APUS_PARTICIPANT_H

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: regions are zeroed, do not overlap, and small ones share pages and descriptors without seeing each
- * other's past. Method: create, fill, destroy and create again; count descriptors of the process.
+ * Goal: regions are zeroed, do not overlap, and small ones share pages, take no descriptor, and do
+ * so without seeing each other's past. Method: create, fill, destroy and create again; count
+ * descriptors of the process.
  */
 #include "shm/segment.h"
 
 #include <apus/core.h>
 
 #include <dirent.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -62,7 +66,7 @@ static void test_pieces(void **state)
 		}
 		for (int i = 0; i < COUNT; i++)
 			check(&s[i], i % 251 + 1);
-		assert_true(descriptors() - before <= 2 * 16);
+		assert_int_equal(descriptors(), before);
 		for (int i = round; i < COUNT; i += 2)
 			apus_shm_segment_destroy(&s[i]);
 	}
@@ -100,17 +104,18 @@ static void test_chunk(void **state)
 
 	for (int i = 0; i < 64; i++)
 		create(&s[i], 500, 0);
-	assert_int_equal(descriptors(), before + 1);
+	assert_ptr_equal(s[63].chunk, s[0].chunk);
 	create(&s[64], 512, 0);
-	assert_int_equal(descriptors(), before + 2);
+	assert_ptr_not_equal(s[64].chunk, s[0].chunk);
 	create(&s[65], 513, 0);
-	assert_int_equal(descriptors(), before + 3);
+	assert_ptr_not_equal(s[65].chunk, s[64].chunk);
 	assert_int_equal(s[64].bytes, 512);
 	assert_int_equal(s[65].bytes, 1024);
 	for (int i = 0; i < 66; i++)
 		assert_int_equal(s[i].fd, -1);
+	place = s[64].base;
 	apus_shm_segment_destroy(&s[64]);
-	assert_int_equal(descriptors(), before + 2);
+	assert_int_equal(msync(place, 1, MS_ASYNC), -1); /* its region is gone */
 	place = s[7].base;
 	apus_shm_segment_destroy(&s[7]);
 	create(&s[7], 512, 0);
@@ -172,12 +177,72 @@ static void test_touch(void **state)
 	apus_shm_segment_destroy(&s[0]);
 }
 
+static void fill_piece_in_child(void)
+{
+	int status;
+	pid_t child = fork();
+
+	if (child == 0) {
+		alarm(30);
+		if (apus_shm_segment_create(100, 0, &s[1]) != 0)
+			_exit(1);
+		memset(s[1].base, 0xff, 100);
+		_exit(0);
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
+/* Parent and child take the same piece of a chunk that was there before. */
+static void test_fork(void **state)
+{
+	(void)state;
+	assert_int_equal(apus_shm_segment_create(100, 0, &s[0]), 0);
+	fill_piece_in_child();
+	assert_int_equal(apus_shm_segment_create(100, APUS_SHM_LAZY, &s[1]), 0);
+	assert_int_equal(*(uint8_t *)s[1].base, 0);
+	apus_shm_segment_destroy(&s[1]);
+	apus_shm_segment_destroy(&s[0]);
+}
+
+static _Atomic int churned; /* pieces; negative: stop */
+
+static void *churn(void *unused)
+{
+	while (apus_shm_segment_create(100, 0, &s[2]) == 0) {
+		apus_shm_segment_destroy(&s[2]);
+		if (churned++ < 0)
+			break;
+	}
+	return unused;
+}
+
+static void test_fork_beside_a_thread(void **state)
+{
+	pthread_t thread;
+
+	(void)state;
+	assert_int_equal(apus_shm_segment_create(100, 0, &s[0]), 0);
+	assert_int_equal(pthread_create(&thread, NULL, churn, NULL), 0);
+	while (churned == 0)
+		usleep(100);
+	for (int i = 0; i < 50; i++)
+		fill_piece_in_child();
+	churned = -1;
+	pthread_join(thread, NULL);
+	apus_shm_segment_destroy(&s[0]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pieces), cmocka_unit_test(test_lazy),
-		cmocka_unit_test(test_chunk),  cmocka_unit_test(test_own),
+		cmocka_unit_test(test_pieces),
+		cmocka_unit_test(test_lazy),
+		cmocka_unit_test(test_chunk),
+		cmocka_unit_test(test_own),
 		cmocka_unit_test(test_touch),
+		cmocka_unit_test(test_fork),
+		cmocka_unit_test(test_fork_beside_a_thread),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
