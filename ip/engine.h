@@ -90,6 +90,7 @@ struct apus_ip_neighbour {
 	uint8_t tries;
 	bool learned; /* made by a question of its own, nothing sent to it yet */
 	bool open;    /* an answer is awaited: it may change the MAC */
+	bool doubted; /* another MAC has been claimed since the last answer */
 };
 
 /** A datagram that waits for a neighbour. */

@@ -7,9 +7,10 @@
  *                            v                                                 v
  *                         FAILED --3 s--> (absent)                         INCOMPLETE
  *
- * Nobody is believed unasked. An answer counts while one is awaited, and the first one ends the wait; any other
- * claim of a new MAC makes us ask, at most once a second. A question that is put to us makes a new entry
- * (RFC 826), as long as such entries take at most half of the table, and never changes one.
+ * Nobody is believed unasked. An answer counts while one is awaited, and the first one ends the
+ * wait; any other claim of a new MAC makes us probe by asking everybody, at most once a second. A
+ * question that is put to us makes a new entry (RFC 826), as long as such entries take at most half
+ * of the table, and never changes one.
  */
 #include "ip/engine.h"
 
@@ -164,6 +165,13 @@ static void start_asking(struct apus_ip *ip, struct apus_ip_neighbour *n, struct
 	set_due(ip, n, now.ns + ASK_NS);
 }
 
+static void again(struct apus_ip *ip, struct apus_ip_neighbour *n, struct apus_mono now)
+{
+	n->tries++;
+	ask(ip, n, n->state == APUS_IP_INCOMPLETE || n->doubted, now);
+	set_due(ip, n, now.ns + ASK_NS);
+}
+
 static void confirm(struct apus_ip *ip, uint32_t idx, const uint8_t mac[6], struct apus_mono now)
 {
 	struct apus_ip_neighbour *n = &ip->neighbours[idx];
@@ -171,7 +179,7 @@ static void confirm(struct apus_ip *ip, uint32_t idx, const uint8_t mac[6], stru
 
 	memcpy(n->mac, mac, 6);
 	n->state = APUS_IP_REACHABLE;
-	n->open = false;
+	n->open = n->doubted = false;
 	set_due(ip, n, now.ns + REACHABLE_NS);
 	if (waited_for)
 		settle_parked(ip, idx, true);
@@ -181,12 +189,17 @@ static void confirm(struct apus_ip *ip, uint32_t idx, const uint8_t mac[6], stru
 static void doubt(struct apus_ip *ip, struct apus_ip_neighbour *n, struct apus_mono now)
 {
 	apus_ip_count(ip, APUS_IP_NEIGHBOUR_REFUSED);
-	if (n->state == APUS_IP_STATIC || n->state == APUS_IP_INCOMPLETE)
+	if (n->state == APUS_IP_STATIC || n->state == APUS_IP_INCOMPLETE || n->doubted)
 		return;
-	if (n->asked_ns != INT64_MIN && now.ns - n->asked_ns < ASK_NS)
-		return;
-	if (apus_ip_control_has_room(ip))
-		ask(ip, n, true, now);
+	n->doubted = true;
+	n->state = APUS_IP_PROBING;
+	n->tries = 0;
+	if (n->asked_ns > now.ns - ASK_NS)
+		set_due(ip, n, n->asked_ns + ASK_NS);
+	else if (apus_ip_control_has_room(ip))
+		again(ip, n, now);
+	else
+		set_due(ip, n, now.ns + ASK_NS);
 }
 
 static bool is_awaited(const struct apus_ip_neighbour *n, struct apus_mono now)
@@ -295,13 +308,6 @@ static void fail(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 	n->state = APUS_IP_FAILED;
 	n->open = false;
 	set_due(ip, n, now.ns + FAILED_NS);
-}
-
-static void again(struct apus_ip *ip, struct apus_ip_neighbour *n, struct apus_mono now)
-{
-	n->tries++;
-	ask(ip, n, n->state == APUS_IP_INCOMPLETE, now);
-	set_due(ip, n, now.ns + ASK_NS);
 }
 
 /* REACHABLE for long: asked again if it is in use, forgotten if it has not been for longer. */

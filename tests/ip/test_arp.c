@@ -207,6 +207,21 @@ static void unsolicited_is_not_believed(void **state)
 	assert_int_equal(l->frame_count - before, 2);
 }
 
+/* It is claimed just after our question, and the next question is lost. */
+static void an_early_claim_is_not_forgotten(void **state)
+{
+	struct link *l = *state;
+	uint8_t frame[64];
+
+	link_send(l, 0, link_v4(10, 0, 0, 2, 7411), "hello", 5);
+	l->cut = true;
+	link_input(l, 0, frame, make_arp(7, 1, 2, 2, frame));
+	link_run(l, 2500 * APUS_NS_PER_MS);
+	assert_int_equal(mac_of(l, 2), 2);
+	link_input(l, 0, frame, make_arp(7, 2, 2, 1, frame));
+	assert_int_equal(mac_of(l, 2), 7);
+}
+
 static void moved_address_is_found(void **state)
 {
 	struct link *l = *state;
@@ -384,6 +399,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(parked_in_order_and_bounded, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(nobody_answers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(unsolicited_is_not_believed, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(an_early_claim_is_not_forgotten, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(moved_address_is_found, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_packets, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(our_address_is_defended, set_up, tear_down),
