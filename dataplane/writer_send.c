@@ -39,6 +39,8 @@ apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_
 {
 	apus_seq first = first_kept(w);
 
+	if (first < s->relevant) /* kept for others */
+		first = s->relevant;
 	if (!may_lack_rejected(s) || s->confirmed + 1 >= first ||
 	    (s->owing_at && s->acked + 1 < first))
 		return first;

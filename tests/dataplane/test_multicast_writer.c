@@ -5,6 +5,7 @@
  * Method: snapshots built by hand for a writer of wire_pair.h; where its datagrams go and what they say is
  * compared.
  */
+#include "dataplane/writer_internal.h"
 #include "wire/record.h"
 #include "wire_pair.h"
 
@@ -139,6 +140,28 @@ static void test_awaited_reader(void **state)
 	close_writer();
 }
 
+/* It would count as lost what is let go before its GAP has come. */
+static void test_late_reader_is_offered_no_past(void **state)
+{
+	static const struct wanted wanted[] = {{2, false, true, false}};
+	struct wire_options o = {.reliable = true,
+				 .transient_local = true,
+				 .keep_all = true,
+				 .depth = 1,
+				 .max_samples = 64};
+	const struct apus_dp_writer *w;
+
+	(void)state;
+	wire_pair_init(&pair, 3);
+	wire_endpoints_init(&pair, &ends, &o);
+	for (int i = 0; i < 5; i++)
+		assert_int_equal(wire_write(&pair, &ends, "RED", i, APUS_ALIVE), 0);
+	match(wanted, 1);
+	w = ends.writer;
+	assert_int_equal(apus_dp_writer_first(w, &w->states[w->order[0]]), 6);
+	close_writer();
+}
+
 /* How many DATA and DATA_FRAG of what was sent since have key hash and list, and how many are without. */
 static void count_inline(int *with_out, int *without_out)
 {
@@ -268,6 +291,7 @@ int main(void)
 		cmocka_unit_test(test_shared_group),
 		cmocka_unit_test(test_one_address),
 		cmocka_unit_test(test_awaited_reader),
+		cmocka_unit_test(test_late_reader_is_offered_no_past),
 		cmocka_unit_test(test_inline_qos),
 		cmocka_unit_test(test_inline_qos_of_fragments),
 		cmocka_unit_test(test_inline_qos_with_any_payload),
