@@ -292,13 +292,15 @@ int apus_dp_reader_return(struct apus_dp_reader *reader, struct apus_sample *sam
 	if (reader->inbox.history.entries[idx].loans)
 		apus_dp_lent_unshow(reader, reader->inbox.history.entries[idx].record.slot_ref);
 	rc = apus_dp_history_return(&reader->inbox.history, idx);
-	if (rc == 0 && reader->key_slots[idx] && reader->inbox.history.entries[idx].loans == 0) {
+	if (rc != 0)
+		return rc;
+	if (reader->key_slots[idx] && reader->inbox.history.entries[idx].loans == 0) {
 		apus_shm_pool_release(&reader->pool, reader->key_slots[idx] - 1);
 		reader->key_slots[idx] = 0;
 	}
 	sample->payload = NULL;
 	sample->info.seq = 0;
-	return rc;
+	return 0;
 }
 
 bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono now)

@@ -3,7 +3,7 @@
  * A reader's statuses of time, and telling those who watch: what is derived when asked, and the alarm for those
  * who do not want to ask.
  */
-#include "dataplane/reader_internal.h"
+#include "dataplane/reader_express.h"
 
 #include <apus/status.h>
 
@@ -137,6 +137,7 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 	apus_dp_reader_expire(reader,
 			      now); /* lapses take effect at their instants, under the old rules */
 	reader->express.match = NULL;
+	apus_dp_reader_clear_tray(reader); /* it would keep its instance from being purged */
 	inbox->options.separation_ns = timing->separation_ns;
 	inbox->options.lifespan_ns = timing->lifespan_ns;
 	if (o->purge_no_writers_ns != timing->purge_no_writers_ns ||

@@ -211,6 +211,47 @@ static void new_qos_closes_it(void **state)
 	route_close(&p);
 }
 
+static void a_returned_tray_keeps_no_instance(void **state)
+{
+	struct apus_sample s;
+
+	(void)state;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	reader_qos.autopurge_no_writers_ns = 1;
+	assert_int_equal(apus_reader_set_qos(r, &reader_qos, NULL), 0);
+	apus_writer_destroy(w);
+	route_match(&p, NULL, 0, r, 0);
+	route_settle(&p);
+	options.qos = NULL;
+	assert_int_equal(apus_writer_create(p.w, &options, &w), 0);
+	route_match(&p, w, 1, r, 1);
+	assert_int_equal(write_next(), 0);
+	route_settle(&p);
+	assert_int_equal(apus_take(r, &s, 1, NULL), 1);
+	assert_true(s.info.valid_data);
+	assert_int_equal(s.info.no_writers_generation_count, 0);
+	route_close(&p);
+}
+
+static void a_loan_survives_a_return_to_the_wrong_reader(void **state)
+{
+	struct apus_reader *other;
+	struct apus_sample s;
+
+	(void)state;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	options.topic = "Other";
+	assert_int_equal(apus_reader_create(p.r, &options, &other), 0);
+	for (int is_stored = 0; is_stored < 2; is_stored++) {
+		assert_int_equal(write_next(), 0);
+		assert_int_equal(apus_take(r, &s, 1, is_stored ? &(struct apus_select){0} : NULL),
+				 1);
+		assert_int_equal(apus_return(other, &s, 1), APUS_EINVAL);
+		assert_int_equal(apus_return(r, &s, 1), 0);
+	}
+	route_close(&p);
+}
+
 static void best_effort_losses_are_counted(void **state)
 {
 	struct apus_lost_status status;
@@ -255,6 +296,8 @@ int main(void)
 		cmocka_unit_test(a_loan_outlives_its_writer_and_comes_back_once),
 		cmocka_unit_test(as_many_can_be_lent_as_the_history_holds),
 		cmocka_unit_test(new_qos_closes_it),
+		cmocka_unit_test(a_returned_tray_keeps_no_instance),
+		cmocka_unit_test(a_loan_survives_a_return_to_the_wrong_reader),
 		cmocka_unit_test(best_effort_losses_are_counted),
 		cmocka_unit_test(a_batch_wakes_a_sleeper),
 	};
