@@ -166,7 +166,12 @@ def placements(rounds):
             return {**one, **{m: [b for b in one[m] if not b["line_ns"] or fits(b["line_ns"])] for m in MODES}}
         return median(list(filter(fits, lines))), {name: list(map(of, rs)) for name, rs in rounds.items()}
 
-    return [only(is_usual), only(lambda line: not is_usual(line))] if is_usual else [(median(lines), rounds)]
+    if not is_usual:
+        return [(median(lines), rounds)]
+    middle = median(list(filter(is_usual, lines)))
+    tests = (is_usual, lambda line: not is_usual(line) and line < middle,
+             lambda line: not is_usual(line) and line > middle)
+    return [only(fits) for fits in tests if any(map(fits, lines))]
 
 
 def costs(line_ns, rounds):
@@ -200,10 +205,10 @@ def cell(value, form):
 
 def markdown(rows):
     """The table."""
-    out = ["| over | 64 B: p50 | p99 | least p50 | samples/s | 1 KiB: p50 | p99 | least p50 | samples/s |",
-           "| --- " + "| ---: " * 8 + "|"]
+    out = ["| over | runs | 64 B: p50 | p99 | least p50 | samples/s | 1 KiB: p50 | p99 | least p50 | samples/s |",
+           "| --- " + "| ---: " * 9 + "|"]
     for row in rows:
-        cells = [row["name"]]
+        cells = [row["name"], str(min(row[size]["runs"] for size in SIZES.split(",")))]
         for size in SIZES.split(","):
             r = row[size]
             for key in ("p50_ns", "p99_ns", "least_p50_ns"):
@@ -235,7 +240,7 @@ def main(chosen, build):
     added = [entry for placement in placed for entry in costs(*placement)]
     with open(os.path.join(chosen.out, "transports.json"), "w", encoding="utf-8") as file:
         json.dump({"rounds": chosen.rounds, "ms": milliseconds, "rows": rows, "costs": added}, file, indent=1)
-    page = f"Microseconds, medians of {chosen.rounds} rounds of {milliseconds} ms each.\n\n{markdown(rows)}\n"
+    page = f"Microseconds, medians of up to {chosen.rounds} rounds of {milliseconds} ms each.\n\n{markdown(rows)}\n"
     if len(placed) > 1:
         page += f"\nThe host moved the cores: only runs where a cache line took about {placed[0][0]:.0f} ns count.\n"
     page += costs_markdown(added)

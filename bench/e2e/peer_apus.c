@@ -30,7 +30,7 @@ struct endpoint {
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	uint32_t worker_idx;
-	uint32_t takes;
+	uint32_t takes, burst;
 	bool has_more;   /* the last take was full: a poll would only overrun the history */
 	bool take_looks; /* at rings or at a DPDK queue */
 };
@@ -113,6 +113,8 @@ static void *apus_open(const struct peer_options *o)
 	e->participant = join(o);
 	e->options = *o;
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
+	e->burst =
+		!o->echoes && (o->batch || o->settings) ? BURST : 1; /* each ping has its answer */
 	e->take_looks = !is_route(o, "udp");
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
 		e->take_looks |= strcmp(o->settings[i], "transport=dpdk") == 0;
@@ -175,8 +177,7 @@ static uint32_t apus_poll(void *endpoint)
 		(void)apus_worker_poll(e->participant, e->worker_idx);
 	if (!e->reader)
 		return 0;
-	n = apus_take(e->reader, samples, e->options.batch || e->options.settings ? BURST : 1,
-		      NULL);
+	n = apus_take(e->reader, samples, e->burst, NULL);
 	e->has_more = n == BURST;
 	for (int i = 0; i < n; i++)
 		if (samples[i].payload_bytes >= e->options.bytes + HEAD_BYTES)

@@ -388,6 +388,9 @@ static void parse_sizes(const char *text, struct routes_options *o)
 			known |= sizes[i] == bytes;
 		if (!known || o->size_count == SIZES_MAX)
 			refuse(text, "not up to 8 of the sizes there are (try --help)");
+		for (uint32_t i = 0; i < o->size_count; i++)
+			if (o->bytes[i] == bytes)
+				refuse(text, "a size is named twice");
 		o->bytes[o->size_count++] = bytes;
 	}
 }

@@ -174,8 +174,13 @@ static void drive_to_end(struct side *s)
 {
 	int64_t limit = now_ns() + IDLE_NS;
 
-	while (count_of(s->driven) < s->number * s->o->readers && now_ns() < limit)
+	while (count_of(s->driven) < s->number * s->o->readers && now_ns() < limit) {
+		uint64_t before = count_of(s->driven);
+
 		routes_poll(s);
+		if (count_of(s->driven) != before)
+			limit = now_ns() + IDLE_NS;
+	}
 	report(s->driven);
 }
 
