@@ -94,6 +94,9 @@ uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b)
 			b->ring.head = end->view.head;
 		if (end->follows && end->displaces && end->view.head + RECALL_CELLS < b->recall_at)
 			b->recall_at = end->view.head + RECALL_CELLS;
+		/* The next sample must leave the express lane: only serving tells control. */
+		if (end->ring.broken)
+			b->recall_at = 0;
 	}
 	return known_room(b);
 }

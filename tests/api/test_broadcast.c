@@ -6,6 +6,7 @@
  * Method: a writer and three readers on driven workers; writer.shm_broadcast tells which way
  * samples went.
  */
+#include "control/shm_internal.h"
 #include "tick_type.h"
 
 #include <poll.h>
@@ -271,6 +272,19 @@ static void test_best_effort_holds_nobody_up(void **state)
 	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 }
 
+static void test_broken_follower_is_noticed(void **state)
+{
+	(void)state;
+	stream(100, 0);
+	pthread_mutex_lock(&pair.w->lock);
+	for (struct apus_ctl_shm_route *r = pair.w->shm->routes; r; r = r->next)
+		if (apus_guid_equal(&r->reader, &readers[0]->endpoint->guid))
+			r->out.page->broadcast.head = UINT32_MAX;
+	pthread_mutex_unlock(&pair.w->lock);
+	stream(2 * RING_CELLS, 1);
+	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
+}
+
 #define BEST_EFFORT(test, mixed) \
 	cmocka_unit_test_prestate_setup_teardown(test, set_up_best_effort, tear_down, mixed)
 
@@ -287,6 +301,7 @@ int main(void)
 		BEST_EFFORT(test_best_effort_holds_nobody_up, "mixed"),
 		BEST_EFFORT(test_descriptor_is_raised, NULL),
 		BEST_EFFORT(test_descriptor_is_raised, "mixed"),
+		BEST_EFFORT(test_broken_follower_is_noticed, NULL),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
