@@ -9,6 +9,7 @@
 #include "control/shm_internal.h"
 #include "tick_type.h"
 
+#include <apus/host.h>
 #include <poll.h>
 
 #define READERS 3
@@ -285,6 +286,35 @@ static void test_broken_follower_is_noticed(void **state)
 	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
 }
 
+static bool note_waiting(const struct apus_host_row *row, void *user)
+{
+	if (row->kind == APUS_HOST_LENT && apus_guid_equal(&row->writer, &writer->endpoint->guid))
+		*(uint32_t *)user += row->waiting;
+	return true;
+}
+
+static void expect_waiting(uint32_t count)
+{
+	uint32_t waiting = 0;
+
+	assert_true(apus_host_visit(pair.w->shm->directory, 20 * SEC, note_waiting, &waiting) > 0);
+	assert_int_equal(waiting, count * READERS);
+}
+
+/* While they follow, and when they have been sent back. */
+static void test_waiting_is_told(void **state)
+{
+	(void)state;
+	stream(100, 0);
+	assert_int_equal(stream(10, READERS), 10);
+	expect_waiting(10);
+	assert_int_equal(apus_write_related(writer, &(struct tick){0, written++}, APUS_ALIVE,
+					    INT64_MIN, &writer->endpoint->guid, 1),
+			 0);
+	stream(4, READERS);
+	expect_waiting(15);
+}
+
 #define BEST_EFFORT(test, mixed) \
 	cmocka_unit_test_prestate_setup_teardown(test, set_up_best_effort, tear_down, mixed)
 
@@ -302,6 +332,7 @@ int main(void)
 		BEST_EFFORT(test_descriptor_is_raised, NULL),
 		BEST_EFFORT(test_descriptor_is_raised, "mixed"),
 		BEST_EFFORT(test_broken_follower_is_noticed, NULL),
+		BEST_EFFORT(test_waiting_is_told, "mixed"),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
