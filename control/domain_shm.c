@@ -829,6 +829,8 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	if (!p->shm)
 		return next_look;
 	apus_ctl_shm_serve_all(p);
+	if (p->shm->is_deaf) /* nothing tells when a descriptor is free again */
+		next_look = apus_mono_add(now, LOOK_NS);
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
 		next = r->next;
 		/* Relaxed: a flag; nothing is read because of it. */

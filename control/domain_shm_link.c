@@ -452,6 +452,14 @@ static bool serve(struct apus_participant *p, struct apus_ctl_shm_connection *c)
 	return good && rc == 0;
 }
 
+static void set_deaf(struct apus_ctl_shm *s, bool is_deaf)
+{
+	struct epoll_event event = {.events = is_deaf ? 0 : EPOLLIN};
+
+	if (is_deaf != s->is_deaf && epoll_ctl(s->epoll, EPOLL_CTL_MOD, s->listener, &event) == 0)
+		s->is_deaf = is_deaf;
+}
+
 static void admit_connections(struct apus_ctl_shm *s)
 {
 	int fd;
@@ -470,6 +478,7 @@ static void admit_connections(struct apus_ctl_shm *s)
 		s->connections = c;
 		s->connection_count++;
 	}
+	set_deaf(s, fd == APUS_ENOMEM);
 }
 
 /* Participants of a dead process are gone; no need to wait for their leases. */
@@ -518,7 +527,7 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 	struct apus_ctl_shm *s = p->shm;
 	struct epoll_event event;
 
-	if (epoll_wait(s->epoll, &event, 1, 0) <= 0)
+	if (!s->is_deaf && epoll_wait(s->epoll, &event, 1, 0) <= 0)
 		return;
 	admit_connections(s);
 	(void)serve_connections(p, NULL);

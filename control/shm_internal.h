@@ -107,6 +107,7 @@ struct apus_ctl_shm {
 	char directory[108];
 	char name[2 * sizeof(struct apus_prefix) + 1];
 	int listener, epoll, self;
+	bool is_deaf; /* a connection waits for a descriptor; the listener is not watched */
 	struct apus_ctl_shm_peer *peers;
 	struct apus_ctl_shm_peer
 		own; /* of routes between our workers; not among them, never spoken to */

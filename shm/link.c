@@ -223,6 +223,10 @@ int apus_shm_accept(int listener)
 	socklen_t bytes = sizeof(peer);
 	int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
+	/* A lack of descriptors is reported even if nobody waits. */
+	if (fd < 0 && errno != EAGAIN &&
+	    poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 0) != 0)
+		return APUS_ENOMEM;
 	if (fd < 0)
 		return APUS_EAGAIN;
 	APUS_SHM_POINT(true);

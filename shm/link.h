@@ -62,7 +62,8 @@ void apus_shm_unlisten(const char *directory, const char *name, int fd);
 /** Connects to a name. Returns a descriptor, or APUS_ENOENT if nobody listens there, APUS_EAGAIN if its backlog is
  *  full, APUS_EINVAL, APUS_EIO. */
 int apus_shm_connect(const char *directory, const char *name);
-/** The next connection: a descriptor, or APUS_EAGAIN if there is none. A peer of another user is hung up on. */
+/** The next connection: a descriptor, APUS_EAGAIN if there is none, or APUS_ENOMEM if there is no
+ *  descriptor for it: the listener then stays readable. A peer of another user is hung up on. */
 int apus_shm_accept(int listener);
 
 /** Sends one message with descriptors, which stay the caller's. Returns 0, APUS_EAGAIN (try later), APUS_ECLOSED

@@ -24,6 +24,8 @@
 #define GUEST_NS (5 * APUS_NS_PER_SEC)
 /* Messages of one guest at a turn. */
 #define MESSAGES_AT_ONCE 16
+/* Between two attempts to accept without a descriptor. */
+#define DEAF_MS 20
 /* Largest socket buffer an application may ask for. */
 #define SOCKET_BYTES_MAX (UINT32_C(1) << 24)
 
@@ -351,6 +353,8 @@ static void accept_one(struct apus_dp_relay *relay)
 	socklen_t bytes = sizeof(peer);
 	int fd = apus_shm_accept(relay->listener);
 
+	if (fd == APUS_ENOMEM)
+		(void)poll(NULL, 0, DEAF_MS);
 	if (fd < 0)
 		return;
 	for (uint32_t i = 0; i < APUS_DP_RELAY_GUESTS; i++)

@@ -286,6 +286,24 @@ static void test_no_descriptor_for_hello(void **state)
 	expect_shared_match();
 }
 
+static void test_no_descriptor_to_listen(void **state)
+{
+	int first, second, raised;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 11, NULL);
+	lock_both();
+	apus_ctl_shm_serve_all(pair.r);
+	first = apus_shm_connect(pair.r->shm->directory, pair.r->shm->name);
+	second = apus_shm_connect(pair.r->shm->directory, pair.r->shm->name);
+	serve_in_want(pair.r, false);
+	raised = poll(&(struct pollfd){.fd = pair.r->shm->epoll, .events = POLLIN}, 1, 0);
+	unlock_both();
+	assert_int_equal(close(first) | close(second), 0);
+	assert_int_equal(raised, 0); /* control can sleep */
+	expect_shared_match();
+}
+
 /* --- what a match does not wait for ----------------------------------------------------------- */
 
 static bool has_broadcast_pages(void)
@@ -342,6 +360,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_no_descriptors_for_offer, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_no_descriptor_for_accept, set_up, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_for_hello, tear_down),
+		cmocka_unit_test_teardown(test_no_descriptor_to_listen, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
