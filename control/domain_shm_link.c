@@ -460,11 +460,29 @@ static void set_deaf(struct apus_ctl_shm *s, bool is_deaf)
 		s->is_deaf = is_deaf;
 }
 
+static void keep_spare(struct apus_ctl_shm *s)
+{
+	if (s->spare < 0)
+		s->spare = fcntl(s->epoll, F_DUPFD_CLOEXEC, 0);
+}
+
+/* A writer waits until its offer is answered or hung up on, and either takes a connection. */
+static int accept_next(struct apus_ctl_shm *s)
+{
+	int fd = apus_shm_accept(s->listener);
+
+	if (fd != APUS_ENOMEM || s->spare < 0)
+		return fd;
+	close(s->spare);
+	s->spare = -1;
+	return apus_shm_accept(s->listener);
+}
+
 static void admit_connections(struct apus_ctl_shm *s)
 {
 	int fd;
 
-	while ((fd = apus_shm_accept(s->listener)) >= 0) {
+	while ((fd = accept_next(s)) >= 0) {
 		struct apus_ctl_shm_connection *c =
 			s->connection_count < CONNECTIONS ? calloc(1, sizeof(*c)) : NULL;
 
@@ -527,10 +545,12 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 	struct apus_ctl_shm *s = p->shm;
 	struct epoll_event event;
 
+	keep_spare(s);
 	if (!s->is_deaf && epoll_wait(s->epoll, &event, 1, 0) <= 0)
 		return;
 	admit_connections(s);
 	(void)serve_connections(p, NULL);
+	keep_spare(s);
 	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
 		if (peer->pidfd < 0 || !apus_shm_is_dead(peer->pidfd))
 			continue;
@@ -588,7 +608,7 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	s = p->shm = calloc(1, sizeof(*s));
 	if (!s)
 		return APUS_ENOMEM;
-	s->listener = s->epoll = s->self = -1;
+	s->listener = s->epoll = s->self = s->spare = -1;
 	s->network = apus_fresh_alloc(p->config.matches, sizeof(*s->network));
 	s->why = apus_fresh_alloc(p->config.matches, sizeof(*s->why));
 	if (!s->network || !s->why)
@@ -614,6 +634,7 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	}
 	s->self = apus_shm_self();
 	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+	keep_spare(s);
 	rc = s->epoll < 0 ? APUS_EIO : watch(s, s->listener);
 	return rc ? rc : watch(s, p->netwatch_fd);
 }
@@ -653,6 +674,8 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		apus_shm_unlisten(s->directory, s->name, s->listener);
 	if (s->self >= 0)
 		close(s->self);
+	if (s->spare >= 0)
+		close(s->spare);
 	if (s->epoll >= 0)
 		close(s->epoll);
 	apus_fresh_free(s->network, p->config.matches, sizeof(*s->network));

@@ -304,6 +304,29 @@ static void test_no_descriptor_to_listen(void **state)
 	expect_shared_match();
 }
 
+/* Whoever cannot be answered is hung up on, and need not wait for descriptors to come back. */
+static void test_no_descriptor_at_all(void **state)
+{
+	struct apus_ctl_shm_peer *peer;
+	int why, held[64];
+	bool is_hung_up;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 11, NULL);
+	lock_both();
+	apus_ctl_shm_serve_all(pair.r);
+	peer = apus_ctl_shm_peer_of(pair.w, &pair.r->prefix, &why);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(held); i++) /* the limit is above all it has */
+		held[i] = dup(pair.r->shm->epoll);
+	serve_in_want(pair.r, false);
+	is_hung_up = peer && !apus_ctl_shm_is_there(peer);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(held); i++)
+		close(held[i]);
+	unlock_both();
+	assert_true(is_hung_up);
+	expect_shared_match();
+}
+
 /* --- what a match does not wait for ----------------------------------------------------------- */
 
 static bool has_broadcast_pages(void)
@@ -361,6 +384,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_no_descriptor_for_accept, set_up, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_for_hello, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_to_listen, tear_down),
+		cmocka_unit_test_teardown(test_no_descriptor_at_all, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
