@@ -181,8 +181,9 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
 
 	if (!apus_ctl_shm_is_there(r->peer))
-		why = APUS_SHM_GONE;
-	count_fallback(p, why);
+		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
+	if (r->match_id) /* else it is counted when the match is known, and NONE comes */
+		count_fallback(p, why);
 	if (match && match->id == r->match_id) {
 		keep_network(p, match, why);
 		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);
@@ -366,7 +367,9 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 		apus_ctl_shm_free_route(p->shm, r);
 	}
 	say_none(p, peer, &writer->guid, &reader->guid, why);
-	return to_network(p, match, apus_ctl_shm_is_there(peer) ? why : APUS_SHM_GONE);
+	if (!apus_ctl_shm_is_there(peer) && !apus_ctl_shm_is_mute(p->shm, peer))
+		why = APUS_SHM_GONE;
+	return to_network(p, match, why);
 }
 
 /* The reader has what it needs, and has told where its worker sleeps. */

@@ -243,6 +243,14 @@ static bool still_listens(const struct apus_ctl_shm *s, const char *name)
 	return fd >= 0;
 }
 
+bool apus_ctl_shm_is_mute(const struct apus_ctl_shm *s, const struct apus_ctl_shm_peer *peer)
+{
+	char name[sizeof(s->name)];
+
+	name_of(&peer->prefix, name);
+	return !peer->greeted && !apus_ctl_shm_is_there(peer) && still_listens(s, name);
+}
+
 /* The newest link to a participant. */
 static struct apus_ctl_shm_peer *find_peer(const struct apus_ctl_shm *s,
 					   const struct apus_prefix *prefix)

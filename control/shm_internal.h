@@ -140,6 +140,8 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 					       const struct apus_prefix *prefix, int *why_out);
 /** False if it has said that it leaves, or hung up, or is dead: its matches end, they do not fall back. */
 bool apus_ctl_shm_is_there(const struct apus_ctl_shm_peer *peer);
+/** True if it has hung up without a HELLO and listens all the same: it could not answer. */
+bool apus_ctl_shm_is_mute(const struct apus_ctl_shm *s, const struct apus_ctl_shm_peer *peer);
 /** Reads all that has come, and looks who is dead. */
 void apus_ctl_shm_serve_all(struct apus_participant *p);
 /** Forgets peers that are gone and of whom nothing is left. */

@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 
 static struct route_pair pair;
@@ -327,6 +328,25 @@ static void test_no_descriptor_at_all(void **state)
 	expect_shared_match();
 }
 
+/* The reader's side gets an offer too early and without descriptors; the writer's is hung up on. */
+static void test_fallbacks_count_once(void **state)
+{
+	struct apus_ctl_shm_message early = {.reader = apus_reader_guid(reader)};
+
+	(void)state;
+	lock_both();
+	apus_ctl_shm_on_offer(pair.r, pair.r->shm->peers, &early, &(struct apus_shm_message){0});
+	pair.w->shm->routes->out.failed = true;
+	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_now());
+	(void)apus_ctl_domain_settle(pair.w);
+	pair.w->shm->peers->greeted = false;
+	shutdown(pair.w->shm->peers->out, SHUT_RDWR);
+	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_add(apus_mono_now(), 2 * SEC));
+	unlock_both();
+	assert_int_equal(apus_counter_get(&pair.w->shm_counters.by_unreachable), 1);
+	assert_int_equal(apus_counter_get(&pair.r->shm_counters.by_memory), 0);
+}
+
 /* --- what a match does not wait for ----------------------------------------------------------- */
 
 static bool has_broadcast_pages(void)
@@ -385,6 +405,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_no_descriptor_for_hello, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_to_listen, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_at_all, tear_down),
+		cmocka_unit_test_setup_teardown(test_fallbacks_count_once, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
