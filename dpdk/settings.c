@@ -69,17 +69,21 @@ static bool parse_neighbours(const char *text, struct apus_dpdk_settings *s)
 	return true;
 }
 
-/* "0000:3b:00.0" or "3b:00.0". */
-static bool is_pci_address(const char *name)
+/* "0000:3b:00.0" or "3B:00.0" becomes the former, the only name that DPDK and sysfs know. */
+static bool parse_pci_address(char *name, size_t bytes)
 {
 	unsigned domain, bus, device, function;
 	int used = 0;
 
-	if (sscanf(name, "%4x:%2x:%2x.%1x%n", &domain, &bus, &device, &function, &used) == 4)
-		return name[used] == '\0';
-	used = 0;
-	return sscanf(name, "%2x:%2x.%1x%n", &bus, &device, &function, &used) == 3 &&
-	       name[used] == '\0';
+	if (sscanf(name, "%4x:%2x:%2x.%1x%n", &domain, &bus, &device, &function, &used) != 4) {
+		domain = 0;
+		if (sscanf(name, "%2x:%2x.%1x%n", &bus, &device, &function, &used) != 3)
+			return false;
+	}
+	if (name[used] != '\0')
+		return false;
+	snprintf(name, bytes, "%04x:%02x:%02x.%x", domain, bus, device, function);
+	return true;
 }
 
 static bool parse_device(const char *text, struct apus_dpdk_settings *s)
@@ -91,7 +95,7 @@ static bool parse_device(const char *text, struct apus_dpdk_settings *s)
 	memcpy(s->device, text, name_bytes);
 	if (text[name_bytes] == ',')
 		strcpy(s->arguments, text + name_bytes + 1);
-	s->is_pci = is_pci_address(s->device);
+	s->is_pci = parse_pci_address(s->device, sizeof(s->device));
 	return s->is_pci || strncmp(s->device, "net_", 4) == 0;
 }
 

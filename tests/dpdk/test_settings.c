@@ -60,7 +60,7 @@ static void all_of_it_is_parsed(void **state)
 
 static void a_pci_address_is_known(void **state)
 {
-	static const char *const good_names[] = {"0000:3b:00.0", "3b:00.1", "0000:3b:00.0,x=1"};
+	static const char *const good_names[] = {"0000:3b:00.0", "3B:00.0", "0000:3b:00.0,x=1"};
 	static const char *const bad_names[] = {"",   ",", "eth0", "0000:3b:00", "0000:3b:00.0x",
 						"pci"};
 	static struct apus_dpdk_settings s;
@@ -72,6 +72,7 @@ static void a_pci_address_is_known(void **state)
 		c.device = good_names[i];
 		assert_int_equal(parse(&c, &s, why), 0);
 		assert_true(s.is_pci);
+		assert_string_equal(s.device, "0000:3b:00.0");
 	}
 	for (size_t i = 0; i < 6; i++) {
 		c.device = bad_names[i];
