@@ -3,6 +3,7 @@
 #include "dpdk/eal.h"
 
 #include "base/atomics.h"
+#include "dpdk/settings.h"
 
 #include <apus/core.h>
 
@@ -172,6 +173,7 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 			   const char *cores)
 {
 	static char memory_mb[16]; /* EAL keeps pointers to its arguments */
+	static char card[APUS_DPDK_DEVICE_BYTES + 16];
 	unsigned more_mb = (config->pair_count - 1) * PAIR_MB;
 	bool huge = config->hugepages && free_huge_pages() >= HUGE_PAGES_MIN + more_mb / 2;
 	char *rest = extra, *word;
@@ -196,7 +198,8 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 	add(s, "--log-level=error");
 	if (config->pci) {
 		add(s, "-a");
-		add(s, config->pci);
+		snprintf(card, sizeof(card), "%s,%s", config->pci, config->pci_arguments);
+		add(s, card);
 	} else {
 		add(s, "--no-pci");
 	}

@@ -16,9 +16,10 @@
 struct apus_dpdk_eal_config {
 	const char *extra; /* further arguments, separated by spaces; never NULL */
 	const char
-		*pci;   /* address of the device to be probed, or NULL: the PCI bus is left alone */
-	bool hugepages; /* take them if the host has enough that are free */
-	unsigned pair_count; /* queue pairs of that port, 1…: each has buffers of its own */
+		*pci; /* address of the device to be probed, or NULL: the PCI bus is left alone */
+	const char *pci_arguments; /* of that device; never NULL */
+	bool hugepages;            /* take them if the host has enough that are free */
+	unsigned pair_count;       /* queue pairs of that port, 1…: each has buffers of its own */
 };
 
 /**

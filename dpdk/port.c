@@ -163,6 +163,7 @@ static int create(const struct apus_dpdk_settings *s, const char *eal, char *why
 {
 	struct apus_dpdk_eal_config environment = {.extra = eal,
 						   .pci = s->is_pci ? s->device : NULL,
+						   .pci_arguments = s->arguments,
 						   .hugepages = s->hugepages,
 						   .pair_count = s->queue_count};
 	struct apus_dp_port *port = aligned_alloc(APUS_CACHE_LINE, sizeof(*port));
