@@ -175,11 +175,12 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 	static char memory_mb[16]; /* EAL keeps pointers to its arguments */
 	static char card[APUS_DPDK_DEVICE_BYTES + 16];
 	unsigned more_mb = (config->pair_count - 1) * PAIR_MB;
-	bool huge = config->hugepages && free_huge_pages() >= HUGE_PAGES_MIN + more_mb / 2;
+	bool huge = config->hugepages && !has(config->extra, "--no-huge") &&
+		    free_huge_pages() >= HUGE_PAGES_MIN + more_mb / 2;
 	char *rest = extra, *word;
 
 	add(s, "apus");
-	if (huge && !has(config->extra, "--no-huge")) {
+	if (huge) {
 		add(s, "--in-memory");
 	} else {
 		if (!has(config->extra, "--no-huge"))
@@ -194,7 +195,9 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 	add(s, "--no-telemetry");
 	add(s, "--lcores");
 	add(s, cores);
-	add(s, "--iova-mode=va");
+	/* A card without an IOMMU needs physical addresses, which only huge pages keep. */
+	if (!config->pci || !huge)
+		add(s, "--iova-mode=va");
 	add(s, "--log-level=error");
 	if (config->pci) {
 		add(s, "-a");
