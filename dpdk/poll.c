@@ -234,7 +234,8 @@ static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbu
 
 	if ((m->ol_flags & RTE_MBUF_F_RX_IP_CKSUM_MASK) == RTE_MBUF_F_RX_IP_CKSUM_GOOD)
 		flags |= APUS_IP_RX_IP_CHECKSUM_GOOD;
-	if ((m->ol_flags & RTE_MBUF_F_RX_L4_CKSUM_MASK) == RTE_MBUF_F_RX_L4_CKSUM_GOOD)
+	/* The bit is part of CKSUM_NONE too: the data is sound, but nobody has filled the sum in. */
+	if (m->ol_flags & RTE_MBUF_F_RX_L4_CKSUM_GOOD)
 		flags |= APUS_IP_RX_UDP_CHECKSUM_GOOD;
 	if (m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED)
 		flags |= APUS_IP_RX_VLAN_STRIPPED | m->vlan_tci;
