@@ -19,6 +19,8 @@
 
 /* Link header and tag in front of an IP packet. */
 #define LINK_BYTES (RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN)
+/* What drivers of cards want room for beyond that: further tags, virtio's header. */
+#define CARD_EXTRA_BYTES 32
 /* The AF_XDP driver wants so many buffers to be free when it starts. */
 #define FRAMES_MIN 4096
 /* It also takes the pool for one run of buffers without gaps, while a pool without huge pages never lets a buffer cross
@@ -146,14 +148,29 @@ static int configure(struct apus_dpdk_device *d, struct reason why)
 	return rc == 0 ? 0 : fail(why, "number of descriptors", rc);
 }
 
+/* Cards round the size of a buffer down, most to whole KiB, e1000 to a power of two. What then does
+ * not fit comes as a chain of buffers, which is dropped. */
+static uint32_t frame_room(const struct apus_dpdk_device *d)
+{
+	uint32_t bytes = d->mtu_bytes + LINK_BYTES + RTE_ETHER_CRC_LEN;
+	struct rte_eth_dev_info info;
+
+	if (!d->is_pci)
+		bytes = RTE_ALIGN_CEIL(bytes, 64);
+	else if (rte_eth_dev_info_get(d->id, &info) == 0 &&
+		 strcmp(info.driver_name, "net_e1000_em") == 0)
+		bytes = rte_align32pow2(bytes);
+	else
+		bytes = RTE_ALIGN_CEIL(bytes + CARD_EXTRA_BYTES, 1024);
+	return RTE_MAX(bytes, 2048u);
+}
+
 /* Room of received frames, and buffers for as many as are held, in the device's hands and under way. */
 static uint32_t size_pool(struct apus_dpdk_device *d, uint32_t frame_count)
 {
 	uint32_t count = frame_count + d->rx_descriptors + d->tx_descriptors;
 
-	d->frame_bytes = d->mtu_bytes + LINK_BYTES + RTE_ETHER_CRC_LEN;
-	d->frame_bytes = (d->frame_bytes < 2048 ? 2048 : (d->frame_bytes + 63) & ~63u) +
-			 RTE_PKTMBUF_HEADROOM;
+	d->frame_bytes = frame_room(d) + RTE_PKTMBUF_HEADROOM;
 	/* AF_PACKET's ring is the kernel's: none of our buffers wait there, and frames stay there
 	 * while none is free. So pairs divide the buffers, which may have 60 KiB each. */
 	if (d->is_af_packet)
