@@ -9,6 +9,7 @@
 #include <apus/core.h>
 
 #include <errno.h>
+#include <pthread.h>
 #include <rte_dev.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
@@ -16,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 /* Link header and tag in front of an IP packet. */
 #define LINK_BYTES (RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN)
@@ -28,6 +30,9 @@
 #define AF_XDP_ROOM_BYTES (4096 - 64 - 128)
 /* What the kernel puts in front of a frame, and a link header with its tag behind that. */
 #define AF_PACKET_HEADER_BYTES 128
+/* How long a card's link is waited for (a choice: copper negotiates for seconds), in what steps. */
+#define LINK_WAIT_MS 5000
+#define LINK_STEP_MS 20
 
 struct reason {
 	char *text;
@@ -213,6 +218,14 @@ static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 	return 0;
 }
 
+/* Starting a card resets its link. Until that is back, nobody hears the probes for our address or
+ * the reports of our groups. */
+static void await_link(const struct apus_dpdk_device *d)
+{
+	for (int ms = 0; ms < LINK_WAIT_MS && !apus_dpdk_device_is_up(d); ms += LINK_STEP_MS)
+		usleep(LINK_STEP_MS * 1000);
+}
+
 /* --- opening -------------------------------------------------------------------------------------- */
 
 /* Frames of AF_PACKET unless its arguments say otherwise. Where the kernel hands fragments over put together they must
@@ -373,6 +386,8 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		apus_dpdk_device_close(&d);
 		return rc;
 	}
+	if (d.is_pci)
+		await_link(&d);
 	*device_out = d;
 	return 0;
 }
@@ -394,7 +409,13 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 
 bool apus_dpdk_device_is_up(const struct apus_dpdk_device *d)
 {
+	/* A card's driver talks to its PHY or firmware for this, and each participant may ask. */
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	struct rte_eth_link link;
+	int rc;
 
-	return rte_eth_link_get_nowait(d->id, &link) != 0 || link.link_status;
+	pthread_mutex_lock(&lock);
+	rc = rte_eth_link_get_nowait(d->id, &link);
+	pthread_mutex_unlock(&lock);
+	return rc != 0 || link.link_status;
 }

@@ -398,6 +398,10 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
 	    apus_dpdk_memif_warning(port, text_out, text_bytes))
 		return true;
+	if (port->device.is_pci && !apus_dpdk_device_is_up(&port->device)) {
+		snprintf(text_out, text_bytes, "%s has no link", port->device.name);
+		return true;
+	}
 	if (conflicts == 0)
 		return false;
 	snprintf(text_out, text_bytes, "somebody else on this link claims our address");
