@@ -5,6 +5,7 @@
 #include "dpdk/eal.h"
 #include "dpdk/fanout.h"
 #include "dpdk/memif.h"
+#include "dpdk/pci.h"
 
 #include <apus/core.h>
 
@@ -310,7 +311,9 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	apus_dpdk_quiet_begin();
 	rc = rte_eal_hotplug_add(s->is_pci ? "pci" : "vdev", s->device, arguments);
 	apus_dpdk_quiet_end();
-	if (rc == -EFAULT && !s->is_pci) {
+	if (rc != 0 && s->is_pci)
+		return apus_dpdk_pci_explain(s->device, rc, why.text, why.bytes);
+	if (rc == -EFAULT) {
 		/* So DPDK calls a virtual device for which no driver is there. */
 		snprintf(why.text, why.bytes,
 			 "dpdk.port: no such driver: DPDK knows none for %.100s", s->device);
@@ -379,6 +382,8 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		rc = settle_mtu(&d, s->mtu_bytes, why);
 	if (rc == 0)
 		rc = set_up_queues(&d, frame_count, why);
+	if (rc == 0 && d.is_pci)
+		rc = apus_dpdk_pci_check_memory(d.name, why_text, why_bytes);
 	if (rc == 0)
 		rc = start(s, &d, why);
 	apus_dpdk_quiet_end();

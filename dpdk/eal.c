@@ -29,8 +29,8 @@
 /* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_PAGES_MIN 48
 
-static bool started, with_pci;
-static char last_log[256];
+static bool started, with_pci, has_unmapped;
+static char first_log[256], last_log[256];
 
 struct start {
 	int argc;
@@ -50,6 +50,10 @@ static ssize_t keep_line(void *cookie, const char *text, size_t bytes)
 	if (length > 0)
 		snprintf(last_log, sizeof(last_log), "%.*s", (int)(length < 255 ? length : 255),
 			 text);
+	if (!first_log[0])
+		memcpy(first_log, last_log, sizeof(first_log));
+	if (strstr(last_log, "Cannot set up DMA remapping"))
+		has_unmapped = true;
 	return (ssize_t)bytes;
 }
 
@@ -68,9 +72,19 @@ const char *apus_dpdk_eal_last_log(void)
 	return last_log;
 }
 
+const char *apus_dpdk_eal_first_log(void)
+{
+	return first_log;
+}
+
 void apus_dpdk_eal_clear_log(void)
 {
-	last_log[0] = '\0';
+	first_log[0] = last_log[0] = '\0';
+}
+
+bool apus_dpdk_eal_has_unmapped(void)
+{
+	return has_unmapped;
 }
 
 /* --- what the driver's libraries say -------------------------------------------------------------- */

@@ -31,8 +31,13 @@ int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, si
 
 /** The last line DPDK logged, "" if none; static storage, overwritten by the next. Creation time only. */
 const char *apus_dpdk_eal_last_log(void);
-/** Forgets it. */
+/** Likewise the first line, which names the cause where the last only says that a device failed. */
+const char *apus_dpdk_eal_first_log(void);
+/** Forgets both. */
 void apus_dpdk_eal_clear_log(void);
+/** Whether the kernel has ever refused to map some of DPDK's memory for cards. DPDK only logs that,
+ *  and hands the memory out all the same. Creation time only. */
+bool apus_dpdk_eal_has_unmapped(void);
 /** From here to apus_dpdk_quiet_end() libxdp and libbpf, which the AF_XDP driver uses, print nothing on stderr; what they
  *  warn of becomes the last line. Not nested; creation time only, serialised by the caller. */
 void apus_dpdk_quiet_begin(void);
