@@ -35,7 +35,7 @@ class Behind:
         words = [word for s in (f"worker.directory={self.directory}", *self.settings)
                  for word in ("--set", s)]
         self.process = self.world.apus("worker", "--json", *words, host=self.host)
-        self.process.wait_event(lambda event: event.get("event") == "ready", "ready")
+        self.process.wait_event(lambda event: event.get("event") == "ready", "ready", 60)
 
     def kill(self):
         os.kill(self.process.pid, signal.SIGKILL)

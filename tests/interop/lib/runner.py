@@ -49,8 +49,8 @@ def _short(value):
     return text if len(text) <= 160 else text[:100] + f"… ({len(text)} characters)"
 
 
-def _arguments():
-    parser = argparse.ArgumentParser(description="Runs the interoperability tests.")
+def _arguments(description):
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--build", default="build", help="build directory (default: build)")
     parser.add_argument("--peers", metavar="DIR",
                         help="build directory of the peers, if another (Apus with a sanitizer)")
@@ -96,9 +96,9 @@ def _results(chosen, jobs):
             yield index, _run_one(index)
 
 
-def main():
-    """Runs what the command line selects; the exit code is 1 if anything failed."""
-    options = _arguments()
+def main(description="Runs the interoperability tests.", prefix=""):
+    """Runs the selected cases of those whose name has the prefix; returns 1 if any failed."""
+    options = _arguments(description)
     Paths.source = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
     Paths.build = os.path.abspath(options.build)
     Paths.peers = os.path.abspath(options.peers or options.build)
@@ -108,7 +108,7 @@ def main():
         os.makedirs(Paths.keep, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     chosen = [index for index, (name, _, long, _) in enumerate(_cases)
-              if any(text in name for text in options.only.split(","))
+              if name.startswith(prefix) and any(text in name for text in options.only.split(","))
               and (options.long or not long)]
     if options.list:
         print("\n".join(_cases[index][0] for index in chosen))
