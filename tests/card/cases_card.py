@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Apus on a PCI card under vfio-pci, the peers behind the kernel at the other end of its cable.
+
+Method: each case boots a guest (guest.py). All streams are reliable and found by multicast. tshark
+sees the frames as they leave the card, so with the checksums that the card has filled in.
+"""
+
+import functools
+import os
+import sys
+
+import cases_large
+import checks
+from cases_dpdk import IPV6, both_ways, library
+from cases_worker import Behind
+from guest import HERE, MAC, PCI, Guest
+from lib import capture
+from lib.runner import case, equal, expect
+from lib.world import Paths
+
+CARDS = ("e1000", "e1000e", "igb", "virtio", "vmxnet3")
+WITH_CHECKSUMS = ("e1000", "e1000e", "igb")
+FOUR_PAIRS = ("dpdk.queues=4", "worker.count=4")
+SIZES = "0-9:1,1000-70000:6900,1048576,4194304"
+PATIENCE_S = 90
+
+
+def settings(*more):
+    return ("transport=dpdk", "dpdk.port=" + PCI, "dpdk.address=10.77.0.1/24",
+            "dpdk.library=" + library(), *more)
+
+
+def words(*more):
+    return [word for setting in settings(*more) for word in ("--set", setting)]
+
+
+def frames(path, shown):
+    """The numbers of the card's frames that pass a display filter."""
+    return capture.tshark_fields(path, f"eth.src == {MAC} && ({shown})", ["frame.number"],
+                                 ("-o", "ip.check_checksum:TRUE", "-o", "udp.check_checksum:TRUE"))
+
+
+def clean(guest, path):
+    checks.traffic_is_clean(guest, path)
+    equal(frames(path, "!icmp && !icmpv6 && _ws.malformed"), [], "malformed frames")
+    equal(frames(path, "!icmp && !icmpv6 && (ip.checksum.status != 1 || udp.checksum.status != 1)"),
+          [], "frames without the right checksums")
+
+
+def blobs(guest, pair, *more, sizes=SIZES):
+    """Every byte arrives in its place. Returns the counters of Apus."""
+    def start(impl, role):
+        host, extra = ("a", words(*more)) if impl == "apus" else ("b", [])
+        return cases_large.start(guest, impl, role, host, sizes, "--depth", 8, "--linger", 1,
+                                 "--timeout", PATIENCE_S, *extra)
+
+    pub, sub = start(pair[0], "pub"), start(pair[1], "sub")
+    cases_large.exact(sub.wait(PATIENCE_S + 30), sizes)
+    pub.wait(PATIENCE_S + 30)
+    return cases_large.stats(pub.events + sub.events)
+
+
+def direct(card):
+    """Samples of up to 4 MiB, with each peer in each direction."""
+    with Guest(card) as guest:
+        path = guest.capture(host="b", everything=True)
+        for pair in (*both_ways("cyclone"), *both_ways("fastdds")):
+            counters = blobs(guest, pair)
+            equal(counters["port.tx_offloaded"] > 0, card in WITH_CHECKSUMS, "checksums by the card")
+        clean(guest, path)
+        guest.check_dma()
+
+
+def jumbo(card):
+    """Frames of an MTU of 9,000 pass both ways, each in one buffer."""
+    with Guest(card, mtu=9000) as guest:
+        path = guest.capture(host="b", everything=True)
+        for pair in both_ways("cyclone"):
+            equal(blobs(guest, pair, "dpdk.mtu=9000")["port.rx_segmented"], 0, "chains of buffers")
+        clean(guest, path)
+        expect(frames(path, "frame.len > 8192"), "no long frame was sent")
+
+
+def worker(card, *more):
+    """Streams to one peer and from the other stay whole while `apus worker`, which has the card, is
+    killed and started again."""
+    count = 1000
+    with Guest(card, ipv6=IPV6[0] in more) as guest:
+        path = guest.capture(host="b", everything=True)
+        guest.shell(f"mkdir -m 700 '{guest.directory}/w'")
+        behind = Behind(guest, *settings(*more))
+        # Leases outlast the restart, however slow the emulation is.
+        theirs = ("--lease", str(PATIENCE_S))
+        ours = behind.extra + ("--set", f"lease={PATIENCE_S}s")
+        ours += ("--set", IPV6[0]) if guest.ipv6 else ()
+        stream = {"count": count, "keep_all": True, "timeout": 2 * PATIENCE_S}
+        subs = (guest.sub("fastdds", "Square", extra=theirs, **stream),
+                guest.sub("apus", "Circle", host="a", extra=ours, **stream))
+        guest.pub("apus", "Square", rate=50, matched=1, extra=ours, **stream)
+        guest.pub("cyclone", "Circle", host="b", rate=50, matched=1, settle=1, extra=theirs, **stream)
+        for sub in subs:
+            sub.wait_sample(PATIENCE_S)
+        behind.kill()
+        expect(all(len(sub.samples()) < count for sub in subs), "a stream was over before the kill")
+        behind.start()
+        for sub in subs:
+            checks.complete(sub.finish(PATIENCE_S), count, ("RED",))
+        behind.end()
+        clean(guest, path)
+
+
+def rss(card):
+    """The card spreads senders over four pairs by their addresses, whatever their ports. With one
+    worker, all that does not come on its pair is counted, so whole senders must be."""
+    senders, each = 16, 37
+    with Guest(card) as guest:
+        sub = cases_large.start(guest, "apus", "sub", "a", "1", "--timeout", PATIENCE_S,
+                                *words("dpdk.queues=4"))
+        guest.start([sys.executable, os.path.join(HERE, "senders.py"), str(senders), str(each)],
+                    "senders", "b").wait(PATIENCE_S)
+        sub.child.terminate()
+        elsewhere = cases_large.stats(sub.wait())["port.rx_other_pair"]
+        expect(elsewhere in range(each, senders * each, each),
+               f"{elsewhere} of {senders} x {each} datagrams came on other pairs")
+
+
+def four_pairs(card):
+    """Large samples, in datagrams of many fragments, to and from four workers."""
+    with Guest(card) as guest:
+        for pair in both_ways("fastdds"):
+            blobs(guest, pair, *FOUR_PAIRS)
+        guest.check_dma()
+
+
+for card in CARDS:
+    case(f"card/direct/{card}")(functools.partial(direct, card))
+    case(f"card/jumbo/{card}")(functools.partial(jumbo, card))
+for card in ("igb", "virtio-rss"):
+    case(f"card/rss/{card}")(functools.partial(rss, card))
+for card in ("igb", "virtio"):
+    case(f"card/four-pairs/{card}")(functools.partial(four_pairs, card))
+    case(f"card/worker-four-pairs/{card}")(functools.partial(worker, card, *FOUR_PAIRS))
+case("card/worker/e1000e")(functools.partial(worker, "e1000e", "worker.idle=poll"))
+case("card/worker-ipv6/e1000")(functools.partial(worker, "e1000", *IPV6))
+
+
+def says(guest, code, text, *more, before=()):
+    """`apus ls` ends so, and says that."""
+    process = guest.start([*before, Paths.program("apus"), "ls", "--wait", "0.2", *words(*more)],
+                          "apus ls")
+    process.wait(PATIENCE_S, code)
+    expect(text in process.errors, f"'{text}' is not in: {process.errors}")
+
+
+@case("card/taken-and-killed")
+def taken_and_killed():
+    """A card is refused to a second process, and works for the next once its owner is killed."""
+    with Guest("e1000e") as guest:
+        first = guest.sub("apus", "Square", host="a", count=0, timeout=PATIENCE_S, extra=words())
+        guest.pub("cyclone", "Square", host="b", count=100000, rate=100, timeout=PATIENCE_S)
+        first.wait_sample(PATIENCE_S)
+        says(guest, 3, f"another process has {PCI}")
+        first.process.kill()
+        blobs(guest, ("cyclone", "apus"), "dpdk.port=" + PCI[5:].upper())
+
+
+@case("card/opened-again")
+def opened_again():
+    """One process opens and closes the card three times. That it hears of a rival for its address
+    shows that it has waited for the link, and that frames pass both ways."""
+    with Guest("e1000e") as guest:
+        told = guest.start(["python3", os.path.join(HERE, "reopen.py"),
+                            os.path.join(Paths.build, "include", "libapus.so"),
+                            *settings("dpdk.address=10.77.0.2/24")], "reopen").wait(PATIENCE_S)
+        equal(["is in use on this link" in line["text"] for line in told], [True] * 3, str(told))
+        guest.check_dma()
+
+
+@case("card/no-iommu")
+def no_iommu():
+    """By physical addresses, which takes huge pages."""
+    with Guest("e1000", iommu=False) as guest:
+        for pair in both_ways("cyclone"):
+            blobs(guest, pair)
+        guest.reserve(0)
+        says(guest, 3, "without an IOMMU a card needs huge pages")
+
+
+@case("card/no-huge-pages")
+def no_huge_pages():
+    """Behind an IOMMU ordinary memory will do."""
+    with Guest("virtio") as guest:
+        guest.reserve(0)
+        blobs(guest, ("cyclone", "apus"))
+        guest.check_dma()
+
+
+@case("card/set-ups-that-cannot-work")
+def set_ups():
+    """Each is refused with its cause; a link, which may come, is warned of."""
+    with Guest("virtio") as guest:
+        says(guest, 3, "there is no PCI device 0000:3b:00.0", "dpdk.port=3b:00.0")
+        says(guest, 3, "has 4 queue pairs at most", "dpdk.queues=5")
+        says(guest, 3, "speed", f"dpdk.port={PCI},speed=7")
+        guest.set_link("off")
+        says(guest, 0, f"warning: {PCI} has no link")
+        guest.bind("virtio-pci")
+        says(guest, 3, "is bound to virtio-pci; dpdk-devbind.py --bind vfio-pci")
+        guest.bind("none")
+        says(guest, 3, "is bound to no driver")
+        guest.bind("vfio-pci")
+        guest.shell("cd /usr/lib/*/dpdk/pmds-*; mount --bind librte_net_null.so librte_net_virtio.so")
+        says(guest, 3, f"no such driver: DPDK knows none for {PCI}")
+
+
+@case("card/not-root")
+def not_root():
+    """A user needs the file of the card's group and enough locked memory, and nothing else."""
+    def user(locked_mib):
+        # It may read any file, because the build may lie in root's home.
+        return ("prlimit", f"--memlock={locked_mib << 20}", "setpriv", "--reuid=65534",
+                "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search")
+
+    with Guest("virtio") as guest:
+        says(guest, 3, "needs access to /dev/vfio/", before=user(8))
+        guest.shell("chown 65534 /dev/vfio/*")
+        says(guest, 3, "raise ulimit -l", before=user(8))
+        says(guest, 3, "is in use on this link", "dpdk.address=10.77.0.2/24", before=user(128))
+        guest.check_dma()
