@@ -91,7 +91,8 @@ class Guest(World):
     def prefix(self, host="a"):
         """None: outside the namespaces."""
         inside = super().prefix("b")
-        return {"a": inside + [sys.executable, REMOTE], "b": inside, None: []}[host]
+        stand_in = ["setpriv", "--pdeathsig", "KILL", sys.executable, REMOTE]
+        return {"a": inside + stand_in, "b": inside, None: []}[host]
 
     def shell(self, script, host="a"):
         """Runs commands, all of which must succeed; returns the lines they print."""
