@@ -257,7 +257,7 @@ const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};
 const peer fastdds = {"fastdds",     false,         fastdds_open,   fastdds_matched,
 		      fastdds_write, fastdds_drain, fastdds_routes, fastdds_version,
 		      nullptr,       nullptr,       nullptr,        nullptr,
-		      nullptr,       nullptr, false, false};
+		      nullptr,       nullptr,       false,          false};
 } // namespace
 
 const struct peer *const peer_fastdds = &fastdds;
