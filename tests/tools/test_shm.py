@@ -109,6 +109,7 @@ def check_sharing(directory):
     expect(code == 0 and f"pid {sub.pid} (apus)" in out and "of 128 slots" in out, f"text: {out}")
 
     os.kill(sub.pid, signal.SIGSTOP)
+    os.waitid(os.P_PID, sub.pid, os.WSTOPPED)
     said = rows(directory, "--timeout", "0.2")
     expect(of(said, kind="process", state="silent", pid=sub.pid), f"a stopped process: {said}")
     expect(run("gc", "--directory", directory)[1] == "", "gc removes what is stopped")
