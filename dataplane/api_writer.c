@@ -147,13 +147,23 @@ static inline struct apus_wall source_now(struct apus_writer *w)
 	return w->batch_time->time;
 }
 
+/* The slot that readers have just returned is still in a cache, which those of a whole history of
+ * large samples are not. Beside such a sample a look for it costs nothing. */
+static uint32_t acquire_slot(struct apus_writer *w, const struct source *src)
+{
+	size_t bytes = src->sample ? w->fixed.payload_bytes : src->payload_bytes;
+
+	if (w->dp->shm_count && bytes >= LOOK_BYTES)
+		apus_dp_writer_look_at_shm(w->dp, apus_quick_mono(&w->worker->clock));
+	return apus_dp_cache_acquire(&w->dp->cache);
+}
+
 /* One attempt, under the turn: serialise into a free slot, then commit. more: others follow. */
 static APUS_NOINLINE int try_write(struct apus_writer *w, const struct source *src,
 				   enum apus_change kind, struct apus_wall source_time, bool more)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
-	uint32_t slot =
-		src->in_place ? apus_dp_loan_slot(w, src->sample) : apus_dp_cache_acquire(cache);
+	uint32_t slot = src->in_place ? apus_dp_loan_slot(w, src->sample) : acquire_slot(w, src);
 	uint8_t key[KEY_BYTES_MAX], hash[16];
 	struct apus_dp_write change = {.kind = (uint8_t)kind,
 				       .key_only = src->key_only,

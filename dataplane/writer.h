@@ -445,6 +445,9 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 /** Sends at once what is left of large samples for best-effort readers: before the next write, and at the end. Part
  *  of the turn, as release is. */
 void apus_dp_writer_pace_flush(struct apus_dp_writer *writer);
+/** Looks how far they have come, takes slots back, and serves those that are behind. Costs a line
+ *  of each that it writes, so not at each write. */
+void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
 /** From now on everything is held; calls nest. */
 void apus_dp_writer_suspend(struct apus_dp_writer *writer);
 /** Ends one suspension; with the last one everything held is sent. */

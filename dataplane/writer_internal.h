@@ -80,9 +80,6 @@ void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now);
 void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot);
 /** Puts what is said of a new sample where readers in shared memory find it. */
 void apus_dp_writer_mark_slot(struct apus_dp_writer *w, uint32_t slot);
-/** Looks how far they have come, takes slots back, and serves those that are behind. Costs a line of each that
- *  it writes, so not at each write. */
-void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
 /** Tells one that the writer is alive. */
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
 /** A sample that was served is about to be given up: those whose ring had no room for it have lost
