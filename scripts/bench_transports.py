@@ -31,9 +31,9 @@ def memif(name):
                     for role in ("server", "client"))
 
 
-def frames(device):
+def frames(device, *settings):
     """Bare frames over a port."""
-    return ("frames", [f"dpdk.port={device}"], "bare")
+    return ("frames", [f"dpdk.port={device}", *settings], "bare")
 
 
 def over_port(device, library):
@@ -71,8 +71,10 @@ def contenders(build, cores):
         "Cyclone DDS": ("cyclone", [], "dressed"),
         "Fast DDS": ("fastdds", [], "dressed"),
         "frames, af_packet": frames(PACKET),
+        "UDP frames, af_packet": frames(PACKET, "frames.udp=on"),
         "Apus, af_packet": over_port(PACKET, library),
         "frames, af_xdp": frames(XDP),
+        "UDP frames, af_xdp": frames(XDP, "frames.udp=on"),
         "Apus, af_xdp": over_port(XDP, library),
         "frames, memif": frames(memif("f")),
         "Apus, memif": over_port(memif("a"), library),
@@ -175,9 +177,9 @@ def placements(rounds):
 
 
 def costs(line_ns, rounds):
-    """What Apus adds to bare frames in one placement: an entry for each port and size."""
+    """What Apus adds to bare frames in one placement: an entry for each such floor and size."""
     for name in rounds:
-        port = name.removeprefix("frames, ")
+        port = name.partition("frames, ")[2]
         if f"Apus, {port}" not in rounds:
             continue
         bare, ours = (summary(n, rounds[n]) for n in (name, f"Apus, {port}"))
@@ -185,16 +187,16 @@ def costs(line_ns, rounds):
             trips = bare[size]["p50_ns"], ours[size]["p50_ns"]
             rates = bare[size]["samples_per_second"], ours[size]["samples_per_second"]
             if all(trips + rates):
-                yield {"port": port, "line_ns": line_ns, "bytes": int(size), "frames_ns": trips[0],
+                yield {"floor": name, "line_ns": line_ns, "bytes": int(size), "frames_ns": trips[0],
                        "runs": min(bare[size]["runs"], ours[size]["runs"]),
                        "times": trips[1] / trips[0], "added_ns": 1e9 / rates[1] - 1e9 / rates[0]}
 
 
 def costs_markdown(entries):
     """Their table."""
-    head = ("| port | a cache line, ns | bytes | runs | round trip of frames, ns | Apus, times that "
+    head = ("| beside | a cache line, ns | bytes | runs | round trip of frames, ns | Apus, times that "
             "| Apus adds to a sample of a stream, ns |\n| --- " + "| ---: " * 6 + "|\n")
-    row = "| {port} | {line_ns:.0f} | {bytes} | {runs} | {frames_ns} | {times:.2f} | {added_ns:.0f} |\n"
+    row = "| {floor} | {line_ns:.0f} | {bytes} | {runs} | {frames_ns} | {times:.2f} | {added_ns:.0f} |\n"
     return "\n" + head + "".join(row.format(**entry) for entry in entries) if entries else ""
 
 

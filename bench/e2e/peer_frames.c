@@ -3,6 +3,9 @@
  * Bare Ethernet frames over a DPDK port in the benchmark of routes: the floor of `transport = dpdk`. No IP, no
  * protocol. For round trips the following side does what testpmd does: a burst received, its addresses exchanged,
  * the same buffers sent. The port is the setting dpdk.port, as of Apus.
+ *
+ * With the setting frames.udp they have ready-made IPv4 and UDP headers and the length of an RTPS
+ * datagram. Behind AF_PACKET and AF_XDP the kernel charges for both, whoever has made the frame.
  */
 #include "common.h"
 #include "peer.h"
@@ -11,7 +14,9 @@
 #include <rte_dev.h>
 #include <rte_eal.h>
 #include <rte_ethdev.h>
+#include <rte_ip.h>
 #include <rte_mbuf.h>
+#include <rte_udp.h>
 #include <rte_version.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,15 +29,21 @@
 #define DESCRIPTORS 1024
 #define ETHER_TYPE  0x88b5 /* for experiments */
 
-/* In front of the sample. */
+/* What RTPS puts in front of a single sample: header, INFO_DST, INFO_TS, DATA, encapsulation. */
+#define RTPS_BYTES 76
+
+/* In front of the sample, as far as head_bytes. The last two of those are the topic. */
 struct head {
 	struct rte_ether_hdr ether;
-	uint16_t topic;
+	struct rte_ipv4_hdr ip;
+	struct rte_udp_hdr udp;
+	uint8_t rtps[RTPS_BYTES];
 };
 
 struct endpoint {
 	struct peer_options options;
 	struct head head;
+	uint16_t head_bytes, topic;
 };
 
 static struct endpoint *ends[ENDS_MAX];
@@ -112,6 +123,24 @@ static void start_port(const char *device)
 		die("the port cannot be opened");
 }
 
+static void dress_as_udp(struct endpoint *e)
+{
+	struct head *h = &e->head;
+	uint16_t udp_bytes = (uint16_t)(sizeof(h->udp) + RTPS_BYTES + e->options.bytes);
+
+	e->head_bytes = sizeof(*h);
+	h->ether.ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV4);
+	h->ip = (struct rte_ipv4_hdr){.version_ihl = RTE_IPV4_VHL_DEF,
+				      .total_length = rte_cpu_to_be_16(sizeof(h->ip) + udp_bytes),
+				      .time_to_live = 1,
+				      .next_proto_id = IPPROTO_UDP,
+				      .src_addr = RTE_BE32(RTE_IPV4(10, 77, 0, 1)),
+				      .dst_addr = RTE_BE32(RTE_IPV4(10, 77, 0, 2))};
+	h->ip.hdr_checksum = rte_ipv4_cksum(&h->ip);
+	h->udp.src_port = h->udp.dst_port = RTE_BE16(7411);
+	h->udp.dgram_len = rte_cpu_to_be_16(udp_bytes);
+}
+
 static void *frames_open(const struct peer_options *o)
 {
 	const char *device = setting(o, "dpdk.port");
@@ -128,10 +157,14 @@ static void *frames_open(const struct peer_options *o)
 	for (const char *c = o->topic; *c; c++)
 		hash = hash * 33 + (uint8_t)*c;
 	e->options = *o;
-	e->head.topic = (uint16_t)hash;
+	e->topic = (uint16_t)hash;
+	e->head_bytes = sizeof(e->head.ether) + sizeof(e->topic);
 	e->head.ether.ether_type = rte_cpu_to_be_16(ETHER_TYPE);
 	memset(&e->head.ether.dst_addr, 0xff, 6);
 	(void)rte_eth_macaddr_get(port, &e->head.ether.src_addr);
+	if (setting(o, "frames.udp"))
+		dress_as_udp(e);
+	memcpy((char *)&e->head + e->head_bytes - sizeof(e->topic), &e->topic, sizeof(e->topic));
 	ends[end_count++] = e;
 	return e;
 }
@@ -149,12 +182,12 @@ static uint32_t frames_matched(void *endpoint)
 static struct rte_mbuf *frame_of(const struct endpoint *e, const void *sample)
 {
 	struct rte_mbuf *m = rte_pktmbuf_alloc(pool);
-	char *at = m ? rte_pktmbuf_append(m, (uint16_t)(sizeof(e->head) + e->options.bytes)) : NULL;
+	char *at = m ? rte_pktmbuf_append(m, (uint16_t)(e->head_bytes + e->options.bytes)) : NULL;
 
 	if (!at)
 		die("no frame");
-	memcpy(at, &e->head, sizeof(e->head));
-	memcpy(at + sizeof(e->head), sample, e->options.bytes);
+	rte_memcpy(at, &e->head, e->head_bytes);
+	memcpy(at + e->head_bytes, sample, e->options.bytes);
 	return m;
 }
 
@@ -199,12 +232,14 @@ static uint32_t send_back(struct rte_mbuf **frames, uint16_t n)
 static void deliver(const struct endpoint *e, const struct rte_mbuf *m)
 {
 	const struct head *h = rte_pktmbuf_mtod(m, const struct head *);
+	const uint8_t *sample = (const uint8_t *)h + e->head_bytes;
 
 	/* Round trips: what comes back has the topic it left with. */
-	if (m->data_len >= sizeof(*h) + e->options.bytes &&
+	if (m->data_len >= e->head_bytes + e->options.bytes &&
 	    h->ether.ether_type == e->head.ether.ether_type &&
-	    (h->topic == e->head.topic || e->options.echoes))
-		e->options.on_sample(e->options.user, h + 1);
+	    (e->options.echoes ||
+	     memcmp(sample - sizeof(e->topic), &e->topic, sizeof(e->topic)) == 0))
+		e->options.on_sample(e->options.user, sample);
 }
 
 static uint32_t frames_poll(void *endpoint)
