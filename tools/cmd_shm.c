@@ -223,7 +223,9 @@ static int list(const struct values *v)
 	if (rc < 0)
 		return failure(v, rc);
 	if (rc == 0 && !v->json)
-		printf("nobody in %s (participants need the setting shm=on)\n", path);
+		printf("nobody in %s (participants need the setting shm=on)\n"
+		       "for those with a shm.directory, name it by --directory\n",
+		       path);
 	return EXIT_DONE;
 }
 

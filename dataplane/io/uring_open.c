@@ -264,7 +264,9 @@ int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 	if (rc < 0) {
 		if (r && r->polled)
 			snprintf(why, why_bytes, "io_uring with a kernel thread on core %d: %s",
-				 u->config.sqpoll_core, strerror(-rc));
+				 u->config.sqpoll_core,
+				 rc == -EINVAL ? "no such core, or the kernel is too old"
+					       : strerror(-rc));
 		else
 			snprintf(why, why_bytes, "io_uring: %s", strerror(-rc));
 		if (r)
