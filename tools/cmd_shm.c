@@ -223,8 +223,7 @@ static int list(const struct values *v)
 	if (rc < 0)
 		return failure(v, rc);
 	if (rc == 0 && !v->json)
-		printf("nobody in %s (participants need the setting shm=on)\n"
-		       "for those with a shm.directory, name it by --directory\n",
+		printf("nobody in %s (participants need shm=on; --directory looks elsewhere)\n",
 		       path);
 	return EXIT_DONE;
 }
