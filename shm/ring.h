@@ -222,8 +222,9 @@ static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *r
 	apus_shm_store(&cell[0], stamp, release);
 	ring->tail = stamp;
 	/* The reader had a cell's lines last, and the exchange in publish() would wait for them.
-	 * Not those of the next cell, which it is about to poll. */
-	apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 1),
+	 * Not those of the next cell, which it is about to poll; and between two dies a line
+	 * takes as long as three or four writes. */
+	apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 3),
 			    APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
 	/* In a burst they are needed sooner, and are asked for further ahead. */
 	if (stamp - ring->published > 1)
