@@ -88,7 +88,7 @@ def worker(card, *more):
     with Guest(card, ipv6=IPV6[0] in more) as guest:
         path = guest.capture(host="b", everything=True)
         guest.shell(f"mkdir -m 700 '{guest.directory}/w'")
-        behind = Behind(guest, *settings(*more))
+        behind = Behind(guest, *settings(*more), ready_s=60)
         # Leases outlast the restart, however slow the emulation is.
         theirs = ("--lease", str(PATIENCE_S))
         ours = behind.extra + ("--set", f"lease={PATIENCE_S}s")

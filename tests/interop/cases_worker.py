@@ -23,8 +23,8 @@ COUNT = 300
 class Behind:
     """A worker process on host a, and what applications of it are started with."""
 
-    def __init__(self, world, *settings, host="a"):
-        self.world, self.host = world, host
+    def __init__(self, world, *settings, host="a", ready_s=20):
+        self.world, self.host, self.ready_s = world, host, ready_s
         self.directory = os.path.join(world.directory, "w")
         os.mkdir(self.directory, 0o700)
         self.settings = settings
@@ -35,7 +35,7 @@ class Behind:
         words = [word for s in (f"worker.directory={self.directory}", *self.settings)
                  for word in ("--set", s)]
         self.process = self.world.apus("worker", "--json", *words, host=self.host)
-        self.process.wait_event(lambda event: event.get("event") == "ready", "ready", 60)
+        self.process.wait_event(lambda event: event.get("event") == "ready", "ready", self.ready_s)
 
     def kill(self):
         os.kill(self.process.pid, signal.SIGKILL)
