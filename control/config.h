@@ -105,6 +105,7 @@ struct apus_ctl_config {
 	uint32_t dpdk_udp_checksum; /**< enum apus_ctl_udp_checksum */
 	uint32_t dpdk_hugepages;    /**< 0: where there are some */
 	int64_t dpdk_poll_period_ns;
+	int32_t dpdk_attached_slots; /**< -1 = as many as the device keeps */
 
 	char relay_name[APUS_CTL_TEXT_BYTES + 1];      /**< of a worker process */
 	char relay_directory[APUS_CTL_TEXT_BYTES + 1]; /**< empty: the user's own */

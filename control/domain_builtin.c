@@ -305,7 +305,7 @@ static void put_announcement(struct apus_participant *p, const struct apus_dp_ad
 	uint32_t group_count;
 
 	if (!apus_dp_addr_is_multicast(to)) {
-		apus_dp_out_data(out, to, NULL, stamp, &d);
+		apus_dp_out_data(out, to, NULL, stamp, &d, NULL);
 		return;
 	}
 	group_count = apus_ctl_domain_groups(p, to->port, groups);
@@ -319,7 +319,7 @@ static void put_announcement(struct apus_participant *p, const struct apus_dp_ad
 		apus_dp_out_interface(out, (int16_t)i);
 		for (uint32_t k = 0; k < group_count; k++) {
 			d = *data;
-			apus_dp_out_data(out, &groups[k], NULL, stamp, &d);
+			apus_dp_out_data(out, &groups[k], NULL, stamp, &d, NULL);
 		}
 	}
 	apus_dp_out_interface(out, -1);

@@ -232,6 +232,18 @@ static bool allows_dormant(const struct apus_participant *p, const struct apus_d
 
 /* --- writers ------------------------------------------------------------------------------------- */
 
+static uint32_t attached_slots(const struct apus_participant *p,
+			       const struct apus_dp_worker *worker, uint32_t bytes)
+{
+	uint32_t quota =
+		apus_dp_attach_quota(worker->config.queue, bytes, worker->config.fragment_bytes);
+
+	if (quota && p->config.dpdk_attached_slots >= 0)
+		return (uint32_t)p->config.dpdk_attached_slots;
+	/* A sleeper's writers take memory as they need it; a device would pin it all. */
+	return worker->config.lazy_memory ? 0 : quota;
+}
+
 static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 			     const struct apus_qos *qos, struct apus_dp_writer_config *c)
 {
@@ -256,6 +268,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos);
 	c->cache.key_bytes_max = w->plan->max_bytes;
 	c->cache.lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos));
+	c->cache.attached_slots = attached_slots(p, w->worker, c->cache.payload_bytes_max);
 	c->cache.loaned_slots = w->loan_max;
 }
 

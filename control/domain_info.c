@@ -336,6 +336,7 @@ static const struct named writer_counters[] = {
 	COUNTER(apus_dp_writer_counters, shm_displaced, "writer.shm_displaced"),
 	COUNTER(apus_dp_writer_counters, shm_broadcast, "writer.shm_broadcast"),
 	COUNTER(apus_dp_writer_counters, express, "writer.express"),
+	COUNTER(apus_dp_writer_counters, not_attached, "writer.not_attached"),
 	COUNTER(apus_dp_writer_counters, shm_broken, "writer.shm_broken"),
 	COUNTER(apus_dp_writer_counters, demotions, "writer.demotions"),
 	COUNTER(apus_dp_writer_counters, returns, "writer.returns"),

@@ -50,7 +50,8 @@ static bool has_effect(const char *name)
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++)
 		if (strcmp(name, names[i]) == 0)
 			return true;
-	return strncmp(name, "dpdk.", 5) == 0; /* where they have none they are refused elsewhere */
+	/* It has no writers. Where the others have none they are refused elsewhere. */
+	return strncmp(name, "dpdk.", 5) == 0 && strcmp(name, "dpdk.attached_slots") != 0;
 }
 
 static int refuse_idle_settings(const struct apus_config *config, char *why, size_t why_bytes)

@@ -156,6 +156,11 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("dpdk.udp_checksum", "auto", "auto | always", udp_words, dpdk_udp_checksum,
 	     "Where datagrams of IPv4 have a checksum: auto leaves it out on memif, which is memory; always is for a "
 	     "peer there that sends them on to a network."),
+	AUTO("dpdk.attached_slots", "samples", "auto", "auto | 0…4096", 0, 4096,
+	     dpdk_attached_slots,
+	     "Samples above 2 KiB of one writer that the device may be sending without a copy, "
+	     "beyond its history. 0 copies all and pins no memory; auto is enough for samples of "
+	     "the largest size, and 0 for workers that block."),
 	WORD("dpdk.hugepages", "auto", "auto | no", hugepage_words, dpdk_hugepages,
 	     "Whether DPDK uses huge pages where the host has reserved enough."),
 	TEXT("dpdk.eal", "", "arguments", APUS_CTL_KIND_TEXT, dpdk_eal,

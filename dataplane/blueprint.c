@@ -113,9 +113,9 @@ struct apus_dp_blueprint *apus_dp_blueprint_of_writer(struct apus_dp_worker *wor
 {
 	struct apus_dp_blueprint wanted = {.worker = worker, .is_writer = true};
 
-	if (c->publisher || c->proof_secret || c->cache.lent_slots || c->cache.small_bytes ||
-	    c->liveliness != APUS_AUTOMATIC || apus_dp_is_finite(c->lease_ns) ||
-	    apus_dp_is_finite(c->deadline_ns))
+	if (c->publisher || c->proof_secret || c->cache.lent_slots || c->cache.attached_slots ||
+	    c->cache.small_bytes || c->liveliness != APUS_AUTOMATIC ||
+	    apus_dp_is_finite(c->lease_ns) || apus_dp_is_finite(c->deadline_ns))
 		return NULL;
 	memcpy(&wanted.config.writer, c, sizeof(*c));
 	wanted.config.writer.guid = (struct apus_guid){0};

@@ -39,6 +39,7 @@ struct apus_dp_cache_limits {
 	bool near_keys;        /**< see apus_dp_keytable_init() */
 	uint32_t loaned_slots; /* the application may be filling */
 	uint32_t lent_slots;   /* may be out with readers of other processes, beyond the history */
+	uint32_t attached_slots; /* likewise with a device (attach.h); not with small_bytes */
 };
 
 /** One sample of the cache. Fields are the cache's except where a comment says so. */

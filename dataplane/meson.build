@@ -11,6 +11,7 @@ dataplane_sources = [
   'api_value.c',
   'api_writer.c',
   'alike.c',
+  'attach.c',
   'blueprint.c',
   'cache.c',
   'dormant.c', 'dormant_reader.c', 'dormant_writer.c',

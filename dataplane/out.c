@@ -20,6 +20,7 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 	out->copy_bytes = packet_bytes >= APUS_DP_OUT_PACK_LARGE_BYTES
 				  ? APUS_DP_OUT_COPY_LARGE_BYTES
 				  : APUS_DP_OUT_COPY_BYTES;
+	out->packet_bytes = packet_bytes;
 	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
 	out->count = 0;
 	out->used = 0;
@@ -79,6 +80,7 @@ void apus_dp_out_flush(struct apus_dp_out *out)
 	/* What the kernel refuses counts as lost on the way (the queue's tx_dropped): reliable streams
 	 * repair it like any other loss. */
 	(void)apus_dp_queue_tx(out->queue, out->tx, (int)n);
+	out->bursts++;
 }
 
 /* Bytes of the arena for one datagram. */
@@ -142,7 +144,8 @@ struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct a
 		      apus_dp_addr_equal(&out->tx[out->count].to, to) &&
 		      out->builder.length + bytes + CONTEXT_BYTES <= out->builder.capacity &&
 		      apus_wire_datagram_bytes(&out->builder) + bytes + CONTEXT_BYTES <=
-			      APUS_DP_DATAGRAM_MAX_BYTES;
+			      (out->tx[out->count].ticket ? out->packet_bytes
+							  : APUS_DP_DATAGRAM_MAX_BYTES);
 
 	if (!behind && !fits(out, to, dest, bytes))
 		open_datagram(out, to);
@@ -161,13 +164,14 @@ static void set_timestamp(struct apus_dp_out *out, struct apus_wall timestamp)
 /* Begins a place for a payload of so many bytes; true if it is to be copied. */
 static bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			  const struct apus_prefix *dest, struct apus_wall timestamp,
-			  uint32_t payload_bytes, const struct apus_wire_inline_out *qos)
+			  uint32_t payload_bytes, const struct apus_wire_inline_out *qos,
+			  bool has_ticket)
 {
 	bool marked = qos->coherent_seq || qos->group_seq || qos->related_guid;
 	uint32_t bytes = DATA_BYTES + (marked ? MARKS_BYTES : 0) + qos->filter_info_bytes +
 			 qos->qos_list_bytes + apus_wire_padded(payload_bytes);
 	/* The longest inline QoS leaves no room to copy the longest payload. */
-	bool copy = payload_bytes <= out->copy_bytes &&
+	bool copy = !has_ticket && payload_bytes <= out->copy_bytes &&
 		    APUS_WIRE_HEADER_BYTES + CONTEXT_BYTES + bytes <= room_of(out);
 
 	if (!fits(out, to, dest, copy ? bytes : out->pack_bytes))
@@ -177,23 +181,28 @@ static bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to
 	return copy;
 }
 
-static void refer_payload(struct apus_dp_out *out, const uint8_t *payload)
+static void refer_payload(struct apus_dp_out *out, const uint8_t *payload,
+			  struct apus_dp_ticket *ticket)
 {
 	out->split = out->builder.length;
 	out->external = payload;
+	out->tx[out->count].ticket = ticket;
+	if (ticket)
+		ticket->burst = out->bursts;
 }
 
 void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data)
+		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
 {
-	bool copy = place_payload(out, to, dest, timestamp, data->payload_bytes, &data->qos);
+	bool copy =
+		place_payload(out, to, dest, timestamp, data->payload_bytes, &data->qos, ticket);
 	const uint8_t *payload = data->payload;
 
 	if (!copy)
 		data->payload = NULL;
 	if (apus_wire_data(&out->builder, data) == 0 && !copy)
-		refer_payload(out, payload);
+		refer_payload(out, payload, ticket);
 }
 
 void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
@@ -205,7 +214,8 @@ void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
 	/* What the one before it has made sure of holds until the datagram is full. */
 	if (!run->begun || !out->open || out->timestamp.ns != timestamp.ns ||
 	    out->builder.length + DATA_BYTES + CONTEXT_BYTES + payload_bytes + 3 > out->pack_bytes)
-		(void)place_payload(out, run->to, run->dest, timestamp, payload_bytes, &none);
+		(void)place_payload(out, run->to, run->dest, timestamp, payload_bytes, &none,
+				    false);
 	run->begun = true;
 	(void)apus_wire_plain_data(&out->builder, run->reader, run->writer, seq, payload,
 				   payload_bytes);
@@ -213,13 +223,14 @@ void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
 
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_frag_out *frag)
+		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
 {
-	bool copy = place_payload(out, to, dest, timestamp, frag->payload_bytes, &frag->qos);
+	bool copy =
+		place_payload(out, to, dest, timestamp, frag->payload_bytes, &frag->qos, ticket);
 	const uint8_t *payload = frag->payload;
 
 	if (!copy)
 		frag->payload = NULL;
 	if (apus_wire_data_frag(&out->builder, frag) == 0 && !copy)
-		refer_payload(out, payload);
+		refer_payload(out, payload, ticket);
 }

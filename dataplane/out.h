@@ -7,7 +7,7 @@
  * INFO_TS are written only when they change. Payloads up to `copy_bytes` are copied; larger
  * ones are referenced where they lie and sent before flush returns, which happens when the burst is
  * full and at the end of every turn. So a slot must stay untouched until the end of the turn, which the
- * turn guarantees.
+ * turn guarantees. A payload with a ticket (attach.h) is referenced whatever its size.
  *
  * Owned by the holder of the worker's turn. Nothing allocates after init.
  */
@@ -49,13 +49,15 @@ struct apus_dp_out {
 	struct apus_wall timestamp; /* INFO_TS in force */
 	uint32_t split;             /* buffer bytes in front of an external payload; 0 = none */
 	const uint8_t *external;
+	uint64_t bursts; /* that have left */
 	struct apus_wire_builder builder;
 	struct apus_counter datagrams, bytes;
 	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
-	uint32_t copy_bytes;  /* payloads up to this size are copied */
-	uint32_t pack_bytes;  /* a datagram takes no more submessages beyond it */
-	uint32_t arena_bytes; /* so much of the arena is used; at least one datagram */
-	uint32_t used;        /* bytes of the arena that closed datagrams take */
+	uint32_t copy_bytes;   /* payloads up to this size are copied */
+	uint32_t pack_bytes;   /* a datagram takes no more submessages beyond it */
+	uint32_t packet_bytes; /* so many fit one packet: a longer datagram is not attached */
+	uint32_t arena_bytes;  /* so much of the arena is used; at least one datagram */
+	uint32_t used;         /* bytes of the arena that closed datagrams take */
 	_Alignas(8) uint8_t arena[APUS_DP_OUT_ARENA_BYTES];
 };
 
@@ -72,12 +74,13 @@ struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct a
 					 const struct apus_prefix *dest, uint32_t bytes);
 
 /**
- * Adds a DATA whose payload (data->payload, payload_bytes) lies in a slot; see the head of this file for
- * when it is copied. timestamp is what INFO_TS must say. Afterwards data->payload may be NULL.
+ * Adds a DATA whose payload (data->payload, payload_bytes) lies in a slot; see the head of this
+ * file for when it is copied. timestamp is what INFO_TS must say; ticket is the slot's, or NULL.
+ * Afterwards data->payload may be NULL.
  */
 void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data);
+		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
 /** What the DATA of a run have in common: whom they are for, and whose they are. */
 struct apus_dp_out_run {
@@ -96,7 +99,7 @@ void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
 /** Adds a DATA_FRAG likewise; frag->payload is where its fragments start in the sample. */
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_frag_out *frag);
+		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket);
 
 /** Where to build a whole datagram of at most APUS_DP_OUT_BUFFER_BYTES: in the queue's own frame if
  *  it has one ready. Nothing else is open or waits, and there is no `may_send`. */

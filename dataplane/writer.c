@@ -47,6 +47,19 @@ static size_t lay_out_matches(struct apus_dp_writer *w, void *base)
 }
 _Static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
 
+static int init_slots(struct apus_dp_writer *w, struct apus_shm_arena *arena)
+{
+	const struct apus_dp_cache_limits *limits = &w->config.cache;
+	unsigned own = limits->lent_slots || limits->attached_slots ? APUS_SHM_OWN : 0;
+	int rc = apus_dp_cache_init_in(arena, &w->cache, limits,
+				       w->worker->config.segment_flags | own);
+
+	if (rc != 0 || limits->attached_slots == 0)
+		return rc;
+	return apus_dp_attached_init(&w->attached, &w->worker->out, &w->cache.pool,
+				     limits->attached_slots);
+}
+
 int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena)
 {
@@ -83,9 +96,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 		if (!w->markers)
 			return APUS_ENOMEM;
 	}
-	rc = apus_dp_cache_init_in(arena, &w->cache, &config->cache,
-				   worker->config.segment_flags |
-					   (config->cache.lent_slots ? APUS_SHM_OWN : 0));
+	rc = init_slots(w, arena);
 	if (rc == 0)
 		rc = apus_dp_writer_filter_init(w, arena);
 	if (rc == 0)
@@ -95,6 +106,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 
 void apus_dp_writer_fini(struct apus_dp_writer *writer)
 {
+	apus_dp_attached_fini(&writer->attached);
 	apus_dp_cache_fini(&writer->cache);
 	apus_shm_unreserve(&writer->match_memory);
 	apus_fresh_free(writer->markers, writer->marker_max, sizeof(*writer->markers));

@@ -20,6 +20,7 @@
 #define APUS_DATAPLANE_WRITER_H
 
 #include "dataplane/alarm.h"
+#include "dataplane/attach.h"
 #include "dataplane/cache.h"
 #include "dataplane/snapshot.h"
 #include "dataplane/status.h"
@@ -97,6 +98,7 @@ struct apus_dp_writer_counters {
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
 	struct apus_counter shm_broadcast; /* samples put once for several readers there */
 	struct apus_counter express;       /* samples that left before they were booked */
+	struct apus_counter not_attached;  /* datagrams copied because the device had its quota */
 	struct apus_counter shm_broken;    /* rings given up: their reader wrote nonsense */
 	struct apus_counter demotions;     /* readers demoted */
 	struct apus_counter returns;       /* demoted readers that were heard again */
@@ -301,6 +303,7 @@ struct apus_dp_writer {
 	 * but the first fragment. Byte i of the payload is outside[i - outside_at]. NULL: the slot has it all. */
 	const uint8_t *outside;
 	uint32_t outside_slot, outside_at;
+	struct apus_dp_attached attached;
 	uint32_t suspended;     /* > 0: everything is held until resumed */
 	uint64_t written_bytes; /* payload of all samples ever written */
 	apus_seq min_acked;     /* lowest `acked` of those who owe; `sent` without any */
@@ -365,13 +368,15 @@ struct apus_dp_writer {
 		mixed_until; /* samples up to here may expire in another order than they were written */
 };
 
-/** May a sample of so many payload bytes be sent from the application's memory, its slot being filled afterwards?
- *  Nobody must look at the slot before: no filter, no reader of this process or through shared memory. */
+/** May a sample of so many payload bytes be sent from the application's memory, its slot being
+ *  filled afterwards? Nobody must look at the slot before: no device, no filter, no reader of this
+ *  process or through shared memory. */
 static inline bool apus_dp_writer_takes_outside(const struct apus_dp_writer *writer,
 						uint32_t payload_bytes)
 {
 	return payload_bytes > writer->worker->config.fragment_bytes && writer->local_count == 0 &&
-	       writer->shm_count == 0 && writer->filtered_count == 0 && writer->indexed_count == 0;
+	       writer->shm_count == 0 && writer->filtered_count == 0 &&
+	       writer->indexed_count == 0 && !writer->attached.region;
 }
 
 /** A change to write. */

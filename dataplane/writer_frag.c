@@ -103,7 +103,8 @@ static void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
 			apus_dp_writer_filter_info(w, slot, target->states, 1, info);
 		apus_counter_add(&w->counters.filter_info, f.qos.filter_info_bytes > 0);
 	}
-	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f);
+	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
+			 apus_dp_writer_ticket(w, slot, f.payload_bytes));
 	apus_counter_add(&w->counters.fragments, 1);
 }
 

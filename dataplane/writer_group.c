@@ -70,7 +70,7 @@ void apus_dp_writer_put_marker(struct apus_dp_writer *w, const struct apus_dp_ma
 
 	apus_dp_marks_put(&marker->marks, &d.qos);
 	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_out_data(&w->worker->out, to, dest, marker->source, &d);
+	apus_dp_out_data(&w->worker->out, to, dest, marker->source, &d, NULL);
 }
 
 /* Frees at least a quarter of a full array, if all has been sent. What stays: the ends of sets that

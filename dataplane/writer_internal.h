@@ -403,4 +403,18 @@ void apus_dp_writer_push_acked(const struct apus_dp_writer *w, struct apus_dp_wr
 /** writer.c: a HEARTBEAT with the liveliness flag to every destination. */
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now);
 
+/** With which so many bytes of a slot leave without a copy in the next datagram, or NULL. */
+static inline struct apus_dp_ticket *apus_dp_writer_ticket(struct apus_dp_writer *w, uint32_t slot,
+							   uint32_t bytes)
+{
+	struct apus_dp_ticket *ticket;
+
+	if (!w->attached.region || bytes < APUS_DP_ATTACH_MIN_BYTES ||
+	    w->cache.entries[slot].payload_bytes <= APUS_DP_OUT_COPY_BYTES)
+		return NULL;
+	ticket = apus_dp_attach(&w->attached, slot);
+	apus_counter_add(&w->counters.not_attached, !ticket);
+	return ticket;
+}
+
 #endif

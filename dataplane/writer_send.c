@@ -135,7 +135,8 @@ void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 		d.payload_bytes = 0;
 		d.key_only = false;
 	}
-	apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d);
+	apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d,
+			 apus_dp_writer_ticket(w, slot, d.payload_bytes));
 }
 
 /* True if [from, to] holds a multiple of n. */

@@ -6,6 +6,7 @@
 #include "dpdk/fanout.h"
 #include "dpdk/memif.h"
 #include "dpdk/pci.h"
+#include "dpdk/region.h"
 
 #include <apus/core.h>
 
@@ -121,6 +122,18 @@ static void spread(const struct apus_dpdk_device *d, const struct rte_eth_dev_in
 	conf->rx_adv_conf.rss_conf.rss_hf = info->flow_type_rss_offloads & wanted;
 }
 
+/* Without an IOMMU a card would need slots that never move and are physically contiguous. Other
+ * virtual devices have memory of their own, hand chains on as they are, or have cards behind
+ * them. */
+static bool can_attach(const struct apus_dpdk_device *d, const struct rte_eth_dev_info *info)
+{
+	uint16_t chain_max = info->tx_desc_lim.nb_mtu_seg_max; /* 0: the driver does not say */
+
+	return (info->tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS) &&
+	       (chain_max == 0 || chain_max >= APUS_DPDK_CHAIN_MAX) &&
+	       (d->is_pci ? rte_eal_iova_mode() == RTE_IOVA_VA : d->is_af_packet);
+}
+
 static int configure(struct apus_dpdk_device *d, struct reason why)
 {
 	const uint64_t sums = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
@@ -133,9 +146,8 @@ static int configure(struct apus_dpdk_device *d, struct reason why)
 		return fail(why, "no information", rc);
 	/* Both or none: what a driver does to half a header is not worth knowing. */
 	d->tx_offloads = (info.tx_offload_capa & sums) == sums ? sums : 0;
-	/* No capability says when a driver is done with a buffer. AF_PACKET's is known to be at
-	 * once; a card reads it later, when the writer may have reused the slot. */
-	d->attaches = d->is_af_packet && (info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS);
+	d->attaches = can_attach(d, &info);
+	d->card = d->is_pci ? info.device : NULL;
 	conf.txmode.offloads = d->tx_offloads | (d->attaches ? RTE_ETH_TX_OFFLOAD_MULTI_SEGS : 0);
 	conf.rxmode.offloads = info.rx_offload_capa & checks;
 	if (d->queue_count > info.max_rx_queues || d->queue_count > info.max_tx_queues) {
@@ -404,9 +416,11 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 		rte_eth_promiscuous_disable(d->id);
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
+	apus_dpdk_regions_unmap(d);
 	rte_eth_dev_close(d->id);
 	rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
 	apus_dpdk_quiet_end();
+	apus_dpdk_regions_free(d);
 	for (uint32_t i = 0; i < APUS_DPDK_QUEUES_MAX; i++)
 		rte_mempool_free(d->pools[i]);
 	apus_dpdk_host_release(&d->host);

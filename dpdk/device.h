@@ -22,8 +22,10 @@ struct apus_dpdk_device {
 	uint16_t id;
 	bool is_pci, is_started, is_promiscuous;
 	bool is_af_xdp, is_af_packet;
-	bool reassembles; /* gives fragments put together, in frames longer than the MTU */
-	bool attaches;    /* takes chains of buffers, and has read them when a burst returns */
+	bool reassembles;        /* gives fragments put together, in frames longer than the MTU */
+	bool attaches;           /* sends from memory that is not DPDK's */
+	struct rte_device *card; /* for which that must be mapped; NULL: a virtual device */
+	struct apus_dpdk_region *regions; /* region.h */
 	struct apus_dpdk_host host;
 	uint32_t queue_count; /* queue pairs */
 	char name[64];

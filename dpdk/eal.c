@@ -29,7 +29,7 @@
 /* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_PAGES_MIN 48
 
-static bool started, with_pci, has_unmapped;
+static bool started, with_pci, has_unmapped, expects_refusal;
 static char first_log[256], last_log[256];
 
 struct start {
@@ -52,7 +52,7 @@ static ssize_t keep_line(void *cookie, const char *text, size_t bytes)
 			 text);
 	if (!first_log[0])
 		memcpy(first_log, last_log, sizeof(first_log));
-	if (strstr(last_log, "Cannot set up DMA remapping"))
+	if (!expects_refusal && strstr(last_log, "Cannot set up DMA remapping"))
 		has_unmapped = true;
 	return (ssize_t)bytes;
 }
@@ -85,6 +85,11 @@ void apus_dpdk_eal_clear_log(void)
 bool apus_dpdk_eal_has_unmapped(void)
 {
 	return has_unmapped;
+}
+
+void apus_dpdk_eal_expect_refusal(bool expects)
+{
+	expects_refusal = expects;
 }
 
 /* --- what the driver's libraries say -------------------------------------------------------------- */

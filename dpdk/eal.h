@@ -38,6 +38,8 @@ void apus_dpdk_eal_clear_log(void);
 /** Whether the kernel has ever refused to map some of DPDK's memory for cards. DPDK only logs that,
  *  and hands the memory out all the same. Creation time only. */
 bool apus_dpdk_eal_has_unmapped(void);
+/** While true, such a refusal is of the caller's own memory and does not count. */
+void apus_dpdk_eal_expect_refusal(bool expects);
 /** From here to apus_dpdk_quiet_end() libxdp and libbpf, which the AF_XDP driver uses, print nothing on stderr; what they
  *  warn of becomes the last line. Not nested; creation time only, serialised by the caller. */
 void apus_dpdk_quiet_begin(void);

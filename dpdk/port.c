@@ -7,6 +7,7 @@
 
 #include "dpdk/eal.h"
 #include "dpdk/memif.h"
+#include "dpdk/region.h"
 
 #include <apus/core.h>
 
@@ -90,7 +91,6 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 
 	pair->port = port;
 	pair->idx = idx;
-	rte_mbuf_ext_refcnt_set(&pair->attached, 1);
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
 	if (!pair->notices)
@@ -308,6 +308,30 @@ void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_por
 	apus_dpdk_port_give(port);
 }
 
+/* --- regions ---------------------------------------------------------------------------------- */
+
+struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
+					   size_t bytes, uint32_t slot_count)
+{
+	struct apus_dp_port *port = ((struct apus_dpdk_queue *)queue)->port;
+	struct apus_dp_region *region;
+
+	pthread_mutex_lock(&list_lock);
+	apus_dpdk_regions_sweep(&port->device);
+	region = apus_dpdk_region_create(&port->device, fd, base, bytes, slot_count);
+	apus_counter_add(&port->pair[0].counters.map_refused, !region);
+	pthread_mutex_unlock(&list_lock);
+	return region;
+}
+
+void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *region)
+{
+	pthread_mutex_lock(&list_lock);
+	apus_dpdk_region_give_up(region);
+	apus_dpdk_regions_sweep(&((struct apus_dpdk_queue *)queue)->port->device);
+	pthread_mutex_unlock(&list_lock);
+}
+
 /* --- counters ------------------------------------------------------------------------------------- */
 
 #define PORT(field)                                                             \
@@ -323,7 +347,7 @@ static const struct {
 	PORT(rx_no_queue),  PORT(tx_frames),     PORT(tx_bytes),     PORT(tx_full),
 	PORT(tx_refused),   PORT(tx_no_buffer),  PORT(local),        PORT(wakes),
 	PORT(polls),        PORT(rx_other_pair), PORT(notices_lost), PORT(flow_rules),
-	PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
+	PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded), PORT(map_refused),
 };
 
 /* The engine's names with "ip." in front; made once, with the first port. */
@@ -402,8 +426,14 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 		snprintf(text_out, text_bytes, "%s has no link", port->device.name);
 		return true;
 	}
-	if (conflicts == 0)
+	if (conflicts > 0) {
+		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
+		return true;
+	}
+	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)
 		return false;
-	snprintf(text_out, text_bytes, "somebody else on this link claims our address");
+	snprintf(text_out, text_bytes,
+		 "%s: a writer's memory could not be mapped (ulimit -l?); its samples are copied",
+		 port->device.name);
 	return true;
 }

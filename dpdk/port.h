@@ -162,7 +162,9 @@ struct apus_dpdk_port_counters {
 	struct apus_counter notices_lost;  /* another pair's engine had no room for them */
 	struct apus_counter flow_rules, flow_refused; /* by the device, as queues were opened */
 	struct apus_counter tx_frames, tx_bytes;
-	struct apus_counter tx_attached;  /* frames whose payload was not copied */
+	struct apus_counter tx_attached; /* frames whose payload was not copied */
+	struct apus_counter
+		map_refused; /* writers' pools; the first pair's, under the list's lock */
 	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
 	struct apus_counter tx_full;      /* frames that the device would not take */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
@@ -204,8 +206,6 @@ struct apus_dpdk_pair {
 	uint8_t *ready_payload; /* where that datagram goes */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
-	/* Of all attached payloads. The pair keeps a reference, so it never frees anything. */
-	struct rte_mbuf_ext_shared_info attached;
 	struct apus_dpdk_port_counters counters;
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
@@ -263,9 +263,8 @@ uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr 
 /** Lets go of what a datagram lies in; of a frame under the claim only. */
 void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold);
 
-/** send.c, all under the claim. Puts a datagram of q straight into frames, which may refer to its
- *  parts until apus_dpdk_send_pending(). False, and nothing is done:
- *  it is too long, or a queue of this port hears it, too. */
+/** send.c, all under the claim. Puts a datagram of q straight into frames. False, and nothing is
+ *  done: it is too long, or a queue of this port hears it, too. */
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
 /** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
@@ -285,6 +284,10 @@ void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_por
 bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out);
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
+/** port.c: `map` and `unmap` of struct apus_dp_queue_ops. */
+struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
+					   size_t bytes, uint32_t slot_count);
+void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *region);
 /** queue.c; see plugin.h. */
 int apus_dpdk_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			 char *why, size_t why_bytes, struct apus_dp_queue **queue_out);

@@ -482,6 +482,8 @@ static const struct apus_dp_queue_ops queue_ops = {
 	.tx = queue_tx,
 	.tx_place = queue_tx_place,
 	.tx_built = queue_tx_built,
+	.map = apus_dpdk_queue_map,
+	.unmap = apus_dpdk_queue_unmap,
 	.join = queue_join,
 	.leave = queue_leave,
 	.fd = queue_fd,
@@ -508,6 +510,14 @@ static bool create_channels(struct apus_dpdk_queue *q)
 	return true;
 }
 
+/* Some drivers of cards free a frame only when they need its descriptors again, and it has two. */
+static uint32_t attached_max(const struct apus_dpdk_device *d)
+{
+	if (!d->attaches)
+		return 0;
+	return d->is_pci ? d->tx_descriptors / 2 : 1;
+}
+
 static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 					    const struct apus_dp_queue_config *config)
 {
@@ -523,6 +533,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->q.is_memory = true;
 	q->q.kind = APUS_DP_QUEUE_DPDK;
 	q->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
+	q->q.attached_max = attached_max(&port->device);
 	q->port = port;
 	q->home = &port->pair[config->worker_idx % port->device.queue_count];
 	q->sums_payloads = apus_ip_sums_payloads(q->home->ip);

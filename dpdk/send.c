@@ -3,11 +3,12 @@
  * Datagrams into frames, and frames to the transmit queue of a pair; all under its claim.
  *
  * A sender that has the claim copies its parts once, straight behind the headers. What was staged,
- * or is heard by a queue of this port too, has been composed in a buffer before. Large payloads are
- * attached as external buffers instead where the driver has read them before the sender's call
- * returns (docs/decisions/0020).
+ * or is heard by a queue of this port too, has been composed in a buffer before. A payload that
+ * has a ticket is attached as an external buffer instead (region.h).
  */
 #include "dpdk/port.h"
+
+#include "dpdk/region.h"
 
 #include <apus/core.h>
 
@@ -15,8 +16,6 @@
 
 /* Times a device that is full is offered the rest of a burst again. */
 #define OFFERS 4
-/* Below this a copy costs about as much as the further buffers do (bench/external_buffers). */
-#define ATTACH_MIN_BYTES 2048
 /* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
 #define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
@@ -100,32 +99,38 @@ static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
 	} while (f.payload_offset + f.payload_bytes < send->payload_bytes);
 }
 
-/* A datagram that fits one frame, as a chain: the headers, then each part where it lies. False,
- * and nothing is done, without buffers for that. */
-static bool send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
+static void append(struct rte_mbuf *m, struct iovec part)
 {
-	struct rte_mbuf *m[1 + APUS_DP_IOV_MAX];
+	memcpy(rte_pktmbuf_mtod_offset(m, void *, m->data_len), part.iov_base, part.iov_len);
+	m->data_len += (uint16_t)part.iov_len;
+}
+
+/* A datagram that fits one frame, as a chain: all headers, the payload where it lies, and what
+ * follows that, if anything. */
+static void send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send,
+			  struct apus_dp_ticket *ticket)
+{
+	uint32_t count = send->part_count - 1 + apus_dpdk_region_buffers(ticket, send->parts[1]);
+	struct rte_mbuf *m[APUS_DPDK_CHAIN_MAX];
 	struct apus_ip_frame f = {0};
 
-	if (rte_pktmbuf_alloc_bulk(pair->pool, m, 1 + send->part_count) != 0)
-		return false;
+	if (rte_pktmbuf_alloc_bulk(pair->pool, m, count) != 0) {
+		apus_counter_add(&pair->counters.tx_no_buffer, 1);
+		return;
+	}
 	(void)apus_ip_send_next(pair->ip, send, rte_pktmbuf_mtod(m[0], uint8_t *), &f);
 	m[0]->data_len = (uint16_t)f.header_bytes;
 	m[0]->pkt_len = f.header_bytes + f.payload_bytes;
-	m[0]->nb_segs = (uint16_t)(1 + send->part_count);
-	rte_mbuf_ext_refcnt_update(&pair->attached, (int16_t)send->part_count);
-	for (uint32_t i = 0; i < send->part_count; i++) {
-		uint16_t bytes = (uint16_t)send->parts[i].iov_len;
-
-		rte_pktmbuf_attach_extbuf(m[i + 1], send->parts[i].iov_base, RTE_BAD_IOVA, bytes,
-					  &pair->attached);
-		m[i + 1]->data_len = bytes;
-		m[i]->next = m[i + 1];
-	}
+	m[0]->nb_segs = (uint16_t)count;
+	append(m[0], send->parts[0]);
+	apus_dpdk_region_attach(m + 1, ticket, send->parts[1]);
+	if (send->part_count == 3)
+		append(m[count - 1], send->parts[2]);
+	for (uint32_t i = 1; i < count; i++)
+		m[i - 1]->next = m[i];
 	apus_counter_add(&pair->counters.tx_attached, 1);
 	set_offloads(m[0], &f, send->to.family);
 	tx_frame(pair, m[0]);
-	return true;
 }
 
 /* To queues of this process: our own address, or members of the group. */
@@ -160,13 +165,15 @@ static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_
 	return false;
 }
 
-static void send_parts(const struct apus_dpdk_queue *q, struct apus_ip_send *send)
+/* A driver may keep a whole chain for each descriptor, and frees only when it is given more: chains
+ * must leave buffers for that. */
+static bool may_attach(const struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
+		       uint32_t length)
 {
-	bool attach = send->payload_bytes >= ATTACH_MIN_BYTES && q->port->device.attaches &&
-		      send->payload_bytes <= q->frame_payload_bytes[send->to.family == AF_INET6];
-
-	if (!attach || !send_attached(q->home, send))
-		send_copied(q->home, send);
+	return (tx->iov_count == 2 || tx->iov_count == 3) && tx->ticket &&
+	       length <= q->frame_payload_bytes[tx->to.family == AF_INET6] &&
+	       length - tx->iov[1].iov_len <= SHORT_MAX_BYTES &&
+	       rte_mempool_avail_count(q->home->pool) > q->home->pool->size / 4;
 }
 
 __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
@@ -183,8 +190,10 @@ __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
 		return false;
 	rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, pair->now,
 				&send);
-	if (rc == 0)
-		send_parts(q, &send);
+	if (rc == 0 && may_attach(q, tx, length))
+		send_attached(pair, &send, tx->ticket);
+	else if (rc == 0)
+		send_copied(pair, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_counter_add(&q->q.counters.tx_bytes, length);

@@ -15,7 +15,7 @@
 #include "dataplane/io/transport.h"
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 5
+#define APUS_DP_PLUGIN_VERSION 6
 /** Name of the exported table. */
 #define APUS_DP_PLUGIN_SYMBOL "apus_dp_plugin_entry"
 /** File looked for beside libapus, then where the system keeps libraries. */

@@ -8,7 +8,8 @@
  *   meanwhile.
  *   Holding all of them stops reception (the kernel's socket buffer takes what follows), nothing
  *   else.
- * - What apus_dp_queue_tx() was given has been copied or sent when it returns. It never waits.
+ * - What apus_dp_queue_tx() was given has been copied or sent when it returns, but for a part
+ *   that has a ticket. It never waits.
  * - Nothing is allocated after open; join and leave create and close sockets but no memory of ours.
  *
  * Concurrency: all calls on one queue are serialised by the caller, in practice by the turn word of
@@ -122,6 +123,25 @@ struct apus_dp_rx {
 	struct apus_dp_addr from;
 };
 
+/** Memory of a sender, divided into slots, that a queue can send from without a copy. */
+struct apus_dp_region {
+	struct apus_dp_ticket *tickets; /* one a slot */
+};
+
+/** Who still reads a slot of a region. */
+struct apus_dp_ticket {
+	struct apus_dp_region *region;
+	_Atomic bool is_in_device; /* raised within apus_dp_queue_tx(), lowered by any thread */
+	bool is_held;              /* the sender's, zero at first: it keeps the slot as it is */
+	uint64_t burst;            /* likewise: the last of its bursts that refers to the slot */
+};
+
+static inline bool apus_dp_ticket_is_in_device(const struct apus_dp_ticket *ticket)
+{
+	/* Acquire: pairs with the release of who frees the last frame; then the slot may change. */
+	return atomic_load_explicit(&ticket->is_in_device, memory_order_acquire);
+}
+
 /** One datagram to send: a gather of up to APUS_DP_IOV_MAX parts, APUS_DP_DATAGRAM_MAX_BYTES in
  *  all. */
 struct apus_dp_tx {
@@ -129,6 +149,9 @@ struct apus_dp_tx {
 	int16_t interface_idx; /* multicast: index in config.interfaces, -1: the first */
 	uint8_t iov_count;     /* 1…APUS_DP_IOV_MAX */
 	struct iovec iov[APUS_DP_IOV_MAX];
+	/* Read only if there are two or three parts: of the slot in which the second lies, or
+	 * NULL. */
+	struct apus_dp_ticket *ticket;
 };
 
 /** A multicast group: the address joined, on each configured interface, and the port bound. */
@@ -234,6 +257,12 @@ struct apus_dp_queue_ops {
 	uint8_t *(*tx_place)(struct apus_dp_queue *q, const struct apus_dp_addr *to,
 			     uint32_t bytes);
 	void (*tx_built)(struct apus_dp_queue *q);
+	/** With attached_max only; any thread, at creation time. A region of the memfd that the
+	 *  caller has at `base`, or NULL if the device cannot be given it. */
+	struct apus_dp_region *(*map)(struct apus_dp_queue *q, int fd, const void *base,
+				      size_t bytes, uint32_t slot_count);
+	/** The caller has done with it, and may unmap but not change its memory. Does not wait. */
+	void (*unmap)(struct apus_dp_queue *q, struct apus_dp_region *region);
 };
 
 /**
@@ -258,7 +287,8 @@ struct apus_dp_queue {
 	enum apus_dp_queue_kind kind;
 	uint16_t unicast_port; /* host order */
 	bool is_memory; /* a receive is a look at memory, and places nothing; release needs only tokens */
-	uint32_t mtu_bytes; /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
+	uint32_t mtu_bytes;    /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
+	uint32_t attached_max; /* about so many datagrams stay in the device; 0: it copies all */
 	char fallback_reason[96];      /* why AUTO did not become io_uring; "" otherwise */
 	struct apus_dp_rx_place place; /* under the turn */
 	uint32_t place_min_bytes;      /* smaller payloads are not worth it; 0: it places nothing */

@@ -21,6 +21,7 @@ from lib.world import Paths
 CARDS = ("e1000", "e1000e", "igb", "virtio", "vmxnet3")
 WITH_CHECKSUMS = ("e1000", "e1000e", "igb")
 FOUR_PAIRS = ("dpdk.queues=4", "worker.count=4")
+POLLING = ("worker.idle=poll",)  # and so sending without a copy
 SIZES = "0-9:1,1000-70000:6900,1048576,4194304"
 PATIENCE_S = 90
 
@@ -47,12 +48,13 @@ def clean(guest, path):
           [], "frames without the right checksums")
 
 
-def blobs(guest, pair, *more, sizes=SIZES):
+def blobs(guest, pair, *more, sizes=SIZES, before=()):
     """Every byte arrives in its place. Returns the counters of Apus."""
     def start(impl, role):
         host, extra = ("a", words(*more)) if impl == "apus" else ("b", [])
         return cases_large.start(guest, impl, role, host, sizes, "--depth", 8, "--linger", 1,
-                                 "--timeout", PATIENCE_S, *extra)
+                                 "--timeout", PATIENCE_S, *extra,
+                                 before=before if impl == "apus" else ())
 
     pub, sub = start(pair[0], "pub"), start(pair[1], "sub")
     cases_large.exact(sub.wait(PATIENCE_S + 30), sizes)
@@ -60,13 +62,19 @@ def blobs(guest, pair, *more, sizes=SIZES):
     return cases_large.stats(pub.events + sub.events)
 
 
+def mostly_attached(counters):
+    """Short pieces are copied, and so is what finds another thread at the card."""
+    return counters["port.tx_attached"] > counters.get("writer.fragments", 0) / 2
+
+
 def direct(card):
     """Samples of up to 4 MiB, with each peer in each direction."""
     with Guest(card) as guest:
         path = guest.capture(host="b", everything=True)
         for pair in (*both_ways("cyclone"), *both_ways("fastdds")):
-            counters = blobs(guest, pair)
+            counters = blobs(guest, pair, *(POLLING if pair[0] == "apus" else ()))
             equal(counters["port.tx_offloaded"] > 0, card in WITH_CHECKSUMS, "checksums by the card")
+            equal(mostly_attached(counters), pair[0] == "apus", f"no copy: {counters}")
         clean(guest, path)
         guest.check_dma()
 
@@ -76,7 +84,9 @@ def jumbo(card):
     with Guest(card, mtu=9000) as guest:
         path = guest.capture(host="b", everything=True)
         for pair in both_ways("cyclone"):
-            equal(blobs(guest, pair, "dpdk.mtu=9000")["port.rx_segmented"], 0, "chains of buffers")
+            counters = blobs(guest, pair, "dpdk.mtu=9000", "dpdk.attached_slots=16")
+            equal(counters["port.rx_segmented"], 0, "chains of buffers")
+            equal(mostly_attached(counters), pair[0] == "apus", f"no copy: {counters}")
         clean(guest, path)
         expect(frames(path, "frame.len > 8192"), "no long frame was sent")
 
@@ -128,7 +138,7 @@ def four_pairs(card):
     """Large samples, in datagrams of many fragments, to and from four workers."""
     with Guest(card) as guest:
         for pair in both_ways("fastdds"):
-            blobs(guest, pair, *FOUR_PAIRS)
+            blobs(guest, pair, *FOUR_PAIRS, "dpdk.attached_slots=4")
         guest.check_dma()
 
 
@@ -181,7 +191,7 @@ def no_iommu():
     """By physical addresses, which takes huge pages."""
     with Guest("e1000", iommu=False) as guest:
         for pair in both_ways("cyclone"):
-            blobs(guest, pair)
+            equal(blobs(guest, pair, *POLLING)["port.tx_attached"], 0, "frames from moving memory")
         guest.reserve(0)
         says(guest, 3, "without an IOMMU a card needs huge pages")
 
@@ -189,9 +199,10 @@ def no_iommu():
 @case("card/no-huge-pages")
 def no_huge_pages():
     """Behind an IOMMU ordinary memory will do."""
-    with Guest("virtio") as guest:
+    with Guest("e1000e") as guest:
         guest.reserve(0)
         blobs(guest, ("cyclone", "apus"))
+        expect(mostly_attached(blobs(guest, ("apus", "cyclone"), *POLLING)), "all is copied")
         guest.check_dma()
 
 
@@ -226,4 +237,7 @@ def not_root():
         guest.shell("chown 65534 /dev/vfio/*")
         says(guest, 3, "raise ulimit -l", before=user(8))
         says(guest, 3, "is in use on this link", "dpdk.address=10.77.0.2/24", before=user(128))
+        counters = blobs(guest, ("apus", "cyclone"), "dpdk.attached_slots=32", before=user(128))
+        equal((counters["port.map_refused"], counters["port.tx_attached"]), (1, 0),
+              "slots beyond the limit")
         guest.check_dma()

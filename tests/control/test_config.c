@@ -461,6 +461,7 @@ static void settings_of_another_transport_are_refused(void **state)
 					      {"dpdk.hugepages", "no"},
 					      {"dpdk.eal", "-v"},
 					      {"dpdk.poll_period", "2ms"},
+					      {"dpdk.attached_slots", "0"},
 					      {"dpdk.library", "/x"}};
 	char why[256], wanted[128];
 

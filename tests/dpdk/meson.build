@@ -15,3 +15,6 @@ test('dpdk-pairs', executable('test_pairs', 'test_pairs.c', export_dynamic: true
 test('dpdk-offloads', executable('test_offloads', 'test_offloads.c',
     dependencies: [apus_internal_dep, cmocka]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-attach', executable('test_attach', 'test_attach.c',
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)

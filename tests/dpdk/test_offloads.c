@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: frames are right when the driver computes their checksums, and when their payloads are
- * attached instead of copied; the sender may overwrite a payload as soon as its call returns.
+ * attached instead of copied.
  * Method: a UDP socket of the kernel, which verifies checksums, is the other end: of a tap device
  * (the virtual device that offers checksum offload) and of a veth pair with jumbo frames. All in a
  * network namespace of this process. Exit 77 (skipped) without the right to make one.
@@ -16,10 +16,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#define SLOT_BYTES  65536
 #define UDP_PORT    7411
 #define PATIENCE_NS (20 * APUS_NS_PER_SEC)
 
@@ -31,6 +33,8 @@ struct rig {
 	struct apus_dp_port *port;
 	struct apus_dp_queue *queue;
 	int fd;
+	uint8_t *slot; /* where payloads are sent from; NULL: anywhere */
+	struct apus_dp_ticket *ticket;
 };
 
 static int open_port(struct rig *r, const char *device, uint32_t mtu_bytes)
@@ -75,6 +79,10 @@ static void open_socket(struct rig *r, const char *interface)
 static void close_rig(struct rig *r)
 {
 	close(r->fd);
+	if (r->slot) {
+		r->queue->ops->unmap(r->queue, r->ticket->region);
+		munmap(r->slot, SLOT_BYTES);
+	}
 	apus_dp_queue_close(r->queue);
 	plugin->port_close(r->port);
 }
@@ -93,11 +101,13 @@ static uint64_t counter(const struct rig *r, const char *name)
 /* Three parts, as a writer's: headers, a payload, a heartbeat. The kernel sends it back. */
 static void round_trip(struct rig *r, size_t length)
 {
-	static uint8_t wanted[20000], bytes[20000];
+	static uint8_t wanted[SLOT_BYTES], anywhere[SLOT_BYTES];
+	uint8_t *bytes = r->slot ? r->slot : anywhere;
 	struct apus_dp_tx tx = {
 		.to = apus_dp_addr_v4((const uint8_t[]){10, 9, r->net, 2}, UDP_PORT + r->net),
 		.iov_count = 3,
 		.iov = {{bytes, 21}, {bytes + 21, length - 53}, {bytes + length - 32, 32}},
+		.ticket = r->ticket,
 	};
 	int64_t end = apus_mono_now().ns + PATIENCE_NS;
 	struct apus_dp_rx rx;
@@ -105,11 +115,12 @@ static void round_trip(struct rig *r, size_t length)
 	for (size_t i = 0; i < length; i++)
 		bytes[i] = wanted[i] = (uint8_t)(i * 31 + i / 251 + length);
 	assert_int_equal(apus_dp_queue_tx(r->queue, &tx, 1), 1);
+	assert_false(r->ticket && apus_dp_ticket_is_in_device(r->ticket)); /* of AF_PACKET */
 	memset(bytes, 0, length);
 	while (apus_dp_queue_rx(r->queue, 1, &rx) == 0) {
 		struct sockaddr from;
 		socklen_t from_bytes = sizeof(from);
-		ssize_t n = recvfrom(r->fd, bytes, sizeof(bytes), 0, &from, &from_bytes);
+		ssize_t n = recvfrom(r->fd, bytes, SLOT_BYTES, 0, &from, &from_bytes);
 
 		if (n >= 0)
 			assert_int_equal(sendto(r->fd, bytes, (size_t)n, 0, &from, from_bytes), n);
@@ -137,7 +148,19 @@ static void the_driver_computes_checksums(void **state)
 	close_rig(&r);
 }
 
-static void large_payloads_are_attached(void **state)
+static void map_slot(struct rig *r)
+{
+	int fd = memfd_create("slot", 0);
+
+	assert_int_equal(ftruncate(fd, SLOT_BYTES), 0);
+	r->slot = mmap(NULL, SLOT_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	r->ticket = r->queue->ops->map(r->queue, fd, r->slot, SLOT_BYTES, 1)->tickets;
+	close(fd);
+	assert_null(r->queue->ops->map(r->queue, -1, r->slot, SLOT_BYTES, 1));
+	assert_int_equal(counter(r, "port.map_refused"), 1);
+}
+
+static void payloads_with_a_ticket_are_attached(void **state)
 {
 	struct rig r = {.net = 2};
 
@@ -148,7 +171,8 @@ static void large_payloads_are_attached(void **state)
 	assert_int_equal(open_port(&r, "net_af_packet0,iface=va", 9000), APUS_EINVAL);
 	assert_int_equal(open_port(&r, "net_af_packet0,iface=va", 0), 0);
 	open_socket(&r, "vb");
-	round_trip(&r, 1400);  /* too small to pay */
+	round_trip(&r, 1400);
+	map_slot(&r);
 	round_trip(&r, 20000); /* in fragments */
 	assert_int_equal(counter(&r, "port.tx_attached"), 0);
 	for (size_t i = 0; i < 2000; i++) /* more than the pool has: none may leak */
@@ -161,7 +185,7 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_driver_computes_checksums),
-		cmocka_unit_test(large_payloads_are_attached),
+		cmocka_unit_test(payloads_with_a_ticket_are_attached),
 	};
 	char why[512] = "";
 

@@ -113,7 +113,8 @@ def vlan(port, *pair):
 
 
 def start_blob(world, port, impl, role, sizes, *extra):
-    words = [word for setting in settings(port) for word in ("--set", setting)] if impl == "apus" else []
+    ours = settings(port) + ["dpdk.attached_slots=8"] * (port == "af_packet")
+    words = [word for setting in ours for word in ("--set", setting)] if impl == "apus" else []
     host = "a" if impl == "apus" else "b"
     return world.start([cases_large.program(impl), role, "--topic", "Blobs", "--interface", world.interface[host],
                         "--sizes", sizes, *words, *map(str, extra)], f"{impl} blob {role}", host)

@@ -34,9 +34,10 @@ def program(impl):
     return path
 
 
-def start(world, impl, role, host, sizes, *extra):
-    return world.start([program(impl), role, "--topic", "Blobs", "--interface", world.interface[host],
-                        "--sizes", sizes, *map(str, extra)], f"{impl} blob {role}", host)
+def start(world, impl, role, host, sizes, *extra, before=()):
+    return world.start([*before, program(impl), role, "--topic", "Blobs",
+                        "--interface", world.interface[host], "--sizes", sizes, *map(str, extra)],
+                       f"{impl} blob {role}", host)
 
 
 def expand(sizes):
