@@ -140,7 +140,8 @@ static inline struct apus_wall source_now(struct apus_writer *w)
 	const struct apus_dp_writer *dp = w->dp;
 	int64_t tick = w->worker->wheel.tick;
 
-	if (dp->config.batch_bytes == 0 || dp->config.batch_delay_ns == APUS_INFINITE_NS)
+	if (APUS_LIKELY(dp->config.batch_bytes == 0) ||
+	    dp->config.batch_delay_ns == APUS_INFINITE_NS)
 		return apus_quick_wall(&w->worker->clock);
 	if (dp->sent == dp->last || !apus_dp_batch_time_serves(w->batch_time, tick))
 		apus_dp_batch_time_set(w->batch_time, apus_wall_now(), tick);
@@ -231,6 +232,11 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	struct apus_dp_cache *cache = &w->dp->cache;
 	uint32_t bytes = w->fixed.payload_bytes, slot, instance_idx;
 
+	if (APUS_LIKELY(apus_dp_writer_is_in_run(w->dp))) {
+		apus_dp_writer_run(w->dp, apus_wire_fixed_parts(&w->fixed, sample), source_time,
+				   more);
+		return true;
+	}
 	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max)
 		return false;
 	instance_idx = known_instance(w, sample);

@@ -64,6 +64,13 @@ instance_of(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t byt
 					  : r->inbox.history.instances.items;
 }
 
+static inline void lend_tray(struct apus_dp_reader *r, struct apus_sample *out)
+{
+	out->reserved = APUS_DP_EXPRESS_TRAY;
+	/* Relaxed: who returns the sample has got it from this thread. */
+	atomic_store_explicit(&r->express.tray_is_out, true, memory_order_relaxed);
+}
+
 /* Copies a payload into the tray, or else the slot that is acquired next, which changes nothing yet
  * … */
 static APUS_ALWAYS_INLINE uint8_t *stage(struct apus_dp_reader *r, const uint8_t *payload,
@@ -96,9 +103,7 @@ static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus
 		}
 		r->express.tray = staged;
 	}
-	out->reserved = APUS_DP_EXPRESS_TRAY;
-	/* Relaxed: who returns the sample has got it from this thread. */
-	atomic_store_explicit(&r->express.tray_is_out, true, memory_order_relaxed);
+	lend_tray(r, out);
 }
 
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader *r,
@@ -186,6 +191,16 @@ static APUS_NOINLINE struct apus_dp_instance *take_slot(struct apus_dp_reader *r
 	return i;
 }
 
+/* None was lost before it, and the reader has room for its payload. */
+static inline bool is_next(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
+			   const struct apus_shm_desc *d)
+{
+	uint32_t bytes = (uint32_t)(d->word[2] >> 32);
+
+	return (apus_seq)d->word[0] > s->shm_last && (apus_seq)d->word[1] <= s->shm_last &&
+	       bytes >= APUS_WIRE_ENCAP_BYTES && bytes <= r->config.payload_bytes_max;
+}
+
 /* Lends the sample in the cell at the head, if it has data and nothing else, and none was lost
  * before it. Otherwise nothing changes. */
 static APUS_ALWAYS_INLINE bool take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
@@ -201,8 +216,7 @@ static APUS_ALWAYS_INLINE bool take_head(struct apus_dp_reader *r, struct apus_d
 		return false;
 	bytes = (uint32_t)(d.word[2] >> 32);
 	flags = (uint8_t)(d.word[2] >> 24);
-	if (APUS_UNLIKELY((apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last ||
-			  bytes < APUS_WIRE_ENCAP_BYTES || bytes > r->config.payload_bytes_max))
+	if (APUS_UNLIKELY(!is_next(r, s, &d)))
 		return false;
 	if (APUS_LIKELY(flags == APUS_DP_SHM_INLINE))
 		i = take_cell(r, s, cell, bytes, out);
@@ -268,6 +282,39 @@ static APUS_ALWAYS_INLINE int from_ring(struct apus_dp_reader *r, struct apus_dp
 	if (s->reliable && end->dated == 0)
 		apus_shm_ring_give(&end->ring);
 	return book(r, 1, now);
+}
+
+/* from_ring() for a reader that is behind and takes small samples one by one, which sets the pace
+ * of its stream. The match may queue, so it is reliable and has no key. False: nothing is done. */
+static APUS_ALWAYS_INLINE bool from_dated(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+					  struct apus_sample *out)
+{
+	struct apus_dp_shm_in *end = s->shm;
+	const apus_shm_word *cell = apus_shm_ring_cell(&end->ring, 0);
+	struct apus_mono now = end->dated_at;
+	uint8_t *tray = r->express.tray;
+	struct apus_shm_desc d;
+	uint32_t bytes;
+
+	if (APUS_UNLIKELY(!is_vacant(r) || !apus_dp_reader_tray_is_back(r) ||
+			  !apus_shm_ring_read(&end->ring, cell, &d) || !is_next(r, s, &d) ||
+			  (uint8_t)(d.word[2] >> 24) != APUS_DP_SHM_INLINE))
+		return false;
+	bytes = (uint32_t)(d.word[2] >> 32);
+	if (APUS_UNLIKELY(bytes > end->inline_bytes))
+		return false;
+	apus_shm_ring_read_ahead(&end->ring, UINT32_MAX);
+	book(r, 1, now);
+	apus_shm_ring_advance(&end->ring);
+	end->dated--;
+	s->shm_last = (apus_seq)d.word[0];
+	describe(r, r->inbox.history.instances.items, s->shm_last,
+		 (struct apus_wall){(int64_t)d.word[3]}, now, &out->info);
+	out->payload = tray;
+	out->payload_bytes = bytes;
+	lend_tray(r, out);
+	apus_wire_join(tray, apus_wire_parts_of(apus_shm_ring_content(cell), bytes));
+	return true;
 }
 
 /* --- from the worker's queue ------------------------------------------------------------------ */
@@ -342,8 +389,8 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 	return book(r, 1, now);
 }
 
-int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,
-			   uint32_t max)
+static APUS_NOINLINE int from_anywhere(struct apus_dp_reader *reader,
+				       struct apus_sample *samples_out, uint32_t max)
 {
 	if ((!reader->express.match && !open_lane(reader)) || !is_vacant(reader) ||
 	    loan_room(reader) == 0)
@@ -351,4 +398,16 @@ int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *sa
 	if (reader->express.match->shm)
 		return from_ring(reader, reader->express.match, samples_out, max);
 	return from_queue(reader, reader->express.match, samples_out);
+}
+
+int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+			   uint32_t max)
+{
+	struct apus_dp_reader_state *s = reader->express.match;
+
+	/* The last of those that are dated tells the writer. */
+	if (APUS_LIKELY(max == 1 && s && s->shm && s->shm->dated > 1) &&
+	    from_dated(reader, s, samples_out))
+		return 1;
+	return from_anywhere(reader, samples_out, max);
 }

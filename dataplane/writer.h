@@ -275,10 +275,11 @@ struct apus_dp_marker {
 
 /** A permit for the express lane; see writer_express.h. */
 struct apus_dp_writer_express {
-	apus_seq seq;    /* the number it is for; 0: none */
-	apus_seq until;  /* to a destination: it passes on up to here without another look; or 0 */
-	apus_seq gone;   /* the last that went ahead */
-	apus_seq unkept; /* the last that is in the ring only, not in the history */
+	apus_seq seq;     /* the number it is for; 0: none */
+	apus_seq until;   /* to a destination: it passes on up to here without another look; or 0 */
+	apus_seq run_end; /* up to here samples are left in `shm` without another look; or 0 */
+	apus_seq gone;    /* the last that went ahead */
+	apus_seq unkept;  /* the last that is in the ring only, not in the history */
 	struct apus_shm_ring_writer *ring; /* NULL: to the only destination */
 	struct apus_dp_shm_out *shm;       /* whose own that is; NULL: it is the broadcast ring */
 	uint32_t bytes_max;                /* of the payload */

@@ -9,7 +9,8 @@
  *
  * Invariant: a permit is for a writer without publisher or batches that has served all it wrote, to
  * one ring or one address, unfiltered. What changes any of that withdraws it: another sample (by
- * its number), deriving, suspending, serving rings, asserting liveliness. All under the turn.
+ * its number), deriving, suspending, serving rings, asserting liveliness, changing QoS. All under
+ * the turn.
  */
 #ifndef APUS_DATAPLANE_WRITER_EXPRESS_H
 #define APUS_DATAPLANE_WRITER_EXPRESS_H
@@ -53,7 +54,7 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 {
 	if (w->config.publisher || w->config.batch_bytes || w->suspended)
 		return;
-	w->express.until = 0;
+	w->express.until = w->express.run_end = 0;
 	w->express.ring = ring;
 	w->express.shm = shm;
 	w->express.bytes_max = bytes_max;
@@ -109,6 +110,53 @@ static inline void apus_dp_writer_express_publish(struct apus_dp_writer *w)
 		apus_dp_shm_broadcast_publish(w->broadcast);
 }
 
+static APUS_ALWAYS_INLINE void apus_dp_writer_book_unkept(struct apus_dp_writer *w, bool more)
+{
+	w->express.unkept = w->sent = ++w->last;
+	if (!w->owing_count)
+		w->states[w->order[0]].acked = w->min_acked = w->sent;
+	apus_counter_add(&w->counters.written, 1);
+	apus_counter_add(&w->counters.express, 1);
+	apus_dp_writer_renew(w);
+	if (!more)
+		apus_dp_writer_express_publish(w);
+}
+
+/** All that let one sample be left in a reader's own ring holds for the next, as long as the permit
+ *  does, but for room: in the ring, and in a KEEP_ALL history. That much is a *run*. */
+static inline void apus_dp_writer_begin_run(struct apus_dp_writer *w)
+{
+	const struct apus_shm_ring_writer *ring = w->express.ring;
+	const struct apus_dp_cache_limits *limits = &w->cache.limits;
+	apus_seq end = w->last + ring->capacity - (apus_seq)(ring->tail - ring->head);
+	apus_seq full = w->min_acked + (limits->max_samples < limits->max_samples_per_instance
+						? limits->max_samples
+						: limits->max_samples_per_instance);
+
+	w->express.run_end = limits->depth == 0 && full < end ? full : end;
+}
+
+static inline bool apus_dp_writer_is_in_run(const struct apus_dp_writer *w)
+{
+	return w->last < w->express.run_end && w->express.seq == w->last + 1;
+}
+
+/** All of writing a sample in a run; it is as long as the one that began it. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_run(struct apus_dp_writer *w,
+						  struct apus_wire_parts payload,
+						  struct apus_wall source, bool more)
+{
+	struct apus_dp_shm_out *end = w->express.shm;
+	apus_seq seq = w->last + 1;
+	struct apus_shm_desc desc = apus_dp_shm_describe(
+		seq, seq - 1, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT, payload.bytes, source);
+
+	apus_wire_join(apus_shm_ring_room(&end->ring), payload);
+	apus_shm_ring_seal(&end->ring, &desc, payload.bytes);
+	end->before = end->cursor = seq;
+	apus_dp_writer_book_unkept(w, more);
+}
+
 /**
  * Writes a sample of a topic without a key that apus_dp_writer_express() has put into a cell, if
  * that can be its only copy: the ring keeps it for its readers, and a volatile writer has nothing
@@ -122,14 +170,9 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_leave_in_ring(struct apus_dp_write
 	/* Somebody has to look for the acknowledgement. */
 	if (w->owing_count && !apus_dp_timer_armed(&w->shm_timer))
 		return false;
-	w->express.unkept = w->sent = ++w->last;
-	if (!w->owing_count)
-		w->states[w->order[0]].acked = w->min_acked = w->sent;
-	apus_counter_add(&w->counters.written, 1);
-	apus_counter_add(&w->counters.express, 1);
-	apus_dp_writer_renew(w);
-	if (!more)
-		apus_dp_writer_express_publish(w);
+	apus_dp_writer_book_unkept(w, more);
+	if (w->express.shm)
+		apus_dp_writer_begin_run(w);
 	return true;
 }
 

@@ -121,6 +121,7 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 {
 	int64_t before = writer->config.deadline_ns;
 
+	writer->express.seq = 0;
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);

@@ -213,6 +213,7 @@ static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *r
 {
 	uint64_t stamp = ring->tail + 1;
 	apus_shm_word *cell = apus_shm_ring_own_cell(ring, ring->tail);
+	const apus_shm_word *soon = apus_shm_ring_own_cell(ring, stamp + 3);
 
 	/* Relaxed: C orders them. */
 #pragma GCC unroll 4
@@ -224,8 +225,7 @@ static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *r
 	/* The reader had a cell's lines last, and the exchange in publish() would wait for them.
 	 * Not those of the next cell, which it is about to poll; and between two dies a line
 	 * takes as long as three or four writes. */
-	apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 3),
-			    APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
+	apus_prefetch_owned(soon, APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
 	/* In a burst they are needed sooner, and are asked for further ahead. */
 	if (stamp - ring->published > 1)
 		apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 8),
