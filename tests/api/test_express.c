@@ -15,9 +15,9 @@
 static struct route_pair p;
 static struct apus_writer *w;
 static struct apus_reader *r;
-static struct apus_qos reader_qos;
+static struct apus_qos writer_qos, reader_qos;
 static struct apus_endpoint_options options;
-static uint32_t written;
+static uint32_t written, room = ROOM;
 static bool keeps_last; /* the writer does, and the reader has room for all */
 
 static const struct apus_type *keyless_block(void)
@@ -65,14 +65,15 @@ static void begin(bool is_large, int reliability, int durability)
 	apus_qos_writer_default(&q);
 	apus_qos_reader_default(&reader_qos);
 	q.history = reader_qos.history = APUS_KEEP_ALL;
-	q.max_samples = q.max_samples_per_instance = ROOM;
-	reader_qos.max_samples = reader_qos.max_samples_per_instance = ROOM;
+	q.max_samples = q.max_samples_per_instance = room;
+	reader_qos.max_samples = reader_qos.max_samples_per_instance = room;
 	q.durability = reader_qos.durability = durability;
 	q.max_blocking_ns = 0;
 	if (keeps_last) {
 		q.history = APUS_KEEP_LAST;
 		reader_qos.max_samples = reader_qos.max_samples_per_instance = 4096;
 	}
+	writer_qos = q;
 	reader_qos.reliability = reliability;
 	options = (struct apus_endpoint_options){
 		.topic = "Express", .type = is_large ? keyless_block() : tick_types, .qos = &q};
@@ -211,6 +212,46 @@ static void new_qos_closes_it(void **state)
 	route_close(&p);
 }
 
+static void new_qos_ends_a_run(void **state)
+{
+	struct apus_deadline_status status;
+
+	(void)state;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	writer_qos.deadline_ns = SEC / 1000;
+	assert_int_equal(apus_writer_set_qos(w, &writer_qos, NULL), 0);
+	assert_int_equal(write_next(), 0);
+	usleep(3000);
+	assert_true(apus_writer_deadline_status(w, NULL, &status) >= 0);
+	assert_true(status.total > 0);
+	route_close(&p);
+}
+
+/* Longer than the ring, with every seventh loan kept over the next take. */
+static void a_long_backlog_is_taken_one_by_one(void **state)
+{
+	struct apus_sample s;
+
+	(void)state;
+	room = 3000;
+	begin(false, APUS_RELIABLE, APUS_VOLATILE);
+	room = ROOM;
+	while (write_next() == 0)
+		continue;
+	assert_int_equal(written, 3004);
+	for (uint32_t number = 5; number < written; number++) {
+		if (number % 500 == 0)
+			route_settle(&p); /* the writer fills the ring again */
+		assert_int_equal(apus_take(r, &s, 1, NULL), 1);
+		assert_int_equal(s.info.seq, number);
+		if (number % 7 == 0 && number % 500 != 499)
+			assert_int_equal(take_next(r), ++number);
+		assert_int_equal(number_of(&s), s.info.seq);
+		assert_int_equal(apus_return(r, &s, 1), 0);
+	}
+	route_close(&p);
+}
+
 static void a_returned_tray_keeps_no_instance(void **state)
 {
 	struct apus_sample s;
@@ -296,6 +337,8 @@ int main(void)
 		cmocka_unit_test(a_loan_outlives_its_writer_and_comes_back_once),
 		cmocka_unit_test(as_many_can_be_lent_as_the_history_holds),
 		cmocka_unit_test(new_qos_closes_it),
+		cmocka_unit_test(new_qos_ends_a_run),
+		cmocka_unit_test(a_long_backlog_is_taken_one_by_one),
 		cmocka_unit_test(a_returned_tray_keeps_no_instance),
 		cmocka_unit_test(a_loan_survives_a_return_to_the_wrong_reader),
 		cmocka_unit_test(best_effort_losses_are_counted),
