@@ -343,6 +343,8 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 		return;
 	if (bytes_max > APUS_DP_OUT_COPY_BYTES)
 		bytes_max = APUS_DP_OUT_COPY_BYTES;
+	if (bytes_max > w->cache.limits.payload_bytes_max)
+		bytes_max = w->cache.limits.payload_bytes_max;
 	if (s && (s->waiting_seq || s->lazy || w->cache.tail == NONE))
 		return;
 	end = s ? apus_dp_writer_window_end(w, s, w->cache.tail) : UINT64_MAX;

@@ -110,8 +110,7 @@ struct apus_dpdk_queue {
 	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
 	struct apus_dpdk_place *place;
 	uint8_t place_idx;
-	bool sums_payloads; /* in software, so no headers can be written ahead */
-	bool loop;          /* multicast is heard by this process too */
+	bool loop; /* multicast is heard by this process too */
 
 	/* The owner's. */
 	uint32_t limit; /* datagrams it may hold, and as many in the inbox */

@@ -296,7 +296,7 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 	struct apus_dpdk_queue *q = of(queue);
 	struct apus_dpdk_pair *pair = q->home;
 
-	if (q->sums_payloads || !apus_dpdk_begin_send(q, rough_now(q)))
+	if (!apus_dpdk_begin_send(q, rough_now(q)))
 		return NULL;
 	if (APUS_UNLIKELY(pair->ready_for != q || bytes != q->lone_bytes ||
 			  !apus_dp_addr_equal(to, &q->lone_to))) {
@@ -536,7 +536,6 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->q.attached_max = attached_max(&port->device);
 	q->port = port;
 	q->home = &port->pair[config->worker_idx % port->device.queue_count];
-	q->sums_payloads = apus_ip_sums_payloads(q->home->ip);
 	q->loop = config->multicast_loop;
 	q->set_fd = q->event_fd = q->timer_fd = -1;
 	q->limit = q->free_count = places;

@@ -251,13 +251,13 @@ void apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 	const uint32_t bytes = m->pkt_len;
 	const uint64_t flags = m->ol_flags;
 
+	apus_ip_complete(pair->ip, pair->ready_payload, q->lone_bytes);
 	if (rte_eth_tx_burst(pair->port->device.id, pair->idx, &m, 1) == 1)
 		count_frame(pair, bytes, flags);
 	else
 		tx_frame(pair, m);
 	pair->spare = NULL;
 	apus_counter_add(&q->q.counters.tx_bytes, q->lone_bytes);
-	apus_ip_sent_prepared(pair->ip);
 }
 
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)

@@ -73,24 +73,27 @@ static inline uint64_t apus_ip_load_mac(const uint8_t *p)
 	return (uint64_t)apus_ip_load32(p) << 16 | apus_ip_get16(p + 4);
 }
 
-/** Four words at a time: the compiler has vector registers for it, or does without. */
-typedef uint64_t apus_ip_lanes __attribute__((vector_size(32)));
+/** Two words at a time, which every processor has registers for; wider ones go through memory. */
+typedef uint64_t apus_ip_lanes __attribute__((vector_size(16)));
 
-/* Whole blocks of 64 bytes; both halves of each word are summed by themselves. */
+/* Whole blocks of 64 bytes, by both halves of each word. The sum of the low halves is that of the
+ * words, which may wrap, less that of the high ones. */
 static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
 {
-	apus_ip_lanes low = {0}, high = {0};
+	apus_ip_lanes words = {0}, high = {0};
 
 	for (; block_count > 0; block_count--, p += 64) {
-		apus_ip_lanes a, b;
+		apus_ip_lanes a, b, c, d;
 
 		memcpy(&a, p, sizeof(a));
-		memcpy(&b, p + 32, sizeof(b));
-		low += (a & UINT32_MAX) + (b & UINT32_MAX);
-		high += (a >> 32) + (b >> 32);
+		memcpy(&b, p + 16, sizeof(b));
+		memcpy(&c, p + 32, sizeof(c));
+		memcpy(&d, p + 48, sizeof(d));
+		words += a + b + c + d;
+		high += (a >> 32) + (b >> 32) + (c >> 32) + (d >> 32);
 	}
-	low += high;
-	return low[0] + low[1] + low[2] + low[3];
+	words += high - (high << 32);
+	return words[0] + words[1];
 }
 
 /** Adds bytes that begin at an even offset of what is summed; the last may be odd. At most 2^31 bytes, so

@@ -302,16 +302,14 @@ bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 			struct apus_ip_frame *frame_out);
 
 /**
- * Writes the headers of such a frame before its payload is known; false also where the engine would
- * have to sum that. They hold until it ticks, sends, or takes in anything but UDP. Who uses them
- * calls apus_ip_sent_prepared().
+ * Writes the headers of such a frame before its payload is known. They hold until the engine
+ * ticks, sends, or takes in anything but UDP.
  */
 bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
 		     size_t payload_bytes, struct apus_mono now, uint8_t *header_out,
 		     struct apus_ip_frame *frame_out);
-void apus_ip_sent_prepared(struct apus_ip *ip);
-/** True if UDP checksums are made in software. Any thread. */
-bool apus_ip_sums_payloads(const struct apus_ip *ip);
+/** The payload has been written behind such headers: sums it if need be, and counts it as sent. */
+void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes);
 
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

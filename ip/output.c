@@ -377,18 +377,19 @@ bool apus_ip_send_next(struct apus_ip *ip, struct apus_ip_send *send, uint8_t *h
 	return true;
 }
 
+/* payload: NULL if it is not known yet. */
 static bool write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
-			const struct iovec *payload, struct apus_mono now, uint8_t *bytes_out,
-			struct apus_ip_frame *frame_out)
+			const struct iovec *payload, size_t payload_bytes, struct apus_mono now,
+			uint8_t *bytes_out, struct apus_ip_frame *frame_out)
 {
 	struct apus_ip_neighbour *known = to->family == AF_INET ? same_neighbour(ip, to) : NULL;
 
 	if (!known || !from_port || !to->port ||
-	    payload->iov_len > ip->config.mtu_bytes - APUS_IP_IPV4_BYTES - APUS_IP_UDP_BYTES)
+	    payload_bytes > ip->config.mtu_bytes - APUS_IP_IPV4_BYTES - APUS_IP_UDP_BYTES)
 		return false;
 	struct apus_ip_send s = {.parts = payload,
-				 .part_count = 1,
-				 .payload_bytes = (uint32_t)payload->iov_len,
+				 .part_count = payload != NULL,
+				 .payload_bytes = (uint32_t)payload_bytes,
 				 .from_port = from_port,
 				 .packet_id = apus_ip_next_id4(ip),
 				 .stage = STAGE_WHOLE,
@@ -408,7 +409,7 @@ __attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
 						 struct apus_mono now, uint8_t *bytes_out,
 						 struct apus_ip_frame *frame_out)
 {
-	if (!write_again(ip, to, from_port, payload, now, bytes_out, frame_out))
+	if (!write_again(ip, to, from_port, payload, payload->iov_len, now, bytes_out, frame_out))
 		return false;
 	if (payload->iov_len)
 		memcpy(bytes_out + frame_out->header_bytes, payload->iov_base, payload->iov_len);
@@ -421,19 +422,20 @@ __attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct a
 					      struct apus_mono now, uint8_t *header_out,
 					      struct apus_ip_frame *frame_out)
 {
-	const struct iovec unread = {header_out, payload_bytes};
-
-	return payload_bytes > 0 && !apus_ip_sums_payloads(ip) &&
-	       write_again(ip, to, from_port, &unread, now, header_out, frame_out);
+	return payload_bytes > 0 &&
+	       write_again(ip, to, from_port, NULL, payload_bytes, now, header_out, frame_out);
 }
 
-bool apus_ip_sums_payloads(const struct apus_ip *ip)
+void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes)
 {
-	return ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE;
-}
+	uint8_t *field = payload - 2; /* so far the checksum of the headers alone */
 
-void apus_ip_sent_prepared(struct apus_ip *ip)
-{
+	if (ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE) {
+		uint16_t headers = (uint16_t)~apus_ip_load16(field);
+
+		apus_ip_store16(field,
+				apus_ip_udp_field(apus_ip_sum(headers, payload, payload_bytes)));
+	}
 	apus_ip_count(ip, APUS_IP_TX_UDP);
 }
 

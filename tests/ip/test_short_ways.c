@@ -135,7 +135,7 @@ static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, 
 
 	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, now, frame[0], f)) {
 		memcpy(frame[0] + f[0].header_bytes, payload, part.iov_len);
-		apus_ip_sent_prepared(ip[0]);
+		apus_ip_complete(ip[0], frame[0] + f[0].header_bytes, bytes);
 		assert_true(is_short);
 	} else {
 		assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f),
