@@ -47,11 +47,12 @@ apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_
 	return s->confirmed + 1;
 }
 
-/* The same for all readers behind a destination. */
+/* The same for all readers behind a destination. What names no reader is also heard by those that
+ * are not served there, or not matched yet, and must not hide the history from them. */
 static apus_seq first_behind(const struct apus_dp_writer *w, uint32_t destination)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
-	apus_seq least = INT64_MAX;
+	apus_seq least = d->eid.value ? INT64_MAX : first_kept(w);
 
 	if (!w->filtering.has_judged || !d->reliable)
 		return first_kept(w);

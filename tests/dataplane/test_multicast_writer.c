@@ -162,6 +162,40 @@ static void test_late_reader_is_offered_no_past(void **state)
 	close_writer();
 }
 
+/* A HEARTBEAT that names no reader is also heard by one that the writer has yet to match. */
+static void test_late_readers_hide_no_past_from_others(void **state)
+{
+	static const struct wanted wanted[] = {{2, false, true, false}, {2, false, true, false}};
+	struct wire_options o = {
+		.reliable = true, .transient_local = true, .depth = 8, .max_samples = 64};
+	struct apus_wire_acknack a = {.set = {.base = 2}, .count = 1, .final = true};
+	const struct wire_datagram *d;
+	struct apus_wire_message m;
+	struct apus_wire_submessage sub;
+	uint16_t port;
+
+	(void)state;
+	wire_pair_init(&pair, 3);
+	wire_endpoints_init(&pair, &ends, &o);
+	assert_int_equal(written(&port), 0);
+	match(wanted, 2);
+	apus_dp_worker_take_turn(pair.a.worker);
+	for (int i = 0; i < 2; i++)
+		apus_dp_writer_acknack(ends.writer, &ends.writer_snapshot->match[i].guid, &a, NULL,
+				       pair.now);
+	ends.writer->filtering.has_judged = true; /* some reader once had a filter */
+	apus_dp_worker_end_turn(pair.a.worker);
+	assert_int_equal(written(&port), 1);
+	d = &pair.a_to_b.ring[(pair.a_to_b.tail - 1) % WIRE_DATAGRAMS];
+	assert_int_equal(apus_wire_open(&m, d->bytes, d->length), APUS_WIRE_ACCEPT);
+	do
+		assert_int_equal(apus_wire_next(&m, &sub), APUS_WIRE_ACCEPT);
+	while (sub.id != APUS_WIRE_HEARTBEAT);
+	assert_int_equal(sub.heartbeat.reader.value, 0);
+	assert_int_equal(sub.heartbeat.first, 1);
+	close_writer();
+}
+
 /* How many DATA and DATA_FRAG of what was sent since have key hash and list, and how many are without. */
 static void count_inline(int *with_out, int *without_out)
 {
@@ -292,6 +326,7 @@ int main(void)
 		cmocka_unit_test(test_one_address),
 		cmocka_unit_test(test_awaited_reader),
 		cmocka_unit_test(test_late_reader_is_offered_no_past),
+		cmocka_unit_test(test_late_readers_hide_no_past_from_others),
 		cmocka_unit_test(test_inline_qos),
 		cmocka_unit_test(test_inline_qos_of_fragments),
 		cmocka_unit_test(test_inline_qos_with_any_payload),
