@@ -331,6 +331,11 @@ static void step(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 {
 	struct apus_ip_neighbour *n = &ip->neighbours[idx];
 
+	/* Strangers can make such entries by the hundred; our own questions need room, too. */
+	if (n->learned && n->doubted && !apus_ip_control_has_room(ip)) {
+		set_due(ip, n, now.ns + ASK_NS);
+		return;
+	}
 	switch ((enum apus_ip_neighbour_state)n->state) {
 	case APUS_IP_INCOMPLETE:
 		if (n->tries < ASK_COUNT)

@@ -222,6 +222,24 @@ static void an_early_claim_is_not_forgotten(void **state)
 	assert_int_equal(mac_of(l, 2), 7);
 }
 
+/* Strangers make entries and then dispute them all, so that all questions fall due together. */
+static void disputes_leave_room_for_our_questions(void **state)
+{
+	struct link *l = *state;
+	uint8_t frame[64];
+
+	l->cut = true;
+	for (uint8_t n = 10; n < 130; n++) {
+		link_input(l, 0, frame, make_arp(7, 1, n, 1, frame));
+		link_input(l, 0, frame, make_arp(8, 1, n, n, frame));
+	}
+	link_send(l, 0, link_v4(10, 0, 0, 2, 7411), "hello", 5);
+	l->cut = false;
+	link_run(l, 4 * APUS_NS_PER_SEC);
+	assert_int_equal(l->rx_count, 1);
+	assert_int_equal(count(l, 0, APUS_IP_TX_CONTROL_FULL), 0);
+}
+
 static void moved_address_is_found(void **state)
 {
 	struct link *l = *state;
@@ -400,6 +418,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(nobody_answers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(unsolicited_is_not_believed, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(an_early_claim_is_not_forgotten, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(disputes_leave_room_for_our_questions, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(moved_address_is_found, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_packets, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(our_address_is_defended, set_up, tear_down),
