@@ -669,7 +669,6 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	if (!p)
 		return APUS_ENOMEM;
 	p->config = *apus_ctl_config_of(config);
-	apus_dp_fork_guard();
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
 	pthread_mutex_init(&p->lock, NULL);

@@ -54,6 +54,7 @@ struct attachment {
 
 struct apus_condition {
 	enum kind kind;
+	uint32_t fork_count;
 	pthread_mutex_t lock;
 	struct attachment *attachments;
 	_Atomic bool triggered; /* guard */
@@ -73,6 +74,7 @@ struct apus_waitset {
 	struct apus_dp_target target;
 	struct attachment *attachments;
 	uint32_t driven_count; /* attachments */
+	uint32_t fork_count;
 	bool fd_used;
 	bool waiting; /* a thread is in apus_waitset_wait() */
 };
@@ -86,6 +88,7 @@ static struct apus_condition *new_condition(enum kind kind)
 	if (!c)
 		return NULL;
 	c->kind = kind;
+	c->fork_count = apus_dp_fork_count;
 	pthread_mutex_init(&c->lock, NULL);
 	return c;
 }
@@ -214,6 +217,8 @@ int apus_guard_set(struct apus_condition *guard, bool triggered)
 {
 	if (!guard || guard->kind != GUARD)
 		return APUS_EINVAL;
+	if (!apus_dp_alive(guard->fork_count))
+		return APUS_ECLOSED;
 	/* seq_cst: before the watches fire; who collects them sees it. */
 	atomic_store(&guard->triggered, triggered);
 	if (!triggered)
@@ -241,6 +246,8 @@ bool apus_condition_triggered(struct apus_condition *condition)
 	uint64_t totals[APUS_DP_PLACES];
 	bool is = false;
 
+	if (!apus_dp_alive(condition->fork_count))
+		return false;
 	if (condition->kind == GUARD)
 		/* seq_cst, pairs with the store in apus_guard_set(). */
 		return atomic_load(&condition->triggered);
@@ -340,6 +347,8 @@ int apus_waitset_attach(struct apus_waitset *waitset, struct apus_condition *con
 
 	if (!waitset || !condition)
 		return APUS_EINVAL;
+	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
+		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
 	pthread_mutex_lock(&condition->lock);
 	rc = join(waitset, condition);
@@ -372,6 +381,8 @@ int apus_waitset_detach(struct apus_waitset *waitset, struct apus_condition *con
 
 	if (!waitset || !condition)
 		return APUS_EINVAL;
+	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
+		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
 	pthread_mutex_lock(&condition->lock);
 	a = find(condition, waitset);
@@ -400,7 +411,7 @@ void apus_condition_destroy(struct apus_condition *condition)
 {
 	struct apus_participant *p;
 
-	if (!condition)
+	if (!condition || !apus_dp_alive(condition->fork_count))
 		return;
 	pthread_mutex_lock(&life);
 	while (condition->attachments)
@@ -455,6 +466,7 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 		return APUS_EIO;
 	}
 	apus_dp_target_init(&ws->target, fd);
+	ws->fork_count = apus_dp_fork_count;
 	pthread_mutex_init(&ws->lock, NULL);
 	*waitset_out = ws;
 	return 0;
@@ -462,7 +474,7 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 
 void apus_waitset_destroy(struct apus_waitset *waitset)
 {
-	if (!waitset)
+	if (!waitset || !apus_dp_alive(waitset->fork_count))
 		return;
 	pthread_mutex_lock(&life);
 	while (waitset->attachments)
@@ -596,6 +608,8 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 
 	if (!waitset || (!conditions_out && max) || timeout_ns < 0)
 		return APUS_EINVAL;
+	if (!apus_dp_alive(waitset->fork_count))
+		return APUS_ECLOSED;
 	if (timeout_ns && apus_dp_worker_thread)
 		return APUS_EDEADLK;
 	deadline = timeout_ns ? apus_mono_add(apus_mono_now(), timeout_ns) : (struct apus_mono){0};
@@ -615,6 +629,8 @@ int apus_waitset_fd(struct apus_waitset *waitset)
 {
 	if (!waitset)
 		return APUS_EINVAL;
+	if (!apus_dp_alive(waitset->fork_count))
+		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
 	waitset->fd_used = true;
 	/* seq_cst: before the look at what is ready. */

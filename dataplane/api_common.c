@@ -20,16 +20,9 @@ static void in_child(void)
 	apus_dp_fork_count++;
 }
 
-static void install(void)
+__attribute__((constructor)) static void watch_forks(void)
 {
 	pthread_atfork(NULL, NULL, in_child);
-}
-
-void apus_dp_fork_guard(void)
-{
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-	pthread_once(&once, install);
 }
 
 void apus_dp_pass_time(struct apus_dp_worker *worker)

@@ -127,8 +127,6 @@ static inline void apus_dp_ensure_awake(struct apus_dp_dormant *dormant)
 
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */
 extern uint32_t apus_dp_fork_count;
-/** Installs the atfork handler once. Any thread. */
-void apus_dp_fork_guard(void);
 
 /** False in a child of the process that made the handle: there it is dead. */
 static inline bool apus_dp_alive(uint32_t fork_count)

@@ -12,6 +12,8 @@
  * one who made it, before, after or while its endpoint is deleted: without its endpoint it is never true.
  * Conditions, waitsets and endpoints may be deleted by different threads at the same time, also while another
  * thread waits; but nobody may use what is deleted, nor wait on a waitset that is.
+ *
+ * After fork() both are dead in the child, as all handles are: APUS_ECLOSED, and never true.
  */
 #ifndef APUS_WAITSET_H
 #define APUS_WAITSET_H

@@ -321,6 +321,43 @@ static void test_fork(void **state)
 	apus_participant_destroy(p);
 }
 
+static bool is_dead(struct apus_waitset *ws, struct apus_condition *c, struct apus_condition *guard)
+{
+	return apus_waitset_wait(ws, NULL, 0, SEC) == APUS_ECLOSED &&
+	       apus_waitset_fd(ws) == APUS_ECLOSED && !apus_condition_triggered(c) &&
+	       apus_waitset_attach(ws, guard) == APUS_ECLOSED &&
+	       apus_waitset_detach(ws, c) == APUS_ECLOSED &&
+	       apus_guard_set(guard, true) == APUS_ECLOSED;
+}
+
+/* A wait in the child would poll the parent's worker, and so receive in its place. */
+static void test_fork_with_waitset(void **state)
+{
+	struct apus_participant *p = participant("97", "driven");
+	struct apus_condition *c, *guard;
+	struct apus_waitset *ws;
+	int status;
+	pid_t child;
+
+	(void)state;
+	assert_int_equal(apus_reader_read_condition(reader(p, NULL, NULL), NULL, &c), 0);
+	assert_int_equal(apus_guard_condition(&guard), 0);
+	assert_int_equal(apus_waitset_create(&ws), 0);
+	assert_int_equal(apus_waitset_attach(ws, c), 0);
+	write_x(writer(p, NULL), "RED", 3);
+	child = fork();
+	if (child == 0 && !is_dead(ws, c, guard))
+		_exit(1);
+	apus_condition_destroy(c);
+	apus_condition_destroy(guard);
+	apus_waitset_destroy(ws);
+	apus_participant_destroy(p);
+	if (child == 0)
+		_exit(0);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
 /* A full KEEP_ALL writer waits max_blocking_ns and then says so; the sample is not written. */
 static void test_blocking(void **state)
 {
@@ -443,6 +480,7 @@ int main(void)
 		cmocka_unit_test(test_route),
 		cmocka_unit_test(test_refusals),
 		cmocka_unit_test(test_fork),
+		cmocka_unit_test(test_fork_with_waitset),
 		cmocka_unit_test(test_blocking),
 		cmocka_unit_test(test_default_config),
 		cmocka_unit_test(test_room_for_what_was_refused),
