@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 /* Datagrams that all queues of a port may hold at least: a second participant on it wants some, too. */
 #define HOLDS_MIN 512
@@ -213,6 +214,16 @@ static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, 
 	return 0;
 }
 
+/* A child has DPDK's state without its threads, and shares the devices' rings with its parent. */
+static bool is_inherited(void)
+{
+	static _Atomic pid_t opener;
+	pid_t first = 0;
+
+	/* Any order would do: nothing goes with the number. */
+	return !atomic_compare_exchange_strong(&opener, &first, getpid()) && first != getpid();
+}
+
 int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, size_t why_bytes,
 			struct apus_dp_port **port_out)
 {
@@ -222,6 +233,10 @@ int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, siz
 
 	if (rc != 0)
 		return rc;
+	if (is_inherited()) {
+		snprintf(why, why_bytes, "DPDK was started before fork(): a child cannot use it");
+		return APUS_ENOTSUP;
+	}
 	pthread_mutex_lock(&list_lock);
 	port = find(s.device);
 	if (port) {

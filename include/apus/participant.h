@@ -7,7 +7,7 @@
  * in the caller's thread under the turn of the entity's worker; they allocate nothing.
  *
  * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
- * participants of its own, but for DPDK ports once the parent has had one.
+ * participants of its own, but none on a DPDK port (APUS_ENOTSUP) once the parent has had one.
  */
 #ifndef APUS_PARTICIPANT_H
 #define APUS_PARTICIPANT_H

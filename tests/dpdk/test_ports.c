@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -445,6 +446,18 @@ static void no_system_call_and_no_allocation(void **state)
 	apus_dp_queue_close(t.b);
 }
 
+static void a_child_gets_no_port(void **state)
+{
+	pid_t child = fork();
+	int status;
+
+	(void)state;
+	if (child == 0)
+		_exit(open_port(0) != APUS_ENOTSUP);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -457,6 +470,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(both_ends_are_closed_and_opened_again),
 		cmocka_unit_test(a_sleeper_wakes_once_a_period),
 		cmocka_unit_test(no_system_call_and_no_allocation),
+		cmocka_unit_test(a_child_gets_no_port),
 	};
 	char why[512] = "";
 	int rc;
