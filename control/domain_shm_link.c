@@ -52,6 +52,22 @@ static int watch(struct apus_ctl_shm *s, int fd)
 	return fd < 0 || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) == 0 ? 0 : APUS_EIO;
 }
 
+static void keep_spare(struct apus_ctl_shm *s)
+{
+	if (s->spare < 0)
+		s->spare = fcntl(s->epoll, F_DUPFD_CLOEXEC, 0);
+}
+
+/* Its connection has come, perhaps in the place of the participant's spare; or never will. */
+static void release_spare(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
+{
+	if (s->spare < 0)
+		s->spare = peer->spare;
+	else if (peer->spare >= 0)
+		close(peer->spare);
+	peer->spare = -1;
+}
+
 /* --- peers --------------------------------------------------------------------------------------- */
 
 void apus_ctl_shm_sign(const struct apus_participant *p, struct apus_ctl_shm_message *m)
@@ -279,14 +295,16 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	struct apus_ctl_shm *s = p->shm;
 	struct apus_ctl_shm_message hello = {.kind = APUS_CTL_SHM_HELLO};
 	struct apus_ctl_shm_peer *peer = calloc(1, sizeof(*peer));
+	int spare = peer ? fcntl(s->epoll, F_DUPFD_CLOEXEC, 0) : -1;
 
 	*why_out = APUS_SHM_MEMORY;
-	if (!peer) {
+	if (spare < 0) {
+		free(peer);
 		close(fd);
 		return NULL;
 	}
 	*peer = (struct apus_ctl_shm_peer){
-		.next = s->peers, .prefix = *prefix, .out = fd, .pidfd = -1};
+		.next = s->peers, .prefix = *prefix, .out = fd, .pidfd = -1, .spare = spare};
 	s->peers = peer;
 	if (apus_ctl_shm_say(p, peer, &hello, &s->self, s->self >= 0) != 0) {
 		close(fd);
@@ -314,6 +332,7 @@ link_anew(struct apus_participant *p, struct apus_ctl_shm_peer *old, const char 
 	drop_fd(p->shm, old->out);
 	drop_fd(p->shm, old->pidfd);
 	old->out = old->pidfd = -1;
+	release_spare(p->shm, old);
 	return add_peer(p, &old->prefix, fd, why_out);
 }
 
@@ -364,6 +383,7 @@ static struct apus_ctl_shm_peer *greet(struct apus_participant *p,
 	if (!peer || peer->out < 0)
 		return NULL;
 	peer->greeted = true;
+	release_spare(p->shm, peer);
 	if (peer->told || raw->fd_count != 1 || watch(p->shm, raw->fds[0]) != 0)
 		return peer;
 	drop_fd(p->shm, peer->pidfd);
@@ -468,12 +488,6 @@ static void set_deaf(struct apus_ctl_shm *s, bool is_deaf)
 		s->is_deaf = is_deaf;
 }
 
-static void keep_spare(struct apus_ctl_shm *s)
-{
-	if (s->spare < 0)
-		s->spare = fcntl(s->epoll, F_DUPFD_CLOEXEC, 0);
-}
-
 /* A writer waits until its offer is answered or hung up on, and either takes a connection. */
 static int accept_next(struct apus_ctl_shm *s)
 {
@@ -541,6 +555,7 @@ static uint32_t serve_connections(struct apus_participant *p, const struct apus_
 		*link = c->next;
 		s->connection_count--;
 		drop_fd(s, c->fd);
+		keep_spare(s); /* before a message brings a descriptor for the place */
 		if (c->peer)
 			lose(p, c->peer);
 		free(c);
@@ -558,7 +573,6 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 		return;
 	admit_connections(s);
 	(void)serve_connections(p, NULL);
-	keep_spare(s);
 	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
 		if (peer->pidfd < 0 || !apus_shm_is_dead(peer->pidfd))
 			continue;
@@ -591,6 +605,7 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 		}
 		*link = peer->next;
 		drop_fd(s, peer->pidfd);
+		release_spare(s, peer);
 		while (peer->letters)
 			drop_first(peer);
 		free(peer);
@@ -632,7 +647,8 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 		return rc;
 	/* Names of those that were killed. */
 	(void)apus_shm_sweep(s->directory, true, ignore, NULL);
-	s->own = (struct apus_ctl_shm_peer){.prefix = p->prefix, .out = -1, .pidfd = -1};
+	s->own = (struct apus_ctl_shm_peer){
+		.prefix = p->prefix, .out = -1, .pidfd = -1, .spare = -1};
 	name_of(&p->prefix, s->name);
 	s->listener = apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0) {
@@ -674,6 +690,7 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		(void)apus_ctl_shm_say(p, peer, &bye, NULL, 0);
 		drop_fd(s, peer->out);
 		drop_fd(s, peer->pidfd);
+		release_spare(s, peer);
 		while (peer->letters)
 			drop_first(peer);
 		free(peer);

@@ -56,6 +56,7 @@ struct apus_ctl_shm_peer {
 	struct apus_prefix prefix;
 	int out;      /* our connection to it; -1: it is gone */
 	int pidfd;    /* of its process; -1: not known yet, or dead */
+	int spare;    /* keeps a place for its connection to us until it has greeted; else -1 */
 	bool greeted; /* its HELLO has come */
 	bool told;    /* pidfd came with its HELLO; else it is of who listened */
 	bool left;    /* it has said BYE: what its process does now is no death of a participant */

@@ -328,6 +328,36 @@ static void test_no_descriptor_at_all(void **state)
 	expect_shared_match();
 }
 
+/* Descriptors run out between our HELLO and its answer; then somebody else calls. */
+static void test_a_link_leaves_the_spare(void **state)
+{
+	struct apus_ctl_shm_peer *peer;
+	int why, caller, held[64];
+	bool is_linked, is_deaf;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 11, NULL);
+	lock_both();
+	apus_ctl_shm_serve_all(pair.w);
+	apus_ctl_shm_serve_all(pair.r);
+	peer = apus_ctl_shm_peer_of(pair.w, &pair.r->prefix, &why);
+	apus_ctl_shm_serve_all(pair.r);
+	caller = apus_shm_connect(pair.w->shm->directory, pair.w->shm->name);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(held); i++)
+		held[i] = dup(caller);
+	serve_in_want(pair.w, false);
+	serve_in_want(pair.w, false);
+	is_linked = peer && peer->greeted;
+	is_deaf = pair.w->shm->is_deaf;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(held); i++)
+		close(held[i]);
+	close(caller);
+	unlock_both();
+	assert_true(is_linked);
+	assert_false(is_deaf);
+	expect_shared_match();
+}
+
 /* The reader's side gets an offer too early and without descriptors; the writer's is hung up on. */
 static void test_fallbacks_count_once(void **state)
 {
@@ -405,6 +435,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_no_descriptor_for_hello, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_to_listen, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_at_all, tear_down),
+		cmocka_unit_test_teardown(test_a_link_leaves_the_spare, tear_down),
 		cmocka_unit_test_setup_teardown(test_fallbacks_count_once, set_up, tear_down),
 	};
 
