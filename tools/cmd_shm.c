@@ -6,6 +6,7 @@
  */
 #include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,9 +17,11 @@
 #include "tools/commands.h"
 #include "tools/guid.h"
 #include "tools/json.h"
+#include "tools/session.h"
 #include "tools/terminal.h"
 
 struct values {
+	struct session_options session;
 	const char *directory;
 	bool json, dry_run;
 	int64_t timeout_ns;
@@ -239,17 +242,38 @@ static int clean(struct values *v)
 	return EXIT_DONE;
 }
 
+/* --directory, else the setting, else NULL for the user's. */
+static int choose_directory(struct values *v)
+{
+	static char configured[PATH_MAX];
+	struct apus_config *config;
+	int rc = session_configure(&v->session, NULL, &config);
+
+	if (rc != EXIT_DONE)
+		return rc;
+	apus_config_get(config, "shm.directory", configured, sizeof(configured));
+	apus_config_destroy(config);
+	if (!v->directory && *configured)
+		v->directory = configured;
+	return EXIT_DONE;
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	static struct values v = {.timeout_ns = INT64_C(500000000)};
-	int words, rc = options_parse(command, argc, argv, &v, &words);
+	int words, rc;
 
+	session_options_default(&v.session);
+	rc = options_parse(command, argc, argv, &v, &words);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (words != 1 || (strcmp(argv[0], "ls") != 0 && strcmp(argv[0], "gc") != 0))
 		return complain("say what: `apus shm ls` or `apus shm gc`");
 	if (v.timeout_ns < 1 || v.timeout_ns > INT64_C(60000000000))
 		return complain("--timeout takes more than 0 and up to 60 seconds");
+	rc = choose_directory(&v);
+	if (rc != EXIT_DONE)
+		return rc;
 	if (strcmp(argv[0], "gc") == 0)
 		return clean(&v);
 	if (v.dry_run)
@@ -258,7 +282,8 @@ static int run(const struct command *command, int argc, char **argv)
 }
 
 static const struct option options[] = {
-	{"directory", "PATH", "where to look, as setting shm.directory (default: the user's)",
+	SETTING_OPTIONS(struct values),
+	{"directory", "PATH", "where to look (default: setting shm.directory, else the user's)",
 	 OPTION_TEXT, 0, offsetof(struct values, directory), 0, 0},
 	{"timeout", "SECONDS", "how long to wait for an answer (default 0.5)", OPTION_SECONDS, 0,
 	 offsetof(struct values, timeout_ns), 1, INT64_C(60000000000)},

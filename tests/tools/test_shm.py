@@ -87,6 +87,11 @@ def check_words(directory):
     expect(code == 0 and out.startswith("nobody in " + directory) and out.count("\n") == 1,
            f"an empty directory: {code}, {out}")
     expect(run("ls", "--json", "--directory", directory)[:2] == (0, ""), "an empty directory, as JSON")
+    with tempfile.NamedTemporaryFile("w") as file:
+        print("shm.directory =", directory, file=file, flush=True)
+        for words in (["--config", file.name], ["--set", "shm.directory=" + directory],
+                      ["--set", "shm.directory=/nowhere", "--directory", directory]):
+            expect(run("ls", *words)[:2] == (0, out), f"{words}: looks elsewhere")
 
 
 def check_sharing(directory):
