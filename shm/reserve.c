@@ -18,26 +18,25 @@
 
 #define PIECES     64
 #define UNIT_BYTES ((size_t)128) /* what the most aligned struct needs */
-/* Above this size a piece fills pages by itself. */
-#define PIECE_BYTES_MAX ((size_t)16384)
-#define SIZES           (PIECE_BYTES_MAX / UNIT_BYTES)
+#define SIZES      (APUS_SHM_SHELVED_MAX_BYTES / UNIT_BYTES)
 /* More is a mistake, and no allocator need be asked; sanitizers end the process that does. */
 #define BYTES_MAX ((size_t)1 << 38)
 
 struct apus_shm_shelf {
 	char *base;
 	size_t piece_bytes;
+	bool is_lazy;
 	uint64_t used;                      /* a bit for each piece */
 	uint64_t ever;                      /* those that were used at some time */
 	struct apus_shm_shelf *next, *prev; /* in the list of its size while it has room */
 };
 
-/* Under the process lock. */
-static struct apus_shm_shelf *with_room[SIZES];
+/* Under the process lock. Lazy pieces lie apart: touched neighbours would bring their pages in. */
+static struct apus_shm_shelf *with_room[2][SIZES];
 
 static struct apus_shm_shelf **list_of(const struct apus_shm_shelf *s)
 {
-	return &with_room[s->piece_bytes / UNIT_BYTES - 1];
+	return &with_room[s->is_lazy][s->piece_bytes / UNIT_BYTES - 1];
 }
 
 static void link_shelf(struct apus_shm_shelf *s)
@@ -57,9 +56,9 @@ static void unlink_shelf(struct apus_shm_shelf *s)
 }
 
 /* With room for one piece more; NULL without memory. Under lock. */
-static struct apus_shm_shelf *shelf_of(size_t piece_bytes)
+static struct apus_shm_shelf *shelf_of(size_t piece_bytes, bool is_lazy)
 {
-	struct apus_shm_shelf *s = with_room[piece_bytes / UNIT_BYTES - 1];
+	struct apus_shm_shelf *s = with_room[is_lazy][piece_bytes / UNIT_BYTES - 1];
 
 	if (s)
 		return s;
@@ -67,6 +66,8 @@ static struct apus_shm_shelf *shelf_of(size_t piece_bytes)
 	if (!s)
 		return NULL;
 	s->piece_bytes = piece_bytes;
+	s->is_lazy = is_lazy;
+	/* Private, or a forked child would hand out the same pieces as its parent. */
 	s->base = mmap(NULL, piece_bytes * PIECES, PROT_READ | PROT_WRITE,
 		       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (s->base == MAP_FAILED) {
@@ -79,14 +80,14 @@ static struct apus_shm_shelf *shelf_of(size_t piece_bytes)
 	return s;
 }
 
-static int take_piece(size_t piece_bytes, struct apus_shm_reserve *out)
+static int take_piece(size_t piece_bytes, bool is_lazy, struct apus_shm_reserve *out)
 {
 	struct apus_shm_shelf *s;
 	bool is_zero = false;
 	uint32_t piece = 0;
 
 	apus_process_lock();
-	s = shelf_of(piece_bytes);
+	s = shelf_of(piece_bytes, is_lazy);
 	if (s) {
 		piece = (uint32_t)__builtin_ctzll(~s->used);
 		is_zero = !(s->ever >> piece & 1);
@@ -124,8 +125,9 @@ int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *rese
 	*reserve_out = (struct apus_shm_reserve){0};
 	if (bytes == 0 || bytes > BYTES_MAX)
 		return APUS_ENOMEM;
-	rc = bytes <= PIECE_BYTES_MAX
-		     ? take_piece((bytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES, reserve_out)
+	rc = bytes <= APUS_SHM_SHELVED_MAX_BYTES
+		     ? take_piece((bytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES,
+				  flags & APUS_SHM_LAZY, reserve_out)
 		     : take_whole(bytes, reserve_out);
 	if (rc == 0 && !(flags & APUS_SHM_LAZY))
 		memset(reserve_out->base, 0, bytes);

@@ -16,7 +16,8 @@
 
 #include "shm/segment.h"
 
-struct apus_shm_shelf;
+/** Above this size a piece fills pages by itself, and is on no shelf. */
+#define APUS_SHM_SHELVED_MAX_BYTES ((size_t)16384)
 
 /** One piece. Plain values; empty when zero. */
 struct apus_shm_reserve {

@@ -2,13 +2,12 @@
 /* Memory for slots; see segment.h. */
 #include "shm/segment.h"
 
-#include "base/process_lock.h"
+#include "shm/reserve.h"
 
 #include <apus/core.h>
 
 #include <fcntl.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -20,22 +19,11 @@
 #define HUGE_BYTES ((size_t)2 << 20)
 #define PAGE_BYTES ((size_t)4096)
 
-/* Sizes of pieces are multiples of this, up to a largest one; a chunk has one size of them. */
-#define PIECE_BYTES  ((size_t)512)
-#define PIECE_SIZES  16
-#define CHUNK_PIECES 64
+/* Sizes of pieces are multiples of this, up to a largest one. */
+#define PIECE_BYTES     ((size_t)512)
+#define PIECE_BYTES_MAX ((size_t)8192)
 
-/* A region of pieces that different pools have. */
-struct apus_shm_chunk {
-	struct apus_shm_segment region;
-	uint32_t size_idx;
-	uint64_t used;                      /* a bit for each piece */
-	uint64_t ever;                      /* those that were used at some time */
-	struct apus_shm_chunk *next, *prev; /* in the list of its size while it has room */
-};
-
-/* Under the process lock. */
-static struct apus_shm_chunk *with_room[PIECE_SIZES];
+_Static_assert(PIECE_BYTES_MAX <= APUS_SHM_SHELVED_MAX_BYTES, "a piece is known by its shelf");
 
 static size_t round_up(size_t bytes, size_t unit)
 {
@@ -92,89 +80,15 @@ void apus_shm_segment_touch(const struct apus_shm_segment *segment)
 		p[at] = 0;
 }
 
-static void link_chunk(struct apus_shm_chunk *c)
-{
-	c->prev = NULL;
-	c->next = with_room[c->size_idx];
-	if (c->next)
-		c->next->prev = c;
-	with_room[c->size_idx] = c;
-}
-
-static void unlink_chunk(struct apus_shm_chunk *c)
-{
-	*(c->prev ? &c->prev->next : &with_room[c->size_idx]) = c->next;
-	if (c->next)
-		c->next->prev = c->prev;
-}
-
-/* A chunk with room for one piece more; NULL without memory. Under lock. */
-static struct apus_shm_chunk *chunk_of(uint32_t size_idx)
-{
-	struct apus_shm_chunk *c = with_room[size_idx];
-
-	if (c)
-		return c;
-	c = calloc(1, sizeof(*c));
-	if (!c)
-		return NULL;
-	c->size_idx = size_idx;
-	/* Pages that no piece has needed yet cost nothing. Private, or a forked child would
-	 * hand out the same pieces as its parent. */
-	if (map_private((size_idx + 1) * PIECE_BYTES * CHUNK_PIECES, &c->region) != 0) {
-		free(c);
-		return NULL;
-	}
-	link_chunk(c);
-	return c;
-}
-
 static int take_piece(size_t bytes, unsigned flags, struct apus_shm_segment *out)
 {
-	size_t piece_bytes = round_up(bytes, PIECE_BYTES);
-	struct apus_shm_chunk *c;
-	bool is_zero = false;
-	uint32_t piece;
+	struct apus_shm_reserve piece;
+	int rc = apus_shm_reserve(bytes, flags, &piece);
 
-	apus_process_lock();
-	c = chunk_of((uint32_t)(piece_bytes / PIECE_BYTES - 1));
-	if (c) {
-		piece = (uint32_t)__builtin_ctzll(~c->used);
-		is_zero = !(c->ever >> piece & 1);
-		c->used |= UINT64_C(1) << piece;
-		c->ever |= UINT64_C(1) << piece;
-		if (c->used == UINT64_MAX)
-			unlink_chunk(c);
-		*out = (struct apus_shm_segment){.base = (char *)c->region.base +
-							 piece * piece_bytes,
-						 .bytes = piece_bytes,
-						 .fd = -1,
-						 .chunk = c};
-	}
-	apus_process_unlock();
-	if (!c)
-		return APUS_ENOMEM;
-	/* Somebody may have had it before; and this is the first touch. */
-	if (!is_zero || !(flags & APUS_SHM_LAZY))
-		memset(out->base, 0, piece_bytes);
-	return 0;
-}
-
-static void return_piece(struct apus_shm_segment *s)
-{
-	struct apus_shm_chunk *c = s->chunk;
-	size_t piece = (size_t)((char *)s->base - (char *)c->region.base) / s->bytes;
-
-	apus_process_lock();
-	if (c->used == UINT64_MAX)
-		link_chunk(c);
-	c->used &= ~(UINT64_C(1) << piece);
-	if (c->used == 0) {
-		unlink_chunk(c);
-		munmap(c->region.base, c->region.bytes);
-		free(c);
-	}
-	apus_process_unlock();
+	if (rc == 0)
+		*out = (struct apus_shm_segment){
+			.base = piece.base, .bytes = bytes, .fd = -1, .shelf = piece.shelf};
+	return rc;
 }
 
 int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segment *segment_out)
@@ -183,8 +97,8 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 
 	if (bytes == 0 || bytes > SIZE_MAX - HUGE_BYTES)
 		return APUS_EINVAL;
-	if (!(flags & APUS_SHM_OWN) && bytes <= PIECE_SIZES * PIECE_BYTES)
-		return take_piece(bytes, flags, segment_out);
+	if (!(flags & APUS_SHM_OWN) && bytes <= PIECE_BYTES_MAX)
+		return take_piece(round_up(bytes, PIECE_BYTES), flags, segment_out);
 	if (flags == APUS_SHM_LAZY)
 		return map_private(round_up(bytes, PAGE_BYTES), segment_out);
 	if ((flags & APUS_SHM_HUGE) && bytes >= APUS_SHM_HUGE_MIN_BYTES)
@@ -198,8 +112,9 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 
 void apus_shm_segment_destroy(struct apus_shm_segment *segment)
 {
-	if (segment->chunk) {
-		return_piece(segment);
+	if (segment->shelf) {
+		apus_shm_unreserve(
+			&(struct apus_shm_reserve){.base = segment->base, .shelf = segment->shelf});
 	} else if (segment->is_private) {
 		munmap(segment->base, segment->bytes);
 	} else if (segment->base && segment->fd >= 0) {

@@ -27,7 +27,7 @@
 /** Smaller regions get no huge pages. */
 #define APUS_SHM_HUGE_MIN_BYTES ((size_t)1 << 20)
 
-struct apus_shm_chunk;
+struct apus_shm_shelf;
 
 /** A mapped region. Plain values; the owner unmaps it. */
 struct apus_shm_segment {
@@ -36,7 +36,7 @@ struct apus_shm_segment {
 	int fd;                       /* the memfd, sealed against resizing; -1: none of its own */
 	bool huge;                    /* backed by 2 MiB pages */
 	bool is_private;              /* a mapping without a memfd */
-	struct apus_shm_chunk *chunk; /* what it is a piece of; NULL: of nothing */
+	struct apus_shm_shelf *shelf; /* what it is a piece of; NULL: of nothing */
 };
 
 /**

@@ -96,7 +96,7 @@ static void test_lazy(void **state)
 }
 
 /* One size: 64 in one region, the 65th in another; a piece given back is the next one taken. */
-static void test_chunk(void **state)
+static void test_shelf(void **state)
 {
 	int before = descriptors();
 	void *place;
@@ -104,11 +104,11 @@ static void test_chunk(void **state)
 
 	for (int i = 0; i < 64; i++)
 		create(&s[i], 500, 0);
-	assert_ptr_equal(s[63].chunk, s[0].chunk);
+	assert_ptr_equal(s[63].shelf, s[0].shelf);
 	create(&s[64], 512, 0);
-	assert_ptr_not_equal(s[64].chunk, s[0].chunk);
+	assert_ptr_not_equal(s[64].shelf, s[0].shelf);
 	create(&s[65], 513, 0);
-	assert_ptr_not_equal(s[65].chunk, s[64].chunk);
+	assert_ptr_not_equal(s[65].shelf, s[64].shelf);
 	assert_int_equal(s[64].bytes, 512);
 	assert_int_equal(s[65].bytes, 1024);
 	for (int i = 0; i < 66; i++)
@@ -133,10 +133,10 @@ static void test_own(void **state)
 	create(&s[1], 100, APUS_SHM_OWN);
 	create(&s[2], 8192, 0);
 	assert_int_equal(s[0].bytes, 12288);
-	assert_true(s[0].fd >= 0 && !s[0].chunk);
+	assert_true(s[0].fd >= 0 && !s[0].shelf);
 	assert_int_equal(s[1].bytes, 4096);
-	assert_true(s[1].fd >= 0 && !s[1].chunk);
-	assert_true(s[2].fd == -1 && s[2].chunk);
+	assert_true(s[1].fd >= 0 && !s[1].shelf);
+	assert_true(s[2].fd == -1 && s[2].shelf);
 	for (int i = 0; i < 3; i++) {
 		apus_shm_segment_destroy(&s[i]);
 		assert_null(s[i].base);
@@ -193,7 +193,7 @@ static void fill_piece_in_child(void)
 	assert_int_equal(status, 0);
 }
 
-/* Parent and child take the same piece of a chunk that was there before. */
+/* Parent and child take the same piece of a shelf that was there before. */
 static void test_fork(void **state)
 {
 	(void)state;
@@ -238,7 +238,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pieces),
 		cmocka_unit_test(test_lazy),
-		cmocka_unit_test(test_chunk),
+		cmocka_unit_test(test_shelf),
 		cmocka_unit_test(test_own),
 		cmocka_unit_test(test_touch),
 		cmocka_unit_test(test_fork),
