@@ -325,6 +325,8 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	apus_dpdk_quiet_end();
 	if (rc != 0 && s->is_pci)
 		return apus_dpdk_pci_explain(s->device, rc, why.text, why.bytes);
+	if (rc != 0 && apus_dpdk_memif_is_taken(s, why.text, why.bytes))
+		return APUS_EEXIST;
 	if (rc == -EFAULT) {
 		/* So DPDK calls a virtual device for which no driver is there. */
 		snprintf(why.text, why.bytes,

@@ -79,6 +79,19 @@ int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_
 	return fd == -EACCES ? APUS_EPERM : APUS_EIO;
 }
 
+bool apus_dpdk_memif_is_taken(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
+{
+	char name[NAME_BYTES];
+
+	if (!strstr(apus_dpdk_eal_first_log(), strerror(EADDRINUSE)) ||
+	    strncmp(s->device, "net_memif", 9) != 0)
+		return false;
+	socket_name(s, name);
+	snprintf(why, why_bytes, "%.63s: another memif server listens at %s%s", s->device, name,
+		 has_argument(s, "socket-abstract=", "no") ? ", or has left that file behind" : "");
+	return true;
+}
+
 /* Whether a server has greeted the knock of an earlier look. The driver's own connect() would block
  * on one that is stopped, with all claims taken. */
 static bool server_answers(struct apus_dp_port *port)

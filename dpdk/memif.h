@@ -19,6 +19,10 @@ bool apus_dpdk_memif_is_client(const struct apus_dpdk_settings *s);
  *  APUS_EPERM or APUS_EIO, and a sentence. */
 int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_t why_bytes);
 
+/** After a device could not be added: true, and a sentence, if it is a server whose socket exists
+ *  already. */
+bool apus_dpdk_memif_is_taken(const struct apus_dpdk_settings *s, char *why, size_t why_bytes);
+
 /** Keeps a complete port connected until apus_dpdk_memif_unwatch(). Neither does anything to a port
  *  that is no client. */
 void apus_dpdk_memif_watch(struct apus_dp_port *port);

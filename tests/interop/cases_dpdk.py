@@ -282,6 +282,7 @@ def memif_server_returns(socket):
         server = serve("RED")
         client = world.sub("apus", "Square", count=0, timeout=120, extra=port("client", 2)).process
         await_color("RED")
+        refused(world, 3, "another memif server listens at /", "dpdk.port=net_memif0,role=server" + socket)
         second = world.apus("ls", "--wait", 1.5, *port("client", 3))
         second.wait(20)
         await_words(second, "warning: net_memif0 has no link")
