@@ -41,7 +41,8 @@ APUS_API int apus_publisher_create(struct apus_participant *participant,
 				   const struct apus_group_options *options,
 				   struct apus_publisher **publisher_out);
 /** Deletes a publisher. Returns 0, or APUS_EINVAL while it has writers (nothing changed then). The
- *  participant deletes what is left of both kinds. */
+ *  participant deletes what is left of both kinds. To delete either kind while another thread
+ *  creates a member of it is the caller's error. */
 APUS_API int apus_publisher_destroy(struct apus_publisher *publisher);
 
 /**
