@@ -8,6 +8,7 @@
 #include <apus/core.h>
 
 #include <errno.h>
+#include <poll.h>
 #include <rte_alarm.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
@@ -61,6 +62,15 @@ static int knock(const struct apus_dpdk_settings *s)
 	return -error;
 }
 
+/* A server of DPDK 22.11 aborts if a connection ends before it has been greeted. */
+static void end_knock(int fd)
+{
+	if (fd < 0)
+		return;
+	(void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, HANDSHAKE_MS);
+	close(fd);
+}
+
 int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
 {
 	char name[NAME_BYTES];
@@ -72,8 +82,7 @@ int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_
 			 s->device, name);
 		return APUS_ENODEV;
 	}
-	if (fd >= 0)
-		close(fd);
+	end_knock(fd);
 	snprintf(why, why_bytes, "%.63s: cannot connect to %s: %s", s->device, name,
 		 fd < 0 ? strerror(-fd) : apus_dpdk_eal_last_log());
 	return fd == -EACCES ? APUS_EPERM : APUS_EIO;
@@ -140,8 +149,7 @@ void apus_dpdk_memif_unwatch(struct apus_dp_port *port)
 		return;
 	/* This waits for a look that is under way, and also removes the alarm which that sets. */
 	(void)rte_eal_alarm_cancel(look, port);
-	if (port->knock_fd >= 0)
-		close(port->knock_fd);
+	end_knock(port->knock_fd);
 }
 
 bool apus_dpdk_memif_warning(const struct apus_dp_port *port, char *text_out, size_t text_bytes)
