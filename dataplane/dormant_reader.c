@@ -227,7 +227,6 @@ void apus_dp_dormant_reader_hand_over(const struct apus_dp_dormant *d)
 			r->inbox.peers.last = s->guid;
 			continue;
 		}
-		s->ack_count = d->sent;
 		s->mark = !m->heard.ns || m->answer_due; /* a greeting is an answer as well */
 		if (m->heard.ns)
 			(void)apus_dp_window_heartbeat(&s->window, 1, 0, (int32_t)m->count, true,
@@ -239,6 +238,7 @@ void apus_dp_dormant_reader_wake(struct apus_dp_dormant *d, struct apus_mono now
 {
 	struct apus_dp_reader *r = d->block.base;
 
+	r->spent_count = d->sent;
 	apus_counter_add(&r->counters.acknacks_sent, d->sent);
 	apus_counter_add(&r->counters.heartbeats, d->received);
 	(void)apus_dp_worker_add_reader(r->worker, r); /* in the place that the record has left */

@@ -229,6 +229,9 @@ struct apus_dp_reader {
 	struct apus_dp_worker *worker;
 	struct apus_dp_reader_config config;
 	struct apus_eid eid;
+	/* Where a new match's counts of ACKNACKs and NACK_FRAGs begin: its writer may not have
+	 * noticed the end of an earlier one, and ignores counts it has seen (RTPS 2.5 §8.4.15.7). */
+	uint32_t spent_count;
 	const struct apus_wire_keyplan *plan; /* shared; NULL with a sink */
 	struct apus_dp_inbox inbox;
 	uint8_t filter_signature[16]; /* of the inbox's filter */

@@ -125,6 +125,14 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 	return false;
 }
 
+/* A writer of discovery may still know us from before its lease ran out here. */
+static void send_greeting(struct apus_dp_reader_state *s)
+{
+	if (s->reader->config.sink)
+		recall(s);
+	apus_dp_reader_queue_ack(s);
+}
+
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s =
@@ -133,7 +141,7 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 
 	if (!s->window.heartbeat_seen) {
 		/* The writer has not been heard: it may not know us yet. Keep asking, ever rarer. */
-		apus_dp_reader_queue_ack(s);
+		send_greeting(s);
 		s->greet_ns = s->greet_ns * 2 < APUS_DP_GREET_MAX_NS ? s->greet_ns * 2
 								     : APUS_DP_GREET_MAX_NS;
 		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer,
@@ -146,7 +154,7 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now)
 {
-	apus_dp_reader_queue_ack(state);
+	send_greeting(state);
 	state->greet_ns = APUS_DP_GREET_FIRST_NS;
 	apus_dp_wheel_arm(&state->reader->worker->wheel, &state->timer,
 			  apus_mono_add(now, state->greet_ns));

@@ -86,6 +86,10 @@ static void end_state(struct apus_dp_reader *r, uint32_t idx, struct apus_mono n
 	/* What was refused will not be offered again. */
 	if (s->reliable && r->inbox.counters.rejected)
 		s->window.lost += s->refused ? 1 : apus_dp_window_refused_count(&s->window);
+	if (r->spent_count < s->ack_count)
+		r->spent_count = s->ack_count;
+	if (r->spent_count < s->frag_count)
+		r->spent_count = s->frag_count;
 	apus_dp_reader_drop_held(s);
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
@@ -122,6 +126,7 @@ static struct apus_dp_reader_state *begin_state(struct apus_dp_reader *r,
 	s->prefix = apus_guid_prefix(&m->guid);
 	s->eid = apus_guid_eid(&m->guid);
 	s->reader = r;
+	s->ack_count = s->frag_count = r->spent_count;
 	s->slot = (uint32_t)(s - r->states);
 	s->reliable = m->reliable && r->config.reliable;
 	s->timer.fn = apus_dp_reader_timer;
