@@ -22,6 +22,8 @@ LIMIT_S = 60
 
 PACKET = "net_af_packet0,iface=va,qdisc_bypass=1|net_af_packet0,iface=vb,qdisc_bypass=1"
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
+MACS = {"a": "02:00:00:00:00:01", "b": "02:00:00:00:00:02"}
+UDP = f"frames.udp={MACS['b']}|{MACS['a']}"
 
 
 def memif(name):
@@ -71,12 +73,13 @@ def contenders(build, cores):
         "Cyclone DDS": ("cyclone", [], "dressed"),
         "Fast DDS": ("fastdds", [], "dressed"),
         "frames, af_packet": frames(PACKET),
-        "UDP frames, af_packet": frames(PACKET, "frames.udp=on"),
+        "UDP frames, af_packet": frames(PACKET, UDP),
         "Apus, af_packet": over_port(PACKET, library),
         "frames, af_xdp": frames(XDP),
-        "UDP frames, af_xdp": frames(XDP, "frames.udp=on"),
+        "UDP frames, af_xdp": frames(XDP, UDP),
         "Apus, af_xdp": over_port(XDP, library),
         "frames, memif": frames(memif("f")),
+        "UDP frames, memif": frames(memif("u"), UDP),
         "Apus, memif": over_port(memif("a"), library),
     }
     return {name: row for name, row in rows.items() if os.path.exists(program(row[0], build))}
@@ -105,10 +108,11 @@ class Rig:
         for side in "ab":
             inside = ["ip", "netns", "exec", f"apus-{ident}-{side}"]
             subprocess.run(inside + ["ip", "addr", "flush", "dev", "v" + side], check=True)
+            subprocess.run(inside + ["ip", "link", "set", "v" + side, "address", MACS[side]], check=True)
             subprocess.run(inside + ["sysctl", "-q", "-w", f"net.ipv6.conf.v{side}.disable_ipv6=1"], check=True)
 
     def __exit__(self, *_):
-        for path in glob.glob(f"/tmp/apus-bench-{os.getpid()}-[fa]"):
+        for path in glob.glob(f"/tmp/apus-bench-{os.getpid()}-[fua]"):
             os.unlink(path)
         for ident in self.ids.values():
             subprocess.run([NETNS, "down", ident], check=False)

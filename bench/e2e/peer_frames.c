@@ -4,8 +4,9 @@
  * protocol. For round trips the following side does what testpmd does: a burst received, its addresses exchanged,
  * the same buffers sent. The port is the setting dpdk.port, as of Apus.
  *
- * With the setting frames.udp they have ready-made IPv4 and UDP headers and the length of an RTPS
- * datagram. Behind AF_PACKET and AF_XDP the kernel charges for both, whoever has made the frame.
+ * With frames.udp = the other side's MAC they have ready-made IPv4 and UDP headers and the length
+ * of an RTPS datagram. Behind AF_PACKET and AF_XDP the kernel charges for both, whoever has made
+ * the frame.
  */
 #include "common.h"
 #include "peer.h"
@@ -27,6 +28,7 @@
 #define FRAMES      8192
 #define ROOM_BYTES  (4096 - 64 - 128) /* what AF_XDP's pool wants */
 #define DESCRIPTORS 1024
+#define CACHED      250    /* buffers a core, as of testpmd */
 #define ETHER_TYPE  0x88b5 /* for experiments */
 
 /* What RTPS puts in front of a single sample: header, INFO_DST, INFO_TS, DATA, encapsulation. */
@@ -89,9 +91,9 @@ static void start_eal(const struct peer_options *o)
 static struct rte_mempool *make_pool(void)
 {
 	struct rte_pktmbuf_pool_private about = {.mbuf_data_room_size = ROOM_BYTES};
-	struct rte_mempool *p =
-		rte_mempool_create_empty("frames", FRAMES, sizeof(struct rte_mbuf) + ROOM_BYTES, 0,
-					 sizeof(about), SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
+	struct rte_mempool *p = rte_mempool_create_empty(
+		"frames", FRAMES, sizeof(struct rte_mbuf) + ROOM_BYTES, CACHED, sizeof(about),
+		SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
 
 	if (!p || rte_mempool_set_ops_byname(p, "ring_sp_sc", NULL) != 0)
 		return NULL;
@@ -123,11 +125,13 @@ static void start_port(const char *device)
 		die("the port cannot be opened");
 }
 
-static void dress_as_udp(struct endpoint *e)
+static void dress_as_udp(struct endpoint *e, const char *mac)
 {
 	struct head *h = &e->head;
 	uint16_t udp_bytes = (uint16_t)(sizeof(h->udp) + RTPS_BYTES + e->options.bytes);
 
+	if (rte_ether_unformat_addr(mac, &h->ether.dst_addr) != 0)
+		die("frames.udp: no MAC address");
 	e->head_bytes = sizeof(*h);
 	h->ether.ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV4);
 	h->ip = (struct rte_ipv4_hdr){.version_ihl = RTE_IPV4_VHL_DEF,
@@ -163,7 +167,7 @@ static void *frames_open(const struct peer_options *o)
 	memset(&e->head.ether.dst_addr, 0xff, 6);
 	(void)rte_eth_macaddr_get(port, &e->head.ether.src_addr);
 	if (setting(o, "frames.udp"))
-		dress_as_udp(e);
+		dress_as_udp(e, setting(o, "frames.udp"));
 	memcpy((char *)&e->head + e->head_bytes - sizeof(e->topic), &e->topic, sizeof(e->topic));
 	ends[end_count++] = e;
 	return e;
