@@ -297,7 +297,11 @@ static inline void apus_dpdk_queue_accept(struct apus_dpdk_queue *q,
 {
 	uint32_t token = q->free_tokens[--q->free_count];
 
-	q->held[token] = item->hold;
+	/* By member: a copy of the whole waits for the narrower stores that have just made it. */
+	q->held[token].frame = item->hold.frame;
+	q->held[token].large = item->hold.large;
+	q->held[token].assembly_idx = item->hold.assembly_idx;
+	q->held[token].pair_idx = item->hold.pair_idx;
 	out->bytes = item->bytes;
 	out->length = item->length;
 	out->token = token;
