@@ -67,11 +67,11 @@ static int refuse_idle_settings(const struct apus_config *config, char *why, siz
 		if (strcmp(value, s->default_value) == 0)
 			continue;
 		apus_ctl_config_where(config, s->name, where, sizeof(where));
-		snprintf(
-			why, why_bytes,
-			"%s%s: has no effect on a worker process; what is for its applications goes "
-			"behind [application]",
-			where, s->name);
+		snprintf(why, why_bytes, "%s%s: has no effect on a worker process%s", where,
+			 s->name,
+			 strncmp(s->name, "dpdk.", 5) == 0
+				 ? ", which copies what it sends"
+				 : "; what is for its applications goes behind [application]");
 		return APUS_EINVAL;
 	}
 	return 0;

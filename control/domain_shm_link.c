@@ -639,7 +639,8 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	rc = apus_shm_directory(p->config.shm_directory[0] ? p->config.shm_directory : NULL,
 				s->directory, sizeof(s->directory));
 	if (rc != 0) {
-		snprintf(why, why_bytes, "shm.directory: %s: %s", s->directory, apus_strerror(rc));
+		snprintf(why, why_bytes, "shm.directory: %s: %s", s->directory,
+			 apus_shm_directory_error(rc));
 		return rc;
 	}
 	rc = apus_shm_place(s->directory, &s->place);

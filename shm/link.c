@@ -55,6 +55,16 @@ int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes
 	return check_directory(path_out);
 }
 
+const char *apus_shm_directory_error(int error)
+{
+	switch (error) {
+	case APUS_EPERM:
+		return "must be a directory of yours that nobody else may enter (chmod 700)";
+	case APUS_EIO: return "cannot be made; does its parent exist?";
+	default: return apus_strerror(error);
+	}
+}
+
 /* FNV-1a, 64 bits: to compare identities without telling them. */
 static uint64_t hash(uint64_t h, const void *bytes, size_t count)
 {

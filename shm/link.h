@@ -41,6 +41,9 @@ struct apus_shm_message {
  */
 int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes);
 
+/** What an error of that call means, for people; static storage. */
+const char *apus_shm_directory_error(int error);
+
 /** Who meets where: what has to be the same for two processes to meet in a directory. */
 struct apus_shm_place {
 	uint64_t host;      /* a hash of this boot's identity; 0: the kernel does not tell it */

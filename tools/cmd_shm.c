@@ -212,7 +212,8 @@ static int failure(const struct values *v, int rc)
 	char path[108] = "";
 
 	(void)apus_host_directory(v->directory, path, sizeof(path));
-	return complain_failed("%s: %s", *path ? path : v->directory, apus_strerror(rc));
+	return complain_failed("%s: %s%s", *path ? path : v->directory, apus_strerror(rc),
+			       rc == APUS_EPERM ? "; it must be yours alone (chmod 700)" : "");
 }
 
 static int list(const struct values *v)

@@ -444,7 +444,7 @@ static int listen_at(struct apus_dp_relay *relay, const char *directory, char *w
 	int rc = apus_dp_relay_directory(directory, relay->directory, sizeof(relay->directory));
 
 	if (rc != 0) {
-		snprintf(why, why_bytes, "worker.directory: %s", apus_strerror(rc));
+		snprintf(why, why_bytes, "worker.directory: %s", apus_shm_directory_error(rc));
 		return rc;
 	}
 	relay->listener = apus_shm_listen(relay->directory, relay->name);
