@@ -77,6 +77,13 @@ static int refuse_idle_settings(const struct apus_config *config, char *why, siz
 	return 0;
 }
 
+/* Of a queue on a port, a power of two: one burst of the device or of another application, which is
+ * copied before the next. */
+static uint32_t port_buffers(const struct apus_ctl_config *c)
+{
+	return c->relay_burst > APUS_DP_PORT_BURST ? APUS_DP_BURST_MAX : APUS_DP_PORT_BURST;
+}
+
 static uint16_t family_of(const struct apus_relay *r)
 {
 	return r->config.ipv6 ? AF_INET6 : AF_INET;
@@ -107,8 +114,11 @@ static int open_port(struct apus_relay *r, char *why, size_t why_bytes)
 
 	if (rc != 0)
 		return rc;
-	/* A burst for as many queues as there may be applications: what is held is copied before the next one. */
-	config.hold_count = r->config.relay_applications * r->config.relay_burst;
+	/* An application has two queues, unless it has several workers. */
+	config.user_count = 2 * r->config.relay_applications;
+	if (config.user_count > APUS_DP_PORT_QUEUES_MAX)
+		config.user_count = APUS_DP_PORT_QUEUES_MAX;
+	config.hold_count = config.user_count * port_buffers(&r->config);
 	rc = r->plugin->port_open(&config, why, why_bytes, &r->port);
 	if (rc != 0)
 		return rc;
@@ -149,7 +159,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 	}
 	apus_dp_queue_config_default(&c->queue);
 	c->queue.kind = kinds[k->transport];
-	c->queue.rx_buffer_count = r->port ? k->relay_burst : k->rx_buffer_count;
+	c->queue.rx_buffer_count = r->port ? port_buffers(k) : k->rx_buffer_count;
 	c->queue.gro = k->gro;
 	c->queue.lazy_memory = true;
 	memcpy(c->interfaces, r->interfaces, sizeof(c->interfaces));

@@ -14,7 +14,7 @@
 #include <rte_mempool.h>
 
 /** Frames taken or given at once. */
-#define APUS_DPDK_BURST 32
+#define APUS_DPDK_BURST APUS_DP_PORT_BURST
 /** Descriptors asked for of each queue; a driver may give fewer. */
 #define APUS_DPDK_DESCRIPTORS 1024
 

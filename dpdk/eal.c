@@ -26,6 +26,8 @@
 #define MEMORY_MB 128
 /* More for each further queue pair: its buffers, and those that its worker stages. */
 #define PAIR_MB 48
+/* And for each queue that is announced: what it stages and holds, in the longest frames. */
+#define USER_MB 6
 /* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_PAGES_MIN 48
 
@@ -207,7 +209,8 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 		add(s, "--no-shconf");
 		if (!has(config->extra, "-m")) {
 			add(s, "-m");
-			snprintf(memory_mb, sizeof(memory_mb), "%u", MEMORY_MB + more_mb);
+			snprintf(memory_mb, sizeof(memory_mb), "%u",
+				 MEMORY_MB + more_mb + config->user_count * USER_MB);
 			add(s, memory_mb);
 		}
 	}

@@ -118,6 +118,8 @@ static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 	apus_dpdk_ring_push(&c->inbox);
 	if (q != pair->poller) /* which is awake */
 		c->has_news = pair->has_news = true;
+	else
+		q->q.has_steered = true;
 	return true;
 }
 
@@ -400,8 +402,10 @@ static inline void give_polling(struct apus_dpdk_pair *pair)
 	} while (atomic_load_explicit(&pair->staged, memory_order_relaxed) != 0 && try_claim(pair));
 }
 
-static void give_of(const struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
+static void give_of(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
 {
+	if (APUS_UNLIKELY(pair->has_news))
+		q->q.has_steered = true;
 	if (q->set_fd < 0)
 		give_polling(pair);
 	else

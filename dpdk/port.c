@@ -159,10 +159,11 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 
 static void make_names(void);
 
-static int create(const struct apus_dpdk_settings *s, const char *eal, char *why, size_t why_bytes,
-		  struct apus_dp_port **port_out)
+static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_config *config,
+		  char *why, size_t why_bytes, struct apus_dp_port **port_out)
 {
-	struct apus_dpdk_eal_config environment = {.extra = eal,
+	struct apus_dpdk_eal_config environment = {.extra = config->eal,
+						   .user_count = config->user_count,
 						   .pci = s->is_pci ? s->device : NULL,
 						   .pci_arguments = s->arguments,
 						   .hugepages = s->hugepages,
@@ -242,7 +243,7 @@ int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, siz
 	if (port) {
 		rc = share(port, &s, why, why_bytes);
 	} else {
-		rc = create(&s, config->eal, why, why_bytes, &port);
+		rc = create(&s, config, why, why_bytes, &port);
 		if (rc == 0) {
 			port->next = ports;
 			ports = port;

@@ -40,7 +40,7 @@
 #include <rte_mbuf.h>
 
 /** Most queues on one port. */
-#define APUS_DPDK_PLACES_MAX 130
+#define APUS_DPDK_PLACES_MAX APUS_DP_PORT_QUEUES_MAX
 /** In by_port: kept for a queue that is about to be opened. */
 #define APUS_DPDK_RESERVED 255
 /** Most memberships in groups on one port. */

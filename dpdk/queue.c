@@ -166,6 +166,12 @@ static int queue_rx(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out
 	return n > 0 ? n : take_inbox(q, max, out);
 }
 
+static int queue_rx_steered(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out)
+{
+	give_back_late(of(queue));
+	return take_inbox(of(queue), max, out);
+}
+
 /* --- sending -------------------------------------------------------------------------------------- */
 
 static void gather(const struct apus_dp_tx *tx, uint8_t *out)
@@ -478,6 +484,7 @@ static void queue_close(struct apus_dp_queue *queue)
 
 static const struct apus_dp_queue_ops queue_ops = {
 	.rx = queue_rx,
+	.rx_steered = queue_rx_steered,
 	.release = queue_release,
 	.tx = queue_tx,
 	.tx_place = queue_tx_place,

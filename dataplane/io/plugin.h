@@ -16,6 +16,10 @@
 
 /** Raised with every change of the structs below or of transport.h. */
 #define APUS_DP_PLUGIN_VERSION 6
+/** Most queues on one port. */
+#define APUS_DP_PORT_QUEUES_MAX 130
+/** Frames that one poll takes from a device; all may be for the same queue. */
+#define APUS_DP_PORT_BURST 32
 /** Name of the exported table. */
 #define APUS_DP_PLUGIN_SYMBOL "apus_dp_plugin_entry"
 /** File looked for beside libapus, then where the system keeps libraries. */
@@ -37,6 +41,7 @@ struct apus_dp_port_config {
 	bool hugepages;         /* take them where the host has some */
 	int64_t poll_period_ns; /* how often a sleeper looks at a port that nobody polls */
 	uint32_t hold_count;    /* datagrams that all its queues may hold together */
+	uint32_t user_count;    /* about so many queues will be opened on it; 0: a few */
 	uint32_t queue_count;   /* queue pairs of the device, 1…16 */
 };
 

@@ -151,6 +151,29 @@ static int to_application(struct apus_dp_relay_thread *t, struct apus_dp_relay_c
 	return n;
 }
 
+/* On a port, one client's turn receives for all. That is passed on before the next turn brings
+ * more, or idle clients would pour a backlog from the device into a busy one's short queue. */
+static int pass_on_steered(struct apus_dp_relay_thread *t, struct apus_dp_queue *by)
+{
+	int n = 0;
+
+	if (!by->has_steered)
+		return 0;
+	by->has_steered = false;
+	for (uint32_t i = 0; i < t->client_count; i++) {
+		struct apus_dp_relay_client *c = t->clients[i];
+
+		if (c->held_next < c->held_count)
+			continue;
+		c->held_next = 0;
+		c->held_count =
+			(uint32_t)by->ops->rx_steered(c->queue, APUS_DP_RELAY_BURST_MAX, c->held);
+		n += hand_over(t, c);
+		mute(t, c, c->held_next < c->held_count);
+	}
+	return n;
+}
+
 /* Is it a datagram that this application may send? */
 static bool to_tx(const struct apus_dp_relay_client *c, const struct apus_shm_packet *packet,
 		  struct apus_dp_tx *tx)
@@ -255,6 +278,7 @@ static int serve(struct apus_dp_relay_thread *t, uint32_t at)
 		return -1;
 	}
 	n = to_network(t, c);
+	n += pass_on_steered(t, c->queue);
 	if (APUS_UNLIKELY(c->gone)) {
 		/* What it said and sent last has been in the ring before its end was seen. A child may have it, too, and fill it
 		 * for ever. */
@@ -265,6 +289,7 @@ static int serve(struct apus_dp_relay_thread *t, uint32_t at)
 		return -1;
 	}
 	n += to_application(t, c);
+	n += pass_on_steered(t, c->queue);
 	if (APUS_UNLIKELY(c->out.broken || c->in.broken)) {
 		let_go(t, at, "its ring is broken", &counters->broken);
 		return -1;

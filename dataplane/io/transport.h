@@ -257,6 +257,8 @@ struct apus_dp_queue_ops {
 	uint8_t *(*tx_place)(struct apus_dp_queue *q, const struct apus_dp_addr *to,
 			     uint32_t bytes);
 	void (*tx_built)(struct apus_dp_queue *q);
+	/** Of kinds that set has_steered: as rx, but only what has been left with this queue. */
+	int (*rx_steered)(struct apus_dp_queue *q, int max, struct apus_dp_rx *out);
 	/** With attached_max only; any thread, at creation time. A region of the memfd that the
 	 *  caller has at `base`, or NULL if the device cannot be given it. */
 	struct apus_dp_region *(*map)(struct apus_dp_queue *q, int fd, const void *base,
@@ -281,7 +283,7 @@ struct apus_dp_rx_place {
 	uint32_t placed_bytes;
 };
 
-/** The part of a queue every kind has. Only place, now and counters change after open. */
+/** The part of a queue every kind has. What precedes `place` never changes after open. */
 struct apus_dp_queue {
 	const struct apus_dp_queue_ops *ops;
 	enum apus_dp_queue_kind kind;
@@ -296,6 +298,9 @@ struct apus_dp_queue {
 	 * saves a queue with timers a reading of its own. Used once; 0: none. Under the turn. */
 	struct apus_mono now;
 	uint32_t looks_again; /* likewise: so often, while it finds nothing; only with is_memory */
+	/* A call has left datagrams with queues of the port, which have room for few. Cleared by
+	 * a caller that cares. */
+	bool has_steered;
 	struct apus_dp_queue_counters counters;
 };
 

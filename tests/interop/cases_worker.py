@@ -10,8 +10,10 @@ import functools
 import os
 import signal
 import subprocess
+import sys
 import time
 
+import cases_dpdk
 import checks
 from lib.process import Failure
 from lib.runner import Skip, case, equal, expect
@@ -148,6 +150,37 @@ def dpdk(*more):
 
 
 case("worker/dpdk-two-pairs", long=True)(functools.partial(dpdk, "dpdk.queues=2", "worker.count=2"))
+
+
+@case("worker/dpdk-burst")
+def dpdk_burst(*more, burst=500):
+    """As many applications attach as are allowed. What has piled up in the device for one of them
+    is not lost when the idle queues of the others poll it."""
+    applications = 16
+    with World(two_hosts=True, bare=True) as world:
+        behind = Behind(world, *cases_dpdk.settings("af_packet"), *more)
+        for domain in range(applications):
+            last = world.apus("sub", "Square", "--set", f"domain={domain}", *behind.extra)
+            behind.process.wait_event(lambda _: len(behind.attached(last.pid)) == 2, "queues")
+        send = ("import socket; s = socket.socket(type=socket.SOCK_DGRAM); "
+                f"[s.sendto(b'?', ('10.77.0.1', {behind.attached(last.pid)[1]})) for _ in range({burst})]")
+        world.start(["ip", "neigh", "replace", "10.77.0.1", "lladdr", world.mac("a"), "dev", "vb"],
+                    "neighbour", "b").wait(20)
+        os.kill(behind.process.pid, signal.SIGSTOP)
+        world.start([sys.executable, "-c", send], "burst", "b").wait(20)
+        os.kill(behind.process.pid, signal.SIGCONT)
+        world.start([sys.executable, os.path.join(Paths.source, "tests", "card", "senders.py"), "0", "0"],
+                    "knock behind the burst", "b").wait(20)
+        counters = behind.end()
+        expect(counters["port.rx_frames"] > burst, "the burst has not arrived")
+        equal(counters["port.rx_overflow"], 0, "datagrams dropped")
+
+
+for name, more in (("short-turns", ("worker.burst=3",)),
+                   ("af_xdp", ("dpdk.port=" + cases_dpdk.PORTS["af_xdp"], "worker.idle=poll"))):
+    case(f"worker/dpdk-burst-{name}", long=True)(functools.partial(dpdk_burst, *more))
+# With several pairs, the ring of AF_PACKET has 128 frames.
+case("worker/dpdk-burst-two-pairs", long=True)(functools.partial(dpdk_burst, "dpdk.queues=2", burst=120))
 
 
 @case("worker/one-host")
