@@ -422,6 +422,8 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 	rte_eth_dev_close(d->id);
 	rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
 	apus_dpdk_quiet_end();
+	if (rte_eth_dev_count_total() == 0)
+		apus_dpdk_eal_forget_unmapped();
 	apus_dpdk_regions_free(d);
 	for (uint32_t i = 0; i < APUS_DPDK_QUEUES_MAX; i++)
 		rte_mempool_free(d->pools[i]);

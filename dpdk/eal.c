@@ -89,6 +89,11 @@ bool apus_dpdk_eal_has_unmapped(void)
 	return has_unmapped;
 }
 
+void apus_dpdk_eal_forget_unmapped(void)
+{
+	has_unmapped = false;
+}
+
 void apus_dpdk_eal_expect_refusal(bool expects)
 {
 	expects_refusal = expects;

@@ -36,9 +36,11 @@ const char *apus_dpdk_eal_last_log(void);
 const char *apus_dpdk_eal_first_log(void);
 /** Forgets both. */
 void apus_dpdk_eal_clear_log(void);
-/** Whether the kernel has ever refused to map some of DPDK's memory for cards. DPDK only logs that,
+/** Whether the kernel has refused to map some of DPDK's memory for cards. DPDK only logs that,
  *  and hands the memory out all the same. Creation time only. */
 bool apus_dpdk_eal_has_unmapped(void);
+/** No device is left, so DPDK maps all its memory anew for the next card. */
+void apus_dpdk_eal_forget_unmapped(void);
 /** While true, such a refusal is of the caller's own memory and does not count. */
 void apus_dpdk_eal_expect_refusal(bool expects);
 /** From here to apus_dpdk_quiet_end() libxdp and libbpf, which the AF_XDP driver uses, print nothing on stderr; what they

@@ -240,4 +240,7 @@ def not_root():
         counters = blobs(guest, ("apus", "cyclone"), "dpdk.attached_slots=32", before=user(128))
         equal((counters["port.map_refused"], counters["port.tx_attached"]), (1, 0),
               "slots beyond the limit")
+        guest.start([*user(128), "python3", os.path.join(HERE, "locked.py"),
+                     os.path.join(Paths.build, "include", "libapus.so"), *settings()],
+                    "locked").wait(PATIENCE_S)
         guest.check_dma()
