@@ -25,6 +25,8 @@
 /* A polling thread asks the kernel about connections every so many rounds. */
 #define LOOK_AFTER     512
 #define EVENTS_AT_ONCE 64
+/* One turn may have received a burst on each queue pair of a port. */
+#define STEERED_BURSTS 16
 /* Messages of one client at a look. */
 #define MESSAGES_AT_ONCE 16
 /* With somebody's ring full, nobody rings when it no longer is. */
@@ -151,6 +153,22 @@ static int to_application(struct apus_dp_relay_thread *t, struct apus_dp_relay_c
 	return n;
 }
 
+static int take_steered(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c)
+{
+	int n = 0;
+
+	for (int i = 0; i < STEERED_BURSTS && c->held_next == c->held_count; i++) {
+		c->held_next = 0;
+		c->held_count = (uint32_t)c->queue->ops->rx_steered(
+			c->queue, APUS_DP_RELAY_BURST_MAX, c->held);
+		if (c->held_count == 0)
+			break;
+		n += hand_over(t, c);
+		mute(t, c, c->held_next < c->held_count);
+	}
+	return n;
+}
+
 /* On a port, one client's turn receives for all. That is passed on before the next turn brings
  * more, or idle clients would pour a backlog from the device into a busy one's short queue. */
 static int pass_on_steered(struct apus_dp_relay_thread *t, struct apus_dp_queue *by)
@@ -160,17 +178,8 @@ static int pass_on_steered(struct apus_dp_relay_thread *t, struct apus_dp_queue 
 	if (!by->has_steered)
 		return 0;
 	by->has_steered = false;
-	for (uint32_t i = 0; i < t->client_count; i++) {
-		struct apus_dp_relay_client *c = t->clients[i];
-
-		if (c->held_next < c->held_count)
-			continue;
-		c->held_next = 0;
-		c->held_count =
-			(uint32_t)by->ops->rx_steered(c->queue, APUS_DP_RELAY_BURST_MAX, c->held);
-		n += hand_over(t, c);
-		mute(t, c, c->held_next < c->held_count);
-	}
+	for (uint32_t i = 0; i < t->client_count; i++)
+		n += take_steered(t, t->clients[i]);
 	return n;
 }
 
