@@ -162,6 +162,8 @@ static int configure(struct apus_dpdk_device *d, struct reason why)
 	if (rc != 0)
 		return fail(why, "configuration refused", rc);
 	d->rx_descriptors = d->tx_descriptors = APUS_DPDK_DESCRIPTORS;
+	if (d->attaches && d->is_pci)
+		d->tx_descriptors *= 2; /* such a frame takes two at least */
 	rc = rte_eth_dev_adjust_nb_rx_tx_desc(d->id, &d->rx_descriptors, &d->tx_descriptors);
 	return rc == 0 ? 0 : fail(why, "number of descriptors", rc);
 }
