@@ -90,6 +90,7 @@ static void end_state(struct apus_dp_reader *r, uint32_t idx, struct apus_mono n
 		r->spent_count = s->ack_count;
 	if (r->spent_count < s->frag_count)
 		r->spent_count = s->frag_count;
+	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_reader_drop_held(s);
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
