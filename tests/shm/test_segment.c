@@ -75,22 +75,26 @@ static void test_pieces(void **state)
 	assert_int_equal(descriptors(), before);
 }
 
-/* What is not touched is zero nevertheless, also where somebody else was before. */
+/* A piece where somebody else was before is zero, touched or not. Pieces that are not touched have
+ * shelves of their own, or touched neighbours would bring their pages in. */
 static void test_lazy(void **state)
 {
-	void *place;
+	const unsigned flags[] = {APUS_SHM_LAZY, 0};
 
 	(void)state;
-	create(&s[0], 700, APUS_SHM_LAZY); /* keeps the region */
-	create(&s[1], 700, APUS_SHM_LAZY);
-	place = s[1].base;
-	memset(place, 0xa5, s[1].bytes);
-	apus_shm_segment_destroy(&s[1]);
-	create(&s[1], 700, APUS_SHM_LAZY);
-	assert_ptr_equal(s[1].base, place);
-	apus_shm_segment_destroy(&s[1]);
-	create(&s[1], 700, 0);
-	assert_ptr_equal(s[1].base, place);
+	for (int i = 0; i < 2; i++) {
+		void *place;
+
+		create(&s[i], 700, flags[i]); /* keeps the shelf */
+		create(&s[2], 700, flags[i]);
+		place = s[2].base;
+		memset(place, 0xa5, s[2].bytes);
+		apus_shm_segment_destroy(&s[2]);
+		create(&s[2], 700, flags[i]);
+		assert_ptr_equal(s[2].base, place);
+		apus_shm_segment_destroy(&s[2]);
+	}
+	assert_ptr_not_equal(s[0].shelf, s[1].shelf);
 	apus_shm_segment_destroy(&s[1]);
 	apus_shm_segment_destroy(&s[0]);
 }
