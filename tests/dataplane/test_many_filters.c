@@ -245,7 +245,7 @@ static void stream(uint32_t loss, bool change, const struct fan_options *o, uint
 			era++;
 			/* What is held is judged when it is sent. */
 			if (fan.writer->sent < fan.writer->last)
-				fan_run(&fan, 2 * APUS_NS_PER_MS);
+				fan_run(&fan, APUS_NS_PER_MS + 2 * APUS_DP_WHEEL_TICK_NS);
 			fan_refilter(&fan, expression);
 		}
 	}
