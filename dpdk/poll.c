@@ -255,24 +255,40 @@ static void learn_flow(struct apus_dpdk_queue *q, const struct rte_mbuf *m,
 	q->flow_from = apus_dpdk_addr(&d->from);
 }
 
-/* Gives the poller a frame that repeats its flow, which may go direct. False: nothing is done. */
+/* Where the poller's next datagram goes, with all that those of its flow have in common. NULL: it
+ * has no flow, or none may go direct. */
+static inline struct apus_dp_rx *expect_flow(const struct apus_dpdk_pair *pair,
+					     const struct apus_dpdk_queue *q)
+{
+	struct apus_dp_rx *out;
+
+	if (!q->has_flow || !may_go_direct(pair, q))
+		return NULL;
+	out = &pair->direct[pair->direct_count];
+	out->length = q->rx_flow.payload_bytes;
+	out->token = q->free_tokens[q->free_count - 1];
+	out->socket_idx = 0;
+	out->truncated = false;
+	out->from = q->flow_from;
+	return out;
+}
+
+/* Gives the poller a frame that repeats its flow, as `out` expects. False: nothing is done. */
 static APUS_ALWAYS_INLINE bool follow_flow(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
 					   struct rte_mbuf *m, struct apus_dp_rx *out)
 {
 	const uint8_t *frame = rte_pktmbuf_mtod(m, const uint8_t *);
+	struct apus_dpdk_hold *hold = &q->held[out->token]; /* empty, as that of any free token */
 
 	if (m->ol_flags != q->flow_flags || m->nb_segs != 1 ||
 	    !apus_ip_flow_repeats(&q->rx_flow, frame, m->data_len))
 		return false;
-	apus_dpdk_queue_accept(
-		q,
-		&(struct apus_dpdk_item){
-			.bytes = frame + APUS_IP_FLOW_HEAD_BYTES,
-			.length = q->rx_flow.payload_bytes,
-			.hold = {.frame = m, .assembly_idx = -1, .pair_idx = pair->idx},
-			.from = q->flow_from},
-		out);
+	out->bytes = frame + APUS_IP_FLOW_HEAD_BYTES;
+	hold->frame = m;
+	hold->pair_idx = pair->idx;
+	q->free_count--;
 	pair->direct_count++;
+	apus_dpdk_queue_count(q, out);
 	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
 	apus_ip_repeated(pair->ip);
 	return true;
@@ -341,20 +357,20 @@ static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf
 
 	for (uint32_t i = 1; i < n; i++)
 		rte_prefetch0(rte_pktmbuf_mtod(frames[i], void *));
-	for (uint32_t i = 0; i < n; i++)
-		if (!q->has_flow || !may_go_direct(pair, q) ||
-		    !follow_flow(pair, q, frames[i], &pair->direct[pair->direct_count]))
+	for (uint32_t i = 0; i < n; i++) {
+		struct apus_dp_rx *out = expect_flow(pair, q);
+
+		if (!out || !follow_flow(pair, q, frames[i], out))
 			answers |= on_frame(pair, frames[i]);
+	}
 	return answers;
 }
 
-static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
-				       struct apus_dp_rx *out)
+static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q)
 {
-	/* Found out while nobody waits for it. */
-	const bool expects = q->has_flow && may_go_direct(pair, q);
+	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
 	const uint16_t device = pair->port->device.id, idx = pair->idx;
-	uint32_t looks = out ? q->q.looks_again + 1 : 1, n;
+	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 
 	while ((n = rte_eth_rx_burst(device, idx, frames, APUS_DPDK_BURST)) == 0) {
@@ -363,7 +379,7 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
 	}
 	apus_counter_add(&pair->counters.rx_frames, n);
-	if (n == 1 && expects && follow_flow(pair, q, frames[0], out))
+	if (n == 1 && expected && follow_flow(pair, q, frames[0], expected))
 		return false;
 	return on_frames(pair, frames, n);
 }
@@ -402,7 +418,7 @@ static inline void give_polling(struct apus_dpdk_pair *pair)
 	} while (atomic_load_explicit(&pair->staged, memory_order_relaxed) != 0 && try_claim(pair));
 }
 
-static void give_of(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
+static APUS_ALWAYS_INLINE void give_of(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
 {
 	if (APUS_UNLIKELY(pair->has_news))
 		q->q.has_steered = true;
@@ -436,14 +452,14 @@ void apus_dpdk_port_give(struct apus_dp_port *port)
 		give(&port->pair[i]);
 }
 
-bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now)
+bool apus_dpdk_begin_send(struct apus_dpdk_queue *q)
 {
 	uint32_t place;
 
 	/* What was staged before goes first. */
 	if (apus_dpdk_ring_peek(&q->outbox, &place) || !try_claim(q->home))
 		return false;
-	advance(q->home, now);
+	advance(q->home, q->now);
 	return true;
 }
 
@@ -454,6 +470,14 @@ void apus_dpdk_end_send(struct apus_dpdk_queue *q)
 		apus_dpdk_make_ready(q);
 	take_returns(q->home); /* only now: nobody waits for it */
 	give_of(q, q->home);
+}
+
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q)
+{
+	if (APUS_LIKELY(apus_dpdk_send_ready(q)))
+		give_of(q, q->home);
+	else
+		apus_dpdk_end_send(q);
 }
 
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair)
@@ -522,7 +546,7 @@ static int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair, int
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	if (receive(pair, q, out) || busy)
+	if (receive(pair, q) || busy)
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
 	pair->poller = NULL;

@@ -199,9 +199,10 @@ struct apus_dpdk_pair {
 	int direct_room, direct_count;
 	bool has_news;          /* one of its channels has */
 	struct rte_mbuf *spare; /* an empty frame, taken while nobody waited for it; or NULL */
-	/* Not NULL: the spare has the headers of this queue's next lone datagram, until the engine
-	 * does anything else. */
+	/* Not NULL: the spare has the headers of this queue's next lone datagram, and `prepared`
+	 * those of all that follow, until the engine does anything else. */
 	const struct apus_dpdk_queue *ready_for;
+	struct apus_ip_prepared prepared;
 	uint8_t *ready_payload; /* where that datagram goes */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
@@ -245,14 +246,11 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
 /** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
  *  nothing staged. */
-bool apus_dpdk_begin_send(struct apus_dpdk_queue *q, struct apus_mono now);
+bool apus_dpdk_begin_send(struct apus_dpdk_queue *q);
 /** Hands everything to the device and gives that claim up. */
 void apus_dpdk_end_send(struct apus_dpdk_queue *q);
-/** A datagram that is built in place is mostly followed by one as long to the same address. Its
- *  headers are written into the spare while nobody waits; with that claim. */
-void apus_dpdk_make_ready(struct apus_dpdk_queue *q);
-/** Sends the spare, which was ready and has got its payload. */
-void apus_dpdk_send_ready(struct apus_dpdk_queue *q);
+/** Sends the spare, which was ready and has got its payload, and gives that claim up. */
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q);
 /** Sends what is staged, unless another thread has the claim, which then does. */
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
 /** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its
@@ -267,6 +265,12 @@ void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold 
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
 /** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
+/** A datagram that is built in place is mostly followed by one as long to the same address. Its
+ *  headers are written into the spare while nobody waits. */
+void apus_dpdk_make_ready(struct apus_dpdk_queue *q);
+/** Sends the spare, which was ready and has got its payload, and makes the next one ready. False:
+ *  that is left to apus_dpdk_end_send(). */
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q);
 /** Sends what the queues at home on this pair have staged. */
 void apus_dpdk_send_staged(struct apus_dpdk_pair *pair);
 /** Adds what the engine has to send, and hands all frames to the device. */
@@ -291,6 +295,12 @@ void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *r
 int apus_dpdk_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			 char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
 
+static inline void apus_dpdk_queue_count(struct apus_dpdk_queue *q, const struct apus_dp_rx *rx)
+{
+	apus_counter_add(&q->q.counters.rx, 1);
+	apus_counter_add(&q->q.counters.rx_bytes, rx->length);
+}
+
 /** Owner, with a token free: one datagram out of an item. */
 static inline void apus_dpdk_queue_accept(struct apus_dpdk_queue *q,
 					  const struct apus_dpdk_item *item, struct apus_dp_rx *out)
@@ -308,8 +318,7 @@ static inline void apus_dpdk_queue_accept(struct apus_dpdk_queue *q,
 	out->socket_idx = item->socket_idx;
 	out->truncated = false;
 	out->from = item->from;
-	apus_counter_add(&q->q.counters.rx, 1);
-	apus_counter_add(&q->q.counters.rx_bytes, item->length);
+	apus_dpdk_queue_count(q, out);
 }
 
 static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)

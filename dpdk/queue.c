@@ -245,11 +245,10 @@ static void send_off(struct apus_dpdk_queue *q)
 }
 
 /* The clock of what is sent need not be exact: neighbours age by seconds. */
-static struct apus_mono rough_now(struct apus_dpdk_queue *q)
+static void keep_rough_time(struct apus_dpdk_queue *q)
 {
 	if (q->set_fd >= 0 || ++q->sends % SENDS_PER_CLOCK == 0)
-		q->now = apus_mono_now();
-	return q->now;
+		q->now = apus_quick_mono(&q->clock);
 }
 
 /* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how many: fewer than n once no buffer is left, all of which
@@ -259,7 +258,8 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 	struct apus_dpdk_staged s;
 	int sent = 0;
 
-	if (!apus_dpdk_begin_send(q, rough_now(q)))
+	keep_rough_time(q);
+	if (!apus_dpdk_begin_send(q))
 		return 0;
 	for (; sent < n; sent++) {
 		if (apus_dpdk_send_gathered(q, &tx[sent]))
@@ -296,21 +296,16 @@ static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, in
 	return accepted;
 }
 
-static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp_addr *to,
-			       uint32_t bytes)
+/* With the claim: the spare is not ready for such a datagram. */
+static APUS_NOINLINE uint8_t *place_anew(struct apus_dpdk_queue *q, const struct apus_dp_addr *to,
+					 uint32_t bytes)
 {
-	struct apus_dpdk_queue *q = of(queue);
 	struct apus_dpdk_pair *pair = q->home;
 
-	if (!apus_dpdk_begin_send(q, rough_now(q)))
-		return NULL;
-	if (APUS_UNLIKELY(pair->ready_for != q || bytes != q->lone_bytes ||
-			  !apus_dp_addr_equal(to, &q->lone_to))) {
-		q->lone_to = *to;
-		q->lone_bytes = bytes;
-		pair->ready_for = NULL;
-		apus_dpdk_make_ready(q);
-	}
+	q->lone_to = *to;
+	q->lone_bytes = bytes;
+	apus_dpdk_send_pending(pair);
+	apus_dpdk_make_ready(q);
 	if (pair->ready_for)
 		return pair->ready_payload;
 	q->lone_bytes = 0;
@@ -318,11 +313,24 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 	return NULL;
 }
 
+static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp_addr *to,
+			       uint32_t bytes)
+{
+	struct apus_dpdk_queue *q = of(queue);
+
+	if (!apus_dpdk_begin_send(q))
+		return NULL;
+	if (APUS_UNLIKELY(q->home->ready_for != q || bytes != q->lone_bytes ||
+			  !apus_dp_addr_equal(to, &q->lone_to)))
+		return place_anew(q, to, bytes);
+	return q->home->ready_payload;
+}
+
 static void queue_tx_built(struct apus_dp_queue *queue)
 {
-	apus_dpdk_send_ready(of(queue));
-	apus_dpdk_end_send(of(queue));
+	apus_dpdk_end_lone(of(queue));
 	apus_counter_add(&queue->counters.tx, 1);
+	keep_rough_time(of(queue)); /* for the next: this one has not waited for it */
 }
 
 /* --- groups --------------------------------------------------------------------------------------- */

@@ -34,25 +34,36 @@ static void tx_flush(struct apus_dpdk_pair *pair)
 	pair->tx_count = 0;
 }
 
-static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, uint64_t ol_flags)
+static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_offloaded)
 {
 	apus_counter_add(&pair->counters.tx_frames, 1);
 	apus_counter_add(&pair->counters.tx_bytes, bytes);
-	if (ol_flags & RTE_MBUF_F_TX_OFFLOAD_MASK)
+	if (is_offloaded)
 		apus_counter_add(&pair->counters.tx_offloaded, 1);
 }
 
 static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
-	count_frame(pair, m->pkt_len, m->ol_flags);
+	count_frame(pair, m->pkt_len, m->ol_flags & RTE_MBUF_F_TX_OFFLOAD_MASK);
 	pair->tx[pair->tx_count++] = m;
 	if (pair->tx_count == APUS_DPDK_BURST)
 		tx_flush(pair);
 }
 
+/* rte_pktmbuf_alloc() without its search for a cache of this thread, which our pools do not have. */
+static inline struct rte_mbuf *take_frame(struct apus_dpdk_pair *pair)
+{
+	void *m;
+
+	if (rte_mempool_generic_get(pair->pool, &m, 1, NULL) != 0)
+		return NULL;
+	rte_pktmbuf_reset(m);
+	return m;
+}
+
 static struct rte_mbuf *own_frame(struct apus_dpdk_pair *pair)
 {
-	struct rte_mbuf *m = rte_pktmbuf_alloc(pair->pool);
+	struct rte_mbuf *m = take_frame(pair);
 
 	if (!m)
 		apus_counter_add(&pair->counters.tx_no_buffer, 1);
@@ -215,7 +226,7 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	struct apus_ip_frame f;
 
 	if (!pair->spare)
-		pair->spare = rte_pktmbuf_alloc(pair->pool);
+		pair->spare = take_frame(pair);
 	m = pair->spare;
 	if (!m || tx->iov_count != 1 || tx->iov[0].iov_len > SHORT_MAX_BYTES ||
 	    !apus_ip_send_again(pair->ip, &to, q->q.unicast_port, tx->iov, pair->now,
@@ -228,36 +239,45 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	return true;
 }
 
+static inline void stamp_spare(struct apus_dpdk_pair *pair)
+{
+	uint8_t *frame = rte_pktmbuf_mtod(pair->spare, uint8_t *);
+
+	apus_ip_stamp(pair->ip, &pair->prepared, pair->now, frame);
+	describe_spare(pair->spare, &pair->prepared.frame);
+	pair->ready_payload = frame + pair->prepared.frame.header_bytes;
+}
+
 void apus_dpdk_make_ready(struct apus_dpdk_queue *q)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&q->lone_to);
-	struct rte_mbuf *m = pair->spare;
-	struct apus_ip_frame f;
 
-	if (!m || q->lone_bytes > SHORT_MAX_BYTES ||
-	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, pair->now,
-			     rte_pktmbuf_mtod(m, uint8_t *), &f))
+	if (!pair->spare || q->lone_bytes > SHORT_MAX_BYTES ||
+	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, &pair->prepared))
 		return;
-	describe_spare(m, &f);
-	pair->ready_payload = rte_pktmbuf_mtod_offset(m, uint8_t *, f.header_bytes);
+	stamp_spare(pair);
 	pair->ready_for = q;
 }
 
-void apus_dpdk_send_ready(struct apus_dpdk_queue *q)
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 {
 	struct apus_dpdk_pair *pair = q->home;
-	struct rte_mbuf *m = pair->spare;
-	const uint32_t bytes = m->pkt_len;
-	const uint64_t flags = m->ol_flags;
+	const struct apus_ip_frame *f = &pair->prepared.frame;
+	bool is_sent;
 
-	apus_ip_complete(pair->ip, pair->ready_payload, q->lone_bytes);
-	if (rte_eth_tx_burst(pair->port->device.id, pair->idx, &m, 1) == 1)
-		count_frame(pair, bytes, flags);
+	apus_ip_complete(pair->ip, pair->ready_payload, f->payload_bytes);
+	is_sent = rte_eth_tx_burst(pair->port->device.id, pair->idx, &pair->spare, 1) == 1;
+	if (APUS_LIKELY(is_sent))
+		count_frame(pair, f->header_bytes + f->payload_bytes, f->flags);
 	else
-		tx_frame(pair, m);
-	pair->spare = NULL;
-	apus_counter_add(&q->q.counters.tx_bytes, q->lone_bytes);
+		tx_frame(pair, pair->spare);
+	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
+	pair->spare = take_frame(pair);
+	if (APUS_UNLIKELY(!is_sent || !pair->spare))
+		return false;
+	stamp_spare(pair);
+	return true;
 }
 
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)
@@ -307,7 +327,7 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	if (pair->tx_count)
 		tx_flush(pair);
 	if (!pair->spare)
-		pair->spare = rte_pktmbuf_alloc(pair->pool);
+		pair->spare = take_frame(pair);
 }
 
 /* In turns of a few each, so that no queue keeps the others waiting. */

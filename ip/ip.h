@@ -301,13 +301,21 @@ bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 			const struct iovec *payload, struct apus_mono now, uint8_t *bytes_out,
 			struct apus_ip_frame *frame_out);
 
+/** The headers of such frames, of one length, written before their payloads are known. */
+struct apus_ip_prepared {
+	uint8_t head[48]; /* Ethernet, a tag, IPv4 with the id 0, UDP; and what fills it up */
+	struct apus_ip_frame frame;
+};
+
 /**
- * Writes the headers of such a frame before its payload is known. They hold until the engine
- * ticks, sends, or takes in anything but UDP.
+ * Prepares them. They hold until the engine ticks, sends anything else, or takes in anything but
+ * UDP. False: as above, or there is no payload.
  */
 bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
-		     size_t payload_bytes, struct apus_mono now, uint8_t *header_out,
-		     struct apus_ip_frame *frame_out);
+		     size_t payload_bytes, struct apus_ip_prepared *prepared_out);
+/** Begins one more frame with them. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES. */
+void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
+		   struct apus_mono now, uint8_t *bytes_out);
 /** The payload has been written behind such headers: sums it if need be, and counts it as sent. */
 void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes);
 

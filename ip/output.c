@@ -377,53 +377,79 @@ bool apus_ip_send_next(struct apus_ip *ip, struct apus_ip_send *send, uint8_t *h
 	return true;
 }
 
+static bool may_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to,
+			   uint16_t from_port, size_t payload_bytes)
+{
+	return to->family == AF_INET && same_neighbour(ip, to) && from_port && to->port &&
+	       payload_bytes <= ip->config.mtu_bytes - APUS_IP_IPV4_BYTES - APUS_IP_UDP_BYTES;
+}
+
+static struct apus_ip_neighbour *last_neighbour(struct apus_ip *ip)
+{
+	return &ip->neighbours[ip->route.neighbour_idx];
+}
+
 /* payload: NULL if it is not known yet. */
-static bool write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
-			const struct iovec *payload, size_t payload_bytes, struct apus_mono now,
+static void write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+			const struct iovec *payload, size_t payload_bytes, uint16_t packet_id,
 			uint8_t *bytes_out, struct apus_ip_frame *frame_out)
 {
-	struct apus_ip_neighbour *known = to->family == AF_INET ? same_neighbour(ip, to) : NULL;
-
-	if (!known || !from_port || !to->port ||
-	    payload_bytes > ip->config.mtu_bytes - APUS_IP_IPV4_BYTES - APUS_IP_UDP_BYTES)
-		return false;
 	struct apus_ip_send s = {.parts = payload,
 				 .part_count = payload != NULL,
 				 .payload_bytes = (uint32_t)payload_bytes,
 				 .from_port = from_port,
-				 .packet_id = apus_ip_next_id4(ip),
+				 .packet_id = packet_id,
 				 .stage = STAGE_WHOLE,
 				 .to = apus_ip_endpoint_v4(to->ip + 12, to->port)};
 
-	known->used_ns = now.ns;
-	memcpy(s.mac, known->mac, 6);
+	memcpy(s.mac, last_neighbour(ip)->mac, 6);
 	set_udp_sum(ip, &s);
 	(void)apus_ip_send_next(ip, &s, bytes_out, frame_out);
-	return true;
 }
 
-/* Flattened, as the next: with family and stage known, most of what it calls folds away. */
+/* Flattened: with family and stage known, most of what it calls folds away. */
 __attribute__((flatten)) bool apus_ip_send_again(struct apus_ip *ip,
 						 const struct apus_ip_endpoint *to,
 						 uint16_t from_port, const struct iovec *payload,
 						 struct apus_mono now, uint8_t *bytes_out,
 						 struct apus_ip_frame *frame_out)
 {
-	if (!write_again(ip, to, from_port, payload, payload->iov_len, now, bytes_out, frame_out))
+	if (!may_send_again(ip, to, from_port, payload->iov_len))
 		return false;
+	last_neighbour(ip)->used_ns = now.ns;
+	write_again(ip, to, from_port, payload, payload->iov_len, apus_ip_next_id4(ip), bytes_out,
+		    frame_out);
 	if (payload->iov_len)
 		memcpy(bytes_out + frame_out->header_bytes, payload->iov_base, payload->iov_len);
 	apus_ip_count(ip, APUS_IP_TX_UDP);
 	return true;
 }
 
+/* Flattened likewise, for samples whose length changes each time. */
 __attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to,
 					      uint16_t from_port, size_t payload_bytes,
-					      struct apus_mono now, uint8_t *header_out,
-					      struct apus_ip_frame *frame_out)
+					      struct apus_ip_prepared *prepared_out)
 {
-	return payload_bytes > 0 &&
-	       write_again(ip, to, from_port, NULL, payload_bytes, now, header_out, frame_out);
+	if (payload_bytes == 0 || !may_send_again(ip, to, from_port, payload_bytes))
+		return false;
+	write_again(ip, to, from_port, NULL, payload_bytes, 0, prepared_out->head,
+		    &prepared_out->frame);
+	return true;
+}
+
+void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
+		   struct apus_mono now, uint8_t *bytes_out)
+{
+	const uint32_t id_at = prepared->frame.link_bytes + 4, sum_at = id_at + 6;
+	const uint16_t id = htobe16(apus_ip_next_id4(ip));
+	const uint16_t without_id = (uint16_t)~apus_ip_load16(prepared->head + sum_at);
+
+	memcpy(bytes_out, prepared->head, sizeof(prepared->head));
+	apus_ip_store16(bytes_out + id_at, id);
+	if (!ip->config.ipv4_checksum_hardware)
+		apus_ip_store16(bytes_out + sum_at,
+				(uint16_t)~apus_ip_fold((uint32_t)without_id + id));
+	last_neighbour(ip)->used_ns = now.ns;
 }
 
 void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes)

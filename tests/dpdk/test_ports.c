@@ -213,13 +213,14 @@ static void what_is_built_in_place_arrives(void **state)
 
 	(void)state;
 	meet(a, b[0]);
-	for (uint32_t i = 0; i < 100; i++) {
-		struct apus_dp_queue *q = b[i / 7 % 2];
+	for (uint32_t i = 0; i < 1000; i++) {
+		uint32_t k = i < 100 ? i : 100; /* from then on, all are alike */
+		struct apus_dp_queue *q = b[k / 7 % 2];
 		struct apus_dp_addr to = address_of(1, q->unicast_port);
-		uint32_t length = 76 + i / 3;
+		uint32_t length = 76 + k / 3;
 
 		memset(bytes, (int)i, length);
-		if (i % 5 == 4) {
+		if (k % 5 == 4) {
 			assert_null(a->ops->tx_place(a, &to, 1473));
 			assert_int_equal(send_to(a, to, bytes, length), 1);
 		} else {

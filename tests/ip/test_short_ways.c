@@ -131,9 +131,12 @@ static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, 
 	struct iovec part = {payload, bytes};
 	uint8_t frame[2][1700];
 	struct apus_ip_frame f[2];
+	struct apus_ip_prepared prepared;
 	struct apus_ip_send send;
 
-	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, now, frame[0], f)) {
+	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, &prepared)) {
+		f[0] = prepared.frame;
+		apus_ip_stamp(ip[0], &prepared, now, frame[0]);
 		memcpy(frame[0] + f[0].header_bytes, payload, part.iov_len);
 		apus_ip_complete(ip[0], frame[0] + f[0].header_bytes, bytes);
 		assert_true(is_short);
