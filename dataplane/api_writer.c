@@ -239,6 +239,10 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	}
 	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max)
 		return false;
+	if (apus_dp_writer_is_in_span(w->dp, bytes) && !more &&
+	    apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
+					 source_time))
+		return true;
 	instance_idx = known_instance(w, sample);
 	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
 		return false;

@@ -61,6 +61,7 @@ dataplane_sources = [
   'writer.c',
   'writer_adopt.c', 'writer_answer.c',
   'writer_demote.c',
+  'writer_express.c',
   'writer_filter.c',
   'writer_local.c',
   'writer_frag.c',

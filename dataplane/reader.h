@@ -25,6 +25,7 @@
 #include "dataplane/window.h"
 #include "shm/pool.h"
 #include "wire/key.h"
+#include "wire/lone.h"
 #include "wire/message.h"
 
 /** Longest canonical key a reader handles, in bytes. */
@@ -254,8 +255,9 @@ struct apus_dp_reader {
 		bool is_taking; /* the application has taken since the last poll */
 		uint64_t
 			answer; /* out.datagrams once the last sample from a queue is answered; 0: none */
-		_Atomic bool tray_is_out; /* cleared without the turn */
-		uint8_t *tray;            /* payload of a slot of the pool, or NULL */
+		_Atomic bool tray_is_out;   /* cleared without the turn */
+		uint8_t *tray;              /* payload of a slot of the pool, or NULL */
+		struct apus_wire_lone lone; /* how the datagrams of `match` begin */
 	} express;
 	struct apus_dp_assembly *assemblies; /* assembly_max */
 	uint64_t *assembly_bits;

@@ -4,7 +4,6 @@
 
 #include "dataplane/shm_match.h"
 #include "wire/fixed.h"
-#include "wire/lone.h"
 
 /* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a
  * sample sooner. A look at a ring costs half a nanosecond, one at a queue about thirty. */
@@ -29,6 +28,11 @@ static APUS_NOINLINE bool open_lane(struct apus_dp_reader *r)
 	if (s->refused || s->damaged || !apus_dp_admit_may_pass(&r->inbox, s->slot))
 		return false;
 	r->express.match = s;
+	apus_wire_lone_init(&r->express.lone,
+			    &(struct apus_wire_lone_ends){.source = &s->prefix,
+							  .dest = &r->worker->config.prefix,
+							  .writer = s->eid,
+							  .reader = r->eid});
 	return true;
 }
 
@@ -43,6 +47,14 @@ static inline bool is_vacant(const struct apus_dp_reader *r)
 static inline uint32_t loan_room(const struct apus_dp_reader *r)
 {
 	return r->inbox.history.options.max_loans - r->inbox.history.loan_count;
+}
+
+/* How many of `max` samples can be lent, if need be in the place of the tray. */
+static inline uint32_t make_loan_room(struct apus_dp_reader *r, uint32_t max)
+{
+	if (max > loan_room(r))
+		apus_dp_reader_clear_tray(r);
+	return max < loan_room(r) ? max : loan_room(r);
 }
 
 static APUS_NOINLINE struct apus_dp_instance *find_keyed(const struct apus_dp_reader *r,
@@ -123,6 +135,13 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader *r,
 		.filter_generation = r->inbox.filter_generation,
 	};
 	out->writer = r->express.match->guid;
+}
+
+/* Of samples that one take returns; they are of one instance. */
+static inline void rank(struct apus_sample *out, uint32_t count)
+{
+	for (uint32_t i = 0; i + 1 < count; i++)
+		out[i].info.sample_rank = (int32_t)(count - 1 - i);
 }
 
 /* All that admitting and taking so many samples changes. Returns their number. */
@@ -239,16 +258,12 @@ static APUS_NOINLINE int from_backlog(struct apus_dp_reader *r, struct apus_dp_r
 
 	if (!apus_dp_reader_may_queue(s))
 		return APUS_DP_EXPRESS_CLOSED;
-	if (max > loan_room(r))
-		apus_dp_reader_clear_tray(r);
-	if (max > loan_room(r))
-		max = loan_room(r);
+	max = make_loan_room(r, max);
 	for (; n < max && take_head(r, s, apus_shm_ring_cell(ring, 0), now, &out[n]); n++)
 		apus_shm_ring_read_ahead(ring, n + 1);
 	if (n == 0)
 		return APUS_DP_EXPRESS_CLOSED;
-	for (uint32_t i = 0; i + 1 < n; i++)
-		out[i].info.sample_rank = (int32_t)(n - 1 - i);
+	rank(out, n);
 	apus_shm_ring_give(ring);
 	s->shm->dated = max == 1 && apus_shm_ring_exceeds(ring, DATED_MAX - 1) ? DATED_MAX : 0;
 	s->shm->dated_at = now;
@@ -319,29 +334,68 @@ static APUS_ALWAYS_INLINE bool from_dated(struct apus_dp_reader *r, struct apus_
 
 /* --- from the worker's queue ------------------------------------------------------------------ */
 
-static inline bool is_next_sample(const struct apus_dp_reader *r,
-				  const struct apus_dp_reader_state *s, const struct apus_dp_rx *rx)
+/* The next number would be stored, and nothing else come of it. */
+static inline bool is_in_step(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s)
 {
-	const struct apus_wire_lone_ends ends = {.source = &s->prefix,
-						 .dest = &r->worker->config.prefix,
-						 .writer = s->eid,
-						 .reader = r->eid};
-
-	return !rx->truncated && apus_wire_is_lone(rx->bytes, rx->length, &ends, s->window.next) &&
-	       rx->length - APUS_WIRE_LONE_HEAD_BYTES <= r->config.payload_bytes_max;
+	return r->pool.free_count && !s->held_first && apus_dp_window_may_step(&s->window);
 }
 
-/* As take_cell(). */
-static APUS_ALWAYS_INLINE struct apus_dp_instance *
-take_datagram(struct apus_dp_reader *r, const struct apus_dp_rx *rx, struct apus_sample *out)
+/* For a reader that is in step: lends what is in a datagram, if that is the next sample and nothing
+ * else. Otherwise nothing changes. */
+static APUS_ALWAYS_INLINE bool take_datagram(struct apus_dp_reader *r,
+					     struct apus_dp_reader_state *s,
+					     const struct apus_dp_rx *rx, struct apus_mono now,
+					     struct apus_sample *out)
 {
 	uint32_t bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
-	uint8_t *staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
-	struct apus_dp_instance *i = instance_of(r, staged, bytes);
+	apus_seq seq = s->window.next;
+	struct apus_dp_instance *i;
+	uint8_t *staged;
 
-	if (i)
-		lend_staged(r, i, staged, bytes, out);
-	return i;
+	if (rx->truncated || bytes > r->config.payload_bytes_max ||
+	    !apus_wire_is_lone(rx->bytes, rx->length, &r->express.lone, seq))
+		return false;
+	staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
+	i = instance_of(r, staged, bytes);
+	if (!i)
+		return false;
+	lend_staged(r, i, staged, bytes, out);
+	describe(r, i, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
+	apus_dp_window_step(&s->window);
+	return true;
+}
+
+static APUS_ALWAYS_INLINE int book_datagrams(struct apus_dp_reader *r,
+					     struct apus_dp_reader_state *s, uint32_t count,
+					     struct apus_mono now)
+{
+	apus_counter_add(&r->worker->counters.rx_submessages, count * APUS_WIRE_LONE_SUBMESSAGES);
+	apus_dp_heard_note(&r->worker->heard, &s->prefix, now);
+	apus_dp_reader_note_lost(s);
+	return book(r, count, now);
+}
+
+/* Lends the samples that a burst begins with; the rest of it takes the ordinary way, behind them. */
+static APUS_NOINLINE int from_burst(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+				    const struct apus_dp_rx *rx, uint32_t count,
+				    struct apus_mono now, struct apus_sample *out, uint32_t max)
+{
+	struct apus_dp_worker *w = r->worker;
+	uint32_t n = 0;
+
+	max = apus_dp_reader_keeps_order(r) ? make_loan_room(r, max < count ? max : count) : 0;
+	while (n < max && is_in_step(r, s) && take_datagram(r, s, &rx[n], now, &out[n]))
+		n++;
+	if (n > 0) {
+		rank(out, n);
+		apus_dp_queue_release(w->config.queue, rx, (int)n);
+		book_datagrams(r, s, n, now);
+	}
+	if (n < count) {
+		apus_dp_worker_interpret(w, rx + n, (int)(count - n), now);
+		w->has_untold_work = true;
+	}
+	return n > 0 ? (int)n : APUS_DP_EXPRESS_CLOSED;
 }
 
 static inline uint32_t queue_looks(struct apus_dp_reader *r)
@@ -354,15 +408,12 @@ static inline uint32_t queue_looks(struct apus_dp_reader *r)
 }
 
 static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-				    struct apus_sample *out)
+				    struct apus_sample *out, uint32_t max)
 {
 	struct apus_dp_worker *w = r->worker;
 	struct apus_mono now = apus_quick_mono(&w->clock);
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
-	apus_seq seq = s->window.next;
-	bool is_in_step =
-		r->pool.free_count && !s->held_first && apus_dp_window_may_step(&s->window);
-	struct apus_dp_instance *i = NULL;
+	bool expects = is_in_step(r, s); /* found out while nobody waits for it */
 	int n;
 
 	if (w->event_fd >= 0) /* who sleeps on it must be woken by what comes */
@@ -371,22 +422,12 @@ static APUS_NOINLINE int from_queue(struct apus_dp_reader *r, struct apus_dp_rea
 	n = apus_dp_worker_take_burst(w, now, rx);
 	if (n == 0)
 		return 0;
-	if (n == 1 && is_in_step && is_next_sample(r, s, rx))
-		i = take_datagram(r, rx, out);
-	if (!i) {
-		apus_dp_worker_interpret(w, rx, n, now);
-		w->has_untold_work = true;
-		return APUS_DP_EXPRESS_CLOSED;
-	}
-	describe(r, i, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
+	if (n > 1 || !expects || !take_datagram(r, s, rx, now, out))
+		return from_burst(r, s, rx, (uint32_t)n, now, out, max);
 	w->spent.token = rx->token;
 	w->has_spent = true;
 	r->express.answer = apus_counter_get(&w->out.datagrams) + 1;
-	apus_counter_add(&w->counters.rx_submessages, APUS_WIRE_LONE_SUBMESSAGES);
-	apus_dp_heard_note(&w->heard, &s->prefix, now);
-	apus_dp_window_step(&s->window);
-	apus_dp_reader_note_lost(s);
-	return book(r, 1, now);
+	return book_datagrams(r, s, 1, now);
 }
 
 static APUS_NOINLINE int from_anywhere(struct apus_dp_reader *reader,
@@ -397,7 +438,7 @@ static APUS_NOINLINE int from_anywhere(struct apus_dp_reader *reader,
 		return APUS_DP_EXPRESS_CLOSED;
 	if (reader->express.match->shm)
 		return from_ring(reader, reader->express.match, samples_out, max);
-	return from_queue(reader, reader->express.match, samples_out);
+	return from_queue(reader, reader->express.match, samples_out, max);
 }
 
 int apus_dp_reader_express(struct apus_dp_reader *reader, struct apus_sample *samples_out,

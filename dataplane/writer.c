@@ -332,7 +332,7 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
 
-	if (writer->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&writer->hb_timer))
+	if (apus_dp_writer_asks_soon(writer))
 		return;
 	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
 	if (!apus_dp_timer_armed(&writer->hb_timer) || apus_mono_before(due, writer->hb_timer.due))
@@ -382,16 +382,6 @@ static APUS_ALWAYS_INLINE void lead(struct apus_dp_writer *w, uint32_t slot)
 				       e->source);
 }
 
-/* All that is left of serving a sample that went ahead to one reliable reader, as the next may. */
-static void follow_express(struct apus_dp_writer *w, struct apus_mono now)
-{
-	w->sent = w->last;
-	apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
-	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_writer_lagging(w, now);
-	apus_dp_writer_renew(w);
-}
-
 /* Adds a change for which there is room, and sends or holds it. */
 static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 				      uint32_t instance_idx, const struct apus_dp_write *change,
@@ -432,7 +422,7 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 		apus_counter_add(&w->counters.displaced, displaced);
 	apus_counter_add(&w->counters.express, w->express.gone == w->last);
 	if (w->express.gone == w->last && w->last < w->express.until)
-		follow_express(w, now);
+		apus_dp_writer_follow_express(w, now);
 	else
 		hold(w, change->payload_bytes, change->more, now);
 }

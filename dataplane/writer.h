@@ -26,6 +26,7 @@
 #include "dataplane/status.h"
 #include "dataplane/watch.h"
 #include "dataplane/wheel.h"
+#include "wire/lone.h"
 #include "wire/message.h"
 
 struct apus_dp_dormant;
@@ -284,6 +285,7 @@ struct apus_dp_writer_express {
 	struct apus_dp_shm_out *shm;       /* whose own that is; NULL: it is the broadcast ring */
 	uint32_t bytes_max;                /* of the payload */
 	const void *_Atomic cell;          /* where it will probably go; read without the turn */
+	struct apus_wire_lone lone;        /* to a destination: how its datagrams begin */
 };
 
 struct apus_dp_writer {
@@ -459,6 +461,13 @@ void apus_dp_writer_suspend(struct apus_dp_writer *writer);
 /** Ends one suspension; with the last one everything held is sent. */
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now);
 
+/** True if the HEARTBEAT timer runs at its shortest period, as it does behind a write. */
+static inline bool apus_dp_writer_asks_soon(const struct apus_dp_writer *writer)
+{
+	return writer->hb_period_ns == APUS_DP_HB_FIRST_NS &&
+	       apus_dp_timer_armed(&writer->hb_timer);
+}
+
 /**
  * True if the next write of so many bytes looks at its `now`: for local readers, filters, large samples and
  * timers. Else a clock need not be read: any earlier reading will do.
@@ -471,8 +480,7 @@ static inline bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer
 		writer->destination_count) ||
 	       (writer->config.batch_bytes && writer->sent == writer->last) ||
 	       (writer->config.reliable && writer->match_count &&
-		(writer->hb_period_ns != APUS_DP_HB_FIRST_NS ||
-		 !apus_dp_timer_armed(&writer->hb_timer)));
+		!apus_dp_writer_asks_soon(writer));
 }
 
 /**

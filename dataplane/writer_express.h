@@ -64,9 +64,25 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 /** writer_send.c: gives the permit, if the next sample to the only destination would be a datagram
  *  of wire/lone.h, and within its window. */
 void apus_dp_writer_permit_send(struct apus_dp_writer *w);
-/** The lane to that destination. */
+/** writer_express.c: the lane to that destination. A reliable one's permit has a *span*: the samples
+ *  that will fit its window and ask for no answer, so that it passes on without another look. */
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				 struct apus_wall source);
+/** All that is left of serving a sample that went that way, within the permit's span. */
+void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now);
+
+/** True if the next sample is within that span, and is no more than one more entry of the history:
+ *  there is one instance, which has room, and no status follows from it. */
+static inline bool apus_dp_writer_is_in_span(const struct apus_dp_writer *w, uint32_t payload_bytes)
+{
+	return w->last + 1 < w->express.until && w->express.seq == w->last + 1 &&
+	       payload_bytes <= w->express.bytes_max && !w->cache.limits.key_bytes_max &&
+	       !w->has_status && w->cache.pool.free_count;
+}
+
+/** All of writing such a sample. False: it cannot leave at once, and nothing is done. */
+bool apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				  struct apus_wall source);
 
 /** Sends the next sample ahead, if it may go. It has data and no marks, nothing can refuse it any
  *  more, and the caller writes it within this turn. */

@@ -5,15 +5,16 @@
  */
 #include "dataplane/writer_express.h"
 #include "dataplane/writer_internal.h"
-#include "wire/lone.h"
 
 #include <apus/participant.h>
 
 #define NONE APUS_SHM_NO_SLOT
 
 /* Data messages ask for an acknowledgement every so many samples, so that a KEEP_ALL history drains without
- * waiting for the timer; less often where the history holds many, for each answer costs a datagram. */
+ * waiting for the timer, and sooner once it is half full; less often where the history holds many, for each
+ * answer costs a datagram. */
 #define HB_ASK_EVERY     32
+#define HB_URGE_EVERY    4
 #define HB_ASK_EVERY_MAX 1024
 
 /* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
@@ -52,7 +53,7 @@ apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_
 static apus_seq first_behind(const struct apus_dp_writer *w, uint32_t destination)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
-	apus_seq least = d->eid.value ? INT64_MAX : first_kept(w);
+	apus_seq lowest = d->eid.value ? INT64_MAX : first_kept(w);
 
 	if (!w->filtering.has_judged || !d->reliable)
 		return first_kept(w);
@@ -60,10 +61,10 @@ static apus_seq first_behind(const struct apus_dp_writer *w, uint32_t destinatio
 		const struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
 		apus_seq first = apus_dp_writer_first(w, s);
 
-		if (first < least)
-			least = first;
+		if (first < lowest)
+			lowest = first;
 	}
-	return least < INT64_MAX ? least : first_kept(w);
+	return lowest < INT64_MAX ? lowest : first_kept(w);
 }
 
 /* first, last: the numbers to tell of. */
@@ -146,13 +147,24 @@ static bool passes(apus_seq from, apus_seq to, apus_seq n)
 	return to % n <= to - from;
 }
 
+/* So many times in a KEEP_ALL history, within bounds. */
+static apus_seq every(const struct apus_dp_writer *w, uint32_t times, uint32_t least_count)
+{
+	uint32_t n = w->config.cache.depth ? 0 : w->config.cache.max_samples / times;
+
+	if (n < least_count)
+		return least_count;
+	return n < HB_ASK_EVERY_MAX ? n : HB_ASK_EVERY_MAX;
+}
+
 static apus_seq ask_every(const struct apus_dp_writer *w)
 {
-	uint32_t n = w->config.cache.depth ? 0 : w->config.cache.max_samples / 4;
+	return every(w, 4, HB_ASK_EVERY);
+}
 
-	if (n < HB_ASK_EVERY)
-		return HB_ASK_EVERY;
-	return n < HB_ASK_EVERY_MAX ? n : HB_ASK_EVERY_MAX;
+static apus_seq urge_every(const struct apus_dp_writer *w)
+{
+	return every(w, 16, HB_URGE_EVERY);
 }
 
 /* Data messages ask for an answer (a HEARTBEAT without the final flag) when a reader has never been
@@ -162,11 +174,12 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_de
 			 apus_seq from, apus_seq to)
 {
 	const struct apus_dp_writer_state *s = &w->states[d->first_state];
+	apus_seq count = w->cache.count + (to - w->sent); /* a permit asks before it is added */
 
 	/* Who is sent to now and then may not be again for long. */
 	return s->heard.ns == 0 || passes(from, to, ask_every(w)) ||
-	       (w->config.cache.depth == 0 && w->cache.count * 2 >= w->config.cache.max_samples &&
-		(d->filtered || passes(from, to, 4)));
+	       (w->config.cache.depth == 0 && count * 2 >= w->config.cache.max_samples &&
+		(d->filtered || passes(from, to, urge_every(w))));
 }
 
 void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t i,
@@ -317,16 +330,35 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
 }
 
-/* Samples that one look ahead may permit. */
-#define PERMIT_SPAN 16
+/* Most samples that one look ahead may permit: so many may pass a window that has shrunk. */
+#define PERMIT_SPAN_MAX 64
 
-/* Will the next PERMIT_SPAN samples to a reader with a window, of which `room` bytes are left, ask
- * for no answer and fit, even if it acknowledges nothing meanwhile? */
-static bool is_clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32_t bytes_max)
+static int64_t least(int64_t a, int64_t b)
 {
-	return !w->expires && !passes(w->sent + 1, w->sent + PERMIT_SPAN, ask_every(w)) &&
-	       (w->cache.count + PERMIT_SPAN) * 2 < w->config.cache.max_samples &&
-	       room >= PERMIT_SPAN * (bytes_max + apus_dp_writer_overhead(w, true));
+	return a < b ? a : b;
+}
+
+/* How many samples are written before the next whose number is a multiple of n? */
+static int64_t before_multiple(const struct apus_dp_writer *w, apus_seq n)
+{
+	return n - 1 - w->sent % n;
+}
+
+/* How many samples to a reader with a window, of which `room` bytes are left, will ask for no answer
+ * and fit, even if it acknowledges nothing meanwhile? */
+static int64_t clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32_t bytes_max)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	int64_t span = least(PERMIT_SPAN_MAX, before_multiple(w, ask_every(w)));
+
+	if (w->expires)
+		return 0;
+	if ((c->count + span) * 2 >= c->limits.max_samples)
+		span = least(span, before_multiple(w, urge_every(w)));
+	span = least(span, (int64_t)c->limits.max_samples - c->count);
+	if (c->limits.key_bytes_max == 0)
+		span = least(span, (int64_t)c->limits.max_samples_per_instance - c->count);
+	return least(span, (int64_t)(room / (bytes_max + apus_dp_writer_overhead(w, true))));
 }
 
 void apus_dp_writer_permit_send(struct apus_dp_writer *w)
@@ -352,28 +384,13 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 	if (w->written_bytes + bytes_max > end)
 		return;
 	apus_dp_writer_permit(w, NULL, NULL, bytes_max);
-	if (s && is_clear_ahead(w, end - w->written_bytes, bytes_max))
-		w->express.until = w->sent + PERMIT_SPAN;
-}
-
-void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				 struct apus_wall source)
-{
-	const struct apus_dp_destination *d = w->destinations;
-	struct apus_dp_out *out = &w->worker->out;
-	struct apus_wire_time time = apus_wire_time_from_wall(source);
-	const struct apus_wire_lone_ends ends = {
-		.source = &out->own, .dest = &d->prefix, .writer = w->eid, .reader = d->eid};
-	uint32_t bytes = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
-	uint8_t *place;
-
-	if (out->open || out->count || payload.bytes % 4 || time.seconds == UINT32_MAX)
-		return;
-	w->express.gone = w->express.seq;
-	place = apus_dp_out_place(out, &d->addr, bytes);
-	apus_wire_lone_build(place, &ends, time, w->express.seq, payload.bytes);
-	apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
-	apus_dp_out_built(out, place, bytes);
+	apus_wire_lone_init(&w->express.lone,
+			    &(struct apus_wire_lone_ends){.source = &w->worker->out.own,
+							  .dest = &d->prefix,
+							  .writer = w->eid,
+							  .reader = d->eid});
+	if (s)
+		w->express.until = w->sent + clear_ahead(w, end - w->written_bytes, bytes_max);
 }
 
 /* Judges what is about to be sent, and chooses destinations. False: all of them. */

@@ -27,6 +27,14 @@ static inline uint32_t apus_wire_load_u32(const uint8_t *p, bool little)
 	return little == (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__) ? v : __builtin_bswap32(v);
 }
 
+static inline uint64_t apus_wire_load_u64(const uint8_t *p, bool little)
+{
+	uint64_t v;
+
+	memcpy(&v, p, 8);
+	return little == (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__) ? v : __builtin_bswap64(v);
+}
+
 static inline void apus_wire_store_u16le(uint8_t *p, uint16_t v)
 {
 	p[0] = (uint8_t)v;

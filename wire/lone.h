@@ -44,42 +44,62 @@ static inline void apus_wire_put_header(uint8_t out[APUS_WIRE_HEADER_BYTES],
 	memcpy(out + 8, own->bytes, 12);
 }
 
-/** Writes what precedes a payload of 4 … 65,512 bytes, a multiple of 4. `time` is valid. */
-static inline void apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
-					const struct apus_wire_lone_ends *ends,
-					struct apus_wire_time time, apus_seq seq,
-					uint32_t payload_bytes)
+/** What all such datagrams between two ends have in common: their head as far as the number. */
+struct apus_wire_lone {
+	uint8_t head[64]; /* time and length are 0 */
+};
+
+static inline void apus_wire_lone_init(struct apus_wire_lone *lone,
+				       const struct apus_wire_lone_ends *ends)
 {
+	uint8_t *out = lone->head;
+
 	apus_wire_put_header(out, ends->source);
 	apus_wire_store_u32le(out + 20, APUS_WIRE_LONE_INFO_DST);
 	memcpy(out + 24, ends->dest, 12);
 	apus_wire_store_u32le(out + 36, APUS_WIRE_LONE_INFO_TS);
-	apus_wire_store_u32le(out + 40, time.seconds);
-	apus_wire_store_u32le(out + 44, time.fraction);
-	apus_wire_store_u32le(out + 48, APUS_WIRE_LONE_DATA(payload_bytes));
+	memset(out + 40, 0, 12);
 	apus_wire_store_u32le(out + 52, APUS_WIRE_LONE_TO_INLINE_QOS);
 	apus_wire_store_u32le(out + 56, __builtin_bswap32(ends->reader.value));
 	apus_wire_store_u32le(out + 60, __builtin_bswap32(ends->writer.value));
+}
+
+/** Writes what precedes a payload of 4 … 65,512 bytes, a multiple of 4. `time` is valid. */
+static inline void apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
+					const struct apus_wire_lone *lone,
+					struct apus_wire_time time, apus_seq seq,
+					uint32_t payload_bytes)
+{
+	memcpy(out, lone->head, sizeof(lone->head));
+	apus_wire_store_u32le(out + 40, time.seconds);
+	apus_wire_store_u32le(out + 44, time.fraction);
+	apus_wire_store_u32le(out + 48, APUS_WIRE_LONE_DATA(payload_bytes));
 	apus_wire_store_u32le(out + 64, (uint32_t)((uint64_t)seq >> 32));
 	apus_wire_store_u32le(out + 68, (uint32_t)seq);
 }
 
-/** True if a datagram, which is hostile, is sample `seq` between these ends and nothing else. */
-static inline bool apus_wire_is_lone(const uint8_t *in, uint32_t bytes,
-				     const struct apus_wire_lone_ends *ends, apus_seq seq)
+/* Not 0 if eight bytes differ. */
+static inline uint64_t apus_wire_lone_differ(const uint8_t *in, const struct apus_wire_lone *lone,
+					     size_t at)
 {
+	return apus_wire_load_u64(in + at, true) ^ apus_wire_load_u64(lone->head + at, true);
+}
+
+/** True if a datagram, which is hostile, is sample `seq` between these ends and nothing else. Its
+ *  minor version and vendor may be any. */
+static inline bool apus_wire_is_lone(const uint8_t *in, uint32_t bytes,
+				     const struct apus_wire_lone *lone, apus_seq seq)
+{
+	uint64_t data = APUS_WIRE_LONE_DATA(bytes - APUS_WIRE_LONE_HEAD_BYTES);
+	uint64_t number = (uint64_t)seq << 32 | (uint64_t)seq >> 32;
+
 	return bytes >= APUS_WIRE_LONE_HEAD_BYTES + 4 && bytes <= UINT16_MAX &&
-	       memcmp(in, "RTPS\2", 5) == 0 && memcmp(in + 8, ends->source, 12) == 0 &&
-	       apus_wire_load_u32(in + 20, true) == APUS_WIRE_LONE_INFO_DST &&
-	       memcmp(in + 24, ends->dest, 12) == 0 &&
-	       apus_wire_load_u32(in + 36, true) == APUS_WIRE_LONE_INFO_TS &&
-	       apus_wire_load_u32(in + 48, true) ==
-		       APUS_WIRE_LONE_DATA(bytes - APUS_WIRE_LONE_HEAD_BYTES) &&
-	       apus_wire_load_u32(in + 52, true) == APUS_WIRE_LONE_TO_INLINE_QOS &&
-	       apus_wire_load_u32(in + 56, false) == ends->reader.value &&
-	       apus_wire_load_u32(in + 60, false) == ends->writer.value &&
-	       apus_wire_load_u32(in + 64, true) == (uint64_t)seq >> 32 &&
-	       apus_wire_load_u32(in + 68, true) == (uint32_t)seq && seq <= APUS_WIRE_SEQ_MAX;
+	       seq <= APUS_WIRE_SEQ_MAX &&
+	       (apus_wire_lone_differ(in, lone, 0) << 24 | apus_wire_lone_differ(in, lone, 8) |
+		apus_wire_lone_differ(in, lone, 16) | apus_wire_lone_differ(in, lone, 24) |
+		apus_wire_lone_differ(in, lone, 32) | (apus_wire_lone_differ(in, lone, 48) ^ data) |
+		apus_wire_lone_differ(in, lone, 56) |
+		(apus_wire_load_u64(in + 64, true) ^ number)) == 0;
 }
 
 /** The source time of such a datagram. */
