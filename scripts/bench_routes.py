@@ -109,7 +109,7 @@ def jobs_of(key, quick):
     if polled or key in ("cyclone", "fastdds-sharing"):
         jobs.append(("paced", ["--mode", "latency", "--rate", str(PACED_RATE), "--ms", "200"]))
     if key not in FLOORS + ("apus-process", "apus-keyed"):
-        jobs.append(("start", ["--mode", "start", "--repeats", "3"]))
+        jobs.append(("start", ["--mode", "start", "--repeats", "2"]))
     return jobs
 
 
@@ -178,8 +178,6 @@ class Runner:
         for i in range(rounds):
             order.shuffle(work)
             for n, (contender, job, arguments) in enumerate(work):
-                if job == "start" and i > 1:
-                    continue
                 self.progress(f"round {i + 1} of {rounds}, {n + 1} of {len(work)}: {contender[3]}, {job}")
                 self.run_one(contender, job, arguments)
         return self.digest(rounds, self.even_out(work, rounds))

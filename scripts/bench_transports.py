@@ -23,7 +23,6 @@ LIMIT_S = 60
 PACKET = "net_af_packet0,iface=va,qdisc_bypass=1|net_af_packet0,iface=vb,qdisc_bypass=1"
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
 MACS = {"a": "02:00:00:00:00:01", "b": "02:00:00:00:00:02"}
-UDP = f"frames.udp={MACS['b']}|{MACS['a']}"
 
 
 def memif(name):
@@ -38,8 +37,9 @@ def frames(device, *settings):
     return ("frames", [f"dpdk.port={device}", *settings], "bare")
 
 
-def over_port(device, library):
+def over_port(device, build):
     """Apus over a port."""
+    library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
     return ("apus", ["transport=dpdk", f"dpdk.library={library}", f"dpdk.port={device}",
                      "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept"], "bare")
 
@@ -55,7 +55,6 @@ def spare_cores(cores):
 def contenders(build, cores):
     """Name: (program, settings, whether the kernel has addresses on the pair, options ...)."""
     spare = spare_cores(cores)
-    library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
     sockets = ["interfaces=va|vb"]
     uring = sockets + ["transport=io_uring"]
     rows = {
@@ -73,14 +72,11 @@ def contenders(build, cores):
         "Cyclone DDS": ("cyclone", [], "dressed"),
         "Fast DDS": ("fastdds", [], "dressed"),
         "frames, af_packet": frames(PACKET),
-        "UDP frames, af_packet": frames(PACKET, UDP),
-        "Apus, af_packet": over_port(PACKET, library),
+        "Apus, af_packet": over_port(PACKET, build),
         "frames, af_xdp": frames(XDP),
-        "UDP frames, af_xdp": frames(XDP, UDP),
-        "Apus, af_xdp": over_port(XDP, library),
+        "Apus, af_xdp": over_port(XDP, build),
         "frames, memif": frames(memif("f")),
-        "UDP frames, memif": frames(memif("u"), UDP),
-        "Apus, memif": over_port(memif("a"), library),
+        "Apus, memif": over_port(memif("a"), build),
     }
     return {name: row for name, row in rows.items() if os.path.exists(program(row[0], build))}
 
@@ -91,15 +87,15 @@ def program(kind, build):
 
 
 class Rig:
-    """The two namespaces: with addresses of the kernel's on the pair, and without."""
+    """Pairs of namespaces, by name: "dressed" has addresses of the kernel's on its veth pair, all others have none."""
 
-    def __init__(self):
-        self.ids = {"dressed": f"{os.getpid()}.t", "bare": f"{os.getpid()}.b"}
+    def __init__(self, kinds=("dressed", "bare")):
+        self.ids = {kind: f"{os.getpid()}.{i}" for i, kind in enumerate(kinds)}
 
     def __enter__(self):
         for kind, ident in self.ids.items():
             subprocess.run([NETNS, "up", ident], check=True)
-            if kind == "bare":
+            if kind != "dressed":
                 self.undress(ident)
         return self
 
@@ -112,7 +108,7 @@ class Rig:
             subprocess.run(inside + ["sysctl", "-q", "-w", f"net.ipv6.conf.v{side}.disable_ipv6=1"], check=True)
 
     def __exit__(self, *_):
-        for path in glob.glob(f"/tmp/apus-bench-{os.getpid()}-[fua]"):
+        for path in glob.glob(f"/tmp/apus-bench-{os.getpid()}-*"):
             os.unlink(path)
         for ident in self.ids.values():
             subprocess.run([NETNS, "down", ident], check=False)
@@ -122,14 +118,17 @@ class Rig:
         return ",".join(f"apus-{self.ids[kind]}-{side}" for side in "ab")
 
 
+def command_of(row, netns, mode, milliseconds, cores, build):
+    """What runs one contender in two namespaces."""
+    kind, settings, _, *options = row
+    command = [program(kind, build), "--mode", mode, "--bytes", SIZES, "--ms", str(milliseconds), "--cores", cores,
+               "--netns", netns, "--address", ADDRESSES] + (["--route", "udp"] if kind == "apus" else [])
+    return command + options + [word for setting in settings for word in ("--set", setting)]
+
+
 def run_one(rig, row, mode, milliseconds, cores, build):
     """One block of one contender: its results, or why there are none."""
-    kind, settings, dress, *options = row
-    command = [program(kind, build), "--mode", mode, "--bytes", SIZES, "--ms", str(milliseconds), "--cores", cores,
-               "--netns", rig.names(dress), "--address", ADDRESSES] + (["--route", "udp"] if kind == "apus" else [])
-    command += options
-    for setting in settings:
-        command += ["--set", setting]
+    command = command_of(row, rig.names(row[2]), mode, milliseconds, cores, build)
     try:
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=LIMIT_S, check=False)
         run = json.loads(done.stdout)
@@ -160,48 +159,18 @@ def summary(name, rounds):
     return row
 
 
-def placements(rounds):
-    """The rounds of all contenders, split by where the host had the two cores, the usual placement first: a list of
-    (a cache line's time, rounds). Blocks of one thread have no such time, and are in each."""
+def of_usual_placement(rounds):
+    """The rounds of all contenders without the blocks in which the host had the two cores elsewhere than mostly, and a
+    cache line's time in the others; None if it had them in one place. Blocks of one thread have no such time, and stay."""
     lines = [r[mode][0]["line_ns"] for rs in rounds.values() for r in rs for mode in MODES if r[mode]]
     lines = [line for line in lines if line]
     is_usual = usual_placement(lines)
-
-    def only(fits):
-        def of(one):
-            return {**one, **{m: [b for b in one[m] if not b["line_ns"] or fits(b["line_ns"])] for m in MODES}}
-        return median(list(filter(fits, lines))), {name: list(map(of, rs)) for name, rs in rounds.items()}
-
     if not is_usual:
-        return [(median(lines), rounds)]
-    middle = median(list(filter(is_usual, lines)))
-    tests = (is_usual, lambda line: not is_usual(line) and line < middle,
-             lambda line: not is_usual(line) and line > middle)
-    return [only(fits) for fits in tests if any(map(fits, lines))]
+        return rounds, None
 
-
-def costs(line_ns, rounds):
-    """What Apus adds to bare frames in one placement: an entry for each such floor and size."""
-    for name in rounds:
-        port = name.partition("frames, ")[2]
-        if f"Apus, {port}" not in rounds:
-            continue
-        bare, ours = (summary(n, rounds[n]) for n in (name, f"Apus, {port}"))
-        for size in SIZES.split(","):
-            trips = bare[size]["p50_ns"], ours[size]["p50_ns"]
-            rates = bare[size]["samples_per_second"], ours[size]["samples_per_second"]
-            if all(trips + rates):
-                yield {"floor": name, "line_ns": line_ns, "bytes": int(size), "frames_ns": trips[0],
-                       "runs": min(bare[size]["runs"], ours[size]["runs"]),
-                       "times": trips[1] / trips[0], "added_ns": 1e9 / rates[1] - 1e9 / rates[0]}
-
-
-def costs_markdown(entries):
-    """Their table."""
-    head = ("| beside | a cache line, ns | bytes | runs | round trip of frames, ns | Apus, times that "
-            "| Apus adds to a sample of a stream, ns |\n| --- " + "| ---: " * 6 + "|\n")
-    row = "| {floor} | {line_ns:.0f} | {bytes} | {runs} | {frames_ns} | {times:.2f} | {added_ns:.0f} |\n"
-    return "\n" + head + "".join(row.format(**entry) for entry in entries) if entries else ""
+    def of(one):
+        return {**one, **{m: [b for b in one[m] if not b["line_ns"] or is_usual(b["line_ns"])] for m in MODES}}
+    return {name: list(map(of, rs)) for name, rs in rounds.items()}, median(list(filter(is_usual, lines)))
 
 
 def cell(value, form):
@@ -225,10 +194,22 @@ def markdown(rows):
     return "\n".join(out)
 
 
+def is_matched(name, match):
+    """True if --match lets a row of that name be measured."""
+    return not match or any(word in name for word in match.split(","))
+
+
+def report(folder, name, data, page):
+    """Writes NAME.json and NAME.md, and prints the latter."""
+    for ending, text in (("json", json.dumps(data, indent=1)), ("md", page)):
+        with open(os.path.join(folder, f"{name}.{ending}"), "w", encoding="utf-8") as file:
+            file.write(text)
+    print(page)
+
+
 def main(chosen, build):
     """Runs all contenders in turns; the exit code."""
-    table = {name: row for name, row in contenders(build, chosen.cores).items()
-             if not chosen.match or any(word in name for word in chosen.match.split(","))}
+    table = {name: row for name, row in contenders(build, chosen.cores).items() if is_matched(name, chosen.match)}
     rounds = {name: [] for name in table}
     milliseconds = max(50, round(chosen.time * 3000))
     with Rig() as rig:
@@ -241,16 +222,10 @@ def main(chosen, build):
                         one["why"].append(f"{mode}: {why}")
                 rounds[name].append(one)
                 print(f"round {number + 1}: {name}{''.join('; failed: ' + w for w in one['why'])}", flush=True)
-    placed = placements(rounds)
-    rows = [summary(name, placed[0][1][name]) for name in table]
-    added = [entry for placement in placed for entry in costs(*placement)]
-    with open(os.path.join(chosen.out, "transports.json"), "w", encoding="utf-8") as file:
-        json.dump({"rounds": chosen.rounds, "ms": milliseconds, "rows": rows, "costs": added}, file, indent=1)
+    rounds, line_ns = of_usual_placement(rounds)
+    rows = [summary(name, rounds[name]) for name in table]
     page = f"Microseconds, medians of up to {chosen.rounds} rounds of {milliseconds} ms each.\n\n{markdown(rows)}\n"
-    if len(placed) > 1:
-        page += f"\nThe host moved the cores: only runs where a cache line took about {placed[0][0]:.0f} ns count.\n"
-    page += costs_markdown(added)
-    with open(os.path.join(chosen.out, "transports.md"), "w", encoding="utf-8") as file:
-        file.write(page)
-    print(page)
+    if line_ns:
+        page += f"\nThe host moved the cores: only runs where a cache line took about {line_ns:.0f} ns count.\n"
+    report(chosen.out, "transports", {"rounds": chosen.rounds, "ms": milliseconds, "rows": rows}, page)
     return 1 if any(row["failures"] for row in rows) else 0

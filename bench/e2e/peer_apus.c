@@ -5,7 +5,8 @@
  * Routes: "shm" (two processes, shared memory), "process" (two threads, one participant), "udp" (loopback). Polling:
  * the benchmark's loop drives the worker, as an application that owns its thread would; within one process each
  * thread has a worker of its own. Spawned: as applications have it by default. With settings given, those say which
- * interface and transport "udp" takes.
+ * interface and transport "udp" takes. Over a DPDK port, whose floor sends back the very buffer it has received, the
+ * following side of a round trip likewise writes each sample from where it lies.
  */
 #include "common.h"
 #include "peer.h"
@@ -29,6 +30,7 @@ struct endpoint {
 	struct apus_participant *participant;
 	struct apus_writer *writer;
 	struct apus_reader *reader;
+	struct apus_writer *echo; /* gets what the reader takes, instead of on_sample; or NULL */
 	uint32_t worker_idx;
 	uint32_t takes, burst;
 	bool has_more;   /* the last take was full: a poll would only overrun the history */
@@ -89,6 +91,23 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 	}
 }
 
+static bool is_over_port(const struct peer_options *o)
+{
+	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
+		if (strcmp(o->settings[i], "transport=dpdk") == 0)
+			return true;
+	return false;
+}
+
+/* A side opens its writer, and then its reader of the same size. */
+static void join_echo(struct endpoint *e)
+{
+	static struct apus_writer *latest;
+
+	e->echo = e->reader ? latest : NULL;
+	latest = e->writer;
+}
+
 static void add_key(struct sized_type *t)
 {
 	t->octets.size_bytes = t->octets.bound -= 4;
@@ -115,9 +134,7 @@ static void *apus_open(const struct peer_options *o)
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
 	e->burst =
 		!o->echoes && (o->batch || o->settings) ? BURST : 1; /* each ping has its answer */
-	e->take_looks = !is_route(o, "udp");
-	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
-		e->take_looks |= strcmp(o->settings[i], "transport=dpdk") == 0;
+	e->take_looks = !is_route(o, "udp") || is_over_port(o);
 	sized_type_init(&e->type, o->bytes);
 	if (o->keyed)
 		add_key(&e->type);
@@ -131,6 +148,8 @@ static void *apus_open(const struct peer_options *o)
 		       : apus_reader_create(e->participant, &options, &e->reader);
 	if (rc != 0)
 		fprintf(stderr, "routes: %s\n", apus_strerror(rc));
+	if (o->echoes && o->side == 1 && is_over_port(o))
+		join_echo(e);
 	return rc == 0 ? e : NULL;
 }
 
@@ -179,10 +198,16 @@ static uint32_t apus_poll(void *endpoint)
 		return 0;
 	n = apus_take(e->reader, samples, e->burst, NULL);
 	e->has_more = n == BURST;
-	for (int i = 0; i < n; i++)
-		if (samples[i].payload_bytes >= e->options.bytes + HEAD_BYTES)
-			e->options.on_sample(e->options.user,
-					     (const uint8_t *)samples[i].payload + HEAD_BYTES);
+	for (int i = 0; i < n; i++) {
+		const uint8_t *sample = (const uint8_t *)samples[i].payload + HEAD_BYTES;
+
+		if (samples[i].payload_bytes < e->options.bytes + HEAD_BYTES)
+			continue;
+		if (!e->echo)
+			e->options.on_sample(e->options.user, sample);
+		else if (apus_write(e->echo, sample) != 0)
+			die("an answer was refused");
+	}
 	if (n > 0)
 		apus_return(e->reader, samples, (uint32_t)n);
 	return n > 0 ? (uint32_t)n : 0;

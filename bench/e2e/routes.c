@@ -272,15 +272,11 @@ void routes_print_histogram(const struct side *s, const struct histogram *h)
 	fclose(file);
 }
 
-static void lead(struct side *s)
+/* The cache line, then a block of each size: one JSON object. */
+static void measure(struct side *s)
 {
-	uint32_t order = ORDER_BLOCK;
 	double line_ns;
 
-	open_side(s);
-	if (s->driven)
-		open_side(s->driven);
-	await_matches(s);
 	routes_order(s, ORDER_LINE);
 	line_ns = s->driven ? 0 : hand_line_over(&s->shared->meeting, 0);
 	printf("{\"peer\":\"%s\",\"version\":\"%s\",\"route\":\"%s\",\"mode\":\"%s\",\"reliable\":%s,"
@@ -290,15 +286,37 @@ static void lead(struct side *s)
 	       modes[s->o->mode].name, s->o->reliable ? "true" : "false",
 	       s->o->batch ? "true" : "false", s->o->lent ? "true" : "false", s->o->rate,
 	       s->o->readers, line_ns);
-	for (uint32_t i = 0; i < s->o->size_count; i++, order += SIZES_MAX) {
+	for (uint32_t i = 0; i < s->o->size_count; i++) {
 		s->size_idx = i;
 		printf("%s{\"bytes\":%u,", i ? "," : "", s->o->bytes[i]);
-		routes_order(s, order + i);
+		routes_order(s, ORDER_BLOCK + i);
 		modes[s->o->mode].lead(s);
 		printf("}");
 	}
-	routes_order(s, ORDER_END);
 	printf("]}\n");
+	fflush(stdout);
+}
+
+/* False at the end of the input. */
+static bool await_step(void)
+{
+	int c;
+
+	while ((c = getchar()) != '\n' && c != EOF)
+		;
+	return c != EOF;
+}
+
+static void lead(struct side *s)
+{
+	open_side(s);
+	if (s->driven)
+		open_side(s->driven);
+	await_matches(s);
+	measure(s);
+	for (uint32_t i = 0; i < s->o->steps && await_step(); i++)
+		measure(s);
+	routes_order(s, ORDER_END);
 }
 
 /* ---- the two sides ---- */
@@ -318,7 +336,7 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 	static struct side leader, follower;
 	struct shared *shared = share();
 	bool threads = o->route && strcmp(o->route, "process") == 0;
-	uint32_t limit_s = 60 + o->size_count * o->block_ms / 250;
+	uint32_t limit_s = 60 + (1 + 3 * o->steps) * o->size_count * o->block_ms / 250 + o->steps;
 	pthread_t thread;
 	pid_t pid = -1;
 	int rc = 0;
@@ -346,7 +364,6 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 		}
 	}
 	lead(&leader);
-	fflush(stdout);
 	if (threads)
 		pthread_join(thread, NULL);
 	else if (pid > 0)
@@ -454,6 +471,8 @@ static const char usage[] =
 	"                     they return)\n"
 	"  --readers N        stream, fanout: 1 to 8 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
+	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
+	"                     (1 to 1000) times, so that several programs can take turns\n"
 	"  --batch            stream: 64 samples a call, where that exists\n"
 	"  --keyed            a type with a key, of one instance (Apus)\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
@@ -465,7 +484,7 @@ static const char usage[] =
 	"  --address A,B      their addresses there, instead of 127.0.0.1\n"
 	"  --set NAME=V[|W]   a setting of both sides, or V of the leading one and W of the other\n"
 	"  --hgrm PREFIX      writes histograms as PREFIXname_route_bytes.hgrm, too\n"
-	"Prints one JSON object. Exit codes: 0 done, 2 wrong usage, 3 failure.\n";
+	"Prints one JSON object, and one more a step. Exit codes: 0 done, 2 wrong usage, 3 failure.\n";
 
 static void print_usage(FILE *to, const struct peer *peer)
 {
@@ -489,6 +508,8 @@ static void check_options(const struct peer *peer, const struct routes_options *
 	if (o->netns[0] &&
 	    (o->mode == MODE_START || (o->route && strcmp(o->route, "process") == 0)))
 		refuse("--netns", "only where the sides are processes, and not for their start");
+	if (o->steps && o->mode == MODE_START)
+		refuse("--steps", "a start has --repeats");
 	if (o->batch && o->mode != MODE_STREAM)
 		refuse("--batch", "only streams are batched");
 }
@@ -503,6 +524,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"rate", required_argument, NULL, 'f'},
 		{"readers", required_argument, NULL, 'n'},
 		{"repeats", required_argument, NULL, 'c'},
+		{"steps", required_argument, NULL, 's'},
 		{"batch", no_argument, NULL, 'B'},
 		{"keyed", no_argument, NULL, 'K'},
 		{"lent", no_argument, NULL, 'l'},
@@ -529,6 +551,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'f': o->rate = number_of(optarg, 1, 1000000); break;
 		case 'n': o->readers = number_of(optarg, 1, READERS_MAX); break;
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
+		case 's': o->steps = number_of(optarg, 1, 1000); break;
 		case 'B': o->batch = true; break;
 		case 'K': o->keyed = true; break;
 		case 'l': o->lent = true; break;

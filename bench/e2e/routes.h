@@ -26,6 +26,7 @@ struct routes_options {
 	uint32_t rate; /* latency: samples a second by the clock; 0: each when the last is back */
 	uint32_t readers; /* stream, fanout */
 	uint32_t repeats; /* start */
+	uint32_t steps;   /* measurements behind the first, each when asked for */
 	bool reliable, batch, lent, keyed, one_thread;
 	uint32_t domain;
 	int core[2];

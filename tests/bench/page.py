@@ -21,8 +21,8 @@ SCRIPT, BUILD = sys.argv[1:3]
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(SCRIPT))
 import bench_page
+import bench_ports
 import bench_routes
-import bench_transports
 
 
 def check(condition, what):
@@ -121,27 +121,39 @@ def check_placements():
     check(is_usual(240) and not is_usual(50), "not the more frequent placement")
 
 
-def check_placements():
-    """Apus mostly ran on cores far apart, the frames on near ones: like is compared with like all the same."""
-    def one(line, ns):
-        block = {"line_ns": line, "count": 1, "p50_ns": ns, "p99_ns": ns, "samples_per_second": 1e9 / ns,
-                 "received": 1, "sent": 1}
-        return {"why": [], "latency": [block], "stream": [block]}
+def check_pairs():
+    """Like is compared with like: a step counts if Apus and its floor had the cores in the same place."""
+    def one(line, ns, mode):
+        result = {"count": 1, "p50_ns": ns} if mode == "latency" else {"samples_per_second": 1e9 / ns}
+        return {bench_routes.LINE: line, "results": [{"bytes": 64, **result}]}
 
-    rounds = {"frames, memif": [one(50, 500), one(50, 500), one(250, 2000)],
-              "Apus, memif": [one(50, 750), one(250, 2200), one(250, 2200)]}
-    found = [(c["line_ns"], c["times"], round(c["added_ns"]))
-             for placement in bench_transports.placements(rounds) for c in bench_transports.costs(*placement)]
-    check(found == [(50, 1.5, 250), (250, 1.1, 200)], found)
+    figures = (((50, 500), (50, 750)), ((50, 500), (250, 2200)), ((250, 2000), (250, 2200)))
+    steps = {mode: [{"frames": one(*bare, mode), "Apus": one(*ours, mode)} for bare, ours in figures]
+             for mode in ("latency", "stream")}
+    found = [(c["cores"], c["trip"]["steps"], c["trip"]["quartiles"][1], round(c["stream"]["quartiles"][1]))
+             for c in bench_ports.costs("memif", steps)]
+    check(found == [("far", 1, 1.1, 200), ("near", 1, 1.5, 250)], found)
+    check("| 0 | – | – |" in bench_ports.markdown(bench_ports.costs("memif", {**steps, "stream": []})), "no dashes")
+
+
+def check_ports():
+    """Programs take turns step by step."""
+    if os.geteuid() != 0 or not os.path.exists(os.path.join(BUILD, "bench", "routes_frames")):
+        return
+    with tempfile.TemporaryDirectory() as out:
+        done = subprocess.run([SCRIPT, "--only", "ports", "--match", "memif", "--rounds", "1", "--time", "0.02",
+                               "--build", BUILD, "--out", out], capture_output=True, text=True, timeout=100, check=False)
+    check(done.returncode == 0 and "| memif | frames |" in done.stdout, done.stdout + done.stderr)
 
 
 def main():
-    check_placements()
+    check_pairs()
     check_words()
     check_placements()
     if len(os.sched_getaffinity(0)) < 2:
         sys.exit(77)
     check_refusals()
+    check_ports()
     with tempfile.TemporaryDirectory() as out:
         done = subprocess.run([SCRIPT, "--quick", "--build", BUILD, "--out", out, "--json"],
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=110, check=False)
