@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,9 +42,14 @@ static int check_directory(const char *path)
 int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes)
 {
 	const char *run = getenv("XDG_RUNTIME_DIR");
+	char here[PATH_MAX];
 	int n;
 
-	if (configured)
+	/* A relative one is made absolute: the process may go elsewhere. */
+	if (configured && configured[0] && configured[0] != '/')
+		n = snprintf(path_out, path_bytes, "%s/%s", getcwd(here, sizeof(here)) ? here : ".",
+			     configured);
+	else if (configured)
 		n = snprintf(path_out, path_bytes, "%s", configured);
 	else if (run && run[0] == '/')
 		n = snprintf(path_out, path_bytes, "%s/apus", run);

@@ -93,6 +93,19 @@ static void test_directory(void **state)
 	assert_int_equal(apus_shm_directory("/proc/no", path, sizeof(path)), APUS_EIO);
 }
 
+/* It stays the same one wherever the process goes. */
+static void test_relative_directory(void **state)
+{
+	char path[108];
+	int back = open(".", O_RDONLY), rc;
+
+	(void)state;
+	assert_int_equal(chdir("/tmp"), 0);
+	rc = apus_shm_directory(directory + strlen("/tmp/"), path, sizeof(path));
+	assert_int_equal(fchdir(back) | close(back) | rc, 0);
+	assert_string_equal(path, directory);
+}
+
 static void test_place(void **state)
 {
 	struct apus_shm_place here, again, elsewhere;
@@ -309,10 +322,11 @@ static void test_sweep(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_directory),      cmocka_unit_test(test_place),
-		cmocka_unit_test(test_names),          cmocka_unit_test(test_memory),
-		cmocka_unit_test(test_refuses_memory), cmocka_unit_test(test_malformed),
-		cmocka_unit_test(test_presence),       cmocka_unit_test(test_sweep),
+		cmocka_unit_test(test_directory), cmocka_unit_test(test_relative_directory),
+		cmocka_unit_test(test_place),     cmocka_unit_test(test_names),
+		cmocka_unit_test(test_memory),    cmocka_unit_test(test_refuses_memory),
+		cmocka_unit_test(test_malformed), cmocka_unit_test(test_presence),
+		cmocka_unit_test(test_sweep),
 	};
 
 	alarm(120);
