@@ -434,6 +434,7 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 		if (m.kind != APUS_CTL_SHM_HELLO || apus_prefix_equal(&m.sender, &p->prefix))
 			return false;
 		c->peer = greet(p, &m, raw);
+		c->is_unanswerable = !c->peer;
 		return c->peer != NULL;
 	}
 	if (!apus_prefix_equal(&m.sender, &c->peer->prefix) || c->peer->left)
@@ -475,7 +476,7 @@ static bool serve(struct apus_participant *p, struct apus_ctl_shm_connection *c)
 		good = handle(p, c, &raw);
 		apus_shm_message_close(&raw);
 	}
-	if (!good || rc == APUS_EENCODING)
+	if ((!good && !c->is_unanswerable) || rc == APUS_EENCODING)
 		apus_counter_add(&p->shm_counters.malformed, 1);
 	return good && rc == 0;
 }

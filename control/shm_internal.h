@@ -67,7 +67,8 @@ struct apus_ctl_shm_connection {
 	struct apus_ctl_shm_connection *next;
 	struct apus_ctl_shm_peer *peer; /* NULL: it has not said who it is */
 	int fd;
-	bool answered; /* it has asked; once is enough */
+	bool answered;        /* it has asked; once is enough */
+	bool is_unanswerable; /* its HELLO was in order, and no connection can be made in return */
 };
 
 enum apus_ctl_shm_state { APUS_CTL_SHM_WAITING, APUS_CTL_SHM_OFFERED, APUS_CTL_SHM_READY };

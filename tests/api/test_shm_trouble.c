@@ -284,6 +284,7 @@ static void test_no_descriptor_for_hello(void **state)
 	serve_in_want(pair.r, true);
 	assert_false(apus_ctl_shm_is_there(pair.w->shm->peers));
 	unlock_both();
+	assert_int_equal(apus_counter_get(&pair.r->shm_counters.malformed), 0);
 	expect_shared_match();
 }
 
