@@ -30,11 +30,11 @@ static int check_directory(const char *path)
 	struct stat st;
 
 	if (mkdir(path, 0700) != 0 && errno != EEXIST)
-		return errno == EACCES || errno == EPERM ? APUS_EPERM : APUS_EIO;
+		return APUS_EIO;
 	/* Not through a link that somebody else has put there. */
 	if (lstat(path, &st) != 0)
 		return APUS_EIO;
-	if (!S_ISDIR(st.st_mode) || st.st_uid != geteuid() || (st.st_mode & 077) != 0)
+	if (!S_ISDIR(st.st_mode) || st.st_uid != geteuid() || (st.st_mode & 0777) != 0700)
 		return APUS_EPERM;
 	return 0;
 }
@@ -58,6 +58,8 @@ int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes
 	if (n < 0 || (size_t)n >= path_bytes ||
 	    (size_t)n + 1 + APUS_SHM_LINK_NAME >= sizeof(((struct sockaddr_un *)0)->sun_path))
 		return APUS_ELIMIT;
+	while (n > 1 && path_out[n - 1] == '/') /* or lstat() follows a link */
+		path_out[--n] = '\0';
 	return check_directory(path_out);
 }
 
@@ -65,8 +67,9 @@ const char *apus_shm_directory_error(int error)
 {
 	switch (error) {
 	case APUS_EPERM:
-		return "must be a directory of yours that nobody else may enter (chmod 700)";
-	case APUS_EIO: return "cannot be made; does its parent exist?";
+		return "must be a directory of yours, not a link, that nobody else may enter (chmod 700)";
+	case APUS_EIO: return "cannot be made; does its parent exist, and may you write there?";
+	case APUS_ELIMIT: return "its whole path is too long for a socket in it (66 bytes at most)";
 	default: return apus_strerror(error);
 	}
 }

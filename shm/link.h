@@ -36,7 +36,7 @@ struct apus_shm_message {
 
 /**
  * Finds or makes the directory: `configured` if not NULL, else $XDG_RUNTIME_DIR/apus, else /tmp/apus-<uid>.
- * It belongs to this user and nobody else may enter it (mode 0700), or APUS_EPERM. Also APUS_ELIMIT (name too
+ * A relative one is made absolute. It belongs to this user and nobody else may enter it (mode 0700), or APUS_EPERM. Also APUS_ELIMIT (name too
  * long), APUS_EIO.
  */
 int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes);

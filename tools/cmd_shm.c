@@ -210,10 +210,15 @@ static void print_removed(const char *name, void *user)
 static int failure(const struct values *v, int rc)
 {
 	char path[108] = "";
+	const char *why = apus_strerror(rc);
 
-	(void)apus_host_directory(v->directory, path, sizeof(path));
-	return complain_failed("%s: %s%s", *path ? path : v->directory, apus_strerror(rc),
-			       rc == APUS_EPERM ? "; it must be yours alone (chmod 700)" : "");
+	switch (apus_host_directory(v->directory, path, sizeof(path))) {
+	case APUS_EPERM: why = "must be a directory of yours alone, not a link (chmod 700)"; break;
+	case APUS_EIO: why = "is not there, and cannot be made"; break;
+	case APUS_ELIMIT: why = "its path is too long"; break;
+	default: break;
+	}
+	return complain_failed("%s: %s", *path ? path : v->directory, why);
 }
 
 static int list(const struct values *v)

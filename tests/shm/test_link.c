@@ -85,6 +85,8 @@ static void test_directory(void **state)
 	snprintf(link, sizeof(link), "%s-link", directory);
 	assert_int_equal(symlink(directory, link), 0);
 	assert_int_equal(apus_shm_directory(link, path, sizeof(path)), APUS_EPERM);
+	snprintf(longer, sizeof(longer), "%s/", link);
+	assert_int_equal(apus_shm_directory(longer, path, sizeof(path)), APUS_EPERM);
 	unlink(link);
 	memset(longer, 'x', sizeof(longer));
 	longer[0] = '/';
