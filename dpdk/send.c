@@ -16,6 +16,8 @@
 
 /* Times a device that is full is offered the rest of a burst again. */
 #define OFFERS 4
+/* Buffers that chains leave in the pool. */
+#define SPARE_FRAMES (8u * APUS_DPDK_BURST)
 /* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
 #define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
@@ -177,14 +179,19 @@ static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_
 }
 
 /* A driver may keep a whole chain for each descriptor, and frees only when it is given more: chains
- * must leave buffers for that. */
+ * must leave buffers for that. Not as many as are left when both of a card's rings are full, which
+ * is how some drivers always have them. */
+static bool has_frames_to_spare(const struct rte_mempool *pool)
+{
+	return rte_mempool_avail_count(pool) > RTE_MIN(pool->size / 4, SPARE_FRAMES);
+}
+
 static bool may_attach(const struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 		       uint32_t length)
 {
 	return (tx->iov_count == 2 || tx->iov_count == 3) && tx->ticket &&
 	       length <= q->frame_payload_bytes[tx->to.family == AF_INET6] &&
-	       length - tx->iov[1].iov_len <= SHORT_MAX_BYTES &&
-	       rte_mempool_avail_count(q->home->pool) > q->home->pool->size / 4;
+	       length - tx->iov[1].iov_len <= SHORT_MAX_BYTES && has_frames_to_spare(q->home->pool);
 }
 
 __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,

@@ -72,7 +72,9 @@ def direct(card):
     with Guest(card) as guest:
         path = guest.capture(host="b", everything=True)
         for pair in (*both_ways("cyclone"), *both_ways("fastdds")):
-            counters = blobs(guest, pair, *(POLLING if pair[0] == "apus" else ()))
+            # A ring full of copies pushes the smaller samples out; more than that must follow.
+            counters = blobs(guest, pair, *(POLLING if pair[0] == "apus" else ()),
+                             sizes=SIZES + ",4194304" * (pair[0] == "apus"))
             equal(counters["port.tx_offloaded"] > 0, card in WITH_CHECKSUMS, "checksums by the card")
             equal(mostly_attached(counters), pair[0] == "apus", f"no copy: {counters}")
         clean(guest, path)
