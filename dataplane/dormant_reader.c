@@ -127,6 +127,15 @@ static void on_heartbeat(struct apus_dp_dormant *d, struct apus_dp_dormant_match
 		acknack(d, m->idx, true);
 }
 
+/* As hears_unnamed() in worker_poll.c has it. */
+static bool awaits_its_name(const struct apus_dp_dormant *d, const struct apus_dp_dormant_match *m,
+			    const struct apus_guid *writer)
+{
+	struct apus_prefix prefix = apus_guid_prefix(writer);
+
+	return !m->heard.ns && is_reliable(d, m->idx) && apus_dp_prefix_is_apus(&prefix);
+}
+
 bool apus_dp_dormant_heartbeat(struct apus_dp_worker *worker, const struct apus_guid *writer,
 			       const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
@@ -136,7 +145,8 @@ bool apus_dp_dormant_heartbeat(struct apus_dp_worker *worker, const struct apus_
 	for (; (m = next_with(m, writer)); m = m->chain_next) {
 		struct apus_dp_dormant *d = owner_of(m);
 
-		if (heartbeat->reader.value && heartbeat->reader.value != d->eid.value)
+		if (heartbeat->reader.value ? heartbeat->reader.value != d->eid.value
+					    : awaits_its_name(d, m, writer))
 			continue;
 		matched = true;
 		if (is_reliable(d, m->idx))

@@ -61,13 +61,29 @@ static struct apus_guid source_guid(const struct context *c, struct apus_eid eid
 	return apus_guid_make(&c->receiver->source, eid);
 }
 
+/* The next state, from `s` on, of a match with this writer. */
+static struct apus_dp_reader_state *next_of(struct apus_dp_reader_state *s,
+					    const struct apus_guid *writer)
+{
+	while (s && !apus_guid_equal(&s->guid, writer))
+		s = s->chain_next;
+	return s;
+}
+
+/* A writer of ours tells a reliable reader by name where its share begins (docs/decisions/0006).
+ * What names no reader before that is for others at this address. */
+static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
+{
+	return s->window.heartbeat_seen || !s->reliable || s->local || s->shm ||
+	       s->reader->config.sink || !apus_dp_prefix_is_apus(&s->prefix);
+}
+
 /* The next state, from `s` on, of a reader that this submessage is for. */
 static struct apus_dp_reader_state *next_for(struct apus_dp_reader_state *s,
 					     const struct apus_guid *writer, struct apus_eid reader)
 {
-	for (; s; s = s->chain_next)
-		if (apus_guid_equal(&s->guid, writer) &&
-		    (reader.value == 0 || s->reader->eid.value == reader.value))
+	for (; (s = next_of(s, writer)); s = s->chain_next)
+		if (reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s))
 			return s;
 	return NULL;
 }
@@ -81,8 +97,8 @@ static void find_writer(struct context *c, struct apus_eid writer)
 	c->writer = source_guid(c, writer);
 	if (APUS_UNLIKELY(w->dormant.chained_count))
 		apus_dp_dormant_wake_readers(c->worker, &c->writer, c->now);
-	c->found = next_for(w->by_writer[apus_guid_hash(&c->writer) & w->by_writer_mask],
-			    &c->writer, (struct apus_eid){0});
+	c->found =
+		next_of(w->by_writer[apus_guid_hash(&c->writer) & w->by_writer_mask], &c->writer);
 }
 
 /* The first state of a reader that a submessage of `writer` is for; next_for(…, &c->writer, …) goes on. */
@@ -121,8 +137,7 @@ static bool spdp_is_matched(const struct context *c)
 	struct apus_guid writer = source_guid(c, (struct apus_eid){EID_SPDP_WRITER});
 	const struct apus_dp_worker *w = c->worker;
 
-	return next_for(w->by_writer[apus_guid_hash(&writer) & w->by_writer_mask], &writer,
-			(struct apus_eid){0}) != NULL;
+	return next_of(w->by_writer[apus_guid_hash(&writer) & w->by_writer_mask], &writer) != NULL;
 }
 
 static void on_data(struct context *c, const struct apus_wire_data *data)

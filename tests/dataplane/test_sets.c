@@ -50,6 +50,9 @@ static void match(int r, unsigned writers, bool reliable)
 	wire_run(&p, 100 * APUS_NS_PER_US);
 	free(snapshot[r]);
 	snapshot[r] = s;
+	/* As if greeted by name: the submessages below name no reader. */
+	for (uint32_t i = 0; i < reader[r]->match_count; i++)
+		reader[r]->states[reader[r]->order[i]].window.heartbeat_seen = true;
 }
 
 struct setting {
