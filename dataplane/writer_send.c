@@ -147,10 +147,20 @@ static bool passes(apus_seq from, apus_seq to, apus_seq n)
 	return to % n <= to - from;
 }
 
+/* Samples that a KEEP_ALL history holds: without a key, those of its one instance. */
+static uint32_t capacity(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_limits *limits = &w->cache.limits;
+
+	if (limits->key_bytes_max == 0 && limits->max_samples_per_instance < limits->max_samples)
+		return limits->max_samples_per_instance;
+	return limits->max_samples;
+}
+
 /* So many times in a KEEP_ALL history, within bounds. */
 static apus_seq every(const struct apus_dp_writer *w, uint32_t times, uint32_t least_count)
 {
-	uint32_t n = w->config.cache.depth ? 0 : w->config.cache.max_samples / times;
+	uint32_t n = w->config.cache.depth ? 0 : capacity(w) / times;
 
 	if (n < least_count)
 		return least_count;
@@ -162,9 +172,10 @@ static apus_seq ask_every(const struct apus_dp_writer *w)
 	return every(w, 4, HB_ASK_EVERY);
 }
 
+/* The upper half of the shortest histories would fill between two questions. */
 static apus_seq urge_every(const struct apus_dp_writer *w)
 {
-	return every(w, 16, HB_URGE_EVERY);
+	return capacity(w) < 2 * HB_URGE_EVERY ? 1 : every(w, 16, HB_URGE_EVERY);
 }
 
 /* Data messages ask for an answer (a HEARTBEAT without the final flag) when a reader has never been
@@ -178,7 +189,7 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_de
 
 	/* Who is sent to now and then may not be again for long. */
 	return s->heard.ns == 0 || passes(from, to, ask_every(w)) ||
-	       (w->config.cache.depth == 0 && count * 2 >= w->config.cache.max_samples &&
+	       (w->config.cache.depth == 0 && count * 2 >= capacity(w) &&
 		(d->filtered || passes(from, to, urge_every(w))));
 }
 
@@ -353,11 +364,9 @@ static int64_t clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32
 
 	if (w->expires)
 		return 0;
-	if ((c->count + span) * 2 >= c->limits.max_samples)
+	if ((c->count + span) * 2 >= capacity(w))
 		span = least(span, before_multiple(w, urge_every(w)));
-	span = least(span, (int64_t)c->limits.max_samples - c->count);
-	if (c->limits.key_bytes_max == 0)
-		span = least(span, (int64_t)c->limits.max_samples_per_instance - c->count);
+	span = least(span, (int64_t)capacity(w) - c->count);
 	return least(span, (int64_t)(room / (bytes_max + apus_dp_writer_overhead(w, true))));
 }
 

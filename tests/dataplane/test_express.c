@@ -190,7 +190,23 @@ static void a_span_ends_where_the_history_does(void **state)
 		while (try_write(x) == 0)
 			x++;
 		assert_int_equal(ends.writer->cache.count, room);
-		assert_true(spanned > room / 2);
+		assert_true(spanned > room / 3);
+		close_pair();
+	}
+}
+
+/* Samples follow each other faster than the timer asks. */
+static void a_history_asks_before_it_is_full(void **state)
+{
+	(void)state;
+	for (uint32_t room = 1; room <= 40; room++) {
+		open_pair(true, true);
+		ends.writer->cache.limits.max_samples_per_instance = room;
+		for (int32_t x = 1; x <= 200; x++) {
+			write_one(x);
+			wire_run(&pair, 200 * APUS_NS_PER_US);
+			assert_int_equal(take_one(), x);
+		}
 		close_pair();
 	}
 }
@@ -311,6 +327,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_same_bytes_leave),
 		cmocka_unit_test(a_span_ends_where_the_history_does),
+		cmocka_unit_test(a_history_asks_before_it_is_full),
 		cmocka_unit_test(what_is_recognised_parses_alike),
 		cmocka_unit_test(a_stream_survives_trouble),
 		cmocka_unit_test(a_burst_passes_no_history_that_keeps_the_last),
