@@ -62,6 +62,12 @@ def blobs(guest, pair, *more, sizes=SIZES, before=()):
     return cases_large.stats(pub.events + sub.events)
 
 
+def attached_blobs(guest, pair):
+    """blobs() from a worker that polls. A ring full of copies pushes the smaller samples out of the
+    card, so more than that follows them."""
+    return blobs(guest, pair, *POLLING, sizes=SIZES + ",4194304")
+
+
 def mostly_attached(counters):
     """Short pieces are copied, and so is what finds another thread at the card."""
     return counters["port.tx_attached"] > counters.get("writer.fragments", 0) / 2
@@ -72,9 +78,7 @@ def direct(card):
     with Guest(card) as guest:
         path = guest.capture(host="b", everything=True)
         for pair in (*both_ways("cyclone"), *both_ways("fastdds")):
-            # A ring full of copies pushes the smaller samples out; more than that must follow.
-            counters = blobs(guest, pair, *(POLLING if pair[0] == "apus" else ()),
-                             sizes=SIZES + ",4194304" * (pair[0] == "apus"))
+            counters = attached_blobs(guest, pair) if pair[0] == "apus" else blobs(guest, pair)
             equal(counters["port.tx_offloaded"] > 0, card in WITH_CHECKSUMS, "checksums by the card")
             equal(mostly_attached(counters), pair[0] == "apus", f"no copy: {counters}")
         clean(guest, path)
@@ -204,7 +208,7 @@ def no_huge_pages():
     with Guest("e1000e") as guest:
         guest.reserve(0)
         blobs(guest, ("cyclone", "apus"))
-        expect(mostly_attached(blobs(guest, ("apus", "cyclone"), *POLLING)), "all is copied")
+        expect(mostly_attached(attached_blobs(guest, ("apus", "cyclone"))), "all is copied")
         guest.check_dma()
 
 
