@@ -44,6 +44,13 @@ static void socket_name(const struct apus_dpdk_settings *s, char name_out[NAME_B
 		strcpy(name_out, "/run/memif.sock"); /* the driver's default */
 }
 
+/* What follows that name in a message: it looks like a file's in either case. */
+static const char *name_note(const struct apus_dpdk_settings *s, const char *of_a_file)
+{
+	return has_argument(s, "socket-abstract=", "no") ? of_a_file
+							 : " (an abstract name, not a file)";
+}
+
 /* A connection of our own to the server, which never blocks; or -errno. */
 static int knock(const struct apus_dpdk_settings *s)
 {
@@ -78,8 +85,8 @@ int apus_dpdk_memif_explain(const struct apus_dpdk_settings *s, char *why, size_
 
 	socket_name(s, name);
 	if (fd == -ECONNREFUSED || fd == -ENOENT) {
-		snprintf(why, why_bytes, "%.63s: no memif server listens at %s; start it first",
-			 s->device, name);
+		snprintf(why, why_bytes, "%.63s: no memif server listens at %s%s; start it first",
+			 s->device, name, name_note(s, ""));
 		return APUS_ENODEV;
 	}
 	end_knock(fd);
@@ -97,7 +104,7 @@ bool apus_dpdk_memif_is_taken(const struct apus_dpdk_settings *s, char *why, siz
 		return false;
 	socket_name(s, name);
 	snprintf(why, why_bytes, "%.63s: another memif server listens at %s%s", s->device, name,
-		 has_argument(s, "socket-abstract=", "no") ? ", or has left that file behind" : "");
+		 name_note(s, ", or has left that file behind"));
 	return true;
 }
 

@@ -176,7 +176,7 @@ const struct command cmd_worker = {
 	"A file may serve this process and its applications: lines behind [worker] are this process's only, those\n"
 	"behind [application] theirs. Applications are given ports of their own, and lose what they have when they\n"
 	"die. If this process dies, they wait for the next of its name.\n"
-	"--check: exit code 0 if nothing was found, 1 if something was, 2 if there is nothing to look at.\n",
+	"--check has exit codes of its own: 0 nothing found, 1 something found, 2 nothing to look at.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,
