@@ -25,6 +25,12 @@ struct apus_eid {
 /** Sequence number: 1 is the first sample, 0 means none (RTPS 2.5 §8.3.5.4). */
 typedef int64_t apus_seq;
 
+/** The lower of two sequence numbers, or of two counts of them. */
+static inline apus_seq apus_seq_min(apus_seq a, apus_seq b)
+{
+	return a < b ? a : b;
+}
+
 /** RTPS locator (RTPS 2.5 §9.3.2). kind 1 = UDPv4 (address in bytes 12…15), 2 = UDPv6. */
 struct apus_locator {
 	int32_t kind;

@@ -154,6 +154,16 @@ uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key,
  */
 uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked);
 
+/** Samples that a KEEP_ALL history holds: without a key, those of its one instance. */
+static inline uint32_t apus_dp_cache_capacity(const struct apus_dp_cache *cache)
+{
+	const struct apus_dp_cache_limits *limits = &cache->limits;
+
+	if (limits->key_bytes_max == 0 && limits->max_samples_per_instance < limits->max_samples)
+		return limits->max_samples_per_instance;
+	return limits->max_samples;
+}
+
 /** What stands in the way of one more sample of an instance. */
 enum apus_dp_room {
 	APUS_DP_ROOM = 0,     /* nothing; KEEP_LAST may displace the instance's oldest */

@@ -98,11 +98,6 @@ static bool in_window(const struct apus_dp_window *w, apus_seq seq)
 	return seq >= w->next && seq < window_end(w);
 }
 
-static apus_seq seq_min(apus_seq a, apus_seq b)
-{
-	return a < b ? a : b;
-}
-
 static apus_seq seq_max(apus_seq a, apus_seq b)
 {
 	return a > b ? a : b;
@@ -131,7 +126,7 @@ static void slide(struct apus_dp_window *w)
 /** The part of the far range that the window has reached becomes bits. */
 static void absorb_far(struct apus_dp_window *w)
 {
-	apus_seq end = seq_min(w->far_end, window_end(w));
+	apus_seq end = apus_seq_min(w->far_end, window_end(w));
 	struct span s;
 
 	if (w->far_first >= end)
@@ -164,14 +159,14 @@ static void far_add(struct apus_dp_window *w, apus_seq first, apus_seq end)
 		w->far_first = first;
 		w->far_end = end;
 	} else if (first <= w->far_end) {
-		w->far_first = seq_min(w->far_first, first);
+		w->far_first = apus_seq_min(w->far_first, first);
 		w->far_end = seq_max(w->far_end, end);
 	}
 }
 
 static uint64_t far_overlap(const struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
-	apus_seq a = seq_max(first, w->far_first), b = seq_min(end, w->far_end);
+	apus_seq a = seq_max(first, w->far_first), b = apus_seq_min(end, w->far_end);
 
 	return a < b ? (uint64_t)(b - a) : 0;
 }
@@ -186,7 +181,7 @@ static uint64_t give_up(struct apus_dp_window *w, apus_seq first, apus_seq end, 
 	uint64_t count = 0;
 
 	first = seq_max(first, w->next);
-	near_end = seq_min(end, window_end(w));
+	near_end = apus_seq_min(end, window_end(w));
 	if (first < near_end) {
 		struct span s = span_begin(first, (uint32_t)(near_end - first));
 
@@ -212,7 +207,7 @@ static uint64_t give_up(struct apus_dp_window *w, apus_seq first, apus_seq end, 
 /* The writer says they do not concern us. What had been refused is lost then, unless that was for another filter. */
 static uint64_t give_up_irrelevant(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
-	apus_seq excused_end = seq_min(end, w->excused_to + 1);
+	apus_seq excused_end = apus_seq_min(end, w->excused_to + 1);
 
 	if (first < excused_end) {
 		(void)give_up(w, first, excused_end, false);
@@ -237,7 +232,7 @@ static void start_at(struct apus_dp_window *w, apus_seq next, bool movable)
 /** True if a DATA below `next` may still move the start: nothing of the ring it needs is in use. */
 static bool can_move_start(const struct apus_dp_window *w, apus_seq seq)
 {
-	apus_seq n = seq_min(w->next - seq, APUS_DP_WINDOW_NUMBERS);
+	apus_seq n = apus_seq_min(w->next - seq, APUS_DP_WINDOW_NUMBERS);
 	struct span s = span_begin(seq, (uint32_t)n);
 
 	if (!w->start_movable)
@@ -466,7 +461,7 @@ bool apus_dp_window_ready(const struct apus_dp_window *w, apus_seq *seq_out)
 bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 			const struct apus_wire_seqset *list)
 {
-	apus_seq end = seq_min(list->base, APUS_DP_SEQ_MAX + 1);
+	apus_seq end = apus_seq_min(list->base, APUS_DP_SEQ_MAX + 1);
 	apus_seq before;
 	uint64_t lost;
 
@@ -494,10 +489,10 @@ void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end,
 	apus_seq before = w->next;
 
 	first = seq_max(first, w->next);
-	end = seq_min(end, APUS_DP_SEQ_MAX + 1);
+	end = apus_seq_min(end, APUS_DP_SEQ_MAX + 1);
 	if (!w->started || first >= end)
 		return;
-	w->hole_first = w->hole_end < w->delivered_end ? first : seq_min(w->hole_first, first);
+	w->hole_first = w->hole_end < w->delivered_end ? first : apus_seq_min(w->hole_first, first);
 	w->hole_end = seq_max(w->hole_end, end);
 	/* Beyond the window nothing was asked for, and the same could be counted twice. */
 	if (!lost || first >= window_end(w))
@@ -524,7 +519,7 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 {
 	/* Nothing that came after a jump it denies was the writer's. */
 	bool denied = w->jump_to > last + 1;
-	apus_seq end = denied ? seq_min(w->delivered_end, w->jump_from) : w->delivered_end;
+	apus_seq end = denied ? apus_seq_min(w->delivered_end, w->jump_from) : w->delivered_end;
 	apus_seq target = seq_max(first, end);
 
 	if (w->start_movable) {
@@ -586,8 +581,8 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 	if (!w->reliable)
 		return result;
 	w->denied = false;
-	first = seq_min(first, APUS_DP_SEQ_MAX + 1);
-	last = seq_min(last, APUS_DP_SEQ_MAX);
+	first = apus_seq_min(first, APUS_DP_SEQ_MAX + 1);
+	last = apus_seq_min(last, APUS_DP_SEQ_MAX);
 	if (w->hole_end - last > APUS_DP_WINDOW_JUMP)
 		w->hole_end = last + 1; /* a forged GAP must not break sets for ever */
 	if (!w->started)
@@ -615,7 +610,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 /** One above the highest number that can be asked for. */
 static apus_seq ask_end(const struct apus_dp_window *w)
 {
-	return seq_max(w->next, seq_min(w->highest + 1, window_end(w)));
+	return seq_max(w->next, apus_seq_min(w->highest + 1, window_end(w)));
 }
 
 /** The first missing number, or ask_end(). */

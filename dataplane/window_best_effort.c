@@ -12,11 +12,6 @@
 
 #include "wire/message.h"
 
-static apus_seq seq_min(apus_seq a, apus_seq b)
-{
-	return a < b ? a : b;
-}
-
 static uint64_t least(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
@@ -52,7 +47,7 @@ static void remember(struct apus_dp_window *w, apus_seq first, apus_seq end)
 	if (first > w->far_end)
 		remember_below(w, w->far_first, w->far_end);
 	else if (end >= w->far_end)
-		first = seq_min(first, w->far_first);
+		first = apus_seq_min(first, w->far_first);
 	if (first < w->skipped_end)
 		w->skipped = 0;
 	w->far_first = first;
@@ -62,7 +57,7 @@ static void remember(struct apus_dp_window *w, apus_seq first, apus_seq end)
 void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
 			     const struct apus_wire_seqset *list)
 {
-	apus_seq base = seq_min(list->base, APUS_DP_SEQ_MAX + 1);
+	apus_seq base = apus_seq_min(list->base, APUS_DP_SEQ_MAX + 1);
 
 	if (!w->started)
 		return; /* nothing before the first sample is lost */

@@ -143,13 +143,10 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_book_unkept(struct apus_dp_writer 
 static inline void apus_dp_writer_begin_run(struct apus_dp_writer *w)
 {
 	const struct apus_shm_ring_writer *ring = w->express.ring;
-	const struct apus_dp_cache_limits *limits = &w->cache.limits;
 	apus_seq end = w->last + ring->capacity - (apus_seq)(ring->tail - ring->head);
-	apus_seq full = w->min_acked + (limits->max_samples < limits->max_samples_per_instance
-						? limits->max_samples
-						: limits->max_samples_per_instance);
+	apus_seq full = w->min_acked + apus_dp_cache_capacity(&w->cache);
 
-	w->express.run_end = limits->depth == 0 && full < end ? full : end;
+	w->express.run_end = w->cache.limits.depth == 0 ? apus_seq_min(full, end) : end;
 }
 
 static inline bool apus_dp_writer_is_in_run(const struct apus_dp_writer *w)

@@ -53,7 +53,7 @@ apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_
 static apus_seq first_behind(const struct apus_dp_writer *w, uint32_t destination)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
-	apus_seq lowest = d->eid.value ? INT64_MAX : first_kept(w);
+	apus_seq least = d->eid.value ? INT64_MAX : first_kept(w);
 
 	if (!w->filtering.has_judged || !d->reliable)
 		return first_kept(w);
@@ -61,10 +61,10 @@ static apus_seq first_behind(const struct apus_dp_writer *w, uint32_t destinatio
 		const struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
 		apus_seq first = apus_dp_writer_first(w, s);
 
-		if (first < lowest)
-			lowest = first;
+		if (first < least)
+			least = first;
 	}
-	return lowest < INT64_MAX ? lowest : first_kept(w);
+	return least < INT64_MAX ? least : first_kept(w);
 }
 
 /* first, last: the numbers to tell of. */
@@ -147,20 +147,10 @@ static bool passes(apus_seq from, apus_seq to, apus_seq n)
 	return to % n <= to - from;
 }
 
-/* Samples that a KEEP_ALL history holds: without a key, those of its one instance. */
-static uint32_t capacity(const struct apus_dp_writer *w)
-{
-	const struct apus_dp_cache_limits *limits = &w->cache.limits;
-
-	if (limits->key_bytes_max == 0 && limits->max_samples_per_instance < limits->max_samples)
-		return limits->max_samples_per_instance;
-	return limits->max_samples;
-}
-
 /* So many times in a KEEP_ALL history, within bounds. */
 static apus_seq every(const struct apus_dp_writer *w, uint32_t times, uint32_t least_count)
 {
-	uint32_t n = w->config.cache.depth ? 0 : capacity(w) / times;
+	uint32_t n = w->config.cache.depth ? 0 : apus_dp_cache_capacity(&w->cache) / times;
 
 	if (n < least_count)
 		return least_count;
@@ -175,7 +165,8 @@ static apus_seq ask_every(const struct apus_dp_writer *w)
 /* The upper half of the shortest histories would fill between two questions. */
 static apus_seq urge_every(const struct apus_dp_writer *w)
 {
-	return capacity(w) < 2 * HB_URGE_EVERY ? 1 : every(w, 16, HB_URGE_EVERY);
+	return apus_dp_cache_capacity(&w->cache) < 2 * HB_URGE_EVERY ? 1
+								     : every(w, 16, HB_URGE_EVERY);
 }
 
 /* Data messages ask for an answer (a HEARTBEAT without the final flag) when a reader has never been
@@ -189,7 +180,7 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_de
 
 	/* Who is sent to now and then may not be again for long. */
 	return s->heard.ns == 0 || passes(from, to, ask_every(w)) ||
-	       (w->config.cache.depth == 0 && count * 2 >= capacity(w) &&
+	       (w->config.cache.depth == 0 && count * 2 >= apus_dp_cache_capacity(&w->cache) &&
 		(d->filtered || passes(from, to, urge_every(w))));
 }
 
@@ -344,11 +335,6 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 /* Most samples that one look ahead may permit: so many may pass a window that has shrunk. */
 #define PERMIT_SPAN_MAX 64
 
-static int64_t least(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* How many samples are written before the next whose number is a multiple of n? */
 static int64_t before_multiple(const struct apus_dp_writer *w, apus_seq n)
 {
@@ -360,14 +346,14 @@ static int64_t before_multiple(const struct apus_dp_writer *w, apus_seq n)
 static int64_t clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32_t bytes_max)
 {
 	const struct apus_dp_cache *c = &w->cache;
-	int64_t span = least(PERMIT_SPAN_MAX, before_multiple(w, ask_every(w)));
+	int64_t span = apus_seq_min(PERMIT_SPAN_MAX, before_multiple(w, ask_every(w)));
 
 	if (w->expires)
 		return 0;
-	if ((c->count + span) * 2 >= capacity(w))
-		span = least(span, before_multiple(w, urge_every(w)));
-	span = least(span, (int64_t)capacity(w) - c->count);
-	return least(span, (int64_t)(room / (bytes_max + apus_dp_writer_overhead(w, true))));
+	if ((c->count + span) * 2 >= apus_dp_cache_capacity(&w->cache))
+		span = apus_seq_min(span, before_multiple(w, urge_every(w)));
+	span = apus_seq_min(span, (int64_t)apus_dp_cache_capacity(&w->cache) - c->count);
+	return apus_seq_min(span, (int64_t)(room / (bytes_max + apus_dp_writer_overhead(w, true))));
 }
 
 void apus_dp_writer_permit_send(struct apus_dp_writer *w)
