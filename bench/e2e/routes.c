@@ -227,9 +227,7 @@ static void *follow(void *arg)
 	await_matches(s);
 	for (;;) {
 		order = await_order(s, order);
-		s->size_idx = (order - ORDER_BLOCK) % SIZES_MAX;
-		if (order < ORDER_BLOCK)
-			s->size_idx = 0;
+		s->size_idx = order < ORDER_BLOCK ? 0 : order - ORDER_BLOCK;
 		/* Release, pairs with routes_order(). */
 		atomic_store_explicit(&s->shared->begun, order, memory_order_release);
 		if (order == ORDER_END)
