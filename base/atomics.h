@@ -22,6 +22,8 @@
  *  fold away; a rare step that is kept out, so that its frame and registers are not paid for. */
 #define APUS_ALWAYS_INLINE inline __attribute__((always_inline))
 #define APUS_NOINLINE      __attribute__((noinline))
+/** A step so rare that the branches to it are kept out of that path's cache lines, too. */
+#define APUS_COLD __attribute__((noinline, cold))
 
 #define APUS_ARRAY_LENGTH(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -32,12 +34,18 @@ struct apus_counter {
 
 static inline void apus_counter_add(struct apus_counter *c, uint64_t n)
 {
+#if defined(__x86_64__)
+	/* What follows, in one instruction without a lock, where compilers make three. A sample passes
+	 * ten counters. */
+	__asm__("addq %1, %0" : "+m"(c->value) : "er"(n) : "cc");
+#else
 	/* Relaxed load and store: only the owner writes, so no read-modify-write is needed; readers
 	 * want a recent value and nothing published with it. */
 	uint64_t v = atomic_load_explicit(&c->value, memory_order_relaxed);
 
 	/* Relaxed for the same reason. */
 	atomic_store_explicit(&c->value, v + n, memory_order_relaxed);
+#endif
 }
 
 static inline uint64_t apus_counter_get(const struct apus_counter *c)
