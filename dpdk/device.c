@@ -383,6 +383,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 	strcpy(d.name, s->device);
 	d.is_af_xdp = strncmp(d.name, "net_af_xdp", 10) == 0;
 	d.is_af_packet = strncmp(d.name, "net_af_packet", 13) == 0;
+	d.enters_kernel = d.is_af_xdp || d.is_af_packet;
 	apus_dpdk_eal_clear_log();
 	rc = apus_dpdk_host_claim(s, why_text, why_bytes, &d.host);
 	if (rc == 0)

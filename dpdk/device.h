@@ -23,6 +23,7 @@ struct apus_dpdk_device {
 	bool is_pci, is_started, is_promiscuous;
 	bool is_af_xdp, is_af_packet;
 	bool reassembles;        /* gives fragments put together, in frames longer than the MTU */
+	bool enters_kernel;      /* to send; a frame is back by the time the next has left */
 	bool attaches;           /* sends from memory that is not DPDK's */
 	struct rte_device *card; /* for which that must be mapped; NULL: a virtual device */
 	struct apus_dpdk_region *regions; /* region.h */

@@ -379,7 +379,7 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
 	}
 	apus_counter_add(&pair->counters.rx_frames, n);
-	if (n == 1 && expected && follow_flow(pair, q, frames[0], expected))
+	if (APUS_LIKELY(n == 1 && expected && follow_flow(pair, q, frames[0], expected)))
 		return false;
 	return on_frames(pair, frames, n);
 }
@@ -405,27 +405,23 @@ static void give(struct apus_dpdk_pair *pair)
 	} while (atomic_load(&pair->staged) != 0 && try_claim(pair));
 }
 
-/* The same for who polls without ever sleeping. The fence would wait until the other side's memory has taken
- * what was just sent, a hundred ns and more. */
-static inline void give_polling(struct apus_dpdk_pair *pair)
+static APUS_NOINLINE void give_owing(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
 {
-	do {
-		settle(pair);
-		/* Release: all of the above. Not ordered before the look at C2: what another thread stages
-		 * in that moment is found by the next poll. */
-		atomic_store_explicit(&pair->claim, 0, memory_order_release);
-		/* Relaxed: likewise. */
-	} while (atomic_load_explicit(&pair->staged, memory_order_relaxed) != 0 && try_claim(pair));
+	q->q.has_steered |= pair->has_news;
+	give(pair);
 }
 
+/* Who polls without ever sleeping, and owes nothing, goes without the fence. That would wait until
+ * the other side's memory has taken what was just sent, a hundred ns and more. */
 static APUS_ALWAYS_INLINE void give_of(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
 {
-	if (APUS_UNLIKELY(pair->has_news))
-		q->q.has_steered = true;
-	if (q->set_fd < 0)
-		give_polling(pair);
+	/* Relaxed: C2; what is staged from this look on is found by the next poll. */
+	if (APUS_UNLIKELY(q->set_fd >= 0 || pair->has_news ||
+			  atomic_load_explicit(&pair->staged, memory_order_relaxed) != 0))
+		give_owing(q, pair);
 	else
-		give(pair);
+		/* Release: C1, all that was done under the claim. */
+		atomic_store_explicit(&pair->claim, 0, memory_order_release);
 }
 
 /* Threads bring their own readings of the clock; the engine's time must not go back. */
@@ -457,13 +453,13 @@ bool apus_dpdk_begin_send(struct apus_dpdk_queue *q)
 	uint32_t place;
 
 	/* What was staged before goes first. */
-	if (apus_dpdk_ring_peek(&q->outbox, &place) || !try_claim(q->home))
+	if (APUS_UNLIKELY(apus_dpdk_ring_peek(&q->outbox, &place) || !try_claim(q->home)))
 		return false;
 	advance(q->home, q->now);
 	return true;
 }
 
-void apus_dpdk_end_send(struct apus_dpdk_queue *q)
+APUS_NOINLINE void apus_dpdk_end_send(struct apus_dpdk_queue *q)
 {
 	apus_dpdk_send_pending(q->home);
 	if (q->lone_bytes)
@@ -525,8 +521,8 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
 	}
 }
 
-static int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair, int max,
-		     struct apus_dp_rx *out)
+static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair,
+					int max, struct apus_dp_rx *out)
 {
 	bool busy;
 	int n;
@@ -563,7 +559,7 @@ static int64_t attended_for(const struct apus_dpdk_pair *pair, struct apus_mono 
 /* Any pair may receive anybody's datagrams, so none may wait for a worker that sleeps, is busy or
  * does not exist. What is for q goes to its inbox, where pairs take turns; while that has some,
  * the rest is better left in the device. */
-static void poll_unattended(struct apus_dpdk_queue *q)
+static APUS_NOINLINE void poll_unattended(struct apus_dpdk_queue *q)
 {
 	struct apus_dp_port *port = q->port;
 	uint32_t place;
@@ -580,7 +576,7 @@ static void poll_unattended(struct apus_dpdk_queue *q)
 
 int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
 {
-	if (q->port->device.queue_count > 1)
+	if (APUS_UNLIKELY(q->port->device.queue_count > 1))
 		poll_unattended(q);
 	return poll_pair(q, q->home, max, out);
 }

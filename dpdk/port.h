@@ -204,6 +204,7 @@ struct apus_dpdk_pair {
 	const struct apus_dpdk_queue *ready_for;
 	struct apus_ip_prepared prepared;
 	uint8_t *ready_payload; /* where that datagram goes */
+	struct rte_mbuf *kept;  /* the last frame sent with `prepared`, to be used again; or NULL */
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
 	struct apus_dpdk_port_counters counters;

@@ -247,7 +247,7 @@ static void send_off(struct apus_dpdk_queue *q)
 /* The clock of what is sent need not be exact: neighbours age by seconds. */
 static void keep_rough_time(struct apus_dpdk_queue *q)
 {
-	if (q->set_fd >= 0 || ++q->sends % SENDS_PER_CLOCK == 0)
+	if (APUS_UNLIKELY(q->set_fd >= 0 || ++q->sends % SENDS_PER_CLOCK == 0))
 		q->now = apus_quick_mono(&q->clock);
 }
 
@@ -326,7 +326,7 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 	return q->home->ready_payload;
 }
 
-static void queue_tx_built(struct apus_dp_queue *queue)
+__attribute__((flatten)) static void queue_tx_built(struct apus_dp_queue *queue)
 {
 	apus_dpdk_end_lone(of(queue));
 	apus_counter_add(&queue->counters.tx, 1);

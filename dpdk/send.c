@@ -40,7 +40,7 @@ static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_off
 {
 	apus_counter_add(&pair->counters.tx_frames, 1);
 	apus_counter_add(&pair->counters.tx_bytes, bytes);
-	if (is_offloaded)
+	if (APUS_UNLIKELY(is_offloaded))
 		apus_counter_add(&pair->counters.tx_offloaded, 1);
 }
 
@@ -246,7 +246,7 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	return true;
 }
 
-static inline void stamp_spare(struct apus_dpdk_pair *pair)
+static void stamp_spare(struct apus_dpdk_pair *pair)
 {
 	uint8_t *frame = rte_pktmbuf_mtod(pair->spare, uint8_t *);
 
@@ -255,36 +255,79 @@ static inline void stamp_spare(struct apus_dpdk_pair *pair)
 	pair->ready_payload = frame + pair->prepared.frame.header_bytes;
 }
 
+static void keep(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+{
+	rte_pktmbuf_free(pair->kept);
+	pair->kept = m;
+}
+
 void apus_dpdk_make_ready(struct apus_dpdk_queue *q)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&q->lone_to);
 
-	if (!pair->spare || q->lone_bytes > SHORT_MAX_BYTES ||
+	if (!pair->spare || q->lone_bytes > SHORT_MAX_BYTES - APUS_IP_STAMP_TAIL_BYTES ||
 	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, &pair->prepared))
 		return;
+	keep(pair, NULL); /* its headers may be others */
 	stamp_spare(pair);
 	pair->ready_for = q;
+}
+
+/* Keeps the spare, which has been sent. The frame before it, if the device has let go of that, has
+ * all headers of the next but for its id, and becomes the spare. */
+static inline bool swap_with_kept(struct apus_dpdk_pair *pair)
+{
+	struct rte_mbuf *m = pair->kept;
+	uint8_t *frame;
+
+	if (APUS_UNLIKELY(!m || rte_mbuf_refcnt_read(m) != 1))
+		return false;
+	frame = rte_pktmbuf_mtod(m, uint8_t *);
+	pair->kept = pair->spare;
+	pair->spare = m;
+	pair->ready_payload = frame + pair->prepared.frame.header_bytes;
+	apus_ip_restamp(pair->ip, &pair->prepared, pair->now, frame);
+	return true;
+}
+
+static APUS_NOINLINE bool replace_spare(struct apus_dpdk_pair *pair)
+{
+	if (pair->port->device.enters_kernel)
+		keep(pair, pair->spare);
+	pair->spare = take_frame(pair);
+	if (pair->spare)
+		stamp_spare(pair);
+	return pair->spare;
+}
+
+/* It goes with the next burst. */
+static APUS_COLD void spare_is_refused(struct apus_dpdk_pair *pair)
+{
+	rte_mbuf_refcnt_set(pair->spare, 1);
+	tx_frame(pair, pair->spare);
+	pair->spare = NULL;
 }
 
 bool apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 {
 	struct apus_dpdk_pair *pair = q->home;
+	const struct apus_dpdk_device *device = &pair->port->device;
 	const struct apus_ip_frame *f = &pair->prepared.frame;
 	bool is_sent;
 
-	apus_ip_complete(pair->ip, pair->ready_payload, f->payload_bytes);
-	is_sent = rte_eth_tx_burst(pair->port->device.id, pair->idx, &pair->spare, 1) == 1;
-	if (APUS_LIKELY(is_sent))
-		count_frame(pair, f->header_bytes + f->payload_bytes, f->flags);
-	else
-		tx_frame(pair, pair->spare);
+	apus_ip_complete(pair->ip, &pair->prepared, pair->ready_payload);
+	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
+	 * a driver that only copies, counting references would wait for the copy. */
+	rte_mbuf_refcnt_set(pair->spare, device->enters_kernel ? 2 : 1);
+	is_sent = rte_eth_tx_burst(device->id, pair->idx, &pair->spare, 1) == 1;
 	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
-	pair->spare = take_frame(pair);
-	if (APUS_UNLIKELY(!is_sent || !pair->spare))
+	if (APUS_UNLIKELY(!is_sent)) {
+		spare_is_refused(pair);
 		return false;
-	stamp_spare(pair);
-	return true;
+	}
+	count_frame(pair, f->header_bytes + f->payload_bytes, f->flags);
+	return APUS_LIKELY(swap_with_kept(pair)) || replace_spare(pair);
 }
 
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)

@@ -133,14 +133,13 @@ static inline uint64_t apus_ip_sum20(const uint8_t *p)
 	return (a & UINT32_MAX) + (a >> 32) + (b & UINT32_MAX) + (b >> 32) + apus_ip_load32(p + 16);
 }
 
-/** The 16-bit sum of a 64-bit one. */
+/** The 16-bit sum of a 64-bit one. A number and itself with its halves exchanged add up to the sum
+ *  of those halves in the upper one, the carry included. */
 static inline uint16_t apus_ip_fold(uint64_t sum)
 {
-	sum = (sum & UINT32_MAX) + (sum >> 32);
-	sum = (sum & UINT32_MAX) + (sum >> 32);
-	sum = (sum & UINT16_MAX) + (sum >> 16);
-	sum = (sum & UINT16_MAX) + (sum >> 16);
-	return (uint16_t)sum;
+	uint32_t half = (uint32_t)((sum + (sum << 32 | sum >> 32)) >> 32);
+
+	return (uint16_t)((half + (half << 16 | half >> 16)) >> 16);
 }
 
 /** What is stored as a checksum. */

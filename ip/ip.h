@@ -305,7 +305,11 @@ bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 struct apus_ip_prepared {
 	uint8_t head[48]; /* Ethernet, a tag, IPv4 with the id 0, UDP; and what fills it up */
 	struct apus_ip_frame frame;
+	uint16_t ip_sum, udp_sum; /* of those headers, but for id and payload */
 };
+
+/** Zeros behind a payload let it be summed in whole blocks. */
+#define APUS_IP_STAMP_TAIL_BYTES 64
 
 /**
  * Prepares them. They hold until the engine ticks, sends anything else, or takes in anything but
@@ -313,11 +317,17 @@ struct apus_ip_prepared {
  */
 bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
 		     size_t payload_bytes, struct apus_ip_prepared *prepared_out);
-/** Begins one more frame with them. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES. */
+/** Begins one more frame with them. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES, the payload
+ *  and APUS_IP_STAMP_TAIL_BYTES behind it, which are the engine's until the frame is complete. */
 void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		   struct apus_mono now, uint8_t *bytes_out);
+/** The same in a frame that was begun with them before, and of which only the payload has been
+ *  written since. */
+void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
+		     struct apus_mono now, uint8_t *bytes);
 /** The payload has been written behind such headers: sums it if need be, and counts it as sent. */
-void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes);
+void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
+		      uint8_t *payload);
 
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

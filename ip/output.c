@@ -11,6 +11,10 @@
 
 #include <apus/core.h>
 
+#define IPV4_ID_AT    4
+#define IPV4_SUM_AT   10
+#define UDP_SUM_BYTES 2 /* the last of its header */
+
 enum stage {
 	STAGE_WHOLE = 1,
 	STAGE_FRAGMENTS = 2,
@@ -284,7 +288,7 @@ static uint8_t *write_ipv4(const struct apus_ip *ip, const struct apus_ip_send *
 	for (int i = 0; i < 5; i++)
 		store32(p + (size_t)4 * i, word[i]);
 	if (!ip->config.ipv4_checksum_hardware)
-		apus_ip_store16(p + 10, (uint16_t)~apus_ip_fold(sum));
+		apus_ip_store16(p + IPV4_SUM_AT, (uint16_t)~apus_ip_fold(sum));
 	return p + APUS_IP_IPV4_BYTES;
 }
 
@@ -430,37 +434,48 @@ __attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct a
 					      uint16_t from_port, size_t payload_bytes,
 					      struct apus_ip_prepared *prepared_out)
 {
+	struct apus_ip_prepared *p = prepared_out;
+
 	if (payload_bytes == 0 || !may_send_again(ip, to, from_port, payload_bytes))
 		return false;
-	write_again(ip, to, from_port, NULL, payload_bytes, 0, prepared_out->head,
-		    &prepared_out->frame);
+	write_again(ip, to, from_port, NULL, payload_bytes, 0, p->head, &p->frame);
+	p->ip_sum = (uint16_t)~apus_ip_load16(p->head + p->frame.link_bytes + IPV4_SUM_AT);
+	p->udp_sum = (uint16_t)~apus_ip_load16(p->head + p->frame.header_bytes - UDP_SUM_BYTES);
 	return true;
+}
+
+void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
+		     struct apus_mono now, uint8_t *bytes)
+{
+	const uint16_t id = htobe16(apus_ip_next_id4(ip));
+	const uint16_t sum = (uint16_t)~apus_ip_fold((uint32_t)prepared->ip_sum + id);
+	uint8_t *packet = bytes + prepared->frame.link_bytes;
+
+	apus_ip_store16(packet + IPV4_ID_AT, id);
+	if (!ip->config.ipv4_checksum_hardware)
+		apus_ip_store16(packet + IPV4_SUM_AT, sum);
+	last_neighbour(ip)->used_ns = now.ns;
 }
 
 void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		   struct apus_mono now, uint8_t *bytes_out)
 {
-	const uint32_t id_at = prepared->frame.link_bytes + 4, sum_at = id_at + 6;
-	const uint16_t id = htobe16(apus_ip_next_id4(ip));
-	const uint16_t without_id = (uint16_t)~apus_ip_load16(prepared->head + sum_at);
+	const struct apus_ip_frame *f = &prepared->frame;
 
 	memcpy(bytes_out, prepared->head, sizeof(prepared->head));
-	apus_ip_store16(bytes_out + id_at, id);
-	if (!ip->config.ipv4_checksum_hardware)
-		apus_ip_store16(bytes_out + sum_at,
-				(uint16_t)~apus_ip_fold((uint32_t)without_id + id));
-	last_neighbour(ip)->used_ns = now.ns;
+	if (ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE)
+		memset(bytes_out + f->header_bytes + f->payload_bytes, 0, APUS_IP_STAMP_TAIL_BYTES);
+	apus_ip_restamp(ip, prepared, now, bytes_out);
 }
 
-void apus_ip_complete(struct apus_ip *ip, uint8_t *payload, uint32_t payload_bytes)
+void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload)
 {
-	uint8_t *field = payload - 2; /* so far the checksum of the headers alone */
+	if (APUS_LIKELY(ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE)) {
+		uint64_t sum =
+			apus_ip_sum_blocks(payload, (prepared->frame.payload_bytes + 63) / 64);
 
-	if (ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE) {
-		uint16_t headers = (uint16_t)~apus_ip_load16(field);
-
-		apus_ip_store16(field,
-				apus_ip_udp_field(apus_ip_sum(headers, payload, payload_bytes)));
+		apus_ip_store16(payload - UDP_SUM_BYTES,
+				apus_ip_udp_field(sum + prepared->udp_sum));
 	}
 	apus_ip_count(ip, APUS_IP_TX_UDP);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: frames are right when the driver computes their checksums, and when their payloads are
- * attached instead of copied.
+ * Goal: frames are right when the driver computes their checksums, when their payloads are
+ * attached instead of copied, and when their buffers are sent again.
  * Method: a UDP socket of the kernel, which verifies checksums, is the other end: of a tap device
  * (the virtual device that offers checksum offload) and of a veth pair with jumbo frames. All in a
  * network namespace of this process. Exit 77 (skipped) without the right to make one.
@@ -49,7 +49,7 @@ static int open_port(struct rig *r, const char *device, uint32_t mtu_bytes)
 					.multicast_ttl = 1,
 					.mtu_bytes = mtu_bytes,
 					.accept_partial_checksums =
-						strstr(device, "af_packet") != NULL,
+						strstr(device, "net_af_") != NULL,
 					.poll_period_ns = APUS_NS_PER_MS,
 					.queue_count = 1};
 	struct apus_dp_queue_config q;
@@ -98,25 +98,13 @@ static uint64_t counter(const struct rig *r, const char *name)
 	return 0;
 }
 
-/* Three parts, as a writer's: headers, a payload, a heartbeat. The kernel sends it back. */
-static void round_trip(struct rig *r, size_t length)
+/* The kernel sends back what it has got, which must be this. */
+static void await_echo(struct rig *r, const uint8_t *wanted, size_t length)
 {
-	static uint8_t wanted[SLOT_BYTES], anywhere[SLOT_BYTES];
-	uint8_t *bytes = r->slot ? r->slot : anywhere;
-	struct apus_dp_tx tx = {
-		.to = apus_dp_addr_v4((const uint8_t[]){10, 9, r->net, 2}, UDP_PORT + r->net),
-		.iov_count = 3,
-		.iov = {{bytes, 21}, {bytes + 21, length - 53}, {bytes + length - 32, 32}},
-		.ticket = r->ticket,
-	};
+	static uint8_t bytes[SLOT_BYTES];
 	int64_t end = apus_mono_now().ns + PATIENCE_NS;
 	struct apus_dp_rx rx;
 
-	for (size_t i = 0; i < length; i++)
-		bytes[i] = wanted[i] = (uint8_t)(i * 31 + i / 251 + length);
-	assert_int_equal(apus_dp_queue_tx(r->queue, &tx, 1), 1);
-	assert_false(r->ticket && apus_dp_ticket_is_in_device(r->ticket)); /* of AF_PACKET */
-	memset(bytes, 0, length);
 	while (apus_dp_queue_rx(r->queue, 1, &rx) == 0) {
 		struct sockaddr from;
 		socklen_t from_bytes = sizeof(from);
@@ -129,6 +117,31 @@ static void round_trip(struct rig *r, size_t length)
 	assert_int_equal(rx.length, length);
 	assert_memory_equal(rx.bytes, wanted, length);
 	apus_dp_queue_release(r->queue, &rx, 1);
+}
+
+static struct apus_dp_addr kernel_of(const struct rig *r)
+{
+	return apus_dp_addr_v4((const uint8_t[]){10, 9, r->net, 2}, UDP_PORT + r->net);
+}
+
+/* Three parts, as a writer's: headers, a payload, a heartbeat. */
+static void round_trip(struct rig *r, size_t length)
+{
+	static uint8_t wanted[SLOT_BYTES], anywhere[SLOT_BYTES];
+	uint8_t *bytes = r->slot ? r->slot : anywhere;
+	struct apus_dp_tx tx = {
+		.to = kernel_of(r),
+		.iov_count = 3,
+		.iov = {{bytes, 21}, {bytes + 21, length - 53}, {bytes + length - 32, 32}},
+		.ticket = r->ticket,
+	};
+
+	for (size_t i = 0; i < length; i++)
+		bytes[i] = wanted[i] = (uint8_t)(i * 31 + i / 251 + length);
+	assert_int_equal(apus_dp_queue_tx(r->queue, &tx, 1), 1);
+	assert_false(r->ticket && apus_dp_ticket_is_in_device(r->ticket)); /* of AF_PACKET */
+	memset(bytes, 0, length);
+	await_echo(r, wanted, length);
 }
 
 static void the_driver_computes_checksums(void **state)
@@ -181,11 +194,55 @@ static void payloads_with_a_ticket_are_attached(void **state)
 	close_rig(&r);
 }
 
+/* Runs of one length, each shorter or longer than the last, some with an ordinary datagram in them;
+ * more runs than the pool has buffers. */
+static void build_in_place(struct rig *r)
+{
+	const struct apus_dp_addr to = kernel_of(r);
+	uint8_t wanted[1472];
+
+	round_trip(r, 64);
+	for (uint32_t i = 0; i < 5 * 5000; i++) {
+		uint32_t length = 1 + i / 5 * 397 % sizeof(wanted);
+		uint8_t *place = r->queue->ops->tx_place(r->queue, &to, length);
+
+		assert_non_null(place);
+		for (uint32_t k = 0; k < length; k++)
+			place[k] = wanted[k] = (uint8_t)(k * 31 + i);
+		r->queue->ops->tx_built(r->queue);
+		await_echo(r, wanted, length);
+		if (i % 97 == 0)
+			round_trip(r, 64);
+	}
+	assert_int_equal(counter(r, "port.tx_no_buffer"), 0);
+}
+
+static void frames_are_sent_again(void **state)
+{
+	static const char *const devices[] = {"net_af_packet0,iface=vc",
+					      "net_af_xdp0,iface=vx,busy_budget=0"};
+
+	(void)state;
+	assert_int_equal(system("for p in 'vc vd' 'vx vy'; do set -- $p; "
+				"ip link add $1 up type veth peer name $2 && "
+				"ip link set $1 arp off && ip link set $2 up || exit; done"),
+			 0);
+	for (uint8_t i = 0; i < 2; i++) {
+		struct rig r = {.net = 3 + i};
+
+		assert_int_equal(open_port(&r, devices[i], 0), 0);
+		open_socket(&r, i == 0 ? "vd" : "vy");
+		build_in_place(&r);
+		close_rig(&r);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_driver_computes_checksums),
 		cmocka_unit_test(payloads_with_a_ticket_are_attached),
+		cmocka_unit_test(frames_are_sent_again),
 	};
 	char why[512] = "";
 

@@ -90,7 +90,7 @@ static uint32_t count_repeats(struct apus_ip *ip, const uint8_t *learnt, uint32_
 	if (!apus_ip_flow_learn(&flow, learnt, bytes, flags, &first))
 		return 0;
 	assert_false(apus_ip_flow_repeats(&flow, learnt, bytes - 1));
-	for (uint32_t i = 0; i < APUS_IP_FLOW_HEAD_BYTES * 512; i++) {
+	for (uint32_t i = 0; i < bytes * 512; i++) {
 		memcpy(frame, learnt, bytes);
 		frame[i / 512] = (uint8_t)i;
 		if (i & 256)
@@ -115,12 +115,29 @@ static void what_repeats_a_flow_is_a_datagram_of_it(void **state)
 
 	(void)state;
 	assert_int_equal(apus_ip_create(&c, NULL, 0, &ip), 0);
-	assert_int_equal(count_repeats(ip, frame, bytes, 0), 0); /* its payload has to be summed */
-	apus_ip_put16(frame + APUS_IP_FLOW_UDP_SUM, 0);
-	ids = count_repeats(ip, frame, bytes, 0);
+	ids = count_repeats(ip, frame, bytes, 0); /* the sum is wrong after any other change */
 	assert_in_range(ids, 255, 2 * 255);
+	apus_ip_put16(frame + APUS_IP_FLOW_UDP_SUM, 0);
+	assert_int_equal(count_repeats(ip, frame, bytes, 0), ids + 5 * 2 * 255);
 	assert_int_equal(count_repeats(ip, frame, bytes, APUS_IP_RX_UDP_CHECKSUM_GOOD),
-			 ids + 4 * 255);
+			 ids + (5 + 2) * 2 * 255);
+	apus_ip_destroy(ip);
+}
+
+static void a_partial_checksum_begins_no_flow(void **state)
+{
+	struct apus_ip_config c = link_config(1);
+	struct apus_ip *ip;
+	uint8_t frame[64];
+	uint32_t bytes = link_udp4(2, 1, 7411, 7413, "swift", 5, frame);
+
+	(void)state;
+	c.accept_partial_checksums = true;
+	assert_int_equal(apus_ip_create(&c, NULL, 0, &ip), 0);
+	apus_ip_store16(frame + APUS_IP_FLOW_UDP_SUM,
+			apus_ip_fold(apus_ip_pseudo(frame + APUS_IP_FLOW_ADDRESSES, 4, IPPROTO_UDP,
+						    APUS_IP_FLOW_UDP_BYTES + 5)));
+	assert_int_equal(count_repeats(ip, frame, bytes, 0), 0);
 	apus_ip_destroy(ip);
 }
 
@@ -134,11 +151,12 @@ static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, 
 	struct apus_ip_prepared prepared;
 	struct apus_ip_send send;
 
+	memset(frame, 0xa5, sizeof(frame)); /* what lies behind a payload is not summed */
 	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, &prepared)) {
 		f[0] = prepared.frame;
 		apus_ip_stamp(ip[0], &prepared, now, frame[0]);
 		memcpy(frame[0] + f[0].header_bytes, payload, part.iov_len);
-		apus_ip_complete(ip[0], frame[0] + f[0].header_bytes, bytes);
+		apus_ip_complete(ip[0], &prepared, frame[0] + f[0].header_bytes);
 		assert_true(is_short);
 	} else {
 		assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f),
@@ -182,6 +200,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(predicted_frames_are_judged_alike),
 		cmocka_unit_test(what_repeats_a_flow_is_a_datagram_of_it),
+		cmocka_unit_test(a_partial_checksum_begins_no_flow),
 		cmocka_unit_test(frames_sent_again_are_alike),
 	};
 
