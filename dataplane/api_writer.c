@@ -239,10 +239,6 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	}
 	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max)
 		return false;
-	if (apus_dp_writer_is_in_span(w->dp, bytes) && !more &&
-	    apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
-					 source_time))
-		return true;
 	instance_idx = known_instance(w, sample);
 	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
 		return false;
@@ -455,6 +451,23 @@ int apus_write_related(struct apus_writer *writer, const void *sample, enum apus
 	return write_change(writer, &src, kind, source_time_ns);
 }
 
+static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void *sample,
+					      bool in_place, struct apus_wall t)
+{
+	return write_or_wait(w, &(struct source){.sample = sample, .in_place = in_place},
+			     APUS_ALIVE, t);
+}
+
+/* Ends the turn, so that it returns to the application: behind a system call of the transport each
+ * return is mispredicted. Flattened: half of what is left of such a write would be calls. */
+__attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
+							    const void *sample, struct apus_wall t)
+{
+	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample), t);
+	apus_dp_worker_end_turn(w->worker);
+	return 0;
+}
+
 static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sample, bool in_place)
 {
 	uint32_t bytes = w->fixed.payload_bytes;
@@ -468,9 +481,10 @@ static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sampl
 	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
 	apus_dp_writer_turn(w);
 	t = source_now(w);
+	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t))
+		return write_in_span(w, sample, t);
 	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
-		return write_or_wait(w, &(struct source){.sample = sample, .in_place = in_place},
-				     APUS_ALIVE, t);
+		return write_sample_or_wait(w, sample, in_place, t);
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
 }

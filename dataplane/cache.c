@@ -132,12 +132,14 @@ uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
 
 static void index_add(struct apus_dp_cache *cache, uint32_t slot)
 {
-	uint32_t first = home(cache, cache->entries[slot].seq), b = first;
+	uint32_t b = home(cache, cache->entries[slot].seq);
 
-	while (at(cache, b) != NONE)
-		b = (b + 1) & cache->seq_mask;
+	if (APUS_UNLIKELY(at(cache, b) != NONE)) {
+		cache->strays++;
+		while (at(cache, b) != NONE)
+			b = (b + 1) & cache->seq_mask;
+	}
 	put(cache, b, slot);
-	cache->strays += b != first;
 }
 
 /* Closes the hole that an entry leaves with strays behind it. The window is one dense run, so without strays it
@@ -274,6 +276,16 @@ static void remove_head(struct apus_dp_cache *cache)
 	apus_dp_cache_abandon(cache, slot);
 }
 
+void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot)
+{
+	const struct apus_dp_entry *entry = &cache->entries[slot];
+	struct apus_dp_cache_instance *inst = &cache->instances[entry->instance_idx];
+
+	inst->unregistered = (entry->kind & APUS_UNREGISTER) != 0;
+	index_add(cache, slot);
+	list_append(cache, inst, slot);
+}
+
 uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 			   const struct apus_dp_entry *entry)
 {
@@ -286,9 +298,7 @@ uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 	}
 	if (entry != &cache->entries[slot])
 		cache->entries[slot] = *entry;
-	index_add(cache, slot);
-	list_append(cache, inst, slot);
-	inst->unregistered = (entry->kind & APUS_UNREGISTER) != 0;
+	apus_dp_cache_append(cache, slot);
 	return displaced;
 }
 

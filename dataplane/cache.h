@@ -143,6 +143,20 @@ static inline uint8_t *apus_dp_cache_payload(const struct apus_dp_cache *cache, 
 	return (uint8_t *)apus_shm_pool_slot(&cache->pool, slot) + APUS_DP_SLOT_PAYLOAD;
 }
 
+/** Starts to fetch what the next apus_dp_cache_acquire() and a payload of this size will write to.
+ *  Slots come round only after some hundred samples, from a cache that other cores share. */
+static inline void apus_dp_cache_warm(const struct apus_dp_cache *cache, uint32_t payload_bytes)
+{
+	uint32_t slot;
+
+	if (APUS_UNLIKELY(cache->pool.free_count == 0))
+		return;
+	slot = apus_shm_pool_next(&cache->pool);
+	apus_prefetch_owned(&cache->entries[slot], 1);
+	apus_prefetch_owned(apus_shm_pool_slot(&cache->pool, slot),
+			    APUS_DP_SLOT_PAYLOAD + payload_bytes);
+}
+
 /** Index of an instance, registering it if new; APUS_DP_NO_KEY if there is no room or the key too long. */
 uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
 				bool *new_out);
@@ -190,6 +204,8 @@ static inline enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *c
  */
 uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 			   const struct apus_dp_entry *entry);
+/** The same for a slot whose own entry is written, if it displaces nothing. */
+void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot);
 /** Slot of a sequence number, or APUS_SHM_NO_SLOT. */
 uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq);
 /** Removes one sample. */

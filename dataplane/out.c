@@ -59,6 +59,21 @@ static void close_datagram(struct apus_dp_out *out)
 		apus_dp_out_flush(out);
 }
 
+APUS_NOINLINE uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out,
+						  const struct apus_dp_addr *to, uint32_t bytes)
+{
+	out->tx[0].to = *to;
+	out->tx[0].interface_idx = out->interface_idx;
+	out->tx[0].iov_count = 1;
+	out->tx[0].iov[0] = (struct iovec){out->arena, bytes};
+	return out->arena;
+}
+
+APUS_NOINLINE void apus_dp_out_built_in_arena(struct apus_dp_out *out)
+{
+	(void)apus_dp_queue_tx(out->queue, out->tx, 1); /* refused is lost, as in a flush */
+}
+
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx)
 {
 	close_datagram(out);

@@ -101,32 +101,31 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket);
 
+/** Has a datagram built at the beginning of the arena, and sends that; for the next two. */
+uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out, const struct apus_dp_addr *to,
+				    uint32_t bytes);
+void apus_dp_out_built_in_arena(struct apus_dp_out *out);
+
 /** Where to build a whole datagram of at most APUS_DP_OUT_BUFFER_BYTES: in the queue's own frame if
  *  it has one ready. Nothing else is open or waits, and there is no `may_send`. */
 static inline uint8_t *apus_dp_out_place(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					 uint32_t bytes)
 {
 	struct apus_dp_queue *q = out->queue;
-	uint8_t *place = q->ops->tx_place ? q->ops->tx_place(q, to, bytes) : NULL;
+	uint8_t *place = APUS_LIKELY(q->ops->tx_place) ? q->ops->tx_place(q, to, bytes) : NULL;
 
-	if (place)
-		return place;
-	out->tx[0].to = *to;
-	out->tx[0].interface_idx = out->interface_idx;
-	out->tx[0].iov_count = 1;
-	out->tx[0].iov[0] = (struct iovec){out->arena, bytes};
-	return out->arena;
+	apus_counter_add(&out->datagrams, 1);
+	apus_counter_add(&out->bytes, bytes);
+	return APUS_LIKELY(place) ? place : apus_dp_out_place_in_arena(out, to, bytes);
 }
 
 /** Sends what has been built there. */
-static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place, uint32_t bytes)
+static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place)
 {
-	if (place == out->arena)
-		(void)apus_dp_queue_tx(out->queue, out->tx, 1); /* refused is lost, as in a flush */
-	else
+	if (APUS_LIKELY(place != out->arena))
 		out->queue->ops->tx_built(out->queue);
-	apus_counter_add(&out->datagrams, 1);
-	apus_counter_add(&out->bytes, bytes);
+	else
+		apus_dp_out_built_in_arena(out);
 }
 
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */

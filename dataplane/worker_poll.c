@@ -446,12 +446,15 @@ void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx 
 
 static int receive(struct apus_dp_worker *w, struct apus_mono now)
 {
+	const bool looks_twice = w->config.looks_twice && w->event_fd < 0;
+	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;
 
 	expect(w);
+	q->looks_again = looks_twice && q->is_memory; /* such a queue does that for less */
 	n = apus_dp_worker_take_burst(w, now, rx);
-	if (n == 0 && w->config.looks_twice && w->event_fd < 0)
+	if (n == 0 && looks_twice && !q->is_memory)
 		n = apus_dp_worker_take_burst(w, now, rx);
 	if (n != 0)
 		apus_dp_worker_interpret(w, rx, n, now);

@@ -284,8 +284,9 @@ struct apus_dp_writer_express {
 	struct apus_shm_ring_writer *ring; /* NULL: to the only destination */
 	struct apus_dp_shm_out *shm;       /* whose own that is; NULL: it is the broadcast ring */
 	uint32_t bytes_max;                /* of the payload */
-	const void *_Atomic cell;          /* where it will probably go; read without the turn */
-	struct apus_wire_lone lone;        /* to a destination: how its datagrams begin */
+	uint32_t overhead_bytes;    /* what a sample of the span takes of the window besides */
+	const void *_Atomic cell;   /* where it will probably go; read without the turn */
+	struct apus_wire_lone lone; /* to a destination: how its datagrams begin */
 };
 
 struct apus_dp_writer {

@@ -4,37 +4,35 @@
 
 #include "dataplane/writer_internal.h"
 
-/* False: other datagrams are before it, or it would be no lone one. */
-static APUS_ALWAYS_INLINE bool send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
+static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
 					 struct apus_wall source)
 {
 	struct apus_dp_out *out = &w->worker->out;
-	struct apus_wire_time time = apus_wire_time_from_wall(source);
-	uint32_t bytes = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
-	uint8_t *place;
+	uint8_t *place = apus_dp_out_place(out, &w->destinations->addr,
+					   APUS_WIRE_LONE_HEAD_BYTES + payload.bytes);
 
-	if (out->open || out->count || payload.bytes % 4 || time.seconds == UINT32_MAX)
-		return false;
 	w->express.gone = w->express.seq;
-	place = apus_dp_out_place(out, &w->destinations->addr, bytes);
-	apus_wire_lone_build(place, &w->express.lone, time, w->express.seq, payload.bytes);
+	apus_wire_lone_build(place, &w->express.lone, apus_wire_time_from_wall(source),
+			     w->express.seq, payload.bytes);
 	apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
-	apus_dp_out_built(out, place, bytes);
-	return true;
+	apus_dp_out_built(out, place);
 }
 
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				 struct apus_wall source)
 {
-	(void)send_lone(w, payload, source);
+	if (apus_dp_writer_would_be_lone(w, payload.bytes, source))
+		send_lone(w, payload, source);
 }
 
 static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
 {
+	struct apus_dp_writer_state *s = &w->states[w->destinations->first_state];
+
 	w->sent = w->last;
-	apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
+	w->express.seq = w->sent + 1;
 	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_writer_renew(w);
+	apus_dp_writer_owes(w, s, w->sent);
 }
 
 void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now)
@@ -43,17 +41,18 @@ void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono no
 	apus_dp_writer_lagging(w, now);
 }
 
-/* Flattened: half of what is left of such a write would be calls. Not inlined: behind all the
- * conditions of its caller GCC takes it for cold, and makes it small instead of quick. */
-__attribute__((flatten, noinline)) bool apus_dp_writer_write_in_span(struct apus_dp_writer *w,
-								     struct apus_wire_parts payload,
-								     struct apus_wall source)
+static APUS_COLD void ask_soon(struct apus_dp_writer *w)
+{
+	apus_dp_writer_lagging(w, apus_quick_mono(&w->worker->clock));
+}
+
+void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				  struct apus_wall source)
 {
 	struct apus_dp_cache *cache = &w->cache;
 	uint32_t slot;
 
-	if (!send_lone(w, payload, source))
-		return false;
+	send_lone(w, payload, source);
 	slot = apus_dp_cache_acquire(cache);
 	apus_wire_join(apus_dp_cache_payload(cache, slot), payload);
 	cache->entries[slot] = (struct apus_dp_entry){
@@ -65,12 +64,12 @@ __attribute__((flatten, noinline)) bool apus_dp_writer_write_in_span(struct apus
 		.kind = APUS_ALIVE,
 		.expires_at = {INT64_MAX},
 	};
-	w->written_bytes += payload.bytes + apus_dp_writer_overhead(w, true);
-	(void)apus_dp_cache_add(cache, slot, &cache->entries[slot]); /* it keeps all */
+	w->written_bytes += payload.bytes + w->express.overhead_bytes;
+	apus_dp_cache_append(cache, slot); /* it keeps all */
 	apus_counter_add(&w->counters.written, 1);
 	apus_counter_add(&w->counters.express, 1);
 	book_sent(w);
+	apus_dp_cache_warm(cache, payload.bytes);
 	if (APUS_UNLIKELY(!apus_dp_writer_asks_soon(w)))
-		apus_dp_writer_lagging(w, apus_quick_mono(&w->worker->clock));
-	return true;
+		ask_soon(w);
 }

@@ -71,17 +71,30 @@ void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_part
 /** All that is left of serving a sample that went that way, within the permit's span. */
 void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now);
 
-/** True if the next sample is within that span, and is no more than one more entry of the history:
- *  there is one instance, which has room, and no status follows from it. */
-static inline bool apus_dp_writer_is_in_span(const struct apus_dp_writer *w, uint32_t payload_bytes)
+/** False: other datagrams are before the next sample, or its own would be none of wire/lone.h. */
+static inline bool apus_dp_writer_would_be_lone(const struct apus_dp_writer *w,
+						uint32_t payload_bytes, struct apus_wall source)
 {
-	return w->last + 1 < w->express.until && w->express.seq == w->last + 1 &&
-	       payload_bytes <= w->express.bytes_max && !w->cache.limits.key_bytes_max &&
-	       !w->has_status && w->cache.pool.free_count;
+	const struct apus_dp_out *out = &w->worker->out;
+
+	return !out->open && !out->count && payload_bytes % 4 == 0 && apus_wire_time_holds(source);
 }
 
-/** All of writing such a sample. False: it cannot leave at once, and nothing is done. */
-bool apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
+/** True if the next sample is within that span, can leave at once, and is no more than one more
+ *  entry of the history: there is one instance, which has room, and no status follows from it. */
+static inline bool apus_dp_writer_is_in_span(const struct apus_dp_writer *w, uint32_t payload_bytes,
+					     struct apus_wall source)
+{
+	return w->last + 1 < w->express.until &&
+	       APUS_LIKELY(w->express.seq == w->last + 1 && payload_bytes > 0 &&
+			   payload_bytes <= w->express.bytes_max &&
+			   !w->cache.limits.key_bytes_max && !w->has_status &&
+			   w->cache.pool.free_count &&
+			   apus_dp_writer_would_be_lone(w, payload_bytes, source));
+}
+
+/** All of writing such a sample. */
+void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				  struct apus_wall source);
 
 /** Sends the next sample ahead, if it may go. It has data and no marks, nothing can refuse it any

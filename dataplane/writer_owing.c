@@ -122,7 +122,7 @@ void apus_dp_writer_owing_drop(struct apus_dp_writer *w, struct apus_dp_writer_s
 void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq)
 {
 	s->owed_last = seq;
-	if (s->owing_at)
+	if (APUS_LIKELY(s->owing_at))
 		return;
 	s->acked = seq - 1;
 	enter(w, (uint32_t)(s - w->states));

@@ -353,7 +353,7 @@ static int64_t clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32
 	if ((c->count + span) * 2 >= apus_dp_cache_capacity(&w->cache))
 		span = apus_seq_min(span, before_multiple(w, urge_every(w)));
 	span = apus_seq_min(span, (int64_t)apus_dp_cache_capacity(&w->cache) - c->count);
-	return apus_seq_min(span, (int64_t)(room / (bytes_max + apus_dp_writer_overhead(w, true))));
+	return apus_seq_min(span, (int64_t)(room / (bytes_max + w->express.overhead_bytes)));
 }
 
 void apus_dp_writer_permit_send(struct apus_dp_writer *w)
@@ -384,6 +384,7 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 							  .dest = &d->prefix,
 							  .writer = w->eid,
 							  .reader = d->eid});
+	w->express.overhead_bytes = apus_dp_writer_overhead(w, true);
 	if (s)
 		w->express.until = w->sent + clear_ahead(w, end - w->written_bytes, bytes_max);
 }

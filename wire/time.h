@@ -34,6 +34,12 @@ static inline uint32_t apus_wire_fraction_from_ns(uint32_t ns)
 	return (uint32_t)((((uint64_t)ns << 32) + UINT64_C(999999999)) / UINT64_C(1000000000));
 }
 
+/** True for the instants that a Time_t has: from 1970 to 2106. */
+static inline bool apus_wire_time_holds(struct apus_wall wall)
+{
+	return (uint64_t)wall.ns < (uint64_t)UINT32_MAX * APUS_NS_PER_SEC;
+}
+
 /** Time_t → wall time. TIME_INVALID gives APUS_WALL_NONE; TIME_INFINITE is an instant in 2106. */
 static inline struct apus_wall apus_wire_time_to_wall(struct apus_wire_time t)
 {
@@ -46,11 +52,12 @@ static inline struct apus_wall apus_wire_time_to_wall(struct apus_wire_time t)
 /** Wall time → Time_t. What Time_t cannot say (none, before 1970, after 2106) gives TIME_INVALID. */
 static inline struct apus_wire_time apus_wire_time_from_wall(struct apus_wall wall)
 {
-	if (wall.ns < 0 || wall.ns / APUS_NS_PER_SEC >= (int64_t)UINT32_MAX)
+	const uint64_t ns = (uint64_t)wall.ns, second = APUS_NS_PER_SEC;
+
+	if (!apus_wire_time_holds(wall))
 		return APUS_WIRE_TIME_INVALID;
-	return (struct apus_wire_time){
-		(uint32_t)(wall.ns / APUS_NS_PER_SEC),
-		apus_wire_fraction_from_ns((uint32_t)(wall.ns % APUS_NS_PER_SEC))};
+	return (struct apus_wire_time){(uint32_t)(ns / second),
+				       apus_wire_fraction_from_ns((uint32_t)(ns % second))};
 }
 
 /** Duration_t → ns, negative ones included. Interop: the seconds alone decide about infinity, because

@@ -72,8 +72,9 @@ static bool write_in_span(int32_t x)
 	bool is_written;
 
 	begin_turn(pair.a.worker);
-	is_written = apus_dp_writer_is_in_span(ends.writer, parts.bytes) &&
-		     apus_dp_writer_write_in_span(ends.writer, parts, time_of(x));
+	is_written = apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x));
+	if (is_written)
+		apus_dp_writer_write_in_span(ends.writer, parts, time_of(x));
 	apus_dp_worker_end_turn(pair.a.worker);
 	spanned += is_written;
 	return is_written;
