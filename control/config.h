@@ -96,6 +96,7 @@ struct apus_ctl_config {
 	char dpdk_address[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_gateway[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_ipv6[APUS_CTL_TEXT_BYTES + 1];
+	char dpdk_mac[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_neighbours[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_eal[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_library[APUS_CTL_TEXT_BYTES + 1];

@@ -18,6 +18,7 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.address = c->dpdk_address,
 		.gateway = c->dpdk_gateway,
 		.ipv6 = c->dpdk_ipv6,
+		.mac = c->dpdk_mac,
 		.neighbours = c->dpdk_neighbours,
 		.vlan = c->dpdk_vlan,
 		.mtu_bytes = c->dpdk_mtu_bytes,

@@ -148,6 +148,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "number: with one pair a worker, workers share nothing."),
 	NUMBER("dpdk.mtu", "bytes", "0", "0…9000", 0, 9000, dpdk_mtu_bytes,
 	       "Largest IP packet; 0 takes what the interface says."),
+	TEXT("dpdk.mac", "", "MAC", APUS_CTL_KIND_TEXT, dpdk_mac,
+	     "Our hardware address; empty: the interface's. Behind AF_PACKET one of our own keeps "
+	     "the kernel from working on our frames, and from forwarding them."),
 	TEXT("dpdk.neighbours", "", "IPv4=MAC,…", APUS_CTL_KIND_TEXT, dpdk_neighbours,
 	     "Hosts that are not asked for their hardware address."),
 	WORD("dpdk.partial_checksums", "refuse", "accept | refuse", checksum_words, dpdk_checksums,

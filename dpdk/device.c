@@ -218,7 +218,8 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 	return rc == 0 ? 0 : fail(why, "queues", rc);
 }
 
-/* Groups are filtered by the IP layer: all of them must get there. */
+/* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
+ * not the device's, whose own is left as it is. */
 static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, struct reason why)
 {
 	int rc = rte_eth_dev_start(d->id);
@@ -228,8 +229,12 @@ static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
-	if (rte_eth_allmulticast_enable(d->id) != 0)
-		d->is_promiscuous = rte_eth_promiscuous_enable(d->id) == 0;
+	if (!s->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
+		return 0;
+	rc = rte_eth_promiscuous_enable(d->id);
+	d->is_promiscuous = rc == 0;
+	if (s->has_mac && rc != 0)
+		return fail(why, "dpdk.mac: it hears no address but its own", rc);
 	return 0;
 }
 
@@ -392,7 +397,10 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		apus_dpdk_host_release(&d.host);
 		return rc;
 	}
-	read_mac(&d);
+	if (s->has_mac)
+		memcpy(d.mac, s->mac, sizeof(d.mac));
+	else
+		read_mac(&d);
 	apus_dpdk_quiet_begin();
 	rc = configure(&d, why);
 	if (rc == 0)

@@ -40,7 +40,7 @@ static bool parse_mac(const char *text, uint8_t mac[6])
 		return false;
 	for (int i = 0; i < 6; i++)
 		mac[i] = (uint8_t)byte[i];
-	return !(mac[0] & 1); /* a group has no neighbour */
+	return !(mac[0] & 1) && memcmp(mac, "\0\0\0\0\0", 6) != 0; /* a group's, or nobody's */
 }
 
 static bool parse_neighbour(char *item, struct apus_dpdk_neighbour *out)
@@ -102,6 +102,7 @@ static bool parse_device(const char *text, struct apus_dpdk_settings *s)
 /* The setting that does not parse, or NULL. */
 static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dpdk_settings *s)
 {
+	s->has_mac = c->mac[0] != '\0';
 	s->has_ipv4 = c->address[0] != '\0';
 	s->has_ipv6 = c->ipv6[0] != '\0';
 	if (!parse_device(c->device, s))
@@ -114,6 +115,8 @@ static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dp
 		return "dpdk.address: is needed";
 	if (c->gateway[0] && (!s->has_ipv4 || inet_pton(AF_INET, c->gateway, s->gateway) != 1))
 		return "dpdk.gateway: no IPv4 address, or dpdk.address is missing";
+	if (s->has_mac && !parse_mac(c->mac, s->mac))
+		return "dpdk.mac: no address of a single host, such as 02:00:00:00:00:01";
 	if (c->neighbours[0] && (!s->has_ipv4 || !parse_neighbours(c->neighbours, s)))
 		return "dpdk.neighbours: not of the form 10.0.0.2=02:00:00:00:00:02,…";
 	if (c->queue_count < 1 || c->queue_count > 16)

@@ -22,7 +22,8 @@ struct apus_dpdk_settings {
 	char device[APUS_DPDK_DEVICE_BYTES + 1]; /* its name: what stands before the first comma */
 	char arguments[APUS_DPDK_DEVICE_BYTES + 1]; /* what stands behind it */
 	bool is_pci;
-	bool has_ipv4, has_ipv6;
+	bool has_mac, has_ipv4, has_ipv6;
+	uint8_t mac[6];
 	uint8_t ipv4[4], gateway[4], ipv6[16];
 	uint8_t ipv4_bits, ipv6_bits;
 	struct apus_dpdk_neighbour neighbour[APUS_DPDK_NEIGHBOURS_MAX];

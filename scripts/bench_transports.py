@@ -22,6 +22,7 @@ LIMIT_S = 60
 
 PACKET = "net_af_packet0,iface=va,qdisc_bypass=1|net_af_packet0,iface=vb,qdisc_bypass=1"
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
+# Of the ports, not of the interfaces: behind AF_PACKET the kernel would take each frame through its own IP input.
 MACS = {"a": "02:00:00:00:00:01", "b": "02:00:00:00:00:02"}
 
 
@@ -38,10 +39,11 @@ def frames(device, *settings):
 
 
 def over_port(device, build):
-    """Apus over a port."""
+    """Apus over a port, as docs/dpdk.md has it set up."""
     library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
     return ("apus", ["transport=dpdk", f"dpdk.library={library}", f"dpdk.port={device}",
-                     "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept"], "bare")
+                     "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept",
+                     f"dpdk.mac={MACS['a']}|{MACS['b']}"], "bare")
 
 
 def spare_cores(cores):
@@ -104,7 +106,6 @@ class Rig:
         for side in "ab":
             inside = ["ip", "netns", "exec", f"apus-{ident}-{side}"]
             subprocess.run(inside + ["ip", "addr", "flush", "dev", "v" + side], check=True)
-            subprocess.run(inside + ["ip", "link", "set", "v" + side, "address", MACS[side]], check=True)
             subprocess.run(inside + ["sysctl", "-q", "-w", f"net.ipv6.conf.v{side}.disable_ipv6=1"], check=True)
 
     def __exit__(self, *_):

@@ -15,7 +15,7 @@
 #include "dataplane/io/transport.h"
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 6
+#define APUS_DP_PLUGIN_VERSION 7
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -32,6 +32,7 @@ struct apus_dp_port_config {
 	const char *address; /* IPv4 "10.0.0.1/24"; "" with ipv6 */
 	const char *gateway; /* IPv4, or "" */
 	const char *ipv6;    /* "fd00::1/64", or "" */
+	const char *mac;     /* "02:00:00:00:00:01", or "": the device's */
 	const char *neighbours;        /* "10.0.0.2=02:00:00:00:00:02,…" */
 	uint32_t vlan;                 /* 1…4094; 0: untagged */
 	uint32_t mtu_bytes;            /* 0: the device's own */

@@ -456,6 +456,7 @@ static void settings_of_another_transport_are_refused(void **state)
 					      {"dpdk.ipv6", "fd00::1/64"},
 					      {"dpdk.vlan", "7"},
 					      {"dpdk.mtu", "1400"},
+					      {"dpdk.mac", "02:00:00:00:00:01"},
 					      {"dpdk.neighbours", "10.0.0.2=02:00:00:00:00:02"},
 					      {"dpdk.partial_checksums", "accept"},
 					      {"dpdk.hugepages", "no"},

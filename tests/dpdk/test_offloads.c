@@ -45,6 +45,7 @@ static int open_port(struct rig *r, const char *device, uint32_t mtu_bytes)
 					.address = address,
 					.gateway = "",
 					.ipv6 = "",
+					.mac = "",
 					.neighbours = "",
 					.multicast_ttl = 1,
 					.mtu_bytes = mtu_bytes,

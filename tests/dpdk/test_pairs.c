@@ -79,6 +79,7 @@ static int open_port(int side)
 					.address = address,
 					.gateway = "",
 					.ipv6 = "",
+					.mac = "",
 					.neighbours = "",
 					.multicast_ttl = 1,
 					.poll_period_ns = APUS_NS_PER_MS,

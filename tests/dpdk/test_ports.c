@@ -60,6 +60,7 @@ static int open_port(int i)
 					.address = address,
 					.gateway = "",
 					.ipv6 = "",
+					.mac = "",
 					.neighbours = "",
 					.multicast_ttl = 1,
 					.poll_period_ns = APUS_NS_PER_MS,
@@ -298,6 +299,7 @@ static void what_cannot_be_is_refused(void **state)
 					.address = "10.9.9.7/24",
 					.gateway = "",
 					.ipv6 = "",
+					.mac = "",
 					.neighbours = "",
 					.queue_count = 1};
 	struct apus_dp_queue_config q;

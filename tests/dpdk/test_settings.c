@@ -22,6 +22,7 @@ static struct apus_dp_port_config good(void)
 		.address = "10.77.0.1/24",
 		.gateway = "10.77.0.9",
 		.ipv6 = "fd00::1/64",
+		.mac = "0A:1b:2c:3d:4e:5f",
 		.neighbours = "10.77.0.2=02:00:00:00:00:0a,10.77.0.3=0a:1b:2c:3d:4e:5f",
 		.vlan = 7,
 		.mtu_bytes = 1400,
@@ -52,6 +53,7 @@ static void all_of_it_is_parsed(void **state)
 	assert_memory_equal(s.gateway, ((uint8_t[]){10, 77, 0, 9}), 4);
 	assert_int_equal(s.ipv6_bits, 64);
 	assert_int_equal(s.ipv6[0], 0xfd);
+	assert_memory_equal(s.mac, mac, 6);
 	assert_int_equal(s.neighbour_count, 2);
 	assert_memory_equal(s.neighbour[1].mac, mac, 6);
 	assert_int_equal(parse(&c, &again, why), 0);
@@ -110,6 +112,8 @@ static void faults_are_refused_by_name(void **state)
 		"1010101010101010101010101010101010101010101010101010101010101010/24");
 	REFUSED(ipv6, "fd00::1", "fd00::1/129", "fd00::g/64", "10.0.0.1/24");
 	REFUSED(gateway, "x", "10.77.0", "10.77.0.9/24");
+	REFUSED(mac, "x", "02:00:00:00:00", "02:00:00:00:00:01:", "03:00:00:00:00:01",
+		"00:00:00:00:00:00", "ff:ff:ff:ff:ff:ff");
 	REFUSED(neighbours, "10.77.0.2", "10.77.0.2=", "=02:00:00:00:00:02",
 		"10.77.0.2=02:00:00:00:00", "10.77.0.2=02:00:00:00:00:02:03",
 		"10.77.0.2=01:00:5e:00:00:01", "10.77.0.2=02:00:00:00:00:02,",

@@ -112,6 +112,20 @@ def vlan(port, *pair):
     shapes(port, *pair, more=("dpdk.vlan=7",), judge=judge_vlan, vlan=7)
 
 
+OWN_MAC = "02:aa:00:00:00:01"
+
+
+def judge_own_mac(world, path):
+    equal(capture.tshark_fields(path, f"ip.src == 10.77.0.1 && eth.src != {OWN_MAC}", ["frame.number"]), [],
+          "frames of ours from another address")
+    is_there(path, "an answer to RTPS", f"rtps && eth.dst == {OWN_MAC}")
+
+
+def own_mac(port, *pair):
+    """The port has a hardware address of its own."""
+    shapes(port, *pair, more=("dpdk.mac=" + OWN_MAC,), judge=judge_own_mac)
+
+
 def start_blob(world, port, impl, role, sizes, *extra):
     ours = settings(port) + ["dpdk.attached_slots=8"] * (port == "af_packet")
     words = [word for setting in ours for word in ("--set", setting)] if impl == "apus" else []
@@ -181,13 +195,14 @@ for port in PORTS:
     case(f"dpdk/hostile-60-s/{port}", long=True)(functools.partial(hostile, port, 60))
 
 
-# Each peer, direction and driver over IPv6 and in a VLAN.
+# Each peer, direction and driver over IPv6, in a VLAN, and with a MAC of our own.
 for port, pair in (("af_packet", ("apus", "cyclone")), ("af_xdp", ("fastdds", "apus")), ("af_packet", ("fastdds", "apus")),
                    ("af_xdp", ("apus", "cyclone")), ("af_packet", ("cyclone", "apus")), ("af_xdp", ("apus", "fastdds")),
                    ("af_packet", ("apus", "fastdds")), ("af_xdp", ("cyclone", "apus"))):
     name = f"{port}/{pair[0]}-to-{pair[1]}"
     case(f"dpdk/ipv6/{name}", long=True)(functools.partial(ipv6, port, *pair))
     case(f"dpdk/vlan/{name}", long=True)(functools.partial(vlan, port, *pair))
+    case(f"dpdk/own-mac/{name}", long=name != SHORT[0])(functools.partial(own_mac, port, *pair))
 
 # Two workers with a queue pair each. The kernel spreads frames over both by a hash, ARP included.
 for peer in PEERS:
