@@ -76,9 +76,9 @@ static inline uint64_t apus_ip_load_mac(const uint8_t *p)
 /** Two words at a time, which every processor has registers for; wider ones go through memory. */
 typedef uint64_t apus_ip_lanes __attribute__((vector_size(16)));
 
-/* Whole blocks of 64 bytes, by both halves of each word. The sum of the low halves is that of the
- * words, which may wrap, less that of the high ones. */
-static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
+/** Whole blocks of 64 bytes, by both halves of each word. The sum of the low halves is that of the
+ *  words, which may wrap, less that of the high ones. */
+static inline uint64_t apus_ip_sum_blocks_narrow(const uint8_t *p, size_t block_count)
 {
 	apus_ip_lanes words = {0}, high = {0};
 
@@ -94,6 +94,16 @@ static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
 	}
 	words += high - (high << 32);
 	return words[0] + words[1];
+}
+
+/** sum.c: the same number, with wider registers where the processor has them. */
+uint64_t apus_ip_sum_blocks_wide(const uint8_t *p, size_t block_count);
+
+/** Either of them: the call pays from some 500 bytes on. */
+static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
+{
+	return block_count < 8 ? apus_ip_sum_blocks_narrow(p, block_count)
+			       : apus_ip_sum_blocks_wide(p, block_count);
 }
 
 /** Adds bytes that begin at an even offset of what is summed; the last may be odd. At most 2^31 bytes, so

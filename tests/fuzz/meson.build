@@ -16,7 +16,7 @@ fuzz_sources = {
              'dataplane/predicate.c', 'dataplane/predicate_quick.c', 'wire/access.c', 'wire/access_build.c', 'wire/access_walk.c'] + type_sources,
   'ip': ['ip/arp.c', 'ip/config.c', 'ip/control.c', 'ip/engine.c', 'ip/group.c', 'ip/icmp.c', 'ip/igmp.c',
          'ip/input.c', 'ip/input6.c', 'ip/mld.c', 'ip/nd.c', 'ip/neighbour.c', 'ip/output.c', 'ip/reassembly.c',
-         'ip/sibling.c'],
+         'ip/sibling.c', 'ip/sum.c'],
   'message': ['wire/build.c', 'wire/parse.c'],
   'types': ['base/fresh.c', 'control/assign.c', 'control/typebuild.c', 'control/types.c', 'control/typetext.c', 'wire/plist.c',
             'wire/typeid.c', 'wire/typelookup.c', 'wire/typeobject.c'] + type_sources,

@@ -195,6 +195,28 @@ static void frames_sent_again_are_alike(void **state)
 	}
 }
 
+/* At each alignment, of bytes that carry at every step and of others. */
+static void sums_are_those_of_the_plain_way(void **state)
+{
+	static uint8_t bytes[2][65536 + 8];
+
+	(void)state;
+	for (uint32_t i = 0; i < sizeof(bytes[0]); i++) {
+		bytes[0][i] = 0xff;
+		bytes[1][i] = (uint8_t)(i * i / 7);
+	}
+	for (uint32_t count = 0; count <= 65536; count += count < 2048 ? 1 : 3968) {
+		for (int k = 0; k < 2; k++) {
+			const uint8_t *p = bytes[k] + count % 7;
+
+			assert_int_equal(be16toh(apus_ip_checksum(p, count)),
+					 link_checksum(0, p, count));
+			assert_int_equal(apus_ip_sum_blocks_wide(p, count / 64),
+					 apus_ip_sum_blocks_narrow(p, count / 64));
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -202,6 +224,7 @@ int main(void)
 		cmocka_unit_test(what_repeats_a_flow_is_a_datagram_of_it),
 		cmocka_unit_test(a_partial_checksum_begins_no_flow),
 		cmocka_unit_test(frames_sent_again_are_alike),
+		cmocka_unit_test(sums_are_those_of_the_plain_way),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
