@@ -27,18 +27,22 @@ void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_part
 
 static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
 {
-	struct apus_dp_writer_state *s = &w->states[w->destinations->first_state];
-
 	w->sent = w->last;
 	w->express.seq = w->sent + 1;
 	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_writer_owes(w, s, w->sent);
+	if (w->express.forgets)
+		w->min_acked = w->destinations->covered = w->sent;
+	else
+		apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
 }
 
 void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now)
 {
 	book_sent(w);
-	apus_dp_writer_lagging(w, now);
+	if (w->express.forgets)
+		apus_dp_writer_settle(w);
+	else
+		apus_dp_writer_lagging(w, now);
 }
 
 static APUS_COLD void ask_soon(struct apus_dp_writer *w)
@@ -46,17 +50,16 @@ static APUS_COLD void ask_soon(struct apus_dp_writer *w)
 	apus_dp_writer_lagging(w, apus_quick_mono(&w->worker->clock));
 }
 
-void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				  struct apus_wall source)
+/* For repairs, until it is acknowledged. */
+static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				    struct apus_wall source)
 {
 	struct apus_dp_cache *cache = &w->cache;
-	uint32_t slot;
+	uint32_t slot = apus_dp_cache_acquire(cache);
 
-	send_lone(w, payload, source);
-	slot = apus_dp_cache_acquire(cache);
 	apus_wire_join(apus_dp_cache_payload(cache, slot), payload);
 	cache->entries[slot] = (struct apus_dp_entry){
-		.seq = ++w->last,
+		.seq = w->last,
 		.source = source,
 		.offset_bytes = w->written_bytes,
 		.payload_bytes = payload.bytes,
@@ -64,12 +67,21 @@ void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_par
 		.kind = APUS_ALIVE,
 		.expires_at = {INT64_MAX},
 	};
-	w->written_bytes += payload.bytes + w->express.overhead_bytes;
 	apus_dp_cache_append(cache, slot); /* it keeps all */
-	apus_counter_add(&w->counters.written, 1);
-	apus_counter_add(&w->counters.express, 1);
-	book_sent(w);
 	apus_dp_cache_warm(cache, payload.bytes);
 	if (APUS_UNLIKELY(!apus_dp_writer_asks_soon(w)))
 		ask_soon(w);
+}
+
+void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				  struct apus_wall source)
+{
+	send_lone(w, payload, source);
+	w->last++;
+	book_sent(w);
+	if (!w->express.forgets)
+		keep(w, payload, source);
+	w->written_bytes += payload.bytes + w->express.overhead_bytes;
+	apus_counter_add(&w->counters.written, 1);
+	apus_counter_add(&w->counters.express, 1);
 }

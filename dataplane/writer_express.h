@@ -64,8 +64,9 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 /** writer_send.c: gives the permit, if the next sample to the only destination would be a datagram
  *  of wire/lone.h, and within its window. */
 void apus_dp_writer_permit_send(struct apus_dp_writer *w);
-/** writer_express.c: the lane to that destination. A reliable one's permit has a *span*: the samples
- *  that will fit its window and ask for no answer, so that it passes on without another look. */
+/** writer_express.c: the lane to that destination. A permit may have a *span*, within which it
+ *  passes on without another look. For a reliable reader those are the samples that will fit its
+ *  window and ask for no answer; for best effort, where none is kept, all. */
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				 struct apus_wall source);
 /** All that is left of serving a sample that went that way, within the permit's span. */

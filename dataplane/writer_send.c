@@ -385,8 +385,11 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 							  .writer = w->eid,
 							  .reader = d->eid});
 	w->express.overhead_bytes = apus_dp_writer_overhead(w, true);
+	w->express.forgets = !d->reliable && !w->config.transient_local && !w->owing_count;
 	if (s)
 		w->express.until = w->sent + clear_ahead(w, end - w->written_bytes, bytes_max);
+	else if (w->express.forgets && !w->expires)
+		w->express.until = INT64_MAX;
 }
 
 /* Judges what is about to be sent, and chooses destinations. False: all of them. */

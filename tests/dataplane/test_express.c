@@ -159,7 +159,8 @@ static uint64_t digest(bool reliable, bool keyless, int32_t burst, bool has_lane
 			assert_int_equal(take_one(), taken);
 	}
 	assert_int_equal(apus_counter_get(&ends.writer->counters.express) > SAMPLES / 2, has_lane);
-	assert_int_equal(spanned > SAMPLES / 2, has_lane && reliable && keyless);
+	assert_int_equal(spanned > SAMPLES / 2, has_lane && keyless);
+	assert_true(reliable || ends.writer->cache.count == 0);
 	sum += pair.a_to_b.sent + apus_counter_get(&pair.a.worker->out.bytes);
 	close_pair();
 	return sum;
