@@ -116,9 +116,9 @@ OWN_MAC = "02:aa:00:00:00:01"
 
 
 def judge_own_mac(world, path):
-    equal(capture.tshark_fields(path, f"ip.src == 10.77.0.1 && eth.src != {OWN_MAC}", ["frame.number"]), [],
-          "frames of ours from another address")
-    is_there(path, "an answer to RTPS", f"rtps && eth.dst == {OWN_MAC}")
+    senders = capture.tshark_fields(path, f"eth.src != {world.mac('b')} && (ip || arp)", ["eth.src"])
+    equal({sender for sender, in senders}, {OWN_MAC}, "whom the other frames are from")
+    expect(capture.tshark_fields(path, f"rtps && eth.dst == {OWN_MAC}", ["frame.number"]), "no RTPS is sent to it")
 
 
 def own_mac(port, *pair):
