@@ -301,6 +301,23 @@ static int try_reserve(struct apus_dp_writer *w, const struct apus_dp_write *cha
 	return apus_dp_cache_room(&w->cache, *idx_out) == APUS_DP_ROOM ? 0 : APUS_EAGAIN;
 }
 
+/* Samples ask for an answer as the history fills, but not as one of its instances does. The write
+ * that such an instance refuses would wait for the timer. */
+static void ask_for_room(struct apus_dp_writer *w)
+{
+	if (!w->cache.limits.key_bytes_max || w->cache.count >= w->cache.limits.max_samples ||
+	    w->asked_for_room == w->sent)
+		return;
+	w->asked_for_room = w->sent;
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		/* Who waits for more to be sent has been asked, or will be behind that. */
+		if (!s->local && !s->shm && !s->demoted && !s->unsent_seq && !s->waiting_seq)
+			apus_dp_writer_heartbeat(w, s);
+	}
+}
+
 static int reserve(struct apus_dp_writer *w, const struct apus_dp_write *change, uint32_t *idx_out,
 		   struct apus_mono now)
 {
@@ -323,8 +340,10 @@ static int reserve(struct apus_dp_writer *w, const struct apus_dp_write *change,
 		rc = try_reserve(w, change, idx_out);
 	if (rc == APUS_ELIMIT)
 		apus_counter_add(&w->counters.refused_instances, 1);
-	if (rc == APUS_EAGAIN)
+	if (rc == APUS_EAGAIN) {
 		apus_counter_add(&w->counters.refused_full, 1);
+		ask_for_room(w);
+	}
 	return rc;
 }
 

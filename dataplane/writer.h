@@ -314,7 +314,8 @@ struct apus_dp_writer {
 	apus_seq min_acked;     /* lowest `acked` of those who owe; `sent` without any */
 	uint32_t hb_count;
 	uint32_t frag_hb_count;
-	int64_t hb_period_ns; /* present back-off */
+	int64_t hb_period_ns;    /* present back-off */
+	apus_seq asked_for_room; /* `sent` when a refused write last had the readers asked */
 	struct apus_dp_timer hb_timer;
 	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */

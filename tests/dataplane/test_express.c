@@ -213,6 +213,28 @@ static void a_history_asks_before_it_is_full(void **state)
 	}
 }
 
+/* With a key, one full instance says nothing of the history: the write that it refuses asks. */
+static void a_full_instance_asks_once(void **state)
+{
+	(void)state;
+	open_pair(true, false);
+	ends.writer->cache.limits.max_samples_per_instance = 3;
+	for (int32_t x = 1; x <= 200; x++) {
+		if (try_write(x) != 0) {
+			uint64_t sent = pair.a_to_b.sent;
+
+			assert_int_equal(try_write(x), APUS_EAGAIN);
+			assert_int_equal(pair.a_to_b.sent, sent);
+			wire_run(&pair, 200 * APUS_NS_PER_US);
+			write_one(x);
+		}
+		wire_run(&pair, 100 * APUS_NS_PER_US);
+		assert_int_equal(take_one(), x);
+	}
+	assert_true(apus_counter_get(&ends.writer->counters.refused_full) > 100);
+	close_pair();
+}
+
 static void parser_agrees(const struct wire_datagram *d, const struct apus_wire_lone_ends *e)
 {
 	struct apus_wire_submessage sub;
@@ -330,6 +352,7 @@ int main(void)
 		cmocka_unit_test(the_same_bytes_leave),
 		cmocka_unit_test(a_span_ends_where_the_history_does),
 		cmocka_unit_test(a_history_asks_before_it_is_full),
+		cmocka_unit_test(a_full_instance_asks_once),
 		cmocka_unit_test(what_is_recognised_parses_alike),
 		cmocka_unit_test(a_stream_survives_trouble),
 		cmocka_unit_test(a_burst_passes_no_history_that_keeps_the_last),
