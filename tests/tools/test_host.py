@@ -3,7 +3,8 @@
 """Goal: `apus worker --check` finds what costs latency and nothing else, and the scripts that mend it refuse nonsense and
 change nothing unless told to.
 
-Method: trees of /proc and /sys made here, good and bad; the scripts in their dry forms, which need no rights.
+Method: trees of /proc and /sys made here, good and bad; the scripts in their dry forms, which need no rights;
+scripts/netns only where it may make namespaces.
 Usage: test_host.py APUS SCRIPTS
 """
 
@@ -122,3 +123,13 @@ for words in (["--cpus"], ["--cpus", "a"], ["--cpus", "3-1"], ["--cpus", "9999"]
 for script in (huge, isolate, os.path.join(scripts, "netns")):
     code, out, _ = run(script, "--help")
     assert code == 0 and "Exit codes" in out, script
+
+# A rig that cannot be made leaves nothing, and takes away nobody else's.
+netns, rig = os.path.join(scripts, "netns"), str(os.getpid())
+if run(netns, "up", rig, "--single")[0] == 0:
+    again, is_there = run(netns, "up", rig)[0], os.path.exists(f"/run/netns/apus-{rig}-a")
+    run(netns, "down", rig)
+    assert (again, is_there) == (2, True)
+    for words, wanted in ((["--mtu", "99999"], 1), (["--loss", "0.5"], 2), (["--mtu"], 2)):
+        assert run(netns, "up", rig, *words)[0] == wanted, words
+        assert not any(os.path.exists(f"/run/netns/apus-{rig}-{side}") for side in "ab"), words
