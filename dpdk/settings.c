@@ -116,7 +116,7 @@ static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dp
 	if (c->gateway[0] && (!s->has_ipv4 || inet_pton(AF_INET, c->gateway, s->gateway) != 1))
 		return "dpdk.gateway: no IPv4 address, or dpdk.address is missing";
 	if (s->has_mac && !parse_mac(c->mac, s->mac))
-		return "dpdk.mac: no address of a single host, such as 02:00:00:00:00:01";
+		return "dpdk.mac: not a unicast address of the form 02:00:00:00:00:01";
 	if (c->neighbours[0] && (!s->has_ipv4 || !parse_neighbours(c->neighbours, s)))
 		return "dpdk.neighbours: not of the form 10.0.0.2=02:00:00:00:00:02,…";
 	if (c->queue_count < 1 || c->queue_count > 16)

@@ -35,7 +35,7 @@ static const struct point {
 } points[] = {
 	{"isolated cores", "/sys/devices/system/cpu/isolated", NOT_EMPTY, "",
 	 "the scheduler puts other tasks on the cores of polling threads",
-	 "scripts/isolate --cpus LIST --apply"},
+	 "scripts/isolate --cpus LIST (kernel command line: isolcpus=LIST)"},
 	{"tickless cores", "/sys/devices/system/cpu/nohz_full", NOT_EMPTY, "",
 	 "the tick interrupts polling threads 100 to 1000 times a second",
 	 "scripts/isolate --cpus LIST (kernel command line: nohz_full=LIST)"},

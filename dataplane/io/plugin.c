@@ -41,7 +41,8 @@ static void *open_file(const char *file, char *why, size_t why_bytes)
 	if (!library) {
 		reason = dlerror();
 		snprintf(why, why_bytes,
-			 "the DPDK transport cannot be loaded: %s (dpdk.library says where it is)",
+			 "the DPDK transport cannot be loaded: %s (build dpdk/libapus-dpdk.so, or "
+			 "name it by dpdk.library)",
 			 reason ? reason : file);
 	}
 	return library;
