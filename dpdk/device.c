@@ -30,6 +30,10 @@
 /* It also takes the pool for one run of buffers without gaps, while a pool without huge pages never lets a buffer cross
  * a page: buffers outside what it thinks is the pool are lost. So a buffer with its heads (64 + 128 bytes) fills a page. */
 #define AF_XDP_ROOM_BYTES (4096 - 64 - 128)
+/* The kernel frees the queue of an AF_XDP socket some time after that is closed, and until then the
+ * driver fails without saying why. It is tried again so often, after a pause that doubles. */
+#define AF_XDP_RETRIES  4
+#define AF_XDP_RETRY_MS 25
 /* What the kernel puts in front of a frame, and a link header with its tag behind that. */
 #define AF_PACKET_HEADER_BYTES 128
 /* How long a card's link is waited for (a choice: copper negotiates for seconds), in what steps. */
@@ -218,22 +222,47 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 	return rc == 0 ? 0 : fail(why, "queues", rc);
 }
 
+static int set_up_xdp_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
+{
+	struct apus_dpdk_xdp_sockets before;
+	int rc;
+
+	apus_dpdk_xdp_list(&before);
+	rc = set_up_queues(d, frame_count, why);
+	apus_dpdk_xdp_list_new(&before, d->queue_count, &d->xdp_sockets);
+	return rc;
+}
+
 /* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
- * not the device's, whose own is left as it is. */
+ * not the device's, whose own is left as it is. Returns 0 or a negative errno. */
+static int hear_all(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d)
+{
+	int rc;
+
+	if (*d->host.interface)
+		return apus_dpdk_host_hear_all(&d->host);
+	if (!s->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
+		return 0;
+	rc = rte_eth_promiscuous_enable(d->id);
+	d->is_promiscuous = rc == 0;
+	return rc;
+}
+
 static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, struct reason why)
 {
-	int rc = rte_eth_dev_start(d->id);
+	int rc;
 
+	if (apus_dpdk_host_is_promiscuous(&d->host))
+		(void)rte_eth_promiscuous_enable(
+			d->id); /* or starting takes it from who has set it */
+	rc = rte_eth_dev_start(d->id);
 	if (rc != 0 && apus_dpdk_memif_is_client(s))
 		return apus_dpdk_memif_explain(s, why.text, why.bytes);
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
-	if (!s->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
-		return 0;
-	rc = rte_eth_promiscuous_enable(d->id);
-	d->is_promiscuous = rc == 0;
-	if (s->has_mac && rc != 0)
+	rc = hear_all(s, d);
+	if (rc != 0 && s->has_mac)
 		return fail(why, "dpdk.mac: it hears no address but its own", rc);
 	return 0;
 }
@@ -374,8 +403,13 @@ static int plug_kind(const struct apus_dpdk_settings *s, struct apus_dpdk_device
 	return p.result;
 }
 
-int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why_text,
-			  size_t why_bytes, struct apus_dpdk_device *device_out)
+static bool is_af_xdp(const struct apus_dpdk_settings *s)
+{
+	return strncmp(s->device, "net_af_xdp", 10) == 0;
+}
+
+static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why_text,
+		    size_t why_bytes, struct apus_dpdk_device *device_out)
 {
 	struct reason why = {why_text, why_bytes, s->device};
 	struct apus_dpdk_device d = {.is_pci = s->is_pci, .queue_count = s->queue_count};
@@ -386,7 +420,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		return APUS_EINVAL;
 	}
 	strcpy(d.name, s->device);
-	d.is_af_xdp = strncmp(d.name, "net_af_xdp", 10) == 0;
+	d.is_af_xdp = is_af_xdp(s);
 	d.is_af_packet = strncmp(d.name, "net_af_packet", 13) == 0;
 	d.enters_kernel = d.is_af_xdp || d.is_af_packet;
 	apus_dpdk_eal_clear_log();
@@ -406,7 +440,8 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 	if (rc == 0)
 		rc = settle_mtu(&d, s->mtu_bytes, why);
 	if (rc == 0)
-		rc = set_up_queues(&d, frame_count, why);
+		rc = d.is_af_xdp ? set_up_xdp_queues(&d, frame_count, why)
+				 : set_up_queues(&d, frame_count, why);
 	if (rc == 0 && d.is_pci)
 		rc = apus_dpdk_pci_check_memory(d.name, why_text, why_bytes);
 	if (rc == 0)
@@ -422,6 +457,18 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 	return 0;
 }
 
+int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why,
+			  size_t why_bytes, struct apus_dpdk_device *device_out)
+{
+	int rc = try_open(s, frame_count, why, why_bytes, device_out);
+
+	for (int i = 0; i < AF_XDP_RETRIES && rc == APUS_EIO && is_af_xdp(s); i++) {
+		usleep((AF_XDP_RETRY_MS << i) * 1000);
+		rc = try_open(s, frame_count, why, why_bytes, device_out);
+	}
+	return rc;
+}
+
 void apus_dpdk_device_close(struct apus_dpdk_device *d)
 {
 	apus_dpdk_quiet_begin();
@@ -433,6 +480,7 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 	rte_eth_dev_close(d->id);
 	rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
 	apus_dpdk_quiet_end();
+	apus_dpdk_xdp_close(&d->xdp_sockets);
 	if (rte_eth_dev_count_total() == 0)
 		apus_dpdk_eal_forget_unmapped();
 	apus_dpdk_regions_free(d);

@@ -10,6 +10,7 @@
 
 #include "dpdk/host.h"
 #include "dpdk/settings.h"
+#include "dpdk/xdp.h"
 
 #include <rte_mempool.h>
 
@@ -38,6 +39,7 @@ struct apus_dpdk_device {
 	uint16_t rx_descriptors, tx_descriptors;
 	uint64_t tx_offloads;                            /* enabled, RTE_ETH_TX_OFFLOAD_… */
 	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
+	struct apus_dpdk_xdp_sockets xdp_sockets;
 };
 
 /**

@@ -10,6 +10,7 @@
 #include <ifaddrs.h>
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
+#include <netpacket/packet.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -276,6 +277,26 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, siz
 	else
 		*host_out = h;
 	return rc;
+}
+
+int apus_dpdk_host_hear_all(struct apus_dpdk_host *h)
+{
+	struct packet_mreq request = {.mr_ifindex = (int)if_nametoindex(h->interface),
+				      .mr_type = PACKET_MR_PROMISC};
+	int fd =
+		socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0); /* of no protocol: it gets nothing */
+
+	if (fd < 0)
+		return -errno;
+	h->claim_fd[h->claim_count++] = fd;
+	if (setsockopt(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof(request)) != 0)
+		return -errno;
+	return 0;
+}
+
+bool apus_dpdk_host_is_promiscuous(const struct apus_dpdk_host *h)
+{
+	return *h->interface && (flags_of(h->interface) & IFF_PROMISC);
 }
 
 void apus_dpdk_host_release(struct apus_dpdk_host *h)

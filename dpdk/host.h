@@ -13,8 +13,8 @@
 
 /** Most queue pairs of one port. */
 #define APUS_DPDK_QUEUES_MAX 16
-/** Most claims of one port: its queues, an IPv4 and an IPv6 address. */
-#define APUS_DPDK_CLAIMS_MAX (APUS_DPDK_QUEUES_MAX + 2)
+/** Most claims of one port: its queues, an IPv4 and an IPv6 address, promiscuous mode. */
+#define APUS_DPDK_CLAIMS_MAX (APUS_DPDK_QUEUES_MAX + 3)
 
 /** The interface behind a port. */
 struct apus_dpdk_host {
@@ -33,6 +33,13 @@ struct apus_dpdk_host {
  */
 int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why, size_t why_bytes,
 			 struct apus_dpdk_host *host_out);
+
+/** Keeps the interface promiscuous until the claims are given up, or the process dies. The kernel
+ *  counts who wants that; DPDK's drivers know only one flag for all. Returns 0 or a negative errno. */
+int apus_dpdk_host_hear_all(struct apus_dpdk_host *host);
+
+/** Whether that flag is set, as by `ip link set promisc on`. */
+bool apus_dpdk_host_is_promiscuous(const struct apus_dpdk_host *host);
 
 /** Gives the claims up. */
 void apus_dpdk_host_release(struct apus_dpdk_host *host);

@@ -6,7 +6,7 @@ if not dpdk_dep.found()
   subdir_done()
 endif
 dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'pci.c',
-  'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c']
+  'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'xdp.c']
 libapus_dpdk = shared_library('apus-dpdk', dpdk_sources,
   include_directories: root, dependencies: [threads, dpdk_dep.as_system()],
   link_with: [ip_lib, base_lib], install: true)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: frames are right when the driver computes their checksums, when their payloads are
- * attached instead of copied, and when their buffers are sent again.
+ * attached instead of copied, and when their buffers are sent again. A port leaves its interface
+ * as it found it.
  * Method: a UDP socket of the kernel, which verifies checksums, is the other end: of a tap device
  * (the virtual device that offers checksum offload) and of a veth pair with jumbo frames. All in a
  * network namespace of this process. Exit 77 (skipped) without the right to make one.
@@ -77,6 +78,12 @@ static void open_socket(struct rig *r, const char *interface)
 	assert_int_equal(bind(r->fd, (struct sockaddr *)&any, sizeof(any)), 0);
 }
 
+static void close_port(struct rig *r)
+{
+	apus_dp_queue_close(r->queue);
+	plugin->port_close(r->port);
+}
+
 static void close_rig(struct rig *r)
 {
 	close(r->fd);
@@ -84,8 +91,7 @@ static void close_rig(struct rig *r)
 		r->queue->ops->unmap(r->queue, r->ticket->region);
 		munmap(r->slot, SLOT_BYTES);
 	}
-	apus_dp_queue_close(r->queue);
-	plugin->port_close(r->port);
+	close_port(r);
 }
 
 static uint64_t counter(const struct rig *r, const char *name)
@@ -238,12 +244,53 @@ static void frames_are_sent_again(void **state)
 	}
 }
 
+/* The driver leaves its socket open, and the kernel frees a queue some time after that is closed. */
+static void af_xdp_opens_again_at_once(void **state)
+{
+	struct rig r = {.net = 5};
+
+	(void)state;
+	assert_int_equal(system("ip link add vg up type veth peer name vh"), 0);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(open_port(&r, "net_af_xdp0,iface=vg,busy_budget=0", 0), 0);
+		close_port(&r);
+	}
+}
+
+static void expect_promiscuity(int count)
+{
+	char command[64];
+
+	snprintf(command, sizeof(command), "ip -d link show vi | grep -q 'promiscuity %d '", count);
+	assert_int_equal(system(command), 0);
+}
+
+/* Whoever else wants the interface to hear all, another port or an administrator, keeps that. */
+static void promiscuous_mode_is_shared(void **state)
+{
+	struct rig first = {.net = 6}, second = {.net = 7};
+
+	(void)state;
+	assert_int_equal(system("ip link add vi up type veth peer name vj"), 0);
+	for (int is_set = 0; is_set < 2; is_set++) {
+		assert_int_equal(open_port(&first, "net_af_packet0,iface=vi", 0), 0);
+		assert_int_equal(open_port(&second, "net_af_packet1,iface=vi", 0), 0);
+		close_port(&second);
+		expect_promiscuity(is_set + 1);
+		close_port(&first);
+		expect_promiscuity(is_set);
+		assert_int_equal(system("ip link set vi promisc on"), 0);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_driver_computes_checksums),
 		cmocka_unit_test(payloads_with_a_ticket_are_attached),
 		cmocka_unit_test(frames_are_sent_again),
+		cmocka_unit_test(af_xdp_opens_again_at_once),
+		cmocka_unit_test(promiscuous_mode_is_shared),
 	};
 	char why[512] = "";
 
