@@ -169,6 +169,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
 	q.gro = false;
+	q.is_patient = true;
 	q.adopt_fd = !p->port;
 	q.unicast_fd = claim.meta_fd;
 	q.unicast_port = claim.ports.meta_unicast;

@@ -132,6 +132,8 @@ struct apus_dpdk_queue {
 	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
 	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
 	struct apus_mono timer_due;
+	int64_t period_ns; /* that ends then */
+	bool is_patient;
 	struct apus_dp_addr lone_to; /* what a place was last asked for; */
 	uint32_t lone_bytes;         /* 0: nothing */
 	/* The last frame that the owner's own poll found for it, if has_flow. */

@@ -22,8 +22,11 @@
 /* The clock is read at one in so many sends without a receive between them. */
 #define SENDS_PER_CLOCK 16
 /* Looks of others within a period from which on they count as polling, and how much longer it is then. */
-#define POLLING_LOOKS  8
-#define POLLED_FACTOR  10
+#define POLLING_LOOKS 8
+#define POLLED_FACTOR 10
+/* That of a patient queue goes on doubling up to this. Each look takes a core that is shared with a
+ * poller away from it for some 50 us. */
+#define PATIENCE_NS    (100 * APUS_NS_PER_MS)
 #define EPHEMERAL_PORT 49152
 
 static struct apus_dpdk_queue *of(struct apus_dp_queue *q)
@@ -74,6 +77,15 @@ static void set_timer(struct apus_dpdk_queue *q, int64_t period_ns)
 	timerfd_settime(q->timer_fd, TFD_TIMER_ABSTIME, &once, NULL);
 	apus_counter_add(&q->q.counters.syscalls, 1);
 	q->timer_due = due;
+	q->period_ns = period_ns;
+}
+
+static int64_t polled_period(const struct apus_dpdk_queue *q)
+{
+	int64_t least = q->port->settings.poll_period_ns * POLLED_FACTOR;
+	int64_t doubled = RTE_MIN(2 * q->period_ns, PATIENCE_NS);
+
+	return q->is_patient && doubled > least ? doubled : least;
 }
 
 /* The period is over: the descriptor is lowered, and the next period as long as others deserve. */
@@ -83,7 +95,7 @@ static void on_timer(struct apus_dpdk_queue *q)
 	int64_t period = q->port->settings.poll_period_ns;
 
 	if (others - q->polls_seen >= POLLING_LOOKS)
-		period *= POLLED_FACTOR;
+		period = polled_period(q);
 	q->polls_seen = others;
 	set_timer(q, period);
 }
@@ -552,6 +564,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->port = port;
 	q->home = &port->pair[config->worker_idx % port->device.queue_count];
 	q->loop = config->multicast_loop;
+	q->is_patient = config->is_patient;
 	q->set_fd = q->event_fd = q->timer_fd = -1;
 	q->limit = q->free_count = places;
 	q->free_tokens = calloc(places, sizeof(q->free_tokens[0]));

@@ -209,6 +209,9 @@ struct apus_dp_queue_config {
 	/* Buffers are touched when they are used, not now: saves memory where a datagram more may take
 	 * a microsecond. Default false. */
 	bool lazy_memory;
+	/* Of a port: no sample comes this way. Once others have stopped polling for it, its sleeper may
+	 * be late by a tenth of a second. Default false. */
+	bool is_patient;
 	/* Of a port: which worker polls the queue. That chooses the queue pair. */
 	uint32_t worker_idx;
 };

@@ -364,6 +364,34 @@ static void a_sleeper_wakes_once_a_period(void **state)
 	apus_dp_queue_close(q);
 }
 
+/* Periods of 1, 10, 20, 40, 80 and 100 ms; what comes for it meanwhile wakes it all the same. */
+static void a_patient_sleeper_leaves_it_to_the_poller(void **state)
+{
+	struct apus_dp_queue *poller = open_queue(0, 7411, 0), *q;
+	int64_t start = apus_mono_now().ns;
+	struct pollfd fd = {.events = POLLIN};
+	struct apus_dp_queue_config c;
+	struct apus_dp_rx rx;
+	char why[256];
+
+	(void)state;
+	apus_dp_queue_config_default(&c);
+	c.is_patient = true;
+	assert_int_equal(plugin->queue_open(ports[0], &c, why, sizeof(why), &q), 0);
+	fd.fd = apus_dp_queue_fd(q);
+	for (int wakes = 0; wakes < 6; wakes++) {
+		for (int i = 0; i < 8; i++)
+			apus_dp_queue_release(poller, &rx, apus_dp_queue_rx(poller, 1, &rx));
+		assert_int_equal(poll(&fd, 1, -1), 1);
+		assert_int_equal(apus_dp_queue_rx(q, 1, &rx), 0);
+	}
+	assert_true(apus_mono_now().ns - start >= 251 * APUS_NS_PER_MS);
+	assert_int_equal(send_to(poller, address_of(0, q->unicast_port), "wake", 4), 1);
+	assert_int_equal(poll(&fd, 1, 0), 1);
+	apus_dp_queue_close(q);
+	apus_dp_queue_close(poller);
+}
+
 /* --- without the kernel --------------------------------------------------------------------------- */
 
 struct trips {
@@ -472,6 +500,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(what_cannot_be_is_refused),
 		cmocka_unit_test(both_ends_are_closed_and_opened_again),
 		cmocka_unit_test(a_sleeper_wakes_once_a_period),
+		cmocka_unit_test(a_patient_sleeper_leaves_it_to_the_poller),
 		cmocka_unit_test(no_system_call_and_no_allocation),
 		cmocka_unit_test(a_child_gets_no_port),
 	};
