@@ -252,9 +252,9 @@ static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 {
 	int rc;
 
+	/* Or starting takes it from who has set it. */
 	if (apus_dpdk_host_is_promiscuous(&d->host))
-		(void)rte_eth_promiscuous_enable(
-			d->id); /* or starting takes it from who has set it */
+		(void)rte_eth_promiscuous_enable(d->id);
 	rc = rte_eth_dev_start(d->id);
 	if (rc != 0 && apus_dpdk_memif_is_client(s))
 		return apus_dpdk_memif_explain(s, why.text, why.bytes);

@@ -22,7 +22,7 @@
  *
  * Nothing is lost between: who stages a datagram says so in `staged`, and if the claim is taken leaves it at that; the
  * holder looks at `staged` once more after it has given the claim up. Both sides store before they load (seq_cst),
- * so one of them sees the other. Who polls all the time spares itself the fence, because it looks again at once: what is
+ * so one of them sees the other. Who polls all the time spares itself the fence and the second look: what is
  * staged in that moment waits for one more poll, of whoever polls next.
  *
  * Buffers: frames come from the pair's pool, whose puts and gets are all under its claim. What a

@@ -5,7 +5,7 @@
  *
  * Sleeping. A port cannot wake anybody. While some thread polls it, that thread raises the descriptor of a sleeper
  * that it has a datagram for; else the sleeper looks itself, every poll_period_ns, by a timer in its descriptor. The
- * timer slows down while others poll.
+ * timer slows down while others poll, that of a patient queue further.
  */
 #include "dpdk/port.h"
 
