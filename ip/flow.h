@@ -13,8 +13,6 @@
 #include "ip/bytes.h"
 #include "ip/ip.h"
 
-#include <netinet/in.h>
-
 /** Ethernet, IPv4 without options, UDP. */
 #define APUS_IP_FLOW_HEAD_BYTES 42
 
@@ -23,6 +21,7 @@
 #define APUS_IP_FLOW_IP_SUM  24
 #define APUS_IP_FLOW_UDP_SUM 40
 /* And what the UDP checksum covers. */
+#define APUS_IP_FLOW_PROTOCOL  23
 #define APUS_IP_FLOW_ADDRESSES 26
 #define APUS_IP_FLOW_UDP       34
 #define APUS_IP_FLOW_UDP_BYTES (APUS_IP_FLOW_HEAD_BYTES - APUS_IP_FLOW_UDP)
@@ -54,7 +53,8 @@ static inline bool apus_ip_flow_learn(struct apus_ip_flow *flow, const uint8_t *
 	if (d->multicast || d->buffer_idx >= 0 || (flags & APUS_IP_RX_VLAN_STRIPPED) ||
 	    d->payload != frame + APUS_IP_FLOW_HEAD_BYTES)
 		return false;
-	pseudo_sum = apus_ip_fold(apus_ip_pseudo(frame + APUS_IP_FLOW_ADDRESSES, 4, IPPROTO_UDP,
+	pseudo_sum = apus_ip_fold(apus_ip_pseudo(frame + APUS_IP_FLOW_ADDRESSES, 4,
+						 frame[APUS_IP_FLOW_PROTOCOL],
 						 APUS_IP_FLOW_UDP_BYTES + d->payload_bytes));
 	/* Partial checksums are for the engine to judge, which need not sum them. */
 	if (!is_summed && apus_ip_load16(frame + APUS_IP_FLOW_UDP_SUM) == pseudo_sum)

@@ -135,7 +135,8 @@ static void a_partial_checksum_begins_no_flow(void **state)
 	c.accept_partial_checksums = true;
 	assert_int_equal(apus_ip_create(&c, NULL, 0, &ip), 0);
 	apus_ip_store16(frame + APUS_IP_FLOW_UDP_SUM,
-			apus_ip_fold(apus_ip_pseudo(frame + APUS_IP_FLOW_ADDRESSES, 4, IPPROTO_UDP,
+			apus_ip_fold(apus_ip_pseudo(frame + APUS_IP_FLOW_ADDRESSES, 4,
+						    frame[APUS_IP_FLOW_PROTOCOL],
 						    APUS_IP_FLOW_UDP_BYTES + 5)));
 	assert_int_equal(count_repeats(ip, frame, bytes, 0), 0);
 	apus_ip_destroy(ip);
