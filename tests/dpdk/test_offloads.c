@@ -28,6 +28,12 @@
 
 static const struct apus_dp_plugin *plugin;
 
+/* DPDK's AF_XDP driver loses these 80 bytes with each socket, where nobody can reach them. */
+__attribute__((visibility("default"))) const char *__lsan_default_suppressions(void)
+{
+	return "leak:xsk_umem__create\n";
+}
+
 /* The port is 10.9.NET.1, the kernel 10.9.NET.2. */
 struct rig {
 	uint8_t net;
