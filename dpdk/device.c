@@ -230,7 +230,7 @@ static int set_up_xdp_queues(struct apus_dpdk_device *d, uint32_t frame_count, s
 	apus_dpdk_xdp_list(&before);
 	rc = set_up_queues(d, frame_count, why);
 	apus_dpdk_xdp_list_new(&before, d->queue_count, &d->xdp_sockets);
-	return rc;
+	return rc == APUS_EIO ? APUS_EAGAIN : rc;
 }
 
 /* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
@@ -403,16 +403,15 @@ static int plug_kind(const struct apus_dpdk_settings *s, struct apus_dpdk_device
 	return p.result;
 }
 
-static bool is_af_xdp(const struct apus_dpdk_settings *s)
-{
-	return strncmp(s->device, "net_af_xdp", 10) == 0;
-}
-
+/* As apus_dpdk_device_open(), or APUS_EAGAIN: a queue of AF_XDP may be busy. */
 static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why_text,
 		    size_t why_bytes, struct apus_dpdk_device *device_out)
 {
 	struct reason why = {why_text, why_bytes, s->device};
-	struct apus_dpdk_device d = {.is_pci = s->is_pci, .queue_count = s->queue_count};
+	struct apus_dpdk_device d = {.is_pci = s->is_pci,
+				     .is_af_xdp = s->is_af_xdp,
+				     .is_af_packet = s->is_af_packet,
+				     .queue_count = s->queue_count};
 	int rc;
 
 	if (strlen(s->device) >= sizeof(d.name)) {
@@ -420,9 +419,6 @@ static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, ch
 		return APUS_EINVAL;
 	}
 	strcpy(d.name, s->device);
-	d.is_af_xdp = is_af_xdp(s);
-	d.is_af_packet = strncmp(d.name, "net_af_packet", 13) == 0;
-	d.enters_kernel = d.is_af_xdp || d.is_af_packet;
 	apus_dpdk_eal_clear_log();
 	rc = apus_dpdk_host_claim(s, why_text, why_bytes, &d.host);
 	if (rc == 0)
@@ -462,11 +458,11 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 {
 	int rc = try_open(s, frame_count, why, why_bytes, device_out);
 
-	for (int i = 0; i < AF_XDP_RETRIES && rc == APUS_EIO && is_af_xdp(s); i++) {
+	for (int i = 0; i < AF_XDP_RETRIES && rc == APUS_EAGAIN; i++) {
 		usleep((AF_XDP_RETRY_MS << i) * 1000);
 		rc = try_open(s, frame_count, why, why_bytes, device_out);
 	}
-	return rc;
+	return rc == APUS_EAGAIN ? APUS_EIO : rc;
 }
 
 void apus_dpdk_device_close(struct apus_dpdk_device *d)

@@ -24,7 +24,6 @@ struct apus_dpdk_device {
 	bool is_pci, is_started, is_promiscuous;
 	bool is_af_xdp, is_af_packet;
 	bool reassembles;        /* gives fragments put together, in frames longer than the MTU */
-	bool enters_kernel;      /* to send; a frame is back by the time the next has left */
 	bool attaches;           /* sends from memory that is not DPDK's */
 	struct rte_device *card; /* for which that must be mapped; NULL: a virtual device */
 	struct apus_dpdk_region *regions; /* region.h */
@@ -41,6 +40,12 @@ struct apus_dpdk_device {
 	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
 	struct apus_dpdk_xdp_sockets xdp_sockets;
 };
+
+/** True if its driver sends by a system call. A frame is then back by the time the next has left. */
+static inline bool apus_dpdk_device_enters_kernel(const struct apus_dpdk_device *device)
+{
+	return device->is_af_xdp || device->is_af_packet;
+}
 
 /**
  * Opens a device in the network namespace of the calling thread. frame_count: received frames that

@@ -253,12 +253,12 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, siz
 			 struct apus_dpdk_host *host_out)
 {
 	struct reason why = {why_text, why_bytes};
-	struct apus_dpdk_host h = {.is_xdp = strncmp(s->device, "net_af_xdp", 10) == 0};
+	struct apus_dpdk_host h = {.is_xdp = s->is_af_xdp};
 	unsigned flags;
 	int rc;
 
 	*host_out = (struct apus_dpdk_host){0};
-	if (!h.is_xdp && strncmp(s->device, "net_af_packet", 13) != 0)
+	if (!s->is_af_xdp && !s->is_af_packet)
 		return 0;
 	apus_dpdk_argument(s->arguments, "iface=", h.interface, sizeof(h.interface));
 	if (if_nametoindex(h.interface) == 0)

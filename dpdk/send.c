@@ -293,7 +293,7 @@ static inline bool swap_with_kept(struct apus_dpdk_pair *pair)
 
 static APUS_NOINLINE bool replace_spare(struct apus_dpdk_pair *pair)
 {
-	if (pair->port->device.enters_kernel)
+	if (apus_dpdk_device_enters_kernel(&pair->port->device))
 		keep(pair, pair->spare);
 	pair->spare = take_frame(pair);
 	if (pair->spare)
@@ -319,7 +319,7 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q)
 	apus_ip_complete(pair->ip, &pair->prepared, pair->ready_payload);
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
-	rte_mbuf_refcnt_set(pair->spare, device->enters_kernel ? 2 : 1);
+	rte_mbuf_refcnt_set(pair->spare, apus_dpdk_device_enters_kernel(device) ? 2 : 1);
 	is_sent = rte_eth_tx_burst(device->id, pair->idx, &pair->spare, 1) == 1;
 	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
 	if (APUS_UNLIKELY(!is_sent)) {

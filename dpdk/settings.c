@@ -96,6 +96,8 @@ static bool parse_device(const char *text, struct apus_dpdk_settings *s)
 	if (text[name_bytes] == ',')
 		strcpy(s->arguments, text + name_bytes + 1);
 	s->is_pci = parse_pci_address(s->device, sizeof(s->device));
+	s->is_af_xdp = strncmp(s->device, "net_af_xdp", 10) == 0;
+	s->is_af_packet = strncmp(s->device, "net_af_packet", 13) == 0;
 	return s->is_pci || strncmp(s->device, "net_", 4) == 0;
 }
 

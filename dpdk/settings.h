@@ -21,7 +21,7 @@ struct apus_dpdk_neighbour {
 struct apus_dpdk_settings {
 	char device[APUS_DPDK_DEVICE_BYTES + 1]; /* its name: what stands before the first comma */
 	char arguments[APUS_DPDK_DEVICE_BYTES + 1]; /* what stands behind it */
-	bool is_pci;
+	bool is_pci, is_af_xdp, is_af_packet;
 	bool has_mac, has_ipv4, has_ipv6;
 	uint8_t mac[6];
 	uint8_t ipv4[4], gateway[4], ipv6[16];
