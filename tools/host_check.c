@@ -32,6 +32,7 @@ static const struct point {
 	const char *bound;
 	const char *cost;
 	const char *mend;
+	const char *unit; /* of the value, for people; NULL: it speaks for itself */
 } points[] = {
 	{"isolated cores", "/sys/devices/system/cpu/isolated", NOT_EMPTY, "",
 	 "the scheduler puts other tasks on the cores of polling threads",
@@ -41,35 +42,37 @@ static const struct point {
 	 "scripts/isolate --cpus LIST (kernel command line: nohz_full=LIST)"},
 	{"interrupts", "/proc/irq/default_smp_affinity", NOT_ALL, "",
 	 "interrupts of devices land on the cores of polling threads",
-	 "scripts/isolate --cpus LIST --apply"},
+	 "scripts/isolate --cpus LIST --apply", "(mask of processors)"},
 	{"governor", "/sys/devices/system/cpu/cpu%d/cpufreq/scaling_governor", IS_TEXT,
 	 "performance", "a core needs up to milliseconds to reach its frequency",
 	 "cpupower frequency-set -g performance"},
 	{"hyper-threads", "/sys/devices/system/cpu/smt/active", IS_TEXT, "0",
 	 "a sibling thread takes up to half of a polling core",
-	 "echo off > /sys/devices/system/cpu/smt/control"},
+	 "echo off > /sys/devices/system/cpu/smt/control", "(1: on)"},
 	{"idle states", "/sys/devices/system/cpu/cpu%d/cpuidle/state3/disable", IS_TEXT, "1",
-	 "a core that sleeps deeply wakes late", "cpupower idle-set -D 10"},
+	 "a core that sleeps deeply wakes late", "cpupower idle-set -D 10", "(1: deep ones off)"},
 	{"huge pages", "/proc/sys/vm/nr_hugepages", AT_LEAST, "16",
-	 "large pools miss the TLB; DPDK ports want them", "scripts/hugepages reserve 64"},
+	 "large pools miss the TLB; DPDK ports want them", "scripts/hugepages reserve 64",
+	 "reserved"},
 	{"transparent huge pages", "/sys/kernel/mm/transparent_hugepage/enabled", HAS_NOT,
 	 "[always]", "the kernel stops threads to merge pages",
 	 "echo madvise > /sys/kernel/mm/transparent_hugepage/enabled"},
 	{"NUMA balancing", "/proc/sys/kernel/numa_balancing", IS_TEXT, "0",
-	 "the kernel unmaps pages to see who uses them", "sysctl -w kernel.numa_balancing=0"},
+	 "the kernel unmaps pages to see who uses them", "sysctl -w kernel.numa_balancing=0",
+	 "(0: off)"},
 	{"receive buffers", "/proc/sys/net/core/rmem_max", AT_LEAST, "4194304",
 	 "bursts are lost in sockets (not with CAP_NET_ADMIN)",
-	 "sysctl -w net.core.rmem_max=8388608"},
+	 "sysctl -w net.core.rmem_max=8388608", "bytes"},
 	{"send buffers", "/proc/sys/net/core/wmem_max", AT_LEAST, "4194304",
 	 "large samples wait for the socket (not with CAP_NET_ADMIN)",
-	 "sysctl -w net.core.wmem_max=8388608"},
+	 "sysctl -w net.core.wmem_max=8388608", "bytes"},
 	{"real-time throttling", "/proc/sys/kernel/sched_rt_runtime_us", NO_LIMIT,
 	 "/proc/sys/kernel/sched_rt_period_us",
 	 "threads with worker.priority that poll stop when they have used this up",
-	 "sysctl -w kernel.sched_rt_runtime_us=-1"},
+	 "sysctl -w kernel.sched_rt_runtime_us=-1", "us a period (-1: all)"},
 	{"timer slack", "/proc/self/timerslack_ns", AT_MOST, "50000",
-	 "threads that sleep wake so many ns late (not with worker.priority)",
-	 "echo 1 > /proc/PID/timerslack_ns"},
+	 "threads that sleep wake so much later (not with worker.priority)",
+	 "echo 1 > /proc/PID/timerslack_ns", "ns"},
 	{"clock", "/sys/devices/system/clocksource/clocksource0/current_clocksource", HAS_NOT,
 	 "hpet", "reading the time is a system call", "kernel command line: clocksource=tsc"},
 };
@@ -167,8 +170,9 @@ static void print_json(const struct point *p, const char *value, bool well)
 
 static void print_text(const struct point *p, const char *value, bool well)
 {
-	printf("%s%-7s%s  %-22s  %s\n", ink(stdout, well ? INK_GOOD : INK_BAD),
-	       well ? "ok" : "mend", ink(stdout, INK_NONE), p->name, *value ? value : "none");
+	printf("%s%-7s%s  %-22s  %s%s%s\n", ink(stdout, well ? INK_GOOD : INK_BAD),
+	       well ? "ok" : "mend", ink(stdout, INK_NONE), p->name, *value ? value : "none",
+	       p->unit ? " " : "", p->unit ? p->unit : "");
 	if (!well)
 		printf("         %s%s%s\n         %s\n", ink(stdout, INK_DIM), p->cost,
 		       ink(stdout, INK_NONE), p->mend);

@@ -161,6 +161,8 @@ static int join(struct session *session, const struct apus_config *config)
 
 	if (rc == 0)
 		return EXIT_DONE;
+	if (rc == APUS_EINVAL && *why)
+		return complain("%s", why);
 	return complain_failed("cannot join the domain: %s%s%s", apus_strerror(rc),
 			       *why ? ": " : "", why);
 }

@@ -217,7 +217,7 @@ def set_ups():
     """Each is refused with its cause; a link, which may come, is warned of."""
     with Guest("virtio") as guest:
         says(guest, 3, "there is no PCI device 0000:3b:00.0", "dpdk.port=3b:00.0")
-        says(guest, 3, "has 4 queue pairs at most", "dpdk.queues=5")
+        says(guest, 2, "has 4 queue pairs at most", "dpdk.queues=5")
         says(guest, 3, "speed", f"dpdk.port={PCI},speed=7")
         guest.set_link("off")
         says(guest, 0, f"warning: {PCI} has no link")

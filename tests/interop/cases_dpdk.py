@@ -248,8 +248,8 @@ def set_ups():
         for port in PORTS:
             refused(world, 3, f"10.77.0.2 is in use on this link, by {world.mac('b')}", "dpdk.address=10.77.0.2/24", port=port)
         refused(world, 3, "fd77::2 is in use on this link, by", "transport.ipv6=on", "dpdk.address=", "dpdk.ipv6=fd77::2/64")
-        refused(world, 3, "va has 1 receive queues, not 2", "dpdk.queues=2", port="af_xdp")
-        refused(world, 3, "dpdk.queues says how many", "dpdk.port=net_af_packet0,iface=va,qpairs=2")
+        refused(world, 2, "va has 1 receive queues, not 2", "dpdk.queues=2", port="af_xdp")
+        refused(world, 2, "dpdk.queues says how many", "dpdk.port=net_af_packet0,iface=va,qpairs=2")
         refused(world, 3, "there is no interface 'vx'", "dpdk.port=net_af_packet0,iface=vx")
         refused(world, 3, "no such driver: DPDK knows none for net_nothing0", "dpdk.port=net_nothing0,x=1")
         first = world.apus("sub", "Square", "--verbose", "--json", *config(world, "af_packet"))

@@ -289,8 +289,8 @@ def nobody_there():
 
         refused(("sub", "Square", "-s", "transport=worker", "-s", f"worker.directory={directory}"), 3,
                 "no worker process of the name 'default' runs")
-        refused(("sub", "Square", "-s", "worker.queues=3"), 3, "worker.queues: has no effect")
-        refused(("sub", "Square", "-s", "worker.name=x"), 3, "worker.name: has no effect")
+        refused(("sub", "Square", "-s", "worker.queues=3"), 2, "worker.queues: has no effect")
+        refused(("sub", "Square", "-s", "worker.name=x"), 2, "worker.name: has no effect")
         refused(("worker", "-s", "transport=worker"), 2, "needs one of its own")
         refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on a worker process")
         refused(("worker", "-s", "interfaces=eth77"), 3, "no interface is named 'eth77'")
