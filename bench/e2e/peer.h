@@ -25,6 +25,7 @@ struct peer_options {
 	bool reliable;
 	bool batch;
 	bool keyed;       /* the last four bytes, which never change, are a key */
+	bool keeps_last;  /* a writer: KEEP_LAST 1 instead of `history` */
 	uint32_t bytes;   /* of PEER_SIZES */
 	uint32_t history; /* KEEP_ALL with room for so many */
 	void (*on_sample)(void *user, const void *sample); /* readers */
@@ -78,8 +79,8 @@ struct peer {
 	bool (*publish)(void *endpoint, void *loan);
 	/** Leaves in order; nothing is called afterwards. */
 	void (*leave)(void);
-	bool has_keys;    /* options.keyed has an effect */
-	bool takes_turns; /* options.one_thread has */
+	bool has_variants; /* options.keyed and keeps_last have an effect */
+	bool takes_turns;  /* options.one_thread has */
 };
 
 /** NULL where not built. */

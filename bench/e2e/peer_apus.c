@@ -81,7 +81,7 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 	q->reliability = o->reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	if (o->spawned)
 		return;
-	q->history = APUS_KEEP_ALL;
+	q->history = o->writer && o->keeps_last ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	q->max_samples = q->max_samples_per_instance = o->history;
 	q->max_sample_bytes = o->bytes + 2 * HEAD_BYTES;
 	q->max_blocking_ns = o->one_thread ? 0 : NS_PER_SEC;
@@ -232,7 +232,7 @@ static const char *const routes[] = {"shm", "process", "udp", NULL};
 
 static const struct peer apus = {.name = "apus",
 				 .batches = true,
-				 .has_keys = true,
+				 .has_variants = true,
 				 .takes_turns = true,
 				 .open = apus_open,
 				 .matched = apus_matched,

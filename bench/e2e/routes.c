@@ -123,6 +123,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .reliable = o->reliable,
 				 .batch = o->batch,
 				 .keyed = o->keyed,
+				 .keeps_last = o->keeps_last,
 				 .bytes = o->bytes[size_idx],
 				 .history = history < 1024 ? history : 1024,
 				 .on_sample = on_sample,
@@ -473,6 +474,7 @@ static const char usage[] =
 	"                     (1 to 1000) times, so that several programs can take turns\n"
 	"  --batch            stream: 64 samples a call, where that exists\n"
 	"  --keyed            a type with a key, of one instance (Apus)\n"
+	"  --keep-last        writers keep their last sample only, as by default (Apus)\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
 	"  --cores A,B        where the two sides run (default 0,1)\n"
@@ -499,8 +501,10 @@ static void check_options(const struct peer *peer, const struct routes_options *
 {
 	if (o->one_thread && (!peer->takes_turns || !o->netns[0]))
 		refuse("--one-thread", "only of Apus, and with --netns");
-	if (o->keyed && !peer->has_keys)
+	if (o->keyed && !peer->has_variants)
 		refuse("--keyed", "not measured with this implementation");
+	if (o->keeps_last && !peer->has_variants)
+		refuse("--keep-last", "not measured with this implementation");
 	if (o->lent && !peer->loan)
 		refuse("--lent", "this implementation has no such thing");
 	if (o->netns[0] &&
@@ -525,6 +529,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"steps", required_argument, NULL, 's'},
 		{"batch", no_argument, NULL, 'B'},
 		{"keyed", no_argument, NULL, 'K'},
+		{"keep-last", no_argument, NULL, 'L'},
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
 		{"cores", required_argument, NULL, 'k'},
@@ -552,6 +557,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 's': o->steps = number_of(optarg, 1, 1000); break;
 		case 'B': o->batch = true; break;
 		case 'K': o->keyed = true; break;
+		case 'L': o->keeps_last = true; break;
 		case 'l': o->lent = true; break;
 		case 'e': o->reliable = false; break;
 		case 'k':

@@ -27,7 +27,7 @@ struct routes_options {
 	uint32_t readers; /* stream, fanout */
 	uint32_t repeats; /* start */
 	uint32_t steps;   /* measurements behind the first, each when asked for */
-	bool reliable, batch, lent, keyed, one_thread;
+	bool reliable, batch, lent, keyed, keeps_last, one_thread;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
