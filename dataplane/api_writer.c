@@ -242,9 +242,15 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	instance_idx = known_instance(w, sample);
 	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
 		return false;
+	if (!more && apus_dp_writer_is_in_span(w->dp, bytes, source_time) &&
+	    !cache->instances[instance_idx].unregistered) {
+		apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
+					     instance_idx, source_time);
+		return true;
+	}
 	if (!more || w->dp->express.ring) /* datagrams are better packed */
 		apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
-				       source_time);
+				       instance_idx, source_time);
 	if (apus_dp_writer_leave_in_ring(w->dp, more))
 		return true;
 	slot = apus_dp_cache_acquire(cache);
@@ -268,7 +274,8 @@ static APUS_ALWAYS_INLINE bool try_plain_loan(struct apus_writer *w, const void 
 	instance_idx = known_instance(w, sample);
 	if (!apus_dp_writer_is_clear(w->dp, instance_idx))
 		return false;
-	apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample), source_time);
+	apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample), instance_idx,
+			       source_time);
 	memcpy(apus_dp_cache_payload(&w->dp->cache, slot), w->fixed.header, APUS_WIRE_ENCAP_BYTES);
 	apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
 	apus_dp_writer_write_clear(w->dp, slot, instance_idx, bytes, source_time, false,
@@ -463,7 +470,8 @@ static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void 
 __attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
 							    const void *sample, struct apus_wall t)
 {
-	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample), t);
+	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
+				     w->dp->cache.keyless_idx, t);
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
 }
@@ -481,7 +489,8 @@ static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sampl
 	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
 	apus_dp_writer_turn(w);
 	t = source_now(w);
-	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t))
+	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t) &&
+	    !w->dp->cache.limits.key_bytes_max)
 		return write_in_span(w, sample, t);
 	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
 		return write_sample_or_wait(w, sample, in_place, t);

@@ -286,16 +286,21 @@ void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot)
 	list_append(cache, inst, slot);
 }
 
+uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx)
+{
+	const struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
+	uint32_t displaced = 0;
+
+	for (; apus_dp_cache_would_displace(cache, instance_idx); displaced++)
+		apus_dp_cache_remove(cache, inst->oldest);
+	return displaced;
+}
+
 uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 			   const struct apus_dp_entry *entry)
 {
-	struct apus_dp_cache_instance *inst = &cache->instances[entry->instance_idx];
-	uint32_t displaced = 0;
+	uint32_t displaced = apus_dp_cache_displace(cache, entry->instance_idx);
 
-	while (cache->limits.depth && inst->count >= cache->limits.depth) {
-		apus_dp_cache_remove(cache, inst->oldest);
-		displaced++;
-	}
 	if (entry != &cache->entries[slot])
 		cache->entries[slot] = *entry;
 	apus_dp_cache_append(cache, slot);

@@ -197,6 +197,16 @@ static inline enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *c
 	return cache->count >= cache->limits.max_samples ? APUS_DP_ROOM_FULL : APUS_DP_ROOM;
 }
 
+/** True if one more sample of the instance makes KEEP_LAST displace its oldest. */
+static inline bool apus_dp_cache_would_displace(const struct apus_dp_cache *cache,
+						uint32_t instance_idx)
+{
+	return cache->limits.depth && cache->instances[instance_idx].count >= cache->limits.depth;
+}
+
+/** Removes what it would displace; returns how many samples that are. */
+uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx);
+
 /**
  * Adds the sample in `slot` as `entry` says (seq, source, payload_bytes, instance_idx, kind, key_only),
  * displacing the instance's oldest under KEEP_LAST; it may be the slot's own already. seq must exceed all before. Returns the number of
@@ -226,6 +236,18 @@ static inline const struct apus_dp_marks *apus_dp_cache_marks(const struct apus_
 static inline apus_seq apus_dp_cache_first(const struct apus_dp_cache *cache, apus_seq otherwise)
 {
 	return cache->head == APUS_SHM_NO_SLOT ? otherwise : cache->entries[cache->head].seq;
+}
+
+/** The same once sample `seq` of an instance has been added. */
+static inline apus_seq apus_dp_cache_first_with(const struct apus_dp_cache *cache,
+						uint32_t instance_idx, apus_seq seq)
+{
+	uint32_t first = cache->head;
+
+	if (apus_dp_cache_would_displace(cache, instance_idx) &&
+	    first == cache->instances[instance_idx].oldest)
+		first = cache->entries[first].next;
+	return first == APUS_SHM_NO_SLOT ? seq : cache->entries[first].seq;
 }
 
 #endif

@@ -104,7 +104,7 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 /** Has a datagram built at the beginning of the arena, and sends that; for the next two. */
 uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out, const struct apus_dp_addr *to,
 				    uint32_t bytes);
-void apus_dp_out_built_in_arena(struct apus_dp_out *out);
+void apus_dp_out_built_in_arena(struct apus_dp_out *out, struct apus_dp_rest rest);
 
 /** Where to build a whole datagram of at most APUS_DP_OUT_BUFFER_BYTES: in the queue's own frame if
  *  it has one ready. Nothing else is open or waits, and there is no `may_send`. */
@@ -119,13 +119,14 @@ static inline uint8_t *apus_dp_out_place(struct apus_dp_out *out, const struct a
 	return APUS_LIKELY(place) ? place : apus_dp_out_place_in_arena(out, to, bytes);
 }
 
-/** Sends what has been built there. */
-static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place)
+/** Sends what has been built there, with `rest` put in. */
+static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place,
+				     struct apus_dp_rest rest)
 {
 	if (APUS_LIKELY(place != out->arena))
-		out->queue->ops->tx_built(out->queue);
+		out->queue->ops->tx_built(out->queue, rest);
 	else
-		apus_dp_out_built_in_arena(out);
+		apus_dp_out_built_in_arena(out, rest);
 }
 
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */

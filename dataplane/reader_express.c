@@ -347,13 +347,12 @@ static APUS_ALWAYS_INLINE bool take_datagram(struct apus_dp_reader *r,
 					     const struct apus_dp_rx *rx, struct apus_mono now,
 					     struct apus_sample *out)
 {
-	uint32_t bytes = rx->length - APUS_WIRE_LONE_HEAD_BYTES;
 	apus_seq seq = s->window.next;
+	uint32_t bytes = apus_wire_lone_payload_bytes(rx->bytes, rx->length, &r->express.lone, seq);
 	struct apus_dp_instance *i;
 	uint8_t *staged;
 
-	if (rx->truncated || bytes > r->config.payload_bytes_max ||
-	    !apus_wire_is_lone(rx->bytes, rx->length, &r->express.lone, seq))
+	if (rx->truncated || bytes == 0 || bytes > r->config.payload_bytes_max)
 		return false;
 	staged = stage(r, rx->bytes + APUS_WIRE_LONE_HEAD_BYTES, bytes);
 	i = instance_of(r, staged, bytes);
@@ -362,6 +361,11 @@ static APUS_ALWAYS_INLINE bool take_datagram(struct apus_dp_reader *r,
 	lend_staged(r, i, staged, bytes, out);
 	describe(r, i, seq, apus_wire_lone_time(rx->bytes), now, &out->info);
 	apus_dp_window_step(&s->window);
+	if (APUS_WIRE_LONE_HEAD_BYTES + bytes < rx->length) {
+		/* Who has all up to its last number learns nothing from that HEARTBEAT. */
+		apus_counter_add(&r->worker->counters.rx_submessages, 1);
+		apus_counter_add(&r->counters.heartbeats, s->reliable);
+	}
 	return true;
 }
 

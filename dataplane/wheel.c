@@ -2,6 +2,8 @@
 /* Timer wheel; see wheel.h. */
 #include "dataplane/wheel.h"
 
+#include "base/atomics.h"
+
 #include <string.h>
 
 /* A timer sits in the slot of the first tick that begins at or after its due instant, so that firing
@@ -91,6 +93,8 @@ int apus_dp_wheel_run(struct apus_dp_wheel *wheel, struct apus_mono now)
 	int64_t last = now.ns / APUS_DP_WHEEL_TICK_NS;
 	int fired = 0;
 
+	if (APUS_LIKELY(wheel->tick > last))
+		return 0;
 	/* After a long sleep one round covers every slot. */
 	if (last - wheel->tick >= APUS_DP_WHEEL_SLOTS)
 		wheel->tick = last - APUS_DP_WHEEL_SLOTS + 1;

@@ -79,7 +79,7 @@ struct apus_dp_worker_config {
 	 *  stay resident for good, and discovery would save few system calls by it. */
 	bool short_bursts;
 	/** Somebody polls it in a loop, unless it has a descriptor: what comes next is found sooner by a second look at
-	 *  the queue than by all that is around a poll. */
+	 *  the queue than by all that is around a poll. Only for readers: nobody waits for an acknowledgement so. */
 	bool looks_twice;
 	/** Accept datagrams of our own participant: its other workers send them. */
 	bool hear_own;

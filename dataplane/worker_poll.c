@@ -444,9 +444,9 @@ void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx 
 		w->rx_burst = RX_BURST_SHORT;
 }
 
-static int receive(struct apus_dp_worker *w, struct apus_mono now)
+static inline int receive(struct apus_dp_worker *w, struct apus_mono now)
 {
-	const bool looks_twice = w->config.looks_twice && w->event_fd < 0;
+	const bool looks_twice = w->config.looks_twice && w->event_fd < 0 && w->reader_count;
 	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;

@@ -358,19 +358,12 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
 }
 
-/* True if one more sample of the instance makes KEEP_LAST displace its oldest. */
-static bool would_displace(const struct apus_dp_writer *w, uint32_t instance_idx)
-{
-	return w->config.cache.depth &&
-	       w->cache.instances[instance_idx].count >= w->config.cache.depth;
-}
-
-/* The same, if that one has not been sent. */
+/* True if one more sample of the instance makes KEEP_LAST displace one that has not been sent. */
 static bool would_displace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache_instance *inst = &w->cache.instances[instance_idx];
 
-	return w->sent < w->last && would_displace(w, instance_idx) &&
+	return w->sent < w->last && apus_dp_cache_would_displace(&w->cache, instance_idx) &&
 	       w->cache.entries[inst->oldest].seq > w->sent;
 }
 
@@ -398,7 +391,7 @@ static APUS_ALWAYS_INLINE void lead(struct apus_dp_writer *w, uint32_t slot)
 		apus_dp_writer_express(w,
 				       apus_wire_parts_of(apus_dp_cache_payload(&w->cache, slot),
 							  e->payload_bytes),
-				       e->source);
+				       e->instance_idx, e->source);
 }
 
 /* Adds a change for which there is room, and sends or holds it. */
@@ -428,7 +421,7 @@ static APUS_ALWAYS_INLINE void commit(struct apus_dp_writer *w, uint32_t slot,
 	if (APUS_UNLIKELY(apus_dp_is_finite(w->config.lifespan_ns)))
 		e->expires_at = apus_dp_writer_expiry(w, change->source, now);
 	w->written_bytes += change->payload_bytes + apus_dp_writer_overhead(w, alone);
-	if (APUS_UNLIKELY(w->shm_behind) && would_displace(w, instance_idx))
+	if (APUS_UNLIKELY(w->shm_behind) && apus_dp_cache_would_displace(&w->cache, instance_idx))
 		apus_dp_writer_lose_shm(w, w->cache.instances[instance_idx].oldest);
 	displaced = apus_dp_cache_add(&w->cache, slot, e);
 	if (APUS_UNLIKELY(w->config.directed))

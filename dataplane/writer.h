@@ -286,6 +286,7 @@ struct apus_dp_writer_express {
 	uint32_t bytes_max;                /* of the payload */
 	uint32_t overhead_bytes;    /* what a sample of the span takes of the window besides */
 	bool forgets;               /* nobody can ask for such a sample again */
+	bool has_heartbeat;         /* a final one follows each in its datagram */
 	const void *_Atomic cell;   /* where it will probably go; read without the turn */
 	struct apus_wire_lone lone; /* to a destination: how its datagrams begin */
 };

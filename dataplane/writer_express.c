@@ -4,31 +4,51 @@
 
 #include "dataplane/writer_internal.h"
 
-static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
-					 struct apus_wall source)
-{
-	struct apus_dp_out *out = &w->worker->out;
-	uint8_t *place = apus_dp_out_place(out, &w->destinations->addr,
-					   APUS_WIRE_LONE_HEAD_BYTES + payload.bytes);
+/* A body up to this size is copied without a call; a longer one is left to the queue. */
+#define INLINE_BYTES 64
 
-	w->express.gone = w->express.seq;
-	apus_wire_lone_build(place, &w->express.lone, apus_wire_time_from_wall(source),
-			     w->express.seq, payload.bytes);
-	apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
-	apus_dp_out_built(out, place);
+static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
+					 uint32_t instance_idx, struct apus_wall source)
+{
+	struct apus_dp_writer_express *e = &w->express;
+	struct apus_dp_out *out = &w->worker->out;
+	const uint32_t end = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
+	uint8_t *place = apus_dp_out_place(out, &w->destinations->addr,
+					   end + e->has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES);
+	struct apus_dp_rest rest = {.from = payload.body,
+				    .offset_bytes =
+					    APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_ENCAP_BYTES,
+				    .bytes = payload.bytes - APUS_WIRE_ENCAP_BYTES};
+
+	e->gone = e->seq;
+	apus_wire_lone_build(place, &e->lone, apus_wire_time_from_wall(source), e->seq,
+			     payload.bytes);
+	if (rest.bytes <= INLINE_BYTES) {
+		apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
+		rest.bytes = 0;
+	} else {
+		memcpy(place + APUS_WIRE_LONE_HEAD_BYTES, &payload.header, sizeof(payload.header));
+	}
+	if (e->has_heartbeat) {
+		apus_wire_lone_heartbeat(place + end, &e->lone,
+					 apus_dp_cache_first_with(&w->cache, instance_idx, e->seq),
+					 e->seq, ++w->hb_count);
+		apus_counter_add(&w->counters.heartbeats, 1);
+	}
+	apus_dp_out_built(out, place, rest);
 }
 
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				 struct apus_wall source)
+				 uint32_t instance_idx, struct apus_wall source)
 {
 	if (apus_dp_writer_would_be_lone(w, payload.bytes, source))
-		send_lone(w, payload, source);
+		send_lone(w, payload, instance_idx, source);
 }
 
 static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
 {
 	w->sent = w->last;
-	w->express.seq = w->sent + 1;
+	w->express.seq = w->sent + 1; /* all that renewing is without a ring */
 	apus_counter_add(&w->counters.data_sent, 1);
 	if (w->express.forgets)
 		w->min_acked = w->destinations->covered = w->sent;
@@ -52,35 +72,41 @@ static APUS_COLD void ask_soon(struct apus_dp_writer *w)
 
 /* For repairs, until it is acknowledged. */
 static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				    struct apus_wall source)
+				    uint32_t instance_idx, struct apus_wall source)
 {
 	struct apus_dp_cache *cache = &w->cache;
-	uint32_t slot = apus_dp_cache_acquire(cache);
+	const bool displaces = apus_dp_cache_would_displace(cache, instance_idx);
+	uint32_t slot;
 
+	if (displaces) /* first: its slot is taken again */
+		apus_counter_add(&w->counters.displaced,
+				 apus_dp_cache_displace(cache, instance_idx));
+	slot = apus_dp_cache_acquire(cache);
 	apus_wire_join(apus_dp_cache_payload(cache, slot), payload);
 	cache->entries[slot] = (struct apus_dp_entry){
 		.seq = w->last,
 		.source = source,
 		.offset_bytes = w->written_bytes,
 		.payload_bytes = payload.bytes,
-		.instance_idx = cache->keyless_idx,
+		.instance_idx = instance_idx,
 		.kind = APUS_ALIVE,
 		.expires_at = {INT64_MAX},
 	};
-	apus_dp_cache_append(cache, slot); /* it keeps all */
-	apus_dp_cache_warm(cache, payload.bytes);
+	apus_dp_cache_append(cache, slot);
+	if (!displaces)
+		apus_dp_cache_warm(cache, payload.bytes);
 	if (APUS_UNLIKELY(!apus_dp_writer_asks_soon(w)))
 		ask_soon(w);
 }
 
 void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				  struct apus_wall source)
+				  uint32_t instance_idx, struct apus_wall source)
 {
-	send_lone(w, payload, source);
+	send_lone(w, payload, instance_idx, source);
 	w->last++;
 	book_sent(w);
 	if (!w->express.forgets)
-		keep(w, payload, source);
+		keep(w, payload, instance_idx, source);
 	w->written_bytes += payload.bytes + w->express.overhead_bytes;
 	apus_counter_add(&w->counters.written, 1);
 	apus_counter_add(&w->counters.express, 1);

@@ -55,6 +55,7 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 	if (w->config.publisher || w->config.batch_bytes || w->suspended)
 		return;
 	w->express.until = w->express.run_end = 0;
+	w->express.has_heartbeat = false;
 	w->express.ring = ring;
 	w->express.shm = shm;
 	w->express.bytes_max = bytes_max;
@@ -68,7 +69,7 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w);
  *  passes on without another look. For a reliable reader those are the samples that will fit its
  *  window and ask for no answer; for best effort, where none is kept, all. */
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				 struct apus_wall source);
+				 uint32_t instance_idx, struct apus_wall source);
 /** All that is left of serving a sample that went that way, within the permit's span. */
 void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now);
 
@@ -82,26 +83,26 @@ static inline bool apus_dp_writer_would_be_lone(const struct apus_dp_writer *w,
 }
 
 /** True if the next sample is within that span, can leave at once, and is no more than one more
- *  entry of the history: there is one instance, which has room, and no status follows from it. */
+ *  entry of the history, from which no status follows. Without a key it then has room. */
 static inline bool apus_dp_writer_is_in_span(const struct apus_dp_writer *w, uint32_t payload_bytes,
 					     struct apus_wall source)
 {
 	return w->last + 1 < w->express.until &&
 	       APUS_LIKELY(w->express.seq == w->last + 1 && payload_bytes > 0 &&
-			   payload_bytes <= w->express.bytes_max &&
-			   !w->cache.limits.key_bytes_max && !w->has_status &&
+			   payload_bytes <= w->express.bytes_max && !w->has_status &&
 			   w->cache.pool.free_count &&
 			   apus_dp_writer_would_be_lone(w, payload_bytes, source));
 }
 
-/** All of writing such a sample. */
+/** All of writing such a sample, whose instance is registered and has room. */
 void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				  struct apus_wall source);
+				  uint32_t instance_idx, struct apus_wall source);
 
 /** Sends the next sample ahead, if it may go. It has data and no marks, nothing can refuse it any
  *  more, and the caller writes it within this turn. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_express(struct apus_dp_writer *w,
 						      struct apus_wire_parts payload,
+						      uint32_t instance_idx,
 						      struct apus_wall source)
 {
 	struct apus_shm_ring_writer *ring = w->express.ring;
@@ -112,7 +113,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_express(struct apus_dp_writer *w,
 	if (w->express.seq != seq || payload.bytes > w->express.bytes_max)
 		return;
 	if (!ring) {
-		apus_dp_writer_express_send(w, payload, source);
+		apus_dp_writer_express_send(w, payload, instance_idx, source);
 		return;
 	}
 	if (APUS_UNLIKELY(end ? !apus_shm_ring_has_room(ring)

@@ -307,7 +307,7 @@ void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_
 /** From here on a reader asks for what it was not sent. */
 void apus_dp_writer_stop_waiting(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** A reader acknowledged (progress) or asked for something (missing). */
-void apus_dp_writer_window_learn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+void apus_dp_writer_window_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				 bool progress, bool missing);
 /** The sample in `slot` was sent to this reader. */
 void apus_dp_writer_window_sent(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,

@@ -157,9 +157,20 @@ static apus_seq every(const struct apus_dp_writer *w, uint32_t times, uint32_t l
 	return n < HB_ASK_EVERY_MAX ? n : HB_ASK_EVERY_MAX;
 }
 
+/* True if no write ever waits for an acknowledgement: there is room for all that KEEP_LAST keeps,
+ * and no sample is large enough to be paced. */
+static bool never_waits(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_limits *limits = &w->cache.limits;
+	uint64_t instances = limits->key_bytes_max ? limits->max_instances : 1;
+
+	return limits->depth && limits->depth * instances <= limits->max_samples &&
+	       limits->payload_bytes_max <= w->worker->config.fragment_bytes;
+}
+
 static apus_seq ask_every(const struct apus_dp_writer *w)
 {
-	return every(w, 4, HB_ASK_EVERY);
+	return never_waits(w) ? HB_ASK_EVERY_MAX : every(w, 4, HB_ASK_EVERY);
 }
 
 /* The upper half of the shortest histories would fill between two questions. */
@@ -269,6 +280,13 @@ static uint32_t send_run(struct apus_dp_writer *w, uint32_t first, uint32_t dest
 	return slot;
 }
 
+/* Does a HEARTBEAT to a destination tell of just what the history has? */
+static bool has_plain_heartbeats(const struct apus_dp_writer *w,
+				 const struct apus_dp_destination *d)
+{
+	return d->eid.value && !w->filtering.has_judged && !w->states[d->first_state].unsent_seq;
+}
+
 /* Would a HEARTBEAT behind a run of plain samples, if it asks for no answer, tell nothing new?
  * A reader of ours asks for what it lacks as soon as such a run shows a hole
  * (apus_dp_reader_run_ended()); it only needs to be told of samples that are gone. */
@@ -277,8 +295,14 @@ static bool run_speaks_for_itself(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_writer_state *s = &w->states[d->first_state];
 
-	return d->eid.value && apus_dp_prefix_is_apus(&d->prefix) && !w->filtering.has_judged &&
-	       !s->unsent_seq && s->confirmed >= s->relevant && first_kept(w) <= s->confirmed + 1;
+	return has_plain_heartbeats(w, d) && apus_dp_prefix_is_apus(&d->prefix) &&
+	       s->confirmed >= s->relevant && first_kept(w) <= s->confirmed + 1;
+}
+
+/* Has the newest sample gone ahead with its HEARTBEAT? */
+static bool has_told(const struct apus_dp_writer *w)
+{
+	return w->express.has_heartbeat && w->express.gone == w->sent;
 }
 
 /* Sends changes to a destination, and one HEARTBEAT. wanted: it is known that somebody there wants them all.
@@ -297,8 +321,9 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	if (first != NONE && sends_runs(w, i) && !(s && (s->waiting_seq || s->lazy))) {
 		uint32_t rest = send_run(w, first, i, s);
 
-		if (rest == NONE && (!d->reliable || (run_speaks_for_itself(w, d) &&
-						      !wants_answer(w, d, from, w->sent))))
+		if (rest == NONE &&
+		    (!d->reliable || ((has_told(w) || run_speaks_for_itself(w, d)) &&
+				      !wants_answer(w, d, from, w->sent))))
 			return;
 		f.heartbeat = rest != first;
 		first = rest;
@@ -332,24 +357,23 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
 }
 
-/* Most samples that one look ahead may permit: so many may pass a window that has shrunk. */
-#define PERMIT_SPAN_MAX 64
-
 /* How many samples are written before the next whose number is a multiple of n? */
 static int64_t before_multiple(const struct apus_dp_writer *w, apus_seq n)
 {
 	return n - 1 - w->sent % n;
 }
 
-/* How many samples to a reader with a window, of which `room` bytes are left, will ask for no answer
- * and fit, even if it acknowledges nothing meanwhile? */
+/* How many samples to a reliable reader, of whose window `room` bytes are left, will ask for no
+ * answer and fit, even if it acknowledges nothing meanwhile? */
 static int64_t clear_ahead(const struct apus_dp_writer *w, uint64_t room, uint32_t bytes_max)
 {
 	const struct apus_dp_cache *c = &w->cache;
-	int64_t span = apus_seq_min(PERMIT_SPAN_MAX, before_multiple(w, ask_every(w)));
+	int64_t span = before_multiple(w, ask_every(w));
 
 	if (w->expires)
 		return 0;
+	if (c->limits.depth)
+		return span;
 	if ((c->count + span) * 2 >= apus_dp_cache_capacity(&w->cache))
 		span = apus_seq_min(span, before_multiple(w, urge_every(w)));
 	span = apus_seq_min(span, (int64_t)apus_dp_cache_capacity(&w->cache) - c->count);
@@ -360,14 +384,18 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 {
 	const struct apus_dp_destination *d = w->destinations;
 	const struct apus_dp_writer_state *s = apus_dp_writer_windowed(w, 0);
-	uint32_t bytes_max = w->worker->config.fragment_bytes;
+	uint32_t bytes_max = w->worker->config.fragment_bytes; /* leaves room for a HEARTBEAT */
+	/* Under KEEP_LAST any sample may be the end of one that the reader lacks. */
+	bool has_heartbeat =
+		d->reliable && (w->cache.limits.depth || !apus_dp_prefix_is_apus(&d->prefix));
 	uint64_t end;
 
 	if (w->shm_count || w->paces || w->worker->out.may_send || !d->one_participant ||
 	    !sends_runs(w, 0))
 		return;
 	if (d->reliable &&
-	    (!run_speaks_for_itself(w, d) || wants_answer(w, d, w->sent + 1, w->sent + 1)))
+	    (!(has_heartbeat ? has_plain_heartbeats(w, d) : run_speaks_for_itself(w, d)) ||
+	     wants_answer(w, d, w->sent + 1, w->sent + 1)))
 		return;
 	if (bytes_max > APUS_DP_OUT_COPY_BYTES)
 		bytes_max = APUS_DP_OUT_COPY_BYTES;
@@ -384,9 +412,10 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 							  .dest = &d->prefix,
 							  .writer = w->eid,
 							  .reader = d->eid});
+	w->express.has_heartbeat = has_heartbeat;
 	w->express.overhead_bytes = apus_dp_writer_overhead(w, true);
 	w->express.forgets = !d->reliable && !w->config.transient_local && !w->owing_count;
-	if (s)
+	if (d->reliable)
 		w->express.until = w->sent + clear_ahead(w, end - w->written_bytes, bytes_max);
 	else if (w->express.forgets && !w->expires)
 		w->express.until = INT64_MAX;

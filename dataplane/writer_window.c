@@ -151,7 +151,7 @@ void apus_dp_writer_stop_waiting(struct apus_dp_writer *w, struct apus_dp_writer
 	s->covered = s->owed_last = w->sent;
 }
 
-void apus_dp_writer_window_learn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+void apus_dp_writer_window_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				 bool progress, bool missing)
 {
 	if (missing && s->acked >= s->window_mark) {
@@ -159,6 +159,7 @@ void apus_dp_writer_window_learn(const struct apus_dp_writer *w, struct apus_dp_
 		s->window_bytes = s->window_bytes / 2 > WINDOW_MIN_BYTES ? s->window_bytes / 2
 									 : WINDOW_MIN_BYTES;
 		s->window_mark = apus_dp_writer_told(w, s);
+		w->express.until = 0; /* that span was measured by the wider window */
 	} else if (progress && !missing && s->waiting_seq) {
 		s->window_bytes += s->window_bytes < s->window_limit ? s->window_bytes
 				   : s->window_bytes < APUS_DP_WINDOW_LIMIT_BYTES

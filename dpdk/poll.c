@@ -468,9 +468,9 @@ APUS_NOINLINE void apus_dpdk_end_send(struct apus_dpdk_queue *q)
 	give_of(q, q->home);
 }
 
-void apus_dpdk_end_lone(struct apus_dpdk_queue *q)
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest)
 {
-	if (APUS_LIKELY(apus_dpdk_send_ready(q)))
+	if (APUS_LIKELY(apus_dpdk_send_ready(q, rest)))
 		give_of(q, q->home);
 	else
 		apus_dpdk_end_send(q);
@@ -527,7 +527,7 @@ static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_d
 	bool busy;
 	int n;
 
-	if (!try_claim(pair))
+	if (APUS_UNLIKELY(!try_claim(pair)))
 		return 0;
 	advance(pair, q->now);
 	pair->poller = q;
@@ -537,12 +537,12 @@ static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_d
 	q->polls_own += pair == q->home;
 	apus_counter_add(&pair->counters.polls, 1);
 	take_returns(pair);
-	busy = pair->port->device.queue_count > 1 && hear_siblings(pair);
-	if (!apus_mono_before(pair->now, apus_ip_due(pair->ip))) {
+	busy = APUS_UNLIKELY(pair->port->device.queue_count > 1) && hear_siblings(pair);
+	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	if (receive(pair, q) || busy)
+	if (APUS_UNLIKELY(receive(pair, q) || busy))
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
 	pair->poller = NULL;

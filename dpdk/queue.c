@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 /* The clock is read at one in so many sends without a receive between them. */
-#define SENDS_PER_CLOCK 16
+#define SENDS_PER_CLOCK 64
 /* Looks of others within a period from which on they count as polling, and how much longer it is then. */
 #define POLLING_LOOKS 8
 #define POLLED_FACTOR 10
@@ -157,20 +157,20 @@ static int queue_rx(struct apus_dp_queue *queue, int max, struct apus_dp_rx *out
 	uint32_t place;
 	int n;
 
-	if (q->set_fd >= 0)
+	if (APUS_UNLIKELY(q->set_fd >= 0))
 		awake(q);
 	else
-		q->now = queue->now.ns ? queue->now : apus_quick_mono(&q->clock);
+		q->now = APUS_LIKELY(queue->now.ns) ? queue->now : apus_quick_mono(&q->clock);
 	queue->now.ns = 0;
 	q->sends = 0;
-	if (q->late_count > 0)
+	if (APUS_UNLIKELY(q->late_count > 0))
 		give_back_late(q);
-	n = is_inbox_idle(q) ? 0 : take_inbox(q, max, out);
+	n = APUS_LIKELY(is_inbox_idle(q)) ? 0 : take_inbox(q, max, out);
 	/* While other pairs keep the inbox full, the home pair is served through the inbox too. */
-	if (n < max || !apus_dpdk_ring_peek(&q->channel[q->home->idx].inbox, &place))
+	if (APUS_LIKELY(n < max) || !apus_dpdk_ring_peek(&q->channel[q->home->idx].inbox, &place))
 		n += apus_dpdk_port_poll(q, max - n, out + n);
 	queue->looks_again = 0;
-	if (q->set_fd < 0)
+	if (APUS_LIKELY(q->set_fd < 0))
 		return n;
 	/* A1: seq_cst, before the last look at the inbox; pairs with who fills it and then looks here. Even with
 	 * something found: another thread may sleep for this worker. */
@@ -338,9 +338,10 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 	return q->home->ready_payload;
 }
 
-__attribute__((flatten)) static void queue_tx_built(struct apus_dp_queue *queue)
+__attribute__((flatten)) static void queue_tx_built(struct apus_dp_queue *queue,
+						    struct apus_dp_rest rest)
 {
-	apus_dpdk_end_lone(of(queue));
+	apus_dpdk_end_lone(of(queue), rest);
 	apus_counter_add(&queue->counters.tx, 1);
 	keep_rough_time(of(queue)); /* for the next: this one has not waited for it */
 }

@@ -266,7 +266,7 @@ void apus_dpdk_make_ready(struct apus_dpdk_queue *q)
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&q->lone_to);
 
-	if (!pair->spare || q->lone_bytes > SHORT_MAX_BYTES - APUS_IP_STAMP_TAIL_BYTES ||
+	if (!pair->spare || q->lone_bytes > SHORT_MAX_BYTES ||
 	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, q->lone_bytes, &pair->prepared))
 		return;
 	keep(pair, NULL); /* its headers may be others */
@@ -309,14 +309,15 @@ static APUS_COLD void spare_is_refused(struct apus_dpdk_pair *pair)
 	pair->spare = NULL;
 }
 
-bool apus_dpdk_send_ready(struct apus_dpdk_queue *q)
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	const struct apus_dpdk_device *device = &pair->port->device;
 	const struct apus_ip_frame *f = &pair->prepared.frame;
 	bool is_sent;
 
-	apus_ip_complete(pair->ip, &pair->prepared, pair->ready_payload);
+	apus_ip_complete(pair->ip, &pair->prepared, pair->ready_payload, rest.from,
+			 rest.offset_bytes, rest.bytes);
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
 	rte_mbuf_refcnt_set(pair->spare, apus_dpdk_device_enters_kernel(device) ? 2 : 1);

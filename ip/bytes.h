@@ -106,6 +106,10 @@ static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
 			       : apus_ip_sum_blocks_wide(p, block_count);
 }
 
+/** sum.c: copies such blocks, and returns the same number. One pass: summing a copy has to wait
+ *  until that is written. */
+uint64_t apus_ip_copy_blocks(uint8_t *to, const uint8_t *from, size_t block_count);
+
 /** Adds bytes that begin at an even offset of what is summed; the last may be odd. At most 2^31 bytes, so
  *  that 64 bits cannot overflow. */
 static inline uint64_t apus_ip_sum(uint64_t sum, const void *bytes, size_t count)

@@ -308,26 +308,25 @@ struct apus_ip_prepared {
 	uint16_t ip_sum, udp_sum; /* of those headers, but for id and payload */
 };
 
-/** Zeros behind a payload let it be summed in whole blocks. */
-#define APUS_IP_STAMP_TAIL_BYTES 64
-
 /**
  * Prepares them. They hold until the engine ticks, sends anything else, or takes in anything but
  * UDP. False: as above, or there is no payload.
  */
 bool apus_ip_prepare(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
 		     size_t payload_bytes, struct apus_ip_prepared *prepared_out);
-/** Begins one more frame with them. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES, the payload
- *  and APUS_IP_STAMP_TAIL_BYTES behind it, which are the engine's until the frame is complete. */
+/** Begins one more frame with them. `bytes_out` has room for APUS_IP_HEADER_MAX_BYTES and the
+ *  payload. */
 void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		   struct apus_mono now, uint8_t *bytes_out);
 /** The same in a frame that was begun with them before, and of which only the payload has been
  *  written since. */
 void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		     struct apus_mono now, uint8_t *bytes);
-/** The payload has been written behind such headers: sums it if need be, and counts it as sent. */
-void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
-		      uint8_t *payload);
+/** The payload has been written behind such headers, but for `rest_bytes` from `rest_offset` on,
+ *  which are copied from `rest`: both even, and at least 64 bytes or none. Sums it if need be, and
+ *  counts it as sent. */
+void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload,
+		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes);
 
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

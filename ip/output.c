@@ -460,24 +460,34 @@ void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared
 void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		   struct apus_mono now, uint8_t *bytes_out)
 {
-	const struct apus_ip_frame *f = &prepared->frame;
-
 	memcpy(bytes_out, prepared->head, sizeof(prepared->head));
-	if (ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE)
-		memset(bytes_out + f->header_bytes + f->payload_bytes, 0, APUS_IP_STAMP_TAIL_BYTES);
 	apus_ip_restamp(ip, prepared, now, bytes_out);
 }
 
-void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload)
+void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload,
+		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes)
 {
-	if (APUS_LIKELY(ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE)) {
-		uint64_t sum =
-			apus_ip_sum_blocks(payload, (prepared->frame.payload_bytes + 63) / 64);
+	uint32_t unsummed = prepared->frame.payload_bytes; /* so many at its beginning */
+	uint64_t sum = prepared->udp_sum;
 
-		apus_ip_store16(payload - UDP_SUM_BYTES,
-				apus_ip_udp_field(sum + prepared->udp_sum));
-	}
 	apus_ip_count(ip, APUS_IP_TX_UDP);
+	if (APUS_UNLIKELY(ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE)) {
+		if (rest_bytes)
+			memcpy(payload + rest_offset, rest, rest_bytes);
+		return;
+	}
+	if (rest_bytes) {
+		const uint32_t odd = rest_bytes % 64, end = rest_offset + rest_bytes;
+
+		memcpy(payload + rest_offset, rest, 64); /* covers the odd bytes */
+		sum += apus_ip_copy_blocks(payload + rest_offset + odd, rest + odd,
+					   rest_bytes / 64);
+		if (APUS_UNLIKELY(end < unsummed))
+			sum = apus_ip_sum(sum, payload + end, unsummed - end);
+		unsummed = rest_offset + odd;
+	}
+	sum = apus_ip_sum(sum, payload, unsummed);
+	apus_ip_store16(payload - UDP_SUM_BYTES, apus_ip_udp_field(sum));
 }
 
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

@@ -5,6 +5,8 @@
  *
  *     0 header    20 INFO_DST    36 INFO_TS    48 DATA without inline QoS    72 payload
  *
+ * A final HEARTBEAT between the same ends, whose last number is that sample's, may follow.
+ *
  * Invariants: these are the bytes that the builder of message.h writes for the same, and what is
  * recognised here its parser reads the same way. Pure; any thread.
  */
@@ -16,8 +18,9 @@
 #include "wire/record.h"
 #include "wire/time.h"
 
-#define APUS_WIRE_LONE_HEAD_BYTES  72
-#define APUS_WIRE_LONE_SUBMESSAGES 3
+#define APUS_WIRE_LONE_HEAD_BYTES      72
+#define APUS_WIRE_LONE_SUBMESSAGES     3 /* without the HEARTBEAT */
+#define APUS_WIRE_LONE_HEARTBEAT_BYTES 32
 
 /** Who sends it to whom. */
 struct apus_wire_lone_ends {
@@ -25,10 +28,11 @@ struct apus_wire_lone_ends {
 	struct apus_eid writer, reader;
 };
 
-/* Submessage headers as little-endian words: id, flags (E; for DATA also D), length. */
+/* Submessage headers as little-endian words: id, flags (E; for DATA also D, for HEARTBEAT F), length. */
 #define APUS_WIRE_LONE_INFO_DST      (APUS_WIRE_INFO_DST | 0x01 << 8 | 12 << 16)
 #define APUS_WIRE_LONE_INFO_TS       (APUS_WIRE_INFO_TS | 0x01 << 8 | 8 << 16)
 #define APUS_WIRE_LONE_DATA(payload) (APUS_WIRE_DATA | 0x05 << 8 | (20 + (payload)) << 16)
+#define APUS_WIRE_LONE_HEARTBEAT     (APUS_WIRE_HEARTBEAT | 0x03 << 8 | 28 << 16)
 #define APUS_WIRE_LONE_TO_INLINE_QOS (16 << 16)
 
 /** Writes the header of any message of ours. */
@@ -64,6 +68,19 @@ static inline void apus_wire_lone_init(struct apus_wire_lone *lone,
 	apus_wire_store_u32le(out + 60, __builtin_bswap32(ends->writer.value));
 }
 
+/* The two halves of a number exchanged: how it is on the wire as a little-endian word, and back. */
+static inline uint64_t apus_wire_lone_seq_word(uint64_t seq)
+{
+	return seq << 32 | seq >> 32;
+}
+
+static inline void apus_wire_lone_put_seq(uint8_t *out, apus_seq seq)
+{
+	uint64_t word = htole64(apus_wire_lone_seq_word((uint64_t)seq));
+
+	memcpy(out, &word, sizeof(word));
+}
+
 /** Writes what precedes a payload of 4 … 65,512 bytes, a multiple of 4. `time` is valid. */
 static inline void apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
 					const struct apus_wire_lone *lone,
@@ -74,8 +91,19 @@ static inline void apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
 	apus_wire_store_u32le(out + 40, time.seconds);
 	apus_wire_store_u32le(out + 44, time.fraction);
 	apus_wire_store_u32le(out + 48, APUS_WIRE_LONE_DATA(payload_bytes));
-	apus_wire_store_u32le(out + 64, (uint32_t)((uint64_t)seq >> 32));
-	apus_wire_store_u32le(out + 68, (uint32_t)seq);
+	apus_wire_lone_put_seq(out + 64, seq);
+}
+
+/** Writes the HEARTBEAT behind the payload of sample `seq`; 1 ≤ first ≤ seq. */
+static inline void apus_wire_lone_heartbeat(uint8_t out[APUS_WIRE_LONE_HEARTBEAT_BYTES],
+					    const struct apus_wire_lone *lone, apus_seq first,
+					    apus_seq seq, uint32_t count)
+{
+	apus_wire_store_u32le(out, APUS_WIRE_LONE_HEARTBEAT);
+	memcpy(out + 4, lone->head + 56, 8);
+	apus_wire_lone_put_seq(out + 12, first);
+	apus_wire_lone_put_seq(out + 20, seq);
+	apus_wire_store_u32le(out + 28, count);
 }
 
 /* Not 0 if eight bytes differ. */
@@ -85,21 +113,41 @@ static inline uint64_t apus_wire_lone_differ(const uint8_t *in, const struct apu
 	return apus_wire_load_u64(in + at, true) ^ apus_wire_load_u64(lone->head + at, true);
 }
 
-/** True if a datagram, which is hostile, is sample `seq` between these ends and nothing else. Its
- *  minor version and vendor may be any. */
-static inline bool apus_wire_is_lone(const uint8_t *in, uint32_t bytes,
-				     const struct apus_wire_lone *lone, apus_seq seq)
+static inline bool apus_wire_lone_is_heartbeat(const uint8_t *in, const struct apus_wire_lone *lone,
+					       apus_seq seq)
 {
-	uint64_t data = APUS_WIRE_LONE_DATA(bytes - APUS_WIRE_LONE_HEAD_BYTES);
-	uint64_t number = (uint64_t)seq << 32 | (uint64_t)seq >> 32;
+	return apus_wire_load_u32(in, true) == APUS_WIRE_LONE_HEARTBEAT &&
+	       memcmp(in + 4, lone->head + 56, 8) == 0 &&
+	       apus_wire_lone_seq_word(apus_wire_load_u64(in + 12, true)) - 1 < (uint64_t)seq &&
+	       apus_wire_lone_seq_word(apus_wire_load_u64(in + 20, true)) == (uint64_t)seq;
+}
 
-	return bytes >= APUS_WIRE_LONE_HEAD_BYTES + 4 && bytes <= UINT16_MAX &&
-	       seq <= APUS_WIRE_SEQ_MAX &&
-	       (apus_wire_lone_differ(in, lone, 0) << 24 | apus_wire_lone_differ(in, lone, 8) |
-		apus_wire_lone_differ(in, lone, 16) | apus_wire_lone_differ(in, lone, 24) |
-		apus_wire_lone_differ(in, lone, 32) | (apus_wire_lone_differ(in, lone, 48) ^ data) |
-		apus_wire_lone_differ(in, lone, 56) |
-		(apus_wire_load_u64(in + 64, true) ^ number)) == 0;
+/** The bytes of the payload if a datagram, which is hostile, is sample `seq` between these ends and
+ *  nothing else but that HEARTBEAT; else 0. Its minor version and vendor may be any. */
+static inline uint32_t apus_wire_lone_payload_bytes(const uint8_t *in, uint32_t bytes,
+						    const struct apus_wire_lone *lone, apus_seq seq)
+{
+	uint32_t payload_bytes = bytes - APUS_WIRE_LONE_HEAD_BYTES;
+	uint64_t data;
+
+	if (bytes < APUS_WIRE_LONE_HEAD_BYTES + 4 || bytes > UINT16_MAX || seq > APUS_WIRE_SEQ_MAX)
+		return 0;
+	data = apus_wire_lone_differ(in, lone, 48);
+	if (data != APUS_WIRE_LONE_DATA(payload_bytes)) {
+		if (payload_bytes < 4 + APUS_WIRE_LONE_HEARTBEAT_BYTES || payload_bytes % 4)
+			return 0;
+		payload_bytes -= APUS_WIRE_LONE_HEARTBEAT_BYTES;
+		if (data != APUS_WIRE_LONE_DATA(payload_bytes) ||
+		    !apus_wire_lone_is_heartbeat(in + APUS_WIRE_LONE_HEAD_BYTES + payload_bytes,
+						 lone, seq))
+			return 0;
+	}
+	if (apus_wire_lone_differ(in, lone, 0) << 24 | apus_wire_lone_differ(in, lone, 8) |
+	    apus_wire_lone_differ(in, lone, 16) | apus_wire_lone_differ(in, lone, 24) |
+	    apus_wire_lone_differ(in, lone, 32) | apus_wire_lone_differ(in, lone, 56) |
+	    (apus_wire_load_u64(in + 64, true) ^ apus_wire_lone_seq_word((uint64_t)seq)))
+		return 0;
+	return payload_bytes;
 }
 
 /** The source time of such a datagram. */

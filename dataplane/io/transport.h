@@ -242,6 +242,14 @@ struct apus_dp_queue_counters {
 
 struct apus_dp_queue;
 
+/** Bytes of a datagram that are left to its queue to copy: one that has to sum them does both in
+ *  one pass. */
+struct apus_dp_rest {
+	const uint8_t *from;
+	uint32_t offset_bytes; /* in the datagram; even */
+	uint32_t bytes;        /* even, and at least 64; or 0 */
+};
+
 /** The operations of a kind of queue; the contracts are those of the functions below. */
 struct apus_dp_queue_ops {
 	int (*rx)(struct apus_dp_queue *q, int max, struct apus_dp_rx *out);
@@ -256,10 +264,10 @@ struct apus_dp_queue_ops {
 	void (*close)(struct apus_dp_queue *q);
 	/** Both optional. A place in which to build one datagram of exactly so many bytes, or NULL
 	 *  if there is none just now. Who gets one fills it and calls tx_built, and nothing in
-	 *  between. */
+	 *  between; `rest` is what it has left out. */
 	uint8_t *(*tx_place)(struct apus_dp_queue *q, const struct apus_dp_addr *to,
 			     uint32_t bytes);
-	void (*tx_built)(struct apus_dp_queue *q);
+	void (*tx_built)(struct apus_dp_queue *q, struct apus_dp_rest rest);
 	/** Of kinds that set has_steered: as rx, but only what has been left with this queue. */
 	int (*rx_steered)(struct apus_dp_queue *q, int max, struct apus_dp_rx *out);
 	/** With attached_max only; any thread, at creation time. A region of the memfd that the

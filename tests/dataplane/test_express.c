@@ -22,27 +22,28 @@ static struct wire_pair pair;
 static struct wire_endpoints ends;
 static uint32_t spanned; /* samples that were written within a span */
 
-/* reader_depth 0: it keeps all. */
-static void open_pair_keeping(bool reliable, bool keyless, uint32_t reader_depth)
-{
-	const struct wire_options o = {.reliable = reliable,
-				       .keep_all = true,
-				       .keyless = keyless,
-				       .max_samples = ROOM,
-				       .reader_depth = reader_depth};
+static uint32_t color_count; /* samples have so many in an irregular order */
 
-	wire_pair_init_as(&pair, 5, APUS_WIRE_VENDOR, 1344);
+#define FOREIGN_VENDOR 0x010f
+
+static void open_pair_as(uint16_t vendor, struct wire_options o)
+{
+	o.max_samples = ROOM;
+	o.keep_all = o.depth == 0;
+	wire_pair_init_as(&pair, 5, vendor, 1344);
 	pair.b.queue.base.is_memory = true;
 	pair.b.queue.base.place_min_bytes = 0;
 	wire_endpoints_init(&pair, &ends, &o);
 	wire_match(&pair, &ends, true, &o);
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
 	spanned = 0;
+	color_count = 1;
 }
 
 static void open_pair(bool reliable, bool keyless)
 {
-	open_pair_keeping(reliable, keyless, 0);
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = reliable, .keyless = keyless});
 }
 
 static void close_pair(void)
@@ -62,19 +63,42 @@ static struct apus_wall time_of(int32_t x)
 	return (struct apus_wall){x * INT64_C(1234567)};
 }
 
+static const char *color_of(int32_t x)
+{
+	static const char *const colors[] = {"RED", "GREEN", "BLUE"};
+
+	return colors[(uint32_t)(x * x / 7) % color_count];
+}
+
+static uint32_t instance_of(const struct apus_shape *shape)
+{
+	const struct apus_dp_cache *c = &ends.writer->cache;
+	uint8_t key[256];
+	int bytes = ends.plan.max_bytes
+			    ? apus_wire_key_from_sample(&ends.plan, shape, key, sizeof(key))
+			    : 0;
+
+	return apus_dp_keytable_find(&c->keys, key, (uint32_t)bytes);
+}
+
 static bool write_in_span(int32_t x)
 {
-	const struct apus_shape shape = {.color = "RED", .x = x, .y = 2 * x, .shapesize = 30};
+	struct apus_shape shape = {.x = x, .y = 2 * x, .shapesize = 30};
+	struct apus_wire_parts parts;
+	uint32_t instance_idx;
 	uint8_t payload[256];
-	int bytes = apus_type_encode(&apus_shape_type, &shape, APUS_XCDR1, false, payload,
-				     sizeof(payload));
-	struct apus_wire_parts parts = apus_wire_parts_of(payload, (uint32_t)bytes);
 	bool is_written;
 
+	strcpy(shape.color, color_of(x));
+	parts = apus_wire_parts_of(payload,
+				   (uint32_t)apus_type_encode(&apus_shape_type, &shape, APUS_XCDR1,
+							      false, payload, sizeof(payload)));
+	instance_idx = instance_of(&shape);
 	begin_turn(pair.a.worker);
-	is_written = apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x));
+	is_written = apus_dp_writer_is_clear(ends.writer, instance_idx) &&
+		     apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x));
 	if (is_written)
-		apus_dp_writer_write_in_span(ends.writer, parts, time_of(x));
+		apus_dp_writer_write_in_span(ends.writer, parts, instance_idx, time_of(x));
 	apus_dp_worker_end_turn(pair.a.worker);
 	spanned += is_written;
 	return is_written;
@@ -83,8 +107,9 @@ static bool write_in_span(int32_t x)
 /* As apus_write() does; x and source time follow from the number. */
 static int try_write(int32_t x)
 {
-	return write_in_span(x) ? 0
-				: wire_write_at(&pair, &ends, "RED", x, APUS_ALIVE, time_of(x).ns);
+	return write_in_span(x)
+		       ? 0
+		       : wire_write_at(&pair, &ends, color_of(x), x, APUS_ALIVE, time_of(x).ns);
 }
 
 /* Returns the latest datagram. */
@@ -139,11 +164,14 @@ static apus_seq take_one(void)
 }
 
 /* A digest of the datagrams of a stream without trouble, whose reader looks after each `burst`. */
-static uint64_t digest(bool reliable, bool keyless, int32_t burst, bool has_lane)
+static uint64_t digest(uint16_t vendor, struct wire_options o, int32_t burst, bool has_lane)
 {
+	const struct apus_dp_writer_counters *counters;
 	uint64_t sum = 0;
 
-	open_pair(reliable, keyless);
+	open_pair_as(vendor, o);
+	counters = &ends.writer->counters;
+	color_count = o.depth && !o.keyless ? 3 : 1;
 	for (int32_t x = 1; x <= SAMPLES; x++) {
 		const struct wire_datagram *d;
 
@@ -158,9 +186,13 @@ static uint64_t digest(bool reliable, bool keyless, int32_t burst, bool has_lane
 		for (int32_t taken = x - burst + 1; taken <= x; taken++)
 			assert_int_equal(take_one(), taken);
 	}
-	assert_int_equal(apus_counter_get(&ends.writer->counters.express) > SAMPLES / 2, has_lane);
-	assert_int_equal(spanned > SAMPLES / 2, has_lane && keyless);
-	assert_true(reliable || ends.writer->cache.count == 0);
+	assert_int_equal(apus_counter_get(&counters->express) > SAMPLES / 2, has_lane);
+	assert_int_equal(spanned > SAMPLES / 2, has_lane);
+	assert_true(o.reliable || ends.writer->cache.count == 0);
+	sum = sum * 31 + apus_counter_get(&counters->displaced);
+	sum = sum * 31 + apus_counter_get(&counters->heartbeats);
+	sum = sum * 31 + apus_counter_get(&ends.reader->counters.heartbeats);
+	sum = sum * 31 + apus_counter_get(&pair.b.worker->counters.rx_submessages);
 	sum += pair.a_to_b.sent + apus_counter_get(&pair.a.worker->out.bytes);
 	close_pair();
 	return sum;
@@ -170,12 +202,74 @@ static uint64_t digest(bool reliable, bool keyless, int32_t burst, bool has_lane
 static void the_same_bytes_leave(void **state)
 {
 	(void)state;
-	for (int i = 0; i < 8; i++) {
+	for (int i = 0; i < 16; i++) {
+		const struct wire_options o = {.reliable = i & 1, .keyless = i & 2};
+		uint16_t vendor = i & 8 ? FOREIGN_VENDOR : APUS_WIRE_VENDOR;
 		int32_t burst = i & 4 ? 150 : 1;
 
-		assert_int_equal(digest(i & 1, i & 2, burst, true),
-				 digest(i & 1, i & 2, burst, false));
+		assert_int_equal(digest(vendor, o, burst, true), digest(vendor, o, burst, false));
 	}
+}
+
+/* With the lane and without, a foreign reader gets a HEARTBEAT behind each. It names the oldest
+ * sample that is left, of whichever instance. */
+static void the_same_heartbeats_tell_what_is_displaced(void **state)
+{
+	(void)state;
+	for (uint32_t i = 0; i < 16; i++) {
+		const struct wire_options o = {.reliable = true,
+					       .keyless = i & 1,
+					       .transient_local = i & 2,
+					       .depth = 1 + i / 4,
+					       .reader_depth = 8};
+
+		assert_int_equal(digest(FOREIGN_VENDOR, o, 1, true),
+				 digest(FOREIGN_VENDOR, o, 1, false));
+	}
+}
+
+/* The writer is never polled, so it answers no request. */
+static void the_newest_sample_waits_for_none_that_is_gone(void **state)
+{
+	uint64_t sent;
+
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .keyless = true, .depth = 1});
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	assert_int_equal(take_one(), 1);
+	sent = pair.a_to_b.sent;
+	for (int32_t x = 2; x <= SAMPLES; x++) {
+		bool is_lost = x % 7 == 0 || x % 50 == 0;
+
+		wire_set(&pair, is_lost ? 100 : 0, 0, 0);
+		write_one(x);
+		wire_set(&pair, 0, 0, 0);
+		assert_int_equal(take_one(), is_lost ? 0 : x);
+	}
+	assert_int_equal(pair.a_to_b.sent - sent, SAMPLES - 1);
+	assert_true(spanned > SAMPLES * 9 / 10);
+	assert_true(apus_counter_get(&ends.reader->counters.express) > SAMPLES / 2);
+	close_pair();
+}
+
+/* Its span was measured by the window before that shrank. */
+static void a_request_ends_a_span(void **state)
+{
+	(void)state;
+	open_pair(true, true);
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	write_one(2);
+	wire_set(&pair, 100, 0, 0);
+	assert_true(write_in_span(3));
+	wire_set(&pair, 0, 0, 0);
+	assert_true(write_in_span(4));
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 1);
+	assert_false(write_in_span(5));
+	close_pair();
 }
 
 /* Nothing is acknowledged meanwhile. */
@@ -235,7 +329,8 @@ static void a_full_instance_asks_once(void **state)
 	close_pair();
 }
 
-static void parser_agrees(const struct wire_datagram *d, const struct apus_wire_lone_ends *e)
+static void parser_agrees(const struct wire_datagram *d, const struct apus_wire_lone_ends *e,
+			  uint32_t payload_bytes)
 {
 	struct apus_wire_submessage sub;
 	struct apus_wire_message m;
@@ -246,62 +341,88 @@ static void parser_agrees(const struct wire_datagram *d, const struct apus_wire_
 	assert_true(apus_prefix_equal(&m.receiver.source, e->source));
 	assert_true(apus_prefix_equal(&m.receiver.dest, e->dest));
 	assert_int_equal(m.receiver.timestamp.ns, apus_wire_lone_time(d->bytes).ns);
-	assert_true(sub.id == APUS_WIRE_DATA && sub.data.seq == 1 && !sub.data.key_only);
+	assert_true(sub.id == APUS_WIRE_DATA && sub.data.seq == 2 && !sub.data.key_only);
 	assert_int_equal(sub.data.writer.value, e->writer.value);
 	assert_int_equal(sub.data.reader.value, e->reader.value);
 	assert_ptr_equal(sub.data.payload, d->bytes + APUS_WIRE_LONE_HEAD_BYTES);
-	assert_int_equal(sub.data.payload_bytes, d->length - APUS_WIRE_LONE_HEAD_BYTES);
+	assert_int_equal(sub.data.payload_bytes, payload_bytes);
+	if (m.offset < m.length) {
+		assert_int_equal(apus_wire_next(&m, &sub), APUS_WIRE_ACCEPT);
+		assert_true(sub.id == APUS_WIRE_HEARTBEAT && sub.heartbeat.final &&
+			    !sub.heartbeat.liveliness);
+		assert_true(sub.heartbeat.first <= 2 && sub.heartbeat.last == 2);
+		assert_int_equal(sub.heartbeat.writer.value, e->writer.value);
+		assert_int_equal(sub.heartbeat.reader.value, e->reader.value);
+	}
+	assert_int_equal(m.offset, m.length);
 }
 
-static void what_is_recognised_parses_alike(void **state)
+static void flip_all_bits(bool has_heartbeat)
 {
 	struct apus_wire_lone_ends e = {&pair.a.prefix, &pair.b.prefix};
 	struct apus_wire_lone lone;
 	struct wire_datagram d;
+	uint32_t end, bytes;
 
-	(void)state;
-	open_pair(false, true);
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = has_heartbeat, .keyless = true, .depth = 1});
 	e.writer = ends.writer->eid;
 	e.reader = ends.reader->eid;
 	apus_wire_lone_init(&lone, &e);
-	d = *write_one(1);
+	write_one(1);
+	d = *write_one(2);
+	end = d.length - has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES;
 	for (uint32_t length = 0; length < 2 * d.length; length++)
-		assert_int_equal(apus_wire_is_lone(d.bytes, length, &lone, 1), length == d.length);
+		assert_int_equal(
+			apus_wire_lone_payload_bytes(d.bytes, length, &lone, 2),
+			length == end || length == d.length ? end - APUS_WIRE_LONE_HEAD_BYTES : 0);
 	for (uint32_t bit = 0; bit < 8 * d.length; bit++) {
 		d.bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		if (apus_wire_is_lone(d.bytes, d.length, &lone, 1))
-			parser_agrees(&d, &e);
+		bytes = apus_wire_lone_payload_bytes(d.bytes, d.length, &lone, 2);
+		if (bytes)
+			parser_agrees(&d, &e, bytes);
 		d.bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
 	}
 	close_pair();
 }
 
+static void what_is_recognised_parses_alike(void **state)
+{
+	(void)state;
+	flip_all_bits(false);
+	flip_all_bits(true);
+}
+
 /* Takes all there is, `max` at a time, behind number *last. Returns how many. */
-static uint32_t take_all(uint32_t max, bool reliable, apus_seq *last)
+static uint32_t take_all(uint32_t max, bool is_whole, apus_seq *last)
 {
 	apus_seq seqs[16];
 	uint32_t taken = 0;
 
 	for (int n; (n = take_some(max, seqs)); taken += (uint32_t)n)
 		for (int i = 0; i < n; *last = seqs[i++])
-			assert_true(reliable ? seqs[i] == *last + 1 : seqs[i] > *last);
+			assert_true(is_whole ? seqs[i] == *last + 1 : seqs[i] > *last);
 	return taken;
 }
 
 /* The reader takes after each `burst`, but for every seventh. */
-static void stream(bool reliable, int32_t burst, uint32_t max)
+static void stream(bool reliable, uint32_t depth, int32_t burst, uint32_t max)
 {
+	const bool is_whole = reliable && depth == 0;
 	uint64_t taken = 0;
 	apus_seq last = 0;
 
-	open_pair(reliable, true);
+	open_pair_as(APUS_WIRE_VENDOR, (struct wire_options){.reliable = reliable,
+							     .keyless = true,
+							     .depth = depth,
+							     .reader_depth = depth ? ROOM : 0});
 	for (int32_t x = 1; x <= SAMPLES; x++) {
 		uint32_t percent = x > 4 && x < SAMPLES - 200 ? 3 : 0;
 
 		wire_set(&pair, percent, percent, burst == 1 ? 10 * percent : percent);
 		write_one(x);
 		if (x % burst == 0 && x % 7)
-			taken += take_all(max, reliable, &last);
+			taken += take_all(max, is_whole, &last);
 		if (x % (4 * burst) == 0)
 			wire_run(&pair, 4 * APUS_NS_PER_MS * burst);
 	}
@@ -318,10 +439,12 @@ static void a_stream_survives_trouble(void **state)
 {
 	(void)state;
 	for (int reliable = 0; reliable < 2; reliable++) {
-		stream(reliable, 1, 1);
-		stream(reliable, 5, 3);
-		stream(reliable, 5, 16);
+		stream(reliable, 0, 1, 1);
+		stream(reliable, 0, 5, 3);
+		stream(reliable, 0, 5, 16);
 	}
+	stream(true, 1, 1, 1);
+	stream(true, 3, 1, 1);
 }
 
 /* Its older samples are displaced before anybody sees them. */
@@ -330,7 +453,8 @@ static void a_burst_passes_no_history_that_keeps_the_last(void **state)
 	apus_seq seqs[16];
 
 	(void)state;
-	open_pair_keeping(true, true, 2);
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .keyless = true, .reader_depth = 2});
 	for (int32_t x = 1; x <= 10; x++) {
 		write_one(x);
 		if (x == 1)
@@ -350,6 +474,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_same_bytes_leave),
+		cmocka_unit_test(the_same_heartbeats_tell_what_is_displaced),
+		cmocka_unit_test(the_newest_sample_waits_for_none_that_is_gone),
+		cmocka_unit_test(a_request_ends_a_span),
 		cmocka_unit_test(a_span_ends_where_the_history_does),
 		cmocka_unit_test(a_history_asks_before_it_is_full),
 		cmocka_unit_test(a_full_instance_asks_once),

@@ -218,11 +218,14 @@ static void build_in_place(struct rig *r)
 	for (uint32_t i = 0; i < 5 * 5000; i++) {
 		uint32_t length = 1 + i / 5 * 397 % sizeof(wanted);
 		uint8_t *place = r->queue->ops->tx_place(r->queue, &to, length);
+		struct apus_dp_rest rest = {wanted + 76, 76,
+					    i % 2 && length >= 140 ? (length - 76) & ~3u : 0};
 
 		assert_non_null(place);
 		for (uint32_t k = 0; k < length; k++)
 			place[k] = wanted[k] = (uint8_t)(k * 31 + i);
-		r->queue->ops->tx_built(r->queue);
+		memset(place + rest.offset_bytes, 0, rest.bytes);
+		r->queue->ops->tx_built(r->queue, rest);
 		await_echo(r, wanted, length);
 		if (i % 97 == 0)
 			round_trip(r, 64);

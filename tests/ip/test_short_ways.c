@@ -142,9 +142,23 @@ static void a_partial_checksum_begins_no_flow(void **state)
 	apus_ip_destroy(ip);
 }
 
+/* Leaves the engine a rest that begins and ends at all kinds of places, or none. */
+static void complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *to,
+		     const uint8_t *payload)
+{
+	uint32_t bytes = prepared->frame.payload_bytes;
+	uint32_t offset = bytes % 47 * 2, behind = bytes % 5 * 16 + bytes % 2;
+	uint32_t rest_bytes =
+		bytes % 7 && bytes >= offset + 64 + behind ? bytes - offset - behind : 0;
+
+	memcpy(to, payload, bytes);
+	memset(to + offset, 0xa5, rest_bytes);
+	apus_ip_complete(ip, prepared, to, payload + offset, offset, rest_bytes);
+}
+
 static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, bool is_short)
 {
-	static uint8_t payload[1600] = {1, 2, 3, [1471] = 4};
+	static uint8_t payload[1600];
 	struct apus_ip_endpoint to = link_v4(10, 0, 0, host, 7400);
 	struct iovec part = {payload, bytes};
 	uint8_t frame[2][1700];
@@ -153,11 +167,12 @@ static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, 
 	struct apus_ip_send send;
 
 	memset(frame, 0xa5, sizeof(frame)); /* what lies behind a payload is not summed */
-	if (part.iov_len % 2 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, &prepared)) {
+	for (uint32_t i = 0; i < bytes; i++)
+		payload[i] = (uint8_t)(i * i / 7 + bytes);
+	if (bytes % 3 && apus_ip_prepare(ip[0], &to, 7411, part.iov_len, &prepared)) {
 		f[0] = prepared.frame;
 		apus_ip_stamp(ip[0], &prepared, now, frame[0]);
-		memcpy(frame[0] + f[0].header_bytes, payload, part.iov_len);
-		apus_ip_complete(ip[0], &prepared, frame[0] + f[0].header_bytes);
+		complete(ip[0], &prepared, frame[0] + f[0].header_bytes, payload);
 		assert_true(is_short);
 	} else {
 		assert_int_equal(apus_ip_send_again(ip[0], &to, 7411, &part, now, frame[0], f),
