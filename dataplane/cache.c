@@ -254,28 +254,6 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	apus_dp_cache_abandon(cache, slot);
 }
 
-/* The oldest sample, which is the oldest of its instance as well, goes: without strays nobody moves. */
-static void remove_head(struct apus_dp_cache *cache)
-{
-	uint32_t slot = cache->head;
-	struct apus_dp_entry *e = &cache->entries[slot];
-	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
-
-	if (APUS_UNLIKELY(cache->strays)) {
-		apus_dp_cache_remove(cache, slot);
-		return;
-	}
-	put(cache, home(cache, e->seq), NONE);
-	cache->head = e->next;
-	*(e->next != NONE ? &cache->entries[e->next].prev : &cache->tail) = NONE;
-	inst->oldest = e->inst_next;
-	*(e->inst_next != NONE ? &cache->entries[e->inst_next].inst_prev : &inst->newest) = NONE;
-	inst->count--;
-	cache->count--;
-	e->seq = 0;
-	apus_dp_cache_abandon(cache, slot);
-}
-
 void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot)
 {
 	const struct apus_dp_entry *entry = &cache->entries[slot];
@@ -307,13 +285,39 @@ uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 	return displaced;
 }
 
+/* Without strays nobody moves in the index, and each sample that goes is the oldest of its instance.
+ * An acknowledgement ends hundreds: the list by number is mended once, behind the last. */
+static uint32_t cut_off(struct apus_dp_cache *cache, apus_seq seq)
+{
+	struct apus_dp_entry *entries = cache->entries;
+	uint32_t slot = cache->head, removed = 0;
+
+	for (; slot != NONE && entries[slot].seq <= seq; removed++) {
+		struct apus_dp_entry *e = &entries[slot];
+		struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
+		const uint32_t next = e->next, inst_next = e->inst_next;
+
+		put(cache, home(cache, e->seq), NONE);
+		e->seq = 0;
+		inst->oldest = inst_next;
+		inst->count--;
+		*(inst_next != NONE ? &entries[inst_next].inst_prev : &inst->newest) = NONE;
+		apus_dp_cache_abandon(cache, slot);
+		slot = next;
+	}
+	cache->head = slot;
+	*(slot != NONE ? &entries[slot].prev : &cache->tail) = NONE;
+	cache->count -= removed;
+	return removed;
+}
+
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	uint32_t removed = 0;
 
-	while (cache->head != NONE && cache->entries[cache->head].seq <= seq) {
-		remove_head(cache);
-		removed++;
-	}
-	return removed;
+	for (; cache->strays && cache->entries[cache->head].seq <= seq; removed++)
+		apus_dp_cache_remove(cache, cache->head);
+	if (cache->head == NONE || cache->entries[cache->head].seq > seq)
+		return removed;
+	return removed + cut_off(cache, seq);
 }

@@ -8,13 +8,13 @@
 #define INLINE_BYTES 64
 
 static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
-					 uint32_t instance_idx, struct apus_wall source)
+					 uint32_t instance_idx, struct apus_wall source, bool has_heartbeat)
 {
 	struct apus_dp_writer_express *e = &w->express;
 	struct apus_dp_out *out = &w->worker->out;
 	const uint32_t end = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
 	uint8_t *place = apus_dp_out_place(out, &w->destinations->addr,
-					   end + e->has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES);
+					   end + has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES);
 	struct apus_dp_rest rest = {.from = payload.body,
 				    .offset_bytes =
 					    APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_ENCAP_BYTES,
@@ -29,7 +29,7 @@ static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_w
 	} else {
 		memcpy(place + APUS_WIRE_LONE_HEAD_BYTES, &payload.header, sizeof(payload.header));
 	}
-	if (e->has_heartbeat) {
+	if (has_heartbeat) {
 		apus_wire_lone_heartbeat(place + end, &e->lone,
 					 apus_dp_cache_first_with(&w->cache, instance_idx, e->seq),
 					 e->seq, ++w->hb_count);
@@ -42,7 +42,7 @@ void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_part
 				 uint32_t instance_idx, struct apus_wall source)
 {
 	if (apus_dp_writer_would_be_lone(w, payload.bytes, source))
-		send_lone(w, payload, instance_idx, source);
+		send_lone(w, payload, instance_idx, source, w->express.has_heartbeat);
 }
 
 static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
@@ -50,8 +50,8 @@ static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
 	w->sent = w->last;
 	w->express.seq = w->sent + 1; /* all that renewing is without a ring */
 	apus_counter_add(&w->counters.data_sent, 1);
-	if (w->express.forgets)
-		w->min_acked = w->destinations->covered = w->sent;
+	if (APUS_UNLIKELY(w->express.forgets))
+		w->destinations->covered = w->sent;
 	else
 		apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
 }
@@ -72,10 +72,10 @@ static APUS_COLD void ask_soon(struct apus_dp_writer *w)
 
 /* For repairs, until it is acknowledged. */
 static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				    uint32_t instance_idx, struct apus_wall source)
+				    uint32_t instance_idx, struct apus_wall source, bool may_displace)
 {
 	struct apus_dp_cache *cache = &w->cache;
-	const bool displaces = apus_dp_cache_would_displace(cache, instance_idx);
+	const bool displaces = may_displace && apus_dp_cache_would_displace(cache, instance_idx);
 	uint32_t slot;
 
 	if (displaces) /* first: its slot is taken again */
@@ -99,14 +99,27 @@ static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_p
 		ask_soon(w);
 }
 
+/* Of the histories that keep a sample of a span, those that displace have HEARTBEATs. */
+static APUS_ALWAYS_INLINE void send_and_keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
+				  uint32_t instance_idx, struct apus_wall source, bool has_heartbeat)
+{
+	send_lone(w, payload, instance_idx, source, has_heartbeat);
+	w->last++;
+	book_sent(w);
+	if (APUS_UNLIKELY(w->express.forgets))
+		w->min_acked = w->sent;
+	else
+		keep(w, payload, instance_idx, source, has_heartbeat);
+}
+
 void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				  uint32_t instance_idx, struct apus_wall source)
 {
-	send_lone(w, payload, instance_idx, source);
-	w->last++;
-	book_sent(w);
-	if (!w->express.forgets)
-		keep(w, payload, instance_idx, source);
+	/* Compiled twice: behind a system call each branch that is taken costs a fetch. */
+	if (w->express.has_heartbeat)
+		send_and_keep(w, payload, instance_idx, source, true);
+	else
+		send_and_keep(w, payload, instance_idx, source, false);
 	w->written_bytes += payload.bytes + w->express.overhead_bytes;
 	apus_counter_add(&w->counters.written, 1);
 	apus_counter_add(&w->counters.express, 1);

@@ -9,6 +9,8 @@
 #ifndef APUS_IP_BYTES_H
 #define APUS_IP_BYTES_H
 
+#include "base/atomics.h"
+
 #include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -110,31 +112,43 @@ static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
  *  until that is written. */
 uint64_t apus_ip_copy_blocks(uint8_t *to, const uint8_t *from, size_t block_count);
 
+static inline uint64_t apus_ip_sum8(const uint8_t *p)
+{
+	return (uint64_t)apus_ip_load32(p) + apus_ip_load32(p + 4);
+}
+
 /** Adds bytes that begin at an even offset of what is summed; the last may be odd. At most 2^31 bytes, so
  *  that 64 bits cannot overflow. */
 static inline uint64_t apus_ip_sum(uint64_t sum, const void *bytes, size_t count)
 {
 	const uint8_t *p = bytes;
 
-	if (count >= 64) {
+	if (APUS_LIKELY(count >= 64)) {
 		sum += apus_ip_sum_blocks(p, count / 64);
 		p += count & ~(size_t)63;
-		count &= 63;
 	}
-	for (; count >= 8; count -= 8, p += 8) {
-		uint64_t a = apus_ip_load64(p);
-
-		sum += (a & UINT32_MAX) + (a >> 32);
+	/* No loop, which compilers would turn into vectors, for long runs that there never are. */
+	if (APUS_UNLIKELY(count & 32)) {
+		sum += apus_ip_sum8(p) + apus_ip_sum8(p + 8) + apus_ip_sum8(p + 16) + apus_ip_sum8(p + 24);
+		p += 32;
+	}
+	if (APUS_UNLIKELY(count & 16)) {
+		sum += apus_ip_sum8(p) + apus_ip_sum8(p + 8);
+		p += 16;
+	}
+	if (count & 8) {
+		sum += apus_ip_sum8(p);
+		p += 8;
 	}
 	if (count & 4) {
 		sum += apus_ip_load32(p);
 		p += 4;
 	}
-	if (count & 2) {
+	if (APUS_UNLIKELY(count & 2)) {
 		sum += apus_ip_load16(p);
 		p += 2;
 	}
-	if (count & 1)
+	if (APUS_UNLIKELY(count & 1))
 		sum += htobe16((uint16_t)(*p << 8));
 	return sum;
 }
@@ -142,9 +156,7 @@ static inline uint64_t apus_ip_sum(uint64_t sum, const void *bytes, size_t count
 /** The sum of an IPv4 header without options. */
 static inline uint64_t apus_ip_sum20(const uint8_t *p)
 {
-	uint64_t a = apus_ip_load64(p), b = apus_ip_load64(p + 8);
-
-	return (a & UINT32_MAX) + (a >> 32) + (b & UINT32_MAX) + (b >> 32) + apus_ip_load32(p + 16);
+	return apus_ip_sum8(p) + apus_ip_sum8(p + 8) + apus_ip_load32(p + 16);
 }
 
 /** The 16-bit sum of a 64-bit one. A number and itself with its halves exchanged add up to the sum

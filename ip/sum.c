@@ -2,8 +2,6 @@
 /* The Internet checksum of long runs of bytes; see bytes.h. */
 #include "ip/bytes.h"
 
-#include "base/atomics.h"
-
 #if defined(__x86_64__)
 #define AVX2 __attribute__((target("avx2")))
 

@@ -80,7 +80,9 @@ static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_par
 		apus_wire_copy16(to + bytes - 32, from + bytes - 32);
 		apus_wire_copy16(to + 16, from + 16);
 		apus_wire_copy16(to, from);
-	} else if (bytes - 16 <= 16) {
+	} else if (APUS_LIKELY(bytes > 64)) {
+		memcpy(to, from, bytes);
+	} else if (bytes >= 16) {
 		apus_wire_copy16(to + bytes - 16, from + bytes - 16);
 		apus_wire_copy16(to, from);
 	} else {
