@@ -242,12 +242,6 @@ static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *samp
 	instance_idx = known_instance(w, sample);
 	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
 		return false;
-	if (!more && apus_dp_writer_is_in_span(w->dp, bytes, source_time) &&
-	    !cache->instances[instance_idx].unregistered) {
-		apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
-					     instance_idx, source_time);
-		return true;
-	}
 	if (!more || w->dp->express.ring) /* datagrams are better packed */
 		apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
 				       instance_idx, source_time);
@@ -467,13 +461,27 @@ static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void 
 
 /* Ends the turn, so that it returns to the application: behind a system call of the transport each
  * return is mispredicted. Flattened: half of what is left of such a write would be calls. */
-__attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
-							    const void *sample, struct apus_wall t)
+__attribute__((flatten, noinline)) static int
+write_in_span(struct apus_writer *w, const void *sample, uint32_t instance_idx, struct apus_wall t)
 {
-	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
-				     w->dp->cache.keyless_idx, t);
+	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample), instance_idx,
+				     t);
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
+}
+
+/* The instance of a sample within a span; APUS_DP_NO_KEY: it is new, unregistered, or has no room. */
+static inline uint32_t span_instance(const struct apus_writer *w, const void *sample)
+{
+	const struct apus_dp_cache *c = &w->dp->cache;
+	uint32_t idx;
+
+	if (APUS_LIKELY(c->limits.key_bytes_max == 0))
+		return c->keyless_idx;
+	idx = known_by_key(w, sample);
+	return apus_dp_writer_is_clear(w->dp, idx) && !c->instances[idx].unregistered
+		       ? idx
+		       : APUS_DP_NO_KEY;
 }
 
 static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sample, bool in_place)
@@ -489,9 +497,12 @@ static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sampl
 	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
 	apus_dp_writer_turn(w);
 	t = source_now(w);
-	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t) &&
-	    !w->dp->cache.limits.key_bytes_max)
-		return write_in_span(w, sample, t);
+	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t)) {
+		uint32_t instance_idx = span_instance(w, sample);
+
+		if (APUS_LIKELY(instance_idx != APUS_DP_NO_KEY))
+			return write_in_span(w, sample, instance_idx, t);
+	}
 	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
 		return write_sample_or_wait(w, sample, in_place, t);
 	apus_dp_worker_end_turn(w->worker);

@@ -355,4 +355,17 @@ uint32_t apus_dp_history_prune(struct apus_dp_history *h,
 /** Requested deadlines missed by all instances, dropped ones included. O(instances). */
 uint64_t apus_dp_history_deadlines_missed(const struct apus_dp_history *h, struct apus_mono now);
 
+/** The sample_rank of a sample of the present access, whose samples are ranked from the last to the
+ *  first (DDS 1.4 §2.2.2.5.1.4). generation: the sum of its two counts. */
+static inline int32_t apus_dp_history_rank(const struct apus_dp_history *h,
+					   struct apus_dp_instance *i, uint32_t generation)
+{
+	if (i->ranked_stamp != h->access_stamp) {
+		i->ranked_stamp = h->access_stamp;
+		i->ranked_count = 0;
+		i->ranked_generation = generation;
+	}
+	return (int32_t)i->ranked_count++;
+}
+
 #endif

@@ -164,12 +164,7 @@ void apus_dp_history_finish(struct apus_dp_history *h, const struct apus_dp_walk
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 	uint32_t generation = e->disposed_generation_count + e->no_writers_generation_count;
 
-	if (i->ranked_stamp != h->access_stamp) {
-		i->ranked_stamp = h->access_stamp;
-		i->ranked_count = 0;
-		i->ranked_generation = generation;
-	}
-	loan->sample_rank = (int32_t)i->ranked_count++;
+	loan->sample_rank = apus_dp_history_rank(h, i, generation);
 	loan->generation_rank = (int32_t)(i->ranked_generation - generation);
 	loan->absolute_generation_rank = (int32_t)(i->disposed_generation_count +
 						   i->no_writers_generation_count - generation);

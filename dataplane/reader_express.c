@@ -379,19 +379,53 @@ static APUS_ALWAYS_INLINE int book_datagrams(struct apus_dp_reader *r,
 	return book(r, count, now);
 }
 
+/* As an ordinary take has them: those of an instance together, in the order of their first. */
+static void group_by_instance(struct apus_sample *out, uint32_t count)
+{
+	for (uint32_t i = 1; i < count; i++) {
+		uint32_t next = i;
+		struct apus_sample s;
+
+		if (out[i - 1].info.sample_rank == 0)
+			continue;
+		while (out[next].info.instance != out[i - 1].info.instance)
+			next++;
+		if (next == i)
+			continue;
+		s = out[next];
+		memmove(&out[i + 1], &out[i], (next - i) * sizeof(s));
+		out[i] = s;
+	}
+}
+
+/* rank() for samples of several instances. */
+static void arrange(struct apus_dp_history *h, struct apus_sample *out, uint32_t count)
+{
+	h->access_stamp++;
+	for (uint32_t i = count; i-- > 0;)
+		out[i].info.sample_rank = apus_dp_history_rank(
+			h, apus_dp_instances_get(&h->instances, out[i].info.instance), 0);
+	if (h->options.by_instance)
+		group_by_instance(out, count);
+}
+
 /* Lends the samples that a burst begins with; the rest of it takes the ordinary way, behind them. */
 static APUS_NOINLINE int from_burst(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 				    const struct apus_dp_rx *rx, uint32_t count,
 				    struct apus_mono now, struct apus_sample *out, uint32_t max)
 {
+	struct apus_dp_history *h = &r->inbox.history;
 	struct apus_dp_worker *w = r->worker;
 	uint32_t n = 0;
 
-	max = apus_dp_reader_keeps_order(r) ? make_loan_room(r, max < count ? max : count) : 0;
+	max = h->options.keep_all ? make_loan_room(r, max < count ? max : count) : 0;
 	while (n < max && is_in_step(r, s) && take_datagram(r, s, &rx[n], now, &out[n]))
 		n++;
 	if (n > 0) {
-		rank(out, n);
+		if (apus_dp_reader_is_keyed(r))
+			arrange(h, out, n);
+		else
+			rank(out, n);
 		apus_dp_queue_release(w->config.queue, rx, (int)n);
 		book_datagrams(r, s, n, now);
 	}

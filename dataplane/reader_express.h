@@ -40,18 +40,12 @@ static inline bool apus_dp_reader_is_keyed(const struct apus_dp_reader *r)
 	return r->inbox.options.history.instances.key_bytes_max != 0;
 }
 
-/** True if no sample that waits displaces or overtakes another, or changes the state that another
- *  is shown in. */
-static inline bool apus_dp_reader_keeps_order(const struct apus_dp_reader *r)
-{
-	return r->inbox.history.options.keep_all && !apus_dp_reader_is_keyed(r);
-}
-
-/** True if samples are as well off in this match's ring as in the history. */
+/** True if samples are as well off in this match's ring as in the history: none that waits
+ *  displaces or overtakes another, or changes the state that another is shown in. */
 static inline bool apus_dp_reader_may_queue(const struct apus_dp_reader_state *s)
 {
-	return s->reliable && apus_dp_reader_keeps_order(s->reader) &&
-	       apus_dp_shm_in_pushes_back(s->shm);
+	return s->reliable && s->reader->inbox.history.options.keep_all &&
+	       !apus_dp_reader_is_keyed(s->reader) && apus_dp_shm_in_pushes_back(s->shm);
 }
 
 /** apus_dp_reader_return() of the tray. Any thread, without the turn. */

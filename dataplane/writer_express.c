@@ -8,7 +8,8 @@
 #define INLINE_BYTES 64
 
 static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
-					 uint32_t instance_idx, struct apus_wall source, bool has_heartbeat)
+					 uint32_t instance_idx, struct apus_wall source,
+					 bool has_heartbeat)
 {
 	struct apus_dp_writer_express *e = &w->express;
 	struct apus_dp_out *out = &w->worker->out;
@@ -72,7 +73,8 @@ static APUS_COLD void ask_soon(struct apus_dp_writer *w)
 
 /* For repairs, until it is acknowledged. */
 static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				    uint32_t instance_idx, struct apus_wall source, bool may_displace)
+				    uint32_t instance_idx, struct apus_wall source,
+				    bool may_displace)
 {
 	struct apus_dp_cache *cache = &w->cache;
 	const bool displaces = may_displace && apus_dp_cache_would_displace(cache, instance_idx);
@@ -100,8 +102,9 @@ static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_p
 }
 
 /* Of the histories that keep a sample of a span, those that displace have HEARTBEATs. */
-static APUS_ALWAYS_INLINE void send_and_keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				  uint32_t instance_idx, struct apus_wall source, bool has_heartbeat)
+static APUS_ALWAYS_INLINE void send_and_keep(struct apus_dp_writer *w,
+					     struct apus_wire_parts payload, uint32_t instance_idx,
+					     struct apus_wall source, bool has_heartbeat)
 {
 	send_lone(w, payload, instance_idx, source, has_heartbeat);
 	w->last++;

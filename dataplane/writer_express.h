@@ -79,7 +79,8 @@ static inline bool apus_dp_writer_would_be_lone(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_out *out = &w->worker->out;
 
-	return APUS_LIKELY(!out->open) && APUS_LIKELY(!out->count && payload_bytes % 4 == 0 && apus_wire_time_holds(source));
+	return APUS_LIKELY(!out->open) &&
+	       APUS_LIKELY(!out->count && payload_bytes % 4 == 0 && apus_wire_time_holds(source));
 }
 
 /** True if the next sample is within that span, can leave at once, and is no more than one more

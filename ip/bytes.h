@@ -129,7 +129,8 @@ static inline uint64_t apus_ip_sum(uint64_t sum, const void *bytes, size_t count
 	}
 	/* No loop, which compilers would turn into vectors, for long runs that there never are. */
 	if (APUS_UNLIKELY(count & 32)) {
-		sum += apus_ip_sum8(p) + apus_ip_sum8(p + 8) + apus_ip_sum8(p + 16) + apus_ip_sum8(p + 24);
+		sum += apus_ip_sum8(p) + apus_ip_sum8(p + 8) + apus_ip_sum8(p + 16) +
+		       apus_ip_sum8(p + 24);
 		p += 32;
 	}
 	if (APUS_UNLIKELY(count & 16)) {

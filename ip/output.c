@@ -481,7 +481,8 @@ void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepare
 
 		if (APUS_UNLIKELY(odd))
 			memcpy(payload + rest_offset, rest, 64);
-		sum += apus_ip_copy_blocks(payload + rest_offset + odd, rest + odd, rest_bytes / 64);
+		sum += apus_ip_copy_blocks(payload + rest_offset + odd, rest + odd,
+					   rest_bytes / 64);
 		if (APUS_UNLIKELY(end < unsummed))
 			sum = apus_ip_sum(sum, payload + end, unsummed - end);
 		unsummed = rest_offset + odd;

@@ -447,6 +447,70 @@ static void a_stream_survives_trouble(void **state)
 	stream(true, 3, 1, 1);
 }
 
+/* Where a sample stands in a take: by its own number, or by that of the first of its instance. */
+static apus_seq place_of(const struct apus_sample *s, int idx, bool by_instance)
+{
+	int first = 0;
+
+	while (s[first].info.instance != s[idx].info.instance)
+		first++;
+	return by_instance ? s[first].info.seq * SAMPLES + s[idx].info.seq : s[idx].info.seq;
+}
+
+static void check_take(struct apus_sample *s, int n, bool by_instance)
+{
+	int32_t ranks[16] = {0};
+
+	for (int i = 0; i < n; i++) {
+		assert_true(i == 0 ||
+			    place_of(s, i - 1, by_instance) < place_of(s, i, by_instance));
+		for (int k = i + 1; k < n; k++)
+			ranks[i] += s[k].info.instance == s[i].info.instance;
+	}
+	for (int i = 0; i < n; i++)
+		check_and_return(&s[i], ranks[i]);
+}
+
+static void take_bursts(bool by_instance, bool has_lane)
+{
+	struct apus_dp_reader *r;
+	int32_t x = 0, taken = 0;
+
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .by_instance = by_instance});
+	color_count = 3;
+	r = ends.reader;
+	for (int round = 0; round < 300; round++) {
+		struct apus_sample s[16];
+		int n;
+
+		for (int i = 0; i <= round % 16; i++)
+			write_one(++x);
+		begin_turn(r->worker);
+		n = has_lane ? apus_dp_reader_express(r, s, 16) : 0;
+		check_take(s, n, by_instance);
+		taken += n > 0 ? n : 0;
+		apus_dp_worker_poll(r->worker, pair.now);
+		if (taken < x) {
+			n = apus_dp_reader_access(r, NULL, true, pair.now, s, 16);
+			check_take(s, n, by_instance);
+			taken += n;
+		}
+		apus_dp_worker_end_turn(r->worker);
+		assert_int_equal(taken, x);
+		wire_run(&pair, 10 * APUS_NS_PER_MS);
+	}
+	assert_int_equal(apus_counter_get(&r->counters.express) > (uint64_t)x / 2, has_lane);
+	close_pair();
+}
+
+static void bursts_of_several_instances_are_lent_alike(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++)
+		take_bursts(i & 1, i & 2);
+}
+
 /* Its older samples are displaced before anybody sees them. */
 static void a_burst_passes_no_history_that_keeps_the_last(void **state)
 {
@@ -482,6 +546,7 @@ int main(void)
 		cmocka_unit_test(a_full_instance_asks_once),
 		cmocka_unit_test(what_is_recognised_parses_alike),
 		cmocka_unit_test(a_stream_survives_trouble),
+		cmocka_unit_test(bursts_of_several_instances_are_lent_alike),
 		cmocka_unit_test(a_burst_passes_no_history_that_keeps_the_last),
 	};
 
