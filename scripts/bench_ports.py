@@ -25,6 +25,7 @@ from bench_routes import LINE
 
 STEPS = 15
 APUS = "Apus"
+QOS_WORDS = ("keyed", "keep-last")  # options of routes_apus
 UDP = f"frames.udp={transports.MACS['b']}|{transports.MACS['a']}"
 PORTS = {"memif": transports.memif, "af_xdp": lambda _: transports.XDP, "af_packet": lambda _: transports.PACKET}
 # A cache line takes about 50 ns between cores of one die, and 200 to 300 between two.
@@ -73,11 +74,11 @@ class Contender:
         self.errors.close()
 
 
-def contenders(port, build):
+def contenders(port, qos, build):
     """Name: a row as bench_transports has them."""
     device = PORTS[port]
-    return {"frames": transports.frames(device("f")), APUS: transports.over_port(device("a"), build),
-            "UDP frames": transports.frames(device("u"), UDP)}
+    ours = (*transports.over_port(device("a"), build), *("--" + word for word in qos))
+    return {"frames": transports.frames(device("f")), APUS: ours, "UDP frames": transports.frames(device("u"), UDP)}
 
 
 def run_steps(rows, mode, milliseconds, cores, build):
@@ -160,11 +161,14 @@ def main(chosen, build):
             print(f"round {number + 1}: {port}", flush=True)
             for mode in transports.MODES:
                 try:
-                    steps[port][mode] += run_steps(contenders(port, build), mode, milliseconds, chosen.cores, build)
+                    rows = contenders(port, chosen.qos, build)
+                    steps[port][mode] += run_steps(rows, mode, milliseconds, chosen.cores, build)
                 except (Failure, OSError) as error:
                     failures.append(f"{port}, {mode}: {error}")
     entries = [entry for port in ports for entry in costs(port, steps[port])]
-    page = (f"Medians of steps of {milliseconds} ms in {chosen.rounds} rounds, in brackets the quartiles.\n\n"
+    page = (f"Medians of steps of {milliseconds} ms in {chosen.rounds} rounds, in brackets the quartiles. "
+            f"Samples: {', '.join(['reliable', *chosen.qos])}.\n\n"
             + markdown(entries) + "".join(f"\nFailed: {text}\n" for text in failures))
-    transports.report(chosen.out, "ports", {"ms": milliseconds, "costs": entries, "failures": failures}, page)
+    transports.report(chosen.out, "ports", {"ms": milliseconds, "qos": chosen.qos, "costs": entries, "failures": failures},
+                      page)
     return 1 if failures or not entries else 0

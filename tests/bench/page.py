@@ -142,7 +142,8 @@ def check_ports():
         return
     with tempfile.TemporaryDirectory() as out:
         done = subprocess.run([SCRIPT, "--only", "ports", "--match", "memif", "--rounds", "1", "--time", "0.02",
-                               "--build", BUILD, "--out", out], capture_output=True, text=True, timeout=100, check=False)
+                               "--qos", "keyed,keep-last", "--build", BUILD, "--out", out],
+                              capture_output=True, text=True, timeout=100, check=False)
     check(done.returncode == 0 and "| memif | frames |" in done.stdout, done.stdout + done.stderr)
 
 
