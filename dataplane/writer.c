@@ -451,6 +451,7 @@ int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 		return rc;
 	if (would_displace_held(writer, instance_idx))
 		serve(writer, now, false);
+	writer->has_unregistered |= (change->kind & APUS_UNREGISTER) != 0;
 	commit(writer, slot, instance_idx, change, now);
 	return 0;
 }

@@ -304,6 +304,7 @@ struct apus_dp_writer {
 	uint32_t held_bytes;   /* payload of sent + 1 … last */
 	uint32_t held_largest; /* of its samples */
 	struct apus_mono held_since; /* begin of a batch */
+	bool has_unregistered;       /* some instance, at some time */
 	bool paces;                  /* some state may have a rest_seq */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
 	 * but the first fragment. Byte i of the payload is outside[i - outside_at]. NULL: the slot has it all. */

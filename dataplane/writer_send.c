@@ -157,14 +157,15 @@ static apus_seq every(const struct apus_dp_writer *w, uint32_t times, uint32_t l
 	return n < HB_ASK_EVERY_MAX ? n : HB_ASK_EVERY_MAX;
 }
 
-/* True if no write ever waits for an acknowledgement: there is room for all that KEEP_LAST keeps,
- * and no sample is large enough to be paced. */
+/* True if no write depends on an acknowledgement: there is room for all that KEEP_LAST keeps, no
+ * instance or end of a set is to be forgotten, and no sample is large enough to be paced. */
 static bool never_waits(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *limits = &w->cache.limits;
 	uint64_t instances = limits->key_bytes_max ? limits->max_instances : 1;
 
 	return limits->depth && limits->depth * instances <= limits->max_samples &&
+	       !w->has_unregistered && !w->config.publisher &&
 	       limits->payload_bytes_max <= w->worker->config.fragment_bytes;
 }
 

@@ -12,6 +12,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -251,6 +252,31 @@ static void the_newest_sample_waits_for_none_that_is_gone(void **state)
 	assert_int_equal(pair.a_to_b.sent - sent, SAMPLES - 1);
 	assert_true(spanned > SAMPLES * 9 / 10);
 	assert_true(apus_counter_get(&ends.reader->counters.express) > SAMPLES / 2);
+	close_pair();
+}
+
+/* An instance is forgotten once its end is acknowledged, and the writer has room for 16. Samples
+ * follow each other faster than the timer asks. */
+static void instances_that_come_and_go_are_acknowledged_in_time(void **state)
+{
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR, (struct wire_options){.reliable = true, .depth = 1});
+	for (int32_t x = 1; x <= SAMPLES; x++) {
+		struct apus_sample s;
+		char color[16];
+
+		snprintf(color, sizeof(color), "%d", x / 4);
+		assert_int_equal(wire_write(&pair, &ends, color, x,
+					    x % 4 == 3 ? APUS_UNREGISTER : APUS_ALIVE),
+				 0);
+		if (x % 4 != 3)
+			continue;
+		wire_run(&pair, 100 * APUS_NS_PER_US);
+		begin_turn(pair.b.worker);
+		while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &s, 1) == 1)
+			assert_int_equal(apus_dp_reader_return(ends.reader, &s), 0);
+		apus_dp_worker_end_turn(pair.b.worker);
+	}
 	close_pair();
 }
 
@@ -540,6 +566,7 @@ int main(void)
 		cmocka_unit_test(the_same_bytes_leave),
 		cmocka_unit_test(the_same_heartbeats_tell_what_is_displaced),
 		cmocka_unit_test(the_newest_sample_waits_for_none_that_is_gone),
+		cmocka_unit_test(instances_that_come_and_go_are_acknowledged_in_time),
 		cmocka_unit_test(a_request_ends_a_span),
 		cmocka_unit_test(a_span_ends_where_the_history_does),
 		cmocka_unit_test(a_history_asks_before_it_is_full),
