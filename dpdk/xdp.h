@@ -2,7 +2,8 @@
 /*
  * The AF_XDP driver of DPDK 22.11 never closes its sockets, nor does it say which they are. Each
  * would keep its queue of the interface from everybody, and its pool pinned, until the process ends.
- * So those that appear while the driver sets its queues up are noted, and closed behind it.
+ * So those that appear while the driver sets its queues up are noted, and closed behind it. If the
+ * driver fails, one that another thread has opened just then may be taken for its own.
  *
  * Creation time only, serialised by the caller.
  */
