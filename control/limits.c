@@ -134,7 +134,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	/* An interface of our own; with transport = dpdk only. */
 	TEXT("dpdk.port", "", "device", APUS_CTL_KIND_TEXT, dpdk_port,
 	     "The interface: a PCI address, or a virtual device with its arguments, such as "
-	     "net_af_packet0,iface=eth1 or net_af_xdp0,iface=eth1."),
+	     "net_af_packet0,iface=eth1 or net_af_xdp0,iface=eth1,busy_budget=0."),
 	TEXT("dpdk.address", "", "IPv4/bits", APUS_CTL_KIND_TEXT, dpdk_address,
 	     "Our address on it, which the kernel must not have."),
 	TEXT("dpdk.gateway", "", "IPv4", APUS_CTL_KIND_TEXT, dpdk_gateway,

@@ -113,7 +113,10 @@ static int check_addresses(const struct apus_dpdk_settings *s, struct reason why
 		inet_ntop(AF_INET, s->ipv4, text, sizeof(text));
 	else if (at)
 		inet_ntop(AF_INET6, s->ipv6, text, sizeof(text));
-	if (at)
+	if (at && (at->ifa_flags & IFF_LOOPBACK))
+		rc = say(why, APUS_EEXIST, "the kernel has %s as well, on %s; take another address",
+			 text, at->ifa_name);
+	else if (at)
 		rc = say(
 			why, APUS_EEXIST,
 			"%s: the kernel has %s as well, on %s; take another address, or: ip addr del "
@@ -261,6 +264,8 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, siz
 	if (!s->is_af_xdp && !s->is_af_packet)
 		return 0;
 	apus_dpdk_argument(s->arguments, "iface=", h.interface, sizeof(h.interface));
+	if (!*h.interface)
+		return say(why, APUS_EINVAL, "dpdk.port: %s needs iface=NAME", s->device);
 	if (if_nametoindex(h.interface) == 0)
 		return say(why, APUS_ENODEV, "dpdk.port: there is no interface '%s'", h.interface);
 	flags = flags_of(h.interface);

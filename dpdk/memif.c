@@ -163,8 +163,9 @@ bool apus_dpdk_memif_warning(const struct apus_dp_port *port, char *text_out, si
 {
 	if (!apus_dpdk_memif_is_client(&port->settings) || apus_dpdk_device_is_up(&port->device))
 		return false;
-	snprintf(text_out, text_bytes,
-		 "%s has no link: its server is gone or does not accept it; trying again",
-		 port->device.name);
+	snprintf(
+		text_out, text_bytes,
+		"%s has no link: its server is gone or does not accept it (fewer dpdk.queues?); trying again",
+		port->device.name);
 	return true;
 }
