@@ -5,12 +5,13 @@ That is a difference of 100 to 300 ns between figures of up to 8 us, on machines
 second. So Apus and its floors run side by side, each on a veth pair of its own, and take turns in steps of a few
 hundredths of a second; who does not have its turn is stopped. Each step of Apus is compared with the same step of a
 floor, and the result is the median of those comparisons. Each round has new processes, for where their memory lies
-matters, too.
+matters, too; and another order, for of two like programs the one that was started later is some 10 ns a frame faster.
 
 Floors: *frames* are bare Ethernet frames, sent back as testpmd does. *UDP frames* have ready-made IP headers and the
 length of ours, so that driver and kernel have the same to do as for Apus."""
 
 import contextlib
+import itertools
 import json
 import operator
 import os
@@ -79,6 +80,12 @@ def contenders(port, qos, build):
     device = PORTS[port]
     ours = (*transports.over_port(device("a"), build), *("--" + word for word in qos))
     return {"frames": transports.frames(device("f")), APUS: ours, "UDP frames": transports.frames(device("u"), UDP)}
+
+
+def in_order(rows, number):
+    """The rows in the order of that round; all orders come in turn."""
+    orders = list(itertools.permutations(rows))
+    return {name: rows[name] for name in orders[number % len(orders)]}
 
 
 def run_steps(rows, mode, milliseconds, cores, build):
@@ -161,7 +168,7 @@ def main(chosen, build):
             print(f"round {number + 1}: {port}", flush=True)
             for mode in transports.MODES:
                 try:
-                    rows = contenders(port, chosen.qos, build)
+                    rows = in_order(contenders(port, chosen.qos, build), number)
                     steps[port][mode] += run_steps(rows, mode, milliseconds, chosen.cores, build)
                 except (Failure, OSError) as error:
                     failures.append(f"{port}, {mode}: {error}")
