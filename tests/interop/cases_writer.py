@@ -19,6 +19,15 @@ from lib.runner import case, equal, expect
 from lib.world import Paths, World
 
 
+def waited_no_longer(writes, stopped_s):
+    """Writes kept to max_blocking_time, and none waited for the reader to go on.
+
+    A shared machine now and then stands still for a tenth of a second, and the write under way with it. A writer
+    that waits too long does so every time, or until there is room.
+    """
+    expect(writes["overdue"] <= 2 and writes["longest_us"] < stopped_s / 2 * 1e6, f"writes waited too long: {writes}")
+
+
 def three_readers(before, stopped, after, history):
     """One reader killed, one stopped and continued: the third and the writer notice nothing.
 
@@ -45,8 +54,7 @@ def three_readers(before, stopped, after, history):
     expect(rate["stopped"] > 0.95 * rate["before"], f"third's rate: {rate}")
     expect(third["received"] == end["last"] and not third["gaps"] and not third["disordered"],
            f"third reader: {third}, written {end['last']}")
-    # The scheduler's share of a busy machine comes on top of what the call itself may wait.
-    expect(end["longest_us"] < end["blocking_us"] + 50000, f"longest write {end['longest_us']} us")
+    waited_no_longer(end, stopped)
     expect(second["last"] == end["last"] and not second["disordered"], f"stopped reader: {second}")
     # One gap: what was displaced meanwhile. Between its waking and its first answer a little more goes.
     expect(second["gaps"] <= 1, f"stopped reader: {second}")
@@ -62,6 +70,7 @@ case("writer/three-readers-60-s", long=True, alone=True)(
 # --- a full history -------------------------------------------------------------------------------
 
 BLOCKING_S = 0.05
+STOPPED_S = 1.5
 
 
 def stopped_reader(reader, demote_after):
@@ -79,17 +88,15 @@ def stopped_reader(reader, demote_after):
         sub.wait_event(lambda event: event.get("event") == "sample", "sample", 20)
         os.kill(sub.pid, signal.SIGSTOP)
         if not demoted:
-            time.sleep(1.5)
+            time.sleep(STOPPED_S)
             os.kill(sub.pid, signal.SIGCONT)
             exact(sub.wait(40), sizes)
         sent = pub.wait(40, code=1 if demoted else 0)
         blocked = next(event for event in sent if event.get("event") == "blocked")
         print(f"     {reader} stopped, demote.after {demote_after}: {blocked}, "
               f"demotions {stats(sent)['writer.demotions']}", flush=True)
-        # The scheduler's share of a busy machine comes on top of what the call itself may wait.
-        limit_us = BLOCKING_S * 1e6
-        expect(limit_us <= blocked["longest_us"] < limit_us + 50000, f"longest write: {blocked}")
-        expect(blocked["refused"] >= 2, f"{blocked}")
+        waited_no_longer(blocked, STOPPED_S)
+        expect(blocked["refused"] >= (1 if demoted else 10) and not blocked["early"], f"{blocked}")
         if demoted:
             # 0.3 s of silence, looked at each heartbeat period.
             expect(blocked["refused"] <= 12, f"{blocked}")

@@ -127,6 +127,7 @@ struct writing {
 	int32_t x; /* last number written */
 	uint64_t failed;
 	int64_t longest_ns;
+	int overdue; /* writes that took half as long again as they may wait */
 };
 
 static void write_next(struct writing *w)
@@ -138,6 +139,7 @@ static void write_next(struct writing *w)
 	took = now_ns() - begun;
 	if (took > w->longest_ns)
 		w->longest_ns = took;
+	w->overdue += took >= BLOCKING_NS * 3 / 2;
 	if (rc == 0)
 		w->x++;
 	else if (rc == APUS_ETIMEDOUT)
@@ -180,9 +182,9 @@ static void print_stat(const struct apus_stat *stat, void *user)
 
 static void print_end(struct writing *w, int32_t continued)
 {
-	printf("{\"end\":true,\"last\":%d,\"continued\":%d,\"longest_us\":%lld,\"blocking_us\":%lld,"
+	printf("{\"end\":true,\"last\":%d,\"continued\":%d,\"longest_us\":%lld,\"overdue\":%d,"
 	       "\"readers\":[",
-	       w->x, continued, (long long)(w->longest_ns / 1000), (long long)(BLOCKING_NS / 1000));
+	       w->x, continued, (long long)(w->longest_ns / 1000), w->overdue);
 	for (int i = 0; i < READERS; i++)
 		printf("%s{\"received\":%llu,\"gaps\":%llu,\"gap_end\":%d,\"disordered\":%llu,\"last\":%d}",
 		       i ? "," : "", (unsigned long long)atomic_load(&seen[i].received),

@@ -60,11 +60,24 @@ static void print_stat(const struct apus_stat *stat, void *user)
 	       (unsigned long long)stat->value);
 }
 
-/* How long writes took that ended, and how many were refused because the history stayed full. */
+/* What became of writes that found the history full. */
 static struct {
 	int64_t longest_ns;
 	int refused;
+	int early;   /* refused before --blocking was over */
+	int overdue; /* ended, either way, after twice that */
 } blocked;
+
+static void note_write(const struct blob_options *o, int rc, int64_t took_ns)
+{
+	const int64_t limit_ns = (int64_t)(o->blocking_s * 1e9);
+
+	if (took_ns > blocked.longest_ns)
+		blocked.longest_ns = took_ns;
+	blocked.refused += rc == APUS_ETIMEDOUT;
+	blocked.early += rc == APUS_ETIMEDOUT && took_ns < limit_ns;
+	blocked.overdue += limit_ns > 0 && took_ns >= 2 * limit_ns;
+}
 
 /* Writes one sample; with --blocking as often as it takes. */
 static void write_one(const struct blob_options *o, struct apus_writer *writer,
@@ -73,13 +86,10 @@ static void write_one(const struct blob_options *o, struct apus_writer *writer,
 	int rc;
 
 	do {
-		int64_t begun_ns = blob_now_ns(), took_ns;
+		int64_t begun_ns = blob_now_ns();
 
 		rc = apus_write(writer, blob);
-		took_ns = blob_now_ns() - begun_ns;
-		if (took_ns > blocked.longest_ns)
-			blocked.longest_ns = took_ns;
-		blocked.refused += rc == APUS_ETIMEDOUT;
+		note_write(o, rc, blob_now_ns() - begun_ns);
 	} while (rc == APUS_ETIMEDOUT && o->blocking_s > 0 && blob_now_ns() < give_up_ns &&
 		 !blob_stopped());
 	must(rc, "write");
@@ -109,7 +119,9 @@ static int publish(const struct blob_options *o, struct apus_participant *partic
 	while (!acked && !blob_stopped() && blob_now_ns() < give_up_ns)
 		acked = apus_writer_wait_acked(writer, 100000000) == 0;
 	code = blob_print_done(o->size_count, !acked, begun_ns);
-	printf("{\"event\":\"blocked\",\"refused\":%d,\"longest_us\":%lld}\n", blocked.refused,
+	printf("{\"event\":\"blocked\",\"refused\":%d,\"early\":%d,\"overdue\":%d,"
+	       "\"longest_us\":%lld}\n",
+	       blocked.refused, blocked.early, blocked.overdue,
 	       (long long)(blocked.longest_ns / 1000));
 	blob_sleep(o->linger_s);
 	apus_visit_writer_stats(writer, print_stat, NULL);
