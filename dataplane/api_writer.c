@@ -206,7 +206,7 @@ abandon:
 	return rc;
 }
 
-static APUS_NOINLINE uint32_t known_by_key(const struct apus_writer *w, const void *sample)
+static APUS_NOINLINE uint32_t known_by_any_key(const struct apus_writer *w, const void *sample)
 {
 	uint8_t key[KEY_BYTES_MAX];
 	int n = apus_wire_key_from_sample(w->plan, sample, key, sizeof(key));
@@ -214,13 +214,38 @@ static APUS_NOINLINE uint32_t known_by_key(const struct apus_writer *w, const vo
 	return n < 0 ? APUS_DP_NO_KEY : apus_dp_keytable_find(&w->dp->cache.keys, key, (uint32_t)n);
 }
 
-/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. */
+static APUS_ALWAYS_INLINE uint32_t known_by_number(const struct apus_writer *w, const void *sample,
+						   uint32_t bytes)
+{
+	uint8_t key[8];
+
+	apus_wire_key_of_number(w->plan, sample, bytes, key);
+	return apus_dp_keytable_find(&w->dp->cache.keys, key, bytes);
+}
+
+/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. Most keys are an
+ * id: where its length is a constant, hashing and comparing it are a few instructions. */
+static APUS_ALWAYS_INLINE uint32_t known_by_key(const struct apus_writer *w, const void *sample)
+{
+	if (APUS_LIKELY(w->plan->lone_bytes == 4))
+		return known_by_number(w, sample, 4);
+	return w->plan->lone_bytes == 8 ? known_by_number(w, sample, 8)
+					: known_by_any_key(w, sample);
+}
+
+__attribute__((flatten, noinline)) static uint32_t known_keyed(const struct apus_writer *w,
+							       const void *sample)
+{
+	return known_by_key(w, sample);
+}
+
+/* The same with or without a key. */
 static inline uint32_t known_instance(const struct apus_writer *w, const void *sample)
 {
 	const struct apus_dp_cache *c = &w->dp->cache;
 
 	if (c->limits.key_bytes_max)
-		return known_by_key(w, sample);
+		return known_keyed(w, sample);
 	return c->keys.count ? c->keyless_idx : APUS_DP_NO_KEY;
 }
 
@@ -461,27 +486,20 @@ static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void 
 
 /* Ends the turn, so that it returns to the application: behind a system call of the transport each
  * return is mispredicted. Flattened: half of what is left of such a write would be calls. */
-__attribute__((flatten, noinline)) static int
-write_in_span(struct apus_writer *w, const void *sample, uint32_t instance_idx, struct apus_wall t)
+__attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
+							    const void *sample, struct apus_wall t)
 {
+	uint32_t instance_idx = w->dp->cache.keyless_idx;
+
+	if (w->dp->cache.limits.key_bytes_max) {
+		instance_idx = known_by_key(w, sample);
+		if (APUS_UNLIKELY(!apus_dp_writer_span_takes(w->dp, instance_idx)))
+			return write_sample_or_wait(w, sample, false, t);
+	}
 	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample), instance_idx,
 				     t);
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
-}
-
-/* The instance of a sample within a span; APUS_DP_NO_KEY: it is new, unregistered, or has no room. */
-static inline uint32_t span_instance(const struct apus_writer *w, const void *sample)
-{
-	const struct apus_dp_cache *c = &w->dp->cache;
-	uint32_t idx;
-
-	if (APUS_LIKELY(c->limits.key_bytes_max == 0))
-		return c->keyless_idx;
-	idx = known_by_key(w, sample);
-	return apus_dp_writer_is_clear(w->dp, idx) && !c->instances[idx].unregistered
-		       ? idx
-		       : APUS_DP_NO_KEY;
 }
 
 static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sample, bool in_place)
@@ -497,12 +515,8 @@ static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sampl
 	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
 	apus_dp_writer_turn(w);
 	t = source_now(w);
-	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t)) {
-		uint32_t instance_idx = span_instance(w, sample);
-
-		if (APUS_LIKELY(instance_idx != APUS_DP_NO_KEY))
-			return write_in_span(w, sample, instance_idx, t);
-	}
+	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t))
+		return write_in_span(w, sample, t);
 	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
 		return write_sample_or_wait(w, sample, in_place, t);
 	apus_dp_worker_end_turn(w->worker);

@@ -2,6 +2,8 @@
 /* Table from key bytes to indices; see keytable.h. */
 #include "dataplane/keytable.h"
 
+#include "base/atomics.h"
+
 #include <apus/core.h>
 
 #include <stdbool.h>
@@ -73,7 +75,7 @@ static uint8_t *rest_at(const struct apus_dp_keytable *table, uint32_t idx)
 static uint32_t hash_of(const struct apus_dp_keytable *table, const uint8_t *key,
 			uint32_t key_bytes)
 {
-	if (table->near && key_bytes >= 4)
+	if (APUS_UNLIKELY(table->near) && key_bytes >= 4)
 		return (uint32_t)key[key_bytes - 4] << 16 | (uint32_t)key[key_bytes - 3] << 8 |
 		       key[key_bytes - 2];
 	return (uint32_t)XXH3_64bits(key, key_bytes);

@@ -57,13 +57,33 @@ static inline uint32_t make_loan_room(struct apus_dp_reader *r, uint32_t max)
 	return max < loan_room(r) ? max : loan_room(r);
 }
 
-static APUS_NOINLINE struct apus_dp_instance *find_keyed(const struct apus_dp_reader *r,
-							 const uint8_t *payload, uint32_t bytes)
+static APUS_NOINLINE struct apus_dp_instance *
+find_by_any_key(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
 {
-	const struct apus_dp_instances *t = &r->inbox.history.instances;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	int n = apus_wire_key_extract(r->plan, payload, bytes, false, key, sizeof(key));
-	struct apus_dp_instance *i = n < 0 ? NULL : apus_dp_instances_find(t, key, (size_t)n);
+
+	return n < 0 ? NULL : apus_dp_instances_find(&r->inbox.history.instances, key, (size_t)n);
+}
+
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+find_by_number(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t key_bytes)
+{
+	uint8_t key[8];
+
+	apus_wire_key_of_number(r->plan, payload + APUS_WIRE_ENCAP_BYTES, key_bytes, key);
+	return apus_dp_instances_find(&r->inbox.history.instances, key, key_bytes);
+}
+
+/* Flattened: where a key's length is a constant, hashing and comparing it are a few instructions. */
+__attribute__((flatten, noinline)) static struct apus_dp_instance *
+find_keyed(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+{
+	uint32_t key_bytes =
+		apus_wire_key_is_in_image(r->plan, payload, bytes) ? r->plan->lone_bytes : 0;
+	struct apus_dp_instance *i = key_bytes == 4   ? find_by_number(r, payload, 4)
+				     : key_bytes == 8 ? find_by_number(r, payload, 8)
+						      : find_by_any_key(r, payload, bytes);
 
 	return apus_dp_admit_is_steady(&r->inbox, i, r->express.match->slot) ? i : NULL;
 }

@@ -55,7 +55,6 @@ static inline void apus_dp_writer_permit(struct apus_dp_writer *w,
 	if (w->config.publisher || w->config.batch_bytes || w->suspended)
 		return;
 	w->express.until = w->express.run_end = 0;
-	w->express.has_heartbeat = false;
 	w->express.ring = ring;
 	w->express.shm = shm;
 	w->express.bytes_max = bytes_max;
@@ -95,7 +94,14 @@ static inline bool apus_dp_writer_is_in_span(const struct apus_dp_writer *w, uin
 			   apus_dp_writer_would_be_lone(w, payload_bytes, source));
 }
 
-/** All of writing such a sample, whose instance is registered and has room. */
+/** True if such a sample may be of this instance (or APUS_DP_NO_KEY): it is registered and has room. */
+static inline bool apus_dp_writer_span_takes(const struct apus_dp_writer *w, uint32_t instance_idx)
+{
+	return instance_idx != APUS_DP_NO_KEY && !w->cache.instances[instance_idx].unregistered &&
+	       apus_dp_cache_room(&w->cache, instance_idx) == APUS_DP_ROOM;
+}
+
+/** All of writing such a sample. */
 void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,
 				  uint32_t instance_idx, struct apus_wall source);
 

@@ -33,6 +33,14 @@ static inline struct apus_wire_fixed apus_wire_fixed_of(const struct apus_type *
 	return f;
 }
 
+/** True if a payload of at least APUS_WIRE_ENCAP_BYTES is one that `f` writes. */
+static inline bool apus_wire_fixed_is(const struct apus_wire_fixed *f, const uint8_t *payload,
+				      uint32_t payload_bytes)
+{
+	return payload_bytes == f->payload_bytes &&
+	       memcmp(payload, f->header, sizeof(f->header)) == 0;
+}
+
 static inline void apus_wire_copy16(uint8_t *to, const uint8_t *from)
 {
 	unsigned char part[16];

@@ -245,6 +245,8 @@ static void finish_plan(struct apus_wire_keyplan *plan)
 		    leaf->type->kind != APUS_KIND_BOOL) {
 			plan->lone_bytes = leaf->wire_bytes;
 			plan->lone_offset = leaf->offset_bytes;
+			plan->image[0] = apus_wire_fixed_of(plan->type, APUS_XCDR1);
+			plan->image[1] = apus_wire_fixed_of(plan->type, APUS_XCDR2);
 		}
 	}
 }
@@ -585,37 +587,6 @@ static int extract_string(const struct apus_wire_keyplan *plan, struct apus_wire
 	return (int)bytes + 4;
 }
 
-/* The key of a sample in memory where that is one number: no list of leaves to make. */
-static inline int lone_key(const struct apus_wire_keyplan *plan, const void *sample,
-			   uint8_t *key_out)
-{
-	const uint8_t *src = (const uint8_t *)sample + plan->lone_offset;
-	const bool swap = __BYTE_ORDER__ != __ORDER_BIG_ENDIAN__;
-	uint16_t v16;
-	uint32_t v32;
-	uint64_t v64;
-
-	switch (plan->lone_bytes) {
-	case 1: key_out[0] = src[0]; break;
-	case 2:
-		memcpy(&v16, src, 2);
-		v16 = swap ? __builtin_bswap16(v16) : v16;
-		memcpy(key_out, &v16, 2);
-		break;
-	case 4:
-		memcpy(&v32, src, 4);
-		v32 = swap ? __builtin_bswap32(v32) : v32;
-		memcpy(key_out, &v32, 4);
-		break;
-	default:
-		memcpy(&v64, src, 8);
-		v64 = swap ? __builtin_bswap64(v64) : v64;
-		memcpy(key_out, &v64, 8);
-		break;
-	}
-	return plan->lone_bytes;
-}
-
 int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *payload,
 			  size_t payload_bytes, bool key_only, uint8_t *key_out,
 			  size_t key_bytes_max)
@@ -632,7 +603,7 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
 		return extract_string(plan, &c, key_only, key_out, key_bytes_max);
 	if (plan->lone_bytes && !key_only && key_bytes_max >= plan->lone_bytes &&
 	    apus_wire_is_image(&c, plan->type))
-		return lone_key(plan, c.base, key_out);
+		return apus_wire_key_of_number(plan, c.base, plan->lone_bytes, key_out);
 	found = key_only ? leaves_from_key_payload(plan, &c, refs)
 			 : leaves_by_declaration(plan, &c, false, refs);
 	if (!found)
@@ -646,7 +617,7 @@ int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *
 	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
 
 	if (plan->lone_bytes && key_bytes_max >= plan->lone_bytes)
-		return lone_key(plan, sample, key_out);
+		return apus_wire_key_of_number(plan, sample, plan->lone_bytes, key_out);
 	if (plan->indirect) {
 		if (key_bytes_max > plan->max_bytes)
 			key_bytes_max = plan->max_bytes;

@@ -19,8 +19,11 @@
 #ifndef APUS_WIRE_KEY_H
 #define APUS_WIRE_KEY_H
 
+#include "wire/fixed.h"
+
 #include <apus/type.h>
 
+#include <endian.h>
 #include <stddef.h>
 
 /** Key leaves (primitives, enums, bitmasks, strings, arrays of these) one type may have. */
@@ -42,7 +45,7 @@ struct apus_wire_keystep {
 	bool dheader;          /* LEAF: array of enums or bitmasks: has a DHEADER under XCDR2 */
 };
 
-/** Prepared key access for one type. Fields are private except `max_bytes`. */
+/** Prepared key access for one type. Fields are private except `max_bytes` and `lone_bytes`. */
 struct apus_wire_keyplan {
 	const struct apus_type *type;
 	uint32_t max_bytes;        /* = apus_wire_key_max() */
@@ -56,6 +59,7 @@ struct apus_wire_keyplan {
 	bool fast_md5;        /* the longest possible key of that form exceeds 16 bytes */
 	uint8_t lone_bytes;   /* the only key is one number of this size, in place; else 0 */
 	uint32_t lone_offset; /* and where it lies in the outermost C struct */
+	struct apus_wire_fixed image[2]; /* with such a key: as XCDR1 and XCDR2 have that struct */
 	uint16_t
 		canonical[APUS_WIRE_KEY_LEAVES_MAX]; /* canonical[i]: step index of the i-th leaf */
 	struct apus_wire_keystep
@@ -105,6 +109,43 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
  */
 int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *sample,
 			      uint8_t *key_out, size_t key_bytes_max);
+
+/** The same where the key is one number. `bytes` is plan->lone_bytes, and is returned: who passes a
+ *  constant gets a load and a store. */
+static inline int apus_wire_key_of_number(const struct apus_wire_keyplan *plan, const void *sample,
+					  uint32_t bytes, uint8_t *key_out)
+{
+	const uint8_t *number = (const uint8_t *)sample + plan->lone_offset;
+	uint16_t v16;
+	uint32_t v32;
+	uint64_t v64;
+
+	switch (bytes) {
+	case 1: key_out[0] = number[0]; break;
+	case 2:
+		memcpy(&v16, number, 2);
+		memcpy(key_out, &(uint16_t){htobe16(v16)}, 2);
+		break;
+	case 4:
+		memcpy(&v32, number, 4);
+		memcpy(key_out, &(uint32_t){htobe32(v32)}, 4);
+		break;
+	default:
+		memcpy(&v64, number, 8);
+		memcpy(key_out, &(uint64_t){htobe64(v64)}, 8);
+		break;
+	}
+	return (int)bytes;
+}
+
+/** True if the key is one number and a payload (of at least 4 bytes) is known to have the sample
+ *  behind its header as it is in memory. */
+static inline bool apus_wire_key_is_in_image(const struct apus_wire_keyplan *plan,
+					     const uint8_t *payload, uint32_t payload_bytes)
+{
+	return apus_wire_fixed_is(&plan->image[0], payload, payload_bytes) ||
+	       apus_wire_fixed_is(&plan->image[1], payload, payload_bytes);
+}
 
 /**
  * Computes the 16-byte key hash (PID_KEY_HASH) of a canonical key: the key padded with zeros if the
