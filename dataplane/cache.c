@@ -142,9 +142,9 @@ static void index_add(struct apus_dp_cache *cache, uint32_t slot)
 	put(cache, b, slot);
 }
 
-/* Closes the hole that an entry leaves with strays behind it. The window is one dense run, so without strays it
- * must not be walked. */
-static void index_remove(struct apus_dp_cache *cache, uint32_t slot)
+/* Closes the hole that an entry leaves with strays behind it. The window is one dense run: it is
+ * walked no further than the last of them. */
+static APUS_NOINLINE void index_remove_among_strays(struct apus_dp_cache *cache, uint32_t slot)
 {
 	uint32_t mask = cache->seq_mask;
 	uint32_t first = home(cache, cache->entries[slot].seq), hole = first, seen = 0;
@@ -167,6 +167,14 @@ static void index_remove(struct apus_dp_cache *cache, uint32_t slot)
 		hole = b;
 	}
 	put(cache, hole, NONE);
+}
+
+static void index_remove(struct apus_dp_cache *cache, uint32_t slot)
+{
+	if (APUS_UNLIKELY(cache->strays))
+		index_remove_among_strays(cache, slot);
+	else
+		put(cache, home(cache, cache->entries[slot].seq), NONE);
 }
 
 /* --- instances --------------------------------------------------------------------------------- */
@@ -264,25 +272,34 @@ void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot)
 	list_append(cache, inst, slot);
 }
 
-uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx)
-{
-	const struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
-	uint32_t displaced = 0;
-
-	for (; apus_dp_cache_would_displace(cache, instance_idx); displaced++)
-		apus_dp_cache_remove(cache, inst->oldest);
-	return displaced;
-}
-
 uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 			   const struct apus_dp_entry *entry)
 {
-	uint32_t displaced = apus_dp_cache_displace(cache, entry->instance_idx);
+	uint32_t displaced = 0;
 
+	for (; apus_dp_cache_would_displace(cache, entry->instance_idx); displaced++)
+		apus_dp_cache_remove(cache, cache->instances[entry->instance_idx].oldest);
 	if (entry != &cache->entries[slot])
 		cache->entries[slot] = *entry;
 	apus_dp_cache_append(cache, slot);
 	return displaced;
+}
+
+static APUS_NOINLINE uint32_t exchange(struct apus_dp_cache *cache, uint32_t slot)
+{
+	apus_dp_cache_remove(cache, slot);
+	return apus_dp_cache_acquire(cache);
+}
+
+uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx)
+{
+	uint32_t slot = cache->instances[instance_idx].oldest;
+
+	if (APUS_UNLIKELY(slot >= cache->pool.slot_count || cache->pool.holds[slot] != 1))
+		return exchange(cache, slot);
+	index_remove(cache, slot);
+	list_remove(cache, slot);
+	return slot;
 }
 
 /* Without strays nobody moves in the index, and each sample that goes is the oldest of its instance.

@@ -178,6 +178,13 @@ static inline uint32_t apus_dp_cache_capacity(const struct apus_dp_cache *cache)
 	return limits->max_samples;
 }
 
+/** True if one more sample of the instance makes KEEP_LAST displace its oldest. */
+static inline bool apus_dp_cache_would_displace(const struct apus_dp_cache *cache,
+						uint32_t instance_idx)
+{
+	return cache->limits.depth && cache->instances[instance_idx].count >= cache->limits.depth;
+}
+
 /** What stands in the way of one more sample of an instance. */
 enum apus_dp_room {
 	APUS_DP_ROOM = 0,     /* nothing; KEEP_LAST may displace the instance's oldest */
@@ -186,26 +193,13 @@ enum apus_dp_room {
 static inline enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *cache,
 						   uint32_t instance_idx)
 {
-	const struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
-
-	if (cache->limits.depth) {
-		if (inst->count >= cache->limits.depth)
-			return APUS_DP_ROOM;
-	} else if (inst->count >= cache->limits.max_samples_per_instance) {
+	if (apus_dp_cache_would_displace(cache, instance_idx))
+		return APUS_DP_ROOM;
+	if (cache->limits.depth == 0 &&
+	    cache->instances[instance_idx].count >= cache->limits.max_samples_per_instance)
 		return APUS_DP_ROOM_FULL;
-	}
 	return cache->count >= cache->limits.max_samples ? APUS_DP_ROOM_FULL : APUS_DP_ROOM;
 }
-
-/** True if one more sample of the instance makes KEEP_LAST displace its oldest. */
-static inline bool apus_dp_cache_would_displace(const struct apus_dp_cache *cache,
-						uint32_t instance_idx)
-{
-	return cache->limits.depth && cache->instances[instance_idx].count >= cache->limits.depth;
-}
-
-/** Removes what it would displace; returns how many samples that are. */
-uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx);
 
 /**
  * Adds the sample in `slot` as `entry` says (seq, source, payload_bytes, instance_idx, kind, key_only),
@@ -216,6 +210,9 @@ uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
 			   const struct apus_dp_entry *entry);
 /** The same for a slot whose own entry is written, if it displaces nothing. */
 void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot);
+/** Removes the oldest sample of an instance and returns a slot to be appended at once: its own, or a
+ *  free one, which there is, if somebody else holds that too. */
+uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx);
 /** Slot of a sequence number, or APUS_SHM_NO_SLOT. */
 uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq);
 /** Removes one sample. */
@@ -244,8 +241,8 @@ static inline apus_seq apus_dp_cache_first_with(const struct apus_dp_cache *cach
 {
 	uint32_t first = cache->head;
 
-	if (apus_dp_cache_would_displace(cache, instance_idx) &&
-	    first == cache->instances[instance_idx].oldest)
+	if (APUS_LIKELY(apus_dp_cache_would_displace(cache, instance_idx) &&
+			first == cache->instances[instance_idx].oldest))
 		first = cache->entries[first].next;
 	return first == APUS_SHM_NO_SLOT ? seq : cache->entries[first].seq;
 }

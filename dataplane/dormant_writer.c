@@ -24,7 +24,7 @@ static void heartbeat(struct apus_dp_dormant *d, uint32_t i, bool final)
 		return;
 	hb.count = ++d->sent;
 	(void)apus_wire_heartbeat(apus_dp_out_at(&d->blueprint->worker->out, &to->unicast, &prefix,
-						 APUS_DP_HEARTBEAT_BYTES),
+						 APUS_WIRE_HEARTBEAT_BYTES),
 				  &hb);
 }
 

@@ -71,8 +71,7 @@ APUS_NOINLINE uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out,
 
 APUS_NOINLINE void apus_dp_out_built_in_arena(struct apus_dp_out *out, struct apus_dp_rest rest)
 {
-	if (rest.bytes)
-		memcpy(out->arena + rest.offset_bytes, rest.from, rest.bytes);
+	memcpy(out->arena + rest.offset_bytes, rest.from, rest.bytes);
 	(void)apus_dp_queue_tx(out->queue, out->tx, 1); /* refused is lost, as in a flush */
 }
 

@@ -119,12 +119,12 @@ static inline uint8_t *apus_dp_out_place(struct apus_dp_out *out, const struct a
 	return APUS_LIKELY(place) ? place : apus_dp_out_place_in_arena(out, to, bytes);
 }
 
-/** Sends what has been built there, with `rest` put in. */
+/** Sends what has been built there, with `rest` put in; `sum` as for the queue's tx_built. */
 static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place,
-				     struct apus_dp_rest rest)
+				     struct apus_dp_rest rest, uint64_t sum)
 {
 	if (APUS_LIKELY(place != out->arena))
-		out->queue->ops->tx_built(out->queue, rest);
+		out->queue->ops->tx_built(out->queue, rest, sum);
 	else
 		apus_dp_out_built_in_arena(out, rest);
 }

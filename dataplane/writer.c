@@ -474,7 +474,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *writer, struct apus_dp_writ
 	apus_dp_writer_cover(writer, state, apus_dp_writer_told(writer, state));
 	apus_dp_writer_put_heartbeat(writer,
 				     apus_dp_out_at(&writer->worker->out, &state->addr,
-						    &state->prefix, APUS_DP_HEARTBEAT_BYTES),
+						    &state->prefix, APUS_WIRE_HEARTBEAT_BYTES),
 				     state->eid, apus_dp_writer_first(writer, state),
 				     apus_dp_writer_unproved(writer, state) ? state->challenge
 				     : state->awaited                       ? state->relevant - 1
@@ -549,7 +549,7 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_writer_cover(w, s, last);
 		hb.count = ++w->hb_count;
 		if (apus_wire_heartbeat(apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix,
-						       APUS_DP_HEARTBEAT_BYTES),
+						       APUS_WIRE_HEARTBEAT_BYTES),
 					&hb) == 0)
 			apus_counter_add(&w->counters.heartbeats, 1);
 	}

@@ -4,9 +4,6 @@
 
 #include "dataplane/writer_internal.h"
 
-/* A body up to this size is copied without a call; a longer one is left to the queue. */
-#define INLINE_BYTES 64
-
 static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_wire_parts payload,
 					 uint32_t instance_idx, struct apus_wall source,
 					 bool has_heartbeat)
@@ -15,28 +12,24 @@ static APUS_ALWAYS_INLINE void send_lone(struct apus_dp_writer *w, struct apus_w
 	struct apus_dp_out *out = &w->worker->out;
 	const uint32_t end = APUS_WIRE_LONE_HEAD_BYTES + payload.bytes;
 	uint8_t *place = apus_dp_out_place(out, &w->destinations->addr,
-					   end + has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES);
-	struct apus_dp_rest rest = {.from = payload.body,
-				    .offset_bytes =
-					    APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_ENCAP_BYTES,
-				    .bytes = payload.bytes - APUS_WIRE_ENCAP_BYTES};
+					   end + has_heartbeat * APUS_WIRE_HEARTBEAT_BYTES);
+	const struct apus_dp_rest body = {.from = payload.body,
+					  .offset_bytes =
+						  APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_ENCAP_BYTES,
+					  .bytes = payload.bytes - APUS_WIRE_ENCAP_BYTES};
+	const apus_seq seq = e->gone = e->seq;
+	uint64_t sum = payload.header;
 
-	e->gone = e->seq;
-	apus_wire_lone_build(place, &e->lone, apus_wire_time_from_wall(source), e->seq,
-			     payload.bytes);
-	if (rest.bytes <= INLINE_BYTES) {
-		apus_wire_join(place + APUS_WIRE_LONE_HEAD_BYTES, payload);
-		rest.bytes = 0;
-	} else {
-		memcpy(place + APUS_WIRE_LONE_HEAD_BYTES, &payload.header, sizeof(payload.header));
-	}
+	sum += apus_wire_lone_build(place, &e->lone, apus_wire_time_from_wall(source), seq,
+				    payload.bytes);
+	memcpy(place + APUS_WIRE_LONE_HEAD_BYTES, &payload.header, sizeof(payload.header));
 	if (has_heartbeat) {
-		apus_wire_lone_heartbeat(place + end, &e->lone,
-					 apus_dp_cache_first_with(&w->cache, instance_idx, e->seq),
-					 e->seq, ++w->hb_count);
+		apus_seq first = apus_dp_cache_first_with(&w->cache, instance_idx, seq);
+
+		sum += apus_wire_lone_heartbeat(place + end, &e->lone, first, seq, ++w->hb_count);
 		apus_counter_add(&w->counters.heartbeats, 1);
 	}
-	apus_dp_out_built(out, place, rest);
+	apus_dp_out_built(out, place, body, sum);
 }
 
 void apus_dp_writer_express_send(struct apus_dp_writer *w, struct apus_wire_parts payload,
@@ -73,18 +66,13 @@ static APUS_COLD void ask_soon(struct apus_dp_writer *w)
 
 /* For repairs, until it is acknowledged. */
 static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_parts payload,
-				    uint32_t instance_idx, struct apus_wall source,
-				    bool may_displace)
+				    uint32_t instance_idx, struct apus_wall source)
 {
 	struct apus_dp_cache *cache = &w->cache;
-	const bool displaces = may_displace && apus_dp_cache_would_displace(cache, instance_idx);
-	uint32_t slot;
+	const bool displaces = apus_dp_cache_would_displace(cache, instance_idx);
+	const uint32_t slot = displaces ? apus_dp_cache_displace(cache, instance_idx)
+					: apus_dp_cache_acquire(cache);
 
-	if (displaces) /* first: its slot is taken again */
-		apus_counter_add(&w->counters.displaced,
-				 apus_dp_cache_displace(cache, instance_idx));
-	slot = apus_dp_cache_acquire(cache);
-	apus_wire_join(apus_dp_cache_payload(cache, slot), payload);
 	cache->entries[slot] = (struct apus_dp_entry){
 		.seq = w->last,
 		.source = source,
@@ -95,13 +83,15 @@ static APUS_ALWAYS_INLINE void keep(struct apus_dp_writer *w, struct apus_wire_p
 		.expires_at = {INT64_MAX},
 	};
 	apus_dp_cache_append(cache, slot);
-	if (!displaces)
+	apus_wire_join(apus_dp_cache_payload(cache, slot), payload);
+	if (displaces)
+		apus_counter_add(&w->counters.displaced, 1);
+	else
 		apus_dp_cache_warm(cache, payload.bytes);
 	if (APUS_UNLIKELY(!apus_dp_writer_asks_soon(w)))
 		ask_soon(w);
 }
 
-/* Of the histories that keep a sample of a span, those that displace have HEARTBEATs. */
 static APUS_ALWAYS_INLINE void send_and_keep(struct apus_dp_writer *w,
 					     struct apus_wire_parts payload, uint32_t instance_idx,
 					     struct apus_wall source, bool has_heartbeat)
@@ -112,7 +102,7 @@ static APUS_ALWAYS_INLINE void send_and_keep(struct apus_dp_writer *w,
 	if (APUS_UNLIKELY(w->express.forgets))
 		w->min_acked = w->sent;
 	else
-		keep(w, payload, instance_idx, source, has_heartbeat);
+		keep(w, payload, instance_idx, source);
 }
 
 void apus_dp_writer_write_in_span(struct apus_dp_writer *w, struct apus_wire_parts payload,

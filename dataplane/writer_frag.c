@@ -524,7 +524,7 @@ static void invite(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apu
 		return;
 	}
 	(void)apus_wire_heartbeat_frag(
-		apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix, APUS_DP_HEARTBEAT_BYTES),
+		apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix, APUS_WIRE_HEARTBEAT_BYTES),
 		&hb);
 }
 

@@ -11,9 +11,8 @@
 #include "dataplane/worker.h"
 #include "dataplane/writer.h"
 
-/** Submessage sizes with headers. */
-#define APUS_DP_HEARTBEAT_BYTES 32
-#define APUS_DP_GAP_BYTES       68
+/** Of a GAP with its header. */
+#define APUS_DP_GAP_BYTES 68
 
 /** An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
  *  its counter, or the high count was forged. */

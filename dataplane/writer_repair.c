@@ -186,7 +186,7 @@ void apus_dp_writer_answer(struct apus_dp_writer *w, struct apus_dp_writer_state
 		repair(w, s, set, now);
 	apus_dp_writer_cover(w, s, apus_dp_writer_told(w, s));
 	apus_dp_writer_put_heartbeat(
-		w, apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix, APUS_DP_HEARTBEAT_BYTES),
+		w, apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix, APUS_WIRE_HEARTBEAT_BYTES),
 		s->eid, apus_dp_writer_first(w, s), apus_dp_writer_told(w, s),
 		apus_dp_writer_acked_by(w, s) >= w->sent);
 }

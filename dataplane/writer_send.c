@@ -354,7 +354,7 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	/* A HEARTBEAT in front of the GAP would have the reader ask for what it does not want. */
 	apus_dp_writer_cover_behind(w, i, last);
 	apus_dp_writer_put_heartbeat(
-		w, apus_dp_out_at(&w->worker->out, &d->addr, dest, APUS_DP_HEARTBEAT_BYTES), d->eid,
+		w, apus_dp_out_at(&w->worker->out, &d->addr, dest, APUS_WIRE_HEARTBEAT_BYTES), d->eid,
 		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
 }
 

@@ -468,9 +468,9 @@ APUS_NOINLINE void apus_dpdk_end_send(struct apus_dpdk_queue *q)
 	give_of(q, q->home);
 }
 
-void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest)
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum)
 {
-	if (APUS_LIKELY(apus_dpdk_send_ready(q, rest)))
+	if (APUS_LIKELY(apus_dpdk_send_ready(q, rest, sum)))
 		give_of(q, q->home);
 	else
 		apus_dpdk_end_send(q);

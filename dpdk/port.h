@@ -253,7 +253,7 @@ bool apus_dpdk_begin_send(struct apus_dpdk_queue *q);
 /** Hands everything to the device and gives that claim up. */
 void apus_dpdk_end_send(struct apus_dpdk_queue *q);
 /** Sends the spare as apus_dpdk_send_ready() does, and gives that claim up. */
-void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest);
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum);
 /** Sends what is staged, unless another thread has the claim, which then does. */
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
 /** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its
@@ -271,9 +271,9 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 /** A datagram that is built in place is mostly followed by one as long to the same address. Its
  *  headers are written into the spare while nobody waits. */
 void apus_dpdk_make_ready(struct apus_dpdk_queue *q);
-/** Sends the spare, which was ready and has got its payload but for `rest`, and
+/** Sends the spare, which was ready and has got its payload but for `rest` (see tx_built), and
  *  makes the next one ready. False: that is left to apus_dpdk_end_send(). */
-bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest);
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum);
 /** Sends what the queues at home on this pair have staged. */
 void apus_dpdk_send_staged(struct apus_dpdk_pair *pair);
 /** Adds what the engine has to send, and hands all frames to the device. */

@@ -263,8 +263,8 @@ static void keep_rough_time(struct apus_dpdk_queue *q)
 		q->now = apus_quick_mono(&q->clock);
 }
 
-/* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how many: fewer than n once no buffer is left, all of which
- * the device may have until it is given more. */
+/* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how
+ * many: fewer than n once no buffer is left, all of which the device may have until it is given more. */
 static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dpdk_staged s;
@@ -339,9 +339,9 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 }
 
 __attribute__((flatten)) static void queue_tx_built(struct apus_dp_queue *queue,
-						    struct apus_dp_rest rest)
+						    struct apus_dp_rest rest, uint64_t sum)
 {
-	apus_dpdk_end_lone(of(queue), rest);
+	apus_dpdk_end_lone(of(queue), rest, sum);
 	apus_counter_add(&queue->counters.tx, 1);
 	keep_rough_time(of(queue)); /* for the next: this one has not waited for it */
 }

@@ -309,7 +309,7 @@ static APUS_COLD void spare_is_refused(struct apus_dpdk_pair *pair)
 	pair->spare = NULL;
 }
 
-bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest)
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	const struct apus_dpdk_device *device = &pair->port->device;
@@ -317,7 +317,7 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest)
 	bool is_sent;
 
 	apus_ip_complete(pair->ip, &pair->prepared, pair->ready_payload, rest.from,
-			 rest.offset_bytes, rest.bytes);
+			 rest.offset_bytes, rest.bytes, sum);
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
 	rte_mbuf_refcnt_set(pair->spare, apus_dpdk_device_enters_kernel(device) ? 2 : 1);

@@ -108,9 +108,9 @@ static inline uint64_t apus_ip_sum_blocks(const uint8_t *p, size_t block_count)
 			       : apus_ip_sum_blocks_wide(p, block_count);
 }
 
-/** sum.c: copies such blocks, and returns the same number. One pass: summing a copy has to wait
+/** sum.c: copies a multiple of 4 bytes, and returns their sum. One pass: summing a copy has to wait
  *  until that is written. */
-uint64_t apus_ip_copy_blocks(uint8_t *to, const uint8_t *from, size_t block_count);
+uint64_t apus_ip_copy_words(uint8_t *to, const uint8_t *from, size_t bytes);
 
 static inline uint64_t apus_ip_sum8(const uint8_t *p)
 {

@@ -323,10 +323,10 @@ void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 		     struct apus_mono now, uint8_t *bytes);
 /** The payload has been written behind such headers, but for `rest_bytes` from `rest_offset` on,
- *  which are copied from `rest`: both even, and at least 64 bytes or none. Sums it if need be, and
- *  counts it as sent. */
+ *  which are copied from `rest`: an even offset, a multiple of 4 bytes. `sum` is that of the other
+ *  bytes (bytes.h). Fills in the checksum if need be, and counts the datagram as sent. */
 void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload,
-		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes);
+		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes, uint64_t sum);
 
 /** Copies `bytes` from `offset` on of a gathered payload. They must be there. */
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

@@ -452,7 +452,7 @@ void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared
 	uint8_t *packet = bytes + prepared->frame.link_bytes;
 
 	apus_ip_store16(packet + IPV4_ID_AT, id);
-	if (!ip->config.ipv4_checksum_hardware)
+	if (APUS_LIKELY(!ip->config.ipv4_checksum_hardware))
 		apus_ip_store16(packet + IPV4_SUM_AT, sum);
 	last_neighbour(ip)->used_ns = now.ns;
 }
@@ -465,30 +465,12 @@ void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
 }
 
 void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared, uint8_t *payload,
-		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes)
+		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes, uint64_t sum)
 {
-	uint32_t unsummed = prepared->frame.payload_bytes; /* so many at its beginning */
-	uint64_t sum = prepared->udp_sum;
-
 	apus_ip_count(ip, APUS_IP_TX_UDP);
-	if (APUS_UNLIKELY(ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE)) {
-		if (rest_bytes)
-			memcpy(payload + rest_offset, rest, rest_bytes);
-		return;
-	}
-	if (rest_bytes) {
-		const uint32_t odd = rest_bytes % 64, end = rest_offset + rest_bytes;
-
-		if (APUS_UNLIKELY(odd))
-			memcpy(payload + rest_offset, rest, 64);
-		sum += apus_ip_copy_blocks(payload + rest_offset + odd, rest + odd,
-					   rest_bytes / 64);
-		if (APUS_UNLIKELY(end < unsummed))
-			sum = apus_ip_sum(sum, payload + end, unsummed - end);
-		unsummed = rest_offset + odd;
-	}
-	sum = apus_ip_sum(sum, payload, unsummed);
-	apus_ip_store16(payload - UDP_SUM_BYTES, apus_ip_udp_field(sum));
+	sum += prepared->udp_sum + apus_ip_copy_words(payload + rest_offset, rest, rest_bytes);
+	if (APUS_LIKELY(ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE))
+		apus_ip_store16(payload - UDP_SUM_BYTES, apus_ip_udp_field(sum));
 }
 
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

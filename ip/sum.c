@@ -2,6 +2,22 @@
 /* The Internet checksum of long runs of bytes; see bytes.h. */
 #include "ip/bytes.h"
 
+/* Few words, mostly none. The barrier keeps compilers from making a long way for many of them. */
+static APUS_ALWAYS_INLINE uint64_t copy_singly(uint8_t *to, const uint8_t *from, size_t at,
+					       size_t end)
+{
+	uint64_t sum = 0;
+
+	for (; APUS_UNLIKELY(at < end); at += 4) {
+		uint32_t word = apus_ip_load32(from + at);
+
+		memcpy(to + at, &word, sizeof(word));
+		sum += word;
+		__asm__("" : "+r"(sum));
+	}
+	return sum;
+}
+
 #if defined(__x86_64__)
 #define AVX2 __attribute__((target("avx2")))
 
@@ -34,9 +50,10 @@ AVX2 static uint64_t sum_avx2(const uint8_t *p, size_t block_count)
 	return pass_avx2(false, NULL, p, block_count);
 }
 
-AVX2 static uint64_t copy_avx2(uint8_t *to, const uint8_t *from, size_t block_count)
+AVX2 static uint64_t copy_avx2(uint8_t *to, const uint8_t *from, size_t bytes)
 {
-	return pass_avx2(true, to, from, block_count);
+	return pass_avx2(true, to, from, bytes / 64) +
+	       copy_singly(to, from, bytes & ~(size_t)63, bytes);
 }
 #endif
 
@@ -49,12 +66,17 @@ uint64_t apus_ip_sum_blocks_wide(const uint8_t *p, size_t block_count)
 	return apus_ip_sum_blocks_narrow(p, block_count);
 }
 
-uint64_t apus_ip_copy_blocks(uint8_t *to, const uint8_t *from, size_t block_count)
+static APUS_NOINLINE uint64_t copy_narrow(uint8_t *to, const uint8_t *from, size_t bytes)
+{
+	memcpy(to, from, bytes);
+	return apus_ip_sum(0, from, bytes);
+}
+
+uint64_t apus_ip_copy_words(uint8_t *to, const uint8_t *from, size_t bytes)
 {
 #if defined(__x86_64__)
 	if (APUS_LIKELY(__builtin_cpu_supports("avx2")))
-		return copy_avx2(to, from, block_count);
+		return copy_avx2(to, from, bytes);
 #endif
-	memcpy(to, from, 64 * block_count);
-	return apus_ip_sum_blocks_narrow(from, block_count);
+	return copy_narrow(to, from, bytes);
 }

@@ -7,6 +7,9 @@
  *
  * A final HEARTBEAT between the same ends, whose last number is that sample's, may follow.
  *
+ * Who writes a part of it gets the sum of that part's 32-bit words as they lie in memory. That is
+ * what a checksum of UDP is made of, and reading them back would wait for the stores.
+ *
  * Invariants: these are the bytes that the builder of message.h writes for the same, and what is
  * recognised here its parser reads the same way. Pure; any thread.
  */
@@ -18,9 +21,8 @@
 #include "wire/record.h"
 #include "wire/time.h"
 
-#define APUS_WIRE_LONE_HEAD_BYTES      72
-#define APUS_WIRE_LONE_SUBMESSAGES     3 /* without the HEARTBEAT */
-#define APUS_WIRE_LONE_HEARTBEAT_BYTES 32
+#define APUS_WIRE_LONE_HEAD_BYTES  72
+#define APUS_WIRE_LONE_SUBMESSAGES 3 /* without the HEARTBEAT */
 
 /** Who sends it to whom. */
 struct apus_wire_lone_ends {
@@ -50,8 +52,18 @@ static inline void apus_wire_put_header(uint8_t out[APUS_WIRE_HEADER_BYTES],
 
 /** What all such datagrams between two ends have in common: their head as far as the number. */
 struct apus_wire_lone {
-	uint8_t head[64]; /* time and length are 0 */
+	uint8_t head[64];            /* time and length are 0 */
+	uint64_t head_sum, ends_sum; /* of that, and of its two entity ids */
 };
+
+static inline uint64_t apus_wire_lone_sum(const uint8_t *words, size_t bytes)
+{
+	uint64_t sum = 0;
+
+	for (size_t at = 0; at < bytes; at += 4)
+		sum += htole32(apus_wire_load_u32(words + at, true));
+	return sum;
+}
 
 static inline void apus_wire_lone_init(struct apus_wire_lone *lone,
 				       const struct apus_wire_lone_ends *ends)
@@ -66,6 +78,8 @@ static inline void apus_wire_lone_init(struct apus_wire_lone *lone,
 	apus_wire_store_u32le(out + 52, APUS_WIRE_LONE_TO_INLINE_QOS);
 	apus_wire_store_u32le(out + 56, __builtin_bswap32(ends->reader.value));
 	apus_wire_store_u32le(out + 60, __builtin_bswap32(ends->writer.value));
+	lone->head_sum = apus_wire_lone_sum(out, sizeof(lone->head));
+	lone->ends_sum = apus_wire_lone_sum(out + 56, 8);
 }
 
 /* The two halves of a number exchanged: how it is on the wire as a little-endian word, and back. */
@@ -74,36 +88,43 @@ static inline uint64_t apus_wire_lone_seq_word(uint64_t seq)
 	return seq << 32 | seq >> 32;
 }
 
-static inline void apus_wire_lone_put_seq(uint8_t *out, apus_seq seq)
+static inline uint64_t apus_wire_lone_put(uint8_t *out, uint32_t value)
+{
+	apus_wire_store_u32le(out, value);
+	return htole32(value);
+}
+
+static inline uint64_t apus_wire_lone_put_seq(uint8_t *out, apus_seq seq)
 {
 	uint64_t word = htole64(apus_wire_lone_seq_word((uint64_t)seq));
 
 	memcpy(out, &word, sizeof(word));
+	return (word >> 32) + (uint32_t)word;
 }
 
-/** Writes what precedes a payload of 4 … 65,512 bytes, a multiple of 4. `time` is valid. */
-static inline void apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
-					const struct apus_wire_lone *lone,
-					struct apus_wire_time time, apus_seq seq,
-					uint32_t payload_bytes)
+/** Writes what precedes a payload of 4 … 65,512 bytes, a multiple of 4. `time` is valid. Returns
+ *  the sum. */
+static inline uint64_t apus_wire_lone_build(uint8_t out[APUS_WIRE_LONE_HEAD_BYTES],
+					    const struct apus_wire_lone *lone,
+					    struct apus_wire_time time, apus_seq seq,
+					    uint32_t payload_bytes)
 {
 	memcpy(out, lone->head, sizeof(lone->head));
-	apus_wire_store_u32le(out + 40, time.seconds);
-	apus_wire_store_u32le(out + 44, time.fraction);
-	apus_wire_store_u32le(out + 48, APUS_WIRE_LONE_DATA(payload_bytes));
-	apus_wire_lone_put_seq(out + 64, seq);
+	return lone->head_sum + apus_wire_lone_put(out + 40, time.seconds) +
+	       apus_wire_lone_put(out + 44, time.fraction) +
+	       apus_wire_lone_put(out + 48, APUS_WIRE_LONE_DATA(payload_bytes)) +
+	       apus_wire_lone_put_seq(out + 64, seq);
 }
 
-/** Writes the HEARTBEAT behind the payload of sample `seq`; 1 ≤ first ≤ seq. */
-static inline void apus_wire_lone_heartbeat(uint8_t out[APUS_WIRE_LONE_HEARTBEAT_BYTES],
-					    const struct apus_wire_lone *lone, apus_seq first,
-					    apus_seq seq, uint32_t count)
+/** Writes the HEARTBEAT behind the payload of sample `seq`; 1 ≤ first ≤ seq. Returns the sum. */
+static inline uint64_t apus_wire_lone_heartbeat(uint8_t out[APUS_WIRE_HEARTBEAT_BYTES],
+						const struct apus_wire_lone *lone, apus_seq first,
+						apus_seq seq, uint32_t count)
 {
-	apus_wire_store_u32le(out, APUS_WIRE_LONE_HEARTBEAT);
 	memcpy(out + 4, lone->head + 56, 8);
-	apus_wire_lone_put_seq(out + 12, first);
-	apus_wire_lone_put_seq(out + 20, seq);
-	apus_wire_store_u32le(out + 28, count);
+	return apus_wire_lone_put(out, APUS_WIRE_LONE_HEARTBEAT) + lone->ends_sum +
+	       apus_wire_lone_put_seq(out + 12, first) + apus_wire_lone_put_seq(out + 20, seq) +
+	       apus_wire_lone_put(out + 28, count);
 }
 
 /* Not 0 if eight bytes differ. */
@@ -134,9 +155,9 @@ static inline uint32_t apus_wire_lone_payload_bytes(const uint8_t *in, uint32_t 
 		return 0;
 	data = apus_wire_lone_differ(in, lone, 48);
 	if (data != APUS_WIRE_LONE_DATA(payload_bytes)) {
-		if (payload_bytes < 4 + APUS_WIRE_LONE_HEARTBEAT_BYTES || payload_bytes % 4)
+		if (payload_bytes < 4 + APUS_WIRE_HEARTBEAT_BYTES || payload_bytes % 4)
 			return 0;
-		payload_bytes -= APUS_WIRE_LONE_HEARTBEAT_BYTES;
+		payload_bytes -= APUS_WIRE_HEARTBEAT_BYTES;
 		if (data != APUS_WIRE_LONE_DATA(payload_bytes) ||
 		    !apus_wire_lone_is_heartbeat(in + APUS_WIRE_LONE_HEAD_BYTES + payload_bytes,
 						 lone, seq))

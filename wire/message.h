@@ -43,6 +43,7 @@ enum apus_wire_id {
 
 #define APUS_WIRE_HEADER_BYTES    20
 #define APUS_WIRE_SUBHEADER_BYTES 4
+#define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
 /** Highest sequence number accepted: sums with a set's 256 bits never overflow (our limit). */
 #define APUS_WIRE_SEQ_MAX (INT64_MAX - APUS_WIRE_SET_BITS)
 /** SEQUENCENUMBER_UNKNOWN (RTPS 2.5 §9.4.2.5 {-1, 0}): as PID_COHERENT_SET it marks the end of a set. */

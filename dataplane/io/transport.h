@@ -247,7 +247,7 @@ struct apus_dp_queue;
 struct apus_dp_rest {
 	const uint8_t *from;
 	uint32_t offset_bytes; /* in the datagram; even */
-	uint32_t bytes;        /* even, and at least 64; or 0 */
+	uint32_t bytes;        /* a multiple of 4 */
 };
 
 /** The operations of a kind of queue; the contracts are those of the functions below. */
@@ -264,10 +264,11 @@ struct apus_dp_queue_ops {
 	void (*close)(struct apus_dp_queue *q);
 	/** Both optional. A place in which to build one datagram of exactly so many bytes, or NULL
 	 *  if there is none just now. Who gets one fills it and calls tx_built, and nothing in
-	 *  between; `rest` is what it has left out. */
+	 *  between; `rest` is what it has left out, `sum` the plain sum of all else, as 32-bit words
+	 *  in memory. */
 	uint8_t *(*tx_place)(struct apus_dp_queue *q, const struct apus_dp_addr *to,
 			     uint32_t bytes);
-	void (*tx_built)(struct apus_dp_queue *q, struct apus_dp_rest rest);
+	void (*tx_built)(struct apus_dp_queue *q, struct apus_dp_rest rest, uint64_t sum);
 	/** Of kinds that set has_steered: as rx, but only what has been left with this queue. */
 	int (*rx_steered)(struct apus_dp_queue *q, int max, struct apus_dp_rx *out);
 	/** With attached_max only; any thread, at creation time. A region of the memfd that the

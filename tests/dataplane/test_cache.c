@@ -140,6 +140,34 @@ static void the_index_stays_right_as_samples_leave(void **state)
 	apus_dp_cache_fini(&c);
 }
 
+/* Whoever else holds the slot may still be reading it. */
+static void a_displaced_slot_is_used_again_unless_it_is_held(void **state)
+{
+	(void)state;
+	for (int is_held = 0; is_held < 2; is_held++) {
+		struct apus_dp_cache c;
+		uint32_t old, slot, instance_idx, free_count;
+
+		open_cache(&c, 0);
+		old = put(&c, 1, 1, SMALL);
+		put(&c, 2, 2, SMALL);
+		instance_idx = c.entries[old].instance_idx;
+		free_count = c.pool.free_count;
+		if (is_held)
+			apus_shm_pool_hold(&c.pool, old);
+		slot = apus_dp_cache_displace(&c, instance_idx);
+		c.entries[slot] = (struct apus_dp_entry){.seq = 3, .instance_idx = instance_idx};
+		apus_dp_cache_append(&c, slot);
+		assert_int_equal(slot != old, is_held);
+		assert_int_equal(c.pool.free_count, free_count - (uint32_t)is_held);
+		assert_int_equal(apus_dp_cache_find(&c, 1), APUS_SHM_NO_SLOT);
+		assert_int_equal(apus_dp_cache_find(&c, 3), slot);
+		assert_int_equal(apus_dp_cache_first(&c, 0), 2);
+		assert_int_equal(apus_dp_cache_remove_to(&c, 3), 2);
+		apus_dp_cache_fini(&c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -147,6 +175,7 @@ int main(void)
 		cmocka_unit_test(each_size_can_fill_the_whole_cache),
 		cmocka_unit_test(without_a_small_size_there_is_one),
 		cmocka_unit_test(the_index_stays_right_as_samples_leave),
+		cmocka_unit_test(a_displaced_slot_is_used_again_unless_it_is_held),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -397,7 +397,7 @@ static void flip_all_bits(bool has_heartbeat)
 	apus_wire_lone_init(&lone, &e);
 	write_one(1);
 	d = *write_one(2);
-	end = d.length - has_heartbeat * APUS_WIRE_LONE_HEARTBEAT_BYTES;
+	end = d.length - has_heartbeat * APUS_WIRE_HEARTBEAT_BYTES;
 	for (uint32_t length = 0; length < 2 * d.length; length++)
 		assert_int_equal(
 			apus_wire_lone_payload_bytes(d.bytes, length, &lone, 2),

@@ -8,6 +8,7 @@
  * network namespace of this process. Exit 77 (skipped) without the right to make one.
  */
 #include "dataplane/io/plugin.h"
+#include "ip/bytes.h"
 
 #include <apus/core.h>
 
@@ -219,13 +220,13 @@ static void build_in_place(struct rig *r)
 		uint32_t length = 1 + i / 5 * 397 % sizeof(wanted);
 		uint8_t *place = r->queue->ops->tx_place(r->queue, &to, length);
 		struct apus_dp_rest rest = {wanted + 76, 76,
-					    i % 2 && length >= 140 ? (length - 76) & ~3u : 0};
+					    i % 2 && length >= 76 ? (length - 76) & ~3u : 0};
 
 		assert_non_null(place);
 		for (uint32_t k = 0; k < length; k++)
 			place[k] = wanted[k] = (uint8_t)(k * 31 + i);
 		memset(place + rest.offset_bytes, 0, rest.bytes);
-		r->queue->ops->tx_built(r->queue, rest);
+		r->queue->ops->tx_built(r->queue, rest, apus_ip_sum(0, place, length));
 		await_echo(r, wanted, length);
 		if (i % 97 == 0)
 			round_trip(r, 64);

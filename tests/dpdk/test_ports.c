@@ -8,6 +8,7 @@
  */
 #include "base/clock.h"
 #include "dataplane/io/plugin.h"
+#include "ip/bytes.h"
 
 #include <apus/core.h>
 
@@ -226,7 +227,8 @@ static void what_is_built_in_place_arrives(void **state)
 			assert_int_equal(send_to(a, to, bytes, length), 1);
 		} else {
 			memcpy(a->ops->tx_place(a, &to, length), bytes, length);
-			a->ops->tx_built(a, (struct apus_dp_rest){0});
+			a->ops->tx_built(a, (struct apus_dp_rest){.from = bytes},
+					 apus_ip_sum(0, bytes, length));
 		}
 		assert_int_equal(await(q, a, &rx), 1);
 		assert_int_equal(rx.length, length);

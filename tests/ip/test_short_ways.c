@@ -147,13 +147,17 @@ static void complete(struct apus_ip *ip, const struct apus_ip_prepared *prepared
 		     const uint8_t *payload)
 {
 	uint32_t bytes = prepared->frame.payload_bytes;
-	uint32_t offset = bytes % 47 * 2, behind = bytes % 5 * 16 + bytes % 2;
+	uint32_t offset = bytes % 47 * 2, behind = bytes % 5 * 16;
 	uint32_t rest_bytes =
-		bytes % 7 && bytes >= offset + 64 + behind ? bytes - offset - behind : 0;
+		bytes % 7 && bytes >= offset + behind ? (bytes - offset - behind) & ~3u : 0;
+	uint64_t sum;
 
 	memcpy(to, payload, bytes);
+	memset(to + offset, 0, rest_bytes);
+	sum = apus_ip_sum(0, to, bytes);
+
 	memset(to + offset, 0xa5, rest_bytes);
-	apus_ip_complete(ip, prepared, to, payload + offset, offset, rest_bytes);
+	apus_ip_complete(ip, prepared, to, payload + offset, offset, rest_bytes, sum);
 }
 
 static void send_both_ways(struct apus_ip *ip[2], uint8_t host, uint32_t bytes, bool is_short)
