@@ -22,6 +22,12 @@ struct apus_eid {
 	uint32_t value;
 };
 
+/** The last byte of the entity id of an application's endpoint (RTPS 2.5 §9.3.1.2). */
+#define APUS_EID_WRITER_KEYED   0x02u
+#define APUS_EID_WRITER_KEYLESS 0x03u
+#define APUS_EID_READER_KEYLESS 0x04u
+#define APUS_EID_READER_KEYED   0x07u
+
 /** Sequence number: 1 is the first sample, 0 means none (RTPS 2.5 §8.3.5.4). */
 typedef int64_t apus_seq;
 

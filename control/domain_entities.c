@@ -12,11 +12,7 @@
 #include <string.h>
 
 /* Entity kinds of user endpoints (RTPS 2.5 table 9.1). */
-#define KIND_WRITER_KEYED   0x02u
-#define KIND_WRITER_KEYLESS 0x03u
-#define KIND_READER_KEYLESS 0x04u
-#define KIND_READER_KEYED   0x07u
-#define KEY_BYTES_MAX       1024
+#define KEY_BYTES_MAX 1024
 /* Fragmented samples a reader puts together at a time; one where no sample is larger than a fragment. */
 #define ASSEMBLY_MAX       4u
 #define UNFRAGMENTED_BYTES 256u
@@ -250,7 +246,8 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	bool keyed = w->plan->max_bytes != 0;
 
 	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
-	c->guid = next_guid(p, &p->writer_key, keyed ? KIND_WRITER_KEYED : KIND_WRITER_KEYLESS);
+	c->guid = next_guid(p, &p->writer_key,
+			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
 	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
 	c->match_max = qos->max_matches;
@@ -496,7 +493,8 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	bool keyed = apus_type_is_keyed(r->type);
 
 	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
-	c->guid = next_guid(p, &p->reader_key, keyed ? KIND_READER_KEYED : KIND_READER_KEYLESS);
+	c->guid = next_guid(p, &p->reader_key,
+			    keyed ? APUS_EID_READER_KEYED : APUS_EID_READER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
 	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
 	c->type = r->type;

@@ -203,6 +203,7 @@ struct apus_dp_reader_state {
 	bool filter_trusted; /* what it says of the reader's filter is right */
 	uint8_t liveliness;  /* enum apus_liveliness of the writer */
 	uint64_t lost_seen;  /* of window.lost, in the reader's total */
+	uint32_t kept;       /* it has no more than so many of its last numbers; 0: not known */
 	bool mark;
 	bool answer_due; /* a HEARTBEAT waits for its answer */
 	bool ack_queued; /* in the worker's ack_list */
@@ -351,7 +352,8 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wire_run *run,
 			const struct apus_dp_origin *origin, struct apus_mono now);
 /** A run for this reader alone, up to `last`, could not be delivered. From a writer of ours it
- *  stands for a HEARTBEAT which asks for no answer: what is missing is asked for. */
+ *  stands for a HEARTBEAT which asks for no answer: what is missing is asked for, or given up if
+ *  the writer cannot have it any more. */
 void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
 			      struct apus_mono now);
 /** Handles a DATA_FRAG from a matched writer. */

@@ -148,6 +148,7 @@ static void refresh_state(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (m->shm != s->shm)
 		join_ring(s, m->shm);
 	s->publisher = m->publisher;
+	s->kept = apus_dp_keeps_last_numbers(s->eid, m->publisher.value) ? m->depth : 0;
 	s->local = m->local && (apus_dp_worker_writer(r->worker, s->eid) ||
 				apus_dp_dormant_find(r->worker, true, s->eid));
 	s->liveliness = m->liveliness;

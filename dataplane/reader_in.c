@@ -449,12 +449,26 @@ void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wi
 	}
 }
 
+/* What is older than the writer keeps is not waited for. Of a reader that has had a filter it may be
+ * rejected rather than lost, which only the writer can tell. */
+static void give_up_displaced(struct apus_dp_reader_state *s, apus_seq last, struct apus_mono now)
+{
+	if (!s->kept || s->reader->inbox.filter_generation ||
+	    !apus_dp_window_infer(&s->window, last - s->kept + 1, last))
+		return;
+	apus_dp_reader_drain(s, now);
+	apus_dp_reader_sweep_fragments(s);
+	apus_dp_reader_note_lost(s);
+}
+
 void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
 			      struct apus_mono now)
 {
+	if (state->local || state->shm || !apus_dp_prefix_is_apus(&state->prefix))
+		return;
+	give_up_displaced(state, last, now);
 	/* Below the highest number it is a repair, and more of those may be under way. */
-	if (!state->local && !state->shm && last >= state->window.highest &&
-	    apus_dp_prefix_is_apus(&state->prefix) && apus_dp_window_has_missing(&state->window))
+	if (last >= state->window.highest && apus_dp_window_has_missing(&state->window))
 		apus_dp_reader_ask(state, now, state->reader->worker->config.ack_delay_ns);
 }
 

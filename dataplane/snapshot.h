@@ -98,6 +98,7 @@ struct apus_dp_writer_match {
 	bool filter_trusted;
 	struct apus_eid publisher; /**< its group, within its participant; 0: of its own */
 	int32_t strength;          /**< ownership strength it offers */
+	uint32_t depth;            /**< of its KEEP_LAST history, as it says; 0: KEEP_ALL */
 	uint8_t liveliness;        /**< enum apus_liveliness it offers */
 	int64_t lease_ns;          /**< liveliness lease it offers */
 	int64_t lifespan_ns;       /**< lifespan it offers */

@@ -570,6 +570,27 @@ static void lose_below(struct apus_dp_window *w, apus_seq first)
 		apus_dp_window_add_lost(large ? &w->lost_pending : &w->lost, lost);
 }
 
+/* The writer has [first, last], and nothing contradicts that. */
+static void believe(struct apus_dp_window *w, apus_seq first, apus_seq last)
+{
+	apus_dp_window_add_lost(&w->lost, w->lost_pending);
+	w->lost_pending = 0;
+	if (first > w->next)
+		lose_below(w, first);
+	w->highest = seq_max(last, w->delivered_end - 1);
+}
+
+bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq last)
+{
+	apus_seq before = w->next;
+
+	if (!w->reliable || !w->heartbeat_seen || first <= w->next || last > APUS_DP_SEQ_MAX)
+		return false;
+	believe(w, first, seq_max(last, w->highest));
+	note_jump(w, before);
+	return w->next > before;
+}
+
 unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq last,
 				  int32_t count, bool final, bool liveliness, struct apus_mono now)
 {
@@ -592,11 +613,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		if (restore(w, first, last))
 			result |= APUS_DP_HB_RESTORED;
 	} else {
-		apus_dp_window_add_lost(&w->lost, w->lost_pending);
-		w->lost_pending = 0;
-		if (first > w->next)
-			lose_below(w, first);
-		w->highest = seq_max(last, w->delivered_end - 1);
+		believe(w, first, last);
 	}
 	note_jump(w, before);
 	w->heartbeat_seen = true;

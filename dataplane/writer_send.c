@@ -288,6 +288,13 @@ static bool has_plain_heartbeats(const struct apus_dp_writer *w,
 	return d->eid.value && !w->filtering.has_judged && !w->states[d->first_state].unsent_seq;
 }
 
+/* Can a reader of ours tell from a sample's number which are gone? */
+static bool numbers_tell(const struct apus_dp_writer *w)
+{
+	return w->cache.limits.depth && !w->expires &&
+	       apus_dp_keeps_last_numbers(w->eid, w->config.publisher);
+}
+
 /* Would a HEARTBEAT behind a run of plain samples, if it asks for no answer, tell nothing new?
  * A reader of ours asks for what it lacks as soon as such a run shows a hole
  * (apus_dp_reader_run_ended()); it only needs to be told of samples that are gone. */
@@ -297,7 +304,8 @@ static bool run_speaks_for_itself(const struct apus_dp_writer *w,
 	const struct apus_dp_writer_state *s = &w->states[d->first_state];
 
 	return has_plain_heartbeats(w, d) && apus_dp_prefix_is_apus(&d->prefix) &&
-	       s->confirmed >= s->relevant && first_kept(w) <= s->confirmed + 1;
+	       s->confirmed >= s->relevant &&
+	       (first_kept(w) <= s->confirmed + 1 || numbers_tell(w));
 }
 
 /* Has the newest sample gone ahead with its HEARTBEAT? */
@@ -354,8 +362,8 @@ static void send_to(struct apus_dp_writer *w, apus_seq from, uint32_t first, uin
 	/* A HEARTBEAT in front of the GAP would have the reader ask for what it does not want. */
 	apus_dp_writer_cover_behind(w, i, last);
 	apus_dp_writer_put_heartbeat(
-		w, apus_dp_out_at(&w->worker->out, &d->addr, dest, APUS_WIRE_HEARTBEAT_BYTES), d->eid,
-		first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
+		w, apus_dp_out_at(&w->worker->out, &d->addr, dest, APUS_WIRE_HEARTBEAT_BYTES),
+		d->eid, first_behind(w, i), last, !f.ask && !wants_answer(w, d, from, w->sent));
 }
 
 /* How many samples are written before the next whose number is a multiple of n? */
@@ -387,8 +395,8 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 	const struct apus_dp_writer_state *s = apus_dp_writer_windowed(w, 0);
 	uint32_t bytes_max = w->worker->config.fragment_bytes; /* leaves room for a HEARTBEAT */
 	/* Under KEEP_LAST any sample may be the end of one that the reader lacks. */
-	bool has_heartbeat =
-		d->reliable && (w->cache.limits.depth || !apus_dp_prefix_is_apus(&d->prefix));
+	bool has_heartbeat = d->reliable && (!apus_dp_prefix_is_apus(&d->prefix) ||
+					     (w->cache.limits.depth && !numbers_tell(w)));
 	uint64_t end;
 
 	if (w->shm_count || w->paces || w->worker->out.may_send || !d->one_participant ||

@@ -96,8 +96,8 @@ static bool write_in_span(int32_t x)
 							      false, payload, sizeof(payload)));
 	instance_idx = instance_of(&shape);
 	begin_turn(pair.a.worker);
-	is_written = apus_dp_writer_is_clear(ends.writer, instance_idx) &&
-		     apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x));
+	is_written = apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x)) &&
+		     apus_dp_writer_span_takes(ends.writer, instance_idx);
 	if (is_written)
 		apus_dp_writer_write_in_span(ends.writer, parts, instance_idx, time_of(x));
 	apus_dp_worker_end_turn(pair.a.worker);
@@ -230,13 +230,12 @@ static void the_same_heartbeats_tell_what_is_displaced(void **state)
 }
 
 /* The writer is never polled, so it answers no request. */
-static void the_newest_sample_waits_for_none_that_is_gone(void **state)
+static void newest_after_losses(bool keyless)
 {
 	uint64_t sent;
 
-	(void)state;
 	open_pair_as(APUS_WIRE_VENDOR,
-		     (struct wire_options){.reliable = true, .keyless = true, .depth = 1});
+		     (struct wire_options){.reliable = true, .keyless = keyless, .depth = 1});
 	write_one(1);
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
 	assert_int_equal(take_one(), 1);
@@ -252,7 +251,91 @@ static void the_newest_sample_waits_for_none_that_is_gone(void **state)
 	assert_int_equal(pair.a_to_b.sent - sent, SAMPLES - 1);
 	assert_true(spanned > SAMPLES * 9 / 10);
 	assert_true(apus_counter_get(&ends.reader->counters.express) > SAMPLES / 2);
+	assert_int_equal(apus_counter_get(&ends.writer->counters.heartbeats) < 10, keyless);
 	close_pair();
+}
+
+/* Told by a HEARTBEAT, or without a key by its own number. */
+static void the_newest_sample_waits_for_none_that_is_gone(void **state)
+{
+	(void)state;
+	newest_after_losses(false);
+	newest_after_losses(true);
+}
+
+static void lose(int32_t first, int32_t last)
+{
+	wire_set(&pair, 100, 0, 0);
+	for (int32_t x = first; x <= last; x++)
+		write_one(x);
+	wire_set(&pair, 0, 0, 0);
+}
+
+/* Also after more losses than the reader's window has numbers. */
+static void what_the_writer_still_has_is_waited_for(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 8; i++) {
+		const int32_t depth = 1 + i % 4, newest = i < 4 ? 10 : 3000;
+
+		open_pair_as(APUS_WIRE_VENDOR, (struct wire_options){.reliable = true,
+								     .keyless = true,
+								     .depth = (uint32_t)depth,
+								     .reader_depth = 8});
+		write_one(1);
+		wire_run(&pair, 10 * APUS_NS_PER_MS);
+		assert_int_equal(take_one(), 1);
+		lose(2, newest - 1);
+		write_one(newest);
+		wire_run(&pair, APUS_NS_PER_MS); /* less than the writer's timer takes */
+		for (int32_t x = newest - depth + 1; x <= newest; x++)
+			assert_int_equal(take_one(), x);
+		assert_int_equal(ends.reader->window_lost, newest - depth - 1);
+		close_pair();
+	}
+}
+
+/* Another instance's sample is not displaced by those behind it. */
+static void with_a_key_numbers_tell_nothing(void **state)
+{
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .depth = 1, .reader_depth = 8});
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	wire_set(&pair, 100, 0, 0);
+	assert_int_equal(wire_write_at(&pair, &ends, "BLUE", 2, APUS_ALIVE, time_of(2).ns), 0);
+	wire_set(&pair, 0, 0, 0);
+	write_one(3);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	assert_int_equal(apus_counter_get(&ends.reader->counters.delivered), 3);
+	close_pair();
+}
+
+static void the_sums_are_those_of_what_is_written(void **state)
+{
+	const struct apus_prefix source = {{0xff, 0xfe, 3, 4, 5, 6, 7, 8, 9, 10, 11, 0xff}};
+	struct apus_wire_lone lone;
+	uint64_t seed = 1;
+
+	(void)state;
+	apus_wire_lone_init(
+		&lone, &(struct apus_wire_lone_ends){&source, &source, {0xfedcba03}, {0x12345604}});
+	for (int i = 0; i < 1000; i++) {
+		uint32_t words[(APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_HEARTBEAT_BYTES) / 4];
+		const uint32_t n = wire_random(&seed, UINT32_MAX);
+		const apus_seq seq = (apus_seq)n << i % 31;
+		uint8_t *out = (uint8_t *)words;
+		uint64_t sum;
+
+		sum = apus_wire_lone_build(out, &lone, (struct apus_wire_time){~n, n * 3}, seq,
+					   4 + n % 500 * 4);
+		sum += apus_wire_lone_heartbeat(out + APUS_WIRE_LONE_HEAD_BYTES, &lone, seq / 3,
+						seq, n * 5);
+		for (size_t k = 0; k < sizeof(words) / 4; k++)
+			sum -= words[k];
+		assert_int_equal(sum, 0);
+	}
 }
 
 /* An instance is forgotten once its end is acknowledged, and the writer has room for 16. Samples
@@ -391,7 +474,7 @@ static void flip_all_bits(bool has_heartbeat)
 	uint32_t end, bytes;
 
 	open_pair_as(APUS_WIRE_VENDOR,
-		     (struct wire_options){.reliable = has_heartbeat, .keyless = true, .depth = 1});
+		     (struct wire_options){.reliable = has_heartbeat, .depth = 1});
 	e.writer = ends.writer->eid;
 	e.reader = ends.reader->eid;
 	apus_wire_lone_init(&lone, &e);
@@ -566,6 +649,9 @@ int main(void)
 		cmocka_unit_test(the_same_bytes_leave),
 		cmocka_unit_test(the_same_heartbeats_tell_what_is_displaced),
 		cmocka_unit_test(the_newest_sample_waits_for_none_that_is_gone),
+		cmocka_unit_test(what_the_writer_still_has_is_waited_for),
+		cmocka_unit_test(with_a_key_numbers_tell_nothing),
+		cmocka_unit_test(the_sums_are_those_of_what_is_written),
 		cmocka_unit_test(instances_that_come_and_go_are_acknowledged_in_time),
 		cmocka_unit_test(a_request_ends_a_span),
 		cmocka_unit_test(a_span_ends_where_the_history_does),

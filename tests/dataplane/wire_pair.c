@@ -227,7 +227,9 @@ static void make_writer(struct wire_pair *p, struct wire_endpoints *e, const str
 {
 	struct apus_dp_writer_config c = {
 		.guid = apus_guid_make(&p->a.prefix,
-				       (struct apus_eid){0x00000102 + (o->number << 8)}),
+				       (struct apus_eid){(1 + o->number) << 8 |
+							 (o->keyless ? APUS_EID_WRITER_KEYLESS
+								     : APUS_EID_WRITER_KEYED)}),
 		.reliable = o->reliable,
 		.transient_local = o->transient_local,
 		.match_max = 4,
@@ -347,6 +349,8 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 			.match_id = e->match_id,
 			.reliable = o->reliable,
 			.transient_local = o->transient_local,
+			.depth = e->writer->cache.limits.depth,
+			.publisher = o->publisher ? o->publisher->eid : (struct apus_eid){0},
 			.lease_ns = APUS_INFINITE_NS,
 			.lifespan_ns = APUS_INFINITE_NS,
 			.unicast = apus_dp_addr_v4(ip, 1),
