@@ -83,6 +83,29 @@ static void note_own(struct apus_dp_port *port)
 		port->own[1] = apus_ip_endpoint_v6(s->ipv6, 0);
 }
 
+static void add_setting(const char *name, int family, const uint8_t *address, uint32_t prefix_bits,
+			char *why, size_t why_bytes)
+{
+	size_t used = strnlen(why, why_bytes);
+	char text[INET6_ADDRSTRLEN], prefix[16] = "";
+
+	if (prefix_bits)
+		snprintf(prefix, sizeof(prefix), "/%u", prefix_bits);
+	snprintf(why + used, why_bytes - used, "; %s is %s%s", name,
+		 inet_ntop(family, address, text, sizeof(text)), prefix);
+}
+
+/* The engine says what is wrong with its addresses, but knows no names of settings. */
+static void add_addresses(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
+{
+	if (s->has_ipv4)
+		add_setting("dpdk.address", AF_INET, s->ipv4, s->ipv4_bits, why, why_bytes);
+	if (!apus_ip_all_zero(s->gateway, sizeof(s->gateway)))
+		add_setting("dpdk.gateway", AF_INET, s->gateway, 0, why, why_bytes);
+	if (s->has_ipv6)
+		add_setting("dpdk.ipv6", AF_INET6, s->ipv6, s->ipv6_bits, why, why_bytes);
+}
+
 static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t why_bytes)
 {
 	struct apus_dpdk_pair *pair = &port->pair[idx];
@@ -102,6 +125,8 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 	c.sibling_count = count;
 	c.sibling_idx = idx;
 	rc = apus_ip_create(&c, why, why_bytes, &pair->ip);
+	if (rc == APUS_EINVAL && why_bytes)
+		add_addresses(&port->settings, why, why_bytes);
 	return rc == 0 ? set_neighbours(&port->settings, pair->ip, why, why_bytes) : rc;
 }
 

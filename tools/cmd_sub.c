@@ -314,7 +314,7 @@ static int subscribe(struct subscriber *s)
 		return complain_unfit(s); /* nobody has told another type */
 	if (rc != EXIT_DONE || s->values->count == 0 || enough(s))
 		return rc;
-	complain("%s after %" PRId64 " of %" PRId64 " samples; %u writers are matched",
+	complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
 		 event == SESSION_STOPPED ? "stopped" : "time is over", s->printed,
 		 s->values->count, s->reader ? apus_reader_matched(s->reader) : 0);
 	return EXIT_TIMED_OUT;

@@ -250,6 +250,8 @@ def set_ups():
         refused(world, 3, "fd77::2 is in use on this link, by", "transport.ipv6=on", "dpdk.address=", "dpdk.ipv6=fd77::2/64")
         refused(world, 2, "va has 1 receive queues, not 2", "dpdk.queues=2", port="af_xdp")
         refused(world, 2, "dpdk.queues says how many", "dpdk.port=net_af_packet0,iface=va,qpairs=2")
+        refused(world, 2, "cannot be a host's; dpdk.address is 10.77.0.255/24", "dpdk.address=10.77.0.255/24")
+        refused(world, 2, "on the link; dpdk.address is 10.77.0.1/24; dpdk.gateway is 10.9.9.9", "dpdk.gateway=10.9.9.9")
         refused(world, 2, "needs iface=NAME", "dpdk.port=net_af_packet0")
         refused(world, 3, "refuses 'iface=va,foo=1'", "dpdk.port=net_af_packet0,iface=va,foo=1")
         refused(world, 3, "on lo; take another address", "dpdk.address=127.0.0.1/8")
