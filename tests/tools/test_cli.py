@@ -336,7 +336,7 @@ def system():
 
 def codes():
     """0, 1 and signals."""
-    refused(["sub", "Square", "--count", "1", "--timeout", "0.3"], 1, "0 of 1 samples")
+    refused(["sub", "Square", "--count", "1", "--timeout", "0.3"], 1, "0 of 1 lines")
     refused(["pub", "Square", S, "--wait-matched", "1", "--timeout", "0.3"], 1, "0 readers")
     expect(run("sub", "Square", "--timeout", "0.2")[::2] == (0, ""), "sub --timeout")
     expect(run("pub", "Square", S)[::2] == (0, ""), "pub without readers")
