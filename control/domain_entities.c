@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Entity kinds of user endpoints (RTPS 2.5 table 9.1). */
 #define KEY_BYTES_MAX 1024
 /* Fragmented samples a reader puts together at a time; one where no sample is larger than a fragment. */
 #define ASSEMBLY_MAX       4u

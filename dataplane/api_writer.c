@@ -225,7 +225,7 @@ static APUS_ALWAYS_INLINE uint32_t known_by_number(const struct apus_writer *w, 
 
 /* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. Most keys are an
  * id: where its length is a constant, hashing and comparing it are a few instructions. */
-static APUS_ALWAYS_INLINE uint32_t known_by_key(const struct apus_writer *w, const void *sample)
+static APUS_ALWAYS_INLINE uint32_t look_up_key(const struct apus_writer *w, const void *sample)
 {
 	if (APUS_LIKELY(w->plan->lone_bytes == 4))
 		return known_by_number(w, sample, 4);
@@ -233,10 +233,11 @@ static APUS_ALWAYS_INLINE uint32_t known_by_key(const struct apus_writer *w, con
 					: known_by_any_key(w, sample);
 }
 
-__attribute__((flatten, noinline)) static uint32_t known_keyed(const struct apus_writer *w,
-							       const void *sample)
+/* Out of line, and out of the way of topics without a key. */
+__attribute__((flatten, noinline)) static uint32_t known_by_key(const struct apus_writer *w,
+								const void *sample)
 {
-	return known_by_key(w, sample);
+	return look_up_key(w, sample);
 }
 
 /* The same with or without a key. */
@@ -245,7 +246,7 @@ static inline uint32_t known_instance(const struct apus_writer *w, const void *s
 	const struct apus_dp_cache *c = &w->dp->cache;
 
 	if (c->limits.key_bytes_max)
-		return known_keyed(w, sample);
+		return known_by_key(w, sample);
 	return c->keys.count ? c->keyless_idx : APUS_DP_NO_KEY;
 }
 
@@ -492,7 +493,7 @@ __attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *
 	uint32_t instance_idx = w->dp->cache.keyless_idx;
 
 	if (w->dp->cache.limits.key_bytes_max) {
-		instance_idx = known_by_key(w, sample);
+		instance_idx = look_up_key(w, sample);
 		if (APUS_UNLIKELY(!apus_dp_writer_span_takes(w->dp, instance_idx)))
 			return write_sample_or_wait(w, sample, false, t);
 	}

@@ -2,22 +2,6 @@
 /* The Internet checksum of long runs of bytes; see bytes.h. */
 #include "ip/bytes.h"
 
-/* Few words, mostly none. The barrier keeps compilers from making a long way for many of them. */
-static APUS_ALWAYS_INLINE uint64_t copy_singly(uint8_t *to, const uint8_t *from, size_t at,
-					       size_t end)
-{
-	uint64_t sum = 0;
-
-	for (; APUS_UNLIKELY(at < end); at += 4) {
-		uint32_t word = apus_ip_load32(from + at);
-
-		memcpy(to + at, &word, sizeof(word));
-		sum += word;
-		__asm__("" : "+r"(sum));
-	}
-	return sum;
-}
-
 #if defined(__x86_64__)
 #define AVX2 __attribute__((target("avx2")))
 
@@ -48,6 +32,22 @@ AVX2 static APUS_ALWAYS_INLINE uint64_t pass_avx2(bool copies, uint8_t *to, cons
 AVX2 static uint64_t sum_avx2(const uint8_t *p, size_t block_count)
 {
 	return pass_avx2(false, NULL, p, block_count);
+}
+
+/* What is behind the last block. The barrier keeps compilers from making a long way for many words. */
+static APUS_ALWAYS_INLINE uint64_t copy_singly(uint8_t *to, const uint8_t *from, size_t at,
+					       size_t end)
+{
+	uint64_t sum = 0;
+
+	for (; APUS_UNLIKELY(at < end); at += 4) {
+		uint32_t word = apus_ip_load32(from + at);
+
+		memcpy(to + at, &word, sizeof(word));
+		sum += word;
+		__asm__("" : "+r"(sum));
+	}
+	return sum;
 }
 
 AVX2 static uint64_t copy_avx2(uint8_t *to, const uint8_t *from, size_t bytes)

@@ -249,6 +249,29 @@ static void keys_come_back_from_clear_hashes_only(void **state)
 	assert_int_equal(apus_wire_key_extract(&plan, hash, 16, false, key, sizeof(key)), 0);
 }
 
+static void only_a_whole_native_payload_is_an_image(void **state)
+{
+	static const struct apus_member id = {.name = "id", .type = &apus_type_uint32, .key = true};
+	static const struct apus_type type = {.name = "Id",
+					      .kind = APUS_KIND_STRUCT,
+					      .size_bytes = 4,
+					      .align_bytes = 4,
+					      .members = &id,
+					      .member_count = 1,
+					      .plain_xcdr1 = true,
+					      .plain_xcdr2 = true};
+	struct apus_wire_keyplan plan;
+
+	(void)state;
+	assert_int_equal(apus_wire_keyplan_init(&plan, &type, 0), 0);
+	for (int encap = 0; encap < 16; encap++)
+		for (uint32_t bytes = 4; bytes <= 12; bytes++)
+			assert_int_equal(apus_wire_key_is_in_image(
+						 &plan, (uint8_t[12]){0, (uint8_t)encap}, bytes),
+					 bytes == 8 && (encap == APUS_WIRE_CDR_LE ||
+							encap == APUS_WIRE_CDR2_LE));
+}
+
 static void limits_are_held(void **state)
 {
 	struct apus_wire_keyplan plan;
@@ -315,6 +338,7 @@ int main(void)
 		cmocka_unit_test(key_payload_of_a_newer_type_is_accepted),
 		cmocka_unit_test(every_form_gives_one_key),
 		cmocka_unit_test(keys_come_back_from_clear_hashes_only),
+		cmocka_unit_test(only_a_whole_native_payload_is_an_image),
 		cmocka_unit_test(limits_are_held),
 		cmocka_unit_test(forgeries_are_refused),
 	};
