@@ -130,6 +130,9 @@ static struct apus_dp_reader_state *begin_state(struct apus_dp_reader *r,
 	s->ack_count = s->frag_count = r->spent_count;
 	s->slot = (uint32_t)(s - r->states);
 	s->reliable = m->reliable && r->config.reliable;
+	/* What a filter leaves out is not lost, and only the writer can tell the two apart. */
+	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
+		s->kept = m->depth;
 	s->timer.fn = apus_dp_reader_timer;
 	s->mark = true;
 	apus_dp_window_init(&s->window, &r->window_bits[s->slot], s->reliable,
@@ -148,7 +151,6 @@ static void refresh_state(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (m->shm != s->shm)
 		join_ring(s, m->shm);
 	s->publisher = m->publisher;
-	s->kept = apus_dp_keeps_last_numbers(s->eid, m->publisher.value) ? m->depth : 0;
 	s->local = m->local && (apus_dp_worker_writer(r->worker, s->eid) ||
 				apus_dp_dormant_find(r->worker, true, s->eid));
 	s->liveliness = m->liveliness;
@@ -272,6 +274,8 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	reader->express.match = NULL;
 	apus_dp_reader_count_skipped(reader); /* by the filter of then */
 	filter_changed = adopt_filter(reader, snap);
+	for (uint32_t i = 0; filter_changed && i < reader->match_count; i++)
+		reader->states[reader->order[i]].kept = 0; /* see begin_state() */
 	reader->match_count = merge(reader, snap, now);
 	reader->order = reader->order_new;
 	reader->order_new = swap;

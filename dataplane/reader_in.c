@@ -318,7 +318,10 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
 	case APUS_DP_DENY_NOTHING: return v;
-	case APUS_DP_DENY_ASK: apus_dp_reader_ask(s, now, 0); return v;
+	case APUS_DP_DENY_ASK:
+		s->denied_in = s->reader->worker->datagram_number;
+		apus_dp_reader_ask(s, now, 0);
+		return v;
 	case APUS_DP_DENY_RESTORED: break;
 	}
 	apus_dp_reader_drop_held(s); /* the window has forgotten them */
@@ -449,12 +452,10 @@ void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wi
 	}
 }
 
-/* What is older than the writer keeps is not waited for. Of a reader that has had a filter it may be
- * rejected rather than lost, which only the writer can tell. */
+/* What is older than the writer keeps is not waited for. */
 static void give_up_displaced(struct apus_dp_reader_state *s, apus_seq last, struct apus_mono now)
 {
-	if (!s->kept || s->reader->inbox.filter_generation ||
-	    !apus_dp_window_infer(&s->window, last - s->kept + 1, last))
+	if (!s->kept || !apus_dp_window_infer(&s->window, last - s->kept + 1, last))
 		return;
 	apus_dp_reader_drain(s, now);
 	apus_dp_reader_sweep_fragments(s);
@@ -525,6 +526,10 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	}
 	apus_counter_add(&state->reader->counters.heartbeats, 1);
+	/* That is no answer: if the DATA was merely late, so is this, and would have samples
+	 * delivered again. */
+	if (state->window.denied && state->denied_in == state->reader->worker->datagram_number)
+		return;
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
 					  heartbeat->liveliness, now);

@@ -584,7 +584,7 @@ bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq las
 {
 	apus_seq before = w->next;
 
-	if (!w->reliable || !w->heartbeat_seen || first <= w->next || last > APUS_DP_SEQ_MAX)
+	if (!w->reliable || !w->heartbeat_seen || last < w->next || last > APUS_DP_SEQ_MAX)
 		return false;
 	believe(w, first, seq_max(last, w->highest));
 	note_jump(w, before);

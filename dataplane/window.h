@@ -26,7 +26,8 @@
  * data at once and heartbeats every 3 s; a reader that waits for a HEARTBEAT, as Cyclone 0.10.2 does,
  * then starts above everything already sent and loses it.
  *
- * Forged or jumped numbers from a matched GUID. DATA beyond the window is not kept and proves nothing.
+ * Forged or jumped numbers from a matched GUID. DATA beyond the window is not kept and proves nothing,
+ * unless the caller takes it for a HEARTBEAT, too (apus_dp_window_infer()).
  * A HEARTBEAT whose `last` lies below `next - 1` contradicts what GAPs and HEARTBEATs had us skip: the
  * window goes back to the number after the highest one that was really delivered. (A HEARTBEAT that was
  * merely overtaken by a GAP has the same effect, which costs one more request and GAP.) A DATA whose number such a
@@ -97,7 +98,7 @@ struct apus_dp_window {
 	apus_seq skipped_end; /* …and where the last of those ended */
 	apus_seq jump_from, jump_to; /* the earliest large jump not confirmed yet; 0 = none */
 	uint32_t since_jump;         /* numbers delivered since, up to NUMBERS */
-	bool denied;                 /* a HEARTBEAT is to tell whether there was that jump */
+	bool denied;   /* readable: a HEARTBEAT is to tell whether there was that jump */
 	uint64_t lost; /* readable: numbers given up; only grows. What refuse() counted and then
 				* went away is included. */
 	uint64_t lost_pending; /* awaiting confirmation */
@@ -255,7 +256,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 				  int32_t count, bool final, bool liveliness, struct apus_mono now);
 
 /** The DATA `last` has come from a writer that had nothing below `first` (≤ last) when it wrote that.
- *  Ignored before the first HEARTBEAT. Returns true if `next` moved. */
+ *  As a HEARTBEAT that says so, but it takes nothing back, and is ignored before the first. Returns true if `next` moved. */
 bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq last);
 
 /** Everything from `from` on is wanted once more, though it was done with. Reliable, and the caller keeps no samples

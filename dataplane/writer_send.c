@@ -394,7 +394,8 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 	const struct apus_dp_destination *d = w->destinations;
 	const struct apus_dp_writer_state *s = apus_dp_writer_windowed(w, 0);
 	uint32_t bytes_max = w->worker->config.fragment_bytes; /* leaves room for a HEARTBEAT */
-	/* Under KEEP_LAST any sample may be the end of one that the reader lacks. */
+	/* Under KEEP_LAST any sample may be the end of one that the reader lacks; it is told
+	 * so unless it can conclude that. */
 	bool has_heartbeat = d->reliable && (!apus_dp_prefix_is_apus(&d->prefix) ||
 					     (w->cache.limits.depth && !numbers_tell(w)));
 	uint64_t end;

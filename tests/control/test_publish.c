@@ -242,6 +242,30 @@ static void a_readers_snapshot_says_what_the_graph_says(void **state)
 	close_world(&w);
 }
 
+/* A reader gives up what lies further back. */
+static void only_keep_last_has_a_depth(void **state)
+{
+	(void)state;
+	for (int keeps_all = 0; keeps_all < 2; keeps_all++) {
+		struct apus_wire_endpoint_record r;
+		struct apus_qos qos;
+		struct world w;
+
+		open_world(&w);
+		fixture_add_participant(w.graph, 1);
+		apus_qos_reader_default(&qos);
+		local_reader(&w, 1, &qos);
+		apus_qos_writer_default(&qos);
+		qos.history = keeps_all ? APUS_KEEP_ALL : APUS_KEEP_LAST;
+		qos.depth = 7;
+		fixture_record(&r, 1, 3, true, "Square", "ShapeType", &qos);
+		assert_int_equal(apus_ctl_graph_add_endpoint(w.graph, &r, NULL, 1, NULL), 1);
+		apus_ctl_publisher_turn(w.p);
+		assert_int_equal(seen_by_reader(&w, 1)->match[0].depth, keeps_all ? 0 : 7);
+		close_world(&w);
+	}
+}
+
 static void builtin_endpoints_are_served_too(void **state)
 {
 	struct apus_ctl_local local = {0};
@@ -859,6 +883,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_writers_snapshot_says_what_the_graph_says),
 		cmocka_unit_test(a_readers_snapshot_says_what_the_graph_says),
+		cmocka_unit_test(only_keep_last_has_a_depth),
 		cmocka_unit_test(builtin_endpoints_are_served_too),
 		cmocka_unit_test(a_turn_publishes_an_endpoint_once),
 		cmocka_unit_test(news_of_filters_alone_wait),

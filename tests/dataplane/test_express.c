@@ -312,6 +312,132 @@ static void with_a_key_numbers_tell_nothing(void **state)
 	close_pair();
 }
 
+/* Number 2 is lost, and comes only if it is asked for. True if the reader does without it. */
+static bool is_given_up(void)
+{
+	bool is;
+
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	lose(2, 2);
+	write_one(3);
+	apus_dp_worker_take_turn(pair.b.worker);
+	apus_dp_worker_poll(pair.b.worker, pair.now);
+	apus_dp_worker_end_turn(pair.b.worker);
+	is = apus_counter_get(&ends.reader->counters.delivered) == 2;
+	close_pair();
+	return is;
+}
+
+/* Each of these writers says that it keeps one sample, and keeps two. */
+static void only_our_own_plain_writers_are_taken_at_their_word(void **state)
+{
+	static struct apus_dp_publisher publisher = {.eid = {0x108}};
+	struct wire_options o = {.reliable = true, .keyless = true, .depth = 1, .reader_depth = 8};
+
+	(void)state;
+	for (int i = 0; i < 3; i++) {
+		o.publisher = i == 2 ? &publisher : NULL;
+		open_pair_as(i == 1 ? FOREIGN_VENDOR : APUS_WIRE_VENDOR, o);
+		ends.writer->cache.limits.depth = 2;
+		assert_int_equal(is_given_up(), i == 0);
+	}
+}
+
+/* It is overtaken by a jump, and by what is delivered behind that; with a key it has a HEARTBEAT. */
+static void a_very_late_datagram_has_nothing_delivered_again(void **state)
+{
+	(void)state;
+	for (int keyless = 0; keyless < 2; keyless++) {
+		struct wire_datagram late;
+
+		open_pair_as(APUS_WIRE_VENDOR, (struct wire_options){.reliable = true,
+								     .keyless = keyless,
+								     .depth = 1,
+								     .reader_depth = 8});
+		write_one(1);
+		wire_run(&pair, 10 * APUS_NS_PER_MS);
+		assert_int_equal(take_one(), 1);
+		late = *write_one(2);
+		pair.a_to_b.tail--;
+		lose(3, 99);
+		write_one(100);
+		assert_int_equal(take_one(), 100);
+		pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = late;
+		wire_run(&pair, 100 * APUS_NS_PER_MS);
+		assert_int_equal(take_one(), 0);
+		assert_int_equal(ends.reader->window_lost, 98);
+		close_pair();
+	}
+}
+
+/* The writer is never polled, so no HEARTBEAT helps. */
+static void the_next_sample_takes_a_forged_number_back(void **state)
+{
+	struct wire_datagram forged;
+
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .keyless = true, .depth = 1});
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	assert_int_equal(take_one(), 1);
+	forged = *write_one(2);
+	assert_int_equal(take_one(), 2);
+	apus_wire_lone_put_seq(forged.bytes + 64, 1000000000);
+	pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = forged;
+	assert_int_equal(take_one(), 0);
+	write_one(3);
+	assert_int_equal(take_one(), 3);
+	assert_int_equal(ends.reader->window_lost, 0);
+	close_pair();
+}
+
+static uint32_t frame[512], frame_bytes, frame_count;
+
+static uint8_t *place_in_frame(struct apus_dp_queue *q, const struct apus_dp_addr *to,
+			       uint32_t bytes)
+{
+	(void)q;
+	(void)to;
+	frame_bytes = bytes;
+	return memset(frame, 0, sizeof(frame));
+}
+
+static void check_sum(struct apus_dp_queue *q, struct apus_dp_rest rest, uint64_t sum)
+{
+	(void)q;
+	(void)rest; /* still zeros */
+	for (uint32_t i = 0; i < frame_bytes / 4; i++)
+		sum -= frame[i];
+	assert_int_equal(sum, 0);
+	frame_count++;
+}
+
+/* With a HEARTBEAT and without. */
+static void a_queue_is_told_the_sum_of_all_but_the_body(void **state)
+{
+	(void)state;
+	for (int keyless = 0; keyless < 2; keyless++) {
+		struct apus_dp_queue_ops ops;
+
+		open_pair_as(
+			APUS_WIRE_VENDOR,
+			(struct wire_options){.reliable = true, .keyless = keyless, .depth = 1});
+		write_one(1);
+		wire_run(&pair, 10 * APUS_NS_PER_MS);
+		ops = *pair.a.queue.base.ops;
+		ops.tx_place = place_in_frame;
+		ops.tx_built = check_sum;
+		pair.a.queue.base.ops = &ops;
+		frame_count = 0;
+		for (int32_t x = 2; x <= 100; x++)
+			write_one(x);
+		assert_true(frame_count > 90);
+		close_pair();
+	}
+}
+
 static void the_sums_are_those_of_what_is_written(void **state)
 {
 	const struct apus_prefix source = {{0xff, 0xfe, 3, 4, 5, 6, 7, 8, 9, 10, 11, 0xff}};
@@ -651,6 +777,10 @@ int main(void)
 		cmocka_unit_test(the_newest_sample_waits_for_none_that_is_gone),
 		cmocka_unit_test(what_the_writer_still_has_is_waited_for),
 		cmocka_unit_test(with_a_key_numbers_tell_nothing),
+		cmocka_unit_test(only_our_own_plain_writers_are_taken_at_their_word),
+		cmocka_unit_test(a_very_late_datagram_has_nothing_delivered_again),
+		cmocka_unit_test(the_next_sample_takes_a_forged_number_back),
+		cmocka_unit_test(a_queue_is_told_the_sum_of_all_but_the_body),
 		cmocka_unit_test(the_sums_are_those_of_what_is_written),
 		cmocka_unit_test(instances_that_come_and_go_are_acknowledged_in_time),
 		cmocka_unit_test(a_request_ends_a_span),

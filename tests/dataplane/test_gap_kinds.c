@@ -122,6 +122,43 @@ static void displaced_from_the_middle_is_lost(void **state)
 	assert_int_equal(ends.reader->window_lost, 2);
 }
 
+/* Without a key, what lies before the newest sample is gone; that does not make it lost. The filter is
+ * there from the match on, or set during it. */
+static void rejected_is_not_lost(bool is_set_later)
+{
+	options.keyless = true;
+	wire_endpoints_init(&pair, &ends, &options);
+	if (is_set_later) {
+		match();
+		ends.match_id--; /* the next snapshot is of the same match */
+	}
+	options.predicate = predicate;
+	options.signature = options.reader_signature = 1;
+	match();
+	ends.writer->destinations[0].filter_info = false; /* so that its DATA are plain */
+	send_one("RED", 1);
+	assert_int_equal(taken(), 1);
+	lose_one("RED", -1);
+	wire_set(&pair, 100, 0, 0);
+	wire_run(&pair, 10 * APUS_NS_PER_MS); /* its GAP */
+	wire_set(&pair, 0, 0, 0);
+	send_one("RED", 2);
+	assert_int_equal(taken(), 2);
+	assert_int_equal(ends.reader->window_lost, 0);
+}
+
+static void a_filter_keeps_numbers_from_telling(void **state)
+{
+	(void)state;
+	rejected_is_not_lost(false);
+}
+
+static void so_does_one_that_is_set_later(void **state)
+{
+	(void)state;
+	rejected_is_not_lost(true);
+}
+
 /* The set before it still waits for a repair when the GAP comes. */
 static void only_the_torn_set_is_dropped(void **state)
 {
@@ -203,6 +240,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(displaced_from_the_middle_is_lost, set_up,
 						tear_down),
+		cmocka_unit_test_setup_teardown(a_filter_keeps_numbers_from_telling, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(so_does_one_that_is_set_later, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(only_the_torn_set_is_dropped, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(filtered_members_tear_nothing, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(expired_while_waiting_tears, set_up, tear_down),
