@@ -369,12 +369,12 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 			 "dpdk.port: no such driver: DPDK knows none for %.100s", s->device);
 		return APUS_ENODEV;
 	}
-	if (rc == -1 && geteuid() == 0) {
-		/* Drivers say so of any fault, and it reads as EPERM. */
-		snprintf(
-			why.text, why.bytes,
-			"dpdk.port: the driver of %.100s refuses '%.100s': an argument is wrong, or a capability is missing",
-			s->device, s->arguments);
+	if (rc == -EINVAL || (rc == -1 && geteuid() == 0)) {
+		/* Drivers say either of any fault, and the latter reads as EPERM. */
+		snprintf(why.text, why.bytes,
+			 "dpdk.port: the driver of %.100s refuses '%.100s': "
+			 "an argument is wrong, or a capability is missing",
+			 s->device, s->arguments);
 		return APUS_EIO;
 	}
 	if (rc == 0)

@@ -104,7 +104,7 @@ bool apus_dpdk_memif_is_taken(const struct apus_dpdk_settings *s, char *why, siz
 		return false;
 	socket_name(s, name);
 	snprintf(why, why_bytes, "%.63s: another memif server listens at %s%s", s->device, name,
-		 name_note(s, ", or has left that file behind"));
+		 name_note(s, ", or has left that file behind (then remove it)"));
 	return true;
 }
 

@@ -456,9 +456,27 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 
 /* --- warnings ------------------------------------------------------------------------------------- */
 
+/* What counters say of settings that do not fit the link, or NULL. Nothing matches then. */
+static const char *misfit(struct apus_dp_port *port)
+{
+	const uint64_t heard =
+		sum_of_engines(port, APUS_IP_RX_ARP) + sum_of_engines(port, APUS_IP_RX_ND);
+
+	if (!port->settings.accept_partial_checksums &&
+	    sum_of_engines(port, APUS_IP_DROP_UDP_CHECKSUM) > sum_of_engines(port, APUS_IP_RX_UDP))
+		return "most datagrams have a wrong UDP checksum; "
+		       "on a veth set dpdk.partial_checksums = accept";
+	if (sum_of_engines(port, APUS_IP_NEIGHBOUR_FAILED) > 0 && heard == 0)
+		return "no neighbour has ever answered; are the port's address and dpdk.gateway right?";
+	if (sum_of_engines(port, APUS_IP_TX_NO_ROUTE) > 0)
+		return "a peer is outside the network of the port's address, and there is no gateway";
+	return NULL;
+}
+
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
 {
 	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
+	const char *advice = misfit(port);
 
 	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
 	    apus_dpdk_memif_warning(port, text_out, text_bytes))
@@ -469,6 +487,10 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 	}
 	if (conflicts > 0) {
 		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
+		return true;
+	}
+	if (advice) {
+		snprintf(text_out, text_bytes, "%s", advice);
 		return true;
 	}
 	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)

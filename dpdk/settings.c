@@ -110,13 +110,15 @@ static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dp
 	if (!parse_device(c->device, s))
 		return "dpdk.port: no PCI address and no virtual device of the form net_NAME,…";
 	if (s->has_ipv4 && !parse_prefix(AF_INET, c->address, s->ipv4, &s->ipv4_bits))
-		return "dpdk.address: not of the form 10.0.0.1/24";
+		return "dpdk.address: not of the form 10.0.0.1/24 (IPv6 is dpdk.ipv6)";
 	if (s->has_ipv6 && !parse_prefix(AF_INET6, c->ipv6, s->ipv6, &s->ipv6_bits))
 		return "dpdk.ipv6: not of the form fd00::1/64";
 	if (!s->has_ipv4 && !s->has_ipv6)
 		return "dpdk.address: is needed";
-	if (c->gateway[0] && (!s->has_ipv4 || inet_pton(AF_INET, c->gateway, s->gateway) != 1))
-		return "dpdk.gateway: no IPv4 address, or dpdk.address is missing";
+	if (c->gateway[0] && !s->has_ipv4)
+		return "dpdk.gateway: needs dpdk.address";
+	if (c->gateway[0] && inet_pton(AF_INET, c->gateway, s->gateway) != 1)
+		return "dpdk.gateway: not of the form 10.0.0.254";
 	if (s->has_mac && !parse_mac(c->mac, s->mac))
 		return "dpdk.mac: not a unicast address of the form 02:00:00:00:00:01";
 	if (c->neighbours[0] && (!s->has_ipv4 || !parse_neighbours(c->neighbours, s)))

@@ -76,7 +76,8 @@ static const char *wrong_ipv4(const struct apus_ip_config *c)
 		return "the IPv4 address cannot be a host's";
 	if (gateway &&
 	    (!apus_ip_same_prefix(c->ipv4, c->ipv4_gateway, c->ipv4_prefix_bits) ||
-	     !apus_ip_host4(c->ipv4_gateway) || memcmp(c->ipv4, c->ipv4_gateway, 4) == 0))
+	     !apus_ip_host4(c->ipv4_gateway) || !is_host_of(c->ipv4_gateway, c->ipv4_prefix_bits) ||
+	     memcmp(c->ipv4, c->ipv4_gateway, 4) == 0))
 		return "the IPv4 gateway must be another host on the link";
 	return NULL;
 }

@@ -63,7 +63,7 @@ int apus_dp_relay_say_why(int rc, const char *name, char *why, size_t why_bytes)
 		int rc;
 		const char *text;
 	} reasons[] = {
-		{APUS_ENOENT, "no worker process of the name '%s' runs (apus worker)"},
+		{APUS_ENOENT, "no worker process of the name '%s' runs (apus worker; worker.name)"},
 		{APUS_EAGAIN, "the worker process '%s' is busy with others"},
 		{APUS_ETIMEDOUT, "the worker process '%s' does not answer"},
 		{APUS_ECLOSED, "the worker process '%s' has hung up"},

@@ -326,7 +326,8 @@ static void ports_and_limits(void **state)
 	assert_null(none);
 	assert_int_equal(apus_dp_relay_queue_open(&config, h->directory, "other", why, 128, &none),
 			 APUS_ENOENT);
-	assert_string_equal(why, "no worker process of the name 'other' runs (apus worker)");
+	assert_string_equal(
+		why, "no worker process of the name 'other' runs (apus worker; worker.name)");
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }

@@ -237,6 +237,29 @@ def refused(world, code, text, *more, port="af_packet"):
     expect("libbpf" not in process.errors and "libxdp" not in process.errors, f"noise: {process.errors}")
 
 
+def await_words(process, text):
+    deadline = time.monotonic() + 30
+    while text not in process.errors:
+        expect(time.monotonic() < deadline, f"'{text}' is not in: {process.errors}")
+        time.sleep(0.05)
+
+
+def misfit(words, *more):
+    """Settings with which the port opens and nothing matches: it says what it sees."""
+    with world_of() as world:
+        peer = world.apus("sub", "Square", "--qos", "reliability=reliable", host="b")
+        ours = world.apus("sub", "Square", *config(world, "af_packet", *more))
+        await_words(ours, "warning: " + words)
+        for process in (ours, peer):
+            process.stop()
+
+
+case("dpdk/misfit/checksums")(functools.partial(misfit, "most datagrams have", "dpdk.partial_checksums=refuse"))
+case("dpdk/misfit/network")(functools.partial(misfit, "a peer is outside", "dpdk.address=10.78.0.1/24"))
+case("dpdk/misfit/gateway")(
+    functools.partial(misfit, "no neighbour has", "dpdk.address=10.78.0.1/24", "dpdk.gateway=10.78.0.254"))
+
+
 @case("dpdk/set-ups-that-cannot-work")
 def set_ups():
     """What is certain to fail is refused by name, what may mend itself is told."""
@@ -252,6 +275,8 @@ def set_ups():
         refused(world, 2, "dpdk.queues says how many", "dpdk.port=net_af_packet0,iface=va,qpairs=2")
         refused(world, 2, "cannot be a host's; dpdk.address is 10.77.0.255/24", "dpdk.address=10.77.0.255/24")
         refused(world, 2, "on the link; dpdk.address is 10.77.0.1/24; dpdk.gateway is 10.9.9.9", "dpdk.gateway=10.9.9.9")
+        refused(world, 2, "another host on the link", "dpdk.gateway=10.77.0.255")
+        refused(world, 3, "refuses 'iface=va,busy_buget=0", "dpdk.port=net_af_xdp0,iface=va,busy_buget=0")
         refused(world, 2, "needs iface=NAME", "dpdk.port=net_af_packet0")
         refused(world, 3, "refuses 'iface=va,foo=1'", "dpdk.port=net_af_packet0,iface=va,foo=1")
         refused(world, 3, "on lo; take another address", "dpdk.address=127.0.0.1/8")
@@ -281,12 +306,6 @@ def memif_server_returns(socket):
     def port(role, number):
         return [word for setting in (*settings("af_packet"), f"dpdk.port=net_memif0,role={role}{socket}",
                                      f"dpdk.address=10.77.0.{number}/24") for word in ("--set", setting)]
-
-    def await_words(process, text):
-        deadline = time.monotonic() + 30
-        while text not in process.errors:
-            expect(time.monotonic() < deadline, f"'{text}' is not in: {process.errors}")
-            time.sleep(0.05)
 
     def serve(color):
         server = world.pub("apus", "Square", colors=(color,), matched=1, extra=port("server", 1) + ["--verbose"])
