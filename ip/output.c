@@ -468,9 +468,12 @@ void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepare
 		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes, uint64_t sum)
 {
 	apus_ip_count(ip, APUS_IP_TX_UDP);
+	if (APUS_UNLIKELY(ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE)) {
+		memcpy(payload + rest_offset, rest, rest_bytes);
+		return;
+	}
 	sum += prepared->udp_sum + apus_ip_copy_words(payload + rest_offset, rest, rest_bytes);
-	if (APUS_LIKELY(ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE))
-		apus_ip_store16(payload - UDP_SUM_BYTES, apus_ip_udp_field(sum));
+	apus_ip_store16(payload - UDP_SUM_BYTES, apus_ip_udp_field(sum));
 }
 
 void apus_ip_gather(const struct iovec *parts, uint32_t part_count, uint32_t offset, uint32_t bytes,

@@ -6,54 +6,47 @@
 #define AVX2 __attribute__((target("avx2")))
 
 typedef uint64_t lanes __attribute__((vector_size(32)));
+typedef int32_t half_lanes __attribute__((vector_size(32)));
 
-/* As apus_ip_sum_blocks_narrow(); `to` gets a copy if there is to be one. */
-AVX2 static APUS_ALWAYS_INLINE uint64_t pass_avx2(bool copies, uint8_t *to, const uint8_t *from,
-						  size_t block_count)
+/* As in apus_ip_sum_blocks_narrow(). */
+AVX2 static APUS_ALWAYS_INLINE uint64_t total(lanes words, lanes high)
 {
-	lanes words = {0}, high = {0};
-
-	for (size_t at = 0; at < 64 * block_count; at += 64) {
-		lanes a, b;
-
-		memcpy(&a, from + at, sizeof(a));
-		memcpy(&b, from + at + 32, sizeof(b));
-		if (copies) {
-			memcpy(to + at, &a, sizeof(a));
-			memcpy(to + at + 32, &b, sizeof(b));
-		}
-		words += a + b;
-		high += (a >> 32) + (b >> 32);
-	}
 	words += high - (high << 32);
 	return words[0] + words[1] + words[2] + words[3];
 }
 
 AVX2 static uint64_t sum_avx2(const uint8_t *p, size_t block_count)
 {
-	return pass_avx2(false, NULL, p, block_count);
-}
+	lanes words = {0}, high = {0};
 
-/* What is behind the last block. The barrier keeps compilers from making a long way for many words. */
-static APUS_ALWAYS_INLINE uint64_t copy_singly(uint8_t *to, const uint8_t *from, size_t at,
-					       size_t end)
-{
-	uint64_t sum = 0;
+	for (size_t at = 0; at < 64 * block_count; at += 64) {
+		lanes a, b;
 
-	for (; APUS_UNLIKELY(at < end); at += 4) {
-		uint32_t word = apus_ip_load32(from + at);
-
-		memcpy(to + at, &word, sizeof(word));
-		sum += word;
-		__asm__("" : "+r"(sum));
+		memcpy(&a, p + at, sizeof(a));
+		memcpy(&b, p + at + 32, sizeof(b));
+		words += a + b;
+		high += (a >> 32) + (b >> 32);
 	}
-	return sum;
+	return total(words, high);
 }
 
+/* At least 32 bytes. The last 32 may overlap those before; what they repeat is not summed. */
 AVX2 static uint64_t copy_avx2(uint8_t *to, const uint8_t *from, size_t bytes)
 {
-	return pass_avx2(true, to, from, bytes / 64) +
-	       copy_singly(to, from, bytes & ~(size_t)63, bytes);
+	const half_lanes offsets = {0, 4, 8, 12, 16, 20, 24, 28};
+	const size_t last = bytes - sizeof(lanes);
+	lanes a, words = {0}, high = {0};
+
+	for (size_t at = 0; at < last; at += sizeof(a)) {
+		memcpy(&a, from + at, sizeof(a));
+		memcpy(to + at, &a, sizeof(a));
+		words += a;
+		high += a >> 32;
+	}
+	memcpy(&a, from + last, sizeof(a));
+	memcpy(to + last, &a, sizeof(a));
+	a &= (lanes)(offsets >= (int32_t)(-bytes % sizeof(a)));
+	return total(words + a, high + (a >> 32));
 }
 #endif
 
@@ -75,7 +68,7 @@ static APUS_NOINLINE uint64_t copy_narrow(uint8_t *to, const uint8_t *from, size
 uint64_t apus_ip_copy_words(uint8_t *to, const uint8_t *from, size_t bytes)
 {
 #if defined(__x86_64__)
-	if (APUS_LIKELY(__builtin_cpu_supports("avx2")))
+	if (APUS_LIKELY(bytes >= sizeof(lanes) && __builtin_cpu_supports("avx2")))
 		return copy_avx2(to, from, bytes);
 #endif
 	return copy_narrow(to, from, bytes);
