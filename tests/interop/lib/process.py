@@ -102,7 +102,8 @@ class Process:
         try:
             got = self.child.wait(timeout_s)
         except subprocess.TimeoutExpired:
-            raise Failure(f"{self.name}: still running after {timeout_s:g} s{self._tail()}")
+            self.poll_events()
+            raise Failure(f"{self.name}: still running after {timeout_s:g} s, last {self.events[-1:]}{self._tail()}")
         for reader in self._readers:
             reader.join(5)
         self.poll_events()

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 static volatile sig_atomic_t stopped;
 
@@ -293,6 +294,24 @@ void peer_catch_signals(void)
 
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);
+}
+
+static volatile sig_atomic_t final_code;
+
+static void on_alarm(int number)
+{
+	static const char text[] = "closing hangs; ending without it\n";
+
+	(void)number;
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(final_code);
+}
+
+void peer_end_soon(int code)
+{
+	final_code = code;
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm}, NULL);
+	alarm(10);
 }
 
 bool peer_stopped(void)

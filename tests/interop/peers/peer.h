@@ -82,6 +82,8 @@ void peer_parse(int argc, char **argv, struct peer_options *options);
 /* Installs SIGTERM and SIGINT handlers that only raise the flag peer_stopped() reports. */
 void peer_catch_signals(void);
 bool peer_stopped(void);
+/* All is done and said: the process ends with this code within 10 s, even if its library hangs in closing. */
+void peer_end_soon(int code);
 
 /* The x of the n-th sample (from 1), and its colour. */
 int peer_x(const struct peer_options *options, int n);

@@ -532,6 +532,7 @@ int main(int argc, char **argv)
 	p.give_up_ns = peer_mono_ns() + static_cast<int64_t>(p.options.timeout_s * 1e9);
 	peer_print_ready(&p.options, "fastdds");
 	code = p.options.publish ? publish(p) : p.options.joins ? join_repeatedly(p) : subscribe(p);
+	peer_end_soon(code);
 	close_peer(p);
 	return code;
 }
