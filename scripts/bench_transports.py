@@ -20,7 +20,9 @@ SIZES = "64,1024"
 MODES = ("latency", "stream")
 LIMIT_S = 60
 
-PACKET = "net_af_packet0,iface=va,qdisc_bypass=1|net_af_packet0,iface=vb,qdisc_bypass=1"
+# With the rings that Apus asks for by itself, so that the floors have them, too: the driver's own have 512 frames.
+PACKET = "|".join(f"net_af_packet0,iface={end},qdisc_bypass=1,blocksz=65536,framesz=2048,framecnt=4096"
+                  for end in ("va", "vb"))
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
 # Of the ports, not of the interfaces: behind AF_PACKET the kernel would take each frame through its own IP input.
 MACS = {"a": "02:00:00:00:00:01", "b": "02:00:00:00:00:02"}

@@ -9,6 +9,7 @@
  * the frame.
  */
 #include "common.h"
+#include "dpdk/fanout.h"
 #include "peer.h"
 
 #include <errno.h>
@@ -104,19 +105,28 @@ static struct rte_mempool *make_pool(void)
 	return p;
 }
 
+/* As Apus has it: without AF_PACKET's fan-out group, which costs time for each frame. */
+static void plug(void *device, bool is_without_fanout)
+{
+	char name[64];
+	const char *arguments = strchr(device, ',');
+
+	(void)is_without_fanout;
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(device, ","), (const char *)device);
+	errno = 0;
+	if (rte_eal_hotplug_add("vdev", name, arguments ? arguments + 1 : "") != 0 ||
+	    rte_eth_dev_get_port_by_name(name, &port) != 0)
+		die("the port cannot be opened");
+}
+
 static void start_port(const char *device)
 {
 	struct rte_eth_conf conf = {0};
 	uint16_t rx = DESCRIPTORS, tx = DESCRIPTORS;
-	char name[64];
 
-	snprintf(name, sizeof(name), "%.*s", (int)strcspn(device, ","), device);
 	pool = make_pool();
 	errno = 0;
-	if (!pool ||
-	    rte_eal_hotplug_add("vdev", name, strchr(device, ',') ? strchr(device, ',') + 1 : "") !=
-		    0 ||
-	    rte_eth_dev_get_port_by_name(name, &port) != 0 ||
+	if (!pool || !apus_dpdk_without_fanout(plug, (void *)(uintptr_t)device) ||
 	    rte_eth_dev_configure(port, 1, 1, &conf) != 0 ||
 	    rte_eth_dev_adjust_nb_rx_tx_desc(port, &rx, &tx) != 0 ||
 	    rte_eth_rx_queue_setup(port, 0, rx, SOCKET_ID_ANY, NULL, pool) != 0 ||
