@@ -69,23 +69,24 @@ struct apus_dp_cache_instance {
 	uint8_t key_hash[16];
 };
 
+/** What adding a sample needs comes first. */
 struct apus_dp_cache {
+	struct apus_dp_entry *entries;            /* per slot */
+	struct apus_dp_cache_instance *instances; /* per key index */
+	uint32_t *by_seq; /* open addressing on the sequence number; slot + 1 */
+	uint32_t seq_mask;
+	uint32_t strays;     /* entries of by_seq that are not in their own bucket */
+	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT = empty */
+	uint32_t count;
+	uint32_t keyless_idx; /* without keys: of the one instance, once there is one */
 	struct apus_dp_cache_limits limits;
 	struct apus_shm_pool pool;
 	struct apus_shm_pool small; /* slots from pool.slot_count on; empty without small_bytes */
 	struct apus_dp_alike alike; /* slots from twice that on; empty without `alike` */
 	uint32_t slot_count;        /* of all */
 	struct apus_dp_keytable keys;
-	uint32_t keyless_idx;          /* without keys: of the one instance, once there is one */
-	struct apus_dp_entry *entries; /* per slot */
-	struct apus_dp_marks *marks;   /* per slot, of entries that are marked */
-	struct apus_dp_cache_instance *instances; /* per key index */
-	uint32_t *by_seq;                /* open addressing on the sequence number; slot + 1 */
-	struct apus_shm_reserve reserve; /* these four, untouched until used */
-	uint32_t seq_mask;
-	uint32_t strays;     /* entries of by_seq that are not in their own bucket */
-	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT = empty */
-	uint32_t count;
+	struct apus_dp_marks *marks;     /* per slot, of entries that are marked */
+	struct apus_shm_reserve reserve; /* of the four arrays; untouched until used */
 };
 
 /** Allocates; returns 0, APUS_EINVAL or APUS_ENOMEM. */

@@ -48,13 +48,13 @@ struct apus_writer {
 	struct apus_dp_writer *dp;       /* all zero while it is dormant */
 	struct apus_dp_dormant *dormant; /* NULL: it was created awake */
 	struct apus_dp_worker *worker;
+	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
+	uint32_t fork_count;          /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
 	const struct apus_wire_keyplan *plan; /* shared */
-	struct apus_wire_fixed fixed;         /* the type's layout, if that is fixed */
 	int64_t max_blocking_ns;
 	uint32_t loan_max;
 	uint32_t loan_count;      /* under the turn */
-	uint32_t fork_count;      /* of its maker; see apus_dp_alive() */
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
 	_Atomic bool autodispose; /* set under control's lock */

@@ -35,6 +35,9 @@
 
 struct apus_dp_out {
 	struct apus_dp_queue *queue;
+	uint32_t count; /* closed datagrams waiting for flush */
+	bool open;      /* one more is under construction in place `count` */
+	struct apus_counter datagrams, bytes;
 	/** Asked before a datagram for one participant leaves; false: it stays here, which is a loss like any
 	 *  other. NULL: everything leaves. With it a datagram is for one participant only. */
 	bool (*may_send)(void *user, const struct apus_prefix *dest, uint32_t bytes);
@@ -42,8 +45,6 @@ struct apus_dp_out {
 	struct apus_counter withheld; /* datagrams it refused */
 	int16_t interface_idx;        /* through which multicast leaves; see apus_dp_tx */
 	struct apus_prefix own;
-	uint32_t count; /* closed datagrams waiting for flush */
-	bool open;      /* one more is under construction in place `count` */
 	bool has_dest;
 	struct apus_prefix dest;    /* INFO_DST in force */
 	struct apus_wall timestamp; /* INFO_TS in force */
@@ -51,7 +52,6 @@ struct apus_dp_out {
 	const uint8_t *external;
 	uint64_t bursts; /* that have left */
 	struct apus_wire_builder builder;
-	struct apus_counter datagrams, bytes;
 	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
 	uint32_t copy_bytes;   /* payloads up to this size are copied */
 	uint32_t pack_bytes;   /* a datagram takes no more submessages beyond it */

@@ -55,13 +55,13 @@ struct apus_dp_worker_counters {
 
 /** Fixed parameters of a worker. */
 struct apus_dp_worker_config {
-	struct apus_prefix prefix;
-	struct apus_dp_queue *queue; /* owned by the worker from here on */
 	struct apus_dp_epoch *epoch; /* outlives the worker */
-	uint32_t endpoint_max;       /* readers and writers together */
-	uint32_t match_max;          /* matched writers of all its readers together */
-	int64_t heartbeat_ns;        /* longest heartbeat period of its writers */
-	int64_t demote_ns;           /* silence after which its writers demote a reader; 0: never */
+	struct apus_dp_queue *queue; /* owned by the worker from here on */
+	struct apus_prefix prefix;
+	uint32_t endpoint_max;   /* readers and writers together */
+	uint32_t match_max;      /* matched writers of all its readers together */
+	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
+	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
@@ -154,15 +154,24 @@ struct apus_dp_dormants {
 
 struct apus_dp_worker {
 	struct apus_dp_turn turn;
-	struct apus_dp_worker_config config;
+	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
 	uint64_t adopted_epoch; /* under the turn */
+	/* Readers with an acknowledgement to send at the end of the burst. */
+	struct apus_dp_reader_state *ack_list;
+	_Atomic int64_t sleep_until_ns; /* of its thread; 0 = awake; W1 */
+	_Atomic uint32_t pulse_head;    /* of `pulses`: consumer; under the turn */
+	_Atomic uint32_t pulse_tail;    /* producer; under control's lock */
+	/* Driven, once somebody has asked for a descriptor (worker_fd.c); under the turn. -1: nobody has. */
+	int event_fd, timer_fd;
+
+	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;
 	struct apus_dp_reader
 		*ask_first; /* while a turn adopts: by `ask_next`, whose filters have changed */
 
 	struct apus_dp_wheel wheel;
-	struct apus_quick_clock
-		clock; /* of application threads that publish and take; under the turn */
+	/* Of application threads that publish and take; under the turn. */
+	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;
 	struct apus_dp_heard heard;
@@ -186,8 +195,6 @@ struct apus_dp_worker {
 	uint32_t by_writer_mask;
 	struct apus_dp_dormants dormant;
 
-	/* Readers with an acknowledgement to send at the end of the burst. */
-	struct apus_dp_reader_state *ack_list;
 	/* Matches of readers through shared memory. */
 	struct apus_dp_reader_state *shm_first;
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
@@ -197,8 +204,6 @@ struct apus_dp_worker {
 	struct apus_mono net_looked; /* when the network was last looked at */
 
 	/* Assertions of liveliness: control appends, whoever takes the turn takes out. */
-	_Atomic uint32_t pulse_head; /* consumer; under the turn */
-	_Atomic uint32_t pulse_tail; /* producer; under control's lock */
 	struct apus_dp_pulse pulses[APUS_DP_PULSES];
 
 	/* MANUAL_BY_PARTICIPANT writers of this worker: writer_status.c. */
@@ -216,12 +221,9 @@ struct apus_dp_worker {
 	size_t scratch_bytes;
 
 	/* Sleeping (idle = block). */
-	_Atomic int64_t sleep_until_ns; /* 0 = awake; W1 */
-	int wake_fd;                    /* eventfd; never given to a peer */
-	int bells_fd;                   /* shm/bell.h; negative without has_bells */
-	/* Driven, once somebody has asked for a descriptor (worker_fd.c); under the turn. -1: nobody has. */
-	int event_fd, timer_fd;
-	int64_t timer_due_ns; /* what timer_fd is armed for; INT64_MAX: nothing */
+	int wake_fd;          /* eventfd; never given to a peer */
+	int bells_fd;         /* shm/bell.h; negative without has_bells */
+	int64_t timer_due_ns; /* driven: what timer_fd is armed for; INT64_MAX: nothing */
 	_Atomic bool stop;
 	pthread_t thread;
 	enum apus_dp_idle idle; /* of that thread */

@@ -72,14 +72,16 @@ enum apus_dp_answer {
 		2, /* and shows that this reader has received what only it was sent */
 };
 
-/** Events, one counter each. */
+/** Events, one counter each; first those of each sample. */
 struct apus_dp_writer_counters {
 	struct apus_counter written;
-	struct apus_counter batches;   /* times several held samples left together */
-	struct apus_counter displaced; /* samples displaced by KEEP_LAST */
-	struct apus_counter expired;   /* samples whose lifespan ended while they waited */
+	struct apus_counter express;   /* samples that left before they were booked */
 	struct apus_counter data_sent; /* DATA submessages, repairs included */
-	struct apus_counter repairs;   /* DATA sent again on request */
+	struct apus_counter displaced; /* samples displaced by KEEP_LAST */
+	struct apus_counter heartbeats;
+	struct apus_counter batches; /* times several held samples left together */
+	struct apus_counter expired; /* samples whose lifespan ended while they waited */
+	struct apus_counter repairs; /* DATA sent again on request */
 	struct apus_counter
 		group_repairs;          /* of these, those to a group, once for several readers */
 	struct apus_counter suppressed; /* requests for what had just been sent again */
@@ -88,8 +90,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter gaps;       /* GAP submessages */
 	struct apus_counter
 		filtered; /* samples not sent to a destination: all its readers reject */
-	struct apus_counter filter_info; /* DATA with the verdicts of filters */
-	struct apus_counter heartbeats;
+	struct apus_counter filter_info;     /* DATA with the verdicts of filters */
 	struct apus_counter acknacks;        /* accepted ACKNACKs */
 	struct apus_counter acknacks_stale;  /* counts that ran backwards or repeated */
 	struct apus_counter acknacks_forged; /* for numbers never written */
@@ -98,7 +99,6 @@ struct apus_dp_writer_counters {
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
 	struct apus_counter shm_broadcast; /* samples put once for several readers there */
-	struct apus_counter express;       /* samples that left before they were booked */
 	struct apus_counter not_attached;  /* datagrams copied because the device had its quota */
 	struct apus_counter shm_broken;    /* rings given up: their reader wrote nonsense */
 	struct apus_counter demotions;     /* readers demoted */
@@ -281,9 +281,10 @@ struct apus_dp_writer_express {
 	apus_seq run_end; /* up to here samples are left in `shm` without another look; or 0 */
 	apus_seq gone;    /* the last that went ahead */
 	apus_seq unkept;  /* the last that is in the ring only, not in the history */
-	struct apus_shm_ring_writer *ring; /* NULL: to the only destination */
-	struct apus_dp_shm_out *shm;       /* whose own that is; NULL: it is the broadcast ring */
-	uint32_t bytes_max;                /* of the payload */
+	struct apus_shm_ring_writer *ring;  /* NULL: to the only destination */
+	struct apus_dp_shm_out *shm;        /* whose own that is; NULL: it is the broadcast ring */
+	struct apus_dp_writer_state *state; /* of the destination's first reader */
+	uint32_t bytes_max;                 /* of the payload */
 	uint32_t overhead_bytes;    /* what a sample of the span takes of the window besides */
 	bool forgets;               /* nobody can ask for such a sample again */
 	bool has_heartbeat;         /* a final one follows each in its datagram */
@@ -293,14 +294,25 @@ struct apus_dp_writer_express {
 
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
-	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
+	/* What a write in the express lane needs lies together, down to the beginning of `cache`:
+	 * behind a system call each line of it is fetched anew (docs/decisions/0026). */
 	struct apus_dp_worker *worker;
+	struct apus_dp_destination *destinations; /* match_max */
+	apus_seq last;          /* last sequence number written; first - 1 = none */
+	apus_seq sent;          /* last one that destinations have been served with; ≤ last */
+	uint64_t written_bytes; /* payload of all samples ever written */
+	uint32_t hb_count;
+	bool has_status;      /* a deadline or a lease of its own to keep */
+	int64_t hb_period_ns; /* present back-off */
+	struct apus_dp_timer hb_timer;
+	struct apus_dp_writer_express express;
+	struct apus_dp_writer_counters counters;
+	struct apus_dp_cache cache;
+
+	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
 	struct apus_dp_writer_config config;
 	struct apus_eid eid;
-	struct apus_dp_cache cache;
 	apus_seq first;        /* of the first sample: 1, but for writers that ask for proof */
-	apus_seq last;         /* last sequence number written; first - 1 = none */
-	apus_seq sent;         /* last one that destinations have been served with; ≤ last */
 	uint32_t held_bytes;   /* payload of sent + 1 … last */
 	uint32_t held_largest; /* of its samples */
 	struct apus_mono held_since; /* begin of a batch */
@@ -311,15 +323,11 @@ struct apus_dp_writer {
 	const uint8_t *outside;
 	uint32_t outside_slot, outside_at;
 	struct apus_dp_attached attached;
-	uint32_t suspended;     /* > 0: everything is held until resumed */
-	uint64_t written_bytes; /* payload of all samples ever written */
-	apus_seq min_acked;     /* lowest `acked` of those who owe; `sent` without any */
-	uint32_t hb_count;
+	uint32_t suspended; /* > 0: everything is held until resumed */
+	apus_seq min_acked; /* lowest `acked` of those who owe; `sent` without any */
 	uint32_t frag_hb_count;
-	int64_t hb_period_ns;    /* present back-off */
-	apus_seq asked_for_room; /* `sent` when a refused write last had the readers asked */
-	struct apus_dp_timer hb_timer;
-	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
+	apus_seq asked_for_room;        /* `sent` when a refused write last had the readers asked */
+	struct apus_dp_timer gap_timer; /* tells lazy states of what they reject */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
 	struct apus_dp_timer batch_timer;  /* what is held leaves then */
 	struct apus_dp_timer answer_timer; /* requests that wait are answered then */
@@ -330,7 +338,6 @@ struct apus_dp_writer {
 	bool refilter;           /* a local reader is not indexed yet: to be derived anew */
 	bool shm_behind;         /* some ring has had no room for all that was served */
 	bool chosen;             /* what is being served goes to chosen destinations only */
-	struct apus_dp_writer_express express;
 	struct apus_dp_writer_filtering filtering;
 	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
 	const uint8_t *inline_list;              /* of the adopted snapshot */
@@ -345,7 +352,6 @@ struct apus_dp_writer {
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;
-	struct apus_dp_destination *destinations; /* match_max */
 	uint32_t destination_count;
 	uint32_t *by_addr; /* scratch of derivation: a hash table by address, of places + 1 */
 	uint32_t by_addr_mask;
@@ -354,7 +360,6 @@ struct apus_dp_writer {
 	uint32_t awaited_count;   /* states that are awaited */
 	uint32_t demoted_count;   /* states that are demoted */
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
-	struct apus_dp_writer_counters counters;
 
 	/* As a member of its publisher: writer_group.c. */
 	apus_seq set_first;    /* first number in the publisher's present set; 0 = none */
@@ -364,7 +369,6 @@ struct apus_dp_writer {
 	struct apus_dp_marker *markers; /* marker_max; NULL without a publisher */
 
 	/* Statuses: writer_status.c. */
-	bool has_status; /* a deadline or a lease of its own to keep */
 	struct apus_dp_watched watched;
 	struct apus_dp_alarm alarm;
 	struct apus_dp_lease lease; /* of a manual writer */

@@ -47,7 +47,7 @@ static APUS_ALWAYS_INLINE void book_sent(struct apus_dp_writer *w)
 	if (APUS_UNLIKELY(w->express.forgets))
 		w->destinations->covered = w->sent;
 	else
-		apus_dp_writer_owes(w, &w->states[w->destinations->first_state], w->sent);
+		apus_dp_writer_owes(w, w->express.state, w->sent);
 }
 
 void apus_dp_writer_follow_express(struct apus_dp_writer *w, struct apus_mono now)

@@ -422,6 +422,7 @@ void apus_dp_writer_permit_send(struct apus_dp_writer *w)
 							  .dest = &d->prefix,
 							  .writer = w->eid,
 							  .reader = d->eid});
+	w->express.state = &w->states[d->first_state];
 	w->express.has_heartbeat = has_heartbeat;
 	w->express.overhead_bytes = apus_dp_writer_overhead(w, true);
 	w->express.forgets = !d->reliable && !w->config.transient_local && !w->owing_count;

@@ -369,7 +369,7 @@ static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf
 static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q)
 {
 	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
-	const uint16_t device = pair->port->device.id, idx = pair->idx;
+	const uint16_t device = pair->device_id, idx = pair->idx;
 	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 
@@ -450,10 +450,10 @@ void apus_dpdk_port_give(struct apus_dp_port *port)
 
 bool apus_dpdk_begin_send(struct apus_dpdk_queue *q)
 {
-	uint32_t place;
-
-	/* What was staged before goes first. */
-	if (APUS_UNLIKELY(apus_dpdk_ring_peek(&q->outbox, &place) || !try_claim(q->home)))
+	/* What was staged before goes first. Relaxed: C2; who has taken our own mark off sends
+	 * before it gives the claim up. */
+	if (APUS_UNLIKELY(atomic_load_explicit(&q->home->staged, memory_order_relaxed) ||
+			  !try_claim(q->home)))
 		return false;
 	advance(q->home, q->now);
 	return true;
@@ -490,7 +490,7 @@ static uint32_t probe_burst(struct apus_dpdk_pair *pair, struct apus_ip *ip)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	struct apus_ip_datagram unheard;
-	uint32_t n = rte_eth_rx_burst(pair->port->device.id, pair->idx, frames, APUS_DPDK_BURST);
+	uint32_t n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (frames[i]->nb_segs == 1 &&

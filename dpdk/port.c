@@ -115,6 +115,8 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 
 	pair->port = port;
 	pair->idx = idx;
+	pair->device_id = port->device.id;
+	pair->enters_kernel = apus_dpdk_device_enters_kernel(&port->device);
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
 	if (!pair->notices)

@@ -104,8 +104,15 @@ struct apus_dpdk_channel {
 
 struct apus_dpdk_queue {
 	struct apus_dp_queue q;
+	/* The owner's: all that a lone datagram needs, in one line. */
+	_Alignas(APUS_LINE_BYTES) struct apus_dpdk_pair *home;
+	struct apus_mono now;        /* when the clock was read last */
+	uint32_t sends;              /* calls since */
+	int set_fd;                  /* what it sleeps on; -1: nobody ever sleeps */
+	struct apus_dp_addr lone_to; /* what a place was last asked for; */
+	uint32_t lone_bytes;         /* 0: nothing */
+
 	struct apus_dp_port *port;
-	struct apus_dpdk_pair *home;
 	struct apus_dpdk_channel *channel; /* one for each pair */
 	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
 	struct apus_dpdk_place *place;
@@ -122,20 +129,16 @@ struct apus_dpdk_queue {
 	struct apus_dp_addr group[APUS_DP_GROUP_MAX]; /* family 0: free */
 	bool starved;
 	uint32_t next_inbox; /* the pair whose inbox is emptied first */
-	uint32_t sends;      /* calls since the clock was read */
 	struct apus_quick_clock clock;
-	struct apus_mono now;            /* when it was read last */
 	uint32_t frame_payload_bytes[2]; /* what fits one frame, IPv4 and IPv6 */
 
-	/* Sleeping; the owner's but for `armed`. -1: nobody ever sleeps. */
-	int set_fd, event_fd, timer_fd;
+	/* Sleeping; the owner's but for `armed`. The two are in set_fd, or -1. */
+	int event_fd, timer_fd;
 	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
 	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
 	struct apus_mono timer_due;
 	int64_t period_ns; /* that ends then */
 	bool is_patient;
-	struct apus_dp_addr lone_to; /* what a place was last asked for; */
-	uint32_t lone_bytes;         /* 0: nothing */
 	/* The last frame that the owner's own poll found for it, if has_flow. */
 	bool has_flow;
 	uint64_t flow_flags; /* its ol_flags */
@@ -155,6 +158,8 @@ struct apus_dpdk_member {
 };
 
 struct apus_dpdk_port_counters {
+	struct apus_counter tx_frames, tx_bytes;
+	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
 	struct apus_counter rx_frames, rx_bytes;
 	struct apus_counter rx_segmented;  /* frames in several buffers, which nobody asked for */
 	struct apus_counter rx_overflow;   /* datagrams that a queue had no room for */
@@ -162,12 +167,10 @@ struct apus_dpdk_port_counters {
 	struct apus_counter rx_other_pair; /* datagrams for a queue whose home is another pair */
 	struct apus_counter notices_lost;  /* another pair's engine had no room for them */
 	struct apus_counter flow_rules, flow_refused; /* by the device, as queues were opened */
-	struct apus_counter tx_frames, tx_bytes;
-	struct apus_counter tx_attached; /* frames whose payload was not copied */
+	struct apus_counter tx_attached;              /* frames whose payload was not copied */
 	struct apus_counter
-		map_refused; /* writers' pools; the first pair's, under the list's lock */
-	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
-	struct apus_counter tx_full;      /* frames that the device would not take */
+		map_refused;         /* writers' pools; the first pair's, under the list's lock */
+	struct apus_counter tx_full; /* frames that the device would not take */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
 	struct apus_counter tx_no_buffer; /* frames for which no buffer was left */
 	struct apus_counter local;        /* datagrams handed over within this process */
@@ -181,13 +184,15 @@ struct apus_dpdk_notices {
 };
 
 struct apus_dpdk_pair {
-	APUS_CACHE_ALIGNED _Atomic uint32_t claim;  /* C1: 0 free, 1 taken */
-	APUS_CACHE_ALIGNED _Atomic uint32_t staged; /* C2: an outbox may have something */
+	APUS_CACHE_ALIGNED _Atomic uint32_t claim; /* C1: 0 free, 1 taken */
+	_Atomic uint32_t staged;                   /* C2: an outbox may have something */
 	/* Until when others need not poll it. A line of its own: read by all, written seldom. */
 	APUS_CACHE_ALIGNED _Atomic int64_t attended_ns;
 	/* Constant. */
 	APUS_CACHE_ALIGNED struct apus_dp_port *port;
 	uint16_t idx;
+	uint16_t device_id; /* these two as in the port's device, which is a page away */
+	bool enters_kernel;
 	struct rte_mempool *pool;
 	struct apus_ip *ip;
 	struct apus_dpdk_notices *notices; /* from each pair */
@@ -196,17 +201,17 @@ struct apus_dpdk_pair {
 	struct apus_dpdk_channel *channel[APUS_DPDK_PLACES_MAX];
 	/* Under the claim. */
 	APUS_CACHE_ALIGNED struct apus_mono now; /* of the poll under way, or before */
-	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
-	struct apus_dp_rx *direct;
-	int direct_room, direct_count;
-	bool has_news;          /* one of its channels has */
 	struct rte_mbuf *spare; /* an empty frame, taken while nobody waited for it; or NULL */
 	/* Not NULL: the spare has the headers of this queue's next lone datagram, and `prepared`
 	 * those of all that follow, until the engine does anything else. */
 	const struct apus_dpdk_queue *ready_for;
-	struct apus_ip_prepared prepared;
 	uint8_t *ready_payload; /* where that datagram goes */
 	struct rte_mbuf *kept;  /* the last frame sent with `prepared`, to be used again; or NULL */
+	bool has_news;          /* one of its channels has */
+	struct apus_ip_prepared prepared;
+	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
+	struct apus_dp_rx *direct;
+	int direct_room, direct_count;
 	uint32_t tx_count;
 	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
 	struct apus_dpdk_port_counters counters;
@@ -247,8 +252,8 @@ int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *o
 void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
 /** Under all claims: takes back the buffers that a queue has in its rings and its hands. */
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
-/** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
- *  nothing staged. */
+/** Owner of q, to send without a detour: takes the home pair's claim if it is free and nothing
+ *  is staged. */
 bool apus_dpdk_begin_send(struct apus_dpdk_queue *q);
 /** Hands everything to the device and gives that claim up. */
 void apus_dpdk_end_send(struct apus_dpdk_queue *q);

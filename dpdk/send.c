@@ -26,7 +26,7 @@ static void tx_flush(struct apus_dpdk_pair *pair)
 	uint32_t sent = 0;
 
 	for (int i = 0; i < OFFERS && sent < pair->tx_count; i++)
-		sent += rte_eth_tx_burst(pair->port->device.id, pair->idx, pair->tx + sent,
+		sent += rte_eth_tx_burst(pair->device_id, pair->idx, pair->tx + sent,
 					 (uint16_t)(pair->tx_count - sent));
 	if (sent < pair->tx_count) {
 		apus_counter_add(&pair->counters.tx_full, pair->tx_count - sent);
@@ -293,7 +293,7 @@ static inline bool swap_with_kept(struct apus_dpdk_pair *pair)
 
 static APUS_NOINLINE bool replace_spare(struct apus_dpdk_pair *pair)
 {
-	if (apus_dpdk_device_enters_kernel(&pair->port->device))
+	if (pair->enters_kernel)
 		keep(pair, pair->spare);
 	pair->spare = take_frame(pair);
 	if (pair->spare)
@@ -312,7 +312,6 @@ static APUS_COLD void spare_is_refused(struct apus_dpdk_pair *pair)
 bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum)
 {
 	struct apus_dpdk_pair *pair = q->home;
-	const struct apus_dpdk_device *device = &pair->port->device;
 	const struct apus_ip_frame *f = &pair->prepared.frame;
 	bool is_sent;
 
@@ -320,8 +319,8 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, u
 			 rest.offset_bytes, rest.bytes, sum);
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
-	rte_mbuf_refcnt_set(pair->spare, apus_dpdk_device_enters_kernel(device) ? 2 : 1);
-	is_sent = rte_eth_tx_burst(device->id, pair->idx, &pair->spare, 1) == 1;
+	rte_mbuf_refcnt_set(pair->spare, pair->enters_kernel ? 2 : 1);
+	is_sent = rte_eth_tx_burst(pair->device_id, pair->idx, &pair->spare, 1) == 1;
 	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
 	if (APUS_UNLIKELY(!is_sent)) {
 		spare_is_refused(pair);

@@ -303,9 +303,11 @@ bool apus_ip_send_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 
 /** The headers of such frames, of one length, written before their payloads are known. */
 struct apus_ip_prepared {
-	uint8_t head[48]; /* Ethernet, a tag, IPv4 with the id 0, UDP; and what fills it up */
 	struct apus_ip_frame frame;
 	uint16_t ip_sum, udp_sum; /* of those headers, but for id and payload */
+	bool sums_udp;            /* in software */
+	int64_t *used_ns;         /* of the neighbour */
+	uint8_t head[48]; /* Ethernet, a tag, IPv4 with the id 0, UDP; and what fills it up */
 };
 
 /**

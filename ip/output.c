@@ -441,6 +441,8 @@ __attribute__((flatten)) bool apus_ip_prepare(struct apus_ip *ip, const struct a
 	write_again(ip, to, from_port, NULL, payload_bytes, 0, p->head, &p->frame);
 	p->ip_sum = (uint16_t)~apus_ip_load16(p->head + p->frame.link_bytes + IPV4_SUM_AT);
 	p->udp_sum = (uint16_t)~apus_ip_load16(p->head + p->frame.header_bytes - UDP_SUM_BYTES);
+	p->sums_udp = ip->config.udp_checksum == APUS_IP_UDP_SOFTWARE;
+	p->used_ns = &last_neighbour(ip)->used_ns;
 	return true;
 }
 
@@ -452,9 +454,9 @@ void apus_ip_restamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared
 	uint8_t *packet = bytes + prepared->frame.link_bytes;
 
 	apus_ip_store16(packet + IPV4_ID_AT, id);
-	if (APUS_LIKELY(!ip->config.ipv4_checksum_hardware))
+	if (APUS_LIKELY(!(prepared->frame.flags & APUS_IP_TX_IPV4_CHECKSUM)))
 		apus_ip_store16(packet + IPV4_SUM_AT, sum);
-	last_neighbour(ip)->used_ns = now.ns;
+	*prepared->used_ns = now.ns;
 }
 
 void apus_ip_stamp(struct apus_ip *ip, const struct apus_ip_prepared *prepared,
@@ -468,7 +470,7 @@ void apus_ip_complete(struct apus_ip *ip, const struct apus_ip_prepared *prepare
 		      const uint8_t *rest, uint32_t rest_offset, uint32_t rest_bytes, uint64_t sum)
 {
 	apus_ip_count(ip, APUS_IP_TX_UDP);
-	if (APUS_UNLIKELY(ip->config.udp_checksum != APUS_IP_UDP_SOFTWARE)) {
+	if (APUS_UNLIKELY(!prepared->sums_udp)) {
 		memcpy(payload + rest_offset, rest, rest_bytes);
 		return;
 	}

@@ -218,16 +218,16 @@ struct apus_dp_queue_config {
 
 /** What happened on a queue. Written under the turn, read by anybody. */
 struct apus_dp_queue_counters {
+	/* Datagrams accepted by the kernel; with sqpoll_core those given to its thread, and what it refuses is in
+	 * tx_dropped, too. */
+	struct apus_counter tx;
+	struct apus_counter tx_bytes;
 	struct apus_counter rx; /* datagrams delivered, truncated ones included */
 	struct apus_counter rx_bytes;
 	struct apus_counter rx_truncated;
 	struct apus_counter rx_starved; /* times reception stopped because all buffers were held */
 	struct apus_counter rx_errors;  /* unexpected errors of the kernel on receive */
 	struct apus_counter rx_placed;  /* datagrams whose payload went to where it was expected */
-	/* Datagrams accepted by the kernel; with sqpoll_core those given to its thread, and what it refuses is in
-	 * tx_dropped, too. */
-	struct apus_counter tx;
-	struct apus_counter tx_bytes;
 	struct apus_counter
 		tx_dropped; /* datagrams it refused (full buffer, no route, malformed) */
 	struct apus_counter
@@ -295,7 +295,7 @@ struct apus_dp_rx_place {
 	uint32_t placed_bytes;
 };
 
-/** The part of a queue every kind has. What precedes `place` never changes after open. */
+/** The part of a queue every kind has. What precedes `counters` never changes after open. */
 struct apus_dp_queue {
 	const struct apus_dp_queue_ops *ops;
 	enum apus_dp_queue_kind kind;
@@ -303,7 +303,7 @@ struct apus_dp_queue {
 	bool is_memory; /* a receive is a look at memory, and places nothing; release needs only tokens */
 	uint32_t mtu_bytes;    /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
 	uint32_t attached_max; /* about so many datagrams stay in the device; 0: it copies all */
-	char fallback_reason[96];      /* why AUTO did not become io_uring; "" otherwise */
+	struct apus_dp_queue_counters counters;
 	struct apus_dp_rx_place place; /* under the turn */
 	uint32_t place_min_bytes;      /* smaller payloads are not worth it; 0: it places nothing */
 	/* A caller that has just read the clock may leave the time here before a receive, which
@@ -313,7 +313,7 @@ struct apus_dp_queue {
 	/* A call has left datagrams with queues of the port, which have room for few. Cleared by
 	 * a caller that cares. */
 	bool has_steered;
-	struct apus_dp_queue_counters counters;
+	char fallback_reason[96]; /* constant: why AUTO is no io_uring; else "" */
 };
 
 /** Fills `*config` with the defaults: kind AUTO, no interface, ephemeral port, no group. */
