@@ -452,14 +452,11 @@ void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wi
 	}
 }
 
-/* What is older than the writer keeps is not waited for. */
-static void give_up_displaced(struct apus_dp_reader_state *s, apus_seq last, struct apus_mono now)
+/* The window has given numbers up: what waited behind them is admitted, their fragments go. */
+static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	if (!s->kept || !apus_dp_window_infer(&s->window, last - s->kept + 1, last))
-		return;
 	apus_dp_reader_drain(s, now);
 	apus_dp_reader_sweep_fragments(s);
-	apus_dp_reader_note_lost(s);
 }
 
 void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
@@ -467,7 +464,11 @@ void apus_dp_reader_run_ended(struct apus_dp_reader_state *state, apus_seq last,
 {
 	if (state->local || state->shm || !apus_dp_prefix_is_apus(&state->prefix))
 		return;
-	give_up_displaced(state, last, now);
+	/* What is older than the writer keeps is not waited for. */
+	if (state->kept && apus_dp_window_infer(&state->window, last - state->kept + 1, last)) {
+		follow_window(state, now);
+		apus_dp_reader_note_lost(state);
+	}
 	/* Below the highest number it is a repair, and more of those may be under way. */
 	if (last >= state->window.highest && apus_dp_window_has_missing(&state->window))
 		apus_dp_reader_ask(state, now, state->reader->worker->config.ack_delay_ns);
@@ -535,10 +536,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 					  heartbeat->liveliness, now);
 	if (result & APUS_DP_HB_RESTORED)
 		apus_dp_reader_drop_held(state); /* the window has forgotten them */
-	if (result & APUS_DP_HB_ADVANCED) {
-		apus_dp_reader_drain(state, now);
-		apus_dp_reader_sweep_fragments(state);
-	}
+	if (result & APUS_DP_HB_ADVANCED)
+		follow_window(state, now);
 	apus_dp_reader_note_lost(state);
 	if (result & APUS_DP_HB_LIVELINESS && !state->reader->config.sink)
 		assert_writer(state, now);

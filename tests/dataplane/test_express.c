@@ -312,6 +312,25 @@ static void with_a_key_numbers_tell_nothing(void **state)
 	close_pair();
 }
 
+/* Its writer may have less than its depth. */
+static void with_a_lifespan_each_sample_has_a_heartbeat(void **state)
+{
+	uint64_t before;
+
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){.reliable = true, .keyless = true, .depth = 4});
+	apus_dp_writer_set_timing(ends.writer, ends.writer->config.deadline_ns, APUS_NS_PER_SEC,
+				  NULL, pair.now);
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	before = apus_counter_get(&ends.writer->counters.heartbeats);
+	for (int32_t x = 2; x <= 21; x++)
+		write_one(x);
+	assert_int_equal(apus_counter_get(&ends.writer->counters.heartbeats) - before, 20);
+	close_pair();
+}
+
 /* Number 2 is lost, and comes only if it is asked for. True if the reader does without it. */
 static bool is_given_up(void)
 {
@@ -777,6 +796,7 @@ int main(void)
 		cmocka_unit_test(the_newest_sample_waits_for_none_that_is_gone),
 		cmocka_unit_test(what_the_writer_still_has_is_waited_for),
 		cmocka_unit_test(with_a_key_numbers_tell_nothing),
+		cmocka_unit_test(with_a_lifespan_each_sample_has_a_heartbeat),
 		cmocka_unit_test(only_our_own_plain_writers_are_taken_at_their_word),
 		cmocka_unit_test(a_very_late_datagram_has_nothing_delivered_again),
 		cmocka_unit_test(the_next_sample_takes_a_forged_number_back),

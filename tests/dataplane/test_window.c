@@ -507,6 +507,24 @@ static void forged_heartbeat_after_forged_data(void **state)
 	assert_int_equal(w.next, 11);
 }
 
+static void a_sample_tells_what_is_gone(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	/* Where the reader's share begins only a HEARTBEAT says. */
+	assert_false(apus_dp_window_infer(&w, 5, 5));
+	assert_int_equal(w.next, 1);
+	heartbeat(&w, 1, 20);
+	assert_true(apus_dp_window_infer(&w, 4, 5));
+	assert_int_equal(w.next, 4);
+	assert_int_equal(w.lost, 3);
+	/* A repair does not make the numbers above it unknown. */
+	assert_int_equal(w.highest, 20);
+	assert_false(apus_dp_window_infer(&w, APUS_DP_SEQ_MAX + 1, APUS_DP_SEQ_MAX + 1));
+	assert_int_equal(w.next, 4);
+}
+
 static void numbers_done_with_are_wanted_once_more(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -1133,6 +1151,7 @@ int main(void)
 		cmocka_unit_test(forged_data_after_a_forged_jump),
 		cmocka_unit_test(data_denies_a_jump),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
+		cmocka_unit_test(a_sample_tells_what_is_gone),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
 		cmocka_unit_test(best_effort),
 		cmocka_unit_test(best_effort_gaps_before_samples),
