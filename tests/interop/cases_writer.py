@@ -18,6 +18,8 @@ from lib.process import Failure
 from lib.runner import case, equal, expect
 from lib.world import Paths, World
 
+STANDSTILL_MAX_S = 1.5
+
 
 def waited_no_longer(writes, stopped_s):
     """Writes kept to max_blocking_time, and none waited for the reader to go on.
@@ -25,7 +27,8 @@ def waited_no_longer(writes, stopped_s):
     A shared machine now and then stands still for a tenth of a second, and the write under way with it. A writer
     that waits too long does so every time, or until there is room.
     """
-    expect(writes["overdue"] <= 2 and writes["longest_us"] < stopped_s / 2 * 1e6, f"writes waited too long: {writes}")
+    limit_s = min(stopped_s / 2, STANDSTILL_MAX_S)
+    expect(writes["overdue"] <= 2 and writes["longest_us"] < limit_s * 1e6, f"writes waited too long: {writes}")
 
 
 def three_readers(before, stopped, after, history):
