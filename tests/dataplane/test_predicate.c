@@ -42,13 +42,18 @@ static enum apus_dp_verdict run(const struct apus_dp_test *tests, uint32_t count
 {
 	struct apus_dp_program program = program_of(tests, count);
 	size_t block_bytes = apus_dp_predicate_bytes(&program);
+	void *exact;
 	enum apus_dp_verdict verdict;
 	void *block;
 
 	assert_true(block_bytes > 0);
 	block = malloc(block_bytes);
-	verdict =
-		apus_dp_predicate_eval(apus_dp_predicate_assemble(&program, block), payload, bytes);
+	/* A copy of just that length, so that a sanitizer sees who reads on. */
+	exact = malloc(bytes);
+	assert_non_null(exact);
+	memcpy(exact, payload, bytes);
+	verdict = apus_dp_predicate_eval(apus_dp_predicate_assemble(&program, block), exact, bytes);
+	free(exact);
 	free(block);
 	return verdict;
 }
