@@ -98,7 +98,7 @@ static bool parse_device(const char *text, struct apus_dpdk_settings *s)
 	s->is_pci = parse_pci_address(s->device, sizeof(s->device));
 	s->is_af_xdp = strncmp(s->device, "net_af_xdp", 10) == 0;
 	s->is_af_packet = strncmp(s->device, "net_af_packet", 13) == 0;
-	return s->is_pci || strncmp(s->device, "net_", 4) == 0;
+	return s->is_pci || (strncmp(s->device, "net_", 4) == 0 && !strchr(s->device, '='));
 }
 
 /* The setting that does not parse, or NULL. */
@@ -108,7 +108,7 @@ static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dp
 	s->has_ipv4 = c->address[0] != '\0';
 	s->has_ipv6 = c->ipv6[0] != '\0';
 	if (!parse_device(c->device, s))
-		return "dpdk.port: no PCI address and no virtual device of the form net_NAME,…";
+		return "dpdk.port: no PCI address and no virtual device of the form net_NAME,KEY=VALUE,…";
 	if (s->has_ipv4 && !parse_prefix(AF_INET, c->address, s->ipv4, &s->ipv4_bits))
 		return "dpdk.address: not of the form 10.0.0.1/24 (IPv6 is dpdk.ipv6)";
 	if (s->has_ipv6 && !parse_prefix(AF_INET6, c->ipv6, s->ipv6, &s->ipv6_bits))

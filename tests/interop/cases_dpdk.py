@@ -277,6 +277,7 @@ def set_ups():
         refused(world, 2, "on the link; dpdk.address is 10.77.0.1/24; dpdk.gateway is 10.9.9.9", "dpdk.gateway=10.9.9.9")
         refused(world, 2, "another host on the link", "dpdk.gateway=10.77.0.255")
         refused(world, 3, "refuses 'iface=va,busy_buget=0", "dpdk.port=net_af_xdp0,iface=va,busy_buget=0")
+        refused(world, 2, "of the form net_NAME,KEY=VALUE", "dpdk.port=net_af_packet0:iface=va")
         refused(world, 2, "needs iface=NAME", "dpdk.port=net_af_packet0")
         refused(world, 3, "refuses 'iface=va,foo=1'", "dpdk.port=net_af_packet0,iface=va,foo=1")
         refused(world, 3, "on lo; take another address", "dpdk.address=127.0.0.1/8")
