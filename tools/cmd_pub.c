@@ -25,6 +25,8 @@
 
 /** Longest sleep in a call that does not see signals. */
 #define SLICE_NS (NS_PER_SEC / 20)
+/* A longer wait is told of. */
+#define SILENCE_NS (2 * NS_PER_SEC)
 
 /** A publisher further behind its rate than this does not catch up: it was stopped, not slow. */
 #define LAG_NS_MAX NS_PER_SEC
@@ -307,11 +309,17 @@ static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_
 		    const char *what)
 {
 	int64_t deadline = session_deadline(p->values->timeout_ns);
+	int64_t silent_until = session_deadline(SILENCE_NS);
 	int rc;
 
 	while ((rc = wait(p, count)) == APUS_ETIMEDOUT) {
 		if (session_stopped(&p->session))
 			return stopped(p);
+		if (session_now_ns() >= silent_until) {
+			note("%s yet; %u readers are matched; waiting", what,
+			     apus_writer_matched(p->writer));
+			silent_until = APUS_INFINITE_NS;
+		}
 		if (session_now_ns() < deadline)
 			continue;
 		complain("%s within %.9g s; %u readers are matched", what,

@@ -5,11 +5,13 @@
  * told is text of others: nothing of it reaches a terminal unchecked.
  */
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <apus/host.h>
 #include <apus/participant.h>
@@ -277,6 +279,9 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("say what: `apus shm ls` or `apus shm gc`");
 	if (v.timeout_ns < 1 || v.timeout_ns > INT64_C(60000000000))
 		return complain("--timeout takes more than 0 and up to 60 seconds");
+	/* The library would make it, and nobody would be there. */
+	if (v.directory && access(v.directory, F_OK) != 0 && errno == ENOENT)
+		return complain_failed("%s: is not there", v.directory);
 	rc = choose_directory(&v);
 	if (rc != EXIT_DONE)
 		return rc;

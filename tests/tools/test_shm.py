@@ -83,6 +83,9 @@ def check_words(directory):
         code, _, err = run(word, "--directory", directory)
         expect(code == 3 and directory in err, f"{word} of a directory that others may enter: {code}, {err}")
     os.chmod(directory, 0o700)
+    typo = os.path.join(directory, "typo")
+    code, _, err = run("ls", "--directory", typo)
+    expect(code == 3 and "is not there" in err and not os.path.exists(typo), f"no such directory: {code}, {err}")
     code, out, _ = run("ls", "--directory", directory)
     expect(code == 0 and out.startswith("nobody in " + directory) and out.count("\n") == 1,
            f"an empty directory: {code}, {out}")
