@@ -45,6 +45,16 @@ static void report_worker(struct text *t, const struct apus_participant *p, uint
 	     q->fallback_reason[0] ? " because " : "", q->fallback_reason);
 }
 
+/* The control thread sleeps on its queue, so that one is the first to know. */
+static void report_detached(struct text *t, const struct apus_participant *p)
+{
+	const struct apus_dp_queue_counters *c = &p->control->config.queue->counters;
+
+	if (apus_counter_get(&c->detached) > apus_counter_get(&c->reattached))
+		line(t, "warning: the worker process '%s' is gone; no network until it is back\n",
+		     p->config.relay_name);
+}
+
 static void report_pages(struct text *t, const struct apus_participant *p)
 {
 	uint32_t huge = 0, ordinary = 0;
@@ -104,6 +114,7 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 	}
 	if (p->port && p->plugin->port_warning(p->port, warning, sizeof(warning)))
 		line(&t, "warning: %s\n", warning);
+	report_detached(&t, p);
 	line(&t, "metatraffic: port %u\n", p->control->config.queue->unicast_port);
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		report_worker(&t, p, i);
@@ -182,6 +193,7 @@ static const struct named queue_counters[] = {
 	COUNTER(apus_dp_queue_counters, ring_switches, "queue.ring_switches"),
 	COUNTER(apus_dp_queue_counters, foreign_calls, "queue.foreign_calls"),
 	COUNTER(apus_dp_queue_counters, syscalls, "queue.syscalls"),
+	COUNTER(apus_dp_queue_counters, detached, "queue.detached"),
 	COUNTER(apus_dp_queue_counters, reattached, "queue.reattached"),
 };
 

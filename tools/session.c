@@ -190,19 +190,27 @@ int session_open(struct session *session, const struct session_options *options,
 	return rc;
 }
 
-/* True the first time. */
-static bool is_new(struct session *session, const char *line, size_t bytes)
+static uint64_t hash_of(const char *line, size_t bytes)
 {
 	uint64_t h = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
 
 	for (size_t i = 0; i < bytes; i++)
 		h = (h ^ (uint8_t)line[i]) * UINT64_C(0x100000001b3);
-	for (uint32_t i = 0; i < session->told_count; i++)
-		if (session->told[i] == h)
-			return false;
-	if (session->told_count == SESSION_TOLD_MAX)
+	return h;
+}
+
+/* Adds a line to those that stand now. True if it has not stood at the look before. */
+static bool is_new(struct session_news *now, const struct session_news *before, const char *line,
+		   size_t bytes)
+{
+	uint64_t hash = hash_of(line, bytes);
+
+	if (now->count == SESSION_NEWS_MAX)
 		return false;
-	session->told[session->told_count++] = h;
+	now->hashes[now->count++] = hash;
+	for (uint32_t i = 0; i < before->count; i++)
+		if (before->hashes[i] == hash)
+			return false;
 	return true;
 }
 
@@ -211,9 +219,10 @@ static bool begins(const char *text, const char *with)
 	return strncmp(text, with, strlen(with)) == 0;
 }
 
-/* What has not been printed yet of the report: warnings, with --verbose all that is of shared memory. */
+/* What has come into the report, or come back: warnings, with --verbose all that is of shared memory. */
 static void tell_news(struct session *session)
 {
+	struct session_news now = {0};
 	char text[REPORT_BYTES];
 	const char *line = text;
 
@@ -222,15 +231,16 @@ static void tell_news(struct session *session)
 	for (size_t bytes; *line; line += bytes + (line[bytes] == '\n')) {
 		bytes = strcspn(line, "\n");
 		if ((begins(line, "warning: ") || (session->verbose && begins(line, "shm: "))) &&
-		    is_new(session, line, bytes))
+		    is_new(&now, &session->told, line, bytes))
 			fprintf(stderr, "%.*s\n", (int)bytes, line);
 	}
+	session->told = now;
 }
 
 /* Matches come about within moments, if at all; later ones can wait. */
 static void look(struct session *session)
 {
-	static const int64_t after_ms[] = {300, 700, 2000, 7000, 10000};
+	static const int64_t after_ms[] = {300, 700, 2000};
 	size_t last = sizeof(after_ms) / sizeof(*after_ms) - 1;
 
 	if (session->look_ns == 0 || session_now_ns() < session->look_ns)
@@ -260,8 +270,8 @@ void session_report(struct session *session, const struct session_options *optio
 	if (session->verbose)
 		print_but_news(text);
 	tell_news(session);
-	/* Shared memory and ports of our own may have something to warn of later. */
-	if (strstr(text, "\nshm: in ") || strstr(text, ", DPDK\n"))
+	/* Shared memory, ports of our own and a worker process may be cause for a warning later. */
+	if (strstr(text, "\nshm: in ") || strstr(text, ", DPDK\n") || strstr(text, ", worker\n"))
 		session->look_ns = session_deadline(NS_PER_SEC / 10);
 }
 

@@ -45,8 +45,13 @@ struct session_options {
 		OPTION_ROW("verbose", NULL, "tell on stderr what was chosen: transport, ports …", \
 			   OPTION_FLAG, 'v', offsetof(type, session.verbose), 0, 0)
 
-/** Different lines of news that are told of; more are not. */
-#define SESSION_TOLD_MAX 64
+/** Lines of news in one report that are told of; more are not. */
+#define SESSION_NEWS_MAX 64
+
+struct session_news {
+	uint64_t hashes[SESSION_NEWS_MAX];
+	uint32_t count;
+};
 
 struct session {
 	struct apus_participant *participant;
@@ -56,8 +61,7 @@ struct session {
 	bool verbose;
 	int64_t look_ns; /**< when to look for news in the report; 0: there will be none */
 	uint32_t looks;
-	uint64_t told[SESSION_TOLD_MAX]; /**< hashes of the lines that have been printed */
-	uint32_t told_count;
+	struct session_news told; /**< what stood in the report at the last look */
 };
 
 /** What session_wait() saw first. */

@@ -87,6 +87,7 @@ static void drop_memory(struct relay_queue *r)
 
 static void lose(struct relay_queue *r)
 {
+	apus_counter_add(&r->q.counters.detached, r->state == OPEN);
 	if (r->fd >= 0)
 		close(r->fd);
 	r->fd = -1;

@@ -237,7 +237,8 @@ struct apus_dp_queue_counters {
 	struct apus_counter
 		foreign_calls;        /* io_uring: receive calls by other threads than the issuer */
 	struct apus_counter syscalls; /* made by receive and send */
-	struct apus_counter reattached; /* of a worker process: times a successor was found */
+	struct apus_counter detached; /* of a worker process: times it was found gone, */
+	struct apus_counter reattached; /* and a successor there */
 };
 
 struct apus_dp_queue;

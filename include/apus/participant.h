@@ -48,7 +48,8 @@ APUS_API struct apus_guid apus_participant_guid(const struct apus_participant *p
 /** Number of workers (1…). */
 APUS_API uint32_t apus_participant_worker_count(const struct apus_participant *participant);
 /** What was chosen and why (transport kind, fall-backs, interfaces, ports, huge pages), one `key: value`
- *  a line, as text for people and logs. Returns 0 or APUS_ELIMIT. */
+ *  a line, as text for people and logs. Lines with the key `warning` say what is wrong at present, such as a port
+ *  without a carrier or a worker process that is gone. Returns 0 or APUS_ELIMIT. */
 APUS_API int apus_participant_report(const struct apus_participant *participant, char *text_out,
 				     size_t text_bytes);
 

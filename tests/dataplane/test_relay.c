@@ -579,6 +579,7 @@ static void a_successor_is_found(void **state)
 		assert_true(poll(&p, 1, 20000) > 0);
 		assert_int_equal(apus_dp_queue_rx(client, 4, rx), 0);
 		assert_int_equal(apus_dp_queue_tx(client, &tx, 1), 0);
+		assert_int_equal(count_of(&client->counters.detached), round);
 		host_start(h);
 		while (count_of(&client->counters.reattached) < round && goes_on(begin)) {
 			poll(&p, 1, 20000);

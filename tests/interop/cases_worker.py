@@ -20,6 +20,7 @@ from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
 COUNT = 300
+LOOK_S = 2  # between two looks of a tool for warnings
 
 
 class Behind:
@@ -272,6 +273,30 @@ def worker_is_killed(peer):
 
 for vendor in ("cyclone", "fastdds"):
     case(f"worker/worker-is-killed/{vendor}", long=vendor != "cyclone")(functools.partial(worker_is_killed, vendor))
+
+
+@case("worker/outages-are-told")
+def outages_are_told():
+    """An application says that its worker process is gone: once each time."""
+    with World() as world:
+        behind = Behind(world)
+        sub = world.apus("sub", "Square", "--verbose", *behind.extra)
+
+        def until(text, count):
+            begun = time.monotonic()
+            while sub.errors.count(text) < count:
+                expect(time.monotonic() - begun < 20, f"not {count} times '{text}' in: {sub.errors}")
+                time.sleep(0.02)
+
+        until("metatraffic", 1)
+        for outage in (1, 2):
+            time.sleep(LOOK_S + 0.5)
+            equal(sub.errors.count("warning"), outage - 1, "warnings while it is there")
+            behind.kill()
+            until("warning: the worker process 'default' is gone", outage)
+            behind.start()
+        sub.stop()
+        behind.end()
 
 
 @case("worker/nobody-there")
