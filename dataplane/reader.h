@@ -203,7 +203,6 @@ struct apus_dp_reader_state {
 	bool filter_trusted; /* what it says of the reader's filter is right */
 	uint8_t liveliness;  /* enum apus_liveliness of the writer */
 	uint64_t lost_seen;  /* of window.lost, in the reader's total */
-	uint64_t denied_in;  /* the worker's datagram_number when a DATA last denied a jump */
 	uint32_t kept;       /* it has no more than so many of its last numbers; 0: not known */
 	bool mark;
 	bool answer_due; /* a HEARTBEAT waits for its answer */

@@ -318,10 +318,7 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
 	case APUS_DP_DENY_NOTHING: return v;
-	case APUS_DP_DENY_ASK:
-		s->denied_in = s->reader->worker->datagram_number;
-		apus_dp_reader_ask(s, now, 0);
-		return v;
+	case APUS_DP_DENY_ASK: apus_dp_reader_ask(s, now, 0); return v;
 	case APUS_DP_DENY_RESTORED: break;
 	}
 	apus_dp_reader_drop_held(s); /* the window has forgotten them */
@@ -527,10 +524,10 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	}
 	apus_counter_add(&state->reader->counters.heartbeats, 1);
-	/* That is no answer: if the DATA was merely late, so is this, and would have samples
-	 * delivered again. */
-	if (state->window.denied && state->denied_in == state->reader->worker->datagram_number)
+	if (apus_dp_window_sets_aside(&state->window, heartbeat->last)) {
+		apus_dp_reader_ask(state, now, 0);
 		return;
+	}
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
 					  heartbeat->liveliness, now);

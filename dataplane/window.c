@@ -309,7 +309,7 @@ bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from)
 		return false;
 	clear_all(w);
 	w->next = w->delivered_end = from;
-	w->start_movable = w->denied = false;
+	w->start_movable = w->denied = w->asked = false;
 	w->jump_from = w->jump_to = 0;
 	w->since_jump = 0;
 	return true;
@@ -558,6 +558,14 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 	return APUS_DP_DENY_RESTORED;
 }
 
+bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last)
+{
+	if (w->asked || w->since_jump == 0 || last >= w->jump_to - 1)
+		return false;
+	w->denied = true;
+	return true;
+}
+
 /** Numbers below `first` are gone. */
 static void lose_below(struct apus_dp_window *w, apus_seq first)
 {
@@ -601,7 +609,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		return APUS_DP_HB_IGNORED;
 	if (!w->reliable)
 		return result;
-	w->denied = false;
+	w->denied = w->asked = false;
 	first = apus_seq_min(first, APUS_DP_SEQ_MAX + 1);
 	last = apus_seq_min(last, APUS_DP_SEQ_MAX);
 	if (w->hole_end - last > APUS_DP_WINDOW_JUMP)

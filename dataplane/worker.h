@@ -182,7 +182,6 @@ struct apus_dp_worker {
 	bool has_untold_work;
 	bool has_spent; /* a take has left giving this one back to who receives next */
 	struct apus_dp_rx spent;
-	uint64_t datagram_number; /* of the one that is being interpreted, or was last */
 	struct apus_dp_expected expected;
 
 	/* Endpoints sorted by entity id, under the turn. */

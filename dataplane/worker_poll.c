@@ -324,7 +324,6 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 			    .now = now};
 	enum apus_wire_verdict v = apus_wire_open(&m, bytes, length);
 
-	worker->datagram_number++;
 	if (v != APUS_WIRE_ACCEPT) {
 		apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_not_rtps
 						     : &worker->counters.rx_malformed,

@@ -390,6 +390,38 @@ static void a_very_late_datagram_has_nothing_delivered_again(void **state)
 	}
 }
 
+/* The same for a HEARTBEAT that comes alone. No later one has been heard, so its count is new. */
+static void a_very_late_heartbeat_has_nothing_delivered_again(void **state)
+{
+	struct wire_datagram late;
+	uint32_t tail;
+
+	(void)state;
+	open_pair_as(APUS_WIRE_VENDOR,
+		     (struct wire_options){
+			     .reliable = true, .keyless = true, .depth = 1, .reader_depth = 8});
+	write_one(1);
+	wire_run(&pair, 10 * APUS_NS_PER_MS);
+	assert_int_equal(take_one(), 1);
+	write_one(2);
+	assert_int_equal(take_one(), 2);
+	tail = pair.a_to_b.tail;
+	pair.now = apus_mono_add(pair.now, 2 * APUS_DP_HB_FIRST_NS);
+	begin_turn(pair.a.worker);
+	apus_dp_worker_poll(pair.a.worker, pair.now);
+	apus_dp_worker_end_turn(pair.a.worker);
+	assert_int_equal(pair.a_to_b.tail, tail + 1);
+	late = pair.a_to_b.ring[--pair.a_to_b.tail % WIRE_DATAGRAMS];
+	lose(3, 99);
+	write_one(100);
+	assert_int_equal(take_one(), 100);
+	pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = late;
+	wire_run(&pair, 100 * APUS_NS_PER_MS);
+	assert_int_equal(take_one(), 0);
+	assert_int_equal(ends.reader->window_lost, 97);
+	close_pair();
+}
+
 /* The writer is never polled, so no HEARTBEAT helps. */
 static void the_next_sample_takes_a_forged_number_back(void **state)
 {
@@ -799,6 +831,7 @@ int main(void)
 		cmocka_unit_test(with_a_lifespan_each_sample_has_a_heartbeat),
 		cmocka_unit_test(only_our_own_plain_writers_are_taken_at_their_word),
 		cmocka_unit_test(a_very_late_datagram_has_nothing_delivered_again),
+		cmocka_unit_test(a_very_late_heartbeat_has_nothing_delivered_again),
 		cmocka_unit_test(the_next_sample_takes_a_forged_number_back),
 		cmocka_unit_test(a_queue_is_told_the_sum_of_all_but_the_body),
 		cmocka_unit_test(the_sums_are_those_of_what_is_written),
