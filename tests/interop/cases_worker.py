@@ -316,6 +316,8 @@ def nobody_there():
                 "no worker process of the name 'default' runs")
         refused(("sub", "Square", "-s", "worker.queues=3"), 2, "worker.queues: has no effect")
         refused(("sub", "Square", "-s", "worker.name=x"), 2, "worker.name: has no effect")
+        refused(("sub", "Square", "--qos", "reliability=reliable", "--qos", "history=keep_all"), 2,
+                "--qos (word 4): is given twice")
         refused(("worker", "-s", "transport=worker"), 2, "needs one of its own")
         refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on a worker process")
         refused(("worker", "-s", "interfaces=eth77"), 3, "no interface is named 'eth77'")
