@@ -197,7 +197,10 @@ static int create(const struct apus_config *config, struct apus_relay *r, char *
 	if (rc == 0)
 		rc = refuse_idle_settings(config, why, why_bytes);
 	if (rc == 0 && r->config.transport == APUS_CTL_TRANSPORT_WORKER) {
-		snprintf(why, why_bytes, "transport: a worker process needs one of its own");
+		snprintf(
+			why, why_bytes,
+			"transport: a worker process needs one of its own; in a file that serves both, "
+			"transport = worker goes behind [application]");
 		rc = APUS_EINVAL;
 	}
 	if (rc == 0 && r->config.transport == APUS_CTL_TRANSPORT_DPDK) {

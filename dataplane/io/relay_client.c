@@ -57,27 +57,35 @@ int apus_dp_relay_await(int fd, struct apus_shm_message *message)
 	}
 }
 
-int apus_dp_relay_say_why(int rc, const char *name, char *why, size_t why_bytes)
+int apus_dp_relay_say_why(int rc, const char *directory, const char *name, char *why,
+			  size_t why_bytes)
 {
 	static const struct {
 		int rc;
 		const char *text;
 	} reasons[] = {
-		{APUS_ENOENT, "no worker process of the name '%s' runs (apus worker; worker.name)"},
+		{APUS_ENOENT, "no worker process of the name '%s' runs in %s "
+			      "(apus worker; worker.name, worker.directory)"},
 		{APUS_EAGAIN, "the worker process '%s' is busy with others"},
 		{APUS_ETIMEDOUT, "the worker process '%s' does not answer"},
 		{APUS_ECLOSED, "the worker process '%s' has hung up"},
 		{APUS_EENCODING, "the worker process '%s' is of another version"},
-		{APUS_EPERM, "the directory of worker process '%s' belongs to somebody else"},
 	};
-	const char *text = "no worker process '%s'";
+	const char *text = "no worker process '%s' in %s";
+	char path[128] = "";
+	int unfit = apus_dp_relay_directory(directory, path, sizeof(path));
 
+	if (unfit) {
+		snprintf(why, why_bytes, "worker.directory%s%s: %s", *path ? " " : "", path,
+			 apus_shm_directory_error(unfit));
+		return rc;
+	}
 	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (reasons[i].rc == rc)
 			text = reasons[i].text;
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
-	snprintf(why, why_bytes, text, name);
+	snprintf(why, why_bytes, text, name, path);
 #pragma GCC diagnostic pop
 	return rc;
 }
@@ -193,7 +201,7 @@ int apus_dp_relay_lookup(const char *directory, const char *name, uint16_t famil
 	if (fd >= 0)
 		close(fd);
 	if (rc != 0)
-		return apus_dp_relay_say_why(rc, name, why, why_bytes);
+		return apus_dp_relay_say_why(rc, directory, name, why, why_bytes);
 	if (count == 0) {
 		snprintf(why, why_bytes, "the worker process '%s' has no interface of IPv%d", name,
 			 family == AF_INET6 ? 6 : 4);

@@ -12,7 +12,8 @@ int apus_dp_relay_connect(const char *directory, const char *name, char *path_ou
 /** Waits for a message that is no bell, for two seconds. 0 (its descriptors are the caller's), APUS_ETIMEDOUT, or as
  *  apus_shm_receive(). */
 int apus_dp_relay_await(int fd, struct apus_shm_message *message_out);
-/** Says why a call about a worker process failed; returns `rc`. */
-int apus_dp_relay_say_why(int rc, const char *name, char *why, size_t why_bytes);
+/** Says why a call about a worker process in that directory (as configured) failed; returns `rc`. */
+int apus_dp_relay_say_why(int rc, const char *directory, const char *name, char *why,
+			  size_t why_bytes);
 
 #endif

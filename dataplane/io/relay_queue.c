@@ -567,6 +567,6 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 	if (said[0])
 		snprintf(why, why_bytes, "%s", said);
 	else
-		apus_dp_relay_say_why(rc, name, why, why_bytes);
+		apus_dp_relay_say_why(rc, directory, name, why, why_bytes);
 	return rc;
 }

@@ -326,8 +326,8 @@ static void ports_and_limits(void **state)
 	assert_null(none);
 	assert_int_equal(apus_dp_relay_queue_open(&config, h->directory, "other", why, 128, &none),
 			 APUS_ENOENT);
-	assert_string_equal(
-		why, "no worker process of the name 'other' runs (apus worker; worker.name)");
+	assert_non_null(strstr(why, "no worker process of the name 'other' runs in "));
+	assert_non_null(strstr(why, h->directory));
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }

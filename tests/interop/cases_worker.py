@@ -313,7 +313,9 @@ def nobody_there():
                 raise Failure(f"'{text}' is not in: {process.errors}")
 
         refused(("sub", "Square", "-s", "transport=worker", "-s", f"worker.directory={directory}"), 3,
-                "no worker process of the name 'default' runs")
+                f"no worker process of the name 'default' runs in {directory}")
+        refused(("sub", "Square", "-s", "transport=worker", "-s", f"worker.directory={directory}/no/such"), 3,
+                f"worker.directory {directory}/no/such: cannot be made")
         refused(("sub", "Square", "-s", "worker.queues=3"), 2, "worker.queues: has no effect")
         refused(("sub", "Square", "-s", "worker.name=x"), 2, "worker.name: has no effect")
         refused(("sub", "Square", "--qos", "reliability=reliable", "--qos", "history=keep_all"), 2,
