@@ -51,7 +51,7 @@ static void report_detached(struct text *t, const struct apus_participant *p)
 	const struct apus_dp_queue_counters *c = &p->control->config.queue->counters;
 
 	if (apus_counter_get(&c->detached) > apus_counter_get(&c->reattached))
-		line(t, "warning: the worker process '%s' is gone; no network until it is back\n",
+		line(t, "warning: the worker process '%s' is gone, and the network with it\n",
 		     p->config.relay_name);
 }
 

@@ -16,9 +16,10 @@
 #include "tools/text.h"
 
 #define REASON_BYTES  512
-#define REPORT_BYTES  16384
 #define SETTING_BYTES 64
 #define NS_PER_SEC    INT64_C(1000000000)
+/* Between two looks at the report. */
+#define LOOK_NS (NS_PER_SEC / 2)
 
 void session_options_default(struct session_options *options)
 {
@@ -190,86 +191,76 @@ int session_open(struct session *session, const struct session_options *options,
 	return rc;
 }
 
-static uint64_t hash_of(const char *line, size_t bytes)
-{
-	uint64_t h = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
-
-	for (size_t i = 0; i < bytes; i++)
-		h = (h ^ (uint8_t)line[i]) * UINT64_C(0x100000001b3);
-	return h;
-}
-
-/* Adds a line to those that stand now. True if it has not stood at the look before. */
-static bool is_new(struct session_news *now, const struct session_news *before, const char *line,
-		   size_t bytes)
-{
-	uint64_t hash = hash_of(line, bytes);
-
-	if (now->count == SESSION_NEWS_MAX)
-		return false;
-	now->hashes[now->count++] = hash;
-	for (uint32_t i = 0; i < before->count; i++)
-		if (before->hashes[i] == hash)
-			return false;
-	return true;
-}
-
 static bool begins(const char *text, const char *with)
 {
 	return strncmp(text, with, strlen(with)) == 0;
 }
 
-/* What has come into the report, or come back: warnings, with --verbose all that is of shared memory. */
-static void tell_news(struct session *session)
+/* The line behind that at which `text` stands. */
+static const char *next_line(const char *text)
 {
-	struct session_news now = {0};
-	char text[REPORT_BYTES];
-	const char *line = text;
+	text += strcspn(text, "\n");
+	return text + (*text == '\n');
+}
+
+static bool has_line(const char *text, const char *line)
+{
+	size_t bytes = (size_t)(next_line(line) - line);
+
+	while (*text && strncmp(text, line, bytes) != 0)
+		text = next_line(text);
+	return *text;
+}
+
+/* Prints the lines of one report that have this key and are not in another. */
+static void print_others(const char *report, const char *other, const char *key, const char *prefix)
+{
+	for (const char *line = report; *line; line = next_line(line))
+		if (begins(line, key) && !has_line(other, line))
+			fprintf(stderr, "%s%.*s\n", prefix, (int)strcspn(line + strlen(key), "\n"),
+				line + strlen(key));
+}
+
+/* What has come into the report: warnings, with --verbose all that is of shared memory. */
+static void tell_news(struct session *session, bool tells_ends)
+{
+	char text[SESSION_REPORT_BYTES];
 
 	if (apus_participant_report(session->participant, text, sizeof(text)) != 0)
 		return;
-	for (size_t bytes; *line; line += bytes + (line[bytes] == '\n')) {
-		bytes = strcspn(line, "\n");
-		if ((begins(line, "warning: ") || (session->verbose && begins(line, "shm: "))) &&
-		    is_new(&now, &session->told, line, bytes))
-			fprintf(stderr, "%.*s\n", (int)bytes, line);
-	}
-	session->told = now;
+	if (tells_ends)
+		print_others(session->told, text, "warning: ", "no longer so: ");
+	if (session->verbose)
+		print_others(text, session->told, "shm: ", "shm: ");
+	print_others(text, session->told, "warning: ", "warning: ");
+	strcpy(session->told, text);
 }
 
-/* Matches come about within moments, if at all; later ones can wait. */
 static void look(struct session *session)
 {
-	static const int64_t after_ms[] = {300, 700, 2000};
-	size_t last = sizeof(after_ms) / sizeof(*after_ms) - 1;
-
 	if (session->look_ns == 0 || session_now_ns() < session->look_ns)
 		return;
-	tell_news(session);
-	session->look_ns = session_deadline(
-		after_ms[session->looks < last ? session->looks : last] * (NS_PER_SEC / 1000));
-	session->looks++;
+	tell_news(session, true);
+	session->look_ns = session_deadline(LOOK_NS);
 }
 
 static void print_but_news(const char *text)
 {
-	for (size_t bytes; *text; text += bytes + (text[bytes] == '\n')) {
-		bytes = strcspn(text, "\n");
+	for (; *text; text = next_line(text))
 		if (!begins(text, "warning: ") && !begins(text, "shm: "))
-			fprintf(stderr, "%.*s\n", (int)bytes, text);
-	}
+			fprintf(stderr, "%.*s\n", (int)strcspn(text, "\n"), text);
 }
 
 void session_report(struct session *session, const struct session_options *options)
 {
-	char text[REPORT_BYTES];
+	char text[SESSION_REPORT_BYTES];
 
 	session->verbose = options->verbose;
 	if (apus_participant_report(session->participant, text, sizeof(text)) != 0)
 		return;
 	if (session->verbose)
 		print_but_news(text);
-	tell_news(session);
+	tell_news(session, false);
 	/* Shared memory, ports of our own and a worker process may be cause for a warning later. */
 	if (strstr(text, "\nshm: in ") || strstr(text, ", DPDK\n") || strstr(text, ", worker\n"))
 		session->look_ns = session_deadline(NS_PER_SEC / 10);
@@ -278,7 +269,7 @@ void session_report(struct session *session, const struct session_options *optio
 void session_close(struct session *session)
 {
 	if (session->look_ns)
-		tell_news(session);
+		tell_news(session, false);
 	apus_participant_destroy(session->participant);
 	close(session->signal_fd);
 }

@@ -45,13 +45,8 @@ struct session_options {
 		OPTION_ROW("verbose", NULL, "tell on stderr what was chosen: transport, ports …", \
 			   OPTION_FLAG, 'v', offsetof(type, session.verbose), 0, 0)
 
-/** Lines of news in one report that are told of; more are not. */
-#define SESSION_NEWS_MAX 64
-
-struct session_news {
-	uint64_t hashes[SESSION_NEWS_MAX];
-	uint32_t count;
-};
+/** Room for the report of a participant. */
+#define SESSION_REPORT_BYTES 16384
 
 struct session {
 	struct apus_participant *participant;
@@ -60,8 +55,7 @@ struct session {
 	char shm_directory[128]; /**< as configured; "" for the user's */
 	bool verbose;
 	int64_t look_ns; /**< when to look for news in the report; 0: there will be none */
-	uint32_t looks;
-	struct session_news told; /**< what stood in the report at the last look */
+	char told[SESSION_REPORT_BYTES]; /**< the report at the last look */
 };
 
 /** What session_wait() saw first. */
@@ -86,7 +80,7 @@ int session_open(struct session *session, const struct session_options *options,
 int session_catch_signals(struct session *session);
 
 /** Prints warnings on stderr, with --verbose also what the library chose and why; once the endpoints exist. What of it
- *  changes as others are matched the session tells later, each line once. */
+ *  changes the session tells later, also that a warning no longer holds. */
 void session_report(struct session *session, const struct session_options *options);
 
 /** Leaves the domain and deletes all entities. */

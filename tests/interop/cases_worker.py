@@ -20,7 +20,6 @@ from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
 COUNT = 300
-LOOK_S = 2  # between two looks of a tool for warnings
 
 
 class Behind:
@@ -277,7 +276,7 @@ for vendor in ("cyclone", "fastdds"):
 
 @case("worker/outages-are-told")
 def outages_are_told():
-    """An application says that its worker process is gone: once each time."""
+    """An application says that its worker process is gone, and that it is back: once each time."""
     with World() as world:
         behind = Behind(world)
         sub = world.apus("sub", "Square", "--verbose", *behind.extra)
@@ -290,11 +289,12 @@ def outages_are_told():
 
         until("metatraffic", 1)
         for outage in (1, 2):
-            time.sleep(LOOK_S + 0.5)
-            equal(sub.errors.count("warning"), outage - 1, "warnings while it is there")
             behind.kill()
             until("warning: the worker process 'default' is gone", outage)
             behind.start()
+            until("no longer so: the worker process 'default' is gone", outage)
+        time.sleep(1)
+        equal(sub.errors.count("is gone"), 4, "lines about it")
         sub.stop()
         behind.end()
 
