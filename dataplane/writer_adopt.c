@@ -27,8 +27,12 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 
 static void end_state(struct apus_dp_writer *w, uint32_t idx)
 {
-	apus_dp_writer_skipped(w, &w->states[idx], 0);
-	w->states[idx].match_id = 0;
+	struct apus_dp_writer_state *s = &w->states[idx];
+
+	if (s->reliable && !s->local && !s->shm && apus_dp_writer_acked_by(w, s) < w->sent)
+		apus_counter_add(&w->counters.left_behind, 1);
+	apus_dp_writer_skipped(w, s, 0);
+	s->match_id = 0;
 	if (idx < w->free_state)
 		w->free_state = idx;
 }

@@ -330,6 +330,29 @@ static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_
 	return rc == 0 ? EXIT_DONE : complain_failed("%s: %s", what, apus_strerror(rc));
 }
 
+static void pick_stat(const struct apus_stat *stat, void *user)
+{
+	struct apus_stat *wanted = user;
+
+	if (strcmp(stat->name, wanted->name) == 0)
+		wanted->value = stat->value;
+}
+
+/* Nobody waits for a reader whose match has ended. One that says good-bye has had enough; one whose
+ * lease has run out is dead or cut off. */
+static int check_left_behind(struct publisher *p)
+{
+	struct apus_stat readers = {"writer.left_behind", 0}, lapsed = {"discovery.lapsed", 0};
+
+	(void)apus_visit_writer_stats(p->writer, pick_stat, &readers);
+	(void)apus_visit_stats(p->session.participant, pick_stat, &lapsed);
+	if (readers.value == 0 || lapsed.value == 0)
+		return EXIT_DONE;
+	return complain_failed("%lld samples written, but %llu readers were lost before they had "
+			       "acknowledged them: a lease has run out",
+			       (long long)p->written, (unsigned long long)readers.value);
+}
+
 /* Everything is written: a signal only cuts the stay short. */
 static void linger(struct publisher *p)
 {
@@ -351,6 +374,8 @@ static int publish(struct publisher *p, bool reliable)
 		rc = write_endings(p);
 	if (rc == EXIT_DONE && reliable)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
+	if (rc == EXIT_DONE)
+		rc = check_left_behind(p);
 	if (rc == EXIT_DONE && apus_writer_matched(p->writer) == 0)
 		note("%lld samples written, but no reader is matched; --wait-matched 1 waits for one",
 		     (long long)p->written);
@@ -439,6 +464,7 @@ const struct command cmd_pub = {
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
+	"Fails if the lease of a reader on the network runs out before it has done so.\n"
 	"1,000 different samples: apus pub Square --count 1000 --increment x \\\n"
 	"  '{\"color\":\"RED\",\"x\":0,\"y\":0,\"shapesize\":30}'\n\n" ENDPOINT_QOS_HELP
 	"The history of reliable volatile writers is keep_all unless given, else keep_last:1.\n",

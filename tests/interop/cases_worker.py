@@ -299,6 +299,20 @@ def outages_are_told():
         behind.end()
 
 
+@case("worker/never-comes-back")
+def never_comes_back():
+    """`apus pub` does not take it for success that nobody is left to acknowledge its samples."""
+    with World(two_hosts=True) as world:
+        behind = Behind(world)
+        there = world.sub("apus", "Square", count=0, extra=("--set", "lease=2s", "--set", "announce.period=500ms"))
+        out = world.pub("apus", "Square", count=100, rate=50, matched=1, keep_all=True, extra=behind.extra)
+        there.wait_sample()
+        behind.kill()
+        out.process.wait(30, 3)
+        expect("1 readers were lost" in out.process.errors, out.process.errors)
+        there.process.stop()
+
+
 @case("worker/nobody-there")
 def nobody_there():
     """Without a worker process, and with settings that have no effect, a command says what is wrong."""
