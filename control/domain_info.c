@@ -4,6 +4,7 @@
 
 #include "control/domain_shm.h"
 #include "control/visit.h"
+#include "dataplane/io/relay.h"
 
 #include <arpa/inet.h>
 #include <stdarg.h>
@@ -45,14 +46,30 @@ static void report_worker(struct text *t, const struct apus_participant *p, uint
 	     q->fallback_reason[0] ? " because " : "", q->fallback_reason);
 }
 
-/* The control thread sleeps on its queue, so that one is the first to know. */
-static void report_detached(struct text *t, const struct apus_participant *p)
+static void report_refusal(struct text *t, const char *name, struct apus_dp_queue *q)
 {
-	const struct apus_dp_queue_counters *c = &p->control->config.queue->counters;
+	int outage = apus_dp_relay_queue_outage(q);
 
-	if (apus_counter_get(&c->detached) > apus_counter_get(&c->reattached))
+	if (outage != 0 && outage != APUS_ENOENT)
+		line(t, "warning: the worker process '%s' refuses port %u: %s\n", name,
+		     q->unicast_port, apus_strerror(outage));
+}
+
+/* Whether there is a process the control thread knows best: it sleeps on its queue, while a driven
+ * worker may not be polled for long. */
+static void report_outages(struct text *t, const struct apus_participant *p)
+{
+	struct apus_dp_queue *meta = p->control->config.queue;
+	const char *name = p->config.relay_name;
+
+	if (meta->kind != APUS_DP_QUEUE_WORKER)
+		return;
+	if (apus_dp_relay_queue_outage(meta) == APUS_ENOENT)
 		line(t, "warning: the worker process '%s' is gone, and the network with it\n",
-		     p->config.relay_name);
+		     name);
+	report_refusal(t, name, meta);
+	for (uint32_t i = 0; i < p->worker_count; i++)
+		report_refusal(t, name, p->workers[i]->config.queue);
 }
 
 static void report_pages(struct text *t, const struct apus_participant *p)
@@ -114,7 +131,7 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 	}
 	if (p->port && p->plugin->port_warning(p->port, warning, sizeof(warning)))
 		line(&t, "warning: %s\n", warning);
-	report_detached(&t, p);
+	report_outages(&t, p);
 	line(&t, "metatraffic: port %u\n", p->control->config.queue->unicast_port);
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		report_worker(&t, p, i);

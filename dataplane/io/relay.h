@@ -5,7 +5,8 @@
  *
  *   relay.h         what both sides say to each other, over a Unix socket of whole messages
  *   relay_queue.c   an application's queue: one more kind of struct apus_dp_queue
- *   relay_host.c    the process itself: who is served, and its threads (relay_serve.c)
+ *   relay_host.c    the process itself: who is served, its threads (relay_serve.c), and whose ports are whose
+ *                   (relay_ledger.c)
  *
  * A connection is a queue, and the other way round: it is what the ring, the port and the groups live and die with.
  *
@@ -203,6 +204,10 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 
 /** True if interfaces of the process may have changed since the last call, or it is another one now. Any thread. */
 bool apus_dp_relay_queue_changed(struct apus_dp_queue *q);
+
+/** As far as its receive calls have found out: 0 while it is served, APUS_ENOENT while there is no process, else the
+ *  result with which a successor refuses it. Any thread. */
+int apus_dp_relay_queue_outage(struct apus_dp_queue *q);
 
 /* --- the process --------------------------------------------------------------------------------- */
 

@@ -26,6 +26,8 @@
 #define MESSAGES_AT_ONCE 16
 /* Between two attempts to accept without a descriptor. */
 #define DEAF_MS 20
+/* Ports that are tried for who wants any, and was given one that is kept for another. */
+#define PORT_TRIES 4096
 /* Largest socket buffer an application may ask for. */
 #define SOCKET_BYTES_MAX (UINT32_C(1) << 24)
 
@@ -221,6 +223,39 @@ static struct apus_dp_relay_thread *least_busy(struct apus_dp_relay *relay)
 	return best;
 }
 
+static int open_at(const struct apus_dp_relay *relay, struct apus_dp_relay_client *c,
+		   const struct apus_dp_queue_config *q, char *why, size_t why_bytes)
+{
+	if (apus_dp_relay_ledger_withholds(&relay->ledger, q->unicast_port, c->pid)) {
+		snprintf(why, why_bytes, "port %u is another application's", q->unicast_port);
+		return APUS_EADDRINUSE;
+	}
+	return relay->config.open
+		       ? relay->config.open(relay->config.user, q, why, why_bytes, &c->queue)
+		       : apus_dp_queue_open(q, why, why_bytes, &c->queue);
+}
+
+/* Who chooses a free port knows nothing of those that are kept. */
+static int open_queue(const struct apus_dp_relay *relay, struct apus_dp_relay_client *c,
+		      struct apus_dp_queue_config *q, char *why, size_t why_bytes)
+{
+	int rc = open_at(relay, c, q, why, why_bytes);
+
+	if (rc != 0 ||
+	    !apus_dp_relay_ledger_withholds(&relay->ledger, c->queue->unicast_port, c->pid))
+		return rc;
+	q->unicast_port = c->queue->unicast_port;
+	apus_dp_queue_close(c->queue);
+	c->queue = NULL;
+	rc = APUS_EADDRINUSE;
+	for (int i = 0; i < PORT_TRIES && rc == APUS_EADDRINUSE && q->unicast_port < UINT16_MAX;
+	     i++) {
+		q->unicast_port++;
+		rc = open_at(relay, c, q, why, why_bytes);
+	}
+	return rc;
+}
+
 /* Memory and queue of a client whose ask is validated. */
 static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client *c, char *why,
 		       size_t why_bytes)
@@ -239,9 +274,7 @@ static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client 
 		snprintf(why, why_bytes, "no memory for the rings");
 		return rc;
 	}
-	rc = relay->config.open
-		     ? relay->config.open(relay->config.user, &q, why, why_bytes, &c->queue)
-		     : apus_dp_queue_open(&q, why, why_bytes, &c->queue);
+	rc = open_queue(relay, c, &q, why, why_bytes);
 	if (rc != 0)
 		return rc;
 	apus_shm_packet_producer_init(&c->in, c->segment.base, c->ask.ring_bytes);
@@ -324,6 +357,7 @@ static void open_for(struct apus_dp_relay *relay, struct apus_dp_relay_guest *g,
 		uint16_t port = c->queue->unicast_port;
 
 		g->fd = -1;
+		apus_dp_relay_ledger_note(&relay->ledger, port, c->pid);
 		/* Relaxed: this thread alone sets it; the thread that clears it is given it under a lock. */
 		atomic_store_explicit(&c->used, true, memory_order_relaxed);
 		apus_dp_relay_tell(relay, APUS_DP_RELAY_ATTACHED, c->pid, port, t->idx,
@@ -448,12 +482,16 @@ static int listen_at(struct apus_dp_relay *relay, const char *directory, char *w
 		return rc;
 	}
 	relay->listener = apus_shm_listen(relay->directory, relay->name);
-	if (relay->listener >= 0)
+	rc = relay->listener < 0
+		     ? relay->listener
+		     : apus_dp_relay_ledger_open(&relay->ledger, relay->directory, relay->name);
+	if (rc == 0)
 		return 0;
 	snprintf(why, why_bytes, "%s/%s: %s", relay->directory, relay->name,
-		 relay->listener == APUS_EADDRINUSE ? "another worker process of that name runs"
-						    : apus_strerror(relay->listener));
-	return relay->listener;
+		 rc == APUS_EADDRINUSE ? "another worker process of that name runs"
+		 : relay->listener < 0 ? apus_strerror(rc)
+				       : "the file of its ports cannot be opened");
+	return rc;
 }
 
 /* Why a thread did not start: a core that is not there, mostly. */
@@ -491,7 +529,7 @@ int apus_dp_relay_create(const struct apus_dp_relay_config *config, char *why, s
 		return APUS_ENOMEM;
 	relay->config = *config;
 	relay->client_max = config->applications * config->queues;
-	relay->listener = -1;
+	relay->listener = relay->ledger.fd = -1;
 	relay->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	pthread_mutex_init(&relay->lock, NULL);
 	strcpy(relay->name, config->name);
@@ -522,12 +560,13 @@ void apus_dp_relay_destroy(struct apus_dp_relay *relay)
 {
 	if (!relay)
 		return;
-	if (relay->listener >= 0)
-		apus_shm_unlisten(relay->directory, relay->name, relay->listener);
 	for (uint32_t i = 0; i < APUS_DP_RELAY_GUESTS; i++)
 		hang_up(&relay->guests[i]);
 	for (uint32_t i = 0; relay->threads && i < relay->config.thread_count; i++)
 		apus_dp_relay_thread_stop(&relay->threads[i]);
+	apus_dp_relay_ledger_close(&relay->ledger); /* ours as long as the name is */
+	if (relay->listener >= 0)
+		apus_shm_unlisten(relay->directory, relay->name, relay->listener);
 	if (relay->wake_fd >= 0)
 		close(relay->wake_fd);
 	pthread_mutex_destroy(&relay->lock);

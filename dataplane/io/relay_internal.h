@@ -11,6 +11,7 @@
 #define APUS_DATAPLANE_IO_RELAY_INTERNAL_H
 
 #include "dataplane/io/relay.h"
+#include "dataplane/io/relay_ledger.h"
 
 #include <pthread.h>
 
@@ -74,6 +75,7 @@ struct apus_dp_relay {
 	char directory[128];
 	char name[APUS_SHM_LINK_NAME + 1];
 	int listener, wake_fd;
+	struct apus_dp_relay_ledger ledger;
 	struct apus_dp_relay_guest guests[APUS_DP_RELAY_GUESTS];
 	struct apus_dp_relay_client *clients; /* client_max of them */
 	uint32_t client_max;

@@ -27,6 +27,8 @@
 /* How often a lost process is looked for, and how long an answer may take then. */
 #define RETRY_NS  (20 * APUS_NS_PER_MS)
 #define ANSWER_NS APUS_NS_PER_SEC
+/* One that has refused is asked less often: it writes a line each time. */
+#define REFUSED_NS (APUS_NS_PER_SEC / 2)
 /* Datagrams held at once. A power of two. */
 #define HELD_MAX 512u
 /* Somebody who polls looks at the connection every so many receive calls that find nothing: a system call. */
@@ -60,6 +62,7 @@ struct relay_queue {
 	struct held held[HELD_MAX];
 	uint32_t held_first, held_count;
 	_Atomic bool changed;
+	_Atomic int outage; /* see apus_dp_relay_queue_outage() */
 };
 
 static struct relay_queue *of(struct apus_dp_queue *q)
@@ -85,9 +88,18 @@ static void drop_memory(struct relay_queue *r)
 	r->memory = NULL;
 }
 
+static void note_outage(struct relay_queue *r, int outage)
+{
+	/* Relaxed: a word to look at; nothing is published with it. */
+	atomic_store_explicit(&r->outage, outage, memory_order_relaxed);
+}
+
 static void lose(struct relay_queue *r)
 {
-	apus_counter_add(&r->q.counters.detached, r->state == OPEN);
+	if (r->state == OPEN) {
+		apus_counter_add(&r->q.counters.detached, 1);
+		note_outage(r, APUS_ENOENT);
+	}
 	if (r->fd >= 0)
 		close(r->fd);
 	r->fd = -1;
@@ -141,7 +153,8 @@ static int attach(struct relay_queue *r, const struct apus_dp_relay_opened *o, i
 	apus_shm_packet_producer_init(&r->out, (void *)((uint8_t *)r->memory + half),
 				      o->ring_bytes);
 	r->held_first = 0;
-	r->ask.port = r->q.unicast_port = (uint16_t)o->port;
+	if (r->q.unicast_port == 0) /* never written again: other threads read it */
+		r->ask.port = r->q.unicast_port = (uint16_t)o->port;
 	r->q.mtu_bytes = o->mtu_bytes < APUS_DP_DATAGRAM_MAX_BYTES ? o->mtu_bytes
 								   : APUS_DP_DATAGRAM_MAX_BYTES;
 	r->state = OPEN;
@@ -169,13 +182,30 @@ static int answered(struct relay_queue *r, struct apus_shm_message *m, char *why
 	return rc;
 }
 
+/* Takes a successor's answer. True: it is open again. */
+static bool come_back(struct relay_queue *r, struct apus_shm_message *m, struct apus_mono now)
+{
+	char unread[1];
+	int rc = answered(r, m, unread, sizeof(unread));
+
+	note_outage(r, rc);
+	if (rc != 0) {
+		lose(r);
+		r->due = apus_mono_add(now, REFUSED_NS);
+		return false;
+	}
+	apus_counter_add(&r->q.counters.reattached, 1);
+	/* Relaxed: a hint to look; what is found is asked for anew. */
+	atomic_store_explicit(&r->changed, true, memory_order_relaxed);
+	return true;
+}
+
 /* One step towards being open again. True: it is. */
 static bool recover(struct relay_queue *r)
 {
 	struct apus_mono now = apus_mono_now();
 	struct apus_shm_message m;
 	uint64_t ticks;
-	char unread[1];
 	int rc;
 
 	(void)!read(r->timer_fd, &ticks, sizeof(ticks));
@@ -185,19 +215,14 @@ static bool recover(struct relay_queue *r)
 		if (apus_mono_before(now, r->due))
 			return false;
 		if (ask(r) != 0) {
+			note_outage(r, APUS_ENOENT);
 			r->due = apus_mono_add(now, RETRY_NS);
 			return false;
 		}
 	}
 	rc = apus_shm_receive(r->fd, &m);
 	if (rc == 0)
-		rc = answered(r, &m, unread, sizeof(unread));
-	if (rc == 0) {
-		apus_counter_add(&r->q.counters.reattached, 1);
-		/* Relaxed: a hint to look; what is found is asked for anew. */
-		atomic_store_explicit(&r->changed, true, memory_order_relaxed);
-		return true;
-	}
+		return come_back(r, &m, now);
 	if (rc != APUS_EAGAIN || apus_mono_before(r->due, now))
 		lose(r);
 	return false;
@@ -488,6 +513,12 @@ bool apus_dp_relay_queue_changed(struct apus_dp_queue *q)
 {
 	/* Relaxed: a hint to look; what is found is asked for anew. */
 	return atomic_exchange_explicit(&of(q)->changed, false, memory_order_relaxed);
+}
+
+int apus_dp_relay_queue_outage(struct apus_dp_queue *q)
+{
+	/* Relaxed: see note_outage(). */
+	return atomic_load_explicit(&of(q)->outage, memory_order_relaxed);
 }
 
 /* So many receive buffers, at 8 KiB each, as a ring. */

@@ -76,6 +76,9 @@ static void let_go(struct apus_dp_relay_thread *t, uint32_t at, const char *why,
 	if (c->held_count > c->held_next)
 		apus_dp_queue_release(c->queue, c->held + c->held_next,
 				      (int)(c->held_count - c->held_next));
+	/* Uncounted, it is this process that ends: the application will ask the next. */
+	if (counter)
+		apus_dp_relay_ledger_note(&t->relay->ledger, port, 0);
 	apus_dp_relay_client_close(c);
 	t->clients[at] = t->clients[--t->client_count];
 	/* Relaxed: a hint for whom the next one goes to. */

@@ -101,9 +101,13 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	struct host *h = *state;
+	char ledger[sizeof(h->directory) + 16];
 
 	if (h->relay)
 		host_stop(h);
+	/* It stays if it names a process that lives, as this one does. */
+	snprintf(ledger, sizeof(ledger), "%s/.test.ports", h->directory);
+	unlink(ledger);
 	rmdir(h->directory);
 	free(h);
 	return 0;

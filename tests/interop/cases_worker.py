@@ -20,6 +20,19 @@ from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
 COUNT = 300
+BIND = """import socket, sys, time
+held = socket.socket(type=socket.SOCK_DGRAM)
+held.bind(("", int(sys.argv[1])))
+print("{}")
+time.sleep(60)"""
+
+
+def await_text(process, text, count=1):
+    """Waits until a process has said something so often on stderr."""
+    begun = time.monotonic()
+    while process.errors.count(text) < count:
+        expect(time.monotonic() - begun < 20, f"not {count} times '{text}' in: {process.errors}")
+        time.sleep(0.02)
 
 
 class Behind:
@@ -52,6 +65,14 @@ class Behind:
         self.process.poll_events()
         return [event["port"] for event in self.process.events
                 if event.get("event") == "attached" and event["pid"] == pid]
+
+    def await_attached(self, pid, count):
+        """Waits until an application has that many ports; returns them, sorted."""
+        begun = time.monotonic()
+        while len(self.attached(pid)) < count:
+            expect(time.monotonic() - begun < 20, f"an application has only the ports {self.attached(pid)}")
+            time.sleep(0.01)
+        return sorted(self.attached(pid))
 
     def await_detached(self, pid, text, count=2):
         """Waits until that many queues of a process have been taken back, for this reason."""
@@ -250,9 +271,7 @@ def worker_is_killed(peer):
             begun = time.monotonic()
             before = len(there.samples()), len(here.samples())
             for pid in applications:
-                while len(behind.attached(pid)) < 2:
-                    expect(time.monotonic() - begun < 20, "an application did not come back")
-                    time.sleep(0.01)
+                behind.await_attached(pid, 2)
             gaps.append(time.monotonic() - begun)
             while len(there.samples()) <= before[0] or len(here.samples()) <= before[1]:
                 expect(time.monotonic() - begun < 20, "a stream does not go on")
@@ -274,25 +293,74 @@ for vendor in ("cyclone", "fastdds"):
     case(f"worker/worker-is-killed/{vendor}", long=vendor != "cyclone")(functools.partial(worker_is_killed, vendor))
 
 
+def ports_are_kept(*settings):
+    """An application that is slow to come back finds its ports free, though another was quicker, and though the worker
+    process has ended twice. Those of one that has died meanwhile are not kept."""
+    with World(two_hosts=True, bare=bool(settings)) as world:
+        behind = Behind(world, *settings)
+        two = (*behind.extra, "--set", "worker.count=2")  # the second asks for any port
+
+        def start():
+            sub = world.sub("apus", "Square", host="a", count=0, extra=two)
+            return sub, behind.await_attached(sub.process.pid, 3)
+
+        slow, ports = start()
+        dead, freed = start()
+        os.kill(slow.process.pid, signal.SIGSTOP)
+        behind.kill()
+        os.kill(dead.process.pid, signal.SIGKILL)
+        dead.process.wait(20, None)
+        behind.start()
+        behind.end()
+        behind.start()
+        quick, others = start()
+        equal(others[:2], freed[:2], "ports of the newcomer")
+        expect(others[2] != ports[2], "the newcomer has the port that was chosen for another")
+        os.kill(slow.process.pid, signal.SIGCONT)
+        equal(behind.await_attached(slow.process.pid, 3), ports, "ports after the restart")
+        world.pub("cyclone", "Square", host="b", count=1000, rate=100, linger=0)
+        for sub in (slow, quick):
+            sub.wait_sample()
+            sub.process.stop()
+        behind.end()
+        equal(os.listdir(behind.directory), [], "what is left behind")
+
+
+case("worker/ports-are-kept")(ports_are_kept)
+case("worker/ports-are-kept-dpdk")(lambda: ports_are_kept(*cases_dpdk.settings("af_packet")))
+
+
+@case("worker/port-is-taken")
+def port_is_taken():
+    """Another program binds the port of an application's data while there is no worker process. That cannot be helped,
+    but it is told, and ends with that program."""
+    with World() as world:
+        behind = Behind(world)
+        sub = world.sub("apus", "Square", host="a", count=0, extra=behind.extra)
+        port = behind.await_attached(sub.process.pid, 2)[1]
+        behind.kill()
+        thief = world.start([sys.executable, "-uc", BIND, str(port)], "thief")
+        thief.wait_event(lambda event: True, "bound", 20)
+        behind.start()
+        await_text(sub.process, f"warning: the worker process 'default' refuses port {port}: ")
+        thief.stop()
+        await_text(sub.process, "no longer so: the worker process 'default' refuses")
+        equal(len(behind.attached(sub.process.pid)), 2, "queues of the application")
+        sub.process.stop()
+
+
 @case("worker/outages-are-told")
 def outages_are_told():
     """An application says that its worker process is gone, and that it is back: once each time."""
     with World() as world:
         behind = Behind(world)
         sub = world.apus("sub", "Square", "--verbose", *behind.extra)
-
-        def until(text, count):
-            begun = time.monotonic()
-            while sub.errors.count(text) < count:
-                expect(time.monotonic() - begun < 20, f"not {count} times '{text}' in: {sub.errors}")
-                time.sleep(0.02)
-
-        until("metatraffic", 1)
+        await_text(sub, "metatraffic")
         for outage in (1, 2):
             behind.kill()
-            until("warning: the worker process 'default' is gone", outage)
+            await_text(sub, "warning: the worker process 'default' is gone", outage)
             behind.start()
-            until("no longer so: the worker process 'default' is gone", outage)
+            await_text(sub, "no longer so: the worker process 'default' is gone", outage)
         time.sleep(1)
         equal(sub.errors.count("is gone"), 4, "lines about it")
         sub.stop()
@@ -308,7 +376,7 @@ def never_comes_back():
         out = world.pub("apus", "Square", count=100, rate=50, matched=1, keep_all=True, extra=behind.extra)
         there.wait_sample()
         behind.kill()
-        out.process.wait(30, 3)
+        out.finish(30, code=3)
         expect("1 readers were lost" in out.process.errors, out.process.errors)
         there.process.stop()
 
