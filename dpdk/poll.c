@@ -448,12 +448,20 @@ void apus_dpdk_port_give(struct apus_dp_port *port)
 		give(&port->pair[i]);
 }
 
+/* The pair's mark lies beside the claim; the outbox would be two lines more to fetch. */
+static inline bool has_staged(struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	/* Relaxed: C2; who has taken our own mark off sends before it gives the claim up. */
+	return APUS_UNLIKELY(atomic_load_explicit(&q->home->staged, memory_order_relaxed)) &&
+	       apus_dpdk_ring_peek(&q->outbox, &place);
+}
+
 bool apus_dpdk_begin_send(struct apus_dpdk_queue *q)
 {
-	/* What was staged before goes first. Relaxed: C2; who has taken our own mark off sends
-	 * before it gives the claim up. */
-	if (APUS_UNLIKELY(atomic_load_explicit(&q->home->staged, memory_order_relaxed) ||
-			  !try_claim(q->home)))
+	/* What was staged before goes first. */
+	if (APUS_UNLIKELY(has_staged(q) || !try_claim(q->home)))
 		return false;
 	advance(q->home, q->now);
 	return true;

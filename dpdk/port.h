@@ -252,8 +252,8 @@ int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *o
 void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
 /** Under all claims: takes back the buffers that a queue has in its rings and its hands. */
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
-/** Owner of q, to send without a detour: takes the home pair's claim if it is free and nothing
- *  is staged. */
+/** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
+ *  nothing staged. */
 bool apus_dpdk_begin_send(struct apus_dpdk_queue *q);
 /** Hands everything to the device and gives that claim up. */
 void apus_dpdk_end_send(struct apus_dpdk_queue *q);

@@ -16,6 +16,7 @@
 #include <rte_flow.h>
 #include <sched.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -26,7 +27,7 @@
 #define FIRST_PORT  7411
 #define PATIENCE_NS (60 * APUS_NS_PER_SEC)
 #define STREAM      4000 /* datagrams from each thread to each queue of the other port */
-#define WINDOW      100  /* of them under way: fewer than an inbox holds */
+#define WINDOW      32   /* of them under way: of all threads fewer than an inbox holds */
 
 static const struct apus_dp_plugin *plugin;
 static struct apus_dp_port *ports[2];
@@ -107,7 +108,7 @@ static struct apus_dp_addr address_of(int side, int worker)
 			       (uint16_t)(FIRST_PORT + worker));
 }
 
-static struct apus_dp_queue *open_queue(int side, int worker)
+static struct apus_dp_queue *open_queue_on(int side, int worker, uint32_t pair_idx)
 {
 	struct apus_dp_queue_config c;
 	struct apus_dp_queue *q = NULL;
@@ -115,11 +116,16 @@ static struct apus_dp_queue *open_queue(int side, int worker)
 
 	apus_dp_queue_config_default(&c);
 	c.unicast_port = address_of(side, worker).port;
-	c.worker_idx = (uint32_t)worker;
+	c.worker_idx = pair_idx;
 	c.groups[c.group_count++].group = group();
 	if (plugin->queue_open(ports[side], &c, why, sizeof(why), &q) != 0)
 		fail_msg("%s", why);
 	return q;
+}
+
+static struct apus_dp_queue *open_queue(int side, int worker)
+{
+	return open_queue_on(side, worker, (uint32_t)worker);
 }
 
 static uint64_t counter(int side, const char *name)
@@ -323,6 +329,41 @@ static void threads_stream_across_all_pairs(void **state)
 		assert_null(failed[i]);
 }
 
+/* They meet at one claim: who finds it taken leaves its datagram to the holder. */
+static void threads_stream_from_one_pair(void **state)
+{
+	for (int i = 0; i < PAIRS; i++) {
+		apus_dp_queue_close(queues[0][i]);
+		queues[0][i] = open_queue_on(0, i, 0);
+	}
+	memset(arrived, 0, sizeof(arrived));
+	threads_stream_across_all_pairs(state);
+}
+
+/* What a library must leave alone. */
+static struct manners {
+	cpu_set_t cores;
+	sigset_t blocked;
+	void (*handlers[NSIG])(int);
+} before_dpdk, after_dpdk;
+
+static void note_manners(struct manners *m)
+{
+	struct sigaction action;
+
+	sched_getaffinity(0, sizeof(m->cores), &m->cores);
+	pthread_sigmask(SIG_BLOCK, NULL, &m->blocked);
+	for (int i = 1; i < NSIG; i++)
+		if (sigaction(i, NULL, &action) == 0)
+			m->handlers[i] = action.sa_handler;
+}
+
+static void opening_pins_nothing_and_handles_no_signal(void **state)
+{
+	(void)state;
+	assert_memory_equal(&before_dpdk, &after_dpdk, sizeof(after_dpdk));
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -332,14 +373,18 @@ int main(int argc, char **argv)
 		cmocka_unit_test(another_pair_wakes_a_sleeper),
 		cmocka_unit_test(a_rule_lives_as_long_as_its_queue),
 		cmocka_unit_test(threads_stream_across_all_pairs),
+		cmocka_unit_test(threads_stream_from_one_pair),
+		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
 	char why[512] = "";
 
+	note_manners(&before_dpdk);
 	if (argc < 2 || apus_dp_plugin_load(argv[1], why, sizeof(why), &plugin) != 0) {
 		fprintf(stderr, "%s\n", why);
 		return 2;
 	}
 	if (open_port(0) != 0 || open_port(1) != 0)
 		return 77;
+	note_manners(&after_dpdk);
 	return cmocka_run_group_tests(tests, set_up, NULL);
 }
