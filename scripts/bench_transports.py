@@ -41,10 +41,10 @@ def frames(device, *settings):
 
 
 def over_port(device, build):
-    """Apus over a port, as docs/dpdk.md has it set up."""
+    """Apus over a port, as docs/dpdk.md has it set up; but like the floors without huge pages."""
     library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
     return ("apus", ["transport=dpdk", f"dpdk.library={library}", f"dpdk.port={device}",
-                     "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept",
+                     "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept", "dpdk.hugepages=no",
                      f"dpdk.mac={MACS['a']}|{MACS['b']}"], "bare")
 
 

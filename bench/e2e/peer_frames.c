@@ -20,6 +20,7 @@
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 #include <rte_version.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,7 +68,7 @@ static const char *setting(const struct peer_options *o, const char *name)
 	return NULL;
 }
 
-static void start_eal(const struct peer_options *o)
+static void start_eal(void)
 {
 	char cores[32];
 	char *argv[] = {"frames",
@@ -83,7 +84,7 @@ static void start_eal(const struct peer_options *o)
 			cores,
 			NULL};
 
-	snprintf(cores, sizeof(cores), "0@%u", o->side); /* where this side is pinned by default */
+	snprintf(cores, sizeof(cores), "0@%d", sched_getcpu()); /* where this side is pinned */
 	if (rte_eal_init((int)(sizeof(argv) / sizeof(argv[0])) - 1, argv) < 0)
 		die("DPDK does not start");
 }
@@ -142,6 +143,8 @@ static void dress_as_udp(struct endpoint *e, const char *mac)
 
 	if (rte_ether_unformat_addr(mac, &h->ether.dst_addr) != 0)
 		die("frames.udp: no MAC address");
+	/* An echo goes to the source. Were that the interface, its kernel would route the packet. */
+	h->ether.src_addr = h->ether.dst_addr;
 	e->head_bytes = sizeof(*h);
 	h->ether.ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV4);
 	h->ip = (struct rte_ipv4_hdr){.version_ihl = RTE_IPV4_VHL_DEF,
@@ -164,7 +167,7 @@ static void *frames_open(const struct peer_options *o)
 	if (!e || !device || end_count == ENDS_MAX)
 		return NULL;
 	if (!is_open) {
-		start_eal(o);
+		start_eal();
 		start_port(device);
 		is_open = true;
 	}
