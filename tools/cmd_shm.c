@@ -281,7 +281,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("--timeout takes more than 0 and up to 60 seconds");
 	/* The library would make it, and nobody would be there. */
 	if (v.directory && access(v.directory, F_OK) != 0 && errno == ENOENT)
-		return complain_failed("%s: is not there", v.directory);
+		return complain_failed("'%s' is not there", v.directory);
 	rc = choose_directory(&v);
 	if (rc != EXIT_DONE)
 		return rc;

@@ -118,8 +118,7 @@ static int serve(const struct apus_config *config, struct values *v)
 		session_close(&signals);
 		return rc == APUS_EINVAL ? complain("%s", why) : complain_failed("%s", why);
 	}
-	if (!v->json)
-		host_check(v->root, false, true);
+	host_check(v->root, v->json, !v->json);
 	print_ready(config, v);
 	while (!session_stopped(&signals)) {
 		fflush(stdout);

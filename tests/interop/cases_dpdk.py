@@ -126,6 +126,23 @@ def own_mac(port, *pair):
     shapes(port, *pair, more=("dpdk.mac=" + OWN_MAC,), judge=judge_own_mac)
 
 
+@case("dpdk/static-neighbour")
+def static_neighbour():
+    """A peer whose kernel answers no ARP is reached by dpdk.neighbours, and is not asked."""
+    with world_of() as world:
+        for words in (("link", "set", "vb", "arp", "off"),
+                      ("neigh", "replace", "10.77.0.1", "lladdr", world.mac("a"), "dev", "vb")):
+            subprocess.run(world.prefix("b") + ["ip", *words], check=True, timeout=10)
+        path = world.capture(host="b", everything=True)
+        sub = world.sub("cyclone", "Square", count=COUNT)
+        pub = world.pub("apus", "Square", count=COUNT, matched=1, keep_all=True,
+                        extra=config(world, "af_packet", "dpdk.neighbours=10.77.0.2=" + world.mac("b")))
+        checks.complete(sub.finish(), COUNT, ("RED",))
+        pub.finish()
+        clean(world, path)
+        equal(capture.tshark_fields(path, "arp.dst.proto_ipv4 == 10.77.0.2", ["frame.number"]), [], "questions for it")
+
+
 def start_blob(world, port, impl, role, sizes, *extra):
     ours = settings(port) + ["dpdk.attached_slots=8"] * (port == "af_packet")
     words = [word for setting in ours for word in ("--set", setting)] if impl == "apus" else []

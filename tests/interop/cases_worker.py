@@ -293,6 +293,43 @@ for vendor in ("cyclone", "fastdds"):
     case(f"worker/worker-is-killed/{vendor}", long=vendor != "cyclone")(functools.partial(worker_is_killed, vendor))
 
 
+@case("worker/flood-beside-a-stream", alone=True)
+def flood_beside_a_stream():
+    """One application sends all it can; another one's reliable stream is served meanwhile."""
+    with World(two_hosts=True) as world:
+        behind = Behind(world)
+        drain = world.apus("sub", "Circle", "--json", "--domain", world.domain, "--qos", "time_filter=100ms", host="b")
+        flood = world.apus("pub", "Circle", "--domain", world.domain, "--qos", "reliability=best_effort", "--count", 10**12,
+                           "--wait-matched", 1, *behind.extra, '{"color":"RED","x":0,"y":0,"shapesize":30}')
+        drain.wait_event(lambda event: True, "a sample of the flood", 20)
+        there = world.sub("cyclone", "Square", count=COUNT)
+        out = world.pub("apus", "Square", count=COUNT, rate=200, matched=1, keep_all=True, extra=behind.extra)
+        checks.complete(there.finish(), COUNT, ("RED",))
+        out.finish()
+        equal(flood.child.poll(), None, "exit code of the flood")
+        flood.stop()
+        drain.stop()
+        sent = behind.end()
+        expect(sent["relay.out"] > 20 * COUNT, f"that was no flood: {sent}")
+
+
+@case("worker/thread-is-placed")
+def thread_is_placed():
+    """Its thread has the core and, if it says so, the priority that were asked for; the host's faults are told."""
+    with World() as world:
+        core = max(os.sched_getaffinity(0))
+        behind = Behind(world, f"worker.cores={core}", "worker.priority=7")
+        behind.process.wait_event(lambda event: event.get("event") == "thread", "thread", 20)
+        said = next(event["text"] for event in behind.process.events if event.get("event") == "thread")
+        placed = [tid for tid in map(int, os.listdir(f"/proc/{behind.process.pid}/task"))
+                  if tid != behind.process.pid and os.sched_getaffinity(tid) == {core}]
+        equal(len(placed), 1, "threads on that core")
+        has_fifo = (os.sched_getscheduler(placed[0]), os.sched_getparam(placed[0]).sched_priority) == (os.SCHED_FIFO, 7)
+        equal(said, f"core {core}, " + ("SCHED_FIFO" if has_fifo else "ordinary scheduling: SCHED_FIFO was refused"), "it says")
+        expect(any(event.get("event") == "check" for event in behind.process.events), "nothing of the host is told")
+        behind.end()
+
+
 def ports_are_kept(*settings):
     """An application that is slow to come back finds its ports free, though another was quicker, and though the worker
     process has ended twice. Those of one that has died meanwhile are not kept."""

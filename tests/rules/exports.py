@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: the shared library exports what the version script names, and what the headers declare.
+"""Goal: the shared library exports what the version script names, and what the headers declare; it needs no DPDK.
 
 Method: three sets of names (nm -D of the library, the map's global section, APUS_API declarations
 in the public headers) must be equal. Usage: exports.py LIBRARY MAP INCLUDE_DIR
@@ -19,6 +19,11 @@ def exported():
                          capture_output=True, text=True).stdout
     names = {line.split()[-1].split("@")[0] for line in out.splitlines()}
     return {name for name in names if not re.fullmatch(r"APUS_\d+", name)}
+
+
+def needed_of_dpdk():
+    out = subprocess.run(["readelf", "--dynamic", library], check=True, capture_output=True, text=True).stdout
+    return set(re.findall(r"\[(librte_.*)\]", out))
 
 
 def mapped():
@@ -54,6 +59,7 @@ failed = report(sets[0] - sets[1], "exported, but not in the map")
 failed |= report(sets[1] - sets[0], "in the map, but not exported")
 failed |= report(sets[2] - sets[1], "declared in a public header, but not in the map")
 failed |= report(sets[1] - sets[2], "in the map, but in no public header")
+failed |= report(needed_of_dpdk(), "is for the plug-in to link")
 if listed != sorted(listed):
     print("the map is not sorted")
     failed = True
