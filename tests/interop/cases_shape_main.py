@@ -442,8 +442,8 @@ def ordered_group():
         expect(len(got) > 30 and got == written[at:at + len(got)], f"not as written: {got[:8]}")
 
 
-def whole_sets(sub, topic_count, size):
-    for one in sub.rounds[1:-1]:
+def whole_sets(rounds, topic_count, size):
+    for one in rounds[1:-1]:
         by_topic = collections.Counter(line.topic for line in one)
         expect(len(by_topic) == topic_count and len(set(by_topic.values())) == 1 and
                all(count % size == 0 for count in by_topic.values()), f"a set cut: {by_topic}")
@@ -457,12 +457,19 @@ def coherent_loss():
                            "--read-period 50", "b")
         pub = Shape(world, "-P -t Square -k 0 -r -z 0 --coherent --access-scope g --num-topics 2 "
                            "--coherent-sample-count 4 --write-period 30")
-        sub.wait_samples(32)
+        topics = ("Square", "Square1")
+        for topic in topics:
+            sub.wait(topic + " ")
+        sub.wait_samples(len(sub.samples) + 32)
         pub.end()
         sub.end()
-        whole_sets(sub, 2, 4)
-        for topic in ("Square", "Square1"):
-            expect(consecutive(sizes(sub.samples, topic=topic)), "a set is missing")
+        # Until both topics have matched, sets have one; and that in which the second joins is none.
+        first = max(sizes(sub.samples, topic=topic)[0] for topic in topics)
+        rounds = [[line for line in one if line.size >= first] for one in sub.rounds]
+        whole_sets([one for one in rounds if one], 2, 4)
+        for topic in topics:
+            got = [size for size in sizes(sub.samples, topic=topic) if size >= first]
+            expect(len(got) >= 12 and consecutive(got), f"a set of {topic} is missing: {got}")
 
 
 @case("shape/coherent-killed-and-late")
