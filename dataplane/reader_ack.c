@@ -49,7 +49,6 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	if (state->addr.family == 0)
 		return;
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
-	apus_dp_window_has_asked(&state->window);
 	if (state->assembly_count) {
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0; /* fragments are asked for aside */

@@ -496,6 +496,16 @@ static void answer_later(struct apus_dp_reader_state *s, struct apus_mono now, i
 		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, due);
 }
 
+/* The writer is asked at once, so that it can contradict; and if it has not, when its time is over. */
+static bool is_set_aside(struct apus_dp_reader_state *s, apus_seq last, struct apus_mono now)
+{
+	int64_t left_ns = apus_dp_window_sets_aside(&s->window, last, now);
+
+	if (left_ns > 0)
+		answer_later(s, now, left_ns == APUS_DP_DENIAL_NS ? 0 : left_ns);
+	return left_ns > 0;
+}
+
 /* An assertion of one writer's liveliness. */
 static void assert_writer(struct apus_dp_reader_state *s, struct apus_mono now)
 {
@@ -524,10 +534,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	}
 	apus_counter_add(&state->reader->counters.heartbeats, 1);
-	if (apus_dp_window_sets_aside(&state->window, heartbeat->last)) {
-		apus_dp_reader_ask(state, now, 0);
+	if (is_set_aside(state, heartbeat->last, now))
 		return;
-	}
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
 					  heartbeat->liveliness, now);

@@ -309,7 +309,8 @@ bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from)
 		return false;
 	clear_all(w);
 	w->next = w->delivered_end = from;
-	w->start_movable = w->denied = w->asked = false;
+	w->start_movable = w->denied = false;
+	w->denial_end.ns = 0;
 	w->jump_from = w->jump_to = 0;
 	w->since_jump = 0;
 	return true;
@@ -558,12 +559,14 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 	return APUS_DP_DENY_RESTORED;
 }
 
-bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last)
+int64_t apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now)
 {
-	if (w->asked || w->since_jump == 0 || last >= w->jump_to - 1)
-		return false;
+	if (w->since_jump == 0 || last >= w->jump_to - 1)
+		return 0;
 	w->denied = true;
-	return true;
+	if (w->denial_end.ns == 0)
+		w->denial_end = apus_mono_add(now, APUS_DP_DENIAL_NS);
+	return apus_mono_before(now, w->denial_end) ? w->denial_end.ns - now.ns : 0;
 }
 
 /** Numbers below `first` are gone. */
@@ -609,7 +612,8 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		return APUS_DP_HB_IGNORED;
 	if (!w->reliable)
 		return result;
-	w->denied = w->asked = false;
+	w->denied = false;
+	w->denial_end.ns = 0;
 	first = apus_seq_min(first, APUS_DP_SEQ_MAX + 1);
 	last = apus_seq_min(last, APUS_DP_SEQ_MAX);
 	if (w->hole_end - last > APUS_DP_WINDOW_JUMP)

@@ -34,7 +34,7 @@
  * jump has skipped contradicts it just as well, and sooner than a HEARTBEAT whose count may be taken for an old one: see
  * apus_dp_window_deny(). What was delivered
  * after a jump of more than JUMP numbers is believed when a window's worth has followed it: until
- * then such a HEARTBEAT, if it denies the jump and was asked for, takes the window back to where the jump began. Losses larger
+ * then such a HEARTBEAT, if it denies the jump and the writer stands by that, takes the window back to where the jump began. Losses larger
  * than the window are counted only when a later DATA or HEARTBEAT confirms them.
  *
  * Best effort (window_best_effort.c). Numbers only rise, and what a sample skips is lost, but for what a GAP named
@@ -54,6 +54,8 @@ struct apus_wire_seqset;
 #define APUS_DP_WINDOW_WORDS   (APUS_DP_WINDOW_NUMBERS / 64)
 /** A jump of `next` over more numbers than this is in doubt until a window's worth is delivered behind it. */
 #define APUS_DP_WINDOW_JUMP 64
+/** So long a writer has to contradict a HEARTBEAT that may be late: many round trips. */
+#define APUS_DP_DENIAL_NS (50 * APUS_NS_PER_MS)
 /** Highest number accepted; leaves room to compute one window beyond it. */
 #define APUS_DP_SEQ_MAX (INT64_MAX - 2 * APUS_DP_WINDOW_NUMBERS)
 /** Silence after which a count that looks old is believed again: longer than any reordering, shorter
@@ -98,8 +100,9 @@ struct apus_dp_window {
 	apus_seq skipped_end; /* …and where the last of those ended */
 	apus_seq jump_from, jump_to; /* the earliest large jump not confirmed yet; 0 = none */
 	uint32_t since_jump;         /* numbers delivered since, up to NUMBERS */
-	bool denied;                 /* a HEARTBEAT is to tell whether there was that jump, */
-	bool asked;                  /* and the writer has been asked for one */
+	bool denied;                 /* a HEARTBEAT is to tell whether there was that jump; */
+	struct apus_mono
+		denial_end; /* one that denies it is believed from then on; 0: none has yet */
 	uint64_t lost; /* readable: numbers given up; only grows. What refuse() counted and then
 				* went away is included. */
 	uint64_t lost_pending; /* awaiting confirmation */
@@ -139,17 +142,12 @@ enum apus_dp_denial {
 enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
 
 /**
- * True if a HEARTBEAT with this `last` is not to be believed, and the writer to be asked instead. It
- * denies a jump behind which samples have been delivered: were it merely late, they would be again.
- * So that takes one that comes behind the question.
+ * A HEARTBEAT that denies a jump behind which samples have been delivered may merely be late, and
+ * would have them delivered again. It is believed once the writer has had DENIAL_NS to say
+ * otherwise. Returns how much of that is left for one with this `last`: all for the first. 0: it is
+ * to be believed, as any other.
  */
-bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last);
-
-/** What apus_dp_window_acknack() has said is leaving. */
-static inline void apus_dp_window_has_asked(struct apus_dp_window *w)
-{
-	w->asked = w->denied;
-}
+int64_t apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now);
 
 /** The sample has been delivered, or rejected for good (by a filter, as expired …): it will never be
  *  wanted again. Only for a number check() called new, or ready() returned. */

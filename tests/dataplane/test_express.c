@@ -363,11 +363,24 @@ static void only_our_own_plain_writers_are_taken_at_their_word(void **state)
 	}
 }
 
+/* So many times, each in a poll of its own; the writer has no turn meanwhile. */
+static void arrive(const struct wire_datagram *late, int count)
+{
+	while (count-- > 0) {
+		pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = *late;
+		pair.now = apus_mono_add(pair.now, APUS_NS_PER_MS);
+		begin_turn(pair.b.worker);
+		apus_dp_worker_poll(pair.b.worker, pair.now);
+		apus_dp_worker_end_turn(pair.b.worker);
+	}
+}
+
 /* It is overtaken by a jump, and by what is delivered behind that; with a key it has a HEARTBEAT. */
 static void a_very_late_datagram_has_nothing_delivered_again(void **state)
 {
 	(void)state;
-	for (int keyless = 0; keyless < 2; keyless++) {
+	for (int i = 0; i < 4; i++) {
+		const bool keyless = i & 1;
 		struct wire_datagram late;
 
 		open_pair_as(APUS_WIRE_VENDOR, (struct wire_options){.reliable = true,
@@ -382,7 +395,7 @@ static void a_very_late_datagram_has_nothing_delivered_again(void **state)
 		lose(3, 99);
 		write_one(100);
 		assert_int_equal(take_one(), 100);
-		pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = late;
+		arrive(&late, 1 + i / 2);
 		wire_run(&pair, 100 * APUS_NS_PER_MS);
 		assert_int_equal(take_one(), 0);
 		assert_int_equal(ends.reader->window_lost, 98);
@@ -415,7 +428,7 @@ static void a_very_late_heartbeat_has_nothing_delivered_again(void **state)
 	lose(3, 99);
 	write_one(100);
 	assert_int_equal(take_one(), 100);
-	pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = late;
+	arrive(&late, 3);
 	wire_run(&pair, 100 * APUS_NS_PER_MS);
 	assert_int_equal(take_one(), 0);
 	assert_int_equal(ends.reader->window_lost, 97);
