@@ -105,7 +105,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter returns;       /* demoted readers that were heard again */
 	struct apus_counter
 		demoted_lost; /* samples removed for room that only demoted readers lacked */
-	struct apus_counter left_behind; /* readers on the network that went with samples owed */
+	struct apus_counter left_behind; /* silent readers whose match ended with samples owed */
 	struct apus_counter matches_refused; /* matches beyond match_max */
 };
 

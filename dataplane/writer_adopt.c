@@ -29,7 +29,8 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (s->reliable && !s->local && !s->shm && apus_dp_writer_acked_by(w, s) < w->sent)
+	if (!s->local && !s->shm && apus_dp_writer_has_fallen_silent(s) &&
+	    apus_dp_writer_acked_by(w, s) < w->sent)
 		apus_counter_add(&w->counters.left_behind, 1);
 	apus_dp_writer_skipped(w, s, 0);
 	s->match_id = 0;

@@ -23,6 +23,8 @@
 
 /* A single lost datagram or a busy moment of the reader is no silence. */
 #define ASKED_MIN 4
+/* Longer than it takes to hear that a reader has left. */
+#define GOOD_BYE_NS (250 * APUS_NS_PER_MS)
 
 bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_mono now)
@@ -35,6 +37,11 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		s->asked++;
 	s->asked_last = now;
 	return true;
+}
+
+bool apus_dp_writer_has_fallen_silent(const struct apus_dp_writer_state *s)
+{
+	return s->asked >= ASKED_MIN && s->asked_last.ns - s->asked_at.ns >= GOOD_BYE_NS;
 }
 
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)

@@ -271,6 +271,8 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			struct apus_mono now);
 /** A reader was heard; true if it had been demoted. */
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** True if it has left questions unanswered for longer than a reader that has just been deleted. */
+bool apus_dp_writer_has_fallen_silent(const struct apus_dp_writer_state *s);
 /** Demotes the readers that have been silent for too long; true if there were any. */
 bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now);
 /** Makes room in a full history at the cost of demoted readers; true if something was removed. */

@@ -212,13 +212,19 @@ static bool has_line(const char *text, const char *line)
 	return *text;
 }
 
-/* Prints the lines of one report that have this key and are not in another. */
-static void print_others(const char *report, const char *other, const char *key, const char *prefix)
+/* Prints the lines of one report that have this key and are not in another; true if any. */
+static bool print_others(const char *report, const char *other, const char *key, const char *prefix)
 {
-	for (const char *line = report; *line; line = next_line(line))
-		if (begins(line, key) && !has_line(other, line))
-			fprintf(stderr, "%s%.*s\n", prefix, (int)strcspn(line + strlen(key), "\n"),
-				line + strlen(key));
+	bool any = false;
+
+	for (const char *line = report; *line; line = next_line(line)) {
+		if (!begins(line, key) || has_line(other, line))
+			continue;
+		fprintf(stderr, "%s%.*s\n", prefix, (int)strcspn(line + strlen(key), "\n"),
+			line + strlen(key));
+		any = true;
+	}
+	return any;
 }
 
 /* What has come into the report: warnings, with --verbose all that is of shared memory. */
@@ -228,11 +234,11 @@ static void tell_news(struct session *session, bool tells_ends)
 
 	if (apus_participant_report(session->participant, text, sizeof(text)) != 0)
 		return;
-	if (tells_ends)
-		print_others(session->told, text, "warning: ", "no longer so: ");
 	if (session->verbose)
 		print_others(text, session->told, "shm: ", "shm: ");
-	print_others(text, session->told, "warning: ", "warning: ");
+	/* A port has one warning at a time: a graver one may only hide the last. */
+	if (!print_others(text, session->told, "warning: ", "warning: ") && tells_ends)
+		print_others(session->told, text, "warning: ", "no longer so: ");
 	strcpy(session->told, text);
 }
 

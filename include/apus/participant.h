@@ -201,7 +201,7 @@ APUS_API int apus_unregister(struct apus_writer *writer, const void *sample);
  *  writer offers (the first of its QoS): its readers may not understand that. */
 APUS_API int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes);
 /** Waits until every matched reliable reader has acknowledged all samples written before the call.
- *  One whose match ends is not waited for; the counter `writer.left_behind` tells of those.
+ *  One whose match ends is not waited for; the counter `writer.left_behind` tells of those that had fallen silent.
  *  Returns 0 or APUS_ETIMEDOUT, APUS_EDEADLK. */
 APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns);
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
