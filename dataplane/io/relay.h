@@ -34,7 +34,7 @@
 
 /** First word and version of every message; another version is refused. */
 #define APUS_DP_RELAY_MAGIC   UINT32_C(0x72757041)
-#define APUS_DP_RELAY_VERSION 1
+#define APUS_DP_RELAY_VERSION 2
 
 /** Bytes of each of the two rings of a queue. */
 #define APUS_DP_RELAY_RING_MIN (UINT32_C(1) << 18)
@@ -88,6 +88,7 @@ struct apus_dp_relay_open {
 	uint8_t loop;
 	uint8_t segment;
 	uint8_t bind_any;
+	uint32_t is_back; /* not 0: the queue has had this port, and lost it with a process */
 	uint32_t sndbuf_bytes;
 	uint32_t rcvbuf_bytes;
 	uint32_t ring_bytes; /* wanted; a power of two */

@@ -223,11 +223,17 @@ static struct apus_dp_relay_thread *least_busy(struct apus_dp_relay *relay)
 	return best;
 }
 
+static bool is_withheld(const struct apus_dp_relay *relay, const struct apus_dp_relay_client *c,
+			uint16_t port)
+{
+	return apus_dp_relay_ledger_withholds(&relay->ledger, port, c->pid, c->ask.is_back);
+}
+
 static int open_at(const struct apus_dp_relay *relay, struct apus_dp_relay_client *c,
 		   const struct apus_dp_queue_config *q, char *why, size_t why_bytes)
 {
-	if (apus_dp_relay_ledger_withholds(&relay->ledger, q->unicast_port, c->pid)) {
-		snprintf(why, why_bytes, "port %u is another application's", q->unicast_port);
+	if (is_withheld(relay, c, q->unicast_port)) {
+		snprintf(why, why_bytes, "port %u is another participant's", q->unicast_port);
 		return APUS_EADDRINUSE;
 	}
 	return relay->config.open
@@ -241,8 +247,7 @@ static int open_queue(const struct apus_dp_relay *relay, struct apus_dp_relay_cl
 {
 	int rc = open_at(relay, c, q, why, why_bytes);
 
-	if (rc != 0 ||
-	    !apus_dp_relay_ledger_withholds(&relay->ledger, c->queue->unicast_port, c->pid))
+	if (rc != 0 || !is_withheld(relay, c, c->queue->unicast_port))
 		return rc;
 	q->unicast_port = c->queue->unicast_port;
 	apus_dp_queue_close(c->queue);
@@ -482,16 +487,13 @@ static int listen_at(struct apus_dp_relay *relay, const char *directory, char *w
 		return rc;
 	}
 	relay->listener = apus_shm_listen(relay->directory, relay->name);
-	rc = relay->listener < 0
-		     ? relay->listener
-		     : apus_dp_relay_ledger_open(&relay->ledger, relay->directory, relay->name);
-	if (rc == 0)
-		return 0;
+	if (relay->listener >= 0)
+		return apus_dp_relay_ledger_open(&relay->ledger, relay->directory, relay->name, why,
+						 why_bytes);
 	snprintf(why, why_bytes, "%s/%s: %s", relay->directory, relay->name,
-		 rc == APUS_EADDRINUSE ? "another worker process of that name runs"
-		 : relay->listener < 0 ? apus_strerror(rc)
-				       : "the file of its ports cannot be opened");
-	return rc;
+		 relay->listener == APUS_EADDRINUSE ? "another worker process of that name runs"
+						    : apus_strerror(relay->listener));
+	return relay->listener;
 }
 
 /* Why a thread did not start: a core that is not there, mostly. */

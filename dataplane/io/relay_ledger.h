@@ -13,26 +13,31 @@
 #include "base/clock.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct apus_dp_relay_ledger {
 	int fd;                 /* -1: closed */
-	uint32_t boot;          /* entries of another are void: process ids begin anew */
+	uint32_t boot;          /* never 0; entries of another are void: process ids begin anew */
 	struct apus_mono until; /* ports are kept so long */
 	char path[192];
 };
 
 /** Opens that of a name in a directory of apus_shm_directory(), or makes it. The caller listens at
- *  that name, and so is its only user. Returns 0 or APUS_EIO. */
+ *  that name. Returns 0, or APUS_EIO and why. */
 int apus_dp_relay_ledger_open(struct apus_dp_relay_ledger *ledger, const char *directory,
-			      const char *name);
-/** Removes the file, too, unless it names a process that lives. A closed one is allowed. */
+			      const char *name, char *why, size_t why_bytes);
+/** Removes the file, too, unless it names a process that may live. A closed one is allowed. */
 void apus_dp_relay_ledger_close(struct apus_dp_relay_ledger *ledger);
-/** This process has the port now; 0: nobody, or one whose id is not known. */
+/** This process has the port now; 0: one of another namespace, whose id is not known. */
 void apus_dp_relay_ledger_note(const struct apus_dp_relay_ledger *ledger, uint16_t port,
 			       uint32_t pid);
-/** True if the port is kept for another process than this one. */
+/** Nobody has. */
+void apus_dp_relay_ledger_clear(const struct apus_dp_relay_ledger *ledger, uint16_t port);
+/** The same by an application that closes a queue and has no process to tell. */
+void apus_dp_relay_ledger_give_up(const char *directory, const char *name, uint16_t port);
+/** True if the port is kept from a queue of this process. is_back: that queue has had it before. */
 bool apus_dp_relay_ledger_withholds(const struct apus_dp_relay_ledger *ledger, uint16_t port,
-				    uint32_t pid);
+				    uint32_t pid, bool is_back);
 
 #endif

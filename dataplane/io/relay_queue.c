@@ -15,6 +15,7 @@
 #include "dataplane/io/relay_client.h"
 
 #include "base/clock.h"
+#include "dataplane/io/relay_ledger.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -157,6 +158,7 @@ static int attach(struct relay_queue *r, const struct apus_dp_relay_opened *o, i
 		r->ask.port = r->q.unicast_port = (uint16_t)o->port;
 	r->q.mtu_bytes = o->mtu_bytes < APUS_DP_DATAGRAM_MAX_BYTES ? o->mtu_bytes
 								   : APUS_DP_DATAGRAM_MAX_BYTES;
+	r->ask.is_back = true; /* whenever it asks again */
 	r->state = OPEN;
 	set_timer(r, false);
 	return 0;
@@ -486,8 +488,9 @@ static void relay_close(struct apus_dp_queue *q)
 {
 	struct relay_queue *r = of(q);
 
-	if (r->state == OPEN)
-		(void)apus_dp_relay_say(r->fd, APUS_DP_RELAY_BYE);
+	if ((r->state != OPEN || apus_dp_relay_say(r->fd, APUS_DP_RELAY_BYE) != 0) &&
+	    q->unicast_port)
+		apus_dp_relay_ledger_give_up(r->directory, r->name, q->unicast_port);
 	if (r->fd >= 0)
 		close(r->fd);
 	if (r->epoll_fd >= 0)

@@ -78,7 +78,7 @@ static void let_go(struct apus_dp_relay_thread *t, uint32_t at, const char *why,
 				      (int)(c->held_count - c->held_next));
 	/* Uncounted, it is this process that ends: the application will ask the next. */
 	if (counter)
-		apus_dp_relay_ledger_note(&t->relay->ledger, port, 0);
+		apus_dp_relay_ledger_clear(&t->relay->ledger, port);
 	apus_dp_relay_client_close(c);
 	t->clients[at] = t->clients[--t->client_count];
 	/* Relaxed: a hint for whom the next one goes to. */

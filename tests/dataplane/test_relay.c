@@ -604,6 +604,27 @@ static void a_successor_is_found(void **state)
 	apus_dp_queue_close(peer);
 }
 
+/* Also from its own process; but not once it is closed, though nobody was there to be told. */
+static void ports_are_kept_for_their_queues(void **state)
+{
+	struct host *h = *state;
+	struct apus_dp_queue *stays = open_client(h), *goes = open_client(h), *next = NULL;
+	struct apus_dp_queue_config config;
+	char why[128];
+
+	home_config(APUS_DP_QUEUE_SOCKET, &config);
+	config.rx_buffer_count = 16;
+	config.unicast_port = goes->unicast_port;
+	host_stop(h);
+	apus_dp_queue_close(goes);
+	host_start(h);
+	assert_int_equal(try_open(h, &config, why, &next), 0);
+	apus_dp_queue_close(next);
+	config.unicast_port = stays->unicast_port;
+	assert_int_equal(try_open(h, &config, why, &next), APUS_EADDRINUSE);
+	apus_dp_queue_close(stays);
+}
+
 static void a_second_process_is_refused(void **state)
 {
 	struct host *h = *state;
@@ -637,6 +658,7 @@ int main(void)
 		WITH_HOST(nonsense_is_refused),
 		WITH_HOST(a_full_ring_stops_only_itself),
 		WITH_HOST(a_successor_is_found),
+		WITH_HOST(ports_are_kept_for_their_queues),
 		WITH_HOST(a_second_process_is_refused),
 	};
 
