@@ -127,8 +127,9 @@ def ends():
         sub = world.sub("apus", "Square", count=0, timeout=60, extra=servers.extra("apus"))
         pub = world.pub("apus", "Square", count=1, colors=("RED",), matched=1,
                         extra=servers.extra("apus"))
+        # Its lease outlasts a run of ls, which would forget it then (docs/decisions/0018).
         killed = world.pub("apus", "Square", count=1, colors=("GREEN",), matched=1,
-                           extra=servers.extra("apus", f"lease={LEASE_S}s", "announce.period=1s"))
+                           extra=servers.extra("apus", f"lease={2 * LEASE_S}s", "announce.period=1s"))
         peer = world.pub("fastdds", "Square", count=1, colors=("BLUE",), matched=1, linger=4)
         for color in ("RED", "GREEN", "BLUE"):
             sub.process.wait_event(lambda event, color=color: mentions(event, color), color, 40)
