@@ -123,20 +123,38 @@ for writer, reader in PAIRS:
     case(f"qos/liveliness/{writer}-to-{reader}")(liveliness)
 
 
+DEADLINE_MS = 300
+
+
+def periods(since_ns, report):
+    return (report["t"] - since_ns) // (DEADLINE_MS * 1000000)
+
+
+def count_misses(impl, process, written_ns, seen_ns):
+    """Nobody counts more misses than periods have passed since the sample was written; Apus counts all that have
+    since this side had it. The peers' timers drift."""
+    def is_complete(report):
+        return report["deadline"] >= (max(5, periods(seen_ns, report)) if impl == "apus" else 5)
+
+    wait_status(process, "miss for each period", is_complete)
+    reports = [report for report in statuses(process) if report["deadline"]]
+    for report in reports:
+        expect(report["deadline"] <= periods(written_ns, report), f"{process.name}: too early: {report}")
+    counts = [report["deadline"] for report in reports]
+    equal(counts, sorted(counts), "totals")
+
+
 for writer, reader in PAIRS:
     def deadline(writer=writer, reader=reader):
-        """One sample, then silence for five periods and more: both sides count the same misses."""
+        """One sample, then silence for five periods and more: both sides count a miss for each. Each is held against
+        the clock, not against the other, which may have the sample later, or tell later."""
         with World() as world:
-            sub = start(world, reader, "sub", "Deadline", "--deadline", 300, "--timeout", 60)
-            pub = start(world, writer, "pub", "Deadline", "--deadline", 300, "--wait-matched", 1, "--count", 1,
-                        "--settle", 0.3, "--linger", 60)
-            for process in (pub, sub):
-                process.wait_event(lambda e: e.get("event") == "status" and e["deadline"] >= 5, "misses", 15)
-            time.sleep(0.15)
-            offered, requested = ([e["deadline"] for e in statuses(p) if e["deadline"]] for p in (pub, sub))
-            expect(abs(offered[-1] - requested[-1]) <= 1, f"offered {offered}, requested {requested}")
-            for counts in (offered, requested):
-                equal(counts, sorted(counts), "totals")
+            sub = start(world, reader, "sub", "Deadline", "--deadline", DEADLINE_MS, "--timeout", 60)
+            pub = start(world, writer, "pub", "Deadline", "--deadline", DEADLINE_MS, "--wait-matched", 1,
+                        "--count", 1, "--settle", 0.3, "--linger", 60)
+            sample = sub.wait_event(lambda e: e.get("event") == "sample", "sample")
+            count_misses(writer, pub, sample["source_time"], sample["source_time"])
+            count_misses(reader, sub, sample["source_time"], sample["t"])
             pub.stop()
             sub.stop()
     case(f"qos/deadline/{writer}-to-{reader}")(deadline)

@@ -405,6 +405,7 @@ void peer_print_status(const struct peer_status *status, struct peer_status *las
 	*last = *status;
 	printf("{\"event\":\"status\",\"deadline\":%d,\"lost\":%d,\"alive\":%d,\"not_alive\":%d",
 	       status->deadline, status->lost, status->alive, status->not_alive);
+	printf(",\"t\":%lld", (long long)peer_wall_ns());
 	end_line();
 }
 

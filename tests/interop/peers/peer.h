@@ -7,7 +7,7 @@
  *   {"event":"ready","vendor":…,"role":…}
  *   {"event":"matched","current":n,"total":n}
  *   {"event":"incompatible_qos","policy":id,"total":n}
- *   {"event":"status","deadline":n,"lost":n,"alive":n,"not_alive":n}
+ *   {"event":"status","deadline":n,"lost":n,"alive":n,"not_alive":n,"t":ns}
  *   {"event":"sample","writer":guid,"color":…,"x":…,"y":…,"shapesize":…,"state":…,"t":ns,"source_time":ns}
  *   {"event":"join","n":n,"t":ns}      (--joins: the n-th reader is about to be created)
  *   {"event":"done","timed_out":bool,"samples":n,"acknowledged":bool}
