@@ -369,6 +369,7 @@ void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_c
 	struct apus_prefix prefix = p->record.prefix;
 
 	if (server && server->answered) {
+		apus_ctl_discovery_void_word(d, server);
 		server->answered = false;
 		d->next_server_retry.ns = 0; /* at once */
 	}
@@ -377,9 +378,13 @@ void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_c
 
 /* Its announcements have not been heard for a lease; samples or acknowledgements of it may have. */
 static struct apus_mono look_again(const struct apus_ctl_discovery *d,
-				   const struct apus_ctl_participant *p, struct peer *peer)
+				   const struct apus_ctl_participant *p, struct peer *peer,
+				   struct apus_mono now)
 {
-	if (d->ops.heard) {
+	/* A client that was not told of us has no reason to answer. Its server will tell of its end. */
+	if (is_relayed(p) && !peer->knows_us && peer->told_by) {
+		peer->heard = now;
+	} else if (d->ops.heard) {
 		struct apus_mono heard = d->ops.heard(d->ops.user, &p->record.prefix);
 
 		if (apus_mono_before(peer->heard, heard))
@@ -399,7 +404,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 
 		next = apus_ctl_graph_next_participant(d->graph, p);
 		if (!apus_mono_before(now, end))
-			end = look_again(d, p, peer_of(d, p));
+			end = look_again(d, p, peer_of(d, p), now);
 		if (apus_mono_before(now, end)) {
 			d->next_expiry = earlier(d->next_expiry, end);
 			continue;

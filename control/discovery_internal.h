@@ -144,6 +144,8 @@ struct apus_ctl_source
 apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
 			     const struct apus_wire_participant_record *record,
 			     const struct apus_dp_addr *from);
+/** A server has gone: it will not tell of the end of those it told of, so its word keeps none of them. */
+void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, const struct server *server);
 /** The bit of a server of ours that has proved itself; 0: it is none. */
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 					const struct apus_prefix *source);

@@ -92,6 +92,19 @@ apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
 	return source;
 }
 
+static uint32_t bit_of(const struct apus_ctl_discovery *d, const struct server *server)
+{
+	return UINT32_C(1) << (server - d->server);
+}
+
+void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, const struct server *server)
+{
+	struct apus_ctl_participant *p = NULL;
+
+	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
+		peer_of(d, p)->told_by &= ~bit_of(d, server);
+}
+
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 					const struct apus_prefix *source)
 {
@@ -99,7 +112,7 @@ uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 	const struct server *server =
 		p && peer_of(d, p)->proved ? apus_ctl_discovery_server_of(d, p) : NULL;
 
-	return server ? UINT32_C(1) << (server - d->server) : 0;
+	return server ? bit_of(d, server) : 0;
 }
 
 bool apus_ctl_discovery_trusts(struct apus_ctl_discovery *d, const struct apus_prefix *source)

@@ -445,12 +445,42 @@ static void relayed_leases_last_as_long_as_they_answer(void **state)
 	/* The server lapses as well; that ends nobody else's lease. */
 	run(&w, 9 * SEC, 10 * SEC);
 	assert_null(participant(&w, SERVER));
-	assert_null(participant(&w, 2));
 	assert_non_null(participant(&w, 1));
 	run(&w, 10 * SEC, 19 * SEC);
 	assert_null(participant(&w, 1));
+	run(&w, 19 * SEC, 20 * SEC);
+	assert_null(participant(&w, 2));
 	assert_int_equal(apus_counter_get(&counters(&w)->lapsed), 3);
 	assert_int_equal(apus_ctl_discovery_probe_ns(w.d), 0);
+	close_world(&w);
+}
+
+static void who_never_answered_lives_by_the_servers_word(void **state)
+{
+	struct world w;
+
+	(void)state;
+	open_world(&w, 2, false);
+	meet(&w, SERVER, at(0));
+	meet(&w, SECOND, at(0));
+	tell(&w, SERVER, 1, at(0)); /* lease 10 s */
+	tell(&w, SERVER, 2, at(0));
+	tell(&w, SECOND, 3, at(0));
+	prove(&w, 2, at(0));
+	for (int64_t ns = 0; ns < 60 * SEC; ns += 5 * SEC) {
+		prove(&w, SERVER, at(ns));
+		run(&w, ns, ns + 5 * SEC);
+	}
+	assert_non_null(participant(&w, 1));
+	assert_null(participant(&w, 2)); /* it has fallen silent */
+	assert_null(participant(&w, 3)); /* its server has */
+	/* A server that starts anew does not know whom it told of. */
+	assert_int_equal(tell_gone(&w, SERVER, SERVER), 0);
+	meet(&w, SERVER, at(60 * SEC));
+	prove(&w, SERVER, at(69 * SEC));
+	run(&w, 60 * SEC, 70 * SEC);
+	assert_non_null(participant(&w, SERVER));
+	assert_null(participant(&w, 1));
 	close_world(&w);
 }
 
@@ -622,6 +652,7 @@ int main(void)
 		cmocka_unit_test(relayed_participants_prove_themselves),
 		cmocka_unit_test(loopback_beside_other_addresses_is_not_ours),
 		cmocka_unit_test(relayed_leases_last_as_long_as_they_answer),
+		cmocka_unit_test(who_never_answered_lives_by_the_servers_word),
 		cmocka_unit_test(what_a_server_ends_is_gone_when_none_knows_it),
 		cmocka_unit_test(a_restarted_server_is_somebody_new),
 		cmocka_unit_test(who_announces_itself_speaks_for_itself),

@@ -127,9 +127,8 @@ def ends():
         sub = world.sub("apus", "Square", count=0, timeout=60, extra=servers.extra("apus"))
         pub = world.pub("apus", "Square", count=1, colors=("RED",), matched=1,
                         extra=servers.extra("apus"))
-        # Its lease outlasts a run of ls, which would forget it then (docs/decisions/0018).
         killed = world.pub("apus", "Square", count=1, colors=("GREEN",), matched=1,
-                           extra=servers.extra("apus", f"lease={2 * LEASE_S}s", "announce.period=1s"))
+                           extra=servers.extra("apus", f"lease={LEASE_S}s", "announce.period=1s"))
         peer = world.pub("fastdds", "Square", count=1, colors=("BLUE",), matched=1, linger=4)
         for color in ("RED", "GREEN", "BLUE"):
             sub.process.wait_event(lambda event, color=color: mentions(event, color), color, 40)
@@ -146,6 +145,19 @@ def ends():
         pub.finish(code=None)
         peer.finish(code=None)
         sub.wait_states({"RED": "no_writers", "GREEN": "no_writers", "BLUE": "no_writers"}, 40)
+
+
+@case("server/ls-outwaits-a-lease")
+def outwaits():
+    """A client is not told of ls, and never answers it: it is listed all the same, and one that was killed is not."""
+    with World() as world:
+        servers = Servers(world)
+        short = servers.extra("apus", "lease=2s", "announce.period=500ms", typed=True)
+        _, killed = (world.sub("apus", topic, count=0, extra=short) for topic in ("Stays", "Goes"))
+        ls = world.apus("ls", "--wait", 7, "--json", *servers.extra("apus"))
+        time.sleep(2)
+        killed.process.kill()
+        equal([row["topic"] for row in ls.wait(30) if row["kind"] == "reader"], ["Stays"], "readers")
 
 
 def mentions(event, color):
