@@ -18,7 +18,7 @@ struct parse {
 	const struct command *command;
 	void *values;
 	int position;   /* of the word, 1… */
-	uint64_t given; /* a bit for each option of the command that has a text */
+	uint64_t given; /* a bit for each option of the command that has been given */
 };
 
 static bool rate_to_period(const char *text, int64_t *period_ns_out)
@@ -109,7 +109,7 @@ static int unknown(const struct parse *p, const char *word)
 			p->position, p->command->name);
 }
 
-/* The second text would take the place of the first without a word. */
+/* A second value would take the place of the first without a word. */
 static bool is_repeated(struct parse *p, const struct option *option)
 {
 	uint64_t bit = UINT64_C(1) << (option - p->command->options), before = p->given;
@@ -126,12 +126,12 @@ static int take(struct parse *p, int argc, char **argv, int *i)
 
 	if (!option)
 		return unknown(p, argv[*i]);
-	if (option->kind == OPTION_TEXT && is_repeated(p, option))
-		return complain("--%s (word %d): is given twice; it takes one %s", option->name,
-				p->position, option->argument);
 	if (option->kind == OPTION_FLAG)
 		return value ? complain("%s (word %d): takes no value", argv[*i], p->position)
 			     : store(p, option, NULL);
+	if (option->kind != OPTION_LIST && is_repeated(p, option))
+		return complain("--%s (word %d): is given twice; it takes one %s", option->name,
+				p->position, option->argument);
 	if (value)
 		return store(p, option, value + 1);
 	if (++*i == argc)

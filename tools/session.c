@@ -267,9 +267,7 @@ void session_report(struct session *session, const struct session_options *optio
 	if (session->verbose)
 		print_but_news(text);
 	tell_news(session, false);
-	/* Shared memory, ports of our own and a worker process may be cause for a warning later. */
-	if (strstr(text, "\nshm: in ") || strstr(text, ", DPDK\n") || strstr(text, ", worker\n"))
-		session->look_ns = session_deadline(NS_PER_SEC / 10);
+	session->look_ns = session_deadline(NS_PER_SEC / 10);
 }
 
 void session_close(struct session *session)
