@@ -496,14 +496,14 @@ static void answer_later(struct apus_dp_reader_state *s, struct apus_mono now, i
 		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, due);
 }
 
-/* The writer is asked at once, so that it can contradict; and if it has not, when its time is over. */
 static bool is_set_aside(struct apus_dp_reader_state *s, apus_seq last, struct apus_mono now)
 {
-	int64_t left_ns = apus_dp_window_sets_aside(&s->window, last, now);
+	int64_t ask_ns;
 
-	if (left_ns > 0)
-		answer_later(s, now, left_ns == APUS_DP_DENIAL_NS ? 0 : left_ns);
-	return left_ns > 0;
+	if (!apus_dp_window_sets_aside(&s->window, last, now, &ask_ns))
+		return false;
+	answer_later(s, now, ask_ns);
+	return true;
 }
 
 /* An assertion of one writer's liveliness. */

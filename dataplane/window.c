@@ -559,14 +559,19 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 	return APUS_DP_DENY_RESTORED;
 }
 
-int64_t apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now)
+bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now,
+			       int64_t *ask_ns_out)
 {
 	if (w->since_jump == 0 || last >= w->jump_to - 1)
-		return 0;
+		return false;
 	w->denied = true;
-	if (w->denial_end.ns == 0)
+	if (w->denial_end.ns == 0) {
 		w->denial_end = apus_mono_add(now, APUS_DP_DENIAL_NS);
-	return apus_mono_before(now, w->denial_end) ? w->denial_end.ns - now.ns : 0;
+		*ask_ns_out = 0;
+	} else {
+		*ask_ns_out = w->denial_end.ns - now.ns;
+	}
+	return apus_mono_before(now, w->denial_end);
 }
 
 /** Numbers below `first` are gone. */

@@ -144,10 +144,11 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
 /**
  * A HEARTBEAT that denies a jump behind which samples have been delivered may merely be late, and
  * would have them delivered again. It is believed once the writer has had DENIAL_NS to say
- * otherwise. Returns how much of that is left for one with this `last`: all for the first. 0: it is
- * to be believed, as any other.
+ * otherwise. True: one with this `last` is not believed yet, and the writer is to be asked in
+ * *ask_ns_out: after the first at once, so that it can contradict; else when its time is over.
  */
-int64_t apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now);
+bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now,
+			       int64_t *ask_ns_out);
 
 /** The sample has been delivered, or rejected for good (by a filter, as expired …): it will never be
  *  wanted again. Only for a number check() called new, or ready() returned. */
