@@ -180,8 +180,9 @@ _Static_assert(sizeof(struct apus_dp_addr) <= APUS_SHM_PACKET_WORDS * sizeof(uin
 /* --- the application's side ---------------------------------------------------------------------- */
 
 /** Finds or makes the directory where worker processes listen: as apus_shm_directory(), NULL or "": below the default
- *  one. */
-int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_bytes);
+ *  one. `why` says what is wrong with it. */
+int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_bytes, char *why,
+			    size_t why_bytes);
 
 /**
  * The interfaces of a worker process, chosen from as apus_dp_netif_lookup_family() does. Waits for its answers, for a

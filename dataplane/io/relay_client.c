@@ -15,7 +15,7 @@
 /* An answer takes this long at most: ports are opened by one thread, one after another. */
 #define ANSWER_NS (2 * APUS_NS_PER_SEC)
 
-int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_bytes)
+static int find_directory(const char *configured, char *path_out, size_t path_bytes)
 {
 	char above[128];
 	int rc, n;
@@ -30,6 +30,19 @@ int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_
 	if (n < 0 || (size_t)n >= path_bytes)
 		return APUS_ELIMIT;
 	return apus_shm_directory(path_out, above, sizeof(above));
+}
+
+int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_bytes, char *why,
+			    size_t why_bytes)
+{
+	int rc;
+
+	path_out[0] = '\0';
+	rc = find_directory(configured, path_out, path_bytes);
+	if (rc != 0)
+		snprintf(why, why_bytes, "worker.directory%s%s: %s", *path_out ? " " : "", path_out,
+			 apus_shm_directory_error(rc));
+	return rc;
 }
 
 int apus_dp_relay_await(int fd, struct apus_shm_message *message)
@@ -57,8 +70,7 @@ int apus_dp_relay_await(int fd, struct apus_shm_message *message)
 	}
 }
 
-int apus_dp_relay_say_why(int rc, const char *directory, const char *name, char *why,
-			  size_t why_bytes)
+int apus_dp_relay_say_why(int rc, const char *path, const char *name, char *why, size_t why_bytes)
 {
 	static const struct {
 		int rc;
@@ -72,14 +84,7 @@ int apus_dp_relay_say_why(int rc, const char *directory, const char *name, char 
 		{APUS_EENCODING, "the worker process '%s' is of another version"},
 	};
 	const char *text = "no worker process '%s' in %s";
-	char path[128] = "";
-	int unfit = apus_dp_relay_directory(directory, path, sizeof(path));
 
-	if (unfit) {
-		snprintf(why, why_bytes, "worker.directory%s%s: %s", *path ? " " : "", path,
-			 apus_shm_directory_error(unfit));
-		return rc;
-	}
 	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (reasons[i].rc == rc)
 			text = reasons[i].text;
@@ -88,14 +93,6 @@ int apus_dp_relay_say_why(int rc, const char *directory, const char *name, char 
 	snprintf(why, why_bytes, text, name, path);
 #pragma GCC diagnostic pop
 	return rc;
-}
-
-int apus_dp_relay_connect(const char *directory, const char *name, char *path_out,
-			  size_t path_bytes)
-{
-	int rc = apus_dp_relay_directory(directory, path_out, path_bytes);
-
-	return rc != 0 ? rc : apus_shm_connect(path_out, name);
 }
 
 /* The idx-th interface of a family; *count_out: how many there are. */
@@ -191,17 +188,21 @@ int apus_dp_relay_lookup(const char *directory, const char *name, uint16_t famil
 	struct apus_dp_netif all[APUS_DP_NETIF_MAX];
 	char path[128], unread[1];
 	size_t count = 0;
-	int fd = apus_dp_relay_connect(directory, name, path, sizeof(path)), rc;
+	int fd, rc;
 
 	if (!why) {
 		why = unread;
 		why_bytes = sizeof(unread);
 	}
+	rc = apus_dp_relay_directory(directory, path, sizeof(path), why, why_bytes);
+	if (rc != 0)
+		return rc;
+	fd = apus_shm_connect(path, name);
 	rc = fd < 0 ? fd : ask_all(fd, family, all, &count);
 	if (fd >= 0)
 		close(fd);
 	if (rc != 0)
-		return apus_dp_relay_say_why(rc, directory, name, why, why_bytes);
+		return apus_dp_relay_say_why(rc, path, name, why, why_bytes);
 	if (count == 0) {
 		snprintf(why, why_bytes, "the worker process '%s' has no interface of IPv%d", name,
 			 family == AF_INET6 ? 6 : 4);

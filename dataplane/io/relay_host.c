@@ -480,12 +480,11 @@ static const char *config_fault(const struct apus_dp_relay_config *c)
 static int listen_at(struct apus_dp_relay *relay, const char *directory, char *why,
 		     size_t why_bytes)
 {
-	int rc = apus_dp_relay_directory(directory, relay->directory, sizeof(relay->directory));
+	int rc = apus_dp_relay_directory(directory, relay->directory, sizeof(relay->directory), why,
+					 why_bytes);
 
-	if (rc != 0) {
-		snprintf(why, why_bytes, "worker.directory: %s", apus_shm_directory_error(rc));
+	if (rc != 0)
 		return rc;
-	}
 	relay->listener = apus_shm_listen(relay->directory, relay->name);
 	if (relay->listener >= 0)
 		return apus_dp_relay_ledger_open(&relay->ledger, relay->directory, relay->name, why,

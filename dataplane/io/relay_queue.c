@@ -570,7 +570,7 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 {
 	struct relay_queue *r = calloc(1, sizeof(*r));
 	struct apus_shm_message m;
-	char unread[1], said[128] = "";
+	char unread[1], said[256] = "";
 	int rc;
 
 	if (!why) {
@@ -582,9 +582,10 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 	r->q.ops = &ops;
 	r->q.kind = APUS_DP_QUEUE_WORKER;
 	r->fd = r->epoll_fd = r->timer_fd = -1;
-	rc = strlen(name) > APUS_SHM_LINK_NAME ? APUS_EINVAL : prepare(r, config);
+	rc = apus_dp_relay_directory(directory, r->directory, sizeof(r->directory), said,
+				     sizeof(said));
 	if (rc == 0)
-		rc = apus_dp_relay_directory(directory, r->directory, sizeof(r->directory));
+		rc = strlen(name) > APUS_SHM_LINK_NAME ? APUS_EINVAL : prepare(r, config);
 	if (rc == 0) {
 		strcpy(r->name, name);
 		rc = ask(r);
@@ -597,10 +598,10 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 		*queue_out = &r->q;
 		return 0;
 	}
-	relay_close(&r->q);
 	if (said[0])
 		snprintf(why, why_bytes, "%s", said);
 	else
-		apus_dp_relay_say_why(rc, directory, name, why, why_bytes);
+		apus_dp_relay_say_why(rc, r->directory, name, why, why_bytes);
+	relay_close(&r->q);
 	return rc;
 }

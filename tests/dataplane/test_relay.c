@@ -307,7 +307,7 @@ static void ports_and_limits(void **state)
 	struct apus_dp_queue *a = open_client(h), *b = open_client(h), *c = open_client(h);
 	struct apus_dp_queue *none = NULL;
 	struct apus_dp_queue_config config;
-	char why[128];
+	char why[256], expected[256];
 
 	client_config(h, &config);
 	assert_int_equal(try_open(h, &config, why, &none), APUS_ELIMIT);
@@ -328,10 +328,14 @@ static void ports_and_limits(void **state)
 	config.interfaces[0].ifindex = 9999;
 	assert_int_equal(try_open(h, &config, why, &none), APUS_ENODEV);
 	assert_null(none);
-	assert_int_equal(apus_dp_relay_queue_open(&config, h->directory, "other", why, 128, &none),
-			 APUS_ENOENT);
-	assert_non_null(strstr(why, "no worker process of the name 'other' runs in "));
-	assert_non_null(strstr(why, h->directory));
+	assert_int_equal(
+		apus_dp_relay_queue_open(&config, h->directory, "other", why, sizeof(why), &none),
+		APUS_ENOENT);
+	snprintf(expected, sizeof(expected),
+		 "no worker process of the name 'other' runs in %s "
+		 "(apus worker; worker.name, worker.directory)",
+		 h->directory);
+	assert_string_equal(why, expected);
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }
