@@ -27,7 +27,6 @@
 #define FIRST_PORT  7411
 #define PATIENCE_NS (60 * APUS_NS_PER_SEC)
 #define STREAM      4000 /* datagrams from each thread to each queue of the other port */
-#define WINDOW      32   /* of them under way: of all threads fewer than an inbox holds */
 
 static const struct apus_dp_plugin *plugin;
 static struct apus_dp_port *ports[2];
@@ -268,6 +267,8 @@ static void a_rule_lives_as_long_as_its_queue(void **state)
 /* By sender and receiver. Relaxed everywhere: it limits senders, and must not order anything that
  * the code under test should. */
 static _Atomic uint32_t arrived[PAIRS][PAIRS];
+/* Datagrams of a stream under way: of all that share an inbox fewer than it holds. */
+static uint32_t window = 100;
 
 /* False: something came out of order. */
 static bool receive_streams(int me)
@@ -302,7 +303,7 @@ static void *stream(void *arg)
 	while (done < 2 * PAIRS * STREAM) {
 		done = 0;
 		for (int i = 0; i < PAIRS; i++) {
-			while (sent[i] < STREAM && sent[i] < count_arrived(me, i) + WINDOW &&
+			while (sent[i] < STREAM && sent[i] < count_arrived(me, i) + window &&
 			       send_to(queues[0][me], address_of(1, i), &sent[i], 4) == 1)
 				sent[i]++;
 			done += count_arrived(me, i) + count_arrived(i, me);
@@ -337,6 +338,7 @@ static void threads_stream_from_one_pair(void **state)
 		queues[0][i] = open_queue_on(0, i, 0);
 	}
 	memset(arrived, 0, sizeof(arrived));
+	window /= PAIRS;
 	threads_stream_across_all_pairs(state);
 }
 

@@ -254,19 +254,12 @@ def refused(world, code, text, *more, port="af_packet"):
     expect("libbpf" not in process.errors and "libxdp" not in process.errors, f"noise: {process.errors}")
 
 
-def await_words(process, text):
-    deadline = time.monotonic() + 30
-    while text not in process.errors:
-        expect(time.monotonic() < deadline, f"'{text}' is not in: {process.errors}")
-        time.sleep(0.05)
-
-
 def misfit(words, *more):
     """Settings with which the port opens and nothing matches: it says what it sees."""
     with world_of() as world:
         peer = world.apus("sub", "Square", "--qos", "reliability=reliable", host="b")
         ours = world.apus("sub", "Square", *config(world, "af_packet", *more))
-        await_words(ours, "warning: " + words)
+        ours.wait_error("warning: " + words)
         for process in (ours, peer):
             process.stop()
 
@@ -327,7 +320,7 @@ def memif_server_returns(socket):
 
     def serve(color):
         server = world.pub("apus", "Square", colors=(color,), matched=1, extra=port("server", 1) + ["--verbose"])
-        await_words(server.process, "metatraffic")
+        server.process.wait_error("metatraffic")
         return server
 
     def await_color(color):
@@ -342,13 +335,13 @@ def memif_server_returns(socket):
         refused(world, 3, "another memif server listens at /", "dpdk.port=net_memif0,role=server" + socket)
         second = world.apus("ls", "--wait", 1.5, *port("client", 3))
         second.wait(20)
-        await_words(second, "warning: net_memif0 has no link")
+        second.wait_error("warning: net_memif0 has no link")
         expect("warning" not in client.errors, client.errors)
         descriptors = len(os.listdir(f"/proc/{client.pid}/fd"))
         for color in ("GREEN", "BLUE"):
             # One that is killed would leave its file in the next one's way.
             (server.finish if socket else server.process.kill)()
-            await_words(client, "warning: net_memif0 has no link")
+            client.wait_error("warning: net_memif0 has no link")
             server = serve(color)
             await_color(color)
         equal(len(os.listdir(f"/proc/{client.pid}/fd")), descriptors, "descriptors")

@@ -27,14 +27,6 @@ print("{}")
 time.sleep(60)"""
 
 
-def await_text(process, text, count=1):
-    """Waits until a process has said something so often on stderr."""
-    begun = time.monotonic()
-    while process.errors.count(text) < count:
-        expect(time.monotonic() - begun < 20, f"not {count} times '{text}' in: {process.errors}")
-        time.sleep(0.02)
-
-
 class Behind:
     """A worker process on host a, and what applications of it are started with."""
 
@@ -379,9 +371,9 @@ def port_is_taken():
         thief = world.start([sys.executable, "-uc", BIND, str(port)], "thief")
         thief.wait_event(lambda event: True, "bound", 20)
         behind.start()
-        await_text(sub.process, f"warning: the worker process 'default' refuses port {port}: ")
+        sub.process.wait_error(f"warning: the worker process 'default' refuses port {port}: ")
         thief.stop()
-        await_text(sub.process, "no longer so: the worker process 'default' refuses")
+        sub.process.wait_error("no longer so: the worker process 'default' refuses")
         equal(len(behind.attached(sub.process.pid)), 2, "queues of the application")
         sub.process.stop()
 
@@ -392,12 +384,12 @@ def outages_are_told():
     with World() as world:
         behind = Behind(world)
         sub = world.apus("sub", "Square", "--verbose", *behind.extra)
-        await_text(sub, "metatraffic")
+        sub.wait_error("metatraffic")
         for outage in (1, 2):
             behind.kill()
-            await_text(sub, "warning: the worker process 'default' is gone", outage)
+            sub.wait_error("warning: the worker process 'default' is gone", outage)
             behind.start()
-            await_text(sub, "no longer so: the worker process 'default' is gone", outage)
+            sub.wait_error("no longer so: the worker process 'default' is gone", outage)
         time.sleep(1)
         equal(sub.errors.count("is gone"), 4, "lines about it")
         sub.stop()
@@ -439,6 +431,7 @@ def nobody_there():
         refused(("sub", "Square", "-s", "worker.name=x"), 2, "worker.name: has no effect")
         refused(("sub", "Square", "--qos", "reliability=reliable", "--qos", "history=keep_all"), 2,
                 "--qos (word 4): is given twice")
+        refused(("sub", "Square", "--domain", "1", "--domain=2"), 2, "--domain (word 4): is given twice")
         refused(("worker", "-s", "transport=worker"), 2, "needs one of its own")
         refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on a worker process")
         refused(("worker", "-s", "interfaces=eth77"), 3, "no interface is named 'eth77'")

@@ -84,6 +84,14 @@ class Process:
                 raise Failure(f"{self.name}: ended without {what}{self._tail()}")
             self.events.append(event)
 
+    def wait_error(self, text, count=1, timeout_s=30.0):
+        """Waits until it has said something so often on stderr."""
+        deadline = time.monotonic() + timeout_s
+        while self.errors.count(text) < count:
+            if time.monotonic() > deadline:
+                raise Failure(f"{self.name}: not {count} times '{text}' in: {self.errors}")
+            time.sleep(0.02)
+
     def write_line(self, text):
         try:
             self.child.stdin.write(text + "\n")
