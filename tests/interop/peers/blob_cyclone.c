@@ -127,6 +127,6 @@ int main(int argc, char **argv)
 	blob_parse(argc, argv, &options);
 	endpoint = open_endpoint(&options);
 	code = options.publish ? publish(&options, endpoint) : subscribe(&options, endpoint);
-	dds_delete(dds_get_participant(endpoint));
+	dds_delete(DDS_CYCLONEDDS_HANDLE); /* see peer_cyclone.c */
 	return code;
 }

@@ -422,6 +422,7 @@ int main(int argc, char **argv)
 	p.give_up_ns = peer_mono_ns() + (int64_t)(options.timeout_s * 1e9);
 	peer_print_ready(&options, "cyclone");
 	code = options.publish ? publish(&p) : options.joins ? join_repeatedly(&p) : subscribe(&p);
-	dds_delete(p.participant);
+	/* With the participant alone deleted, the process may end before its good-bye has left. */
+	dds_delete(DDS_CYCLONEDDS_HANDLE);
 	return code;
 }
