@@ -348,8 +348,8 @@ static int check_left_behind(struct publisher *p)
 	(void)apus_visit_stats(p->session.participant, pick_stat, &lapsed);
 	if (readers.value == 0 || lapsed.value == 0)
 		return EXIT_DONE;
-	return complain_failed("%lld samples written, but %llu readers were lost before they had "
-			       "acknowledged them: a lease has run out",
+	return complain_failed("%lld samples written, but a lease ran out before all were "
+			       "acknowledged; readers lost: %llu",
 			       (long long)p->written, (unsigned long long)readers.value);
 }
 

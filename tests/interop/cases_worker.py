@@ -406,7 +406,7 @@ def never_comes_back():
         there.wait_sample()
         behind.kill()
         out.finish(30, code=3)
-        expect("1 readers were lost" in out.process.errors, out.process.errors)
+        expect("readers lost: 1" in out.process.errors, out.process.errors)
         there.process.stop()
 
 
