@@ -24,7 +24,7 @@ struct peer_options {
 	bool writer;
 	bool reliable;
 	bool batch;
-	bool keyed;       /* the last four bytes, which never change, are a key */
+	bool keyed;       /* the last four bytes are a key */
 	bool keeps_last;  /* a writer: KEEP_LAST 1 instead of `history` */
 	uint32_t bytes;   /* of PEER_SIZES */
 	uint32_t history; /* KEEP_ALL with room for so many */

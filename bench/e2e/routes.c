@@ -93,6 +93,14 @@ static uint32_t await_order(struct side *s, uint32_t last)
 	return order;
 }
 
+/* The key is a sample's last four bytes. */
+static void choose_instance(struct side *s)
+{
+	uint32_t key = (uint32_t)s->number % s->o->instances;
+
+	memcpy((uint8_t *)s->source + s->o->bytes[s->size_idx] - sizeof(key), &key, sizeof(key));
+}
+
 bool routes_put(struct side *s)
 {
 	void *loan;
@@ -100,6 +108,8 @@ bool routes_put(struct side *s)
 	s->number++;
 	if (!s->o->lent) {
 		memcpy(s->source, &s->number, sizeof(s->number));
+		if (s->o->instances > 1)
+			choose_instance(s);
 		if (s->peer->write(s->out[s->size_idx], s->source))
 			return true;
 	} else {
@@ -122,7 +132,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .writer = writer,
 				 .reliable = o->reliable,
 				 .batch = o->batch,
-				 .keyed = o->keyed,
+				 .keyed = o->instances > 0,
 				 .keeps_last = o->keeps_last,
 				 .bytes = o->bytes[size_idx],
 				 .history = history < 1024 ? history : 1024,
@@ -473,7 +483,7 @@ static const char usage[] =
 	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
 	"                     (1 to 1000) times, so that several programs can take turns\n"
 	"  --batch            stream: 64 samples a call, where that exists\n"
-	"  --keyed            a type with a key, of one instance (Apus)\n"
+	"  --keyed[=N]        a type with a key, of N instances in turn (Apus; default 1)\n"
 	"  --keep-last        writers keep their last sample only, as by default (Apus)\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
@@ -501,8 +511,10 @@ static void check_options(const struct peer *peer, const struct routes_options *
 {
 	if (o->one_thread && (!peer->takes_turns || !o->netns[0]))
 		refuse("--one-thread", "only of Apus, and with --netns");
-	if (o->keyed && !peer->has_variants)
+	if (o->instances && !peer->has_variants)
 		refuse("--keyed", "not measured with this implementation");
+	if (o->instances > 1 && (o->lent || o->batch))
+		refuse("--keyed", "several instances only for samples that are copied one by one");
 	if (o->keeps_last && !peer->has_variants)
 		refuse("--keep-last", "not measured with this implementation");
 	if (o->lent && !peer->loan)
@@ -528,7 +540,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"repeats", required_argument, NULL, 'c'},
 		{"steps", required_argument, NULL, 's'},
 		{"batch", no_argument, NULL, 'B'},
-		{"keyed", no_argument, NULL, 'K'},
+		{"keyed", optional_argument, NULL, 'K'},
 		{"keep-last", no_argument, NULL, 'L'},
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
@@ -556,7 +568,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
 		case 's': o->steps = number_of(optarg, 1, 1000); break;
 		case 'B': o->batch = true; break;
-		case 'K': o->keyed = true; break;
+		case 'K': o->instances = optarg ? number_of(optarg, 1, 64) : 1; break;
 		case 'L': o->keeps_last = true; break;
 		case 'l': o->lent = true; break;
 		case 'e': o->reliable = false; break;

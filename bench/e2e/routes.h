@@ -24,10 +24,11 @@ struct routes_options {
 	uint32_t size_count;
 	uint32_t block_ms;
 	uint32_t rate; /* latency: samples a second by the clock; 0: each when the last is back */
-	uint32_t readers; /* stream, fanout */
-	uint32_t repeats; /* start */
-	uint32_t steps;   /* measurements behind the first, each when asked for */
-	bool reliable, batch, lent, keyed, keeps_last, one_thread;
+	uint32_t readers;   /* stream, fanout */
+	uint32_t repeats;   /* start */
+	uint32_t steps;     /* measurements behind the first, each when asked for */
+	uint32_t instances; /* written in turn; 0: there is no key */
+	bool reliable, batch, lent, keeps_last, one_thread;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
