@@ -223,14 +223,31 @@ static APUS_ALWAYS_INLINE uint32_t known_by_number(const struct apus_writer *w, 
 	return apus_dp_keytable_find(&w->dp->cache.keys, key, bytes);
 }
 
-/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. Most keys are an
- * id: where its length is a constant, hashing and comparing it are a few instructions. */
-static APUS_ALWAYS_INLINE uint32_t look_up_key(const struct apus_writer *w, const void *sample)
+/* Most keys are an id: where its length is a constant, hashing and comparing it are a few
+ * instructions. */
+static APUS_ALWAYS_INLINE uint32_t search_key(const struct apus_writer *w, const void *sample)
 {
 	if (APUS_LIKELY(w->plan->lone_bytes == 4))
 		return known_by_number(w, sample, 4);
 	return w->plan->lone_bytes == 8 ? known_by_number(w, sample, 8)
 					: known_by_any_key(w, sample);
+}
+
+/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. Many a writer has
+ * one, its own id. */
+static APUS_ALWAYS_INLINE uint32_t look_up_key(const struct apus_writer *w, const void *sample)
+{
+	struct apus_dp_cache *c = &w->dp->cache;
+	uint64_t number;
+
+	if (w->plan->lone_bytes == 0)
+		return known_by_any_key(w, sample);
+	number = apus_wire_key_number(w->plan, sample);
+	if (number != c->recent_number || c->recent_idx == APUS_DP_NO_KEY) {
+		c->recent_number = number;
+		c->recent_idx = search_key(w, sample);
+	}
+	return c->recent_idx;
 }
 
 /* Out of line, and out of the way of topics without a key. */
@@ -245,9 +262,7 @@ static inline uint32_t known_instance(const struct apus_writer *w, const void *s
 {
 	const struct apus_dp_cache *c = &w->dp->cache;
 
-	if (c->limits.key_bytes_max)
-		return known_by_key(w, sample);
-	return c->keys.count ? c->keyless_idx : APUS_DP_NO_KEY;
+	return c->limits.key_bytes_max ? known_by_key(w, sample) : c->recent_idx;
 }
 
 /* try_write() for what most streams are made of, a small sample of a fixed layout, if
@@ -490,7 +505,7 @@ static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void 
 __attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
 							    const void *sample, struct apus_wall t)
 {
-	uint32_t instance_idx = w->dp->cache.keyless_idx;
+	uint32_t instance_idx = w->dp->cache.recent_idx;
 
 	if (w->dp->cache.limits.key_bytes_max) {
 		instance_idx = look_up_key(w, sample);

@@ -49,6 +49,7 @@ int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *ca
 	cache->limits = *limits;
 	cache->seq_mask = buckets - 1;
 	cache->head = cache->tail = NONE;
+	cache->recent_idx = APUS_DP_NO_KEY;
 	cache->slot_count = !limits->small_bytes ? slots : limits->alike ? 3 * slots : 2 * slots;
 	rc = apus_shm_reserve_in(arena, lay_out(cache, NULL), APUS_SHM_LAZY, &cache->reserve);
 	if (rc != 0)
@@ -192,6 +193,8 @@ uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked)
 		while (inst->count)
 			apus_dp_cache_remove(cache, inst->oldest);
 		apus_dp_keytable_remove(&cache->keys, i);
+		if (cache->recent_idx == i)
+			cache->recent_idx = APUS_DP_NO_KEY;
 		memset(inst, 0, sizeof(*inst));
 		evicted++;
 	}
@@ -205,7 +208,7 @@ uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key,
 
 	*new_out = false;
 	if (cache->limits.key_bytes_max == 0 && key_bytes == 0 && cache->keys.count)
-		return cache->keyless_idx;
+		return cache->recent_idx;
 	idx = apus_dp_keytable_find(&cache->keys, key, key_bytes);
 	*new_out = idx == APUS_DP_NO_KEY;
 	if (idx != APUS_DP_NO_KEY)
@@ -213,7 +216,8 @@ uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key,
 	idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
 	if (idx == APUS_DP_NO_KEY)
 		return idx;
-	cache->keyless_idx = idx;
+	if (cache->limits.key_bytes_max == 0)
+		cache->recent_idx = idx;
 	memset(&cache->instances[idx], 0, sizeof(cache->instances[idx]));
 	cache->instances[idx].oldest = cache->instances[idx].newest = NONE;
 	return idx;

@@ -78,12 +78,15 @@ struct apus_dp_cache {
 	uint32_t strays;     /* entries of by_seq that are not in their own bucket */
 	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT = empty */
 	uint32_t count;
-	uint32_t keyless_idx; /* without keys: of the one instance, once there is one */
+	/* An instance that needs no search, or APUS_DP_NO_KEY. Without keys the only one; with them
+	 * the user's, to be that of recent_number. It is forgotten with its instance. */
+	uint32_t recent_idx;
 	struct apus_dp_cache_limits limits;
 	struct apus_shm_pool pool;
 	struct apus_shm_pool small; /* slots from pool.slot_count on; empty without small_bytes */
 	struct apus_dp_alike alike; /* slots from twice that on; empty without `alike` */
 	uint32_t slot_count;        /* of all */
+	uint64_t recent_number;
 	struct apus_dp_keytable keys;
 	struct apus_dp_marks *marks;     /* per slot, of entries that are marked */
 	struct apus_shm_reserve reserve; /* of the four arrays; untouched until used */

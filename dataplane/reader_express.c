@@ -28,6 +28,7 @@ static APUS_NOINLINE bool open_lane(struct apus_dp_reader *r)
 	if (s->refused || s->damaged || !apus_dp_admit_may_pass(&r->inbox, s->slot))
 		return false;
 	r->express.match = s;
+	r->express.recent = NULL;
 	apus_wire_lone_init(&r->express.lone,
 			    &(struct apus_wire_lone_ends){.source = &s->prefix,
 							  .dest = &r->worker->config.prefix,
@@ -75,25 +76,38 @@ find_by_number(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t 
 	return apus_dp_instances_find(&r->inbox.history.instances, key, key_bytes);
 }
 
-/* Flattened: where a key's length is a constant, hashing and comparing it are a few instructions. */
-__attribute__((flatten, noinline)) static struct apus_dp_instance *
-find_keyed(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+static inline struct apus_dp_instance *if_steady(const struct apus_dp_reader *r,
+						 struct apus_dp_instance *i)
 {
-	uint32_t key_bytes =
-		apus_wire_key_is_in_image(r->plan, payload, bytes) ? r->plan->lone_bytes : 0;
-	struct apus_dp_instance *i = key_bytes == 4   ? find_by_number(r, payload, 4)
-				     : key_bytes == 8 ? find_by_number(r, payload, 8)
-						      : find_by_any_key(r, payload, bytes);
-
 	return apus_dp_admit_is_steady(&r->inbox, i, r->express.match->slot) ? i : NULL;
 }
 
-/* The instance of a payload; NULL if the sample would change anything about it. */
-static APUS_ALWAYS_INLINE struct apus_dp_instance *
-instance_of(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+/* Flattened: where a key's length is a constant, hashing and comparing it are a few instructions. */
+__attribute__((flatten, noinline)) static struct apus_dp_instance *
+find_in_image(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
 {
-	return apus_dp_reader_is_keyed(r) ? find_keyed(r, payload, bytes)
-					  : r->inbox.history.instances.items;
+	return if_steady(r, r->plan->lone_bytes == 4   ? find_by_number(r, payload, 4)
+			    : r->plan->lone_bytes == 8 ? find_by_number(r, payload, 8)
+						       : find_by_any_key(r, payload, bytes));
+}
+
+/* The instance of a payload; NULL if the sample would change anything about it. One that is steady
+ * stays so while the lane is open, and many a writer has only one. */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+instance_of(struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+{
+	uint64_t number;
+
+	if (!apus_dp_reader_is_keyed(r))
+		return r->inbox.history.instances.items;
+	if (!apus_wire_key_is_in_image(r->plan, payload, bytes))
+		return if_steady(r, find_by_any_key(r, payload, bytes));
+	number = apus_wire_key_number(r->plan, payload + APUS_WIRE_ENCAP_BYTES);
+	if (number != r->express.recent_number || !r->express.recent) {
+		r->express.recent_number = number;
+		r->express.recent = find_in_image(r, payload, bytes);
+	}
+	return r->express.recent;
 }
 
 static inline void lend_tray(struct apus_dp_reader *r, struct apus_sample *out)
@@ -126,7 +140,7 @@ static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus
 		uint32_t slot = apus_shm_pool_acquire(&r->pool);
 
 		apus_dp_history_pin(&r->inbox.history, i);
-		if (r->express.tray || apus_dp_reader_is_keyed(r)) {
+		if (r->express.tray) {
 			r->slot_payload_bytes[slot] =
 				APUS_DP_EXPRESS_SLOT |
 				apus_dp_instances_idx(&r->inbox.history.instances, i);
@@ -134,6 +148,11 @@ static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus
 			return;
 		}
 		r->express.tray = staged;
+		r->express.tray_instance = i;
+	} else if (i != r->express.tray_instance) {
+		apus_dp_history_unpin(&r->inbox.history, r->express.tray_instance);
+		apus_dp_history_pin(&r->inbox.history, i);
+		r->express.tray_instance = i;
 	}
 	lend_tray(r, out);
 }

@@ -53,17 +53,22 @@ static struct item item_of(uint32_t number, uint32_t instance, uint32_t key_byte
 	return item;
 }
 
-static void open_ends(enum route route, int representation)
+/* max_instances: of both ends; 0: as by default. */
+static void open_ends(enum route route, int representation, int32_t max_instances)
 {
 	struct apus_qos q;
 	struct apus_endpoint_options o = {.topic = "Keys", .type = &item_type, .qos = &q};
 
 	route_open(&p, route, 9, NULL);
 	apus_qos_writer_default(&q);
+	if (max_instances)
+		q.max_instances = max_instances;
 	q.representation_count = 1;
 	q.representations[0] = (int16_t)representation;
 	assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
 	apus_qos_reader_default(&q);
+	if (max_instances)
+		q.max_instances = max_instances;
 	q.reliability = APUS_RELIABLE;
 	assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
 	route_match(&p, w, 1, r, 1);
@@ -92,7 +97,7 @@ static void stream(enum route route, const struct apus_type *key, int representa
 	apus_instance handles[INSTANCES] = {0};
 
 	describe_item(key);
-	open_ends(route, representation);
+	open_ends(route, representation, 0);
 	for (uint32_t n = 1; n <= SAMPLES; n++) {
 		uint32_t instance = n * n / 7 % INSTANCES;
 		struct item item = item_of(n, instance, key->size_bytes);
@@ -166,11 +171,87 @@ static void the_writer_keeps_one_of_each(void **state)
 	}
 }
 
+/* So often that both ends are in their lanes and remember its instance. */
+static void repeat(const struct item *item)
+{
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(apus_write(w, item), 0);
+		assert_true(take(item).valid_data);
+	}
+}
+
+static void a_writer_forgets_an_instance_whose_place_is_taken(void **state)
+{
+	const struct item first = item_of(1, 1, 4), second = item_of(2, 2, 4);
+
+	(void)state;
+	describe_item(&apus_type_uint32);
+	open_ends(ROUTE_UDP, APUS_XCDR1, 1);
+	repeat(&first);
+	assert_int_equal(apus_unregister(w, &first), 0);
+	assert_false(take(&first).valid_data);
+	route_settle(&p);
+	assert_int_equal(apus_write_as(w, &second, APUS_ALIVE, INT64_MIN), 0);
+	assert_int_equal(apus_write(w, &first), APUS_ELIMIT);
+	route_close(&p);
+}
+
+static void a_reader_sees_the_same_key_reborn(void **state)
+{
+	const struct item item = item_of(1, 1, 4);
+	struct apus_sample_info info;
+
+	(void)state;
+	describe_item(&apus_type_uint32);
+	open_ends(ROUTE_SHM, APUS_XCDR1, 0);
+	repeat(&item);
+	assert_int_equal(apus_dispose(w, &item), 0);
+	assert_false(take(&item).valid_data);
+	assert_int_equal(apus_write(w, &item), 0);
+	info = take(&item);
+	assert_true(info.view_new);
+	assert_int_equal(info.disposed_generation_count, 1);
+	route_close(&p);
+}
+
+/* It was lent for two instances in turn, and comes back after the ends of both were taken. */
+static void the_tray_keeps_an_instance_only_while_it_is_out(void **state)
+{
+	struct item items[4];
+	struct apus_sample kept;
+
+	(void)state;
+	describe_item(&apus_type_uint32);
+	open_ends(ROUTE_SHM, APUS_XCDR1, 2);
+	for (uint32_t i = 0; i < 4; i++)
+		items[i] = item_of(i, i, 4);
+	repeat(&items[0]);
+	repeat(&items[1]);
+	assert_int_equal(apus_write(w, &items[0]), 0);
+	assert_int_equal(apus_take(r, &kept, 1, NULL), 1);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(apus_unregister(w, &items[i]), 0);
+		assert_false(take(&items[i]).valid_data);
+	}
+	route_settle(&p);
+	assert_int_equal(apus_write(w, &items[2]), 0);
+	assert_true(take(&items[2]).valid_data);
+	assert_int_equal(apus_reader_lookup_instance(r, &items[0]), kept.info.instance);
+	assert_int_equal(apus_return(r, &kept, 1), 0);
+	assert_int_equal(apus_write(w, &items[3]), 0);
+	route_settle(&p);
+	assert_int_not_equal(apus_reader_lookup_instance(r, &items[3]), APUS_INSTANCE_NONE);
+	route_close(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(numbers_of_every_size_are_keys),
 		cmocka_unit_test(the_writer_keeps_one_of_each),
+		cmocka_unit_test(a_writer_forgets_an_instance_whose_place_is_taken),
+		cmocka_unit_test(a_reader_sees_the_same_key_reborn),
+		cmocka_unit_test(the_tray_keeps_an_instance_only_while_it_is_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
