@@ -250,3 +250,46 @@ def not_root():
                      os.path.join(Paths.build, "include", "libapus.so"), *settings()],
                     "locked").wait(PATIENCE_S)
         guest.check_dma()
+
+
+def lines(guest, script):
+    return [line["text"] if isinstance(line, dict) else str(line) for line in guest.shell(script)]
+
+
+@case("card/hugepages-script")
+def hugepages_script():
+    """What no test may do to its own host: pages come and go, by hugeadm and without it."""
+    script, pool = f"'{Paths.source}/scripts/hugepages'", "/sys/kernel/mm/hugepages/hugepages-2048kB"
+    with Guest("virtio") as guest:
+        expect("hugeadm" in lines(guest, f"{script} reserve 1 --dry-run")[0], "hugeadm is not installed")
+        for words in ("64", "16", "24 --node 0", "0"):
+            guest.shell(f"{script} reserve {words}")
+            equal(lines(guest, f"cat {pool}/nr_hugepages {pool}/nr_overcommit_hugepages"), [words.split()[0], "0"],
+                  f"pages, and those that may come on top, after 'reserve {words}'")
+        guest.shell(f"{script} mount /run/huge --user nobody")
+        equal(lines(guest, "stat -c '%U %a' /run/huge; stat -fc %T /run/huge"), ["nobody 700", "hugetlbfs"], "mount")
+        guest.shell(f"{script} umount /run/huge; ! grep hugetlbfs /proc/mounts")
+        guest.start(["sh", "-c", f"{script} reserve 1000"], "more than there is").wait(60, code=1)
+
+
+@case("card/isolate-script")
+def isolate_script():
+    """Likewise, under both versions of cgroups: a core is cleared, and all is put back."""
+    script = f"'{Paths.source}/scripts/isolate'"
+    masks = "cat /proc/irq/default_smp_affinity /sys/devices/virtual/workqueue/cpumask"
+    everything = masks + " /proc/irq/*/smp_affinity_list"
+    hierarchies = {"cpuset/apus": "mount -t tmpfs none .; mkdir $PWD/cpuset; mount -t cgroup -o cpuset none $PWD/cpuset",
+                   "apus": "mount -t cgroup2 none ."}
+    for cpuset, mount in hierarchies.items():
+        with Guest("virtio") as guest:
+            guest.shell("cd /sys/fs/cgroup; " + mount)
+            before = lines(guest, everything)
+            guest.shell(f"{script} --cpus 1")
+            equal(lines(guest, everything), before, "after a dry run")
+            guest.shell(f"{script} --cpus 1 --apply")
+            equal(lines(guest, masks), ["1", "1"], "default for interrupts, work queues")
+            equal(lines(guest, "cat /proc/irq/*/ttyS0/../smp_affinity_list"), ["0"], "the console's interrupt")
+            equal(lines(guest, f"echo $$ >/sys/fs/cgroup/{cpuset}/cgroup.procs; grep Cpus_allowed_list /proc/self/status"),
+                  ["Cpus_allowed_list:\t1"], "a process in the cpuset")
+            guest.shell(f"{script} --restore; test ! -e /sys/fs/cgroup/{cpuset}")
+            equal(lines(guest, everything), before, "after --restore")
