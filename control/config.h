@@ -122,7 +122,7 @@ struct apus_ctl_config {
 	char worker_cores[APUS_CTL_TEXT_BYTES + 1];
 	uint16_t worker_core[APUS_CTL_CORES_MAX]; /**< worker i runs on worker_core[i] */
 	uint32_t worker_core_count;               /**< 0 = unpinned */
-	uint32_t worker_priority;                 /**< SCHED_FIFO priority, 0 = ordinary */
+	int32_t worker_priority;                  /**< SCHED_FIFO; 0: ordinary; or APUS_CTL_AUTO */
 	int32_t control_core;                     /**< or APUS_CTL_AUTO: unpinned */
 
 	bool shm; /**< matches with participants of this host go through shared memory */

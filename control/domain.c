@@ -237,14 +237,15 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 	if (p->config.worker_mode == APUS_CTL_DRIVEN)
 		return 0;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
+		int priority = p->config.worker_priority > 0 ? p->config.worker_priority : 0;
 		int core = i < p->config.worker_core_count ? p->config.worker_core[i] : -1;
 		int rc = apus_dp_worker_spawn(p->workers[i], idle[p->config.worker_idle], core,
-					      (int)p->config.worker_priority);
+					      priority);
 
 		if (rc == 0)
 			continue;
-		snprintf(why, why_bytes, "cannot start worker %u on core %d with priority %u: %s",
-			 i, core, p->config.worker_priority, apus_strerror(rc));
+		snprintf(why, why_bytes, "cannot start worker %u on core %d with priority %d: %s",
+			 i, core, priority, apus_strerror(rc));
 		return rc;
 	}
 	return 0;

@@ -145,7 +145,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 		.directory = k->relay_directory,
 		.name = k->relay_name,
 		.thread_count = k->worker_count,
-		.priority = (int)k->worker_priority,
+		.priority = k->worker_priority,
 		.idle = idle[k->worker_idle],
 		.applications = k->relay_applications,
 		.queues = k->relay_queues,

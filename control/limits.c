@@ -202,8 +202,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "What an idle spawned worker does: poll is fastest and takes a core, block sleeps."),
 	TEXT("worker.cores", "", "core,…, up to 64", APUS_CTL_KIND_CORES, worker_cores,
 	     "Cores the workers are pinned to, one each; empty leaves them to the scheduler."),
-	NUMBER("worker.priority", "", "0", "0…99", 0, 99, worker_priority,
-	       "SCHED_FIFO priority of spawned workers; 0 is ordinary scheduling."),
+	AUTO("worker.priority", "", "auto", "auto | 0…99", 0, 99, worker_priority,
+	     "SCHED_FIFO priority of spawned workers; 0 is ordinary scheduling. So is auto, but for threads of "
+	     "a worker process on isolated cores that the kernel does not throttle: those have 40."),
 	AUTO("control.core", "", "auto", "auto | 0…1023", 0, 1023, control_core,
 	     "Core of the control thread; auto leaves it to the scheduler."),
 

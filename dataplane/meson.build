@@ -26,7 +26,7 @@ dataplane_sources = [
   'io/netwatch.c',
   'io/plugin.c',
   'io/ports.c',
-  'io/relay_client.c', 'io/relay_host.c', 'io/relay_ledger.c', 'io/relay_queue.c',
+  'io/realtime.c', 'io/relay_client.c', 'io/relay_host.c', 'io/relay_ledger.c', 'io/relay_queue.c',
   'io/relay_serve.c',
   'io/send.c',
   'io/socket.c',

@@ -230,7 +230,7 @@ struct apus_dp_relay_config {
 	struct apus_dp_queue_config queue; /* what a queue has that applications have no say in */
 	uint32_t thread_count;
 	int cores[APUS_DP_RELAY_THREADS_MAX]; /* -1: not pinned */
-	int priority;                         /* SCHED_FIFO; 0: ordinary */
+	int priority; /* SCHED_FIFO; 0: ordinary; negative: where it does no harm */
 	enum apus_dp_relay_idle idle;
 	uint32_t applications; /* most processes served at once */
 	uint32_t queues;       /* most of one process */

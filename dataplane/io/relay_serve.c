@@ -14,6 +14,8 @@
  */
 #include "dataplane/io/relay_internal.h"
 
+#include "dataplane/io/realtime.h"
+
 #include <errno.h>
 #include <sched.h>
 #include <stdio.h>
@@ -33,6 +35,8 @@
 #define STALLED_MS 1
 /* Bytes of a client's datagrams handed to the network at once: what is in the ring need not be in the cache. */
 #define OUT_BYTES 262144u
+/* Below the kernel's threads for interrupts, which have 50. */
+#define UNASKED_PRIORITY 40
 
 /* What an epoll event is about: the client, and which of its descriptors, in the low bits of its address. */
 enum source { FROM_NETWORK = 0, FROM_APPLICATION = 1, FROM_PROCESS = 2, SOURCE_MASK = 3 };
@@ -446,7 +450,6 @@ void apus_dp_relay_thread_adopt(struct apus_dp_relay_thread *t, struct apus_dp_r
 	(void)!write(t->wake_fd, &one, sizeof(one));
 }
 
-/* Core and priority if the system permits them; what it does not is said. */
 static int start(struct apus_dp_relay_thread *t, int core, int priority)
 {
 	struct sched_param param = {.sched_priority = priority};
@@ -470,24 +473,30 @@ static int start(struct apus_dp_relay_thread *t, int core, int priority)
 	return rc;
 }
 
+/* Core and priority if the system permits them; what it does not is said. */
 static int start_as_permitted(struct apus_dp_relay_thread *t)
 {
 	int core = t->relay->config.cores[t->idx], priority = t->relay->config.priority;
+	const char *objection = priority < 0 ? apus_dp_realtime_objection("", core) : NULL;
 	char place[32] = "any core";
-	int rc = start(t, core, priority);
-	bool ordinary = rc == EPERM && priority > 0;
+	int rc;
 
-	if (ordinary)
-		rc = start(t, core, 0);
+	if (priority < 0)
+		priority = objection ? 0 : UNASKED_PRIORITY;
+	rc = start(t, core, priority);
+	if (rc == EPERM && priority > 0) {
+		objection = "SCHED_FIFO was refused";
+		priority = 0;
+		rc = start(t, core, priority);
+	}
 	t->started = rc == 0;
 	if (rc != 0)
 		return rc == EINVAL ? APUS_EINVAL : APUS_EIO;
 	if (core >= 0)
 		snprintf(place, sizeof(place), "core %d", core);
-	apus_dp_relay_tell(t->relay, APUS_DP_RELAY_THREAD, 0, 0, t->idx, NULL, "%s, %s", place,
-			   ordinary       ? "ordinary scheduling: SCHED_FIFO was refused"
-			   : priority > 0 ? "SCHED_FIFO"
-					  : "ordinary scheduling");
+	apus_dp_relay_tell(t->relay, APUS_DP_RELAY_THREAD, 0, 0, t->idx, NULL, "%s, %s%s%s", place,
+			   priority > 0 ? "SCHED_FIFO" : "ordinary scheduling",
+			   objection ? ": " : "", objection ? objection : "");
 	return 0;
 }
 

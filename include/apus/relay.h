@@ -44,7 +44,8 @@ struct apus_relay_event {
  * Begins to serve, as configured: `transport` (not worker) and what belongs to it, `interfaces`, `transport.ipv6`,
  * `rx.buffers`, `stats.file`, `worker.name`, `.directory`, `.applications`, `.queues`, `.ring_bytes`, `.burst`, and
  * `worker.count`, `.cores`, `.priority`, `.idle` of its threads. Any other setting that differs from its default is refused, for it
- * would have no effect. Where SCHED_FIFO is not permitted a thread runs without it, and an event says so.
+ * would have no effect. A thread has SCHED_FIFO if `worker.priority` asks for it, by default on an isolated core that the kernel
+ * does not throttle; where that is not permitted it runs without. An event says which, and why.
  * why (may be NULL) receives a sentence. Returns 0, APUS_EINVAL, APUS_EADDRINUSE (another one of that name runs),
  * APUS_EPERM, APUS_ENODEV, APUS_ENOMEM, APUS_EIO.
  */

@@ -293,3 +293,30 @@ def isolate_script():
                   ["Cpus_allowed_list:\t1"], "a process in the cpuset")
             guest.shell(f"{script} --restore; test ! -e /sys/fs/cgroup/{cpuset}")
             equal(lines(guest, everything), before, "after --restore")
+
+
+def scheduling(guest, behind):
+    """What a worker process says of its thread, and priority and policy of those it has; then it is ended."""
+    thread, ready = (behind.process.wait_event(lambda event, kind=kind: event.get("event") == kind, kind, PATIENCE_S)
+                     for kind in ("thread", "ready"))
+    policies = sorted(set(lines(guest, f"cut -d' ' -f40,41 /proc/{ready['pid']}/task/*/stat")))
+    behind.end()
+    return thread["text"], policies
+
+
+@case("card/worker-on-an-isolated-core")
+def isolated_worker():
+    """It takes SCHED_FIFO by itself there, unless the kernel would throttle that or it is told not to."""
+    with Guest("virtio", kernel="isolcpus=1") as guest:
+        guest.shell(f"mkdir -m 700 '{guest.directory}/w'")
+        behind = Behind(guest, "interfaces=lo", "worker.cores=1", ready_s=PATIENCE_S)
+        equal(scheduling(guest, behind), ("core 1, ordinary scheduling: the kernel would throttle SCHED_FIFO", ["0 0"]),
+              "as the kernel boots")
+        guest.shell("sysctl -qw kernel.sched_rt_runtime_us=-1")
+        for more, wanted in {
+                "worker.cores=1": ("core 1, SCHED_FIFO", ["0 0", "40 1"]),
+                "worker.cores=1 worker.priority=0": ("core 1, ordinary scheduling", ["0 0"]),
+                "worker.cores=0": ("core 0, ordinary scheduling: SCHED_FIFO is for an isolated core", ["0 0"])}.items():
+            behind.settings = ("interfaces=lo", *more.split())
+            behind.start()
+            equal(scheduling(guest, behind), wanted, more)

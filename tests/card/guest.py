@@ -36,10 +36,11 @@ def need_emulator(model):
 
 
 class Guest(World):
-    """card: of DEVICES, or QEMU's name. It is bound for DPDK, and huge pages are reserved."""
+    """card: of DEVICES, or QEMU's name. It is bound for DPDK, and huge pages are reserved. kernel: more words for its
+    command line."""
 
-    def __init__(self, card, iommu=True, mtu=1500, ipv6=False):
-        self.card, self.iommu, self.mtu = card, iommu, mtu
+    def __init__(self, card, iommu=True, mtu=1500, ipv6=False, kernel=""):
+        self.card, self.iommu, self.mtu, self.kernel = card, iommu, mtu, kernel
         self.device = DEVICES.get(card, card)
         need_emulator(self.device.split(",")[0])
         super().__init__(two_hosts=True, bare=True, ipv6=ipv6)
@@ -66,7 +67,7 @@ class Guest(World):
             -netdev {tap},id=remote,ifname=remote -device virtio-net-pci,netdev=remote,romfile=
             -netdev {tap},id=card,ifname=vb,{cable}
             -device {self.device},netdev=card,mac={MAC},addr={PCI[-4:]},romfile=""".split()
-        kernel = "console=ttyS0 quiet panic=-1 no_timer_check mitigations=off intel_iommu=on"
+        kernel = "console=ttyS0 quiet panic=-1 no_timer_check mitigations=off intel_iommu=on " + self.kernel
         self.machine = self.start(
             [*BOUNDED, QEMU, *words, "-kernel", image + "/vmlinuz", "-initrd", image + "/initramfs",
              "-append", f'{kernel} -- /usr/bin/python3 "{REMOTE}"'], "qemu", "b", stdin=True)

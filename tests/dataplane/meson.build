@@ -2,7 +2,7 @@
 wire_pair = static_library('wire_pair', 'wire_pair.c', dependencies: apus_internal_dep.partial_dependency(
   compile_args: true, includes: true))
 
-foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_forms', 'relay',
+foreach name : ['gro', 'plugin', 'ports', 'keytable', 'predicate', 'predicate_forms', 'realtime', 'relay',
                 'sqpoll', 'transport', 'transport_open', 'transport_v6']
   test('dataplane-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
