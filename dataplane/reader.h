@@ -256,10 +256,9 @@ struct apus_dp_reader {
 		bool is_taking; /* the application has taken since the last poll */
 		uint64_t
 			answer; /* out.datagrams once the last sample from a queue is answered; 0: none */
-		_Atomic bool tray_is_out;               /* cleared without the turn */
-		uint8_t *tray;                          /* payload of a slot of the pool, or NULL */
-		struct apus_dp_instance *tray_instance; /* which it pins */
-		struct apus_dp_instance *recent;        /* steady, and of recent_number; or NULL */
+		_Atomic bool tray_is_out;        /* cleared without the turn */
+		uint8_t *tray;                   /* payload of a slot of the pool, or NULL */
+		struct apus_dp_instance *recent; /* steady, and of recent_number; or NULL */
 		uint64_t recent_number;
 		struct apus_wire_lone lone; /* how the datagrams of `match` begin */
 	} express;

@@ -140,7 +140,7 @@ static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus
 		uint32_t slot = apus_shm_pool_acquire(&r->pool);
 
 		apus_dp_history_pin(&r->inbox.history, i);
-		if (r->express.tray) {
+		if (r->express.tray || apus_dp_reader_is_keyed(r)) {
 			r->slot_payload_bytes[slot] =
 				APUS_DP_EXPRESS_SLOT |
 				apus_dp_instances_idx(&r->inbox.history.instances, i);
@@ -148,11 +148,6 @@ static APUS_ALWAYS_INLINE void lend_staged(struct apus_dp_reader *r, struct apus
 			return;
 		}
 		r->express.tray = staged;
-		r->express.tray_instance = i;
-	} else if (i != r->express.tray_instance) {
-		apus_dp_history_unpin(&r->inbox.history, r->express.tray_instance);
-		apus_dp_history_pin(&r->inbox.history, i);
-		r->express.tray_instance = i;
 	}
 	lend_tray(r, out);
 }

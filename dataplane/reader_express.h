@@ -9,9 +9,8 @@
  * apus_dp_reader_admit(), a snapshot, new QoS. Whatever is not the very sample expected takes the
  * ordinary way.
  *
- * The slot that was lent first stays as the *tray*: it goes out and comes back by a flag, so that
- * returning it needs no turn. It counts as a loan, and pins the instance of its last sample, until
- * an ordinary access or admission clears it.
+ * Without a key, the slot that was lent first stays as the *tray*: it goes out and comes back by a
+ * flag, so that returning it needs no turn. It counts as a loan until an ordinary access clears it.
  *
  * Invariant: no application can tell the two ways apart, by sample, information, status or counter,
  * but for the counter `express` and for how many samples one call finds. All under the turn.
@@ -77,7 +76,7 @@ static inline void apus_dp_reader_clear_tray(struct apus_dp_reader *r)
 		return;
 	apus_shm_pool_release(&r->pool, apus_dp_reader_slot_of(r, r->express.tray));
 	r->express.tray = NULL;
-	apus_dp_history_unpin(&r->inbox.history, r->express.tray_instance);
+	apus_dp_history_unpin(&r->inbox.history, r->inbox.history.instances.items);
 }
 
 /** apus_dp_reader_return() for a sample that has APUS_DP_EXPRESS_LOAN. */

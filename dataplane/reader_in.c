@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Arrival at a reader: submessages in, samples through the one admission path; see reader.h. */
 #include "dataplane/group.h"
-#include "dataplane/reader_express.h"
+#include "dataplane/reader_internal.h"
 #include "dataplane/writer.h"
 
 #include <apus/status.h>
@@ -296,7 +296,6 @@ enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
 	enum apus_dp_admit_result result;
 
 	r->express.match = NULL;
-	apus_dp_reader_clear_tray(r); /* the place of its instance may be needed */
 	if (in->payload_bytes > r->config.payload_bytes_max) {
 		apus_counter_add(&r->counters.too_large, 1);
 		s->damaged = true;
