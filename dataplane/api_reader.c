@@ -199,6 +199,10 @@ static APUS_NOINLINE int return_turn(struct apus_reader *reader, struct apus_sam
 			    ? apus_dp_reader_express_return(reader->dp, s) != 0
 			    : apus_dp_reader_return(reader->dp, s) != 0)
 			rc = APUS_EINVAL;
+	/* A loan keeps the place of its instance, even of one that has ended. */
+	if (APUS_UNLIKELY(reader->dp->any_refused) &&
+	    reader->dp->last_refusal == APUS_DP_REFUSED_INSTANCES)
+		apus_dp_reader_ask_again(reader->dp, false, access_time(reader->dp));
 	apus_dp_worker_end_turn(reader->worker);
 	return rc;
 }

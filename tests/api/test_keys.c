@@ -53,39 +53,45 @@ static struct item item_of(uint32_t number, uint32_t instance, uint32_t key_byte
 	return item;
 }
 
-/* max_instances: of both ends; 0: as by default. */
-static void open_ends(enum route route, int representation, int32_t max_instances)
+/* The last two: max_instances of each end; 0: as by default. */
+static void open_ends(enum route route, int representation, int32_t of_writer, int32_t of_reader)
 {
 	struct apus_qos q;
 	struct apus_endpoint_options o = {.topic = "Keys", .type = &item_type, .qos = &q};
 
 	route_open(&p, route, 9, NULL);
 	apus_qos_writer_default(&q);
-	if (max_instances)
-		q.max_instances = max_instances;
+	if (of_writer)
+		q.max_instances = of_writer;
 	q.representation_count = 1;
 	q.representations[0] = (int16_t)representation;
 	assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
 	apus_qos_reader_default(&q);
-	if (max_instances)
-		q.max_instances = max_instances;
+	if (of_reader)
+		q.max_instances = of_reader;
 	q.reliability = APUS_RELIABLE;
 	assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
 	route_match(&p, w, 1, r, 1);
 	route_settle(&p);
 }
 
-static struct apus_sample_info take(const struct item *item)
+static struct apus_sample lend(void)
 {
 	int64_t end = route_now() + 60 * SEC;
-	struct apus_sample_info info;
 	struct apus_sample s;
 
 	while (apus_take(r, &s, 1, NULL) == 0) {
 		assert_true(route_now() < end);
 		route_poll(&p);
 	}
-	info = s.info;
+	return s;
+}
+
+static struct apus_sample_info take(const struct item *item)
+{
+	struct apus_sample s = lend();
+	struct apus_sample_info info = s.info;
+
 	if (info.valid_data)
 		assert_memory_equal((const char *)s.payload + 4, item, sizeof(*item));
 	assert_int_equal(apus_return(r, &s, 1), 0);
@@ -97,7 +103,7 @@ static void stream(enum route route, const struct apus_type *key, int representa
 	apus_instance handles[INSTANCES] = {0};
 
 	describe_item(key);
-	open_ends(route, representation, 0);
+	open_ends(route, representation, 0, 0);
 	for (uint32_t n = 1; n <= SAMPLES; n++) {
 		uint32_t instance = n * n / 7 % INSTANCES;
 		struct item item = item_of(n, instance, key->size_bytes);
@@ -186,7 +192,7 @@ static void a_writer_forgets_an_instance_whose_place_is_taken(void **state)
 
 	(void)state;
 	describe_item(&apus_type_uint32);
-	open_ends(ROUTE_UDP, APUS_XCDR1, 1);
+	open_ends(ROUTE_UDP, APUS_XCDR1, 1, 0);
 	repeat(&first);
 	assert_int_equal(apus_unregister(w, &first), 0);
 	assert_false(take(&first).valid_data);
@@ -203,7 +209,7 @@ static void a_reader_sees_the_same_key_reborn(void **state)
 
 	(void)state;
 	describe_item(&apus_type_uint32);
-	open_ends(ROUTE_SHM, APUS_XCDR1, 0);
+	open_ends(ROUTE_SHM, APUS_XCDR1, 0, 0);
 	repeat(&item);
 	assert_int_equal(apus_dispose(w, &item), 0);
 	assert_false(take(&item).valid_data);
@@ -214,34 +220,32 @@ static void a_reader_sees_the_same_key_reborn(void **state)
 	route_close(&p);
 }
 
-/* It was lent for two instances in turn, and comes back after the ends of both were taken. */
-static void the_tray_keeps_an_instance_only_while_it_is_out(void **state)
+/* What waited for that place comes with the return: nothing is left that a take would be called for. */
+static void a_loan_keeps_the_place_of_its_instance_until_it_is_back(void **state)
 {
-	struct item items[4];
-	struct apus_sample kept;
+	const struct item first = item_of(1, 1, 4), second = item_of(2, 2, 4);
 
 	(void)state;
 	describe_item(&apus_type_uint32);
-	open_ends(ROUTE_SHM, APUS_XCDR1, 2);
-	for (uint32_t i = 0; i < 4; i++)
-		items[i] = item_of(i, i, 4);
-	repeat(&items[0]);
-	repeat(&items[1]);
-	assert_int_equal(apus_write(w, &items[0]), 0);
-	assert_int_equal(apus_take(r, &kept, 1, NULL), 1);
-	for (int i = 0; i < 2; i++) {
-		assert_int_equal(apus_unregister(w, &items[i]), 0);
-		assert_false(take(&items[i]).valid_data);
+	for (int route = 0; route < ROUTES; route++) {
+		struct apus_sample kept;
+
+		open_ends((enum route)route, APUS_XCDR1, 0, 1);
+		repeat(&first);
+		assert_int_equal(apus_write(w, &first), 0);
+		kept = lend();
+		assert_int_equal(apus_dispose(w, &first), 0);
+		assert_false(take(&first).valid_data);
+		assert_int_equal(apus_write(w, &second), 0);
+		route_settle(&p);
+		assert_int_equal(apus_reader_lookup_instance(r, &first), kept.info.instance);
+		assert_int_equal(apus_return(r, &kept, 1), 0);
+		for (int64_t end = route_now() + 60 * SEC; apus_reader_wait(r, 0) != 0;
+		     route_poll(&p))
+			assert_true(route_now() < end);
+		assert_true(take(&second).valid_data);
+		route_close(&p);
 	}
-	route_settle(&p);
-	assert_int_equal(apus_write(w, &items[2]), 0);
-	assert_true(take(&items[2]).valid_data);
-	assert_int_equal(apus_reader_lookup_instance(r, &items[0]), kept.info.instance);
-	assert_int_equal(apus_return(r, &kept, 1), 0);
-	assert_int_equal(apus_write(w, &items[3]), 0);
-	route_settle(&p);
-	assert_int_not_equal(apus_reader_lookup_instance(r, &items[3]), APUS_INSTANCE_NONE);
-	route_close(&p);
 }
 
 int main(void)
@@ -251,7 +255,7 @@ int main(void)
 		cmocka_unit_test(the_writer_keeps_one_of_each),
 		cmocka_unit_test(a_writer_forgets_an_instance_whose_place_is_taken),
 		cmocka_unit_test(a_reader_sees_the_same_key_reborn),
-		cmocka_unit_test(the_tray_keeps_an_instance_only_while_it_is_out),
+		cmocka_unit_test(a_loan_keeps_the_place_of_its_instance_until_it_is_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
