@@ -8,6 +8,7 @@
  * defines rte_flow_create() and looks at what it is given. Exit 77 where DPDK cannot start.
  */
 #include "dataplane/io/plugin.h"
+#include "dpdk/port.h"
 
 #include <apus/core.h>
 
@@ -342,6 +343,21 @@ static void threads_stream_from_one_pair(void **state)
 	threads_stream_across_all_pairs(state);
 }
 
+/* Stands in for a holder who gives the claim up just as a datagram is staged, and misses it. */
+static void a_sender_does_not_overtake_what_it_has_staged(void **state)
+{
+	struct apus_dp_queue *q = queues[0][0];
+	struct apus_dpdk_pair *pair = ((struct apus_dpdk_queue *)(void *)q)->home;
+
+	(void)state;
+	atomic_store(&pair->claim, 1); /* no other thread runs */
+	assert_int_equal(send_to(q, address_of(1, 0), "first", 5), 1);
+	atomic_store(&pair->claim, 0);
+	assert_int_equal(send_to(q, address_of(1, 0), "second", 6), 1);
+	expect(queues[1][0], "first", 5);
+	expect(queues[1][0], "second", 6);
+}
+
 /* What a library must leave alone. */
 static struct manners {
 	cpu_set_t cores;
@@ -376,6 +392,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_rule_lives_as_long_as_its_queue),
 		cmocka_unit_test(threads_stream_across_all_pairs),
 		cmocka_unit_test(threads_stream_from_one_pair),
+		cmocka_unit_test(a_sender_does_not_overtake_what_it_has_staged),
 		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
 	char why[512] = "";
