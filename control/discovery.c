@@ -102,7 +102,8 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	d->guid = apus_guid_make(&self->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 	d->random = config->seed | 1;
 	d->burst_left = config->burst_count;
-	d->next_announcement = now;
+	d->next_announcement = d->announced = now;
+	d->lease_ns = self->lease_ns;
 	d->next_expiry = d->next_answer = NEVER;
 	d->next_server_retry = config->server_count ? now : NEVER;
 	for (uint32_t i = 0; i < config->server_count; i++)
@@ -250,6 +251,11 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = NULL;
 
+	/* We have stood still for our lease: servers have given us up, and not told us who has gone since.
+	 * Of the others they will tell again. */
+	if (d->lease_ns > 0 && now.ns - d->announced.ns > d->lease_ns)
+		apus_ctl_discovery_void_word(d, UINT32_MAX);
+	d->announced = now;
 	apus_ctl_discovery_tell_servers(d, true);
 	if (d->config.multicast.family)
 		send_multicast(d, now);
@@ -368,8 +374,8 @@ void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_c
 	struct server *server = apus_ctl_discovery_server_of(d, p);
 	struct apus_prefix prefix = p->record.prefix;
 
-	if (server && server->answered) {
-		apus_ctl_discovery_void_word(d, server);
+	if (server && peer_of(d, p)->proved) {
+		apus_ctl_discovery_void_word(d, apus_ctl_discovery_trusted_bit(d, &prefix));
 		server->answered = false;
 		d->next_server_retry.ns = 0; /* at once */
 	}
@@ -381,8 +387,9 @@ static struct apus_mono look_again(const struct apus_ctl_discovery *d,
 				   const struct apus_ctl_participant *p, struct peer *peer,
 				   struct apus_mono now)
 {
-	/* A client that was not told of us has no reason to answer. Its server will tell of its end. */
-	if (is_relayed(p) && !peer->knows_us && peer->told_by) {
+	/* A super client hears of clients that are not told of it, and have no reason to answer. Their
+	 * server will tell of their end. */
+	if (d->config.super_client && is_relayed(p) && !peer->knows_us && peer->told_by) {
 		peer->heard = now;
 	} else if (d->ops.heard) {
 		struct apus_mono heard = d->ops.heard(d->ops.user, &p->record.prefix);
@@ -699,7 +706,7 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 		peer->proved = true;
 		apus_ctl_graph_prove(d->graph, p);
 		if (apus_ctl_discovery_server_of(d, p))
-			apus_ctl_discovery_server_of(d, p)->answered = true;
+			apus_ctl_discovery_on_server_proved(d, p);
 	}
 	if (apus_mono_before(peer->heard, now))
 		peer->heard = now;

@@ -58,7 +58,8 @@ struct apus_ctl_discovery {
 	struct payload client; /* what servers are told instead */
 	bool client_news;      /* and have not been told yet */
 	struct payload scratch;
-	struct apus_mono next_announcement;
+	int64_t lease_ns; /* our own */
+	struct apus_mono announced, next_announcement;
 	struct apus_mono next_server_retry; /* to servers that have not answered */
 	struct apus_mono last_multicast;    /* 0: none yet */
 	struct apus_mono
@@ -144,8 +145,11 @@ struct apus_ctl_source
 apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
 			     const struct apus_wire_participant_record *record,
 			     const struct apus_dp_addr *from);
-/** A server has gone: it will not tell of the end of those it told of, so its word keeps none of them. */
-void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, const struct server *server);
+/** A server has answered at its address. Whoever was there before under another name has gone. */
+void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
+					 const struct apus_ctl_participant *p);
+/** These servers, as bits, will not tell of the end of those they told of: their word keeps none of them. */
+void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, uint32_t servers);
 /** The bit of a server of ours that has proved itself; 0: it is none. */
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 					const struct apus_prefix *source);

@@ -92,17 +92,26 @@ apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
 	return source;
 }
 
-static uint32_t bit_of(const struct apus_ctl_discovery *d, const struct server *server)
+void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
+					 const struct apus_ctl_participant *p)
 {
-	return UINT32_C(1) << (server - d->server);
+	struct apus_ctl_participant *other = apus_ctl_graph_next_participant(d->graph, NULL), *next;
+	struct server *server = apus_ctl_discovery_server_of(d, p);
+
+	for (; other; other = next) {
+		next = apus_ctl_graph_next_participant(d->graph, other);
+		if (other != p && apus_ctl_discovery_server_of(d, other) == server)
+			apus_ctl_discovery_forget(d, other);
+	}
+	server->answered = true;
 }
 
-void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, const struct server *server)
+void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, uint32_t servers)
 {
 	struct apus_ctl_participant *p = NULL;
 
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		peer_of(d, p)->told_by &= ~bit_of(d, server);
+		peer_of(d, p)->told_by &= ~servers;
 }
 
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
@@ -112,7 +121,7 @@ uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 	const struct server *server =
 		p && peer_of(d, p)->proved ? apus_ctl_discovery_server_of(d, p) : NULL;
 
-	return server ? bit_of(d, server) : 0;
+	return server ? UINT32_C(1) << (server - d->server) : 0;
 }
 
 bool apus_ctl_discovery_trusts(struct apus_ctl_discovery *d, const struct apus_prefix *source)

@@ -79,7 +79,7 @@ static struct apus_dp_addr group(void)
 	return apus_dp_addr_v4((uint8_t[]){239, 255, 0, 1}, 7400);
 }
 
-static void open_world(struct world *w, uint32_t server_count, bool multicast)
+static void open_world_as(struct world *w, uint32_t server_count, bool multicast, bool is_super)
 {
 	static const uint32_t ours[] = {
 		APUS_CTL_EID_SPDP_WRITER,          APUS_CTL_EID_SPDP_READER,
@@ -98,6 +98,7 @@ static void open_world(struct world *w, uint32_t server_count, bool multicast)
 					       .burst_count = 1,
 					       .servers = servers,
 					       .server_count = server_count,
+					       .super_client = is_super,
 					       .seed = 7};
 	const struct apus_ctl_local none = {0};
 
@@ -116,6 +117,11 @@ static void open_world(struct world *w, uint32_t server_count, bool multicast)
 		assert_int_equal(apus_ctl_graph_add_builtin(w->graph, (struct apus_eid){ours[i]},
 							    &none, NULL),
 				 0);
+}
+
+static void open_world(struct world *w, uint32_t server_count, bool multicast)
+{
+	open_world_as(w, server_count, multicast, false);
 }
 
 static void close_world(struct world *w)
@@ -445,43 +451,76 @@ static void relayed_leases_last_as_long_as_they_answer(void **state)
 	/* The server lapses as well; that ends nobody else's lease. */
 	run(&w, 9 * SEC, 10 * SEC);
 	assert_null(participant(&w, SERVER));
+	assert_null(participant(&w, 2));
 	assert_non_null(participant(&w, 1));
 	run(&w, 10 * SEC, 19 * SEC);
 	assert_null(participant(&w, 1));
-	run(&w, 19 * SEC, 20 * SEC);
-	assert_null(participant(&w, 2));
 	assert_int_equal(apus_counter_get(&counters(&w)->lapsed), 3);
 	assert_int_equal(apus_ctl_discovery_probe_ns(w.d), 0);
 	close_world(&w);
 }
 
-static void who_never_answered_lives_by_the_servers_word(void **state)
+/* Runs while a server keeps answering. */
+static void run_with(struct world *w, uint32_t server, int64_t from, int64_t end)
+{
+	for (; from < end; from += 5 * SEC) {
+		prove(w, server, at(from));
+		run(w, from, from + 5 * SEC);
+	}
+}
+
+static void who_never_answered_a_super_client_lives_by_the_servers_word(void **state)
 {
 	struct world w;
 
 	(void)state;
-	open_world(&w, 2, false);
-	meet(&w, SERVER, at(0));
-	meet(&w, SECOND, at(0));
-	tell(&w, SERVER, 1, at(0)); /* lease 10 s */
-	tell(&w, SERVER, 2, at(0));
-	tell(&w, SECOND, 3, at(0));
-	prove(&w, 2, at(0));
-	for (int64_t ns = 0; ns < 60 * SEC; ns += 5 * SEC) {
-		prove(&w, SERVER, at(ns));
-		run(&w, ns, ns + 5 * SEC);
+	for (int is_super = 0; is_super < 2; is_super++) {
+		open_world_as(&w, 2, false, is_super);
+		meet(&w, SERVER, at(0));
+		meet(&w, SECOND, at(0));
+		tell(&w, SERVER, 1, at(0)); /* lease 10 s */
+		tell(&w, SERVER, 2, at(0));
+		tell(&w, SECOND, 3, at(0));
+		prove(&w, 2, at(0));
+		run_with(&w, SERVER, 0, 60 * SEC);
+		assert_int_equal(participant(&w, 1) != NULL, is_super);
+		assert_null(participant(&w, 2)); /* it has fallen silent */
+		assert_null(participant(&w, 3)); /* its server has */
+		close_world(&w);
 	}
-	assert_non_null(participant(&w, 1));
-	assert_null(participant(&w, 2)); /* it has fallen silent */
-	assert_null(participant(&w, 3)); /* its server has */
-	/* A server that starts anew does not know whom it told of. */
-	assert_int_equal(tell_gone(&w, SERVER, SERVER), 0);
-	meet(&w, SERVER, at(60 * SEC));
-	prove(&w, SERVER, at(69 * SEC));
-	run(&w, 60 * SEC, 70 * SEC);
-	assert_non_null(participant(&w, SERVER));
-	assert_null(participant(&w, 1));
-	close_world(&w);
+}
+
+/* It has started anew, also under another name, or has given us up. Then it tells of 1, and never of 2. */
+static void a_server_that_has_forgotten_keeps_only_whom_it_tells_of_again(void **state)
+{
+	enum { RESTARTED, RENAMED, WE_STOOD_STILL, WAYS };
+	struct world w;
+
+	(void)state;
+	for (int way = 0; way < WAYS; way++) {
+		struct apus_wire_participant_record r = server_record(SERVER);
+		uint32_t server = way == RENAMED ? SECOND : SERVER;
+		int64_t back = way == WE_STOOD_STILL ? 11 * SEC : SEC;
+
+		open_world_as(&w, 1, false, true);
+		meet(&w, SERVER, at(0));
+		tell(&w, SERVER, 1, at(0));
+		tell(&w, SERVER, 2, at(0));
+		run(&w, 0, SEC);
+		if (way == RESTARTED)
+			assert_int_equal(tell_gone(&w, SERVER, SERVER), 0);
+		r.prefix = fixture_prefix(server);
+		assert_true(hear(&w, &r, server, loopback(40000), at(back)) >= 0);
+		prove(&w, server, at(back));
+		run(&w, back, back);
+		tell(&w, server, 1, at(back));
+		run_with(&w, server, back, back + 60 * SEC);
+		assert_non_null(participant(&w, 1));
+		assert_null(participant(&w, 2));
+		run(&w, back + 60 * SEC, back + 90 * SEC);
+		assert_null(participant(&w, 1));
+		close_world(&w);
+	}
 }
 
 static void what_a_server_ends_is_gone_when_none_knows_it(void **state)
@@ -652,7 +691,8 @@ int main(void)
 		cmocka_unit_test(relayed_participants_prove_themselves),
 		cmocka_unit_test(loopback_beside_other_addresses_is_not_ours),
 		cmocka_unit_test(relayed_leases_last_as_long_as_they_answer),
-		cmocka_unit_test(who_never_answered_lives_by_the_servers_word),
+		cmocka_unit_test(who_never_answered_a_super_client_lives_by_the_servers_word),
+		cmocka_unit_test(a_server_that_has_forgotten_keeps_only_whom_it_tells_of_again),
 		cmocka_unit_test(what_a_server_ends_is_gone_when_none_knows_it),
 		cmocka_unit_test(a_restarted_server_is_somebody_new),
 		cmocka_unit_test(who_announces_itself_speaks_for_itself),
