@@ -17,6 +17,8 @@
 #define POLL_MAX_NS (60 * APUS_NS_PER_SEC)
 /* With a counter file no poll is longer: it is brought up to date by polls. */
 #define STATS_TURN_NS (250 * APUS_NS_PER_MS)
+/* Nor is it longer while a port has no queue: who probes for our address waits 120 ms. */
+#define IDLE_TURN_NS (10 * APUS_NS_PER_MS)
 /* Between two looks at whether the port is well. */
 #define WARNING_NS (200 * APUS_NS_PER_MS)
 
@@ -296,6 +298,11 @@ int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 		return APUS_EINVAL;
 	if (relay->stats && timeout_ns > STATS_TURN_NS)
 		timeout_ns = STATS_TURN_NS;
+	if (relay->port && queue_count(relay) == 0) {
+		relay->plugin->port_attend(relay->port);
+		if (timeout_ns > IDLE_TURN_NS)
+			timeout_ns = IDLE_TURN_NS;
+	}
 	apus_dp_relay_turn(relay->relay, (int)((timeout_ns + APUS_NS_PER_MS - 1) / APUS_NS_PER_MS));
 	if (follow_net(relay)) {
 		n++;

@@ -10,6 +10,8 @@
 
 /* A pair whose own pollers have been away for half of this to all of it is polled by the others. */
 #define ATTENDED_NS (200 * APUS_NS_PER_US)
+/* Bursts that one look of somebody without a queue takes from a pair. */
+#define IDLE_BURSTS 16
 
 /* --- the claim ------------------------------------------------------------------------------------ */
 
@@ -319,7 +321,7 @@ static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 		if (steer_group(pair, &to, NULL, &item) == 0)
 			apus_counter_add(&pair->counters.rx_no_queue, 1);
 	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
-		if (item.hold.frame && place - 1 == pair->poller->place_idx)
+		if (item.hold.frame && pair->poller && place - 1 == pair->poller->place_idx)
 			learn_flow(pair->poller, m, d);
 		hand_or_drop(pair, place - 1, 0, &item);
 		return true;
@@ -527,6 +529,35 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
 		if (n == 0)
 			usleep(1000);
 	}
+}
+
+/* poll_pair() for somebody without a queue. */
+static void attend_pair(struct apus_dpdk_pair *pair)
+{
+	struct rte_mbuf *frames[APUS_DPDK_BURST];
+	uint32_t n = APUS_DPDK_BURST;
+
+	if (!try_claim(pair))
+		return;
+	advance(pair, apus_mono_now());
+	take_returns(pair);
+	hear_siblings(pair);
+	if (!apus_mono_before(pair->now, apus_ip_due(pair->ip)))
+		apus_ip_tick(pair->ip, pair->now);
+	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST; i++) {
+		n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+		apus_counter_add(&pair->counters.rx_frames, n);
+		for (uint32_t k = 0; k < n; k++)
+			on_frame(pair, frames[k]);
+		apus_dpdk_send_pending(pair);
+	}
+	give(pair);
+}
+
+void apus_dpdk_port_attend(struct apus_dp_port *port)
+{
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		attend_pair(&port->pair[i]);
 }
 
 static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair,

@@ -247,6 +247,8 @@ void apus_dpdk_port_give(struct apus_dp_port *port);
 /** One poll for `q`, by its owner at q->now: receives a burst, sends what is staged. Up to `max`
  *  datagrams for q itself go straight into `out`; returns how many. 0 also if others poll. */
 int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out);
+/** The plug-in's port_attend. */
+void apus_dpdk_port_attend(struct apus_dp_port *port);
 /** Before the port is listed: sends the first engine's probes and hands it what arrives on any
  *  pair, for up to so long or until somebody has claimed our address. */
 void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);

@@ -15,7 +15,7 @@
 #include "dataplane/io/transport.h"
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 9
+#define APUS_DP_PLUGIN_VERSION 10
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -79,6 +79,9 @@ struct apus_dp_plugin {
 	 *  APUS_EINVAL, APUS_EADDRINUSE, APUS_ELIMIT, APUS_ENOMEM, APUS_EIO. */
 	int (*queue_open)(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			  char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
+	/** Queues poll their port. For one that has none, this answers what has come: ARP, neighbour discovery, echoes.
+	 *  Bounded work, and never waits; any thread, also beside queues. */
+	void (*port_attend)(struct apus_dp_port *port);
 	/** The counter in place idx; false: there are no more. Any thread. */
 	bool (*port_stat)(struct apus_dp_port *port, uint32_t idx,
 			  struct apus_dp_port_stat *stat_out);

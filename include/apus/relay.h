@@ -54,8 +54,8 @@ APUS_API int apus_relay_create(const struct apus_config *config, struct apus_rel
 
 /** Accepts and answers applications for up to timeout_ns (0…60 s), and calls `event` (may be NULL) for what has happened
  *  since. Call it again and again: nobody is accepted meanwhile, but those who have queues are served. With
- *  `stats.file` it returns after a quarter of a second, and updates the file. Returns the number of events, or
- *  APUS_EINVAL. */
+ *  `stats.file` it returns after a quarter of a second, and updates the file. While a DPDK port serves no
+ *  application it returns after 10 ms, for it is what answers ARP then. Returns the number of events, or APUS_EINVAL. */
 APUS_API int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 			     void (*event)(const struct apus_relay_event *event, void *user),
 			     void *user);
