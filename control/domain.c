@@ -244,8 +244,16 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 
 		if (rc == 0)
 			continue;
-		snprintf(why, why_bytes, "cannot start worker %u on core %d with priority %d: %s",
-			 i, core, priority, apus_strerror(rc));
+		if (rc == APUS_EPERM)
+			snprintf(why, why_bytes,
+				 "worker.priority: SCHED_FIFO needs CAP_SYS_NICE or ulimit -r");
+		else if (rc == APUS_EINVAL && core >= 0)
+			snprintf(why, why_bytes,
+				 "worker.cores: there is no core %d that this process may use",
+				 core);
+		else
+			snprintf(why, why_bytes, "cannot start worker %u: %s", i,
+				 apus_strerror(rc));
 		return rc;
 	}
 	return 0;

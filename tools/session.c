@@ -34,15 +34,16 @@ void session_options_default(struct session_options *options)
 
 static int complain_setting(const char *name, const char *reason)
 {
+	const char *nearest = apus_config_describe(0)->name;
 	const struct apus_setting *setting;
 
-	for (size_t i = 0; (setting = apus_config_describe(i)) != NULL; i++)
-		if (strcmp(setting->name, name) == 0)
-			return complain("--set %s: %s", name, reason);
-	for (size_t i = 0; (setting = apus_config_describe(i)) != NULL; i++)
-		if (words_are_near(name, setting->name))
-			return complain("--set %s: no such setting; did you mean %s?", name,
-					setting->name);
+	for (size_t i = 1; (setting = apus_config_describe(i)) != NULL; i++)
+		if (words_distance(name, setting->name) < words_distance(name, nearest))
+			nearest = setting->name;
+	if (strcmp(name, nearest) == 0)
+		return complain("--set %s", reason); /* which begins with the name */
+	if (words_are_near(name, nearest))
+		return complain("--set %s: no such setting; did you mean %s?", name, nearest);
 	return complain("--set %s: no such setting; `apus config` lists them", name);
 }
 

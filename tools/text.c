@@ -152,11 +152,16 @@ static size_t distance(const char *a, size_t a_bytes, const char *b, size_t b_by
 	return row[b_bytes];
 }
 
-bool words_are_near(const char *a, const char *b)
+size_t words_distance(const char *a, const char *b)
 {
 	size_t a_bytes = strlen(a), b_bytes = strlen(b);
 
 	if (a_bytes > WORD_BYTES_MAX || b_bytes > WORD_BYTES_MAX || a_bytes == 0)
-		return false;
-	return distance(a, a_bytes, b, b_bytes) <= (b_bytes <= 4 ? 1 : 2);
+		return SIZE_MAX;
+	return distance(a, a_bytes, b, b_bytes);
+}
+
+bool words_are_near(const char *a, const char *b)
+{
+	return words_distance(a, b) <= (strlen(b) <= 4 ? 1 : 2);
 }

@@ -29,6 +29,9 @@ bool text_to_duration(const char *text, int64_t *ns_out);
  *  text_to_duration() reads the same value back. Returns text_out. */
 const char *duration_to_text(int64_t ns, char text_out[DURATION_TEXT_BYTES]);
 
+/** Mistakes of typing between two words; SIZE_MAX if the first is empty or one is very long. */
+size_t words_distance(const char *a, const char *b);
+
 /** True if two words differ by no more than two mistakes of typing (one for words of up to four
  *  letters): a letter more, less, or another. For "did you mean". */
 bool words_are_near(const char *a, const char *b);

@@ -485,7 +485,7 @@ static int start_as_permitted(struct apus_dp_relay_thread *t)
 		priority = objection ? 0 : UNASKED_PRIORITY;
 	rc = start(t, core, priority);
 	if (rc == EPERM && priority > 0) {
-		objection = "SCHED_FIFO was refused";
+		objection = "SCHED_FIFO needs CAP_SYS_NICE or ulimit -r";
 		priority = 0;
 		rc = start(t, core, priority);
 	}

@@ -270,6 +270,16 @@ case("dpdk/misfit/gateway")(
     functools.partial(misfit, "no neighbour has", "dpdk.address=10.78.0.1/24", "dpdk.gateway=10.78.0.254"))
 
 
+@case("dpdk/misfit/twins")
+def twins():
+    """The example of the documentation, copied to both hosts."""
+    with world_of() as world:
+        subprocess.run(world.prefix("b") + ["ip", "link", "set", "vb", "address", "02:00:00:00:00:01"], check=True)
+        world.apus("sub", "Square", "-s", "announce.period=200ms", host="b")
+        ours = world.apus("sub", "Square", *config(world, "af_packet", "dpdk.mac=02:00:00:00:00:01"))
+        ours.wait_error("warning: nobody is heard but under our own address")
+
+
 @case("dpdk/set-ups-that-cannot-work")
 def set_ups():
     """What is certain to fail is refused by name, what may mend itself is told."""

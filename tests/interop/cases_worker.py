@@ -317,8 +317,22 @@ def thread_is_placed():
                   if tid != behind.process.pid and os.sched_getaffinity(tid) == {core}]
         equal(len(placed), 1, "threads on that core")
         has_fifo = (os.sched_getscheduler(placed[0]), os.sched_getparam(placed[0]).sched_priority) == (os.SCHED_FIFO, 7)
-        equal(said, f"core {core}, " + ("SCHED_FIFO" if has_fifo else "ordinary scheduling: SCHED_FIFO was refused"), "it says")
+        equal(said, f"core {core}, " + ("SCHED_FIFO" if has_fifo else "ordinary scheduling: SCHED_FIFO needs CAP_SYS_NICE or ulimit -r"), "it says")
         expect(any(event.get("event") == "check" for event in behind.process.events), "nothing of the host is told")
+        behind.end()
+
+
+@case("worker/idle-port-answers")
+def idle_port_answers():
+    """Before its first application and after its last, a worker process holds its address."""
+    probe = ("import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.settimeout(20); s.connect(('10.77.0.1', 9))\n"
+             "try: s.send(b'anybody?'); s.recv(9)\nexcept ConnectionRefusedError: pass")
+    with World(two_hosts=True, bare=True) as world:
+        behind = Behind(world, *cases_dpdk.settings("af_packet"))
+        for _ in range(2):
+            world.start(["ip", "neigh", "flush", "all"], "flush", "b").wait()
+            world.start([sys.executable, "-c", probe], "ARP, and a port that is unreachable", "b").wait()
+            world.apus("ls", "--wait", 0.1, *behind.extra).wait()
         behind.end()
 
 
@@ -432,6 +446,8 @@ def nobody_there():
         refused(("sub", "Square", "--qos", "reliability=reliable", "--qos", "history=keep_all"), 2,
                 "--qos (word 4): is given twice")
         refused(("sub", "Square", "--domain", "1", "--domain=2"), 2, "--domain (word 4): is given twice")
+        refused(("worker", "-s", "worker.core=1"), 2, "did you mean worker.cores?")
+        refused(("sub", "Square", "-s", "worker.cores=1023"), 2, "worker.cores: there is no core 1023")
         refused(("worker", "-s", "transport=worker"), 2, "needs one of its own")
         refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on a worker process")
         refused(("worker", "-s", "interfaces=eth77"), 3, "no interface is named 'eth77'")
