@@ -188,20 +188,28 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
 	return rc;
 }
 
+/* Something was refused, and a new instance would be. A loan keeps the place of its own, even of one
+ * that has ended. */
+static inline bool lacks_a_place(const struct apus_dp_reader *r)
+{
+	return APUS_UNLIKELY(r->any_refused) &&
+	       !apus_dp_instances_room(&r->inbox.history.instances, 0);
+}
+
 static APUS_NOINLINE int return_turn(struct apus_reader *reader, struct apus_sample *samples,
 				     uint32_t count)
 {
+	bool lacked;
 	int rc = 0;
 
 	apus_dp_reader_turn(reader);
+	lacked = lacks_a_place(reader->dp);
 	for (struct apus_sample *s = samples; count > 0; count--, s++)
 		if (s->reserved & APUS_DP_EXPRESS_LOAN
 			    ? apus_dp_reader_express_return(reader->dp, s) != 0
 			    : apus_dp_reader_return(reader->dp, s) != 0)
 			rc = APUS_EINVAL;
-	/* A loan keeps the place of its instance, even of one that has ended. */
-	if (APUS_UNLIKELY(reader->dp->any_refused) &&
-	    reader->dp->last_refusal == APUS_DP_REFUSED_INSTANCES)
+	if (lacked && !lacks_a_place(reader->dp))
 		apus_dp_reader_ask_again(reader->dp, false, access_time(reader->dp));
 	apus_dp_worker_end_turn(reader->worker);
 	return rc;
