@@ -102,7 +102,7 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	d->guid = apus_guid_make(&self->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 	d->random = config->seed | 1;
 	d->burst_left = config->burst_count;
-	d->next_announcement = d->announced = now;
+	d->next_announcement = now;
 	d->lease_ns = self->lease_ns;
 	d->next_expiry = d->next_answer = NEVER;
 	d->next_server_retry = config->server_count ? now : NEVER;
@@ -251,11 +251,10 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = NULL;
 
-	/* We have stood still for our lease: servers have given us up, and not told us who has gone since.
-	 * Of the others they will tell again. */
-	if (d->lease_ns > 0 && now.ns - d->announced.ns > d->lease_ns)
+	/* A whole lease late, we have stood still for so long: servers have given us up, and not told us
+	 * who has gone since. Of the others they will tell again. */
+	if (d->lease_ns > 0 && now.ns - d->next_announcement.ns > d->lease_ns)
 		apus_ctl_discovery_void_word(d, UINT32_MAX);
-	d->announced = now;
 	apus_ctl_discovery_tell_servers(d, true);
 	if (d->config.multicast.family)
 		send_multicast(d, now);

@@ -59,7 +59,7 @@ struct apus_ctl_discovery {
 	bool client_news;      /* and have not been told yet */
 	struct payload scratch;
 	int64_t lease_ns; /* our own */
-	struct apus_mono announced, next_announcement;
+	struct apus_mono next_announcement;
 	struct apus_mono next_server_retry; /* to servers that have not answered */
 	struct apus_mono last_multicast;    /* 0: none yet */
 	struct apus_mono

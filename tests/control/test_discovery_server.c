@@ -490,6 +490,21 @@ static void who_never_answered_a_super_client_lives_by_the_servers_word(void **s
 	}
 }
 
+/* Longer than our lease after the last announcement, but the server may have heard of us since. */
+static void a_shorter_standstill_voids_nothing(void **state)
+{
+	struct world w;
+
+	(void)state;
+	open_world_as(&w, 1, false, true);
+	meet(&w, SERVER, at(0));
+	tell(&w, SERVER, 1, at(0));
+	run(&w, 0, 2 * SEC);
+	run_with(&w, SERVER, 11 * SEC, 60 * SEC);
+	assert_non_null(participant(&w, 1));
+	close_world(&w);
+}
+
 /* It has started anew, also under another name, or has given us up. Then it tells of 1, and never of 2. */
 static void a_server_that_has_forgotten_keeps_only_whom_it_tells_of_again(void **state)
 {
@@ -500,7 +515,7 @@ static void a_server_that_has_forgotten_keeps_only_whom_it_tells_of_again(void *
 	for (int way = 0; way < WAYS; way++) {
 		struct apus_wire_participant_record r = server_record(SERVER);
 		uint32_t server = way == RENAMED ? SECOND : SERVER;
-		int64_t back = way == WE_STOOD_STILL ? 11 * SEC : SEC;
+		int64_t back = way == WE_STOOD_STILL ? 14 * SEC : SEC;
 
 		open_world_as(&w, 1, false, true);
 		meet(&w, SERVER, at(0));
@@ -692,6 +707,7 @@ int main(void)
 		cmocka_unit_test(loopback_beside_other_addresses_is_not_ours),
 		cmocka_unit_test(relayed_leases_last_as_long_as_they_answer),
 		cmocka_unit_test(who_never_answered_a_super_client_lives_by_the_servers_word),
+		cmocka_unit_test(a_shorter_standstill_voids_nothing),
 		cmocka_unit_test(a_server_that_has_forgotten_keeps_only_whom_it_tells_of_again),
 		cmocka_unit_test(what_a_server_ends_is_gone_when_none_knows_it),
 		cmocka_unit_test(a_restarted_server_is_somebody_new),
