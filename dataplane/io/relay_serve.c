@@ -473,11 +473,32 @@ static int start(struct apus_dp_relay_thread *t, int core, int priority)
 	return rc;
 }
 
+/* Another thread of this process, the caller's included, may run on that one's core. */
+static bool shares_its_core(const struct apus_dp_relay_thread *t)
+{
+	const struct apus_dp_relay_config *c = &t->relay->config;
+	cpu_set_t own;
+
+	for (uint32_t i = 0; i < c->thread_count; i++)
+		if (i != t->idx && c->cores[i] == c->cores[t->idx])
+			return true;
+	return sched_getaffinity(0, sizeof(own), &own) != 0 || CPU_ISSET(c->cores[t->idx], &own);
+}
+
+static const char *object_to_fifo(const struct apus_dp_relay_thread *t)
+{
+	const char *objection = apus_dp_realtime_objection("", t->relay->config.cores[t->idx]);
+
+	if (!objection && shares_its_core(t))
+		return "SCHED_FIFO would starve another thread of this process";
+	return objection;
+}
+
 /* Core and priority if the system permits them; what it does not is said. */
 static int start_as_permitted(struct apus_dp_relay_thread *t)
 {
 	int core = t->relay->config.cores[t->idx], priority = t->relay->config.priority;
-	const char *objection = priority < 0 ? apus_dp_realtime_objection("", core) : NULL;
+	const char *objection = priority < 0 ? object_to_fifo(t) : NULL;
 	char place[32] = "any core";
 	int rc;
 

@@ -316,6 +316,8 @@ def isolated_worker():
         for more, wanted in {
                 "worker.cores=1": ("core 1, SCHED_FIFO", ["0 0", "40 1"]),
                 "worker.cores=1 worker.priority=0": ("core 1, ordinary scheduling", ["0 0"]),
+                "worker.cores=1,1 worker.count=2":
+                    ("core 1, ordinary scheduling: SCHED_FIFO would starve another thread of this process", ["0 0"]),
                 "worker.cores=0": ("core 0, ordinary scheduling: SCHED_FIFO is for an isolated core", ["0 0"])}.items():
             behind.settings = ("interfaces=lo", *more.split())
             behind.start()
