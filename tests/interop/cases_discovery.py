@@ -95,8 +95,7 @@ def restart():
         for impl in ("cyclone", "fastdds"):
             sub = world.sub(impl, "Square" + impl, count=20, timeout=60)
             first = world.pub("apus", "Square" + impl, count=10, matched=1, keep_all=True)
-            sub.wait_sample()
-            time.sleep(0.5)
+            sub.process.wait_event(lambda event: event.get("x") == 10, "last sample of the first writer")
             first.process.kill()
             second = world.pub("apus", "Square" + impl, count=10, matched=1, keep_all=True)
             samples = sub.finish()

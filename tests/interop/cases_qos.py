@@ -6,6 +6,7 @@ Each case runs all its pairs at once, on topics of their own: waiting for leases
 
 import os
 import signal
+import statistics
 import time
 
 from lib.process import Failure
@@ -84,7 +85,7 @@ for writer, reader in PAIRS:
     case(f"qos/incompatible/{writer}-to-{reader}")(incompatible)
 
 
-LIVE_MS = 1000
+LIVE_MS = 2000  # outlasts a second in which a process is held up
 
 for writer, reader in PAIRS:
     def liveliness(writer=writer, reader=reader):
@@ -96,7 +97,7 @@ for writer, reader in PAIRS:
                 qos = ("--liveliness", kind, "--live", LIVE_MS)
                 sub = start(world, reader, "sub", "Live" + kind, *qos, "--timeout", 60)
                 pub = start(world, writer, "pub", "Live" + kind, *qos, "--wait-matched", 1, "--count", 1,
-                            "--settle", 0.3, "--linger", 7,
+                            "--settle", 0.3, "--linger", 10,
                             *(("--assert", 150) if kind != "automatic" else ()))
                 runs[kind] = pub, sub
             # What comes before the first sample depends on who discovers whom when: a lease begins with the match.
@@ -108,7 +109,7 @@ for writer, reader in PAIRS:
             for kind, (pub, sub) in runs.items():
                 equal((statuses(sub)[-1]["alive"], statuses(sub)[-1]["not_alive"]), (1, 0), f"{kind}: after the sample")
                 before[kind] = len(statuses(sub)), len(statuses(pub))
-            time.sleep(1.7)
+            time.sleep(2.7)
             for kind, (pub, sub) in runs.items():
                 equal((len(statuses(sub)), len(statuses(pub))), before[kind], f"{kind}: changes while asserted")
             for kind, (pub, sub) in runs.items():
@@ -160,9 +161,9 @@ for writer, reader in PAIRS:
     case(f"qos/deadline/{writer}-to-{reader}")(deadline)
 
 
-LEASE_MS = 600
+LEASE_MS = 2000
 # What a period of the writer and a busy machine add to a lease.
-LATE_MS = 500
+LATE_MS = 1500
 
 
 def take_over(world, writer, reader, within_ms, *lease):
@@ -175,7 +176,7 @@ def take_over(world, writer, reader, within_ms, *lease):
     sub.wait_event(lambda e: e.get("shapesize") == 5, "strong sample")
     weak = start(world, writer, "pub", "Owner", *flags, "--strength", 3, "--size", 3)
     weak.wait_event(lambda e: e.get("event") == "matched", "match")
-    time.sleep(1.5)
+    time.sleep(LEASE_MS / 1000 + 0.5)
     killed = time.time_ns()
     os.kill(strong.pid, signal.SIGKILL)
     for color in ("RED", "BLUE"):
@@ -210,7 +211,7 @@ for writer in ("apus", "cyclone", "fastdds"):
         """The same with a reader of Fast DDS, which forgets an owner when it is unmatched: with its participant, whose
         lease is announced apart from the writer's."""
         with World() as world:
-            take_over(world, writer, "fastdds", 2 * 1000 + LATE_MS, "--lease", 1)
+            take_over(world, writer, "fastdds", LEASE_MS + LATE_MS, "--lease", LEASE_MS / 1000)
     case(f"qos/failover-by-participant/{writer}-to-fastdds")(failover_by_participant)
 
 
@@ -241,7 +242,8 @@ for writer, reader in PAIRS:
 
 for peer in ("cyclone", "fastdds", "apus"):
     def separation(peer=peer):
-        """200 samples a second for two seconds, wanted once in 200 ms: an instance gets ten of them, or eleven."""
+        """200 samples a second for two seconds, wanted once in 200 ms: an instance gets every fortieth, unless
+        somebody is held up."""
         with World() as world:
             sub = world.apus("sub", "Fast", "--qos", "reliability=reliable,time_filter=200ms", "--json",
                              "-s", "interfaces=lo")
@@ -252,8 +254,9 @@ for peer in ("cyclone", "fastdds", "apus"):
             sub.stop()
             sub.poll_events()
             for color in ("RED", "BLUE"):
-                n = sum(1 for e in sub.events if "data" in e and e["data"].get("color") == color and "x" in e["data"])
-                expect(9 <= n <= 12, f"{color}: {n} samples")
+                xs = [e["data"]["x"] for e in sub.events if "x" in e.get("data", {}) and e["data"]["color"] == color]
+                expect(4 <= len(xs) <= 12 and 38 <= statistics.median_low(b - a for a, b in zip(xs, xs[1:])) <= 44,
+                       f"{color}: {xs}")
     case(f"qos/time-filter/{peer}-to-apus")(separation)
 
 

@@ -61,6 +61,13 @@ class Shm:
             raise Failure(f"apus stats: {done.stderr.strip()}")
         return sum(_sum(json.loads(line), counter) for line in done.stdout.splitlines())
 
+    def reaches(self, name, counter, wanted, what):
+        """A file lags behind its program, by long on a busy machine."""
+        deadline = time.monotonic() + 10
+        while (got := self.counter(name, counter)) < wanted and time.monotonic() < deadline:
+            time.sleep(0.1)
+        equal(got, wanted, what)
+
 
 def _sum(node, name):
     if isinstance(node, dict):
@@ -101,7 +108,7 @@ def reliable():
         write(pub, 1, 10000)
         await_taken(sub, 10000, "first half")
         time.sleep(0.6)  # the counters' period
-        equal(shm.counter("pub", "shm.matches"), 1, "matches")
+        shm.reaches("pub", "shm.matches", 1, "matches")
         equal(shm.counter("pub", "writer.data"), 0, "samples over the network")
         write(pub, 10001, 20000)
         pub.close_input()
@@ -134,7 +141,7 @@ def best_effort():
         equal(got, sorted(set(got)), "order")
         expect(set(range(1000 - 100, 1011)) <= set(got), "it does not have the latest")
         time.sleep(0.6)
-        equal(shm.counter("pub", "writer.shm_displaced"), 1010 - len(got), "samples missed")
+        shm.reaches("pub", "writer.shm_displaced", 1010 - len(got), "samples missed")
         pub.close_input()
         pub.wait(30)
 
@@ -253,7 +260,7 @@ def falls_back():
         for name, sub in subs.items():
             await_taken(sub, 100, name)
         time.sleep(0.6)
-        equal(shm.counter("pub", "shm.matches"), 2, "matches")
+        shm.reaches("pub", "shm.matches", 2, "matches")
         expect(shm.counter("pub", "shm.fallbacks") >= 1, "no fall-back is counted")
         pub.close_input()
         pub.wait(60)
@@ -294,9 +301,9 @@ def _stays_off(name, why, counter, wrap=(), elsewhere=False, settings=()):
         network = [row["why"] for row in shm.rows("shm", "ls") if row["kind"] == "network"]
         expect(network and set(network) == {why}, f"apus shm ls: {network}")
         for program in ("pub", "sub") if not wrap else ("pub",):
-            equal(shm.counter(program, "shm.fallbacks"), 1, f"fall-backs of the {program}")
-            equal(shm.counter(program, "shm.fallbacks." + counter), 1, f"fall-backs of the {program} by reason")
-        equal(shm.counter("pub", "shm.matches"), 1, "matches through shared memory")
+            shm.reaches(program, "shm.fallbacks", 1, f"fall-backs of the {program}")
+            shm.reaches(program, "shm.fallbacks." + counter, 1, f"fall-backs of the {program} by reason")
+        shm.reaches("pub", "shm.matches", 1, "matches through shared memory")
         write(pub, 51, 51)
         pub.close_input()
         for process in (pub, sub, first):
@@ -353,14 +360,14 @@ def namespaces():
             write(pub, 1, 50)
             await_taken(sub, 50, "samples")
             time.sleep(0.6)
-            equal(shm.counter("pub", "shm.matches"), 1, f"matches by way of {wrap}")
+            shm.reaches("pub", "shm.matches", 1, f"matches by way of {wrap}")
             equal(shm.counter("pub", "writer.data"), 0, "samples over the network")
             begun = time.monotonic()
             pub.kill()
             sub.wait_event(lambda event: event.get("state") == "no_writers", "no_writers", 10)
             expect(time.monotonic() - begun < 10, "the death is noticed when the lease ends")
             time.sleep(0.6)
-            equal(shm.counter("sub", "shm.deaths"), 1, "deaths")
+            shm.reaches("sub", "shm.deaths", 1, "deaths")
     with World(two_hosts=True) as world:
         settings = ["-s", "shm=on", "-s", "shm.directory=" + os.path.join(world.directory, "s")]
         # It stays, so that the match is still there when the writer reports.
@@ -399,7 +406,7 @@ def _stopped_for(seconds, lease):
         equal(taken(sub), list(range(1, 1101)), "samples")
         time.sleep(0.6)
         for name in ("pub", "sub"):
-            equal(shm.counter(name, "shm.matches"), 1, f"matches of the {name}")
+            shm.reaches(name, "shm.matches", 1, f"matches of the {name}")
             equal(shm.counter(name, "discovery.lapsed"), 0, f"leases that ran out at the {name}")
         pub.close_input()
         pub.wait(30)
@@ -441,7 +448,7 @@ def come_and_go():
                 got = taken(sub)
                 equal(got, list(range(got[0], got[0] + 200)), f"samples of reader {i}")
         time.sleep(0.6)
-        equal(shm.counter("pub", "shm.matches"), 20, "matches")
+        shm.reaches("pub", "shm.matches", 20, "matches")
         pub.close_input()
         pub.wait(30)
 
@@ -492,8 +499,8 @@ def departures():
             while not shm.counter("pub", "shm.deaths") or not shm.counter("sub", "shm.deaths"):
                 expect(time.monotonic() - begun < 8, "a death is not counted before its lease ends")
                 time.sleep(0.1)
-            equal(shm.counter("pub", "shm.deaths"), 1, "deaths at the writer")
-            equal(shm.counter("sub", "shm.deaths"), 1, "deaths at the reader")
+            shm.reaches("pub", "shm.deaths", 1, "deaths at the writer")
+            shm.reaches("sub", "shm.deaths", 1, "deaths at the reader")
             for name in ("pub", "sub"):
                 equal(shm.counter(name, "shm.fallbacks"), 0, f"fall-backs of the {name} that stays")
             pub.close_input()
@@ -574,8 +581,8 @@ def goodbyes():
         await_taken(sub, 400, "after")
         time.sleep(0.6)
         for name in ("pub", "sub"):
-            equal(shm.counter(name, "shm.deaths"), 1, f"deaths at the {name}")
-            equal(shm.counter(name, "shm.malformed"), 1, f"talk after a goodbye at the {name}")
+            shm.reaches(name, "shm.deaths", 1, f"deaths at the {name}")
+            shm.reaches(name, "shm.malformed", 1, f"talk after a goodbye at the {name}")
             equal(shm.counter(name, "shm.fallbacks"), 0, f"fall-backs at the {name}")
         for stranger in sum(held, []):
             stranger.end()

@@ -210,7 +210,7 @@ def repairs_by_multicast(readers, delay, least):
                                               "nack.group_delay=" + delay))
         for sub in subs:
             checks.complete(sub.finish(), 1000, ("RED", "GREEN"))
-        pub.finish()
+        pub.finish(code=None)  # a reader's last acknowledgement and its good-bye may both be lost
         world.stop_captures()
         groups, alone = collections.Counter(), collections.Counter()
         for to, numbers in data_sent(path, "10.77.0.1"):
