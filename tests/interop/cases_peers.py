@@ -17,15 +17,16 @@ for pair in (("cyclone", "fastdds"), ("fastdds", "cyclone")):
         """1,000 reliable samples between the two vendors, and tshark sees both."""
         with World() as world:
             path = world.capture()
-            sub = world.sub(pair[1], "Square", count=1000, timeout=25)
-            pub = world.pub(pair[0], "Square", count=1000, matched=1, keep_all=True,
+            # A volatile reader of Cyclone ignores what comes before the first heartbeat (see the capture notes), and
+            # on a busy machine that is everything.
+            kept = pair[0] == "fastdds"
+            sub = world.sub(pair[1], "Square", count=1000, timeout=25, transient_local=kept)
+            pub = world.pub(pair[0], "Square", count=1000, matched=1, keep_all=True, transient_local=kept,
                             colors=("RED", "GREEN"), linger=1.5)
-            # Cyclone ignores data before the first heartbeat (see the capture notes): order only, and on a
-            # busy machine it waits for the first ones in vain.
-            samples = sub.finish(code=0 if pair[0] == "cyclone" else None)
+            samples = sub.finish()
             pub.finish(code=None)
             world.stop_captures()
-            checks.increasing(samples, 1 if pair[0] == "fastdds" else 1000)
+            checks.increasing(samples, 1000)
             vendors = {message.vendor for message in capture.messages(path)}
             equal(vendors, {VENDOR["cyclone"], VENDOR["fastdds"]}, "vendors in the capture")
     case(f"peers/{pair[0]}-to-{pair[1]}")(run)
