@@ -468,7 +468,9 @@ static const char *misfit(struct apus_dp_port *port)
 	    sum_of_engines(port, APUS_IP_DROP_UDP_CHECKSUM) > sum_of_engines(port, APUS_IP_RX_UDP))
 		return "most datagrams have a wrong UDP checksum; "
 		       "on a veth set dpdk.partial_checksums = accept";
-	if (sum_of_engines(port, APUS_IP_DROP_OWN) > 0 && sum_of_engines(port, APUS_IP_RX_UDP) == 0)
+	/* With the interface's address, what its kernel sends looks the same. */
+	if (port->settings.has_mac && sum_of_engines(port, APUS_IP_DROP_OWN) > 0 &&
+	    sum_of_engines(port, APUS_IP_RX_UDP) == 0)
 		return "nobody is heard but under our own address; has a peer the same dpdk.mac?";
 	if (sum_of_engines(port, APUS_IP_NEIGHBOUR_FAILED) > 0 && heard == 0)
 		return "no neighbour has ever answered; are the port's address and dpdk.gateway right?";
