@@ -28,7 +28,8 @@
  * and often until it has proved itself there; then it may tell of participants and endpoints that are not its
  * own. Those prove themselves as everybody does, what the server told of them being the bytes received; their
  * leases last as long as they themselves answer, whatever becomes of the server; at a super client, until they
- * first do, as long as a server that told of them is there. Whoever announces itself directly, too, speaks for itself from then on.
+ * first do, as long as a server that told of them is there. Whoever announces itself directly, too,
+ * speaks for itself from then on.
  *
  * A participant that starts again under the same prefix is somebody new: its announcements carry the same
  * sequence number, or a smaller one, with another source timestamp. What the old one had ends at once.
