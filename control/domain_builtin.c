@@ -18,8 +18,10 @@
 #define HELD_SMALL_BYTES 512
 /* Fragmented discovery samples (long filters, type objects) put together at a time. */
 #define ASSEMBLY_MAX 8
-/* Messages about types that may be on their way. */
-#define TYPE_SAMPLES 32
+/* Messages about types that may be on their way. We repeat our requests. Interop: Cyclone DDS 0.10.2
+ * sends one for each type that differs, all at once, and never again. */
+#define TYPE_REQUESTS 32
+#define TYPE_REPLIES  256
 
 static const struct {
 	uint32_t writer, reader;
@@ -597,18 +599,18 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 }
 
 /* The writers of the TypeLookup service: keyless, volatile, each sample for one participant. */
-static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t payload_bytes,
-			    struct apus_dp_writer **writer_out)
+static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t depth,
+			    uint32_t payload_bytes, struct apus_dp_writer **writer_out)
 {
 	struct apus_dp_writer_config c = {
 		.guid = apus_guid_make(&p->prefix, (struct apus_eid){eid}),
 		.reliable = true,
 		.directed = true,
 		.match_max = p->config.participants,
-		.cache = {.max_samples = TYPE_SAMPLES,
+		.cache = {.max_samples = depth,
 			  .max_instances = 1,
-			  .max_samples_per_instance = TYPE_SAMPLES,
-			  .depth = TYPE_SAMPLES,
+			  .max_samples_per_instance = depth,
+			  .depth = depth,
 			  .payload_bytes_max = payload_bytes},
 	};
 
@@ -621,11 +623,11 @@ static int make_pair_writer(struct apus_participant *p, int which,
 	uint32_t instances = which == APUS_CTL_MESSAGE ? 4 : 2 * p->config.local_endpoints;
 
 	if (which == APUS_CTL_TYPE_REQUEST)
-		return make_type_writer(p, topics[which].writer, APUS_WIRE_TYPE_REQUEST_BYTES,
-					writer_out);
+		return make_type_writer(p, topics[which].writer, TYPE_REQUESTS,
+					APUS_WIRE_TYPE_REQUEST_BYTES, writer_out);
 	if (which == APUS_CTL_TYPE_REPLY)
-		return make_type_writer(p, topics[which].writer, APUS_CTL_TYPE_REPLY_BYTES,
-					writer_out);
+		return make_type_writer(p, topics[which].writer, TYPE_REPLIES,
+					APUS_CTL_TYPE_REPLY_BYTES, writer_out);
 	return make_writer(p, topics[which].writer, true, topics[which].transient_local, instances,
 			   writer_out);
 }

@@ -4,7 +4,7 @@
  * know is asked, through two pairs of built-in endpoints on the control worker.
  *
  * No amplifier: only participants that have proved to be where they say are answered, each within a budget of
- * bytes, and an answer goes to the asker alone. Requests are repeated, so what is refused or lost is no loss.
+ * bytes, and an answer goes to the asker alone. We repeat our requests; not every peer does.
  */
 #include "control/assign.h"
 #include "control/domain.h"

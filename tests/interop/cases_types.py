@@ -18,12 +18,12 @@ CYCLONE = ('<CycloneDDS><Domain Id="any"><General><Interfaces><NetworkInterface 
            'multicast="true"/></Interfaces></General></Domain></CycloneDDS>')
 
 
-def start(world, *words, program="typeids"):
+def start(world, *words, program="typeids", host="a"):
     path = os.path.join(Paths.peers, "tests", "idlc", program)
     if not os.access(path, os.X_OK):
         raise Skip(f"not built: {path}")
-    return world.start([path, *words], program + " " + words[0],
-                       env={**os.environ, "CYCLONEDDS_URI": CYCLONE})
+    return world.start([path, *words], program + " " + words[0], host,
+                       env={**os.environ, "CYCLONEDDS_URI": CYCLONE.replace("127.0.0.1", world.interface[host])})
 
 
 def result(process, timeout_s=60):
@@ -184,3 +184,14 @@ def evolution(writer, version):
 for _writer in ("apus", "cyclone"):
     for _version in ("older", "newer"):
         case(f"types/{_version}-from-{_writer}")(functools.partial(evolution, _writer, _version))
+
+
+@case("types/many-lookups-under-loss", long=True)
+def many_lookups():
+    """Cyclone asks for 47 types at once, and once only: every reply has to be kept until it has arrived. One that was
+    not showed in every third round."""
+    for _ in range(10):
+        with World(two_hosts=True, loss=10) as world:
+            taking = start(world, "cyclone", "read", "newer", program="evolution-live", host="b")
+            start(world, "apus", "write", "newer", program="evolution-live")
+            equal(result(taking, 100)["failures"], 0, "differences")
