@@ -8,6 +8,7 @@
 #include <dds/dds.h>
 
 #include "blob_type.h"
+#include "cyclone_leave.h"
 
 static dds_entity_t must(dds_entity_t result, const char *what)
 {
@@ -127,6 +128,5 @@ int main(int argc, char **argv)
 	blob_parse(argc, argv, &options);
 	endpoint = open_endpoint(&options);
 	code = options.publish ? publish(&options, endpoint) : subscribe(&options, endpoint);
-	dds_delete(DDS_CYCLONEDDS_HANDLE); /* see peer_cyclone.c */
-	return code;
+	return cyclone_leave(dds_get_participant(endpoint), code);
 }

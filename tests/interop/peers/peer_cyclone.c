@@ -14,6 +14,7 @@
 #include <dds/dds.h>
 
 #include "shape.h"
+#include "cyclone_leave.h"
 
 #define WRITERS_MAX 64
 #define TAKE_MAX    64
@@ -422,7 +423,5 @@ int main(int argc, char **argv)
 	p.give_up_ns = peer_mono_ns() + (int64_t)(options.timeout_s * 1e9);
 	peer_print_ready(&options, "cyclone");
 	code = options.publish ? publish(&p) : options.joins ? join_repeatedly(&p) : subscribe(&p);
-	/* With the participant alone deleted, the process may end before its good-bye has left. */
-	dds_delete(DDS_CYCLONEDDS_HANDLE);
-	return code;
+	return cyclone_leave(p.participant, code);
 }
