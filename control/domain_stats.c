@@ -28,12 +28,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAGIC      UINT64_C(0x3154415453535041) /* "APSSTAT1" */
-#define ROW_STATS  160
-#define NAME_BYTES 40
-#define PERIOD_NS  (250 * APUS_NS_PER_MS)
-#define TRIES      1000
-#define MATCH_ROWS 4096 /* more matches are counted, not shown */
+#define MAGIC       UINT64_C(0x3154415453535041) /* "APSSTAT1" */
+#define ROW_STATS   160
+#define NAME_BYTES  40
+#define PERIOD_NS   (250 * APUS_NS_PER_MS)
+#define TRIES       1000
+#define CLAIM_TRIES 8
+#define MATCH_ROWS  4096 /* more matches are counted, not shown */
 
 struct value {
 	char name[NAME_BYTES];
@@ -100,39 +101,47 @@ static bool is_named(const char *path, const struct stat *file)
 	return lstat(path, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
 }
 
-/* What a keeper that was killed left behind goes, under its lock, and is not written over: others may have it
- * mapped. Returns APUS_EAGAIN: look again; APUS_EINVAL: it is no counter file. */
-static int discard(const char *path, int fd)
+/* Whether a keeper that was killed can have left this behind. */
+static bool is_leftover(int fd, const struct stat *st)
 {
 	uint64_t magic = 0;
 
-	if (pread(fd, &magic, sizeof(magic), 0) != sizeof(magic) || magic != MAGIC)
-		return APUS_EINVAL;
-	return unlink(path) == 0 ? APUS_EAGAIN : APUS_EIO;
+	return st->st_size == 0 ||
+	       (pread(fd, &magic, sizeof(magic), 0) == sizeof(magic) && magic == MAGIC);
 }
 
-/* An empty file of that name, locked, or APUS_EEXIST, APUS_EINVAL, APUS_EIO, APUS_EAGAIN. */
-static int claim(const char *path)
+/* The file of that name, locked, if nobody keeps it. Or APUS_ENOENT, APUS_EEXIST (it is kept), APUS_EINVAL (it is no
+ * counter file), APUS_EIO, APUS_EAGAIN (look again). */
+static int try_claim(const char *path, int flags)
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK, 0600);
+	int fd = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | flags, 0600);
 	struct flock lock = whole(F_WRLCK);
 	struct stat st;
 	int rc = 0;
 
 	if (fd < 0)
-		return APUS_EIO;
+		return errno == ENOENT ? APUS_ENOENT : APUS_EIO;
 	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
 		rc = APUS_EINVAL;
 	else if (fcntl(fd, F_OFD_SETLK, &lock) != 0)
 		rc = APUS_EEXIST;
 	else if (fstat(fd, &st) != 0 || !is_named(path, &st))
-		rc = APUS_EAGAIN; /* somebody else has just discarded it */
-	else if (st.st_size > 0)
-		rc = discard(path, fd);
+		rc = APUS_EAGAIN; /* its keeper has just renamed or removed it */
+	else if (!is_leftover(fd, &st))
+		rc = APUS_EINVAL;
 	if (rc == 0)
 		return fd;
 	close(fd);
 	return rc;
+}
+
+static int claim(const char *path, int flags)
+{
+	int fd = APUS_EAGAIN;
+
+	for (int i = 0; i < CLAIM_TRIES && fd == APUS_EAGAIN; i++)
+		fd = try_claim(path, flags);
+	return fd;
 }
 
 /* All keepers of this process. A forked child shares their open files and so their locks, and would hold them after
@@ -206,13 +215,17 @@ static bool write_at(int fd, const void *bytes, size_t count, size_t offset)
 	return true;
 }
 
-/* Takes all its blocks now, so that no update and no reader finds the disk full. Returns an errno. */
-static int reserve(int fd, size_t bytes)
+/* The head first, by which the next keeper knows the file if this one is killed. Then all its blocks, so that no update
+ * and no reader finds the disk full. Returns an errno. */
+static int fill(int fd, const struct apus_ctl_stats_file *head)
 {
+	size_t bytes = file_bytes(head->row_max);
 	int rc;
 
 	if (!is_permitted(bytes))
 		return EFBIG;
+	if (ftruncate(fd, 0) != 0 || !write_at(fd, head, sizeof(*head), 0))
+		return errno;
 	do
 		rc = posix_fallocate(fd, 0, (off_t)bytes);
 	while (rc == EINTR);
@@ -220,42 +233,63 @@ static int reserve(int fd, size_t bytes)
 }
 
 /* Under keepers_lock. Only our own file is removed: another may have taken its name. */
-static void let_go(struct apus_ctl_stats_keeper *k)
+static void let_go(int fd, const char *path)
 {
 	struct stat st;
 
-	if (fstat(k->fd, &st) == 0 && is_named(k->path, &st))
-		unlink(k->path);
-	close(k->fd);
-	k->fd = -1;
+	if (fstat(fd, &st) == 0 && is_named(path, &st))
+		unlink(path);
+	close(fd);
 }
 
-/* Under keepers_lock: claims, sizes and heads the file. Returns 0 or an APUS_E.... */
+/* Says what claim() has returned; returns what apus_ctl_stats_keep() does then. */
+static int refuse(int rc, const char *path, char *why, size_t why_bytes)
+{
+	snprintf(why, why_bytes,
+		 rc == APUS_EEXIST   ? "stats.file: \"%s\" is kept by another participant"
+		 : rc == APUS_EINVAL ? "stats.file: \"%s\" is there, and is no counter file"
+				     : "stats.file: cannot write \"%s\"",
+		 path);
+	return rc == APUS_EEXIST ? APUS_EEXIST : APUS_EIO;
+}
+
+/* Makes the claimed draft whole and gives it the name, if that is free or a leftover's. No other keeper comes between
+ * the look and the renaming: it would need the draft. Returns 0 or an APUS_E.... */
+static int complete(const struct apus_ctl_stats_keeper *k, const char *draft,
+		    const struct apus_ctl_stats_file *head, char *why, size_t why_bytes)
+{
+	int old = claim(k->path, 0), error;
+
+	if (old < 0 && old != APUS_ENOENT)
+		return refuse(old, k->path, why, why_bytes);
+	if (old >= 0)
+		let_go(old, k->path); /* its room may be needed */
+	error = fill(k->fd, head);
+	if (error != 0) {
+		snprintf(why, why_bytes, "stats.file: no room for the %zu bytes of \"%s\": %s",
+			 file_bytes(head->row_max), k->path, strerror(error));
+		return APUS_EIO;
+	}
+	return rename(draft, k->path) == 0 ? 0 : refuse(APUS_EIO, k->path, why, why_bytes);
+}
+
+/* Under keepers_lock. The file is made as DIRECTORY/.NAME.draft, so that nobody finds it half made. Returns 0 or an
+ * APUS_E.... */
 static int keep(struct apus_ctl_stats_keeper *k, const struct apus_ctl_stats_file *head, char *why,
 		size_t why_bytes)
 {
-	size_t bytes = file_bytes(head->row_max);
-	int error;
+	const char *name = strrchr(k->path, '/') + 1;
+	char draft[PATH_MAX + sizeof("..draft")];
+	int rc;
 
-	k->fd = APUS_EAGAIN;
-	for (int i = 0; i < 8 && k->fd == APUS_EAGAIN; i++)
-		k->fd = claim(k->path);
-	if (k->fd < 0) {
-		snprintf(why, why_bytes,
-			 k->fd == APUS_EEXIST ? "stats.file: \"%s\" is kept by another participant"
-			 : k->fd == APUS_EINVAL
-				 ? "stats.file: \"%s\" is there, and is no counter file"
-				 : "stats.file: cannot write \"%s\"",
-			 k->path);
-		return k->fd == APUS_EEXIST ? APUS_EEXIST : APUS_EIO;
-	}
-	error = reserve(k->fd, bytes);
-	if (error == 0 && write_at(k->fd, head, sizeof(*head), 0))
-		return 0;
-	snprintf(why, why_bytes, "stats.file: no room for the %zu bytes of \"%s\": %s", bytes,
-		 k->path, strerror(error ? error : errno));
-	let_go(k);
-	return APUS_EIO;
+	snprintf(draft, sizeof(draft), "%.*s.%s.draft", (int)(name - k->path), k->path, name);
+	k->fd = claim(draft, O_CREAT);
+	if (k->fd < 0)
+		return refuse(k->fd, k->fd == APUS_EINVAL ? draft : k->path, why, why_bytes);
+	rc = complete(k, draft, head, why, why_bytes);
+	if (rc != 0)
+		let_go(k->fd, draft);
+	return rc;
 }
 
 static int enroll(struct apus_ctl_stats_keeper *k, const struct apus_ctl_stats_file *head,
@@ -284,8 +318,7 @@ int apus_ctl_stats_keep(const char *path, uint32_t row_max, char *why, size_t wh
 	int rc = APUS_ENOMEM;
 
 	if (k && f && !make_absolute(path, k->path, sizeof(k->path))) {
-		snprintf(why, why_bytes, "stats.file: cannot write \"%s\"", path);
-		rc = APUS_EIO;
+		rc = refuse(APUS_EIO, path, why, why_bytes);
 	} else if (k && f) {
 		f->row_bytes = sizeof(struct row);
 		f->row_max = row_max;
@@ -315,7 +348,7 @@ void apus_ctl_stats_drop(struct apus_ctl_stats_file *f, struct apus_ctl_stats_ke
 	if (*at)
 		*at = k->next;
 	if (k->fd >= 0)
-		let_go(k);
+		let_go(k->fd, k->path);
 	pthread_mutex_unlock(&keepers_lock);
 	free(k);
 	free(f);

@@ -4,7 +4,8 @@
  * file does not hurt its keeper.
  * Method: a participant that keeps a file is read through the public calls; then copies of the file are cut short,
  * and overwritten with random bytes behind a sound head. The file is cut short and replaced under its keeper, the
- * room for it is denied (posix_fallocate() is wrapped; RLIMIT_FSIZE), and a keeper with a child is killed.
+ * room for it is denied (posix_fallocate() is wrapped; RLIMIT_FSIZE), and a keeper with a child is killed; so is one
+ * that is making the file.
  */
 #include <apus/apus.h>
 
@@ -25,14 +26,19 @@
 #include <cmocka.h>
 
 static char path[128], copy[128];
-static int no_room; /* posix_fallocate() returns it */
+static int no_room;      /* posix_fallocate() returns it */
+static bool stops_there; /* the process, when posix_fallocate() has done its work */
 
 int __real_posix_fallocate64(int fd, off_t at, off_t bytes);
 int __wrap_posix_fallocate64(int fd, off_t at, off_t bytes);
 
 int __wrap_posix_fallocate64(int fd, off_t at, off_t bytes)
 {
-	return no_room ? no_room : __real_posix_fallocate64(fd, at, bytes);
+	int rc = no_room ? no_room : __real_posix_fallocate64(fd, at, bytes);
+
+	if (stops_there)
+		raise(SIGSTOP);
+	return rc;
 }
 
 static struct apus_participant *participant(void)
@@ -392,12 +398,49 @@ static void killed_with_child(void **state)
 	close(told[0]);
 }
 
+/* Nobody sees a file that is being made, and what its maker's death leaves is in nobody's way. */
+static void killed_while_making_it(void **state)
+{
+	char draft[64];
+	struct apus_participant *p;
+	struct apus_stats *stats;
+	int status, opened;
+	pid_t keeper = fork();
+
+	(void)state;
+	assert_true(keeper >= 0);
+	if (keeper == 0) {
+		stops_there = true;
+		participant();
+		_exit(1);
+	}
+	assert_int_equal(waitpid(keeper, &status, WUNTRACED), keeper);
+	assert_true(WIFSTOPPED(status));
+	opened = apus_stats_open(path, &stats);
+	refused(APUS_EEXIST, "kept by another");
+	kill(keeper, SIGKILL);
+	assert_int_equal(waitpid(keeper, NULL, 0), keeper);
+	assert_int_equal(opened, APUS_ENOENT);
+	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-%d.draft", (int)getpid());
+	assert_int_equal(access(draft, F_OK), 0);
+	p = participant();
+	assert_int_equal(apus_stats_open(path, &stats), 0);
+	apus_stats_close(stats);
+	assert_int_equal(access(draft, F_OK), -1);
+	refused(APUS_EEXIST, "kept by another");
+	assert_int_equal(access(draft, F_OK), -1);
+	apus_participant_destroy(p);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(seen_by_others), cmocka_unit_test(files_that_lie),
-		cmocka_unit_test(cut_short),      cmocka_unit_test(no_room_for_it),
-		cmocka_unit_test(only_its_own),   cmocka_unit_test(killed_with_child)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(seen_by_others),
+					   cmocka_unit_test(files_that_lie),
+					   cmocka_unit_test(cut_short),
+					   cmocka_unit_test(no_room_for_it),
+					   cmocka_unit_test(only_its_own),
+					   cmocka_unit_test(killed_with_child),
+					   cmocka_unit_test(killed_while_making_it)};
 
 	snprintf(path, sizeof(path), "/tmp/apus-stats-%d", (int)getpid());
 	snprintf(copy, sizeof(copy), "/tmp/apus-stats-%d-copy", (int)getpid());
