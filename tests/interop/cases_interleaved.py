@@ -46,7 +46,7 @@ def interleaved(second):
                 for writer in ("apus", second)]
         for sub in subs:
             events = sub.wait(50, code=None)
-            check(sub.name, [event for event in events if event.get("event") == "sample"])
+            check(sub.name, [event for event in events if event.get("event") == "sample" and "x" in event])
         for pub in pubs:
             done = pub.wait(30)[-1]
             expect(done["acknowledged"], f"{pub.name}: {done}")

@@ -11,7 +11,7 @@ import time
 
 import checks
 from lib.capture import check_ours, tshark_fields
-from lib.runner import Skip, case, equal, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import World
 
 PROGRAM = "fast-discovery-server"
@@ -249,7 +249,7 @@ def impostor():
                     return found
                 expect(time.monotonic() < deadline, f"{counter} stays 0, forged on host {host}")
 
-        time.sleep(2)  # the file of counters appears
+        expect(eventually(lambda: os.path.exists(os.path.join(world.directory, "stats"))), "no file of counters")
         equal(forge("b", "discovery.impostors")["discovery.relayed"], 0, "believed from host b")
         forge("a", "discovery.relayed")
 

@@ -10,7 +10,7 @@ import subprocess
 import time
 
 from lib.process import Failure
-from lib.runner import case, equal, expect
+from lib.runner import case, equal, eventually, expect
 from lib.world import Paths, World
 
 
@@ -63,10 +63,8 @@ class Shm:
 
     def reaches(self, name, counter, wanted, what):
         """A file lags behind its program, by long on a busy machine."""
-        deadline = time.monotonic() + 10
-        while (got := self.counter(name, counter)) < wanted and time.monotonic() < deadline:
-            time.sleep(0.1)
-        equal(got, wanted, what)
+        eventually(lambda: os.path.exists(self.file(name)) and self.counter(name, counter) >= wanted, 20)
+        equal(self.counter(name, counter), wanted, what)
 
 
 def _sum(node, name):
@@ -107,7 +105,7 @@ def reliable():
         pub = shm.pub("pub", *RELIABLE, "--wait-matched", 1)
         write(pub, 1, 10000)
         await_taken(sub, 10000, "first half")
-        time.sleep(0.6)  # the counters' period
+        shm.reaches("pub", "writer.written", 10000, "samples written")
         shm.reaches("pub", "shm.matches", 1, "matches")
         equal(shm.counter("pub", "writer.data"), 0, "samples over the network")
         write(pub, 10001, 20000)
@@ -128,10 +126,10 @@ def best_effort():
         pub = shm.pub("pub", *RELIABLE, "--wait-matched", 1)
         write(pub, 1, 20)
         await_taken(sub, 20, "before")
-        os.kill(sub.pid, 19)
+        sub.pause()
         write(pub, 21, 1000)
-        time.sleep(0.7)
-        os.kill(sub.pid, 18)
+        shm.reaches("pub", "writer.written", 1000, "samples written meanwhile")
+        sub.resume()
         write(pub, 1001, 1010)
         begun = time.monotonic()
         while 1010 not in taken(sub):
@@ -140,7 +138,6 @@ def best_effort():
         got = taken(sub)
         equal(got, sorted(set(got)), "order")
         expect(set(range(1000 - 100, 1011)) <= set(got), "it does not have the latest")
-        time.sleep(0.6)
         shm.reaches("pub", "writer.shm_displaced", 1010 - len(got), "samples missed")
         pub.close_input()
         pub.wait(30)
@@ -154,7 +151,7 @@ def late_joiner():
         qos = "reliability=reliable,durability=transient_local,history="
         pub = shm.pub("pub", "--qos", qos + "keep_last:5", "--linger", 3)
         write(pub, 1, 50)
-        time.sleep(1)
+        shm.reaches("pub", "writer.written", 50, "samples written")
         sub = shm.sub("sub", "--qos", qos + "keep_all", "--count", 15, "--timeout", 30)
         await_taken(sub, 5, "history")
         write(pub, 51, 60)
@@ -204,11 +201,11 @@ def readers_killed():
                       "-s", "history.samples_per_instance=8192", "-s", "demote.after=inf")
         write(pub, 1, 1000)
         await_taken(subs[0], 1000, "before")
-        os.kill(subs[1].pid, 19)
+        subs[1].pause()
         subs[2].kill()
         write(pub, 1001, 6000)
         await_taken(subs[0], 6000, "while one is stopped")
-        os.kill(subs[1].pid, 18)
+        subs[1].resume()
         pub.close_input()
         pub.wait(60)
         for sub in subs[:2]:
@@ -226,10 +223,10 @@ def stopped_demoted():
         pub = shm.pub("pub", *RELIABLE, "--wait-matched", 2, "-s", "demote.after=500ms")
         write(pub, 1, 100)
         await_taken(subs[1], 100, "before")
-        os.kill(subs[1].pid, 19)
+        subs[1].pause()
         write(pub, 101, 4000)
         await_taken(subs[0], 4000, "while the other is stopped")
-        os.kill(subs[1].pid, 18)
+        subs[1].resume()
         write(pub, 4001, 4001)
         begun = time.monotonic()
         while 4001 not in taken(subs[1]):
@@ -259,9 +256,8 @@ def falls_back():
         write(pub, 1, 100)
         for name, sub in subs.items():
             await_taken(sub, 100, name)
-        time.sleep(0.6)
         shm.reaches("pub", "shm.matches", 2, "matches")
-        expect(shm.counter("pub", "shm.fallbacks") >= 1, "no fall-back is counted")
+        expect(eventually(lambda: shm.counter("pub", "shm.fallbacks")), "no fall-back is counted")
         pub.close_input()
         pub.wait(60)
         for name, sub in subs.items():
@@ -285,16 +281,14 @@ def _stays_off(name, why, counter, wrap=(), elsewhere=False, settings=()):
         directory = shm.directory + "2" if elsewhere else shm.directory
         first = shm.sub("first", *RELIABLE, "--count", 51, "--timeout", 60)
         pub = shm.pub("pub", *RELIABLE, "--wait-matched", 2, *settings)
-        begun = time.monotonic()
-        while not os.path.exists(shm.file("pub")) or not shm.counter("pub", "shm.matches"):
-            expect(time.monotonic() - begun < 30, "the first reader does not share memory")
-            time.sleep(0.1)
+        shm.reaches("pub", "shm.matches", 1, "the first reader's match through shared memory")
         sub = shm.start("sub", wrap, "sub", "Square", "--json", *RELIABLE, "--count", 51, "--timeout", 60,
                         directory=directory)
         write(pub, 1, 50)
         await_taken(sub, 50, name)
         await_taken(first, 50, "the reader that shares memory")
-        time.sleep(0.6)
+        for process in (pub, sub):
+            process.wait_error("warning: not through shared memory: " + why)
         equal(taken(sub), list(range(1, 51)), "samples")
         routes = [row["shm"] for row in shm.rows("ls", "--routes", "--wait", "0.5") if row["kind"] == "route"]
         equal(sorted(routes), sorted([why, "used, instead of these addresses"]), "apus ls --routes")
@@ -332,7 +326,7 @@ def why_directory():
         pub = shm.pub("pub", *RELIABLE, "--wait-matched", 1)
         write(pub, 1, 49)
         await_taken(sub, 49, "samples with another mount")
-        time.sleep(0.4)
+        pub.wait_error("warning: not through shared memory: " + DIRECTORIES)
         write(pub, 50, 50)
         pub.close_input()
         pub.wait(30)
@@ -359,14 +353,13 @@ def namespaces():
             pub = shm.start("pub", wrap, "pub", "Square", *RELIABLE, "--wait-matched", 1)
             write(pub, 1, 50)
             await_taken(sub, 50, "samples")
-            time.sleep(0.6)
+            shm.reaches("pub", "writer.written", 50, "samples written")
             shm.reaches("pub", "shm.matches", 1, f"matches by way of {wrap}")
             equal(shm.counter("pub", "writer.data"), 0, "samples over the network")
             begun = time.monotonic()
             pub.kill()
             sub.wait_event(lambda event: event.get("state") == "no_writers", "no_writers", 10)
             expect(time.monotonic() - begun < 10, "the death is noticed when the lease ends")
-            time.sleep(0.6)
             shm.reaches("sub", "shm.deaths", 1, "deaths")
     with World(two_hosts=True) as world:
         settings = ["-s", "shm=on", "-s", "shm.directory=" + os.path.join(world.directory, "s")]
@@ -393,13 +386,13 @@ def _stopped_for(seconds, lease):
                       "-s", f"lease={lease}", "-s", "announce.period=500ms")
         write(pub, 1, 100)
         await_taken(sub, 100, "before")
-        os.kill(sub.pid, 19)
+        sub.pause()
         write(pub, 101, 1000)
         time.sleep(seconds)
         equal(shm.counter("pub", "shm.deaths"), 0, "deaths")
         equal(shm.counter("pub", "discovery.lapsed"), 0, "leases that ran out")
-        expect(shm.counter("pub", "writer.refused_full") >= seconds, "the writer was held up, not refused")
-        os.kill(sub.pid, 18)
+        expect(eventually(lambda: shm.counter("pub", "writer.refused_full") >= seconds), "the writer was held up, not refused")
+        sub.resume()
         await_taken(sub, 1000, "after", 60)
         write(pub, 1001, 1100)
         await_taken(sub, 1100, "more", 60)
@@ -447,7 +440,6 @@ def come_and_go():
                 sub.wait(30)
                 got = taken(sub)
                 equal(got, list(range(got[0], got[0] + 200)), f"samples of reader {i}")
-        time.sleep(0.6)
         shm.reaches("pub", "shm.matches", 20, "matches")
         pub.close_input()
         pub.wait(30)
@@ -562,7 +554,7 @@ def goodbyes():
         held = [[Stranger(shm.directory, path, 4 * i + n) for n in range(4)] for i, path in enumerate(paths)]
         time.sleep(0.3)
         for process in (sub, pub):
-            os.kill(process.pid, 19)
+            process.pause()
         for polite, late, dead, talker in held:
             expect(polite.say(Stranger.BYE), "goodbye")
             expect(late.say(Stranger.NONE, 100) and late.say(Stranger.BYE), "goodbye after much")
@@ -572,7 +564,7 @@ def goodbyes():
             for stranger in (polite, late, dead):
                 stranger.kill()
         for process in (sub, pub):
-            os.kill(process.pid, 18)
+            process.resume()
         end = time.monotonic() + 1.5
         while time.monotonic() < end:
             for _, _, dead, _ in held:
@@ -625,18 +617,16 @@ def pestered():
         write(pub, 1, 10)
         await_taken(sub, 10, "before")
         paths = [os.path.join(shm.directory, name) for name in os.listdir(shm.directory)]
-        before = [(p.rss_kib(), len(os.listdir(f"/proc/{p.pid}/fd"))) for p in (sub, pub)]
+        before = [(p.rss_kib(), len(p.descriptors())) for p in (sub, pub)]
         for i in range(4):
             _pester(paths[i % 2], 1.0, rng)
             write(pub, 11 + 100 * i, 110 + 100 * i)
         await_taken(sub, 410, "after")
-        time.sleep(1)
         for process, (rss, fds) in zip((sub, pub), before):
+            expect(eventually(lambda: len(process.descriptors()) <= fds), f"{process.name} holds descriptors")
             expect(process.rss_kib() < rss + 1024, f"{process.name} has grown")
-            expect(len(os.listdir(f"/proc/{process.pid}/fd")) <= fds,
-                   f"{process.name} holds descriptors")
         equal(taken(sub), list(range(1, 411)), "samples")
-        expect(shm.counter("pub", "shm.malformed") + shm.counter("sub", "shm.malformed") > 0,
+        expect(eventually(lambda: shm.counter("pub", "shm.malformed") + shm.counter("sub", "shm.malformed")),
                "nothing was refused")
         pub.close_input()
         pub.wait(30)

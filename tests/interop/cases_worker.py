@@ -16,7 +16,7 @@ import time
 import cases_dpdk
 import checks
 from lib.process import Failure
-from lib.runner import Skip, case, equal, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths, World
 
 COUNT = 300
@@ -146,11 +146,13 @@ def dpdk(*more):
         back = world.pub("cyclone", "Circle", host="b", count=COUNT, matched=1, keep_all=True,
                          settle=1, timeout=60)
         here.wait_sample()
-        time.sleep(0.5)
-        (row,) = world.apus("stats", world.directory + "/stats", "--json").wait(20)
-        equal((row["kind"], row["name"], row["problem"]), ("worker", "default", ""), "the row of the counter file")
-        expect(row["matched"] >= 2 and row["counters"]["port.rx_frames"] > 0 and row["counters"]["relay.in"] > 0,
-               f"the counter file shows no traffic: {row}")
+
+        def shows_traffic():
+            (row,) = world.apus("stats", world.directory + "/stats", "--json").wait(20)
+            equal((row["kind"], row["name"], row["problem"]), ("worker", "default", ""), "the row of the counter file")
+            return row["matched"] >= 2 and row["counters"]["port.rx_frames"] and row["counters"]["relay.in"]
+
+        expect(eventually(shows_traffic), "the counter file shows no traffic")
         for sub in (there, here, beside):
             checks.complete(sub.finish(80), COUNT, ("RED",))
         out.finish(60)
@@ -179,9 +181,9 @@ def dpdk_burst(*more, burst=500):
                 f"[s.sendto(b'?', ('10.77.0.1', {behind.attached(last.pid)[1]})) for _ in range({burst})]")
         world.start(["ip", "neigh", "replace", "10.77.0.1", "lladdr", world.mac("a"), "dev", "vb"],
                     "neighbour", "b").wait(20)
-        os.kill(behind.process.pid, signal.SIGSTOP)
+        behind.process.pause()
         world.start([sys.executable, "-c", send], "burst", "b").wait(20)
-        os.kill(behind.process.pid, signal.SIGCONT)
+        behind.process.resume()
         world.start([sys.executable, os.path.join(Paths.source, "tests", "card", "senders.py"), "0", "0"],
                     "knock behind the burst", "b").wait(20)
         counters = behind.end()
@@ -349,7 +351,7 @@ def ports_are_kept(*settings):
 
         slow, ports = start()
         dead, freed = start()
-        os.kill(slow.process.pid, signal.SIGSTOP)
+        slow.process.pause()
         behind.kill()
         os.kill(dead.process.pid, signal.SIGKILL)
         dead.process.wait(20, None)
@@ -359,7 +361,7 @@ def ports_are_kept(*settings):
         quick, others = start()
         equal(others[:2], freed[:2], "ports of the newcomer")
         expect(others[2] != ports[2], "the newcomer has the port that was chosen for another")
-        os.kill(slow.process.pid, signal.SIGCONT)
+        slow.process.resume()
         equal(behind.await_attached(slow.process.pid, 3), ports, "ports after the restart")
         world.pub("cyclone", "Square", host="b", count=1000, rate=100, linger=0)
         for sub in (slow, quick):

@@ -8,7 +8,6 @@ the network carried beside what it had to (sent / needed).
 import collections
 import functools
 import os
-import signal
 import subprocess
 import time
 
@@ -89,10 +88,10 @@ def stopped_reader(reader, demote_after):
                     "--rate", 100, "--blocking", BLOCKING_S, "--linger", 0.2,
                     "--set", "demote.after=" + demote_after)
         sub.wait_event(lambda event: event.get("event") == "sample", "sample", 20)
-        os.kill(sub.pid, signal.SIGSTOP)
+        sub.pause()
         if not demoted:
             time.sleep(STOPPED_S)
-            os.kill(sub.pid, signal.SIGCONT)
+            sub.resume()
             exact(sub.wait(40), sizes)
         sent = pub.wait(40, code=1 if demoted else 0)
         blocked = next(event for event in sent if event.get("event") == "blocked")

@@ -5,9 +5,11 @@ Every line a child prints on stdout is parsed as JSON where it is JSON; waiting 
 Children are ended by their own pid, politely first.
 """
 
+import contextlib
 import json
 import os
 import queue
+import random
 import signal
 import subprocess
 import threading
@@ -21,11 +23,16 @@ class Failure(Exception):
 class Process:
     """A running program whose stdout is collected line by line."""
 
+    stall_s = 0.0  # the longest that every program is held up, again and again; set once by the runner
+
     def __init__(self, argv, name, stdin=False, env=None):
         self.name = name
         self.argv = argv
         self.events = []
         self._lines = queue.Queue()
+        self._paused = False
+        self._pausing = threading.Lock()
+        time.sleep(random.uniform(0, self.stall_s))
         self.child = subprocess.Popen(
             argv, stdin=subprocess.PIPE if stdin else subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, text=True, errors="replace", env=env)
@@ -34,6 +41,19 @@ class Process:
                          threading.Thread(target=self._read_err, daemon=True)]
         for reader in self._readers:
             reader.start()
+        if self.stall_s:
+            threading.Thread(target=self._stall, daemon=True).start()
+
+    def _stall(self):
+        """What a busy host does now and then. Most races lie in a program's start: the first time is early."""
+        time.sleep(random.expovariate(1 / 0.02))
+        while self.child.poll() is None:
+            with self._pausing:
+                if not self._paused:
+                    self.child.send_signal(signal.SIGSTOP)
+                    time.sleep(random.uniform(0, self.stall_s))
+                    self.child.send_signal(signal.SIGCONT)
+            time.sleep(random.expovariate(1 / (3 * self.stall_s)))
 
     def _read_out(self):
         for line in self.child.stdout:
@@ -126,6 +146,25 @@ class Process:
                 if line.startswith("VmRSS:"):
                     return int(line.split()[1])
         raise Failure(f"{self.name}: no VmRSS")
+
+    def descriptors(self):
+        """What the running process has open."""
+        found = []
+        for entry in os.scandir(f"/proc/{self.pid}/fd"):
+            with contextlib.suppress(FileNotFoundError):
+                found.append(os.readlink(entry.path))
+        return found
+
+    def pause(self):
+        """SIGSTOP, until resume()."""
+        with self._pausing:
+            self._paused = True
+            self.child.send_signal(signal.SIGSTOP)
+
+    def resume(self):
+        with self._pausing:
+            self._paused = False
+            self.child.send_signal(signal.SIGCONT)
 
     def kill(self):
         if self.child.poll() is None:

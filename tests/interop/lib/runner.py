@@ -16,7 +16,7 @@ import sys
 import time
 import traceback
 
-from .process import Failure
+from .process import Failure, Process
 from .world import Paths
 
 _cases = []
@@ -44,6 +44,14 @@ def equal(got, wanted, what):
         raise Failure(f"{what}: got {_short(got)}, expected {_short(wanted)}")
 
 
+def eventually(holds, timeout_s=10):
+    """Asks until the answer is true, or the time is over; returns the last answer."""
+    deadline = time.monotonic() + timeout_s
+    while not (answer := holds()) and time.monotonic() < deadline:
+        time.sleep(0.05)
+    return answer
+
+
 def _short(value):
     text = repr(value)
     return text if len(text) <= 160 else text[:100] + f"… ({len(text)} characters)"
@@ -63,6 +71,9 @@ def _arguments(description):
     parser.add_argument("--long", action="store_true", help="also the cases that take minutes")
     parser.add_argument("--shm", action="store_true",
                         help="Apus publishers and subscribers share memory with those of their host")
+    parser.add_argument("--repeat", type=int, default=1, metavar="N", help="each case so often (default: 1)")
+    parser.add_argument("--stall", type=int, default=0, metavar="MS",
+                        help="hold every program up at random, for up to so long, to bring races out")
     return parser.parse_args()
 
 
@@ -103,6 +114,7 @@ def main(description="Runs the interoperability tests.", prefix=""):
     Paths.build = os.path.abspath(options.build)
     Paths.peers = os.path.abspath(options.peers or options.build)
     Paths.shm = options.shm
+    Process.stall_s = options.stall / 1000
     if options.keep:
         Paths.keep = os.path.abspath(options.keep)
         os.makedirs(Paths.keep, exist_ok=True)
@@ -119,7 +131,7 @@ def main(description="Runs the interoperability tests.", prefix=""):
         return 77
     subprocess.run([os.path.join(Paths.source, "scripts", "netns"), "gc"], check=False)
     counts = {"ok": 0, "FAIL": 0, "skip": 0}
-    for index, (verdict, text, seconds) in _results(chosen, options.jobs):
+    for index, (verdict, text, seconds) in _results(chosen * options.repeat, options.jobs):
         counts[verdict] += 1
         print(f"{verdict:4} {_cases[index][0]} ({seconds:.1f} s)" + (f": {text}" if text else ""),
               flush=True)
