@@ -20,6 +20,8 @@
 #define LOOK_US 250000
 /* How long opening waits for the first handshake, lest that be warned of. */
 #define HANDSHAKE_MS 200
+/* How long closing waits for a server that is held up; see end_knock(). */
+#define GREETING_MS 2000
 /* Of a socket's name, such that it fits an abstract address, too. */
 #define NAME_BYTES 107
 
@@ -74,7 +76,7 @@ static void end_knock(int fd)
 {
 	if (fd < 0)
 		return;
-	(void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, HANDSHAKE_MS);
+	(void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, GREETING_MS);
 	close(fd);
 }
 
@@ -108,18 +110,12 @@ bool apus_dpdk_memif_is_taken(const struct apus_dpdk_settings *s, char *why, siz
 	return true;
 }
 
-/* Whether a server has greeted the knock of an earlier look. The driver's own connect() would block
- * on one that is stopped, with all claims taken. */
+/* Whether a server has greeted the knock of an earlier look, which is over then. */
 static bool server_answers(struct apus_dp_port *port)
 {
-	ssize_t n;
 	char byte;
+	ssize_t n = recv(port->knock_fd, &byte, 1, 0);
 
-	if (port->knock_fd < 0) {
-		port->knock_fd = knock(&port->settings);
-		return false;
-	}
-	n = recv(port->knock_fd, &byte, 1, 0);
 	if (n < 0 && errno == EAGAIN)
 		return false;
 	close(port->knock_fd);
@@ -127,11 +123,15 @@ static bool server_answers(struct apus_dp_port *port)
 	return n > 0;
 }
 
+/* Knocks first: the driver's own connect() would block on a server that is stopped, with all claims taken. */
 static void look(void *arg)
 {
 	struct apus_dp_port *port = arg;
+	bool is_down = !apus_dpdk_device_is_up(&port->device);
 
-	if (!apus_dpdk_device_is_up(&port->device) && server_answers(port)) {
+	if (port->knock_fd < 0) {
+		port->knock_fd = is_down ? knock(&port->settings) : -1;
+	} else if (server_answers(port) && is_down) {
 		apus_dpdk_port_take(port);
 		(void)rte_eth_dev_stop(port->device.id);
 		port->device.is_started = rte_eth_dev_start(port->device.id) == 0;
@@ -156,6 +156,9 @@ void apus_dpdk_memif_unwatch(struct apus_dp_port *port)
 		return;
 	/* This waits for a look that is under way, and also removes the alarm which that sets. */
 	(void)rte_eal_alarm_cancel(look, port);
+	/* The driver's connection may be waiting for its greeting, too; a later one is greeted after it. */
+	if (port->knock_fd < 0 && !apus_dpdk_device_is_up(&port->device))
+		port->knock_fd = knock(&port->settings);
 	end_knock(port->knock_fd);
 }
 

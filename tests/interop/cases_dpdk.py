@@ -16,7 +16,7 @@ import cases_large
 import checks
 from lib import capture
 from lib.process import Failure
-from lib.runner import Skip, case, equal, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths, World
 
 PORTS = {"af_packet": "net_af_packet0,iface=va,qdisc_bypass=1", "af_xdp": "net_af_xdp0,iface=va,busy_budget=0"}
@@ -322,11 +322,48 @@ def set_ups():
         refused(world, 3, "va is down; ip link set dev va up")
 
 
+def memif_port(role, number, socket=""):
+    return [word for setting in (*settings("af_packet"), f"dpdk.port=net_memif0,role={role}{socket}",
+                                 f"dpdk.address=10.77.0.{number}/24") for word in ("--set", setting)]
+
+
+@case("dpdk/memif-server-is-held-up")
+def memif_server_is_held_up():
+    """A client that comes and goes while its server is stopped does not hang up before it is greeted, which would abort
+    the server; one that stays is joined, and is left with no more descriptors than one that was joined at once."""
+    def client(number):
+        process = world.apus("sub", "Square", "--verbose", "--json", *memif_port("client", number))
+        process.wait_error("metatraffic")
+        return process
+
+    def joined(process):
+        process.wait_event(lambda event: "data" in event, "sample", 30)
+        return len(process.descriptors())
+
+    with World() as world:
+        server = world.apus("pub", "Square", "--verbose", "--rate", 20, "--count", 10000, '{"color":"RED","x":0,"y":0,"shapesize":1}',
+                            *memif_port("server", 1))
+        server.wait_error("metatraffic")
+        first = client(2)
+        descriptors = joined(first)
+        first.stop()
+        for number, stays in ((3, False), (4, True)):
+            server.pause()
+            late = client(number)
+            if not stays:
+                late.child.terminate()
+            time.sleep(0.5)
+            server.resume()
+            if not stays:
+                late.wait(20, code=None)
+        joined(late)
+        expect(eventually(lambda: len(late.descriptors()) <= descriptors), f"descriptors: {late.descriptors()}")
+
+
 def memif_server_returns(socket):
     """A client says that there is no server, warns when its server has gone, and joins the next one."""
     def port(role, number):
-        return [word for setting in (*settings("af_packet"), f"dpdk.port=net_memif0,role={role}{socket}",
-                                     f"dpdk.address=10.77.0.{number}/24") for word in ("--set", setting)]
+        return memif_port(role, number, socket)
 
     def serve(color):
         server = world.pub("apus", "Square", colors=(color,), matched=1, extra=port("server", 1) + ["--verbose"])
@@ -346,15 +383,16 @@ def memif_server_returns(socket):
         second = world.apus("ls", "--wait", 1.5, *port("client", 3))
         second.wait(20)
         second.wait_error("warning: net_memif0 has no link")
-        expect("warning" not in client.errors, client.errors)
-        descriptors = len(os.listdir(f"/proc/{client.pid}/fd"))
+        expect(server.process.child.poll() is None and "warning" not in client.errors, server.process.errors + client.errors)
+        before = client.descriptors()
         for color in ("GREEN", "BLUE"):
             # One that is killed would leave its file in the next one's way.
             (server.finish if socket else server.process.kill)()
             client.wait_error("warning: net_memif0 has no link")
             server = serve(color)
             await_color(color)
-        equal(len(os.listdir(f"/proc/{client.pid}/fd")), descriptors, "descriptors")
+        expect(eventually(lambda: len(client.descriptors()) <= len(before)),
+               f"descriptors: {client.descriptors()}, were {before}")
         client.stop()
         client.wait(5)
 
