@@ -232,14 +232,18 @@ static bool take_server(struct apus_ctl_config *config, char *item)
 	return true;
 }
 
-static bool take_core(struct apus_ctl_config *config, char *item)
+/* "3" or "2-5", as the kernel and taskset(1) write them. */
+static bool take_cores(struct apus_ctl_config *config, char *item)
 {
-	int64_t core;
+	const char *from = strsep(&item, "-");
+	int64_t first, last;
 
-	if (config->worker_core_count == APUS_CTL_CORES_MAX || !parse_number(item, &core) ||
-	    core > 1023)
+	if (!parse_number(from, &first) || !parse_number(item ? item : from, &last) ||
+	    last < first || last > 1023 ||
+	    last - first >= APUS_CTL_CORES_MAX - config->worker_core_count)
 		return false;
-	config->worker_core[config->worker_core_count++] = (uint16_t)core;
+	for (int64_t core = first; core <= last; core++)
+		config->worker_core[config->worker_core_count++] = (uint16_t)core;
 	return true;
 }
 
@@ -360,7 +364,7 @@ static bool store_list(const struct apus_ctl_setting *s, const char *value,
 		break;
 	case APUS_CTL_KIND_CORES:
 		copy.worker_core_count = 0;
-		take = take_core;
+		take = take_cores;
 		break;
 	case APUS_CTL_KIND_ALLOW:
 		copy.allow.count = 0;
@@ -525,18 +529,28 @@ static int check_transport(const struct apus_ctl_config *c, struct complaint to)
 int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_t why_bytes)
 {
 	struct complaint to = {why, why_bytes};
+	bool is_burst_slower = config->announce_burst_period_ns > config->announce_period_ns;
 
-	if (config->lease_ns != APUS_INFINITE_NS &&
-	    config->lease_ns / 2 < config->announce_period_ns)
-		return complain(to, "lease: must be at least twice announce.period, or one lost "
-				    "announcement ends it");
+	if (config->lease_ns / 2 <
+	    (is_burst_slower ? config->announce_burst_period_ns : config->announce_period_ns))
+		return complain(to,
+				"lease: must be at least twice announce.%s, or one lost "
+				"announcement ends it",
+				is_burst_slower ? "burst_period" : "period");
 	/* Domain 232 has room up to port 65535: 7400 + 250 · 232 + 11 + 2 · 62. */
 	if (7411 + 250 * config->domain + 2 * (uint32_t)(config->participant_index + 1) > 65537)
 		return complain(to, "participant.index: %d has no ports in domain %u",
 				config->participant_index, config->domain);
-	if (config->worker_core_count && config->worker_core_count < config->worker_count)
-		return complain(to, "worker.cores: names %u cores for %u workers",
-				config->worker_core_count, config->worker_count);
+	if (config->worker_core_count && config->worker_core_count != config->worker_count)
+		return complain(
+			to, "worker.cores: names %u, one for each worker, but worker.count is %u",
+			config->worker_core_count, config->worker_count);
+	if (config->worker_mode == APUS_CTL_DRIVEN &&
+	    (config->worker_core_count || config->worker_priority > 0))
+		return complain(
+			to,
+			"worker.%s: has no effect with worker.mode = driven: the threads are the application's",
+			config->worker_core_count ? "cores" : "priority");
 	if (config->super_client && config->server_count == 0)
 		return complain(to, "discovery.super_client: there are no discovery.servers");
 	if (!*config->relay_name || strlen(config->relay_name) > 40 || *config->relay_name == '.' ||

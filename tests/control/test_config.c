@@ -205,6 +205,11 @@ static void lists_parse_or_leave_the_old_one(void **state)
 	assert_string_equal(c->peer[2].host, "::ffff:10.0.0.1");
 	assert_int_equal(
 		apus_config_set(config, "peers", "10.0.0.1, host-b:7410 ,c.example", NULL, 0), 0);
+	assert_int_equal(apus_config_set(config, "worker.cores", "9,2-63,7-7", NULL, 0), 0);
+	assert_int_equal(c->worker_core_count, 64);
+	assert_int_equal(c->worker_core[1], 2);
+	assert_int_equal(c->worker_core[62], 63);
+	assert_int_equal(c->worker_core[63], 7);
 	assert_int_equal(apus_config_set(config, "worker.cores", "2,3,63", NULL, 0), 0);
 	assert_int_equal(c->worker_core_count, 3);
 	assert_int_equal(c->worker_core[2], 63);
@@ -219,7 +224,11 @@ static void lists_parse_or_leave_the_old_one(void **state)
 			APUS_EINVAL);
 	assert_int_equal(c->peer_count, 3);
 	assert_string_equal(c->peer[2].host, "c.example");
-	assert_int_equal(apus_config_set(config, "worker.cores", "1,1024", NULL, 0), APUS_EINVAL);
+	static const char *const bad_cores[] = {"1,1024", "1020-1024", "3-2",  "-1",     "1-",
+						"-",      "1-2-3",     "0-64", "0-63,64"};
+	for (size_t i = 0; i < sizeof(bad_cores) / sizeof(*bad_cores); i++)
+		assert_int_equal(apus_config_set(config, "worker.cores", bad_cores[i], NULL, 0),
+				 APUS_EINVAL);
 	assert_int_equal(apus_config_get(config, "worker.cores", value, sizeof(value)), 0);
 	assert_string_equal(value, "2,3,63");
 	assert_int_equal(apus_config_set(config, "peers", "", NULL, 0), 0);
@@ -442,7 +451,23 @@ static void settings_are_checked_against_each_other(void **state)
 	c.worker_count = 3;
 	c.worker_core_count = 2;
 	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
+	c.worker_core_count = 4;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
 	c.worker_core_count = 3;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), 0);
+	c.worker_mode = APUS_CTL_DRIVEN;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
+	assert_non_null(strstr(why, "worker.cores: has no effect"));
+	c.worker_core_count = 0;
+	c.worker_priority = 1;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
+	assert_non_null(strstr(why, "worker.priority: has no effect"));
+	c.worker_priority = 0;
+	c.announce_burst_period_ns = c.lease_ns / 2 + 1;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
+	assert_non_null(strstr(why, "twice announce.burst_period"));
+	c.announce_burst_period_ns--;
+	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), 0);
 	c.history_samples = 10;
 	assert_int_equal(apus_ctl_config_check(&c, why, sizeof(why)), APUS_EINVAL);
 }
@@ -525,7 +550,7 @@ static void a_kernel_thread_needs_a_ring_and_a_core(void **state)
 	checked(c, "transport", "socket", "uring.sqpoll: has no effect with transport = socket");
 	checked(c, "transport", "worker", "uring.sqpoll: has no effect with transport = worker");
 	checked(c, "transport", "io_uring", NULL);
-	checked(c, "worker.cores", "0,1", "uring.sqpoll: core 1 is in worker.cores, too");
+	checked(c, "worker.cores", "1", "uring.sqpoll: core 1 is in worker.cores, too");
 	checked(c, "uring.sqpoll", "2", NULL);
 	checked(c, "uring.sqpoll", "no", NULL);
 	checked(c, "transport", "auto", NULL);
