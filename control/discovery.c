@@ -374,7 +374,7 @@ void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_c
 	struct apus_prefix prefix = p->record.prefix;
 
 	if (server && peer_of(d, p)->proved) {
-		apus_ctl_discovery_void_word(d, apus_ctl_discovery_trusted_bit(d, &prefix));
+		apus_ctl_discovery_void_word(d, bit_of(d, server));
 		server->answered = false;
 		d->next_server_retry.ns = 0; /* at once */
 	}

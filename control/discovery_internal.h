@@ -103,6 +103,12 @@ static inline struct peer *peer_of(struct apus_ctl_discovery *d,
 	return &d->peer[p->idx];
 }
 
+/* A server's place in peer.told_by. */
+static inline uint32_t bit_of(const struct apus_ctl_discovery *d, const struct server *server)
+{
+	return UINT32_C(1) << (server - d->server);
+}
+
 /* A participant at an address not seen before has proved nothing yet. */
 static inline void begin(struct peer *peer)
 {

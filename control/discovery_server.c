@@ -121,7 +121,7 @@ uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 	const struct server *server =
 		p && peer_of(d, p)->proved ? apus_ctl_discovery_server_of(d, p) : NULL;
 
-	return server ? UINT32_C(1) << (server - d->server) : 0;
+	return server ? bit_of(d, server) : 0;
 }
 
 bool apus_ctl_discovery_trusts(struct apus_ctl_discovery *d, const struct apus_prefix *source)

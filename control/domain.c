@@ -237,10 +237,9 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 	if (p->config.worker_mode == APUS_CTL_DRIVEN)
 		return 0;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
-		int priority = p->config.worker_priority > 0 ? p->config.worker_priority : 0;
 		int core = i < p->config.worker_core_count ? p->config.worker_core[i] : -1;
 		int rc = apus_dp_worker_spawn(p->workers[i], idle[p->config.worker_idle], core,
-					      priority);
+					      p->config.worker_priority);
 
 		if (rc == 0)
 			continue;

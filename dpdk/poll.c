@@ -531,6 +531,20 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
 	}
 }
 
+/* What a claimed pair does before it receives. Returns whether there may be something to send. */
+static APUS_ALWAYS_INLINE bool keep_house(struct apus_dpdk_pair *pair)
+{
+	bool busy;
+
+	take_returns(pair);
+	busy = APUS_UNLIKELY(pair->port->device.queue_count > 1) && hear_siblings(pair);
+	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
+		apus_ip_tick(pair->ip, pair->now);
+		busy = true;
+	}
+	return busy;
+}
+
 /* poll_pair() for somebody without a queue. */
 static void attend_pair(struct apus_dpdk_pair *pair)
 {
@@ -540,10 +554,7 @@ static void attend_pair(struct apus_dpdk_pair *pair)
 	if (!try_claim(pair))
 		return;
 	advance(pair, apus_mono_now());
-	take_returns(pair);
-	hear_siblings(pair);
-	if (!apus_mono_before(pair->now, apus_ip_due(pair->ip)))
-		apus_ip_tick(pair->ip, pair->now);
+	keep_house(pair);
 	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST; i++) {
 		n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
 		apus_counter_add(&pair->counters.rx_frames, n);
@@ -575,12 +586,7 @@ static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_d
 	pair->direct_count = 0;
 	q->polls_own += pair == q->home;
 	apus_counter_add(&pair->counters.polls, 1);
-	take_returns(pair);
-	busy = APUS_UNLIKELY(pair->port->device.queue_count > 1) && hear_siblings(pair);
-	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
-		apus_ip_tick(pair->ip, pair->now);
-		busy = true;
-	}
+	busy = keep_house(pair);
 	if (APUS_UNLIKELY(receive(pair, q) || busy))
 		apus_dpdk_send_pending(pair);
 	n = pair->direct_count;
