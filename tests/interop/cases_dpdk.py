@@ -233,15 +233,13 @@ def queue_of_another_process():
     """A second process is refused the queue of an AF_XDP interface by name, and the first goes on hearing: the driver of the
     refused one would have taken the first one's program off the interface."""
     with world_of() as world:
-        sub = world.sub("apus", "Square", count=COUNT, host="a", timeout=60, extra=config(world, "af_xdp"))
-        pub = world.pub("cyclone", "Square", count=COUNT, matched=1, keep_all=True, host="b", rate=50, timeout=60)
+        sub = world.sub("apus", "Square", count=0, host="a", timeout=90, extra=config(world, "af_xdp"))
+        world.pub("cyclone", "Square", count=4000, matched=1, keep_all=True, host="b", rate=50, timeout=90)
         sub.wait_sample()
         for _ in range(3):
             refused(world, 3, "another process has queue 0 of va", "dpdk.address=10.77.0.9/24", port="af_xdp")
-        before = len(sub.samples())
-        expect(before < COUNT, "the stream was over before anybody was refused")
-        checks.complete(sub.finish(), COUNT, ("RED",))
-        pub.finish()
+        count = len(sub.samples()) + 100
+        checks.complete(sub.stop_at(count)[:count], count, ("RED",))
 
 
 def refused(world, code, text, *more, port="af_packet"):

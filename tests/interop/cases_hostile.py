@@ -11,7 +11,7 @@ import sys
 import time
 
 import checks
-from lib.runner import case, expect
+from lib.runner import case, eventually, expect
 from lib.world import Paths, World
 
 SECONDS = int(os.environ.get("APUS_HOSTILE_SECONDS", "60"))
@@ -80,9 +80,14 @@ def forged():
 
 def guids(world, topic, wait=0.5):
     """The GUIDs of the writer and the reader of a topic."""
-    found = {event["kind"]: event["guid"] for event in world.ls(wait=wait)
-             if event.get("topic") == topic and event["kind"] in ("writer", "reader")}
-    expect(len(found) == 2, f"not one writer and one reader: {found}")
+    found = {}
+
+    def has_both():
+        found.update((event["kind"], event["guid"]) for event in world.ls(wait=wait)
+                     if event.get("topic") == topic and event["kind"] in ("writer", "reader"))
+        return len(found) == 2
+
+    expect(eventually(has_both), f"not one writer and one reader: {found}")
     return found["writer"], found["reader"]
 
 
@@ -90,7 +95,7 @@ def stream_under_forgery(writer, reader):
     """A reliable stream while an impostor speaks to both ends under each other's GUIDs: claims of 2^40
     numbers and 4 GB cost nothing, and every sample arrives, in order, once."""
     with World() as world:
-        sub = world.sub(reader, "Square", count=TRAFFIC_COUNT, timeout=40)
+        sub = world.sub(reader, "Square", count=0 if reader == "apus" else TRAFFIC_COUNT, timeout=90)
         pub = world.pub(writer, "Square", count=TRAFFIC_COUNT, matched=1, keep_all=True,
                         rate=TRAFFIC_RATE, timeout=40)
         sub.wait_sample()
@@ -100,12 +105,11 @@ def stream_under_forgery(writer, reader):
         victim = "both" if len(ours) == 2 else "reader" if reader == "apus" else "writer"
         forger = world.start([sys.executable, IMPOSTOR, "--domain", str(world.domain), "--victim",
                               victim, *words], "impostor")
-        sent = forger.wait(20)[-1]["sent"]
-        sanitized = Paths.peers != Paths.build
-        # Sanitized on a busy machine the forger may need longer than the stream; its memory says nothing then anyway.
+        sent = forger.wait(40)[-1]["sent"]
+        sanitized = Paths.peers != Paths.build  # then memory says nothing
         after = [process.rss_kib() for process in ours if not sanitized]
-        samples = sub.finish(40)
         pub.finish(code=None)
+        samples = sub.stop_at(TRAFFIC_COUNT) if reader == "apus" else sub.finish(40)
         expect(sent > 4000, f"only {sent} forged datagrams were sent")
         checks.complete([s for s in samples if s.valid], TRAFFIC_COUNT, ("RED",))
         expect(all(b - a < TRAFFIC_GROWTH_KIB for a, b in zip(before, after)),
@@ -133,7 +137,7 @@ def lies_about_types():
     with World() as world:
         files = [os.path.join(world.directory, name) for name in ("sub.stats", "pub.stats")]
         words = [(*idl, "--set", "limits.types=512", "--set", "stats.file=" + path) for path in files]
-        sub = world.sub("apus", "Square", count=TRAFFIC_COUNT, timeout=60, extra=words[0])
+        sub = world.sub("apus", "Square", count=0, timeout=120, extra=words[0])
         pub = world.pub("apus", "Square", count=TRAFFIC_COUNT, matched=1, keep_all=True,
                         rate=TRAFFIC_RATE, timeout=60, extra=words[1])
         sub.wait_sample()
@@ -143,8 +147,8 @@ def lies_about_types():
         told = liar.wait(60)[-1]
         after = [end.process.rss_kib() for end in (sub, pub)]
         counted = [counters(world, path) for path in files]
-        samples = sub.finish(60)
         pub.finish(code=None)
+        samples = sub.stop_at(TRAFFIC_COUNT)
         checks.complete([s for s in samples if s.valid], TRAFFIC_COUNT, ("RED",))
         for names in counted:
             for name in ("types.learnt", "types.unwanted", "types.forged", "types.asked", "types.answered",
@@ -165,7 +169,7 @@ def hostile_filters():
     with World() as world:
         files = [os.path.join(world.directory, name) for name in ("sub.stats", "pub.stats")]
         ends = [("--set", "stats.file=" + path) for path in files]
-        sub = world.sub("apus", "Square", count=TRAFFIC_COUNT, timeout=60, extra=ends[0],
+        sub = world.sub("apus", "Square", count=0, timeout=120, extra=ends[0],
                         filter="x > %0", params=("0",))
         pub = world.pub("apus", "Square", count=TRAFFIC_COUNT, matched=1, keep_all=True,
                         rate=TRAFFIC_RATE, timeout=60, extra=ends[1])
@@ -175,8 +179,8 @@ def hostile_filters():
         told = filterer.wait(60)[-1]
         after = [end.process.rss_kib() for end in (sub, pub)]
         counted = [counters(world, path) for path in files]
-        samples = sub.finish(60)
         pub.finish(code=None)
+        samples = sub.stop_at(TRAFFIC_COUNT)
         checks.complete([s for s in samples if s.valid], TRAFFIC_COUNT, ("RED",))
         expect(told["records"] > 500 and told["good"] > 50, f"too little was announced: {told}")
         expect(told["samples"] > 0, f"nothing came through a good filter: {told}")

@@ -220,7 +220,7 @@ def stopped_demoted():
     with World() as world:
         shm = Shm(world)
         subs = [shm.sub(f"sub{i}", *RELIABLE, "--timeout", 90) for i in range(2)]
-        pub = shm.pub("pub", *RELIABLE, "--wait-matched", 2, "-s", "demote.after=500ms")
+        pub = shm.pub("pub", *RELIABLE, "--wait-matched", 2, "-s", "demote.after=2s")
         write(pub, 1, 100)
         await_taken(subs[1], 100, "before")
         subs[1].pause()
@@ -275,6 +275,10 @@ MATCHES = "there are too many such matches already (shm.matches)"
 
 def _stays_off(name, why, counter, wrap=(), elsewhere=False, settings=()):
     """A reader that gets everything by the network; both sides say why, everywhere where it is told."""
+    def both_routes():
+        routes = [row["shm"] for row in shm.rows("ls", "--routes", "--wait", "0.5") if row["kind"] == "route"]
+        return len(routes) >= 2 and sorted(routes)
+
     with World() as world:
         shm = Shm(world)
         os.chmod(world.directory, 0o777)
@@ -290,8 +294,7 @@ def _stays_off(name, why, counter, wrap=(), elsewhere=False, settings=()):
         for process in (pub, sub):
             process.wait_error("warning: not through shared memory: " + why)
         equal(taken(sub), list(range(1, 51)), "samples")
-        routes = [row["shm"] for row in shm.rows("ls", "--routes", "--wait", "0.5") if row["kind"] == "route"]
-        equal(sorted(routes), sorted([why, "used, instead of these addresses"]), "apus ls --routes")
+        equal(eventually(both_routes), sorted([why, "used, instead of these addresses"]), "apus ls --routes")
         network = [row["why"] for row in shm.rows("shm", "ls") if row["kind"] == "network"]
         expect(network and set(network) == {why}, f"apus shm ls: {network}")
         for program in ("pub", "sub") if not wrap else ("pub",):

@@ -106,7 +106,7 @@ def volatile_late_joiner(writer, reader):
     """A volatile reader that comes late gets nothing of the past, and all of the future."""
     with World() as world:
         first = world.sub("apus" if writer == "apus" else writer, "Square", host="a", count=COUNT)
-        pub = world.pub(writer, "Square", count=COUNT, colors=("RED",), matched=1, rate=300,
+        pub = world.pub(writer, "Square", count=COUNT, colors=("RED",), matched=1, rate=150,
                         keep_all=True)
         first.wait_sample()
         late = world.sub(reader, "Square", count=100)

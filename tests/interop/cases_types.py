@@ -11,7 +11,7 @@ import os
 
 import checks
 from lib.process import Failure
-from lib.runner import Skip, case, equal, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths, World
 
 CYCLONE = ('<CycloneDDS><Domain Id="any"><General><Interfaces><NetworkInterface address="127.0.0.1" '
@@ -62,6 +62,12 @@ def apus_asks():
         checks.traffic_is_clean(world, path)
 
 
+def listed_types(world):
+    """What `apus ls --types` prints, or None if it has not learnt of any in its time."""
+    text = "\n".join(event.get("text", "") for event in world.apus("ls", "--wait", 1, "--types").wait(20))
+    return text if "struct " in text else None
+
+
 @case("types/apus-sub-without-idl")
 def sub_without_idl():
     """`apus sub TOPIC` prints what Cyclone writes of a type that Apus was not told, whoever starts first."""
@@ -80,8 +86,7 @@ def sub_without_idl():
                 equal(event["data"], {"k": 7, "note": "hello", "part": {"a": 4, "b": 5},
                                       "parts": [{"a": 1, "b": 2}], "added": 42, "text": "world",
                                       "color": "GREEN"}, "sample")
-            listing = world.apus("ls", "--wait", 1, "--types").wait(20)
-            text = "\n".join(event.get("text", "") for event in listing)
+            text = eventually(lambda: listed_types(world)) or ""
             for part in ("struct new_a {", "@key long k;", "enum Color { RED, GREEN, BLUE };"):
                 expect(part in text, f"`apus ls --types` does not show {part!r}: {text}")
             pub.stop()

@@ -114,11 +114,20 @@ class Subscriber:
     def wait_sample(self, timeout_s=20.0):
         self.process.wait_event(self._is_sample, "sample", timeout_s)
 
+    def stop_at(self, x, timeout_s=60.0):
+        """Of one without a count, which stays for as long as the case needs it: waits for the sample with this x, ends it,
+        and returns what it took."""
+        self._wait_x(x, timeout_s)
+        self.process.stop()
+        return self.samples()
+
+    def _wait_x(self, x, timeout_s):
+        self.process.wait_event(lambda event: self._is_sample(event) and self._sample(event).x == x, f"sample {x}", timeout_s)
+
     def drain(self, x, timeout_s=2.0):
         """Gives it time to take what is in its socket, until it has a sample with this x."""
         try:
-            self.process.wait_event(lambda event: self._is_sample(event) and self._sample(event).x == x,
-                                    "last sample", timeout_s)
+            self._wait_x(x, timeout_s)
         except Failure:
             pass  # lost, perhaps by right: the case judges
 
