@@ -111,8 +111,8 @@ static bool is_leftover(int fd, const struct stat *st)
 }
 
 /* The file of that name, locked, if nobody keeps it. Or APUS_ENOENT, APUS_EEXIST (it is kept), APUS_EINVAL (it is no
- * counter file), APUS_EIO, APUS_EAGAIN (look again). */
-static int try_claim(const char *path, int flags)
+ * counter file), APUS_EIO (see errno), APUS_EAGAIN (look again). */
+static int claim(const char *path, int flags)
 {
 	int fd = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | flags, 0600);
 	struct flock lock = whole(F_WRLCK);
@@ -120,7 +120,7 @@ static int try_claim(const char *path, int flags)
 	int rc = 0;
 
 	if (fd < 0)
-		return errno == ENOENT ? APUS_ENOENT : APUS_EIO;
+		return errno == ENOENT ? APUS_ENOENT : errno == EEXIST ? APUS_EAGAIN : APUS_EIO;
 	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
 		rc = APUS_EINVAL;
 	else if (fcntl(fd, F_OFD_SETLK, &lock) != 0)
@@ -133,15 +133,6 @@ static int try_claim(const char *path, int flags)
 		return fd;
 	close(fd);
 	return rc;
-}
-
-static int claim(const char *path, int flags)
-{
-	int fd = APUS_EAGAIN;
-
-	for (int i = 0; i < CLAIM_TRIES && fd == APUS_EAGAIN; i++)
-		fd = try_claim(path, flags);
-	return fd;
 }
 
 /* All keepers of this process. A forked child shares their open files and so their locks, and would hold them after
@@ -224,7 +215,7 @@ static int fill(int fd, const struct apus_ctl_stats_file *head)
 
 	if (!is_permitted(bytes))
 		return EFBIG;
-	if (ftruncate(fd, 0) != 0 || !write_at(fd, head, sizeof(*head), 0))
+	if (!write_at(fd, head, sizeof(*head), 0))
 		return errno;
 	do
 		rc = posix_fallocate(fd, 0, (off_t)bytes);
@@ -242,14 +233,44 @@ static void let_go(int fd, const char *path)
 	close(fd);
 }
 
+/* A leftover is removed, not written over: it may be another user's, or have other names. Returns 0 if the name is
+ * free then, else as claim(). */
+static int make_way(const char *path)
+{
+	int fd = claim(path, 0);
+
+	if (fd >= 0)
+		let_go(fd, path);
+	/* With APUS_EAGAIN its keeper has just taken it away. */
+	return fd >= 0 || fd == APUS_ENOENT || fd == APUS_EAGAIN ? 0 : fd;
+}
+
+/* A new, empty file of that name, locked; else as claim(). */
+static int begin_draft(const char *draft)
+{
+	int rc = APUS_EAGAIN;
+
+	for (int i = 0; i < CLAIM_TRIES && rc == APUS_EAGAIN; i++) {
+		rc = make_way(draft);
+		if (rc == 0)
+			rc = claim(draft, O_CREAT | O_EXCL);
+	}
+	return rc;
+}
+
 /* Says what claim() has returned; returns what apus_ctl_stats_keep() does then. */
 static int refuse(int rc, const char *path, char *why, size_t why_bytes)
 {
-	snprintf(why, why_bytes,
-		 rc == APUS_EEXIST   ? "stats.file: \"%s\" is kept by another participant"
-		 : rc == APUS_EINVAL ? "stats.file: \"%s\" is there, and is no counter file"
-				     : "stats.file: cannot write \"%s\"",
-		 path);
+	if (rc == APUS_EEXIST)
+		snprintf(why, why_bytes,
+			 "stats.file: \"%s\" is kept by another participant or worker process",
+			 path);
+	else if (rc == APUS_EINVAL)
+		snprintf(why, why_bytes, "stats.file: \"%s\" is there, and is no counter file",
+			 path);
+	else
+		snprintf(why, why_bytes, "stats.file: cannot write \"%s\": %s", path,
+			 strerror(errno));
 	return rc == APUS_EEXIST ? APUS_EEXIST : APUS_EIO;
 }
 
@@ -258,12 +279,10 @@ static int refuse(int rc, const char *path, char *why, size_t why_bytes)
 static int complete(const struct apus_ctl_stats_keeper *k, const char *draft,
 		    const struct apus_ctl_stats_file *head, char *why, size_t why_bytes)
 {
-	int old = claim(k->path, 0), error;
+	int rc = make_way(k->path), error;
 
-	if (old < 0 && old != APUS_ENOENT)
-		return refuse(old, k->path, why, why_bytes);
-	if (old >= 0)
-		let_go(old, k->path); /* its room may be needed */
+	if (rc != 0)
+		return refuse(rc, k->path, why, why_bytes);
 	error = fill(k->fd, head);
 	if (error != 0) {
 		snprintf(why, why_bytes, "stats.file: no room for the %zu bytes of \"%s\": %s",
@@ -283,9 +302,9 @@ static int keep(struct apus_ctl_stats_keeper *k, const struct apus_ctl_stats_fil
 	int rc;
 
 	snprintf(draft, sizeof(draft), "%.*s.%s.draft", (int)(name - k->path), k->path, name);
-	k->fd = claim(draft, O_CREAT);
+	k->fd = begin_draft(draft);
 	if (k->fd < 0)
-		return refuse(k->fd, k->fd == APUS_EINVAL ? draft : k->path, why, why_bytes);
+		return refuse(k->fd, k->fd == APUS_EEXIST ? k->path : draft, why, why_bytes);
 	rc = complete(k, draft, head, why, why_bytes);
 	if (rc != 0)
 		let_go(k->fd, draft);

@@ -432,6 +432,24 @@ static void killed_while_making_it(void **state)
 	apus_participant_destroy(p);
 }
 
+/* An empty file under the draft's name is not filled: it may be known under another. */
+static void drafts_are_not_adopted(void **state)
+{
+	struct apus_participant *p;
+	char draft[64];
+	struct stat st;
+
+	(void)state;
+	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-%d.draft", (int)getpid());
+	save("", 0);
+	assert_int_equal(link(copy, draft), 0);
+	p = participant();
+	apus_participant_destroy(p);
+	assert_int_equal(stat(copy, &st), 0);
+	assert_int_equal(st.st_size, 0);
+	assert_int_equal(unlink(copy), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(seen_by_others),
@@ -440,7 +458,8 @@ int main(void)
 					   cmocka_unit_test(no_room_for_it),
 					   cmocka_unit_test(only_its_own),
 					   cmocka_unit_test(killed_with_child),
-					   cmocka_unit_test(killed_while_making_it)};
+					   cmocka_unit_test(killed_while_making_it),
+					   cmocka_unit_test(drafts_are_not_adopted)};
 
 	snprintf(path, sizeof(path), "/tmp/apus-stats-%d", (int)getpid());
 	snprintf(copy, sizeof(copy), "/tmp/apus-stats-%d-copy", (int)getpid());
