@@ -159,6 +159,10 @@ void apus_dpdk_memif_unwatch(struct apus_dp_port *port)
 	/* The driver's connection may be waiting for its greeting, too; a later one is greeted after it. */
 	if (port->knock_fd < 0 && !apus_dpdk_device_is_up(&port->device))
 		port->knock_fd = knock(&port->settings);
+	for (int i = 0; i < GREETING_MS && port->knock_fd == -EAGAIN; i++) {
+		usleep(1000); /* the server's backlog is full */
+		port->knock_fd = knock(&port->settings);
+	}
 	end_knock(port->knock_fd);
 }
 
