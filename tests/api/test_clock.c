@@ -53,7 +53,7 @@ static void an_hour_forward_and_back(void **state)
 	struct apus_qos qos;
 	char topic[64];
 	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
-	struct apus_deadline_status missed;
+	struct apus_deadline_status missed, requested;
 	struct apus_liveliness_status live;
 	struct apus_liveliness_lost_status lapsed;
 	struct apus_matched_status matched;
@@ -104,14 +104,12 @@ static void an_hour_forward_and_back(void **state)
 		nanosleep(&nap, NULL);
 	}
 	apus_writer_deadline_status(w, NULL, &missed);
-	if (late < 200 * MS) /* else this thread itself was held up */
-		assert_int_equal(missed.total, 0);
-	apus_reader_deadline_status(r, NULL, &missed);
-	if (late < 200 * MS)
-		assert_int_equal(missed.total, 0);
+	apus_reader_deadline_status(r, NULL, &requested);
 	apus_writer_liveliness_status(w, NULL, &lapsed);
 	apus_reader_liveliness_status(r, NULL, &live);
-	if (late < 200 * MS) {
+	/* Else this thread itself was held up. */
+	if (late < 200 * MS && apus_mono_now().ns - last.ns < 200 * MS) {
+		assert_int_equal(missed.total + requested.total, 0);
 		assert_int_equal(live.alive, 1);
 		assert_int_equal(live.not_alive, 0);
 	}

@@ -371,12 +371,14 @@ static void lifespans_change(void **state)
 	UNTIL(apus_writer_wait_acked(e.w, 0) == 0);
 	e.offers.lifespan_ns = APUS_INFINITE_NS;
 	assert_int_equal(apus_writer_set_qos(e.w, &e.offers, NULL), 0);
-	for (int i = 0; i < 200; i++)
-		turn();
-	put(e.w, "BLUE", 4);
-	for (int x = 0; x != 4;) {
-		UNTIL((x = take_x(e.r)) != -1);
-		assert_true(x == 3 || x == 4); /* 3 only if the record was slower */
+	/* Until the reader has heard of that, too, it lets them expire. */
+	for (int i = 0, x = -1; x != 4; i++) {
+		assert_true(i < 1000);
+		put(e.w, "BLUE", 4);
+		for (int k = 0; k < 200; k++)
+			turn();
+		x = take_x(e.r);
+		assert_true(x == -1 || x == 3 || x == 4); /* 3 only if the record was slower */
 	}
 	end(&e);
 }

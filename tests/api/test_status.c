@@ -542,6 +542,22 @@ static void deadlines_on_both_sides(void **state)
 	apus_reader_destroy(r);
 }
 
+/* Whether a writer that is asserted without a sample stays alive for three leases: neither side has anything to tell. */
+static bool stays_alive(struct pair *p, struct apus_writer *w, uint8_t kind, struct seen *s)
+{
+	struct apus_mono end = apus_mono_add(apus_mono_now(), 900 * MS), asserted;
+
+	s->order[0] = '\0';
+	do {
+		asserted = apus_mono_now();
+		assert_int_equal(apus_writer_assert_liveliness(w),
+				 kind == APUS_AUTOMATIC ? APUS_EINVAL : 0);
+		turn(p);
+		work(p);
+	} while (apus_mono_before(asserted, end));
+	return !s->order[0] && s->liveliness.alive == 1;
+}
+
 static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of_reader)
 {
 	struct seen s = {.order = ""};
@@ -550,9 +566,8 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	struct apus_qos qos;
 	struct apus_writer *w;
 	struct apus_reader *r;
-	struct apus_mono end, last;
+	struct apus_mono end;
 	uint64_t lapses, losses;
-	bool late = false;
 
 	apus_qos_writer_default(&qos);
 	qos.liveliness = kind;
@@ -566,24 +581,12 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	assert_int_equal(apus_writer_set_listener(w, &wl), 0);
 	assert_int_equal(apus_reader_set_listener(r, &rl), 0);
 	UNTIL(p, work(p) >= 0 && s.liveliness.alive == 1);
-	/* Asserted without a sample, it stays alive for several leases; unless the machine is so busy that we
-	 * were late ourselves. */
-	last = apus_mono_now();
-	end = apus_mono_add(last, 900 * MS);
-	while (apus_mono_before(apus_mono_now(), end)) {
-		late |= apus_mono_now().ns - last.ns > 50 * MS;
-		last = apus_mono_now();
-		assert_int_equal(apus_writer_assert_liveliness(w),
-				 kind == APUS_AUTOMATIC ? APUS_EINVAL : 0);
-		turn(p);
-		work(p);
-	}
-	if (!late)
-		assert_string_equal(s.order, "A");
+	/* On a busy machine a thread is late now and then, but not each time. */
+	for (int i = 0; !stays_alive(p, w, kind, &s); i++)
+		assert_true(i < 30);
 	lapses = s.lapses;
 	losses = s.liveliness.losses;
-	if (!late)
-		assert_int_equal(losses, 0);
+	end = apus_mono_now();
 	if (kind != APUS_AUTOMATIC) {
 		/* Silent, it lapses once on both sides, however long that is watched. */
 		UNTIL(p, work(p) >= 0 && s.lapses > lapses && s.liveliness.not_alive);
@@ -594,8 +597,7 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 		}
 		assert_int_equal(s.lapses, lapses + 1);
 		assert_int_equal(s.liveliness.alive, 0);
-		losses = s.liveliness.losses;
-		assert_int_equal(losses, late ? losses : 1);
+		assert_int_equal(s.liveliness.losses, losses + 1);
 		assert_int_equal(put(w, "RED", 1), 0);
 		UNTIL(p, work(p) >= 0 && s.liveliness.alive == 1);
 	}
@@ -604,8 +606,9 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	/* It left in order: no longer alive, and not lost. */
 	UNTIL(p, work(p) >= 0 && s.liveliness.alive == 0);
 	assert_int_equal(s.liveliness.not_alive, 0);
-	if (!late)
-		assert_int_equal(s.liveliness.losses, losses);
+	/* Unless its lease had time to lapse once more meanwhile. */
+	if (apus_mono_now().ns - end.ns < 100 * MS)
+		assert_int_equal(s.liveliness.losses, losses + (kind != APUS_AUTOMATIC));
 	apus_reader_set_listener(r, NULL);
 	apus_reader_destroy(r);
 }

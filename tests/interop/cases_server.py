@@ -152,9 +152,9 @@ def outwaits():
     """A client is not told of ls, and never answers it: it is listed all the same, and one that was killed is not."""
     with World() as world:
         servers = Servers(world)
-        short = servers.extra("apus", "lease=2s", "announce.period=500ms", typed=True)
+        short = servers.extra("apus", "lease=3s", "announce.period=500ms", typed=True)
         _, killed = (world.sub("apus", topic, count=0, extra=short) for topic in ("Stays", "Goes"))
-        ls = world.apus("ls", "--wait", 7, "--json", *servers.extra("apus"))
+        ls = world.apus("ls", "--wait", 9, "--json", *servers.extra("apus"))
         time.sleep(2)
         killed.process.kill()
         equal([row["topic"] for row in ls.wait(30) if row["kind"] == "reader"], ["Stays"], "readers")

@@ -394,7 +394,7 @@ def _stopped_for(seconds, lease):
         time.sleep(seconds)
         equal(shm.counter("pub", "shm.deaths"), 0, "deaths")
         equal(shm.counter("pub", "discovery.lapsed"), 0, "leases that ran out")
-        expect(eventually(lambda: shm.counter("pub", "writer.refused_full") >= seconds), "the writer was held up, not refused")
+        expect(shm.counter("pub", "writer.refused_full") >= seconds, "the writer was held up, not refused")
         sub.resume()
         await_taken(sub, 1000, "after", 60)
         write(pub, 1001, 1100)

@@ -97,7 +97,8 @@ def stopped_reader(reader, demote_after):
         blocked = next(event for event in sent if event.get("event") == "blocked")
         print(f"     {reader} stopped, demote.after {demote_after}: {blocked}, "
               f"demotions {stats(sent)['writer.demotions']}", flush=True)
-        waited_no_longer(blocked, STOPPED_S)
+        # A write that waited for the reader to go on would leave too few refused.
+        expect(blocked["overdue"] <= 2, f"writes waited too long: {blocked}")
         expect(blocked["refused"] >= (1 if demoted else 10) and not blocked["early"], f"{blocked}")
         if demoted:
             # 0.3 s of silence, looked at each heartbeat period.

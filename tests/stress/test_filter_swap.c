@@ -22,10 +22,11 @@ struct arena {
 	struct apus_reader *reader;
 	_Atomic bool done;
 	_Atomic bool published; /* the publisher has ended */
-	uint64_t written, generations_seen, queue_checked;
-	_Atomic uint64_t taken; /* one thread writes, one looks whether something was tried */
-	uint64_t last;          /* generation of the filter when the changes have ended */
-	int64_t changing_ns;    /* spent in set_filter */
+	uint64_t written, queue_checked;
+	/* One thread writes them, one looks whether something was tried. */
+	_Atomic uint64_t taken, generations_seen;
+	uint64_t last;       /* generation of the filter when the changes have ended */
+	int64_t changing_ns; /* spent in set_filter */
 };
 
 /* ---- generations ----------------------------------------------------------------------------------- */
@@ -111,10 +112,11 @@ static void check_taken(struct arena *a, const struct apus_sample *s, uint64_t *
 			    (unsigned long long)s->info.filter_generation);
 	if (s->info.filter_generation < *last)
 		stress_fail("a generation went back");
-	a->generations_seen += s->info.filter_generation != *last;
-	*last = s->info.filter_generation;
-	/* Relaxed: a number, with which nothing is published. */
+	/* Relaxed, both: numbers, with which nothing is published. */
+	atomic_fetch_add_explicit(&a->generations_seen, s->info.filter_generation != *last,
+				  memory_order_relaxed);
 	atomic_fetch_add_explicit(&a->taken, 1, memory_order_relaxed);
+	*last = s->info.filter_generation;
 }
 
 static void *take(void *arg)
@@ -181,7 +183,8 @@ static int64_t now_ns(void)
 static bool has_tried(struct arena *a)
 {
 	/* Relaxed: see check_taken(). */
-	return atomic_load_explicit(&a->taken, memory_order_relaxed) > CHANGES / 20;
+	return atomic_load_explicit(&a->taken, memory_order_relaxed) > CHANGES / 20 &&
+	       atomic_load_explicit(&a->generations_seen, memory_order_relaxed) > CHANGES / 500;
 }
 
 static void *change(void *arg)
@@ -270,7 +273,7 @@ static void run(struct arena *a, const char *route, struct apus_participant *wp)
 		CHANGES * 1e9 / (double)(now_ns() - begin), (double)a->changing_ns / CHANGES / 1e3,
 		(unsigned long long)(published(wp) - before));
 	stress_check();
-	assert_true(has_tried(a) && a->generations_seen > CHANGES / 500);
+	assert_true(has_tried(a));
 }
 
 /* One change with samples certainly queued, which the threads above cannot promise. */

@@ -147,6 +147,7 @@ static void one_pair(struct arena *a, struct apus_participant *p, const char *to
 	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type};
 	struct apus_writer *w = NULL;
 	struct apus_reader *r = NULL;
+	int patience = 10; /* each try waits a second for a participant that is held up */
 	int rc;
 
 	stress_qos(true, &wq);
@@ -159,11 +160,15 @@ static void one_pair(struct arena *a, struct apus_participant *p, const char *to
 	wq.durability = kind & 4 ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	rq.durability = kind & 8 ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	o.qos = &wq;
-	rc = apus_writer_create(p, &o, &w);
+	do
+		rc = apus_writer_create(p, &o, &w);
+	while (rc == APUS_ELIMIT && patience-- > 0);
 	o.qos = &rq;
 	o.filter_expression = kind & 16 ? "x >= 1" : NULL;
 	if (rc == 0)
-		rc = apus_reader_create(p, &o, &r);
+		do
+			rc = apus_reader_create(p, &o, &r);
+		while (rc == APUS_ELIMIT && patience-- > 0);
 	if (rc != 0)
 		stress_fail("a passing endpoint: %s", apus_strerror(rc));
 	if (w)

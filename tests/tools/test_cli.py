@@ -399,7 +399,7 @@ def late_joiner():
 
 def routes():
     """Where data goes: to the default address that the reader's participant announces, and why."""
-    other = start("sub", "Square", "--partition", "A", "--timeout", "6")
+    other = start("sub", "Square", "--partition", "A", "--timeout", "60")
     code, out, err = run("ls", "--json", "--routes", "--wait", "2")
     found = [json.loads(line) for line in out.splitlines()]
     ways = [row for row in found if row["kind"] == "route"]
@@ -426,7 +426,7 @@ def routes():
 
 def listing():
     reader = start("sub", "Square", "--partition", "A", "--qos", "reliability=reliable", "--filter",
-                   "x > %0 OR color = 'RED'", "--param", "5", "--timeout", "6")
+                   "x > %0 OR color = 'RED'", "--param", "5", "--timeout", "60")
     writer = start("pub", "Square", "--qos", "partition=A,reliability=best_effort",
                    stdin=subprocess.PIPE)
     code, out, err = run("ls", "--json", "--wait", "2")

@@ -118,8 +118,8 @@ class Subscriber:
         """Of one without a count, which stays for as long as the case needs it: waits for the sample with this x, ends it,
         and returns what it took."""
         self._wait_x(x, timeout_s)
-        self.process.stop()
-        return self.samples()
+        self.process.child.terminate()
+        return self.finish()
 
     def _wait_x(self, x, timeout_s):
         self.process.wait_event(lambda event: self._is_sample(event) and self._sample(event).x == x, f"sample {x}", timeout_s)
