@@ -529,7 +529,8 @@ static int check_transport(const struct apus_ctl_config *c, struct complaint to)
 int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_t why_bytes)
 {
 	struct complaint to = {why, why_bytes};
-	bool is_burst_slower = config->announce_burst_period_ns > config->announce_period_ns;
+	bool is_burst_slower = config->announce_burst_count > 1 &&
+			       config->announce_burst_period_ns > config->announce_period_ns;
 
 	if (config->lease_ns / 2 <
 	    (is_burst_slower ? config->announce_burst_period_ns : config->announce_period_ns))
@@ -543,7 +544,8 @@ int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_
 				config->participant_index, config->domain);
 	if (config->worker_core_count && config->worker_core_count != config->worker_count)
 		return complain(
-			to, "worker.cores: names %u, one for each worker, but worker.count is %u",
+			to,
+			"worker.cores: each worker has one core, but %u are named and worker.count is %u",
 			config->worker_core_count, config->worker_count);
 	if (config->worker_mode == APUS_CTL_DRIVEN &&
 	    (config->worker_core_count || config->worker_priority > 0))

@@ -200,7 +200,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "Whether the library runs the workers, or the application by apus_worker_poll()."),
 	WORD("worker.idle", "block", "poll | pause | block", idle_words, worker_idle,
 	     "What an idle spawned worker does: poll is fastest and takes a core, block sleeps."),
-	TEXT("worker.cores", "", "core | first-last,…, up to 64", APUS_CTL_KIND_CORES, worker_cores,
+	TEXT("worker.cores", "", "core | first-last,… (0…1023; up to 64 cores)",
+	     APUS_CTL_KIND_CORES, worker_cores,
 	     "Cores the workers are pinned to, one each; empty leaves them to the scheduler."),
 	AUTO("worker.priority", "", "auto", "auto | 0…99", 0, 99, worker_priority,
 	     "SCHED_FIFO priority of spawned workers; 0 is ordinary scheduling. So is auto, but for threads of "

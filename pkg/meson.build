@@ -40,3 +40,7 @@ foreach name : ['apusConfig.cmake', 'apusConfigVersion.cmake']
   configure_file(input: name + '.in', output: name, format: 'cmake@',
     configuration: cmake_values, install_dir: cmake_dir)
 endforeach
+
+# What `apus worker --check` recommends.
+install_data('../scripts/hugepages', '../scripts/isolate',
+  install_dir: get_option('datadir') / 'apus/scripts', install_mode: 'rwxr-xr-x')

@@ -95,7 +95,8 @@ const struct command cmd_config = {
 	"[--config FILE] [--set NAME=VALUE]... [--json]",
 	"List every setting with its value, default, range and meaning.",
 	"The listing is a file of settings: save it, edit it, name it by --config or APUS_CONFIG.\n"
-	"With --config the file is checked, and its values are shown.\n",
+	"With --config its names and ranges are checked, and the values an application gets are shown.\n"
+	"Whether settings fit each other is checked by whoever starts with them.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

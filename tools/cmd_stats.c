@@ -93,9 +93,13 @@ static bool print_text(const struct apus_stats_row *row, void *user)
 {
 	(void)user;
 	printf("%s ", kinds[row->kind]);
-	print_guid(&row->guid);
-	printf(" %s matched %u%s%s\n", row->topic, row->matched, *row->problem ? ", " : "",
-	       row->problem);
+	if (row->kind == APUS_STATS_RELAY) {
+		printf("%s serves %u queues\n", row->topic, row->matched);
+	} else {
+		print_guid(&row->guid);
+		printf(" %s matched %u%s%s\n", row->topic, row->matched, *row->problem ? ", " : "",
+		       row->problem);
+	}
 	for (uint32_t i = 0; i < row->stat_count; i++)
 		if (row->stats[i].value)
 			printf("  %-32s %" PRIu64 "\n", row->stats[i].name, row->stats[i].value);
@@ -133,6 +137,8 @@ static int show_once(const char *path, const struct values *v)
 								       : print_text,
 						       &stale);
 	apus_stats_close(stats);
+	if (stale && rc == APUS_EAGAIN)
+		return complain_failed("%s: it ended before its first update", path);
 	return rc < 0 ? complain_failed("%s: %s", path, apus_strerror(rc)) : EXIT_DONE;
 }
 
@@ -246,6 +252,11 @@ static bool print_top(const struct apus_stats_row *row, void *user)
 		print_match(row);
 		return true;
 	}
+	if (row->kind == APUS_STATS_RELAY) {
+		printf("%-6s %-16.16s %3u %9.0f\n", kinds[row->kind], row->topic, row->matched,
+		       rate(t, row, value_of(row, "relay.in") + value_of(row, "relay.out")));
+		return true;
+	}
 	if (is_head(row)) {
 		printf("%s%s%s\n", ink(stdout, INK_STRONG), row->topic, ink(stdout, INK_NONE));
 		return true;
@@ -307,7 +318,7 @@ const struct command cmd_top = {
 	"FILE is what the participant's setting stats.file names; the column \"of\" counts matches. Of a\n"
 	"writer, waiting counts samples not acknowledged by all, lost counts repairs, rejected counts writes\n"
 	"refused. Below each endpoint stand its matches: how many samples a reader is behind, whether a\n"
-	"writer is alive.\n",
+	"writer is alive. Of a worker process, queues and datagrams are counted.\n",
 	top_options,
 	sizeof(top_options) / sizeof(top_options[0]),
 	run_top,

@@ -143,6 +143,9 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (words > 0)
 		return complain("%s: no word is expected here", argv[0]);
+	if (v.check && (v.session.config_path || v.session.settings.count))
+		return complain(
+			"--check looks at the host, not at settings: --config and --set have no effect");
 	if (v.check)
 		return host_check(v.root, v.json, false);
 	rc = session_configure(&v.session, NULL, &config);

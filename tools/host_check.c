@@ -69,7 +69,7 @@ static const struct point {
 	{"real-time throttling", "/proc/sys/kernel/sched_rt_runtime_us", NO_LIMIT,
 	 "/proc/sys/kernel/sched_rt_period_us",
 	 "SCHED_FIFO threads that poll stop when they have used this up",
-	 "sysctl -w kernel.sched_rt_runtime_us=-1", "us a period (-1: all)"},
+	 "sysctl -w kernel.sched_rt_runtime_us=-1", "us of sched_rt_period_us (-1: all)"},
 	{"timer slack", "/proc/self/timerslack_ns", AT_MOST, "50000",
 	 "threads that sleep wake so much later (not with SCHED_FIFO)",
 	 "echo 1 > /proc/PID/timerslack_ns", "ns"},

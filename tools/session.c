@@ -165,8 +165,7 @@ static int join(struct session *session, const struct apus_config *config)
 		return EXIT_DONE;
 	if (rc == APUS_EINVAL && *why)
 		return complain("%s", why);
-	return complain_failed("cannot join the domain: %s%s%s", apus_strerror(rc),
-			       *why ? ": " : "", why);
+	return complain_failed("cannot join the domain: %s", *why ? why : apus_strerror(rc));
 }
 
 int session_open(struct session *session, const struct session_options *options, const char *name)

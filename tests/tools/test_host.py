@@ -92,6 +92,8 @@ assert check({}) == (2, []), check({})
 with tempfile.TemporaryDirectory() as root:
     done = subprocess.run([apus, "worker", "--check", "--root", root + "/none"], capture_output=True, text=True, timeout=60)
     assert done.returncode == 2 and "/none" in done.stderr and not done.stdout, done
+    done = subprocess.run([apus, "worker", "--check", "--set", "worker.cores=1"], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 2 and "no effect" in done.stderr and not done.stdout, done
     # A core that no host has is named, and how many there are.
     done = subprocess.run([apus, "worker", "--set", "worker.cores=1023", "--set", f"worker.directory={root}", "--set",
                            "interfaces=lo"], capture_output=True, text=True, timeout=60)
