@@ -76,6 +76,7 @@ static void let_go(struct apus_dp_relay_thread *t, uint32_t at, const char *why,
 {
 	struct apus_dp_relay_client *c = t->clients[at];
 	uint16_t port = c->queue->unicast_port;
+	uint32_t pid = c->pid;
 
 	if (c->held_count > c->held_next)
 		apus_dp_queue_release(c->queue, c->held + c->held_next,
@@ -87,11 +88,12 @@ static void let_go(struct apus_dp_relay_thread *t, uint32_t at, const char *why,
 	t->clients[at] = t->clients[--t->client_count];
 	/* Relaxed: a hint for whom the next one goes to. */
 	atomic_fetch_sub_explicit(&t->load, 1, memory_order_relaxed);
-	if (counter)
-		apus_dp_relay_tell(t->relay, APUS_DP_RELAY_DETACHED, c->pid, port, t->idx, counter,
-				   "%s", why);
 	/* Release: pairs with the acquire in take_slot(): nothing here touches it any more. */
 	atomic_store_explicit(&c->used, false, memory_order_release);
+	/* Last, so that who is told finds its place free. */
+	if (counter)
+		apus_dp_relay_tell(t->relay, APUS_DP_RELAY_DETACHED, pid, port, t->idx, counter,
+				   "%s", why);
 }
 
 /* Shows the application what is in its ring, and wakes it if it sleeps. */
