@@ -105,6 +105,29 @@ static void matched(struct run *c)
 	settle(c);
 }
 
+/* Until each side knows what the other has changed: discovery keeps the order of records, so later endpoints are matched
+ * later. */
+static void announced(struct run *c)
+{
+	struct apus_endpoint_options o = {.topic = "Later", .type = &item_type};
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	assert_int_equal(apus_reader_create(c->p.r, &o, &r), 0);
+	assert_int_equal(apus_writer_create(c->p.w, &o, &w), 0);
+	route_match(&c->p, w, 1, r, 1);
+	apus_reader_destroy(r);
+	route_match(&c->p, w, 0, NULL, 0);
+	apus_writer_destroy(w);
+	settle(c);
+}
+
+static void set_filter(struct run *c, const char *expression)
+{
+	assert_true(apus_reader_set_filter(c->r[0], expression, NULL, 0, NULL) > 0);
+	announced(c);
+}
+
 static void destroy_writer(struct run *c, int i)
 {
 	apus_writer_destroy(c->w[i]);
@@ -287,7 +310,6 @@ static void waits_for_room(struct run *c)
 
 static void filter(struct run *c)
 {
-	struct apus_filter_error error;
 	struct apus_writer *w;
 	struct apus_reader *r;
 
@@ -303,15 +325,13 @@ static void filter(struct run *c)
 	/* Queued samples are tested again, and what comes by the new one. */
 	write_all(c, w, 1, 10, 14);
 	settle(c);
-	assert_true(apus_reader_set_filter(r, "x > 11 AND id = 1", NULL, 0, &error) > 0);
-	settle(c);
+	set_filter(c, "x > 11 AND id = 1");
 	write_all(c, w, 2, 15, 15);
 	write_all(c, w, 1, 3, 3);
 	write_all(c, w, 1, 16, 16);
 	take(c, r);
 	take(c, c->r[1]);
-	assert_true(apus_reader_set_filter(r, NULL, NULL, 0, NULL) > 0);
-	settle(c);
+	set_filter(c, NULL);
 	write_all(c, w, 1, 1, 2);
 	take(c, r);
 	statuses(c, 0);
@@ -462,9 +482,7 @@ static void ownership(struct run *c)
 	write_all(c, weak, 2, 5, 5);
 	take(c, c->r[0]);
 	assert_int_equal(apus_writer_set_strength(weak, 9), 0);
-	settle(c);
-	route_match(&c->p, NULL, 0, c->r[0], 2);
-	settle(c);
+	announced(c);
 	write_all(c, weak, 1, 6, 6);
 	settle(c);
 	write_all(c, strong, 1, 13, 13);
@@ -819,8 +837,7 @@ static void filter_lifecycle(struct run *c)
 	assert_int_equal(apus_writer_flush(w), 0);
 	take(c, c->r[0]);
 	write_all(c, w, 1, 1, 2);
-	assert_true(apus_reader_set_filter(c->r[0], "x < 3", NULL, 0, NULL) > 0);
-	settle(c);
+	set_filter(c, "x < 3");
 	write_all(c, w, 1, 3, 3);
 	write_all(c, w, 1, 1, 1);
 	assert_int_equal(apus_writer_flush(w), 0);

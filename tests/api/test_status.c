@@ -604,8 +604,7 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	apus_writer_set_listener(w, NULL);
 	apus_writer_destroy(w);
 	/* It left in order: no longer alive, and not lost. */
-	UNTIL(p, work(p) >= 0 && s.liveliness.alive == 0);
-	assert_int_equal(s.liveliness.not_alive, 0);
+	UNTIL(p, work(p) >= 0 && s.liveliness.alive == 0 && s.liveliness.not_alive == 0);
 	/* Unless its lease had time to lapse once more meanwhile. */
 	if (apus_mono_now().ns - end.ns < 100 * MS)
 		assert_int_equal(s.liveliness.losses, losses + (kind != APUS_AUTOMATIC));
