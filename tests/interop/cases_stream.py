@@ -10,6 +10,7 @@ import functools
 
 import checks
 from lib import capture
+from lib.process import Failure
 from lib.runner import case, equal, expect
 from lib.world import World
 
@@ -147,7 +148,12 @@ def lossy(loss, writer, reader):
         sub = world.sub(reader, "Square", count=COUNT, timeout=patience, linger=3)
         pub = world.pub(writer, "Square", count=COUNT, colors=COLORS, matched=1, rate=500,
                         keep_all=True, timeout=patience, linger=3, extra=extra)
-        samples = sub.finish(patience + 20)
+        try:
+            samples = sub.finish(patience + 20)
+        except Failure as failure:
+            pub.process.poll_events()
+            raise Failure(f"{failure}\n      first and last taken: {sub.samples()[:1]}, {sub.samples()[-3:]}"
+                          f"\n      the publisher: {pub.process.events[1:]} {pub.process.errors}") from None
         pub.finish(patience + 20, code=None)
         checks.complete(samples, COUNT, COLORS)
         checks.traffic_is_clean(world, path)

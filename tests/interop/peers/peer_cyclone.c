@@ -71,7 +71,8 @@ static void create_domain(const struct peer_options *o)
 		strchr(o->interface, ':') ? "udp6" : "udp",
 		is_address(o->interface) ? "address" : "name", o->interface,
 		o->multicast ? "true" : "false", o->multicast ? "true" : "false", extra, peers,
-		o->heartbeat_ms ? "<HeartbeatInterval>" : "", o->heartbeat_ms,
+		/* Unanswered, it would back off to 8 s, which is near its own lease. */
+		o->heartbeat_ms ? "<HeartbeatInterval max=\"1s\">" : "", o->heartbeat_ms,
 		o->heartbeat_ms ? "ms</HeartbeatInterval>" : "");
 	must(dds_create_domain((dds_domainid_t)o->domain, xml), "domain");
 }
@@ -344,6 +345,17 @@ static bool await_readers(struct peer *p, int wanted)
 	return true;
 }
 
+/* Under loss Cyclone holds a writer back until enough is acknowledged; --timeout says how long that may take. */
+static dds_return_t write_patiently(struct peer *p, const ShapeType *shape)
+{
+	dds_return_t rc;
+
+	do
+		rc = dds_write(p->endpoint, shape);
+	while (rc == DDS_RETCODE_TIMEOUT && !peer_stopped() && !timed_out(p));
+	return rc;
+}
+
 static void write_samples(struct peer *p)
 {
 	const struct peer_options *o = p->options;
@@ -353,7 +365,7 @@ static void write_samples(struct peer *p)
 		ShapeType shape = {.x = peer_x(o, n), .y = 2 * peer_x(o, n), .shapesize = o->size};
 
 		snprintf(shape.color, sizeof(shape.color), "%s", peer_color(o, n));
-		must(dds_write(p->endpoint, &shape), "write");
+		must(write_patiently(p, &shape), "write");
 		p->samples++;
 		poll_status(p);
 		if (o->rate_hz > 0) {
