@@ -29,11 +29,9 @@ jansson = dependency('jansson')
 subdir('base')
 subdir('wire')
 subdir('shm')
-subdir('ip')
 subdir('dataplane')
 subdir('control')
 subdir('include')   # libapus itself
-subdir('dpdk')      # libapus-dpdk, which libapus loads when asked to
 subdir('pkg')       # what an application needs to find libapus
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
 subdir('tools')

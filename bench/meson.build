@@ -111,7 +111,7 @@ routes_kinds = {
   'socket': [['e2e/peer_socket.c'], [], []],
 }
 if dpdk_dep.found()
-  routes_kinds += {'frames': [['e2e/peer_frames.c', '../dpdk/fanout.c'], [dpdk_internal_dep], []]}
+  routes_kinds += {'frames': [['e2e/peer_frames.c', '../dataplane/io/dpdk/fanout.c'], [dpdk_internal_dep], []]}
   executable('external_buffers', 'e2e/external_buffers.c', link_with: e2e_lib,
     dependencies: [apus_dep, threads, dpdk_dep.as_system()])
 endif

@@ -1,55 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-control_sources = [
-  'assign.c',
-  'config.c',
-  'discovery.c',
-  'discovery_server.c',
-  'domain.c',
-  'domain_alive.c',
-  'domain_builtin.c',
-  'domain_entities.c',
-  'domain_filter.c',
-  'domain_groups.c',
-  'domain_host.c',
-  'domain_info.c',
-  'domain_net.c',
-  'domain_listen.c',
-  'domain_lookup.c',
-  'domain_port.c',
-  'domain_qos.c',
-  'domain_shm.c',
-  'domain_shm_link.c',
-  'domain_shm_tell.c',
-  'domain_relay.c', 'domain_relay_host.c',
-  'domain_routes.c',
-  'domain_shm.c', 'domain_stats.c',
-  'domain_types.c',
-  'domain_wait.c',
-  'filter.c',
-  'filter_compile.c',
-  'filter_compose.c',
-  'filter_describe.c',
-  'filter_index.c',
-  'filter_leaf.c',
-  'filter_lex.c',
-  'filter_operand.c',
-  'filter_parse.c',
-  'filter_pattern.c',
-  'filter_pool.c',
-  'filter_value.c',
-  'graph.c',
-  'graph_admit.c',
-  'graph_keep.c',
-  'graph_match.c',
-  'limits.c',
-  'locators.c',
-  'partition.c',
-  'publish.c',
-  'qos.c',
-  'typebuild.c',
-  'types.c',
-  'typetext.c',
-  'visit.c',
-]
+# A folder uses only the folders above it in this list.
+control_sources = []
+subdir('policy')
+subdir('types')
+subdir('filter')
+subdir('graph')
+subdir('discovery')
+subdir('snapshot')
+subdir('config')
+subdir('participant')
 control_lib = static_library('apus_control', control_sources,
   include_directories: root, dependencies: [xxhash, liburing, threads], pic: true)

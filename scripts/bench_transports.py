@@ -22,7 +22,7 @@ MODES = ("latency", "stream")
 LIMIT_S = 60
 
 # With the rings that Apus asks for by itself, so that the floors have them, too: the driver's own have 512 frames.
-with open(os.path.join(ROOT, "dpdk", "device.c")) as source:
+with open(os.path.join(ROOT, "dataplane", "io", "dpdk", "device.c")) as source:
     RINGS = re.search(r'#define AF_PACKET_ARGUMENTS +"(.*)"', source.read())[1]
 PACKET = "|".join(f"net_af_packet0,iface={end},qdisc_bypass=1,{RINGS}" for end in ("va", "vb"))
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
@@ -44,7 +44,7 @@ def frames(device, *settings):
 
 def over_port(device, build):
     """Apus over a port, as docs/dpdk.md has it set up; but like the floors without huge pages."""
-    library = os.path.join(os.path.realpath(build), "dpdk", "libapus-dpdk.so")
+    library = os.path.join(os.path.realpath(build), "dataplane", "io", "dpdk", "libapus-dpdk.so")
     return ("apus", ["transport=dpdk", f"dpdk.library={library}", f"dpdk.port={device}",
                      "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept", "dpdk.hugepages=no",
                      f"dpdk.mac={MACS['a']}|{MACS['b']}"], "bare")

@@ -7,9 +7,9 @@
  * parse: a bare integer of 19 or more digits becomes a string that starts with BIG_MARK. A string of
  * the text that begins as a mark does gets that character twice, and text_of() takes one off again.
  */
-#include "json.h"
-#include "base64.h"
-#include "json_value.h"
+#include "tools/json.h"
+#include "tools/base64.h"
+#include "tools/json_value.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>

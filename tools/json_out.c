@@ -3,9 +3,9 @@
  * Samples to JSON text. Written by hand rather than through a JSON library: no allocation a sample,
  * 64-bit integers exact, and the order of members that of the type.
  */
-#include "base64.h"
-#include "json.h"
-#include "json_value.h"
+#include "tools/base64.h"
+#include "tools/json.h"
+#include "tools/json_value.h"
 #include <inttypes.h>
 #include <limits.h>
 #include <math.h>

@@ -1,27 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
+wire_sources = []
+subdir('cdr')
+subdir('plist')
+subdir('rtps')
+subdir('xtypes')
+subdir('discovery')
 # No implicit include directory: wire/time.h must not hide <time.h>.
-wire_lib = static_library('apus_wire', [
-  'access.c',
-  'access_build.c',
-  'access_walk.c',
-  'build.c',
-  'cdr.c',
-  'cdr_decode.c',
-  'cdr_encode.c',
-  'cdr_plain.c',
-  'key.c',
-  'parse.c',
-  'plist.c',
-  'program.c',
-  'program_decode.c',
-  'program_encode.c',
-  'record_decode.c',
-  'record_encode.c',
-  'record_endpoint.c',
-  'type.c',
-  'typeid.c',
-  'typelookup.c',
-  'typeobject.c',
-  ],
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [libmd], pic: true)
+wire_lib = static_library('apus_wire', wire_sources, include_directories: root,
+  implicit_include_directories: false, dependencies: [libmd], pic: true)

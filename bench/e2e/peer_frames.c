@@ -9,7 +9,7 @@
  * the frame.
  */
 #include "common.h"
-#include "dpdk/fanout.h"
+#include "dataplane/io/dpdk/fanout.h"
 #include "peer.h"
 
 #include <errno.h>

@@ -10,7 +10,7 @@
  * Variants take turns, because the speed of a shared machine drifts. Compare medians and minima of one run.
  * Usage: relay_transport [BYTES [ROUNDS [ROUND_TRIPS]]]
  */
-#include "dataplane/io/relay.h"
+#include "dataplane/io/relay/relay.h"
 
 #include "base/clock.h"
 
@@ -130,7 +130,7 @@ static struct apus_dp_queue *open_queue(enum variant v, struct apus_dp_relay *re
 static int64_t one_trip(struct apus_dp_queue *q, int fd, const struct apus_dp_tx *tx)
 {
 	int64_t begin = apus_mono_now().ns;
-	/* Not to where it came from: a queue sends to this host from sockets that nobody reads (dataplane/io/direct.c). */
+	/* Not to where it came from: a queue sends to this host from sockets that nobody reads (dataplane/io/udp/direct.c). */
 	struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(q->unicast_port)};
 	static uint8_t echo[BYTES_MAX];
 	struct apus_dp_rx rx;

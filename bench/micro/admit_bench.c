@@ -5,7 +5,7 @@
  * what a look at the liveliness of 1,000 writers costs (items are writers).
  */
 #include "bench/micro/context.h"
-#include "dataplane/admit.h"
+#include "dataplane/rhc/admit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,8 @@
  */
 #include "bench/micro/context.h"
 #include "tests/wire/zoo.h"
-#include "wire/cdr.h"
-#include "wire/key.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 #include <stdalign.h>
 

@@ -8,8 +8,8 @@
  * kernel: serialised, stored, judged, sent to the one, and, if reliable, acknowledged by it.
  */
 #include "bench/micro/context.h"
-#include "control/filter_index.h"
-#include "dataplane/filter_index.h"
+#include "control/filter/index.h"
+#include "dataplane/filter/index.h"
 #include "tests/dataplane/fan.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
  * different, so what is measured is tables, not matching.
  */
 #include "bench/micro/context.h"
-#include "control/graph.h"
+#include "control/graph/graph.h"
 
 #include <stdio.h>
 #include <stdlib.h>

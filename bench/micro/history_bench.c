@@ -5,7 +5,7 @@
  * reader's affair (stream_bench). The argument is the number of instances the samples go round.
  */
 #include "bench/micro/context.h"
-#include "dataplane/admit.h"
+#include "dataplane/rhc/admit.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * of one, checksums, fragments, and frames that are not for us.
  */
 #include "bench/micro/context.h"
-#include "ip/ip.h"
+#include "dataplane/io/ip/ip.h"
 
 #include <string.h>
 

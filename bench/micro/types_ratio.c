@@ -16,8 +16,8 @@
  */
 #include "bench/cpu.h"
 #include "bench/micro/types_subjects.h"
-#include "wire/fixed.h"
-#include "wire/key.h"
+#include "wire/cdr/fixed.h"
+#include "wire/cdr/key.h"
 
 #include <dds/ddsi/q_freelist.h>
 #include <stdio.h>

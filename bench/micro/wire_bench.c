@@ -6,8 +6,8 @@
  */
 #include "bench/micro/context.h"
 #include "tests/wire/pcapng.h"
-#include "wire/message.h"
-#include "wire/record.h"
+#include "wire/rtps/message.h"
+#include "wire/discovery/record.h"
 
 #define CAPTURE          APUS_CAPTURES "/01a-cyclone-shape-reliable.pcapng"
 #define EID_PUBLICATIONS 0x000003c2u

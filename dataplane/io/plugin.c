@@ -40,10 +40,11 @@ static void *open_file(const char *file, char *why, size_t why_bytes)
 		library = dlopen(file, RTLD_NOW | RTLD_LOCAL);
 	if (!library) {
 		reason = dlerror();
-		snprintf(why, why_bytes,
-			 "the DPDK transport cannot be loaded: %s (build dpdk/libapus-dpdk.so, or "
-			 "name it by dpdk.library)",
-			 reason ? reason : file);
+		snprintf(
+			why, why_bytes,
+			"the DPDK transport cannot be loaded: %s (build dataplane/io/dpdk/libapus-dpdk.so, or "
+			"name it by dpdk.library)",
+			reason ? reason : file);
 	}
 	return library;
 }

@@ -6,7 +6,7 @@
  * Method: a writer and three readers on driven workers; writer.shm_broadcast tells which way
  * samples went.
  */
-#include "control/shm_internal.h"
+#include "control/participant/shm/internal.h"
 #include "tick_type.h"
 
 #include <apus/host.h>

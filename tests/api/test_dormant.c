@@ -5,7 +5,7 @@
  * Method: two participants on loopback; whether a page is in use is asked of the kernel.
  */
 #include "allocations.h"
-#include "dataplane/entity.h"
+#include "dataplane/api/entity.h"
 #include "route_pair.h"
 
 #include <sys/mman.h>

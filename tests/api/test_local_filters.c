@@ -15,10 +15,10 @@
 
 #include <cmocka.h>
 
-#include "dataplane/entity.h"
-#include "dataplane/reader.h"
-#include "dataplane/worker.h"
-#include "dataplane/writer.h"
+#include "dataplane/api/entity.h"
+#include "dataplane/reader/reader.h"
+#include "dataplane/worker/worker.h"
+#include "dataplane/writer/writer.h"
 
 #define READERS 40
 #define QUEUE   512

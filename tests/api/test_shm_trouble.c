@@ -7,7 +7,7 @@
  * Also what a match need not wait for: a batch of records, pages it does not use.
  */
 #include "block_type.h"
-#include "control/shm_internal.h"
+#include "control/participant/shm/internal.h"
 #include "route_pair.h"
 
 #include <fcntl.h>

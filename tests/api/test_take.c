@@ -8,7 +8,7 @@
  */
 #include "tick_type.h"
 
-#include "dataplane/entity.h"
+#include "dataplane/api/entity.h"
 
 #define STEPS 20000
 #define MOST  5

@@ -4,7 +4,7 @@
  * Method: the test holds a worker's turn, as another thread's data call would, while control has something
  * to publish for it. Control cannot show the worker the new epoch then; it must leave a wake-up behind.
  */
-#include "control/domain.h"
+#include "control/participant/core/participant.h"
 
 #include <poll.h>
 #include <setjmp.h>

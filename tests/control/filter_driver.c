@@ -18,10 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter_index.h"
-#include "control/filter_internal.h"
-#include "control/filter_pool.h"
-#include "dataplane/filter_index.h"
+#include "control/filter/index.h"
+#include "control/filter/internal.h"
+#include "control/filter/pool.h"
+#include "dataplane/filter/index.h"
 #include "filter_types.h"
 
 #define LINE_MAX_BYTES (1 << 20)

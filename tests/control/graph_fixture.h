@@ -3,7 +3,7 @@
 #ifndef APUS_TESTS_CONTROL_GRAPH_FIXTURE_H
 #define APUS_TESTS_CONTROL_GRAPH_FIXTURE_H
 
-#include "control/graph.h"
+#include "control/graph/graph.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

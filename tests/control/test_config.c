@@ -5,8 +5,8 @@
  * tried with concrete values, and every refusal is followed by a comparison with the state before.
  */
 #include "base/atomics.h"
-#include "control/config.h"
-#include "control/limits.h"
+#include "control/config/config.h"
+#include "control/config/limits.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

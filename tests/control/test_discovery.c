@@ -5,8 +5,8 @@
  * Method: the state machine runs on invented time; its ops record what it asks for. A small network of
  * three instances with lost, repeated and shuffled messages must converge on one graph.
  */
-#include "control/discovery.h"
-#include "dataplane/heard.h"
+#include "control/discovery/discovery.h"
+#include "dataplane/core/heard.h"
 #include "tests/control/graph_fixture.h"
 
 #define MS      APUS_NS_PER_MS

@@ -5,7 +5,7 @@
  * Method: the state machine runs on invented time; its ops record what it asks for. Participant 9 is the server,
  * at 127.0.0.1:11811, participant 8 a second one at :11821.
  */
-#include "control/discovery.h"
+#include "control/discovery/discovery.h"
 #include "tests/control/graph_fixture.h"
 
 #define MS      APUS_NS_PER_MS

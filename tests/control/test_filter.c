@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter.h"
-#include "dataplane/predicate.h"
-#include "wire/cdr.h"
+#include "control/filter/filter.h"
+#include "dataplane/filter/predicate.h"
+#include "wire/cdr/cdr.h"
 
 #include "filter_types.h"
 

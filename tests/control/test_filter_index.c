@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter_index.h"
-#include "dataplane/filter_index.h"
-#include "dataplane/predicate_program.h"
+#include "control/filter/index.h"
+#include "dataplane/filter/index.h"
+#include "dataplane/filter/predicate_program.h"
 
 #include "filter_types.h"
 

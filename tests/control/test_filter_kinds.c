@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/filter.h"
+#include "control/filter/filter.h"
 
 #include "filter_types.h"
 

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter.h"
-#include "dataplane/predicate.h"
+#include "control/filter/filter.h"
+#include "dataplane/filter/predicate.h"
 
 #include "filter_types.h"
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include <apus/filter.h>
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 #include "filter_types.h"
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter.h"
+#include "control/filter/filter.h"
 
 #include "filter_types.h"
 

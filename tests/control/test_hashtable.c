@@ -4,7 +4,7 @@
  * Method: random additions, removals and searches against a list, with few different bits, many of them at the end of
  * the table, so that runs of entries are long and wrap around.
  */
-#include "control/hashtable.h"
+#include "control/graph/hashtable.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "control/assign.h"
-#include "control/typebuild.h"
+#include "control/types/assign.h"
+#include "control/types/typebuild.h"
 
 static const struct apus_prefix server = {{1, 2, 3}};
 static const struct apus_mono now = {1000};

@@ -4,7 +4,7 @@
  * Method: selections with a known order, in every permutation of their input; the rows of the table
  * "which endpoint's address"; what must be passed over, one by one.
  */
-#include "control/locators.h"
+#include "control/policy/locators.h"
 #include "tests/control/graph_fixture.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: partition lists overlap exactly when the rules of control/partition.h say so.
+ * Goal: partition lists overlap exactly when the rules of control/policy/partition.h say so.
  * Method: the worked example, the default partition, patterns against patterns, and the symmetry of
  * every case.
  */
@@ -11,7 +11,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "control/partition.h"
+#include "control/policy/partition.h"
 
 #define MAX 4
 

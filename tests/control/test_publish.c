@@ -5,7 +5,7 @@
  * Method: turn words are plain variables set by the test; snapshots are read through the ports as a worker
  * reads them. Under AddressSanitizer every read of a held snapshot is also a proof that it is not freed.
  */
-#include "control/publish.h"
+#include "control/snapshot/publish.h"
 #include "tests/control/graph_fixture.h"
 
 #include <stdio.h>
@@ -127,7 +127,7 @@ static struct apus_ctl_endpoint *remote_reader(struct world *w, uint32_t key, ap
 
 static const struct apus_dp_writer_snapshot *seen(struct world *w, uint32_t key)
 {
-	/* seq_cst, as T3 of dataplane/snapshot.h. */
+	/* seq_cst, as T3 of dataplane/snapshot/snapshot.h. */
 	return atomic_load(&w->writer_port[key - 1].snapshot);
 }
 

@@ -5,10 +5,10 @@
  * round as their senders would repeat them, in 1,000 random orders each. SEDP passes a window of one number, as
  * the reliable protocol keeps each writer's order; what comes before its participant is known is not matched.
  */
-#include "control/discovery.h"
+#include "control/discovery/discovery.h"
 #include "tests/control/graph_fixture.h"
 #include "tests/wire/pcapng.h"
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 #define MESSAGES 256
 #define ROUNDS   400

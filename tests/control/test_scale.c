@@ -6,7 +6,7 @@
  * Method: the state machine on invented time; every record goes through the encoder and the decoder, as if a
  * forwarder had sent it. Allocations are counted at link time.
  */
-#include "control/discovery.h"
+#include "control/discovery/discovery.h"
 #include "tests/api/allocations.h"
 #include "tests/control/graph_fixture.h"
 

@@ -6,8 +6,8 @@
  */
 #include "tests/control/graph_fixture.h"
 
-#include "control/domain.h"
-#include "control/domain_shm.h"
+#include "control/participant/core/participant.h"
+#include "control/participant/shm/shm.h"
 
 static struct apus_participant participant;
 static const struct apus_wire_shm place = {.version = 4, .user = 1, .host = 2, .directory = 3};

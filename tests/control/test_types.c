@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "control/types.h"
+#include "control/types/types.h"
 
 /* Payloads of frames 27 and 29 of 07d-cyclone-type-lookup-evolved-appendable. */
 static const char request_hex[] =

@@ -3,7 +3,7 @@
  * Goal: what programs are shown of the domain is what was announced.
  * Method: a small graph with concrete values, visited whole and stopped early.
  */
-#include "control/visit.h"
+#include "control/graph/visit.h"
 #include "tests/control/graph_fixture.h"
 
 #include <stdio.h>

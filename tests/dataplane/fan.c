@@ -2,8 +2,8 @@
 /* One writer and many filtered readers; see fan.h. */
 #include "fan.h"
 
-#include "control/filter.h"
-#include "control/filter_index.h"
+#include "control/filter/filter.h"
+#include "control/filter/index.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,11 +8,11 @@
 #ifndef APUS_TESTS_DATAPLANE_FAN_H
 #define APUS_TESTS_DATAPLANE_FAN_H
 
-#include "dataplane/filter_index.h"
-#include "dataplane/reader.h"
-#include "dataplane/worker.h"
-#include "dataplane/writer.h"
-#include "wire/key.h"
+#include "dataplane/filter/index.h"
+#include "dataplane/reader/reader.h"
+#include "dataplane/worker/worker.h"
+#include "dataplane/writer/writer.h"
+#include "wire/cdr/key.h"
 
 struct apus_ctl_filter_term;
 

@@ -4,7 +4,7 @@
  * ownership. Method: the worked examples (two robots, the table of admission results) and one test for
  * each rule; then random arrivals, with a copy of the state compared after each rejection.
  */
-#include "dataplane/admit.h"
+#include "dataplane/rhc/admit.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

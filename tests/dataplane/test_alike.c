@@ -3,7 +3,7 @@
  * Goal: payloads kept as differences come back as they were, whatever they have in common, and leave nothing behind.
  * Method: random payloads, most of them a pattern with another middle, against plain copies; then each limit by itself.
  */
-#include "dataplane/alike.h"
+#include "dataplane/whc/alike.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

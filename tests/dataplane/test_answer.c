@@ -5,7 +5,7 @@
  * Method: a writer of wire_pair.h with a snapshot built by hand; the test sends the readers' ACKNACKs, lets injected
  * time pass, and compares each DATA and HEARTBEAT with where it went.
  */
-#include "dataplane/writer_internal.h"
+#include "dataplane/writer/internal.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

@@ -6,7 +6,7 @@
  */
 #include "wire_pair.h"
 
-#include "dataplane/batch_time.h"
+#include "dataplane/api/batch_time.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

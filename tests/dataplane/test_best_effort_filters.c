@@ -7,8 +7,8 @@
  * Writers are best-effort or reliable with some best-effort readers; addresses are shared or not; samples leave one by
  * one or in batches; filters change; datagrams are lost.
  */
-#include "dataplane/window.h"
-#include "dataplane/writer_internal.h"
+#include "dataplane/reader/window.h"
+#include "dataplane/writer/internal.h"
 #include "fan.h"
 
 #include <setjmp.h>

@@ -6,7 +6,7 @@
  * the place of the system's: time passes only in naps, by what was asked for, and an event of the test happens at
  * its instant. So nothing sleeps, and waiting times are exact.
  */
-#include "dataplane/entity.h"
+#include "dataplane/api/entity.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  * running out of one size, or of a size that does not exist, is refused and repaired by a removal;
  * and the index by number is looked at while samples leave by the head.
  */
-#include "dataplane/cache.h"
+#include "dataplane/whc/cache.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

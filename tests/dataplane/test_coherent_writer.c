@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a publisher's writers mark coherent sets and count their changes as dataplane/group.h says, keep the
+ * Goal: a publisher's writers mark coherent sets and count their changes as dataplane/reader/group.h says, keep the
  * ends of sets for repair, and hold everything while suspended.
  * Method: what the writers put on the wire in memory (wire_pair.h) is parsed and compared number by number; no
  * reader takes part but for its matches.

@@ -5,7 +5,7 @@
  * woken before their match and with dormant ones, and what they send is compared; then both wake at
  * random moments of a lossy handshake, and every sample must arrive.
  */
-#include "dataplane/dormant.h"
+#include "dataplane/lazy/dormant.h"
 #include "wire_pair.h"
 
 #include <apus/apus.h>

@@ -7,8 +7,8 @@
  */
 #include "wire_pair.h"
 
-#include "dataplane/reader_express.h"
-#include "dataplane/writer_express.h"
+#include "dataplane/reader/express.h"
+#include "dataplane/writer/express.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
  * Method: a keyed writer that keeps the last sample, on a wire in memory (wire_pair.h) that loses
  * chosen ones. The filter rejects a negative x; each sample has a bit of x to itself.
  */
-#include "control/filter.h"
+#include "control/filter/filter.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

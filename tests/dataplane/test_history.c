@@ -4,7 +4,7 @@
  * limits that refuse without a trace, loans that stay valid, and every payload slot let go exactly once.
  * Method: rules one by one; the comparison with a model is in test_history_model.c.
  */
-#include "dataplane/history.h"
+#include "dataplane/rhc/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  * model that keeps its samples in one array in order of reception; every access is compared sample by
  * sample, every slot must be let go once and no later than the model lets it go.
  */
-#include "dataplane/history.h"
+#include "dataplane/rhc/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

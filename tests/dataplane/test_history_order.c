@@ -4,7 +4,7 @@
  * source, and the purge delays of the reader data lifecycle (DDS 1.4 §2.2.2.5, §2.2.3.17, §2.2.3.22).
  * Method: small histories with 1-byte keys; a sample is named by its slot, which counts from 0.
  */
-#include "dataplane/history.h"
+#include "dataplane/rhc/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

@@ -4,7 +4,7 @@
  * longest idle first, and refuses the rest without a trace. Method: a small full table by hand; random
  * operations against an array of keys.
  */
-#include "dataplane/instance.h"
+#include "dataplane/rhc/instance.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "dataplane/keytable.h"
+#include "dataplane/whc/keytable.h"
 
 #define CAPACITY 48
 #define KEYS     128

@@ -6,7 +6,7 @@
  * Method: fan.h; readers played by the test, which know by plain C what each should get. Random samples,
  * losses, answers and changes of filters; every datagram is checked against the model.
  */
-#include "dataplane/writer_internal.h"
+#include "dataplane/writer/internal.h"
 #include "fan.h"
 
 #include <setjmp.h>

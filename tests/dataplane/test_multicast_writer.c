@@ -5,8 +5,8 @@
  * Method: snapshots built by hand for a writer of wire_pair.h; where its datagrams go and what they say is
  * compared.
  */
-#include "dataplane/writer_internal.h"
-#include "wire/record.h"
+#include "dataplane/writer/internal.h"
+#include "wire/discovery/record.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  * a domain nobody uses; the host's own loopback interface.
  */
 #include "dataplane/io/netif.h"
-#include "dataplane/io/ports.h"
+#include "dataplane/io/udp/ports.h"
 #include "dataplane/io/transport.h"
 
 #include <apus/core.h>

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/predicate_program.h"
+#include "dataplane/filter/predicate_program.h"
 
 /* Two octets and a string: slot 0 at 0, slot 1 at 1, slot 2 behind. */
 static const struct apus_wire_step steps[] = {

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/predicate_program.h"
+#include "dataplane/filter/predicate_program.h"
 
 #define ROUNDS   4000
 #define PAYLOADS 60

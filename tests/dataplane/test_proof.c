@@ -5,7 +5,7 @@
  * Method: a writer and a reader over a wire in memory; answers of third parties are handed to the writer
  * directly. The output guard of a worker refuses and admits by turns.
  */
-#include "dataplane/writer_internal.h"
+#include "dataplane/writer/internal.h"
 #include "tests/dataplane/wire_pair.h"
 
 #include <setjmp.h>

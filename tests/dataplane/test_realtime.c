@@ -3,7 +3,7 @@
  * Goal: SCHED_FIFO is taken unasked on an isolated core that is not throttled, and nowhere else.
  * Method: a directory stands for /proc and /sys.
  */
-#include "dataplane/io/realtime.h"
+#include "dataplane/io/relay/realtime.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
  * Method: the process is a thread of the test with a directory of its own; peers are plain queues on 127.0.0.1.
  * What happens in other threads is waited for by polling with a generous end, never by a fixed time.
  */
-#include "dataplane/io/relay.h"
+#include "dataplane/io/relay/relay.h"
 #include "transport_util.h"
 
 #include "base/clock.h"

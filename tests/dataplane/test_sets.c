@@ -4,7 +4,7 @@
  * lost, refused or forged; order across the readers of a subscriber; the frozen view.
  * Method: one worker with one or two readers of ShapeType; the writers are datagrams made by hand.
  */
-#include "dataplane/group.h"
+#include "dataplane/reader/group.h"
 #include "tests/dataplane/wire_pair.h"
 
 #include <setjmp.h>

@@ -7,7 +7,7 @@
  * have everything once and in order, and all slots have to be free at the end. Then a process that stores into a
  * writer's payload, which has to fault.
  */
-#include "dataplane/shm_broadcast.h"
+#include "dataplane/writer/shm_broadcast.h"
 #include "shm/link.h"
 #include "wire_pair.h"
 

@@ -6,9 +6,9 @@
  * Method: two workers without sockets, ends of a match over ordinary memory, injected time. Nothing of a sample
  * goes over the wire. All of it twice: payloads in slots, and in the cells of the ring.
  */
-#include "control/filter.h"
-#include "dataplane/reader_internal.h"
-#include "dataplane/shm_match.h"
+#include "control/filter/filter.h"
+#include "dataplane/reader/internal.h"
+#include "dataplane/core/shm_match.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

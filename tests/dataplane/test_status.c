@@ -4,7 +4,7 @@
  * observers gives the same answer. Method: the worked examples and boundaries; random activity and polls
  * against a reference that counts period by period.
  */
-#include "dataplane/status.h"
+#include "dataplane/core/status.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

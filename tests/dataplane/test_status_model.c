@@ -6,7 +6,7 @@
  * three observers, storage that fails after the tests have passed, assertions, departures. The reference moves a
  * clock from tick to tick and fires timers; it shares no code with what is tested.
  */
-#include "dataplane/admit.h"
+#include "dataplane/rhc/admit.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

@@ -6,7 +6,7 @@
  */
 #include "transport_util.h"
 
-#include "dataplane/io/ports.h"
+#include "dataplane/io/udp/ports.h"
 
 #include <stdlib.h>
 

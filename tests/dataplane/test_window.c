@@ -4,7 +4,7 @@
  * constant cost, and finds back after forged ones. Method: the rules of window.h one by one with concrete
  * numbers; then random operations against a model that keeps one byte a number.
  */
-#include "dataplane/window.h"
+#include "dataplane/reader/window.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 #define SEC APUS_NS_PER_SEC
 

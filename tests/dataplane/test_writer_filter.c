@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: what a reader's filter rejects takes nothing of the window for small samples (writer_window.c), never
+ * Goal: what a reader's filter rejects takes nothing of the window for small samples (writer/window.c), never
  * makes the reader ask, and is over with its acknowledgement; what passes still minds the window.
  * And: a DATA says what became of its reader's filter, and the reader takes that for an evaluation only under the
  * signature of its present filter.
  * Method: writer and reader on a wire in memory (wire_pair.h), the filter compiled from text; datagrams,
  * requests and samples are counted. No time passes while a test writes.
  */
-#include "control/filter.h"
+#include "control/filter/filter.h"
 #include "wire_pair.h"
 
 #include <setjmp.h>

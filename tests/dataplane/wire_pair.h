@@ -8,10 +8,10 @@
 #ifndef APUS_TESTS_DATAPLANE_WIRE_PAIR_H
 #define APUS_TESTS_DATAPLANE_WIRE_PAIR_H
 
-#include "dataplane/group.h"
-#include "dataplane/reader.h"
-#include "dataplane/worker.h"
-#include "dataplane/writer.h"
+#include "dataplane/reader/group.h"
+#include "dataplane/reader/reader.h"
+#include "dataplane/worker/worker.h"
+#include "dataplane/writer/writer.h"
 
 #define WIRE_DATAGRAMS 512
 #define WIRE_BYTES     4096

@@ -2,7 +2,7 @@
 if not dpdk_dep.found()
   subdir_done()
 endif
-test('dpdk-settings', executable('test_settings', 'test_settings.c', '../../dpdk/settings.c',
+test('dpdk-settings', executable('test_settings', 'test_settings.c', '../../dataplane/io/dpdk/settings.c',
   include_directories: root, dependencies: [cmocka]), suite: 'unit')
 # The library as libapus loads it; two of its ports in one process, joined by memory. Skipped (77) where DPDK cannot start.
 test('dpdk-ports', executable('test_ports', 'test_ports.c', dependencies: [apus_internal_dep, ip_dep, cmocka]),

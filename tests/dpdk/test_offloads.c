@@ -8,7 +8,7 @@
  * network namespace of this process. Exit 77 (skipped) without the right to make one.
  */
 #include "dataplane/io/plugin.h"
-#include "ip/bytes.h"
+#include "dataplane/io/ip/bytes.h"
 
 #include <apus/core.h>
 

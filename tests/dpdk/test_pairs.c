@@ -8,7 +8,7 @@
  * defines rte_flow_create() and looks at what it is given. Exit 77 where DPDK cannot start.
  */
 #include "dataplane/io/plugin.h"
-#include "dpdk/port.h"
+#include "dataplane/io/dpdk/port.h"
 
 #include <apus/core.h>
 

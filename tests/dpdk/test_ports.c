@@ -8,7 +8,7 @@
  */
 #include "base/clock.h"
 #include "dataplane/io/plugin.h"
-#include "ip/bytes.h"
+#include "dataplane/io/ip/bytes.h"
 
 #include <apus/core.h>
 

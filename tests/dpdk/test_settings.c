@@ -3,7 +3,7 @@
  * Goal: a port's settings are parsed exactly, and whatever is not of their form is refused by name.
  * Method: one good configuration, and from it one fault at a time.
  */
-#include "dpdk/settings.h"
+#include "dataplane/io/dpdk/settings.h"
 
 #include <apus/core.h>
 

@@ -18,8 +18,8 @@
 #include "shm/ring.h"
 
 /* Compiled here once more, with the explorer's operations. */
-#include "../../shm/returns.c"
-#include "../../shm/ring.c"
+#include "shm/returns.c"
+#include "shm/ring.c"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -337,7 +337,7 @@ static const struct explore_program bells = {
 
 /* --- a detour that ends by a recall ----------------------------------------------------------- */
 
-/* A descriptor is a sample's number, or this and a position; see dataplane/shm_broadcast.h. */
+/* A descriptor is a sample's number, or this and a position; see dataplane/writer/shm_broadcast.h. */
 #define SWITCH 0x100
 
 static __typeof__(half) common_half;

@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "tests/wire/zoo.h"
-#include "wire/cdr.h"
-#include "wire/key.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 #define REQUIRE(condition)                                                              \
 	do {                                                                            \

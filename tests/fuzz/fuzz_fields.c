@@ -15,7 +15,7 @@
 
 #include "fields.h"
 #include "sample.h"
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/filter.h"
-#include "dataplane/predicate.h"
+#include "control/filter/filter.h"
+#include "dataplane/filter/predicate.h"
 #include "tests/control/filter_types.h"
 
 #define PARAMETERS_MAX 4

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ip/ip.h"
+#include "dataplane/io/ip/ip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count);
 

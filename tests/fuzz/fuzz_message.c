@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 static const struct apus_prefix own = {{1}};
 

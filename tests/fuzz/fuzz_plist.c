@@ -3,7 +3,7 @@
  * libFuzzer target for the discovery records.
  *
  * The input is a payload with its encapsulation header, offered to every decoder. What is accepted must
- * keep the promises of wire/record.h, and encoding it must give a record that decodes to the same again.
+ * keep the promises of wire/discovery/record.h, and encoding it must give a record that decodes to the same again.
  * Seeds: tests/fuzz/seeds fuzz_plist.
  */
 #include <stddef.h>
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/record.h"
+#include "wire/discovery/record.h"
 
 static uint8_t payload[APUS_WIRE_RECORD_PAYLOAD_MAX];
 

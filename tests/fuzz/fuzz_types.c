@@ -9,8 +9,8 @@
  */
 #include <stdlib.h>
 
-#include "control/assign.h"
-#include "control/typebuild.h"
+#include "control/types/assign.h"
+#include "control/types/typebuild.h"
 
 static void require(bool condition)
 {

@@ -6,22 +6,22 @@ if not get_option('fuzz')
 endif
 fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
 # What serialising a type takes.
-type_sources = ['wire/cdr.c', 'wire/cdr_decode.c', 'wire/cdr_encode.c', 'wire/cdr_plain.c', 'wire/program.c',
-                'wire/program_decode.c', 'wire/program_encode.c', 'wire/type.c']
+type_sources = ['wire/cdr/cdr.c', 'wire/cdr/decode.c', 'wire/cdr/encode.c', 'wire/cdr/plain.c', 'wire/cdr/program.c',
+                'wire/cdr/program_decode.c', 'wire/cdr/program_encode.c', 'wire/cdr/type.c']
 fuzz_sources = {
-  'cdr': ['wire/key.c', 'tests/wire/zoo.c'] + type_sources,
-  'filter': ['control/filter.c', 'control/filter_compile.c', 'control/filter_describe.c', 'control/filter_index.c', 'control/filter_leaf.c', 'control/filter_lex.c',
-             'control/filter_operand.c', 'control/filter_parse.c', 'control/filter_pattern.c',
-             'control/filter_value.c', 'dataplane/filter_index.c', 'dataplane/pattern.c',
-             'dataplane/predicate.c', 'dataplane/predicate_quick.c', 'wire/access.c', 'wire/access_build.c', 'wire/access_walk.c'] + type_sources,
-  'ip': ['ip/arp.c', 'ip/config.c', 'ip/control.c', 'ip/engine.c', 'ip/group.c', 'ip/icmp.c', 'ip/igmp.c',
-         'ip/input.c', 'ip/input6.c', 'ip/mld.c', 'ip/nd.c', 'ip/neighbour.c', 'ip/output.c', 'ip/reassembly.c',
-         'ip/sibling.c', 'ip/sum.c'],
-  'message': ['wire/build.c', 'wire/parse.c'],
-  'types': ['base/fresh.c', 'control/assign.c', 'control/typebuild.c', 'control/types.c', 'control/typetext.c', 'wire/plist.c',
-            'wire/typeid.c', 'wire/typelookup.c', 'wire/typeobject.c'] + type_sources,
-  'plist': ['wire/plist.c', 'wire/record_decode.c', 'wire/record_encode.c',
-            'wire/record_endpoint.c', 'wire/typeid.c'],
+  'cdr': ['wire/cdr/key.c', 'tests/wire/zoo.c'] + type_sources,
+  'filter': ['control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
+             'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c',
+             'control/filter/value.c', 'dataplane/filter/index.c', 'dataplane/filter/pattern.c',
+             'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c', 'wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c'] + type_sources,
+  'ip': ['dataplane/io/ip/arp.c', 'dataplane/io/ip/config.c', 'dataplane/io/ip/control.c', 'dataplane/io/ip/engine.c', 'dataplane/io/ip/group.c', 'dataplane/io/ip/icmp.c', 'dataplane/io/ip/igmp.c',
+         'dataplane/io/ip/input.c', 'dataplane/io/ip/input6.c', 'dataplane/io/ip/mld.c', 'dataplane/io/ip/nd.c', 'dataplane/io/ip/neighbour.c', 'dataplane/io/ip/output.c', 'dataplane/io/ip/reassembly.c',
+         'dataplane/io/ip/sibling.c', 'dataplane/io/ip/sum.c'],
+  'message': ['wire/rtps/build.c', 'wire/rtps/parse.c'],
+  'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'wire/plist/plist.c',
+            'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'] + type_sources,
+  'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
+            'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
 }
 foreach name, sources : fuzz_sources
   fuzz_files = ['fuzz_' + name + '.c']
@@ -36,10 +36,10 @@ endforeach
 # Every construct of IDL, where the front end is there to generate the types (tests/idlc).
 if is_variable('idl_outputs')
   shapes_sources = {
-    'fields': ['wire/access.c', 'wire/access_build.c', 'wire/access_walk.c', 'tests/idlc/fields.c',
+    'fields': ['wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c', 'tests/idlc/fields.c',
                'tests/idlc/sample.c'],
     'json': ['tools/base64.c', 'tools/json.c', 'tools/json_out.c', 'tests/idlc/sample.c'],
-    'shapes': ['wire/key.c'],
+    'shapes': ['wire/cdr/key.c'],
   }
   foreach name, sources : shapes_sources
     shapes_files = ['fuzz_' + name + '.c', idl_outputs['apus'], shapes_table]

@@ -2,7 +2,7 @@
 /* See describe.h. Trusted types only: recursion is as deep as the type. */
 #include "describe.h"
 #include <stdio.h>
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 static void describe_default(const struct apus_member *m)
 {

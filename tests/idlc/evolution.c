@@ -20,7 +20,7 @@
 #include "describe.h"
 #include "tools/json.h"
 #include "versions.h"
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 #define ROOM 16384
 static _Alignas(16) uint8_t fill_arena[ROOM], read_arena[ROOM];

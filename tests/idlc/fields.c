@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 static char complaint[512];
 

@@ -6,7 +6,7 @@
 #ifndef TESTS_IDLC_FIELDS_H
 #define TESTS_IDLC_FIELDS_H
 
-#include "wire/access.h"
+#include "wire/cdr/access.h"
 
 /** Fields of one type that are looked at (choice); types with more have those at their end left out. */
 #define FIELDS_MAX 512

@@ -13,8 +13,8 @@
 #include "describe.h"
 #include "sample.h"
 #include "tools/json.h"
-#include "wire/cdr.h"
-#include "wire/key.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "sample.h"
-#include "wire/key.h"
+#include "wire/cdr/key.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"

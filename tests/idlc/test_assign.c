@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "assign.h"
-#include "control/assign.h"
+#include "control/types/assign.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "wire/cdr.h"
+#include "wire/cdr/cdr.h"
 
 #define EVOLUTION(old, new, flags, expected)                  \
 	extern const struct apus_type old##_type, new##_type; \

@@ -27,7 +27,7 @@ SHORT = ("af_packet/apus-to-cyclone", "af_xdp/fastdds-to-apus")
 
 
 def library():
-    path = os.path.join(Paths.build, "dpdk", "libapus-dpdk.so")
+    path = os.path.join(Paths.build, "dataplane", "io", "dpdk", "libapus-dpdk.so")
     if not os.path.exists(path):
         raise Skip("built without DPDK")
     return path

@@ -127,7 +127,7 @@ case("worker/exchange-two-threads", long=True)(
 def dpdk(*more):
     """The worker process drives the interface without the kernel, and three applications share its address: two talk to
     the peer, and two to each other."""
-    library = os.path.join(Paths.build, "dpdk", "libapus-dpdk.so")
+    library = os.path.join(Paths.build, "dataplane", "io", "dpdk", "libapus-dpdk.so")
     if not os.path.exists(library):
         raise Skip("built without DPDK")
     with World(two_hosts=True) as world:

@@ -6,7 +6,7 @@
  * It has 10.77.0.2/24 and fd77::2/64, listens to 239.255.7.7 and ff15::77, sends back what comes to port 7007, and has
  * nobody at other ports. It ends with its standard input, and then writes its counters that are not 0.
  */
-#include "ip/ip.h"
+#include "dataplane/io/ip/ip.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

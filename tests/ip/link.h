@@ -6,7 +6,7 @@
 #ifndef APUS_TESTS_IP_LINK_H
 #define APUS_TESTS_IP_LINK_H
 
-#include "ip/ip.h"
+#include "dataplane/io/ip/ip.h"
 
 #define LINK_HOST_MAX  4
 #define LINK_FRAME_MAX 512

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "apus/core.h"
-#include "ip/flow.h"
+#include "dataplane/io/ip/flow.h"
 #include "tests/ip/link.h"
 
 static const struct apus_mono now = {1};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How participants converge on matches: control/discovery.c and the proof of dataplane/writer.c as a model.
+ * How participants converge on matches: control/discovery/discovery.c and the proof of dataplane/writer/writer.c as a model.
  *
  * For every ordered pair (a, b), what `a` holds about `b`:
  *

@@ -11,7 +11,7 @@ import re
 import sys
 
 root = sys.argv[1]
-HEADERS = ["dataplane/*.h", "dataplane/io/*.h", "control/*.h"]
+HEADERS = ["dataplane/**/*.h", "control/**/*.h"]
 
 
 def read(path):
@@ -22,7 +22,7 @@ def read(path):
 def fields():
     """(struct, field) of every counter in a struct whose name ends in _counters."""
     for pattern in HEADERS:
-        for path in glob.glob(os.path.join(root, pattern)):
+        for path in glob.glob(os.path.join(root, pattern), recursive=True):
             text = re.sub(r"/\*.*?\*/", "", read(path), flags=re.S)
             for name, body in re.findall(r"^struct (\w+_counters) \{(.*?)^\};", text, re.S | re.M):
                 for declaration in re.findall(r"struct apus_counter\s+([^;]+);", body):
@@ -30,15 +30,15 @@ def fields():
                         yield name, re.match(r"\w+", field.strip()).group()
 
 
-info = read("control/domain_info.c") + read("control/domain_relay_host.c")
-stats = read("control/domain_stats.c")
+info = read("control/participant/status/info.c") + read("control/participant/net/relay_host.c")
+stats = read("control/participant/status/stats.c")
 entries = re.findall(r'COUNTER\(\s*(\w+),\s*([\w.]+)[^",]*,\s*"([^"]+)"', info)
 shown = {(struct, field.split(".")[-1]) for struct, field, _ in entries}
 names = {name for _, _, name in entries}
 names |= set(re.findall(r'put\(r, "([^"]+)"', stats)) | {"stats.dropped"}
-names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dpdk/port.c")) if name != "field"}
-names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dpdk/port.c")))
-ip_names = set(re.findall(r'= "([a-z]+\.[a-z_]+)"', read("ip/control.c")))
+names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dataplane/io/dpdk/port.c")) if name != "field"}
+names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/port.c")))
+ip_names = set(re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c")))
 documented = set(re.findall(r"`([a-z_]+\.[a-z_.]+)`", read("docs/counters.md"))) - {"stats.file"}
 # Of the IP layer's, which have a page of their own, some are named as examples.
 documented -= {"ip." + name for name in ip_names}
@@ -50,6 +50,6 @@ wrong += [f"{name} is not in docs/counters.md" for name in sorted(names - docume
 wrong += [f"docs/counters.md tells of {name}, which is not there" for name in sorted(documented - names)]
 # Those of ports without the kernel, which have a page of their own.
 ip_documented = set(re.findall(r"`([a-z]+\.[a-z_]+)`", read("docs/ip.md"))) - {"limits.md"}
-wrong += [f"{name} is in one of ip/control.c and docs/ip.md only" for name in sorted(ip_names ^ ip_documented)]
+wrong += [f"{name} is in one of dataplane/io/ip/control.c and docs/ip.md only" for name in sorted(ip_names ^ ip_documented)]
 print("\n".join(wrong))
 sys.exit(1 if wrong or len(names) < 100 else 0)

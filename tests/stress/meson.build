@@ -19,9 +19,9 @@ endif
 if get_option('b_sanitize') == 'none'
   test('shm-deaths', executable('test_shm_deaths',
     ['test_shm_deaths.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c', '../../shm/segment.c',
-     '../../dataplane/reader_shm.c', '../../dataplane/writer_shm.c', '../../dataplane/reader_lent.c',
-     '../../dataplane/reader_express.c', '../../dataplane/api_writer.c',
-     '../../control/domain_shm.c', '../../control/domain_shm_link.c'],
+     '../../dataplane/reader/shm.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/lent.c',
+     '../../dataplane/reader/express.c', '../../dataplane/api/writer.c',
+     '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
     suite: 'stress', timeout: 300)
 endif

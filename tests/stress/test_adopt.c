@@ -2,7 +2,7 @@
 /*
  * Goal: under a turn, an endpoint never stands on a snapshot that control was allowed to free.
  * Method: one thread publishes snapshots of a reader as fast as it can and, by the rule of
- * dataplane/snapshot.h, notes each generation it could free; it keeps the memory, so that a mistake shows
+ * dataplane/snapshot/snapshot.h, notes each generation it could free; it keeps the memory, so that a mistake shows
  * as a wrong number instead of a crash. Four threads take the worker's turn over and over, and compare the
  * generation their reader has adopted with the last one that could be freed, at the beginning and at the
  * end of each turn. More threads than cores: a thread preempted inside of taking the turn is the case.

@@ -10,9 +10,9 @@
  */
 #include "stress_util.h"
 
-#include "control/domain.h"
-#include "wire/message.h"
-#include "wire/record.h"
+#include "control/participant/core/participant.h"
+#include "wire/rtps/message.h"
+#include "wire/discovery/record.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

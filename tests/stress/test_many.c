@@ -8,7 +8,7 @@
  * every sample is taken (a wake-up that is missed would leave some) and hardly any wake-up is in vain (a descriptor
  * that stays up would spin). With an argument, the number of samples to each reader (500 make the million).
  */
-#include "control/domain.h"
+#include "control/participant/core/participant.h"
 
 #include <apus/apus.h>
 

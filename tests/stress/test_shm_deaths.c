@@ -13,7 +13,7 @@
  */
 #include "stress_util.h"
 
-#include "control/domain.h"
+#include "control/participant/core/participant.h"
 #include "tests/api/block_type.h"
 
 #include <dirent.h>

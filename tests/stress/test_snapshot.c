@@ -4,11 +4,11 @@
  * turn, never a mix of two, and never memory that was freed.
  * Method: one thread replaces the filter of a local reader and of a remote reader thousands of times, always
  * so that generation g means the expression x = g; two threads take turns by the protocol of
- * dataplane/snapshot.h and check within each turn that the generation they see accepts x = g and rejects
+ * dataplane/snapshot/snapshot.h and check within each turn that the generation they see accepts x = g and rejects
  * x = g + 1, that routes are whole and sorted, and that generations only grow. Built with ThreadSanitizer
  * (races, use after free) by the test command; with AddressSanitizer it finds a premature free as well.
  */
-#include "control/publish.h"
+#include "control/snapshot/publish.h"
 #include "tests/control/graph_fixture.h"
 
 #include <pthread.h>

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "tests/wire/pcap.h"
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 static const char *const verdicts[] = {"accept", "skip", "malformed", "end"};
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Datagrams put together field by field, in either byte order and independently of the builder, and the
- * checks every submessage has in common. For the unit tests of wire/message.h; include after cmocka.h.
+ * checks every submessage has in common. For the unit tests of wire/rtps/message.h; include after cmocka.h.
  */
 #ifndef APUS_TESTS_WIRE_RAW_H
 #define APUS_TESTS_WIRE_RAW_H
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 struct raw {
 	uint8_t bytes[2048];

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/plist.h"
-#include "wire/record.h"
+#include "wire/plist/plist.h"
+#include "wire/discovery/record.h"
 
 /** A payload being made. */
 struct raw_list {

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/access.h"
-#include "wire/cdr.h"
+#include "wire/cdr/access.h"
+#include "wire/cdr/cdr.h"
 
 #include "tests/control/filter_types.h"
 

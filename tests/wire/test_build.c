@@ -14,7 +14,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 /* --- Sets and times ------------------------------------------------------------------------------- */
 

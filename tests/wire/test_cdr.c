@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "zoo.h"
-#include "wire/cdr.h"
-#include "wire/fixed.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/fixed.h"
 
 #define FINAL_BODY                                                                             \
 	"01000000a50000000807060504030201000000000000f83f0600000066696e616c000000030000000100" \

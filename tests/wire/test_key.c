@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "zoo.h"
-#include "wire/cdr.h"
-#include "wire/key.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 static int extract_hex(const struct apus_wire_keyplan *plan, const char *hex, bool key_only,
 		       uint8_t *key, size_t room)

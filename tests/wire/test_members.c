@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "zoo.h"
-#include "wire/cdr.h"
-#include "wire/key.h"
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

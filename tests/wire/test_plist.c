@@ -12,7 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "wire/plist.h"
+#include "wire/plist/plist.h"
 
 static const uint8_t one_param_le[] = {0x05, 0x00, 0x04, 0x00, 1, 2, 3, 4, 0x01, 0x00, 0x00, 0x00};
 

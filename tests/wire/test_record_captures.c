@@ -16,8 +16,8 @@
 #include <cmocka.h>
 
 #include "tests/wire/pcapng.h"
-#include "wire/message.h"
-#include "wire/record.h"
+#include "wire/rtps/message.h"
+#include "wire/discovery/record.h"
 
 #define WRITER_SPDP      0x000100c2u
 #define WRITER_PUB       0x000003c2u

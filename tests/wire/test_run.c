@@ -12,7 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "wire/message.h"
+#include "wire/rtps/message.h"
 
 static const struct apus_prefix own = {{1}};
 static uint8_t buffer[8192];

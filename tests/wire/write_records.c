@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/message.h"
-#include "wire/record.h"
+#include "wire/rtps/message.h"
+#include "wire/discovery/record.h"
 
 #define LINKTYPE_IPV4 228
 

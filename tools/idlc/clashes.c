@@ -3,9 +3,9 @@
  * See clashes.h. Every name goes into one list, sorted; equal ones stand together then, and what they are decides
  * whether C can tell them apart. Members are listed per struct, so that two structs may have one each.
  */
-#include "clashes.h"
-#include "names.h"
-#include "refuse.h"
+#include "tools/idlc/clashes.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/refuse.h"
 #include <stdlib.h>
 #include <string.h>
 

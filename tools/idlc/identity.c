@@ -6,8 +6,8 @@
  *   }
  * with TYPE_MAP_CDR_ for the mapping and the type's C name behind. Nothing else of the file is looked at.
  */
-#include "identity.h"
-#include "names.h"
+#include "tools/idlc/identity.h"
+#include "tools/idlc/names.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>

@@ -3,7 +3,7 @@
 #ifndef APUS_IDLC_IDENTITY_H
 #define APUS_IDLC_IDENTITY_H
 
-#include "types.h"
+#include "tools/idlc/types.h"
 
 /**
  * Gives a topic type its type information, as `idlc` would generate it from the file. The front end's library

@@ -7,10 +7,10 @@
  * left may well compile: whether it is the file is told by what it says alone. The library, for its part,
  * needs a marker that opens the file before any that opens an included one; `idlc -E` writes none.
  */
-#include "load.h"
-#include "identity.h"
-#include "names.h"
-#include "types.h"
+#include "tools/idlc/load.h"
+#include "tools/idlc/identity.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/types.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>

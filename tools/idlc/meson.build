@@ -13,8 +13,8 @@ idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_so
   include_directories: root, implicit_include_directories: false)
 # Never with sanitizers: idlc, which loads it, has none.
 idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'print_header.c', 'print_source.c',
-  idl_types_sources, files('../../wire/cdr.c', '../../wire/cdr_plain.c',
-  '../../wire/program.c', '../../wire/type.c'),
+  idl_types_sources, files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c',
+  '../../wire/cdr/program.c', '../../wire/cdr/type.c'),
   include_directories: root, implicit_include_directories: false,
   override_options: ['b_sanitize=none'], dependencies: idl_front, install: true)
 apus_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'], depends: idlc_plugin,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Names: from IDL's scopes to C identifiers and registered type names. */
-#include "names.h"
-#include "types.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/types.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

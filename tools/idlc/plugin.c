@@ -5,9 +5,9 @@
  *
  * Nothing is written unless everything in the file can be translated.
  */
-#include "clashes.h"
-#include "names.h"
-#include "print.h"
+#include "tools/idlc/clashes.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/print.h"
 #include <ctype.h>
 #include <idl/file.h>
 #include <string.h>

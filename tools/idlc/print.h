@@ -3,7 +3,7 @@
 #ifndef APUS_IDLC_PRINT_H
 #define APUS_IDLC_PRINT_H
 
-#include "types.h"
+#include "tools/idlc/types.h"
 #include <idlc/generator.h>
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * The source file: one descriptor a type, in dependency order. Sizes and offsets are left to the C
  * compiler; what was computed while building is asserted against them.
  */
-#include "names.h"
-#include "print.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/print.h"
 #include <inttypes.h>
 #include <string.h>
 

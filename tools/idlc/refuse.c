@@ -3,8 +3,8 @@
  * Errors and the annotations that cause some; see refuse.h. The front end itself warns about
  * annotations it does not know and drops them from its tree.
  */
-#include "refuse.h"
-#include "names.h"
+#include "tools/idlc/refuse.h"
+#include "tools/idlc/names.h"
 #include <string.h>
 
 /* The name to blame: of the node, or of the first declarator of a member. */

@@ -3,7 +3,7 @@
 #ifndef APUS_IDLC_REFUSE_H
 #define APUS_IDLC_REFUSE_H
 
-#include "types.h"
+#include "tools/idlc/types.h"
 
 /** Reports that `node` cannot be had, and why; marks the build as failed. */
 void idl_refuse(struct idl_types *types, const void *node, const char *why);

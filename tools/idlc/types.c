@@ -3,9 +3,9 @@
  * Building descriptors: see types.h. A declared type is built when it is first met, its own parts
  * before it, so the list is in dependency order and recursion shows as a type met while building.
  */
-#include "types.h"
-#include "names.h"
-#include "refuse.h"
+#include "tools/idlc/types.h"
+#include "tools/idlc/names.h"
+#include "tools/idlc/refuse.h"
 #include <string.h>
 
 /* apus_type_check() allows 16 levels below the topic type. */

@@ -7,7 +7,7 @@ import time
 
 from .process import Failure, Process
 
-# wire/record.h APUS_WIRE_VENDOR, as tshark prints it.
+# wire/discovery/record.h APUS_WIRE_VENDOR, as tshark prints it.
 APUS_VENDOR = "0x01ee"
 # tshark's expert-info severities (epan/proto.h).
 SEVERITY_ERROR = 0x00800000

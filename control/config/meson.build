@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+control_sources += files(
+  'config.c',
+  'limits.c',
+)

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+control_sources += files(
+  'compile.c',
+  'compose.c',
+  'describe.c',
+  'filter.c',
+  'index.c',
+  'leaf.c',
+  'lex.c',
+  'operand.c',
+  'parse.c',
+  'pattern.c',
+  'pool.c',
+  'value.c',
+)

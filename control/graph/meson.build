@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+control_sources += files(
+  'admit.c',
+  'graph.c',
+  'keep.c',
+  'match.c',
+  'visit.c',
+)

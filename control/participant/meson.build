@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+subdir('shm')
+subdir('net')
+subdir('builtin')
+subdir('status')
+subdir('entity')
+control_sources += files(
+  'participant.c',
+)

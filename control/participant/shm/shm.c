@@ -1,0 +1,887 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Matches through shared memory, from control's side: which matches take that route, and when what they share can be let go. Who is on this host,
+ * and how one talks to it: shm/link.c.
+ *
+ * Every participant listens on a socket named after its GUID prefix. Each sends its messages on the connection it has
+ * made itself and reads those that others made, so the two need no agreement on who connects. A match is born on
+ * one route and stays on it:
+ *
+ *     writer   OFFER ------ pool, cells, page ------>   reader maps them
+ *              <------------ ACCEPT, eventfd --------   publishes the match
+ *              publishes the match                      (REFUSE: both take the network)
+ *
+ * Until it is settled the match is in no snapshot. A reader waits WAIT_NS for an offer; a writer that will not make one
+ * says so (NONE). When a match ends, the reader unmaps once no worker can look at it any more and sends DETACH; only
+ * then, or when the reader's process is dead, the writer uses the slots again that were out. An application that has not
+ * returned what it was lent in place delays that: the memory stays mapped, and the match counts against shm.matches.
+ * DETACH and REFUSE say if the reader is no more: then nothing is begun anew or counted, discovery tells soon.
+ *
+ * A match may end and begin again on one side without the other noticing. So the writer's latest
+ * OFFER or NONE for a pair replaces whatever the reader has of it, and a reader that has neither
+ * asks (WAITS).
+ *
+ * All under the participant's lock. Messages are of this user's processes, and still nothing in them is believed
+ * unchecked: they can make us map memfds that cannot shrink, bounded in number, and refuse their own matches.
+ */
+#include "control/participant/shm/internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define WAIT_NS           APUS_NS_PER_SEC /* for the offer of a process that gets to run now and then */
+#define LOOK_NS           (20 * APUS_NS_PER_MS) /* whether an application has returned what it keeps */
+#define LENT_BYTES        ((size_t)8 << 20) /* of a writer's slots for readers; but at least … */
+#define LENT_MIN          16u
+#define SLOTS_MAX         APUS_DP_SHM_SLOTS_MAX
+#define CAPACITY_MAX      4096u
+#define INLINE_RING_BYTES ((uint32_t)64 << 10) /* of a ring whose cells have payloads */
+#define INLINE_TYPICAL    88u /* of a type without a size: what two cache lines have room for */
+
+/* --- routes -------------------------------------------------------------------------------------- */
+
+static struct apus_ctl_shm_route *route_of(const struct apus_ctl_shm *s, uint64_t match_id,
+					   bool is_writer)
+{
+	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
+		if (r->match_id == match_id && r->is_writer == is_writer && !r->ended)
+			return r;
+	return NULL;
+}
+
+/* NULL, and why: shm.matches, or no memory. */
+static struct apus_ctl_shm_route *new_route(struct apus_participant *p,
+					    struct apus_ctl_shm_peer *peer,
+					    const struct apus_guid *writer,
+					    const struct apus_guid *reader, int *why_out)
+{
+	struct apus_ctl_shm *s = p->shm;
+	struct apus_ctl_shm_route *r;
+
+	*why_out = APUS_SHM_MATCHES;
+	if (s->route_count == p->config.shm_matches)
+		return NULL;
+	*why_out = APUS_SHM_MEMORY;
+	r = calloc(1, sizeof(*r));
+	if (!r)
+		return NULL;
+	r->peer = peer;
+	r->writer = *writer;
+	r->reader = *reader;
+	r->out.bell_fd = -1;
+	r->next = s->routes;
+	s->routes = r;
+	s->route_count++;
+	return r;
+}
+
+void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	struct apus_ctl_shm_route **link = &s->routes;
+
+	while (*link != r)
+		link = &(*link)->next;
+	*link = r->next;
+	s->route_count--;
+	if (r->out.bell_fd >= 0)
+		close(r->out.bell_fd);
+	apus_dp_shm_out_fini(&r->out);
+	apus_shm_segment_destroy(&r->cells);
+	apus_shm_segment_destroy(&r->page);
+	if (r->broadcast && --r->broadcast->route_count == 0) {
+		apus_shm_segment_destroy(&r->broadcast->cells);
+		free(r->broadcast);
+	}
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
+		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
+	free(r);
+}
+
+static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
+{
+	struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, guid);
+
+	if (e && e->is_local)
+		apus_ctl_graph_mark_dirty(p->graph, e, APUS_CTL_DIRTY_MATCHES);
+}
+
+static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
+{
+	switch (why) {
+	case APUS_SHM_VERSION: return &c->by_version;
+	case APUS_SHM_USER: return &c->by_user;
+	case APUS_SHM_DIRECTORY: return &c->by_directory;
+	case APUS_SHM_UNREACHABLE: return &c->by_unreachable;
+	case APUS_SHM_READERS: return &c->by_readers;
+	case APUS_SHM_MATCHES: return &c->by_matches;
+	case APUS_SHM_SIZE: return &c->by_size;
+	case APUS_SHM_MEMORY: return &c->by_memory;
+	case APUS_SHM_SILENT: return &c->by_silent;
+	case APUS_SHM_REFUSED: return &c->by_refused;
+	default: return NULL; /* of another host, or leaving: nothing to wonder about */
+	}
+}
+
+static void count_fallback(struct apus_participant *p, int why)
+{
+	struct apus_counter *by_reason = counter_of(&p->shm_counters, why);
+
+	if (!by_reason)
+		return;
+	apus_counter_add(&p->shm_counters.fallbacks, 1);
+	apus_counter_add(by_reason, 1);
+}
+
+/* What the other side gives as its reason. */
+static int told(const struct apus_ctl_shm_message *m)
+{
+	return m->reason >= APUS_SHM_VERSION && m->reason < APUS_SHM_REASONS ? (int)m->reason
+									     : APUS_SHM_REFUSED;
+}
+
+/* The network has this match, for good. */
+static enum apus_ctl_route keep_network(struct apus_participant *p,
+					const struct apus_ctl_match *match, int why)
+{
+	p->shm->network[match->idx] = match->id;
+	p->shm->why[match->idx] = (uint8_t)why;
+	return APUS_CTL_ROUTE_NETWORK;
+}
+
+static enum apus_ctl_route to_network(struct apus_participant *p,
+				      const struct apus_ctl_match *match, int why)
+{
+	count_fallback(p, why);
+	return keep_network(p, match, why);
+}
+
+static struct apus_ctl_match *match_of(struct apus_participant *p, const struct apus_guid *writer,
+				       const struct apus_guid *reader)
+{
+	const struct apus_ctl_endpoint *w = apus_ctl_graph_endpoint(p->graph, writer);
+	const struct apus_ctl_endpoint *r = apus_ctl_graph_endpoint(p->graph, reader);
+
+	return w && r ? apus_ctl_graph_match(p->graph, w, r) : NULL;
+}
+
+/* Begins the match anew: the other side has done so, or its ring is broken. */
+static void renew(struct apus_participant *p, struct apus_ctl_shm_route *r)
+{
+	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
+
+	if (match && match->id == r->match_id)
+		apus_ctl_graph_renew_match(p->graph, match);
+	r->ended = true;
+}
+
+/* A route that comes to nothing: its match goes by the network, unless its other end is leaving. */
+static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, int why)
+{
+	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
+
+	if (!apus_ctl_shm_is_there(r->peer))
+		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
+	if (r->match_id) /* else it is counted when the match is known, and NONE comes */
+		count_fallback(p, why);
+	if (match && match->id == r->match_id) {
+		keep_network(p, match, why);
+		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);
+	}
+	apus_ctl_shm_free_route(p->shm, r);
+}
+
+/* --- the writer's side --------------------------------------------------------------------------- */
+
+uint32_t apus_ctl_domain_shm_lent(const struct apus_participant *p, uint32_t payload_bytes)
+{
+	uint32_t slots = p->config.shm_slots;
+
+	if (!p->shm)
+		return 0;
+	if (slots > LENT_BYTES / payload_bytes)
+		slots = (uint32_t)(LENT_BYTES / payload_bytes);
+	return slots > LENT_MIN ? slots : LENT_MIN;
+}
+
+/* Slots for one more reader; 0: there are none. */
+static uint32_t quota_of(const struct apus_participant *p, const struct apus_writer *w)
+{
+	uint32_t lent = w->dp->config.cache.lent_slots, readers = 0;
+	uint32_t quota = lent / p->config.shm_readers;
+
+	/* An ended match may still have slots, unless it never began. */
+	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
+		readers += r->owner == w && (!r->ended || r->state == APUS_CTL_SHM_READY);
+	quota = quota ? quota : 1;
+	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
+}
+
+/* Bytes of payload that go in a ring's cells: all there are of a small type, what is short of one that has no size. */
+static uint32_t inline_of(const struct apus_writer *w)
+{
+	uint32_t max = w->dp->config.cache.payload_bytes_max;
+
+	if (max <= APUS_SHM_INLINE_MAX)
+		return max;
+	return w->fixed.payload_bytes ? 0 : INLINE_TYPICAL;
+}
+
+/* Cells of a ring: for all the slots there are, and for more payloads that need none. */
+static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
+{
+	uint32_t capacity = 1;
+
+	while (capacity < quota && capacity < CAPACITY_MAX)
+		capacity *= 2;
+	while (inline_bytes && capacity < CAPACITY_MAX &&
+	       apus_shm_ring_bytes(2 * capacity, inline_bytes) <=
+		       INLINE_RING_BYTES + sizeof(struct apus_shm_ring_out))
+		capacity *= 2;
+	return capacity;
+}
+
+static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm_message *m)
+{
+	struct apus_ctl_shm_broadcast *b = calloc(1, sizeof(*b));
+
+	if (!b)
+		return NULL;
+	if (apus_shm_segment_create(apus_shm_ring_bytes(m->capacity, m->inline_bytes), APUS_SHM_OWN,
+				    &b->cells) != 0 ||
+	    apus_shm_seal(&b->cells) != 0) {
+		apus_shm_segment_destroy(&b->cells);
+		free(b);
+		return NULL;
+	}
+	apus_dp_shm_broadcast_init(&b->ring, b->cells.base, m->capacity, m->inline_bytes);
+	return b;
+}
+
+/* Gives a route its writer's broadcast ring, if that could be used. A route does without where
+ * there is no memory. */
+static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			    const struct apus_ctl_shm_message *m)
+{
+	if (m->inline_bytes == 0 || p->config.shm_readers < 2)
+		return;
+	for (const struct apus_ctl_shm_route *o = p->shm->routes; o && !r->broadcast; o = o->next)
+		if (o->owner == r->owner)
+			r->broadcast = o->broadcast;
+	if (!r->broadcast)
+		r->broadcast = new_broadcast(m);
+	if (!r->broadcast)
+		return;
+	/* It takes two to use it, and most writers never have a second reader. */
+	if (++r->broadcast->route_count > 1 && !r->broadcast->is_touched) {
+		apus_shm_segment_touch(&r->broadcast->cells);
+		r->broadcast->is_touched = true;
+	}
+	r->out.broadcast = &r->broadcast->ring;
+}
+
+/* Makes what a match shares, and the offer of it; the descriptors stay the route's. False: no
+ * memory. */
+static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
+		       struct apus_ctl_shm_message *offer_out, struct apus_shm_message *raw_out)
+{
+	struct apus_shm_pool *pool = &r->owner->dp->cache.pool;
+	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_OFFER,
+					 .writer = r->writer,
+					 .reader = r->reader,
+					 .capacity = capacity_of(quota, inline_of(r->owner)),
+					 .inline_bytes = inline_of(r->owner),
+					 .slot_bytes = pool->slot_bytes,
+					 .slot_count = pool->slot_count,
+					 .quota = quota};
+	int *fds = raw_out->fds;
+
+	r->is_writer = true;
+	r->state = APUS_CTL_SHM_OFFERED;
+	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
+	m.offer = r->offer = ++p->shm->offers;
+	if (apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
+				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->cells) != 0 ||
+	    apus_shm_segment_create(apus_dp_shm_page_bytes(pool->slot_count),
+				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->page) != 0 ||
+	    apus_shm_seal(&r->cells) != 0 || apus_shm_seal(&pool->segment) != 0 ||
+	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
+				 pool, quota, -1) != 0)
+		return false;
+	share_broadcast(p, r, &m);
+	fds[0] = pool->segment.fd;
+	fds[1] = r->cells.fd;
+	fds[2] = r->page.fd;
+	fds[3] = r->broadcast ? r->broadcast->cells.fd : -1;
+	raw_out->fd_count = r->broadcast ? 4 : 3;
+	*offer_out = m;
+	return true;
+}
+
+/* Returns APUS_SHM_POSSIBLE, or why not. */
+static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
+{
+	struct apus_ctl_shm_message m;
+	struct apus_shm_message raw;
+
+	if (!make_offer(p, r, quota, &m, &raw))
+		return APUS_SHM_MEMORY;
+	return apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count) == 0 ? APUS_SHM_POSSIBLE
+									    : APUS_SHM_UNREACHABLE;
+}
+
+static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+		     const struct apus_guid *writer, const struct apus_guid *reader, int why)
+{
+	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_NONE,
+					 .writer = *writer,
+					 .reader = *reader,
+					 .reason = (uint32_t)why};
+
+	(void)apus_ctl_shm_say(p, peer, &m, NULL, 0);
+}
+
+static enum apus_ctl_route first_out(struct apus_participant *p, const struct apus_ctl_match *match,
+				     const struct apus_ctl_endpoint *writer,
+				     const struct apus_ctl_endpoint *reader)
+{
+	struct apus_writer *w = writer->own->local.owner;
+	struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
+	int why = APUS_SHM_NOT_OFFERED;
+	struct apus_ctl_shm_peer *peer =
+		apus_dp_prefix_is_apus(&prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why) : NULL;
+	uint32_t quota;
+	struct apus_ctl_shm_route *r;
+
+	if (!peer)
+		return to_network(p, match, why);
+	quota = w->dp->config.cache.lent_slots ? quota_of(p, w) : 0;
+	why = APUS_SHM_READERS;
+	r = quota ? new_route(p, peer, &writer->guid, &reader->guid, &why) : NULL;
+	if (r) {
+		r->match_id = match->id;
+		r->owner = w;
+		why = offer(p, r, quota);
+		if (why == APUS_SHM_POSSIBLE)
+			return APUS_CTL_ROUTE_PENDING;
+		apus_ctl_shm_free_route(p->shm, r);
+	}
+	say_none(p, peer, &writer->guid, &reader->guid, why);
+	if (!apus_ctl_shm_is_there(peer) && !apus_ctl_shm_is_mute(p->shm, peer))
+		why = APUS_SHM_GONE;
+	return to_network(p, match, why);
+}
+
+/* The reader has what it needs, and has told where its worker sleeps. */
+void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw)
+{
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
+		    r->state != APUS_CTL_SHM_OFFERED || r->ended)
+			continue;
+		if (raw->fd_count != 1) { /* there was no room for the bell */
+			say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
+			give_up(p, r, APUS_SHM_MEMORY);
+			return;
+		}
+		r->out.bell_fd = raw->fds[0];
+		raw->fds[0] = -1;
+		r->state = APUS_CTL_SHM_READY;
+		apus_counter_add(&p->shm_counters.matches, 1);
+		mark_dirty(p, &r->writer);
+		return;
+	}
+}
+
+void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			    const struct apus_ctl_shm_message *m)
+{
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
+		    r->state != APUS_CTL_SHM_OFFERED)
+			continue;
+		give_up(p, r, m->no_reader ? APUS_SHM_GONE : told(m));
+		return;
+	}
+}
+
+/* NONE may have been said before the reader knew of the match. */
+void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			   const struct apus_ctl_shm_message *m)
+{
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+
+	if (match && p->shm->network[match->idx] == match->id)
+		say_none(p, peer, &m->writer, &m->reader, p->shm->why[match->idx]);
+}
+
+void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			    const struct apus_ctl_shm_message *m)
+{
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (!r->is_writer || r->offer != m->offer || r->peer != peer)
+			continue;
+		r->let_go = true;
+		/* Of a reader that is no more discovery will tell; one that is has begun anew. */
+		if (!r->ended && !m->no_reader)
+			renew(p, r);
+	}
+}
+
+void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_writer *writer)
+{
+	struct apus_ctl_shm_route *next;
+
+	for (struct apus_ctl_shm_route *r = p->shm ? p->shm->routes : NULL; r; r = next) {
+		next = r->next;
+		if (!r->is_writer || r->owner != writer)
+			continue;
+		/* The reader keeps its own mapping of what it is looking at. */
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
+		apus_dp_shm_out_drop(&r->out);
+		apus_ctl_shm_free_route(p->shm, r);
+	}
+}
+
+/* --- the reader's side --------------------------------------------------------------------------- */
+
+/* Maps what was offered. The descriptors stay the message's. Returns APUS_SHM_POSSIBLE, or why not. */
+static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
+		  const struct apus_shm_message *raw)
+{
+	size_t bytes[4] = {(size_t)m->slot_bytes * m->slot_count,
+			   apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
+
+	if (raw->fd_count == 0) /* there was no room for them */
+		return APUS_SHM_MEMORY;
+	if (raw->fd_count < 3 || raw->fd_count > 4 || m->slot_count == 0 || bytes[1] == 0)
+		return APUS_SHM_REFUSED;
+	if (m->slot_count >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
+		return APUS_SHM_SIZE;
+	bytes[2] = apus_dp_shm_page_bytes(m->slot_count);
+	bytes[3] = bytes[1];
+	for (uint32_t i = 0; i < raw->fd_count; i++) {
+		int rc = apus_shm_map(raw->fds[i], bytes[i], i == 2, &r->mapped[i]);
+
+		if (rc != 0)
+			return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
+		r->mapped_bytes[i] = bytes[i];
+	}
+	r->offer = m->offer;
+	if (apus_dp_shm_in_init(&r->in, r->mapped[1], r->mapped[2], m->capacity, m->inline_bytes,
+				r->mapped[0], bytes[0], m->slot_bytes, m->slot_count,
+				m->quota) != 0)
+		return APUS_SHM_REFUSED;
+	if (r->mapped[3])
+		apus_dp_shm_in_add_broadcast(&r->in, r->mapped[3]);
+	return APUS_SHM_POSSIBLE;
+}
+
+static bool accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &r->reader);
+	const struct apus_reader *reader = e && e->own ? e->own->local.owner : NULL;
+	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_ACCEPT,
+					 .writer = r->writer,
+					 .reader = r->reader,
+					 .offer = r->offer};
+	int bell_fd = reader ? apus_shm_bells_add(reader->worker->bells_fd) : -1, rc;
+
+	if (bell_fd < 0)
+		return false;
+	rc = apus_ctl_shm_say(p, r->peer, &m, &bell_fd, 1);
+	close(bell_fd);
+	if (rc != 0)
+		return false;
+	r->state = APUS_CTL_SHM_READY;
+	apus_counter_add(&p->shm_counters.matches, 1);
+	return true;
+}
+
+static struct apus_ctl_shm_route *reader_route(const struct apus_ctl_shm *s,
+					       const struct apus_guid *writer,
+					       const struct apus_guid *reader)
+{
+	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
+		if (!r->is_writer && !r->ended && apus_guid_equal(&r->writer, writer) &&
+		    apus_guid_equal(&r->reader, reader))
+			return r;
+	return NULL;
+}
+
+static enum apus_ctl_route first_in(struct apus_participant *p, const struct apus_ctl_match *match,
+				    const struct apus_ctl_endpoint *writer,
+				    const struct apus_ctl_endpoint *reader)
+{
+	struct apus_prefix prefix = apus_guid_prefix(&writer->guid);
+	struct apus_ctl_shm_route *r = reader_route(p->shm, &writer->guid, &reader->guid);
+	struct apus_ctl_shm_peer *peer;
+	int why = APUS_SHM_NOT_OFFERED;
+
+	/* It has been offered before we knew of the match. */
+	if (r && r->match_id == 0) {
+		r->match_id = match->id;
+		if (accept_offer(p, r))
+			return APUS_CTL_ROUTE_SHM;
+		why = apus_ctl_shm_is_there(r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_REFUSE); /* or the writer waits for ever */
+		apus_ctl_shm_free_route(p->shm, r);
+		return to_network(p, match, why);
+	}
+	peer = apus_dp_prefix_is_apus(&prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why) : NULL;
+	r = peer ? new_route(p, peer, &writer->guid, &reader->guid, &why) : NULL;
+	if (!r)
+		return to_network(p, match, why);
+	r->match_id = match->id;
+	r->state = APUS_CTL_SHM_WAITING;
+	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
+	apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WAITS);
+	return APUS_CTL_ROUTE_PENDING;
+}
+
+/* True if this match has been given to the network, or there can be none: the reader is not ours. */
+static bool is_unwanted(struct apus_participant *p, const struct apus_ctl_shm_message *m)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &m->reader);
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+
+	return !e || !e->is_local || e->is_writer ||
+	       (match && p->shm->network[match->idx] == match->id);
+}
+
+/* Why that is so: as this side has it of the match. */
+static int why_unwanted(struct apus_participant *p, const struct apus_ctl_shm_message *m)
+{
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+
+	return match && p->shm->network[match->idx] == match->id ? p->shm->why[match->idx]
+								 : APUS_SHM_GONE;
+}
+
+static void refuse(struct apus_participant *p, const struct apus_ctl_shm_route *r, int why)
+{
+	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_REFUSE,
+					 .writer = r->writer,
+					 .reader = r->reader,
+					 .offer = r->offer,
+					 .no_reader =
+						 !apus_ctl_graph_endpoint(p->graph, &r->reader),
+					 .reason = (uint32_t)why};
+
+	(void)apus_ctl_shm_say(p, r->peer, &m, NULL, 0);
+}
+
+void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			   const struct apus_ctl_shm_message *m, const struct apus_shm_message *raw)
+{
+	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
+	struct apus_ctl_shm_route refused = {
+		.peer = peer, .writer = m->writer, .reader = m->reader, .offer = m->offer};
+	int why = APUS_SHM_REFUSED;
+	bool waiting;
+
+	if (r && r->peer == peer && r->match_id == 0) {
+		apus_ctl_shm_free_route(p->shm, r);
+		r = NULL;
+	}
+	if (r && r->state == APUS_CTL_SHM_READY && r->peer == peer && m->offer != r->offer) {
+		struct apus_ctl_match *match;
+
+		renew(p, r);
+		r = new_route(p, peer, &m->writer, &m->reader, &why);
+		match = match_of(p, &m->writer, &m->reader);
+		if (r && match)
+			r->match_id = match->id;
+	} else if (!is_unwanted(p, m) && !r) {
+		r = new_route(p, peer, &m->writer, &m->reader, &why);
+	} else if (r && (r->state != APUS_CTL_SHM_WAITING || r->match_id == 0)) {
+		r = NULL;
+	}
+	if (!r || is_unwanted(p, m)) {
+		refuse(p, &refused, is_unwanted(p, m) ? why_unwanted(p, m) : why);
+		return;
+	}
+	waiting = r->match_id != 0;
+	why = attach(r, m, raw);
+	if (why == APUS_SHM_POSSIBLE && waiting && !accept_offer(p, r))
+		why = APUS_SHM_UNREACHABLE;
+	if (why == APUS_SHM_POSSIBLE) {
+		if (waiting)
+			mark_dirty(p, &r->reader);
+		return;
+	}
+	refuse(p, &refused, why);
+	give_up(p, r, why);
+}
+
+void apus_ctl_shm_on_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			  const struct apus_ctl_shm_message *m)
+{
+	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+
+	if (!r || r->peer != peer)
+		return;
+	if (r->state == APUS_CTL_SHM_WAITING) {
+		give_up(p, r, told(m));
+		return;
+	}
+	/* What we have accepted was for a match that has ended there. */
+	renew(p, r);
+	if (match)
+		to_network(p, match, told(m));
+}
+
+/* An offer that has not been accepted is void. A match in use goes on until discovery ends it. */
+void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+			      const struct apus_ctl_shm_message *m)
+{
+	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
+
+	if (r && r->peer == peer && r->match_id == 0 && r->offer == m->offer)
+		apus_ctl_shm_free_route(p->shm, r);
+}
+
+/* --- between two of our workers --------------------------------------------------------------- */
+
+bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
+				  const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_writer *w = writer->own->local.owner;
+	const struct apus_reader *r = reader->own->local.owner;
+
+	return w->worker != r->worker;
+}
+
+/* Offer and acceptance in one step. The reader maps as a stranger would, so either end may go
+ * first. */
+static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
+		struct apus_ctl_shm_route *in, uint32_t quota, const struct apus_reader *reader)
+{
+	struct apus_ctl_shm_message m;
+	struct apus_shm_message raw;
+
+	if (!make_offer(p, out, quota, &m, &raw))
+		return APUS_SHM_MEMORY;
+	out->out.bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
+	out->state = in->state = APUS_CTL_SHM_READY;
+	return out->out.bell_fd < 0 ? APUS_SHM_MEMORY : attach(in, &m, &raw);
+}
+
+/* Gives such a match both its routes, or the network. It is never pending: what is written once
+ * both endpoints exist arrives, as within one worker. */
+static void first_across(struct apus_participant *p, const struct apus_ctl_match *match,
+			 const struct apus_ctl_endpoint *writer,
+			 const struct apus_ctl_endpoint *reader)
+{
+	struct apus_ctl_shm_route *out = NULL, *in = NULL;
+	uint32_t quota = quota_of(p, writer->own->local.owner);
+	int why = APUS_SHM_READERS;
+
+	if (quota)
+		out = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+	if (out)
+		in = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+	if (in) {
+		out->match_id = in->match_id = match->id;
+		out->owner = writer->own->local.owner;
+		why = join(p, out, in, quota, reader->own->local.owner);
+		if (why == APUS_SHM_POSSIBLE) {
+			apus_counter_add(&p->shm_counters.matches, 1);
+			return;
+		}
+		apus_ctl_shm_free_route(p->shm, in);
+	}
+	if (out)
+		apus_ctl_shm_free_route(p->shm, out);
+	to_network(p, match, why);
+}
+
+/* --- the publisher's questions ---------------------------------------------------------------- */
+
+static bool may_share(struct apus_participant *p, const struct apus_ctl_match *match,
+		      const struct apus_ctl_endpoint *writer,
+		      const struct apus_ctl_endpoint *reader)
+{
+	if (writer->is_local && reader->is_local && p->shm->network[match->idx] != match->id) {
+		if (!apus_ctl_shm_crosses_workers(writer, reader))
+			return false;
+		if (!apus_ctl_domain_shm_has(p, match->id))
+			first_across(p, match, writer, reader);
+	}
+	return p->shm->network[match->idx] != match->id;
+}
+
+enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_match *match,
+					    const struct apus_ctl_endpoint *writer,
+					    const struct apus_ctl_endpoint *reader,
+					    struct apus_dp_shm_out **out)
+{
+	struct apus_participant *p = user;
+	struct apus_ctl_shm_route *r;
+
+	if (!may_share(p, match, writer, reader))
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, true);
+	if (!r)
+		return first_out(p, match, writer, reader);
+	if (r->state != APUS_CTL_SHM_READY)
+		return APUS_CTL_ROUTE_PENDING;
+	*out = &r->out;
+	return APUS_CTL_ROUTE_SHM;
+}
+
+enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_match *match,
+					   const struct apus_ctl_endpoint *writer,
+					   const struct apus_ctl_endpoint *reader,
+					   struct apus_dp_shm_in **in_out)
+{
+	struct apus_participant *p = user;
+	struct apus_ctl_shm_route *r;
+
+	if (!may_share(p, match, writer, reader))
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, false);
+	if (!r && first_in(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK)
+		return APUS_CTL_ROUTE_NETWORK;
+	r = route_of(p->shm, match->id, false);
+	if (!r || r->state != APUS_CTL_SHM_READY)
+		return APUS_CTL_ROUTE_PENDING;
+	*in_out = &r->in;
+	return APUS_CTL_ROUTE_SHM;
+}
+
+/* --- ends ---------------------------------------------------------------------------------------- */
+
+void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match)
+{
+	struct apus_participant *p = user;
+
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (r->match_id != match->id || r->ended)
+			continue;
+		r->ended = true;
+		apus_dp_worker_wake(p->control);
+	}
+}
+
+/* The application keeps samples of an ended match, where their writer wrote them. */
+static bool is_looked_at(const struct apus_ctl_shm_route *r)
+{
+	/* Acquire: pairs with the release in reader/lent.c: at 0 nobody looks at the memory any more. */
+	return atomic_load_explicit(&r->in.lent, memory_order_acquire) != 0;
+}
+
+/* A worker that was between two turns has passed the epoch and still knows the match: in its next turn it looks for
+ * a last time into the ring. So it has that turn now. A reader that is no more has been taken from it under one. */
+static void drain(struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &r->reader);
+	const struct apus_reader *reader = e && e->own ? e->own->local.owner : NULL;
+
+	if (!reader)
+		return;
+	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_worker_end_turn(reader->worker);
+}
+
+static void detach(struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	if (r->peer == &p->shm->own)
+		apus_ctl_shm_on_detach(p, r->peer,
+				       &(struct apus_ctl_shm_message){.offer = r->offer});
+	else
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_DETACH);
+}
+
+/* Lets go of what an ended match shared, if nobody can look at it any more. */
+static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
+{
+	if (!r->epoch)
+		/* Relaxed: written only under the lock we hold; the match is in no snapshot since. */
+		r->epoch = atomic_load_explicit(&p->epoch->current, memory_order_relaxed);
+	if (!apus_ctl_publisher_passed(p->publisher, r->epoch))
+		return false;
+	if (!r->is_writer) {
+		if (is_looked_at(r))
+			return false;
+		drain(p, r);
+		if (is_looked_at(r)) /* also what that turn has found */
+			return false;
+		detach(p, r);
+		apus_ctl_shm_free_route(p->shm, r);
+		return true;
+	}
+	if (!r->let_go && r->state == APUS_CTL_SHM_READY)
+		return false;
+	if (r->state == APUS_CTL_SHM_OFFERED)
+		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
+	apus_dp_worker_take_turn(r->owner->worker);
+	apus_dp_shm_out_drop(&r->out);
+	apus_dp_worker_end_turn(r->owner->worker);
+	apus_ctl_shm_free_route(p->shm, r);
+	return true;
+}
+
+struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_mono next_look = (struct apus_mono){INT64_MAX};
+	struct apus_ctl_shm_route *next;
+
+	if (!p->shm)
+		return next_look;
+	apus_ctl_shm_serve_all(p);
+	if (p->shm->is_deaf) /* nothing tells when a descriptor is free again */
+		next_look = apus_mono_add(now, LOOK_NS);
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
+		next = r->next;
+		/* Relaxed: a flag; nothing is read because of it. */
+		if (!r->ended && atomic_load_explicit(r->is_writer ? &r->out.failed : &r->in.failed,
+						      memory_order_relaxed))
+			renew(p, r);
+		if (r->ended && !r->is_writer && is_looked_at(r) && now.ns + LOOK_NS < next_look.ns)
+			next_look = apus_mono_add(now, LOOK_NS);
+		if (r->state == APUS_CTL_SHM_WAITING && r->match_id && !r->ended) {
+			if (!apus_mono_before(now, r->deadline))
+				give_up(p, r, APUS_SHM_SILENT);
+			else if (apus_mono_before(r->deadline, next_look))
+				next_look = r->deadline;
+		} else if (r->state == APUS_CTL_SHM_OFFERED && !r->ended &&
+			   !apus_mono_before(now, r->deadline) && !apus_ctl_shm_is_there(r->peer)) {
+			/* It has hung up, for it cannot reach us: no answer will come. */
+			give_up(p, r, APUS_SHM_UNREACHABLE);
+		} else if (r->state == APUS_CTL_SHM_OFFERED && apus_mono_before(now, r->deadline) &&
+			   apus_mono_before(r->deadline, next_look)) {
+			next_look = r->deadline;
+		}
+	}
+	return next_look;
+}
+
+bool apus_ctl_domain_shm_reclaim(struct apus_participant *p)
+{
+	bool left = false;
+	struct apus_ctl_shm_route *next;
+
+	if (!p->shm)
+		return false;
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
+		next = r->next;
+		/* An offer whose writer's process has gone before we knew of the match. */
+		if (r->let_go && r->match_id == 0 && !r->is_writer)
+			r->ended = true;
+		if (r->ended)
+			left |= !release(p, r) && (r->is_writer ? r->let_go : !is_looked_at(r));
+	}
+	apus_ctl_shm_forget_peers(p);
+	return left;
+}
+
+bool apus_ctl_domain_shm_has(const struct apus_participant *p, uint64_t match_id)
+{
+	for (const struct apus_ctl_shm_route *r = p->shm ? p->shm->routes : NULL; r; r = r->next)
+		if (r->match_id == match_id && !r->ended)
+			return r->state == APUS_CTL_SHM_READY;
+	return false;
+}

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+control_sources += files(
+  'info.c',
+  'listen.c',
+  'routes.c',
+  'stats.c',
+  'wait.c',
+)

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells where the traffic of a pair goes and why; for people.
+ *
+ * Nothing is chosen here: the addresses and their reasons are those the graph keeps for every endpoint and
+ * that snapshots hand to the data plane.
+ */
+#include "control/participant/core/participant.h"
+#include "control/participant/shm/shm.h"
+
+#include <string.h>
+
+/* The public reasons are the selection's, with one more. */
+_Static_assert(APUS_ROUTE_NONE == (int)APUS_CTL_REASON_NONE &&
+		       APUS_ROUTE_UNPROVED == (int)APUS_CTL_REASON_UNPROVED &&
+		       APUS_ROUTE_ENDPOINT == (int)APUS_CTL_REASON_ENDPOINT &&
+		       APUS_ROUTE_PARTICIPANT == (int)APUS_CTL_REASON_PARTICIPANT,
+	       "fill() casts");
+
+const char *apus_route_reason_text(int reason)
+{
+	switch (reason) {
+	case APUS_ROUTE_NONE: return "no address that can be used";
+	case APUS_ROUTE_UNPROVED: return "it has not answered there yet";
+	case APUS_ROUTE_ENDPOINT: return "the endpoint's own";
+	case APUS_ROUTE_PARTICIPANT: return "its participant's default";
+	case APUS_ROUTE_PROCESS: return "handed over inside the participant";
+	case APUS_ROUTE_SHM: return "through shared memory";
+	default: return "unknown";
+	}
+}
+
+const char *apus_shm_reason_text(int reason)
+{
+	switch (reason) {
+	case APUS_SHM_USED: return "it is used";
+	case APUS_SHM_POSSIBLE: return "it is possible";
+	case APUS_SHM_PROCESS: return "both are of one worker";
+	case APUS_SHM_OFF: return "this participant has shm=off";
+	case APUS_SHM_NOT_OFFERED: return "one side has shm=off, or is no Apus";
+	case APUS_SHM_HOST: return "they are on different hosts";
+	case APUS_SHM_GONE: return "one side is leaving";
+	case APUS_SHM_VERSION: return "the participants are of different versions of Apus";
+	case APUS_SHM_USER: return "the processes belong to different users";
+	case APUS_SHM_DIRECTORY:
+		return "the processes meet others in different directories (shm.directory, or mounts)";
+	case APUS_SHM_UNREACHABLE: return "the other participant does not answer in shm.directory";
+	case APUS_SHM_READERS:
+		return "the writer's slots are divided up among other readers (shm.readers)";
+	case APUS_SHM_MATCHES: return "there are too many such matches already (shm.matches)";
+	case APUS_SHM_SIZE: return "what would be shared is too large";
+	case APUS_SHM_MEMORY: return "there is no memory for it";
+	case APUS_SHM_SILENT: return "the writer has offered nothing in time";
+	case APUS_SHM_REFUSED: return "the other side refused";
+	default: return "unknown";
+	}
+}
+
+static void put_addr(const struct apus_dp_addr *addr, char text_out[APUS_LOCATOR_TEXT_BYTES])
+{
+	struct apus_locator locator;
+
+	text_out[0] = '\0';
+	if (!addr->family)
+		return;
+	locator = apus_dp_addr_to_locator(addr);
+	apus_ctl_locator_text(&locator, text_out, APUS_LOCATOR_TEXT_BYTES);
+}
+
+static void fill(const struct apus_participant *p, const struct apus_ctl_endpoint *w,
+		 const struct apus_ctl_endpoint *r, struct apus_route *out)
+{
+	const struct apus_ctl_match *match = apus_ctl_graph_match(p->graph, w, r);
+
+	memset(out, 0, sizeof(*out));
+	out->matched = match != NULL;
+	out->shm_reason = apus_ctl_domain_shm_why(p, match, w, r);
+	if (w->is_local && r->is_local && out->shm_reason != APUS_SHM_USED) {
+		out->data_reason = out->acks_reason = APUS_ROUTE_PROCESS;
+		return;
+	}
+	if (out->shm_reason == APUS_SHM_USED) {
+		out->data_reason = out->acks_reason = APUS_ROUTE_SHM;
+		return;
+	}
+	out->data_reason = (int)apus_ctl_endpoint_path(r)->reason;
+	put_addr(&apus_ctl_endpoint_path(r)->unicast, out->data);
+	put_addr(&apus_ctl_endpoint_path(r)->multicast, out->multicast);
+	out->acks_reason = (int)apus_ctl_endpoint_path(w)->reason;
+	put_addr(&apus_ctl_endpoint_path(w)->unicast, out->acks);
+}
+
+int apus_pair_route(struct apus_participant *participant, const struct apus_guid *writer,
+		    const struct apus_guid *reader, struct apus_route *route_out)
+{
+	const struct apus_ctl_endpoint *w, *r;
+	int rc = 0;
+
+	if (!writer || !reader || !route_out)
+		return APUS_EINVAL;
+	if (!apus_dp_alive(participant->fork_count))
+		return APUS_ECLOSED;
+	pthread_mutex_lock(&participant->lock);
+	w = apus_ctl_graph_endpoint(participant->graph, writer);
+	r = apus_ctl_graph_endpoint(participant->graph, reader);
+	if (!w || !r)
+		rc = APUS_ENOENT;
+	else if (w->is_builtin || r->is_builtin || !w->is_writer || r->is_writer)
+		rc = APUS_EINVAL;
+	else
+		fill(participant, w, r, route_out);
+	pthread_mutex_unlock(&participant->lock);
+	return rc;
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the public handles of writers and readers point to: the data plane's object, and what a data call
+ * needs beside it. Made and unmade by control's composition root; data calls (dataplane/api_*.c) only use
+ * what is here.
+ */
+#ifndef APUS_DATAPLANE_ENTITY_H
+#define APUS_DATAPLANE_ENTITY_H
+
+#include <apus/participant.h>
+#include <apus/status.h>
+
+#include "dataplane/api/batch_time.h"
+#include "dataplane/lazy/dormant.h"
+#include "dataplane/reader/group.h"
+#include "dataplane/reader/reader.h"
+#include "dataplane/worker/worker.h"
+#include "dataplane/writer/writer.h"
+#include "wire/cdr/fixed.h"
+
+struct apus_ctl_endpoint;
+
+/** Longest name of a filter class. */
+#define APUS_CTL_CLASS_BYTES 255
+struct apus_condition;
+
+/** Arena of a sample that apus_write_cdr() checks. */
+#define APUS_DP_ARENA_BYTES ((size_t)256 * 1024)
+
+/**
+ * The listening of one endpoint. A status goes to the endpoint's own callback, else to the participant's; so
+ * there are two watches with disjoint masks, and one cursor serves both. Only endpoints that somebody listens to have
+ * one.
+ */
+struct apus_dp_listening {
+	struct apus_dp_watch own, inherited;
+	struct apus_listener listener; /* its own; zero = none */
+	struct apus_observer seen;
+	struct apus_dp_listening *next, **link; /* of the participant; under the listeners' lock */
+	bool is_writer;
+	union {
+		struct apus_writer *writer;
+		struct apus_reader *reader;
+	};
+};
+
+struct apus_writer {
+	struct apus_dp_writer *dp;       /* all zero while it is dormant */
+	struct apus_dp_dormant *dormant; /* NULL: it was created awake */
+	struct apus_dp_worker *worker;
+	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
+	uint32_t fork_count;          /* of its maker; see apus_dp_alive() */
+	const struct apus_type *type;
+	const struct apus_wire_keyplan *plan; /* shared */
+	int64_t max_blocking_ns;
+	uint32_t loan_max;
+	uint32_t loan_count;      /* under the turn */
+	uint8_t representation;   /* enum apus_representation */
+	bool own_representations; /* its QoS names them; the rest of that is in its record */
+	_Atomic bool autodispose; /* set under control's lock */
+	bool deaf;                /* being deleted; under the listeners' lock */
+	struct apus_participant *participant;
+	struct apus_ctl_endpoint *endpoint;
+	struct apus_publisher *publisher;    /* NULL: a group of its own */
+	struct apus_writer *next, **link;    /* the participant's list */
+	struct apus_dp_board board;          /* written under control's lock */
+	struct apus_dp_listening *listening; /* NULL: nobody listens; under the listeners' lock */
+	struct apus_condition *conditions;   /* under control's lock */
+	const char *topic;                   /* of the graph, as long as `endpoint` */
+	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
+};
+
+/** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */
+static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
+{
+	return ((type->size_bytes + 15) & ~(size_t)15) + APUS_DP_ARENA_BYTES;
+}
+
+struct apus_reader {
+	struct apus_dp_reader *dp;
+	struct apus_dp_dormant *dormant; /* as in struct apus_writer */
+	struct apus_dp_worker *worker;
+	const struct apus_type *type;
+	uint8_t *
+		values; /* the arena of apus_take_next() and its like; first of what is behind this struct */
+	uint32_t value_bytes;
+	uint32_t fork_count;
+	uint64_t filter_generation; /* under control's lock */
+	const char *filter_class;   /* a constant, or behind this struct */
+	bool own_representations;   /* as in struct apus_writer */
+	bool deaf;                  /* likewise */
+	struct apus_participant *participant;
+	struct apus_ctl_endpoint *endpoint;
+	struct apus_subscriber *subscriber; /* NULL: a group of its own */
+	struct apus_reader *next, **link;
+	struct apus_dp_board board; /* as in struct apus_writer */
+	struct apus_dp_listening *listening;
+	struct apus_condition *conditions;
+	const char *topic;
+};
+
+/** Takes the turn for a call that needs the writer's state: a dormant one wakes. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)
+{
+	apus_dp_worker_take_turn(w->worker);
+	if (APUS_UNLIKELY(!w->dp->worker))
+		apus_dp_dormant_wake(w->dormant, apus_mono_now());
+}
+
+/** The same for a reader. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_turn(const struct apus_reader *r)
+{
+	apus_dp_worker_take_turn(r->worker);
+	if (APUS_UNLIKELY(!r->dp->worker))
+		apus_dp_dormant_wake(r->dormant, apus_mono_now());
+}
+
+/** Wakes an endpoint for a call that looks at it without the turn. No turn held. */
+static inline void apus_dp_ensure_awake(struct apus_dp_dormant *dormant)
+{
+	if (apus_dp_dormant_is_awake(dormant))
+		return;
+	apus_dp_worker_take_turn(dormant->blueprint->worker);
+	apus_dp_dormant_wake(dormant, apus_mono_now());
+	apus_dp_worker_end_turn(dormant->blueprint->worker);
+}
+
+/** How often this process image has been forked from one that used Apus; set by an atfork handler. */
+extern uint32_t apus_dp_fork_count;
+
+/** False in a child of the process that made the handle: there it is dead. */
+static inline bool apus_dp_alive(uint32_t fork_count)
+{
+	return APUS_LIKELY(fork_count == apus_dp_fork_count);
+}
+
+/** api/reader.c: a take or read of samples that satisfy `query` (NULL: all) besides. */
+int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
+		   const struct apus_select *select, const struct apus_dp_predicate *query,
+		   bool take);
+/** api/loan.c: the slot that was lent as `sample`, or APUS_SHM_NO_SLOT. Under the turn. */
+uint32_t apus_dp_loan_slot(const struct apus_writer *w, const void *sample);
+/** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */
+void apus_dp_pass_time(struct apus_dp_worker *worker);
+/** The same for a call that gives up at that instant: it is not slept through. */
+void apus_dp_pass_time_until(struct apus_dp_worker *worker, struct apus_mono until);
+
+#endif

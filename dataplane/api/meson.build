@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+dataplane_sources += files(
+  'common.c',
+  'group.c',
+  'loan.c',
+  'publisher.c',
+  'reader.c',
+  'status.c',
+  'value.c',
+  'writer.c',
+)

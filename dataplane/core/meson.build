@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+dataplane_sources += files(
+  'alarm.c',
+  'keyplan.c',
+  'out.c',
+  'status.c',
+  'watch.c',
+  'wheel.c',
+)

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A match whose samples go through shared memory: the writer's end and the reader's end.
+ *
+ * The ring is one more transport under the reliable protocol, not a second protocol: a writer keeps a cursor for
+ * each such reader, stops when the ring or the reader's quota of slots is full, and goes on from its history,
+ * which displaces as its QoS says. The reader takes a descriptor out of the ring only when it has admitted the
+ * sample, so the head of the ring is its acknowledgement. A best-effort ring displaces its oldest.
+ *
+ * A small payload goes in the cell of the ring, behind its descriptor: then there is no slot to be held, fetched and
+ * given back, and the quota does not count it. Whether it does, the writer decides for each sample.
+ *
+ * A descriptor says all that is to be known of a sample but its payload:
+ *
+ *     word 0  sequence number
+ *     word 1  the number before it that concerned this reader (0: none)
+ *     word 2  slot (24 bits), flags (8 bits), payload bytes (32 bits)
+ *     word 3  source time
+ *
+ * but for what is said of a sample beside (dataplane/core/marks.h), which stands in front of its slot, and ends of sets,
+ * which have no slot: their number in the group's count is word 3, and how many numbers before it the set began, plus
+ * one, are the 32 bits; 0: the group does not count.
+ *
+ * Numbers between two of a reader's that its filter rejected do not concern it. If word 1 is above the last number it
+ * was given, some that did concern it will not come: they were displaced, in the ring or in the history.
+ *
+ * The reader copies the payload into a slot of its own before it looks at it, and gives the writer's slot back at
+ * once: nothing is parsed in memory that another process can change. Payloads of a fixed layout need no parsing;
+ * large ones stay where they are as long as the reader's history and its application hold them (reader/lent.c), up to
+ * half of the slots the writer grants it: the other half keeps the stream going whatever the reader keeps.
+ *
+ * Control creates both ends and owns them; a snapshot hands them to the data plane. When the match ends control
+ * keeps the writer's end until the reader has let go of it or is dead, then calls apus_dp_shm_out_drop().
+ */
+#ifndef APUS_DATAPLANE_SHM_MATCH_H
+#define APUS_DATAPLANE_SHM_MATCH_H
+
+#include "base/atomics.h"
+#include "base/clock.h"
+#include "base/guid.h"
+#include "shm/bell.h"
+#include "shm/pool.h"
+#include "shm/returns.h"
+#include "shm/ring.h"
+
+struct apus_dp_worker;
+struct apus_dp_reader_state;
+struct apus_dp_shm_broadcast;
+
+/** A pool that readers of other processes map has less than so many slots: what a descriptor can name. */
+#define APUS_DP_SHM_SLOTS_MAX (UINT32_C(1) << 24)
+
+/** Flag of a descriptor beside enum apus_change: the payload is a key. */
+#define APUS_DP_SHM_KEY_ONLY 0x80u
+/** No sample: the writer asserts its liveliness; word 3 counts these. */
+#define APUS_DP_SHM_ASSERTION 0x40u
+/** There are marks in front of the slot. */
+#define APUS_DP_SHM_MARKED 0x20u
+/** No sample: a set ends. */
+#define APUS_DP_SHM_END 0x10u
+/** The payload is in the ring. There is no slot. */
+#define APUS_DP_SHM_INLINE 0x08u
+/** No sample: the match goes on in its other ring (shm_broadcast.h); the broadcast ring at position
+ *  word 3. */
+#define APUS_DP_SHM_SWITCH 0x04u
+
+/** In a descriptor that has no slot. */
+#define APUS_DP_SHM_NO_SLOT (APUS_DP_SHM_SLOTS_MAX - 1)
+
+/** The descriptor of a sample. */
+static inline struct apus_shm_desc apus_dp_shm_describe(apus_seq seq, apus_seq before,
+							uint64_t flags, uint32_t slot,
+							uint64_t payload_bytes,
+							struct apus_wall source)
+{
+	return (struct apus_shm_desc){{(uint64_t)seq, (uint64_t)before,
+				       payload_bytes << 32 | flags << 24 | slot,
+				       (uint64_t)source.ns}};
+}
+
+/** What both processes may write: the reader's halves of the rings, its bell, and the slots that
+ *  come back. */
+struct apus_dp_shm_page {
+	struct apus_shm_ring_in ring, broadcast;
+	struct apus_shm_bell bell;
+	apus_shm_word asked, answered; /* is anybody there? The reader copies one into the other */
+	/* Totals of the writer's, which a reader learns though its ring is full. */
+	apus_shm_word assertions; /* of its liveliness */
+	apus_shm_word lost;       /* samples it gave up before they were in the ring */
+	apus_shm_word
+		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
+	uint8_t pad[88];
+	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(slots of the pool) */
+};
+
+/** Bytes of a page for a pool of so many slots. */
+size_t apus_dp_shm_page_bytes(uint32_t slot_count);
+
+/** Bytes at the start of a slot that are fetched from the other core before they are needed: its
+ *  head and up to 1 KiB of the payload. The processor fetches what follows by itself. */
+static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)
+{
+	return APUS_LINE_BYTES + (payload_bytes < 1024 ? payload_bytes : 1024);
+}
+
+/** The writer's end. */
+struct apus_dp_shm_out {
+	struct apus_shm_ring_writer ring;
+	struct apus_shm_held held;
+	struct apus_shm_pool *pool; /* the writer's; slots the reader has are held here */
+	struct apus_dp_shm_page *page;
+	int bell_fd;           /* wakes the reader's worker; -1: it never sleeps */
+	uint32_t quota;        /* slots the reader may have at a time */
+	uint32_t inline_bytes; /* payloads up to here go in the ring */
+	apus_seq cursor;       /* everything up to here was put into the ring, or passed over */
+	apus_seq
+		before; /* the last number in the ring; at first the last that did not concern the reader */
+	struct apus_mono
+		moved; /* when the reader last got further, answered, or owed nothing; 0: never looked */
+	struct apus_mono asked_at; /* when it was last asked whether it is there */
+	uint64_t asked;            /* the question it has not answered; 0: none */
+	uint64_t questions;        /* so far */
+	uint64_t false_returns;    /* slots that came back and were not the reader's */
+	uint64_t assertions, lost; /* as in the page */
+	_Atomic bool failed;       /* its ring is broken; set under the turn, for control */
+	/* See shm_broadcast.h. */
+	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
+	struct apus_dp_shm_out *next_member;
+	bool is_member, follows;
+	bool displaces;                   /* the match is best effort */
+	struct apus_shm_ring_writer view; /* of a member: the part of that ring it has to read */
+};
+
+/** The reader's end. */
+struct apus_dp_shm_in {
+	struct apus_shm_ring_reader ring; /* where the next descriptor comes */
+	struct apus_shm_ring_reader
+		other; /* takes its place at a SWITCH; `out` NULL: there is none */
+	bool follows;  /* `ring` is the writer's broadcast ring */
+	struct apus_dp_shm_page *page;
+	const uint8_t *slots; /* the writer's pool */
+	uint32_t slot_bytes, slot_count;
+	uint32_t payload_bytes_max; /* that fit into a slot */
+	uint32_t inline_bytes;      /* that fit into a cell of the ring */
+	uint32_t lend_max;          /* slots that may stay with the reader's history */
+	uint32_t dated;             /* so many cells from the head on were there at `dated_at` */
+	struct apus_mono dated_at;
+	struct apus_mono drained_at; /* when what waited was last admitted */
+	bool ended;                  /* the match has; under the turn */
+	uint64_t assertions, lost;   /* of the page's, those that have been acted on */
+	_Atomic bool failed;         /* as in the writer's end */
+	/* Slots that stay. Changed under the turn; as long as there are any, control leaves the memory mapped. */
+	_Atomic uint32_t lent;
+};
+
+/** True if the writer waits for a reader that leaves samples in the ring. */
+static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
+{
+	/* Relaxed: set before the first cell, whose stamp orders it. */
+	return apus_shm_load(&end->page->keeps_all, relaxed) != 0;
+}
+
+/** Prepares a writer's end; `out` and `page` are zeroed shared memory, the ring has cells for payloads of at least
+ *  inline_bytes (apus_shm_ring_bytes()). Returns 0, APUS_EINVAL (sizes) or
+ *  APUS_ENOMEM. Control. */
+int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_shm_ring_out *out,
+			 struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
+			 struct apus_shm_pool *pool, uint32_t quota, int bell_fd);
+/** Rings the reader's eventfd. */
+void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end);
+/** Does so if the reader sleeps; after a ring was published. */
+static inline void apus_dp_shm_out_signal(const struct apus_dp_shm_out *end)
+{
+	if (APUS_UNLIKELY(apus_shm_bell_signal(&end->page->bell)))
+		apus_dp_shm_out_wake(end);
+}
+/** What was put into the end's own ring is there for a reader that sleeps, too. */
+static inline void apus_dp_shm_out_publish(struct apus_dp_shm_out *end)
+{
+	if (apus_shm_ring_publish(&end->ring))
+		apus_dp_shm_out_signal(end);
+}
+/** The reader has let go, or is dead: its slots are free. Under the turn of the writer's worker. */
+void apus_dp_shm_out_drop(struct apus_dp_shm_out *end);
+/** Frees private memory; after apus_dp_shm_out_drop(). A zeroed one is allowed. */
+void apus_dp_shm_out_fini(struct apus_dp_shm_out *end);
+
+/** Prepares a reader's end over mapped memory. quota: slots that the writer grants. Returns 0 or APUS_EINVAL: sizes
+ *  that contradict each other, or more than `slots_bytes` holds. Control. */
+int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
+			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
+			const uint8_t *slots, size_t slots_bytes, uint32_t slot_bytes,
+			uint32_t slot_count, uint32_t quota);
+/** Its writer has a broadcast ring, of the same sizes as its own. Control, right after init. */
+void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out);
+
+/* ---- reader: reader/shm.c, under the turn ---------------------------------------------------------- */
+
+/** The payload that a descriptor names, which is being fetched; NULL if there is no such. */
+const uint8_t *apus_dp_shm_in_payload(const struct apus_dp_shm_in *end, uint32_t slot,
+				      uint32_t payload_bytes);
+/** Takes samples out of all rings of a worker, a burst of each. Returns how many. */
+int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
+/** The set that kept a match from going on is out of the way: it is looked at again. */
+void apus_dp_shm_unstall(struct apus_dp_reader_state *state);
+/** Before a worker sleeps: asks all writers to wake it. False: something has come; do not sleep. */
+bool apus_dp_shm_doze(struct apus_dp_worker *worker);
+/** Awake again. */
+void apus_dp_shm_awake(struct apus_dp_worker *worker);
+
+#endif

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One DPDK port: found or made, configured with its receive and transmit queues, started; its memory pools.
+ *
+ * Pools are of the kind "one puts, one gets at a time": whoever does is ordered by the caller. A thread that is
+ * preempted inside such a pool delays nobody, which DPDK's pools for many threads cannot say.
+ */
+#ifndef APUS_DPDK_DEVICE_H
+#define APUS_DPDK_DEVICE_H
+
+#include "dataplane/io/dpdk/host.h"
+#include "dataplane/io/dpdk/settings.h"
+#include "dataplane/io/dpdk/xdp.h"
+
+#include <rte_mempool.h>
+
+/** Frames taken or given at once. */
+#define APUS_DPDK_BURST APUS_DP_PORT_BURST
+/** Descriptors asked for of each queue; a driver may give fewer. */
+#define APUS_DPDK_DESCRIPTORS 1024
+
+struct apus_dpdk_device {
+	uint16_t id;
+	bool is_pci, is_started, is_promiscuous;
+	bool is_af_xdp, is_af_packet;
+	bool reassembles;        /* gives fragments put together, in frames longer than the MTU */
+	bool attaches;           /* sends from memory that is not DPDK's */
+	struct rte_device *card; /* for which that must be mapped; NULL: a virtual device */
+	struct apus_dpdk_region *regions; /* region.h */
+	struct apus_dpdk_host host;
+	uint32_t queue_count; /* queue pairs */
+	char name[64];
+	uint8_t mac[6];
+	uint32_t mtu_bytes; /* of IP packets */
+	uint32_t
+		frame_bytes; /* data room of a buffer for one frame of the MTU, headroom included */
+	uint32_t room_bytes; /* the same of a received frame */
+	uint16_t rx_descriptors, tx_descriptors;
+	uint64_t tx_offloads;                            /* enabled, RTE_ETH_TX_OFFLOAD_… */
+	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
+	struct apus_dpdk_xdp_sockets xdp_sockets;
+};
+
+/** True if its driver sends by a system call. A frame is then back by the time the next has left. */
+static inline bool apus_dpdk_device_enters_kernel(const struct apus_dpdk_device *device)
+{
+	return device->is_af_xdp || device->is_af_packet;
+}
+
+/**
+ * Opens a device in the network namespace of the calling thread. frame_count: received frames that
+ * queues may hold. Returns 0, APUS_ENODEV, APUS_EEXIST (another process has it; it, or the kernel, has our address), APUS_ENOMEM, APUS_EINVAL (an MTU or a number of queues it refuses), APUS_EIO; then nothing is left, and
+ * `why` has a sentence.
+ */
+int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why,
+			  size_t why_bytes, struct apus_dpdk_device *device_out);
+
+/** Stops and gives up what was opened, as far as it was. The pool must be full again, but for what the device
+ *  itself holds. */
+void apus_dpdk_device_close(struct apus_dpdk_device *device);
+
+/** pool.c: a pool of `count` buffers of so much data room, headroom included. claimed: it is used by one thread at a time,
+ *  else by one that takes and one that gives. NULL: no memory. */
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed);
+
+struct rte_flow;
+
+/** flow.c: asks the device to put datagrams for a UDP port into one receive queue. vlan_id 0:
+ *  untagged. NULL: it cannot. Creation time only. */
+struct rte_flow *apus_dpdk_flow_create(const struct apus_dpdk_device *device, uint16_t vlan_id,
+				       uint16_t family, uint16_t udp_port, uint16_t queue_idx);
+/** Removes such a rule; NULL is allowed. */
+void apus_dpdk_flow_destroy(const struct apus_dpdk_device *device, struct rte_flow *flow);
+
+/** Whether the link is up; true where that is not known. */
+bool apus_dpdk_device_is_up(const struct apus_dpdk_device *device);
+
+#endif

@@ -1,0 +1,627 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the holder of a pair's claim does: receives and steers. See port.h for who owns what. */
+#include "dataplane/io/dpdk/port.h"
+
+#include <apus/core.h>
+
+#include <rte_ethdev.h>
+#include <sched.h>
+#include <unistd.h>
+
+/* A pair whose own pollers have been away for half of this to all of it is polled by the others. */
+#define ATTENDED_NS (200 * APUS_NS_PER_US)
+/* Bursts that one look of somebody without a queue takes from a pair. */
+#define IDLE_BURSTS 16
+
+/* --- the claim ------------------------------------------------------------------------------------ */
+
+static inline bool try_claim(struct apus_dpdk_pair *pair)
+{
+	uint32_t free_word = 0;
+
+	/* A look before the exchange leaves the line with its holder. C1: seq_cst both, after C2 of who has
+	 * staged something; the exchange also acquires what the last holder released. */
+	return atomic_load(&pair->claim) == 0 &&
+	       atomic_compare_exchange_strong(&pair->claim, &free_word, 1);
+}
+
+/* --- buffers -------------------------------------------------------------------------------------- */
+
+void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold)
+{
+	if (hold->frame) {
+		rte_pktmbuf_free(hold->frame);
+	} else if (hold->large) {
+		/* Release: pairs with the acquire of who takes it anew: reading is over before. */
+		atomic_fetch_sub_explicit(&hold->large->references, 1, memory_order_release);
+	} else if (hold->assembly_idx >= 0) {
+		struct apus_dpdk_pair *pair = &port->pair[hold->pair_idx];
+		_Atomic uint32_t *references = &pair->assembly_references[hold->assembly_idx];
+
+		/* acq_rel: the last one's release to the engine comes after everybody's reading. */
+		if (atomic_fetch_sub_explicit(references, 1, memory_order_acq_rel) == 1)
+			apus_ip_release(pair->ip, hold->assembly_idx);
+	}
+}
+
+/* n more references, before anybody else knows of them. */
+static void hold_share(struct apus_dpdk_pair *pair, const struct apus_dpdk_hold *hold, uint32_t n)
+{
+	if (hold->frame)
+		rte_mbuf_refcnt_update(hold->frame, (int16_t)n);
+	else if (hold->large)
+		/* Relaxed: passed on by the ring, which orders. */
+		atomic_fetch_add_explicit(&hold->large->references, n, memory_order_relaxed);
+	else if (hold->assembly_idx >= 0)
+		/* Relaxed: likewise. */
+		atomic_fetch_add_explicit(&pair->assembly_references[hold->assembly_idx], n,
+					  memory_order_relaxed);
+}
+
+static inline void take_returns(struct apus_dpdk_pair *pair)
+{
+	const struct apus_dp_port *port = pair->port;
+	uint32_t place;
+
+	for (uint32_t i = 0; i < port->queue_count; i++) {
+		struct apus_dpdk_channel *c = pair->channel[i];
+
+		while (c && apus_dpdk_ring_peek(&c->returns, &place)) {
+			rte_pktmbuf_free(c->returned[place]);
+			apus_dpdk_ring_pop(&c->returns);
+		}
+	}
+}
+
+void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	for (uint32_t i = 0; i < q->port->device.queue_count; i++) {
+		struct apus_dpdk_channel *c = &q->channel[i];
+
+		take_returns(&q->port->pair[i]);
+		while (apus_dpdk_ring_peek(&c->inbox, &place)) {
+			apus_dpdk_hold_drop(q->port, &c->inbox_items[place].hold);
+			apus_dpdk_ring_pop(&c->inbox);
+		}
+	}
+	for (uint32_t i = 0; i < q->limit; i++)
+		apus_dpdk_hold_drop(q->port, &q->held[i]);
+}
+
+/* --- to queues ------------------------------------------------------------------------------------ */
+
+/* May a datagram for the poller go straight into its array? */
+static inline bool may_go_direct(const struct apus_dpdk_pair *pair, const struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	return pair->direct_count < pair->direct_room && q->free_count > 0 &&
+	       !apus_dpdk_ring_peek(&pair->channel[q->place_idx]->inbox, &place);
+}
+
+static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
+			     const struct apus_dpdk_item *item)
+{
+	struct apus_dpdk_queue *q = pair->port->queue[place_idx];
+	struct apus_dpdk_channel *c = pair->channel[place_idx];
+	uint32_t place;
+
+	if (pair->port->place[place_idx].pair != pair)
+		apus_counter_add(&pair->counters.rx_other_pair, 1);
+	if (q == pair->poller && may_go_direct(pair, q)) {
+		apus_dpdk_queue_accept(q, item, &pair->direct[pair->direct_count++]);
+		return true;
+	}
+	if (!apus_dpdk_ring_reserve(&c->inbox, &place))
+		return false;
+	c->inbox_items[place] = *item;
+	apus_dpdk_ring_push(&c->inbox);
+	if (q != pair->poller) /* which is awake */
+		c->has_news = pair->has_news = true;
+	else
+		q->q.has_steered = true;
+	return true;
+}
+
+static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, uint8_t socket_idx,
+				struct apus_dpdk_item *item)
+{
+	item->socket_idx = socket_idx;
+	if (hand_over(pair, place_idx, item))
+		return;
+	apus_counter_add(&pair->counters.rx_overflow, 1);
+	apus_dpdk_hold_drop(pair->port, &item->hold);
+}
+
+/* To all members of a group but the sender's own queue. Returns their number. */
+static uint32_t steer_group(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
+			    const struct apus_dpdk_queue *except, struct apus_dpdk_item *item)
+{
+	uint8_t targets[APUS_DPDK_MEMBERS_MAX];
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < pair->port->member_count; i++)
+		if (apus_dp_addr_equal(&pair->port->member[i].group, to) &&
+		    pair->port->queue[pair->port->member[i].place_idx] != except)
+			targets[n++] = (uint8_t)i;
+	if (n > 0)
+		hold_share(pair, &item->hold, n);
+	for (uint32_t i = 0; i < n; i++)
+		hand_or_drop(pair, pair->port->member[targets[i]].place_idx,
+			     pair->port->member[targets[i]].socket_idx, item);
+	return n;
+}
+
+uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
+			 const struct apus_dpdk_queue *except, struct apus_dpdk_item *item)
+{
+	uint8_t place = pair->port->by_port[to->port];
+
+	if (apus_dp_addr_is_multicast(to))
+		return steer_group(pair, to, except, item);
+	if (place == 0 || place == APUS_DPDK_RESERVED)
+		return 0;
+	hold_share(pair, &item->hold, 1);
+	hand_or_drop(pair, place - 1, 0, item);
+	return 1;
+}
+
+static void wake(struct apus_dpdk_pair *pair)
+{
+	pair->has_news = false;
+	for (uint32_t i = 0; i < pair->port->queue_count; i++) {
+		struct apus_dpdk_queue *q = pair->port->queue[i];
+
+		if (!q || !pair->channel[i]->has_news)
+			continue;
+		pair->channel[i]->has_news = false;
+		/* A1: seq_cst, after R1; pairs with the owner's store before it looks at the inbox. */
+		if (atomic_load(&q->armed) == 0 || atomic_exchange(&q->armed, 0) == 0)
+			continue;
+		(void)!write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t));
+		/* Release: A2, pairs with the acquire of who reads event_fd: there is something to read. */
+		atomic_store_explicit(&q->raised, 1, memory_order_release);
+		apus_counter_add(&pair->counters.wakes, 1);
+	}
+}
+
+/* --- between engines -------------------------------------------------------------------------- */
+
+static void tell_siblings(struct apus_dpdk_pair *pair)
+{
+	struct apus_ip_notice notice;
+	uint32_t place;
+
+	if (!apus_ip_take_notice(pair->ip, &notice))
+		return;
+	for (uint32_t i = 0; i < pair->port->device.queue_count; i++) {
+		struct apus_dpdk_notices *to = &pair->port->pair[i].notices[pair->idx];
+
+		if (i == pair->idx)
+			continue;
+		if (!apus_dpdk_ring_reserve(&to->ring, &place)) {
+			/* As if the frame had been lost: questions are repeated. */
+			apus_counter_add(&pair->counters.notices_lost, 1);
+			continue;
+		}
+		to->items[place] = notice;
+		apus_dpdk_ring_push_quietly(&to->ring);
+	}
+}
+
+/* Returns whether there was anything. */
+static bool hear_siblings(struct apus_dpdk_pair *pair)
+{
+	bool any = false;
+	uint32_t place;
+
+	for (uint32_t i = 0; i < pair->port->device.queue_count; i++) {
+		struct apus_dpdk_notices *from = &pair->notices[i];
+
+		for (int n = 0; n < APUS_DPDK_NOTICES && apus_dpdk_ring_peek(&from->ring, &place);
+		     n++) {
+			apus_ip_hear_notice(pair->ip, &from->items[place], pair->now);
+			apus_dpdk_ring_pop(&from->ring);
+			any = true;
+		}
+	}
+	return any;
+}
+
+/* --- received frames ------------------------------------------------------------------------------ */
+
+static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbuf *m)
+{
+	uint32_t flags = pair->port->device.reassembles ? APUS_IP_RX_REASSEMBLES : 0;
+
+	if ((m->ol_flags & RTE_MBUF_F_RX_IP_CKSUM_MASK) == RTE_MBUF_F_RX_IP_CKSUM_GOOD)
+		flags |= APUS_IP_RX_IP_CHECKSUM_GOOD;
+	/* The bit is part of CKSUM_NONE too: the data is sound, but nobody has filled the sum in. */
+	if (m->ol_flags & RTE_MBUF_F_RX_L4_CKSUM_GOOD)
+		flags |= APUS_IP_RX_UDP_CHECKSUM_GOOD;
+	if (m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED)
+		flags |= APUS_IP_RX_VLAN_STRIPPED | m->vlan_tci;
+	return flags;
+}
+
+static void learn_flow(struct apus_dpdk_queue *q, const struct rte_mbuf *m,
+		       const struct apus_ip_datagram *d)
+{
+	if (!apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
+				flags_of(q->home, m), d))
+		return;
+	q->has_flow = true;
+	q->flow_flags = m->ol_flags;
+	q->flow_from = apus_dpdk_addr(&d->from);
+}
+
+/* Where the poller's next datagram goes, with all that those of its flow have in common. NULL: it
+ * has no flow, or none may go direct. */
+static inline struct apus_dp_rx *expect_flow(const struct apus_dpdk_pair *pair,
+					     const struct apus_dpdk_queue *q)
+{
+	struct apus_dp_rx *out;
+
+	if (!q->has_flow || !may_go_direct(pair, q))
+		return NULL;
+	out = &pair->direct[pair->direct_count];
+	out->length = q->rx_flow.payload_bytes;
+	out->token = q->free_tokens[q->free_count - 1];
+	out->socket_idx = 0;
+	out->truncated = false;
+	out->from = q->flow_from;
+	return out;
+}
+
+/* Gives the poller a frame that repeats its flow, as `out` expects. False: nothing is done. */
+static APUS_ALWAYS_INLINE bool follow_flow(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
+					   struct rte_mbuf *m, struct apus_dp_rx *out)
+{
+	const uint8_t *frame = rte_pktmbuf_mtod(m, const uint8_t *);
+	struct apus_dpdk_hold *hold = &q->held[out->token]; /* empty, as that of any free token */
+
+	if (m->ol_flags != q->flow_flags || m->nb_segs != 1 ||
+	    !apus_ip_flow_repeats(&q->rx_flow, frame, m->data_len))
+		return false;
+	out->bytes = frame + APUS_IP_FLOW_HEAD_BYTES;
+	hold->frame = m;
+	hold->pair_idx = pair->idx;
+	q->free_count--;
+	pair->direct_count++;
+	apus_dpdk_queue_count(q, out);
+	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
+	apus_ip_repeated(pair->ip);
+	return true;
+}
+
+/* The reference of the frame goes with it, or is dropped. True: a queue has its port. */
+static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
+			const struct apus_ip_datagram *d)
+{
+	struct apus_dp_addr to = apus_dpdk_addr(&d->to);
+	uint8_t place = pair->port->by_port[to.port];
+	struct apus_dpdk_item item = {
+		.bytes = d->payload,
+		.length = d->payload_bytes,
+		.hold = {.frame = d->buffer_idx < 0 ? m : NULL,
+			 .assembly_idx = d->buffer_idx,
+			 .pair_idx = pair->idx},
+		.from = apus_dpdk_addr(&d->from),
+	};
+
+	if (d->buffer_idx >= 0) {
+		/* Relaxed: ours alone so far. */
+		atomic_store_explicit(&pair->assembly_references[d->buffer_idx], 1,
+				      memory_order_relaxed);
+		rte_pktmbuf_free(m);
+	}
+	if (apus_dp_addr_is_multicast(&to)) {
+		if (steer_group(pair, &to, NULL, &item) == 0)
+			apus_counter_add(&pair->counters.rx_no_queue, 1);
+	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
+		if (item.hold.frame && pair->poller && place - 1 == pair->poller->place_idx)
+			learn_flow(pair->poller, m, d);
+		hand_or_drop(pair, place - 1, 0, &item);
+		return true;
+	} else {
+		apus_counter_add(&pair->counters.rx_no_queue, 1);
+		if (!d->multicast)
+			apus_ip_unreachable(pair->ip, d, pair->now);
+	}
+	apus_dpdk_hold_drop(pair->port, &item.hold);
+	return false;
+}
+
+/* Returns whether the engine may have something to send because of it. */
+static bool on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+{
+	struct apus_ip_datagram d;
+
+	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
+	if (m->nb_segs != 1)
+		apus_counter_add(&pair->counters.rx_segmented, 1);
+	else if (apus_ip_input(pair->ip, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
+			       flags_of(pair, m), pair->now, &d) == APUS_IP_UDP)
+		return !on_datagram(pair, m, &d);
+	tell_siblings(pair);
+	rte_pktmbuf_free(m);
+	return true;
+}
+
+/* Returns as on_frame() does, and so does the next. */
+static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+				    uint32_t n)
+{
+	struct apus_dpdk_queue *q = pair->poller;
+	bool answers = false;
+
+	for (uint32_t i = 1; i < n; i++)
+		rte_prefetch0(rte_pktmbuf_mtod(frames[i], void *));
+	for (uint32_t i = 0; i < n; i++) {
+		struct apus_dp_rx *out = expect_flow(pair, q);
+
+		if (!out || !follow_flow(pair, q, frames[i], out))
+			answers |= on_frame(pair, frames[i]);
+	}
+	return answers;
+}
+
+static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q)
+{
+	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
+	const uint16_t device = pair->device_id, idx = pair->idx;
+	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
+	struct rte_mbuf *frames[APUS_DPDK_BURST];
+
+	while ((n = rte_eth_rx_burst(device, idx, frames, APUS_DPDK_BURST)) == 0) {
+		if (--looks == 0)
+			return false;
+		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
+	}
+	apus_counter_add(&pair->counters.rx_frames, n);
+	if (APUS_LIKELY(n == 1 && expected && follow_flow(pair, q, frames[0], expected)))
+		return false;
+	return on_frames(pair, frames, n);
+}
+
+/* --- turns of the claim --------------------------------------------------------------------------- */
+
+/* What the holder owes others before it gives the claim up. */
+static inline void settle(struct apus_dpdk_pair *pair)
+{
+	/* C2: seq_cst, before the outboxes are looked at: what is staged later is said anew. */
+	if (atomic_load(&pair->staged) != 0 && atomic_exchange(&pair->staged, 0) != 0)
+		apus_dpdk_send_staged(pair);
+	if (pair->has_news)
+		wake(pair);
+}
+
+static void give(struct apus_dpdk_pair *pair)
+{
+	do {
+		settle(pair);
+		/* C1: seq_cst, before the look at C2; releases all of the above. */
+		atomic_store(&pair->claim, 0);
+	} while (atomic_load(&pair->staged) != 0 && try_claim(pair));
+}
+
+static APUS_NOINLINE void give_owing(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
+{
+	q->q.has_steered |= pair->has_news;
+	give(pair);
+}
+
+/* Who polls without ever sleeping, and owes nothing, goes without the fence. That would wait until
+ * the other side's memory has taken what was just sent, a hundred ns and more. */
+static APUS_ALWAYS_INLINE void give_of(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair)
+{
+	/* Relaxed: C2; what is staged from this look on is found by the next poll. */
+	if (APUS_UNLIKELY(q->set_fd >= 0 || pair->has_news ||
+			  atomic_load_explicit(&pair->staged, memory_order_relaxed) != 0))
+		give_owing(q, pair);
+	else
+		/* Release: C1, all that was done under the claim. */
+		atomic_store_explicit(&pair->claim, 0, memory_order_release);
+}
+
+/* Threads bring their own readings of the clock; the engine's time must not go back. */
+static void advance(struct apus_dpdk_pair *pair, struct apus_mono now)
+{
+	if (now.ns > pair->now.ns)
+		pair->now = now;
+}
+
+/* In ascending order, so that two callers cannot wait for each other. */
+void apus_dpdk_port_take(struct apus_dp_port *port)
+{
+	for (uint32_t i = 0; i < port->device.queue_count; i++) {
+		while (!try_claim(&port->pair[i]))
+			sched_yield();
+		advance(&port->pair[i], apus_mono_now());
+		port->pair[i].ready_for = NULL;
+	}
+}
+
+void apus_dpdk_port_give(struct apus_dp_port *port)
+{
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		give(&port->pair[i]);
+}
+
+/* The pair's mark lies beside the claim; the outbox would be two lines more to fetch. */
+static inline bool has_staged(struct apus_dpdk_queue *q)
+{
+	uint32_t place;
+
+	/* Relaxed: C2; who has taken our own mark off sends before it gives the claim up. */
+	return APUS_UNLIKELY(atomic_load_explicit(&q->home->staged, memory_order_relaxed)) &&
+	       apus_dpdk_ring_peek(&q->outbox, &place);
+}
+
+bool apus_dpdk_begin_send(struct apus_dpdk_queue *q)
+{
+	/* What was staged before goes first. */
+	if (APUS_UNLIKELY(has_staged(q) || !try_claim(q->home)))
+		return false;
+	advance(q->home, q->now);
+	return true;
+}
+
+APUS_NOINLINE void apus_dpdk_end_send(struct apus_dpdk_queue *q)
+{
+	apus_dpdk_send_pending(q->home);
+	if (q->lone_bytes)
+		apus_dpdk_make_ready(q);
+	take_returns(q->home); /* only now: nobody waits for it */
+	give_of(q, q->home);
+}
+
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum)
+{
+	if (APUS_LIKELY(apus_dpdk_send_ready(q, rest, sum)))
+		give_of(q, q->home);
+	else
+		apus_dpdk_end_send(q);
+}
+
+void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair)
+{
+	if (!try_claim(pair))
+		return;
+	take_returns(pair);
+	advance(pair, apus_mono_now());
+	give(pair);
+}
+
+/* Shows a burst of a pair to the engine that probes. Returns its length. */
+static uint32_t probe_burst(struct apus_dpdk_pair *pair, struct apus_ip *ip)
+{
+	struct rte_mbuf *frames[APUS_DPDK_BURST];
+	struct apus_ip_datagram unheard;
+	uint32_t n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+
+	for (uint32_t i = 0; i < n; i++) {
+		if (frames[i]->nb_segs == 1 &&
+		    apus_ip_input(ip, rte_pktmbuf_mtod(frames[i], const uint8_t *),
+				  frames[i]->data_len, flags_of(pair, frames[i]), apus_mono_now(),
+				  &unheard) == APUS_IP_UDP)
+			apus_ip_release(ip, unheard.buffer_idx);
+		rte_pktmbuf_free(frames[i]);
+	}
+	return n;
+}
+
+void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
+{
+	struct apus_ip *ip = port->pair[0].ip;
+	int64_t end = apus_mono_now().ns + ns;
+	uint8_t mac[6];
+
+	apus_ip_probe(ip);
+	apus_dpdk_send_pending(&port->pair[0]);
+	while (apus_mono_now().ns < end && !apus_ip_rival(ip, mac)) {
+		uint32_t n = 0;
+
+		for (uint32_t i = 0; i < port->device.queue_count; i++)
+			n += probe_burst(&port->pair[i], ip);
+		if (n == 0)
+			usleep(1000);
+	}
+}
+
+/* What a claimed pair does before it receives. Returns whether there may be something to send. */
+static APUS_ALWAYS_INLINE bool keep_house(struct apus_dpdk_pair *pair)
+{
+	bool busy;
+
+	take_returns(pair);
+	busy = APUS_UNLIKELY(pair->port->device.queue_count > 1) && hear_siblings(pair);
+	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
+		apus_ip_tick(pair->ip, pair->now);
+		busy = true;
+	}
+	return busy;
+}
+
+/* poll_pair() for somebody without a queue. */
+static void attend_pair(struct apus_dpdk_pair *pair)
+{
+	struct rte_mbuf *frames[APUS_DPDK_BURST];
+	uint32_t n = APUS_DPDK_BURST;
+
+	if (!try_claim(pair))
+		return;
+	advance(pair, apus_mono_now());
+	keep_house(pair);
+	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST; i++) {
+		n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+		apus_counter_add(&pair->counters.rx_frames, n);
+		for (uint32_t k = 0; k < n; k++)
+			on_frame(pair, frames[k]);
+		apus_dpdk_send_pending(pair);
+	}
+	give(pair);
+}
+
+void apus_dpdk_port_attend(struct apus_dp_port *port)
+{
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		attend_pair(&port->pair[i]);
+}
+
+static APUS_ALWAYS_INLINE int poll_pair(struct apus_dpdk_queue *q, struct apus_dpdk_pair *pair,
+					int max, struct apus_dp_rx *out)
+{
+	bool busy;
+	int n;
+
+	if (APUS_UNLIKELY(!try_claim(pair)))
+		return 0;
+	advance(pair, q->now);
+	pair->poller = q;
+	pair->direct = out;
+	pair->direct_room = max;
+	pair->direct_count = 0;
+	q->polls_own += pair == q->home;
+	apus_counter_add(&pair->counters.polls, 1);
+	busy = keep_house(pair);
+	if (APUS_UNLIKELY(receive(pair, q) || busy))
+		apus_dpdk_send_pending(pair);
+	n = pair->direct_count;
+	pair->poller = NULL;
+	give_of(q, pair);
+	return n;
+}
+
+static int64_t attended_for(const struct apus_dpdk_pair *pair, struct apus_mono now)
+{
+	/* Relaxed: a hint about who polls; the claim orders the polls themselves. */
+	return atomic_load_explicit(&pair->attended_ns, memory_order_relaxed) - now.ns;
+}
+
+/* Any pair may receive anybody's datagrams, so none may wait for a worker that sleeps, is busy or
+ * does not exist. What is for q goes to its inbox, where pairs take turns; while that has some,
+ * the rest is better left in the device. */
+static APUS_NOINLINE void poll_unattended(struct apus_dpdk_queue *q)
+{
+	struct apus_dp_port *port = q->port;
+	uint32_t place;
+
+	if (q->set_fd < 0 && attended_for(q->home, q->now) < ATTENDED_NS / 2)
+		/* Relaxed: the hint that attended_for() reads. */
+		atomic_store_explicit(&q->home->attended_ns, q->now.ns + ATTENDED_NS,
+				      memory_order_relaxed);
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		if (&port->pair[i] != q->home && attended_for(&port->pair[i], q->now) < 0 &&
+		    !apus_dpdk_ring_peek(&q->channel[i].inbox, &place))
+			poll_pair(q, &port->pair[i], 0, NULL);
+}
+
+int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
+{
+	if (APUS_UNLIKELY(q->port->device.queue_count > 1))
+		poll_unattended(q);
+	return poll_pair(q, q->home, max, out);
+}

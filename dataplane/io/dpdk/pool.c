@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Pools of frame buffers. Who gives and who takes decides their kind:
+ *
+ * - Received frames and those of whoever has the port's claim: one thread at a time, so a plain stack. The buffer given
+ *   back last is taken next and is still in the cache, where a ring walks through megabytes. DPDK's own stack has a
+ *   spinlock, and its caches a thread's number, which threads not made by DPDK have not.
+ * - Frames that a queue stages: taken by its owner while the claim's holder gives back: a ring of one producer and one
+ *   consumer.
+ */
+#include "dataplane/io/dpdk/device.h"
+
+#include <errno.h>
+#include <rte_malloc.h>
+#include <rte_mbuf.h>
+#include <rte_mempool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct stack {
+	uint32_t count, room;
+	void *objects[];
+};
+
+static int stack_alloc(struct rte_mempool *pool)
+{
+	struct stack *s = rte_malloc(NULL, sizeof(*s) + (size_t)pool->size * sizeof(s->objects[0]),
+				     APUS_CACHE_LINE);
+
+	if (!s)
+		return -ENOMEM;
+	s->count = 0;
+	s->room = pool->size;
+	pool->pool_data = s;
+	return 0;
+}
+
+static void stack_free(struct rte_mempool *pool)
+{
+	rte_free(pool->pool_data);
+}
+
+static int stack_put(struct rte_mempool *pool, void *const *objects, unsigned n)
+{
+	struct stack *s = pool->pool_data;
+
+	if (n > s->room - s->count)
+		return -ENOBUFS;
+	for (unsigned i = 0; i < n; i++)
+		s->objects[s->count + i] = objects[i];
+	s->count += n;
+	return 0;
+}
+
+static int stack_take(struct rte_mempool *pool, void **objects, unsigned n)
+{
+	struct stack *s = pool->pool_data;
+
+	if (n > s->count)
+		return -ENOENT;
+	for (unsigned i = 0; i < n; i++)
+		objects[i] = s->objects[s->count - 1 - i];
+	s->count -= n;
+	return 0;
+}
+
+static unsigned stack_count(const struct rte_mempool *pool)
+{
+	return ((const struct stack *)pool->pool_data)->count;
+}
+
+static const struct rte_mempool_ops stack_ops = {
+	.name = "apus_stack",
+	.alloc = stack_alloc,
+	.free = stack_free,
+	.enqueue = stack_put,
+	.dequeue = stack_take,
+	.get_count = stack_count,
+};
+
+/* Registers the stack with DPDK when the library is loaded. */
+RTE_MEMPOOL_REGISTER_OPS(stack_ops)
+
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed)
+{
+	static unsigned serial; /* creation is serialised */
+	struct rte_pktmbuf_pool_private private = {.mbuf_data_room_size = (uint16_t)room_bytes};
+	char name[RTE_MEMPOOL_NAMESIZE];
+	struct rte_mempool *pool;
+
+	snprintf(name, sizeof(name), "apus_%u", serial++);
+	pool = rte_mempool_create_empty(name, count, sizeof(struct rte_mbuf) + room_bytes, 0,
+					sizeof(private), SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
+	if (!pool)
+		return NULL;
+	if (rte_mempool_set_ops_byname(pool, claimed ? stack_ops.name : "ring_sp_sc", NULL) != 0) {
+		rte_mempool_free(pool);
+		return NULL;
+	}
+	rte_pktmbuf_pool_init(pool, &private);
+	if (rte_mempool_populate_default(pool) < 0) {
+		rte_mempool_free(pool);
+		return NULL;
+	}
+	rte_mempool_obj_iter(pool, rte_pktmbuf_init, NULL);
+	return pool;
+}

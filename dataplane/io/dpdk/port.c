@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The ports of this process: one object a device, shared by all participants that name it. The list and what is done
+ * at creation only is under one lock, which no thread takes that moves datagrams.
+ */
+#include "dataplane/io/dpdk/port.h"
+
+#include "dataplane/io/dpdk/eal.h"
+#include "dataplane/io/dpdk/memif.h"
+#include "dataplane/io/dpdk/region.h"
+
+#include <apus/core.h>
+
+#include <arpa/inet.h>
+#include <pthread.h>
+#include <rte_ethdev.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+/* Datagrams that all queues of a port may hold at least: a second participant on it wants some, too. */
+#define HOLDS_MIN 512
+/* Probes for our address, and how long each is waited for. */
+#define PROBES   3
+#define PROBE_NS (40 * APUS_NS_PER_MS)
+
+static pthread_mutex_t list_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct apus_dp_port *ports;
+
+/* --- the engine ----------------------------------------------------------------------------------- */
+
+static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dpdk_device *d,
+			struct apus_ip_config *c)
+{
+	apus_ip_config_default(c);
+	memcpy(c->mac, d->mac, sizeof(c->mac));
+	memcpy(c->ipv4, s->ipv4, sizeof(c->ipv4));
+	c->ipv4_prefix_bits = s->has_ipv4 ? s->ipv4_bits : c->ipv4_prefix_bits;
+	memcpy(c->ipv4_gateway, s->gateway, sizeof(c->ipv4_gateway));
+	c->ipv6 = s->has_ipv6;
+	memcpy(c->ipv6_global, s->ipv6, sizeof(c->ipv6_global));
+	c->ipv6_prefix_bits = s->has_ipv6 ? s->ipv6_bits : c->ipv6_prefix_bits;
+	c->vlan_id = s->vlan;
+	c->mtu_bytes = d->mtu_bytes;
+	c->multicast_ttl = s->multicast_ttl;
+	c->accept_partial_checksums = s->accept_partial_checksums;
+	c->udp_checksum = d->tx_offloads ? APUS_IP_UDP_HARDWARE : APUS_IP_UDP_SOFTWARE;
+	/* Nothing changes a datagram that one process writes to memory and another reads from it. */
+	if (strncmp(s->device, "net_memif", 9) == 0 && !s->udp_checksum)
+		c->udp_checksum = APUS_IP_UDP_NONE;
+	c->ipv4_checksum_hardware = d->tx_offloads != 0;
+	c->group_count = 128;
+	c->reassembly_count = APUS_DPDK_ASSEMBLIES;
+	c->reassembly_per_source_count = APUS_DPDK_ASSEMBLIES / 2;
+	(void)!getrandom(&c->seed, sizeof(c->seed), GRND_NONBLOCK);
+}
+
+static int set_neighbours(const struct apus_dpdk_settings *s, struct apus_ip *ip, char *why,
+			  size_t why_bytes)
+{
+	for (uint32_t i = 0; i < s->neighbour_count; i++) {
+		struct apus_ip_endpoint e = apus_ip_endpoint_v4(s->neighbour[i].ipv4, 0);
+		int rc = apus_ip_neighbour_set(ip, &e, s->neighbour[i].mac);
+
+		if (rc != 0) {
+			snprintf(why, why_bytes, "dpdk.neighbours: the one in place %u: %s", i + 1,
+				 apus_strerror(rc));
+			return rc;
+		}
+	}
+	return 0;
+}
+
+static void note_own(struct apus_dp_port *port)
+{
+	const struct apus_dpdk_settings *s = &port->settings;
+
+	if (s->has_ipv4)
+		port->own[0] = apus_ip_endpoint_v4(s->ipv4, 0);
+	if (s->has_ipv6)
+		port->own[1] = apus_ip_endpoint_v6(s->ipv6, 0);
+}
+
+static void add_setting(const char *name, int family, const uint8_t *address, uint32_t prefix_bits,
+			char *why, size_t why_bytes)
+{
+	size_t used = strnlen(why, why_bytes);
+	char text[INET6_ADDRSTRLEN], prefix[16] = "";
+
+	if (prefix_bits)
+		snprintf(prefix, sizeof(prefix), "/%u", prefix_bits);
+	snprintf(why + used, why_bytes - used, "; %s is %s%s", name,
+		 inet_ntop(family, address, text, sizeof(text)), prefix);
+}
+
+/* The engine says what is wrong with its addresses, but knows no names of settings. */
+static void add_addresses(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
+{
+	if (s->has_ipv4)
+		add_setting("dpdk.address", AF_INET, s->ipv4, s->ipv4_bits, why, why_bytes);
+	if (!apus_ip_all_zero(s->gateway, sizeof(s->gateway)))
+		add_setting("dpdk.gateway", AF_INET, s->gateway, 0, why, why_bytes);
+	if (s->has_ipv6)
+		add_setting("dpdk.ipv6", AF_INET6, s->ipv6, s->ipv6_bits, why, why_bytes);
+}
+
+static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t why_bytes)
+{
+	struct apus_dpdk_pair *pair = &port->pair[idx];
+	uint32_t count = port->device.queue_count;
+	struct apus_ip_config c;
+	int rc;
+
+	pair->port = port;
+	pair->idx = idx;
+	pair->device_id = port->device.id;
+	pair->enters_kernel = apus_dpdk_device_enters_kernel(&port->device);
+	pair->pool = port->device.pools[idx];
+	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
+	if (!pair->notices)
+		return APUS_ENOMEM;
+	for (uint32_t i = 0; i < count; i++)
+		apus_dpdk_ring_init(&pair->notices[i].ring, APUS_DPDK_NOTICES);
+	fill_engine(&port->settings, &port->device, &c);
+	c.sibling_count = count;
+	c.sibling_idx = idx;
+	rc = apus_ip_create(&c, why, why_bytes, &pair->ip);
+	if (rc == APUS_EINVAL && why_bytes)
+		add_addresses(&port->settings, why, why_bytes);
+	return rc == 0 ? set_neighbours(&port->settings, pair->ip, why, why_bytes) : rc;
+}
+
+/* Whether our address is free on the link. A link that is not up, or comes up later, cannot be asked: then conflicts
+ * are counted as they come. */
+static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
+{
+	const struct apus_dpdk_settings *s = &port->settings;
+	char text[INET6_ADDRSTRLEN] = "";
+	uint8_t mac[6];
+
+	for (int i = 0; i < PROBES && apus_dpdk_device_is_up(&port->device) &&
+			!apus_ip_rival(port->pair[0].ip, mac);
+	     i++)
+		apus_dpdk_port_probe(port, PROBE_NS);
+	if (apus_ip_rival(port->pair[0].ip, mac)) {
+		inet_ntop(s->has_ipv4 ? AF_INET : AF_INET6, s->has_ipv4 ? s->ipv4 : s->ipv6, text,
+			  sizeof(text));
+		snprintf(why, why_bytes,
+			 "%s: %s is in use on this link, by %02x:%02x:%02x:%02x:%02x:%02x",
+			 s->has_ipv4 ? "dpdk.address" : "dpdk.ipv6", text, mac[0], mac[1], mac[2],
+			 mac[3], mac[4], mac[5]);
+		return APUS_EEXIST;
+	}
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		apus_ip_tick(port->pair[i].ip, apus_mono_now());
+	return 0;
+}
+
+/* --- opening and closing -------------------------------------------------------------------------- */
+
+static struct apus_dp_port *find(const char *device)
+{
+	struct apus_dp_port *port = ports;
+
+	while (port && strcmp(port->settings.device, device) != 0)
+		port = port->next;
+	return port;
+}
+
+static void destroy(struct apus_dp_port *port, bool has_device)
+{
+	if (has_device)
+		apus_dpdk_device_close(&port->device);
+	for (int i = 0; i < APUS_DPDK_PLACES_MAX; i++) {
+		rte_mempool_free(port->place[i].pool);
+		free(port->place[i].large);
+	}
+	for (uint32_t i = 0; i < port->device.queue_count; i++) {
+		apus_ip_destroy(port->pair[i].ip);
+		free(port->pair[i].notices);
+	}
+	free(port);
+}
+
+static void make_names(void);
+
+static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_config *config,
+		  char *why, size_t why_bytes, struct apus_dp_port **port_out)
+{
+	struct apus_dpdk_eal_config environment = {.extra = config->eal,
+						   .user_count = config->user_count,
+						   .pci = s->is_pci ? s->device : NULL,
+						   .pci_arguments = s->arguments,
+						   .hugepages = s->hugepages,
+						   .pair_count = s->queue_count};
+	struct apus_dp_port *port = aligned_alloc(APUS_CACHE_LINE, sizeof(*port));
+	int rc;
+
+	if (!port)
+		return APUS_ENOMEM;
+	memset(port, 0, sizeof(*port));
+	make_names();
+	port->settings = *s;
+	port->references = 1;
+	port->hold_left = 2 * (s->hold_count > HOLDS_MIN ? s->hold_count : HOLDS_MIN);
+	rc = apus_dpdk_eal_start(&environment, why, why_bytes);
+	if (rc == 0)
+		rc = apus_dpdk_device_open(s, port->hold_left, why, why_bytes, &port->device);
+	if (rc != 0) {
+		free(port);
+		return rc;
+	}
+	note_own(port);
+	for (uint16_t i = 0; i < s->queue_count && rc == 0; i++)
+		rc = make_pair(port, i, why, why_bytes);
+	if (rc == 0)
+		rc = probe(port, why, why_bytes);
+	if (rc != 0) {
+		destroy(port, true);
+		return rc;
+	}
+	apus_dpdk_memif_watch(port);
+	*port_out = port;
+	return 0;
+}
+
+/* One more user of a port that is open. */
+static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, char *why,
+		 size_t why_bytes)
+{
+	struct apus_dpdk_settings same = *s;
+
+	same.hold_count = port->settings.hold_count;
+	if (memcmp(&same, &port->settings, sizeof(same)) != 0) {
+		snprintf(why, why_bytes, "%s is open in this process with other settings%s",
+			 s->device, port->references ? "" : ": both ends of a memif stay open");
+		return APUS_EEXIST;
+	}
+	port->references++;
+	return 0;
+}
+
+/* A child has DPDK's state without its threads, and shares the devices' rings with its parent. */
+static bool is_inherited(void)
+{
+	static _Atomic pid_t opener;
+	pid_t first = 0;
+
+	/* Any order would do: nothing goes with the number. */
+	return !atomic_compare_exchange_strong(&opener, &first, getpid()) && first != getpid();
+}
+
+int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, size_t why_bytes,
+			struct apus_dp_port **port_out)
+{
+	struct apus_dpdk_settings s;
+	struct apus_dp_port *port;
+	int rc = apus_dpdk_settings_parse(config, why, why_bytes, &s);
+
+	if (rc != 0)
+		return rc;
+	if (is_inherited()) {
+		snprintf(why, why_bytes, "DPDK was started before fork(): a child cannot use it");
+		return APUS_ENOTSUP;
+	}
+	pthread_mutex_lock(&list_lock);
+	port = find(s.device);
+	if (port) {
+		rc = share(port, &s, why, why_bytes);
+	} else {
+		rc = create(&s, config, why, why_bytes, &port);
+		if (rc == 0) {
+			port->next = ports;
+			ports = port;
+		}
+	}
+	pthread_mutex_unlock(&list_lock);
+	if (rc == 0)
+		*port_out = port;
+	return rc;
+}
+
+/* Whether a port must not be closed. When both ends of a memif pair are closed in one process, the driver's own thread, told
+ * of the one's end, still touches the other (DPDK 22.11: memif_disconnect() in the interrupt thread beside
+ * memif_dev_close() frees rings that are in use). So a memif port stays as long as the process has another, which may be its
+ * other end, and waits in the list for whoever opens it again. */
+static bool must_stay(const struct apus_dp_port *port)
+{
+	bool stays = false;
+
+	if (strncmp(port->settings.device, "net_memif", 9) != 0)
+		return false;
+	for (const struct apus_dp_port *other = ports; other && !stays; other = other->next)
+		stays = other != port && strncmp(other->settings.device, "net_memif", 9) == 0;
+	return stays;
+}
+
+void apus_dpdk_port_close(struct apus_dp_port *port)
+{
+	struct apus_dp_port **at = &ports;
+
+	pthread_mutex_lock(&list_lock);
+	if (--port->references == 0 && !must_stay(port)) {
+		while (*at != port)
+			at = &(*at)->next;
+		*at = port->next;
+		apus_dpdk_memif_unwatch(port);
+		destroy(port, true);
+	}
+	pthread_mutex_unlock(&list_lock);
+}
+
+int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
+			 struct apus_dp_netif *netif_out)
+{
+	const struct apus_dpdk_settings *s = &port->settings;
+
+	if (family == AF_INET6 ? !s->has_ipv6 : !s->has_ipv4)
+		return APUS_ENODEV;
+	memset(netif_out, 0, sizeof(*netif_out));
+	snprintf(netif_out->name, sizeof(netif_out->name), "%.15s", s->device);
+	netif_out->ifindex = port->device.id + 1u;
+	netif_out->family = family;
+	memcpy(netif_out->ipv4, s->ipv4, sizeof(s->ipv4));
+	memcpy(netif_out->ipv6, s->ipv6, sizeof(s->ipv6));
+	netif_out->mtu_bytes = port->device.mtu_bytes;
+	return 0;
+}
+
+int apus_dpdk_port_reserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count)
+{
+	bool taken = false;
+
+	apus_dpdk_port_take(port);
+	for (uint32_t i = 0; i < count; i++)
+		taken = taken || port->by_port[udp_ports[i]] != 0;
+	for (uint32_t i = 0; i < count && !taken; i++)
+		port->by_port[udp_ports[i]] = APUS_DPDK_RESERVED;
+	apus_dpdk_port_give(port);
+	return taken ? APUS_EADDRINUSE : 0;
+}
+
+void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count)
+{
+	apus_dpdk_port_take(port);
+	for (uint32_t i = 0; i < count; i++)
+		if (port->by_port[udp_ports[i]] == APUS_DPDK_RESERVED)
+			port->by_port[udp_ports[i]] = 0;
+	apus_dpdk_port_give(port);
+}
+
+/* --- regions ---------------------------------------------------------------------------------- */
+
+struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
+					   size_t bytes, uint32_t slot_count)
+{
+	struct apus_dp_port *port = ((struct apus_dpdk_queue *)queue)->port;
+	struct apus_dp_region *region;
+
+	pthread_mutex_lock(&list_lock);
+	apus_dpdk_regions_sweep(&port->device);
+	region = apus_dpdk_region_create(&port->device, fd, base, bytes, slot_count);
+	apus_counter_add(&port->pair[0].counters.map_refused, !region);
+	pthread_mutex_unlock(&list_lock);
+	return region;
+}
+
+void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *region)
+{
+	pthread_mutex_lock(&list_lock);
+	apus_dpdk_region_give_up(region);
+	apus_dpdk_regions_sweep(&((struct apus_dpdk_queue *)queue)->port->device);
+	pthread_mutex_unlock(&list_lock);
+}
+
+/* --- counters ------------------------------------------------------------------------------------- */
+
+#define PORT(field)                                                             \
+	{                                                                       \
+		"port." #field, offsetof(struct apus_dpdk_port_counters, field) \
+	}
+
+static const struct {
+	const char *name;
+	size_t offset;
+} port_counters[] = {
+	PORT(rx_frames),    PORT(rx_bytes),      PORT(rx_segmented), PORT(rx_overflow),
+	PORT(rx_no_queue),  PORT(tx_frames),     PORT(tx_bytes),     PORT(tx_full),
+	PORT(tx_refused),   PORT(tx_no_buffer),  PORT(local),        PORT(wakes),
+	PORT(polls),        PORT(rx_other_pair), PORT(notices_lost), PORT(flow_rules),
+	PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded), PORT(map_refused),
+};
+
+/* The engine's names with "ip." in front; made once, with the first port. */
+static char ip_names[APUS_IP_COUNT_MAX][40];
+
+static void make_names(void)
+{
+	for (uint32_t i = 0; i < APUS_IP_COUNT_MAX && !ip_names[0][0]; i++) {
+		uint32_t k = APUS_IP_COUNT_MAX - 1 - i;
+
+		snprintf(ip_names[k], sizeof(ip_names[k]), "ip.%s",
+			 apus_ip_count_name((enum apus_ip_count)k));
+	}
+}
+
+/* What the device says it had no buffer or place for: no counter of ours moves then. */
+static uint64_t rx_missed(const struct apus_dp_port *port)
+{
+	struct rte_eth_stats stats;
+
+	return rte_eth_stats_get(port->device.id, &stats) == 0 ? stats.imissed + stats.rx_nombuf
+							       : 0;
+}
+
+static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_counter_get(
+			(const void *)((const char *)&port->pair[i].counters + offset));
+	return sum;
+}
+
+static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_count counter)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_ip_count_get(port->pair[i].ip, counter);
+	return sum;
+}
+
+bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
+			 struct apus_dp_port_stat *stat_out)
+{
+	const uint32_t own = APUS_ARRAY_LENGTH(port_counters) + 1;
+
+	if (idx == own - 1) {
+		stat_out->name = "port.rx_missed";
+		stat_out->value = rx_missed(port);
+		return true;
+	}
+	if (idx < own) {
+		stat_out->name = port_counters[idx].name;
+		stat_out->value = sum_of_pairs(port, port_counters[idx].offset);
+		return true;
+	}
+	if (idx - own >= APUS_IP_COUNT_MAX)
+		return false;
+	stat_out->name = ip_names[idx - own];
+	stat_out->value = sum_of_engines(port, (enum apus_ip_count)(idx - own));
+	return true;
+}
+
+/* --- warnings ------------------------------------------------------------------------------------- */
+
+/* What counters say of settings that do not fit the link, or NULL. Nothing matches then. */
+static const char *misfit(struct apus_dp_port *port)
+{
+	const uint64_t heard =
+		sum_of_engines(port, APUS_IP_RX_ARP) + sum_of_engines(port, APUS_IP_RX_ND);
+
+	if (!port->settings.accept_partial_checksums &&
+	    sum_of_engines(port, APUS_IP_DROP_UDP_CHECKSUM) > sum_of_engines(port, APUS_IP_RX_UDP))
+		return "most datagrams have a wrong UDP checksum; "
+		       "on a veth set dpdk.partial_checksums = accept";
+	/* With the interface's address, what its kernel sends looks the same. */
+	if (port->settings.has_mac && sum_of_engines(port, APUS_IP_DROP_OWN) > 0 &&
+	    sum_of_engines(port, APUS_IP_RX_UDP) == 0)
+		return "nobody is heard but under our own address; has a peer the same dpdk.mac?";
+	if (sum_of_engines(port, APUS_IP_NEIGHBOUR_FAILED) > 0 && heard == 0)
+		return "no neighbour has ever answered; are the port's address and dpdk.gateway right?";
+	if (sum_of_engines(port, APUS_IP_TX_NO_ROUTE) > 0)
+		return "a peer is outside the network of the port's address, and there is no gateway";
+	return NULL;
+}
+
+bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
+{
+	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
+	const char *advice = misfit(port);
+
+	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
+	    apus_dpdk_memif_warning(port, text_out, text_bytes))
+		return true;
+	if (port->device.is_pci && !apus_dpdk_device_is_up(&port->device)) {
+		snprintf(text_out, text_bytes, "%s has no link", port->device.name);
+		return true;
+	}
+	if (conflicts > 0) {
+		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
+		return true;
+	}
+	if (advice) {
+		snprintf(text_out, text_bytes, "%s", advice);
+		return true;
+	}
+	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)
+		return false;
+	snprintf(text_out, text_bytes,
+		 "%s: a writer's memory could not be mapped (ulimit -l?); its samples are copied",
+		 port->device.name);
+	return true;
+}

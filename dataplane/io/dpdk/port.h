@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A port and the queues on it. Internal to dpdk/.
+ *
+ *   port.c    opens and closes ports, one object a process and device
+ *   poll.c    the claim: receives, steers to queues
+ *   send.c    datagrams into frames, frames to the device
+ *   queue.c   the operations of struct apus_dp_queue
+ *
+ * Who owns what
+ * - A *pair* is one receive and one transmit queue of the device with a pool, an IP engine and
+ *   counters of its own. Its *claim*, one word taken by compare-exchange and never waited for on
+ *   the data path, owns all that. Who does not get it goes on: the holder works for everybody.
+ * - The port's tables of queues, UDP ports and groups are read under any claim and changed under
+ *   all of them.
+ * - A queue's owner is the holder of its worker's turn. It sends on its *home* pair and polls that,
+ *   and also the pairs that nobody else polls.
+ * - A datagram may arrive on any pair. So a queue has two rings for each: the inbox (datagrams,
+ *   claim to owner) and the returns (buffers done with, owner to claim). Its outbox (datagrams
+ *   staged while the claim was taken) leads to the home pair. Each ring has one producer and one
+ *   consumer at a time.
+ *
+ * Nothing is lost between: who stages a datagram says so in `staged`, and if the claim is taken leaves it at that; the
+ * holder looks at `staged` once more after it has given the claim up. Both sides store before they load (seq_cst),
+ * so one of them sees the other. Who polls all the time spares itself the fence and the second look: what is
+ * staged in that moment waits for one more poll, of whoever polls next.
+ *
+ * Buffers: frames come from the pair's pool, whose puts and gets are all under its claim. What a
+ * queue stages comes from a pool of its place: gets by its owner, puts under the home pair's claim.
+ * Places live as long as the port, because what one queue staged may still be read by another.
+ */
+#ifndef APUS_DPDK_PORT_H
+#define APUS_DPDK_PORT_H
+
+#include "base/quick_clock.h"
+#include "dataplane/io/dpdk/device.h"
+#include "dataplane/io/dpdk/ring.h"
+#include "dataplane/io/ip/flow.h"
+
+#include <rte_mbuf.h>
+
+/** Most queues on one port. */
+#define APUS_DPDK_PLACES_MAX APUS_DP_PORT_QUEUES_MAX
+/** In by_port: kept for a queue that is about to be opened. */
+#define APUS_DPDK_RESERVED 255
+/** Most memberships in groups on one port. */
+#define APUS_DPDK_MEMBERS_MAX 256
+/** Datagrams that a queue has staged and that wait for the claim. */
+#define APUS_DPDK_OUTBOX 256
+/** Frame buffers of what a queue stages: its outbox, and what local receivers hold. */
+#define APUS_DPDK_STAGE_FRAMES (2 * APUS_DPDK_OUTBOX)
+/** Buffers for datagrams that do not fit a frame; of each queue. */
+#define APUS_DPDK_LARGE_COUNT 4
+/** Datagrams being put together at once. */
+#define APUS_DPDK_ASSEMBLIES 64
+/** Notices on their way from one pair's engine to another's: two bursts of frames. */
+#define APUS_DPDK_NOTICES 64
+
+/** Memory of one datagram that leaves in fragments. */
+struct apus_dpdk_large {
+	_Atomic uint32_t references; /* 0: free, which only the place's owner changes */
+	uint8_t bytes[APUS_DP_DATAGRAM_MAX_BYTES];
+};
+
+/** What a received datagram lies in: exactly one is set. */
+struct apus_dpdk_hold {
+	struct rte_mbuf *frame;
+	struct apus_dpdk_large *large;
+	int32_t assembly_idx; /* of the IP engine, where neither of the above is set; -1: nothing */
+	uint32_t pair_idx;    /* whose frame or engine that is */
+};
+
+/** A datagram on its way to a queue. */
+struct apus_dpdk_item {
+	const uint8_t *bytes;
+	uint32_t length;
+	uint8_t socket_idx;
+	struct apus_dpdk_hold hold;
+	struct apus_dp_addr from;
+};
+
+/** A datagram on its way out: in a frame buffer, or large. */
+struct apus_dpdk_staged {
+	struct rte_mbuf *frame;
+	struct apus_dpdk_large *large;
+	uint32_t length;
+	struct apus_dp_addr to;
+};
+
+/** What a queue leaves behind for the next in its place. */
+struct apus_dpdk_place {
+	struct rte_mempool *pool;
+	struct apus_dpdk_large *large; /* APUS_DPDK_LARGE_COUNT; NULL: never used */
+	struct apus_dpdk_pair *pair;   /* for good, since the pool takes puts from one side only */
+};
+
+/** The rings between a queue and one pair. */
+struct apus_dpdk_channel {
+	struct apus_dpdk_ring inbox, returns;
+	struct apus_dpdk_item *inbox_items;
+	struct rte_mbuf **returned;
+	bool has_news; /* the claim's: the inbox was filled, and the owner may sleep */
+};
+
+struct apus_dpdk_queue {
+	struct apus_dp_queue q;
+	/* The owner's: all that a lone datagram needs, in one line. */
+	_Alignas(APUS_LINE_BYTES) struct apus_dpdk_pair *home;
+	struct apus_mono now;        /* when the clock was read last */
+	uint32_t sends;              /* calls since */
+	int set_fd;                  /* what it sleeps on; -1: nobody ever sleeps */
+	struct apus_dp_addr lone_to; /* what a place was last asked for; */
+	uint32_t lone_bytes;         /* 0: nothing */
+
+	struct apus_dp_port *port;
+	struct apus_dpdk_channel *channel; /* one for each pair */
+	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
+	struct apus_dpdk_place *place;
+	uint8_t place_idx;
+	bool loop; /* multicast is heard by this process too */
+
+	/* The owner's. */
+	uint32_t limit; /* datagrams it may hold, and as many in the inbox */
+	uint32_t free_count;
+	uint32_t *free_tokens;       /* a stack */
+	struct apus_dpdk_hold *held; /* by token */
+	uint32_t late_count;         /* released, but the returns were full */
+	uint32_t *late_tokens;
+	struct apus_dp_addr group[APUS_DP_GROUP_MAX]; /* family 0: free */
+	bool starved;
+	uint32_t next_inbox; /* the pair whose inbox is emptied first */
+	struct apus_quick_clock clock;
+	uint32_t frame_payload_bytes[2]; /* what fits one frame, IPv4 and IPv6 */
+
+	/* Sleeping; the owner's but for `armed`. The two are in set_fd, or -1. */
+	int event_fd, timer_fd;
+	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
+	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
+	struct apus_mono timer_due;
+	int64_t period_ns; /* that ends then */
+	bool is_patient;
+	/* The last frame that the owner's own poll found for it, if has_flow. */
+	bool has_flow;
+	uint64_t flow_flags; /* its ol_flags */
+	struct apus_ip_flow rx_flow;
+	struct apus_dp_addr flow_from;
+	uint64_t polls_own;  /* of the home pair, by this queue */
+	uint64_t polls_seen; /* by others, when last looked at */
+
+	struct apus_dpdk_ring outbox;
+	struct apus_dpdk_staged *outbox_items;
+};
+
+/** One membership of a queue. */
+struct apus_dpdk_member {
+	struct apus_dp_addr group;
+	uint8_t place_idx, socket_idx;
+};
+
+struct apus_dpdk_port_counters {
+	struct apus_counter tx_frames, tx_bytes;
+	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
+	struct apus_counter rx_frames, rx_bytes;
+	struct apus_counter rx_segmented;  /* frames in several buffers, which nobody asked for */
+	struct apus_counter rx_overflow;   /* datagrams that a queue had no room for */
+	struct apus_counter rx_no_queue;   /* datagrams to UDP ports that nobody has */
+	struct apus_counter rx_other_pair; /* datagrams for a queue whose home is another pair */
+	struct apus_counter notices_lost;  /* another pair's engine had no room for them */
+	struct apus_counter flow_rules, flow_refused; /* by the device, as queues were opened */
+	struct apus_counter tx_attached;              /* frames whose payload was not copied */
+	struct apus_counter
+		map_refused;         /* writers' pools; the first pair's, under the list's lock */
+	struct apus_counter tx_full; /* frames that the device would not take */
+	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
+	struct apus_counter tx_no_buffer; /* frames for which no buffer was left */
+	struct apus_counter local;        /* datagrams handed over within this process */
+	struct apus_counter wakes;        /* times a sleeper was woken */
+	struct apus_counter polls;
+};
+
+struct apus_dpdk_notices {
+	struct apus_dpdk_ring ring;
+	struct apus_ip_notice items[APUS_DPDK_NOTICES];
+};
+
+struct apus_dpdk_pair {
+	APUS_CACHE_ALIGNED _Atomic uint32_t claim; /* C1: 0 free, 1 taken */
+	_Atomic uint32_t staged;                   /* C2: an outbox may have something */
+	/* Until when others need not poll it. A line of its own: read by all, written seldom. */
+	APUS_CACHE_ALIGNED _Atomic int64_t attended_ns;
+	/* Constant. */
+	APUS_CACHE_ALIGNED struct apus_dp_port *port;
+	uint16_t idx;
+	uint16_t device_id; /* these two as in the port's device, which is a page away */
+	bool enters_kernel;
+	struct rte_mempool *pool;
+	struct apus_ip *ip;
+	struct apus_dpdk_notices *notices; /* from each pair */
+	/* Of the queue in each place, or NULL; written under all claims. Kept here so that a poll
+	 * reads no line that another worker writes. */
+	struct apus_dpdk_channel *channel[APUS_DPDK_PLACES_MAX];
+	/* Under the claim. */
+	APUS_CACHE_ALIGNED struct apus_mono now; /* of the poll under way, or before */
+	struct rte_mbuf *spare; /* an empty frame, taken while nobody waited for it; or NULL */
+	/* Not NULL: the spare has the headers of this queue's next lone datagram, and `prepared`
+	 * those of all that follow, until the engine does anything else. */
+	const struct apus_dpdk_queue *ready_for;
+	uint8_t *ready_payload; /* where that datagram goes */
+	struct rte_mbuf *kept;  /* the last frame sent with `prepared`, to be used again; or NULL */
+	bool has_news;          /* one of its channels has */
+	struct apus_ip_prepared prepared;
+	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
+	struct apus_dp_rx *direct;
+	int direct_room, direct_count;
+	uint32_t tx_count;
+	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
+	struct apus_dpdk_port_counters counters;
+	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
+};
+
+struct apus_dp_port {
+	struct apus_dpdk_pair pair[APUS_DPDK_QUEUES_MAX]; /* device.queue_count of them */
+	struct apus_dpdk_device device;
+	struct apus_ip_endpoint own[2]; /* our IPv4 and IPv6 address, port 0; family 0: none */
+
+	/* Read under any claim, written under all. */
+	uint32_t queue_count; /* places in use are below it */
+	struct apus_dpdk_queue *queue[APUS_DPDK_PLACES_MAX];
+	uint32_t member_count;
+	struct apus_dpdk_member member[APUS_DPDK_MEMBERS_MAX];
+	uint8_t by_port[65536]; /* place + 1, 0: nobody, or APUS_DPDK_RESERVED */
+	struct apus_dpdk_place place[APUS_DPDK_PLACES_MAX];
+
+	/* Creation time, under the list's lock. */
+	struct apus_dp_port *next;
+	uint32_t references;
+	uint32_t hold_left; /* datagrams that queues still to be opened may hold */
+	struct apus_dpdk_settings settings;
+
+	int knock_fd; /* memif.c's, on DPDK's own thread; negative: none */
+};
+
+/** poll.c: takes all claims, waiting for them; never on the data path. */
+void apus_dpdk_port_take(struct apus_dp_port *port);
+/** Gives them up. What was staged meanwhile is sent. */
+void apus_dpdk_port_give(struct apus_dp_port *port);
+/** One poll for `q`, by its owner at q->now: receives a burst, sends what is staged. Up to `max`
+ *  datagrams for q itself go straight into `out`; returns how many. 0 also if others poll. */
+int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out);
+/** The plug-in's port_attend. */
+void apus_dpdk_port_attend(struct apus_dp_port *port);
+/** Before the port is listed: sends the first engine's probes and hands it what arrives on any
+ *  pair, for up to so long or until somebody has claimed our address. */
+void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
+/** Under all claims: takes back the buffers that a queue has in its rings and its hands. */
+void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
+/** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
+ *  nothing staged. */
+bool apus_dpdk_begin_send(struct apus_dpdk_queue *q);
+/** Hands everything to the device and gives that claim up. */
+void apus_dpdk_end_send(struct apus_dpdk_queue *q);
+/** Sends the spare as apus_dpdk_send_ready() does, and gives that claim up. */
+void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum);
+/** Sends what is staged, unless another thread has the claim, which then does. */
+void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
+/** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its
+ *  own; the caller keeps its one. `except` does not hear its groups. Returns how many listen. */
+uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
+			 const struct apus_dpdk_queue *except, struct apus_dpdk_item *item);
+/** Lets go of what a datagram lies in; of a frame under the claim only. */
+void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold);
+
+/** send.c, all under the claim. Puts a datagram of q straight into frames. False, and nothing is
+ *  done: it is too long, or a queue of this port hears it, too. */
+bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
+/** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
+void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
+/** A datagram that is built in place is mostly followed by one as long to the same address. Its
+ *  headers are written into the spare while nobody waits. */
+void apus_dpdk_make_ready(struct apus_dpdk_queue *q);
+/** Sends the spare, which was ready and has got its payload but for `rest` (see tx_built), and
+ *  makes the next one ready. False: that is left to apus_dpdk_end_send(). */
+bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum);
+/** Sends what the queues at home on this pair have staged. */
+void apus_dpdk_send_staged(struct apus_dpdk_pair *pair);
+/** Adds what the engine has to send, and hands all frames to the device. */
+void apus_dpdk_send_pending(struct apus_dpdk_pair *pair);
+
+/** port.c; see plugin.h. */
+int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, size_t why_bytes,
+			struct apus_dp_port **port_out);
+void apus_dpdk_port_close(struct apus_dp_port *port);
+int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
+			 struct apus_dp_netif *netif_out);
+int apus_dpdk_port_reserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count);
+void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count);
+bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
+			 struct apus_dp_port_stat *stat_out);
+bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
+/** port.c: `map` and `unmap` of struct apus_dp_queue_ops. */
+struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
+					   size_t bytes, uint32_t slot_count);
+void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *region);
+/** queue.c; see plugin.h. */
+int apus_dpdk_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
+			 char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
+
+static inline void apus_dpdk_queue_count(struct apus_dpdk_queue *q, const struct apus_dp_rx *rx)
+{
+	apus_counter_add(&q->q.counters.rx, 1);
+	apus_counter_add(&q->q.counters.rx_bytes, rx->length);
+}
+
+/** Owner, with a token free: one datagram out of an item. */
+static inline void apus_dpdk_queue_accept(struct apus_dpdk_queue *q,
+					  const struct apus_dpdk_item *item, struct apus_dp_rx *out)
+{
+	uint32_t token = q->free_tokens[--q->free_count];
+
+	/* By member: a copy of the whole waits for the narrower stores that have just made it. */
+	q->held[token].frame = item->hold.frame;
+	q->held[token].large = item->hold.large;
+	q->held[token].assembly_idx = item->hold.assembly_idx;
+	q->held[token].pair_idx = item->hold.pair_idx;
+	out->bytes = item->bytes;
+	out->length = item->length;
+	out->token = token;
+	out->socket_idx = item->socket_idx;
+	out->truncated = false;
+	out->from = item->from;
+	apus_dpdk_queue_count(q, out);
+}
+
+static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)
+{
+	uint32_t bytes = 0;
+
+	for (int i = 0; i < tx->iov_count; i++)
+		bytes += (uint32_t)tx->iov[i].iov_len;
+	return bytes;
+}
+
+/** The engine's and the data plane's notion of an address are the same bytes. */
+static inline struct apus_ip_endpoint apus_dpdk_endpoint(const struct apus_dp_addr *a)
+{
+	struct apus_ip_endpoint e = {.family = a->family, .port = a->port};
+
+	memcpy(e.ip, a->ip, sizeof(e.ip));
+	return e;
+}
+
+static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *e)
+{
+	struct apus_dp_addr a = {.family = e->family, .port = e->port};
+
+	memcpy(a.ip, e->ip, sizeof(a.ip));
+	return a;
+}
+
+#endif

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+dataplane_sources += files(
+  'netif.c',
+  'netwatch.c',
+  'plugin.c',
+)
+subdir('udp')
+subdir('relay')
+# These two are not part of libapus.
+subdir('ip')
+subdir('dpdk')

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+dataplane_sources += files(
+  'direct.c',
+  'gro.c',
+  'ports.c',
+  'send.c',
+  'socket.c',
+  'sqpoll.c',
+  'udp.c',
+  'uring.c',
+  'uring_open.c',
+)

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * GAPs, and why their numbers do not come (RTPS 2.5 §8.3.8.4, filteredCount).
+ *
+ * All numbers of a GAP are of one kind, so the count is all of them (filtered), 0 (gone), or left
+ * out (unsaid). The third is needed because a verdict goes with its sample: of one that has left
+ * the history it is not always known whether the reader would have wanted it. Only reliable
+ * readers of Apus are told; the peers would make nothing of it.
+ */
+#include "dataplane/writer/internal.h"
+
+static void put(struct apus_dp_writer *w, const struct apus_dp_addr *to,
+		const struct apus_prefix *dest, struct apus_eid reader, struct apus_dp_gap_run run)
+{
+	struct apus_wire_gap gap = {
+		.reader = reader,
+		.writer = w->eid,
+		.start = run.start,
+		.set = {.base = run.end},
+		.has_filtered_count = run.kind != APUS_DP_GAP_UNSAID,
+		.filtered_count = run.kind == APUS_DP_GAP_FILTERED ? run.end - run.start : 0,
+	};
+
+	if (apus_wire_gap(apus_dp_out_at(&w->worker->out, to, dest, APUS_DP_GAP_BYTES), &gap) == 0)
+		apus_counter_add(&w->counters.gaps, 1);
+}
+
+void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *to,
+			   const struct apus_prefix *dest, struct apus_eid reader, apus_seq start,
+			   apus_seq end)
+{
+	put(w, to, dest, reader, (struct apus_dp_gap_run){start, end, APUS_DP_GAP_UNSAID});
+}
+
+void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			apus_seq start, apus_seq end, enum apus_dp_gap_kind kind)
+{
+	if (!apus_dp_prefix_is_apus(&s->prefix))
+		kind = APUS_DP_GAP_UNSAID;
+	put(w, &s->addr, &s->prefix, s->eid, (struct apus_dp_gap_run){start, end, kind});
+}
+
+void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			    struct apus_dp_gap_run *run)
+{
+	if (run->start == 0)
+		return;
+	apus_dp_writer_gap(w, s, run->start, run->end, run->kind);
+	run->start = 0;
+}
+
+enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s, apus_seq seq)
+{
+	if (seq <= s->matched_after || w->config.directed || !apus_dp_prefix_is_apus(&s->prefix))
+		return APUS_DP_GAP_UNSAID;
+	if (apus_dp_cache_find(&w->cache, seq) != APUS_SHM_NO_SLOT)
+		return APUS_DP_GAP_FILTERED;
+	if (seq >= s->filtered_to)
+		return APUS_DP_GAP_GONE;
+	/* What had passed its filter it would still have to acknowledge. */
+	if (seq > w->gone_unsent && seq <= apus_dp_writer_acked_by(w, s))
+		return APUS_DP_GAP_FILTERED;
+	return APUS_DP_GAP_UNSAID;
+}
+
+void apus_dp_writer_find_gone_unsent(struct apus_dp_writer *w, apus_seq from)
+{
+	if (!w->markers)
+		return; /* it matters to coherent sets only */
+	for (apus_seq seq = w->sent; seq >= from && seq > w->gone_unsent; seq--)
+		if (apus_dp_cache_find(&w->cache, seq) == APUS_SHM_NO_SLOT &&
+		    !apus_dp_writer_marker(w, seq, seq))
+			w->gone_unsent = seq;
+}

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+dataplane_sources += files(
+  'adopt.c',
+  'answer.c',
+  'attach.c',
+  'demote.c',
+  'express.c',
+  'filter.c',
+  'frag.c',
+  'gap.c',
+  'group.c',
+  'local.c',
+  'owing.c',
+  'pace.c',
+  'repair.c',
+  'send.c',
+  'shm.c',
+  'shm_broadcast.c',
+  'status.c',
+  'window.c',
+  'writer.c',
+)

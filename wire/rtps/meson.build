@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+wire_sources += files(
+  'build.c',
+  'parse.c',
+)
