@@ -25,14 +25,14 @@ libmd = dependency('libmd')
 xxhash = dependency('libxxhash')
 jansson = dependency('jansson')
 
-# Modules in dependency order; each may include only what stands above it (scripts/check-layers).
+# Modules in dependency order; each may include only what stands above it (scripts/lint/check-layers).
 subdir('base')
 subdir('wire')
 subdir('shm')
 subdir('dataplane')
 subdir('control')
 subdir('include')   # libapus itself
-subdir('pkg')       # what an application needs to find libapus
+subdir('scripts/packaging') # what an application needs to find libapus
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
 subdir('tools')
 subdir('bench')

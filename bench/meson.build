@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Benchmarks: micro/<module>_bench.c over a C shim of Google Benchmark, e2e/ programs of their own.
+# Benchmarks: micro/<module>_bench.c over a C shim of Google Benchmark, the other folders programs of their own.
 micro_benches = []   # these three for tests/bench
 e2e_benches = []
 routes_programs = []
@@ -9,7 +9,7 @@ endif
 
 gbench = dependency('benchmark', required: get_option('bench'))
 commit_h = vcs_tag(command: ['git', 'rev-parse', '--short=12', 'HEAD'], fallback: 'unknown',
-  input: 'commit.h.in', output: 'commit.h')
+  input: 'common/commit.h.in', output: 'commit.h')
 
 if gbench.found()
   urcu = dependency('liburcu-qsbr', required: false)
@@ -57,16 +57,17 @@ if gbench.found()
     test('bench_types_ratio', types_ratio, args: '3', suite: 'bench', timeout: 60)
   endif
 endif
-executable('pingpong_transport', 'e2e/pingpong_transport.c', dependencies: apus_internal_dep)
-executable('relay_transport', 'e2e/relay_transport.c', dependencies: apus_internal_dep)
+executable('pingpong_transport', 'pingpong/transport.c', dependencies: apus_internal_dep)
+executable('relay_transport', 'relay/transport.c', dependencies: apus_internal_dep)
 
 # The public API only; what plain sockets do stands beside it in the same run.
-e2e_lib = static_library('bench_e2e', 'e2e/common.c', 'e2e/common_apus.c', 'e2e/histogram.c',
+e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', 'common/histogram.c',
   commit_h,
   include_directories: root,
   dependencies: [apus_dep, cc.find_library('m', required: false)])
-e2e_benches += [executable('pingpong', 'e2e/pingpong.c', link_with: e2e_lib,
-  dependencies: [apus_dep, threads])]
+e2e_benches += [executable('pingpong', 'pingpong/pingpong.c', link_with: e2e_lib,
+  dependencies: [apus_dep, threads],
+  include_directories: root)]
 
 # Other implementations, where they are installed.
 bench_peers = []
@@ -75,10 +76,11 @@ bench_peer_args = []
 bench_cyclone = dependency('CycloneDDS', required: get_option('peers'))
 bench_idlc = find_program('idlc', required: get_option('peers'))
 if bench_cyclone.found() and bench_idlc.found()
-  bench_peer_idl = custom_target('bench-peer-idl', input: 'e2e/bench_peer.idl',
+  bench_peer_idl = custom_target('bench-peer-idl', input: 'peers/bench_peer.idl',
     output: ['bench_peer.c', 'bench_peer.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])
-  bench_peers += static_library('bench_cyclone', 'e2e/peer_cyclone.c', bench_peer_idl[1],
-    dependencies: bench_cyclone)
+  bench_peers += static_library('bench_cyclone', 'peers/cyclone.c', bench_peer_idl[1],
+    dependencies: bench_cyclone,
+    include_directories: root)
   bench_peers += static_library('bench_peer_types', bench_peer_idl, c_args: '-w',
     dependencies: bench_cyclone)
   bench_peer_deps += bench_cyclone
@@ -87,79 +89,87 @@ endif
 bench_fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
 bench_fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
 if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  bench_peers += static_library('bench_fastdds', 'e2e/peer_fastdds.cc',
-    dependencies: [bench_fastrtps, bench_fastcdr])
+  bench_peers += static_library('bench_fastdds', 'peers/fastdds.cc',
+    dependencies: [bench_fastrtps, bench_fastcdr],
+    include_directories: root)
   bench_peer_deps += [bench_fastrtps, bench_fastcdr]
   bench_peer_args += '-DBENCH_FASTDDS'
 endif
 bench_zeromq = dependency('libzmq', required: false) # a yardstick only
 if bench_zeromq.found()
-  bench_peers += static_library('bench_zeromq', 'e2e/peer_zeromq.c', dependencies: [bench_zeromq, threads])
+  bench_peers += static_library('bench_zeromq', 'peers/zeromq.c', dependencies: [bench_zeromq, threads],
+    include_directories: root)
   bench_peer_deps += bench_zeromq
   bench_peer_args += '-DBENCH_ZEROMQ'
 endif
-e2e_benches += executable('throughput', 'e2e/throughput.c', 'e2e/peer_none.c',
+e2e_benches += executable('throughput', 'throughput/throughput.c', 'peers/none.c',
   link_with: [e2e_lib] + bench_peers, c_args: bench_peer_args,
   dependencies: [apus_dep, threads] + bench_peer_deps,
-  link_language: bench_fastrtps.found() ? 'cpp' : 'c')
+  link_language: bench_fastrtps.found() ? 'cpp' : 'c',
+  include_directories: root)
 
 # One implementation on one of its routes, a program each: what starts, and what memory it takes, is its own.
-routes_files = files('e2e/routes.c', 'e2e/routes_latency.c', 'e2e/routes_stream.c', 'e2e/routes_start.c')
+routes_files = files('routes/routes.c', 'routes/latency.c', 'routes/stream.c', 'routes/start.c')
 routes_kinds = {
-  'apus': [['e2e/peer_apus.c'], [], []],
-  'raw': [['e2e/peer_raw.c'], [], []],
-  'socket': [['e2e/peer_socket.c'], [], []],
+  'apus': [['peers/apus.c'], [], []],
+  'raw': [['peers/raw.c'], [], []],
+  'socket': [['peers/socket.c'], [], []],
 }
 if dpdk_dep.found()
-  routes_kinds += {'frames': [['e2e/peer_frames.c', '../dataplane/io/dpdk/fanout.c'], [dpdk_internal_dep], []]}
-  executable('external_buffers', 'e2e/external_buffers.c', link_with: e2e_lib,
-    dependencies: [apus_dep, threads, dpdk_dep.as_system()])
+  routes_kinds += {'frames': [['peers/frames.c', '../dataplane/io/dpdk/fanout.c'], [dpdk_internal_dep], []]}
+  executable('external_buffers', 'external_buffers/external_buffers.c', link_with: e2e_lib,
+    dependencies: [apus_dep, threads, dpdk_dep.as_system()],
+    include_directories: root)
 endif
 if bench_cyclone.found() and bench_idlc.found()
-  routes_kinds += {'cyclone': [['e2e/peer_cyclone.c', bench_peer_idl], [bench_cyclone], ['-w']]}
+  routes_kinds += {'cyclone': [['peers/cyclone.c', bench_peer_idl], [bench_cyclone], ['-w']]}
 endif
 if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  routes_kinds += {'fastdds': [['e2e/peer_fastdds.cc'], [bench_fastrtps, bench_fastcdr], []]}
+  routes_kinds += {'fastdds': [['peers/fastdds.cc'], [bench_fastrtps, bench_fastcdr], []]}
 endif
 # No pkg-config file, and headers in a folder of its version.
 bench_iceoryx = dependency('iceoryx_posh', method: 'cmake', modules: 'iceoryx_posh::iceoryx_posh',
   required: false)
 if bench_iceoryx.found()
-  routes_kinds += {'iceoryx': [['e2e/peer_iceoryx.cc'], [bench_iceoryx.as_system()], []]}
+  routes_kinds += {'iceoryx': [['peers/iceoryx.cc'], [bench_iceoryx.as_system()], []]}
 endif
 foreach name, parts : routes_kinds
   routes_programs += executable('routes_' + name, routes_files, parts[0], link_with: e2e_lib,
-    c_args: ['-DROUTES_PEER=peer_' + name] + parts[2], dependencies: [apus_dep, threads] + parts[1])
+    c_args: ['-DROUTES_PEER=peer_' + name] + parts[2], dependencies: [apus_dep, threads] + parts[1],
+    include_directories: root)
 endforeach
 
 # Discovery in bulk: a program each, so that memory is what one implementation takes.
-executable('discovery_apus', 'e2e/discovery_apus.c', dependencies: apus_dep)
+executable('discovery_apus', 'discovery/apus.c', dependencies: apus_dep,
+  include_directories: root)
 if bench_cyclone.found() and bench_idlc.found()
-  executable('discovery_cyclone', 'e2e/discovery_cyclone.c', bench_peer_idl,
-    c_args: '-Wno-unused-parameter', dependencies: bench_cyclone)
+  executable('discovery_cyclone', 'discovery/cyclone.c', bench_peer_idl,
+    c_args: '-Wno-unused-parameter', dependencies: bench_cyclone,
+    include_directories: root)
 endif
 if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  executable('discovery_fastdds', 'e2e/discovery_fastdds.cc',
-    dependencies: [bench_fastrtps, bench_fastcdr])
+  executable('discovery_fastdds', 'discovery/fastdds.cc',
+    dependencies: [bench_fastrtps, bench_fastcdr],
+    include_directories: root)
 endif
 
 # What is declared costs so much memory; docs/limits.md quotes it.
-executable('footprint', 'footprint.c', '../tests/dataplane/wire_pair.c', dependencies: apus_internal_dep)
+executable('footprint', 'footprint/footprint.c', '../tests/dataplane/wire_pair.c', dependencies: apus_internal_dep)
 
 # Content filters in one process.
-filters_objects = ['e2e/filters.c', 'e2e/filters_apus.c']
+filters_objects = ['filters/filters.c', 'filters/apus.c']
 filters_deps = [apus_dep, threads]
 filters_args = []
 if bench_cyclone.found() and bench_idlc.found()
   filters_idl = custom_target('filters-idl', input: configure_file(configuration: {'none': ''},
     input: '../tests/interop/peers/shape.idl', output: 'filters_shape.idl'),
     output: ['filters_shape.c', 'filters_shape.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])
-  filters_objects += ['e2e/filters_cyclone.c', filters_idl]
+  filters_objects += ['filters/cyclone.c', filters_idl]
   filters_deps += bench_cyclone
   filters_args += ['-DBENCH_CYCLONE', '-Wno-unused-parameter']
 endif
 if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  filters_objects += ['e2e/filters_fastdds.cc', '../tests/interop/peers/shape_fastdds.cc']
+  filters_objects += ['filters/fastdds.cc', '../tests/interop/peers/shape_fastdds.cc']
   filters_deps += [bench_fastrtps, bench_fastcdr]
   filters_args += '-DBENCH_FASTDDS'
 endif

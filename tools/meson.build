@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # JSON forms of samples, over the public API alone; the tests link it too.
-json_lib = static_library('apus_json', ['base64.c', 'json.c', 'json_out.c'],
-  include_directories: include_directories('../include'), dependencies: [jansson])
+json_lib = static_library('apus_json', ['json/base64.c', 'json/json.c', 'json/out.c'],
+  include_directories: root, dependencies: [jansson])
 # Words of the command line, likewise.
-words_lib = static_library('apus_words', ['qos_words.c', 'text.c'],
+words_lib = static_library('apus_words', ['apus/qos_words.c', 'common/text.c'],
   include_directories: root)
 
 idl_args = have_idl ? ['-DAPUS_HAVE_IDL'] : []
 idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies: idl_front)] : []
 apus = executable('apus',
-  'apus.c', 'cmd_config.c', 'cmd_filter.c', 'cmd_ls.c', 'cmd_pub.c', 'cmd_shm.c', 'cmd_stats.c', 'cmd_sub.c', 'cmd_worker.c', 'endpoint.c', 'host_check.c', 'host_routes.c',
-  'lines.c', 'listing.c', 'options.c', 'session.c', 'terminal.c',
+  'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_stats.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',
+  'apus/lines.c', 'apus/listing.c', 'common/options.c', 'common/session.c', 'common/terminal.c',
   include_directories: root, dependencies: [idl_deps, apus_dep, jansson, threads], c_args: idl_args,
   link_with: [json_lib, words_lib], install: true)
 subdir('shape_main')

@@ -2,7 +2,7 @@
 /* The context of a result; see context.h. The host's name is no part of it. */
 #include "bench/micro/context.h"
 
-#include "bench/cpu.h"
+#include "bench/common/cpu.h"
 
 #include <apus/core.h>
 #include <commit.h>

@@ -14,7 +14,7 @@
  *
  * Usage: types_ratio [ROUNDS]     default 300
  */
-#include "bench/cpu.h"
+#include "bench/common/cpu.h"
 #include "bench/micro/types_subjects.h"
 #include "wire/cdr/fixed.h"
 #include "wire/cdr/key.h"

@@ -19,7 +19,7 @@ import tempfile
 
 SCRIPT, BUILD = sys.argv[1:3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(SCRIPT))
+sys.path.insert(0, os.path.join(os.path.dirname(SCRIPT), "..", "bench", "report"))
 import bench_page
 import bench_ports
 import bench_routes

@@ -38,7 +38,7 @@ if is_variable('idl_outputs')
   shapes_sources = {
     'fields': ['wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c', 'tests/idlc/fields.c',
                'tests/idlc/sample.c'],
-    'json': ['tools/base64.c', 'tools/json.c', 'tools/json_out.c', 'tests/idlc/sample.c'],
+    'json': ['tools/json/base64.c', 'tools/json/json.c', 'tools/json/out.c', 'tests/idlc/sample.c'],
     'shapes': ['wire/cdr/key.c'],
   }
   foreach name, sources : shapes_sources

@@ -4,7 +4,7 @@
 change nothing unless told to.
 
 Method: trees of /proc and /sys made here, good and bad; the scripts in their dry forms, which need no rights;
-scripts/netns only where it may make namespaces.
+scripts/lib/netns only where it may make namespaces.
 Usage: test_host.py APUS SCRIPTS
 """
 
@@ -101,7 +101,7 @@ with tempfile.TemporaryDirectory() as root:
 done = subprocess.run([apus, "worker", "--help"], capture_output=True, text=True, timeout=60)
 assert "--domain" not in done.stdout and "dpdk.port" in done.stdout and "stats.file" in done.stdout, done
 
-huge = os.path.join(scripts, "hugepages")
+huge = os.path.join(scripts, "host", "hugepages")
 code, out, err = run(huge, "reserve", "2", "--dry-run")
 assert code == 0 and "2" in out, (code, out, err)
 code, out, _ = run(huge, "--dry-run", "reserve", "8")
@@ -112,7 +112,7 @@ for words in (["reserve"], ["reserve", "x"], ["reserve", "1", "x"], ["mount", "r
               ["mount", "--user"], ["mount", "--user", "no-such-user-at-all"], ["what"], []):
     code, out, err = run(huge, *words)
     assert code == 2 and "--help" in err, (words, code, out, err)
-isolate = os.path.join(scripts, "isolate")
+isolate = os.path.join(scripts, "host", "isolate")
 with open("/sys/devices/system/cpu/present") as file:
     last = file.read().strip().split("-")[-1]
 if last != "0":
@@ -122,12 +122,12 @@ for words in (["--cpus"], ["--cpus", "a"], ["--cpus", "3-1"], ["--cpus", "9999"]
               ["--cpus", f"0-{last}"], ["--cpuset", "/no/such"], ["x"], []):
     code, out, err = run(isolate, *words)
     assert code == 2 and "--help" in err, (words, code, out, err)
-for script in (huge, isolate, os.path.join(scripts, "netns")):
+for script in (huge, isolate, os.path.join(scripts, "lib", "netns")):
     code, out, _ = run(script, "--help")
     assert code == 0 and "Exit codes" in out, script
 
 # A rig that cannot be made leaves nothing, and takes away nobody else's.
-netns, rig = os.path.join(scripts, "netns"), str(os.getpid())
+netns, rig = os.path.join(scripts, "lib", "netns"), str(os.getpid())
 if run(netns, "up", rig, "--single")[0] == 0:
     again, is_there = run(netns, "up", rig)[0], os.path.exists(f"/run/netns/apus-{rig}-a")
     run(netns, "down", rig)

@@ -13,8 +13,8 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
-#include "tools/base64.h"
-#include "tools/json.h"
+#include "tools/json/base64.h"
+#include "tools/json/json.h"
 #include "tests/wire/zoo.h"
 
 static _Alignas(16) uint8_t sample[4096];

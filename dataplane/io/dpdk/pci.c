@@ -99,7 +99,7 @@ static int explain_driver(const char *address, int error, char *why, size_t why_
 	}
 	if (strstr(apus_dpdk_eal_first_log(), "Expecting 'PA'") && !rte_eal_has_hugepages()) {
 		snprintf(why, why_bytes,
-			 "%s: without an IOMMU a card needs huge pages (scripts/hugepages)",
+			 "%s: without an IOMMU a card needs huge pages (scripts/host/hugepages)",
 			 address);
 		return APUS_ENOMEM;
 	}

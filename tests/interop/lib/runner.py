@@ -129,7 +129,7 @@ def main(description="Runs the interoperability tests.", prefix=""):
         print("skip: network namespaces need root")
         print("0 passed, 0 failed")
         return 77
-    subprocess.run([os.path.join(Paths.source, "scripts", "netns"), "gc"], check=False)
+    subprocess.run([os.path.join(Paths.source, "scripts", "lib", "netns"), "gc"], check=False)
     counts = {"ok": 0, "FAIL": 0, "skip": 0}
     for index, (verdict, text, seconds) in _results(chosen * options.repeat, options.jobs):
         counts[verdict] += 1

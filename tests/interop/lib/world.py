@@ -192,7 +192,7 @@ class World:
         self._processes = []
         self._captures = []
         self._id = f"{os.getpid()}.{next(_ids)}"
-        self._netns = os.path.join(Paths.source, "scripts", "netns")
+        self._netns = os.path.join(Paths.source, "scripts", "lib", "netns")
         self.directory = tempfile.mkdtemp(prefix="apus-interop-", dir=Paths.keep)
         if faults:
             self._bad_wire(loss, packets_per_ms)
