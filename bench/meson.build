@@ -22,10 +22,10 @@ if gbench.found()
   bench_args = ['-DAPUS_CAPTURES="' + meson.project_source_root() / 'tests/captures"']
   bench_deps = {'ip': [ip_dep]}
   bench_extra = {
-    'cdr': files('../tests/wire/zoo.c'),
-    'filter': files('../tests/dataplane/fan.c'),
-    'snapshot': files('../tests/dataplane/wire_pair.c'),
-    'stream': files('../tests/dataplane/wire_pair.c'),
+    'cdr': files('../tests/wire/cdr/zoo.c'),
+    'filter': files('../tests/dataplane/support/fan.c'),
+    'snapshot': files('../tests/dataplane/support/wire_pair.c'),
+    'stream': files('../tests/dataplane/support/wire_pair.c'),
   }
   foreach name : ['admit', 'base', 'cdr', 'filter', 'graph', 'history', 'ip', 'snapshot', 'stream', 'wire']
     yardstick = name == 'snapshot' and urcu.found()
@@ -154,7 +154,7 @@ if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/
 endif
 
 # What is declared costs so much memory; docs/limits.md quotes it.
-executable('footprint', 'footprint/footprint.c', '../tests/dataplane/wire_pair.c', dependencies: apus_internal_dep)
+executable('footprint', 'footprint/footprint.c', '../tests/dataplane/support/wire_pair.c', dependencies: apus_internal_dep)
 
 # Content filters in one process.
 filters_objects = ['filters/filters.c', 'filters/apus.c']

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# One folder a module. unit tests: tests/<module>/test_<file>.c, one cmocka program each.
+# One folder a module. unit tests: tests/<folder>/test_<file>.c, one cmocka program each.
 if not get_option('tests')
   subdir_done()
 endif
@@ -12,10 +12,8 @@ subdir('base')
 subdir('bench')
 subdir('wire')
 subdir('shm')
-subdir('ip')
 subdir('dataplane')
 subdir('control')
-subdir('dpdk')
 subdir('model')
 subdir('explore')
 subdir('tools')

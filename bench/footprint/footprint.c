@@ -5,7 +5,7 @@
  * quotes them.
  */
 #include "base/fresh.h"
-#include "tests/dataplane/wire_pair.h"
+#include "tests/dataplane/support/wire_pair.h"
 
 #include <malloc.h>
 #include <stdio.h>

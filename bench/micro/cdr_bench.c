@@ -6,7 +6,7 @@
  * an instance's key and hash costs.
  */
 #include "bench/micro/context.h"
-#include "tests/wire/zoo.h"
+#include "tests/wire/cdr/zoo.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key.h"
 

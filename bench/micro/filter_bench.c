@@ -10,7 +10,7 @@
 #include "bench/micro/context.h"
 #include "control/filter/index.h"
 #include "dataplane/filter/index.h"
-#include "tests/dataplane/fan.h"
+#include "tests/dataplane/support/fan.h"
 
 #include <stdio.h>
 #include <stdlib.h>

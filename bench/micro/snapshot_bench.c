@@ -6,7 +6,7 @@
  * every reader registered and never asleep, and its writer waits.
  */
 #include "bench/micro/context.h"
-#include "tests/dataplane/wire_pair.h"
+#include "tests/dataplane/support/wire_pair.h"
 
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
  * what a ping-pong pays, 32 what a stream pays.
  */
 #include "bench/micro/context.h"
-#include "tests/dataplane/wire_pair.h"
+#include "tests/dataplane/support/wire_pair.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The table itself. A row's range text and its min and max say the same; tests/control/test_config.c
+ * The table itself. A row's range text and its min and max say the same; tests/control/config/test_config.c
  * holds them together.
  */
 #include "control/config/limits.h"

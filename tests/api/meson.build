@@ -4,9 +4,9 @@ wrap = []
 foreach name : ['malloc', 'calloc', 'realloc', 'aligned_alloc', 'posix_memalign', 'strdup']
   wrap += '-Wl,--wrap=' + name
 endforeach
-test('api-allocations', executable('test_allocations', 'test_allocations.c', 'allocations.c',
+test('api-allocations', executable('test_allocations', 'test_allocations.c', 'support/allocations.c',
   dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120)
-test('api-dormant', executable('test_dormant_api', 'test_dormant.c', 'allocations.c',
+test('api-dormant', executable('test_dormant_api', 'test_dormant.c', 'support/allocations.c',
   dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120,
   is_parallel: false) # a stranger that is discovered meanwhile would count as an allocation
 test('api-entities', executable('test_entities', 'test_entities.c',
@@ -20,7 +20,7 @@ test('api-access', executable('test_access', 'test_access.c',
 test('api-status', executable('test_status_api', 'test_status.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 # Values of generated types too, where there is a generator: those of the benchmarks.
-values_sources = ['test_values.c', 'allocations.c']
+values_sources = ['test_values.c', 'support/allocations.c']
 values_args = []
 if have_idl
   values_idl = configure_file(input: '../../bench/micro/bench_types.idl', output: 'value_types.idl',
@@ -58,6 +58,6 @@ foreach name : ['broadcast', 'express', 'keys', 'newcomer', 'shm_trouble', 'take
 endforeach
 # A sanitizer calls the kernel on its own account.
 if get_option('b_sanitize') == 'none'
-  test('api-spin', executable('test_spin', 'test_spin.c', 'allocations.c',
+  test('api-spin', executable('test_spin', 'test_spin.c', 'support/allocations.c',
     dependencies: [apus_internal_dep, cmocka, threads], link_args: wrap), suite: 'unit', timeout: 240)
 endif

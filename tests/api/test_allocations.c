@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "tests/api/allocations.h"
+#include "tests/api/support/allocations.h"
 
 static struct apus_participant *participant(const char *transport)
 {

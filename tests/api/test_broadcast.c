@@ -7,7 +7,7 @@
  * samples went.
  */
 #include "control/participant/shm/internal.h"
-#include "tick_type.h"
+#include "tests/api/support/tick_type.h"
 
 #include <apus/host.h>
 #include <poll.h>

@@ -4,9 +4,9 @@
  * allocation, and any call may be their first; those of a driven worker are complete at creation.
  * Method: two participants on loopback; whether a page is in use is asked of the kernel.
  */
-#include "allocations.h"
+#include "tests/api/support/allocations.h"
 #include "dataplane/api/entity.h"
-#include "route_pair.h"
+#include "tests/api/support/route_pair.h"
 
 #include <sys/mman.h>
 

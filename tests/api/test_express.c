@@ -5,8 +5,8 @@
  * Method: one writer and one reader of driven participants, with samples that fit a cell and
  * samples that do not; each test begins when the counters show that both ends use the lane.
  */
-#include "block_type.h"
-#include "tick_type.h"
+#include "tests/api/support/block_type.h"
+#include "tests/api/support/tick_type.h"
 
 #include <poll.h>
 

@@ -5,7 +5,7 @@
  * Method: instances whose keys differ in one byte each are written in an irregular order, over UDP
  * (the writer's spans) and through shared memory (the reader's lane); one is unregistered meanwhile.
  */
-#include "route_pair.h"
+#include "tests/api/support/route_pair.h"
 
 #define INSTANCES 9
 #define SAMPLES   2000

@@ -6,7 +6,7 @@
  * Method: driven participants of this process on loopback; 100,000 bytes in fragments of 16 KiB; each byte depends on the
  * sample's number and its place; the writer's memory is overwritten after each write.
  */
-#include "route_pair.h"
+#include "tests/api/support/route_pair.h"
 
 #define DATA 99992
 

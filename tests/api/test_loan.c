@@ -5,8 +5,8 @@
  * Method: two driven participants of this process that meet through shared memory, or through the network; a type of
  * 4 KiB whose memory is its CDR.
  */
-#include "block_type.h"
-#include "route_pair.h"
+#include "tests/api/support/block_type.h"
+#include "tests/api/support/route_pair.h"
 
 struct fixture {
 	struct route_pair p;

@@ -4,7 +4,7 @@
  * Method: it is created while samples that name no reader, and then some that name another, wait in
  * the socket of its driven worker.
  */
-#include "tick_type.h"
+#include "tests/api/support/tick_type.h"
 
 static void write_five(struct apus_writer *w)
 {

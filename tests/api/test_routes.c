@@ -6,7 +6,7 @@
  * each route, and the text must be the one that stands beside it. Workers are driven by the test and everything is let
  * come to rest between two steps, so that the texts do not depend on time. Samples are large enough to be lent in place.
  */
-#include "route_pair.h"
+#include "tests/api/support/route_pair.h"
 
 #define DATA    600
 #define TEXT    4096

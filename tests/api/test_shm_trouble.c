@@ -6,9 +6,9 @@
  * full; descriptors run out.
  * Also what a match need not wait for: a batch of records, pages it does not use.
  */
-#include "block_type.h"
+#include "tests/api/support/block_type.h"
 #include "control/participant/shm/internal.h"
-#include "route_pair.h"
+#include "tests/api/support/route_pair.h"
 
 #include <fcntl.h>
 #include <poll.h>

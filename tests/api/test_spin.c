@@ -5,9 +5,9 @@
  * that traps whatever it asks of the kernel, and with counted allocations. Only giving up the processor to a thread
  * that holds a worker's turn and does not run is allowed: nobody spins then.
  */
-#include "allocations.h"
-#include "block_type.h"
-#include "route_pair.h"
+#include "tests/api/support/allocations.h"
+#include "tests/api/support/block_type.h"
+#include "tests/api/support/route_pair.h"
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>

@@ -6,7 +6,7 @@
  * with one that asks for nothing and so is walked. Random writes, disposals, reads, takes and new
  * writers, with and without a key, keeping all and keeping the last; every result is compared.
  */
-#include "tick_type.h"
+#include "tests/api/support/tick_type.h"
 
 #include "dataplane/api/entity.h"
 

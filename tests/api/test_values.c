@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "tests/api/allocations.h"
+#include "tests/api/support/allocations.h"
 #ifdef HAVE_IDL
 #include "value_types.h"
 #endif

@@ -11,7 +11,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "tests/wire/zoo.h"
+#include "tests/wire/cdr/zoo.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key.h"
 

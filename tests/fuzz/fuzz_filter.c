@@ -16,7 +16,7 @@
 
 #include "control/filter/filter.h"
 #include "dataplane/filter/predicate.h"
-#include "tests/control/filter_types.h"
+#include "tests/control/filter/filter_types.h"
 
 #define PARAMETERS_MAX 4
 #define REQUIRE(condition)                                                              \

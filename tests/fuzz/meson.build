@@ -9,7 +9,7 @@ fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=unde
 type_sources = ['wire/cdr/cdr.c', 'wire/cdr/decode.c', 'wire/cdr/encode.c', 'wire/cdr/plain.c', 'wire/cdr/program.c',
                 'wire/cdr/program_decode.c', 'wire/cdr/program_encode.c', 'wire/cdr/type.c']
 fuzz_sources = {
-  'cdr': ['wire/cdr/key.c', 'tests/wire/zoo.c'] + type_sources,
+  'cdr': ['wire/cdr/key.c', 'tests/wire/cdr/zoo.c'] + type_sources,
   'filter': ['control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
              'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c',
              'control/filter/value.c', 'dataplane/filter/index.c', 'dataplane/filter/pattern.c',

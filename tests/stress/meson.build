@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 test('snapshot', executable('test_snapshot', 'test_snapshot.c', dependencies: [apus_internal_dep, cmocka]),
   suite: 'stress', timeout: 120)
-test('adopt', executable('test_adopt', 'test_adopt.c', '../dataplane/wire_pair.c',
+test('adopt', executable('test_adopt', 'test_adopt.c', '../dataplane/support/wire_pair.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'stress', timeout: 120)
 
 if get_option('b_sanitize') == 'none'

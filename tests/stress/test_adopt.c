@@ -7,7 +7,7 @@
  * generation their reader has adopted with the last one that could be freed, at the beginning and at the
  * end of each turn. More threads than cores: a thread preempted inside of taking the turn is the case.
  */
-#include "tests/dataplane/wire_pair.h"
+#include "tests/dataplane/support/wire_pair.h"
 
 #include <pthread.h>
 #include <sched.h>

@@ -14,7 +14,7 @@
 #include "stress_util.h"
 
 #include "control/participant/core/participant.h"
-#include "tests/api/block_type.h"
+#include "tests/api/support/block_type.h"
 
 #include <dirent.h>
 #include <sched.h>

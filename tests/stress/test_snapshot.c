@@ -9,7 +9,7 @@
  * (races, use after free) by the test command; with AddressSanitizer it finds a premature free as well.
  */
 #include "control/snapshot/publish.h"
-#include "tests/control/graph_fixture.h"
+#include "tests/control/graph/graph_fixture.h"
 
 #include <pthread.h>
 #include <sched.h>

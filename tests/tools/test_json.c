@@ -15,7 +15,7 @@
 #include <string.h>
 #include "tools/json/base64.h"
 #include "tools/json/json.h"
-#include "tests/wire/zoo.h"
+#include "tests/wire/cdr/zoo.h"
 
 static _Alignas(16) uint8_t sample[4096];
 static _Alignas(16) uint8_t arena[8192];

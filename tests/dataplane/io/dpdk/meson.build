@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: Apache-2.0
+if not dpdk_dep.found()
+  subdir_done()
+endif
+test('dpdk-settings', executable('test_settings', 'test_settings.c', '../../../../dataplane/io/dpdk/settings.c',
+  include_directories: root, dependencies: [cmocka]), suite: 'unit')
+# The library as libapus loads it; two of its ports in one process, joined by memory. Skipped (77) where DPDK cannot start.
+test('dpdk-ports', executable('test_ports', 'test_ports.c', dependencies: [apus_internal_dep, ip_dep, cmocka]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+# It exports its own rte_flow_create(), which the library then calls in place of DPDK's.
+test('dpdk-pairs', executable('test_pairs', 'test_pairs.c', export_dynamic: true,
+    dependencies: [apus_internal_dep, cmocka,
+                   dpdk_dep.as_system().partial_dependency(compile_args: true, includes: true)]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-offloads', executable('test_offloads', 'test_offloads.c',
+    dependencies: [apus_internal_dep, ip_dep, cmocka]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-attach', executable('test_attach', 'test_attach.c',
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'forged',
+  'frag',
+  'lifespan',
+  'run',
+  'sets',
+  'shm_hostile',
+  'sink',
+  'window',
+]
+  test('dataplane-reader-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [rig_dep]), suite: 'unit')
+endforeach

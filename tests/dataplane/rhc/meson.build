@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'admit',
+  'history',
+  'history_model',
+  'history_order',
+  'instance',
+  'status_model',
+]
+  test('dataplane-rhc-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
+endforeach

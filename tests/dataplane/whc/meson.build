@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'alike',
+  'cache',
+  'keytable',
+]
+  test('dataplane-whc-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
+endforeach

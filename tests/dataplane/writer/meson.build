@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'answer',
+  'batch',
+  'best_effort_filters',
+  'coherent_writer',
+  'demote',
+  'derive_model',
+  'filter',
+  'gap_kinds',
+  'joins',
+  'many_filters',
+  'multicast_writer',
+  'proof',
+]
+  test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [rig_dep]), suite: 'unit', timeout: 120)
+endforeach

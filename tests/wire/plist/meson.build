@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'plist',
+]
+  test('wire-plist-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
+endforeach
