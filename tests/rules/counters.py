@@ -11,7 +11,7 @@ import re
 import sys
 
 root = sys.argv[1]
-HEADERS = ["dataplane/**/*.h", "control/**/*.h"]
+HEADERS = ["dataplane/*/*.h", "dataplane/io/udp/*.h", "dataplane/io/relay/*.h", "control/**/*.h"]
 
 
 def read(path):
@@ -30,7 +30,7 @@ def fields():
                         yield name, re.match(r"\w+", field.strip()).group()
 
 
-info = read("control/participant/status/info.c") + read("control/participant/net/relay_host.c")
+info = read("control/participant/status/info.c") + read("control/participant/relay_host.c")
 stats = read("control/participant/status/stats.c")
 entries = re.findall(r'COUNTER\(\s*(\w+),\s*([\w.]+)[^",]*,\s*"([^"]+)"', info)
 shown = {(struct, field.split(".")[-1]) for struct, field, _ in entries}
