@@ -166,4 +166,46 @@ static inline void apus_wire_sink_zeros(struct apus_wire_sink *w, size_t count)
 		memset(p, 0, count);
 }
 
+/** memcpy() without the call for up to 64 bytes: parts of fixed sizes that may overlap. */
+static inline void apus_wire_copy_short(void *to, const void *from, size_t bytes)
+{
+	const uint8_t *src = from;
+	uint8_t *dst = to;
+
+	if (bytes > 64) {
+		memcpy(dst, src, bytes);
+	} else if (bytes > 16) {
+		unsigned char first[32], last[32];
+
+		if (bytes > 32) {
+			memcpy(first, src, 32);
+			memcpy(last, src + bytes - 32, 32);
+			memcpy(dst, first, 32);
+			memcpy(dst + bytes - 32, last, 32);
+			return;
+		}
+		memcpy(first, src, 16);
+		memcpy(last, src + bytes - 16, 16);
+		memcpy(dst, first, 16);
+		memcpy(dst + bytes - 16, last, 16);
+	} else if (bytes >= 8) {
+		uint64_t first, last;
+
+		memcpy(&first, src, 8);
+		memcpy(&last, src + bytes - 8, 8);
+		memcpy(dst, &first, 8);
+		memcpy(dst + bytes - 8, &last, 8);
+	} else if (bytes >= 4) {
+		uint32_t first, last;
+
+		memcpy(&first, src, 4);
+		memcpy(&last, src + bytes - 4, 4);
+		memcpy(dst, &first, 4);
+		memcpy(dst + bytes - 4, &last, 4);
+	} else {
+		for (size_t i = 0; i < bytes; i++)
+			dst[i] = src[i];
+	}
+}
+
 #endif

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+subdir('core')
 subdir('shm')
 subdir('net')
 subdir('builtin')
@@ -6,4 +7,5 @@ subdir('status')
 subdir('entity')
 control_sources += files(
   'participant.c',
+  'relay_host.c',
 )

@@ -61,16 +61,6 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->sqpoll_core = p->config.uring_sqpoll;
 }
 
-void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp_queue_config *q,
-				uint16_t port)
-{
-	struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX];
-	uint32_t count = apus_ctl_domain_groups(p, port, groups);
-
-	for (uint32_t i = 0; i < count; i++)
-		q->groups[q->group_count++].group = groups[i];
-}
-
 /* Largest piece of a payload that fits one packet on every interface: less IPv4 (20; IPv6: 40), UDP (8), RTPS
  * header (20), INFO_DST (16), INFO_TS (12), DATA_FRAG (36) and inline QoS with key hash, status and sentinel (44). */
 static uint32_t fragment_bytes(const struct apus_participant *p)
@@ -408,17 +398,6 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 	return rc;
 }
 
-struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_participant *p)
-{
-	return (struct apus_ctl_filter_limits){
-		.expression_bytes = p->config.filter_expression_bytes,
-		.parameter_count = p->config.filter_parameters,
-		.parameter_bytes = p->config.filter_parameter_bytes,
-		.predicate_count = p->config.filter_predicates,
-		.depth = p->config.filter_depth,
-	};
-}
-
 static int create_publisher(struct apus_participant *p)
 {
 	const struct apus_dp_turn *turns[APUS_CTL_CORES_MAX + 1] = {&p->control->turn};
@@ -447,36 +426,6 @@ static int create_publisher(struct apus_participant *p)
 }
 
 /* --- the control thread -------------------------------------------------------------------------- */
-
-/* Shows a worker the present epoch by a turn of ours, so that a sleeping or driven one adopts new matches
- * at once. Somebody else's turn may have begun before the publication, and the worker's thread may be
- * asleep, or about to sleep at the end of that turn: then it is told to take another. */
-static void show(struct apus_dp_worker *worker)
-{
-	if (apus_dp_worker_try_turn(worker))
-		apus_dp_worker_end_turn(worker);
-	else
-		apus_dp_worker_wake(worker);
-}
-
-bool apus_ctl_domain_settle(struct apus_participant *p)
-{
-	bool deferred;
-	uint64_t epoch;
-
-	p->settle_due.ns = 0;
-	deferred = apus_ctl_publisher_turn_at(p->publisher, apus_mono_now(), &p->filters_due) > 0;
-	/* Relaxed: written only under the lock we hold. */
-	epoch = atomic_load_explicit(&p->epoch->current, memory_order_relaxed);
-	if (epoch != p->settled_epoch) {
-		p->settled_epoch = epoch;
-		show(p->control);
-		for (uint32_t i = 0; i < p->worker_count; i++)
-			show(p->workers[i]);
-		apus_ctl_publisher_reclaim(p->publisher);
-	}
-	return deferred;
-}
 
 /* One round: receive and act, announce, publish; then sleep until there is more. */
 static void control_round(struct apus_participant *p)
@@ -739,11 +688,6 @@ int apus_participant_destroy(struct apus_participant *participant)
 	pthread_mutex_unlock(&participant->lock);
 	close_parts(participant);
 	return 0;
-}
-
-struct apus_guid apus_participant_guid(const struct apus_participant *participant)
-{
-	return apus_guid_make(&participant->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 }
 
 uint32_t apus_participant_worker_count(const struct apus_participant *participant)

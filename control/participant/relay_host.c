@@ -185,8 +185,8 @@ static void keep_stats(struct apus_relay *r)
 
 	if (!r->stats || apus_mono_before(now, r->stats_due))
 		return;
-	r->stats_due = apus_ctl_stats_relay_turn(r->stats, r->stats_keeper, r, r->config.relay_name,
-						 queue_count(r), now);
+	r->stats_due = apus_ctl_stats_relay_turn(r->stats, r->stats_keeper, apus_relay_visit, r,
+						 r->config.relay_name, queue_count(r), now);
 }
 
 static int create(const struct apus_config *config, struct apus_relay *r, char *why,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the public handles of writers and readers point to: the data plane's object, and what a data call
- * needs beside it. Made and unmade by control's composition root; data calls (dataplane/api_*.c) only use
+ * needs beside it. Made and unmade by control's composition root; data calls (dataplane/api/) only use
  * what is here.
  */
 #ifndef APUS_DATAPLANE_ENTITY_H

@@ -234,20 +234,6 @@ int apus_writer_status_changes(struct apus_writer *writer, const struct apus_obs
 	return (int)apus_dp_differing(totals, observer, mask);
 }
 
-int apus_writer_assert_liveliness(struct apus_writer *writer)
-{
-	CHECK(writer, writer);
-	/* Only automatic ones begin dormant. */
-	if (writer->dormant || writer->dp->config.liveliness == APUS_AUTOMATIC)
-		return APUS_EINVAL;
-	if (writer->dp->config.liveliness == APUS_MANUAL_BY_PARTICIPANT)
-		return apus_participant_assert_liveliness(writer->participant);
-	apus_dp_writer_turn(writer);
-	apus_dp_writer_assert(writer->dp, apus_mono_now());
-	apus_dp_worker_end_turn(writer->worker);
-	return 0;
-}
-
 /* --- readers ------------------------------------------------------------------------------------- */
 
 int apus_reader_matched_status(struct apus_reader *reader, struct apus_observer *observer,

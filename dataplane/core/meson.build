@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'alarm.c',
+  'context.c',
   'keyplan.c',
   'out.c',
+  'registry.c',
   'status.c',
   'watch.c',
   'wheel.c',

@@ -167,7 +167,12 @@ int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_shm_ring_out *
 			 struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
 			 struct apus_shm_pool *pool, uint32_t quota, int bell_fd);
 /** Rings the reader's eventfd. */
-void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end);
+static inline void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
+{
+	if (end->bell_fd >= 0)
+		(void)apus_shm_bell_ring(end->bell_fd);
+}
+
 /** Does so if the reader sleeps; after a ring was published. */
 static inline void apus_dp_shm_out_signal(const struct apus_dp_shm_out *end)
 {

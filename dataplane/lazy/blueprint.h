@@ -7,7 +7,7 @@
 #ifndef APUS_DATAPLANE_BLUEPRINT_H
 #define APUS_DATAPLANE_BLUEPRINT_H
 
-#include "dataplane/worker/worker.h"
+#include "dataplane/core/context.h"
 
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/writer.h"

@@ -3,7 +3,6 @@
 #include "dataplane/lazy/dormant.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Doublings that take any first period beyond any longest one, without overflow. */
 #define REPEATS_MAX 20
@@ -44,41 +43,13 @@ void apus_dp_dormant_destroy(struct apus_dp_dormant *d)
 	free(d);
 }
 
-/* Where an entity id stands in a list, or belongs. */
-static uint32_t place_of(const struct apus_dp_dormant_list *list, struct apus_eid eid)
-{
-	uint32_t low = 0, high = list->count;
-
-	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-
-		if (list->at[mid]->eid.value < eid.value)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
-struct apus_dp_dormant *apus_dp_dormant_find(const struct apus_dp_worker *worker, bool is_writer,
-					     struct apus_eid eid)
-{
-	const struct apus_dp_dormant_list *list = &worker->dormant.lists[is_writer];
-	uint32_t i = place_of(list, eid);
-
-	return i < list->count && list->at[i]->eid.value == eid.value ? list->at[i] : NULL;
-}
-
 int apus_dp_dormant_add(struct apus_dp_dormant *d)
 {
 	struct apus_dp_worker *w = d->blueprint->worker;
-	struct apus_dp_dormant_list *list = &w->dormant.lists[d->blueprint->is_writer];
-	uint32_t i = place_of(list, d->eid);
 
 	if (apus_dp_worker_is_full(w))
 		return APUS_ELIMIT;
-	memmove(&list->at[i + 1], &list->at[i], (list->count++ - i) * sizeof(list->at[0]));
-	list->at[i] = d;
+	apus_dp_registry_add(&w->dormant.lists[d->blueprint->is_writer], d->eid, d);
 	link_of(d)->news = d->blueprint->is_writer ? &w->news_writers : &w->news_readers;
 	return 0;
 }
@@ -87,27 +58,26 @@ int apus_dp_dormant_add(struct apus_dp_dormant *d)
 static void leave(struct apus_dp_dormant *d)
 {
 	struct apus_dp_worker *w = d->blueprint->worker;
-	struct apus_dp_dormant_list *list = &w->dormant.lists[d->blueprint->is_writer];
-	uint32_t i = place_of(list, d->eid);
 
-	memmove(&list->at[i], &list->at[i + 1], (--list->count - i) * sizeof(list->at[0]));
+	apus_dp_registry_remove(&w->dormant.lists[d->blueprint->is_writer], d);
 	apus_dp_wheel_cancel(&w->wheel, &d->timer);
 	if (!d->blueprint->is_writer)
 		apus_dp_dormant_unchain(d);
 }
 
-void apus_dp_dormant_remove(struct apus_dp_dormant *d)
+void apus_dp_dormant_unregister(struct apus_dp_dormant *d)
 {
-	struct apus_dp_worker *w = d->blueprint->worker;
-
-	apus_dp_worker_adopt(w); /* afterwards it stands in no list of news */
 	link_of(d)->news = NULL;
 	if (!apus_dp_dormant_is_awake(d))
 		leave(d);
-	else if (d->blueprint->is_writer)
-		apus_dp_worker_remove_writer(w, d->block.base);
+}
+
+void apus_dp_dormant_hand_over(const struct apus_dp_dormant *d)
+{
+	if (d->blueprint->is_writer)
+		apus_dp_dormant_writer_hand_over(d);
 	else
-		apus_dp_worker_remove_reader(w, d->block.base);
+		apus_dp_dormant_reader_hand_over(d);
 }
 
 void apus_dp_dormant_wake(struct apus_dp_dormant *d, struct apus_mono now)

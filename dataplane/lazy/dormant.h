@@ -76,11 +76,10 @@ void apus_dp_dormant_destroy(struct apus_dp_dormant *dormant);
 
 /** Registers it with its worker. Returns 0 or APUS_ELIMIT. */
 int apus_dp_dormant_add(struct apus_dp_dormant *dormant);
-/** Removes it, and its endpoint if that is awake. */
-void apus_dp_dormant_remove(struct apus_dp_dormant *dormant);
-/** The record of a writer or reader of this worker that is not awake, or NULL. */
-struct apus_dp_dormant *apus_dp_dormant_find(const struct apus_dp_worker *worker, bool is_writer,
-					     struct apus_eid eid);
+/** Takes the record out of its worker. This is one step of apus_dp_dormant_remove(). */
+void apus_dp_dormant_unregister(struct apus_dp_dormant *dormant);
+/** Passes the state of each match from the record to its endpoint, while the endpoint wakes. */
+void apus_dp_dormant_hand_over(const struct apus_dp_dormant *dormant);
 
 /** Wakes its endpoint, unless that is awake. NULL is allowed. */
 void apus_dp_dormant_wake(struct apus_dp_dormant *dormant, struct apus_mono now);

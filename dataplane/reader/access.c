@@ -5,8 +5,7 @@
 #include "dataplane/whc/cache.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
-#include "dataplane/worker/worker.h"
-#include "dataplane/writer/writer.h"
+#include "dataplane/core/context.h"
 
 #include <string.h>
 #include <sys/eventfd.h>
@@ -106,7 +105,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
 
 		if (local)
-			apus_dp_writer_retry_local(local, now);
+			reader->worker->upcalls->retry_local(local, now);
 		else if (s->shm_stalled && spare)
 			reader->any_refused = reader->shm_spared = true;
 		else if (s->shm_stalled)

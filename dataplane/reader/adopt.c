@@ -5,12 +5,10 @@
  * tested against it. A sample is never tested against a filter that is partly installed: expression,
  * parameters and program are one immutable object.
  */
-#include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 #include "dataplane/whc/cache.h"
-#include "dataplane/worker/worker.h"
-#include "dataplane/writer/writer.h"
+#include "dataplane/core/context.h"
 
 #include <string.h>
 
@@ -215,7 +213,7 @@ static void tell_writers(struct apus_dp_reader *r)
 			s->local ? apus_dp_worker_writer(r->worker, s->eid) : NULL;
 
 		if (w)
-			apus_dp_writer_refilter(w, r);
+			r->worker->upcalls->refilter(w, r);
 	}
 }
 
@@ -280,7 +278,7 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	reader->order = reader->order_new;
 	reader->order_new = swap;
 	if (waking)
-		apus_dp_dormant_reader_hand_over(waking);
+		reader->worker->upcalls->hand_over(waking);
 	reader->adopted_generation = snap->generation;
 	tell_writers(reader);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
@@ -308,4 +306,15 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 	reader->match_count = 0;
 	reader->express.match = NULL;
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
+}
+
+int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader)
+{
+	if (apus_dp_worker_is_full(worker))
+		return APUS_ELIMIT;
+	apus_dp_registry_add(&worker->readers, reader->eid, reader);
+	reader->port.link.news = &worker->news_readers;
+	apus_dp_news_add(&reader->port.link);
+	apus_dp_group_join(reader);
+	return 0;
 }

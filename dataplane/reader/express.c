@@ -464,7 +464,7 @@ static APUS_NOINLINE int from_burst(struct apus_dp_reader *r, struct apus_dp_rea
 		book_datagrams(r, s, n, now);
 	}
 	if (n < count) {
-		apus_dp_worker_interpret(w, rx + n, (int)(count - n), now);
+		w->upcalls->interpret(w, rx + n, (int)(count - n), now);
 		w->has_untold_work = true;
 	}
 	return n > 0 ? (int)n : APUS_DP_EXPRESS_CLOSED;

@@ -2,7 +2,6 @@
 /* Arrival at a reader: submessages in, samples through the one admission path; see reader.h. */
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
-#include "dataplane/writer/writer.h"
 
 #include <apus/status.h>
 
@@ -632,7 +631,7 @@ void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)
 			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
 
 		if (w)
-			apus_dp_writer_count_skipped(w, reader);
+			reader->worker->upcalls->count_skipped(w, reader);
 	}
 }
 

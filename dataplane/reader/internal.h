@@ -9,7 +9,7 @@
 
 #include "dataplane/whc/cache.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/worker/worker.h"
+#include "dataplane/core/context.h"
 
 /** Requests to a writer that has sent no HEARTBEAT yet: soon after the match, then ever rarer. */
 #define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)

@@ -454,4 +454,8 @@ void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono n
 uint64_t apus_dp_reader_deadlines(const struct apus_dp_reader *reader, struct apus_mono now,
 				  apus_instance *last_out);
 
+/** Registers the reader with its worker, which applies the reader's snapshots from then on. Needs the
+ *  worker lock. Returns 0, or APUS_ELIMIT if the worker has endpoint_max endpoints. */
+int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
+
 #endif

@@ -123,8 +123,8 @@ static void on_spdp(struct context *c, const struct apus_wire_data *data)
 	struct apus_dp_origin origin = {c->from, c->credit, c->receiver->timestamp};
 
 	c->credit = 0;
-	for (uint32_t i = 0; i < c->worker->reader_count; i++) {
-		struct apus_dp_reader *r = c->worker->readers[i];
+	for (uint32_t i = 0; i < c->worker->readers.count; i++) {
+		struct apus_dp_reader *r = c->worker->readers.at[i].endpoint;
 
 		if (r->config.stateless)
 			apus_dp_reader_stateless(r, &writer, data, &origin, c->now);
@@ -446,7 +446,7 @@ void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx 
 
 static inline int receive(struct apus_dp_worker *w, struct apus_mono now)
 {
-	const bool looks_twice = w->config.looks_twice && w->event_fd < 0 && w->reader_count;
+	const bool looks_twice = w->config.looks_twice && w->event_fd < 0 && w->readers.count;
 	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;

@@ -19,8 +19,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-_Thread_local bool apus_dp_worker_thread;
-
 /* A blocked worker looks around at least this often. */
 #define SLEEP_MAX_NS (500 * APUS_NS_PER_MS)
 
@@ -37,23 +35,39 @@ static struct apus_dp_worker *map_worker(bool lazy)
 	return w;
 }
 
-static bool allocate_dormants(struct apus_dp_worker *w)
-{
-	struct apus_dp_dormants *d = &w->dormant;
+static const struct apus_dp_upcalls upcalls = {
+	.retry_local = apus_dp_writer_retry_local,
+	.count_skipped = apus_dp_writer_count_skipped,
+	.refilter = apus_dp_writer_refilter,
+	.wake = apus_dp_dormant_wake,
+	.hand_over = apus_dp_dormant_hand_over,
+	.interpret = apus_dp_worker_interpret,
+};
 
-	d->by_writer = apus_fresh_alloc((size_t)w->by_writer_mask + 1, sizeof(*d->by_writer));
-	for (int i = 0; i < 2; i++)
-		d->lists[i].at = apus_fresh_alloc(w->config.endpoint_max, sizeof(*d->lists[i].at));
-	return d->by_writer && d->lists[0].at && d->lists[1].at;
+static bool allocate_tables(struct apus_dp_worker *w)
+{
+	size_t buckets = (size_t)w->by_writer_mask + 1;
+	uint32_t capacity = w->config.endpoint_max;
+
+	w->by_writer = apus_fresh_alloc(buckets, sizeof(void *));
+	w->dormant.by_writer = apus_fresh_alloc(buckets, sizeof(void *));
+	return w->by_writer && w->dormant.by_writer &&
+	       apus_dp_registry_init(&w->readers, capacity) == 0 &&
+	       apus_dp_registry_init(&w->writers, capacity) == 0 &&
+	       apus_dp_registry_init(&w->dormant.lists[0], capacity) == 0 &&
+	       apus_dp_registry_init(&w->dormant.lists[1], capacity) == 0;
 }
 
-static void free_dormants(struct apus_dp_worker *w)
+static void free_tables(struct apus_dp_worker *w)
 {
-	struct apus_dp_dormants *d = &w->dormant;
+	size_t buckets = (size_t)w->by_writer_mask + 1;
 
-	apus_fresh_free(d->by_writer, (size_t)w->by_writer_mask + 1, sizeof(*d->by_writer));
-	for (int i = 0; i < 2; i++)
-		apus_fresh_free(d->lists[i].at, w->config.endpoint_max, sizeof(*d->lists[i].at));
+	apus_fresh_free(w->by_writer, buckets, sizeof(void *));
+	apus_fresh_free(w->dormant.by_writer, buckets, sizeof(void *));
+	apus_dp_registry_fini(&w->readers);
+	apus_dp_registry_fini(&w->writers);
+	apus_dp_registry_fini(&w->dormant.lists[0]);
+	apus_dp_registry_fini(&w->dormant.lists[1]);
 }
 
 int apus_dp_worker_create(const struct apus_dp_worker_config *config,
@@ -70,13 +84,11 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	w->config = *config;
 	w->event_fd = w->timer_fd = -1;
 	w->by_writer_mask = buckets - 1;
-	w->readers = apus_fresh_alloc(config->endpoint_max, sizeof(*w->readers));
-	w->writers = apus_fresh_alloc(config->endpoint_max, sizeof(*w->writers));
-	w->by_writer = apus_fresh_alloc(buckets, sizeof(*w->by_writer));
+	w->upcalls = &upcalls;
 	w->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	w->bells_fd = config->has_bells ? apus_shm_bells_open() : -1;
 	lacks_fd = w->wake_fd < 0 || (config->has_bells && w->bells_fd < 0);
-	if (!w->readers || !w->writers || !w->by_writer || !allocate_dormants(w) || lacks_fd) {
+	if (!allocate_tables(w) || lacks_fd) {
 		int rc = lacks_fd ? APUS_EIO : APUS_ENOMEM;
 
 		w->config.queue = NULL;
@@ -113,28 +125,9 @@ void apus_dp_worker_destroy(struct apus_dp_worker *worker)
 	if (worker->bells_fd >= 0)
 		close(worker->bells_fd);
 	apus_dp_alarms_fini(&worker->alarms);
-	apus_fresh_free(worker->readers, worker->config.endpoint_max, sizeof(*worker->readers));
-	apus_fresh_free(worker->writers, worker->config.endpoint_max, sizeof(*worker->writers));
-	apus_fresh_free(worker->by_writer, (size_t)worker->by_writer_mask + 1,
-			sizeof(*worker->by_writer));
-	free_dormants(worker);
+	free_tables(worker);
 	free(worker->scratch);
 	munmap(worker, sizeof(*worker));
-}
-
-int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes)
-{
-	void *more;
-
-	if (bytes <= worker->scratch_bytes)
-		return 0;
-	more = malloc(bytes);
-	if (!more)
-		return APUS_ENOMEM;
-	free(worker->scratch);
-	worker->scratch = more;
-	worker->scratch_bytes = bytes;
-	return 0;
 }
 
 /* --- the turn ------------------------------------------------------------------------------------ */
@@ -183,26 +176,16 @@ static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
 	}
 }
 
-void apus_dp_worker_adopt(struct apus_dp_worker *worker)
-{
-	adopt_news(worker, apus_mono_now());
-}
-
-/* From now on what is published for an endpoint is adopted; what was before, with the next publication. */
-static void enter_news(struct apus_dp_news_link *link, struct apus_dp_news *news)
-{
-	link->news = news;
-	apus_dp_news_add(link);
-}
-
 /* --- assertions of liveliness from control ------------------------------------------------------- */
 
 void apus_dp_worker_apply_pulse(struct apus_dp_worker *worker, const struct apus_dp_pulse *pulse)
 {
-	for (uint32_t i = 0; i < worker->reader_count; i++)
-		if (worker->readers[i]->inbox.peers.leased)
-			apus_dp_reader_pulse(worker->readers[i], &pulse->prefix, pulse->liveliness,
-					     pulse->at);
+	for (uint32_t i = 0; i < worker->readers.count; i++) {
+		struct apus_dp_reader *r = worker->readers.at[i].endpoint;
+
+		if (r->inbox.peers.leased)
+			apus_dp_reader_pulse(r, &pulse->prefix, pulse->liveliness, pulse->at);
+	}
 	if (!pulse->readers_only && pulse->liveliness == APUS_MANUAL_BY_PARTICIPANT &&
 	    apus_prefix_equal(&pulse->prefix, &worker->config.prefix))
 		apus_dp_worker_manual(worker, pulse->at);
@@ -299,13 +282,6 @@ static bool must_wake(struct apus_dp_worker *w)
 	int64_t until = atomic_load(&w->sleep_until_ns);
 
 	return until != 0 && apus_dp_wheel_next(&w->wheel).ns < until;
-}
-
-void apus_dp_worker_wake(struct apus_dp_worker *worker)
-{
-	uint64_t one = 1;
-
-	(void)!write(worker->wake_fd, &one, sizeof(one));
 }
 
 /* Lets a waiting thread have the turn: a bounded pause, after which the next try competes as usual. */
@@ -475,113 +451,21 @@ void apus_dp_worker_stop(struct apus_dp_worker *worker)
 
 /* --- endpoints ----------------------------------------------------------------------------------- */
 
-bool apus_dp_worker_is_full(const struct apus_dp_worker *w)
-{
-	return w->reader_count + w->writer_count + w->dormant.lists[0].count +
-		       w->dormant.lists[1].count >=
-	       w->config.endpoint_max;
-}
-
-/* Behind all readers with entity ids up to this one. Endpoints wake in any order. */
-static uint32_t reader_place(const struct apus_dp_worker *w, struct apus_eid eid)
-{
-	uint32_t low = 0, high = w->reader_count;
-
-	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-
-		if (w->readers[mid]->eid.value <= eid.value)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
-int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader)
-{
-	uint32_t i = reader_place(worker, reader->eid);
-
-	if (apus_dp_worker_is_full(worker))
-		return APUS_ELIMIT;
-	memmove(&worker->readers[i + 1], &worker->readers[i],
-		(worker->reader_count - i) * sizeof(worker->readers[0]));
-	worker->readers[i] = reader;
-	worker->reader_count++;
-	enter_news(&reader->port.link, &worker->news_readers);
-	apus_dp_group_join(reader);
-	return 0;
-}
-
-/* Behind all writers with entity ids up to this one. Endpoints wake in any order. */
-static uint32_t writer_place(const struct apus_dp_worker *w, struct apus_eid eid)
-{
-	uint32_t low = 0, high = w->writer_count;
-
-	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-
-		if (w->writers[mid]->eid.value <= eid.value)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
-int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer)
-{
-	uint32_t i = writer_place(worker, writer->eid);
-
-	if (apus_dp_worker_is_full(worker))
-		return APUS_ELIMIT;
-	memmove(&worker->writers[i + 1], &worker->writers[i],
-		(worker->writer_count - i) * sizeof(worker->writers[0]));
-	worker->writers[i] = writer;
-	worker->writer_count++;
-	enter_news(&writer->port.link, &worker->news_writers);
-	if (writer->config.publisher && writer->config.publisher->suspended)
-		apus_dp_writer_suspend(writer);
-	apus_dp_writer_enlist(writer, apus_mono_now());
-	return 0;
-}
-
-struct apus_dp_reader *apus_dp_worker_reader(struct apus_dp_worker *worker, struct apus_eid eid)
-{
-	uint32_t i = reader_place(worker, eid);
-
-	return i && worker->readers[i - 1]->eid.value == eid.value ? worker->readers[i - 1] : NULL;
-}
-
-struct apus_dp_writer *apus_dp_worker_writer(struct apus_dp_worker *worker, struct apus_eid eid)
-{
-	uint32_t i = writer_place(worker, eid);
-
-	return i && worker->writers[i - 1]->eid.value == eid.value ? worker->writers[i - 1] : NULL;
-}
-
 void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader)
 {
-	uint32_t i = 0;
-
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	reader->port.link.news = NULL;
 	worker->expected.next.reader = NULL;
 	apus_dp_reader_detach(reader, apus_mono_now());
 	apus_dp_group_leave(reader);
-	while (worker->readers[i] != reader)
-		i++;
-	memmove(&worker->readers[i], &worker->readers[i + 1],
-		(--worker->reader_count - i) * sizeof(worker->readers[0]));
+	apus_dp_registry_remove(&worker->readers, reader);
 	/* Writers of this worker must not deliver to it any more, though their snapshots still name it. */
-	for (uint32_t k = 0; k < worker->writer_count; k++)
-		apus_dp_writer_forget_local(worker->writers[k], reader);
+	for (uint32_t k = 0; k < worker->writers.count; k++)
+		apus_dp_writer_forget_local(worker->writers.at[k].endpoint, reader);
 }
 
 void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer)
 {
-	uint32_t i = 0;
-
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	writer->port.link.news = NULL;
 	worker->other_matches -= writer->match_count - writer->shm_count;
@@ -594,8 +478,19 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 	apus_dp_wheel_cancel(&worker->wheel, &writer->batch_timer);
 	apus_dp_wheel_cancel(&worker->wheel, &writer->answer_timer);
 	apus_dp_wheel_cancel(&worker->wheel, &writer->shm_timer);
-	while (worker->writers[i] != writer)
-		i++;
-	memmove(&worker->writers[i], &worker->writers[i + 1],
-		(--worker->writer_count - i) * sizeof(worker->writers[0]));
+	apus_dp_registry_remove(&worker->writers, writer);
+}
+
+void apus_dp_dormant_remove(struct apus_dp_dormant *d)
+{
+	struct apus_dp_worker *w = d->blueprint->worker;
+
+	adopt_news(w, apus_mono_now()); /* afterwards it stands in no list */
+	apus_dp_dormant_unregister(d);
+	if (!apus_dp_dormant_is_awake(d))
+		return;
+	if (d->blueprint->is_writer)
+		apus_dp_worker_remove_writer(w, d->block.base);
+	else
+		apus_dp_worker_remove_reader(w, d->block.base);
 }

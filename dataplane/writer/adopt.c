@@ -6,7 +6,6 @@
  *
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
-#include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/shm_broadcast.h"
 #include "dataplane/writer/internal.h"
@@ -84,7 +83,7 @@ static struct apus_dp_reader *local_reader(struct apus_dp_worker *worker, struct
 	struct apus_dp_dormant *dormant = apus_dp_dormant_find(worker, false, eid);
 
 	if (dormant)
-		apus_dp_dormant_wake(dormant, apus_mono_now());
+		worker->upcalls->wake(dormant, apus_mono_now());
 	return apus_dp_worker_reader(worker, eid);
 }
 
@@ -383,7 +382,7 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 	writer->order = writer->order_new;
 	writer->order_new = swap;
 	if (waking)
-		apus_dp_dormant_writer_hand_over(waking);
+		writer->worker->upcalls->hand_over(waking);
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;
@@ -394,4 +393,17 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);
 	apus_dp_writer_settle(writer);
+}
+
+int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer)
+{
+	if (apus_dp_worker_is_full(worker))
+		return APUS_ELIMIT;
+	apus_dp_registry_add(&worker->writers, writer->eid, writer);
+	writer->port.link.news = &worker->news_writers;
+	apus_dp_news_add(&writer->port.link);
+	if (writer->config.publisher && writer->config.publisher->suspended)
+		apus_dp_writer_suspend(writer);
+	apus_dp_writer_enlist(writer, apus_mono_now());
+	return 0;
 }

@@ -16,7 +16,7 @@
 #define APUS_DATAPLANE_WRITER_EXPRESS_H
 
 #include "dataplane/writer/shm_broadcast.h"
-#include "dataplane/worker/worker.h"
+#include "dataplane/core/context.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/fixed.h"
 

@@ -8,8 +8,8 @@
  * there. When that array is full those are forgotten that nobody needs; a reader that still asks
  * for one gets a GAP, and takes whatever follows for the end of the set.
  */
-#include "dataplane/reader/group.h"
-#include "dataplane/worker/worker.h"
+#include "dataplane/writer/group.h"
+#include "dataplane/core/context.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/qos.h>
@@ -148,8 +148,8 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 	if (--g->coherent_depth)
 		return 0;
 	g->set_first = 0;
-	for (uint32_t i = 0; i < worker->writer_count; i++) {
-		struct apus_dp_writer *w = worker->writers[i];
+	for (uint32_t i = 0; i < worker->writers.count; i++) {
+		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
 		if (is_member(w, g) && (w->set_first || first))
 			end_set(w, first, source, now);
@@ -165,9 +165,9 @@ int apus_dp_publisher_suspend(struct apus_dp_publisher *g, struct apus_dp_worker
 		return APUS_ELIMIT;
 	if (g->suspended++)
 		return 0;
-	for (uint32_t i = 0; i < worker->writer_count; i++)
-		if (is_member(worker->writers[i], g))
-			apus_dp_writer_suspend(worker->writers[i]);
+	for (uint32_t i = 0; i < worker->writers.count; i++)
+		if (is_member(worker->writers.at[i].endpoint, g))
+			apus_dp_writer_suspend(worker->writers.at[i].endpoint);
 	return 0;
 }
 
@@ -178,8 +178,8 @@ int apus_dp_publisher_resume(struct apus_dp_publisher *g, struct apus_dp_worker 
 		return APUS_EINVAL;
 	if (--g->suspended)
 		return 0;
-	for (uint32_t i = 0; i < worker->writer_count; i++)
-		if (is_member(worker->writers[i], g))
-			apus_dp_writer_resume(worker->writers[i], now);
+	for (uint32_t i = 0; i < worker->writers.count; i++)
+		if (is_member(worker->writers.at[i].endpoint, g))
+			apus_dp_writer_resume(worker->writers.at[i].endpoint, now);
 	return 0;
 }

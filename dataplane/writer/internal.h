@@ -8,7 +8,7 @@
 
 #include <apus/participant.h>
 
-#include "dataplane/worker/worker.h"
+#include "dataplane/core/context.h"
 #include "dataplane/writer/writer.h"
 
 /** Of a GAP with its header. */

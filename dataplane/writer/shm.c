@@ -124,12 +124,6 @@ static bool has_slot(struct apus_dp_writer *w, struct apus_dp_shm_out *end, bool
 	return end->held.count < end->quota;
 }
 
-void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
-{
-	if (end->bell_fd >= 0)
-		(void)apus_shm_bell_ring(end->bell_fd);
-}
-
 /* Puts one sample of the cache into the reader's ring, its payload with it if it fits. False: no room, and the reader
  * is to have it later. */
 static APUS_ALWAYS_INLINE bool push(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

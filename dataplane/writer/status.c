@@ -7,7 +7,7 @@
  * the last booking reaches the shortest lease. Between two bookings no silence can have been as long as any of the
  * leases, so the latest instant alone tells everything (writer_lease()).
  */
-#include "dataplane/worker/worker.h"
+#include "dataplane/core/context.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/status.h>
@@ -95,9 +95,9 @@ void apus_dp_worker_manual(struct apus_dp_worker *worker, struct apus_mono now)
 	if (now.ns <= worker->manual_last.ns)
 		return;
 	if (now.ns - worker->manual_base.ns >= worker->manual_lease_ns) {
-		for (uint32_t i = 0; i < worker->writer_count; i++)
-			if (is_grouped(worker->writers[i]))
-				assert_lease(worker->writers[i], now);
+		for (uint32_t i = 0; i < worker->writers.count; i++)
+			if (is_grouped(worker->writers.at[i].endpoint))
+				assert_lease(worker->writers.at[i].endpoint, now);
 		worker->manual_base = now;
 	}
 	worker->manual_last = now;

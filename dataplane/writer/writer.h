@@ -21,6 +21,7 @@
 
 #include "dataplane/core/alarm.h"
 #include "dataplane/writer/attach.h"
+#include "dataplane/writer/group.h"
 #include "dataplane/whc/cache.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "dataplane/core/status.h"
@@ -594,5 +595,9 @@ uint64_t apus_dp_writer_deadlines(const struct apus_dp_writer *writer, struct ap
 void apus_dp_writer_want_alarm(struct apus_dp_writer *writer, struct apus_mono now);
 /** The MANUAL_BY_PARTICIPANT writers of this worker were asserted, by one of them or explicitly. */
 void apus_dp_worker_manual(struct apus_dp_worker *worker, struct apus_mono now);
+
+/** Registers the writer with its worker, which applies the writer's snapshots from then on. Needs the
+ *  worker lock. Returns 0, or APUS_ELIMIT if the worker has endpoint_max endpoints. */
+int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer);
 
 #endif

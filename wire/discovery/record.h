@@ -27,6 +27,7 @@
 #include <apus/core.h>
 #include <apus/qos.h>
 #include "base/guid.h"
+#include "wire/rtps/vendor.h"
 #include "wire/xtypes/typeid.h"
 #include "wire/verdict.h"
 
@@ -67,12 +68,6 @@
 #define APUS_WIRE_BUILTIN_TYPE_REPLY_READER   0x00008000u
 /** What an Apus participant announces: all of the above. */
 #define APUS_WIRE_BUILTIN_ALL 0x0000fc3fu
-
-/** Our vendor id on the wire. Not registered with the OMG; outside the range it has handed out. */
-#define APUS_WIRE_VENDOR 0x01ee
-/** The version of RTPS that our messages say they are of. */
-#define APUS_WIRE_VERSION_MAJOR 2
-#define APUS_WIRE_VERSION_MINOR 3
 
 /** Locators of one role, in the order announced. */
 struct apus_wire_locators {

@@ -8,9 +8,7 @@
 #include "wire/rtps/message.h"
 
 #include "wire/bytes.h"
-#include "wire/cdr/coder.h"
 #include "wire/rtps/lone.h"
-#include "wire/discovery/record.h"
 
 #define FLAG_LITTLE     0x01u
 #define FLAG_DATA_Q     0x02u

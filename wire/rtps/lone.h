@@ -18,7 +18,6 @@
 
 #include "wire/bytes.h"
 #include "wire/rtps/message.h"
-#include "wire/discovery/record.h"
 #include "wire/time.h"
 
 #define APUS_WIRE_LONE_HEAD_BYTES  72

@@ -20,6 +20,7 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "wire/rtps/vendor.h"
 #include "wire/time.h"
 #include "wire/verdict.h"
 
@@ -55,10 +56,6 @@ enum apus_wire_id {
 #define APUS_WIRE_STATUS_DISPOSED     0x1u
 #define APUS_WIRE_STATUS_UNREGISTERED 0x2u
 #define APUS_WIRE_STATUS_FILTERED     0x8u
-
-/** Vendors whose habits matter here. */
-#define APUS_WIRE_VENDOR_FASTDDS 0x010f
-#define APUS_WIRE_VENDOR_CYCLONE 0x0110
 
 /** Sequence numbers base + i for each set bit i < num_bits; bit 0 is the most significant of word 0. */
 struct apus_wire_seqset {

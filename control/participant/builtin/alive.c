@@ -166,3 +166,20 @@ int apus_participant_assert_liveliness(struct apus_participant *participant)
 	pthread_mutex_unlock(&p->lock);
 	return rc == APUS_ELIMIT ? APUS_EAGAIN : rc;
 }
+
+int apus_writer_assert_liveliness(struct apus_writer *writer)
+{
+	if (!writer)
+		return APUS_EINVAL;
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	/* Only automatic ones begin dormant. */
+	if (writer->dormant || writer->dp->config.liveliness == APUS_AUTOMATIC)
+		return APUS_EINVAL;
+	if (writer->dp->config.liveliness == APUS_MANUAL_BY_PARTICIPANT)
+		return apus_participant_assert_liveliness(writer->participant);
+	apus_dp_writer_turn(writer);
+	apus_dp_writer_assert(writer->dp, apus_mono_now());
+	apus_dp_worker_end_turn(writer->worker);
+	return 0;
+}

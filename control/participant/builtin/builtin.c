@@ -727,8 +727,8 @@ static void drop_writer(struct apus_participant *p, struct apus_dp_writer *w)
 
 static void drop_reader(struct apus_participant *p, struct apus_dp_reader *r)
 {
-	for (uint32_t i = 0; r && i < p->control->reader_count; i++)
-		if (p->control->readers[i] ==
+	for (uint32_t i = 0; r && i < p->control->readers.count; i++)
+		if (p->control->readers.at[i].endpoint ==
 		    r) { /* not by entity id: both of SPDP have the same */
 			apus_dp_worker_remove_reader(p->control, r);
 			break;

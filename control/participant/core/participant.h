@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A participant from the inside: the composition root, control/domain*.c, where the two planes are put
+ * A participant from the inside: the composition root, control/participant/, where the two planes are put
  * together. No other file of control/ sees data-plane objects.
  *
  * Threads. The control thread sleeps most of its time; awake, it holds `lock` and the turn of the control
@@ -201,7 +201,7 @@ void apus_ctl_domain_listen_close(struct apus_participant *p);
 /** status/wait.c: an endpoint goes; its conditions are never true again. No lock held. */
 void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_condition **list);
 
-/** entity/entities.c: compiles a filter expression within the configured limits; NULL for none. */
+/** core/participant.c: compiles a filter expression within the configured limits; NULL for none. */
 int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_type *type,
 			    const char *expression, const char *const *parameters, uint32_t count,
 			    struct apus_dp_predicate **predicate_out,
@@ -229,11 +229,14 @@ int apus_ctl_stats_keep(const char *path, uint32_t row_max, char *why, size_t wh
 			struct apus_ctl_stats_keeper **keeper_out);
 /** Removes and frees it; NULLs are allowed. */
 void apus_ctl_stats_drop(struct apus_ctl_stats_file *f, struct apus_ctl_stats_keeper *k);
+typedef void apus_ctl_relay_visit_fn(struct apus_relay *relay,
+				     void (*visit)(const struct apus_stat *, void *), void *user);
 /** Brings the one row of a worker process up to date. Returns when to do so next. */
 struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,
 					   struct apus_ctl_stats_keeper *k,
-					   struct apus_relay *relay, const char *name,
-					   uint32_t queue_count, struct apus_mono now);
+					   apus_ctl_relay_visit_fn *visit, struct apus_relay *relay,
+					   const char *name, uint32_t queue_count,
+					   struct apus_mono now);
 /** The counter file of a participant, if one is configured. */
 int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why_bytes);
 void apus_ctl_domain_stats_close(struct apus_participant *p);
@@ -309,7 +312,7 @@ struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_pa
 int apus_ctl_domain_join(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			 bool is_writer, struct apus_qos *qos);
 
-/** participant/participant.c: adds the groups of SPDP at a port to what a queue listens to. */
+/** core/participant.c: adds the groups of SPDP at a port to what a queue listens to. */
 void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp_queue_config *q,
 				uint16_t port);
 /** net/relay.c: refuses settings of a worker process that have no effect on this participant. Returns 0 or

@@ -554,22 +554,6 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
-int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_type *type,
-			    const char *expression, const char *const *parameters, uint32_t count,
-			    struct apus_dp_predicate **predicate_out,
-			    struct apus_filter_error *error)
-{
-	struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
-
-	*predicate_out = NULL;
-	if (!expression)
-		return 0;
-	if (!p->config.filtering)
-		return APUS_ENOTSUP;
-	return apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
-				       error);
-}
-
 /* Classes of the application get text within the limits, as theirs. */
 static int check_text(const struct apus_participant *p, const char *expression,
 		      const char *const *parameters, uint32_t count)

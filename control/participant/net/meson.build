@@ -3,5 +3,4 @@ control_sources += files(
   'net.c',
   'port.c',
   'relay.c',
-  'relay_host.c',
 )

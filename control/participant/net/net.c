@@ -18,23 +18,6 @@ uint16_t apus_ctl_domain_family(const struct apus_participant *p)
 	return p->config.ipv6 ? AF_INET6 : AF_INET;
 }
 
-uint32_t apus_ctl_domain_groups(const struct apus_participant *p, uint16_t port,
-				struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX])
-{
-	static const uint8_t ipv4[4] = {239, 255, 0, 1};
-
-	groups[0] = apus_dp_addr_v4(ipv4, port);
-	if (!p->config.ipv6)
-		return 1;
-	groups[0].family = AF_INET6;
-	groups[0].ip[0] = 0xff;
-	groups[0].ip[10] = groups[0].ip[11] = 0xff;
-	groups[1] = groups[0];
-	groups[0].ip[1] = 0x02;
-	groups[1].ip[1] = 0x1e;
-	return 2;
-}
-
 static bool is_automatic(const struct apus_participant *p)
 {
 	return !p->config.interfaces[0] || strcmp(p->config.interfaces, "auto") == 0;

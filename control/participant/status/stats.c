@@ -603,15 +603,16 @@ struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct a
 
 struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,
 					   struct apus_ctl_stats_keeper *k,
-					   struct apus_relay *relay, const char *name,
-					   uint32_t queue_count, struct apus_mono now)
+					   apus_ctl_relay_visit_fn *visit, struct apus_relay *relay,
+					   const char *name, uint32_t queue_count,
+					   struct apus_mono now)
 {
 	static const struct apus_guid none;
 	struct row *r;
 
 	f->row_count = 0;
 	r = begin_row(f, APUS_STATS_RELAY, &none, name, queue_count);
-	apus_relay_visit(relay, put_stat, r);
+	visit(relay, put_stat, r);
 	put(r, "stats.failed_updates", k->failed);
 	f->mono_ns = now.ns;
 	k->failed += !publish(k, f);

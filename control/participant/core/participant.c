@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What several parts of a participant need; see participant.h. */
+#include "control/participant/core/participant.h"
+
+#include "control/filter/filter.h"
+
+#include <sys/socket.h>
+
+uint32_t apus_ctl_domain_groups(const struct apus_participant *p, uint16_t port,
+				struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX])
+{
+	static const uint8_t ipv4[4] = {239, 255, 0, 1};
+
+	groups[0] = apus_dp_addr_v4(ipv4, port);
+	if (!p->config.ipv6)
+		return 1;
+	groups[0].family = AF_INET6;
+	groups[0].ip[0] = 0xff;
+	groups[0].ip[10] = groups[0].ip[11] = 0xff;
+	groups[1] = groups[0];
+	groups[0].ip[1] = 0x02;
+	groups[1].ip[1] = 0x1e;
+	return 2;
+}
+
+void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp_queue_config *q,
+				uint16_t port)
+{
+	struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX];
+	uint32_t count = apus_ctl_domain_groups(p, port, groups);
+
+	for (uint32_t i = 0; i < count; i++)
+		q->groups[q->group_count++].group = groups[i];
+}
+
+struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_participant *p)
+{
+	return (struct apus_ctl_filter_limits){
+		.expression_bytes = p->config.filter_expression_bytes,
+		.parameter_count = p->config.filter_parameters,
+		.parameter_bytes = p->config.filter_parameter_bytes,
+		.predicate_count = p->config.filter_predicates,
+		.depth = p->config.filter_depth,
+	};
+}
+
+int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_type *type,
+			    const char *expression, const char *const *parameters, uint32_t count,
+			    struct apus_dp_predicate **predicate_out,
+			    struct apus_filter_error *error)
+{
+	struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+
+	*predicate_out = NULL;
+	if (!expression)
+		return 0;
+	if (!p->config.filtering)
+		return APUS_ENOTSUP;
+	return apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
+				       error);
+}
+
+/* Shows a worker the present epoch by a turn of ours, so that a sleeping or driven one adopts new matches
+ * at once. Somebody else's turn may have begun before the publication, and the worker's thread may be
+ * asleep, or about to sleep at the end of that turn: then it is told to take another. */
+static void show(struct apus_dp_worker *worker)
+{
+	if (apus_dp_worker_try_turn(worker))
+		apus_dp_worker_end_turn(worker);
+	else
+		apus_dp_worker_wake(worker);
+}
+
+bool apus_ctl_domain_settle(struct apus_participant *p)
+{
+	bool deferred;
+	uint64_t epoch;
+
+	p->settle_due.ns = 0;
+	deferred = apus_ctl_publisher_turn_at(p->publisher, apus_mono_now(), &p->filters_due) > 0;
+	/* Relaxed: written only under the lock we hold. */
+	epoch = atomic_load_explicit(&p->epoch->current, memory_order_relaxed);
+	if (epoch != p->settled_epoch) {
+		p->settled_epoch = epoch;
+		show(p->control);
+		for (uint32_t i = 0; i < p->worker_count; i++)
+			show(p->workers[i]);
+		apus_ctl_publisher_reclaim(p->publisher);
+	}
+	return deferred;
+}
+
+struct apus_guid apus_participant_guid(const struct apus_participant *participant)
+{
+	return apus_guid_make(&participant->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+}

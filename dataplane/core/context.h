@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The state of a worker that its readers and writers share: the transport queue, the output buffer,
+ * the timers and the tables of endpoints. dataplane/worker/ has the lock and the loop that call the
+ * endpoints. "Under the turn" means that the caller holds the worker lock.
+ */
+#ifndef APUS_DATAPLANE_CORE_CONTEXT_H
+#define APUS_DATAPLANE_CORE_CONTEXT_H
+
+#include "base/atomics.h"
+#include "base/clock.h"
+#include "base/quick_clock.h"
+#include "dataplane/core/alarm.h"
+#include "dataplane/core/heard.h"
+#include "dataplane/io/transport.h"
+#include "dataplane/core/out.h"
+#include "dataplane/core/registry.h"
+#include "dataplane/snapshot/snapshot.h"
+#include "dataplane/core/watch.h"
+#include "dataplane/core/wheel.h"
+
+#include <pthread.h>
+
+struct apus_dp_worker;
+struct apus_dp_dormant;
+struct apus_dp_reader;
+struct apus_dp_writer;
+struct apus_dp_reader_state;
+
+/** How a spawned worker waits. */
+enum apus_dp_idle { APUS_DP_IDLE_POLL, APUS_DP_IDLE_PAUSE, APUS_DP_IDLE_BLOCK };
+
+/** What can happen to what a worker receives; one counter each, readable at any time. */
+struct apus_dp_worker_counters {
+	struct apus_counter rx_malformed;   /* datagrams with a malformed part */
+	struct apus_counter rx_not_rtps;    /* datagrams that are not RTPS */
+	struct apus_counter rx_own;         /* our own datagrams, looped back */
+	struct apus_counter rx_other_dest;  /* submessages for another participant */
+	struct apus_counter rx_unmatched;   /* submessages from or to no endpoint we have matched */
+	struct apus_counter rx_skipped;     /* submessages not understood */
+	struct apus_counter rx_submessages; /* accepted submessages */
+	struct apus_counter adoptions;      /* snapshots adopted */
+	struct apus_counter pulses;         /* assertions of liveliness passed on by control */
+	struct apus_counter pulses_lost;    /* of these, those that found no room */
+};
+
+/** Fixed parameters of a worker. */
+struct apus_dp_worker_config {
+	struct apus_dp_epoch *epoch; /* outlives the worker */
+	struct apus_dp_queue *queue; /* owned by the worker from here on */
+	struct apus_prefix prefix;
+	uint32_t endpoint_max;   /* readers and writers together */
+	uint32_t match_max;      /* matched writers of all its readers together */
+	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
+	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
+	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
+	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
+	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
+	/* From a request for samples to its answer (nackResponseDelay of RTPS 2.5 §8.4.7.1), and the same, if it
+	 * is longer, for readers that are sent to in a group. */
+	int64_t nack_delay_ns, nack_group_delay_ns;
+	/* Readers of a group that ask for a sample meanwhile, from which on it goes to the group; 0: never. */
+	uint32_t nack_group_readers;
+	/* What a reader was sent is not sent again on request within this time: the request and the answer to
+	 * the one before have crossed (nackSuppressionDuration). */
+	int64_t nack_suppression_ns;
+	unsigned segment_flags; /* APUS_SHM_…, of the pools of its endpoints */
+	bool lazy_memory;       /* output buffers are touched when they are used, not at creation */
+	/** It sends and receives a few datagrams at a time: the buffers of one long burst would
+	 *  stay resident for good, and discovery would save few system calls by it. */
+	bool short_bursts;
+	/** Somebody polls it in a loop, unless it has a descriptor: what comes next is found sooner by a second look at
+	 *  the queue than by all that is around a poll. Only for readers: nobody waits for an acknowledgement so. */
+	bool looks_twice;
+	/** Accept datagrams of our own participant: its other workers send them. */
+	bool hear_own;
+	/** Called, under the turn, once for a datagram that carried matched traffic; may be NULL. It tells
+	 *  control that this participant knows us. bytes: of the datagram, 0 if they were credited to it or
+	 *  another already. proved: it has answered what only its address was sent. */
+	void (*evidence)(void *user, const struct apus_prefix *source, uint32_t bytes, bool proved,
+			 struct apus_mono now);
+	/** What leaves must pass this; may be NULL. See apus_dp_out. */
+	bool (*may_send)(void *user, const struct apus_prefix *dest, uint32_t bytes);
+	/** Submessages of a participant must pass this with the address they come from; may be NULL. */
+	bool (*may_hear)(void *user, const struct apus_prefix *source,
+			 const struct apus_dp_addr *from);
+	/** A matched writer says that it has written less than was received of it; may be NULL. */
+	void (*regressed)(void *user, const struct apus_prefix *source, struct apus_mono now);
+	void *control_user; /**< of these */
+	bool has_bells;     /**< writers of other processes may wake it */
+	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */
+	/** Called by the worker's thread between two turns while `listeners` has something pending; may be
+	 *  NULL. */
+	void (*listen)(void *user, struct apus_dp_worker *worker);
+	void *listen_user;
+};
+
+/** An assertion of liveliness on its way from control to a worker. */
+struct apus_dp_pulse {
+	struct apus_prefix prefix;
+	uint8_t liveliness; /* enum apus_liveliness */
+	bool readers_only;  /* not for writers of the worker */
+	struct apus_mono at;
+};
+#define APUS_DP_PULSES 64
+
+/** A fragment, and where its sample is put together. */
+struct apus_dp_guess {
+	struct apus_dp_reader *reader; /* NULL: none */
+	struct apus_dp_reader_state *state;
+	apus_seq seq;
+	uint32_t assembly_idx;
+	uint32_t fragment_idx;
+	uint32_t head_bytes; /* of its datagram, in front of the payload */
+};
+
+/**
+ * The fragment that probably comes next is the one behind the latest. While it does, the kernel copies its payload to
+ * where the sample is put together (struct apus_dp_rx_place). A wrong guess costs a copy more, so guessing pauses after
+ * one, the longer the more were wrong in a row. Under the turn.
+ */
+struct apus_dp_expected {
+	struct apus_dp_guess next;
+	uint32_t wrong, pausing; /* guesses in a row; datagrams to let pass */
+	/* The datagram under interpretation: where it begins; if its payload lies at `placed` instead of `payload`,
+	 * what was guessed, and whether it was right. */
+	const uint8_t *datagram, *payload;
+	const uint8_t *placed; /* NULL: nowhere else */
+	struct apus_dp_guess current;
+	bool right;
+};
+
+/** The dormant endpoints of a worker (dormant.h); under the turn. */
+struct apus_dp_dormants {
+	uint32_t chained_count;                   /* matches in by_writer */
+	struct apus_dp_dormant_match **by_writer; /* those of readers, as the worker's table */
+	struct apus_dp_registry lists[2];         /* [is_writer] */
+};
+
+/** The calls that go from an endpoint to a folder above its own. The worker fills the table. */
+struct apus_dp_upcalls {
+	/* From a reader to a writer of the same worker; writer/writer.h describes them. */
+	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
+	void (*count_skipped)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
+	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
+	/* From an endpoint to the record of a dormant endpoint; lazy/dormant.h describes them. */
+	void (*wake)(struct apus_dp_dormant *dormant, struct apus_mono now);
+	void (*hand_over)(const struct apus_dp_dormant *dormant);
+	/* From a take that has received datagrams for other endpoints. */
+	void (*interpret)(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, int n,
+			  struct apus_mono now);
+};
+
+struct apus_dp_worker {
+	struct apus_dp_turn turn;
+	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
+	uint64_t adopted_epoch; /* under the turn */
+	/* Readers with an acknowledgement to send at the end of the burst. */
+	struct apus_dp_reader_state *ack_list;
+	_Atomic int64_t sleep_until_ns; /* of its thread; 0 = awake; W1 */
+	_Atomic uint32_t pulse_head;    /* of `pulses`: consumer; under the turn */
+	_Atomic uint32_t pulse_tail;    /* producer; under control's lock */
+	/* Driven, once somebody has asked for a descriptor (worker/fd.c); under the turn. -1: nobody has. */
+	int event_fd, timer_fd;
+
+	struct apus_dp_worker_config config;
+	struct apus_dp_news news_readers, news_writers;
+	struct apus_dp_reader
+		*ask_first; /* while a turn adopts: by `ask_next`, whose filters have changed */
+
+	struct apus_dp_wheel wheel;
+	/* Of application threads that publish and take; under the turn. */
+	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
+	struct apus_dp_out out;
+	struct apus_dp_worker_counters counters;
+	struct apus_dp_heard heard;
+	int rx_burst; /* datagrams taken at once next time, after how large the latest were; 0: not known */
+
+	/* A take has received for other readers: who visits those when a poll finds work must
+	 * hear. */
+	bool has_untold_work;
+	bool has_spent; /* a take has left giving this one back to who receives next */
+	struct apus_dp_rx spent;
+	struct apus_dp_expected expected;
+
+	struct apus_dp_registry readers, writers; /* under the turn */
+	const struct apus_dp_upcalls *upcalls;
+
+	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
+	struct apus_dp_reader_state **by_writer;
+	uint32_t by_writer_mask;
+	struct apus_dp_dormants dormant;
+
+	/* Matches of readers through shared memory. */
+	struct apus_dp_reader_state *shm_first;
+	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
+	bool has_shared;        /* some match has been */
+	bool shm_busy;          /* something came there since the network was looked at */
+	bool shm_dozing;        /* their writers have been asked to wake this worker */
+	struct apus_mono net_looked; /* when the network was last looked at */
+
+	/* Assertions of liveliness: control appends, whoever takes the turn takes out. */
+	struct apus_dp_pulse pulses[APUS_DP_PULSES];
+
+	/* MANUAL_BY_PARTICIPANT writers of this worker: writer/status.c. */
+	struct apus_mono manual_last;  /* the last assertion of any */
+	struct apus_mono manual_base;  /* when all of them were booked last */
+	int64_t manual_lease_ns;       /* shortest lease among them; 0 = there are none */
+	_Atomic uint64_t manual_count; /* assertions so far, for control */
+
+	struct apus_dp_alarms alarms;
+	struct apus_dp_target listeners; /* watches of the listeners this worker calls */
+	bool listen_missed; /* it could not call them, and will be woken when it can; its thread's */
+
+	/* What a call decodes on the way, e.g. apus_write_cdr() to check it. The turn's. */
+	void *scratch;
+	size_t scratch_bytes;
+
+	/* Sleeping (idle = block). */
+	int wake_fd;          /* eventfd; never given to a peer */
+	int bells_fd;         /* shm/bell.h; negative without has_bells */
+	int64_t timer_due_ns; /* driven: what timer_fd is armed for; INT64_MAX: nothing */
+	_Atomic bool stop;
+	pthread_t thread;
+	enum apus_dp_idle idle; /* of that thread */
+	bool spawned;
+};
+
+/** Makes the scratch memory at least so large; what was in it is gone. Under the turn, when an endpoint is made.
+ *  Returns 0 or APUS_ENOMEM (it stays as it was). */
+int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes);
+/** True on a spawned worker's thread: a callback there must not wait for that thread. */
+extern _Thread_local bool apus_dp_worker_thread;
+
+/** Ends a sleep; any thread. */
+void apus_dp_worker_wake(struct apus_dp_worker *worker);
+/** True if it has endpoint_max endpoints, awake or dormant; under the turn. */
+bool apus_dp_worker_is_full(const struct apus_dp_worker *worker);
+
+/** Finds a reader by entity id. Returns NULL if the reader is not this worker's, or is dormant. */
+static inline struct apus_dp_reader *apus_dp_worker_reader(const struct apus_dp_worker *worker,
+							   struct apus_eid eid)
+{
+	return apus_dp_registry_find(&worker->readers, eid);
+}
+
+/** The same for a writer. */
+static inline struct apus_dp_writer *apus_dp_worker_writer(const struct apus_dp_worker *worker,
+							   struct apus_eid eid)
+{
+	return apus_dp_registry_find(&worker->writers, eid);
+}
+
+/** Finds the record of a dormant writer or reader of this worker. Returns NULL if there is none. */
+static inline struct apus_dp_dormant *apus_dp_dormant_find(const struct apus_dp_worker *worker,
+							   bool is_writer, struct apus_eid eid)
+{
+	return apus_dp_registry_find(&worker->dormant.lists[is_writer], eid);
+}
+
+/** Most datagrams taken from the queue at once. */
+#define APUS_DP_RX_BURST 64
+
+/** Takes datagrams from the queue and returns how many; under the turn. */
+static inline int apus_dp_worker_take_burst(struct apus_dp_worker *w, struct apus_mono now,
+					    struct apus_dp_rx rx_out[APUS_DP_RX_BURST])
+{
+	if (w->has_spent)
+		apus_dp_queue_release(w->config.queue, &w->spent, 1);
+	w->has_spent = false;
+	w->config.queue->now = now;
+	return apus_dp_queue_rx(w->config.queue, w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST,
+				rx_out);
+}
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Vendor ids, and what Apus concludes from the vendor of a peer. */
+#ifndef APUS_WIRE_RTPS_VENDOR_H
+#define APUS_WIRE_RTPS_VENDOR_H
+
+#include "base/guid.h"
+
+/** Our vendor id on the wire. Not registered with the OMG; outside the range it has handed out. */
+#define APUS_WIRE_VENDOR 0x01ee
+/** The version of RTPS that our messages say they are of. */
+#define APUS_WIRE_VERSION_MAJOR 2
+#define APUS_WIRE_VERSION_MINOR 3
+
+/** Vendors whose habits matter here. */
+#define APUS_WIRE_VENDOR_FASTDDS 0x010f
+#define APUS_WIRE_VENDOR_CYCLONE 0x0110
+
+/** True for a participant of this implementation: GUID prefixes begin with the vendor's number. What depends
+ *  on it is efficiency only, never correctness. */
+static inline bool apus_dp_prefix_is_apus(const struct apus_prefix *prefix)
+{
+	return prefix->bytes[0] == 0x01 && prefix->bytes[1] == 0xee;
+}
+
+/** True if a KEEP_LAST writer of ours has no more than its last `depth` numbers, whatever it has
+ *  written: all are samples, and of one instance. Then each DATA tells what is gone. */
+static inline bool apus_dp_keeps_last_numbers(struct apus_eid writer, bool has_publisher)
+{
+	return (writer.value & 0xff) == APUS_EID_WRITER_KEYLESS && !has_publisher;
+}
+
+/** True for a participant whose readers ask late for what they lack of an answer. Interop: Cyclone DDS 0.10.2
+ *  waits 100 ms (NackDelay), unless the writer is of its own kind. */
+static inline bool apus_dp_prefix_asks_late(const struct apus_prefix *prefix)
+{
+	return prefix->bytes[0] == 0x01 && prefix->bytes[1] == 0x10;
+}
+
+#endif
