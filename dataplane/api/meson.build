@@ -7,5 +7,6 @@ dataplane_sources += files(
   'reader.c',
   'status.c',
   'value.c',
+  'wait.c',
   'writer.c',
 )
