@@ -262,4 +262,10 @@ int apus_ctl_filter_compile_leaf(struct apus_ctl_filter_compiler *c,
 int apus_ctl_filter_fail_at(struct apus_ctl_filter_operands *o,
 			    const struct apus_ctl_filter_token *t, const char *what);
 
+/** Values that a test compares with. */
+static inline uint64_t value_count(const struct apus_dp_test *t)
+{
+	return t->op == APUS_DP_SET || t->op == APUS_DP_TEXTS ? t->span : 1;
+}
+
 #endif

@@ -11,5 +11,6 @@ control_sources += files(
   'parse.c',
   'pattern.c',
   'pool.c',
+  'term.c',
   'value.c',
 )

@@ -792,22 +792,6 @@ int apus_ctl_graph_add_builtin(struct apus_ctl_graph *g, struct apus_eid eid,
 
 /* ---- the dirty list ----------------------------------------------------------------------------- */
 
-void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			       uint32_t dirty)
-{
-	struct apus_ctl_own *own = e->own;
-
-	if (!own->dirty) {
-		own->dirty_next = APUS_CTL_NONE;
-		own->dirty_prev = g->dirty_last;
-		*(g->dirty_last == APUS_CTL_NONE ? &g->dirty_first
-						 : &g->endpoints[g->dirty_last].own->dirty_next) =
-			e->idx;
-		g->dirty_last = e->idx;
-	}
-	own->dirty |= (uint8_t)dirty;
-}
-
 struct apus_ctl_endpoint *apus_ctl_graph_take_dirty(struct apus_ctl_graph *g, uint32_t *dirty_out)
 {
 	struct apus_ctl_endpoint *e;

@@ -400,3 +400,19 @@ void apus_ctl_graph_types_changed(struct apus_ctl_graph *g)
 					     apus_ctl_graph_judge(g, e->group, e->record, true, e));
 	}
 }
+
+void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			       uint32_t dirty)
+{
+	struct apus_ctl_own *own = e->own;
+
+	if (!own->dirty) {
+		own->dirty_next = APUS_CTL_NONE;
+		own->dirty_prev = g->dirty_last;
+		*(g->dirty_last == APUS_CTL_NONE ? &g->dirty_first
+						 : &g->endpoints[g->dirty_last].own->dirty_next) =
+			e->idx;
+		g->dirty_last = e->idx;
+	}
+	own->dirty |= (uint8_t)dirty;
+}

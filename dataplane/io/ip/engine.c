@@ -17,28 +17,6 @@
 /** The least time between two defences of our address (RFC 5227 §2.4: DEFEND_INTERVAL). */
 #define DEFEND_NS (10 * APUS_NS_PER_SEC)
 
-uint64_t apus_ip_random(struct apus_ip *ip)
-{
-	uint64_t x = ip->random;
-
-	x ^= x << 13;
-	x ^= x >> 7;
-	x ^= x << 17;
-	return ip->random = x;
-}
-
-bool apus_ip_bucket_take(struct apus_ip *ip, struct apus_ip_bucket *bucket, struct apus_mono now)
-{
-	int64_t from = bucket->spent_ns > now.ns ? bucket->spent_ns : now.ns;
-
-	if (from - now.ns > bucket->burst_ns) {
-		apus_ip_count(ip, APUS_IP_RATE_LIMITED);
-		return false;
-	}
-	bucket->spent_ns = from + bucket->interval_ns;
-	return true;
-}
-
 static struct apus_ip_bucket bucket_of(uint32_t rate, uint32_t sibling_count)
 {
 	return (struct apus_ip_bucket){.interval_ns = APUS_NS_PER_SEC * sibling_count / rate,
@@ -227,13 +205,6 @@ void apus_ip_destroy(struct apus_ip *ip)
 	free(ip);
 }
 
-bool apus_ip_is_own(const struct apus_ip *ip, const struct apus_ip_endpoint *address)
-{
-	if (address->family == AF_INET)
-		return ip->ipv4 && apus_ip_load32(address->ip + 12) == ip->ipv4;
-	return address->family == AF_INET6 && apus_ip_own6_find(ip, address->ip) != APUS_IP_NONE;
-}
-
 uint32_t apus_ip_addresses(const struct apus_ip *ip, struct apus_ip_endpoint addresses_out[3])
 {
 	uint32_t count = 0;
@@ -243,13 +214,6 @@ uint32_t apus_ip_addresses(const struct apus_ip *ip, struct apus_ip_endpoint add
 	for (uint32_t i = ip->own6_count; i-- > 0;)
 		addresses_out[count++] = apus_ip_endpoint_v6(ip->own6[i].ip, 0);
 	return count;
-}
-
-uint32_t apus_ip_payload_bytes(const struct apus_ip *ip, uint16_t family)
-{
-	uint32_t network = family == AF_INET ? APUS_IP_IPV4_BYTES : APUS_IP_IPV6_BYTES;
-
-	return ip->config.mtu_bytes - network - APUS_IP_UDP_BYTES;
 }
 
 /* --- Time ----------------------------------------------------------------------------------------- */

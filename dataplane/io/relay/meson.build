@@ -6,4 +6,5 @@ dataplane_sources += files(
   'queue.c',
   'realtime.c',
   'serve.c',
+  'state.c',
 )

@@ -2,6 +2,7 @@
 dataplane_sources += files(
   'direct.c',
   'gro.c',
+  'open.c',
   'ports.c',
   'send.c',
   'socket.c',

@@ -12,7 +12,9 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <stdlib.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
 			  struct apus_dp_udp_pool *pool_out)
@@ -306,4 +308,16 @@ int apus_dp_socket_attach(struct apus_dp_udp *u)
 	u->q.ops = &socket_ops;
 	u->q.kind = APUS_DP_QUEUE_SOCKET;
 	return 0;
+}
+
+void apus_dp_udp_destroy(struct apus_dp_udp *u)
+{
+	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
+		if (u->socket[i].fd >= 0)
+			close(u->socket[i].fd);
+	apus_dp_udp_direct_fini(u);
+	if (u->epoll_fd >= 0)
+		close(u->epoll_fd);
+	apus_dp_udp_pool_fini(&u->pool);
+	free(u);
 }
