@@ -39,4 +39,5 @@ subdir('bench')
 subdir('tests')
 if get_option('tests')
   subdir('examples') # run as tests
+  subdir('tests/docs') # the examples of the manual
 endif

@@ -38,18 +38,15 @@ names = {name for _, _, name in entries}
 names |= set(re.findall(r'put\(r, "([^"]+)"', stats)) | {"stats.dropped"}
 names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dataplane/io/dpdk/port.c")) if name != "field"}
 names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/port.c")))
-ip_names = set(re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c")))
-documented = set(re.findall(r"`([a-z_]+\.[a-z_.]+)`", read("docs/counters.md"))) - {"stats.file"}
-# Of the IP layer's, which have a page of their own, some are named as examples.
-documented -= {"ip." + name for name in ip_names}
+names |= {"ip." + name for name in re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c"))}
+# Only the first column names counters; the rest of the page may name settings.
+first_column = " ".join(re.findall(r"^\|([^|]*)\|", read("docs/counters.md"), re.M))
+documented = set(re.findall(r"`([a-z_]+\.[a-z_.]+)`", first_column))
 
 # Structs that a participant holds are reached through it.
 wrong = [f"{struct}.{field} is exported by no name" for struct, field in sorted(set(fields()))
          if not {(struct, field), ("apus_participant", field)} & shown]
 wrong += [f"{name} is not in docs/counters.md" for name in sorted(names - documented)]
-wrong += [f"docs/counters.md tells of {name}, which is not there" for name in sorted(documented - names)]
-# Those of ports without the kernel, which have a page of their own.
-ip_documented = set(re.findall(r"`([a-z]+\.[a-z_]+)`", read("docs/ip.md"))) - {"limits.md"}
-wrong += [f"{name} is in one of dataplane/io/ip/control.c and docs/ip.md only" for name in sorted(ip_names ^ ip_documented)]
+wrong += [f"docs/counters.md lists {name}, which the code does not export" for name in sorted(documented - names)]
 print("\n".join(wrong))
 sys.exit(1 if wrong or len(names) < 100 else 0)

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Regenerates the tables of docs/configuration.md from the settings table.
+
+The settings come from `apus config --json`. The text above the page's marker line is written by
+hand and is kept.
+
+Usage: settings_page.py [--check] APUS_COMMAND
+Exit codes: 0 done or current, 1 the page is out of date (--check).
+"""
+
+import argparse
+import difflib
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "configuration.md"
+MARKER = "<!-- Generated from control/config/limits.c by `ninja -C build update-docs`. Do not edit below. -->\n"
+
+# The first setting of each section. A new setting joins the section of its place in the table.
+SECTIONS = {
+    "domain": "Participant and addresses",
+    "announce.period": "Announcements",
+    "transport.ipv6": "Transport",
+    "dpdk.port": "DPDK",
+    "worker.name": "I/O daemon",
+    "worker.count": "Threads",
+    "shm": "Shared memory",
+    "heartbeat.period": "Reliability",
+    "type_matching": "Matching and filters",
+    "limits.participants": "Capacities",
+}
+
+
+def cell(text: str) -> str:
+    """Escapes Markdown outside `code` spans, and turns docs/NAME.md into a link."""
+    parts = text.split("`")
+    for i in range(0, len(parts), 2):
+        escaped = re.sub(r"([*<\[\]$])", r"\\\1", parts[i])
+        parts[i] = re.sub(r"docs/([\w-]+)\.md", r"[\1](\1.md)", escaped)
+    return "`".join(parts).replace("|", "\\|")
+
+
+def row(setting: dict[str, str]) -> str:
+    unit = "" if setting["unit"] == "duration" else setting["unit"]
+    default = f"`{setting['default']}`" if setting["default"] else "empty"
+    values = f"{setting['range']} {unit}".strip()
+    return f"| `{setting['name']}` | {default} | {cell(values)} | {cell(setting['help'])} |\n"
+
+
+def tables(apus: str) -> str:
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
+    listing = subprocess.run([apus, "config", "--json"], env=environment, check=True, stdout=subprocess.PIPE)
+    text = ""
+    for line in listing.stdout.splitlines():
+        setting = json.loads(line)
+        if setting["name"] in SECTIONS or not text:
+            text += f"\n## {SECTIONS.get(setting['name'], 'General')}\n\n"
+            text += "| Setting | Default | Values | Meaning |\n| --- | --- | --- | --- |\n"
+        text += row(setting)
+    return text
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description="Regenerates docs/configuration.md.")
+    parser.add_argument("--check", action="store_true", help="only report whether the page is current")
+    parser.add_argument("apus", help="the apus command of an up-to-date build")
+    arguments = parser.parse_args()
+
+    old = PAGE.read_text(encoding="utf-8")
+    introduction, marker, _ = old.partition(MARKER)
+    if not marker:
+        sys.exit(f"{PAGE} lacks this line; restore it:\n{MARKER}")
+    new = introduction + marker + tables(arguments.apus)
+    if new == old:
+        return 0
+    if arguments.check:
+        sys.stdout.writelines(difflib.unified_diff(old.splitlines(True), new.splitlines(True), "page", "table", n=0))
+        print("docs/configuration.md is out of date: run `ninja -C build update-docs`")
+        return 1
+    PAGE.write_text(new, encoding="utf-8")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
