@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The seam between the two planes; the only data-plane header that control/ includes.
+ * The seam between the two planes: what the control plane publishes and the data plane reads.
  *
  * Down: control builds an immutable snapshot for a writer (whom it sends to) or a reader (whom it hears,
  * and its filter), publishes it in the endpoint's port and never touches it again. The data plane uses

@@ -2,7 +2,7 @@
 /*
  * Content filters as text: checking them, and evaluating them over serialised samples.
  *
- * A reader's filter is given with its QoS; this header is for programs that want to check an expression
+ * A reader's filter is set in its options; this header is for programs that check an expression
  * before they use it, or to apply one outside a reader (tools, tests, replays). The language is the
  * filter part of DDS 1.4 Annex B with what RTI Connext adds:
  *

@@ -4,7 +4,7 @@
  *
  * Thread rule for the whole file unless a call says otherwise: any thread may call; a call on an
  * entity that another thread is deleting is the caller's error. Data calls (write, take, read …) run
- * in the caller's thread under the turn of the entity's worker; they allocate nothing.
+ * in the caller's thread and hold the worker's lock ("the turn"); they allocate nothing.
  *
  * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
  * participants of its own, but none on a DPDK port (APUS_ENOTSUP) once the parent has had one.
@@ -186,7 +186,7 @@ APUS_API int apus_write_related(struct apus_writer *writer, const void *sample,
  */
 APUS_API int apus_loan(struct apus_writer *writer, void **sample_out);
 /**
- * Writes a lent sample, which is the caller's no more: readers of other processes on this host read it where it is.
+ * Writes a loaned sample and ends the loan. Shared-memory readers may use it in place (shm.lend).
  * Returns as apus_write(), and APUS_EINVAL if it is not lent. Refused, the sample stays lent.
  */
 APUS_API int apus_write_loaned(struct apus_writer *writer, void *sample);
@@ -500,7 +500,7 @@ struct apus_route {
 		[APUS_LOCATOR_TEXT_BYTES]; /**< samples, fragments, heartbeats, gaps: the reader's */
 	char multicast
 		[APUS_LOCATOR_TEXT_BYTES]; /**< used instead of `data` while it reaches other readers
-						  *   at the same time; never for repairs */
+						  *   at once, and for their shared repairs */
 	char acks[APUS_LOCATOR_TEXT_BYTES]; /**< acknowledgements and requests: the writer's */
 	int shm_reason; /**< enum apus_shm_reason; of two others: by what they announce */
 };
