@@ -10,7 +10,7 @@
  * Anything else *wakes* the endpoint, once and for good: a call that needs its state, another
  * submessage, a snapshot that the record cannot stand for. Waking builds the endpoint in its block,
  * adopts the snapshot and hands over what each match has come to. It neither allocates nor fails,
- * and peers cannot tell. Afterwards the record only passes snapshots on. See docs/decisions/0025.
+ * and peers cannot tell. Afterwards the record only passes snapshots on. See docs/limits.md.
  *
  * dormant.c has life and waking, dormant_writer.c and dormant_reader.c the protocol. Create and
  * destroy are for any thread; everything else is under the worker's turn unless it says otherwise.

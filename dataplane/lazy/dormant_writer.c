@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The protocol of a writer that has written nothing (dormant.h): it greets each reliable reader
- * with a HEARTBEAT, and a volatile one until it has answered (docs/decisions/0006).
+ * with a HEARTBEAT, and a volatile one until it has answered (docs/reliability.md).
  */
 #include "dataplane/lazy/dormant.h"
 #include "dataplane/writer/internal.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The reader's half of the express lane (docs/decisions/0026): a sample that comes while the
+ * The reader's half of the express lane (docs/architecture.md): a sample that comes while the
  * application is taking is admitted and lent in one step, and never enters the history.
  *
  * The lane is open while the reader has one writer, which can be looked for without a system call,

@@ -270,7 +270,7 @@ static void add_destination(struct apus_dp_writer *w, uint32_t idx, const struct
 }
 
 /* Where a reader's samples go: to its group if that reaches another address at the same time. Not while a reader
- * is awaited, which must not hear of samples before its turn (docs/decisions/0006). Repairs go to the one who
+ * is awaited, which must not hear of samples before its turn (docs/reliability.md). Repairs go to the one who
  * asked. */
 static void derive_destinations(struct apus_dp_writer *w)
 {
@@ -342,7 +342,7 @@ void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid 
 		(void)greet_one(writer, s);
 }
 
-/* A reader that has just matched learns at once what there is: see docs/decisions/0006. */
+/* A reader that has just matched learns at once what there is: see docs/reliability.md. */
 static void greet(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->match_count; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The writer's half of the express lane (docs/decisions/0026): a sample leaves first, and the books
+ * The writer's half of the express lane (docs/architecture.md): a sample leaves first, and the books
  * are kept while it travels.
  *
  * Whether that is right is found out when the sample before it has been served, which nobody waits

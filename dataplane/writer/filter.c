@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Filtering at the writer: one verdict for each sample and matched reader, kept with the sample, so that a
- * repair long after is answered by it and never by a fresh evaluation (see docs/decisions).
+ * repair long after is answered by it and never by a fresh evaluation (see docs/filters.md).
  *
  * The filters of all readers stand in the snapshot's index, each different one once; a sample is looked up
  * there, and only the readers of filters it passes are touched. A verdict names them, or has a bit for each if

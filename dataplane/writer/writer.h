@@ -297,7 +297,7 @@ struct apus_dp_writer_express {
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	/* What a write in the express lane needs lies together, down to the beginning of `cache`:
-	 * behind a system call each line of it is fetched anew (docs/decisions/0026). */
+	 * behind a system call each line of it is fetched anew (docs/architecture.md). */
 	struct apus_dp_worker *worker;
 	struct apus_dp_destination *destinations; /* match_max */
 	apus_seq last;          /* last sequence number written; first - 1 = none */
