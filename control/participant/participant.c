@@ -3,6 +3,8 @@
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
+#include "base/log.h"
+#include "base/thread.h"
 #include "control/policy/locators.h"
 
 #include <arpa/inet.h>
@@ -481,18 +483,9 @@ static void *control_main(void *arg)
 
 static int start_control(struct apus_participant *p, char *why, size_t why_bytes)
 {
-	pthread_attr_t attr;
-	cpu_set_t set;
-	int rc;
+	int rc = apus_thread_start("apus-control", p->config.control_core, 0, control_main, p,
+				   &p->thread);
 
-	pthread_attr_init(&attr);
-	if (p->config.control_core >= 0) {
-		CPU_ZERO(&set);
-		CPU_SET(p->config.control_core, &set);
-		pthread_attr_setaffinity_np(&attr, sizeof(set), &set);
-	}
-	rc = pthread_create(&p->thread, &attr, control_main, p);
-	pthread_attr_destroy(&attr);
 	p->thread_started = rc == 0;
 	if (rc == 0)
 		return 0;
@@ -613,6 +606,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_domain_listen_close(p);
 	pthread_mutex_destroy(&p->lock);
 	free(p);
+	apus_log_release();
 }
 
 static int create(const struct apus_config *config, struct apus_participant **participant_out,
@@ -626,6 +620,12 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p = calloc(1, sizeof(*p));
 	if (!p)
 		return APUS_ENOMEM;
+	rc = apus_log_acquire();
+	if (rc != 0) {
+		snprintf(why, why_bytes, "cannot start the log thread: %s", strerror(rc));
+		free(p);
+		return APUS_EIO;
+	}
 	p->config = *apus_ctl_config_of(config);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;

@@ -9,6 +9,7 @@
 #include <apus/filter_class.h>
 #include <apus/group.h>
 #include <apus/host.h>
+#include <apus/log.h>
 #include <apus/participant.h>
 #include <apus/predicate.h>
 #include <apus/qos.h>

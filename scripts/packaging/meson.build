@@ -8,6 +8,7 @@ install_headers(
   '../../include/apus/filter_class.h',
   '../../include/apus/group.h',
   '../../include/apus/host.h',
+  '../../include/apus/log.h',
   '../../include/apus/relay.h',
   '../../include/apus/participant.h',
   '../../include/apus/predicate.h',

@@ -3,3 +3,5 @@ test('fresh', executable('test_fresh', 'test_fresh.c', dependencies: [apus_inter
   suite: 'unit')
 test('quick_clock', executable('test_quick_clock', 'test_quick_clock.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
+test('log', executable('test_log', 'test_log.c', dependencies: [apus_internal_dep, cmocka]),
+  suite: 'unit')

@@ -2,6 +2,7 @@
 /* Starting DPDK's environment from inside a library: see eal.h. */
 #include "dataplane/io/dpdk/eal.h"
 
+#include "base/thread.h"
 #include "base/atomics.h"
 #include "dataplane/io/dpdk/settings.h"
 
@@ -14,7 +15,6 @@
 #include <rte_errno.h>
 #include <rte_log.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -252,14 +252,9 @@ static void *start_thread(void *arg)
 /* Threads that EAL starts inherit the mask: no signal of the application is ever handled there. */
 static int run(struct start *s)
 {
-	sigset_t all, before;
 	pthread_t thread;
-	int rc;
+	int rc = apus_thread_start("apus-dpdk", APUS_ANY_CORE, 0, start_thread, s, &thread);
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	rc = pthread_create(&thread, NULL, start_thread, s);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (rc == 0)
 		pthread_join(thread, NULL);
 	return rc;

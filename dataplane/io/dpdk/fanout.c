@@ -2,11 +2,12 @@
 /* A thread on which nobody joins a fan-out group: see fanout.h. */
 #include "dataplane/io/dpdk/fanout.h"
 
+#include "base/thread.h"
+
 #include <linux/filter.h>
 #include <linux/if_packet.h>
 #include <linux/seccomp.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stddef.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -59,15 +60,9 @@ static void *run(void *arg)
 bool apus_dpdk_without_fanout(void (*work)(void *arg, bool ignored), void *arg)
 {
 	struct errand e = {work, arg};
-	sigset_t all, before;
 	pthread_t thread;
-	int rc;
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	rc = pthread_create(&thread, NULL, run, &e);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (rc != 0)
+	if (apus_thread_start("apus-dpdk", APUS_ANY_CORE, 0, run, &e, &thread) != 0)
 		return false;
 	pthread_join(thread, NULL);
 	return true;

@@ -14,6 +14,7 @@
  */
 #include "dataplane/io/relay/internal.h"
 
+#include "base/thread.h"
 #include "dataplane/io/relay/realtime.h"
 
 #include <errno.h>
@@ -454,25 +455,7 @@ void apus_dp_relay_thread_adopt(struct apus_dp_relay_thread *t, struct apus_dp_r
 
 static int start(struct apus_dp_relay_thread *t, int core, int priority)
 {
-	struct sched_param param = {.sched_priority = priority};
-	pthread_attr_t attr;
-	cpu_set_t set;
-	int rc;
-
-	pthread_attr_init(&attr);
-	CPU_ZERO(&set);
-	if (core >= 0) {
-		CPU_SET(core, &set);
-		pthread_attr_setaffinity_np(&attr, sizeof(set), &set);
-	}
-	if (priority > 0) {
-		pthread_attr_setinheritsched(&attr, PTHREAD_EXPLICIT_SCHED);
-		pthread_attr_setschedpolicy(&attr, SCHED_FIFO);
-		pthread_attr_setschedparam(&attr, &param);
-	}
-	rc = pthread_create(&t->thread, &attr, thread_main, t);
-	pthread_attr_destroy(&attr);
-	return rc;
+	return apus_thread_start("apus-io", core, priority, thread_main, t, &t->thread);
 }
 
 /* Another thread of this process, the caller's included, may run on that one's core. */
