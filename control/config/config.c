@@ -418,8 +418,10 @@ static int set(struct apus_ctl_config *config, const char *name, const char *val
 		complain(to, "%.64s: no such setting", name);
 		return APUS_ENOENT;
 	}
-	if (store(config, s, value))
+	if (store(config, s, value)) {
+		config->is_set[s - apus_ctl_settings] = true;
 		return 0;
+	}
 	return complain(to, "%s: '%.64s' is not in the range %s%s%s", name, value, s->shown.range,
 			*s->shown.unit ? " " : "", s->shown.unit);
 }
@@ -481,6 +483,14 @@ static bool is_default(const struct apus_ctl_config *config, const struct apus_c
 bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name)
 {
 	return is_default(config, find(name));
+}
+
+bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field)
+{
+	for (size_t i = 0; i < apus_ctl_setting_count; i++)
+		if ((const char *)config + apus_ctl_settings[i].offset == field)
+			return config->is_set[i];
+	return false;
 }
 
 /* The kernel's thread belongs to rings, and two that spin on one core wait for each other for milliseconds. */

@@ -20,6 +20,9 @@
 #define APUS_CTL_HOST_BYTES 255
 #define APUS_CTL_TEXT_BYTES 1023
 
+/** Most rows of the table of settings. */
+#define APUS_CTL_SETTINGS_MAX 256
+
 /** `participant.index` and cores: let the library choose, or leave unpinned. */
 #define APUS_CTL_AUTO (-1)
 
@@ -174,6 +177,9 @@ struct apus_ctl_config {
 	uint32_t filter_depth;
 	uint32_t filter_unique;         /**< local readers' filters held at once; see limits.c */
 	uint32_t filter_remote_readers; /**< remote readers one writer filters for */
+
+	/** By row of the table: a call, a file or the environment gave the value. */
+	bool is_set[APUS_CTL_SETTINGS_MAX];
 };
 
 /** The parsed settings of a configuration; NULL gives those of the defaults. Never NULL; lives as long
@@ -186,6 +192,10 @@ void apus_ctl_config_where(const struct apus_config *config, const char *name, c
 
 /** Fills `*config` with the defaults. */
 void apus_ctl_config_default(struct apus_ctl_config *config);
+
+/** True if the user set a setting, even to its default value. `field` points to the setting's
+ *  member of `*config`: apus_ctl_config_is_set(c, &c->sample_bytes). */
+bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field);
 
 /** True if a setting, which must exist, has its default value. */
 bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name);

@@ -322,3 +322,4 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 };
 
 const size_t apus_ctl_setting_count = APUS_ARRAY_LENGTH(apus_ctl_settings);
+_Static_assert(APUS_ARRAY_LENGTH(apus_ctl_settings) <= APUS_CTL_SETTINGS_MAX, "too many settings");

@@ -429,6 +429,20 @@ static void unreadable_files_are_refused(void **state)
 	apus_config_destroy(config);
 }
 
+static void a_setting_given_its_default_counts_as_set(void **state)
+{
+	struct apus_config *config = apus_config_create();
+	const struct apus_ctl_config *c = apus_ctl_config_of(config);
+
+	(void)state;
+	assert_int_equal(apus_config_set(config, "domain", "999", NULL, 0), APUS_EINVAL);
+	assert_false(apus_ctl_config_is_set(c, &c->domain));
+	assert_int_equal(apus_config_set(config, "domain", "0", NULL, 0), 0);
+	assert_true(apus_ctl_config_is_set(c, &c->domain));
+	assert_false(apus_ctl_config_is_set(c, &c->sample_bytes));
+	apus_config_destroy(config);
+}
+
 static void settings_are_checked_against_each_other(void **state)
 {
 	struct apus_ctl_config c;
@@ -605,6 +619,7 @@ int main(void)
 		cmocka_unit_test(a_file_is_taken_whole_or_not_at_all),
 		cmocka_unit_test(a_file_serves_both_sides_of_a_worker_process),
 		cmocka_unit_test(unreadable_files_are_refused),
+		cmocka_unit_test(a_setting_given_its_default_counts_as_set),
 		cmocka_unit_test(settings_are_checked_against_each_other),
 	};
 
