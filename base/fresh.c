@@ -2,14 +2,15 @@
 /* Zero memory that costs pages only where it is used; see fresh.h. */
 #include "base/fresh.h"
 
+#include "base/page.h"
+
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
 /* From here on the rest of the last page is a third at most. */
-#define MAPPED_BYTES_MIN ((size_t)8192)
-#define PAGE_BYTES       ((size_t)4096)
+#define MAPPED_BYTES_MIN (2 * apus_page_bytes())
 /* More is a mistake, and no allocator need be asked; sanitizers end the process that does. */
 #define BYTES_MAX ((size_t)1 << 39)
 
@@ -42,11 +43,6 @@ static bool is_mapped(size_t bytes)
 	return !FROM_HEAP && bytes >= MAPPED_BYTES_MIN;
 }
 
-static size_t whole_pages(size_t bytes)
-{
-	return (bytes + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
-}
-
 void *apus_fresh_alloc(size_t count, size_t item_bytes)
 {
 	size_t bytes = bytes_of(count, item_bytes);
@@ -56,7 +52,7 @@ void *apus_fresh_alloc(size_t count, size_t item_bytes)
 		return NULL;
 	if (!is_mapped(bytes))
 		return calloc(1, bytes);
-	bytes = whole_pages(bytes);
+	bytes = apus_page_round_up(bytes);
 	p = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (p == MAP_FAILED)
 		return NULL;
@@ -75,7 +71,7 @@ void apus_fresh_free(void *memory, size_t count, size_t item_bytes)
 		free(memory);
 		return;
 	}
-	bytes = whole_pages(bytes);
+	bytes = apus_page_round_up(bytes);
 	munmap(memory, bytes);
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&mapped, bytes, memory_order_relaxed);

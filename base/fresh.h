@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** `count` items (0 counts as 1) of item_bytes (≥ 1), zero and aligned for any type; from 8 KiB on
- *  to pages. NULL without memory. Any thread. */
+/** `count` items (0 counts as 1) of item_bytes (≥ 1), zero and aligned for any type; from two pages
+ *  on, to pages. NULL without memory. Any thread. */
 void *apus_fresh_alloc(size_t count, size_t item_bytes);
 /** Gives it back; count and item_bytes as they were. NULL is allowed. Any thread. */
 void apus_fresh_free(void *memory, size_t count, size_t item_bytes);

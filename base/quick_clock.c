@@ -6,8 +6,6 @@
 #include <cpuid.h>
 #endif
 
-/* A reading that took longer was interrupted, and says little of when it was made. */
-#define READING_TICKS_MAX 2048
 /* Between readings whose distance gives the speed. */
 #define BASE_NS_MIN (APUS_NS_PER_MS / 2)
 #define BASE_NS_MAX APUS_NS_PER_SEC
@@ -21,8 +19,24 @@ bool apus_quick_clock_is_reliable(void)
 	unsigned a, b, c, d;
 
 	return __get_cpuid(0x80000007, &a, &b, &c, &d) && (d & 1u << 8);
+#elif defined(__aarch64__)
+	return true;
 #else
 	return false;
+#endif
+}
+
+/* About a microsecond. A longer reading was interrupted, so the time of its result is uncertain. */
+static uint64_t reading_ticks_max(void)
+{
+#if defined(__aarch64__)
+	uint64_t hertz;
+
+	/* From 19.2 MHz to 1 GHz. Even the shortest reading can see the count step once. */
+	__asm__("mrs %0, cntfrq_el0" : "=r"(hertz));
+	return hertz / 1000000 + 1;
+#else
+	return 2048;
 #endif
 }
 
@@ -83,5 +97,5 @@ void apus_quick_clock_sync(struct apus_quick_clock *clock)
 	wall = apus_wall_now();
 	after = APUS_QUICK_TICKS();
 	apus_quick_clock_take(clock, before, mono, wall,
-			      clock->is_reliable && after - before <= READING_TICKS_MAX);
+			      clock->is_reliable && after - before <= reading_ticks_max());
 }

@@ -18,6 +18,17 @@
 #if defined(__x86_64__)
 /* Not by <x86intrin.h>, which takes longer to compile than most files that include this one. */
 #define APUS_QUICK_TICKS() __builtin_ia32_rdtsc()
+#elif defined(__aarch64__)
+/* The generic timer's virtual count, which Linux lets every process read. Like RDTSC, the read may
+ * be reordered with its neighbours by some tens of nanoseconds; an ISB would cost more than that. */
+static inline uint64_t apus_quick_ticks(void)
+{
+	uint64_t ticks;
+
+	__asm__ volatile("mrs %0, cntvct_el0" : "=r"(ticks));
+	return ticks;
+}
+#define APUS_QUICK_TICKS() apus_quick_ticks()
 #else
 #define APUS_QUICK_TICKS() UINT64_C(0)
 #endif
@@ -36,7 +47,7 @@ struct apus_quick_clock {
 	bool is_asked, is_reliable; /* whether the count may be used at all */
 };
 
-/** Does the processor count at one speed, whatever it does? (x86: invariant TSC) */
+/** Does the processor count at one speed, whatever it does? (x86: invariant TSC; aarch64: always) */
 bool apus_quick_clock_is_reliable(void);
 /** Reads the system's clocks. */
 void apus_quick_clock_sync(struct apus_quick_clock *clock);

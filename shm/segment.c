@@ -2,6 +2,7 @@
 /* Memory for slots; see segment.h. */
 #include "shm/segment.h"
 
+#include "base/page.h"
 #include "shm/reserve.h"
 
 #include <apus/core.h>
@@ -17,7 +18,8 @@
 #endif
 
 #define HUGE_BYTES ((size_t)2 << 20)
-#define PAGE_BYTES ((size_t)4096)
+/* Names that size to the kernel, whose default huge page may have 32 MiB, 512 MiB or 1 GiB. */
+#define HUGE_FLAGS (MFD_HUGETLB | 21u << 26) /* MFD_HUGE_2MB of <linux/memfd.h> */
 
 /* Sizes of pieces are multiples of this, up to a largest one. */
 #define PIECE_BYTES     ((size_t)512)
@@ -34,7 +36,7 @@ static size_t round_up(size_t bytes, size_t unit)
  * can never be made to fault by a truncation. */
 static int map_region(size_t bytes, bool huge, struct apus_shm_segment *out)
 {
-	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? MFD_HUGETLB : 0));
+	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? HUGE_FLAGS : 0));
 	void *base;
 
 	if (fd < 0)
@@ -70,7 +72,7 @@ static int map_private(size_t bytes, struct apus_shm_segment *out)
 
 void apus_shm_segment_touch(const struct apus_shm_segment *segment)
 {
-	size_t step = segment->huge ? HUGE_BYTES : PAGE_BYTES;
+	size_t step = segment->huge ? HUGE_BYTES : apus_page_bytes();
 	volatile char *p = segment->base;
 
 	/* One system call instead of a fault a page, since Linux 5.14. */
@@ -100,11 +102,11 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 	if (!(flags & APUS_SHM_OWN) && bytes <= PIECE_BYTES_MAX)
 		return take_piece(round_up(bytes, PIECE_BYTES), flags, segment_out);
 	if (flags == APUS_SHM_LAZY)
-		return map_private(round_up(bytes, PAGE_BYTES), segment_out);
+		return map_private(apus_page_round_up(bytes), segment_out);
 	if ((flags & APUS_SHM_HUGE) && bytes >= APUS_SHM_HUGE_MIN_BYTES)
 		rc = map_region(round_up(bytes, HUGE_BYTES), true, segment_out);
 	if (rc != 0)
-		rc = map_region(round_up(bytes, PAGE_BYTES), false, segment_out);
+		rc = map_region(apus_page_round_up(bytes), false, segment_out);
 	if (rc == 0 && (flags & APUS_SHM_TOUCH))
 		apus_shm_segment_touch(segment_out);
 	return rc;

@@ -5,6 +5,7 @@
  * Method: sizes on both sides of the one from which it is mapped; whether a page is in use is asked of the kernel.
  */
 #include "base/fresh.h"
+#include "base/page.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,28 +48,29 @@ static void test_zero_after_use(void **state)
 /* A table of 64 pages between used heap memory, of which one is written. */
 static void test_untouched(void **state)
 {
-	enum { PAGES = 64, PAGE = 4096 };
+	enum { PAGES = 64 };
+	const size_t page = apus_page_bytes();
 	uint64_t before = apus_fresh_mapped();
-	void *dirty = malloc((size_t)PAGES * PAGE);
+	void *dirty = malloc(PAGES * page);
 	unsigned char in_use[PAGES];
 	unsigned char *p;
 
 	(void)state;
 	assert_non_null(dirty);
-	memset(dirty, 1, (size_t)PAGES * PAGE);
+	memset(dirty, 1, PAGES * page);
 	free(dirty);
-	p = apus_fresh_alloc(PAGES, PAGE);
+	p = apus_fresh_alloc(PAGES, page);
 	assert_non_null(p);
 	if (apus_fresh_mapped() == before) { /* the address sanitizer has it from the heap */
-		apus_fresh_free(p, PAGES, PAGE);
+		apus_fresh_free(p, PAGES, page);
 		skip();
 	}
-	assert_int_equal(apus_fresh_mapped() - before, PAGES * PAGE);
-	p[5 * PAGE] = 1;
-	assert_int_equal(mincore(p, (size_t)PAGES * PAGE, in_use), 0);
+	assert_int_equal(apus_fresh_mapped() - before, PAGES * page);
+	p[5 * page] = 1;
+	assert_int_equal(mincore(p, PAGES * page, in_use), 0);
 	for (int i = 0; i < PAGES; i++)
 		assert_int_equal(in_use[i] & 1, i == 5);
-	apus_fresh_free(p, PAGES, PAGE);
+	apus_fresh_free(p, PAGES, page);
 	assert_int_equal(apus_fresh_mapped(), before);
 }
 

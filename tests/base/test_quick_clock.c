@@ -100,6 +100,34 @@ static void test_it_goes_with_the_real_ones(void **state)
 	assert_true(last.ns >= begun.ns);
 }
 
+/* The slowest generic timer of aarch64 machines counts at 19.2 MHz. */
+static void test_a_slow_counter_is_used(void **state)
+{
+	struct apus_quick_clock c = {0};
+
+	(void)state;
+	for (int64_t ns = MS; ns < 5 * MS; ns += MS + 37)
+		apus_quick_clock_take(&c, (uint64_t)ns * 192 / 10000, (struct apus_mono){ns},
+				      (struct apus_wall){1}, true);
+	assert_in_range(c.span_ticks, 19190, 19210);
+}
+
+static void test_the_counter_advances(void **state)
+{
+	uint64_t before = APUS_QUICK_TICKS();
+	struct apus_mono begun = apus_mono_now();
+
+	(void)state;
+#if defined(__aarch64__)
+	assert_true(apus_quick_clock_is_reliable());
+#endif
+	if (!apus_quick_clock_is_reliable())
+		skip();
+	while (apus_mono_now().ns < begun.ns + MS)
+		continue;
+	assert_true(APUS_QUICK_TICKS() - before >= 9000); /* 10 MHz or more */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -107,6 +135,8 @@ int main(void)
 		cmocka_unit_test(test_a_jump_is_not_believed),
 		cmocka_unit_test(test_interrupted_readings_and_long_pauses),
 		cmocka_unit_test(test_it_goes_with_the_real_ones),
+		cmocka_unit_test(test_a_slow_counter_is_used),
+		cmocka_unit_test(test_the_counter_advances),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,7 @@
  * Method: pieces of many sizes are taken, filled, given back and taken again; whether a page is in use is asked of the
  * kernel (mincore).
  */
+#include "base/page.h"
 #include "shm/reserve.h"
 
 #include <apus/core.h>
@@ -18,7 +19,7 @@
 
 #include <cmocka.h>
 
-#define PAGE ((uintptr_t)4096)
+#define PAGE apus_page_bytes()
 
 static bool is_zero(const unsigned char *p, size_t bytes)
 {
@@ -65,7 +66,7 @@ static void test_pieces_are_apart(void **state)
 	}
 }
 
-/* 64 pieces of 4 KiB lie in pages of their own; only the one that is written is in use. */
+/* 64 pieces of a page lie in pages of their own; only the one that is written is in use. */
 static void test_untouched_pages_are_free(void **state)
 {
 	static struct apus_shm_reserve r[64];
@@ -73,8 +74,8 @@ static void test_untouched_pages_are_free(void **state)
 
 	(void)state;
 	for (int i = 0; i < 64; i++)
-		take(4096, APUS_SHM_LAZY, &r[i]);
-	memset(r[7].base, 1, 4096);
+		take(PAGE, APUS_SHM_LAZY, &r[i]);
+	memset(r[7].base, 1, PAGE);
 	for (int i = 0; i < 64; i++) {
 		unsigned char page = 0;
 		void *at = (void *)((uintptr_t)r[i].base & ~(PAGE - 1));

@@ -4,6 +4,7 @@
  * so without seeing each other's past. Method: create, fill, destroy and create again; count
  * descriptors of the process.
  */
+#include "base/page.h"
 #include "shm/segment.h"
 
 #include <apus/core.h>
@@ -136,9 +137,9 @@ static void test_own(void **state)
 	create(&s[0], 8193, 0);
 	create(&s[1], 100, APUS_SHM_OWN);
 	create(&s[2], 8192, 0);
-	assert_int_equal(s[0].bytes, 12288);
+	assert_int_equal(s[0].bytes, apus_page_round_up(8193));
 	assert_true(s[0].fd >= 0 && !s[0].shelf);
-	assert_int_equal(s[1].bytes, 4096);
+	assert_int_equal(s[1].bytes, apus_page_bytes());
 	assert_true(s[1].fd >= 0 && !s[1].shelf);
 	assert_true(s[2].fd == -1 && s[2].shelf);
 	for (int i = 0; i < 3; i++) {
@@ -156,7 +157,7 @@ static int resident_pages(void *base)
 	unsigned char pages[16];
 	int n = 0;
 
-	if (mincore(base, sizeof(pages) * 4096, pages) != 0)
+	if (mincore(base, sizeof(pages) * apus_page_bytes(), pages) != 0)
 		return -1;
 	for (size_t i = 0; i < sizeof(pages); i++)
 		n += pages[i] & 1;
@@ -169,13 +170,14 @@ static void test_touch(void **state)
 	void *place;
 
 	(void)state;
-	assert_int_equal(apus_shm_segment_create(16 * 4096, APUS_SHM_LAZY, &s[0]), 0);
+	assert_int_equal(apus_shm_segment_create(16 * apus_page_bytes(), APUS_SHM_LAZY, &s[0]), 0);
 	place = s[0].base;
 	assert_int_equal(descriptors(), before);
 	assert_int_equal(resident_pages(place), 0);
 	apus_shm_segment_destroy(&s[0]);
 	assert_int_equal(resident_pages(place), -1);
-	assert_int_equal(apus_shm_segment_create(16 * 4096, APUS_SHM_LAZY | APUS_SHM_TOUCH, &s[0]),
+	assert_int_equal(apus_shm_segment_create(16 * apus_page_bytes(),
+						 APUS_SHM_LAZY | APUS_SHM_TOUCH, &s[0]),
 			 0);
 	assert_int_equal(resident_pages(s[0].base), 16);
 	apus_shm_segment_destroy(&s[0]);
