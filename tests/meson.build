@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One folder a module. unit tests: tests/<folder>/test_<file>.c, one cmocka program each.
+# A test that takes more than 5 s of CPU time also names the suite 'slow', as in suite: ['unit', 'slow'].
+# scripts/test leaves that suite out of --quick and of the clang and aarch64 builds.
 if not get_option('tests')
   subdir_done()
 endif
@@ -20,6 +22,7 @@ subdir('tools')
 subdir('idlc')
 subdir('api')
 subdir('rules')
+subdir('compat')
 subdir('fuzz')
 subdir('stress')
 subdir('interop')
