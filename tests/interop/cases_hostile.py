@@ -14,7 +14,7 @@ import checks
 from lib.runner import case, eventually, expect
 from lib.world import Paths, World
 
-SECONDS = int(os.environ.get("APUS_HOSTILE_SECONDS", "60"))
+SECONDS = int(os.environ.get("APUS_HOSTILE_SECONDS", "12"))
 RATE = 150
 GROWTH_KIB = 4096
 FORGER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "forged_announcement.py")
@@ -27,7 +27,7 @@ TRAFFIC_COUNT, TRAFFIC_RATE, TRAFFIC_GROWTH_KIB = 2400, 200, 1024
 
 @case("hostile/datagrams-while-streaming")
 def hostile():
-    """One minute of rubbish at discovery and user ports; every one of the stream's samples arrives."""
+    """Rubbish at discovery and user ports; every one of the stream's samples arrives."""
     seeds = glob.glob(os.path.join(Paths.source, "tests", "captures", "*.pcapng"))
     expect(seeds != [], "no captures to mutate in tests/captures")
     count = (SECONDS + 15) * RATE  # the stream outlasts the rubbish

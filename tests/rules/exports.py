@@ -18,7 +18,7 @@ def exported():
     out = subprocess.run(["nm", "-D", "--defined-only", "--extern-only", library], check=True,
                          capture_output=True, text=True).stdout
     names = {line.split()[-1].split("@")[0] for line in out.splitlines()}
-    return {name for name in names if not re.fullmatch(r"APUS_\d+", name)}
+    return {name for name in names if not re.fullmatch(r"APUS_[\d.]+", name)}
 
 
 def needed_of_dpdk():

@@ -18,3 +18,4 @@ test('counters', python, args: [files('counters.py'), source_root], suite: 'rule
 test('lint', find_program('../../scripts/lint/check-code'), args: ['--build', meson.project_build_root()],
   suite: 'rules', timeout: 600, priority: 10)
 test('lint-itself', python, args: [files('test_lint.py'), meson.project_build_root()], suite: 'rules', timeout: 180)
+test('suites', python, args: [files('suites.py'), meson.project_build_root()], suite: 'rules')

@@ -59,11 +59,12 @@ def check_ours(path):
 
     Returns the number of messages Apus sent: a capture without any proves nothing.
     """
-    vendors = {message.frame: message.vendor for message in messages(path)}
-    ours = sum(1 for vendor in vendors.values() if vendor == APUS_VENDOR)
-    bad = tshark_fields(path, f"_ws.malformed || _ws.expert.severity == {SEVERITY_ERROR}",
-                        ["frame.number", "_ws.expert.message"])
-    bad = [row for row in bad if vendors.get(int(row[0])) == APUS_VENDOR]
+    # One run of tshark for both questions: it takes a quarter of a second to start.
+    rows = tshark_fields(path, "rtps", ["frame.number", "rtps.vendorId", "_ws.malformed", "_ws.expert.severity",
+                                        "_ws.expert.message"])
+    rows = [row for row in rows if row[1].split(",")[0] == APUS_VENDOR]
+    ours = len(rows)
+    bad = [[row[0], *row[4:]] for row in rows if row[2] or str(SEVERITY_ERROR) in row[3].split(",")]
     if bad:
         raise Failure(f"tshark objects to {len(bad)} of our frames in {path}, first frame "
                       f"{bad[0][0]}: {' '.join(bad[0][1:])[:200]}")

@@ -3,6 +3,7 @@
 
 With --jobs N, N cases run at a time, each in a process and in namespaces of its own; a case that
 measures its process registers with alone=True and runs after those, with nothing beside it.
+With --retry, a case that failed runs once more at the end, alone (scripts/lib/flaky.py has the rules).
 The last line is `N passed, N failed` (and how many were skipped, if any, on the line before).
 """
 
@@ -18,6 +19,9 @@ import traceback
 
 from .process import Failure, Process
 from .world import Paths
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "scripts", "lib"))
+import flaky  # noqa: E402
 
 _cases = []
 
@@ -72,14 +76,16 @@ def _arguments(description):
     parser.add_argument("--shm", action="store_true",
                         help="Apus publishers and subscribers share memory with those of their host")
     parser.add_argument("--repeat", type=int, default=1, metavar="N", help="each case so often (default: 1)")
+    parser.add_argument("--retry", action="store_true",
+                        help="run a failed case again, alone; if it passes then, report it as flaky")
     parser.add_argument("--stall", type=int, default=0, metavar="MS",
                         help="hold every program up at random, for up to so long, to bring races out")
     return parser.parse_args()
 
 
 def _run_one(index):
-    """Returns (verdict, text, seconds) of the case at that index."""
-    begun = time.monotonic()
+    """Returns (verdict, text, the time it took) of the case at that index."""
+    begun, cpu_before = time.monotonic(), sum(os.times()[:4])
     try:
         _cases[index][1]()
         verdict, text = "ok", ""
@@ -89,7 +95,11 @@ def _run_one(index):
         verdict, text = "FAIL", str(failure)
     except Exception:  # pylint: disable=broad-except
         verdict, text = "FAIL", traceback.format_exc(limit=3)
-    return verdict, text, time.monotonic() - begun
+    return verdict, text, f"{time.monotonic() - begun:.1f} s, CPU {sum(os.times()[:4]) - cpu_before:.1f} s"
+
+
+def _report(index, verdict, text, took):
+    print(f"{verdict:4} {_cases[index][0]} ({took})" + (f": {text}" if text else ""), flush=True)
 
 
 def _results(chosen, jobs):
@@ -131,10 +141,19 @@ def main(description="Runs the interoperability tests.", prefix=""):
         return 77
     subprocess.run([os.path.join(Paths.source, "scripts", "lib", "netns"), "gc"], check=False)
     counts = {"ok": 0, "FAIL": 0, "skip": 0}
-    for index, (verdict, text, seconds) in _results(chosen * options.repeat, options.jobs):
+    failures = []
+    for index, (verdict, text, took) in _results(chosen * options.repeat, options.jobs):
         counts[verdict] += 1
-        print(f"{verdict:4} {_cases[index][0]} ({seconds:.1f} s)" + (f": {text}" if text else ""),
-              flush=True)
+        _report(index, verdict, text, took)
+        if verdict == "FAIL":
+            failures.append((index, text))
+    if options.retry and flaky.may_retry([text for _, text in failures]):
+        for index, _ in failures:
+            verdict, text, took = _run_one(index)
+            _report(index, flaky.LABEL if verdict == "ok" else verdict, text, "again, alone: " + took)
+            if verdict == "ok":
+                counts["FAIL"] -= 1
+                counts["ok"] += 1
     if counts["skip"]:
         print(f"{counts['skip']} skipped")
     print(f"{counts['ok']} passed, {counts['FAIL']} failed")

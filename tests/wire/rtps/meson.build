@@ -12,6 +12,9 @@ endforeach
 
 # Every recording, submessage by submessage, against tshark.
 dump_captures = executable('dump_captures', 'dump_captures.c', dependencies: apus_internal_dep)
-test('wire_captures', find_program('check_captures.py'),
-  args: [dump_captures, meson.project_source_root() / 'tests/captures'],
-  suite: 'unit', timeout: 240)
+# tshark takes the time. The sanitizers see the same recordings in the replay test and the fuzzers.
+if get_option('b_sanitize') == 'none'
+  test('wire_captures', find_program('check_captures.py'),
+    args: [dump_captures, meson.project_source_root() / 'tests/captures'],
+    suite: ['unit', 'slow'], timeout: 240, priority: 1)
+endif
