@@ -33,6 +33,9 @@ struct apus_dp_wheel {
 	int64_t tick; /* first tick not yet processed */
 	uint32_t armed_count;
 	struct apus_dp_timer *slots[APUS_DP_WHEEL_SLOTS];
+	/* Timers that repeat an unanswered HEARTBEAT or ACKNACK wait at least this long. Discovery
+	 * raises it while many participants arrive at once; otherwise it is 0. */
+	int64_t backoff_ns;
 };
 
 /** Starts an empty wheel at `now`. */

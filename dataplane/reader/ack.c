@@ -37,8 +37,9 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (s->repeat_ns > REPEAT_MAX_NS || s->reader->any_refused)
 		return;
 	if (!apus_dp_timer_armed(&s->timer))
-		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer,
-				  apus_mono_add(now, s->repeat_ns));
+		apus_dp_wheel_arm(
+			&s->reader->worker->wheel, &s->timer,
+			apus_mono_add(now, s->repeat_ns + s->reader->worker->wheel.backoff_ns));
 }
 
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
@@ -155,7 +156,7 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	send_greeting(state);
-	state->greet_ns = APUS_DP_GREET_FIRST_NS;
+	state->greet_ns = APUS_DP_GREET_FIRST_NS + state->reader->worker->wheel.backoff_ns;
 	apus_dp_wheel_arm(&state->reader->worker->wheel, &state->timer,
 			  apus_mono_add(now, state->greet_ns));
 }

@@ -46,11 +46,14 @@ static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_stat
 			reader; /* not the match: a reader that outlives it remembers the number */
 		struct apus_dp_addr addr;
 	} key = {s->guid, s->addr};
-	uint64_t hash;
+	uint64_t hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
+	apus_seq number = (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
 
-	hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
-	s->challenge = (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
-	s->awaited = s->reliable;
+	/* A reader never goes back to a lower number, so its first challenge has to stay. */
+	if (s->challenge == 0)
+		s->challenge = number;
+	s->challenge_moved = s->challenge != number;
+	s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->validated);
 	s->mark = true;
 }
 

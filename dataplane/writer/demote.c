@@ -26,17 +26,26 @@
 /* Longer than it takes to hear that a reader has left. */
 #define GOOD_BYE_NS (250 * APUS_NS_PER_MS)
 
+/* The worker's back-off doubles at most this many times for a reader that stays silent. */
+#define BACKOFF_DOUBLINGS 2
+
 bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_mono now)
 {
+	int64_t backoff_ns = w->worker->wheel.backoff_ns;
+	uint32_t doublings = s->asked <= BACKOFF_DOUBLINGS ? s->asked - 1 : BACKOFF_DOUBLINGS;
+
 	if (s->demoted && now.ns - s->asked_last.ns < w->worker->config.heartbeat_ns)
+		return false;
+	if (backoff_ns && s->asked && now.ns - s->asked_last.ns < backoff_ns << doublings)
 		return false;
 	if (s->asked == 0)
 		s->asked_at = now;
 	if (s->asked < UINT32_MAX)
 		s->asked++;
 	s->asked_last = now;
-	return true;
+	/* With a back-off, the first call only starts the clock: a HEARTBEAT is on its way. */
+	return !backoff_ns || s->asked > 1;
 }
 
 bool apus_dp_writer_has_fallen_silent(const struct apus_dp_writer_state *s)

@@ -221,12 +221,17 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 		return apus_dp_acknack_shows_listening(a, &s->early_acks);
 	if (s->wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
-	if (a->set.base == s->challenge + 1 ||
-	    (a->set.base >= w->first && from &&
-	     memcmp(from->ip, s->addr.ip, sizeof(from->ip)) == 0))
-		return true;
-	s->wrong_answers++;
-	return false;
+	if (a->set.base != s->challenge + 1 && a->set.base < w->first) {
+		s->wrong_answers += s->last_wrong_answer != (uint32_t)a->set.base;
+		s->last_wrong_answer = (uint32_t)a->set.base;
+		return false;
+	}
+	/* Only a challenge made for this address shows by itself that the reader is there. */
+	if ((a->set.base >= w->first || s->challenge_moved) &&
+	    (!from || memcmp(from->ip, s->addr.ip, sizeof(from->ip)) != 0))
+		return false;
+	s->validated = s->addr;
+	return true;
 }
 
 unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus_guid *reader,
@@ -259,7 +264,9 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 		if (writer->config.proof_secret)
 			answer |= APUS_DP_ANSWER_PROVED;
 	} else if (apus_dp_writer_unproved(writer, s)) {
-		apus_dp_writer_heartbeat(writer, s);
+		/* A reader that has had a HEARTBEAT would only repeat its answer, without end. */
+		if (acknack->set.base <= 1)
+			apus_dp_writer_heartbeat(writer, s);
 		return answer;
 	}
 	if (acknack->set.base > 0 && acknack->set.base - 1 > s->acked) {

@@ -187,6 +187,10 @@ struct apus_dp_writer_state {
 	uint8_t early_acks;    /* pre-emptive ACKNACKs while awaited */
 	apus_seq
 		challenge; /* awaited, with proof: its HEARTBEATs end here, as no other reader's do */
+	/** The challenge was issued for another address: the answer must come from `addr`. */
+	bool challenge_moved;
+	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
+	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	uint32_t asked;              /* HEARTBEATs that ask for an answer, since it was heard */

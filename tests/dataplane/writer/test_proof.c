@@ -181,6 +181,29 @@ static void guessing_ends_soon(void **state)
 	wire_pair_fini(&p);
 }
 
+static void a_repeated_answer_is_one_guess(void **state)
+{
+	static struct wire_pair p;
+	struct wire_endpoints e;
+	uint64_t heartbeats;
+	apus_seq challenge;
+
+	(void)state;
+	begin(&p, &e, 8);
+	wire_set(&p, 100, 0, 0);
+	wire_match(&p, &e, true, &options);
+	wire_run(&p, APUS_NS_PER_MS);
+	challenge = state_of(&e)->challenge;
+	heartbeats = count(&e.writer->counters.heartbeats);
+	for (int i = 0; i < 2 * APUS_DP_WRONG_ANSWERS; i++)
+		assert_int_equal(answer(&p, &e, challenge + 2, 9), APUS_DP_ANSWER_MATCHED);
+	assert_int_equal(count(&e.writer->counters.heartbeats), heartbeats);
+	assert_int_equal(answer(&p, &e, challenge + 1, 9),
+			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
+	wire_endpoints_fini(&p, &e);
+	wire_pair_fini(&p);
+}
+
 /* ---- the guard at the output -------------------------------------------------------------------- */
 
 struct guard {
@@ -255,6 +278,7 @@ int main(void)
 		cmocka_unit_test(a_written_number_is_proof_from_its_host_only),
 		cmocka_unit_test(written_numbers_are_guessed_once),
 		cmocka_unit_test(guessing_ends_soon),
+		cmocka_unit_test(a_repeated_answer_is_one_guess),
 		cmocka_unit_test(nothing_leaves_that_the_guard_refuses),
 	};
 
