@@ -36,7 +36,7 @@ if gbench.found()
   endforeach
   # Beside Cyclone's serialiser, over types of one IDL file.
   ddsc = cc.find_library('ddsc', required: false)
-  if have_idl and ddsc.found()
+  if have_idl and ddsc.found() and idl_version.startswith('0.10.')
     bench_idl = {}
     foreach side, back_end : {'apus': idlc_plugin, 'cyc': 'c'}
       copied = configure_file(input: 'micro/bench_types.idl', output: 'bench_types_' + side + '.idl',
@@ -74,7 +74,7 @@ bench_peers = []
 bench_peer_deps = []
 bench_peer_args = []
 bench_cyclone = dependency('CycloneDDS', required: get_option('peers'))
-bench_idlc = find_program('idlc', required: get_option('peers'))
+bench_idlc = find_program(idl_programs, required: get_option('peers'))
 if bench_cyclone.found() and bench_idlc.found()
   bench_peer_idl = custom_target('bench-peer-idl', input: 'peers/bench_peer.idl',
     output: ['bench_peer.c', 'bench_peer.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])

@@ -148,6 +148,18 @@ static const struct apus_type *build_sequence(struct build *b, uint32_t bound,
 	return sized(b, type, sizeof(struct apus_sequence), _Alignof(struct apus_sequence));
 }
 
+static const struct apus_type *build_wstring(struct build *b, uint32_t bound)
+{
+	struct apus_type *type = part(b, APUS_KIND_SEQUENCE);
+
+	if (!type || bound > INT32_MAX / 2)
+		return fail(b, APUS_ELIMIT);
+	type->bit_bound = APUS_WSTRING_BITS;
+	type->bound = 2 * bound;
+	type->element = &apus_type_octet;
+	return sized(b, type, sizeof(struct apus_sequence), _Alignof(struct apus_sequence));
+}
+
 /* All dimensions together, row-major. */
 static const struct apus_type *build_array(struct build *b, const uint32_t *dims, uint8_t dim_count,
 					   const struct apus_wire_type_ref *element)
@@ -317,7 +329,7 @@ static const struct apus_type *lay_out(struct build *b, struct apus_type *type,
 		m->offset_bytes = (uint32_t)at;
 		at += slot_bytes(m);
 	}
-	return sized(b, type, align_up(at, align), align);
+	return sized(b, type, at ? align_up(at, align) : 1, align);
 }
 
 static const struct apus_type *build_struct(struct build *b, const struct apus_wire_type_object *o)
@@ -458,6 +470,7 @@ static const struct apus_type *build_deeper(struct build *b, const struct apus_w
 		return type;
 	switch (ref->kind) {
 	case APUS_TK_STRING8: return build_string(b, ref->bound);
+	case APUS_TK_STRING16: return build_wstring(b, ref->bound);
 	case APUS_TK_SEQUENCE: return build_sequence(b, ref->bound, ref->element);
 	case APUS_TK_ARRAY: return build_array(b, ref->dims, ref->dim_count, ref->element);
 	case APUS_WIRE_EK_COMPLETE: return build_hash(b, &ref->hash);

@@ -86,6 +86,8 @@ static void put_type(struct printer *p, const struct apus_type *type)
 			put(p, "unnamed_%d", index_of(p, type));
 	} else if (type->kind == APUS_KIND_STRING) {
 		put(p, type->bound ? "string<%" PRIu32 ">" : "string", type->bound);
+	} else if (apus_type_is_wstring(type)) {
+		put(p, type->bound ? "wstring<%" PRIu32 ">" : "wstring", type->bound / 2);
 	} else if (type->kind == APUS_KIND_SEQUENCE) {
 		put(p, "sequence<");
 		put_type(p, type->element);

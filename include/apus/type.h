@@ -15,6 +15,8 @@
  *   ARRAY        the elements inline, row-major; `bound` is the total number of elements, `dims`
  *                says how they are counted
  *   SEQUENCE     struct apus_sequence; `bound` is the maximum length, 0 = none but the sample's own
+ *                A `wstring` is a SEQUENCE of OCTET with `bit_bound` APUS_WSTRING_BITS: UTF-16 in
+ *                host byte order without a terminator. `length` and `bound` count bytes.
  *   STRUCT       the members at their `offset_bytes`; those of a base struct come first
  *   UNION        the discriminator at offset 0, the cases overlapping behind it
  *
@@ -131,10 +133,10 @@ struct apus_type {
 	const char *name;      /**< registered name ("ShapeType", "pkg::Type"); topic types only */
 	uint8_t kind;          /**< enum apus_kind */
 	uint8_t extensibility; /**< STRUCT, UNION: enum apus_extensibility */
-	uint8_t bit_bound;     /**< BITMASK: 1…64; ENUM: 0…32, 0 means 32 */
-	uint32_t size_bytes;   /**< sizeof the in-memory image */
-	uint32_t align_bytes;  /**< its alignment */
-	uint32_t bound;        /**< STRING, ARRAY, SEQUENCE: see the head of this file */
+	uint8_t bit_bound;    /**< BITMASK: 1…64; ENUM: 0…32, 0 means 32; SEQUENCE: see above */
+	uint32_t size_bytes;  /**< sizeof the in-memory image */
+	uint32_t align_bytes; /**< its alignment */
+	uint32_t bound;       /**< STRING, ARRAY, SEQUENCE: see the head of this file */
 	const struct apus_type *element;   /**< ARRAY, SEQUENCE; UNION: the discriminator */
 	const struct apus_member *members; /**< STRUCT, UNION: in declaration order */
 	uint32_t member_count;
@@ -154,6 +156,15 @@ struct apus_type {
 	uint32_t dim_count;   /**< entries of `dims`: 0, or 2 and more with the product `bound` */
 };
 
+/** `bit_bound` of a SEQUENCE that is a `wstring`. */
+#define APUS_WSTRING_BITS 16
+
+/** True if the type is a `wstring`. Any thread. */
+static inline bool apus_type_is_wstring(const struct apus_type *type)
+{
+	return type->kind == APUS_KIND_SEQUENCE && type->bit_bound == APUS_WSTRING_BITS;
+}
+
 /** Descriptors of the primitives, for use in member tables. */
 extern APUS_API const struct apus_type apus_type_bool, apus_type_octet, apus_type_char,
 	apus_type_int8, apus_type_uint8, apus_type_int16, apus_type_uint16, apus_type_int32,
@@ -168,7 +179,8 @@ enum apus_representation {
 
 /**
  * Checks a descriptor: known kinds, sizes and alignments, members inside their struct and apart
- * from each other, bounds, acyclic nesting of at most 16 levels, 1 to 256 members a struct, unique
+ * from each other, bounds, acyclic nesting of at most 16 levels, at most 256 members a struct, no
+ * sequence, array or key of an empty struct, unique
  * member names and ids, keys only where allowed: primitives, enums, bitmasks, strings, arrays of
  * them other than of strings, and structs of those (all members of a key struct count if none is
  * marked). A union's discriminator is a BOOL, CHAR, OCTET, integer or ENUM at offset 0, its cases

@@ -113,13 +113,13 @@ def includes(folder):
             ("missing", '#include "none.idl"\n' + rest, "missing.idl:1: error: Can't open include file"),
             ("error", "#error no\n" + rest, "error.idl:1: error: #error no"),
             ("open", "#ifdef FOO\n#endif\n#ifndef FOO\n" + rest, "open.idl:4: error: "),
-            ("itself", '#include "itself.idl"\n' + rest, "itself.idl:1: fatal error: "),
+            ("itself", 'module m {\n#include "itself.idl"\n};\n' + rest, "itself.idl:2: fatal error: "),
             ("long", rest + "struct U { long " + "x" * 70000 + "; };\n", "long.idl:2: fatal error: ")]:
         done = run("filter", "x = 1", "--idl", write(folder, name + ".idl", text), stdin='{"x": 1}')
         expect(done.returncode == 2 and part in done.stderr and "does not compile" in done.stderr and
                done.stdout == "" and len(done.stderr) < 2000, f"{name}: {done.returncode} {done.stderr[:2000]}")
     done = run("filter", "x = 1", "--idl", folder, stdin="{}")
-    expect(done.returncode == 2 and "File read error" in done.stderr, f"directory: {done.returncode} {done.stderr}")
+    expect(done.returncode == 2 and "Is a directory" in done.stderr, f"directory: {done.returncode} {done.stderr}")
 
 
 def field(t):

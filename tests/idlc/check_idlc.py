@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Goal: the back-end of idlc refuses what Apus cannot do, with file, line and name, leaving nothing
-behind; what it writes compiles without a warning, alone, as C and (the header) as C++.
+behind; what it writes compiles without a warning, alone, as C and as C++.
 Method: small IDL files through `idlc -l PLUGIN` in a fresh directory each.
 
 Usage: check_idlc.py IDLC PLUGIN INCLUDE
@@ -28,16 +28,15 @@ REFUSED = {
     "try_construct": ("@final struct T {\n  @try_construct(TRIM) string<4> name;\n};", 2, r"name: @try_construct not supported"),
     "representation": ("@data_representation(XCDR1) @final struct T { long a; };", 1, r"T: @data_representation not supported"),
     "forward_only": ("struct Missing;\n@final struct T { sequence<Missing> m; };", None, r""),
-    "wstring": ("@final struct T { wstring w; };", 1, r""),
     "wchar": ("@final struct T {\n  wchar w;\n};", 2, r"w"),
-    "wstring_bounded": ("@final struct T {\n  wstring<4> w;\n};", 2, r"w"),
-    "wide_constant": ("const wchar W = L'x';\n@final struct T { long a; };", 1, r""),
+    "wstring_key": ("@final struct T {\n  @key wstring<4> w;\n};", 2, r"w: type of a key"),
+    "wide_constant": ("const wchar W = L'x';", 1, r"wide literals not supported"),
     "any": ("@final struct T {\n  any a;\n};", 2, r""),
     "fixed": ("@final struct T {\n  fixed<5,2> money;\n};", 2, r""),
     "map": ("@final struct T {\n  map<long, string> m;\n};", 2, r""),
     "bitset": ("bitset B {\n  bitfield<3> a;\n};", None, r""),
     "interface": ("interface I {\n  void f();\n};", 1, r""),
-    "native": ("native N;\n@final struct T { long a; };", 1, r""),
+    "native": ("native N;\n@final struct T { N a; };", 1, r"native not supported; T is left out"),
     "valuetype": ("valuetype V { public long a; };", 1, r""),
     "recursive_self": ("@final struct T {\n  long v;\n  sequence<T> kids;\n};", 1, r"T: recursive types not supported"),
     "recursive_pair": ("struct B;\n@final struct A { sequence<B> bs; };\n@final struct B { sequence<A> as; };", 2,
@@ -66,7 +65,9 @@ REFUSED = {
     "dimensions": ("@final struct T {\n  octet a[1][1][1][1][1][1][1][1][1];\n};", 2, r"a: more dimensions than supported"),
     "dimensions_alias": ("typedef octet R[1][1][1][1];\ntypedef R S[1][1][1][1];\n@final struct T {\n  S a[2];\n};", 4,
                          r"a: more dimensions than supported"),
-    "empty_struct": ("@final struct T {\n};", 1, r""),
+    "empty_elements": ("@nested struct E {};\nstruct T { sequence<E> e; };", 2, r"e: sequences and arrays of empty"),
+    "empty_key": ("@nested struct E {};\nstruct T { @key E e; };", 2, r"e: type of a key member"),
+    "other_typedef": ("typedef long A[2];\ntypedef long A[3];\nstruct T { A a; };", 2, r"A"),
     "huge_array": ("@final struct T {\n  octet a[65536][65536];\n};", 2, r"a: size of the array"),
     "deep": ("".join(f"@nested @final struct L{i} {{ {'L%d next' % (i - 1) if i else 'long v'}; }};\n" for i in range(18)), 17,
              r"L16: nested deeper"),
@@ -111,6 +112,8 @@ ACCEPTED = {
     "ids": "@autoid(HASH) @mutable struct T { long x; @id(5) @must_understand long y; @default(-3) long z; };",
     "derived": "@final struct B { @key long k; }; @final struct D : B { long v; }; @final struct E : D { string s; };",
     "defaults": "@final struct T { @default(\"a\\\"b\") string s; @default(\"xy\") string<2> t; @default(3) octet o; };",
+    "empty_struct": "struct E {}; struct D : E { long x; }; struct F : D {}; @mutable struct M {}; struct T { E e; M m[2]; };",
+    "wstring": "typedef wstring<3> W; struct T { wstring a; W b[2]; sequence<wstring<4>> c; @optional wstring d; };",
     "empty_file": "const long NOTHING = 1;",
 }
 FILES["include"] = {"inner.idl": "module inner { enum Kind { K1, K2 }; @nested @final struct In { Kind k; bits b; };\n"
@@ -164,7 +167,7 @@ def check_accepted(name, text):
             write(folder, "use.c", '#include "floats.h"\nfloat f = F + G; double d = D / 2 + E + H;\n_Static_assert(D / 2 == 1.5, "");')
         problem = run(folder, "cc", "-std=c11", *flags, "use.c") if name == "floats" else None
         problem = problem or run(folder, "cc", "-std=c11", *flags, f"{name}.c") or \
-            run(folder, "c++", "-std=c++17", "-x", "c++", *flags, f"{name}.h")
+            run(folder, "c++", "-std=c++17", "-x", "c++", *flags, f"{name}.c")
         if problem:
             failures.append(f"{name}: {problem}")
 

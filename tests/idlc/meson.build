@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The IDL back-end, and through it every shape of type against Cyclone's serialiser.
+# The comparisons use internals of Cyclone DDS 0.10.
 ddsc = cc.find_library('ddsc', required: false)
-if not have_idl or not ddsc.found()
+if not have_idl or not ddsc.found() or not idl_version.startswith('0.10.')
   subdir_done()
 endif
 python_shapes = [find_program('python3'), files('shapes.py')]
@@ -31,6 +32,8 @@ test('idlc-json', executable('test_json_shapes', 'test_json_shapes.c', 'sample.c
     dependencies: [apus_dep, jansson, cmocka]), suite: 'unit')
 test('idlc-output', find_program('check_idlc.py'),
   args: [idlc.full_path(), idlc_plugin, meson.project_source_root() / 'include'], suite: 'unit', timeout: 120)
+test('idlc-user-files', find_program('check_user_files.py'),
+  args: [apus, idlc.full_path(), idlc_plugin, meson.project_source_root() / 'include'], suite: 'unit', timeout: 120)
 # The longest of all under sanitizers: begun first.
 # Each shape has the IDL of all compiled anew: one build tries them all, the others a sample.
 every = cc.get_id() == 'gcc' and get_option('b_sanitize') == 'none' ? '1' : '8'

@@ -22,16 +22,17 @@
 #define REASON_BYTES  512
 
 struct values {
-	const char *type, *idl;
+	struct type_choice type;
 	struct option_list parameters;
 	bool check, cdr;
 };
 
 static const struct option options[] = {
 	{"type", "NAME", "type of the samples (default ShapeType)", OPTION_TEXT, 0,
-	 offsetof(struct values, type), 0, 0},
+	 offsetof(struct values, type.name), 0, 0},
 	{"idl", "FILE", "IDL file that declares the type", OPTION_TEXT, 0,
-	 offsetof(struct values, idl), 0, 0},
+	 offsetof(struct values, type.idl), 0, 0},
+	ENDPOINT_INCLUDE_OPTION(offsetof(struct values, type)),
 	{"param", "V", "value of %0, then of %1 …", OPTION_LIST, 0,
 	 offsetof(struct values, parameters), 0, 0},
 	{"check", NULL, "print what the expression compiles to, read no samples", OPTION_FLAG, 0,
@@ -173,7 +174,7 @@ static int run(const struct command *command, int argc, char **argv)
 	if (word_count != 1)
 		return complain("one expression is wanted, as one word; %d words given",
 				word_count);
-	type = endpoint_type(values.idl, values.type);
+	type = endpoint_type(&values.type, false);
 	if (!type)
 		return EXIT_USAGE;
 	rc = apus_filter_open(type, argv[0], values.parameters.items, values.parameters.count,

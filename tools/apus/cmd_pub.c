@@ -33,7 +33,8 @@
 
 struct values {
 	struct session_options session;
-	const char *type, *idl, *qos, *increment;
+	struct type_choice type;
+	const char *qos, *increment;
 	int64_t period_ns, count, wait_matched, linger_ns, timeout_ns;
 	struct option_list partitions, endings;
 };
@@ -43,8 +44,10 @@ struct values {
 
 static const struct option options[] = {
 	OPTION("type", "NAME", "type of the topic (default ShapeType, or the only one in FILE)",
-	       OPTION_TEXT, 0, type, 0, 0),
-	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, 0, idl, 0, 0),
+	       OPTION_TEXT, 0, type.name, 0, 0),
+	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, 0, type.idl, 0, 0),
+	ENDPOINT_INCLUDE_OPTION(offsetof(struct values, type)),
+	ENDPOINT_TYPE_NAME_OPTION(offsetof(struct values, type)),
 	OPTION("qos", "K=V,...", "QoS words, see below", OPTION_TEXT, 0, qos, 0, 0),
 	OPTION("partition", "P", "write into this partition too", OPTION_LIST, 0, partitions, 0, 0),
 	OPTION("rate", "HZ", "samples a second (default: as fast as possible)", OPTION_RATE, 0,
@@ -427,7 +430,7 @@ static int check_and_run(struct publisher *p, const char *topic)
 		rc = endpoint_qos(p->values->qos, &p->values->partitions, true, &words);
 	if (rc != EXIT_DONE)
 		return rc;
-	p->type = endpoint_type(p->values->idl, p->values->type);
+	p->type = endpoint_type(&p->values->type, true);
 	if (!p->type)
 		return EXIT_USAGE;
 	complete_qos(&words);

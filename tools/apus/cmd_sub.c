@@ -38,7 +38,8 @@
 
 struct values {
 	struct session_options session;
-	const char *type, *idl, *qos, *filter;
+	struct type_choice type;
+	const char *qos, *filter;
 	int64_t count, timeout_ns;
 	struct option_list partitions, parameters;
 	bool json, stats;
@@ -49,8 +50,10 @@ struct values {
 
 static const struct option options[] = {
 	OPTION("type", "NAME", "type of the topic (default: see below, or the only one in FILE)",
-	       OPTION_TEXT, type, 0, 0),
-	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, idl, 0, 0),
+	       OPTION_TEXT, type.name, 0, 0),
+	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, type.idl, 0, 0),
+	ENDPOINT_INCLUDE_OPTION(offsetof(struct values, type)),
+	ENDPOINT_TYPE_NAME_OPTION(offsetof(struct values, type)),
 	OPTION("qos", "K=V,...", "QoS words, see below", OPTION_TEXT, qos, 0, 0),
 	OPTION("partition", "P", "read from this partition too", OPTION_LIST, partitions, 0, 0),
 	OPTION("filter", "EXPR", "take only samples that satisfy it", OPTION_TEXT, filter, 0, 0),
@@ -226,7 +229,8 @@ struct other_writer {
 /* Nobody has named the type, and nothing has come yet that shows it. */
 static bool is_guess(const struct subscriber *s)
 {
-	return !s->values->type && !s->values->idl && !s->given_up && s->printed == 0;
+	return !s->values->type.name && !s->values->type.idl && !s->values->type.wire_name &&
+	       !s->given_up && s->printed == 0;
 }
 
 static bool look_for_other(const struct apus_endpoint_info *e, void *user)
@@ -404,7 +408,7 @@ static int check_and_run(struct subscriber *s)
 		rc = endpoint_qos(s->values->qos, &s->values->partitions, false, &words);
 	if (rc != EXIT_DONE)
 		return rc;
-	s->type = endpoint_type(s->values->idl, s->values->type);
+	s->type = endpoint_type(&s->values->type, true);
 	if (!s->type)
 		return EXIT_USAGE;
 	rc = check_filter(s);

@@ -10,40 +10,68 @@
 #include "tools/common/terminal.h"
 
 #define TOPIC_BYTES_MAX     255
+#define TYPE_NAME_BYTES_MAX 255
 #define PARTITION_BYTES_MAX 255
 
 #ifdef APUS_HAVE_IDL
-static const struct apus_type *type_from_file(const char *path, const char *name)
+static const struct apus_type *type_from_file(const struct type_choice *choice, bool announce)
 {
+	const struct idl_input input = {.path = choice->idl,
+					.include_dirs = choice->include_dirs.items,
+					.include_dir_count = choice->include_dirs.count};
 	char reason[256];
-	const struct apus_type *type = idl_load(path, name, reason, sizeof(reason));
+	const struct apus_type *type =
+		idl_load(&input, choice->name, announce, reason, sizeof(reason));
 
 	if (!type)
-		complain("--idl %s: %s", path, reason);
+		complain("--idl %s: %s", choice->idl, reason);
 	return type;
 }
 #else
-static const struct apus_type *type_from_file(const char *path, const char *name)
+static const struct apus_type *type_from_file(const struct type_choice *choice, bool announce)
 {
-	(void)name;
-	complain("--idl %s: this build has no IDL front end (libcycloneddsidl)", path);
+	(void)announce;
+	complain("--idl %s: this build has no IDL front end (libcycloneddsidl)", choice->idl);
 	return NULL;
 }
 #endif
 
-const struct apus_type *endpoint_type(const char *idl_path, const char *name)
+static const struct apus_type *builtin_type(const char *name)
 {
-	const struct apus_type *type;
+	const struct apus_type *type = apus_type_builtin(name ? name : "ShapeType");
 
-	if (idl_path)
-		return type_from_file(idl_path, name);
-	type = apus_type_builtin(name ? name : "ShapeType");
 	if (!type)
 		complain(
 			"--type %s: no such type; there are ShapeType, ShapeTypeExtended and Blob; "
 			"--idl FILE brings others",
 			name);
 	return type;
+}
+
+/* Programs name the descriptor that they belong to, so the copy gets its own. */
+static const struct apus_type *renamed_type(const struct apus_type *type, const char *name)
+{
+	static struct apus_op ops[2][APUS_OPS_MAX];
+	static struct apus_type copy;
+
+	if (name[0] == '\0' || strlen(name) > TYPE_NAME_BYTES_MAX) {
+		complain("--type-name has %zu bytes; 1 to %d are allowed", strlen(name),
+			 TYPE_NAME_BYTES_MAX);
+		return NULL;
+	}
+	copy = *type;
+	copy.name = name;
+	copy.ops_xcdr1 = apus_type_program(&copy, APUS_XCDR1, ops[0]) ? ops[0] : NULL;
+	copy.ops_xcdr2 = apus_type_program(&copy, APUS_XCDR2, ops[1]) ? ops[1] : NULL;
+	return &copy;
+}
+
+const struct apus_type *endpoint_type(const struct type_choice *choice, bool announce)
+{
+	const struct apus_type *type =
+		choice->idl ? type_from_file(choice, announce) : builtin_type(choice->name);
+
+	return type && choice->wire_name ? renamed_type(type, choice->wire_name) : type;
 }
 
 int endpoint_check_topic(const char *topic)

@@ -20,12 +20,27 @@
 	"  ownership=shared|exclusive  strength=N (pub)  lifespan=5s  time_filter=100ms (sub)\n" \
 	"  partition=A;B  max_samples=N  max_instances=N  representation=xcdr1|xcdr2\n"
 
+/** What the options say of a type. */
+struct type_choice {
+	const char *name;      /* --type; NULL: the only topic type of the file, or ShapeType */
+	const char *idl;       /* --idl; NULL: a built-in type */
+	const char *wire_name; /* --type-name; NULL: the type's own */
+	struct option_list include_dirs;
+};
+
+/** Rows of an option table, for a `struct type_choice` at `offset` of the command's values. */
+#define ENDPOINT_INCLUDE_OPTION(offset)                                                         \
+	OPTION_ROW("include", "DIR", "look here for the files that FILE includes", OPTION_LIST, \
+		   'I', (offset) + offsetof(struct type_choice, include_dirs), 0, 0)
+#define ENDPOINT_TYPE_NAME_OPTION(offset)                                                  \
+	OPTION_ROW("type-name", "NAME", "name of the type on the wire (default: its own)", \
+		   OPTION_TEXT, 0, (offset) + offsetof(struct type_choice, wire_name), 0, 0)
+
 /**
- * Finds the type the options name: in an IDL file, or among the built-in ones if `idl_path` is NULL.
- * name NULL: the only topic type of the file, or ShapeType. Complains and returns NULL if there is none.
- * To be called before threads exist.
+ * Finds the type that the options name. Complains and returns NULL if there is none. `announce`: it
+ * is for an endpoint, and needs its type information. Call it once, before threads exist.
  */
-const struct apus_type *endpoint_type(const char *idl_path, const char *name);
+const struct apus_type *endpoint_type(const struct type_choice *choice, bool announce);
 
 /** Complains about a topic name if it is unfit; returns an exit code. */
 int endpoint_check_topic(const char *topic);

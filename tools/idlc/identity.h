@@ -3,14 +3,14 @@
 #ifndef APUS_IDLC_IDENTITY_H
 #define APUS_IDLC_IDENTITY_H
 
+#include "tools/idlc/source/outline.h"
 #include "tools/idlc/types.h"
 
 /**
- * Gives a topic type its type information, as `idlc` would generate it from the file. The front end's library
- * cannot make it, only the compiler can: it runs with its C back-end, and what it writes is read.
- * Where that fails the type stays without: it is then matched by its name. Starts a child process and uses a
- * directory of its own under TMPDIR.
+ * Gives a topic type its type information. Only the compiler can make it, not the library of front
+ * end 0.10, so this function runs idlc with its C back-end and reads the result. Where that fails
+ * it prints a warning, and the type is matched by name.
  */
-void idl_load_identity(const char *path, struct idl_type_node *node);
+void idl_load_identity(struct idl_outline *outline, struct idl_type_node *node);
 
 #endif

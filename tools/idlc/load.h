@@ -5,18 +5,20 @@
 
 #include <apus/type.h>
 
+#include "tools/idlc/source/preprocess.h"
+
 /**
- * Compiles an IDL file and finds a struct in it.
+ * Compiles an IDL file and finds a struct in it. Other types in the file may be unsupported.
  *
- * path: the file; its preprocessor directives work if `idlc` is installed.
- * name: the type's registered name ("m::T"); NULL takes the only topic type (struct that is not
+ * name: the type's scoped name ("m::T"); NULL takes the only topic type (struct that is not
  * @nested) of the file itself.
- * error: one line on failure; always terminated. What the front end has to say about the file goes
- * to standard error before that, with file and line.
- * Returns a descriptor that lives until the next call, NULL on failure. Starts a child process;
+ * announce: the type will be used on the wire, so it gets its type information.
+ * error: one line on failure; always terminated. Details go to standard error before that, with
+ * file and line.
+ * Returns a descriptor that lives until the next call, NULL on failure. Starts child processes;
  * call it before threads exist.
  */
-const struct apus_type *idl_load(const char *path, const char *name, char *error,
-				 size_t error_bytes);
+const struct apus_type *idl_load(const struct idl_input *input, const char *name, bool announce,
+				 char *error, size_t error_bytes);
 
 #endif

@@ -1,21 +1,53 @@
 # SPDX-License-Identifier: Apache-2.0
-# The back-end of Cyclone's IDL compiler, where that is installed. A user's build calls
+# The back-end of Cyclone's IDL compiler, 0.10 or 11, where that is installed. A user's build calls
 #   idlc -l $(pkg-config --variable=idlc_plugin apus) X.idl
 # and gets X.h and X.c; here, `apus_idl` is a generator that does it (sources += apus_idl.process('X.idl')).
-idl_front = cc.find_library('cycloneddsidl', required: false)
-idlc = find_program('idlc', required: false)
-have_idl = idl_front.found() and idlc.found() and cc.has_header('idlc/generator.h')
+#
+# pkg-config (PKG_CONFIG_PATH, -Dpkg_config_path) or CMake (CMAKE_PREFIX_PATH) says which Cyclone DDS is meant.
+# Its library, headers and idlc are then taken from that one installation, whatever else is on the PATH.
+idl_cyclone = dependency('CycloneDDS', required: false)
+idl_library_dirs = []
+idl_programs = ['idlc']
+idl_headers = []
+if idl_cyclone.found()
+  idl_prefix = idl_cyclone.get_variable(pkgconfig: 'prefix', cmake: 'PACKAGE_PREFIX_DIR', default_value: '/usr')
+  idl_library_dirs = [idl_cyclone.get_variable(pkgconfig: 'libdir', default_value: idl_prefix / 'lib'),
+    idl_prefix / 'lib64']
+  idl_programs = [idl_prefix / 'bin/idlc', 'idlc']
+  idl_headers = idl_cyclone.partial_dependency(compile_args: true, includes: true).as_system()
+endif
+idl_library = cc.find_library('cycloneddsidl', dirs: idl_library_dirs, required: false)
+idlc = find_program(idl_programs, required: false)
+idl_version = ''
+if not idl_library.found() or not idlc.found() or not cc.has_header('idlc/generator.h', dependencies: idl_headers)
+  idl_state = 'off: no idlc, libcycloneddsidl or idlc/generator.h (Debian: cyclonedds-dev, cyclonedds-tools)'
+else
+  idl_version = cc.get_define('IDL_VERSION', prefix: '#include <idl/version.h>', dependencies: idl_headers).strip('"')
+  idl_state = 'Cyclone DDS ' + idl_version + ', ' + idlc.full_path()
+  if not run_command(idlc, '-v', check: false).stdout().strip().endswith(' ' + idl_version)
+    idl_state = 'off: ' + idlc.full_path() + ' does not belong to the headers of ' + idl_version
+  elif idl_version.version_compare('<0.10')
+    idl_state = 'off: Cyclone DDS ' + idl_version + ' is older than 0.10'
+  endif
+endif
+summary('IDL support', idl_state)
+have_idl = not idl_state.startswith('off')
 if not have_idl
   subdir_done()
 endif
-idl_types_sources = files('names.c', 'refuse.c', 'types.c')
-idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_sources,
-  include_directories: root, implicit_include_directories: false)
+idl_front = declare_dependency(dependencies: [idl_library, idl_headers])
+idl_rpath = idl_library_dirs.length() > 0 and not idl_library_dirs[0].startswith('/usr/lib') ? idl_library_dirs[0] : ''
+idl_path_args = ['-DAPUS_IDLC_PATH="' + idlc.full_path() + '"']
+idl_types_sources = files('names.c', 'refuse.c', 'types.c', 'unit.c', 'source/annotations.c', 'source/idlc.c',
+  'source/lexer.c', 'source/outline.c', 'source/preprocess.c')
+idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_sources, c_args: idl_path_args,
+  include_directories: root, implicit_include_directories: false, dependencies: idl_headers)
 # Never with sanitizers: idlc, which loads it, has none.
-idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'print_header.c', 'print_source.c',
-  idl_types_sources, files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c',
-  '../../wire/cdr/program.c', '../../wire/cdr/type.c'),
+idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'print_header.c',
+  'print_source.c', idl_types_sources, files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c',
+  '../../wire/cdr/program.c', '../../wire/cdr/type.c'), c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,
-  override_options: ['b_sanitize=none'], dependencies: idl_front, install: true)
+  override_options: ['b_sanitize=none'], dependencies: [idl_front, dependency('dl')], install: true,
+  install_rpath: idl_rpath)
 apus_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'], depends: idlc_plugin,
   arguments: ['-l', idlc_plugin.full_path(), '-o', '@BUILD_DIR@', '@EXTRA_ARGS@', '@INPUT@'])

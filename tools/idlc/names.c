@@ -156,19 +156,15 @@ char *idl_scoped_text(const void *node, const char *separator)
 	return text;
 }
 
-const char *idl_safe_path(const char *path)
-{
-	return path[0] == '-' ? idl_printf("./%s", path) : path;
-}
-
 const char *idl_c_name(const void *node)
 {
 	return idl_c_identifier(idl_scoped_text(node, "_"));
 }
 
-bool idl_in_main_file(const idl_pstate_t *pstate, const void *node)
+bool idl_in_main_file(const struct idl_types *types, const void *node)
 {
 	const idl_location_t *location = idl_location(node);
 
-	return location && location->first.source == pstate->sources;
+	return location && location->first.file &&
+	       strcmp(location->first.file->name, types->main_file) == 0;
 }

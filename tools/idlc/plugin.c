@@ -1,31 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Back-end of Cyclone's IDL compiler: `idlc -l apus X.idl` writes X.h and X.c (the compiler finds
- * libcycloneddsidlapus.so by the usual library search, or takes its path: -l ./libcycloneddsidlapus.so).
+ * Back-end of Cyclone's IDL compiler: `idlc -l apus X.idl` writes X.h and X.c. The compiler finds
+ * libcycloneddsidlapus.so by the usual library search, or takes its path.
  *
- * Nothing is written unless everything in the file can be translated.
+ * A type that Apus does not support is left out with a message, and so are the types that use it.
+ * If that leaves the file without a topic type, nothing is written.
  */
 #include "tools/idlc/clashes.h"
+#include "tools/idlc/command.h"
 #include "tools/idlc/names.h"
 #include "tools/idlc/print.h"
+#include "tools/idlc/unit.h"
+
 #include <ctype.h>
 #include <idl/file.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/** Entry point of an idlc back-end. Returns 0 or an idl_retcode_t. */
+/** idlc calls this before it reads its options. Returns those of the back-end: none. */
+__attribute__((visibility("default"))) const idlc_option_t **generator_options(void);
+
+/** idlc calls this after parsing. Returns 0, or ends the process after messages. */
 __attribute__((visibility("default"))) int generate(const idl_pstate_t *pstate,
 						    const idlc_generator_config_t *config);
 
-static char *output_name(const idl_pstate_t *pstate, const idlc_generator_config_t *config,
-			 const char *extension)
-{
-	char *name = NULL;
+static struct idl_input input;
 
-	if (idl_generate_out_file(pstate->sources->path->name, config->output_dir, config->base_dir,
-				  extension, &name, 0) != IDL_RETCODE_OK)
-		return NULL;
-	return name;
+/* Without -b, an absolute path keeps the directories of the input out of the output's name. */
+static const char *output_name(const idlc_generator_config_t *config, const char *extension)
+{
+	char *directory = getcwd(NULL, 0), *path = NULL, *name = NULL;
+	const char *joined = input.path, *kept = NULL;
+
+	if (directory && joined[0] != '/')
+		joined = idl_printf("%s/%s", directory, joined);
+	if (idl_normalize_path(joined, &path) >= 0 &&
+	    idl_generate_out_file(path, config->output_dir, config->base_dir, extension, &name,
+				  0) == IDL_RETCODE_OK)
+		kept = idl_printf("%s", name);
+	free(directory);
+	free(path);
+	free(name);
+	return kept;
 }
 
 static const char *base_name(const char *path)
@@ -35,59 +52,100 @@ static const char *base_name(const char *path)
 	return slash ? slash + 1 : path;
 }
 
-static char *guard_of(const char *header)
+/* Files in different directories may have one name. What they declare or include tells them apart
+ * (FNV-1a), wherever they are compiled. */
+static uint32_t hash_text(uint32_t hash, const char *text)
 {
-	char *guard = idl_printf("APUS_IDL_%s", base_name(header));
+	for (; *text; text++)
+		hash = (hash ^ (unsigned char)*text) * UINT32_C(16777619);
+	return hash;
+}
 
+static const char *guard_of(const struct idl_unit *unit, const char *header)
+{
+	uint32_t hash = UINT32_C(2166136261);
+	char *guard;
+
+	for (const struct idl_include *i = unit->includes; i; i = i->next)
+		hash = hash_text(hash, i->name);
+	for (const struct idl_item *i = unit->outline.first; i; i = i->next)
+		if (i->name && strcmp(i->first->file, input.path) == 0)
+			hash = hash_text(hash, i->name);
+	guard = idl_printf("APUS_IDL_%s_%08x", base_name(header), hash);
 	for (char *p = guard; *p; p++)
 		*p = (char)(isalnum((unsigned char)*p) ? toupper((unsigned char)*p) : '_');
 	return guard;
 }
 
 /* Closes a written file; a failed or half-written one is removed. */
-static int finish(FILE *file, const char *name, bool good)
+static bool finish(FILE *file, const char *name, bool good)
 {
 	good = !ferror(file) && good;
-	if (fclose(file) != 0)
-		good = false;
-	if (good)
-		return IDL_RETCODE_OK;
+	if (fclose(file) == 0 && good)
+		return true;
 	unlink(name);
-	return IDL_RETCODE_NO_ACCESS;
+	return false;
 }
 
-static int write_all(const idl_pstate_t *pstate, const idlc_generator_config_t *config)
+static bool has_topic_type(const struct idl_types *types)
 {
-	struct idl_types types;
-	char *header = NULL, *source = NULL;
-	FILE *out;
-	int rc;
+	for (const struct idl_type_node *n = types->first; n; n = n->next)
+		if (n->topic && !n->foreign)
+			return true;
+	return false;
+}
 
-	if (!idl_types_build(&types, pstate) || !idl_names_distinct(&types))
-		return IDL_RETCODE_UNSUPPORTED;
-	header = output_name(pstate, config, "h");
-	source = output_name(pstate, config, "c");
-	if (!header || !source || !(out = fopen(source, "w"))) {
+static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *config)
+{
+	const char *header = output_name(config, "h"), *source = output_name(config, "c");
+	FILE *out = header && source ? fopen(source, "we") : NULL;
+
+	if (!out) {
 		fprintf(stderr, "cannot write %s\n", source ? source : "the output");
-		return IDL_RETCODE_NO_ACCESS;
+		return false;
 	}
-	rc = finish(out, source, idl_print_source(out, &types, base_name(header), config));
-	if (rc != IDL_RETCODE_OK)
-		return rc;
-	out = fopen(header, "w");
+	if (!finish(out, source, idl_print_source(out, &unit->types, base_name(header), config)))
+		return false;
+	out = fopen(header, "we");
 	if (!out) {
 		fprintf(stderr, "cannot write %s\n", header);
 		unlink(source);
-		return IDL_RETCODE_NO_ACCESS;
+		return false;
 	}
-	idl_print_header(out, &types, guard_of(header));
+	idl_print_header(out, &unit->types, unit->includes, guard_of(unit, header));
 	return finish(out, header, true);
+}
+
+static bool translate(struct idl_unit *unit, const idlc_generator_config_t *config)
+{
+	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 && !has_topic_type(&unit->types))
+		return false;
+	if (!idl_names_distinct(&unit->types)) {
+		fprintf(stderr, "%s\n", unit->types.problem);
+		return false;
+	}
+	return write_files(unit, config);
+}
+
+const idlc_option_t **generator_options(void)
+{
+	static const idlc_option_t *none[] = {NULL};
+
+	idl_require_own_version();
+	idl_take_input(&input);
+	return none;
 }
 
 int generate(const idl_pstate_t *pstate, const idlc_generator_config_t *config)
 {
-	int rc = write_all(pstate, config);
+	struct idl_unit unit = {0};
+	const bool good =
+		input.path && idl_unit_compile(&unit, &input, pstate) && translate(&unit, config);
 
-	idl_free_all();
-	return rc;
+	idl_unit_fini(&unit);
+	if (good)
+		return IDL_RETCODE_OK;
+	/* idlc would blame the empty file that it has parsed. */
+	fprintf(stderr, "Failed to compile '%s'\n", input.path ? input.path : "");
+	exit(1);
 }

@@ -3,12 +3,14 @@
 #ifndef APUS_IDLC_PRINT_H
 #define APUS_IDLC_PRINT_H
 
+#include "tools/idlc/source/preprocess.h"
 #include "tools/idlc/types.h"
 #include <idlc/generator.h>
 #include <stdio.h>
 
 /** Writes the header. guard: a C identifier made of the file's name. */
-void idl_print_header(FILE *out, struct idl_types *types, const char *guard);
+void idl_print_header(FILE *out, struct idl_types *types, const struct idl_include *includes,
+		      const char *guard);
 
 /**
  * Writes the source file. header: name to include.

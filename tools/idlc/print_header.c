@@ -56,6 +56,8 @@ static const char *describe(const struct apus_type *type)
 		struct idl_c_type c = idl_c_type(type->element);
 		size_t length = strlen(c.before);
 
+		if (apus_type_is_wstring(type))
+			return "wstring: UTF-16, its length in bytes";
 		while (length && c.before[length - 1] == ' ')
 			length--;
 		return type->bound ? idl_printf("of %.*s%s, at most %" PRIu32, (int)length,
@@ -88,6 +90,8 @@ static void print_struct(FILE *out, const struct idl_type_node *n)
 	fprintf(out, "\n/* %s */\nstruct %s {\n", n->type.name, n->c_name);
 	for (uint32_t i = 0; i < n->type.member_count; i++)
 		print_member(out, &n->type.members[i], "\t");
+	if (n->type.member_count == 0)
+		fputs("\tchar _empty; /* C needs a member; it is not sent */\n", out);
 	fputs("};\n", out);
 }
 
@@ -201,7 +205,7 @@ static void print_definitions(FILE *out, struct idl_types *t, const void *list)
 
 		if (idl_is_module(node))
 			print_definitions(out, t, ((const idl_module_t *)node)->definitions);
-		else if (!idl_in_main_file(t->pstate, node))
+		else if (!idl_in_main_file(t, node))
 			continue;
 		else if (idl_is_const(node))
 			print_const(out, (const idl_const_t *)node);
@@ -216,24 +220,25 @@ static void print_definitions(FILE *out, struct idl_types *t, const void *list)
 	}
 }
 
-/* "dir/shape.idl" becomes "dir/shape.h". */
-static void print_includes(FILE *out, const idl_pstate_t *pstate)
+/* "dir/shape.idl" becomes "dir/shape.h". A build that puts all headers into one directory has only
+ * "shape.h". */
+static void print_include(FILE *out, const char *path)
 {
-	const idl_source_t *include;
+	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
+	const char *dot = strrchr(base, '.');
+	const char *header =
+		idl_printf("%.*s.h", (int)(dot ? (size_t)(dot - path) : strlen(path)), path);
+	const char *flat = header + (base - path);
 
-	for (include = pstate->sources->includes; include; include = include->next) {
-		const char *name = include->file->name, *dot = strrchr(name, '.');
-		int length = dot ? (int)(dot - name) : (int)strlen(name);
-
-		if (include->additional_directory && strrchr(name, '/')) {
-			length -= (int)(strrchr(name, '/') + 1 - name);
-			name = strrchr(name, '/') + 1;
-		}
-		fprintf(out, "#include \"%.*s.h\"\n", length, name);
-	}
+	if (slash)
+		fprintf(out,
+			"#if !__has_include(\"%s\") && __has_include(\"%s\")\n#include \"%s\"\n#else\n",
+			header, flat, flat);
+	fprintf(out, "#include \"%s\"\n%s", header, slash ? "#endif\n" : "");
 }
 
-void idl_print_header(FILE *out, struct idl_types *types, const char *guard)
+void idl_print_header(FILE *out, struct idl_types *types, const struct idl_include *includes,
+		      const char *guard)
 {
 	const struct idl_type_node *n;
 
@@ -241,7 +246,8 @@ void idl_print_header(FILE *out, struct idl_types *types, const char *guard)
 		"/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n"
 		"#ifndef %s\n#define %s\n\n#include <apus/type.h>\n",
 		guard, guard);
-	print_includes(out, types->pstate);
+	for (; includes; includes = includes->next)
+		print_include(out, includes->name);
 	fputs("\n#ifdef __cplusplus\nextern \"C\" {\n#endif\n", out);
 	print_definitions(out, types, types->pstate->root);
 	fputc('\n', out);

@@ -171,7 +171,7 @@ static bool print_information(FILE *out, struct idl_types *t, const struct idl_t
 	idl_typeinfo_typemap_t made = {0};
 
 	*printed_out = false;
-	if (n->type.kind != APUS_KIND_STRUCT || !n->topic || !config->generate_type_info ||
+	if (!idl_has_identity(n) || !config->generate_type_info ||
 	    !config->generate_typeinfo_typemap)
 		return true;
 	if (config->generate_typeinfo_typemap(t->pstate, n->node, &made) != IDL_RETCODE_OK)
@@ -234,10 +234,22 @@ static void print_c_type(FILE *out, const struct apus_type *type)
 	fprintf(out, "%.*s%s", (int)length, c.before, c.behind);
 }
 
+static void print_dimensions(FILE *out, const struct idl_type_node *n)
+{
+	if (n->type.dim_count == 0)
+		return;
+	fprintf(out, "\nstatic const uint32_t %s_dims[] = {", n->symbol);
+	for (uint32_t i = 0; i < n->type.dim_count; i++)
+		fprintf(out, "%s%" PRIu32, i ? ", " : "", n->type.dims[i]);
+	fputs("};\n", out);
+}
+
+/* C++ wants the fields in the order of their declaration. */
 static void print_descriptor(FILE *out, const struct idl_type_node *n, bool informed)
 {
 	const struct apus_type *type = &n->type, *aligned = type;
 
+	print_dimensions(out, n);
 	fprintf(out, "\n%sconst struct apus_type %s = {\n", n->node ? "" : "static ", n->symbol);
 	if (type->name)
 		fprintf(out, "\t.name = \"%s\",\n", type->name);
@@ -250,7 +262,7 @@ static void print_descriptor(FILE *out, const struct idl_type_node *n, bool info
 	print_c_type(out, type);
 	while (aligned->kind == APUS_KIND_ARRAY)
 		aligned = aligned->element;
-	fputs("),\n\t.align_bytes = _Alignof(", out);
+	fputs("),\n\t.align_bytes = alignof(", out);
 	if (aligned->kind == APUS_KIND_STRING && aligned->bound)
 		fputs("char", out);
 	else
@@ -280,18 +292,15 @@ static void print_descriptor(FILE *out, const struct idl_type_node *n, bool info
 		fputs("#endif\n", out);
 	print_program_use(out, n, type->ops_xcdr1, 1);
 	print_program_use(out, n, type->ops_xcdr2, 2);
-	if (type->dim_count) {
-		fputs("\t.dims = (const uint32_t[]){", out);
-		for (uint32_t i = 0; i < type->dim_count; i++)
-			fprintf(out, "%s%" PRIu32, i ? ", " : "", type->dims[i]);
-		fprintf(out, "},\n\t.dim_count = %" PRIu32 ",\n", type->dim_count);
-	}
 	if (informed)
 		fprintf(out,
 			"\t.type_information = %s_information,\n\t.type_mapping = %s_mapping,\n"
 			"\t.type_information_bytes = sizeof(%s_information),\n"
 			"\t.type_mapping_bytes = sizeof(%s_mapping),\n",
 			n->symbol, n->symbol, n->symbol, n->symbol);
+	if (type->dim_count)
+		fprintf(out, "\t.dims = %s_dims,\n\t.dim_count = %" PRIu32 ",\n", n->symbol,
+			type->dim_count);
 	fputs("};\n", out);
 }
 
@@ -303,7 +312,8 @@ bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 
 	mark_used(types);
 	fprintf(out,
-		"/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n#include \"%s\"\n",
+		"/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n#include \"%s\"\n\n"
+		"#include <stdalign.h>\n",
 		header);
 	for (n = types->first; n; n = n->next) {
 		if (!n->used || n->foreign || n->predefined)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Errors and the annotations that cause some; see refuse.h. The front end itself warns about
- * annotations it does not know and drops them from its tree.
+ * Errors and the annotations that cause some; see refuse.h. Unknown annotations never get
+ * here (source/annotations.h).
  */
 #include "tools/idlc/refuse.h"
 #include "tools/idlc/names.h"
@@ -20,10 +20,12 @@ static const char *name_of(const void *node)
 void idl_refuse(struct idl_types *types, const void *node, const char *why)
 {
 	const char *name = name_of(node);
+	const idl_position_t *at = &idl_location(node)->first;
 
-	idl_error(types->pstate, idl_location(node), "%s%s%s", name ? name : "", name ? ": " : "",
-		  why);
-	types->failed = true;
+	if (!types->problem)
+		types->problem =
+			idl_printf("%s:%u:%u: %s%s%s", at->file ? at->file->name : "", at->line,
+				   at->column, name ? name : "", name ? ": " : "", why);
 }
 
 static bool is_one_of(const char *name, const char *const *list)
@@ -56,7 +58,6 @@ bool idl_annotations_known(struct idl_types *types, const void *node)
 					       "topic",
 					       "position",
 					       "unit",
-					       "verbatim",
 					       NULL};
 	static const char *const ranges[] = {"min", "max", "range", NULL};
 	const idl_annotation_appl_t *a;
@@ -68,8 +69,9 @@ bool idl_annotations_known(struct idl_types *types, const void *node)
 		if (is_one_of(name, honoured))
 			continue;
 		if (is_one_of(name, ranges)) {
-			idl_warning(types->pstate, IDL_WARN_GENERIC, idl_location(node),
-				    "@%s is not enforced", name);
+			if (idl_in_main_file(types, node))
+				idl_warning(types->pstate, IDL_WARN_GENERIC, idl_location(node),
+					    "@%s is not enforced", name);
 			continue;
 		}
 		idl_refuse(types, node, idl_printf("@%s not supported", name));

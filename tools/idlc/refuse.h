@@ -5,7 +5,7 @@
 
 #include "tools/idlc/types.h"
 
-/** Reports that `node` cannot be had, and why; marks the build as failed. */
+/** Notes in `types->problem` that `node` is not supported, and why, unless a problem is noted. */
 void idl_refuse(struct idl_types *types, const void *node, const char *why);
 
 /**

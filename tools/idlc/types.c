@@ -6,6 +6,7 @@
 #include "tools/idlc/types.h"
 #include "tools/idlc/names.h"
 #include "tools/idlc/refuse.h"
+#include "tools/idlc/source/outline.h"
 #include <string.h>
 
 /* apus_type_check() allows 16 levels below the topic type. */
@@ -110,12 +111,36 @@ static struct idl_type_node *build_string(struct idl_types *t, const void *spec,
 	return append(t, n);
 }
 
+static bool is_wstring(const void *sequence)
+{
+	const void *element = idl_type_spec(sequence);
+
+	return idl_is_declarator(element) && strcmp(idl_identifier(element), IDL_WSTRING_UNIT) == 0;
+}
+
+static bool takes_no_bytes(const struct apus_type *type)
+{
+	bool empty = type->kind == APUS_KIND_STRUCT && type->extensibility != APUS_MUTABLE;
+
+	for (uint32_t i = 0; empty && i < type->member_count; i++)
+		empty = !type->members[i].optional && takes_no_bytes(type->members[i].type);
+	return empty;
+}
+
+/* No payload would bound the number of elements that take no bytes. */
+static bool may_repeat(struct idl_types *t, const struct idl_type_node *element, const void *where)
+{
+	if (takes_no_bytes(&element->type))
+		idl_refuse(t, where, "sequences and arrays of empty structs not supported");
+	return !t->problem;
+}
+
 static struct idl_type_node *build_sequence(struct idl_types *t, const void *spec,
 					    const void *where)
 {
 	struct idl_type_node *element = build_spec(t, idl_type_spec(spec), where), *n;
 
-	if (!element)
+	if (!element || !may_repeat(t, element, where))
 		return NULL;
 	n = add_anonymous(t, APUS_KIND_SEQUENCE);
 	n->type.bound = idl_is_bounded(spec) ? idl_bound(spec) : 0;
@@ -124,6 +149,16 @@ static struct idl_type_node *build_sequence(struct idl_types *t, const void *spe
 	n->type.align_bytes = _Alignof(struct apus_sequence);
 	n->depth = element->depth + 1;
 	n->weight = element->weight;
+	n->wide = element->wide;
+	if (is_wstring(spec)) {
+		if (n->type.bound > INT32_MAX / 2) {
+			idl_refuse(t, where, "bound of a string not supported");
+			return NULL;
+		}
+		n->wide = true;
+		n->type.bit_bound = APUS_WSTRING_BITS;
+		n->type.bound *= 2;
+	}
 	return append(t, n);
 }
 
@@ -156,7 +191,10 @@ static struct idl_type_node *build_array(struct idl_types *t, const idl_declarat
 
 	if (!element || !declarator->const_expr)
 		return element;
+	if (!may_repeat(t, element, declarator))
+		return NULL;
 	n = add_anonymous(t, APUS_KIND_ARRAY);
+	n->wide = element->wide;
 	IDL_FOREACH(literal, declarator->const_expr)
 	{
 		if (n->dim_count == IDL_DIMENSIONS_MAX) {
@@ -198,7 +236,7 @@ static struct idl_type_node *begin_declared(struct idl_types *t, const void *nod
 	n->node = node;
 	n->c_name = idl_c_name(node);
 	n->symbol = idl_printf("%s_type", n->c_name);
-	n->foreign = !idl_in_main_file(t->pstate, node);
+	n->foreign = !idl_in_main_file(t, node);
 	return n;
 }
 
@@ -287,6 +325,8 @@ static bool is_key_kind(const struct apus_type *type)
 	case APUS_KIND_SEQUENCE:
 	case APUS_KIND_UNION: return false;
 	case APUS_KIND_STRUCT:
+		if (type->member_count == 0)
+			return false;
 		for (uint32_t i = 0; i < type->member_count; i++)
 			any |= type->members[i].key;
 		for (uint32_t i = 0; i < type->member_count; i++)
@@ -360,7 +400,7 @@ static bool build_member(struct idl_types *t, const idl_member_t *member,
 	}
 	if (member->value.annotation && !out->optional)
 		out->default_value = default_image(t, out->type, member->value.value);
-	return !t->failed;
+	return !t->problem;
 }
 
 /* Adds what a member's type means for its object. */
@@ -369,6 +409,7 @@ static bool count_weight(struct idl_types *t, struct idl_type_node *n,
 {
 	if (n->depth <= member->depth)
 		n->depth = member->depth + 1;
+	n->wide |= member->wide;
 	n->weight += 1 + member->weight;
 	if (n->weight <= WEIGHT_MAX)
 		return true;
@@ -425,13 +466,11 @@ static bool build_members(struct idl_types *t, const idl_struct_t *node, struct 
 static bool limits_kept(struct idl_types *t, const void *node, const struct idl_type_node *n,
 			uint32_t member_count)
 {
-	if (member_count == 0)
-		idl_refuse(t, node, "no members");
-	else if (member_count > MEMBERS_MAX)
+	if (member_count > MEMBERS_MAX)
 		idl_refuse(t, node, "more than 256 members not supported");
 	else if (n->depth > DEPTH_MAX)
 		idl_refuse(t, node, "nested deeper than supported");
-	return !t->failed;
+	return !t->problem;
 }
 
 /* A fixed layout is marked where the library itself confirms it. */
@@ -474,6 +513,8 @@ static struct idl_type_node *build_struct(struct idl_types *t, const idl_struct_
 	n->topic = !node->nested.value;
 	if (!build_members(t, node, n, members, &end) || !limits_kept(t, node, n, count))
 		return NULL;
+	if (count == 0) /* C needs a member, so the header gives it one of a byte */
+		end = n->type.align_bytes = 1;
 	n->type.size_bytes = round_up((uint32_t)end, n->type.align_bytes);
 	n->building = false;
 	if (apus_type_check(&n->type)) {
@@ -501,7 +542,7 @@ static bool build_labels(struct idl_types *t, const idl_case_t *node, struct apu
 			values[m->case_count++] = idl_case_label_intvalue(label);
 	}
 	m->cases = m->case_count ? values : NULL;
-	return !t->failed;
+	return !t->problem;
 }
 
 static bool build_case(struct idl_types *t, const idl_case_t *node, struct idl_type_node *n,
@@ -585,10 +626,27 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 	return append(t, n);
 }
 
+/* Keeps the reason with a type that could not be built, for those that use it. Returns NULL. */
+static struct idl_type_node *remember_problem(struct idl_types *t, const void *node)
+{
+	struct idl_type_node *n = recall(t, node);
+
+	if (!n) {
+		n = begin_declared(t, node, APUS_KIND_STRUCT);
+		remember(t, n);
+	}
+	n->problem = t->problem;
+	return NULL;
+}
+
 static struct idl_type_node *build_declared(struct idl_types *t, const void *node)
 {
 	struct idl_type_node *n = recall(t, node);
 
+	if (n && n->problem) {
+		t->problem = n->problem;
+		return NULL;
+	}
 	if (n) {
 		if (!n->building)
 			return n;
@@ -596,12 +654,14 @@ static struct idl_type_node *build_declared(struct idl_types *t, const void *nod
 		return NULL;
 	}
 	if (!idl_annotations_known(t, node))
-		return NULL;
+		return remember_problem(t, node);
 	n = idl_is_struct(node)  ? build_struct(t, node)
 	    : idl_is_union(node) ? build_union(t, node)
 	    : idl_is_enum(node)  ? build_enum(t, node)
 				 : build_bitmask(t, node);
-	if (n && !recall(t, node))
+	if (!n)
+		return remember_problem(t, node);
+	if (!recall(t, node))
 		remember(t, n);
 	return n;
 }
@@ -626,41 +686,25 @@ static struct idl_type_node *build_spec(struct idl_types *t, const void *spec, c
 	return build_base(t, spec, where);
 }
 
-static bool build_definitions(struct idl_types *t, const void *list)
+/* A typedef becomes what it stands for, where it is used. */
+static void build_definitions(struct idl_types *t, const void *list)
 {
 	const idl_node_t *node;
-	const idl_declarator_t *declarator;
 
 	IDL_FOREACH(node, list)
 	{
-		if (idl_is_module(node)) {
-			if (!idl_annotations_known(t, node) ||
-			    !build_definitions(t, ((const idl_module_t *)node)->definitions))
-				return false;
-		} else if (idl_is_typedef(node)) {
-			IDL_FOREACH(declarator, ((const idl_typedef_t *)node)->declarators)
-			if (!build_spec(t, declarator, declarator))
-				return false;
-		} else if (!idl_is_forward(node) && idl_is_constr_type(node)) {
-			if (!build_declared(t, node))
-				return false;
-		}
+		if (idl_is_module(node))
+			build_definitions(t, ((const idl_module_t *)node)->definitions);
+		else if (!idl_is_forward(node) && idl_is_constr_type(node))
+			build_declared(t, node);
+		t->problem = NULL;
 	}
-	return true;
 }
 
-bool idl_types_build(struct idl_types *types, const idl_pstate_t *pstate)
+void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate, const char *main_file)
 {
-	*types = (struct idl_types){.pstate = pstate};
-	return build_definitions(types, pstate->root) && !types->failed;
-}
-
-const struct apus_type *idl_types_find(const struct idl_types *types, const char *name)
-{
-	for (const struct idl_type_node *n = types->first; n; n = n->next)
-		if (n->type.kind == APUS_KIND_STRUCT && strcmp(n->type.name, name) == 0)
-			return &n->type;
-	return NULL;
+	*types = (struct idl_types){.pstate = pstate, .main_file = main_file};
+	build_definitions(types, pstate->root);
 }
 
 const struct idl_type_node *idl_types_of_node(const struct idl_types *types, const void *node)

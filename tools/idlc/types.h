@@ -3,8 +3,8 @@
  * From the tree of Cyclone's IDL front end to Apus type descriptors in memory.
  *
  * The descriptors are complete and laid out for this host, so they can be used at once (at run time)
- * or printed as C (by the generator). They live until idl_free_all() (names.h). Whatever Apus cannot do is
- * refused here, by idl_error() with file, line and name; nothing is left out silently.
+ * or printed as C (by the generator). They live until idl_free_all() (names.h). A type that Apus does
+ * not support gets a `problem` with file, line and name instead, and so do the types that use it.
  */
 #ifndef APUS_IDLC_TYPES_H
 #define APUS_IDLC_TYPES_H
@@ -23,13 +23,15 @@ struct idl_type_node {
 	const char *c_name;     /* C name of a declared type without its keyword, "m_T" */
 	uint32_t dims[IDL_DIMENSIONS_MAX]; /* ARRAY: their product is type.bound */
 	uint32_t dim_count;
-	uint32_t depth;  /* levels of nesting below, 0 for scalars and strings */
-	uint32_t weight; /* members below, counted at each place where they stand */
-	bool foreign;    /* declared in an included file */
-	bool predefined; /* one of libapus's own descriptors */
-	bool building;   /* its members are being visited: meeting it again is recursion */
-	bool topic;      /* not @nested: carries type information */
-	bool used;       /* for the printer: something printed refers to it */
+	uint32_t depth;      /* levels of nesting below, 0 for scalars and strings */
+	uint32_t weight;     /* members below, counted at each place where they stand */
+	bool foreign;        /* declared in an included file */
+	bool predefined;     /* one of libapus's own descriptors */
+	bool building;       /* its members are being visited: meeting it again is recursion */
+	bool topic;          /* not @nested: carries type information */
+	bool wide;           /* it holds a wstring */
+	const char *problem; /* why it has no descriptor; such a type is in `declared` only */
+	bool used;           /* for the printer: something printed refers to it */
 	struct idl_type_node *next;          /* all types, each behind those it uses */
 	struct idl_type_node *next_declared; /* declared types, those being built included */
 };
@@ -40,7 +42,8 @@ struct idl_types {
 	struct idl_type_node *first, *last;
 	struct idl_type_node *declared;
 	uint32_t anonymous_count;
-	bool failed; /* an error has been reported */
+	const char *main_file;
+	const char *problem; /* the first one of the declaration being built */
 };
 
 /** The wrapper of a descriptor that idl_types_build() made. */
@@ -49,14 +52,14 @@ static inline const struct idl_type_node *idl_type_of(const struct apus_type *ty
 	return (const struct idl_type_node *)(const void *)type;
 }
 
-/**
- * Builds descriptors for everything declared in the unit, included files too.
- * Returns false after reporting the first error.
- */
-bool idl_types_build(struct idl_types *types, const idl_pstate_t *pstate);
+/** True if a type carries type information. Front end 0.10 cannot describe a wstring. */
+static inline bool idl_has_identity(const struct idl_type_node *n)
+{
+	return n->topic && !n->wide;
+}
 
-/** The struct with this IDL name ("m::T"), NULL if there is none. */
-const struct apus_type *idl_types_find(const struct idl_types *types, const char *name);
+/** Builds descriptors for everything that is declared, in included files too. */
+void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate, const char *main_file);
 
 /** The built type of a declaration; NULL if it is none. */
 const struct idl_type_node *idl_types_of_node(const struct idl_types *types, const void *node);
@@ -68,6 +71,6 @@ const char *idl_c_name(const void *node);
 const char *idl_c_identifier(const char *name);
 
 /** True if a declaration is in the file being compiled, not in an included one. */
-bool idl_in_main_file(const idl_pstate_t *pstate, const void *node);
+bool idl_in_main_file(const struct idl_types *types, const void *node);
 
 #endif

@@ -432,6 +432,39 @@ static int read_elements(struct reader *r, const struct apus_type *element, cons
 	return rc;
 }
 
+/* UTF-8, which the JSON library has checked, to UTF-16. */
+static int read_wstring(struct reader *r, const struct apus_type *type, const json_t *json,
+			struct apus_sequence *value)
+{
+	size_t length, count = 0;
+	const uint8_t *text = (const uint8_t *)text_of(json, &length);
+	uint16_t *units;
+
+	if (!text)
+		return refuse(r, "expected a string");
+	if (length == 0)
+		return 0;
+	units = arena_take(r, length * sizeof(*units), _Alignof(uint16_t));
+	if (!units)
+		return APUS_ELIMIT;
+	for (size_t i = 0; i < length;) {
+		const int more = (text[i] >= 0xc0) + (text[i] >= 0xe0) + (text[i] >= 0xf0);
+		uint32_t code = text[i++] & (more ? 0x3f >> more : 0x7f);
+
+		for (int k = 0; k < more; k++)
+			code = code << 6 | (text[i++] & 0x3f);
+		if (code >= 0x10000)
+			units[count++] = (uint16_t)(0xd800 + ((code - 0x10000) >> 10));
+		units[count++] = (uint16_t)(code >= 0x10000 ? 0xdc00 + (code & 0x3ff) : code);
+	}
+	if (type->bound && count > type->bound / 2)
+		return refuse(r, "%zu UTF-16 units, at most %" PRIu32 " allowed", count,
+			      type->bound / 2);
+	*value =
+		(struct apus_sequence){.length = (uint32_t)(count * sizeof(*units)), .data = units};
+	return 0;
+}
+
 static int read_collection(struct reader *r, const struct apus_type *type, const json_t *json,
 			   void *value, int depth)
 {
@@ -598,7 +631,9 @@ static int read_value(struct reader *r, const struct apus_type *type, const json
 	case APUS_KIND_BITMASK: return read_bitmask(r, type, json, value);
 	case APUS_KIND_STRING: return read_string(r, type, json, value);
 	case APUS_KIND_ARRAY:
-	case APUS_KIND_SEQUENCE: return read_collection(r, type, json, value, depth);
+	case APUS_KIND_SEQUENCE:
+		return apus_type_is_wstring(type) ? read_wstring(r, type, json, value)
+						  : read_collection(r, type, json, value, depth);
 	case APUS_KIND_STRUCT: return read_struct(r, type, json, value, key_only, depth);
 	case APUS_KIND_UNION: return read_union(r, type, json, value, depth);
 	default: return read_int(r, type, json, value);

@@ -84,6 +84,31 @@ static void print_string(struct text_out *o, const char *chars, size_t length)
 	put(o, "\"", 1);
 }
 
+static bool is_surrogate(uint16_t unit, uint16_t half)
+{
+	return (unit & 0xfc00) == half;
+}
+
+/* JSON escapes are UTF-16 units. A surrogate without its partner is no character. */
+static void print_wstring(struct text_out *o, const uint16_t *units, size_t count)
+{
+	put(o, "\"", 1);
+	for (size_t i = 0; i < count; i++) {
+		if (is_surrogate(units[i], 0xd800) && i + 1 < count &&
+		    is_surrogate(units[i + 1], 0xdc00)) {
+			putf(o, "\\u%04x\\u%04x", units[i], units[i + 1]);
+			i++;
+		} else if (is_surrogate(units[i], 0xd800) || is_surrogate(units[i], 0xdc00)) {
+			put(o, "\\ufffd", 6);
+		} else if (units[i] < 0x20 || units[i] >= 0x7f) {
+			putf(o, "\\u%04x", units[i]);
+		} else {
+			putf(o, units[i] == '"' || units[i] == '\\' ? "\\%c" : "%c", units[i]);
+		}
+	}
+	put(o, "\"", 1);
+}
+
 /* The fewest digits that read back as the same number, with a point so that it stays a real. */
 static void print_real(struct text_out *o, double value, bool single)
 {
@@ -258,7 +283,10 @@ static void print_value(struct text_out *o, const struct apus_type *type, const 
 	case APUS_KIND_STRING: print_chars(o, type, value); break;
 	case APUS_KIND_ARRAY: print_elements(o, type->element, value, type->bound, depth); break;
 	case APUS_KIND_SEQUENCE:
-		print_elements(o, type->element, sequence->data, sequence->length, depth);
+		if (apus_type_is_wstring(type))
+			print_wstring(o, sequence->data, sequence->length / 2);
+		else
+			print_elements(o, type->element, sequence->data, sequence->length, depth);
 		break;
 	case APUS_KIND_STRUCT: print_struct(o, type, value, key_only, depth); break;
 	case APUS_KIND_UNION: print_union(o, type, value, depth); break;

@@ -440,6 +440,8 @@ static uint32_t leading_align(const struct builder *b, const struct apus_type *t
 			if (type->extensibility == APUS_MUTABLE ||
 			    (b->xcdr2 && type->extensibility == APUS_APPENDABLE))
 				return 4;
+			if (type->member_count == 0)
+				return 1;
 			if (type->kind == APUS_KIND_STRUCT && type->members[0].optional)
 				return b->xcdr2 ? 1 : 4;
 			type = type->kind == APUS_KIND_UNION ? type->element

@@ -13,6 +13,16 @@ bool apus_wire_has_keys(const struct apus_type *type)
 	return false;
 }
 
+bool apus_wire_is_empty(const struct apus_type *type)
+{
+	if (type->kind != APUS_KIND_STRUCT || type->extensibility == APUS_MUTABLE)
+		return false;
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (type->members[i].optional || !apus_wire_is_empty(type->members[i].type))
+			return false;
+	return true;
+}
+
 const struct apus_member *apus_wire_next_by_id(const struct apus_type *type, bool all,
 					       int64_t *last)
 {
@@ -157,8 +167,18 @@ bool apus_wire_cdr_find_member(struct apus_wire_cdr *c, uint32_t id,
 	return false;
 }
 
+/* Each member takes a byte or more, except perhaps a struct. An element as a whole does. */
+static size_t least_member_bytes(const struct apus_type *type)
+{
+	size_t bytes = 0;
+
+	for (uint32_t i = 0; i < type->member_count; i++)
+		bytes += type->members[i].type->kind != APUS_KIND_STRUCT;
+	return bytes ? bytes : 1;
+}
+
 /* A lower bound of the wire bytes of one value, without recursion: cheap, and enough to keep a
- * forged sequence length within what the datagram could hold. Structs have at least one member. */
+ * forged sequence length within what the datagram could hold. */
 static size_t least_bytes(const struct apus_wire_cdr *c, const struct apus_type *type)
 {
 	size_t scalar = apus_wire_scalar_bytes(type);
@@ -177,7 +197,7 @@ static size_t least_bytes(const struct apus_wire_cdr *c, const struct apus_type 
 		return type->extensibility == APUS_MUTABLE ||
 				       (c->xcdr2 && type->extensibility == APUS_APPENDABLE)
 			       ? 4
-			       : type->member_count;
+			       : least_member_bytes(type);
 	}
 }
 

@@ -285,6 +285,10 @@ static inline bool apus_wire_needs_dheader(const struct apus_type *type)
 	return type->kind > APUS_KIND_FLOAT64;
 }
 
+/** True for a struct whose values may take no bytes on the wire: one without members, or of such
+ *  structs alone. No collection has them as elements, for no payload would bound their number. */
+bool apus_wire_is_empty(const struct apus_type *type);
+
 /** True if some member of the struct is marked as key. */
 bool apus_wire_has_keys(const struct apus_type *type);
 

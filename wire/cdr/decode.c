@@ -163,6 +163,18 @@ static bool borrow_numbers(struct apus_wire_decoder *d, const struct apus_type *
 	return true;
 }
 
+/* A wide string is always copied: the payload need not have its alignment or byte order. */
+static int read_wstring(struct apus_wire_decoder *d, uint32_t bytes, struct apus_sequence *value)
+{
+	if (bytes % 2)
+		return APUS_EENCODING;
+	value->data = apus_wire_arena_take(d, bytes, _Alignof(uint16_t));
+	if (!value->data)
+		return APUS_ELIMIT;
+	value->length = bytes;
+	return read_scalars(d, &apus_type_uint16, value->data, bytes / 2);
+}
+
 static int read_sequence(struct apus_wire_decoder *d, const struct apus_type *type,
 			 struct apus_sequence *value, int depth)
 {
@@ -174,6 +186,8 @@ static int read_sequence(struct apus_wire_decoder *d, const struct apus_type *ty
 		return APUS_EENCODING;
 	if (length == 0)
 		return 0;
+	if (apus_type_is_wstring(type))
+		return read_wstring(d, length, value);
 	if (d->borrow && borrow_numbers(d, element, length, &value->data)) {
 		value->length = length;
 		return 0;
@@ -321,6 +335,8 @@ static size_t leading_align(const struct apus_wire_cdr *c, const struct apus_typ
 			if (type->extensibility == APUS_MUTABLE ||
 			    (c->xcdr2 && type->extensibility == APUS_APPENDABLE))
 				return 4;
+			if (type->member_count == 0)
+				return 1;
 			if (type->kind == APUS_KIND_STRUCT && type->members[0].optional)
 				return c->xcdr2 ? 1 : 4;
 			type = type->kind == APUS_KIND_UNION ? type->element

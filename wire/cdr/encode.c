@@ -170,6 +170,9 @@ static int encode_collection(struct apus_wire_encoder *e, const struct apus_type
 		if (rc)
 			return rc;
 	}
+	if (apus_type_is_wstring(type))
+		return count % 2 ? APUS_EENCODING
+				 : write_scalars(e, &apus_type_uint16, data, count / 2);
 	rc = write_elements(e, type->element, data, count, depth);
 	if (!rc && dheader)
 		apus_wire_store_u32(e, start - 4, (uint32_t)(e->pos - start));

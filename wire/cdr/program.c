@@ -228,7 +228,8 @@ static bool build_value(struct builder *b, const struct apus_type *type, uint32_
 		return true;
 	case APUS_KIND_STRING: build_string(b, type, offset); return true;
 	case APUS_KIND_ARRAY:
-	case APUS_KIND_SEQUENCE: return build_collection(b, type, offset);
+	case APUS_KIND_SEQUENCE:
+		return !apus_type_is_wstring(type) && build_collection(b, type, offset);
 	case APUS_KIND_STRUCT: return build_struct(b, type, offset);
 	case APUS_KIND_UNION:
 	case APUS_KIND_BITMASK: return false;

@@ -132,7 +132,8 @@ static int check_collection(const struct apus_type *type, int depth)
 {
 	const struct apus_type *element = type->element;
 
-	if (!element || check_type(element, depth + 1))
+	if (!element || check_type(element, depth + 1) || apus_wire_is_empty(element) ||
+	    (apus_type_is_wstring(type) && element->kind != APUS_KIND_OCTET))
 		return APUS_EINVAL;
 	if (type->kind == APUS_KIND_SEQUENCE)
 		return type->size_bytes == sizeof(struct apus_sequence) &&
@@ -159,7 +160,7 @@ static bool is_key_type(const struct apus_type *type)
 			if ((all || type->members[i].key) &&
 			    (type->members[i].optional || !is_key_type(type->members[i].type)))
 				return false;
-		return true;
+		return type->member_count > 0;
 	default: return true;
 	}
 }
@@ -197,8 +198,8 @@ static int check_member(const struct apus_type *type, const struct apus_member *
 
 static bool has_layout(const struct apus_type *type)
 {
-	return type->members && type->member_count >= 1 && type->member_count <= MEMBERS_MAX &&
-	       type->size_bytes % type->align_bytes == 0;
+	return (type->member_count ? type->members != NULL : type->kind == APUS_KIND_STRUCT) &&
+	       type->member_count <= MEMBERS_MAX && type->size_bytes % type->align_bytes == 0;
 }
 
 static int check_struct(const struct apus_type *type, int depth)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The peers: what Debian packages of Cyclone DDS and Fast DDS, driven by one command line.
 cyclone = dependency('CycloneDDS', required: get_option('peers'))
-idlc = find_program('idlc', required: get_option('peers'))
+idlc = find_program(idl_programs, required: get_option('peers'))
 fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
 fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
 

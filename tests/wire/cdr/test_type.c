@@ -68,7 +68,6 @@ static void struct_mistakes_are_refused(void **state)
 	REFUSED(m.type.align_bytes = 2);
 	REFUSED(m.type.align_bytes = 3);
 	REFUSED(m.type.align_bytes = 0);
-	REFUSED(m.type.member_count = 0);
 	REFUSED(m.type.member_count = 257);
 	REFUSED(m.type.members = NULL);
 	REFUSED(m.members[1].name = "a");
