@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The memory that a participant may allocate for limits that follow use.
+ *
+ * A limit that the application declares is allocated at creation and is not charged here. A limit that
+ * it leaves unset grows in chunks, and each chunk is charged before it is allocated. All calls are for
+ * any thread, and a NULL budget has no limit.
+ */
+#ifndef APUS_BASE_BUDGET_H
+#define APUS_BASE_BUDGET_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** The limits of an endpoint that follow use, as a mask. Such a limit's value is its ceiling. */
+enum apus_grows {
+	APUS_GROWS_SAMPLE_BYTES = 1 << 0,
+	APUS_GROWS_INSTANCES = 1 << 1,
+	APUS_GROWS_SAMPLES = 1 << 2,
+	APUS_GROWS_MATCHES = 1 << 3,
+};
+
+/* All accesses are relaxed: the fields are amounts, and publish no other memory. */
+struct apus_budget {
+	uint64_t limit_bytes; /* the setting memory.budget; constant */
+	_Atomic uint64_t used_bytes;
+	_Atomic uint64_t growths, refusals;
+};
+
+/** Charges `bytes`. Returns false, and charges nothing, if they do not fit. */
+static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
+{
+	uint64_t used;
+
+	if (!budget)
+		return true;
+	/* Relaxed, here and below: see the struct. */
+	used = atomic_load_explicit(&budget->used_bytes, memory_order_relaxed);
+	do {
+		if (bytes > budget->limit_bytes - used) {
+			atomic_fetch_add_explicit(&budget->refusals, 1, memory_order_relaxed);
+			return false;
+		}
+	} while (!atomic_compare_exchange_weak_explicit(&budget->used_bytes, &used, used + bytes,
+							memory_order_relaxed,
+							memory_order_relaxed));
+	atomic_fetch_add_explicit(&budget->growths, 1, memory_order_relaxed);
+	return true;
+}
+
+/** Gives back what was charged. */
+static inline void apus_budget_refund(struct apus_budget *budget, size_t bytes)
+{
+	/* Relaxed: see the struct. */
+	if (budget)
+		atomic_fetch_sub_explicit(&budget->used_bytes, bytes, memory_order_relaxed);
+}
+
+#endif
