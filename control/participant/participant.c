@@ -629,7 +629,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->config = *apus_ctl_config_of(config);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
-	pthread_mutex_init(&p->lock, NULL);
+	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)
 		rc = open_parts(p, why, why_bytes);

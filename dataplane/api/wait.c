@@ -2,41 +2,33 @@
 /* The calls that wait for a reader (include/apus/participant.h). */
 #include "dataplane/api/entity.h"
 
-#include <poll.h>
-
-/* Waits on the eventfd until the deadline; true if it became readable. */
-static bool sleep_on(int fd, struct apus_mono deadline)
-{
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-	int64_t ns = deadline.ns - apus_mono_now().ns;
-	struct timespec ts = {ns / APUS_NS_PER_SEC, ns % APUS_NS_PER_SEC};
-
-	return ns > 0 && ppoll(&p, 1, &ts, NULL) > 0;
-}
-
 int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 {
-	struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
-	int fd = apus_reader_fd(reader);
-	bool available;
+	struct apus_mono now = apus_mono_now(), deadline = apus_mono_add(now, timeout_ns);
+	struct apus_dp_worker *worker = reader->worker;
+	int fd, rc;
 
-	if (fd < 0)
-		return fd;
-	for (;;) {
-		apus_dp_reader_turn(reader);
-		available = apus_dp_reader_available(reader->dp, apus_mono_now());
-		apus_dp_worker_end_turn(reader->worker);
-		if (available)
-			return 0;
-		if (!apus_mono_before(apus_mono_now(), deadline))
-			return APUS_ETIMEDOUT;
-		if (apus_dp_worker_thread)
-			return APUS_EDEADLK;
-		if (reader->worker->spawned)
-			sleep_on(fd, deadline);
-		else
-			apus_dp_pass_time_until(reader->worker, deadline);
+	if (!apus_dp_alive(reader->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_reader_turn(reader);
+	fd = apus_dp_reader_fd(reader->dp, now);
+	rc = fd < 0 ? fd : 0;
+	while (rc == 0 && !apus_dp_reader_available(reader->dp, now)) {
+		if (!apus_mono_before(now, deadline)) {
+			rc = APUS_ETIMEDOUT;
+		} else if (apus_dp_worker_thread) {
+			rc = APUS_EDEADLK;
+		} else if (worker->spawned) {
+			apus_dp_worker_wait(worker, fd, deadline, NULL, NULL);
+		} else {
+			apus_dp_worker_end_turn(worker);
+			apus_dp_pass_time_until(worker, deadline);
+			apus_dp_worker_take_turn(worker);
+		}
+		now = apus_mono_now();
 	}
+	apus_dp_worker_end_turn(worker);
+	return rc;
 }
 
 int apus_reader_wait_matched(struct apus_reader *reader, uint32_t count, int64_t timeout_ns)

@@ -8,6 +8,7 @@
 #define APUS_DATAPLANE_CORE_CONTEXT_H
 
 #include "base/atomics.h"
+#include "base/budget.h"
 #include "base/clock.h"
 #include "base/quick_clock.h"
 #include "dataplane/core/alarm.h"
@@ -48,6 +49,7 @@ struct apus_dp_worker_counters {
 struct apus_dp_worker_config {
 	struct apus_dp_epoch *epoch; /* outlives the worker */
 	struct apus_dp_queue *queue; /* owned by the worker from here on */
+	struct apus_budget *budget;  /* of the participant; NULL: no limit */
 	struct apus_prefix prefix;
 	uint32_t endpoint_max;   /* readers and writers together */
 	uint32_t match_max;      /* matched writers of all its readers together */
@@ -154,7 +156,6 @@ struct apus_dp_upcalls {
 struct apus_dp_worker {
 	struct apus_dp_turn turn;
 	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
-	uint64_t adopted_epoch; /* under the turn */
 	/* Readers with an acknowledgement to send at the end of the burst. */
 	struct apus_dp_reader_state *ack_list;
 	_Atomic int64_t sleep_until_ns; /* of its thread; 0 = awake; W1 */
@@ -220,6 +221,12 @@ struct apus_dp_worker {
 	int wake_fd;          /* eventfd; never given to a peer */
 	int bells_fd;         /* shm/bell.h; negative without has_bells */
 	int64_t timer_due_ns; /* driven: what timer_fd is armed for; INT64_MAX: nothing */
+	/* worker/sleep.c; under the turn. The two sets are negative until the thread first sleeps. */
+	int inputs_fd;           /* epoll set of the queue and the doorbells */
+	int gate_fd;             /* epoll set of inputs_fd, which the worker thread sleeps on */
+	int stand_in_fd;         /* eventfd of the thread that receives meanwhile; negative: none */
+	bool allows_stand_in;    /* constant once the thread runs */
+	_Atomic uint32_t guests; /* see apus_dp_worker_retain() */
 	_Atomic bool stop;
 	pthread_t thread;
 	enum apus_dp_idle idle; /* of that thread */

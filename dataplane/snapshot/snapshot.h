@@ -6,22 +6,22 @@
  * and its filter), publishes it in the endpoint's port and never touches it again. The data plane uses
  * one generation for a whole turn. Nothing is ever updated in place.
  *
- * Reclaim: a domain-wide epoch is raised after each publication. Whoever takes a worker's turn writes
- * the epoch it saw into the worker's turn word (0 = free), so the word is also the reader's record:
- * what was replaced at epoch E may be freed once every word is 0 or at least E. Control looks at the
- * words and never waits.
+ * Reclaim: control raises a participant-wide epoch after each publication. A thread that takes a
+ * worker's lock reads the epoch, and records it in the worker if it has changed. Control may free what
+ * it replaced at epoch E once each worker's lock is free or its recorded epoch is at least E. Control
+ * never waits for that.
  *
- *   control                                        worker (taking its turn)
- *   S1 port.snapshot = new        (seq_cst)        T1 e = epoch            (acquire)
- *   S2 E = ++epoch                (seq_cst)        T2 turn: 0 -> e         (seq_cst CAS)
- *   S3 look at every turn word    (seq_cst)        T3 load port.snapshot   (seq_cst)
+ *   control                                        worker
+ *   S1 port.snapshot = new        (seq_cst)        T1 take the lock        (seq_cst CAS)
+ *   S2 E = ++epoch                (seq_cst)        T2 record the epoch     (release)
+ *   S3 read each lock and record  (seq_cst)        T3 load port.snapshot   (seq_cst)
  *
- * If S3 misses T2 then T2 follows S3 in the single order of seq_cst operations, so T3 follows S1 and
- * loads the new snapshot. If S3 sees T2 with e < E, the old snapshot is kept. T1 only ever makes the
- * recorded epoch too old, which delays a reclaim and never hurries one.
+ * If S3 misses T1 then T1 follows S3 in the single order of seq_cst operations, so T3 follows S1 and
+ * loads the new snapshot. If S3 sees T1 and a record below E, the old snapshot is kept. A record can
+ * only be too old, which delays a reclaim and never hurries one.
  *
  * A worker that remembers which epoch it adopted may look at the epoch again instead of at every port, if
- * it does so after T2 (seq_cst; pairs with S2 as T3 does with S1). It must tell snapshots apart by
+ * it does so after T1 (seq_cst; pairs with S2 as T3 does with S1). It must tell snapshots apart by
  * generation, never by address: control may have freed what it adopted and built a later one there.
  *
  * Which ports to look at then is told by a list: between S1 and S2 control enters the port, once, in the
@@ -35,6 +35,7 @@
 
 #include "base/atomics.h"
 #include "base/guid.h"
+#include "base/lock.h"
 #include "dataplane/snapshot/board.h"
 #include "dataplane/io/transport.h"
 #include "dataplane/filter/index.h"
@@ -145,15 +146,15 @@ struct apus_dp_reader_port {
 	struct apus_dp_news_link link;
 };
 
-/** The domain-wide epoch, and the turn words that pin it. */
+/** The domain-wide epoch. */
 struct apus_dp_epoch {
 	_Atomic uint64_t current APUS_CACHE_ALIGNED; /* starts at 1; written by control only */
 };
 
-/** Turn word of one worker: 0 = free, else the epoch its holder saw. */
+/** The worker lock, and the epoch that its holder pins. */
 struct apus_dp_turn {
-	_Atomic uint64_t word APUS_CACHE_ALIGNED;
-	_Atomic uint32_t waiters; /* threads that ask the present holder to give way */
+	struct apus_lock lock APUS_CACHE_ALIGNED;
+	_Atomic uint64_t epoch; /* the latest that the worker has applied; written under the lock */
 };
 
 /** Enters a port in the list of its worker, unless it stands there. */
@@ -212,7 +213,7 @@ apus_dp_writer_publish(struct apus_dp_epoch *epoch, struct apus_dp_writer_port *
 	/* S1: seq_cst, pairs with T3; see the head of this file. */
 	old = atomic_exchange(&port->snapshot, snapshot);
 	apus_dp_news_add(&port->link);
-	/* S2: seq_cst, pairs with T1 and orders S1 before S3. */
+	/* S2: seq_cst, pairs with the load of the epoch after T1, and orders S1 before S3. */
 	*retire_epoch_out = atomic_fetch_add(&epoch->current, 1) + 1;
 	return old;
 }
@@ -227,7 +228,7 @@ apus_dp_reader_publish(struct apus_dp_epoch *epoch, struct apus_dp_reader_port *
 	/* S1: seq_cst, pairs with T3; see the head of this file. */
 	old = atomic_exchange(&port->snapshot, snapshot);
 	apus_dp_news_add(&port->link);
-	/* S2: seq_cst, pairs with T1 and orders S1 before S3. */
+	/* S2: seq_cst, pairs with the load of the epoch after T1, and orders S1 before S3. */
 	*retire_epoch_out = atomic_fetch_add(&epoch->current, 1) + 1;
 	return old;
 }
@@ -235,10 +236,8 @@ apus_dp_reader_publish(struct apus_dp_epoch *epoch, struct apus_dp_reader_port *
 /** True if what was retired at `retire_epoch` can be freed as far as this worker is concerned. */
 static inline bool apus_dp_turn_passed(const struct apus_dp_turn *turn, uint64_t retire_epoch)
 {
-	/* S3: seq_cst, pairs with T2. */
-	uint64_t word = atomic_load(&turn->word);
-
-	return word == 0 || word >= retire_epoch;
+	/* S3: seq_cst, pairs with T1 and T2. */
+	return apus_lock_is_free(&turn->lock) || atomic_load(&turn->epoch) >= retire_epoch;
 }
 
 #endif

@@ -2,5 +2,6 @@
 dataplane_sources += files(
   'fd.c',
   'poll.c',
+  'sleep.c',
   'worker.c',
 )

@@ -3,6 +3,7 @@
 #include "dataplane/worker/worker.h"
 
 #include "base/fresh.h"
+#include "base/thread.h"
 
 #include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/group.h"
@@ -11,16 +12,11 @@
 #include "dataplane/writer/writer.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <unistd.h>
-
-/* A blocked worker looks around at least this often. */
-#define SLEEP_MAX_NS (500 * APUS_NS_PER_MS)
 
 /* Zeroed memory whose pages are touched now, or when they are needed: most of it is output buffers. */
 static struct apus_dp_worker *map_worker(bool lazy)
@@ -82,7 +78,7 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	while (buckets < config->match_max)
 		buckets *= 2;
 	w->config = *config;
-	w->event_fd = w->timer_fd = -1;
+	w->event_fd = w->timer_fd = w->inputs_fd = w->gate_fd = w->stand_in_fd = -1;
 	w->by_writer_mask = buckets - 1;
 	w->upcalls = &upcalls;
 	w->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
@@ -115,7 +111,12 @@ void apus_dp_worker_destroy(struct apus_dp_worker *worker)
 {
 	if (!worker)
 		return;
+	apus_dp_worker_end_waits(worker);
 	apus_dp_queue_close(worker->config.queue);
+	if (worker->gate_fd >= 0) {
+		close(worker->gate_fd);
+		close(worker->inputs_fd);
+	}
 	if (worker->event_fd >= 0) {
 		close(worker->event_fd);
 		close(worker->timer_fd);
@@ -227,27 +228,13 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 
 APUS_NOINLINE void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
-	if (epoch != worker->adopted_epoch) {
-		worker->adopted_epoch = epoch;
+	/* Relaxed: only the holder of the lock writes it. */
+	if (epoch != atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed)) {
+		/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
+		atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
 		adopt_news(worker, apus_mono_now());
 	}
 	drain_pulses(worker); /* before anything judges a lease */
-}
-
-APUS_NOINLINE void apus_dp_worker_await_turn(struct apus_dp_worker *worker)
-{
-	uint32_t spins = 0;
-
-	/* Relaxed: a request, looked at between bursts; being seen late only costs the caller a burst. */
-	atomic_fetch_add_explicit(&worker->turn.waiters, 1, memory_order_relaxed);
-	while (!apus_dp_worker_try_turn(worker)) {
-		apus_cpu_relax();
-		/* The holder may be preempted, or share this core: do not burn its time slice. */
-		if (++spins % 256 == 0)
-			sched_yield();
-	}
-	/* Relaxed: as above. */
-	atomic_fetch_sub_explicit(&worker->turn.waiters, 1, memory_order_relaxed);
 }
 
 /* Sends the acknowledgements that came due. */
@@ -284,21 +271,6 @@ static bool must_wake(struct apus_dp_worker *w)
 	return until != 0 && apus_dp_wheel_next(&w->wheel).ns < until;
 }
 
-/* Lets a waiting thread have the turn: a bounded pause, after which the next try competes as usual. */
-static void give_way(struct apus_dp_worker *w)
-{
-	for (int i = 0; i < 4096; i++) {
-		/* Relaxed: only a hint that somebody still wants the turn. */
-		if (atomic_load_explicit(&w->turn.waiters, memory_order_relaxed) == 0)
-			return;
-		/* Relaxed: the waiter has got it. */
-		if (atomic_load_explicit(&w->turn.word, memory_order_relaxed) != 0)
-			return;
-		apus_cpu_relax();
-	}
-	sched_yield();
-}
-
 APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 {
 	bool wake;
@@ -312,53 +284,10 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 	apus_dp_worker_release_turn(worker);
 	if (wake)
 		apus_dp_worker_wake(worker);
-	/* Relaxed: a hint; see apus_dp_worker_take_turn(). A caller in a loop must not keep others out. */
-	if (APUS_UNLIKELY(atomic_load_explicit(&worker->turn.waiters, memory_order_relaxed)))
-		give_way(worker);
+	apus_lock_give_way(&worker->turn.lock);
 }
 
 /* --- the thread ---------------------------------------------------------------------------------- */
-
-int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
-{
-	/* Negative descriptors are passed over. */
-	struct pollfd fds[4] = {{.fd = worker->wake_fd, .events = POLLIN},
-				{.fd = worker->bells_fd, .events = POLLIN},
-				{.fd = apus_dp_queue_fd(worker->config.queue), .events = POLLIN},
-				{.fd = worker->config.watch_fd > 0 ? worker->config.watch_fd : -1,
-				 .events = POLLIN}};
-	struct apus_mono now = apus_mono_now();
-	struct apus_mono next = apus_dp_wheel_next(&worker->wheel);
-	struct timespec ts;
-	uint64_t count;
-	int64_t ns;
-
-	if (next.ns < until_ns)
-		until_ns = next.ns;
-	if (worker->shm_first && !apus_dp_shm_doze(worker))
-		until_ns = now.ns;
-	worker->net_looked.ns = 0; /* what wakes it may have come from there */
-	/* W1: seq_cst, pairs with W2 in must_wake(); set under the turn, so whoever arms an earlier timer
-	 * afterwards sees it. */
-	atomic_store(&worker->sleep_until_ns, until_ns);
-	apus_dp_worker_release_turn(worker);
-	ns = until_ns - now.ns;
-	if (ns > SLEEP_MAX_NS)
-		ns = SLEEP_MAX_NS;
-	if (ns > 0) {
-		ts = (struct timespec){ns / APUS_NS_PER_SEC, ns % APUS_NS_PER_SEC};
-		ppoll(fds, 4, &ts, NULL);
-	}
-	/* Relaxed: awake again; a needless wake-up costs one more look. */
-	atomic_store_explicit(&worker->sleep_until_ns, 0, memory_order_relaxed);
-	if (fds[1].revents)
-		apus_shm_bells_silence(worker->bells_fd);
-	if (fds[0].revents || !fds[1].revents)
-		(void)!read(worker->wake_fd, &count, sizeof(count));
-	/* seq_cst: L2 of watch.h; the caller looks at what is pending afterwards. */
-	atomic_store(&worker->listeners.raised, false);
-	return 0;
-}
 
 static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 {
@@ -401,41 +330,19 @@ static void *thread_main(void *arg)
 	return NULL;
 }
 
-static int start_thread(struct apus_dp_worker *w, int core, int priority)
-{
-	pthread_attr_t attr;
-	struct sched_param param = {.sched_priority = priority};
-	int rc;
-
-	pthread_attr_init(&attr);
-	if (core >= 0) {
-		cpu_set_t set;
-
-		CPU_ZERO(&set);
-		CPU_SET(core, &set);
-		pthread_attr_setaffinity_np(&attr, sizeof(set), &set);
-	}
-	if (priority > 0) {
-		pthread_attr_setinheritsched(&attr, PTHREAD_EXPLICIT_SCHED);
-		pthread_attr_setschedpolicy(&attr, SCHED_FIFO);
-		pthread_attr_setschedparam(&attr, &param);
-	}
-	rc = pthread_create(&w->thread, &attr, thread_main, w);
-	pthread_attr_destroy(&attr);
-	if (rc == EPERM)
-		return APUS_EPERM;
-	return rc == EINVAL ? APUS_EINVAL : rc ? APUS_EIO : 0;
-}
-
 int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, int core,
 			 int priority)
 {
 	int rc;
 
 	worker->idle = idle;
-	rc = start_thread(worker, core, priority);
+	/* A real-time worker must not depend on a thread of lower priority. */
+	worker->allows_stand_in = idle == APUS_DP_IDLE_BLOCK && priority <= 0;
+	rc = apus_thread_start("apus-worker", core, priority, thread_main, worker, &worker->thread);
 	worker->spawned = rc == 0;
-	return rc;
+	if (rc == EPERM)
+		return APUS_EPERM;
+	return rc == EINVAL ? APUS_EINVAL : rc ? APUS_EIO : 0;
 }
 
 void apus_dp_worker_stop(struct apus_dp_worker *worker)

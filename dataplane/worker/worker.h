@@ -4,9 +4,8 @@
  * assigned to it with all their mutable state.
  *
  * Whoever holds the *turn* runs the worker: its own thread (spawned), the application in
- * apus_worker_poll() (driven), or any thread inside a public data call. The turn word is taken by one
- * compare-exchange and records the epoch its holder saw (dataplane/snapshot/snapshot.h). Everything in this
- * directory that says "under the turn" means this word.
+ * apus_worker_poll() (driven), or any thread inside a public data call. The turn is the worker lock
+ * (base/lock.h); it also pins the snapshots that its holder uses (dataplane/snapshot/snapshot.h).
  *
  * Taking the turn is also where new snapshots are adopted: if the epoch moved since the last turn, each
  * endpoint whose published snapshot changed brings its per-match state in line before anything else runs.
@@ -32,62 +31,55 @@ int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, 
 /** Ends the thread and joins it; a worker without a thread is allowed. */
 void apus_dp_worker_stop(struct apus_dp_worker *worker);
 
-/** The rare halves of the three calls below, which every sample pays for several times. */
+/** The rare halves of the calls below, which every sample pays for several times. */
 void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
-void apus_dp_worker_await_turn(struct apus_dp_worker *worker);
 void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
 
-/** Takes the turn if it is free; then adopts what was published. */
-static APUS_ALWAYS_INLINE bool apus_dp_worker_try_turn(struct apus_dp_worker *worker)
+/** Applies what control has published since the lock was last held. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *worker)
 {
-	const struct apus_dp_epoch *domain = worker->config.epoch;
-	/* T1: acquire, pairs with S2; an older value would only delay a reclaim. */
-	uint64_t epoch = atomic_load_explicit(&domain->current, memory_order_acquire);
-	uint64_t free_word = 0;
+	/* T3 for all ports at once: seq_cst, pairs with S2. */
+	uint64_t epoch = atomic_load(&worker->config.epoch->current);
 
-	/* A look before the exchange keeps waiting threads from taking the line away from the
-	 * holder. Relaxed: the exchange below decides. */
-	if (APUS_UNLIKELY(atomic_load_explicit(&worker->turn.word, memory_order_relaxed) != 0))
-		return false;
-	/* T2: seq_cst, pairs with S3; also acquires what the previous holder released. */
-	if (APUS_UNLIKELY(!atomic_compare_exchange_strong(&worker->turn.word, &free_word, epoch)))
-		return false;
-	/* T3 for all ports at once: seq_cst, pairs with S2, and after T2. What T1 read does not do:
-	 * control may have published and, before T2, found the word free and reclaimed what we
-	 * adopted last. */
-	epoch = atomic_load(&domain->current);
-	/* Relaxed: whether there are pulses; who takes them out acquires (P2). */
-	if (APUS_UNLIKELY(epoch != worker->adopted_epoch ||
+	/* Relaxed: only lock holders write the recorded epoch and the head. P2 acquires the pulses. */
+	if (APUS_UNLIKELY(epoch !=
+				  atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed) ||
 			  atomic_load_explicit(&worker->pulse_tail, memory_order_relaxed) !=
 				  atomic_load_explicit(&worker->pulse_head, memory_order_relaxed)))
 		apus_dp_worker_catch_up(worker, epoch);
+}
+
+/** Takes the worker lock if it is free. */
+static APUS_ALWAYS_INLINE bool apus_dp_worker_try_turn(struct apus_dp_worker *worker)
+{
+	/* The first test keeps a thread that tries in a loop from taking the holder's cache line. */
+	if (!apus_lock_is_free(&worker->turn.lock) || !apus_lock_try(&worker->turn.lock))
+		return false;
+	apus_dp_worker_begin_turn(worker);
 	return true;
 }
 
-/** Takes the turn, asking the holder to give way. Never call it while holding any turn. */
+/** Takes the worker lock. Never call it while holding the lock of any worker. */
 static APUS_ALWAYS_INLINE void apus_dp_worker_take_turn(struct apus_dp_worker *worker)
 {
-	if (!apus_dp_worker_try_turn(worker))
-		apus_dp_worker_await_turn(worker);
+	apus_lock_take(&worker->turn.lock);
+	apus_dp_worker_begin_turn(worker);
 }
 
-/** Gives the turn up, and nothing else. */
+/** Releases the worker lock, and does nothing else. */
 static inline void apus_dp_worker_release_turn(struct apus_dp_worker *worker)
 {
-	/* Release: what this holder did to the worker's state is visible to the next, which
-	 * acquires it at T2. */
-	atomic_store_explicit(&worker->turn.word, 0, memory_order_release);
+	apus_lock_release(&worker->turn.lock);
 }
 
 /** Sends what was gathered, and gives the turn up. Wakes the worker's thread if a timer is due earlier
  *  than it meant to sleep. */
 static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *worker)
 {
-	/* Seq_cst: W2, pairs with W1 (worker.c). Relaxed: a hint that somebody wants the turn. */
+	/* Seq_cst: W2, pairs with W1 (sleep.c). */
 	if (APUS_UNLIKELY(atomic_load(&worker->sleep_until_ns) ||
-			  atomic_load_explicit(&worker->turn.waiters, memory_order_relaxed) ||
-			  worker->ack_list || worker->out.open || worker->out.count ||
-			  worker->event_fd >= 0))
+			  apus_lock_has_waiters(&worker->turn.lock) || worker->ack_list ||
+			  worker->out.open || worker->out.count || worker->event_fd >= 0))
 		apus_dp_worker_end_busy_turn(worker);
 	else
 		apus_dp_worker_release_turn(worker);
@@ -97,6 +89,19 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *wo
 void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now);
 /** Gives the turn up and sleeps until a datagram, a timer, until_ns (monotonic) or apus_dp_worker_wake(). */
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns);
+/**
+ * Sleeps in an application thread until the eventfd `fd` is readable or `until`, and may return
+ * earlier. Where it can, the thread receives in the worker thread's place meanwhile (sleep.c). The
+ * caller holds the worker lock, which is released for the sleep. After the sleep, and before anything
+ * is received, the call runs `awake(user)` under the lock, unless that is NULL.
+ */
+void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono until,
+			 void (*awake)(void *user), void *user);
+/** Keeps a worker from being destroyed, for a thread whose endpoint another thread may delete. */
+void apus_dp_worker_retain(struct apus_dp_worker *worker);
+void apus_dp_worker_release(struct apus_dp_worker *worker);
+/** Ends such a wait, and returns when no thread retains the worker. The worker has been stopped. */
+void apus_dp_worker_end_waits(struct apus_dp_worker *worker);
 
 /** worker/fd.c, all under the turn: a descriptor that is readable while a driven worker should be polled; made when
  *  first asked for. Or APUS_EIO. */

@@ -61,3 +61,5 @@ if get_option('b_sanitize') == 'none'
   test('api-spin', executable('test_spin', 'test_spin.c', 'support/allocations.c',
     dependencies: [apus_internal_dep, cmocka, threads], link_args: wrap), suite: 'unit', timeout: 240)
 endif
+
+subdir('threads')

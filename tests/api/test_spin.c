@@ -35,13 +35,13 @@ static void on_trap(int signal, siginfo_t *info, void *context)
 	last_trapped = info->si_syscall;
 }
 
-/* From here on this thread gets a signal for each system call but to give up the processor, and what it ends with. */
+/* From here on this thread gets a signal for each system call but to wait for a preempted lock holder, and what it ends with. */
 static int trap_calls(void)
 {
 #define ALLOW(nr, to) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, nr, to, 0)
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		ALLOW(SYS_sched_yield, 6),
+		ALLOW(SYS_futex, 6),
 		ALLOW(SYS_rt_sigreturn, 5),
 		ALLOW(SYS_rt_sigprocmask, 4),
 		ALLOW(SYS_madvise, 3),

@@ -5,3 +5,6 @@ test('quick_clock', executable('test_quick_clock', 'test_quick_clock.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 test('log', executable('test_log', 'test_log.c', dependencies: [apus_internal_dep, cmocka]),
   suite: 'unit')
+
+test('lock', executable('test_lock', 'test_lock.c', dependencies: [apus_internal_dep, cmocka]),
+  suite: ['unit', 'stress'], timeout: 120)

@@ -89,18 +89,16 @@ static const char *check_writer(const struct apus_dp_writer_snapshot *s)
 static const char *one_turn(struct worker *w, uint64_t last[2])
 {
 	struct arena *a = w->arena;
-	_Atomic uint64_t *word = &a->turn[w->number].word;
+	struct apus_dp_turn *turn = &a->turn[w->number];
 	const struct apus_dp_reader_snapshot *rs;
 	const struct apus_dp_writer_snapshot *ws;
 	const char *failure;
-	uint64_t free_word = 0;
 
-	/* T1: acquire, pairs with S2; an epoch that is too old only delays a reclaim. */
-	uint64_t epoch = atomic_load_explicit(&a->epoch.current, memory_order_acquire);
-
-	/* T2: seq_cst, pairs with S3. Nobody else takes this word, so it cannot fail. */
-	if (!atomic_compare_exchange_strong(word, &free_word, epoch))
+	/* Nobody else takes this lock, so it cannot fail. */
+	if (!apus_lock_try(&turn->lock))
 		return "the turn was taken";
+	/* T2: pairs with S3. The load pairs with S2. */
+	atomic_store_explicit(&turn->epoch, atomic_load(&a->epoch.current), memory_order_release);
 	/* T3: seq_cst, pairs with S1. */
 	rs = atomic_load(&a->reader_port.snapshot);
 	/* T3, likewise. */
@@ -115,8 +113,7 @@ static const char *one_turn(struct worker *w, uint64_t last[2])
 		last[0] = rs->generation;
 		last[1] = ws->generation;
 	}
-	/* Release: whatever was read in this turn is read before the reclaim that S3 allows. */
-	atomic_store_explicit(word, 0, memory_order_release);
+	apus_lock_release(&turn->lock);
 	return failure;
 }
 

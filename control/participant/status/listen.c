@@ -532,14 +532,10 @@ bool apus_ctl_domain_is_calling(struct apus_participant *p)
 
 int apus_ctl_domain_listen_open(struct apus_participant *p)
 {
-	pthread_mutexattr_t attr;
 	int fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 
 	apus_dp_target_init(&p->dispatch, fd);
-	pthread_mutexattr_init(&attr);
-	pthread_mutexattr_settype(&attr, PTHREAD_MUTEX_RECURSIVE);
-	pthread_mutex_init(&p->listen_lock, &attr);
-	pthread_mutexattr_destroy(&attr);
+	apus_mutex_init(&p->listen_lock, PTHREAD_MUTEX_RECURSIVE);
 	return fd < 0 ? APUS_EIO : 0;
 }
 

@@ -29,16 +29,17 @@ enum kind { GUARD, STATUS, READ };
 
 /* Held by whoever ends a condition, a waitset or the endpoint of a condition, so that two of these may go in
  * different threads at the same time; and by a wait that polls an endpoint's worker, which must not end meanwhile. */
-static pthread_mutex_t life = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t life;
 
 /* Its holder is not there in a child, and all that it guarded is dead. */
 static void in_child(void)
 {
-	pthread_mutex_init(&life, NULL);
+	apus_mutex_init(&life, PTHREAD_MUTEX_NORMAL);
 }
 
 __attribute__((constructor)) static void watch_forks(void)
 {
+	apus_mutex_init(&life, PTHREAD_MUTEX_NORMAL);
 	pthread_atfork(NULL, NULL, in_child);
 }
 
@@ -73,6 +74,8 @@ struct apus_waitset {
 	pthread_mutex_t lock;
 	struct apus_dp_target target;
 	struct attachment *attachments;
+	/* The condition on data that was attached or true last; a wait receives for its worker. */
+	struct attachment *receiver;
 	uint32_t driven_count; /* attachments */
 	uint32_t fork_count;
 	bool fd_used;
@@ -89,7 +92,7 @@ static struct apus_condition *new_condition(enum kind kind)
 		return NULL;
 	c->kind = kind;
 	c->fork_count = apus_dp_fork_count;
-	pthread_mutex_init(&c->lock, NULL);
+	apus_mutex_init(&c->lock, PTHREAD_MUTEX_NORMAL);
 	return c;
 }
 
@@ -313,6 +316,12 @@ static struct apus_dp_worker *worker_of(const struct apus_condition *c)
 	return c->reader ? c->reader->worker : NULL;
 }
 
+static void choose_receiver(struct attachment *a)
+{
+	if (a->condition->mask & APUS_STATUS_DATA_AVAILABLE)
+		a->waitset->receiver = a;
+}
+
 /* Under both locks. */
 static int join(struct apus_waitset *ws, struct apus_condition *c)
 {
@@ -336,6 +345,7 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	c->attachments = a;
 	a->driven = worker_of(c) && !worker_of(c)->spawned;
 	ws->driven_count += a->driven;
+	choose_receiver(a);
 	set_watch(c, &a->watch, c->mask);
 	apus_dp_watch_fire(&a->watch); /* it may be true already */
 	return 0;
@@ -370,6 +380,8 @@ static void part(struct attachment *a)
 	if (a->of_waitset)
 		a->of_waitset->waitset_link = a->waitset_link;
 	a->waitset->driven_count -= a->driven;
+	if (a->waitset->receiver == a)
+		a->waitset->receiver = NULL;
 	set_watch(c, &a->watch, 0);
 	apus_dp_target_forget(&a->waitset->target, &a->watch);
 	free(a);
@@ -467,7 +479,7 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 	}
 	apus_dp_target_init(&ws->target, fd);
 	ws->fork_count = apus_dp_fork_count;
-	pthread_mutex_init(&ws->lock, NULL);
+	apus_mutex_init(&ws->lock, PTHREAD_MUTEX_NORMAL);
 	*waitset_out = ws;
 	return 0;
 }
@@ -498,6 +510,7 @@ static uint32_t look(struct apus_waitset *ws, struct apus_condition **out, uint3
 
 		if (apus_condition_triggered(a->condition)) {
 			apus_dp_target_keep(&ws->target, w);
+			choose_receiver(a);
 			if (count < max)
 				out[count] = a->condition;
 			count++;
@@ -556,6 +569,52 @@ static bool poll_driven(struct apus_waitset *ws, int *work_out)
 	return d.count > 0;
 }
 
+/* Counts the threads and event loops that need the descriptor raised. */
+static void add_interest(struct apus_waitset *ws, int by)
+{
+	/* Seq_cst, pairs with F2 of watch.h: it comes before anything is lowered or looked at. */
+	atomic_fetch_add(&ws->target.interest, (uint32_t)by);
+}
+
+/* A waiter that is awake needs no system call to learn what it receives itself. */
+static void on_awake(void *waitset)
+{
+	add_interest(waitset, -1);
+}
+
+/* Returns the retained worker that a sleeping wait can receive for, or NULL. */
+static struct apus_dp_worker *retain_receiver(struct apus_waitset *ws)
+{
+	struct apus_dp_worker *worker;
+
+	if (!ws->receiver)
+		return NULL;
+	pthread_mutex_lock(&ws->receiver->condition->lock);
+	worker = worker_of(ws->receiver->condition);
+	if (worker && worker->idle == APUS_DP_IDLE_BLOCK)
+		apus_dp_worker_retain(worker);
+	else
+		worker = NULL;
+	pthread_mutex_unlock(&ws->receiver->condition->lock);
+	return worker;
+}
+
+static void release_receiver(void *worker)
+{
+	apus_dp_worker_release(worker);
+}
+
+static void sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *worker,
+			      struct apus_mono deadline)
+{
+	pthread_cleanup_push(release_receiver, worker);
+	apus_dp_worker_take_turn(worker);
+	apus_dp_worker_wait(worker, ws->target.fd, deadline, on_awake, ws);
+	apus_dp_worker_end_turn(worker);
+	pthread_cleanup_pop(true);
+	add_interest(ws, 1);
+}
+
 /* Sleeps, or polls driven workers, with the waitset unlocked; false if the time is over. */
 static bool pass(struct apus_waitset *ws, struct apus_mono deadline)
 {
@@ -563,15 +622,19 @@ static bool pass(struct apus_waitset *ws, struct apus_mono deadline)
 	int64_t left_ns = deadline.ns - apus_mono_now().ns;
 	struct timespec ts;
 	bool driven = ws->driven_count > 0;
+	struct apus_dp_worker *receiver;
 	int work = 0;
 
 	if (left_ns <= 0)
 		return false;
+	receiver = driven ? NULL : retain_receiver(ws);
 	pthread_mutex_unlock(&ws->lock);
 	if (driven && poll_driven(ws, &work) && left_ns > NAP_NS)
 		left_ns = NAP_NS;
 	ts = (struct timespec){left_ns / APUS_NS_PER_SEC, left_ns % APUS_NS_PER_SEC};
-	if (work == 0)
+	if (receiver)
+		sleep_as_receiver(ws, receiver, deadline);
+	else if (work == 0)
 		ppoll(&p, 1, &ts, NULL);
 	pthread_mutex_lock(&ws->lock);
 	return true;
@@ -583,8 +646,7 @@ static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out
 {
 	uint32_t count;
 
-	/* seq_cst: before anything is lowered or looked at (watch.h). */
-	atomic_store(&ws->target.interest, 1);
+	add_interest(ws, 1);
 	while ((count = look(ws, out, max)) == 0) {
 		apus_dp_target_lower(&ws->target);
 		if (apus_dp_target_is_pending(&ws->target))
@@ -592,10 +654,8 @@ static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out
 		if (!pass(ws, deadline))
 			break;
 	}
-	if (!ws->fd_used)
-		/* seq_cst, as above: nobody sleeps on it now. */
-		atomic_store(&ws->target.interest, 0);
-	else if (count)
+	add_interest(ws, -1);
+	if (ws->fd_used && count)
 		apus_dp_target_raise(&ws->target); /* a level: true until a wait finds nothing */
 	return count;
 }
@@ -632,9 +692,9 @@ int apus_waitset_fd(struct apus_waitset *waitset)
 	if (!apus_dp_alive(waitset->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
+	if (!waitset->fd_used)
+		add_interest(waitset, 1);
 	waitset->fd_used = true;
-	/* seq_cst: before the look at what is ready. */
-	atomic_store(&waitset->target.interest, 1);
 	if (apus_dp_target_is_pending(&waitset->target) || waitset->target.ready_first)
 		apus_dp_target_raise(&waitset->target);
 	pthread_mutex_unlock(&waitset->lock);

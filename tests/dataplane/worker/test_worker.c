@@ -100,7 +100,7 @@ static void test_adopts_once(void **state)
 	assert_int_equal(apus_counter_get(&p.b.worker->counters.adoptions), before);
 	wire_match(&p, &e, false, &options);
 	assert_int_equal(apus_counter_get(&p.b.worker->counters.adoptions), before + 1);
-	assert_int_equal(p.b.worker->adopted_epoch, 5); /* 1, and four publications */
+	assert_int_equal(atomic_load(&p.b.worker->turn.epoch), 5); /* 1, and four publications */
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
 }
@@ -167,7 +167,7 @@ static void test_wake_is_kept(void **state)
 	apus_dp_worker_wake(p.a.worker);
 	apus_dp_worker_take_turn(p.a.worker);
 	assert_int_equal(apus_dp_worker_sleep(p.a.worker, INT64_MAX), 0); /* returns at once */
-	assert_int_equal(atomic_load(&p.a.worker->turn.word), 0);
+	assert_int_equal(atomic_load(&p.a.worker->turn.lock.word), 0);
 	assert_int_equal(atomic_load(&p.a.worker->sleep_until_ns), 0);
 	assert_false(readable(p.a.worker->wake_fd));
 	wire_pair_fini(&p);

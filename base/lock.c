@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The contended paths of the lock; see lock.h. */
+#include "base/lock.h"
+
+#include <errno.h>
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+/* A pause takes 20 to 40 ns, so a waiter spins for 20 to 40 us. That covers the system calls of one
+ * burst, and is about what a sleep and a wake-up would cost. */
+#define SPINS 1024
+/* A spinning waiter needs one transfer of the cache line, under 1 us, to take a free lock. */
+#define GIVE_WAY_SPINS 64
+/* Between two attempts on a kernel without priority-inheritance futexes. */
+#define RETRY_NS 50000
+
+_Thread_local uint32_t apus_lock_thread;
+
+static void forget_thread(void)
+{
+	apus_lock_thread = 0;
+}
+
+__attribute__((constructor)) static void watch_forks(void)
+{
+	pthread_atfork(NULL, NULL, forget_thread);
+}
+
+uint32_t apus_lock_learn_thread(void)
+{
+	clockid_t clock;
+
+	/* The kernel's ABI puts the thread id into the id of the thread's CPU clock. The C library
+	 * knows that id, so even a thread's first write or take needs no system call. */
+	pthread_getcpuclockid(pthread_self(), &clock);
+	apus_lock_thread = ~(uint32_t)clock >> 3;
+	return apus_lock_thread;
+}
+
+static bool spin_for(struct apus_lock *lock)
+{
+	for (int i = 0; i < SPINS; i++) {
+		apus_cpu_relax();
+		if (apus_lock_is_free(lock) && apus_lock_try(lock))
+			return true;
+	}
+	return false;
+}
+
+static bool sleep_for(struct apus_lock *lock)
+{
+	/* The raw call is no cancellation point, so a thread cannot end between two locks. */
+	if (syscall(SYS_futex, &lock->word, FUTEX_LOCK_PI_PRIVATE, 0, NULL, NULL, 0) < 0)
+		syscall(SYS_nanosleep, &(struct timespec){0, RETRY_NS}, NULL);
+	/* K1 for a lock that the kernel handed over: seq_cst, pairs with K3 and K4. */
+	return (atomic_fetch_or(&lock->word, 0) & FUTEX_TID_MASK) == apus_lock_thread;
+}
+
+void apus_lock_wait(struct apus_lock *lock)
+{
+	int error = errno;
+
+	/* Relaxed: a hint for apus_lock_has_waiters(). */
+	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
+	while (!spin_for(lock) && !sleep_for(lock))
+		;
+	/* Relaxed: as above. */
+	atomic_fetch_sub_explicit(&lock->waiters, 1, memory_order_relaxed);
+	errno = error;
+}
+
+void apus_lock_hand_over(struct apus_lock *lock)
+{
+	/* K3: release, pairs with the next holder's K1. The kernel orders the accesses as well, but the
+	 * C memory model and ThreadSanitizer do not know that. */
+	atomic_fetch_or_explicit(&lock->word, 0, memory_order_release);
+	syscall(SYS_futex, &lock->word, FUTEX_UNLOCK_PI_PRIVATE, 0, NULL, NULL, 0);
+}
+
+void apus_lock_give_way(const struct apus_lock *lock)
+{
+	for (int i = 0;
+	     i < GIVE_WAY_SPINS && apus_lock_has_waiters(lock) && apus_lock_is_free(lock); i++)
+		apus_cpu_relax();
+}
+
+void apus_mutex_init(pthread_mutex_t *mutex, int type)
+{
+	pthread_mutexattr_t attributes;
+
+	pthread_mutexattr_init(&attributes);
+	pthread_mutexattr_settype(&attributes, type);
+	pthread_mutexattr_setprotocol(&attributes, PTHREAD_PRIO_INHERIT);
+	if (pthread_mutex_init(mutex, &attributes) != 0) {
+		pthread_mutexattr_setprotocol(&attributes, PTHREAD_PRIO_NONE);
+		pthread_mutex_init(mutex, &attributes);
+	}
+	pthread_mutexattr_destroy(&attributes);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A lock for short critical sections that real-time threads may share with ordinary threads.
+ *
+ * The lock is a priority-inheritance futex (futex(2), FUTEX_LOCK_PI): its word holds the thread id
+ * of the holder. Without contention, taking and releasing it are one compare-exchange each. A thread
+ * that finds the lock taken spins for a few microseconds, because the holder usually runs on another
+ * core. Then the thread sleeps in the kernel, which lends its priority to the holder.
+ *
+ * The lock is not recursive, and the thread that took it must release it.
+ */
+#ifndef APUS_BASE_LOCK_H
+#define APUS_BASE_LOCK_H
+
+#include "base/atomics.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+
+/** All zero is a free lock. */
+struct apus_lock {
+	_Atomic uint32_t word; /* 0, or the holder's thread id and the kernel's FUTEX_WAITERS bit */
+	_Atomic uint32_t waiters; /* threads in apus_lock_wait() */
+};
+
+/** The id of the calling thread, or 0 before its first lock. */
+extern _Thread_local uint32_t apus_lock_thread __attribute__((tls_model("initial-exec")));
+
+/* The slow paths of the calls below. */
+uint32_t apus_lock_learn_thread(void);
+void apus_lock_wait(struct apus_lock *lock);
+void apus_lock_hand_over(struct apus_lock *lock);
+
+/** Returns the kernel's id of the calling thread. */
+static inline uint32_t apus_thread_id(void)
+{
+	return APUS_LIKELY(apus_lock_thread) ? apus_lock_thread : apus_lock_learn_thread();
+}
+
+/** Takes the lock if it is free. */
+static inline bool apus_lock_try(struct apus_lock *lock)
+{
+	uint32_t free_word = 0;
+
+	/* K1: seq_cst, pairs with K2, and with K4 for the snapshot protocol. */
+	return atomic_compare_exchange_strong(&lock->word, &free_word, apus_thread_id());
+}
+
+static inline void apus_lock_take(struct apus_lock *lock)
+{
+	if (APUS_UNLIKELY(!apus_lock_try(lock)))
+		apus_lock_wait(lock);
+}
+
+static inline void apus_lock_release(struct apus_lock *lock)
+{
+	uint32_t own = apus_lock_thread;
+
+	/* K2: release, pairs with K1. It fails if a waiter sleeps in the kernel. */
+	if (APUS_UNLIKELY(!atomic_compare_exchange_strong_explicit(
+		    &lock->word, &own, 0, memory_order_release, memory_order_relaxed)))
+		apus_lock_hand_over(lock);
+}
+
+/** Any thread may ask. */
+static inline bool apus_lock_is_free(const struct apus_lock *lock)
+{
+	/* K4: seq_cst, pairs with K1 and K2. */
+	return atomic_load(&lock->word) == 0;
+}
+
+static inline bool apus_lock_has_waiters(const struct apus_lock *lock)
+{
+	/* Relaxed: a hint. A waiter that is seen late goes on to sleep and is handed the lock. */
+	return atomic_load_explicit(&lock->waiters, memory_order_relaxed) != 0;
+}
+
+/** Pauses briefly after a release, so that a caller in a loop lets a spinning waiter in. */
+void apus_lock_give_way(const struct apus_lock *lock);
+
+/** Initialises a mutex for long critical sections, with priority inheritance where the kernel has it.
+ *  `type` is PTHREAD_MUTEX_NORMAL or PTHREAD_MUTEX_RECURSIVE. */
+void apus_mutex_init(pthread_mutex_t *mutex, int type);
+
+#endif
