@@ -2,6 +2,7 @@
 dataplane_sources += files(
   'alarm.c',
   'context.c',
+  'deadlines.c',
   'keyplan.c',
   'out.c',
   'registry.c',

@@ -6,6 +6,7 @@ foreach name : [
   'access',
   'cdr',
   'key',
+  'key_path',
   'members',
   'type',
 ]
