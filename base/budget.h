@@ -9,7 +9,8 @@
 #ifndef APUS_BASE_BUDGET_H
 #define APUS_BASE_BUDGET_H
 
-#include <stdatomic.h>
+#include "base/atomics.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -24,9 +25,8 @@ enum apus_grows {
 
 /* All accesses are relaxed: the fields are amounts, and publish no other memory. */
 struct apus_budget {
-	uint64_t limit_bytes; /* the setting memory.budget; constant */
-	_Atomic uint64_t used_bytes;
-	_Atomic uint64_t growths, refusals;
+	uint64_t limit_bytes; /* the setting memory.budget_mib; constant */
+	struct apus_counter used_bytes, growths, refusals;
 };
 
 /** Charges `bytes`. Returns false, and charges nothing, if they do not fit. */
@@ -37,16 +37,16 @@ static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
 	if (!budget)
 		return true;
 	/* Relaxed, here and below: see the struct. */
-	used = atomic_load_explicit(&budget->used_bytes, memory_order_relaxed);
+	used = atomic_load_explicit(&budget->used_bytes.value, memory_order_relaxed);
 	do {
 		if (bytes > budget->limit_bytes - used) {
-			atomic_fetch_add_explicit(&budget->refusals, 1, memory_order_relaxed);
+			atomic_fetch_add_explicit(&budget->refusals.value, 1, memory_order_relaxed);
 			return false;
 		}
-	} while (!atomic_compare_exchange_weak_explicit(&budget->used_bytes, &used, used + bytes,
-							memory_order_relaxed,
+	} while (!atomic_compare_exchange_weak_explicit(&budget->used_bytes.value, &used,
+							used + bytes, memory_order_relaxed,
 							memory_order_relaxed));
-	atomic_fetch_add_explicit(&budget->growths, 1, memory_order_relaxed);
+	atomic_fetch_add_explicit(&budget->growths.value, 1, memory_order_relaxed);
 	return true;
 }
 
@@ -55,7 +55,7 @@ static inline void apus_budget_refund(struct apus_budget *budget, size_t bytes)
 {
 	/* Relaxed: see the struct. */
 	if (budget)
-		atomic_fetch_sub_explicit(&budget->used_bytes, bytes, memory_order_relaxed);
+		atomic_fetch_sub_explicit(&budget->used_bytes.value, bytes, memory_order_relaxed);
 }
 
 #endif

@@ -168,6 +168,9 @@ struct apus_ctl_config {
 	uint32_t type_bytes;   /**< memory for those of others */
 	uint32_t sample_bytes; /**< where neither QoS nor type bound the payload */
 
+	uint32_t memory_budget_mib;
+	bool memory_growth;
+
 	uint32_t filter_classes;     /**< the built-in one included */
 	uint32_t filter_class_bytes; /**< of a name */
 	uint32_t filter_expression_bytes;

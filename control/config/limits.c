@@ -302,6 +302,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "sample."),
 
 	/* Capacities. */
+	NUMBER("memory.budget_mib", "MiB", "2048", "1…16777216", 1, 16777216, memory_budget_mib,
+	       "Memory that the participant may allocate for limits that neither a QoS nor a setting declares."),
+	SWITCH("memory.growth", "on", memory_growth,
+	       "Whether undeclared limits follow use. With off, every limit has its default and is allocated at creation."),
 	NUMBER("limits.participants", "", "256", "1…65536", 1, 65536, participants,
 	       "Most remote participants."),
 	NUMBER("limits.local_endpoints", "", "256", "1…65536", 1, 65536, local_endpoints,

@@ -98,6 +98,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 	struct apus_dp_worker_config c = {
 		.prefix = p->prefix,
 		.epoch = p->epoch,
+		.budget = &p->budget,
 		.endpoint_max = is_control ? CONTROL_ENDPOINTS : p->config.local_endpoints,
 		.match_max = is_control ? 6 * p->config.participants : p->config.matches,
 		.heartbeat_ns = p->config.heartbeat_period_ns,
@@ -629,6 +630,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->config = *apus_ctl_config_of(config);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
+	p->budget.limit_bytes = (uint64_t)p->config.memory_budget_mib << 20;
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)

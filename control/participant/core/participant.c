@@ -94,3 +94,22 @@ struct apus_guid apus_participant_guid(const struct apus_participant *participan
 {
 	return apus_guid_make(&participant->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 }
+
+uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
+				      const struct apus_endpoint_options *o)
+{
+	static const struct apus_qos unset;
+	const struct apus_qos *qos = o->qos ? o->qos : &unset;
+	const struct apus_ctl_config *c = &p->config;
+	uint32_t mask = 0;
+
+	if (!qos->max_sample_bytes && !apus_ctl_config_is_set(c, &c->sample_bytes))
+		mask |= APUS_GROWS_SAMPLE_BYTES;
+	if (!qos->max_instances && !apus_ctl_config_is_set(c, &c->history_instances))
+		mask |= APUS_GROWS_INSTANCES;
+	if (!qos->max_samples && !apus_ctl_config_is_set(c, &c->history_samples))
+		mask |= APUS_GROWS_SAMPLES;
+	if (!qos->max_matches && !apus_ctl_config_is_set(c, &c->matches_per_endpoint))
+		mask |= APUS_GROWS_MATCHES;
+	return c->memory_growth ? mask : 0;
+}

@@ -101,6 +101,7 @@ struct apus_participant {
 	struct apus_dp_ports ports;
 	uint32_t participant_idx;
 
+	struct apus_budget budget;
 	struct apus_dp_epoch *epoch;
 	struct apus_dp_worker *control;
 	struct apus_dp_worker *workers[APUS_CTL_CORES_MAX];
@@ -212,6 +213,10 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 				 const struct apus_endpoint_options *o, bool is_writer,
 				 struct apus_qos *qos);
+/** core/participant.c: the limits of a new endpoint that neither its QoS (NULL: the default) nor a
+ *  setting declares, as a mask of enum apus_grows. */
+uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
+				      const struct apus_endpoint_options *o);
 /** Publishes what has changed, or has control do it. Under lock, no turn held. */
 void apus_ctl_domain_changed(struct apus_participant *p);
 /** A QoS of 0 purges at once; the history takes 0 for never, and purges when next it is looked at. */
