@@ -14,5 +14,5 @@ libapus_dpdk = shared_library('apus-dpdk', dpdk_sources, is_whole ? ip_sources :
   include_directories: root, dependencies: [threads, dpdk_dep.as_system()],
   link_with: [is_whole ? [] : ip_lib, base_lib], install: true)
 # For its unit tests: the library's inside.
-dpdk_internal_dep = declare_dependency(include_directories: root, sources: [],
+dpdk_internal_dep = declare_dependency(include_directories: root, link_with: base_lib,
   dependencies: [threads, dpdk_dep.as_system()])
