@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'alarm.c',
+  'block.c',
   'context.c',
   'deadlines.c',
   'keyplan.c',
   'out.c',
+  'pool.c',
   'registry.c',
   'status.c',
   'watch.c',

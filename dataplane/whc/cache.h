@@ -18,11 +18,8 @@
 #include "dataplane/whc/alike.h"
 #include "dataplane/whc/keytable.h"
 #include "dataplane/core/marks.h"
+#include "dataplane/core/pool.h"
 #include "shm/pool.h"
-
-/** Offset of the payload in a slot: 4 bytes in front of a multiple of 8, so that what follows the
- *  encapsulation header is aligned for every CDR type; the room before it is the slot's header. */
-#define APUS_DP_SLOT_PAYLOAD 60
 
 /** Sizes of a cache, all ≥ 1 except key_bytes_max. */
 struct apus_dp_cache_limits {

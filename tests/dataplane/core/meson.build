@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
   'deadlines',
+  'pool',
   'status',
 ]
   test('dataplane-core-' + name, executable('test_' + name, 'test_' + name + '.c',

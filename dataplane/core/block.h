@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Several arrays in one allocation, which can be replaced by a larger one. New elements are zero, and
+ * their pages stay untouched until they are used. Growth moves the arrays, so users keep indices.
+ */
+#ifndef APUS_DATAPLANE_CORE_BLOCK_H
+#define APUS_DATAPLANE_CORE_BLOCK_H
+
+#include "base/budget.h"
+#include "shm/reserve.h"
+
+/** All zero is an empty block. */
+struct apus_dp_block {
+	struct apus_shm_reserve memory;
+	size_t charged_bytes;
+};
+
+/** One array of a block. */
+struct apus_dp_array {
+	void *pointer; /* the address of the variable that points to the array */
+	size_t count, item_bytes;
+	size_t keep_count;     /* items that are copied from the old array */
+	size_t old_item_bytes; /* if the items grow, their size until now; else 0 */
+};
+
+/** The array that the variable `at` points to, with `count` items of its type. */
+#define APUS_DP_ARRAY(at, count, keep_count)                   \
+	{                                                      \
+		&(at), (count), sizeof(*(at)), (keep_count), 0 \
+	}
+
+/**
+ * Allocates the arrays and frees their predecessors. The memory comes from `arena`, or with NULL from
+ * the system, and is then charged to `budget` (NULL: to none). The first array is aligned to 128 bytes,
+ * the others to 16. Returns 0, or APUS_ENOMEM with nothing changed.
+ */
+int apus_dp_block_resize(struct apus_dp_block *block, const struct apus_dp_array *arrays,
+			 size_t array_count, struct apus_shm_arena *arena,
+			 struct apus_budget *budget);
+/** Frees the block, and refunds what growth has charged to `budget`. */
+void apus_dp_block_fini(struct apus_dp_block *block, struct apus_budget *budget);
+
+#endif

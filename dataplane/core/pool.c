@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Buffers for payloads; see pool.h. */
+#include "dataplane/core/pool.h"
+
+#include "base/page.h"
+
+#include <apus/core.h>
+
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#ifndef MADV_POPULATE_WRITE
+#define MADV_POPULATE_WRITE 23
+#endif
+
+#define FIRST_CHUNK_BYTES ((size_t)1024)
+/* What apus_dp_buffer.line can name. */
+#define SHARED_BYTES_MAX ((uint64_t)UINT32_MAX / 2 * APUS_LINE_BYTES)
+/* From this size on, one system call for the pages of a new buffer is faster than their faults. */
+#define POPULATE_MIN_BYTES 65536
+
+struct apus_dp_pool_chunk {
+	struct apus_dp_pool_chunk *next;
+	struct apus_shm_reserve memory;
+};
+
+void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
+{
+	*pool = (struct apus_dp_pool){.budget = budget};
+}
+
+int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget)
+{
+	int fd;
+
+	apus_dp_pool_init(pool, budget);
+	fd = apus_shm_area_create(&pool->area, budget && budget->limit_bytes < SHARED_BYTES_MAX
+						       ? budget->limit_bytes
+						       : SHARED_BYTES_MAX);
+	if (fd < 0)
+		return fd;
+	pool->segment.fd = fd;
+	return 0;
+}
+
+int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, uint32_t count,
+			    struct apus_shm_arena *arena, unsigned segment_flags)
+{
+	size_t stride = ((size_t)payload_bytes + APUS_DP_SLOT_PAYLOAD + APUS_LINE_BYTES - 1) /
+			APUS_LINE_BYTES * APUS_LINE_BYTES;
+	int rc = 0;
+
+	apus_dp_pool_init(pool, NULL);
+	if (payload_bytes == 0 || payload_bytes > APUS_DP_POOL_BYTES_MAX || count == 0)
+		return APUS_EINVAL;
+	if (arena)
+		pool->segment = (struct apus_shm_segment){
+			.base = apus_shm_arena_take(arena, stride * count),
+			.bytes = stride * count,
+			.fd = -1};
+	else
+		rc = apus_shm_segment_create(stride * count, segment_flags, &pool->segment);
+	if (rc != 0)
+		return rc;
+	pool->fixed_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
+	pool->uncut = pool->segment.base;
+	pool->uncut_bytes = stride * count;
+	pool->is_capped = true;
+	return 0;
+}
+
+void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget)
+{
+	pool->is_capped = false;
+	pool->budget = budget;
+}
+
+void apus_dp_pool_fini(struct apus_dp_pool *pool)
+{
+	while (pool->chunks) {
+		struct apus_dp_pool_chunk *chunk = pool->chunks;
+
+		pool->chunks = chunk->next;
+		apus_shm_unreserve(&chunk->memory);
+		free(chunk);
+	}
+	if (pool->area.next_page)
+		close(pool->segment.fd);
+	apus_shm_area_close(&pool->area);
+	apus_shm_segment_destroy(&pool->segment);
+	apus_budget_refund(pool->budget, pool->bytes);
+	apus_dp_pool_init(pool, NULL);
+}
+
+static uint8_t *allocate_private(struct apus_dp_pool *pool, size_t bytes)
+{
+	struct apus_dp_pool_chunk *chunk = malloc(sizeof(*chunk));
+
+	if (!chunk || apus_shm_reserve(bytes, APUS_SHM_LAZY, &chunk->memory) != 0) {
+		free(chunk);
+		return NULL;
+	}
+	chunk->next = pool->chunks;
+	pool->chunks = chunk;
+	return chunk->memory.base;
+}
+
+static bool add_chunk(struct apus_dp_pool *pool, size_t bytes)
+{
+	const bool is_shared = pool->area.next_page != NULL;
+	uint8_t *base;
+
+	if (is_shared)
+		bytes = apus_page_round_up(bytes);
+	if (!apus_budget_charge(pool->budget, bytes))
+		return false;
+	base = is_shared ? apus_shm_area_grow(&pool->area, bytes) : allocate_private(pool, bytes);
+	if (!base) {
+		apus_budget_refund(pool->budget, bytes);
+		return false;
+	}
+	pool->uncut = base;
+	pool->uncut_bytes = bytes;
+	pool->bytes += bytes;
+	return true;
+}
+
+/* A chunk adds a quarter to the pool, so that growth is rare. Near the budget it is smaller. */
+static bool grow(struct apus_dp_pool *pool, size_t stride)
+{
+	size_t wanted = pool->bytes / 4 > FIRST_CHUNK_BYTES ? pool->bytes / 4 : FIRST_CHUNK_BYTES;
+
+	for (size_t count = (wanted + stride - 1) / stride; count > 0; count /= 4)
+		if (add_chunk(pool, count * stride))
+			return true;
+	return false;
+}
+
+static uint8_t *take_larger(struct apus_dp_pool *pool, uint32_t size_class)
+{
+	while (++size_class < APUS_DP_POOL_CLASSES)
+		if (pool->free[size_class]) {
+			struct apus_dp_buffer *buffer = pool->free[size_class];
+
+			pool->free[size_class] = buffer->next;
+			return buffer->payload;
+		}
+	return NULL;
+}
+
+static size_t class_bytes(uint32_t size_class)
+{
+	size_t lines = size_class < 2 ? size_class + 1
+				      : (size_t)(3 + size_class % 2) << (size_class / 2 - 1);
+
+	return lines * APUS_LINE_BYTES;
+}
+
+uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
+{
+	const uint32_t size_class = pool->fixed_bytes ? 0 : apus_dp_pool_class(payload_bytes);
+	const size_t stride = pool->fixed_bytes ? (size_t)pool->fixed_bytes + APUS_DP_SLOT_PAYLOAD
+						: class_bytes(size_class);
+	struct apus_dp_buffer *buffer;
+
+	if (pool->uncut_bytes < stride && (pool->is_capped || !grow(pool, stride)))
+		return take_larger(pool, size_class);
+	buffer = (void *)pool->uncut;
+	if (!pool->fixed_bytes && payload_bytes >= POPULATE_MIN_BYTES) {
+		size_t before = (uintptr_t)buffer % apus_page_bytes();
+
+		(void)madvise(pool->uncut - before, before + payload_bytes, MADV_POPULATE_WRITE);
+	}
+	buffer->line = (uint32_t)((pool->bytes - pool->uncut_bytes) / APUS_LINE_BYTES);
+	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
+	buffer->size_class = size_class;
+	pool->uncut += stride;
+	pool->uncut_bytes -= stride;
+	return buffer->payload;
+}

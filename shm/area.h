@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Shared memory that grows: a sparse memfd that each process maps piece by piece.
+ *
+ * The file has its final size from the start and is sealed against resizing, so no access can fault,
+ * and its unused part costs nothing. A process maps a prefix of the file as a series of extents that
+ * never move. It also keeps the page behind that prefix mapped, and makes the next extent from that
+ * page with mremap(). Growth therefore needs no descriptor, and the owner can still grow the area
+ * after it has sealed the file against new writable mappings.
+ *
+ * Growth changes nothing that another process can see. A process that dies while it grows the area
+ * leaves nothing to repair. One thread at a time may use an area.
+ */
+#ifndef APUS_SHM_AREA_H
+#define APUS_SHM_AREA_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** Most extents of an area. It bounds what a peer can make this process map. */
+#define APUS_SHM_EXTENTS_MAX 4096
+
+/** A mapped part of the file. */
+struct apus_shm_extent {
+	uint8_t *base;
+	uint64_t offset;
+	size_t bytes;
+};
+
+/** All zero is an area without memory. */
+struct apus_shm_area {
+	struct apus_shm_extent *extents; /* by offset */
+	uint32_t extent_count;
+	uint64_t mapped_bytes; /* of all extents */
+	uint64_t max_bytes;
+	uint8_t *next_page; /* the mapping of the page at mapped_bytes */
+};
+
+/** Creates an area that can grow to about `max_bytes`; RLIMIT_FSIZE may lower that. Returns the
+ *  memfd, which the caller closes, or APUS_ENOMEM. Other processes can only read the file. */
+int apus_shm_area_create(struct apus_shm_area *area, uint64_t max_bytes);
+
+/** Opens another process's area for reading. `fd` stays the caller's. Returns 0, or an error of
+ *  apus_shm_map(). */
+int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t max_bytes);
+
+/** Maps the next `bytes`, a multiple of the page size. Returns NULL, and changes nothing, if the
+ *  area or the system has no room. */
+uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes);
+
+/** The address of a range of the file, or NULL if no single extent contains the range. */
+const uint8_t *apus_shm_area_find(const struct apus_shm_area *area, uint64_t offset, size_t bytes);
+
+/** Unmaps everything. */
+void apus_shm_area_close(struct apus_shm_area *area);
+
+#endif

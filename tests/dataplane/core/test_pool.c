@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: buffers of a pool never overlap, are reused, and stay within the budget; another mapping of a
+ * shared pool finds each buffer after any growth and cannot write; a block keeps its contents.
+ * Method: random sizes with a pattern in each buffer, in private, shared and fixed pools.
+ */
+#include "dataplane/core/block.h"
+#include "dataplane/core/pool.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#include <apus/core.h>
+#include <cmocka.h>
+
+#define BUFFERS 64
+
+static void churn(struct apus_dp_pool *pool, struct apus_shm_area *view)
+{
+	uint8_t *held[BUFFERS] = {0};
+	uint32_t sizes[BUFFERS] = {0};
+	uint64_t seed = 3;
+
+	for (int step = 0; step < 5000; step++) {
+		uint32_t i;
+
+		seed = seed * UINT64_C(6364136223846793005) + 1;
+		i = (uint32_t)(seed >> 58);
+		for (uint32_t at = 0; at < sizes[i]; at += 61)
+			assert_int_equal(held[i][at], i);
+		if (held[i])
+			apus_dp_pool_put(pool, held[i]);
+		sizes[i] = 1 + (uint32_t)(seed >> 20) % (2u << (seed >> 50) % 17);
+		held[i] = apus_dp_pool_get(pool, sizes[i]);
+		assert_int_equal((uintptr_t)(held[i] + 4) % 64, 0);
+		assert_in_range(apus_dp_pool_room(held[i]), sizes[i], sizes[i] * 3 / 2 + 96);
+		memset(held[i], (int)i, sizes[i]);
+		if (!view)
+			continue;
+		if (view->mapped_bytes < pool->bytes && step % 3 == 0)
+			assert_non_null(apus_shm_area_grow(view, pool->bytes - view->mapped_bytes));
+		if (view->mapped_bytes == pool->bytes)
+			assert_memory_equal(apus_shm_area_find(view,
+							       apus_dp_pool_offset(pool, held[i]) +
+								       APUS_DP_SLOT_PAYLOAD,
+							       sizes[i]),
+					    held[i], sizes[i]);
+	}
+	assert_true(pool->bytes < 8 << 20);
+}
+
+static void a_private_pool_reuses_its_buffers(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 1 << 30};
+	struct apus_dp_pool pool;
+
+	(void)state;
+	apus_dp_pool_init(&pool, &budget);
+	churn(&pool, NULL);
+	assert_int_equal(atomic_load(&budget.used_bytes), pool.bytes);
+	apus_dp_pool_fini(&pool);
+	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+}
+
+static void a_shared_pool_can_be_followed_but_not_written(void **state)
+{
+	struct apus_shm_area view;
+	struct apus_dp_pool pool;
+
+	(void)state;
+	assert_int_equal(apus_dp_pool_init_shared(&pool, NULL), 0);
+	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, pool.area.max_bytes + 1),
+			 APUS_EINVAL);
+	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, pool.area.max_bytes), 0);
+	churn(&pool, &view);
+	assert_null(apus_shm_area_find(&view, view.mapped_bytes - 1, 2));
+	assert_null(apus_shm_area_grow(&view, view.max_bytes));
+	assert_int_equal(mprotect(view.extents->base, 1, PROT_READ | PROT_WRITE), -1);
+	apus_shm_area_close(&view);
+	apus_dp_pool_fini(&pool);
+}
+
+static void at_the_budget_a_larger_buffer_serves(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 100000};
+	struct apus_dp_pool pool;
+	uint8_t *large;
+
+	(void)state;
+	apus_dp_pool_init(&pool, &budget);
+	assert_null(apus_dp_pool_get(&pool, APUS_DP_POOL_BYTES_MAX));
+	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+	large = apus_dp_pool_get(&pool, 60000);
+	while (apus_dp_pool_get(&pool, 1000))
+		;
+	assert_in_range(atomic_load(&budget.used_bytes), 98000, 100000);
+	apus_dp_pool_put(&pool, large);
+	assert_ptr_equal(apus_dp_pool_get(&pool, 1000), large);
+	apus_dp_pool_fini(&pool);
+}
+
+static void a_fixed_pool_has_its_count(void **state)
+{
+	struct apus_dp_pool pool;
+	uint8_t *last = NULL;
+
+	(void)state;
+	assert_int_equal(apus_dp_pool_init_fixed(&pool, 100, 5, NULL, 0), 0);
+	for (uint32_t i = 0; i < 5; i++) {
+		last = apus_dp_pool_get(&pool, 1 + 20 * i);
+		assert_int_equal(apus_dp_pool_offset(&pool, last), 192 * i);
+	}
+	assert_null(apus_dp_pool_get(&pool, 1));
+	apus_dp_pool_put(&pool, last);
+	assert_ptr_equal(apus_dp_pool_get(&pool, 100), last);
+	apus_dp_pool_allow_growth(&pool, NULL);
+	assert_int_equal(apus_dp_pool_room(apus_dp_pool_get(&pool, 1)), 132);
+	apus_dp_pool_fini(&pool);
+}
+
+static void a_block_keeps_its_contents(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 1000};
+	struct apus_dp_block block = {0};
+	uint32_t *numbers = NULL;
+	char *rows = NULL;
+	const struct apus_dp_array small[] = {APUS_DP_ARRAY(numbers, 2, 0), {&rows, 2, 2, 0, 0}};
+	const struct apus_dp_array large[] = {APUS_DP_ARRAY(numbers, 4, 2), {&rows, 3, 3, 2, 2}};
+	const struct apus_dp_array huge[] = {APUS_DP_ARRAY(numbers, 400, 4)};
+
+	(void)state;
+	assert_int_equal(apus_dp_block_resize(&block, small, 2, NULL, &budget), 0);
+	numbers[1] = 7;
+	memcpy(rows, (char[]){'a', 'b', 'c', 'd'}, 4);
+	assert_int_equal(apus_dp_block_resize(&block, large, 2, NULL, &budget), 0);
+	assert_int_equal(apus_dp_block_resize(&block, huge, 1, NULL, &budget), APUS_ENOMEM);
+	assert_memory_equal(numbers, ((uint32_t[]){0, 7, 0, 0}), 16);
+	assert_memory_equal(rows, "ab\0cd\0\0\0", 9);
+	apus_dp_block_fini(&block, &budget);
+	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_private_pool_reuses_its_buffers),
+		cmocka_unit_test(a_shared_pool_can_be_followed_but_not_written),
+		cmocka_unit_test(at_the_budget_a_larger_buffer_serves),
+		cmocka_unit_test(a_fixed_pool_has_its_count),
+		cmocka_unit_test(a_block_keeps_its_contents),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
