@@ -63,3 +63,4 @@ if get_option('b_sanitize') == 'none'
 endif
 
 subdir('threads')
+subdir('random')
