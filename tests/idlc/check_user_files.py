@@ -41,6 +41,7 @@ STYLES = {
     "annotations": ('@annotation hint { long level; };\nmodule m { @verbatim (language="comment", text="a" "\\n" "b")\n'
                     '@vendor::speed(FAST) @hint(level=1) @extensibility(EXTENSIBLE_EXTENSIBILITY) struct S {\n'
                     '@default (value="(1, 2)") long a[2]; @copy long x; }; };', "x = 1", {"a": [0, 0], "x": 1}),
+    "enum values": ("module m { enum E { A = 3, B, C = 7 }; struct S { E e; }; };", "e = 4", {"e": "B"}),
     "nested templates": ("module m { struct S { sequence<sequence<string<(8>>1)>>> x; }; };", "x.length = 1",
                          {"x": [["abcd"]]}),
     "windows": ("\ufeff#ifndef G\r\n#define G\r\n// it's a remark\r\nmodule m { struct S { long x; }; };\r\n#endif",

@@ -404,8 +404,10 @@ static void complete_qos(struct qos_words *words)
 
 static int open_and_publish(struct publisher *p, const char *topic, const struct qos_words *words)
 {
-	struct apus_endpoint_options endpoint = {
-		.topic = topic, .type = p->type, .qos = &words->qos};
+	struct apus_endpoint_options endpoint = {.type_name = p->values->type.wire_name,
+						 .topic = topic,
+						 .type = p->type,
+						 .qos = &words->qos};
 	int rc = session_open(&p->session, &p->values->session, "apus pub");
 
 	if (rc != EXIT_DONE)

@@ -336,6 +336,7 @@ static int open_reader(struct subscriber *s)
 {
 	struct apus_filter_error error = {0, 0, ""};
 	struct apus_endpoint_options endpoint = {
+		.type_name = s->values->type.wire_name,
 		.topic = s->topic,
 		.type = s->type,
 		.qos = &s->words->qos,

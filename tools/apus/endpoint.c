@@ -48,30 +48,16 @@ static const struct apus_type *builtin_type(const char *name)
 	return type;
 }
 
-/* Programs name the descriptor that they belong to, so the copy gets its own. */
-static const struct apus_type *renamed_type(const struct apus_type *type, const char *name)
+const struct apus_type *endpoint_type(const struct type_choice *choice, bool announce)
 {
-	static struct apus_op ops[2][APUS_OPS_MAX];
-	static struct apus_type copy;
+	const char *name = choice->wire_name;
 
-	if (name[0] == '\0' || strlen(name) > TYPE_NAME_BYTES_MAX) {
+	if (name && (name[0] == '\0' || strlen(name) > TYPE_NAME_BYTES_MAX)) {
 		complain("--type-name has %zu bytes; 1 to %d are allowed", strlen(name),
 			 TYPE_NAME_BYTES_MAX);
 		return NULL;
 	}
-	copy = *type;
-	copy.name = name;
-	copy.ops_xcdr1 = apus_type_program(&copy, APUS_XCDR1, ops[0]) ? ops[0] : NULL;
-	copy.ops_xcdr2 = apus_type_program(&copy, APUS_XCDR2, ops[1]) ? ops[1] : NULL;
-	return &copy;
-}
-
-const struct apus_type *endpoint_type(const struct type_choice *choice, bool announce)
-{
-	const struct apus_type *type =
-		choice->idl ? type_from_file(choice, announce) : builtin_type(choice->name);
-
-	return type && choice->wire_name ? renamed_type(type, choice->wire_name) : type;
+	return choice->idl ? type_from_file(choice, announce) : builtin_type(choice->name);
 }
 
 int endpoint_check_topic(const char *topic)

@@ -38,7 +38,7 @@ struct type_choice {
 
 /**
  * Finds the type that the options name. Complains and returns NULL if there is none. `announce`: it
- * is for an endpoint, and needs its type information. Call it once, before threads exist.
+ * is for an endpoint, and needs its type information. Call it before threads exist.
  */
 const struct apus_type *endpoint_type(const struct type_choice *choice, bool announce);
 

@@ -398,7 +398,10 @@ static bool build_member(struct idl_types *t, const idl_member_t *member,
 		idl_refuse(t, declarator, "type of a key member not supported");
 		return false;
 	}
-	if (member->value.annotation && !out->optional)
+	if (member->value.annotation && apus_type_is_wstring(out->type))
+		idl_warning(t->pstate, IDL_WARN_GENERIC, idl_location(declarator),
+			    "@default of a wstring is not applied");
+	else if (member->value.annotation && !out->optional)
 		out->default_value = default_image(t, out->type, member->value.value);
 	return !t->problem;
 }

@@ -178,7 +178,7 @@ static void advance(struct position *p, struct idl_lexeme *t)
 	p->braces += idl_token_is(t, "{") - idl_token_is(t, "}");
 	p->brackets += idl_token_is(t, "(") + idl_token_is(t, "[");
 	p->brackets -= idl_token_is(t, ")") + idl_token_is(t, "]");
-	p->in_value |= idl_token_is(t, "=");
+	p->in_value |= p->braces == 0 && idl_token_is(t, "=");
 	if (idl_token_is(t, "<") && !idl_token_is(t + 1, "<") && p->before &&
 	    p->before->kind == IDL_WORD) {
 		p->templates++;
@@ -221,6 +221,7 @@ static void declare_names(void **symbols, struct idl_item *item)
 		escape(t);
 		if (p.braces == 0 || p.is_list)
 			declare(symbols, item, t);
+		item->is_enum = p.is_list;
 	}
 }
 
@@ -402,8 +403,17 @@ static void print_marker(FILE *out, const struct idl_lexeme *t)
 	fputs("\"\n", out);
 }
 
+/* Connext gives enumerators their values as C does: `A = 1`. */
+static bool starts_enum_value(const struct idl_lexeme *t)
+{
+	return t->item->is_enum && !t->in_annotation && idl_token_is(t + 1, "=") &&
+	       t[2].kind == IDL_VALUE;
+}
+
 static int print_token(FILE *out, const struct idl_lexeme *t)
 {
+	if (starts_enum_value(t))
+		return fprintf(out, "@value(%s) %s", t[2].text, t->text);
 	if (idl_token_is(t, "wstring"))
 		return fprintf(out, "sequence< ::" IDL_WSTRING_UNIT "%s",
 			       idl_token_is(t + 1, "<") ? "" : " > ");
@@ -434,6 +444,7 @@ static void print_tokens(FILE *out, const struct idl_outline *o, bool markers)
 			column += fprintf(out, " ");
 		column += print_token(out, t);
 		last = t;
+		t += starts_enum_value(t) ? 2 : 0;
 	}
 	fputc('\n', out);
 }

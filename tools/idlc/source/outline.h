@@ -25,6 +25,7 @@ struct idl_item {
 	const char *problem; /* why it is left out, with file and line; NULL: it is not */
 	struct idl_use *uses;
 	bool is_module;
+	bool is_enum;
 	bool is_forward;
 	bool is_repeated;
 	bool is_printed;
