@@ -34,6 +34,7 @@ subdir('control')
 subdir('include')   # libapus itself
 subdir('scripts/packaging') # what an application needs to find libapus
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
+subdir('tools/mcap')
 subdir('tools')
 subdir('bench')
 subdir('tests')

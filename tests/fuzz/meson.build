@@ -33,6 +33,10 @@ foreach name, sources : fuzz_sources
     c_args: fuzz_flags, link_args: fuzz_flags, dependencies: [libmd])
 endforeach
 
+executable('fuzz_mcap', 'fuzz_mcap.c', mcap_sources, include_directories: root,
+  implicit_include_directories: false,
+  c_args: fuzz_flags, link_args: fuzz_flags, dependencies: mcap_libraries)
+
 # Every construct of IDL, where the front end is there to generate the types (tests/idlc).
 if is_variable('idl_outputs')
   shapes_sources = {

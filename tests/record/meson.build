@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+test('record_mcap', executable('test_mcap', 'test_mcap.c', dependencies: [mcap_dep, cmocka]),
+  suite: 'unit')
