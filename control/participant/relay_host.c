@@ -29,8 +29,7 @@ struct apus_relay {
 	/* An interface of its own (transport = dpdk); NULL: the kernel's. */
 	const struct apus_dp_plugin *plugin;
 	struct apus_dp_port *port;
-	struct apus_dp_netif interfaces[APUS_DP_RELAY_NETIF_MAX];
-	struct apus_dp_netif_unused unused;
+	struct apus_dp_netif interfaces[APUS_DP_NETIF_MAX];
 	size_t interface_count;
 	/* The counter file (stats.file); NULL: none is kept. */
 	struct apus_ctl_stats_file *stats;
@@ -92,23 +91,12 @@ static uint16_t family_of(const struct apus_relay *r)
 	return r->config.ipv6 ? AF_INET6 : AF_INET;
 }
 
-static int look_up(struct apus_relay *r, struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX],
+static int look_up(struct apus_relay *r, struct apus_dp_netif found[APUS_DP_NETIF_MAX],
 		   size_t *count_out, char *why, size_t why_bytes)
 {
-	struct apus_dp_netif_unused unused;
-	int rc;
-
-	memset(found, 0, APUS_DP_RELAY_NETIF_MAX * sizeof(*found));
-	rc = apus_dp_netif_choose(family_of(r), r->config.interfaces, why, why_bytes,
-				  APUS_DP_RELAY_NETIF_MAX, found, count_out, &unused);
-	if (rc != 0)
-		return rc;
-	if (*count_out == 0) {
-		snprintf(why, why_bytes, "%s", unused.absent);
-		return APUS_ENODEV;
-	}
-	apus_ctl_domain_warn_of_interfaces(&r->unused, &unused, APUS_DP_RELAY_NETIF_MAX);
-	return 0;
+	memset(found, 0, APUS_DP_NETIF_MAX * sizeof(*found));
+	return apus_dp_netif_lookup_family(family_of(r), r->config.interfaces, why, why_bytes,
+					   APUS_DP_NETIF_MAX, found, count_out);
 }
 
 /* A queue on the port of this process. */
@@ -265,7 +253,7 @@ int apus_relay_create(const struct apus_config *config, struct apus_relay **rela
 /* True if the interfaces were others, and are told to everybody. */
 static bool follow_net(struct apus_relay *r)
 {
-	struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX];
+	struct apus_dp_netif found[APUS_DP_NETIF_MAX];
 	size_t count;
 
 	if (!apus_dp_netwatch_changed(r->netwatch_fd) || look_up(r, found, &count, NULL, 0) != 0 ||
