@@ -6,6 +6,7 @@
 
 #include "control/filter/index.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -108,7 +109,12 @@ static void unlink_from(struct apus_ctl_filter_pool *pool, struct apus_ctl_share
 	*link = f->next;
 }
 
-static bool compile(const struct apus_ctl_filter_pool *pool, struct apus_ctl_shared_filter *f,
+static void set_refusal(struct apus_ctl_filter_pool *pool, const char *reason)
+{
+	snprintf(pool->refusal.reason, sizeof(pool->refusal.reason), "%s", reason);
+}
+
+static bool compile(struct apus_ctl_filter_pool *pool, struct apus_ctl_shared_filter *f,
 		    const struct apus_wire_endpoint_record *record)
 {
 	const char *parameters[APUS_WIRE_FILTER_PARAMETERS_MAX];
@@ -126,7 +132,8 @@ static bool compile(const struct apus_ctl_filter_pool *pool, struct apus_ctl_sha
 	if (is_builtin(pool, f->text))
 		return apus_ctl_filter_compile_term(f->type, source.expression, parameters,
 						    source.parameter_count, &pool->limits,
-						    &f->predicate, f->term, NULL) == 0;
+						    &f->predicate, f->term, &pool->refusal) == 0;
+	set_refusal(pool, "its filter class is not registered here, or refuses the expression");
 	return pool->custom &&
 	       pool->custom(pool->custom_user, f->text, &source, f->context, &f->predicate) == 0;
 }
@@ -158,8 +165,11 @@ static struct apus_ctl_shared_filter *get(struct apus_ctl_filter_pool *pool,
 {
 	struct apus_ctl_shared_filter *f, *known;
 
-	if (record->filter.over_limit)
+	if (record->filter.over_limit) {
+		set_refusal(pool, "it is too long for a discovery record");
 		return NULL;
+	}
+	set_refusal(pool, "out of memory");
 	/* What the built-in class makes, any thread may evaluate. */
 	if (is_builtin(pool, apus_wire_record_text(record, record->filter.class_name)))
 		context = 0;
@@ -167,6 +177,10 @@ static struct apus_ctl_shared_filter *get(struct apus_ctl_filter_pool *pool,
 	if (!f)
 		return NULL;
 	known = find(pool, f);
+	if (counts && !has_room(pool, replaces))
+		snprintf(pool->refusal.reason, sizeof(pool->refusal.reason),
+			 "filter.expression_max_count (%u) reached; raise that setting",
+			 pool->capacity);
 	if (!known && (!counts || has_room(pool, replaces)) && compile(pool, f, record)) {
 		link_in(pool, f);
 		if (counts)

@@ -48,6 +48,7 @@ struct apus_ctl_filter_pool {
 	uint32_t count, own; /* all that count; those of local readers among them */
 	uint32_t bucket_mask;
 	struct apus_ctl_shared_filter **buckets;
+	struct apus_filter_error refusal; /* why apus_ctl_filter_pool_get() last returned NULL */
 };
 
 /** Prepares a pool for `capacity` filters (see there). Returns 0 or APUS_ENOMEM. */

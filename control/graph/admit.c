@@ -5,6 +5,8 @@
  */
 #include "control/graph/internal.h"
 
+#include "base/log.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,26 +40,40 @@ static int check(struct apus_ctl_graph *g, const struct apus_wire_endpoint_recor
 	*participant_out = apus_ctl_graph_participant(g, &prefix);
 	if (!*participant_out)
 		return refuse(&g->counters.refused_orphans, APUS_ENOENT);
-	if (contradicts(record))
-		return refuse(&g->counters.refused_qos, APUS_EQOS);
-	return 0;
+	if (!contradicts(record))
+		return 0;
+	if (!is_local && apus_counter_get(&g->counters.refused_qos) == 0)
+		apus_warn("remote endpoint " APUS_GUID_FORMAT
+			  " of \"%s\" is ignored: its QoS contradicts itself",
+			  APUS_GUID_ARGS(record->guid),
+			  apus_wire_record_text(record, record->topic));
+	return refuse(&g->counters.refused_qos, APUS_EQOS);
 }
 
 /* Is there a place in the table of its kind? */
-static int check_table(struct apus_ctl_graph *g, bool is_writer, bool is_local)
+static int check_table(struct apus_ctl_graph *g, const struct apus_wire_endpoint_record *record,
+		       bool is_local)
 {
-	if (is_local)
-		return g->user_count[true][false] + g->user_count[true][true] <
-				       g->config.local_endpoints
-			       ? 0
-			       : refuse(&g->counters.refused_local, APUS_ELIMIT);
-	if (is_writer)
-		return g->user_count[false][true] < g->config.remote_writers
-			       ? 0
-			       : refuse(&g->counters.refused_writers, APUS_ELIMIT);
-	return g->user_count[false][false] < g->config.remote_readers
-		       ? 0
-		       : refuse(&g->counters.refused_readers, APUS_ELIMIT);
+	const struct apus_ctl_graph_config *c = &g->config;
+
+	if (is_local &&
+	    g->user_count[true][false] + g->user_count[true][true] >= c->local_endpoints)
+		return apus_ctl_graph_refuse(&g->counters.refused_local, record, true,
+					     "limits.local_endpoints", c->local_endpoints);
+	if (!is_local && record->is_writer && g->user_count[false][true] >= c->remote_writers)
+		return apus_ctl_graph_refuse(&g->counters.refused_writers, record, false,
+					     "limits.remote_writers", c->remote_writers);
+	if (!is_local && !record->is_writer && g->user_count[false][false] >= c->remote_readers)
+		return apus_ctl_graph_refuse(&g->counters.refused_readers, record, false,
+					     "limits.remote_readers", c->remote_readers);
+	return 0;
+}
+
+static int refuse_bytes(struct apus_ctl_graph *g, const struct apus_wire_endpoint_record *record,
+			bool is_local)
+{
+	return apus_ctl_graph_refuse(&g->counters.refused_bytes, record, is_local,
+				     "limits.discovery_bytes", g->config.record_bytes);
 }
 
 static uint32_t match_limit(const struct apus_ctl_graph *g,
@@ -104,13 +120,13 @@ static int admit(struct apus_ctl_graph *g, struct apus_ctl_participant *particip
 		 const struct apus_wire_endpoint_record *record, const struct apus_ctl_local *local,
 		 apus_seq generation, uint32_t topic_bits, struct apus_ctl_endpoint **endpoint_out)
 {
-	uint32_t limit = match_limit(g, record, local), verdicts;
+	uint32_t limit = match_limit(g, record, local), verdicts, inconsistent;
 	struct apus_ctl_endpoint *e;
 	struct apus_ctl_group_place place;
 	struct apus_ctl_keeping keeping;
 	struct apus_ctl_kept kept;
 	char *topic;
-	int result = check_table(g, record->is_writer, local);
+	int result = check_table(g, record, local);
 
 	if (result)
 		return result;
@@ -119,10 +135,11 @@ static int admit(struct apus_ctl_graph *g, struct apus_ctl_participant *particip
 	if (!fits_budget(g,
 			 keeping.bytes + (place.idx == APUS_CTL_NONE ? record->topic.bytes + 1 : 0),
 			 0))
-		return refuse(&g->counters.refused_bytes, APUS_ELIMIT);
+		return refuse_bytes(g, record, local);
 	verdicts = apus_ctl_graph_judge(g, place.idx, record, local, NULL);
 	if (apus_ctl_graph_wanted(g, verdicts, limit) > g->config.matches - g->match_count)
-		return refuse(&g->counters.refused_matches, APUS_ELIMIT);
+		return apus_ctl_graph_refuse(&g->counters.refused_matches, record, local,
+					     "limits.matches", g->config.matches);
 	if (!name_group(record, place, &topic))
 		return refuse(&g->counters.refused_bytes, APUS_ENOMEM);
 	if (!apus_ctl_graph_keep(g, record, &keeping, &kept)) {
@@ -135,11 +152,12 @@ static int admit(struct apus_ctl_graph *g, struct apus_ctl_participant *particip
 	if (local) {
 		e->own->match_limit = limit;
 		e->own->local = *local;
-		e->own->inconsistent_topics = apus_ctl_graph_inconsistent(g, record, place, true);
-	} else {
-		apus_ctl_graph_inconsistent(g, record, place, false);
 	}
 	apus_ctl_graph_link_group(g, e, place, topic);
+	inconsistent = apus_ctl_graph_inconsistent(
+		g, record, (struct apus_ctl_group_place){e->group, topic_bits}, local ? e : NULL);
+	if (local)
+		e->own->inconsistent_topics = inconsistent;
 	apus_ctl_graph_count_incompatible(g, e, verdicts, true);
 	apus_ctl_graph_apply(g, e, verdicts);
 	if (local) /* even without a match its first snapshot is due: a reader's carries the filter */
@@ -238,7 +256,7 @@ static int refresh(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 		return APUS_CTL_UNCHANGED;
 	}
 	if (!fits_budget(g, keeping.bytes, apus_ctl_graph_replaced_bytes(&old, &keeping)))
-		return refuse(&g->counters.refused_bytes, APUS_ELIMIT);
+		return refuse_bytes(g, record, e->is_local);
 	if (!apus_ctl_graph_keep(g, record, &keeping, &kept))
 		return refuse(&g->counters.refused_bytes, APUS_ENOMEM);
 	install(g, e, &kept, generation);

@@ -7,6 +7,7 @@
  */
 #include "control/graph/internal.h"
 
+#include "base/log.h"
 #include "base/fresh.h"
 
 #include <netinet/in.h>
@@ -55,7 +56,7 @@ static bool allocate(struct apus_ctl_graph *g)
 	uint32_t participants = g->config.participants + 1;
 
 	g->endpoint_capacity = endpoint_slots(&g->config);
-	g->match_capacity = g->config.matches + BUILTIN_COUNT * g->config.participants;
+	g->match_capacity = apus_ctl_graph_match_slots(g->config.matches, g->config.participants);
 	g->participants = apus_fresh_alloc(participants, sizeof(*g->participants));
 	g->endpoints = apus_fresh_alloc(g->endpoint_capacity, sizeof(*g->endpoints));
 	g->owns = apus_fresh_alloc(apus_ctl_graph_own_capacity(g), sizeof(*g->owns));
@@ -218,13 +219,15 @@ struct apus_ctl_group_place apus_ctl_graph_group(const struct apus_ctl_graph *g,
 }
 
 /* Counts one more endpoint of other type for each local member of a group. */
-static void tell_inconsistent(struct apus_ctl_graph *g, const struct apus_ctl_group *group)
+static void tell_inconsistent(struct apus_ctl_graph *g, const struct apus_ctl_group *group,
+			      const struct apus_wire_endpoint_record *other)
 {
 	for (int writer = 0; writer < 2; writer++) {
 		uint32_t idx = group->first[writer][true];
 
 		for (; idx != APUS_CTL_NONE; idx = g->endpoints[idx].group_next) {
 			g->endpoints[idx].own->inconsistent_topics++;
+			apus_ctl_graph_warn_type_name(g, endpoint_at(g, idx), other);
 			apus_ctl_graph_mark_dirty(g, endpoint_at(g, idx), APUS_CTL_DIRTY_STATUS);
 		}
 	}
@@ -232,7 +235,8 @@ static void tell_inconsistent(struct apus_ctl_graph *g, const struct apus_ctl_gr
 
 uint32_t apus_ctl_graph_inconsistent(struct apus_ctl_graph *g,
 				     const struct apus_wire_endpoint_record *record,
-				     struct apus_ctl_group_place own, bool is_local)
+				     struct apus_ctl_group_place own,
+				     struct apus_ctl_endpoint *self)
 {
 	uint32_t at = own.topic_bits, count = 0, idx;
 
@@ -243,9 +247,11 @@ uint32_t apus_ctl_graph_inconsistent(struct apus_ctl_graph *g,
 		if (idx == own.idx || !same_topic(group, record))
 			continue;
 		count += group->count;
-		tell_inconsistent(g, group);
+		tell_inconsistent(g, group, record);
+		if (self)
+			apus_ctl_graph_warn_type_name(g, self, member(g, group));
 	}
-	return is_local ? count : 0;
+	return self ? count : 0;
 }
 
 struct apus_ctl_endpoint *apus_ctl_graph_endpoint_at(const struct apus_ctl_graph *g, uint32_t idx)
@@ -615,6 +621,10 @@ static int add_participant(struct apus_ctl_graph *g,
 				 : APUS_CTL_CHANGED;
 	} else if (g->participant_count == g->config.participants) {
 		apus_counter_add(&g->counters.refused_participants, 1);
+		if (apus_counter_get(&g->counters.refused_participants) == 1)
+			apus_warn(
+				"a remote participant is ignored: limits.participants (%u) reached; raise that setting",
+				g->config.participants);
 		return APUS_ELIMIT;
 	} else {
 		p = link_participant(g, record);
@@ -832,6 +842,11 @@ uint32_t apus_ctl_graph_endpoint_capacity(const struct apus_ctl_graph *g)
 uint32_t apus_ctl_graph_own_capacity(const struct apus_ctl_graph *g)
 {
 	return g->config.local_endpoints + BUILTIN_COUNT;
+}
+
+uint32_t apus_ctl_graph_match_slots(uint32_t matches, uint32_t participants)
+{
+	return matches + BUILTIN_COUNT * participants;
 }
 
 uint32_t apus_ctl_graph_match_capacity(const struct apus_ctl_graph *g)

@@ -48,6 +48,8 @@ struct apus_ctl_graph;
 #define APUS_CTL_EID_TYPE_REPLY_WRITER   0x000301c3u
 #define APUS_CTL_EID_TYPE_REPLY_READER   0x000301c4u
 
+#define APUS_CTL_EXPLAIN_BYTES 160
+
 /** How types are compared beyond their names. */
 struct apus_ctl_type_rule {
 	bool strict; /**< an absent type hash never matches */
@@ -57,6 +59,9 @@ struct apus_ctl_type_rule {
 	int (*assignable)(void *user, const struct apus_wire_endpoint_record *writer,
 			  const struct apus_wire_endpoint_record *reader);
 	void *user;
+	/** Why `assignable` refused a pair, in APUS_CTL_EXPLAIN_BYTES. False while it cannot tell. */
+	bool (*explain)(void *user, const struct apus_wire_endpoint_record *writer,
+			const struct apus_wire_endpoint_record *reader, char *why_out);
 };
 
 /** What the graph needs to know when it is made. */
@@ -164,6 +169,7 @@ struct apus_ctl_own {
 	uint8_t dirty;                   /**< APUS_CTL_DIRTY_… */
 	bool starved; /**< a match was refused for want of room; looked at again when one ends */
 	int16_t incompatible_policy; /**< the last one, enum apus_policy */
+	uint32_t warned; /**< causes of refused matches that were logged; see report.c */
 };
 
 /** An endpoint's own locators, and where they lead. */
@@ -381,6 +387,8 @@ uint32_t apus_ctl_graph_participant_capacity(const struct apus_ctl_graph *graph)
 uint32_t apus_ctl_graph_endpoint_capacity(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_own_capacity(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_match_capacity(const struct apus_ctl_graph *graph);
+/** The match capacity of a graph with these limits, before it exists. */
+uint32_t apus_ctl_graph_match_slots(uint32_t matches, uint32_t participants);
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *graph); /**< remote ones */
 uint32_t
 apus_ctl_graph_match_count(const struct apus_ctl_graph *graph); /**< without built-in ones */

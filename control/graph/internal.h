@@ -162,6 +162,21 @@ void apus_ctl_graph_refill(struct apus_ctl_graph *g);
 void apus_ctl_graph_match_builtin(struct apus_ctl_graph *g, struct apus_ctl_endpoint *ours,
 				  struct apus_ctl_endpoint *theirs);
 
+/* ---- graph/report.c ---- */
+
+/** Counts and reports an endpoint that a limit refuses. Returns APUS_ELIMIT. */
+int apus_ctl_graph_refuse(struct apus_counter *counter,
+			  const struct apus_wire_endpoint_record *record, bool is_local,
+			  const char *setting, uint32_t value);
+/** These warn once that `e` does not match another endpoint: for a limit of `e` or of the graph, for
+ *  a policy, for the name of its type. They do nothing if `e` is remote. */
+void apus_ctl_graph_warn_full(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			      const struct apus_ctl_endpoint *other);
+void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				  const struct apus_ctl_endpoint *other, int policy);
+void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				   const struct apus_wire_endpoint_record *other);
+
 /* ---- graph/keep.c ---- */
 
 /** What keeping a record comes to. The compact form is in g->compact until the next call. */
@@ -191,10 +206,11 @@ struct apus_ctl_group_place apus_ctl_graph_group(const struct apus_ctl_graph *g,
 						 const struct apus_wire_endpoint_record *record,
 						 uint32_t topic_bits);
 /** Counts how many endpoints, local and remote, use the topic with another type, and tells the local ones of
- *  them. is_local: whose record it is. Returns the number if it is ours. */
+ *  them. `self`: the endpoint of the record if it is local, else NULL. Returns the number if it is ours. */
 uint32_t apus_ctl_graph_inconsistent(struct apus_ctl_graph *g,
 				     const struct apus_wire_endpoint_record *record,
-				     struct apus_ctl_group_place own, bool is_local);
+				     struct apus_ctl_group_place own,
+				     struct apus_ctl_endpoint *self);
 /** Takes a slot and links it everywhere but into a group. The slot is certain to be there. */
 struct apus_ctl_endpoint *apus_ctl_graph_link(struct apus_ctl_graph *g,
 					      const struct apus_guid *guid,

@@ -324,15 +324,21 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 	for (uint32_t i = 0; i < verdict_count; i++) {
 		struct apus_ctl_endpoint *other = endpoint_at(g, g->verdicts[i].idx);
 
-		if (g->verdicts[i].policy != APUS_POLICY_NONE || !endpoint->participant->proved ||
-		    !other->participant->proved)
+		if (!endpoint->participant->proved || !other->participant->proved)
 			continue;
+		if (g->verdicts[i].policy != APUS_POLICY_NONE) {
+			apus_ctl_graph_warn_mismatch(g, endpoint, other, g->verdicts[i].policy);
+			apus_ctl_graph_warn_mismatch(g, other, endpoint, g->verdicts[i].policy);
+			continue;
+		}
 		if (g->match_count < g->config.matches && has_room(endpoint) && has_room(other)) {
 			make(g, endpoint->is_writer ? endpoint : other,
 			     endpoint->is_writer ? other : endpoint);
 			continue;
 		}
 		apus_counter_add(&g->counters.unmatched_full, 1);
+		apus_ctl_graph_warn_full(g, endpoint, other);
+		apus_ctl_graph_warn_full(g, other, endpoint);
 		starve(g, endpoint);
 		starve(g, other);
 	}

@@ -4,5 +4,6 @@ control_sources += files(
   'graph.c',
   'keep.c',
   'match.c',
+  'report.c',
   'visit.c',
 )

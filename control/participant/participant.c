@@ -267,7 +267,8 @@ static int create_graph(struct apus_participant *p)
 		.await_proof = true,
 		.types = {.strict = p->config.type_matching == APUS_CTL_TYPES_STRICT,
 			  .assignable = apus_ctl_domain_assignable,
-			  .user = p},
+			  .user = p,
+			  .explain = apus_ctl_domain_explain_types},
 	};
 
 	apus_ctl_domain_policy(p, &g.locators);

@@ -7,11 +7,14 @@
  */
 #include "control/snapshot/publish.h"
 
+#include "base/error.h"
 #include "base/fresh.h"
+#include "base/log.h"
 
 #include "control/filter/index.h"
 #include "control/filter/pool.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +65,7 @@ struct published {
 	uint64_t number;      /* of the last snapshot */
 	uint32_t retired;     /* generations waiting for reclaim */
 	uint32_t filtered;    /* writers: matches that count against filter_remote_readers */
+	bool warned;          /* writers: of a filter that could not be applied */
 	struct apus_ctl_shared_filter *filter; /* readers: their own */
 	uint64_t filter_generation;
 };
@@ -316,6 +320,22 @@ static bool says_filter(const struct apus_ctl_endpoint *reader)
 	return !reader->is_builtin && reader->record->filter.present;
 }
 
+static void refuse_filter(struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
+			  const struct apus_ctl_endpoint *reader, bool has_too_many)
+{
+	char limit[96];
+
+	apus_counter_add(&p->counters.filters_refused, 1);
+	snprintf(limit, sizeof(limit),
+		 "filter.max_remote_reader_filters (%u) reached; raise that setting",
+		 p->config.filter_remote_readers);
+	apus_warn_once(&p->published[writer->own->idx].warned,
+		       "writer \"%s\" cannot apply the filter of reader " APUS_GUID_FORMAT
+		       " and sends it every sample: %s",
+		       apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid),
+		       has_too_many ? limit : p->pool.refusal.reason);
+}
+
 /* The compiled filter of a match, NULL for none. Compiles when the reader's record is new. */
 static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 						const struct apus_ctl_match *match,
@@ -343,7 +363,7 @@ static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 							     reader->record,
 							     writer->own->local.context, replaces);
 		if (!f->filter)
-			apus_counter_add(&p->counters.filters_refused, 1);
+			refuse_filter(p, writer, reader, f->never);
 	} else if (may_index(p, writer, reader)) {
 		f->filter = apus_ctl_filter_pool_get_local(&p->pool, writer->own->local.type,
 							   reader->record);
@@ -775,7 +795,12 @@ int apus_ctl_publisher_reserve_filter(struct apus_ctl_publisher *p,
 						  record, p->published[reader->own->idx].filter);
 	if (*reserved_out)
 		return 0;
-	return p->pool.own >= p->pool.capacity ? APUS_ELIMIT : APUS_ENOMEM;
+	if (p->pool.own < p->pool.capacity)
+		return APUS_ENOMEM;
+	return apus_fail(
+		APUS_ELIMIT,
+		"reader \"%s\": filter.expression_max_count (%u) reached; raise that setting",
+		apus_ctl_graph_topic(p->graph, reader), p->pool.capacity);
 }
 
 void apus_ctl_publisher_cancel_filter(struct apus_ctl_publisher *p,

@@ -67,11 +67,28 @@ void apus_dp_target_keep(struct apus_dp_target *target, struct apus_dp_watch *wa
 	append(target, watch);
 }
 
+/* The other watches stay on the stack, where the target's owner looks to see if it has work. Firing
+ * changes only the top of the stack, so the links below the top are the owner's to change. */
+static void remove_pending(struct apus_dp_target *target, struct apus_dp_watch *watch)
+{
+	struct apus_dp_watch *above = watch;
+
+	/* seq_cst, pairs with the exchange in fire(); this watch can no longer fire. */
+	if (!atomic_exchange(&watch->queued, false))
+		return;
+	/* seq_cst, pairs with F1; a failure yields the top of the stack. */
+	if (atomic_compare_exchange_strong(&target->pending, &above, watch->pending_next))
+		return;
+	while (above->pending_next != watch)
+		above = above->pending_next;
+	above->pending_next = watch->pending_next;
+}
+
 void apus_dp_target_forget(struct apus_dp_target *target, struct apus_dp_watch *watch)
 {
 	struct apus_dp_watch **link = &target->ready_first, *before = NULL;
 
-	apus_dp_target_collect(target);
+	remove_pending(target, watch);
 	if (!watch->ready)
 		return;
 	while (*link != watch) {

@@ -266,7 +266,8 @@ struct apus_select {
 	int64_t related_seq;
 };
 
-/** Creates a reader. Returns as apus_writer_create(), and APUS_EFILTER with *options->filter_error. */
+/** Creates a reader. Returns as apus_writer_create(), APUS_EFILTER with *options->filter_error, and
+ *  APUS_EEXIST if another reader of the participant has the same filter_name for a different filter. */
 APUS_API int apus_reader_create(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
 				struct apus_reader **reader_out);

@@ -139,7 +139,6 @@ static void open_apus_endpoint(struct topic *t)
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = qos.max_instances = qos.max_samples_per_instance = 8;
-	qos.max_sample_bytes = ROOM;
 	qos.representations[0] = APUS_XCDR2;
 	qos.representation_count = 1;
 	must((writes ? apus_writer_create(apus, &o, &t->writer)

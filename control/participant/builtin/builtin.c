@@ -3,6 +3,8 @@
  * The built-in endpoints: they live on the control worker and run on the same protocol engine as everybody
  * else's. What they receive goes to discovery, what discovery wants sent goes out through them.
  */
+#include "base/error.h"
+#include "base/log.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
@@ -53,12 +55,21 @@ static bool gone_guid(const struct apus_dp_sink_sample *s,
 	return true;
 }
 
+static void count_malformed(struct apus_participant *p, const struct apus_dp_sink_sample *s)
+{
+	apus_counter_add(&p->malformed_records, 1);
+	if (apus_counter_get(&p->malformed_records) == 1)
+		apus_warn("discovery data from " APUS_GUID_FORMAT
+			  " is ignored: it is malformed or exceeds the limits of a record",
+			  APUS_GUID_ARGS(s->writer));
+}
+
 static bool participant_gone(struct apus_participant *p, const struct apus_dp_sink_sample *s,
 			     struct apus_guid *gone_out)
 {
 	if (gone_guid(s, apus_wire_participant_key_decode, gone_out))
 		return true;
-	apus_counter_add(&p->malformed_records, 1);
+	count_malformed(p, s);
 	return false;
 }
 
@@ -69,7 +80,7 @@ static bool participant_record(struct apus_participant *p, const struct apus_dp_
 	    apus_wire_participant_decode(s->payload, s->payload_bytes, record_out) ==
 		    APUS_WIRE_ACCEPT)
 		return true;
-	apus_counter_add(&p->malformed_records, 1);
+	count_malformed(p, s);
 	return false;
 }
 
@@ -154,13 +165,13 @@ static void on_sedp(struct apus_participant *p, bool is_writer, const struct apu
 		if (gone_guid(s, apus_wire_endpoint_key_decode, &gone))
 			apus_ctl_discovery_on_endpoint_gone(p->discovery, &gone, &source, now);
 		else
-			apus_counter_add(&p->malformed_records, 1);
+			count_malformed(p, s);
 		return;
 	}
 	if (!s->payload || s->key_only ||
 	    apus_wire_endpoint_decode(s->payload, s->payload_bytes, is_writer, p->scratch) !=
 		    APUS_WIRE_ACCEPT) {
-		apus_counter_add(&p->malformed_records, 1);
+		count_malformed(p, s);
 		return;
 	}
 	apus_ctl_discovery_on_relayed_endpoint(p->discovery, p->scratch, &source, s->seq,
@@ -190,7 +201,7 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 	if (apus_wire_liveliness_decode(s->payload, s->payload_bytes, &message) !=
 		    APUS_WIRE_ACCEPT ||
 	    !apus_prefix_equal(&message.prefix, &source)) {
-		apus_counter_add(&p->malformed_records, 1);
+		count_malformed(p, s);
 		return;
 	}
 	apus_ctl_discovery_on_evidence(p->discovery, &source, 0, false, now);
@@ -281,12 +292,15 @@ static int write_marked(struct apus_dp_writer *w, const struct apus_guid *key,
 	if (payload_bytes > w->config.cache.payload_bytes_max)
 		return APUS_ELIMIT;
 	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
-	if (slot == APUS_SHM_NO_SLOT)
-		return APUS_ELIMIT;
-	rc = apus_dp_writer_write(w, slot, &change, apus_mono_now());
-	if (rc != 0)
+	rc = slot == APUS_SHM_NO_SLOT ? APUS_ELIMIT
+				      : apus_dp_writer_write(w, slot, &change, apus_mono_now());
+	if (rc != 0 && slot != APUS_SHM_NO_SLOT)
 		apus_dp_cache_abandon(&w->cache, slot);
-	return rc == APUS_EAGAIN ? APUS_ELIMIT : rc;
+	if (rc != APUS_EAGAIN && rc != APUS_ELIMIT)
+		return rc;
+	return apus_fail(
+		APUS_ELIMIT,
+		"the discovery history is full, because other participants have not acknowledged earlier changes of endpoints; try again, or raise limits.local_endpoints");
 }
 
 static int write_sample(struct apus_dp_writer *w, const struct apus_guid *key,

@@ -6,6 +6,8 @@
  * No amplifier: only participants that have proved to be where they say are answered, each within a budget of
  * bytes, and an answer goes to the asker alone. We repeat our requests; not every peer does.
  */
+#include "base/error.h"
+#include "base/log.h"
 #include "control/types/assign.h"
 #include "control/participant/core/participant.h"
 
@@ -325,6 +327,19 @@ int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_recor
 	return v->result;
 }
 
+_Static_assert(APUS_CTL_ASSIGN_WHY_BYTES <= APUS_CTL_EXPLAIN_BYTES, "room for the reason");
+
+bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_record *writer,
+				   const struct apus_wire_endpoint_record *reader, char *why_out)
+{
+	struct apus_participant *p = user;
+
+	return both_there(p, writer, reader) &&
+	       apus_ctl_types_assignable(p->types, &reader->types.minimal, &writer->types.minimal,
+					 &reader->qos.consistency,
+					 why_out) == APUS_CTL_NOT_ASSIGNABLE;
+}
+
 /* What endpoints refer to is kept, the rest of what was learnt is dropped. */
 static void clear_out(struct apus_participant *p)
 {
@@ -349,6 +364,12 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 		clear_out(p);
 		rc = apus_ctl_types_add_local(p->types, type);
 	}
+	if (rc == APUS_ELIMIT)
+		return apus_fail(rc, "type %s: limits.types (%u) reached; raise that setting",
+				 type->name, p->config.types);
+	if (rc == APUS_EINVAL)
+		return apus_fail(rc, "type %s: its type information is damaged; generate it again",
+				 type->name);
 	return rc;
 }
 
@@ -361,8 +382,13 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 	struct apus_mono due;
 	uint32_t count;
 
-	if (apus_ctl_types_full(p->types))
+	if (apus_ctl_types_full(p->types)) {
+		apus_log(
+			APUS_LOG_INFO,
+			"limits.types (%u) or limits.type_bytes (%u) reached; dropping unused types",
+			p->config.types, p->config.type_bytes);
 		clear_out(p);
+	}
 	if (apus_ctl_types_news(p->types))
 		apus_ctl_graph_types_changed(p->graph);
 	while ((count = apus_ctl_types_next_request(p->types, now, &from, hashes, ASK_MAX, &due)) >

@@ -2,6 +2,7 @@
 /* What several parts of a participant need; see participant.h. */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
 #include "control/filter/filter.h"
 
 #include <sys/socket.h>
@@ -50,14 +51,22 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 			    struct apus_filter_error *error)
 {
 	struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+	struct apus_filter_error unreported;
+	int rc;
 
 	*predicate_out = NULL;
 	if (!expression)
 		return 0;
 	if (!p->config.filtering)
-		return APUS_ENOTSUP;
-	return apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
-				       error);
+		return apus_fail(APUS_ENOTSUP, "filters need the setting filtering = on");
+	if (!error)
+		error = &unreported;
+	rc = apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
+				     error);
+	if (rc == APUS_EFILTER)
+		return apus_fail(rc, "filter \"%.200s\", at byte %u: %s", expression,
+				 error->position, error->reason);
+	return rc == 0 ? 0 : apus_fail(rc, "filter \"%.200s\": %s", expression, apus_strerror(rc));
 }
 
 /* Shows a worker the present epoch by a turn of ours, so that a sleeping or driven one adopts new matches

@@ -303,6 +303,9 @@ void apus_ctl_domain_on_type_reply(void *user, const struct apus_dp_sink_sample 
 /** The graph's question about two types; `user` is the participant. Asks for what is missing. */
 int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_record *writer,
 			       const struct apus_wire_endpoint_record *reader);
+/** The graph's question why two types do not match; see struct apus_ctl_type_rule. */
+bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_record *writer,
+				   const struct apus_wire_endpoint_record *reader, char *why_out);
 /** Makes a local type known to those who ask. Returns as apus_ctl_types_add_local(). */
 int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type *type);
 /** builtin/lookup.c: frees the descriptors made. */

@@ -3,7 +3,9 @@
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
+#include "base/error.h"
 #include "control/filter/filter.h"
+#include "control/participant/entity/check.h"
 #include "dataplane/core/keyplan.h"
 
 #include <apus/filter_class.h>
@@ -21,9 +23,8 @@
 #define HELD_MAX   256u
 #define HELD_SMALL 16u
 #define HELD_BYTES (16u * 1024 * 1024)
-/* Places for samples that stay in their writers' slots; and loans of a writer. */
-#define LENT_MAX  1024u
-#define LOANS_MAX 65536u
+/* Places for samples that stay in their writers' slots. */
+#define LENT_MAX 1024u
 
 /* Endpoints made in a row: the first are published each by itself, the others together after this delay. A
  * pause ends the row. */
@@ -46,27 +47,6 @@ static uint32_t context_of(const struct apus_participant *p, const struct apus_d
 
 /* --- checks shared by both kinds ----------------------------------------------------------------- */
 
-static int check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			 bool is_writer)
-{
-	size_t n;
-
-	if (!o || !o->topic || !o->type || apus_type_check(o->type) != 0)
-		return APUS_EINVAL;
-	n = strlen(o->topic);
-	if (n == 0 || n > APUS_WIRE_NAME_BYTES || o->worker_idx >= p->worker_count)
-		return APUS_EINVAL;
-	if (is_writer && (o->filter_expression || o->filter_name || o->filter_class ||
-			  o->filter_parameter_count || o->value_bytes))
-		return APUS_EINVAL;
-	if (o->loans > (is_writer ? LOANS_MAX : 0))
-		return APUS_EINVAL;
-	if (o->filter_class &&
-	    (!o->filter_class[0] || strlen(o->filter_class) > APUS_CTL_CLASS_BYTES))
-		return APUS_EINVAL;
-	return 0;
-}
-
 int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 				 const struct apus_endpoint_options *o, bool is_writer,
 				 struct apus_qos *qos)
@@ -81,7 +61,7 @@ int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 		apus_qos_reader_default(qos);
 	rc = apus_ctl_domain_join(p, o, is_writer, qos);
 	if (rc == 0)
-		rc = apus_qos_check(qos, is_writer, NULL);
+		rc = apus_ctl_check_qos(o->topic, qos, is_writer, NULL);
 	if (rc != 0)
 		return rc;
 	if (qos->durability > APUS_TRANSIENT_LOCAL)
@@ -112,28 +92,66 @@ static int representation_of(const struct apus_qos *qos)
 	return qos->representation_count ? qos->representations[0] : APUS_XCDR1;
 }
 
-/* Payload room with encapsulation header: as QoS says, else the type's bound if configuration allows for it. */
+/* Room for a payload and its header: as the QoS says, else the type's bound, else as configured. A
+ * reader can trust the bound only if no writer can have a longer version of the type. */
 static uint32_t payload_bytes(const struct apus_participant *p, const struct apus_type *type,
-			      const struct apus_qos *qos)
+			      const struct apus_qos *qos, bool is_writer)
 {
 	size_t v1 = apus_type_max_bytes(type, APUS_XCDR1);
 	size_t v2 = apus_type_max_bytes(type, APUS_XCDR2);
 	size_t bound = (v1 > v2 ? v1 : v2) + APUS_WIRE_ENCAP_BYTES;
-	uint32_t bytes = qos->max_sample_bytes;
 
-	if (bytes == 0)
-		bytes = v1 && v2 && bound < p->config.sample_bytes ? (uint32_t)bound
-								   : p->config.sample_bytes;
-	return bytes;
+	if (qos->max_sample_bytes)
+		return qos->max_sample_bytes;
+	if (v1 && v2 && bound < p->config.sample_bytes &&
+	    (is_writer || apus_ctl_type_is_final(type)))
+		return (uint32_t)bound;
+	return p->config.sample_bytes;
 }
 
-/* False: no sample of the type fits, as all are of one size, which is larger. */
-static bool has_room(const struct apus_participant *p, const struct apus_type *type,
-		     const struct apus_qos *qos)
+/* Refuses a type whose samples all have one size, if that is too large. */
+static int check_room(const struct apus_participant *p, const struct apus_endpoint_options *o,
+		      const struct apus_qos *qos, bool is_writer)
 {
-	size_t bytes = ((type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
+	size_t bytes = ((o->type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
+	uint32_t room = payload_bytes(p, o->type, qos, is_writer);
 
-	return !(type->plain_xcdr1 || type->plain_xcdr2) || bytes <= payload_bytes(p, type, qos);
+	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room)
+		return 0;
+	return apus_fail(
+		APUS_ELIMIT,
+		"%s \"%s\": every sample has %zu bytes, more than max_sample_bytes (%u); raise it in the QoS or set sample.bytes",
+		is_writer ? "writer" : "reader", o->topic, bytes, room);
+}
+
+/* Records the cause if a step of creating or changing an endpoint has not done so. */
+static int explain(const struct apus_participant *p, const char *kind, const char *topic, int rc)
+{
+	if (apus_error_is_set(rc))
+		return rc;
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc, "%s \"%s\": limits.local_endpoints (%u) reached; raise that setting",
+			kind, topic, p->config.local_endpoints);
+	return apus_fail(rc, "%s \"%s\": %s", kind, topic, apus_strerror(rc));
+}
+
+/* Makes the endpoint's discovery record, in p->scratch. */
+static int make_record(struct apus_participant *p, const struct apus_wire_endpoint_source *source)
+{
+	int rc = apus_wire_endpoint_record_make(source, p->scratch);
+
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc, "reader \"%s\": a filter with its parameters can have %d bytes at most",
+			source->topic, APUS_WIRE_FILTER_TEXT_BYTES);
+	if (rc != 0)
+		return apus_fail(
+			rc,
+			"%s \"%s\": a type name or filter name is empty or longer than %d bytes, the filter is empty, or the type information is damaged",
+			source->is_writer ? "writer" : "reader", source->topic,
+			APUS_WIRE_NAME_BYTES);
+	return 0;
 }
 
 /* last: of its kind. */
@@ -261,9 +279,9 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.max_instances = qos->max_instances;
 	c->cache.max_samples_per_instance = qos->max_samples_per_instance;
 	c->cache.depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0;
-	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos);
+	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos, true);
 	c->cache.key_bytes_max = w->plan->max_bytes;
-	c->cache.lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos));
+	c->cache.lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos, true));
 	c->cache.attached_slots = attached_slots(p, w->worker, c->cache.payload_bytes_max);
 	c->cache.loaned_slots = w->loan_max;
 }
@@ -320,7 +338,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
-		.max_sample_bytes = payload_bytes(p, w->type, qos),
+		.max_sample_bytes = payload_bytes(p, w->type, qos, true),
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -333,7 +351,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 				       .type = w->type,
 				       .board = &w->board,
 				       .context = context_of(p, w->worker)};
-	int rc = apus_wire_endpoint_record_make(&source, p->scratch);
+	int rc = make_record(p, &source);
 
 	if (rc != 0)
 		return rc;
@@ -373,14 +391,18 @@ int apus_writer_create(struct apus_participant *participant,
 
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
-	rc = check_options(participant, options, true);
+	apus_error_clear();
+	rc = apus_ctl_check_options(participant, options, true);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, true, &qos);
 	if (rc == 0 && options->loans &&
 	    !apus_wire_says_plain(options->type, representation_of(&qos) == APUS_XCDR2))
-		rc = APUS_ENOTSUP;
-	if (rc == 0 && !has_room(participant, options->type, &qos))
-		rc = APUS_ELIMIT;
+		rc = apus_fail(
+			APUS_ENOTSUP,
+			"writer \"%s\": loans need a type whose memory layout is its wire format",
+			options->topic);
+	if (rc == 0)
+		rc = check_room(participant, options, &qos, true);
 	if (rc != 0)
 		return rc;
 	w = calloc(1, sizeof(*w) + (qos.batch_bytes ? sizeof(w->batch_time[0]) : 0));
@@ -420,7 +442,7 @@ int apus_writer_create(struct apus_participant *participant,
 	pthread_mutex_unlock(&participant->lock);
 	if (rc != 0) {
 		free_writer(w);
-		return rc;
+		return explain(participant, "writer", options->topic, rc);
 	}
 	rc = apus_ctl_domain_listen_begin(w, NULL);
 	if (rc != 0)
@@ -498,10 +520,11 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
 	c->type = r->type;
 	c->representation = representation_of(qos);
-	c->payload_bytes_max = payload_bytes(p, r->type, qos);
+	c->payload_bytes_max = payload_bytes(p, r->type, qos, false);
 	c->match_max = qos->max_matches;
-	c->held_max = held_max(payload_bytes(p, r->type, qos), qos->max_samples);
-	c->assembly_max = payload_bytes(p, r->type, qos) > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1;
+	c->held_max = held_max(payload_bytes(p, r->type, qos, false), qos->max_samples);
+	c->assembly_max =
+		payload_bytes(p, r->type, qos, false) > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1;
 	c->subscriber = r->subscriber ? &r->subscriber->dp : NULL;
 	c->lent_max = lent_max(p, r->type, qos);
 	c->lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL;
@@ -554,21 +577,6 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
-/* Classes of the application get text within the limits, as theirs. */
-static int check_text(const struct apus_participant *p, const char *expression,
-		      const char *const *parameters, uint32_t count)
-{
-	if (count > p->config.filter_parameters ||
-	    strlen(expression) > p->config.filter_expression_bytes)
-		return APUS_ELIMIT;
-	for (uint32_t i = 0; i < count; i++)
-		if (!parameters || !parameters[i])
-			return APUS_EINVAL;
-		else if (strlen(parameters[i]) > p->config.filter_parameter_bytes)
-			return APUS_ELIMIT;
-	return 0;
-}
-
 /* A class of the application has no way to say where it stumbled: all of the expression is at fault. */
 static void blame_expression(const char *class_name, const char *expression,
 			     struct apus_filter_error *error)
@@ -584,31 +592,52 @@ static void blame_expression(const char *class_name, const char *expression,
 			*c = '?';
 }
 
+static int compile_custom(struct apus_participant *p, const struct apus_reader *r,
+			  const char *topic, const struct apus_filter_source *source,
+			  struct apus_dp_predicate **predicate_out, struct apus_filter_error *error)
+{
+	int rc = apus_ctl_check_filter_text(p, topic, source->expression, source->parameters,
+					    source->parameter_count);
+
+	if (rc != 0)
+		return rc;
+	rc = apus_ctl_domain_compile_custom(p, r->filter_class, source, context_of(p, r->worker),
+					    predicate_out);
+	if (rc == APUS_EFILTER)
+		blame_expression(r->filter_class, source->expression, error);
+	if (rc == APUS_ENOENT)
+		return apus_fail(rc, "reader \"%s\": the filter class \"%s\" is not registered",
+				 topic, r->filter_class);
+	return rc == 0 ? 0
+		       : apus_fail(rc,
+				   "reader \"%s\": the filter class \"%s\" refuses the filter: %s",
+				   topic, r->filter_class, apus_strerror(rc));
+}
+
 /* The filter of a reader, by its class; the name of another class needs the lock. NULL: no filter. */
-static int compile_for(struct apus_participant *p, const struct apus_reader *r,
+static int compile_for(struct apus_participant *p, const struct apus_reader *r, const char *topic,
 		       const char *type_name, const char *expression, const char *const *parameters,
 		       uint32_t count, struct apus_dp_predicate **predicate_out,
 		       struct apus_filter_error *error)
 {
 	const struct apus_filter_source source = {expression, parameters, count, r->type,
 						  type_name};
-	int rc;
 
 	if (!expression ||
 	    (!p->config.disable_builtin_sql && strcmp(r->filter_class, APUS_CTL_FILTER_CLASS) == 0))
 		return apus_ctl_domain_compile(p, r->type, expression, parameters, count,
 					       predicate_out, error);
 	*predicate_out = NULL;
-	if (!p->config.filtering)
-		return APUS_ENOTSUP;
-	rc = check_text(p, expression, parameters, count);
-	if (rc != 0)
-		return rc;
-	rc = apus_ctl_domain_compile_custom(p, r->filter_class, &source, context_of(p, r->worker),
-					    predicate_out);
-	if (rc == APUS_EFILTER)
-		blame_expression(r->filter_class, expression, error);
-	return rc;
+	return compile_custom(p, r, topic, &source, predicate_out, error);
+}
+
+static void generate_filter_name(const struct apus_reader *r, const char *topic,
+				 char name_out[APUS_WIRE_NAME_BYTES + 1])
+{
+	struct apus_guid guid = apus_reader_guid(r);
+
+	snprintf(name_out, APUS_WIRE_NAME_BYTES + 1, "%.200s_filtered_%u", topic,
+		 apus_guid_eid(&guid).value >> 8);
 }
 
 static int reader_record(struct apus_participant *p, struct apus_reader *r,
@@ -628,8 +657,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	if (o->filter_expression) {
 		source.filter_name = o->filter_name;
 		if (!o->filter_name) {
-			snprintf(name, sizeof(name), "%.200s_filtered_%u", o->topic,
-				 apus_guid_eid(&source.guid).value >> 8);
+			generate_filter_name(r, o->topic, name);
 			source.filter_name = name;
 		}
 		source.filter_class = r->filter_class;
@@ -637,7 +665,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 		source.filter_parameters = o->filter_parameters;
 		source.filter_parameter_count = o->filter_parameter_count;
 	}
-	rc = apus_wire_endpoint_record_make(&source, p->scratch);
+	rc = make_record(p, &source);
 	if (rc == 0)
 		apus_ctl_domain_add_locators(p, r->worker, p->scratch);
 	return rc;
@@ -665,6 +693,8 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 				       .board = &r->board};
 	int rc = reader_record(p, r, o, qos);
 
+	if (rc == 0 && o->filter_name && o->filter_expression)
+		rc = apus_ctl_check_filter_name(p, p->scratch);
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
 		rc = r->dormant ? apus_dp_dormant_add(r->dormant)
@@ -699,7 +729,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 			const struct apus_endpoint_options *o, const struct apus_qos *qos)
 {
 	struct apus_dp_predicate *predicate;
-	int rc = compile_for(p, r, o->type_name ? o->type_name : o->type->name,
+	int rc = compile_for(p, r, o->topic, o->type_name ? o->type_name : o->type->name,
 			     o->filter_expression, o->filter_parameters, o->filter_parameter_count,
 			     &predicate, o->filter_error);
 
@@ -748,11 +778,12 @@ int apus_reader_create(struct apus_participant *participant,
 
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
-	rc = check_options(participant, options, false);
+	apus_error_clear();
+	rc = apus_ctl_check_options(participant, options, false);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
-	if (rc == 0 && !has_room(participant, options->type, &qos))
-		rc = APUS_ELIMIT;
+	if (rc == 0)
+		rc = check_room(participant, options, &qos, false);
 	if (rc != 0)
 		return rc;
 	r = allocate_reader(options);
@@ -780,7 +811,7 @@ int apus_reader_create(struct apus_participant *participant,
 	pthread_mutex_unlock(&participant->lock);
 	if (rc != 0) {
 		free_reader(r);
-		return rc;
+		return explain(participant, "reader", options->topic, rc);
 	}
 	rc = apus_ctl_domain_listen_begin(NULL, r);
 	if (rc != 0)
@@ -826,6 +857,17 @@ void apus_ctl_domain_delete_entities(struct apus_participant *p)
 
 /* --- changing a filter ---------------------------------------------------------------------------- */
 
+/* Generated names are unique, which spares most readers the search. */
+static bool shares_filter_name(const struct apus_participant *p, const struct apus_reader *r)
+{
+	const char *name =
+		apus_wire_record_text(r->endpoint->record, r->endpoint->record->filter.name);
+	char generated[APUS_WIRE_NAME_BYTES + 1];
+
+	generate_filter_name(r, r->topic, generated);
+	return strcmp(name, generated) != 0 && apus_ctl_reader_with_filter_name(p, r, name);
+}
+
 /* The reader's present record with another filter, in p->scratch. */
 static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 			   const char *expression, const char *const *parameters, uint32_t count)
@@ -846,19 +888,19 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 
 	apus_wire_endpoint_record_qos(old, partitions, &qos);
 	if (expression) {
-		if (old->filter.present)
+		/* A name that other readers share goes on meaning their filter. */
+		if (old->filter.present && !shares_filter_name(p, r))
 			snprintf(name, sizeof(name), "%s",
 				 apus_wire_record_text(old, old->filter.name));
 		else
-			snprintf(name, sizeof(name), "%.200s_filtered_%u", source.topic,
-				 apus_guid_eid(&source.guid).value >> 8);
+			generate_filter_name(r, source.topic, name);
 		source.filter_name = name;
 		source.filter_class = r->filter_class;
 		source.filter_expression = expression;
 		source.filter_parameters = parameters;
 		source.filter_parameter_count = count;
 	}
-	rc = apus_wire_endpoint_record_make(&source, p->scratch);
+	rc = make_record(p, &source);
 	if (rc == 0)
 		apus_ctl_domain_add_locators(p, r->worker, p->scratch);
 	return rc;
@@ -914,7 +956,7 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 	/* The slow part, before anything is touched; a class of the application needs the lock. */
 	pthread_mutex_lock(&p->lock);
 	rc = compile_for(
-		p, reader,
+		p, reader, reader->topic,
 		apus_wire_record_text(reader->endpoint->record, reader->endpoint->record->type),
 		expression, parameters, parameter_count, &predicate, error_out);
 	if (rc != 0) {

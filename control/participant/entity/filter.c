@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "control/filter/filter.h"
 #include "dataplane/filter/predicate_program.h"
 
@@ -185,14 +186,22 @@ static int check_class(const struct apus_participant *p, const struct apus_filte
 	uint32_t count = !p->config.disable_builtin_sql;
 
 	if (!p->config.filtering)
-		return APUS_ENOTSUP;
+		return apus_fail(APUS_ENOTSUP, "filter classes need the setting filtering = on");
 	if (strlen(c->name) > p->config.filter_class_bytes)
-		return APUS_ELIMIT;
+		return apus_fail(
+			APUS_ELIMIT,
+			"filter class \"%s\": the name exceeds filter.class_max_length (%u); raise that setting",
+			c->name, p->config.filter_class_bytes);
 	if (apus_ctl_domain_knows_class(p, c->name))
-		return APUS_EEXIST;
+		return apus_fail(APUS_EEXIST, "filter class \"%s\" exists already", c->name);
 	for (const struct apus_ctl_filter_class *k = p->filter_classes; k; k = k->next)
 		count++;
-	return count >= p->config.filter_classes ? APUS_ELIMIT : 0;
+	if (count < p->config.filter_classes)
+		return 0;
+	return apus_fail(
+		APUS_ELIMIT,
+		"filter class \"%s\": filter.class_max_count (%u) reached; raise that setting",
+		c->name, p->config.filter_classes);
 }
 
 int apus_filter_class_register(struct apus_participant *participant,

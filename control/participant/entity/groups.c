@@ -2,6 +2,8 @@
 /* Publishers and subscribers: their life, and how endpoints join them (include/apus/group.h). */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
+
 #include <stdlib.h>
 
 /* Entity kind of a writer group (RTPS 2.5 table 9.1). */
@@ -11,8 +13,12 @@ static int check_group(const struct apus_participant *p, const struct apus_group
 {
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
-	return o->access_scope <= APUS_SCOPE_GROUP && o->worker_idx < p->worker_count ? 0
-										      : APUS_EINVAL;
+	if (o->access_scope > APUS_SCOPE_GROUP)
+		return apus_fail(APUS_EINVAL, "%d is not an access scope", o->access_scope);
+	if (o->worker_idx >= p->worker_count)
+		return apus_fail(APUS_EINVAL, "worker_idx is %u, but worker.count is only %u",
+				 o->worker_idx, p->worker_count);
+	return 0;
 }
 
 int apus_publisher_create(struct apus_participant *participant,
@@ -66,9 +72,10 @@ int apus_publisher_destroy(struct apus_publisher *publisher)
 		rc = 0;
 	}
 	pthread_mutex_unlock(&p->lock);
-	if (rc == 0)
-		free(publisher);
-	return rc;
+	if (rc != 0)
+		return apus_fail(rc, "the publisher still has writers; destroy them first");
+	free(publisher);
+	return 0;
 }
 
 int apus_subscriber_create(struct apus_participant *participant,
@@ -122,9 +129,10 @@ int apus_subscriber_destroy(struct apus_subscriber *subscriber)
 		rc = 0;
 	}
 	pthread_mutex_unlock(&p->lock);
-	if (rc == 0)
-		free(subscriber);
-	return rc;
+	if (rc != 0)
+		return apus_fail(rc, "the subscriber still has readers; destroy them first");
+	free(subscriber);
+	return 0;
 }
 
 /* A member's QoS takes its group's presentation if it is silent about it, or says the same. */
@@ -135,7 +143,9 @@ static int take_presentation(struct apus_qos *qos, uint8_t scope, bool coherent,
 
 	if (!silent && (qos->access_scope != scope || qos->coherent_access != coherent ||
 			qos->ordered_access != ordered))
-		return APUS_EINVAL;
+		return apus_fail(
+			APUS_EINVAL,
+			"the presentation in the QoS differs from that of the publisher or subscriber");
 	qos->access_scope = scope;
 	qos->coherent_access = coherent;
 	qos->ordered_access = ordered;
@@ -149,10 +159,13 @@ int apus_ctl_domain_join(const struct apus_participant *p, const struct apus_end
 	const struct apus_subscriber *r = o->subscriber;
 
 	if (is_writer ? r != NULL : w != NULL)
-		return APUS_EINVAL;
+		return apus_fail(APUS_EINVAL,
+				 "a writer joins a publisher, and a reader a subscriber");
 	if ((w && (w->participant != p || w->worker_idx != o->worker_idx)) ||
 	    (r && (r->participant != p || r->worker_idx != o->worker_idx)))
-		return APUS_EINVAL;
+		return apus_fail(
+			APUS_EINVAL,
+			"the publisher or subscriber belongs to another participant or worker");
 	if (w)
 		return take_presentation(qos, w->dp.access_scope, w->dp.coherent_access,
 					 w->dp.ordered_access);

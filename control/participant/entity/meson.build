@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
+  'check.c',
   'entities.c',
   'filter.c',
   'groups.c',

@@ -5,6 +5,9 @@
  */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
+#include "control/participant/entity/check.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -87,7 +90,7 @@ static struct apus_qos present(const struct apus_ctl_endpoint *e, bool own_repre
 static int check(const struct apus_participant *p, const struct apus_endpoint_options *o,
 		 bool is_writer, struct apus_qos now, struct apus_qos *next_out, int *policy_out)
 {
-	int rc = apus_qos_check(o->qos, is_writer, policy_out), policy;
+	int rc = apus_ctl_check_qos(o->topic, o->qos, is_writer, policy_out), policy;
 
 	if (rc != 0)
 		return rc;
@@ -96,7 +99,10 @@ static int check(const struct apus_participant *p, const struct apus_endpoint_op
 	if (policy == APUS_POLICY_NONE)
 		return 0;
 	*policy_out = policy;
-	return rc == 0 || rc == APUS_EINVAL ? APUS_EIMMUTABLE : rc;
+	if (rc != 0 && rc != APUS_EINVAL)
+		return rc;
+	return apus_fail(APUS_EIMMUTABLE, "%s \"%s\": the %s policy cannot change after creation",
+			 is_writer ? "writer" : "reader", o->topic, apus_policy_name(policy));
 }
 
 /* --- announcing ------------------------------------------------------------------------------------ */
@@ -197,6 +203,7 @@ int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, 
 		return APUS_EINVAL;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
+	o.topic = writer->topic;
 	o.type = writer->type;
 	o.publisher = writer->publisher;
 	o.worker_idx = writer->publisher ? writer->publisher->worker_idx : 0;
@@ -215,7 +222,7 @@ int apus_writer_set_strength(struct apus_writer *writer, int32_t strength)
 {
 	const char *names[APUS_WIRE_PARTITIONS_MAX];
 	struct apus_qos next;
-	int rc = APUS_EINVAL;
+	int rc;
 
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
@@ -228,6 +235,9 @@ int apus_writer_set_strength(struct apus_writer *writer, int32_t strength)
 	next.partitions = names;
 	if (next.ownership == APUS_EXCLUSIVE)
 		rc = change_writer(writer, &next);
+	else
+		rc = apus_fail(APUS_EINVAL, "writer \"%s\": a strength needs exclusive ownership",
+			       writer->topic);
 	pthread_mutex_unlock(&writer->participant->lock);
 	return rc;
 }
@@ -266,6 +276,7 @@ int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, 
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
+	o.topic = reader->topic;
 	o.type = reader->type;
 	o.subscriber = reader->subscriber;
 	o.worker_idx = reader->subscriber ? reader->subscriber->worker_idx : 0;
@@ -299,7 +310,11 @@ static int get_qos(struct apus_participant *p, const struct apus_ctl_endpoint *e
 			names_out[i] = names[i];
 	}
 	pthread_mutex_unlock(&p->lock);
-	return count <= max ? 0 : APUS_ELIMIT;
+	return count <= max
+		       ? 0
+		       : apus_fail(APUS_ELIMIT,
+				   "the endpoint has %u partitions, and the array has room for %u",
+				   count, max);
 }
 
 int apus_writer_qos(struct apus_writer *writer, struct apus_qos *qos_out, const char **names_out,

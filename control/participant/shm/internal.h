@@ -121,6 +121,7 @@ struct apus_ctl_shm {
 	uint64_t *
 		network; /* by match slot: the id of the match that has been given to the network */
 	uint8_t *why;    /* by match slot: enum apus_shm_reason, of those */
+	uint32_t match_slots; /* length of those two: the graph's, so built-in matches count */
 	struct apus_shm_place place;
 };
 

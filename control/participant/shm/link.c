@@ -633,8 +633,9 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	if (!s)
 		return APUS_ENOMEM;
 	s->listener = s->epoll = s->self = s->spare = -1;
-	s->network = apus_fresh_alloc(p->config.matches, sizeof(*s->network));
-	s->why = apus_fresh_alloc(p->config.matches, sizeof(*s->why));
+	s->match_slots = apus_ctl_graph_match_slots(p->config.matches, p->config.participants);
+	s->network = apus_fresh_alloc(s->match_slots, sizeof(*s->network));
+	s->why = apus_fresh_alloc(s->match_slots, sizeof(*s->why));
 	if (!s->network || !s->why)
 		return APUS_ENOMEM;
 	rc = apus_shm_directory(p->config.shm_directory[0] ? p->config.shm_directory : NULL,
@@ -705,8 +706,8 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		close(s->spare);
 	if (s->epoll >= 0)
 		close(s->epoll);
-	apus_fresh_free(s->network, p->config.matches, sizeof(*s->network));
-	apus_fresh_free(s->why, p->config.matches, sizeof(*s->why));
+	apus_fresh_free(s->network, s->match_slots, sizeof(*s->network));
+	apus_fresh_free(s->why, s->match_slots, sizeof(*s->why));
 	free(s);
 	p->shm = NULL;
 }

@@ -2,6 +2,7 @@
 control_sources += files(
   'host.c',
   'link.c',
+  'reason.c',
   'shm.c',
   'tell.c',
 )

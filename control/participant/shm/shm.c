@@ -26,6 +26,8 @@
  */
 #include "control/participant/shm/internal.h"
 
+#include "base/log.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -123,7 +125,7 @@ static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
 	}
 }
 
-static void count_fallback(struct apus_participant *p, int why)
+static void count_fallback(struct apus_participant *p, const struct apus_ctl_match *match, int why)
 {
 	struct apus_counter *by_reason = counter_of(&p->shm_counters, why);
 
@@ -131,6 +133,12 @@ static void count_fallback(struct apus_participant *p, int why)
 		return;
 	apus_counter_add(&p->shm_counters.fallbacks, 1);
 	apus_counter_add(by_reason, 1);
+	if (apus_counter_get(by_reason) == 1)
+		apus_warn("topic \"%s\" uses the network in place of shared memory: %s",
+			  match ? apus_ctl_graph_topic(p->graph, apus_ctl_graph_endpoint_at(
+									 p->graph, match->writer))
+				: "?",
+			  apus_shm_reason_text(why));
 }
 
 /* What the other side gives as its reason. */
@@ -152,7 +160,7 @@ static enum apus_ctl_route keep_network(struct apus_participant *p,
 static enum apus_ctl_route to_network(struct apus_participant *p,
 				      const struct apus_ctl_match *match, int why)
 {
-	count_fallback(p, why);
+	count_fallback(p, match, why);
 	return keep_network(p, match, why);
 }
 
@@ -183,7 +191,7 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 	if (!apus_ctl_shm_is_there(r->peer))
 		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
 	if (r->match_id) /* else it is counted when the match is known, and NONE comes */
-		count_fallback(p, why);
+		count_fallback(p, match, why);
 	if (match && match->id == r->match_id) {
 		keep_network(p, match, why);
 		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks of an endpoint's options, with the cause of each refusal; see check.h. */
+#include "control/participant/entity/check.h"
+
+#include "base/error.h"
+
+#include <apus/filter_class.h>
+#include <string.h>
+
+#define LOANS_MAX 65536u
+
+static const char *kind_name(bool is_writer)
+{
+	return is_writer ? "writer" : "reader";
+}
+
+/* What is wrong with the options that only one kind of endpoint has; NULL if nothing is. */
+static const char *misplaced_option(const struct apus_endpoint_options *o, bool is_writer)
+{
+	if (!is_writer)
+		return o->loans ? "the option loans is for writers" : NULL;
+	if (o->filter_expression || o->filter_name || o->filter_class || o->filter_parameter_count)
+		return "only a reader can have a filter";
+	return o->value_bytes ? "the option value_bytes is for readers" : NULL;
+}
+
+int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			   bool is_writer)
+{
+	const char *kind = kind_name(is_writer), *misplaced;
+
+	if (!o || !o->topic || !o->type)
+		return apus_fail(APUS_EINVAL, "a %s needs options with a topic and a type", kind);
+	if (!o->topic[0] || strlen(o->topic) > APUS_WIRE_NAME_BYTES)
+		return apus_fail(APUS_EINVAL, "%s \"%.64s\": a topic name has 1 to %d bytes", kind,
+				 o->topic, APUS_WIRE_NAME_BYTES);
+	if (apus_type_check(o->type) != 0)
+		return apus_fail(APUS_EINVAL,
+				 "%s \"%s\": the type descriptor is invalid; see apus_type_check()",
+				 kind, o->topic);
+	if (o->worker_idx >= p->worker_count)
+		return apus_fail(APUS_EINVAL,
+				 "%s \"%s\": worker_idx is %u, but worker.count is only %u", kind,
+				 o->topic, o->worker_idx, p->worker_count);
+	misplaced = misplaced_option(o, is_writer);
+	if (misplaced)
+		return apus_fail(APUS_EINVAL, "%s \"%s\": %s", kind, o->topic, misplaced);
+	if (o->loans > LOANS_MAX)
+		return apus_fail(APUS_EINVAL, "writer \"%s\": loans is %u, and can be %u at most",
+				 o->topic, o->loans, LOANS_MAX);
+	if (o->filter_class &&
+	    (!o->filter_class[0] || strlen(o->filter_class) > APUS_CTL_CLASS_BYTES))
+		return apus_fail(APUS_EINVAL,
+				 "reader \"%s\": a filter class name has 1 to %d bytes", o->topic,
+				 APUS_CTL_CLASS_BYTES);
+	return 0;
+}
+
+/* The rule of a policy, as control/policy/qos.c checks it. */
+static const char *rule_of(int policy)
+{
+	switch (policy) {
+	case APUS_POLICY_DURABILITY: return "Apus supports volatile and transient local";
+	case APUS_POLICY_DEADLINE:
+		return "deadline_ns must be positive, and not below a reader's time_filter_ns";
+	case APUS_POLICY_BATCH:
+		return "a writer sets both batch_bytes (4 to 65536) and batch_delay_ns, or neither";
+	case APUS_POLICY_OWNERSHIP_STRENGTH:
+	case APUS_POLICY_WRITER_DATA_LIFECYCLE:
+	case APUS_POLICY_TRANSPORT_PRIORITY: return "only a writer has this policy";
+	case APUS_POLICY_LIVELINESS: return "the kind must be known and lease_ns positive";
+	case APUS_POLICY_TIME_BASED_FILTER:
+		return "only a reader has a time filter, and time_filter_late needs a finite one, "
+		       "reliability and no coherent access";
+	case APUS_POLICY_PARTITION: return "there can be 64 names of 255 bytes";
+	case APUS_POLICY_HISTORY: return "KEEP_LAST needs a depth of at least 1";
+	case APUS_POLICY_RESOURCE_LIMITS:
+		return "depth <= max_samples_per_instance <= max_samples must hold";
+	case APUS_POLICY_READER_DATA_LIFECYCLE:
+	case APUS_POLICY_TYPE_CONSISTENCY:
+		return "only a reader has this policy, and its values must be in range";
+	case APUS_POLICY_LIFESPAN: return "lifespan_ns must be positive";
+	case APUS_POLICY_DATA_REPRESENTATION: return "XCDR1 and XCDR2 may each be listed once";
+	default: return "a value is out of range";
+	}
+}
+
+int apus_ctl_check_qos(const char *topic, const struct apus_qos *qos, bool is_writer,
+		       int *policy_out)
+{
+	int policy;
+
+	if (apus_qos_check(qos, is_writer, &policy) == 0)
+		return 0;
+	if (policy_out)
+		*policy_out = policy;
+	return apus_fail(APUS_EQOS,
+			 "%s \"%s\": invalid QoS, %s: %s; start from apus_qos_%s_default()",
+			 kind_name(is_writer), topic, apus_policy_name(policy), rule_of(policy),
+			 kind_name(is_writer));
+}
+
+static int exceeds(const char *topic, const char *what, size_t size, const char *setting,
+		   uint32_t limit)
+{
+	return apus_fail(APUS_ELIMIT, "reader \"%s\": %s (%zu) exceeds %s (%u); raise that setting",
+			 topic, what, size, setting, limit);
+}
+
+int apus_ctl_check_filter_text(const struct apus_participant *p, const char *topic,
+			       const char *expression, const char *const *parameters,
+			       uint32_t count)
+{
+	const struct apus_ctl_config *c = &p->config;
+
+	if (!c->filtering)
+		return apus_fail(APUS_ENOTSUP, "reader \"%s\": filters need filtering = on", topic);
+	if (count > c->filter_parameters)
+		return exceeds(topic, "the number of filter parameters", count,
+			       "filter.parameter_max_count_per_expression", c->filter_parameters);
+	if (strlen(expression) > c->filter_expression_bytes)
+		return exceeds(topic, "the length of the filter", strlen(expression),
+			       "filter.expression_max_length", c->filter_expression_bytes);
+	for (uint32_t i = 0; i < count; i++) {
+		if (!parameters || !parameters[i])
+			return apus_fail(APUS_EINVAL, "reader \"%s\": filter parameter %u is NULL",
+					 topic, i);
+		if (strlen(parameters[i]) > c->filter_parameter_bytes)
+			return exceeds(topic, "the length of a filter parameter",
+				       strlen(parameters[i]), "filter.parameter_max_length",
+				       c->filter_parameter_bytes);
+	}
+	return 0;
+}
+
+const struct apus_reader *apus_ctl_reader_with_filter_name(const struct apus_participant *p,
+							   const struct apus_reader *self,
+							   const char *name)
+{
+	for (const struct apus_reader *r = p->readers; r; r = r->next) {
+		const struct apus_wire_endpoint_record *record = r->endpoint->record;
+
+		if (r != self && record->filter.present &&
+		    strcmp(apus_wire_record_text(record, record->filter.name), name) == 0)
+			return r;
+	}
+	return NULL;
+}
+
+int apus_ctl_check_filter_name(const struct apus_participant *p,
+			       const struct apus_wire_endpoint_record *record)
+{
+	const char *name = apus_wire_record_text(record, record->filter.name);
+	const char *topic = apus_wire_record_text(record, record->topic);
+	const struct apus_reader *other = apus_ctl_reader_with_filter_name(p, NULL, name);
+	uint8_t ours[16], theirs[16];
+
+	if (!other)
+		return 0;
+	/* The signature covers the topic, the class, the expression and the parameters. */
+	apus_wire_endpoint_record_signature(record, topic, ours);
+	apus_wire_endpoint_record_signature(other->endpoint->record, other->topic, theirs);
+	if (memcmp(ours, theirs, sizeof(ours)) == 0)
+		return 0;
+	return apus_fail(APUS_EEXIST,
+			 "reader \"%s\": another reader of this participant uses the filter_name "
+			 "\"%s\" for a different filter; choose another name, or none",
+			 topic, name);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): apus_type_check() limits the depth. */
+bool apus_ctl_type_is_final(const struct apus_type *type)
+{
+	if (type->kind == APUS_KIND_ARRAY || type->kind == APUS_KIND_SEQUENCE)
+		return apus_ctl_type_is_final(type->element);
+	if (type->kind != APUS_KIND_STRUCT && type->kind != APUS_KIND_UNION)
+		return true;
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (!apus_ctl_type_is_final(type->members[i].type))
+			return false;
+	return type->extensibility == APUS_FINAL;
+}

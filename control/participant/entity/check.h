@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks of what the application passes when it creates or changes an endpoint. A refusal records
+ * its cause for apus_last_error(). */
+#ifndef APUS_CONTROL_ENTITY_CHECK_H
+#define APUS_CONTROL_ENTITY_CHECK_H
+
+#include "control/participant/core/participant.h"
+
+/** Checks the options other than QoS and filter expression. Returns 0 or APUS_EINVAL. */
+int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			   bool is_writer);
+
+/** apus_qos_check() for an endpoint of `topic`. Returns 0 or APUS_EQOS. */
+int apus_ctl_check_qos(const char *topic, const struct apus_qos *qos, bool is_writer,
+		       int *policy_out);
+
+/** Checks the text of a filter against the participant's limits. Returns 0, APUS_EINVAL,
+ *  APUS_ELIMIT or APUS_ENOTSUP (filtering is off). */
+int apus_ctl_check_filter_text(const struct apus_participant *p, const char *topic,
+			       const char *expression, const char *const *parameters,
+			       uint32_t count);
+
+/** A reader other than `self` whose filter has this name, or NULL. Under lock. */
+const struct apus_reader *apus_ctl_reader_with_filter_name(const struct apus_participant *p,
+							   const struct apus_reader *self,
+							   const char *name);
+
+/** Refuses the record of a new reader if its filter's name already stands for another filter.
+ *  Returns 0 or APUS_EEXIST. Under lock. */
+int apus_ctl_check_filter_name(const struct apus_participant *p,
+			       const struct apus_wire_endpoint_record *record);
+
+/** True if no later version of the type can have longer samples: every struct and union in it is
+ *  final. For a type with a bounded size. */
+bool apus_ctl_type_is_final(const struct apus_type *type);
+
+#endif

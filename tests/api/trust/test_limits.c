@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a limit that is reached says so and corrupts nothing, and a reader's own type sets no limit
+ * unless it is final.
+ * Method: on every route, each limit is set small and a workload exceeds it. The sanitizer builds of
+ * this test check the tables that the limits size.
+ */
+#include "tests/api/trust/support.h"
+
+#define ENDPOINTS 6
+#define OTHERS    3
+
+struct limit {
+	const char *name, *value;
+	const char
+		*cause; /* in a warning or a last error; NULL: the limit only slows things down */
+	bool is_remote; /* only other participants reach it */
+};
+
+static const struct limit limits[] = {
+	{"limits.participants", "1", "limits.participants (1) reached", true},
+	{"limits.local_endpoints", "4", "limits.local_endpoints (4) reached"},
+	{"limits.remote_writers", "1", "limits.remote_writers (1) reached", true},
+	{"limits.remote_readers", "1", "limits.remote_readers (1) reached", true},
+	{"limits.matches", "3", "limits.matches (3) reached"},
+	{"limits.matches_per_endpoint", "1", "max_matches (1) reached"},
+	{"limits.discovery_bytes", "65536", "limits.discovery_bytes (65536) reached"},
+	{"filter.expression_max_count", "1", "filter.expression_max_count (1) reached"},
+	{"limits.generations", "1"},
+	{"history.instances", "1"},
+	{"history.samples_per_instance", "1"},
+	{"shm.matches", "1"},
+	{"shm.slots", "16"},
+};
+
+/* Failures of calls are searched together with the warnings. */
+static bool succeeds(int rc)
+{
+	if (rc < 0) {
+		assert_true(rc == APUS_ELIMIT || rc == APUS_EAGAIN || rc == APUS_ETIMEDOUT);
+		remember(NULL, APUS_LOG_WARNING, apus_last_error(rc));
+	}
+	return rc >= 0;
+}
+
+/* Each endpoint has 15 KiB of partitions of its own, so that a few fill the discovery memory. */
+static void make_endpoints(const struct route_pair *pair, struct apus_writer **writers)
+{
+	static char names[60][256];
+	const char *partitions[61] = {""};
+	struct apus_qos qos = reliable_qos();
+	struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type, .qos = &qos};
+
+	qos.max_blocking_ns = 0;
+	qos.partitions = partitions;
+	qos.partition_count = 61;
+	for (int i = 0; i < ENDPOINTS; i++) {
+		struct apus_endpoint_options filtered = o;
+		struct apus_reader *r;
+		char expression[32];
+
+		for (int k = 0; k < 60; k++) {
+			snprintf(names[k], sizeof(names[k]), "%d-%d-%0240d", i, k, 0);
+			partitions[k + 1] = names[k];
+		}
+		if (!succeeds(apus_writer_create(pair->w, &o, &writers[i])))
+			writers[i] = NULL;
+		snprintf(expression, sizeof(expression), "number >= %d", i);
+		filtered.filter_expression = expression;
+		filtered.worker_idx = pair->worker_idx;
+		succeeds(apus_reader_create(pair->r, &filtered, &r));
+	}
+}
+
+static void exceed(enum route route, const struct limit *limit)
+{
+	const char *const settings[] = {limit->name, limit->value, NULL};
+	struct route_pair pair, plain = {.route = ROUTE_UDP};
+	struct apus_participant *others[OTHERS] = {0};
+	struct apus_writer *writers[ENDPOINTS];
+
+	begin_logging(NULL);
+	route_open(&pair, route, DOMAIN + 1, settings);
+	make_endpoints(&pair, writers);
+	for (int i = 0; limit->is_remote && i < OTHERS; i++) {
+		plain.r = others[i] = route_participant(&plain, DOMAIN + 1, NULL);
+		make_writer(others[i], "Orders", &order_type, reliable_qos());
+		make_reader(&plain, "Orders", &order_type, reliable_qos());
+	}
+	if (limit->cause)
+		await_warning(&pair, limit->cause);
+	route_settle(&pair);
+	for (uint32_t n = 0; n < 40; n++) {
+		for (int i = 0; i < ENDPOINTS; i++)
+			if (writers[i])
+				succeeds(apus_write(writers[i], &(struct order){n % 4, n}));
+		route_poll(&pair);
+	}
+	for (int i = 0; i < OTHERS; i++)
+		apus_participant_destroy(others[i]);
+	route_close(&pair);
+}
+
+static void every_limit_can_be_reached(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++)
+		for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++)
+			exceed(route, &limits[i]);
+}
+
+/* The matches of built-in endpoints take the low slots, far more than limits.matches. */
+static void built_in_matches_do_not_overflow_match_tables(void **state)
+{
+	static const char *const settings[] = {"limits.matches", "4", NULL};
+	struct route_pair pair, plain = {.route = ROUTE_UDP};
+	struct apus_participant *others[4];
+	struct apus_writer *w = NULL;
+	struct apus_reader *r;
+	struct order order;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, DOMAIN + 1, settings);
+	r = make_reader(&pair, "Orders", &order_type, reliable_qos());
+	for (int i = 0; i < 4; i++) {
+		others[i] = route_participant(&plain, DOMAIN + 1, NULL);
+		w = make_writer(others[i], "Orders", &order_type, reliable_qos());
+	}
+	plain.w = others[3];
+	plain.r = pair.r;
+	route_match(&plain, w, 1, r, 4);
+	assert_int_equal(apus_write(w, &(struct order){1, 2}), 0);
+	await_sample(&plain, r, &order);
+	for (int i = 0; i < 4; i++)
+		apus_participant_destroy(others[i]);
+	route_close(&pair);
+}
+
+static void receive_longer_version(const struct route_pair *pair, const struct apus_type *longer,
+				   const struct apus_type *shorter)
+{
+	struct apus_qos qos = reliable_qos();
+	struct order order = {0};
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	qos.representations[0] = APUS_XCDR2;
+	qos.representation_count = 1;
+	w = make_writer(pair->w, "Grown", longer, qos);
+	r = make_reader(pair, "Grown", shorter, qos);
+	route_match(pair, w, 1, r, 1);
+	assert_int_equal(apus_write(w, &(struct order){1, 2, {3, 4}}), 0);
+	await_sample(pair, r, &order);
+	assert_int_equal(order.number, 2);
+	apus_reader_destroy(r);
+	apus_writer_destroy(w);
+}
+
+static void a_type_can_grow(void **state)
+{
+	static const struct apus_type appendable[] = {ORDER_TYPE(APUS_APPENDABLE, 4),
+						      ORDER_TYPE(APUS_APPENDABLE, 2)};
+	static const struct apus_type mutable[] = {ORDER_TYPE(APUS_MUTABLE, 4),
+						   ORDER_TYPE(APUS_MUTABLE, 2)};
+	static const struct apus_member inner[] = {{.name = "order", .type = &appendable[0]},
+						   {.name = "order", .type = &appendable[1]}};
+	struct apus_type outer[] = {ORDER_TYPE(APUS_FINAL, 4), ORDER_TYPE(APUS_FINAL, 2)};
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		outer[i].name = "Outer";
+		outer[i].members = &inner[i];
+		outer[i].member_count = 1;
+	}
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct route_pair pair;
+
+		route_open(&pair, route, DOMAIN + 1, NULL);
+		receive_longer_version(&pair, &appendable[0], &appendable[1]);
+		receive_longer_version(&pair, &mutable[0], &mutable[1]);
+		receive_longer_version(&pair, &outer[0], &outer[1]);
+		route_close(&pair);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(built_in_matches_do_not_overflow_match_tables),
+		cmocka_unit_test(a_type_can_grow),
+		cmocka_unit_test(every_limit_can_be_reached),
+	};
+
+	return cmocka_run_group_tests(tests, begin_logging, NULL);
+}

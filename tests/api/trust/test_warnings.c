@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a refused match, filter or route is logged once, and a refused call names its cause.
+ * Method: provoke each refusal through the public API and search the messages.
+ */
+#include "tests/api/trust/support.h"
+
+static void incompatible_qos_is_logged_once(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_qos best_effort = reliable_qos(), elsewhere = reliable_qos();
+		const char *partition = "elsewhere";
+		struct route_pair pair;
+
+		begin_logging(NULL);
+		route_open(&pair, route, DOMAIN, NULL);
+		best_effort.reliability = APUS_BEST_EFFORT;
+		elsewhere.partitions = &partition;
+		elsewhere.partition_count = 1;
+		make_writer(pair.w, "Quiet", &order_type, elsewhere);
+		make_reader(&pair, "Quiet", &order_type, reliable_qos());
+		make_writer(pair.w, "Orders", &order_type, best_effort);
+		make_writer(pair.w, "Orders", &order_type, best_effort);
+		make_reader(&pair, "Orders", &order_type, reliable_qos());
+		await_warning(&pair, "reader \"Orders\" does not match writer");
+		await_warning(&pair, "writer \"Orders\" does not match reader");
+		route_settle(&pair);
+		assert_true(times_logged(
+			"the writer offers best effort, the reader requests reliable"));
+		assert_int_equal(times_logged("reader \"Orders\""), 1);
+		assert_int_equal(times_logged("Quiet"), 0);
+		route_close(&pair);
+	}
+}
+
+static void another_type_is_logged(void **state)
+{
+	struct apus_qos validating = reliable_qos();
+	struct route_pair pair;
+
+	(void)state;
+	route_open(&pair, ROUTE_UDP, DOMAIN, NULL);
+	make_writer(pair.w, "Orders", &apus_shape_type, reliable_qos());
+	make_reader(&pair, "Orders", &order_type, reliable_qos());
+	await_warning(&pair, "reader \"Orders\" has the type Order and does not match");
+	await_warning(&pair, "writer \"Orders\" has the type ShapeType and does not match");
+	validating.consistency.force_type_validation = true;
+	make_writer(pair.w, "Checked", &order_type, reliable_qos());
+	make_reader(&pair, "Checked", &order_type, validating);
+	await_warning(&pair, "incompatible type Order: one side announces no type information");
+	route_close(&pair);
+}
+
+static int filtered(struct apus_participant *p, const char *name, const char *expression,
+		    struct apus_reader **reader_out)
+{
+	struct apus_endpoint_options o = {.topic = "Orders",
+					  .type = &order_type,
+					  .filter_name = name,
+					  .filter_expression = expression};
+
+	return apus_reader_create(p, &o, reader_out);
+}
+
+static void a_filter_that_the_writer_cannot_apply_is_logged(void **state)
+{
+	static const char *const limits[][3] = {
+		{"filter.expression_max_length", "4", NULL},
+		{"filter.expression_max_count", "0", NULL},
+		{"filter.max_remote_reader_filters", "0", NULL},
+	};
+	static const char *const causes[] = {"every sample: ", "filter.expression_max_count (0)",
+					     "filter.max_remote_reader_filters (0)"};
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		struct route_pair pair = {.route = ROUTE_UDP};
+		struct apus_reader *r;
+
+		pair.w = route_participant(&pair, DOMAIN, limits[i]);
+		pair.r = route_participant(&pair, DOMAIN, NULL);
+		make_writer(pair.w, "Orders", &order_type, reliable_qos());
+		assert_int_equal(filtered(pair.r, NULL, "number > 5", &r), 0);
+		await_warning(&pair, causes[i]);
+		assert_int_equal(times_logged("writer \"Orders\" cannot apply the filter"), i + 1);
+		route_close(&pair);
+	}
+}
+
+static void leaving_shared_memory_is_logged(void **state)
+{
+	static const char *const settings[] = {"shm.readers", "1", NULL};
+	struct route_pair pair;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, DOMAIN, settings);
+	make_writer(pair.w, "Orders", &order_type, reliable_qos());
+	make_reader(&pair, "Orders", &order_type, reliable_qos());
+	make_reader(&pair, "Orders", &order_type, reliable_qos());
+	await_warning(&pair, "topic \"Orders\" uses the network in place of shared memory");
+	assert_true(times_logged("shm.readers"));
+	route_close(&pair);
+}
+
+static void a_filter_name_stands_for_one_filter(void **state)
+{
+	struct apus_reader *first, *second, *third;
+	struct route_pair pair;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
+	assert_int_equal(filtered(pair.r, "Large", "number > 5", &first), 0);
+	assert_failure(filtered(pair.r, "Large", "number > 6", &second), APUS_EEXIST,
+		       "filter_name \"Large\"");
+	assert_int_equal(filtered(pair.r, "Large", "number > 5", &second), 0);
+	/* A reader that changes its filter leaves the name to the others. */
+	assert_true(apus_reader_set_filter(second, "number > 7", NULL, 0, NULL) > 0);
+	assert_int_equal(filtered(pair.r, "Large", "number > 7", &third), APUS_EEXIST);
+	apus_reader_destroy(first);
+	assert_int_equal(filtered(pair.r, "Large", "number > 8", &third), 0);
+	route_close(&pair);
+}
+
+static void refused_calls_name_their_cause(void **state)
+{
+	struct apus_qos qos = reliable_qos();
+	struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type, .qos = &qos};
+	struct route_pair pair;
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
+	o.worker_idx = 3;
+	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EINVAL, "worker.count is only 1");
+	o.worker_idx = 0;
+	o.type_name = "";
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "type name");
+	o.type_name = NULL;
+	qos.depth = 0;
+	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EQOS,
+		       "writer \"Orders\": invalid QoS, history");
+	assert_failure(filtered(pair.r, NULL, "colour = 1", &r), APUS_EFILTER, "at byte 0");
+	qos.depth = 1;
+	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
+	qos.durability = APUS_TRANSIENT_LOCAL;
+	assert_failure(apus_writer_set_qos(w, &qos, NULL), APUS_EIMMUTABLE, "durability");
+	assert_failure(apus_writer_set_strength(w, 1), APUS_EINVAL, "exclusive ownership");
+	route_close(&pair);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(incompatible_qos_is_logged_once, begin_logging),
+		cmocka_unit_test_setup(another_type_is_logged, begin_logging),
+		cmocka_unit_test_setup(a_filter_that_the_writer_cannot_apply_is_logged,
+				       begin_logging),
+		cmocka_unit_test_setup(leaving_shared_memory_is_logged, begin_logging),
+		cmocka_unit_test(a_filter_name_stands_for_one_filter),
+		cmocka_unit_test(refused_calls_name_their_cause),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
