@@ -3,7 +3,7 @@ project('apus', 'c', 'cpp',
   version: '0.1.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
-  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2', 'buildtype=debugoptimized',
+  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2', 'buildtype=release',
                     'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
@@ -19,11 +19,31 @@ add_project_arguments(cc.get_supported_arguments('-mtune=skylake',
   '-mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign'), language: 'c')
 
+# A release build optimises the libraries across files. Meson's b_lto would also do that for each of
+# the 200 test programs, which takes many minutes. So the objects hold machine code as well, and
+# only the targets that add `lto_link_args` use the link-time optimiser.
+is_lto = cc.get_id() == 'gcc' and (get_option('b_lto') or get_option('optimization') == '3')
+lto_link_args = []
+if is_lto and not get_option('b_lto')
+  add_project_arguments('-flto', '-ffat-lto-objects', language: 'c')
+  add_project_link_arguments('-fno-lto', language: ['c', 'cpp'])
+  lto_link_args = ['-flto=auto']
+endif
+
+# Installed commands find the library from their own place, so the installed tree can be moved.
+libdir_from_bindir = get_option('prefix') / get_option('libdir')
+if not get_option('libdir').startswith('/') and not get_option('bindir').startswith('/')
+  libdir_from_bindir = get_option('libdir')
+  foreach part : get_option('bindir').split('/')
+    libdir_from_bindir = '..' / libdir_from_bindir
+  endforeach
+endif
+command_rpath = get_option('prefix') == '/usr' ? '' : '$ORIGIN' / libdir_from_bindir
+
 threads = dependency('threads')
 liburing = dependency('liburing', required: get_option('io_uring'))
 libmd = dependency('libmd')
 xxhash = dependency('libxxhash')
-jansson = dependency('jansson')
 
 # Modules in dependency order; each may include only what stands above it (scripts/lint/check-layers).
 subdir('base')
@@ -32,10 +52,15 @@ subdir('shm')
 subdir('dataplane')
 subdir('control')
 subdir('include')   # libapus itself
-subdir('scripts/packaging') # what an application needs to find libapus
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
+subdir('tools/apus-idlc')
+if meson.is_subproject()
+  subdir_done() # the parent project needs the library and the IDL compiler only
+endif
+jansson = dependency('jansson')
 subdir('tools/mcap')
 subdir('tools')
+subdir('scripts/packaging') # headers, pkg-config, CMake, manual pages
 subdir('bench')
 subdir('tests')
 if get_option('tests')

@@ -1,11 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-libapus = shared_library('apus', link_whole: [base_lib, wire_lib, shm_lib, dataplane_lib, control_lib],
-  include_directories: root, dependencies: [threads, liburing, libmd, xxhash],
-  version: meson.project_version(), install: true,
+modules = [base_lib, wire_lib, shm_lib, dataplane_lib, control_lib]
+libapus_deps = [threads, liburing, libmd, xxhash]
+is_static_subproject = meson.is_subproject() and get_option('default_library') == 'static'
+libapus = shared_library('apus', link_whole: modules,
+  include_directories: root, dependencies: libapus_deps,
+  version: meson.project_version(), install: not is_static_subproject, build_by_default: not is_static_subproject,
   build_rpath: '$ORIGIN/../dataplane/io/dpdk', # installed, the plug-in lies beside it
-  link_args: ['-Wl,--version-script=' + meson.current_source_dir() / 'libapus.map'],
+  link_args: ['-Wl,--version-script=' + meson.current_source_dir() / 'libapus.map'] + lto_link_args,
   link_depends: 'libapus.map')
 apus_dep = declare_dependency(link_with: libapus, include_directories: include_directories('.'))
+
+# The archive holds machine code only. Another compiler could not read GCC's intermediate code.
+archive_options = {'install': not meson.is_subproject(), 'build_by_default': not meson.is_subproject()}
+if is_lto
+  prelinked = custom_target('prelinked', input: modules, output: 'apus.o',
+    command: [cc.cmd_array(), '-r', '-nostdlib', '-fPIC', '-flto=auto', '-flinker-output=nolto-rel', '-o', '@OUTPUT@',
+              '-Wl,--whole-archive', '@INPUT@'])
+  libapus_static = static_library('apus', prelinked, kwargs: archive_options)
+else
+  libapus_static = static_library('apus', link_whole: modules, kwargs: archive_options)
+endif
+apus_static_dep = declare_dependency(link_with: libapus_static, dependencies: libapus_deps,
+  include_directories: include_directories('.'))
+meson.override_dependency('apus', is_static_subproject ? apus_static_dep : apus_dep)
+
 # Everything inside, for unit tests of internals: the modules with all their symbols.
 apus_internal_dep = declare_dependency(include_directories: root,
   link_with: [control_lib, dataplane_lib, shm_lib, wire_lib, base_lib],

@@ -29,8 +29,9 @@ def needed_of_dpdk():
 def mapped():
     with open(map_path, encoding="utf-8") as file:
         text = file.read()
-    section = text[text.index("global:"):text.index("local:")]
-    return re.findall(r"\b(apus_\w+);", section)
+    # A name stands once in a node. A call whose struct has grown stands in two nodes.
+    nodes = [re.findall(r"\b(apus_\w+);", node) for node in text.split("}")]
+    return [name for at, node in enumerate(nodes) for name in node if name not in sum(nodes[:at], [])]
 
 
 def declared():

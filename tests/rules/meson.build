@@ -13,7 +13,7 @@ test('exports', python,
   args: [files('exports.py'), libapus, source_root / 'include' / 'libapus.map', source_root / 'include'],
   suite: 'rules')
 test('install', sh, args: [files('install.sh'), meson.project_build_root(), source_root],
-  depends: libapus, suite: 'rules', timeout: 180, is_parallel: false)
+  depends: [libapus, libapus_static], suite: 'rules', timeout: 180)
 test('counters', python, args: [files('counters.py'), source_root], suite: 'rules')
 test('lint', find_program('../../scripts/lint/check-code'), args: ['--build', meson.project_build_root()],
   suite: 'rules', timeout: 600, priority: 10)

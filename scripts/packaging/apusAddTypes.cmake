@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+# apus_add_types(<target> FILES <file>... [INCLUDE_DIRS <directory>...] [OPTIONS <idlc option>...])
+#
+# Generates the C types of IDL files and compiles them into a target of the current directory. The
+# target and its users include "X.h" for X.idl. A file is generated again when a file that it
+# includes changes. List an included file under FILES too if it declares types.
+
+# Generated code is C. enable_language() does not work inside a function, so this is a macro.
+macro(apus_add_types)
+  if(NOT CMAKE_C_COMPILER_LOADED)
+    enable_language(C)
+  endif()
+  _apus_add_types(${ARGV})
+endmacro()
+
+if(CMAKE_VERSION VERSION_LESS 3.20)
+  function(_apus_add_types)
+    message(FATAL_ERROR "apus_add_types: tracking includes needs CMake 3.20 or later")
+  endfunction()
+  return()
+endif()
+
+cmake_policy(PUSH)
+cmake_policy(VERSION 3.20)
+function(_apus_add_types target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FILES;INCLUDE_DIRS;OPTIONS")
+  if(NOT TARGET "${target}" OR NOT arg_FILES OR arg_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "usage: apus_add_types(<target> FILES <file>... [INCLUDE_DIRS ...] [OPTIONS ...])")
+  endif()
+  get_property(compiler GLOBAL PROPERTY APUS_IDLC)
+  if(NOT EXISTS "${compiler}")
+    message(FATAL_ERROR "apus_add_types: Apus was built without its IDL compiler. "
+                        "Install cyclonedds-dev and cyclonedds-tools, and build Apus again.")
+  endif()
+  # The generated tree mirrors the absolute paths, so relative includes hold there too.
+  set(mirror "${CMAKE_CURRENT_BINARY_DIR}/apus_types/${target}")
+  foreach(directory IN LISTS arg_INCLUDE_DIRS)
+    get_filename_component(directory "${directory}" ABSOLUTE)
+    list(APPEND arg_OPTIONS -I "${directory}")
+    target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${mirror}${directory}>")
+  endforeach()
+  foreach(file IN LISTS arg_FILES)
+    get_filename_component(file "${file}" ABSOLUTE)
+    get_filename_component(directory "${file}" DIRECTORY)
+    get_filename_component(name "${file}" NAME_WLE)
+    set(stem "${mirror}${directory}/${name}")
+    add_custom_command(OUTPUT "${stem}.c" "${stem}.h"
+      COMMAND "${CMAKE_COMMAND}" -E make_directory "${mirror}${directory}"
+      COMMAND "${compiler}" ${arg_OPTIONS} --output "${stem}.c" --depfile "${stem}.d" "${file}"
+      DEPENDS "${file}" "${compiler}" DEPFILE "${stem}.d"
+      COMMENT "Generating the types of ${name}" VERBATIM)
+    target_sources(${target} PRIVATE "${stem}.c" "${stem}.h")
+    target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${mirror}${directory}>")
+  endforeach()
+endfunction()
+cmake_policy(POP)

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+cmake_minimum_required(VERSION 3.16)
+project(app CXX)
+find_package(apus 0.1 REQUIRED)
+add_executable(app app.cpp)
+apus_add_types(app FILES idl/area.idl idl/geometry/point.idl idl/limits.idl)
+target_link_libraries(app PRIVATE ${LIBRARY})

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apus-idlc: runs Cyclone DDS's IDL compiler with the Apus back-end that belongs to this program.
+ *
+ * Build systems need a program that they can find by name, and the list of the files that an IDL
+ * file includes. idlc gives no such list, and its line markers name some files wrongly. So this
+ * program scans for #include lines itself. It ignores conditionals: a needless dependency is
+ * harmless.
+ */
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PLUGIN    "libcycloneddsidlapus.so"
+#define FILES_MAX 4096
+
+static const char help[] =
+	"Usage: apus-idlc [OPTIONS] FILE.idl\n\n"
+	"Generate FILE.c and FILE.h, the C types of an IDL file.\n\n"
+	"Options:\n"
+	"  -I DIRECTORY             look for included files there too\n"
+	"  -o DIRECTORY             write there (default: the current directory)\n"
+	"  --output PATH/FILE.c     write to the directory of this file\n"
+	"  --depfile PATH           also write a Make rule that names all included files\n"
+	"  -h, --help               print this text\n\n"
+	"Other options are passed to idlc; `idlc -h` lists them.\n\n"
+	"Exit codes: 0 done; 1 the file does not compile; 2 wrong usage; 3 run-time failure.\n";
+
+struct job {
+	const char *input, *output, *depfile;
+	const char *directory;
+	const char **include_directories;
+	size_t include_count;
+	char *files[FILES_MAX]; /* the input and what it includes, as canonical paths */
+	size_t file_count;
+};
+
+static _Noreturn void quit(int code, const char *subject, const char *reason)
+{
+	fprintf(stderr, "apus-idlc: %s: %s\n", subject, reason);
+	exit(code);
+}
+
+static void *allocated(void *memory)
+{
+	if (!memory)
+		quit(3, "memory", strerror(ENOMEM));
+	return memory;
+}
+
+static char *directory_of(const char *path)
+{
+	return dirname(allocated(strdup(path)));
+}
+
+/* Returns the canonical path of a file that exists, or NULL. */
+static char *find(const char *directory, const char *name)
+{
+	char path[PATH_MAX];
+
+	if (name[0] == '/')
+		return realpath(name, NULL);
+	if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory, name) >= sizeof(path))
+		return NULL;
+	return realpath(path, NULL);
+}
+
+static void add_file(struct job *job, char *path)
+{
+	for (size_t i = 0; i < job->file_count; i++)
+		if (strcmp(job->files[i], path) == 0)
+			return;
+	if (job->file_count == FILES_MAX)
+		quit(1, job->input, "includes more than 4096 files; split it");
+	job->files[job->file_count++] = path;
+}
+
+/* Adds every file that a name can mean, whichever the preprocessor prefers. */
+static void scan(struct job *job, const char *path)
+{
+	const char *beside = directory_of(path);
+	FILE *file = fopen(path, "re");
+	char line[PATH_MAX], name[sizeof(line)], *found;
+
+	while (file && fgets(line, sizeof(line), file)) {
+		if (sscanf(line, " # include %*1[\"<]%[^\">]", name) != 1)
+			continue;
+		if ((found = find(beside, name)))
+			add_file(job, found);
+		for (size_t i = 0; i < job->include_count; i++)
+			if ((found = find(job->include_directories[i], name)))
+				add_file(job, found);
+	}
+	if (file)
+		fclose(file);
+}
+
+static void put_escaped(FILE *out, const char *path)
+{
+	for (; *path; path++) {
+		if (*path == ' ' || *path == '#')
+			fputc('\\', out);
+		else if (*path == '$')
+			fputc('$', out);
+		fputc(*path, out);
+	}
+}
+
+static void write_depfile(struct job *job)
+{
+	char *input = find(".", job->input);
+	FILE *out;
+
+	if (!input)
+		quit(2, job->input, strerror(errno));
+	add_file(job, input);
+	for (size_t i = 0; i < job->file_count; i++)
+		scan(job, job->files[i]);
+	out = fopen(job->depfile, "we");
+	if (!out)
+		quit(3, job->depfile, strerror(errno));
+	put_escaped(out, job->output);
+	fputc(':', out);
+	for (size_t i = 0; i < job->file_count; i++) {
+		fputs(" \\\n  ", out);
+		put_escaped(out, job->files[i]);
+	}
+	fputc('\n', out);
+	if (fclose(out) != 0)
+		quit(3, job->depfile, strerror(errno));
+}
+
+/* The installed tree may have been moved, so the back-end is found from this program's place. */
+static const char *find_plugin(void)
+{
+	const char *self = realpath("/proc/self/exe", NULL);
+	const char *here = self ? directory_of(self) : ".";
+	const char *plugin = find(here, "../idlc/" PLUGIN); /* in a build tree */
+
+	if (!plugin)
+		plugin = find(here, APUS_LIBDIR_FROM_BINDIR "/" PLUGIN);
+	if (!plugin)
+		quit(3, PLUGIN, "not found beside libapus; install Apus again");
+	return plugin;
+}
+
+/* Copies the words that are for idlc to `passed`, and returns their number. */
+static int parse(struct job *job, int argc, char **argv, const char **passed)
+{
+	int count = 0;
+
+	for (int i = 1; i < argc - 1; i++) {
+		const char *word = argv[i], **value = NULL;
+
+		if (strcmp(word, "--output") == 0)
+			value = &job->output;
+		else if (strcmp(word, "--depfile") == 0)
+			value = &job->depfile;
+		else if (strcmp(word, "-o") == 0)
+			value = &job->directory;
+		else if (strncmp(word, "-I", 2) == 0)
+			job->include_directories[job->include_count++] =
+				word[2] ? word + 2 : argv[i + 1];
+		if (!value) {
+			passed[count++] = word;
+			continue;
+		}
+		if (++i == argc - 1)
+			quit(2, word, "needs a value before the IDL file (try --help)");
+		*value = argv[i];
+	}
+	job->input = argv[argc - 1];
+	if (job->depfile && !job->output)
+		quit(2, "--depfile", "needs --output, the target of its rule");
+	return count;
+}
+
+int main(int argc, char **argv)
+{
+	static struct job job = {.directory = "."};
+	const char **words = allocated(calloc((size_t)argc + 8, sizeof(*words)));
+	int count = 0;
+
+	for (int i = 1; i < argc; i++)
+		if (strcmp(argv[i], "-h") == 0 || strcmp(argv[i], "--help") == 0) {
+			fputs(help, stdout);
+			return 0;
+		}
+	if (argc < 2 || argv[argc - 1][0] == '-')
+		quit(2, "usage", "name an IDL file last (try --help)");
+	job.include_directories = allocated(calloc((size_t)argc, sizeof(char *)));
+	words[count++] = "idlc";
+	count += parse(&job, argc, argv, words + count);
+	if (job.depfile)
+		write_depfile(&job);
+	words[count++] = "-l";
+	words[count++] = find_plugin();
+	words[count++] = "-o";
+	words[count++] = job.output ? directory_of(job.output) : job.directory;
+	words[count] = job.input;
+	/* The back-end fits the idlc that it was built with. */
+	execv(APUS_IDLC_PATH, (char *const *)words);
+	execvp(words[0], (char *const *)words);
+	quit(3, "idlc", "cannot be run; install Cyclone DDS's tools (Debian: cyclonedds-tools)");
+}

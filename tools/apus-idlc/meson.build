@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+if not have_idl
+  subdir_done()
+endif
+# It leaves its few allocations to the end of the process, so it gets no sanitizer.
+apus_idlc = executable('apus-idlc', 'main.c',
+  c_args: [idl_path_args, '-DAPUS_LIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)],
+  link_depends: idlc_plugin, override_options: ['b_sanitize=none'], install: not meson.is_subproject())
+meson.override_find_program('apus-idlc', apus_idlc)
