@@ -29,9 +29,7 @@ def needed_of_dpdk():
 def mapped():
     with open(map_path, encoding="utf-8") as file:
         text = file.read()
-    # A name stands once in a node. A call whose struct has grown stands in two nodes.
-    nodes = [re.findall(r"\b(apus_\w+);", node) for node in text.split("}")]
-    return [name for at, node in enumerate(nodes) for name in node if name not in sum(nodes[:at], [])]
+    return [re.findall(r"\b(apus_\w+);", node) for node in text.split("}")]
 
 
 def declared():
@@ -54,14 +52,14 @@ def report(names, text):
     return bool(names)
 
 
-listed = mapped()
-sets = exported(), set(listed), declared()
+nodes = mapped()
+sets = exported(), set(sum(nodes, [])), declared()
 failed = report(sets[0] - sets[1], "exported, but not in the map")
 failed |= report(sets[1] - sets[0], "in the map, but not exported")
 failed |= report(sets[2] - sets[1], "declared in a public header, but not in the map")
 failed |= report(sets[1] - sets[2], "in the map, but in no public header")
 failed |= report(needed_of_dpdk(), "is for the plug-in to link")
-if listed != sorted(listed):
-    print("the map is not sorted")
+if any(node != sorted(node) for node in nodes):
+    print("a version node of the map is not sorted")
     failed = True
 sys.exit(1 if failed else 0)
