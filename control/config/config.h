@@ -47,6 +47,11 @@ enum apus_ctl_udp_checksum { APUS_CTL_UDP_CHECKSUM_AUTO = 0, APUS_CTL_UDP_CHECKS
 enum apus_ctl_worker_mode { APUS_CTL_SPAWNED = 0, APUS_CTL_DRIVEN = 1 };
 enum apus_ctl_idle { APUS_CTL_IDLE_POLL = 0, APUS_CTL_IDLE_PAUSE = 1, APUS_CTL_IDLE_BLOCK = 2 };
 enum apus_ctl_shm_lend { APUS_CTL_LEND_OFF = 0, APUS_CTL_LEND_FIXED = 1, APUS_CTL_LEND_ALL = 2 };
+enum apus_ctl_announce_types {
+	APUS_CTL_ANNOUNCE_AUTO = 0,
+	APUS_CTL_ANNOUNCE_ALWAYS,
+	APUS_CTL_ANNOUNCE_NEVER
+};
 enum apus_ctl_type_matching { APUS_CTL_TYPES_NAMES = 0, APUS_CTL_TYPES_STRICT = 1 };
 
 /** One initial peer: a host, and the metatraffic port, or 0 for those of participant 0 … peers_max_index. */
@@ -147,6 +152,7 @@ struct apus_ctl_config {
 	int64_t nack_suppression_ns; /**< writer: what was asked for and sent is not sent again within it */
 
 	uint32_t type_matching;        /**< enum apus_ctl_type_matching */
+	uint32_t announce_types;       /**< enum apus_ctl_announce_types */
 	bool filtering;                /**< false: creating a filtered reader fails */
 	bool disable_writer_filtering; /**< do not evaluate remote readers' filters at our writers */
 	bool filter_info;              /**< samples say what became of readers' filters */

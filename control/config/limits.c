@@ -23,6 +23,7 @@ static const char *const hugepage_words[] = {"auto", "no", NULL};
 static const char *const mode_words[] = {"spawned", "driven", NULL};
 static const char *const lend_words[] = {"off", "fixed", "all", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
+static const char *const announce_words[] = {"auto", "always", "never", NULL};
 static const char *const type_words[] = {"names", "strict", NULL};
 
 #define NUMBER(name, unit, def, range, lo, hi, field, help)                                   \
@@ -270,6 +271,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("type_matching", "names", "names | strict", type_words, type_matching,
 	     "How to match a peer that announces no type hash. names accepts an equal type "
 	     "name; strict refuses."),
+	WORD("announce_types", "auto", "auto | always | never", announce_words, announce_types,
+	     "Which peers get the type information of local endpoints. auto leaves out peers "
+	     "that would misread it. A peer without it matches by type name."),
 	SWITCH("filtering", "on", filtering,
 	       "Allow content filters. With off, creating a filtered reader fails."),
 	SWITCH("filter.disable_writer_filtering", "off", disable_writer_filtering,

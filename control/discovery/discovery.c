@@ -8,6 +8,7 @@
 #include "control/discovery/internal.h"
 
 #include "base/fresh.h"
+#include "wire/rtps/quirks.h"
 
 #include <stdlib.h>
 
@@ -506,7 +507,7 @@ enum life { SAME_LIFE, FORMER_LIFE, NEW_LIFE };
  * the next sequence number: Cyclone DDS 0.10.2, Fast DDS 2.9.1. Others might stamp every repetition. */
 static bool keeps_stamps(uint16_t vendor)
 {
-	return vendor == APUS_WIRE_VENDOR || vendor == 0x0110 || vendor == 0x010f;
+	return apus_wire_quirks(vendor, 0) & APUS_QUIRK_KEEPS_STAMPS;
 }
 
 static enum life suspect(struct peer *peer, const struct apus_ctl_heard *h, struct apus_mono now)

@@ -7,6 +7,9 @@
  */
 #include "control/snapshot/publish.h"
 
+#include "wire/discovery/form.h"
+#include "wire/rtps/quirks.h"
+
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
@@ -17,10 +20,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* Vendor id of Fast DDS (eProsima), for the deviation noted in dataplane/snapshot/snapshot.h. */
-#define VENDOR_EPROSIMA 0x010f
-#define VENDOR_CYCLONE  0x0110
 
 /* What ends in a snapshot. */
 #define NEWS (APUS_CTL_DIRTY_MATCHES | APUS_CTL_DIRTY_FILTERS)
@@ -476,6 +475,35 @@ static bool expects_inline_qos(const struct apus_ctl_publisher *p,
 	return false;
 }
 
+static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
+{
+	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
+}
+
+static uint8_t form_of(const struct apus_ctl_endpoint *writer,
+		       const struct apus_ctl_endpoint *reader)
+{
+	const uint32_t eid = apus_guid_eid(&writer->guid).value;
+
+	if (eid == APUS_CTL_EID_PUBLICATIONS_WRITER || eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER)
+		return apus_wire_record_form(quirks_of(reader));
+	if (writer->is_builtin || reader->is_local)
+		return 0;
+	return apus_wire_sample_form(quirks_of(reader), writer->record->traits);
+}
+
+/* A reader that hears a sample in a representation that it cannot read loses that sample. */
+static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
+{
+	uint32_t count[2] = {0, 0};
+
+	for (uint32_t i = 0; i < snapshot->match_count; i++)
+		if (!snapshot->match[i].local && !snapshot->match[i].shm)
+			count[(snapshot->match[i].form & APUS_FORM_XCDR2) != 0]++;
+	for (uint32_t i = 0; count[0] && count[1] && i < snapshot->match_count; i++)
+		snapshot->match[i].multicast = (struct apus_dp_addr){0};
+}
+
 /* False: the match has no route yet. */
 static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 			const struct apus_ctl_match *match, struct generation *g,
@@ -483,7 +511,6 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 {
 	const struct apus_ctl_endpoint *reader =
 		apus_ctl_graph_endpoint_at(p->graph, match->reader);
-	const struct apus_wire_participant_record *participant = &reader->participant->record;
 	struct apus_ctl_shared_filter *filter;
 	struct apus_dp_shm_out *shm = NULL;
 
@@ -498,7 +525,9 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.reliable = reliable(reader) && reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
-		.hash_only_dispose = !reader->is_builtin && participant->vendor == VENDOR_EPROSIMA,
+		.hash_only_dispose =
+			!reader->is_builtin && (quirks_of(reader) & APUS_QUIRK_HASH_ONLY),
+		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader),
 		.unicast = apus_ctl_endpoint_path(reader)->unicast,
 		.multicast = apus_ctl_endpoint_path(reader)->multicast,
@@ -545,7 +574,10 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 	if (!writer->is_builtin) {
 		out->filter_trusted = !writer->is_local && is_trusted(p, reader, writer);
 		out->past_unwanted = keeps_history(writer) && !keeps_history(reader) &&
-				     writer->participant->record.vendor == VENDOR_CYCLONE;
+				     (quirks_of(writer) & APUS_QUIRK_RESENDS_PAST);
+		out->xtypes_keys =
+			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
+		out->xcdr1_key_hash = quirks_of(writer) & APUS_QUIRK_XCDR1_KEY_HASH;
 		out->publisher = writer->record->group;
 		out->strength = writer->record->qos.strength;
 		if (writer->record->qos.history == APUS_KEEP_LAST)
@@ -643,6 +675,7 @@ static bool publish_writer(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	while ((m = apus_ctl_graph_next_match(p->graph, e, m)))
 		snapshot->match_count +=
 			fill_reader(p, e, m, g, &snapshot->match[snapshot->match_count]);
+	avoid_mixed_multicast(snapshot);
 	if (!make_index(e->own->local.type, g, old)) {
 		free_generation(p, g);
 		return false;

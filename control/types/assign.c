@@ -17,7 +17,7 @@
 #define DEPTH_MAX   32
 /* Aliases of aliases, bases of bases. */
 #define CHAIN_MAX 16
-#define PAIRS_MAX 128
+#define PAIRS_MAX 512
 /* Comparisons of labels of unions, which are as many as they have times as many. */
 #define LABEL_WORK_MAX ((uint64_t)1 << 24)
 
@@ -25,7 +25,8 @@
 enum keys {
 	KEYS_COUNT, /* a topic type: keys must agree */
 	KEYS_ERASED,
-	KEYS_ONLY /* the key holder: other members do not matter */
+	KEYS_ONLY, /* the key holder: other members do not matter */
+	KEYS_SAME  /* not assignability but equivalent() */
 };
 
 /* Two types found assignable, or being compared right now: then the answer depends on the rest. */
@@ -194,6 +195,9 @@ static bool is_delimited(struct context *c, const struct apus_wire_type_ref *ref
 	return false;
 }
 
+static bool equivalent(struct context *c, const struct apus_wire_type_ref *r1,
+		       const struct apus_wire_type_ref *r2);
+
 static bool strongly_assignable(struct context *c, const struct apus_wire_type_ref *r1,
 				const struct apus_wire_type_ref *r2, enum keys keys)
 {
@@ -201,7 +205,8 @@ static bool strongly_assignable(struct context *c, const struct apus_wire_type_r
 		return true;
 	if (!assignable(c, r1, r2, keys))
 		return false;
-	return is_delimited(c, r2) || no(c, "a final type differs where its end must be found");
+	return is_delimited(c, r2) || equivalent(c, r1, r2) ||
+	       no(c, "a final type differs where its end must be found");
 }
 
 static bool bound_fits(uint32_t t1, uint32_t t2)
@@ -239,6 +244,7 @@ static bool arrays(struct context *c, const struct view *t1, const struct view *
 static bool is_bitmask_holder(uint8_t kind, uint16_t bit_bound)
 {
 	switch (kind) {
+	case APUS_TK_BYTE: /* see plain_kind() */
 	case APUS_TK_UINT8: return bit_bound <= 8;
 	case APUS_TK_UINT16: return bit_bound > 8 && bit_bound <= 16;
 	case APUS_TK_UINT32: return bit_bound > 16 && bit_bound <= 32;
@@ -475,7 +481,8 @@ static bool common_members(struct context *c, const struct members *t1, const st
 			return false;
 		c->path_length--;
 	}
-	return common > 0 || no(c, "the types have no member in common");
+	return common > 0 || t1->count + t2->count == 0 ||
+	       no(c, "the types have no member in common");
 }
 
 static bool compare_structs(struct context *c, const struct view *v1, const struct view *v2,
@@ -588,11 +595,15 @@ static const struct apus_wire_type_member *default_of(const struct apus_wire_typ
 static bool union_names(struct context *c, const struct apus_wire_type_object *a,
 			const struct apus_wire_type_object *b)
 {
+	/* Interop: idlc 0.10 numbers the members from 0, although 0 is the discriminator. */
+	const uint32_t shift_a = a->member_count && a->members[0].id == 0;
+	const uint32_t shift_b = b->member_count && b->members[0].id == 0;
+
 	if (c->policy->ignore_member_names)
 		return true;
 	for (uint32_t i = 0; i < a->member_count; i++)
 		for (uint32_t j = 0; j < b->member_count; j++)
-			if ((a->members[i].id == b->members[j].id) !=
+			if ((a->members[i].id + shift_a == b->members[j].id + shift_b) !=
 			    same_name(&a->members[i], &b->members[j]))
 				return no(c, "union members %u and %u agree in id or name only",
 					  a->members[i].id, b->members[j].id);
@@ -625,7 +636,8 @@ static bool unions(struct context *c, const struct view *v1, const struct view *
 	    !labels(c, b, false, a, final || c->policy->prevent_type_widening, &common) ||
 	    !selected_types(c, default_of(a), default_of(b)))
 		return false;
-	return common || no(c, "the unions have no label in common");
+	return common || label_count(a) + label_count(b) == 0 ||
+	       no(c, "the unions have no label in common");
 }
 
 /* ---- any kind ----------------------------------------------------------------------------------- */
@@ -652,6 +664,69 @@ static bool is_settled(struct context *c, const struct view *t1, const struct vi
 	return false;
 }
 
+/* Interop: idlc 0.10 describes int8 as char and uint8 as octet. */
+static uint8_t plain_kind(uint8_t kind)
+{
+	return kind == APUS_TK_INT8 ? APUS_TK_CHAR8 : kind == APUS_TK_UINT8 ? APUS_TK_BYTE : kind;
+}
+
+static bool equivalent_members(struct context *c, uint8_t kind,
+			       const struct apus_wire_type_member *a,
+			       const struct apus_wire_type_member *b)
+{
+	const uint16_t flags = APUS_MEMBER_OPTIONAL | APUS_MEMBER_KEY |
+			       (kind == APUS_TK_UNION ? APUS_MEMBER_DEFAULT : 0);
+
+	c->label_work += 1 + a->label_count;
+	return c->label_work <= LABEL_WORK_MAX && same_name(a, b) &&
+	       (kind == APUS_TK_UNION || a->id == b->id) && a->value == b->value &&
+	       ((a->flags ^ b->flags) & flags) == 0 && a->label_count == b->label_count &&
+	       (a->label_count == 0 ||
+		memcmp(a->labels, b->labels, a->label_count * sizeof(*a->labels)) == 0) &&
+	       equivalent(c, a->type, b->type);
+}
+
+static bool equivalent_views(struct context *c, const struct view *t1, const struct view *t2)
+{
+	const struct apus_wire_type_object *a = t1->object, *b = t2->object;
+
+	if (plain_kind(t1->kind) != plain_kind(t2->kind) || t1->kind == APUS_TK_COMPONENT ||
+	    t1->bound != t2->bound || t1->dim_count != t2->dim_count ||
+	    memcmp(t1->dims, t2->dims, t1->dim_count * sizeof(*t1->dims)) != 0)
+		return false;
+	if (t1->element || !a || !b)
+		return equivalent(c, t1->element, t2->element) && equivalent(c, t1->key, t2->key);
+	if (((a->flags ^ b->flags) & APUS_TYPE_EXTENSIBILITY) || a->bit_bound != b->bit_bound ||
+	    a->member_count != b->member_count || !equivalent(c, a->inner, b->inner))
+		return false;
+	for (uint32_t i = 0; i < a->member_count; i++)
+		if (!equivalent_members(c, a->kind, &a->members[i], &b->members[i]))
+			return false;
+	return true;
+}
+
+/* True for one type in the TypeObjects of two compilers (control/types/traits.c). A false answer
+ * ends the whole comparison, so a pair that was noted on the way misleads nobody. */
+static bool equivalent(struct context *c, const struct apus_wire_type_ref *r1,
+		       const struct apus_wire_type_ref *r2)
+{
+	struct view t1, t2;
+	bool full, good;
+
+	if (!r1 || !r2)
+		return r1 == r2;
+	if (!resolve(c, r1, &t1) || !resolve(c, r2, &t2))
+		return false;
+	if (is_settled(c, &t1, &t2, KEYS_SAME, &full))
+		return true;
+	if (full || c->depth == DEPTH_MAX)
+		return no(c, "the types are too large to compare");
+	c->depth++;
+	good = equivalent_views(c, &t1, &t2);
+	c->depth--;
+	return good;
+}
+
 static bool compare(struct context *c, const struct view *t1, const struct view *t2, enum keys keys)
 {
 	if (t1->kind == APUS_TK_BITMASK && t2->kind != APUS_TK_BITMASK &&
@@ -660,7 +735,7 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 	if (t2->kind == APUS_TK_BITMASK && t1->kind != APUS_TK_BITMASK &&
 	    is_bitmask_holder(t1->kind, t2->object->bit_bound))
 		return true;
-	if (t1->kind != t2->kind)
+	if (plain_kind(t1->kind) != plain_kind(t2->kind))
 		return no(c, "the reader has %s, the writer %s", kind_name(t1->kind),
 			  kind_name(t2->kind));
 	switch (t1->kind) {

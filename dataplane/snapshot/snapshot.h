@@ -57,6 +57,7 @@ struct apus_dp_reader_match {
 	/** Interop: Fast DDS 2.9.1 takes the start of a key-only payload for the instance handle; its own
 	 *  form, key hash without payload, it understands. Set for its readers. */
 	bool hash_only_dispose;
+	uint8_t form;     /**< enum apus_wire_form: how stored payloads are changed for it */
 	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr
 		unicast; /**< where its samples go: the reader's locator, else its participant's */
@@ -94,6 +95,8 @@ struct apus_dp_writer_match {
 	 *  one of a volatile reader for samples from before its match, where others answer by GAP. A reader
 	 *  of such a writer must not ask below the first number it hears. */
 	bool past_unwanted;
+	bool xtypes_keys;    /**< its key-only payloads are as XTypes has them, not by member id */
+	bool xcdr1_key_hash; /**< its key hashes are those of apus_wire_key_hash_fast() */
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;

@@ -59,6 +59,8 @@ if fastrtps.found() and fastcdr.found() and cxx.has_header('fastdds/dds/domain/D
     dependencies: [apus_internal_dep, fastrtps, fastcdr, threads])
 endif
 
+subdir('peers')
+
 # Pairs of versions of a type.
 python_evolutions = [find_program('python3'), files('evolutions.py')]
 evolutions_table = custom_target('evolutions_table', output: 'evolutions_table.h',

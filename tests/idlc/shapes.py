@@ -116,6 +116,7 @@ SHAPES = {
     "key_bounded": "octet x; @key string<8> k; @key octet z; long v;",
     "key_bounded_big": "@key string<40> k; long v;",
     "key_ids": "@id(9) @key octet a; @id(3) @key long long b; @id(5) string v; @id(1) @key short c;",
+    "key_swapped": "@id(2) @key long a; @id(1) @key long b;",
     "key_enum": "@key n::Color a; @key n::Tiny b; @key n::Bits12 c; long v; @key boolean d;",
     "key_fin": "octet x; @key n::KeyFin k; string v;",
     "key_app": "string v; @key n::KeyApp k; octet x;",

@@ -44,7 +44,7 @@ def cyclone_hash(sample):
 # rule's form nor that of Fast DDS: keys out of id order, and a key cut off at 16 bytes.
 CYCLONE_ALONE = {"s_key_ids_f", "s_key_arrays_f"}
 
-for suffix, shapes in (("f", 25), ("a", 27), ("m", 27)):
+for suffix, shapes in (("f", 26), ("a", 28), ("m", 28)):
     def cyclone(suffix=suffix, shapes=shapes):
         """Cyclone's notices with key payloads and key hashes: each finds its instance."""
         with World() as world:
@@ -56,7 +56,7 @@ for suffix, shapes in (("f", 25), ("a", 27), ("m", 27)):
                   CYCLONE_ALONE if suffix == "f" else set(), "shapes with a key hash of Cyclone's own")
     case(f"keys/cyclone-{suffix}")(cyclone)
 
-for suffix, shapes in (("f", 25), ("a", 27)):
+for suffix, shapes in (("f", 26), ("a", 28)):
     def fastdds(suffix=suffix, shapes=shapes):
         """Fast DDS's notices, which carry a key hash only: each finds its instance, also where that is not
         the hash of the rule."""

@@ -39,7 +39,23 @@ struct apus_wire_decoder {
 int apus_wire_encode_member(struct apus_wire_encoder *e, const struct apus_member *m,
 			    const uint8_t *object, int depth);
 
-/** The same, reading; the member's place in `object` must be zero. */
+/** A member whose header has been reserved, and whose value is being written. */
+struct apus_wire_open_member {
+	size_t start; /* of the value; 0: the header is complete */
+	size_t outer_origin;
+};
+
+/** Writes the header of a member of a mutable struct, or under XCDR1 of an optional one. Its value
+ *  follows, then apus_wire_end_member(). Both return 0 or APUS_ELIMIT. */
+int apus_wire_begin_member(struct apus_wire_encoder *e, const struct apus_member *m,
+			   struct apus_wire_open_member *open_out);
+int apus_wire_end_member(struct apus_wire_encoder *e, const struct apus_member *m,
+			 const struct apus_wire_open_member *open);
+
+/** Ends the members of a mutable struct, which XCDR1 marks. Returns 0 or APUS_ELIMIT. */
+int apus_wire_end_members(struct apus_wire_encoder *e);
+
+/** As apus_wire_encode_member(), reading; the member's place in `object` must be zero. */
 int apus_wire_decode_member(struct apus_wire_decoder *d, const struct apus_member *m,
 			    uint8_t *object, int depth);
 

@@ -245,28 +245,6 @@ static unsigned int length_code(const struct apus_type *type)
 	}
 }
 
-static int write_xcdr2_member(struct apus_wire_encoder *e, const struct apus_member *m,
-			      const void *value, int depth)
-{
-	const uint32_t must_understand = m->must_understand || m->key;
-	const unsigned int code = length_code(m->type);
-	size_t start;
-	int rc;
-
-	rc = apus_wire_write_u32(e, must_understand << 31 | code << 28 | m->id);
-	if (rc)
-		return rc;
-	if (code != 4)
-		return encode_value(e, m->type, value, depth + 1);
-	rc = begin_object(e, &start);
-	if (rc)
-		return rc;
-	rc = encode_value(e, m->type, value, depth + 1);
-	if (!rc)
-		end_object(e, start);
-	return rc;
-}
-
 static void store_u16(const struct apus_wire_encoder *e, size_t pos, uint32_t value)
 {
 	uint16_t v = (uint16_t)value;
@@ -295,29 +273,63 @@ static int extend_header(struct apus_wire_encoder *e, size_t start, uint32_t id,
 	return 0;
 }
 
-/* A member with an XCDR1 parameter header; value NULL: absent, length 0. */
-static int write_xcdr1_member(struct apus_wire_encoder *e, const struct apus_member *m,
-			      const void *value, int depth)
+int apus_wire_begin_member(struct apus_wire_encoder *e, const struct apus_member *m,
+			   struct apus_wire_open_member *open_out)
+{
+	int rc;
+
+	*open_out = (struct apus_wire_open_member){.outer_origin = e->origin};
+	if (e->xcdr2) {
+		const uint32_t must_understand = m->must_understand || m->key;
+		const unsigned int code = length_code(m->type);
+
+		rc = apus_wire_write_u32(e, must_understand << 31 | code << 28 | m->id);
+		return rc || code != 4 ? rc : begin_object(e, &open_out->start);
+	}
+	rc = begin_object(e, &open_out->start);
+	e->origin = e->pos;
+	return rc;
+}
+
+int apus_wire_end_member(struct apus_wire_encoder *e, const struct apus_member *m,
+			 const struct apus_wire_open_member *open)
 {
 	const bool must_understand = m->must_understand || m->key;
-	size_t outer = e->origin, start;
-	int rc = apus_wire_write_align(e, 4);
+	const size_t start = open->start;
 
-	if (!rc)
-		rc = begin_object(e, &start);
-	if (rc)
-		return rc;
-	e->origin = start;
-	if (value)
-		rc = encode_value(e, m->type, value, depth + 1);
-	e->origin = outer;
-	if (rc)
-		return rc;
+	if (e->xcdr2) {
+		if (start)
+			end_object(e, start);
+		return 0;
+	}
+	e->origin = open->outer_origin;
 	if (m->id > APUS_WIRE_PID_MEMBER_MAX || e->pos - start > UINT16_MAX)
 		return extend_header(e, start, m->id, must_understand);
 	store_u16(e, start - 4, m->id | (must_understand ? APUS_WIRE_PID_MUST_UNDERSTAND : 0));
 	store_u16(e, start - 2, (uint32_t)(e->pos - start));
 	return 0;
+}
+
+int apus_wire_end_members(struct apus_wire_encoder *e)
+{
+	if (e->xcdr2)
+		return 0;
+	if (apus_wire_write_u32(e, 0))
+		return APUS_ELIMIT;
+	store_u16(e, e->pos - 4, APUS_WIRE_PID_LIST_END);
+	return 0;
+}
+
+/* A member with its header; value NULL: absent, length 0. */
+static int write_with_header(struct apus_wire_encoder *e, const struct apus_member *m,
+			     const void *value, int depth)
+{
+	struct apus_wire_open_member open;
+	int rc = apus_wire_begin_member(e, m, &open);
+
+	if (!rc && value)
+		rc = encode_value(e, m->type, value, depth + 1);
+	return rc ? rc : apus_wire_end_member(e, m, &open);
 }
 
 static int encode_optional(struct apus_wire_encoder *e, const struct apus_member *m,
@@ -326,7 +338,7 @@ static int encode_optional(struct apus_wire_encoder *e, const struct apus_member
 	const void *value = apus_wire_member_value(m, object);
 
 	if (!e->xcdr2)
-		return write_xcdr1_member(e, m, value, depth);
+		return write_with_header(e, m, value, depth);
 	if (e->pos == e->end)
 		return APUS_ELIMIT;
 	e->base[e->pos++] = value != NULL;
@@ -344,17 +356,11 @@ static int encode_mutable(struct apus_wire_encoder *e, const struct apus_type *t
 		const void *value = apus_wire_member_value(m, object);
 
 		if (value)
-			rc = e->xcdr2 ? write_xcdr2_member(e, m, value, depth)
-				      : write_xcdr1_member(e, m, value, depth);
+			rc = write_with_header(e, m, value, depth);
 		else if (!m->optional)
 			rc = APUS_EENCODING;
 	}
-	if (rc || e->xcdr2)
-		return rc;
-	rc = apus_wire_write_u32(e, 0);
-	if (!rc)
-		store_u16(e, e->pos - 4, APUS_WIRE_PID_LIST_END);
-	return rc;
+	return rc ? rc : apus_wire_end_members(e);
 }
 
 /* Fixed layout: the memory is the body. False where the position does not allow it. */

@@ -611,6 +611,19 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
 	return emit_canonical(plan, refs, c.big, key_out, key_bytes_max);
 }
 
+int apus_wire_key_extract_xtypes(const struct apus_wire_keyplan *plan, const uint8_t *payload,
+				 size_t payload_bytes, uint8_t *key_out, size_t key_bytes_max)
+{
+	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	struct apus_wire_cdr c;
+
+	if (plan->leaf_count > 0 && apus_wire_cdr_open(&c, payload, payload_bytes) == 0 &&
+	    apus_wire_cdr_fits(&c, plan->type) && leaves_by_declaration(plan, &c, true, refs) &&
+	    apus_wire_cdr_left(&c) < 4)
+		return emit_canonical(plan, refs, c.big, key_out, key_bytes_max);
+	return apus_wire_key_extract(plan, payload, payload_bytes, true, key_out, key_bytes_max);
+}
+
 int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *sample,
 			      uint8_t *key_out, size_t key_bytes_max)
 {

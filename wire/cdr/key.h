@@ -10,8 +10,8 @@
  * 0.10.2 hashes the same bytes for XCDR2 writers, those that XCDR1's alignment makes of the key for XCDR1
  * writers, and decides by the actual length whether in clear; but it never sends a hash without the key
  * (measured). Types for Fast DDS 2.9.1 serialise keys as XCDR1 in declaration order, so that their hash
- * differs where that form does: apus_wire_key_hash_fast(); it sends notices with nothing but that hash. A
- * hash is looked up by the form of the vendor it comes from.
+ * differs where that form does: apus_wire_key_hash_fast(); it sends notices with nothing but that hash. Which
+ * form a peer sends and gets is in wire/rtps/quirks.h.
  *
  * A plan is prepared once per type (apus_wire_keyplan_init) and immutable afterwards: any number of
  * threads may use it at once. No function here allocates. Payloads are untrusted.
@@ -104,6 +104,11 @@ static inline size_t apus_wire_key_max(const struct apus_wire_keyplan *plan)
 int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *payload,
 			  size_t payload_bytes, bool key_only, uint8_t *key_out,
 			  size_t key_bytes_max);
+
+/** As apus_wire_key_extract() with `key_only`, for a peer that follows XTypes: declaration order
+ *  comes first where the bytes fit both forms. */
+int apus_wire_key_extract_xtypes(const struct apus_wire_keyplan *plan, const uint8_t *payload,
+				 size_t payload_bytes, uint8_t *key_out, size_t key_bytes_max);
 
 /**
  * As apus_wire_key_extract(), from a sample in memory. Returns the length, APUS_EENCODING (string
@@ -199,8 +204,8 @@ int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, const uint8_t 
 /**
  * Rebuilds a key-only payload (little-endian, encapsulation header included, padded to 4 with the
  * padding count in the options) from a canonical key; the same bytes apus_type_encode(key_only)
- * gives. Interop: Cyclone 0.10.2 orders the members by id and writes no DHEADERs of structs; so do
- * we.
+ * gives. The members are in the order of their ids, and structs have no headers;
+ * wire/cdr/transcode.h makes the form of XTypes from that.
  * representation: enum apus_representation.
  * Returns bytes written, APUS_EINVAL (representation), APUS_EENCODING (not a canonical key of the
  * type) or APUS_ELIMIT (out too small: 4 + 2 * key length + 8 * leaves always suffices).

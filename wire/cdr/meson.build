@@ -12,5 +12,6 @@ wire_sources += files(
   'program.c',
   'program_decode.c',
   'program_encode.c',
+  'transcode.c',
   'type.c',
 )

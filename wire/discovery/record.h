@@ -110,7 +110,8 @@ struct apus_wire_participant_record {
 	/** enum apus_wire_client. For a Discovery Server of Fast DDS only: encoded as its client, under the vendor
 	 *  of Fast DDS. Never set by decoding. */
 	uint8_t client;
-	uint32_t domain;            /**< valid if has_domain */
+	uint32_t product; /**< its software's version, APUS_WIRE_PRODUCT(); 0 if not announced */
+	uint32_t domain;  /**< valid if has_domain */
 	uint32_t builtin_endpoints; /**< APUS_WIRE_BUILTIN_… bits */
 	int64_t lease_ns;           /**< absent: 100 s; APUS_INFINITE_NS: never lapses */
 	struct apus_wire_locators metatraffic_unicast;
@@ -146,8 +147,10 @@ struct apus_wire_filter {
 struct apus_wire_endpoint_record {
 	struct apus_guid guid;
 	bool is_writer;
-	bool expects_inline_qos; /**< readers */
-	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
+	bool expects_inline_qos;   /**< readers */
+	bool representation_unset; /**< local endpoints: `qos` has the default in its place */
+	uint8_t traits;            /**< local endpoints: enum apus_wire_trait */
+	struct apus_eid group;     /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
 	uint32_t max_sample_bytes;               /**< PID_TYPE_MAX_SIZE_SERIALIZED, 0 if absent */
 	struct apus_qos qos;                     /**< without partitions, see the head */
@@ -184,6 +187,7 @@ struct apus_wire_endpoint_source {
 	const struct apus_qos *qos;      /**< checked by apus_qos_check() before; with partitions */
 	const uint8_t *type_information; /**< XTypes TypeInformation, CDR2_LE body; NULL = none */
 	uint32_t type_information_bytes;
+	uint8_t traits;
 	/* Content filter; filter_name NULL = none. */
 	const char *filter_name;
 	const char *filter_class;

@@ -3,6 +3,7 @@
  * Decoding of participant records, keys and liveliness messages, and the walk all record decoders
  * share. Endpoint records are in wire/discovery/record_endpoint.c.
  */
+#include "wire/rtps/quirks.h"
 #include "wire/discovery/record_walk.h"
 
 #define DEFAULT_LEASE_NS   (INT64_C(100) * 1000000000) /* RTPS 2.5 table 9.14 */
@@ -87,6 +88,8 @@ enum apus_wire_verdict apus_wire_record_locator(struct apus_wire_value *value,
 struct participant_walk {
 	struct apus_wire_participant_record *record;
 	struct apus_guid guid;
+	/* The vendor, which says which of these counts, may come later in the list. */
+	uint32_t apus_product, cyclone_product, fastdds_product;
 	bool has_guid;
 	bool foreign; /* of a later protocol or of another domain tag */
 };
@@ -144,6 +147,39 @@ static enum apus_wire_verdict participant_locator(struct apus_wire_participant_r
 	}
 }
 
+/* These two take the cursor by value: another vendor may use the parameter id for anything. */
+static uint32_t read_product(struct apus_wire_value value)
+{
+	const uint8_t *bytes = apus_wire_value_bytes(&value, 4);
+
+	return bytes ? APUS_WIRE_PRODUCT(bytes[0], bytes[1], bytes[2]) : 0;
+}
+
+static uint32_t read_cyclone_product(struct apus_wire_value value)
+{
+	unsigned int parts[3] = {0};
+	const char *text;
+	size_t bytes;
+
+	apus_wire_value_bytes(&value, 5 * sizeof(uint32_t));
+	text = apus_wire_value_string(&value, &bytes);
+	text = text ? strchr(text, '/') : NULL;
+	for (int i = 0; text && i < 3 && (i == 0 || *text == '.'); i++)
+		for (text++; *text >= '0' && *text <= '9'; text++)
+			parts[i] = (parts[i] * 10 + (unsigned int)(*text - '0')) & UINT8_MAX;
+	return APUS_WIRE_PRODUCT(parts[0], parts[1], parts[2]);
+}
+
+static uint32_t product_of(const struct participant_walk *walk)
+{
+	switch (walk->record->vendor) {
+	case APUS_WIRE_VENDOR: return walk->apus_product;
+	case APUS_WIRE_VENDOR_CYCLONE: return walk->cyclone_product;
+	case APUS_WIRE_VENDOR_FASTDDS: return walk->fastdds_product;
+	default: return 0;
+	}
+}
+
 static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 						struct apus_wire_value *value)
 {
@@ -183,6 +219,13 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		record->expects_inline_qos = apus_wire_value_bool(value);
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_ENTITY_NAME: return read_entity_name(value, record);
+	case APUS_PID_VERSION: walk->apus_product = read_product(*value); return APUS_WIRE_ACCEPT;
+	case APUS_PID_FASTDDS_VERSION:
+		walk->fastdds_product = read_product(*value);
+		return APUS_WIRE_ACCEPT;
+	case APUS_PID_CYCLONE_VERSION:
+		walk->cyclone_product = read_cyclone_product(*value);
+		return APUS_WIRE_ACCEPT;
 	case APUS_PID_SHM: return read_shm(value, &record->shm);
 	default: return participant_locator(record, id, value);
 	}
@@ -202,6 +245,7 @@ enum apus_wire_verdict apus_wire_participant_decode(const uint8_t *payload, size
 	if (!context.has_guid)
 		return APUS_WIRE_MALFORMED;
 	record_out->prefix = apus_guid_prefix(&context.guid);
+	record_out->product = product_of(&context);
 	if (record_out->vendor != APUS_WIRE_VENDOR || record_out->shm.version == 0)
 		memset(&record_out->shm, 0, sizeof(record_out->shm));
 	return context.foreign ? APUS_WIRE_SKIP : APUS_WIRE_ACCEPT;

@@ -211,6 +211,8 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->qos = *source->qos;
 	record_out->qos.partitions = NULL;
 	record_out->qos.partition_count = 0;
+	record_out->traits = source->traits;
+	record_out->representation_unset = source->qos->representation_count == 0;
 	resolve_representations(&record_out->qos, source->is_writer);
 	record_out->type = store(record_out, source->type);
 	record_out->partition_count = (uint16_t)source->qos->partition_count;
@@ -334,6 +336,14 @@ static void put_shm(struct apus_wire_plist_writer *w, const struct apus_wire_shm
 	apus_wire_plist_close_param(w);
 }
 
+static void put_product(struct apus_wire_plist_writer *w, uint32_t product)
+{
+	const uint8_t bytes[4] = {(uint8_t)(product >> 16), (uint8_t)(product >> 8),
+				  (uint8_t)product};
+
+	put_bytes_param(w, APUS_PID_VERSION, bytes, sizeof(bytes));
+}
+
 int apus_wire_participant_encode(const struct apus_wire_participant_record *record, uint8_t *out,
 				 size_t out_bytes)
 {
@@ -357,6 +367,8 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 		put_bool_param(&w, APUS_PID_EXPECTS_INLINE_QOS, true);
 	if (record->name[0] != '\0')
 		put_string_param(&w, APUS_PID_ENTITY_NAME, record->name);
+	if (record->product && !record->client)
+		put_product(&w, record->product);
 	if (record->shm.version && !record->client)
 		put_shm(&w, &record->shm);
 	if (record->client)
@@ -520,6 +532,8 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	put_locators(&w, APUS_PID_MULTICAST_LOCATOR, &record->locators.multicast);
 	put_filter(&w, record);
 	put_type_information(&w, record);
+	if (record->traits)
+		put_u32_param(&w, APUS_PID_TRAITS, record->traits);
 	return apus_wire_plist_finish(&w);
 }
 

@@ -10,6 +10,9 @@
 #include "base/log.h"
 #include "control/types/assign.h"
 #include "control/participant/core/participant.h"
+#include "control/types/traits.h"
+#include "wire/discovery/form.h"
+#include "wire/rtps/quirks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -303,6 +306,16 @@ static int judge(struct apus_participant *p, const struct apus_wire_endpoint_rec
 		       : APUS_POLICY_TYPE;
 }
 
+static bool matches_by_name(struct apus_participant *p,
+			    const struct apus_wire_endpoint_record *record)
+{
+	const struct apus_prefix prefix = apus_guid_prefix(&record->guid);
+	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, &prefix);
+
+	return peer && (apus_wire_quirks(peer->record.vendor, peer->record.product) &
+			APUS_QUIRK_MATCHES_BY_NAME);
+}
+
 int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_record *writer,
 			       const struct apus_wire_endpoint_record *reader)
 {
@@ -312,6 +325,10 @@ int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_recor
 	struct apus_ctl_type_verdict *v = &p->type_verdicts[at];
 	uint64_t version = apus_ctl_types_version(p->types);
 
+	if (p->config.type_matching == APUS_CTL_TYPES_NAMES &&
+	    !reader->qos.consistency.force_type_validation &&
+	    (matches_by_name(p, writer) || matches_by_name(p, reader)))
+		return APUS_POLICY_NONE;
 	if (v->version == version && apus_wire_type_hash_equal(&v->writer, w) &&
 	    apus_wire_type_hash_equal(&v->reader, r) &&
 	    memcmp(&v->policy, &reader->qos.consistency, sizeof(v->policy)) == 0)
@@ -371,6 +388,22 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 		return apus_fail(rc, "type %s: its type information is damaged; generate it again",
 				 type->name);
 	return rc;
+}
+
+void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
+				struct apus_wire_endpoint_record *record)
+{
+	uint8_t wanted = 0;
+
+	if (record->is_writer && record->representation_unset)
+		wanted |= APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE;
+	if (p->config.announce_types == APUS_CTL_ANNOUNCE_AUTO)
+		wanted |= APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS;
+	record->traits = apus_ctl_type_traits(p->types, type) & wanted;
+	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER) {
+		record->types = (struct apus_wire_type_information){0};
+		record->information_bytes = 0;
+	}
 }
 
 struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct apus_mono now)

@@ -172,6 +172,7 @@ static int announce(struct apus_participant *p, struct apus_wire_endpoint_record
 	if (rc != 0)
 		return rc;
 
+	apus_ctl_domain_set_traits(p, local->type, record);
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_add_local(p->discovery, record, local, endpoint_out);
 	apus_dp_worker_end_turn(p->control);
@@ -883,6 +884,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 		.qos = &qos,
 		.type_information = (const uint8_t *)old->text + old->information_offset,
 		.type_information_bytes = old->information_bytes,
+		.traits = old->traits,
 	};
 	int rc;
 

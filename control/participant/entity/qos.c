@@ -124,6 +124,7 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		.qos = qos,
 		.type_information = (const uint8_t *)old->text + old->information_offset,
 		.type_information_bytes = old->information_bytes,
+		.traits = old->traits,
 	};
 	int rc;
 

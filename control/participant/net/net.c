@@ -9,6 +9,7 @@
  */
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
+#include "wire/rtps/quirks.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -114,6 +115,7 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->version_major = 2;
 	r->version_minor = 3;
 	r->vendor = APUS_WIRE_VENDOR;
+	r->product = APUS_WIRE_PRODUCT(APUS_VERSION_MAJOR, APUS_VERSION_MINOR, APUS_VERSION_PATCH);
 	r->has_domain = true;
 	r->domain = p->config.domain;
 	r->builtin_endpoints = APUS_WIRE_BUILTIN_ALL;

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+# What depends on the peer: payload forms, and type information.
+test('idlc-transcode', executable('test_transcode', 'test_transcode.c', '../sample.c', shapes_table,
+    include_directories: root, link_with: apus_shapes_lib, dependencies: [apus_internal_dep, cmocka]),
+  suite: 'unit')
+# tests/interop/cases_keys.py runs this in a namespace.
+executable('echo-cyclone', 'echo_cyclone.c', '../sample.c', shapes_table, include_directories: root,
+  link_with: [cyc_lib, apus_shapes_lib], dependencies: [apus_internal_dep, ddsc])

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Choosing and applying forms; see form.h. */
+#include "wire/discovery/form.h"
+
+#include "wire/cdr/cdr.h"
+#include "wire/cdr/transcode.h"
+#include "wire/plist/plist.h"
+#include "wire/rtps/quirks.h"
+
+#define RECORD_SHIFT       4
+#define PARAM_HEADER_BYTES 4
+
+#define TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)
+#define TRAITS_TO_HIDE   (APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS)
+
+static uint8_t traits_that_matter(uint32_t quirks)
+{
+	return (quirks & APUS_QUIRK_XCDR2_IF_EXTENSIBLE ? APUS_TRAIT_EXTENSIBLE : 0) |
+	       (quirks & APUS_QUIRK_XCDR2_IF_NESTED ? APUS_TRAIT_NESTED_APPENDABLE : 0) |
+	       (quirks & APUS_QUIRK_TAKES_OLD_OBJECTS ? 0 : APUS_TRAIT_OLD_OBJECTS) |
+	       (quirks & APUS_QUIRK_REFUSES_NEW_OBJECTS ? APUS_TRAIT_NEW_OBJECTS : 0);
+}
+
+uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
+{
+	return (traits & traits_that_matter(quirks) & TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
+	       (quirks & (APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_HASH_ONLY) ? 0
+									: APUS_FORM_XTYPES_KEYS) |
+	       (quirks & APUS_QUIRK_HASH_ONLY ? APUS_FORM_HASH_ONLY : 0) |
+	       (quirks & APUS_QUIRK_XCDR1_KEY_HASH ? APUS_FORM_XCDR1_KEY_HASH : 0);
+}
+
+uint8_t apus_wire_record_form(uint32_t quirks)
+{
+	return (uint8_t)(traits_that_matter(quirks) << RECORD_SHIFT);
+}
+
+uint8_t apus_wire_form_for_type(uint8_t form, const struct apus_wire_keyplan *plan,
+				int representation)
+{
+	if (plan->leaf_count == 0 ||
+	    !apus_wire_key_forms_differ(plan->type,
+					form & APUS_FORM_XCDR2 ? APUS_XCDR2 : representation))
+		form &= (uint8_t)~APUS_FORM_XTYPES_KEYS;
+	if (!plan->fast_differs)
+		form &= (uint8_t)~APUS_FORM_XCDR1_KEY_HASH;
+	return form;
+}
+
+static uint32_t record_traits(const uint8_t *payload, size_t payload_bytes)
+{
+	struct apus_wire_plist list;
+	struct apus_wire_param param;
+
+	if (apus_wire_plist_open(&list, payload, payload_bytes) != APUS_WIRE_ACCEPT)
+		return 0;
+	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM)
+		if (param.pid == APUS_PID_TRAITS && param.value_bytes > 0)
+			return param.value[0];
+	return 0;
+}
+
+bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes)
+{
+	return record_traits(payload, payload_bytes) != 0;
+}
+
+/* A writer that has traits for XCDR2 lists one representation, XCDR1, after the list's length. */
+static int adapt_record(uint8_t form, const uint8_t *payload, size_t payload_bytes, uint8_t *out,
+			size_t out_bytes)
+{
+	const uint32_t traits = record_traits(payload, payload_bytes) & (form >> RECORD_SHIFT);
+	struct apus_wire_plist list;
+	struct apus_wire_param param;
+	size_t hidden_at = 0, hidden_bytes = 0;
+
+	if (payload_bytes > out_bytes)
+		return APUS_ELIMIT;
+	if (apus_wire_plist_open(&list, payload, payload_bytes) != APUS_WIRE_ACCEPT)
+		return APUS_EENCODING;
+	memcpy(out, payload, payload_bytes);
+	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM) {
+		const size_t at = (size_t)(param.value - payload);
+
+		if (param.pid == APUS_PID_DATA_REPRESENTATION && (traits & TRAITS_FOR_XCDR2))
+			out[at + sizeof(uint32_t)] = APUS_XCDR2;
+		if (param.pid == APUS_PID_TYPE_INFORMATION && (traits & TRAITS_TO_HIDE)) {
+			hidden_at = at - PARAM_HEADER_BYTES;
+			hidden_bytes = PARAM_HEADER_BYTES + (size_t)param.value_bytes;
+		}
+	}
+	memmove(out + hidden_at, out + hidden_at + hidden_bytes,
+		payload_bytes - hidden_at - hidden_bytes);
+	return (int)(payload_bytes - hidden_bytes);
+}
+
+int apus_wire_form_payload(uint8_t form, const struct apus_wire_keyplan *plan, bool key_only,
+			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
+			   size_t out_bytes)
+{
+	enum apus_wire_transcode what = APUS_WIRE_SAMPLE;
+	struct apus_wire_cdr stored;
+
+	if (!plan)
+		return adapt_record(form, payload, payload_bytes, out, out_bytes);
+	if (apus_wire_cdr_open(&stored, payload, payload_bytes) != 0)
+		return APUS_EENCODING;
+	if (key_only)
+		what = form & APUS_FORM_XTYPES_KEYS ? APUS_WIRE_KEYS_XTYPES : APUS_WIRE_KEYS_BY_ID;
+	return apus_wire_transcode(
+		plan->type, payload, payload_bytes, what,
+		stored.xcdr2 || (form & APUS_FORM_XCDR2) ? APUS_XCDR2 : APUS_XCDR1, out, out_bytes);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What an endpoint announces and sends to one peer, where peers need different things.
+ *
+ * An endpoint has traits, which follow from its type and QoS. A peer has quirks (wire/rtps/quirks.h).
+ * Together they give the form of a match: how the writer changes what it has stored before it sends
+ * that to the reader. All readers of one participant get the same form from a writer, because an
+ * announcement goes to a participant. SEDP records are samples too, and have a form of their own.
+ */
+#ifndef APUS_WIRE_FORM_H
+#define APUS_WIRE_FORM_H
+
+#include "wire/cdr/key.h"
+
+/** Traits of a local endpoint. Its SEDP record carries them, as APUS_PID_TRAITS. */
+enum apus_wire_trait {
+	/** Writers that leave the representation unset: the type has something appendable, mutable or
+	 *  optional; it holds an appendable type or derives from one. */
+	APUS_TRAIT_EXTENSIBLE = 1 << 0,
+	APUS_TRAIT_NESTED_APPENDABLE = 1 << 1,
+	/** Its TypeObjects are from idlc 0.10, and not assignable to the standard ones. */
+	APUS_TRAIT_OLD_OBJECTS = 1 << 2,
+	/** Its TypeObjects are the standard ones, and differ from those of idlc 0.10. */
+	APUS_TRAIT_NEW_OBJECTS = 1 << 3,
+};
+
+/** Bits of a form; 0 sends everything as it is stored. */
+enum apus_wire_form {
+	APUS_FORM_XCDR2 = 1 << 0,          /**< samples and keys are transcoded */
+	APUS_FORM_XTYPES_KEYS = 1 << 1,    /**< key-only payloads as XTypes has them */
+	APUS_FORM_HASH_ONLY = 1 << 2,      /**< no key-only payloads */
+	APUS_FORM_XCDR1_KEY_HASH = 1 << 3, /**< apus_wire_key_hash_fast() */
+	APUS_FORM_RECORDS = 0xf0,          /**< SEDP: the traits that matter to the peer, shifted */
+};
+
+/** The form of a user writer with these traits for a peer with these quirks. */
+uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);
+
+/** The form of an SEDP writer for a peer with these quirks. */
+uint8_t apus_wire_record_form(uint32_t quirks);
+
+/** Clears the bits of a form that change nothing for a type that is stored in `representation`. */
+uint8_t apus_wire_form_for_type(uint8_t form, const struct apus_wire_keyplan *plan,
+				int representation);
+
+/** True if some peer gets another version of this SEDP payload, which Apus has encoded. */
+bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes);
+
+/**
+ * Writes a stored payload in a form. `plan` is of the writer's type; NULL for SEDP.
+ * Returns the bytes written, APUS_ELIMIT if `out` is too small, or APUS_EENCODING.
+ */
+int apus_wire_form_payload(uint8_t form, const struct apus_wire_keyplan *plan, bool key_only,
+			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
+			   size_t out_bytes);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Every workaround for a peer, in one table by vendor and version. A peer that is not in the table
+ * gets what the specifications say. docs/interoperability.md explains each entry to users.
+ */
+#ifndef APUS_WIRE_RTPS_QUIRKS_H
+#define APUS_WIRE_RTPS_QUIRKS_H
+
+#include "wire/rtps/vendor.h"
+
+#include <stddef.h>
+
+/** A product version as a number that can be compared. 0: the peer announces none. */
+#define APUS_WIRE_PRODUCT(major, minor, patch) \
+	((uint32_t)(major) << 16 | (uint32_t)(minor) << 8 | (uint32_t)(patch))
+
+enum apus_wire_quirk {
+	/** Its key-only payloads are in the order of member ids and have no headers. */
+	APUS_QUIRK_KEYS_BY_ID = 1 << 0,
+	/** It takes the start of a key-only payload for the key hash, so it gets the hash alone. */
+	APUS_QUIRK_HASH_ONLY = 1 << 1,
+	/** It hashes keys in declaration order and XCDR1. */
+	APUS_QUIRK_XCDR1_KEY_HASH = 1 << 2,
+	/** It reads only XCDR2 if a type has anything appendable, mutable or optional. */
+	APUS_QUIRK_XCDR2_IF_EXTENSIBLE = 1 << 3,
+	/** It reads only XCDR2 if a type holds an appendable type, or derives from one. */
+	APUS_QUIRK_XCDR2_IF_NESTED = 1 << 4,
+	/** The TypeObjects of idlc 0.10 do not keep it from matching. */
+	APUS_QUIRK_TAKES_OLD_OBJECTS = 1 << 5,
+	/** Standard TypeObjects keep it from matching, or crash it. */
+	APUS_QUIRK_REFUSES_NEW_OBJECTS = 1 << 6,
+	/** It matches other vendors' types by name, and gives them no minimal TypeObjects. */
+	APUS_QUIRK_MATCHES_BY_NAME = 1 << 7,
+	/** Its durable writers answer a volatile reader's request for older samples with samples. */
+	APUS_QUIRK_RESENDS_PAST = 1 << 8,
+	/** Its readers wait 100 ms before they request what they lack. */
+	APUS_QUIRK_ASKS_LATE = 1 << 9,
+	/** A repeated SPDP announcement keeps its source timestamp. */
+	APUS_QUIRK_KEEPS_STAMPS = 1 << 10,
+};
+
+/** Returns the enum apus_wire_quirk bits of a product. */
+static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
+{
+	/* The first row applies whose vendor fits and whose `before` is above the version. */
+	static const struct {
+		uint16_t vendor;
+		uint32_t before;
+		uint32_t quirks;
+	} table[] = {
+		/* Apus 0.1.0 announces no version. */
+		{APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 0, 1),
+		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_REFUSES_NEW_OBJECTS},
+		{APUS_WIRE_VENDOR, UINT32_MAX,
+		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS},
+		/* Seen in 0.10.2. Snapshots on the way to 11 call themselves 0.11. */
+		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(0, 11, 0),
+		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_XCDR2_IF_EXTENSIBLE |
+			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_REFUSES_NEW_OBJECTS |
+			 APUS_QUIRK_RESENDS_PAST | APUS_QUIRK_ASKS_LATE | APUS_QUIRK_KEEPS_STAMPS},
+		/* Seen in 11.0.1. */
+		{APUS_WIRE_VENDOR_CYCLONE, UINT32_MAX,
+		 APUS_QUIRK_XCDR2_IF_NESTED | APUS_QUIRK_RESENDS_PAST | APUS_QUIRK_ASKS_LATE |
+			 APUS_QUIRK_KEEPS_STAMPS},
+		/* Seen in 2.9.1. Versions before 3 announce none. */
+		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_XCDR1_KEY_HASH | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_KEEPS_STAMPS},
+		/* From the sources of 3.0.0 and 3.6.2. */
+		{APUS_WIRE_VENDOR_FASTDDS, UINT32_MAX,
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_MATCHES_BY_NAME | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_KEEPS_STAMPS},
+	};
+
+	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)
+		if (table[i].vendor == vendor && product < table[i].before)
+			return table[i].quirks;
+	return 0;
+}
+
+/** For a quirk that all versions of a product share: a GUID prefix starts with the vendor id. */
+static inline bool apus_wire_prefix_has(const struct apus_prefix *prefix,
+					enum apus_wire_quirk quirk)
+{
+	return apus_wire_quirks((uint16_t)(prefix->bytes[0] << 8 | prefix->bytes[1]), 0) & quirk;
+}
+
+#endif
