@@ -416,6 +416,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 			d->next_expiry = earlier(d->next_expiry, end);
 			continue;
 		}
+		p->expired = true;
 		apus_ctl_discovery_forget(d, p);
 		apus_counter_add(&d->counters.lapsed, 1);
 		any = true;

@@ -4,6 +4,7 @@
  * a match id is spent only when the match is certain.
  */
 #include "control/graph/internal.h"
+#include "control/graph/observer.h"
 
 #include "base/log.h"
 
@@ -300,6 +301,10 @@ int apus_ctl_graph_add_endpoint(struct apus_ctl_graph *g,
 	if (result < 0)
 		return result;
 	apus_ctl_graph_refill(g);
+	if (result != APUS_CTL_UNCHANGED)
+		apus_ctl_graph_notify(
+			g, result == APUS_CTL_ADMITTED ? APUS_GRAPH_APPEARED : APUS_GRAPH_CHANGED,
+			e->participant, e);
 	if (endpoint_out)
 		*endpoint_out = e;
 	return result;

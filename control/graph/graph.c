@@ -6,6 +6,7 @@
  * the life of what is in it. Hash tables have a fixed size, so nothing is ever rehashed.
  */
 #include "control/graph/internal.h"
+#include "control/graph/observer.h"
 
 #include "base/log.h"
 #include "base/fresh.h"
@@ -472,6 +473,7 @@ static void drop_endpoint(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
 	const struct apus_ctl_kept kept = apus_ctl_graph_kept(e);
 
+	apus_ctl_graph_notify(g, APUS_GRAPH_LEFT, e->participant, e);
 	apus_ctl_graph_unmatch(g, e, NULL, true);
 	unlink_dirty(g, e);
 	unlink_orders(g, e);
@@ -636,6 +638,9 @@ static int add_participant(struct apus_ctl_graph *g,
 		set_role(g, p, source);
 		resolve_participant(g, p);
 		apus_ctl_graph_refill(g);
+		apus_ctl_graph_notify(
+			g, result == APUS_CTL_ADMITTED ? APUS_GRAPH_APPEARED : APUS_GRAPH_CHANGED,
+			p, NULL);
 	}
 	if (participant_out)
 		*participant_out = p;
@@ -763,6 +768,7 @@ int apus_ctl_graph_remove_participant(struct apus_ctl_graph *g, const struct apu
 		return APUS_ENOENT;
 	while (p->first_endpoint != APUS_CTL_NONE)
 		drop_endpoint(g, endpoint_at(g, p->first_endpoint));
+	apus_ctl_graph_notify(g, APUS_GRAPH_LEFT, p, NULL);
 	apus_ctl_table_remove(&g->participant_table, bits_of(g, prefix, sizeof(*prefix)), p->idx);
 	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &g->participants[p->prev].next) =
 		p->next;

@@ -122,8 +122,9 @@ struct apus_ctl_participant {
 	struct apus_wire_participant_record record; /**< with its prefix */
 	uint32_t idx;                               /**< its slot, below the capacity + 1 */
 	bool local;                                 /**< this participant */
-	bool same_host;                             /**< its announcements come from this host */
-	bool proved;                                /**< it has answered: its endpoints may match */
+	bool expired;              /**< it is being removed because its lease has ended */
+	bool same_host;            /**< its announcements come from this host */
+	bool proved;               /**< it has answered: its endpoints may match */
 	struct apus_dp_addr proof; /**< the address it answered at; family 0 = none */
 	struct apus_dp_addr from;  /**< where it last announced itself; family 0 = unknown */
 	uint32_t endpoint_count;   /**< built-in ones not counted */
@@ -143,6 +144,7 @@ struct apus_ctl_local {
 	};
 	const struct apus_type *type; /**< NULL for built-in endpoints */
 	struct apus_dp_board *board;  /**< its statuses are shown here; may be NULL */
+	struct apus_guid sole_peer;   /**< the only endpoint that it may match; zero: any */
 	uint32_t context;             /**< which worker evaluates custom filters for it */
 };
 

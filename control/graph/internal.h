@@ -113,6 +113,7 @@ struct apus_ctl_graph {
 
 	void (*match_end)(void *user, const struct apus_ctl_match *match);
 	void *match_end_user;
+	struct apus_ctl_graph_observer *observers;
 };
 
 /** What a shared record takes of the budget. */

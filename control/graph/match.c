@@ -318,13 +318,23 @@ static void starve(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint)
 	g->starved_count++;
 }
 
+/* False if `endpoint` is ours and was created for another endpoint than `other`. */
+static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_ctl_endpoint *other)
+{
+	const struct apus_guid *sole = endpoint->own ? &endpoint->own->local.sole_peer : NULL;
+
+	return !sole || apus_guid_equal(sole, &(struct apus_guid){{0}}) ||
+	       apus_guid_equal(sole, &other->guid);
+}
+
 void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint,
 			  uint32_t verdict_count)
 {
 	for (uint32_t i = 0; i < verdict_count; i++) {
 		struct apus_ctl_endpoint *other = endpoint_at(g, g->verdicts[i].idx);
 
-		if (!endpoint->participant->proved || !other->participant->proved)
+		if (!endpoint->participant->proved || !other->participant->proved ||
+		    !admits(endpoint, other) || !admits(other, endpoint))
 			continue;
 		if (g->verdicts[i].policy != APUS_POLICY_NONE) {
 			apus_ctl_graph_warn_mismatch(g, endpoint, other, g->verdicts[i].policy);

@@ -4,6 +4,7 @@ control_sources += files(
   'graph.c',
   'keep.c',
   'match.c',
+  'observer.c',
   'report.c',
   'visit.c',
 )

@@ -44,9 +44,9 @@ static void add_locators(struct locator_texts *texts, const struct apus_wire_loc
 	}
 }
 
-static bool show_participant(const struct apus_ctl_participant *p,
-			     bool (*visit)(const struct apus_participant_info *, void *),
-			     void *user)
+bool apus_ctl_show_participant(const struct apus_ctl_participant *p,
+			       bool (*visit)(const struct apus_participant_info *, void *),
+			       void *user)
 {
 	static const char hex[] = "0123456789abcdef";
 	char unknown[] = "vendor XX.XX";
@@ -85,14 +85,14 @@ int apus_ctl_visit_participants(const struct apus_ctl_graph *graph,
 
 	while ((p = apus_ctl_graph_next_participant(graph, p))) {
 		count++;
-		if (!show_participant(p, visit, user))
+		if (!apus_ctl_show_participant(p, visit, user))
 			break;
 	}
 	return count;
 }
 
-static bool show_endpoint(const struct apus_ctl_graph *graph, const struct apus_ctl_endpoint *e,
-			  bool (*visit)(const struct apus_endpoint_info *, void *), void *user)
+bool apus_ctl_show_endpoint(const struct apus_ctl_graph *graph, const struct apus_ctl_endpoint *e,
+			    bool (*visit)(const struct apus_endpoint_info *, void *), void *user)
 {
 	const struct apus_wire_endpoint_record *r = e->record;
 	const char *partitions[APUS_WIRE_PARTITIONS_MAX];
@@ -138,7 +138,7 @@ int apus_ctl_visit_endpoints(const struct apus_ctl_graph *graph,
 		if (e->is_builtin)
 			continue;
 		count++;
-		if (!show_endpoint(graph, e, visit, user))
+		if (!apus_ctl_show_endpoint(graph, e, visit, user))
 			break;
 	}
 	return count;

@@ -18,6 +18,14 @@ int apus_ctl_visit_participants(const struct apus_ctl_graph *graph,
 int apus_ctl_visit_endpoints(const struct apus_ctl_graph *graph,
 			     bool (*visit)(const struct apus_endpoint_info *, void *), void *user);
 
+/** Calls `visit` with the description of one participant, or of one endpoint that is not built-in. */
+bool apus_ctl_show_participant(const struct apus_ctl_participant *participant,
+			       bool (*visit)(const struct apus_participant_info *, void *),
+			       void *user);
+bool apus_ctl_show_endpoint(const struct apus_ctl_graph *graph,
+			    const struct apus_ctl_endpoint *endpoint,
+			    bool (*visit)(const struct apus_endpoint_info *, void *), void *user);
+
 /** Name of a vendor id: "Cyclone DDS", "Fast DDS", "Apus" …; NULL for unknown ones. Static storage. */
 const char *apus_ctl_vendor_name(uint16_t vendor);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
+#include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
@@ -452,6 +453,9 @@ static void control_round(struct apus_participant *p)
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
 	alive = apus_ctl_domain_shm_turn(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
+	alive = apus_ctl_durability_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
 	alive = apus_ctl_domain_stats_turn(p, now);

@@ -53,11 +53,10 @@ void apus_qos_reader_default(struct apus_qos *qos)
 
 /* --- One endpoint -------------------------------------------------------------------------------- */
 
-/* TRANSIENT and PERSISTENT need a durability service, which Apus does not have. */
 static bool durability_ok(const struct apus_qos *qos, bool is_writer)
 {
 	(void)is_writer;
-	return qos->durability <= APUS_TRANSIENT_LOCAL;
+	return qos->durability <= APUS_PERSISTENT;
 }
 
 static bool presentation_ok(const struct apus_qos *qos, bool is_writer)

@@ -138,6 +138,20 @@ static inline bool apus_dp_alive(uint32_t fork_count)
 int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
 		   const struct apus_select *select, const struct apus_dp_predicate *query,
 		   bool take);
+/** A serialised change, for apus_dp_write_payload(). */
+struct apus_dp_payload_write {
+	const void *payload;
+	uint32_t payload_bytes; /* 0: a dispose or unregister that only has a key hash */
+	uint8_t kind;           /* enum apus_change */
+	bool key_only;
+	int64_t source_time_ns; /* INT64_MIN: now */
+	const uint8_t *key;     /* the canonical key; NULL: it is taken from the payload */
+	uint32_t key_bytes;
+	const uint8_t *key_hash; /* with `key`; NULL: the instance is sent without one */
+};
+
+/** api/writer.c: writes a change without checking its payload. Blocks as apus_write() does. */
+int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_write *change);
 /** api/loan.c: the slot that was lent as `sample`, or APUS_SHM_NO_SLOT. Under the turn. */
 uint32_t apus_dp_loan_slot(const struct apus_writer *w, const void *sample);
 /** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */

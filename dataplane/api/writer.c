@@ -40,7 +40,8 @@ struct source {
 	size_t payload_bytes;
 	bool key_only;
 	struct apus_dp_marks marks;
-	bool in_place; /* the sample is a loan */
+	bool in_place;                             /* the sample is a loan */
+	const struct apus_dp_payload_write *given; /* with a key of the caller's, or NULL */
 };
 
 /* Writes what goes around a sample that lies in its slot. */
@@ -120,6 +121,10 @@ static int find_key(struct apus_writer *w, const struct source *src, uint8_t *ke
 {
 	if (w->plan->max_bytes == 0)
 		return 0;
+	if (src->given) {
+		memcpy(key, src->given->key, src->given->key_bytes);
+		return (int)src->given->key_bytes;
+	}
 	if (src->sample)
 		return apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX);
 	return apus_wire_key_extract(w->plan, src->payload, src->payload_bytes, src->key_only, key,
@@ -186,8 +191,10 @@ static APUS_NOINLINE int try_write(struct apus_writer *w, const struct source *s
 		goto abandon;
 	change.key_bytes = (uint32_t)rc;
 	/* The hash (an MD5 for most keys) is wanted once an instance. */
-	if (w->plan->max_bytes &&
-	    apus_dp_keytable_find(&cache->keys, key, change.key_bytes) == APUS_DP_NO_KEY) {
+	if (src->given) {
+		change.key_hash = src->given->key_hash;
+	} else if (w->plan->max_bytes &&
+		   apus_dp_keytable_find(&cache->keys, key, change.key_bytes) == APUS_DP_NO_KEY) {
 		apus_wire_key_hash(w->plan, key, change.key_bytes, hash);
 		change.key_hash = hash;
 	}
@@ -593,6 +600,16 @@ int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t paylo
 	if (rc < 0)
 		return rc;
 	return write_source(writer, &src, APUS_ALIVE, INT64_MIN);
+}
+
+int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_write *change)
+{
+	struct source src = {.payload = change->payload,
+			     .payload_bytes = change->payload_bytes,
+			     .key_only = change->key_only,
+			     .given = change->key ? change : NULL};
+
+	return write_source(w, &src, change->kind, change->source_time_ns);
 }
 
 static bool reached(const struct apus_mono deadline)

@@ -30,6 +30,7 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader)
 static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 					 const struct apus_dp_incoming *in, struct apus_mono now)
 {
+	const struct apus_dp_reader_config *c = &s->reader->config;
 	struct apus_dp_sink_sample sample = {
 		.writer = s->guid,
 		.seq = in->seq,
@@ -45,7 +46,12 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		.related_seq = in->marks.related_seq,
 	};
 
-	s->reader->config.sink(s->reader->config.sink_user, &sample, now);
+	if (c->sink_accept && !c->sink_accept(c->sink_user, in->payload_bytes)) {
+		s->reader->any_refused = true;
+		s->reader->inbox.counters.lost += !s->reliable;
+		return APUS_DP_REFUSED;
+	}
+	c->sink(c->sink_user, &sample, now);
 	return APUS_DP_STORED;
 }
 

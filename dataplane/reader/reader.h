@@ -72,6 +72,8 @@ struct apus_dp_reader_config {
 	uint32_t held_small_bytes;
 	uint32_t assembly_max; /* fragmented samples being put together; 0: none accepted */
 	apus_dp_sink_fn *sink;
+	/** May be NULL. Asked before the sink; false refuses the sample, as a full history does. */
+	bool (*sink_accept)(void *user, uint32_t payload_bytes);
 	void *sink_user;
 	struct apus_dp_subscriber *subscriber; /* its group; NULL: of its own */
 	uint32_t

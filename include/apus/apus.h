@@ -10,9 +10,11 @@
 #include <apus/group.h>
 #include <apus/host.h>
 #include <apus/log.h>
+#include <apus/observe.h>
 #include <apus/participant.h>
 #include <apus/predicate.h>
 #include <apus/qos.h>
+#include <apus/raw.h>
 #include <apus/relay.h>
 #include <apus/stats.h>
 #include <apus/status.h>

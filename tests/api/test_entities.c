@@ -283,7 +283,7 @@ static void test_refusals(void **state)
 	o.qos = &qos;
 	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EQOS);
 	apus_qos_reader_default(&qos);
-	qos.durability = APUS_PERSISTENT;
+	qos.durability = APUS_PERSISTENT + 1;
 	assert_true(apus_reader_create(p, &o, &r) < 0);
 	assert_ptr_equal(w, (void *)1);
 	assert_ptr_equal(r, (void *)1);

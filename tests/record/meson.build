@@ -1,3 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 test('record_mcap', executable('test_mcap', 'test_mcap.c', dependencies: [mcap_dep, cmocka]),
   suite: 'unit')
+test('record_raw', executable('test_raw', 'test_raw.c', dependencies: [apus_dep, cmocka]),
+  suite: 'unit', timeout: 120)

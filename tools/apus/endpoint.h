@@ -15,7 +15,8 @@
 /** What help says of QoS. */
 #define ENDPOINT_QOS_HELP                                                                        \
 	"QoS words, separated by commas:\n"                                                      \
-	"  reliability=reliable|best_effort  durability=volatile|transient_local\n"              \
+	"  reliability=reliable|best_effort\n"                                                   \
+	"  durability=volatile|transient_local|transient|persistent\n"                           \
 	"  history=keep_last:N|keep_all  deadline=100ms  liveliness=automatic:2s\n"              \
 	"  ownership=shared|exclusive  strength=N (pub)  lifespan=5s  time_filter=100ms (sub)\n" \
 	"  partition=A;B  max_samples=N  max_instances=N  representation=xcdr1|xcdr2\n"

@@ -92,7 +92,7 @@ static void print_reliability(const struct apus_qos *qos, char *out)
 	print_choice(qos->reliability, (const char *const[]){"best_effort", "reliable"}, 2, out);
 }
 
-#define DURABILITIES "volatile|transient_local"
+#define DURABILITIES "volatile|transient_local|transient|persistent"
 static bool read_durability(struct qos_words *w, const char *value)
 {
 	return read_choice(value, DURABILITIES, &w->qos.durability);
@@ -394,8 +394,8 @@ static void print_type_consistency(const struct apus_qos *qos, char *out)
 static const struct word table[] = {
 	{"reliability", "reliable or best_effort", APUS_POLICY_RELIABILITY, BOTH, read_reliability,
 	 print_reliability},
-	{"durability", "volatile or transient_local", APUS_POLICY_DURABILITY, BOTH, read_durability,
-	 print_durability},
+	{"durability", "volatile, transient_local, transient or persistent", APUS_POLICY_DURABILITY,
+	 BOTH, read_durability, print_durability},
 	{"history", "keep_all, or keep_last:N with N from 1 to 2147483647", APUS_POLICY_HISTORY,
 	 BOTH, read_history, print_history},
 	{"deadline", DURATIONS, APUS_POLICY_DEADLINE, BOTH, read_deadline, print_deadline},

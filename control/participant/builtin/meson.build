@@ -2,6 +2,8 @@
 control_sources += files(
   'alive.c',
   'builtin.c',
+  'durability.c',
   'lookup.c',
+  'type_copy.c',
   'types.c',
 )

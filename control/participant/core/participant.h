@@ -149,6 +149,8 @@ struct apus_participant {
 	struct apus_ctl_type_lookup_counters type_counters;
 	struct apus_ctl_filter_class *filter_classes; /* of the application; entity/filter.c */
 	struct apus_ctl_alive alive;
+	struct apus_mono store_search_due; /* builtin/durability.c; 0: none */
+	bool store_warned;
 	struct apus_ctl_shm *shm; /* shm/shm.c; NULL: not configured */
 	struct apus_ctl_shm_counters shm_counters;
 	struct apus_ctl_stats_file *stats; /* status/stats.c; NULL: none is kept */

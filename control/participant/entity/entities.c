@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
+#include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
+#include "control/participant/entity/raw.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -9,6 +11,7 @@
 #include "dataplane/core/keyplan.h"
 
 #include <apus/filter_class.h>
+#include <apus/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +25,9 @@
 #define HELD_MIN   4u
 #define HELD_MAX   256u
 #define HELD_SMALL 16u
-#define HELD_BYTES (16u * 1024 * 1024)
+/* A reader with a sink holds payloads up to this size without a slot. */
+#define SINK_HELD_SMALL_BYTES 2048u
+#define HELD_BYTES            (16u * 1024 * 1024)
 /* Places for samples that stay in their writers' slots. */
 #define LENT_MAX 1024u
 
@@ -64,8 +69,6 @@ int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 		rc = apus_ctl_check_qos(o->topic, qos, is_writer, NULL);
 	if (rc != 0)
 		return rc;
-	if (qos->durability > APUS_TRANSIENT_LOCAL)
-		return APUS_ENOTSUP;
 	if (!apus_type_is_keyed(o->type))
 		qos->max_instances = 1;
 	else if (qos->max_instances == 0)
@@ -267,7 +270,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->guid = next_guid(p, &p->writer_key,
 			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
-	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
+	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL;
 	c->match_max = qos->max_matches;
 	c->deadline_ns = qos->deadline_ns;
 	c->liveliness = qos->liveliness;
@@ -333,7 +336,8 @@ static void unregister_writer(struct apus_writer *w)
 
 /* Under lock. */
 static int register_writer(struct apus_participant *p, struct apus_writer *w,
-			   const struct apus_endpoint_options *o, const struct apus_qos *qos)
+			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			   const struct apus_guid *sole_reader)
 {
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_writer_guid(w),
@@ -346,12 +350,13 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.type_information = o->type->type_information,
 		.type_information_bytes = o->type->type_information_bytes,
 	};
-	struct apus_ctl_local local = {.owner = w,
-				       .writer_port =
-					       w->dormant ? &w->dormant->writer_port : &w->dp->port,
-				       .type = w->type,
-				       .board = &w->board,
-				       .context = context_of(p, w->worker)};
+	struct apus_ctl_local local = {
+		.owner = w,
+		.writer_port = w->dormant ? &w->dormant->writer_port : &w->dp->port,
+		.type = w->type,
+		.board = &w->board,
+		.sole_peer = sole_reader ? *sole_reader : (struct apus_guid){{0}},
+		.context = context_of(p, w->worker)};
 	int rc = make_record(p, &source);
 
 	if (rc != 0)
@@ -385,6 +390,13 @@ static void free_writer(struct apus_writer *w)
 
 int apus_writer_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
+{
+	return apus_writer_create_for(participant, options, NULL, writer_out);
+}
+
+int apus_writer_create_for(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_guid *reader, struct apus_writer **writer_out)
 {
 	struct apus_writer *w;
 	struct apus_qos qos;
@@ -427,7 +439,7 @@ int apus_writer_create(struct apus_participant *participant,
 	if (rc == 0)
 		rc = make_dp_writer(participant, w, &qos);
 	if (rc == 0)
-		rc = register_writer(participant, w, options, &qos);
+		rc = register_writer(participant, w, options, &qos, reader);
 	if (rc == 0) {
 		w->next = participant->writers;
 		w->link = &participant->writers;
@@ -438,6 +450,7 @@ int apus_writer_create(struct apus_participant *participant,
 			w->publisher->member_count++;
 		if (apus_dp_is_finite(qos.lease_ns)) /* it looks at all writers */
 			apus_ctl_domain_alive_changed(participant);
+		apus_ctl_durability_expect(participant, w);
 		created(participant, w->endpoint);
 	}
 	pthread_mutex_unlock(&participant->lock);
@@ -463,6 +476,7 @@ void apus_writer_destroy(struct apus_writer *writer)
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
 	pthread_mutex_lock(&p->lock);
+	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;
 	if (writer->next)
 		writer->next->link = writer->link;
@@ -518,7 +532,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->guid = next_guid(p, &p->reader_key,
 			    keyed ? APUS_EID_READER_KEYED : APUS_EID_READER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
-	c->transient_local = qos->durability == APUS_TRANSIENT_LOCAL;
+	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL;
 	c->type = r->type;
 	c->representation = representation_of(qos);
 	c->payload_bytes_max = payload_bytes(p, r->type, qos, false);
@@ -562,13 +576,20 @@ static int prepare_reader(struct apus_participant *p, struct apus_reader *r,
 }
 
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
-			  const struct apus_qos *qos)
+			  const struct apus_qos *qos, const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_reader_config c;
 	struct apus_dp_blueprint *later;
 	int rc;
 
 	configure_reader(p, r, qos, &c);
+	if (sink) {
+		c.sink = sink->deliver;
+		c.sink_accept = sink->accept;
+		c.sink_user = sink->user;
+		c.lent_max = 0;
+		c.held_small_bytes = SINK_HELD_SMALL_BYTES;
+	}
 	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
 	if (!later)
 		return prepare_reader(p, r, &c);
@@ -727,7 +748,8 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 
 /* Under lock. */
 static int build_reader(struct apus_participant *p, struct apus_reader *r,
-			const struct apus_endpoint_options *o, const struct apus_qos *qos)
+			const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_predicate *predicate;
 	int rc = compile_for(p, r, o->topic, o->type_name ? o->type_name : o->type->name,
@@ -736,7 +758,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 
 	if (rc != 0)
 		return rc;
-	rc = make_dp_reader(p, r, qos);
+	rc = make_dp_reader(p, r, qos, sink);
 	if (rc != 0) {
 		apus_ctl_filter_free(predicate);
 		return rc;
@@ -773,6 +795,13 @@ static void free_reader(struct apus_reader *r)
 int apus_reader_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
 {
+	return apus_ctl_reader_create(participant, options, NULL, reader_out);
+}
+
+int apus_ctl_reader_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_ctl_sink *sink, struct apus_reader **reader_out)
+{
 	struct apus_reader *r;
 	struct apus_qos qos;
 	int rc;
@@ -798,7 +827,7 @@ int apus_reader_create(struct apus_participant *participant,
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
 	pthread_mutex_lock(&participant->lock);
-	rc = build_reader(participant, r, options, &qos);
+	rc = build_reader(participant, r, options, &qos, sink);
 	if (rc == 0) {
 		r->next = participant->readers;
 		r->link = &participant->readers;

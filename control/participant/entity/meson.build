@@ -5,4 +5,5 @@ control_sources += files(
   'filter.c',
   'groups.c',
   'qos.c',
+  'raw.c',
 )

@@ -2,6 +2,7 @@
 control_sources += files(
   'info.c',
   'listen.c',
+  'observe.c',
   'routes.c',
   'stats.c',
   'wait.c',

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The warning for a TRANSIENT or PERSISTENT writer that has no durability service. Such a writer
+ * keeps its history like a TRANSIENT_LOCAL one, and `apus store` keeps it afterwards.
+ * Thread rule: under the control lock.
+ */
+#ifndef APUS_CONTROL_DURABILITY_H
+#define APUS_CONTROL_DURABILITY_H
+
+#include "control/participant/core/participant.h"
+
+/** Schedules the search for a store, if the new writer needs one. */
+void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *writer);
+/** Warns now if the writer needs a store and none is known. A participant warns once. */
+void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *writer);
+/** Runs a search that is due. Returns when the next one is. */
+struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now);
+
+#endif

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Raw readers and writes (<apus/raw.h>). A raw reader is a reader with a sink in place of a history,
+ * like the readers of discovery.
+ */
+#include "control/participant/entity/raw.h"
+
+#include "base/error.h"
+#include "wire/cdr/cdr.h"
+
+#include <apus/raw.h>
+#include <apus/status.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+#define KEY_BYTES_MAX 1024
+
+/* ---- opaque types ---- */
+
+/* The only key is the key hash, so an opaque writer's canonical key is that hash. */
+struct opaque {
+	uint8_t key_hash[APUS_KEY_HASH_BYTES];
+	struct apus_sequence bytes;
+};
+
+static const struct apus_type key_hash_type = {.kind = APUS_KIND_ARRAY,
+					       .size_bytes = APUS_KEY_HASH_BYTES,
+					       .align_bytes = 1,
+					       .bound = APUS_KEY_HASH_BYTES,
+					       .element = &apus_type_octet};
+static const struct apus_type bytes_type = {.kind = APUS_KIND_SEQUENCE,
+					    .size_bytes = sizeof(struct apus_sequence),
+					    .align_bytes = _Alignof(struct apus_sequence),
+					    .element = &apus_type_octet};
+static const struct apus_member opaque_members[] = {
+	{"apus_opaque_key", &key_hash_type, offsetof(struct opaque, key_hash), 0, .key = true},
+	{"apus_opaque_bytes", &bytes_type, offsetof(struct opaque, bytes), 1},
+};
+static const struct apus_type opaque_types[2] = {
+	{"apus::Opaque", APUS_KIND_STRUCT, .size_bytes = sizeof(struct opaque),
+	 .align_bytes = _Alignof(struct opaque), .members = &opaque_members[1], .member_count = 1},
+	{"apus::Opaque", APUS_KIND_STRUCT, .size_bytes = sizeof(struct opaque),
+	 .align_bytes = _Alignof(struct opaque), .members = opaque_members, .member_count = 2},
+};
+
+const struct apus_type *apus_type_opaque(bool keyed)
+{
+	return &opaque_types[keyed];
+}
+
+/* ---- reading ---- */
+
+struct apus_raw_reader {
+	struct apus_reader *reader;
+	struct apus_raw_handler handler;
+	struct apus_filter *filter; /* NULL: none */
+	/* Under the worker lock. The clocks are compared once for all samples of one instant. */
+	struct apus_mono received;
+	int64_t received_wall_ns;
+};
+
+static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus_mono received)
+{
+	struct apus_raw_reader *r = user;
+	bool has_data = s->payload && !s->key_only;
+
+	if (!has_data && s->change == APUS_ALIVE)
+		return; /* the end marker of a coherent set */
+	if (has_data && r->filter &&
+	    apus_filter_match(r->filter, s->payload, s->payload_bytes) != 1)
+		return;
+	if (received.ns != r->received.ns) {
+		r->received = received;
+		r->received_wall_ns = received.ns + (apus_wall_now().ns - apus_mono_now().ns);
+	}
+	r->handler.on_sample(r->handler.user,
+			     &(struct apus_raw_sample){.writer = s->writer,
+						       .seq = s->seq,
+						       .reception_time_ns = r->received_wall_ns,
+						       .source_time_ns = s->source.ns,
+						       .payload = s->payload,
+						       .payload_bytes = s->payload_bytes,
+						       .kind = s->change,
+						       .key_only = s->key_only,
+						       .key_hash = s->key_hash});
+}
+
+static bool accept_change(void *user, uint32_t payload_bytes)
+{
+	struct apus_raw_reader *r = user;
+
+	return !r->handler.has_room || r->handler.has_room(r->handler.user, payload_bytes);
+}
+
+int apus_raw_reader_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *o,
+			   const struct apus_raw_handler *handler,
+			   struct apus_raw_reader **reader_out)
+{
+	struct apus_raw_reader *r;
+	int rc = 0;
+
+	if (!o || !handler || !handler->on_sample || o->subscriber || o->filter_class)
+		return apus_fail(APUS_EINVAL, "a raw reader needs options and an on_sample "
+					      "callback, and takes no subscriber or filter class");
+	r = calloc(1, sizeof(*r));
+	if (!r)
+		return APUS_ENOMEM;
+	r->handler = *handler;
+	if (o->filter_expression)
+		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
+				      o->filter_parameter_count, &r->filter, o->filter_error);
+	if (rc == 0)
+		rc = apus_ctl_reader_create(participant, o,
+					    &(struct apus_ctl_sink){deliver, accept_change, r},
+					    &r->reader);
+	if (rc != 0)
+		apus_raw_reader_destroy(r);
+	else
+		*reader_out = r;
+	return rc;
+}
+
+void apus_raw_reader_destroy(struct apus_raw_reader *reader)
+{
+	if (!reader)
+		return;
+	apus_reader_destroy(reader->reader);
+	apus_filter_close(reader->filter);
+	free(reader);
+}
+
+void apus_raw_reader_resume(struct apus_raw_reader *reader)
+{
+	struct apus_reader *r = reader->reader;
+
+	if (!apus_dp_alive(r->fork_count))
+		return;
+	apus_dp_reader_turn(r);
+	apus_dp_reader_ask_again(r->dp, false, apus_mono_now());
+	apus_dp_worker_end_turn(r->worker);
+}
+
+static void note_too_large(const struct apus_stat *stat, void *user)
+{
+	if (strcmp(stat->name, "reader.too_large") == 0)
+		*(uint64_t *)user = stat->value;
+}
+
+int apus_raw_reader_losses(struct apus_raw_reader *reader, struct apus_raw_losses *losses_out)
+{
+	struct apus_lost_status status;
+	int rc = apus_reader_lost_status(reader->reader, NULL, &status);
+
+	if (rc < 0)
+		return rc;
+	*losses_out = (struct apus_raw_losses){.lost = status.total};
+	apus_visit_reader_stats(reader->reader, note_too_large, &losses_out->too_large);
+	return 0;
+}
+
+/* ---- writing ---- */
+
+int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *s)
+{
+	/* Shorter than a key hash, so no real instance has this key. */
+	static const uint8_t no_instance[4];
+	bool keyed = writer->plan->max_bytes != 0, has_payload = s->payload && s->payload_bytes;
+	struct apus_dp_payload_write change = {.payload = has_payload ? s->payload : no_instance,
+					       .payload_bytes = has_payload ? s->payload_bytes : 0,
+					       .kind = s->kind,
+					       .key_only = has_payload && s->key_only,
+					       .source_time_ns = s->source_time_ns};
+
+	if (s->kind > APUS_DISPOSE_UNREGISTER ||
+	    (s->kind == APUS_ALIVE && (!has_payload || s->key_only)))
+		return apus_fail(APUS_EINVAL, "writer \"%s\": an alive change needs a whole sample",
+				 writer->topic);
+	if (keyed && !has_payload && (!s->key_hash || writer->type != apus_type_opaque(true)))
+		return apus_fail(APUS_EINVAL,
+				 "writer \"%s\": a dispose or unregister needs a payload here",
+				 writer->topic);
+	if (writer->type == apus_type_opaque(true)) {
+		change.key = s->key_hash ? s->key_hash : no_instance;
+		change.key_bytes = s->key_hash ? APUS_KEY_HASH_BYTES : sizeof(no_instance);
+		change.key_hash = s->key_hash;
+	}
+	return apus_dp_write_payload(writer, &change);
+}
+
+int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
+		 struct apus_raw_key *key_out)
+{
+	struct apus_wire_keyplan plan;
+	struct apus_wire_cdr cdr;
+	uint8_t key[KEY_BYTES_MAX];
+	int bytes, rc = apus_wire_keyplan_init(&plan, type, sizeof(key));
+
+	if (rc != 0)
+		return rc;
+	if (!s->payload || plan.max_bytes == 0)
+		return APUS_EINVAL;
+	if (apus_wire_cdr_open(&cdr, s->payload, s->payload_bytes) != 0)
+		return APUS_EENCODING;
+	bytes = apus_wire_key_extract(&plan, s->payload, s->payload_bytes, s->key_only, key,
+				      sizeof(key));
+	if (bytes < 0)
+		return bytes;
+	rc = apus_wire_key_payload(&plan, key, (size_t)bytes, cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1,
+				   key_out->payload, sizeof(key_out->payload));
+	if (rc < 0)
+		return rc;
+	key_out->payload_bytes = (uint32_t)rc;
+	apus_wire_key_hash(&plan, key, (size_t)bytes, key_out->hash);
+	if (!plan.fast_differs ||
+	    !apus_wire_key_hash_fast(&plan, key, (size_t)bytes, key_out->fast_dds_hash))
+		memcpy(key_out->fast_dds_hash, key_out->hash, sizeof(key_out->hash));
+	return 0;
+}
