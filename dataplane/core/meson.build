@@ -8,6 +8,7 @@ dataplane_sources += files(
   'out.c',
   'pool.c',
   'registry.c',
+  'shm_in.c',
   'status.c',
   'watch.c',
   'wheel.c',

@@ -202,8 +202,8 @@ void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_
 /* ---- reader: reader/shm.c, under the turn ---------------------------------------------------------- */
 
 /** The payload that a descriptor names, which is being fetched; NULL if there is no such. */
-const uint8_t *apus_dp_shm_in_payload(const struct apus_dp_shm_in *end, uint32_t slot,
-				      uint32_t payload_bytes);
+const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
+				      uint32_t slot, uint32_t payload_bytes);
 /** Takes samples out of all rings of a worker, a burst of each. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** The set that kept a match from going on is out of the way: it is looked at again. */

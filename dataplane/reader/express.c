@@ -226,7 +226,8 @@ static APUS_NOINLINE struct apus_dp_instance *take_slot(struct apus_dp_reader *r
 							uint32_t slot, uint32_t bytes,
 							struct apus_sample *out)
 {
-	const uint8_t *payload = apus_dp_shm_in_payload(s->shm, slot, bytes);
+	const uint8_t *payload =
+		apus_dp_shm_in_payload(s->shm, apus_shm_ring_cell(&s->shm->ring, 0), slot, bytes);
 	struct apus_dp_instance *i;
 	uint32_t slot_ref;
 

@@ -14,38 +14,10 @@
 /* Samples taken from one ring before the next one has its turn. */
 #define BURST 64
 
-int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
-			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			const uint8_t *slots, size_t slots_bytes, uint32_t slot_bytes,
-			uint32_t slot_count, uint32_t quota)
-{
-	memset(end, 0, sizeof(*end));
-	if (apus_shm_ring_bytes(capacity, inline_bytes) == 0 ||
-	    slot_bytes <= APUS_DP_SLOT_PAYLOAD || slot_count == 0 ||
-	    slot_count >= APUS_DP_SHM_SLOTS_MAX || slot_bytes % 64 ||
-	    slots_bytes / slot_bytes < slot_count)
-		return APUS_EINVAL;
-	end->page = page;
-	end->slots = slots;
-	end->slot_bytes = slot_bytes;
-	end->slot_count = slot_count;
-	end->payload_bytes_max = slot_bytes - APUS_DP_SLOT_PAYLOAD;
-	end->lend_max = (quota < slot_count ? quota : slot_count) / 2;
-	apus_shm_ring_reader_init(&end->ring, out, &page->ring, capacity, inline_bytes);
-	end->inline_bytes = apus_shm_ring_inline_bytes(end->ring.cell_words);
-	return 0;
-}
-
-void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out)
-{
-	apus_shm_ring_reader_init(&end->other, out, &end->page->broadcast, end->ring.capacity,
-				  end->inline_bytes);
-}
-
 /* Marks of the sample in a slot, as its writer has written them. */
-static void read_marks(const struct apus_dp_shm_in *end, uint32_t slot, struct apus_dp_marks *out)
+static void read_marks(const uint8_t *payload, struct apus_dp_marks *out)
 {
-	memcpy(out, end->slots + (size_t)slot * end->slot_bytes, sizeof(*out));
+	memcpy(out, payload - APUS_DP_SLOT_PAYLOAD, sizeof(*out));
 	if (out->related_seq <= 0) {
 		out->related_seq = 0;
 		out->related_writer = (struct apus_guid){0};
@@ -64,20 +36,6 @@ static void understand_end(const struct apus_shm_desc *d, struct apus_dp_incomin
 		in_out->marks.group_coherent_seq = (apus_seq)(d->word[3] + 1 - began);
 }
 
-const uint8_t *apus_dp_shm_in_payload(const struct apus_dp_shm_in *end, uint32_t slot,
-				      uint32_t payload_bytes)
-{
-	const uint8_t *start;
-
-	if (slot >= end->slot_count || payload_bytes > end->payload_bytes_max)
-		return NULL;
-	start = end->slots + (size_t)slot * end->slot_bytes;
-	/* All that is needed of the writer's core is asked for at once. */
-	apus_prefetch(start, apus_dp_shm_warm_bytes(payload_bytes));
-	apus_prefetch_owned(&end->page->returned[slot / 64], 1);
-	return start + APUS_DP_SLOT_PAYLOAD;
-}
-
 /* A sample on its way out of the ring. */
 struct found {
 	struct apus_shm_desc desc;
@@ -90,7 +48,7 @@ struct found {
 /* A descriptor as it may be used; false: it contradicts itself or its past. Fetches what lies in the cell. */
 static bool understand(const struct apus_dp_reader_state *s, struct found *f)
 {
-	const struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_shm_in *end = s->shm;
 	const struct apus_shm_desc *d = &f->desc;
 	uint8_t flags = (uint8_t)(d->word[2] >> 24);
 	uint32_t payload_bytes = (uint32_t)(d->word[2] >> 32);
@@ -117,11 +75,12 @@ static bool understand(const struct apus_dp_reader_state *s, struct found *f)
 		return true;
 	}
 	f->slot = (uint32_t)d->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	f->in.payload = apus_dp_shm_in_payload(end, f->slot, payload_bytes);
+	f->in.payload = apus_dp_shm_in_payload(end, apus_shm_ring_cell(&end->ring, 0), f->slot,
+					       payload_bytes);
 	if (!f->in.payload)
 		return false;
 	if (flags & APUS_DP_SHM_MARKED)
-		read_marks(end, f->slot, &f->in.marks);
+		read_marks(f->in.payload, &f->in.marks);
 	return true;
 }
 

@@ -59,9 +59,9 @@ static void a_private_pool_reuses_its_buffers(void **state)
 	(void)state;
 	apus_dp_pool_init(&pool, &budget);
 	churn(&pool, NULL);
-	assert_int_equal(atomic_load(&budget.used_bytes), pool.bytes);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), pool.bytes);
 	apus_dp_pool_fini(&pool);
-	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
 static void a_shared_pool_can_be_followed_but_not_written(void **state)
@@ -91,11 +91,11 @@ static void at_the_budget_a_larger_buffer_serves(void **state)
 	(void)state;
 	apus_dp_pool_init(&pool, &budget);
 	assert_null(apus_dp_pool_get(&pool, APUS_DP_POOL_BYTES_MAX));
-	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 	large = apus_dp_pool_get(&pool, 60000);
 	while (apus_dp_pool_get(&pool, 1000))
 		;
-	assert_in_range(atomic_load(&budget.used_bytes), 98000, 100000);
+	assert_in_range(apus_counter_get(&budget.used_bytes), 98000, 100000);
 	apus_dp_pool_put(&pool, large);
 	assert_ptr_equal(apus_dp_pool_get(&pool, 1000), large);
 	apus_dp_pool_fini(&pool);
@@ -139,7 +139,7 @@ static void a_block_keeps_its_contents(void **state)
 	assert_memory_equal(numbers, ((uint32_t[]){0, 7, 0, 0}), 16);
 	assert_memory_equal(rows, "ab\0cd\0\0\0", 9);
 	apus_dp_block_fini(&block, &budget);
-	assert_int_equal(atomic_load(&budget.used_bytes), 0);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
 int main(void)
