@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Settings as text: parsing, printing, files. Everything is driven by the table in control/config/limits.c.
+ * Settings as text: parsing, printing, checking. Everything is driven by the table in control/config/limits.c.
  *
- * A value is checked completely before it is stored, a file completely before any line of it is.
+ * A value is checked completely before it is stored. Files and the environment are in load.c.
  */
 #include "control/config/config.h"
 
 #include "base/atomics.h"
 #include "base/clock.h"
-#include "control/config/limits.h"
+#include "base/error.h"
+#include "control/config/internal.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -16,36 +17,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Largest file of settings read. */
-#define FILE_BYTES_MAX 65536
 /** Where a Discovery Server of Fast DDS listens by default. */
 #define SERVER_PORT 11811
 
-struct apus_config {
-	struct apus_ctl_config parsed;
-	char path[201]; /* of the file read last, cut */
-	uint32_t
-		line[]; /* by setting: where that file set it; 0: it did not, or a call has since */
-};
-
-/* Where a complaint goes; text may be NULL. */
-struct complaint {
-	char *text;
-	size_t bytes;
-};
-
-__attribute__((format(printf, 2, 3))) static int complain(struct complaint to, const char *format,
-							  ...)
+int apus_ctl_complain(struct apus_ctl_complaint to, int result, const char *format, ...)
 {
+	char text[640];
 	va_list args;
 
-	if (to.text && to.bytes) {
-		va_start(args, format);
-		vsnprintf(to.text, to.bytes, format, args);
-		va_end(args);
-	}
-	return APUS_EINVAL;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	if (to.text)
+		snprintf(to.text, to.bytes, "%s", text);
+	return apus_fail(result, "%s", text);
 }
+
+#define complain(to, ...) apus_ctl_complain(to, APUS_EINVAL, __VA_ARGS__)
 
 /* ---- numbers and durations ---------------------------------------------------------------------- */
 
@@ -273,14 +261,6 @@ static bool printable(const char *text)
 
 /* ---- one setting -------------------------------------------------------------------------------- */
 
-static const struct apus_ctl_setting *find(const char *name)
-{
-	for (size_t i = 0; i < apus_ctl_setting_count; i++)
-		if (strcmp(apus_ctl_settings[i].shown.name, name) == 0)
-			return &apus_ctl_settings[i];
-	return NULL;
-}
-
 /* Stores a number if it is in range. */
 static bool store_number(const struct apus_ctl_setting *s, const char *value, void *at)
 {
@@ -409,21 +389,17 @@ static bool store(struct apus_ctl_config *config, const struct apus_ctl_setting 
 	return false;
 }
 
-static int set(struct apus_ctl_config *config, const char *name, const char *value,
-	       struct complaint to)
+int apus_ctl_setting_store(struct apus_ctl_config *config, const struct apus_ctl_setting *s,
+			   const char *value, struct apus_ctl_complaint to)
 {
-	const struct apus_ctl_setting *s = find(name);
+	char spelling[APUS_CTL_SPELLING_BYTES];
 
-	if (!s) {
-		complain(to, "%.64s: no such setting", name);
-		return APUS_ENOENT;
-	}
-	if (store(config, s, value)) {
+	if (store(config, s, apus_ctl_setting_respell(s, value, spelling))) {
 		config->is_set[s - apus_ctl_settings] = true;
 		return 0;
 	}
-	return complain(to, "%s: '%.64s' is not in the range %s%s%s", name, value, s->shown.range,
-			*s->shown.unit ? " " : "", s->shown.unit);
+	return complain(to, "%s: '%.64s' is not in the range %s%s%s", s->shown.name, value,
+			s->shown.range, *s->shown.unit ? " " : "", s->shown.unit);
 }
 
 static int print(const struct apus_ctl_config *config, const struct apus_ctl_setting *s, char *out,
@@ -482,7 +458,7 @@ static bool is_default(const struct apus_ctl_config *config, const struct apus_c
 
 bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name)
 {
-	return is_default(config, find(name));
+	return is_default(config, apus_ctl_setting_find(name));
 }
 
 bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field)
@@ -494,13 +470,13 @@ bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *fi
 }
 
 /* The kernel's thread belongs to rings, and two that spin on one core wait for each other for milliseconds. */
-static int check_sqpoll(const struct apus_ctl_config *c, struct complaint to)
+static int check_sqpoll(const struct apus_ctl_config *c, struct apus_ctl_complaint to)
 {
 	if (c->uring_sqpoll < 0)
 		return 0;
 	if (c->transport != APUS_CTL_TRANSPORT_URING)
 		return complain(to, "uring.sqpoll: has no effect with transport = %s",
-				find("transport")->words[c->transport]);
+				apus_ctl_setting_find("transport")->words[c->transport]);
 	for (uint32_t i = 0; i < c->worker_core_count; i++)
 		if (c->worker_core[i] == c->uring_sqpoll)
 			return complain(to, "uring.sqpoll: core %d is in worker.cores, too",
@@ -509,7 +485,7 @@ static int check_sqpoll(const struct apus_ctl_config *c, struct complaint to)
 }
 
 /* What is set but has no effect is refused: settings of a port without one, of sockets without any. */
-static int check_transport(const struct apus_ctl_config *c, struct complaint to)
+static int check_transport(const struct apus_ctl_config *c, struct apus_ctl_complaint to)
 {
 	bool dpdk = c->transport == APUS_CTL_TRANSPORT_DPDK;
 	const char *idle = dpdk ? "socket." : "dpdk.";
@@ -519,10 +495,10 @@ static int check_transport(const struct apus_ctl_config *c, struct complaint to)
 		    !is_default(c, &apus_ctl_settings[i]))
 			return complain(to, "%s: has no effect with transport = %s",
 					apus_ctl_settings[i].shown.name,
-					find("transport")->words[c->transport]);
+					apus_ctl_setting_find("transport")->words[c->transport]);
 	if (!dpdk)
 		return 0;
-	if (!is_default(c, find("interfaces")))
+	if (!is_default(c, apus_ctl_setting_find("interfaces")))
 		return complain(to, "interfaces: has no effect with transport = dpdk; "
 				    "dpdk.port names the interface");
 	if (!c->dpdk_port[0])
@@ -538,7 +514,7 @@ static int check_transport(const struct apus_ctl_config *c, struct complaint to)
 
 int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_t why_bytes)
 {
-	struct complaint to = {why, why_bytes};
+	struct apus_ctl_complaint to = {why, why_bytes};
 	bool is_burst_slower = config->announce_burst_count > 1 &&
 			       config->announce_burst_period_ns > config->announce_period_ns;
 
@@ -577,7 +553,7 @@ int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_
 				config->history_samples_per_instance, config->history_samples);
 	if (config->gro && config->transport != APUS_CTL_TRANSPORT_SOCKET)
 		return complain(to, "socket.gro: has no effect with transport = %s",
-				find("transport")->words[config->transport]);
+				apus_ctl_setting_find("transport")->words[config->transport]);
 	if (check_sqpoll(config, to) != 0)
 		return APUS_EINVAL;
 	return check_transport(config, to);
@@ -585,8 +561,7 @@ int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_
 
 struct apus_config *apus_config_create(void)
 {
-	struct apus_config *config =
-		calloc(1, sizeof(*config) + apus_ctl_setting_count * sizeof(config->line[0]));
+	struct apus_config *config = calloc(1, sizeof(*config));
 
 	if (config)
 		apus_ctl_config_default(&config->parsed);
@@ -595,168 +570,47 @@ struct apus_config *apus_config_create(void)
 
 void apus_config_destroy(struct apus_config *config)
 {
+	while (config && config->names) {
+		struct apus_ctl_source_name *name = config->names;
+
+		config->names = name->next;
+		free(name);
+	}
 	free(config);
 }
 
 int apus_config_set(struct apus_config *config, const char *name, const char *value, char *error,
 		    size_t error_bytes)
 {
-	struct complaint to = {error, error_bytes};
+	struct apus_ctl_complaint to = {error, error_bytes};
+	const struct apus_ctl_setting *s;
 	int rc;
 
 	if (!config || !name || !value)
 		return complain(to, "a configuration, a name and a value are needed");
-	rc = set(&config->parsed, name, value, to);
+	s = apus_ctl_setting_find(name);
+	if (!s)
+		return apus_ctl_complain(to, APUS_ENOENT, "%.64s: no such setting", name);
+	rc = apus_ctl_setting_store(&config->parsed, s, value, to);
 	if (rc == 0)
-		config->line[find(name) - apus_ctl_settings] = 0;
+		config->origin[s - apus_ctl_settings] = (struct apus_ctl_origin){0};
 	return rc;
-}
-
-void apus_ctl_config_where(const struct apus_config *config, const char *name, char *out,
-			   size_t out_bytes)
-{
-	const struct apus_ctl_setting *s = find(name);
-	uint32_t line = s ? config->line[s - apus_ctl_settings] : 0;
-
-	snprintf(out, out_bytes, "%s", "");
-	if (line > 0)
-		snprintf(out, out_bytes, "%s:%u: ", config->path, line);
 }
 
 int apus_config_get(const struct apus_config *config, const char *name, char *value_out,
 		    size_t value_bytes)
 {
-	const struct apus_ctl_setting *s = find(name);
+	const struct apus_ctl_setting *s = apus_ctl_setting_find(name);
 
-	return s ? print(&config->parsed, s, value_out, value_bytes) : APUS_ENOENT;
+	if (!s)
+		return apus_fail(APUS_ENOENT, "%.64s: no such setting", name);
+	if (print(&config->parsed, s, value_out, value_bytes) != 0)
+		return apus_fail(APUS_ELIMIT, "%s: the value does not fit %zu bytes", name,
+				 value_bytes);
+	return 0;
 }
 
 const struct apus_setting *apus_config_describe(size_t idx)
 {
 	return idx < apus_ctl_setting_count ? &apus_ctl_settings[idx].shown : NULL;
-}
-
-/* ---- files -------------------------------------------------------------------------------------- */
-
-/* Reads a whole file, NUL-terminated; *content_out is the caller's. */
-static int read_file(const char *path, char **content_out, struct complaint to)
-{
-	FILE *file = fopen(path, "re");
-	char *content;
-	size_t bytes;
-
-	if (!file) {
-		complain(to, "%.200s: cannot be opened", path);
-		return APUS_ENOENT;
-	}
-	content = malloc(FILE_BYTES_MAX + 2);
-	bytes = content ? fread(content, 1, FILE_BYTES_MAX + 1, file) : 0;
-	if (!content || ferror(file) || bytes > FILE_BYTES_MAX || memchr(content, 0, bytes)) {
-		free(content);
-		fclose(file);
-		return complain(to, "%.200s: cannot be read, is no text, or exceeds %d bytes", path,
-				FILE_BYTES_MAX);
-	}
-	content[bytes] = 0;
-	fclose(file);
-	*content_out = content;
-	return 0;
-}
-
-/* A file under way: lines are applied to `at`, the configuration or, in a section of somebody else, a copy nobody
- * reads: they are checked all the same. */
-struct reading {
-	struct apus_ctl_config wanted, unwanted;
-	struct apus_ctl_config *at;
-	enum apus_config_section section;
-	uint32_t number; /* of the line */
-	uint32_t *lines; /* as in struct apus_config */
-};
-
-static int enter_section(struct reading *r, char *line, struct complaint to)
-{
-	static const char *const names[] = {
-		[APUS_CONFIG_APPLICATION] = "[application]",
-		[APUS_CONFIG_WORKER] = "[worker]",
-	};
-
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++) {
-		if (strcmp(line, names[i]) != 0)
-			continue;
-		r->at = i == r->section ? &r->wanted : &r->unwanted;
-		return 0;
-	}
-	return complain(to, "'%.64s' is no section: there are [application] and [worker]", line);
-}
-
-/* Applies one line; blank lines and comments change nothing. */
-static int apply_line(struct reading *r, char *line, struct complaint to)
-{
-	char *equals;
-
-	line[strcspn(line, "#")] = 0;
-	line = trim(line);
-	if (!*line)
-		return 0;
-	if (*line == '[')
-		return enter_section(r, line, to);
-	equals = strchr(line, '=');
-	if (!equals)
-		return complain(to, "'%.64s' is not of the form name = value", line);
-	*equals = 0;
-	line = trim(line);
-	if (set(r->at, line, trim(equals + 1), to) != 0)
-		return APUS_EINVAL;
-	if (r->at == &r->wanted)
-		r->lines[find(line) - apus_ctl_settings] = r->number;
-	return 0;
-}
-
-/* Applies all lines, or none. The text is cut up in place. */
-static int apply_file(struct apus_config *config, enum apus_config_section section,
-		      const char *path, char *content, struct complaint to)
-{
-	struct reading *r = malloc(sizeof(*r));
-	uint32_t *lines = calloc(apus_ctl_setting_count, sizeof(*lines));
-	char *rest = content, *line, reason[256] = "";
-	int result = r && lines ? 0 : APUS_ENOMEM;
-
-	if (result == 0)
-		*r = (struct reading){config->parsed, config->parsed, &r->wanted, section, 0,
-				      lines};
-	while (result == 0 && (line = strsep(&rest, "\n"))) {
-		r->number++;
-		result = apply_line(r, line, (struct complaint){reason, sizeof(reason)});
-	}
-	if (result == 0) {
-		config->parsed = r->wanted;
-		memcpy(config->line, lines, apus_ctl_setting_count * sizeof(*lines));
-		snprintf(config->path, sizeof(config->path), "%s", path);
-	} else if (r && lines) {
-		complain(to, "%.200s:%u: %s", path, r->number, reason);
-	}
-	free(lines);
-	free(r);
-	return result;
-}
-
-int apus_config_load_section(struct apus_config *config, enum apus_config_section section,
-			     const char *path, char *error, size_t error_bytes)
-{
-	struct complaint to = {error, error_bytes};
-	char *content = NULL;
-	int result;
-
-	if (!config || !path || section < APUS_CONFIG_APPLICATION || section > APUS_CONFIG_WORKER)
-		return complain(to, "a configuration, a path and a section are needed");
-	result = read_file(path, &content, to);
-	if (result == 0)
-		result = apply_file(config, section, path, content, to);
-	free(content);
-	return result;
-}
-
-int apus_config_load(struct apus_config *config, const char *path, char *error, size_t error_bytes)
-{
-	return apus_config_load_section(config, APUS_CONFIG_APPLICATION, path, error, error_bytes);
 }

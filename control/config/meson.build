@@ -2,4 +2,6 @@
 control_sources += files(
   'config.c',
   'limits.c',
+  'load.c',
+  'spelling.c',
 )

@@ -4,6 +4,7 @@
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
+#include "base/error.h"
 #include "base/log.h"
 #include "base/thread.h"
 #include "control/policy/locators.h"
@@ -654,28 +655,33 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	return 0;
 }
 
+static int create_from_environment(struct apus_participant **participant_out, char *why,
+				   size_t why_bytes)
+{
+	struct apus_config *config = apus_config_create();
+	int rc = config ? apus_config_load_environment(config, why, why_bytes) : APUS_ENOMEM;
+
+	if (rc == 0)
+		rc = create(config, participant_out, why, why_bytes);
+	else if (rc == APUS_ENOENT)
+		rc = APUS_EINVAL;
+	apus_config_destroy(config);
+	return rc;
+}
+
 int apus_participant_create(const struct apus_config *config,
 			    struct apus_participant **participant_out, char *why, size_t why_bytes)
 {
-	struct apus_config *defaults;
-	char unused[256];
+	char reason[640] = "";
 	int rc;
 
 	if (!participant_out)
-		return APUS_EINVAL;
-	if (!why || why_bytes == 0) {
-		why = unused;
-		why_bytes = sizeof(unused);
-	}
-	why[0] = '\0';
-	if (config)
-		return create(config, participant_out, why, why_bytes);
-	defaults = apus_config_create();
-	if (!defaults)
-		return APUS_ENOMEM;
-	rc = create(defaults, participant_out, why, why_bytes);
-	apus_config_destroy(defaults);
-	return rc;
+		return apus_fail(APUS_EINVAL, "participant_out is NULL");
+	rc = config ? create(config, participant_out, reason, sizeof(reason))
+		    : create_from_environment(participant_out, reason, sizeof(reason));
+	if (why)
+		snprintf(why, why_bytes, "%s", reason);
+	return rc == 0 ? 0 : apus_fail(rc, "%s", *reason ? reason : apus_strerror(rc));
 }
 
 int apus_participant_destroy(struct apus_participant *participant)

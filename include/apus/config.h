@@ -59,6 +59,39 @@ APUS_API int apus_config_load_section(struct apus_config *config, enum apus_conf
 APUS_API int apus_config_load(struct apus_config *config, const char *path, char *error,
 			      size_t error_bytes);
 
+/**
+ * Applies the environment, as apus_participant_create() does for a NULL configuration: first the
+ * file that APUS_CONFIG names, then apus_config_load_variables(). Call it after your own
+ * apus_config_set() calls to let users override them, or before to have the last word.
+ * A set-uid or otherwise privileged program (AT_SECURE) ignores the environment.
+ * No other thread may change the environment meanwhile. Returns as apus_config_load(); on failure
+ * nothing has changed.
+ */
+APUS_API int apus_config_load_environment(struct apus_config *config, char *error,
+					  size_t error_bytes);
+
+/**
+ * The same without APUS_CONFIG. A setting's variable is APUS_ and its name in capitals, with
+ * underscores for dots: APUS_DOMAIN, APUS_SHM_DIRECTORY. An empty variable counts as unset.
+ */
+APUS_API int apus_config_load_variables(struct apus_config *config, char *error,
+					size_t error_bytes);
+
+/** Where the value of a setting came from. */
+enum apus_config_origin {
+	APUS_ORIGIN_DEFAULT = 0,
+	APUS_ORIGIN_CALL = 1, /**< apus_config_set() */
+	APUS_ORIGIN_FILE = 2,
+	APUS_ORIGIN_ENVIRONMENT = 3,
+};
+
+/**
+ * Returns an enum apus_config_origin, or APUS_ENOENT. place_out (may be NULL if place_bytes is 0)
+ * receives "FILE:LINE", the name of the variable, or "", cut to fit.
+ */
+APUS_API int apus_config_origin(const struct apus_config *config, const char *name, char *place_out,
+				size_t place_bytes);
+
 /** Writes the present value of a setting as text. Returns 0, APUS_ENOENT or APUS_ELIMIT. */
 APUS_API int apus_config_get(const struct apus_config *config, const char *name, char *value_out,
 			     size_t value_bytes);

@@ -16,18 +16,43 @@
 
 struct values {
 	struct session_options session;
-	bool json;
+	bool json, changed;
+};
+
+/* One setting as it is listed. */
+struct entry {
+	const struct apus_setting *setting;
+	char value[VALUE_BYTES_MAX];
+	int origin;       /* enum apus_config_origin */
+	char place[4200]; /* "default", "command line", FILE:LINE or a variable */
 };
 
 static const struct option options[] = {
 	CONFIG_OPTIONS(struct values),
 	{"json", NULL, "one JSON object a line", OPTION_FLAG, 0, offsetof(struct values, json), 0,
 	 0},
+	{"changed", NULL, "only the settings that are not left at their default", OPTION_FLAG, 0,
+	 offsetof(struct values, changed), 0, 0},
 };
 
-static void print_text(const struct apus_setting *s, const char *value)
+/* In quotes where a settings file would otherwise read something else. */
+static void print_value(const char *value)
 {
-	bool changed = strcmp(value, s->default_value) != 0;
+	if (!*value ||
+	    (!strchr(value, '#') && !strchr("\"' ", *value) && value[strlen(value) - 1] != ' ')) {
+		fputs(value, stdout);
+		return;
+	}
+	putchar('"');
+	for (; *value; value++)
+		printf(*value == '"' ? "\"%c" : "%c", *value);
+	putchar('"');
+}
+
+static void print_text(const struct entry *e)
+{
+	const struct apus_setting *s = e->setting;
+	bool is_set = e->origin != APUS_ORIGIN_DEFAULT;
 	/* A unit of "duration" says what the values look like; the others are units. */
 	bool unit = *s->unit && strcmp(s->unit, "duration") != 0;
 
@@ -35,14 +60,20 @@ static void print_text(const struct apus_setting *s, const char *value)
 	       ink(stdout, INK_NONE), ink(stdout, INK_DIM),
 	       *s->default_value ? s->default_value : "empty", s->range, unit ? " " : "",
 	       unit ? s->unit : "", ink(stdout, INK_NONE));
-	printf("%s%s = %s%s\n\n", ink(stdout, changed ? INK_GOOD : INK_STRONG), s->name, value,
-	       ink(stdout, INK_NONE));
+	if (is_set)
+		printf("# set by %.*s\n", (int)strcspn(e->place, "\r\n"), e->place);
+	printf("%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG), s->name);
+	print_value(e->value);
+	printf("%s\n\n", ink(stdout, INK_NONE));
 }
 
-static int print_json(const struct apus_setting *s, const char *value)
+static int print_json(const struct entry *e)
 {
-	static const char *const names[] = {"name", "value", "default", "range", "unit", "help"};
-	const char *texts[] = {s->name, value, s->default_value, s->range, s->unit, s->help};
+	static const char *const names[] = {"name", "value", "default", "range",
+					    "unit", "help",  "origin"};
+	const struct apus_setting *s = e->setting;
+	const char *texts[] = {s->name, e->value, s->default_value, s->range,
+			       s->unit, s->help,  e->place};
 	char json[6 * VALUE_BYTES_MAX];
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -54,17 +85,21 @@ static int print_json(const struct apus_setting *s, const char *value)
 	return EXIT_DONE;
 }
 
-static int print_all(const struct apus_config *config, bool json)
+static int print_all(const struct apus_config *config, const struct values *v)
 {
-	const struct apus_setting *s;
-	char value[VALUE_BYTES_MAX];
+	struct entry e;
 
-	for (size_t i = 0; (s = apus_config_describe(i)) != NULL; i++) {
-		if (apus_config_get(config, s->name, value, sizeof(value)) != 0)
-			return complain_failed("%s is too long to print", s->name);
-		if (!json)
-			print_text(s, value);
-		else if (print_json(s, value) != EXIT_DONE)
+	for (size_t i = 0; (e.setting = apus_config_describe(i)) != NULL; i++) {
+		if (apus_config_get(config, e.setting->name, e.value, sizeof(e.value)) != 0)
+			return complain_failed("%s is too long to print", e.setting->name);
+		e.origin = apus_config_origin(config, e.setting->name, e.place, sizeof(e.place));
+		if (!*e.place)
+			strcpy(e.place, e.origin == APUS_ORIGIN_CALL ? "command line" : "default");
+		if (v->changed && e.origin == APUS_ORIGIN_DEFAULT)
+			continue;
+		if (!v->json)
+			print_text(&e);
+		else if (print_json(&e) != EXIT_DONE)
 			return EXIT_FAILED;
 	}
 	return EXIT_DONE;
@@ -82,19 +117,20 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (word_count > 0)
 		return complain("%s: `apus config` takes no further word", argv[0]);
-	rc = session_configure(&values.session, "apus", &config);
+	rc = session_configure(&values.session, NULL, &config);
 	if (rc != EXIT_DONE)
 		return rc;
-	rc = print_all(config, values.json);
+	rc = print_all(config, &values);
 	apus_config_destroy(config);
 	return rc;
 }
 
 const struct command cmd_config = {
 	"config",
-	"[--config FILE] [--set NAME=VALUE]... [--json]",
-	"List every setting with its value, default, range and meaning.",
+	"[--config FILE] [--set NAME=VALUE]... [--changed] [--json]",
+	"List every setting with its value, origin, default, range and meaning.",
 	"The listing is a file of settings: save it, edit it, name it by --config or APUS_CONFIG.\n"
+	"Keep only the lines that you need: a limit in a file is declared, and no longer grows.\n"
 	"With --config its names and ranges are checked, and the values an application gets are shown.\n"
 	"Whether settings fit each other is checked by whoever starts with them.\n",
 	options,

@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <apus/log.h>
+
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 
@@ -32,7 +34,7 @@ void session_options_default(struct session_options *options)
 
 /* ---- configuration ------------------------------------------------------------------------------ */
 
-static int complain_setting(const char *name, const char *reason)
+static int complain_setting(const struct apus_config *config, const char *name, const char *reason)
 {
 	const char *nearest = apus_config_describe(0)->name;
 	const struct apus_setting *setting;
@@ -40,7 +42,7 @@ static int complain_setting(const char *name, const char *reason)
 	for (size_t i = 1; (setting = apus_config_describe(i)) != NULL; i++)
 		if (words_distance(name, setting->name) < words_distance(name, nearest))
 			nearest = setting->name;
-	if (strcmp(name, nearest) == 0)
+	if (apus_config_origin(config, name, NULL, 0) >= 0)
 		return complain("--set %s", reason); /* which begins with the name */
 	if (words_are_near(name, nearest))
 		return complain("--set %s: no such setting; did you mean %s?", name, nearest);
@@ -58,7 +60,7 @@ static int apply_setting(struct apus_config *config, const char *text)
 	name[bytes] = '\0';
 	if (apus_config_set(config, name, text + bytes + 1, reason, sizeof(reason)) == 0)
 		return EXIT_DONE;
-	return complain_setting(name, reason);
+	return complain_setting(config, name, reason);
 }
 
 static int apply_file(struct apus_config *config, const char *option,
@@ -84,6 +86,10 @@ static int apply_options(struct apus_config *config, const struct session_option
 
 	if (rc != EXIT_DONE)
 		return rc;
+	/* The variables are meant for participants; the I/O daemon would refuse most of them. */
+	if (options->section == APUS_CONFIG_APPLICATION &&
+	    (rc = apus_config_load_variables(config, NULL, 0)) != 0)
+		return complain("%s", apus_last_error(rc));
 	if (options->domain >= 0) {
 		snprintf(domain, sizeof(domain), "%d", (int)options->domain);
 		apus_config_set(config, "domain", domain, NULL, 0);
@@ -104,6 +110,7 @@ int session_configure(const struct session_options *options, const char *name,
 	if (name)
 		apus_config_set(config, "participant.name", name, NULL, 0);
 	rc = apply_options(config, options);
+	apus_log_flush();
 	if (rc != EXIT_DONE)
 		apus_config_destroy(config);
 	else

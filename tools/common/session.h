@@ -65,7 +65,7 @@ enum session_event { SESSION_READY, SESSION_TIME_OVER, SESSION_STOPPED };
 void session_options_default(struct session_options *options);
 
 /**
- * Builds the configuration: defaults, the file, --domain, --set, later ones winning.
+ * Builds the configuration: defaults, the file, APUS_* variables, --domain, --set, later ones winning.
  * name: what the participant is called unless a setting says otherwise; NULL: there is none.
  * Returns EXIT_DONE and the caller's `*config_out`, else an exit code after a complaint.
  */

@@ -5,3 +5,5 @@ foreach name : [
   test('control-config-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
+test('control-config-load', executable('test_load', 'test_load.c', dependencies: [apus_internal_dep, cmocka]),
+  suite: 'unit')
