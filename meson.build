@@ -61,6 +61,7 @@ jansson = dependency('jansson')
 subdir('tools/mcap')
 subdir('tools')
 subdir('scripts/packaging') # headers, pkg-config, CMake, manual pages
+subdir('examples/market')
 subdir('bench')
 subdir('tests')
 if get_option('tests')

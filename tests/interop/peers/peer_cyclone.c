@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Cyclone DDS (0.10) publisher or subscriber of ShapeType, run by the interop tests and the demo.
+ * Cyclone DDS (0.10) publisher or subscriber of ShapeType, run by the interop tests.
  * Command line and output: peer.h. The domain is configured here and nowhere else, so that no
  * CYCLONEDDS_URI of the machine can make it leave the loopback interface.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fast DDS (2.9) publisher or subscriber of ShapeType, run by the interop tests and the demo.
+ * Fast DDS (2.9) publisher or subscriber of ShapeType, run by the interop tests.
  * Command line and output: peer.h. One UDPv4 transport bound to the given interface, no shared memory,
  * no data sharing, so that every sample is on the wire.
  */

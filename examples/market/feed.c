@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A market-data feed: it publishes quotes of 5,000 symbols in turn. Run two with different strengths,
+ * and subscribers use the stronger one for as long as it lives.
+ *
+ * Usage: feed CORE SECONDS STRENGTH QUOTES_PER_SECOND
+ */
+#include "quote.h"
+#include "setup.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+static struct Quote quotes[MARKET_SYMBOLS];
+
+/* The symbols are A000 to E999. */
+static void list_symbols(int strength)
+{
+	for (uint32_t i = 0; i < MARKET_SYMBOLS; i++) {
+		quotes[i] = (struct Quote){.bid = 10 + i % 490, .strength = strength};
+		snprintf(quotes[i].symbol, sizeof(quotes[i].symbol), "%c%03u", 'A' + i % 5, i / 5);
+	}
+}
+
+static void publish(struct apus_writer *writer, uint64_t number)
+{
+	struct Quote *quote = &quotes[number % MARKET_SYMBOLS];
+
+	quote->ask = quote->bid + 0.01 * (double)(1 + number % 7);
+	quote->size = 100 * (uint32_t)(1 + number % 11);
+	quote->sent_ns = now_ns();
+	must(apus_write(writer, quote));
+}
+
+/* writer.filtered counts the samples that the writer did not send because of a reader's filter. */
+static void find_filtered(const struct apus_stat *stat, void *filtered)
+{
+	if (strcmp(stat->name, "writer.filtered") == 0)
+		*(uint64_t *)filtered = stat->value;
+}
+
+static void report(struct apus_writer *writer, uint64_t written)
+{
+	uint64_t filtered = 0;
+
+	apus_visit_writer_stats(writer, find_filtered, &filtered);
+	printf("{\"time_ns\":%" PRId64 ",\"count\":%" PRIu64 ",\"filtered\":%" PRIu64
+	       ",\"readers\":%u}\n",
+	       now_ns(), written, filtered, apus_writer_matched(writer));
+	fflush(stdout);
+}
+
+int main(int argc, char **argv)
+{
+	struct apus_qos qos;
+	struct apus_endpoint_options options = {
+		.topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
+	struct apus_participant *participant;
+	struct apus_writer *writer;
+	int64_t start, end, next_report, period_ns;
+	uint64_t written = 0;
+
+	if (argc != 5 || number_of(argv[4]) < 1 || number_of(argv[4]) > SECOND) {
+		fprintf(stderr, "usage: feed CORE SECONDS STRENGTH QUOTES_PER_SECOND\n");
+		return 2;
+	}
+	participant = join_market(number_of(argv[1]));
+	apus_qos_writer_default(&qos);
+	set_market_qos(&qos);
+	qos.strength = number_of(argv[3]);
+	qos.autodispose = false; /* a symbol lives on when its feed ends */
+	must(apus_writer_create(participant, &options, &writer));
+	list_symbols(qos.strength);
+
+	period_ns = SECOND / number_of(argv[4]);
+	start = next_report = now_ns();
+	end = start + number_of(argv[2]) * SECOND;
+	for (int64_t now = start; now < end; now = now_ns()) {
+		while (start + (int64_t)written * period_ns <= now)
+			publish(writer, written++);
+		apus_worker_poll(participant, 0); /* acknowledgements and repairs */
+		if (now >= next_report) {
+			report(writer, written);
+			next_report += MARKET_REPORT_NS;
+		}
+		usleep(100); /* a real feed would wait for its exchange here */
+	}
+	return apus_participant_destroy(participant);
+}

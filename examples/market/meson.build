@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+# The programs of scripts/demo.
+market_cyclone = dependency('CycloneDDS', required: false)
+if not have_idl or not market_cyclone.found()
+  subdir_done()
+endif
+market_programs = []
+foreach name : ['feed', 'subscriber']
+  market_programs += executable(name, name + '.c', apus_idl.process('quote.idl'),
+    dependencies: apus_dep, build_by_default: get_option('tests'))
+endforeach
+market_cyclone_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'],
+  arguments: ['-o', '@BUILD_DIR@', '@INPUT@'])
+market_programs += executable('cyclone', 'cyclone.c', market_cyclone_idl.process('quote.idl'),
+  dependencies: market_cyclone, build_by_default: get_option('tests'))
+alias_target('market', market_programs)
+
+if get_option('tests')
+  test('demo', find_program('../../scripts/lib/demo_view.py'), depends: market_programs,
+    args: ['--build', meson.project_build_root(), '--seconds', '3'], suite: 'bench',
+    is_parallel: false, timeout: 120)
+endif
