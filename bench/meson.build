@@ -111,7 +111,9 @@ e2e_benches += executable('throughput', 'throughput/throughput.c', 'peers/none.c
 # One implementation on one of its routes, a program each: what starts, and what memory it takes, is its own.
 routes_files = files('routes/routes.c', 'routes/latency.c', 'routes/stream.c', 'routes/start.c')
 routes_kinds = {
-  'apus': [['peers/apus.c'], [], []],
+  'apus': [['peers/apus.c', have_idl ? apus_idl.process('peers/bench_peer.idl') : []], [],
+           have_idl ? ['-DBENCH_IDL'] : []],
+  'eventfd': [['peers/eventfd.c'], [], []],
   'raw': [['peers/raw.c'], [], []],
   'socket': [['peers/socket.c'], [], []],
 }
@@ -177,3 +179,10 @@ executable('filters', filters_objects, link_with: e2e_lib,
   include_directories: [root, include_directories('../tests/interop/peers')], c_args: filters_args,
   cpp_args: '-Wno-unused-parameter', dependencies: filters_deps,
   link_language: bench_fastrtps.found() ? 'cpp' : 'c')
+
+# Instructions for one sample, counted by callgrind (scripts/bench --only instructions).
+if have_idl
+  routes_programs += executable('instructions', 'instructions/instructions.c',
+    apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+    dependencies: apus_dep)
+endif

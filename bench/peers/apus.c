@@ -9,7 +9,15 @@
  * following side of a round trip likewise writes each sample from where it lies.
  */
 #include "bench/common/common.h"
+#include "market.h"
 #include "peer.h"
+
+#ifdef BENCH_IDL
+#include "bench_peer.h"
+#define QUOTE_TYPE (&BenchQuote_type)
+#else
+#define QUOTE_TYPE NULL
+#endif
 
 #include <errno.h>
 #include <pthread.h>
@@ -21,6 +29,7 @@
 #define BURST       64
 #define POLL_EVERY  16 /* takes that look for samples themselves, to one poll of the worker */
 #define LOANS       4
+#define WAIT_NS     (10 * NS_PER_MS)
 #define BATCH_BYTES 16384
 #define HEAD_BYTES  4 /* of a payload: the encapsulation */
 
@@ -58,7 +67,8 @@ static struct apus_participant *join(const struct peer_options *o)
 		goto joined;
 	snprintf(directory, sizeof(directory), "shm.directory=/tmp/apus-bench-%u",
 		 (unsigned)geteuid());
-	settings[n++] = is_route(o, "udp") ? "shm=off" : "shm=on";
+	if (!o->sleeps)
+		settings[n++] = is_route(o, "udp") ? "shm=off" : "shm=on";
 	settings[n++] = directory;
 	settings[n++] = is_route(o, "process") ? "worker.count=2" : "worker.count=1";
 	if (o->spawned)
@@ -89,6 +99,29 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 		q->batch_bytes = BATCH_BYTES;
 		q->batch_delay_ns = NS_PER_MS;
 	}
+}
+
+/* Changes the options to the market-data topic. A writer also gets its standby. */
+static int use_market(struct endpoint *e, struct apus_endpoint_options *options, struct apus_qos *q)
+{
+	struct apus_writer *standby;
+	int rc;
+
+	options->type = QUOTE_TYPE;
+	options->loans = 0;
+	q->durability = APUS_TRANSIENT_LOCAL;
+	q->history = APUS_KEEP_LAST;
+	q->ownership = APUS_EXCLUSIVE;
+	q->deadline_ns = MARKET_DEADLINE_S * NS_PER_SEC;
+	q->max_instances = q->max_samples = MARKET_SYMBOLS;
+	if (!e->options.writer) {
+		options->filter_expression = MARKET_FILTER;
+		return 0;
+	}
+	q->strength = MARKET_STANDBY;
+	rc = apus_writer_create(e->participant, options, &standby);
+	q->strength = MARKET_PRIMARY;
+	return rc;
 }
 
 static bool is_over_port(const struct peer_options *o)
@@ -144,11 +177,13 @@ static void *apus_open(const struct peer_options *o)
 	options.type = &e->type.type;
 	options.worker_idx = e->worker_idx;
 	options.loans = o->writer && !o->spawned ? LOANS : 0;
-	rc = o->writer ? apus_writer_create(e->participant, &options, &e->writer)
-		       : apus_reader_create(e->participant, &options, &e->reader);
+	rc = o->market ? use_market(e, &options, &qos) : 0;
+	if (rc == 0)
+		rc = o->writer ? apus_writer_create(e->participant, &options, &e->writer)
+			       : apus_reader_create(e->participant, &options, &e->reader);
 	if (rc != 0)
 		fprintf(stderr, "routes: %s\n", apus_strerror(rc));
-	if (o->echoes && o->side == 1 && is_over_port(o))
+	if (o->echoes && o->side == 1 && is_over_port(o) && !o->market)
 		join_echo(e);
 	return rc == 0 ? e : NULL;
 }
@@ -190,19 +225,24 @@ static uint32_t apus_poll(void *endpoint)
 	struct apus_sample samples[BURST];
 	int n;
 
-	if (e->options.spawned)
-		return 0;
-	if (e->take_looks && e->reader ? ++e->takes % POLL_EVERY == 0 : !e->has_more)
+	if (e->options.spawned) {
+		if (!e->options.sleeps || !e->reader || apus_reader_wait(e->reader, WAIT_NS) != 0)
+			return 0;
+	} else if (e->take_looks && e->reader ? ++e->takes % POLL_EVERY == 0 : !e->has_more) {
 		(void)apus_worker_poll(e->participant, e->worker_idx);
+	}
 	if (!e->reader)
 		return 0;
 	n = apus_take(e->reader, samples, e->burst, NULL);
 	e->has_more = n == BURST;
 	for (int i = 0; i < n; i++) {
-		const uint8_t *sample = (const uint8_t *)samples[i].payload + HEAD_BYTES;
+		const void *sample = (const uint8_t *)samples[i].payload + HEAD_BYTES;
+		struct market_quote quote;
 
 		if (samples[i].payload_bytes < e->options.bytes + HEAD_BYTES)
 			continue;
+		if (e->options.market && apus_sample_value(e->reader, &samples[i], &quote) == 0)
+			sample = &quote;
 		if (!e->echo)
 			e->options.on_sample(e->options.user, sample);
 		else if (apus_write(e->echo, sample) != 0)
@@ -234,6 +274,9 @@ static const struct peer apus = {.name = "apus",
 				 .batches = true,
 				 .has_variants = true,
 				 .takes_turns = true,
+#ifdef BENCH_IDL
+				 .has_market = true,
+#endif
 				 .open = apus_open,
 				 .matched = apus_matched,
 				 .write = apus_write_one,

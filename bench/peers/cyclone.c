@@ -4,6 +4,7 @@
  * as a datagram carries, 1 MB of receive buffer. Samples are taken in its own receive thread, by a listener:
  * that saves it a thread switch.
  */
+#include "market.h"
 #include "peer.h"
 
 #include <dds/dds.h>
@@ -79,6 +80,26 @@ static dds_qos_t *make_qos(const struct peer_options *o)
 	return qos;
 }
 
+/* Changes the QoS to the market-data topic. A writer also gets its standby. */
+static void use_market(const struct peer_options *o, dds_entity_t topic, dds_qos_t *qos)
+{
+	dds_qset_durability(qos, DDS_DURABILITY_TRANSIENT_LOCAL);
+	dds_qset_history(qos, DDS_HISTORY_KEEP_LAST, 1);
+	dds_qset_resource_limits(qos, MARKET_SYMBOLS, MARKET_SYMBOLS, 1);
+	dds_qset_ownership(qos, DDS_OWNERSHIP_EXCLUSIVE);
+	dds_qset_deadline(qos, DDS_SECS(MARKET_DEADLINE_S));
+	if (!o->writer) {
+		struct dds_topic_filter filter = {.mode = DDS_TOPIC_FILTER_SAMPLE,
+						  .f.sample = market_passes};
+
+		dds_set_topic_filter_extended(topic, &filter);
+		return;
+	}
+	dds_qset_ownership_strength(qos, MARKET_STANDBY);
+	dds_create_writer(participant, topic, qos, NULL);
+	dds_qset_ownership_strength(qos, MARKET_PRIMARY);
+}
+
 static bool join(const struct peer_options *o)
 {
 	dds_domainid_t domain = o->domain;
@@ -107,7 +128,10 @@ static void *cyclone_open(const struct peer_options *o)
 	if (!e || !descriptor(o->bytes) || !join(o))
 		return NULL;
 	e->options = *o;
-	topic = dds_create_topic(participant, descriptor(o->bytes), name, NULL, NULL);
+	topic = dds_create_topic(participant, o->market ? &BenchQuote_desc : descriptor(o->bytes),
+				 name, NULL, NULL);
+	if (o->market)
+		use_market(o, topic, qos);
 	dds_lset_data_available(listener, on_data);
 	dds_write_set_batch(o->batch); /* what writers created from now on do */
 	e->entity = o->writer ? dds_create_writer(participant, topic, qos, NULL)
@@ -163,5 +187,6 @@ static const struct peer cyclone = {.name = "cyclone",
 				    .drain = cyclone_drain,
 				    .routes = cyclone_routes,
 				    .version = cyclone_version,
-				    .leave = cyclone_leave};
+				    .leave = cyclone_leave,
+				    .has_market = true};
 const struct peer *const peer_cyclone = &cyclone;

@@ -4,6 +4,7 @@
  * samples. It writes synchronously, but for samples larger than a datagram, which it only fragments
  * asynchronously. Samples are taken by a listener. It has no batching.
  */
+#include "market.h"
 #include "peer.h"
 
 #include <cstdio>
@@ -92,6 +93,55 @@ class PlainType : public TopicDataType
 	uint32_t bytes_;
 };
 
+/* A quote's CDR form differs from its image by the length in front of the symbol. */
+class QuoteType : public PlainType
+{
+      public:
+	QuoteType() : PlainType(sizeof(market_quote))
+	{
+		setName("BenchQuote");
+		m_isGetKeyDefined = true;
+	}
+
+	bool serialize(void *data, SerializedPayload_t *payload) override
+	{
+		const uint32_t length = sizeof(market_quote::symbol);
+
+		PlainType::serialize(data, payload);
+		memcpy(payload->data + symbol_at, &length, 4);
+		memcpy(payload->data + symbol_at + 4, symbol_of(data), length);
+		return true;
+	}
+
+	bool deserialize(SerializedPayload_t *payload, void *data) override
+	{
+		if (!PlainType::deserialize(payload, data))
+			return false;
+		memcpy(symbol_of(data), payload->data + symbol_at + 4,
+		       sizeof(market_quote::symbol));
+		return true;
+	}
+
+	/* The key fits the 16 bytes of a key hash: its big-endian length, then its characters. */
+	bool getKey(void *data, InstanceHandle_t *handle, bool) override
+	{
+		uint8_t key[16] = {0, 0, 0, sizeof(market_quote::symbol)};
+
+		memcpy(key + 4, symbol_of(data), sizeof(market_quote::symbol));
+		for (size_t i = 0; i < sizeof(key); i++)
+			handle->value[i] = key[i];
+		return true;
+	}
+
+      private:
+	static constexpr size_t symbol_at = 4 + offsetof(market_quote, symbol);
+
+	static char *symbol_of(void *data)
+	{
+		return static_cast<market_quote *>(data)->symbol;
+	}
+};
+
 struct Endpoint : DataReaderListener {
 	peer_options options{};
 	DataWriter *writer = nullptr;
@@ -103,7 +153,8 @@ struct Endpoint : DataReaderListener {
 		SampleInfo info;
 
 		while (r->take_next_sample(sample, &info) == ReturnCode_t::RETCODE_OK)
-			if (info.valid_data)
+			/* Its SQL filter takes about 10 us, so the listener applies the filter. */
+			if (info.valid_data && (!options.market || market_passes(sample)))
 				options.on_sample(options.user, sample);
 	}
 };
@@ -167,6 +218,16 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 	qos.endpoint().history_memory_policy =
 		o.bytes > 60000 ? eprosima::fastrtps::rtps::DYNAMIC_REUSABLE_MEMORY_MODE
 				: eprosima::fastrtps::rtps::PREALLOCATED_MEMORY_MODE;
+	if (o.market) {
+		qos.durability().kind = TRANSIENT_LOCAL_DURABILITY_QOS;
+		qos.history().kind = KEEP_LAST_HISTORY_QOS;
+		qos.ownership().kind = EXCLUSIVE_OWNERSHIP_QOS;
+		qos.deadline().period = Duration_t(MARKET_DEADLINE_S, 0);
+		qos.resource_limits().max_samples = qos.resource_limits().max_instances =
+			MARKET_SYMBOLS;
+		qos.resource_limits().allocated_samples = MARKET_SYMBOLS;
+		qos.resource_limits().max_samples_per_instance = 1;
+	}
 	if (is_route(o, "sharing")) {
 		qos.data_sharing().automatic();
 		qos.endpoint().history_memory_policy =
@@ -183,11 +244,16 @@ void make_endpoint(Endpoint *e, Topic *topic)
 	if (o.writer) {
 		DataWriterQos qos;
 
-		set_qos(o, qos);
 		qos.durability().kind = VOLATILE_DURABILITY_QOS;
+		set_qos(o, qos);
 		qos.publish_mode().kind =
 			o.bytes > 60000 ? ASYNCHRONOUS_PUBLISH_MODE : SYNCHRONOUS_PUBLISH_MODE;
 		qos.reliable_writer_qos().times.heartbeatPeriod = Duration_t(0, 10000000);
+		if (o.market) {
+			qos.ownership_strength().value = MARKET_STANDBY;
+			publisher->create_datawriter(topic, qos);
+			qos.ownership_strength().value = MARKET_PRIMARY;
+		}
 		e->writer = publisher->create_datawriter(topic, qos);
 	} else {
 		DataReaderQos qos;
@@ -201,7 +267,7 @@ void make_endpoint(Endpoint *e, Topic *topic)
 
 void *fastdds_open(const peer_options *o)
 {
-	TypeSupport type(new PlainType(o->bytes));
+	TypeSupport type(o->market ? new QuoteType : new PlainType(o->bytes));
 	Endpoint *e = new Endpoint;
 	char name[64];
 	Topic *topic;
@@ -257,7 +323,8 @@ const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};
 const peer fastdds = {"fastdds",     false,         fastdds_open,   fastdds_matched,
 		      fastdds_write, fastdds_drain, fastdds_routes, fastdds_version,
 		      nullptr,       nullptr,       nullptr,        nullptr,
-		      nullptr,       nullptr,       false,          false};
+		      nullptr,       nullptr,       false,          false,
+		      true};
 } // namespace
 
 const struct peer *const peer_fastdds = &fastdds;

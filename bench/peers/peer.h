@@ -35,6 +35,8 @@ struct peer_options {
 	const char *topic; /* NULL: the implementation makes one of the rest */
 	bool spawned;      /* as applications have it by default: nobody polls */
 	bool echoes;       /* samples are written from within on_sample */
+	bool sleeps;       /* with `spawned`: `poll` sleeps until there is a sample */
+	bool market;       /* type and QoS of market.h */
 	bool one_thread;   /* drives both sides, so nothing may wait for the other */
 	uint32_t side;     /* 0, 1: which of the two */
 	/* Over an interface instead of loopback: the address of this side, and of the other; else NULL. */
@@ -81,13 +83,15 @@ struct peer {
 	void (*leave)(void);
 	bool has_variants; /* options.keyed and keeps_last have an effect */
 	bool takes_turns;  /* options.one_thread has */
+	bool has_market;   /* options.market has */
 };
 
 /** NULL where not built. */
 extern const struct peer *const peer_cyclone, *const peer_fastdds, *const peer_zeromq;
 /** Only in programs of their own (routes_NAME). */
 extern const struct peer *const peer_apus,
-	*const peer_iceoryx, *const peer_raw, *const peer_socket, *const peer_frames;
+	*const peer_iceoryx, *const peer_raw, *const peer_socket, *const peer_frames,
+									  *const peer_eventfd;
 
 #ifdef __cplusplus
 }

@@ -429,7 +429,11 @@ def page(data):
            "<h1>Apus beside its peers, on one host</h1>",
            f'<p class="dim">Apus {esc(data["apus"])}, commit {esc(data["commit"])}. Medians of {data["rounds"]} '
            "rounds, in each of which all contenders took their turn in random order; the thin line on a bar is the range "
-           "of the rounds. Everybody runs on the same two pinned cores.</p>", cards(results)]
+           "of the rounds. Everybody runs on the same two pinned cores.</p>"]
+    lead = data.get("topics")
+    if lead:
+        out.append(f"<h2>{lead['title']}</h2><p>{esc(lead['text'])}</p>" + table(lead["head"], lead["cells"]))
+    out.append("<h2>A plain topic: reliable, KEEP_ALL, no key, no filter</h2>" + cards(results))
     out.append("<h2>Who is ahead</h2>")
     if behind:
         out.append("<p>Where a peer is ahead of Apus over shared memory:</p>" + items(behind, "behind"))
@@ -487,6 +491,9 @@ def markdown(data):
     out = ["# Apus beside its peers, on one host", "",
            f"Apus {data['apus']}, commit {data['commit']}; medians of {data['rounds']} interleaved rounds, in brackets "
            "lowest … highest round.", ""]
+    lead = data.get("topics")
+    if lead:
+        out += [f"## {lead['title']}", "", lead["text"], ""] + md_table(lead["head"], lead["cells"])
     out += md_table(("machine", ""), data["machine"] + [
         ("Peers", ", ".join(f"{n} {v}" for n, v in sorted(data["versions"].items()) if v and n != "apus"))])
     for job, title, text in JOBS:

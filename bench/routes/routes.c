@@ -6,6 +6,7 @@
  */
 #include "routes.h"
 
+#include "bench/peers/market.h"
 #include "start.h"
 
 #include <errno.h>
@@ -110,6 +111,8 @@ bool routes_put(struct side *s)
 		memcpy(s->source, &s->number, sizeof(s->number));
 		if (s->o->instances > 1)
 			choose_instance(s);
+		if (s->o->market)
+			market_fill((struct market_quote *)s->source);
 		if (s->peer->write(s->out[s->size_idx], s->source))
 			return true;
 	} else {
@@ -141,6 +144,9 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .route = o->route,
 				 .topic = topic,
 				 .echoes = o->mode == MODE_LATENCY,
+				 .spawned = o->defaults,
+				 .sleeps = o->defaults,
+				 .market = o->market,
 				 .one_thread = o->one_thread,
 				 .side = s->idx,
 				 .address = o->address[s->idx & 1],
@@ -485,6 +491,8 @@ static const char usage[] =
 	"  --batch            stream: 64 samples a call, where that exists\n"
 	"  --keyed[=N]        a type with a key, of N instances in turn (Apus; default 1)\n"
 	"  --keep-last        writers keep their last sample only, as by default (Apus)\n"
+	"  --market           the market-data topic of bench/peers/market.h (64 bytes)\n"
+	"  --defaults         latency: default settings, and readers that sleep (Apus)\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
 	"  --cores A,B        where the two sides run (default 0,1)\n"
@@ -517,6 +525,13 @@ static void check_options(const struct peer *peer, const struct routes_options *
 		refuse("--keyed", "several instances only for samples that are copied one by one");
 	if (o->keeps_last && !peer->has_variants)
 		refuse("--keep-last", "not measured with this implementation");
+	if (o->market && !peer->has_market)
+		refuse("--market", "not measured with this implementation");
+	if (o->market && (o->size_count > 1 || o->bytes[0] != sizeof(struct market_quote) ||
+			  o->instances || o->lent || o->batch || o->defaults))
+		refuse("--market", "this topic has its own type and QoS");
+	if (o->defaults && (!peer->has_variants || o->mode != MODE_LATENCY || o->size_count > 1))
+		refuse("--defaults", "only for round trips of Apus, with one size");
 	if (o->lent && !peer->loan)
 		refuse("--lent", "this implementation has no such thing");
 	if (o->netns[0] &&
@@ -542,6 +557,8 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"batch", no_argument, NULL, 'B'},
 		{"keyed", optional_argument, NULL, 'K'},
 		{"keep-last", no_argument, NULL, 'L'},
+		{"market", no_argument, NULL, 'M'},
+		{"defaults", no_argument, NULL, 'D'},
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
 		{"cores", required_argument, NULL, 'k'},
@@ -570,6 +587,8 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'B': o->batch = true; break;
 		case 'K': o->instances = optarg ? number_of(optarg, 1, 64) : 1; break;
 		case 'L': o->keeps_last = true; break;
+		case 'M': o->market = true; break;
+		case 'D': o->defaults = true; break;
 		case 'l': o->lent = true; break;
 		case 'e': o->reliable = false; break;
 		case 'k':

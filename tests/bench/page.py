@@ -147,6 +147,19 @@ def check_ports():
     check(done.returncode == 0 and "| memif | frames |" in done.stdout, done.stdout + done.stderr)
 
 
+def check_topics():
+    """Every implementation carries the market-data topic, and its instructions can be counted."""
+    with tempfile.TemporaryDirectory() as out:
+        def run(*words):
+            done = subprocess.run([SCRIPT, *words, "--rounds", "1", "--time", "0.02", "--build", BUILD, "--out", out,
+                                   "--json"], capture_output=True, text=True, timeout=100, check=False)
+            check(done.returncode == 0, done.stdout + done.stderr)
+            return json.loads(done.stdout)
+        rows = run("--only", "topics", "--match", "market")
+        check(rows and all(row["samples_per_second"] for row in rows), rows)
+        check(run("--only", "instructions", "--match", "market-udp")["market-udp"] > 100, "nothing counted")
+
+
 def main():
     check_pairs()
     check_words()
@@ -160,6 +173,7 @@ def main():
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=110, check=False)
         if "namespace" in done.stderr:
             sys.exit(77)
+        check_topics()
         check(done.returncode <= 1, f"exit code {done.returncode}: {done.stderr[-500:]}")
         data = json.loads(done.stdout)
         # The moments of a quick run may pass without a result where much else runs. That is said, and no more is asked.
