@@ -21,28 +21,14 @@
 #define ANSWER_PAUSE_NS (10 * APUS_NS_PER_MS)
 /* From so many waiting answers on, one multicast announcement stands for all it reaches. */
 #define ANSWERS_MERGED 5
-/* RTPS header, INFO_TS and DATA header around an announcement. */
-#define ANNOUNCEMENT_HEAD_BYTES 56
-/* IP and UDP headers: they reach the address as well, though they do not count as received. */
-#define IPV4_HEAD_BYTES 28
-#define IPV6_HEAD_BYTES 48
-/* What may be sent to an unproved address for each byte received from it. */
-#define AMPLIFICATION 3
+/* RTPS header, INFO_TS, DATA header and inline QoS around the key of a good-bye. */
+#define GOOD_BYE_HEAD_BYTES 88
 /* An announcement that is older than the last one may be a straggler. Heard again after so long, and nothing
  * newer in between, it is of a new life on a clock set back. */
 #define SUSPICION_NS (APUS_NS_PER_SEC / 2)
 
 /* Room may come and go often: refused records are asked for again at most so often. */
 #define ASK_REFUSED_NS APUS_NS_PER_SEC
-
-/* xorshift64*; quality is of no concern, only that two participants differ. */
-static int64_t random_below(struct apus_ctl_discovery *d, int64_t bound)
-{
-	d->random ^= d->random >> 12;
-	d->random ^= d->random << 25;
-	d->random ^= d->random >> 27;
-	return (int64_t)((d->random * UINT64_C(2685821657736338717)) >> 33) % bound;
-}
 
 static struct apus_eid sedp_writer(bool is_writer)
 {
@@ -103,9 +89,9 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	d->guid = apus_guid_make(&self->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 	d->random = config->seed | 1;
 	d->burst_left = config->burst_count;
-	d->next_announcement = now;
+	d->next_announcement = d->last_turn = now;
 	d->lease_ns = self->lease_ns;
-	d->next_expiry = d->next_answer = NEVER;
+	d->next_expiry = d->next_answer = d->next_path = NEVER;
 	d->next_server_retry = config->server_count ? now : NEVER;
 	for (uint32_t i = 0; i < config->server_count; i++)
 		d->server[i].addr = config->servers[i];
@@ -150,26 +136,42 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *d,
 void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *d,
 				   const struct apus_ctl_locator_policy *policy)
 {
+	const struct apus_dp_addr unknown = {0};
 	struct apus_ctl_participant *p = NULL;
 
 	/* What each was reached at, for a moment in its place of the books. */
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
 		peer_of(d, p)->before = p->metatraffic;
 	apus_ctl_graph_set_policy(d->graph, policy);
-	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		if (!p->local && !apus_dp_addr_equal(&peer_of(d, p)->before, &p->metatraffic))
-			peer_of(d, p)->proved = false;
+	while ((p = apus_ctl_graph_next_participant(d->graph, p))) {
+		struct peer *peer = peer_of(d, p);
+
+		if (p->local)
+			continue;
+		apus_ctl_discovery_list_addresses(d, p, &unknown, d->last_turn);
+		if (apus_dp_addr_equal(&peer->before, &p->metatraffic))
+			continue;
+		apus_ctl_discovery_cap_credit(peer);
+		peer->proved = is_at_validated_address(p);
+	}
+}
+
+int apus_ctl_discovery_add_peers(struct apus_ctl_discovery *d, const struct apus_dp_addr *addrs,
+				 uint32_t count)
+{
+	struct apus_dp_addr *peers =
+		reallocarray(d->peers, d->config.peer_count + count + 1, sizeof(*peers));
+
+	if (!peers)
+		return APUS_ENOMEM;
+	memcpy(peers + d->config.peer_count, addrs, count * sizeof(*addrs));
+	d->config.peers = d->peers = peers;
+	d->config.peer_count += count;
+	d->next_announcement = earlier(d->next_announcement, d->last_turn);
+	return 0;
 }
 
 /* ---- announcing --------------------------------------------------------------------------------- */
-
-static void send_to(struct apus_ctl_discovery *d, const struct apus_dp_addr *to)
-{
-	if (d->client_news)
-		apus_ctl_discovery_tell_servers(d, true);
-	d->ops.announce(d->ops.user, to, &d->guid, d->self.at, d->self.bytes, false);
-	apus_counter_add(&d->counters.announcements_sent, 1);
-}
 
 /* Does a multicast announcement of ours reach it, as far as it says? */
 static bool hears_multicast(const struct apus_ctl_discovery *d,
@@ -186,61 +188,12 @@ static bool is_configured(const struct apus_ctl_discovery *d, const struct apus_
 	return false;
 }
 
-static uint64_t answer_bytes(const struct apus_ctl_discovery *d)
-{
-	return d->self.bytes + ANNOUNCEMENT_HEAD_BYTES;
-}
-
-/* Books what is about to be sent to a participant; false if it could amplify. reserved: what must still fit
- * behind it. */
-static bool book(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p, uint64_t bytes,
-		 uint64_t reserved)
-{
-	uint64_t head = p->metatraffic.family == AF_INET ? IPV4_HEAD_BYTES : IPV6_HEAD_BYTES;
-	struct peer *peer = peer_of(d, p);
-
-	bytes += head;
-	if (reserved)
-		reserved += head;
-	if (!peer->proved &&
-	    peer->sent_bytes + bytes + reserved >= AMPLIFICATION * peer->received_bytes)
-		return false;
-	peer->sent_bytes += bytes;
-	return true;
-}
-
-bool apus_ctl_discovery_may_send(struct apus_ctl_discovery *d, const struct apus_prefix *dest,
-				 uint32_t bytes)
-{
-	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, dest);
-	struct peer *peer = p ? peer_of(d, p) : NULL;
-
-	/* It understands nothing else before our announcement: HEARTBEATs must not use up what that needs. */
-	if (p && (p->local || book(d, p, bytes, peer->answer_due.ns ? answer_bytes(d) : 0)))
-		return true;
-	if (p)
-		peer->withheld = true;
-	apus_counter_add(&d->counters.datagrams_withheld, 1);
-	return false;
-}
-
-/* Sends to a participant's own address, unless that could amplify. */
-static void send_directly(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
-{
-	if (!p->metatraffic.family)
-		return;
-	if (book(d, p, answer_bytes(d), 0))
-		send_to(d, &p->metatraffic);
-	else
-		apus_counter_add(&d->counters.answers_withheld, 1);
-}
-
 /* Announces by multicast; whoever hears it needs no answer of his own any more. */
 static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = NULL;
 
-	send_to(d, &d->config.multicast);
+	apus_ctl_discovery_send_to(d, &d->config.multicast);
 	d->last_multicast = now;
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
 		if (!p->local && hears_multicast(d, p))
@@ -260,11 +213,11 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 	if (d->config.multicast.family)
 		send_multicast(d, now);
 	for (uint32_t i = 0; i < d->config.peer_count; i++)
-		send_to(d, &d->peers[i]);
+		apus_ctl_discovery_send_to(d, &d->peers[i]);
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
 		if (!p->local && is_peer(p) && !hears_multicast(d, p) &&
 		    !is_configured(d, &p->metatraffic))
-			send_directly(d, p);
+			apus_ctl_discovery_send_directly(d, p);
 }
 
 void apus_ctl_discovery_depart(struct apus_ctl_discovery *d)
@@ -286,8 +239,10 @@ void apus_ctl_discovery_depart(struct apus_ctl_discovery *d)
 		ops->announce(ops->user, &d->peers[i], &d->guid, d->scratch.at, (size_t)bytes,
 			      true);
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		if (!p->local && !is_server(p) && p->metatraffic.family && peer_of(d, p)->proved &&
-		    !is_configured(d, &p->metatraffic))
+		if (!p->local && !is_server(p) && p->metatraffic.family &&
+		    !is_configured(d, &p->metatraffic) &&
+		    apus_ctl_discovery_may_send(d, &p->record.prefix,
+						(uint32_t)bytes + GOOD_BYE_HEAD_BYTES))
 			ops->announce(ops->user, &p->metatraffic, &d->guid, d->scratch.at,
 				      (size_t)bytes, true);
 }
@@ -355,7 +310,7 @@ static void answer(struct apus_ctl_discovery *d, struct apus_mono now)
 		if (d->answers_sent < ANSWERS_AT_ONCE && !apus_mono_before(now, peer->answer_due)) {
 			peer->answer_due.ns = 0;
 			d->crowd_answers += hears_multicast(d, p);
-			send_directly(d, p);
+			apus_ctl_discovery_send_directly(d, p);
 			d->answers_sent++;
 			continue;
 		}
@@ -367,20 +322,6 @@ static void answer(struct apus_ctl_discovery *d, struct apus_mono now)
 }
 
 /* ---- leases ------------------------------------------------------------------------------------- */
-
-/* Removes a participant that is known. A server that goes is sought again; what it told stays. */
-void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
-{
-	struct server *server = apus_ctl_discovery_server_of(d, p);
-	struct apus_prefix prefix = p->record.prefix;
-
-	if (server && peer_of(d, p)->proved) {
-		apus_ctl_discovery_void_word(d, bit_of(d, server));
-		server->answered = false;
-		d->next_server_retry.ns = 0; /* at once */
-	}
-	apus_ctl_graph_remove_participant(d->graph, &prefix);
-}
 
 /* Its announcements have not been heard for a lease; samples or acknowledgements of it may have. */
 static struct apus_mono look_again(const struct apus_ctl_discovery *d,
@@ -479,8 +420,12 @@ struct apus_mono apus_ctl_discovery_turn(struct apus_ctl_discovery *d, struct ap
 {
 	struct apus_mono refused;
 
+	d->last_turn = now;
+	d->backoff_ns = apus_ctl_discovery_backoff_ns(d, now);
 	if (!apus_mono_before(now, d->next_expiry))
 		expire(d, now);
+	if (!apus_mono_before(now, d->next_path))
+		apus_ctl_discovery_check_paths(d, now);
 	if (!apus_mono_before(now, d->next_server_retry))
 		apus_ctl_discovery_retry_servers(d, now);
 	if (!apus_mono_before(now, d->next_announcement)) {
@@ -495,8 +440,9 @@ struct apus_mono apus_ctl_discovery_turn(struct apus_ctl_discovery *d, struct ap
 	if (!apus_mono_before(now, d->next_answer))
 		answer(d, now);
 	refused = ask_refused(d, now);
-	return earlier(earlier(d->next_announcement, d->next_server_retry),
-		       earlier(earlier(d->next_expiry, d->next_answer), refused));
+	return earlier(
+		earlier(d->next_announcement, d->next_server_retry),
+		earlier(earlier(d->next_expiry, d->next_answer), earlier(d->next_path, refused)));
 }
 
 /* ---- what comes in ------------------------------------------------------------------------------ */
@@ -556,32 +502,6 @@ static int end_former_life(struct apus_ctl_discovery *d, const struct apus_ctl_p
 	return 0;
 }
 
-int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
-			    const struct apus_wire_participant_record *record,
-			    const struct apus_ctl_source *source,
-			    const struct apus_ctl_heard *heard, struct apus_mono now,
-			    struct apus_ctl_participant **p_inout)
-{
-	struct apus_dp_addr before = {0};
-	struct peer *peer;
-	int result;
-
-	if (*p_inout)
-		before = (*p_inout)->metatraffic;
-	result = apus_ctl_graph_add_participant_as(d->graph, record, source, p_inout);
-	if (result < 0)
-		return result;
-	peer = peer_of(d, *p_inout);
-	if (result == APUS_CTL_ADMITTED)
-		memset(peer, 0, sizeof(*peer));
-	else if (!apus_dp_addr_equal(&before, &(*p_inout)->metatraffic))
-		begin(peer);
-	peer->heard = now;
-	peer->received_bytes += heard->bytes;
-	d->next_expiry = earlier(d->next_expiry, expiry(*p_inout, peer));
-	return result;
-}
-
 static int on_own_word(struct apus_ctl_discovery *d,
 		       const struct apus_wire_participant_record *record,
 		       const struct apus_ctl_heard *heard, struct apus_mono now)
@@ -592,6 +512,10 @@ static int on_own_word(struct apus_ctl_discovery *d,
 	bool was_relayed;
 	int result;
 
+	if (!p && source.role == APUS_CTL_PEER && apus_ctl_discovery_has_departed(d, heard, now)) {
+		apus_counter_add(&d->counters.outdated, 1);
+		return APUS_ENOENT;
+	}
 	/* Whoever used its name before spoke from elsewhere. */
 	if (p && source.role == APUS_CTL_SERVER && is_peer(p)) {
 		apus_ctl_discovery_forget(d, p);
@@ -667,7 +591,7 @@ static enum say may_tell_of(struct apus_ctl_discovery *d, const struct apus_guid
 
 int apus_ctl_discovery_on_participant_gone(struct apus_ctl_discovery *d,
 					   const struct apus_guid *gone,
-					   const struct apus_prefix *source)
+					   const struct apus_prefix *source, struct apus_mono now)
 {
 	struct apus_prefix prefix = apus_guid_prefix(gone);
 	enum say say = may_tell_of(d, gone, source);
@@ -675,6 +599,8 @@ int apus_ctl_discovery_on_participant_gone(struct apus_ctl_discovery *d,
 
 	if (say == SAY_NOTHING)
 		return refuse_foreign(d, APUS_EPERM);
+	if (say == SAY_OWN)
+		apus_ctl_discovery_note_departure(d, &prefix, now);
 	p = apus_ctl_graph_participant(d->graph, &prefix);
 	if (!p)
 		return APUS_ENOENT;
@@ -705,6 +631,7 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 	peer->answer_due.ns = 0;
 	if (proved && !peer->proved) {
 		peer->proved = true;
+		apus_ctl_discovery_on_validated(d, p, now);
 		apus_ctl_graph_prove(d->graph, p);
 		if (apus_ctl_discovery_server_of(d, p))
 			apus_ctl_discovery_on_server_proved(d, p);

@@ -76,6 +76,9 @@ struct apus_ctl_discovery_ops {
 	/** Sends a participant's built-in readers a HEARTBEAT each, as to readers just matched: what was sent
 	 *  before did not reach them. May be NULL. */
 	void (*greet)(void *user, const struct apus_prefix *participant);
+	/** Returns when a built-in reader of the participant last sent an ACKNACK; 0: never. May be
+	 *  NULL: then a validated address is not probed. */
+	struct apus_mono (*answered)(void *user, const struct apus_prefix *participant);
 };
 
 /** How to announce. */
@@ -109,6 +112,7 @@ struct apus_ctl_discovery_counters {
 	struct apus_counter departed;    /**< participants that said good-bye */
 	struct apus_counter server_announcements; /**< datagrams to Discovery Servers */
 	struct apus_counter relayed;              /**< announcements believed by a server's word */
+	struct apus_counter path_changes;         /**< participants that moved to another address */
 	struct apus_counter
 		impostors; /**< refused: under a server's prefix, but not from its host */
 };
@@ -158,7 +162,7 @@ int apus_ctl_discovery_on_participant(struct apus_ctl_discovery *discovery,
  *  APUS_EPERM (not the sender itself), APUS_ENOENT. */
 int apus_ctl_discovery_on_participant_gone(struct apus_ctl_discovery *discovery,
 					   const struct apus_guid *gone,
-					   const struct apus_prefix *source);
+					   const struct apus_prefix *source, struct apus_mono now);
 /** An SEDP sample arrived. seq: its sequence number. Returns as apus_ctl_graph_add_endpoint(), and
  *  APUS_EPERM (not the sender's own endpoint). */
 int apus_ctl_discovery_on_endpoint(struct apus_ctl_discovery *discovery,
@@ -181,6 +185,15 @@ int apus_ctl_discovery_on_endpoint_gone(struct apus_ctl_discovery *discovery,
 void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *discovery,
 				    const struct apus_prefix *source, uint32_t bytes, bool proved,
 				    struct apus_mono now);
+/** A datagram of this participant came from `from`, which shows that this network works. Cheap;
+ *  unknown prefixes are ignored. */
+void apus_ctl_discovery_on_datagram(struct apus_ctl_discovery *discovery,
+				    const struct apus_prefix *source,
+				    const struct apus_dp_addr *from, struct apus_mono now);
+/** How long the built-in endpoints should wait before they repeat an unanswered message. It grows
+ *  with the number of participants that are arriving at once, and is 0 for a few. */
+int64_t apus_ctl_discovery_backoff_ns(const struct apus_ctl_discovery *discovery,
+				      struct apus_mono now);
 /** Whether this participant is one of our Discovery Servers and has proved itself. */
 bool apus_ctl_discovery_trusts(struct apus_ctl_discovery *discovery,
 			       const struct apus_prefix *source);
@@ -210,6 +223,13 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *discovery,
  *  addresses have to prove themselves there. */
 void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *discovery,
 				   const struct apus_ctl_locator_policy *policy);
+/** Adds addresses to announce to, from the next turn on. Returns 0 or APUS_ENOMEM. */
+int apus_ctl_discovery_add_peers(struct apus_ctl_discovery *discovery,
+				 const struct apus_dp_addr *addrs, uint32_t count);
+/** Gives its address to a server that was configured with family 0, because its name did not
+ *  resolve then. Does nothing if that address is a server already. */
+void apus_ctl_discovery_add_server(struct apus_ctl_discovery *discovery,
+				   const struct apus_dp_addr *addr);
 
 /**
  * Adds an endpoint of ours: admits it to the graph, then writes its SEDP record.
@@ -232,6 +252,21 @@ int apus_ctl_discovery_change_local(struct apus_ctl_discovery *discovery,
 int apus_ctl_discovery_remove_local(struct apus_ctl_discovery *discovery,
 				    const struct apus_guid *guid);
 
+enum apus_ctl_address_state {
+	APUS_CTL_ADDRESS_UNTRIED = 0, /**< not tried, or its first trial is under way */
+	APUS_CTL_ADDRESS_ANSWERED,
+	APUS_CTL_ADDRESS_FAILED,
+};
+
+struct apus_ctl_address {
+	struct apus_dp_addr addr;
+	enum apus_ctl_address_state state;
+};
+
+/** Lists the usable addresses of a remote participant, and returns their number. */
+uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *discovery,
+				      const struct apus_ctl_participant *participant,
+				      struct apus_ctl_address out[APUS_CTL_ADDRESSES_MAX]);
 /** True once the participant has proved that it receives at its address. */
 bool apus_ctl_discovery_proved(const struct apus_ctl_discovery *discovery,
 			       const struct apus_ctl_participant *participant);

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the parts of discovery share: discovery.c (announcing, answering, leases, what participants say of
- * themselves) and discovery/server.c (Discovery Servers, and what they say of others).
+ * What the parts of discovery share. Each file calls only those above it:
+ *
+ *   send.c       sends announcements, within the budget of an unvalidated address
+ *   path.c       chooses among a participant's addresses, and fails over
+ *   peer.c       adds and removes participants
+ *   server.c     Discovery Servers, and what they say of others
+ *   discovery.c  the timers, and what participants say of themselves
  */
 #ifndef APUS_CONTROL_DISCOVERY_INTERNAL_H
 #define APUS_CONTROL_DISCOVERY_INTERNAL_H
@@ -10,16 +15,43 @@
 
 #define NEVER ((struct apus_mono){INT64_MAX})
 
+/* An address at which a participant may be reached. */
+struct candidate {
+	struct apus_dp_addr addr;
+	enum apus_ctl_address_state state;
+	struct apus_mono heard; /* when a datagram of the participant last came from there */
+};
+
+/* The choice among a participant's addresses; see path.c. */
+struct path {
+	struct candidate candidate[APUS_CTL_ADDRESSES_MAX];
+	uint8_t count; /* 0: the graph's choice stands */
+	uint8_t current;
+	uint8_t attempts;       /* probes, or periods of a trial, since `began` */
+	uint8_t rounds;         /* times that every candidate has failed since the last answer */
+	struct apus_mono began; /* of the trial or the probes under way; 0: there are none */
+	struct apus_mono due;
+};
+
+/* A participant that has said good-bye. */
+struct departure {
+	struct apus_prefix prefix;
+	struct apus_wall stamp; /* of its last announcement; APUS_WALL_NONE: not known */
+	struct apus_mono at;
+};
+
+#define DEPARTURES_MAX 64
+
 /* What discovery knows of a participant besides its record. */
 struct peer {
-	struct apus_mono heard;
+	struct apus_mono arrived, heard;
 	struct apus_mono answer_due; /* 0: nothing is owed */
 	struct apus_dp_addr before;  /* scratch of apus_ctl_discovery_set_policy() */
 	uint64_t received_bytes;     /* since its address is known */
-	uint64_t sent_bytes;
-	bool knows_us; /* traffic of it for us has been seen */
-	bool proved;   /* and it was an answer that only its address could give */
-	bool withheld; /* something was not sent to it, for it could have amplified */
+	uint64_t sent_bytes;         /* to unvalidated addresses */
+	bool knows_us;               /* traffic of it for us has been seen */
+	bool proved;                 /* and it was an answer that only its address could give */
+	bool withheld;               /* something was not sent to it, for it could have amplified */
 	apus_seq refused
 		[2]; /* [is_writer] lowest number of a record there was no room for; 0: none */
 	struct apus_mono regressed; /* servers: first said to have written less; 0: never */
@@ -29,6 +61,8 @@ struct peer {
 	apus_seq seq, suspect_seq;
 	struct apus_wall stamp, suspect_stamp;
 	struct apus_mono suspected; /* 0: nothing is */
+
+	struct path path;
 };
 
 /* A Discovery Server that is configured. */
@@ -59,16 +93,23 @@ struct apus_ctl_discovery {
 	bool client_news;      /* and have not been told yet */
 	struct payload scratch;
 	int64_t lease_ns; /* our own */
+	struct apus_mono last_turn;
 	struct apus_mono next_announcement;
 	struct apus_mono next_server_retry; /* to servers that have not answered */
 	struct apus_mono last_multicast;    /* 0: none yet */
 	struct apus_mono
 		crowd_since; /* answers that a multicast could have stood for are counted */
 	uint32_t crowd_answers;
-	struct apus_mono answers_since; /* begin of the present ANSWER_PAUSE_NS */
-	uint32_t answers_sent;          /* in it */
-	struct apus_mono next_expiry;   /* not after the first lease that can run out */
-	struct apus_mono next_answer;   /* not after the first answer due */
+	struct apus_mono answers_since;  /* begin of the present ANSWER_PAUSE_NS */
+	uint32_t answers_sent;           /* in it */
+	struct apus_mono next_expiry;    /* not after the first lease that can run out */
+	struct apus_mono next_answer;    /* not after the first answer due */
+	struct apus_mono next_path;      /* not after the first path that is due */
+	uint32_t arrival_count;          /* participants in the present crowd */
+	struct apus_mono last_handshake; /* the latest arrival or first validation */
+	int64_t backoff_ns;              /* for that crowd, as of the last turn */
+	struct departure departures[DEPARTURES_MAX]; /* a ring of the latest */
+	uint32_t departure_count;
 	uint32_t burst_left;
 	uint64_t random;
 	bool any_refused;              /* some peer has a refused record */
@@ -80,6 +121,21 @@ struct apus_ctl_discovery {
 static inline struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
 {
 	return apus_mono_before(a, b) ? a : b;
+}
+
+/* xorshift64*; quality is of no concern, only that two participants differ. */
+static inline int64_t random_below(struct apus_ctl_discovery *d, int64_t bound)
+{
+	d->random ^= d->random >> 12;
+	d->random ^= d->random << 25;
+	d->random ^= d->random >> 27;
+	return (int64_t)((d->random * UINT64_C(2685821657736338717)) >> 33) % bound;
+}
+
+/* The built-in writers do not challenge the address that was validated last. */
+static inline bool is_at_validated_address(const struct apus_ctl_participant *p)
+{
+	return p->proof.family && apus_dp_addr_equal(&p->proof, &p->metatraffic);
 }
 
 static inline bool is_relayed(const struct apus_ctl_participant *p)
@@ -122,7 +178,44 @@ static inline struct apus_mono expiry(const struct apus_ctl_participant *p, cons
 	return p->record.lease_ns > 0 ? apus_mono_add(peer->heard, p->record.lease_ns) : NEVER;
 }
 
-/* ---- discovery.c ---- */
+/* ---- send.c ---- */
+
+/** Announces to all servers, or to those that have not answered. They come first with what is new: it gets its
+ *  sequence number then. */
+void apus_ctl_discovery_tell_servers(struct apus_ctl_discovery *d, bool all);
+/** Announces to an address that the configuration names. */
+void apus_ctl_discovery_send_to(struct apus_ctl_discovery *d, const struct apus_dp_addr *to);
+/** Announces to a participant's present address, if its budget allows that. */
+void apus_ctl_discovery_send_directly(struct apus_ctl_discovery *d,
+				      const struct apus_ctl_participant *p);
+/** Limits what a participant has saved up, before it is tried at an unvalidated address. */
+void apus_ctl_discovery_cap_credit(struct peer *peer);
+
+/* ---- path.c ---- */
+
+/** Lists a participant's addresses again after its record or our interfaces changed. The address
+ *  in use stays if it is still listed. from: the source of its announcement; family 0: unknown. */
+void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+				       const struct apus_dp_addr *from, struct apus_mono now);
+/** A participant has answered at its present address. Call it before apus_ctl_graph_prove(). */
+void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
+				     const struct apus_ctl_participant *p, struct apus_mono now);
+/** Sends the probes that are due, and moves on from addresses that have not answered. */
+void apus_ctl_discovery_check_paths(struct apus_ctl_discovery *d, struct apus_mono now);
+
+/* ---- peer.c ---- */
+
+/** Which of the configured servers a participant is; NULL: none. */
+struct server *apus_ctl_discovery_server_of(struct apus_ctl_discovery *d,
+					    const struct apus_ctl_participant *p);
+/** These servers, as bits, will not tell of the end of those they told of: their word keeps none of them. */
+void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, uint32_t servers);
+/** Remembers a good-bye for a few seconds; the participant need not be known. */
+void apus_ctl_discovery_note_departure(struct apus_ctl_discovery *d,
+				       const struct apus_prefix *prefix, struct apus_mono now);
+/** True if this announcement was overtaken by its participant's good-bye. */
+bool apus_ctl_discovery_has_departed(const struct apus_ctl_discovery *d,
+				     const struct apus_ctl_heard *heard, struct apus_mono now);
 
 /** Removes a participant that is known. A server that goes is sought again; what it told stays. */
 void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p);
@@ -135,16 +228,10 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 			    const struct apus_ctl_heard *heard, struct apus_mono now,
 			    struct apus_ctl_participant **p_inout);
 
-/* ---- discovery/server.c ---- */
+/* ---- server.c ---- */
 
-/** Announces to all servers, or to those that have not answered. They come first with what is new: it gets its
- *  sequence number then. */
-void apus_ctl_discovery_tell_servers(struct apus_ctl_discovery *d, bool all);
 /** Announces to servers that have not answered, more often than to those that have; sets when to look again. */
 void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now);
-/** Which of the configured servers a participant is; NULL: none. */
-struct server *apus_ctl_discovery_server_of(struct apus_ctl_discovery *d,
-					    const struct apus_ctl_participant *p);
 /** What becomes of a participant by its own word. It is taken for a server if it speaks from the host of one and
  *  says that it listens at its port; it is believed as such when it has answered there. */
 struct apus_ctl_source
@@ -154,8 +241,6 @@ apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
 /** A server has answered at its address. Whoever was there before under another name has gone. */
 void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
 					 const struct apus_ctl_participant *p);
-/** These servers, as bits, will not tell of the end of those they told of: their word keeps none of them. */
-void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, uint32_t servers);
 /** The bit of a server of ours that has proved itself; 0: it is none. */
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,
 					const struct apus_prefix *source);

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'discovery.c',
+  'path.c',
+  'peer.c',
+  'send.c',
   'server.c',
 )

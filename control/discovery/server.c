@@ -15,25 +15,18 @@
 #define PROBES_PER_LEASE 3
 #define PROBE_MIN_NS     (100 * APUS_NS_PER_MS)
 
-void apus_ctl_discovery_tell_servers(struct apus_ctl_discovery *d, bool all)
+void apus_ctl_discovery_add_server(struct apus_ctl_discovery *d, const struct apus_dp_addr *addr)
 {
+	for (uint32_t i = 0; i < d->config.server_count; i++)
+		if (apus_dp_addr_equal(&d->server[i].addr, addr))
+			return;
 	for (uint32_t i = 0; i < d->config.server_count; i++) {
-		if (!all && d->server[i].answered)
+		if (d->server[i].addr.family)
 			continue;
-		d->client_news = false;
-		d->ops.announce_client(d->ops.user, &d->server[i].addr, &d->guid, d->client.at,
-				       d->client.bytes, false);
-		apus_counter_add(&d->counters.server_announcements, 1);
+		d->server[i].addr = *addr;
+		d->next_server_retry.ns = 0; /* at once */
+		return;
 	}
-}
-
-struct server *apus_ctl_discovery_server_of(struct apus_ctl_discovery *d,
-					    const struct apus_ctl_participant *p)
-{
-	for (uint32_t i = 0; is_server(p) && i < d->config.server_count; i++)
-		if (apus_dp_addr_equal(&d->server[i].addr, &p->server))
-			return &d->server[i];
-	return NULL;
 }
 
 void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now)
@@ -43,7 +36,7 @@ void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_
 	apus_ctl_discovery_tell_servers(d, false);
 	d->next_server_retry = NEVER;
 	for (uint32_t i = 0; i < d->config.server_count; i++)
-		if (!d->server[i].answered)
+		if (!d->server[i].answered && d->server[i].addr.family)
 			d->next_server_retry = apus_mono_add(
 				now, period < SERVER_RETRY_NS ? period : SERVER_RETRY_NS);
 }
@@ -104,14 +97,6 @@ void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
 			apus_ctl_discovery_forget(d, other);
 	}
 	server->answered = true;
-}
-
-void apus_ctl_discovery_void_word(struct apus_ctl_discovery *d, uint32_t servers)
-{
-	struct apus_ctl_participant *p = NULL;
-
-	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		peer_of(d, p)->told_by &= ~servers;
 }
 
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,

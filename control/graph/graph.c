@@ -576,6 +576,8 @@ static void resolve_participant(struct apus_ctl_graph *g, struct apus_ctl_partic
 
 	apus_ctl_locators_unicast(&g->config.locators, &side, &p->record.metatraffic_unicast,
 				  &p->record.default_unicast, &p->metatraffic, NULL);
+	if (p->chosen.family)
+		p->metatraffic = p->chosen;
 	if (p->role == APUS_CTL_SERVER)
 		p->metatraffic = p->server;
 	resolve_paths(g, p, changed);
@@ -750,6 +752,18 @@ void apus_ctl_graph_prove(struct apus_ctl_graph *g, struct apus_ctl_participant 
 	resolve_participant(g, p);
 	if (first)
 		match_all(g, p);
+}
+
+void apus_ctl_graph_choose_address(struct apus_ctl_graph *g, struct apus_ctl_participant *p,
+				   const struct apus_dp_addr *addr)
+{
+	bool moves = !addr->family || !apus_dp_addr_equal(&p->metatraffic, addr);
+
+	if (apus_dp_addr_equal(&p->chosen, addr))
+		return;
+	p->chosen = *addr;
+	if (moves)
+		resolve_participant(g, p);
 }
 
 void apus_ctl_graph_set_self(struct apus_ctl_graph *g,

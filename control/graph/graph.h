@@ -129,7 +129,8 @@ struct apus_ctl_participant {
 	struct apus_dp_addr from;  /**< where it last announced itself; family 0 = unknown */
 	uint32_t endpoint_count;   /**< built-in ones not counted */
 	struct apus_dp_addr
-		metatraffic; /**< where its discovery traffic goes; family 0 = nowhere */
+		metatraffic;        /**< where its discovery traffic goes; family 0 = nowhere */
+	struct apus_dp_addr chosen; /**< by discovery, for `metatraffic`; family 0 = the nearest */
 	struct apus_ctl_path paths[APUS_CTL_PATHS]; /**< of its endpoints without locators */
 	uint32_t next, prev;                        /**< order of admission; free list */
 	uint32_t first_endpoint; /**< its endpoints, newest first, linked by of_participant */
@@ -282,6 +283,11 @@ void apus_ctl_graph_set_policy(struct apus_ctl_graph *graph,
 /** The participant has answered at its metatraffic address: its endpoints match from now on, and traffic may
  *  go to the host of that address. Again after the address has changed. Without await_proof no effect. */
 void apus_ctl_graph_prove(struct apus_ctl_graph *graph, struct apus_ctl_participant *participant);
+/** Sends a participant's discovery traffic to `addr`; family 0 means its nearest address. User
+ *  traffic follows after apus_ctl_graph_prove(). */
+void apus_ctl_graph_choose_address(struct apus_ctl_graph *graph,
+				   struct apus_ctl_participant *participant,
+				   const struct apus_dp_addr *addr);
 /** Replaces what is known of ourselves (locators changed); the prefix stays. */
 void apus_ctl_graph_set_self(struct apus_ctl_graph *graph,
 			     const struct apus_wire_participant_record *record);

@@ -2,6 +2,7 @@
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
 #include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
+#include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -9,9 +10,7 @@
 #include "base/thread.h"
 #include "control/policy/locators.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +75,8 @@ static uint32_t fragment_bytes(const struct apus_participant *p)
 	for (size_t i = 0; i < p->interface_count; i++) {
 		uint32_t mtu = p->interfaces[i].mtu_bytes ? p->interfaces[i].mtu_bytes : 1500;
 
+		if (p->interfaces[i].loopback && p->net.unused.absent_count)
+			mtu = 1500; /* stands in for an interface that is still to come */
 		if (mtu < 576)
 			mtu = 576;
 		if (mtu - heads < bytes)
@@ -123,7 +124,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.may_send = is_control ? apus_ctl_domain_may_send : NULL,
 		.regressed =
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
-		.may_hear = is_control && p->config.server_count ? apus_ctl_domain_may_hear : NULL,
+		.may_hear = is_control ? apus_ctl_domain_may_hear : NULL,
 		.control_user = p,
 		.has_bells = !is_control && p->shm,
 		.watch_fd = !is_control ? -1
@@ -277,102 +278,6 @@ static int create_graph(struct apus_participant *p)
 	return apus_ctl_graph_create(&g, &p->self, &p->graph);
 }
 
-/* A host name or address of a peer, resolved once at start. Names are looked up without the network. */
-static bool resolve(const struct apus_participant *p, const char *host, struct apus_dp_addr *addr)
-{
-	struct addrinfo hints = {.ai_family = apus_ctl_domain_family(p), .ai_socktype = SOCK_DGRAM};
-	struct addrinfo *list;
-	uint8_t *ip = hints.ai_family == AF_INET6 ? addr->ip : addr->ip + 12;
-
-	*addr = (struct apus_dp_addr){.family = (uint16_t)hints.ai_family};
-	if (inet_pton(hints.ai_family, host, ip) == 1)
-		return true;
-	if (getaddrinfo(host, NULL, &hints, &list) != 0)
-		return false;
-	if (hints.ai_family == AF_INET6)
-		memcpy(ip, &((struct sockaddr_in6 *)list->ai_addr)->sin6_addr, 16);
-	else
-		memcpy(ip, &((struct sockaddr_in *)list->ai_addr)->sin_addr, 4);
-	freeaddrinfo(list);
-	return true;
-}
-
-static bool may_be_peer(const struct apus_participant *p, const struct apus_dp_addr *addr)
-{
-	struct apus_ctl_locator_policy policy;
-
-	apus_ctl_domain_policy(p, &policy);
-	return apus_ctl_locators_allowed(&policy, addr);
-}
-
-/* The address of a host from `setting`. */
-static int host_address(const struct apus_participant *p, const char *setting, const char *host,
-			struct apus_dp_addr *addr_out, char *why, size_t why_bytes)
-{
-	if (!resolve(p, host, addr_out)) {
-		snprintf(why, why_bytes, "%s: cannot resolve \"%s\"", setting, host);
-		return APUS_EINVAL;
-	}
-	if (!may_be_peer(p, addr_out)) {
-		snprintf(why, why_bytes, "%s: the address of \"%s\" is denied", setting, host);
-		return APUS_EINVAL;
-	}
-	return 0;
-}
-
-static int peer_addresses(struct apus_participant *p, struct apus_dp_addr **addrs_out,
-			  uint32_t *count_out, char *why, size_t why_bytes)
-{
-	uint32_t capacity = p->config.peer_count * (p->config.peers_max_index + 1), n = 0;
-	struct apus_dp_addr *addrs = calloc(capacity ? capacity : 1, sizeof(*addrs));
-
-	if (!addrs)
-		return APUS_ENOMEM;
-	for (uint32_t i = 0; i < p->config.peer_count; i++) {
-		const struct apus_ctl_peer *peer = &p->config.peer[i];
-		struct apus_dp_addr host;
-
-		if (host_address(p, "peers", peer->host, &host, why, why_bytes) != 0) {
-			free(addrs);
-			return APUS_EINVAL;
-		}
-		n += apus_ctl_peer_expand(&host, peer->port, p->config.domain,
-					  p->config.peers_max_index, addrs + n, capacity - n);
-	}
-	*addrs_out = addrs;
-	*count_out = n;
-	return 0;
-}
-
-/* Two names may be of one host: each address counts once. */
-static int server_addresses(struct apus_participant *p,
-			    struct apus_dp_addr servers_out[APUS_CTL_SERVERS_MAX],
-			    uint32_t *count_out, char *why, size_t why_bytes)
-{
-	uint32_t n = 0;
-
-	for (uint32_t i = 0; i < p->config.server_count; i++) {
-		const struct apus_ctl_peer *server = &p->config.server[i];
-		uint32_t k = 0;
-		int rc = host_address(p, "discovery.servers", server->host, &servers_out[n], why,
-				      why_bytes);
-
-		if (rc != 0)
-			return rc;
-		if (apus_dp_addr_is_multicast(&servers_out[n])) {
-			snprintf(why, why_bytes, "discovery.servers: \"%s\" is a group",
-				 server->host);
-			return APUS_EINVAL;
-		}
-		servers_out[n].port = server->port;
-		while (!apus_dp_addr_equal(&servers_out[k], &servers_out[n]))
-			k++;
-		n += k == n;
-	}
-	*count_out = n;
-	return 0;
-}
-
 static int create_discovery(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	struct apus_ctl_discovery_ops ops = apus_ctl_domain_ops(p);
@@ -385,12 +290,13 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 	};
 	struct apus_dp_addr *peers = NULL, groups[APUS_CTL_GROUPS_MAX];
 	struct apus_dp_addr servers[APUS_CTL_SERVERS_MAX];
-	int rc = server_addresses(p, servers, &d.server_count, why, why_bytes);
+	int rc = apus_ctl_peers_resolve(p, &peers, &d.peer_count, servers, &d.server_count, why,
+					why_bytes);
 
-	if (rc == 0)
-		rc = peer_addresses(p, &peers, &d.peer_count, why, why_bytes);
-	if (rc != 0)
+	if (rc != 0) {
+		free(peers);
 		return rc;
+	}
 	d.servers = servers;
 	d.peers = peers;
 	if (p->config.multicast != APUS_CTL_MULTICAST_OFF) {
@@ -440,10 +346,12 @@ static void control_round(struct apus_participant *p)
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
-	now = apus_mono_now();
+	now = p->net.round_began = apus_mono_now();
 	while (apus_dp_worker_poll(p->control, now) > 0 &&
 	       apus_mono_now().ns - now.ns < APUS_NS_PER_MS)
 		;
+	apus_ctl_peers_follow(p);
+	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	next = apus_ctl_discovery_turn(p->discovery, now);
 	types_due = apus_ctl_domain_types_turn(p, now);
 	if (apus_mono_before(types_due, next))
@@ -605,6 +513,8 @@ static void close_parts(struct apus_participant *p)
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		apus_dp_worker_destroy(p->workers[i]);
 	apus_dp_worker_destroy(p->control);
+	apus_ctl_bundle_close(p);
+	apus_ctl_peers_close(p);
 	apus_ctl_domain_shm_close(p);
 	apus_ctl_domain_close_port(p);
 	apus_dp_netwatch_close(p->netwatch_fd);
@@ -696,6 +606,7 @@ int apus_participant_destroy(struct apus_participant *participant)
 	stop_control(participant);
 	pthread_mutex_lock(&participant->lock);
 	apus_dp_worker_take_turn(participant->control);
+	apus_ctl_bundle_set_backoff(participant, 0);
 	apus_ctl_discovery_depart(participant->discovery);
 	apus_dp_worker_end_turn(participant->control);
 	pthread_mutex_unlock(&participant->lock);

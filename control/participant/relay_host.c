@@ -3,8 +3,9 @@
  * The worker process made of a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
  * port that it drives without the kernel: then applications share that port's address.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/net/net.h"
 
+#include "base/log.h"
 #include "dataplane/io/netwatch.h"
 #include "dataplane/io/relay/relay.h"
 
@@ -26,10 +27,12 @@ struct apus_relay {
 	struct apus_ctl_config config;
 	struct apus_dp_relay *relay;
 	int netwatch_fd;
+	bool has_log; /* it keeps the log thread running */
 	/* An interface of its own (transport = dpdk); NULL: the kernel's. */
 	const struct apus_dp_plugin *plugin;
 	struct apus_dp_port *port;
-	struct apus_dp_netif interfaces[APUS_DP_NETIF_MAX];
+	struct apus_dp_netif interfaces[APUS_DP_RELAY_NETIF_MAX];
+	struct apus_dp_netif_unused unused;
 	size_t interface_count;
 	/* The counter file (stats.file); NULL: none is kept. */
 	struct apus_ctl_stats_file *stats;
@@ -91,12 +94,23 @@ static uint16_t family_of(const struct apus_relay *r)
 	return r->config.ipv6 ? AF_INET6 : AF_INET;
 }
 
-static int look_up(struct apus_relay *r, struct apus_dp_netif found[APUS_DP_NETIF_MAX],
+static int look_up(struct apus_relay *r, struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX],
 		   size_t *count_out, char *why, size_t why_bytes)
 {
-	memset(found, 0, APUS_DP_NETIF_MAX * sizeof(*found));
-	return apus_dp_netif_lookup_family(family_of(r), r->config.interfaces, why, why_bytes,
-					   APUS_DP_NETIF_MAX, found, count_out);
+	struct apus_dp_netif_unused unused;
+	int rc;
+
+	memset(found, 0, APUS_DP_RELAY_NETIF_MAX * sizeof(*found));
+	rc = apus_dp_netif_choose(family_of(r), r->config.interfaces, why, why_bytes,
+				  APUS_DP_RELAY_NETIF_MAX, found, count_out, &unused);
+	if (rc != 0)
+		return rc;
+	if (*count_out == 0) {
+		snprintf(why, why_bytes, "%s", unused.absent);
+		return APUS_ENODEV;
+	}
+	apus_ctl_domain_warn_of_interfaces(&r->unused, &unused, APUS_DP_RELAY_NETIF_MAX);
+	return 0;
 }
 
 /* A queue on the port of this process. */
@@ -239,6 +253,7 @@ int apus_relay_create(const struct apus_config *config, struct apus_relay **rela
 	}
 	*why = '\0';
 	r->netwatch_fd = -1;
+	r->has_log = apus_log_acquire() == 0;
 	rc = create(config, r, why, why_bytes);
 	if (rc == 0) {
 		*relay_out = r;
@@ -253,7 +268,7 @@ int apus_relay_create(const struct apus_config *config, struct apus_relay **rela
 /* True if the interfaces were others, and are told to everybody. */
 static bool follow_net(struct apus_relay *r)
 {
-	struct apus_dp_netif found[APUS_DP_NETIF_MAX];
+	struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX];
 	size_t count;
 
 	if (!apus_dp_netwatch_changed(r->netwatch_fd) || look_up(r, found, &count, NULL, 0) != 0 ||
@@ -392,5 +407,7 @@ void apus_relay_destroy(struct apus_relay *relay)
 	if (relay->port)
 		relay->plugin->port_close(relay->port);
 	apus_dp_netwatch_close(relay->netwatch_fd);
+	if (relay->has_log)
+		apus_log_release();
 	free(relay);
 }

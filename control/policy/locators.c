@@ -215,6 +215,12 @@ static uint32_t collect(const struct apus_ctl_locator_policy *policy,
 		if (apus_dp_addr_is_multicast(&candidate.addr) == multicast)
 			out[count++] = candidate;
 	}
+	/* A full list may have been cut short before the address that leads to the participant. */
+	if (count && !multicast && locators->count == APUS_WIRE_LOCATORS_MAX && side->from &&
+	    side->from->family) {
+		out[count] = (struct apus_ctl_candidate){.addr = *side->from, .fallback = true};
+		out[count++].addr.port = out[0].addr.port;
+	}
 	return count;
 }
 
@@ -246,7 +252,7 @@ static bool choose(const struct apus_ctl_locator_policy *policy,
 		   enum apus_ctl_locator_reason *reason_out)
 {
 	const struct apus_wire_locators *lists[] = {own, participant};
-	struct apus_ctl_candidate candidates[APUS_WIRE_LOCATORS_MAX];
+	struct apus_ctl_candidate candidates[APUS_CTL_ADDRESSES_MAX];
 
 	*reason_out = APUS_CTL_REASON_NONE;
 	for (uint32_t i = 0; i < 2; i++) {
@@ -278,6 +284,27 @@ bool apus_ctl_locators_unicast(const struct apus_ctl_locator_policy *policy,
 
 	return choose(policy, side, false, own, participant, addr_out,
 		      reason_out ? reason_out : &unread);
+}
+
+uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *policy,
+				      const struct apus_ctl_locator_side *side,
+				      const struct apus_wire_participant_record *record,
+				      struct apus_dp_addr addrs_out[APUS_CTL_ADDRESSES_MAX])
+{
+	const struct apus_wire_locators *lists[] = {&record->metatraffic_unicast,
+						    &record->default_unicast};
+	struct apus_ctl_candidate candidates[APUS_CTL_ADDRESSES_MAX];
+	uint32_t count = 0, n = 0;
+
+	for (uint32_t i = 0; i < 2 && count == 0; i++) {
+		count = collect(policy, side, lists[i], false, candidates);
+		count = apus_ctl_locators_select(policy, side->same_host, candidates, count);
+	}
+	for (int ours = 0; ours < 2; ours++)
+		for (uint32_t i = 0; i < count; i++)
+			if (is_this_host(policy, &candidates[i].addr) == ours)
+				addrs_out[n++] = candidates[i].addr;
+	return n;
 }
 
 bool apus_ctl_locators_multicast(const struct apus_ctl_locator_policy *policy,
@@ -373,4 +400,12 @@ void apus_ctl_locator_text(const struct apus_locator *locator, char *text_out, s
 			 a[14] << 8 | a[15], locator->port);
 	else
 		snprintf(text_out, text_bytes, "kind %d", locator->kind);
+}
+
+const char *apus_ctl_addr_text(const struct apus_dp_addr *addr, char *text_out)
+{
+	struct apus_locator locator = apus_dp_addr_to_locator(addr);
+
+	apus_ctl_locator_text(&locator, text_out, APUS_LOCATOR_TEXT_BYTES);
+	return text_out;
 }

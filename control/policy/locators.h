@@ -16,8 +16,12 @@
 #include "dataplane/snapshot/snapshot.h"
 #include "wire/discovery/record.h"
 
-/** Own addresses a policy considers. */
-#define APUS_CTL_OWN_MAX 16
+#include <apus/participant.h>
+
+/** Own addresses a policy considers: one for each interface, and loopback. */
+#define APUS_CTL_OWN_MAX (APUS_DP_NETIF_MAX + 1)
+/** Most addresses at which one participant is tried: the announced ones and its source address. */
+#define APUS_CTL_ADDRESSES_MAX (APUS_WIRE_LOCATORS_MAX + 1)
 /** Most candidates of one selection. */
 #define APUS_CTL_CANDIDATES_MAX 64
 
@@ -100,6 +104,16 @@ bool apus_ctl_locators_unicast(const struct apus_ctl_locator_policy *policy,
 			       struct apus_dp_addr *addr_out,
 			       enum apus_ctl_locator_reason *reason_out);
 
+/**
+ * Lists the addresses at which a participant may receive discovery traffic, nearest first, and
+ * returns their number. Addresses that this host has too come last: on two hosts with the same
+ * container network, they lead back here.
+ */
+uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *policy,
+				      const struct apus_ctl_locator_side *side,
+				      const struct apus_wire_participant_record *record,
+				      struct apus_dp_addr addrs_out[APUS_CTL_ADDRESSES_MAX]);
+
 /** Likewise the multicast address; false if there is none or the policy is against multicast. */
 bool apus_ctl_locators_multicast(const struct apus_ctl_locator_policy *policy,
 				 const struct apus_wire_locators *own,
@@ -120,5 +134,8 @@ uint32_t apus_ctl_peer_expand(const struct apus_dp_addr *host, uint16_t port, ui
 
 /** Writes "udp4://127.0.0.1:7411", or "kind 16" for kinds we do not use; cut to text_bytes. */
 void apus_ctl_locator_text(const struct apus_locator *locator, char *text_out, size_t text_bytes);
+
+/** The same for an address, with room for APUS_LOCATOR_TEXT_BYTES; returns `text_out`. */
+const char *apus_ctl_addr_text(const struct apus_dp_addr *addr, char *text_out);
 
 #endif

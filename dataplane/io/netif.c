@@ -8,6 +8,8 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -22,6 +24,7 @@ struct netif_list {
 	size_t count;
 	size_t max;
 	uint16_t family;
+	struct apus_dp_netif_unused *unused;
 };
 
 static const struct in6_addr *ipv6_of(const struct ifaddrs *ifa)
@@ -43,21 +46,35 @@ static const uint8_t *ipv4_of(const struct ifaddrs *ifa)
 		->sin_addr;
 }
 
+static bool query_link(const char *name, unsigned long operation, struct ifreq *request)
+{
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool answered;
+
+	if (fd < 0)
+		return false;
+	snprintf(request->ifr_name, sizeof(request->ifr_name), "%s", name);
+	answered = ioctl(fd, operation, request) == 0;
+	close(fd);
+	return answered;
+}
+
 /* Returns 0 if the kernel does not say. */
 static uint32_t link_mtu(const char *name)
 {
-	struct ifreq request;
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	uint32_t mtu_bytes = 0;
+	struct ifreq request = {0};
 
-	if (fd < 0)
-		return 0;
-	memset(&request, 0, sizeof(request));
-	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
-	if (ioctl(fd, SIOCGIFMTU, &request) == 0 && request.ifr_mtu > 0)
-		mtu_bytes = (uint32_t)request.ifr_mtu;
-	close(fd);
-	return mtu_bytes;
+	return query_link(name, SIOCGIFMTU, &request) && request.ifr_mtu > 0
+		       ? (uint32_t)request.ifr_mtu
+		       : 0;
+}
+
+static bool is_bridge(const char *name)
+{
+	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+	struct ifreq request = {.ifr_data = (void *)&info};
+
+	return query_link(name, SIOCETHTOOL, &request) && strcmp(info.driver, "bridge") == 0;
 }
 
 static bool has_this(const struct apus_dp_netif *entry, const struct ifaddrs *ifa)
@@ -100,13 +117,25 @@ static bool name_listed(const struct netif_list *list, const char *name)
 	return false;
 }
 
-static void add_all(const struct ifaddrs *all, bool loopback, struct netif_list *list)
+/* Peers keep only the first few addresses of an announcement (Fast DDS 2.9.1 keeps four), so the
+ * bridges of container networks must not come before the interface to the LAN. */
+enum rank { RANK_PLAIN, RANK_BRIDGE, RANK_NO_CARRIER, RANK_LOOPBACK };
+
+static enum rank rank_of(const struct ifaddrs *ifa)
+{
+	if (ifa->ifa_flags & IFF_LOOPBACK)
+		return RANK_LOOPBACK;
+	if (!(ifa->ifa_flags & IFF_RUNNING))
+		return RANK_NO_CARRIER;
+	return is_bridge(ifa->ifa_name) ? RANK_BRIDGE : RANK_PLAIN;
+}
+
+static void add_all(const struct ifaddrs *all, enum rank rank, struct netif_list *list)
 {
 	for (const struct ifaddrs *ifa = all; ifa; ifa = ifa->ifa_next)
-		if (has_address(ifa, list->family) &&
-		    ((ifa->ifa_flags & IFF_LOOPBACK) != 0) == loopback &&
-		    !name_listed(list, ifa->ifa_name))
-			add(list, ifa);
+		if (has_address(ifa, list->family) && !name_listed(list, ifa->ifa_name) &&
+		    rank_of(ifa) == rank && !add(list, ifa))
+			list->unused->left_out_count += list->count == list->max;
 }
 
 /* The alias label "eth0:1" names its own address, so compare with the label, not the link. */
@@ -146,8 +175,15 @@ static int add_item(const struct ifaddrs *all, const char *item, char *why, size
 	const struct ifaddrs *ifa = find(all, list->family, item);
 
 	if (!ifa) {
-		explain(list->family, item, why, why_bytes);
-		return APUS_ENODEV;
+		struct apus_dp_netif_unused *unused = list->unused;
+		size_t length = strlen(unused->absent);
+		char reason[128];
+
+		explain(list->family, item, reason, sizeof(reason));
+		snprintf(unused->absent + length, sizeof(unused->absent) - length, "%s%s",
+			 length ? "; " : "", reason);
+		unused->absent_count++;
+		return 0;
 	}
 	if (!add(list, ifa)) {
 		snprintf(why, why_bytes, "more than %zu interfaces", list->max);
@@ -183,9 +219,11 @@ static int add_listed(const struct ifaddrs *all, const char *spec, char *why, si
 
 static int add_auto(const struct ifaddrs *all, char *why, size_t why_bytes, struct netif_list *list)
 {
-	add_all(all, false, list);
+	add_all(all, RANK_PLAIN, list);
+	add_all(all, RANK_BRIDGE, list);
+	add_all(all, RANK_NO_CARRIER, list);
 	if (list->count == 0)
-		add_all(all, true, list);
+		add_all(all, RANK_LOOPBACK, list);
 	if (list->count > 0)
 		return 0;
 	snprintf(why, why_bytes, "no interface is up and has an IPv%d address, not even loopback",
@@ -202,12 +240,34 @@ int apus_dp_netif_lookup(const char *spec, char *why, size_t why_bytes, size_t m
 int apus_dp_netif_lookup_family(uint16_t family, const char *spec, char *why, size_t why_bytes,
 				size_t max, struct apus_dp_netif *out, size_t *count_out)
 {
+	struct apus_dp_netif found[APUS_DP_NETIF_MAX];
+	struct apus_dp_netif_unused unused;
+	size_t count;
+	int rc = apus_dp_netif_choose(family, spec, why, why_bytes, max, found, &count, &unused);
+
+	if (rc != 0)
+		return rc;
+	if (unused.absent_count) {
+		if (why)
+			snprintf(why, why_bytes, "%s", unused.absent);
+		return APUS_ENODEV;
+	}
+	memcpy(out, found, count * sizeof(*found));
+	*count_out = count;
+	return 0;
+}
+
+int apus_dp_netif_choose(uint16_t family, const char *spec, char *why, size_t why_bytes, size_t max,
+			 struct apus_dp_netif *out, size_t *count_out,
+			 struct apus_dp_netif_unused *unused_out)
+{
 	bool automatic = !spec || *spec == '\0' || strcmp(spec, "auto") == 0;
-	struct netif_list list = {.max = max, .family = family};
+	struct netif_list list = {.max = max, .family = family, .unused = unused_out};
 	struct ifaddrs *all;
 	char unread[1];
 	int rc;
 
+	memset(unused_out, 0, sizeof(*unused_out));
 	if (!why) {
 		why = unread;
 		why_bytes = sizeof(unread);
@@ -227,6 +287,32 @@ int apus_dp_netif_lookup_family(uint16_t family, const char *spec, char *why, si
 		return rc;
 	memcpy(out, list.entry, list.count * sizeof(list.entry[0]));
 	*count_out = list.count;
+	return 0;
+}
+
+int apus_dp_netif_visit_links(uint16_t family, void (*visit)(const struct apus_dp_link *, void *),
+			      void *user)
+{
+	struct ifaddrs *all;
+
+	if (getifaddrs(&all) != 0)
+		return APUS_EIO;
+	/* Each link has one entry with its hardware address, or without any address. */
+	for (const struct ifaddrs *ifa = all; ifa; ifa = ifa->ifa_next) {
+		struct apus_dp_link link = {.is_up = ifa->ifa_flags & IFF_UP,
+					    .has_carrier = ifa->ifa_flags & IFF_RUNNING,
+					    .is_loopback = ifa->ifa_flags & IFF_LOOPBACK,
+					    .can_multicast = ifa->ifa_flags & IFF_MULTICAST};
+
+		if (ifa->ifa_addr && ifa->ifa_addr->sa_family != AF_PACKET)
+			continue;
+		snprintf(link.name, sizeof(link.name), "%s", ifa->ifa_name);
+		link.mtu_bytes = link_mtu(link.name);
+		link.is_bridge = is_bridge(link.name);
+		link.has_address = find(all, family, link.name) != NULL;
+		visit(&link, user);
+	}
+	freeifaddrs(all);
 	return 0;
 }
 

@@ -14,6 +14,7 @@ import cases_ipv6  # noqa: F401
 import cases_joins  # noqa: F401
 import cases_keys  # noqa: F401
 import cases_large  # noqa: F401
+import cases_network  # noqa: F401
 import cases_peers  # noqa: F401
 import cases_shape_main  # noqa: F401
 import cases_shm  # noqa: F401

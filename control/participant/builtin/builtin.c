@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
+#include "dataplane/writer/internal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -106,7 +107,7 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 			return;
 		prefix = apus_guid_prefix(&gone);
 		if (!is_relayed(p, &prefix, &source))
-			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source);
+			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source, now);
 		return;
 	}
 	if (!s->from || !participant_record(p, s, &record) ||
@@ -133,7 +134,7 @@ static void on_spdp_of_server(void *user, const struct apus_dp_sink_sample *s, s
 			return;
 		prefix = apus_guid_prefix(&gone);
 		if (!apus_prefix_equal(&prefix, &source))
-			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source);
+			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source, now);
 		return;
 	}
 	if (!participant_record(p, s, &record) || apus_prefix_equal(&record.prefix, &source))
@@ -266,7 +267,12 @@ bool apus_ctl_domain_may_hear(void *user, const struct apus_prefix *source,
 {
 	struct apus_participant *p = user;
 
-	return !p->discovery || apus_ctl_discovery_may_hear(p->discovery, source, from);
+	if (!p->discovery)
+		return true;
+	if (!apus_ctl_discovery_may_hear(p->discovery, source, from))
+		return false;
+	apus_ctl_discovery_on_datagram(p->discovery, source, from, p->net.round_began);
+	return true;
 }
 
 /* --- what goes out ------------------------------------------------------------------------------- */
@@ -320,6 +326,8 @@ static void put_announcement(struct apus_participant *p, const struct apus_dp_ad
 	struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX];
 	uint32_t group_count;
 
+	if (!to->family) /* a Discovery Server whose name has not resolved yet */
+		return;
 	if (!apus_dp_addr_is_multicast(to)) {
 		apus_dp_out_data(out, to, NULL, stamp, &d, NULL);
 		return;
@@ -512,6 +520,23 @@ static void greet(void *user, const struct apus_prefix *participant)
 	}
 }
 
+static struct apus_mono answered(void *user, const struct apus_prefix *participant)
+{
+	struct apus_participant *p = user;
+	struct apus_mono latest = {0};
+
+	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
+		struct apus_guid reader =
+			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
+		const struct apus_dp_writer_state *s =
+			apus_dp_writer_find_state(p->builtin[i].writer, &reader);
+
+		if (s && apus_mono_before(latest, s->heard))
+			latest = s->heard;
+	}
+	return latest;
+}
+
 struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 {
 	return (struct apus_ctl_discovery_ops){.announce = announce,
@@ -520,7 +545,8 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 					       .user = p,
 					       .announce_client = announce_client,
 					       .heard = heard,
-					       .greet = greet};
+					       .greet = greet,
+					       .answered = answered};
 }
 
 /* --- life ---------------------------------------------------------------------------------------- */

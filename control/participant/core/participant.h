@@ -19,6 +19,7 @@
 #include "control/config/config.h"
 #include "control/discovery/discovery.h"
 #include "control/graph/graph.h"
+#include "control/participant/core/net_state.h"
 #include "control/snapshot/publish.h"
 #include "control/types/typebuild.h"
 #include "control/types/types.h"
@@ -95,6 +96,7 @@ struct apus_participant {
 	bool bind_home;            /* and will always be: sockets are bound to 127.0.0.1 */
 	struct apus_mono net_told; /* when we last announced because of them */
 	int netwatch_fd; /* tells that interfaces may have changed; -1: the kernel refused */
+	struct apus_ctl_net net;
 	/* An interface of our own (net/port.c); NULL: the kernel's are used. */
 	const struct apus_dp_plugin *plugin;
 	struct apus_dp_port *port;
@@ -336,8 +338,8 @@ int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, siz
 int apus_ctl_domain_claim_relayed(struct apus_participant *p, struct apus_dp_queue_config *meta,
 				  struct apus_dp_queue_config *user,
 				  struct apus_dp_queue *queues_out[2], char *why, size_t why_bytes);
-/** Interfaces as configured, of whoever has them. As apus_dp_netif_lookup_family(). */
-int apus_ctl_domain_lookup(const struct apus_participant *p, char *why, size_t why_bytes,
+/** Interfaces as configured, of whoever has them. As apus_dp_netif_choose(); warns of absent ones. */
+int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_bytes,
 			   struct apus_dp_netif found_out[APUS_DP_NETIF_MAX], size_t *count_out);
 /** True if they may have changed since the last call. */
 bool apus_ctl_domain_net_changed(struct apus_participant *p);

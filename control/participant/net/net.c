@@ -71,10 +71,16 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 			p->netwatch_fd = apus_dp_netwatch_open();
 		rc = apus_ctl_domain_lookup(p, why, why_bytes, found, &count);
 	}
+	/* Until a named interface appears, the participant reaches its own host only. */
+	if (rc == 0 && count == 0)
+		rc = apus_dp_netif_lookup_family(apus_ctl_domain_family(p), "lo", why, why_bytes, 1,
+						 found, &count);
 	if (rc != 0)
 		return rc;
 	take_interfaces(p, found, count);
-	p->bind_home = p->loopback_only && !is_automatic(p);
+	p->bind_home = p->loopback_only && !is_automatic(p) && !p->net.unused.absent_count;
+	if (p->net.unused.absent_count)
+		return 0; /* the address that is allowed may be of that interface */
 	apus_ctl_domain_policy(p, &policy);
 	for (uint32_t i = 0; i < policy.own_count; i++)
 		if (apus_ctl_locators_allowed(&policy, &policy.own[i]))
@@ -193,8 +199,8 @@ void apus_ctl_domain_follow_net(struct apus_participant *p)
 	if (!apus_ctl_domain_net_changed(p))
 		return;
 	memset(found, 0, sizeof(found));
-	/* What was named and is gone for now will be back, or not: its addresses stay announced. */
-	if (apus_ctl_domain_lookup(p, NULL, 0, found, &count) != 0)
+	/* If all named interfaces are gone for now, their addresses stay announced. */
+	if (apus_ctl_domain_lookup(p, NULL, 0, found, &count) != 0 || count == 0)
 		return;
 	/* A link that was down and is up again looks the same, but what was sent meanwhile is lost: others
 	 * are told again, though not more often than at the start. */

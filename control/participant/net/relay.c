@@ -3,8 +3,9 @@
  * Where a participant's queues and interfaces come from: of this process, or of a worker process (`transport =
  * worker`; dataplane/io/relay/relay.h). That process itself is net/relay_host.c.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/net/net.h"
 
+#include "base/log.h"
 #include "dataplane/io/relay/relay.h"
 
 #include <stdio.h>
@@ -35,17 +36,34 @@ int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, siz
 	return APUS_EINVAL;
 }
 
-int apus_ctl_domain_lookup(const struct apus_participant *p, char *why, size_t why_bytes,
+void apus_ctl_domain_warn_of_interfaces(struct apus_dp_netif_unused *known,
+					const struct apus_dp_netif_unused *found, uint32_t max)
+{
+	if (found->absent_count && strcmp(found->absent, known->absent) != 0)
+		apus_warn("interfaces: %s; Apus will use it once it is up", found->absent);
+	if (found->left_out_count > known->left_out_count)
+		apus_warn("interfaces: %u are left out, because at most %u can be used; name those "
+			  "that you need in the setting `interfaces`",
+			  found->left_out_count, max);
+	*known = *found;
+}
+
+int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_bytes,
 			   struct apus_dp_netif found[APUS_DP_NETIF_MAX], size_t *count_out)
 {
 	uint16_t family = apus_ctl_domain_family(p);
+	struct apus_dp_netif_unused unused;
+	int rc;
 
-	return is_relayed(p)
-		       ? apus_dp_relay_lookup(p->config.relay_directory, p->config.relay_name,
-					      family, p->config.interfaces, why, why_bytes,
-					      APUS_DP_NETIF_MAX, found, count_out)
-		       : apus_dp_netif_lookup_family(family, p->config.interfaces, why, why_bytes,
-						     APUS_DP_NETIF_MAX, found, count_out);
+	if (is_relayed(p))
+		return apus_dp_relay_lookup(p->config.relay_directory, p->config.relay_name, family,
+					    p->config.interfaces, why, why_bytes,
+					    APUS_DP_RELAY_NETIF_MAX, found, count_out);
+	rc = apus_dp_netif_choose(family, p->config.interfaces, why, why_bytes, APUS_DP_NETIF_MAX,
+				  found, count_out, &unused);
+	if (rc == 0)
+		apus_ctl_domain_warn_of_interfaces(&p->net.unused, &unused, APUS_DP_NETIF_MAX);
+	return rc;
 }
 
 bool apus_ctl_domain_net_changed(struct apus_participant *p)

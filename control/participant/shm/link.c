@@ -537,7 +537,7 @@ static void bury(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 	if (!peer->left)
 		apus_counter_add(&p->shm_counters.deaths, 1);
 	apus_dp_worker_take_turn(p->control);
-	apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &peer->prefix);
+	apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &peer->prefix, apus_mono_now());
 	apus_dp_worker_end_turn(p->control);
 }
 

@@ -243,6 +243,7 @@ static const struct named discovery_counters[] = {
 	COUNTER(apus_ctl_discovery_counters, server_announcements,
 		"discovery.server_announcements"),
 	COUNTER(apus_ctl_discovery_counters, relayed, "discovery.relayed"),
+	COUNTER(apus_ctl_discovery_counters, path_changes, "discovery.path_changes"),
 	COUNTER(apus_ctl_discovery_counters, impostors, "discovery.impostors"),
 };
 

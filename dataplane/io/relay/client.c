@@ -127,7 +127,7 @@ static int ask(int fd, uint16_t family, uint16_t idx, struct apus_dp_netif *out,
 	return 0;
 }
 
-static int ask_all(int fd, uint16_t family, struct apus_dp_netif out[APUS_DP_NETIF_MAX],
+static int ask_all(int fd, uint16_t family, struct apus_dp_netif out[APUS_DP_RELAY_NETIF_MAX],
 		   size_t *count_out)
 {
 	uint32_t count = 1;
@@ -137,7 +137,7 @@ static int ask_all(int fd, uint16_t family, struct apus_dp_netif out[APUS_DP_NET
 
 		if (rc != 0)
 			return rc;
-		if (count > APUS_DP_NETIF_MAX)
+		if (count > APUS_DP_RELAY_NETIF_MAX)
 			return APUS_EENCODING;
 	}
 	*count_out = count;
@@ -185,7 +185,7 @@ int apus_dp_relay_lookup(const char *directory, const char *name, uint16_t famil
 			 char *why, size_t why_bytes, size_t max, struct apus_dp_netif *out,
 			 size_t *count_out)
 {
-	struct apus_dp_netif all[APUS_DP_NETIF_MAX];
+	struct apus_dp_netif all[APUS_DP_RELAY_NETIF_MAX];
 	char path[128], unread[1];
 	size_t count = 0;
 	int fd, rc;

@@ -84,7 +84,7 @@ static const char *fault(const struct apus_dp_relay *relay, const struct apus_dp
 		return "ports below 1024 are not for applications";
 	if (ask->group_count > APUS_DP_GROUP_MAX)
 		return "more than 8 groups";
-	if (ask->interface_count < 1 || ask->interface_count > APUS_DP_NETIF_MAX)
+	if (ask->interface_count < 1 || ask->interface_count > APUS_DP_RELAY_NETIF_MAX)
 		return "no interface, or more than 8";
 	if (ask->sndbuf_bytes > SOCKET_BYTES_MAX || ask->rcvbuf_bytes > SOCKET_BYTES_MAX)
 		return "a socket buffer of more than 16 MiB";
@@ -391,7 +391,7 @@ static const char *config_fault(const struct apus_dp_relay_config *c)
 {
 	if (c->thread_count < 1 || c->thread_count > APUS_DP_RELAY_THREADS_MAX)
 		return "1 to 64 threads are possible";
-	if (c->interface_count < 1 || c->interface_count > APUS_DP_NETIF_MAX)
+	if (c->interface_count < 1 || c->interface_count > APUS_DP_RELAY_NETIF_MAX)
 		return "1 to 8 interfaces are possible";
 	if (c->applications < 1 || c->queues < 1 || c->burst < 1 ||
 	    c->burst > APUS_DP_RELAY_BURST_MAX ||

@@ -553,7 +553,7 @@ static int prepare(struct relay_queue *r, const struct apus_dp_queue_config *c)
 		.interface_count = c->interface_count,
 	};
 	if (c->group_count > APUS_DP_GROUP_MAX || c->interface_count < 1 ||
-	    c->interface_count > APUS_DP_NETIF_MAX || c->adopt_fd)
+	    c->interface_count > APUS_DP_RELAY_NETIF_MAX || c->adopt_fd)
 		return APUS_EINVAL;
 	for (uint32_t i = 0; i < c->interface_count; i++)
 		ask->ifindex[i] = c->interfaces[i].ifindex;

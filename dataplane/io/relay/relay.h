@@ -35,6 +35,8 @@
 /** First word and version of every message; another version is refused. */
 #define APUS_DP_RELAY_MAGIC   UINT32_C(0x72757041)
 #define APUS_DP_RELAY_VERSION 2
+/** Most interfaces of the I/O daemon. The layout of its messages depends on this. */
+#define APUS_DP_RELAY_NETIF_MAX 8
 
 /** Bytes of each of the two rings of a queue. */
 #define APUS_DP_RELAY_RING_MIN (UINT32_C(1) << 18)
@@ -94,7 +96,7 @@ struct apus_dp_relay_open {
 	uint32_t ring_bytes; /* wanted; a power of two */
 	uint32_t group_count;
 	uint32_t interface_count;
-	uint32_t ifindex[APUS_DP_NETIF_MAX];
+	uint32_t ifindex[APUS_DP_RELAY_NETIF_MAX];
 	struct apus_dp_addr groups[APUS_DP_GROUP_MAX];
 };
 
@@ -225,7 +227,7 @@ enum apus_dp_relay_idle {
 struct apus_dp_relay_config {
 	const char *directory; /* as apus_dp_relay_directory() takes it */
 	const char *name;
-	struct apus_dp_netif interfaces[APUS_DP_NETIF_MAX]; /* of one family */
+	struct apus_dp_netif interfaces[APUS_DP_RELAY_NETIF_MAX]; /* of one family */
 	uint32_t interface_count;
 	struct apus_dp_queue_config queue; /* what a queue has that applications have no say in */
 	uint32_t thread_count;

@@ -333,7 +333,7 @@ static void empty_inbox(struct apus_dp_relay_thread *t)
 static void follow_interfaces(struct apus_dp_relay_thread *t)
 {
 	struct apus_dp_relay *relay = t->relay;
-	struct apus_dp_netif chosen[APUS_DP_NETIF_MAX];
+	struct apus_dp_netif chosen[APUS_DP_RELAY_NETIF_MAX];
 	/* Relaxed: a hint to take the lock. */
 	uint64_t now = atomic_load_explicit(&relay->interfaces_generation, memory_order_relaxed);
 

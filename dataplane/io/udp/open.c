@@ -42,7 +42,7 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 	if ((unsigned)c->kind > APUS_DP_QUEUE_SOCKET)
 		return "unknown kind of queue";
 	if (c->interface_count < 1 || c->interface_count > APUS_DP_NETIF_MAX)
-		return "the number of interfaces must be 1 to 8";
+		return "the number of interfaces must be 1 to 64";
 	if (c->group_count > APUS_DP_GROUP_MAX)
 		return "more than 8 multicast groups";
 	if (c->rx_buffer_count < 1 || c->rx_buffer_count > 16384)

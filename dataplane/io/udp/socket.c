@@ -314,7 +314,7 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 {
 	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		if (u->socket[i].fd >= 0)
-			close(u->socket[i].fd);
+			apus_dp_udp_socket_close(&u->socket[i]);
 	apus_dp_udp_direct_fini(u);
 	if (u->epoll_fd >= 0)
 		close(u->epoll_fd);

@@ -191,18 +191,41 @@ static int membership(int fd, bool joins, const struct apus_dp_netif *link,
 			  sizeof(mreq));
 }
 
-/* Joins on every link; two addresses of one link are one membership. Returns the first failing
- * interface with errno set, or NULL. */
-static const struct apus_dp_netif *join_links(const struct apus_dp_queue_config *config, int fd,
-					      const struct apus_dp_addr *group)
+/* A socket has room for net.ipv4.igmp_max_memberships links, 20 by default. Further sockets hold
+ * the other memberships, and IP_MULTICAST_ALL lets the group's socket receive from those links. */
+static int join_link(struct apus_dp_udp_socket *s, const struct apus_dp_netif *link)
 {
-	for (uint32_t i = 0; i < config->interface_count; i++) {
-		const struct apus_dp_netif *link = &config->interfaces[i];
+	const struct apus_dp_addr *group = &s->group.group;
+	int fd = s->fd;
 
-		if (membership(fd, true, link, group) != 0 && errno != EADDRINUSE)
-			return link;
+	for (uint32_t i = 0; membership(fd, true, link, group) != 0; fd = s->holder_fd[i++]) {
+		if (errno == EADDRINUSE) /* two addresses of one link are one membership */
+			return 0;
+		if (errno != ENOBUFS || group->family != AF_INET || i == APUS_DP_UDP_HOLDER_MAX)
+			return -1;
+		if (i < s->holder_count)
+			continue;
+		s->holder_fd[i] = apus_dp_udp_socket_open(AF_INET);
+		if (s->holder_fd[i] < 0)
+			return -1;
+		s->holder_count++;
+		set_int(s->fd, IPPROTO_IP, IP_MULTICAST_ALL, 1);
 	}
-	return NULL;
+	return 0;
+}
+
+void apus_dp_udp_socket_close(const struct apus_dp_udp_socket *s)
+{
+	for (uint32_t i = 0; i < s->holder_count; i++)
+		close(s->holder_fd[i]);
+	close(s->fd);
+}
+
+static void leave_link(const struct apus_dp_udp_socket *s, const struct apus_dp_netif *link)
+{
+	membership(s->fd, false, link, &s->group.group);
+	for (uint32_t i = 0; i < s->holder_count; i++)
+		membership(s->holder_fd[i], false, link, &s->group.group);
 }
 
 /* IP_MULTICAST_ALL off: otherwise a membership of another socket on a link we were not
@@ -223,30 +246,29 @@ static int bind_group(int fd, const struct apus_dp_addr *group)
 }
 
 static int open_group(const struct apus_dp_queue_config *config, const struct apus_dp_group *group,
-		      struct reason why, int *fd_out)
+		      struct reason why, struct apus_dp_udp_socket *socket_out)
 {
-	int fd = apus_dp_udp_socket_open(group->group.family);
-	const struct apus_dp_netif *refused;
-	int error = errno;
+	struct apus_dp_udp_socket s = {
+		.fd = apus_dp_udp_socket_open(group->group.family), .group = *group, .guess = 1};
 
-	if (fd >= 0) {
-		set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
-		if (bind_group(fd, &group->group) == 0) {
-			refused = join_links(config, fd, &group->group);
-			if (!refused) {
-				*fd_out = fd;
-				return 0;
-			}
-			error = errno;
-			close(fd);
-			say(why, "no multicast on %s: %s", refused->name, strerror(error));
-			return APUS_ENODEV;
-		}
-		error = errno;
-		close(fd);
+	if (s.fd < 0 || bind_group(s.fd, &group->group) != 0) {
+		int error = errno;
+
+		if (s.fd >= 0)
+			close(s.fd);
+		say(why, "multicast port %u: %s", group->group.port, strerror(error));
+		return apus_dp_udp_result(error);
 	}
-	say(why, "multicast port %u: %s", group->group.port, strerror(error));
-	return apus_dp_udp_result(error);
+	set_buffer(s.fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
+	for (uint32_t i = 0; i < config->interface_count; i++) {
+		if (join_link(&s, &config->interfaces[i]) == 0)
+			continue;
+		say(why, "no multicast on %s: %s", config->interfaces[i].name, strerror(errno));
+		apus_dp_udp_socket_close(&s);
+		return APUS_ENODEV;
+	}
+	*socket_out = s;
+	return 0;
 }
 
 static int find_group(const struct apus_dp_udp *u, const struct apus_dp_group *group)
@@ -281,7 +303,7 @@ static int epoll_add(const struct apus_dp_udp *u, uint32_t socket_idx)
 
 static int join(struct apus_dp_udp *u, const struct apus_dp_group *group, struct reason why)
 {
-	int place, rc, fd = -1;
+	int place, rc;
 
 	if (!group_valid(group))
 		return APUS_EINVAL;
@@ -290,10 +312,9 @@ static int join(struct apus_dp_udp *u, const struct apus_dp_group *group, struct
 	place = free_place(u);
 	if (place < 0)
 		return APUS_ELIMIT;
-	rc = open_group(&u->config, group, why, &fd);
+	rc = open_group(&u->config, group, why, &u->socket[place]);
 	if (rc < 0)
 		return rc;
-	u->socket[place] = (struct apus_dp_udp_socket){.fd = fd, .group = *group, .guess = 1};
 	if (u->epoll_live && epoll_add(u, (uint32_t)place) != 0) {
 		apus_dp_udp_close_socket(u, (uint32_t)place);
 		return APUS_EIO;
@@ -319,7 +340,7 @@ int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *gr
 		return place;
 	/* Refused for the second address of a link; closing the socket leaves anyway. */
 	for (uint32_t i = 0; i < u->config.interface_count; i++)
-		membership(u->socket[place].fd, false, &u->config.interfaces[i], &group->group);
+		leave_link(&u->socket[place], &u->config.interfaces[i]);
 	/* Explicit, because io_uring may keep the socket alive beyond our close. */
 	if (u->epoll_live)
 		epoll_ctl(u->epoll_fd, EPOLL_CTL_DEL, u->socket[place].fd, NULL);
@@ -328,7 +349,7 @@ int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *gr
 
 void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx)
 {
-	close(u->socket[socket_idx].fd);
+	apus_dp_udp_socket_close(&u->socket[socket_idx]);
 	u->socket[socket_idx] = (struct apus_dp_udp_socket){.fd = -1};
 	while (u->socket_count > 1 && u->socket[u->socket_count - 1].fd < 0)
 		u->socket_count--;
@@ -351,7 +372,7 @@ static void leave_links(const struct apus_dp_queue_config *old,
 		struct apus_dp_netif link = {.ifindex = old->interfaces[i].ifindex};
 
 		if (!has_link(interfaces, count, link.ifindex))
-			membership(s->fd, false, &link, &s->group.group);
+			leave_link(s, &link);
 	}
 }
 
@@ -368,12 +389,8 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 			continue;
 		leave_links(&u->config, interfaces, count, &u->socket[i]);
 		/* One link at a time: a refusal must not keep the others from being joined. */
-		for (uint32_t k = 0; k < count; k++) {
-			struct apus_dp_queue_config one = {.interface_count = 1,
-							   .interfaces = {interfaces[k]}};
-
-			join_links(&one, u->socket[i].fd, &u->socket[i].group.group);
-		}
+		for (uint32_t k = 0; k < count; k++)
+			join_link(&u->socket[i], &interfaces[k]);
 	}
 	u->config = now;
 	set_multicast_out(&u->config, u->socket[0].fd);

@@ -41,6 +41,9 @@
 /* Destinations with a socket of their own, by port; see direct.c. */
 #define APUS_DP_UDP_DIRECT_MAX 4
 
+/* With 20 memberships a socket, so many more sockets cover APUS_DP_NETIF_MAX links. */
+#define APUS_DP_UDP_HOLDER_MAX 3
+
 struct apus_dp_uring;
 
 /* A socket address of either family; the kernel is told the size of the one in use. */
@@ -57,6 +60,9 @@ struct apus_dp_udp_socket {
 	bool hot;      /* sockets kind: had something at the last look */
 	bool armed;    /* io_uring: a multishot receive is in the kernel */
 	bool leaving;  /* io_uring: left, and waiting for the kernel to end that receive */
+	/* Sockets that hold the group's memberships for which `fd` has no room. */
+	uint8_t holder_count;
+	int holder_fd[APUS_DP_UDP_HOLDER_MAX];
 };
 
 /* Buffers for recvmmsg, and the arrays it is called with. */
@@ -160,6 +166,8 @@ static inline socklen_t apus_dp_udp_sockaddr(const struct apus_dp_addr *addr, ui
 
 /** A non-blocking UDP socket of a family; of IPv6 alone, so that IPv4 has its ports for itself. -1: errno. */
 int apus_dp_udp_socket_open(uint16_t family);
+/** Closes a socket and the holders of its memberships. */
+void apus_dp_udp_socket_close(const struct apus_dp_udp_socket *s);
 /** Binds to every local address, or to the loopback address. 0, or -1 with errno. */
 int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t port);
 

@@ -562,6 +562,61 @@ static void a_restart_under_the_same_prefix_is_recognised(void **state)
 	close_world(&w);
 }
 
+static void an_announcement_overtaken_by_the_good_bye_is_ignored(void **state)
+{
+	struct apus_prefix one = fixture_prefix(1);
+	struct apus_guid guid = apus_guid_make(&one, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+	struct world w;
+
+	(void)state;
+	open_world(&w, false);
+	/* The good-bye comes before any announcement. */
+	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &one, at(0)),
+			 APUS_ENOENT);
+	assert_int_equal(announce_life(&w, 1, 100, at(MS)), APUS_ENOENT);
+	assert_int_equal(announce_life(&w, 1, 100, at(3 * SEC)), APUS_CTL_ADMITTED);
+	/* It comes twice, between two announcements. A new life is welcome at once. */
+	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &one, at(4 * SEC)), 0);
+	apus_ctl_discovery_on_participant_gone(w.d, &guid, &one, at(4 * SEC));
+	assert_int_equal(announce_life(&w, 1, 100, at(4 * SEC)), APUS_ENOENT);
+	assert_false(knows(&w, 1));
+	assert_int_equal(announce_life(&w, 1, 200, at(4 * SEC)), APUS_CTL_ADMITTED);
+	close_world(&w);
+}
+
+/* Participant 1 announces 10.0.n.2 for n = 1 to 4, from 10.0.3.2, and never answers. */
+static void silent_addresses_are_tried_in_turn_within_one_budget(void **state)
+{
+	struct apus_wire_participant_record r = fixture_participant(1);
+	struct apus_dp_addr from = apus_dp_addr_v4((uint8_t[]){10, 0, 3, 2}, 7412);
+	struct apus_ctl_locator_policy policy = {.own_count = 1};
+	const struct apus_ctl_participant *p;
+	unsigned tried = 0;
+	uint64_t sent = 0;
+	struct world w;
+
+	(void)state;
+	open_world(&w, false);
+	policy.own[0] = apus_dp_addr_v4((uint8_t[]){10, 0, 1, 1}, 0);
+	apus_ctl_discovery_set_policy(w.d, &policy);
+	r.metatraffic_unicast.count = 4;
+	for (uint8_t n = 1; n <= 4; n++)
+		r.metatraffic_unicast.at[n - 1] = fixture_locator(10, 0, n, 2, 7412);
+	assert_int_equal(heard(w.d, &r, &r.prefix, &from, 400, at(0)), APUS_CTL_ADMITTED);
+	p = apus_ctl_graph_participant(w.graph, &r.prefix);
+	assert_true(apus_dp_addr_equal(&p->metatraffic, &from));
+	for (int64_t t = 0; t < 9 * SEC; t += 10 * MS) {
+		apus_ctl_discovery_turn(w.d, at(t));
+		tried |= 1u << p->metatraffic.ip[14];
+		sent += apus_ctl_discovery_may_send(w.d, &r.prefix, 100) ? 128 : 0;
+	}
+	assert_int_equal(tried, 0x1e);
+	for (uint32_t i = 0; i < w.count; i++)
+		sent += w.log[i].bytes + 56 + 28;
+	assert_in_range(sent, 400, 3 * 400);
+	close_world(&w);
+}
+
 static void vendors_that_may_stamp_repetitions_are_believed(void **state)
 {
 	struct apus_wire_participant_record r = fixture_participant(1);
@@ -626,12 +681,14 @@ static void only_its_own_word_counts(void **state)
 	assert_non_null(apus_ctl_graph_endpoint(w.graph, &builtin));
 	assert_int_equal(apus_ctl_discovery_on_endpoint_gone(w.d, &guid, &one, at(0)), 0);
 	assert_int_equal(apus_ctl_discovery_on_endpoint_gone(w.d, &guid, &one, at(0)), APUS_ENOENT);
-	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &two), APUS_EPERM);
-	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &one), 0);
+	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &two, at(0)),
+			 APUS_EPERM);
+	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &one, at(0)), 0);
 	assert_false(knows(&w, 1));
 	assert_true(knows(&w, 2));
 	guid = apus_guid_make(&own, (struct apus_eid){0x1c1});
-	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &own), APUS_EPERM);
+	assert_int_equal(apus_ctl_discovery_on_participant_gone(w.d, &guid, &own, at(0)),
+			 APUS_EPERM);
 	assert_true(knows(&w, 0));
 	close_world(&w);
 }
@@ -959,6 +1016,8 @@ int main(void)
 		cmocka_unit_test(a_greeting_withheld_follows_the_next_announcement),
 		cmocka_unit_test(endpoints_match_only_after_proof),
 		cmocka_unit_test(a_restart_under_the_same_prefix_is_recognised),
+		cmocka_unit_test(an_announcement_overtaken_by_the_good_bye_is_ignored),
+		cmocka_unit_test(silent_addresses_are_tried_in_turn_within_one_budget),
 		cmocka_unit_test(vendors_that_may_stamp_repetitions_are_believed),
 		cmocka_unit_test(only_its_own_word_counts),
 		cmocka_unit_test(a_lease_ends_at_its_instant),

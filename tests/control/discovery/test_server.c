@@ -228,7 +228,7 @@ static int tell_gone(struct world *w, uint32_t source, uint32_t n)
 	struct apus_prefix prefix = fixture_prefix(source);
 	struct apus_guid guid = participant_guid(n);
 
-	return apus_ctl_discovery_on_participant_gone(w->d, &guid, &prefix);
+	return apus_ctl_discovery_on_participant_gone(w->d, &guid, &prefix, at(0));
 }
 
 /* Runs turns until `end`, whenever one has something to do. */

@@ -84,7 +84,7 @@ static void prepare(struct host *h, enum apus_dp_relay_idle idle)
 		.ring_bytes = APUS_DP_RELAY_RING_MIN,
 		.burst = 16,
 	};
-	memcpy(h->config.interfaces, q.interfaces, sizeof(q.interfaces));
+	memcpy(h->config.interfaces, q.interfaces, sizeof(h->config.interfaces));
 	h->config.queue = q;
 }
 
@@ -123,7 +123,7 @@ static void client_config(const struct host *h, struct apus_dp_queue_config *c)
 	apus_dp_queue_config_default(c);
 	c->rx_buffer_count = 16;
 	c->interface_count = h->config.interface_count;
-	memcpy(c->interfaces, h->config.interfaces, sizeof(c->interfaces));
+	memcpy(c->interfaces, h->config.interfaces, sizeof(h->config.interfaces));
 }
 
 static int try_open(struct host *h, const struct apus_dp_queue_config *c, char why[128],

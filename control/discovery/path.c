@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Chooses among the addresses of a remote participant, and fails over between them.
+ *
+ * Discovery traffic goes to one candidate at a time, where the built-in writers challenge the
+ * participant. User traffic follows only once that address is validated, so a trial of another
+ * address never interrupts it. The first candidate is the address that the announcement came
+ * from; nearness only orders the others.
+ *
+ *   trial      The address is not validated. The trial ends after a time-out, or at once if the
+ *              participant is heard from another candidate and not from this one.
+ *   validated  A HEARTBEAT probes the address up to four times a lease. After three unanswered
+ *              probes the next candidate is tried, which is within half a lease of the failure.
+ *
+ * A path may fail in one direction only. Both sides then have to move, because a new address is
+ * validated only by an answer from that address. The side whose probes are still answered moves
+ * when it has heard only another candidate for a while.
+ *
+ * A participant with a single address, or on this host, costs no probes.
+ */
+#include "control/discovery/internal.h"
+
+#include "base/log.h"
+
+/* A trial lasts this long, plus up to as much again at random so that two peers do not stay in
+ * step. The time doubles with each round of the candidates, up to TRIAL_DOUBLINGS times. */
+#define TRIAL_NS        (300 * APUS_NS_PER_MS)
+#define TRIAL_DOUBLINGS 3
+/* Unanswered probes, or periods of a trial in which the address was heard, before it fails. */
+#define ATTEMPTS_MAX 3
+/* Probes are timed by the shorter of the two leases, or by this if both are longer. */
+#define LEASE_MAX_NS (20 * APUS_NS_PER_SEC)
+/* Copies of one announcement arrive through all shared networks within this time. */
+#define COPIES_NS APUS_NS_PER_MS
+
+static bool same_ip(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
+{
+	return a->family == b->family && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
+}
+
+static int64_t lease_of(const struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
+{
+	int64_t ns = d->lease_ns > 0 && d->lease_ns < LEASE_MAX_NS ? d->lease_ns : LEASE_MAX_NS;
+
+	if (p->record.lease_ns > 0 && p->record.lease_ns < ns)
+		ns = p->record.lease_ns;
+	return ns > APUS_NS_PER_SEC ? ns : APUS_NS_PER_SEC;
+}
+
+/* In a crowd, answers are late although the path works. */
+static void check_after(struct apus_ctl_discovery *d, struct path *path, int64_t ns,
+			struct apus_mono now)
+{
+	path->due = apus_mono_add(now, ns + d->backoff_ns);
+	if (path->count > 1)
+		d->next_path = earlier(d->next_path, path->due);
+}
+
+static void await_validation(struct apus_ctl_discovery *d, struct path *path, struct apus_mono now)
+{
+	int64_t ns = TRIAL_NS << path->rounds;
+
+	if (path->count > 1)
+		ns += random_below(d, ns / APUS_NS_PER_US) * APUS_NS_PER_US;
+	check_after(d, path, ns, now);
+}
+
+static void begin_trial(struct apus_ctl_discovery *d, struct apus_ctl_participant *p, uint8_t idx,
+			struct apus_mono now)
+{
+	struct path *path = &peer_of(d, p)->path;
+
+	path->current = idx;
+	path->began = now;
+	path->attempts = 0;
+	apus_ctl_graph_choose_address(d->graph, p, &path->candidate[idx].addr);
+	await_validation(d, path, now);
+}
+
+/* The announcement tells the participant that we can be reached through this network, too. */
+static void move_to(struct apus_ctl_discovery *d, struct apus_ctl_participant *p, uint8_t idx,
+		    struct apus_mono now)
+{
+	struct peer *peer = peer_of(d, p);
+
+	begin_trial(d, p, idx, now);
+	apus_ctl_discovery_cap_credit(peer);
+	peer->proved = is_at_validated_address(p);
+	peer->withheld = false; /* the writers greet a reader that has moved */
+	if (is_peer(p))
+		apus_ctl_discovery_send_directly(d, p);
+}
+
+/* The other candidate that has not failed and was heard last, else the nearest; -1 if none. */
+static int best_other(const struct path *path)
+{
+	int best = -1;
+
+	for (int i = 0; i < path->count; i++)
+		if (i != path->current && path->candidate[i].state != APUS_CTL_ADDRESS_FAILED &&
+		    (best < 0 ||
+		     apus_mono_before(path->candidate[best].heard, path->candidate[i].heard)))
+			best = i;
+	return best;
+}
+
+static void fail(struct apus_ctl_discovery *d, struct apus_ctl_participant *p, struct apus_mono now)
+{
+	struct path *path = &peer_of(d, p)->path;
+	int next = best_other(path);
+
+	path->candidate[path->current].state = APUS_CTL_ADDRESS_FAILED;
+	if (next < 0) {
+		next = (path->current + 1) % path->count;
+		path->rounds += next == 0 && path->rounds < TRIAL_DOUBLINGS;
+	}
+	move_to(d, p, (uint8_t)next, now);
+}
+
+static void check_trial(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+			struct apus_mono now)
+{
+	struct path *path = &peer_of(d, p)->path;
+
+	if (!apus_mono_before(path->candidate[path->current].heard, path->began) &&
+	    ++path->attempts < ATTEMPTS_MAX)
+		await_validation(d, path, now);
+	else
+		fail(d, p, now);
+}
+
+static void await_probe(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p,
+			struct apus_mono now)
+{
+	struct path *path = &peer_of(d, p)->path;
+
+	path->candidate[path->current].state = APUS_CTL_ADDRESS_ANSWERED;
+	path->began.ns = 0;
+	path->attempts = path->rounds = 0;
+	check_after(d, path, lease_of(d, p) / 4, now);
+}
+
+/* Returns a candidate that is still heard long after the one in use fell silent; -1 if none. */
+static int heard_instead(const struct path *path, int64_t silence_ns)
+{
+	struct apus_mono last = path->candidate[path->current].heard;
+
+	for (int i = 0; last.ns && i < path->count; i++)
+		if (path->candidate[i].heard.ns - last.ns > silence_ns)
+			return i;
+	return -1;
+}
+
+static void check_validated(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+			    struct apus_mono now)
+{
+	struct path *path = &peer_of(d, p)->path;
+	int64_t lease_ns = lease_of(d, p);
+	int other = heard_instead(path, lease_ns * 3 / 8);
+
+	if (path->began.ns == 0 && other >= 0) {
+		move_to(d, p, (uint8_t)other, now);
+	} else if (path->began.ns &&
+		   !apus_mono_before(d->ops.answered(d->ops.user, &p->record.prefix),
+				     path->began)) {
+		await_probe(d, p, now);
+	} else if (path->attempts == ATTEMPTS_MAX) {
+		fail(d, p, now);
+	} else {
+		if (path->attempts++ == 0)
+			path->began = now;
+		d->ops.greet(d->ops.user, &p->record.prefix);
+		check_after(d, path, lease_ns / 20, now);
+	}
+}
+
+void apus_ctl_discovery_check_paths(struct apus_ctl_discovery *d, struct apus_mono now)
+{
+	struct apus_ctl_participant *p = NULL;
+
+	d->next_path = NEVER;
+	while ((p = apus_ctl_graph_next_participant(d->graph, p))) {
+		struct peer *peer = peer_of(d, p);
+
+		if (p->local || peer->path.count < 2)
+			continue;
+		if (apus_mono_before(now, peer->path.due))
+			d->next_path = earlier(d->next_path, peer->path.due);
+		else if (!peer->proved)
+			check_trial(d, p, now);
+		else if (d->ops.answered && d->ops.greet)
+			check_validated(d, p, now);
+	}
+}
+
+void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
+				     const struct apus_ctl_participant *p, struct apus_mono now)
+{
+	char old_text[APUS_LOCATOR_TEXT_BYTES], new_text[APUS_LOCATOR_TEXT_BYTES];
+
+	if (!p->proof.family) {
+		d->last_handshake = now;
+	} else if (!apus_dp_addr_equal(&p->proof, &p->metatraffic)) {
+		struct apus_guid guid = apus_guid_make(&p->record.prefix,
+						       (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+
+		apus_counter_add(&d->counters.path_changes, 1);
+		apus_warn("participant " APUS_GUID_FORMAT " is now reached at %s instead of %s",
+			  APUS_GUID_ARGS(guid), apus_ctl_addr_text(&p->metatraffic, new_text),
+			  apus_ctl_addr_text(&p->proof, old_text));
+	}
+	if (peer_of(d, p)->path.count)
+		await_probe(d, p, now);
+}
+
+void apus_ctl_discovery_on_datagram(struct apus_ctl_discovery *d, const struct apus_prefix *source,
+				    const struct apus_dp_addr *from, struct apus_mono now)
+{
+	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, source);
+	struct peer *peer = p && !p->local ? peer_of(d, p) : NULL;
+	struct path *path;
+	uint8_t i = 0;
+
+	if (!peer)
+		return;
+	path = &peer->path;
+	while (i < path->count && !same_ip(&path->candidate[i].addr, from))
+		i++;
+	if (i == path->count)
+		return;
+	path->candidate[i].heard = now;
+	if (peer->proved || i == path->current)
+		return;
+	if (now.ns - peer->arrived.ns < COPIES_NS) {
+		if (i < path->current && !peer->knows_us)
+			begin_trial(d, p, i, now);
+	} else if (now.ns - path->candidate[path->current].heard.ns > lease_of(d, p) / 4 &&
+		   (path->candidate[i].state != APUS_CTL_ADDRESS_FAILED || !p->proof.family)) {
+		move_to(d, p, i, now);
+	}
+}
+
+/* A participant that announces itself from this host is reached at any of its addresses. */
+static bool has_choice(const struct apus_ctl_participant *p)
+{
+	return is_relayed(p) || (is_peer(p) && !p->same_host);
+}
+
+void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+				       const struct apus_dp_addr *from, struct apus_mono now)
+{
+	const struct apus_ctl_locator_side side = {.same_host = p->same_host, .from = &p->from};
+	const struct apus_dp_addr nearest = {0};
+	struct path *path = &peer_of(d, p)->path;
+	const struct path old = *path;
+	struct apus_dp_addr addrs[APUS_CTL_ADDRESSES_MAX];
+	uint8_t first = 0;
+	bool stays = false;
+
+	path->count = 0;
+	if (has_choice(p))
+		path->count = (uint8_t)apus_ctl_locators_candidates(apus_ctl_graph_policy(d->graph),
+								    &side, &p->record, addrs);
+	for (uint8_t i = 0; i < path->count; i++) {
+		struct candidate *c = &path->candidate[i];
+
+		*c = (struct candidate){.addr = addrs[i]};
+		for (uint8_t k = 0; k < old.count; k++)
+			if (apus_dp_addr_equal(&old.candidate[k].addr, &c->addr))
+				*c = old.candidate[k];
+		if (same_ip(&c->addr, from))
+			c->heard = now;
+		if (apus_mono_before(path->candidate[first].heard, c->heard))
+			first = i;
+		if (apus_dp_addr_equal(&c->addr, &p->chosen)) {
+			path->current = i;
+			stays = true;
+		}
+	}
+	if (path->count == 0)
+		apus_ctl_graph_choose_address(d->graph, p, &nearest);
+	else if (!stays)
+		begin_trial(d, p, first, now);
+	else if (path->count > 1)
+		d->next_path = earlier(d->next_path, path->due);
+}
+
+uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *d,
+				      const struct apus_ctl_participant *p,
+				      struct apus_ctl_address out[APUS_CTL_ADDRESSES_MAX])
+{
+	const struct peer *peer = &d->peer[p->idx];
+
+	if (peer->path.count < 2) {
+		out[0] = (struct apus_ctl_address){p->metatraffic,
+						   peer->proved ? APUS_CTL_ADDRESS_ANSWERED
+								: APUS_CTL_ADDRESS_UNTRIED};
+		return p->metatraffic.family != 0;
+	}
+	for (uint32_t i = 0; i < peer->path.count; i++)
+		out[i] = (struct apus_ctl_address){peer->path.candidate[i].addr,
+						   peer->path.candidate[i].state};
+	return peer->path.count;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a participant keeps about its network, beside the interfaces in use. See net/net.h. */
+#ifndef APUS_CONTROL_PARTICIPANT_CORE_NET_STATE_H
+#define APUS_CONTROL_PARTICIPANT_CORE_NET_STATE_H
+
+#include "base/clock.h"
+#include "dataplane/io/netif.h"
+
+struct apus_ctl_bundler;
+struct apus_ctl_resolver;
+
+/** Under the participant's lock. */
+struct apus_ctl_net {
+	struct apus_dp_netif_unused unused; /* as of the last lookup */
+	struct apus_ctl_resolver *resolver; /* NULL: every host name resolved at the start */
+	struct apus_ctl_bundler *bundler;   /* NULL until the first crowd */
+	struct apus_mono round_began;       /* the time of the datagrams being handled */
+};
+
+#endif

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Bundles discovery traffic while many participants arrive at once.
+ *
+ * Ten built-in endpoints talk to each peer, and each endpoint serves all peers in a row. In a
+ * crowd, nearly every submessage would therefore leave in a datagram of its own. The bundler stands
+ * between the control worker's output and its queue. It holds unicast messages for a few
+ * milliseconds and joins those for one address into one message (RTPS 2.5 §8.3.3).
+ *
+ * A bundle is never longer than its parts were, so the budget of an unvalidated address holds.
+ */
+#include "control/participant/net/net.h"
+
+#include "base/fresh.h"
+
+/* Fits every IPv4 and IPv6 path: the minimum MTU of IPv6, less the IP and UDP headers. */
+#define BUNDLE_BYTES 1232
+/* Addresses that are bundled for at once. A power of two, and twice limits.participants' default. */
+#define BUNDLE_COUNT 512
+/* Messages are held for this fraction of the back-off, so no retry is due before they leave. */
+#define HOLD_DIVISOR   16
+#define INFO_DST_BYTES 16
+
+struct bundle {
+	struct apus_dp_addr to;
+	uint32_t length; /* 0: empty */
+};
+
+struct apus_ctl_bundler {
+	struct apus_dp_queue queue; /* first: what the control worker's output sends to */
+	struct apus_dp_worker *worker;
+	struct apus_dp_timer timer;
+	int64_t hold_ns;
+	uint32_t used_count;                /* entries of `bundles` that have an address */
+	uint16_t by_addr[2 * BUNDLE_COUNT]; /* hash table of indices into `bundles`, plus 1 */
+	struct bundle bundles[BUNDLE_COUNT];
+	uint8_t bytes[BUNDLE_COUNT][BUNDLE_BYTES];
+};
+
+static void send_bundle(struct apus_ctl_bundler *b, uint32_t idx)
+{
+	struct bundle *bundle = &b->bundles[idx];
+	const struct apus_dp_tx tx = {.to = bundle->to,
+				      .interface_idx = -1,
+				      .iov_count = 1,
+				      .iov = {{b->bytes[idx], bundle->length}}};
+
+	if (bundle->length)
+		(void)apus_dp_queue_tx(b->worker->config.queue, &tx, 1);
+	bundle->length = 0;
+}
+
+static void send_all(struct apus_ctl_bundler *b)
+{
+	for (uint32_t i = 0; i < b->used_count; i++)
+		send_bundle(b, i);
+	b->used_count = 0;
+	memset(b->by_addr, 0, sizeof(b->by_addr));
+	apus_dp_wheel_cancel(&b->worker->wheel, &b->timer);
+}
+
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	(void)now;
+	send_all((void *)((char *)timer - offsetof(struct apus_ctl_bundler, timer)));
+}
+
+/* Returns the index of an address's bundle, which may be new. */
+static uint32_t bundle_of(struct apus_ctl_bundler *b, const struct apus_dp_addr *to)
+{
+	uint32_t at;
+
+	if (b->used_count == BUNDLE_COUNT)
+		send_all(b);
+	memcpy(&at, to->ip + 12, sizeof(at));
+	at = ((at ^ to->port) * UINT32_C(0x9e3779b1) >> 16) % (2 * BUNDLE_COUNT);
+	for (; b->by_addr[at]; at = (at + 1) % (2 * BUNDLE_COUNT))
+		if (apus_dp_addr_equal(&b->bundles[b->by_addr[at] - 1].to, to))
+			return b->by_addr[at] - 1u;
+	b->bundles[b->used_count].to = *to;
+	b->by_addr[at] = (uint16_t)++b->used_count;
+	if (!apus_dp_timer_armed(&b->timer))
+		apus_dp_wheel_arm(&b->worker->wheel, &b->timer,
+				  apus_mono_add(apus_mono_now(), b->hold_ns));
+	return b->used_count - 1;
+}
+
+/* A message that names no destination must not inherit the one before it. */
+static void append(struct apus_ctl_bundler *b, uint32_t idx, const uint8_t *message, size_t length)
+{
+	static const uint8_t to_all[INFO_DST_BYTES] = {APUS_WIRE_INFO_DST, 1, INFO_DST_BYTES - 4};
+	struct bundle *bundle = &b->bundles[idx];
+
+	if (bundle->length) {
+		message += APUS_WIRE_HEADER_BYTES;
+		length -= APUS_WIRE_HEADER_BYTES;
+		if (message[0] != APUS_WIRE_INFO_DST) {
+			memcpy(b->bytes[idx] + bundle->length, to_all, sizeof(to_all));
+			bundle->length += sizeof(to_all);
+		}
+	}
+	memcpy(b->bytes[idx] + bundle->length, message, length);
+	bundle->length += (uint32_t)length;
+}
+
+static void put(struct apus_ctl_bundler *b, const struct apus_dp_tx *tx)
+{
+	size_t length = tx->iov[0].iov_len;
+	bool joins =
+		tx->iov_count == 1 && length > APUS_WIRE_HEADER_BYTES && length <= BUNDLE_BYTES;
+	uint32_t idx;
+
+	if (apus_dp_addr_is_multicast(&tx->to)) {
+		(void)apus_dp_queue_tx(b->worker->config.queue, tx, 1);
+		return;
+	}
+	idx = bundle_of(b, &tx->to);
+	if (!joins || b->bundles[idx].length + length > BUNDLE_BYTES)
+		send_bundle(b, idx);
+	if (joins)
+		append(b, idx, tx->iov[0].iov_base, length);
+	else
+		(void)apus_dp_queue_tx(b->worker->config.queue, tx, 1);
+}
+
+static int bundler_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
+{
+	for (int i = 0; i < n; i++)
+		put((struct apus_ctl_bundler *)(void *)q, &tx[i]);
+	return n;
+}
+
+static struct apus_ctl_bundler *create(struct apus_dp_worker *worker)
+{
+	static const struct apus_dp_queue_ops ops = {.tx = bundler_tx};
+	struct apus_ctl_bundler *b = apus_fresh_alloc(1, sizeof(*b));
+
+	if (!b)
+		return NULL;
+	b->queue.ops = &ops;
+	b->queue.mtu_bytes = worker->config.queue->mtu_bytes;
+	b->worker = worker;
+	b->timer.fn = on_timer;
+	return b;
+}
+
+void apus_ctl_bundle_set_backoff(struct apus_participant *p, int64_t backoff_ns)
+{
+	struct apus_dp_worker *w = p->control;
+	struct apus_ctl_bundler *b;
+
+	if (backoff_ns == w->wheel.backoff_ns)
+		return;
+	w->wheel.backoff_ns = backoff_ns;
+	if (!p->net.bundler)
+		p->net.bundler = create(w);
+	b = p->net.bundler;
+	if (!b)
+		return; /* without memory, messages leave one by one */
+	b->hold_ns = backoff_ns / HOLD_DIVISOR;
+	if (backoff_ns == 0)
+		send_all(b);
+	w->out.queue = backoff_ns ? &b->queue : w->config.queue;
+}
+
+void apus_ctl_bundle_close(struct apus_participant *p)
+{
+	apus_fresh_free(p->net.bundler, 1, sizeof(*p->net.bundler));
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The parts of a participant that deal with its network. Unless a function says otherwise, the
+ * caller holds the participant's lock, or no other thread knows the participant.
+ */
+#ifndef APUS_CONTROL_PARTICIPANT_NET_NET_H
+#define APUS_CONTROL_PARTICIPANT_NET_NET_H
+
+#include "control/participant/core/participant.h"
+
+/* ---- relay.c ---- */
+
+/** Warns of interfaces that cannot be used, if `found` differs from `*known`, and updates that. */
+void apus_ctl_domain_warn_of_interfaces(struct apus_dp_netif_unused *known,
+					const struct apus_dp_netif_unused *found, uint32_t max);
+
+/* ---- peers.c ---- */
+
+/**
+ * Resolves the `peers` and `discovery.servers` settings. A name that does not resolve gives a
+ * warning and is retried in the background; such a server gets an address of family 0.
+ * The caller frees `*peers_out`. Returns 0, APUS_EINVAL (with `why`), APUS_ENOMEM or APUS_EIO.
+ */
+int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **peers_out,
+			   uint32_t *peer_count_out,
+			   struct apus_dp_addr servers_out[APUS_CTL_SERVERS_MAX],
+			   uint32_t *server_count_out, char *why, size_t why_bytes);
+/** Gives discovery the addresses that have resolved since the last call. */
+void apus_ctl_peers_follow(struct apus_participant *p);
+/** Returns the `idx`-th host name that has not resolved yet, or NULL. */
+const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx);
+/** Stops the retries. Does not wait for a name server. */
+void apus_ctl_peers_close(struct apus_participant *p);
+
+/* ---- bundle.c ---- */
+
+/** Makes the built-in endpoints back off and bundle their messages while many participants
+ *  arrive at once. backoff_ns 0 ends that and sends what waits. Needs the control worker's lock. */
+void apus_ctl_bundle_set_backoff(struct apus_participant *p, int64_t backoff_ns);
+/** Frees the bundler, once the control worker is gone. */
+void apus_ctl_bundle_close(struct apus_participant *p);
+
+#endif
