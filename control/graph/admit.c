@@ -196,8 +196,8 @@ static bool same_protocol(const struct apus_wire_endpoint_record *a,
 
 static bool no_longer_fits(const struct apus_ctl_graph *g, const struct apus_ctl_match *m)
 {
-	return apus_ctl_graph_mismatch(endpoint_at(g, m->writer)->record,
-				       endpoint_at(g, m->reader)->record, &g->config.types);
+	return apus_ctl_graph_peer_mismatch(g, endpoint_at(g, m->writer)->record,
+					    endpoint_at(g, m->reader)->record, &g->config.types);
 }
 
 /* To the one that changes, what was matched until now becomes incompatible and nothing else. Its counterparts
@@ -212,7 +212,7 @@ static void tell_parted(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 
 		apus_ctl_graph_tell_incompatible(
 			g, e, e->is_writer ? r : w,
-			apus_ctl_graph_mismatch(w->record, r->record, &g->config.types));
+			apus_ctl_graph_peer_mismatch(g, w->record, r->record, &g->config.types));
 	}
 }
 

@@ -8,6 +8,9 @@
  */
 #include "control/graph/internal.h"
 
+#include "wire/discovery/form.h"
+#include "wire/rtps/quirks.h"
+
 #include <string.h>
 
 /* ---- the rule ----------------------------------------------------------------------------------- */
@@ -40,9 +43,10 @@ static int type_mismatch(const struct apus_wire_endpoint_record *writer,
 	return types->strict ? APUS_POLICY_TYPE : APUS_POLICY_NONE;
 }
 
-int apus_ctl_graph_mismatch(const struct apus_wire_endpoint_record *writer,
+/* form: enum apus_wire_form of the match. */
+static int mismatch_in_form(const struct apus_wire_endpoint_record *writer,
 			    const struct apus_wire_endpoint_record *reader,
-			    const struct apus_ctl_type_rule *types)
+			    const struct apus_ctl_type_rule *types, uint8_t form)
 {
 	const char *writer_partitions[APUS_WIRE_PARTITIONS_MAX];
 	const char *reader_partitions[APUS_WIRE_PARTITIONS_MAX];
@@ -54,7 +58,31 @@ int apus_ctl_graph_mismatch(const struct apus_wire_endpoint_record *writer,
 		return policy;
 	apus_wire_endpoint_record_qos(writer, writer_partitions, &offered);
 	apus_wire_endpoint_record_qos(reader, reader_partitions, &requested);
+	if (form & APUS_FORM_XCDR2)
+		offered.representations[0] = APUS_XCDR2;
 	return apus_qos_mismatch(&offered, &requested);
+}
+
+int apus_ctl_graph_mismatch(const struct apus_wire_endpoint_record *writer,
+			    const struct apus_wire_endpoint_record *reader,
+			    const struct apus_ctl_type_rule *types)
+{
+	return mismatch_in_form(writer, reader, types, 0);
+}
+
+int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
+				 const struct apus_wire_endpoint_record *writer,
+				 const struct apus_wire_endpoint_record *reader,
+				 const struct apus_ctl_type_rule *types)
+{
+	const struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
+	const struct apus_ctl_participant *peer =
+		writer->traits ? apus_ctl_graph_participant(g, &prefix) : NULL;
+	const uint32_t quirks =
+		peer ? apus_wire_quirks(peer->record.vendor, peer->record.product) : 0;
+
+	return mismatch_in_form(writer, reader, types,
+				apus_wire_sample_form(quirks, writer->traits));
 }
 
 int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
@@ -64,7 +92,7 @@ int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 {
 	if (strcmp(apus_ctl_graph_topic(g, writer), apus_ctl_graph_topic(g, reader)) != 0)
 		return APUS_POLICY_TOPIC;
-	return apus_ctl_graph_mismatch(writer->record, reader->record, types);
+	return apus_ctl_graph_peer_mismatch(g, writer->record, reader->record, types);
 }
 
 /* ---- candidates --------------------------------------------------------------------------------- */
@@ -89,8 +117,8 @@ uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			    apus_ctl_graph_match(g, writer ? self : other, writer ? other : self))
 				continue;
 			g->verdicts[count].idx = idx;
-			g->verdicts[count++].policy = apus_ctl_graph_mismatch(
-				writer ? record : other->record, writer ? other->record : record,
+			g->verdicts[count++].policy = apus_ctl_graph_peer_mismatch(
+				g, writer ? record : other->record, writer ? other->record : record,
 				&g->config.types);
 		}
 	}

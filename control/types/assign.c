@@ -595,7 +595,7 @@ static const struct apus_wire_type_member *default_of(const struct apus_wire_typ
 static bool union_names(struct context *c, const struct apus_wire_type_object *a,
 			const struct apus_wire_type_object *b)
 {
-	/* Interop: idlc 0.10 numbers the members from 0, although 0 is the discriminator. */
+	/* Interop: idlc up to 11.0.1 numbers the members from 0, although 0 is the discriminator. */
 	const uint32_t shift_a = a->member_count && a->members[0].id == 0;
 	const uint32_t shift_b = b->member_count && b->members[0].id == 0;
 

@@ -3,9 +3,12 @@
  * Finding the traits of a type; see traits.h.
  *
  * The TypeObjects of idlc 0.10 differ from the standard ones, which idlc 11 makes: `int8` and `uint8`
- * are char and octet, union members count from 0, no enum literal is the default, and keys are
- * must-understand. The first two make types unassignable. The others change only the hash, which
- * matters in a nested final struct. The objects themselves show which kind they are.
+ * are char and octet, no enum literal is the default, and keys are must-understand. The first makes
+ * types unassignable. The others change only the hash, which matters in a nested final struct. The
+ * objects themselves show which kind they are.
+ *
+ * Union members count from 0 up to release 11.0.1, and from 1 in later snapshots that announce the
+ * same version. No numbering suits every peer, so a type with a union always counts as old.
  */
 #include "control/types/traits.h"
 
@@ -17,6 +20,7 @@ enum found {
 	NESTED_APPENDABLE = 1 << 1,
 	OTHER_HASH = 1 << 2,
 	UNASSIGNABLE = 1 << 3,
+	UNION = 1 << 4,
 };
 
 /* Arrays of more elements get the long form of identifier from idlc 0.10, whatever their dimensions. */
@@ -38,7 +42,7 @@ static unsigned int inspect(const struct apus_type *type, bool nested)
 	case APUS_KIND_ENUM: return OTHER_HASH;
 	case APUS_KIND_ARRAY:
 		return found | (type->dim_count && type->bound > SMALL_ARRAY_MAX ? OTHER_HASH : 0);
-	case APUS_KIND_UNION: found |= UNASSIGNABLE; break;
+	case APUS_KIND_UNION: found |= UNION; break;
 	case APUS_KIND_STRUCT: break;
 	default: return found;
 	}
@@ -93,6 +97,7 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 			 (found & NESTED_APPENDABLE ? APUS_TRAIT_NESTED_APPENDABLE : 0);
 	const struct apus_wire_type_object *root;
 	struct apus_wire_type_information information;
+	const struct apus_wire_type_hash *hash;
 	struct search search = {.types = types};
 	struct apus_wire_value value;
 
@@ -100,13 +105,14 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 		return traits;
 	value = apus_wire_value_make(type->type_information, type->type_information_bytes, true);
 	apus_wire_type_information_read(&value, &information);
-	root = apus_ctl_types_get(types, &information.complete);
+	hash = information.complete.kind ? &information.complete : &information.minimal;
+	root = apus_ctl_types_get(types, hash);
 	/* A descriptor does not show its base. */
 	if (root && root->inner && type->extensibility == APUS_APPENDABLE)
 		traits |= APUS_TRAIT_NESTED_APPENDABLE;
-	if (look_at(&search, &information.complete))
-		apus_ctl_types_dependencies(types, &information.complete, 1, look_at, &search);
-	if (search.found_new)
-		return traits | APUS_TRAIT_NEW_OBJECTS;
-	return traits | (found & UNASSIGNABLE ? APUS_TRAIT_OLD_OBJECTS : 0);
+	if (look_at(&search, hash))
+		apus_ctl_types_dependencies(types, hash, 1, look_at, &search);
+	if ((found & UNION) || ((found & UNASSIGNABLE) && !search.found_new))
+		traits |= APUS_TRAIT_OLD_OBJECTS;
+	return traits | (search.found_new ? APUS_TRAIT_NEW_OBJECTS : 0);
 }

@@ -230,6 +230,16 @@ static int copy_keys_by_id(struct transcoder *t, const struct apus_type *type, i
 	return rc;
 }
 
+/* Interop: Cyclone DDS 11.0.1 finds the instance by the bytes of this payload, and its own have no
+ * must-understand flag on keys. Where all members are keys, the flag says nothing. */
+static int copy_listed_key(struct transcoder *t, const struct apus_member *m, int depth)
+{
+	struct apus_member unflagged = *m;
+
+	unflagged.key = false;
+	return copy_with_header(t, &unflagged, true, depth);
+}
+
 /* Each key is looked for from the start of its struct: a type has few. */
 static int copy_keys_declared(struct transcoder *t, const struct apus_type *type, int depth)
 {
@@ -244,8 +254,7 @@ static int copy_keys_declared(struct transcoder *t, const struct apus_type *type
 			continue;
 		if (!skip_keys(&t->in, type, m, depth))
 			return APUS_EENCODING;
-		rc = listed ? copy_with_header(t, m, true, depth)
-			    : copy_value(t, m->type, depth + 1);
+		rc = listed ? copy_listed_key(t, m, depth) : copy_value(t, m->type, depth + 1);
 		if (rc)
 			return rc;
 		t->in = start;

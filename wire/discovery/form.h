@@ -18,7 +18,7 @@ enum apus_wire_trait {
 	 *  optional; it holds an appendable type or derives from one. */
 	APUS_TRAIT_EXTENSIBLE = 1 << 0,
 	APUS_TRAIT_NESTED_APPENDABLE = 1 << 1,
-	/** Its TypeObjects are from idlc 0.10, and not assignable to the standard ones. */
+	/** Its TypeObjects may not be assignable to standard ones; see control/types/traits.c. */
 	APUS_TRAIT_OLD_OBJECTS = 1 << 2,
 	/** Its TypeObjects are the standard ones, and differ from those of idlc 0.10. */
 	APUS_TRAIT_NEW_OBJECTS = 1 << 3,

@@ -395,8 +395,6 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 {
 	uint8_t wanted = 0;
 
-	if (record->is_writer && record->representation_unset)
-		wanted |= APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE;
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_AUTO)
 		wanted |= APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS;
 	record->traits = apus_ctl_type_traits(p->types, type) & wanted;

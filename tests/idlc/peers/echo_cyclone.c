@@ -30,7 +30,7 @@
 
 #define INSTANCES  3
 #define ROOM       16384
-#define TIMEOUT_NS DDS_SECS(40)
+#define TIMEOUT_NS DDS_SECS(20)
 
 /* What one Apus reader has seen. */
 struct witness {
@@ -44,7 +44,7 @@ struct run {
 	struct apus_writer *writer;
 	struct witness direct, echoed;
 	dds_entity_t cyclone_reader, cyclone_writer;
-	void *kept[INSTANCES]; /* Cyclone's samples, and their handles */
+	void *kept[INSTANCES + 1]; /* Cyclone's samples, and room for the next */
 	dds_instance_handle_t handles[INSTANCES];
 	unsigned int kept_count;
 	bool keyed, written, ended;
@@ -70,7 +70,8 @@ static dds_entity_t cyclone;
 static int must(int result, const char *what)
 {
 	if (result < 0) {
-		fprintf(stderr, "echo_cyclone: %s: error %d\n", what, result);
+		fprintf(stderr, "echo_cyclone: %s: error %d (from Apus: %s)\n", what, result,
+			apus_last_error(result));
 		exit(3);
 	}
 	return result;
@@ -114,7 +115,6 @@ static struct apus_qos apus_qos_for(const struct shape *s, bool writer)
 	qos.max_samples = qos.max_samples_per_instance = 8;
 	qos.max_instances = s->run->keyed ? 8 : 1;
 	qos.max_sample_bytes = ROOM;
-	qos.autodispose = false;
 	return qos;
 }
 
@@ -123,6 +123,7 @@ static void open_apus(struct shape *s, const char *echo_topic, const char *repre
 	struct apus_qos qos = apus_qos_for(s, true);
 	struct apus_endpoint_options options = {.topic = s->name, .type = s->type, .qos = &qos};
 
+	qos.autodispose = false;
 	qos.representation_count = strcmp(representation, "default") != 0;
 	qos.representations[0] = strcmp(representation, "xcdr2") == 0 ? APUS_XCDR2 : APUS_XCDR1;
 	must(apus_writer_create(apus[0], &options, &s->run->writer), "writer");
@@ -153,6 +154,8 @@ static void open_cyclone(struct shape *s, const char *echo_topic, const char *re
 	s->run->cyclone_writer = dds_create_writer(cyclone, out, chosen, NULL);
 	if (s->run->cyclone_writer < 0)
 		s->run->cyclone_writer = must(dds_create_writer(cyclone, out, qos, NULL), "writer");
+	for (int n = 0; n <= INSTANCES; n++)
+		s->run->kept[n] = calloc(1, s->desc->m_size);
 	dds_delete_qos(qos);
 	dds_delete_qos(chosen);
 }
@@ -205,23 +208,20 @@ static void echo_state(struct shape *s, const dds_sample_info_t *info)
 static void echo(struct shape *s)
 {
 	struct run *r = s->run;
+	dds_sample_info_t info;
 
-	for (;;) {
-		void *sample = calloc(1, s->desc->m_size);
-		dds_sample_info_t info;
-		const bool taken = dds_take(r->cyclone_reader, &sample, &info, 1, 1) == 1;
-
-		if (taken && info.valid_data && r->kept_count < INSTANCES) {
-			must(dds_write(r->cyclone_writer, sample), "write");
-			r->handles[r->kept_count] = info.instance_handle;
-			r->kept[r->kept_count++] = sample;
-			continue;
-		}
-		if (taken)
+	while (dds_take(r->cyclone_reader, &r->kept[r->kept_count], &info, 1, 1) == 1) {
+		if (!info.valid_data) {
 			echo_state(s, &info);
-		dds_sample_free(sample, s->desc, DDS_FREE_ALL);
-		if (!taken)
-			return;
+			/* Version 11 leaves parts of an @external key unset, and would free them. */
+			if (DDS_VERSION_MAJOR > 0)
+				memset(r->kept[r->kept_count], 0, s->desc->m_size);
+		} else if (r->kept_count == INSTANCES) {
+			fail(s, "Cyclone has a sample too many");
+		} else {
+			must(dds_write(r->cyclone_writer, r->kept[r->kept_count]), "write");
+			r->handles[r->kept_count++] = info.instance_handle;
+		}
 	}
 }
 
@@ -312,11 +312,14 @@ static void run_all(void)
 	}
 }
 
-/* Cyclone DDS 0.10 aborts on discriminators of 8 bytes. */
-static bool is_chosen(const struct shape *s, const char *prefix)
+/* Cyclone DDS aborts on discriminators of 8 bytes. In XCDR1, version 0.10 does not find the instance
+ * of a key with an array of enums, although the payload is the one that it writes itself. */
+static bool is_chosen(const struct shape *s, const char *prefix, const char *representation)
 {
-	return strncmp(s->name, prefix, strlen(prefix)) == 0 &&
-	       (DDS_VERSION_MAJOR > 0 || !strstr(s->name, "union_wide"));
+	if (DDS_VERSION_MAJOR == 0 && strcmp(s->name, "s_key_arrays_f") == 0 &&
+	    strcmp(representation, "xcdr2") != 0)
+		return false;
+	return strncmp(s->name, prefix, strlen(prefix)) == 0 && !strstr(s->name, "union_wide");
 }
 
 int main(int argc, char **argv)
@@ -329,7 +332,7 @@ int main(int argc, char **argv)
 	for (struct shape *s = shapes; s < SHAPES_END; s++) {
 		char echo_topic[64];
 
-		if (!is_chosen(s, argc > 3 ? argv[3] : ""))
+		if (!is_chosen(s, argc > 3 ? argv[3] : "", argv[1]))
 			continue;
 		snprintf(echo_topic, sizeof(echo_topic), "echo_%s", s->name);
 		s->run = calloc(1, sizeof(*s->run));

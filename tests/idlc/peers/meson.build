@@ -6,3 +6,6 @@ test('idlc-transcode', executable('test_transcode', 'test_transcode.c', '../samp
 # tests/interop/cases_keys.py runs this in a namespace.
 executable('echo-cyclone', 'echo_cyclone.c', '../sample.c', shapes_table, include_directories: root,
   link_with: [cyc_lib, apus_shapes_lib], dependencies: [apus_internal_dep, ddsc])
+test('idlc-cyclone-11', executable('test_cyclone_11', 'test_cyclone_11.c', shapes_table, include_directories: root,
+    link_with: apus_shapes_lib, dependencies: [apus_internal_dep, cmocka]),
+  args: meson.project_source_root() / 'tests/captures/cyclone-11', suite: 'unit')
