@@ -48,6 +48,6 @@ idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'comma
   '../../wire/cdr/program.c', '../../wire/cdr/type.c'), c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,
   override_options: ['b_sanitize=none'], dependencies: [idl_front, dependency('dl')], install: true,
-  install_rpath: idl_rpath)
+  install_rpath: idl_rpath, link_args: '-Wl,-soname,libcycloneddsidlapus.so')
 apus_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'], depends: idlc_plugin,
   arguments: ['-l', idlc_plugin.full_path(), '-o', '@BUILD_DIR@', '@EXTRA_ARGS@', '@INPUT@'])
