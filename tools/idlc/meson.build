@@ -3,9 +3,9 @@
 #   idlc -l $(pkg-config --variable=idlc_plugin apus) X.idl
 # and gets X.h and X.c; here, `apus_idl` is a generator that does it (sources += apus_idl.process('X.idl')).
 #
-# pkg-config (PKG_CONFIG_PATH, -Dpkg_config_path) or CMake (CMAKE_PREFIX_PATH) says which Cyclone DDS is meant.
+# pkg-config (PKG_CONFIG_PATH, -Dpkg_config_path) or else CMake (CMAKE_PREFIX_PATH) says which Cyclone DDS is meant.
 # Its library, headers and idlc are then taken from that one installation, whatever else is on the PATH.
-idl_cyclone = dependency('CycloneDDS', required: false)
+idl_cyclone = dependency('CycloneDDS', modules: 'CycloneDDS::ddsc', required: false)
 idl_library_dirs = []
 idl_programs = ['idlc']
 idl_headers = []
