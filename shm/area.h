@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shared memory that grows: a sparse memfd that each process maps piece by piece.
+ * Shared memory that grows: a window of a sparse memfd, which each process maps piece by piece.
  *
  * The file has its final size from the start and is sealed against resizing, so no access can fault,
- * and its unused part costs nothing. A process maps a prefix of the file as a series of extents that
+ * and its unused part costs nothing. A process maps a prefix of the window as a series of extents that
  * never move. It also keeps the page behind that prefix mapped, and makes the next extent from that
  * page with mremap(). Growth therefore needs no descriptor, and the owner can still grow the area
  * after it has sealed the file against new writable mappings.
+ *
+ * The areas of one owner share a few files, so that descriptors do not grow with areas. The seal
+ * also forbids punching holes: the memory of a closed area goes back to the system with the last
+ * area of its file. An owner's first areas have a file each. Offsets count from the window's start.
  *
  * Growth changes nothing that another process can see. A process that dies while it grows the area
  * leaves nothing to repair. One thread at a time may use an area.
@@ -28,22 +32,28 @@ struct apus_shm_extent {
 	size_t bytes;
 };
 
+struct apus_shm_file;
+
 /** All zero is an area without memory. */
 struct apus_shm_area {
 	struct apus_shm_extent *extents; /* by offset */
 	uint32_t extent_count;
 	uint64_t mapped_bytes; /* of all extents */
 	uint64_t max_bytes;
-	uint8_t *next_page; /* the mapping of the page at mapped_bytes */
+	uint8_t *next_page;         /* the mapping of the page at mapped_bytes */
+	struct apus_shm_file *file; /* NULL in the area of another process */
+	uint64_t file_offset;
 };
 
 /** Creates an area that can grow to about `max_bytes`; RLIMIT_FSIZE may lower that. Returns the
- *  memfd, which the caller closes, or APUS_ENOMEM. Other processes can only read the file. */
-int apus_shm_area_create(struct apus_shm_area *area, uint64_t max_bytes);
+ *  memfd, which is open as long as the area is, or APUS_ENOMEM. Other processes can only read the
+ *  file. `owner` is only compared: a process that gets one of its areas can read the others. */
+int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t max_bytes);
 
 /** Opens another process's area for reading. `fd` stays the caller's. Returns 0, or an error of
  *  apus_shm_map(). */
-int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t max_bytes);
+int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t file_offset,
+		       uint64_t max_bytes);
 
 /** Maps the next `bytes`, a multiple of the page size. Returns NULL, and changes nothing, if the
  *  area or the system has no room. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Connections between processes of one host; see link.h. */
 #include "shm/link.h"
+#include "base/page.h"
 #include "shm/atomic.h"
 
 #include <apus/core.h>
@@ -376,15 +377,22 @@ bool apus_shm_is_dead(int pidfd)
 
 int apus_shm_map(int fd, size_t bytes, bool writable, void **base_out)
 {
+	return apus_shm_map_at(fd, 0, bytes, writable, base_out);
+}
+
+int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, void **base_out)
+{
 	int seals = fcntl(fd, F_GET_SEALS);
 	struct stat st;
 	void *base;
 
 	if (seals < 0 || !(seals & F_SEAL_SHRINK))
 		return APUS_EPERM;
-	if (bytes == 0 || fstat(fd, &st) != 0 || st.st_size < 0 || (uint64_t)st.st_size < bytes)
+	if (bytes == 0 || fstat(fd, &st) != 0 || st.st_size < 0 || (uint64_t)st.st_size < offset ||
+	    (uint64_t)st.st_size - offset < bytes || offset % apus_page_bytes())
 		return APUS_EINVAL;
-	base = mmap(NULL, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
+	base = mmap(NULL, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd,
+		    (off_t)offset);
 	if (base == MAP_FAILED)
 		return errno == EPERM ? APUS_EPERM : APUS_ENOMEM;
 	APUS_SHM_POINT(true);

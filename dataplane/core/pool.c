@@ -34,9 +34,10 @@ int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budg
 	int fd;
 
 	apus_dp_pool_init(pool, budget);
-	fd = apus_shm_area_create(&pool->area, budget && budget->limit_bytes < SHARED_BYTES_MAX
-						       ? budget->limit_bytes
-						       : SHARED_BYTES_MAX);
+	fd = apus_shm_area_create(&pool->area, budget,
+				  budget && budget->limit_bytes < SHARED_BYTES_MAX
+					  ? budget->limit_bytes
+					  : SHARED_BYTES_MAX);
 	if (fd < 0)
 		return fd;
 	pool->segment.fd = fd;
@@ -84,8 +85,6 @@ void apus_dp_pool_fini(struct apus_dp_pool *pool)
 		apus_shm_unreserve(&chunk->memory);
 		free(chunk);
 	}
-	if (pool->area.next_page)
-		close(pool->segment.fd);
 	apus_shm_area_close(&pool->area);
 	apus_shm_segment_destroy(&pool->segment);
 	apus_budget_refund(pool->budget, pool->bytes);

@@ -7,9 +7,11 @@
 #include "dataplane/core/block.h"
 #include "dataplane/core/pool.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 #include <sys/mman.h>
 
 #include <apus/core.h>
@@ -71,15 +73,51 @@ static void a_shared_pool_can_be_followed_but_not_written(void **state)
 
 	(void)state;
 	assert_int_equal(apus_dp_pool_init_shared(&pool, NULL), 0);
-	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, pool.area.max_bytes + 1),
+	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, 0, pool.area.max_bytes + 1),
 			 APUS_EINVAL);
-	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, pool.area.max_bytes), 0);
+	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, 0, pool.area.max_bytes), 0);
 	churn(&pool, &view);
 	assert_null(apus_shm_area_find(&view, view.mapped_bytes - 1, 2));
 	assert_null(apus_shm_area_grow(&view, view.max_bytes));
 	assert_int_equal(mprotect(view.extents->base, 1, PROT_READ | PROT_WRITE), -1);
 	apus_shm_area_close(&view);
 	apus_dp_pool_fini(&pool);
+}
+
+static void many_shared_pools_have_few_descriptors(void **state)
+{
+	enum { POOLS = 300 };
+	static struct apus_dp_pool pools[POOLS];
+	struct apus_budget budget = {.limit_bytes = 1 << 30};
+	struct apus_shm_area view;
+	const int lowest_fd = dup(0);
+	int files = 0;
+
+	(void)state;
+	close(lowest_fd);
+	for (int i = 0; i < POOLS; i++) {
+		assert_int_equal(apus_dp_pool_init_shared(&pools[i], &budget), 0);
+		files += i == 0 || pools[i].segment.fd != pools[i - 1].segment.fd;
+		memcpy(apus_dp_pool_get(&pools[i], 5000), &i, sizeof(i));
+	}
+	assert_in_range(files, 9, 14);
+	/* Each window has its own contents, also after its neighbours have gone. */
+	for (int i = 0; i < POOLS; i++) {
+		const struct apus_shm_area *area = &pools[i].area;
+		const int fd = pools[i].segment.fd;
+
+		assert_int_equal(apus_shm_area_open(&view, fd, UINT64_MAX - 4095, 4096),
+				 APUS_EINVAL);
+		assert_int_equal(apus_shm_area_open(&view, fd, area->file_offset, area->max_bytes),
+				 0);
+		assert_memory_equal(apus_shm_area_grow(&view, area->mapped_bytes) +
+					    APUS_DP_SLOT_PAYLOAD,
+				    &i, sizeof(i));
+		apus_shm_area_close(&view);
+		apus_dp_pool_fini(&pools[i]);
+	}
+	for (int fd = lowest_fd; fd < lowest_fd + files; fd++)
+		assert_int_equal(fcntl(fd, F_GET_SEALS), -1);
 }
 
 static void at_the_budget_a_larger_buffer_serves(void **state)
@@ -147,6 +185,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_private_pool_reuses_its_buffers),
 		cmocka_unit_test(a_shared_pool_can_be_followed_but_not_written),
+		cmocka_unit_test(many_shared_pools_have_few_descriptors),
 		cmocka_unit_test(at_the_budget_a_larger_buffer_serves),
 		cmocka_unit_test(a_fixed_pool_has_its_count),
 		cmocka_unit_test(a_block_keeps_its_contents),
