@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 
 /* From here on the rest of the last page is a third at most. */
@@ -24,6 +25,18 @@
 /* The address sanitizer watches the heap only. */
 #ifndef FROM_HEAP
 #define FROM_HEAP 0
+#endif
+
+#if defined(__SANITIZE_THREAD__)
+#define HIDES_REMAP 1
+#elif defined(__has_feature)
+#if __has_feature(thread_sanitizer)
+#define HIDES_REMAP 1
+#endif
+#endif
+/* The thread sanitizer does not see mremap(), and reports races with the address's last user. */
+#ifndef HIDES_REMAP
+#define HIDES_REMAP 0
 #endif
 
 static _Atomic uint64_t mapped;
@@ -75,6 +88,46 @@ void apus_fresh_free(void *memory, size_t count, size_t item_bytes)
 	munmap(memory, bytes);
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&mapped, bytes, memory_order_relaxed);
+}
+
+/* Moves the pages instead of copying them, so that unused ones stay untouched. */
+static void *remap(void *memory, size_t old_bytes, size_t bytes)
+{
+	void *moved;
+
+	old_bytes = apus_page_round_up(old_bytes);
+	bytes = apus_page_round_up(bytes);
+	moved = mremap(memory, old_bytes, bytes, MREMAP_MAYMOVE);
+	if (moved == MAP_FAILED)
+		return NULL;
+	/* Relaxed: as above. */
+	atomic_fetch_add_explicit(&mapped, bytes - old_bytes, memory_order_relaxed);
+	return moved;
+}
+
+bool apus_fresh_reserve(void *array, uint32_t *capacity, uint32_t count, size_t item_bytes)
+{
+	const size_t old_bytes = bytes_of(*capacity, item_bytes);
+	const size_t bytes = bytes_of(count, item_bytes);
+	void *old, *grown;
+
+	memcpy(&old, array, sizeof(old));
+	if (old && count <= *capacity)
+		return true;
+	if (old && bytes && is_mapped(old_bytes) && !HIDES_REMAP) {
+		grown = remap(old, old_bytes, bytes);
+	} else {
+		grown = apus_fresh_alloc(count, item_bytes);
+		if (grown && old) {
+			memcpy(grown, old, old_bytes);
+			apus_fresh_free(old, *capacity, item_bytes);
+		}
+	}
+	if (!grown)
+		return false;
+	memcpy(array, &grown, sizeof(grown));
+	*capacity = count;
+	return true;
 }
 
 uint64_t apus_fresh_mapped(void)

@@ -9,6 +9,7 @@
 #ifndef APUS_BASE_FRESH_H
 #define APUS_BASE_FRESH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,6 +18,14 @@
 void *apus_fresh_alloc(size_t count, size_t item_bytes);
 /** Gives it back; count and item_bytes as they were. NULL is allowed. Any thread. */
 void apus_fresh_free(void *memory, size_t count, size_t item_bytes);
+/** Makes an array of this allocator hold at least `count` items. `array` is the address of its
+ *  pointer, which may be NULL at first and may change. New items are zero. Returns false, and
+ *  changes nothing, without memory. */
+bool apus_fresh_reserve(void *array, uint32_t *capacity, uint32_t count, size_t item_bytes);
+/* NOLINTBEGIN(bugprone-sizeof-expression): the items may be pointers. */
+#define APUS_FRESH_RESERVE(array, capacity, count) \
+	apus_fresh_reserve(&(array), &(capacity), count, sizeof(*(array)))
+/* NOLINTEND(bugprone-sizeof-expression) */
 /** Bytes of address space that mappings of this process have now. For measurements. */
 uint64_t apus_fresh_mapped(void);
 

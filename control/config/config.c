@@ -362,6 +362,11 @@ static bool store_list(const struct apus_ctl_setting *s, const char *value,
 	return true;
 }
 
+static bool is_auto_limit(const struct apus_ctl_setting *s, const char *value)
+{
+	return s->kind == APUS_CTL_KIND_LIMIT && strcmp(value, "auto") == 0;
+}
+
 static bool store(struct apus_ctl_config *config, const struct apus_ctl_setting *s,
 		  const char *value)
 {
@@ -369,6 +374,9 @@ static bool store(struct apus_ctl_config *config, const struct apus_ctl_setting 
 
 	switch (s->kind) {
 	case APUS_CTL_KIND_NUMBER: return store_number(s, value, at);
+	case APUS_CTL_KIND_LIMIT:
+		return store_number(s, is_auto_limit(s, value) ? s->shown.default_value : value,
+				    at);
 	case APUS_CTL_KIND_OPTION:
 	case APUS_CTL_KIND_AUTO: return store_auto(s, value, at);
 	case APUS_CTL_KIND_DURATION: return store_duration(s, value, at);
@@ -395,7 +403,7 @@ int apus_ctl_setting_store(struct apus_ctl_config *config, const struct apus_ctl
 	char spelling[APUS_CTL_SPELLING_BYTES];
 
 	if (store(config, s, apus_ctl_setting_respell(s, value, spelling))) {
-		config->is_set[s - apus_ctl_settings] = true;
+		config->is_set[s - apus_ctl_settings] = !is_auto_limit(s, value);
 		return 0;
 	}
 	return complain(to, "%s: '%.64s' is not in the range %s%s%s", s->shown.name, value,
@@ -418,6 +426,7 @@ static int print(const struct apus_ctl_config *config, const struct apus_ctl_set
 		}
 		/* fall through */
 	case APUS_CTL_KIND_NUMBER:
+	case APUS_CTL_KIND_LIMIT:
 		written = snprintf(out, out_bytes, "%u", *(const uint32_t *)at);
 		break;
 	case APUS_CTL_KIND_DURATION:
@@ -461,12 +470,37 @@ bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char
 	return is_default(config, apus_ctl_setting_find(name));
 }
 
-bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field)
+static const struct apus_ctl_setting *setting_at(const struct apus_ctl_config *config,
+						 const void *field)
 {
 	for (size_t i = 0; i < apus_ctl_setting_count; i++)
 		if ((const char *)config + apus_ctl_settings[i].offset == field)
-			return config->is_set[i];
-	return false;
+			return &apus_ctl_settings[i];
+	return NULL;
+}
+
+bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field)
+{
+	const struct apus_ctl_setting *s = setting_at(config, field);
+
+	return s && config->is_set[s - apus_ctl_settings];
+}
+
+static bool is_undeclared(const struct apus_ctl_config *config, const struct apus_ctl_setting *s)
+{
+	return s->kind == APUS_CTL_KIND_LIMIT && !config->is_set[s - apus_ctl_settings];
+}
+
+bool apus_ctl_config_follows_use(const struct apus_ctl_config *config, const uint32_t *limit)
+{
+	return config->memory_growth && is_undeclared(config, setting_at(config, limit));
+}
+
+uint32_t apus_ctl_config_limit(const struct apus_ctl_config *config, const uint32_t *limit)
+{
+	const struct apus_ctl_setting *s = setting_at(config, limit);
+
+	return config->memory_growth && is_undeclared(config, s) ? (uint32_t)s->max : *limit;
 }
 
 /* The kernel's thread belongs to rings, and two that spin on one core wait for each other for milliseconds. */
@@ -608,6 +642,13 @@ int apus_config_get(const struct apus_config *config, const char *name, char *va
 		return apus_fail(APUS_ELIMIT, "%s: the value does not fit %zu bytes", name,
 				 value_bytes);
 	return 0;
+}
+
+int apus_config_is_undeclared(const struct apus_config *config, const char *name)
+{
+	const struct apus_ctl_setting *s = apus_ctl_setting_find(name);
+
+	return s ? is_undeclared(&config->parsed, s) : APUS_ENOENT;
 }
 
 const struct apus_setting *apus_config_describe(size_t idx)

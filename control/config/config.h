@@ -158,7 +158,7 @@ struct apus_ctl_config {
 	bool filter_info;              /**< samples say what became of readers' filters */
 	bool disable_builtin_sql;      /**< no class DDSSQL; its name may be registered */
 
-	/* Capacities; all memory is sized from them at creation. */
+	/* Capacities; see apus_ctl_config_limit(). */
 	uint32_t participants; /**< remote ones */
 	uint32_t local_endpoints;
 	uint32_t remote_writers;
@@ -205,6 +205,11 @@ void apus_ctl_config_default(struct apus_ctl_config *config);
 /** True if the user set a setting, even to its default value. `field` points to the setting's
  *  member of `*config`: apus_ctl_config_is_set(c, &c->sample_bytes). */
 bool apus_ctl_config_is_set(const struct apus_ctl_config *config, const void *field);
+
+/** True if a limit is undeclared and memory.growth is on. `limit` is a member of `*config`. */
+bool apus_ctl_config_follows_use(const struct apus_ctl_config *config, const uint32_t *limit);
+/** The value of a limit, or the top of its range if the limit follows use. */
+uint32_t apus_ctl_config_limit(const struct apus_ctl_config *config, const uint32_t *limit);
 
 /** True if a setting, which must exist, has its default value. */
 bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char *name);

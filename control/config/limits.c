@@ -30,6 +30,11 @@ static const char *const type_words[] = {"names", "strict", NULL};
 	{                                                                                     \
 		{name, unit, def, range, help}, APUS_CTL_KIND_NUMBER, AT(field), lo, hi, NULL \
 	}
+#define LIMIT(name, unit, def, range, lo, hi, field, help)                                        \
+	{                                                                                         \
+		{name, unit, def, "auto | " range, help}, APUS_CTL_KIND_LIMIT, AT(field), lo, hi, \
+			NULL                                                                      \
+	}
 #define AUTO(name, unit, def, range, lo, hi, field, help)                                   \
 	{                                                                                   \
 		{name, unit, def, range, help}, APUS_CTL_KIND_AUTO, AT(field), lo, hi, NULL \
@@ -236,10 +241,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Samples per writer that shared-memory readers may hold beyond its history. "
 	       "Large samples get as many as fit 8 MiB, at least 16. A best-effort reader that "
 	       "falls further behind loses the oldest."),
-	NUMBER("shm.readers", "readers", "8", "1…1024", 1, 1024, shm_readers,
-	       "Shared-memory readers per writer. Further readers use the network."),
-	NUMBER("shm.matches", "matches", "256", "1…65536", 1, 65536, shm_matches,
-	       "Shared-memory matches per participant. Further matches use the network."),
+	LIMIT("shm.readers", "readers", "8", "1…1024", 1, 1024, shm_readers,
+	      "Shared-memory readers per writer. Further readers use the network."),
+	LIMIT("shm.matches", "matches", "256", "1…65536", 1, 65536, shm_matches,
+	      "Shared-memory matches per participant. Further matches use the network."),
 
 	/* The reliable protocol. */
 	DURATION("heartbeat.period", "100ms", "1ms…1h", MS, 3600 * SEC, heartbeat_period_ns,
@@ -283,23 +288,23 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("filter.disable_builtin_sql", "off", disable_builtin_sql,
 	       "Remove the built-in filter class DDSSQL, so that an application can register "
 	       "that name."),
-	NUMBER("filter.class_max_count", "", "8", "1…256", 1, 256, filter_classes,
-	       "Most registered filter classes, including the built-in class."),
-	NUMBER("filter.class_max_length", "bytes", "64", "1…255", 1, 255, filter_class_bytes,
-	       "Longest name of a filter class."),
-	NUMBER("filter.expression_max_length", "bytes", "4096", "1…1048576", 1, 1048576,
-	       filter_expression_bytes, "Longest filter expression."),
+	LIMIT("filter.class_max_count", "", "8", "1…256", 1, 256, filter_classes,
+	      "Most registered filter classes, including the built-in class."),
+	LIMIT("filter.class_max_length", "bytes", "64", "1…255", 1, 255, filter_class_bytes,
+	      "Longest name of a filter class."),
+	LIMIT("filter.expression_max_length", "bytes", "4096", "1…1048576", 1, 1048576,
+	      filter_expression_bytes, "Longest filter expression."),
 	NUMBER("filter.parameter_max_count_per_expression", "", "100", "0…100", 0, 100,
 	       filter_parameters, "Most parameters per filter. DDS allows %0 to %99."),
-	NUMBER("filter.parameter_max_length", "bytes", "1024", "1…1048576", 1, 1048576,
-	       filter_parameter_bytes, "Longest parameter of a filter."),
-	NUMBER("filter.predicate_max_count_per_expression", "", "64", "1…1024", 1, 1024,
-	       filter_predicates, "Most comparisons per filter. This bounds the evaluation time."),
+	LIMIT("filter.parameter_max_length", "bytes", "1024", "1…1048576", 1, 1048576,
+	      filter_parameter_bytes, "Longest parameter of a filter."),
+	LIMIT("filter.predicate_max_count_per_expression", "", "64", "1…1024", 1, 1024,
+	      filter_predicates, "Most comparisons per filter. This bounds the evaluation time."),
 	NUMBER("filter.depth", "", "64", "1…64", 1, 64, filter_depth,
 	       "Deepest nesting of parentheses and NOT in one filter."),
-	NUMBER("filter.expression_max_count", "", "1024", "0…65536", 0, 65536, filter_unique,
-	       "Most distinct filters of local readers. Remote filters are compiled only while "
-	       "the total is below this number."),
+	LIMIT("filter.expression_max_count", "", "1024", "0…65536", 0, 65536, filter_unique,
+	      "Most distinct filters of local readers. Remote filters are compiled only while "
+	      "the total is below this number."),
 	NUMBER("filter.max_remote_reader_filters", "", "65536", "0…65536", 0, 65536,
 	       filter_remote_readers,
 	       "Most remote readers that one writer filters for. Further readers get every "
@@ -314,33 +319,33 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Most remote participants."),
 	NUMBER("limits.local_endpoints", "", "256", "1…65536", 1, 65536, local_endpoints,
 	       "Most writers and readers in this participant."),
-	NUMBER("limits.remote_writers", "", "4096", "1…1048576", 1, 1048576, remote_writers,
-	       "Most remote writers."),
-	NUMBER("limits.remote_readers", "", "4096", "1…1048576", 1, 1048576, remote_readers,
-	       "Most remote readers."),
+	LIMIT("limits.remote_writers", "", "4096", "1…1048576", 1, 1048576, remote_writers,
+	      "Most remote writers."),
+	LIMIT("limits.remote_readers", "", "4096", "1…1048576", 1, 1048576, remote_readers,
+	      "Most remote readers."),
 	NUMBER("limits.discovery_bytes", "bytes", "33554432", "65536…4294967295", 65536, 4294967295,
 	       discovery_bytes, "Memory for the discovery records of all endpoints."),
-	NUMBER("limits.matches", "", "16384", "1…4194304", 1, 4194304, matches,
-	       "Most matched pairs of a writer and a reader."),
-	NUMBER("limits.matches_per_endpoint", "", "128", "1…65536", 1, 65536, matches_per_endpoint,
-	       "Default for the max_matches QoS."),
+	LIMIT("limits.matches", "", "16384", "1…4194304", 1, 4194304, matches,
+	      "Most matched pairs of a writer and a reader."),
+	LIMIT("limits.matches_per_endpoint", "", "128", "1…65536", 1, 65536, matches_per_endpoint,
+	      "Default for the max_matches QoS."),
 	NUMBER("limits.generations", "", "4", "1…64", 1, 64, generations,
 	       "Old snapshots per endpoint that may wait to be freed."),
-	NUMBER("limits.types", "", "4096", "16…1048576", 16, 1048576, types,
-	       "Most TypeObjects known or requested. Each struct, enum or other named type "
-	       "counts as one."),
+	LIMIT("limits.types", "", "4096", "16…1048576", 16, 1048576, types,
+	      "Most TypeObjects known or requested. Each struct, enum or other named type "
+	      "counts as one."),
 	NUMBER("limits.type_bytes", "bytes", "8388608", "0…4294967295", 0, 4294967295, type_bytes,
 	       "Memory for the TypeObjects of remote types."),
-	NUMBER("history.samples", "samples", "1024", "1…16777216", 1, 16777216, history_samples,
-	       "Default for the max_samples QoS."),
-	NUMBER("history.instances", "", "256", "1…16777216", 1, 16777216, history_instances,
-	       "Default for the max_instances QoS."),
-	NUMBER("history.samples_per_instance", "samples", "1024", "1…16777216", 1, 16777216,
-	       history_samples_per_instance,
-	       "Default for the max_samples_per_instance QoS. It must not exceed "
-	       "history.samples."),
-	NUMBER("sample.bytes", "bytes", "16384", "64…67108864", 64, 67108864, sample_bytes,
-	       "Default for the max_sample_bytes QoS, unless the type has a smaller bound."),
+	LIMIT("history.samples", "samples", "1024", "1…16777216", 1, 16777216, history_samples,
+	      "Default for the max_samples QoS."),
+	LIMIT("history.instances", "", "256", "1…16777216", 1, 16777216, history_instances,
+	      "Default for the max_instances QoS."),
+	LIMIT("history.samples_per_instance", "samples", "1024", "1…16777216", 1, 16777216,
+	      history_samples_per_instance,
+	      "Default for the max_samples_per_instance QoS. It must not exceed "
+	      "history.samples."),
+	LIMIT("sample.bytes", "bytes", "16384", "64…67108864", 64, 67108864, sample_bytes,
+	      "Default for the max_sample_bytes QoS, unless the type has a smaller bound."),
 };
 
 const size_t apus_ctl_setting_count = APUS_ARRAY_LENGTH(apus_ctl_settings);

@@ -10,9 +10,10 @@
 
 /** How the text of a setting is read. */
 enum apus_ctl_kind {
-	APUS_CTL_KIND_NUMBER,   /**< uint32_t */
-	APUS_CTL_KIND_AUTO,     /**< int32_t; "auto" is APUS_CTL_AUTO */
-	APUS_CTL_KIND_OPTION,   /**< int32_t; "no" is APUS_CTL_AUTO */
+	APUS_CTL_KIND_NUMBER, /**< uint32_t */
+	APUS_CTL_KIND_LIMIT,  /**< uint32_t; "auto" leaves it undeclared, with its default value */
+	APUS_CTL_KIND_AUTO,   /**< int32_t; "auto" is APUS_CTL_AUTO */
+	APUS_CTL_KIND_OPTION, /**< int32_t; "no" is APUS_CTL_AUTO */
 	APUS_CTL_KIND_DURATION, /**< int64_t ns */
 	APUS_CTL_KIND_SWITCH,   /**< bool; "on" or "off" */
 	APUS_CTL_KIND_WORD,     /**< uint32_t, the index in `words` */

@@ -100,6 +100,7 @@ const char *apus_ctl_setting_respell(const struct apus_ctl_setting *setting, con
 	case APUS_CTL_KIND_OPTION:
 		return buffer[0] != '0' && is_among(no_words, buffer) ? "no" : buffer;
 	case APUS_CTL_KIND_NUMBER:
+	case APUS_CTL_KIND_LIMIT:
 	case APUS_CTL_KIND_AUTO:
 		join_unit(buffer);
 		convert_size(setting, buffer);

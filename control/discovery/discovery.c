@@ -96,8 +96,7 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	for (uint32_t i = 0; i < config->server_count; i++)
 		d->server[i].addr = config->servers[i];
 	d->peers = calloc(config->peer_count + 1, sizeof(*d->peers));
-	d->peer = apus_fresh_alloc(apus_ctl_graph_participant_capacity(graph), sizeof(*d->peer));
-	if (d->peers && d->peer)
+	if (d->peers && apus_ctl_discovery_reserve(d, apus_ctl_graph_slots(graph).participants))
 		result = encode_self(d, self);
 	if (result) {
 		apus_ctl_discovery_destroy(d);
@@ -111,12 +110,17 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	return 0;
 }
 
+bool apus_ctl_discovery_reserve(struct apus_ctl_discovery *d, uint32_t participant_slots)
+{
+	return APUS_FRESH_RESERVE(d->peer, d->peer_capacity, participant_slots);
+}
+
 void apus_ctl_discovery_destroy(struct apus_ctl_discovery *d)
 {
 	if (!d)
 		return;
 	free(d->peers);
-	apus_fresh_free(d->peer, apus_ctl_graph_participant_capacity(d->graph), sizeof(*d->peer));
+	apus_fresh_free(d->peer, d->peer_capacity, sizeof(*d->peer));
 	apus_fresh_free(d, 1, sizeof(*d));
 }
 

@@ -129,6 +129,8 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 			      struct apus_ctl_discovery **discovery_out);
 /** Frees it; sends nothing. NULL is allowed. */
 void apus_ctl_discovery_destroy(struct apus_ctl_discovery *discovery);
+/** Follows the growth of the graph. Returns false without memory. */
+bool apus_ctl_discovery_reserve(struct apus_ctl_discovery *discovery, uint32_t participant_slots);
 
 /** Says good-bye to everybody (SPDP dispose), without removing anything from the graph. */
 void apus_ctl_discovery_depart(struct apus_ctl_discovery *discovery);

@@ -86,7 +86,8 @@ struct apus_ctl_discovery {
 	struct apus_prefix prefix;
 	struct apus_dp_addr *peers;
 	struct server server[APUS_CTL_SERVERS_MAX];
-	struct peer *peer; /* by participant slot */
+	struct peer *peer; /* by participant slot; moves when the graph admits a participant */
+	uint32_t peer_capacity;
 
 	struct payload self;
 	struct payload client; /* what servers are told instead */

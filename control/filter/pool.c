@@ -6,6 +6,7 @@
 
 #include "control/filter/index.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,8 +95,29 @@ static struct apus_ctl_shared_filter *find(const struct apus_ctl_filter_pool *po
 	return f;
 }
 
+/* Without memory the chains get longer instead. */
+static void double_buckets(struct apus_ctl_filter_pool *pool)
+{
+	const uint32_t mask = 2 * pool->bucket_mask + 1;
+	struct apus_ctl_shared_filter **buckets = calloc((size_t)mask + 1, sizeof(*buckets));
+
+	if (!buckets)
+		return;
+	for (uint32_t i = 0; i <= pool->bucket_mask; i++)
+		for (struct apus_ctl_shared_filter *f = pool->buckets[i], *next; f; f = next) {
+			next = f->next;
+			f->next = buckets[f->hash & mask];
+			buckets[f->hash & mask] = f;
+		}
+	free(pool->buckets);
+	pool->buckets = buckets;
+	pool->bucket_mask = mask;
+}
+
 static void link_in(struct apus_ctl_filter_pool *pool, struct apus_ctl_shared_filter *f)
 {
+	if (pool->linked++ > pool->bucket_mask && pool->extra_capacity)
+		double_buckets(pool);
 	f->next = pool->buckets[f->hash & pool->bucket_mask];
 	pool->buckets[f->hash & pool->bucket_mask] = f;
 }
@@ -107,6 +129,8 @@ static void unlink_from(struct apus_ctl_filter_pool *pool, struct apus_ctl_share
 	while (*link != f)
 		link = &(*link)->next;
 	*link = f->next;
+	pool->linked--;
+	pool->remote_bytes -= f->remote_bytes;
 }
 
 static void set_refusal(struct apus_ctl_filter_pool *pool, const char *reason)
@@ -139,10 +163,14 @@ static bool compile(struct apus_ctl_filter_pool *pool, struct apus_ctl_shared_fi
 }
 
 /* Whether one more may count; see the pool's capacity. */
-static bool has_room(const struct apus_ctl_filter_pool *pool, bool replaces)
+static bool has_room(const struct apus_ctl_filter_pool *pool,
+		     const struct apus_ctl_shared_filter *f, bool replaces)
 {
-	return pool->count < pool->capacity ||
-	       (replaces && pool->count < 3 * (uint64_t)pool->capacity);
+	uint64_t capacity = pool->capacity;
+
+	if (is_builtin(pool, f->text) && pool->remote_bytes < pool->remote_bytes_max)
+		capacity += pool->extra_capacity;
+	return pool->count < capacity || (replaces && pool->count < 3 * capacity);
 }
 
 /* Counts a filter against the capacity, once; false: there is no room. */
@@ -151,7 +179,7 @@ static bool count(struct apus_ctl_filter_pool *pool, struct apus_ctl_shared_filt
 {
 	if (f->counted)
 		return true;
-	if (!has_room(pool, replaces))
+	if (!has_room(pool, f, replaces))
 		return false;
 	f->counted = true;
 	pool->count++;
@@ -177,14 +205,17 @@ static struct apus_ctl_shared_filter *get(struct apus_ctl_filter_pool *pool,
 	if (!f)
 		return NULL;
 	known = find(pool, f);
-	if (counts && !has_room(pool, replaces))
+	if (counts && !has_room(pool, f, replaces))
 		snprintf(pool->refusal.reason, sizeof(pool->refusal.reason),
 			 "filter.expression_max_count (%u) reached; raise that setting",
 			 pool->capacity);
-	if (!known && (!counts || has_room(pool, replaces)) && compile(pool, f, record)) {
+	if (!known && (!counts || has_room(pool, f, replaces)) && compile(pool, f, record)) {
 		link_in(pool, f);
 		if (counts)
 			count(pool, f, replaces);
+		if (counts && is_builtin(pool, f->text))
+			f->remote_bytes = malloc_usable_size(f) + malloc_usable_size(f->predicate);
+		pool->remote_bytes += f->remote_bytes;
 		return f;
 	}
 	free(f->term);
@@ -236,7 +267,8 @@ apus_ctl_filter_pool_wrap(struct apus_ctl_filter_pool *pool, struct apus_dp_pred
 	f->counted = !has_key || !find(pool, f);
 	/* Only own ones count, or strangers could take all there are. The replaced one does until it is retired, so
 	 * there may be one too many between a reservation and its commit: a change at the limit succeeds. */
-	if (f->counted && pool->own >= pool->capacity + has_place_alone(pool, replaces)) {
+	if (f->counted &&
+	    pool->own >= pool->capacity + pool->extra_capacity + has_place_alone(pool, replaces)) {
 		free(f);
 		return NULL;
 	}

@@ -26,7 +26,7 @@ struct apus_ctl_shared_filter {
 	bool counted; /* against the pool's capacity; of own ones with one text that are not retired, one is */
 	uint64_t hash;
 	struct apus_ctl_shared_filter *next;
-	size_t text_bytes;
+	size_t text_bytes, remote_bytes;
 	char text[]; /* class, expression and parameters, each with its NUL */
 };
 
@@ -45,8 +45,12 @@ struct apus_ctl_filter_pool {
 	 * while changed ones wait for the last snapshot with what they replace to be reclaimed. (What a local reader had
 	 * before waits as long, and no longer counts: how many there are is bounded by the snapshots that wait.) */
 	uint32_t capacity;
+	/* Places beyond the capacity. A remote reader's filter gets one only if it is of the built-in
+	 * class, whose memory is known, and while such filters take less than the maximum. */
+	uint32_t extra_capacity;
+	uint64_t remote_bytes, remote_bytes_max;
 	uint32_t count, own; /* all that count; those of local readers among them */
-	uint32_t bucket_mask;
+	uint32_t bucket_mask, linked;
 	struct apus_ctl_shared_filter **buckets;
 	struct apus_filter_error refusal; /* why apus_ctl_filter_pool_get() last returned NULL */
 };

@@ -8,8 +8,12 @@
 
 #include "base/log.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* Endpoints of one peer for which the tables grow: as many as a participant of Apus can have. */
+#define PEER_ENDPOINTS_MAX 65536u
 
 /* An endpoint that contradicts itself can match nothing sensible. 0 means "not limited" in a limit. */
 static bool contradicts(const struct apus_wire_endpoint_record *record)
@@ -51,30 +55,48 @@ static int check(struct apus_ctl_graph *g, const struct apus_wire_endpoint_recor
 	return refuse(&g->counters.refused_qos, APUS_EQOS);
 }
 
-/* Is there a place in the table of its kind? */
-static int check_table(struct apus_ctl_graph *g, const struct apus_wire_endpoint_record *record,
-		       bool is_local)
+static int need_room(struct apus_ctl_graph *g, enum apus_ctl_limit which, uint32_t count,
+		     struct apus_counter *refusals, const struct apus_wire_endpoint_record *record,
+		     bool is_local)
 {
-	const struct apus_ctl_graph_config *c = &g->config;
+	enum apus_ctl_room room = apus_ctl_graph_make_room(g, which, count, !is_local);
+	char cause[APUS_CTL_CAUSE_BYTES];
 
-	if (is_local &&
-	    g->user_count[true][false] + g->user_count[true][true] >= c->local_endpoints)
-		return apus_ctl_graph_refuse(&g->counters.refused_local, record, true,
-					     "limits.local_endpoints", c->local_endpoints);
-	if (!is_local && record->is_writer && g->user_count[false][true] >= c->remote_writers)
-		return apus_ctl_graph_refuse(&g->counters.refused_writers, record, false,
-					     "limits.remote_writers", c->remote_writers);
-	if (!is_local && !record->is_writer && g->user_count[false][false] >= c->remote_readers)
-		return apus_ctl_graph_refuse(&g->counters.refused_readers, record, false,
-					     "limits.remote_readers", c->remote_readers);
-	return 0;
+	if (room == APUS_CTL_HAS_ROOM)
+		return 0;
+	return apus_ctl_graph_refuse(refusals, record, is_local,
+				     apus_ctl_graph_cause(g, which, room, cause));
+}
+
+/* Is there a place in the table of its kind? */
+static int check_table(struct apus_ctl_graph *g, const struct apus_ctl_participant *participant,
+		       const struct apus_wire_endpoint_record *record)
+{
+	const bool is_writer = record->is_writer;
+	const enum apus_ctl_limit which =
+		is_writer ? APUS_CTL_REMOTE_WRITERS : APUS_CTL_REMOTE_READERS;
+	struct apus_counter *refusals =
+		is_writer ? &g->counters.refused_writers : &g->counters.refused_readers;
+
+	if (participant->local)
+		return need_room(g, APUS_CTL_LOCAL_ENDPOINTS, apus_ctl_graph_local_count(g) + 1,
+				 &g->counters.refused_local, record, true);
+	if (g->config.grows[which] && participant->endpoint_count >= PEER_ENDPOINTS_MAX)
+		return apus_ctl_graph_refuse(
+			refusals, record, false,
+			"its participant has 65536 endpoints; set limits.remote_writers and "
+			"limits.remote_readers to admit more");
+	return need_room(g, which, g->user_count[false][is_writer] + 1, refusals, record, false);
 }
 
 static int refuse_bytes(struct apus_ctl_graph *g, const struct apus_wire_endpoint_record *record,
 			bool is_local)
 {
-	return apus_ctl_graph_refuse(&g->counters.refused_bytes, record, is_local,
-				     "limits.discovery_bytes", g->config.record_bytes);
+	char cause[APUS_CTL_CAUSE_BYTES];
+
+	snprintf(cause, sizeof(cause), "limits.discovery_bytes (%u) reached; raise that setting",
+		 g->config.record_bytes);
+	return apus_ctl_graph_refuse(&g->counters.refused_bytes, record, is_local, cause);
 }
 
 static uint32_t match_limit(const struct apus_ctl_graph *g,
@@ -127,7 +149,7 @@ static int admit(struct apus_ctl_graph *g, struct apus_ctl_participant *particip
 	struct apus_ctl_keeping keeping;
 	struct apus_ctl_kept kept;
 	char *topic;
-	int result = check_table(g, record, local);
+	int result = check_table(g, participant, record);
 
 	if (result)
 		return result;
@@ -138,9 +160,11 @@ static int admit(struct apus_ctl_graph *g, struct apus_ctl_participant *particip
 			 0))
 		return refuse_bytes(g, record, local);
 	verdicts = apus_ctl_graph_judge(g, place.idx, record, local, NULL);
-	if (apus_ctl_graph_wanted(g, verdicts, limit) > g->config.matches - g->match_count)
-		return apus_ctl_graph_refuse(&g->counters.refused_matches, record, local,
-					     "limits.matches", g->config.matches);
+	result = need_room(g, APUS_CTL_MATCHES,
+			   g->match_count + apus_ctl_graph_wanted(g, verdicts, limit),
+			   &g->counters.refused_matches, record, local);
+	if (result)
+		return result;
 	if (!name_group(record, place, &topic))
 		return refuse(&g->counters.refused_bytes, APUS_ENOMEM);
 	if (!apus_ctl_graph_keep(g, record, &keeping, &kept)) {
@@ -278,9 +302,9 @@ static uint32_t begin_loads(const struct apus_ctl_graph *g,
 	apus_ctl_table_prefetch(&g->group_table, bits);
 	if (slot == APUS_CTL_NONE)
 		slot = g->endpoint_free.unused;
-	if (slot < g->endpoint_capacity)
+	if (slot < g->endpoints.capacity)
 		for (size_t at = 0; at < sizeof(struct apus_ctl_endpoint); at += 64)
-			__builtin_prefetch((const char *)&g->endpoints[slot] + at, 1);
+			__builtin_prefetch((const char *)endpoint_at(g, slot) + at, 1);
 	return bits;
 }
 

@@ -3,13 +3,12 @@
  * The tables of the graph: creation, participants, look-up, removal, the dirty list.
  *
  * All tables are arrays of slots with a free list and links in the slots; a slot number is stable for
- * the life of what is in it. Hash tables have a fixed size, so nothing is ever rehashed.
+ * the life of what is in it. room.c sizes the tables.
  */
 #include "control/graph/internal.h"
 #include "control/graph/observer.h"
 
 #include "base/log.h"
-#include "base/fresh.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -39,41 +38,6 @@ static const struct {
 };
 
 /* ---- creation ----------------------------------------------------------------------------------- */
-
-static uint32_t endpoint_slots(const struct apus_ctl_graph_config *c)
-{
-	return c->local_endpoints + c->remote_writers + c->remote_readers +
-	       BUILTIN_COUNT * (c->participants + 1);
-}
-
-static uint32_t user_slots(const struct apus_ctl_graph_config *c)
-{
-	return c->local_endpoints + c->remote_writers + c->remote_readers;
-}
-
-static bool allocate(struct apus_ctl_graph *g)
-{
-	uint32_t users = user_slots(&g->config);
-	uint32_t participants = g->config.participants + 1;
-
-	g->endpoint_capacity = endpoint_slots(&g->config);
-	g->match_capacity = apus_ctl_graph_match_slots(g->config.matches, g->config.participants);
-	g->participants = apus_fresh_alloc(participants, sizeof(*g->participants));
-	g->endpoints = apus_fresh_alloc(g->endpoint_capacity, sizeof(*g->endpoints));
-	g->owns = apus_fresh_alloc(apus_ctl_graph_own_capacity(g), sizeof(*g->owns));
-	g->shared = apus_fresh_alloc(users, sizeof(*g->shared));
-	g->compact = apus_fresh_alloc(1, sizeof(*g->compact));
-	g->groups = apus_fresh_alloc(users, sizeof(*g->groups));
-	g->matches = apus_fresh_alloc(g->match_capacity, sizeof(*g->matches));
-	g->verdicts = apus_fresh_alloc(g->endpoint_capacity, sizeof(*g->verdicts));
-	return apus_ctl_table_init(&g->participant_table, participants) &&
-	       apus_ctl_table_init(&g->endpoint_table, g->endpoint_capacity) &&
-	       apus_ctl_table_init(&g->group_table, users) &&
-	       apus_ctl_table_init(&g->shared_table, users) &&
-	       apus_ctl_table_init(&g->match_table, g->match_capacity) && g->participants &&
-	       g->endpoints && g->owns && g->shared && g->compact && g->groups && g->matches &&
-	       g->verdicts;
-}
 
 static void begin_lists(struct apus_ctl_graph *g)
 {
@@ -109,7 +73,7 @@ int apus_ctl_graph_create(const struct apus_ctl_graph_config *config,
 	if (!g)
 		return APUS_ENOMEM;
 	g->config = *config;
-	if (!allocate(g)) {
+	if (!apus_ctl_graph_open_tables(g)) {
 		apus_ctl_graph_destroy(g);
 		return APUS_ENOMEM;
 	}
@@ -132,19 +96,7 @@ void apus_ctl_graph_destroy(struct apus_ctl_graph *g)
 	}
 	for (uint32_t i = 0; i < g->group_free.unused; i++)
 		free(g->groups[i].topic);
-	apus_fresh_free(g->participants, g->config.participants + 1, sizeof(*g->participants));
-	apus_fresh_free(g->endpoints, g->endpoint_capacity, sizeof(*g->endpoints));
-	apus_fresh_free(g->owns, apus_ctl_graph_own_capacity(g), sizeof(*g->owns));
-	apus_fresh_free(g->shared, user_slots(&g->config), sizeof(*g->shared));
-	apus_fresh_free(g->compact, 1, sizeof(*g->compact));
-	apus_fresh_free(g->groups, user_slots(&g->config), sizeof(*g->groups));
-	apus_fresh_free(g->matches, g->match_capacity, sizeof(*g->matches));
-	apus_fresh_free(g->verdicts, g->endpoint_capacity, sizeof(*g->verdicts));
-	apus_ctl_table_fini(&g->participant_table);
-	apus_ctl_table_fini(&g->endpoint_table);
-	apus_ctl_table_fini(&g->group_table);
-	apus_ctl_table_fini(&g->shared_table);
-	apus_ctl_table_fini(&g->match_table);
+	apus_ctl_graph_close_tables(g);
 	free(g);
 }
 
@@ -161,7 +113,7 @@ struct apus_ctl_endpoint *apus_ctl_graph_endpoint(const struct apus_ctl_graph *g
 	uint32_t bits = bits_of(g, guid, sizeof(*guid)), at = bits, idx;
 
 	while ((idx = apus_ctl_table_next(&g->endpoint_table, bits, &at)) != APUS_CTL_TABLE_NONE)
-		if (apus_guid_equal(&g->endpoints[idx].guid, guid))
+		if (apus_guid_equal(&endpoint_at(g, idx)->guid, guid))
 			return endpoint_at(g, idx);
 	return NULL;
 }
@@ -172,8 +124,8 @@ struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_gr
 	uint32_t bits = bits_of(g, prefix, sizeof(*prefix)), at = bits, idx;
 
 	while ((idx = apus_ctl_table_next(&g->participant_table, bits, &at)) != APUS_CTL_TABLE_NONE)
-		if (apus_prefix_equal(&g->participants[idx].record.prefix, prefix))
-			return &g->participants[idx];
+		if (apus_prefix_equal(&participant_at(g, idx)->record.prefix, prefix))
+			return participant_at(g, idx);
 	return NULL;
 }
 
@@ -190,7 +142,7 @@ static const struct apus_wire_endpoint_record *member(const struct apus_ctl_grap
 	for (int writer = 0; writer < 2; writer++)
 		for (int local = 0; local < 2; local++)
 			if (group->first[writer][local] != APUS_CTL_NONE)
-				return g->endpoints[group->first[writer][local]].record;
+				return endpoint_at(g, group->first[writer][local])->record;
 	return NULL;
 }
 
@@ -226,8 +178,8 @@ static void tell_inconsistent(struct apus_ctl_graph *g, const struct apus_ctl_gr
 	for (int writer = 0; writer < 2; writer++) {
 		uint32_t idx = group->first[writer][true];
 
-		for (; idx != APUS_CTL_NONE; idx = g->endpoints[idx].group_next) {
-			g->endpoints[idx].own->inconsistent_topics++;
+		for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->group_next) {
+			endpoint_at(g, idx)->own->inconsistent_topics++;
 			apus_ctl_graph_warn_type_name(g, endpoint_at(g, idx), other);
 			apus_ctl_graph_mark_dirty(g, endpoint_at(g, idx), APUS_CTL_DIRTY_STATUS);
 		}
@@ -276,7 +228,7 @@ apus_ctl_graph_next_participant(const struct apus_ctl_graph *g,
 {
 	uint32_t idx = participant ? participant->next : g->participant_first;
 
-	return idx == APUS_CTL_NONE ? NULL : &g->participants[idx];
+	return idx == APUS_CTL_NONE ? NULL : participant_at(g, idx);
 }
 
 /* ---- linking and unlinking ---------------------------------------------------------------------- */
@@ -340,9 +292,9 @@ static struct apus_ctl_own *take_own(struct apus_ctl_graph *g)
 	if (idx == APUS_CTL_NONE)
 		idx = g->own_free.unused++;
 	else
-		g->own_free.first = g->owns[idx].dirty_next;
-	g->owns[idx] = (struct apus_ctl_own){.idx = idx, .match_limit = UINT32_MAX};
-	return &g->owns[idx];
+		g->own_free.first = own_at(g, idx)->dirty_next;
+	*own_at(g, idx) = (struct apus_ctl_own){.idx = idx, .match_limit = UINT32_MAX};
+	return own_at(g, idx);
 }
 
 struct apus_ctl_endpoint *apus_ctl_graph_link(struct apus_ctl_graph *g,
@@ -356,7 +308,7 @@ struct apus_ctl_endpoint *apus_ctl_graph_link(struct apus_ctl_graph *g,
 	if (idx == APUS_CTL_NONE)
 		idx = g->endpoint_free.unused++;
 	else
-		g->endpoint_free.first = g->endpoints[idx].next;
+		g->endpoint_free.first = endpoint_at(g, idx)->next;
 	e = endpoint_at(g, idx);
 	*e = (struct apus_ctl_endpoint){.guid = *guid,
 					.idx = idx,
@@ -373,10 +325,10 @@ struct apus_ctl_endpoint *apus_ctl_graph_link(struct apus_ctl_graph *g,
 					.of_participant_prev = APUS_CTL_NONE,
 					.group = APUS_CTL_NONE};
 	apus_ctl_table_add(&g->endpoint_table, bits_of(g, guid, sizeof(*guid)), idx);
-	*(e->prev == APUS_CTL_NONE ? &g->first[p->local] : &g->endpoints[e->prev].next) = idx;
+	*(e->prev == APUS_CTL_NONE ? &g->first[p->local] : &endpoint_at(g, e->prev)->next) = idx;
 	g->last[p->local] = idx;
 	if (p->first_endpoint != APUS_CTL_NONE)
-		g->endpoints[p->first_endpoint].of_participant_prev = idx;
+		endpoint_at(g, p->first_endpoint)->of_participant_prev = idx;
 	p->first_endpoint = idx;
 	if (!is_builtin) {
 		p->endpoint_count++;
@@ -414,7 +366,7 @@ void apus_ctl_graph_link_group(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 	e->group_next = APUS_CTL_NONE;
 	e->group_prev = group->last[w][l];
 	*(e->group_prev == APUS_CTL_NONE ? &group->first[w][l]
-					 : &g->endpoints[e->group_prev].group_next) = e->idx;
+					 : &endpoint_at(g, e->group_prev)->group_next) = e->idx;
 	group->last[w][l] = e->idx;
 	group->count++;
 }
@@ -425,9 +377,11 @@ static void unlink_group(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 	bool w = e->is_writer, l = e->is_local;
 
 	*(e->group_prev == APUS_CTL_NONE ? &group->first[w][l]
-					 : &g->endpoints[e->group_prev].group_next) = e->group_next;
+					 : &endpoint_at(g, e->group_prev)->group_next) =
+		e->group_next;
 	*(e->group_next == APUS_CTL_NONE ? &group->last[w][l]
-					 : &g->endpoints[e->group_next].group_prev) = e->group_prev;
+					 : &endpoint_at(g, e->group_next)->group_prev) =
+		e->group_prev;
 	if (--group->count)
 		return;
 	apus_ctl_table_remove(&g->group_table, group->topic_bits, e->group);
@@ -446,10 +400,10 @@ static void unlink_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 		return;
 	own->dirty = 0;
 	*(own->dirty_prev == APUS_CTL_NONE ? &g->dirty_first
-					   : &g->endpoints[own->dirty_prev].own->dirty_next) =
+					   : &endpoint_at(g, own->dirty_prev)->own->dirty_next) =
 		own->dirty_next;
 	*(own->dirty_next == APUS_CTL_NONE ? &g->dirty_last
-					   : &g->endpoints[own->dirty_next].own->dirty_prev) =
+					   : &endpoint_at(g, own->dirty_next)->own->dirty_prev) =
 		own->dirty_prev;
 }
 
@@ -457,15 +411,17 @@ static void unlink_orders(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
 	struct apus_ctl_participant *p = e->participant;
 
-	*(e->prev == APUS_CTL_NONE ? &g->first[e->is_local] : &g->endpoints[e->prev].next) =
+	*(e->prev == APUS_CTL_NONE ? &g->first[e->is_local] : &endpoint_at(g, e->prev)->next) =
 		e->next;
-	*(e->next == APUS_CTL_NONE ? &g->last[e->is_local] : &g->endpoints[e->next].prev) = e->prev;
+	*(e->next == APUS_CTL_NONE ? &g->last[e->is_local] : &endpoint_at(g, e->next)->prev) =
+		e->prev;
 	*(e->of_participant_prev == APUS_CTL_NONE
 		  ? &p->first_endpoint
-		  : &g->endpoints[e->of_participant_prev].of_participant_next) =
+		  : &endpoint_at(g, e->of_participant_prev)->of_participant_next) =
 		e->of_participant_next;
 	if (e->of_participant_next != APUS_CTL_NONE)
-		g->endpoints[e->of_participant_next].of_participant_prev = e->of_participant_prev;
+		endpoint_at(g, e->of_participant_next)->of_participant_prev =
+			e->of_participant_prev;
 }
 
 /* Takes an endpoint out of everything; O(1) but for its matches. */
@@ -523,15 +479,16 @@ link_participant(struct apus_ctl_graph *g, const struct apus_wire_participant_re
 	if (idx == APUS_CTL_NONE)
 		idx = g->participant_free.unused++;
 	else
-		g->participant_free.first = g->participants[idx].next;
-	p = &g->participants[idx];
+		g->participant_free.first = participant_at(g, idx)->next;
+	p = participant_at(g, idx);
 	memset(p, 0, sizeof(*p));
 	p->record = *record;
 	p->proved = !g->config.await_proof;
 	p->idx = idx;
 	p->first_endpoint = p->next = APUS_CTL_NONE;
 	p->prev = g->participant_last;
-	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &g->participants[p->prev].next) = idx;
+	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &participant_at(g, p->prev)->next) =
+		idx;
 	g->participant_last = idx;
 	apus_ctl_table_add(&g->participant_table,
 			   bits_of(g, &record->prefix, sizeof(record->prefix)), idx);
@@ -584,7 +541,7 @@ static void resolve_participant(struct apus_ctl_graph *g, struct apus_ctl_partic
 	for (int i = 0; i < BUILTIN_COUNT && !p->local; i++)
 		sync_builtin(g, p, i);
 	for (uint32_t i = p->first_endpoint; i != APUS_CTL_NONE;
-	     i = g->endpoints[i].of_participant_next) {
+	     i = endpoint_at(g, i)->of_participant_next) {
 		struct apus_ctl_endpoint *e = endpoint_at(g, i);
 
 		if (e->own_path ? apus_ctl_graph_resolve(g, e)
@@ -600,11 +557,26 @@ static void set_role(struct apus_ctl_graph *g, struct apus_ctl_participant *p,
 {
 	if (p->role == APUS_CTL_RELAYED && source->role != APUS_CTL_RELAYED)
 		for (uint32_t e = p->first_endpoint; e != APUS_CTL_NONE;
-		     e = g->endpoints[e].of_participant_next)
-			g->endpoints[e].generation = 0;
+		     e = endpoint_at(g, e)->of_participant_next)
+			endpoint_at(g, e)->generation = 0;
 	p->role = source->role;
 	p->server = source->server;
 	p->from = source->from;
+}
+
+static bool has_room_for_participant(struct apus_ctl_graph *g)
+{
+	enum apus_ctl_room room =
+		apus_ctl_graph_make_room(g, APUS_CTL_PARTICIPANTS, g->participant_count + 1, true);
+	char cause[APUS_CTL_CAUSE_BYTES];
+
+	if (room == APUS_CTL_HAS_ROOM)
+		return true;
+	apus_counter_add(&g->counters.refused_participants, 1);
+	if (apus_counter_get(&g->counters.refused_participants) == 1)
+		apus_warn("a remote participant is ignored: %s",
+			  apus_ctl_graph_cause(g, APUS_CTL_PARTICIPANTS, room, cause));
+	return false;
 }
 
 static int add_participant(struct apus_ctl_graph *g,
@@ -623,12 +595,7 @@ static int add_participant(struct apus_ctl_graph *g,
 					 apus_dp_addr_equal(&p->server, &source->server)
 				 ? APUS_CTL_UNCHANGED
 				 : APUS_CTL_CHANGED;
-	} else if (g->participant_count == g->config.participants) {
-		apus_counter_add(&g->counters.refused_participants, 1);
-		if (apus_counter_get(&g->counters.refused_participants) == 1)
-			apus_warn(
-				"a remote participant is ignored: limits.participants (%u) reached; raise that setting",
-				g->config.participants);
+	} else if (!has_room_for_participant(g)) {
 		return APUS_ELIMIT;
 	} else {
 		p = link_participant(g, record);
@@ -713,8 +680,9 @@ void apus_ctl_graph_set_policy(struct apus_ctl_graph *g,
 			       const struct apus_ctl_locator_policy *policy)
 {
 	g->config.locators = *policy;
-	for (uint32_t i = g->participant_first; i != APUS_CTL_NONE; i = g->participants[i].next) {
-		struct apus_ctl_participant *p = &g->participants[i];
+	for (uint32_t i = g->participant_first; i != APUS_CTL_NONE;
+	     i = participant_at(g, i)->next) {
+		struct apus_ctl_participant *p = participant_at(g, i);
 
 		if (p->role == APUS_CTL_RELAYED)
 			p->same_host = on_this_host(g, &p->record);
@@ -729,9 +697,9 @@ static void match_all(struct apus_ctl_graph *g, const struct apus_ctl_participan
 {
 	uint32_t idx = p->first_endpoint;
 
-	while (idx != APUS_CTL_NONE && g->endpoints[idx].of_participant_next != APUS_CTL_NONE)
-		idx = g->endpoints[idx].of_participant_next;
-	for (; idx != APUS_CTL_NONE; idx = g->endpoints[idx].of_participant_prev) {
+	while (idx != APUS_CTL_NONE && endpoint_at(g, idx)->of_participant_next != APUS_CTL_NONE)
+		idx = endpoint_at(g, idx)->of_participant_next;
+	for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->of_participant_prev) {
 		struct apus_ctl_endpoint *e = endpoint_at(g, idx);
 
 		if (!e->is_builtin)
@@ -769,9 +737,9 @@ void apus_ctl_graph_choose_address(struct apus_ctl_graph *g, struct apus_ctl_par
 void apus_ctl_graph_set_self(struct apus_ctl_graph *g,
 			     const struct apus_wire_participant_record *record)
 {
-	g->participants[0].record = *record;
-	g->participants[0].record.prefix = g->config.prefix;
-	resolve_participant(g, &g->participants[0]);
+	participant_at(g, 0)->record = *record;
+	participant_at(g, 0)->record.prefix = g->config.prefix;
+	resolve_participant(g, participant_at(g, 0));
 }
 
 int apus_ctl_graph_remove_participant(struct apus_ctl_graph *g, const struct apus_prefix *prefix)
@@ -784,9 +752,9 @@ int apus_ctl_graph_remove_participant(struct apus_ctl_graph *g, const struct apu
 		drop_endpoint(g, endpoint_at(g, p->first_endpoint));
 	apus_ctl_graph_notify(g, APUS_GRAPH_LEFT, p, NULL);
 	apus_ctl_table_remove(&g->participant_table, bits_of(g, prefix, sizeof(*prefix)), p->idx);
-	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &g->participants[p->prev].next) =
+	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &participant_at(g, p->prev)->next) =
 		p->next;
-	*(p->next == APUS_CTL_NONE ? &g->participant_last : &g->participants[p->next].prev) =
+	*(p->next == APUS_CTL_NONE ? &g->participant_last : &participant_at(g, p->next)->prev) =
 		p->prev;
 	p->next = g->participant_free.first;
 	g->participant_free.first = p->idx;
@@ -809,7 +777,7 @@ int apus_ctl_graph_add_builtin(struct apus_ctl_graph *g, struct apus_eid eid,
 		return APUS_EINVAL;
 	if (g->builtin[i] != APUS_CTL_NONE)
 		return APUS_EEXIST;
-	e = apus_ctl_graph_link(g, &guid, &g->participants[0], !(i & 1), true);
+	e = apus_ctl_graph_link(g, &guid, participant_at(g, 0), !(i & 1), true);
 	e->own->local = *local;
 	g->builtin[i] = e->idx;
 	for (struct apus_ctl_participant *p = NULL; (p = apus_ctl_graph_next_participant(g, p));)
@@ -849,29 +817,9 @@ const struct apus_ctl_locator_policy *apus_ctl_graph_policy(const struct apus_ct
 	return &g->config.locators;
 }
 
-uint32_t apus_ctl_graph_participant_capacity(const struct apus_ctl_graph *g)
+uint32_t apus_ctl_graph_local_count(const struct apus_ctl_graph *g)
 {
-	return g->config.participants + 1;
-}
-
-uint32_t apus_ctl_graph_endpoint_capacity(const struct apus_ctl_graph *g)
-{
-	return g->endpoint_capacity;
-}
-
-uint32_t apus_ctl_graph_own_capacity(const struct apus_ctl_graph *g)
-{
-	return g->config.local_endpoints + BUILTIN_COUNT;
-}
-
-uint32_t apus_ctl_graph_match_slots(uint32_t matches, uint32_t participants)
-{
-	return matches + BUILTIN_COUNT * participants;
-}
-
-uint32_t apus_ctl_graph_match_capacity(const struct apus_ctl_graph *g)
-{
-	return g->match_capacity;
+	return g->user_count[true][false] + g->user_count[true][true];
 }
 
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *g)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The discovery graph: participants, endpoints and matches, within capacities fixed at creation.
+ * The discovery graph: participants, endpoints and matches, within limits (room.c).
  *
  * Iteration follows the order of admission, the same on every machine. Tables beside it find an endpoint
  * by GUID, a participant by prefix, the candidates of an endpoint by topic, a match by its pair. A pair
@@ -14,13 +14,15 @@
  * What changed is pulled, not pushed: an endpoint of ours whose matches (or their addresses, filters, or
  * its statuses) changed stands in the dirty list until apus_ctl_graph_take_dirty() hands it out.
  *
- * Thread rule: calls are serialised by control's lock. No clock, no I/O. Memory is allocated at creation,
- * but for what is kept of records: endpoints of one participant that say the same of themselves share one copy of it,
+ * Thread rule: calls are serialised by control's lock. No clock, no I/O. Tables with declared
+ * limits are allocated at creation, and the others grow. A pointer to a match is valid until the
+ * next call that can make matches. Records are allocated as they come: endpoints of one participant that say the same of themselves share one copy of it,
  * those of one topic the name, and locators are kept of those that announce any.
  */
 #ifndef APUS_CONTROL_GRAPH_H
 #define APUS_CONTROL_GRAPH_H
 
+#include "base/budget.h"
 #include "base/clock.h"
 #include "control/policy/locators.h"
 #include "dataplane/snapshot/snapshot.h"
@@ -64,6 +66,21 @@ struct apus_ctl_type_rule {
 			const struct apus_wire_endpoint_record *reader, char *why_out);
 };
 
+/** The limits of the graph's tables. */
+enum apus_ctl_limit {
+	APUS_CTL_PARTICIPANTS,
+	APUS_CTL_LOCAL_ENDPOINTS,
+	APUS_CTL_REMOTE_WRITERS,
+	APUS_CTL_REMOTE_READERS,
+	APUS_CTL_MATCHES,
+	APUS_CTL_LIMITS
+};
+
+/** The number of slots of each kind, built-in ones included. Every `idx` is below its number. */
+struct apus_ctl_graph_slots {
+	uint32_t participants, endpoints, owns, matches;
+};
+
 /** What the graph needs to know when it is made. */
 struct apus_ctl_graph_config {
 	struct apus_prefix prefix; /**< our own */
@@ -74,6 +91,12 @@ struct apus_ctl_graph_config {
 	uint32_t record_bytes;         /**< of all that is kept of endpoint records */
 	uint32_t matches;              /**< without those of built-in endpoints */
 	uint32_t matches_per_endpoint; /**< where qos.max_matches is 0 */
+	bool grows[APUS_CTL_LIMITS];   /**< the table follows use, and the limit is its ceiling */
+	struct apus_budget *budget;    /**< pays for growth; NULL: no limit */
+	/** Called before the graph uses more slots, so that tables indexed by slot can grow too.
+	 *  Returns false without memory. May be NULL. */
+	bool (*reserve)(void *user, const struct apus_ctl_graph_slots *slots);
+	void *reserve_user;
 	struct apus_ctl_type_rule types;
 	/** Match the endpoints of a participant, and route to an address, only after
 	 *  apus_ctl_graph_prove(); false: everything counts as proved. */
@@ -159,7 +182,7 @@ struct apus_ctl_local {
 /** What only endpoints of ours have. Read-only outside graph.c. */
 struct apus_ctl_own {
 	struct apus_ctl_local local;
-	uint32_t idx; /**< its slot, below apus_ctl_graph_own_capacity() */
+	uint32_t idx; /**< its slot, see apus_ctl_graph_slots() */
 	uint32_t match_limit;
 
 	/* Statuses: cumulative, never fall. */
@@ -184,7 +207,7 @@ struct apus_ctl_own_path {
 /** An endpoint, ours or another's. Read-only outside graph.c. Kept small: what few have stands elsewhere. */
 struct apus_ctl_endpoint {
 	struct apus_guid guid;
-	uint32_t idx; /**< its slot, below apus_ctl_graph_endpoint_capacity() */
+	uint32_t idx; /**< its slot; see apus_ctl_graph_slots() */
 	bool is_writer;
 	bool is_local;
 	bool is_builtin;          /**< has no record; reliable and transient-local */
@@ -390,13 +413,12 @@ bool apus_ctl_graph_says(struct apus_ctl_graph *graph, const struct apus_ctl_end
 /** What was configured to be reachable. Lives as long as the graph. */
 const struct apus_ctl_locator_policy *apus_ctl_graph_policy(const struct apus_ctl_graph *graph);
 
-/** Slots: participant indices are below the first, endpoint, own and match indices below the others. */
-uint32_t apus_ctl_graph_participant_capacity(const struct apus_ctl_graph *graph);
-uint32_t apus_ctl_graph_endpoint_capacity(const struct apus_ctl_graph *graph);
-uint32_t apus_ctl_graph_own_capacity(const struct apus_ctl_graph *graph);
-uint32_t apus_ctl_graph_match_capacity(const struct apus_ctl_graph *graph);
-/** The match capacity of a graph with these limits, before it exists. */
-uint32_t apus_ctl_graph_match_slots(uint32_t matches, uint32_t participants);
+/** The slots that the graph has now. */
+struct apus_ctl_graph_slots apus_ctl_graph_slots(const struct apus_ctl_graph *graph);
+/** About how much memory a new graph and the tables that follow its slots take. */
+uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config);
+/** The endpoints of this participant, without built-in ones. */
+uint32_t apus_ctl_graph_local_count(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *graph); /**< remote ones */
 uint32_t
 apus_ctl_graph_match_count(const struct apus_ctl_graph *graph); /**< without built-in ones */

@@ -8,7 +8,7 @@
  * many entries there will be at most, and that much is reserved; but of a small one only as much is used as its entries
  * need, and untouched parts cost no memory. Using more moves entries, now and then, in time linear in their number.
  *
- * Thread rule: none of its own. Nothing allocates after init.
+ * Thread rule: none of its own. Only init and reserve allocate.
  */
 #ifndef APUS_CONTROL_HASHTABLE_H
 #define APUS_CONTROL_HASHTABLE_H
@@ -45,29 +45,18 @@ struct apus_ctl_table {
 	struct apus_ctl_table_entry first[APUS_CTL_TABLE_FIRST]; /* a few are not worth a page */
 };
 
-/** Makes room for `capacity` entries; false without memory. */
-static inline bool apus_ctl_table_init(struct apus_ctl_table *t, uint32_t capacity)
+static inline struct apus_ctl_table_entry *apus_ctl_table_allocate(size_t size)
 {
-	size_t size = 8, bytes;
+	const size_t bytes = size * sizeof(struct apus_ctl_table_entry);
+	void *memory;
 
-	while (size / 2 < capacity)
-		size *= 2;
-	bytes = size * sizeof(*t->at);
-	t->mask = t->full_mask = (uint32_t)(size - 1);
-	t->count = 0;
-	if (bytes < APUS_CTL_TABLE_HUGE_BYTES) {
-		if (t->mask >= APUS_CTL_TABLE_FIRST)
-			t->mask = APUS_CTL_TABLE_FIRST - 1;
-		t->at = memset(t->first, 0, sizeof(t->first));
-		t->reserved = apus_fresh_alloc(size, sizeof(*t->at));
-		return t->reserved != NULL;
-	}
-	t->at = t->reserved = aligned_alloc(APUS_CTL_TABLE_HUGE_BYTES, bytes);
-	if (!t->at)
-		return false;
-	(void)madvise(t->at, bytes, MADV_HUGEPAGE); /* without them it is slower, not wrong */
-	memset(t->at, 0, bytes);
-	return true;
+	if (bytes < APUS_CTL_TABLE_HUGE_BYTES)
+		return apus_fresh_alloc(size, sizeof(struct apus_ctl_table_entry));
+	memory = aligned_alloc(APUS_CTL_TABLE_HUGE_BYTES, bytes);
+	if (!memory)
+		return NULL;
+	(void)madvise(memory, bytes, MADV_HUGEPAGE); /* without them it is slower, not wrong */
+	return memset(memory, 0, bytes);
 }
 
 static inline void apus_ctl_table_fini(struct apus_ctl_table *t)
@@ -79,6 +68,50 @@ static inline void apus_ctl_table_fini(struct apus_ctl_table *t)
 	else
 		free(t->reserved);
 	t->at = t->reserved = NULL;
+}
+
+/** Makes room for `capacity` entries; false without memory. */
+static inline bool apus_ctl_table_init(struct apus_ctl_table *t, uint32_t capacity)
+{
+	size_t size = 8;
+
+	while (size / 2 < capacity)
+		size *= 2;
+	t->mask = t->full_mask = (uint32_t)(size - 1);
+	t->count = 0;
+	t->at = t->reserved = apus_ctl_table_allocate(size);
+	if (size * sizeof(*t->at) < APUS_CTL_TABLE_HUGE_BYTES) {
+		if (t->mask >= APUS_CTL_TABLE_FIRST)
+			t->mask = APUS_CTL_TABLE_FIRST - 1;
+		t->at = memset(t->first, 0, sizeof(t->first));
+	}
+	return t->reserved != NULL;
+}
+
+/** Makes room for `capacity` entries in a table that is in use or all zero. Returns false, and
+ *  keeps the entries, without memory. */
+static inline bool apus_ctl_table_reserve(struct apus_ctl_table *t, uint32_t capacity)
+{
+	const bool is_small = t->at == t->first;
+	size_t size = (size_t)t->full_mask + 1;
+	struct apus_ctl_table_entry *larger;
+
+	if (!t->reserved)
+		return apus_ctl_table_init(t, capacity);
+	if (size / 2 >= capacity)
+		return true;
+	while (size / 2 < capacity)
+		size *= 2;
+	larger = apus_ctl_table_allocate(size);
+	if (!larger)
+		return false;
+	if (!is_small)
+		memcpy(larger, t->at, ((size_t)t->mask + 1) * sizeof(*t->at));
+	apus_ctl_table_fini(t);
+	t->reserved = larger;
+	t->at = is_small ? t->first : larger;
+	t->full_mask = (uint32_t)(size - 1);
+	return true;
 }
 
 /** The bits of a hash a table works with. */
@@ -125,7 +158,7 @@ static inline void apus_ctl_table_grow(struct apus_ctl_table *t)
 	uint32_t old = t->mask, begin = 0;
 
 	if (t->at == t->first)
-		t->at = memcpy(t->reserved, t->first, sizeof(t->first));
+		t->at = memcpy(t->reserved, t->first, ((size_t)old + 1) * sizeof(*t->at));
 	while (t->at[begin].slot)
 		begin++;
 	t->mask = 2 * old + 1;

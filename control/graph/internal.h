@@ -8,6 +8,7 @@
 
 #include "control/graph/graph.h"
 #include "control/graph/hashtable.h"
+#include "control/graph/slots.h"
 
 /** Built-in endpoints of one participant. */
 #define BUILTIN_COUNT 12
@@ -73,16 +74,19 @@ struct apus_ctl_graph {
 	struct apus_ctl_graph_config config;
 	struct apus_ctl_graph_counters counters;
 
-	struct apus_ctl_participant *participants; /* [0] is ourselves */
-	uint32_t participant_count;                /* remote ones */
+	uint32_t room[APUS_CTL_LIMITS]; /* room.c */
+	uint64_t charged_bytes;
+	uint32_t shared_capacity, group_capacity, verdict_capacity;
+
+	struct apus_ctl_slots participants; /* [0] is ourselves */
+	uint32_t participant_count;         /* remote ones */
 	struct apus_ctl_free participant_free;
 	uint32_t participant_first, participant_last;
 	struct apus_ctl_table participant_table;
 
-	struct apus_ctl_endpoint *endpoints;
-	uint32_t endpoint_capacity;
+	struct apus_ctl_slots endpoints;
 	struct apus_ctl_free endpoint_free;
-	struct apus_ctl_own *owns;
+	struct apus_ctl_slots owns;
 	struct apus_ctl_free own_free;
 	uint32_t first[2], last[2];      /* [is_local] in order of admission */
 	uint32_t user_count[2][2];       /* [is_local][is_writer], without built-in ones */
@@ -124,8 +128,39 @@ static inline size_t apus_ctl_graph_shared_bytes(const struct apus_wire_endpoint
 
 static inline struct apus_ctl_endpoint *endpoint_at(const struct apus_ctl_graph *g, uint32_t idx)
 {
-	return &g->endpoints[idx];
+	return apus_ctl_slots_at(&g->endpoints, idx, sizeof(struct apus_ctl_endpoint));
 }
+
+static inline struct apus_ctl_participant *participant_at(const struct apus_ctl_graph *g,
+							  uint32_t idx)
+{
+	return apus_ctl_slots_at(&g->participants, idx, sizeof(struct apus_ctl_participant));
+}
+
+static inline struct apus_ctl_own *own_at(const struct apus_ctl_graph *g, uint32_t idx)
+{
+	return apus_ctl_slots_at(&g->owns, idx, sizeof(struct apus_ctl_own));
+}
+
+/* ---- graph/room.c ---- */
+
+/** Whether there is room, or why not. */
+enum apus_ctl_room {
+	APUS_CTL_HAS_ROOM,
+	APUS_CTL_AT_LIMIT,
+	APUS_CTL_AT_BUDGET,
+	APUS_CTL_NO_MEMORY,
+	APUS_CTL_UNVALIDATED, /**< too many participants have not validated their address */
+};
+
+/** Allocates the tables of a zeroed graph that has its config. Returns false without memory. */
+bool apus_ctl_graph_open_tables(struct apus_ctl_graph *g);
+/** Frees the tables, also after a failure to open them. */
+void apus_ctl_graph_close_tables(struct apus_ctl_graph *g);
+/** Makes the tables hold `count` of a kind. Matches, groups and verdicts may move. */
+enum apus_ctl_room apus_ctl_graph_make_room(struct apus_ctl_graph *g, enum apus_ctl_limit which,
+					    uint32_t count, bool is_for_peer);
+uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limit which);
 
 /* ---- graph/match.c ---- */
 
@@ -165,14 +200,19 @@ void apus_ctl_graph_match_builtin(struct apus_ctl_graph *g, struct apus_ctl_endp
 
 /* ---- graph/report.c ---- */
 
+#define APUS_CTL_CAUSE_BYTES 160
+
+/** Writes why apus_ctl_graph_make_room() has failed, with the remedy. Returns `out`. */
+const char *apus_ctl_graph_cause(const struct apus_ctl_graph *g, enum apus_ctl_limit which,
+				 enum apus_ctl_room room, char out[APUS_CTL_CAUSE_BYTES]);
 /** Counts and reports an endpoint that a limit refuses. Returns APUS_ELIMIT. */
 int apus_ctl_graph_refuse(struct apus_counter *counter,
 			  const struct apus_wire_endpoint_record *record, bool is_local,
-			  const char *setting, uint32_t value);
+			  const char *cause);
 /** These warn once that `e` does not match another endpoint: for a limit of `e` or of the graph, for
  *  a policy, for the name of its type. They do nothing if `e` is remote. */
 void apus_ctl_graph_warn_full(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			      const struct apus_ctl_endpoint *other);
+			      const struct apus_ctl_endpoint *other, enum apus_ctl_room room);
 void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				  const struct apus_ctl_endpoint *other, int policy);
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,

@@ -110,7 +110,7 @@ uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 	for (int local = 1; local >= (is_local ? 0 : 1); local--) {
 		uint32_t idx = g->groups[group].first[!writer][local];
 
-		for (; idx != APUS_CTL_NONE; idx = g->endpoints[idx].group_next) {
+		for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->group_next) {
 			const struct apus_ctl_endpoint *other = endpoint_at(g, idx);
 
 			if (self &&
@@ -360,6 +360,7 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 {
 	for (uint32_t i = 0; i < verdict_count; i++) {
 		struct apus_ctl_endpoint *other = endpoint_at(g, g->verdicts[i].idx);
+		enum apus_ctl_room room = APUS_CTL_HAS_ROOM;
 
 		if (!endpoint->participant->proved || !other->participant->proved ||
 		    !admits(endpoint, other) || !admits(other, endpoint))
@@ -369,14 +370,17 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 			apus_ctl_graph_warn_mismatch(g, other, endpoint, g->verdicts[i].policy);
 			continue;
 		}
-		if (g->match_count < g->config.matches && has_room(endpoint) && has_room(other)) {
+		if (has_room(endpoint) && has_room(other))
+			room = apus_ctl_graph_make_room(g, APUS_CTL_MATCHES, g->match_count + 1,
+							!endpoint->is_local || !other->is_local);
+		if (room == APUS_CTL_HAS_ROOM && has_room(endpoint) && has_room(other)) {
 			make(g, endpoint->is_writer ? endpoint : other,
 			     endpoint->is_writer ? other : endpoint);
 			continue;
 		}
 		apus_counter_add(&g->counters.unmatched_full, 1);
-		apus_ctl_graph_warn_full(g, endpoint, other);
-		apus_ctl_graph_warn_full(g, other, endpoint);
+		apus_ctl_graph_warn_full(g, endpoint, other, room);
+		apus_ctl_graph_warn_full(g, other, endpoint, room);
 		starve(g, endpoint);
 		starve(g, other);
 	}
@@ -422,7 +426,7 @@ void apus_ctl_graph_refill(struct apus_ctl_graph *g)
 	uint32_t idx = g->match_ended && g->starved_count ? g->first[true] : APUS_CTL_NONE;
 
 	g->match_ended = false;
-	for (; idx != APUS_CTL_NONE; idx = g->endpoints[idx].next) {
+	for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->next) {
 		struct apus_ctl_endpoint *e = endpoint_at(g, idx);
 
 		if (!e->own->starved || !has_room(e) || g->match_count == g->config.matches)
@@ -436,7 +440,7 @@ void apus_ctl_graph_refill(struct apus_ctl_graph *g)
 
 void apus_ctl_graph_types_changed(struct apus_ctl_graph *g)
 {
-	for (uint32_t idx = g->first[true]; idx != APUS_CTL_NONE; idx = g->endpoints[idx].next) {
+	for (uint32_t idx = g->first[true]; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->next) {
 		struct apus_ctl_endpoint *e = endpoint_at(g, idx);
 
 		if (!e->is_builtin)
@@ -453,9 +457,9 @@ void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 	if (!own->dirty) {
 		own->dirty_next = APUS_CTL_NONE;
 		own->dirty_prev = g->dirty_last;
-		*(g->dirty_last == APUS_CTL_NONE ? &g->dirty_first
-						 : &g->endpoints[g->dirty_last].own->dirty_next) =
-			e->idx;
+		*(g->dirty_last == APUS_CTL_NONE
+			  ? &g->dirty_first
+			  : &endpoint_at(g, g->dirty_last)->own->dirty_next) = e->idx;
 		g->dirty_last = e->idx;
 	}
 	own->dirty |= (uint8_t)dirty;

@@ -6,5 +6,6 @@ control_sources += files(
   'match.c',
   'observer.c',
   'report.c',
+  'room.c',
   'visit.c',
 )

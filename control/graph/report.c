@@ -39,37 +39,72 @@ static bool is_first(struct apus_ctl_endpoint *e, int cause)
 	return true;
 }
 
+const char *apus_ctl_graph_cause(const struct apus_ctl_graph *g, enum apus_ctl_limit which,
+				 enum apus_ctl_room room, char out[APUS_CTL_CAUSE_BYTES])
+{
+	static const char *const settings[APUS_CTL_LIMITS] = {
+		[APUS_CTL_PARTICIPANTS] = "limits.participants",
+		[APUS_CTL_LOCAL_ENDPOINTS] = "limits.local_endpoints",
+		[APUS_CTL_REMOTE_WRITERS] = "limits.remote_writers",
+		[APUS_CTL_REMOTE_READERS] = "limits.remote_readers",
+		[APUS_CTL_MATCHES] = "limits.matches",
+	};
+
+	if (room == APUS_CTL_AT_LIMIT)
+		snprintf(out, APUS_CTL_CAUSE_BYTES, "%s (%u) reached%s", settings[which],
+			 apus_ctl_graph_limit(g, which),
+			 g->config.grows[which] ? "" : "; raise that setting");
+	else if (room == APUS_CTL_AT_BUDGET)
+		snprintf(
+			out, APUS_CTL_CAUSE_BYTES,
+			"memory.budget_mib (%u) leaves no room for more than %u; raise it, or set %s",
+			(unsigned)(g->config.budget->limit_bytes >> 20), g->room[which],
+			settings[which]);
+	else if (room == APUS_CTL_UNVALIDATED)
+		snprintf(
+			out, APUS_CTL_CAUSE_BYTES,
+			"too many participants have not answered at their address; set %s to admit more",
+			settings[which]);
+	else
+		snprintf(out, APUS_CTL_CAUSE_BYTES, "the system has no memory to extend %s",
+			 settings[which]);
+	return out;
+}
+
 int apus_ctl_graph_refuse(struct apus_counter *counter,
 			  const struct apus_wire_endpoint_record *record, bool is_local,
-			  const char *setting, uint32_t value)
+			  const char *cause)
 {
 	const char *kind = kind_name(record->is_writer);
 	const char *topic = apus_wire_record_text(record, record->topic);
 
 	apus_counter_add(counter, 1);
 	if (is_local)
-		return apus_fail(APUS_ELIMIT, "%s \"%s\": %s (%u) reached; raise that setting",
-				 kind, topic, setting, value);
+		return apus_fail(APUS_ELIMIT, "%s \"%s\": %s", kind, topic, cause);
 	if (apus_counter_get(counter) == 1)
-		apus_warn("remote %s " APUS_GUID_FORMAT
-			  " of \"%s\" is ignored: %s (%u) reached; raise that setting",
-			  kind, APUS_GUID_ARGS(record->guid), topic, setting, value);
+		apus_warn("remote %s " APUS_GUID_FORMAT " of \"%s\" is ignored: %s", kind,
+			  APUS_GUID_ARGS(record->guid), topic, cause);
 	return APUS_ELIMIT;
 }
 
 void apus_ctl_graph_warn_full(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			      const struct apus_ctl_endpoint *other)
+			      const struct apus_ctl_endpoint *other, enum apus_ctl_room room)
 {
 	bool is_own_limit = e->own && e->match_count >= e->own->match_limit;
+	char cause[APUS_CTL_CAUSE_BYTES];
 
-	if ((!is_own_limit && g->match_count < g->config.matches) || !is_first(e, WARNED_LIMIT))
+	if ((!is_own_limit && room == APUS_CTL_HAS_ROOM) || !is_first(e, WARNED_LIMIT))
 		return;
-	apus_warn("%s \"%s\" does not match %s " APUS_GUID_FORMAT ": %s (%u) reached; %s",
-		  kind_name(e->is_writer), apus_ctl_graph_topic(g, e), kind_name(other->is_writer),
-		  APUS_GUID_ARGS(other->guid), is_own_limit ? "max_matches" : "limits.matches",
-		  is_own_limit ? e->own->match_limit : g->config.matches,
-		  is_own_limit ? "raise it in the QoS or set limits.matches_per_endpoint"
-			       : "raise that setting");
+	if (is_own_limit)
+		snprintf(cause, sizeof(cause),
+			 "max_matches (%u) reached; raise it in the QoS or set "
+			 "limits.matches_per_endpoint",
+			 e->own->match_limit);
+	else
+		apus_ctl_graph_cause(g, APUS_CTL_MATCHES, room, cause);
+	apus_warn("%s \"%s\" does not match %s " APUS_GUID_FORMAT ": %s", kind_name(e->is_writer),
+		  apus_ctl_graph_topic(g, e), kind_name(other->is_writer),
+		  APUS_GUID_ARGS(other->guid), cause);
 }
 
 /* The last word stands for any value beyond the list, which a peer may announce. */

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "base/machine.h"
 #include "base/thread.h"
 #include "control/policy/locators.h"
 
@@ -21,6 +22,9 @@
 #define RETRY_NS APUS_NS_PER_MS
 /* Matched writers of one worker's readers: buckets, not a limit. */
 #define CONTROL_ENDPOINTS 16
+
+/* The filters of remote readers can take this part of the memory budget. */
+#define REMOTE_FILTER_DIVISOR 16
 
 /* --- names and addresses ------------------------------------------------------------------------- */
 
@@ -98,11 +102,13 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		       struct apus_dp_queue *opened, struct apus_dp_worker **worker_out, char *why,
 		       size_t why_bytes)
 {
+	const bool grows = apus_ctl_config_follows_use(&p->config, &p->config.local_endpoints);
 	struct apus_dp_worker_config c = {
 		.prefix = p->prefix,
 		.epoch = p->epoch,
 		.budget = &p->budget,
-		.endpoint_max = is_control ? CONTROL_ENDPOINTS : p->config.local_endpoints,
+		.endpoint_max = is_control || grows ? CONTROL_ENDPOINTS : p->config.local_endpoints,
+		.endpoints_grow = grows,
 		.match_max = is_control ? 6 * p->config.participants : p->config.matches,
 		.heartbeat_ns = p->config.heartbeat_period_ns,
 		/* Discovery waits for nobody, and gives nobody up. */
@@ -256,26 +262,69 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 
 /* --- control's parts ----------------------------------------------------------------------------- */
 
-static int create_graph(struct apus_participant *p)
+/* The graph is about to use more slots. */
+static bool reserve_slots(void *user, const struct apus_ctl_graph_slots *slots)
 {
-	struct apus_ctl_graph_config g = {
+	struct apus_participant *p = user;
+
+	return (!p->discovery || apus_ctl_discovery_reserve(p->discovery, slots->participants)) &&
+	       (!p->publisher || apus_ctl_publisher_reserve(p->publisher, slots)) &&
+	       apus_ctl_domain_reserve_types(p, slots->participants) &&
+	       apus_ctl_domain_shm_reserve(p, slots->matches);
+}
+
+static struct apus_ctl_graph_config graph_config(struct apus_participant *p)
+{
+	const struct apus_ctl_config *c = &p->config;
+
+	return (struct apus_ctl_graph_config){
 		.prefix = p->prefix,
-		.participants = p->config.participants,
-		.local_endpoints = p->config.local_endpoints,
-		.remote_writers = p->config.remote_writers,
-		.remote_readers = p->config.remote_readers,
-		.record_bytes = p->config.discovery_bytes,
-		.matches = p->config.matches,
-		.matches_per_endpoint = p->config.matches_per_endpoint,
+		.participants = apus_ctl_config_limit(c, &c->participants),
+		.local_endpoints = apus_ctl_config_limit(c, &c->local_endpoints),
+		.remote_writers = apus_ctl_config_limit(c, &c->remote_writers),
+		.remote_readers = apus_ctl_config_limit(c, &c->remote_readers),
+		.record_bytes = c->discovery_bytes,
+		.matches = apus_ctl_config_limit(c, &c->matches),
+		.matches_per_endpoint = c->matches_per_endpoint,
+		.grows = {[APUS_CTL_PARTICIPANTS] =
+				  apus_ctl_config_follows_use(c, &c->participants),
+			  [APUS_CTL_LOCAL_ENDPOINTS] =
+				  apus_ctl_config_follows_use(c, &c->local_endpoints),
+			  [APUS_CTL_REMOTE_WRITERS] =
+				  apus_ctl_config_follows_use(c, &c->remote_writers),
+			  [APUS_CTL_REMOTE_READERS] =
+				  apus_ctl_config_follows_use(c, &c->remote_readers),
+			  [APUS_CTL_MATCHES] = apus_ctl_config_follows_use(c, &c->matches)},
+		.budget = &p->budget,
+		.reserve = reserve_slots,
+		.reserve_user = p,
 		.await_proof = true,
 		.types = {.strict = p->config.type_matching == APUS_CTL_TYPES_STRICT,
 			  .assignable = apus_ctl_domain_assignable,
 			  .user = p,
 			  .explain = apus_ctl_domain_explain_types},
 	};
+}
 
+static int create_graph(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	struct apus_ctl_graph_config g = graph_config(p);
+	char shortage[APUS_MACHINE_TEXT_BYTES];
+	struct apus_ctl_graph_slots slots;
+	int rc;
+
+	if (!apus_machine_fits(apus_ctl_graph_first_bytes(&g), shortage)) {
+		snprintf(why, why_bytes,
+			 "the declared limits.* settings need %s; lower them, or leave them unset",
+			 shortage);
+		return APUS_ENOMEM;
+	}
 	apus_ctl_domain_policy(p, &g.locators);
-	return apus_ctl_graph_create(&g, &p->self, &p->graph);
+	rc = apus_ctl_graph_create(&g, &p->self, &p->graph);
+	if (rc != 0)
+		return rc;
+	slots = apus_ctl_graph_slots(p->graph);
+	return reserve_slots(p, &slots) ? 0 : APUS_ENOMEM;
 }
 
 static int create_discovery(struct apus_participant *p, char *why, size_t why_bytes)
@@ -321,6 +370,9 @@ static int create_publisher(struct apus_participant *p)
 		.writer_filtering = p->config.filtering && !p->config.disable_writer_filtering,
 		.filter_info = p->config.filtering && p->config.filter_info,
 		.filter_unique = p->config.filter_unique,
+		.filter_extra = apus_ctl_config_limit(&p->config, &p->config.filter_unique) -
+				p->config.filter_unique,
+		.filter_remote_bytes = p->budget.limit_bytes / REMOTE_FILTER_DIVISOR,
 		.filter_remote_readers = p->config.filter_remote_readers,
 		.filter_limits = apus_ctl_domain_filter_limits(p),
 		.custom_filter = apus_ctl_domain_compile_custom,
@@ -481,7 +533,7 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	apus_ctl_domain_make_self(p);
 	rc = apus_ctl_domain_open_types(p);
 	if (rc == 0)
-		rc = create_graph(p);
+		rc = create_graph(p, why, why_bytes);
 	if (rc == 0)
 		rc = create_discovery(p, why, why_bytes);
 	if (rc == 0)

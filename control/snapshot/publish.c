@@ -94,6 +94,7 @@ struct apus_ctl_publisher {
 	struct published *published;  /* by slot of ours */
 	struct match_filter *filters; /* by match slot */
 	struct put_off *put_off;      /* scratch, as many */
+	uint32_t published_capacity, filter_capacity, put_off_capacity;
 	struct generation *retired_first, *retired_last;
 	uint32_t retired_count;
 };
@@ -104,19 +105,25 @@ static void on_match_end(void *user, const struct apus_ctl_match *match);
 
 static void free_tables(struct apus_ctl_publisher *p)
 {
-	uint32_t owns = apus_ctl_graph_own_capacity(p->graph);
-
 	free(p->turns);
-	apus_fresh_free(p->published, owns, sizeof(*p->published));
-	apus_fresh_free(p->filters, apus_ctl_graph_match_capacity(p->graph), sizeof(*p->filters));
-	apus_fresh_free(p->put_off, owns, sizeof(*p->put_off));
+	apus_fresh_free(p->published, p->published_capacity, sizeof(*p->published));
+	apus_fresh_free(p->filters, p->filter_capacity, sizeof(*p->filters));
+	apus_fresh_free(p->put_off, p->put_off_capacity, sizeof(*p->put_off));
+}
+
+bool apus_ctl_publisher_reserve(struct apus_ctl_publisher *p,
+				const struct apus_ctl_graph_slots *slots)
+{
+	return APUS_FRESH_RESERVE(p->published, p->published_capacity, slots->owns) &&
+	       APUS_FRESH_RESERVE(p->filters, p->filter_capacity, slots->matches) &&
+	       APUS_FRESH_RESERVE(p->put_off, p->put_off_capacity, slots->owns);
 }
 
 int apus_ctl_publisher_create(const struct apus_ctl_publisher_config *config,
 			      struct apus_ctl_graph *graph,
 			      struct apus_ctl_publisher **publisher_out)
 {
-	uint32_t owns = apus_ctl_graph_own_capacity(graph);
+	const struct apus_ctl_graph_slots slots = apus_ctl_graph_slots(graph);
 	struct apus_ctl_publisher *p = calloc(1, sizeof(*p));
 
 	if (!p)
@@ -124,15 +131,14 @@ int apus_ctl_publisher_create(const struct apus_ctl_publisher_config *config,
 	p->config = *config;
 	p->graph = graph;
 	p->turns = calloc(config->turn_count + 1, sizeof(*p->turns));
-	p->published = apus_fresh_alloc(owns, sizeof(*p->published));
-	p->filters = apus_fresh_alloc(apus_ctl_graph_match_capacity(graph), sizeof(*p->filters));
-	p->put_off = apus_fresh_alloc(owns, sizeof(*p->put_off));
-	if (!p->turns || !p->published || !p->filters || !p->put_off ||
+	if (!p->turns || !apus_ctl_publisher_reserve(p, &slots) ||
 	    apus_ctl_filter_pool_init(&p->pool, config->filter_unique, &config->filter_limits)) {
 		free_tables(p);
 		free(p);
 		return APUS_ENOMEM;
 	}
+	p->pool.extra_capacity = config->filter_extra;
+	p->pool.remote_bytes_max = config->filter_remote_bytes;
 	p->pool.custom = config->custom_filter;
 	p->pool.custom_user = config->user;
 	p->pool.no_builtin = config->no_builtin_filter;
@@ -169,12 +175,12 @@ void apus_ctl_publisher_destroy(struct apus_ctl_publisher *p)
 		next = r->next;
 		free_generation(p, r);
 	}
-	for (uint32_t i = 0; i < apus_ctl_graph_own_capacity(p->graph); i++) {
+	for (uint32_t i = 0; i < p->published_capacity; i++) {
 		if (p->published[i].current)
 			free_generation(p, p->published[i].current);
 		apus_ctl_filter_pool_retire(&p->pool, p->published[i].filter);
 	}
-	for (uint32_t i = 0; i < apus_ctl_graph_match_capacity(p->graph); i++)
+	for (uint32_t i = 0; i < p->filter_capacity; i++)
 		apus_ctl_filter_pool_drop(&p->pool, p->filters[i].filter);
 	apus_ctl_filter_pool_fini(&p->pool);
 	free_tables(p);
@@ -828,12 +834,12 @@ int apus_ctl_publisher_reserve_filter(struct apus_ctl_publisher *p,
 						  record, p->published[reader->own->idx].filter);
 	if (*reserved_out)
 		return 0;
-	if (p->pool.own < p->pool.capacity)
+	if (p->pool.own < p->pool.capacity + p->pool.extra_capacity)
 		return APUS_ENOMEM;
 	return apus_fail(
 		APUS_ELIMIT,
 		"reader \"%s\": filter.expression_max_count (%u) reached; raise that setting",
-		apus_ctl_graph_topic(p->graph, reader), p->pool.capacity);
+		apus_ctl_graph_topic(p->graph, reader), p->pool.capacity + p->pool.extra_capacity);
 }
 
 void apus_ctl_publisher_cancel_filter(struct apus_ctl_publisher *p,

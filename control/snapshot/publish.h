@@ -39,6 +39,8 @@ struct apus_ctl_publisher_config {
 	bool writer_filtering;          /**< compile remote readers' filters */
 	bool filter_info;               /**< verdicts go with samples, and are used */
 	uint32_t filter_unique;         /**< compiled filters held at once: see the pool */
+	uint32_t filter_extra;          /**< more filters, if that limit follows use */
+	uint64_t filter_remote_bytes;   /**< memory up to which remote filters get those places */
 	uint32_t filter_remote_readers; /**< remote readers one writer filters for */
 	struct apus_ctl_filter_limits filter_limits;
 	apus_ctl_compile_custom_fn
@@ -74,6 +76,9 @@ struct apus_ctl_publisher_counters {
 int apus_ctl_publisher_create(const struct apus_ctl_publisher_config *config,
 			      struct apus_ctl_graph *graph,
 			      struct apus_ctl_publisher **publisher_out);
+/** Follows the growth of the graph. Returns false without memory. */
+bool apus_ctl_publisher_reserve(struct apus_ctl_publisher *publisher,
+				const struct apus_ctl_graph_slots *slots);
 /** Frees it with every snapshot, the current ones too. No worker may run any more. NULL is allowed. */
 void apus_ctl_publisher_destroy(struct apus_ctl_publisher *publisher);
 

@@ -20,6 +20,9 @@
 /* What was given up may be wanted again after this time. */
 #define FORGIVE_NS (5 * APUS_NS_PER_SEC)
 
+/* Entries up to which the store grows for the types of peers. */
+#define PEER_ENTRIES_MAX 65536u
+
 enum state { FREE, WANTED, GIVEN_UP, LOCAL, LEARNT };
 
 struct entry {
@@ -54,6 +57,8 @@ struct apus_ctl_types {
 	uint32_t unused;
 	uint32_t *stack; /* of a walk */
 	uint32_t stack_count;
+	uint32_t entry_capacity, stack_capacity; /* at least config.entries */
+	size_t charged_bytes;
 	uint64_t walk, clearing, version, bytes;
 	uint32_t wanted_count;
 	bool full;
@@ -133,6 +138,54 @@ static void drop(struct apus_ctl_types *t, struct entry *e)
 
 /* ---- life --------------------------------------------------------------------------------------- */
 
+static bool reserve_entries(struct apus_ctl_types *t, uint32_t count)
+{
+	return APUS_FRESH_RESERVE(t->entries, t->entry_capacity, count) &&
+	       APUS_FRESH_RESERVE(t->stack, t->stack_capacity, count);
+}
+
+/* Without memory the chains get longer instead. */
+static void double_buckets(struct apus_ctl_types *t)
+{
+	uint32_t *buckets = apus_fresh_alloc(2 * ((size_t)t->mask + 1), sizeof(*buckets));
+
+	if (!buckets)
+		return;
+	apus_fresh_free(t->buckets, (size_t)t->mask + 1, sizeof(*buckets));
+	t->buckets = buckets;
+	t->mask = 2 * t->mask + 1;
+	for (uint32_t i = 0; i < t->unused; i++) {
+		uint32_t *bucket = bucket_of(t, &t->entries[i].hash);
+
+		if (t->entries[i].state == FREE)
+			continue;
+		t->entries[i].next = ~*bucket;
+		*bucket = ~i;
+	}
+}
+
+bool apus_ctl_types_grow(struct apus_ctl_types *t, bool is_for_peers)
+{
+	const uint32_t count = t->config.entries;
+	const size_t bytes = count * (sizeof(*t->entries) + 2 * sizeof(uint32_t));
+	uint32_t used = 0;
+
+	for (uint32_t i = 0; i < t->unused; i++)
+		used += t->entries[i].state != FREE;
+	if (count > t->config.entries_max / 2 ||
+	    (is_for_peers && (used < count / 2 || count >= PEER_ENTRIES_MAX)) ||
+	    !apus_budget_charge(t->config.budget, bytes))
+		return false;
+	if (!reserve_entries(t, 2 * count)) {
+		apus_budget_refund(t->config.budget, bytes);
+		return false;
+	}
+	t->charged_bytes += bytes;
+	t->config.entries = 2 * count;
+	double_buckets(t);
+	return true;
+}
+
 int apus_ctl_types_create(const struct apus_ctl_types_config *config,
 			  struct apus_ctl_types **types_out)
 {
@@ -145,10 +198,8 @@ int apus_ctl_types_create(const struct apus_ctl_types_config *config,
 	while (buckets < config->entries)
 		buckets *= 2;
 	t->mask = buckets - 1;
-	t->entries = apus_fresh_alloc(config->entries, sizeof(*t->entries));
-	t->stack = apus_fresh_alloc(config->entries, sizeof(*t->stack));
 	t->buckets = apus_fresh_alloc(buckets, sizeof(*t->buckets));
-	if (!t->entries || !t->stack || !t->buckets) {
+	if (!reserve_entries(t, config->entries) || !t->buckets) {
 		apus_ctl_types_destroy(t);
 		return APUS_ENOMEM;
 	}
@@ -163,8 +214,9 @@ void apus_ctl_types_destroy(struct apus_ctl_types *t)
 		return;
 	for (uint32_t i = 0; t->entries && i < t->unused; i++)
 		free(t->entries[i].memory);
-	apus_fresh_free(t->entries, t->config.entries, sizeof(*t->entries));
-	apus_fresh_free(t->stack, t->config.entries, sizeof(*t->stack));
+	apus_fresh_free(t->entries, t->entry_capacity, sizeof(*t->entries));
+	apus_budget_refund(t->config.budget, t->charged_bytes);
+	apus_fresh_free(t->stack, t->stack_capacity, sizeof(*t->stack));
 	apus_fresh_free(t->buckets, (size_t)t->mask + 1, sizeof(*t->buckets));
 	free(t);
 }

@@ -18,6 +18,7 @@
 #include <apus/type.h>
 
 #include "base/atomics.h"
+#include "base/budget.h"
 #include "base/clock.h"
 #include "base/guid.h"
 #include "wire/xtypes/typelookup.h"
@@ -26,9 +27,11 @@ struct apus_ctl_types;
 
 /** Budgets. */
 struct apus_ctl_types_config {
-	uint32_t entries; /**< objects known or wanted, at least 1 */
-	uint64_t bytes;   /**< of the objects learnt, as serialised and as parsed */
-	uint64_t seed;    /**< random: keeps strangers from choosing colliding keys */
+	uint32_t entries;           /**< objects known or wanted, at least 1 */
+	uint64_t bytes;             /**< of the objects learnt, as serialised and as parsed */
+	uint64_t seed;              /**< random: keeps strangers from choosing colliding keys */
+	uint32_t entries_max;       /**< above `entries`: apus_ctl_types_grow() may go so far */
+	struct apus_budget *budget; /**< pays for growth; NULL: no limit */
 };
 
 /** Events, one counter each. */
@@ -44,6 +47,9 @@ struct apus_ctl_types_counters {
 /** Creates an empty store. Returns 0 or APUS_ENOMEM. */
 int apus_ctl_types_create(const struct apus_ctl_types_config *config,
 			  struct apus_ctl_types **types_out);
+/** Doubles the entries, as far as the ceiling and the budget allow. For peers it does so only if
+ *  half of the entries are in use, and up to 65,536. Objects move. Returns false if it has not. */
+bool apus_ctl_types_grow(struct apus_ctl_types *types, bool is_for_peers);
 /** Destroys it with all objects learnt. NULL is allowed. */
 void apus_ctl_types_destroy(struct apus_ctl_types *types);
 

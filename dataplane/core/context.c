@@ -2,6 +2,8 @@
 /* What endpoints ask of their worker; see context.h. */
 #include "dataplane/core/context.h"
 
+#include "base/fresh.h"
+
 #include <apus/core.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -35,4 +37,19 @@ bool apus_dp_worker_is_full(const struct apus_dp_worker *w)
 	return w->readers.count + w->writers.count + w->dormant.lists[0].count +
 		       w->dormant.lists[1].count >=
 	       w->config.endpoint_max;
+}
+
+void apus_dp_worker_make_room(struct apus_dp_worker *w)
+{
+	const uint32_t count = 2 * w->config.endpoint_max;
+
+	if (!w->config.endpoints_grow || !apus_dp_worker_is_full(w))
+		return;
+	/* An endpoint that wakes changes its registry, and must find room there. */
+	if (APUS_FRESH_RESERVE(w->readers.at, w->readers.capacity, count) &&
+	    APUS_FRESH_RESERVE(w->writers.at, w->writers.capacity, count) &&
+	    APUS_FRESH_RESERVE(w->dormant.lists[0].at, w->dormant.lists[0].capacity, count) &&
+	    APUS_FRESH_RESERVE(w->dormant.lists[1].at, w->dormant.lists[1].capacity, count) &&
+	    APUS_FRESH_RESERVE(w->alarms.heap, w->alarms.capacity, count))
+		w->config.endpoint_max = count;
 }

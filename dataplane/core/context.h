@@ -52,6 +52,7 @@ struct apus_dp_worker_config {
 	struct apus_budget *budget;  /* of the participant; NULL: no limit */
 	struct apus_prefix prefix;
 	uint32_t endpoint_max;   /* readers and writers together */
+	bool endpoints_grow;     /* apus_dp_worker_make_room() raises endpoint_max */
 	uint32_t match_max;      /* matched writers of all its readers together */
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
@@ -241,6 +242,9 @@ extern _Thread_local bool apus_dp_worker_thread;
 
 /** Ends a sleep; any thread. */
 void apus_dp_worker_wake(struct apus_dp_worker *worker);
+/** Extends the tables of endpoints if they are full and may grow; under the turn. Without memory
+ *  the worker stays full. */
+void apus_dp_worker_make_room(struct apus_dp_worker *worker);
 /** True if it has endpoint_max endpoints, awake or dormant; under the turn. */
 bool apus_dp_worker_is_full(const struct apus_dp_worker *worker);
 

@@ -96,6 +96,13 @@ APUS_API int apus_config_origin(const struct apus_config *config, const char *na
 APUS_API int apus_config_get(const struct apus_config *config, const char *name, char *value_out,
 			     size_t value_bytes);
 
+/**
+ * Returns 1 if a setting is a limit that nothing has set, or that was set to "auto". Such a limit
+ * follows use unless memory.growth is off. apus_config_get() gives the number that holds in that
+ * case, and setting any number declares the limit. Returns 0 for other settings, or APUS_ENOENT.
+ */
+APUS_API int apus_config_is_undeclared(const struct apus_config *config, const char *name);
+
 /** Describes setting number `idx` (0…); NULL past the last. Any thread. */
 APUS_API const struct apus_setting *apus_config_describe(size_t idx);
 

@@ -48,6 +48,8 @@ def cell(text: str) -> str:
 def row(setting: dict[str, str]) -> str:
     unit = "" if setting["unit"] == "duration" else setting["unit"]
     default = f"`{setting['default']}`" if setting["default"] else "empty"
+    if setting["undeclared"]:
+        default = f"`auto` ({setting['default']})"
     values = f"{setting['range']} {unit}".strip()
     return f"| `{setting['name']}` | {default} | {cell(values)} | {cell(setting['help'])} |\n"
 

@@ -23,6 +23,7 @@ struct values {
 struct entry {
 	const struct apus_setting *setting;
 	char value[VALUE_BYTES_MAX];
+	bool is_undeclared;
 	int origin;       /* enum apus_config_origin */
 	char place[4200]; /* "default", "command line", FILE:LINE or a variable */
 };
@@ -56,14 +57,15 @@ static void print_text(const struct entry *e)
 	/* A unit of "duration" says what the values look like; the others are units. */
 	bool unit = *s->unit && strcmp(s->unit, "duration") != 0;
 
-	printf("%s# %s%s\n%s# default %s; %s%s%s%s\n", ink(stdout, INK_DIM), s->help,
+	printf("%s# %s%s\n%s# default %s%s; %s%s%s%s\n", ink(stdout, INK_DIM), s->help,
 	       ink(stdout, INK_NONE), ink(stdout, INK_DIM),
+	       e->is_undeclared ? "auto (follows use), or with memory.growth = off " : "",
 	       *s->default_value ? s->default_value : "empty", s->range, unit ? " " : "",
 	       unit ? s->unit : "", ink(stdout, INK_NONE));
 	if (is_set)
 		printf("# set by %.*s\n", (int)strcspn(e->place, "\r\n"), e->place);
 	printf("%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG), s->name);
-	print_value(e->value);
+	print_value(e->is_undeclared ? "auto" : e->value);
 	printf("%s\n\n", ink(stdout, INK_NONE));
 }
 
@@ -81,7 +83,7 @@ static int print_json(const struct entry *e)
 			return complain_failed("%s is too long to print", s->name);
 		printf("%s\"%s\":%s", i ? "," : "{", names[i], json);
 	}
-	fputs("}\n", stdout);
+	printf(",\"undeclared\":%s}\n", e->is_undeclared ? "true" : "false");
 	return EXIT_DONE;
 }
 
@@ -92,6 +94,7 @@ static int print_all(const struct apus_config *config, const struct values *v)
 	for (size_t i = 0; (e.setting = apus_config_describe(i)) != NULL; i++) {
 		if (apus_config_get(config, e.setting->name, e.value, sizeof(e.value)) != 0)
 			return complain_failed("%s is too long to print", e.setting->name);
+		e.is_undeclared = apus_config_is_undeclared(config, e.setting->name) == 1;
 		e.origin = apus_config_origin(config, e.setting->name, e.place, sizeof(e.place));
 		if (!*e.place)
 			strcpy(e.place, e.origin == APUS_ORIGIN_CALL ? "command line" : "default");
@@ -130,7 +133,7 @@ const struct command cmd_config = {
 	"[--config FILE] [--set NAME=VALUE]... [--changed] [--json]",
 	"List every setting with its value, origin, default, range and meaning.",
 	"The listing is a file of settings: save it, edit it, name it by --config or APUS_CONFIG.\n"
-	"Keep only the lines that you need: a limit in a file is declared, and no longer grows.\n"
+	"A limit that is shown as auto follows use. A number declares it, and it no longer grows.\n"
 	"With --config its names and ranges are checked, and the values an application gets are shown.\n"
 	"Whether settings fit each other is checked by whoever starts with them.\n",
 	options,

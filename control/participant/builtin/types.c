@@ -7,6 +7,7 @@
  * bytes, and an answer goes to the asker alone. We repeat our requests; not every peer does.
  */
 #include "base/error.h"
+#include "base/fresh.h"
 #include "base/log.h"
 #include "control/types/assign.h"
 #include "control/participant/core/participant.h"
@@ -50,6 +51,8 @@ int apus_ctl_domain_open_types(struct apus_participant *p)
 {
 	struct apus_ctl_types_config c = {
 		.entries = p->config.types,
+		.entries_max = apus_ctl_config_limit(&p->config, &p->config.types),
+		.budget = &p->budget,
 		.bytes = p->config.type_bytes,
 	};
 	int rc;
@@ -58,17 +61,21 @@ int apus_ctl_domain_open_types(struct apus_participant *p)
 	rc = apus_ctl_types_create(&c, &p->types);
 	if (rc != 0)
 		return rc;
-	p->type_credit = calloc(p->config.participants + 1, sizeof(*p->type_credit));
 	p->type_reply = malloc(APUS_CTL_TYPE_REPLY_BYTES);
 	p->type_verdicts = calloc(VERDICTS, sizeof(*p->type_verdicts));
-	return p->type_credit && p->type_reply && p->type_verdicts ? 0 : APUS_ENOMEM;
+	return p->type_reply && p->type_verdicts ? 0 : APUS_ENOMEM;
+}
+
+bool apus_ctl_domain_reserve_types(struct apus_participant *p, uint32_t participant_slots)
+{
+	return APUS_FRESH_RESERVE(p->type_credit, p->type_credit_capacity, participant_slots);
 }
 
 void apus_ctl_domain_close_types(struct apus_participant *p)
 {
 	apus_ctl_domain_forget_found(p);
 	apus_ctl_types_destroy(p->types);
-	free(p->type_credit);
+	apus_fresh_free(p->type_credit, p->type_credit_capacity, sizeof(*p->type_credit));
 	free(p->type_reply);
 	free(p->type_verdicts);
 }
@@ -381,6 +388,11 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 		clear_out(p);
 		rc = apus_ctl_types_add_local(p->types, type);
 	}
+	while (rc == APUS_ELIMIT && apus_ctl_types_grow(p->types, false))
+		rc = apus_ctl_types_add_local(p->types, type);
+	if (rc == APUS_ELIMIT && apus_ctl_config_follows_use(&p->config, &p->config.types))
+		return apus_fail(rc, "type %s: memory.budget_mib (%u) reached; raise that setting",
+				 type->name, p->config.memory_budget_mib);
 	if (rc == APUS_ELIMIT)
 		return apus_fail(rc, "type %s: limits.types (%u) reached; raise that setting",
 				 type->name, p->config.types);
@@ -419,6 +431,7 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 			"limits.types (%u) or limits.type_bytes (%u) reached; dropping unused types",
 			p->config.types, p->config.type_bytes);
 		clear_out(p);
+		(void)apus_ctl_types_grow(p->types, true);
 	}
 	if (apus_ctl_types_news(p->types))
 		apus_ctl_graph_types_changed(p->graph);

@@ -37,9 +37,11 @@ void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp
 struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_participant *p)
 {
 	return (struct apus_ctl_filter_limits){
-		.expression_bytes = p->config.filter_expression_bytes,
+		.expression_bytes =
+			apus_ctl_config_limit(&p->config, &p->config.filter_expression_bytes),
 		.parameter_count = p->config.filter_parameters,
-		.parameter_bytes = p->config.filter_parameter_bytes,
+		.parameter_bytes =
+			apus_ctl_config_limit(&p->config, &p->config.filter_parameter_bytes),
 		.predicate_count = p->config.filter_predicates,
 		.depth = p->config.filter_depth,
 	};
@@ -61,6 +63,8 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 		return apus_fail(APUS_ENOTSUP, "filters need the setting filtering = on");
 	if (!error)
 		error = &unreported;
+	/* Writers keep the default for the filters of others: it bounds their time for a sample. */
+	limits.predicate_count = apus_ctl_config_limit(&p->config, &p->config.filter_predicates);
 	rc = apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
 				     error);
 	if (rc == APUS_EFILTER)

@@ -143,7 +143,8 @@ struct apus_participant {
 	struct apus_publisher *publishers;
 	struct apus_subscriber *subscribers;
 	struct apus_ctl_types *types;
-	struct apus_ctl_type_credit *type_credit;    /* by participant slot */
+	struct apus_ctl_type_credit *type_credit; /* by participant slot */
+	uint32_t type_credit_capacity;
 	uint8_t *type_reply;                         /* scratch */
 	struct apus_ctl_type_verdict *type_verdicts; /* cache */
 	struct apus_ctl_type_found *types_found;     /* descriptors made of what others told */
@@ -159,8 +160,8 @@ struct apus_participant {
 	struct apus_ctl_stats_keeper *stats_keeper;
 	struct apus_mono stats_due;
 	uint32_t stats_matches,
-		stats_unshown;           /* rows of matches in this update; matches without one */
-	struct apus_counter net_changes; /* times our addresses were found changed */
+		stats_unshown; /* rows left for matches in this update; matches without one */
+	struct apus_counter net_changes;       /* times our addresses were found changed */
 	struct apus_counter malformed_records; /* discovery samples that did not decode */
 
 	/* Listeners: all but the target's atomics under listen_lock, which comes before `lock`. */
@@ -299,6 +300,7 @@ int apus_ctl_domain_visit_reader(struct apus_reader *reader,
 /** builtin/types.c: the store of types and the TypeLookup service. Under lock; but for the first two, with the
  *  control turn. apus_ctl_domain_types_turn() returns when it has something to do again. */
 int apus_ctl_domain_open_types(struct apus_participant *p);
+bool apus_ctl_domain_reserve_types(struct apus_participant *p, uint32_t participant_slots);
 void apus_ctl_domain_close_types(struct apus_participant *p);
 void apus_ctl_domain_on_type_request(void *user, const struct apus_dp_sink_sample *sample,
 				     struct apus_mono now);
@@ -319,7 +321,7 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 void apus_ctl_domain_forget_found(struct apus_participant *p);
 struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct apus_mono now);
 
-/** The configured limits of filter expressions, local and remote. */
+/** The limits of the filters that writers evaluate for other participants. */
 struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_participant *p);
 
 /** entity/groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's

@@ -363,6 +363,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		return rc;
 	apus_ctl_domain_add_locators(p, w->worker, p->scratch);
 	apus_dp_worker_take_turn(w->worker);
+	apus_dp_worker_make_room(w->worker);
 	rc = w->dormant ? apus_dp_dormant_add(w->dormant)
 			: apus_dp_worker_add_writer(w->worker, w->dp);
 	apus_dp_worker_end_turn(w->worker);
@@ -719,6 +720,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 		rc = apus_ctl_check_filter_name(p, p->scratch);
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
+		apus_dp_worker_make_room(r->worker);
 		rc = r->dormant ? apus_dp_dormant_add(r->dormant)
 				: apus_dp_worker_add_reader(r->worker, r->dp);
 		apus_dp_worker_end_turn(r->worker);

@@ -187,21 +187,21 @@ static int check_class(const struct apus_participant *p, const struct apus_filte
 
 	if (!p->config.filtering)
 		return apus_fail(APUS_ENOTSUP, "filter classes need the setting filtering = on");
-	if (strlen(c->name) > p->config.filter_class_bytes)
+	if (strlen(c->name) > apus_ctl_config_limit(&p->config, &p->config.filter_class_bytes))
 		return apus_fail(
 			APUS_ELIMIT,
 			"filter class \"%s\": the name exceeds filter.class_max_length (%u); raise that setting",
-			c->name, p->config.filter_class_bytes);
+			c->name, apus_ctl_config_limit(&p->config, &p->config.filter_class_bytes));
 	if (apus_ctl_domain_knows_class(p, c->name))
 		return apus_fail(APUS_EEXIST, "filter class \"%s\" exists already", c->name);
 	for (const struct apus_ctl_filter_class *k = p->filter_classes; k; k = k->next)
 		count++;
-	if (count < p->config.filter_classes)
+	if (count < apus_ctl_config_limit(&p->config, &p->config.filter_classes))
 		return 0;
 	return apus_fail(
 		APUS_ELIMIT,
 		"filter class \"%s\": filter.class_max_count (%u) reached; raise that setting",
-		c->name, p->config.filter_classes);
+		c->name, count);
 }
 
 int apus_filter_class_register(struct apus_participant *participant,

@@ -105,6 +105,12 @@ struct apus_ctl_shm_route {
 	struct apus_dp_shm_in in;
 };
 
+/* What is known of the match in one slot of the graph. */
+struct apus_ctl_shm_match {
+	uint64_t network_id; /* the id of the match that has been given to the network */
+	uint8_t why;         /* enum apus_shm_reason, of that match */
+};
+
 struct apus_ctl_shm {
 	char directory[108];
 	char name[2 * sizeof(struct apus_prefix) + 1];
@@ -118,10 +124,8 @@ struct apus_ctl_shm {
 	struct apus_ctl_shm_route *routes;
 	uint32_t connection_count, route_count;
 	uint64_t offers;
-	uint64_t *
-		network; /* by match slot: the id of the match that has been given to the network */
-	uint8_t *why;    /* by match slot: enum apus_shm_reason, of those */
-	uint32_t match_slots; /* length of those two: the graph's, so built-in matches count */
+	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
+	uint32_t match_capacity;
 	struct apus_shm_place place;
 };
 

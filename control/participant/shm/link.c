@@ -226,8 +226,8 @@ int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_
 		return APUS_SHM_OFF;
 	if (match && apus_ctl_domain_shm_has(p, match->id))
 		return APUS_SHM_USED;
-	if (match && p->shm && p->shm->network[match->idx] == match->id)
-		return p->shm->why[match->idx];
+	if (match && p->shm && p->shm->matches[match->idx].network_id == match->id)
+		return p->shm->matches[match->idx].why;
 	return compare(&writer->participant->record.shm, &reader->participant->record.shm);
 }
 
@@ -633,11 +633,6 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	if (!s)
 		return APUS_ENOMEM;
 	s->listener = s->epoll = s->self = s->spare = -1;
-	s->match_slots = apus_ctl_graph_match_slots(p->config.matches, p->config.participants);
-	s->network = apus_fresh_alloc(s->match_slots, sizeof(*s->network));
-	s->why = apus_fresh_alloc(s->match_slots, sizeof(*s->why));
-	if (!s->network || !s->why)
-		return APUS_ENOMEM;
 	rc = apus_shm_directory(p->config.shm_directory[0] ? p->config.shm_directory : NULL,
 				s->directory, sizeof(s->directory));
 	if (rc != 0) {
@@ -664,6 +659,11 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	keep_spare(s);
 	rc = s->epoll < 0 ? APUS_EIO : watch(s, s->listener);
 	return rc ? rc : watch(s, p->netwatch_fd);
+}
+
+bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots)
+{
+	return !p->shm || APUS_FRESH_RESERVE(p->shm->matches, p->shm->match_capacity, match_slots);
 }
 
 int apus_ctl_domain_shm_fd(const struct apus_participant *p)
@@ -706,8 +706,7 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		close(s->spare);
 	if (s->epoll >= 0)
 		close(s->epoll);
-	apus_fresh_free(s->network, s->match_slots, sizeof(*s->network));
-	apus_fresh_free(s->why, s->match_slots, sizeof(*s->why));
+	apus_fresh_free(s->matches, s->match_capacity, sizeof(*s->matches));
 	free(s);
 	p->shm = NULL;
 }

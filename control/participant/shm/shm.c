@@ -152,8 +152,8 @@ static int told(const struct apus_ctl_shm_message *m)
 static enum apus_ctl_route keep_network(struct apus_participant *p,
 					const struct apus_ctl_match *match, int why)
 {
-	p->shm->network[match->idx] = match->id;
-	p->shm->why[match->idx] = (uint8_t)why;
+	p->shm->matches[match->idx].network_id = match->id;
+	p->shm->matches[match->idx].why = (uint8_t)why;
 	return APUS_CTL_ROUTE_NETWORK;
 }
 
@@ -420,8 +420,8 @@ void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer 
 {
 	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
 
-	if (match && p->shm->network[match->idx] == match->id)
-		say_none(p, peer, &m->writer, &m->reader, p->shm->why[match->idx]);
+	if (match && p->shm->matches[match->idx].network_id == match->id)
+		say_none(p, peer, &m->writer, &m->reader, p->shm->matches[match->idx].why);
 }
 
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -555,7 +555,7 @@ static bool is_unwanted(struct apus_participant *p, const struct apus_ctl_shm_me
 	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
 
 	return !e || !e->is_local || e->is_writer ||
-	       (match && p->shm->network[match->idx] == match->id);
+	       (match && p->shm->matches[match->idx].network_id == match->id);
 }
 
 /* Why that is so: as this side has it of the match. */
@@ -563,8 +563,9 @@ static int why_unwanted(struct apus_participant *p, const struct apus_ctl_shm_me
 {
 	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
 
-	return match && p->shm->network[match->idx] == match->id ? p->shm->why[match->idx]
-								 : APUS_SHM_GONE;
+	return match && p->shm->matches[match->idx].network_id == match->id
+		       ? p->shm->matches[match->idx].why
+		       : APUS_SHM_GONE;
 }
 
 static void refuse(struct apus_participant *p, const struct apus_ctl_shm_route *r, int why)
@@ -712,13 +713,14 @@ static bool may_share(struct apus_participant *p, const struct apus_ctl_match *m
 		      const struct apus_ctl_endpoint *writer,
 		      const struct apus_ctl_endpoint *reader)
 {
-	if (writer->is_local && reader->is_local && p->shm->network[match->idx] != match->id) {
+	if (writer->is_local && reader->is_local &&
+	    p->shm->matches[match->idx].network_id != match->id) {
 		if (!apus_ctl_shm_crosses_workers(writer, reader))
 			return false;
 		if (!apus_ctl_domain_shm_has(p, match->id))
 			first_across(p, match, writer, reader);
 	}
-	return p->shm->network[match->idx] != match->id;
+	return p->shm->matches[match->idx].network_id != match->id;
 }
 
 enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_match *match,

@@ -13,6 +13,8 @@ struct apus_writer;
 
 /** Begins to listen, if configured. Returns 0, APUS_ENOMEM, APUS_EPERM (the directory), APUS_EIO … with a reason. */
 int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes);
+/** Follows the graph's slots. Returns false without memory. */
+bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots);
 /** Frees everything; no worker and no endpoint is left. */
 void apus_ctl_domain_shm_close(struct apus_participant *p);
 /** Sends what other participants of this host are to be told and there was no room for; false: something is left. */

@@ -188,11 +188,12 @@ void apus_ctl_shm_visit_network(const struct apus_participant *p,
 		const struct apus_ctl_match *m = NULL;
 
 		while (!e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m))) {
-			if (s->network[m->idx] != m->id || s->why[m->idx] < APUS_SHM_VERSION)
+			if (s->matches[m->idx].network_id != m->id ||
+			    s->matches[m->idx].why < APUS_SHM_VERSION)
 				continue;
 			visit(user, &apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid,
 			      &apus_ctl_graph_endpoint_at(p->graph, m->reader)->guid,
-			      s->why[m->idx]);
+			      s->matches[m->idx].why);
 		}
 	}
 }

@@ -35,6 +35,7 @@
 #define TRIES       1000
 #define CLAIM_TRIES 8
 #define MATCH_ROWS  4096 /* more matches are counted, not shown */
+#define FIRST_ROWS  64   /* of a file that follows use */
 
 struct value {
 	char name[NAME_BYTES];
@@ -82,9 +83,9 @@ static size_t file_bytes(uint32_t row_max)
 	return sizeof(struct apus_ctl_stats_file) + (size_t)row_max * sizeof(struct row);
 }
 
-static uint32_t match_rows(const struct apus_participant *p)
+static uint32_t match_rows(uint64_t matches)
 {
-	return p->config.matches < MATCH_ROWS ? p->config.matches : MATCH_ROWS;
+	return matches < MATCH_ROWS ? (uint32_t)matches : MATCH_ROWS;
 }
 
 /* The keeper's lock: it ends with the keeper, however that ends, and can be asked for without being taken. */
@@ -375,7 +376,11 @@ void apus_ctl_stats_drop(struct apus_ctl_stats_file *f, struct apus_ctl_stats_ke
 
 int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why_bytes)
 {
-	uint32_t row_max = 1 + p->config.local_endpoints + match_rows(p);
+	const struct apus_ctl_config *c = &p->config;
+	const bool endpoints_grow = apus_ctl_config_follows_use(c, &c->local_endpoints);
+	const bool matches_grow = apus_ctl_config_follows_use(c, &c->matches);
+	const uint32_t row_max = 1 + (endpoints_grow ? FIRST_ROWS / 2 : c->local_endpoints) +
+				 (matches_grow ? FIRST_ROWS / 2 : match_rows(c->matches));
 
 	if (p->config.stats_file[0] == '\0')
 		return 0;
@@ -398,6 +403,51 @@ static bool has_size(int fd, size_t bytes)
 	if (!is_permitted(bytes) || fstat(fd, &st) != 0)
 		return false;
 	return st.st_size == (off_t)bytes || ftruncate(fd, (off_t)bytes) == 0;
+}
+
+/* The file keeps its rows, and its sequence number is odd until the next update. */
+static bool extend(const struct apus_ctl_stats_keeper *k, struct apus_ctl_stats_file **file,
+		   uint32_t row_max)
+{
+	struct apus_ctl_stats_file *f = realloc(*file, file_bytes(row_max));
+
+	if (!f)
+		return false;
+	*file = f;
+	f->sequence |= 1;
+	if (!is_permitted(file_bytes(row_max)) ||
+	    !write_at(k->fd, &f->sequence, sizeof(f->sequence), SEQUENCE_AT) ||
+	    posix_fallocate(k->fd, 0, (off_t)file_bytes(row_max)) != 0)
+		return false;
+	memset(&f->rows[f->row_max], 0, (row_max - f->row_max) * sizeof(struct row));
+	f->row_max = row_max;
+	return true;
+}
+
+/* Makes room for the rows of this update, and returns how many of them matches may have. */
+static uint32_t reserve_rows(struct apus_participant *p)
+{
+	const struct apus_ctl_config *c = &p->config;
+	const uint32_t most = match_rows(apus_ctl_config_limit(c, &c->matches));
+	const struct apus_ctl_endpoint *e = NULL;
+	uint32_t own_rows = 1, wanted, spare;
+	uint64_t matches = 0;
+
+	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
+		own_rows += !e->is_builtin;
+		matches += e->is_builtin ? 0 : e->match_count;
+	}
+	wanted = own_rows + (matches < most ? (uint32_t)matches : most);
+	if (wanted > p->stats->row_max) {
+		const uint32_t row_max = wanted + wanted / 2;
+		const size_t bytes = (row_max - p->stats->row_max) * sizeof(struct row);
+
+		if (apus_budget_charge(&p->budget, bytes) &&
+		    !extend(p->stats_keeper, &p->stats, row_max))
+			apus_budget_refund(&p->budget, bytes);
+	}
+	spare = p->stats->row_max > own_rows ? p->stats->row_max - own_rows : 0;
+	return spare < most ? spare : most;
 }
 
 /* Writes the odd number, the whole head and the rows, and the even number, each in a call of its own: who reads the
@@ -460,11 +510,11 @@ static struct row *begin_row(struct apus_ctl_stats_file *f, uint32_t kind,
 static struct row *begin_match(struct apus_participant *p, uint32_t kind,
 			       const struct apus_guid *guid, const char *topic)
 {
-	if (p->stats_matches == match_rows(p)) {
+	if (p->stats_matches == 0) {
 		p->stats_unshown++;
 		return NULL;
 	}
-	p->stats_matches++;
+	p->stats_matches--;
 	return begin_row(p->stats, kind, guid, topic, 1);
 }
 
@@ -584,8 +634,10 @@ struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct a
 	if (now.ns < p->stats_due.ns)
 		return p->stats_due;
 	p->stats_due = apus_mono_add(now, PERIOD_NS);
+	p->stats_matches = reserve_rows(p);
+	f = p->stats;
 	f->row_count = 0;
-	p->stats_matches = p->stats_unshown = 0;
+	p->stats_unshown = 0;
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
 	apus_visit_stats(p, put_stat, r);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
@@ -623,8 +675,9 @@ struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,
 
 struct apus_stats {
 	uint32_t row_max, pid;
+	bool lacks_memory;
 	int fd;           /* also to ask for its keeper's lock */
-	struct row *copy; /* row_max */
+	struct row *copy; /* row_max, which follows the rows that the file has had */
 };
 
 static bool read_at(int fd, void *bytes, size_t count, size_t offset)
@@ -641,11 +694,30 @@ static bool read_at(int fd, void *bytes, size_t count, size_t offset)
 	return true;
 }
 
+/* The size of the file and its head disagree for a moment while the keeper extends the file. */
+static bool read_head(int fd, struct apus_ctl_stats_file *head)
+{
+	struct stat st;
+
+	for (int i = 0, settled = 0; i < TRIES && settled < 2; i++) {
+		if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+		    !read_at(fd, head, sizeof(*head), 0) || head->magic != MAGIC ||
+		    head->row_bytes != sizeof(struct row) || head->row_max == 0)
+			return false;
+		if (st.st_size == (off_t)file_bytes(head->row_max))
+			return true;
+		if (head->sequence & 1)
+			usleep(1000);
+		else
+			settled++;
+	}
+	return false;
+}
+
 int apus_stats_open(const char *path, struct apus_stats **stats_out)
 {
 	struct apus_ctl_stats_file head;
 	struct apus_stats *s;
-	struct stat st;
 	int fd;
 
 	if (!path || !stats_out)
@@ -653,9 +725,7 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return APUS_ENOENT;
-	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || !read_at(fd, &head, sizeof(head), 0) ||
-	    head.magic != MAGIC || head.row_bytes != sizeof(struct row) || head.row_max == 0 ||
-	    st.st_size != (off_t)file_bytes(head.row_max)) {
+	if (!read_head(fd, &head)) {
 		close(fd);
 		return APUS_EENCODING;
 	}
@@ -665,7 +735,6 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 		return APUS_ENOMEM;
 	}
 	s->fd = fd;
-	s->row_max = head.row_max;
 	s->pid = head.pid;
 	*stats_out = s;
 	return 0;
@@ -699,6 +768,24 @@ int64_t apus_stats_time_ns(const struct apus_stats *stats)
 	return read_at(stats->fd, &mono_ns, sizeof(mono_ns), MONO_AT) ? mono_ns : 0;
 }
 
+static bool reserve_copy(struct apus_stats *s, uint32_t count)
+{
+	struct row *copy;
+	struct stat st;
+
+	if (count <= s->row_max)
+		return true;
+	if (fstat(s->fd, &st) != 0 || st.st_size < (off_t)file_bytes(count))
+		return false;
+	copy = realloc(s->copy, count * sizeof(*copy));
+	s->lacks_memory = !copy;
+	if (!copy)
+		return false;
+	s->copy = copy;
+	s->row_max = count;
+	return true;
+}
+
 /* Reads what publish() has written; 0 if it is being written, or has been cut short. The file is another's: every
  * number in it is bounded. */
 static uint32_t try_rows(struct apus_stats *s)
@@ -716,8 +803,9 @@ static uint32_t try_rows(struct apus_stats *s)
 	atomic_thread_fence(memory_order_seq_cst);
 	if (!read_at(s->fd, &head, sizeof(head), 0))
 		return 0;
-	count = head.row_count < s->row_max ? head.row_count : s->row_max;
-	if (!read_at(s->fd, s->copy, count * sizeof(struct row), ROWS_AT))
+	count = head.row_count < head.row_max ? head.row_count : head.row_max;
+	if (!reserve_copy(s, count) ||
+	    !read_at(s->fd, s->copy, count * sizeof(struct row), ROWS_AT))
 		return 0;
 	atomic_thread_fence(memory_order_seq_cst);
 	if (!read_at(s->fd, &after, sizeof(after), SEQUENCE_AT) || after != before)
@@ -728,7 +816,7 @@ static uint32_t try_rows(struct apus_stats *s)
 /* One consistent copy; the number of its rows, or 0. */
 static uint32_t copy_rows(struct apus_stats *s)
 {
-	for (int i = 0; i < TRIES; i++) {
+	for (int i = 0; i < TRIES && !s->lacks_memory; i++) {
 		uint32_t count = try_rows(s);
 
 		if (count > 0)
@@ -772,13 +860,10 @@ int apus_stats_visit(struct apus_stats *stats, bool (*visit)(const struct apus_s
 
 	if (!stats || !visit)
 		return APUS_EINVAL;
-	if (!stats->copy)
-		stats->copy = malloc(stats->row_max * sizeof(struct row));
-	if (!stats->copy)
-		return APUS_ENOMEM;
+	stats->lacks_memory = false;
 	count = copy_rows(stats);
 	if (count == 0)
-		return APUS_EAGAIN;
+		return stats->lacks_memory ? APUS_ENOMEM : APUS_EAGAIN;
 	for (i = 0; i < count; i++)
 		if (!show(&stats->copy[i], visit, user))
 			break;

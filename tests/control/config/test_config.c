@@ -78,7 +78,7 @@ static void ranges_mean_what_they_say(void **state)
 			assert_int_equal(apus_config_set(config, s->shown.name, "no", NULL, 0), 0);
 			low += 5;
 		}
-		if (s->kind == APUS_CTL_KIND_AUTO) {
+		if (s->kind == APUS_CTL_KIND_AUTO || s->kind == APUS_CTL_KIND_LIMIT) {
 			assert_int_equal(strncmp(text, "auto | ", 7), 0);
 			assert_int_equal(apus_config_set(config, s->shown.name, "auto", NULL, 0),
 					 0);
@@ -97,6 +97,27 @@ static void ranges_mean_what_they_say(void **state)
 		assert_int_equal(apus_config_set(config, s->shown.name, low, NULL, 0), 0);
 		assert_int_equal(apus_config_set(config, s->shown.name, high, NULL, 0), 0);
 	}
+	apus_config_destroy(config);
+}
+
+/* A limit is undeclared until a number is set, and again after "auto". */
+static void limits_follow_use_until_they_are_declared(void **state)
+{
+	struct apus_config *config = make(state);
+	const struct apus_ctl_config *c = apus_ctl_config_of(config);
+
+	assert_int_equal(apus_config_is_undeclared(config, "limits.matches"), 1);
+	assert_int_equal(apus_config_is_undeclared(config, "domain"), 0);
+	assert_int_equal(apus_config_is_undeclared(config, "limits.none"), APUS_ENOENT);
+	assert_int_equal(apus_ctl_config_limit(c, &c->matches), 4194304);
+	assert_int_equal(apus_config_set(config, "limits.matches", "5", NULL, 0), 0);
+	assert_int_equal(apus_config_is_undeclared(config, "limits.matches"), 0);
+	assert_int_equal(apus_ctl_config_limit(c, &c->matches), 5);
+	assert_int_equal(apus_config_set(config, "limits.matches", "auto", NULL, 0), 0);
+	assert_true(apus_ctl_config_follows_use(c, &c->matches));
+	assert_int_equal(apus_config_set(config, "memory.growth", "off", NULL, 0), 0);
+	assert_false(apus_ctl_config_follows_use(c, &c->matches));
+	assert_int_equal(apus_ctl_config_limit(c, &c->matches), 16384);
 	apus_config_destroy(config);
 }
 
@@ -610,6 +631,7 @@ int main(void)
 		cmocka_unit_test(a_setting_knows_its_line),
 		cmocka_unit_test(defaults_print_as_themselves),
 		cmocka_unit_test(ranges_mean_what_they_say),
+		cmocka_unit_test(limits_follow_use_until_they_are_declared),
 		cmocka_unit_test(words_are_those_of_the_range),
 		cmocka_unit_test(durations_parse_exactly),
 		cmocka_unit_test(lists_parse_or_leave_the_old_one),

@@ -2,6 +2,7 @@
 foreach name : [
   'graph',
   'hashtable',
+  'room',
   'visit',
 ]
   test('control-graph-' + name, executable('test_' + name, 'test_' + name + '.c',
