@@ -10,7 +10,12 @@ idl_library_dirs = []
 idl_programs = ['idlc']
 idl_headers = []
 if idl_cyclone.found()
-  idl_prefix = idl_cyclone.get_variable(pkgconfig: 'prefix', cmake: 'PACKAGE_PREFIX_DIR', default_value: '/usr')
+  idl_prefix = idl_cyclone.get_variable(pkgconfig: 'prefix', default_value: '')
+  foreach prefix : get_option('cmake_prefix_path') + ['/usr/local', '/usr']
+    if idl_prefix == '' and (prefix == '/usr' or import('fs').exists(prefix / 'include/idlc/generator.h'))
+      idl_prefix = prefix
+    endif
+  endforeach
   idl_library_dirs = [idl_cyclone.get_variable(pkgconfig: 'libdir', default_value: idl_prefix / 'lib'),
     idl_prefix / 'lib64']
   idl_programs = [idl_prefix / 'bin/idlc', 'idlc']
