@@ -17,7 +17,7 @@
 #define APUS_MESSAGE_TEXT_BYTES 1024
 
 /** For a struct apus_guid, or anything else with 16 `bytes`: the format and its arguments. */
-#define APUS_GUID_FORMAT "%08x%08x%08x.%08x"
+#define APUS_GUID_FORMAT "%08x.%08x.%08x:%08x"
 #define APUS_GUID_ARGS(guid)                                                  \
 	apus_message_word((guid).bytes), apus_message_word((guid).bytes + 4), \
 		apus_message_word((guid).bytes + 8), apus_message_word((guid).bytes + 12)

@@ -199,6 +199,11 @@ const struct apus_ctl_config *apus_ctl_config_of(const struct apus_config *confi
 void apus_ctl_config_where(const struct apus_config *config, const char *name, char *out,
 			   size_t out_bytes);
 
+struct apus_ctl_filter_limits;
+
+/** The limits that a configuration puts on filter expressions. */
+struct apus_ctl_filter_limits apus_ctl_config_filter_limits(const struct apus_ctl_config *config);
+
 /** Fills `*config` with the defaults. */
 void apus_ctl_config_default(struct apus_ctl_config *config);
 

@@ -300,14 +300,23 @@ int apus_filter_describe(const struct apus_type *type, const char *expression,
 			 const char *const *parameters, uint32_t parameter_count, char *text_out,
 			 size_t text_bytes, struct apus_filter_error *error_out)
 {
+	return apus_ctl_filter_describe(type, expression, parameters, parameter_count, NULL,
+					text_out, text_bytes, error_out);
+}
+
+int apus_ctl_filter_describe(const struct apus_type *type, const char *expression,
+			     const char *const *parameters, uint32_t parameter_count,
+			     const struct apus_ctl_filter_limits *limits, char *text_out,
+			     size_t text_bytes, struct apus_filter_error *error_out)
+{
 	struct apus_dp_predicate *predicate = NULL;
 	struct apus_ctl_filter_term term;
 	int result;
 
 	if (!type || apus_type_check(type) < 0 || !text_out || text_bytes == 0)
 		return APUS_EINVAL;
-	result = compile_described(type, expression, parameters, parameter_count, NULL, &predicate,
-				   &term, error_out, text_out, text_bytes);
+	result = compile_described(type, expression, parameters, parameter_count, limits,
+				   &predicate, &term, error_out, text_out, text_bytes);
 	apus_ctl_filter_free(predicate);
 	return result < 0 ? result : 0;
 }

@@ -62,6 +62,12 @@ int apus_ctl_filter_compile_term(const struct apus_type *type, const char *expre
 				 struct apus_ctl_filter_term *term_out,
 				 struct apus_filter_error *error_out);
 
+/** apus_filter_describe() within `limits`; NULL for the defaults. */
+int apus_ctl_filter_describe(const struct apus_type *type, const char *expression,
+			     const char *const *parameters, uint32_t parameter_count,
+			     const struct apus_ctl_filter_limits *limits, char *text_out,
+			     size_t text_bytes, struct apus_filter_error *error_out);
+
 /** Frees a predicate; NULL is allowed. No thread may still evaluate it. */
 void apus_ctl_filter_free(struct apus_dp_predicate *predicate);
 

@@ -76,6 +76,24 @@ APUS_API int apus_filter_open(const struct apus_type *type, const char *expressi
 			      const char *const *parameters, uint32_t parameter_count,
 			      struct apus_filter **filter_out, struct apus_filter_error *error_out);
 
+struct apus_config;
+
+/**
+ * apus_filter_open() within the filter.* limits of a configuration, as a reader of a participant
+ * with that configuration would compile it. Also returns APUS_ENOTSUP if it turns SQL filters off.
+ */
+APUS_API int apus_filter_open_with(const struct apus_config *config, const struct apus_type *type,
+				   const char *expression, const char *const *parameters,
+				   uint32_t parameter_count, struct apus_filter **filter_out,
+				   struct apus_filter_error *error_out);
+
+/** apus_filter_describe() within the limits of a configuration, as apus_filter_open_with(). */
+APUS_API int apus_filter_describe_with(const struct apus_config *config,
+				       const struct apus_type *type, const char *expression,
+				       const char *const *parameters, uint32_t parameter_count,
+				       char *text_out, size_t text_bytes,
+				       struct apus_filter_error *error_out);
+
 /**
  * Evaluates a filter over one serialised sample (CDR with its 4-byte encapsulation header; either byte
  * order; XCDR1 or XCDR2).

@@ -32,8 +32,9 @@ struct apus_stats_row {
 	enum apus_stats_kind kind;
 	struct apus_guid guid; /**< of a match: the other side's */
 	const char *topic;     /**< of a participant or a worker process: its name */
-	const char
-		*problem; /**< "" or what stands out: "behind", "not alive", "silent" (demoted) */
+	/** "" or what stands out: "behind", "not alive", "silent" (unresponsive), "full" (a reader
+	 *  that refuses samples). */
+	const char *problem;
 	uint32_t
 		matched; /**< endpoints matched; of a participant: with all its endpoints together; of a
 			    worker process: queues it serves */

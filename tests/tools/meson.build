@@ -13,3 +13,6 @@ test('tools_crowd', find_program('test_crowd.py'), args: [apus, '12'], suite: 'u
 test('tools_shm', find_program('test_shm.py'), args: [apus], suite: 'unit', timeout: 120)
 test('tools_host', find_program('test_host.py'), args: [apus, meson.project_source_root() / 'scripts'],
   suite: 'unit', timeout: 120)
+# Large samples, input as people write it, and what the commands say when something is lost.
+test('tools_honest', find_program('../../scripts/lib/alone'), args: [files('test_honest.py'), apus],
+  suite: 'unit', timeout: 120)

@@ -189,7 +189,7 @@ def descriptors(directory):
     for words in (["pub", "Square"], ["filter", "x > 1"]):
         ends(words, 2, "stdin: Is a directory", stdin=folder, stdout=null)
         refused(words, 2, "stdin, line 1: holds a NUL", stdin=S + "\0\n")
-        refused(words, 2, "stdin, line 1: longer than", stdin=" " * (5 << 20))
+        refused(words, 2, "stdin, line 1: not JSON", stdin=" " * (5 << 20) + "x")
     os.close(folder)
 
 
@@ -288,13 +288,16 @@ def settings(directory):
         code, out, err = run("config", "--json", *words, env=env)
         rows = {row["name"]: row for row in map(json.loads, out.splitlines())}
         expect(code == 0 and rows["domain"]["value"] == domain, f"config {words} {env}: {err}")
-        expect(all({"name", "value", "default", "range", "unit", "help"} == set(row)
+        expect(all({"name", "value", "default", "range", "unit", "help", "origin"} == set(row)
                    for row in rows.values()), "keys of config --json")
+
+    def values(text):
+        return [line for line in text.splitlines() if not line.startswith("# set by ")]
 
     # What is printed is a file of settings with the same values.
     _, listing, _ = run("config", "--set", "peers=127.0.0.1,127.0.0.1:7410", "--set", "lease=7s")
     code, again, err = run("config", "--config", file(listing))
-    expect(code == 0 and again == listing, f"config does not read its own listing: {err}")
+    expect(code == 0 and values(again) == values(listing), f"config does not read its own listing: {err}")
 
 
 def no_io_uring():

@@ -178,7 +178,8 @@ static void ranges_are_held(void **state)
 		{"i16", "32768", "i16: 32768 out of range for int16"},
 		{"u16", "65536", "u16: 65536 out of range for uint16"},
 		{"i32", "3000000000", "i32: 3000000000 out of range for int32"},
-		{"i32", "1.0", "i32: expected int32, found a real number"},
+		{"i32", "1.5", "i32: expected int32, found 1.5, which has a fraction"},
+		{"i32", "3e9", "i32: 3000000000 out of range for int32"},
 		{"i32", "\"1\"", "i32: expected int32, found a string"},
 		{"i32", "null", "i32: expected int32, found null"},
 		{"u32", "4294967296", "u32: 4294967296 out of range for uint32"},
@@ -240,7 +241,8 @@ static void misfits_are_named(void **state)
 		"z: no such member");
 	refused(&apus_shape_type, "{\"Color\":\"X\",\"x\":1,\"y\":0,\"shapesize\":1}",
 		"Color: no such member");
-	refused(&apus_shape_type, "[]", "expected struct, found an array");
+	refused(&apus_shape_type, "[]",
+		"expected one object, found an array; `jq -c '.[]'` splits an array into lines");
 	refused(&apus_shape_type,
 		"{\"color\":123456789012345678901,\"x\":1,\"y\":0,\"shapesize\":1}",
 		"color: expected string, found an integer");

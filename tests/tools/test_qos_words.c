@@ -129,8 +129,7 @@ static void wrong_names(void **state)
 	refused("reliablity=reliable", true, 0, 10,
 		"no such QoS word: reliablity; did you mean reliability?");
 	refused("history=keep_all,wings=2", true, 17, 5, "no such QoS word: wings");
-	refused("Reliability=reliable", true, 0, 11,
-		"no such QoS word: Reliability; did you mean reliability?");
+	assert_int_equal(accepted("Reliability=RELIABLE", false)->reliability, APUS_RELIABLE);
 	refused(" reliability=reliable", true, 0, 12,
 		"no such QoS word:  reliability; did you mean reliability?");
 	refused("reliability", true, 0, 11, "reliability: not of the form name=value");
@@ -189,13 +188,45 @@ static void wrong_values(void **state)
 	}
 }
 
+static void the_remaining_fields_have_words(void **state)
+{
+	static struct qos_words w;
+	const struct apus_type_consistency *c = &w.qos.consistency;
+	struct qos_error error;
+
+	(void)state;
+	qos_words_init(&w, true);
+	assert_int_equal(
+		qos_words_parse(&w,
+				"max_blocking=2s,max_samples_per_instance=5,max_matches=3,"
+				"Max_Sample_Bytes=8M,transport_priority=-4,autodispose=False,"
+				"history=KEEP_ALL",
+				true, &error),
+		0);
+	assert_int_equal(w.qos.max_blocking_ns, 2000000000);
+	assert_int_equal(w.qos.max_samples_per_instance, 5);
+	assert_int_equal(w.qos.max_matches, 3);
+	assert_int_equal(w.qos.max_sample_bytes, 8 << 20);
+	assert_true(w.qos.transport_priority == -4 && !w.qos.autodispose &&
+		    w.qos.history == APUS_KEEP_ALL);
+	qos_words_init(&w, false);
+	assert_int_equal(qos_words_parse(&w,
+					 "ignore_sequence_bounds=off,ignore_string_bounds=off,"
+					 "ignore_member_names=on,prevent_type_widening=true",
+					 false, &error),
+			 0);
+	assert_true(!c->ignore_sequence_bounds && !c->ignore_string_bounds &&
+		    c->ignore_member_names && c->prevent_type_widening);
+	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=2G", false, &error), APUS_EQOS);
+	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=8X", false, &error), APUS_EQOS);
+}
+
 static void without_effect(void **state)
 {
 	(void)state;
 	refused("user_data=x", true, 0, 9,
 		"user_data has no effect in this version and is therefore refused");
-	refused("transport_priority=3", true, 0, 18,
-		"transport_priority has no effect in this version and is therefore refused");
+	refused("transport_priority=3", false, 0, 18, "transport_priority is for writers only");
 	refused("batch=1400:2ms", false, 0, 5, "batch is for writers only");
 	refused("autodispose=off", false, 0, 11, "autodispose is for writers only");
 	refused("autopurge_disposed=1s", true, 0, 18, "autopurge_disposed is for readers only");
@@ -234,7 +265,7 @@ static void groups_and_lifecycle(void **state)
 		"batch=1400",
 		"batch=65537:1ms",
 		"batch=1400:0ms",
-		"autodispose=yes",
+		"autodispose=maybe",
 		"destination_order=0",
 	};
 	const struct apus_qos *qos;
@@ -321,6 +352,7 @@ int main(void)
 		cmocka_unit_test(partition_capacities),
 		cmocka_unit_test(wrong_names),
 		cmocka_unit_test(wrong_values),
+		cmocka_unit_test(the_remaining_fields_have_words),
 		cmocka_unit_test(without_effect),
 		cmocka_unit_test(groups_and_lifecycle),
 		cmocka_unit_test(contradictions),

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <apus/log.h>
+
 #include "tools/apus/commands.h"
 #include "tools/json/json.h"
 #include "tools/apus/endpoint.h"
@@ -17,11 +19,10 @@
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
-#define ARENA_BYTES   (1u << 20)
-#define PAYLOAD_BYTES (1u << 20)
-#define REASON_BYTES  512
+#define REASON_BYTES 512
 
 struct values {
+	struct session_options session;
 	struct type_choice type;
 	struct option_list parameters;
 	bool check, cdr;
@@ -39,11 +40,13 @@ static const struct option options[] = {
 	 offsetof(struct values, check), 0, 0},
 	{"cdr", NULL, "samples are CDR in hex, encapsulation header first", OPTION_FLAG, 0,
 	 offsetof(struct values, cdr), 0, 0},
+	SETTING_OPTIONS(struct values),
 };
 
 /* Working memory for one sample at a time. */
 struct room {
-	void *sample, *arena, *payload;
+	void *sample;
+	struct buffer arena, payload;
 };
 
 static int digit_of(char c)
@@ -66,7 +69,7 @@ static int read_hex(const char *line, uint8_t *out)
 		if (*c == ' ' || *c == '\t' || *c == '\r')
 			continue;
 		low = high < 0 ? -1 : digit_of(c[1]);
-		if (low < 0 || bytes == (int)PAYLOAD_BYTES)
+		if (low < 0)
 			return -1;
 		out[bytes++] = (uint8_t)(high << 4 | low);
 		c++;
@@ -85,35 +88,39 @@ static int judge(const struct apus_filter *filter, const void *payload, int byte
 	return EXIT_DONE;
 }
 
-static int evaluate_hex(const struct apus_filter *filter, const struct room *room, const char *line,
+static int evaluate_hex(const struct apus_filter *filter, struct room *room, const char *line,
 			uint64_t number)
 {
-	int bytes = read_hex(line, room->payload);
+	int bytes;
 
+	if (!buffer_reserve(&room->payload, strlen(line) / 2))
+		return complain_failed("no memory");
+	bytes = read_hex(line, room->payload.at);
 	if (bytes < 0)
-		return complain("stdin, line %" PRIu64 ": not hex, or more than %u bytes", number,
-				PAYLOAD_BYTES);
-	return judge(filter, room->payload, bytes, number);
+		return complain("stdin, line %" PRIu64 ": not hex", number);
+	return judge(filter, room->payload.at, bytes, number);
 }
 
 static int evaluate(const struct apus_type *type, const struct apus_filter *filter,
-		    const struct room *room, const char *line, uint64_t number)
+		    struct room *room, const char *line, uint64_t number)
 {
 	char reason[REASON_BYTES];
 	int bytes;
 
-	if (json_to_sample(type, line, false, room->sample, room->arena, ARENA_BYTES, reason,
-			   sizeof(reason)) < 0)
+	if (json_to_sample_growing(type, line, false, room->sample, &room->arena, reason,
+				   sizeof(reason)) < 0)
 		return complain("stdin, line %" PRIu64 ": %s", number, reason);
-	bytes = apus_type_encode(type, room->sample, APUS_XCDR1, false, room->payload,
-				 PAYLOAD_BYTES);
+	do
+		bytes = apus_type_encode(type, room->sample, APUS_XCDR1, false, room->payload.at,
+					 room->payload.bytes);
+	while (bytes == APUS_ELIMIT && buffer_grow(&room->payload));
 	if (bytes < 0)
 		return complain("stdin, line %" PRIu64 ": %s", number, apus_strerror(bytes));
-	return judge(filter, room->payload, bytes, number);
+	return judge(filter, room->payload.at, bytes, number);
 }
 
 static int evaluate_lines(const struct apus_type *type, const struct apus_filter *filter,
-			  const struct room *room, bool cdr)
+			  struct room *room, bool cdr)
 {
 	struct session none = {.signal_fd = -1}; /* no domain is joined; signals end the program */
 	struct lines lines = {.fd = STDIN_FILENO};
@@ -131,28 +138,27 @@ static int evaluate_lines(const struct apus_type *type, const struct apus_filter
 
 static int evaluate_all(const struct apus_type *type, const struct apus_filter *filter, bool cdr)
 {
-	struct room room = {calloc(1, type->size_bytes), malloc(ARENA_BYTES),
-			    malloc(PAYLOAD_BYTES)};
+	struct room room = {.sample = calloc(1, type->size_bytes)};
 	int rc;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	if (room.sample && room.arena && room.payload)
+	if (room.sample && buffer_grow(&room.payload))
 		rc = evaluate_lines(type, filter, &room, cdr);
 	else
 		rc = complain_failed("no memory");
 	free(room.sample);
-	free(room.arena);
-	free(room.payload);
+	free(room.arena.at);
+	free(room.payload.at);
 	return rc;
 }
 
 /* Prints the program of an expression that compiles. */
-static int describe(const struct apus_type *type, const char *expression,
-		    const struct values *values)
+static int describe(const struct apus_config *config, const struct apus_type *type,
+		    const char *expression, const struct values *values)
 {
-	static char text[1 << 16];
-	int rc = apus_filter_describe(type, expression, values->parameters.items,
-				      values->parameters.count, text, sizeof(text), NULL);
+	static char text[1 << 20];
+	int rc = apus_filter_describe_with(config, type, expression, values->parameters.items,
+					   values->parameters.count, text, sizeof(text), NULL);
 
 	if (rc != 0)
 		return complain_failed("cannot describe the filter: %s", apus_strerror(rc));
@@ -160,41 +166,56 @@ static int describe(const struct apus_type *type, const char *expression,
 	return EXIT_DONE;
 }
 
+static int compile_and_run(const struct apus_config *config, const char *expression,
+			   const struct values *values)
+{
+	const struct apus_type *type = endpoint_type(&values->type, false);
+	struct apus_filter_error error;
+	struct apus_filter *filter;
+	int rc;
+
+	if (!type)
+		return EXIT_USAGE;
+	rc = apus_filter_open_with(config, type, expression, values->parameters.items,
+				   values->parameters.count, &filter, &error);
+	if (rc == APUS_EFILTER)
+		return endpoint_complain_filter(expression, &error);
+	if (rc != 0)
+		return complain_failed("cannot compile the filter: %s", apus_last_error(rc));
+	rc = values->check ? describe(config, type, expression, values)
+			   : evaluate_all(type, filter, values->cdr);
+	apus_filter_close(filter);
+	return rc;
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	static struct values values;
-	const struct apus_type *type;
-	struct apus_filter_error error;
-	struct apus_filter *filter;
+	struct apus_config *config;
 	int word_count, rc;
 
+	session_options_default(&values.session);
 	rc = options_parse(command, argc, argv, &values, &word_count);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (word_count != 1)
 		return complain("one expression is wanted, as one word; %d words given",
 				word_count);
-	type = endpoint_type(&values.type, false);
-	if (!type)
-		return EXIT_USAGE;
-	rc = apus_filter_open(type, argv[0], values.parameters.items, values.parameters.count,
-			      &filter, &error);
-	if (rc == APUS_EFILTER)
-		return endpoint_complain_filter(argv[0], &error);
-	if (rc != 0)
-		return complain_failed("cannot compile the filter: %s", apus_strerror(rc));
-	rc = values.check ? describe(type, argv[0], &values)
-			  : evaluate_all(type, filter, values.cdr);
-	apus_filter_close(filter);
+	rc = session_configure(&values.session, NULL, &config);
+	if (rc != EXIT_DONE)
+		return rc;
+	rc = compile_and_run(config, argv[0], &values);
+	apus_config_destroy(config);
 	return rc;
 }
 
 const struct command cmd_filter = {
 	"filter",
-	"EXPR [--idl FILE] [--type NAME] [--param V]... [--check] [--cdr]",
+	"EXPR [--idl FILE] [--type NAME] [--param V]... [--check] [--cdr] [--set NAME=VALUE]...",
 	"Check a filter expression, and tell which samples it lets through.",
 	"Samples are read as one JSON object a line on stdin, or with --cdr as hex; each is answered by\n"
-	"true or false. With --check the fields, tests, cost and index term are printed instead.\n",
+	"true or false. With --check the fields, tests, cost and index term are printed instead.\n"
+	"The filter.* settings limit the expression as they do for a reader.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -12,14 +12,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <apus/log.h>
+
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
 #include "tools/json/json.h"
 #include "tools/apus/lines.h"
+#include "tools/apus/unmatched.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
-#define ARENA_BYTES  (1u << 20)
 #define REASON_BYTES 512
 #define NS_PER_SEC   INT64_C(1000000000)
 
@@ -78,7 +80,9 @@ struct publisher {
 	int sample_count;
 	struct session session;
 	struct apus_writer *writer;
-	void *sample, *arena;
+	void *sample;
+	struct buffer arena;
+
 	int64_t written;
 	int64_t next_ns; /* when the next sample is due */
 };
@@ -90,8 +94,8 @@ static int parse(struct publisher *p, const char *where, int64_t number, const c
 {
 	char reason[REASON_BYTES];
 
-	if (json_to_sample(p->type, text, key_only, p->sample, p->arena, ARENA_BYTES, reason,
-			   sizeof(reason)) >= 0)
+	if (json_to_sample_growing(p->type, text, key_only, p->sample, &p->arena, reason,
+				   sizeof(reason)) >= 0)
 		return EXIT_DONE;
 	if (number)
 		return complain("%s %lld: %s", where, (long long)number, reason);
@@ -174,16 +178,11 @@ static int stopped(const struct publisher *p)
 
 static int complain_write(const struct publisher *p, int result)
 {
-	const char *hint = "";
-
-	if (result == APUS_ELIMIT)
-		hint = ": the sample is too large (sample.bytes) or there are too many instances "
-		       "(history.instances, max_instances=N)";
 	if (result == APUS_EENCODING)
 		return complain("sample %lld: %s", (long long)p->written + 1,
-				apus_strerror(result));
-	return complain_failed("sample %lld: %s%s", (long long)p->written + 1,
-			       apus_strerror(result), hint);
+				apus_last_error(result));
+	return complain_failed("sample %lld: %s", (long long)p->written + 1,
+			       apus_last_error(result));
 }
 
 /* A full history empties as readers acknowledge; each attempt waits for max_blocking_ns in the library. */
@@ -198,7 +197,7 @@ static int write_change(struct publisher *p, enum apus_change kind)
 			return EXIT_DONE;
 		if (session_stopped(&p->session))
 			return stopped(p);
-		if (rc != APUS_ETIMEDOUT)
+		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return complain_write(p, rc);
 		if (session_now_ns() >= deadline)
 			break;
@@ -330,7 +329,7 @@ static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_
 			 apus_writer_matched(p->writer));
 		return EXIT_TIMED_OUT;
 	}
-	return rc == 0 ? EXIT_DONE : complain_failed("%s: %s", what, apus_strerror(rc));
+	return rc == 0 ? EXIT_DONE : complain_failed("%s: %s", what, apus_last_error(rc));
 }
 
 static void pick_stat(const struct apus_stat *stat, void *user)
@@ -370,6 +369,12 @@ static int publish(struct publisher *p, bool reliable)
 
 	if (wanted > 0)
 		rc = wait_for(p, wait_matched, wanted, "not enough matched readers");
+	if (rc == EXIT_TIMED_OUT && !p->session.stopped) {
+		struct apus_guid guid = apus_writer_guid(p->writer);
+
+		explain_unmatched(p->session.participant, apus_writer_topic(p->writer), &guid, true,
+				  true);
+	}
 	p->next_ns = session_now_ns();
 	if (rc == EXIT_DONE)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
@@ -437,12 +442,11 @@ static int check_and_run(struct publisher *p, const char *topic)
 		return EXIT_USAGE;
 	complete_qos(&words);
 	p->sample = calloc(1, p->type->size_bytes);
-	p->arena = malloc(ARENA_BYTES);
-	rc = p->sample && p->arena ? check_words(p) : complain_failed("no memory");
+	rc = p->sample ? check_words(p) : complain_failed("no memory");
 	if (rc == EXIT_DONE)
 		rc = open_and_publish(p, topic, &words);
 	free(p->sample);
-	free(p->arena);
+	free(p->arena.at);
 	return rc;
 }
 
@@ -469,7 +473,7 @@ const struct command cmd_pub = {
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
-	"Fails if the lease of a reader on the network runs out before it has done so.\n"
+	"Fails if a reader dies or is given up before it has done so.\n"
 	"1,000 different samples: apus pub Square --count 1000 --increment x \\\n"
 	"  '{\"color\":\"RED\",\"x\":0,\"y\":0,\"shapesize\":30}'\n\n" ENDPOINT_QOS_HELP
 	"The history of reliable volatile writers is keep_all unless given, else keep_last:1.\n",

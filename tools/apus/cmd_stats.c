@@ -15,9 +15,18 @@
 #include "tools/apus/commands.h"
 #include "tools/apus/guid.h"
 #include "tools/json/json.h"
+#include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
 #define ROWS_MAX 4096
+/* A running process updates its file four times a second. */
+#define OLD_SECONDS 2.0
+
+/* How far a file can be trusted. */
+struct freshness {
+	bool is_stale; /* its process has ended */
+	double age;    /* seconds since the last update */
+};
 
 struct values {
 	bool json, prometheus;
@@ -40,20 +49,46 @@ static void print_guid(const struct apus_guid *guid)
 	fputs(guid_to_text(guid, text), stdout);
 }
 
+static struct freshness freshness_of(const struct apus_stats *stats)
+{
+	int64_t age_ns = session_now_ns() - apus_stats_time_ns(stats);
+
+	return (struct freshness){apus_stats_is_stale(stats),
+				  age_ns > 0 ? (double)age_ns / 1e9 : 0};
+}
+
+static void warn_if_old(FILE *to, const char *path, const struct apus_stats *stats,
+			struct freshness f)
+{
+	if (f.is_stale)
+		fprintf(to,
+			"%s: stale: process %u ended without removing it; last update %.1f s ago\n",
+			path, apus_stats_pid(stats), f.age);
+	else if (f.age >= OLD_SECONDS)
+		fprintf(to, "%s: stalled: process %u is stopped or stuck; last update %.1f s ago\n",
+			path, apus_stats_pid(stats), f.age);
+}
+
+static const char *problem_of(const struct apus_stats_row *row, const struct freshness *f)
+{
+	if (!is_head(row) || (!f->is_stale && f->age < OLD_SECONDS))
+		return row->problem;
+	return f->is_stale ? "stale" : "stalled";
+}
+
 /* --- apus stats ---------------------------------------------------------------------------------- */
 
 static bool print_json(const struct apus_stats_row *row, void *user)
 {
-	const bool *stale = user;
+	const struct freshness *f = user;
 	char topic[6 * 256 + 3];
 
 	if (text_to_json(row->topic, topic, sizeof(topic)) < 0)
 		return true;
 	printf("{\"kind\":\"%s\",\"guid\":\"", kinds[row->kind]);
 	print_guid(&row->guid);
-	printf("\",\"%s\":%s,\"matched\":%u,\"problem\":\"%s\",\"counters\":{",
-	       is_head(row) ? "name" : "topic", topic, row->matched,
-	       *stale && is_head(row) ? "stale" : row->problem);
+	printf("\",\"%s\":%s,\"matched\":%u,\"problem\":\"%s\",\"age\":%.3f,\"counters\":{",
+	       is_head(row) ? "name" : "topic", topic, row->matched, problem_of(row, f), f->age);
 	for (uint32_t i = 0; i < row->stat_count; i++)
 		printf("%s\"%s\":%" PRIu64, i ? "," : "", row->stats[i].name, row->stats[i].value);
 	puts("}}");
@@ -73,33 +108,48 @@ static void print_label(const char *text)
 	}
 }
 
+static void print_metric(const struct apus_stats_row *row, const char *name)
+{
+	fputs("apus_", stdout);
+	for (; *name; name++)
+		putchar(*name == '.' || *name == '-' ? '_' : *name);
+	printf("{kind=\"%s\",guid=\"", kinds[row->kind]);
+	print_guid(&row->guid);
+	fputs(is_head(row) ? "\",name=\"" : "\",topic=\"", stdout);
+	print_label(row->topic);
+	fputs("\"} ", stdout);
+}
+
 static bool print_prometheus(const struct apus_stats_row *row, void *user)
 {
-	(void)user;
+	const struct freshness *f = user;
+
+	if (is_head(row)) {
+		print_metric(row, "stats.age_ms");
+		printf("%.0f\n", f->age * 1e3);
+	}
 	for (uint32_t i = 0; i < row->stat_count; i++) {
-		fputs("apus_", stdout);
-		for (const char *c = row->stats[i].name; *c; c++)
-			putchar(*c == '.' || *c == '-' ? '_' : *c);
-		printf("{kind=\"%s\",guid=\"", kinds[row->kind]);
-		print_guid(&row->guid);
-		fputs(is_head(row) ? "\",name=\"" : "\",topic=\"", stdout);
-		print_label(row->topic);
-		printf("\"} %" PRIu64 "\n", row->stats[i].value);
+		print_metric(row, row->stats[i].name);
+		printf("%" PRIu64 "\n", row->stats[i].value);
 	}
 	return true;
 }
 
 static bool print_text(const struct apus_stats_row *row, void *user)
 {
-	(void)user;
+	const struct freshness *f = user;
+	const char *problem = problem_of(row, f);
+
 	printf("%s ", kinds[row->kind]);
 	if (row->kind == APUS_STATS_RELAY) {
 		printf("%s serves %u queues\n", row->topic, row->matched);
 	} else {
 		print_guid(&row->guid);
-		printf(" %s matched %u%s%s\n", row->topic, row->matched, *row->problem ? ", " : "",
-		       row->problem);
+		printf(" %s matched %u%s%s\n", row->topic, row->matched, *problem ? ", " : "",
+		       problem);
 	}
+	if (is_head(row))
+		printf("  updated %.1f s ago\n", f->age);
 	for (uint32_t i = 0; i < row->stat_count; i++)
 		if (row->stats[i].value)
 			printf("  %-32s %" PRIu64 "\n", row->stats[i].name, row->stats[i].value);
@@ -122,42 +172,21 @@ static int show_once(const char *path, const struct values *v)
 {
 	struct apus_stats *stats;
 	int rc = open_file(path, &stats);
-	bool stale;
+	struct freshness f;
 
 	if (rc != EXIT_DONE)
 		return rc;
-	stale = apus_stats_is_stale(stats);
-	if (stale)
-		fprintf(stderr, "%s: stale: process %u ended without removing it\n", path,
-			apus_stats_pid(stats));
-	rc = stale && v->prometheus ? 0
-				    : apus_stats_visit(stats,
-						       v->json         ? print_json
-						       : v->prometheus ? print_prometheus
-								       : print_text,
-						       &stale);
+	f = freshness_of(stats);
+	warn_if_old(stderr, path, stats, f);
+	if (!f.is_stale || !v->prometheus)
+		rc = apus_stats_visit(stats,
+				      v->json         ? print_json
+				      : v->prometheus ? print_prometheus
+						      : print_text,
+				      &f);
 	apus_stats_close(stats);
-	if (stale && rc == APUS_EAGAIN)
+	if (f.is_stale && rc == APUS_EAGAIN)
 		return complain_failed("%s: it ended before its first update", path);
-	return rc < 0 ? complain_failed("%s: %s", path, apus_strerror(rc)) : EXIT_DONE;
-}
-
-static int show_live(const char *path, bool (*print)(const struct apus_stats_row *, void *),
-		     void *user)
-{
-	struct apus_stats *stats;
-	int rc = open_file(path, &stats);
-
-	if (rc != EXIT_DONE)
-		return rc;
-	if (apus_stats_is_stale(stats)) {
-		printf("%s: stale: process %u ended without removing it\n", path,
-		       apus_stats_pid(stats));
-		apus_stats_close(stats);
-		return EXIT_DONE;
-	}
-	rc = apus_stats_visit(stats, print, user);
-	apus_stats_close(stats);
 	return rc < 0 ? complain_failed("%s: %s", path, apus_strerror(rc)) : EXIT_DONE;
 }
 
@@ -200,12 +229,14 @@ const struct command cmd_stats = {
 struct last {
 	struct apus_guid guid;
 	uint64_t samples;
+	double per_second;
 };
 
 struct top {
 	struct last last[ROWS_MAX];
 	size_t row;
-	double seconds; /* since the last look; 0 at first */
+	int64_t updated_ns; /* the time of the file at the last look; 0 at first */
+	double seconds;     /* from that update to this one; 0: the same; negative: unknown */
 };
 
 static uint64_t value_of(const struct apus_stats_row *row, const char *name)
@@ -221,13 +252,15 @@ static double rate(struct top *t, const struct apus_stats_row *row, uint64_t sam
 {
 	struct last *l = &t->last[t->row % ROWS_MAX];
 	bool same = memcmp(&l->guid, &row->guid, sizeof(l->guid)) == 0 && samples >= l->samples;
-	double per_second =
-		same && t->seconds > 0 ? (double)(samples - l->samples) / t->seconds : 0;
 
+	if (!same || t->seconds < 0)
+		l->per_second = 0;
+	else if (t->seconds > 0)
+		l->per_second = (double)(samples - l->samples) / t->seconds;
 	l->guid = row->guid;
 	l->samples = samples;
 	t->row++;
-	return per_second;
+	return l->per_second;
 }
 
 /* One match, below its endpoint: who it is, how far behind, whether alive. */
@@ -272,6 +305,30 @@ static bool print_top(const struct apus_stats_row *row, void *user)
 	return true;
 }
 
+/* Rates follow the times in the file, which are not those of the looks. */
+static int show_live(const char *path, struct top *t)
+{
+	struct apus_stats *stats;
+	int rc = open_file(path, &stats);
+	struct freshness f;
+	int64_t updated_ns;
+
+	if (rc != EXIT_DONE)
+		return rc;
+	f = freshness_of(stats);
+	warn_if_old(stdout, path, stats, f);
+	updated_ns = apus_stats_time_ns(stats);
+	t->seconds = t->updated_ns && f.age < OLD_SECONDS
+			     ? (double)(updated_ns - t->updated_ns) / 1e9
+			     : -1;
+	t->updated_ns = updated_ns;
+	t->row = 0;
+	if (!f.is_stale)
+		rc = apus_stats_visit(stats, print_top, t);
+	apus_stats_close(stats);
+	return rc < 0 ? complain_failed("%s: %s", path, apus_strerror(rc)) : EXIT_DONE;
+}
+
 static int run_top(const struct command *command, int argc, char **argv)
 {
 	static struct values v;
@@ -295,9 +352,7 @@ static int run_top(const struct command *command, int argc, char **argv)
 			/* One that ends takes its file along; the others go on. */
 			if (n && access(argv[i], F_OK) != 0 && ++gone < words)
 				continue;
-			t[i].row = 0;
-			rc = show_live(argv[i], print_top, &t[i]);
-			t[i].seconds = (double)interval_ms / 1e3;
+			rc = show_live(argv[i], &t[i]);
 		}
 		fflush(stdout);
 	}

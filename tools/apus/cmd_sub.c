@@ -16,18 +16,22 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <apus/log.h>
+#include <apus/status.h>
+
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
 #include "tools/apus/guid.h"
+#include "tools/apus/meter.h"
+#include "tools/apus/unmatched.h"
 #include "tools/json/json.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
-#define ARENA_BYTES      (1u << 20)
-#define JSON_BYTES_FIRST (1u << 16)
-#define JSON_BYTES_MAX   (1u << 28)
 #define TOPIC_JSON_BYTES 2048
-#define NS_PER_SEC       INT64_C(1000000000)
+/* Samples printed between two looks at the clock and the signals. */
+#define BURST      64
+#define NS_PER_SEC INT64_C(1000000000)
 /* How often a guessed type is compared with what writers announce, and how long they may take to tell. */
 #define WATCH_NS  INT64_C(50000000)
 #define LOOKUP_NS INT64_C(3000000000)
@@ -42,7 +46,7 @@ struct values {
 	const char *qos, *filter;
 	int64_t count, timeout_ns;
 	struct option_list partitions, parameters;
-	bool json, stats;
+	bool json, stats, rate, full;
 };
 
 #define OPTION(name, argument, help, kind, field, min, max) \
@@ -59,10 +63,14 @@ static const struct option options[] = {
 	OPTION("filter", "EXPR", "take only samples that satisfy it", OPTION_TEXT, filter, 0, 0),
 	OPTION("param", "V", "value of %0, then of %1 … in the filter", OPTION_LIST, parameters, 0,
 	       0),
-	OPTION("count", "N", "end after N lines", OPTION_NUMBER, count, 1, INT64_MAX),
+	OPTION("count", "N", "end after N lines; with --rate, N samples", OPTION_NUMBER, count, 1,
+	       INT64_MAX),
 	OPTION("timeout", "S", "end after S seconds; 1 if --count is not reached", OPTION_SECONDS,
 	       timeout_ns, 0, 0),
 	OPTION("json", NULL, "one JSON object a line", OPTION_FLAG, json, 0, 0),
+	OPTION("rate", NULL, "print only rate and size, once a second", OPTION_FLAG, rate, 0, 0),
+	OPTION("full", NULL, "do not shorten long arrays and strings on a terminal", OPTION_FLAG,
+	       full, 0, 0),
 	OPTION("stats", NULL, "print the reader's counters on stderr at the end", OPTION_FLAG,
 	       stats, 0, 0),
 	SESSION_OPTIONS(struct values),
@@ -76,9 +84,11 @@ struct subscriber {
 	struct session session;
 	struct apus_reader *reader; /* NULL while a filter or a guess waits for its type */
 	int64_t guess_ns;           /* monotonic: when a guess is announced, writer or not */
-	void *sample, *arena;
-	char *json; /* of one sample; grows */
-	size_t json_bytes;
+	void *sample;
+	struct buffer arena, json; /* of one sample */
+	bool shortens;
+	struct meter meter;
+	uint64_t too_large; /* samples that could not be printed for their size */
 	char topic_json[TOPIC_JSON_BYTES];
 	int64_t printed;
 	const struct qos_words *words;
@@ -98,21 +108,23 @@ static const char *state_name(const struct apus_sample_info *info)
 	return info->instance_state == APUS_STATE_NO_WRITERS ? "no_writers" : "disposed";
 }
 
-/* Returns 0 or a negative APUS_E… code. */
-static int to_json(struct subscriber *s, bool key_only)
+/* Decodes a sample and writes it into s->json. Returns a negative APUS_E… code on failure. */
+static int to_json(struct subscriber *s, const struct apus_sample *sample)
 {
-	while (sample_to_json(s->type, s->sample, key_only, s->json, s->json_bytes) < 0) {
-		char *more;
+	bool key_only = !sample->info.valid_data;
+	int rc;
 
-		if (s->json_bytes >= JSON_BYTES_MAX)
-			return APUS_ELIMIT;
-		more = realloc(s->json, 2 * s->json_bytes);
-		if (!more)
-			return APUS_ENOMEM;
-		s->json = more;
-		s->json_bytes *= 2;
-	}
-	return 0;
+	do
+		rc = apus_type_view(s->type, sample->payload, sample->payload_bytes, key_only,
+				    s->sample, s->arena.at, s->arena.bytes);
+	while (rc == APUS_ELIMIT && buffer_grow(&s->arena));
+	if (rc < 0)
+		return rc;
+	do
+		rc = (s->shortens ? sample_to_short_text : sample_to_json)(
+			s->type, s->sample, key_only, s->json.at, s->json.bytes);
+	while (rc == APUS_ELIMIT && buffer_grow(&s->json));
+	return rc;
 }
 
 static void print_json(const struct subscriber *s, const struct apus_sample_info *info)
@@ -125,7 +137,7 @@ static void print_json(const struct subscriber *s, const struct apus_sample_info
 		fputs("null", stdout);
 	else
 		printf("%" PRId64, info->source_time_ns);
-	printf(",\"state\":\"%s\",\"data\":%s}\n", state_name(info), s->json);
+	printf(",\"state\":\"%s\",\"data\":%s}\n", state_name(info), (const char *)s->json.at);
 }
 
 static void print_time(int64_t wall_ns)
@@ -151,7 +163,7 @@ static void print_text(const struct subscriber *s, const struct apus_sample_info
 	print_time(info->source_time_ns);
 	printf("%s  %s%-10s%s  %s%s%s  %s%s #%" PRId64 "%s\n", plain,
 	       ink(stdout, info->valid_data ? INK_GOOD : INK_BAD), state_name(info), plain,
-	       ink(stdout, INK_STRONG), s->json, plain, ink(stdout, INK_DIM),
+	       ink(stdout, INK_STRONG), (const char *)s->json.at, plain, ink(stdout, INK_DIM),
 	       guid_to_text(&info->writer, writer), info->seq, plain);
 }
 
@@ -159,16 +171,14 @@ static void print_text(const struct subscriber *s, const struct apus_sample_info
  * others. */
 static void print(struct subscriber *s, const struct apus_sample *sample)
 {
-	bool key_only = !sample->info.valid_data;
 	char writer[GUID_TEXT_BYTES];
-	int rc = apus_type_decode(s->type, sample->payload, sample->payload_bytes, key_only,
-				  s->sample, s->arena, ARENA_BYTES);
+	int rc = to_json(s, sample);
 
-	if (rc >= 0)
-		rc = to_json(s, key_only);
 	if (rc < 0) {
+		s->too_large += rc == APUS_ELIMIT;
 		complain("sample %" PRId64 " of writer %s is left out: %s", sample->info.seq,
-			 guid_to_text(&sample->info.writer, writer), apus_strerror(rc));
+			 guid_to_text(&sample->info.writer, writer),
+			 rc == APUS_ELIMIT ? "no memory to print it" : apus_strerror(rc));
 		return;
 	}
 	if (s->values->json)
@@ -195,23 +205,58 @@ static int complain_output(void)
 	return complain_failed("cannot write to the standard output");
 }
 
-/* Prints what is there. One by one is in order of reception; a batch comes instance by instance. */
-static int drain(struct subscriber *s)
+static void measure(struct subscriber *s, const struct apus_sample *sample)
+{
+	if (!sample->info.valid_data)
+		return;
+	meter_add(&s->meter, sample->payload_bytes);
+	s->printed++;
+}
+
+static uint64_t lost_total(const struct subscriber *s)
+{
+	struct apus_lost_status lost = {0};
+
+	if (s->reader)
+		apus_reader_lost_status(s->reader, NULL, &lost);
+	return lost.total;
+}
+
+static void print_rate(struct subscriber *s)
+{
+	meter_print(&s->meter, session_now_ns(), lost_total(s),
+		    s->values->json ? s->topic_json : NULL);
+}
+
+/* When the wait for samples has to end: at the deadline, or for the next line of --rate. */
+static int64_t wake_time(const struct subscriber *s, int64_t deadline)
+{
+	int64_t due = s->meter.begun_ns + METER_INTERVAL_NS;
+
+	return s->values->rate && due < deadline ? due : deadline;
+}
+
+/* Prints what is there, until the clock reads until_ns. One by one is in order of reception; a batch
+ * comes instance by instance. */
+static int drain(struct subscriber *s, int64_t until_ns)
 {
 	struct apus_sample sample;
-	int n;
 
-	if (!s->reader)
-		return EXIT_DONE;
-	do {
-		n = apus_take(s->reader, &sample, 1, NULL);
+	for (uint64_t taken = 1; s->reader && !enough(s); taken++) {
+		int n = apus_take(s->reader, &sample, 1, NULL);
+
 		if (n < 0)
-			return complain_failed("cannot take: %s", apus_strerror(n));
-		if (n > 0) {
-			print(s, &sample);
-			apus_return(s->reader, &sample, 1);
-		}
-	} while (n > 0 && !enough(s) && !session_stopped(&s->session));
+			return complain_failed("cannot take: %s", apus_last_error(n));
+		if (n == 0)
+			break;
+		(s->values->rate ? measure : print)(s, &sample);
+		apus_return(s->reader, &sample, 1);
+		if (taken % BURST == 0 &&
+		    (session_stopped(&s->session) || session_now_ns() >= until_ns))
+			break;
+	}
+	if (session_now_ns() >= wake_time(s, APUS_INFINITE_NS))
+		print_rate(s);
 	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
 }
 
@@ -279,8 +324,8 @@ static int follow_writer(struct subscriber *s)
 	if (rc != 0) {
 		s->given_up = true;
 		complain(
-			"topic %s has the type %s, which its writer does not tell (%s); --idl FILE brings it",
-			s->topic, other.type_name, apus_strerror(rc));
+			"cannot get type %s from the writer of topic %s (%s); pass its definition with --idl FILE",
+			other.type_name, s->topic, apus_strerror(rc));
 		return s->reader ? EXIT_DONE : EXIT_USAGE;
 	}
 	free(s->sample);
@@ -295,33 +340,84 @@ static int follow_writer(struct subscriber *s)
 	return open_reader(s);
 }
 
-static int subscribe(struct subscriber *s)
+/* Prints samples until there are enough, the time is over or a signal comes. */
+static int receive(struct subscriber *s)
 {
 	int64_t deadline = session_deadline(s->values->timeout_ns);
-	enum session_event event = SESSION_READY;
 	int rc = EXIT_DONE;
 
-	while (rc == EXIT_DONE && event == SESSION_READY && !enough(s)) {
-		bool watch = is_guess(s);
-		int64_t until = watch ? session_deadline(s->reader ? WATCH_NS : LOOK_NS) : deadline;
+	s->meter.begun_ns = session_now_ns();
+	do {
+		int64_t wake = wake_time(s, deadline);
+		int64_t until =
+			is_guess(s) ? session_deadline(s->reader ? WATCH_NS : LOOK_NS) : wake;
+		enum session_event event =
+			session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : -1,
+				     until < wake ? until : wake);
 
-		event = session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : -1,
-				     until < deadline ? until : deadline);
-		rc = drain(s);
-		if (event == SESSION_TIME_OVER && watch && session_now_ns() < deadline) {
-			event = SESSION_READY;
-			if (rc == EXIT_DONE && s->printed == 0)
-				rc = follow_writer(s);
-		}
-	}
-	if (rc == EXIT_DONE && s->filter_error.reason[0] && !s->reader)
-		return complain_unfit(s); /* nobody has told another type */
-	if (rc != EXIT_DONE || s->values->count == 0 || enough(s))
+		rc = drain(s, wake);
+		if (rc == EXIT_DONE && event == SESSION_TIME_OVER && is_guess(s) &&
+		    session_now_ns() < deadline)
+			rc = follow_writer(s);
+	} while (rc == EXIT_DONE && !enough(s) && !s->session.stopped &&
+		 session_now_ns() < deadline);
+	if (s->meter.samples > 0)
+		print_rate(s);
+	return rc;
+}
+
+static void add_dropped(const struct apus_stat *stat, void *sum)
+{
+	if (strcmp(stat->name, "reader.too_large") == 0 ||
+	    strcmp(stat->name, "reader.refused.instances") == 0)
+		*(uint64_t *)sum += stat->value;
+}
+
+/* Whoever asks for reliability must not take an incomplete stream for a whole one. */
+static int check_dropped(const struct subscriber *s)
+{
+	uint64_t dropped = s->too_large;
+
+	if (!s->reader || s->words->qos.reliability != APUS_RELIABLE)
+		return EXIT_DONE;
+	apus_visit_reader_stats(s->reader, add_dropped, &dropped);
+	apus_log_flush();
+	if (dropped > 0)
+		return complain_failed(
+			"%" PRIu64
+			" samples of a reliable stream were refused for their size or for the number of instances; raise max_sample_bytes or max_instances with --qos",
+			dropped);
+	if (lost_total(s) > 0)
+		complain(
+			"%" PRIu64
+			" samples were lost: a writer replaced or gave them up before they arrived",
+			lost_total(s));
+	return EXIT_DONE;
+}
+
+static int subscribe(struct subscriber *s)
+{
+	int rc = receive(s);
+	uint32_t matched = s->reader ? apus_reader_matched(s->reader) : 0;
+	bool is_short = s->values->count > 0 && !enough(s);
+
+	if (rc != EXIT_DONE)
 		return rc;
-	complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
-		 event == SESSION_STOPPED ? "stopped" : "time is over", s->printed,
-		 s->values->count, s->reader ? apus_reader_matched(s->reader) : 0);
-	return EXIT_TIMED_OUT;
+	if (s->filter_error.reason[0] && !s->reader)
+		return complain_unfit(s); /* nobody has told another type */
+	if (is_short)
+		complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
+			 s->session.stopped ? "stopped" : "time is over", s->printed,
+			 s->values->count, matched);
+	if (s->printed == 0 && matched == 0 && !s->session.stopped) {
+		struct apus_guid guid =
+			s->reader ? apus_reader_guid(s->reader) : (struct apus_guid){0};
+
+		explain_unmatched(s->session.participant, s->topic, s->reader ? &guid : NULL, false,
+				  is_short);
+	}
+	rc = check_dropped(s);
+	return rc == EXIT_DONE && is_short ? EXIT_TIMED_OUT : rc;
 }
 
 static void print_stat(const struct apus_stat *stat, void *user)
@@ -382,22 +478,29 @@ static int open_and_subscribe(struct subscriber *s)
 static int check_filter(struct subscriber *s)
 {
 	const struct values *v = s->values;
+	struct apus_filter *filter = NULL;
 	struct apus_filter_error error;
+	struct apus_config *config;
 	int rc;
 
 	if (!v->filter)
 		return v->parameters.count ? complain("--param %s: there is no --filter",
 						      v->parameters.items[0])
 					   : EXIT_DONE;
-	rc = apus_filter_check(s->type, v->filter, v->parameters.items, v->parameters.count,
-			       &error);
+	rc = session_configure(&v->session, NULL, &config);
+	if (rc != EXIT_DONE)
+		return rc;
+	rc = apus_filter_open_with(config, s->type, v->filter, v->parameters.items,
+				   v->parameters.count, &filter, &error);
+	apus_filter_close(filter);
+	apus_config_destroy(config);
 	if (rc == APUS_EFILTER && is_guess(s) && error.length > 0) {
 		s->filter_error = error;
 		return EXIT_DONE;
 	}
 	if (rc == APUS_EFILTER)
 		return endpoint_complain_filter(v->filter, &error);
-	return rc == 0 ? EXIT_DONE : complain_failed("--filter: %s", apus_strerror(rc));
+	return rc == 0 ? EXIT_DONE : complain_failed("--filter: %s", apus_last_error(rc));
 }
 
 static int check_and_run(struct subscriber *s)
@@ -420,15 +523,14 @@ static int check_and_run(struct subscriber *s)
 		words.qos.history = APUS_KEEP_ALL;
 	s->words = &words;
 	text_to_json(s->topic, s->topic_json, sizeof(s->topic_json));
-	s->json_bytes = JSON_BYTES_FIRST;
-	s->json = malloc(s->json_bytes);
+	s->shortens = !s->values->json && !s->values->full && isatty(STDOUT_FILENO);
 	s->sample = calloc(1, s->type->size_bytes);
-	s->arena = malloc(ARENA_BYTES);
-	rc = s->json && s->sample && s->arena ? open_and_subscribe(s)
-					      : complain_failed("no memory");
-	free(s->json);
+	rc = s->sample && buffer_grow(&s->json) && buffer_grow(&s->arena)
+		     ? open_and_subscribe(s)
+		     : complain_failed("no memory");
+	free(s->json.at);
 	free(s->sample);
-	free(s->arena);
+	free(s->arena.at);
 	return rc;
 }
 
@@ -461,7 +563,8 @@ const struct command cmd_sub = {
 	"then it is that writer's, asked of it. The reader is announced once a writer is known, or after a\n"
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
-	"it is being matched, or faster than it takes. reliability=reliable misses nothing.\n",
+	"it is being matched, or faster than it takes. reliability=reliable misses nothing, and the exit\n"
+	"code is 3 if a limit refused samples.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include <apus/log.h>
+
 #ifdef APUS_HAVE_IDL
 #include "tools/idlc/load.h"
 #endif
@@ -102,11 +104,6 @@ int endpoint_complain_filter(const char *expression, const struct apus_filter_er
 int endpoint_complain_create(const char *what, int result)
 {
 	if (result == APUS_EQOS)
-		return complain("cannot create the %s: %s", what, apus_strerror(result));
-	if (result == APUS_ELIMIT)
-		return complain_failed(
-			"cannot create the %s: %s; see `apus config` for limits.… and "
-			"history.…",
-			what, apus_strerror(result));
-	return complain_failed("cannot create the %s: %s", what, apus_strerror(result));
+		return complain("cannot create the %s: %s", what, apus_last_error(result));
+	return complain_failed("cannot create the %s: %s", what, apus_last_error(result));
 }

@@ -10,6 +10,7 @@
 #include "tools/common/terminal.h"
 
 #define FIRST_CAPACITY 65536u
+#define BOM            "\xef\xbb\xbf"
 
 /* Makes room for one byte at least, and one more for the NUL of a last line without newline. */
 static bool make_room(struct lines *l)
@@ -26,8 +27,8 @@ static bool make_room(struct lines *l)
 		return true;
 	capacity = l->capacity ? 2 * l->capacity : FIRST_CAPACITY;
 	if (capacity > LINE_BYTES_MAX) {
-		complain("stdin, line %llu: longer than %u bytes",
-			 (unsigned long long)l->number + 1, LINE_BYTES_MAX / 2);
+		complain("stdin, line %llu: longer than %u bytes", (unsigned long long)l->ended + 1,
+			 LINE_BYTES_MAX - 2);
 		return false;
 	}
 	buffer = realloc(l->buffer, capacity);
@@ -59,37 +60,79 @@ static enum lines_result fill(struct lines *l, struct session *session)
 	return LINES_LINE;
 }
 
-/* Cuts off the first line of what is there; false if there is none yet. */
-static bool cut(struct lines *l, char **line_out, size_t *bytes_out)
+/* Follows the structure of JSON by one byte. */
+static void scan(struct lines *l, char c)
 {
-	size_t bytes = l->end - l->start;
-	char *newline = bytes ? memchr(l->buffer + l->start, '\n', bytes) : NULL;
+	if (l->in_string) {
+		l->in_string = l->is_escaped || c != '"';
+		l->is_escaped = !l->is_escaped && c == '\\';
+	} else if (c != ' ' && c != '\t') {
+		l->in_string = c == '"';
+		l->depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+		l->last = c;
+	}
+}
 
-	if (!newline && !(l->at_end && bytes))
-		return false;
-	if (newline)
-		bytes = (size_t)(newline - (l->buffer + l->start));
-	*line_out = l->buffer + l->start;
-	*bytes_out = bytes;
-	(*line_out)[bytes] = '\0';
-	l->start += bytes + (newline != NULL);
-	l->number++;
-	return true;
+/* A line that merely lacks its end must not swallow the lines behind it. */
+static bool continues(const struct lines *l)
+{
+	return l->depth > 0 && !l->in_string && (l->joined > 0 || strchr("{[,", l->last));
+}
+
+/* Scans to the end of the line, or to a NUL. False if more input is needed. */
+static bool find_end(struct lines *l)
+{
+	for (; l->start + l->scanned < l->end; l->scanned++) {
+		char c = l->buffer[l->start + l->scanned];
+		bool completes_crlf = c == '\n' && l->after_cr;
+
+		l->after_cr = c == '\r';
+		if (c == '\0')
+			return true;
+		if (completes_crlf)
+			continue;
+		if (c != '\n' && c != '\r')
+			scan(l, c);
+		else if (continues(l))
+			l->joined++;
+		else
+			return true;
+	}
+	return l->at_end && l->scanned > 0;
+}
+
+/* Cuts off the line that find_end() has found. */
+static char *cut(struct lines *l)
+{
+	char *line = l->buffer + l->start;
+
+	line[l->scanned] = '\0';
+	l->start += l->scanned + (l->start + l->scanned < l->end);
+	l->number = l->ended + 1;
+	l->ended += l->joined + 1;
+	l->scanned = l->joined = 0;
+	l->depth = 0;
+	l->last = 0;
+	l->in_string = l->is_escaped = false;
+	line += *line == '\n';
+	return strncmp(line, BOM, 3) == 0 ? line + 3 : line;
 }
 
 enum lines_result lines_next(struct lines *l, struct session *session, char **line_out)
 {
 	enum lines_result rc;
-	size_t bytes;
 
 	for (;;) {
-		while (cut(l, line_out, &bytes)) {
-			if (strlen(*line_out) != bytes) {
-				complain("stdin, line %llu: holds a NUL byte",
-					 (unsigned long long)l->number);
+		while (find_end(l)) {
+			if (l->start + l->scanned < l->end &&
+			    l->buffer[l->start + l->scanned] == '\0') {
+				complain(
+					"stdin, line %llu: holds a NUL byte; the input must be UTF-8 text",
+					(unsigned long long)l->ended + l->joined + 1);
 				return LINES_FAILED;
 			}
-			if ((*line_out)[strspn(*line_out, " \t\r")])
+			*line_out = cut(l);
+			if ((*line_out)[strspn(*line_out, " \t")])
 				return LINES_LINE;
 		}
 		if (l->at_end)

@@ -9,8 +9,8 @@
 
 #include "tools/common/session.h"
 
-/** Longest line read. */
-#define LINE_BYTES_MAX (4u << 20)
+/** Largest buffer for a line. */
+#define LINE_BYTES_MAX (1u << 31)
 
 /** Reading position. Zero-initialise, then set fd. */
 struct lines {
@@ -18,14 +18,23 @@ struct lines {
 	char *buffer;
 	size_t capacity, start, end;
 	bool at_end;
-	uint64_t number; /**< of the last line returned, 1… */
+	uint64_t number; /**< of the last line returned, 1…; of several lines, the first */
+	/* The scan of the line that begins at `start`. */
+	size_t scanned;  /**< its bytes so far */
+	uint64_t ended;  /**< line ends so far, of all input */
+	uint32_t joined; /**< those inside this JSON value */
+	int64_t depth;   /**< open braces and brackets */
+	char last;       /**< the last byte that is not blank; 0: none */
+	bool in_string, is_escaped, after_cr;
 };
 
 enum lines_result { LINES_LINE, LINES_END, LINES_STOPPED, LINES_FAILED };
 
 /**
  * Reads the next line that is not blank, without its newline, NUL-terminated; `*line_out` stays valid
- * until the next call. Sleeps as long as none comes and no signal asks for the end.
+ * until the next call. Lines end with LF, CR LF or CR. A JSON value whose first line ends with
+ * '{', '[' or ',' continues until it is closed, and counts as one line.
+ * Sleeps as long as none comes and no signal asks for the end.
  * LINES_FAILED: after a complaint (line too long, embedded NUL, no memory, read error).
  */
 enum lines_result lines_next(struct lines *lines, struct session *session, char **line_out);

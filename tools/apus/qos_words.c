@@ -39,7 +39,7 @@ static int choice(const char *value, const char *words)
 	for (int i = 0;; i++) {
 		size_t length = strcspn(words, "|");
 
-		if (length == bytes && memcmp(words, value, bytes) == 0)
+		if (length == bytes && strncasecmp(words, value, bytes) == 0)
 			return i;
 		if (!words[length])
 			return -1;
@@ -55,6 +55,15 @@ static bool read_choice(const char *value, const char *words, uint8_t *out)
 		return false;
 	*out = (uint8_t)found;
 	return true;
+}
+
+static bool read_switch(const char *value, bool *out)
+{
+	int found = choice(value, "off|on|false|true|no|yes");
+
+	if (found >= 0)
+		*out = found % 2;
+	return found >= 0;
 }
 
 static bool read_count(const char *value, uint32_t *out)
@@ -108,10 +117,11 @@ static void print_durability(const struct apus_qos *qos, char *out)
 
 static bool read_history(struct qos_words *w, const char *value)
 {
-	if (strcmp(value, "keep_all") == 0) {
+	if (strcasecmp(value, "keep_all") == 0) {
 		w->qos.history = APUS_KEEP_ALL;
 	} else {
-		if (strncmp(value, "keep_last:", 10) != 0 || !read_count(value + 10, &w->qos.depth))
+		if (strncasecmp(value, "keep_last:", 10) != 0 ||
+		    !read_count(value + 10, &w->qos.depth))
 			return false;
 		w->qos.history = APUS_KEEP_LAST;
 	}
@@ -214,12 +224,7 @@ static void print_time_filter(const struct apus_qos *qos, char *out)
 
 static bool read_time_filter_late(struct qos_words *w, const char *value)
 {
-	uint8_t on;
-
-	if (!read_choice(value, "off|on", &on))
-		return false;
-	w->qos.time_filter_late = on;
-	return true;
+	return read_switch(value, &w->qos.time_filter_late);
 }
 
 static bool read_partition(struct qos_words *w, const char *value)
@@ -290,9 +295,9 @@ static bool read_presentation(struct qos_words *w, const char *value)
 	if (!read_choice(scope, SCOPES, &w->qos.access_scope))
 		return false;
 	value += length;
-	w->qos.coherent_access = strncmp(value, ";coherent", 9) == 0;
+	w->qos.coherent_access = strncasecmp(value, ";coherent", 9) == 0;
 	value += w->qos.coherent_access ? 9 : 0;
-	w->qos.ordered_access = strcmp(value, ";ordered") == 0;
+	w->qos.ordered_access = strcasecmp(value, ";ordered") == 0;
 	return w->qos.ordered_access || !*value;
 }
 
@@ -331,12 +336,7 @@ static void print_destination_order(const struct apus_qos *qos, char *out)
 
 static bool read_autodispose(struct qos_words *w, const char *value)
 {
-	uint8_t on;
-
-	if (!read_choice(value, "off|on", &on))
-		return false;
-	w->qos.autodispose = on;
-	return true;
+	return read_switch(value, &w->qos.autodispose);
 }
 
 static bool read_purge_no_writers(struct qos_words *w, const char *value)
@@ -387,6 +387,69 @@ static void print_type_consistency(const struct apus_qos *qos, char *out)
 			     : (disallow ? "disallow" : ""));
 }
 
+static bool read_max_per_instance(struct qos_words *w, const char *value)
+{
+	return read_count(value, &w->qos.max_samples_per_instance);
+}
+
+static bool read_max_matches(struct qos_words *w, const char *value)
+{
+	return read_count(value, &w->qos.max_matches);
+}
+
+/* "8M": K, M and G are powers of 1024. */
+static bool read_max_sample_bytes(struct qos_words *w, const char *value)
+{
+	size_t digits = strspn(value, "0123456789");
+	int unit = choice(value + digits, "B|K|M|G|B|KB|MB|GB|B|KiB|MiB|GiB");
+	int shift = unit < 0 ? 0 : 10 * (unit % 4);
+	char number[16];
+	int64_t count;
+
+	if (digits >= sizeof(number) || (unit < 0 && value[digits]))
+		return false;
+	snprintf(number, sizeof(number), "%.*s", (int)digits, value);
+	if (!text_to_number(number, 1, INT32_MAX >> shift, &count))
+		return false;
+	w->qos.max_sample_bytes = (uint32_t)(count << shift);
+	return true;
+}
+
+static bool read_max_blocking(struct qos_words *w, const char *value)
+{
+	return text_to_duration(value, &w->qos.max_blocking_ns);
+}
+
+static bool read_transport_priority(struct qos_words *w, const char *value)
+{
+	int64_t priority;
+
+	if (!text_to_number(value, INT32_MIN, INT32_MAX, &priority))
+		return false;
+	w->qos.transport_priority = (int32_t)priority;
+	return true;
+}
+
+static bool read_ignore_sequence_bounds(struct qos_words *w, const char *value)
+{
+	return read_switch(value, &w->qos.consistency.ignore_sequence_bounds);
+}
+
+static bool read_ignore_string_bounds(struct qos_words *w, const char *value)
+{
+	return read_switch(value, &w->qos.consistency.ignore_string_bounds);
+}
+
+static bool read_ignore_member_names(struct qos_words *w, const char *value)
+{
+	return read_switch(value, &w->qos.consistency.ignore_member_names);
+}
+
+static bool read_prevent_type_widening(struct qos_words *w, const char *value)
+{
+	return read_switch(value, &w->qos.consistency.prevent_type_widening);
+}
+
 #define DURATIONS "a duration with its unit, such as 100ms, 2s, 1.5min or inf"
 #define COUNTS    "a whole number from 1 to 2147483647"
 
@@ -433,6 +496,22 @@ static const struct word table[] = {
 	 APUS_POLICY_TYPE_CONSISTENCY, READERS, read_type_consistency, print_type_consistency},
 	{"max_samples", COUNTS, APUS_POLICY_RESOURCE_LIMITS, BOTH, read_max_samples, NULL},
 	{"max_instances", COUNTS, APUS_POLICY_RESOURCE_LIMITS, BOTH, read_max_instances, NULL},
+	{"max_samples_per_instance", COUNTS, APUS_POLICY_RESOURCE_LIMITS, BOTH,
+	 read_max_per_instance, NULL},
+	{"max_sample_bytes", "a number of bytes below 2G, such as 4096, 64K or 8M",
+	 APUS_POLICY_RESOURCE_LIMITS, BOTH, read_max_sample_bytes, NULL},
+	{"max_matches", COUNTS, APUS_POLICY_RESOURCE_LIMITS, BOTH, read_max_matches, NULL},
+	{"max_blocking", DURATIONS, APUS_POLICY_RELIABILITY, WRITERS, read_max_blocking, NULL},
+	{"transport_priority", "a whole number of 32 bits", APUS_POLICY_TRANSPORT_PRIORITY, WRITERS,
+	 read_transport_priority, NULL},
+	{"ignore_sequence_bounds", "on or off", APUS_POLICY_TYPE_CONSISTENCY, READERS,
+	 read_ignore_sequence_bounds, NULL},
+	{"ignore_string_bounds", "on or off", APUS_POLICY_TYPE_CONSISTENCY, READERS,
+	 read_ignore_string_bounds, NULL},
+	{"ignore_member_names", "on or off", APUS_POLICY_TYPE_CONSISTENCY, READERS,
+	 read_ignore_member_names, NULL},
+	{"prevent_type_widening", "on or off", APUS_POLICY_TYPE_CONSISTENCY, READERS,
+	 read_prevent_type_widening, NULL},
 	{"representation", "xcdr1, xcdr2, or both with ; between", APUS_POLICY_DATA_REPRESENTATION,
 	 BOTH, read_representation, print_representation},
 };
@@ -441,7 +520,10 @@ static const struct word table[] = {
 
 /* Words for policies of DDS that would change nothing here. */
 static const char *const without_effect[] = {
-	"user_data", "group_data", "topic_data", "durability_service", "transport_priority",
+	"user_data",
+	"group_data",
+	"topic_data",
+	"durability_service",
 };
 
 /* ---- parsing ------------------------------------------------------------------------------------ */
@@ -505,7 +587,7 @@ static int read_word(struct parse *p, char *name, size_t position)
 		return refuse(p, position, strlen(name), "%s: not of the form name=value", name);
 	*equals = '\0';
 	value_position = position + (size_t)(equals - name) + 1;
-	while (word < table + WORD_COUNT && strcmp(word->name, name) != 0)
+	while (word < table + WORD_COUNT && strcasecmp(word->name, name) != 0)
 		word++;
 	if (word == table + WORD_COUNT)
 		return refuse_name(p, position, name);
@@ -529,8 +611,10 @@ static bool history_exceeds_limit(const struct apus_qos *qos)
 }
 
 /* What would be right, for the contradictions that words can make. */
-static const char *contradiction(int policy)
+static const char *contradiction(const struct apus_qos *qos, int policy)
 {
+	if (policy == APUS_POLICY_RESOURCE_LIMITS && qos->max_samples_per_instance)
+		return "max_samples_per_instance must lie between the depth and max_samples";
 	switch (policy) {
 	case APUS_POLICY_DEADLINE: return "it must not be shorter than the time_filter";
 	case APUS_POLICY_TIME_BASED_FILTER:
@@ -554,8 +638,10 @@ static int check_all(struct parse *p)
 	for (size_t i = 0; i < WORD_COUNT; i++)
 		if (table[i].policy == policy && p->length_of[i])
 			return refuse(p, p->position_of[i], p->length_of[i], "%s: %s",
-				      apus_policy_name(policy), contradiction(policy));
-	return refuse(p, 0, 0, "%s: %s", apus_policy_name(policy), contradiction(policy));
+				      apus_policy_name(policy),
+				      contradiction(&p->words->qos, policy));
+	return refuse(p, 0, 0, "%s: %s", apus_policy_name(policy),
+		      contradiction(&p->words->qos, policy));
 }
 
 void qos_words_init(struct qos_words *words, bool is_writer)

@@ -25,6 +25,7 @@
 #define ESCAPED       "\001\001"
 #define ESCAPE_JSON   "\\u0001"
 #define BIG_DIGITS    19
+#define BOM           "\xef\xbb\xbf"
 
 /* State of one parse. `path` names the value being read ("in.v[2].p"), for messages. */
 struct reader {
@@ -155,6 +156,22 @@ static void *arena_take(struct reader *r, size_t bytes, size_t align)
 	return p;
 }
 
+/* Many programs write 1200 as 1200.0. From 2^53 on, such a number may have been rounded. */
+static int read_whole_real(struct reader *r, const struct apus_type *type, double v,
+			   struct integer *out)
+{
+	if (v >= 0x1p53 || v <= -0x1p53)
+		return refuse(
+			r,
+			"%.17g may have been rounded; write an integer this large without a point or exponent",
+			v);
+	if (v != (double)(int64_t)v)
+		return refuse(r, "expected %s, found %.15g, which has a fraction", kind_name(type),
+			      v);
+	*out = (struct integer){(uint64_t)(v < 0 ? -v : v), v < 0};
+	return 0;
+}
+
 static int read_integer(struct reader *r, const struct apus_type *type, const json_t *json,
 			struct integer *out)
 {
@@ -167,6 +184,8 @@ static int read_integer(struct reader *r, const struct apus_type *type, const js
 		out->magnitude = v < 0 ? -(uint64_t)v : (uint64_t)v;
 		return 0;
 	}
+	if (json_is_real(json))
+		return read_whole_real(r, type, json_real_value(json), out);
 	if (!is_big(json))
 		return mistyped(r, type, json);
 	digits = json_string_value(json) + sizeof(BIG_MARK) - 1;
@@ -690,12 +709,14 @@ static char *mark_big_integers(const char *text)
 
 static json_t *parse(struct reader *r, const char *text)
 {
-	char *marked = mark_big_integers(text);
+	char *marked = mark_big_integers(text + (strncmp(text, BOM, 3) == 0 ? 3 : 0));
 	json_error_t problem;
 	json_t *json;
 
-	if (!marked)
+	if (!marked) {
+		refuse(r, "out of memory");
 		return NULL;
+	}
 	json = json_loads(marked, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &problem);
 	free(marked);
 	if (!json)
@@ -718,11 +739,28 @@ int json_to_sample(const struct apus_type *type, const char *text, bool key_only
 	json = parse(&r, text);
 	if (!json)
 		return APUS_EINVAL;
-	rc = read_value(&r, type, json, sample, key_only, 0);
+	rc = json_is_array(json)
+		     ? refuse(&r,
+			      "expected one object, found an array; `jq -c '.[]'` splits an array into lines")
+		     : read_value(&r, type, json, sample, key_only, 0);
 	json_decref(json);
 	if (!rc && r.used > INT_MAX)
 		rc = APUS_ELIMIT;
 	if (rc)
 		memset(sample, 0, type->size_bytes);
 	return rc ? rc : (int)r.used;
+}
+
+int json_to_sample_growing(const struct apus_type *type, const char *text, bool key_only,
+			   void *sample, struct buffer *arena, char *error, size_t error_bytes)
+{
+	int rc;
+
+	/* Enough for strings and octets at the first attempt. */
+	buffer_reserve(arena, strlen(text));
+	do
+		rc = json_to_sample(type, text, key_only, sample, arena->at, arena->bytes, error,
+				    error_bytes);
+	while (rc == APUS_ELIMIT && buffer_grow(arena));
+	return rc;
 }

@@ -3,7 +3,7 @@
  * Samples as JSON and back, driven by the type descriptor alone.
  *
  * The JSON form of a value:
- *   integers        numbers, exact over the whole 64-bit range
+ *   integers        numbers, exact over the whole 64-bit range (reading accepts 1200.0 and 1.2e3)
  *   floats          numbers; what JSON has none for as strings "NaN", "Infinity", "-Infinity"
  *   BOOL            true or false and nothing else
  *   CHAR            a string of one character up to U+00FF
@@ -20,6 +20,8 @@
 #define APUS_TOOLS_JSON_H
 
 #include <apus/type.h>
+
+#include "tools/json/buffer.h"
 
 /** Name of a union's discriminator in JSON; no IDL identifier can be the same. */
 #define JSON_DISCRIMINATOR "$discriminator"
@@ -38,6 +40,10 @@
 int json_to_sample(const struct apus_type *type, const char *text, bool key_only, void *sample,
 		   void *arena, size_t arena_bytes, char *error, size_t error_bytes);
 
+/** json_to_sample() with an arena that grows as needed. */
+int json_to_sample_growing(const struct apus_type *type, const char *text, bool key_only,
+			   void *sample, struct buffer *arena, char *error, size_t error_bytes);
+
 /**
  * Prints a sample as one JSON object on one line, without a newline, NUL-terminated.
  *
@@ -47,6 +53,11 @@ int json_to_sample(const struct apus_type *type, const char *text, bool key_only
  */
 int sample_to_json(const struct apus_type *type, const void *sample, bool key_only, char *out,
 		   size_t out_bytes);
+
+/** sample_to_json() for people: a long array, sequence or string shows its beginning and its
+ *  length, so the result need not be JSON. */
+int sample_to_short_text(const struct apus_type *type, const void *sample, bool key_only, char *out,
+			 size_t out_bytes);
 
 /**
  * Prints text as a JSON string with its quotation marks, NUL-terminated; for the fields tools add

@@ -14,6 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* What is shown of a value that is shortened. */
+#define SHOWN_ELEMENTS 16u
+#define SHOWN_OCTETS   48u
+#define SHOWN_CHARS    256u
+
 /* The line being written; once full, nothing more is added and `full` stays set. One byte is always
  * kept for the NUL. */
 struct text_out {
@@ -21,6 +26,7 @@ struct text_out {
 	size_t pos;
 	size_t end;
 	bool full;
+	bool shortens;
 };
 
 static void print_value(struct text_out *o, const struct apus_type *type, const void *value,
@@ -185,16 +191,24 @@ static void print_octets(struct text_out *o, const uint8_t *data, uint32_t count
 static void print_elements(struct text_out *o, const struct apus_type *element, const uint8_t *data,
 			   uint32_t count, int depth)
 {
+	uint32_t most = element->kind == APUS_KIND_OCTET ? SHOWN_OCTETS : SHOWN_ELEMENTS;
+	/* Small fixed shapes, such as a 6 x 6 covariance, stay whole. */
+	uint32_t shown = o->shortens && count > 3 * most ? most : count;
+
 	if (element->kind == APUS_KIND_OCTET) {
-		print_octets(o, data, count);
+		print_octets(o, data, shown);
+		if (shown < count)
+			putf(o, "... (%" PRIu32 " bytes)", count);
 		return;
 	}
 	put(o, "[", 1);
-	for (uint32_t i = 0; i < count && !o->full; i++) {
+	for (uint32_t i = 0; i < shown && !o->full; i++) {
 		if (i)
 			put(o, ",", 1);
 		print_value(o, element, data + (size_t)i * element->size_bytes, false, depth + 1);
 	}
+	if (shown < count)
+		putf(o, ",... (%" PRIu32 " elements)", count);
 	put(o, "]", 1);
 }
 
@@ -244,10 +258,14 @@ static void print_union(struct text_out *o, const struct apus_type *type, const 
 static void print_chars(struct text_out *o, const struct apus_type *type, const char *value)
 {
 	const char *chars = type->bound ? value : *(char *const *)(const void *)value;
+	size_t length = !chars ? 0 : type->bound ? strnlen(chars, type->bound) : strlen(chars);
+	size_t shown = o->shortens && length > 3 * SHOWN_CHARS ? SHOWN_CHARS : length;
 
-	if (!chars)
-		chars = "";
-	print_string(o, chars, type->bound ? strnlen(chars, type->bound) : strlen(chars));
+	while (shown > 0 && shown < length && (chars[shown] & 0xc0) == 0x80)
+		shown--;
+	print_string(o, chars, shown);
+	if (shown < length)
+		putf(o, "... (%zu bytes)", length);
 }
 
 static void print_char(struct text_out *o, uint8_t c)
@@ -306,6 +324,15 @@ int sample_to_json(const struct apus_type *type, const void *sample, bool key_on
 		   size_t out_bytes)
 {
 	struct text_out o = {.text = out, .end = out_bytes};
+
+	print_value(&o, type, sample, key_only, 0);
+	return finish(&o);
+}
+
+int sample_to_short_text(const struct apus_type *type, const void *sample, bool key_only, char *out,
+			 size_t out_bytes)
+{
+	struct text_out o = {.text = out, .end = out_bytes, .shortens = true};
 
 	print_value(&o, type, sample, key_only, 0);
 	return finish(&o);

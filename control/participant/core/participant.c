@@ -36,15 +36,7 @@ void apus_ctl_domain_add_groups(const struct apus_participant *p, struct apus_dp
 
 struct apus_ctl_filter_limits apus_ctl_domain_filter_limits(const struct apus_participant *p)
 {
-	return (struct apus_ctl_filter_limits){
-		.expression_bytes =
-			apus_ctl_config_limit(&p->config, &p->config.filter_expression_bytes),
-		.parameter_count = p->config.filter_parameters,
-		.parameter_bytes =
-			apus_ctl_config_limit(&p->config, &p->config.filter_parameter_bytes),
-		.predicate_count = p->config.filter_predicates,
-		.depth = p->config.filter_depth,
-	};
+	return apus_ctl_config_filter_limits(&p->config);
 }
 
 int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_type *type,

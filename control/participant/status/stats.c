@@ -3,8 +3,8 @@
  * The counter file: control copies every counter of the participant and its endpoints into a file four times a second,
  * which others read. Names stand beside values, so a reader needs no table of ours.
  *
- * A sequence number in front is odd while a copy is under way. What needs a worker's turn is taken only if the turn is
- * free; else the values of the last copy stay.
+ * A sequence number in front is odd while a copy is under way. The control thread takes the worker lock for one
+ * endpoint at a time: skipping a busy worker would hide exactly the endpoints that are in trouble.
  *
  * Neither side maps the file: others may cut it short and its disk may be full, which a mapping answers with SIGBUS.
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
@@ -75,6 +75,7 @@ struct apus_ctl_stats_keeper {
 #define BEHIND    1u
 #define NOT_ALIVE 2u
 #define SILENT    4u
+#define FULL      8u
 
 /* --- keeping ------------------------------------------------------------------------------------- */
 
@@ -573,8 +574,7 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 	put(r, "status.transitions", graph.transitions);
 	put(r, "status.incompatible", graph.incompatible);
 	put(r, "status.inconsistent", graph.inconsistent);
-	if (!apus_dp_worker_try_turn(w->worker))
-		return;
+	apus_dp_worker_take_turn(w->worker);
 	apus_dp_writer_expire(w->dp, now);
 	behind = (uint64_t)(w->dp->last - w->dp->min_acked);
 	put(r, "status.behind", behind);
@@ -582,7 +582,10 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 	put(r, "status.deadline_missed", apus_dp_writer_deadlines(w->dp, now, &last));
 	put_matched_readers(p, w);
 	apus_dp_worker_end_turn(w->worker);
+	/* A reader that the writer has given up no longer counts as behind, and is still a problem. */
 	r->flags = behind ? BEHIND : 0;
+	for (const struct row *match = r + 1; match < p->stats->rows + p->stats->row_count; match++)
+		r->flags |= match->flags;
 }
 
 static void put_reader(struct apus_participant *p, struct apus_reader *rd, struct apus_mono now)
@@ -598,16 +601,12 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 
 	if (!r)
 		return;
-	if (apus_dp_worker_try_turn(rd->worker)) {
-		apus_dp_reader_count_skipped(rd->dp);
-		apus_dp_worker_end_turn(rd->worker);
-	}
+	apus_dp_worker_take_turn(rd->worker);
+	apus_dp_reader_count_skipped(rd->dp);
 	apus_ctl_domain_visit_reader(rd, put_stat, r);
 	put(r, "status.transitions", graph.transitions);
 	put(r, "status.incompatible", graph.incompatible);
 	put(r, "status.inconsistent", graph.inconsistent);
-	if (!apus_dp_worker_try_turn(rd->worker))
-		return;
 	apus_dp_reader_expire(rd->dp, now);
 	apus_dp_peers_observe(&rd->dp->inbox.peers, &none, now, &live);
 	put(r, "status.lost", rd->dp->inbox.counters.lost + rd->dp->window_lost);
@@ -619,8 +618,8 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 	put(r, "status.liveliness_losses", live.losses);
 	put(r, "status.deadline_missed", apus_dp_reader_deadlines(rd->dp, now, &last));
 	put_matched_writers(p, rd);
+	r->flags = (live.not_alive_count ? NOT_ALIVE : 0) | (rd->dp->any_refused ? FULL : 0);
 	apus_dp_worker_end_turn(rd->worker);
-	r->flags = live.not_alive_count ? NOT_ALIVE : 0;
 }
 
 struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now)
@@ -837,6 +836,7 @@ static bool show(const struct row *r, bool (*visit)(const struct apus_stats_row 
 		.topic = copy.topic,
 		.problem = copy.flags & NOT_ALIVE ? "not alive"
 			   : copy.flags & SILENT  ? "silent"
+			   : copy.flags & FULL    ? "full"
 			   : copy.flags & BEHIND  ? "behind"
 						  : "",
 		.matched = copy.matched,

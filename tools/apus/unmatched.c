@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Why a writer or reader has no match; see unmatched.h. */
+#include "tools/apus/unmatched.h"
+
+#include <apus/log.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tools/apus/guid.h"
+#include "tools/common/terminal.h"
+#include "tools/common/text.h"
+#include "tools/json/json.h"
+
+#define SHOWN_MAX 8
+/* A name of 255 bytes as a JSON string, which is safe to print whatever a peer has announced. */
+#define QUOTED_BYTES (6 * 255 + 3)
+
+struct survey {
+	const char *topic;
+	bool is_writer; /* the command's own endpoint */
+	struct {
+		struct apus_guid guid;
+		char type[QUOTED_BYTES];
+	} others[SHOWN_MAX];
+	uint32_t other_count, participant_count;
+	char similar[QUOTED_BYTES];
+};
+
+/* ROS 2 puts "rt/" in front of its topics. */
+static bool is_similar(const char *wanted, const char *found)
+{
+	return strcasecmp(wanted, found) == 0 || words_are_near(wanted, found) ||
+	       (strncmp(found, "rt/", 3) == 0 && strcmp(wanted + (*wanted == '/'), found + 3) == 0);
+}
+
+static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
+{
+	struct survey *s = user;
+
+	if (e->local || e->is_writer == s->is_writer)
+		return true;
+	if (strcmp(e->topic, s->topic) == 0) {
+		if (s->other_count < SHOWN_MAX) {
+			s->others[s->other_count].guid = e->guid;
+			text_to_json(e->type_name, s->others[s->other_count].type, QUOTED_BYTES);
+		}
+		s->other_count++;
+	} else if (is_similar(s->topic, e->topic)) {
+		text_to_json(e->topic, s->similar, sizeof(s->similar));
+	}
+	return true;
+}
+
+static bool note_participant(const struct apus_participant_info *p, void *user)
+{
+	((struct survey *)user)->participant_count += !p->local;
+	return true;
+}
+
+static void explain_pair(struct apus_participant *participant, const struct survey *s,
+			 const struct apus_guid *own, uint32_t idx)
+{
+	const struct apus_guid *other = &s->others[idx].guid;
+	const struct apus_guid *writer = s->is_writer ? own : other,
+			       *reader = s->is_writer ? other : own;
+	const char *kind = s->is_writer ? "reader" : "writer";
+	char guid[GUID_TEXT_BYTES], why[256] = "";
+	int policy = apus_pair_mismatch(participant, writer, reader, why, sizeof(why));
+	struct apus_route route;
+
+	guid_to_text(other, guid);
+	if (policy == APUS_EAGAIN)
+		complain("%s %s has another version of the type and has not sent its definition",
+			 kind, guid);
+	else if (policy == APUS_POLICY_TYPE)
+		complain("%s %s does not match: it has the type %s%s%s", kind, guid,
+			 s->others[idx].type, *why ? ": " : "", why);
+	else if (policy > 0)
+		complain("%s %s does not match: it differs in %s; compare the QoS with `apus ls`",
+			 kind, guid, apus_policy_name(policy));
+	else if (policy == 0 && apus_pair_route(participant, writer, reader, &route) == 0 &&
+		 !route.matched)
+		complain(
+			"%s %s is compatible, but its host does not answer or a limit is reached; see "
+			"`apus ls --routes`",
+			kind, guid);
+}
+
+static void explain_absence(const struct survey *s, bool has_failed)
+{
+	const char *kind = s->is_writer ? "reader" : "writer";
+	char text[QUOTED_BYTES + 512];
+
+	if (s->similar[0])
+		snprintf(text, sizeof(text), "no %s of the topic %s was found; did you mean %s?",
+			 kind, s->topic, s->similar);
+	else if (s->participant_count > 0)
+		snprintf(
+			text, sizeof(text),
+			"no %s of the topic %s was found in %u other participants; `apus ls` lists "
+			"their topics",
+			kind, s->topic, s->participant_count);
+	else
+		snprintf(
+			text, sizeof(text),
+			"no other participant was found; check --domain, and the settings interfaces "
+			"and peers");
+	if (has_failed || s->similar[0])
+		complain("%s", text);
+	else
+		note("%s", text);
+}
+
+void explain_unmatched(struct apus_participant *participant, const char *topic,
+		       const struct apus_guid *own, bool is_writer, bool has_failed)
+{
+	struct survey s = {.topic = topic, .is_writer = is_writer};
+
+	apus_log_flush();
+	apus_visit_participants(participant, note_participant, &s);
+	apus_visit_endpoints(participant, note_endpoint, &s);
+	if (s.other_count == 0)
+		explain_absence(&s, has_failed);
+	for (uint32_t i = 0; own && i < s.other_count && i < SHOWN_MAX; i++)
+		explain_pair(participant, &s, own, i);
+}
