@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "wire/rtps/quirks.h"
 #include "tests/wire/discovery/record_util.h"
 
 static struct apus_wire_participant_record record, second;
@@ -315,6 +316,52 @@ static void test_liveliness(void **state)
 	assert_int_equal(apus_wire_liveliness_decode(payload, 24, &out), APUS_WIRE_MALFORMED);
 }
 
+static uint32_t quirks_with(uint16_t vendor, uint16_t pid, const uint8_t *value, size_t bytes)
+{
+	const uint8_t vendor_bytes[2] = {(uint8_t)(vendor >> 8), (uint8_t)vendor};
+
+	begin(false);
+	raw_open(&list, pid);
+	raw_bytes(&list, value, bytes);
+	raw_close(&list);
+	raw_open(&list, APUS_PID_VENDOR_ID);
+	raw_bytes(&list, vendor_bytes, sizeof(vendor_bytes));
+	raw_close(&list);
+	assert_int_equal(finish(), APUS_WIRE_ACCEPT);
+	return apus_wire_quirks(record.vendor, record.product);
+}
+
+/* A version counts only under its own vendor's parameter, and a damaged one counts as none. */
+static void test_version_decides_the_quirks(void **state)
+{
+	static const uint8_t three[4] = {3, 2, 1, 0};
+	uint8_t cyclone[44] = {[20] = 18};
+
+	(void)state;
+	assert_false(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_FASTDDS_VERSION, three, 4) &
+		     APUS_QUIRK_XCDR1_KEY_HASH);
+	assert_int_equal(record.product, APUS_WIRE_PRODUCT(3, 2, 1));
+	assert_true(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_FASTDDS_VERSION, three, 0) &
+		    APUS_QUIRK_XCDR1_KEY_HASH);
+	assert_true(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_VERSION, three, 4) &
+		    APUS_QUIRK_XCDR1_KEY_HASH);
+	assert_false(quirks_with(APUS_WIRE_VENDOR, APUS_PID_VERSION, three, 4) &
+		     APUS_QUIRK_REFUSES_NEW_OBJECTS);
+	assert_int_equal(quirks_with(0x0101, APUS_PID_FASTDDS_VERSION, three, 4), 0);
+
+	memcpy(cyclone + 24, "h.1/0.10.5/Lin/ux", 18);
+	assert_true(quirks_with(APUS_WIRE_VENDOR_CYCLONE, APUS_PID_CYCLONE_VERSION, cyclone, 44) &
+		    APUS_QUIRK_KEYS_BY_ID);
+	assert_int_equal(record.product, APUS_WIRE_PRODUCT(0, 10, 5));
+	memcpy(cyclone + 24, "h.1/11.0.1/Lin/ux", 18);
+	assert_false(quirks_with(APUS_WIRE_VENDOR_CYCLONE, APUS_PID_CYCLONE_VERSION, cyclone, 44) &
+		     APUS_QUIRK_KEYS_BY_ID);
+	for (size_t bytes = 0; bytes < 44; bytes += 4) {
+		quirks_with(APUS_WIRE_VENDOR_CYCLONE, APUS_PID_CYCLONE_VERSION, cyclone, bytes);
+		assert_int_equal(record.product, 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -325,6 +372,7 @@ int main(void)
 		cmocka_unit_test(test_long_entity_name_is_cut),
 		cmocka_unit_test(test_round_trip_and_truncation),
 		cmocka_unit_test(test_shared_memory_is_of_our_vendor),
+		cmocka_unit_test(test_version_decides_the_quirks),
 		cmocka_unit_test(test_keys),
 		cmocka_unit_test(test_liveliness),
 	};
