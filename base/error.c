@@ -28,10 +28,22 @@ bool apus_error_is_set(int result)
 	return result < 0 && result == last.result;
 }
 
+static const char *usual_cause(int result)
+{
+	switch (result) {
+	case APUS_ECLOSED:
+		return "the entity was deleted, or the parent process created it before fork()";
+	case APUS_EDEADLK:
+		return "the call would wait for the callback that made it; call it from another thread, "
+		       "or use APUS_LISTEN_DISPATCH";
+	default: return apus_strerror(result);
+	}
+}
+
 const char *apus_last_error(int result)
 {
 	if (!apus_error_is_set(result))
-		return apus_strerror(result);
+		return usual_cause(result);
 	apus_message_format(&last.cause, last.text, sizeof(last.text));
 	return last.text;
 }

@@ -29,6 +29,11 @@ __attribute__((cold, format(printf, 2, 3))) void apus_error_set(int result, cons
 		failure_;                              \
 	})
 
+/** For the argument checks at the top of a public function. Yields APUS_EINVAL. */
+#define apus_fail_argument()                                                                   \
+	apus_fail(APUS_EINVAL, "%s(): an argument is NULL, out of range or of the wrong kind", \
+		  __func__)
+
 /** Forgets the recorded cause. A slow call starts with this if some of its failures record none. */
 void apus_error_clear(void);
 

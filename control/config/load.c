@@ -19,6 +19,7 @@
 #define FILE_BYTES_MAX 65536
 #define BOM            "\xef\xbb\xbf"
 #define BLANKS         " \t\f\v"
+#define NO_BREAK_SPACE "\xc2\xa0"
 #define PREFIX         "APUS_"
 #define PREFIX_BYTES   (sizeof(PREFIX) - 1)
 #define VARIABLE_BYTES 80
@@ -167,13 +168,17 @@ static char *next_line(char **rest)
 	return strncmp(line, BOM, 3) == 0 ? line + 3 : line;
 }
 
+/* Text that was copied from a web page has no-break spaces. */
 static char *trim(char *text)
 {
-	char *end;
+	char *end = text + strlen(text);
 
-	text += strspn(text, BLANKS);
-	for (end = text + strlen(text); end > text && strchr(BLANKS, end[-1]); end--)
-		end[-1] = 0;
+	while (*text && (strchr(BLANKS, *text) || strncmp(text, NO_BREAK_SPACE, 2) == 0))
+		text += *text == NO_BREAK_SPACE[0] ? 2 : 1;
+	while (end > text && (strchr(BLANKS, end[-1]) ||
+			      (end - text >= 2 && strncmp(end - 2, NO_BREAK_SPACE, 2) == 0)))
+		end -= end[-1] == NO_BREAK_SPACE[1] ? 2 : 1;
+	*end = 0;
 	return text;
 }
 

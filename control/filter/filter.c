@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "dataplane/snapshot/snapshot.h"
 
 /* A public handle is the predicate itself: nothing else belongs to it. */
@@ -24,8 +25,9 @@ int apus_filter_open(const struct apus_type *type, const char *expression,
 	struct apus_dp_predicate *predicate;
 	int result;
 
+	apus_error_clear();
 	if (!filter_out || !type || apus_type_check(type) < 0)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	result = apus_ctl_filter_compile(type, expression, parameters, parameter_count, NULL,
 					 &predicate, error_out);
 	if (result == 0)

@@ -57,7 +57,9 @@ APUS_API void apus_log_flush(void);
 /**
  * Returns why the calling thread's last failed call returned `result`, for example
  * `writer "Quotes": max_instances (256) reached; raise it in the QoS or set history.instances`.
- * Where Apus knows no more than the code, as for APUS_EAGAIN, this is apus_strerror(result).
+ * Where Apus knows no more than the code, as for APUS_EAGAIN, the text describes the code. The
+ * pure functions of <apus/type.h>, <apus/qos.h> and <apus/predicate.h> record no cause: use
+ * apus_strerror() after those.
  *
  * Call it straight after the failure. Never NULL. The text belongs to the calling thread and is
  * valid until that thread calls this function again. Does not block.

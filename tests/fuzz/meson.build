@@ -10,7 +10,7 @@ type_sources = ['wire/cdr/cdr.c', 'wire/cdr/decode.c', 'wire/cdr/encode.c', 'wir
                 'wire/cdr/program_decode.c', 'wire/cdr/program_encode.c', 'wire/cdr/type.c']
 fuzz_sources = {
   'cdr': ['wire/cdr/key.c', 'tests/wire/cdr/zoo.c'] + type_sources,
-  'filter': ['control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
+  'filter': ['base/error.c', 'base/message.c', 'base/result.c', 'control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
              'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c',
              'control/filter/term.c', 'control/filter/value.c', 'dataplane/filter/index.c', 'dataplane/filter/pattern.c',
              'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c', 'wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c'] + type_sources,

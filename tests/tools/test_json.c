@@ -146,6 +146,8 @@ static void reals_are_exact(void **state)
 	assert_int_equal(parse(&zoo_point_type, "{\"x\":12345678901234567890123,\"y\":0,\"z\":0}"),
 			 0);
 	assert_true(((struct zoo_point *)(void *)sample)->x == 12345678901234567890123.0);
+	assert_int_equal(parse(&zoo_point_type, "{\"x\":-Infinity,\"y\":0,\"z\":0}"), 0);
+	assert_true(((struct zoo_point *)(void *)sample)->x == -INFINITY);
 }
 
 /* Replaces the value of one member of PRIMS. */
@@ -179,6 +181,7 @@ static void ranges_are_held(void **state)
 		{"u16", "65536", "u16: 65536 out of range for uint16"},
 		{"i32", "3000000000", "i32: 3000000000 out of range for int32"},
 		{"i32", "1.5", "i32: expected int32, found 1.5, which has a fraction"},
+		{"i32", "NaN", "i32: expected int32, found NaN or Infinity"},
 		{"i32", "3e9", "i32: 3000000000 out of range for int32"},
 		{"i32", "\"1\"", "i32: expected int32, found a string"},
 		{"i32", "null", "i32: expected int32, found null"},

@@ -124,7 +124,7 @@ static const char *text_of(const json_t *json, size_t *length_out)
 static const char *json_kind(const json_t *json)
 {
 	if (is_big(json))
-		return "an integer";
+		return strpbrk(json_string_value(json), "NI") ? "NaN or Infinity" : "an integer";
 	switch (json_typeof(json)) {
 	case JSON_OBJECT: return "an object";
 	case JSON_ARRAY: return "an array";
@@ -186,7 +186,7 @@ static int read_integer(struct reader *r, const struct apus_type *type, const js
 	}
 	if (json_is_real(json))
 		return read_whole_real(r, type, json_real_value(json), out);
-	if (!is_big(json))
+	if (!is_big(json) || strpbrk(json_string_value(json), "NI"))
 		return mistyped(r, type, json);
 	digits = json_string_value(json) + sizeof(BIG_MARK) - 1;
 	out->negative = *digits == '-';
@@ -659,22 +659,26 @@ static int read_value(struct reader *r, const struct apus_type *type, const json
 	}
 }
 
-/* Length of the number token at `s`; `*big_out`: an integer too long for the JSON library. */
+/* Length of the number token at `s`; `*big_out`: a number that the JSON library cannot take. */
 static size_t number_token(const char *s, bool *big_out)
 {
 	size_t length = strspn(s, "+-.0123456789eE");
 	size_t sign = s[0] == '-';
 	size_t digits = strspn(s + sign, "0123456789");
 
+	/* Not JSON, but what Python and others write for these numbers. */
+	*big_out = strncmp(s, "NaN", 3) == 0 || strncmp(s + sign, "Infinity", 8) == 0;
+	if (*big_out)
+		return *s == 'N' ? 3 : sign + 8;
 	*big_out = sign + digits == length && digits >= BIG_DIGITS && s[sign] != '0';
-	return length;
+	return length ? length : 1;
 }
 
 /* A copy of the text with big integers marked (see the head of this file). The caller frees it. */
 static char *mark_big_integers(const char *text)
 {
-	/* A marked token of n >= 19 characters grows to n + 9, an escaped string of n >= 8 to n + 6. */
-	char *copy = malloc(2 * strlen(text) + 16), *out = copy;
+	/* A marked token of n >= 3 characters grows to n + 9, an escaped string of n >= 8 to n + 6. */
+	char *copy = malloc(4 * strlen(text) + 16), *out = copy;
 	bool in_string = false, big;
 
 	while (copy && *text) {
@@ -690,7 +694,7 @@ static char *mark_big_integers(const char *text)
 				text++;
 				continue;
 			}
-		} else if (!in_string && (*text == '-' || (*text >= '0' && *text <= '9'))) {
+		} else if (!in_string && strchr("-0123456789NI", *text)) {
 			n = number_token(text, &big);
 			if (big) {
 				out += sprintf(out, "\"" BIG_MARK_JSON "%.*s\"", (int)n, text);

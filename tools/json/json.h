@@ -5,6 +5,7 @@
  * The JSON form of a value:
  *   integers        numbers, exact over the whole 64-bit range (reading accepts 1200.0 and 1.2e3)
  *   floats          numbers; what JSON has none for as strings "NaN", "Infinity", "-Infinity"
+ *                   (reading accepts them without quotes too)
  *   BOOL            true or false and nothing else
  *   CHAR            a string of one character up to U+00FF
  *   STRING          a string; bytes that are no UTF-8 print as U+FFFD

@@ -9,6 +9,8 @@
  */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
+
 #include <string.h>
 
 #define NEVER ((struct apus_mono){INT64_MAX})
@@ -149,7 +151,7 @@ int apus_participant_assert_liveliness(struct apus_participant *participant)
 	int rc;
 
 	if (!p)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	pulse.prefix = p->prefix;
@@ -170,12 +172,12 @@ int apus_participant_assert_liveliness(struct apus_participant *participant)
 int apus_writer_assert_liveliness(struct apus_writer *writer)
 {
 	if (!writer)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	/* Only automatic ones begin dormant. */
 	if (writer->dormant || writer->dp->config.liveliness == APUS_AUTOMATIC)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (writer->dp->config.liveliness == APUS_MANUAL_BY_PARTICIPANT)
 		return apus_participant_assert_liveliness(writer->participant);
 	apus_dp_writer_turn(writer);

@@ -5,6 +5,7 @@
  * A question that needs answers from others waits outside the lock and looks again; descriptors made are
  * kept, one for each complete hash, until the participant ends.
  */
+#include "base/error.h"
 #include "control/types/assign.h"
 #include "control/participant/core/participant.h"
 
@@ -53,14 +54,17 @@ static int build(struct apus_participant *p, const struct apus_wire_type_informa
 	int rc;
 
 	if (p->types_found_count == FOUND_MAX)
-		return APUS_ELIMIT;
+		return apus_fail(APUS_ELIMIT,
+				 "a participant can look up %d different types at most",
+				 (int)FOUND_MAX);
 	f = calloc(1, sizeof(*f));
 	if (!f)
 		return APUS_ENOMEM;
 	rc = apus_ctl_type_build(p->types, information, &f->built);
 	if (rc != 0) {
 		free(f);
-		return rc;
+		return apus_fail(rc, "cannot make a descriptor of the remote type: %s",
+				 apus_strerror(rc));
 	}
 	f->complete = information->complete;
 	f->next = p->types_found;
@@ -79,13 +83,16 @@ static int look(struct apus_participant *p, const struct apus_guid *guid,
 	struct apus_prefix prefix = apus_guid_prefix(guid);
 
 	if (!e || e->is_builtin)
-		return APUS_ENOENT;
+		return apus_fail(APUS_ENOENT, "endpoint " APUS_GUID_FORMAT " is not known",
+				 APUS_GUID_ARGS(*guid));
 	*type_out = e->own ? e->own->local.type : NULL;
 	if (*type_out)
 		return 0;
 	information = &e->record->types;
 	if (information->complete.kind == APUS_WIRE_EK_NONE)
-		return APUS_ENOENT;
+		return apus_fail(APUS_ENOENT,
+				 "endpoint " APUS_GUID_FORMAT " announces no type information",
+				 APUS_GUID_ARGS(*guid));
 	*type_out = found(p, &information->complete);
 	if (*type_out)
 		return 0;
@@ -112,7 +119,7 @@ int apus_type_lookup(struct apus_participant *participant, const struct apus_gui
 	int rc;
 
 	if (!endpoint || !type_out || timeout_ns < 0)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	for (;;) {
@@ -189,8 +196,9 @@ int apus_pair_mismatch(struct apus_participant *participant, const struct apus_g
 	char ignored[8];
 	int rc = APUS_ENOENT;
 
+	apus_error_clear();
 	if (!writer || !reader)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	if (!why_out || why_bytes == 0) {
@@ -202,7 +210,7 @@ int apus_pair_mismatch(struct apus_participant *participant, const struct apus_g
 	w = apus_ctl_graph_endpoint(participant->graph, writer);
 	r = apus_ctl_graph_endpoint(participant->graph, reader);
 	if (w && r && (w->is_builtin || r->is_builtin || !w->is_writer || r->is_writer))
-		rc = APUS_EINVAL;
+		rc = apus_fail_argument();
 	else if (w && r)
 		rc = mismatch(participant, w, r, why_out, why_bytes);
 	pthread_mutex_unlock(&participant->lock);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Descriptors that carry their TypeObjects, so that they can be stored (<apus/raw.h>). */
+#include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "control/types/typebuild.h"
 
@@ -164,7 +165,7 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 	int rc;
 
 	if (!endpoint || !type_out || timeout_ns < 0)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	m.data = malloc(MAPPING_BYTES_MAX);

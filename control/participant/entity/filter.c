@@ -214,7 +214,7 @@ int apus_filter_class_register(struct apus_participant *participant,
 
 	if (!p || !c || !c->name || !c->name[0] || !c->create || !c->destroy || !c->compile ||
 	    !c->evaluate || !c->finalize)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&p->lock);
@@ -240,7 +240,7 @@ static int try_unregister(struct apus_participant *p, const char *name,
 	while (*link && strcmp((*link)->c.name, name) != 0)
 		link = &(*link)->next;
 	if (!*link)
-		return APUS_ENOENT;
+		return apus_fail(APUS_ENOENT, "filter class \"%s\" is not registered", name);
 	/* What ended is let go of once no worker can see it. */
 	apus_ctl_publisher_reclaim(p->publisher);
 	/* acquire, pairs with release(): the last finalize() has returned. */
@@ -257,7 +257,7 @@ int apus_filter_class_unregister(struct apus_participant *participant, const cha
 	int result = APUS_EAGAIN;
 
 	if (!participant || !name)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	for (int i = 0; result == APUS_EAGAIN && i < WAIT_STEPS; i++) {

@@ -200,7 +200,7 @@ int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
 	if (rc != 0)
 		return rc;
 	if (!s->payload || plan.max_bytes == 0)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (apus_wire_cdr_open(&cdr, s->payload, s->payload_bytes) != 0)
 		return APUS_EENCODING;
 	bytes = apus_wire_key_extract(&plan, s->payload, s->payload_bytes, s->key_only, key,

@@ -9,6 +9,7 @@
  */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
 #include "dataplane/api/observe.h"
 
 #include <stdlib.h>
@@ -281,7 +282,7 @@ int apus_writer_set_listener(struct apus_writer *writer, const struct apus_liste
 
 	if (!writer ||
 	    (listener && (!is_sound(writer->participant, listener) || reader_mask(listener))))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	p = writer->participant;
@@ -300,7 +301,7 @@ int apus_reader_set_listener(struct apus_reader *reader, const struct apus_liste
 
 	if (!reader ||
 	    (listener && (!is_sound(reader->participant, listener) || writer_mask(listener))))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	p = reader->participant;
@@ -319,7 +320,7 @@ int apus_participant_set_listener(struct apus_participant *participant,
 	bool joined;
 
 	if (!p || (listener && !is_sound(p, listener)))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&p->listen_lock);
@@ -488,7 +489,7 @@ int apus_participant_dispatch(struct apus_participant *participant)
 	int calls = APUS_EDEADLK;
 
 	if (!p)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&p->listen_lock);
@@ -507,7 +508,7 @@ int apus_participant_fd(struct apus_participant *participant)
 	struct apus_participant *p = participant;
 
 	if (!p)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	/* seq_cst: before the look, as watch.h wants it. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Graph watches and wall-clock reception times (<apus/observe.h>). */
+#include "base/error.h"
 #include "control/graph/observer.h"
 #include "control/graph/visit.h"
 #include "control/participant/core/participant.h"
@@ -64,7 +65,7 @@ int apus_graph_watch_create(struct apus_participant *p,
 	struct apus_graph_watch *w;
 
 	if (!on_change || !watch_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	w = malloc(sizeof(*w));

@@ -5,6 +5,7 @@
  * Nothing is chosen here: the addresses and their reasons are those the graph keeps for every endpoint and
  * that snapshots hand to the data plane.
  */
+#include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 
@@ -71,16 +72,16 @@ int apus_pair_route(struct apus_participant *participant, const struct apus_guid
 	int rc = 0;
 
 	if (!writer || !reader || !route_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&participant->lock);
 	w = apus_ctl_graph_endpoint(participant->graph, writer);
 	r = apus_ctl_graph_endpoint(participant->graph, reader);
 	if (!w || !r)
-		rc = APUS_ENOENT;
+		rc = apus_fail(APUS_ENOENT, "the %s is not known", w ? "reader" : "writer");
 	else if (w->is_builtin || r->is_builtin || !w->is_writer || r->is_writer)
-		rc = APUS_EINVAL;
+		rc = apus_fail_argument();
 	else
 		fill(participant, w, r, route_out);
 	pthread_mutex_unlock(&participant->lock);

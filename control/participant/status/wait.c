@@ -9,6 +9,7 @@
  */
 #include "control/participant/core/participant.h"
 
+#include "base/error.h"
 #include "dataplane/api/observe.h"
 
 #include "control/filter/filter.h"
@@ -115,7 +116,7 @@ int apus_writer_status_condition(struct apus_writer *writer, uint32_t mask,
 	struct apus_condition *c;
 
 	if (!writer || !observer || !condition_out || !mask || mask & ~APUS_STATUS_WRITER_MASK)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	c = new_condition(STATUS);
@@ -136,7 +137,7 @@ int apus_reader_status_condition(struct apus_reader *reader, uint32_t mask,
 	struct apus_condition *c;
 
 	if (!reader || !observer || !condition_out || !mask || mask & ~APUS_STATUS_READER_MASK)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	c = new_condition(STATUS);
@@ -161,7 +162,7 @@ int apus_reader_query_condition(struct apus_reader *reader, const struct apus_se
 	int rc = 0;
 
 	if (!reader || !expression || !condition_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	rc = apus_ctl_domain_compile(reader->participant, reader->type, expression, parameters,
@@ -184,7 +185,7 @@ int apus_reader_read_condition(struct apus_reader *reader, const struct apus_sel
 	struct apus_condition *c;
 
 	if (!reader || !condition_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	c = new_condition(READ);
@@ -208,7 +209,7 @@ int apus_guard_condition(struct apus_condition **condition_out)
 	struct apus_condition *c;
 
 	if (!condition_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	c = new_condition(GUARD);
 	if (!c)
 		return APUS_ENOMEM;
@@ -219,7 +220,7 @@ int apus_guard_condition(struct apus_condition **condition_out)
 int apus_guard_set(struct apus_condition *guard, bool triggered)
 {
 	if (!guard || guard->kind != GUARD)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(guard->fork_count))
 		return APUS_ECLOSED;
 	/* seq_cst: before the watches fire; who collects them sees it. */
@@ -272,7 +273,8 @@ static int access_where(struct apus_condition *c, struct apus_sample *samples_ou
 			bool take)
 {
 	if (!c || c->kind != READ || !samples_out)
-		return APUS_EINVAL;
+		return apus_fail(APUS_EINVAL,
+				 "a read or query condition and room for samples are needed");
 	if (!c->reader)
 		return APUS_ECLOSED;
 	return apus_dp_access(c->reader, samples_out, max, &c->select, c->query, take);
@@ -328,7 +330,7 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	struct attachment *a;
 
 	if (find(c, ws))
-		return APUS_EEXIST;
+		return apus_fail(APUS_EEXIST, "the condition is attached to this waitset already");
 	a = calloc(1, sizeof(*a));
 	if (!a)
 		return APUS_ENOMEM;
@@ -356,7 +358,7 @@ int apus_waitset_attach(struct apus_waitset *waitset, struct apus_condition *con
 	int rc;
 
 	if (!waitset || !condition)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
@@ -392,7 +394,7 @@ int apus_waitset_detach(struct apus_waitset *waitset, struct apus_condition *con
 	struct attachment *a;
 
 	if (!waitset || !condition)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);
@@ -402,7 +404,7 @@ int apus_waitset_detach(struct apus_waitset *waitset, struct apus_condition *con
 		part(a);
 	pthread_mutex_unlock(&condition->lock);
 	pthread_mutex_unlock(&waitset->lock);
-	return a ? 0 : APUS_ENOENT;
+	return a ? 0 : apus_fail(APUS_ENOENT, "the condition is not attached to this waitset");
 }
 
 static struct apus_participant *participant_of(const struct apus_condition *c)
@@ -468,14 +470,15 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 	int fd;
 
 	if (!waitset_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	ws = calloc(1, sizeof(*ws));
 	if (!ws)
 		return APUS_ENOMEM;
 	fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (fd < 0) {
 		free(ws);
-		return APUS_EIO;
+		return apus_fail(APUS_EIO,
+				 "no file descriptor is left for the waitset; see ulimit -n");
 	}
 	apus_dp_target_init(&ws->target, fd);
 	ws->fork_count = apus_dp_fork_count;
@@ -667,7 +670,7 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 	uint32_t count;
 
 	if (!waitset || (!conditions_out && max) || timeout_ns < 0)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count))
 		return APUS_ECLOSED;
 	if (timeout_ns && apus_dp_worker_thread)
@@ -688,7 +691,7 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 int apus_waitset_fd(struct apus_waitset *waitset)
 {
 	if (!waitset)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&waitset->lock);

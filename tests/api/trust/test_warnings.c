@@ -147,6 +147,9 @@ static void refused_calls_name_their_cause(void **state)
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	assert_failure(apus_writer_set_qos(w, &qos, NULL), APUS_EIMMUTABLE, "durability");
 	assert_failure(apus_writer_set_strength(w, 1), APUS_EINVAL, "exclusive ownership");
+	/* The next failure with the same code has a cause of its own. */
+	assert_failure(apus_waitset_create(NULL), APUS_EINVAL,
+		       "apus_waitset_create(): an argument");
 	route_close(&pair);
 }
 

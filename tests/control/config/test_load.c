@@ -76,7 +76,7 @@ static void line_ends_and_marks_do_not_matter(void **state)
 		"# note\r\ndomain = 7\r\nlease = 9s\r\n",
 		"# note\rdomain = 7\rlease = 9s",
 		"\xef\xbb\xbf; note\nDomain\t=\t\"7\" # seven\n\xef\xbb\xbf LEASE='9 S'",
-		"[Application]\ndomain=7\nlease=9000MS\n[WORKER]\ndomain=8\n",
+		"[Application]\ndomain\u00a0=\u00a07\nlease=9000MS\n[WORKER]\ndomain=8\n",
 	};
 
 	for (size_t i = 0; i < COUNT(files); i++) {
