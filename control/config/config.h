@@ -93,6 +93,7 @@ struct apus_ctl_config {
 
 	uint32_t transport; /**< enum apus_ctl_transport */
 	uint32_t rx_buffer_count;
+	uint32_t backlog_bytes;
 	uint32_t socket_send_bytes;    /**< 0 = the kernel's default */
 	uint32_t socket_receive_bytes; /**< likewise */
 	bool segment;                  /**< UDP_SEGMENT for bursts */

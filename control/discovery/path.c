@@ -33,11 +33,6 @@
 /* Copies of one announcement arrive through all shared networks within this time. */
 #define COPIES_NS APUS_NS_PER_MS
 
-static bool same_ip(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
-{
-	return a->family == b->family && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
-}
-
 static int64_t lease_of(const struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
 {
 	int64_t ns = d->lease_ns > 0 && d->lease_ns < LEASE_MAX_NS ? d->lease_ns : LEASE_MAX_NS;
@@ -224,7 +219,7 @@ void apus_ctl_discovery_on_datagram(struct apus_ctl_discovery *d, const struct a
 	if (!peer)
 		return;
 	path = &peer->path;
-	while (i < path->count && !same_ip(&path->candidate[i].addr, from))
+	while (i < path->count && !apus_dp_addr_same_host(&path->candidate[i].addr, from))
 		i++;
 	if (i == path->count)
 		return;
@@ -268,7 +263,7 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 		for (uint8_t k = 0; k < old.count; k++)
 			if (apus_dp_addr_equal(&old.candidate[k].addr, &c->addr))
 				*c = old.candidate[k];
-		if (same_ip(&c->addr, from))
+		if (apus_dp_addr_same_host(&c->addr, from))
 			c->heard = now;
 		if (apus_mono_before(path->candidate[first].heard, c->heard))
 			first = i;

@@ -6,6 +6,7 @@ subdir('builtin')
 subdir('status')
 subdir('entity')
 control_sources += files(
+  'diagnose.c',
   'participant.c',
   'relay_host.c',
 )

@@ -10,6 +10,7 @@
 #include "base/machine.h"
 #include "base/thread.h"
 #include "control/policy/locators.h"
+#include "shm/kernel.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -508,6 +509,16 @@ static void reserve_descriptors(int fd)
 		close(high);
 }
 
+/* Without shared memory the network still reaches every peer, so an old kernel is no error. */
+static void check_kernel(struct apus_participant *p)
+{
+	if (!p->config.shm ||
+	    apus_shm_kernel_suffices(p->net.shm_refusal, sizeof(p->net.shm_refusal)))
+		return;
+	apus_warn("shared memory is unavailable: %s", p->net.shm_refusal);
+	p->config.shm = false;
+}
+
 static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	int rc = apus_ctl_domain_check_relay(p, why, why_bytes);
@@ -523,6 +534,7 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	/* Relaxed: no other thread exists yet. */
 	atomic_store_explicit(&p->epoch->current, 1, memory_order_relaxed);
 	make_prefix(&p->prefix);
+	check_kernel(p);
 	rc = apus_ctl_domain_shm_open(p, why, why_bytes);
 	if (rc == 0)
 		rc = p->config.transport == APUS_CTL_TRANSPORT_WORKER
@@ -531,7 +543,9 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	if (rc != 0)
 		return rc;
 	apus_ctl_domain_make_self(p);
-	rc = apus_ctl_domain_open_types(p);
+	rc = apus_ctl_backlog_open(p);
+	if (rc == 0)
+		rc = apus_ctl_domain_open_types(p);
 	if (rc == 0)
 		rc = create_graph(p, why, why_bytes);
 	if (rc == 0)
@@ -556,6 +570,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_domain_stats_close(p);
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		apus_dp_worker_stop(p->workers[i]);
+	apus_ctl_backlog_close(p);
 	apus_ctl_discovery_destroy(p->discovery);
 	apus_ctl_publisher_destroy(p->publisher); /* before the ports it publishes to */
 	apus_ctl_domain_drop_classes(p);
@@ -654,6 +669,7 @@ int apus_participant_destroy(struct apus_participant *participant)
 		return APUS_ECLOSED; /* the parent's threads do not exist here: nothing can be taken down */
 	if (apus_ctl_domain_is_calling(participant))
 		return APUS_EDEADLK;
+	apus_ctl_backlog_drain(participant); /* readers ignore a writer that has ended */
 	apus_ctl_domain_delete_entities(participant);
 	stop_control(participant);
 	pthread_mutex_lock(&participant->lock);

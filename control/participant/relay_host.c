@@ -46,10 +46,11 @@ struct apus_relay {
 static bool has_effect(const char *name)
 {
 	static const char *const names[] = {
-		"interfaces",      "rx.buffers",       "stats.file",          "transport",
-		"transport.ipv6",  "worker.burst",     "worker.applications", "worker.cores",
-		"worker.count",    "worker.directory", "worker.idle",         "worker.name",
-		"worker.priority", "worker.queues",    "worker.ring_bytes",   "socket.gro",
+		"interfaces",         "rx.buffers",       "stats.file",          "transport",
+		"transport.ipv6",     "worker.burst",     "worker.applications", "worker.cores",
+		"worker.count",       "worker.directory", "worker.idle",         "worker.name",
+		"worker.priority",    "worker.queues",    "worker.ring_bytes",   "socket.gro",
+		"send.backlog_bytes",
 	};
 
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++)
@@ -178,6 +179,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 	c->queue.rx_buffer_count = r->port ? port_buffers(k) : k->rx_buffer_count;
 	c->queue.gro = k->gro;
 	c->queue.lazy_memory = true;
+	c->backlog = apus_ctl_backlog_config(&r->config);
 	memcpy(c->interfaces, r->interfaces, sizeof(c->interfaces));
 	for (uint32_t i = 0; i < k->worker_count; i++)
 		c->cores[i] = i < k->worker_core_count ? k->worker_core[i] : -1;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
+  'backlog.c',
   'netif.c',
   'netwatch.c',
   'plugin.c',

@@ -10,7 +10,7 @@
  *   else.
  * - What apus_dp_queue_tx() was given has been copied or sent when it returns, but for a part
  *   that has a ticket. It never waits.
- * - Nothing is allocated after open; join and leave create and close sockets but no memory of ours.
+ * - Nothing is allocated after open, except by a backlog (backlog.h) that may grow; join and leave create and close sockets but no memory of ours.
  *
  * Concurrency: all calls on one queue are serialised by the caller, in practice by the turn word of
  * the worker that owns it, whose acquire and release order them; they may come from different
@@ -55,6 +55,13 @@ struct apus_dp_addr {
 static inline bool apus_dp_addr_equal(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
 {
 	return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+/** True if the addresses differ at most in their ports. */
+static inline bool apus_dp_addr_same_host(const struct apus_dp_addr *a,
+					  const struct apus_dp_addr *b)
+{
+	return a->family == b->family && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
 }
 
 /** The address of IPv4 `a.b.c.d:port`. */
@@ -239,8 +246,11 @@ struct apus_dp_queue_counters {
 	struct apus_counter syscalls; /* made by receive and send */
 	struct apus_counter detached; /* of a worker process: times it was found gone, */
 	struct apus_counter reattached; /* and a successor there */
+	struct apus_counter tx_delayed; /* datagrams that waited in the backlog */
+	struct apus_counter lanes;      /* times a host got a send socket of its own */
 };
 
+struct apus_dp_backlog;
 struct apus_dp_queue;
 
 /** Bytes of a datagram that are left to its queue to copy: one that has to sum them does both in
@@ -314,7 +324,13 @@ struct apus_dp_queue {
 	/* A call has left datagrams with queues of the port, which have room for few. Cleared by
 	 * a caller that cares. */
 	bool has_steered;
-	char fallback_reason[96]; /* constant: why AUTO is no io_uring; else "" */
+	bool is_backlogged;              /* datagrams wait in `backlog` */
+	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
+	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */
+	char fallback_reason[96];        /* constant: why AUTO is no io_uring; else "" */
+	/* Constant, and set by the kinds that use the kernel's sockets. */
+	uint32_t sndbuf_bytes, rcvbuf_bytes; /* as granted */
+	bool lacks_segmentation;             /* the kernel has no UDP_SEGMENT */
 };
 
 /** Fills `*config` with the defaults: kind AUTO, no interface, ephemeral port, no group. */
@@ -365,14 +381,33 @@ static inline void apus_dp_queue_release(struct apus_dp_queue *q, const struct a
 	q->ops->release(q, rx, n);
 }
 
+/** For ops->tx: there is no room for the last `count` datagrams of the call. */
+static inline void apus_dp_queue_refuse(struct apus_dp_queue *q, int count)
+{
+	if (q->backlog)
+		q->refused_count = count;
+	else
+		apus_counter_add(&q->counters.tx_dropped, (uint64_t)count);
+}
+
+/** The slow path of apus_dp_queue_tx(); in backlog.c. */
+int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n);
+
 /**
  * Sends `n` datagrams, in order. Runs of one size to one address leave in one piece where the
- * kernel segments (so keep them adjacent). Returns how many the kernel accepted; the others are
- * dropped and counted, and are not necessarily the last ones. Does not block.
+ * kernel segments (so keep them adjacent). Returns how many were sent or wait in the backlog; the
+ * others are dropped and counted, and are not necessarily the last ones. Does not block.
  */
 static inline int apus_dp_queue_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 {
-	return q->ops->tx(q, tx, n);
+	int sent;
+
+	if (APUS_UNLIKELY(q->is_backlogged))
+		return apus_dp_backlog_tx(q, tx, n);
+	sent = q->ops->tx(q, tx, n);
+	if (APUS_UNLIKELY(q->refused_count))
+		sent += apus_dp_backlog_tx(q, tx + n - q->refused_count, q->refused_count);
+	return sent;
 }
 
 /** Starts listening to a group. Returns 0, APUS_EEXIST, APUS_EINVAL, APUS_ELIMIT

@@ -5,6 +5,7 @@
 
 #include <apus/config.h>
 #include <apus/core.h>
+#include <apus/diagnose.h>
 #include <apus/filter.h>
 #include <apus/filter_class.h>
 #include <apus/group.h>

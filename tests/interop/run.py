@@ -6,6 +6,7 @@ import sys
 
 import cases_address  # noqa: F401  (importing registers the cases)
 import cases_discovery  # noqa: F401
+import cases_doctor  # noqa: F401
 import cases_dpdk  # noqa: F401
 import cases_filter  # noqa: F401
 import cases_hostile  # noqa: F401
@@ -14,6 +15,7 @@ import cases_ipv6  # noqa: F401
 import cases_joins  # noqa: F401
 import cases_keys  # noqa: F401
 import cases_large  # noqa: F401
+import cases_links  # noqa: F401
 import cases_network  # noqa: F401
 import cases_peers  # noqa: F401
 import cases_shape_main  # noqa: F401

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "dataplane/io/netif.h"
 
+struct apus_ctl_backlog_timer;
 struct apus_ctl_bundler;
 struct apus_ctl_resolver;
 
@@ -14,7 +15,9 @@ struct apus_ctl_net {
 	struct apus_dp_netif_unused unused; /* as of the last lookup */
 	struct apus_ctl_resolver *resolver; /* NULL: every host name resolved at the start */
 	struct apus_ctl_bundler *bundler;   /* NULL until the first crowd */
-	struct apus_mono round_began;       /* the time of the datagrams being handled */
+	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
+	char shm_refusal[192];        /* why the kernel rules shared memory out; "": it does not */
+	struct apus_mono round_began; /* the time of the datagrams being handled */
 };
 
 #endif

@@ -7,6 +7,7 @@
 #define APUS_CONTROL_PARTICIPANT_NET_NET_H
 
 #include "control/participant/core/participant.h"
+#include "dataplane/io/backlog.h"
 
 /* ---- relay.c ---- */
 
@@ -31,6 +32,18 @@ void apus_ctl_peers_follow(struct apus_participant *p);
 const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx);
 /** Stops the retries. Does not wait for a name server. */
 void apus_ctl_peers_close(struct apus_participant *p);
+
+/* ---- backlog.c ---- */
+
+/** The size of a queue's backlog as the settings have it; max_bytes 0 means none. */
+struct apus_dp_backlog_config apus_ctl_backlog_config(const struct apus_ctl_config *config);
+/** Gives each worker's queue its backlog, and reports socket buffers that are smaller than
+ *  configured. Returns 0 or APUS_ENOMEM. */
+int apus_ctl_backlog_open(struct apus_participant *p);
+/** Waits until the backlogs are empty, for APUS_DP_BACKLOG_DELAY_NS at most. No lock is held. */
+void apus_ctl_backlog_drain(struct apus_participant *p);
+/** Frees the backlogs, once no thread runs the workers. */
+void apus_ctl_backlog_close(struct apus_participant *p);
 
 /* ---- bundle.c ---- */
 

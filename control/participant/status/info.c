@@ -89,7 +89,8 @@ static void report_shm(struct text *t, const struct apus_participant *p)
 
 	apus_ctl_domain_shm_state(p, &shm);
 	if (!shm.directory) {
-		line(t, "shm: off\n");
+		line(t, "shm: off%s%s\n", p->net.shm_refusal[0] ? " because " : "",
+		     p->net.shm_refusal);
 		return;
 	}
 	line(t, "shm: in %s with %u participants: %u matches written, %u read\n", shm.directory,
@@ -205,6 +206,8 @@ static const struct named queue_counters[] = {
 	COUNTER(apus_dp_queue_counters, tx, "queue.tx"),
 	COUNTER(apus_dp_queue_counters, tx_bytes, "queue.tx_bytes"),
 	COUNTER(apus_dp_queue_counters, tx_dropped, "queue.tx_dropped"),
+	COUNTER(apus_dp_queue_counters, tx_delayed, "queue.tx_delayed"),
+	COUNTER(apus_dp_queue_counters, lanes, "queue.host_sockets"),
 	COUNTER(apus_dp_queue_counters, tx_segmented, "queue.tx_segmented"),
 	COUNTER(apus_dp_queue_counters, segment_refusals, "queue.segment_refusals"),
 	COUNTER(apus_dp_queue_counters, ring_switches, "queue.ring_switches"),

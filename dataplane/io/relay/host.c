@@ -5,6 +5,7 @@
  *
  * What an application says is bounded here, completely, before anything is opened: nothing it says is used twice.
  */
+#include "dataplane/io/backlog.h"
 #include "dataplane/io/relay/internal.h"
 
 #include "base/clock.h"
@@ -219,6 +220,8 @@ static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client 
 		return rc;
 	}
 	rc = open_queue(relay, c, &q, why, why_bytes);
+	if (rc == 0 && relay->config.backlog.max_bytes)
+		rc = apus_dp_backlog_attach(c->queue, &relay->config.backlog);
 	if (rc != 0)
 		return rc;
 	apus_shm_packet_producer_init(&c->in, c->segment.base, c->ask.ring_bytes);

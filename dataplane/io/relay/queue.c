@@ -344,7 +344,7 @@ static bool reserve(struct relay_queue *r, uint32_t length, struct apus_shm_pack
 {
 	enum apus_shm_ring_result rc = apus_shm_packet_reserve(&r->out, length, packet);
 
-	for (int i = 0; rc == APUS_SHM_NOTHING && i < FULL_ROUNDS; i++) {
+	for (int i = 0; rc == APUS_SHM_NOTHING && !r->q.is_backlogged && i < FULL_ROUNDS; i++) {
 		publish(r);
 		for (int k = 0; k < FULL_PAUSES; k++)
 			apus_cpu_relax();
@@ -368,14 +368,17 @@ static uint32_t length_of(const struct relay_queue *r, const struct apus_dp_tx *
 	return bytes > r->q.mtu_bytes ? UINT32_MAX : (uint32_t)bytes;
 }
 
-static bool send_one(struct relay_queue *r, const struct apus_dp_tx *tx)
+/* Returns 1 if the datagram was sent, 0 if it is none that can be, and -1 if the ring is full. */
+static int send_one(struct relay_queue *r, const struct apus_dp_tx *tx)
 {
 	uint32_t length = length_of(r, tx);
 	struct apus_shm_packet packet = {.mark = (uint16_t)(tx->interface_idx + 1)};
 	uint8_t *at;
 
-	if (length == UINT32_MAX || !reserve(r, length, &packet))
-		return false;
+	if (length == UINT32_MAX)
+		return 0;
+	if (!reserve(r, length, &packet))
+		return -1;
 	at = packet.bytes;
 	for (int i = 0; i < tx->iov_count; i++) {
 		if (tx->iov[i].iov_len)
@@ -385,20 +388,25 @@ static bool send_one(struct relay_queue *r, const struct apus_dp_tx *tx)
 	apus_dp_relay_put_addr(&packet, &tx->to);
 	apus_shm_packet_commit(&r->out, &packet);
 	apus_counter_add(&r->q.counters.tx_bytes, length);
-	return true;
+	return 1;
 }
 
 static int relay_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 {
 	struct relay_queue *r = of(q);
-	int sent = 0;
+	int sent = 0, refused = 0;
 
-	for (int i = 0; i < n && r->state == OPEN; i++)
-		sent += send_one(r, &tx[i]);
+	for (int i = 0; i < n && r->state == OPEN && !refused; i++) {
+		int result = send_one(r, &tx[i]);
+
+		sent += result > 0;
+		refused = result < 0 ? n - i : 0;
+	}
 	if (sent > 0)
 		publish(r);
 	apus_counter_add(&q->counters.tx, (uint64_t)sent);
-	apus_counter_add(&q->counters.tx_dropped, (uint64_t)(n - sent));
+	apus_counter_add(&q->counters.tx_dropped, (uint64_t)(n - sent - refused));
+	apus_dp_queue_refuse(q, refused);
 	return sent;
 }
 

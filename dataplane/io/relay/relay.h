@@ -26,6 +26,7 @@
 #ifndef APUS_DATAPLANE_IO_RELAY_H
 #define APUS_DATAPLANE_IO_RELAY_H
 
+#include "dataplane/io/backlog.h"
 #include "dataplane/io/transport.h"
 #include "shm/link.h"
 #include "shm/packets.h"
@@ -227,6 +228,7 @@ enum apus_dp_relay_idle {
 struct apus_dp_relay_config {
 	const char *directory; /* as apus_dp_relay_directory() takes it */
 	const char *name;
+	struct apus_dp_backlog_config backlog; /* of each queue; max_bytes 0: none */
 	struct apus_dp_netif interfaces[APUS_DP_RELAY_NETIF_MAX]; /* of one family */
 	uint32_t interface_count;
 	struct apus_dp_queue_config queue; /* what a queue has that applications have no say in */

@@ -12,6 +12,7 @@
  * Datagrams of applications are sent from where they wrote them, without a copy: what they change meanwhile are their
  * own bytes. Their lengths and addresses are copied first.
  */
+#include "dataplane/io/backlog.h"
 #include "dataplane/io/relay/internal.h"
 
 #include "base/thread.h"
@@ -296,7 +297,8 @@ static int serve(struct apus_dp_relay_thread *t, uint32_t at)
 		let_go(t, at, "it sent a message that is none", &counters->broken);
 		return -1;
 	}
-	n = to_network(t, c);
+	n = APUS_UNLIKELY(c->queue->is_backlogged) ? apus_dp_backlog_resume(c->queue) : 0;
+	n += to_network(t, c);
 	n += pass_on_steered(t, c->queue);
 	if (APUS_UNLIKELY(c->gone)) {
 		/* What it said and sent last has been in the ring before its end was seen. A child may have it, too, and fill it
@@ -398,7 +400,7 @@ static void sleep_until_rung(struct apus_dp_relay_thread *t)
 	bool stalled = false;
 
 	for (uint32_t i = 0; i < t->client_count; i++)
-		stalled = stalled || t->clients[i]->muted;
+		stalled = stalled || t->clients[i]->muted || t->clients[i]->queue->is_backlogged;
 	look(t, !doze(t) ? 0 : stalled ? STALLED_MS : -1);
 	for (uint32_t i = 0; i < t->client_count; i++)
 		apus_shm_packet_wake(&t->clients[i]->out);

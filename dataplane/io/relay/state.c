@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the listening thread and the serving threads of the I/O daemon share; see internal.h. */
+#include "dataplane/io/backlog.h"
 #include "dataplane/io/relay/internal.h"
 
 #include <stdarg.h>
@@ -66,6 +67,7 @@ bool apus_dp_relay_choose(const struct apus_dp_relay *relay, const uint32_t *ifi
 
 void apus_dp_relay_client_close(struct apus_dp_relay_client *c)
 {
+	apus_dp_backlog_detach(c->queue);
 	apus_dp_queue_close(c->queue);
 	c->queue = NULL;
 	apus_shm_segment_destroy(&c->segment);

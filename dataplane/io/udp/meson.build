@@ -2,6 +2,7 @@
 dataplane_sources += files(
   'direct.c',
   'gro.c',
+  'lanes.c',
   'open.c',
   'ports.c',
   'send.c',

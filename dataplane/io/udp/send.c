@@ -154,11 +154,11 @@ static void plan(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n)
 
 /* Sends the headers from `from` on, in order, and fills in their results. Stops at a refusal;
  * returns the index after the last header that has a result. */
-static int send_headers(struct apus_dp_udp *u, int from)
+static int send_headers(struct apus_dp_udp *u, int fd, int from)
 {
 	struct apus_dp_udp_burst *b = &u->burst;
-	int sent = apus_dp_sys_sendmmsg(u->socket[0].fd, &b->header[from],
-					(unsigned)(b->header_count - from), MSG_DONTWAIT);
+	int sent = apus_dp_sys_sendmmsg(fd, &b->header[from], (unsigned)(b->header_count - from),
+					MSG_DONTWAIT);
 	int error = errno;
 
 	apus_counter_add(&u->q.counters.syscalls, 1);
@@ -198,8 +198,7 @@ bool apus_dp_udp_is_segment_refusal(int error)
 	       error == ENOPROTOOPT;
 }
 
-/* Sends one datagram from the queue's own socket. */
-static ssize_t send_message(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
+static ssize_t send_message(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx)
 {
 	union apus_dp_sockaddr to;
 	socklen_t to_bytes = apus_dp_udp_sockaddr(&tx->to, 0, &to);
@@ -213,95 +212,127 @@ static ssize_t send_message(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 	} control;
 
 	if (tx->iov_count == 1 && tx->interface_idx <= 0)
-		return apus_dp_sys_sendto(u->socket[0].fd, tx->iov[0].iov_base, tx->iov[0].iov_len,
-					  MSG_DONTWAIT, &to.any, to_bytes);
+		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
+					  &to.any, to_bytes);
 	memset(&control, 0, sizeof(control));
 	message.msg_control = control.bytes;
 	choose_interface(u, tx, &message);
-	return apus_dp_sys_sendmsg(u->socket[0].fd, &message, MSG_DONTWAIT);
+	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
 }
 
-/* Sends one datagram without what planning and sendmmsg cost around it: a quarter of a microsecond, which
- * every sample that leaves alone would pay. Returns 1 if it went, else 0. */
-static int send_datagram(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
+/* What became of the datagrams of one call. */
+struct outcome {
+	int sent;
+	int done; /* sent or dropped; the socket had no room for the next one */
+};
+
+static bool is_full(int error)
+{
+	return error == EAGAIN || error == ENOBUFS || error == ENOMEM;
+}
+
+/* A lane reports an ICMP error by failing the next send, which may be for another port. */
+static bool may_be_stale_error(const struct apus_dp_udp *u, int fd, int error)
+{
+	return fd != u->socket[0].fd && !is_full(error);
+}
+
+/* Sends one datagram without what planning and sendmmsg cost around it: a quarter of a microsecond,
+ * which every sample that leaves alone would pay. */
+static struct outcome send_datagram(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx)
 {
 	ssize_t bytes;
 
 	if (tx->interface_idx > 0 || !apus_dp_udp_direct_send(u, tx, &bytes))
-		bytes = send_message(u, tx);
+		bytes = send_message(u, fd, tx);
+	if (APUS_UNLIKELY(bytes < 0) && may_be_stale_error(u, fd, errno))
+		bytes = send_message(u, fd, tx);
 	apus_counter_add(&u->q.counters.syscalls, 1);
 	if (bytes < 0)
-		return 0;
+		return (struct outcome){0, !is_full(errno)};
 	apus_counter_add(&u->q.counters.tx, 1);
 	apus_counter_add(&u->q.counters.tx_bytes, (uint64_t)bytes);
-	return 1;
+	return (struct outcome){1, 1};
 }
 
-/* Sends the datagrams of a refused run one by one; this happens once a size. The run's iovecs
- * are in tx still, so the burst itself stays intact. Returns how many went. */
-static int send_singly(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int h)
+/* Sends the datagrams of header `h` one by one. Their iovecs are still in tx, so the burst stays
+ * intact. */
+static struct outcome send_singly(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx, int h)
 {
-	const struct apus_dp_udp_burst *b = &u->burst;
+	struct outcome all = {0, 0}, one = {0, 1};
+
+	while (all.done < u->burst.count[h] && one.done) {
+		one = send_datagram(u, fd, &tx[u->burst.first[h] + all.done]);
+		all.sent += one.sent;
+		all.done += one.done;
+	}
+	return all;
+}
+
+static struct outcome conclude(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx, int h)
+{
+	int error = -u->burst.result[h], count = u->burst.count[h];
+
+	if (error <= 0)
+		return (struct outcome){settle(u, h), count};
+	if (count > 1 && apus_dp_udp_is_segment_refusal(error))
+		apus_dp_udp_learn_refusal(u, error, total_bytes(&tx[u->burst.first[h]]));
+	else if (!may_be_stale_error(u, fd, error))
+		return (struct outcome){0, is_full(error) ? 0 : count};
+	return send_singly(u, fd, tx, h);
+}
+
+/* Sends at most APUS_DP_BURST_MAX datagrams through one socket, until that is full. */
+static struct outcome send_chunk(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx, int n)
+{
 	int sent = 0;
 
-	for (int i = b->first[h]; i < b->first[h] + b->count[h]; i++)
-		sent += send_datagram(u, &tx[i]);
-	return sent;
-}
-
-static int conclude(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int h)
-{
-	int result = u->burst.result[h];
-
-	if (result >= 0)
-		return settle(u, h);
-	if (u->burst.count[h] > 1 && apus_dp_udp_is_segment_refusal(-result)) {
-		apus_dp_udp_learn_refusal(u, -result, total_bytes(&tx[u->burst.first[h]]));
-		return send_singly(u, tx, h);
-	}
-	return 0;
-}
-
-/* A full buffer refuses all that follows too: asking again would be waiting. */
-static bool is_full(int result)
-{
-	return result == -EAGAIN || result == -ENOBUFS || result == -ENOMEM;
-}
-
-static int send_chunk(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n)
-{
-	int done = 0, sent = 0;
-	bool full = false;
-
+	if (n == 1)
+		return apus_dp_udp_sendable(u, tx) ? send_datagram(u, fd, tx)
+						   : (struct outcome){0, 1};
 	plan(u, tx, n);
-	while (done < u->burst.header_count && !full) {
-		int end = send_headers(u, done);
+	for (int h = 0; h < u->burst.header_count;) {
+		for (int end = send_headers(u, fd, h); h < end; h++) {
+			struct outcome header = conclude(u, fd, tx, h);
 
-		for (; done < end; done++) {
-			sent += conclude(u, tx, done);
-			full = full || is_full(u->burst.result[done]);
+			sent += header.sent;
+			if (header.done < u->burst.count[h])
+				return (struct outcome){sent, u->burst.first[h] + header.done};
 		}
 	}
-	return sent;
+	return (struct outcome){sent, n};
+}
+
+static int socket_for(const struct apus_dp_udp *u, const struct apus_dp_addr *to)
+{
+	for (uint32_t i = 0; i < u->lane_count; i++)
+		if (apus_dp_addr_same_host(&u->lanes[i].host, to))
+			return u->lanes[i].fd;
+	return u->socket[0].fd;
 }
 
 int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
-	int sent = 0;
+	int at = 0, sent = 0;
 
-	if (n == 1) {
-		sent = apus_dp_udp_sendable(u, tx) ? send_datagram(u, tx) : 0;
-		if (sent == 0)
-			apus_counter_add(&q->counters.tx_dropped, 1);
-		return sent;
-	}
-	for (int at = 0; at < n; at += APUS_DP_BURST_MAX) {
-		int chunk = n - at < APUS_DP_BURST_MAX ? n - at : APUS_DP_BURST_MAX;
+	while (at < n) {
+		int fd = socket_for(u, &tx[at].to), count = 1;
+		struct outcome chunk;
 
-		sent += send_chunk(u, &tx[at], chunk);
+		while (at + count < n && count < APUS_DP_BURST_MAX &&
+		       socket_for(u, &tx[at + count].to) == fd)
+			count++;
+		chunk = send_chunk(u, fd, &tx[at], count);
+		sent += chunk.sent;
+		at += chunk.done;
+		if (APUS_UNLIKELY(chunk.done < count) &&
+		    (fd != u->socket[0].fd || !apus_dp_udp_add_lane(u, &tx[at].to)))
+			break;
 	}
-	if (sent < n)
-		apus_counter_add(&q->counters.tx_dropped, (uint64_t)(n - sent));
+	if (APUS_UNLIKELY(sent < n)) {
+		apus_counter_add(&q->counters.tx_dropped, (uint64_t)(at - sent));
+		apus_dp_queue_refuse(q, n - at);
+	}
 	return sent;
 }

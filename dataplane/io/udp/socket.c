@@ -315,6 +315,7 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		if (u->socket[i].fd >= 0)
 			apus_dp_udp_socket_close(&u->socket[i]);
+	apus_dp_udp_close_lanes(u);
 	apus_dp_udp_direct_fini(u);
 	if (u->epoll_fd >= 0)
 		close(u->epoll_fd);

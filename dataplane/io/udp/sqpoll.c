@@ -227,6 +227,10 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 		}
 		count = n - i > 1 ? apus_dp_udp_run_length(u, &tx[i], n - i) : 1;
 		accepted += stage(u, s, &tx[i], count) ? count : apus_dp_udp_tx(q, &tx[i], count);
+		if (q->refused_count) {
+			q->refused_count += n - i - count;
+			break;
+		}
 	}
 	if (s->unsubmitted > 0)
 		submit(u, s);

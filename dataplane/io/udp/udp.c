@@ -11,6 +11,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/udp.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -77,6 +78,42 @@ static int set_multicast_out(const struct apus_dp_queue_config *config, int fd)
 	if (set_int(fd, IPPROTO_IP, IP_MULTICAST_TTL, config->multicast_ttl) != 0)
 		return -1;
 	return set_int(fd, IPPROTO_IP, IP_MULTICAST_LOOP, config->multicast_loop);
+}
+
+/* Without the Don't Fragment bit, a router with a smaller MTU fragments a datagram. With it, the
+ * router drops the datagram, and many tunnels and firewalls lose the ICMP message that says so. */
+int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd)
+{
+	apus_dp_udp_set_sndbuf(fd, config->sndbuf_bytes);
+	if (family_of(config) == AF_INET)
+		set_int(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT);
+	return set_multicast_out(config, fd);
+}
+
+void apus_dp_udp_close_lanes(struct apus_dp_udp *u)
+{
+	while (u->lane_count > 0)
+		close(u->lanes[--u->lane_count].fd);
+}
+
+/* Returns the option's value, or -1. */
+static int get_int(int fd, int level, int option)
+{
+	socklen_t bytes = sizeof(int);
+	int value;
+
+	return getsockopt(fd, level, option, &value, &bytes) == 0 ? value : -1;
+}
+
+/* The kernel reports twice the size of a buffer, to cover its own bookkeeping. Before Linux 4.18
+ * it ignores UDP_SEGMENT in a send, and a whole run would leave as one datagram. */
+static void probe_kernel(struct apus_dp_udp *u, int fd)
+{
+	u->q.sndbuf_bytes = (uint32_t)(get_int(fd, SOL_SOCKET, SO_SNDBUF) / 2);
+	u->q.rcvbuf_bytes = (uint32_t)(get_int(fd, SOL_SOCKET, SO_RCVBUF) / 2);
+	u->q.lacks_segmentation = get_int(fd, SOL_UDP, UDP_SEGMENT) < 0;
+	if (u->q.lacks_segmentation)
+		u->segment_max_bytes = 0;
 }
 
 static int bind_to(int fd, const struct apus_dp_addr *addr)
@@ -163,10 +200,12 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 	u->socket[0].fd = fd;
 	u->socket[0].guess = 1;
 	u->socket_count = 1;
-	apus_dp_udp_set_sndbuf(fd, config->sndbuf_bytes);
 	set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
-	if (own_port(fd, u->family, &u->q.unicast_port) == 0 && set_multicast_out(config, fd) == 0)
+	if (own_port(fd, u->family, &u->q.unicast_port) == 0 &&
+	    apus_dp_udp_prepare_sender(config, fd) == 0) {
+		probe_kernel(u, fd);
 		return 0;
+	}
 	error = errno;
 	say(why, "multicast through %s: %s", config->interfaces[0].name, strerror(error));
 	return apus_dp_udp_result(error);
@@ -393,6 +432,7 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 			join_link(&u->socket[i], &interfaces[k]);
 	}
 	u->config = now;
+	apus_dp_udp_close_lanes(u); /* their source addresses are fixed */
 	set_multicast_out(&u->config, u->socket[0].fd);
 }
 

@@ -6,6 +6,7 @@
  *   udp.c     opens, joins, leaves, closes; chooses the kind
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   direct.c  sockets of their own for destinations on this host
+ *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
  *   gro.c     runs of datagrams that the sockets kind receives in one piece
  *   uring.c   the io_uring kind: receives through a ring, falls back on the above for other threads
@@ -106,6 +107,14 @@ struct apus_dp_udp_direct {
 	struct apus_dp_addr to;
 };
 
+/* Hosts with a send socket of their own at once; see lanes.c. */
+#define APUS_DP_UDP_LANE_MAX 64
+
+struct apus_dp_udp_lane {
+	struct apus_dp_addr host;
+	int fd;
+};
+
 struct apus_dp_udp {
 	struct apus_dp_queue q; /* first: the queue is this struct */
 	struct apus_dp_queue_config config;
@@ -117,6 +126,8 @@ struct apus_dp_udp {
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
 	struct apus_dp_udp_direct direct[APUS_DP_UDP_DIRECT_MAX];
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
+	uint32_t lane_count;
+	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];
 
 	struct apus_dp_udp_pool pool;
 	struct apus_dp_udp_run run;
@@ -170,6 +181,13 @@ int apus_dp_udp_socket_open(uint16_t family);
 void apus_dp_udp_socket_close(const struct apus_dp_udp_socket *s);
 /** Binds to every local address, or to the loopback address. 0, or -1 with errno. */
 int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t port);
+
+/** Sets the options of a socket that sends to other hosts. 0, or -1 with errno. */
+int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd);
+/** Gives the host of `to` a send socket of its own. Returns false if there can be no more. */
+bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to);
+/** Closes all such sockets. */
+void apus_dp_udp_close_lanes(struct apus_dp_udp *u);
 
 /** Asks for a send buffer of so many bytes; 0: the kernel's default. */
 void apus_dp_udp_set_sndbuf(int fd, uint32_t bytes);

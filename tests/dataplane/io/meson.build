@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
+  'backlog',
   'plugin',
 ]
   test('dataplane-io-' + name, executable('test_' + name, 'test_' + name + '.c',

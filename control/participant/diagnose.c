@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Explains a participant's interfaces, sockets, multicast, peers and shared memory. */
+#include <apus/diagnose.h>
+
+#include "base/message.h"
+#include "control/participant/net/net.h"
+#include "control/participant/shm/shm.h"
+
+#include <arpa/inet.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define TEXT_BYTES 1024
+/* Source addresses of multicast datagrams that are told apart. */
+#define SOURCES_MAX 256
+
+struct diagnosis {
+	struct apus_participant *p;
+	void (*visit)(const struct apus_finding *, void *);
+	void *user;
+	int problem_count;
+	const char *area;
+	char fix[TEXT_BYTES]; /* for the next finding; "": it is no problem */
+	bool has_listened;
+	uint32_t source_count;
+	struct apus_dp_addr sources[SOURCES_MAX];
+};
+
+/* Makes the next finding a problem. */
+__attribute__((format(printf, 2, 3))) static void fix(struct diagnosis *d, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(d->fix, sizeof(d->fix), format, arguments);
+	va_end(arguments);
+}
+
+__attribute__((format(printf, 3, 4))) static void find(struct diagnosis *d, const char *subject,
+						       const char *format, ...)
+{
+	char text[TEXT_BYTES];
+	const struct apus_finding finding = {d->area, subject, text, d->fix[0] ? d->fix : NULL};
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	d->visit(&finding, d->user);
+	d->problem_count += finding.fix != NULL;
+	d->fix[0] = '\0';
+}
+
+static const char *ip_text(const struct apus_dp_addr *addr, char text_out[INET6_ADDRSTRLEN])
+{
+	return inet_ntop(addr->family, addr->family == AF_INET6 ? addr->ip : addr->ip + 12,
+			 text_out, INET6_ADDRSTRLEN);
+}
+
+static bool uses_kernel(const struct apus_participant *p)
+{
+	return !p->port && p->config.transport != APUS_CTL_TRANSPORT_WORKER;
+}
+
+static void fix_firewall(struct diagnosis *d, const char *where)
+{
+	uint32_t first = d->p->ports.meta_multicast;
+
+	fix(d, "%s -I INPUT -p udp --dport %u:%u -j ACCEPT   # %s",
+	    d->p->config.ipv6 ? "ip6tables" : "iptables", first,
+	    first + APUS_DP_PORT_DOMAIN_GAIN - 1, where);
+}
+
+/* ---- interfaces --------------------------------------------------------------------------------- */
+
+static bool is_automatic(const struct apus_participant *p)
+{
+	return !p->config.interfaces[0] || strcmp(p->config.interfaces, "auto") == 0;
+}
+
+static const char *why_used(const struct apus_participant *p, const struct apus_dp_netif *n)
+{
+	if (!uses_kernel(p))
+		return p->port ? "it is the DPDK port" : "the I/O daemon has it";
+	if (n->loopback && (is_automatic(p) || p->net.unused.absent_count))
+		return "no other is up, so only this host is reached";
+	return is_automatic(p) ? "interfaces = auto takes all that are up"
+			       : "`interfaces` names it";
+}
+
+static void check_used(struct diagnosis *d, const struct apus_dp_netif *n)
+{
+	struct apus_dp_addr addr = apus_dp_netif_addr(n);
+	char text[INET6_ADDRSTRLEN];
+
+	find(d, n->name, "%s, MTU %u; used because %s%s", ip_text(&addr, text), n->mtu_bytes,
+	     why_used(d->p, n),
+	     apus_ctl_locators_allowed(apus_ctl_graph_policy(d->p->graph), &addr)
+		     ? ""
+		     : "; not announced because of the `addresses` settings");
+}
+
+static const char *why_unused(const struct apus_participant *p, const struct apus_dp_link *link)
+{
+	if (!link->is_up)
+		return "it is down";
+	if (!link->has_address)
+		return p->config.ipv6 ? "it has no routable IPv6 address"
+				      : "it has no IPv4 address";
+	if (!is_automatic(p))
+		return "`interfaces` does not name it";
+	return link->is_loopback ? "other interfaces are up" : "there are too many";
+}
+
+static void check_link(const struct apus_dp_link *link, void *user)
+{
+	struct diagnosis *d = user;
+	bool is_used = false;
+
+	for (size_t i = 0; i < d->p->interface_count; i++)
+		is_used |= strcmp(d->p->interfaces[i].name, link->name) == 0;
+	if (!is_used) {
+		find(d, link->name, "not used because %s", why_unused(d->p, link));
+	} else if (!link->has_carrier && !link->is_bridge) {
+		fix(d, "ethtool %s   # then check the cable or the access point", link->name);
+		find(d, link->name, "has no carrier");
+	} else if (!link->can_multicast && !link->is_loopback &&
+		   d->p->config.multicast != APUS_CTL_MULTICAST_OFF) {
+		fix(d, "ip link set %s multicast on   # or name the hosts in `peers`", link->name);
+		find(d, link->name, "has multicast off, so peers on its network may not be found");
+	}
+}
+
+static void check_interfaces(struct diagnosis *d)
+{
+	const struct apus_participant *p = d->p;
+
+	d->area = "interface";
+	for (size_t i = 0; i < p->interface_count; i++)
+		check_used(d, &p->interfaces[i]);
+	if (uses_kernel(p))
+		(void)apus_dp_netif_visit_links(apus_ctl_domain_family(p), check_link, d);
+	if (p->net.unused.absent_count) {
+		fix(d, "ip link set NAME up && ip address add ADDRESS/BITS dev NAME   # or correct "
+		       "`interfaces`");
+		find(d, "absent", "%s", p->net.unused.absent);
+	}
+	if (p->net.unused.left_out_count) {
+		fix(d, "--set interfaces=NAME,NAME");
+		find(d, "left out", "%u interfaces are beyond the limit of %u",
+		     p->net.unused.left_out_count, APUS_DP_NETIF_MAX);
+	}
+}
+
+/* ---- sockets ------------------------------------------------------------------------------------ */
+
+static void check_buffer(struct diagnosis *d, const char *subject, uint32_t asked, uint32_t granted,
+			 const char *limit)
+{
+	if (granted < asked)
+		fix(d, "sysctl -w %s=%u", limit, asked);
+	if (asked)
+		find(d, subject, "the kernel granted %u of %u bytes", granted, asked);
+	else
+		find(d, subject, "the system's default of %u bytes", granted);
+}
+
+static void check_sockets(struct diagnosis *d)
+{
+	const struct apus_ctl_config *c = &d->p->config;
+	const struct apus_dp_queue *q = d->p->workers[0]->config.queue;
+
+	d->area = "socket";
+	find(d, "transport", "%s%s%s; ports %u and %u", apus_dp_queue_kind_name(q->kind),
+	     q->fallback_reason[0] ? " because " : "", q->fallback_reason,
+	     d->p->control->config.queue->unicast_port, q->unicast_port);
+	if (!uses_kernel(d->p))
+		return;
+	check_buffer(d, "send buffer", c->socket_send_bytes, q->sndbuf_bytes, "net.core.wmem_max");
+	check_buffer(d, "receive buffer", c->socket_receive_bytes, q->rcvbuf_bytes,
+		     "net.core.rmem_max");
+	find(d, "UDP_SEGMENT", "%s",
+	     !c->segment             ? "not used because socket.segment = off"
+	     : q->lacks_segmentation ? "not used because the kernel lacks it (Linux 4.18)"
+				     : "used");
+}
+
+/* ---- multicast ---------------------------------------------------------------------------------- */
+
+static bool has_source(const struct diagnosis *d, const struct apus_dp_addr *addr)
+{
+	for (uint32_t i = 0; i < d->source_count; i++)
+		if (apus_dp_addr_same_host(&d->sources[i], addr))
+			return true;
+	return false;
+}
+
+/* Opens a second queue in the discovery group, and has the participant announce itself. The control
+ * worker cannot tell by which socket an announcement came. */
+static struct apus_dp_queue *begin_listening(struct apus_participant *p)
+{
+	struct apus_dp_queue *queue = NULL;
+	struct apus_dp_queue_config q;
+
+	if (!uses_kernel(p) || p->config.multicast == APUS_CTL_MULTICAST_OFF)
+		return NULL;
+	apus_dp_queue_config_default(&q);
+	q.kind = APUS_DP_QUEUE_SOCKET;
+	q.rx_buffer_count = 1;
+	pthread_mutex_lock(&p->lock);
+	memcpy(q.interfaces, p->interfaces, sizeof(q.interfaces));
+	q.interface_count = (uint32_t)p->interface_count;
+	apus_ctl_domain_add_groups(p, &q, p->ports.meta_multicast);
+	(void)apus_dp_queue_open(&q, NULL, 0, &queue);
+	(void)apus_ctl_discovery_set_self(p->discovery, &p->self, apus_mono_now());
+	pthread_mutex_unlock(&p->lock);
+	apus_dp_worker_wake(p->control);
+	return queue;
+}
+
+static void listen_to_group(struct diagnosis *d, int64_t listen_ns)
+{
+	struct apus_dp_queue *queue = begin_listening(d->p);
+	struct pollfd readable = {.fd = queue ? apus_dp_queue_fd(queue) : -1, .events = POLLIN};
+	struct apus_mono end = apus_mono_add(apus_mono_now(), listen_ns);
+	struct apus_dp_rx rx;
+	int64_t ns;
+
+	while ((ns = end.ns - apus_mono_now().ns) > 0) {
+		if (!queue || apus_dp_queue_rx(queue, 1, &rx) == 0) {
+			ppoll(&readable, 1,
+			      &(struct timespec){ns / APUS_NS_PER_SEC, ns % APUS_NS_PER_SEC}, NULL);
+			continue;
+		}
+		if (d->source_count < SOURCES_MAX && !has_source(d, &rx.from))
+			d->sources[d->source_count++] = rx.from;
+		apus_dp_queue_release(queue, &rx, 1);
+	}
+	d->has_listened = queue && listen_ns > 0;
+	apus_dp_queue_close(queue);
+}
+
+static void check_multicast(struct diagnosis *d)
+{
+	const struct apus_participant *p = d->p;
+	uint32_t remote_count = 0;
+
+	d->area = "multicast";
+	if (p->config.multicast == APUS_CTL_MULTICAST_OFF) {
+		if (!p->config.peer_count && !p->config.server_count)
+			fix(d, "--set peers=HOST,HOST   # or multicast=discovery");
+		find(d, "off", "%u peers and %u Discovery Servers are configured",
+		     p->config.peer_count, p->config.server_count);
+		return;
+	}
+	if (!d->has_listened) {
+		find(d, "not tested", "the test needs the kernel's sockets and some time");
+		return;
+	}
+	for (uint32_t i = 0; i < d->source_count; i++)
+		remote_count += !apus_ctl_locators_same_host(apus_ctl_graph_policy(p->graph),
+							     &d->sources[i]);
+	if (d->source_count == remote_count)
+		fix_firewall(d, "on this host");
+	find(d, "this host", "our own announcement %s",
+	     d->fix[0] ? "did not come back" : "came back");
+	if (remote_count)
+		find(d, "other hosts", "heard from %u addresses", remote_count);
+	else
+		find(d, "other hosts",
+		     "none was heard; if one runs DDS in domain %u, listen longer, "
+		     "or name it in `peers`",
+		     p->config.domain);
+}
+
+/* ---- peers -------------------------------------------------------------------------------------- */
+
+static const char *name_of(const struct apus_ctl_participant *peer, char text_out[TEXT_BYTES])
+{
+	struct apus_guid guid =
+		apus_guid_make(&peer->record.prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+
+	snprintf(text_out, TEXT_BYTES, APUS_GUID_FORMAT "%s%s", APUS_GUID_ARGS(guid),
+		 peer->record.name[0] ? " " : "", peer->record.name);
+	return text_out;
+}
+
+static const char *state_of(const struct diagnosis *d, const struct apus_ctl_participant *peer,
+			    const struct apus_ctl_address *address)
+{
+	bool is_current = apus_dp_addr_equal(&address->addr, &peer->metatraffic);
+
+	if (is_current && address->state != APUS_CTL_ADDRESS_FAILED &&
+	    apus_ctl_discovery_proved(d->p->discovery, peer))
+		return "answered, in use";
+	if (is_current || address->state == APUS_CTL_ADDRESS_FAILED)
+		return "no answer";
+	return address->state == APUS_CTL_ADDRESS_ANSWERED ? "answered earlier" : "not needed yet";
+}
+
+static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *peer)
+{
+	struct apus_ctl_address addresses[APUS_CTL_ADDRESSES_MAX];
+	uint32_t count = apus_ctl_discovery_addresses(d->p->discovery, peer, addresses);
+	char name[TEXT_BYTES], list[TEXT_BYTES] = "", text[APUS_LOCATOR_TEXT_BYTES];
+	size_t length = 0;
+
+	for (uint32_t i = 0; i < count && length < sizeof(list); i++)
+		length += (size_t)snprintf(list + length, sizeof(list) - length, "%s%s (%s)",
+					   i ? ", " : "",
+					   apus_ctl_addr_text(&addresses[i].addr, text),
+					   state_of(d, peer, &addresses[i]));
+	if (count == 0)
+		fix(d, "apus ls   # compare its addresses with `interfaces`, `addresses.allow` and "
+		       "`addresses.deny`");
+	else if (!apus_ctl_discovery_proved(d->p->discovery, peer))
+		fix_firewall(d, "on both hosts");
+	find(d, name_of(peer, name), "%s", count ? list : "announces no address that may be used");
+}
+
+static void check_peers(struct diagnosis *d)
+{
+	const struct apus_ctl_participant *peer = NULL;
+	const char *host;
+
+	d->area = "peer";
+	for (uint32_t i = 0; (host = apus_ctl_peers_unresolved(d->p, i)); i++) {
+		fix(d, "echo ADDRESS NAME >> /etc/hosts   # or configure the address");
+		find(d, host, "the name does not resolve");
+	}
+	while ((peer = apus_ctl_graph_next_participant(d->p->graph, peer)))
+		if (!peer->local)
+			check_peer(d, peer);
+	if (apus_ctl_graph_participant_count(d->p->graph) == 0)
+		find(d, "none", "no other participant was found in domain %u", d->p->config.domain);
+}
+
+/* ---- shared memory ------------------------------------------------------------------------------ */
+
+static void fix_shm(struct diagnosis *d, int reason)
+{
+	static const char *const fixes[APUS_SHM_REASONS] = {
+		[APUS_SHM_VERSION] = "apus --version   # run the same release in both processes",
+		[APUS_SHM_USER] = "runuser -u USER -- COMMAND   # run both processes as one user",
+		[APUS_SHM_DIRECTORY] = "--set shm.directory=PATH   # the same in both processes",
+		[APUS_SHM_READERS] = "--set shm.readers=N   # more, in the writer's process",
+		[APUS_SHM_MATCHES] = "--set shm.matches=N   # more, in both processes",
+	};
+
+	if (reason >= APUS_SHM_VERSION)
+		fix(d, "%s", fixes[reason] ? fixes[reason] : "apus shm ls   # shows both sides");
+}
+
+/* Any endpoint of a participant shows what the two have announced. */
+static void check_shm_peer(struct diagnosis *d, const struct apus_ctl_participant *peer)
+{
+	const struct apus_participant *p = d->p;
+	int reason =
+		apus_ctl_domain_shm_why(p, NULL, p->builtin[APUS_CTL_PUBLICATIONS].writer_endpoint,
+					apus_ctl_graph_endpoint_at(p->graph, peer->first_endpoint));
+	char name[TEXT_BYTES];
+
+	fix_shm(d, reason);
+	find(d, name_of(peer, name), "%s%s",
+	     reason == APUS_SHM_POSSIBLE ? "" : "takes the network: ",
+	     apus_shm_reason_text(reason));
+}
+
+static void check_shm(struct diagnosis *d)
+{
+	const struct apus_ctl_participant *peer = NULL;
+	struct apus_ctl_shm_summary shm;
+
+	d->area = "shm";
+	apus_ctl_domain_shm_state(d->p, &shm);
+	if (d->p->net.shm_refusal[0]) {
+		fix(d,
+		    "uname -r   # use Linux 5.3 or later, or allow the call in the seccomp profile");
+		find(d, "unavailable", "%s", d->p->net.shm_refusal);
+		return;
+	}
+	if (!shm.directory) {
+		find(d, "off", "participants of this host are reached through the network stack");
+		return;
+	}
+	find(d, "on", "participants meet in %s", shm.directory);
+	while ((peer = apus_ctl_graph_next_participant(d->p->graph, peer)))
+		if (!peer->local && peer->same_host && peer->first_endpoint != APUS_CTL_NONE)
+			check_shm_peer(d, peer);
+	for (int reason = APUS_SHM_VERSION; reason < APUS_SHM_REASONS; reason++) {
+		if (!shm.fallbacks[reason])
+			continue;
+		fix_shm(d, reason);
+		find(d, "matches", "%u take the network: %s", shm.fallbacks[reason],
+		     apus_shm_reason_text(reason));
+	}
+}
+
+int apus_participant_diagnose(struct apus_participant *participant, int64_t listen_ns,
+			      void (*visit)(const struct apus_finding *, void *), void *user)
+{
+	struct diagnosis d = {.p = participant, .visit = visit, .user = user};
+
+	if (!participant || !visit || listen_ns < 0 || listen_ns == APUS_INFINITE_NS)
+		return APUS_EINVAL;
+	if (!apus_dp_alive(participant->fork_count))
+		return APUS_ECLOSED;
+	listen_to_group(&d, listen_ns);
+	pthread_mutex_lock(&participant->lock);
+	check_interfaces(&d);
+	check_sockets(&d);
+	check_multicast(&d);
+	check_peers(&d);
+	check_shm(&d);
+	pthread_mutex_unlock(&participant->lock);
+	return d.problem_count;
+}

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The send backlog; see the header. Datagrams are copied into chunks, which are kept for reuse. */
+#include "dataplane/io/backlog.h"
+
+#include "base/log.h"
+
+#include <arpa/inet.h>
+#include <stdlib.h>
+
+/* Holds the largest datagram, and wastes at most a third on a series of those. */
+#define CHUNK_BYTES ((size_t)192 * 1024)
+/* Hosts that can have a list at once. */
+#define DESTINATIONS_MAX 64
+#define STALL_NS         (5 * APUS_DP_BACKLOG_DELAY_NS)
+
+struct record {
+	struct apus_mono queued;
+	struct apus_dp_addr to;
+	int16_t interface_idx;
+	uint16_t length;
+	uint8_t bytes[];
+};
+
+struct chunk {
+	struct chunk *next;
+	uint32_t read, written; /* offsets in `bytes` */
+	_Alignas(struct record) uint8_t bytes[CHUNK_BYTES - 16];
+};
+
+struct destination {
+	struct apus_dp_addr host; /* the port does not matter: it does not change the path */
+	struct chunk *head, *tail;
+	size_t chunk_count;
+	struct apus_mono progress; /* when the queue last accepted a datagram */
+	bool has_warned;
+};
+
+struct apus_dp_backlog {
+	struct apus_dp_backlog_config config;
+	struct chunk *spare;
+	size_t chunk_max, allocated_count, used_count;
+	uint32_t destination_count;
+	uint32_t first_served; /* rotates, for queues whose destinations share one ring */
+	struct destination destinations[DESTINATIONS_MAX];
+};
+
+static uint32_t record_bytes(uint32_t length)
+{
+	return ((uint32_t)sizeof(struct record) + length + 7) & ~7u;
+}
+
+static struct record *record_at(struct chunk *chunk, uint32_t offset)
+{
+	return (struct record *)(void *)(chunk->bytes + offset);
+}
+
+/* ---- memory ------------------------------------------------------------------------------------- */
+
+static bool add_spare(struct apus_dp_backlog *b)
+{
+	struct chunk *chunk;
+
+	if (!apus_budget_charge(b->config.budget, CHUNK_BYTES))
+		return false;
+	chunk = malloc(sizeof(*chunk));
+	if (!chunk) {
+		apus_budget_refund(b->config.budget, CHUNK_BYTES);
+		return false;
+	}
+	chunk->next = b->spare;
+	b->spare = chunk;
+	b->allocated_count++;
+	return true;
+}
+
+static bool append_chunk(struct apus_dp_backlog *b, struct destination *d)
+{
+	struct chunk *chunk;
+
+	if (d->chunk_count >= b->chunk_max - b->used_count || (!b->spare && !add_spare(b)))
+		return false;
+	chunk = b->spare;
+	b->spare = chunk->next;
+	chunk->next = NULL;
+	chunk->read = chunk->written = 0;
+	*(d->head ? &d->tail->next : &d->head) = chunk;
+	d->tail = chunk;
+	d->chunk_count++;
+	b->used_count++;
+	return true;
+}
+
+/* Removes the oldest datagram of a destination. */
+static void pop(struct apus_dp_backlog *b, struct destination *d)
+{
+	struct chunk *chunk = d->head;
+
+	chunk->read += record_bytes(record_at(chunk, chunk->read)->length);
+	if (chunk->read < chunk->written)
+		return;
+	d->head = chunk->next;
+	chunk->next = b->spare;
+	b->spare = chunk;
+	d->chunk_count--;
+	b->used_count--;
+}
+
+int apus_dp_backlog_attach(struct apus_dp_queue *q, const struct apus_dp_backlog_config *config)
+{
+	struct apus_dp_backlog *b = q->backlog = calloc(1, sizeof(*b));
+
+	if (!b)
+		return APUS_ENOMEM;
+	b->config = *config;
+	b->chunk_max = (config->max_bytes + CHUNK_BYTES - 1) / CHUNK_BYTES;
+	if (!config->preallocate)
+		return 0;
+	b->config.budget = NULL;
+	while (b->allocated_count < b->chunk_max) {
+		if (!add_spare(b)) {
+			apus_dp_backlog_detach(q);
+			return APUS_ENOMEM;
+		}
+		memset(b->spare->bytes, 0, sizeof(b->spare->bytes));
+	}
+	return 0;
+}
+
+void apus_dp_backlog_detach(struct apus_dp_queue *q)
+{
+	struct apus_dp_backlog *b = q ? q->backlog : NULL;
+
+	if (!b)
+		return;
+	for (uint32_t i = 0; i < b->destination_count; i++)
+		while (b->destinations[i].head)
+			pop(b, &b->destinations[i]);
+	while (b->spare) {
+		struct chunk *chunk = b->spare;
+
+		b->spare = chunk->next;
+		free(chunk);
+	}
+	apus_budget_refund(b->config.budget, b->allocated_count * CHUNK_BYTES);
+	free(b);
+	q->backlog = NULL;
+	q->is_backlogged = false;
+}
+
+/* ---- waiting ------------------------------------------------------------------------------------ */
+
+static struct destination *find(struct apus_dp_backlog *b, const struct apus_dp_addr *to)
+{
+	for (uint32_t i = 0; i < b->destination_count; i++)
+		if (apus_dp_addr_same_host(&b->destinations[i].host, to))
+			return &b->destinations[i];
+	return NULL;
+}
+
+bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus_dp_addr *to)
+{
+	return q->is_backlogged && find(q->backlog, to);
+}
+
+static void drop(struct apus_dp_queue *q, struct destination *d)
+{
+	const uint8_t *ip = d->host.family == AF_INET6 ? d->host.ip : d->host.ip + 12;
+	char text[INET6_ADDRSTRLEN];
+
+	apus_counter_add(&q->counters.tx_dropped, 1);
+	apus_warn_once(
+		&d->has_warned,
+		"the link to %s is slower than the writers, and datagrams for it are dropped; "
+		"write less, or set a rate limit",
+		inet_ntop(d->host.family, ip, text, sizeof(text)));
+}
+
+/* Copies a datagram to the end of its destination's list. Returns false if it was dropped. */
+static bool keep(struct apus_dp_queue *q, struct destination *d, const struct apus_dp_tx *tx,
+		 struct apus_mono now)
+{
+	size_t length = 0;
+	struct record *r;
+
+	for (unsigned i = 0; i < tx->iov_count; i++)
+		length += tx->iov[i].iov_len;
+	if (length > APUS_DP_DATAGRAM_MAX_BYTES ||
+	    (d->head &&
+	     now.ns - record_at(d->head, d->head->read)->queued.ns > APUS_DP_BACKLOG_DELAY_NS) ||
+	    ((!d->head ||
+	      d->tail->written + record_bytes((uint32_t)length) > sizeof(d->tail->bytes)) &&
+	     !append_chunk(q->backlog, d))) {
+		drop(q, d);
+		return false;
+	}
+	r = record_at(d->tail, d->tail->written);
+	*r = (struct record){.queued = now, .to = tx->to, .interface_idx = tx->interface_idx};
+	for (unsigned i = 0; i < tx->iov_count; i++) {
+		if (tx->iov[i].iov_len)
+			memcpy(r->bytes + r->length, tx->iov[i].iov_base, tx->iov[i].iov_len);
+		r->length += (uint16_t)tx->iov[i].iov_len;
+	}
+	d->tail->written += record_bytes(r->length);
+	apus_counter_add(&q->counters.tx_delayed, 1);
+	return true;
+}
+
+/* Sends a destination's datagrams until the queue refuses one. Returns how many were sent. */
+static int drain(struct apus_dp_queue *q, struct destination *d, struct apus_mono now)
+{
+	int sent = 0;
+
+	while (d->head) {
+		struct apus_dp_tx tx[APUS_DP_BURST_MAX];
+		uint32_t offset = d->head->read;
+		int n = 0, done;
+
+		for (; n < APUS_DP_BURST_MAX && offset < d->head->written; n++) {
+			struct record *r = record_at(d->head, offset);
+
+			tx[n] = (struct apus_dp_tx){.to = r->to,
+						    .interface_idx = r->interface_idx,
+						    .iov_count = 1,
+						    .iov = {{r->bytes, r->length}}};
+			offset += record_bytes(r->length);
+		}
+		sent += q->ops->tx(q, tx, n);
+		done = n - q->refused_count;
+		q->refused_count = 0;
+		for (int i = 0; i < done; i++)
+			pop(q->backlog, d);
+		if (done > 0)
+			d->progress = now;
+		if (done < n)
+			break;
+	}
+	return sent;
+}
+
+static void forget_empty(struct apus_dp_queue *q)
+{
+	struct apus_dp_backlog *b = q->backlog;
+	bool was_backlogged = q->is_backlogged;
+
+	for (uint32_t i = b->destination_count; i-- > 0;)
+		if (!b->destinations[i].head)
+			b->destinations[i] = b->destinations[--b->destination_count];
+	q->is_backlogged = b->destination_count > 0;
+	if (q->is_backlogged && !was_backlogged && b->config.on_waiting)
+		b->config.on_waiting(b->config.user);
+}
+
+int apus_dp_backlog_resume(struct apus_dp_queue *q)
+{
+	struct apus_dp_backlog *b = q->backlog;
+	struct apus_mono now = apus_mono_now();
+	int sent = 0;
+
+	b->first_served++;
+	for (uint32_t i = 0; i < b->destination_count; i++) {
+		struct destination *d =
+			&b->destinations[(b->first_served + i) % b->destination_count];
+
+		sent += drain(q, d, now);
+		while (d->head && now.ns - d->progress.ns > STALL_NS) {
+			drop(q, d);
+			pop(b, d);
+		}
+	}
+	forget_empty(q);
+	return sent;
+}
+
+/* The queue has refused `tx`, whose host has no list yet. */
+static bool begin_waiting(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
+			  struct apus_mono now)
+{
+	struct apus_dp_backlog *b = q->backlog;
+	struct destination d = {.host = tx->to, .progress = now};
+
+	if (b->destination_count == DESTINATIONS_MAX) {
+		drop(q, &d);
+		return false;
+	}
+	b->destinations[b->destination_count++] = d;
+	return keep(q, &b->destinations[b->destination_count - 1], tx, now);
+}
+
+int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
+{
+	struct apus_mono now = apus_mono_now();
+	struct destination *tried = NULL;
+	int accepted = 0;
+
+	for (int at = 0, count; at < n; at += count) {
+		struct destination *d = find(q->backlog, &tx[at].to);
+
+		count = 1;
+		if (q->refused_count) {
+			q->refused_count = 0;
+			accepted += d ? keep(q, d, &tx[at], now) : begin_waiting(q, &tx[at], now);
+			tried = find(q->backlog, &tx[at].to);
+			continue;
+		}
+		/* A fast link may have room again long before the owner's timer fires. */
+		if (d && d != tried)
+			drain(q, tried = d, now);
+		if (d && d->head) {
+			accepted += keep(q, d, &tx[at], now);
+			continue;
+		}
+		while (at + count < n && find(q->backlog, &tx[at + count].to) == d)
+			count++;
+		accepted += q->ops->tx(q, tx + at, count);
+		count -= q->refused_count;
+	}
+	forget_empty(q);
+	return accepted;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The send backlog of a queue: datagrams that a full socket or ring has refused wait here, in
+ * order, in one list for each destination host. A host whose list is empty is sent to directly, so
+ * a slow destination delays only its own datagrams.
+ *
+ * A datagram is dropped (and counted as tx_dropped) only if its destination is overloaded:
+ *
+ *   - the destination holds as much memory as is still free, which leaves room for the others;
+ *   - its oldest datagram has waited for APUS_DP_BACKLOG_DELAY_NS; or
+ *   - the queue has accepted nothing for it for five times as long. That empties its list.
+ *
+ * All calls are serialised with those on the queue.
+ */
+#ifndef APUS_DATAPLANE_IO_BACKLOG_H
+#define APUS_DATAPLANE_IO_BACKLOG_H
+
+#include "base/budget.h"
+#include "dataplane/io/transport.h"
+
+#define APUS_DP_BACKLOG_DELAY_NS APUS_NS_PER_SEC
+
+struct apus_dp_backlog_config {
+	size_t max_bytes;
+	bool preallocate;           /* allocate max_bytes now, and nothing later */
+	struct apus_budget *budget; /* charged for what is allocated later; may be NULL */
+	/* Called when datagrams begin to wait. The owner then calls apus_dp_backlog_resume() about
+	 * every millisecond, for as long as queue->is_backlogged. May be NULL. */
+	void (*on_waiting)(void *user);
+	void *user;
+};
+
+/** Gives a queue a backlog, which apus_dp_backlog_detach() frees. Returns 0 or APUS_ENOMEM. */
+int apus_dp_backlog_attach(struct apus_dp_queue *queue,
+			   const struct apus_dp_backlog_config *config);
+/** Frees the backlog and what waits in it. NULL, and a queue without a backlog, are allowed. */
+void apus_dp_backlog_detach(struct apus_dp_queue *queue);
+
+/** Sends what waits, as far as the queue accepts it. Returns the number of datagrams sent. */
+int apus_dp_backlog_resume(struct apus_dp_queue *queue);
+
+/** True if datagrams wait for the host of `to`. A sender that can resume by itself should pause. */
+bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Send sockets for single hosts, so that one destination cannot fill the buffer for all.
+ *
+ * The kernel charges a datagram to its socket until it has left the host. Datagrams that wait for
+ * a slow link, or for the ARP reply of a host that has vanished, therefore use up the shared
+ * socket's send buffer. A host that finds that buffer full gets a socket of its own, a lane. The
+ * host that filled the buffer gets one too, and the shared socket drains.
+ *
+ * A lane has the queue's own port, so firewalls see the same flow. It is connected to the host's
+ * discard port only so that the kernel delivers nothing to it.
+ */
+#include "dataplane/io/udp/udp.h"
+
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define DISCARD_PORT 9
+
+static bool set_flag(int fd, int level, int option, int value)
+{
+	return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
+}
+
+/* Both sockets allow the sharing only for this moment: a port that others can bind would no longer
+ * claim a participant index. */
+static bool bind_beside(int fd, int shared_fd)
+{
+	union apus_dp_sockaddr own;
+	socklen_t bytes = sizeof(own);
+	bool is_bound = getsockname(shared_fd, &own.any, &bytes) == 0 &&
+			set_flag(shared_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+			set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 1) && bind(fd, &own.any, bytes) == 0;
+
+	set_flag(shared_fd, SOL_SOCKET, SO_REUSEADDR, 0);
+	set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 0);
+	return is_bound;
+}
+
+static int open_lane(const struct apus_dp_udp *u, struct apus_dp_addr host)
+{
+	int fd = apus_dp_udp_socket_open(u->family);
+	union apus_dp_sockaddr to;
+	socklen_t to_bytes;
+
+	if (fd < 0)
+		return -1;
+	host.port = DISCARD_PORT;
+	to_bytes = apus_dp_udp_sockaddr(&host, 0, &to);
+	/* With RECVERR, a full queueing discipline refuses a datagram instead of dropping it. */
+	if (u->family == AF_INET6)
+		set_flag(fd, IPPROTO_IPV6, IPV6_RECVERR, 1);
+	else
+		set_flag(fd, IPPROTO_IP, IP_RECVERR, 1);
+	if (apus_dp_udp_prepare_sender(&u->config, fd) == 0 && bind_beside(fd, u->socket[0].fd) &&
+	    connect(fd, &to.any, to_bytes) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* Closes a lane that has nothing left to send, if there is one. */
+static void close_idle_lane(struct apus_dp_udp *u)
+{
+	for (uint32_t i = 0; i < u->lane_count; i++) {
+		int queued_bytes;
+
+		if (ioctl(u->lanes[i].fd, SIOCOUTQ, &queued_bytes) == 0 && queued_bytes > 0)
+			continue;
+		close(u->lanes[i].fd);
+		u->lanes[i] = u->lanes[--u->lane_count];
+		return;
+	}
+}
+
+bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to)
+{
+	int fd;
+
+	if (u->lane_count == APUS_DP_UDP_LANE_MAX)
+		close_idle_lane(u);
+	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, *to) : -1;
+	if (fd < 0)
+		return false;
+	u->lanes[u->lane_count++] = (struct apus_dp_udp_lane){*to, fd};
+	apus_counter_add(&u->q.counters.lanes, 1);
+	return true;
+}

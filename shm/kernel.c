@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Probes the kernel; see the header. */
+#include "shm/kernel.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+/* Returns the feature that failed, with errno set, or NULL. */
+static const char *missing_feature(void)
+{
+	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING), error;
+
+	if (fd < 0)
+		return "memfd_create (Linux 3.17)";
+	error = fcntl(fd, F_ADD_SEALS, F_SEAL_FUTURE_WRITE) == 0 ? 0 : errno;
+	close(fd);
+	errno = error;
+	if (error)
+		return "F_SEAL_FUTURE_WRITE (Linux 5.1)";
+	fd = (int)syscall(SYS_pidfd_open, getpid(), 0);
+	if (fd < 0)
+		return "pidfd_open (Linux 5.3)";
+	close(fd);
+	return NULL;
+}
+
+bool apus_shm_kernel_suffices(char *why, size_t why_bytes)
+{
+	const char *feature = missing_feature();
+	struct utsname system = {0};
+	int error = errno;
+
+	/* A lack of descriptors or memory says nothing about the kernel. */
+	if (!feature || error == EMFILE || error == ENFILE || error == ENOMEM)
+		return true;
+	uname(&system);
+	snprintf(why, why_bytes, "the kernel (%s) or a seccomp filter refuses %s: %s",
+		 system.release, feature, strerror(error));
+	return false;
+}
