@@ -21,6 +21,8 @@ static void set_limits(struct apus_config *c, const struct bulk_options *o)
 
 	snprintf(number, sizeof(number), "%u", o->domain);
 	must(apus_config_set(c, "domain", number, NULL, 0), "domain");
+	if (o->crowd)
+		return;
 	snprintf(number, sizeof(number), "%u", o->endpoints + 16);
 	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++)
 		must(apus_config_set(c, limits[i], number, NULL, 0), limits[i]);
@@ -41,9 +43,9 @@ static void create(struct apus_participant *p, const struct bulk_options *o, uin
 	qos.reliability = APUS_RELIABLE;
 	qos.depth = 1;
 	qos.max_samples = qos.max_samples_per_instance = qos.max_instances = 1;
-	qos.max_matches = 1;
+	qos.max_matches = bulk_matches(o);
 	qos.max_sample_bytes = 64;
-	bulk_topic(i, topic);
+	bulk_topic(o, i, topic);
 	e.topic = topic;
 	e.qos = &qos;
 	if (bulk_is_writer(o, i))
@@ -72,11 +74,11 @@ int main(int argc, char **argv)
 	for (uint32_t i = 0; i < o.endpoints; i++)
 		create(p, &o, i, &writers[i], &readers[i]);
 	while (next < o.endpoints && bulk_now() - begun < BULK_TIMEOUT_S) {
-		if (writers[next] ? apus_writer_matched(writers[next])
-				  : apus_reader_matched(readers[next]))
+		if ((writers[next] ? apus_writer_matched(writers[next])
+				   : apus_reader_matched(readers[next])) >= bulk_matches(&o))
 			next++;
 		else
-			bulk_pause();
+			bulk_pause(&o);
 	}
 	return bulk_finish(begun, next == o.endpoints);
 }

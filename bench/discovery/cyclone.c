@@ -6,10 +6,11 @@
 
 #include "bench_peer.h"
 
-static const char xml[] =
+/* A crowd has more participants than Cyclone DDS tries indexes for. */
+static const char xml_format[] =
 	"<Domain Id=\"any\"><General><Interfaces><NetworkInterface address=\"127.0.0.1\" "
 	"multicast=\"true\"/></Interfaces></General>"
-	"<Discovery><ParticipantIndex>auto</ParticipantIndex></Discovery></Domain>";
+	"<Discovery><ParticipantIndex>%s</ParticipantIndex></Discovery></Domain>";
 
 static dds_entity_t create(dds_entity_t participant, const struct bulk_options *o, uint32_t i)
 {
@@ -17,7 +18,7 @@ static dds_entity_t create(dds_entity_t participant, const struct bulk_options *
 	dds_entity_t topic, entity;
 	char name[32];
 
-	bulk_topic(i, name);
+	bulk_topic(o, i, name);
 	dds_qset_reliability(qos, DDS_RELIABILITY_RELIABLE, DDS_SECS(1));
 	dds_qset_history(qos, DDS_HISTORY_KEEP_LAST, 1);
 	topic = dds_create_topic(participant, &Bench16_desc, name, NULL, NULL);
@@ -34,14 +35,15 @@ static bool matched(const struct bulk_options *o, uint32_t i, dds_entity_t entit
 
 	if (bulk_is_writer(o, i))
 		return dds_get_publication_matched_status(entity, &publication) == 0 &&
-		       publication.current_count > 0;
+		       publication.current_count >= bulk_matches(o);
 	return dds_get_subscription_matched_status(entity, &subscription) == 0 &&
-	       subscription.current_count > 0;
+	       subscription.current_count >= bulk_matches(o);
 }
 
 int main(int argc, char **argv)
 {
 	static dds_entity_t entities[BULK_MAX];
+	char xml[sizeof(xml_format) + 8];
 	double begun;
 	dds_entity_t participant;
 	struct bulk_options o;
@@ -49,6 +51,7 @@ int main(int argc, char **argv)
 
 	if (!bulk_parse(argc, argv, &o))
 		return 2;
+	snprintf(xml, sizeof(xml), xml_format, o.crowd ? "none" : "auto");
 	begun = bulk_begin();
 	if (dds_create_domain((dds_domainid_t)o.domain, xml) < 0)
 		return 3;
@@ -62,7 +65,7 @@ int main(int argc, char **argv)
 		if (matched(&o, next, entities[next]))
 			next++;
 		else
-			bulk_pause();
+			bulk_pause(&o);
 	}
 	return bulk_finish(begun, next == o.endpoints);
 }

@@ -8,6 +8,9 @@
  * participant and endpoints, waits until every one has its match, prints {"seconds":…,"cpu_seconds":…,
  * "memory_kib":…}, the first since that line and the others since its beginning, stays until its input ends, so
  * that the other may finish, and leaves. Run by discovery.py.
+ *
+ * A crowd is many such processes, each with a writer and a reader on one topic. Every endpoint
+ * then waits for as many matches as there are processes.
  */
 #ifndef APUS_BENCH_DISCOVERY_H
 #define APUS_BENCH_DISCOVERY_H
@@ -27,6 +30,7 @@
 
 struct bulk_options {
 	uint32_t domain, endpoints, role;
+	uint32_t crowd; /* processes; 0: it is the pair */
 };
 
 static inline double bulk_now(void)
@@ -37,11 +41,12 @@ static inline double bulk_now(void)
 	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-/** DOMAIN ENDPOINTS ROLE. */
+/** DOMAIN ENDPOINTS ROLE [CROWD]. */
 static inline bool bulk_parse(int argc, char **argv, struct bulk_options *o)
 {
-	if (argc != 4)
+	if (argc != 4 && argc != 5)
 		return false;
+	o->crowd = argc == 5 ? (uint32_t)strtoul(argv[4], NULL, 10) : 0;
 	o->domain = (uint32_t)strtoul(argv[1], NULL, 10);
 	o->endpoints = (uint32_t)strtoul(argv[2], NULL, 10);
 	o->role = (uint32_t)strtoul(argv[3], NULL, 10);
@@ -66,17 +71,24 @@ static inline bool bulk_is_writer(const struct bulk_options *o, uint32_t i)
 	return (i + o->role) % 2 == 0;
 }
 
-static inline void bulk_topic(uint32_t i, char name[32])
+/** How many matches each endpoint waits for. */
+static inline uint32_t bulk_matches(const struct bulk_options *o)
 {
-	snprintf(name, 32, "Bulk%u", i);
+	return o->crowd ? o->crowd : 1;
 }
 
-static inline void bulk_pause(void)
+static inline void bulk_topic(const struct bulk_options *o, uint32_t i, char name[32])
+{
+	snprintf(name, 32, "Bulk%u", o->crowd ? 0 : i);
+}
+
+/** A crowd polls less often, or the polling would be most of its CPU time. */
+static inline void bulk_pause(const struct bulk_options *o)
 {
 	struct timespec turn;
 
 	turn.tv_sec = 0;
-	turn.tv_nsec = 2000000;
+	turn.tv_nsec = o->crowd ? 50000000 : 2000000;
 
 	nanosleep(&turn, NULL);
 }

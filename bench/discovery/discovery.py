@@ -5,6 +5,9 @@
 Each round runs every implementation once, in a network namespace of its own (needs root): two processes
 with the given number of endpoints each, told to begin once both run, until all are matched. Prints the median
 of the rounds: seconds and CPU seconds of the slower process, its memory, and packets on the interface.
+
+Then crowds: so many processes with a writer and a reader each, until every writer has matched every reader.
+Prints the seconds of the slowest process, and the CPU time and packets for each pair of participants.
 """
 
 import argparse
@@ -14,6 +17,7 @@ import statistics
 import subprocess
 
 PROGRAMS = ("apus", "cyclone", "fastdds")
+FAILED = {"complete": False, "seconds": 0, "cpu_seconds": 0, "memory_kib": 0, "anonymous_kib": 0}
 
 
 def packets(namespace):
@@ -22,40 +26,56 @@ def packets(namespace):
                               capture_output=True, text=True).stdout)
 
 
-def run(program, endpoints):
-    """One run; returns the figures of both processes and the packets."""
+def run(program, arguments):
+    """One run, with a process for each list of arguments; returns their figures and the packets."""
     namespace = f"apus-bulk-{os.getpid()}"
     subprocess.run(["ip", "netns", "add", namespace], check=True)
+    processes = []
     try:
         subprocess.run(["ip", "-n", namespace, "link", "set", "lo", "up", "multicast", "on"],
                        check=True)
         subprocess.run(["ip", "-n", namespace, "route", "add", "224.0.0.0/4", "dev", "lo"], check=True)
-        pair = [subprocess.Popen(["ip", "netns", "exec", namespace, program, "0", str(endpoints),
-                                  str(role)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                 stderr=subprocess.DEVNULL, text=True) for role in (0, 1)]
-        for process in pair:
+        for words in arguments:
+            processes.append(subprocess.Popen(["ip", "netns", "exec", namespace, program, "0", *map(str, words)],
+                                              stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                              stderr=subprocess.DEVNULL, text=True))
+        for process in processes:
             process.stdout.readline() # it runs
-        for process in pair:
+        for process in processes:
             process.stdin.write("go\n")
             process.stdin.flush()
-        lines = [process.stdout.readline() for process in pair]
-        count = packets(namespace)
-        for process in pair:
-            process.stdin.close()
-        for process in pair:
-            try:
-                process.wait(30)
-            except subprocess.TimeoutExpired:
-                process.kill()
-        return [json.loads(line) for line in lines], count
+        lines = [process.stdout.readline() for process in processes]
+        return [json.loads(line) if line else FAILED for line in lines], packets(namespace)
     finally:
+        for process in processes:
+            process.kill()
+        for process in processes:
+            process.wait()
         subprocess.run(["ip", "netns", "del", namespace], check=False)
+
+
+def crowd(programs, count, rounds):
+    pairs = count * (count - 1) // 2
+    results = {name: [] for name in programs}
+    for _ in range(rounds):
+        for name, path in programs.items():
+            results[name].append(run(path, [[2, 0, count]] * count))
+    for name, runs in results.items():
+        seconds = statistics.median(max(one["seconds"] for one in figures) for figures, _ in runs)
+        cpu = statistics.median(sum(one["cpu_seconds"] for one in figures) for figures, _ in runs)
+        sent = statistics.median(sent for _, sent in runs)
+        done = min(sum(one["complete"] for one in figures) for figures, _ in runs)
+        print(f"{count:4d} participants {name:8s} {seconds:7.2f} s {sent:9.0f} packets; for a pair "
+              f"{cpu / pairs * 1000:6.2f} CPU ms {sent / pairs:7.1f} packets"
+              f"{'' if done == count else f'  ONLY {done} COMPLETE'}", flush=True)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", default="build")
-    parser.add_argument("--endpoints", type=int, nargs="+", default=[500, 2000])
+    parser.add_argument("--endpoints", type=int, nargs="*", default=[500, 2000])
+    parser.add_argument("--participants", type=int, nargs="*", default=[25, 100, 250], help="sizes of crowds")
+    parser.add_argument("--crowd-rounds", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", action="append")
     options = parser.parse_args()
@@ -66,7 +86,7 @@ def main():
         results = {name: [] for name in programs}
         for _ in range(options.rounds):
             for name, path in programs.items():
-                results[name].append(run(path, endpoints))
+                results[name].append(run(path, [[endpoints, role] for role in (0, 1)]))
         for name, runs in results.items():
             def median(key):
                 return statistics.median(max(side[key] for side in pair) for pair, _ in runs)
@@ -76,6 +96,8 @@ def main():
                   f"(anonymous {median('anonymous_kib') / 1024:6.1f}) "
                   f"{statistics.median(count for _, count in runs):8.0f} packets"
                   f"{'' if complete else '  NOT COMPLETE'}", flush=True)
+    for count in options.participants:
+        crowd(programs, count, options.crowd_rounds)
 
 
 if __name__ == "__main__":

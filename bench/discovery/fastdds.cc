@@ -72,6 +72,7 @@ DomainParticipant *join(uint32_t domain)
 	DomainParticipantQos qos = PARTICIPANT_QOS_DEFAULT;
 
 	udp->interfaceWhiteList.push_back("127.0.0.1");
+	qos.wire_protocol().builtin.mutation_tries = 1000; /* a crowd needs more than 100 ports */
 	qos.transport().use_builtin_transports = false;
 	qos.transport().user_transports.push_back(udp);
 	return DomainParticipantFactory::get_instance()->create_participant(domain, qos);
@@ -81,17 +82,17 @@ struct Endpoint {
 	DataWriter *writer = nullptr;
 	DataReader *reader = nullptr;
 
-	bool matched() const
+	bool matched(uint32_t count) const
 	{
 		PublicationMatchedStatus publication;
 		SubscriptionMatchedStatus subscription;
 
 		if (writer) {
 			writer->get_publication_matched_status(publication);
-			return publication.current_count > 0;
+			return uint32_t(publication.current_count) >= count;
 		}
 		reader->get_subscription_matched_status(subscription);
-		return subscription.current_count > 0;
+		return uint32_t(subscription.current_count) >= count;
 	}
 };
 } // namespace
@@ -101,6 +102,7 @@ int main(int argc, char **argv)
 	double begun;
 	struct bulk_options o;
 	std::vector<Endpoint> endpoints;
+	Topic *topic = nullptr;
 	uint32_t next = 0;
 
 	if (!bulk_parse(argc, argv, &o))
@@ -123,8 +125,9 @@ int main(int argc, char **argv)
 		char name[32];
 		Endpoint e;
 
-		bulk_topic(i, name);
-		Topic *topic = participant->create_topic(name, "Bench16", TOPIC_QOS_DEFAULT);
+		bulk_topic(&o, i, name);
+		if (!topic || !o.crowd)
+			topic = participant->create_topic(name, "Bench16", TOPIC_QOS_DEFAULT);
 		if (bulk_is_writer(&o, i))
 			e.writer = publisher->create_datawriter(topic, writer_qos);
 		else
@@ -134,10 +137,10 @@ int main(int argc, char **argv)
 		endpoints.push_back(e);
 	}
 	while (next < o.endpoints && bulk_now() - begun < BULK_TIMEOUT_S) {
-		if (endpoints[next].matched())
+		if (endpoints[next].matched(bulk_matches(&o)))
 			next++;
 		else
-			bulk_pause();
+			bulk_pause(&o);
 	}
 	int code = bulk_finish(begun, next == o.endpoints);
 	_Exit(code);

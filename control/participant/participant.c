@@ -154,15 +154,33 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 	return rc;
 }
 
+/* When every participant index of the domain is taken, the kernel chooses the unicast ports. Others
+ * learn them from our announcements. */
+static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
+		       struct apus_dp_port_claim *claim)
+{
+	int rc = p->port ? apus_ctl_domain_claim_on_port(p, why, why_bytes, claim)
+			 : apus_dp_port_claim_family(apus_ctl_domain_family(p), p->config.domain,
+						     p->config.participant_index, p->bind_home, why,
+						     why_bytes, claim);
+
+	if (rc != APUS_EADDRINUSE || p->port || p->config.participant_index != APUS_CTL_AUTO)
+		return rc;
+	apus_log(APUS_LOG_INFO, "%s; this participant uses ephemeral ports", why);
+	why[0] = '\0';
+	*claim = (struct apus_dp_port_claim){
+		.participant_idx = APUS_DP_PARTICIPANT_IDX_MAX + 1, .meta_fd = -1, .user_fd = -1};
+	rc = apus_dp_ports_get(p->config.domain, 0, &claim->ports);
+	claim->ports.meta_unicast = claim->ports.user_unicast = 0;
+	return rc;
+}
+
 /* The control worker has the metatraffic port, worker 0 the user port, the others any. */
 static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	struct apus_dp_port_claim claim;
 	struct apus_dp_queue_config q;
-	int rc = p->port ? apus_ctl_domain_claim_on_port(p, why, why_bytes, &claim)
-			 : apus_dp_port_claim_family(apus_ctl_domain_family(p), p->config.domain,
-						     p->config.participant_index, p->bind_home, why,
-						     why_bytes, &claim);
+	int rc = claim_ports(p, why, why_bytes, &claim);
 
 	if (rc != 0)
 		return rc;
@@ -173,7 +191,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	q.sqpoll_core = -1;
 	q.gro = false;
 	q.is_patient = true;
-	q.adopt_fd = !p->port;
+	q.adopt_fd = !p->port && claim.meta_fd >= 0;
 	q.unicast_fd = claim.meta_fd;
 	q.unicast_port = claim.ports.meta_unicast;
 	if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
@@ -185,7 +203,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	for (uint32_t i = 0; i < p->config.worker_count; i++) {
 		queue_config(p, &q);
 		q.worker_idx = i;
-		q.adopt_fd = i == 0 && !p->port;
+		q.adopt_fd = i == 0 && !p->port && claim.user_fd >= 0;
 		q.unicast_fd = claim.user_fd;
 		q.unicast_port = i == 0 ? claim.ports.user_unicast : 0;
 		if (p->config.multicast == APUS_CTL_MULTICAST_ON)

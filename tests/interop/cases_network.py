@@ -2,6 +2,7 @@
 """Hosts with several addresses, paths that fail, things that are absent at the start, and crowds."""
 
 import os
+import sys
 
 from lib.network import Network
 from lib.runner import case, equal, eventually, expect
@@ -107,6 +108,17 @@ def peer_resolves():
         with open(hosts, "a") as file:
             file.write("192.168.1.1 robot\n")
         equal(len(sub.wait(30)), 5, "samples")
+
+
+@case("network/all-participant-indexes-taken")
+def indexes_taken():
+    hold = ("import socket, sys\n"
+            "held = [socket.socket(type=socket.SOCK_DGRAM) for _ in range(120)]\n"
+            "for index, one in enumerate(held): one.bind(('', 7410 + 2 * index))\n"
+            "print('held', flush=True); sys.stdin.read()")
+    with Network() as net:
+        net.start([sys.executable, "-c", hold], "ports", stdin=True).wait_event(bool, "ports")
+        flow(net, hosts="aa")
 
 
 def crowd(count):
