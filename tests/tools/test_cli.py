@@ -318,8 +318,9 @@ def no_io_uring():
 
 def system():
     """What the machine refuses: a clear message and 3, or a fall-back that --verbose tells."""
-    refused(["sub", "Square", "--set", "interfaces=nowhere0", "--timeout", "1"], 3, "nowhere0")
-    refused(["sub", "Square", "--set", "interfaces=192.0.2.1", "--timeout", "1"], 3, "192.0.2.1")
+    for absent in ("nowhere0", "192.0.2.1"):
+        code, _, err = run("ls", "--set", "interfaces=" + absent, "--wait", "0.1")
+        expect(code == 0 and "warning" in err and absent in err, f"absent interface: {code}, {err}")
     refused(["sub", "Square", "--set", "control.core=1023", "--timeout", "1"], 3, "control.core")
     holder = start_ready("sub", "Square", "--set", "participant.index=3", "--json")
     refused(["sub", "Square", "--set", "participant.index=3", "--timeout", "1"], 3,

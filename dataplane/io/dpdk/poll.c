@@ -542,7 +542,7 @@ static APUS_ALWAYS_INLINE bool keep_house(struct apus_dpdk_pair *pair)
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
 	}
-	return busy;
+	return busy || pair->is_full;
 }
 
 /* poll_pair() for somebody without a queue. */

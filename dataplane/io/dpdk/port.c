@@ -171,6 +171,8 @@ static struct apus_dp_port *find(const char *device)
 
 static void destroy(struct apus_dp_port *port, bool has_device)
 {
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		rte_pktmbuf_free_bulk(port->pair[i].tx, port->pair[i].tx_count);
 	if (has_device)
 		apus_dpdk_device_close(&port->device);
 	for (int i = 0; i < APUS_DPDK_PLACES_MAX; i++) {

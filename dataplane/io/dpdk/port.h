@@ -213,7 +213,10 @@ struct apus_dpdk_pair {
 	struct apus_dp_rx *direct;
 	int direct_room, direct_count;
 	uint32_t tx_count;
-	struct rte_mbuf *tx[APUS_DPDK_BURST]; /* frames gathered for the next burst */
+	bool is_full; /* the device has refused frames, which are the first of `tx` */
+	/* Frames gathered for the next burst. There is room for a refused burst and the fragments
+	 * of the largest datagram behind it. */
+	struct rte_mbuf *tx[4 * APUS_DPDK_BURST];
 	struct apus_dpdk_port_counters counters;
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };

@@ -264,8 +264,10 @@ static void keep_rough_time(struct apus_dpdk_queue *q)
 }
 
 /* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how
- * many: fewer than n once no buffer is left, all of which the device may have until it is given more. */
-static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n)
+ * many: fewer than n once no buffer is left, all of which the device may have until it is given more,
+ * or if the device is full and the queue's backlog is to keep the rest (`*is_full_out`). */
+static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n,
+			 bool *is_full_out)
 {
 	struct apus_dpdk_staged s;
 	int sent = 0;
@@ -273,7 +275,12 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 	keep_rough_time(q);
 	if (!apus_dpdk_begin_send(q))
 		return 0;
+	if (APUS_UNLIKELY(q->home->is_full))
+		apus_dpdk_send_pending(q->home);
 	for (; sent < n; sent++) {
+		*is_full_out = q->home->is_full && q->q.backlog;
+		if (APUS_UNLIKELY(*is_full_out))
+			break;
 		if (apus_dpdk_send_gathered(q, &tx[sent]))
 			continue;
 		if (!compose(q, &tx[sent], q->home->pool, &s))
@@ -287,24 +294,29 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dpdk_queue *q = of(queue);
-	int direct = send_directly(q, tx, n), accepted = 0;
+	bool is_full = false;
+	int direct = send_directly(q, tx, n, &is_full), accepted = 0, done = direct;
 
-	for (int i = direct; i < n; i++) {
+	for (int i = direct; i < n && !is_full; i++) {
 		bool staged = stage(q, &tx[i]);
 
 		if (!staged && apus_dpdk_length(&tx[i]) <= APUS_DP_DATAGRAM_MAX_BYTES) {
 			/* Full: once the device has had what there is, unless another thread is at it. */
 			send_off(q);
 			staged = stage(q, &tx[i]);
+			is_full = !staged && queue->backlog;
 		}
 		accepted += staged;
+		done += !is_full;
 	}
 	if (accepted > 0)
 		send_off(q);
 	accepted += direct;
 	apus_counter_add(&q->q.counters.tx, (uint64_t)accepted);
-	if (accepted < n)
-		apus_counter_add(&q->q.counters.tx_dropped, (uint64_t)(n - accepted));
+	if (accepted < n) {
+		apus_counter_add(&q->q.counters.tx_dropped, (uint64_t)(done - accepted));
+		apus_dp_queue_refuse(queue, n - done);
+	}
 	return accepted;
 }
 
@@ -318,7 +330,7 @@ static APUS_NOINLINE uint8_t *place_anew(struct apus_dpdk_queue *q, const struct
 	q->lone_bytes = bytes;
 	apus_dpdk_send_pending(pair);
 	apus_dpdk_make_ready(q);
-	if (pair->ready_for)
+	if (pair->ready_for && !pair->is_full)
 		return pair->ready_payload;
 	q->lone_bytes = 0;
 	apus_dpdk_end_send(q);
@@ -330,9 +342,10 @@ static uint8_t *queue_tx_place(struct apus_dp_queue *queue, const struct apus_dp
 {
 	struct apus_dpdk_queue *q = of(queue);
 
-	if (!apus_dpdk_begin_send(q))
+	/* A datagram that is built in place would overtake those that wait. */
+	if (APUS_UNLIKELY(queue->is_backlogged) || !apus_dpdk_begin_send(q))
 		return NULL;
-	if (APUS_UNLIKELY(q->home->ready_for != q || bytes != q->lone_bytes ||
+	if (APUS_UNLIKELY(q->home->ready_for != q || q->home->is_full || bytes != q->lone_bytes ||
 			  !apus_dp_addr_equal(to, &q->lone_to)))
 		return place_anew(q, to, bytes);
 	return q->home->ready_payload;

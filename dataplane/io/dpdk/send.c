@@ -21,6 +21,7 @@
 /* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
 #define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
+/* Frames that the device refuses wait for the next send or poll. */
 static void tx_flush(struct apus_dpdk_pair *pair)
 {
 	uint32_t sent = 0;
@@ -28,12 +29,10 @@ static void tx_flush(struct apus_dpdk_pair *pair)
 	for (int i = 0; i < OFFERS && sent < pair->tx_count; i++)
 		sent += rte_eth_tx_burst(pair->device_id, pair->idx, pair->tx + sent,
 					 (uint16_t)(pair->tx_count - sent));
-	if (sent < pair->tx_count) {
-		apus_counter_add(&pair->counters.tx_full, pair->tx_count - sent);
-		for (; sent < pair->tx_count; sent++)
-			rte_pktmbuf_free(pair->tx[sent]);
-	}
-	pair->tx_count = 0;
+	pair->tx_count -= sent;
+	pair->is_full = pair->tx_count > 0;
+	if (APUS_UNLIKELY(pair->is_full))
+		memmove(pair->tx, pair->tx + sent, pair->tx_count * sizeof(struct rte_mbuf *));
 }
 
 static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_offloaded)
@@ -47,8 +46,13 @@ static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_off
 static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
 	count_frame(pair, m->pkt_len, m->ol_flags & RTE_MBUF_F_TX_OFFLOAD_MASK);
+	if (APUS_UNLIKELY(pair->tx_count == APUS_ARRAY_LENGTH(pair->tx))) {
+		apus_counter_add(&pair->counters.tx_full, 1);
+		rte_pktmbuf_free(m);
+		return;
+	}
 	pair->tx[pair->tx_count++] = m;
-	if (pair->tx_count == APUS_DPDK_BURST)
+	if (pair->tx_count % APUS_DPDK_BURST == 0)
 		tx_flush(pair);
 }
 

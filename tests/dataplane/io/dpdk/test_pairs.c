@@ -7,6 +7,7 @@
  * pair i, so the sender chooses where. No virtual device takes flow rules everywhere: this program
  * defines rte_flow_create() and looks at what it is given. Exit 77 where DPDK cannot start.
  */
+#include "dataplane/io/backlog.h"
 #include "dataplane/io/plugin.h"
 #include "dataplane/io/dpdk/port.h"
 
@@ -382,6 +383,34 @@ static void opening_pins_nothing_and_handles_no_signal(void **state)
 	assert_memory_equal(&before_dpdk, &after_dpdk, sizeof(after_dpdk));
 }
 
+/* The other side does not poll until many times the device's ring has been offered. */
+static void a_full_ring_delays_and_drops_nothing(void **state)
+{
+	const struct apus_dp_backlog_config config = {.max_bytes = 64 << 20};
+	struct apus_dp_queue *from = queues[0][0], *to = queues[1][0];
+	uint64_t dropped = counter(0, "port.tx_full");
+	int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	struct apus_dp_rx rx;
+
+	(void)state;
+	drain();
+	assert_int_equal(apus_dp_backlog_attach(from, &config), 0);
+	for (uint32_t i = 0; i < STREAM; i++)
+		assert_int_equal(send_to(from, address_of(1, 0), &i, sizeof(i)), 1);
+	assert_true(from->is_backlogged);
+	for (uint32_t i = 0; i < STREAM; i++) {
+		while (apus_dp_queue_rx(to, 1, &rx) == 0) {
+			assert_true(apus_mono_now().ns < end);
+			apus_dp_backlog_resume(from);
+			assert_int_equal(apus_dp_queue_rx(from, 1, &rx), 0);
+		}
+		assert_memory_equal(rx.bytes, &i, sizeof(i));
+		apus_dp_queue_release(to, &rx, 1);
+	}
+	assert_int_equal(counter(0, "port.tx_full"), dropped);
+	apus_dp_backlog_detach(from);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -393,6 +422,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(threads_stream_across_all_pairs),
 		cmocka_unit_test(threads_stream_from_one_pair),
 		cmocka_unit_test(a_sender_does_not_overtake_what_it_has_staged),
+		cmocka_unit_test(a_full_ring_delays_and_drops_nothing),
 		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
 	char why[512] = "";

@@ -219,7 +219,7 @@ static void unknown_interfaces_are_refused(void **state)
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
 		assert_int_equal(lookup(refused[i].spec, 8, netif, &count), refused[i].result);
 	assert_int_equal(lookup("lo", 0, netif, &count), APUS_EINVAL);
-	assert_int_equal(lookup("lo", 9, netif, &count), APUS_EINVAL);
+	assert_int_equal(lookup("lo", APUS_DP_NETIF_MAX + 1, netif, &count), APUS_EINVAL);
 	assert_int_equal(count, 77);
 	assert_string_equal(netif[0].name, "kept");
 }
