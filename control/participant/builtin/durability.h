@@ -11,6 +11,8 @@
 
 /** Schedules the search for a store, if the new writer needs one. */
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *writer);
+/** Before a young writer is deleted, gives a store the time to fetch its history. Without the lock. */
+void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *writer);
 /** Warns now if the writer needs a store and none is known. A participant warns once. */
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *writer);
 /** Runs a search that is due. Returns when the next one is. */

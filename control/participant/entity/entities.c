@@ -476,6 +476,7 @@ void apus_writer_destroy(struct apus_writer *writer)
 	p = writer->participant;
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
+	apus_ctl_durability_await(p, writer);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;

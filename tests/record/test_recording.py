@@ -1,0 +1,217 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""apus record, apus replay and apus info, between apus pub and apus sub. See rig.py for the usage."""
+
+import base64
+import json
+import os
+import random
+import subprocess
+
+from rig import HERE, RELIABLE, Skip, equal, main, shape, wait_for
+
+QUOTE = ("--idl", HERE / "data" / "quote.idl", "--type", "market::Quote")
+
+
+def quote(n):
+    return {"symbol": f"S{n}", "side": "ASK", "levels": [{"price": n + 0.5, "size": n}]}
+
+
+def blob(n, size):
+    return {"kid": n, "data": base64.b64encode(random.Random(n).randbytes(size)).decode()}
+
+
+def changes(lines):
+    return [(line["topic"], line["state"], line["data"]) for line in lines]
+
+
+def record_shapes(rig, count, *words, qos=RELIABLE, name="a.mcap", pub=()):
+    recorder = rig.start("record", "-o", name, "--count", count, "--json", *words)
+    rig.publish("Square", [shape("RED", x) for x in range(count)], *pub, qos=qos)
+    return recorder.wait()
+
+
+def test_a_replay_is_recorded_alike(rig):
+    """Topics that appear later, a discovered type, 1,000 instances, large samples, disposes and QoS."""
+    qos = RELIABLE + ",deadline=90s,partition=Desk;B*"
+    recorder = rig.start("record", "-o", "a.mcap", "--json", "--exclude", "Noise", "--max-sample", "400K")
+    rig.publish("Quotes", map(quote, range(1000)), *QUOTE, "--dispose", '{"symbol":"S1"}',
+                "--unregister", '{"symbol":"S2"}', qos=qos + ",max_instances=1000,autodispose=off")
+    rig.publish("Blobs", [blob(1, 300000), blob(2, 5)], "--type", "Blob", "--set", "sample.bytes=400000")
+    rig.run("pub", "Noise", json.dumps(shape("RED", 1)), "--count", 20, "--rate", 100)
+    summary = recorder.stop().lines()[0]
+    equal([(t["topic"], t["recorded"], t["missed"]) for t in summary["topics"]], [("Blobs", 2, 0), ("Quotes", 1002, 0)])
+    wanted = ([("Quotes", "alive", quote(n)) for n in range(1000)] +
+              [("Quotes", "disposed", {"symbol": "S1"}), ("Quotes", "unregistered", {"symbol": "S2"}),
+               ("Blobs", "alive", blob(1, 300000)), ("Blobs", "alive", blob(2, 5))])
+    first = rig.samples("a.mcap")
+    equal(changes(first), wanted)
+    equal([line["seq"] for line in first[:1002]], list(range(1, 1003)))
+    assert all(abs(line["reception_time"] - line["source_time"]) < 40e9 for line in first)
+
+    again = rig.start("record", "-o", "b.mcap", "--count", 1004, "--compression", "zstd", "--max-sample", "400K")
+    rig.run("replay", "a.mcap", "--fast", "--wait-matched", 1, "--keep-times", "--max-sample", "400K",
+            "--qos", "max_instances=1000")
+    again.wait()
+    for topic in ("Quotes", "Blobs"):
+        equal([(line["source_time"], line["state"], line["data"]) for line in rig.samples("b.mcap", "-t", topic)],
+              [(line["source_time"], line["state"], line["data"]) for line in first if line["topic"] == topic])
+    info = rig.run("info", "b.mcap", "--json", "-t", "Quotes").lines()[0]
+    equal((info["topics"][0]["schema"], info["topics"][0]["samples"], info["topics"][0]["events"]), ("omgidl", 1000, 2))
+    for word in ("deadline=90s", "partition=Desk;B*"):
+        assert word in info["topics"][0]["writers"][0]["qos"], info
+
+
+def test_a_type_that_is_not_known(rig):
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 4)
+    rig.publish("T", [shape("RED", x) for x in range(3)], "--type-name", "Secret", "--set", "announce_types=never",
+                "--dispose", '{"color":"RED"}')
+    assert "no schema" in recorder.wait().err
+    assert all("payload" in line for line in rig.samples("a.mcap"))
+    assert "is not known" in rig.run("replay", "a.mcap", "--filter", "x > 1", code=2).err
+    sub = rig.subscribe("T", 3, "--type", "ShapeType", "--type-name", "Secret")
+    rig.run("replay", "a.mcap", "--wait-matched", 1)
+    equal([line["data"] for line in sub.wait().lines()], [shape("RED", x) for x in range(3)])
+
+
+def test_writers_with_different_qos_are_recorded_once(rig):
+    recorder = rig.start("record", "-o", "a.mcap", "--json")
+    rig.start("pub", "Square", json.dumps(shape("BLUE", 0)), "--qos", "reliability=best_effort", "--rate", 20,
+              "--count", 9999)
+    late = rig.start("pub", "Square", "--qos", RELIABLE + ",durability=transient_local,history=keep_last:3")
+    late.feed(*(shape("RED", x) for x in range(3)))
+    wait_for(lambda: os.path.exists(rig.dir / "a.mcap") and
+             len({line["data"]["color"] for line in rig.samples("a.mcap")}) == 2, "samples of both writers")
+    recorder.stop()
+    equal([line["data"]["x"] for line in rig.samples("a.mcap", "--filter", "color = 'RED'")], [0, 1, 2])
+
+
+def test_selection_and_timing(rig):
+    record_shapes(rig, 30, pub=("--rate", 50))
+    times = [line["reception_time"] for line in rig.samples("a.mcap")]
+    start, end = (f"{(times[n] - times[0]) / 1e9:.9f}" for n in (10, 25))
+    wanted = [x for x in range(30) if times[10] <= times[x] <= times[25] and x != 12]
+    sub = rig.subscribe("Circle", 2 * len(wanted))
+    replay = rig.start("replay", "a.mcap", "--start", start, "--end", end, "--filter", "x <> %0", "--param", 12,
+                       "--rename", "Square=Circle", "--loop", "--rate", 0.5, "--wait-matched", 1,
+                       "--qos", "history=keep_all")
+    lines = sub.wait().lines()
+    replay.stop()
+    equal([line["data"]["x"] for line in lines], wanted * 2)
+    # A replay may be late, but a second loop cannot end before one loop has had its time.
+    assert lines[-1]["source_time"] - lines[0]["source_time"] >= 2 * (times[25] - times[10])
+    assert "fewer than 2 readers" in rig.run("replay", "a.mcap", "--wait-matched", 2, "--timeout", 0.1, code=1).err
+
+
+def test_a_filter_while_recording(rig):
+    recorder = rig.start("record", "-o", "a.mcap", "Quo*", "--filter", "levels[0].size >= 97", "--count", 3)
+    rig.publish("Quotes", map(quote, range(100)), *QUOTE)
+    recorder.wait()
+    equal([line["data"] for line in rig.samples("a.mcap")], [quote(n) for n in (97, 98, 99)])
+
+
+def test_a_failover_is_replayed(rig):
+    qos = RELIABLE + ",ownership=exclusive"
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 3)
+    rig.publish("Square", [shape("RED", 1)], qos=qos + ",strength=9")
+    rig.publish("Square", [shape("RED", 2), shape("RED", 3)], "--rate", 1, qos=qos + ",strength=1")
+    recorder.wait()
+    sub = rig.subscribe("Square", 99, "--type", "ShapeType", qos=qos)
+    rig.run("replay", "a.mcap", "--wait-matched", 1)
+    wait_for(lambda: shape("RED", 3) in [line["data"] for line in sub.lines()], "sample of the standby")
+
+
+def test_splitting(rig):
+    samples = [blob(n, 3000) for n in range(100)]
+    recorder = rig.start("record", "-o", "a.mcap", "--split-size", "64K", "--count", 100)
+    rig.publish("Blobs", samples, "--type", "Blob")
+    recorder.wait()
+    parts = sorted(rig.dir.glob("a_*.mcap"))
+    assert len(parts) >= 5 and all(part.stat().st_size <= 70000 for part in parts), parts
+    equal([line["data"] for line in rig.samples(*reversed(parts))], samples)
+    equal(rig.samples(parts[-1])[-1]["data"], samples[-1])
+    assert "--force" in rig.run("record", "-o", "a.mcap", "--split-size", "64K", code=2).err
+    record_shapes(rig, 3, "--split-time", "0.000000001", "--force", pub=("--rate", 5))
+    assert 2 <= len(list(rig.dir.glob("a_*.mcap"))) <= 3
+
+
+def test_kill_and_damage(rig):
+    recorder = rig.start("record", "-o", "a.mcap")
+    rig.publish("Square", [shape("RED", x) for x in range(50)], "--rate", 50)
+    wait_for(lambda: len(rig.samples("a.mcap")) == 50, "flush")
+    recorder.kill()
+    sub = rig.subscribe("Square", 50)
+    assert "truncated" in rig.run("replay", "a.mcap", "--fast", "--wait-matched", 1).err
+    equal([line["data"]["x"] for line in sub.wait().lines()], list(range(50)))
+    data = bytearray((rig.dir / "a.mcap").read_bytes())
+    data[data.index(b"RED")] ^= 1
+    (rig.dir / "b.mcap").write_bytes(data)
+    damaged = rig.run("info", "b.mcap", "--samples")
+    assert "checksum" in damaged.err and len(damaged.lines()) < 50, damaged.err
+
+
+def fill_up(rig, path, message, **options):
+    recorder = rig.start("record", "-o", path, "--json", **options)
+    rig.start("pub", "Blobs", "--type", "Blob", "--qos", RELIABLE, "--wait-matched", 1, "--rate", 50, "--count", 9999,
+              json.dumps(blob(1, 9000)), "--set", "sample.bytes=10000")
+    topic = recorder.says(message).wait(3).lines()[0]["topics"][0]
+    assert topic["missed"] > 0, topic
+    info = rig.run("info", "a.mcap", "--json")
+    equal((info.err, info.lines()[0]["topics"][0]["samples"]), ("", topic["recorded"]))
+    return info.lines()[0]
+
+
+def test_a_full_disk(rig):
+    (rig.dir / "small").mkdir()
+    mount = "mount -t tmpfs -o size=40k none small"
+    if subprocess.run(["unshare", "--mount", "sh", "-c", mount], cwd=rig.dir, capture_output=True).returncode:
+        raise Skip("cannot mount a file system")
+    script = mount + ' && "$@"; code=$?; cp small/a.mcap .; exit $code'
+    info = fill_up(rig, "small/a.mcap", "the disk is full", prefix=("unshare", "--mount", "sh", "-c", script, "sh"))
+    assert info["files"][0]["indexed"]
+
+
+def test_a_sample_that_is_too_large_is_reported(rig):
+    recorder = rig.start("record", "-o", "a.mcap", "--max-sample", 1000, "--count", 1, "--json")
+    rig.publish("Blobs", [blob(1, 1200), blob(2, 10)], "--type", "Blob")
+    assert "--max-sample" in recorder.wait(3).err
+    equal([(t["recorded"], t["missed"]) for t in recorder.lines()[0]["topics"]], [(1, 1)])
+
+
+def test_names_stay_text(rig):
+    name = 'a"b\\c\x1b[2J\n\u009bé'
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 1)
+    rig.publish(name, [shape("RED", 1)])
+    for text in (recorder.wait().out, recorder.err, rig.run("info", "a.mcap").out):
+        assert "\\x1b[2J\\x0a" in text and "é" in text and "\x1b" not in text and "\u009b" not in text, text
+    equal(rig.samples("a.mcap")[0]["topic"], name)
+
+
+def test_refusals(rig):
+    (rig.dir / "a.mcap").write_text("precious")
+    for words, code, text in (
+            (("record",), 2, "-o FILE"),
+            (("record", "-o", "a.mcap"), 2, "--force"),
+            (("record", "-o", "none/b.mcap"), 3, "No such file"),
+            (("record", "-o", "b.mcap", "--compression", "zip"), 2, "lz4, zstd or none"),
+            (("record", "-o", "b.mcap", "--split-size", "1X"), 2, "not a size"),
+            (("record", "-o", "b.mcap", "--filter", "x >"), 2, "position"),
+            (("info", "a.mcap"), 3, "not an MCAP file"),
+            (("replay", "missing.mcap"), 3, "No such file"),
+            (("replay", "a.mcap", "--rate", 0), 2, "--fast"),
+            (("replay", HERE / "data" / "recording-1.mcap", "--topic", "Nope"), 2, "no such topic"),
+            (("replay", HERE / "data" / "recording-1.mcap", "--rename", "Nope=X"), 2, "OLD=NEW")):
+        assert text in rig.run(*words, code=code).err, words
+    equal((rig.dir / "a.mcap").read_text(), "precious")
+    assert not (rig.dir / "b.mcap").exists()
+    rig.run("record", "-o", "a.mcap", "--force", "--duration", 0)
+    equal(rig.samples("a.mcap"), [])
+
+
+def test_the_first_layout_keeps_opening(rig):
+    equal(changes(rig.samples(HERE / "data" / "recording-1.mcap")),
+          [("Quotes", "alive", quote(n)) for n in range(3)] + [("Quotes", "disposed", {"symbol": "S1"})])
+
+
+if __name__ == "__main__":
+    main(globals())

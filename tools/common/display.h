@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Untrusted names and large numbers, made fit for output. Any thread. */
+#ifndef APUS_TOOLS_DISPLAY_H
+#define APUS_TOOLS_DISPLAY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+/** The length of the UTF-8 character at `text`; 0 if the bytes there are not one. */
+size_t utf8_length(const char *text);
+
+/* The next two return one of eight buffers of the calling thread, which are used in turn. */
+
+/** A name for a terminal: control characters and bytes that are not UTF-8 become \xNN. */
+const char *shown(const char *text);
+/** A size such as "512 B" or "1.5 MiB". */
+const char *shown_bytes(uint64_t bytes);
+
+/** Prints a JSON string of any length. Bytes that are not UTF-8 become U+FFFD. */
+void print_json_text(FILE *to, const char *text);
+
+/** Reads a size: a whole number, alone or with K, M, G or T (powers of 1024) and "B" or "iB". */
+bool text_to_size(const char *text, uint64_t *bytes_out);
+
+#endif

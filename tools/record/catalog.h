@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The types that a command has found: from writers, from stored TypeObjects, or from IDL. Each is
+ * found once and lives until catalog_fini(), which comes after the participant has ended.
+ * One thread uses a catalog.
+ */
+#ifndef APUS_TOOLS_RECORD_CATALOG_H
+#define APUS_TOOLS_RECORD_CATALOG_H
+
+#include <apus/raw.h>
+
+#include "tools/common/options.h"
+
+/** Zero-initialise. */
+struct catalog {
+	struct option_list idl_files, include_dirs; /**< --idl and -I */
+	struct catalog_entry *entries;
+};
+
+/** Rows of an option table for a struct with a member `catalog`. */
+#define CATALOG_OPTIONS(type)                                                                      \
+	OPTION_ROW("idl", "FILE", "declares types that their writers do not provide", OPTION_LIST, \
+		   0, offsetof(type, catalog.idl_files), 0, 0),                                    \
+		OPTION_ROW("include", "DIR", "look here for the files that an IDL file includes",  \
+			   OPTION_LIST, 'I', offsetof(type, catalog.include_dirs), 0, 0)
+
+/** Checks that the --idl files can be read. Returns an exit code. */
+int catalog_check(const struct catalog *catalog);
+void catalog_fini(struct catalog *catalog);
+
+/* Each of these returns NULL if it cannot find the type. */
+
+/** Asks a writer for its type, whose complete hash is given. Blocks for up to half a second. */
+const struct apus_type *catalog_from_writer(struct catalog *catalog,
+					    struct apus_participant *participant,
+					    const struct apus_guid *writer,
+					    const uint8_t hash[APUS_TYPE_HASH_BYTES]);
+/** Builds a type from its TypeInformation and TypeMapping. */
+const struct apus_type *catalog_from_objects(struct catalog *catalog, const void *information,
+					     size_t information_bytes, const void *mapping,
+					     size_t mapping_bytes);
+/** Compiles untrusted IDL text. */
+const struct apus_type *catalog_from_text(struct catalog *catalog, const char *idl,
+					  const char *name);
+/** Looks in the --idl files. */
+const struct apus_type *catalog_from_files(struct catalog *catalog, const char *name);
+
+/** Whether a sample is one of the type. A built-in type that was chosen by name may not be. */
+bool type_fits(const struct apus_type *type, const struct apus_raw_sample *sample);
+
+#endif

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `apus info`: summarises a recording, or prints its changes as JSON lines. */
+#include <inttypes.h>
+#include <time.h>
+
+#include "tools/apus/commands.h"
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+#include "tools/json/base64.h"
+#include "tools/json/json.h"
+#include "tools/mcap/codec.h"
+#include "tools/record/layout.h"
+#include "tools/record/recording.h"
+
+#define NS_PER_SEC 1000000000
+/* The most that one sample may take as a value or as JSON text. */
+#define DECODED_BYTES_MAX ((size_t)1 << 30)
+
+struct values {
+	struct selection selection;
+	struct catalog catalog;
+	bool json, samples, quick;
+};
+
+#define FLAG(name, help, field) \
+	OPTION_ROW(name, NULL, help, OPTION_FLAG, 0, offsetof(struct values, field), 0, 0)
+
+static const struct option options[] = {
+	FLAG("samples", "print each sample as one JSON object a line, and no summary", samples),
+	FLAG("json", "print the summary as JSON", json),
+	FLAG("quick", "trust the index; do not read and check the samples", quick),
+	SELECTION_OPTIONS(struct values),
+	CATALOG_OPTIONS(struct values),
+};
+
+/* A selected track. */
+struct row {
+	struct apus_filter *filter;
+	uint64_t samples, events, bytes;
+};
+
+/* Memory that grows to the largest sample. */
+struct printer {
+	struct mcap_buffer value, arena, text;
+};
+
+/* ---- samples ---- */
+
+static bool resize(struct mcap_buffer *b, size_t bytes)
+{
+	b->bytes = 0;
+	b->failed = false;
+	return bytes <= DECODED_BYTES_MAX && mcap_extend(b, bytes);
+}
+
+/* Puts the sample's JSON form into p->text. */
+static bool to_json(struct printer *p, const struct apus_type *type,
+		    const struct apus_raw_sample *s)
+{
+	int rc;
+
+	if (!resize(&p->value, type->size_bytes))
+		return false;
+	do
+		rc = apus_type_decode(type, s->payload, s->payload_bytes, s->key_only,
+				      p->value.data, p->arena.data, p->arena.bytes);
+	while (rc == APUS_ELIMIT && resize(&p->arena, 2 * p->arena.bytes + s->payload_bytes));
+	if (rc < 0)
+		return false;
+	for (size_t bytes = p->text.bytes ? p->text.bytes : 4096; resize(&p->text, bytes);
+	     bytes *= 2)
+		if (sample_to_json(type, p->value.data, s->key_only, (char *)p->text.data, bytes) >=
+		    0)
+			return true;
+	return false;
+}
+
+static void print_base64(const char *key, const uint8_t *data, size_t bytes)
+{
+	char text[4096];
+
+	printf(",\"%s\":\"", key);
+	for (size_t at = 0, step; at < bytes; at += step) {
+		step = bytes - at < 3072 ? bytes - at : 3072;
+		base64_encode(data + at, step, text);
+		fwrite(text, 1, base64_length(step), stdout);
+	}
+	putchar('"');
+}
+
+static void print_change(struct printer *p, const struct track *t, const struct apus_raw_sample *s)
+{
+	static const char *const states[] = {"alive", "disposed", "unregistered", "disposed"};
+
+	fputs("{\"topic\":", stdout);
+	print_json_text(stdout, t->name);
+	fputs(",\"writer\":", stdout);
+	print_json_text(stdout, t->writer);
+	printf(",\"seq\":%" PRId64 ",\"source_time\":%" PRId64 ",\"reception_time\":%" PRId64
+	       ",\"state\":\"%s\"%s",
+	       s->seq, s->source_time_ns, s->reception_time_ns, states[s->kind],
+	       s->kind & APUS_UNREGISTER ? ",\"unregistered\":true" : "");
+	if (s->payload && t->type && strcmp(t->encoding, "cdr") == 0 && to_json(p, t->type, s))
+		printf(",\"data\":%s", (const char *)p->text.data);
+	else if (s->payload)
+		print_base64("payload", s->payload, s->payload_bytes);
+	if (s->key_hash && !(s->payload && t->type))
+		print_base64("key_hash", s->key_hash, APUS_KEY_HASH_BYTES);
+	puts("}");
+}
+
+static void read_changes(const struct values *v, struct recording *r)
+{
+	struct printer printer = {0};
+	struct apus_raw_sample s;
+	const struct track *t;
+
+	recording_rewind(r, v->selection.start_ns, v->selection.end_ns);
+	while ((t = recording_next(r, &s)) && !(v->samples && ferror(stdout))) {
+		struct row *row = t->user;
+
+		if (!row || s.kind == KIND_WRITER_ENDED || !selection_passes(row->filter, &s))
+			continue;
+		*(s.kind == APUS_ALIVE ? &row->samples : &row->events) += 1;
+		row->bytes += s.payload_bytes;
+		if (v->samples)
+			print_change(&printer, t, &s);
+	}
+	free(printer.value.data);
+	free(printer.arena.data);
+	free(printer.text.data);
+}
+
+/* ---- the summary ---- */
+
+static const char *compression_of(const struct mcap_contents *c)
+{
+	if (c->compressions & 1 << MCAP_COMPRESSIONS)
+		return "unknown";
+	if (c->compressions & 1 << MCAP_ZSTD)
+		return "zstd";
+	return c->compressions & 1 << MCAP_LZ4 ? "lz4" : "none";
+}
+
+static bool same_topic(const struct track *a, const struct track *b)
+{
+	return b->user && strcmp(a->name, b->name) == 0 &&
+	       strcmp(a->stream.type_name, b->stream.type_name) == 0;
+}
+
+/* Adds up the tracks of a topic. Returns false unless `t` is the first of them. */
+static bool sum_topic(const struct recording *r, const struct track *t, struct row *sum_out)
+{
+	*sum_out = (struct row){0};
+	for (const struct track *other = r->tracks; other != t; other = other->next)
+		if (same_topic(t, other))
+			return false;
+	for (const struct track *other = t; other; other = other->next) {
+		const struct row *row = other->user;
+
+		if (!same_topic(t, other))
+			continue;
+		sum_out->samples += row->samples;
+		sum_out->events += row->events;
+		sum_out->bytes += row->bytes;
+	}
+	return t->user != NULL;
+}
+
+static void print_topic(const struct values *v, const struct track *t, const struct row *sum)
+{
+	char qos[QOS_PARTITION_BYTES_MAX];
+
+	printf("\n%s%s%s: %" PRIu64 " samples", ink(stdout, INK_NAME), shown(t->name),
+	       ink(stdout, INK_NONE), sum->samples);
+	if (sum->events)
+		printf(", %" PRIu64 " disposes and unregisters", sum->events);
+	if (!v->quick)
+		printf(", %s", shown_bytes(sum->bytes));
+	printf("\n  type %s, %s, %s%s\n",
+	       shown(*t->schema_name ? t->schema_name : t->stream.type_name), shown(t->encoding),
+	       *t->schema_encoding ? "schema in " : "no schema", shown(t->schema_encoding));
+	for (const struct track *w = t; w; w = w->next) {
+		if (!same_topic(t, w))
+			continue;
+		qos_to_words(&w->stream.qos, true, qos, sizeof(qos));
+		printf("  writer %s%s%s\n", shown(w->writer), *w->writer ? " " : "", shown(qos));
+	}
+}
+
+static void print_text(const struct values *v, const struct recording *r)
+{
+	time_t seconds = (time_t)(r->start_ns / NS_PER_SEC);
+	char start[64] = "?";
+	struct row sum;
+	struct tm tm;
+
+	for (size_t i = 0; i < r->part_count; i++) {
+		const struct recording_part *p = &r->parts[i];
+
+		printf("%s: %s, %" PRIu64 " chunks, compression %s, %s, written by %s\n", p->path,
+		       shown_bytes(p->contents.file_bytes), p->contents.chunk_count,
+		       compression_of(&p->contents), p->contents.indexed ? "indexed" : "no index",
+		       shown(*p->library ? p->library : "an unnamed tool"));
+	}
+	if (gmtime_r(&seconds, &tm))
+		strftime(start, sizeof(start), "%Y-%m-%d %H:%M:%S", &tm);
+	if (r->end_ns > 0)
+		printf("%.3f s from %s.%09" PRIu64 " UTC\n",
+		       (double)(r->end_ns - r->start_ns) / NS_PER_SEC, start,
+		       r->start_ns % NS_PER_SEC);
+	for (const struct track *t = r->tracks; t; t = t->next)
+		if (sum_topic(r, t, &sum))
+			print_topic(v, t, &sum);
+	if (!r->tracks)
+		puts("no topics");
+}
+
+/* Prints `before`, which holds a key, and a string value. */
+static void print_field(const char *before, const char *value)
+{
+	fputs(before, stdout);
+	print_json_text(stdout, value);
+}
+
+static void print_topic_json(const struct values *v, const struct track *t, const struct row *sum)
+{
+	char qos[QOS_PARTITION_BYTES_MAX];
+
+	print_field("{\"topic\":", t->name);
+	print_field(",\"type\":", t->stream.type_name);
+	print_field(",\"encoding\":", t->encoding);
+	print_field(",\"schema\":", t->schema_encoding);
+	printf(",\"samples\":%" PRIu64 ",\"events\":%" PRIu64, sum->samples, sum->events);
+	if (!v->quick)
+		printf(",\"bytes\":%" PRIu64, sum->bytes);
+	for (const struct track *w = t; w; w = w->next) {
+		if (!same_topic(t, w))
+			continue;
+		qos_to_words(&w->stream.qos, true, qos, sizeof(qos));
+		print_field(w == t ? ",\"writers\":[{\"guid\":" : ",{\"guid\":", w->writer);
+		print_field(",\"qos\":", qos);
+		printf(",\"samples\":%" PRIu64 "}", ((const struct row *)w->user)->samples);
+	}
+	fputs("]}", stdout);
+}
+
+static void print_json(const struct values *v, const struct recording *r)
+{
+	const char *comma = "";
+	struct row sum;
+
+	printf("{\"start_time\":%" PRIu64 ",\"end_time\":%" PRIu64 ",\"problems\":%" PRIu64
+	       ",\"files\":[",
+	       r->start_ns, r->end_ns, r->problem_count);
+	for (size_t i = 0; i < r->part_count; i++) {
+		const struct recording_part *p = &r->parts[i];
+
+		print_field(i ? ",{\"path\":" : "{\"path\":", p->path);
+		print_field(",\"profile\":", p->profile);
+		print_field(",\"library\":", p->library);
+		print_field(",\"compression\":", compression_of(&p->contents));
+		printf(",\"bytes\":%" PRIu64 ",\"chunks\":%" PRIu64 ",\"indexed\":%s}",
+		       p->contents.file_bytes, p->contents.chunk_count,
+		       p->contents.indexed ? "true" : "false");
+	}
+	fputs("],\"topics\":[", stdout);
+	for (const struct track *t = r->tracks; t; t = t->next) {
+		if (!sum_topic(r, t, &sum))
+			continue;
+		fputs(comma, stdout);
+		print_topic_json(v, t, &sum);
+		comma = ",";
+	}
+	puts("]}");
+}
+
+/* ---- running ---- */
+
+static int select_tracks(const struct values *v, struct recording *r)
+{
+	for (struct track *t = r->tracks; t; t = t->next) {
+		struct row *row;
+
+		if (!selection_has(&v->selection, t))
+			continue;
+		t->user = row = calloc(1, sizeof(*row));
+		if (!row || !selection_open_filter(&v->selection, t, &row->filter))
+			return complain_failed("no memory");
+		if (v->quick)
+			*row = (struct row){NULL, t->sample_count, t->event_count};
+	}
+	return EXIT_DONE;
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	static struct values v = {.selection.end_ns = APUS_INFINITE_NS};
+	const struct selection *s = &v.selection;
+	struct recording r;
+	int word_count, rc = options_parse(command, argc, argv, &v, &word_count);
+
+	if (rc != EXIT_DONE)
+		return rc < 0 ? EXIT_DONE : rc;
+	if (word_count == 0)
+		return complain("a file is wanted: apus info %s", command->words);
+	if (v.quick && (v.samples || s->filter || s->start_ns || s->end_ns != APUS_INFINITE_NS))
+		return complain(
+			"--quick reads no samples, so it excludes --samples, --filter, --start "
+			"and --end");
+	rc = recording_open(&r, (const char *const *)argv, (size_t)word_count, &v.catalog);
+	if (rc == EXIT_DONE)
+		rc = selection_check(s, &r);
+	if (rc == EXIT_DONE)
+		rc = select_tracks(&v, &r);
+	if (rc == EXIT_DONE && !v.quick)
+		read_changes(&v, &r);
+	if (rc == EXIT_DONE && !v.samples)
+		(v.json ? print_json : print_text)(&v, &r);
+	for (struct track *t = r.tracks; t; t = t->next) {
+		if (t->user)
+			apus_filter_close(((struct row *)t->user)->filter);
+		free(t->user);
+	}
+	recording_close(&r);
+	catalog_fini(&v.catalog);
+	return rc;
+}
+
+const struct command cmd_info = {
+	"info",
+	"FILE... [OPTIONS]",
+	"Summarise a recording, or print its samples.",
+	"With --samples: {\"topic\",\"writer\",\"seq\",\"source_time\",\"reception_time\",\"state\",\"data\"};\n"
+	"times in nanoseconds since 1970, state one of alive, disposed, unregistered. A sample that\n"
+	"cannot be decoded has \"payload\", in Base64, in place of \"data\".\n"
+	"Of a truncated or damaged file, everything intact is shown, with a warning.\n",
+	options,
+	sizeof(options) / sizeof(options[0]),
+	run,
+};

@@ -1,0 +1,436 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `apus replay`: publishes a recording with its QoS and timing, one writer for each track. */
+#include <inttypes.h>
+
+#include <apus/log.h>
+
+#include "tools/apus/commands.h"
+#include "tools/apus/endpoint.h"
+#include "tools/common/display.h"
+#include "tools/common/session.h"
+#include "tools/common/terminal.h"
+#include "tools/common/text.h"
+#include "tools/record/layout.h"
+#include "tools/record/player.h"
+#include "tools/record/ros.h"
+#include "tools/record/words.h"
+
+#define NS_PER_SEC INT64_C(1000000000)
+#define LOOK_NS    (NS_PER_SEC / 100)
+/* The pause before the first sample, in which readers learn of the writers. */
+#define DISCOVERY_NS (NS_PER_SEC / 2)
+#define MATCHED_NS   (NS_PER_SEC / 5)
+/* Changes between two looks for a signal, when there is no sleep between them. */
+#define SIGNAL_STRIDE 256
+
+struct values {
+	struct session_options session;
+	struct selection selection;
+	struct catalog catalog;
+	struct option_list renames;
+	const char *rate, *qos, *max_sample;
+	int64_t readers, timeout_ns, delay_ns, linger_ns;
+	bool fast, loop, keep_times;
+};
+
+#define OPTION(name, argument, help, kind, field, min, max) \
+	OPTION_ROW(name, argument, help, kind, 0, offsetof(struct values, field), min, max)
+
+static const struct option options[] = {
+	OPTION("rate", "FACTOR", "speed; 2 is twice the recorded one (default: 1)", OPTION_TEXT,
+	       rate, 0, 0),
+	OPTION("fast", NULL, "as fast as the reliable readers take the samples", OPTION_FLAG, fast,
+	       0, 0),
+	OPTION("loop", NULL, "start again at the end, until SIGINT or SIGTERM", OPTION_FLAG, loop,
+	       0, 0),
+	SELECTION_OPTIONS(struct values),
+	OPTION("rename", "OLD=NEW", "publish topic OLD as NEW", OPTION_LIST, renames, 0, 0),
+	OPTION("qos", "K=V,...", "QoS words that replace the recorded ones", OPTION_TEXT, qos, 0,
+	       0),
+	OPTION("wait-matched", "N", "first wait until each topic has N readers", OPTION_NUMBER,
+	       readers, 0, 65536),
+	OPTION("timeout", "S", "longest wait for readers or their acknowledgements (default: 30)",
+	       OPTION_SECONDS, timeout_ns, 0, 0),
+	OPTION("delay", "S", "pause before the first sample (default: 0.5; 0.2 after a wait)",
+	       OPTION_SECONDS, delay_ns, 0, 0),
+	OPTION("linger", "S", "keep the writers for S seconds after the end", OPTION_SECONDS,
+	       linger_ns, 0, 0),
+	OPTION("keep-times", NULL, "send the recorded source times, not the present time",
+	       OPTION_FLAG, keep_times, 0, 0),
+	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, max_sample, 0, 0),
+	CATALOG_OPTIONS(struct values),
+	SESSION_OPTIONS(struct values),
+};
+
+/* A selected track. */
+struct output {
+	struct player player;
+	struct apus_filter *filter;
+	uint64_t refused;
+};
+
+struct replay {
+	struct values values;
+	struct session session;
+	struct recording recording;
+	int64_t rate_billionths;
+	uint32_t max_sample_bytes;
+	uint64_t published, refused;
+};
+
+/* ---- setting up ---- */
+
+/* The new name that --rename gives a topic, or NULL. Either name may contain "=". */
+static const char *renamed(const char *rename, const struct track *t)
+{
+	size_t bytes = strlen(t->name);
+
+	return strncmp(rename, t->name, bytes) == 0 && rename[bytes] == '=' ? rename + bytes + 1
+									    : NULL;
+}
+
+static const char *topic_for(const struct values *v, const struct track *t, char *ros_name)
+{
+	for (uint32_t i = 0; i < v->renames.count; i++) {
+		const char *name = renamed(v->renames.items[i], t);
+
+		if (name)
+			return t->is_ros ? ros_dds_topic(name, ros_name) : name;
+	}
+	return t->stream.topic;
+}
+
+static int check_renames(const struct replay *r)
+{
+	for (uint32_t i = 0; i < r->values.renames.count; i++) {
+		const char *rename = r->values.renames.items[i];
+		const struct track *t = r->recording.tracks;
+
+		while (t && !renamed(rename, t))
+			t = t->next;
+		if (!t)
+			return complain("--rename %s: not OLD=NEW with a recorded topic OLD",
+					rename);
+		if (endpoint_check_topic(renamed(rename, t)) != EXIT_DONE)
+			return EXIT_USAGE;
+	}
+	return EXIT_DONE;
+}
+
+static bool is_playable(const struct track *t)
+{
+	if (strcmp(t->encoding, "cdr") != 0)
+		complain(
+			"warning: topic %s is left out: its encoding is \"%s\", and DDS carries CDR",
+			shown(t->name), shown(t->encoding));
+	else if (!*t->stream.type_name)
+		complain("warning: topic %s is left out: the file names no type for it",
+			 shown(t->name));
+	else
+		return true;
+	return false;
+}
+
+static int select_tracks(struct replay *r)
+{
+	struct option_list *settings = &r->values.session.settings;
+	bool any = false, by_hash = false;
+
+	for (struct track *t = r->recording.tracks; t; t = t->next) {
+		struct output *o;
+
+		if (!selection_has(&r->values.selection, t) ||
+		    t->sample_count + t->event_count == 0 || !is_playable(t))
+			continue;
+		t->user = o = calloc(1, sizeof(*o));
+		if (!o || !selection_open_filter(&r->values.selection, t, &o->filter))
+			return complain_failed("no memory");
+		any = true;
+		by_hash |= !t->type && t->event_count > 0;
+	}
+	/* A dispose that has only a key hash cannot cross shared memory. Later settings still win. */
+	if (by_hash && settings->count < OPTION_LIST_MAX) {
+		memmove(settings->items + 1, settings->items, settings->count++ * sizeof(char *));
+		settings->items[0] = "shm=off";
+	}
+	return any ? EXIT_DONE : complain_failed("the recording has no samples to publish");
+}
+
+/* Other tools do not record the data representation, so the first sample of a track shows it. */
+static void find_representations(struct replay *r)
+{
+	struct apus_raw_sample s;
+	size_t open = 0;
+	struct track *t;
+
+	for (t = r->recording.tracks; t; t = t->next)
+		open += t->user && !t->is_ros && t->stream.qos.representation_count == 0;
+	recording_rewind(&r->recording, 0, APUS_INFINITE_NS);
+	while (open > 0 && (t = recording_next(&r->recording, &s))) {
+		if (!t->user || t->is_ros || t->stream.qos.representation_count > 0)
+			continue;
+		stream_offer_representation(&t->stream.qos, s.payload, s.payload_bytes);
+		open -= t->stream.qos.representation_count;
+	}
+}
+
+static int create_writers(struct replay *r)
+{
+	const struct values *v = &r->values;
+	int rc = EXIT_DONE;
+
+	for (struct track *t = r->recording.tracks; t && rc == EXIT_DONE; t = t->next) {
+		char ros_name[ROS_NAME_BYTES];
+		struct player_options o = {topic_for(v, t, ros_name), v->qos, r->max_sample_bytes,
+					   v->fast, v->loop};
+
+		if (t->user)
+			rc = player_init(&((struct output *)t->user)->player,
+					 r->session.participant, t, &o);
+	}
+	return rc;
+}
+
+/* ---- waiting ---- */
+
+static struct apus_writer *writer_of(const struct track *t)
+{
+	return ((const struct output *)t->user)->player.writer;
+}
+
+/* A topic none of whose writers has enough readers, or NULL. Its writers may differ in QoS. */
+static const char *unmatched_topic(const struct replay *r)
+{
+	for (const struct track *t = r->recording.tracks; t; t = t->next) {
+		const struct track *other = t->user ? r->recording.tracks : NULL;
+
+		while (other && !(other->user && strcmp(other->name, t->name) == 0 &&
+				  apus_writer_matched(writer_of(other)) >= r->values.readers))
+			other = other->next;
+		if (t->user && !other)
+			return apus_writer_topic(writer_of(t));
+	}
+	return NULL;
+}
+
+static int await_readers(struct replay *r)
+{
+	const struct values *v = &r->values;
+	int64_t end_ns = session_deadline(v->timeout_ns);
+	const char *topic;
+
+	while ((topic = unmatched_topic(r))) {
+		if (session_now_ns() < end_ns &&
+		    session_wait(&r->session, -1, session_deadline(LOOK_NS)) != SESSION_STOPPED)
+			continue;
+		complain("topic %s has fewer than %" PRId64 " readers; `apus ls` shows why",
+			 shown(topic), v->readers);
+		return EXIT_TIMED_OUT;
+	}
+	session_wait(&r->session, -1,
+		     session_deadline(v->delay_ns >= 0 ? v->delay_ns
+				      : v->readers     ? MATCHED_NS
+						       : DISCOVERY_NS));
+	return EXIT_DONE;
+}
+
+static int await_acknowledgements(struct replay *r)
+{
+	int64_t end_ns = session_deadline(r->values.timeout_ns);
+
+	for (const struct track *t = r->recording.tracks; t; t = t->next) {
+		int rc = 0;
+
+		while (t->user &&
+		       (rc = apus_writer_wait_acked(writer_of(t), 10 * LOOK_NS)) ==
+			       APUS_ETIMEDOUT &&
+		       session_now_ns() < end_ns && !session_stopped(&r->session))
+			;
+		if (rc == 0)
+			continue;
+		complain("topic %s was not delivered to all readers: %s", shown(t->name),
+			 shown(apus_last_error(rc)));
+		return rc == APUS_ETIMEDOUT ? EXIT_TIMED_OUT : EXIT_FAILED;
+	}
+	return EXIT_DONE;
+}
+
+/* ---- playing ---- */
+
+/* Returns an exit code. A change that cannot be published is counted, and the replay goes on. */
+static int publish(struct replay *r, const struct track *t, const struct apus_raw_sample *s)
+{
+	struct output *o = t->user;
+	int64_t end_ns = 0;
+	int rc;
+
+	while ((rc = player_write(&o->player, s)) == APUS_ETIMEDOUT &&
+	       !session_stopped(&r->session)) {
+		end_ns = end_ns ? end_ns : session_deadline(r->values.timeout_ns);
+		if (session_now_ns() < end_ns)
+			continue;
+		complain("topic %s: a reader has stopped taking samples; see --timeout",
+			 shown(t->name));
+		return EXIT_TIMED_OUT;
+	}
+	r->published += rc == 0 && s->kind != KIND_WRITER_ENDED;
+	if (rc == 0 || r->session.stopped)
+		return EXIT_DONE;
+	r->refused++;
+	if (o->refused++ == 0)
+		complain("sample %" PRId64 " of topic %s cannot be published: %s", s->seq,
+			 shown(t->name), shown(apus_last_error(rc)));
+	return EXIT_DONE;
+}
+
+/* Sleeps until a change is due that was recorded `offset_ns` after the first. */
+static void pace(struct replay *r, int64_t start_ns, int64_t offset_ns)
+{
+	__int128 due_ns = start_ns + (__int128)offset_ns * NS_PER_SEC / r->rate_billionths;
+
+	if (due_ns > session_now_ns())
+		session_wait(&r->session, -1, due_ns < INT64_MAX ? (int64_t)due_ns : INT64_MAX);
+}
+
+static int play_once(struct replay *r)
+{
+	const struct values *v = &r->values;
+	int64_t start_ns = 0, first_ns = 0, last_ns = 0;
+	struct apus_raw_sample s;
+	const struct track *t;
+	uint64_t count = 0;
+	int rc = EXIT_DONE;
+
+	recording_rewind(&r->recording, v->selection.start_ns, v->selection.end_ns);
+	for (uint64_t seen = 1; rc == EXIT_DONE && (t = recording_next(&r->recording, &s));
+	     seen++) {
+		if (seen % SIGNAL_STRIDE == 0 && session_stopped(&r->session))
+			break;
+		if (!t->user || !selection_passes(((struct output *)t->user)->filter, &s))
+			continue;
+		if (count++ == 0) {
+			start_ns = session_now_ns();
+			first_ns = s.reception_time_ns;
+		}
+		last_ns = s.reception_time_ns;
+		if (!v->fast)
+			pace(r, start_ns, last_ns - first_ns);
+		if (r->session.stopped)
+			break;
+		if (!v->keep_times)
+			s.source_time_ns = INT64_MIN;
+		rc = publish(r, t, &s);
+	}
+	/* The next loop follows after the average gap, so a steady stream stays steady. */
+	if (v->loop && !v->fast && count > 0 && !r->session.stopped)
+		pace(r, session_now_ns(),
+		     count > 1 ? (last_ns - first_ns) / (int64_t)(count - 1) : NS_PER_SEC);
+	return rc;
+}
+
+static int play(struct replay *r)
+{
+	int rc = create_writers(r);
+
+	if (rc != EXIT_DONE)
+		return rc;
+	session_report(&r->session, &r->values.session);
+	rc = await_readers(r);
+	while (rc == EXIT_DONE && !session_stopped(&r->session)) {
+		uint64_t before = r->published;
+
+		rc = play_once(r);
+		if (!r->values.loop || r->published == before)
+			break;
+	}
+	if (rc == EXIT_DONE && r->session.stopped)
+		rc = r->values.loop ? EXIT_DONE : EXIT_TIMED_OUT;
+	else if (rc == EXIT_DONE)
+		rc = await_acknowledgements(r);
+	fprintf(stderr, "published %" PRIu64 " samples\n", r->published);
+	if (rc == EXIT_DONE && !r->session.stopped)
+		session_wait(&r->session, -1, session_deadline(r->values.linger_ns));
+	return r->refused ? complain_failed("%" PRIu64 " samples were not published", r->refused)
+			  : rc;
+}
+
+static int read_words(struct replay *r)
+{
+	static struct qos_words words;
+	const struct values *v = &r->values;
+	int rc = read_max_sample(v->max_sample, &r->max_sample_bytes);
+
+	if (v->rate && v->fast)
+		return complain("--rate and --fast exclude each other");
+	if (!text_to_seconds(v->rate ? v->rate : "1", &r->rate_billionths) ||
+	    r->rate_billionths <= 0)
+		return complain(
+			"--rate %s: not a factor above 0, such as 2 or 0.5; --fast sets no limit",
+			v->rate);
+	return rc == EXIT_DONE ? endpoint_qos(v->qos, &(struct option_list){0}, true, &words) : rc;
+}
+
+static int open_and_play(struct replay *r)
+{
+	int rc = selection_check(&r->values.selection, &r->recording);
+
+	if (rc == EXIT_DONE)
+		rc = check_renames(r);
+	if (rc == EXIT_DONE)
+		rc = select_tracks(r);
+	if (rc != EXIT_DONE)
+		return rc;
+	find_representations(r);
+	rc = session_open(&r->session, &r->values.session, "apus replay");
+	if (rc != EXIT_DONE)
+		return rc;
+	rc = play(r);
+	session_close(&r->session);
+	return rc;
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	static struct replay r = {.values = {.selection.end_ns = APUS_INFINITE_NS,
+					     .qos = "",
+					     .timeout_ns = 30 * NS_PER_SEC,
+					     .delay_ns = -1}};
+	int word_count, rc;
+
+	session_options_default(&r.values.session);
+	rc = options_parse(command, argc, argv, &r.values, &word_count);
+	if (rc == EXIT_DONE && word_count == 0)
+		rc = complain("a file is wanted: apus replay %s", command->words);
+	if (rc == EXIT_DONE)
+		rc = read_words(&r);
+	if (rc != EXIT_DONE)
+		return rc < 0 ? EXIT_DONE : rc;
+	rc = recording_open(&r.recording, (const char *const *)argv, (size_t)word_count,
+			    &r.values.catalog);
+	if (rc == EXIT_DONE)
+		rc = open_and_play(&r);
+	for (struct track *t = r.recording.tracks; t; t = t->next) {
+		struct output *o = t->user;
+
+		if (o) {
+			player_fini(&o->player);
+			apus_filter_close(o->filter);
+		}
+		free(o);
+	}
+	recording_close(&r.recording);
+	catalog_fini(&r.values.catalog);
+	return rc;
+}
+
+const struct command cmd_replay = {
+	"replay",
+	"FILE... [OPTIONS]",
+	"Publish a recording with its QoS and timing.",
+	"Reads MCAP files with CDR messages: those of `apus record`, of rosbag2 and of other tools.\n"
+	"Several files are played as the parts of one recording. Of a truncated or damaged file,\n"
+	"everything intact is played, with a warning.\n\n" ENDPOINT_QOS_HELP,
+	options,
+	sizeof(options) / sizeof(options[0]),
+	run,
+};

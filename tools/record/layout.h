@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * How DDS data lies in an MCAP file; docs/recording.md has the table.
+ *
+ * Each writer has a channel whose messages are its payloads, untouched, so that any MCAP tool can
+ * decode them. Disposes and unregisters are no samples of the topic's type. They go to a second
+ * channel, as messages of the type InstanceEvent.
+ */
+#ifndef APUS_TOOLS_RECORD_LAYOUT_H
+#define APUS_TOOLS_RECORD_LAYOUT_H
+
+/* Keys of a channel's metadata. */
+#define LAYOUT_TOPIC            "dds.topic"
+#define LAYOUT_TYPE             "dds.type"
+#define LAYOUT_KEYED            "dds.keyed"
+#define LAYOUT_WRITER           "dds.writer"
+#define LAYOUT_QOS              "dds.qos"
+#define LAYOUT_PARTITION        "dds.partition.%u"
+#define LAYOUT_SEQUENCE_HIGH    "dds.sequence_high"
+#define LAYOUT_TYPE_INFORMATION "dds.type_information"
+#define LAYOUT_TYPE_MAPPING     "dds.type_mapping"
+#define LAYOUT_EVENTS_OF        "dds.events_of"
+#define LAYOUT_ROS_QOS          "offered_qos_profiles"
+
+#define LAYOUT_EVENTS_SUFFIX "/_instance_events"
+#define LAYOUT_EVENT_TYPE    "apus::InstanceEvent"
+#define LAYOUT_EVENT_IDL                                                               \
+	"module apus {\n"                                                              \
+	"  @final struct InstanceEvent {\n"                                            \
+	"    octet kind; // 1 dispose, 2 unregister, 3 both, 4 the writer has ended\n" \
+	"    boolean key_only;\n"                                                      \
+	"    boolean has_key_hash;\n"                                                  \
+	"    octet reserved;\n"                                                        \
+	"    octet key_hash[16];\n"                                                    \
+	"    sequence<octet> payload;\n"                                               \
+	"  };\n"                                                                       \
+	"};\n"
+
+/** Offsets in an InstanceEvent, which is little-endian XCDR1 with its encapsulation header. */
+enum {
+	EVENT_KIND = 4,
+	EVENT_KEY_ONLY = 5,
+	EVENT_HAS_KEY_HASH = 6,
+	EVENT_KEY_HASH = 8,
+	EVENT_PAYLOAD_LENGTH = 24,
+	EVENT_PAYLOAD = 28,
+};
+
+/** A kind beside enum apus_change. It is kept for exclusive ownership, where it is a failover. */
+#define KIND_WRITER_ENDED 4
+
+#endif

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The writer that publishes one track of a recording; see player.h. */
+#include "tools/record/player.h"
+
+#include <search.h>
+
+#include <apus/log.h>
+
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+#include "tools/record/layout.h"
+
+/* The most samples that a durable history keeps where the recording cannot say what is needed. */
+#define DURABLE_SAMPLES_MAX ((uint64_t)1 << 20)
+#define DECLARED_BYTES      (128u << 20)
+
+/* An instance that has been written, under one form of its key hash. */
+struct known_key {
+	uint8_t hash[APUS_KEY_HASH_BYTES];
+	uint32_t payload_bytes;
+	uint8_t payload[];
+};
+
+/* The history is no part of matching. It stays as recorded unless it would lose samples. */
+static void choose_history(struct apus_qos *qos, const struct track *t,
+			   const struct player_options *o)
+{
+	uint64_t changes = t->sample_count + t->event_count;
+	bool one_instance = t->stream.keyed && !t->type; /* all instances look alike */
+
+	if (qos->durability == APUS_VOLATILE) {
+		if (qos->reliability == APUS_RELIABLE && (o->unpaced || one_instance))
+			qos->history = APUS_KEEP_ALL;
+		return;
+	}
+	if (qos->history == APUS_KEEP_LAST && !one_instance)
+		return;
+	/* A durable KEEP_ALL history never drains, so it must hold the whole track. */
+	qos->max_samples =
+		(uint32_t)(changes < DURABLE_SAMPLES_MAX ? changes + 1 : DURABLE_SAMPLES_MAX);
+	qos->max_samples_per_instance = qos->max_samples;
+	if (one_instance || o->loops || changes >= DURABLE_SAMPLES_MAX) {
+		qos->history = APUS_KEEP_LAST;
+		qos->depth = qos->max_samples;
+	}
+}
+
+/* A declared size is preallocated for the whole history, so large samples get a shorter one. */
+static void declare_sample_size(struct apus_qos *qos, uint32_t bytes)
+{
+	uint32_t samples = bytes ? DECLARED_BYTES / bytes + 1 : UINT32_MAX;
+
+	qos->max_sample_bytes = bytes;
+	if (samples < 1024 && qos->max_samples == 0)
+		qos->max_samples = samples > qos->depth ? samples : qos->depth;
+}
+
+static const struct apus_type *type_for(struct player *p)
+{
+	const struct track *t = p->track;
+
+	if (!t->type || !t->builtin_type)
+		return t->type ? t->type : apus_type_opaque(t->stream.keyed);
+	/* The recorded writer was matched by its type name, and its readers may have another IDL. */
+	p->unannounced = *t->type;
+	p->unannounced.type_information = p->unannounced.type_mapping = NULL;
+	p->unannounced.type_information_bytes = p->unannounced.type_mapping_bytes = 0;
+	return &p->unannounced;
+}
+
+int player_init(struct player *p, struct apus_participant *participant, const struct track *t,
+		const struct player_options *o)
+{
+	static struct qos_words words;
+	struct qos_error error;
+	int rc;
+
+	*p = (struct player){.track = t};
+	qos_words_init(&words, true);
+	words.qos = t->stream.qos;
+	words.qos.partition_count = 0;
+	if (qos_words_parse(&words, o->qos_words, true, &error) != 0)
+		return complain("--qos does not fit topic %s: %s", shown(t->name), error.reason);
+	if (words.qos.partition_count == 0) {
+		words.qos.partitions = t->stream.qos.partitions;
+		words.qos.partition_count = t->stream.qos.partition_count;
+	}
+	if (!words.history_given && !words.qos.max_samples)
+		choose_history(&words.qos, t, o);
+	declare_sample_size(&words.qos, o->max_sample_bytes);
+	p->qos = words.qos;
+	p->qos.partition_count = 0;
+	rc = apus_writer_create(participant,
+				&(struct apus_endpoint_options){o->topic, type_for(p),
+								t->stream.type_name, &words.qos},
+				&p->writer);
+	return rc == 0 ? EXIT_DONE
+		       : complain_failed("cannot publish topic %s: %s", shown(t->name),
+					 shown(apus_last_error(rc)));
+}
+
+void player_fini(struct player *p)
+{
+	tdestroy(p->keys, free);
+}
+
+/* ---- changes ---- */
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, APUS_KEY_HASH_BYTES);
+}
+
+static void remember_as(struct player *p, const uint8_t *hash, const struct apus_raw_key *key)
+{
+	struct known_key *known;
+
+	if (tfind(hash, &p->keys, compare_hashes))
+		return;
+	known = malloc(sizeof(*known) + key->payload_bytes);
+	if (!known)
+		return;
+	memcpy(known->hash, hash, APUS_KEY_HASH_BYTES);
+	known->payload_bytes = key->payload_bytes;
+	memcpy(known->payload, key->payload, key->payload_bytes);
+	if (!tsearch(known, &p->keys, compare_hashes))
+		free(known);
+}
+
+/* Interop: Fast DDS names a disposed instance by its key hash alone. Giving such a change its key
+ * again lets every reader on every route find the instance. */
+static int write_by_hash(struct player *p, struct apus_raw_sample change)
+{
+	struct known_key **known =
+		change.key_hash ? tfind(change.key_hash, &p->keys, compare_hashes) : NULL;
+
+	if (!known)
+		return 0; /* no reader has had this instance from this writer */
+	change.payload = (*known)->payload;
+	change.payload_bytes = (*known)->payload_bytes;
+	change.key_only = true;
+	return apus_write_raw(p->writer, &change);
+}
+
+/* The weakest strength hands the instances over to the other writers, as the recorded writer's
+ * end did. Unlike deleting the writer, it keeps the matches for the next loop. */
+static int set_withdrawn(struct player *p, bool withdrawn)
+{
+	if (p->withdrawn == withdrawn || p->qos.ownership != APUS_EXCLUSIVE)
+		return 0;
+	apus_writer_wait_acked(p->writer, p->qos.max_blocking_ns);
+	p->withdrawn = withdrawn;
+	return apus_writer_set_strength(p->writer, withdrawn ? INT32_MIN : p->qos.strength);
+}
+
+int player_write(struct player *p, const struct apus_raw_sample *s)
+{
+	const struct track *t = p->track;
+	int rc = set_withdrawn(p, s->kind == KIND_WRITER_ENDED);
+	struct apus_raw_key key;
+
+	if (rc != 0 || s->kind == KIND_WRITER_ENDED)
+		return rc;
+	if (t->type && t->stream.keyed && !s->payload)
+		return write_by_hash(p, *s);
+	if (t->type && t->event_count > 0 && apus_raw_key(t->type, s, &key) == 0) {
+		remember_as(p, key.hash, &key);
+		remember_as(p, key.fast_dds_hash, &key);
+	}
+	return apus_write_raw(p->writer, s);
+}

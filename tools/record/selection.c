@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which changes of a recording a command takes; see recording.h. */
+#include "tools/record/recording.h"
+
+#include "tools/apus/endpoint.h"
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+#include "tools/record/words.h"
+
+bool selection_has(const struct selection *s, const struct track *t)
+{
+	return topic_selected(s->topics.items, s->topics.count, t->name) &&
+	       !(s->excluded.count &&
+		 topic_selected(s->excluded.items, s->excluded.count, t->name));
+}
+
+static int check_filter(const struct selection *s, const struct track *t)
+{
+	struct apus_filter_error error = {0};
+
+	if (!t->type)
+		return complain(
+			"cannot filter topic %s: its type %s is not known; pass --idl FILE, "
+			"or choose other topics with --topic",
+			shown(t->name), shown(t->stream.type_name));
+	if (apus_filter_check(t->type, s->filter, s->parameters.items, s->parameters.count,
+			      &error) == 0)
+		return EXIT_DONE;
+	complain("the filter does not fit topic %s; --topic chooses the topics", shown(t->name));
+	return endpoint_complain_filter(s->filter, &error);
+}
+
+int selection_check(const struct selection *s, const struct recording *r)
+{
+	int rc = check_filter_syntax(s->filter, &s->parameters);
+
+	if (s->end_ns < s->start_ns)
+		return complain("--end lies before --start");
+	for (uint32_t i = 0; i < s->topics.count; i++) {
+		const struct track *t = r->tracks;
+
+		while (t && !topic_selected(&s->topics.items[i], 1, t->name))
+			t = t->next;
+		if (!t)
+			return complain(
+				"--topic %s: no such topic is recorded; `apus info` lists them",
+				s->topics.items[i]);
+	}
+	for (const struct track *t = r->tracks; t && s->filter && rc == EXIT_DONE; t = t->next)
+		if (selection_has(s, t))
+			rc = check_filter(s, t);
+	return rc;
+}
+
+bool selection_open_filter(const struct selection *s, const struct track *t,
+			   struct apus_filter **filter_out)
+{
+	*filter_out = NULL;
+	return !s->filter || apus_filter_open(t->type, s->filter, s->parameters.items,
+					      s->parameters.count, filter_out, NULL) == 0;
+}
+
+bool selection_passes(const struct apus_filter *filter, const struct apus_raw_sample *s)
+{
+	return !filter || !s->payload || s->key_only ||
+	       apus_filter_match(filter, s->payload, s->payload_bytes) == 1;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a recording or a store keeps about a writer, in order to publish in its place. */
+#ifndef APUS_TOOLS_RECORD_STREAM_H
+#define APUS_TOOLS_RECORD_STREAM_H
+
+#include <apus/raw.h>
+
+#include "tools/apus/qos_words.h"
+#include "tools/common/options.h"
+
+/** Room for stream_qos_text(). */
+#define STREAM_QOS_BYTES 512
+
+/** Owns its strings, also those of qos.partitions. */
+struct stream {
+	char *topic, *type_name;
+	bool keyed;
+	struct apus_qos qos; /**< of a writer; always passes apus_qos_check() */
+};
+
+/** Copies the names and the policies that a writer announces. Returns false without memory. */
+bool stream_init(struct stream *stream, const char *topic, const char *type_name, bool keyed,
+		 const struct apus_qos *qos);
+/** Frees the copies. A zeroed stream is allowed. */
+void stream_fini(struct stream *stream);
+
+/** Whether two streams have the same names, key and partitions. */
+bool stream_same_place(const struct stream *a, const struct stream *b);
+/** Whether they also have the same QoS. */
+bool stream_equal(const struct stream *a, const struct stream *b);
+
+/** The QoS without its partitions, as the words of --qos. Returns text_out. */
+const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS_BYTES]);
+
+/** Sets the QoS's data representation to that of a payload. */
+void stream_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
+
+/** Whether a topic matches one of the shell patterns; true if there are none. */
+bool topic_selected(const char *const *patterns, size_t count, const char *topic);
+
+#endif

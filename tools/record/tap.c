@@ -1,0 +1,492 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Follows the writers of a domain; see tap.h. */
+#include "tools/record/tap.h"
+
+#include <pthread.h>
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <apus/log.h>
+
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+
+#define NAME_BYTES 256
+
+/* One raw reader. It stays after its writers have left, so that their successors match at once. */
+struct subscription {
+	struct subscription *next;
+	struct tap *tap;
+	struct stream stream; /* of the first writer */
+	bool has_hash;        /* with a filter, each version of a type has its own reader */
+	uint8_t hash[APUS_TYPE_HASH_BYTES];
+	/* The rest belongs to the polling thread. */
+	struct apus_raw_reader *reader;
+	bool tried;
+	struct tap_losses losses;
+};
+
+struct tap {
+	struct apus_participant *participant;
+	const struct tap_options *options;
+	const struct tap_handler *handler;
+	struct apus_graph_watch *watch;
+	int event_fd;
+	/* Sources that have a reader and wait for their type; the polling thread's. */
+	struct source *untyped, **untyped_end;
+
+	pthread_mutex_t lock; /* guards the rest; the lists grow only at their heads */
+	pthread_cond_t resolved;
+	struct subscription *subscriptions;
+	struct source *sources, *recent;
+	struct source *fresh, **fresh_end; /* not yet seen by the polling thread */
+	void *by_guid;                     /* a tsearch() tree of each writer's newest source */
+	bool stopped, short_of_memory;
+};
+
+void tap_lock(struct tap *t)
+{
+	pthread_mutex_lock(&t->lock);
+}
+
+void tap_unlock(struct tap *t)
+{
+	pthread_mutex_unlock(&t->lock);
+}
+
+int tap_fd(const struct tap *t)
+{
+	return t->event_fd;
+}
+
+void tap_wake(struct tap *t)
+{
+	eventfd_write(t->event_fd, 1);
+}
+
+/* ---- sources ---- */
+
+/* A source starts with its GUID. */
+static int compare_guids(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
+
+struct source *tap_find(struct tap *t, const struct apus_guid *writer)
+{
+	if (!t->recent || compare_guids(t->recent, writer) != 0) {
+		struct source **node = tfind(writer, &t->by_guid, compare_guids);
+
+		t->recent = node ? *node : NULL;
+	}
+	return t->recent;
+}
+
+struct source *tap_sources(const struct tap *t)
+{
+	return t->sources;
+}
+
+static uint8_t durability_for(const struct tap *t, const struct apus_qos *offered)
+{
+	return offered->durability < t->options->max_durability ? offered->durability
+								: t->options->max_durability;
+}
+
+static bool serves(const struct tap *t, const struct subscription *sub, const struct source *s)
+{
+	const struct apus_qos *a = &sub->stream.qos, *b = &s->stream.qos;
+
+	if (t->options->filter &&
+	    (sub->has_hash != s->has_hash || memcmp(sub->hash, s->hash, sizeof(s->hash)) != 0))
+		return false;
+	return a->reliability == b->reliability && a->ownership == b->ownership &&
+	       durability_for(t, a) == durability_for(t, b) &&
+	       stream_same_place(&sub->stream, &s->stream);
+}
+
+static struct subscription *subscription_for(struct tap *t, const struct source *s)
+{
+	struct subscription *sub = t->subscriptions;
+
+	while (sub && !serves(t, sub, s))
+		sub = sub->next;
+	if (sub)
+		return sub;
+	sub = calloc(1, sizeof(*sub));
+	if (!sub || !stream_init(&sub->stream, s->stream.topic, s->stream.type_name,
+				 s->stream.keyed, &s->stream.qos)) {
+		free(sub);
+		return NULL;
+	}
+	sub->tap = t;
+	sub->has_hash = s->has_hash;
+	memcpy(sub->hash, s->hash, sizeof(sub->hash));
+	sub->next = t->subscriptions;
+	t->subscriptions = sub;
+	return sub;
+}
+
+static void free_source(struct source *s)
+{
+	if (s)
+		stream_fini(&s->stream);
+	free(s);
+}
+
+static struct source *make_source(const struct apus_graph_event *event)
+{
+	const struct apus_endpoint_info *e = event->endpoint;
+	struct source *s = calloc(1, sizeof(*s));
+
+	if (!s || !stream_init(&s->stream, e->topic, e->type_name, event->keyed, e->qos)) {
+		free(s);
+		return NULL;
+	}
+	s->guid = e->guid;
+	s->has_hash = e->complete_hash != NULL;
+	if (s->has_hash)
+		memcpy(s->hash, e->complete_hash, sizeof(s->hash));
+	return s;
+}
+
+static void end_source(struct tap *t, struct source *s, const struct apus_graph_event *event)
+{
+	if (!s || s->ended)
+		return;
+	s->ended = true;
+	if (t->handler->on_end)
+		t->handler->on_end(t->handler->user, s, event);
+}
+
+static void begin_source(struct tap *t, const struct apus_graph_event *event, struct source *former)
+{
+	struct source *s = make_source(event), **node;
+
+	if (s && former && !former->ended && stream_equal(&s->stream, &former->stream)) {
+		free_source(s); /* only its addresses have changed */
+		return;
+	}
+	if (s)
+		s->home = subscription_for(t, s);
+	node = s && s->home ? tsearch(s, &t->by_guid, compare_guids) : NULL;
+	if (!node) {
+		t->short_of_memory = true;
+		free_source(s);
+		return;
+	}
+	end_source(t, former, event);
+	if (former) {
+		s->first_seq = s->last_seq = former->last_seq;
+		s->former_home = former->home;
+	}
+	t->recent = *node = s;
+	s->next = t->sources;
+	t->sources = *t->fresh_end = s;
+	t->fresh_end = &s->next_pending;
+}
+
+static void on_graph_change(const struct apus_graph_event *event, void *user)
+{
+	const struct apus_endpoint_info *e = event->endpoint;
+	struct tap *t = user;
+	bool wanted;
+
+	tap_lock(t);
+	wanted = t->handler->on_event(t->handler->user, event);
+	if (e && e->is_writer && !e->local) {
+		if (event->change >= APUS_GRAPH_LEFT)
+			end_source(t, tap_find(t, &e->guid), event);
+		else if (wanted)
+			begin_source(t, event, tap_find(t, &e->guid));
+	}
+	tap_unlock(t);
+	tap_wake(t);
+}
+
+void tap_forget(struct tap *t, bool (*is_done)(void *user, struct source *source), void *user)
+{
+	for (struct source **link = &t->sources, *s; (s = *link);) {
+		if (!s->ended || !s->resolved || !is_done(user, s)) {
+			link = &s->next;
+			continue;
+		}
+		if (tap_find(t, &s->guid) == s)
+			tdelete(s, &t->by_guid, compare_guids);
+		t->recent = NULL;
+		*link = s->next;
+		free_source(s);
+	}
+}
+
+/* ---- receiving ---- */
+
+static void on_sample(void *user, const struct apus_raw_sample *sample)
+{
+	struct subscription *sub = user;
+	struct tap *t = sub->tap;
+	struct source *s;
+
+	tap_lock(t);
+	s = tap_find(t, &sample->writer);
+	/* A writer that is matched anew sends its history again. */
+	if (s && (s->home == sub || s->former_home == sub) && sample->seq > s->last_seq) {
+		if (s->first_seq == 0)
+			s->first_seq = sample->seq;
+		s->last_seq = sample->seq;
+		t->handler->on_sample(t->handler->user, s, sample);
+	}
+	tap_unlock(t);
+}
+
+static bool has_room(void *user, uint32_t payload_bytes)
+{
+	struct tap *t = ((struct subscription *)user)->tap;
+	bool room;
+
+	(void)payload_bytes;
+	if (!t->handler->has_room)
+		return true;
+	tap_lock(t);
+	room = t->handler->has_room(t->handler->user);
+	tap_unlock(t);
+	return room;
+}
+
+/* Two partition patterns never match each other, so the reader needs a name that fits. */
+static void name_fitting(const char *pattern, char name_out[NAME_BYTES])
+{
+	size_t at = 0;
+
+	for (; *pattern && at < NAME_BYTES - 1; pattern++) {
+		const char *close = *pattern == '[' && pattern[1] ? strchr(pattern + 2, ']') : NULL;
+
+		if (close && pattern[1] != '!')
+			name_out[at++] = pattern[1];
+		else if (close || *pattern == '?' || *pattern == '*')
+			name_out[at++] = '_';
+		else
+			name_out[at++] = *pattern;
+		pattern = close ? close : pattern;
+	}
+	name_out[at] = '\0';
+}
+
+static bool filter_applies(const struct tap *t, const struct source *s)
+{
+	const struct tap_options *o = t->options;
+	struct apus_filter_error error = {.reason = "its type is not known; pass --idl FILE"};
+
+	if (!o->filter)
+		return false;
+	if (s->type && apus_filter_check(s->type, o->filter, o->parameters->items,
+					 o->parameters->count, &error) == 0)
+		return true;
+	complain("warning: topic %s is not filtered: %s", shown(s->stream.topic), error.reason);
+	return false;
+}
+
+/* The reader requests the writer's reliability and durability, and the least of all else. */
+static void subscribe(struct tap *t, const struct source *s)
+{
+	static char names[QOS_PARTITIONS_MAX][NAME_BYTES];
+	struct subscription *sub = s->home;
+	const struct apus_qos *offered = &sub->stream.qos;
+	const char *partitions[QOS_PARTITIONS_MAX];
+	struct apus_qos qos;
+	struct apus_endpoint_options o = {sub->stream.topic, apus_type_opaque(sub->stream.keyed),
+					  sub->stream.type_name, &qos};
+	int rc;
+
+	if (sub->tried)
+		return;
+	sub->tried = true;
+	apus_qos_reader_default(&qos);
+	qos.reliability = offered->reliability;
+	qos.durability = durability_for(t, offered);
+	qos.ownership = offered->ownership;
+	qos.history = APUS_KEEP_ALL;
+	qos.max_sample_bytes = t->options->max_sample_bytes;
+	qos.partitions = partitions;
+	for (uint32_t i = 0; i < offered->partition_count && i < QOS_PARTITIONS_MAX; i++) {
+		name_fitting(offered->partitions[i], names[i]);
+		partitions[qos.partition_count++] = names[i];
+	}
+	if (filter_applies(t, s)) {
+		o.type = s->type;
+		o.filter_expression = t->options->filter;
+		o.filter_parameters = t->options->parameters->items;
+		o.filter_parameter_count = t->options->parameters->count;
+	}
+	rc = apus_raw_reader_create(t->participant, &o,
+				    &(struct apus_raw_handler){on_sample, has_room, sub},
+				    &sub->reader);
+	sub->losses.unsubscribed = rc != 0;
+	if (rc != 0)
+		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
+}
+
+static void resolve(struct tap *t, struct source *s)
+{
+	const struct apus_type *type = NULL;
+	bool guessed;
+
+	if (s->has_hash)
+		type = catalog_from_writer(t->options->catalog, t->participant, &s->guid, s->hash);
+	if (!type)
+		type = catalog_from_files(t->options->catalog, s->stream.type_name);
+	guessed = !type;
+	if (!type)
+		type = apus_type_builtin(s->stream.type_name);
+	tap_lock(t);
+	s->type = type && apus_type_is_keyed(type) == s->stream.keyed ? type : NULL;
+	s->guessed = guessed;
+	s->resolved = true;
+	pthread_cond_broadcast(&t->resolved);
+	tap_unlock(t);
+}
+
+void tap_poll(struct tap *t)
+{
+	bool types_first = t->options->types_first || t->options->filter, short_of_memory;
+	struct source *s;
+	eventfd_t count;
+
+	eventfd_read(t->event_fd, &count);
+	tap_lock(t);
+	s = *t->untyped_end = t->fresh;
+	if (s)
+		t->untyped_end = t->fresh_end;
+	t->fresh = NULL;
+	t->fresh_end = &t->fresh;
+	short_of_memory = t->short_of_memory;
+	t->short_of_memory = false;
+	tap_unlock(t);
+	if (short_of_memory)
+		complain("a writer is not followed: no memory");
+	/* Finding a type takes a round trip, and samples must not wait for that. */
+	for (; s && !types_first; s = s->next_pending)
+		subscribe(t, s);
+	s = t->untyped;
+	if (!s)
+		return;
+	t->untyped = s->next_pending;
+	if (t->untyped)
+		tap_wake(t);
+	else
+		t->untyped_end = &t->untyped;
+	resolve(t, s);
+	subscribe(t, s);
+	t->handler->on_source(t->handler->user, s);
+}
+
+void tap_await_type(struct tap *t, const struct source *s)
+{
+	tap_lock(t);
+	while (!s->resolved && !t->stopped)
+		pthread_cond_wait(&t->resolved, &t->lock);
+	tap_unlock(t);
+}
+
+static struct subscription *subscriptions_of(struct tap *t)
+{
+	struct subscription *first;
+
+	tap_lock(t);
+	first = t->subscriptions;
+	tap_unlock(t);
+	return first;
+}
+
+void tap_resume(struct tap *t)
+{
+	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next)
+		if (sub->reader)
+			apus_raw_reader_resume(sub->reader);
+}
+
+struct tap_losses tap_losses(struct tap *t, const char *topic)
+{
+	struct tap_losses sum = {0};
+
+	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next) {
+		if (topic && strcmp(topic, sub->stream.topic) != 0)
+			continue;
+		if (sub->reader)
+			apus_raw_reader_losses(sub->reader, &sub->losses.reader);
+		sum.reader.lost += sub->losses.reader.lost;
+		sum.reader.too_large += sub->losses.reader.too_large;
+		sum.unsubscribed |= sub->losses.unsubscribed;
+	}
+	return sum;
+}
+
+/* ---- life ---- */
+
+int tap_create(struct apus_participant *participant, const struct tap_options *options,
+	       const struct tap_handler *handler, struct tap **tap_out)
+{
+	struct tap *t = calloc(1, sizeof(*t));
+
+	if (!t)
+		return complain_failed("no memory");
+	t->participant = participant;
+	t->options = options;
+	t->handler = handler;
+	t->untyped_end = &t->untyped;
+	t->fresh_end = &t->fresh;
+	pthread_mutex_init(&t->lock, NULL);
+	pthread_cond_init(&t->resolved, NULL);
+	t->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	*tap_out = t;
+	if (t->event_fd >= 0 &&
+	    apus_graph_watch_create(participant, on_graph_change, t, &t->watch) == 0)
+		return EXIT_DONE;
+	tap_destroy(t);
+	*tap_out = NULL;
+	return complain_failed("cannot watch the domain: no memory or no descriptor is left");
+}
+
+void tap_stop(struct tap *t)
+{
+	apus_graph_watch_destroy(t->watch);
+	t->watch = NULL;
+	tap_losses(t, NULL);
+	for (struct subscription *sub = t->subscriptions; sub; sub = sub->next) {
+		apus_raw_reader_destroy(sub->reader);
+		sub->reader = NULL;
+	}
+	/* Samples that are still to be written need their types. */
+	for (struct source *s = t->sources; s; s = s->next)
+		if (!s->resolved && s->first_seq)
+			resolve(t, s);
+	tap_lock(t);
+	t->stopped = true;
+	pthread_cond_broadcast(&t->resolved);
+	tap_unlock(t);
+}
+
+void tap_destroy(struct tap *t)
+{
+	if (!t)
+		return;
+	tap_stop(t);
+	for (struct source *s = t->sources, *next; s; s = next) {
+		next = s->next;
+		tdelete(s, &t->by_guid, compare_guids);
+		free_source(s);
+	}
+	for (struct subscription *sub = t->subscriptions, *next; sub; sub = next) {
+		next = sub->next;
+		stream_fini(&sub->stream);
+		free(sub);
+	}
+	if (t->event_fd >= 0)
+		close(t->event_fd);
+	pthread_cond_destroy(&t->resolved);
+	pthread_mutex_destroy(&t->lock);
+	free(t);
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Follows the writers of a domain and receives each change of each wanted writer exactly once.
+ *
+ * The tap creates one raw reader for each combination of topic, type, partitions and the policies
+ * that decide matching. A writer may match several of these readers; only one of them counts.
+ *
+ * Threads: the library's threads run the handler's callbacks, one at a time under the tap's lock.
+ * One thread of the command calls tap_poll() whenever tap_fd() is readable. A thread that holds the
+ * tap's lock must not call into the library.
+ */
+#ifndef APUS_TOOLS_RECORD_TAP_H
+#define APUS_TOOLS_RECORD_TAP_H
+
+#include <apus/observe.h>
+
+#include "tools/record/catalog.h"
+#include "tools/record/stream.h"
+
+struct tap;
+
+/** A writer with one QoS. When the QoS changes, this source ends and another begins. */
+struct source {
+	struct apus_guid guid;
+	struct stream stream;
+	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */
+	const struct apus_type *type;
+	bool resolved;
+	bool guessed;        /**< the type is a built-in one that was chosen by its name alone */
+	bool ended;          /**< under the lock, like the next two */
+	int64_t first_seq;   /**< the first change that arrived; 0: none yet */
+	int64_t last_seq;    /**< the latest one */
+	void *user;          /**< the command's */
+	struct source *next; /**< all sources, the newest first */
+	/* Private. */
+	struct source *next_pending;
+	struct subscription *home, *former_home;
+	bool has_hash;
+	uint8_t hash[APUS_TYPE_HASH_BYTES];
+};
+
+struct tap_handler {
+	/** Sees every graph event, and says whether a remote writer is to be followed. */
+	bool (*on_event)(void *user, const struct apus_graph_event *event);
+	/** May be NULL. A source has ended: the event is its departure or its change of QoS. */
+	void (*on_end)(void *user, struct source *source, const struct apus_graph_event *event);
+	void (*on_sample)(void *user, struct source *source, const struct apus_raw_sample *sample);
+	/** As in struct apus_raw_handler; tap_resume() asks for what was refused. */
+	bool (*has_room)(void *user);
+	/** Called by tap_poll() without the lock, once a source has its reader and its type. */
+	void (*on_source)(void *user, struct source *source);
+	void *user;
+};
+
+struct tap_options {
+	struct catalog *catalog;
+	const char *filter; /**< NULL: none */
+	const struct option_list *parameters;
+	uint32_t max_sample_bytes; /**< 0: as the settings say */
+	uint8_t max_durability;    /**< the most that a reader requests */
+	bool types_first;          /**< find a source's type before subscribing to it */
+};
+
+/** What was missed on one topic. */
+struct tap_losses {
+	struct apus_raw_losses reader;
+	bool unsubscribed; /**< a reader could not be created, so nothing was counted */
+};
+
+/** Starts to follow the domain. The arguments are borrowed. Returns an exit code. */
+int tap_create(struct apus_participant *participant, const struct tap_options *options,
+	       const struct tap_handler *handler, struct tap **tap_out);
+/** Ends all callbacks. The sources and the losses stay. */
+void tap_stop(struct tap *tap);
+/** Stops and frees the tap with its sources. NULL is allowed. */
+void tap_destroy(struct tap *tap);
+
+int tap_fd(const struct tap *tap);
+/** Makes tap_fd() readable. Any thread, with or without the lock. */
+void tap_wake(struct tap *tap);
+/** Subscribes to new sources and finds the type of one of them. */
+void tap_poll(struct tap *tap);
+/** Asks all writers for what has_room refused. The thread of tap_poll() only. */
+void tap_resume(struct tap *tap);
+/** Waits until the type of a source is settled. Any other thread, without the lock. */
+void tap_await_type(struct tap *tap, const struct source *source);
+
+void tap_lock(struct tap *tap);
+void tap_unlock(struct tap *tap);
+/** The newest source. Under the lock. */
+struct source *tap_sources(const struct tap *tap);
+/** The newest source of a writer, or NULL. Under the lock. */
+struct source *tap_find(struct tap *tap, const struct apus_guid *writer);
+/** Frees the sources that have ended, are resolved, and that `is_done` names. Under the lock. */
+void tap_forget(struct tap *tap, bool (*is_done)(void *user, struct source *source), void *user);
+
+/** The losses of a topic, or of all topics if it is NULL. The thread of tap_poll() only. */
+struct tap_losses tap_losses(struct tap *tap, const char *topic);
+
+#endif
