@@ -40,6 +40,11 @@ def introspect(build: Path, subject: str) -> Any:
     return json.loads((build / "meson-info" / f"intro-{subject}.json").read_text())
 
 
+def links(program: str, symbol: str) -> bool:
+    symbols = subprocess.run(["readelf", "--wide", "--syms", program], capture_output=True, text=True).stdout
+    return bool(re.search(rf" {re.escape(symbol)}\b", symbols))
+
+
 def chosen_tests(options: argparse.Namespace) -> list[Any]:
     def is_chosen(test: Any) -> bool:
         suites = {suite.partition(":")[2] for suite in test["suite"]}
@@ -47,7 +52,9 @@ def chosen_tests(options: argparse.Namespace) -> list[Any]:
             return False
         if options.compiled and not any(Path(word).is_relative_to(options.build) for word in test["cmd"][:1]):
             return False
-        return bool(re.search(options.match, test["name"])) and not re.search(options.left_out, test["name"])
+        if not re.search(options.match, test["name"]) or re.search(options.left_out, test["name"]):
+            return False
+        return not options.not_linking or not links(test["cmd"][0], options.not_linking)
 
     return [test for test in introspect(options.build, "tests") if is_chosen(test)]
 
@@ -99,6 +106,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--match", default="", metavar="REGEX", help="only tests with such a name")
     parser.add_argument("--except", dest="left_out", default="^$", metavar="REGEX", help="no tests with such a name")
     parser.add_argument("--compiled", action="store_true", help="only programs of the build, no scripts")
+    parser.add_argument("--not-linking", metavar="SYMBOL", help="no programs that define or need this symbol")
     parser.add_argument("--targets", action="store_true", help="print the Ninja targets that the tests need, and stop")
     parser.add_argument("--retry", action="store_true", help="run a failed test again, alone (see flaky.py)")
     parser.add_argument("--jobs", type=int, default=1)
