@@ -147,10 +147,9 @@ struct apus_wire_filter {
 struct apus_wire_endpoint_record {
 	struct apus_guid guid;
 	bool is_writer;
-	bool expects_inline_qos;   /**< readers */
-	bool representation_unset; /**< local endpoints: `qos` has the default in its place */
-	uint8_t traits;            /**< local endpoints: enum apus_wire_trait */
-	struct apus_eid group;     /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
+	bool expects_inline_qos; /**< readers */
+	uint8_t traits;          /**< local endpoints: enum apus_wire_trait */
+	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
 	uint32_t max_sample_bytes;               /**< PID_TYPE_MAX_SIZE_SERIALIZED, 0 if absent */
 	struct apus_qos qos;                     /**< without partitions, see the head */

@@ -212,7 +212,6 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->qos.partitions = NULL;
 	record_out->qos.partition_count = 0;
 	record_out->traits = source->traits;
-	record_out->representation_unset = source->qos->representation_count == 0;
 	resolve_representations(&record_out->qos, source->is_writer);
 	record_out->type = store(record_out, source->type);
 	record_out->partition_count = (uint16_t)source->qos->partition_count;
