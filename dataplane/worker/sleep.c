@@ -151,7 +151,7 @@ void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono
 			 void (*awake)(void *user), void *user)
 {
 	struct pollfd fds[FD_COUNT] = {{.fd = fd}, {.fd = -1}, {.fd = -1}, {.fd = -1}};
-	bool stands_in = worker->gate_fd >= 0 && worker->allows_stand_in && worker->stand_in_fd < 0;
+	bool stands_in = apus_dp_worker_accepts_stand_in(worker);
 
 	if (stands_in) {
 		set_gate(worker, fd);

@@ -97,7 +97,13 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns);
  */
 void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono until,
 			 void (*awake)(void *user), void *user);
-/** Keeps a worker from being destroyed, for a thread whose endpoint another thread may delete. */
+/** True if that call would receive in the worker thread's place now. Needs the worker lock. */
+static inline bool apus_dp_worker_accepts_stand_in(const struct apus_dp_worker *worker)
+{
+	return worker->gate_fd >= 0 && worker->allows_stand_in && worker->stand_in_fd < 0;
+}
+/** Keeps a worker from being destroyed, for a thread whose endpoint another thread may delete. The
+ *  thread may sleep meanwhile only as the stand-in, because the worker's end wakes no other. */
 void apus_dp_worker_retain(struct apus_dp_worker *worker);
 void apus_dp_worker_release(struct apus_dp_worker *worker);
 /** Ends such a wait, and returns when no thread retains the worker. The worker has been stopped. */

@@ -607,15 +607,22 @@ static void release_receiver(void *worker)
 	apus_dp_worker_release(worker);
 }
 
-static void sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *worker,
+/* Releases the worker. Returns false, without having slept, if the worker accepts no stand-in. */
+static bool sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *worker,
 			      struct apus_mono deadline)
 {
+	volatile bool accepted; /* pthread_cleanup_push() may call setjmp() */
+
 	pthread_cleanup_push(release_receiver, worker);
 	apus_dp_worker_take_turn(worker);
-	apus_dp_worker_wait(worker, ws->target.fd, deadline, on_awake, ws);
+	accepted = apus_dp_worker_accepts_stand_in(worker);
+	if (accepted) {
+		apus_dp_worker_wait(worker, ws->target.fd, deadline, on_awake, ws);
+		add_interest(ws, 1);
+	}
 	apus_dp_worker_end_turn(worker);
 	pthread_cleanup_pop(true);
-	add_interest(ws, 1);
+	return accepted;
 }
 
 /* Sleeps, or polls driven workers, with the waitset unlocked; false if the time is over. */
@@ -635,9 +642,7 @@ static bool pass(struct apus_waitset *ws, struct apus_mono deadline)
 	if (driven && poll_driven(ws, &work) && left_ns > NAP_NS)
 		left_ns = NAP_NS;
 	ts = (struct timespec){left_ns / APUS_NS_PER_SEC, left_ns % APUS_NS_PER_SEC};
-	if (receiver)
-		sleep_as_receiver(ws, receiver, deadline);
-	else if (work == 0)
+	if (work == 0 && !(receiver && sleep_as_receiver(ws, receiver, deadline)))
 		ppoll(&p, 1, &ts, NULL);
 	pthread_mutex_lock(&ws->lock);
 	return true;

@@ -148,17 +148,33 @@ static void the_worker_receives_after_a_cancelled_wait(void **state)
 	route_close(&f.pair);
 }
 
-static void a_participant_can_end_during_a_wait(void **state)
+/* Waits without a time limit for the guard, beside the thread that stands in. */
+static void *wait_beside(void *waitset)
 {
+	apus_waitset_wait(waitset, NULL, 0, APUS_INFINITE_NS);
+	return NULL;
+}
+
+static void a_participant_can_end_during_waits(void **state)
+{
+	struct apus_waitset *second;
 	struct fixture f;
+	pthread_t beside;
 
 	(void)state;
 	open_fixture(&f, ROUTE_SHM, true);
 	await_stand_in(&f, 0);
+	assert_int_equal(apus_waitset_create(&second), 0);
+	assert_int_equal(apus_waitset_attach(second, f.data), 0);
+	assert_int_equal(apus_waitset_attach(second, f.guard), 0);
+	assert_int_equal(pthread_create(&beside, NULL, wait_beside, second), 0);
+	usleep(20000); /* the test holds with any delay, but tells most if that thread sleeps by now */
 	route_close(&f.pair);
 	assert_int_equal(apus_guard_set(f.guard, true), 0);
 	pthread_join(f.thread, NULL);
+	pthread_join(beside, NULL);
 	assert_int_equal(f.taken, 0);
+	apus_waitset_destroy(second);
 	close_waitset(&f);
 }
 
@@ -167,7 +183,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_sample_wakes_one_thread),
 		cmocka_unit_test(the_worker_receives_after_a_cancelled_wait),
-		cmocka_unit_test(a_participant_can_end_during_a_wait),
+		cmocka_unit_test(a_participant_can_end_during_waits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
