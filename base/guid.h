@@ -32,6 +32,11 @@ struct apus_eid {
 typedef int64_t apus_seq;
 
 /** The lower of two sequence numbers, or of two counts of them. */
+static inline apus_seq apus_seq_max(apus_seq a, apus_seq b)
+{
+	return a > b ? a : b;
+}
+
 static inline apus_seq apus_seq_min(apus_seq a, apus_seq b)
 {
 	return a < b ? a : b;

@@ -27,7 +27,7 @@ static int write_one(struct apus_shape *shape)
 	int rc;
 
 	apus_dp_worker_take_turn(pair.a.worker);
-	slot = apus_dp_cache_acquire(cache);
+	slot = apus_dp_cache_acquire(cache, cache->limits.payload_bytes_max);
 	if (slot == APUS_SHM_NO_SLOT) {
 		apus_dp_worker_end_turn(pair.a.worker);
 		return APUS_EAGAIN;

@@ -100,10 +100,13 @@ static int refuse_bytes(struct apus_ctl_graph *g, const struct apus_wire_endpoin
 }
 
 static uint32_t match_limit(const struct apus_ctl_graph *g,
-			    const struct apus_wire_endpoint_record *record, bool is_local)
+			    const struct apus_wire_endpoint_record *record,
+			    const struct apus_ctl_local *local)
 {
-	if (!is_local)
+	if (!local)
 		return UINT32_MAX;
+	if (local->match_limit)
+		return local->match_limit;
 	return record->qos.max_matches ? record->qos.max_matches : g->config.matches_per_endpoint;
 }
 

@@ -170,6 +170,7 @@ struct apus_ctl_local {
 	struct apus_dp_board *board;  /**< its statuses are shown here; may be NULL */
 	struct apus_guid sole_peer;   /**< the only endpoint that it may match; zero: any */
 	uint32_t context;             /**< which worker evaluates custom filters for it */
+	uint32_t match_limit;         /**< 0: as its QoS says */
 };
 
 /** Why a local endpoint stands in the dirty list (bits). */

@@ -16,7 +16,7 @@
 #include "dataplane/reader/reader.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
-#include "wire/cdr/fixed.h"
+#include "wire/cdr/key_path.h"
 
 struct apus_ctl_endpoint;
 
@@ -51,7 +51,9 @@ struct apus_writer {
 	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
 	uint32_t fork_count;          /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
-	const struct apus_wire_keyplan *plan; /* shared */
+	const struct apus_wire_keyplan *plan;      /* shared */
+	const struct apus_wire_key_path *key_path; /* of that plan; NULL: its type has none */
+	uint32_t last_bytes;                       /* of the last payload; under the turn */
 	int64_t max_blocking_ns;
 	uint32_t loan_max;
 	uint32_t loan_count;      /* under the turn */
@@ -69,6 +71,13 @@ struct apus_writer {
 	const char *topic;                   /* of the graph, as long as `endpoint` */
 	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
+
+/** The configuration of a writer, also of a dormant one. */
+static inline const struct apus_dp_writer_config *
+apus_dp_writer_config_of(const struct apus_writer *w)
+{
+	return w->dormant ? &w->dormant->blueprint->config.writer : &w->dp->config;
+}
 
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */
 static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
@@ -152,8 +161,11 @@ struct apus_dp_payload_write {
 
 /** api/writer.c: writes a change without checking its payload. Blocks as apus_write() does. */
 int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_write *change);
-/** api/loan.c: the slot that was lent as `sample`, or APUS_SHM_NO_SLOT. Under the turn. */
-uint32_t apus_dp_loan_slot(const struct apus_writer *w, const void *sample);
+/** api/writer.c: returns a slot for a loan, APUS_EAGAIN or APUS_ENOMEM. Needs the worker lock. */
+int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
+/** api/loan.c: completes the payload around a loaned sample. Returns its slot, which is no longer on
+ *  loan, or an error. Needs the worker lock. */
+int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
 /** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */
 void apus_dp_pass_time(struct apus_dp_worker *worker);
 /** The same for a call that gives up at that instant: it is not slept through. */

@@ -171,7 +171,7 @@ int apus_writer_deadline_status(struct apus_writer *writer, struct apus_observer
 
 	CHECK(writer, status_out);
 	apus_dp_writer_turn(writer);
-	total = apus_dp_writer_deadlines(writer->dp, apus_mono_now(), &last);
+	total = apus_dp_deadlines_missed(&writer->dp->cache.deadlines, apus_mono_now(), &last);
 	apus_dp_worker_end_turn(writer->worker);
 	*status_out = (struct apus_deadline_status){
 		.total = total,
@@ -216,7 +216,8 @@ void apus_dp_writer_totals(struct apus_writer *writer, uint32_t mask,
 	apus_dp_writer_expire(w, now);
 	totals_out[APUS_DP_AT_LIVELINESS_LOST] = w->lease.losses;
 	if (mask & APUS_STATUS_OFFERED_DEADLINE_MISSED)
-		totals_out[APUS_DP_AT_DEADLINE] = apus_dp_writer_deadlines(w, now, &last);
+		totals_out[APUS_DP_AT_DEADLINE] =
+			apus_dp_deadlines_missed(&w->cache.deadlines, now, &last);
 	apus_dp_worker_end_turn(writer->worker);
 }
 

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a writer (include/apus/participant.h). */
+#include "base/error.h"
 #include "dataplane/api/entity.h"
-#include "dataplane/writer/express.h"
+#include "shm/ring.h"
 #include "wire/cdr/cdr.h"
 
 #include <string.h>
 
 #define KEY_BYTES_MAX 1024
-/* Samples apus_write_many() writes in one turn. */
-#define MANY_TURN 256
+/* Samples that apus_write_many() writes without releasing the worker lock. */
+#define MANY_AT_ONCE 256
+/* Beside a sample of this size, a poll for acknowledgements costs nothing. */
+#define LARGE_BYTES 32768
+/* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
+#define POLLS_BEFORE_NAP 64
+#define PAUSES_A_POLL    16
 
 struct apus_guid apus_writer_guid(const struct apus_writer *writer)
 {
@@ -30,530 +36,468 @@ uint32_t apus_writer_matched(const struct apus_writer *writer)
 	return atomic_load_explicit(&writer->dp->matched, memory_order_relaxed);
 }
 
-/* After a sample of at least so many bytes a driven worker is polled. */
-#define LOOK_BYTES 32768
+/* --- encoding -------------------------------------------------------------------------------- */
 
-/* A change on its way into a slot: either a sample in memory or a payload. */
+/* What a write call was given: a sample in memory, or else a payload. */
 struct source {
 	const void *sample;
 	const void *payload;
-	size_t payload_bytes;
-	bool key_only;
-	struct apus_dp_marks marks;
-	bool in_place;                             /* the sample is a loan */
-	const struct apus_dp_payload_write *given; /* with a key of the caller's, or NULL */
+	uint32_t payload_bytes;
+	bool is_loan;
+	bool has_key; /* the change comes with its key */
 };
 
-/* Writes what goes around a sample that lies in its slot. */
-static int enclose(const struct apus_writer *w, uint8_t *payload)
+static APUS_COLD int fail_too_large(const struct apus_writer *w)
 {
-	const uint32_t size = w->type->size_bytes, pad = -size & 3;
-	const uint8_t header[APUS_WIRE_ENCAP_BYTES] = {
-		0, (uint8_t)apus_wire_encap_of(w->type, w->representation == APUS_XCDR2), 0,
-		(uint8_t)pad};
-
-	memcpy(payload, header, sizeof(header));
-	memset(payload + sizeof(header) + size, 0, pad);
-	return (int)(sizeof(header) + size + pad);
+	return apus_fail(
+		APUS_ELIMIT,
+		"writer \"%s\": the sample is larger than max_sample_bytes (%u); raise it in the QoS or set sample.bytes",
+		w->topic, w->dp->cache.limits.payload_bytes_max);
 }
 
-static int fill(struct apus_writer *w, const struct source *src, uint8_t *out)
+static APUS_COLD int fail_budget(const struct apus_writer *w)
 {
-	size_t room = w->dp->config.cache.payload_bytes_max;
+	const struct apus_budget *budget = w->dp->cache.budget;
 
-	if (src->in_place)
-		return enclose(w, out);
-	if (w->fixed.payload_bytes && src->sample && !src->key_only)
-		return apus_wire_fixed_encode(&w->fixed, src->sample, out, room);
-	if (src->sample)
-		return apus_type_encode(w->type, src->sample, w->representation, src->key_only, out,
-					room);
-	if (src->payload_bytes > room)
-		return APUS_ELIMIT;
-	memcpy(out, src->payload, src->payload_bytes);
-	/* A datagram carries multiples of 4; the bytes behind the payload leave the process. */
-	memset(out + src->payload_bytes, 0, -src->payload_bytes & 3);
-	return (int)src->payload_bytes;
+	return apus_fail(
+		APUS_ENOMEM,
+		"writer \"%s\": the history cannot grow; memory.budget_mib (%u) is used up or the system has no memory. Raise that setting, or declare limits in the QoS",
+		w->topic, budget ? (unsigned)(budget->limit_bytes >> 20) : 0);
 }
 
-/* Can a sample be sent from where it lies? Its fragments but the first are then bytes of it, and of no other. */
-static bool lies_outside(const struct apus_writer *w, const struct source *src)
-{
-	if (src->in_place || src->key_only)
-		return false;
-	if (src->sample)
-		return w->fixed.payload_bytes &&
-		       w->fixed.payload_bytes <= w->dp->config.cache.payload_bytes_max &&
-		       apus_dp_writer_takes_outside(w->dp, w->fixed.payload_bytes);
-	return src->payload_bytes <= w->dp->config.cache.payload_bytes_max &&
-	       src->payload_bytes % 4 == 0 &&
-	       apus_dp_writer_takes_outside(w->dp, (uint32_t)src->payload_bytes);
-}
-
-/* Fills the first fragment only, and says where the others are. Returns the payload's bytes. */
-static int fill_first(struct apus_writer *w, const struct source *src, uint32_t slot)
-{
-	uint32_t size = w->worker->config.fragment_bytes;
-	uint32_t at = src->sample ? APUS_WIRE_ENCAP_BYTES : 0;
-	uint8_t *out = apus_dp_cache_payload(&w->dp->cache, slot);
-	const uint8_t *bytes = src->sample ? src->sample : src->payload;
-
-	memcpy(out, w->fixed.header, at);
-	memcpy(out + at, bytes, size - at);
-	w->dp->outside = bytes;
-	w->dp->outside_at = at;
-	w->dp->outside_slot = slot;
-	return src->sample ? (int)w->fixed.payload_bytes : (int)src->payload_bytes;
-}
-
-/* The sample has been written: if it is still in the history, its slot gets the rest of it. */
-static void fill_rest(struct apus_writer *w, uint32_t slot, uint32_t payload_bytes)
+/* Returns a slot, or an error. Readers may have slots that they no longer need. */
+static APUS_NOINLINE int acquire_after_poll(struct apus_writer *w, uint32_t bytes,
+					    struct apus_mono now)
 {
 	struct apus_dp_writer *dp = w->dp;
-	uint32_t size = w->worker->config.fragment_bytes;
+	uint32_t slot;
 
-	if (dp->cache.entries[slot].seq == dp->last)
-		memcpy(apus_dp_cache_payload(&dp->cache, slot) + size,
-		       dp->outside + (size - dp->outside_at), payload_bytes - size);
+	if (dp->shm_count)
+		apus_dp_writer_look_at_shm(dp, now);
+	slot = apus_dp_cache_acquire(&dp->cache, bytes);
+	if (slot != APUS_SHM_NO_SLOT)
+		return (int)slot;
+	/* Acknowledgements free the memory of a volatile KEEP_ALL history. */
+	if (dp->cache.pool.fixed_bytes ||
+	    (!dp->cache.limits.depth && !dp->config.transient_local && dp->min_acked < dp->last))
+		return APUS_EAGAIN;
+	return fail_budget(w);
 }
 
-static int find_key(struct apus_writer *w, const struct source *src, uint8_t *key)
+/* A large sample polls the readers first: a buffer that they have just returned is still in a cache. */
+static APUS_ALWAYS_INLINE int acquire(struct apus_writer *w, uint32_t bytes, struct apus_mono now)
 {
-	if (w->plan->max_bytes == 0)
-		return 0;
-	if (src->given) {
-		memcpy(key, src->given->key, src->given->key_bytes);
-		return (int)src->given->key_bytes;
-	}
-	if (src->sample)
-		return apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX);
-	return apus_wire_key_extract(w->plan, src->payload, src->payload_bytes, src->key_only, key,
-				     KEY_BYTES_MAX);
+	const uint32_t slot = bytes < LARGE_BYTES ? apus_dp_cache_acquire(&w->dp->cache, bytes)
+						  : APUS_SHM_NO_SLOT;
+
+	return APUS_LIKELY(slot != APUS_SHM_NO_SLOT) ? (int)slot
+						     : acquire_after_poll(w, bytes, now);
 }
 
-/* What the data plane gets as the time of a write; the clock is read only if somebody will look at it. */
-static inline struct apus_mono write_time(const struct apus_writer *w, uint32_t payload_bytes)
+int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes)
 {
-	if (apus_dp_writer_needs_time(w->dp, payload_bytes))
-		return apus_quick_mono(&w->worker->clock);
-	return (struct apus_mono){w->worker->wheel.tick * APUS_DP_WHEEL_TICK_NS};
+	const uint32_t slot = w->dp->cache.pool.fixed_bytes
+				      ? apus_dp_cache_acquire(&w->dp->cache, payload_bytes)
+				      : APUS_SHM_NO_SLOT;
+
+	return slot != APUS_SHM_NO_SLOT
+		       ? (int)slot
+		       : acquire(w, payload_bytes, apus_quick_mono(&w->worker->clock));
 }
 
-/* The source time of a sample whose writer gives none. Nothing is older than its batch. */
-static inline struct apus_wall source_now(struct apus_writer *w)
-{
-	const struct apus_dp_writer *dp = w->dp;
-	int64_t tick = w->worker->wheel.tick;
-
-	if (APUS_LIKELY(dp->config.batch_bytes == 0) ||
-	    dp->config.batch_delay_ns == APUS_INFINITE_NS)
-		return apus_quick_wall(&w->worker->clock);
-	if (dp->sent == dp->last || !apus_dp_batch_time_serves(w->batch_time, tick))
-		apus_dp_batch_time_set(w->batch_time, apus_wall_now(), tick);
-	return w->batch_time->time;
-}
-
-/* The slot that readers have just returned is still in a cache, which those of a whole history of
- * large samples are not. Beside such a sample a look for it costs nothing. */
-static uint32_t acquire_slot(struct apus_writer *w, const struct source *src)
-{
-	size_t bytes = src->sample ? w->fixed.payload_bytes : src->payload_bytes;
-
-	if (w->dp->shm_count && bytes >= LOOK_BYTES)
-		apus_dp_writer_look_at_shm(w->dp, apus_quick_mono(&w->worker->clock));
-	return apus_dp_cache_acquire(&w->dp->cache);
-}
-
-/* One attempt, under the turn: serialise into a free slot, then commit. more: others follow. */
-static APUS_NOINLINE int try_write(struct apus_writer *w, const struct source *src,
-				   enum apus_change kind, struct apus_wall source_time, bool more)
+/* Encodes into a buffer of at least `bytes`. Returns the slot, or an error with nothing held. */
+static APUS_ALWAYS_INLINE int encode_within(struct apus_writer *w, const void *sample,
+					    uint32_t bytes, struct apus_dp_write *change,
+					    struct apus_mono now)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
-	uint32_t slot = src->in_place ? apus_dp_loan_slot(w, src->sample) : acquire_slot(w, src);
-	uint8_t key[KEY_BYTES_MAX], hash[16];
-	struct apus_dp_write change = {.kind = (uint8_t)kind,
-				       .key_only = src->key_only,
-				       .source = source_time,
-				       .marks = src->marks,
-				       .key = key,
-				       .more = more};
+	const int slot = acquire(w, bytes, now);
+	const struct apus_dp_entry *e;
 	int rc;
 
-	if (slot == APUS_SHM_NO_SLOT)
-		return src->in_place ? APUS_EINVAL : APUS_EAGAIN;
-	rc = lies_outside(w, src) ? fill_first(w, src, slot)
-				  : fill(w, src, apus_dp_cache_payload(cache, slot));
-	if (rc < 0)
-		goto abandon;
-	change.payload_bytes = (uint32_t)rc;
-	rc = find_key(w, src, key);
-	if (rc < 0)
-		goto abandon;
-	change.key_bytes = (uint32_t)rc;
-	/* The hash (an MD5 for most keys) is wanted once an instance. */
-	if (src->given) {
-		change.key_hash = src->given->key_hash;
-	} else if (w->plan->max_bytes &&
-		   apus_dp_keytable_find(&cache->keys, key, change.key_bytes) == APUS_DP_NO_KEY) {
-		apus_wire_key_hash(w->plan, key, change.key_bytes, hash);
-		change.key_hash = hash;
+	if (slot < 0)
+		return slot;
+	e = &cache->entries[slot];
+	rc = apus_type_encode(w->type, sample, w->representation, change->key_only, e->payload,
+			      e->room_bytes < cache->limits.payload_bytes_max
+				      ? e->room_bytes
+				      : cache->limits.payload_bytes_max);
+	if (APUS_UNLIKELY(rc < 0)) {
+		apus_dp_cache_abandon(cache, (uint32_t)slot);
+		return rc;
 	}
-	rc = apus_dp_writer_write(w->dp, slot, &change, write_time(w, change.payload_bytes));
-	if (rc == 0 && w->dp->outside)
-		fill_rest(w, slot, change.payload_bytes);
-	w->dp->outside = NULL;
-	if (rc == 0) {
-		w->loan_count -= src->in_place;
-		return 0;
+	change->payload_bytes = (uint32_t)rc;
+	return slot;
+}
+
+/* Corrects a wrong guess of the size. `slot` is the result of the first attempt. */
+static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample, int slot,
+				      struct apus_dp_write *change, struct apus_mono now)
+{
+	struct apus_dp_cache *cache = &w->dp->cache;
+	const uint32_t max = cache->limits.payload_bytes_max;
+	uint32_t smaller;
+
+	if (slot < 0 && slot != APUS_EENCODING && !cache->pool.fixed_bytes) {
+		const uint64_t bound = apus_wire_payload_bound(w->type, sample);
+
+		/* The bound is at most about ten times the size. */
+		slot = bound / 16 > max
+			       ? APUS_ELIMIT
+			       : encode_within(w, sample, bound < max ? (uint32_t)bound : max,
+					       change, now);
 	}
-abandon:
+	if (slot == APUS_ELIMIT)
+		return fail_too_large(w);
+	if (slot == APUS_EENCODING)
+		return apus_fail(
+			slot,
+			"writer \"%s\": a string, sequence or bitmask of the sample exceeds its bound or is malformed",
+			w->topic);
+	if (slot < 0 || cache->entries[slot].room_bytes / 4 <= change->payload_bytes)
+		return slot;
+	/* A small sample must not keep a large buffer in the history. */
+	smaller = apus_dp_cache_keep(cache, cache->entries[slot].payload, change->payload_bytes,
+				     true);
+	if (smaller == APUS_SHM_NO_SLOT)
+		return slot;
+	apus_dp_cache_abandon(cache, (uint32_t)slot);
+	return (int)smaller;
+}
+
+/* Encodes a sample of any type, in a buffer for a sample like the last one if that will do. */
+static APUS_ALWAYS_INLINE int encode(struct apus_writer *w, const void *sample,
+				     struct apus_dp_write *change, struct apus_mono now)
+{
+	const struct apus_dp_cache *cache = &w->dp->cache;
+	int slot = encode_within(w, sample, w->last_bytes ? w->last_bytes : 1, change, now);
+
+	if (APUS_UNLIKELY(slot < 0 ||
+			  (cache->entries[slot].room_bytes > cache->keep_bytes &&
+			   cache->entries[slot].room_bytes / 4 > change->payload_bytes)))
+		slot = encode_again(w, sample, slot, change, now);
+	if (slot >= 0 && !change->key_only)
+		w->last_bytes = change->payload_bytes;
+	return slot;
+}
+
+/* Copies a payload that is not small. If its fragments can be sent from where they lie, only the first
+ * one is copied now, and copy_rest() completes the slot if the history keeps it. */
+static APUS_NOINLINE void copy_long(struct apus_writer *w, uint32_t slot,
+				    struct apus_wire_parts parts)
+{
+	struct apus_dp_writer *dp = w->dp;
+	uint8_t *payload = dp->cache.entries[slot].payload;
+
+	if (parts.bytes % 4 == 0 && apus_dp_writer_takes_outside(dp, parts.bytes)) {
+		dp->outside = parts.body;
+		dp->outside_slot = slot;
+		parts.bytes = w->worker->config.fragment_bytes;
+	}
+	apus_wire_join(payload, parts);
+	/* A datagram carries whole words, so the padding leaves the process too. */
+	memset(payload + parts.bytes, 0, -parts.bytes & 3);
+}
+
+static APUS_NOINLINE void copy_rest(struct apus_writer *w)
+{
+	struct apus_dp_writer *dp = w->dp;
+	const struct apus_dp_entry *e = &dp->cache.entries[dp->outside_slot];
+	const uint32_t size = w->worker->config.fragment_bytes;
+
+	if (e->seq)
+		memcpy(e->payload + size, dp->outside + size - APUS_WIRE_ENCAP_BYTES,
+		       e->payload_bytes - size);
+	dp->outside = NULL;
+}
+
+/* Puts the payload of a change into a slot. Returns the slot, or an error. */
+static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, const struct source *src,
+				   struct apus_dp_write *change, struct apus_mono now)
+{
+	struct apus_dp_cache *cache = &w->dp->cache;
+	const uint32_t bytes = src->sample ? w->fixed.payload_bytes : src->payload_bytes;
+	int slot;
+
+	if (src->is_loan)
+		return apus_dp_loan_finish(w, src->sample, &change->payload_bytes);
+	if (src->sample && (bytes == 0 || change->key_only))
+		return encode(w, src->sample, change, now);
+	if (APUS_UNLIKELY(bytes > cache->limits.payload_bytes_max))
+		return fail_too_large(w);
+	slot = acquire(w, src->sample || bytes ? bytes : 1, now);
+	change->payload_bytes = bytes;
+	if (slot < 0 || bytes == 0)
+		return slot;
+	if (!src->sample)
+		copy_long(w, (uint32_t)slot, apus_wire_parts_of(src->payload, bytes));
+	else if (APUS_LIKELY(bytes <= APUS_SHM_INLINE_MAX))
+		apus_wire_join(cache->entries[slot].payload,
+			       apus_wire_fixed_parts(&w->fixed, src->sample));
+	else
+		copy_long(w, (uint32_t)slot, apus_wire_fixed_parts(&w->fixed, src->sample));
+	return slot;
+}
+
+/* Returns the bytes of the canonical key, or an error. */
+static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct source *src,
+				       uint32_t slot, const struct apus_dp_write *change,
+				       uint8_t key[KEY_BYTES_MAX])
+{
+	if (!src->sample)
+		return apus_wire_key_extract(w->plan, src->payload, src->payload_bytes,
+					     change->key_only, key, KEY_BYTES_MAX);
+	if (w->plan->lone_bytes)
+		return apus_wire_key_of_number(w->plan, src->sample, w->plan->lone_bytes, key);
+	if (w->key_path && !change->key_only && !w->dp->outside)
+		return apus_wire_key_path_extract(w->key_path, w->plan,
+						  w->dp->cache.entries[slot].payload,
+						  change->payload_bytes, key);
+	return apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX);
+}
+
+/* --- writing --------------------------------------------------------------------------------- */
+
+/* Undoes an attempt, and names the cause. A loan stays with the application. */
+static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *loan, int rc,
+			    bool is_key)
+{
+	if (loan)
+		apus_dp_cache_begin_loan(&w->dp->cache, slot, loan);
+	else
+		apus_dp_cache_abandon(&w->dp->cache, slot);
 	w->dp->outside = NULL;
-	if (!src->in_place)
-		apus_dp_cache_abandon(cache, slot);
+	if (is_key)
+		return apus_fail(
+			rc,
+			"writer \"%s\": the key of the sample is malformed or longer than %u bytes",
+			w->topic, w->plan->max_bytes);
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc,
+			"writer \"%s\": max_instances (%u) reached; unregister instances, or raise it in the QoS or set history.instances",
+			w->topic, w->dp->cache.limits.max_instances);
+	return rc == APUS_ENOMEM ? fail_budget(w) : rc;
+}
+
+/* One attempt at any write, under the worker lock. */
+static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, const struct source *src,
+					struct apus_dp_write *change, struct apus_mono now)
+{
+	const void *loan = src->is_loan ? src->sample : NULL;
+	const int slot = fill(w, src, change, now);
+	uint8_t key[KEY_BYTES_MAX];
+	int rc;
+
+	if (APUS_UNLIKELY(slot < 0))
+		return slot;
+	if (w->plan->max_bytes && !src->has_key) {
+		rc = find_key(w, src, (uint32_t)slot, change, key);
+		if (APUS_UNLIKELY(rc < 0))
+			return refuse(w, (uint32_t)slot, loan, rc, true);
+		change->key = key;
+		change->key_bytes = (uint32_t)rc;
+		change->plan = w->plan;
+	}
+	rc = apus_dp_writer_write(w->dp, (uint32_t)slot, change, now);
+	if (!src->has_key)
+		change->key = NULL;
+	if (APUS_UNLIKELY(rc != 0))
+		return refuse(w, (uint32_t)slot, loan, rc, false);
+	if (APUS_UNLIKELY(w->dp->outside))
+		copy_rest(w);
+	w->loan_count -= src->is_loan;
+	return 0;
+}
+
+/* A write that waits for room; zero at first. */
+struct wait {
+	struct apus_mono deadline; /* the time runs from the first refusal on */
+	uint32_t polls;
+};
+
+/* Releases the worker lock, waits a little for acknowledgements, and takes the lock again. Returns 0, or
+ * the error of the write if it may not wait any longer. */
+static int await_room(struct apus_writer *w, struct wait *wait)
+{
+	const struct apus_dp_cache *cache = &w->dp->cache;
+	const struct apus_mono now = apus_mono_now();
+	const bool has_rings = w->dp->shm_count > 0;
+
+	if (apus_dp_worker_thread)
+		return apus_fail(
+			APUS_EDEADLK,
+			"writer \"%s\": the history is full, and the worker's own thread cannot wait for acknowledgements",
+			w->topic);
+	if (wait->deadline.ns == 0)
+		wait->deadline =
+			apus_mono_add(now, w->dp->config.reliable ? w->max_blocking_ns : 0);
+	if (!apus_mono_before(now, wait->deadline))
+		return apus_fail(
+			APUS_ETIMEDOUT,
+			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s",
+			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
+			w->dp->min_acked < w->dp->sent
+				? "A reliable reader is slow or has stopped"
+				: "Raise them in the QoS or set history.samples");
+	apus_dp_worker_end_turn(w->worker);
+	if (has_rings && wait->polls++ < POLLS_BEFORE_NAP) {
+		/* Each poll takes a cache line from the readers, so they get time to read several cells. */
+		for (int i = 0; i < PAUSES_A_POLL; i++)
+			apus_cpu_relax();
+	} else {
+		wait->polls = 0;
+		apus_dp_pass_time_until(w->worker, wait->deadline);
+	}
+	apus_dp_worker_take_turn(w->worker);
+	return 0;
+}
+
+/* Repeats an attempt that found no room. Under the worker lock, which it releases while it waits. */
+static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
+				       struct apus_dp_write *change, struct wait *wait)
+{
+	int rc;
+
+	change->is_retry = true;
+	do {
+		if (change->more)
+			apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));
+		rc = await_room(w, wait);
+		if (rc == 0)
+			rc = try_write(w, &src, change, apus_quick_mono(&w->worker->clock));
+	} while (rc == APUS_EAGAIN);
+	change->is_retry = false;
 	return rc;
 }
 
-static APUS_NOINLINE uint32_t known_by_any_key(const struct apus_writer *w, const void *sample)
-{
-	uint8_t key[KEY_BYTES_MAX];
-	int n = apus_wire_key_from_sample(w->plan, sample, key, sizeof(key));
-
-	return n < 0 ? APUS_DP_NO_KEY : apus_dp_keytable_find(&w->dp->cache.keys, key, (uint32_t)n);
-}
-
-static APUS_ALWAYS_INLINE uint32_t known_by_number(const struct apus_writer *w, const void *sample,
-						   uint32_t bytes)
-{
-	uint8_t key[8];
-
-	apus_wire_key_of_number(w->plan, sample, bytes, key);
-	return apus_dp_keytable_find(&w->dp->cache.keys, key, bytes);
-}
-
-/* Most keys are an id: where its length is a constant, hashing and comparing it are a few
- * instructions. */
-static APUS_ALWAYS_INLINE uint32_t search_key(const struct apus_writer *w, const void *sample)
-{
-	if (APUS_LIKELY(w->plan->lone_bytes == 4))
-		return known_by_number(w, sample, 4);
-	return w->plan->lone_bytes == 8 ? known_by_number(w, sample, 8)
-					: known_by_any_key(w, sample);
-}
-
-/* The instance of a sample, if that has been written before; else APUS_DP_NO_KEY. Many a writer has
- * one, its own id. */
-static APUS_ALWAYS_INLINE uint32_t look_up_key(const struct apus_writer *w, const void *sample)
-{
-	struct apus_dp_cache *c = &w->dp->cache;
-	uint64_t number;
-
-	if (w->plan->lone_bytes == 0)
-		return known_by_any_key(w, sample);
-	number = apus_wire_key_number(w->plan, sample);
-	if (number != c->recent_number || c->recent_idx == APUS_DP_NO_KEY) {
-		c->recent_number = number;
-		c->recent_idx = search_key(w, sample);
-	}
-	return c->recent_idx;
-}
-
-/* Out of line, and out of the way of topics without a key. */
-__attribute__((flatten, noinline)) static uint32_t known_by_key(const struct apus_writer *w,
-								const void *sample)
-{
-	return look_up_key(w, sample);
-}
-
-/* The same with or without a key. */
-static inline uint32_t known_instance(const struct apus_writer *w, const void *sample)
-{
-	const struct apus_dp_cache *c = &w->dp->cache;
-
-	return c->limits.key_bytes_max ? known_by_key(w, sample) : c->recent_idx;
-}
-
-/* try_write() for what most streams are made of, a small sample of a fixed layout, if
- * nothing can refuse it. False: try_write() has to judge. */
-static APUS_ALWAYS_INLINE bool try_plain(struct apus_writer *w, const void *sample,
-					 struct apus_wall source_time, bool more)
-{
-	struct apus_dp_cache *cache = &w->dp->cache;
-	uint32_t bytes = w->fixed.payload_bytes, slot, instance_idx;
-
-	if (APUS_LIKELY(apus_dp_writer_is_in_run(w->dp))) {
-		apus_dp_writer_run(w->dp, apus_wire_fixed_parts(&w->fixed, sample), source_time,
-				   more);
-		return true;
-	}
-	if (bytes == 0 || bytes >= LOOK_BYTES || bytes > cache->limits.payload_bytes_max)
-		return false;
-	instance_idx = known_instance(w, sample);
-	if (!apus_dp_writer_is_clear(w->dp, instance_idx) || cache->pool.free_count == 0)
-		return false;
-	if (!more || w->dp->express.ring) /* datagrams are better packed */
-		apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample),
-				       instance_idx, source_time);
-	if (apus_dp_writer_leave_in_ring(w->dp, more))
-		return true;
-	slot = apus_dp_cache_acquire(cache);
-	apus_wire_fixed_encode(&w->fixed, sample, apus_dp_cache_payload(cache, slot), bytes);
-	if (!more)
-		apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
-	apus_dp_writer_write_clear(w->dp, slot, instance_idx, bytes, source_time, more,
-				   write_time(w, bytes));
-	return true;
-}
-
-/* The same for a loan; its size matters to the network only. */
-static APUS_ALWAYS_INLINE bool try_plain_loan(struct apus_writer *w, const void *sample,
-					      struct apus_wall source_time)
-{
-	uint32_t bytes = w->fixed.payload_bytes, slot = apus_dp_loan_slot(w, sample), instance_idx;
-
-	if (bytes == 0 || slot == APUS_SHM_NO_SLOT ||
-	    (bytes >= LOOK_BYTES && w->dp->destination_count))
-		return false;
-	instance_idx = known_instance(w, sample);
-	if (!apus_dp_writer_is_clear(w->dp, instance_idx))
-		return false;
-	apus_dp_writer_express(w->dp, apus_wire_fixed_parts(&w->fixed, sample), instance_idx,
-			       source_time);
-	memcpy(apus_dp_cache_payload(&w->dp->cache, slot), w->fixed.header, APUS_WIRE_ENCAP_BYTES);
-	apus_dp_writer_express_slot(w->dp, slot, bytes, source_time);
-	apus_dp_writer_write_clear(w->dp, slot, instance_idx, bytes, source_time, false,
-				   write_time(w, bytes));
-	w->loan_count--;
-	return true;
-}
-
-/* Looks at readers in shared memory before somebody sleeps who waits for them: longer than such a reader takes to
- * make room, if it polls. */
-#define LOOKS_BEFORE_NAP 64
-#define PAUSES_A_LOOK    16
-
-/* A write that waits: 0 at first. */
-struct wait {
-	struct apus_mono deadline; /* the time runs from the first refusal on */
-	uint32_t looks;
-	bool is_near; /* under the turn, some reader was fed by rings */
-};
-
-/* Waits a little for acknowledgements to make room, not beyond the deadline, at which there is a last attempt.
- * False: waited long enough, or waiting is no use, for best effort never waits for any. */
-static bool await_room(struct apus_writer *w, struct wait *wait)
-{
-	struct apus_mono now;
-
-	if (!w->dp->config.reliable || w->max_blocking_ns <= 0)
-		return false;
-	now = apus_mono_now();
-	if (wait->deadline.ns == 0)
-		wait->deadline = apus_mono_add(now, w->max_blocking_ns);
-	else if (!apus_mono_before(now, wait->deadline))
-		return false;
-	if (wait->is_near && wait->looks++ < LOOKS_BEFORE_NAP) {
-		/* What they have read in this time is taken back at once: each look takes a line from them. */
-		for (int i = 0; i < PAUSES_A_LOOK; i++)
-			apus_cpu_relax();
-		return true;
-	}
-	wait->looks = 0;
-	apus_dp_pass_time_until(w->worker, wait->deadline);
-	return true;
-}
-
-/* What is large fills a reader's window, and its answers let the rest go. Who writes several between two polls of a
- * driven worker would leave the path idle; a look costs little beside such a sample. Under the turn. */
-static void look_for_answers(struct apus_writer *w)
+/* The source time of a sample that is given none, and the monotonic time from the same reading of the
+ * clock. The samples of a fast batch share one reading. */
+static APUS_ALWAYS_INLINE struct apus_wall read_clock(struct apus_writer *w,
+						      struct apus_mono *now_out)
 {
 	const struct apus_dp_writer *dp = w->dp;
-	uint32_t newest = dp->cache.tail;
+	struct apus_quick_clock *clock = &w->worker->clock;
+	const bool batches = APUS_UNLIKELY(dp->config.batch_bytes) &&
+			     dp->config.batch_delay_ns != APUS_INFINITE_NS;
+	struct apus_wall wall;
 
-	if (w->worker->spawned || !dp->config.reliable || dp->min_acked >= dp->sent ||
-	    newest == APUS_SHM_NO_SLOT || dp->cache.entries[newest].payload_bytes < LOOK_BYTES)
-		return;
-	apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
-}
-
-/* Tries until there is room or the time is up. Called under the turn, which it ends. */
-static APUS_NOINLINE int write_or_wait(struct apus_writer *w, const struct source *src,
-				       enum apus_change kind, struct apus_wall t)
-{
-	struct wait wait = {0};
-
-	for (;;) {
-		int rc = try_write(w, src, kind, t, false);
-
-		if (rc == 0)
-			look_for_answers(w);
-		wait.is_near = w->dp->shm_count > 0;
-		apus_dp_worker_end_turn(w->worker);
-		if (rc != APUS_EAGAIN)
-			return rc;
-		if (apus_dp_worker_thread)
-			return APUS_EDEADLK; /* acknowledgements are this thread's business */
-		if (!await_room(w, &wait))
-			return APUS_ETIMEDOUT;
-		apus_dp_worker_take_turn(w->worker);
+	if (batches && dp->sent != dp->last && !dp->has_status &&
+	    apus_dp_batch_time_serves(w->batch_time, w->worker->wheel.tick)) {
+		*now_out = clock->told;
+		return w->batch_time->time;
 	}
+	*now_out = apus_quick_mono(clock);
+	wall.ns = clock->wall.ns + (now_out->ns - clock->mono.ns);
+	if (batches)
+		apus_dp_batch_time_set(w->batch_time, wall, w->worker->wheel.tick);
+	return wall;
 }
 
-static int write_source(struct apus_writer *w, const struct source *src, enum apus_change kind,
-			int64_t source_time_ns)
+/* A large sample fills a reader's window, and acknowledgements let the rest go. An application that
+ * writes several between two polls of a driven worker would leave the path idle. */
+static APUS_NOINLINE void poll_for_answers(struct apus_writer *w)
 {
-	struct apus_wall t = {source_time_ns};
+	if (!w->worker->spawned && w->dp->network_count && w->dp->min_acked < w->dp->sent)
+		apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
+}
+
+/* All calls that write one change. change->source is INT64_MIN for the present time. */
+static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source src,
+					   struct apus_dp_write *change)
+{
+	struct apus_mono now;
+	struct apus_wall wall;
+	const uint8_t *cell;
+	int rc;
 
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
+	/* A reader polls the next cell. Its lines come back while the lock is taken and the clock is read.
+	 * Relaxed: the address is only prefetched. */
+	cell = atomic_load_explicit(&w->dp->next_cell, memory_order_relaxed);
+	if (cell)
+		apus_prefetch_owned(cell, 2 * (size_t)APUS_LINE_BYTES);
 	apus_dp_writer_turn(w);
-	return write_or_wait(w, src, kind, t.ns == INT64_MIN ? source_now(w) : t);
-}
-
-/* Writes samples in one turn until one is refused; *done counts them. */
-static int write_turn(struct apus_writer *w, const uint8_t *samples, uint32_t count,
-		      struct apus_wall t, uint32_t *done, struct wait *wait)
-{
-	int rc = 0;
-
-	apus_dp_writer_turn(w);
-	while (rc == 0 && *done < count) {
-		const uint8_t *sample = samples + (size_t)*done * w->type->size_bytes;
-
-		if (!try_plain(w, sample, t, true))
-			rc = try_write(w, &(struct source){.sample = sample}, APUS_ALIVE, t, true);
-		*done += rc == 0;
-		/* Others get their turn; what has been written leaves with it. */
-		if (*done % MANY_TURN == 0)
-			break;
-	}
-	apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));
-	wait->is_near = w->dp->shm_count > 0;
+	wall = read_clock(w, &now);
+	if (change->source.ns == INT64_MIN)
+		change->source = wall;
+	rc = try_write(w, &src, change, now);
+	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
+		rc = write_or_wait(w, src, change, &(struct wait){0});
+	if (APUS_UNLIKELY(change->payload_bytes >= LARGE_BYTES) && rc == 0)
+		poll_for_answers(w);
 	apus_dp_worker_end_turn(w->worker);
 	return rc;
 }
 
-int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count)
+static APUS_COLD int fail_no_sample(const struct apus_writer *w)
 {
-	struct wait wait = {0};
-	struct apus_wall t;
-	uint32_t done = 0;
-	int rc = 0;
-
-	if (!samples || count == 0 || count > INT32_MAX)
-		return APUS_EINVAL;
-	if (!apus_dp_alive(writer->fork_count))
-		return APUS_ECLOSED;
-	t = apus_wall_now();
-	while (done < count) {
-		rc = write_turn(writer, samples, count, t, &done, &wait);
-		if (rc == APUS_EAGAIN && apus_dp_worker_thread)
-			rc = APUS_EDEADLK;
-		if (rc == APUS_EAGAIN && await_room(writer, &wait))
-			continue;
-		if (rc != 0)
-			break;
-	}
-	if (done)
-		return (int)done;
-	return rc == APUS_EAGAIN ? APUS_ETIMEDOUT : rc;
+	return apus_fail(APUS_EINVAL, "writer \"%s\": no sample was given", w->topic);
 }
 
-int apus_writer_flush(struct apus_writer *writer)
+/* The most frequent call has a copy of write_change() of its own, in which constants fold away. */
+int apus_write(struct apus_writer *writer, const void *sample)
 {
-	if (!apus_dp_alive(writer->fork_count))
-		return APUS_ECLOSED;
-	apus_dp_writer_turn(writer);
-	apus_dp_writer_release(writer->dp, apus_mono_now());
-	apus_dp_worker_end_turn(writer->worker);
-	return 0;
+	if (!sample)
+		return fail_no_sample(writer);
+	return write_change(writer, (struct source){.sample = sample},
+			    &(struct apus_dp_write){.source = {INT64_MIN}});
 }
 
-static int write_change(struct apus_writer *writer, struct source *src, enum apus_change kind,
-			int64_t source_time_ns)
+static APUS_NOINLINE int write_any(struct apus_writer *w, struct source src,
+				   struct apus_dp_write *change)
 {
-	if (!src->sample || kind < APUS_ALIVE || kind > APUS_DISPOSE_UNREGISTER)
-		return APUS_EINVAL;
-	if (kind != APUS_ALIVE && writer->plan->max_bytes == 0)
-		return APUS_EINVAL; /* a keyless topic has no instance life cycle to announce */
-	src->key_only = kind != APUS_ALIVE;
-	return write_source(writer, src, kind, source_time_ns);
+	return write_change(w, src, change);
+}
+
+int apus_write_loaned(struct apus_writer *writer, void *sample)
+{
+	if (!sample)
+		return fail_no_sample(writer);
+	return write_any(writer, (struct source){.sample = sample, .is_loan = true},
+			 &(struct apus_dp_write){.source = {INT64_MIN}});
+}
+
+static int write_kind(struct apus_writer *w, const void *sample, enum apus_change kind,
+		      int64_t source_time_ns, const struct apus_dp_marks *marks)
+{
+	struct apus_dp_write change = {.kind = (uint8_t)kind,
+				       .key_only = kind != APUS_ALIVE,
+				       .source = {source_time_ns},
+				       .marks = marks};
+
+	if (!sample)
+		return fail_no_sample(w);
+	if (kind < APUS_ALIVE || kind > APUS_DISPOSE_UNREGISTER)
+		return apus_fail(APUS_EINVAL, "writer \"%s\": %d is no kind of change", w->topic,
+				 (int)kind);
+	if (kind != APUS_ALIVE && w->plan->max_bytes == 0)
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": a type without a key has no instances to dispose or unregister",
+			w->topic);
+	return write_any(w, (struct source){.sample = sample}, &change);
 }
 
 int apus_write_as(struct apus_writer *writer, const void *sample, enum apus_change kind,
 		  int64_t source_time_ns)
 {
-	struct source src = {.sample = sample};
-
-	return write_change(writer, &src, kind, source_time_ns);
+	return write_kind(writer, sample, kind, source_time_ns, NULL);
 }
 
 int apus_write_related(struct apus_writer *writer, const void *sample, enum apus_change kind,
 		       int64_t source_time_ns, const struct apus_guid *related_writer,
 		       int64_t related_seq)
 {
-	struct source src = {.sample = sample};
-
 	if (!related_writer || related_seq < 1 || related_seq > APUS_WIRE_SEQ_MAX)
-		return APUS_EINVAL;
-	src.marks.related_writer = *related_writer;
-	src.marks.related_seq = related_seq;
-	return write_change(writer, &src, kind, source_time_ns);
-}
-
-static APUS_NOINLINE int write_sample_or_wait(struct apus_writer *w, const void *sample,
-					      bool in_place, struct apus_wall t)
-{
-	return write_or_wait(w, &(struct source){.sample = sample, .in_place = in_place},
-			     APUS_ALIVE, t);
-}
-
-/* Ends the turn, so that it returns to the application: behind a system call of the transport each
- * return is mispredicted. Flattened: half of what is left of such a write would be calls. */
-__attribute__((flatten, noinline)) static int write_in_span(struct apus_writer *w,
-							    const void *sample, struct apus_wall t)
-{
-	uint32_t instance_idx = w->dp->cache.recent_idx;
-
-	if (w->dp->cache.limits.key_bytes_max) {
-		instance_idx = look_up_key(w, sample);
-		if (APUS_UNLIKELY(!apus_dp_writer_span_takes(w->dp, instance_idx)))
-			return write_sample_or_wait(w, sample, false, t);
-	}
-	apus_dp_writer_write_in_span(w->dp, apus_wire_fixed_parts(&w->fixed, sample), instance_idx,
-				     t);
-	apus_dp_worker_end_turn(w->worker);
-	return 0;
-}
-
-static APUS_ALWAYS_INLINE int write_now(struct apus_writer *w, const void *sample, bool in_place)
-{
-	uint32_t bytes = w->fixed.payload_bytes;
-	struct apus_wall t;
-
-	if (!sample)
-		return APUS_EINVAL;
-	if (!apus_dp_alive(w->fork_count))
-		return APUS_ECLOSED;
-	/* Of a large loan only the descriptor is left to be written. */
-	apus_dp_writer_warm(w->dp, in_place && bytes > APUS_SHM_INLINE_MAX ? 1 : bytes);
-	apus_dp_writer_turn(w);
-	t = source_now(w);
-	if (!in_place && apus_dp_writer_is_in_span(w->dp, bytes, t))
-		return write_in_span(w, sample, t);
-	if (in_place ? !try_plain_loan(w, sample, t) : !try_plain(w, sample, t, false))
-		return write_sample_or_wait(w, sample, in_place, t);
-	apus_dp_worker_end_turn(w->worker);
-	return 0;
-}
-
-int apus_write(struct apus_writer *writer, const void *sample)
-{
-	return write_now(writer, sample, false);
-}
-
-int apus_write_loaned(struct apus_writer *writer, void *sample)
-{
-	return write_now(writer, sample, true);
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": the related sample needs a writer and a sequence number from 1",
+			writer->topic);
+	return write_kind(writer, sample, kind, source_time_ns,
+			  &(struct apus_dp_marks){.related_writer = *related_writer,
+						  .related_seq = related_seq});
 }
 
 int apus_dispose(struct apus_writer *writer, const void *sample)
@@ -570,6 +514,50 @@ int apus_unregister(struct apus_writer *writer, const void *sample)
 			     INT64_MIN);
 }
 
+int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count)
+{
+	struct apus_dp_write change = {.more = true, .source = apus_wall_now()};
+	struct source src = {0};
+	struct wait wait = {0};
+	uint32_t done = 0;
+	int rc = 0;
+
+	if (!samples || count == 0 || count > INT32_MAX)
+		return fail_no_sample(writer);
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	while (rc == 0 && done < count) {
+		/* Other threads get the lock in between; what has been written leaves first. */
+		const uint32_t end = count - done > MANY_AT_ONCE ? done + MANY_AT_ONCE : count;
+		struct apus_mono now;
+
+		apus_dp_writer_turn(writer);
+		now = apus_quick_mono(&writer->worker->clock);
+		for (; rc == 0 && done < end; done += rc == 0) {
+			src.sample =
+				(const uint8_t *)samples + (size_t)done * writer->type->size_bytes;
+			rc = try_write(writer, &src, &change, now);
+			if (APUS_LIKELY(rc != APUS_EAGAIN))
+				continue;
+			rc = write_or_wait(writer, src, &change, &wait);
+			now = apus_quick_mono(&writer->worker->clock);
+		}
+		apus_dp_writer_many_done(writer->dp, now);
+		apus_dp_worker_end_turn(writer->worker);
+	}
+	return done ? (int)done : rc;
+}
+
+int apus_writer_flush(struct apus_writer *writer)
+{
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_writer_turn(writer);
+	apus_dp_writer_release(writer->dp, apus_mono_now());
+	apus_dp_worker_end_turn(writer->worker);
+	return 0;
+}
+
 /* Readers have matched the representation the writer offers, and may understand no other. */
 static bool is_offered(const struct apus_writer *w, const void *payload, size_t payload_bytes)
 {
@@ -581,16 +569,19 @@ static bool is_offered(const struct apus_writer *w, const void *payload, size_t 
 
 int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes)
 {
-	struct source src = {.payload = payload, .payload_bytes = payload_bytes};
+	const struct source src = {.payload = payload, .payload_bytes = (uint32_t)payload_bytes};
 	size_t size = (writer->type->size_bytes + 15) & ~(size_t)15;
 	int rc;
 
 	if (!payload)
-		return APUS_EINVAL;
+		return fail_no_sample(writer);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	if (!is_offered(writer, payload, payload_bytes))
-		return APUS_EENCODING;
+		return apus_fail(
+			APUS_EENCODING,
+			"writer \"%s\": the payload is not in the representation that the writer offers",
+			writer->topic);
 	apus_dp_writer_turn(writer); /* the scratch memory is the turn's */
 	/* A view: what is not converted needs no room, however large it is. */
 	rc = apus_type_view(writer->type, payload, payload_bytes, false, writer->worker->scratch,
@@ -598,18 +589,35 @@ int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t paylo
 			    apus_dp_scratch_bytes(writer->type) - size);
 	apus_dp_worker_end_turn(writer->worker);
 	if (rc < 0)
-		return rc;
-	return write_source(writer, &src, APUS_ALIVE, INT64_MIN);
+		return apus_fail(
+			rc,
+			"writer \"%s\": the payload is no sample of the type, or too complex to check",
+			writer->topic);
+	if (payload_bytes > APUS_DP_POOL_BYTES_MAX)
+		return fail_too_large(writer);
+	return write_any(writer, src, &(struct apus_dp_write){.source = {INT64_MIN}});
 }
 
 int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_write *change)
 {
-	struct source src = {.payload = change->payload,
-			     .payload_bytes = change->payload_bytes,
-			     .key_only = change->key_only,
-			     .given = change->key ? change : NULL};
+	const bool has_key = change->key && w->plan->max_bytes;
 
-	return write_source(w, &src, change->kind, change->source_time_ns);
+	if (change->payload_bytes && change->payload_bytes < APUS_WIRE_ENCAP_BYTES)
+		return apus_fail(APUS_EENCODING,
+				 "writer \"%s\": the payload has no encapsulation header",
+				 w->topic);
+	if (has_key && change->key_bytes == 0)
+		return apus_fail(APUS_EINVAL, "writer \"%s\": the key is empty", w->topic);
+	return write_any(w,
+			 (struct source){.payload = change->payload,
+					 .payload_bytes = change->payload_bytes,
+					 .has_key = has_key},
+			 &(struct apus_dp_write){.kind = change->kind,
+						 .key_only = change->key_only,
+						 .source = {change->source_time_ns},
+						 .key = change->key,
+						 .key_bytes = has_key ? change->key_bytes : 0,
+						 .key_hash = has_key ? change->key_hash : NULL});
 }
 
 static bool reached(const struct apus_mono deadline)

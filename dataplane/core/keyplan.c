@@ -22,6 +22,7 @@ struct shared {
 	uint64_t hash;
 	uint32_t users;
 	uint32_t bytes;
+	struct apus_wire_key_path path;
 	/* Cut to what the type uses: it has a few keys, a plan has room for 128. */
 	_Alignas(struct apus_wire_keyplan) uint8_t plan[];
 };
@@ -48,6 +49,7 @@ static struct shared *add(const struct apus_wire_keyplan *plan, size_t bytes, ui
 	s->users = 0;
 	s->bytes = (uint32_t)bytes;
 	memcpy(s->plan, plan, bytes);
+	apus_wire_key_path_init(&s->path, plan);
 	s->next = plans[hash % BUCKETS];
 	plans[hash % BUCKETS] = s;
 	return s;
@@ -76,6 +78,14 @@ int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
 	}
 	apus_process_unlock();
 	return s ? 0 : APUS_ENOMEM;
+}
+
+const struct apus_wire_key_path *apus_dp_keyplan_path(const struct apus_wire_keyplan *plan,
+						      bool xcdr2)
+{
+	const struct shared *s = (const void *)((const char *)plan - offsetof(struct shared, plan));
+
+	return s->path.xcdr[xcdr2].encapsulation != UINT32_MAX ? &s->path : NULL;
 }
 
 void apus_dp_keyplan_release(const struct apus_wire_keyplan *plan)

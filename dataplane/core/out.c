@@ -59,26 +59,25 @@ static void close_datagram(struct apus_dp_out *out)
 		apus_dp_out_flush(out);
 }
 
-APUS_NOINLINE uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out,
-						  const struct apus_dp_addr *to, uint32_t bytes)
-{
-	out->tx[0].to = *to;
-	out->tx[0].interface_idx = out->interface_idx;
-	out->tx[0].iov_count = 1;
-	out->tx[0].iov[0] = (struct iovec){out->arena, bytes};
-	return out->arena;
-}
-
-APUS_NOINLINE void apus_dp_out_built_in_arena(struct apus_dp_out *out, struct apus_dp_rest rest)
-{
-	memcpy(out->arena + rest.offset_bytes, rest.from, rest.bytes);
-	(void)apus_dp_queue_tx(out->queue, out->tx, 1); /* refused is lost, as in a flush */
-}
-
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx)
 {
 	close_datagram(out);
 	out->interface_idx = interface_idx;
+}
+
+/* A queue may have a frame ready for a single datagram like the last one. Returns false if it has not. */
+static bool send_in_place(struct apus_dp_out *out)
+{
+	struct apus_dp_queue *q = out->queue;
+	const struct apus_dp_rest all = {.from = out->tx[0].iov[0].iov_base,
+					 .bytes = (uint32_t)out->tx[0].iov[0].iov_len};
+
+	if (!q->ops->tx_place || out->tx[0].iov_count != 1 ||
+	    all.bytes > APUS_DP_OUT_BUFFER_BYTES || out->interface_idx >= 0 ||
+	    !q->ops->tx_place(q, &out->tx[0].to, all.bytes))
+		return false;
+	q->ops->tx_built(q, all, 0);
+	return true;
 }
 
 void apus_dp_out_flush(struct apus_dp_out *out)
@@ -94,8 +93,10 @@ void apus_dp_out_flush(struct apus_dp_out *out)
 	out->count = 0;
 	out->used = 0;
 	/* What the kernel refuses counts as lost on the way (the queue's tx_dropped): reliable streams
-	 * repair it like any other loss. */
-	(void)apus_dp_queue_tx(out->queue, out->tx, (int)n);
+	 * repair it like any other loss. Only samples, which have a timestamp, use a ready frame: an
+	 * acknowledgement in between would spoil it for them. */
+	if (n > 1 || out->timestamp.ns == APUS_WALL_NONE.ns || !send_in_place(out))
+		(void)apus_dp_queue_tx(out->queue, out->tx, (int)n);
 	out->bursts++;
 }
 
@@ -130,14 +131,14 @@ static bool joins(const struct apus_dp_out *out, const struct apus_prefix *dest)
 }
 
 /* True if `bytes` more fit the open datagram. The first submessage may be as large as the buffer. */
-static bool fits(const struct apus_dp_out *out, const struct apus_dp_addr *to,
-		 const struct apus_prefix *dest, uint32_t bytes)
+static APUS_ALWAYS_INLINE bool fits(const struct apus_dp_out *out, const struct apus_dp_addr *to,
+				    const struct apus_prefix *dest, uint32_t bytes)
 {
 	return out->open && joins(out, dest) && apus_dp_addr_equal(&out->tx[out->count].to, to) &&
 	       !out->split && out->builder.length + bytes + CONTEXT_BYTES <= out->pack_bytes;
 }
 
-static void set_dest(struct apus_dp_out *out, const struct apus_prefix *dest)
+static APUS_ALWAYS_INLINE void set_dest(struct apus_dp_out *out, const struct apus_prefix *dest)
 {
 	if (!dest) {
 		if (out->has_dest)
@@ -178,10 +179,11 @@ static void set_timestamp(struct apus_dp_out *out, struct apus_wall timestamp)
 }
 
 /* Begins a place for a payload of so many bytes; true if it is to be copied. */
-static bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to,
-			  const struct apus_prefix *dest, struct apus_wall timestamp,
-			  uint32_t payload_bytes, const struct apus_wire_inline_out *qos,
-			  bool has_ticket)
+static APUS_ALWAYS_INLINE bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					     const struct apus_prefix *dest,
+					     struct apus_wall timestamp, uint32_t payload_bytes,
+					     const struct apus_wire_inline_out *qos,
+					     bool has_ticket)
 {
 	bool marked = qos->coherent_seq || qos->group_seq || qos->related_guid;
 	uint32_t bytes = DATA_BYTES + (marked ? MARKS_BYTES : 0) + qos->filter_info_bytes +
@@ -219,22 +221,6 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		data->payload = NULL;
 	if (apus_wire_data(&out->builder, data) == 0 && !copy)
 		refer_payload(out, payload, ticket);
-}
-
-void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
-		     struct apus_wall timestamp, apus_seq seq, const uint8_t *payload,
-		     uint32_t payload_bytes)
-{
-	static const struct apus_wire_inline_out none;
-
-	/* What the one before it has made sure of holds until the datagram is full. */
-	if (!run->begun || !out->open || out->timestamp.ns != timestamp.ns ||
-	    out->builder.length + DATA_BYTES + CONTEXT_BYTES + payload_bytes + 3 > out->pack_bytes)
-		(void)place_payload(out, run->to, run->dest, timestamp, payload_bytes, &none,
-				    false);
-	run->begun = true;
-	(void)apus_wire_plain_data(&out->builder, run->reader, run->writer, seq, payload,
-				   payload_bytes);
 }
 
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,

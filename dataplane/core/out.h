@@ -82,52 +82,10 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
-/** What the DATA of a run have in common: whom they are for, and whose they are. */
-struct apus_dp_out_run {
-	const struct apus_dp_addr *to;
-	const struct apus_prefix *dest; /* NULL: everybody */
-	struct apus_eid reader, writer;
-	bool begun; /* false at first: nothing has been put */
-};
-
-/** Adds one as apus_dp_out_data() would, without inline QoS, of at most out->copy_bytes; between two calls for a run
- *  there must be no other on `out`. */
-void apus_dp_out_run(struct apus_dp_out *out, struct apus_dp_out_run *run,
-		     struct apus_wall timestamp, apus_seq seq, const uint8_t *payload,
-		     uint32_t payload_bytes);
-
 /** Adds a DATA_FRAG likewise; frag->payload is where its fragments start in the sample. */
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket);
-
-/** Has a datagram built at the beginning of the arena, and sends that; for the next two. */
-uint8_t *apus_dp_out_place_in_arena(struct apus_dp_out *out, const struct apus_dp_addr *to,
-				    uint32_t bytes);
-void apus_dp_out_built_in_arena(struct apus_dp_out *out, struct apus_dp_rest rest);
-
-/** Where to build a whole datagram of at most APUS_DP_OUT_BUFFER_BYTES: in the queue's own frame if
- *  it has one ready. Nothing else is open or waits, and there is no `may_send`. */
-static inline uint8_t *apus_dp_out_place(struct apus_dp_out *out, const struct apus_dp_addr *to,
-					 uint32_t bytes)
-{
-	struct apus_dp_queue *q = out->queue;
-	uint8_t *place = APUS_LIKELY(q->ops->tx_place) ? q->ops->tx_place(q, to, bytes) : NULL;
-
-	apus_counter_add(&out->datagrams, 1);
-	apus_counter_add(&out->bytes, bytes);
-	return APUS_LIKELY(place) ? place : apus_dp_out_place_in_arena(out, to, bytes);
-}
-
-/** Sends what has been built there, with `rest` put in; `sum` as for the queue's tx_built. */
-static inline void apus_dp_out_built(struct apus_dp_out *out, const uint8_t *place,
-				     struct apus_dp_rest rest, uint64_t sum)
-{
-	if (APUS_LIKELY(place != out->arena))
-		out->queue->ops->tx_built(out->queue, rest, sum);
-	else
-		apus_dp_out_built_in_arena(out, rest);
-}
 
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx);

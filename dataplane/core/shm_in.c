@@ -9,21 +9,19 @@
 
 int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
 			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			const uint8_t *slots, size_t slots_bytes, uint32_t slot_bytes,
-			uint32_t slot_count, uint32_t quota)
+			const uint8_t *pool, size_t pool_bytes, struct apus_shm_area *area,
+			uint32_t quota)
 {
 	memset(end, 0, sizeof(*end));
-	if (apus_shm_ring_bytes(capacity, inline_bytes) == 0 ||
-	    slot_bytes <= APUS_DP_SLOT_PAYLOAD || slot_count == 0 ||
-	    slot_count >= APUS_DP_SHM_SLOTS_MAX || slot_bytes % 64 ||
-	    slots_bytes / slot_bytes < slot_count)
+	if (apus_shm_ring_bytes(capacity, inline_bytes) == 0 || quota == 0 ||
+	    quota >= APUS_DP_SHM_SLOTS_MAX)
 		return APUS_EINVAL;
 	end->page = page;
-	end->slots = slots;
-	end->slot_bytes = slot_bytes;
-	end->slot_count = slot_count;
-	end->payload_bytes_max = slot_bytes - APUS_DP_SLOT_PAYLOAD;
-	end->lend_max = (quota < slot_count ? quota : slot_count) / 2;
+	end->pool = pool;
+	end->pool_bytes = pool_bytes;
+	end->area = area;
+	end->quota = quota;
+	end->lend_max = quota / 2;
 	apus_shm_ring_reader_init(&end->ring, out, &page->ring, capacity, inline_bytes);
 	end->inline_bytes = apus_shm_ring_inline_bytes(end->ring.cell_words);
 	return 0;
@@ -35,17 +33,44 @@ void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_
 				  end->inline_bytes);
 }
 
+static const uint8_t *find_buffer(struct apus_dp_shm_in *end, const apus_shm_word *place,
+				  size_t bytes)
+{
+	/* Relaxed: the stamp of the cell orders it, and it is checked before it is used. */
+	const uint64_t offset = apus_shm_load(&place[0], relaxed);
+	/* Acquire: the head is read behind it, below. */
+	const uint64_t grown_bytes = apus_shm_load(&place[1], acquire);
+	struct apus_shm_area *area = end->area;
+
+	if (offset % APUS_LINE_BYTES)
+		return NULL;
+	if (!area)
+		return offset <= end->pool_bytes && bytes <= end->pool_bytes - offset
+			       ? end->pool + offset
+			       : NULL;
+	if (offset >= area->mapped_bytes && grown_bytes > offset) {
+		/* A displacing writer moves the head and then overwrites the cell. Its bytes must not
+		 * become the end of an extent. Relaxed: ordered by the load above. */
+		if (apus_shm_load(&end->ring.in->head, relaxed) > end->ring.head)
+			return NULL;
+		(void)apus_shm_area_grow(area, grown_bytes - area->mapped_bytes);
+	}
+	return apus_shm_area_find(area, offset, bytes);
+}
+
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
 				      uint32_t slot, uint32_t payload_bytes)
 {
-	const uint8_t *start;
+	const uint8_t *buffer = NULL;
 
-	(void)cell;
-	if (slot >= end->slot_count || payload_bytes > end->payload_bytes_max)
+	if (slot < end->quota)
+		buffer = find_buffer(end, apus_shm_ring_content(cell),
+				     (size_t)APUS_DP_SLOT_PAYLOAD + payload_bytes);
+	if (!buffer)
 		return NULL;
-	start = end->slots + (size_t)slot * end->slot_bytes;
-	/* All that is needed of the writer's core is asked for at once. */
-	apus_prefetch(start, apus_dp_shm_warm_bytes(payload_bytes));
+	end->lend_max = apus_dp_shm_share(end->quota, payload_bytes) / 2;
+	/* All that is needed from the writer's core is requested at once. */
+	apus_prefetch(buffer, apus_dp_shm_warm_bytes(payload_bytes));
 	apus_prefetch_owned(&end->page->returned[slot / 64], 1);
-	return start + APUS_DP_SLOT_PAYLOAD;
+	return buffer + APUS_DP_SLOT_PAYLOAD;
 }

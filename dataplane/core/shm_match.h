@@ -14,12 +14,16 @@
  *
  *     word 0  sequence number
  *     word 1  the number before it that concerned this reader (0: none)
- *     word 2  slot (24 bits), flags (8 bits), payload bytes (32 bits)
+ *     word 2  ticket (24 bits), flags (8 bits), payload bytes (32 bits)
  *     word 3  source time
  *
  * but for what is said of a sample beside (dataplane/core/marks.h), which stands in front of its slot, and ends of sets,
  * which have no slot: their number in the group's count is word 3, and how many numbers before it the set began, plus
  * one, are the 32 bits; 0: the group does not count.
+ *
+ * A payload that is not in its cell lies in the writer's pool. The cell then has two words in its place: the
+ * offset of the buffer in the pool's file, and the bytes by which that pool has grown. The ticket is
+ * a number below the reader's quota. The reader returns it to give the buffer back.
  *
  * Numbers between two of a reader's that its filter rejected do not concern it. If word 1 is above the last number it
  * was given, some that did concern it will not come: they were displaced, in the ring or in the history.
@@ -38,16 +42,18 @@
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/guid.h"
+#include "shm/area.h"
 #include "shm/bell.h"
 #include "shm/pool.h"
 #include "shm/returns.h"
 #include "shm/ring.h"
 
+struct apus_dp_cache;
 struct apus_dp_worker;
 struct apus_dp_reader_state;
 struct apus_dp_shm_broadcast;
 
-/** A pool that readers of other processes map has less than so many slots: what a descriptor can name. */
+/** A quota is below this number, which is what a descriptor can name. */
 #define APUS_DP_SHM_SLOTS_MAX (UINT32_C(1) << 24)
 
 /** Flag of a descriptor beside enum apus_change: the payload is a key. */
@@ -90,11 +96,22 @@ struct apus_dp_shm_page {
 	apus_shm_word
 		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
 	uint8_t pad[88];
-	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(slots of the pool) */
+	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(quota) */
 };
 
-/** Bytes of a page for a pool of so many slots. */
-size_t apus_dp_shm_page_bytes(uint32_t slot_count);
+/** Bytes of a page for a reader with this quota. */
+size_t apus_dp_shm_page_bytes(uint32_t quota);
+
+/** The part of its quota that a reader gets for samples of this size: about 8 MiB, but at least eight
+ *  samples. Half of them may wait in the ring, and half may stay with the reader. */
+static inline uint32_t apus_dp_shm_share(uint32_t quota, uint32_t payload_bytes)
+{
+	const uint32_t bytes = UINT32_C(8) << 20, least = 8;
+
+	if ((uint64_t)quota * payload_bytes <= bytes || quota <= least)
+		return quota;
+	return bytes / payload_bytes > least ? bytes / payload_bytes : least;
+}
 
 /** Bytes at the start of a slot that are fetched from the other core before they are needed: its
  *  head and up to 1 KiB of the payload. The processor fetches what follows by itself. */
@@ -107,12 +124,12 @@ static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)
 struct apus_dp_shm_out {
 	struct apus_shm_ring_writer ring;
 	struct apus_shm_held held;
-	struct apus_shm_pool *pool; /* the writer's; slots the reader has are held here */
+	struct apus_dp_cache *cache; /* the writer's */
+	uint32_t *slots;             /* by ticket */
 	struct apus_dp_shm_page *page;
 	int bell_fd;           /* wakes the reader's worker; -1: it never sleeps */
 	uint32_t quota;        /* slots the reader may have at a time */
 	uint32_t inline_bytes; /* payloads up to here go in the ring */
-	apus_seq cursor;       /* everything up to here was put into the ring, or passed over */
 	apus_seq
 		before; /* the last number in the ring; at first the last that did not concern the reader */
 	struct apus_mono
@@ -138,12 +155,13 @@ struct apus_dp_shm_in {
 		other; /* takes its place at a SWITCH; `out` NULL: there is none */
 	bool follows;  /* `ring` is the writer's broadcast ring */
 	struct apus_dp_shm_page *page;
-	const uint8_t *slots; /* the writer's pool */
-	uint32_t slot_bytes, slot_count;
-	uint32_t payload_bytes_max; /* that fit into a slot */
-	uint32_t inline_bytes;      /* that fit into a cell of the ring */
-	uint32_t lend_max;          /* slots that may stay with the reader's history */
-	uint32_t dated;             /* so many cells from the head on were there at `dated_at` */
+	const uint8_t *pool; /* the writer's fixed pool, or … */
+	size_t pool_bytes;
+	struct apus_shm_area *area; /* … its growing pool; control's */
+	uint32_t quota;
+	uint32_t inline_bytes; /* that fit into a cell of the ring */
+	uint32_t lend_max;     /* slots that may stay with the reader's history */
+	uint32_t dated;        /* so many cells from the head on were there at `dated_at` */
 	struct apus_mono dated_at;
 	struct apus_mono drained_at; /* when what waited was last admitted */
 	bool ended;                  /* the match has; under the turn */
@@ -165,7 +183,7 @@ static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
  *  APUS_ENOMEM. Control. */
 int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_shm_ring_out *out,
 			 struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			 struct apus_shm_pool *pool, uint32_t quota, int bell_fd);
+			 struct apus_dp_cache *cache, uint32_t quota, int bell_fd);
 /** Rings the reader's eventfd. */
 static inline void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
 {
@@ -190,18 +208,19 @@ void apus_dp_shm_out_drop(struct apus_dp_shm_out *end);
 /** Frees private memory; after apus_dp_shm_out_drop(). A zeroed one is allowed. */
 void apus_dp_shm_out_fini(struct apus_dp_shm_out *end);
 
-/** Prepares a reader's end over mapped memory. quota: slots that the writer grants. Returns 0 or APUS_EINVAL: sizes
- *  that contradict each other, or more than `slots_bytes` holds. Control. */
+/** Prepares a reader's end over mapped memory. The writer's pool is `area`, or with NULL the fixed mapping
+ *  `pool`. Returns 0, or APUS_EINVAL for impossible sizes. Control. */
 int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
 			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			const uint8_t *slots, size_t slots_bytes, uint32_t slot_bytes,
-			uint32_t slot_count, uint32_t quota);
+			const uint8_t *pool, size_t pool_bytes, struct apus_shm_area *area,
+			uint32_t quota);
 /** Its writer has a broadcast ring, of the same sizes as its own. Control, right after init. */
 void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out);
 
 /* ---- reader: reader/shm.c, under the turn ---------------------------------------------------------- */
 
-/** The payload that a descriptor names, which is being fetched; NULL if there is no such. */
+/** The payload that a cell names, which is being fetched. Maps what the pool has grown by, and sets
+ *  lend_max for samples of this size. Returns NULL if the cell is nonsense or mapping fails. */
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
 				      uint32_t slot, uint32_t payload_bytes);
 /** Takes samples out of all rings of a worker, a burst of each. Returns how many. */

@@ -53,15 +53,15 @@ static bool measure(struct apus_dp_blueprint *b)
 		struct apus_dp_writer writer;
 		struct apus_dp_reader reader;
 	} trial;
-	const struct apus_shm_pool *pool =
-		b->is_writer ? &trial.writer.cache.pool : &trial.reader.pool;
+	const struct apus_shm_segment *payloads =
+		b->is_writer ? &trial.writer.cache.pool.segment : &trial.reader.pool.segment;
 	struct apus_shm_arena arena = {0};
 
 	memset(&trial, 0, sizeof(trial));
 	if (init(b, (struct apus_guid){0}, &trial, &arena) != 0)
 		return false;
 	b->block_bytes = arena.used_bytes;
-	return pool->segment.bytes < APUS_SHM_HUGE_MIN_BYTES;
+	return payloads->bytes < APUS_SHM_HUGE_MIN_BYTES;
 }
 
 /* Under lock. Padding that differs makes a duplicate, never a wrong one. */
@@ -114,8 +114,8 @@ struct apus_dp_blueprint *apus_dp_blueprint_of_writer(struct apus_dp_worker *wor
 	struct apus_dp_blueprint wanted = {.worker = worker, .is_writer = true};
 
 	if (c->publisher || c->proof_secret || c->cache.lent_slots || c->cache.attached_slots ||
-	    c->cache.small_bytes || c->liveliness != APUS_AUTOMATIC ||
-	    apus_dp_is_finite(c->lease_ns) || apus_dp_is_finite(c->deadline_ns))
+	    c->cache.alike || c->liveliness != APUS_AUTOMATIC || apus_dp_is_finite(c->lease_ns) ||
+	    apus_dp_is_finite(c->deadline_ns))
 		return NULL;
 	memcpy(&wanted.config.writer, c, sizeof(*c));
 	wanted.config.writer.guid = (struct apus_guid){0};

@@ -214,7 +214,8 @@ static void note_given_up(struct apus_dp_reader_state *s, apus_seq seq)
 	if (APUS_LIKELY(s->refused == 0) || seq <= s->refused)
 		return;
 	s->refused = 0;
-	apus_dp_reader_lose(s);
+	if (!s->local) /* a local writer counts what it drops */
+		apus_dp_reader_lose(s);
 }
 
 static void note_refused(struct apus_dp_reader_state *s, apus_seq seq,
@@ -647,4 +648,36 @@ void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_i
 	for (uint32_t i = 0; i < reader->match_count; i++)
 		if (reader->states[reader->order[i]].match_id == match_id)
 			assert_writer(&reader->states[reader->order[i]], now);
+}
+
+static struct apus_dp_reader_state *match_of(const struct apus_dp_reader *reader, uint64_t match_id)
+{
+	for (uint32_t i = 0; i < reader->match_count; i++)
+		if (reader->states[reader->order[i]].match_id == match_id)
+			return &reader->states[reader->order[i]];
+	return NULL;
+}
+
+bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id)
+{
+	return match_of(reader, match_id) != NULL;
+}
+
+bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *r, uint64_t match_id,
+				   uint64_t filter_generation, uint32_t payload_bytes_max)
+{
+	/* A sample that is too large is lost whatever the filter says. Sets look at every number. */
+	return r->config.payload_bytes_max >= payload_bytes_max && !r->config.sink &&
+	       r->inbox.filter && !r->inbox.sets && !r->inbox.options.group_end &&
+	       r->inbox.filter_generation == filter_generation && match_of(r, match_id);
+}
+
+void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)
+{
+	struct apus_dp_reader_state *s = match_of(reader, match_id);
+
+	if (!s)
+		return;
+	s->window.lost += count;
+	apus_dp_reader_note_lost(s);
 }

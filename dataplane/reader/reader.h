@@ -382,6 +382,14 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_local_sample *sample,
 			  struct apus_mono now);
 
+/** True if the reader has applied the snapshot with this match. */
+bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id);
+/** True if a writer of the same worker need not offer what this generation of the filter rejects. */
+bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t match_id,
+				   uint64_t filter_generation, uint32_t payload_bytes_max);
+/** Counts samples that a writer of the same worker has dropped before the reader took them. */
+void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count);
+
 /** Counts samples of a writer of the same worker that were not offered, for the present filter rejects them. */
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count);
 /** Has these counted up to now; under the turn. */

@@ -1,344 +1,435 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A writer's history cache; see cache.h. */
+/* The writer history cache; see cache.h. */
 #include "dataplane/whc/cache.h"
-
-#include <apus/participant.h>
-
-#include <string.h>
 
 #define NONE APUS_SHM_NO_SLOT
 
-/* The parts of the cache's memory; with `base` NULL only their bytes are counted, which are returned. */
-static size_t lay_out(struct apus_dp_cache *cache, void *base)
-{
-	size_t at = 0;
+#define SLOTS_MAX (UINT32_C(1) << 29)
+/* A free slot of a growing pool keeps a small buffer, which saves the next sample two steps. */
+#define KEEP_BYTES 1024
+/* A table that could grow keeps its unregistered instances for late joiners up to this size. */
+#define EVICT_FROM_INSTANCES 256
+#define DIFFERENCES_MAX      16384
 
-	cache->entries =
-		apus_shm_reserve_part(base, &at, cache->slot_count, sizeof(*cache->entries));
-	cache->marks = apus_shm_reserve_part(base, &at, cache->slot_count, sizeof(*cache->marks));
-	cache->instances = apus_shm_reserve_part(base, &at, cache->limits.max_instances,
-						 sizeof(*cache->instances));
-	cache->by_seq = apus_shm_reserve_part(base, &at, (size_t)cache->seq_mask + 1,
-					      sizeof(*cache->by_seq));
-	return at;
+static uint32_t *bucket_of(const struct apus_dp_cache *cache, apus_seq seq)
+{
+	return &cache->by_seq[(uint32_t)seq & cache->seq_mask];
+}
+
+static void hash(struct apus_dp_cache *cache, uint32_t slot)
+{
+	uint32_t *bucket = bucket_of(cache, cache->entries[slot].seq);
+
+	cache->entries[slot].hash_next = *bucket;
+	*bucket = slot + 1;
+}
+
+static APUS_ALWAYS_INLINE void unhash(struct apus_dp_cache *cache, uint32_t slot)
+{
+	uint32_t *link = bucket_of(cache, cache->entries[slot].seq);
+
+	while (*link != slot + 1)
+		link = &cache->entries[*link - 1].hash_next;
+	*link = cache->entries[slot].hash_next;
+}
+
+/* --- memory ---------------------------------------------------------------------------------- */
+
+static int resize_slots(struct apus_dp_cache *cache, uint32_t count, struct apus_shm_arena *arena,
+			struct apus_budget *budget)
+{
+	const uint32_t buckets = UINT32_C(2) << (31 - __builtin_clz(count | 1));
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(cache->entries, count, cache->slots_used),
+		APUS_DP_ARRAY(cache->by_seq, buckets, 0),
+	};
+
+	if (count > SLOTS_MAX ||
+	    apus_dp_block_resize(&cache->slot_block, arrays, 2, arena, budget) != 0)
+		return APUS_ENOMEM;
+	cache->slot_count = count;
+	cache->seq_mask = buckets - 1;
+	for (uint32_t slot = 0; slot < cache->slots_used; slot++)
+		if (cache->entries[slot].seq)
+			hash(cache, slot);
+	return 0;
+}
+
+static int resize_instances(struct apus_dp_cache *cache, uint32_t count,
+			    struct apus_shm_arena *arena, struct apus_budget *budget)
+{
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(cache->instances, count, cache->keys.used),
+		APUS_DP_ARRAY(cache->deadlines.nodes, count,
+			      apus_dp_deadlines_are_set(&cache->deadlines) ? cache->keys.used : 0),
+	};
+	int rc = apus_dp_block_resize(&cache->instance_block, arrays, 2, arena, budget);
+
+	if (rc == 0)
+		cache->instance_capacity = count;
+	return rc;
+}
+
+static bool are_valid(const struct apus_dp_cache_limits *l)
+{
+	return l->max_samples && l->max_samples <= SLOTS_MAX / 2 && l->max_instances &&
+	       l->max_instances <= SLOTS_MAX && l->lent_slots <= 1u << 23 &&
+	       l->loaned_slots <= 1u << 23 && l->attached_slots <= 1u << 23 &&
+	       l->payload_bytes_max >= 4 && l->payload_bytes_max <= APUS_DP_POOL_BYTES_MAX;
+}
+
+static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
+			 unsigned segment_flags)
+{
+	const struct apus_dp_cache_limits *l = &cache->limits;
+
+	if (!(l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))) {
+		cache->keep_bytes = APUS_DP_ALIKE - 1;
+		return apus_dp_pool_init_fixed(
+			&cache->pool, l->payload_bytes_max, slots, arena,
+			segment_flags | (l->lent_slots || l->attached_slots ? APUS_SHM_OWN : 0));
+	}
+	cache->keep_bytes = KEEP_BYTES;
+	apus_dp_pool_init(&cache->pool, cache->budget);
+	if (l->alike)
+		return apus_dp_alike_init_in(arena, &cache->alike,
+					     slots < DIFFERENCES_MAX ? slots : DIFFERENCES_MAX,
+					     segment_flags);
+	/* A loaned buffer cannot move later. Without a descriptor the readers use the network. */
+	if (l->lent_slots && l->loaned_slots)
+		(void)apus_dp_cache_share(cache);
+	return 0;
 }
 
 int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_limits *limits,
+		       struct apus_shm_arena *arena, struct apus_budget *budget,
 		       unsigned segment_flags)
 {
-	return apus_dp_cache_init_in(NULL, cache, limits, segment_flags);
-}
+	const uint32_t slots = limits->max_samples + 1 + limits->lent_slots + limits->loaned_slots +
+			       limits->attached_slots;
+	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
+	const uint32_t instances = has_few ? 1 : limits->max_instances;
 
-int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *cache,
-			  const struct apus_dp_cache_limits *limits, unsigned segment_flags)
-{
-	uint32_t slots = limits->max_samples + 1 + limits->lent_slots + limits->loaned_slots +
-			 limits->attached_slots;
-	uint32_t buckets = 4;
-	int rc;
-
-	memset(cache, 0, sizeof(*cache));
-	if (limits->max_samples == 0 || limits->max_samples > (1u << 28) ||
-	    limits->lent_slots > (1u << 23) || limits->loaned_slots > (1u << 23) ||
-	    limits->attached_slots > (1u << 23) || limits->max_instances == 0 ||
-	    limits->payload_bytes_max < 4 || limits->payload_bytes_max > (1u << 30) ||
-	    limits->small_bytes > limits->payload_bytes_max)
+	*cache = (struct apus_dp_cache){.limits = *limits,
+					.budget = budget,
+					.head = NONE,
+					.tail = NONE,
+					.first_free = NONE,
+					.first_listed = APUS_DP_NO_KEY};
+	apus_dp_deadlines_init(&cache->deadlines, NULL, 0);
+	if (!are_valid(limits))
 		return APUS_EINVAL;
-	while (buckets < 2 * slots)
-		buckets *= 2;
-	cache->limits = *limits;
-	cache->seq_mask = buckets - 1;
-	cache->head = cache->tail = NONE;
-	cache->recent_idx = APUS_DP_NO_KEY;
-	cache->slot_count = !limits->small_bytes ? slots : limits->alike ? 3 * slots : 2 * slots;
-	rc = apus_shm_reserve_in(arena, lay_out(cache, NULL), APUS_SHM_LAZY, &cache->reserve);
-	if (rc != 0)
-		goto fini;
-	lay_out(cache, cache->reserve.base);
-	rc = apus_dp_keytable_init_in(arena, &cache->keys, limits->max_instances,
-				      limits->key_bytes_max, limits->near_keys);
-	if (rc != 0)
-		goto fini;
-	rc = apus_shm_pool_init_in(arena, &cache->pool,
-				   APUS_DP_SLOT_PAYLOAD + ((limits->payload_bytes_max + 3) & ~3u),
-				   slots, segment_flags);
-	if (rc == 0 && limits->small_bytes)
-		rc = apus_shm_pool_init_in(arena, &cache->small,
-					   APUS_DP_SLOT_PAYLOAD + ((limits->small_bytes + 3) & ~3u),
-					   slots, segment_flags);
-	if (rc == 0 && limits->small_bytes && limits->alike)
-		rc = apus_dp_alike_init_in(arena, &cache->alike, slots, segment_flags);
-	if (rc == 0)
-		return 0;
-fini:
-	apus_dp_cache_fini(cache);
-	return rc;
+	if (resize_slots(cache, limits->grows & APUS_GROWS_SAMPLES ? 3 : slots, arena, NULL) != 0 ||
+	    resize_instances(cache, instances, arena, NULL) != 0 ||
+	    apus_dp_keytable_reserve(&cache->keys, instances, has_few ? 0 : limits->key_bytes_max,
+				     arena, NULL) != 0)
+		return APUS_ENOMEM;
+	return init_payloads(cache, slots, arena, segment_flags);
 }
 
 void apus_dp_cache_fini(struct apus_dp_cache *cache)
 {
-	apus_shm_pool_fini(&cache->pool);
-	apus_shm_pool_fini(&cache->small);
+	apus_dp_pool_fini(&cache->pool);
 	apus_dp_alike_fini(&cache->alike);
-	apus_dp_keytable_fini(&cache->keys);
-	apus_shm_unreserve(&cache->reserve);
+	apus_dp_keytable_fini(&cache->keys, cache->budget);
+	apus_dp_block_fini(&cache->slot_block, cache->budget);
+	apus_dp_block_fini(&cache->instance_block, cache->budget);
 	memset(cache, 0, sizeof(*cache));
 }
 
-uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
-			    uint32_t payload_bytes)
+/* Copies the history into new buffers, which a first pass has shown to be there. */
+static void move_payloads(struct apus_dp_cache *cache, struct apus_dp_pool *to)
 {
-	uint32_t slot = APUS_SHM_NO_SLOT;
+	for (uint32_t slot = 0; slot < cache->slots_used; slot++) {
+		struct apus_dp_entry *e = &cache->entries[slot];
+		const uint8_t *old = e->payload;
 
-	if (cache->limits.alike && payload_bytes <= cache->limits.small_bytes)
-		slot = apus_dp_alike_keep(&cache->alike, payload, payload_bytes);
-	if (slot != APUS_SHM_NO_SLOT)
-		return 2 * cache->pool.slot_count + slot;
-	slot = apus_dp_cache_acquire_for(cache, payload_bytes);
-	if (slot != APUS_SHM_NO_SLOT)
-		memcpy(apus_dp_cache_payload(cache, slot), payload, payload_bytes);
+		e->payload = e->refs ? apus_dp_pool_get(to, e->room_bytes) : NULL;
+		e->room_bytes = e->payload ? apus_dp_pool_room(e->payload) : 0;
+		if (!e->payload)
+			continue;
+		memcpy(apus_dp_buffer_of(e->payload)->user, apus_dp_buffer_of(old)->user,
+		       sizeof(struct apus_dp_marks));
+		memcpy(e->payload, old, apus_wire_padded(e->payload_bytes));
+	}
+}
+
+int apus_dp_cache_share(struct apus_dp_cache *cache)
+{
+	struct apus_dp_buffer *taken = NULL;
+	struct apus_dp_pool shared;
+
+	if (cache->pool.fixed_bytes || cache->pool.area.next_page)
+		return 0;
+	if ((cache->limits.loaned_slots && cache->slots_used) ||
+	    apus_dp_pool_init_shared(&shared, cache->budget) != 0)
+		return APUS_ENOMEM;
+	for (uint32_t slot = cache->head; slot != NONE; slot = cache->entries[slot].next) {
+		const uint8_t *payload = apus_dp_pool_get(&shared, cache->entries[slot].room_bytes);
+
+		if (!payload) {
+			apus_dp_pool_fini(&shared);
+			return APUS_ENOMEM;
+		}
+		apus_dp_buffer_of(payload)->next = taken;
+		taken = apus_dp_buffer_of(payload);
+	}
+	for (struct apus_dp_buffer *next; taken; taken = next) {
+		next = taken->next;
+		apus_dp_pool_put(&shared, taken->payload);
+	}
+	move_payloads(cache, &shared);
+	apus_dp_pool_fini(&cache->pool);
+	cache->pool = shared;
+	return 0;
+}
+
+/* --- slots ----------------------------------------------------------------------------------- */
+
+uint32_t apus_dp_cache_slots_in_use(const struct apus_dp_cache *cache)
+{
+	uint32_t count = 0;
+
+	for (uint32_t slot = 0; slot < cache->slots_used; slot++)
+		count += cache->entries[slot].refs != 0;
+	return count;
+}
+
+void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry *entry)
+{
+	if (entry->payload)
+		apus_dp_pool_put(&cache->pool, entry->payload);
+	else if (entry->room_bytes)
+		apus_dp_alike_release(&cache->alike, entry->room_bytes & ~APUS_DP_ALIKE);
+	entry->payload = NULL;
+	entry->room_bytes = 0;
+}
+
+/* Acquires a slot without a buffer. */
+static uint32_t acquire_bare(struct apus_dp_cache *cache)
+{
+	uint32_t slot = cache->first_free;
+
+	if (slot != NONE)
+		cache->first_free = cache->entries[slot].next;
+	else if (cache->slots_used < cache->slot_count ||
+		 (!cache->pool.fixed_bytes &&
+		  resize_slots(cache, 2 * cache->slot_count + 1, NULL, cache->budget) == 0))
+		slot = cache->slots_used++;
+	else
+		return NONE;
+	cache->entries[slot].refs = 1;
+	apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
 	return slot;
 }
 
-/* --- sequence number -> slot ------------------------------------------------------------------- */
-
-/* A bucket holds a slot and 1: zero memory is empty. */
-static uint32_t at(const struct apus_dp_cache *cache, uint32_t bucket)
+uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload_bytes)
 {
-	return cache->by_seq[bucket] - 1;
+	const uint32_t slot = acquire_bare(cache);
+	uint8_t *payload = slot != NONE ? apus_dp_pool_get(&cache->pool, payload_bytes) : NULL;
+
+	if (payload) {
+		cache->entries[slot].payload = payload;
+		cache->entries[slot].room_bytes = apus_dp_pool_room(payload);
+		return slot;
+	}
+	if (slot != NONE)
+		apus_dp_cache_abandon(cache, slot);
+	return NONE;
 }
 
-static void put(struct apus_dp_cache *cache, uint32_t bucket, uint32_t slot)
+uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
+			    uint32_t payload_bytes, bool needs_buffer)
 {
-	cache->by_seq[bucket] = slot + 1;
-}
+	uint32_t difference = NONE, slot;
 
-/* Consecutive numbers spread over consecutive buckets: the common window is dense and never collides. */
-static uint32_t home(const struct apus_dp_cache *cache, apus_seq seq)
-{
-	return (uint32_t)seq & cache->seq_mask;
-}
-
-uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
-{
-	uint32_t b = home(cache, seq);
-
-	for (;; b = (b + 1) & cache->seq_mask) {
-		uint32_t slot = at(cache, b);
-
-		if (slot == NONE || cache->entries[slot].seq == seq)
+	if (cache->limits.alike && !needs_buffer)
+		difference = apus_dp_alike_keep(&cache->alike, payload, payload_bytes);
+	if (difference == NONE) {
+		slot = apus_dp_cache_acquire(cache, payload_bytes + !payload_bytes);
+		if (slot == NONE || payload_bytes == 0)
 			return slot;
+		memcpy(cache->entries[slot].payload, payload, payload_bytes);
+		/* A datagram carries whole words, so the padding leaves the process too. */
+		memset(cache->entries[slot].payload + payload_bytes, 0, -payload_bytes & 3);
+		return slot;
 	}
-}
-
-static void index_add(struct apus_dp_cache *cache, uint32_t slot)
-{
-	uint32_t b = home(cache, cache->entries[slot].seq);
-
-	if (APUS_UNLIKELY(at(cache, b) != NONE)) {
-		cache->strays++;
-		while (at(cache, b) != NONE)
-			b = (b + 1) & cache->seq_mask;
-	}
-	put(cache, b, slot);
-}
-
-/* Closes the hole that an entry leaves with strays behind it. The window is one dense run: it is
- * walked no further than the last of them. */
-static APUS_NOINLINE void index_remove_among_strays(struct apus_dp_cache *cache, uint32_t slot)
-{
-	uint32_t mask = cache->seq_mask;
-	uint32_t first = home(cache, cache->entries[slot].seq), hole = first, seen = 0;
-
-	while (at(cache, hole) != slot)
-		hole = (hole + 1) & mask;
-	cache->strays -= hole != first;
-	for (uint32_t b = (hole + 1) & mask; seen < cache->strays && at(cache, b) != NONE;
-	     b = (b + 1) & mask) {
-		uint32_t h = home(cache, cache->entries[at(cache, b)].seq);
-
-		seen += b != h;
-		if (((b - h) & mask) < ((b - hole) & mask))
-			continue; /* may not move in front of its home */
-		put(cache, hole, at(cache, b));
-		if (hole == h) {
-			cache->strays--;
-			seen--;
-		}
-		hole = b;
-	}
-	put(cache, hole, NONE);
-}
-
-static void index_remove(struct apus_dp_cache *cache, uint32_t slot)
-{
-	if (APUS_UNLIKELY(cache->strays))
-		index_remove_among_strays(cache, slot);
+	slot = acquire_bare(cache);
+	if (slot == NONE)
+		apus_dp_alike_release(&cache->alike, difference);
 	else
-		put(cache, home(cache, cache->entries[slot].seq), NONE);
+		cache->entries[slot].room_bytes = APUS_DP_ALIKE | difference;
+	return slot;
 }
 
-/* --- instances --------------------------------------------------------------------------------- */
+/* A loan stands in the hash table under a negative number. Each step can be undone, so addresses
+ * below 2^63 have different numbers. */
+static apus_seq loan_number(const void *address)
+{
+	uint64_t mixed = (uintptr_t)address * UINT64_C(0x9e3779b97f4a7c15) & INT64_MAX;
+
+	return -1 - (apus_seq)(mixed ^ mixed >> 32);
+}
+
+void apus_dp_cache_begin_loan(struct apus_dp_cache *cache, uint32_t slot, const void *address)
+{
+	cache->entries[slot].seq = loan_number(address);
+	hash(cache, slot);
+}
+
+uint32_t apus_dp_cache_end_loan(struct apus_dp_cache *cache, const void *address)
+{
+	const apus_seq number = loan_number(address);
+	uint32_t slot = *bucket_of(cache, number) - 1;
+
+	while (slot != NONE && cache->entries[slot].seq != number)
+		slot = cache->entries[slot].hash_next - 1;
+	if (slot == NONE)
+		return NONE;
+	unhash(cache, slot);
+	cache->entries[slot].seq = 0;
+	return slot;
+}
+
+/* --- instances ------------------------------------------------------------------------------- */
+
+void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx)
+{
+	struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
+
+	inst->unregistered = true;
+	if (inst->is_listed)
+		return;
+	inst->is_listed = true;
+	inst->next_listed = cache->first_listed;
+	cache->first_listed = instance_idx;
+}
 
 uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked)
 {
 	uint32_t evicted = 0;
 
-	for (uint32_t i = 0; i < cache->limits.max_instances; i++) {
-		struct apus_dp_cache_instance *inst = &cache->instances[i];
+	for (uint32_t *link = &cache->first_listed; *link != APUS_DP_NO_KEY;) {
+		const uint32_t idx = *link;
+		struct apus_dp_cache_instance *inst = &cache->instances[idx];
 
-		if (!inst->unregistered ||
-		    (inst->count && cache->entries[inst->newest].seq > acked))
+		if (inst->unregistered && inst->count && cache->entries[inst->newest].seq > acked) {
+			link = &inst->next_listed;
+			continue;
+		}
+		*link = inst->next_listed;
+		inst->is_listed = false;
+		if (!inst->unregistered)
 			continue;
 		while (inst->count)
 			apus_dp_cache_remove(cache, inst->oldest);
-		apus_dp_keytable_remove(&cache->keys, i);
-		if (cache->recent_idx == i)
-			cache->recent_idx = APUS_DP_NO_KEY;
-		memset(inst, 0, sizeof(*inst));
+		apus_dp_keytable_remove(&cache->keys, idx);
 		evicted++;
 	}
 	return evicted;
 }
 
-uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
-				bool *new_out)
+static int grow_instances(struct apus_dp_cache *cache, uint32_t key_bytes)
 {
+	uint32_t count = cache->keys.capacity;
+
+	if (cache->keys.count == count)
+		count = 2 * count < cache->limits.max_instances ? 2 * count
+								: cache->limits.max_instances;
+	if (count > cache->instance_capacity &&
+	    resize_instances(cache, count, NULL, cache->budget) != 0)
+		return APUS_ENOMEM;
+	return apus_dp_keytable_reserve(&cache->keys, count, key_bytes, NULL, cache->budget);
+}
+
+int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
+			       apus_seq acked)
+{
+	const uint32_t count = cache->keys.count, max = cache->limits.max_instances;
 	uint32_t idx;
 
-	*new_out = false;
-	if (cache->limits.key_bytes_max == 0 && key_bytes == 0 && cache->keys.count)
-		return cache->recent_idx;
-	idx = apus_dp_keytable_find(&cache->keys, key, key_bytes);
-	*new_out = idx == APUS_DP_NO_KEY;
-	if (idx != APUS_DP_NO_KEY)
-		return idx;
+	if (count == cache->keys.capacity && (count == max || count >= EVICT_FROM_INSTANCES))
+		(void)apus_dp_cache_evict(cache, acked);
+	if (cache->keys.count == max || key_bytes > cache->limits.key_bytes_max)
+		return APUS_ELIMIT;
 	idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
+	if (idx == APUS_DP_NO_KEY && grow_instances(cache, key_bytes) == 0)
+		idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
 	if (idx == APUS_DP_NO_KEY)
-		return idx;
-	if (cache->limits.key_bytes_max == 0)
-		cache->recent_idx = idx;
-	memset(&cache->instances[idx], 0, sizeof(cache->instances[idx]));
-	cache->instances[idx].oldest = cache->instances[idx].newest = NONE;
-	return idx;
+		return APUS_ENOMEM;
+	cache->instances[idx] = (struct apus_dp_cache_instance){0};
+	return (int)idx;
 }
 
-/* --- samples ----------------------------------------------------------------------------------- */
+/* --- samples --------------------------------------------------------------------------------- */
 
-/* All is read before anything is written: to the compiler any of these stores may change any of the
- * indices. */
-static void list_append(struct apus_dp_cache *cache, struct apus_dp_cache_instance *inst,
-			uint32_t slot)
+uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
+{
+	uint32_t slot = seq > 0 ? *bucket_of(cache, seq) - 1 : NONE;
+
+	while (slot != NONE && cache->entries[slot].seq != seq)
+		slot = cache->entries[slot].hash_next - 1;
+	return slot;
+}
+
+/* Searches forwards by number and along the list at once, so the shorter way sets the cost. */
+uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq)
+{
+	uint32_t slot = cache->head;
+
+	if (slot == NONE || cache->entries[cache->tail].seq < seq)
+		return NONE;
+	for (apus_seq probe = seq; cache->entries[slot].seq < seq; probe++) {
+		const uint32_t found = apus_dp_cache_find(cache, probe);
+
+		if (found != NONE)
+			return found;
+		slot = cache->entries[slot].next;
+	}
+	return slot;
+}
+
+/* Only a lifespan removes a sample that is not the oldest of its instance. */
+static APUS_COLD void unlink_younger(struct apus_dp_cache *cache,
+				     struct apus_dp_cache_instance *inst, uint32_t slot)
+{
+	uint32_t older = inst->oldest;
+
+	while (cache->entries[older].inst_next != slot)
+		older = cache->entries[older].inst_next;
+	cache->entries[older].inst_next = cache->entries[slot].inst_next;
+	if (inst->newest == slot)
+		inst->newest = older;
+}
+
+static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
-	uint32_t prev = cache->tail, inst_prev = inst->newest, count = inst->count;
-
-	cache->count++;
-	cache->tail = inst->newest = slot;
-	inst->count = count + 1;
-	e->next = e->inst_next = NONE;
-	e->prev = prev;
-	e->inst_prev = inst_prev;
-	*(prev != NONE ? &entries[prev].next : &cache->head) = slot;
-	*(inst_prev != NONE ? &entries[inst_prev].inst_next : &inst->oldest) = slot;
-}
-
-static void list_remove(struct apus_dp_cache *cache, uint32_t slot)
-{
-	struct apus_dp_entry *e = &cache->entries[slot];
 	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
+	const uint32_t prev = e->prev, next = e->next;
 
-	*(e->prev != NONE ? &cache->entries[e->prev].next : &cache->head) = e->next;
-	*(e->next != NONE ? &cache->entries[e->next].prev : &cache->tail) = e->prev;
-	*(e->inst_prev != NONE ? &cache->entries[e->inst_prev].inst_next : &inst->oldest) =
-		e->inst_next;
-	*(e->inst_next != NONE ? &cache->entries[e->inst_next].inst_prev : &inst->newest) =
-		e->inst_prev;
+	unhash(cache, slot);
+	*(prev != NONE ? &entries[prev].next : &cache->head) = next;
+	*(next != NONE ? &entries[next].prev : &cache->tail) = prev;
+	if (APUS_LIKELY(inst->oldest == slot))
+		inst->oldest = e->inst_next;
+	else
+		unlink_younger(cache, inst, slot);
 	inst->count--;
 	cache->count--;
+	apus_dp_cache_abandon(cache, slot);
 }
 
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 {
-	index_remove(cache, slot);
-	list_remove(cache, slot);
-	cache->entries[slot].seq = 0;
-	apus_dp_cache_abandon(cache, slot);
-}
-
-void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot)
-{
-	const struct apus_dp_entry *entry = &cache->entries[slot];
-	struct apus_dp_cache_instance *inst = &cache->instances[entry->instance_idx];
-
-	inst->unregistered = (entry->kind & APUS_UNREGISTER) != 0;
-	index_add(cache, slot);
-	list_append(cache, inst, slot);
-}
-
-uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
-			   const struct apus_dp_entry *entry)
-{
-	uint32_t displaced = 0;
-
-	for (; apus_dp_cache_would_displace(cache, entry->instance_idx); displaced++)
-		apus_dp_cache_remove(cache, cache->instances[entry->instance_idx].oldest);
-	if (entry != &cache->entries[slot])
-		cache->entries[slot] = *entry;
-	apus_dp_cache_append(cache, slot);
-	return displaced;
-}
-
-static APUS_NOINLINE uint32_t exchange(struct apus_dp_cache *cache, uint32_t slot)
-{
-	apus_dp_cache_remove(cache, slot);
-	return apus_dp_cache_acquire(cache);
-}
-
-uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx)
-{
-	uint32_t slot = cache->instances[instance_idx].oldest;
-
-	if (APUS_UNLIKELY(slot >= cache->pool.slot_count || cache->pool.holds[slot] != 1))
-		return exchange(cache, slot);
-	index_remove(cache, slot);
-	list_remove(cache, slot);
-	return slot;
-}
-
-/* Without strays nobody moves in the index, and each sample that goes is the oldest of its instance.
- * An acknowledgement ends hundreds: the list by number is mended once, behind the last. */
-static uint32_t cut_off(struct apus_dp_cache *cache, apus_seq seq)
-{
-	struct apus_dp_entry *entries = cache->entries;
-	uint32_t slot = cache->head, removed = 0;
-
-	for (; slot != NONE && entries[slot].seq <= seq; removed++) {
-		struct apus_dp_entry *e = &entries[slot];
-		struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
-		const uint32_t next = e->next, inst_next = e->inst_next;
-
-		put(cache, home(cache, e->seq), NONE);
-		e->seq = 0;
-		inst->oldest = inst_next;
-		inst->count--;
-		*(inst_next != NONE ? &entries[inst_next].inst_prev : &inst->newest) = NONE;
-		apus_dp_cache_abandon(cache, slot);
-		slot = next;
-	}
-	cache->head = slot;
-	*(slot != NONE ? &entries[slot].prev : &cache->tail) = NONE;
-	cache->count -= removed;
-	return removed;
+	remove_sample(cache, slot);
 }
 
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	uint32_t removed = 0;
 
-	for (; cache->strays && cache->entries[cache->head].seq <= seq; removed++)
-		apus_dp_cache_remove(cache, cache->head);
-	if (cache->head == NONE || cache->entries[cache->head].seq > seq)
-		return removed;
-	return removed + cut_off(cache, seq);
+	for (; cache->head != NONE && cache->entries[cache->head].seq <= seq; removed++)
+		remove_sample(cache, cache->head);
+	return removed;
 }

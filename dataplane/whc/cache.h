@@ -1,175 +1,196 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A writer's history cache (RTPS 2.5 §8.2.2): which samples can still be asked for, in order of sequence
- * number and per instance, with their slots.
+ * The writer history cache (RTPS 2.5 §8.2.2): the samples that a reader may still need.
  *
- * One entry a slot, so the slot index is the entry's name: a table from sequence number to slot, a list
- * in sequence order, and a list per instance (oldest first) for KEEP_LAST. All O(1). The cache knows no
- * readers: the writer says what is acknowledged.
+ * A slot is an entry with a payload buffer. It has one reference from whoever acquired it (later from
+ * the history), and one from each shared-memory reader or device that uses its payload. The samples
+ * of the history form a list by sequence number, a list for each instance, and a hash table by
+ * sequence number. Every operation on a sample is O(1).
  *
- * Owned by the holder of the worker's turn. Nothing allocates after init.
+ * Declared limits are allocated at creation. Limits in `grows` are ceilings, and their memory follows
+ * use. Slot and instance indices are stable, but pointers to entries end with the next acquire. All
+ * calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_CACHE_H
 #define APUS_DATAPLANE_CACHE_H
 
-#include "base/atomics.h"
 #include "base/clock.h"
 #include "base/guid.h"
-#include "dataplane/whc/alike.h"
-#include "dataplane/whc/keytable.h"
+#include "dataplane/core/deadlines.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/core/pool.h"
-#include "shm/pool.h"
+#include "dataplane/whc/alike.h"
+#include "dataplane/whc/keytable.h"
 
-/** Sizes of a cache, all ≥ 1 except key_bytes_max. */
+#include <apus/participant.h>
+
+/** Sizes of a cache. */
 struct apus_dp_cache_limits {
 	uint32_t max_samples;
 	uint32_t max_instances;
 	uint32_t max_samples_per_instance; /* KEEP_ALL */
-	uint32_t depth;                    /* KEEP_LAST; 0 = KEEP_ALL */
+	uint32_t depth;                    /* KEEP_LAST; 0: KEEP_ALL */
 	uint32_t payload_bytes_max;
-	uint32_t key_bytes_max; /* 0 = keyless */
-	/** Not 0: most payloads are this small. They get slots of that size, and the others, for which there
-	 *  are as many large ones, only cost memory when they come. */
-	uint32_t small_bytes;
-	bool alike; /**< with small_bytes: most of those resemble each other; see apus_dp_cache_keep() */
-	bool near_keys;        /**< see apus_dp_keytable_init() */
-	uint32_t loaned_slots; /* the application may be filling */
-	uint32_t lent_slots;   /* may be out with readers of other processes, beyond the history */
-	uint32_t attached_slots; /* likewise with a device (attach.h); not with small_bytes */
+	uint32_t key_bytes_max;  /* 0: the topic has no key */
+	uint32_t grows;          /* enum apus_grows */
+	bool alike;              /* payloads resemble each other; see apus_dp_cache_keep() */
+	uint32_t loaned_slots;   /* that the application may be filling */
+	uint32_t lent_slots;     /* that shared-memory readers may use, beyond the history */
+	uint32_t attached_slots; /* that a device may use (writer/attach.h) */
 };
 
-/** One sample of the cache. Fields are the cache's except where a comment says so. */
+/** A slot. */
 struct apus_dp_entry {
-	apus_seq seq;            /* 0 = not in the cache */
-	struct apus_wall source; /* source timestamp */
-	uint64_t offset_bytes;   /* the user's: payload bytes of all samples before it */
-	uint32_t payload_bytes;  /* 0 = no payload */
+	apus_seq seq; /* 0: not in the hash table; negative: on loan */
+	struct apus_wall source;
+	uint64_t offset_bytes;       /* window bytes of all samples before this one */
+	struct apus_mono expires_at; /* INT64_MAX: never */
+	uint8_t *payload;            /* NULL: no buffer, or kept as a difference */
+	uint32_t room_bytes; /* of the buffer; of a difference, APUS_DP_ALIKE and its slot */
+	uint32_t payload_bytes;
 	uint32_t instance_idx;
-	uint32_t next, prev; /* by sequence number */
-	uint32_t inst_next;  /* newer sample of the instance */
-	uint32_t inst_prev;
-	uint8_t kind;  /* enum apus_change */
-	bool key_only; /* the payload is a key */
-	bool marked;   /* the user's: it has marks, which stand apart */
-	bool loaned;   /* the user's: the application is filling the slot; not in the cache */
-	bool judged;   /* the user's: it holds verdicts of filters for this sample */
-	bool unsure;   /* the user's: some of them could not be found out */
-	struct apus_mono expires_at; /* the user's: its lifespan ends; INT64_MAX = never */
+	uint32_t next, prev; /* by sequence number; `next` also links free slots */
+	uint32_t inst_next;  /* the next newer sample of the instance */
+	uint32_t hash_next;  /* slot + 1 */
+	uint32_t refs;
+	uint8_t kind; /* enum apus_change */
+	bool key_only;
+	bool marked;    /* inline QoS stands at the start of the buffer */
+	bool evaluated; /* the writer has filter results for this sample */
+	bool unsure;    /* some filter could not be evaluated */
 };
+#define APUS_DP_ALIKE (UINT32_C(1) << 31)
 
-/** One instance. */
 struct apus_dp_cache_instance {
-	uint32_t oldest, newest; /* slots */
+	uint32_t oldest, newest; /* slots; valid if count is not 0 */
 	uint32_t count;
 	bool unregistered;
+	bool is_listed; /* in the list of instances that were unregistered at some time */
+	bool has_key_hash;
+	uint32_t next_listed;
 	uint8_t key_hash[16];
 };
 
-/** What adding a sample needs comes first. */
 struct apus_dp_cache {
-	struct apus_dp_entry *entries;            /* per slot */
-	struct apus_dp_cache_instance *instances; /* per key index */
-	uint32_t *by_seq; /* open addressing on the sequence number; slot + 1 */
+	struct apus_dp_entry *entries;
+	struct apus_dp_cache_instance *instances;
+	uint32_t *by_seq; /* slot + 1 */
 	uint32_t seq_mask;
-	uint32_t strays;     /* entries of by_seq that are not in their own bucket */
-	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT = empty */
+	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT: empty */
 	uint32_t count;
-	/* An instance that needs no search, or APUS_DP_NO_KEY. Without keys the only one; with them
-	 * the user's, to be that of recent_number. It is forgotten with its instance. */
-	uint32_t recent_idx;
+	uint32_t first_free;
+	uint32_t keep_bytes; /* a free slot keeps a buffer of up to this size */
 	struct apus_dp_cache_limits limits;
-	struct apus_shm_pool pool;
-	struct apus_shm_pool small; /* slots from pool.slot_count on; empty without small_bytes */
-	struct apus_dp_alike alike; /* slots from twice that on; empty without `alike` */
-	uint32_t slot_count;        /* of all */
-	uint64_t recent_number;
 	struct apus_dp_keytable keys;
-	struct apus_dp_marks *marks;     /* per slot, of entries that are marked */
-	struct apus_shm_reserve reserve; /* of the four arrays; untouched until used */
+	struct apus_dp_deadlines deadlines; /* by instance */
+	uint32_t slot_count, slots_used;    /* slots from slots_used on have never been acquired */
+	uint32_t instance_capacity;
+	uint32_t first_listed;
+	uint32_t lent_count; /* references of shared-memory readers */
+	struct apus_budget *budget;
+	struct apus_dp_block slot_block, instance_block;
+	struct apus_dp_alike alike;
+	struct apus_dp_pool pool;
 };
 
-/** Allocates; returns 0, APUS_EINVAL or APUS_ENOMEM. */
+/** Allocates what the limits declare, in `arena` unless that is NULL. Returns 0, APUS_EINVAL or
+ *  APUS_ENOMEM; fini is due in either case. */
 int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_limits *limits,
+		       struct apus_shm_arena *arena, struct apus_budget *budget,
 		       unsigned segment_flags);
-/** The same in the memory of an arena (NULL: of its own). */
-int apus_dp_cache_init_in(struct apus_shm_arena *arena, struct apus_dp_cache *cache,
-			  const struct apus_dp_cache_limits *limits, unsigned segment_flags);
-/** Frees; a zeroed cache is allowed. */
+/** A zeroed cache is allowed. */
 void apus_dp_cache_fini(struct apus_dp_cache *cache);
+/** Moves the payloads to memory that other processes can map, unless they are there. No slot may be
+ *  on loan then. Returns 0, or APUS_ENOMEM with nothing changed. */
+int apus_dp_cache_share(struct apus_dp_cache *cache);
+/** Slots that have a reference. O(slots). */
+uint32_t apus_dp_cache_slots_in_use(const struct apus_dp_cache *cache);
 
-/** A free slot to serialise into, or APUS_SHM_NO_SLOT; give it to add() or abandon(). There is always one
- *  while count ≤ max_samples: the pool has a spare. */
-static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache)
+/** The slow halves of apus_dp_cache_acquire() and apus_dp_cache_release(). */
+uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload_bytes);
+void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry *entry);
+
+/** A slot for a payload of at most limits.payload_bytes_max, to be passed to add() or abandon().
+ *  Returns APUS_SHM_NO_SLOT if memory is refused. A cache with declared limits always has a slot. */
+static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32_t payload_bytes)
 {
-	return apus_shm_pool_acquire(&cache->pool);
+	const uint32_t slot = cache->first_free;
+
+	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT ||
+			  cache->entries[slot].room_bytes < payload_bytes))
+		return apus_dp_cache_acquire_new(cache, payload_bytes);
+	cache->first_free = cache->entries[slot].next;
+	cache->entries[slot].refs = 1;
+	return slot;
 }
 
-/** The same for a payload whose size is known. */
-static inline uint32_t apus_dp_cache_acquire_for(struct apus_dp_cache *cache,
-						 uint32_t payload_bytes)
-{
-	uint32_t slot;
-
-	if (payload_bytes > cache->limits.small_bytes)
-		return apus_shm_pool_acquire(&cache->pool);
-	slot = apus_shm_pool_acquire(&cache->small);
-	return slot == APUS_SHM_NO_SLOT ? slot : cache->pool.slot_count + slot;
-}
-
-/** Puts a payload that is complete into a slot of the least size, or returns APUS_SHM_NO_SLOT. */
+/** Acquires a slot with a copy of a payload, as a difference from another payload where it can. */
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
-			    uint32_t payload_bytes);
+			    uint32_t payload_bytes, bool needs_buffer);
 
+/** Drops one reference. The last one frees the slot. */
+static inline void apus_dp_cache_release(struct apus_dp_cache *cache, uint32_t slot)
+{
+	struct apus_dp_entry *e = &cache->entries[slot];
+
+	if (--e->refs)
+		return;
+	e->next = cache->first_free;
+	cache->first_free = slot;
+	if (APUS_UNLIKELY(e->room_bytes > cache->keep_bytes))
+		apus_dp_cache_free_buffer(cache, e);
+}
+
+/** Gives up an acquired slot that is not in the history. */
 static inline void apus_dp_cache_abandon(struct apus_dp_cache *cache, uint32_t slot)
 {
-	if (slot < cache->pool.slot_count)
-		apus_shm_pool_release(&cache->pool, slot);
-	else if (slot < 2 * cache->pool.slot_count)
-		apus_shm_pool_release(&cache->small, slot - cache->pool.slot_count);
-	else
-		apus_dp_alike_release(&cache->alike, slot - 2 * cache->pool.slot_count);
+	cache->entries[slot].seq = 0;
+	apus_dp_cache_release(cache, slot);
 }
 
-/** Where the payload of a slot lies; that of one that is kept as a difference only until another is asked for. */
+/** The payload of a slot. That of a difference is valid until the next call. */
 static inline uint8_t *apus_dp_cache_payload(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	if (APUS_UNLIKELY(slot >= cache->pool.slot_count)) {
-		if (slot >= 2 * cache->pool.slot_count)
-			return apus_dp_alike_payload(&cache->alike,
-						     slot - 2 * cache->pool.slot_count);
-		return (uint8_t *)apus_shm_pool_slot(&cache->small, slot - cache->pool.slot_count) +
-		       APUS_DP_SLOT_PAYLOAD;
-	}
-	return (uint8_t *)apus_shm_pool_slot(&cache->pool, slot) + APUS_DP_SLOT_PAYLOAD;
+	const struct apus_dp_entry *e = &cache->entries[slot];
+
+	if (APUS_LIKELY(e->payload))
+		return e->payload;
+	return apus_dp_alike_payload(&cache->alike, e->room_bytes & ~APUS_DP_ALIKE);
 }
 
-/** Starts to fetch what the next apus_dp_cache_acquire() and a payload of this size will write to.
- *  Slots come round only after some hundred samples, from a cache that other cores share. */
-static inline void apus_dp_cache_warm(const struct apus_dp_cache *cache, uint32_t payload_bytes)
+/** The inline QoS of a sample; all zero if it has none. */
+static inline const struct apus_dp_marks *apus_dp_cache_marks(const struct apus_dp_entry *e)
 {
-	uint32_t slot;
+	static const struct apus_dp_marks none;
 
-	if (APUS_UNLIKELY(cache->pool.free_count == 0))
-		return;
-	slot = apus_shm_pool_next(&cache->pool);
-	apus_prefetch_owned(&cache->entries[slot], 1);
-	apus_prefetch_owned(apus_shm_pool_slot(&cache->pool, slot),
-			    APUS_DP_SLOT_PAYLOAD + payload_bytes);
+	return e->marked ? (const void *)apus_dp_buffer_of(e->payload)->user : &none;
 }
 
-/** Index of an instance, registering it if new; APUS_DP_NO_KEY if there is no room or the key too long. */
-uint32_t apus_dp_cache_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
-				bool *new_out);
+/** Records that the application has an acquired slot, under the address that it will pass back. */
+void apus_dp_cache_begin_loan(struct apus_dp_cache *cache, uint32_t slot, const void *address);
+/** Ends that record and returns the slot. Returns APUS_SHM_NO_SLOT for any other address. */
+uint32_t apus_dp_cache_end_loan(struct apus_dp_cache *cache, const void *address);
 
-/**
- * Forgets the instances that are unregistered and of which everything up to their last sample is
- * acknowledged, with what they hold: a late joiner need not hear of them (DDS 1.4 §2.2.3.5,
- * service_cleanup_delay 0). A walk over all instances, for a cache at its limit. Returns how many went.
- */
+/** The instance of a key, or APUS_DP_NO_KEY. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_cache_find_instance(const struct apus_dp_cache *cache,
+							       const uint8_t *key,
+							       uint32_t key_bytes)
+{
+	if (key_bytes == 0)
+		return cache->keys.count - 1; /* the only instance, or none */
+	return apus_dp_keytable_find(&cache->keys, key, key_bytes);
+}
+
+/** Adds an instance, and evicts others first if the table is full. Returns its index, APUS_ELIMIT at
+ *  max_instances, or APUS_ENOMEM. */
+int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
+			       apus_seq acked);
+
+/** Forgets the unregistered instances whose samples are all at most `acked`. A late joiner need not
+ *  learn of them (DDS 1.4 §2.2.3.5, service_cleanup_delay 0). Returns how many. */
 uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked);
 
-/** Samples that a KEEP_ALL history holds: without a key, those of its one instance. */
+/** Samples that a KEEP_ALL history holds. Without a key, those of its one instance. */
 static inline uint32_t apus_dp_cache_capacity(const struct apus_dp_cache *cache)
 {
 	const struct apus_dp_cache_limits *limits = &cache->limits;
@@ -179,73 +200,45 @@ static inline uint32_t apus_dp_cache_capacity(const struct apus_dp_cache *cache)
 	return limits->max_samples;
 }
 
-/** True if one more sample of the instance makes KEEP_LAST displace its oldest. */
-static inline bool apus_dp_cache_would_displace(const struct apus_dp_cache *cache,
-						uint32_t instance_idx)
+/** True if one more sample of the instance makes KEEP_LAST replace its oldest. */
+static inline bool apus_dp_cache_would_replace(const struct apus_dp_cache *cache,
+					       uint32_t instance_idx)
 {
 	return cache->limits.depth && cache->instances[instance_idx].count >= cache->limits.depth;
 }
 
-/** What stands in the way of one more sample of an instance. */
-enum apus_dp_room {
-	APUS_DP_ROOM = 0,     /* nothing; KEEP_LAST may displace the instance's oldest */
-	APUS_DP_ROOM_FULL = 1 /* a limit: samples must be acknowledged or removed first */
-};
-static inline enum apus_dp_room apus_dp_cache_room(const struct apus_dp_cache *cache,
-						   uint32_t instance_idx)
+/** Adds a sample whose entry is filled in. Its sequence number is above all others. */
+static APUS_ALWAYS_INLINE void apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot)
 {
-	if (apus_dp_cache_would_displace(cache, instance_idx))
-		return APUS_DP_ROOM;
-	if (cache->limits.depth == 0 &&
-	    cache->instances[instance_idx].count >= cache->limits.max_samples_per_instance)
-		return APUS_DP_ROOM_FULL;
-	return cache->count >= cache->limits.max_samples ? APUS_DP_ROOM_FULL : APUS_DP_ROOM;
+	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
+	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
+	uint32_t *bucket = &cache->by_seq[(uint32_t)e->seq & cache->seq_mask];
+	const uint32_t prev = cache->tail;
+
+	e->hash_next = *bucket;
+	*bucket = slot + 1;
+	e->next = APUS_SHM_NO_SLOT;
+	e->prev = prev;
+	*(prev != APUS_SHM_NO_SLOT ? &entries[prev].next : &cache->head) = slot;
+	*(inst->count++ ? &entries[inst->newest].inst_next : &inst->oldest) = slot;
+	cache->tail = inst->newest = slot;
+	cache->count++;
 }
 
-/**
- * Adds the sample in `slot` as `entry` says (seq, source, payload_bytes, instance_idx, kind, key_only),
- * displacing the instance's oldest under KEEP_LAST; it may be the slot's own already. seq must exceed all before. Returns the number of
- * samples displaced.
- */
-uint32_t apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot,
-			   const struct apus_dp_entry *entry);
-/** The same for a slot whose own entry is written, if it displaces nothing. */
-void apus_dp_cache_append(struct apus_dp_cache *cache, uint32_t slot);
-/** Removes the oldest sample of an instance and returns a slot to be appended at once: its own, or a
- *  free one, which there is, if somebody else holds that too. */
-uint32_t apus_dp_cache_displace(struct apus_dp_cache *cache, uint32_t instance_idx);
-/** Slot of a sequence number, or APUS_SHM_NO_SLOT. */
+/** Notes that an instance has been unregistered. */
+void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx);
+/** The slot of a sequence number, or APUS_SHM_NO_SLOT. */
 uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq);
-/** Removes one sample. */
+/** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. */
+uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq);
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot);
 /** Removes all samples up to and including `seq`; returns how many. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 
-/** The marks of a sample; all zero if it has none. */
-static inline const struct apus_dp_marks *apus_dp_cache_marks(const struct apus_dp_cache *cache,
-							      uint32_t slot)
-{
-	static const struct apus_dp_marks none;
-
-	return cache->entries[slot].marked ? &cache->marks[slot] : &none;
-}
-
-/** Lowest sequence number held, or `otherwise` if the cache is empty. */
+/** The lowest sequence number in the history, or `otherwise` if that is empty. */
 static inline apus_seq apus_dp_cache_first(const struct apus_dp_cache *cache, apus_seq otherwise)
 {
 	return cache->head == APUS_SHM_NO_SLOT ? otherwise : cache->entries[cache->head].seq;
-}
-
-/** The same once sample `seq` of an instance has been added. */
-static inline apus_seq apus_dp_cache_first_with(const struct apus_dp_cache *cache,
-						uint32_t instance_idx, apus_seq seq)
-{
-	uint32_t first = cache->head;
-
-	if (APUS_LIKELY(apus_dp_cache_would_displace(cache, instance_idx) &&
-			first == cache->instances[instance_idx].oldest))
-		first = cache->entries[first].next;
-	return first == APUS_SHM_NO_SLOT ? seq : cache->entries[first].seq;
 }
 
 #endif

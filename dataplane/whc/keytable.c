@@ -1,170 +1,105 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Table from key bytes to indices; see keytable.h. */
+/* A table from instance keys to indices; see keytable.h. */
 #include "dataplane/whc/keytable.h"
-
-#include "base/atomics.h"
 
 #include <apus/core.h>
 
-#include <stdbool.h>
-#include <string.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
-/* The parts of the table's memory; with `base` NULL only their bytes are counted, which are returned. */
-static size_t lay_out(struct apus_dp_keytable *table, void *base)
+static void insert(struct apus_dp_keytable *table, struct apus_dp_keytable_bucket bucket)
 {
-	uint32_t n = table->capacity;
-	size_t at = 0;
+	uint32_t at = table->hashes[bucket.place - 1];
 
-	table->buckets = apus_shm_reserve_part(base, &at, (size_t)table->bucket_mask + 1,
-					       sizeof(*table->buckets));
-	table->free_indices = apus_shm_reserve_part(base, &at, n, sizeof(*table->free_indices));
-	table->hashes = apus_shm_reserve_part(base, &at, n, sizeof(*table->hashes));
-	table->rests = apus_shm_reserve_part(base, &at, n, table->rest_bytes + 1);
-	return at;
+	while (table->buckets[at & table->bucket_mask].place)
+		at++;
+	table->buckets[at & table->bucket_mask] = bucket;
 }
 
-/* What index zero stands for at this place of the stack of free ones, and back: so zero memory is the full stack, the
- * lowest on top. */
-static uint32_t code(const struct apus_dp_keytable *table, uint32_t place, uint32_t idx)
+static int rehash(struct apus_dp_keytable *table, uint32_t bucket_count,
+		  struct apus_shm_arena *arena, struct apus_budget *budget)
 {
-	return idx ^ (table->capacity - 1 - place);
-}
+	const struct apus_dp_keytable_bucket *old = table->buckets;
+	const uint32_t old_mask = table->bucket_mask;
+	const struct apus_dp_array buckets = APUS_DP_ARRAY(table->buckets, bucket_count, 0);
+	struct apus_dp_block block = {0};
 
-int apus_dp_keytable_init(struct apus_dp_keytable *table, uint32_t capacity, uint32_t key_bytes_max,
-			  bool near)
-{
-	return apus_dp_keytable_init_in(NULL, table, capacity, key_bytes_max, near);
-}
-
-int apus_dp_keytable_init_in(struct apus_shm_arena *arena, struct apus_dp_keytable *table,
-			     uint32_t capacity, uint32_t key_bytes_max, bool near)
-{
-	uint32_t buckets = 2; /* one is always free */
-
-	memset(table, 0, sizeof(*table));
-	while (buckets < 2 * (uint64_t)capacity)
-		buckets *= 2;
-	table->capacity = capacity;
-	table->key_bytes_max = key_bytes_max;
-	table->near = near;
-	table->bucket_mask = buckets - 1;
-	if (key_bytes_max > APUS_DP_KEYTABLE_HEAD)
-		table->rest_bytes = key_bytes_max - APUS_DP_KEYTABLE_HEAD;
-	if (apus_shm_reserve_in(arena, lay_out(table, NULL), APUS_SHM_LAZY, &table->reserve) != 0)
+	if (apus_dp_block_resize(&block, &buckets, 1, arena, budget) != 0)
 		return APUS_ENOMEM;
-	lay_out(table, table->reserve.base);
-	table->free_count = capacity;
+	table->bucket_mask = bucket_count - 1;
+	for (uint32_t i = 0; table->count && i <= old_mask; i++)
+		if (old[i].place)
+			insert(table, old[i]);
+	apus_dp_block_fini(&table->bucket_block, budget);
+	table->bucket_block = block;
 	return 0;
 }
 
-void apus_dp_keytable_fini(struct apus_dp_keytable *table)
+int apus_dp_keytable_reserve(struct apus_dp_keytable *table, uint32_t capacity, uint32_t key_bytes,
+			     struct apus_shm_arena *arena, struct apus_budget *budget)
 {
-	apus_shm_unreserve(&table->reserve);
-	memset(table, 0, sizeof(*table));
+	const uint32_t long_bytes =
+		key_bytes > APUS_SHORT_KEY_BYTES && key_bytes > table->long_bytes
+			? (key_bytes + 15) & ~15u
+			: table->long_bytes;
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(table->hashes, capacity, table->used),
+		{&table->long_keys, capacity, long_bytes, table->long_bytes ? table->used : 0,
+		 table->long_bytes},
+	};
+	uint32_t bucket_count = 2;
+
+	while (bucket_count < 2 * capacity)
+		bucket_count *= 2;
+	if ((bucket_count > table->bucket_mask + 1 &&
+	     rehash(table, bucket_count, arena, budget) != 0) ||
+	    apus_dp_block_resize(&table->key_block, arrays, 2, arena, budget) != 0)
+		return APUS_ENOMEM;
+	table->capacity = capacity;
+	table->long_bytes = long_bytes;
+	return 0;
 }
 
-static uint8_t *rest_at(const struct apus_dp_keytable *table, uint32_t idx)
+void apus_dp_keytable_fini(struct apus_dp_keytable *table, struct apus_budget *budget)
 {
-	return table->rests + (size_t)idx * table->rest_bytes;
-}
-
-/* The number of an entity id stands above its kind. */
-static uint32_t hash_of(const struct apus_dp_keytable *table, const uint8_t *key,
-			uint32_t key_bytes)
-{
-	if (APUS_UNLIKELY(table->near) && key_bytes >= 4)
-		return (uint32_t)key[key_bytes - 4] << 16 | (uint32_t)key[key_bytes - 3] << 8 |
-		       key[key_bytes - 2];
-	return (uint32_t)XXH3_64bits(key, key_bytes);
-}
-
-static bool is_key(const struct apus_dp_keytable *table, const struct apus_dp_keytable_bucket *b,
-		   const uint8_t *key, uint32_t key_bytes)
-{
-	const uint32_t head = APUS_DP_KEYTABLE_HEAD;
-
-	if (key_bytes <= head)
-		return key_bytes == 0 || memcmp(b->head, key, key_bytes) == 0;
-	return memcmp(b->head, key, head) == 0 &&
-	       memcmp(rest_at(table, b->place - 1), key + head, key_bytes - head) == 0;
-}
-
-uint32_t apus_dp_keytable_find(const struct apus_dp_keytable *table, const uint8_t *key,
-			       uint32_t key_bytes)
-{
-	uint32_t hash = hash_of(table, key, key_bytes);
-
-	/* Ends: at least half of the buckets are empty. */
-	for (uint32_t at = hash & table->bucket_mask;; at = (at + 1) & table->bucket_mask) {
-		const struct apus_dp_keytable_bucket *b = &table->buckets[at];
-
-		if (b->place == 0)
-			return APUS_DP_NO_KEY;
-		if (b->hash == hash && b->length == key_bytes && is_key(table, b, key, key_bytes))
-			return b->place - 1;
-	}
-}
-
-/* Of a type without key there is nothing, and no address of it. */
-static void put_key(struct apus_dp_keytable *table, struct apus_dp_keytable_bucket *b,
-		    const uint8_t *key, uint32_t key_bytes)
-{
-	const uint32_t head = APUS_DP_KEYTABLE_HEAD;
-
-	if (key_bytes)
-		memcpy(b->head, key, key_bytes < head ? key_bytes : head);
-	if (key_bytes > head)
-		memcpy(rest_at(table, b->place - 1), key + head, key_bytes - head);
+	apus_dp_block_fini(&table->bucket_block, budget);
+	apus_dp_block_fini(&table->key_block, budget);
+	*table = (struct apus_dp_keytable){0};
 }
 
 uint32_t apus_dp_keytable_add(struct apus_dp_keytable *table, const uint8_t *key,
 			      uint32_t key_bytes)
 {
-	uint32_t hash, at, idx;
+	const struct apus_key_words words = apus_key_words_of(key, key_bytes);
+	const bool is_long = key_bytes > APUS_SHORT_KEY_BYTES;
+	uint32_t idx;
 
-	if (table->free_count == 0 || key_bytes > table->key_bytes_max)
+	if (table->count == table->capacity || (is_long && key_bytes > table->long_bytes))
 		return APUS_DP_NO_KEY;
-	hash = hash_of(table, key, key_bytes);
-	for (at = hash & table->bucket_mask; table->buckets[at].place;)
-		at = (at + 1) & table->bucket_mask;
-	table->free_count--;
-	idx = code(table, table->free_count, table->free_indices[table->free_count]);
-	table->buckets[at] = (struct apus_dp_keytable_bucket){
-		.place = idx + 1, .hash = hash, .length = key_bytes};
-	table->hashes[idx] = hash;
-	put_key(table, &table->buckets[at], key, key_bytes);
+	idx = table->first_free ? table->first_free - 1 : table->used++;
+	table->first_free = table->first_free ? table->hashes[idx] : 0;
+	table->hashes[idx] = apus_key_hash(key, key_bytes, words, 0);
+	if (is_long)
+		memcpy(table->long_keys + (size_t)idx * table->long_bytes, key, key_bytes);
+	insert(table, (struct apus_dp_keytable_bucket){words, idx + 1, key_bytes});
 	table->count++;
 	return idx;
 }
 
-/* Moves later members of the probe run into the hole, so that no tombstones are needed and probes stay
- * short for ever. */
-static void close_hole(struct apus_dp_keytable *table, uint32_t hole)
-{
-	uint32_t mask = table->bucket_mask;
-
-	for (uint32_t b = (hole + 1) & mask; table->buckets[b].place; b = (b + 1) & mask) {
-		uint32_t home = table->buckets[b].hash & mask;
-
-		if (((b - home) & mask) < ((b - hole) & mask))
-			continue; /* its home lies behind the hole: it may not move in front of it */
-		table->buckets[hole] = table->buckets[b];
-		hole = b;
-	}
-	table->buckets[hole].place = 0;
-}
-
 void apus_dp_keytable_remove(struct apus_dp_keytable *table, uint32_t idx)
 {
-	uint32_t b = table->hashes[idx] & table->bucket_mask;
+	struct apus_dp_keytable_bucket *buckets = table->buckets;
+	const uint32_t mask = table->bucket_mask;
+	uint32_t hole = table->hashes[idx] & mask;
 
-	while (table->buckets[b].place != idx + 1)
-		b = (b + 1) & table->bucket_mask;
-	close_hole(table, b);
-	table->free_indices[table->free_count] = code(table, table->free_count, idx);
-	table->free_count++;
+	while (buckets[hole].place != idx + 1)
+		hole = (hole + 1) & mask;
+	/* Later keys of the probe run move into the hole, but never in front of their home. */
+	for (uint32_t at = (hole + 1) & mask; buckets[at].place; at = (at + 1) & mask) {
+		if (((at - table->hashes[buckets[at].place - 1]) & mask) < ((at - hole) & mask))
+			continue;
+		buckets[hole] = buckets[at];
+		hole = at;
+	}
+	buckets[hole].place = 0;
+	table->hashes[idx] = table->first_free;
+	table->first_free = idx + 1;
 	table->count--;
 }

@@ -376,15 +376,7 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	writer->port.link.news = NULL;
 	worker->other_matches -= writer->match_count - writer->shm_count;
-	apus_dp_writer_count_all_skipped(writer);
-	apus_dp_writer_pace_flush(writer);
-	apus_dp_alarm_cancel(&worker->alarms, &writer->alarm);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->hb_timer);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->gap_timer);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->pace_timer);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->batch_timer);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->answer_timer);
-	apus_dp_wheel_cancel(&worker->wheel, &writer->shm_timer);
+	apus_dp_writer_leave(writer);
 	apus_dp_registry_remove(&worker->writers, writer);
 }
 

@@ -17,11 +17,18 @@
 
 static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 {
+	const uint32_t more = 2 * w->match_capacity < w->config.match_max ? 2 * w->match_capacity
+									  : w->config.match_max;
+
 	for (; w->free_state < w->states_used; w->free_state++)
 		if (w->states[w->free_state].match_id == 0)
 			return &w->states[w->free_state];
+	if (w->states_used == w->match_capacity &&
+	    (more == w->match_capacity ||
+	     apus_dp_writer_reserve_matches(w, more, NULL, w->cache.budget) != 0))
+		return NULL;
 	/* A fresh page that is read before it is written faults twice. */
-	return w->states_used < w->config.match_max ? &w->states[w->states_used++] : NULL;
+	return &w->states[w->states_used++];
 }
 
 static void end_state(struct apus_dp_writer *w, uint32_t idx)
@@ -31,7 +38,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx)
 	if (!s->local && !s->shm && apus_dp_writer_has_fallen_silent(s) &&
 	    apus_dp_writer_acked_by(w, s) < w->sent)
 		apus_counter_add(&w->counters.left_behind, 1);
-	apus_dp_writer_skipped(w, s, 0);
+	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
 	if (idx < w->free_state)
 		w->free_state = idx;
@@ -63,6 +70,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	bool history = w->config.transient_local && m->transient_local;
 
 	memset(s, 0, sizeof(*s));
+	s->idx = (uint32_t)(s - w->states);
 	s->match_id = m->match_id;
 	s->guid = m->guid;
 	s->prefix = apus_guid_prefix(&m->guid);
@@ -75,7 +83,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->relevant = history ? 1 : w->last + 1;
 	s->matched_after = w->last;
 	s->acked = history ? 0 : w->last;
-	s->confirmed = s->acked;
+	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
 	apus_dp_writer_owing_begin(s);
 }
@@ -111,7 +119,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
 	if (m->shm && s->shm != m->shm) {
-		m->shm->cursor = m->shm->before = s->acked;
+		m->shm->before = s->cursor;
 		m->shm->displaces = !s->reliable;
 		/* Relaxed: see apus_dp_shm_in_pushes_back(). */
 		apus_shm_store(&m->shm->page->keeps_all, w->config.cache.depth == 0, relaxed);
@@ -132,6 +140,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
+		bool is_new = false;
 
 		while (old < w->match_count &&
 		       apus_guid_compare(&w->states[w->order[old]].guid, &m->guid) < 0)
@@ -150,183 +159,16 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 				continue;
 			}
 			begin_state(w, s, m);
-			s->mark = true;
+			s->mark = is_new = true;
 		}
 		refresh_state(w, s, m);
-		w->order_new[n++] = (uint32_t)(s - w->states);
+		if (is_new)
+			s->behind = (s->local || s->shm) && s->cursor < w->sent;
+		w->order_new[n++] = s->idx;
 	}
 	while (old < w->match_count)
 		end_state(w, w->order[old++]);
 	return n;
-}
-
-static bool is_served(const struct apus_dp_writer_state *s)
-{
-	return !s->local && !s->shm && s->addr.family && !s->awaited && !s->demoted;
-}
-
-/* The place of an address in the table: the one that `same` accepts, or a free one. */
-static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr,
-			   const struct apus_dp_addr *of(const struct apus_dp_writer *, uint32_t))
-{
-	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->by_addr_mask;
-
-	while (w->by_addr[at] && !apus_dp_addr_equal(of(w, w->by_addr[at] - 1), addr))
-		at = (at + 1) & w->by_addr_mask;
-	return &w->by_addr[at];
-}
-
-static const struct apus_dp_addr *addr_of_destination(const struct apus_dp_writer *w, uint32_t i)
-{
-	return &w->destinations[i].addr;
-}
-
-static const struct apus_dp_addr *group_of_state(const struct apus_dp_writer *w, uint32_t i)
-{
-	return &w->states[i].multicast;
-}
-
-static void clear_table(struct apus_dp_writer *w)
-{
-	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
-}
-
-/* Finds the groups that reach more than one address at the same time: `group_pays` of the first member of
- * each. Then the table has these. Returns false if there are none. */
-static bool find_groups(struct apus_dp_writer *w)
-{
-	bool any = false;
-
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		uint32_t *place;
-
-		s->group_pays = false;
-		if (!s->multicast.family || !is_served(s))
-			continue;
-		if (!any)
-			clear_table(w);
-		any = true;
-		place = find_addr(w, &s->multicast, group_of_state);
-		if (*place == 0)
-			*place = w->order[i] + 1;
-		else if (!apus_dp_addr_equal(&w->states[*place - 1].addr, &s->addr))
-			w->states[*place - 1].group_pays = true;
-	}
-	for (uint32_t i = 0; any && i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->multicast.family && is_served(s))
-			s->group_pays = w->states[*find_addr(w, &s->multicast, group_of_state) - 1]
-						.group_pays;
-	}
-	return any;
-}
-
-static bool is_awaiting(const struct apus_dp_writer *w)
-{
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (w->states[w->order[i]].awaited && !w->states[w->order[i]].demoted)
-			return true;
-	return false;
-}
-
-static void add_destination(struct apus_dp_writer *w, uint32_t idx, const struct apus_dp_addr *addr)
-{
-	struct apus_dp_writer_state *s = &w->states[idx];
-	uint32_t *place = find_addr(w, addr, addr_of_destination);
-	struct apus_dp_destination *d;
-
-	if (*place) {
-		s->destination = *place - 1;
-		d = &w->destinations[s->destination];
-		d->eid.value = 0;
-		d->filtered = d->filtered && (s->predicate || w->config.directed);
-		d->reliable |= s->reliable;
-		d->best_effort |= !s->reliable;
-		if (!s->reliable && s->covered < d->covered)
-			d->covered = s->covered;
-		d->hash_only_dispose &= s->hash_only_dispose;
-		d->inline_qos |= s->inline_qos;
-		d->filter_info |= s->filter_info;
-		d->one_participant =
-			d->one_participant && apus_prefix_equal(&d->prefix, &s->prefix);
-		return;
-	}
-	s->destination = w->destination_count;
-	d = &w->destinations[w->destination_count++];
-	*place = w->destination_count;
-	*d = (struct apus_dp_destination){
-		.addr = *addr,
-		.prefix = s->prefix,
-		.eid = s->eid,
-		.one_participant = true,
-		.reliable = s->reliable,
-		.best_effort = !s->reliable,
-		.covered = s->reliable ? w->sent : s->covered,
-		.filtered = s->predicate || w->config.directed,
-		.hash_only_dispose = s->hash_only_dispose,
-		.inline_qos = s->inline_qos,
-		.filter_info = s->filter_info,
-		.first_state = idx,
-	};
-}
-
-/* Where a reader's samples go: to its group if that reaches another address at the same time. Not while a reader
- * is awaited, which must not hear of samples before its turn (docs/reliability.md). Repairs go to the one who
- * asked. */
-static void derive_destinations(struct apus_dp_writer *w)
-{
-	bool groups = !is_awaiting(w) && find_groups(w);
-
-	clear_table(w);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		s->destination = UINT32_MAX;
-		if (is_served(s))
-			add_destination(w, w->order[i],
-					groups && s->group_pays ? &s->multicast : &s->addr);
-	}
-}
-
-void apus_dp_writer_derive(struct apus_dp_writer *w)
-{
-	w->express.seq = 0;
-	apus_dp_writer_owing_sync(w);
-	apus_dp_writer_keep_covered(w);
-	apus_dp_writer_derive_indexed(w);
-	w->destination_count = 0;
-	w->local_count = 0;
-	w->shm_count = 0;
-	w->filtered_count = 0;
-	w->awaited_count = 0;
-	w->demoted_count = 0;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->local) {
-			w->local_count++;
-			s->predicate = NULL; /* the reader's own test is just as near */
-		} else if (s->shm) {
-			w->shm_count++;
-		}
-		w->filtered_count += s->predicate != NULL;
-		w->awaited_count += s->awaited;
-		w->demoted_count += s->demoted;
-	}
-	derive_destinations(w);
-	apus_dp_writer_owing_derive(w);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		/* Who shares a destination has no window; it asks for what it was not sent. */
-		if (s->destination == UINT32_MAX || apus_dp_writer_windowed(w, s->destination) != s)
-			apus_dp_writer_stop_waiting(w, s);
-	}
-	apus_dp_writer_filter_derive(w);
-	/* Relaxed: a number for other threads to look at; nothing is published with it. */
-	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
 }
 
 static bool greet_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
@@ -360,7 +202,7 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 	if (w->local_count)
 		apus_dp_writer_retry_local(w, now);
 	if (w->shm_count)
-		apus_dp_writer_serve_shm(w, now);
+		apus_dp_writer_look_at_shm(w, now);
 }
 
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
@@ -373,7 +215,7 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 				   const struct apus_dp_writer_snapshot *snap,
 				   const struct apus_dp_dormant *waking, struct apus_mono now)
 {
-	uint32_t *swap = writer->order;
+	uint32_t *swap;
 
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
@@ -382,6 +224,7 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 	writer->broadcast = NULL;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	writer->match_count = merge(writer, snap);
+	swap = writer->order;
 	writer->order = writer->order_new;
 	writer->order_new = swap;
 	if (waking)
@@ -393,6 +236,8 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 	apus_counter_add(&writer->worker->counters.adoptions, 1);
 	apus_dp_writer_derive(writer);
 	writer->worker->other_matches += writer->match_count - writer->shm_count;
+	if (writer->shm_count < 2)
+		writer->broadcast = NULL;
 	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);
 	apus_dp_writer_settle(writer);

@@ -29,7 +29,7 @@ static struct apus_dp_destination *group_of(struct apus_dp_writer *w,
 {
 	struct apus_dp_destination *d;
 
-	if (s->destination >= w->destination_count)
+	if (s->destination >= w->network_count)
 		return NULL;
 	d = &w->destinations[s->destination];
 	return apus_dp_addr_is_multicast(&d->addr) ? d : NULL;
@@ -155,19 +155,9 @@ static void count_asking(const struct apus_dp_writer *w, uint32_t group, struct 
 
 static void put_to_group(struct apus_dp_writer *w, uint32_t group, uint32_t slot, struct merge *m)
 {
-	const struct apus_dp_destination *d = &w->destinations[group];
-	const struct apus_dp_writer_target target = {
-		.to = &d->addr,
-		.dest = d->one_participant ? &d->prefix : NULL,
-		.reader = d->eid,
-		.hash_only = d->hash_only_dispose,
-		.inline_qos = d->inline_qos,
-		.states = w->filtering.by_destination + d->first_idx,
-		.state_count = d->state_count,
-	};
 	uint32_t bytes = w->cache.entries[slot].payload_bytes + DATA_OVERHEAD_BYTES;
 
-	apus_dp_writer_put_sample(w, slot, &target);
+	apus_dp_writer_put_sample(w, slot, &w->destinations[group].target);
 	m->budget -= bytes < m->budget ? bytes : m->budget;
 }
 
@@ -251,7 +241,7 @@ void apus_dp_writer_answer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 					  offsetof(struct apus_dp_writer, answer_timer));
 
 	apus_dp_writer_purge(w, now);
-	for (uint32_t i = 0; w->worker->config.nack_group_readers && i < w->destination_count; i++)
+	for (uint32_t i = 0; w->worker->config.nack_group_readers && i < w->network_count; i++)
 		if (apus_dp_addr_is_multicast(&w->destinations[i].addr))
 			answer_group(w, i, now);
 	for (uint32_t i = 0; i < w->match_count; i++) {

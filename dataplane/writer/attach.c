@@ -19,15 +19,15 @@ uint32_t apus_dp_attach_quota(const struct apus_dp_queue *queue, uint32_t payloa
 }
 
 int apus_dp_attached_init(struct apus_dp_attached *a, const struct apus_dp_out *out,
-			  struct apus_shm_pool *pool, uint32_t quota)
+			  struct apus_dp_cache *cache, uint32_t quota)
 {
-	const struct apus_shm_segment *s = &pool->segment;
+	const struct apus_shm_segment *s = &cache->pool.segment;
 
-	*a = (struct apus_dp_attached){.pool = pool, .out = out, .quota = quota};
+	*a = (struct apus_dp_attached){.cache = cache, .out = out, .quota = quota};
 	a->held = calloc(quota, sizeof(a->held[0]));
 	if (!a->held)
 		return APUS_ENOMEM;
-	a->region = out->queue->ops->map(out->queue, s->fd, s->base, s->bytes, pool->slot_count);
+	a->region = out->queue->ops->map(out->queue, s->fd, s->base, s->bytes, cache->slot_count);
 	return 0;
 }
 
@@ -49,7 +49,7 @@ static void release_sent(struct apus_dp_attached *a)
 		if (t->burst == a->out->bursts || apus_dp_ticket_is_in_device(t))
 			return;
 		t->is_held = false;
-		apus_shm_pool_release(a->pool, slot);
+		apus_dp_cache_release(a->cache, slot);
 		a->first = (a->first + 1) % a->quota;
 	}
 }
@@ -64,7 +64,7 @@ struct apus_dp_ticket *apus_dp_attach(struct apus_dp_attached *a, uint32_t slot)
 	if (a->count == a->quota)
 		return NULL;
 	a->held[(a->first + a->count++) % a->quota] = slot;
-	apus_shm_pool_hold(a->pool, slot);
+	a->cache->entries[slot].refs++;
 	t->is_held = true;
 	return t;
 }

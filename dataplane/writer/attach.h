@@ -14,7 +14,7 @@
 #define APUS_DATAPLANE_ATTACH_H
 
 #include "dataplane/core/out.h"
-#include "shm/pool.h"
+#include "dataplane/whc/cache.h"
 
 /** Shorter pieces are copied: that costs no more than a second buffer (bench/external_buffers). */
 #define APUS_DP_ATTACH_MIN_BYTES 1024
@@ -22,7 +22,7 @@
 /** All zero: nothing is ever attached. */
 struct apus_dp_attached {
 	struct apus_dp_region *region;
-	struct apus_shm_pool *pool;
+	struct apus_dp_cache *cache;
 	const struct apus_dp_out *out;
 	uint32_t *held; /* a ring of `quota` slots, the oldest at `first` */
 	uint32_t quota, first, count;
@@ -32,10 +32,10 @@ struct apus_dp_attached {
 uint32_t apus_dp_attach_quota(const struct apus_dp_queue *queue, uint32_t payload_bytes,
 			      uint32_t fragment_bytes);
 
-/** Maps a pool that has a memfd for the queue of `out`; quota ≥ 1. Returns 0 or APUS_ENOMEM. A
+/** Maps the fixed pool of a cache for the queue of `out`; quota ≥ 1. Returns 0 or APUS_ENOMEM. A
  *  device that refuses is no failure: `region` stays NULL. */
 int apus_dp_attached_init(struct apus_dp_attached *a, const struct apus_dp_out *out,
-			  struct apus_shm_pool *pool, uint32_t quota);
+			  struct apus_dp_cache *cache, uint32_t quota);
 /** Never waits for the device; the pool may be freed afterwards. `out` has been flushed. */
 void apus_dp_attached_fini(struct apus_dp_attached *a);
 

@@ -115,9 +115,7 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = inst->oldest;
 	if (slot == NONE || c->entries[slot].seq > acked_by_active(w))
 		return false;
-	if (w->shm_behind)
-		apus_dp_writer_lose_shm(w, slot);
-	apus_dp_cache_remove(&w->cache, slot);
+	apus_dp_writer_drop(w, slot);
 	apus_counter_add(&w->counters.demoted_lost, 1);
 	return true;
 }

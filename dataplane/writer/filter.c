@@ -1,120 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Filtering at the writer: one verdict for each sample and matched reader, kept with the sample, so that a
- * repair long after is answered by it and never by a fresh evaluation (see docs/filters.md).
+ * Filtering at the writer. The snapshot's index has each distinct filter once. A sample is looked up
+ * there, and only the readers whose filters it passes are touched. The result stays with the sample, so
+ * a repair is answered by that result and not by a later filter. The history from before a match has
+ * no result for that reader, and is evaluated when it is sent.
  *
- * The filters of all readers stand in the snapshot's index, each different one once; a sample is looked up
- * there, and only the readers of filters it passes are touched. A verdict names them, or has a bit for each if
- * they are many; whoever else had a filter then rejects the sample. Samples from before a match, or from before
- * its filter, are not filtered.
- *
- * Of those who reject nothing is touched (they are lazy): a sample is sent to the destinations of those who
- * pass it. A reader is told later of what it rejected, by one GAP for all numbers behind `covered`: with the
- * next sample it passes, in front of a HEARTBEAT, or by the timer, some readers a time.
+ * A reliable network reader behind a filtered destination is lazy. It learns of the samples that it
+ * has rejected from one GAP: with the next sample, in front of a HEARTBEAT, or by a timer (gap.c).
  */
 #include "dataplane/filter/index.h"
 #include "dataplane/writer/internal.h"
 
-#include <apus/participant.h>
 #include <string.h>
 
-static uint32_t words_of(const struct apus_dp_writer *w)
-{
-	return (w->config.match_max + 63) / 64;
-}
+/* Up to this many filters, evaluating each is cheaper than a look-up in the index. */
+#define FEW_FILTERS 2
 
 static uint64_t *many_of(const struct apus_dp_writer *w, uint32_t slot)
 {
-	return w->filtering.many + (size_t)slot * words_of(w);
+	return w->filtering.many + (size_t)slot * w->filtering.words;
 }
 
-/* With `base` NULL only the bytes are counted, which are returned. */
-static size_t lay_out(struct apus_dp_writer *w, void *base)
+int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_arena *arena,
+				   struct apus_budget *budget)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
-	size_t n = w->config.match_max, slots = w->cache.slot_count, at = 0;
+	const uint32_t slots = w->cache.slot_count, words = (w->match_capacity + 63) / 64;
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(f->verdicts, slots, f->slot_count),
+		{&f->many, slots, words * sizeof(*f->many), f->slot_count,
+		 f->words * sizeof(*f->many)},
+	};
 
-	f->verdicts = apus_shm_reserve_part(base, &at, slots, sizeof(*f->verdicts));
-	f->many = apus_shm_reserve_part(base, &at, slots * words_of(w), sizeof(*f->many));
-	f->to = apus_shm_reserve_part(base, &at, w->config.directed ? slots : 1, sizeof(*f->to));
-	f->passed = apus_shm_reserve_part(base, &at, n, sizeof(*f->passed));
-	f->followers = apus_shm_reserve_part(base, &at, n, sizeof(*f->followers));
-	return at;
+	if (apus_dp_block_resize(&f->block, arrays, 2, arena, budget) != 0)
+		return APUS_ENOMEM;
+	f->slot_count = slots;
+	f->words = words;
+	return 0;
 }
 
-/* What matches without filters need, too, is in the writer's match_memory. */
-int apus_dp_writer_filter_init(struct apus_dp_writer *w, struct apus_shm_arena *arena)
-{
-	int rc = apus_shm_reserve_in(arena, lay_out(w, NULL), APUS_SHM_LAZY, &w->filtering.reserve);
-
-	if (rc == 0)
-		lay_out(w, w->filtering.reserve.base);
-	return rc;
-}
-
-void apus_dp_writer_filter_fini(struct apus_dp_writer *w)
-{
-	apus_shm_unreserve(&w->filtering.reserve);
-}
-
-/* Of this worker's readers also those are that are not indexed, or gone: they are passed over when chosen, so one that
- * becomes indexed, or ceases to be, changes nothing here. */
+/* A local reader stays a follower while it is not indexed, so that such a change needs no derivation. */
 static bool is_follower(const struct apus_dp_writer_state *s)
 {
 	return s->predicate || s->local_generation;
 }
 
-/* Groups the states of one filter: first[id] … first[id + 1] of `followers`. A counting sort. */
+/* A counting sort: the readers of a filter are followers[first[id] … first[id + 1]). */
 static void group_by_filter(struct apus_dp_writer *w)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
-	uint32_t filters = f->index ? f->index->filter_count : 0;
+	const uint32_t filters = f->index ? f->index->filter_count : 0;
 
 	memset(f->first, 0, (filters + 1) * sizeof(*f->first));
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (is_follower(s))
-			f->first[s->filter_id]++;
-	}
+	for (uint32_t i = 0; filters && i < w->match_count; i++)
+		if (is_follower(&w->states[w->order[i]]))
+			f->first[w->states[w->order[i]].filter_id]++;
 	for (uint32_t id = 1; id <= filters; id++)
 		f->first[id] += f->first[id - 1];
-	/* Each group is filled from its end, which leaves its start in `first`. */
-	for (uint32_t i = w->match_count; i-- > 0;) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		bool passed_by =
-			s->destination != UINT32_MAX && w->destinations[s->destination].filtered;
+	for (uint32_t i = filters ? w->match_count : 0; i-- > 0;) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
 		if (is_follower(s))
 			f->followers[--f->first[s->filter_id]] = (struct apus_dp_writer_follower){
-				w->order[i], passed_by ? s->destination : UINT32_MAX,
-				!s->predicate};
-	}
-}
-
-/* The same by destination, whose first_idx and state_count become valid. */
-static void group_by_destination(struct apus_dp_writer *w)
-{
-	struct apus_dp_writer_filtering *f = &w->filtering;
-	uint32_t at = 0;
-
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->destination != UINT32_MAX)
-			w->destinations[s->destination].state_count++;
-	}
-	for (uint32_t i = 0; i < w->destination_count; i++) {
-		at += w->destinations[i].state_count;
-		w->destinations[i].first_idx = at;
-	}
-	for (uint32_t i = w->match_count; i-- > 0;) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->destination != UINT32_MAX)
-			f->by_destination[--w->destinations[s->destination].first_idx] =
-				w->order[i];
+				s->idx, s->destination == UINT32_MAX
+						? NULL
+						: &w->destinations[s->destination]};
 	}
 }
 
@@ -127,7 +77,7 @@ static void note_periods(struct apus_dp_writer *w)
 		if (s->predicate && s->filtered_to != INT64_MAX) {
 			s->filtered_from = w->sent + 1;
 			s->filtered_to = INT64_MAX;
-			w->filtering.has_judged = true;
+			w->filtering.has_evaluated = true;
 		} else if (!s->predicate && s->filtered_to == INT64_MAX) {
 			s->filtered_to = w->sent + 1;
 		}
@@ -141,7 +91,7 @@ static void find_lazy(struct apus_dp_writer *w)
 	w->filtering.lazy_count = 0;
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		bool served = s->destination != UINT32_MAX;
+		bool served = apus_dp_writer_is_on_network(w, s);
 		bool lazy = s->reliable && served && w->destinations[s->destination].filtered;
 
 		if (s->lazy && !lazy && served)
@@ -156,43 +106,10 @@ static void find_lazy(struct apus_dp_writer *w)
 	}
 }
 
-void apus_dp_writer_open(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	struct apus_dp_writer_filtering *f = &w->filtering;
-
-	s->open_at = f->open_local_count;
-	f->local_visits[f->open_local_count++] = (uint32_t)(s - w->states);
-}
-
-void apus_dp_writer_close(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	struct apus_dp_writer_filtering *f = &w->filtering;
-	uint32_t last = f->local_visits[--f->open_local_count];
-
-	f->local_visits[s->open_at] = last;
-	w->states[last].open_at = s->open_at;
-}
-
-static void find_open(struct apus_dp_writer *w)
-{
-	struct apus_dp_writer_filtering *f = &w->filtering;
-
-	f->open_count = 0;
-	for (uint32_t i = 0; i < w->destination_count; i++)
-		if (!w->destinations[i].filtered)
-			f->visits[f->open_count++] = i;
-	f->open_local_count = 0;
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (w->states[w->order[i]].local && !w->states[w->order[i]].indexed)
-			apus_dp_writer_open(w, &w->states[w->order[i]]);
-}
-
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	note_periods(w);
 	group_by_filter(w);
-	group_by_destination(w);
-	find_open(w);
 	find_lazy(w);
 }
 
@@ -218,7 +135,7 @@ static void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
 		return;
 	}
 	if (v->count == APUS_DP_VERDICT_FEW) {
-		memset(many, 0, words_of(w) * sizeof(*many));
+		memset(many, 0, w->filtering.words * sizeof(*many));
 		for (uint32_t i = 0; i < APUS_DP_VERDICT_FEW; i++)
 			many[v->state[i] / 64] |= UINT64_C(1) << v->state[i] % 64;
 	}
@@ -231,81 +148,81 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 	const struct apus_dp_writer_state *s = &w->states[state_idx];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-	if (!e->judged)
-		return false;
 	if (w->config.directed)
-		return !apus_prefix_equal(&w->filtering.to[slot], &s->prefix);
-	return e->seq >= s->filtered_from && e->seq < s->filtered_to &&
-	       !has_passed(w, slot, state_idx);
+		return memcmp(apus_dp_buffer_of(e->payload)->user, &s->prefix, sizeof(s->prefix)) !=
+		       0;
+	if (e->seq >= s->filtered_from)
+		return e->evaluated && e->seq < s->filtered_to && !has_passed(w, slot, state_idx);
+	return s->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
+	       apus_dp_predicate_eval(s->predicate, e->payload, e->payload_bytes) == APUS_DP_REJECT;
 }
 
-void apus_dp_writer_direct(struct apus_dp_writer *w, uint32_t slot, const struct apus_prefix *to)
+/* Writes the ids of the filters that a sample passes. A filter that cannot be evaluated passes. */
+static uint32_t evaluate(const struct apus_dp_filter_index *index, struct apus_dp_entry *e,
+			 uint32_t *passed)
 {
-	w->filtering.to[slot] = *to;
-	w->cache.entries[slot].judged = true;
+	uint32_t count = 0;
+
+	if (index->filter_count > FEW_FILTERS)
+		return apus_dp_filter_index_match(index, e->payload, e->payload_bytes, passed,
+						  &e->unsure);
+	for (uint32_t id = 0; id < index->filter_count; id++) {
+		enum apus_dp_verdict result =
+			apus_dp_predicate_eval(index->filters[id], e->payload, e->payload_bytes);
+
+		passed[count] = id;
+		count += result != APUS_DP_REJECT;
+		e->unsure |= result == APUS_DP_ERROR;
+	}
+	return count;
 }
 
-void apus_dp_writer_choose(struct apus_dp_writer *w)
+/* Returns true if the sample is news for a filtered destination. */
+static bool pass(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq seq,
+		 apus_seq from)
 {
-	w->filtering.visit++;
-	w->filtering.visit_count = w->filtering.open_count;
-	w->filtering.local_visit_count = w->filtering.open_local_count;
+	if (!d || !d->filtered || d->passed == seq)
+		return false;
+	if (d->passed < from)
+		w->selected[w->selected_count++] = d;
+	d->passed = seq;
+	return true;
 }
 
-static void choose_local(struct apus_dp_writer *w, uint32_t state)
+static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 {
-	struct apus_dp_writer_state *s = &w->states[state];
+	const struct apus_dp_writer_filtering *f = &w->filtering;
 
-	/* Its reader may be gone. */
-	if (!s->indexed || s->visited == w->filtering.visit)
-		return;
-	s->visited = w->filtering.visit;
-	w->filtering.local_visits[w->filtering.local_visit_count++] = state;
+	return APUS_LIKELY(slot < f->slot_count && w->states_used <= 64 * f->words) ||
+	       apus_dp_writer_reserve_results(w, NULL, w->cache.budget) == 0;
 }
 
-static void choose(struct apus_dp_writer *w, uint32_t destination)
-{
-	struct apus_dp_destination *d = &w->destinations[destination];
-
-	if (d->visited == w->filtering.visit)
-		return;
-	d->visited = w->filtering.visit;
-	w->filtering.visits[w->filtering.visit_count++] = destination;
-}
-
-/* A lifecycle change passes; so does what cannot be evaluated: the reader applies its filter anyway. */
-bool apus_dp_writer_judge(struct apus_dp_writer *w, uint32_t slot)
+void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
-	struct apus_dp_entry *e = &w->cache.entries[slot];
-	uint32_t count;
+	struct apus_dp_entry *e = slot != APUS_SHM_NO_SLOT ? &w->cache.entries[slot] : NULL;
+	uint32_t count, left_out = f->remote_count;
 
-	if (e->kind != APUS_ALIVE || !f->index || e->judged)
-		return false;
-	f->verdicts[slot].count = 0;
-	e->judged = true;
-	count = apus_dp_filter_index_match(f->index, apus_dp_cache_payload(&w->cache, slot),
-					   e->payload_bytes, f->passed, &e->unsure);
-	for (uint32_t i = 0; i < count; i++) {
-		uint32_t id = f->passed[i];
-
-		for (uint32_t k = f->first[id]; k < f->first[id + 1]; k++) {
-			const struct apus_dp_writer_follower *to = &f->followers[k];
-
-			if (to->local) {
-				choose_local(w, to->state);
-				continue;
-			}
-			if (w->config.reliable) {
-				__builtin_prefetch(&w->states[to->state]);
-				__builtin_prefetch(&w->states[to->state].covered);
-			}
-			note_passed(w, slot, to->state);
-			if (to->destination != UINT32_MAX)
-				choose(w, to->destination);
-		}
+	if (APUS_UNLIKELY(!e || e->kind != APUS_ALIVE || !f->index ||
+			  !has_room_for_result(w, slot))) {
+		for (uint32_t i = 0; i < w->destination_count; i++)
+			(void)pass(w, &w->destinations[i], e ? e->seq : w->last, from);
+		return;
 	}
-	return true;
+	f->verdicts[slot].count = 0;
+	e->evaluated = true;
+	count = evaluate(f->index, e, f->passed);
+	for (uint32_t i = 0; i < count; i++)
+		for (uint32_t k = f->first[f->passed[i]]; k < f->first[f->passed[i] + 1]; k++) {
+			struct apus_dp_destination *d = f->followers[k].destination;
+			const bool is_news = pass(w, d, e->seq, from);
+
+			if (d && d->kind >= APUS_DP_TO_LOCAL)
+				continue;
+			note_passed(w, slot, f->followers[k].state);
+			left_out -= is_news;
+		}
+	apus_counter_add(&w->counters.filtered, left_out);
 }
 
 static void put_word(uint8_t *at, uint32_t word)
@@ -322,7 +239,7 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	uint32_t results = 0, n = 0;
 
-	if (!e->judged || e->unsure || w->filtered_count == 0)
+	if (!e->evaluated || e->unsure || w->filtered_count == 0)
 		return 0;
 	for (uint32_t i = 0; i < count && n < APUS_DP_FILTER_INFO_MAX; i++) {
 		const struct apus_dp_writer_state *s = &w->states[states[i]];
@@ -343,7 +260,7 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot, uint32_t destination)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
-	const uint32_t *states = w->filtering.by_destination + d->first_idx;
+	const uint32_t *states = w->by_destination + d->first_idx;
 
 	if (!d->filtered)
 		return true;
@@ -351,128 +268,4 @@ bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot, uint32
 		if (!apus_dp_writer_is_rejected(w, slot, states[i]))
 			return true;
 	return false;
-}
-
-void apus_dp_writer_keep_covered(struct apus_dp_writer *w)
-{
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (!s->reliable)
-			s->covered = s->destination == UINT32_MAX
-					     ? w->sent
-					     : w->destinations[s->destination].covered;
-	}
-}
-
-/* What was left out before number `seq` goes in front of it, into its datagram: who gets that one hears of these.
- * Everybody behind the address can be told at once where no reader is reliable; one that is, and not served yet,
- * would take it for irrelevant to itself. */
-static void cover_best_effort(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq seq)
-{
-	apus_seq start = d->covered + 1;
-
-	d->covered = seq;
-	if (APUS_LIKELY(start >= seq))
-		return;
-	if (d->state_count == 1 || !w->config.reliable) {
-		apus_dp_writer_gap_to(w, &d->addr, d->one_participant ? &d->prefix : NULL, d->eid,
-				      start, seq);
-		return;
-	}
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const struct apus_dp_writer_state *s =
-			&w->states[w->filtering.by_destination[d->first_idx + i]];
-
-		if (!s->reliable)
-			apus_dp_writer_gap_to(w, &d->addr, &s->prefix, s->eid, start, seq);
-	}
-}
-
-void apus_dp_writer_note(struct apus_dp_writer *w, apus_seq seq, uint32_t slot,
-			 uint32_t destination)
-{
-	struct apus_dp_destination *d = &w->destinations[destination];
-
-	if (d->best_effort)
-		cover_best_effort(w, d, seq);
-	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
-
-		if (!s->reliable)
-			continue;
-		if (s->lazy) {
-			apus_dp_writer_cover(w, s, seq - 1);
-			s->covered = seq;
-		}
-		if (slot != APUS_SHM_NO_SLOT && s->predicate &&
-		    apus_dp_writer_is_rejected(w, slot, (uint32_t)(s - w->states)))
-			continue;
-		apus_dp_writer_owes(w, s, seq);
-		if (slot != APUS_SHM_NO_SLOT)
-			apus_dp_writer_window_sent(w, s, slot);
-	}
-}
-
-void apus_dp_writer_note_run(struct apus_dp_writer *w, apus_seq last, uint32_t destination)
-{
-	struct apus_dp_destination *d = &w->destinations[destination];
-
-	if (d->best_effort)
-		d->covered = last;
-	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
-
-		if (s->reliable)
-			apus_dp_writer_owes(w, s, last);
-	}
-}
-
-void apus_dp_writer_cover_behind(struct apus_dp_writer *w, uint32_t destination, apus_seq last)
-{
-	const struct apus_dp_destination *d = &w->destinations[destination];
-
-	for (uint32_t i = 0; d->filtered && i < d->state_count; i++)
-		apus_dp_writer_cover(w, apus_dp_writer_behind(w, destination, i), last);
-}
-
-void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq last)
-{
-	if (!s->lazy || s->covered >= last)
-		return;
-	apus_dp_writer_gap(w, s, s->covered + 1, last + 1,
-			   s->covered < w->gone_unsent ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED);
-	s->covered = last;
-}
-
-/* Says to some readers what they reject and where things stand. */
-void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w =
-		(struct apus_dp_writer *)((char *)timer -
-					  offsetof(struct apus_dp_writer, gap_timer));
-	struct apus_dp_writer_filtering *f = &w->filtering;
-	uint32_t told = 0;
-
-	for (uint32_t n = 0; n < w->match_count; n++) {
-		uint32_t at = f->gap_cursor < w->match_count ? f->gap_cursor : 0;
-		struct apus_dp_writer_state *s = &w->states[w->order[at]];
-		apus_seq last = apus_dp_writer_told(w, s);
-
-		if (s->lazy && s->covered < last) {
-			if (told++ == APUS_DP_GAPS_A_TIME) {
-				apus_dp_wheel_arm(&w->worker->wheel, timer,
-						  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
-				return;
-			}
-			apus_dp_writer_cover(w, s, last);
-			/* Who owes nothing need not answer: what it misses it finds missing later. */
-			apus_dp_writer_put_heartbeat(
-				w,
-				apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix,
-					       APUS_WIRE_HEARTBEAT_BYTES),
-				s->eid, apus_dp_writer_first(w, s), last, !s->owing_at);
-		}
-		f->gap_cursor = at + 1;
-	}
 }

@@ -68,12 +68,12 @@ uint32_t apus_dp_writer_fragment_count(const struct apus_dp_writer *w, uint32_t 
 static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot, uint32_t offset)
 {
 	if (w->outside && w->outside_slot == slot && offset > 0)
-		return w->outside + (offset - w->outside_at);
+		return w->outside + (offset - APUS_WIRE_ENCAP_BYTES);
 	return apus_dp_cache_payload(&w->cache, slot) + offset;
 }
 
-static void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
-			 const struct apus_dp_writer_target *target)
+void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
+				 const struct apus_dp_writer_target *target)
 {
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
@@ -91,13 +91,12 @@ static void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
 		.payload_bytes =
 			e->payload_bytes - offset < size ? e->payload_bytes - offset : size,
 		.key_only = e->key_only,
-		.qos = apus_dp_writer_inline_qos(w, e),
 	};
 
-	if (target->inline_qos)
-		apus_dp_writer_add_inline(w, e, &f.qos);
+	apus_dp_writer_inline_qos(w, e, target, &f.qos);
 	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
-	else if (n == 1 && e->judged && target->state_count == 1 && !e->marked) {
+	if (!target->inline_qos && n == 1 && e->evaluated && target->state_count == 1 &&
+	    !e->marked) {
 		f.qos.filter_info = info;
 		f.qos.filter_info_bytes =
 			apus_dp_writer_filter_info(w, slot, target->states, 1, info);
@@ -108,36 +107,12 @@ static void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
 	apus_counter_add(&w->counters.fragments, 1);
 }
 
-void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
-				 const struct apus_dp_destination *d)
-{
-	const struct apus_dp_writer_target target = {
-		.to = &d->addr,
-		.dest = d->one_participant ? &d->prefix : NULL,
-		.reader = d->eid,
-		.inline_qos = d->inline_qos,
-		.states = w->filtering.by_destination + d->first_idx,
-		.state_count = d->filter_info ? d->state_count : 0,
-	};
-
-	put_fragment(w, slot, n, &target);
-}
-
-/* The same for one reader. */
 static void put_for(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
 		    const struct apus_dp_writer_state *s)
 {
-	const uint32_t idx = (uint32_t)(s - w->states);
-	const struct apus_dp_writer_target target = {
-		.to = &s->addr,
-		.dest = &s->prefix,
-		.reader = s->eid,
-		.inline_qos = s->inline_qos,
-		.states = &idx,
-		.state_count = s->filter_info,
-	};
+	const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
 
-	put_fragment(w, slot, n, &target);
+	apus_dp_writer_put_fragment(w, slot, n, &target);
 }
 
 /* What a buffer of the default socket.receive_bytes holds. The kernel grants twice that, since it counts what it adds to
@@ -251,7 +226,8 @@ static bool rest_follows(const struct apus_dp_writer *w, const struct apus_dp_wr
 {
 	if (!apus_dp_prefix_is_apus(&s->prefix) || s->unsent_seq)
 		return true;
-	return w->destinations[s->destination].eid.value && !s->lazy && outstanding(w, s, slot) > 0;
+	return w->destinations[s->destination].target.reader.value && !s->lazy &&
+	       outstanding(w, s, slot) > 0;
 }
 
 /* The rest of a sample, and the large ones after it, follow. */
@@ -278,7 +254,7 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 		return true;
 	}
 	for (uint32_t n = 1; n <= count; n++)
-		apus_dp_writer_put_fragment(w, slot, n, d);
+		apus_dp_writer_put_fragment(w, slot, n, &d->target);
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
 
@@ -299,21 +275,9 @@ static uint32_t unsent_from(const struct apus_dp_writer *w, const struct apus_dp
 	apus_seq seq = w->cache.entries[slot].seq;
 
 	if (seq < s->relevant || seq > w->sent || !apus_dp_writer_is_large(w, slot) ||
-	    apus_dp_writer_is_rejected(w, slot, (uint32_t)(s - w->states)))
+	    apus_dp_writer_is_rejected(w, slot, s->idx))
 		return 0;
 	return seq == s->unsent_seq ? s->unsent_fragment : 1;
-}
-
-uint32_t apus_dp_writer_find_from(const struct apus_dp_writer *w, apus_seq seq)
-{
-	uint32_t slot = apus_dp_cache_find(&w->cache, seq);
-
-	if (slot != NONE)
-		return slot;
-	for (slot = w->cache.head; slot != NONE; slot = w->cache.entries[slot].next)
-		if (w->cache.entries[slot].seq >= seq)
-			break;
-	return slot;
 }
 
 /* Fragments first … last have just been sent: a request for them has crossed with them. */
@@ -339,8 +303,8 @@ static void push_portion(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			 struct apus_mono now)
 {
 	uint32_t size = w->worker->config.fragment_bytes, budget = s->push_bytes;
-	uint32_t slot = apus_dp_writer_find_from(w, s->unsent_seq > s->acked ? s->unsent_seq
-									     : s->acked + 1);
+	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->unsent_seq > s->acked ? s->unsent_seq
+										    : s->acked + 1);
 
 	for (; slot != NONE; slot = w->cache.entries[slot].next) {
 		uint32_t n = unsent_from(w, s, slot),
@@ -421,8 +385,8 @@ static bool push_rest(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 
 void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	uint32_t slot = apus_dp_writer_find_from(w, s->unsent_seq > s->acked ? s->unsent_seq
-									     : s->acked + 1);
+	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->unsent_seq > s->acked ? s->unsent_seq
+										    : s->acked + 1);
 
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
 	     slot = w->cache.entries[slot].next) {
@@ -643,8 +607,7 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 	s->frag_heard = now;
 	apus_counter_add(&writer->counters.nack_frags, 1);
 	slot = nack->seq >= s->relevant ? apus_dp_cache_find(&writer->cache, nack->seq) : NONE;
-	if (slot == NONE ||
-	    apus_dp_writer_is_rejected(writer, slot, (uint32_t)(s - writer->states))) {
+	if (slot == NONE || apus_dp_writer_is_rejected(writer, slot, s->idx)) {
 		apus_dp_writer_gap(writer, s, nack->seq, nack->seq + 1,
 				   apus_dp_writer_gap_kind(writer, s, nack->seq));
 		return true;

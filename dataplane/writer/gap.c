@@ -52,10 +52,12 @@ void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_write
 enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 					      const struct apus_dp_writer_state *s, apus_seq seq)
 {
-	if (seq <= s->matched_after || w->config.directed || !apus_dp_prefix_is_apus(&s->prefix))
+	if (seq < s->relevant || w->config.directed || !apus_dp_prefix_is_apus(&s->prefix))
 		return APUS_DP_GAP_UNSAID;
 	if (apus_dp_cache_find(&w->cache, seq) != APUS_SHM_NO_SLOT)
 		return APUS_DP_GAP_FILTERED;
+	if (seq <= s->matched_after)
+		return APUS_DP_GAP_UNSAID;
 	if (seq >= s->filtered_to)
 		return APUS_DP_GAP_GONE;
 	/* What had passed its filter it would still have to acknowledge. */
@@ -72,4 +74,45 @@ void apus_dp_writer_find_gone_unsent(struct apus_dp_writer *w, apus_seq from)
 		if (apus_dp_cache_find(&w->cache, seq) == APUS_SHM_NO_SLOT &&
 		    !apus_dp_writer_marker(w, seq, seq))
 			w->gone_unsent = seq;
+}
+
+void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq last)
+{
+	if (!s->lazy || s->covered >= last)
+		return;
+	apus_dp_writer_gap(w, s, s->covered + 1, last + 1,
+			   s->covered < w->gone_unsent ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED);
+	s->covered = last;
+}
+
+/* Says to some readers what they reject and where things stand. */
+void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w =
+		(struct apus_dp_writer *)((char *)timer -
+					  offsetof(struct apus_dp_writer, gap_timer));
+	struct apus_dp_writer_filtering *f = &w->filtering;
+	uint32_t told = 0;
+
+	for (uint32_t n = 0; n < w->match_count; n++) {
+		uint32_t at = f->gap_cursor < w->match_count ? f->gap_cursor : 0;
+		struct apus_dp_writer_state *s = &w->states[w->order[at]];
+		apus_seq last = apus_dp_writer_told(w, s);
+
+		if (s->lazy && s->covered < last) {
+			if (told++ == APUS_DP_GAPS_A_TIME) {
+				apus_dp_wheel_arm(&w->worker->wheel, timer,
+						  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
+				return;
+			}
+			apus_dp_writer_cover(w, s, last);
+			/* Who owes nothing need not answer: what it misses it finds missing later. */
+			apus_dp_writer_put_heartbeat(
+				w,
+				apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix,
+					       APUS_WIRE_HEARTBEAT_BYTES),
+				s->eid, apus_dp_writer_first(w, s), last, !s->owing_at);
+		}
+		f->gap_cursor = at + 1;
+	}
 }

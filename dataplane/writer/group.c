@@ -94,13 +94,40 @@ static void forget_markers(struct apus_dp_writer *w)
 	w->marker_count = kept;
 }
 
+int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const uint32_t samples =
+		c->slot_count < c->limits.max_samples ? c->slot_count : c->limits.max_samples;
+	struct apus_dp_array markers =
+		APUS_DP_ARRAY(w->markers, APUS_DP_MARKER_MIN, w->marker_count);
+
+	/* Ends of sets without samples need room too, which a small history does not give. */
+	while (markers.count < 2 * (size_t)samples ||
+	       (c->limits.grows & APUS_GROWS_SAMPLES && markers.count < 2048))
+		markers.count *= 2;
+	if (markers.count <= w->marker_max)
+		return 0;
+	if (apus_dp_block_resize(&w->marker_block, &markers, 1, NULL, budget) != 0)
+		return APUS_ENOMEM;
+	w->marker_max = (uint32_t)markers.count;
+	return 0;
+}
+
 static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
 {
+	(void)apus_dp_writer_reserve_markers(w, w->cache.budget);
+	if (w->marker_count < w->marker_max)
+		return;
 	forget_markers(w);
 	if (w->marker_count <= w->marker_max - w->marker_max / 4)
 		return;
 	apus_dp_writer_serve(w, now); /* many were never sent: none of those is given up */
 	forget_markers(w);
+	if (w->marker_count < w->marker_max)
+		return;
+	/* The memory budget has refused more room. Readers take the oldest set for broken. */
+	memmove(w->markers, w->markers + 1, --w->marker_count * sizeof(*w->markers));
 }
 
 /* Ends the writer's part of a set. The marker is held or sent like a sample. */

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * What the files of the writer share: writer.c (life, writing, repairs, heartbeats), writer/frag.c (large
- * samples), writer/adopt.c. Nothing else includes this.
- */
+/* What the files of the writer share. */
 #ifndef APUS_DATAPLANE_WRITER_INTERNAL_H
 #define APUS_DATAPLANE_WRITER_INTERNAL_H
 
@@ -10,6 +7,7 @@
 
 #include "dataplane/core/context.h"
 #include "dataplane/writer/writer.h"
+#include "wire/cdr/cdr.h"
 
 /** Of a GAP with its header. */
 #define APUS_DP_GAP_BYTES 68
@@ -57,93 +55,88 @@ static inline bool apus_dp_writer_is_large(const struct apus_dp_writer *w, uint3
 	return w->cache.entries[slot].payload_bytes > w->worker->config.fragment_bytes;
 }
 
-/** A sample whose DATA is as short as it can be. */
-static inline bool apus_dp_writer_is_plain(const struct apus_dp_writer *w,
-					   const struct apus_dp_entry *e)
+/** True if the state belongs to a destination on the network. */
+static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
+						const struct apus_dp_writer_state *s)
 {
-	return e->kind == APUS_ALIVE && !e->key_only && !e->judged &&
-	       e->payload_bytes <= w->worker->out.copy_bytes &&
-	       e->payload_bytes <= w->worker->config.fragment_bytes && e->payload_bytes >= 4 &&
-	       !e->marked;
+	return s->destination < w->network_count;
 }
 
-/** The oldest sample that was served and lies behind a cursor, or APUS_SHM_NO_SLOT. */
-uint32_t apus_dp_writer_slot_behind(const struct apus_dp_writer *w, apus_seq cursor);
+/* writer/plan.c */
+
+/** Allocates the arrays of matches, or enlarges them; derive() is due then. Returns 0 or APUS_ENOMEM. */
+int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
+				   struct apus_shm_arena *arena, struct apus_budget *budget);
+/** Changes whether a local destination gets all samples. Not during a transmission. */
+void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				 bool filtered);
+/** Ends the credit of all destinations on the network. */
+void apus_dp_writer_revoke_credit(struct apus_dp_writer *w);
+
+/* writer/direct.c: local readers and rings */
+
+/** Hands a sample to a local reader. Returns false if the reader wants it again later. */
+bool apus_dp_writer_deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			    const struct apus_dp_entry *e, bool filter_passed,
+			    struct apus_mono now);
+/** A reader that is not behind has no use for the samples up to `seq` that it has not been given. */
+void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq);
+/** The samples from `seq` on wait for a reader, unless earlier ones do. */
+void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				apus_seq seq);
+/** Gives a reader that is behind as many samples as it takes. */
+void apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     struct apus_mono now);
+/** Removes a sample from the history. The readers that are still waiting for it have lost it. */
+void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot);
+/** True if the index has the present filter of a local reader. */
+bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
 
 /* writer/shm.c */
 
-/** Serves readers in shared memory from their cursors. */
-void apus_dp_writer_serve_shm(struct apus_dp_writer *w, struct apus_mono now);
-/** Gives the sample that is being added, and will be served at once, to those that have all before
- *  it and no filter. Serving does the rest: the others, and waking. */
-void apus_dp_writer_lead_shm(struct apus_dp_writer *w, uint32_t slot);
-/** Puts what is said of a new sample where readers in shared memory find it. */
-void apus_dp_writer_mark_slot(struct apus_dp_writer *w, uint32_t slot);
-/** Tells one that the writer is alive. */
+/** Puts a sample, or the end of a set, into a reader's ring. Returns false if there is no room. */
+bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			      uint32_t slot);
+bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				const struct apus_dp_marker *marker);
+/** Gives sample `seq` to the readers of the broadcast ring, or sends them back to their own rings.
+ *  The slot is APUS_SHM_NO_SLOT for the end of a set. Returns true if they have the sample. */
+bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t slot);
+/** What is left to do for a ring that has broken, or whose reader holds slots. */
+void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring);
+/** Tells a reader that the writer is alive. */
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
-/** A sample that was served is about to be given up: those whose ring had no room for it have lost
- *  it. */
-void apus_dp_writer_lose_shm(struct apus_dp_writer *w, uint32_t slot);
-/** The timer's function. */
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
+/** How often rings are polled for acknowledgements. */
+#define APUS_DP_POLL_RINGS_NS (100 * APUS_NS_PER_US)
 
 /* writer/filter.c */
 
-/** Allocates what filtering needs. Returns 0 or APUS_ENOMEM; fini is for either. */
-int apus_dp_writer_filter_init(struct apus_dp_writer *w, struct apus_shm_arena *arena);
-/** Frees it. */
-void apus_dp_writer_filter_fini(struct apus_dp_writer *w);
-/** Part of apus_dp_writer_derive(): groups states by filter and by destination. */
+/** Sizes the filter results for the present slots and matches. Returns 0 or APUS_ENOMEM. */
+int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_arena *arena,
+				   struct apus_budget *budget);
+/** Part of apus_dp_writer_derive(): groups the readers by filter. */
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w);
-/** A reader of this worker is visited for every sample; no longer. Not while a sample is served. */
-void apus_dp_writer_open(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-void apus_dp_writer_close(struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
-/** True if the filter of a matched reader rejected the sample. */
+/** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
+ *  the first number of the transmission. APUS_SHM_NO_SLOT, for the end of a set, selects all. */
+void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from);
+/** True if the filter of a matched reader rejects the sample. */
 bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, uint32_t state_idx);
-/** Evaluates the readers' filters over a sample, keeps the verdicts with it, and chooses the destinations of
- *  who passes it. False: nothing was evaluated, and everybody gets it. */
-bool apus_dp_writer_judge(struct apus_dp_writer *w, uint32_t slot);
-/** Begins to choose: so far the destinations that take everything. */
-void apus_dp_writer_choose(struct apus_dp_writer *w);
-/** A sample of a directed writer: whoever is not meant gets a GAP. Such a writer has no filters. */
-void apus_dp_writer_direct(struct apus_dp_writer *w, uint32_t slot, const struct apus_prefix *to);
 /** Signatures that one DATA has room for, and the bytes of their information. */
 #define APUS_DP_FILTER_INFO_MAX   8
 #define APUS_DP_FILTER_INFO_BYTES (12 + 16 * APUS_DP_FILTER_INFO_MAX)
-/** ContentFilterInfo_t of a sample for readers, given by their states: which of their filters it passes. Returns
- *  its bytes; 0: there is nothing to say. */
+/** Writes the ContentFilterInfo_t of a sample for some readers. Returns its bytes; 0: there is none. */
 uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slot,
 				    const uint32_t *states, uint32_t count,
 				    uint8_t out[APUS_DP_FILTER_INFO_BYTES]);
-/** True if some reader behind a destination wants the sample; then it goes once, for all of them. */
+/** True if some reader behind a destination wants the sample. */
 bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot, uint32_t destination);
 /** The i-th reader behind a destination. */
 static inline struct apus_dp_writer_state *apus_dp_writer_behind(const struct apus_dp_writer *w,
 								 uint32_t destination, uint32_t i)
 {
-	return &w->states[w->filtering.by_destination[w->destinations[destination].first_idx + i]];
+	return &w->states[w->by_destination[w->destinations[destination].first_idx + i]];
 }
-/** Number `seq` is about to be sent to the readers behind a destination: they are told of what they reject before
- *  it, and owe an acknowledgement. slot: of the sample, or APUS_SHM_NO_SLOT for the end of a set, which is for all. */
-void apus_dp_writer_note(struct apus_dp_writer *w, apus_seq seq, uint32_t slot,
-			 uint32_t destination);
-/** The numbers behind one that was noted, up to `last`, are sent as well; nobody rejects any. */
-void apus_dp_writer_note_run(struct apus_dp_writer *w, apus_seq last, uint32_t destination);
-/** Before destinations are derived anew: their best-effort readers keep what they have been told. */
-void apus_dp_writer_keep_covered(struct apus_dp_writer *w);
-/** Before numbers from last + 1 on are looked at: `acked` of the readers behind a destination becomes valid. */
-static inline void apus_dp_writer_settle_behind(struct apus_dp_writer *w, uint32_t destination,
-						apus_seq last)
-{
-	for (uint32_t i = 0; i < w->destinations[destination].state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
-
-		if (!s->owing_at)
-			s->acked = last;
-	}
-}
-/** apus_dp_writer_cover() for all readers behind a destination. */
-void apus_dp_writer_cover_behind(struct apus_dp_writer *w, uint32_t destination, apus_seq last);
 /** A lazy reader is told that all up to number `last` that it has not heard of is irrelevant to it. */
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq last);
 /** Timer function of gap_timer. */
@@ -158,17 +151,24 @@ void apus_dp_writer_owing_begin(struct apus_dp_writer_state *s);
 void apus_dp_writer_owing_sync(struct apus_dp_writer *w);
 /** And after it. */
 void apus_dp_writer_owing_derive(struct apus_dp_writer *w);
-/** The same for one reader of this worker, whose `acked` is valid: from now on it is visited for every sample, or no
- *  longer; or it is gone. */
-void apus_dp_writer_owing_pin(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-void apus_dp_writer_owing_unpin(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** A local reader is gone. */
 void apus_dp_writer_owing_drop(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** Readers behind a destination have yet to acknowledge number `seq`. */
-void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq);
+/** Puts a state into the heap. */
+void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx);
+/** A reader has yet to acknowledge number `seq`. */
+static inline void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				       apus_seq seq)
+{
+	s->owed_last = seq;
+	if (APUS_LIKELY(s->owing_at))
+		return;
+	s->acked = seq - 1;
+	apus_dp_writer_owing_enter(w, s->idx);
+}
 /** A reader acknowledges up to `seq`, more than before. */
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq);
-/** Its `acked` has grown. */
+/** A reader's `acked` has grown. */
 void apus_dp_writer_owing_moved(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 
 /** writer/send.c: the first number that a HEARTBEAT tells a reader of: that of the first sample that is still there. What
@@ -179,16 +179,29 @@ apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_
 void apus_dp_writer_put_heartbeat(struct apus_dp_writer *w, struct apus_wire_builder *b,
 				  struct apus_eid reader, apus_seq first, apus_seq last,
 				  bool final);
-/** Whom a DATA is for, and what it has to look like. */
-struct apus_dp_writer_target {
-	const struct apus_dp_addr *to;
-	const struct apus_prefix *dest; /* NULL: everybody there */
-	struct apus_eid reader;
-	bool hash_only;         /* a dispose is a key hash without payload */
-	bool inline_qos;        /* each sample has its key hash and the writer's QoS */
-	const uint32_t *states; /* the readers */
-	uint32_t state_count;
-};
+/** The target of a message for one reader. */
+static inline struct apus_dp_writer_target
+apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
+{
+	return (struct apus_dp_writer_target){.to = &s->addr,
+					      .dest = &s->prefix,
+					      .reader = s->eid,
+					      .hash_only = s->hash_only_dispose,
+					      .inline_qos = s->inline_qos,
+					      .states = &s->idx,
+					      .state_count = s->filter_info};
+}
+/** Sends the changes from number `from` to `sent` to a destination on the network. `first` is the
+ *  slot of the first sample among them, or APUS_SHM_NO_SLOT. */
+void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
+			 uint32_t first, struct apus_mono now);
+/** Fills in the inline QoS of a sample, but for filter results. `qos` is zero before. */
+void apus_dp_writer_inline_qos(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
+			       const struct apus_dp_writer_target *target,
+			       struct apus_wire_inline_out *qos);
+/** Puts fragment number n (from 1) of a sample. */
+void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
+				 const struct apus_dp_writer_target *target);
 /** Puts the DATA of a sample. */
 void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 			       const struct apus_dp_writer_target *target);
@@ -207,19 +220,6 @@ struct apus_dp_gap_run {
 /** Puts it for one reader, if there is one, and empties it. */
 void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			    struct apus_dp_gap_run *run);
-/** Evaluates readers' filters over samples that are about to be served, before any of them is. `from`, `first` as in
- *  apus_dp_writer_send(). */
-void apus_dp_writer_judge_all(struct apus_dp_writer *w, apus_seq from, uint32_t first);
-/** Sends changes from number `from` to the newest to all destinations. first: slot of the first sample among
- *  them, or APUS_SHM_NO_SLOT. */
-void apus_dp_writer_send(struct apus_dp_writer *w, apus_seq from, uint32_t first,
-			 struct apus_mono now);
-/** Inline QoS of a sample: what kind of change it is, and of which instance. */
-struct apus_wire_inline_out apus_dp_writer_inline_qos(const struct apus_dp_writer *w,
-						      const struct apus_dp_entry *e);
-/** Adds what a reader that expects inline QoS wants with every sample. */
-void apus_dp_writer_add_inline(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
-			       struct apus_wire_inline_out *qos);
 /** State of a matched reader, or NULL. */
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid);
@@ -239,25 +239,14 @@ void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			apus_seq start, apus_seq end, enum apus_dp_gap_kind kind);
 
-/** writer/local.c: serves the readers of this worker with what was sent; true if one has come further. from: the
- *  first number that is new. */
-bool apus_dp_writer_serve_local(struct apus_dp_writer *w, apus_seq from, struct apus_mono now);
-/** An indexed reader counts what it was spared, but for the last `served` samples. */
-void apus_dp_writer_skipped(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			    uint64_t served);
-/** Derivation: which local readers are indexed. */
-void apus_dp_writer_derive_indexed(struct apus_dp_writer *w);
-/** Some filter is in the index for a reader. */
-static inline bool apus_dp_writer_judges(const struct apus_dp_writer *w)
-{
-	return w->filtered_count || w->indexed_count;
-}
-
-/** writer.c: sends what is held, suspended or not. */
+/** writer/write.c: transmits the held samples, also of a suspended writer. */
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now);
+void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /** writer/group.c: what the publisher has to say of change `seq`; counts it. */
 void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks);
+/** Makes room for twice as many ends of sets as the history has for samples. Returns 0 or APUS_ENOMEM. */
+int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget);
 /** The first end of a set from number `from` to `to`, or NULL. */
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to);
@@ -290,18 +279,36 @@ void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t d
 void apus_dp_writer_send_markers(struct apus_dp_writer *w, uint32_t destination, apus_seq *next,
 				 apus_seq below, struct apus_dp_follow_up *f);
 
-/** writer/window.c: what a small sample takes of a window beside its payload. */
-uint32_t apus_dp_writer_overhead(const struct apus_dp_writer *w, bool alone);
-/** The reader whose window a destination has to mind, or NULL. */
-struct apus_dp_writer_state *apus_dp_writer_windowed(struct apus_dp_writer *w,
-						     uint32_t destination);
+/** True if readers have a send window; see writer/window.c. */
+static inline bool apus_dp_writer_has_window(const struct apus_dp_writer *w)
+{
+	return w->config.cache.depth == 0 && !w->config.proof_secret &&
+	       w->largest_bytes <= w->worker->config.fragment_bytes;
+}
+
+/** What a small sample takes of a receive buffer beside its payload: the kernel's share of a datagram,
+ *  or the headers in a packed one. */
+static inline uint32_t apus_dp_writer_overhead(const struct apus_dp_writer *w, bool alone)
+{
+	if (!apus_dp_writer_has_window(w))
+		return 0;
+	return alone && w->config.batch_bytes == 0 ? 640 : 40;
+}
+
+/** The reader whose window limits a destination, or NULL. */
+static inline struct apus_dp_writer_state *
+apus_dp_writer_windowed(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	return d->target.reader.value && d->reliable && apus_dp_writer_has_window(w) ? d->state
+										     : NULL;
+}
+
+/** Bytes that are free in a reader's window after the newest sample. */
+uint64_t apus_dp_writer_window_room(const struct apus_dp_writer *w,
+				    const struct apus_dp_writer_state *s);
 /** True if its window has room for the sample in `slot`; else it waits from there on. */
 bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				  uint32_t slot, struct apus_mono now);
-/** How far samples from `slot` on may go: up to so many bytes written, as in entries' offset_bytes, its own behind it
- *  included. Needs no clock, and has nobody wait. */
-uint64_t apus_dp_writer_window_end(const struct apus_dp_writer *w,
-				   const struct apus_dp_writer_state *s, uint32_t slot);
 /** Sends what waits, as far as the window goes. */
 void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				struct apus_mono now);
@@ -368,8 +375,6 @@ void apus_dp_writer_answer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 /** writer/frag.c: bytes written before the sample in `slot`, from number `from` on. */
 uint64_t apus_dp_writer_outstanding(const struct apus_dp_writer *w, apus_seq from, uint32_t slot);
-/** The slot of the first number from `seq` on that is still in the cache, or APUS_SHM_NO_SLOT. */
-uint32_t apus_dp_writer_find_from(const struct apus_dp_writer *w, apus_seq seq);
 /** Begins a new match. */
 void apus_dp_writer_push_begin(const struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Sends as much of a large sample to a destination as its readers have shown to have room for. Returns
@@ -380,14 +385,13 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Number of fragments of a large sample. */
 uint32_t apus_dp_writer_fragment_count(const struct apus_dp_writer *w, uint32_t slot);
-/** Puts fragment number n (1 …) of a sample for all readers behind a destination. */
-void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
-				 const struct apus_dp_destination *destination);
 
 /** writer/pace.c: sends the beginning of a large sample to a destination whose readers are all best-effort; the
  *  rest follows by the timer. */
 void apus_dp_writer_pace_begin(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
 			       struct apus_mono now);
+/** Sends all those rests at once: before the next write, and at the end. */
+void apus_dp_writer_pace_flush(struct apus_dp_writer *writer);
 /** A portion of each such rest; true if something is left. */
 bool apus_dp_writer_pace_on(struct apus_dp_writer *w);
 /** The lowest number that some rest is of; only while `paces`. */

@@ -5,7 +5,7 @@
  * rejects everything or has acknowledged everything, costs a sample nothing.
  *
  * A reader in the heap has a valid `acked`; one outside has done with all that was sent. Readers that are
- * served by no destination (awaited, demoted, without an address, of this worker and not indexed) are *pinned*: in
+ * served by no destination (awaited, demoted, without an address) and readers of rings are *pinned*: in
  * the heap for good.
  */
 #include "dataplane/writer/internal.h"
@@ -43,9 +43,9 @@ static void sift_down(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 	put_at(w, at, idx);
 }
 
-static void enter(struct apus_dp_writer *w, uint32_t idx)
+void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx)
 {
-	sift_up(w, w->owing_count++, idx);
+	sift_up(w, w->owing_count++, state_idx);
 }
 
 static void leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
@@ -73,10 +73,8 @@ void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (s->reliable && !s->indexed)
+		if (s->reliable)
 			s->acked = apus_dp_writer_acked_by(w, s);
-		else if (s->indexed && !s->owing_at && s->acked < w->sent)
-			s->acked = w->sent;
 	}
 }
 
@@ -89,43 +87,19 @@ void apus_dp_writer_owing_derive(struct apus_dp_writer *w)
 		/* It learns by HEARTBEATs of all there is. */
 		if (s->pinned)
 			s->owed_last = w->sent;
-		s->pinned = s->destination == UINT32_MAX && !s->indexed;
+		s->pinned = s->destination == UINT32_MAX || s->shm;
 		s->owing_at = 0;
 		if (s->reliable && (s->pinned || s->acked < w->sent))
-			enter(w, w->order[i]);
+			apus_dp_writer_owing_enter(w, w->order[i]);
 		else
 			s->pending_bytes = 0;
 	}
-}
-
-void apus_dp_writer_owing_pin(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	s->pinned = true;
-	if (s->reliable && !s->owing_at)
-		enter(w, (uint32_t)(s - w->states));
-}
-
-void apus_dp_writer_owing_unpin(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	s->pinned = false;
-	s->owed_last = w->sent; /* it has been offered all there is */
-	if (s->owing_at && s->acked >= w->sent)
-		leave(w, s);
 }
 
 void apus_dp_writer_owing_drop(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	if (s->owing_at)
 		leave(w, s);
-}
-
-void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq)
-{
-	s->owed_last = seq;
-	if (APUS_LIKELY(s->owing_at))
-		return;
-	s->acked = seq - 1;
-	enter(w, (uint32_t)(s - w->states));
 }
 
 void apus_dp_writer_owing_moved(struct apus_dp_writer *w, struct apus_dp_writer_state *s)

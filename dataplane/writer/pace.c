@@ -21,7 +21,7 @@ static void portion(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ui
 	uint32_t size = w->worker->config.fragment_bytes, slot = NONE, count;
 	const struct apus_dp_destination *d;
 
-	if (s->destination < w->destination_count)
+	if (s->destination < w->network_count)
 		slot = apus_dp_cache_find(&w->cache, s->rest_seq);
 	if (slot == NONE) { /* removed, or nobody is there any more */
 		s->rest_seq = 0;
@@ -30,7 +30,7 @@ static void portion(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ui
 	d = &w->destinations[s->destination];
 	count = apus_dp_writer_fragment_count(w, slot);
 	do {
-		apus_dp_writer_put_fragment(w, slot, s->rest_fragment++, d);
+		apus_dp_writer_put_fragment(w, slot, s->rest_fragment++, &d->target);
 		budget -= size < budget ? size : budget;
 	} while (s->rest_fragment <= count && budget >= size);
 	if (s->rest_fragment > count)
@@ -40,7 +40,7 @@ static void portion(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ui
 void apus_dp_writer_pace_begin(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
 			       struct apus_mono now)
 {
-	struct apus_dp_writer_state *s = &w->states[w->destinations[destination].first_state];
+	struct apus_dp_writer_state *s = w->destinations[destination].state;
 
 	if (s->rest_seq)
 		portion(w, s, UINT64_MAX);

@@ -51,16 +51,7 @@ struct repair {
 /* Puts the DATA of a sample for one reader. */
 static void put_again(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, uint32_t slot)
 {
-	const uint32_t idx = (uint32_t)(s - w->states);
-	const struct apus_dp_writer_target target = {
-		.to = &s->addr,
-		.dest = &s->prefix,
-		.reader = s->eid,
-		.hash_only = s->hash_only_dispose,
-		.inline_qos = s->inline_qos,
-		.states = &idx,
-		.state_count = 1,
-	};
+	const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
 
 	apus_dp_writer_put_sample(w, slot, &target);
 }
@@ -109,7 +100,7 @@ static void repair_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		apus_counter_add(&w->counters.repairs, 1);
 		return;
 	}
-	if (slot == NONE || apus_dp_writer_is_rejected(w, slot, (uint32_t)(s - w->states))) {
+	if (slot == NONE || apus_dp_writer_is_rejected(w, slot, s->idx)) {
 		enum apus_dp_gap_kind kind = apus_dp_writer_gap_kind(w, s, seq);
 
 		if (r->run.start && r->run.end == seq && r->run.kind == kind) {

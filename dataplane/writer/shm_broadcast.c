@@ -30,7 +30,7 @@ bool apus_dp_shm_broadcast_may_join(struct apus_dp_shm_out *end)
 void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end)
 {
 	struct apus_dp_shm_broadcast *b = end->broadcast;
-	struct apus_shm_desc desc = switch_behind(end->cursor, b->ring.tail);
+	struct apus_shm_desc desc = switch_behind(end->before, b->ring.tail);
 
 	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
 		return;
@@ -40,7 +40,7 @@ void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end)
 	end->is_member = end->follows = b->is_followed = true;
 	end->next_member = b->members;
 	b->members = end;
-	b->last = end->cursor;
+	b->last = end->before;
 	b->recall_at = 0; /* not known */
 }
 
@@ -94,7 +94,7 @@ uint32_t apus_dp_shm_broadcast_room(struct apus_dp_shm_broadcast *b)
 			b->ring.head = end->view.head;
 		if (end->follows && end->displaces && end->view.head + RECALL_CELLS < b->recall_at)
 			b->recall_at = end->view.head + RECALL_CELLS;
-		/* The next sample must leave the express lane: only serving tells control. */
+		/* The next sample ends the detour, so that control hears of it. */
 		if (end->ring.broken)
 			b->recall_at = 0;
 	}
@@ -108,16 +108,6 @@ bool apus_dp_shm_broadcast_has_room(struct apus_dp_shm_broadcast *b)
 	return apus_dp_shm_broadcast_room(b) > 0 && b->ring.tail < b->recall_at;
 }
 
-bool apus_dp_shm_broadcast_put(struct apus_dp_shm_broadcast *b, const struct apus_shm_desc *desc,
-			       const void *payload, uint32_t payload_bytes)
-{
-	if (!apus_dp_shm_broadcast_has_room(b))
-		return false;
-	apus_shm_ring_put(&b->ring, desc, payload, payload_bytes);
-	b->last++;
-	return true;
-}
-
 void apus_dp_shm_broadcast_publish(struct apus_dp_shm_broadcast *b)
 {
 	if (!apus_shm_ring_publish(&b->ring))
@@ -125,7 +115,7 @@ void apus_dp_shm_broadcast_publish(struct apus_dp_shm_broadcast *b)
 	for (struct apus_dp_shm_out *end = b->members; end; end = end->next_member) {
 		if (!end->follows)
 			continue;
-		end->cursor = end->before = b->last;
+		end->before = b->last;
 		apus_dp_shm_out_signal(end);
 	}
 }

@@ -23,7 +23,7 @@
  *
  * Invariants: a member is an end whose reader may still read the broadcast ring, and no cell from
  * its head on is overwritten, even if its match has ended. Followers are members that have not been
- * sent back: without a filter, their cursor at `last`. All under the writer's turn.
+ * sent back: without a filter, given all up to `last`. All under the writer's turn.
  */
 #ifndef APUS_DATAPLANE_SHM_BROADCAST_H
 #define APUS_DATAPLANE_SHM_BROADCAST_H
@@ -52,10 +52,7 @@ bool apus_dp_shm_broadcast_may_join(struct apus_dp_shm_out *end);
 /** Has such an end follow, if its own ring has a cell for saying so. It must have been given all
  *  that the writer has sent. */
 void apus_dp_shm_broadcast_join(struct apus_dp_shm_out *end);
-/** Gives all followers the sample behind `last`. False: there is no room; nothing has changed. */
-bool apus_dp_shm_broadcast_put(struct apus_dp_shm_broadcast *b, const struct apus_shm_desc *desc,
-			       const void *payload, uint32_t payload_bytes);
-/** Moves the followers' cursors behind what was put, and wakes those that sleep. */
+/** Moves the followers' `before` behind what was put, and wakes those that sleep. */
 void apus_dp_shm_broadcast_publish(struct apus_dp_shm_broadcast *b);
 /** Sends the followers back to their own rings, if there are any. NULL is allowed. */
 void apus_dp_shm_broadcast_dismiss(struct apus_dp_shm_broadcast *b);

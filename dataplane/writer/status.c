@@ -12,9 +12,6 @@
 
 #include <apus/status.h>
 
-#include <stdlib.h>
-#include <string.h>
-
 static bool is_manual(const struct apus_dp_writer *w)
 {
 	return w->config.liveliness != APUS_AUTOMATIC && apus_dp_is_finite(w->config.lease_ns);
@@ -27,15 +24,14 @@ static bool is_grouped(const struct apus_dp_writer *w)
 
 static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now);
 
-int apus_dp_writer_create_status(struct apus_dp_writer *writer)
+void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 {
+	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
+
+	apus_dp_deadlines_init(deadlines, deadlines->nodes, writer->config.deadline_ns);
 	writer->alarm.fn = alarm_fn;
-	writer->has_status = is_manual(writer) || apus_dp_is_finite(writer->config.deadline_ns);
+	writer->has_status = is_manual(writer) || apus_dp_deadlines_are_set(deadlines);
 	writer->expires = apus_dp_is_finite(writer->config.lifespan_ns);
-	if (!apus_dp_is_finite(writer->config.deadline_ns))
-		return 0;
-	writer->deadlines = calloc(writer->config.cache.max_instances, sizeof(*writer->deadlines));
-	return writer->deadlines ? 0 : APUS_ENOMEM;
 }
 
 void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now)
@@ -116,90 +112,46 @@ void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now)
 /* --- deadlines ------------------------------------------------------------------------------------ */
 
 void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_ns,
-			       int64_t lifespan_ns, struct apus_dp_deadline **spare,
-			       struct apus_mono now)
+			       int64_t lifespan_ns, struct apus_mono now)
 {
-	int64_t before = writer->config.deadline_ns;
-
-	writer->express.seq = 0;
+	apus_dp_writer_revoke_credit(writer);
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);
 		writer->mixed_until = writer->last;
 	}
-	if (deadline_ns == before)
+	if (deadline_ns == writer->config.deadline_ns)
 		return;
-	for (uint32_t i = 0; writer->deadlines && i < writer->config.cache.max_instances; i++) {
-		struct apus_dp_deadline *d = &writer->deadlines[i];
-		bool runs = d->since.ns != 0 && apus_dp_is_finite(before);
-
-		apus_dp_deadline_stop(d, before, now);
-		if (runs && apus_dp_is_finite(deadline_ns))
-			d->since = now;
-	}
-	if (!writer->deadlines) {
-		writer->deadlines = *spare;
-		*spare = NULL;
-	}
+	apus_dp_deadlines_set_period(&writer->cache.deadlines, writer->cache.keys.used, deadline_ns,
+				     now);
 	writer->config.deadline_ns = deadline_ns;
-	writer->has_status = is_manual(writer) || writer->deadlines;
+	writer->has_status = is_manual(writer) || apus_dp_is_finite(deadline_ns);
 	apus_dp_writer_want_alarm(writer, now);
-}
-
-void apus_dp_writer_new_instance(struct apus_dp_writer *writer, uint32_t instance_idx)
-{
-	if (!writer->deadlines)
-		return;
-	/* Unregistered and stopped before it was forgotten: only what is banked counts. */
-	writer->deadline_gone += writer->deadlines[instance_idx].folded;
-	memset(&writer->deadlines[instance_idx], 0, sizeof(writer->deadlines[instance_idx]));
-}
-
-uint64_t apus_dp_writer_deadlines(const struct apus_dp_writer *writer, struct apus_mono now,
-				  uint32_t *last_out)
-{
-	int64_t period = writer->config.deadline_ns, latest = 0;
-	uint64_t missed = writer->deadline_gone;
-
-	*last_out = APUS_DP_NO_KEY;
-	for (uint32_t i = 0; writer->deadlines && i < writer->config.cache.max_instances; i++) {
-		const struct apus_dp_deadline *d = &writer->deadlines[i];
-		int64_t since = d->since.ns;
-
-		missed += apus_dp_deadline_missed(d, period, now);
-		if (since == 0 || now.ns - since < period)
-			continue;
-		since += (now.ns - since) / period * period;
-		if (since <= latest)
-			continue;
-		latest = since;
-		*last_out = i;
-	}
-	return missed;
 }
 
 void apus_dp_writer_wrote(struct apus_dp_writer *writer, uint32_t instance_idx, uint8_t kind,
 			  struct apus_mono now)
 {
-	int64_t period = writer->config.deadline_ns;
+	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
 
 	if (is_grouped(writer))
 		apus_dp_worker_manual(writer->worker, now);
 	else if (is_manual(writer))
 		assert_lease(writer, now);
-	if (!writer->deadlines)
+	if (!apus_dp_deadlines_are_set(deadlines))
 		return;
 	if (kind != APUS_ALIVE) {
-		apus_dp_deadline_stop(&writer->deadlines[instance_idx], period, now);
+		apus_dp_deadlines_stop(deadlines, instance_idx, now);
 		return;
 	}
-	apus_dp_deadline_activity(&writer->deadlines[instance_idx], period, now);
-	apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm, apus_mono_add(now, period));
+	apus_dp_deadlines_activity(deadlines, instance_idx, now);
+	apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm,
+			   apus_mono_add(now, deadlines->period_ns));
 }
 
 /* --- lifespan ------------------------------------------------------------------------------------- */
 
-struct apus_mono apus_dp_writer_expiry(const struct apus_dp_writer *writer, struct apus_wall source,
+struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now)
 {
 	int64_t age = 0, wall;
@@ -207,7 +159,7 @@ struct apus_mono apus_dp_writer_expiry(const struct apus_dp_writer *writer, stru
 	if (!apus_dp_is_finite(writer->config.lifespan_ns))
 		return (struct apus_mono){INT64_MAX};
 	/* The age at the writing is taken once against the wall clock; from here on time is monotonic. */
-	wall = apus_wall_now().ns;
+	wall = apus_quick_wall(&writer->worker->clock).ns;
 	if (source.ns != APUS_WALL_NONE.ns && source.ns < wall &&
 	    __builtin_sub_overflow(wall, source.ns, &age))
 		age = INT64_MAX;
@@ -227,7 +179,7 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 		uint32_t next = c->entries[slot].next;
 
 		if (c->entries[slot].expires_at.ns <= now.ns) {
-			apus_dp_cache_remove(c, slot);
+			apus_dp_writer_drop(writer, slot);
 			count++;
 		} else if (c->entries[slot].seq > writer->mixed_until) {
 			break; /* those behind it expire later */
@@ -242,20 +194,14 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 
 static struct apus_mono next_due(struct apus_dp_writer *w, struct apus_mono now)
 {
-	struct apus_mono due = {INT64_MAX};
+	struct apus_mono due = {INT64_MAX}, deadline;
 
 	if (w->watched.mask & APUS_STATUS_LIVELINESS_LOST)
 		due = apus_dp_lease_due(writer_lease(w));
 	if (!(w->watched.mask & APUS_STATUS_OFFERED_DEADLINE_MISSED))
 		return due;
-	for (uint32_t i = 0; w->deadlines && i < w->config.cache.max_instances; i++) {
-		struct apus_mono d =
-			apus_dp_deadline_due(&w->deadlines[i], w->config.deadline_ns, now);
-
-		if (d.ns < due.ns)
-			due = d;
-	}
-	return due;
+	deadline = apus_dp_deadlines_due(&w->cache.deadlines, now);
+	return deadline.ns < due.ns ? deadline : due;
 }
 
 static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now)
@@ -265,7 +211,7 @@ static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono n
 
 	apus_dp_writer_expire(w, now);
 	/* Whether a deadline was missed is the watcher's to find out: it has the cursor. */
-	if (w->deadlines)
+	if (apus_dp_deadlines_are_set(&w->cache.deadlines))
 		apus_dp_watched_tell(&w->watched, APUS_STATUS_OFFERED_DEADLINE_MISSED);
 	return next_due(w, now);
 }

@@ -15,8 +15,8 @@
  * A foreign reader may take its time to acknowledge (Fast DDS 2.9: 5 ms), so once a millisecond one window
  * goes to it unasked: `paced_seq`.
  *
- * KEEP_LAST has no window: there a sample that waits could be displaced by the next. Nor has a writer whose
- * samples may be large: writer/frag.c looks after those.
+ * KEEP_LAST has no window: there a sample that waits could be displaced by the next. Nor has a writer that
+ * has written a large sample: writer/frag.c looks after those.
  */
 #include "dataplane/writer/internal.h"
 
@@ -25,36 +25,7 @@
 #define WINDOW_MIN_BYTES ((uint32_t)32 * 1024)
 #define WINDOW_MAX_BYTES ((uint32_t)4 * 1024 * 1024)
 
-/* Bytes of a receive buffer that the kernel takes for a datagram beside its payload, and that a sample takes
- * in a packed one. */
-#define DATAGRAM_OVERHEAD_BYTES 640
-#define PACKED_OVERHEAD_BYTES   40
-
 #define PACE_NS APUS_NS_PER_MS
-
-/* Where samples may be large, writer/frag.c paces them, and its window counts the small ones between them. */
-static bool has_window(const struct apus_dp_writer *w)
-{
-	return w->config.cache.depth == 0 && !w->config.proof_secret &&
-	       w->config.cache.payload_bytes_max <= w->worker->config.fragment_bytes;
-}
-
-uint32_t apus_dp_writer_overhead(const struct apus_dp_writer *w, bool alone)
-{
-	if (!has_window(w))
-		return 0;
-	return alone && w->config.batch_bytes == 0 ? DATAGRAM_OVERHEAD_BYTES
-						   : PACKED_OVERHEAD_BYTES;
-}
-
-struct apus_dp_writer_state *apus_dp_writer_windowed(struct apus_dp_writer *w, uint32_t destination)
-{
-	const struct apus_dp_destination *d = &w->destinations[destination];
-
-	if (d->eid.value == 0 || !d->reliable || !has_window(w))
-		return NULL;
-	return &w->states[d->first_state];
-}
 
 bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				  uint32_t slot, struct apus_mono now)
@@ -72,14 +43,15 @@ bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_write
 	return false;
 }
 
-uint64_t apus_dp_writer_window_end(const struct apus_dp_writer *w,
-				   const struct apus_dp_writer_state *s, uint32_t slot)
+uint64_t apus_dp_writer_window_room(const struct apus_dp_writer *w,
+				    const struct apus_dp_writer_state *s)
 {
 	apus_seq from = s->acked + 1 > s->paced_seq ? s->acked + 1 : s->paced_seq;
-	uint64_t before = apus_dp_writer_outstanding(w, from, slot);
+	uint32_t oldest = s->lazy || !s->owing_at ? NONE : apus_dp_cache_find_from(&w->cache, from);
+	uint64_t used = oldest == NONE ? s->pending_bytes
+				       : w->written_bytes - w->cache.entries[oldest].offset_bytes;
 
-	return w->cache.entries[slot].offset_bytes +
-	       (before < s->window_bytes ? s->window_bytes - before : 0);
+	return used < s->window_bytes ? s->window_bytes - used : 0;
 }
 
 /* What a sample takes of the window of a lazy reader. */
@@ -91,14 +63,14 @@ static uint64_t share_of(const struct apus_dp_writer *w, uint32_t slot)
 void apus_dp_writer_window_sent(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				uint32_t slot)
 {
-	if (s->lazy && has_window(w))
+	if (s->lazy && apus_dp_writer_has_window(w))
 		s->pending_bytes += share_of(w, slot);
 }
 
 void apus_dp_writer_window_acked(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				 apus_seq seq)
 {
-	uint32_t slot, idx = (uint32_t)(s - w->states);
+	uint32_t slot, idx = s->idx;
 	apus_seq from = s->acked + 1 > s->paced_seq ? s->acked + 1 : s->paced_seq;
 
 	if (s->pending_bytes == 0)
@@ -107,7 +79,7 @@ void apus_dp_writer_window_acked(const struct apus_dp_writer *w, struct apus_dp_
 		s->pending_bytes = 0;
 		return;
 	}
-	for (slot = apus_dp_writer_find_from(w, from);
+	for (slot = apus_dp_cache_find_from(&w->cache, from);
 	     slot != NONE && w->cache.entries[slot].seq <= seq;
 	     slot = w->cache.entries[slot].next) {
 		uint64_t share = share_of(w, slot);
@@ -122,7 +94,7 @@ void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_
 {
 	struct apus_dp_follow_up f = {0};
 	apus_seq from = s->waiting_seq > s->acked ? s->waiting_seq : s->acked + 1;
-	uint32_t slot = apus_dp_writer_find_from(w, from);
+	uint32_t slot = apus_dp_cache_find_from(&w->cache, from);
 
 	if (s->lazy && w->expires)
 		apus_dp_writer_find_gone_unsent(w, from);
@@ -159,7 +131,9 @@ void apus_dp_writer_window_learn(struct apus_dp_writer *w, struct apus_dp_writer
 		s->window_bytes = s->window_bytes / 2 > WINDOW_MIN_BYTES ? s->window_bytes / 2
 									 : WINDOW_MIN_BYTES;
 		s->window_mark = apus_dp_writer_told(w, s);
-		w->express.until = 0; /* that span was measured by the wider window */
+		if (apus_dp_writer_is_on_network(w, s))
+			w->destinations[s->destination].credit_seq =
+				0; /* granted for the wider window */
 	} else if (progress && !missing && s->waiting_seq) {
 		s->window_bytes += s->window_bytes < s->window_limit ? s->window_bytes
 				   : s->window_bytes < APUS_DP_WINDOW_LIMIT_BYTES

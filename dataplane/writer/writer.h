@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The writer's side of the protocol: history cache, one state per matched reader, heartbeats, repairs
- * and gaps (RTPS 2.5 §8.4.7, §8.4.9).
+ * The writer's side of the protocol: the history cache, a state for each matched reader, HEARTBEATs,
+ * repairs and GAPs (RTPS 2.5 §8.4.7, §8.4.9).
  *
- * A sample is sent once to each destination of the adopted snapshot: readers behind one address share a
- * datagram. A reliable reader is served from what it asks for: a late joiner learns the range from a
- * HEARTBEAT and requests it, so history is never pushed faster than the reader takes it. What it asks
- * for and will never get (displaced, from before its match, removed) is answered by GAP.
+ * Applying a snapshot turns the matches into destinations (plan.c): a reader of the same worker, a
+ * shared-memory ring, or a network address with the readers behind it. Each destination has a plan
+ * and a credit, which is what it may be sent before the writer has to decide anything. Every write
+ * takes one path (write.c): find the instance, check for room, evaluate the filters, hand the sample
+ * to local readers and rings (direct.c), do the bookkeeping, and build the datagrams (send.c). A sample
+ * enters the history only if a reader may need it later.
  *
- * A sample is in the cache before it is sent: `sent` says up to where the destinations have been served.
- * Usually a write sends at once; a batch, a suspended publisher and apus_write_many() hold samples back and
- * send them together, which packs them into few datagrams and makes one HEARTBEAT of many. What is held is
- * unknown to readers: HEARTBEATs do not tell of it. No sample is displaced or refused room for being held:
- * the held ones are sent first.
+ * `sent` is the last sequence number that was offered to the destinations. A batch, a suspended
+ * publisher and apus_write_many() hold samples in the history and transmit them together. HEARTBEATs
+ * do not announce held samples, and no sample is replaced or refused because samples are held.
  *
- * All calls under the turn of the writer's worker. Nothing allocates after create.
+ * A reliable network reader requests what it lacks, also the history of a transient-local writer. A GAP
+ * answers a request for what it will never get. All calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_WRITER_H
 #define APUS_DATAPLANE_WRITER_H
@@ -27,13 +28,13 @@
 #include "dataplane/core/status.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/core/wheel.h"
-#include "wire/rtps/lone.h"
 #include "wire/rtps/message.h"
 
 struct apus_dp_dormant;
 struct apus_dp_worker;
 struct apus_dp_publisher;
 struct apus_dp_shm_broadcast;
+struct apus_wire_keyplan;
 
 /** Fixed parameters of a writer. */
 struct apus_dp_writer_config {
@@ -42,7 +43,7 @@ struct apus_dp_writer_config {
 	bool transient_local;
 	bool directed; /* each sample is for the readers of one participant: apus_dp_write.to */
 	struct apus_dp_cache_limits cache;
-	uint32_t match_max;
+	uint32_t match_max;                  /* a ceiling if cache.grows has APUS_GROWS_MATCHES */
 	int64_t deadline_ns;                 /* offered; 0 or APUS_INFINITE_NS = none */
 	uint8_t liveliness;                  /* enum apus_liveliness */
 	int64_t lease_ns;                    /* 0 or APUS_INFINITE_NS = none */
@@ -76,7 +77,7 @@ enum apus_dp_answer {
 /** Events, one counter each; first those of each sample. */
 struct apus_dp_writer_counters {
 	struct apus_counter written;
-	struct apus_counter express;   /* samples that left before they were booked */
+	struct apus_counter express;   /* sends on credit */
 	struct apus_counter data_sent; /* DATA submessages, repairs included */
 	struct apus_counter displaced; /* samples displaced by KEEP_LAST */
 	struct apus_counter heartbeats;
@@ -122,9 +123,14 @@ struct apus_dp_writer_state {
 	struct apus_dp_addr addr APUS_CACHE_ALIGNED;
 	struct apus_prefix prefix;
 	struct apus_eid eid;
-	uint32_t destination; /* index of the destination that serves it */
+	uint32_t idx;         /* its own place in `states` */
+	uint32_t destination; /* its index; UINT32_MAX: nothing is sent to this reader */
 	uint32_t owing_at;    /* its place in the writer's `owing`, + 1; 0: it owes nothing */
 	bool reliable;
+	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
+	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
+	bool behind;
+	apus_seq cursor;
 	bool pinned; /* it stays there whatever it acknowledges: nobody sends to it, or directly */
 	/** It is looked at only when it passes something. What it rejects is told as a GAP some time later: all
 	 *  it has not been told of, behind `covered`, it rejects. */
@@ -207,28 +213,45 @@ struct apus_dp_writer_state {
 	/* local, see writer/local.c */
 	uint64_t local_generation; /* of the reader's filter that is in the index; 0: none is */
 	bool indexed;              /* that is its present filter: visited only when it passes */
-	uint32_t open_at;          /* not indexed: its place among writer_filtering.local_visits */
-	uint64_t visited;          /* the send that has chosen it last */
-	uint64_t skipped_to;       /* indexed: the reader has counted what it rejected up to here */
 };
 
-/** Readers behind one address, served by one datagram. What a best-effort sample needs is one cache line. */
+/** The receivers of a DATA or DATA_FRAG, and the form that they need. */
+struct apus_dp_writer_target {
+	const struct apus_dp_addr *to;
+	const struct apus_prefix *dest; /* NULL: all participants at the address */
+	const uint32_t *states;         /* readers whose filter results the sample carries */
+	uint32_t state_count;
+	struct apus_eid reader; /* 0: several */
+	bool hash_only;         /* a dispose is a key hash without payload */
+	bool inline_qos;        /* each sample has its key hash and the writer's QoS */
+};
+
+enum apus_dp_route_kind {
+	APUS_DP_TO_NETWORK,
+	APUS_DP_TO_RING,
+	APUS_DP_TO_LOCAL,
+	APUS_DP_TO_NOBODY
+};
+
+/** One way out with its plan. A ring's credit is its free cells. A local reader has credit until it
+ *  refuses a sample. */
 struct apus_dp_destination {
-	struct apus_dp_addr addr APUS_CACHE_ALIGNED;
-	struct apus_prefix prefix;
-	struct apus_eid eid;      /* of the reader if it is the only one, else 0 */
-	bool one_participant : 1; /* `prefix` is valid */
-	bool reliable : 1;        /* some reader acknowledges */
-	bool best_effort : 1;     /* some reader does not */
-	bool hash_only_dispose : 1;
-	bool inline_qos : 1;  /* some reader wants key hash and QoS with every sample */
-	bool filtered : 1;    /* every reader has a predicate: a sample may stay here */
-	bool filter_info : 1; /* some reader's samples carry the verdict of its filter */
-	apus_seq covered;     /* best effort: up to here all was sent there, or told of */
-	uint64_t visited;     /* the send that has chosen it last */
-	uint32_t first_idx, state_count; /* its readers: of writer_filtering.by_destination */
-	uint32_t first_state;            /* some reader of it, for the heartbeat decision */
-	struct apus_dp_recent repaired;  /* what a group was sent again */
+	uint8_t kind;               /* enum apus_dp_route_kind */
+	bool filtered;              /* it gets only samples that pass some reader's filter */
+	bool reliable, best_effort; /* some reader is */
+	uint32_t open_at;           /* not filtered: its place in `selected` */
+	struct apus_dp_writer_state *state; /* of its first reader */
+	struct apus_dp_shm_out *ring;
+	apus_seq passed; /* the latest sample that passed one of its filters */
+	/* The network only. */
+	apus_seq credit_seq;   /* the credit: samples up to this number, … */
+	uint32_t credit_bytes; /* … of up to this size */
+	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
+	struct apus_dp_writer_target target;
+	struct apus_dp_addr addr;
+	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
+	uint32_t first_idx, state_count; /* its readers in `by_destination` */
+	struct apus_dp_recent repaired;  /* what a multicast group was sent again */
 };
 
 /** Readers that are named one by one in a verdict. */
@@ -240,33 +263,26 @@ struct apus_dp_writer_verdict {
 	uint32_t state[APUS_DP_VERDICT_FEW];
 };
 
-/** A state whose filter it is, and its destination if samples may pass that by, else UINT32_MAX. */
+/** A reader that has a given filter. */
 struct apus_dp_writer_follower {
-	uint32_t state, destination;
-	bool local; /* of this worker: chosen only while it is indexed */
+	uint32_t state;
+	struct apus_dp_destination *destination; /* NULL: none */
 };
 
-/** What filters at the writer need; arrays are sized by match_max. See writer/filter.c. */
+/** The readers' filters and their results; see writer/filter.c. */
 struct apus_dp_writer_filtering {
-	const struct apus_dp_filter_index *index; /* of the adopted snapshot; NULL: no filters */
-	struct apus_shm_reserve reserve;          /* verdicts, many, to, passed, followers */
+	const struct apus_dp_filter_index *index; /* of the snapshot; NULL: no filters */
 	struct apus_dp_writer_verdict *verdicts;  /* by slot */
-	uint64_t *many; /* by slot a bit a state, where verdicts name too few; else untouched */
-	struct apus_prefix *to; /* directed writers: by slot for whom it is */
-	uint32_t *passed;       /* scratch: filters a sample passes */
-	uint32_t *first;        /* filter id -> its part of `followers` */
+	uint64_t *many; /* by slot, a bit for each state, where a verdict names too few */
+	uint32_t slot_count, words; /* the size of those two arrays */
+	struct apus_dp_block block;
+	uint32_t *passed; /* scratch: the filters that a sample passes */
+	uint32_t *first;  /* by filter id: where its part of `followers` begins */
 	struct apus_dp_writer_follower *followers;
-	uint32_t *by_destination; /* states, grouped */
-	uint32_t *
-		visits; /* destinations: those that are always sent to, then those of the present send */
-	uint32_t open_count, visit_count; /* of them */
-	uint64_t visit;                   /* number of the present send */
-	uint32_t gap_cursor;              /* place in `order` where telling of GAPs goes on */
-	uint32_t lazy_count;              /* states that are lazy */
-	uint32_t *local_visits; /* local states: those that are always visited, then as `visits` */
-	uint32_t open_local_count, local_visit_count;
-	bool has_judged; /* some reader has had a filter, so numbers may be of no concern to it */
-	uint64_t local_judged; /* samples that indexed readers were chosen for */
+	uint32_t remote_count; /* filtered destinations that are not local */
+	uint32_t gap_cursor;   /* place in `order` where the GAP timer goes on */
+	uint32_t lazy_count;   /* states that are lazy */
+	bool has_evaluated;    /* some reader has had a filter */
 };
 
 /** Room for ends of coherent sets, at least; twice as much as for samples. */
@@ -280,41 +296,37 @@ struct apus_dp_marker {
 	struct apus_dp_marks marks;
 };
 
-/** A permit for the express lane; see writer/express.h. */
-struct apus_dp_writer_express {
-	apus_seq seq;     /* the number it is for; 0: none */
-	apus_seq until;   /* to a destination: it passes on up to here without another look; or 0 */
-	apus_seq run_end; /* up to here samples are left in `shm` without another look; or 0 */
-	apus_seq gone;    /* the last that went ahead */
-	apus_seq unkept;  /* the last that is in the ring only, not in the history */
-	struct apus_shm_ring_writer *ring;  /* NULL: to the only destination */
-	struct apus_dp_shm_out *shm;        /* whose own that is; NULL: it is the broadcast ring */
-	struct apus_dp_writer_state *state; /* of the destination's first reader */
-	uint32_t bytes_max;                 /* of the payload */
-	uint32_t overhead_bytes;    /* what a sample of the span takes of the window besides */
-	bool forgets;               /* nobody can ask for such a sample again */
-	bool has_heartbeat;         /* a final one follows each in its datagram */
-	const void *_Atomic cell;   /* where it will probably go; read without the turn */
-	struct apus_wire_lone lone; /* to a destination: how its datagrams begin */
-};
-
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
-	/* What a write in the express lane needs lies together, down to the beginning of `cache`:
-	 * behind a system call each line of it is fetched anew (docs/architecture.md). */
+	/* What each write needs comes first. */
 	struct apus_dp_worker *worker;
-	struct apus_dp_destination *destinations; /* match_max */
-	apus_seq last;          /* last sequence number written; first - 1 = none */
-	apus_seq sent;          /* last one that destinations have been served with; ≤ last */
-	uint64_t written_bytes; /* payload of all samples ever written */
-	uint32_t hb_count;
-	bool has_status;      /* a deadline or a lease of its own to keep */
-	int64_t hb_period_ns; /* present back-off */
+	/** The destinations of the present transmission. The first open_count take every sample. */
+	struct apus_dp_destination **selected;
+	uint32_t open_count, selected_count;
+	apus_seq last;          /* the last sequence number written; first - 1: none */
+	apus_seq sent;          /* the last one that was offered to the destinations */
+	apus_seq min_acked;     /* the lowest `acked` in `owing`; `sent` if that is empty */
+	apus_seq unkept;        /* the last sample that did not enter the history */
+	uint64_t written_bytes; /* payload and overhead of all samples in the history, ever */
+	uint32_t largest_bytes; /* of all payloads so far */
+	uint32_t suspended;     /* not 0: everything is held */
+	uint32_t owing_count;   /* of `owing` */
+	uint32_t behind_count;  /* states that are behind */
+	uint32_t network_count; /* destinations on the network */
+	uint32_t shm_count;     /* matches through shared memory */
+	bool has_filters;       /* each sample has to be evaluated */
+	bool has_status;        /* it has a deadline or a lease of its own */
+	bool keeps_all_samples; /* also those that all local readers and rings have taken */
+	bool paces;             /* some state may have a rest_seq */
+	const void *_Atomic next_cell;           /* a hint for prefetching; read without the lock */
+	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
+	int64_t hb_period_ns;                    /* present back-off */
 	struct apus_dp_timer hb_timer;
-	struct apus_dp_writer_express express;
+	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
 	struct apus_dp_writer_counters counters;
 	struct apus_dp_cache cache;
 
+	uint32_t hb_count;
 	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
 	struct apus_dp_writer_config config;
 	struct apus_eid eid;
@@ -323,46 +335,37 @@ struct apus_dp_writer {
 	uint32_t held_largest; /* of its samples */
 	struct apus_mono held_since; /* begin of a batch */
 	bool has_unregistered;       /* some instance, at some time */
-	bool paces;                  /* some state may have a rest_seq */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
-	 * but the first fragment. Byte i of the payload is outside[i - outside_at]. NULL: the slot has it all. */
+	 * but the first fragment. Byte i of the payload is outside[i - 4]. NULL: the slot has it all. */
 	const uint8_t *outside;
-	uint32_t outside_slot, outside_at;
+	uint32_t outside_slot;
 	struct apus_dp_attached attached;
-	uint32_t suspended; /* > 0: everything is held until resumed */
-	apus_seq min_acked; /* lowest `acked` of those who owe; `sent` without any */
 	uint32_t frag_hb_count;
 	apus_seq asked_for_room;        /* `sent` when a refused write last had the readers asked */
 	struct apus_dp_timer gap_timer; /* tells lazy states of what they reject */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
 	struct apus_dp_timer batch_timer;  /* what is held leaves then */
 	struct apus_dp_timer answer_timer; /* requests that wait are answered then */
-	struct apus_dp_timer
-		shm_timer;       /* readers in shared memory are behind, or have not acknowledged */
-	uint32_t filtered_count; /* states with a predicate */
-	uint32_t indexed_count;  /* states that are indexed */
-	bool refilter;           /* a local reader is not indexed yet: to be derived anew */
-	bool shm_behind;         /* some ring has had no room for all that was served */
-	bool chosen;             /* what is being served goes to chosen destinations only */
+	uint32_t filtered_count;           /* states with a predicate */
+	uint32_t indexed_count;            /* states that are indexed */
 	struct apus_dp_writer_filtering filtering;
-	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
-	const uint8_t *inline_list;              /* of the adopted snapshot */
+	const uint8_t *inline_list; /* of the adopted snapshot */
 	uint32_t inline_bytes;
-	struct apus_shm_reserve
-		match_memory; /* what matches need, and the groupings of `filtering` */
-	struct apus_dp_writer_state *states; /* match_max */
-	uint32_t *order;                     /* states in snapshot order (by GUID) */
-	uint32_t *order_new;                 /* scratch of adoption */
-	uint32_t *owing; /* states that owe an acknowledgement: a heap, lowest `acked` first */
-	uint32_t owing_count;
+	struct apus_dp_block match_block; /* the arrays that have match_capacity items */
+	uint32_t match_capacity;
+	struct apus_dp_writer_state *states;
+	struct apus_dp_destination *destinations; /* those on the network come first */
+	uint32_t destination_count;
+	uint32_t *by_destination; /* states on the network, grouped */
+	uint32_t *order;          /* states in snapshot order (by GUID) */
+	uint32_t *order_new;      /* scratch of adoption */
+	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;
-	uint32_t destination_count;
 	uint32_t *by_addr; /* scratch of derivation: a hash table by address, of places + 1 */
 	uint32_t by_addr_mask;
 	uint32_t local_count;     /* matches delivered directly */
-	uint32_t shm_count;       /* matches through shared memory */
 	uint32_t awaited_count;   /* states that are awaited */
 	uint32_t demoted_count;   /* states that are demoted */
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
@@ -372,16 +375,14 @@ struct apus_dp_writer {
 	uint32_t marker_count; /* kept; not 0 once there has been one */
 	uint32_t marker_max;   /* a power of 2 */
 	apus_seq gone_unsent;  /* the newest sample that left the history while it waited */
+	struct apus_dp_block marker_block;
 	struct apus_dp_marker *markers; /* marker_max; NULL without a publisher */
 
 	/* Statuses: writer/status.c. */
 	struct apus_dp_watched watched;
 	struct apus_dp_alarm alarm;
 	struct apus_dp_lease lease; /* of a manual writer */
-	struct apus_dp_deadline
-		*deadlines;     /* per instance of the cache; NULL without a finite period */
-	uint64_t deadline_gone; /* misses of instances that were forgotten */
-	bool expires;           /* some sample may have a lifespan */
+	bool expires;               /* some sample may have a lifespan */
 	apus_seq
 		mixed_until; /* samples up to here may expire in another order than they were written */
 };
@@ -393,22 +394,24 @@ static inline bool apus_dp_writer_takes_outside(const struct apus_dp_writer *wri
 						uint32_t payload_bytes)
 {
 	return payload_bytes > writer->worker->config.fragment_bytes && writer->local_count == 0 &&
-	       writer->shm_count == 0 && writer->filtered_count == 0 &&
-	       writer->indexed_count == 0 && !writer->attached.region;
+	       writer->shm_count == 0 && !writer->has_filters && !writer->attached.region;
 }
 
 /** A change to write. */
 struct apus_dp_write {
 	uint8_t kind; /* enum apus_change */
 	bool key_only;
-	struct apus_wall source;
-	const uint8_t *key;
+	bool more;              /* apus_dp_writer_many_done() follows before the lock is released */
+	bool is_retry;          /* a refusal of this change has been counted */
+	uint32_t payload_bytes; /* the payload is in the slot */
 	uint32_t key_bytes;
-	const uint8_t *key_hash;      /* 16 bytes; NULL for keyless */
-	uint32_t payload_bytes;       /* already in the slot */
-	const struct apus_prefix *to; /* directed writers: for whom; the others are told of a GAP */
-	bool more; /* others follow in this turn: apus_dp_writer_release() will send */
-	struct apus_dp_marks marks;
+	const uint8_t *key;
+	struct apus_wall source;
+	/** For a new instance: its key hash, else the plan that computes it. Neither: it has no hash. */
+	const uint8_t *key_hash;
+	const struct apus_wire_keyplan *plan;
+	const struct apus_dp_marks *marks; /* NULL: none */
+	const struct apus_prefix *to;      /* directed writers: the other participants get a GAP */
 };
 
 /** Creates a writer on a worker (not yet registered there). Returns 0, APUS_EINVAL, APUS_ENOMEM. */
@@ -417,7 +420,7 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 /** Frees a writer that is no longer registered. NULL is allowed. */
 void apus_dp_writer_destroy(struct apus_dp_writer *writer);
 /** The same two in zeroed memory of the caller's; fini is due after a failure, too. With an arena
- *  only a publisher and a deadline make init allocate. */
+ *  only a publisher makes init allocate. */
 int apus_dp_writer_init(struct apus_dp_writer *writer, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena);
 void apus_dp_writer_fini(struct apus_dp_writer *writer);
@@ -426,48 +429,15 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer);
  * Writes the change whose payload lies in `slot` (from apus_dp_cache_acquire) and sends it, unless it is to
  * be held.
  * Returns 0, APUS_EAGAIN (the history is full: acknowledgements must come first), APUS_ELIMIT (no room
- * for another instance). On failure the slot is still the caller's.
+ * for another instance), APUS_ENOMEM (the memory budget refuses one). On failure the slot is still the caller's.
  */
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
-
-/** True if a KEEP_ALL history would be full had it kept the samples that are only in a ring
- *  (writer/express.h): it has one instance, and would hold every number not acknowledged. */
-static inline bool apus_dp_writer_is_ahead(const struct apus_dp_writer *w)
-{
-	const struct apus_dp_cache_limits *limits = &w->cache.limits;
-	apus_seq count = w->last - w->min_acked;
-
-	return APUS_UNLIKELY(count >= limits->max_samples ||
-			     count >= limits->max_samples_per_instance) &&
-	       limits->depth == 0 && w->min_acked < w->express.unkept && !w->demoted_count &&
-	       !w->expires;
-}
-
-/** True if the next sample needs nothing done before it is added: its instance is known (else
- *  APUS_DP_NO_KEY), and there is room without sending anything first. */
-static inline bool apus_dp_writer_is_clear(const struct apus_dp_writer *writer,
-					   uint32_t instance_idx)
-{
-	const struct apus_dp_cache *c = &writer->cache;
-
-	return instance_idx != APUS_DP_NO_KEY && !writer->paces &&
-	       (writer->sent == writer->last || c->limits.depth == 0) &&
-	       apus_dp_cache_room(c, instance_idx) == APUS_DP_ROOM &&
-	       !apus_dp_writer_is_ahead(writer);
-}
-/** apus_dp_writer_write() of a sample with data and without marks, where that is so. */
-void apus_dp_writer_write_clear(struct apus_dp_writer *writer, uint32_t slot, uint32_t instance_idx,
-				uint32_t payload_bytes, struct apus_wall source, bool more,
-				struct apus_mono now);
 
 /** Sends what is held, unless the writer is suspended. Part of the turn: the datagrams leave with it. */
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now);
 /** After writes with `more`: sends what is held unless the batch has room and time left. */
 void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono now);
-/** Sends at once what is left of large samples for best-effort readers: before the next write, and at the end. Part
- *  of the turn, as release is. */
-void apus_dp_writer_pace_flush(struct apus_dp_writer *writer);
 /** Looks how far they have come, takes slots back, and serves those that are behind. Costs a line
  *  of each that it writes, so not at each write. */
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
@@ -475,28 +445,6 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
 void apus_dp_writer_suspend(struct apus_dp_writer *writer);
 /** Ends one suspension; with the last one everything held is sent. */
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now);
-
-/** True if the HEARTBEAT timer runs at its shortest period, as it does behind a write. */
-static inline bool apus_dp_writer_asks_soon(const struct apus_dp_writer *writer)
-{
-	return writer->hb_period_ns == APUS_DP_HB_FIRST_NS &&
-	       apus_dp_timer_armed(&writer->hb_timer);
-}
-
-/**
- * True if the next write of so many bytes looks at its `now`: for local readers, filters, large samples and
- * timers. Else a clock need not be read: any earlier reading will do.
- */
-static inline bool apus_dp_writer_needs_time(const struct apus_dp_writer *writer,
-					     uint32_t payload_bytes)
-{
-	return writer->local_count || writer->filtered_count || writer->has_status ||
-	       (payload_bytes > writer->worker->config.fragment_bytes &&
-		writer->destination_count) ||
-	       (writer->config.batch_bytes && writer->sent == writer->last) ||
-	       (writer->config.reliable && writer->match_count &&
-		!apus_dp_writer_asks_soon(writer));
-}
 
 /**
  * Handles an ACKNACK from `reader` that came from address `from`. Returns bits of enum apus_dp_answer.
@@ -517,6 +465,9 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,
 			      const struct apus_wire_nack_frag *nack, struct apus_mono now);
 
+/** The writer leaves its worker: sends what is left of large samples, and stops the timers. */
+void apus_dp_writer_leave(struct apus_dp_writer *writer);
+
 /** Offers waiting samples again to readers of the same worker that refused them. */
 void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono now);
 
@@ -525,8 +476,7 @@ void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono 
  *  the turn. */
 void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 
-/** Has a local reader count what was not offered to it because its filter rejects it; under the turn. */
-void apus_dp_writer_count_all_skipped(struct apus_dp_writer *writer); /* all of them */
+/** Has a local reader count the samples that its filter has spared it. */
 void apus_dp_writer_count_skipped(struct apus_dp_writer *writer,
 				  const struct apus_dp_reader *reader);
 
@@ -566,35 +516,26 @@ static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apu
 
 /* ---- statuses: writer/status.c -------------------------------------------------------------- */
 
-/** Allocates what the QoS demands; part of create. Returns 0 or APUS_ENOMEM. */
-int apus_dp_writer_create_status(struct apus_dp_writer *writer);
+/** Part of init. */
+void apus_dp_writer_init_status(struct apus_dp_writer *writer);
 /** The writer is registered with its worker: its lease begins. */
 void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now);
 /** Another deadline and lifespan from here on. What has been missed stays counted; the new period begins now where
- *  one was running, else with the next sample. Samples written keep the lifespan they were written with.
- *  spare: memory for `deadlines`, NULL if the writer has some or the new deadline is not finite; NULL when it is
- *  taken. */
+ *  one was running, else with the next sample. Samples written keep the lifespan they were written with. */
 void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_ns,
-			       int64_t lifespan_ns, struct apus_dp_deadline **spare,
-			       struct apus_mono now);
+			       int64_t lifespan_ns, struct apus_mono now);
 /** A sample of an instance was written: deadline, liveliness. kind: enum apus_change. */
 void apus_dp_writer_wrote(struct apus_dp_writer *writer, uint32_t instance_idx, uint8_t kind,
 			  struct apus_mono now);
 /** When a sample written now with this source time expires. */
-struct apus_mono apus_dp_writer_expiry(const struct apus_dp_writer *writer, struct apus_wall source,
+struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now);
 /** Drops samples whose lifespan has ended: who asks for them gets a GAP. Those not sent yet are spared. */
 uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now);
-/** A key index of the cache stands for another instance from here on. */
-void apus_dp_writer_new_instance(struct apus_dp_writer *writer, uint32_t instance_idx);
 /** The application asserts a manual writer's liveliness; by topic, readers get a HEARTBEAT that says so. */
 void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now);
 /** Books a lapse that has happened by `now`. */
 void apus_dp_writer_expire(struct apus_dp_writer *writer, struct apus_mono now);
-/** Offered deadlines missed by `now`, and the key index of the instance that missed last
- *  (APUS_DP_NO_KEY: none). O(instances). */
-uint64_t apus_dp_writer_deadlines(const struct apus_dp_writer *writer, struct apus_mono now,
-				  uint32_t *last_out);
 /** Starts or stops looking at statuses of time unasked, as the watches demand. */
 void apus_dp_writer_want_alarm(struct apus_dp_writer *writer, struct apus_mono now);
 /** The MANUAL_BY_PARTICIPANT writers of this worker were asserted, by one of them or explicitly. */

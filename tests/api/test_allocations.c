@@ -30,6 +30,8 @@ static struct apus_participant *participant(const char *transport)
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "domain", "144", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "transport", transport, why, sizeof(why)), 0);
+	/* This declares every limit. */
+	assert_int_equal(apus_config_set(c, "memory.growth", "off", why, sizeof(why)), 0);
 	if (apus_participant_create(c, &p, why, sizeof(why)) != 0)
 		fail_msg("%s", why);
 	apus_config_destroy(c);

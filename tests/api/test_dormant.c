@@ -20,7 +20,7 @@ static struct apus_reader *r[PAIRS];
 
 static void open_pairs(enum route route, const char *mode)
 {
-	const char *const settings[] = {"worker.mode", mode, NULL};
+	const char *const settings[] = {"worker.mode", mode, "memory.growth", "off", NULL};
 	struct apus_qos qos;
 	char topic[32];
 	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};

@@ -219,7 +219,7 @@ static uint32_t visited_always(void)
 {
 	put(0, 999);
 	assert_int_equal(apus_writer_flush(w) < 0, 0);
-	return w->dp->filtering.open_local_count;
+	return w->dp->open_count;
 }
 
 static void refilter(struct model *m)
@@ -244,7 +244,7 @@ static void outdate(void)
 	apus_dp_worker_take_turn(w->worker);
 	for (uint32_t i = 0; i < dp->match_count; i += 2)
 		dp->states[dp->order[i]].local_generation += 5;
-	dp->refilter = true;
+	apus_dp_writer_derive(dp);
 	apus_dp_worker_end_turn(w->worker);
 }
 

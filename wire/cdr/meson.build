@@ -13,5 +13,6 @@ wire_sources += files(
   'program_decode.c',
   'program_encode.c',
   'transcode.c',
+  'size.c',
   'type.c',
 )

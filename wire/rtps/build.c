@@ -7,8 +7,9 @@
  */
 #include "wire/rtps/message.h"
 
+#include "base/atomics.h"
 #include "wire/bytes.h"
-#include "wire/rtps/lone.h"
+#include "wire/time.h"
 
 #define FLAG_LITTLE     0x01u
 #define FLAG_DATA_Q     0x02u
@@ -37,8 +38,8 @@
 #define FRAG_FIELD_BYTES 28
 
 /* A sink of `bytes` for one submessage whose header says bytes + external_bytes, or failed. */
-static struct apus_wire_sink reserve(struct apus_wire_builder *b, uint8_t id, uint8_t flags,
-				     size_t bytes, size_t external_bytes)
+static APUS_ALWAYS_INLINE struct apus_wire_sink
+reserve(struct apus_wire_builder *b, uint8_t id, uint8_t flags, size_t bytes, size_t external_bytes)
 {
 	struct apus_wire_sink w = {NULL, NULL, true};
 	size_t total = APUS_WIRE_SUBHEADER_BYTES + bytes;
@@ -59,14 +60,14 @@ static bool seq_valid(apus_seq seq)
 	return seq > 0 && seq <= APUS_WIRE_SEQ_MAX;
 }
 
-static void sink_eid(struct apus_wire_sink *w, struct apus_eid eid)
+static APUS_ALWAYS_INLINE void sink_eid(struct apus_wire_sink *w, struct apus_eid eid)
 {
 	uint8_t *p = apus_wire_sink_room(w, 4);
 
 	apus_wire_store_u32le(p, __builtin_bswap32(eid.value));
 }
 
-static void sink_seq(struct apus_wire_sink *w, apus_seq seq)
+static APUS_ALWAYS_INLINE void sink_seq(struct apus_wire_sink *w, apus_seq seq)
 {
 	apus_wire_sink_u32(w, (uint32_t)((uint64_t)seq >> 32));
 	apus_wire_sink_u32(w, (uint32_t)seq);
@@ -105,7 +106,12 @@ int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer, size_t capacit
 	if (capacity > INT32_MAX)
 		capacity = INT32_MAX;
 	*b = (struct apus_wire_builder){buffer, (uint32_t)capacity, APUS_WIRE_HEADER_BYTES, 0};
-	apus_wire_put_header(buffer, own);
+	memcpy(buffer,
+	       (const uint8_t[]){'R', 'T', 'P', 'S', APUS_WIRE_VERSION_MAJOR,
+				 APUS_WIRE_VERSION_MINOR, APUS_WIRE_VENDOR >> 8,
+				 APUS_WIRE_VENDOR & 0xff},
+	       8);
+	memcpy(buffer + 8, own->bytes, 12);
 	return 0;
 }
 
@@ -303,58 +309,49 @@ static void sink_payload(struct apus_wire_sink *w, const uint8_t *payload, uint3
 	apus_wire_sink_zeros(w, -payload_bytes & 3);
 }
 
-int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out *data)
+static bool has_inline(const struct apus_wire_inline_out *q)
 {
-	size_t list_bytes = inline_bytes(&data->qos);
-	struct payload_room room = payload_room(data->payload, data->payload_bytes);
-	uint8_t flags = list_bytes ? FLAG_DATA_Q : 0;
-
-	if (!seq_valid(data->seq) || !inline_valid(&data->qos) ||
-	    (data->payload_bytes > 0 && data->payload_bytes < 4) ||
-	    (data->key_only && data->payload_bytes == 0))
-		return APUS_EINVAL;
-	if (data->payload_bytes)
-		flags |= data->key_only ? FLAG_DATA_K : FLAG_DATA_D;
-	struct apus_wire_sink w = reserve(b, APUS_WIRE_DATA, flags,
-					  4 + DATA_FIELD_BYTES + list_bytes + room.internal_bytes,
-					  room.external_bytes);
-
-	if (w.failed)
-		return APUS_ELIMIT;
-	apus_wire_sink_u16(&w, 0);
-	apus_wire_sink_u16(&w, DATA_FIELD_BYTES);
-	sink_eid(&w, data->reader);
-	sink_eid(&w, data->writer);
-	sink_seq(&w, data->seq);
-	sink_inline(&w, &data->qos);
-	sink_payload(&w, data->payload, data->payload_bytes);
-	return 0;
+	return (uintptr_t)q->key_hash | (uintptr_t)q->related_guid | q->status_info |
+	       q->filter_info_bytes | q->qos_list_bytes |
+	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
 }
 
-int apus_wire_plain_data(struct apus_wire_builder *b, struct apus_eid reader,
-			 struct apus_eid writer, apus_seq seq, const uint8_t *payload,
-			 uint32_t payload_bytes)
+/* Every sample passes here, so the fixed fields are stored without the checks of a sink. */
+int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out *data)
 {
-	const uint32_t front = 4 + DATA_FIELD_BYTES;
-	uint32_t padded = apus_wire_padded(payload_bytes);
+	const uint32_t head_bytes = APUS_WIRE_SUBHEADER_BYTES + 4 + DATA_FIELD_BYTES,
+		       bytes = data->payload_bytes;
+	const struct payload_room room = payload_room(data->payload, bytes);
+	const size_t list_bytes = has_inline(&data->qos) ? inline_bytes(&data->qos) : 0;
+	const size_t total = head_bytes + list_bytes + room.internal_bytes;
+	const size_t length = total - APUS_WIRE_SUBHEADER_BYTES + room.external_bytes;
+	uint32_t flags = list_bytes ? FLAG_LITTLE | FLAG_DATA_Q : FLAG_LITTLE;
 	uint8_t *p = b->bytes + b->length;
 
-	if (!seq_valid(seq) || payload_bytes < 4)
+	if (!seq_valid(data->seq) || (list_bytes && !inline_valid(&data->qos)) ||
+	    (bytes < 4 && (bytes || data->key_only)))
 		return APUS_EINVAL;
-	if (payload_bytes > UINT16_MAX - 3 - front ||
-	    APUS_WIRE_SUBHEADER_BYTES + front + padded > b->capacity - b->length)
+	if (total > b->capacity - b->length || length > UINT16_MAX)
 		return APUS_ELIMIT;
-	apus_wire_store_u32le(p, APUS_WIRE_DATA | (FLAG_LITTLE | FLAG_DATA_D) << 8 |
-					 (front + padded) << 16);
+	if (bytes)
+		flags |= data->key_only ? FLAG_DATA_K : FLAG_DATA_D;
+	b->length += (uint32_t)total;
+	b->external_bytes += (uint32_t)room.external_bytes;
+	apus_wire_store_u32le(p, APUS_WIRE_DATA | flags << 8 | (uint32_t)length << 16);
 	apus_wire_store_u32le(p + 4, (uint32_t)DATA_FIELD_BYTES << 16);
-	apus_wire_store_u32le(p + 8, __builtin_bswap32(reader.value));
-	apus_wire_store_u32le(p + 12, __builtin_bswap32(writer.value));
-	apus_wire_store_u32le(p + 16, (uint32_t)((uint64_t)seq >> 32));
-	apus_wire_store_u32le(p + 20, (uint32_t)seq);
-	p += APUS_WIRE_SUBHEADER_BYTES + front;
-	apus_wire_store_u32le(p + padded - 4, 0); /* padding, overwritten but for that */
-	apus_wire_copy_short(p, payload, payload_bytes);
-	b->length += APUS_WIRE_SUBHEADER_BYTES + front + padded;
+	apus_wire_store_u32le(p + 8, __builtin_bswap32(data->reader.value));
+	apus_wire_store_u32le(p + 12, __builtin_bswap32(data->writer.value));
+	apus_wire_store_u32le(p + 16, (uint32_t)((uint64_t)data->seq >> 32));
+	apus_wire_store_u32le(p + 20, (uint32_t)data->seq);
+	if (list_bytes) {
+		struct apus_wire_sink w = apus_wire_sink_make(p + head_bytes, list_bytes);
+
+		sink_inline(&w, &data->qos);
+	}
+	if (room.internal_bytes) {
+		apus_wire_store_u32le(p + total - 4, 0); /* the padding */
+		apus_wire_copy_short(p + head_bytes + list_bytes, data->payload, bytes);
+	}
 	return 0;
 }
 

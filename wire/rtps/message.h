@@ -457,12 +457,6 @@ int apus_wire_pad(struct apus_wire_builder *b, uint32_t bytes);
  */
 int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out *data);
 
-/** The same as apus_wire_data() for what most samples are, in less time: no inline QoS, `payload` (≥ 4 bytes with its
- *  encapsulation header, no key) is copied. */
-int apus_wire_plain_data(struct apus_wire_builder *b, struct apus_eid reader,
-			 struct apus_eid writer, apus_seq seq, const uint8_t *payload,
-			 uint32_t payload_bytes);
-
 /** DATA_FRAG (RTPS 2.5 §9.4.5.5); payload as for apus_wire_data(). */
 int apus_wire_data_frag(struct apus_wire_builder *b, const struct apus_wire_data_frag_out *frag);
 

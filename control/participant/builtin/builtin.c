@@ -290,14 +290,15 @@ static int write_marked(struct apus_dp_writer *w, const struct apus_guid *key,
 		.key_bytes = 16,
 		.key_hash = key->bytes, /* a 16-byte key is its own hash */
 		.payload_bytes = (uint32_t)payload_bytes,
-		.marks = *marks,
+		.marks = marks,
 	};
 	uint32_t slot;
 	int rc;
 
 	if (payload_bytes > w->config.cache.payload_bytes_max)
 		return APUS_ELIMIT;
-	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
+	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes,
+				  apus_dp_marks_any(marks));
 	rc = slot == APUS_SHM_NO_SLOT ? APUS_ELIMIT
 				      : apus_dp_writer_write(w, slot, &change, apus_mono_now());
 	if (rc != 0 && slot != APUS_SHM_NO_SLOT)
@@ -556,9 +557,6 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 #define SEDP_BATCH_BYTES    16384
 #define SEDP_BATCH_DELAY_NS (APUS_NS_PER_MS / 2)
 
-/* A record is a few hundred bytes, unless it has a long filter or many partitions: 512 with the slot's head. */
-#define SMALL_RECORD_BYTES 452
-
 /* Never 0, which would mean that nothing is to be proved. */
 static uint64_t random_secret(void)
 {
@@ -611,6 +609,10 @@ static int add_reader(struct apus_participant *p, const struct apus_dp_reader_co
 	return rc ? rc : apus_dp_worker_add_reader(p->control, r);
 }
 
+/* The built-in writers take memory as they need it, up to their limits. */
+#define BUILTIN_GROWS \
+	(APUS_GROWS_SAMPLE_BYTES | APUS_GROWS_INSTANCES | APUS_GROWS_SAMPLES | APUS_GROWS_MATCHES)
+
 static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		       bool transient_local, uint32_t instances, struct apus_dp_writer **writer_out)
 {
@@ -630,9 +632,8 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 			  .depth = 1,
 			  .payload_bytes_max = APUS_WIRE_RECORD_PAYLOAD_MAX,
 			  .key_bytes_max = 16,
-			  .small_bytes = SMALL_RECORD_BYTES,
-			  .alike = true,
-			  .near_keys = true},
+			  .grows = BUILTIN_GROWS,
+			  .alike = true},
 	};
 
 	return add_writer(p, &c, writer_out);
@@ -651,7 +652,8 @@ static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t d
 			  .max_instances = 1,
 			  .max_samples_per_instance = depth,
 			  .depth = depth,
-			  .payload_bytes_max = payload_bytes},
+			  .payload_bytes_max = payload_bytes,
+			  .grows = BUILTIN_GROWS},
 	};
 
 	return add_writer(p, &c, writer_out);

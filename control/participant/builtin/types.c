@@ -97,10 +97,9 @@ static int send_one(struct apus_dp_writer *w, const struct apus_prefix *to, cons
 
 	if (payload_bytes < 0)
 		return payload_bytes;
-	slot = apus_dp_cache_acquire(&w->cache);
+	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes, true);
 	if (slot == APUS_SHM_NO_SLOT)
 		return APUS_ELIMIT;
-	memcpy(apus_dp_cache_payload(&w->cache, slot), payload, (size_t)payload_bytes);
 	rc = apus_dp_writer_write(w, slot, &change, apus_mono_now());
 	if (rc != 0)
 		apus_dp_cache_abandon(&w->cache, slot);

@@ -3,6 +3,7 @@
 #include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/raw.h"
+#include "control/participant/entity/writer_limits.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -119,7 +120,8 @@ static int check_room(const struct apus_participant *p, const struct apus_endpoi
 	size_t bytes = ((o->type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
 	uint32_t room = payload_bytes(p, o->type, qos, is_writer);
 
-	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room)
+	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room ||
+	    (is_writer && apus_ctl_domain_unset_limits(p, o) & APUS_GROWS_SAMPLE_BYTES))
 		return 0;
 	return apus_fail(
 		APUS_ELIMIT,
@@ -249,20 +251,9 @@ static bool allows_dormant(const struct apus_participant *p, const struct apus_d
 
 /* --- writers ------------------------------------------------------------------------------------- */
 
-static uint32_t attached_slots(const struct apus_participant *p,
-			       const struct apus_dp_worker *worker, uint32_t bytes)
-{
-	uint32_t quota =
-		apus_dp_attach_quota(worker->config.queue, bytes, worker->config.fragment_bytes);
-
-	if (quota && p->config.dpdk_attached_slots >= 0)
-		return (uint32_t)p->config.dpdk_attached_slots;
-	/* A sleeper's writers take memory as they need it; a device would pin it all. */
-	return worker->config.lazy_memory ? 0 : quota;
-}
-
 static void configure_writer(struct apus_participant *p, struct apus_writer *w,
-			     const struct apus_qos *qos, struct apus_dp_writer_config *c)
+			     const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			     struct apus_dp_writer_config *c)
 {
 	bool keyed = w->plan->max_bytes != 0;
 
@@ -285,9 +276,8 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0;
 	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos, true);
 	c->cache.key_bytes_max = w->plan->max_bytes;
-	c->cache.lent_slots = apus_ctl_domain_shm_lent(p, payload_bytes(p, w->type, qos, true));
-	c->cache.attached_slots = attached_slots(p, w->worker, c->cache.payload_bytes_max);
 	c->cache.loaned_slots = w->loan_max;
+	apus_ctl_writer_limits(p, w, o, c);
 }
 
 /* Touching its slots is most of what an endpoint takes to make, and nobody knows of it yet: the
@@ -304,13 +294,14 @@ static int prepare_writer(struct apus_participant *p, struct apus_writer *w,
 }
 
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
-			  const struct apus_qos *qos)
+			  const struct apus_endpoint_options *o, const struct apus_qos *qos)
 {
 	struct apus_dp_writer_config c;
 	struct apus_dp_blueprint *later;
 	int rc;
 
-	configure_writer(p, w, qos, &c);
+	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
+	configure_writer(p, w, o, qos, &c);
 	later = allows_dormant(p, w->worker) ? apus_dp_blueprint_of_writer(w->worker, &c) : NULL;
 	rc = later ? apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &w->dormant)
 		   : prepare_writer(p, w, &c);
@@ -343,7 +334,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
-		.max_sample_bytes = payload_bytes(p, w->type, qos, true),
+		.max_sample_bytes = apus_dp_writer_config_of(w)->cache.payload_bytes_max,
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -354,6 +345,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.owner = w,
 		.writer_port = w->dormant ? &w->dormant->writer_port : &w->dp->port,
 		.type = w->type,
+		.match_limit = apus_dp_writer_config_of(w)->match_max,
 		.board = &w->board,
 		.sole_peer = sole_reader ? *sole_reader : (struct apus_guid){{0}},
 		.context = context_of(p, w->worker)};
@@ -438,7 +430,7 @@ int apus_writer_create_for(struct apus_participant *participant,
 	pthread_mutex_lock(&participant->lock);
 	rc = apus_dp_keyplan_acquire(w->type, KEY_BYTES_MAX, &w->plan);
 	if (rc == 0)
-		rc = make_dp_writer(participant, w, &qos);
+		rc = make_dp_writer(participant, w, options, &qos);
 	if (rc == 0)
 		rc = register_writer(participant, w, options, &qos, reader);
 	if (rc == 0) {

@@ -6,4 +6,5 @@ control_sources += files(
   'groups.c',
   'qos.c',
   'raw.c',
+  'writer_limits.c',
 )

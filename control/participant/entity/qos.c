@@ -160,37 +160,21 @@ static int announce(struct apus_participant *p, struct apus_ctl_endpoint *e,
 
 /* --- writers --------------------------------------------------------------------------------------- */
 
-/* Room for deadlines, if the writer has kept none so far. */
-static int reserve_deadlines(const struct apus_writer *w, const struct apus_qos *qos,
-			     struct apus_dp_deadline **spare_out)
-{
-	*spare_out = NULL;
-	apus_dp_ensure_awake(w->dormant);
-	if (w->dp->deadlines || !apus_dp_is_finite(qos->deadline_ns))
-		return 0;
-	*spare_out = calloc(w->dp->config.cache.max_instances, sizeof(**spare_out));
-	return *spare_out ? 0 : APUS_ENOMEM;
-}
-
 /* Under lock. */
 static int change_writer(struct apus_writer *w, const struct apus_qos *next)
 {
 	struct apus_participant *p = w->participant;
-	struct apus_dp_deadline *spare;
-	int rc = reserve_deadlines(w, next, &spare);
+	int rc = announce(p, w->endpoint, w->worker, next);
 
-	if (rc == 0)
-		rc = announce(p, w->endpoint, w->worker, next);
 	if (rc == 0) {
 		apus_dp_writer_turn(w);
-		apus_dp_writer_set_timing(w->dp, next->deadline_ns, next->lifespan_ns, &spare,
+		apus_dp_writer_set_timing(w->dp, next->deadline_ns, next->lifespan_ns,
 					  apus_mono_now());
 		apus_dp_worker_end_turn(w->worker);
 		/* Relaxed: it orders nothing. */
 		atomic_store_explicit(&w->autodispose, next->autodispose, memory_order_relaxed);
 		apus_ctl_domain_changed(p);
 	}
-	free(spare);
 	return rc;
 }
 

@@ -32,7 +32,10 @@ struct apus_ctl_shm_message {
 	uint32_t capacity; /* of the ring */
 	struct apus_guid writer, reader;
 	uint64_t offer; /* the writer's number for it */
-	uint32_t slot_bytes, slot_count;
+	uint64_t pool_offset,
+		pool_bytes; /* in the pool's file; of a growing pool, its most bytes */
+	uint32_t pool_grows;
+	uint32_t unused;
 	uint32_t quota;        /* slots the reader may have */
 	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
 	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
@@ -102,6 +105,7 @@ struct apus_ctl_shm_route {
 	/* Reader. */
 	void *mapped[4]; /* pool, cells, page, broadcast cells if any */
 	size_t mapped_bytes[4];
+	struct apus_shm_area pool; /* instead of mapped[0], if the pool grows */
 	struct apus_dp_shm_in in;
 };
 

@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #define MAGIC       0x53555041u /* "APUS" */
-#define VERSION     7
+#define VERSION     8
 #define CONNECTIONS 256  /* that others made; more are hung up on */
 #define MESSAGES    64   /* read of one connection in a round */
 #define LETTERS     4096 /* kept for one peer */

@@ -39,7 +39,7 @@
 #define SLOTS_MAX         APUS_DP_SHM_SLOTS_MAX
 #define CAPACITY_MAX      4096u
 #define INLINE_RING_BYTES ((uint32_t)64 << 10) /* of a ring whose cells have payloads */
-#define INLINE_TYPICAL    88u /* of a type without a size: what two cache lines have room for */
+#define INLINE_TYPICAL    216u /* of a type without a size: what four cache lines have room for */
 
 /* --- routes -------------------------------------------------------------------------------------- */
 
@@ -95,6 +95,7 @@ void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *
 		apus_shm_segment_destroy(&r->broadcast->cells);
 		free(r->broadcast);
 	}
+	apus_shm_area_close(&r->pool);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
 		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
 	free(r);
@@ -212,16 +213,23 @@ uint32_t apus_ctl_domain_shm_lent(const struct apus_participant *p, uint32_t pay
 	return slots > LENT_MIN ? slots : LENT_MIN;
 }
 
-/* Slots for one more reader; 0: there are none. */
+/* Tickets for one more reader; 0: there are none. */
 static uint32_t quota_of(const struct apus_participant *p, const struct apus_writer *w)
 {
-	uint32_t lent = w->dp->config.cache.lent_slots, readers = 0;
+	const struct apus_dp_cache *c = &w->dp->cache;
+	uint32_t lent = c->limits.lent_slots, readers = 0;
 	uint32_t quota = lent / p->config.shm_readers;
 
+	quota = quota ? quota : 1;
+	/* More readers need more slots, unless their samples travel in cells. */
+	if (p->config.memory_growth &&
+	    !apus_ctl_config_is_set(&p->config, &p->config.shm_readers) &&
+	    (c->limits.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES) ||
+	     c->limits.payload_bytes_max <= APUS_SHM_INLINE_MAX))
+		return quota;
 	/* An ended match may still have slots, unless it never began. */
 	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
 		readers += r->owner == w && (!r->ended || r->state == APUS_CTL_SHM_READY);
-	quota = quota ? quota : 1;
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
 
@@ -293,28 +301,35 @@ static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_rout
 static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
 		       struct apus_ctl_shm_message *offer_out, struct apus_shm_message *raw_out)
 {
-	struct apus_shm_pool *pool = &r->owner->dp->cache.pool;
+	struct apus_dp_cache *cache = &r->owner->dp->cache;
+	const struct apus_dp_pool *pool = &cache->pool;
 	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_OFFER,
 					 .writer = r->writer,
 					 .reader = r->reader,
 					 .capacity = capacity_of(quota, inline_of(r->owner)),
 					 .inline_bytes = inline_of(r->owner),
-					 .slot_bytes = pool->slot_bytes,
-					 .slot_count = pool->slot_count,
 					 .quota = quota};
-	int *fds = raw_out->fds;
+	int *fds = raw_out->fds, rc;
 
 	r->is_writer = true;
 	r->state = APUS_CTL_SHM_OFFERED;
 	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
 	m.offer = r->offer = ++p->shm->offers;
-	if (apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
+	apus_dp_worker_take_turn(r->owner->worker);
+	rc = apus_dp_cache_share(cache);
+	m.pool_grows = !pool->fixed_bytes;
+	m.pool_offset = pool->area.file_offset;
+	m.pool_bytes = m.pool_grows ? pool->area.max_bytes : pool->segment.bytes;
+	apus_dp_worker_end_turn(r->owner->worker);
+	if (rc != 0 ||
+	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
 				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->cells) != 0 ||
-	    apus_shm_segment_create(apus_dp_shm_page_bytes(pool->slot_count),
-				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->page) != 0 ||
-	    apus_shm_seal(&r->cells) != 0 || apus_shm_seal(&pool->segment) != 0 ||
+	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), APUS_SHM_OWN | APUS_SHM_TOUCH,
+				    &r->page) != 0 ||
+	    apus_shm_seal(&r->cells) != 0 ||
+	    (!m.pool_grows && apus_shm_seal(&pool->segment) != 0) ||
 	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
-				 pool, quota, -1) != 0)
+				 cache, quota, -1) != 0)
 		return false;
 	share_broadcast(p, r, &m);
 	fds[0] = pool->segment.fd;
@@ -458,19 +473,21 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
 		  const struct apus_shm_message *raw)
 {
-	size_t bytes[4] = {(size_t)m->slot_bytes * m->slot_count,
-			   apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
+	size_t bytes[4] = {m->pool_bytes, apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
 
 	if (raw->fd_count == 0) /* there was no room for them */
 		return APUS_SHM_MEMORY;
-	if (raw->fd_count < 3 || raw->fd_count > 4 || m->slot_count == 0 || bytes[1] == 0)
+	if (raw->fd_count < 3 || raw->fd_count > 4 || m->quota == 0 || bytes[1] == 0)
 		return APUS_SHM_REFUSED;
-	if (m->slot_count >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
+	if (m->quota >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
 		return APUS_SHM_SIZE;
-	bytes[2] = apus_dp_shm_page_bytes(m->slot_count);
+	bytes[2] = apus_dp_shm_page_bytes(m->quota);
 	bytes[3] = bytes[1];
 	for (uint32_t i = 0; i < raw->fd_count; i++) {
-		int rc = apus_shm_map(raw->fds[i], bytes[i], i == 2, &r->mapped[i]);
+		int rc = i == 0 && m->pool_grows
+				 ? apus_shm_area_open(&r->pool, raw->fds[0], m->pool_offset,
+						      m->pool_bytes)
+				 : apus_shm_map(raw->fds[i], bytes[i], i == 2, &r->mapped[i]);
 
 		if (rc != 0)
 			return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
@@ -478,7 +495,7 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 	}
 	r->offer = m->offer;
 	if (apus_dp_shm_in_init(&r->in, r->mapped[1], r->mapped[2], m->capacity, m->inline_bytes,
-				r->mapped[0], bytes[0], m->slot_bytes, m->slot_count,
+				r->mapped[0], bytes[0], m->pool_grows ? &r->pool : NULL,
 				m->quota) != 0)
 		return APUS_SHM_REFUSED;
 	if (r->mapped[3])

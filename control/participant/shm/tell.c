@@ -10,6 +10,7 @@
 
 #include <apus/host.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -62,26 +63,22 @@ static bool is_reader_of(const struct apus_ctl_shm_route *r, const struct apus_w
 	return r->is_writer && r->owner == w;
 }
 
-/* Slots of a writer's that only wait to be collected: all who had them have given them back. */
-static uint32_t count_unheld(const struct apus_participant *p, const struct apus_writer *w)
+/* Slots of a writer that are in use, not counting those whose tickets have all been returned. */
+static uint32_t count_used(const struct apus_participant *p, const struct apus_writer *w)
 {
-	const struct apus_shm_pool *pool = &w->dp->cache.pool;
-	uint32_t count = 0;
+	const struct apus_dp_cache *cache = &w->dp->cache;
+	uint32_t *returned = calloc((size_t)cache->slots_used + 1, sizeof(*returned));
+	uint32_t count = apus_dp_cache_slots_in_use(cache);
 
-	for (uint32_t i = 0; 64 * i < pool->slot_count; i++) {
-		uint64_t any = 0;
+	for (const struct apus_ctl_shm_route *r = p->shm->routes; r && returned; r = r->next)
+		for (uint32_t i = 0; is_reader_of(r, w) && i < r->out.held.words; i++)
+			for (uint64_t bits = returned_of(r, i); bits; bits &= bits - 1) {
+				uint32_t slot =
+					r->out.slots[64 * i + (uint32_t)__builtin_ctzll(bits)];
 
-		for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-			any |= is_reader_of(r, w) ? returned_of(r, i) : 0;
-		for (; any; any &= any - 1) {
-			uint32_t bit = (uint32_t)__builtin_ctzll(any), back = 0;
-
-			for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-				back += is_reader_of(r, w) && (returned_of(r, i) >> bit & 1);
-			count += 64 * i + bit < pool->slot_count &&
-				 pool->holds[64 * i + bit] == back;
-		}
-	}
+				count -= ++returned[slot] == cache->entries[slot].refs;
+			}
+	free(returned);
 	return count;
 }
 
@@ -137,7 +134,7 @@ static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
 static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *report, uint32_t max,
 		       struct apus_writer *w)
 {
-	const struct apus_shm_pool *pool = &w->dp->cache.pool;
+	const struct apus_dp_pool *pool = &w->dp->cache.pool;
 	struct apus_ctl_shm_report_row *row;
 	bool is_shared = false;
 
@@ -148,10 +145,11 @@ static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *r
 		return;
 	apus_dp_worker_take_turn(w->worker);
 	row->writer = w->dp->config.guid;
-	row->bytes = pool->segment.bytes;
-	row->slot_bytes = pool->slot_bytes;
-	row->slots = pool->slot_count;
-	row->slots_used = pool->slot_count - pool->free_count - count_unheld(p, w);
+	row->bytes = pool->segment.bytes + pool->bytes;
+	row->slot_bytes = APUS_DP_SLOT_PAYLOAD +
+			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->largest_bytes);
+	row->slots = w->dp->cache.slot_count;
+	row->slots_used = count_used(p, w);
 	report->bytes += row->bytes;
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
 		if (is_reader_of(r, w))
@@ -254,8 +252,10 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 		if (!r)
 			continue;
 		out->pools++;
+		apus_dp_worker_take_turn(w->worker);
 		out->huge += w->dp->cache.pool.segment.huge;
-		out->bytes += w->dp->cache.pool.segment.bytes;
+		out->bytes += w->dp->cache.pool.segment.bytes + w->dp->cache.pool.bytes;
+		apus_dp_worker_end_turn(w->worker);
 	}
 	apus_ctl_shm_visit_network(p, count_reason, out);
 }

@@ -579,7 +579,8 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 	behind = (uint64_t)(w->dp->last - w->dp->min_acked);
 	put(r, "status.behind", behind);
 	put(r, "status.liveliness_lost", w->dp->lease.losses);
-	put(r, "status.deadline_missed", apus_dp_writer_deadlines(w->dp, now, &last));
+	put(r, "status.deadline_missed",
+	    apus_dp_deadlines_missed(&w->dp->cache.deadlines, now, &last));
 	put_matched_readers(p, w);
 	apus_dp_worker_end_turn(w->worker);
 	/* A reader that the writer has given up no longer counts as behind, and is still a problem. */

@@ -32,10 +32,9 @@ static void expire(struct wire_endpoints *e, apus_seq seq, struct apus_mono at)
 
 static void set_lifespan(struct wire_pair *p, struct wire_endpoints *e, int64_t lifespan_ns)
 {
-	struct apus_dp_deadline *spare = NULL;
 
 	apus_dp_worker_take_turn(p->a.worker);
-	apus_dp_writer_set_timing(e->writer, APUS_INFINITE_NS, lifespan_ns, &spare, p->now);
+	apus_dp_writer_set_timing(e->writer, APUS_INFINITE_NS, lifespan_ns, p->now);
 	apus_dp_worker_end_turn(p->a.worker);
 }
 

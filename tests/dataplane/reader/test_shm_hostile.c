@@ -72,7 +72,7 @@ static void begin(struct fixture *f)
 		wire_endpoints_init(&f->p, &f->e[i], &o);
 	}
 	f->broadcast_cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
-	f->page_bytes = apus_dp_shm_page_bytes(f->e[0].writer->cache.pool.slot_count);
+	f->page_bytes = apus_dp_shm_page_bytes(QUOTA);
 	for (int i = 0; i < 2; i++) {
 		f->ends[i].cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
 		f->ends[i].page = shared(f->page_bytes);
@@ -119,7 +119,8 @@ static void publish(struct fixture *f, bool matched)
 /* With payloads in the rings both readers share a broadcast ring, too. */
 static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 {
-	struct apus_shm_pool *pool = &f->e[0].writer->cache.pool;
+	struct apus_dp_cache *cache = &f->e[0].writer->cache;
+	const struct apus_dp_pool *pool = &cache->pool;
 
 	for (int i = 0; i < 2; i++) {
 		struct end *end = &f->ends[i];
@@ -127,12 +128,11 @@ static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 		memset(end->cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
 		memset(end->page, 0, f->page_bytes);
 		assert_int_equal(apus_dp_shm_out_init(&end->out, end->cells, end->page, CAPACITY,
-						      inline_bytes, pool, QUOTA, -1),
+						      inline_bytes, cache, QUOTA, -1),
 				 0);
 		assert_int_equal(apus_dp_shm_in_init(&end->in, end->cells, end->page, CAPACITY,
 						     inline_bytes, pool->segment.base,
-						     pool->segment.bytes, pool->slot_bytes,
-						     pool->slot_count, QUOTA),
+						     pool->segment.bytes, NULL, QUOTA),
 				 0);
 		if (inline_bytes == 0)
 			continue;
@@ -222,7 +222,7 @@ static void test_scribbling_reader(void **state)
 
 	(void)state;
 	begin(&f);
-	slots = f.e[0].writer->cache.pool.free_count;
+	slots = apus_dp_cache_slots_in_use(&f.e[0].writer->cache);
 	scribbler = fork();
 	assert_true(scribbler >= 0);
 	if (scribbler == 0)
@@ -248,7 +248,7 @@ static void test_scribbling_reader(void **state)
 		disconnect(&f);
 		(void)take(&f, 0, NULL);
 		(void)take(&f, 1, NULL);
-		assert_int_equal(f.e[0].writer->cache.pool.free_count, slots);
+		assert_int_equal(apus_dp_cache_slots_in_use(&f.e[0].writer->cache), slots);
 	}
 	kill(scribbler, SIGKILL);
 	assert_int_equal(waitpid(scribbler, NULL, 0), scribbler);

@@ -335,7 +335,7 @@ int fan_write(struct fan *fan, const char *color, int32_t x)
 
 	strncpy(shape.color, color, sizeof(shape.color) - 1);
 	apus_dp_worker_take_turn(fan->worker);
-	slot = apus_dp_cache_acquire(cache);
+	slot = apus_dp_cache_acquire(cache, cache->limits.payload_bytes_max);
 	if (slot == APUS_SHM_NO_SLOT)
 		abort();
 	change.payload_bytes =

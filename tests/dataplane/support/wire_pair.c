@@ -426,7 +426,7 @@ int wire_write_at(struct wire_pair *p, struct wire_endpoints *e, const char *col
 
 	strncpy(shape.color, color, sizeof(shape.color) - 1);
 	apus_dp_worker_take_turn(p->a.worker);
-	slot = apus_dp_cache_acquire(cache);
+	slot = apus_dp_cache_acquire(cache, cache->limits.payload_bytes_max);
 	change.payload_bytes =
 		(uint32_t)apus_type_encode(&apus_shape_type, &shape, APUS_XCDR1, change.key_only,
 					   apus_dp_cache_payload(cache, slot), 256);
@@ -454,7 +454,7 @@ int wire_write_blob(struct wire_pair *p, struct wire_endpoints *e, uint32_t byte
 	int rc;
 
 	apus_dp_worker_take_turn(p->a.worker);
-	slot = apus_dp_cache_acquire(cache);
+	slot = apus_dp_cache_acquire(cache, cache->limits.payload_bytes_max);
 	payload = apus_dp_cache_payload(cache, slot);
 	memcpy(payload, head, sizeof(head));
 	memcpy(payload + 8, &bytes, 4);

@@ -1,181 +1,189 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a cache of two slot sizes keeps each payload where it belongs, whatever is displaced in between.
- * Method: payloads below, at and above the boundary are written, displaced, found and checked byte by byte;
- * running out of one size, or of a size that does not exist, is refused and repaired by a removal;
- * and the index by number is looked at while samples leave by the head.
+ * Goal: the history cache keeps each payload, finds it by sequence number, and keeps its lists right,
+ * with declared limits and while it grows or moves to shared memory.
+ * Method: random additions and removals are compared with an array.
  */
 #include "dataplane/whc/cache.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <string.h>
 
 #include <cmocka.h>
 
-#include <apus/core.h>
+#define STEPS     4000
+#define INSTANCES 40
+#define DEPTH     3
+#define LARGE     5000
+#define NONE      APUS_SHM_NO_SLOT
+#define GROWS     (APUS_GROWS_SAMPLES | APUS_GROWS_INSTANCES | APUS_GROWS_SAMPLE_BYTES)
 
-#define SAMPLES 4u
-#define SMALL   100u
-#define LARGE   5000u
+static uint32_t sizes[STEPS + 2]; /* by sequence number; 0: not in the history */
+static uint64_t seed;
 
-static void open_cache(struct apus_dp_cache *c, uint32_t small_bytes)
+static uint32_t below(uint32_t n)
 {
-	const struct apus_dp_cache_limits limits = {.max_samples = SAMPLES,
-						    .max_instances = SAMPLES,
-						    .max_samples_per_instance = 1,
-						    .depth = 1,
+	seed = seed * UINT64_C(6364136223846793005) + 1;
+	return (uint32_t)(seed >> 33) % n;
+}
+
+static void open_cache(struct apus_dp_cache *c, uint32_t grows, bool alike,
+		       struct apus_budget *budget)
+{
+	const struct apus_dp_cache_limits limits = {.max_samples = INSTANCES * DEPTH,
+						    .max_instances = INSTANCES,
+						    .max_samples_per_instance = DEPTH,
+						    .depth = DEPTH,
 						    .payload_bytes_max = LARGE,
 						    .key_bytes_max = 4,
-						    .small_bytes = small_bytes};
+						    .grows = grows,
+						    .alike = alike};
 
-	assert_int_equal(apus_dp_cache_init(c, &limits, 0), 0);
+	memset(sizes, 0, sizeof(sizes));
+	seed = 1;
+	assert_int_equal(apus_dp_cache_init(c, &limits, NULL, budget, 0), 0);
+}
+
+static void take_out(struct apus_dp_cache *c, uint32_t slot)
+{
+	sizes[c->entries[slot].seq] = 0;
+	apus_dp_cache_remove(c, slot);
 }
 
 static uint32_t put(struct apus_dp_cache *c, uint32_t key, apus_seq seq, uint32_t bytes)
 {
-	struct apus_dp_entry entry = {.seq = seq, .payload_bytes = bytes};
-	uint32_t slot = apus_dp_cache_acquire_for(c, bytes);
-	bool is_new;
+	static uint8_t payload[LARGE];
+	uint32_t idx = apus_dp_cache_find_instance(c, (const uint8_t *)&key, 4), slot;
 
-	assert_int_not_equal(slot, APUS_SHM_NO_SLOT);
-	memset(apus_dp_cache_payload(c, slot), (int)seq, bytes);
-	entry.instance_idx = apus_dp_cache_instance(c, (const uint8_t *)&key, 4, &is_new);
-	apus_dp_cache_add(c, slot, &entry);
+	if (idx == APUS_DP_NO_KEY)
+		idx = (uint32_t)apus_dp_cache_add_instance(c, (const uint8_t *)&key, 4, 0);
+	assert_true(idx < INSTANCES);
+	memset(payload, (int)seq, bytes);
+	slot = apus_dp_cache_keep(c, payload, bytes, false);
+	assert_int_not_equal(slot, NONE);
+	if (apus_dp_cache_would_replace(c, idx))
+		take_out(c, c->instances[idx].oldest);
+	c->entries[slot].seq = seq;
+	c->entries[slot].instance_idx = idx;
+	c->entries[slot].payload_bytes = sizes[seq] = bytes;
+	apus_dp_cache_add(c, slot);
 	return slot;
 }
 
-static void check(const struct apus_dp_cache *c, apus_seq seq, uint32_t bytes)
+static void compare(const struct apus_dp_cache *c, apus_seq last)
 {
-	uint32_t slot = apus_dp_cache_find(c, seq);
+	uint32_t next = NONE, count = 0;
 
-	assert_int_not_equal(slot, APUS_SHM_NO_SLOT);
-	assert_int_equal(c->entries[slot].payload_bytes, bytes);
-	for (uint32_t i = 0; i < bytes; i++)
-		assert_int_equal(apus_dp_cache_payload(c, slot)[i], seq & 0xff);
-}
+	for (apus_seq seq = last; seq > 0; seq--) {
+		const uint32_t slot = apus_dp_cache_find(c, seq);
 
-static void small_and_large_payloads_do_not_disturb_each_other(void **state)
-{
-	static const uint32_t sizes[SAMPLES] = {1, SMALL, SMALL + 1, LARGE};
-	struct apus_dp_cache c;
-
-	(void)state;
-	open_cache(&c, SMALL);
-	for (uint32_t round = 0; round < 50; round++) {
-		for (uint32_t i = 0; i < SAMPLES; i++) {
-			uint32_t bytes = sizes[(i + round) % SAMPLES];
-			uint32_t slot = put(&c, i, round * SAMPLES + i + 1, bytes);
-
-			assert_int_equal(slot >= c.pool.slot_count, bytes <= SMALL);
+		assert_int_equal(slot != NONE, sizes[seq] != 0);
+		if (slot != NONE) {
+			assert_int_equal(c->entries[slot].next, next);
+			assert_int_equal(apus_dp_cache_payload(c, slot)[0], seq & 0xff);
+			assert_int_equal(apus_dp_cache_payload(c, slot)[sizes[seq] - 1],
+					 seq & 0xff);
+			next = slot;
+			count++;
 		}
-		for (uint32_t i = 0; i < SAMPLES; i++)
-			check(&c, round * SAMPLES + i + 1, sizes[(i + round) % SAMPLES]);
-		assert_int_equal(c.count, SAMPLES);
+		assert_int_equal(apus_dp_cache_find_from(c, seq), next);
 	}
-	assert_int_equal(apus_dp_cache_remove_to(&c, 50 * SAMPLES), SAMPLES);
-	assert_int_equal(c.pool.free_count, SAMPLES + 1);
-	assert_int_equal(c.small.free_count, SAMPLES + 1);
-	apus_dp_cache_fini(&c);
+	assert_int_equal(c->head, next);
+	assert_int_equal(c->count, count);
+	assert_int_equal(apus_dp_cache_slots_in_use(c), count);
 }
 
-static void each_size_can_fill_the_whole_cache(void **state)
-{
-	static const uint32_t sizes[] = {SMALL, LARGE};
-	struct apus_dp_cache c;
-
-	(void)state;
-	open_cache(&c, SMALL);
-	for (uint32_t k = 0; k < 2; k++) {
-		uint32_t spare;
-
-		for (uint32_t i = 0; i < SAMPLES; i++)
-			put(&c, i, k * SAMPLES + i + 1, sizes[k]);
-		spare = apus_dp_cache_acquire_for(&c, sizes[k]);
-		assert_int_not_equal(spare, APUS_SHM_NO_SLOT);
-		assert_int_equal(apus_dp_cache_acquire_for(&c, sizes[k]), APUS_SHM_NO_SLOT);
-		apus_dp_cache_abandon(&c, spare);
-		assert_int_equal(apus_dp_cache_acquire_for(&c, sizes[k]), spare);
-		apus_dp_cache_abandon(&c, spare);
-	}
-	apus_dp_cache_fini(&c);
-}
-
-static void without_a_small_size_there_is_one(void **state)
-{
-	const struct apus_dp_cache_limits wrong = {.max_samples = 1,
-						   .max_instances = 1,
-						   .max_samples_per_instance = 1,
-						   .depth = 1,
-						   .payload_bytes_max = SMALL,
-						   .small_bytes = SMALL + 1};
-	struct apus_dp_cache c;
-
-	(void)state;
-	open_cache(&c, 0);
-	assert_true(put(&c, 1, 1, 1) < c.pool.slot_count);
-	assert_int_equal(c.slot_count, SAMPLES + 1);
-	apus_dp_cache_fini(&c);
-	assert_int_equal(apus_dp_cache_init(&c, &wrong, 0), APUS_EINVAL);
-}
-
-/* Samples leave by the head as they are acknowledged, many times around the index: what is there is found, what is not is not. */
-static void the_index_stays_right_as_samples_leave(void **state)
-{
-	struct apus_dp_cache c;
-
-	(void)state;
-	open_cache(&c, 0);
-	for (apus_seq seq = 1; seq <= 1000; seq++) {
-		put(&c, (uint32_t)seq % SAMPLES, seq, SMALL);
-		check(&c, seq, SMALL);
-		if (seq % 3 == 0)
-			assert_true(apus_dp_cache_remove_to(&c, seq - 1) > 0);
-		for (apus_seq gone = seq - (seq % 3) - 1; gone > 0 && gone > seq - 20; gone--)
-			assert_int_equal(apus_dp_cache_find(&c, gone), APUS_SHM_NO_SLOT);
-		assert_int_equal(apus_dp_cache_find(&c, seq + 1), APUS_SHM_NO_SLOT);
-	}
-	assert_int_equal(c.count, 2);
-	apus_dp_cache_fini(&c);
-}
-
-/* Whoever else holds the slot may still be reading it. */
-static void a_displaced_slot_is_used_again_unless_it_is_held(void **state)
+static void agrees_with_an_array(void **state)
 {
 	(void)state;
-	for (int is_held = 0; is_held < 2; is_held++) {
+	for (int kind = 0; kind < 4; kind++) {
+		struct apus_budget budget = {.limit_bytes = 1 << 24};
 		struct apus_dp_cache c;
-		uint32_t old, slot, instance_idx, free_count;
 
-		open_cache(&c, 0);
-		old = put(&c, 1, 1, SMALL);
-		put(&c, 2, 2, SMALL);
-		instance_idx = c.entries[old].instance_idx;
-		free_count = c.pool.free_count;
-		if (is_held)
-			apus_shm_pool_hold(&c.pool, old);
-		slot = apus_dp_cache_displace(&c, instance_idx);
-		c.entries[slot] = (struct apus_dp_entry){.seq = 3, .instance_idx = instance_idx};
-		apus_dp_cache_append(&c, slot);
-		assert_int_equal(slot != old, is_held);
-		assert_int_equal(c.pool.free_count, free_count - (uint32_t)is_held);
-		assert_int_equal(apus_dp_cache_find(&c, 1), APUS_SHM_NO_SLOT);
-		assert_int_equal(apus_dp_cache_find(&c, 3), slot);
-		assert_int_equal(apus_dp_cache_first(&c, 0), 2);
-		assert_int_equal(apus_dp_cache_remove_to(&c, 3), 2);
+		open_cache(&c, kind ? GROWS : 0, kind == 2, &budget);
+		for (apus_seq seq = 1; seq <= STEPS; seq++) {
+			uint32_t slot;
+
+			put(&c, below(1 + below(INSTANCES)), seq,
+			    4 + below(below(4) ? 100 : LARGE - 3));
+			slot = apus_dp_cache_find_from(&c, seq - below(50));
+			if (below(4) == 0)
+				take_out(&c, slot);
+			if (seq % 1500 == 0) {
+				apus_dp_cache_remove_to(&c, seq - 20);
+				memset(sizes, 0, (size_t)(seq - 19) * sizeof(sizes[0]));
+			}
+			if (kind == 3 && seq == 1000)
+				assert_int_equal(apus_dp_cache_share(&c), 0);
+			if (seq % 100 == 0)
+				compare(&c, seq);
+		}
+		assert_int_equal(apus_counter_get(&budget.used_bytes) > 0, kind > 0);
 		apus_dp_cache_fini(&c);
+		assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 	}
+}
+
+/* A reader in another process may still be reading it. */
+static void a_slot_with_a_reference_is_not_used_again(void **state)
+{
+	struct apus_dp_cache c;
+	uint32_t held;
+
+	(void)state;
+	open_cache(&c, 0, false, NULL);
+	held = put(&c, 1, 1, 100);
+	c.entries[held].refs++;
+	for (apus_seq seq = 2; seq < 20; seq++)
+		assert_int_not_equal(put(&c, 1, seq, 100), held);
+	assert_int_equal(c.entries[held].payload[99], 1);
+	apus_dp_cache_release(&c, held);
+	assert_int_equal(put(&c, 1, 20, 100), held);
+	apus_dp_cache_fini(&c);
+}
+
+static void an_unregistered_instance_makes_room_once_it_is_acknowledged(void **state)
+{
+	const uint32_t key = INSTANCES;
+	struct apus_dp_cache c;
+
+	(void)state;
+	open_cache(&c, GROWS, false, NULL);
+	for (uint32_t i = 0; i < INSTANCES; i++)
+		put(&c, i, i + 1, 8);
+	apus_dp_cache_unregister(&c, 7);
+	assert_int_equal(apus_dp_cache_add_instance(&c, (const uint8_t *)&key, 4, 7), APUS_ELIMIT);
+	assert_int_equal(apus_dp_cache_add_instance(&c, (const uint8_t *)&key, 4, 8), 7);
+	assert_int_equal(apus_dp_cache_find(&c, 8), NONE);
+	apus_dp_cache_fini(&c);
+}
+
+static void a_loan_is_found_by_its_address_once(void **state)
+{
+	static const char places[100];
+	struct apus_dp_cache c;
+	uint32_t slots[100];
+
+	(void)state;
+	open_cache(&c, GROWS, false, NULL);
+	for (int i = 0; i < 100; i++)
+		apus_dp_cache_begin_loan(&c, slots[i] = apus_dp_cache_acquire(&c, 8), places + i);
+	assert_int_equal(apus_dp_cache_end_loan(&c, &c), NONE);
+	for (int i = 0; i < 100; i++) {
+		assert_int_equal(apus_dp_cache_end_loan(&c, places + i), slots[i]);
+		assert_int_equal(apus_dp_cache_end_loan(&c, places + i), NONE);
+	}
+	apus_dp_cache_fini(&c);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(small_and_large_payloads_do_not_disturb_each_other),
-		cmocka_unit_test(each_size_can_fill_the_whole_cache),
-		cmocka_unit_test(without_a_small_size_there_is_one),
-		cmocka_unit_test(the_index_stays_right_as_samples_leave),
-		cmocka_unit_test(a_displaced_slot_is_used_again_unless_it_is_held),
+		cmocka_unit_test(agrees_with_an_array),
+		cmocka_unit_test(a_slot_with_a_reference_is_not_used_again),
+		cmocka_unit_test(an_unregistered_instance_makes_room_once_it_is_acknowledged),
+		cmocka_unit_test(a_loan_is_found_by_its_address_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,7 +23,7 @@ static uint32_t lengths[KEYS];
 /* Lengths around the ends of a bucket's part, and the last byte alone tells keys of one length apart. */
 static void make_keys(void)
 {
-	static const uint32_t some[] = {0, 1, 8, 19, 20, 21, 32, KEY_MAX};
+	static const uint32_t some[] = {0, 1, 8, 15, 16, 17, 32, KEY_MAX};
 
 	for (uint32_t i = 0; i < KEYS; i++) {
 		lengths[i] = i == 0 ? 0 : some[1 + i % 7];
@@ -33,15 +33,16 @@ static void make_keys(void)
 	}
 }
 
-static void compare_with_an_array(bool near)
+static void agrees_with_an_array(void **state)
 {
-	struct apus_dp_keytable t;
+	struct apus_dp_keytable t = {0};
 	uint32_t at[KEYS], count = 0, refused = 0;
 	uint64_t seed = 7;
 
+	(void)state;
 	make_keys();
 	memset(at, 0xff, sizeof(at));
-	assert_int_equal(apus_dp_keytable_init(&t, CAPACITY, KEY_MAX, near), 0);
+	assert_int_equal(apus_dp_keytable_reserve(&t, 1, 0, NULL, NULL), 0);
 	for (int step = 0; step < 200000; step++) {
 		uint32_t i;
 
@@ -53,6 +54,13 @@ static void compare_with_an_array(bool near)
 			at[i] = APUS_DP_NO_KEY;
 			count--;
 		} else if (at[i] == APUS_DP_NO_KEY) {
+			if (step < 1000) /* the table grows while it is in use */
+				assert_int_equal(apus_dp_keytable_reserve(
+							 &t,
+							 t.capacity + (count == t.capacity &&
+								       count < CAPACITY),
+							 lengths[i], NULL, NULL),
+						 0);
 			at[i] = apus_dp_keytable_add(&t, keys[i], lengths[i]);
 			assert_int_equal(at[i] == APUS_DP_NO_KEY, count == CAPACITY);
 			count += at[i] != APUS_DP_NO_KEY;
@@ -63,50 +71,22 @@ static void compare_with_an_array(bool near)
 		assert_int_equal(t.count, count);
 	}
 	assert_true(refused > 1000);
-	apus_dp_keytable_fini(&t);
-}
-
-static void agrees_with_an_array(void **state)
-{
-	(void)state;
-	compare_with_an_array(false);
-	compare_with_an_array(true);
-}
-
-/* Keys that are numbered in a row stand in a row. */
-static void near_keys_lie_together(void **state)
-{
-	uint8_t key[16] = {1, 0xee};
-	struct apus_dp_keytable t;
-	uint32_t used = 0;
-
-	(void)state;
-	assert_int_equal(apus_dp_keytable_init(&t, 4096, sizeof(key), true), 0);
-	for (uint32_t i = 1; i <= 100; i++) {
-		key[13] = (uint8_t)(i >> 8);
-		key[14] = (uint8_t)i;
-		key[15] = 7;
-		assert_int_equal(apus_dp_keytable_add(&t, key, sizeof(key)), i - 1);
-	}
-	for (uint32_t i = 1; i <= 100; i++)
-		used += t.buckets[i].place == i;
-	assert_int_equal(used, 100);
-	apus_dp_keytable_fini(&t);
+	apus_dp_keytable_fini(&t, NULL);
 }
 
 static void keys_beyond_the_limit_are_refused(void **state)
 {
 	static const uint8_t key[KEY_MAX + 1];
-	struct apus_dp_keytable t;
+	struct apus_dp_keytable t = {0};
 
 	(void)state;
-	for (uint32_t max = 0; max <= KEY_MAX; max += KEY_MAX) {
-		assert_int_equal(apus_dp_keytable_init(&t, 2, max, false), 0);
+	for (uint32_t max = 16; max <= 32; max += 16) {
+		assert_int_equal(apus_dp_keytable_reserve(&t, 2, max, NULL, NULL), 0);
 		assert_int_equal(apus_dp_keytable_add(&t, key, max + 1), APUS_DP_NO_KEY);
 		assert_int_equal(apus_dp_keytable_find(&t, key, max + 1), APUS_DP_NO_KEY);
 		assert_true(apus_dp_keytable_add(&t, key, max) < 2);
 		assert_int_equal(t.count, 1);
-		apus_dp_keytable_fini(&t);
+		apus_dp_keytable_fini(&t, NULL);
 	}
 }
 
@@ -114,7 +94,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(agrees_with_an_array),
-		cmocka_unit_test(near_keys_lie_together),
 		cmocka_unit_test(keys_beyond_the_limit_are_refused),
 	};
 

@@ -8,7 +8,8 @@
 #include "tests/dataplane/support/wire_pair.h"
 
 #include "dataplane/reader/express.h"
-#include "dataplane/writer/express.h"
+#include "dataplane/writer/internal.h"
+#include "wire/bytes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +22,7 @@
 
 static struct wire_pair pair;
 static struct wire_endpoints ends;
-static uint32_t spanned; /* samples that were written within a span */
+static uint32_t on_credit; /* samples that were sent on credit */
 
 static uint32_t color_count; /* samples have so many in an irregular order */
 
@@ -37,7 +38,7 @@ static void open_pair_as(uint16_t vendor, struct wire_options o)
 	wire_endpoints_init(&pair, &ends, &o);
 	wire_match(&pair, &ends, true, &o);
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
-	spanned = 0;
+	on_credit = 0;
 	color_count = 1;
 }
 
@@ -71,46 +72,22 @@ static const char *color_of(int32_t x)
 	return colors[(uint32_t)(x * x / 7) % color_count];
 }
 
-static uint32_t instance_of(const struct apus_shape *shape)
-{
-	const struct apus_dp_cache *c = &ends.writer->cache;
-	uint8_t key[256];
-	int bytes = ends.plan.max_bytes
-			    ? apus_wire_key_from_sample(&ends.plan, shape, key, sizeof(key))
-			    : 0;
-
-	return apus_dp_keytable_find(&c->keys, key, (uint32_t)bytes);
-}
-
-static bool write_in_span(int32_t x)
-{
-	struct apus_shape shape = {.x = x, .y = 2 * x, .shapesize = 30};
-	struct apus_wire_parts parts;
-	uint32_t instance_idx;
-	uint8_t payload[256];
-	bool is_written;
-
-	strcpy(shape.color, color_of(x));
-	parts = apus_wire_parts_of(payload,
-				   (uint32_t)apus_type_encode(&apus_shape_type, &shape, APUS_XCDR1,
-							      false, payload, sizeof(payload)));
-	instance_idx = instance_of(&shape);
-	begin_turn(pair.a.worker);
-	is_written = apus_dp_writer_is_in_span(ends.writer, parts.bytes, time_of(x)) &&
-		     apus_dp_writer_span_takes(ends.writer, instance_idx);
-	if (is_written)
-		apus_dp_writer_write_in_span(ends.writer, parts, instance_idx, time_of(x));
-	apus_dp_worker_end_turn(pair.a.worker);
-	spanned += is_written;
-	return is_written;
-}
-
-/* As apus_write() does; x and source time follow from the number. */
+/* x and the source time follow from the number. */
 static int try_write(int32_t x)
 {
-	return write_in_span(x)
-		       ? 0
-		       : wire_write_at(&pair, &ends, color_of(x), x, APUS_ALIVE, time_of(x).ns);
+	const uint64_t before = apus_counter_get(&ends.writer->counters.express);
+	int rc = wire_write_at(&pair, &ends, color_of(x), x, APUS_ALIVE, time_of(x).ns);
+
+	on_credit += (uint32_t)(apus_counter_get(&ends.writer->counters.express) - before);
+	return rc;
+}
+
+static bool write_on_credit(int32_t x)
+{
+	const uint32_t before = on_credit;
+
+	assert_int_equal(try_write(x), 0);
+	return on_credit > before;
 }
 
 /* Returns the latest datagram. */
@@ -177,7 +154,7 @@ static uint64_t digest(uint16_t vendor, struct wire_options o, int32_t burst, bo
 		const struct wire_datagram *d;
 
 		if (!has_lane)
-			ends.writer->express.seq = 0;
+			apus_dp_writer_revoke_credit(ends.writer);
 		d = write_one(x);
 		for (uint32_t i = 0; i < d->length; i++)
 			sum = sum * 31 + d->bytes[i];
@@ -188,7 +165,7 @@ static uint64_t digest(uint16_t vendor, struct wire_options o, int32_t burst, bo
 			assert_int_equal(take_one(), taken);
 	}
 	assert_int_equal(apus_counter_get(&counters->express) > SAMPLES / 2, has_lane);
-	assert_int_equal(spanned > SAMPLES / 2, has_lane);
+	assert_int_equal(on_credit > SAMPLES / 2, has_lane);
 	assert_true(o.reliable || ends.writer->cache.count == 0);
 	sum = sum * 31 + apus_counter_get(&counters->displaced);
 	sum = sum * 31 + apus_counter_get(&counters->heartbeats);
@@ -249,7 +226,7 @@ static void newest_after_losses(bool keyless)
 		assert_int_equal(take_one(), is_lost ? 0 : x);
 	}
 	assert_int_equal(pair.a_to_b.sent - sent, SAMPLES - 1);
-	assert_true(spanned > SAMPLES * 9 / 10);
+	assert_true(on_credit > SAMPLES * 9 / 10);
 	assert_true(apus_counter_get(&ends.reader->counters.express) > SAMPLES / 2);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.heartbeats) < 10, keyless);
 	close_pair();
@@ -321,7 +298,7 @@ static void with_a_lifespan_each_sample_has_a_heartbeat(void **state)
 	open_pair_as(APUS_WIRE_VENDOR,
 		     (struct wire_options){.reliable = true, .keyless = true, .depth = 4});
 	apus_dp_writer_set_timing(ends.writer, ends.writer->config.deadline_ns, APUS_NS_PER_SEC,
-				  NULL, pair.now);
+				  pair.now);
 	write_one(1);
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
 	before = apus_counter_get(&ends.writer->counters.heartbeats);
@@ -448,7 +425,7 @@ static void the_next_sample_takes_a_forged_number_back(void **state)
 	assert_int_equal(take_one(), 1);
 	forged = *write_one(2);
 	assert_int_equal(take_one(), 2);
-	apus_wire_lone_put_seq(forged.bytes + 64, 1000000000);
+	apus_wire_store_u32le(forged.bytes + 68, 1000000000);
 	pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] = forged;
 	assert_int_equal(take_one(), 0);
 	write_one(3);
@@ -471,15 +448,15 @@ static uint8_t *place_in_frame(struct apus_dp_queue *q, const struct apus_dp_add
 static void check_sum(struct apus_dp_queue *q, struct apus_dp_rest rest, uint64_t sum)
 {
 	(void)q;
-	(void)rest; /* still zeros */
-	for (uint32_t i = 0; i < frame_bytes / 4; i++)
-		sum -= frame[i];
+	assert_int_equal(rest.offset_bytes, 0);
+	assert_int_equal(rest.bytes, frame_bytes);
+	assert_memory_equal(rest.from, "RTPS", 4);
 	assert_int_equal(sum, 0);
 	frame_count++;
 }
 
 /* With a HEARTBEAT and without. */
-static void a_queue_is_told_the_sum_of_all_but_the_body(void **state)
+static void a_single_sample_uses_the_ready_frame_of_its_queue(void **state)
 {
 	(void)state;
 	for (int keyless = 0; keyless < 2; keyless++) {
@@ -499,32 +476,6 @@ static void a_queue_is_told_the_sum_of_all_but_the_body(void **state)
 			write_one(x);
 		assert_true(frame_count > 90);
 		close_pair();
-	}
-}
-
-static void the_sums_are_those_of_what_is_written(void **state)
-{
-	const struct apus_prefix source = {{0xff, 0xfe, 3, 4, 5, 6, 7, 8, 9, 10, 11, 0xff}};
-	struct apus_wire_lone lone;
-	uint64_t seed = 1;
-
-	(void)state;
-	apus_wire_lone_init(
-		&lone, &(struct apus_wire_lone_ends){&source, &source, {0xfedcba03}, {0x12345604}});
-	for (int i = 0; i < 1000; i++) {
-		uint32_t words[(APUS_WIRE_LONE_HEAD_BYTES + APUS_WIRE_HEARTBEAT_BYTES) / 4];
-		const uint32_t n = wire_random(&seed, UINT32_MAX);
-		const apus_seq seq = (apus_seq)n << i % 31;
-		uint8_t *out = (uint8_t *)words;
-		uint64_t sum;
-
-		sum = apus_wire_lone_build(out, &lone, (struct apus_wire_time){~n, n * 3}, seq,
-					   4 + n % 500 * 4);
-		sum += apus_wire_lone_heartbeat(out + APUS_WIRE_LONE_HEAD_BYTES, &lone, seq / 3,
-						seq, n * 5);
-		for (size_t k = 0; k < sizeof(words) / 4; k++)
-			sum -= words[k];
-		assert_int_equal(sum, 0);
 	}
 }
 
@@ -553,8 +504,8 @@ static void instances_that_come_and_go_are_acknowledged_in_time(void **state)
 	close_pair();
 }
 
-/* Its span was measured by the window before that shrank. */
-static void a_request_ends_a_span(void **state)
+/* The credit was measured by the window before that shrank. */
+static void a_request_ends_the_credit(void **state)
 {
 	(void)state;
 	open_pair(true, true);
@@ -562,17 +513,17 @@ static void a_request_ends_a_span(void **state)
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
 	write_one(2);
 	wire_set(&pair, 100, 0, 0);
-	assert_true(write_in_span(3));
+	assert_true(write_on_credit(3));
 	wire_set(&pair, 0, 0, 0);
-	assert_true(write_in_span(4));
+	assert_true(write_on_credit(4));
 	wire_run(&pair, 10 * APUS_NS_PER_MS);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 1);
-	assert_false(write_in_span(5));
+	assert_false(write_on_credit(5));
 	close_pair();
 }
 
 /* Nothing is acknowledged meanwhile. */
-static void a_span_ends_where_the_history_does(void **state)
+static void credit_ends_where_the_history_does(void **state)
 {
 	(void)state;
 	for (uint32_t room = 20; room <= 140; room += 40) {
@@ -585,7 +536,7 @@ static void a_span_ends_where_the_history_does(void **state)
 		while (try_write(x) == 0)
 			x++;
 		assert_int_equal(ends.writer->cache.count, room);
-		assert_true(spanned > room / 3);
+		assert_true(on_credit > room / 3);
 		close_pair();
 	}
 }
@@ -626,70 +577,6 @@ static void a_full_instance_asks_once(void **state)
 	}
 	assert_true(apus_counter_get(&ends.writer->counters.refused_full) > 100);
 	close_pair();
-}
-
-static void parser_agrees(const struct wire_datagram *d, const struct apus_wire_lone_ends *e,
-			  uint32_t payload_bytes)
-{
-	struct apus_wire_submessage sub;
-	struct apus_wire_message m;
-
-	assert_int_equal(apus_wire_open(&m, d->bytes, d->length), APUS_WIRE_ACCEPT);
-	for (int i = 0; i < APUS_WIRE_LONE_SUBMESSAGES; i++)
-		assert_int_equal(apus_wire_next(&m, &sub), APUS_WIRE_ACCEPT);
-	assert_true(apus_prefix_equal(&m.receiver.source, e->source));
-	assert_true(apus_prefix_equal(&m.receiver.dest, e->dest));
-	assert_int_equal(m.receiver.timestamp.ns, apus_wire_lone_time(d->bytes).ns);
-	assert_true(sub.id == APUS_WIRE_DATA && sub.data.seq == 2 && !sub.data.key_only);
-	assert_int_equal(sub.data.writer.value, e->writer.value);
-	assert_int_equal(sub.data.reader.value, e->reader.value);
-	assert_ptr_equal(sub.data.payload, d->bytes + APUS_WIRE_LONE_HEAD_BYTES);
-	assert_int_equal(sub.data.payload_bytes, payload_bytes);
-	if (m.offset < m.length) {
-		assert_int_equal(apus_wire_next(&m, &sub), APUS_WIRE_ACCEPT);
-		assert_true(sub.id == APUS_WIRE_HEARTBEAT && sub.heartbeat.final &&
-			    !sub.heartbeat.liveliness);
-		assert_true(sub.heartbeat.first <= 2 && sub.heartbeat.last == 2);
-		assert_int_equal(sub.heartbeat.writer.value, e->writer.value);
-		assert_int_equal(sub.heartbeat.reader.value, e->reader.value);
-	}
-	assert_int_equal(m.offset, m.length);
-}
-
-static void flip_all_bits(bool has_heartbeat)
-{
-	struct apus_wire_lone_ends e = {&pair.a.prefix, &pair.b.prefix};
-	struct apus_wire_lone lone;
-	struct wire_datagram d;
-	uint32_t end, bytes;
-
-	open_pair_as(APUS_WIRE_VENDOR,
-		     (struct wire_options){.reliable = has_heartbeat, .depth = 1});
-	e.writer = ends.writer->eid;
-	e.reader = ends.reader->eid;
-	apus_wire_lone_init(&lone, &e);
-	write_one(1);
-	d = *write_one(2);
-	end = d.length - has_heartbeat * APUS_WIRE_HEARTBEAT_BYTES;
-	for (uint32_t length = 0; length < 2 * d.length; length++)
-		assert_int_equal(
-			apus_wire_lone_payload_bytes(d.bytes, length, &lone, 2),
-			length == end || length == d.length ? end - APUS_WIRE_LONE_HEAD_BYTES : 0);
-	for (uint32_t bit = 0; bit < 8 * d.length; bit++) {
-		d.bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		bytes = apus_wire_lone_payload_bytes(d.bytes, d.length, &lone, 2);
-		if (bytes)
-			parser_agrees(&d, &e, bytes);
-		d.bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
-	}
-	close_pair();
-}
-
-static void what_is_recognised_parses_alike(void **state)
-{
-	(void)state;
-	flip_all_bits(false);
-	flip_all_bits(true);
 }
 
 /* Takes all there is, `max` at a time, behind number *last. Returns how many. */
@@ -846,14 +733,12 @@ int main(void)
 		cmocka_unit_test(a_very_late_datagram_has_nothing_delivered_again),
 		cmocka_unit_test(a_very_late_heartbeat_has_nothing_delivered_again),
 		cmocka_unit_test(the_next_sample_takes_a_forged_number_back),
-		cmocka_unit_test(a_queue_is_told_the_sum_of_all_but_the_body),
-		cmocka_unit_test(the_sums_are_those_of_what_is_written),
+		cmocka_unit_test(a_single_sample_uses_the_ready_frame_of_its_queue),
 		cmocka_unit_test(instances_that_come_and_go_are_acknowledged_in_time),
-		cmocka_unit_test(a_request_ends_a_span),
-		cmocka_unit_test(a_span_ends_where_the_history_does),
+		cmocka_unit_test(a_request_ends_the_credit),
+		cmocka_unit_test(credit_ends_where_the_history_does),
 		cmocka_unit_test(a_history_asks_before_it_is_full),
 		cmocka_unit_test(a_full_instance_asks_once),
-		cmocka_unit_test(what_is_recognised_parses_alike),
 		cmocka_unit_test(a_stream_survives_trouble),
 		cmocka_unit_test(bursts_of_several_instances_are_lent_alike),
 		cmocka_unit_test(a_burst_passes_no_history_that_keeps_the_last),

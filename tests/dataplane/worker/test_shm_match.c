@@ -48,26 +48,31 @@ struct fixture {
 	uint32_t free_slots; /* of the writer's pool when nothing is written */
 };
 
+static uint32_t free_slots(const struct fixture *f)
+{
+	return f->e.writer->cache.slot_count - apus_dp_cache_slots_in_use(&f->e.writer->cache);
+}
+
 static void begin(struct fixture *f, const struct wire_options *o)
 {
-	struct apus_shm_pool *pool;
+	struct apus_dp_cache *cache;
 
 	memset(f, 0, sizeof(*f));
 	f->o = *o;
 	f->o.lent_slots = LENT;
 	wire_pair_init(&f->p, 1);
 	wire_endpoints_init(&f->p, &f->e, &f->o);
-	pool = &f->e.writer->cache.pool;
-	f->free_slots = pool->free_count;
-	f->page_bytes = apus_dp_shm_page_bytes(pool->slot_count);
+	cache = &f->e.writer->cache;
+	f->free_slots = free_slots(f);
+	f->page_bytes = apus_dp_shm_page_bytes(QUOTA);
 	f->ring = calloc(1, apus_shm_ring_bytes(CAPACITY, inline_bytes));
 	f->page = calloc(1, f->page_bytes);
 	assert_int_equal(apus_dp_shm_out_init(&f->out, f->ring, f->page, CAPACITY, inline_bytes,
-					      pool, QUOTA, -1),
+					      cache, QUOTA, -1),
 			 0);
 	assert_int_equal(apus_dp_shm_in_init(&f->in, f->ring, f->page, CAPACITY, inline_bytes,
-					     pool->segment.base, pool->segment.bytes,
-					     pool->slot_bytes, pool->slot_count, QUOTA),
+					     cache->pool.segment.base, cache->pool.segment.bytes,
+					     NULL, QUOTA),
 			 0);
 	f->o.shm_out = &f->out;
 	f->o.shm_in = &f->in;
@@ -141,7 +146,7 @@ static void test_in_order_once(void **state)
 	assert_int_equal(f.p.a_to_b.sent, 0);
 	assert_int_equal(f.p.b_to_a.sent, 0);
 	assert_int_equal(f.out.held.count, 0);
-	assert_int_equal(f.e.writer->cache.pool.free_count, f.free_slots);
+	assert_int_equal(free_slots(&f), f.free_slots);
 	end(&f);
 }
 
@@ -376,9 +381,9 @@ static void test_death(void **state)
 	wire_match(&f.p, &f.e, false, &f.o);
 	/* Until it is known to have let go, its slots are not written again. */
 	assert_int_equal(f.e.writer->cache.count, 0);
-	assert_int_equal(f.e.writer->cache.pool.free_count, f.free_slots - slots_for(QUOTA));
+	assert_int_equal(free_slots(&f), f.free_slots - slots_for(QUOTA));
 	drop(&f);
-	assert_int_equal(f.e.writer->cache.pool.free_count, f.free_slots);
+	assert_int_equal(free_slots(&f), f.free_slots);
 	for (int i = 0; i < 100; i++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x++, APUS_ALIVE), 0);
 	end(&f);
@@ -433,7 +438,7 @@ static void test_scribbling_reader(void **state)
 		wire_match(&f.p, &f.e, false, &f.o);
 		drop(&f);
 		/* Whatever it claimed to have returned: each slot is free once. */
-		assert_int_equal(f.e.writer->cache.pool.free_count, f.free_slots);
+		assert_int_equal(free_slots(&f), f.free_slots);
 		end(&f);
 	}
 }
@@ -472,7 +477,7 @@ static void test_scribbling_writer(void **state)
 
 static void test_refuses_sizes(void **state)
 {
-	struct apus_shm_pool pool = {.slot_count = 4};
+	struct apus_dp_cache pool = {0};
 	struct apus_dp_shm_page *page = calloc(1, apus_dp_shm_page_bytes(4));
 	struct apus_shm_ring_out *ring = calloc(1, apus_shm_ring_bytes(8, 0));
 	struct apus_dp_shm_out out;
@@ -482,17 +487,23 @@ static void test_refuses_sizes(void **state)
 	(void)state;
 	assert_int_equal(apus_dp_shm_out_init(&out, ring, page, 7, 0, &pool, 2, -1), APUS_EINVAL);
 	assert_int_equal(apus_dp_shm_out_init(&out, ring, page, 8, 0, &pool, 0, -1), APUS_EINVAL);
-	pool.slot_count = APUS_DP_SHM_SLOTS_MAX;
-	assert_int_equal(apus_dp_shm_out_init(&out, ring, page, 8, 0, &pool, 2, -1), APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, 128, 4, 8), 0);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, 128, 5, 8),
+	assert_int_equal(
+		apus_dp_shm_out_init(&out, ring, page, 8, 0, &pool, APUS_DP_SHM_SLOTS_MAX, -1),
+		APUS_EINVAL);
+	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 0, 0, slots, 512, NULL, 8),
 			 APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, 60, 4, 8),
+	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, NULL, 0),
 			 APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, 128, 0, 8),
-			 APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 0, 0, slots, 512, 128, 4, 8),
-			 APUS_EINVAL);
+	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, NULL, 8), 0);
+	/* A cell names an offset and a size within the pool, and a ticket within the quota. */
+	ring->cells[APUS_SHM_HEAD_WORDS] = 384;
+	assert_ptr_equal(apus_dp_shm_in_payload(&in, ring->cells, 7, 68), slots + 444);
+	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 69));
+	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 8, 68));
+	ring->cells[APUS_SHM_HEAD_WORDS] = 380;
+	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 4));
+	ring->cells[APUS_SHM_HEAD_WORDS] = -UINT64_C(64);
+	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 68));
 	free(page);
 	free(ring);
 }

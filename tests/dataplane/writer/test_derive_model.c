@@ -49,11 +49,10 @@ static const char *range_of(void *user, uint32_t reader, char text[128])
 static void note(struct table *out)
 {
 	struct apus_dp_writer *w = fan.writer;
-	const struct apus_dp_writer_filtering *f = &w->filtering;
 
 	memset(out, 0, sizeof(*out));
 	out->indexed_count = w->indexed_count;
-	out->open_count = f->open_local_count;
+	out->open_count = w->open_count;
 	out->owing_count = w->owing_count;
 	out->local_count = w->local_count;
 	apus_dp_writer_settle(w);
@@ -71,8 +70,8 @@ static void note(struct table *out)
 				    w->states[w->owing[(s->owing_at - 1 - (s->owing_at > 1)) / 2]]
 					    .acked);
 		}
-		for (uint32_t k = 0; k < f->open_local_count; k++)
-			out->open[i] |= f->local_visits[k] == w->order[i];
+		for (uint32_t k = 0; k < w->open_count; k++)
+			out->open[i] |= w->selected[k]->state == s;
 		assert_int_equal(out->open[i], s->local && !s->indexed);
 	}
 }
@@ -83,12 +82,9 @@ static void compare(void)
 
 	apus_dp_worker_take_turn(fan.worker);
 	note(&before);
-	/* What has to be derived at the next sample may differ until then. */
-	if (!fan.writer->refilter) {
-		apus_dp_writer_derive(fan.writer);
-		note(&after);
-		assert_memory_equal(&before, &after, sizeof(before));
-	}
+	apus_dp_writer_derive(fan.writer);
+	note(&after);
+	assert_memory_equal(&before, &after, sizeof(before));
 	apus_dp_worker_end_turn(fan.worker);
 }
 

@@ -135,7 +135,7 @@ static void rejected_is_not_lost(bool is_set_later)
 	options.predicate = predicate;
 	options.signature = options.reader_signature = 1;
 	match();
-	ends.writer->destinations[0].filter_info = false; /* so that its DATA are plain */
+	ends.writer->destinations[0].target.state_count = 0; /* so that its DATA are plain */
 	send_one("RED", 1);
 	assert_int_equal(taken(), 1);
 	lose_one("RED", -1);

@@ -183,7 +183,7 @@ static void test_late_readers_hide_no_past_from_others(void **state)
 	for (int i = 0; i < 2; i++)
 		apus_dp_writer_acknack(ends.writer, &ends.writer_snapshot->match[i].guid, &a, NULL,
 				       pair.now);
-	ends.writer->filtering.has_judged = true; /* some reader once had a filter */
+	ends.writer->filtering.has_evaluated = true; /* some reader once had a filter */
 	apus_dp_worker_end_turn(pair.a.worker);
 	assert_int_equal(written(&port), 1);
 	d = &pair.a_to_b.ring[(pair.a_to_b.tail - 1) % WIRE_DATAGRAMS];

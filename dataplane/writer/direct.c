@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Readers that the writer hands samples to directly: those of its own worker, and those behind a
+ * shared-memory ring. Such a reader is behind from a sample that it has no room for until it has caught
+ * up from the history.
+ *
+ * A local reader whose present filter is in the writer's index is indexed. A sample that this filter
+ * rejects does not touch the reader, which counts all such samples later in one step.
+ */
+#include "dataplane/core/shm_match.h"
+#include "dataplane/reader/reader.h"
+#include "dataplane/writer/internal.h"
+
+#define NONE APUS_SHM_NO_SLOT
+
+/* A best-effort reader loses what it refuses, unless it has yet to apply the snapshot with the match. */
+static bool offer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		  struct apus_dp_local_sample *sample, struct apus_mono now)
+{
+	sample->writer = &w->config.guid;
+	sample->match_id = s->match_id;
+	return apus_dp_reader_local(s->local, sample, now) ||
+	       (!s->reliable && apus_dp_reader_has_match(s->local, s->match_id));
+}
+
+bool apus_dp_writer_deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			    const struct apus_dp_entry *e, bool filter_passed, struct apus_mono now)
+{
+	struct apus_dp_local_sample sample = {
+		.seq = e->seq,
+		.source = e->source,
+		.kind = e->kind,
+		.key_only = e->key_only,
+		.payload = e->payload,
+		.payload_bytes = e->payload_bytes,
+		.marks = *apus_dp_cache_marks(e),
+		.filter_passed = filter_passed,
+	};
+
+	if (!offer(w, s, &sample, now))
+		return false;
+	s->cursor = sample.seq;
+	return true;
+}
+
+void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq)
+{
+	if (s->behind || s->cursor >= seq)
+		return;
+	if (s->local)
+		apus_dp_reader_skipped(s->local, (uint64_t)(seq - s->cursor));
+	s->cursor = seq;
+}
+
+void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				apus_seq seq)
+{
+	apus_dp_writer_skip_to(s, seq - 1);
+	w->behind_count += !s->behind;
+	s->behind = true;
+}
+
+/* The next number for a ring is `seq`. The numbers between it and the cursor are gone. */
+static void reach(struct apus_dp_writer_state *s, apus_seq seq)
+{
+	if (s->shm && seq > s->cursor + 1)
+		s->shm->before = seq - 1;
+}
+
+/* Gives a reader the ends of sets below a number. Returns false if it has no room. */
+static bool give_markers(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq below,
+			 struct apus_mono now)
+{
+	const struct apus_dp_marker *m;
+
+	while (w->marker_count && (m = apus_dp_writer_marker(w, s->cursor + 1, below - 1))) {
+		struct apus_dp_local_sample end = {
+			.seq = m->seq, .source = m->source, .marks = m->marks};
+
+		reach(s, m->seq);
+		if (s->shm ? !apus_dp_writer_push_marker(w, s, m) : !offer(w, s, &end, now))
+			return false;
+		s->cursor = m->seq;
+	}
+	reach(s, below);
+	return true;
+}
+
+/* Returns true if the reader has got everything. */
+static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			 struct apus_mono now)
+{
+	uint32_t slot;
+
+	if (s->shm) /* the broadcast ring may have taken it further */
+		s->cursor = apus_seq_max(s->cursor, s->shm->before);
+	slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);
+	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
+	     slot = w->cache.entries[slot].next) {
+		const struct apus_dp_entry *e = &w->cache.entries[slot];
+
+		if (!give_markers(w, s, e->seq, now))
+			return false;
+		if (s->local ? !apus_dp_writer_deliver(w, s, e, false, now)
+			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
+				       !apus_dp_writer_push_ring(w, s, slot))
+			return false;
+		s->cursor = e->seq;
+	}
+	if (!give_markers(w, s, w->sent + 1, now))
+		return false;
+	s->cursor = apus_seq_max(s->cursor, w->sent);
+	return true;
+}
+
+void apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     struct apus_mono now)
+{
+	if (give_backlog(w, s, now) && s->behind) {
+		s->behind = false;
+		w->behind_count--;
+	}
+	/* A local reader acknowledges what it takes. A ring is polled for that. */
+	if (!s->local || !s->reliable)
+		return;
+	if (s->behind)
+		apus_dp_writer_owes(w, s, s->cursor + 1);
+	s->owed_last = w->sent;
+	apus_dp_writer_owing_acked(w, s, s->cursor);
+}
+
+static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct apus_dp_predicate *filter =
+		s->indexed ? w->filtering.index->filters[s->filter_id] : NULL;
+
+	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
+		/* Relaxed: the stamp of the cell behind the hole orders it. */
+		apus_shm_store(&s->shm->page->lost, ++s->shm->lost, relaxed);
+	else if (filter && e->kind == APUS_ALIVE &&
+		 apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) == APUS_DP_REJECT)
+		apus_dp_reader_skipped(s->local, 1);
+	else if (s->local)
+		apus_dp_reader_lost_local(s->local, s->match_id, 1);
+}
+
+void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
+{
+	for (uint32_t i = w->network_count; w->behind_count && i < w->destination_count; i++) {
+		struct apus_dp_writer_state *s = w->destinations[i].state;
+
+		if (s->behind && s->cursor < w->cache.entries[slot].seq)
+			count_lost(w, s, slot);
+	}
+	apus_dp_cache_remove(&w->cache, slot);
+}
+
+/* --- calls of local readers ------------------------------------------------------------------ */
+
+/* Nothing is derived here. A reader may apply its snapshot before the writer does, whose index is then
+ * gone. */
+void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	if (writer->behind_count == 0)
+		return;
+	for (uint32_t i = writer->network_count; i < writer->destination_count; i++) {
+		struct apus_dp_writer_state *s = writer->destinations[i].state;
+
+		if (s->local && s->behind)
+			apus_dp_writer_catch_up(writer, s, now);
+	}
+	apus_dp_writer_settle(writer);
+}
+
+bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return w->filtering.index && s->local && s->local_generation &&
+	       apus_dp_reader_may_be_skipped(s->local, s->match_id, s->local_generation,
+					     w->config.cache.payload_bytes_max);
+}
+
+/* The state of a local reader, which has now counted what it was spared; or NULL. */
+static struct apus_dp_writer_state *find_local(struct apus_dp_writer *w,
+					       const struct apus_dp_reader *reader)
+{
+	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &reader->config.guid);
+
+	if (!s || s->local != reader)
+		return NULL;
+	apus_dp_writer_skip_to(s, w->sent);
+	return s;
+}
+
+static void set_indexed(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool indexed)
+{
+	w->indexed_count = w->indexed_count - s->indexed + indexed;
+	s->indexed = indexed;
+	apus_dp_writer_set_filtered(w, &w->destinations[s->destination], indexed || !s->local);
+}
+
+void apus_dp_writer_count_skipped(struct apus_dp_writer *writer,
+				  const struct apus_dp_reader *reader)
+{
+	(void)find_local(writer, reader);
+}
+
+void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
+{
+	struct apus_dp_writer_state *s = find_local(writer, reader);
+
+	if (s)
+		set_indexed(writer, s, apus_dp_writer_may_index(writer, s));
+}
+
+void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
+{
+	struct apus_dp_writer_state *s = find_local(writer, reader);
+
+	if (!s)
+		return;
+	/* The state neither gets nor acknowledges anything until its match ends. */
+	apus_dp_writer_owing_drop(writer, s);
+	writer->behind_count -= s->behind;
+	writer->local_count--;
+	writer->destinations[s->destination].kind = APUS_DP_TO_NOBODY;
+	s->local = NULL;
+	s->reliable = s->behind = false;
+	s->addr.family = 0;
+	set_indexed(writer, s, false);
+	apus_dp_writer_settle(writer);
+}

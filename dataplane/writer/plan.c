@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The plan: which destinations a writer has, and what is the same for all samples to each of them.
+ * It is derived anew when a snapshot is applied and when a reader starts or stops answering.
+ */
+#include "dataplane/writer/internal.h"
+
+#include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+_Static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
+
+int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
+				   struct apus_shm_arena *arena, struct apus_budget *budget)
+{
+	struct apus_dp_writer_filtering *f = &w->filtering;
+	const uint32_t buckets = UINT32_C(4) << (31 - __builtin_clz(capacity)),
+		       old = w->match_capacity;
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(w->states, capacity, old),
+		APUS_DP_ARRAY(w->order, capacity, old),
+		APUS_DP_ARRAY(w->order_new, capacity, old),
+		APUS_DP_ARRAY(w->owing, capacity, old),
+		APUS_DP_ARRAY(w->destinations, capacity, old),
+		{&w->selected, capacity, sizeof(void *), 0, 0},
+		APUS_DP_ARRAY(w->by_destination, capacity, 0),
+		APUS_DP_ARRAY(w->by_addr, buckets, 0),
+		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
+		APUS_DP_ARRAY(f->passed, capacity, 0),
+		APUS_DP_ARRAY(f->followers, capacity, 0),
+	};
+
+	if (apus_dp_block_resize(&w->match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+				 budget) != 0)
+		return APUS_ENOMEM;
+	w->match_capacity = capacity;
+	w->by_addr_mask = buckets - 1;
+	return 0;
+}
+
+/* --- network destinations -------------------------------------------------------------------- */
+
+static bool is_served(const struct apus_dp_writer_state *s)
+{
+	return !s->local && !s->shm && s->addr.family && !s->awaited && !s->demoted;
+}
+
+/* The place of an address in the table: the one that `same` accepts, or a free one. */
+static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr,
+			   const struct apus_dp_addr *of(const struct apus_dp_writer *, uint32_t))
+{
+	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->by_addr_mask;
+
+	while (w->by_addr[at] && !apus_dp_addr_equal(of(w, w->by_addr[at] - 1), addr))
+		at = (at + 1) & w->by_addr_mask;
+	return &w->by_addr[at];
+}
+
+static const struct apus_dp_addr *addr_of_destination(const struct apus_dp_writer *w, uint32_t i)
+{
+	return &w->destinations[i].addr;
+}
+
+static const struct apus_dp_addr *group_of_state(const struct apus_dp_writer *w, uint32_t i)
+{
+	return &w->states[i].multicast;
+}
+
+static void clear_table(struct apus_dp_writer *w)
+{
+	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
+}
+
+/* Finds the groups that reach more than one address at the same time: `group_pays` of the first member of
+ * each. Then the table has these. Returns false if there are none. */
+static bool find_groups(struct apus_dp_writer *w)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+		uint32_t *place;
+
+		s->group_pays = false;
+		if (!s->multicast.family || !is_served(s))
+			continue;
+		if (!any)
+			clear_table(w);
+		any = true;
+		place = find_addr(w, &s->multicast, group_of_state);
+		if (*place == 0)
+			*place = w->order[i] + 1;
+		else if (!apus_dp_addr_equal(&w->states[*place - 1].addr, &s->addr))
+			w->states[*place - 1].group_pays = true;
+	}
+	for (uint32_t i = 0; any && i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (s->multicast.family && is_served(s))
+			s->group_pays = w->states[*find_addr(w, &s->multicast, group_of_state) - 1]
+						.group_pays;
+	}
+	return any;
+}
+
+static bool is_awaiting(const struct apus_dp_writer *w)
+{
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (w->states[w->order[i]].awaited && !w->states[w->order[i]].demoted)
+			return true;
+	return false;
+}
+
+static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
+						   struct apus_dp_writer_state *s,
+						   enum apus_dp_route_kind kind)
+{
+	struct apus_dp_destination *d = &w->destinations[w->destination_count];
+
+	s->destination = w->destination_count++;
+	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
+					  .state = s,
+					  .ring = s->shm,
+					  .filtered =
+						  s->predicate || s->indexed || w->config.directed};
+	return d;
+}
+
+static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			   const struct apus_dp_addr *addr)
+{
+	uint32_t *place = find_addr(w, addr, addr_of_destination);
+	struct apus_dp_destination *d;
+
+	if (*place) {
+		s->destination = *place - 1;
+		d = &w->destinations[s->destination];
+		d->target.reader.value = 0;
+	} else {
+		d = add_destination(w, s, APUS_DP_TO_NETWORK);
+		*place = w->destination_count;
+		d->addr = *addr;
+		d->covered = w->sent;
+		d->target = apus_dp_writer_target_of(s);
+		d->target.to = &d->addr;
+	}
+	d->state_count++;
+	d->filtered &= s->predicate || w->config.directed;
+	d->reliable |= s->reliable;
+	d->best_effort |= !s->reliable;
+	if (!s->reliable && s->covered < d->covered)
+		d->covered = s->covered;
+	d->target.hash_only &= s->hash_only_dispose;
+	d->target.inline_qos |= s->inline_qos;
+	d->target.state_count |= s->filter_info; /* counted by group_by_destination() */
+	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
+		d->target.dest = NULL;
+}
+
+static void group_by_destination(struct apus_dp_writer *w)
+{
+	uint32_t at = 0;
+
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		struct apus_dp_destination *d = &w->destinations[i];
+
+		d->target.states = w->by_destination + at;
+		d->target.state_count = d->target.state_count ? d->state_count : 0;
+		at += d->state_count;
+		d->first_idx = at;
+	}
+	for (uint32_t i = w->match_count; i-- > 0;) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (apus_dp_writer_is_on_network(w, s))
+			w->by_destination[--w->destinations[s->destination].first_idx] = s->idx;
+	}
+}
+
+/* A reader's samples go to its multicast group if that reaches another address as well. No group is
+ * used while a reader is awaited, because that reader must not see samples yet. */
+static void derive_network(struct apus_dp_writer *w)
+{
+	const bool groups = !is_awaiting(w) && find_groups(w);
+
+	clear_table(w);
+	w->destination_count = 0;
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		s->destination = UINT32_MAX;
+		if (is_served(s))
+			add_to_address(w, s, groups && s->group_pays ? &s->multicast : &s->addr);
+	}
+	w->network_count = w->destination_count;
+	group_by_destination(w);
+}
+
+void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
+{
+	for (uint32_t i = 0; i < w->network_count; i++)
+		w->destinations[i].credit_seq = 0;
+}
+
+/* --- the whole plan -------------------------------------------------------------------------- */
+
+static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	d->open_at = w->open_count;
+	w->selected[w->open_count++] = d;
+}
+
+static void note_selection(struct apus_dp_writer *w)
+{
+	w->selected_count = w->open_count;
+	w->has_filters = w->filtered_count || w->indexed_count;
+}
+
+void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				 bool filtered)
+{
+	if (filtered && !d->filtered) {
+		w->selected[d->open_at] = w->selected[--w->open_count];
+		w->selected[d->open_at]->open_at = d->open_at;
+	} else if (!filtered && d->filtered) {
+		open_destination(w, d);
+	}
+	d->filtered = filtered;
+	note_selection(w);
+}
+
+/* Takes from the old plan what a reader must keep, and counts the reader. */
+static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	if (!s->reliable)
+		s->covered = apus_dp_writer_is_on_network(w, s)
+				     ? w->destinations[s->destination].covered
+				     : w->sent;
+	apus_dp_writer_skip_to(s, w->sent);
+	if (s->local)
+		s->predicate = NULL; /* the reader's own test is just as near */
+	s->indexed = apus_dp_writer_may_index(w, s);
+	w->local_count += s->local != NULL;
+	w->shm_count += s->shm != NULL;
+	w->filtered_count += s->predicate != NULL;
+	w->indexed_count += s->indexed;
+	w->awaited_count += s->awaited;
+	w->demoted_count += s->demoted;
+	w->behind_count += s->behind;
+}
+
+/* A volatile writer needs no copy of what all its local readers and rings have taken. A limit for
+ * each instance has to count that copy, and the ends of sets are kept by their samples. */
+static bool keeps_all_samples(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_limits *l = &w->cache.limits;
+
+	return w->config.transient_local || w->config.publisher ||
+	       w->match_count > w->local_count + w->shm_count ||
+	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
+}
+
+void apus_dp_writer_derive(struct apus_dp_writer *w)
+{
+	/* An index that names more filters than there is room for matches cannot be used. */
+	if (w->filtering.index && w->filtering.index->filter_count > w->match_capacity)
+		w->filtering.index = NULL;
+	apus_dp_writer_owing_sync(w);
+	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
+	w->awaited_count = w->demoted_count = w->behind_count = 0;
+	for (uint32_t i = 0; i < w->match_count; i++)
+		count_reader(w, &w->states[w->order[i]]);
+	derive_network(w);
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (s->local || s->shm)
+			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_RING);
+	}
+	apus_dp_writer_owing_derive(w);
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		/* A reader that shares its destination has no window, and requests what it was not sent. */
+		if (!apus_dp_writer_is_on_network(w, s) ||
+		    apus_dp_writer_windowed(w, &w->destinations[s->destination]) != s)
+			apus_dp_writer_stop_waiting(w, s);
+	}
+	w->open_count = w->filtering.remote_count = 0;
+	for (uint32_t i = 0; i < w->destination_count; i++) {
+		struct apus_dp_destination *d = &w->destinations[i];
+
+		if (!d->filtered || w->config.directed)
+			open_destination(w, d);
+		else
+			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
+	}
+	note_selection(w);
+	w->keeps_all_samples = keeps_all_samples(w);
+	apus_dp_writer_filter_derive(w);
+	/* Relaxed: a number for other threads to look at; nothing is published with it. */
+	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The steps that every small sample takes into a shared-memory ring; the rest is in shm.c. */
+#ifndef APUS_DATAPLANE_WRITER_RING_H
+#define APUS_DATAPLANE_WRITER_RING_H
+
+#include "dataplane/writer/internal.h"
+#include "dataplane/writer/shm_broadcast.h"
+#include "wire/cdr/fixed.h"
+
+static inline struct apus_shm_desc apus_dp_ring_describe(const struct apus_dp_entry *e,
+							 apus_seq before, uint64_t flags,
+							 uint32_t ticket)
+{
+	flags |= e->kind | e->key_only * APUS_DP_SHM_KEY_ONLY;
+	return apus_dp_shm_describe(e->seq, before, flags, ticket, e->payload_bytes, e->source);
+}
+
+/** True if a sample travels in a cell that has room for `inline_bytes`. */
+static inline bool apus_dp_ring_fits(const struct apus_dp_entry *e, uint32_t inline_bytes)
+{
+	return e->payload_bytes <= inline_bytes && e->payload_bytes >= APUS_WIRE_ENCAP_BYTES &&
+	       !e->marked;
+}
+
+/** Copies such a sample into the next cell, which is free. */
+static APUS_ALWAYS_INLINE void apus_dp_ring_put(struct apus_shm_ring_writer *ring,
+						const struct apus_dp_entry *e, apus_seq before)
+{
+	const struct apus_shm_desc desc =
+		apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT);
+	const uint32_t bytes = e->payload_bytes;
+
+	apus_wire_join(apus_shm_ring_room(ring), apus_wire_parts_of(e->payload, bytes));
+	apus_shm_ring_seal(ring, &desc, bytes);
+}
+
+/** Wakes a reader that sleeps, after any number of cells. */
+static APUS_ALWAYS_INLINE void apus_dp_ring_publish(struct apus_dp_writer *w,
+						    struct apus_dp_shm_out *end)
+{
+	const struct apus_shm_ring_writer *next = end->follows ? &end->broadcast->ring : &end->ring;
+
+	/* Relaxed: only an address to prefetch. */
+	atomic_store_explicit(&w->next_cell, apus_shm_ring_own_cell(next, next->tail),
+			      memory_order_relaxed);
+	apus_dp_shm_out_publish(end);
+	if (APUS_UNLIKELY(end->held.count || end->ring.broken))
+		apus_dp_writer_tend_ring(w, end);
+}
+
+#endif

@@ -1,0 +1,460 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The path of every sample out of a writer, and the samples that wait for a batch; see writer.h. */
+#include "dataplane/writer/ring.h"
+#include "wire/cdr/key.h"
+
+#define NONE APUS_SHM_NO_SLOT
+
+/* A volatile KEEP_ALL history whose length is not declared is also full at this many bytes. A slow
+ * reader of large samples would otherwise use up the memory budget of the whole participant. */
+#define FLOW_CONTROL_BYTES ((uint64_t)64 << 20)
+
+_Static_assert(sizeof(struct apus_dp_marks) <= sizeof(((struct apus_dp_buffer *)0)->user),
+	       "inline QoS fits at the start of a buffer");
+
+/* --- acknowledgements and timers ------------------------------------------------------------- */
+
+/* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
+static APUS_ALWAYS_INLINE void settle(struct apus_dp_writer *w)
+{
+	apus_seq low = w->sent;
+
+	if (w->owing_count)
+		low = apus_seq_min(low, w->states[w->owing[0]].acked);
+	if (APUS_UNLIKELY(w->paces))
+		low = apus_seq_min(low, apus_dp_writer_pace_low(w) - 1);
+	w->min_acked = low;
+	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
+		apus_dp_cache_remove_to(&w->cache, low);
+}
+
+void apus_dp_writer_settle(struct apus_dp_writer *writer)
+{
+	settle(writer);
+}
+
+static bool asks_soon(const struct apus_dp_writer *w)
+{
+	return w->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&w->hb_timer);
+}
+
+void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	const struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
+
+	if (asks_soon(writer))
+		return;
+	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
+	if (!apus_dp_timer_armed(&writer->hb_timer) || apus_mono_before(due, writer->hb_timer.due))
+		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
+}
+
+static void arm(struct apus_dp_writer *w, struct apus_dp_timer *timer, struct apus_mono now,
+		int64_t delay_ns)
+{
+	if (APUS_UNLIKELY(!apus_dp_timer_armed(timer)))
+		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, delay_ns));
+}
+
+/* --- transmitting ---------------------------------------------------------------------------- */
+
+/* Hands a new sample to the local readers and rings that have credit. The others fall behind. */
+static APUS_ALWAYS_INLINE void hand_over(struct apus_dp_writer *w, uint32_t slot,
+					 struct apus_mono now)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+
+	if (w->broadcast && apus_dp_writer_broadcast(w, e->seq, slot))
+		apus_counter_add(&w->counters.express, 1);
+	for (uint32_t i = 0; i < w->selected_count; i++) {
+		const struct apus_dp_destination *d = w->selected[i];
+		struct apus_dp_writer_state *s = d->state;
+		struct apus_dp_shm_out *end = d->ring;
+		bool is_taken = true;
+
+		if (end) {
+			if (s->behind || end->follows)
+				continue;
+			if (APUS_LIKELY(apus_dp_ring_fits(e, end->inline_bytes) &&
+					apus_shm_ring_has_room(&end->ring))) {
+				apus_dp_ring_put(&end->ring, e, end->before);
+				end->before = e->seq;
+			} else {
+				is_taken = apus_dp_writer_push_ring(w, s, slot);
+			}
+		} else if (d->kind == APUS_DP_TO_LOCAL && !s->behind) {
+			apus_dp_writer_skip_to(s, e->seq - 1);
+			is_taken = apus_dp_writer_deliver(
+				w, s, e, d->filtered && e->evaluated && !e->unsure, now);
+		} else {
+			continue;
+		}
+		if (APUS_LIKELY(is_taken))
+			apus_counter_add(&w->counters.express, 1);
+		else
+			apus_dp_writer_fall_behind(w, s, e->seq);
+	}
+}
+
+/* Completes the transmission of the numbers from `from` to `sent`, whose first sample is in the slot
+ * `first`. If `more` follow, sleeping readers are woken later. With `flush` the datagrams leave before
+ * the history releases slots that they may refer to. */
+static APUS_ALWAYS_INLINE void transmit(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+					bool more, bool flush, struct apus_mono now)
+{
+	if (w->broadcast && !more)
+		apus_dp_shm_broadcast_publish(w->broadcast);
+	for (uint32_t i = 0; i < w->selected_count; i++) {
+		struct apus_dp_destination *d = w->selected[i];
+
+		if (d->kind == APUS_DP_TO_NETWORK) {
+			apus_dp_writer_send(w, d, from, first, now);
+			continue;
+		}
+		if (APUS_UNLIKELY(d->state->behind))
+			apus_dp_writer_catch_up(w, d->state, now);
+		if (d->ring && !more)
+			apus_dp_ring_publish(w, d->ring);
+	}
+	if (w->network_count) {
+		if (flush)
+			apus_dp_out_flush(&w->worker->out);
+		if (w->filtering.lazy_count)
+			arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
+	}
+	settle(w);
+	if (w->min_acked >= w->sent)
+		return;
+	if (w->shm_count)
+		arm(w, &w->shm_timer, now, APUS_DP_POLL_RINGS_NS);
+	if (APUS_UNLIKELY(!asks_soon(w)))
+		apus_dp_writer_lagging(w, now);
+}
+
+static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono now)
+{
+	const apus_seq from = w->sent + 1;
+	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
+	uint32_t next = first;
+
+	if (w->sent == w->last)
+		return;
+	apus_counter_add(&w->counters.batches, from != w->last);
+	flush |= w->held_largest > APUS_DP_OUT_COPY_BYTES;
+	w->held_bytes = w->held_largest = 0;
+	w->selected_count = w->open_count;
+	for (apus_seq seq = from; seq <= w->last && (w->has_filters || w->broadcast); seq++) {
+		/* A number without a sample is the end of a set. */
+		const uint32_t slot =
+			next != NONE && w->cache.entries[next].seq == seq ? next : NONE;
+
+		if (w->has_filters)
+			apus_dp_writer_select(w, slot, from);
+		if (w->broadcast)
+			(void)apus_dp_writer_broadcast(w, seq, slot);
+		next = slot != NONE ? w->cache.entries[slot].next : next;
+	}
+	for (uint32_t i = 0; i < w->selected_count; i++)
+		if (w->selected[i]->kind == APUS_DP_TO_RING ||
+		    w->selected[i]->kind == APUS_DP_TO_LOCAL)
+			apus_dp_writer_fall_behind(w, w->selected[i]->state, from);
+	w->sent = w->last;
+	transmit(w, from, first, false, flush, now);
+}
+
+void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
+{
+	transmit_held(w, false, now);
+}
+
+void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	if (!writer->suspended)
+		transmit_held(writer, false, now);
+}
+
+void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	if (writer->config.batch_bytes == 0)
+		apus_dp_writer_release(writer, now);
+	if (writer->broadcast)
+		apus_dp_shm_broadcast_publish(writer->broadcast);
+	for (uint32_t i = writer->network_count; writer->shm_count && i < writer->destination_count;
+	     i++)
+		if (writer->destinations[i].ring)
+			apus_dp_ring_publish(writer, writer->destinations[i].ring);
+}
+
+void apus_dp_writer_suspend(struct apus_dp_writer *writer)
+{
+	writer->suspended++;
+}
+
+void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	if (writer->suspended && --writer->suspended == 0)
+		transmit_held(writer, false, now);
+}
+
+/* The timer is not stopped when a batch leaves, so it may find a younger batch. */
+void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w =
+		(void *)((char *)timer - offsetof(struct apus_dp_writer, batch_timer));
+	const struct apus_mono due = apus_mono_add(w->held_since, w->config.batch_delay_ns);
+
+	if (w->sent == w->last || w->suspended)
+		return;
+	if (apus_mono_before(now, due))
+		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
+	else
+		transmit_held(w, false, now);
+}
+
+/* Holds the newest sample, or transmits the held ones with it. */
+static void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more, struct apus_mono now)
+{
+	const bool batches = w->config.batch_bytes != 0;
+
+	w->held_bytes += payload_bytes;
+	if (payload_bytes > w->held_largest)
+		w->held_largest = payload_bytes;
+	if (w->suspended)
+		return;
+	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
+		transmit_held(w, true, now);
+	} else if (batches && w->sent + 1 == w->last) {
+		w->held_since = now;
+		arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
+	}
+}
+
+/* --- making room ----------------------------------------------------------------------------- */
+
+static bool holds_too_many_bytes(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	return c->limits.grows & APUS_GROWS_SAMPLES && !w->config.transient_local && c->count &&
+	       w->written_bytes - c->entries[c->head].offset_bytes >= FLOW_CONTROL_BYTES;
+}
+
+static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const uint32_t count = c->instances[instance_idx].count;
+	const apus_seq unacknowledged = w->last - w->min_acked;
+
+	if (c->limits.depth)
+		return count >= c->limits.depth || c->count < c->limits.max_samples;
+	if (count >= c->limits.max_samples_per_instance || c->count >= c->limits.max_samples ||
+	    (c->count && holds_too_many_bytes(w)))
+		return false;
+	/* A sample that is only in rings counts against the limits until it is acknowledged. */
+	return APUS_LIKELY(unacknowledged < c->limits.max_samples &&
+			   unacknowledged < c->limits.max_samples_per_instance) ||
+	       w->min_acked >= w->unkept || w->demoted_count || w->expires;
+}
+
+/* Returns the index of a new instance, or an error. */
+static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
+			struct apus_mono now)
+{
+	struct apus_dp_cache *c = &w->cache;
+	struct apus_dp_cache_instance *inst;
+	int idx;
+
+	/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. */
+	if (c->limits.depth && c->keys.count && !c->pool.fixed_bytes && !c->limits.alike) {
+		const uint32_t spare = apus_dp_cache_acquire(c, change->payload_bytes + 1);
+
+		if (spare == NONE)
+			return APUS_ENOMEM;
+		apus_dp_cache_abandon(c, spare);
+	}
+	idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+	if (idx < 0 && w->shm_count) {
+		apus_dp_writer_look_at_shm(w, now);
+		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+	}
+	if (idx < 0)
+		return idx;
+	inst = &c->instances[idx];
+	inst->has_key_hash = change->key_bytes && (change->key_hash || change->plan);
+	if (inst->has_key_hash && change->key_hash)
+		memcpy(inst->key_hash, change->key_hash, sizeof(inst->key_hash));
+	else if (inst->has_key_hash)
+		apus_wire_key_hash(change->plan, change->key, change->key_bytes, inst->key_hash);
+	return idx;
+}
+
+/* Samples ask for an acknowledgement as the history fills, but not as one of its instances does. The
+ * write that such an instance refuses would wait for the timer. */
+static void ask_for_room(struct apus_dp_writer *w)
+{
+	if (!w->cache.limits.key_bytes_max || w->cache.count >= w->cache.limits.max_samples ||
+	    w->asked_for_room == w->sent)
+		return;
+	w->asked_for_room = w->sent;
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		/* A reader that waits for more samples is asked behind those. */
+		if (!s->local && !s->shm && !s->demoted && !s->unsent_seq && !s->waiting_seq)
+			apus_dp_writer_heartbeat(w, s);
+	}
+}
+
+static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
+{
+	if (!has_room(w, idx))
+		(void)apus_dp_writer_purge(w, now);
+	if (!has_room(w, idx))
+		transmit_held(w, true, now);
+	if (!has_room(w, idx) && w->shm_count)
+		apus_dp_writer_look_at_shm(w, now);
+	if (!has_room(w, idx)) {
+		/* This instance is about to have a sample again, so it must stay. */
+		const bool was_unregistered = w->cache.instances[idx].unregistered;
+
+		w->cache.instances[idx].unregistered = false;
+		(void)apus_dp_cache_evict(&w->cache, w->min_acked);
+		if (was_unregistered)
+			apus_dp_cache_unregister(&w->cache, idx);
+	}
+	while (!has_room(w, idx))
+		if (!apus_dp_writer_give_up(w, idx))
+			return false;
+	return true;
+}
+
+/* Does whatever a write needs first. Returns the index of its instance, or an error. */
+static APUS_NOINLINE int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+				 const struct apus_dp_write *change, struct apus_mono now)
+{
+	const int idx =
+		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, change, now);
+
+	apus_dp_writer_pace_flush(w);
+	if (idx < 0) {
+		apus_counter_add(&w->counters.refused_instances, 1);
+		return idx;
+	}
+	if (!make_room(w, (uint32_t)idx, now)) {
+		apus_counter_add(&w->counters.refused_full, !change->is_retry);
+		ask_for_room(w);
+		return APUS_EAGAIN;
+	}
+	if (change->payload_bytes > w->largest_bytes) {
+		const bool had_window = apus_dp_writer_has_window(w);
+
+		w->largest_bytes = change->payload_bytes;
+		if (had_window && !apus_dp_writer_has_window(w))
+			apus_dp_writer_derive(w);
+	}
+	return idx;
+}
+
+/* --- writing --------------------------------------------------------------------------------- */
+
+/* Adds to an entry what few samples have. */
+static APUS_NOINLINE void add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
+				      const struct apus_dp_write *change, struct apus_mono now)
+{
+	struct apus_dp_marks marks = change->marks ? *change->marks : (struct apus_dp_marks){0};
+
+	apus_dp_writer_mark(w, e->seq, &marks);
+	e->marked = apus_dp_marks_any(&marks);
+	if (e->marked)
+		memcpy(apus_dp_buffer_of(e->payload)->user, &marks, sizeof(marks));
+	if (change->to)
+		memcpy(apus_dp_buffer_of(e->payload)->user, change->to, sizeof(*change->to));
+	if (change->kind & APUS_UNREGISTER) {
+		apus_dp_cache_unregister(&w->cache, e->instance_idx);
+		w->has_unregistered = true;
+	}
+	e->expires_at = apus_dp_writer_expiry(w, change->source, now);
+}
+
+static APUS_ALWAYS_INLINE void store(struct apus_dp_writer *w, uint32_t slot, bool alone)
+{
+	struct apus_dp_cache *c = &w->cache;
+	struct apus_dp_entry *e = &c->entries[slot];
+
+	while (apus_dp_cache_would_replace(c, e->instance_idx)) {
+		if (APUS_UNLIKELY(w->behind_count))
+			apus_dp_writer_drop(w, c->instances[e->instance_idx].oldest);
+		else
+			apus_dp_cache_remove(c, c->instances[e->instance_idx].oldest);
+		apus_counter_add(&w->counters.displaced, 1);
+	}
+	e->offset_bytes = w->written_bytes;
+	w->written_bytes += e->payload_bytes + apus_dp_writer_overhead(w, alone);
+	apus_dp_cache_add(c, slot);
+}
+
+/* True if a sample of the instance would make KEEP_LAST replace one that is held. */
+static bool would_replace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	return apus_dp_cache_would_replace(c, instance_idx) &&
+	       c->entries[c->instances[instance_idx].oldest].seq > w->sent;
+}
+
+int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
+			 const struct apus_dp_write *change, struct apus_mono now)
+{
+	uint32_t idx = apus_dp_cache_find_instance(&w->cache, change->key, change->key_bytes);
+	const bool more = change->more;
+	struct apus_dp_entry *e;
+
+	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_room(w, idx) || w->paces ||
+			  change->payload_bytes > w->largest_bytes)) {
+		const int rc = prepare(w, idx, change, now);
+
+		if (rc < 0)
+			return rc;
+		idx = (uint32_t)rc;
+	}
+	e = &w->cache.entries[slot];
+	e->seq = w->last + 1;
+	e->source = change->source;
+	e->expires_at.ns = INT64_MAX;
+	e->payload_bytes = change->payload_bytes;
+	e->instance_idx = idx;
+	e->kind = change->kind;
+	e->key_only = change->key_only;
+	e->marked = e->evaluated = e->unsure = false;
+	w->cache.instances[idx].unregistered = false;
+	if (APUS_UNLIKELY(change->marks || change->to || change->kind || w->config.publisher ||
+			  w->expires))
+		add_details(w, e, change, now);
+	apus_counter_add(&w->counters.written, 1);
+	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
+	if (APUS_UNLIKELY(w->sent != w->last || w->suspended || w->config.batch_bytes ||
+			  (more && w->network_count))) {
+		if (would_replace_held(w, idx))
+			transmit_held(w, false, now);
+		store(w, slot, !more && !w->suspended);
+		w->last++;
+		hold(w, change->payload_bytes, more, now);
+	} else {
+		if (w->has_filters) {
+			w->selected_count = w->open_count;
+			apus_dp_writer_select(w, slot, e->seq);
+		}
+		hand_over(w, slot, now);
+		w->sent = ++w->last;
+		if (w->keeps_all_samples || w->behind_count || e->kind != APUS_ALIVE) {
+			store(w, slot, true);
+		} else {
+			w->unkept = w->last;
+			apus_dp_cache_abandon(&w->cache, slot);
+		}
+		transmit(w, w->last, slot, more, true, now);
+	}
+	if (w->has_status)
+		apus_dp_writer_wrote(w, idx, change->kind, now);
+	return 0;
+}
