@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -21,13 +20,8 @@ static const char *missing_feature(void)
 	error = fcntl(fd, F_ADD_SEALS, F_SEAL_FUTURE_WRITE) == 0 ? 0 : errno;
 	close(fd);
 	errno = error;
-	if (error)
-		return "F_SEAL_FUTURE_WRITE (Linux 5.1)";
-	fd = (int)syscall(SYS_pidfd_open, getpid(), 0);
-	if (fd < 0)
-		return "pidfd_open (Linux 5.3)";
-	close(fd);
-	return NULL;
+	/* pidfd_open() is optional, and Valgrind lacks it: a closed connection also tells of a death. */
+	return error ? "F_SEAL_FUTURE_WRITE (Linux 5.1)" : NULL;
 }
 
 bool apus_shm_kernel_suffices(char *why, size_t why_bytes)

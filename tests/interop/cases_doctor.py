@@ -68,13 +68,13 @@ def problems():
 
 @case("doctor/old-kernel")
 def old_kernel():
-    """Without UDP_SEGMENT and pidfd_open, samples still flow, and the kernel is named as the reason."""
+    """Without UDP_SEGMENT and file seals, samples still flow, and the kernel is named as the reason."""
     wrapper = [sys.executable, os.path.join(Paths.source, "tests", "interop", "old_kernel.py")]
     with Network() as net:
         shm = ["-s", "shm=on", "-s", "shm.directory=" + os.path.join(net.directory, "shm")]
         findings, _ = doctor(net, *shm, code=1, wrapper=wrapper)
         expect("the kernel lacks it" in findings["socket", "UDP_SEGMENT"]["text"], str(findings))
-        expect("refuses pidfd_open (Linux 5.3)" in findings["shm", "unavailable"]["text"], str(findings))
+        expect("refuses F_SEAL_FUTURE_WRITE (Linux 5.1)" in findings["shm", "unavailable"]["text"], str(findings))
         sub = net.sub("apus", "Square", host="a", count=1, extra=shm)
         pub = net.start([*wrapper, Paths.program("apus"), "pub", "Square", "--wait-matched", "1", *shm,
                          '{"color":"RED","x":1,"y":2,"shapesize":3}'], "apus pub")
