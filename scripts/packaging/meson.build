@@ -1,25 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What an application needs to find and link libapus: headers, pkg-config, CMake.
-install_headers(
-  '../../include/apus/apus.h',
-  '../../include/apus/config.h',
-  '../../include/apus/core.h',
-  '../../include/apus/filter.h',
-  '../../include/apus/filter_class.h',
-  '../../include/apus/group.h',
-  '../../include/apus/host.h',
-  '../../include/apus/log.h',
-  '../../include/apus/raw.h',
-  '../../include/apus/relay.h',
-  '../../include/apus/observe.h',
-  '../../include/apus/participant.h',
-  '../../include/apus/predicate.h',
-  '../../include/apus/qos.h',
-  '../../include/apus/stats.h',
-  '../../include/apus/status.h',
-  '../../include/apus/type.h',
-  '../../include/apus/waitset.h',
-  subdir: 'apus')
+install_subdir('../../include/apus', install_dir: get_option('includedir'))
 
 private_libraries = ['-lmd', '-lxxhash', '-pthread'] + (liburing.found() ? ['-luring'] : [])
 import('pkgconfig').generate(libapus,
