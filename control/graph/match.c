@@ -8,6 +8,8 @@
  */
 #include "control/graph/internal.h"
 
+#include "control/types/builtin.h"
+
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
 
@@ -38,6 +40,8 @@ static int type_mismatch(const struct apus_wire_endpoint_record *writer,
 		return APUS_POLICY_TYPE;
 	if (writer->types.minimal.kind && reader->types.minimal.kind)
 		return different_types(writer, reader, types);
+	if (apus_ctl_same_known_type(writer, reader))
+		return APUS_POLICY_NONE;
 	if (reader->qos.consistency.force_type_validation)
 		return APUS_POLICY_TYPE_CONSISTENCY;
 	return types->strict ? APUS_POLICY_TYPE : APUS_POLICY_NONE;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'assign.c',
+  'builtin.c',
   'traits.c',
   'typebuild.c',
   'types.c',

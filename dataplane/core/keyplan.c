@@ -5,6 +5,7 @@
  */
 #include "dataplane/core/keyplan.h"
 
+#include "base/error.h"
 #include "base/process_lock.h"
 
 #include <apus/core.h>
@@ -64,6 +65,11 @@ int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
 	size_t bytes;
 	int rc = apus_wire_keyplan_init(&plan, type, (uint32_t)limit_bytes);
 
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc, "type %s: the key is too large; a key can have %d fields and %zu bytes",
+			type->name, APUS_WIRE_KEY_LEAVES_MAX,
+			limit_bytes ? limit_bytes : (size_t)APUS_WIRE_KEY_LIMIT_DEFAULT);
 	if (rc != 0)
 		return rc;
 	bytes = apus_wire_keyplan_bytes(&plan);

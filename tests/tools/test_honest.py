@@ -130,6 +130,41 @@ class Samples(Case):
         self.assertEqual(max(row["max_bytes"] for row in rows), 100)
 
 
+class Types(Case):
+    IDL = """@final struct ShapeType { @key string<128> color; long x; long y; long shapesize; };
+        @appendable struct ShapeTypeExtended { @key string<128> color; long x; long y; long shapesize;
+                                               sequence<octet> additional_payload_size; };
+        @final struct Blob { @key unsigned long kid; sequence<octet> data; };"""
+
+    def test_built_in_types_match_strictly(self):
+        strict, path = ["-s", "type_matching=strict"], self.path("builtin.idl")
+        with open(path, "w", encoding="ascii") as file:
+            file.write(self.IDL)
+        has_idl = run("filter", "x = 1", "--idl", path, "--type", "ShapeType")[0] == 0
+        for name in ("ShapeType", "ShapeTypeExtended", "Blob"):
+            for i, words in enumerate([[], strict] + [["--idl", path]] * has_idl):
+                sub = self.start("sub", f"{name}{i}", "--type", name, *words)
+                code, _, err = run("pub", f"{name}{i}", "--type", name, "--wait-matched", "1", "--timeout", "20",
+                                   *strict)
+                self.assertEqual(code, 0, err)
+                sub.terminate()
+        self.start("sub", "Alias", "--type", "Blob", "--type-name", "ShapeType")
+        self.until(lambda: "incompatible type" in run("pub", "Alias", "--wait-matched", "1", "--timeout", "0.3",
+                                                      *strict)[2])
+
+    def test_an_incompatible_version_is_explained(self):
+        paths = [self.path("a.idl"), self.path("b.idl")]
+        for path, kind in zip(paths, ("long", "string")):
+            with open(path, "w", encoding="ascii") as file:
+                file.write(f"@appendable struct T {{ {kind} a; }};")
+        if run("filter", "a = 1", "--idl", paths[0])[0] != 0:
+            self.skipTest("no IDL front end")
+        sub = self.start("sub", "Versions", "--idl", paths[0], "--timeout", "25")
+        self.start("pub", "Versions", "--idl", paths[1], "--wait-matched", "1")
+        self.assertTrue(any('warning: reader "Versions"' in line and "incompatible type T: " in line
+                            for line in sub.stderr))
+
+
 class Losses(Case):
     def test_sub_fails_after_refusing_samples(self):
         for route in ("shm=off", "shm=on"):

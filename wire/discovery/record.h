@@ -151,6 +151,7 @@ struct apus_wire_endpoint_record {
 	uint8_t traits;          /**< local endpoints: enum apus_wire_trait */
 	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
+	uint8_t builtin_type;                    /**< APUS_PID_BUILTIN_TYPE, 0 if absent */
 	uint32_t max_sample_bytes;               /**< PID_TYPE_MAX_SIZE_SERIALIZED, 0 if absent */
 	struct apus_qos qos;                     /**< without partitions, see the head */
 	struct apus_wire_text topic;
@@ -187,6 +188,7 @@ struct apus_wire_endpoint_source {
 	const uint8_t *type_information; /**< XTypes TypeInformation, CDR2_LE body; NULL = none */
 	uint32_t type_information_bytes;
 	uint8_t traits;
+	uint8_t builtin_type;
 	/* Content filter; filter_name NULL = none. */
 	const char *filter_name;
 	const char *filter_class;

@@ -212,6 +212,7 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->qos.partitions = NULL;
 	record_out->qos.partition_count = 0;
 	record_out->traits = source->traits;
+	record_out->builtin_type = source->builtin_type;
 	resolve_representations(&record_out->qos, source->is_writer);
 	record_out->type = store(record_out, source->type);
 	record_out->partition_count = (uint16_t)source->qos->partition_count;
@@ -531,6 +532,8 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	put_locators(&w, APUS_PID_MULTICAST_LOCATOR, &record->locators.multicast);
 	put_filter(&w, record);
 	put_type_information(&w, record);
+	if (record->builtin_type)
+		put_u32_param(&w, APUS_PID_BUILTIN_TYPE, record->builtin_type);
 	if (record->traits)
 		put_u32_param(&w, APUS_PID_TRAITS, record->traits);
 	return apus_wire_plist_finish(&w);

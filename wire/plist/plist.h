@@ -82,6 +82,7 @@ enum apus_wire_pid {
 	APUS_PID_VERSION = 0x8e02, /* ours, of participants: as APUS_PID_FASTDDS_VERSION */
 	APUS_PID_TRAITS =
 		0x8e03, /* ours, of endpoints: enum apus_wire_trait; only its sender reads it */
+	APUS_PID_BUILTIN_TYPE = 0x8e04, /* ours, of endpoints: see control/types/builtin.h */
 };
 
 /** The flag bits of a parameter id (RTPS 2.5 table 9.17) and the id without them. */

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "control/filter/filter.h"
 #include "control/participant/entity/check.h"
+#include "control/types/builtin.h"
 #include "dataplane/core/keyplan.h"
 
 #include <apus/filter_class.h>
@@ -177,6 +178,7 @@ static int announce(struct apus_participant *p, struct apus_wire_endpoint_record
 	if (rc != 0)
 		return rc;
 
+	record->builtin_type = apus_ctl_builtin_type_number(local->type);
 	apus_ctl_domain_set_traits(p, local->type, record);
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_add_local(p->discovery, record, local, endpoint_out);
@@ -909,6 +911,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 		.type_information = (const uint8_t *)old->text + old->information_offset,
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
+		.builtin_type = old->builtin_type,
 	};
 	int rc;
 

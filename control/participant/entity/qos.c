@@ -125,6 +125,7 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		.type_information = (const uint8_t *)old->text + old->information_offset,
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
+		.builtin_type = old->builtin_type,
 	};
 	int rc;
 

@@ -67,6 +67,55 @@ static void changing_one_listener_keeps_the_calls_of_others(void **state)
 		}
 }
 
+#define WRITERS 8
+
+struct traffic {
+	struct apus_writer *writer;
+	_Atomic bool stop;
+};
+
+static void *keep_writing(void *user)
+{
+	struct traffic *t = user;
+
+	for (uint32_t n = 0; !t->stop; n++)
+		apus_write(t->writer, &(struct order){0, n});
+	return NULL;
+}
+
+/* Another thread takes the worker lock all the time, and so applies the snapshots of the writers
+ * before that of the new reader is published. This order is likely, not certain. */
+static void a_late_joiner_gets_the_history_of_its_own_participant(void **state)
+{
+	struct apus_qos durable = reliable_qos();
+	struct traffic traffic = {0};
+	struct route_pair pair;
+	pthread_t thread;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, DOMAIN + 2, NULL);
+	traffic.writer = make_writer(pair.w, "Other", &order_type, reliable_qos());
+	durable.durability = APUS_TRANSIENT_LOCAL;
+	for (uint32_t i = 0; i < WRITERS; i++)
+		assert_int_equal(apus_write(make_writer(pair.w, "Orders", &order_type, durable),
+					    &(struct order){i, 1}),
+				 0);
+	assert_int_equal(pthread_create(&thread, NULL, keep_writing, &traffic), 0);
+	for (int64_t round = 0, end = route_now() + 2 * SEC; route_now() < end; round++) {
+		struct apus_reader *r;
+		struct order order;
+
+		durable.reliability = round % 2 ? APUS_BEST_EFFORT : APUS_RELIABLE;
+		r = make_reader(&pair, "Orders", &order_type, durable);
+		for (int i = 0; i < WRITERS; i++)
+			await_sample(&pair, r, &order);
+		apus_reader_destroy(r);
+	}
+	traffic.stop = true;
+	pthread_join(thread, NULL);
+	route_close(&pair);
+}
+
 /* Whether the thread of this status file is the library's. If so, checks its signal mask. */
 static bool check_thread(const char *path)
 {
@@ -108,6 +157,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(changing_one_listener_keeps_the_calls_of_others),
 		cmocka_unit_test(library_threads_block_signals),
+		cmocka_unit_test(a_late_joiner_gets_the_history_of_its_own_participant),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -122,6 +122,32 @@ static void a_filter_name_stands_for_one_filter(void **state)
 	route_close(&pair);
 }
 
+static void a_key_that_is_too_large_is_named(void **state)
+{
+	static const struct apus_type octets = {.kind = APUS_KIND_ARRAY,
+						.size_bytes = 2000,
+						.align_bytes = 1,
+						.bound = 2000,
+						.element = &apus_type_octet};
+	static const struct apus_member key = {.name = "id", .type = &octets, .key = true};
+	static const struct apus_type type = {.name = "Wide",
+					      .kind = APUS_KIND_STRUCT,
+					      .size_bytes = 2000,
+					      .align_bytes = 1,
+					      .members = &key,
+					      .member_count = 1};
+	struct apus_endpoint_options o = {.topic = "Wide", .type = &type};
+	struct route_pair pair;
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
+	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_ELIMIT, "the key is too large");
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_ELIMIT, "the key is too large");
+	route_close(&pair);
+}
+
 static void refused_calls_name_their_cause(void **state)
 {
 	struct apus_qos qos = reliable_qos();
@@ -162,6 +188,7 @@ int main(void)
 				       begin_logging),
 		cmocka_unit_test_setup(leaving_shared_memory_is_logged, begin_logging),
 		cmocka_unit_test(a_filter_name_stands_for_one_filter),
+		cmocka_unit_test(a_key_that_is_too_large_is_named),
 		cmocka_unit_test(refused_calls_name_their_cause),
 	};
 
