@@ -115,18 +115,6 @@ void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_
 	apus_shm_ring_seal(ring, desc, payload_bytes);
 }
 
-bool apus_shm_ring_publish(struct apus_shm_ring_writer *ring)
-{
-	if (ring->published == ring->tail)
-		return false;
-	ring->published = ring->tail;
-	/* Seq_cst exchange: T, pairs with apus_shm_ring_has_more(). Sequentially consistent so that flags tested
-	 * behind it are tested behind it; an exchange, because a release store could still wait in the store buffer
-	 * while they are read. */
-	(void)apus_shm_exchange(&ring->out->tail, ring->tail, seq_cst);
-	return true;
-}
-
 enum apus_shm_ring_result apus_shm_ring_reserve(struct apus_shm_ring_writer *ring)
 {
 	if (ring->broken)

@@ -151,7 +151,17 @@ void apus_shm_ring_put(struct apus_shm_ring_writer *ring, const struct apus_shm_
  * The tail goes out by a sequentially consistent exchange: a caller that tests a flag of the reader afterwards
  * (shm/bell.h) is ordered behind it.
  */
-bool apus_shm_ring_publish(struct apus_shm_ring_writer *ring);
+static inline bool apus_shm_ring_publish(struct apus_shm_ring_writer *ring)
+{
+	if (ring->published == ring->tail)
+		return false;
+	ring->published = ring->tail;
+	/* Seq_cst exchange: T, pairs with apus_shm_ring_has_more(). Sequentially consistent so that flags tested
+	 * behind it are tested behind it; an exchange, because a release store could still wait in the store buffer
+	 * while they are read. */
+	(void)apus_shm_exchange(&ring->out->tail, ring->tail, seq_cst);
+	return true;
+}
 
 /** reserve(), put() and publish() in one. */
 enum apus_shm_ring_result apus_shm_ring_push(struct apus_shm_ring_writer *ring,
@@ -225,7 +235,12 @@ static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *r
 	/* The reader had a cell's lines last, and the exchange in publish() would wait for them.
 	 * Not those of the next cell, which it is about to poll; and between two dies a line
 	 * takes as long as three or four writes. */
-	apus_prefetch_owned(soon, APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
+	apus_prefetch_owned(soon, 1);
+	if (payload_bytes > APUS_LINE_BYTES - APUS_SHM_HEAD_WORDS * 8)
+		apus_prefetch_owned(soon + 8, 1);
+	if (APUS_UNLIKELY(payload_bytes > 2 * APUS_LINE_BYTES - APUS_SHM_HEAD_WORDS * 8))
+		apus_prefetch_owned(soon + 16,
+				    payload_bytes + APUS_SHM_HEAD_WORDS * 8 - 2 * APUS_LINE_BYTES);
 	/* In a burst they are needed sooner, and are asked for further ahead. */
 	if (stamp - ring->published > 1)
 		apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 8),

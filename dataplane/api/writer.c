@@ -2,7 +2,7 @@
 /* The public data calls of a writer (include/apus/participant.h). */
 #include "base/error.h"
 #include "dataplane/api/entity.h"
-#include "shm/ring.h"
+#include "dataplane/writer/write.h"
 #include "wire/cdr/cdr.h"
 
 #include <string.h>
@@ -299,9 +299,7 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, const struct sour
 		change->key_bytes = (uint32_t)rc;
 		change->plan = w->plan;
 	}
-	rc = apus_dp_writer_write(w->dp, (uint32_t)slot, change, now);
-	if (!src->has_key)
-		change->key = NULL;
+	rc = apus_dp_writer_write_inline(w->dp, (uint32_t)slot, change, now);
 	if (APUS_UNLIKELY(rc != 0))
 		return refuse(w, (uint32_t)slot, loan, rc, false);
 	if (APUS_UNLIKELY(w->dp->outside))

@@ -23,8 +23,8 @@ static bool offer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	       (!s->reliable && apus_dp_reader_has_match(s->local, s->match_id));
 }
 
-bool apus_dp_writer_deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			    const struct apus_dp_entry *e, bool filter_passed, struct apus_mono now)
+static bool deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		    const struct apus_dp_entry *e, bool filter_passed, struct apus_mono now)
 {
 	struct apus_dp_local_sample sample = {
 		.seq = e->seq,
@@ -58,6 +58,22 @@ void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_
 	apus_dp_writer_skip_to(s, seq - 1);
 	w->behind_count += !s->behind;
 	s->behind = true;
+}
+
+void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  uint32_t slot, struct apus_mono now)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	struct apus_dp_writer_state *s = d->state;
+
+	if (s->behind || (d->ring ? d->ring->follows : !s->local))
+		return;
+	apus_dp_writer_skip_to(s, e->seq - 1);
+	if (d->ring ? apus_dp_writer_push_ring(w, s, slot)
+		    : deliver(w, s, e, d->filtered && e->evaluated && !e->unsure, now))
+		apus_counter_add(&w->counters.express, 1);
+	else
+		apus_dp_writer_fall_behind(w, s, e->seq);
 }
 
 /* The next number for a ring is `seq`. The numbers between it and the cursor are gone. */
@@ -101,7 +117,7 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 
 		if (!give_markers(w, s, e->seq, now))
 			return false;
-		if (s->local ? !apus_dp_writer_deliver(w, s, e, false, now)
+		if (s->local ? !deliver(w, s, e, false, now)
 			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
 				       !apus_dp_writer_push_ring(w, s, slot))
 			return false;

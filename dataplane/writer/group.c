@@ -147,6 +147,7 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 			  .group_seq = counts(g) ? ++g->group_seq : 0},
 	};
 	w->set_first = 0;
+	w->holds = true;
 	apus_dp_writer_release(w, now);
 }
 

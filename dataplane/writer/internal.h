@@ -70,15 +70,14 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 /** Changes whether a local destination gets all samples. Not during a transmission. */
 void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				 bool filtered);
-/** Ends the credit of all destinations on the network. */
+/** Ends the credit of the history and of all destinations on the network. */
 void apus_dp_writer_revoke_credit(struct apus_dp_writer *w);
 
 /* writer/direct.c: local readers and rings */
 
-/** Hands a sample to a local reader. Returns false if the reader wants it again later. */
-bool apus_dp_writer_deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			    const struct apus_dp_entry *e, bool filter_passed,
-			    struct apus_mono now);
+/** Hands a new sample to a local reader or a ring. The reader falls behind if it has no room. */
+void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  uint32_t slot, struct apus_mono now);
 /** A reader that is not behind has no use for the samples up to `seq` that it has not been given. */
 void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq);
 /** The samples from `seq` on wait for a reader, unless earlier ones do. */

@@ -200,6 +200,7 @@ static void derive_network(struct apus_dp_writer *w)
 
 void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
 {
+	w->credit_seq = 0;
 	for (uint32_t i = 0; i < w->network_count; i++)
 		w->destinations[i].credit_seq = 0;
 }
@@ -298,6 +299,8 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
 	}
 	note_selection(w);
+	w->credit_seq = 0;
+	w->awaits_acks = false;
 	w->keeps_all_samples = keeps_all_samples(w);
 	apus_dp_writer_filter_derive(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */

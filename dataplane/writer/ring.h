@@ -22,27 +22,34 @@ static inline bool apus_dp_ring_fits(const struct apus_dp_entry *e, uint32_t inl
 	       !e->marked;
 }
 
+static inline void apus_dp_ring_note_next(struct apus_dp_writer *w,
+					  const struct apus_shm_ring_writer *ring)
+{
+	/* Relaxed: only an address to prefetch. */
+	atomic_store_explicit(&w->next_cell, apus_shm_ring_own_cell(ring, ring->tail),
+			      memory_order_relaxed);
+}
+
 /** Copies such a sample into the next cell, which is free. */
-static APUS_ALWAYS_INLINE void apus_dp_ring_put(struct apus_shm_ring_writer *ring,
+static APUS_ALWAYS_INLINE void apus_dp_ring_put(struct apus_dp_writer *w,
+						struct apus_shm_ring_writer *ring,
 						const struct apus_dp_entry *e, apus_seq before)
 {
-	const struct apus_shm_desc desc =
-		apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT);
-	const uint32_t bytes = e->payload_bytes;
+	/* The compiler keeps a copy in registers, while any store into the cell might change *ring. */
+	struct apus_shm_ring_writer copy = *ring;
+	struct apus_shm_desc desc;
 
-	apus_wire_join(apus_shm_ring_room(ring), apus_wire_parts_of(e->payload, bytes));
-	apus_shm_ring_seal(ring, &desc, bytes);
+	apus_wire_join(apus_shm_ring_room(&copy), apus_wire_parts_of(e->payload, e->payload_bytes));
+	desc = apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT);
+	apus_shm_ring_seal(&copy, &desc, e->payload_bytes);
+	ring->tail = copy.tail;
+	apus_dp_ring_note_next(w, &copy);
 }
 
 /** Wakes a reader that sleeps, after any number of cells. */
 static APUS_ALWAYS_INLINE void apus_dp_ring_publish(struct apus_dp_writer *w,
 						    struct apus_dp_shm_out *end)
 {
-	const struct apus_shm_ring_writer *next = end->follows ? &end->broadcast->ring : &end->ring;
-
-	/* Relaxed: only an address to prefetch. */
-	atomic_store_explicit(&w->next_cell, apus_shm_ring_own_cell(next, next->tail),
-			      memory_order_relaxed);
 	apus_dp_shm_out_publish(end);
 	if (APUS_UNLIKELY(end->held.count || end->ring.broken))
 		apus_dp_writer_tend_ring(w, end);

@@ -121,7 +121,7 @@ static bool reserve_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end
 }
 
 /* Puts a cell that says where the payload lies. The slot is held until the ticket comes back. */
-static void put_by_ticket(struct apus_dp_shm_out *end, uint32_t slot)
+static void put_by_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end, uint32_t slot)
 {
 	struct apus_dp_cache *c = end->cache;
 	struct apus_dp_entry *e = &c->entries[slot];
@@ -141,6 +141,7 @@ static void put_by_ticket(struct apus_dp_shm_out *end, uint32_t slot)
 	apus_shm_store(&place[0], apus_dp_pool_offset(&c->pool, e->payload), relaxed);
 	apus_shm_store(&place[1], c->pool.bytes, relaxed);
 	apus_shm_ring_seal(&end->ring, &desc, 2 * sizeof(*place));
+	apus_dp_ring_note_next(w, &end->ring);
 }
 
 bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -161,9 +162,9 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (!reserve_cell(w, end)) {
 		return end->ring.broken;
 	} else if (is_inline) {
-		apus_dp_ring_put(&end->ring, e, end->before);
+		apus_dp_ring_put(w, &end->ring, e, end->before);
 	} else {
-		put_by_ticket(end, slot);
+		put_by_ticket(w, end, slot);
 	}
 	end->before = e->seq;
 	return true;
@@ -250,7 +251,7 @@ bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t s
 		apus_dp_shm_broadcast_dismiss(b);
 		return false;
 	}
-	apus_dp_ring_put(&b->ring, &w->cache.entries[slot], b->last++);
+	apus_dp_ring_put(w, &b->ring, &w->cache.entries[slot], b->last++);
 	apus_counter_add(&w->counters.shm_broadcast, 1);
 	return true;
 }
@@ -357,10 +358,11 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	apus_dp_writer_look_at_shm(
-		(struct apus_dp_writer *)((char *)timer -
-					  offsetof(struct apus_dp_writer, shm_timer)),
-		now);
+	struct apus_dp_writer *w =
+		(void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer));
+
+	w->awaits_acks = false;
+	apus_dp_writer_look_at_shm(w, now);
 }
 
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)

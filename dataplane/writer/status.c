@@ -118,6 +118,7 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);
+		writer->has_details |= writer->expires;
 		writer->mixed_until = writer->last;
 	}
 	if (deadline_ns == writer->config.deadline_ns)

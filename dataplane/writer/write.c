@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The path of every sample out of a writer, and the samples that wait for a batch; see writer.h. */
-#include "dataplane/writer/ring.h"
+/* The steps of a write that few samples need, and the samples that wait for a batch; see write.h. */
+#include "dataplane/writer/write.h"
 #include "wire/cdr/key.h"
 
 #define NONE APUS_SHM_NO_SLOT
@@ -15,7 +15,7 @@ _Static_assert(sizeof(struct apus_dp_marks) <= sizeof(((struct apus_dp_buffer *)
 /* --- acknowledgements and timers ------------------------------------------------------------- */
 
 /* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
-static APUS_ALWAYS_INLINE void settle(struct apus_dp_writer *w)
+void apus_dp_writer_settle(struct apus_dp_writer *w)
 {
 	apus_seq low = w->sent;
 
@@ -26,11 +26,6 @@ static APUS_ALWAYS_INLINE void settle(struct apus_dp_writer *w)
 	w->min_acked = low;
 	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
 		apus_dp_cache_remove_to(&w->cache, low);
-}
-
-void apus_dp_writer_settle(struct apus_dp_writer *writer)
-{
-	settle(writer);
 }
 
 static bool asks_soon(const struct apus_dp_writer *w)
@@ -49,87 +44,18 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
 }
 
-static void arm(struct apus_dp_writer *w, struct apus_dp_timer *timer, struct apus_mono now,
-		int64_t delay_ns)
+void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 {
-	if (APUS_UNLIKELY(!apus_dp_timer_armed(timer)))
-		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, delay_ns));
-}
-
-/* --- transmitting ---------------------------------------------------------------------------- */
-
-/* Hands a new sample to the local readers and rings that have credit. The others fall behind. */
-static APUS_ALWAYS_INLINE void hand_over(struct apus_dp_writer *w, uint32_t slot,
-					 struct apus_mono now)
-{
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-
-	if (w->broadcast && apus_dp_writer_broadcast(w, e->seq, slot))
-		apus_counter_add(&w->counters.express, 1);
-	for (uint32_t i = 0; i < w->selected_count; i++) {
-		const struct apus_dp_destination *d = w->selected[i];
-		struct apus_dp_writer_state *s = d->state;
-		struct apus_dp_shm_out *end = d->ring;
-		bool is_taken = true;
-
-		if (end) {
-			if (s->behind || end->follows)
-				continue;
-			if (APUS_LIKELY(apus_dp_ring_fits(e, end->inline_bytes) &&
-					apus_shm_ring_has_room(&end->ring))) {
-				apus_dp_ring_put(&end->ring, e, end->before);
-				end->before = e->seq;
-			} else {
-				is_taken = apus_dp_writer_push_ring(w, s, slot);
-			}
-		} else if (d->kind == APUS_DP_TO_LOCAL && !s->behind) {
-			apus_dp_writer_skip_to(s, e->seq - 1);
-			is_taken = apus_dp_writer_deliver(
-				w, s, e, d->filtered && e->evaluated && !e->unsure, now);
-		} else {
-			continue;
-		}
-		if (APUS_LIKELY(is_taken))
-			apus_counter_add(&w->counters.express, 1);
-		else
-			apus_dp_writer_fall_behind(w, s, e->seq);
-	}
-}
-
-/* Completes the transmission of the numbers from `from` to `sent`, whose first sample is in the slot
- * `first`. If `more` follow, sleeping readers are woken later. With `flush` the datagrams leave before
- * the history releases slots that they may refer to. */
-static APUS_ALWAYS_INLINE void transmit(struct apus_dp_writer *w, apus_seq from, uint32_t first,
-					bool more, bool flush, struct apus_mono now)
-{
-	if (w->broadcast && !more)
-		apus_dp_shm_broadcast_publish(w->broadcast);
-	for (uint32_t i = 0; i < w->selected_count; i++) {
-		struct apus_dp_destination *d = w->selected[i];
-
-		if (d->kind == APUS_DP_TO_NETWORK) {
-			apus_dp_writer_send(w, d, from, first, now);
-			continue;
-		}
-		if (APUS_UNLIKELY(d->state->behind))
-			apus_dp_writer_catch_up(w, d->state, now);
-		if (d->ring && !more)
-			apus_dp_ring_publish(w, d->ring);
-	}
-	if (w->network_count) {
-		if (flush)
-			apus_dp_out_flush(&w->worker->out);
-		if (w->filtering.lazy_count)
-			arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
-	}
-	settle(w);
-	if (w->min_acked >= w->sent)
+	apus_dp_writer_settle(w);
+	w->awaits_acks = w->min_acked < w->sent;
+	if (!w->awaits_acks)
 		return;
 	if (w->shm_count)
-		arm(w, &w->shm_timer, now, APUS_DP_POLL_RINGS_NS);
-	if (APUS_UNLIKELY(!asks_soon(w)))
-		apus_dp_writer_lagging(w, now);
+		apus_dp_writer_arm(w, &w->shm_timer, now, APUS_DP_POLL_RINGS_NS);
+	apus_dp_writer_lagging(w, now);
 }
+
+/* --- held samples ---------------------------------------------------------------------------- */
 
 static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono now)
 {
@@ -137,6 +63,7 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
 	uint32_t next = first;
 
+	w->holds = w->suspended || w->config.batch_bytes;
 	if (w->sent == w->last)
 		return;
 	apus_counter_add(&w->counters.batches, from != w->last);
@@ -159,7 +86,7 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 		    w->selected[i]->kind == APUS_DP_TO_LOCAL)
 			apus_dp_writer_fall_behind(w, w->selected[i]->state, from);
 	w->sent = w->last;
-	transmit(w, from, first, false, flush, now);
+	apus_dp_writer_transmit(w, from, first, false, flush, now);
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
@@ -188,6 +115,7 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 void apus_dp_writer_suspend(struct apus_dp_writer *writer)
 {
 	writer->suspended++;
+	writer->holds = true;
 }
 
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
@@ -211,11 +139,25 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		transmit_held(w, false, now);
 }
 
-/* Holds the newest sample, or transmits the held ones with it. */
-static void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more, struct apus_mono now)
+/* True if a sample of the instance would make KEEP_LAST replace one that is held. */
+static bool would_replace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
 {
+	const struct apus_dp_cache *c = &w->cache;
+
+	return apus_dp_cache_would_replace(c, instance_idx) &&
+	       c->entries[c->instances[instance_idx].oldest].seq > w->sent;
+}
+
+void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now)
+{
+	const uint32_t payload_bytes = w->cache.entries[slot].payload_bytes;
 	const bool batches = w->config.batch_bytes != 0;
 
+	if (would_replace_held(w, w->cache.entries[slot].instance_idx))
+		transmit_held(w, false, now);
+	apus_dp_writer_store(w, slot, !more && !w->suspended);
+	w->last++;
+	w->holds = true;
 	w->held_bytes += payload_bytes;
 	if (payload_bytes > w->held_largest)
 		w->held_largest = payload_bytes;
@@ -225,7 +167,7 @@ static void hold(struct apus_dp_writer *w, uint32_t payload_bytes, bool more, st
 		transmit_held(w, true, now);
 	} else if (batches && w->sent + 1 == w->last) {
 		w->held_since = now;
-		arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
+		apus_dp_writer_arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
 	}
 }
 
@@ -239,7 +181,7 @@ static bool holds_too_many_bytes(const struct apus_dp_writer *w)
 	       w->written_bytes - c->entries[c->head].offset_bytes >= FLOW_CONTROL_BYTES;
 }
 
-static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
+static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const uint32_t count = c->instances[instance_idx].count;
@@ -307,8 +249,7 @@ static void ask_for_room(struct apus_dp_writer *w)
 
 static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
 {
-	if (!has_room(w, idx))
-		(void)apus_dp_writer_purge(w, now);
+	(void)apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx))
 		transmit_held(w, true, now);
 	if (!has_room(w, idx) && w->shm_count)
@@ -328,133 +269,78 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 	return true;
 }
 
-/* Does whatever a write needs first. Returns the index of its instance, or an error. */
-static APUS_NOINLINE int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-				 const struct apus_dp_write *change, struct apus_mono now)
+/* How many writes are sure to find room, this one included, even if nothing is acknowledged. */
+static int64_t count_room(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_limits *l = &w->cache.limits;
+	const uint32_t limit = l->max_samples < l->max_samples_per_instance
+				       ? l->max_samples
+				       : l->max_samples_per_instance;
+
+	/* Fragments may be left over from a large sample, and its bytes count. */
+	if (w->largest_bytes > w->worker->config.fragment_bytes && (w->network_count || !l->depth))
+		return 0;
+	if (!l->depth)
+		return limit - apus_seq_max(w->cache.count, w->last - w->min_acked);
+	return (uint64_t)l->depth * l->max_instances <= l->max_samples
+		       ? INT32_MAX
+		       : l->max_samples - w->cache.count;
+}
+
+int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+			   struct apus_dp_write change, struct apus_mono now)
 {
 	const int idx =
-		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, change, now);
+		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, &change, now);
 
 	apus_dp_writer_pace_flush(w);
 	if (idx < 0) {
 		apus_counter_add(&w->counters.refused_instances, 1);
 		return idx;
 	}
-	if (!make_room(w, (uint32_t)idx, now)) {
-		apus_counter_add(&w->counters.refused_full, !change->is_retry);
+	if (!has_room(w, (uint32_t)idx) && !make_room(w, (uint32_t)idx, now)) {
+		apus_counter_add(&w->counters.refused_full, !change.is_retry);
 		ask_for_room(w);
 		return APUS_EAGAIN;
 	}
-	if (change->payload_bytes > w->largest_bytes) {
+	if (change.payload_bytes > w->largest_bytes) {
 		const bool had_window = apus_dp_writer_has_window(w);
 
-		w->largest_bytes = change->payload_bytes;
+		w->largest_bytes = change.payload_bytes;
 		if (had_window && !apus_dp_writer_has_window(w))
 			apus_dp_writer_derive(w);
 	}
+	w->credit_seq = w->last + count_room(w);
 	return idx;
 }
 
 /* --- writing --------------------------------------------------------------------------------- */
 
-/* Adds to an entry what few samples have. */
-static APUS_NOINLINE void add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
-				      const struct apus_dp_write *change, struct apus_mono now)
+void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
+				const struct apus_dp_marks *marks, const struct apus_prefix *to,
+				struct apus_mono now)
 {
-	struct apus_dp_marks marks = change->marks ? *change->marks : (struct apus_dp_marks){0};
+	if (marks || w->config.publisher) {
+		struct apus_dp_marks all = marks ? *marks : (struct apus_dp_marks){0};
 
-	apus_dp_writer_mark(w, e->seq, &marks);
-	e->marked = apus_dp_marks_any(&marks);
-	if (e->marked)
-		memcpy(apus_dp_buffer_of(e->payload)->user, &marks, sizeof(marks));
-	if (change->to)
-		memcpy(apus_dp_buffer_of(e->payload)->user, change->to, sizeof(*change->to));
-	if (change->kind & APUS_UNREGISTER) {
+		apus_dp_writer_mark(w, e->seq, &all);
+		e->marked = apus_dp_marks_any(&all);
+		if (e->marked)
+			memcpy(apus_dp_buffer_of(e->payload)->user, &all, sizeof(all));
+	}
+	if (to)
+		memcpy(apus_dp_buffer_of(e->payload)->user, to, sizeof(*to));
+	w->cache.instances[e->instance_idx].unregistered = false;
+	if (e->kind & APUS_UNREGISTER) {
 		apus_dp_cache_unregister(&w->cache, e->instance_idx);
-		w->has_unregistered = true;
+		w->has_unregistered = w->has_details = true;
 	}
-	e->expires_at = apus_dp_writer_expiry(w, change->source, now);
-}
-
-static APUS_ALWAYS_INLINE void store(struct apus_dp_writer *w, uint32_t slot, bool alone)
-{
-	struct apus_dp_cache *c = &w->cache;
-	struct apus_dp_entry *e = &c->entries[slot];
-
-	while (apus_dp_cache_would_replace(c, e->instance_idx)) {
-		if (APUS_UNLIKELY(w->behind_count))
-			apus_dp_writer_drop(w, c->instances[e->instance_idx].oldest);
-		else
-			apus_dp_cache_remove(c, c->instances[e->instance_idx].oldest);
-		apus_counter_add(&w->counters.displaced, 1);
-	}
-	e->offset_bytes = w->written_bytes;
-	w->written_bytes += e->payload_bytes + apus_dp_writer_overhead(w, alone);
-	apus_dp_cache_add(c, slot);
-}
-
-/* True if a sample of the instance would make KEEP_LAST replace one that is held. */
-static bool would_replace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
-{
-	const struct apus_dp_cache *c = &w->cache;
-
-	return apus_dp_cache_would_replace(c, instance_idx) &&
-	       c->entries[c->instances[instance_idx].oldest].seq > w->sent;
+	if (w->expires)
+		e->expires_at = apus_dp_writer_expiry(w, e->source, now);
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now)
 {
-	uint32_t idx = apus_dp_cache_find_instance(&w->cache, change->key, change->key_bytes);
-	const bool more = change->more;
-	struct apus_dp_entry *e;
-
-	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_room(w, idx) || w->paces ||
-			  change->payload_bytes > w->largest_bytes)) {
-		const int rc = prepare(w, idx, change, now);
-
-		if (rc < 0)
-			return rc;
-		idx = (uint32_t)rc;
-	}
-	e = &w->cache.entries[slot];
-	e->seq = w->last + 1;
-	e->source = change->source;
-	e->expires_at.ns = INT64_MAX;
-	e->payload_bytes = change->payload_bytes;
-	e->instance_idx = idx;
-	e->kind = change->kind;
-	e->key_only = change->key_only;
-	e->marked = e->evaluated = e->unsure = false;
-	w->cache.instances[idx].unregistered = false;
-	if (APUS_UNLIKELY(change->marks || change->to || change->kind || w->config.publisher ||
-			  w->expires))
-		add_details(w, e, change, now);
-	apus_counter_add(&w->counters.written, 1);
-	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
-	if (APUS_UNLIKELY(w->sent != w->last || w->suspended || w->config.batch_bytes ||
-			  (more && w->network_count))) {
-		if (would_replace_held(w, idx))
-			transmit_held(w, false, now);
-		store(w, slot, !more && !w->suspended);
-		w->last++;
-		hold(w, change->payload_bytes, more, now);
-	} else {
-		if (w->has_filters) {
-			w->selected_count = w->open_count;
-			apus_dp_writer_select(w, slot, e->seq);
-		}
-		hand_over(w, slot, now);
-		w->sent = ++w->last;
-		if (w->keeps_all_samples || w->behind_count || e->kind != APUS_ALIVE) {
-			store(w, slot, true);
-		} else {
-			w->unkept = w->last;
-			apus_dp_cache_abandon(&w->cache, slot);
-		}
-		transmit(w, w->last, slot, more, true, now);
-	}
-	if (w->has_status)
-		apus_dp_writer_wrote(w, idx, change->kind, now);
-	return 0;
+	return apus_dp_writer_write_inline(w, slot, change, now);
 }

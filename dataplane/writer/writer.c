@@ -62,6 +62,8 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	if (rc != 0)
 		return rc;
 	apus_dp_writer_init_status(w);
+	w->holds = config->batch_bytes != 0;
+	w->has_details = config->publisher || w->expires;
 	w->keeps_all_samples = config->transient_local;
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;
 }
@@ -137,6 +139,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	int64_t longest_ns = w->worker->config.heartbeat_ns;
 	bool lagging = false;
 
+	w->awaits_acks = false;
 	apus_dp_writer_purge(w, now);
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->owing[i]];

@@ -306,6 +306,7 @@ struct apus_dp_writer {
 	apus_seq last;          /* the last sequence number written; first - 1: none */
 	apus_seq sent;          /* the last one that was offered to the destinations */
 	apus_seq min_acked;     /* the lowest `acked` in `owing`; `sent` if that is empty */
+	apus_seq credit_seq;    /* the history is sure to have room for samples up to this number */
 	apus_seq unkept;        /* the last sample that did not enter the history */
 	uint64_t written_bytes; /* payload and overhead of all samples in the history, ever */
 	uint32_t largest_bytes; /* of all payloads so far */
@@ -314,11 +315,14 @@ struct apus_dp_writer {
 	uint32_t behind_count;  /* states that are behind */
 	uint32_t network_count; /* destinations on the network */
 	uint32_t shm_count;     /* matches through shared memory */
-	bool has_filters;       /* each sample has to be evaluated */
-	bool has_status;        /* it has a deadline or a lease of its own */
-	bool keeps_all_samples; /* also those that all local readers and rings have taken */
-	bool paces;             /* some state may have a rest_seq */
-	const void *_Atomic next_cell;           /* a hint for prefetching; read without the lock */
+	bool holds;             /* it batches, is suspended, or has held samples */
+	bool awaits_acks;       /* the timers run that wait for acknowledgements */
+	bool has_details; /* it has a publisher or a lifespan, or has unregistered an instance */
+	bool has_filters; /* each sample has to be evaluated */
+	bool has_status;  /* it has a deadline or a lease of its own */
+	bool keeps_all_samples;        /* also those that all local readers and rings have taken */
+	bool paces;                    /* some state may have a rest_seq */
+	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
 	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
 	int64_t hb_period_ns;                    /* present back-off */
 	struct apus_dp_timer hb_timer;

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The path of every sample out of a writer. It is in a header so that apus_write() can have a copy in
+ * which its constants fold away. apus_dp_writer_write() is the copy for all other callers. The steps
+ * that few samples need are in write.c.
+ */
+#ifndef APUS_DATAPLANE_WRITER_WRITE_H
+#define APUS_DATAPLANE_WRITER_WRITE_H
+
+#include "dataplane/writer/ring.h"
+
+/** Does what a write needs first: adds the instance, makes room in the history, and grants credit for
+ *  the next writes. Returns the index of the instance, or the error of the write. */
+int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+			   struct apus_dp_write change, struct apus_mono now);
+/** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
+void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
+				const struct apus_dp_marks *marks, const struct apus_prefix *to,
+				struct apus_mono now);
+/** Stores a sample to be transmitted with others, and transmits them if their time has come. */
+void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now);
+/** Releases what is acknowledged, and starts the timers that wait for the rest. */
+void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
+
+static inline void apus_dp_writer_arm(struct apus_dp_writer *w, struct apus_dp_timer *timer,
+				      struct apus_mono now, int64_t delay_ns)
+{
+	if (APUS_UNLIKELY(!apus_dp_timer_armed(timer)))
+		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, delay_ns));
+}
+
+/** Puts a sample into the history, in place of the oldest of its instance under KEEP_LAST. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, uint32_t slot,
+						    bool alone)
+{
+	struct apus_dp_cache *c = &w->cache;
+	struct apus_dp_entry *e = &c->entries[slot];
+
+	if (apus_dp_cache_would_replace(c, e->instance_idx)) {
+		const uint32_t oldest = c->instances[e->instance_idx].oldest;
+
+		if (APUS_UNLIKELY(w->behind_count))
+			apus_dp_writer_drop(w, oldest);
+		else
+			apus_dp_cache_remove(c, oldest);
+		apus_counter_add(&w->counters.displaced, 1);
+	}
+	e->offset_bytes = w->written_bytes;
+	w->written_bytes += e->payload_bytes + apus_dp_writer_overhead(w, alone);
+	apus_dp_cache_add(c, slot);
+}
+
+/** Hands a new sample to the selected local readers and rings. Those without credit fall behind. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w, uint32_t slot,
+							const struct apus_dp_entry *e,
+							struct apus_mono now)
+{
+	if (APUS_UNLIKELY(w->broadcast) && apus_dp_writer_broadcast(w, e->seq, slot))
+		apus_counter_add(&w->counters.express, 1);
+	for (struct apus_dp_destination **d = w->selected, **last = d + w->selected_count;
+	     d != last; d++) {
+		struct apus_dp_shm_out *end = (*d)->ring;
+
+		if (APUS_LIKELY(end && !(*d)->state->behind && !end->follows &&
+				apus_dp_ring_fits(e, end->inline_bytes) &&
+				apus_shm_ring_has_room(&end->ring))) {
+			apus_dp_ring_put(w, &end->ring, e, end->before);
+			end->before = e->seq;
+			apus_counter_add(&w->counters.express, 1);
+		} else if ((*d)->kind != APUS_DP_TO_NETWORK) {
+			apus_dp_writer_offer(w, *d, slot, now);
+		}
+	}
+}
+
+/** Completes the transmission of the numbers from `from` to `sent`, whose first sample is in the slot
+ *  `first`. If `more` follow, sleeping readers are woken later. With `flush` the datagrams leave before
+ *  the history releases slots that they may refer to. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, apus_seq from,
+						       uint32_t first, bool more, bool flush,
+						       struct apus_mono now)
+{
+	if (APUS_UNLIKELY(w->broadcast) && !more)
+		apus_dp_shm_broadcast_publish(w->broadcast);
+	for (uint32_t i = 0; i < w->selected_count; i++) {
+		struct apus_dp_destination *d = w->selected[i];
+
+		if (APUS_UNLIKELY(d->state->behind)) {
+			apus_dp_writer_catch_up(w, d->state, now);
+			w->awaits_acks = false;
+		}
+		if (d->ring && !more)
+			apus_dp_ring_publish(w, d->ring);
+		else if (d->kind == APUS_DP_TO_NETWORK)
+			apus_dp_writer_send(w, d, from, first, now);
+	}
+	if (w->network_count) {
+		if (flush)
+			apus_dp_out_flush(&w->worker->out);
+		if (w->filtering.lazy_count)
+			apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
+	}
+	if (!w->awaits_acks || !w->owing_count)
+		apus_dp_writer_await_acks(w, now);
+}
+
+/** See apus_dp_writer_write(). */
+static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer *w, uint32_t slot,
+							  const struct apus_dp_write *change,
+							  struct apus_mono now)
+{
+	uint32_t idx = apus_dp_cache_find_instance(&w->cache, change->key, change->key_bytes);
+	struct apus_dp_entry *e;
+	apus_seq seq;
+
+	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || w->last >= w->credit_seq ||
+			  change->payload_bytes > w->largest_bytes)) {
+		const int rc = apus_dp_writer_prepare(w, idx, *change, now);
+
+		if (rc < 0)
+			return rc;
+		idx = (uint32_t)rc;
+	}
+	e = &w->cache.entries[slot];
+	e->seq = seq = w->last + 1;
+	e->source = change->source;
+	e->payload_bytes = change->payload_bytes;
+	e->instance_idx = idx;
+	e->expires_at.ns = INT64_MAX;
+	e->kind = change->kind;
+	e->key_only = change->key_only;
+	e->marked = e->evaluated = e->unsure = false;
+	if (APUS_UNLIKELY(change->marks || change->to || change->kind || w->has_details))
+		apus_dp_writer_add_details(w, e, change->marks, change->to, now);
+	apus_counter_add(&w->counters.written, 1);
+	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
+	if (APUS_UNLIKELY(w->holds || (change->more && w->network_count))) {
+		apus_dp_writer_hold(w, slot, change->more, now);
+	} else {
+		if (w->has_filters) {
+			w->selected_count = w->open_count;
+			apus_dp_writer_select(w, slot, seq);
+		}
+		apus_dp_writer_hand_over(w, slot, e, now);
+		w->sent = w->last = seq;
+		if (w->keeps_all_samples || w->behind_count || change->kind != APUS_ALIVE) {
+			apus_dp_writer_store(w, slot, true);
+		} else {
+			w->unkept = seq;
+			apus_dp_cache_abandon(&w->cache, slot);
+		}
+		apus_dp_writer_transmit(w, seq, slot, change->more, true, now);
+	}
+	if (w->has_status)
+		apus_dp_writer_wrote(w, idx, change->kind, now);
+	return 0;
+}
+
+#endif
