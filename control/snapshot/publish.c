@@ -531,8 +531,6 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.reliable = reliable(reader) && reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
-		.hash_only_dispose =
-			!reader->is_builtin && (quirks_of(reader) & APUS_QUIRK_HASH_ONLY),
 		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader),
 		.unicast = apus_ctl_endpoint_path(reader)->unicast,

@@ -52,6 +52,11 @@ static unsigned int inspect(const struct apus_type *type, bool nested)
 	       (nested && type->extensibility == APUS_APPENDABLE ? NESTED_APPENDABLE : 0);
 }
 
+bool apus_ctl_type_is_extensible(const struct apus_type *type)
+{
+	return inspect(type, false) & EXTENSIBLE;
+}
+
 static bool has_int8(const struct apus_wire_type_ref *ref)
 {
 	while (ref && ref->element)

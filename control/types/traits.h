@@ -9,4 +9,7 @@
  *  `types`. The cost is that of apus_type_check(). */
 uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_type *type);
 
+/** True if a type has APUS_TRAIT_EXTENSIBLE, which all types have that some peer gets in XCDR2. */
+bool apus_ctl_type_is_extensible(const struct apus_type *type);
+
 #endif

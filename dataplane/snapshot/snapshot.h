@@ -53,10 +53,7 @@ struct apus_dp_reader_match {
 	bool reliable;        /**< it acknowledges */
 	bool transient_local; /**< it wants history from before the match */
 	bool inline_qos;      /**< it expects inline QoS */
-	bool local; /**< same participant: delivered directly where the worker is the same */
-	/** Interop: Fast DDS 2.9.1 takes the start of a key-only payload for the instance handle; its own
-	 *  form, key hash without payload, it understands. Set for its readers. */
-	bool hash_only_dispose;
+	bool local;       /**< same participant: delivered directly where the worker is the same */
 	uint8_t form;     /**< enum apus_wire_form: how stored payloads are changed for it */
 	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr

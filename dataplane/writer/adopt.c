@@ -109,7 +109,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->inline_qos = m->inline_qos;
 	if (moved && w->config.proof_secret)
 		challenge(w, s);
-	s->hash_only_dispose = m->hash_only_dispose;
+	s->form = apus_dp_writer_own_form(w, m->form);
 	s->predicate = m->predicate;
 	s->filter_id = m->filter_id;
 	s->filter_info = m->filter_info;

@@ -172,7 +172,8 @@ static void send_merged(struct apus_dp_writer *w, uint32_t group, struct merge *
 		if (m->asking[at] < w->worker->config.nack_group_readers || seq < m->relevant)
 			continue;
 		slot = apus_dp_cache_find(&w->cache, seq);
-		if (slot == NONE || apus_dp_writer_is_large(w, slot) ||
+		if (slot == NONE || apus_dp_writer_needs_each(w, &w->destinations[group], slot) ||
+		    apus_dp_writer_is_large(w, slot, w->destinations[group].target.form) ||
 		    !apus_dp_writer_wanted(w, slot, group))
 			continue;
 		(void)apus_wire_seqset_add(&m->sent, seq);

@@ -57,19 +57,20 @@ static const uint8_t repeat_fragments[REPEATS_MAX] = {16, 4, 1};
 /* Time between portions of a large sample for a foreign reader. */
 #define PACE_NS APUS_DP_WRITER_PACE_NS
 
-uint32_t apus_dp_writer_fragment_count(const struct apus_dp_writer *w, uint32_t slot)
+uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
 {
 	uint32_t size = w->worker->config.fragment_bytes;
 
-	return (w->cache.entries[slot].payload_bytes + size - 1) / size;
+	return (apus_dp_writer_formed_bytes(w, slot, form) + size - 1) / size;
 }
 
 /* The payload from `offset` on, a multiple of the fragment size. */
-static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot, uint32_t offset)
+static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot,
+				 const uint8_t *payload, uint32_t offset)
 {
 	if (w->outside && w->outside_slot == slot && offset > 0)
 		return w->outside + (offset - APUS_WIRE_ENCAP_BYTES);
-	return apus_dp_cache_payload(&w->cache, slot) + offset;
+	return payload + offset;
 }
 
 void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
@@ -79,6 +80,7 @@ void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	uint32_t size = w->worker->config.fragment_bytes;
 	uint32_t offset = (n - 1) * size;
+	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
 	struct apus_wire_data_frag_out f = {
 		.reader = target->reader,
 		.writer = w->eid,
@@ -86,13 +88,14 @@ void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32
 		.first = n,
 		.count = 1,
 		.fragment_bytes = (uint16_t)size,
-		.sample_bytes = e->payload_bytes,
-		.payload = payload_at(w, slot, offset),
-		.payload_bytes =
-			e->payload_bytes - offset < size ? e->payload_bytes - offset : size,
+		.sample_bytes = formed.bytes,
+		.payload_bytes = formed.bytes - offset < size ? formed.bytes - offset : size,
 		.key_only = e->key_only,
 	};
 
+	if (!formed.payload || offset >= formed.bytes)
+		return;
+	f.payload = payload_at(w, slot, formed.payload, offset);
 	apus_dp_writer_inline_qos(w, e, target, &f.qos);
 	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
 	if (!target->inline_qos && n == 1 && e->evaluated && target->state_count == 1 &&
@@ -103,7 +106,7 @@ void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32
 		apus_counter_add(&w->counters.filter_info, f.qos.filter_info_bytes > 0);
 	}
 	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
-			 apus_dp_writer_ticket(w, slot, f.payload_bytes));
+			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, f.payload_bytes));
 	apus_counter_add(&w->counters.fragments, 1);
 }
 
@@ -212,10 +215,10 @@ static uint64_t room(const struct apus_dp_writer *w, uint32_t slot, uint32_t des
 }
 
 /* How many of the first fragments go into so many bytes. */
-static uint32_t fitting(const struct apus_dp_writer *w, uint32_t slot, uint64_t bytes)
+static uint32_t fitting(struct apus_dp_writer *w, uint32_t slot, uint8_t form, uint64_t bytes)
 {
 	uint64_t n = bytes / w->worker->config.fragment_bytes;
-	uint32_t count = apus_dp_writer_fragment_count(w, slot);
+	uint32_t count = apus_dp_writer_fragment_count(w, slot, form);
 
 	return n < count ? (uint32_t)n : count;
 }
@@ -246,7 +249,7 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 			 struct apus_mono now)
 {
 	const struct apus_dp_destination *d = &w->destinations[destination];
-	uint32_t count = fitting(w, slot, room(w, slot, destination));
+	uint32_t count = fitting(w, slot, d->target.form, room(w, slot, destination));
 	bool later = d->reliable;
 
 	if (!d->reliable) {
@@ -261,7 +264,8 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 		if (!s->reliable)
 			continue;
 		note_pushed(s, w->cache.entries[slot].seq, count);
-		if (count < apus_dp_writer_fragment_count(w, slot) && rest_follows(w, s, slot))
+		if (count < apus_dp_writer_fragment_count(w, slot, s->form) &&
+		    rest_follows(w, s, slot))
 			leave_rest(w, s, w->cache.entries[slot].seq, count + 1, now);
 		later &= s->unsent_seq != 0;
 	}
@@ -269,12 +273,12 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 }
 
 /* From which fragment on a sample is unsent; 0 = it is sent, or another reader of it is served aside. */
-static uint32_t unsent_from(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+static uint32_t unsent_from(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			    uint32_t slot)
 {
 	apus_seq seq = w->cache.entries[slot].seq;
 
-	if (seq < s->relevant || seq > w->sent || !apus_dp_writer_is_large(w, slot) ||
+	if (seq < s->relevant || seq > w->sent || !apus_dp_writer_is_large(w, slot, s->form) ||
 	    apus_dp_writer_is_rejected(w, slot, s->idx))
 		return 0;
 	return seq == s->unsent_seq ? s->unsent_fragment : 1;
@@ -308,7 +312,7 @@ static void push_portion(struct apus_dp_writer *w, struct apus_dp_writer_state *
 
 	for (; slot != NONE; slot = w->cache.entries[slot].next) {
 		uint32_t n = unsent_from(w, s, slot),
-			 count = apus_dp_writer_fragment_count(w, slot), first = n;
+			 count = apus_dp_writer_fragment_count(w, slot, s->form), first = n;
 
 		s->held_up = n && is_far_ahead(w, s, slot);
 		if (s->held_up) {
@@ -368,8 +372,9 @@ static bool push_rest(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 		      uint32_t from)
 {
 	uint64_t before = outstanding(w, s, slot);
-	uint32_t count = apus_dp_writer_fragment_count(w, slot), n = from;
-	uint32_t to = before < s->push_bytes ? fitting(w, slot, s->push_bytes - before) : 0;
+	uint32_t count = apus_dp_writer_fragment_count(w, slot, s->form), n = from;
+	uint32_t to =
+		before < s->push_bytes ? fitting(w, slot, s->form, s->push_bytes - before) : 0;
 
 	for (; n <= to; n++)
 		put_for(w, slot, n, s);
@@ -413,7 +418,7 @@ uint32_t apus_dp_writer_push_again(struct apus_dp_writer *w, uint32_t slot,
 	apus_seq seq = w->cache.entries[slot].seq;
 	uint64_t behind = outstanding(w, s, slot);
 	uint64_t left = behind < s->push_bytes ? s->push_bytes - behind : 0;
-	uint32_t count = fitting(w, slot, left < budget ? left : budget);
+	uint32_t count = fitting(w, slot, s->form, left < budget ? left : budget);
 
 	if (count == 0)
 		return 0; /* those before it come first */
@@ -540,7 +545,7 @@ static uint32_t note_request(struct apus_dp_writer_state *s, const struct apus_w
 static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 		   const struct apus_wire_nack_frag *nack, struct apus_mono now)
 {
-	uint32_t count = apus_dp_writer_fragment_count(w, slot),
+	uint32_t count = apus_dp_writer_fragment_count(w, slot, s->form),
 		 size = w->worker->config.fragment_bytes;
 	uint32_t budget = apus_dp_prefix_asks_late(&s->prefix)
 				  ? at_least(s->push_bytes, LATE_ANSWER_BYTES)
@@ -612,7 +617,7 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 				   apus_dp_writer_gap_kind(writer, s, nack->seq));
 		return true;
 	}
-	if (!apus_dp_writer_is_large(writer, slot))
+	if (!apus_dp_writer_is_large(writer, slot, s->form))
 		return true; /* it was never cut: nonsense */
 	learn(writer, s, nack);
 	answer(writer, s, slot, nack, now);

@@ -6,6 +6,7 @@
 #include <apus/participant.h>
 
 #include "dataplane/core/context.h"
+#include "dataplane/writer/form.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/cdr.h"
 
@@ -49,10 +50,10 @@ static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknac
 #define APUS_DP_GAP_FLUSH_NS APUS_NS_PER_MS
 #define APUS_DP_GAPS_A_TIME  64
 
-/** True if the sample is cut into fragments. */
-static inline bool apus_dp_writer_is_large(const struct apus_dp_writer *w, uint32_t slot)
+/** True if the sample is cut into fragments for a reader of this form. */
+static inline bool apus_dp_writer_is_large(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
 {
-	return w->cache.entries[slot].payload_bytes > w->worker->config.fragment_bytes;
+	return apus_dp_writer_formed_bytes(w, slot, form) > w->worker->config.fragment_bytes;
 }
 
 /** True if the state belongs to a destination on the network. */
@@ -185,7 +186,7 @@ apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
 	return (struct apus_dp_writer_target){.to = &s->addr,
 					      .dest = &s->prefix,
 					      .reader = s->eid,
-					      .hash_only = s->hash_only_dispose,
+					      .form = s->form,
 					      .inline_qos = s->inline_qos,
 					      .states = &s->idx,
 					      .state_count = s->filter_info};
@@ -195,7 +196,7 @@ apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
 			 uint32_t first, struct apus_mono now);
 /** Fills in the inline QoS of a sample, but for filter results. `qos` is zero before. */
-void apus_dp_writer_inline_qos(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
+void apus_dp_writer_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 			       const struct apus_dp_writer_target *target,
 			       struct apus_wire_inline_out *qos);
 /** Puts fragment number n (from 1) of a sample. */
@@ -383,7 +384,7 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 /** An Apus reader with unsent_seq has acknowledged more: sends on as far as its window goes. */
 void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Number of fragments of a large sample. */
-uint32_t apus_dp_writer_fragment_count(const struct apus_dp_writer *w, uint32_t slot);
+uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint8_t form);
 
 /** writer/pace.c: sends the beginning of a large sample to a destination whose readers are all best-effort; the
  *  rest follows by the timer. */

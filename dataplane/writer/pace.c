@@ -28,7 +28,7 @@ static void portion(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ui
 		return;
 	}
 	d = &w->destinations[s->destination];
-	count = apus_dp_writer_fragment_count(w, slot);
+	count = apus_dp_writer_fragment_count(w, slot, d->target.form);
 	do {
 		apus_dp_writer_put_fragment(w, slot, s->rest_fragment++, &d->target);
 		budget -= size < budget ? size : budget;

@@ -145,6 +145,9 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 		d->covered = w->sent;
 		d->target = apus_dp_writer_target_of(s);
 		d->target.to = &d->addr;
+		/* A peer that is not known yet may listen, and would keep a record that is not for it. */
+		if (w->config.writes_records && apus_dp_addr_is_multicast(addr))
+			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
 	d->filtered &= s->predicate || w->config.directed;
@@ -152,7 +155,8 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->best_effort |= !s->reliable;
 	if (!s->reliable && s->covered < d->covered)
 		d->covered = s->covered;
-	d->target.hash_only &= s->hash_only_dispose;
+	d->mixed_forms |= d->target.form ^ s->form;
+	d->target.form &= s->form;
 	d->target.inline_qos |= s->inline_qos;
 	d->target.state_count |= s->filter_info; /* counted by group_by_destination() */
 	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
@@ -250,6 +254,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
+	w->needs_slot |= (s->form & (APUS_FORM_XCDR2 | APUS_FORM_XCDR1_KEY_HASH)) != 0;
 }
 
 /* A volatile writer needs no copy of what all its local readers and rings have taken. A limit for
@@ -271,6 +276,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	apus_dp_writer_owing_sync(w);
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = 0;
+	w->needs_slot = false;
 	for (uint32_t i = 0; i < w->match_count; i++)
 		count_reader(w, &w->states[w->order[i]]);
 	derive_network(w);

@@ -65,14 +65,14 @@ static void repair_sample(struct apus_dp_writer *w, struct apus_dp_writer_state 
 
 	if (r->budget == 0)
 		return;
-	if (s->unsent_seq && e->seq >= s->unsent_seq && apus_dp_writer_is_large(w, slot))
+	if (s->unsent_seq && e->seq >= s->unsent_seq && apus_dp_writer_is_large(w, slot, s->form))
 		return; /* it will come unasked */
 	if (apus_dp_writer_is_recent(w, &s->repaired, e->seq, r->now)) {
 		apus_counter_add(&w->counters.suppressed, 1);
 		return;
 	}
 	apus_dp_writer_note_recent(w, &s->repaired, e->seq, r->now);
-	if (apus_dp_writer_is_large(w, slot)) {
+	if (apus_dp_writer_is_large(w, slot, s->form)) {
 		bytes = apus_dp_writer_push_again(w, slot, s, r->budget);
 		apus_counter_add(&w->counters.data_sent, bytes > 0);
 	} else {

@@ -89,7 +89,7 @@ void apus_dp_writer_put_heartbeat(struct apus_dp_writer *w, struct apus_wire_bui
 		apus_counter_add(&w->counters.heartbeats, 1);
 }
 
-void apus_dp_writer_inline_qos(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
+void apus_dp_writer_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 			       const struct apus_dp_writer_target *target,
 			       struct apus_wire_inline_out *qos)
 {
@@ -99,7 +99,9 @@ void apus_dp_writer_inline_qos(const struct apus_dp_writer *w, const struct apus
 	qos->related_fastdds = w->config.related_fastdds;
 	qos->status_info = e->kind; /* the bits are those of StatusInfo_t */
 	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
-		qos->key_hash = inst->key_hash;
+		qos->key_hash = target->form & APUS_FORM_XCDR1_KEY_HASH
+					? apus_dp_writer_xcdr1_key_hash(w, e, inst->key_hash)
+					: inst->key_hash;
 	if (target->inline_qos) {
 		qos->qos_list = w->inline_list;
 		qos->qos_list_bytes = w->inline_bytes;
@@ -111,18 +113,22 @@ void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 {
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
 	struct apus_wire_data_out d = {
 		.reader = target->reader,
 		.writer = w->eid,
 		.seq = e->seq,
-		.payload = apus_dp_cache_payload(&w->cache, slot),
-		.payload_bytes = e->payload_bytes,
+		.payload = formed.payload,
+		.payload_bytes = formed.bytes,
 		.key_only = e->key_only,
 	};
 
+	if (APUS_UNLIKELY(formed.converted && !formed.payload))
+		return;
 	if (APUS_UNLIKELY(e->kind != APUS_ALIVE || e->marked || target->inline_qos)) {
 		apus_dp_writer_inline_qos(w, e, target, &d.qos);
-		if (e->kind != APUS_ALIVE && target->hash_only && e->key_only && d.qos.key_hash)
+		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
+		    d.qos.key_hash)
 			d.payload_bytes = 0;
 		d.key_only &= d.payload_bytes != 0;
 	}
@@ -134,7 +140,7 @@ void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d,
-			 apus_dp_writer_ticket(w, slot, d.payload_bytes));
+			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes));
 }
 
 /* Best-effort readers are told of the numbers that were left out, in the datagram of the next sample.
@@ -191,7 +197,12 @@ void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t d
 	struct apus_dp_destination *d = &w->destinations[destination];
 
 	note(w, d, w->cache.entries[slot].seq, slot);
-	if (APUS_LIKELY(!apus_dp_writer_is_large(w, slot))) {
+	if (APUS_UNLIKELY(d->mixed_forms) && apus_dp_writer_needs_each(w, d, slot)) {
+		apus_dp_writer_put_to_each(w, destination, slot);
+		f->heartbeat = true;
+		return;
+	}
+	if (APUS_LIKELY(!apus_dp_writer_is_large(w, slot, d->target.form))) {
 		apus_dp_writer_put_sample(w, slot, &d->target);
 		f->heartbeat = true;
 		return;
@@ -314,6 +325,8 @@ static void grant_credit(const struct apus_dp_writer *w, struct apus_dp_destinat
 	d->credit_bytes =
 		w->largest_bytes < plain_bytes_max(w) ? w->largest_bytes : plain_bytes_max(w);
 	d->has_heartbeat = d->reliable && !may_omit_heartbeat(w, d);
+	if ((d->target.form | d->mixed_forms) & APUS_DP_FORMS_OF_SAMPLES)
+		return;
 	if (w->config.publisher || s->waiting_seq || s->unsent_seq ||
 	    (d->reliable && !d->has_heartbeat && !is_in_step(w, s)))
 		return;

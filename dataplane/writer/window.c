@@ -35,7 +35,7 @@ bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_write
 	uint64_t before = s->lazy ? s->pending_bytes : apus_dp_writer_outstanding(w, from, slot);
 
 	if (before == 0 || before + e->payload_bytes <= s->window_bytes ||
-	    apus_dp_writer_is_large(w, slot))
+	    apus_dp_writer_is_large(w, slot, s->form))
 		return true;
 	s->waiting_seq = e->seq;
 	if (!apus_dp_prefix_is_apus(&s->prefix) && !apus_dp_timer_armed(&w->pace_timer))

@@ -31,6 +31,8 @@ static int init_memory(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 		rc = apus_dp_writer_reserve_matches(w, matches, arena, NULL);
 	if (rc == 0)
 		rc = apus_dp_writer_reserve_results(w, arena, NULL);
+	if (rc == 0)
+		rc = apus_dp_writer_reserve_forms(w, arena);
 	if (rc == 0 && limits->attached_slots)
 		rc = apus_dp_attached_init(&w->attached, &w->worker->out, &w->cache,
 					   limits->attached_slots);
@@ -76,6 +78,7 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
 	apus_dp_cache_fini(&writer->cache);
 	apus_dp_block_fini(&writer->match_block, budget);
 	apus_dp_block_fini(&writer->filtering.block, budget);
+	apus_dp_block_fini(&writer->forms.block, budget);
 	apus_dp_block_fini(&writer->marker_block, budget);
 }
 

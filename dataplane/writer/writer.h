@@ -57,6 +57,11 @@ struct apus_dp_writer_config {
 	uint64_t proof_secret;
 	uint8_t proof_bits; /* with a secret: challenges are below 2 to this power; 8 … 30 */
 	bool related_fastdds; /* the related sample is named as Fast DDS does; see wire/rtps/message.h */
+	/* What converting for a peer needs; see writer/form.h. */
+	bool writes_records;    /* its samples are SEDP records */
+	bool may_transcode;     /* some peer may get XCDR2 instead of `representation` */
+	uint8_t representation; /* of what it stores */
+	const struct apus_wire_keyplan *plan; /* of its type; NULL: it has none */
 };
 
 /** Guessing a challenge is stopped after so many attempts. */
@@ -202,8 +207,8 @@ struct apus_dp_writer_state {
 	uint32_t asked;              /* HEARTBEATs that ask for an answer, since it was heard */
 	struct apus_mono asked_at;   /* the first of them */
 	struct apus_mono asked_last; /* the latest */
-	bool hash_only_dispose;
-	bool inline_qos; /* it wants key hash and QoS with every sample */
+	uint8_t form;                /* enum apus_wire_form */
+	bool inline_qos;             /* it wants key hash and QoS with every sample */
 	bool mark;
 	bool filter_info; /* its samples carry the verdict of its filter */
 	uint8_t filter_signature[16];
@@ -222,7 +227,7 @@ struct apus_dp_writer_target {
 	const uint32_t *states;         /* readers whose filter results the sample carries */
 	uint32_t state_count;
 	struct apus_eid reader; /* 0: several */
-	bool hash_only;         /* a dispose is a key hash without payload */
+	uint8_t form;           /* enum apus_wire_form */
 	bool inline_qos;        /* each sample has its key hash and the writer's QoS */
 };
 
@@ -247,6 +252,7 @@ struct apus_dp_destination {
 	apus_seq credit_seq;   /* the credit: samples up to this number, … */
 	uint32_t credit_bytes; /* … of up to this size */
 	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
+	uint8_t mixed_forms;   /* the bits of a form that some listeners need and others do not */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
@@ -296,6 +302,18 @@ struct apus_dp_marker {
 	struct apus_dp_marks marks;
 };
 
+/** The sample that was converted last; see writer/form.h. */
+struct apus_dp_writer_forms {
+	struct apus_dp_block block;
+	uint8_t *buffer;
+	apus_seq seq; /* 0: none */
+	uint32_t room;
+	int bytes; /* or why there are none */
+	uint8_t form;
+	bool has_warned;
+	uint8_t key_hash[16];
+};
+
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	/* What each write needs comes first. */
@@ -338,6 +356,7 @@ struct apus_dp_writer {
 	uint32_t held_bytes;   /* payload of sent + 1 … last */
 	uint32_t held_largest; /* of its samples */
 	struct apus_mono held_since; /* begin of a batch */
+	bool needs_slot;             /* some reader's form is made of the whole payload */
 	bool has_unregistered;       /* some instance, at some time */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
 	 * but the first fragment. Byte i of the payload is outside[i - 4]. NULL: the slot has it all. */
@@ -353,6 +372,7 @@ struct apus_dp_writer {
 	uint32_t filtered_count;           /* states with a predicate */
 	uint32_t indexed_count;            /* states that are indexed */
 	struct apus_dp_writer_filtering filtering;
+	struct apus_dp_writer_forms forms;
 	const uint8_t *inline_list; /* of the adopted snapshot */
 	uint32_t inline_bytes;
 	struct apus_dp_block match_block; /* the arrays that have match_capacity items */
@@ -393,12 +413,13 @@ struct apus_dp_writer {
 
 /** May a sample of so many payload bytes be sent from the application's memory, its slot being
  *  filled afterwards? Nobody must look at the slot before: no device, no filter, no reader of this
- *  process or through shared memory. */
+ *  process or through shared memory, and no conversion. */
 static inline bool apus_dp_writer_takes_outside(const struct apus_dp_writer *writer,
 						uint32_t payload_bytes)
 {
 	return payload_bytes > writer->worker->config.fragment_bytes && writer->local_count == 0 &&
-	       writer->shm_count == 0 && !writer->has_filters && !writer->attached.region;
+	       writer->shm_count == 0 && !writer->has_filters && !writer->attached.region &&
+	       !writer->needs_slot;
 }
 
 /** A change to write. */

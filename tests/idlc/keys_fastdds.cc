@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: whatever Fast DDS 2.9.1 puts on the wire for a dispose or unregister, the Apus reader finds the
- * instance.
+ * instance. The Fast DDS reader finds it for a dispose of Apus.
  * Method: both in one process. Its types are made as its generator makes them: keys in declaration order
  * through Fast CDR, big-endian, MD5 where the longest may exceed 16 bytes. Payloads are XCDR1, which
  * both agree on.
@@ -22,10 +22,15 @@
 #include <fastdds/dds/domain/DomainParticipantFactory.hpp>
 #include <fastdds/dds/publisher/DataWriter.hpp>
 #include <fastdds/dds/publisher/Publisher.hpp>
+#include <fastdds/dds/subscriber/DataReader.hpp>
+#include <fastdds/dds/subscriber/SampleInfo.hpp>
+#include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/TopicDataType.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
 #include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
 #include <fastrtps/utils/md5.h>
+
+#include <apus/apus.h>
 
 #include "keys_live.h"
 
@@ -132,9 +137,10 @@ class ShapeType : public TopicDataType
 		return bytes > 0;
 	}
 
-	bool deserialize(SerializedPayload_t *, void *) override
+	bool deserialize(SerializedPayload_t *payload, void *data) override
 	{
-		return false;
+		return apus_type_decode(type_, payload->data, payload->length, false, data,
+					static_cast<char *>(data) + room, room) >= 0;
 	}
 
 	std::function<uint32_t()> getSerializedSizeProvider(void *) override
@@ -144,7 +150,7 @@ class ShapeType : public TopicDataType
 
 	void *createData() override
 	{
-		return calloc(1, room);
+		return calloc(2, room);
 	}
 
 	void deleteData(void *data) override
@@ -249,6 +255,88 @@ void write_all(DataWriter *writer, unsigned int i)
 	    writer->unregister_instance(samples[2], handles[2]) != ReturnCode_t::RETCODE_OK)
 		fprintf(stderr, "%s: dispose failed\n", keys_live_topic(i));
 }
+
+/* The other direction, on a topic of its own. */
+struct Reverse {
+	apus_writer *writer;
+	DataReader *reader;
+	InstanceHandle_t second;
+	unsigned int samples;
+	bool written, disposed;
+};
+
+Reverse make_reverse(DomainParticipant *participant, apus_participant *ours, unsigned int i)
+{
+	const std::string topic = std::string("back_") + keys_live_topic(i);
+	apus_endpoint_options options = {};
+	DataReaderQos qos;
+	Reverse r = {};
+
+	options.topic = topic.c_str();
+	options.type = keys_live_type(i);
+	apus_writer_create(ours, &options, &r.writer);
+	must(r.writer, "an Apus writer");
+	qos.reliability().kind = RELIABLE_RELIABILITY_QOS;
+	qos.history().kind = KEEP_ALL_HISTORY_QOS;
+	qos.data_sharing().off();
+	r.reader = must(must(participant->create_subscriber(SUBSCRIBER_QOS_DEFAULT), "subscriber")
+				->create_datareader(
+					must(participant->create_topic(topic, options.type->name,
+								       TOPIC_QOS_DEFAULT),
+					     "topic"),
+					qos),
+			"reader");
+	return r;
+}
+
+/* Returns whether the second instance has been disposed. */
+bool advance(Reverse &r, unsigned int i)
+{
+	alignas(16) static char data[2 * room];
+	SampleInfo info;
+
+	if (!r.written && apus_writer_matched(r.writer) > 0) {
+		for (unsigned int n = 0; n < KEYS_LIVE_SAMPLES; n++)
+			apus_write(r.writer, keys_live_sample(i, n));
+		r.written = true;
+	}
+	while (r.reader->take_next_sample(data, &info) == ReturnCode_t::RETCODE_OK) {
+		if (!info.valid_data) {
+			r.disposed |= info.instance_handle == r.second &&
+				      info.instance_state == NOT_ALIVE_DISPOSED_INSTANCE_STATE;
+			continue;
+		}
+		if (++r.samples == KEYS_LIVE_SAMPLES) {
+			r.second = r.reader->lookup_instance(keys_live_sample(i, 1));
+			apus_dispose(r.writer, keys_live_sample(i, 1));
+		}
+	}
+	return r.disposed;
+}
+
+/* Returns the number of shapes whose dispose did not arrive. */
+unsigned int check_reverse(DomainParticipant *participant, unsigned int count)
+{
+	apus_participant *ours = nullptr;
+	std::vector<Reverse> all;
+	unsigned int missing = count;
+
+	apus_participant_create(nullptr, &ours, nullptr, 0);
+	for (unsigned int i = 0; i < count; i++)
+		all.push_back(make_reverse(participant, must(ours, "an Apus participant"), i));
+	for (int round = 0; round < 2000 && missing; round++) {
+		std::this_thread::sleep_for(std::chrono::milliseconds(10));
+		missing = 0;
+		for (unsigned int i = 0; i < count; i++)
+			missing += !advance(all[i], i);
+	}
+	for (unsigned int i = 0; i < count; i++)
+		if (!all[i].disposed)
+			fprintf(stderr, "%s: Fast DDS has %u samples and no dispose\n",
+				keys_live_topic(i), all[i].samples);
+	apus_participant_destroy(ours);
+	return missing;
+}
 } // namespace
 
 int main(int argc, char **argv)
@@ -265,7 +353,8 @@ int main(int argc, char **argv)
 	std::this_thread::sleep_for(std::chrono::milliseconds(500));
 	for (unsigned int i = 0; i < count; i++)
 		write_all(writers[i], i);
-	code = keys_live_finish();
+	code = check_reverse(participant, count) > 0;
+	code |= keys_live_finish();
 	participant->delete_contained_entities();
 	DomainParticipantFactory::get_instance()->delete_participant(participant);
 	return code;

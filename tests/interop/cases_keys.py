@@ -10,10 +10,12 @@ import hashlib
 import os
 import re
 
+import checks
 from lib import capture
 from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, VENDOR, World
 
+DATA_FRAG = 0x16
 CYCLONE = ("<CycloneDDS><Domain><General><Interfaces><NetworkInterface address='127.0.0.1'/></Interfaces>"
            "</General><Internal><GenerateKeyhash>{}</GenerateKeyhash></Internal></Domain></CycloneDDS>")
 
@@ -69,3 +71,39 @@ for suffix, shapes in (("f", 26), ("a", 28)):
             differ = {sample["shape"] for sample in samples if sample["fast"] != sample["rule"]}
             expect(len(differ) >= 5, f"the hashes differ for {differ} only")
     case(f"keys/fastdds-{suffix}")(fastdds)
+
+
+def echo(world, *arguments):
+    """Runs tests/idlc/peers/echo_cyclone.c, and returns how many shapes went both ways."""
+    program = os.path.join(Paths.peers, "tests", "idlc", "peers", "echo-cyclone")
+    if not os.access(program, os.X_OK):
+        raise Skip(f"not built: {program}")
+    uri = CYCLONE.format("false").replace("/></Interfaces>", " multicast='true'/></Interfaces>")
+    result = world.start([program, *arguments], "echo-cyclone", env={**os.environ, "CYCLONEDDS_URI": uri}).wait(90)[-1]
+    equal(result["failures"], 0, "shapes that failed")
+    return result["shapes"]
+
+
+@case("keys/echo-default")
+def echo_default():
+    """One default writer of each shape reaches a default Cyclone reader and an Apus reader at once."""
+    with World() as world:
+        expect(echo(world, "default", "default") > 200, "too few shapes")
+
+
+@case("keys/echo-xcdr2")
+def echo_xcdr2():
+    """The keyed shapes in XCDR2."""
+    with World() as world:
+        expect(echo(world, "xcdr2", "xcdr2", "s_key") > 70, "too few shapes")
+
+
+@case("keys/echo-fragments")
+def echo_fragments():
+    """Announcements and samples that are changed for Cyclone also go in fragments, and are well-formed."""
+    with World() as world:
+        path = world.capture()
+        # Not a mutable shape: in XCDR1, tshark loses its place after a member of odd length.
+        equal(echo(world, "default", "default", "s_arrays_large_a", "256"), 1, "shapes")
+        checks.traffic_is_clean(world, path)
+        expect(capture.count_kind(path, DATA_FRAG, VENDOR["apus"]) > 12, "too few fragments")

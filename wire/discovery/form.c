@@ -10,8 +10,7 @@
 #define RECORD_SHIFT       4
 #define PARAM_HEADER_BYTES 4
 
-#define TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)
-#define TRAITS_TO_HIDE   (APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS)
+#define TRAITS_TO_HIDE (APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS)
 
 static uint8_t traits_that_matter(uint32_t quirks)
 {
@@ -23,7 +22,7 @@ static uint8_t traits_that_matter(uint32_t quirks)
 
 uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
 {
-	return (traits & traits_that_matter(quirks) & TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
+	return (traits & traits_that_matter(quirks) & APUS_TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
 	       (quirks & (APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_HASH_ONLY) ? 0
 									: APUS_FORM_XTYPES_KEYS) |
 	       (quirks & APUS_QUIRK_HASH_ONLY ? APUS_FORM_HASH_ONLY : 0) |
@@ -82,7 +81,7 @@ static int adapt_record(uint8_t form, const uint8_t *payload, size_t payload_byt
 	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM) {
 		const size_t at = (size_t)(param.value - payload);
 
-		if (param.pid == APUS_PID_DATA_REPRESENTATION && (traits & TRAITS_FOR_XCDR2))
+		if (param.pid == APUS_PID_DATA_REPRESENTATION && (traits & APUS_TRAITS_FOR_XCDR2))
 			out[at + sizeof(uint32_t)] = APUS_XCDR2;
 		if (param.pid == APUS_PID_TYPE_INFORMATION && (traits & TRAITS_TO_HIDE)) {
 			hidden_at = at - PARAM_HEADER_BYTES;

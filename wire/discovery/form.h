@@ -24,6 +24,9 @@ enum apus_wire_trait {
 	APUS_TRAIT_NEW_OBJECTS = 1 << 3,
 };
 
+/** The traits for which some peer gets XCDR2. */
+#define APUS_TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)
+
 /** Bits of a form; 0 sends everything as it is stored. */
 enum apus_wire_form {
 	APUS_FORM_XCDR2 = 1 << 0,          /**< samples and keys are transcoded */

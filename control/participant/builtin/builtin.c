@@ -623,6 +623,8 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.match_max = p->config.participants,
 		.proof_secret = reliable && eid != APUS_CTL_EID_SPDP_WRITER ? random_secret() : 0,
 		.proof_bits = proof_bits(p, eid),
+		.writes_records = eid == APUS_CTL_EID_PUBLICATIONS_WRITER ||
+				  eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER,
 		.related_fastdds = eid == APUS_CTL_EID_SPDP_WRITER,
 		.batch_bytes = instances > 4 ? SEDP_BATCH_BYTES : 0,
 		.batch_delay_ns = SEDP_BATCH_DELAY_NS,

@@ -404,7 +404,7 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record)
 {
-	uint8_t wanted = 0;
+	uint8_t wanted = record->traits;
 
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_AUTO)
 		wanted |= APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS;

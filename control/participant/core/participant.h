@@ -314,7 +314,8 @@ bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_r
 				   const struct apus_wire_endpoint_record *reader, char *why_out);
 /** Makes a local type known to those who ask. Returns as apus_ctl_types_add_local(). */
 int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type *type);
-/** Notes in a new local record what depends on the peer, after its type was added. Under lock. */
+/** Notes in a new local record what depends on the peer, after its type was added. The record's
+ *  traits are those that its QoS allows, before, and those that it has, after. Under lock. */
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record);
 /** builtin/lookup.c: frees the descriptors made. */

@@ -10,7 +10,9 @@
 #include "control/filter/filter.h"
 #include "control/participant/entity/check.h"
 #include "control/types/builtin.h"
+#include "control/types/traits.h"
 #include "dataplane/core/keyplan.h"
+#include "wire/discovery/form.h"
 
 #include <apus/filter_class.h>
 #include <apus/raw.h>
@@ -278,6 +280,10 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0;
 	c->cache.payload_bytes_max = payload_bytes(p, w->type, qos, true);
 	c->cache.key_bytes_max = w->plan->max_bytes;
+	/* The key of an opaque type is its key hash, which no payload holds. */
+	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
+	c->representation = w->representation;
+	c->may_transcode = !w->own_representations && apus_ctl_type_is_extensible(w->type);
 	c->cache.loaned_slots = w->loan_max;
 	apus_ctl_writer_limits(p, w, o, c);
 }
@@ -335,6 +341,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
+		.traits = qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
 		.max_sample_bytes = apus_dp_writer_config_of(w)->cache.payload_bytes_max,
 		.topic = o->topic,

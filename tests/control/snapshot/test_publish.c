@@ -5,6 +5,7 @@
  * Method: turn words are plain variables set by the test; snapshots are read through the ports as a worker
  * reads them. Under AddressSanitizer every read of a held snapshot is also a proof that it is not freed.
  */
+#include "wire/discovery/form.h"
 #include "control/snapshot/publish.h"
 #include "tests/control/graph/graph_fixture.h"
 
@@ -195,10 +196,10 @@ static void a_writers_snapshot_says_what_the_graph_says(void **state)
 		assert_true(apus_guid_compare(&s->match[i - 1].guid, &s->match[i].guid) < 0);
 	assert_true(s->match[0].local && !s->match[0].reliable);
 	assert_false(s->match[1].local || s->match[1].reliable || s->match[1].transient_local ||
-		     s->match[1].inline_qos || s->match[1].hash_only_dispose);
+		     s->match[1].inline_qos || (s->match[1].form & APUS_FORM_HASH_ONLY));
 	assert_int_equal(s->match[1].unicast.port, 7413);
 	assert_true(s->match[2].reliable && s->match[2].transient_local && s->match[2].inline_qos &&
-		    s->match[2].hash_only_dispose);
+		    (s->match[2].form & APUS_FORM_HASH_ONLY));
 	assert_int_equal(s->match[2].unicast.port, 7415);
 	/* For the one that expects it: PID_TOPIC_NAME, a string of 7 characters, first. */
 	assert_in_range(s->inline_bytes, 100, APUS_WIRE_INLINE_QOS_BYTES);
