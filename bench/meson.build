@@ -61,7 +61,7 @@ executable('pingpong_transport', 'pingpong/transport.c', dependencies: apus_inte
 executable('relay_transport', 'relay/transport.c', dependencies: apus_internal_dep)
 
 # The public API only; what plain sockets do stands beside it in the same run.
-e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', 'common/histogram.c',
+e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', '../tools/common/histogram.c',
   commit_h,
   include_directories: root,
   dependencies: [apus_dep, cc.find_library('m', required: false)])

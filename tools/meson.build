@@ -11,10 +11,12 @@ idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies
 # The commands that have a folder of their own.
 command_sources = files('common/display.c')
 command_deps = []
+subdir('observe')
+subdir('perf')
 subdir('record')
 subdir('store')
 apus = executable('apus', command_sources,
-  'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_stats.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',
+  'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',
   'apus/lines.c', 'apus/listing.c', 'apus/meter.c', 'apus/unmatched.c', 'common/options.c', 'common/session.c', 'common/terminal.c',
   include_directories: root, dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], c_args: idl_args,
   link_with: [json_lib, words_lib], install: true,

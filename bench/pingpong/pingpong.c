@@ -10,7 +10,7 @@
  * of medians of one run: absolute values and tails belong to the machine.
  */
 #include "bench/common/common.h"
-#include "bench/common/histogram.h"
+#include "tools/common/histogram.h"
 
 #include <errno.h>
 #include <stdio.h>

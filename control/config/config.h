@@ -67,6 +67,8 @@ struct apus_ctl_config {
 	char participant_name[APUS_CTL_TEXT_BYTES + 1];
 	uint32_t dpdk_queues;
 	char stats_file[APUS_CTL_TEXT_BYTES + 1];
+	bool stats_socket;
+	char stats_directory[APUS_CTL_TEXT_BYTES + 1];
 	char interfaces[APUS_CTL_TEXT_BYTES + 1]; /**< as apus_dp_netif_lookup() takes it */
 	char addresses_allow[APUS_CTL_TEXT_BYTES + 1];
 	char addresses_deny[APUS_CTL_TEXT_BYTES + 1];
@@ -97,6 +99,7 @@ struct apus_ctl_config {
 	uint32_t socket_send_bytes;    /**< 0 = the kernel's default */
 	uint32_t socket_receive_bytes; /**< likewise */
 	bool segment;                  /**< UDP_SEGMENT for bursts */
+	uint32_t rx_timestamps;        /**< enum apus_dp_timestamps */
 	bool gro;                      /**< UDP_GRO for them */
 	int32_t uring_sqpoll;          /**< core of the kernel's thread, or APUS_CTL_AUTO: none */
 

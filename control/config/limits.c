@@ -22,6 +22,7 @@ static const char *const udp_words[] = {"auto", "always", NULL};
 static const char *const hugepage_words[] = {"auto", "no", NULL};
 static const char *const mode_words[] = {"spawned", "driven", NULL};
 static const char *const lend_words[] = {"off", "fixed", "all", NULL};
+static const char *const timestamp_words[] = {"off", "kernel", "nic", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
 static const char *const announce_words[] = {"auto", "always", "never", NULL};
 static const char *const type_words[] = {"names", "strict", NULL};
@@ -71,6 +72,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("stats.file", "", "path, up to 1000 bytes", APUS_CTL_KIND_TEXT, stats_file,
 	     "File in which the participant publishes its counters for `apus stats` and "
 	     "`apus top`. The file is removed on exit."),
+	SWITCH("stats.socket", "on", stats_socket,
+	       "Whether `apus stats` and `apus top` can find the participant and ask for its counters."),
+	TEXT("stats.directory", "", "path, up to 64 bytes", APUS_CTL_KIND_TEXT, stats_directory,
+	     "Directory of the sockets for stats.socket, with mode 0700. Empty means /tmp/apus-stats-UID."),
 	TEXT("participant.name", "apus", "up to 255 bytes", APUS_CTL_KIND_TEXT, participant_name,
 	     "Name that tools such as `apus ls` show for this participant."),
 	TEXT("interfaces", "auto", "auto | names or addresses", APUS_CTL_KIND_TEXT, interfaces,
@@ -135,6 +140,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	NUMBER("socket.receive_bytes", "bytes", "4194304", "0…1073741824", 0, 1073741824,
 	       socket_receive_bytes,
 	       "Receive buffer size of each socket. A larger buffer absorbs longer bursts."),
+	WORD("rx.timestamps", "off", "off | kernel | nic", timestamp_words, rx_timestamps,
+	     "Takes a sample's reception time from the kernel or the NIC, with sockets and io_uring. off uses the time at which the worker polled."),
 	SWITCH("socket.segment", "on", segment,
 	       "Send bursts with UDP_SEGMENT. Turn this off if a capture or packet filter must "
 	       "see each datagram."),
@@ -196,7 +203,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("worker.name", "default", "up to 40 bytes, no slash", APUS_CTL_KIND_TEXT, relay_name,
 	     "Name of the I/O daemon. The daemon and its applications must use the same "
 	     "name."),
-	TEXT("worker.directory", "", "path, up to 60 bytes", APUS_CTL_KIND_TEXT, relay_directory,
+	TEXT("worker.directory", "", "path, up to 64 bytes", APUS_CTL_KIND_TEXT, relay_directory,
 	     "Directory of the I/O daemon's socket, private to its user. Empty means "
 	     "$XDG_RUNTIME_DIR/apus/worker, else /tmp/apus-UID/worker."),
 	NUMBER("worker.applications", "processes", "16", "1…1024", 1, 1024, relay_applications,
@@ -234,7 +241,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("shm", "off", shm,
 	       "Use shared memory with participants of the same host and user that also enable "
 	       "it."),
-	TEXT("shm.directory", "", "path, up to 60 bytes", APUS_CTL_KIND_TEXT, shm_directory,
+	TEXT("shm.directory", "", "path, up to 64 bytes", APUS_CTL_KIND_TEXT, shm_directory,
 	     "Directory of the sockets through which local participants connect, private to "
 	     "its user. Empty means $XDG_RUNTIME_DIR/apus, else /tmp/apus-UID."),
 	WORD("shm.lend", "fixed", "off | fixed | all", lend_words, shm_lend,

@@ -66,6 +66,9 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
 	q->segment = p->config.segment;
 	q->gro = p->config.gro;
+	q->timestamps = p->config.transport == APUS_CTL_TRANSPORT_WORKER
+				? 0
+				: (uint8_t)p->config.rx_timestamps;
 	q->sqpoll_core = p->config.uring_sqpoll;
 }
 
@@ -190,6 +193,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
 	q.gro = false;
+	q.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	q.is_patient = true;
 	q.adopt_fd = !p->port && claim.meta_fd >= 0;
 	q.unicast_fd = claim.meta_fd;

@@ -15,7 +15,7 @@
 #include "dataplane/io/transport.h"
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 11
+#define APUS_DP_PLUGIN_VERSION 12
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */

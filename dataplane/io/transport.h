@@ -120,6 +120,13 @@ static inline bool apus_dp_addr_from_locator(const struct apus_locator *locator,
 	return true;
 }
 
+/** Who notes when a datagram arrived. */
+enum apus_dp_timestamps {
+	APUS_DP_TIMESTAMPS_OFF,
+	APUS_DP_TIMESTAMPS_KERNEL,
+	APUS_DP_TIMESTAMPS_NIC
+};
+
 /** One received datagram. */
 struct apus_dp_rx {
 	const uint8_t *bytes; /* the UDP payload, valid until released; of any alignment */
@@ -128,6 +135,7 @@ struct apus_dp_rx {
 	uint8_t socket_idx;   /* 0: unicast; 1…: a group */
 	bool truncated;       /* the datagram was longer than the buffer: do not use */
 	struct apus_dp_addr from;
+	int64_t received_ns; /* monotonic; 0: unknown. Set only by a queue with has_timestamps */
 };
 
 /** Memory of a sender, divided into slots, that a queue can send from without a copy. */
@@ -200,6 +208,7 @@ struct apus_dp_queue_config {
 	/* Sockets kind, with buffers for the largest datagram: such runs are received in one piece,
 	 * too (UDP_GRO). Default false. */
 	bool gro;
+	uint8_t timestamps; /* sockets and io_uring kinds: enum apus_dp_timestamps; default off */
 	/* Sockets kind: idle group sockets are looked at every so many receive calls (1…255),
 	 * because each look is a system call; default 8. At each call once apus_dp_queue_fd()
 	 * has been used. */
@@ -324,6 +333,7 @@ struct apus_dp_queue {
 	/* A call has left datagrams with queues of the port, which have room for few. Cleared by
 	 * a caller that cares. */
 	bool has_steered;
+	bool has_timestamps;             /* constant: struct apus_dp_rx has received_ns */
 	bool is_backlogged;              /* datagrams wait in `backlog` */
 	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
 	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */

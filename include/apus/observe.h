@@ -47,7 +47,8 @@ APUS_API void apus_graph_watch_destroy(struct apus_graph_watch *watch);
 
 /**
  * When a sample was received, in nanoseconds since 1970. The difference to `source_time_ns` is the
- * one-way latency, as far as the clocks of both hosts agree.
+ * one-way latency, as far as the clocks of both hosts agree. With the setting rx.timestamps it is
+ * the kernel's or the NIC's time; otherwise it is when the worker polled.
  * Any thread; does not block or allocate.
  */
 APUS_API int64_t apus_reception_wall_time(const struct apus_sample_info *info);

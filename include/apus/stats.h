@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The counters of a running participant or worker process, read by another process: it keeps them in a file (setting
- * `stats.file`) that is read here. Nothing the reader does can disturb it.
+ * The counters of a running participant or I/O daemon, read by another process. They come from a file
+ * (setting `stats.file`), or on request from a participant's socket, which apus_stats_find() locates.
  *
  * Thread rule: one thread at a time for each handle.
  */
@@ -42,7 +42,16 @@ struct apus_stats_row {
 	uint32_t stat_count;
 };
 
-/** Opens a file. Returns 0, APUS_ENOENT, APUS_ENOMEM, APUS_EENCODING (not such a file, or of another version). */
+/**
+ * Visits the participants that this user runs on this host, until `visit` returns false. `path` is
+ * for apus_stats_open(). directory: the setting stats.directory, or NULL for its default.
+ * Returns their number, APUS_EINVAL, or APUS_EPERM, APUS_ELIMIT or APUS_EIO for the directory.
+ */
+APUS_API int apus_stats_find(const char *directory,
+			     bool (*visit)(const char *path, uint32_t pid, void *), void *user);
+/** Opens a file, or asks a participant's socket for its present counters. Returns 0, APUS_ENOENT,
+ *  APUS_ENOMEM, APUS_EENCODING (not such a file, or of another version), APUS_ETIMEDOUT (the
+ *  participant has not answered in 2 s). */
 APUS_API int apus_stats_open(const char *path, struct apus_stats **stats_out);
 /** Closes it, with all that its rows point to; NULL is allowed. */
 APUS_API void apus_stats_close(struct apus_stats *stats);

@@ -4,7 +4,7 @@ test('record_mcap', executable('test_mcap', 'test_mcap.c', dependencies: [mcap_d
 test('record_raw', executable('test_raw', 'test_raw.c', dependencies: [apus_dep, cmocka]),
   suite: 'unit', timeout: 120)
 # The commands, each test with a DDS domain of its own.
-foreach name : ['recording', 'store']
+foreach name : ['observe', 'oracles', 'recording', 'store']
   test('record_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit',
     timeout: 180)
 endforeach

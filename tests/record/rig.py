@@ -88,6 +88,7 @@ class Rig:
     def __init__(self, apus, directory, domain):
         self.apus, self.dir, self.domain, self.processes = apus, directory, domain, []
         self.env = {key: value for key, value in os.environ.items() if not key.startswith("APUS_")}
+        self.env["APUS_STATS_DIRECTORY"] = str(directory / "stats")
 
     def spawn(self, *argv, env=None, **options):
         process = Process([str(word) for word in argv], self.dir / f"process{len(self.processes)}",

@@ -50,8 +50,7 @@ def test_a_replay_is_recorded_alike(rig):
     assert all(abs(line["reception_time"] - line["source_time"]) < 40e9 for line in first)
 
     again = rig.start("record", "-o", "b.mcap", "--count", 1004, "--compression", "zstd", "--max-sample", "400K")
-    rig.run("replay", "a.mcap", "--fast", "--wait-matched", 1, "--keep-times", "--max-sample", "400K",
-            "--qos", "max_instances=1000")
+    rig.run("replay", "a.mcap", "--fast", "--wait-matched", 1, "--keep-times")
     again.wait()
     for topic in ("Quotes", "Blobs"):
         equal([(line["source_time"], line["state"], line["data"]) for line in rig.samples("b.mcap", "-t", topic)],

@@ -517,8 +517,6 @@ def counters(directory):
         process.communicate(timeout=PATIENCE_S)
     expect(not os.path.exists(path), "the file is left behind")
     stale(path)
-    refused(["stats"], 2, "name the counter files")
-    refused(["top"], 2, "counter files")
     refused(["stats", path, "--json", "--prometheus"], 2, "exclude")
     refused(["stats", path], 3, path)
     with open(path, "wb") as foreign:

@@ -213,7 +213,7 @@ class Monitoring(Case):
             time.sleep(0.1)
         self.assertGreaterEqual(self.rows(of_reader)["reader"]["age"], 2)
         self.assertRegex(run("top", of_reader, "--count", "1")[1], r"stalled: .* last update \d+\.\d s ago")
-        self.assertRegex(run("stats", of_reader, "--prometheus")[1], r"apus_stats_age_ms\{.*\} \d{4}")
+        self.assertRegex(run("stats", of_reader, "--prometheus")[1], r"apus_stats_age_seconds\{.*\} [1-9]")
 
     def test_a_reader_that_takes_nothing_is_full(self):
         path = self.path("reader")

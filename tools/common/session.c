@@ -182,7 +182,10 @@ int session_open(struct session *session, const struct session_options *options,
 
 	if (rc != EXIT_DONE)
 		return rc;
-	spawn_workers(config);
+	if (options->drives)
+		apus_config_set(config, "worker.mode", "driven", NULL, 0);
+	else
+		spawn_workers(config);
 	if (options->see_all)
 		ask_for_all(config);
 	*session = (struct session){.signal_fd = catch_signals()};

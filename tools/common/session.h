@@ -22,6 +22,7 @@ struct session_options {
 	struct option_list settings; /**< "name=value" */
 	bool verbose;
 	enum apus_config_section section; /**< not an option: whose part of a file counts */
+	bool drives;                      /**< not an option: the command polls worker 0 itself */
 	bool see_all; /**< not an option: Discovery Servers, if any, are to tell all they know */
 };
 

@@ -158,6 +158,7 @@ struct apus_participant {
 	struct apus_ctl_shm_counters shm_counters;
 	struct apus_ctl_stats_file *stats; /* status/stats.c; NULL: none is kept */
 	struct apus_ctl_stats_keeper *stats_keeper;
+	struct apus_ctl_stats_socket *stats_socket; /* status/stats_socket.c; NULL: none */
 	struct apus_mono stats_due;
 	uint32_t stats_matches,
 		stats_unshown; /* rows left for matches in this update; matches without one */

@@ -5,5 +5,6 @@ control_sources += files(
   'observe.c',
   'routes.c',
   'stats.c',
+  'stats_socket.c',
   'wait.c',
 )

@@ -10,6 +10,7 @@
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
 #include "control/participant/core/participant.h"
+#include "control/participant/status/stats_socket.h"
 
 #include "dataplane/api/observe.h"
 
@@ -24,6 +25,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -383,6 +385,7 @@ int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why
 	const uint32_t row_max = 1 + (endpoints_grow ? FIRST_ROWS / 2 : c->local_endpoints) +
 				 (matches_grow ? FIRST_ROWS / 2 : match_rows(c->matches));
 
+	apus_ctl_stats_socket_open(p);
 	if (p->config.stats_file[0] == '\0')
 		return 0;
 	return apus_ctl_stats_keep(p->config.stats_file, row_max, why, why_bytes, &p->stats,
@@ -391,6 +394,7 @@ int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why
 
 void apus_ctl_domain_stats_close(struct apus_participant *p)
 {
+	apus_ctl_stats_socket_close(p);
 	apus_ctl_stats_drop(p->stats, p->stats_keeper);
 	p->stats_keeper = NULL;
 	p->stats = NULL;
@@ -425,19 +429,28 @@ static bool extend(const struct apus_ctl_stats_keeper *k, struct apus_ctl_stats_
 	return true;
 }
 
+/* Returns the rows of the participant and its endpoints. */
+static uint32_t count_rows(const struct apus_participant *p, uint64_t *matches_out)
+{
+	const struct apus_ctl_endpoint *e = NULL;
+	uint32_t own_rows = 1;
+
+	*matches_out = 0;
+	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
+		own_rows += !e->is_builtin;
+		*matches_out += e->is_builtin ? 0 : e->match_count;
+	}
+	return own_rows;
+}
+
 /* Makes room for the rows of this update, and returns how many of them matches may have. */
 static uint32_t reserve_rows(struct apus_participant *p)
 {
 	const struct apus_ctl_config *c = &p->config;
 	const uint32_t most = match_rows(apus_ctl_config_limit(c, &c->matches));
-	const struct apus_ctl_endpoint *e = NULL;
-	uint32_t own_rows = 1, wanted, spare;
-	uint64_t matches = 0;
+	uint64_t matches;
+	uint32_t own_rows = count_rows(p, &matches), wanted, spare;
 
-	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
-		own_rows += !e->is_builtin;
-		matches += e->is_builtin ? 0 : e->match_count;
-	}
 	wanted = own_rows + (matches < most ? (uint32_t)matches : most);
 	if (wanted > p->stats->row_max) {
 		const uint32_t row_max = wanted + wanted / 2;
@@ -623,33 +636,78 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 	apus_dp_worker_end_turn(rd->worker);
 }
 
-struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now)
+/* An endpoint that is not initialised yet has counted nothing, and a look must not cost it memory. */
+static bool put_if_idle(struct apus_participant *p, uint32_t kind, struct apus_dp_dormant *dormant,
+			const struct apus_ctl_endpoint *e)
+{
+	if (apus_dp_dormant_is_awake(dormant))
+		return false;
+	begin_row(p->stats, kind, &e->guid, apus_ctl_graph_topic(p->graph, e), e->match_count);
+	return true;
+}
+
+/* Fills p->stats, with up to p->stats_matches rows of matches. */
+static void put_all(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_ctl_stats_file *f = p->stats;
 	struct apus_guid self = apus_participant_guid(p);
 	struct row *r;
 
-	if (!f)
-		return (struct apus_mono){INT64_MAX};
-	if (now.ns < p->stats_due.ns)
-		return p->stats_due;
-	p->stats_due = apus_mono_add(now, PERIOD_NS);
-	p->stats_matches = reserve_rows(p);
-	f = p->stats;
 	f->row_count = 0;
 	p->stats_unshown = 0;
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
 	apus_visit_stats(p, put_stat, r);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
-		put_writer(p, w, now);
+		if (!put_if_idle(p, APUS_STATS_WRITER, w->dormant, w->endpoint))
+			put_writer(p, w, now);
 	for (struct apus_reader *rd = p->readers; rd; rd = rd->next)
-		put_reader(p, rd, now);
+		if (!put_if_idle(p, APUS_STATS_READER, rd->dormant, rd->endpoint))
+			put_reader(p, rd, now);
 	for (uint32_t i = 1; i < f->row_count; i++)
 		r->matched += f->rows[i].kind <= APUS_STATS_READER ? f->rows[i].matched : 0;
 	put(r, "stats.unshown_matches", p->stats_unshown);
-	put(r, "stats.failed_updates", p->stats_keeper->failed);
+	put(r, "stats.failed_updates", p->stats_keeper ? p->stats_keeper->failed : 0);
 	f->mono_ns = now.ns;
-	p->stats_keeper->failed += !publish(p->stats_keeper, f);
+}
+
+int apus_ctl_stats_snapshot(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_stats_file *kept = p->stats, *f;
+	uint64_t matches;
+	uint32_t row_max = count_rows(p, &matches);
+	int fd = -1;
+
+	p->stats_matches = match_rows(matches);
+	row_max += p->stats_matches;
+	f = calloc(1, file_bytes(row_max));
+	if (!f)
+		return -1;
+	*f = (struct apus_ctl_stats_file){MAGIC, sizeof(struct row), row_max, (uint32_t)getpid(),
+					  .sequence = 2};
+	p->stats = f;
+	put_all(p, now);
+	p->stats = kept;
+	if (is_permitted(file_bytes(row_max)))
+		fd = memfd_create("apus-stats", MFD_CLOEXEC);
+	if (fd >= 0 && !write_at(fd, f, file_bytes(row_max), 0)) {
+		close(fd);
+		fd = -1;
+	}
+	free(f);
+	return fd;
+}
+
+struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now)
+{
+	apus_ctl_stats_socket_poll(p, now);
+	if (!p->stats)
+		return (struct apus_mono){INT64_MAX};
+	if (now.ns < p->stats_due.ns)
+		return p->stats_due;
+	p->stats_due = apus_mono_add(now, PERIOD_NS);
+	p->stats_matches = reserve_rows(p);
+	put_all(p, now);
+	p->stats_keeper->failed += !publish(p->stats_keeper, p->stats);
 	return p->stats_due;
 }
 
@@ -676,6 +734,7 @@ struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,
 struct apus_stats {
 	uint32_t row_max, pid;
 	bool lacks_memory;
+	bool is_answer;   /* to a request on a socket, so it has no keeper */
 	int fd;           /* also to ask for its keeper's lock */
 	struct row *copy; /* row_max, which follows the rows that the file has had */
 };
@@ -718,13 +777,18 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 {
 	struct apus_ctl_stats_file head;
 	struct apus_stats *s;
+	struct stat st;
+	uint32_t peer = 0;
+	bool is_socket;
 	int fd;
 
 	if (!path || !stats_out)
 		return APUS_EINVAL;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	is_socket = stat(path, &st) == 0 && S_ISSOCK(st.st_mode);
+	fd = is_socket ? apus_ctl_stats_request(path, &peer)
+		       : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
-		return APUS_ENOENT;
+		return is_socket ? fd : APUS_ENOENT;
 	if (!read_head(fd, &head)) {
 		close(fd);
 		return APUS_EENCODING;
@@ -735,7 +799,8 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 		return APUS_ENOMEM;
 	}
 	s->fd = fd;
-	s->pid = head.pid;
+	s->pid = peer ? peer : head.pid;
+	s->is_answer = is_socket;
 	*stats_out = s;
 	return 0;
 }
@@ -753,7 +818,8 @@ bool apus_stats_is_stale(const struct apus_stats *stats)
 {
 	struct flock lock = whole(F_RDLCK);
 
-	return fcntl(stats->fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
+	return !stats->is_answer && fcntl(stats->fd, F_OFD_GETLK, &lock) == 0 &&
+	       lock.l_type == F_UNLCK;
 }
 
 uint32_t apus_stats_pid(const struct apus_stats *stats)

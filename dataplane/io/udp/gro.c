@@ -25,11 +25,11 @@ int apus_dp_udp_gro_init(struct apus_dp_udp *u)
 /* The length of all datagrams of a run but the last; 0: it is a single one. */
 static uint32_t piece_bytes(struct msghdr *message)
 {
-	const struct cmsghdr *c = CMSG_FIRSTHDR(message);
 	int bytes = 0;
 
-	if (c && c->cmsg_level == SOL_UDP && c->cmsg_type == UDP_GRO)
-		memcpy(&bytes, CMSG_DATA(c), sizeof(bytes));
+	for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c; c = CMSG_NXTHDR(message, c))
+		if (c->cmsg_level == SOL_UDP && c->cmsg_type == UDP_GRO)
+			memcpy(&bytes, CMSG_DATA(c), sizeof(bytes));
 	return (uint32_t)bytes;
 }
 
@@ -39,7 +39,7 @@ static bool receive_run(struct apus_dp_udp *u)
 	struct apus_dp_udp_run *run = &u->run;
 	uint32_t idx = u->pool.free_idx[u->pool.free_count - 1];
 	struct iovec iov = {u->pool.memory + idx * u->pool.stride_bytes, u->config.rx_buffer_bytes};
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(int))];
+	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(int)) + APUS_DP_TIMESTAMP_BYTES];
 	union apus_dp_sockaddr from;
 	struct msghdr message = {.msg_name = &from,
 				 .msg_namelen = sizeof(from),
@@ -56,6 +56,7 @@ static bool receive_run(struct apus_dp_udp *u)
 	}
 	run->next = (struct apus_dp_rx){.bytes = iov.iov_base,
 					.length = piece_bytes(&message),
+					.received_ns = apus_dp_udp_timestamp(&message),
 					.token = idx | APUS_DP_UDP_POOL_TOKEN,
 					.truncated = (message.msg_flags & MSG_TRUNC) != 0};
 	apus_dp_udp_addr_of(&from, &run->next.from);

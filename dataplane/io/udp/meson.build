@@ -8,6 +8,7 @@ dataplane_sources += files(
   'send.c',
   'socket.c',
   'sqpoll.c',
+  'timestamps.c',
   'udp.c',
   'uring.c',
   'uring_open.c',

@@ -78,6 +78,10 @@ static void offer(struct apus_dp_udp *u, int n)
 		message->msg_namelen = sizeof(u->rx_from[i]);
 		message->msg_iov = &u->rx_iov[i];
 		message->msg_iovlen = 1;
+		if (u->q.has_timestamps) {
+			message->msg_control = u->rx_control[i];
+			message->msg_controllen = sizeof(u->rx_control[i]);
+		}
 	}
 }
 
@@ -92,6 +96,8 @@ static void deliver(struct apus_dp_udp *u, uint32_t socket_idx, int n, struct ap
 		out[i].socket_idx = (uint8_t)socket_idx;
 		out[i].truncated = (u->rx_header[i].msg_hdr.msg_flags & MSG_TRUNC) != 0;
 		apus_dp_udp_addr_of(&u->rx_from[i], &out[i].from);
+		if (u->q.has_timestamps)
+			out[i].received_ns = apus_dp_udp_timestamp(&u->rx_header[i].msg_hdr);
 		bytes += out[i].length;
 		truncated += out[i].truncated;
 	}
@@ -212,12 +218,12 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 		return apus_dp_udp_gro_receive(u, max, out);
 	if (max < 1 || starved(u))
 		return 0;
-	if (socket_idx == 0 && u->q.place.base && !u->q.place.buffer &&
+	if (socket_idx == 0 && u->q.place.base && !u->q.place.buffer && !u->q.has_timestamps &&
 	    u->q.place.head_bytes + u->q.place.room_bytes <= u->config.rx_buffer_bytes)
 		return receive_placed(u, out);
 	if ((uint32_t)offered > u->pool.free_count)
 		offered = (int)u->pool.free_count;
-	if (offered == 1)
+	if (offered == 1 && !u->q.has_timestamps)
 		return receive_one(u, socket_idx, out);
 	offer(u, offered);
 	got = apus_dp_sys_recvmmsg(s->fd, u->rx_header, (unsigned)offered, MSG_DONTWAIT);

@@ -201,6 +201,8 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 	u->socket[0].guess = 1;
 	u->socket_count = 1;
 	set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
+	apus_dp_udp_want_timestamps(fd, config->timestamps);
+	u->q.has_timestamps = config->timestamps != APUS_DP_TIMESTAMPS_OFF;
 	if (own_port(fd, u->family, &u->q.unicast_port) == 0 &&
 	    apus_dp_udp_prepare_sender(config, fd) == 0) {
 		probe_kernel(u, fd);
@@ -299,6 +301,7 @@ static int open_group(const struct apus_dp_queue_config *config, const struct ap
 		return apus_dp_udp_result(error);
 	}
 	set_buffer(s.fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
+	apus_dp_udp_want_timestamps(s.fd, config->timestamps);
 	for (uint32_t i = 0; i < config->interface_count; i++) {
 		if (join_link(&s, &config->interfaces[i]) == 0)
 			continue;

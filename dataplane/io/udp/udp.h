@@ -18,6 +18,7 @@
 #define APUS_DATAPLANE_IO_UDP_H
 
 #include "dataplane/io/transport.h"
+#include "dataplane/io/udp/timestamps.h"
 
 #include <netinet/in.h>
 
@@ -133,6 +134,7 @@ struct apus_dp_udp {
 	struct apus_dp_udp_run run;
 	struct mmsghdr rx_header[APUS_DP_BURST_MAX];
 	struct iovec rx_iov[APUS_DP_BURST_MAX];
+	_Alignas(struct cmsghdr) uint8_t rx_control[APUS_DP_BURST_MAX][APUS_DP_TIMESTAMP_BYTES];
 	union apus_dp_sockaddr rx_from[APUS_DP_BURST_MAX];
 
 	struct apus_dp_udp_burst burst;

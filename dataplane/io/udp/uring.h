@@ -47,7 +47,7 @@ struct apus_dp_uring {
 	uint32_t count;
 	uint32_t held;       /* delivered and not yet released */
 	bool starved;        /* already counted */
-	struct msghdr shape; /* tells the kernel how a buffer is laid out: name, no control data */
+	struct msghdr shape; /* tells the kernel how a buffer is laid out: name, control data */
 };
 
 static inline uint8_t *apus_dp_uring_buffer(const struct apus_dp_uring *r, uint32_t idx)

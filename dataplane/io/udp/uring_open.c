@@ -198,8 +198,10 @@ static int reserve_buffers(const struct apus_dp_queue_config *config, uint16_t f
 	r->count = power_of_two(config->rx_buffer_count);
 	r->shape.msg_namelen =
 		family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+	if (config->timestamps != APUS_DP_TIMESTAMPS_OFF)
+		r->shape.msg_controllen = APUS_DP_TIMESTAMP_BYTES;
 	r->buffer_bytes = (uint32_t)(sizeof(struct io_uring_recvmsg_out) + r->shape.msg_namelen +
-				     config->rx_buffer_bytes);
+				     r->shape.msg_controllen + config->rx_buffer_bytes);
 	r->stride_bytes = ((size_t)r->buffer_bytes + 63) & ~(size_t)63;
 	r->buffers_bytes = r->count * sizeof(struct io_uring_buf);
 	r->buffers = apus_dp_udp_map(r->buffers_bytes);

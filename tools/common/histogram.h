@@ -4,8 +4,8 @@
  * HdrHistogram has it. Adding costs a few instructions and never allocates, so it can stand in a timed
  * loop; nothing is averaged away, and histograms of several runs can be added up.
  */
-#ifndef BENCH_E2E_HISTOGRAM_H
-#define BENCH_E2E_HISTOGRAM_H
+#ifndef APUS_TOOLS_HISTOGRAM_H
+#define APUS_TOOLS_HISTOGRAM_H
 
 #include <stdint.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 /* All zero is empty. One thread. */
 struct histogram {
 	uint64_t count, min_ns, max_ns;
-	uint32_t bucket[HISTOGRAM_BUCKETS];
+	uint64_t bucket[HISTOGRAM_BUCKETS];
 };
 
 /** Adds one duration. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A log-linear histogram; see histogram.h. Buckets below 2^7 ns are 1 ns wide. */
-#include "histogram.h"
+#include "tools/common/histogram.h"
 
 #include <math.h>
 
@@ -76,7 +76,8 @@ void histogram_json(const struct histogram *h, FILE *to)
 	for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++) {
 		if (h->bucket[i] == 0)
 			continue;
-		fprintf(to, "%s[%llu,%u]", comma, (unsigned long long)lower_bound(i), h->bucket[i]);
+		fprintf(to, "%s[%llu,%llu]", comma, (unsigned long long)lower_bound(i),
+			(unsigned long long)h->bucket[i]);
 		comma = ",";
 	}
 	fputc(']', to);
@@ -89,8 +90,8 @@ static void print_moments(const struct histogram *h, FILE *to)
 	for (uint32_t i = 0; i < HISTOGRAM_BUCKETS - 1; i++) {
 		double us = (double)(lower_bound(i) + lower_bound(i + 1)) / 2000;
 
-		mean += us * h->bucket[i] / n;
-		square += us * us * h->bucket[i] / n;
+		mean += us * (double)h->bucket[i] / n;
+		square += us * us * (double)h->bucket[i] / n;
 	}
 	square -= mean * mean;
 	fprintf(to, "#[Mean    = %12.3f, StdDeviation   = %12.3f]\n", mean,

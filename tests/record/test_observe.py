@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""apus stats and apus top without arguments, the Prometheus server, and apus perf. See rig.py for the usage."""
+
+import json
+import re
+import signal
+import urllib.error
+import urllib.request
+
+from rig import RELIABLE, equal, main, shape, wait_for
+
+NAME = 'a"b\\c\x1b[2J\né'
+
+
+def start_pair(rig, topic="Square"):
+    sub = rig.subscribe(topic, 999, "--type", "ShapeType", "--set", "participant.name=the\u009breader")
+    pub = rig.start("pub", topic, "--qos", RELIABLE, "--wait-matched", 1).feed(shape("RED", 1))
+    wait_for(sub.lines, "sample")
+    return pub, sub
+
+
+def scrape(rig):
+    """Starts a server on a free port. Returns a function that gets a path from it."""
+    server = rig.start("stats", "--listen", "127.0.0.1:0").says("/metrics\n")
+    base = re.search(r"http://127.0.0.1:\d+", server.err).group()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    return server, lambda path: opener.open(base + path, timeout=30).read().decode()
+
+
+def test_participants_are_found(rig):
+    assert "no participant" in rig.run("stats").err
+    rig.start("sub", "Hidden", "--set", "stats.socket=off", "--verbose").says("domain")
+    pub, sub = start_pair(rig)
+    rows = {row["kind"]: row for row in rig.run("stats", "--json").lines()}
+    equal((rows["writer"]["pid"], rows["writer"]["process"]), (pub.child.pid, "apus"))
+    equal(rows["writer"]["counters"]["writer.written"], 1)
+    equal((rows["matched_reader"]["peer_pid"], rows["matched_writer"]["peer_pid"]), (sub.child.pid, pub.child.pid))
+    top = rig.run("top", "--count", 1).out
+    equal((top.count(f"apus[{pub.child.pid}]"), top.count(f"apus[{sub.child.pid}]"), top.count("apus[")), (2, 2, 4))
+    assert rows["writer"]["guid"] not in top, top
+    pub.wait()
+    sub.kill()
+    equal(rig.run("stats").out, "")
+    equal(list((rig.dir / "stats").iterdir()), [])
+
+
+def test_top_shows_a_rate(rig):
+    rig.start("pub", "Square", json.dumps(shape("RED", 1)), "--rate", 200, "--count", 99999)
+    wait_for(lambda: re.search(r"writer Square +0 +[1-9]", rig.run("top", "--count", 2, "--interval", 200).out), "rate")
+
+
+def test_a_stopped_process_is_named(rig):
+    pub, sub = start_pair(rig)
+    sub.child.send_signal(signal.SIGSTOP)
+    stats = rig.run("stats", "--prometheus")
+    assert f"apus[{sub.child.pid}]: stalled" in stats.err, stats.err
+    assert f'apus_stats_stalled{{pid="{sub.child.pid}"' in stats.out and f'pid="{pub.child.pid}"' in stats.out
+
+
+def test_names_stay_text(rig):
+    start_pair(rig, NAME)
+    assert NAME in [row.get("topic") for row in rig.run("stats", "--json").lines()]
+    for words in (("stats",), ("top", "--count", 1), ("stats", "--prometheus")):
+        out = rig.run(*words).out
+        assert "x1b[2J" in out and "x9breader" in out and "é" in out and not re.search("[\u009b\x1b]", out), out
+
+
+def test_the_server(rig):
+    server, get = scrape(rig)
+    equal(get("/metrics"), "")
+    start_pair(rig)
+    assert re.search(r'^apus_writer_written\{kind="writer",.*process="apus",topic="Square"\} 1$', get("/metrics"), re.M)
+    try:
+        raise AssertionError(get("/other"))
+    except urllib.error.HTTPError as error:
+        equal(error.code, 404)
+    address = re.search(r"127.0.0.1:\d+", server.err).group()
+    assert "in use" in rig.run("stats", "--listen", address, code=3).err
+    assert "127.0.0.1:9464" in rig.run("stats", "--listen", "9464", code=2).err
+    server.stop()
+
+
+def test_round_trips(rig):
+    pong = rig.start("perf", "pong", "--json")
+    for words in ((), ("--rate", 2000, "--poll")):
+        ping = rig.run("perf", "ping", "--count", 200, "--size", "2K", "--keys", 7, "--json", "--hgrm", "a.hgrm",
+                       *words)
+        result = ping.lines()[0]
+        equal((result["sent"], result["received"], result["latency"]), (200, 200, "round_trip"))
+        points = [result["latency_ns"][name] for name in ("min", "p50", "p99", "max")]
+        assert points == sorted(points) and points[0] > 0, result
+        assert re.search(r"Total count += +200\]", (rig.dir / "a.hgrm").read_text())
+    assert pong.stop().lines()[0]["received"] >= 400
+
+
+def test_a_stream_with_a_filter(rig):
+    sub = rig.start("perf", "sub", "--filter", "percent < %0", "--param", 10, "--json")
+    equal(rig.run("perf", "pub", "--count", 5000, "--keys", 100, "--json").lines()[0]["sent"], 5000)
+    result = sub.wait().lines()[0]
+    equal((result["received"], result["lost"], result["latency_ns"]["count"]), (500, 0, 500))
+
+
+def test_coordinated_omission(rig):
+    """No host writes a thousand million samples a second, so each sample is later than the one before."""
+    sub = rig.start("perf", "sub", "--json")
+    rig.run("perf", "pub", "--count", 5000, "--rate", 1000000000)
+    result = sub.wait().lines()[0]
+    assert result["latency_ns"]["max"] > result["uncorrected_ns"]["max"], result
+
+
+def test_perf_refuses(rig):
+    for words, code, text in (((), 2, "one role"), (("pub", "--size", 4), 2, "at least"),
+                              (("sub", "--rate", 5), 2, "ping and pub"), (("sub", "--filter", "x = 1"), 2, "position"),
+                              (("ping", "--timeout", 0.1), 1, "apus perf pong")):
+        assert text in rig.run("perf", *words, code=code).err, words
+
+
+if __name__ == "__main__":
+    main(globals())

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `apus top`: rates, backlogs and losses of running participants, live. */
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "tools/apus/commands.h"
+#include "tools/apus/guid.h"
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+#include "tools/observe/survey.h"
+
+struct values {
+	int64_t count, interval_ms;
+};
+
+static uint64_t traffic_of(const struct apus_stats_row *row)
+{
+	if (row->kind == APUS_STATS_RELAY)
+		return row_value(row, "relay.in") + row_value(row, "relay.out");
+	return row_value(row,
+			 row->kind == APUS_STATS_WRITER ? "writer.written" : "status.available");
+}
+
+static bool same_row(const struct survey_row *a, const struct survey_row *b)
+{
+	return a->row.kind == b->row.kind &&
+	       memcmp(&a->row.guid, &b->row.guid, sizeof(a->row.guid)) == 0;
+}
+
+/* Rates follow the times of the counters, which in a file are not those of the looks. */
+static void find_rates(struct subject *s, const struct subject *before)
+{
+	const struct survey_row *old = NULL;
+
+	while (before && strcmp(before->path, s->path) != 0)
+		before = before->next;
+	if (!before || s->age >= STALLED_SECONDS)
+		return;
+	for (struct survey_row *r = s->rows; r; r = r->next) {
+		/* Rows mostly keep their order, so the next one is tried first. */
+		old = old ? old->next : NULL;
+		if (r->endpoint)
+			continue;
+		if (!old || !same_row(old, r))
+			for (old = before->rows; old && !same_row(old, r);)
+				old = old->next;
+		if (!old || traffic_of(&r->row) < traffic_of(&old->row))
+			continue;
+		r->per_second = s->time_ns <= before->time_ns
+					? old->per_second
+					: (double)(traffic_of(&r->row) - traffic_of(&old->row)) *
+						  1e9 / (double)(s->time_ns - before->time_ns);
+	}
+}
+
+/* One match, below its endpoint: its process if that is known, else its GUID, and its state. */
+static void print_match(const struct subject *all, const struct apus_stats_row *row)
+{
+	const struct subject *peer = survey_owner(all, &row->guid);
+	bool is_reader = row->kind == APUS_STATS_MATCHED_READER;
+	char guid[GUID_TEXT_BYTES];
+
+	printf("      %s%s", peer ? "" : " ", peer ? "" : guid_to_text(&row->guid, guid));
+	print_process(peer);
+	printf("  %s %" PRIu64 "  %s\n", is_reader ? "behind" : "losses",
+	       row_value(row, is_reader ? "match.behind" : "match.losses"),
+	       *row->problem ? row->problem : "ok");
+}
+
+static void print_row(const struct subject *all, const struct subject *s,
+		      const struct survey_row *r, int width)
+{
+	const struct apus_stats_row *row = &r->row;
+	bool writer = row->kind == APUS_STATS_WRITER;
+
+	if (r->endpoint) {
+		print_match(all, row);
+		return;
+	}
+	if (row->kind == APUS_STATS_PARTICIPANT)
+		printf("%s%s%s ", ink(stdout, INK_STRONG), shown(row->topic),
+		       ink(stdout, INK_NONE));
+	else
+		printf("%-6s %-*s %3u %9.0f", row_kind(row), width, shown(row->topic), row->matched,
+		       r->per_second);
+	if (row_is_head(row))
+		print_process(s);
+	else
+		printf(" %7" PRIu64 " %7" PRIu64 " %6" PRIu64 " %6" PRIu64 " %4" PRIu64 " %s",
+		       row_value(row, writer ? "status.behind" : "status.waiting"),
+		       row_value(row, writer ? "writer.repairs" : "status.lost"),
+		       row_value(row, writer ? "writer.refused_full" : "status.rejected"),
+		       row_value(row, "status.deadline_missed"), row_value(row, "status.not_alive"),
+		       row->problem);
+	putchar('\n');
+}
+
+/* The topic column grows with the names, up to a limit. Longer names push their row out. */
+static int topic_width(const struct subject *all)
+{
+	size_t width = 16;
+
+	for (const struct subject *s = all; s; s = s->next)
+		for (const struct survey_row *r = s->rows; r; r = r->next)
+			if (!row_is_head(&r->row) && strlen(r->row.topic) > width)
+				width = strlen(r->row.topic);
+	return width < 48 ? (int)width : 48;
+}
+
+static void print_screen(struct subject *all, const struct subject *before)
+{
+	int width = topic_width(all);
+
+	printf("%-6s %-*s %3s %9s %7s %7s %6s %6s %4s\n", "", width, "topic", "of", "samples/s",
+	       "waiting", "lost", "reject", "missed", "dead");
+	if (!all)
+		puts("this user runs no participant on this host");
+	for (struct subject *s = all; s; s = s->next) {
+		warn_if_old(stdout, s);
+		find_rates(s, before);
+		for (const struct survey_row *r = s->rows; r && !s->stale; r = r->next)
+			print_row(all, s, r, width);
+	}
+	fflush(stdout);
+}
+
+static int run(const struct command *command, int argc, char **argv)
+{
+	static struct values v = {.interval_ms = 1000};
+	struct subject *before = NULL, *all;
+	struct survey_scope scope;
+	int words, rc = options_parse(command, argc, argv, &v, &words);
+
+	if (rc != EXIT_DONE)
+		return rc < 0 ? EXIT_DONE : rc;
+	rc = survey_scope_init(&scope, argv, words);
+	for (int64_t n = 0; rc == EXIT_DONE && (v.count == 0 || n < v.count) && !ferror(stdout);
+	     n++) {
+		if (n)
+			nanosleep(&(struct timespec){v.interval_ms / 1000,
+						     v.interval_ms % 1000 * 1000000},
+				  NULL);
+		scope.may_vanish = n > 0;
+		rc = survey_take(&scope, &all);
+		if (rc == EXIT_DONE && n && isatty(STDOUT_FILENO))
+			fputs("\033[H\033[J", stdout);
+		if (rc == EXIT_DONE)
+			print_screen(all, before);
+		survey_free(before);
+		before = all;
+	}
+	survey_free(before);
+	return rc;
+}
+
+static const struct option options[] = {
+	{"count", "N", "end after N looks", OPTION_NUMBER, 0, offsetof(struct values, count), 1,
+	 1000000},
+	{"interval", "MS", "time between two looks (default 1000)", OPTION_NUMBER, 0,
+	 offsetof(struct values, interval_ms), 10, 3600000},
+};
+
+const struct command cmd_top = {
+	"top",
+	"[FILE...] [--interval MS] [--count N]",
+	"Show rates, backlogs and losses of running participants, live.",
+	"Without FILE, it finds the participants that this user runs on this host. FILE is what a\n"
+	"participant's or an I/O daemon's setting stats.file names.\n\n"
+	"The column \"of\" counts matches. For a writer, waiting counts the samples that some reader has\n"
+	"not acknowledged, lost counts repairs, and reject counts refused writes. Each endpoint's matches\n"
+	"stand below it, with how far a reader is behind or how often a writer's lease expired. For an\n"
+	"I/O daemon, queues and datagrams are counted.\n",
+	options,
+	sizeof(options) / sizeof(options[0]),
+	run,
+};

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+# apus stats and apus top. Without libmicrohttpd only --listen is missing.
+command_sources += files('cmd_stats.c', 'cmd_top.c', 'metrics.c', 'survey.c')
+microhttpd = dependency('libmicrohttpd', required: false)
+if microhttpd.found()
+  command_deps += declare_dependency(dependencies: microhttpd, compile_args: '-DAPUS_HAVE_HTTP')
+endif

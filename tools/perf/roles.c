@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The four roles of `apus perf`; see perf.h. */
+#include "tools/perf/perf.h"
+
+#include <endian.h>
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+#include "tools/common/terminal.h"
+
+#define TAKE_MAX 64
+/* Between two looks for a signal. */
+#define LOOK_NS (NS_PER_SEC / 20)
+/* A sleep ends this long before a sample is due, because waking up takes an uncertain time. */
+#define SPIN_NS 200000
+/* An answer that takes longer counts as lost. */
+#define ANSWER_NS NS_PER_SEC
+/* After its own match a sender gives the other side this long to match, too. */
+#define SETTLE_NS (NS_PER_SEC / 10)
+/* Without a rate, the clock is read once for this many samples. */
+#define BURST 64
+/* In a payload: the encapsulation header, the key and the percent come first. */
+#define LATE_AT 12
+
+static int64_t wall_ns(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return now.tv_sec * NS_PER_SEC + now.tv_nsec;
+}
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+static bool is_stopped(struct perf *p, int64_t now_ns)
+{
+	if (now_ns >= p->next_look_ns) {
+		p->next_look_ns = now_ns + LOOK_NS;
+		perf_progress(p, now_ns);
+		session_stopped(&p->session);
+	}
+	return p->session.stopped;
+}
+
+/* Lets the worker run, or sleeps until there are samples or until shortly before `until_ns`. */
+static void idle(struct perf *p, int64_t now_ns, int64_t until_ns)
+{
+	int64_t sleep_ns = earlier(until_ns - now_ns - SPIN_NS, LOOK_NS);
+
+	if (p->values.poll)
+		apus_worker_poll(p->session.participant, 0);
+	else if (sleep_ns > 0 && p->reader)
+		apus_reader_wait(p->reader, sleep_ns);
+	else if (sleep_ns > 0)
+		session_wait(&p->session, -1, now_ns + sleep_ns);
+}
+
+static int await_peer(struct perf *p, const char *peer)
+{
+	int64_t now_ns, end_ns = session_deadline(p->values.timeout_ns), ready_ns = INT64_MAX;
+
+	while ((now_ns = session_now_ns()) < ready_ns) {
+		bool matched = apus_writer_matched(p->writer) >= p->values.readers &&
+			       (!p->reader || apus_reader_matched(p->reader) > 0);
+
+		if (is_stopped(p, now_ns) || (!matched && now_ns >= end_ns)) {
+			complain(
+				"no `apus perf %s` has matched; start it with the same domain, topic and QoS",
+				peer);
+			return EXIT_TIMED_OUT;
+		}
+		if (matched)
+			ready_ns = earlier(ready_ns, now_ns + SETTLE_NS);
+		idle(p, now_ns, now_ns + SETTLE_NS / 10);
+	}
+	return EXIT_DONE;
+}
+
+/* ---- sending ---- */
+
+/* Writes the next sample, which was due at `due_ns`; 0 if there is no schedule. */
+static int send_one(struct perf *p, int64_t due_ns)
+{
+	struct perf_sample *s = &p->sample;
+	int rc;
+
+	do {
+		s->late_ns = due_ns ? session_now_ns() - due_ns : 0;
+		rc = apus_write(p->writer, s);
+	} while (rc == APUS_ETIMEDOUT && !session_stopped(&p->session));
+	if (rc != 0)
+		return p->session.stopped ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
+	s->key = s->key + 1 < p->values.keys ? s->key + 1 : 0;
+	s->percent = s->percent < 99 ? s->percent + 1 : 0;
+	p->sent++;
+	return EXIT_DONE;
+}
+
+static bool wants_more(const struct perf *p, uint64_t done)
+{
+	return p->values.count == 0 || done < (uint64_t)p->values.count;
+}
+
+/* When a run of this role ends. A sender without a count stops after 10 s. */
+static int64_t end_of_run(const struct perf *p, bool sends)
+{
+	if (p->values.duration_ns >= 0)
+		return session_deadline(p->values.duration_ns);
+	return sends && p->values.count == 0 ? session_deadline(10 * NS_PER_SEC) : INT64_MAX;
+}
+
+int perf_pub(struct perf *p)
+{
+	int rc = await_peer(p, "sub");
+	int64_t now_ns = session_now_ns(), due_ns = now_ns, end_ns = end_of_run(p, true);
+
+	p->first_ns = now_ns;
+	while (rc == EXIT_DONE && wants_more(p, p->sent) && now_ns < end_ns &&
+	       !is_stopped(p, now_ns)) {
+		for (int i = 0;
+		     i < BURST && rc == EXIT_DONE && due_ns <= now_ns && wants_more(p, p->sent);
+		     i++) {
+			rc = send_one(p, p->values.period_ns ? due_ns : 0);
+			due_ns += p->values.period_ns;
+		}
+		idle(p, now_ns, earlier(due_ns, end_ns));
+		now_ns = session_now_ns();
+	}
+	if (rc == EXIT_DONE && !p->session.stopped) {
+		int acked = apus_writer_wait_acked(p->writer, p->values.timeout_ns);
+
+		if (acked != 0)
+			rc = complain_failed("%s", apus_last_error(acked));
+	}
+	p->last_ns = session_now_ns();
+	p->bytes = p->sent * (PERF_HEADER_BYTES + p->sample.data.length);
+	return rc;
+}
+
+/* ---- receiving ---- */
+
+static void measure(struct perf *p, const struct apus_sample *s, int64_t now_wall_ns)
+{
+	const uint8_t *payload = s->payload;
+	int64_t latency_ns, late_ns;
+
+	p->received++;
+	p->bytes += s->payload_bytes - 4;
+	if (s->payload_bytes < LATE_AT + sizeof(late_ns) || s->info.source_time_ns < 0)
+		return;
+	memcpy(&late_ns, payload + LATE_AT, sizeof(late_ns));
+	late_ns = (int64_t)(le64toh((uint64_t)late_ns) & INT64_MAX);
+	latency_ns = now_wall_ns - s->info.source_time_ns;
+	p->unsynchronised += latency_ns < 0;
+	latency_ns = latency_ns < 0 ? 0 : latency_ns;
+	histogram_add(&p->uncorrected, (uint64_t)latency_ns);
+	histogram_add(&p->corrected, (uint64_t)latency_ns + (uint64_t)late_ns);
+}
+
+/* Takes what is there, and measures the samples written from `since_wall_ns` on. Returns how many
+ * samples with data there were. */
+static int receive(struct perf *p, int64_t since_wall_ns)
+{
+	struct apus_sample samples[TAKE_MAX];
+	int count = apus_take(p->reader, samples, TAKE_MAX, NULL), valid = 0;
+	int64_t now_wall_ns = count > 0 ? wall_ns() : 0;
+
+	for (int i = 0; i < count; i++) {
+		valid += samples[i].info.valid_data;
+		if (samples[i].info.valid_data && samples[i].info.source_time_ns >= since_wall_ns &&
+		    wants_more(p, p->received))
+			measure(p, &samples[i], now_wall_ns);
+	}
+	if (count > 0)
+		apus_return(p->reader, samples, (uint32_t)count);
+	return valid;
+}
+
+static uint64_t lost_by(struct perf *p)
+{
+	struct apus_lost_status status = {0};
+
+	apus_reader_lost_status(p->reader, NULL, &status);
+	return status.total;
+}
+
+int perf_sub(struct perf *p)
+{
+	int64_t now_ns = session_now_ns(), end_ns = end_of_run(p, false);
+
+	while (wants_more(p, p->received) && now_ns < end_ns && !is_stopped(p, now_ns)) {
+		bool has_writers = apus_reader_matched(p->reader) > 0;
+		int count = receive(p, INT64_MIN);
+
+		if (count == 0 && p->received > 0 && !has_writers)
+			break;
+		if (count == 0)
+			idle(p, now_ns, end_ns);
+		now_ns = session_now_ns();
+		if (count > 0) {
+			p->first_ns = p->first_ns ? p->first_ns : now_ns;
+			p->last_ns = now_ns;
+		}
+	}
+	p->lost = lost_by(p);
+	return p->received == 0 || (p->values.count && wants_more(p, p->received)) ? EXIT_TIMED_OUT
+										   : EXIT_DONE;
+}
+
+/* ---- round trips ---- */
+
+/* The answer keeps the bytes and the source time, so the round trip is measured on one clock. */
+static int answer(struct perf *p, const struct apus_sample *s)
+{
+	int rc = apus_write_raw(p->writer,
+				&(struct apus_raw_sample){.source_time_ns = s->info.source_time_ns,
+							  .payload = s->payload,
+							  .payload_bytes = s->payload_bytes});
+
+	p->received++;
+	p->bytes += s->payload_bytes - 4;
+	p->sent += rc == 0;
+	/* A ping that was killed stops acknowledging, and the next one is still to be served. */
+	return rc == 0 || rc == APUS_ETIMEDOUT ? EXIT_DONE
+					       : complain_failed("%s", apus_last_error(rc));
+}
+
+int perf_pong(struct perf *p)
+{
+	int64_t now_ns = session_now_ns(), end_ns = end_of_run(p, false);
+	struct apus_sample samples[TAKE_MAX];
+	int rc = EXIT_DONE;
+
+	while (rc == EXIT_DONE && wants_more(p, p->received) && now_ns < end_ns &&
+	       !is_stopped(p, now_ns)) {
+		int count = apus_take(p->reader, samples, TAKE_MAX, NULL);
+
+		for (int i = 0; i < count && rc == EXIT_DONE; i++)
+			if (samples[i].info.valid_data)
+				rc = answer(p, &samples[i]);
+		if (count > 0)
+			apus_return(p->reader, samples, (uint32_t)count);
+		else
+			idle(p, now_ns, end_ns);
+		now_ns = session_now_ns();
+		if (count > 0) {
+			p->first_ns = p->first_ns ? p->first_ns : now_ns;
+			p->last_ns = now_ns;
+		}
+	}
+	p->lost = lost_by(p);
+	return rc;
+}
+
+/* Sends until `end_ns`, or until the count is reached if the answers are measured. */
+static int ping_until(struct perf *p, int64_t end_ns, int64_t since_wall_ns)
+{
+	int64_t now_ns = session_now_ns(), due_ns = now_ns, period_ns = p->values.period_ns;
+	int rc = EXIT_DONE;
+
+	while (rc == EXIT_DONE && now_ns < end_ns && !is_stopped(p, now_ns) &&
+	       (since_wall_ns == INT64_MAX || wants_more(p, p->sent))) {
+		if (now_ns >= due_ns) {
+			rc = send_one(p, period_ns ? due_ns : 0);
+			due_ns = period_ns ? due_ns + period_ns : now_ns + ANSWER_NS;
+		}
+		if (receive(p, since_wall_ns) == 0)
+			idle(p, now_ns, earlier(due_ns, end_ns));
+		else if (period_ns == 0)
+			due_ns = 0; /* without a rate, each answer prompts the next sample */
+		now_ns = session_now_ns();
+	}
+	return rc;
+}
+
+int perf_ping(struct perf *p)
+{
+	int rc = await_peer(p, "pong");
+	int64_t since_wall_ns, now_ns, end_ns;
+
+	if (rc == EXIT_DONE)
+		rc = ping_until(p, session_deadline(p->values.warm_up_ns), INT64_MAX);
+	/* The answers to the warm-up must not prompt samples of the run. */
+	for (end_ns = session_deadline(SETTLE_NS);
+	     rc == EXIT_DONE && (now_ns = session_now_ns()) < end_ns;)
+		if (receive(p, INT64_MAX) == 0)
+			idle(p, now_ns, end_ns);
+	p->sent = 0;
+	p->first_ns = p->last_ns = session_now_ns();
+	since_wall_ns = wall_ns() - SETTLE_NS / 2;
+	if (rc != EXIT_DONE)
+		return rc;
+	rc = ping_until(p, end_of_run(p, true), since_wall_ns);
+	p->last_ns = session_now_ns();
+	for (end_ns = session_deadline(ANSWER_NS);
+	     p->received < p->sent && (now_ns = session_now_ns()) < end_ns;) {
+		if (receive(p, since_wall_ns) > 0)
+			end_ns = now_ns + ANSWER_NS;
+		else
+			idle(p, now_ns, end_ns);
+	}
+	p->lost = p->sent > p->received ? p->sent - p->received : 0;
+	return rc == EXIT_DONE && p->received == 0 ? EXIT_TIMED_OUT : rc;
+}
