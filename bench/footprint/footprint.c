@@ -48,7 +48,7 @@ static uint64_t reader_bytes(const struct sizes *z)
 
 	if (apus_dp_reader_create(pair.b.worker, &c, &r) != 0)
 		abort();
-	bytes = in_use() - before + (uint64_t)r->pool.slot_bytes * r->pool.slot_count;
+	bytes = in_use() - before + r->pool.segment.bytes;
 	apus_dp_reader_destroy(r);
 	return bytes;
 }

@@ -5,7 +5,7 @@
  * what a look at the liveliness of 1,000 writers costs (items are writers).
  */
 #include "bench/micro/context.h"
-#include "dataplane/rhc/admit.h"
+#include "tests/dataplane/support/history.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -28,13 +28,7 @@ struct fixture {
 	apus_seq seq;
 };
 
-static uint32_t hold(void *context, const struct apus_dp_arrival *arrival)
-{
-	(void)context;
-	return (uint32_t)arrival->seq & 0xffff;
-}
-
-static void release(void *context, uint32_t slot_ref)
+static void release(void *context, uintptr_t slot_ref)
 {
 	(void)context;
 	bench_use(slot_ref);
@@ -46,7 +40,6 @@ static bool open_fixture(struct fixture *f, int policies, uint32_t writers)
 		.exclusive = policies & OWNERSHIP,
 		.separation_ns = policies & SEPARATION ? 10 : 0,
 		.lifespan_ns = APUS_INFINITE_NS,
-		.hold = hold,
 		.history = {.depth = 1,
 			    .max_samples = 16,
 			    .max_samples_per_instance = 1,

@@ -5,7 +5,7 @@
  * reader's affair (stream_bench). The argument is the number of instances the samples go round.
  */
 #include "bench/micro/context.h"
-#include "dataplane/rhc/admit.h"
+#include "tests/dataplane/support/history.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,13 +21,7 @@ struct fixture {
 	apus_seq seq;
 };
 
-static uint32_t hold(void *context, const struct apus_dp_arrival *arrival)
-{
-	(void)context;
-	return (uint32_t)arrival->seq & 0xffff;
-}
-
-static void release(void *context, uint32_t slot_ref)
+static void release(void *context, uintptr_t slot_ref)
 {
 	(void)context;
 	bench_use(slot_ref);
@@ -37,7 +31,6 @@ static bool open_fixture(struct fixture *f, bool keep_all, int64_t separation_ns
 {
 	struct apus_dp_inbox_options o = {.separation_ns = separation_ns,
 					  .lifespan_ns = APUS_INFINITE_NS,
-					  .hold = hold,
 					  .history = {.keep_all = keep_all,
 						      .depth = DEPTH,
 						      .max_samples = DEPTH * INSTANCES_MAX,
@@ -112,7 +105,7 @@ static void store_and_take(struct bench_state *s)
 {
 	static const struct apus_dp_select all;
 	uint32_t count = (uint32_t)bench_range(s, 0);
-	struct apus_dp_loan loan;
+	struct history_loan loan;
 	struct fixture f;
 	int64_t taken = 0;
 
@@ -123,9 +116,8 @@ static void store_and_take(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++) {
 			admit(&f, (uint32_t)f.seq % count);
-			taken += apus_dp_history_access(&f.inbox.history, &all, true, f.now, &loan,
-							1);
-			apus_dp_history_return(&f.inbox.history, loan.entry_idx);
+			taken += history_access(&f.inbox.history, &all, true, f.now, &loan, 1);
+			history_return(&f.inbox.history, loan.entry_idx);
 		}
 	if (taken != bench_iterations(s))
 		bench_skip(s, "samples are missing");

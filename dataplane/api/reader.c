@@ -3,7 +3,7 @@
 #include <apus/status.h>
 
 #include "dataplane/api/entity.h"
-#include "dataplane/reader/express.h"
+#include "dataplane/reader/slot.h"
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
@@ -25,45 +25,59 @@ uint32_t apus_reader_matched(const struct apus_reader *reader)
 	return atomic_load_explicit(&reader->dp->matched, memory_order_relaxed);
 }
 
-/* The time, if it matters to an access: lifespans and deadlines ask for it, and what is sent after one. Under
- * the turn. */
-static struct apus_mono access_time(const struct apus_dp_reader *r)
+/* Reads the clock only if the time matters to an access. Under the worker lock. */
+static inline struct apus_mono access_time(const struct apus_dp_reader *r)
 {
-	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused || r->inbox.peers.leased)
+	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused ||
+	    r->inbox.peers.leased || r->inbox.late.waiting_count)
 		return apus_quick_mono(&r->worker->clock);
 	return r->inbox.history.clock;
 }
 
-/* Is there nothing to take, and nothing that an access would change or be refused for? Under the turn. */
+/* True if an access would return 0 and change nothing. */
 static inline bool is_idle(const struct apus_dp_reader *r)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 
-	return h->first == APUS_DP_NONE && !r->event_raised && !r->any_refused && !h->purges &&
-	       h->loan_count < h->options.max_loans && !r->inbox.late.items &&
+	return h->first == APUS_DP_NONE && r->loan_free != APUS_DP_NONE && !r->event_raised &&
+	       !r->any_refused && !h->purges && !r->inbox.late.waiting_count &&
 	       !r->inbox.peers.leased;
 }
 
-/* Under the turn. */
-static APUS_NOINLINE int access_turn(struct apus_dp_reader *r, struct apus_sample *samples_out,
-				     uint32_t max, const struct apus_select *select,
-				     const struct apus_dp_predicate *query, bool take)
+/* True if a take polls the worker's queue itself, which costs no system call there. A worker with
+ * a descriptor must be woken by what comes. */
+static inline bool polls_queue(const struct apus_dp_reader *r)
 {
-	bool takes_any = take && !select && !query;
-	struct apus_mono now;
+	const struct apus_dp_worker *w = r->worker;
+
+	return r->match_count > r->shm_count && !w->spawned && w->config.queue->is_memory &&
+	       w->event_fd < 0;
+}
+
+/* An application that takes in a loop need not poll the worker in between. */
+static APUS_ALWAYS_INLINE int take_any(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				       uint32_t max)
+{
+	if (r->inbox.history.first == APUS_DP_NONE) {
+		uint32_t count = r->ring ? apus_dp_reader_fetch_into(r, samples_out, max) : 0;
+
+		if (count == 0 && polls_queue(r))
+			count = apus_dp_worker_receive_into(r, samples_out, max);
+		if (count || is_idle(r))
+			return (int)count;
+	}
+	return apus_dp_reader_access_where(r, NULL, NULL, true, access_time(r), samples_out, max);
+}
+
+static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, struct apus_sample *samples_out,
+					 uint32_t max, const struct apus_select *select,
+					 const struct apus_dp_predicate *query, bool take)
+{
 	int n;
 
-	apus_dp_reader_clear_tray(r);
-	/* Who takes in a loop need not poll the worker in between. */
-	if (r->shm_count && r->inbox.history.first == APUS_DP_NONE)
+	if (r->inbox.history.first == APUS_DP_NONE)
 		apus_dp_reader_fetch(r);
-	if (is_idle(r))
-		return 0;
-	now = access_time(r);
-	apus_dp_reader_expire(r, now);
-	n = takes_any ? (int)apus_dp_reader_take_oldest(r, now, samples_out, max) : 0;
-	if (n == 0)
-		n = apus_dp_reader_access_where(r, select, query, take, now, samples_out, max);
+	n = apus_dp_reader_access_where(r, select, query, take, access_time(r), samples_out, max);
 	if (!take && n > 0) /* conditions on read samples may be true now */
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_DATA_AVAILABLE);
 	return n;
@@ -73,7 +87,7 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 					   uint32_t max, const struct apus_select *select,
 					   const struct apus_dp_predicate *query, bool take)
 {
-	int n = APUS_DP_EXPRESS_CLOSED;
+	int n;
 
 	if (!samples_out || max == 0)
 		return APUS_EINVAL;
@@ -83,9 +97,9 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 		return 0; /* its first sample wakes it */
 	apus_dp_worker_take_turn(r->worker);
 	if (take && !select && !query)
-		n = apus_dp_reader_express(r->dp, samples_out, max);
-	if (n == APUS_DP_EXPRESS_CLOSED)
-		n = access_turn(r->dp, samples_out, max, select, query, take);
+		n = take_any(r->dp, samples_out, max);
+	else
+		n = access_selected(r->dp, samples_out, max, select, query, take);
 	apus_dp_worker_end_turn(r->worker);
 	return n;
 }
@@ -149,7 +163,7 @@ apus_instance apus_reader_lookup_instance(struct apus_reader *reader, const void
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	int n;
 
-	if (!sample || !apus_dp_dormant_is_awake(reader->dormant) ||
+	if (!sample || !apus_dp_dormant_is_awake(reader->dormant) || !reader->dp->plan ||
 	    reader->dp->plan->max_bytes == 0 || !apus_dp_alive(reader->fork_count))
 		return APUS_INSTANCE_NONE;
 	n = apus_wire_key_from_sample(reader->dp->plan, sample, key, sizeof(key));
@@ -176,8 +190,9 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
-	i = r->plan->max_bytes ? apus_dp_instances_get(&r->inbox.history.instances, instance)
-			       : NULL;
+	i = r->plan && r->plan->max_bytes
+		    ? apus_dp_instances_get(&r->inbox.history.instances, instance)
+		    : NULL;
 	if (i && i->ever_stored)
 		rc = apus_wire_key_payload(
 			r->plan, apus_dp_instances_key(&r->inbox.history.instances, i),
@@ -190,38 +205,29 @@ int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance,
  * that has ended. */
 static inline bool lacks_a_place(const struct apus_dp_reader *r)
 {
-	return APUS_UNLIKELY(r->any_refused) &&
+	return APUS_UNLIKELY(r->any_refused) && r->plan &&
 	       !apus_dp_instances_room(&r->inbox.history.instances, 0);
-}
-
-static APUS_NOINLINE int return_turn(struct apus_reader *reader, struct apus_sample *samples,
-				     uint32_t count)
-{
-	bool lacked;
-	int rc = 0;
-
-	apus_dp_reader_turn(reader);
-	lacked = lacks_a_place(reader->dp);
-	for (struct apus_sample *s = samples; count > 0; count--, s++)
-		if (s->reserved & APUS_DP_EXPRESS_LOAN
-			    ? apus_dp_reader_express_return(reader->dp, s) != 0
-			    : apus_dp_reader_return(reader->dp, s) != 0)
-			rc = APUS_EINVAL;
-	if (lacked && !lacks_a_place(reader->dp))
-		apus_dp_reader_ask_again(reader->dp, false, access_time(reader->dp));
-	apus_dp_worker_end_turn(reader->worker);
-	return rc;
 }
 
 int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
 {
+	struct apus_dp_reader *r = reader->dp;
+	bool lacked;
+	int rc = 0;
+
 	if (!samples && count)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	if (count == 1 && samples->reserved == APUS_DP_EXPRESS_TRAY)
-		return apus_dp_reader_return_tray(reader->dp, samples);
-	return return_turn(reader, samples, count);
+	apus_dp_reader_turn(reader);
+	lacked = lacks_a_place(r);
+	for (uint32_t i = 0; i < count; i++)
+		if (APUS_UNLIKELY(apus_dp_loan_return(r, &samples[i]) != 0))
+			rc = APUS_EINVAL;
+	if (lacked && !lacks_a_place(r))
+		apus_dp_reader_ask_again(r, false, access_time(r));
+	apus_dp_worker_end_turn(reader->worker);
+	return rc;
 }
 
 int apus_reader_fd(struct apus_reader *reader)

@@ -331,6 +331,7 @@ int apus_reader_lost_status(struct apus_reader *reader, struct apus_observer *ob
 
 	CHECK(reader, status_out);
 	apus_dp_reader_turn(reader);
+	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	total = lost_total(reader->dp);
 	apus_dp_worker_end_turn(reader->worker);
 	*status_out = (struct apus_lost_status){
@@ -351,6 +352,7 @@ int apus_reader_rejected_status(struct apus_reader *reader, struct apus_observer
 	CHECK(reader, status_out);
 	r = reader->dp;
 	apus_dp_reader_turn(reader);
+	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	*status_out = (struct apus_rejected_status){
 		.total = r->inbox.counters.rejected,
 		.last_reason = r->last_refusal,
@@ -370,6 +372,7 @@ int apus_reader_available_status(struct apus_reader *reader, struct apus_observe
 
 	CHECK(reader, status_out);
 	apus_dp_reader_turn(reader);
+	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	total = reader->dp->inbox.counters.available;
 	news = reader->dp->news;
 	apus_dp_worker_end_turn(reader->worker);

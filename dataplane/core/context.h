@@ -149,9 +149,6 @@ struct apus_dp_upcalls {
 	/* From an endpoint to the record of a dormant endpoint; lazy/dormant.h describes them. */
 	void (*wake)(struct apus_dp_dormant *dormant, struct apus_mono now);
 	void (*hand_over)(const struct apus_dp_dormant *dormant);
-	/* From a take that has received datagrams for other endpoints. */
-	void (*interpret)(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, int n,
-			  struct apus_mono now);
 };
 
 struct apus_dp_worker {
@@ -181,8 +178,6 @@ struct apus_dp_worker {
 	/* A take has received for other readers: who visits those when a poll finds work must
 	 * hear. */
 	bool has_untold_work;
-	bool has_spent; /* a take has left giving this one back to who receives next */
-	struct apus_dp_rx spent;
 	struct apus_dp_expected expected;
 
 	struct apus_dp_registry readers, writers; /* under the turn */
@@ -271,17 +266,5 @@ static inline struct apus_dp_dormant *apus_dp_dormant_find(const struct apus_dp_
 
 /** Most datagrams taken from the queue at once. */
 #define APUS_DP_RX_BURST 64
-
-/** Takes datagrams from the queue and returns how many; under the turn. */
-static inline int apus_dp_worker_take_burst(struct apus_dp_worker *w, struct apus_mono now,
-					    struct apus_dp_rx rx_out[APUS_DP_RX_BURST])
-{
-	if (w->has_spent)
-		apus_dp_queue_release(w->config.queue, &w->spent, 1);
-	w->has_spent = false;
-	w->config.queue->now = now;
-	return apus_dp_queue_rx(w->config.queue, w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST,
-				rx_out);
-}
 
 #endif

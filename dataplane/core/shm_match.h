@@ -30,7 +30,7 @@
  *
  * The reader copies the payload into a slot of its own before it looks at it, and gives the writer's slot back at
  * once: nothing is parsed in memory that another process can change. Payloads of a fixed layout need no parsing;
- * large ones stay where they are as long as the reader's history and its application hold them (reader/lent.c), up to
+ * large ones stay where they are as long as the reader's history and its application hold them (reader/slot.c), up to
  * half of the slots the writer grants it: the other half keeps the stream going whatever the reader keeps.
  *
  * Control creates both ends and owns them; a snapshot hands them to the data plane. When the match ends control
@@ -159,10 +159,8 @@ struct apus_dp_shm_in {
 	size_t pool_bytes;
 	struct apus_shm_area *area; /* … its growing pool; control's */
 	uint32_t quota;
-	uint32_t inline_bytes; /* that fit into a cell of the ring */
-	uint32_t lend_max;     /* slots that may stay with the reader's history */
-	uint32_t dated;        /* so many cells from the head on were there at `dated_at` */
-	struct apus_mono dated_at;
+	uint32_t inline_bytes;       /* that fit into a cell of the ring */
+	uint32_t lend_max;           /* slots that may stay with the reader's history */
 	struct apus_mono drained_at; /* when what waited was last admitted */
 	bool ended;                  /* the match has; under the turn */
 	uint64_t assertions, lost;   /* of the page's, those that have been acted on */

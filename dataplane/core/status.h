@@ -80,7 +80,12 @@ struct apus_dp_peer {
 	int64_t lifespan_ns; /* it offers */
 	int32_t strength;    /* ownership strength it offers; may change */
 	bool used;
-	bool swept; /* its lapse has been carried to the instances; for admit.c */
+	/* The rest belongs to dataplane/rhc. */
+	bool swept;                  /* its lapse has been carried to the instances */
+	struct apus_mono standby_at; /* its latest sample that lost to a stronger writer */
+	struct apus_eid publisher;   /* 0: not known */
+	uint32_t steps;              /* the plan of the match: enum apus_dp_step */
+	uint64_t bit;                /* in apus_dp_instance.writers; 0 from match slot 64 on */
 };
 
 /**

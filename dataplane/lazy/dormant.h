@@ -57,6 +57,7 @@ struct apus_dp_dormant {
 		const struct apus_dp_reader_snapshot *reader_snapshot;
 	};
 	struct apus_dp_blueprint *blueprint;
+	const char *topic;             /* of a reader, for its warnings */
 	struct apus_shm_reserve block; /* begins with the writer or reader */
 	struct apus_dp_timer timer;    /* repeats what has not been answered */
 	struct apus_eid eid;

@@ -230,7 +230,7 @@ void apus_dp_dormant_reader_hand_over(const struct apus_dp_dormant *d)
 	/* Writers that the record knew have not changed just now; see count_writers(). */
 	r->inbox.peers.last = (struct apus_guid){0};
 	for (uint32_t i = 0; i < r->match_count; i++) {
-		struct apus_dp_reader_state *s = &r->states[r->order[i]];
+		struct apus_dp_reader_state *s = r->matches[i];
 		const struct apus_dp_dormant_match *m = apus_dp_dormant_match(d, s->match_id);
 
 		if (!m) {
@@ -248,6 +248,7 @@ void apus_dp_dormant_reader_wake(struct apus_dp_dormant *d, struct apus_mono now
 {
 	struct apus_dp_reader *r = d->block.base;
 
+	r->topic = d->topic;
 	r->spent_count = d->sent;
 	apus_counter_add(&r->counters.acknacks_sent, d->sent);
 	apus_counter_add(&r->counters.heartbeats, d->received);

@@ -111,7 +111,7 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 			     apus_seq from, struct apus_mono now)
 {
 	for (uint32_t i = 0; i < reader->match_count; i++) {
-		struct apus_dp_reader_state *s = &reader->states[reader->order[i]];
+		struct apus_dp_reader_state *s = reader->matches[i];
 
 		if (!apus_guid_equal(&s->guid, writer))
 			continue;

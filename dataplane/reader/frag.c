@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reassembly of fragmented samples (RTPS 2.5 §8.4.14), straight into the slot the sample will live in.
+ * Reassembly of fragmented samples (RTPS 2.5 §8.4.14), in the slot that the sample will live in.
  *
- * A reader puts together at most assembly_max samples at a time. One begins with its first fragment, if
- * the sample is wanted, not above the declared size, and a slot is free; so memory is spent only for what
- * arrived. Fragment size and sample size must be those of the first fragment.
+ * A reader reassembles at most assembly_max samples at a time. In a growing pool a slot follows the
+ * bytes that have arrived, so a peer cannot make the reader hold the size that it merely claims.
  *
- * When all places are taken, one whose writer has fallen silent or that cannot be asked for again gives
- * way, then the latest sample of a writer that has several; else the new one has to wait its turn, and is
- * asked for later. So samples are finished in the order in which they are delivered, and a writer that
- * begins many keeps no other out.
+ * When all places are taken, a sample whose writer is silent or best-effort gives way, then the
+ * latest sample of a writer that has several. Otherwise the new sample is requested later.
  *
- * Requests (NACK_FRAG) name up to 256 missing fragments, no more than fit a small socket buffer unless
- * the writer itself holds back (an Apus writer does). The next request leaves as soon as those have
- * come, when a HEARTBEAT says that nothing more is on its way, or after a pause. So a sample of any size
- * passes through a socket buffer of any size.
+ * A NACK_FRAG names up to 256 missing fragments, and no more than fit a small socket buffer unless
+ * the writer paces itself, as an Apus writer does. The next request leaves when those have come,
+ * when a HEARTBEAT says that no more are on their way, or after a pause.
  */
 #include "dataplane/reader/internal.h"
 
-#include <string.h>
-
-#define NONE APUS_SHM_NO_SLOT
+/* The smallest fragments in which a sample of the largest size is accepted. */
+#define FRAGMENT_BYTES_MIN 256
+/* A slot may always be this large, or so many times the bytes that have arrived. */
+#define ROOM_FREE_BYTES  (UINT64_C(256) << 10)
+#define ROOM_PER_ARRIVED 4
 
 /* A fragment that came less than this ago means that more may be on their way. */
 #define QUIET_NS (1 * APUS_NS_PER_MS)
@@ -50,15 +48,15 @@ static struct apus_dp_assembly *find(struct apus_dp_reader *r, const struct apus
 				     apus_seq seq)
 {
 	for (uint32_t i = 0; i < r->config.assembly_max; i++)
-		if (r->assemblies[i].state == s && r->assemblies[i].seq == seq)
+		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq == seq)
 			return &r->assemblies[i];
 	return NULL;
 }
 
 static void end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 {
-	if (a->slot != NONE)
-		apus_shm_pool_release(&r->pool, a->slot);
+	if (a->sample.slot)
+		apus_dp_slot_release(r, a->sample.slot);
 	a->state->assembly_count--;
 	a->state = NULL;
 }
@@ -81,9 +79,9 @@ static uint32_t choose(struct apus_dp_reader *r, const struct apus_dp_reader_sta
 
 		if (apus_mono_before(a->last, oldest->last))
 			oldest = a;
-		if (a->state == s ? a->seq > seq
+		if (a->state == s ? a->sample.seq > seq
 				  : s->assembly_count == 0 && a->state->assembly_count > 1)
-			latest = !latest || a->seq > latest->seq ? a : latest;
+			latest = !latest || a->sample.seq > latest->sample.seq ? a : latest;
 	}
 	if (!oldest->state->reliable || now.ns - oldest->last.ns >= STALE_NS)
 		return give_way(r, oldest);
@@ -110,7 +108,8 @@ static struct apus_dp_assembly *place(struct apus_dp_reader_state *s, apus_seq s
 
 /* A sample that can never be stored is settled, or it would be offered for ever: when it is the next one, and at a
  * second fragment, for the first may be forged. */
-static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, struct apus_mono now)
+static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint32_t bytes,
+			     struct apus_mono now)
 {
 	const struct apus_wire_seqset behind = {.base = seq + 1};
 
@@ -122,15 +121,61 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, struc
 	if (s->reliable && s->window.started && seq != s->window.next)
 		return;
 	s->too_large_seq = 0;
-	apus_counter_add(&s->reader->counters.too_large, 1);
+	apus_dp_reader_too_large(s, bytes);
 	/* As irrelevant, not as delivered: a forged one must not count as proof that the number exists. */
 	if (s->reliable)
 		apus_dp_window_gap(&s->window, seq, &behind);
 	else
 		apus_dp_window_done(&s->window, seq);
-	apus_dp_reader_lose(s);
 	if (s->held_first)
 		apus_dp_reader_drain(s, now);
+	apus_dp_reader_note_lost(s);
+}
+
+uint32_t apus_dp_assembly_fragments_max(const struct apus_dp_reader *r)
+{
+	return r->config.assembly_max ? r->config.payload_bytes_max / FRAGMENT_BYTES_MIN + 1 : 0;
+}
+
+static uint32_t bitmap_bytes(uint32_t fragment_count)
+{
+	return (fragment_count + 63) / 64 * (uint32_t)sizeof(uint64_t);
+}
+
+uint32_t apus_dp_assembly_slot_bytes(uint32_t room_bytes, uint32_t fragment_count)
+{
+	return room_bytes + (fragment_count ? 7 + bitmap_bytes(fragment_count) : 0);
+}
+
+/* Moves a sample into a slot that has room for its first `end` bytes. Returns false if too little
+ * has arrived to justify that, or without memory. The fragment is then requested again later. */
+static bool make_room(struct apus_dp_reader *r, struct apus_dp_assembly *a, uint64_t end)
+{
+	uint64_t room = ROOM_FREE_BYTES + (uint64_t)a->have * a->fragment_bytes * ROOM_PER_ARRIVED +
+			2 * (uint64_t)a->state->largest_bytes;
+	struct apus_dp_slot *slot, *old = a->sample.slot;
+	uint64_t *bits;
+
+	if (room > a->sample_bytes || r->pool.fixed_bytes)
+		room = a->sample_bytes;
+	if (end > room)
+		return false;
+	slot = apus_dp_slot_new(r, apus_dp_assembly_slot_bytes((uint32_t)room, a->fragment_count));
+	if (!slot)
+		return false;
+	bits = (uint64_t *)(((uintptr_t)apus_dp_slot_room(slot) + room + 7) & ~(uintptr_t)7);
+	if (old) {
+		memcpy(apus_dp_slot_room(slot), old->payload, a->room_bytes);
+		memcpy(bits, a->bits, bitmap_bytes(a->fragment_count));
+		apus_dp_slot_release(r, old);
+	} else {
+		memset(bits, 0, bitmap_bytes(a->fragment_count));
+	}
+	slot->bytes = a->sample_bytes;
+	a->sample.slot = slot;
+	a->bits = bits;
+	a->room_bytes = (uint32_t)room;
+	return true;
 }
 
 static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
@@ -141,38 +186,34 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 	uint32_t count =
 		f->sample_bytes / f->fragment_bytes + (f->sample_bytes % f->fragment_bytes != 0);
 	struct apus_dp_assembly *a;
-	uint32_t slot;
 
-	if (count > r->assembly_fragments) {
+	if (count > apus_dp_assembly_fragments_max(r)) {
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return NULL;
 	}
 	a = place(s, f->seq, now);
 	if (!a)
 		return NULL;
-	slot = apus_shm_pool_acquire(&r->pool);
-	if (slot == NONE) {
-		apus_counter_add(&r->counters.no_slot, 1);
-		return NULL;
-	}
 	*a = (struct apus_dp_assembly){
 		.state = s,
-		.bits = r->assembly_bits +
-			(size_t)(a - r->assemblies) * ((r->assembly_fragments + 63) / 64),
-		.seq = f->seq,
-		.source = origin->timestamp,
-		.slot = slot,
+		.sample = {.seq = f->seq,
+			   .source = origin->timestamp,
+			   .change = f->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
+			   .key_only = f->key_only,
+			   .has_hash = f->qos.has_key_hash},
+		.last = now,
 		.sample_bytes = f->sample_bytes,
 		.fragment_bytes = f->fragment_bytes,
 		.fragment_count = count,
-		.change = (uint8_t)(f->qos.status_info &
-				    (APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED)),
-		.key_only = f->key_only,
-		.has_hash = f->qos.has_key_hash,
 	};
-	apus_dp_marks_read(&f->qos, &a->marks);
-	memcpy(a->key_hash, f->qos.key_hash, 16);
-	memset(a->bits, 0, ((size_t)count + 63) / 64 * sizeof(*a->bits));
+	if (!make_room(r, a, 0)) {
+		a->state = NULL;
+		apus_dp_reader_note_limit(r, APUS_DP_REFUSED_SLOTS, APUS_INSTANCE_NONE,
+					  !s->reliable);
+		return NULL;
+	}
+	apus_dp_marks_read(&f->qos, &a->sample.marks);
+	memcpy(a->sample.key_hash, f->qos.key_hash, 16);
 	s->assembly_count++;
 	return a;
 }
@@ -197,8 +238,7 @@ static void note_answer(struct apus_dp_assembly *a, struct apus_mono now)
 /* What a fragment says of the filter holds for the sample as long as the filter is the same. */
 static void note_filter_info(struct apus_dp_assembly *a, const struct apus_wire_data_frag *f)
 {
-	enum apus_dp_filter_word word =
-		apus_dp_reader_filter_word(a->state, f->qos.filter_info, f->qos.filter_info_bytes);
+	enum apus_dp_filter_word word = apus_dp_reader_filter_word(a->state, &f->qos);
 
 	if (word == APUS_DP_FILTER_UNKNOWN)
 		return;
@@ -220,7 +260,7 @@ static void expect_next(struct apus_dp_reader *r, const struct apus_dp_assembly 
 	e->next = (struct apus_dp_guess){
 		.reader = r,
 		.state = a->state,
-		.seq = a->seq,
+		.seq = a->sample.seq,
 		.assembly_idx = (uint32_t)(a - r->assemblies),
 		.fragment_idx = k,
 		.head_bytes = (uint32_t)(f->payload - e->datagram),
@@ -230,15 +270,17 @@ static void expect_next(struct apus_dp_reader *r, const struct apus_dp_assembly 
 void apus_dp_reader_place(const struct apus_dp_guess *guess, struct apus_dp_rx_place *place)
 {
 	const struct apus_dp_assembly *a = &guess->reader->assemblies[guess->assembly_idx];
-	uint32_t at = guess->fragment_idx * a->fragment_bytes;
+	uint32_t at = guess->fragment_idx * a->fragment_bytes, bytes;
 
 	/* It may have ended since. */
-	if (a->state != guess->state || a->seq != guess->seq ||
+	if (a->state != guess->state || a->sample.seq != guess->seq ||
 	    guess->fragment_idx >= a->fragment_count || has(a, guess->fragment_idx))
 		return;
-	place->base = apus_dp_reader_slot(guess->reader, a->slot) + at;
-	place->room_bytes =
-		a->sample_bytes - at < a->fragment_bytes ? a->sample_bytes - at : a->fragment_bytes;
+	bytes = a->sample_bytes - at < a->fragment_bytes ? a->sample_bytes - at : a->fragment_bytes;
+	if (at + bytes > a->room_bytes)
+		return;
+	place->base = apus_dp_slot_room(a->sample.slot) + at;
+	place->room_bytes = bytes;
 	place->head_bytes = guess->head_bytes;
 }
 
@@ -264,7 +306,7 @@ static bool is_placed(const struct apus_dp_reader_state *s, const struct apus_wi
 static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		 const struct apus_wire_data_frag *f, const uint8_t *payload, struct apus_mono now)
 {
-	uint8_t *sample = apus_dp_reader_slot(r, a->slot);
+	uint8_t *sample = apus_dp_slot_room(a->sample.slot);
 
 	for (uint32_t k = f->first - 1; k < f->first - 1 + f->count; k++) {
 		size_t from = (size_t)(k - (f->first - 1)) * f->fragment_bytes;
@@ -296,27 +338,18 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 		     const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_assembly whole = *a;
-	struct apus_dp_incoming in = {
-		.seq = whole.seq,
-		.source = whole.source,
-		.change = whole.change,
-		.key_only = whole.key_only,
-		.payload = apus_dp_reader_slot(r, whole.slot),
-		.payload_bytes = whole.sample_bytes,
-		.key_hash = whole.has_hash ? whole.key_hash : NULL,
-		.marks = whole.marks,
-		.origin = origin,
-	};
+	struct apus_dp_pending sample = a->sample;
+	struct apus_dp_arrival arrival;
 
-	if (whole.filter_generation == r->inbox.filter_generation)
-		in.filter_word = whole.filter_word;
-
-	r->slot_payload_bytes[whole.slot] = whole.sample_bytes;
-	a->slot = NONE;
+	sample.received = origin->received;
+	apus_dp_pending_arrival(&sample, &arrival);
+	if (a->filter_generation == r->inbox.filter_generation)
+		arrival.filter_word = a->filter_word;
+	if (s->largest_bytes < a->sample_bytes)
+		s->largest_bytes = a->sample_bytes;
+	a->sample.slot = NULL;
 	end(r, a);
-	apus_dp_reader_arrive(s, &in, now);
-	apus_shm_pool_release(&r->pool, whole.slot);
+	apus_dp_reader_arrive(s, &arrival, origin, now);
 	apus_dp_reader_sweep_fragments(s);
 }
 
@@ -327,6 +360,7 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 	enum apus_dp_seq_verdict v;
 	struct apus_dp_assembly *a;
 	const uint8_t *payload = is_placed(state, f) ? r->worker->expected.placed : f->payload;
+	uint64_t end_bytes;
 
 	apus_counter_add(&r->counters.fragments, 1);
 	if (state->local || state->shm)
@@ -339,7 +373,7 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 		return;
 	}
 	if (f->sample_bytes > r->config.payload_bytes_max) {
-		settle_too_large(state, f->seq, now);
+		settle_too_large(state, f->seq, f->sample_bytes, now);
 		return;
 	}
 	a = find(r, state, f->seq);
@@ -351,7 +385,9 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return;
 	}
-	fill(r, a, f, payload, now);
+	end_bytes = (uint64_t)(f->first - 1) * f->fragment_bytes + f->payload_bytes;
+	if (end_bytes <= a->room_bytes || make_room(r, a, end_bytes))
+		fill(r, a, f, payload, now);
 	if (a->have == a->fragment_count)
 		complete(state, a, origin, now);
 	else if (state->reliable && a->asked && a->asked_left == 0)
@@ -370,7 +406,7 @@ void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state)
 
 		if (a->state != state)
 			continue;
-		if (apus_dp_window_check(&state->window, a->seq) != APUS_DP_SEQ_DUPLICATE &&
+		if (apus_dp_window_check(&state->window, a->sample.seq) != APUS_DP_SEQ_DUPLICATE &&
 		    state->match_id)
 			continue;
 		apus_counter_add(&r->counters.incomplete, 1);
@@ -416,7 +452,7 @@ static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 		    struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->seq};
+	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->sample.seq};
 	bool quiet =
 		a->settled || now.ns - a->last.ns >= QUIET_NS || (a->asked && a->asked_left == 0);
 	bool repeated;
@@ -460,7 +496,7 @@ void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_se
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 
-		if (a->state == state && a->seq <= last && !a->asked)
+		if (a->state == state && a->sample.seq <= last && !a->asked)
 			asks = a->settled = true;
 	}
 	/* What room was refused to comes back for room: that must not turn in circles. */
@@ -494,7 +530,7 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
-		apus_seq bit = a->seq - set->base;
+		apus_seq bit = a->sample.seq - set->base;
 
 		places += a->state == NULL;
 		if (a->state == state && bit >= 0 && bit < (apus_seq)set->num_bits)
@@ -537,7 +573,8 @@ static struct apus_dp_assembly *next_above(struct apus_dp_reader_state *s, apus_
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 
-		if (a->state == s && a->seq > seq && (!next || a->seq < next->seq))
+		if (a->state == s && a->sample.seq > seq &&
+		    (!next || a->sample.seq < next->sample.seq))
 			next = a;
 	}
 	return next;
@@ -551,7 +588,8 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 	int64_t wait_ns = SILENT_MAX_NS;
 	struct apus_mono due;
 
-	for (struct apus_dp_assembly *a = next_above(state, 0); a; a = next_above(state, a->seq)) {
+	for (struct apus_dp_assembly *a = next_above(state, 0); a;
+	     a = next_above(state, a->sample.seq)) {
 		int64_t own_ns;
 
 		if (ask_for(state, a, &budget, now))

@@ -58,8 +58,8 @@ static struct apus_dp_reader_state *next_state(const struct apus_dp_reader_state
 		*idx = 0;
 	}
 	for (; r; r = r->group_next, *idx = 0) {
-		while (*idx < r->config.match_max) {
-			struct apus_dp_reader_state *s = &r->states[(*idx)++];
+		while (*idx < r->states_used) {
+			struct apus_dp_reader_state *s = r->states[(*idx)++];
 
 			if (s->match_id == 0 || !same_publisher(s, of) || !r->inbox.sets)
 				continue;
@@ -135,7 +135,7 @@ static void settle_others(struct apus_dp_reader_state *of, apus_seq group, bool 
 bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 {
 	struct apus_dp_reader *r = context;
-	struct apus_dp_reader_state *s = &r->states[slot];
+	struct apus_dp_reader_state *s = r->states[slot];
 	struct apus_dp_set *set = set_of(s);
 	int done;
 

@@ -1,31 +1,56 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Samples that arrived out of order wait here until those before them are settled. */
+/* Samples that have come out of order wait here for those in front of them. */
 #include "dataplane/reader/internal.h"
 
-#include <string.h>
+/* Held samples take no more memory than this, but a few of any size may wait. */
+#define HELD_BYTES_MAX (UINT64_C(16) << 20)
+#define HELD_ALWAYS    4
 
-#define NONE APUS_SHM_NO_SLOT
-
-static void free_held(struct apus_dp_reader *r, struct apus_dp_held *h)
+void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arrival *a)
 {
-	if (h->slot != NONE)
-		apus_shm_pool_release(&r->pool, h->slot);
+	*a = (struct apus_dp_arrival){
+		.seq = p->seq,
+		.source_time = p->source,
+		.received = p->received,
+		.payload = p->slot ? p->slot->payload : NULL,
+		.payload_bytes = p->slot ? p->slot->bytes : 0,
+		.slot_ref = p->slot ? (uintptr_t)p->slot : APUS_DP_NONE,
+		.key_hash = p->has_hash ? p->key_hash : NULL,
+		.marks = &p->marks,
+		.change = p->change,
+		.has_data = p->slot && !p->key_only,
+	};
+}
+
+/* Takes the first held sample out. The caller owns its slot. */
+static struct apus_dp_pending pop(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_held *h = s->held_first;
+
+	s->held_first = h->next;
+	*(h->next ? &h->next->prev : &s->held_last) = NULL;
 	h->next = r->held_free;
 	r->held_free = h;
+	r->held_count--;
+	r->held_bytes -= h->sample.slot ? h->sample.slot->bytes : 0;
+	return h->sample;
 }
 
-static void unlink_held(struct apus_dp_reader_state *s, struct apus_dp_held *h)
+static void drop_first(struct apus_dp_reader_state *s)
 {
-	*(h->prev ? &h->prev->next : &s->held_first) = h->next;
-	*(h->next ? &h->next->prev : &s->held_last) = h->prev;
+	struct apus_dp_slot *slot = pop(s).slot;
+
+	if (slot)
+		apus_dp_slot_release(s->reader, slot);
 }
 
-/* Into the list by sequence number, from the end, where it nearly always belongs. */
-static void link_held(struct apus_dp_reader_state *s, struct apus_dp_held *h)
+/* Searches from the end, where a sample nearly always belongs. */
+static void insert(struct apus_dp_reader_state *s, struct apus_dp_held *h)
 {
 	struct apus_dp_held *after = s->held_last;
 
-	while (after && after->seq > h->seq)
+	while (after && after->sample.seq > h->sample.seq)
 		after = after->prev;
 	h->prev = after;
 	h->next = after ? after->next : s->held_first;
@@ -33,132 +58,65 @@ static void link_held(struct apus_dp_reader_state *s, struct apus_dp_held *h)
 	*(h->next ? &h->next->prev : &s->held_last) = h;
 }
 
-/* NULL: there is none. */
-static struct apus_dp_held *free_place(struct apus_dp_reader *r)
-{
-	if (r->held_free || r->held_used >= r->config.held_max)
-		return r->held_free;
-	return &r->held_memory[r->held_used];
-}
-
-/* Returns where the payload of `h` is kept, NULL without room; sets *slot if that is a slot. */
-static const uint8_t *keep_payload(struct apus_dp_reader *r, const struct apus_dp_held *h,
-				   const struct apus_dp_incoming *in, uint32_t *slot)
-{
-	size_t small_bytes = r->config.held_small_bytes;
-
-	if (small_bytes && in->payload_bytes <= small_bytes)
-		return memcpy(r->held_small + (size_t)(h - r->held_memory) * small_bytes,
-			      in->payload, in->payload_bytes);
-	/* A sample put together from fragments lies in a slot already. */
-	*slot = apus_dp_reader_slot_of(r, in->payload);
-	if (*slot == NONE)
-		*slot = apus_dp_reader_store(r, in->payload, in->payload_bytes);
-	else
-		apus_shm_pool_hold(&r->pool, *slot);
-	return *slot == NONE ? NULL : apus_dp_reader_slot(r, *slot);
-}
-
-void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_incoming *in)
+void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_held *h = free_place(r);
-	const uint8_t *payload = NULL;
-	uint32_t slot = NONE;
+	struct apus_dp_slot *slot =
+		a->slot_ref == APUS_DP_NONE ? NULL : apus_dp_slot_of(a->slot_ref);
+	bool has_room = r->held_count < r->config.held_max &&
+			(r->held_count < HELD_ALWAYS || r->held_bytes < HELD_BYTES_MAX);
+	struct apus_dp_held *h;
 
-	if (in->payload_bytes > r->config.payload_bytes_max) {
-		apus_counter_add(&r->counters.too_large, 1);
-		return;
-	}
-	if (h && in->payload)
-		payload = keep_payload(r, h, in, &slot);
-	if (!h || (in->payload && !payload)) {
+	if (a->payload_bytes > r->config.payload_bytes_max)
+		return; /* it is counted when it comes again, in order */
+	if (has_room && a->payload && !slot)
+		slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
+	if (!has_room || (a->payload && !slot)) {
+		if (slot)
+			apus_dp_slot_release(r, slot);
 		apus_counter_add(&r->counters.held_full, 1);
 		return;
 	}
-	if (h == r->held_free)
-		r->held_free = h->next;
-	else
-		r->held_used++;
-	*h = (struct apus_dp_held){
-		.seq = in->seq,
-		.source = in->source,
-		.payload = payload,
+	h = r->held_free ? r->held_free : &r->held_memory[r->held_used++];
+	r->held_free = r->held_free ? h->next : NULL;
+	h->sample = (struct apus_dp_pending){
+		.seq = a->seq,
+		.source = a->source_time,
+		.received = a->received,
 		.slot = slot,
-		.payload_bytes = in->payload_bytes,
-		.change = in->change,
-		.key_only = in->key_only,
-		.has_hash = in->key_hash != NULL,
-		.marks = in->marks,
+		.marks = a->marks ? *a->marks : (struct apus_dp_marks){0},
+		.change = a->change,
+		.key_only = !a->has_data,
+		.has_hash = a->key_hash != NULL,
 	};
-	if (in->key_hash)
-		memcpy(h->key_hash, in->key_hash, 16);
-	link_held(s, h);
-	apus_dp_window_hold(&s->window, in->seq);
+	if (a->key_hash)
+		memcpy(h->sample.key_hash, a->key_hash, 16);
+	insert(s, h);
+	r->held_count++;
+	r->held_bytes += a->payload_bytes;
+	apus_dp_window_hold(&s->window, a->seq);
 	apus_counter_add(&r->counters.held, 1);
 }
 
-/* Settles one number after admission; false if the sample was refused. */
-bool apus_dp_reader_settle(struct apus_dp_reader_state *s, apus_seq seq,
-			   enum apus_dp_admit_result result)
-{
-	if (result == APUS_DP_MALFORMED && s->reliable) {
-		apus_dp_window_reject(&s->window, seq);
-		return true;
-	}
-	if (apus_dp_admit_settles(result)) {
-		apus_dp_window_done(&s->window, seq);
-		return true;
-	}
-	apus_dp_window_refuse(&s->window, seq);
-	s->reader->any_refused = true;
-	return false;
-}
-
-/* Delivers held samples whose turn has come. */
 void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_reader *r = s->reader;
 	apus_seq seq;
 
-	/* A GAP or HEARTBEAT may have passed over held samples that are not wanted any more. */
-	while (s->held_first && s->held_first->seq < s->window.next) {
-		struct apus_dp_held *h = s->held_first;
+	/* A GAP or HEARTBEAT may have passed over held samples that are no longer wanted. */
+	while (s->held_first && s->held_first->sample.seq < s->window.next)
+		drop_first(s);
+	while (s->held_first && apus_dp_window_ready(&s->window, &seq)) {
+		const struct apus_dp_pending sample = pop(s);
+		struct apus_dp_arrival a;
 
-		unlink_held(s, h);
-		free_held(r, h);
-	}
-	while (apus_dp_window_ready(&s->window, &seq)) {
-		struct apus_dp_held *h = s->held_first;
-		struct apus_dp_incoming in;
-		bool stored;
-
-		if (!h || h->seq != seq)
-			break; /* cannot happen: the window holds what the list holds */
-		in = (struct apus_dp_incoming){
-			.seq = h->seq,
-			.source = h->source,
-			.change = h->change,
-			.key_only = h->key_only,
-			.payload = h->payload,
-			.payload_bytes = h->payload_bytes,
-			.key_hash = h->has_hash ? h->key_hash : NULL,
-			.marks = h->marks,
-		};
-		stored = apus_dp_reader_settle(s, seq, apus_dp_reader_admit(s, &in, now));
-		unlink_held(s, h);
-		free_held(r, h);
-		if (!stored)
+		apus_dp_pending_arrival(&sample, &a);
+		if (!apus_dp_reader_deliver(s, &a, NULL, now))
 			break;
 	}
 }
 
-void apus_dp_reader_drop_held(struct apus_dp_reader_state *state)
+void apus_dp_reader_drop_held(struct apus_dp_reader_state *s)
 {
-	while (state->held_first) {
-		struct apus_dp_held *h = state->held_first;
-
-		unlink_held(state, h);
-		free_held(state->reader, h);
-	}
+	while (s->held_first)
+		drop_first(s);
 }

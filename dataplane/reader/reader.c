@@ -1,91 +1,73 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A reader's life: its memory, and the slots payloads lie in; see reader.h. */
-#include "base/fresh.h"
-#include "dataplane/reader/group.h"
+/* The life and the memory of a reader; see reader.h. */
 #include "dataplane/core/keyplan.h"
+#include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
-#include "wire/cdr/coder.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#define NONE APUS_SHM_NO_SLOT
+/* What a reader begins with where a limit follows use. */
+#define FIRST_MATCHES 2
+#define FIRST_LOANS   8
 
-static void release_slot(void *context, uint32_t slot_ref)
+/* A match state beyond those that came with the reader. */
+struct added_state {
+	struct apus_dp_reader_state state;
+	struct apus_dp_window_bits bits;
+};
+
+/* ---- what the history calls ----------------------------------------------------------------- */
+
+static void release_slot(void *context, uintptr_t slot_ref)
 {
-	struct apus_dp_reader *r = context;
-
-	if (APUS_UNLIKELY(apus_dp_ref_is_lent(slot_ref)))
-		apus_dp_lent_release(r, slot_ref);
-	else
-		apus_shm_pool_release(&r->pool, slot_ref);
+	apus_dp_slot_release(context, apus_dp_slot_of(slot_ref));
 }
 
-static void hash_key(const void *context, const uint8_t *key, size_t key_bytes,
-		     uint8_t hash_out[16])
+static void retain_slot(void *context, uintptr_t slot_ref)
 {
-	apus_wire_key_hash(context, key, key_bytes, hash_out);
+	(void)context;
+	apus_dp_slot_of(slot_ref)->holders++;
 }
 
-static void hash_key_fast(const void *context, const uint8_t *key, size_t key_bytes,
-			  uint8_t hash_out[16])
+bool apus_dp_reader_passes(void *context, const struct apus_dp_sample *entry)
 {
-	/* Keys of the table are canonical. */
-	(void)apus_wire_key_hash_fast(context, key, key_bytes, hash_out);
+	const struct apus_dp_inbox *inbox = &((const struct apus_dp_reader *)context)->inbox;
+	const struct apus_dp_slot *slot = apus_dp_slot_of(entry->record.slot_ref);
+
+	return !inbox->filter ||
+	       inbox->filter(inbox->filter_context, slot->payload, slot->bytes) == APUS_DP_PASS;
 }
 
-/* Copies a payload into a slot and zeroes the padding to a multiple of 4. */
-uint32_t apus_dp_reader_store(struct apus_dp_reader *r, const uint8_t *payload, size_t bytes)
+static void hash_key(const void *plan, const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
 {
-	uint32_t slot = apus_shm_pool_acquire(&r->pool);
-
-	if (slot == NONE) {
-		apus_counter_add(&r->counters.no_slot, 1);
-		return NONE;
-	}
-	apus_wire_copy_short(apus_dp_reader_slot(r, slot), payload, bytes);
-	r->slot_payload_bytes[slot] = (uint32_t)bytes;
-	return slot;
+	apus_wire_key_hash(plan, key, key_bytes, hash_out);
 }
 
-/* The slot that a payload lies in already, because its sample was held back; else NONE. */
-uint32_t apus_dp_reader_slot_of(const struct apus_dp_reader *r, const uint8_t *payload)
+static void hash_key_xcdr1(const void *plan, const uint8_t *key, size_t key_bytes,
+			   uint8_t hash_out[16])
 {
-	uintptr_t base = (uintptr_t)r->pool.segment.base;
-	uintptr_t at = (uintptr_t)payload;
-
-	if (at < base || at >= base + (size_t)r->pool.slot_bytes * r->pool.slot_count)
-		return NONE;
-	return (uint32_t)((at - base) / r->pool.slot_bytes);
+	(void)apus_wire_key_hash_fast(plan, key, key_bytes, hash_out); /* the key is canonical */
 }
 
-static uint32_t hold_payload(void *context, const struct apus_dp_arrival *arrival)
-{
-	struct apus_dp_reader *r = context;
-	uint32_t slot;
+/* ---- creation ------------------------------------------------------------------------------- */
 
-	if (r->lending.shm) {
-		r->lending.taken = true;
-		return apus_dp_lent_hold(r, r->lending.shm, r->lending.slot, arrival->payload,
-					 (uint32_t)arrival->payload_bytes);
-	}
-	slot = apus_dp_reader_slot_of(r, arrival->payload);
-	if (slot == NONE)
-		return apus_dp_reader_store(r, arrival->payload, arrival->payload_bytes);
-	apus_shm_pool_hold(&r->pool, slot);
-	return slot;
+static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limit, uint32_t first,
+			    uint32_t ceiling)
+{
+	return r->config.grows & limit && first < ceiling ? first : ceiling;
 }
 
-/* What the inbox is created with, completed. */
 static void complete_options(struct apus_dp_reader *r)
 {
 	struct apus_dp_inbox_options *o = &r->config.inbox;
+	struct apus_dp_instances_options *t = &o->history.instances;
 
-	o->hold = hold_payload;
-	o->hold_context = r;
+	o->retain = retain_slot;
+	o->passes = apus_dp_reader_passes;
 	o->history.release = release_slot;
 	o->history.release_context = r;
+	o->history.grows = r->config.grows & APUS_GROWS_SAMPLES;
 	if (r->config.subscriber) {
 		o->history.stamp = &r->config.subscriber->stamp;
 		if (o->coherent && r->config.subscriber->access_scope == APUS_SCOPE_GROUP) {
@@ -93,116 +75,95 @@ static void complete_options(struct apus_dp_reader *r)
 			o->group_context = r;
 		}
 	}
-	o->history.instances.zeroed = true;
-	o->history.instances.key_bytes_max = r->plan->max_bytes;
-	o->history.instances.match_count_max = r->config.match_max;
-	if (r->plan->max_bytes == 0) {
-		o->history.instances.capacity = 1;
-	} else {
-		o->history.instances.key_hash = hash_key;
-		o->history.instances.alias_hash = r->plan->fast_differs ? hash_key_fast : NULL;
-		o->history.instances.key_hash_context = r->plan;
+	t->zeroed = true;
+	t->budget = r->worker->config.budget;
+	t->key_bytes_max = r->plan->max_bytes;
+	t->match_count_max = r->match_capacity;
+	t->grows = r->config.grows & APUS_GROWS_INSTANCES && t->key_bytes_max;
+	if (t->key_bytes_max == 0) {
+		t->capacity = 1;
+		return;
 	}
+	t->key_hash = hash_key;
+	t->alias_hash = r->plan->fast_differs ? hash_key_xcdr1 : NULL;
+	t->key_hash_context = r->plan;
 }
 
-/* An array of none might be NULL, which says that there is no memory. */
-static uint32_t at_least_one(uint32_t count)
+/* Returns the memory of the inbox. The parts that an idle reader touches come first. */
+static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, size_t *bytes_out)
 {
-	return count ? count : 1;
-}
-
-/* What matches need: touched when there are any. Short arrays come first, and share their page
- * with the first states. */
-static size_t lay_out_matches(struct apus_dp_reader *r, void *base)
-{
-	uint32_t n = r->config.match_max;
-	size_t at = 0;
-
-	r->order = apus_shm_reserve_part(base, &at, n, sizeof(*r->order));
-	r->order_new = apus_shm_reserve_part(base, &at, n, sizeof(*r->order_new));
-	r->states = apus_shm_reserve_part(base, &at, n, sizeof(*r->states));
-	if (!r->config.sink)
-		r->config.inbox.peers =
-			apus_shm_reserve_part(base, &at, n, sizeof(*r->config.inbox.peers));
-	return at;
-}
-
-static uint32_t slot_count(const struct apus_dp_reader *r)
-{
-	const struct apus_dp_history_options *o = &r->config.inbox.history;
-	uint32_t waiting = r->config.held_max + r->config.assembly_max + 1;
-
-	if (r->config.sink)
-		return waiting;
-	return o->max_samples + o->max_loans + waiting +
-	       (r->config.inbox.late ? o->instances.capacity : 0);
-}
-
-/* What samples need: all of it zero until there are some. The inbox comes first and is returned. */
-static void *lay_out_samples(struct apus_dp_reader *r, void *base, size_t inbox_bytes,
-			     size_t *bytes_out)
-{
-	const struct apus_dp_history_options *o = &r->config.inbox.history;
-	size_t words = (r->assembly_fragments + 63) / 64;
+	const uint32_t n = r->match_capacity;
 	size_t at = 0;
 	void *inbox = apus_shm_reserve_part(base, &at, 1, inbox_bytes);
 
-	if (!r->config.sink)
-		r->key_slots = apus_shm_reserve_part(
-			base, &at, (size_t)o->max_samples + o->instances.capacity + o->max_loans,
-			sizeof(*r->key_slots));
-	r->slot_payload_bytes =
-		apus_shm_reserve_part(base, &at, slot_count(r), sizeof(*r->slot_payload_bytes));
-	r->window_bits =
-		apus_shm_reserve_part(base, &at, r->config.match_max, sizeof(*r->window_bits));
-	r->held_memory = apus_shm_reserve_part(base, &at, at_least_one(r->config.held_max),
-					       sizeof(*r->held_memory));
-	r->assemblies = apus_shm_reserve_part(base, &at, at_least_one(r->config.assembly_max),
-					      sizeof(*r->assemblies));
-	r->assembly_bits = apus_shm_reserve_part(base, &at, at_least_one(r->config.assembly_max),
-						 words * sizeof(*r->assembly_bits));
-	r->held_small =
-		apus_shm_reserve_part(base, &at, r->config.held_max, r->config.held_small_bytes);
+	r->states = apus_shm_reserve_part(base, &at, n, sizeof(void *));
+	r->matches = apus_shm_reserve_part(base, &at, n, sizeof(void *));
+	r->matches_new = apus_shm_reserve_part(base, &at, n, sizeof(void *));
+	r->first_states = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_states));
+	r->first_bits = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_bits));
+	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
+	r->assemblies =
+		apus_shm_reserve_part(base, &at, r->config.assembly_max, sizeof(*r->assemblies));
+	r->held_memory =
+		apus_shm_reserve_part(base, &at, r->config.held_max, sizeof(*r->held_memory));
 	*bytes_out = at;
 	return inbox;
 }
 
-/* Smallest fragment size provided for: peers cut to 1.3 KB and more, the smallest IPv4 MTU leaves 400. */
-#define FRAGMENT_BYTES_MIN 256
-
-static int create_samples(struct apus_dp_reader *r, struct apus_shm_arena *arena)
+static int init_tables(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 {
-	size_t inbox_bytes = 0, bytes;
+	const uint32_t follow_use = APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES;
+	size_t inbox_bytes = r->config.sink ? 0 : apus_dp_inbox_bytes(&r->config.inbox), bytes;
 	void *inbox;
 	int rc;
 
-	if (!r->config.sink) {
-		inbox_bytes = apus_dp_inbox_bytes(&r->config.inbox);
-		if (inbox_bytes == 0)
-			return APUS_ELIMIT;
-	}
-	r->assembly_fragments = r->config.payload_bytes_max / FRAGMENT_BYTES_MIN + 1;
-	lay_out_samples(r, NULL, inbox_bytes, &bytes);
-	rc = apus_shm_reserve_in(arena, bytes, r->worker->config.segment_flags, &r->reserve);
+	if (!r->config.sink && inbox_bytes == 0)
+		return APUS_ELIMIT;
+	lay_out(r, NULL, inbox_bytes, &bytes);
+	rc = apus_shm_reserve_in(arena, bytes,
+				 r->config.grows & follow_use ? APUS_SHM_LAZY
+							      : r->worker->config.segment_flags,
+				 &r->memory);
 	if (rc != 0)
 		return rc;
-	inbox = lay_out_samples(r, r->reserve.base, inbox_bytes, &bytes);
-	/* An arena that only measures has no memory to prepare. */
-	if (inbox && !r->config.sink) {
-		rc = apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox);
-		if (rc != 0)
-			return rc;
-		r->inbox_ready = true;
+	inbox = lay_out(r, r->memory.base, inbox_bytes, &bytes);
+	if (inbox && !r->config.sink) /* an arena that only measures has no memory */
+		return apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox);
+	r->inbox.peers.due_ns = r->inbox.late.due_ns = INT64_MAX;
+	r->inbox.history.first = APUS_DP_NONE;
+	apus_dp_deadlines_init(&r->inbox.history.instances.deadlines, NULL, 0);
+	return 0;
+}
+
+/* With declared limits there is a slot for every sample that the reader can hold. */
+static int init_pool(struct apus_dp_reader *r, struct apus_shm_arena *arena)
+{
+	const struct apus_dp_reader_config *c = &r->config;
+	const struct apus_dp_history_options *h = &c->inbox.history;
+	uint32_t count = c->held_max + c->assembly_max + 1;
+	int rc;
+
+	if (c->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)) {
+		apus_dp_pool_init(&r->pool, r->worker->config.budget);
+		return 0;
 	}
-	return apus_shm_pool_init_in(
-		arena, &r->pool, APUS_DP_SLOT_PAYLOAD + ((r->config.payload_bytes_max + 3) & ~3u),
-		slot_count(r), r->worker->config.segment_flags);
+	if (!c->sink)
+		count += h->max_samples + h->max_loans +
+			 (c->inbox.late && !h->instances.grows ? h->instances.capacity : 0);
+	rc = apus_dp_pool_init_fixed(&r->pool,
+				     apus_dp_assembly_slot_bytes(c->payload_bytes_max,
+								 apus_dp_assembly_fragments_max(r)),
+				     count, arena, r->worker->config.segment_flags);
+	if (rc == 0 && (c->inbox.last_value || (c->inbox.late && h->instances.grows)))
+		apus_dp_pool_allow_growth(&r->pool, r->worker->config.budget);
+	return rc;
 }
 
 int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
 			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena)
 {
+	const struct apus_dp_history_options *h = &config->inbox.history;
 	int rc;
 
 	r->worker = worker;
@@ -211,30 +172,43 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->plan = plan;
 	r->alarm.fn = apus_dp_reader_alarm;
 	r->event_fd = -1;
+	r->loan_free = APUS_DP_NONE;
 	if (config->match_max == 0 || config->payload_bytes_max < 4)
 		return APUS_EINVAL;
-	if (!config->sink)
+	r->match_capacity = first_count(r, APUS_GROWS_MATCHES, FIRST_MATCHES, config->match_max);
+	r->first_state_count = r->match_capacity;
+	if (!config->sink) {
 		complete_options(r);
-	rc = apus_shm_reserve_in(arena, lay_out_matches(r, NULL), APUS_SHM_LAZY, &r->match_memory);
-	if (rc != 0)
-		return rc;
-	lay_out_matches(r, r->match_memory.base);
-	rc = create_samples(r, arena);
-	return rc ? rc : apus_dp_lent_init(r);
+		apus_wire_key_path_init(&r->key_path, plan);
+		r->is_queue =
+			h->keep_all && plan->max_bytes == 0 && config->inbox.separation_ns <= 0;
+		r->loan_capacity = first_count(r, APUS_GROWS_SAMPLES, FIRST_LOANS, h->max_loans);
+		while (r->loan_mask + 1 < h->max_loans && r->loan_mask < UINT32_MAX / 2)
+			r->loan_mask = 2 * r->loan_mask + 1;
+	}
+	rc = init_tables(r, arena);
+	return rc ? rc : init_pool(r, arena);
 }
 
-void apus_dp_reader_fini(struct apus_dp_reader *reader)
+void apus_dp_reader_fini(struct apus_dp_reader *r)
 {
-	for (uint32_t i = 0; reader->inbox.history.loan_count && i < reader->config.lent_max; i++)
-		(void)apus_dp_lent_pass_back(reader, APUS_DP_LENT_REF + i);
-	if (reader->inbox_ready)
-		apus_dp_inbox_fini(&reader->inbox);
-	apus_shm_pool_fini(&reader->pool);
-	apus_shm_unreserve(&reader->reserve);
-	apus_fresh_free(reader->lents, reader->config.lent_max, sizeof(*reader->lents));
-	apus_shm_unreserve(&reader->match_memory);
-	if (reader->event_fd >= 0)
-		close(reader->event_fd);
+	struct apus_budget *budget = r->worker->config.budget;
+
+	for (uint32_t idx = 0; idx < r->loans_used; idx++)
+		if (r->loans[idx].next_free == APUS_DP_LOAN_OUT)
+			apus_dp_loan_close(r, idx);
+	if (r->inbox.history.entries)
+		apus_dp_inbox_fini(&r->inbox);
+	for (uint32_t slot = r->first_state_count; slot < r->states_used; slot++) {
+		free(r->states[slot]);
+		apus_budget_refund(budget, sizeof(struct added_state));
+	}
+	apus_dp_block_fini(&r->match_block, budget);
+	apus_dp_block_fini(&r->loan_block, budget);
+	apus_dp_pool_fini(&r->pool);
+	apus_shm_unreserve(&r->memory);
+	if (r->event_fd >= 0)
+		close(r->event_fd);
 }
 
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,
@@ -265,4 +239,64 @@ void apus_dp_reader_destroy(struct apus_dp_reader *reader)
 	apus_dp_reader_fini(reader);
 	apus_dp_keyplan_release(reader->plan);
 	free(reader);
+}
+
+/* ---- matches -------------------------------------------------------------------------------- */
+
+void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
+{
+	uint32_t wanted = count > 2 * r->match_capacity ? count : 2 * r->match_capacity;
+	uint32_t n = wanted < r->config.match_max ? wanted : r->config.match_max;
+	const struct apus_dp_array arrays[] = {
+		{&r->states, n, sizeof(void *), r->states_used, 0},
+		{&r->matches, n, sizeof(void *), r->match_count, 0},
+		{&r->matches_new, n, sizeof(void *), 0, 0},
+	};
+
+	if (count <= r->match_capacity || n == r->match_capacity ||
+	    (!r->config.sink && n > r->inbox.peers.capacity &&
+	     !apus_dp_inbox_add_slots(&r->inbox, n)))
+		return;
+	if (apus_dp_block_resize(&r->match_block, arrays, APUS_ARRAY_LENGTH(arrays), NULL,
+				 r->worker->config.budget) == 0)
+		r->match_capacity = n;
+}
+
+static bool add_state(struct apus_dp_reader *r)
+{
+	struct apus_budget *budget = r->worker->config.budget;
+	uint32_t slot = r->states_used;
+	struct added_state *added;
+
+	if (slot == r->match_capacity)
+		return false;
+	if (slot < r->first_state_count) {
+		r->states[slot] = &r->first_states[slot];
+		r->states[slot]->window.bits = &r->first_bits[slot];
+	} else {
+		if (!apus_budget_charge(budget, sizeof(*added)))
+			return false;
+		added = calloc(1, sizeof(*added));
+		if (!added) {
+			apus_budget_refund(budget, sizeof(*added));
+			return false;
+		}
+		added->state.window.bits = &added->bits;
+		r->states[slot] = &added->state;
+	}
+	r->states_used++;
+	return true;
+}
+
+struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r)
+{
+	uint32_t slot = 0;
+
+	while (slot < r->states_used && r->states[slot]->match_id)
+		slot++;
+	if (slot == r->states_used && !add_state(r))
+		return NULL;
+	*r->states[slot] = (struct apus_dp_reader_state){
+		.reader = r, .slot = slot, .window.bits = r->states[slot]->window.bits};
+	return r->states[slot];
 }

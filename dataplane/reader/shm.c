@@ -1,200 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The reader's end of matches through shared memory; see shm_match.h. Everything a descriptor says is bounded
- * before it is used; a writer that writes nonsense loses its own match's samples and nothing else.
+ * The reader's end of matches through shared memory; see core/shm_match.h. A descriptor is untrusted
+ * input. A writer that writes nonsense loses the samples of its own match and nothing else.
  */
-#include "dataplane/reader/express.h"
-#include "dataplane/core/shm_match.h"
-#include "wire/cdr/coder.h"
+#include "dataplane/reader/receive.h"
 
-#include <apus/core.h>
-
-#include <string.h>
-
-/* Samples taken from one ring before the next one has its turn. */
+/* Cells taken from one ring before the next ring is polled. */
 #define BURST 64
+/* A take that finds nothing polls this many rings more: that is quicker than the next call. */
+#define SPINS 48
+/* A best-effort writer that displaces as fast as the reader claims wins every contest. */
+#define CLAIM_ATTEMPTS 8
+/* While the application keeps taking, a poll leaves a queue's samples in the ring for this long. */
+#define LEFT_NS (100 * APUS_NS_PER_US)
 
-/* Marks of the sample in a slot, as its writer has written them. */
-static void read_marks(const uint8_t *payload, struct apus_dp_marks *out)
+/* Flags of the cells that are neither a sample nor the end of a set. */
+#define CONTROL_FLAGS (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_SWITCH)
+
+static inline uint8_t flags_of(const struct apus_shm_desc *d)
 {
-	memcpy(out, payload - APUS_DP_SLOT_PAYLOAD, sizeof(*out));
-	if (out->related_seq <= 0) {
-		out->related_seq = 0;
-		out->related_writer = (struct apus_guid){0};
-	}
+	return (uint8_t)(d->word[2] >> 24);
 }
 
-/* The end of a set; it has no slot. */
-static void understand_end(const struct apus_shm_desc *d, struct apus_dp_incoming *in_out)
+static inline uint32_t bytes_of(const struct apus_shm_desc *d)
 {
-	uint64_t began = d->word[2] >> 32;
-
-	*in_out = (struct apus_dp_incoming){.seq = (apus_seq)d->word[0]};
-	in_out->marks.coherent_seq = APUS_WIRE_SEQ_UNKNOWN;
-	in_out->marks.group_seq = (apus_seq)d->word[3];
-	if (began)
-		in_out->marks.group_coherent_seq = (apus_seq)(d->word[3] + 1 - began);
+	return (uint32_t)(d->word[2] >> 32);
 }
 
-/* A sample on its way out of the ring. */
-struct found {
-	struct apus_shm_desc desc;
-	struct apus_dp_incoming in;
-	uint32_t slot; /* APUS_SHM_NO_SLOT: it has none */
-	uint64_t
-		payload[APUS_SHM_INLINE_MAX / 8 + APUS_SHM_CELL_ALIGN]; /* if it came in the ring */
-};
+/* ---- control cells -------------------------------------------------------------------------- */
 
-/* A descriptor as it may be used; false: it contradicts itself or its past. Fetches what lies in the cell. */
-static bool understand(const struct apus_dp_reader_state *s, struct found *f)
-{
-	struct apus_dp_shm_in *end = s->shm;
-	const struct apus_shm_desc *d = &f->desc;
-	uint8_t flags = (uint8_t)(d->word[2] >> 24);
-	uint32_t payload_bytes = (uint32_t)(d->word[2] >> 32);
-
-	if (APUS_UNLIKELY((apus_seq)d->word[0] <= s->shm_last))
-		return false;
-	f->slot = APUS_SHM_NO_SLOT;
-	if (flags & APUS_DP_SHM_END) {
-		understand_end(d, &f->in);
-		return true;
-	}
-	f->in = (struct apus_dp_incoming){
-		.seq = (apus_seq)d->word[0],
-		.source = {(int64_t)d->word[3]},
-		.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
-		.key_only = flags & APUS_DP_SHM_KEY_ONLY,
-		.payload_bytes = payload_bytes,
-	};
-	if (flags & APUS_DP_SHM_INLINE) {
-		if (payload_bytes > end->inline_bytes)
-			return false;
-		f->in.payload = (const uint8_t *)f->payload;
-		apus_shm_ring_payload(&end->ring, f->payload, payload_bytes);
-		return true;
-	}
-	f->slot = (uint32_t)d->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	f->in.payload = apus_dp_shm_in_payload(end, apus_shm_ring_cell(&end->ring, 0), f->slot,
-					       payload_bytes);
-	if (!f->in.payload)
-		return false;
-	if (flags & APUS_DP_SHM_MARKED)
-		read_marks(f->in.payload, &f->in.marks);
-	return true;
-}
-
-/* Judges what is between the last number and this one. The match begins behind what did not concern us, though its
- * first samples may have been filtered out. */
-static void look_back(struct apus_dp_reader_state *s, const struct apus_shm_desc *d)
-{
-	if (s->began == 0)
-		s->began =
-			d->word[1] < d->word[0] ? (apus_seq)d->word[1] + 1 : (apus_seq)d->word[0];
-	s->shm_hole = s->shm_last && (apus_seq)d->word[1] > s->shm_last;
-}
-
-/* How many samples a reliable writer says it has given up since it was last asked. */
-static uint64_t newly_lost(struct apus_dp_shm_in *end)
-{
-	/* Relaxed: ordered by the stamp of the cell behind the hole. */
-	uint64_t total = apus_shm_load(&end->page->lost, relaxed), before = end->lost;
-
-	if (total > before)
-		end->lost = total;
-	return end->lost - before;
-}
-
-/* Numbers that concerned a best-effort reader and never came. Among them may be some that its filter has rejected; of
- * these the ring knows nothing, but how many descriptors went. */
-static void note_skipped(struct apus_dp_reader_state *s, const struct apus_shm_desc *d,
-			 uint64_t displaced)
-{
-	uint64_t lost = 0;
-
-	if (!s->reliable && s->shm_hole) {
-		lost = d->word[1] - (uint64_t)s->shm_last;
-		if (s->reader->inbox.filter && displaced < lost)
-			lost = displaced ? displaced : 1;
-	}
-	if (s->reliable && (apus_seq)d->word[1] > s->shm_last)
-		lost = newly_lost(s->shm);
-	s->window.lost += lost;
-	s->shm_last = (apus_seq)d->word[0];
-	apus_dp_reader_note_lost(s);
-}
-
-static void give_back(struct apus_dp_reader_state *s, uint32_t slot)
-{
-	if (slot != APUS_SHM_NO_SLOT)
-		apus_shm_return(s->shm->page->returned, slot);
-}
-
-/* Admits the sample where it lies, or a copy of it. False: no room, and it is to be offered again. Otherwise the
- * slot has gone back, unless it stays. */
-static bool admit(struct apus_dp_reader_state *s, struct found *f, struct apus_mono now)
-{
-	struct apus_dp_incoming *in = &f->in;
-	struct apus_dp_reader *r = s->reader;
-	const uint8_t *payload = in->payload;
-	uint32_t own = APUS_SHM_NO_SLOT;
-	enum apus_dp_admit_result result;
-	bool stays = false;
-
-	if (in->payload_bytes == 0 || in->payload_bytes > r->config.payload_bytes_max) {
-		in->payload = NULL;
-	} else if (f->slot != APUS_SHM_NO_SLOT && !in->key_only &&
-		   apus_dp_lent_fits(s, payload, in->payload_bytes)) {
-		r->lending.shm = s->shm;
-		r->lending.slot = f->slot;
-		r->lending.taken = false;
-	} else {
-		own = apus_dp_reader_store(r, payload, in->payload_bytes);
-		if (own == APUS_SHM_NO_SLOT)
-			return false;
-		in->payload = apus_dp_reader_slot(r, own);
-	}
-	apus_counter_add(&r->counters.received, 1);
-	result = apus_dp_reader_admit(s, in, now);
-	if (r->lending.shm) {
-		stays = r->lending.taken;
-		r->lending.shm = NULL;
-	}
-	if (own != APUS_SHM_NO_SLOT)
-		apus_shm_pool_release(&r->pool, own);
-	if (result == APUS_DP_REFUSED)
-		return false;
-	if (!stays)
-		give_back(s, f->slot);
-	return true;
-}
-
-static void refuse_ring(struct apus_dp_reader_state *s)
-{
-	s->shm->ring.broken = true;
-}
-
-/* The writer has asserted its liveliness so often; each time counts once, from the ring or from the
- * page. */
+/* Each assertion of liveliness counts once, whether it comes in the ring or in the page. */
 static void note_assertions(struct apus_dp_reader_state *s, uint64_t total, struct apus_mono now)
 {
-	if (total <= s->shm->assertions || s->reader->config.sink)
+	if (total <= s->shm->assertions)
 		return;
 	s->shm->assertions = total;
-	apus_dp_reader_assert_local(s->reader, s->match_id, now);
+	apus_dp_reader_assert_writer(s, now);
 }
 
-/* An assertion of liveliness, if it is one. */
-static bool is_assertion(struct apus_dp_reader_state *s, const struct apus_shm_desc *d,
-			 struct apus_mono now)
-{
-	if (!(d->word[2] >> 24 & APUS_DP_SHM_ASSERTION))
-		return false;
-	note_assertions(s, d->word[3], now);
-	return true;
-}
-
-/* Goes on in the other ring. False: there is none, or not at that position. */
+/* Goes on in the other ring. Returns false if there is none, or none at that position. */
 static bool switch_rings(struct apus_dp_shm_in *end, uint64_t position)
 {
 	struct apus_shm_ring_reader next = end->other;
@@ -209,83 +53,7 @@ static bool switch_rings(struct apus_dp_shm_in *end, uint64_t position)
 	return true;
 }
 
-/* Takes one sample of a reliable writer: it leaves the ring when it has been admitted. */
-static bool take_reliable(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct found f;
-
-	if (apus_shm_ring_peek(&s->shm->ring, &f.desc) != APUS_SHM_DONE)
-		return false;
-	if (is_assertion(s, &f.desc, now)) {
-		apus_shm_ring_advance(&s->shm->ring);
-		return true;
-	}
-	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH) {
-		apus_shm_ring_advance(&s->shm->ring);
-		apus_shm_ring_give(&s->shm->ring);
-		return switch_rings(s->shm, f.desc.word[3]);
-	}
-	if (!understand(s, &f)) {
-		refuse_ring(s);
-		return false;
-	}
-	if (f.slot != APUS_SHM_NO_SLOT && apus_dp_lent_may_wait(s, f.in.payload_bytes, now))
-		return false;
-	look_back(s, &f.desc);
-	if (!admit(s, &f, now)) {
-		s->shm_stalled = s->reader->any_refused = true;
-		return false;
-	}
-	note_skipped(s, &f.desc, 0);
-	apus_shm_ring_advance(&s->shm->ring);
-	return true;
-}
-
-/* Takes the next sample of a reliable writer into a slot, if its payload is in its cell and there is nothing else to it;
- * false: anything else, which take_reliable() judges. */
-static APUS_ALWAYS_INLINE bool take_small(struct apus_dp_reader_state *s,
-					  struct apus_dp_run_item *item_out)
-{
-	struct apus_dp_shm_in *end = s->shm;
-	struct apus_dp_reader *r = s->reader;
-	struct apus_shm_desc d;
-	uint32_t bytes, slot;
-
-	if (r->pool.free_count == 0 || apus_shm_ring_peek(&end->ring, &d) != APUS_SHM_DONE)
-		return false;
-	bytes = (uint32_t)(d.word[2] >> 32);
-	if ((d.word[2] >> 24 & 0xff) != APUS_DP_SHM_INLINE || bytes == 0 ||
-	    bytes > end->inline_bytes || bytes > r->config.payload_bytes_max ||
-	    (apus_seq)d.word[0] <= s->shm_last || (apus_seq)d.word[1] > s->shm_last)
-		return false;
-	slot = apus_shm_pool_acquire(&r->pool);
-	apus_wire_copy_short(apus_dp_reader_slot(r, slot),
-			     apus_shm_ring_content(apus_shm_ring_cell(&end->ring, 0)), bytes);
-	r->slot_payload_bytes[slot] = bytes;
-	*item_out = (struct apus_dp_run_item){
-		.seq = (apus_seq)d.word[0], .source_time = {(int64_t)d.word[3]}, .slot_ref = slot};
-	s->shm_last = (apus_seq)d.word[0];
-	apus_shm_ring_advance(&end->ring);
-	return true;
-}
-
-/* Small samples in a row, where nothing but room has a say; returns how many were admitted. */
-static int take_run(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct apus_dp_run_item items[BURST];
-	uint32_t room, n = 0;
-
-	if (!s->reliable || s->reader->config.sink || !apus_shm_ring_is_ready(&s->shm->ring))
-		return 0;
-	room = apus_dp_admit_run_room(&s->reader->inbox, s->slot, BURST, now);
-	while (n < room && take_small(s, &items[n]))
-		apus_shm_ring_read_ahead(&s->shm->ring, ++n);
-	if (n)
-		apus_dp_reader_admit_run(s, items, n, now);
-	return (int)n;
-}
-
-/* What was left in the broadcast ring is in our own now. False: it is nonsense, we are there. */
+/* The writer has moved what was left in the broadcast ring into the reader's own. */
 static bool obey_recall(struct apus_dp_shm_in *end)
 {
 	if (!end->follows) {
@@ -296,118 +64,285 @@ static bool obey_recall(struct apus_dp_shm_in *end)
 	return switch_rings(end, 0);
 }
 
-/* The writer displaces what is being taken: looked at again so many times. It wins every contest if it is as fast as
- * its reader, which must not wait for it. */
-#define CLAIM_ATTEMPTS 8
-
-static bool take_best_effort(struct apus_dp_reader_state *s, struct apus_mono now)
+/* A best-effort reader has claimed the cell already. */
+static APUS_NOINLINE bool obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t argument,
+			       struct apus_mono now)
 {
-	struct apus_shm_ring_reader *ring = &s->shm->ring;
-	bool is_claimed = false, is_understood = false;
-	uint64_t displaced = 0;
-	struct found f;
-
-	for (int i = 0; i < CLAIM_ATTEMPTS && !is_claimed; i++) {
-		enum apus_shm_ring_result found = apus_shm_ring_look(ring, &f.desc);
-
-		if (found != APUS_SHM_DONE)
-			return found == APUS_SHM_RECALLED && obey_recall(s->shm);
-		/* Before it is ours: its cell is the writer's again then. What it says may be nonsense till then. */
-		is_understood = understand(s, &f);
-		is_claimed = apus_shm_ring_claim(ring, &displaced) == APUS_SHM_DONE;
+	if (s->reliable) {
+		apus_shm_ring_advance(&s->shm->ring);
+		apus_shm_ring_give(&s->shm->ring);
 	}
-	if (!is_claimed)
-		return false;
-	if (is_assertion(s, &f.desc, now))
-		return true;
-	if (f.desc.word[2] >> 24 & APUS_DP_SHM_SWITCH)
-		return switch_rings(s->shm, f.desc.word[3]);
-	if (!is_understood) {
-		refuse_ring(s);
-		return false;
-	}
-	look_back(s, &f.desc);
-	note_skipped(s, &f.desc, displaced);
-	/* What was refused is lost. */
-	if (!admit(s, &f, now))
-		give_back(s, f.slot);
+	if (!(flags & APUS_DP_SHM_ASSERTION))
+		return switch_rings(s->shm, argument);
+	note_assertions(s, argument, now);
 	return true;
 }
 
-/* There is no room for what is in the ring; its writer may want to know whether we are there. */
-static void answer(struct apus_dp_shm_page *page)
-{
-	/* Relaxed: numbers, and nothing goes with them. */
-	uint64_t asked = apus_shm_load(&page->asked, relaxed);
+/* ---- losses --------------------------------------------------------------------------------- */
 
-	if (asked != apus_shm_load(&page->answered, relaxed))
-		apus_shm_store(&page->answered, asked, relaxed);
+/* Samples that a reliable writer has given up since the reader last asked. */
+static uint64_t newly_lost(struct apus_dp_shm_in *end)
+{
+	/* Relaxed: ordered by the stamp of the cell behind the hole. */
+	uint64_t total = apus_shm_load(&end->page->lost, relaxed), before = end->lost;
+
+	if (total > before)
+		end->lost = total;
+	return end->lost - before;
+}
+
+/* The number in front of this sample, `before`, is not the last one received. A match begins behind
+ * numbers that did not concern the reader. displaced: cells that a best-effort ring has lost. */
+static APUS_NOINLINE void note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before,
+				    uint64_t displaced)
+{
+	uint64_t lost;
+
+	if (s->began == 0)
+		s->began = (uint64_t)before < (uint64_t)seq ? before + 1 : seq;
+	if (before <= s->shm_last)
+		return;
+	s->damaged |= s->shm_last != 0;
+	if (s->reliable) {
+		lost = newly_lost(s->shm);
+	} else {
+		/* The hole may contain numbers that the filter rejected, of which the ring knows
+		 * nothing. */
+		lost = s->shm_last ? (uint64_t)(before - s->shm_last) : displaced;
+		if (s->reader->inbox.filter && displaced < lost)
+			lost = displaced ? displaced : 1;
+	}
+	apus_dp_reader_lose(s->reader, lost);
+}
+
+/* ---- one cell ------------------------------------------------------------------------------- */
+
+/* What a cell gives beside the arrival. */
+struct extras {
+	uint32_t ticket; /* of the writer's buffer; APUS_DP_NONE: the cell names none */
+	struct apus_dp_marks marks;
+};
+
+/* Describes a cell that has no inline payload. Returns false if the descriptor is nonsense. */
+static APUS_NOINLINE bool describe_other(struct apus_dp_shm_in *end, struct apus_shm_desc d,
+					 struct apus_dp_arrival *a, struct extras *x)
+{
+	if (flags_of(&d) & APUS_DP_SHM_END) {
+		x->marks = (struct apus_dp_marks){.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
+						  .group_seq = (apus_seq)d.word[3]};
+		if (bytes_of(&d))
+			x->marks.group_coherent_seq = (apus_seq)(d.word[3] + 1 - bytes_of(&d));
+		*a = (struct apus_dp_arrival){
+			.seq = a->seq, .slot_ref = APUS_DP_NONE, .marks = &x->marks};
+		return true;
+	}
+	x->ticket = (uint32_t)d.word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
+	a->payload = apus_dp_shm_in_payload(end, apus_shm_ring_cell(&end->ring, 0), x->ticket,
+					    bytes_of(&d));
+	if (a->payload && flags_of(&d) & APUS_DP_SHM_MARKED) {
+		memcpy(&x->marks, a->payload - APUS_DP_SLOT_PAYLOAD, sizeof(x->marks));
+		if (x->marks.related_seq <= 0) {
+			x->marks.related_seq = 0;
+			x->marks.related_writer = (struct apus_guid){0};
+		}
+		a->marks = &x->marks;
+	}
+	return a->payload != NULL;
+}
+
+/* Moves the payload out of reach of its writer, or borrows it. It stays unread if it is too large.
+ * Returns false if there is no slot. */
+static APUS_ALWAYS_INLINE bool secure(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				      uint32_t ticket)
+{
+	struct apus_dp_slot *slot = NULL;
+	uint32_t bytes = (uint32_t)a->payload_bytes;
+
+	if (APUS_UNLIKELY(bytes - 1 >= s->reader->config.payload_bytes_max)) {
+		a->payload = NULL;
+		a->has_data = false;
+		return true;
+	}
+	if (ticket != APUS_DP_NONE && a->has_data)
+		slot = apus_dp_slot_borrow(s, ticket, a->payload, bytes);
+	if (!slot)
+		slot = apus_dp_slot_copy(s->reader, a->payload, bytes);
+	if (APUS_UNLIKELY(!slot))
+		return false;
+	a->payload = slot->payload;
+	a->slot_ref = (uintptr_t)slot;
+	return true;
+}
+
+/* After admission of a sample in a buffer of the writer's. stays: the cell stays in the ring. */
+static APUS_NOINLINE void settle_ticket(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+					uint32_t ticket, bool is_borrowed, bool stays)
+{
+	if (!is_borrowed && !stays)
+		apus_shm_return(s->shm->page->returned, ticket);
+	if (is_borrowed && a->slot_ref == APUS_DP_NONE)
+		apus_counter_add(&s->reader->counters.lent, 1);
+	if (is_borrowed && stays) {
+		apus_dp_slot_cancel(s->reader, apus_dp_slot_of(a->slot_ref));
+		a->slot_ref = APUS_DP_NONE;
+	}
+}
+
+enum step { STOP, GO_ON, CONTESTED };
+
+/* Takes the cell at the head. A reliable ring keeps the cell until its sample is admitted, so the
+ * head is the acknowledgement. A best-effort cell may be overwritten until it is claimed. */
+static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
+					      const apus_shm_word *cell,
+					      const struct apus_shm_desc d, bool may_bypass,
+					      struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_shm_in *end = s->shm;
+	const uint8_t flags = flags_of(&d);
+	struct apus_dp_arrival a = {
+		.seq = (apus_seq)d.word[0],
+		.source_time = {(int64_t)d.word[3]},
+		.payload = apus_shm_ring_content(cell),
+		.payload_bytes = bytes_of(&d),
+		.slot_ref = APUS_DP_NONE,
+		.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
+		.has_data = !(flags & APUS_DP_SHM_KEY_ONLY),
+		.refused_before = s->refused == (apus_seq)d.word[0],
+		.may_bypass = may_bypass,
+	};
+	bool is_sane = a.seq > s->shm_last, has_slot = true, is_borrowed = false, stays;
+	enum apus_dp_admit_result result;
+	uint32_t ticket = APUS_DP_NONE;
+	uint64_t displaced = 0;
+	struct extras x;
+
+	if (APUS_LIKELY((flags & (CONTROL_FLAGS | APUS_DP_SHM_END | APUS_DP_SHM_INLINE)) ==
+			APUS_DP_SHM_INLINE)) {
+		is_sane &= a.payload_bytes <= end->inline_bytes;
+		has_slot = is_sane && secure(s, &a, APUS_DP_NONE);
+	} else if (!(flags & CONTROL_FLAGS)) {
+		x.ticket = APUS_DP_NONE;
+		is_sane = is_sane && describe_other(end, d, &a, &x);
+		ticket = x.ticket;
+	}
+	if (!s->reliable && apus_shm_ring_claim(&end->ring, &displaced) != APUS_SHM_DONE) {
+		if (a.slot_ref != APUS_DP_NONE)
+			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
+		return CONTESTED;
+	}
+	if (APUS_UNLIKELY(flags & CONTROL_FLAGS))
+		return obey(s, flags, d.word[3], batch->now) ? GO_ON : STOP;
+	if (APUS_UNLIKELY(!is_sane)) {
+		end->ring.broken = true;
+		return STOP;
+	}
+	if (ticket != APUS_DP_NONE) {
+		if (s->reliable && apus_dp_lent_may_wait(s, bytes_of(&d), batch->now))
+			return STOP;
+		has_slot = secure(s, &a, ticket);
+		is_borrowed = a.slot_ref != APUS_DP_NONE &&
+			      a.payload != apus_dp_slot_room(apus_dp_slot_of(a.slot_ref));
+	}
+	if (APUS_UNLIKELY((apus_seq)d.word[1] != s->shm_last || s->shm_last == 0))
+		note_hole(s, a.seq, (apus_seq)d.word[1], displaced);
+	apus_counter_add(&r->counters.received, 1);
+	result = APUS_LIKELY(has_slot) ? apus_dp_reader_receive(s, &a, batch)
+				       : apus_dp_reader_lack_slot(s, &a);
+	stays = result == APUS_DP_REFUSED && s->reliable;
+	if (ticket != APUS_DP_NONE)
+		settle_ticket(s, &a, ticket, is_borrowed, stays);
+	if (a.slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
+	if (APUS_UNLIKELY(stays)) {
+		s->shm_stalled = r->any_refused = true;
+		return STOP;
+	}
+	s->shm_last = (apus_seq)d.word[0];
+	if (s->reliable)
+		apus_shm_ring_advance(&end->ring);
+	return GO_ON;
+}
+
+/* ---- one ring ------------------------------------------------------------------------------- */
+
+/* True if samples are as well off in the ring as in the history: the writer waits for the reader,
+ * and no sample that waits can displace another or change its state. */
+static inline bool is_queue(const struct apus_dp_reader_state *s)
+{
+	return s->reader->is_queue && s->reliable && apus_dp_shm_in_pushes_back(s->shm);
+}
+
+/* Admits a burst, and returns how many cells it has consumed. It ends early when the taker has got
+ * a sample directly and can take no more that way. */
+static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+	struct apus_dp_batch batch = {.now = now, .taker = taker};
+	uint32_t taken = 0, contests = 0;
+
+	apus_dp_batch_begin(r, now);
+	do {
+		struct apus_shm_desc d;
+		bool may_bypass, is_last;
+		enum step step;
+
+		if (!s->reliable) {
+			enum apus_shm_ring_result found = apus_shm_ring_look(ring, &d);
+
+			if (found == APUS_SHM_RECALLED && obey_recall(s->shm))
+				found = apus_shm_ring_look(ring, &d);
+			if (found != APUS_SHM_DONE)
+				break;
+		} else if (!apus_shm_ring_read(ring, apus_shm_ring_cell(ring, 0), &d)) {
+			/* A stamp of a later lap has been written too early. */
+			ring->broken |=
+				taken == 0 && apus_shm_ring_peek(ring, &d) == APUS_SHM_BROKEN;
+			break;
+		}
+		is_last = !apus_shm_ring_exceeds(ring, 1);
+		may_bypass = apus_dp_taker_has_room(r, taker, is_queue(s), is_last);
+		if (taker->count && !may_bypass)
+			break;
+		step = take_cell(s, apus_shm_ring_cell(ring, 0), d, may_bypass, &batch);
+		if (APUS_UNLIKELY(step != GO_ON)) {
+			if (step == STOP || ++contests == CLAIM_ATTEMPTS)
+				break;
+			continue;
+		}
+		apus_shm_ring_read_ahead(ring, ++taken);
+		if (is_last && taker->count)
+			break;
+	} while (taken < BURST || taker->count);
+	if (s->reliable)
+		apus_shm_ring_give(ring);
+	r->worker->shm_busy |= taken != 0;
+	/* Relaxed: a flag that control finds sooner or later. */
+	if (APUS_UNLIKELY(ring->broken) &&
+	    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
+		apus_counter_add(&r->counters.shm_broken, 1);
+	apus_dp_batch_end(r, &batch);
+	return (int)taken;
 }
 
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	int n;
+	struct apus_dp_shm_page *page = s->shm->page;
+	uint64_t asked;
 
-	if (s->shm_stalled) {
-		answer(s->shm->page);
-		/* Relaxed: a number, and nothing goes with it. */
-		note_assertions(s, apus_shm_load(&s->shm->page->assertions, relaxed), now);
-		return 0;
+	if (!s->shm_stalled) {
+		s->shm->drained_at = now;
+		return drain(s, &(struct apus_dp_taker){0}, now);
 	}
-	s->shm->dated = 0;
-	s->shm->drained_at = now;
-	n = take_run(s, now);
-	while (n < BURST && (s->reliable ? take_reliable(s, now) : take_best_effort(s, now)))
-		apus_shm_ring_read_ahead(&s->shm->ring, (uint32_t)++n);
-	if (n)
-		s->reader->worker->shm_busy = true;
-	if (s->reliable)
-		apus_shm_ring_give(&s->shm->ring);
-	/* Relaxed: a flag that control finds sooner or later. */
-	if (s->shm->ring.broken &&
-	    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
-		apus_counter_add(&s->reader->counters.shm_broken, 1);
-	return n;
-}
-
-void apus_dp_shm_drain_all(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	s->shm->ended = true;
-	/* What both rings hold; not as long as somebody goes on writing. */
-	for (uint32_t n = 0; n < 2 * s->shm->ring.capacity;) {
-		int taken = apus_dp_shm_drain(s, now);
-
-		if (taken == 0)
-			break;
-		n += (uint32_t)taken;
-	}
-	if (s->reliable)
-		s->window.lost += newly_lost(s->shm);
-}
-
-/* Looks at each ring once; returns how many samples it took. */
-static APUS_NOINLINE int fetch_once(struct apus_dp_reader *reader)
-{
-	int n = 0;
-
-	for (uint32_t i = 0; i < reader->match_count; i++) {
-		struct apus_dp_reader_state *s = &reader->states[reader->order[i]];
-
-		if (!s->shm || s->shm_stalled || !apus_shm_ring_is_ready(&s->shm->ring))
-			continue;
-		/* The time is asked for only if there is something to be dated. */
-		n += apus_dp_shm_drain(s, apus_quick_mono(&reader->worker->clock));
-	}
-	return n;
-}
-
-/* Who takes in a loop comes back at once: looking again is cheaper than the way round, and sees a sample sooner. */
-#define LOOKS 8
-
-void apus_dp_reader_fetch(struct apus_dp_reader *reader)
-{
-	for (uint32_t looks = 0; looks < LOOKS && fetch_once(reader) == 0;)
-		looks += 1 + reader->match_count / 2;
+	/* The ring is full, so the writer asks through the page whether the reader is there.
+	 * Relaxed, all four: these numbers publish nothing else. */
+	asked = apus_shm_load(&page->asked, relaxed);
+	if (asked != apus_shm_load(&page->answered, relaxed))
+		apus_shm_store(&page->answered, asked, relaxed);
+	/* Relaxed: as above. */
+	note_assertions(s, apus_shm_load(&page->assertions, relaxed), now);
+	return 0;
 }
 
 void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
@@ -415,51 +350,169 @@ void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
 	if (!state->shm_stalled)
 		return;
 	state->shm_stalled = false;
-	/* It went to sleep without this ring's bell up. */
+	/* The worker has gone to sleep without arming this ring's doorbell. */
 	if (state->reader->worker->shm_dozing)
 		apus_dp_worker_wake(state->reader->worker);
 }
 
-/* A poll admits what waits in a ring at least so often, whatever the application does. */
-#define LEFT_NS (100 * APUS_NS_PER_US)
+/* ---- the rings of a reader ------------------------------------------------------------------ */
 
-/* An application that keeps taking gets samples cheaper from the ring than through the history, so
- * a poll right behind a take may leave them there. */
-static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
+/* Polls the rings in turn, beginning behind the ring that gave the last sample. */
+static APUS_ALWAYS_INLINE void fetch(struct apus_dp_reader *r, struct apus_dp_taker *taker)
+{
+	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
+	struct apus_mono now = apus_quick_mono(&r->worker->clock);
+	struct apus_dp_reader_state *s = r->ring;
+
+	for (uint32_t left = r->shm_count + SPINS; left > 0; left--, s = s->ring_next) {
+		if (!apus_shm_ring_is_ready(&s->shm->ring) || s->shm_stalled)
+			continue;
+		r->ring = s->ring_next;
+		drain(s, taker, now);
+		if (taker->count)
+			return;
+		if (left > r->shm_count)
+			left = r->shm_count;
+	}
+}
+
+void apus_dp_reader_fetch(struct apus_dp_reader *reader)
+{
+	if (reader->ring)
+		fetch(reader, &(struct apus_dp_taker){0});
+}
+
+uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+				   uint32_t max)
+{
+	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, max);
+
+	fetch(reader, &taker);
+	return apus_dp_taker_end(reader, &taker);
+}
+
+/* Counts the samples that stay behind in a ring for want of room. */
+static uint64_t count_left(const struct apus_dp_shm_in *end)
+{
+	struct apus_shm_ring_reader ring = end->ring;
+	struct apus_shm_desc d;
+	uint64_t count = 0;
+
+	for (uint32_t n = 0; n < ring.capacity && apus_shm_ring_peek(&ring, &d) == APUS_SHM_DONE;
+	     n++) {
+		count += !(flags_of(&d) & (CONTROL_FLAGS | APUS_DP_SHM_END));
+		apus_shm_ring_advance(&ring);
+	}
+	return count;
+}
+
+/* A writer that has left, or was killed, had published what is in its rings. */
+static void leave_ring(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_reader_state **link = &r->worker->shm_first, *before = s;
+	int taken = 1;
+
+	s->shm->ended = true;
+	for (uint32_t n = 0; taken && n < 2 * s->shm->ring.capacity; n += (uint32_t)taken)
+		taken = apus_dp_shm_drain(s, now);
+	if (s->reliable)
+		apus_dp_reader_lose(r, newly_lost(s->shm) + count_left(s->shm));
+	apus_dp_slots_copy_orphans(r);
+	while (*link != s)
+		link = &(*link)->shm_next;
+	*link = s->shm_next;
+	while (before->ring_next != s)
+		before = before->ring_next;
+	before->ring_next = s->ring_next;
+	r->ring = --r->shm_count ? before : NULL;
+	r->worker->other_matches++;
+	s->shm_stalled = false;
+}
+
+/* Makes the next poll drain the ring. */
+static void mark_ready(struct apus_dp_reader_state *s)
+{
+	static const apus_shm_word ready = 1;
+
+	s->idle_cell = &ready;
+	s->idle_head = 0;
+}
+
+void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm,
+			  struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (!r->express.is_taking)
-		return false;
-	r->express.is_taking = false;
-	if (now.ns - s->shm->drained_at.ns >= LEFT_NS || !r->express.match ||
-	    !apus_dp_reader_may_queue(s) || r->watched.mask || r->event_wanted)
-		return false;
-	apus_shm_ring_give(&s->shm->ring);
-	return true;
+	if (s->shm)
+		leave_ring(s, now);
+	s->shm = shm;
+	if (!shm)
+		return;
+	if (r->shm_count++ == 0)
+		r->ring = s->ring_next = s;
+	s->ring_next = r->ring->ring_next;
+	r->ring->ring_next = s;
+	s->shm_next = r->worker->shm_first;
+	r->worker->shm_first = s;
+	r->worker->other_matches--;
+	r->worker->has_shared = true;
+	mark_ready(s);
+	/* The worker may be asleep, and has to arm this doorbell, too. */
+	apus_dp_worker_wake(r->worker);
+}
+
+/* ---- the rings of a worker ------------------------------------------------------------------ */
+
+/* Samples reach an application that keeps taking sooner from the ring than through the history. */
+static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	bool is_taking = r->is_taking;
+
+	r->is_taking = false;
+	return is_taking && now.ns - s->shm->drained_at.ns < LEFT_NS && is_queue(s) &&
+	       !s->shm_stalled && !r->watched.mask && !r->event_interest;
+}
+
+static APUS_NOINLINE int poll_ring(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	const struct apus_shm_ring_reader *ring = &s->shm->ring;
+	int work =
+		is_left_to_takes(s, now) ? apus_shm_ring_is_ready(ring) : apus_dp_shm_drain(s, now);
+
+	/* A take leaves these two behind, which only makes the ring look ready. */
+	s->idle_cell = apus_shm_ring_cell(ring, 0);
+	s->idle_head = ring->head;
+	/* A recall from the broadcast ring, and a displaced cell, show in the head only. */
+	if (s->shm_stalled || (!s->reliable && s->shm->follows))
+		mark_ready(s);
+	return work;
 }
 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 {
-	int n = 0;
+	int work = 0;
 
 	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next)
-		n += is_left_to_takes(s, now) ? apus_shm_ring_is_ready(&s->shm->ring)
-					      : apus_dp_shm_drain(s, now);
-	return n;
+		/* Relaxed: a hint. drain() reads the stamp again, with acquire. */
+		if (APUS_UNLIKELY(apus_shm_load(s->idle_cell, relaxed) > s->idle_head))
+			work += poll_ring(s, now);
+	return work;
 }
 
 bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 {
-	bool quiet = true;
-
 	worker->shm_dozing = worker->shm_first != NULL;
-	for (struct apus_dp_reader_state *s = worker->shm_first; s && quiet; s = s->shm_next)
-		if (!s->shm_stalled && !s->shm->ring.broken)
-			quiet = apus_shm_bell_doze(&s->shm->page->bell, &s->shm->ring);
-	if (!quiet)
+	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next) {
+		if (s->shm_stalled || s->shm->ring.broken ||
+		    apus_shm_bell_doze(&s->shm->page->bell, &s->shm->ring))
+			continue;
+		mark_ready(s);
 		apus_dp_shm_awake(worker);
-	return quiet;
+		return false;
+	}
+	return true;
 }
 
 void apus_dp_shm_awake(struct apus_dp_worker *worker)

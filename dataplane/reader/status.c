@@ -1,24 +1,143 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A reader's statuses of time, and telling those who watch: what is derived when asked, and the alarm for those
- * who do not want to ask.
+ * What a reader tells others: watchers, its eventfd and the log. Timed statuses are derived when
+ * the application asks, and by an alarm for an application that waits.
  */
-#include "dataplane/reader/express.h"
+#include "base/log.h"
+#include "dataplane/reader/internal.h"
 
-#include <apus/status.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
-#define NEVER ((struct apus_mono){INT64_MAX})
-/** Kinds of status that time alone may change. Lapses may leave instances without writers: data. */
+/* The statuses that time alone may change. An expired lease can leave instances without writers. */
 #define TIMED                                                                     \
 	(APUS_STATUS_REQUESTED_DEADLINE_MISSED | APUS_STATUS_LIVELINESS_CHANGED | \
 	 APUS_STATUS_DATA_AVAILABLE)
 
-static int64_t period_of(const struct apus_dp_reader *r)
+static struct apus_dp_deadlines *deadlines_of(struct apus_dp_reader *r)
 {
-	return r->inbox.history.options.deadline_ns;
+	return &r->inbox.history.instances.deadlines;
 }
 
-/* --- derived when asked --------------------------------------------------------------------------- */
+/* ---- data available ------------------------------------------------------------------------- */
+
+static void raise_event(struct apus_dp_reader *r)
+{
+	if (!r->event_interest || r->event_raised || r->inbox.history.first == APUS_DP_NONE)
+		return;
+	r->event_raised = true;
+	(void)eventfd_write(r->event_fd, 1);
+}
+
+void apus_dp_reader_raise(struct apus_dp_reader *reader)
+{
+	reader->news++;
+	apus_dp_watched_tell(&reader->watched, APUS_STATUS_DATA_AVAILABLE);
+	raise_event(reader);
+}
+
+void apus_dp_reader_lower_event(struct apus_dp_reader *r)
+{
+	eventfd_t count;
+
+	if (r->event_raised)
+		(void)eventfd_read(r->event_fd, &count);
+	r->event_raised = false;
+}
+
+int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	if (reader->event_fd < 0)
+		reader->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (reader->event_fd < 0)
+		return APUS_EIO;
+	reader->event_interest++;
+	apus_dp_reader_want_alarm(reader, now);
+	return reader->event_fd;
+}
+
+int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	if (!reader->event_wanted && apus_dp_reader_watch_fd(reader, now) < 0)
+		return APUS_EIO;
+	reader->event_wanted = true;
+	if (apus_dp_reader_available(reader, now))
+		raise_event(reader);
+	return reader->event_fd;
+}
+
+/* ---- losses and limits ---------------------------------------------------------------------- */
+
+void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
+{
+	if (count == 0)
+		return;
+	r->window_lost += count;
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+}
+
+/* True the first time for a kind of warning. A built-in reader logs nothing. */
+static bool warns(struct apus_dp_reader *r, unsigned kind)
+{
+	bool is_first = !(r->warned >> kind & 1);
+
+	r->warned |= 1u << kind;
+	return is_first && r->topic;
+}
+
+void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	s->damaged = true;
+	apus_counter_add(&r->counters.too_large, 1);
+	apus_dp_reader_lose(r, 1);
+	if (warns(r, APUS_DP_REFUSED_NOT))
+		apus_warn(
+			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
+			"(%u); raise it in the QoS or set sample.bytes",
+			r->topic, bytes, r->config.payload_bytes_max);
+}
+
+static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal why, bool is_dropped)
+{
+	static const char *const names[][2] = {
+		[APUS_DP_REFUSED_INSTANCES] = {"max_instances", "history.instances"},
+		[APUS_DP_REFUSED_SAMPLES] = {"max_samples", "history.samples"},
+		[APUS_DP_REFUSED_PER_INSTANCE] = {"max_samples_per_instance",
+						  "history.samples_per_instance"},
+	};
+	const struct apus_dp_history *h = &r->inbox.history;
+	const char *effect = is_dropped ? "dropped a sample" : "cannot accept a sample";
+	uint32_t value = why == APUS_DP_REFUSED_INSTANCES ? h->instances.options.capacity
+			 : why == APUS_DP_REFUSED_SAMPLES ? h->options.max_samples
+							  : h->options.max_samples_per_instance;
+
+	if (why == APUS_DP_REFUSED_SLOTS ||
+	    (why == APUS_DP_REFUSED_INSTANCES && h->instances.count < value))
+		apus_warn("reader \"%s\": %s: out of memory; take and return samples, or raise "
+			  "memory.budget_mib",
+			  r->topic, effect);
+	else
+		apus_warn("reader \"%s\": %s: %s (%u) reached; raise it in the QoS or set %s",
+			  r->topic, effect, names[why][0], value, names[why][1]);
+}
+
+void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal why,
+			       apus_instance instance, bool is_dropped)
+{
+	/* A full KEEP_ALL history that holds a reliable writer back is flow control. */
+	bool is_normal = !is_dropped && r->inbox.history.options.keep_all &&
+			 (why == APUS_DP_REFUSED_SAMPLES || why == APUS_DP_REFUSED_PER_INSTANCE);
+
+	r->last_refusal = (int)why;
+	r->last_refused = instance;
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_REJECTED);
+	if (!is_normal && warns(r, why))
+		warn_of_limit(r, why, is_dropped);
+}
+
+/* ---- liveliness and deadlines --------------------------------------------------------------- */
 
 void apus_dp_reader_note_flips(struct apus_dp_reader *r)
 {
@@ -26,106 +145,50 @@ void apus_dp_reader_note_flips(struct apus_dp_reader *r)
 		r->lapsed_told = r->inbox.lapsed;
 		apus_dp_reader_raise(r);
 	}
-	if (r->flips_told == r->inbox.peers.flips)
-		return;
-	r->flips_told = r->inbox.peers.flips;
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_LIVELINESS_CHANGED);
+	if (r->flips_told != r->inbox.peers.flips) {
+		r->flips_told = r->inbox.peers.flips;
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_LIVELINESS_CHANGED);
+	}
 }
 
 void apus_dp_reader_expire(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	if (now.ns < reader->inbox.peers.due_ns && now.ns < reader->inbox.late.due_ns)
+	if (!apus_dp_inbox_is_behind(&reader->inbox, now))
 		return;
 	apus_dp_inbox_catch_up(&reader->inbox, now);
 	apus_dp_reader_note_flips(reader);
 }
 
-void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
-			  uint8_t liveliness, struct apus_mono at)
-{
-	for (uint32_t i = 0; i < reader->match_count; i++) {
-		const struct apus_dp_reader_state *s = &reader->states[reader->order[i]];
-
-		if (s->liveliness != liveliness || !apus_prefix_equal(&s->prefix, prefix))
-			continue;
-		apus_dp_inbox_assert(&reader->inbox, s->slot, at);
-		apus_dp_alarm_hint(&reader->worker->alarms, &reader->alarm,
-				   apus_dp_lease_due(&reader->inbox.peers.peers[s->slot].lease));
-	}
-	apus_dp_reader_note_flips(reader);
-}
-
-uint64_t apus_dp_reader_deadlines(const struct apus_dp_reader *reader, struct apus_mono now,
-				  apus_instance *last_out)
-{
-	const struct apus_dp_instances *t = &reader->inbox.history.instances;
-	int64_t period = period_of(reader), latest = 0;
-
-	*last_out = APUS_INSTANCE_NONE;
-	if (!apus_dp_is_finite(period))
-		return reader->inbox.history.deadline_changed
-			       ? apus_dp_history_deadlines_missed(&reader->inbox.history, now)
-			       : reader->inbox.history.counters.deadline_gone;
-	for (const struct apus_dp_instance *i = apus_dp_instances_next(t, APUS_DP_NONE); i;
-	     i = apus_dp_instances_next(t, apus_dp_instances_idx(t, i))) {
-		int64_t since = i->deadline.since.ns;
-
-		if (since == 0 || now.ns - since < period)
-			continue;
-		since += (now.ns - since) / period * period;
-		if (since > latest && t->options.key_bytes_max)
-			*last_out = i->handle;
-		if (since > latest)
-			latest = since;
-	}
-	return apus_dp_history_deadlines_missed(&reader->inbox.history, now);
-}
-
-/* --- telling -------------------------------------------------------------------------------------- */
-
-void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
+void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (APUS_LIKELY(s->lost_seen == s->window.lost))
+	if (r->config.sink)
 		return;
-	r->window_lost += s->window.lost - s->lost_seen;
-	s->lost_seen = s->window.lost;
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
-}
-
-void apus_dp_reader_lose(struct apus_dp_reader_state *s)
-{
-	s->window.lost++;
-	apus_dp_reader_note_lost(s);
-}
-
-/* What runs out earlier than the alarm knows, now that a sample was stored. */
-static void hint(struct apus_dp_reader *r, struct apus_mono now)
-{
-	if (apus_dp_is_finite(period_of(r)))
-		apus_dp_alarm_hint(&r->worker->alarms, &r->alarm, apus_mono_add(now, period_of(r)));
-	if (r->inbox.peers.leased)
-		apus_dp_alarm_hint(&r->worker->alarms, &r->alarm, apus_mono_add(now, r->lease_min));
-	if (r->inbox.late.waiting_count)
-		apus_dp_alarm_hint(&r->worker->alarms, &r->alarm,
-				   (struct apus_mono){r->inbox.late.due_ns});
-}
-
-void apus_dp_reader_note(struct apus_dp_reader *r, const struct apus_dp_admission *admission,
-			 struct apus_mono now)
-{
-	if (admission->result == APUS_DP_REFUSED) {
-		r->last_refusal = (int)admission->refusal;
-		r->last_refused = admission->instance;
-		apus_dp_watched_tell(&r->watched,
-				     APUS_STATUS_SAMPLE_REJECTED | APUS_STATUS_SAMPLE_LOST);
-	} else if (admission->result == APUS_DP_DISPLACED) {
-		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
-	}
-	if (APUS_UNLIKELY(r->alarm.wanted))
-		hint(r, now);
+	apus_dp_inbox_assert(&r->inbox, s->slot, now);
+	apus_dp_reader_hint_alarm(r, now);
 	apus_dp_reader_note_flips(r);
+}
+
+void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
+			  uint8_t liveliness, struct apus_mono at)
+{
+	for (uint32_t i = 0; i < reader->match_count; i++)
+		if (reader->matches[i]->liveliness == liveliness &&
+		    apus_prefix_equal(&reader->matches[i]->prefix, prefix))
+			apus_dp_reader_assert_writer(reader->matches[i], at);
+}
+
+uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mono now,
+				  apus_instance *last_out)
+{
+	uint32_t last;
+	uint64_t missed = apus_dp_deadlines_missed(deadlines_of(reader), now, &last);
+
+	*last_out = last == APUS_DP_DEADLINE_NONE
+			    ? APUS_INSTANCE_NONE
+			    : apus_dp_history_handle(&reader->inbox.history.instances.items[last]);
+	return missed;
 }
 
 void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
@@ -134,72 +197,73 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 	struct apus_dp_inbox *inbox = &reader->inbox;
 	const struct apus_dp_history_options *o = &inbox->history.options;
 
-	apus_dp_reader_expire(reader,
-			      now); /* lapses take effect at their instants, under the old rules */
-	reader->express.match = NULL;
-	apus_dp_reader_clear_tray(reader); /* it would keep its instance from being purged */
+	if (reader->config.sink)
+		return;
+	apus_dp_reader_expire(reader, now); /* under the previous QoS */
 	inbox->options.separation_ns = timing->separation_ns;
 	inbox->options.lifespan_ns = timing->lifespan_ns;
+	reader->is_queue =
+		o->keep_all && reader->plan->max_bytes == 0 && timing->separation_ns <= 0;
 	if (o->purge_no_writers_ns != timing->purge_no_writers_ns ||
 	    o->purge_disposed_ns != timing->purge_disposed_ns)
 		apus_dp_history_set_purge(&inbox->history, timing->purge_no_writers_ns,
 					  timing->purge_disposed_ns, now);
 	if (o->deadline_ns != timing->deadline_ns)
 		apus_dp_history_set_deadline(&inbox->history, timing->deadline_ns, now);
-	inbox->options.history.deadline_ns = timing->deadline_ns; /* admission has a copy */
+	apus_dp_inbox_plan(inbox);
 	apus_dp_reader_want_alarm(reader, now);
 }
 
-/* --- looking unasked ------------------------------------------------------------------------------ */
+/* ---- the alarm ------------------------------------------------------------------------------ */
 
-static struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
+static bool watches_deadlines(struct apus_dp_reader *r)
 {
-	return apus_mono_before(a, b) ? a : b;
+	return r->watched.mask & APUS_STATUS_REQUESTED_DEADLINE_MISSED &&
+	       apus_dp_deadlines_are_set(deadlines_of(r));
 }
 
-/* When the next lease lapses or deadline is missed, if nothing happens. Also finds the shortest lease. */
+/* The next lease or late sample. The instant may be early, which costs one needless alarm. */
+static struct apus_mono inbox_due(const struct apus_dp_inbox *inbox)
+{
+	return (struct apus_mono){inbox->peers.due_ns < inbox->late.due_ns ? inbox->peers.due_ns
+									   : inbox->late.due_ns};
+}
+
 static struct apus_mono next_due(struct apus_dp_reader *r, struct apus_mono now)
 {
-	const struct apus_dp_instances *t = &r->inbox.history.instances;
-	const struct apus_dp_peers *p = &r->inbox.peers;
-	struct apus_mono due = {r->inbox.late.due_ns};
+	struct apus_mono due = inbox_due(&r->inbox);
+	struct apus_mono deadline =
+		watches_deadlines(r) ? apus_dp_deadlines_due(deadlines_of(r), now) : due;
 
-	r->lease_min = APUS_INFINITE_NS;
-	for (uint32_t i = 0; p->leased && i < p->capacity; i++) {
-		const struct apus_dp_lease *l = &p->peers[i].lease;
+	return apus_mono_before(deadline, due) ? deadline : due;
+}
 
-		if (!p->peers[i].used || !apus_dp_is_finite(l->lease_ns))
-			continue;
-		if (l->lease_ns < r->lease_min)
-			r->lease_min = l->lease_ns;
-		due = earlier(due, apus_dp_lease_due(l));
-	}
-	if (!(r->watched.mask & APUS_STATUS_REQUESTED_DEADLINE_MISSED))
-		return due;
-	for (const struct apus_dp_instance *i = apus_dp_instances_next(t, APUS_DP_NONE); i;
-	     i = apus_dp_instances_next(t, apus_dp_instances_idx(t, i)))
-		due = earlier(due, apus_dp_deadline_due(&i->deadline, period_of(r), now));
-	return due;
+void apus_dp_reader_hint_alarm(struct apus_dp_reader *r, struct apus_mono now)
+{
+	if (watches_deadlines(r))
+		apus_dp_alarm_hint(&r->worker->alarms, &r->alarm,
+				   apus_mono_add(now, deadlines_of(r)->period_ns));
+	if (inbox_due(&r->inbox).ns != INT64_MAX)
+		apus_dp_alarm_hint(&r->worker->alarms, &r->alarm, inbox_due(&r->inbox));
 }
 
 struct apus_mono apus_dp_reader_alarm(struct apus_dp_alarm *alarm, struct apus_mono now)
 {
-	struct apus_dp_reader *r =
-		(struct apus_dp_reader *)((char *)alarm - offsetof(struct apus_dp_reader, alarm));
+	struct apus_dp_reader *r = (void *)((char *)alarm - offsetof(struct apus_dp_reader, alarm));
 
 	apus_dp_reader_expire(r, now);
-	/* Whether a deadline was missed is the watcher's to find out: it has the cursor. */
-	if (apus_dp_is_finite(period_of(r)))
+	/* The watcher has the cursor, and finds out whether a deadline was missed. */
+	if (watches_deadlines(r))
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_REQUESTED_DEADLINE_MISSED);
 	return next_due(r, now);
 }
 
 void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	bool timed = apus_dp_is_finite(period_of(reader)) || reader->inbox.peers.leased ||
-		     reader->config.inbox.late;
+	bool is_timed = watches_deadlines(reader) || reader->inbox.peers.leased ||
+			reader->config.inbox.late;
 
-	reader->alarm.wanted = timed && (reader->event_wanted || (reader->watched.mask & TIMED));
+	reader->alarm.wanted = is_timed && (reader->event_interest || reader->watched.mask & TIMED);
 	if (reader->alarm.wanted)
 		apus_dp_alarm_set(&reader->worker->alarms, &reader->alarm, next_due(reader, now));
 	else

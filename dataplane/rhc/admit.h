@@ -1,236 +1,223 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The one way in: whatever the route, a sample becomes visible to a reader through apus_dp_admit().
+ * Admission: the only way into a reader's history, for every route and every QoS.
  *
- *     content filter -> exclusive ownership -> minimum separation (token) -> expired on arrival
- *     -> destination order -> coherent set -> room -> hold the payload -> store
- *     -> only then: redeem the token, deadline, liveliness of that writer, available
+ *     content filter -> ownership -> time-based filter -> lifespan -> destination order
+ *     -> coherent set -> room -> store or deliver -> deadline, liveliness
  *
- * A rejected sample leaves no trace. Ownership is the exception: it is decided at its test, and a
- * stronger writer owns the instance from there, whatever becomes of this sample. That may take a place
- * in the instance table, but an idle one, given up as soon as somebody needs it.
+ * The QoS selects steps of this one path. Each matched writer has a plan, a mask of the steps that
+ * its samples need, which is worked out when the match or the QoS changes. steps.h has the code.
+ *
+ * A rejected sample changes nothing but ownership. A stronger writer owns the instance even if a
+ * later step rejects its sample. A weaker writer becomes a registered standby.
  */
 #ifndef APUS_DATAPLANE_ADMIT_H
 #define APUS_DATAPLANE_ADMIT_H
 
-#include "base/atomics.h"
-#include "dataplane/rhc/history.h"
-#include "dataplane/rhc/late.h"
 #include "dataplane/filter/predicate.h"
-#include "dataplane/rhc/sets.h"
+#include "dataplane/rhc/walk.h"
 
-/** What happened to a sample; each has a counter. */
+/** What happened to a sample. Each result has a counter. */
 enum apus_dp_admit_result {
 	APUS_DP_STORED = 0,
-	APUS_DP_DISPLACED = 1, /* stored; an older sample of the instance went */
-	APUS_DP_NOTICE = 2,    /* dispose or unregister applied; nothing stored as data */
-	APUS_DP_IGNORED = 3,   /* a notice about an instance this reader does not have */
+	APUS_DP_DISPLACED = 1, /* stored in place of an older sample of the instance */
+	APUS_DP_NOTICE = 2,    /* a dispose or unregister without data */
+	APUS_DP_IGNORED = 3,   /* the same, for an unknown instance */
 	APUS_DP_REJECTED_FILTER = 4,
 	APUS_DP_REJECTED_OWNERSHIP = 5,
 	APUS_DP_REJECTED_RATE = 6,
 	APUS_DP_EXPIRED = 7,
-	APUS_DP_WITHHELD = 8,   /* coherent set incomplete; not yet produced */
-	APUS_DP_REFUSED = 9,    /* a limit; see `refusal`. Reliable: do not acknowledge */
-	APUS_DP_MALFORMED = 10, /* the payload does not hold what the filter needs; bad arguments */
-	APUS_DP_REJECTED_ORDER =
-		11, /* destination order: older than what was shown, or displaced itself */
-	APUS_DP_REJECTED_SET = 12, /* of a coherent set that can never be complete */
+	APUS_DP_WITHHELD = 8,        /* waits for the rest of its coherent set */
+	APUS_DP_REFUSED = 9,         /* no room; a reliable reader does not acknowledge it */
+	APUS_DP_MALFORMED = 10,      /* the payload lacks what the key or the filter needs */
+	APUS_DP_REJECTED_ORDER = 11, /* too old for the destination order */
+	APUS_DP_REJECTED_SET = 12,   /* of a coherent set that can never be complete */
 	APUS_DP_ADMIT_RESULTS = 13,
 };
 
-/** True if the number is dealt with for good: apus_dp_window_done(), not apus_dp_window_refuse(). */
+/** False if the reader still wants this sequence number. */
 static inline bool apus_dp_admit_settles(enum apus_dp_admit_result result)
 {
 	return result != APUS_DP_REFUSED;
 }
 
+/** The bits of a plan. */
+enum apus_dp_step {
+	APUS_DP_STEP_KEY = 1 << 0,
+	APUS_DP_STEP_FILTER = 1 << 1,
+	APUS_DP_STEP_OWNERSHIP = 1 << 2,
+	APUS_DP_STEP_RATE = 1 << 3,
+	APUS_DP_STEP_LIFESPAN = 1 << 4,
+	APUS_DP_STEP_ORDER = 1 << 5,
+	APUS_DP_STEP_SET = 1 << 6,
+	APUS_DP_STEP_DEADLINE = 1 << 7,
+	APUS_DP_STEP_LAST_VALUE = 1 << 8,
+	APUS_DP_STEP_SINK = 1 << 9, /* the reader has no history; see reader/reader.h */
+};
+
 /** Bits of the status info (RTPS 2.5 §9.6.4.9). */
 enum apus_dp_change { APUS_DP_ALIVE = 0, APUS_DP_DISPOSE = 1, APUS_DP_UNREGISTER = 2 };
 
-/** What is known of the content filter's verdict on a sample. */
+/** What is known of the content filter's result. */
 enum apus_dp_filter_word {
 	APUS_DP_FILTER_UNKNOWN = 0,
-	APUS_DP_FILTER_PASSED,
-	APUS_DP_FILTER_REJECTED,
+	APUS_DP_FILTER_REJECTED = 1 + APUS_DP_REJECT,
+	APUS_DP_FILTER_PASSED = 1 + APUS_DP_PASS,
+	APUS_DP_FILTER_FAILED = 1 + APUS_DP_ERROR,
 };
 
-/** A sample at the door. Nothing in it is kept: pointers need to live for the call only. */
+/** A sample on its way in. The pointers need to be valid for the call only. */
 struct apus_dp_arrival {
-	uint32_t match_slot; /* its writer; must be in use */
 	apus_seq seq;
-	bool reliable;       /* the writer will offer a refused sample again */
-	bool refused_before; /* apus_dp_window_was_refused(): its refusal is counted already */
-	bool has_data;       /* payload is a whole sample, not only a key */
-	uint8_t change;      /* bits of enum apus_dp_change */
-	struct apus_dp_marks marks;
-	struct apus_eid publisher;    /* its writer's; 0: not known */
-	bool lost;                    /* numbers between its predecessor and it were lost */
-	apus_seq began;               /* the first number this match has had */
-	struct apus_wall source_time; /* APUS_WALL_NONE: none sent */
-	struct apus_wall wall_now;    /* to tell its age on arrival */
-	uint8_t filter_word;          /* enum apus_dp_filter_word */
-	const uint8_t *payload;       /* for the filter and `hold` */
+	struct apus_wall source_time; /* APUS_WALL_NONE: none was sent */
+	struct apus_wall wall_now;    /* for the steps LIFESPAN and ORDER */
+	struct apus_mono received;    /* when it reached the host; 0: now */
+	const uint8_t *payload;       /* NULL: none */
 	size_t payload_bytes;
-	const uint8_t *key; /* canonical; NULL: only key_hash is known (notices) or keyless */
+	uintptr_t slot_ref; /* holds the payload; APUS_DP_NONE: there was no memory for it */
+	const uint8_t *key; /* canonical; NULL without a key, or with only a key hash */
 	size_t key_bytes;
-	const uint8_t *key_hash; /* 16 bytes or NULL; used only without `key` */
-	bool hash_is_alias;      /* it is of the second form of the instance table's options */
+	const uint8_t *key_hash;           /* 16 bytes, or NULL */
+	const struct apus_dp_marks *marks; /* NULL: none */
+	apus_seq began;                    /* step SET: the first sequence number of the match */
+	uint32_t match_slot;
+	uint8_t change;      /* enum apus_dp_change */
+	uint8_t filter_word; /* enum apus_dp_filter_word */
+	bool has_data;       /* the payload is a whole sample, not only a key */
+	bool hash_is_alias;
+	bool reliable;       /* the writer offers a refused sample again */
+	bool refused_before; /* that refusal has been counted */
+	bool lost;           /* step SET: samples in front of this one were lost */
+	bool may_bypass;     /* a take is running, and has room for this sample */
 };
 
 struct apus_dp_admission {
 	enum apus_dp_admit_result result;
-	enum apus_dp_refusal refusal; /* with REFUSED */
+	enum apus_dp_refusal refusal; /* the limit that was reached, if any */
 	uint32_t entry_idx;           /* with STORED and DISPLACED */
-	apus_instance instance;       /* NONE if none was touched, or keyless */
-	bool available;               /* something new to read: wake whoever waits */
+	bool available;               /* there is something new to read */
+	bool keeps_slot;              /* the history has taken the arrival's slot_ref over */
+	apus_instance instance;       /* with REFUSED, if known */
+	/** Not NULL: the sample is STORED but has bypassed the history. The caller lends it. */
+	struct apus_dp_instance *direct;
 };
 
-/** A content filter: verdict on a payload. context: a predicate, a custom class, … */
 typedef enum apus_dp_verdict apus_dp_filter_fn(const void *context, const uint8_t *payload,
 					       size_t payload_bytes);
-/** Holds the payload of an accepted arrival for this reader (copies it, or takes a reference) and returns
- *  its slot, or APUS_DP_NONE if there is no slot. Balanced by history.release. */
-typedef uint32_t apus_dp_hold_fn(void *context, const struct apus_dp_arrival *arrival);
 
 struct apus_dp_inbox_options {
-	struct apus_dp_history_options history; /* history.instances.match_count_max = peers */
-	bool exclusive;                         /* ownership */
-	int64_t separation_ns;                  /* time-based filter; 0 = off */
-	bool late; /* the last sample it suppresses is shown when it has passed; not with `coherent`. Holds one
-		    * slot an instance besides those of the history */
-	int64_t lifespan_ns; /* the reader's own; APUS_INFINITE_NS = none */
-	bool coherent;       /* coherent sets are requested, at topic or group scope */
-	/** Group scope: the set of the writer at `slot` has ended; returns true if the caller is to release or drop
-	 *  it now (set->broken says which), false if it is to wait. NULL: topic scope. */
+	struct apus_dp_history_options history;
+	bool exclusive;        /* ownership */
+	bool coherent;         /* coherent sets are requested, at topic or group scope */
+	bool late;             /* late.c; not with `coherent` */
+	bool last_value;       /* last_value.c; with KEEP_LAST, and not with `coherent` */
+	int64_t separation_ns; /* time-based filter; 0: off */
+	int64_t lifespan_ns;   /* the reader's own; APUS_INFINITE_NS: none */
+	/** Group scope: the set of the writer at `slot` has ended. Returns false if the set has to
+	 *  wait for its group. NULL: topic scope. */
 	bool (*group_end)(void *context, uint32_t slot, struct apus_mono now);
 	void *group_context;
-	/** match_count_max zeroed ones for the writers; NULL: behind the history. */
-	struct apus_dp_peer *peers;
-	apus_dp_hold_fn *hold;
-	void *hold_context;
+	/** With last_value: adds a holder to a slot, and applies the present filter to an entry. Both
+	 *  get history.release_context. */
+	void (*retain)(void *context, uintptr_t slot_ref);
+	apus_dp_keep_fn *passes;
 };
 
 struct apus_dp_inbox_counters {
-	uint64_t results[APUS_DP_ADMIT_RESULTS]; /* by enum apus_dp_admit_result */
-	/* DDS sample_rejected by reason, once a number. Counters are shown to others at any time. */
-	struct apus_counter refusals[APUS_DP_REFUSAL_KINDS];
-	uint64_t rejected;  /* sum of refusals */
-	uint64_t lost;      /* displaced unread, and refused for good (best effort) */
 	uint64_t available; /* samples that became readable */
+	uint64_t rejected;  /* the sum of `refusals` */
+	uint64_t lost;      /* replaced unread, refused for good, or dropped with a coherent set */
+	uint64_t results[APUS_DP_ADMIT_RESULTS];
+	/* Other threads read the rest at any time. */
+	struct apus_counter refusals[APUS_DP_REFUSAL_KINDS]; /* once for each sequence number */
+	struct apus_counter replaced;                        /* unread, by KEEP_LAST */
+	struct apus_counter pruned;                          /* by a filter change */
+	struct apus_counter restored;                        /* last values */
+	struct apus_counter late;
 	struct apus_counter sets_released, sets_dropped;
-	struct apus_counter
-		late; /* samples shown late: rejected for their rate first, then stored */
 };
 
-/** Everything of one reader that admission changes. Must not move after init. */
+/** The open coherent set of one writer; sets.c. All zero: none. */
+struct apus_dp_set {
+	apus_seq first;      /* its first sequence number */
+	apus_seq group;      /* its first number in the publisher's count; 0: not sent */
+	uint32_t head, tail; /* withheld entries; valid while count > 0 */
+	uint32_t count;
+	bool broken;
+	bool ended; /* it waits for its group */
+};
+
+/** Late delivery; late.c. */
+struct apus_dp_late {
+	int64_t due_ns; /* no sample is due earlier; INT64_MAX: none waits */
+	void *items;    /* by instance index; NULL: late delivery is off */
+	uint32_t first, last;
+	uint32_t waiting_count;
+};
+
+/** A history and the state of its admission. Must not move after init. */
 struct apus_dp_inbox {
-	struct apus_dp_inbox_options options;
-	struct apus_dp_history history;
-	struct apus_dp_peers peers;
+	struct apus_dp_peers peers; /* by match slot */
 	struct apus_dp_late late;
-	struct apus_dp_set *sets;  /* by match slot; NULL unless coherent */
-	apus_dp_filter_fn *filter; /* NULL = everything passes */
+	apus_dp_filter_fn *filter; /* NULL: everything passes */
 	const void *filter_context;
 	uint64_t filter_generation;
+	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
-	uint64_t
-		lapsed; /* instances that lost their last writer to a lapse, and samples shown late, so far */
+	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
+	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
+	struct apus_dp_inbox_options options;
+	struct apus_dp_block block; /* of `peers` and `sets` */
 };
 
-/** Bytes of memory init needs (history, instances, peers); 0 if the options are out of range. */
+/** Bytes of memory that init needs; 0 if the options are out of range. */
 size_t apus_dp_inbox_bytes(const struct apus_dp_inbox_options *options);
-/** Lays it out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
+/** Lays the inbox out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
 int apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_options *options,
 		       void *memory);
-/** Releases every slot. */
+/** Releases every slot, and frees what the inbox has allocated to grow. */
 void apus_dp_inbox_fini(struct apus_dp_inbox *inbox);
+/** Raises the number of match slots to `count`. Returns false without memory. */
+bool apus_dp_inbox_add_slots(struct apus_dp_inbox *inbox, uint32_t count);
 
-/** Admits one sample; see the head of this file. O(1), allocates nothing. Returns out->result. */
+/** Admits one sample or state change of any kind. Returns out->result. */
 enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 					const struct apus_dp_arrival *arrival, struct apus_mono now,
 					struct apus_dp_admission *out);
 
-/**
- * A run: samples of one writer with data, one behind the other, where none of the steps is asked for but room and
- * storing, so that each would be STORED. room() tells how many of `count` samples of the writer at `slot` make one;
- * 0: none, or this cannot be told so simply; apus_dp_admit() decides. It must be asked right before run(), which
- * stores so many. *arrival is what they have in common; the payloads of *items are held.
- */
-uint32_t apus_dp_admit_run_room(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t count,
-				struct apus_mono now);
-void apus_dp_admit_run(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *arrival,
-		       const struct apus_dp_run_item *items, uint32_t count, struct apus_mono now);
-
-/**
- * A run that comes while the application is taking from an empty history. may_pass() tells whether
- * storing it would change nothing but counters: no step is asked for, nothing is timed, its writer
- * is alive. With a key, is_steady() has to say so of each instance (NULL: a new one), too. Then
- * pass() admits and takes it in one step; the caller keeps the payloads and pins the instances.
- */
-bool apus_dp_admit_may_pass(const struct apus_dp_inbox *inbox, uint32_t slot);
-static inline bool apus_dp_admit_is_steady(const struct apus_dp_inbox *inbox,
-					   const struct apus_dp_instance *i, uint32_t slot)
-{
-	return i && i->state == APUS_STATE_ALIVE && !i->view_new &&
-	       apus_dp_instances_is_registered(&inbox->history.instances, i, slot);
-}
-static inline void apus_dp_admit_pass(struct apus_dp_inbox *inbox, uint32_t slot, uint32_t count,
-				      struct apus_mono now)
-{
-	struct apus_dp_history *h = &inbox->history;
-
-	inbox->peers.peers[slot].lease.since = now;
-	inbox->counters.available += count;
-	inbox->counters.results[APUS_DP_STORED] += count;
-	h->counters.stored += count;
-}
-
-/**
- * The end of a coherent set of the writer at `slot`, said by a marker or by its next change; lost: numbers were
- * lost since the change before. Releases or drops the set. Returns true, also if none was open; false if it has
- * to wait for its group: then nothing more of that writer may be admitted. *available_out: something new.
- */
-bool apus_dp_inbox_end_set(struct apus_dp_inbox *inbox, uint32_t slot, bool lost,
-			   struct apus_mono now, bool *available_out);
-/** Makes a set that has ended visible, or drops it if it is broken. Returns true if something is new. */
-bool apus_dp_inbox_settle_set(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
-
-/** Another filter (NULL: none) from here on; queued samples are re-tested by `keep` (NULL: all stay), which
- *  must apply the same filter to an entry's payload. Returns how many were pruned. */
+/** Works out all plans again, after a change of the options or of the deadline. */
+void apus_dp_inbox_plan(struct apus_dp_inbox *inbox);
+/** Sets another filter (NULL: none). `keep` applies the same filter to the samples that are there
+ *  (NULL: all stay). Returns how many were pruned. */
 uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
 				  const void *filter_context, uint64_t filter_generation,
-				  bool (*keep)(void *context, const struct apus_dp_sample *entry),
-				  void *keep_context);
+				  apus_dp_keep_fn *keep, void *keep_context);
+/** With last_value: stores the latest value of each instance that the application should have and
+ *  has not been given. Call it after a change of the filter or of a strength. O(instances). */
+void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now);
 
-/** A writer was matched at a free slot, or its strength, lease or lifespan changed. Returns 0 or
- *  APUS_EINVAL. */
+/** Matches a writer at a free slot, or changes its QoS. Returns 0 or APUS_EINVAL. */
 int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct apus_guid *guid,
 			int32_t strength, int64_t lease_ns, int64_t lifespan_ns,
 			struct apus_mono now);
-/** It was unmatched: its registrations and ownerships end. Returns the number of instances that became
- *  NO_WRITERS (0: nothing new to read). */
+/** Ends the registrations and ownerships of a writer. Returns how many entries became readable. */
 uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
-/** What time alone has done by now. Books lapsed leases: a writer that lapsed loses its registrations and
- *  ownerships as if unmatched, but stays. Shows late samples that are due. Each takes effect at its instant, in
- *  their order, however late anybody asks; admission asks, too. Returns how many instances became NO_WRITERS and
- *  samples were shown. O(peers) if a lease may have lapsed, else two comparisons. */
-uint32_t apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now);
-/** An assertion without a sample (HEARTBEAT with liveliness flag, participant liveliness message). */
+/** A writer asserts its liveliness without a sample. */
 void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 
-/* ---- the two tests, separate for the benchmarks and property tests -------------------------- */
+/** Carries out what time has done by `now`: expired leases and late samples. Each takes effect at
+ *  its own instant, however late the call is. Returns how many entries became readable. */
+uint32_t apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now);
+static inline bool apus_dp_inbox_is_behind(const struct apus_dp_inbox *inbox, struct apus_mono now)
+{
+	return now.ns >= inbox->peers.due_ns || now.ns >= inbox->late.due_ns;
+}
 
-/** Outcome of the minimum-separation test. */
-enum apus_dp_rate { APUS_DP_RATE_UNTRACKED, APUS_DP_RATE_TOKEN, APUS_DP_RATE_REJECTED };
-
-/** Tests an arrival for `instance` (NULL: a new one) received at `received`; changes nothing. The token
- *  is redeemed by storing `received` as instance->last_accepted. */
-enum apus_dp_rate apus_dp_rate_test(const struct apus_dp_instance *instance, int64_t separation_ns,
-				    bool has_data, struct apus_mono received);
-
-/** Decides ownership of `instance` for the writer at `slot` and enters it. Owners that left, lapsed or
- *  missed the deadline (deadline_ns, 0 = none) hold nothing. Returns true if the sample is admitted. */
-bool apus_dp_ownership_test(struct apus_dp_peers *peers, struct apus_dp_instance *instance,
-			    uint32_t slot, int64_t deadline_ns, struct apus_mono now);
+/** Ends the open coherent set of a writer, if any. lost: samples were lost since the one before.
+ *  Returns false if the set has to wait for its group, and so has the writer's next sample. */
+bool apus_dp_inbox_end_set(struct apus_dp_inbox *inbox, uint32_t slot, bool lost,
+			   struct apus_mono now, bool *available_out);
+/** Makes a set that has ended visible, or drops it if it is broken. True: something is new. */
+bool apus_dp_inbox_settle_set(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 
 #endif

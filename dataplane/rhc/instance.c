@@ -1,129 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The instance table: up to three bucket arrays with linear probing and backward-shift deletion over one array of
- * instances that never move. Buckets are at least twice the places, so a probe ends soon.
- */
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
+/* The instance table: its layout and growth, its hash tables and its idle list. */
 #include "dataplane/rhc/instance.h"
 
-#include <apus/participant.h>
-#include <string.h>
+#define NONE APUS_DP_NONE
 
 #define CAPACITY_MAX (1u << 24)
 #define MATCHES_MAX  (1u << 16)
 #define KEY_MAX      (1u << 16)
 
-/* ---- layout --------------------------------------------------------------------------------- */
+/* Dimensions with which a table that follows use begins. */
+#define FIRST_CAPACITY  8
+#define FIRST_KEY_BYTES 32
+/* Such a table keeps this many idle instances before it evicts one rather than grow. */
+#define IDLE_KEPT 256
 
-/** Byte offsets of the parts in the memory given to init. */
-struct layout {
-	size_t items, writers, by_key, by_hash, by_alias, generations, occupied, keys, total;
-	uint32_t buckets, writer_words;
-};
-
-static size_t place(size_t *at, size_t count, size_t item_bytes)
+static uint32_t least(uint32_t a, uint32_t b)
 {
-	size_t here = *at;
-
-	*at += (count * item_bytes + 15) & ~(size_t)15;
-	return here;
+	return a < b ? a : b;
 }
 
-static bool lay_out(const struct apus_dp_instances_options *o, struct layout *l)
+/* ---- hash tables ---------------------------------------------------------------------------- */
+
+static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t *bytes, size_t count)
 {
-	if (o->capacity < 1 || o->capacity > CAPACITY_MAX || o->match_count_max > MATCHES_MAX ||
-	    o->key_bytes_max > KEY_MAX || (o->key_bytes_max == 0 && o->capacity != 1))
-		return false;
-	memset(l, 0, sizeof(*l));
-	l->buckets = 4;
-	while (l->buckets < 2 * o->capacity)
-		l->buckets *= 2;
-	l->writer_words = (o->match_count_max + 63) / 64;
-	l->items = place(&l->total, o->capacity, sizeof(struct apus_dp_instance));
-	l->writers = place(&l->total, o->capacity, l->writer_words * sizeof(uint64_t));
-	l->by_key = place(&l->total, l->buckets, sizeof(uint32_t));
-	l->by_hash = place(&l->total, o->key_hash ? l->buckets : 0, sizeof(uint32_t));
-	l->by_alias = place(&l->total, o->alias_hash ? l->buckets : 0, sizeof(uint32_t));
-	l->generations = place(&l->total, o->capacity, sizeof(uint32_t));
-	l->occupied = place(&l->total, (o->capacity + 63) / 64, sizeof(uint64_t));
-	l->keys = place(&l->total, o->capacity, o->key_bytes_max);
-	return true;
+	return apus_key_hash(bytes, count, apus_key_words_of(bytes, count), t->options.seed);
 }
 
-size_t apus_dp_instances_bytes(const struct apus_dp_instances_options *options)
-{
-	struct layout l;
-
-	return lay_out(options, &l) ? l.total : 0;
-}
-
-int apus_dp_instances_init(struct apus_dp_instances *t,
-			   const struct apus_dp_instances_options *options, void *memory)
-{
-	struct layout l;
-	uint8_t *base = memory;
-
-	if (!lay_out(options, &l))
-		return APUS_EINVAL;
-	if (!options->zeroed)
-		memset(memory, 0, l.total);
-	memset(t, 0, sizeof(*t));
-	t->options = *options;
-	t->items = (struct apus_dp_instance *)(base + l.items);
-	t->writers = (uint64_t *)(base + l.writers);
-	t->by_key = (uint32_t *)(base + l.by_key);
-	t->by_hash = options->key_hash ? (uint32_t *)(base + l.by_hash) : NULL;
-	t->by_alias = options->alias_hash ? (uint32_t *)(base + l.by_alias) : NULL;
-	t->generations = (uint32_t *)(base + l.generations);
-	t->occupied = (uint64_t *)(base + l.occupied);
-	t->keys = base + l.keys;
-	t->bucket_mask = l.buckets - 1;
-	t->writer_words = l.writer_words;
-	t->idle_first = t->idle_last = APUS_DP_NONE;
-	return 0;
-}
-
-/* ---- buckets -------------------------------------------------------------------------------- */
-
-static uint64_t hash_bytes(const struct apus_dp_instances *t, const uint8_t *bytes, size_t count)
-{
-	return count ? XXH3_64bits_withSeed(bytes, count, t->options.seed) : t->options.seed;
-}
-
-/** The hash that places item `idx` in the given bucket array. */
-static uint64_t bucket_hash(const struct apus_dp_instances *t, const uint32_t *buckets,
-			    uint32_t idx)
+static uint32_t home_of(const struct apus_dp_instances *t, int table, uint32_t idx)
 {
 	const struct apus_dp_instance *i = &t->items[idx];
 
-	if (buckets == t->by_key)
-		return i->hash;
-	return hash_bytes(t, buckets == t->by_alias ? i->alias_hash : i->key_hash, 16);
+	return (table == 0 ? i->hash : hash_of(t, i->key_hashes[table - 1], 16)) & t->bucket_mask;
 }
 
-static void bucket_add(struct apus_dp_instances *t, uint32_t *buckets, uint32_t idx)
+static void add_to_tables(struct apus_dp_instances *t, uint32_t idx)
 {
-	uint32_t b = (uint32_t)bucket_hash(t, buckets, idx) & t->bucket_mask;
+	for (int table = 0; table < t->table_count; table++) {
+		uint32_t b = home_of(t, table, idx);
 
-	while (buckets[b] != 0)
-		b = (b + 1) & t->bucket_mask;
-	buckets[b] = idx + 1;
+		while (t->buckets[table][b] != 0)
+			b = (b + 1) & t->bucket_mask;
+		t->buckets[table][b] = idx + 1;
+	}
 }
 
-static void bucket_remove(struct apus_dp_instances *t, uint32_t *buckets, uint32_t idx)
+/* Backward-shift deletion: an item whose probe passes over the hole moves into the hole. */
+static void remove_from_table(struct apus_dp_instances *t, int table, uint32_t idx)
 {
-	uint32_t hole = (uint32_t)bucket_hash(t, buckets, idx) & t->bucket_mask;
+	uint32_t *buckets = t->buckets[table], mask = t->bucket_mask, hole = home_of(t, table, idx);
 
 	while (buckets[hole] != idx + 1)
-		hole = (hole + 1) & t->bucket_mask;
-	for (uint32_t b = (hole + 1) & t->bucket_mask; buckets[b] != 0;
-	     b = (b + 1) & t->bucket_mask) {
-		uint32_t home = (uint32_t)bucket_hash(t, buckets, buckets[b] - 1) & t->bucket_mask;
-
-		/* Its probe path from home to b passes over the hole: it can move there. */
-		if (((b - home) & t->bucket_mask) >= ((b - hole) & t->bucket_mask)) {
+		hole = (hole + 1) & mask;
+	for (uint32_t b = (hole + 1) & mask; buckets[b] != 0; b = (b + 1) & mask) {
+		if (((b - home_of(t, table, buckets[b] - 1)) & mask) >= ((b - hole) & mask)) {
 			buckets[hole] = buckets[b];
 			hole = b;
 		}
@@ -131,51 +60,17 @@ static void bucket_remove(struct apus_dp_instances *t, uint32_t *buckets, uint32
 	buckets[hole] = 0;
 }
 
-/* ---- looking up ----------------------------------------------------------------------------- */
-
-uint32_t apus_dp_instances_idx(const struct apus_dp_instances *t,
-			       const struct apus_dp_instance *instance)
-{
-	return (uint32_t)(instance - t->items);
-}
-
-const uint8_t *apus_dp_instances_key(const struct apus_dp_instances *t,
-				     const struct apus_dp_instance *instance)
-{
-	return t->keys + (size_t)apus_dp_instances_idx(t, instance) * t->options.key_bytes_max;
-}
-
-struct apus_dp_instance *apus_dp_instances_find(const struct apus_dp_instances *t,
-						const uint8_t *key, size_t key_bytes)
-{
-	uint64_t hash;
-
-	if (key_bytes > t->options.key_bytes_max)
-		return NULL;
-	hash = hash_bytes(t, key, key_bytes);
-	for (uint32_t b = (uint32_t)hash & t->bucket_mask; t->by_key[b] != 0;
-	     b = (b + 1) & t->bucket_mask) {
-		struct apus_dp_instance *i = &t->items[t->by_key[b] - 1];
-
-		if (i->hash == hash && i->key_bytes == key_bytes &&
-		    (key_bytes == 0 || memcmp(apus_dp_instances_key(t, i), key, key_bytes) == 0))
-			return i;
-	}
-	return NULL;
-}
-
 struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instances *t,
 						     const uint8_t key_hash[16], bool alias)
 {
-	const uint32_t *buckets = alias ? t->by_alias : t->by_hash;
+	const uint32_t *buckets = t->buckets[1 + alias];
 
-	if (!buckets)
+	if (1 + alias >= t->table_count)
 		return NULL;
-	for (uint32_t b = (uint32_t)hash_bytes(t, key_hash, 16) & t->bucket_mask; buckets[b] != 0;
-	     b = (b + 1) & t->bucket_mask) {
-		struct apus_dp_instance *i = &t->items[buckets[b] - 1];
+	for (uint32_t b = hash_of(t, key_hash, 16); buckets[b & t->bucket_mask]; b++) {
+		struct apus_dp_instance *i = &t->items[buckets[b & t->bucket_mask] - 1];
 
-		if (memcmp(alias ? i->alias_hash : i->key_hash, key_hash, 16) == 0)
+		if (memcmp(i->key_hashes[alias], key_hash, 16) == 0)
 			return i;
 	}
 	return NULL;
@@ -184,194 +79,250 @@ struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instan
 struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t,
 					       apus_instance handle)
 {
-	uint32_t idx = (uint32_t)handle - 1; /* 0 becomes out of range */
+	uint32_t idx = (uint32_t)handle - 1;
 
-	if (handle == APUS_INSTANCE_NONE || idx >= t->options.capacity ||
-	    t->items[idx].handle != handle)
-		return NULL;
-	return &t->items[idx];
+	return idx < t->used && t->items[idx].handle == handle ? &t->items[idx] : NULL;
 }
 
-struct apus_dp_instance *apus_dp_instances_next(const struct apus_dp_instances *t, uint32_t idx)
+struct apus_dp_instance *apus_dp_instances_from(const struct apus_dp_instances *t, uint32_t idx)
 {
-	for (idx = idx == APUS_DP_NONE ? 0 : idx + 1; idx < t->options.capacity; idx++) {
+	while (idx < t->used && t->items[idx].handle == APUS_INSTANCE_NONE)
+		idx++;
+	return idx < t->used ? &t->items[idx] : NULL;
+}
+
+/* ---- layout and growth ---------------------------------------------------------------------- */
+
+/* Moves the arrays into memory for another shape: from `arena`, or with NULL from the budget. */
+static bool reshape(struct apus_dp_instances *t, struct apus_dp_instances_shape shape,
+		    struct apus_shm_arena *arena)
+{
+	const struct apus_dp_instances_options *o = &t->options;
+	const size_t n = shape.capacity, used = t->used;
+	const size_t buckets = (size_t)4 << (31 - __builtin_clz(shape.capacity - 1 + (n == 1)));
+	void *no_extra = NULL;
+	const struct apus_dp_array arrays[] = {
+		APUS_DP_ARRAY(t->items, n, used),
+		APUS_DP_ARRAY(t->deadlines.nodes, n, used),
+		APUS_DP_ARRAY(t->occupied, (n + 63) / 64, (used + 63) / 64),
+		APUS_DP_ARRAY(t->buckets[0], buckets, 0),
+		APUS_DP_ARRAY(t->buckets[1], t->table_count > 1 ? buckets : 0, 0),
+		APUS_DP_ARRAY(t->buckets[2], t->table_count > 2 ? buckets : 0, 0),
+		{&t->keys, n, shape.key_bytes, used, t->shape.key_bytes},
+		{&t->more_writers, n, shape.more_words * sizeof(uint64_t),
+		 t->shape.more_words ? used : 0, t->shape.more_words * sizeof(uint64_t)},
+		{o->extra ? o->extra : &no_extra, n, o->extra_bytes, o->extra ? used : 0, 0},
+	};
+
+	if (apus_dp_block_resize(&t->block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+				 arena ? NULL : o->budget) != 0)
+		return false;
+	t->shape = shape;
+	t->bucket_mask = (uint32_t)buckets - 1;
+	for (uint32_t idx = 0; idx < used; idx++)
 		if (t->items[idx].handle != APUS_INSTANCE_NONE)
-			return &t->items[idx];
+			add_to_tables(t, idx);
+	return true;
+}
+
+/* Returns the bytes that the table takes. With `memory` NULL it only measures. */
+static size_t lay_out(struct apus_dp_instances *t, const struct apus_dp_instances_options *o,
+		      void *memory)
+{
+	struct apus_shm_arena arena = {.base = memory};
+
+	*t = (struct apus_dp_instances){
+		.options = *o,
+		.table_count = o->key_hash ? 2 + (o->alias_hash != NULL) : 1,
+		.free_first = NONE,
+		.idle_first = NONE,
+		.idle_last = NONE,
+	};
+	apus_dp_deadlines_init(&t->deadlines, NULL, 0);
+	reshape(t,
+		(struct apus_dp_instances_shape){
+			o->grows ? least(o->capacity, FIRST_CAPACITY) : o->capacity,
+			o->grows ? least(o->key_bytes_max, FIRST_KEY_BYTES) : o->key_bytes_max,
+			o->match_count_max ? (o->match_count_max - 1) / 64 : 0},
+		&arena);
+	return arena.used_bytes;
+}
+
+size_t apus_dp_instances_bytes(const struct apus_dp_instances_options *options)
+{
+	struct apus_dp_instances_options o = *options;
+	struct apus_dp_instances t;
+
+	if (o.capacity < 1 || o.capacity > CAPACITY_MAX || o.match_count_max > MATCHES_MAX ||
+	    o.key_bytes_max > KEY_MAX || (o.key_bytes_max == 0 && o.capacity != 1))
+		return 0;
+	o.extra = NULL;
+	return lay_out(&t, &o, NULL);
+}
+
+int apus_dp_instances_init(struct apus_dp_instances *t,
+			   const struct apus_dp_instances_options *options, void *memory)
+{
+	size_t bytes = apus_dp_instances_bytes(options);
+
+	if (bytes == 0)
+		return APUS_EINVAL;
+	if (!options->zeroed)
+		memset(memory, 0, bytes);
+	lay_out(t, options, memory);
+	return 0;
+}
+
+void apus_dp_instances_fini(struct apus_dp_instances *t)
+{
+	apus_dp_block_fini(&t->block, t->options.budget);
+}
+
+void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
+{
+	struct apus_dp_instances_shape shape = t->shape;
+
+	if (key_bytes > t->options.key_bytes_max)
+		return;
+	if (t->count == shape.capacity && t->idle_count < IDLE_KEPT)
+		shape.capacity = least(2 * shape.capacity, t->options.capacity);
+	while (shape.key_bytes < key_bytes)
+		shape.key_bytes = least(2 * shape.key_bytes, t->options.key_bytes_max);
+	if (shape.capacity != t->shape.capacity || shape.key_bytes != t->shape.key_bytes)
+		(void)reshape(t, shape, NULL);
+}
+
+bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count)
+{
+	struct apus_dp_instances_shape shape = t->shape;
+
+	shape.more_words = (count - 1) / 64;
+	if (shape.more_words > t->shape.more_words && !reshape(t, shape, NULL))
+		return false;
+	t->options.match_count_max = count;
+	return true;
+}
+
+/* ---- adding and dropping -------------------------------------------------------------------- */
+
+static void set_idle(struct apus_dp_instances *t, struct apus_dp_instance *i, bool idle)
+{
+	if (i->idle == idle)
+		return;
+	if (idle) {
+		i->idle_prev = t->idle_last;
+		i->idle_next = NONE;
 	}
-	return NULL;
+	*(i->idle_prev == NONE ? &t->idle_first : &t->items[i->idle_prev].idle_next) =
+		idle ? i->idx : i->idle_next;
+	*(i->idle_next == NONE ? &t->idle_last : &t->items[i->idle_next].idle_prev) =
+		idle ? i->idx : i->idle_prev;
+	t->idle_count += idle ? 1 : -1;
+	i->idle = idle;
 }
 
-/* ---- idle list ------------------------------------------------------------------------------ */
-
-static void idle_unlink(struct apus_dp_instances *t, struct apus_dp_instance *i)
+void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
-	if (i->idle_prev != APUS_DP_NONE)
-		t->items[i->idle_prev].idle_next = i->idle_next;
-	else
-		t->idle_first = i->idle_next;
-	if (i->idle_next != APUS_DP_NONE)
-		t->items[i->idle_next].idle_prev = i->idle_prev;
-	else
-		t->idle_last = i->idle_prev;
-	i->idle = false;
-}
-
-static void idle_append(struct apus_dp_instances *t, struct apus_dp_instance *i)
-{
-	uint32_t idx = apus_dp_instances_idx(t, i);
-
-	i->idle_prev = t->idle_last;
-	i->idle_next = APUS_DP_NONE;
-	if (t->idle_last != APUS_DP_NONE)
-		t->items[t->idle_last].idle_next = idx;
-	else
-		t->idle_first = idx;
-	t->idle_last = idx;
-	i->idle = true;
-}
-
-struct apus_dp_instance *apus_dp_instances_next_occupied(const struct apus_dp_instances *t,
-							 apus_instance handle)
-{
-	uint32_t idx = (uint32_t)handle; /* the place behind it: handles count from 1 */
-	uint64_t word;
-
-	if (idx >= t->options.capacity)
-		return NULL;
-	word = t->occupied[idx / 64] & ~UINT64_C(0) << (idx & 63);
-	for (idx /= 64; word == 0;) {
-		if (++idx >= (t->options.capacity + 63) / 64)
-			return NULL;
-		word = t->occupied[idx];
-	}
-	return &t->items[idx * 64 + (uint32_t)__builtin_ctzll(word)];
-}
-
-static void note_occupied(struct apus_dp_instances *t, struct apus_dp_instance *i)
-{
-	uint32_t idx = apus_dp_instances_idx(t, i);
-	uint64_t bit = UINT64_C(1) << (idx & 63);
-
-	i->occupied = i->first != APUS_DP_NONE;
-	if (i->first != APUS_DP_NONE)
-		t->occupied[idx / 64] |= bit;
-	else
-		t->occupied[idx / 64] &= ~bit;
-}
-
-void apus_dp_instances_place(struct apus_dp_instances *t, struct apus_dp_instance *instance)
-{
-	bool idle = instance->first == APUS_DP_NONE && instance->pins == 0 &&
-		    (instance->writer_count == 0 || instance->state == APUS_STATE_DISPOSED);
-
-	note_occupied(t, instance);
-	if (idle && !instance->idle)
-		idle_append(t, instance);
-	else if (!idle && instance->idle)
-		idle_unlink(t, instance);
-}
-
-/* ---- adding --------------------------------------------------------------------------------- */
-
-static uint64_t *writer_map(const struct apus_dp_instances *t, const struct apus_dp_instance *i)
-{
-	return t->writers + (size_t)apus_dp_instances_idx(t, i) * t->writer_words;
-}
-
-/* What a link of zero among the free places stands for: in a fresh table each leads to the next. */
-static uint32_t next_of_fresh(const struct apus_dp_instances *t, uint32_t idx)
-{
-	return idx + 1 < t->options.capacity ? idx + 1 : APUS_DP_NONE;
+	set_idle(t, i,
+		 i->first == NONE && i->pins == 0 &&
+			 (i->writer_count == 0 || i->state == APUS_STATE_DISPOSED));
 }
 
 bool apus_dp_instances_room(const struct apus_dp_instances *t, size_t key_bytes)
 {
-	return key_bytes <= t->options.key_bytes_max &&
-	       (t->free_first != APUS_DP_NONE || t->idle_first != APUS_DP_NONE);
+	return key_bytes <= t->shape.key_bytes && (t->count < t->shape.capacity || t->idle_count);
 }
 
 void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
-	uint32_t idx = apus_dp_instances_idx(t, i);
-
 	if (t->options.dropped)
 		t->options.dropped(t->options.dropped_context, i);
-	idle_unlink(t, i);
-	bucket_remove(t, t->by_key, idx);
-	if (t->by_hash)
-		bucket_remove(t, t->by_hash, idx);
-	if (t->by_alias)
-		bucket_remove(t, t->by_alias, idx);
+	set_idle(t, i, false);
+	for (int table = 0; table < t->table_count; table++)
+		remove_from_table(t, table, i->idx);
 	i->handle = APUS_INSTANCE_NONE;
-	i->idle_next = t->free_first ^ next_of_fresh(t, idx);
-	t->free_first = idx;
+	i->idle_next = t->free_first;
+	t->free_first = i->idx;
 	t->count--;
 }
 
 struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, const uint8_t *key,
 						  size_t key_bytes)
 {
+	const struct apus_dp_instances_options *o = &t->options;
 	struct apus_dp_instance *i;
-	uint32_t idx;
+	uint32_t idx, reuse_count;
 
 	if (!apus_dp_instances_room(t, key_bytes))
 		return NULL;
-	if (t->free_first == APUS_DP_NONE)
+	if (t->count == t->shape.capacity)
 		apus_dp_instances_drop(t, &t->items[t->idle_first]);
-	idx = t->free_first;
+	idx = t->free_first == NONE ? t->used++ : t->free_first;
 	i = &t->items[idx];
-	t->free_first = i->idle_next ^ next_of_fresh(t, idx);
-	memset(i, 0, sizeof(*i));
-	memset(writer_map(t, i), 0, t->writer_words * sizeof(uint64_t));
-	i->handle = (apus_instance)++t->generations[idx] << 32 | (idx + 1);
-	i->hash = hash_bytes(t, key, key_bytes);
-	i->key_bytes = (uint32_t)key_bytes;
-	if (key_bytes > 0)
-		memcpy(t->keys + (size_t)idx * t->options.key_bytes_max, key, key_bytes);
-	i->state = APUS_STATE_ALIVE;
-	i->floor_time = APUS_WALL_NONE;
-	i->view_new = true;
-	i->first = i->last = i->invalid = i->owner = APUS_DP_NONE;
-	bucket_add(t, t->by_key, idx);
-	if (t->by_hash) {
-		t->options.key_hash(t->options.key_hash_context, key, key_bytes, i->key_hash);
-		bucket_add(t, t->by_hash, idx);
-	}
-	if (t->by_alias) {
-		t->options.alias_hash(t->options.key_hash_context, key, key_bytes, i->alias_hash);
-		bucket_add(t, t->by_alias, idx);
-	}
+	if (idx == t->free_first)
+		t->free_first = i->idle_next;
+	reuse_count = i->reuse_count + 1;
+	*i = (struct apus_dp_instance){
+		.key_words = apus_key_words_of(key, key_bytes),
+		.key_bytes = (uint32_t)key_bytes,
+		.idx = idx,
+		.handle = (apus_instance)reuse_count << 32 | (idx + 1),
+		.state = APUS_STATE_ALIVE,
+		.view_new = true,
+		.owner = NONE,
+		.first = NONE,
+		.last = NONE,
+		.invalid = NONE,
+		.kept = NONE,
+		.kept_current = NONE,
+		.hash = hash_of(t, key, key_bytes),
+		.reuse_count = reuse_count,
+		.floor_time = APUS_WALL_NONE,
+	};
+	memset(t->more_writers + (size_t)idx * t->shape.more_words, 0,
+	       (size_t)t->shape.more_words * 8);
+	if (key_bytes)
+		memcpy(t->keys + (size_t)idx * t->shape.key_bytes, key, key_bytes);
+	if (t->table_count > 1)
+		o->key_hash(o->key_hash_context, key, key_bytes, i->key_hashes[0]);
+	if (t->table_count > 2)
+		o->alias_hash(o->key_hash_context, key, key_bytes, i->key_hashes[1]);
+	add_to_tables(t, idx);
 	t->count++;
-	idle_append(t, i);
+	set_idle(t, i, true);
 	return i;
 }
 
 /* ---- writers -------------------------------------------------------------------------------- */
 
-bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
-				     const struct apus_dp_instance *instance, uint32_t slot)
+static uint64_t *writer_word(const struct apus_dp_instances *t, uint32_t idx, uint32_t slot)
 {
-	return slot < t->options.match_count_max &&
-	       (writer_map(t, instance)[slot / 64] >> (slot & 63) & 1);
+	return slot < 64 ? &t->items[idx].writers
+			 : &t->more_writers[(size_t)idx * t->shape.more_words + slot / 64 - 1];
 }
 
-bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_instance *instance,
+bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
+				     const struct apus_dp_instance *i, uint32_t slot)
+{
+	return slot < t->options.match_count_max && *writer_word(t, i->idx, slot) >> slot % 64 & 1;
+}
+
+bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_instance *i,
 				uint32_t slot)
 {
-	if (slot >= t->options.match_count_max ||
-	    apus_dp_instances_is_registered(t, instance, slot))
+	if (slot >= t->options.match_count_max || apus_dp_instances_is_registered(t, i, slot))
 		return false;
-	writer_map(t, instance)[slot / 64] |= UINT64_C(1) << (slot & 63);
-	instance->writer_count++;
+	*writer_word(t, i->idx, slot) |= UINT64_C(1) << slot % 64;
+	i->writer_count++;
 	return true;
 }
 
-bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_instance *instance,
+bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_instance *i,
 				  uint32_t slot)
 {
-	if (!apus_dp_instances_is_registered(t, instance, slot))
+	if (!apus_dp_instances_is_registered(t, i, slot))
 		return false;
-	writer_map(t, instance)[slot / 64] &= ~(UINT64_C(1) << (slot & 63));
-	instance->writer_count--;
+	*writer_word(t, i->idx, slot) &= ~(UINT64_C(1) << slot % 64);
+	i->writer_count--;
 	return true;
 }

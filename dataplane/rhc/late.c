@@ -1,93 +1,223 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The list of instances by the instant at which they may be shown a sample again; see late.h. */
-#include "dataplane/rhc/late.h"
+/*
+ * Late delivery: the last sample that the time-based filter suppressed waits until the minimum
+ * separation has passed, so a reliable reader ends up with the last value (DDS 1.4 §2.2.3.12).
+ *
+ * The separation is the same for all instances, so their due instants rise in the order in which
+ * they are set. One list therefore replaces a timer for each instance. An instance with a waiting
+ * sample is always in the list, and is pinned.
+ */
+#include "dataplane/rhc/steps.h"
 
 #define NONE APUS_DP_NONE
 
-size_t apus_dp_late_bytes(uint32_t capacity)
+struct item {
+	struct apus_dp_record record; /* valid if `waits` */
+	struct apus_mono due;         /* valid if `listed`, as are the links */
+	uint32_t prev, next;
+	uint8_t change;
+	bool listed, waits;
+};
+
+size_t apus_dp_late_item_bytes(void)
 {
-	return (capacity * sizeof(struct apus_dp_late_item) + 15) & ~(size_t)15;
+	return sizeof(struct item);
 }
 
-void apus_dp_late_init(struct apus_dp_late *late, uint32_t capacity, void *memory)
+static struct item *item_at(const struct apus_dp_late *late, uint32_t idx)
 {
-	*late = (struct apus_dp_late){.items = memory,
-				      .capacity = memory ? capacity : 0,
-				      .first = NONE,
-				      .last = NONE,
-				      .due_ns = INT64_MAX};
-	for (uint32_t i = 0; i < late->capacity; i++)
-		late->items[i] = (struct apus_dp_late_item){.prev = NONE, .next = NONE};
+	return (struct item *)late->items + idx;
 }
 
-/* The head may wait for nothing: then the instant is early, which costs a look and no more. */
-static void follow(struct apus_dp_late *l)
+/* ---- the list ------------------------------------------------------------------------------- */
+
+/* No sample may wait at the head. Then due_ns is early, which costs one needless check. */
+static void update_due(struct apus_dp_late *late)
 {
-	l->due_ns = l->waiting_count ? l->items[l->first].due.ns : INT64_MAX;
+	late->due_ns = late->waiting_count ? item_at(late, late->first)->due.ns : INT64_MAX;
 }
 
-static void unlink_item(struct apus_dp_late *l, struct apus_dp_late_item *x)
+static void unlist(struct apus_dp_late *late, struct item *x)
 {
 	if (!x->listed)
 		return;
-	*(x->prev == NONE ? &l->first : &l->items[x->prev].next) = x->next;
-	*(x->next == NONE ? &l->last : &l->items[x->next].prev) = x->prev;
+	*(x->prev == NONE ? &late->first : &item_at(late, x->prev)->next) = x->next;
+	*(x->next == NONE ? &late->last : &item_at(late, x->next)->prev) = x->prev;
 	x->listed = false;
 }
 
-void apus_dp_late_defer(struct apus_dp_late *late, uint32_t idx, struct apus_mono due)
+static void defer(struct apus_dp_late *late, uint32_t idx, struct apus_mono due)
 {
-	struct apus_dp_late_item *x = &late->items[idx];
+	struct item *x = item_at(late, idx);
 
-	unlink_item(late, x);
-	/* A clock that stepped back must not put the list out of order. */
-	if (late->last != NONE && apus_mono_before(due, late->items[late->last].due))
-		due = late->items[late->last].due;
+	unlist(late, x);
+	/* A shorter separation must not put the list out of order. */
+	if (late->last != NONE && apus_mono_before(due, item_at(late, late->last)->due))
+		due = item_at(late, late->last)->due;
 	x->due = due;
 	x->prev = late->last;
 	x->next = NONE;
-	*(x->prev == NONE ? &late->first : &late->items[x->prev].next) = idx;
-	late->last = idx;
 	x->listed = true;
-	follow(late);
+	*(x->prev == NONE ? &late->first : &item_at(late, x->prev)->next) = idx;
+	late->last = idx;
+	update_due(late);
 }
 
-void apus_dp_late_put(struct apus_dp_late *late, uint32_t idx, const struct apus_dp_record *record,
-		      uint8_t change)
-{
-	struct apus_dp_late_item *x = &late->items[idx];
+/* ---- waiting samples ------------------------------------------------------------------------ */
 
-	x->record = *record;
-	x->change = change;
-	x->waits = true;
-	late->waiting_count++;
-	follow(late);
+/* The caller owns the sample's slot afterwards. */
+static void end_wait(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
+{
+	item_at(&inbox->late, i->idx)->waits = false;
+	inbox->late.waiting_count--;
+	update_due(&inbox->late);
+	i->pins--;
+	apus_dp_instances_settle(&inbox->history.instances, i);
 }
 
-void apus_dp_late_take(struct apus_dp_late *late, uint32_t idx)
+static void drop(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
 {
-	late->items[idx].waits = false;
-	late->waiting_count--;
-	follow(late);
+	const struct apus_dp_history_options *o = &inbox->history.options;
+	const struct item *x = item_at(&inbox->late, i->idx);
+
+	if (!x->waits)
+		return;
+	o->release(o->release_context, x->record.slot_ref);
+	end_wait(inbox, i);
 }
 
-uint32_t apus_dp_late_due(struct apus_dp_late *late, struct apus_mono now)
+void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			  struct apus_mono at)
 {
-	uint32_t idx = late->first;
+	if (inbox->late.items)
+		drop(inbox, instance);
+	if (inbox->options.separation_ns <= 0)
+		return;
+	instance->last_accepted = at;
+	if (inbox->late.items)
+		defer(&inbox->late, instance->idx, apus_mono_add(at, inbox->options.separation_ns));
+}
 
-	for (; idx != NONE && late->items[idx].due.ns <= now.ns; idx = late->first) {
-		if (late->items[idx].waits)
-			return idx;
-		unlink_item(late, &late->items[idx]);
+enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
+						const struct apus_dp_arrival *a,
+						struct apus_dp_instance *instance,
+						struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_record record;
+	struct item *x;
+
+	if (!inbox->late.items || apus_mono_before(now, instance->last_accepted))
+		return APUS_DP_REJECTED_RATE;
+	x = item_at(&inbox->late, instance->idx);
+	apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
+	if (!apus_mono_before(now, record.expires_at))
+		return APUS_DP_EXPIRED;
+	if (!apus_dp_history_in_order(h, instance, &record, true) ||
+	    (x->waits && !apus_dp_history_follows(h, &x->record, &record)))
+		return APUS_DP_REJECTED_ORDER;
+	if (a->slot_ref == NONE)
+		return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_SLOTS, out);
+	drop(inbox, instance);
+	if (!x->listed) /* the separation has been raised since the last sample */
+		defer(&inbox->late, instance->idx,
+		      apus_mono_add(instance->last_accepted, inbox->options.separation_ns));
+	x->record = record;
+	x->change = a->change;
+	x->waits = out->keeps_slot = true;
+	inbox->late.waiting_count++;
+	update_due(&inbox->late);
+	instance->pins++;
+	apus_dp_instances_settle(&h->instances, instance);
+	return APUS_DP_REJECTED_RATE;
+}
+
+/* Stores the waiting sample as of `at`. It says nothing of its writer's liveliness. Returns the
+ * limit that makes the sample go on waiting, if any. */
+static enum apus_dp_refusal deliver(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+				    struct apus_mono at)
+{
+	const struct item x = *item_at(&inbox->late, i->idx);
+	bool has_expired = !apus_mono_before(at, x.record.expires_at);
+	enum apus_dp_refusal why;
+
+	if (has_expired || !apus_dp_history_in_order(&inbox->history, i, &x.record, true)) {
+		drop(inbox, i);
+		inbox->counters.results[has_expired ? APUS_DP_EXPIRED : APUS_DP_REJECTED_ORDER]++;
+		return APUS_DP_REFUSED_NOT;
 	}
-	follow(late);
-	return NONE;
+	if ((why = apus_dp_inbox_room(inbox, i)))
+		return why;
+	end_wait(inbox, i);
+	apus_dp_inbox_store(inbox, i, &x.record, x.change, at);
+	apus_counter_add(&inbox->counters.late, 1);
+	inbox->lapsed++;
+	return APUS_DP_REFUSED_NOT;
 }
 
-uint32_t apus_dp_late_next(const struct apus_dp_late *late, uint32_t idx)
+void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now)
 {
-	idx = idx == NONE ? late->first : late->items[idx].next;
-	while (idx != NONE && !late->items[idx].waits)
-		idx = late->items[idx].next;
-	return idx;
+	struct apus_dp_late *late = &inbox->late;
+	int64_t step_ns = inbox->options.separation_ns > 0 ? inbox->options.separation_ns : 1;
+
+	while (late->waiting_count && now.ns >= late->due_ns) {
+		uint32_t idx = late->first;
+		struct item *x = item_at(late, idx);
+
+		if (!x->waits) {
+			unlist(late, x);
+			update_due(late);
+		} else if (deliver(inbox, &inbox->history.instances.items[idx], x->due)) {
+			/* No room can come before `now`: the next try is the first one after it. */
+			defer(late, idx,
+			      apus_mono_add(now, step_ns - (now.ns - x->due.ns) % step_ns));
+		}
+	}
+}
+
+static void flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
+		  struct apus_mono now)
+{
+	const struct item *x = item_at(&inbox->late, i->idx);
+	enum apus_dp_refusal why;
+
+	if (!x->waits || (slot != NONE && x->record.match_slot != slot) ||
+	    !(why = deliver(inbox, i, now)))
+		return;
+	drop(inbox, i);
+	apus_counter_add(&inbox->counters.refusals[why], 1);
+	inbox->counters.rejected++;
+	inbox->counters.lost++;
+}
+
+void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			uint32_t slot, struct apus_mono now)
+{
+	if (inbox->late.waiting_count == 0)
+		return;
+	if (instance) {
+		flush(inbox, instance, slot, now);
+		return;
+	}
+	/* An instance whose sample is stored moves to the end of the list, and waits no longer. */
+	for (uint32_t idx = inbox->late.first, next; idx != NONE; idx = next) {
+		next = item_at(&inbox->late, idx)->next;
+		flush(inbox, &inbox->history.instances.items[idx], slot, now);
+	}
+}
+
+uint32_t apus_dp_late_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context)
+{
+	struct apus_dp_late *late = &inbox->late;
+	uint32_t before = late->waiting_count;
+
+	for (uint32_t idx = late->first; idx != NONE; idx = item_at(late, idx)->next) {
+		struct item *x = item_at(late, idx);
+		const struct apus_dp_sample entry = {.record = x->record, .valid_data = true};
+
+		x->record.filter_generation = inbox->filter_generation;
+		if (x->waits && (!keep || !keep(context, &entry)))
+			drop(inbox, &inbox->history.instances.items[idx]);
+	}
+	return before - late->waiting_count;
 }

@@ -2,8 +2,10 @@
 dataplane_sources += files(
   'admit.c',
   'history.c',
-  'history_access.c',
   'instance.c',
+  'last_value.c',
   'late.c',
   'sets.c',
+  'state_index.c',
+  'walk.c',
 )

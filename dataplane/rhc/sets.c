@@ -1,129 +1,218 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Withheld samples: entries of the history that are in none of its lists but in one of a set, linked by `next`.
- * They are charged to max_samples (changes of state, too, as long as they are withheld), so there is an entry
- * for each, and room when they are released.
+ * Coherent sets (DDS 1.4 §2.2.3.6, RTPS 2.5 §8.7.5). A sample of a set passes admission when it
+ * arrives and is then withheld: its entry stands in the set's own list, counts against max_samples
+ * and pins its instance. The sample becomes visible with the rest of its set, or never.
+ *
+ * A writer has one open set at a time. The set ends with a marker, or with any change that is not
+ * in it. At group scope it then waits for the publisher's other writers (reader/group.h). A set is
+ * broken if one of its samples was lost, if it began before the match, or if it cannot fit even an
+ * empty history. The reader drops what came of a broken set and rejects the rest.
  */
-#include "dataplane/rhc/sets.h"
+#include "dataplane/rhc/steps.h"
 
-#include "dataplane/rhc/history_internal.h"
+#define NONE APUS_DP_NONE
 
-enum apus_dp_refusal apus_dp_sets_room(const struct apus_dp_history *h,
-				       const struct apus_dp_instance *instance, size_t key_bytes,
-				       bool with_data)
+/* Frees the entry that *link names, and makes *link skip it. keep_slot: the caller takes the slot
+ * over. */
+static void take_out(struct apus_dp_history *h, struct apus_dp_set *set, uint32_t *link,
+		     bool keep_slot)
 {
-	if (!instance && !apus_dp_instances_room(&h->instances, key_bytes))
-		return APUS_DP_REFUSED_INSTANCES;
-	if (h->sample_count + h->withheld_count >= h->options.max_samples)
-		return APUS_DP_REFUSED_SAMPLES;
-	if (h->options.keep_all && with_data && instance &&
-	    instance->sample_count + instance->withheld_count >=
-		    h->options.max_samples_per_instance)
-		return APUS_DP_REFUSED_PER_INSTANCE;
-	return APUS_DP_REFUSED_NOT;
-}
-
-void apus_dp_sets_withhold(struct apus_dp_history *h, struct apus_dp_set *set,
-			   struct apus_dp_instance *instance, const struct apus_dp_record *record,
-			   uint8_t change, bool with_data)
-{
-	uint32_t idx = apus_dp_history_take_entry(h);
+	uint32_t idx = *link;
 	struct apus_dp_sample *e = &h->entries[idx];
-
-	apus_dp_history_tick(h, record->reception_time);
-	*e = (struct apus_dp_sample){
-		.record = *record,
-		.instance_idx = apus_dp_instances_idx(&h->instances, instance),
-		.next = APUS_DP_NONE,
-		.valid_data = with_data,
-		.change = change,
-		.withheld = true,
-	};
-	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
-	set->tail = idx;
-	instance->pins++;
-	instance->withheld_count += with_data;
-	h->withheld_count++;
-	apus_dp_instances_settle(&h->instances, instance);
-}
-
-/** Entry and pin go; the slot is the caller's. */
-static void let_go(struct apus_dp_history *h, struct apus_dp_sample *e)
-{
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-	i->pins--;
-	i->withheld_count -= e->valid_data;
+	*link = e->next;
+	set->count--;
 	h->withheld_count--;
+	i->withheld_count -= e->valid_data;
+	i->pins--;
 	e->withheld = false;
-	e->record.slot_ref = APUS_DP_NONE;
-	apus_dp_history_free_entry(h, e);
+	if (keep_slot)
+		e->record.slot_ref = NONE;
+	apus_dp_history_free_entry(h, idx);
 	apus_dp_instances_settle(&h->instances, i);
 }
 
-struct apus_dp_instance *apus_dp_sets_pop(struct apus_dp_history *h, struct apus_dp_set *set,
-					  struct apus_dp_record *record_out, uint8_t *change_out,
-					  bool *with_data_out)
+static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 {
-	struct apus_dp_sample *e;
-	struct apus_dp_instance *i;
+	set->broken = true;
+	while (set->count) {
+		bool has_data = inbox->history.entries[set->head].valid_data;
 
-	if (set->count == 0)
-		return NULL;
-	e = &h->entries[set->head];
-	i = apus_dp_history_instance(h, e);
-	*record_out = e->record;
-	*change_out = e->change;
-	*with_data_out = e->valid_data;
-	set->head = e->next;
-	set->count--;
-	let_go(h, e);
-	return i;
-}
-
-static void release_slot(struct apus_dp_history *h, uint32_t slot_ref)
-{
-	if (slot_ref != APUS_DP_NONE)
-		h->options.release(h->options.release_context, slot_ref);
-}
-
-uint32_t apus_dp_sets_drop(struct apus_dp_history *h, struct apus_dp_set *set)
-{
-	struct apus_dp_record record;
-	uint32_t dropped = 0;
-	uint8_t change;
-	bool with_data;
-
-	while (apus_dp_sets_pop(h, set, &record, &change, &with_data)) {
-		release_slot(h, record.slot_ref);
-		dropped += with_data;
+		inbox->counters.results[APUS_DP_REJECTED_SET] += has_data;
+		inbox->counters.lost += has_data;
+		take_out(&inbox->history, set, &set->head, false);
 	}
-	return dropped;
 }
 
-uint32_t apus_dp_sets_prune(struct apus_dp_history *h, struct apus_dp_set *set,
-			    bool (*keep)(void *context, const struct apus_dp_sample *entry),
-			    void *context, uint64_t filter_generation)
+/* Makes the first withheld change visible. Its room was reserved when it came. */
+static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
+			  struct apus_mono now)
 {
-	uint32_t pruned = 0, last = APUS_DP_NONE, next, idx = set->count ? set->head : APUS_DP_NONE;
+	struct apus_dp_history *h = &inbox->history;
+	const struct apus_dp_sample e = h->entries[set->head];
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &e);
+	bool is_in_order = apus_dp_history_in_order(h, i, &e.record, e.valid_data);
 
-	for (; idx != APUS_DP_NONE; idx = next) {
-		struct apus_dp_sample *e = &h->entries[idx];
+	take_out(h, set, &set->head, is_in_order);
+	if (!is_in_order) {
+		inbox->counters.results[APUS_DP_REJECTED_ORDER]++;
+		return false;
+	}
+	if (!e.valid_data) {
+		inbox->counters.results[APUS_DP_NOTICE]++;
+		return apus_dp_inbox_change_state(inbox, i, &e.record, e.change, false);
+	}
+	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[e.record.match_slot], now);
+	apus_dp_inbox_store(inbox, i, &e.record, e.change, now);
+	return true;
+}
 
-		next = e->next;
-		if (!e->valid_data || keep(context, e)) {
-			e->record.filter_generation = filter_generation;
-			last = idx;
-			continue;
+bool apus_dp_inbox_settle_set(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
+{
+	struct apus_dp_set *set = &inbox->sets[slot];
+	bool available = false;
+
+	if (set->broken)
+		break_set(inbox, set);
+	while (set->count)
+		available |= release_first(inbox, set, now);
+	apus_counter_add(
+		set->broken ? &inbox->counters.sets_dropped : &inbox->counters.sets_released, 1);
+	*set = (struct apus_dp_set){0};
+	return available;
+}
+
+void apus_dp_sets_abandon(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
+{
+	if (!inbox->sets || inbox->sets[slot].first == 0)
+		return;
+	inbox->sets[slot].broken = true;
+	apus_dp_inbox_settle_set(inbox, slot, now);
+}
+
+bool apus_dp_inbox_end_set(struct apus_dp_inbox *inbox, uint32_t slot, bool lost,
+			   struct apus_mono now, bool *available_out)
+{
+	struct apus_dp_set *set = &inbox->sets[slot];
+
+	if (set->first == 0)
+		return true;
+	if (lost && !set->ended)
+		break_set(inbox, set);
+	set->ended = true;
+	if (inbox->options.group_end &&
+	    !inbox->options.group_end(inbox->options.group_context, slot, now))
+		return false;
+	if (set->first) /* the group may have settled it already */
+		*available_out |= apus_dp_inbox_settle_set(inbox, slot, now);
+	return true;
+}
+
+enum apus_dp_admit_result apus_dp_sets_follow(struct apus_dp_inbox *inbox,
+					      const struct apus_dp_arrival *a, struct apus_mono now,
+					      struct apus_dp_admission *out)
+{
+	struct apus_dp_set *set = &inbox->sets[a->match_slot];
+	apus_seq first = a->marks ? a->marks->coherent_seq : 0;
+
+	if (set->first && set->first == first && !set->ended) {
+		/* A first sample that was refused comes again. Losses before it are not the set's. */
+		if (a->lost && a->seq != first)
+			break_set(inbox, set);
+	} else {
+		if (!apus_dp_inbox_end_set(inbox, a->match_slot, a->lost, now, &out->available)) {
+			if (a->reliable)
+				return APUS_DP_REFUSED;
+			apus_dp_sets_abandon(inbox, a->match_slot, now);
 		}
-		*(last == APUS_DP_NONE ? &set->head : &h->entries[last].next) = next;
-		if (next == APUS_DP_NONE)
-			set->tail = last;
-		set->count--;
-		release_slot(h, e->record.slot_ref);
-		let_go(h, e);
-		pruned++;
+		if (first <= 0)
+			return APUS_DP_STORED;
+		set->first = first;
+		set->group = a->marks->group_coherent_seq;
+		set->broken = first > a->seq || first < a->began || (a->lost && a->seq > first);
 	}
-	h->counters.pruned += pruned;
-	return pruned;
+	if (!set->broken)
+		return APUS_DP_STORED;
+	inbox->counters.lost += a->has_data;
+	return APUS_DP_REJECTED_SET;
+}
+
+static enum apus_dp_refusal room(struct apus_dp_history *h, const struct apus_dp_arrival *a,
+				 const struct apus_dp_instance *i)
+{
+	if (!i && !apus_dp_instances_room(&h->instances, a->key_bytes))
+		return APUS_DP_REFUSED_INSTANCES;
+	if (h->sample_count + h->withheld_count >= h->options.max_samples)
+		return APUS_DP_REFUSED_SAMPLES;
+	if (h->options.keep_all && a->has_data && i &&
+	    i->sample_count + i->withheld_count >= h->options.max_samples_per_instance)
+		return APUS_DP_REFUSED_PER_INSTANCE;
+	if ((a->has_data && a->slot_ref == NONE) || !apus_dp_history_reserve(h))
+		return APUS_DP_REFUSED_SLOTS;
+	return APUS_DP_REFUSED_NOT;
+}
+
+enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
+						const struct apus_dp_arrival *a,
+						struct apus_dp_instance *instance,
+						const struct apus_dp_record *record,
+						struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_set *set = &inbox->sets[a->match_slot];
+	enum apus_dp_refusal why = room(h, a, instance);
+	uint32_t idx;
+
+	if (why) {
+		/* Room comes only if the application has something to take or to return. */
+		if (a->reliable && (h->first != NONE || h->loan_count))
+			return apus_dp_inbox_refuse(inbox, a, why, out);
+		break_set(inbox, set);
+		inbox->counters.lost += a->has_data;
+		out->refusal = why;
+		return APUS_DP_REJECTED_SET;
+	}
+	if (!instance)
+		instance = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+	apus_dp_history_tick(h, record->reception_time);
+	idx = apus_dp_history_new_entry(h);
+	h->entries[idx] = (struct apus_dp_sample){.record = *record,
+						  .instance_idx = instance->idx,
+						  .next = NONE,
+						  .valid_data = a->has_data,
+						  .change = a->change,
+						  .withheld = true};
+	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
+	set->tail = idx;
+	h->withheld_count++;
+	instance->withheld_count += a->has_data;
+	instance->pins++;
+	apus_dp_instances_settle(&h->instances, instance);
+	out->keeps_slot = a->has_data;
+	return APUS_DP_WITHHELD;
+}
+
+uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context)
+{
+	struct apus_dp_history *h = &inbox->history;
+	uint32_t before = h->withheld_count;
+
+	for (uint32_t slot = 0; inbox->sets && slot < inbox->peers.capacity; slot++) {
+		struct apus_dp_set *set = &inbox->sets[slot];
+
+		for (uint32_t *link = &set->head; set->count && *link != NONE;) {
+			struct apus_dp_sample *e = &h->entries[*link];
+
+			if (e->valid_data && !keep(context, e)) {
+				take_out(h, set, link, false);
+				continue;
+			}
+			e->record.filter_generation = inbox->filter_generation;
+			set->tail = *link;
+			link = &e->next;
+		}
+	}
+	return before - h->withheld_count;
 }

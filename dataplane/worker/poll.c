@@ -5,7 +5,7 @@
  * the announcement of a participant (SPDP), which goes to the stateless reader.
  */
 #include "dataplane/lazy/dormant.h"
-#include "dataplane/reader/reader.h"
+#include "dataplane/reader/receive.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
@@ -15,13 +15,14 @@
  * the second hold, with the slots they are copied into. More would be read from further away. */
 #define RX_BURST_BYTES  98304
 #define EID_SPDP_WRITER 0x000100c2u
+/* A take that finds nothing polls this many times more: that is quicker than the next call. */
+#define TAKE_POLLS 11
 
 /* One datagram under interpretation. */
 struct context {
 	struct apus_dp_worker *worker;
 	const struct apus_wire_receiver *receiver;
-	const struct apus_dp_addr *from;
-	uint32_t credit; /* bytes of the datagram not yet credited to a participant */
+	struct apus_dp_origin origin; /* datagram_bytes: those not yet credited to a participant */
 	struct apus_mono now;
 	bool evidence; /* matched traffic addressed to us has been seen, from: */
 	struct apus_prefix evident;
@@ -38,10 +39,11 @@ static void report_evidence(struct context *c, bool proved)
 	const struct apus_dp_worker_config *config = &c->worker->config;
 
 	if (c->evidence && config->evidence)
-		config->evidence(config->control_user, &c->evident, c->credit, proved, c->now);
+		config->evidence(config->control_user, &c->evident, c->origin.datagram_bytes,
+				 proved, c->now);
 	else if (c->evidence)
 		apus_dp_heard_note(&c->worker->heard, &c->evident, c->now);
-	c->credit = 0;
+	c->origin.datagram_bytes = 0;
 	c->evidence = false;
 }
 
@@ -120,9 +122,9 @@ static inline struct apus_dp_reader_state *first_for(struct context *c, struct a
 static void on_spdp(struct context *c, const struct apus_wire_data *data)
 {
 	struct apus_guid writer = source_guid(c, data->writer);
-	struct apus_dp_origin origin = {c->from, c->credit, c->receiver->timestamp};
+	const struct apus_dp_origin origin = c->origin;
 
-	c->credit = 0;
+	c->origin.datagram_bytes = 0;
 	for (uint32_t i = 0; i < c->worker->readers.count; i++) {
 		struct apus_dp_reader *r = c->worker->readers.at[i].endpoint;
 
@@ -142,7 +144,6 @@ static bool spdp_is_matched(const struct context *c)
 
 static void on_data(struct context *c, const struct apus_wire_data *data)
 {
-	struct apus_dp_origin origin = {c->from, c->credit, c->receiver->timestamp};
 	struct apus_dp_reader_state *s;
 
 	if (data->writer.value == EID_SPDP_WRITER) {
@@ -152,17 +153,16 @@ static void on_data(struct context *c, const struct apus_wire_data *data)
 	}
 	for (s = first_for(c, data->writer, data->reader); s;
 	     s = next_for(s->chain_next, &c->writer, data->reader))
-		apus_dp_reader_data(s, data, &origin, c->now);
+		apus_dp_reader_data(s, data, &c->origin, c->now);
 }
 
 static void on_data_frag(struct context *c, const struct apus_wire_data_frag *frag)
 {
-	struct apus_dp_origin origin = {c->from, c->credit, c->receiver->timestamp};
 	struct apus_dp_reader_state *s;
 
 	for (s = first_for(c, frag->writer, frag->reader); s;
 	     s = next_for(s->chain_next, &c->writer, frag->reader))
-		apus_dp_reader_frag(s, frag, &origin, c->now);
+		apus_dp_reader_frag(s, frag, &c->origin, c->now);
 }
 
 static void on_heartbeat_frag(struct context *c, const struct apus_wire_heartbeat_frag *hb)
@@ -237,92 +237,77 @@ static void on_acknack(struct context *c, const struct apus_wire_acknack *acknac
 	unsigned answer = APUS_DP_ANSWER_NONE;
 
 	if (w)
-		answer = apus_dp_writer_acknack(w, &reader, acknack, c->from, c->now);
+		answer = apus_dp_writer_acknack(w, &reader, acknack, c->origin.from, c->now);
 	else if ((dormant = apus_dp_dormant_find(c->worker, true, acknack->writer)))
-		answer = apus_dp_dormant_acknack(dormant, &reader, acknack, c->from, c->now);
+		answer = apus_dp_dormant_acknack(dormant, &reader, acknack, c->origin.from, c->now);
 	if (answer)
 		note_evidence(c, answer & APUS_DP_ANSWER_PROVED);
 	else
 		apus_counter_add(&c->worker->counters.rx_unmatched, 1);
 }
 
-/* Are so many submessages from somebody we hear, and to us? Counts them. */
-static inline bool concern_us(const struct context *c, uint32_t count)
+/* True if a submessage is for this participant, and from one that it may hear. */
+static inline bool concerns_us(const struct context *c)
 {
 	struct apus_dp_worker *w = c->worker;
 	const struct apus_dp_worker_config *config = &w->config;
 
-	apus_counter_add(&w->counters.rx_submessages, count);
 	if (config->may_hear &&
-	    !config->may_hear(config->control_user, &c->receiver->source, c->from))
+	    !config->may_hear(config->control_user, &c->receiver->source, c->origin.from))
 		return false;
 	if (!c->receiver->has_dest || apus_prefix_equal(&c->receiver->dest, &config->prefix))
 		return true;
-	apus_counter_add(&w->counters.rx_other_dest, count);
+	apus_counter_add(&w->counters.rx_other_dest, 1);
 	return false;
 }
 
-/* A run for one reader goes to it as a whole; several have each sample in turn, for they may share an order. */
-static void on_run(struct context *c, const struct apus_wire_run *run)
+static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_submessage *m)
 {
-	struct apus_dp_origin origin = {c->from, c->credit, c->receiver->timestamp};
-	struct apus_dp_reader_state *s = NULL;
-
-	if (!concern_us(c, run->count))
-		return;
-	if (run->writer.value != EID_SPDP_WRITER) {
-		s = first_for(c, run->writer, run->reader);
-		if (!s)
-			apus_counter_add(&c->worker->counters.rx_unmatched, run->count - 1);
-		if (!s)
-			return;
-	}
-	if (s && !next_for(s->chain_next, &c->writer, run->reader)) {
-		apus_seq last = run->first + run->count - 1;
-
-		apus_dp_reader_run(s, run, &origin, c->now);
-		if (APUS_UNLIKELY(s->window.next <= last) && run->reader.value)
-			apus_dp_reader_run_ended(s, last, c->now);
-		return;
-	}
-	for (uint32_t i = 0; i < run->count; i++) {
-		struct apus_wire_data data;
-
-		apus_wire_run_data(run, i, &data);
-		on_data(c, &data);
-	}
-}
-
-static void on_submessage(struct context *c, const struct apus_wire_submessage *m)
-{
-	if (m->id == APUS_WIRE_INFO_SRC)
-		c->writer_eid.value = 0; /* the next writer is another's */
-	if (!concern_us(c, 1))
-		return;
 	switch (m->id) {
-	case APUS_WIRE_DATA: on_data(c, &m->data); break;
 	case APUS_WIRE_HEARTBEAT: on_heartbeat(c, &m->heartbeat); break;
 	case APUS_WIRE_GAP: on_gap(c, &m->gap); break;
 	case APUS_WIRE_ACKNACK: on_acknack(c, &m->acknack); break;
 	case APUS_WIRE_DATA_FRAG: on_data_frag(c, &m->data_frag); break;
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
-	default: break; /* INFO_… acted on the receiver */
+	default: break;
 	}
 }
 
-void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
-			     const struct apus_dp_addr *from, struct apus_mono now)
+/* True if at most a HEARTBEAT follows in the datagram. */
+static inline bool is_at_end(const struct apus_wire_message *m)
+{
+	const uint32_t heartbeat_bytes = 32, left = m->length - m->offset;
+
+	return left == 0 || (left == heartbeat_bytes && m->bytes[m->offset] == APUS_WIRE_HEARTBEAT);
+}
+
+static inline void on_submessage(struct context *c, const struct apus_wire_message *message,
+				 const struct apus_wire_submessage *m, bool is_last_datagram)
+{
+	apus_counter_add(&c->worker->counters.rx_submessages, 1);
+	if (m->id == APUS_WIRE_INFO_SRC)
+		c->writer_eid.value = 0; /* the next writer is another participant's */
+	if (!concerns_us(c) || m->id == APUS_WIRE_INFO_TS || m->id == APUS_WIRE_INFO_DST)
+		return;
+	c->origin.timestamp = message->receiver.timestamp;
+	c->origin.is_last = is_last_datagram && is_at_end(message);
+	if (m->id == APUS_WIRE_DATA)
+		on_data(c, &m->data);
+	else
+		on_other(c, m);
+}
+
+static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, bool is_last,
+		      struct apus_mono now)
 {
 	struct apus_wire_message m;
 	struct apus_wire_submessage sub;
-	struct apus_wire_run run;
 	struct context c = {.worker = worker,
 			    .receiver = &m.receiver,
-			    .from = from,
-			    .credit = (uint32_t)length,
+			    .origin = {.from = &rx->from, .datagram_bytes = rx->length},
 			    .now = now};
-	enum apus_wire_verdict v = apus_wire_open(&m, bytes, length);
+	enum apus_wire_verdict v = apus_wire_open(&m, rx->bytes, rx->length);
 
 	if (v != APUS_WIRE_ACCEPT) {
 		apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_not_rtps
@@ -336,27 +321,25 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 		return;
 	}
 	while (m.offset < m.length) {
-		uint32_t count = apus_wire_next_context(&m);
-
-		if (count)
-			(void)concern_us(&c, count);
-		if (apus_wire_next_run(&m, &run)) {
-			on_run(&c, &run);
-			continue;
-		}
 		v = apus_wire_next(&m, &sub);
-		if (v == APUS_WIRE_END)
-			break;
-		if (v == APUS_WIRE_ACCEPT) {
-			on_submessage(&c, &sub);
-		} else if (v == APUS_WIRE_MALFORMED) {
-			apus_counter_add(&worker->counters.rx_malformed, 1);
-			break;
-		} else {
-			apus_counter_add(&worker->counters.rx_skipped, 1);
-		}
+		if (v == APUS_WIRE_ACCEPT)
+			on_submessage(&c, &m, &sub, is_last);
+		else
+			apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_skipped
+							     : &worker->counters.rx_malformed,
+					 1);
 	}
 	report_evidence(&c, false);
+}
+
+void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
+			     const struct apus_dp_addr *from, struct apus_mono now)
+{
+	struct apus_dp_rx rx = {.bytes = bytes, .length = (uint32_t)length};
+
+	if (from)
+		rx.from = *from;
+	interpret(worker, &rx, false, now);
 }
 
 /* After a wrong guess 1, 3, 7 … datagrams pass without one. */
@@ -409,13 +392,13 @@ static void interpret_placed(struct apus_dp_worker *w, const struct apus_dp_rx *
 		apus_dp_queue_unplace(w->config.queue);
 	}
 	if (!rx->truncated)
-		apus_dp_worker_datagram(w, rx->bytes, rx->length, &rx->from, now);
+		interpret(w, rx, false, now);
 	e->placed = NULL;
 	judge_guess(e, e->right);
 }
 
-void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
-			      struct apus_mono now)
+static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
+			    struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_expected *e = &w->expected;
@@ -433,7 +416,7 @@ void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx 
 		if (i == 0 && q->place.buffer)
 			interpret_placed(w, rx, &guess, now);
 		else if (!rx[i].truncated)
-			apus_dp_worker_datagram(w, rx[i].bytes, rx[i].length, &rx[i].from, now);
+			interpret(w, &rx[i], i == n - 1, now);
 	}
 	e->datagram = NULL;
 	apus_dp_queue_release(q, rx, n);
@@ -444,21 +427,37 @@ void apus_dp_worker_interpret(struct apus_dp_worker *w, const struct apus_dp_rx 
 		w->rx_burst = RX_BURST_SHORT;
 }
 
-static inline int receive(struct apus_dp_worker *w, struct apus_mono now)
+/* Interprets a burst, and returns its length. An empty queue is polled up to extra_polls times more. */
+static int receive(struct apus_dp_worker *worker, uint32_t extra_polls, struct apus_mono now)
 {
-	const bool looks_twice = w->config.looks_twice && w->event_fd < 0 && w->readers.count;
-	struct apus_dp_queue *q = w->config.queue;
+	struct apus_dp_queue *q = worker->config.queue;
+	const int most = worker->rx_burst ? worker->rx_burst : APUS_DP_RX_BURST;
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;
 
-	expect(w);
-	q->looks_again = looks_twice && q->is_memory; /* such a queue does that for less */
-	n = apus_dp_worker_take_burst(w, now, rx);
-	if (n == 0 && looks_twice && !q->is_memory)
-		n = apus_dp_worker_take_burst(w, now, rx);
+	expect(worker);
+	q->now = now;
+	q->looks_again = q->is_memory ? extra_polls : 0; /* such a queue repeats for less */
+	n = apus_dp_queue_rx(q, most, rx);
+	if (n == 0 && extra_polls && !q->is_memory)
+		n = apus_dp_queue_rx(q, most, rx);
 	if (n != 0)
-		apus_dp_worker_interpret(w, rx, n, now);
+		interpret_burst(worker, rx, n, now);
 	return n;
+}
+
+uint32_t apus_dp_worker_receive_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+				     uint32_t max)
+{
+	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, max);
+	struct apus_dp_worker *w = reader->worker;
+	int datagrams;
+
+	reader->taker = &taker;
+	datagrams = receive(w, TAKE_POLLS, apus_quick_mono(&w->clock));
+	reader->taker = NULL;
+	w->has_untold_work |= (uint32_t)datagrams > taker.count;
+	return apus_dp_taker_end(reader, &taker);
 }
 
 /* A worker that polls for readers in shared memory looks at the network so often, and where samples come through shared
@@ -490,11 +489,13 @@ static bool is_net_due(struct apus_dp_worker *w, struct apus_mono now)
 
 int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 {
+	bool polls_twice =
+		worker->config.looks_twice && worker->event_fd < 0 && worker->readers.count;
 	int work;
 
 	if (worker->shm_dozing)
 		apus_dp_shm_awake(worker);
-	work = is_net_due(worker, now) ? receive(worker, now) : 0;
+	work = is_net_due(worker, now) ? receive(worker, polls_twice, now) : 0;
 	if (worker->shm_first)
 		work += apus_dp_shm_receive(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);

@@ -37,7 +37,6 @@ static const struct apus_dp_upcalls upcalls = {
 	.refilter = apus_dp_writer_refilter,
 	.wake = apus_dp_dormant_wake,
 	.hand_over = apus_dp_dormant_hand_over,
-	.interpret = apus_dp_worker_interpret,
 };
 
 static bool allocate_tables(struct apus_dp_worker *w)

@@ -17,6 +17,8 @@
 #ifndef APUS_DATAPLANE_WORKER_H
 #define APUS_DATAPLANE_WORKER_H
 
+#include <apus/participant.h>
+
 #include "dataplane/core/context.h"
 
 /** Creates a worker. Returns 0 or APUS_ENOMEM, APUS_EIO. The queue is taken over on success only. */
@@ -134,9 +136,10 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 /** Removes a dormant endpoint's record, and the endpoint if that is awake. */
 void apus_dp_dormant_remove(struct apus_dp_dormant *dormant);
 
-/** Interprets a burst of datagrams, and gives them back. */
-void apus_dp_worker_interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, int n,
-			      struct apus_mono now);
+/** Receives a burst of datagrams for a take of anything from an empty history. Returns how many
+ *  samples it has delivered directly. Under the turn. */
+uint32_t apus_dp_worker_receive_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
+				     uint32_t max);
 /** Interprets one datagram as if it had been received; under the turn. For tests and fuzzers, too. */
 void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
 			     const struct apus_dp_addr *from, struct apus_mono now);

@@ -293,11 +293,9 @@ APUS_API const char *apus_reader_topic(const struct apus_reader *reader);
  * Takes up to `max` samples, oldest first, those of an instance one after another unless access is
  * ordered at topic or group scope (DDS 1.4 §2.2.2.5.3.8): they leave the reader's history but stay
  * valid until apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are
- * lent already. A reader that has none looks at its matches through shared memory; everything else
- * comes by its worker, so a driven one is to be polled between some calls. One with a single
- * writer and no QoS that judges samples also looks at a driven worker's DPDK queue, and
- * gets samples sooner than a poll would bring them (counter reader.express). Fewer than `max` does
- * not say that no more have come.
+ * lent already. A reader that has none polls its matches through shared memory, and a driven
+ * worker's DPDK queue. Everything else comes by its worker, so a driven one is to be polled between
+ * some calls. Fewer than `max` does not say that no more have come.
  */
 APUS_API int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 		       const struct apus_select *select);
@@ -352,8 +350,7 @@ APUS_API int apus_sample_value(struct apus_reader *reader, const struct apus_sam
 APUS_API const void *apus_sample_image(const struct apus_reader *reader,
 				       const struct apus_sample *sample);
 /** Gives lent samples back. Returns 0, APUS_EINVAL if one was not lent (the others are returned).
- *  Of copies of a sample return only one: a second may be taken for a later loan of the same
- *  place. */
+ *  That includes a copy of a sample that has been returned. */
 APUS_API int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count);
 /** Waits until the reader has samples, up to timeout_ns. Returns 0 or APUS_ETIMEDOUT. Sleeps, unless the
  *  reader's worker is driven: then it polls the worker. */

@@ -6,6 +6,7 @@
  */
 #include "wire/rtps/message.h"
 
+#include "base/atomics.h"
 #include "wire/bytes.h"
 
 #define FLAG_LITTLE     0x01u
@@ -219,37 +220,45 @@ static enum apus_wire_verdict take_inline_qos(struct apus_wire_cursor *r, uint16
 
 /* --- Data ----------------------------------------------------------------------------------------- */
 
-static enum apus_wire_verdict parse_data(const struct apus_wire_message *m, uint8_t flags,
-					 struct apus_wire_cursor *r, struct apus_wire_data *d)
-{
-	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
-	uint16_t to_inline_qos;
-	struct apus_wire_cursor fields;
+static const struct apus_wire_inline_qos no_qos;
 
-	memset(&d->qos, 0, sizeof(d->qos));
-	(void)apus_wire_take_u16(r); /* extra flags: none defined */
-	to_inline_qos = apus_wire_take_u16(r);
-	fields = *r;
-	d->reader = take_eid(&fields);
-	d->writer = take_eid(&fields);
-	d->seq = take_seq(&fields);
-	if (fields.failed || !seq_valid(d->seq) || to_inline_qos < 16 ||
-	    !apus_wire_take(r, to_inline_qos) || ((flags & FLAG_DATA_D) && (flags & FLAG_DATA_K)))
+/* Extra flags, the offset of the inline QoS, two entity ids and a sequence number. */
+#define DATA_FIXED_BYTES 20
+
+static APUS_ALWAYS_INLINE enum apus_wire_verdict parse_data(const struct apus_wire_message *m,
+							    uint8_t flags, const uint8_t *body,
+							    uint32_t bytes,
+							    struct apus_wire_data *d)
+{
+	const bool little = flags & FLAG_LITTLE, has_payload = flags & (FLAG_DATA_D | FLAG_DATA_K);
+	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
+	uint32_t at;
+
+	if (bytes < DATA_FIXED_BYTES)
 		return APUS_WIRE_MALFORMED;
-	if (flags & FLAG_DATA_Q)
-		verdict = take_inline_qos(r, m->receiver.vendor, &d->qos);
-	if (verdict == APUS_WIRE_MALFORMED)
-		return verdict;
-	d->key_only = (flags & FLAG_DATA_K) != 0;
-	d->payload = NULL;
-	d->payload_bytes = 0;
-	if (flags & (FLAG_DATA_D | FLAG_DATA_K)) {
-		d->payload = r->at;
-		d->payload_bytes = (uint32_t)apus_wire_cursor_left(r);
-		if (d->payload_bytes < 4 && !(flags & FLAG_DATA_N))
-			return APUS_WIRE_MALFORMED;
+	at = 4u + apus_wire_load_u16(body + 2, little);
+	d->reader.value = apus_wire_load_u32(body + 4, false);
+	d->writer.value = apus_wire_load_u32(body + 8, false);
+	d->seq = (apus_seq)((uint64_t)apus_wire_load_u32(body + 12, little) << 32 |
+			    apus_wire_load_u32(body + 16, little));
+	if (!seq_valid(d->seq) || at < DATA_FIXED_BYTES || at > bytes ||
+	    ((flags & FLAG_DATA_D) && (flags & FLAG_DATA_K)))
+		return APUS_WIRE_MALFORMED;
+	d->qos = no_qos;
+	if (flags & FLAG_DATA_Q) {
+		struct apus_wire_cursor r = apus_wire_cursor_make(body + at, bytes - at, little);
+
+		verdict = take_inline_qos(&r, m->receiver.vendor, &d->qos);
+		if (verdict == APUS_WIRE_MALFORMED)
+			return verdict;
+		at += d->qos.list_bytes;
 	}
-	return flags & FLAG_DATA_N ? APUS_WIRE_SKIP : verdict;
+	d->key_only = (flags & FLAG_DATA_K) != 0;
+	d->payload = has_payload ? body + at : NULL;
+	d->payload_bytes = has_payload ? bytes - at : 0;
+	if (flags & FLAG_DATA_N)
+		return APUS_WIRE_SKIP;
+	return has_payload && d->payload_bytes < 4 ? APUS_WIRE_MALFORMED : verdict;
 }
 
 /* Fragment numbers against sample size, and the payload cut to exactly what the fragments cover. */
@@ -281,7 +290,7 @@ static enum apus_wire_verdict parse_data_frag(const struct apus_wire_message *m,
 	uint16_t to_inline_qos;
 	struct apus_wire_cursor fields;
 
-	memset(&f->qos, 0, sizeof(f->qos));
+	f->qos = no_qos;
 	(void)apus_wire_take_u16(r); /* extra flags: none defined */
 	to_inline_qos = apus_wire_take_u16(r);
 	fields = *r;
@@ -514,14 +523,17 @@ static enum apus_wire_verdict malformed_unless(bool valid)
 	return valid ? APUS_WIRE_ACCEPT : APUS_WIRE_MALFORMED;
 }
 
-static enum apus_wire_verdict dispatch(struct apus_wire_message *m, struct apus_wire_cursor *r,
-				       struct apus_wire_submessage *s)
+/* The kinds that do not come with every sample. */
+static APUS_NOINLINE enum apus_wire_verdict
+parse_other(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_submessage *s)
 {
+	struct apus_wire_cursor cursor =
+		apus_wire_cursor_make(body, s->bytes, s->flags & FLAG_LITTLE);
+	struct apus_wire_cursor *r = &cursor;
 	struct apus_wire_receiver *state = &m->receiver;
 
 	switch (s->id) {
 	case APUS_WIRE_PAD: return APUS_WIRE_ACCEPT;
-	case APUS_WIRE_DATA: return parse_data(m, s->flags, r, &s->data);
 	case APUS_WIRE_DATA_FRAG: return parse_data_frag(m, s->flags, r, &s->data_frag);
 	case APUS_WIRE_HEARTBEAT:
 		return malformed_unless(parse_heartbeat(s->flags, r, &s->heartbeat));
@@ -530,14 +542,26 @@ static enum apus_wire_verdict dispatch(struct apus_wire_message *m, struct apus_
 	case APUS_WIRE_GAP: return malformed_unless(parse_gap(s->flags, r, &s->gap));
 	case APUS_WIRE_ACKNACK: return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));
-	case APUS_WIRE_INFO_TS: return malformed_unless(parse_info_ts(s->flags, r, state));
-	case APUS_WIRE_INFO_DST: return malformed_unless(parse_info_dst(r, state));
 	case APUS_WIRE_INFO_SRC: return malformed_unless(parse_info_src(r, state));
 	case APUS_WIRE_INFO_REPLY: return malformed_unless(parse_info_reply(s->flags, r, state));
 	case APUS_WIRE_INFO_REPLY_IP4:
 		return malformed_unless(parse_info_reply_ip4(s->flags, r, state));
 	default: return APUS_WIRE_SKIP;
 	}
+}
+
+static APUS_ALWAYS_INLINE enum apus_wire_verdict
+dispatch(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_submessage *s)
+{
+	struct apus_wire_cursor r = apus_wire_cursor_make(body, s->bytes, s->flags & FLAG_LITTLE);
+
+	if (s->id == APUS_WIRE_DATA)
+		return parse_data(m, s->flags, body, s->bytes, &s->data);
+	if (s->id == APUS_WIRE_INFO_TS)
+		return malformed_unless(parse_info_ts(s->flags, &r, &m->receiver));
+	if (s->id == APUS_WIRE_INFO_DST)
+		return malformed_unless(parse_info_dst(&r, &m->receiver));
+	return parse_other(m, body, s);
 }
 
 /*
@@ -568,97 +592,13 @@ enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_w
 	out->flags = left > 1 ? m->bytes[offset + 1] : 0;
 	out->offset = offset;
 	out->bytes = 0;
-	if (left >= APUS_WIRE_SUBHEADER_BYTES && submessage_length(m, out)) {
-		struct apus_wire_cursor r =
-			apus_wire_cursor_make(m->bytes + offset + APUS_WIRE_SUBHEADER_BYTES,
-					      out->bytes, out->flags & FLAG_LITTLE);
-
-		verdict = dispatch(m, &r, out);
-	}
+	if (left >= APUS_WIRE_SUBHEADER_BYTES && submessage_length(m, out))
+		verdict = dispatch(m, m->bytes + offset + APUS_WIRE_SUBHEADER_BYTES, out);
 	if (verdict == APUS_WIRE_MALFORMED)
 		m->offset = m->length;
 	else
 		m->offset = offset + APUS_WIRE_SUBHEADER_BYTES + out->bytes;
 	return verdict;
-}
-
-/* Steps over the next submessage if its header is exactly this one. */
-static inline bool take_exactly(struct apus_wire_message *m, uint8_t id, uint32_t bytes,
-				struct apus_wire_cursor *body_out)
-{
-	const uint8_t *at = m->bytes + m->offset;
-
-	if (m->length - m->offset < APUS_WIRE_SUBHEADER_BYTES + bytes ||
-	    apus_wire_load_u32(at, true) != (id | FLAG_LITTLE << 8 | bytes << 16))
-		return false;
-	m->offset += APUS_WIRE_SUBHEADER_BYTES + bytes;
-	*body_out = apus_wire_cursor_make(at + APUS_WIRE_SUBHEADER_BYTES, bytes, true);
-	return true;
-}
-
-uint32_t apus_wire_next_context(struct apus_wire_message *m)
-{
-	struct apus_wire_cursor r;
-	uint32_t n = 0;
-
-	if (take_exactly(m, APUS_WIRE_INFO_DST, 12, &r))
-		n += parse_info_dst(&r, &m->receiver);
-	if (take_exactly(m, APUS_WIRE_INFO_TS, 8, &r))
-		n += parse_info_ts(FLAG_LITTLE, &r, &m->receiver);
-	return n;
-}
-
-/* --- Runs of DATA --------------------------------------------------------------------------------- */
-
-/* A DATA as plain as it can be: id, flags E and D alone, no extra flags, inline QoS (of which there is none)
- * right behind the sequence number. */
-#define RUN_HEAD        (APUS_WIRE_DATA | (FLAG_LITTLE | FLAG_DATA_D) << 8)
-#define RUN_FLAGS       (UINT32_C(16) << 16)
-#define RUN_BYTES       24 /* in front of the payload, submessage header included */
-#define RUN_BYTES_LEAST (RUN_BYTES + 4)
-
-/* Bytes of the plain DATA that begins at `at`; 0: there is none. */
-static inline uint32_t plain_bytes(const uint8_t *at, uint32_t left)
-{
-	uint32_t head, bytes;
-
-	if (left < RUN_BYTES_LEAST)
-		return 0;
-	head = apus_wire_load_u32(at, true);
-	bytes = (head >> 16) + APUS_WIRE_SUBHEADER_BYTES;
-	if ((head & 0xffff) != RUN_HEAD || apus_wire_load_u32(at + 4, true) != RUN_FLAGS ||
-	    bytes < RUN_BYTES_LEAST || bytes > left || (bytes % 4 && bytes != left))
-		return 0;
-	return bytes;
-}
-
-static inline apus_seq plain_seq(const uint8_t *at)
-{
-	return (apus_seq)((uint64_t)apus_wire_load_u32(at + 16, true) << 32 |
-			  apus_wire_load_u32(at + 20, true));
-}
-
-uint32_t apus_wire_next_run(struct apus_wire_message *m, struct apus_wire_run *out)
-{
-	const uint8_t *first = m->bytes + m->offset, *at = first;
-	uint32_t left = m->length - m->offset, n = 0, bytes = plain_bytes(at, left);
-
-	if (bytes == 0)
-		return 0;
-	out->reader.value = apus_wire_load_u32(at + 8, false);
-	out->writer.value = apus_wire_load_u32(at + 12, false);
-	out->first = plain_seq(at);
-	if (!seq_valid(out->first) || out->first > APUS_WIRE_SEQ_MAX - APUS_WIRE_RUN_MAX)
-		return 0;
-	do {
-		out->payload[n] = at + RUN_BYTES;
-		out->payload_bytes[n++] = bytes - RUN_BYTES;
-		at += bytes;
-		left -= bytes;
-		bytes = n < APUS_WIRE_RUN_MAX ? plain_bytes(at, left) : 0;
-	} while (bytes && memcmp(at + 8, first + 8, 8) == 0 && plain_seq(at) == out->first + n);
-	m->offset = m->length - left;
-	return out->count = n;
 }
 
 bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t head_bytes,

@@ -17,8 +17,6 @@
 #define RX_PAYLOAD_BYTES 65000
 /* Discovery samples out of order, per reader. */
 #define HELD_MAX 64
-/* A record without a long filter or many partitions fits. */
-#define HELD_SMALL_BYTES 512
 /* Fragmented discovery samples (long filters, type objects) put together at a time. */
 #define ASSEMBLY_MAX 8
 /* Messages about types that may be on their way. We repeat our requests. Interop: Cyclone DDS 0.10.2
@@ -688,7 +686,7 @@ static int make_reader(struct apus_participant *p, uint32_t eid, bool reliable,
 		.payload_bytes_max = RX_PAYLOAD_BYTES,
 		.match_max = p->config.participants,
 		.held_max = HELD_MAX,
-		.held_small_bytes = HELD_SMALL_BYTES,
+		.grows = APUS_GROWS_SAMPLES | (p->config.memory_growth ? APUS_GROWS_MATCHES : 0),
 		.assembly_max = ASSEMBLY_MAX,
 		.sink = sink,
 		.sink_user = p,

@@ -3,6 +3,7 @@
 #include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/raw.h"
+#include "control/participant/entity/reader_limits.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/shm/shm.h"
 
@@ -21,20 +22,6 @@
 #include <string.h>
 
 #define KEY_BYTES_MAX 1024
-/* Fragmented samples a reader puts together at a time; one where no sample is larger than a fragment. */
-#define ASSEMBLY_MAX       4u
-#define UNFRAGMENTED_BYTES 256u
-/* Out-of-order samples a reader holds back: as many as fit HELD_BYTES, within bounds. The others are asked
- * for again. */
-#define HELD_MIN   4u
-#define HELD_MAX   256u
-#define HELD_SMALL 16u
-/* A reader with a sink holds payloads up to this size without a slot. */
-#define SINK_HELD_SMALL_BYTES 2048u
-#define HELD_BYTES            (16u * 1024 * 1024)
-/* Places for samples that stay in their writers' slots. */
-#define LENT_MAX 1024u
-
 /* Endpoints made in a row: the first are published each by itself, the others together after this delay. A
  * pause ends the row. */
 #define ROW_FIRST    8u
@@ -124,7 +111,7 @@ static int check_room(const struct apus_participant *p, const struct apus_endpoi
 	uint32_t room = payload_bytes(p, o->type, qos, is_writer);
 
 	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room ||
-	    (is_writer && apus_ctl_domain_unset_limits(p, o) & APUS_GROWS_SAMPLE_BYTES))
+	    apus_ctl_domain_unset_limits(p, o) & APUS_GROWS_SAMPLE_BYTES)
 		return 0;
 	return apus_fail(
 		APUS_ELIMIT,
@@ -498,33 +485,6 @@ void apus_writer_destroy(struct apus_writer *writer)
 
 /* --- readers ------------------------------------------------------------------------------------- */
 
-static uint32_t held_max(uint32_t payload_bytes, uint32_t max_samples)
-{
-	uint32_t n = HELD_BYTES / payload_bytes;
-
-	/* One that keeps few samples is not meant for a fast stream: thousands of them must stay small. */
-	if (max_samples <= HELD_MIN)
-		return HELD_MIN;
-	if (n > HELD_SMALL && n > max_samples)
-		n = max_samples > HELD_SMALL ? max_samples : HELD_SMALL;
-	if (n < HELD_MIN)
-		return HELD_MIN;
-	return n < HELD_MAX ? n : HELD_MAX;
-}
-
-/* Samples a reader keeps where writers of other processes have put them. */
-static uint32_t lent_max(const struct apus_participant *p, const struct apus_type *type,
-			 const struct apus_qos *qos)
-{
-	uint32_t n = qos->max_samples < LENT_MAX ? qos->max_samples : LENT_MAX;
-
-	if (!p->shm || p->config.shm_lend == APUS_CTL_LEND_OFF)
-		return 0;
-	if (p->config.shm_lend == APUS_CTL_LEND_ALL)
-		return n;
-	return type->plain_xcdr1 || type->plain_xcdr2 ? n : 0;
-}
-
 static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 			     const struct apus_qos *qos, struct apus_dp_reader_config *c)
 {
@@ -540,12 +500,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->representation = representation_of(qos);
 	c->payload_bytes_max = payload_bytes(p, r->type, qos, false);
 	c->match_max = qos->max_matches;
-	c->held_max = held_max(payload_bytes(p, r->type, qos, false), qos->max_samples);
-	c->assembly_max =
-		payload_bytes(p, r->type, qos, false) > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1;
 	c->subscriber = r->subscriber ? &r->subscriber->dp : NULL;
-	c->lent_max = lent_max(p, r->type, qos);
-	c->lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL;
 	c->user = r;
 	c->inbox.exclusive = qos->ownership == APUS_EXCLUSIVE;
 	c->inbox.separation_ns = qos->time_filter_ns;
@@ -556,7 +511,6 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	h->depth = qos->depth;
 	h->max_samples = qos->max_samples;
 	h->max_samples_per_instance = qos->max_samples_per_instance;
-	h->max_loans = qos->max_samples;
 	h->deadline_ns = qos->deadline_ns;
 	h->by_source = qos->destination_order == APUS_BY_SOURCE;
 	h->by_instance = !(qos->ordered_access && qos->access_scope > APUS_SCOPE_INSTANCE);
@@ -579,19 +533,21 @@ static int prepare_reader(struct apus_participant *p, struct apus_reader *r,
 }
 
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
-			  const struct apus_qos *qos, const struct apus_ctl_sink *sink)
+			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			  const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_reader_config c;
 	struct apus_dp_blueprint *later;
 	int rc;
 
 	configure_reader(p, r, qos, &c);
+	apus_ctl_reader_limits(p, o, &c);
 	if (sink) {
 		c.sink = sink->deliver;
 		c.sink_accept = sink->accept;
 		c.sink_user = sink->user;
 		c.lent_max = 0;
-		c.held_small_bytes = SINK_HELD_SMALL_BYTES;
+		c.grows |= APUS_GROWS_SAMPLES; /* it holds few, and for a short time */
 	}
 	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
 	if (!later)
@@ -706,16 +662,29 @@ static void unregister_reader(struct apus_reader *r)
 	apus_dp_worker_end_turn(r->worker);
 }
 
+/* The data plane names the topic in its warnings. */
+static void name_reader(struct apus_reader *r)
+{
+	apus_dp_worker_take_turn(r->worker);
+	if (r->dormant)
+		r->dormant->topic = r->topic;
+	if (apus_dp_dormant_is_awake(r->dormant))
+		r->dp->topic = r->topic;
+	apus_dp_worker_end_turn(r->worker);
+}
+
 /* Under lock. The predicate passes on, also on failure. */
 static int register_reader(struct apus_participant *p, struct apus_reader *r,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			   struct apus_dp_predicate *predicate)
 {
-	struct apus_ctl_local local = {.owner = r,
-				       .reader_port =
-					       r->dormant ? &r->dormant->reader_port : &r->dp->port,
-				       .type = r->type,
-				       .board = &r->board};
+	struct apus_ctl_local local = {
+		.owner = r,
+		.reader_port = r->dormant ? &r->dormant->reader_port : &r->dp->port,
+		.type = r->type,
+		.match_limit = r->dormant ? r->dormant->blueprint->config.reader.match_max
+					  : r->dp->config.match_max,
+		.board = &r->board};
 	int rc = reader_record(p, r, o, qos);
 
 	if (rc == 0 && o->filter_name && o->filter_expression)
@@ -738,6 +707,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 		return rc;
 	}
 	r->topic = apus_ctl_graph_topic(p->graph, r->endpoint);
+	name_reader(r);
 	if (!predicate)
 		return 0;
 	r->filter_generation = 1;
@@ -762,7 +732,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 
 	if (rc != 0)
 		return rc;
-	rc = make_dp_reader(p, r, qos, sink);
+	rc = make_dp_reader(p, r, o, qos, sink);
 	if (rc != 0) {
 		apus_ctl_filter_free(predicate);
 		return rc;

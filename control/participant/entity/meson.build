@@ -6,5 +6,6 @@ control_sources += files(
   'groups.c',
   'qos.c',
   'raw.c',
+  'reader_limits.c',
   'writer_limits.c',
 )

@@ -796,7 +796,7 @@ void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match)
 /* The application keeps samples of an ended match, where their writer wrote them. */
 static bool is_looked_at(const struct apus_ctl_shm_route *r)
 {
-	/* Acquire: pairs with the release in reader/lent.c: at 0 nobody looks at the memory any more. */
+	/* Acquire: pairs with the release in reader/slot.c: at 0 nobody looks at the memory any more. */
 	return atomic_load_explicit(&r->in.lent, memory_order_acquire) != 0;
 }
 

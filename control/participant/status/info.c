@@ -346,6 +346,9 @@ static const struct named inbox_counters[] = {
 	COUNTER(apus_dp_inbox_counters, sets_released, "reader.sets_released"),
 	COUNTER(apus_dp_inbox_counters, sets_dropped, "reader.sets_dropped"),
 	COUNTER(apus_dp_inbox_counters, late, "reader.late"),
+	COUNTER(apus_dp_inbox_counters, replaced, "reader.replaced"),
+	COUNTER(apus_dp_inbox_counters, pruned, "reader.pruned"),
+	COUNTER(apus_dp_inbox_counters, restored, "reader.restored"),
 };
 
 static const struct named writer_counters[] = {

@@ -52,7 +52,7 @@ static void match(int r, unsigned writers, bool reliable)
 	snapshot[r] = s;
 	/* As if greeted by name: the submessages below name no reader. */
 	for (uint32_t i = 0; i < reader[r]->match_count; i++)
-		reader[r]->states[reader[r]->order[i]].window.heartbeat_seen = true;
+		reader[r]->matches[i]->window.heartbeat_seen = true;
 }
 
 struct setting {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a sink gets samples that came out of order whole and in order; small ones wait in no slot.
- * Method: DATA of sizes around held_small_bytes is given to a reader last first, twice over.
+ * Goal: a sink gets samples that came out of order whole and in order.
+ * Method: DATA of several sizes is given to a reader last first, twice over.
  * Also how it greets a writer that it had forgotten.
  */
 #include "tests/dataplane/support/wire_pair.h"
@@ -38,7 +38,7 @@ static void give(struct apus_dp_reader *r, apus_seq seq)
 	struct apus_dp_origin origin = {.timestamp = APUS_WALL_NONE};
 
 	memset(payload, (int)seq, sizeof(payload));
-	apus_dp_reader_data(&r->states[0], &data, &origin, pair.now);
+	apus_dp_reader_data(r->states[0], &data, &origin, pair.now);
 }
 
 static void test_held_small_and_large(void **state)
@@ -49,7 +49,7 @@ static void test_held_small_and_large(void **state)
 						.payload_bytes_max = 256,
 						.match_max = 1,
 						.held_max = ROW - 1,
-						.held_small_bytes = SMALL_BYTES,
+						.grows = APUS_GROWS_SAMPLES,
 						.sink = sink,
 						.sink_user = &last};
 	struct apus_dp_reader *r;
@@ -64,7 +64,7 @@ static void test_held_small_and_large(void **state)
 	for (apus_seq first = 1; first <= 2 * ROW; first += ROW) {
 		for (apus_seq seq = first + ROW - 1; seq > first; seq--)
 			give(r, seq);
-		assert_int_equal(r->pool.free_count, r->pool.slot_count - 1);
+		assert_int_equal(r->held_count, ROW - 1);
 		give(r, first);
 		assert_int_equal(last, first + ROW - 1);
 	}
@@ -115,7 +115,7 @@ static void test_forgotten_writer_is_recalled(void **state)
 		apus_dp_worker_end_turn(pair.b.worker);
 		assert_int_equal(first_acknack_of_last_datagram().set.base, 0);
 		assert_true(first_acknack_of_last_datagram().count > seen);
-		seen = r->states[0].ack_count;
+		seen = r->states[0]->ack_count;
 	}
 	apus_dp_worker_take_turn(pair.b.worker);
 	apus_dp_reader_detach(r, pair.now);

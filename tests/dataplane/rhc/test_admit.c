@@ -4,7 +4,7 @@
  * ownership. Method: the worked examples (two robots, the table of admission results) and one test for
  * each rule; then random arrivals, with a copy of the state compared after each rejection.
  */
-#include "dataplane/rhc/admit.h"
+#include "tests/dataplane/support/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>
@@ -29,17 +29,13 @@ struct fixture {
 	struct apus_dp_admission out;
 };
 
-static uint32_t on_hold(void *context, const struct apus_dp_arrival *arrival)
+static enum apus_dp_admit_result offer(struct fixture *f, const struct apus_dp_arrival *a,
+				       struct apus_mono now)
 {
-	struct fixture *f = context;
-
-	(void)arrival;
-	if (f->no_slots)
-		return APUS_DP_NONE;
-	return f->held++;
+	return admit_in_slot(&f->inbox, *a, f->no_slots ? APUS_DP_NONE : f->held++, now, &f->out);
 }
 
-static void on_release(void *context, uint32_t slot_ref)
+static void on_release(void *context, uintptr_t slot_ref)
 {
 	struct fixture *f = context;
 
@@ -72,8 +68,6 @@ static struct apus_dp_inbox_options options(struct fixture *f)
 				.release_context = f,
 			},
 		.lifespan_ns = APUS_INFINITE_NS,
-		.hold = on_hold,
-		.hold_context = f,
 	};
 }
 
@@ -131,7 +125,7 @@ static enum apus_dp_admit_result admit(struct fixture *f, uint32_t writer, const
 {
 	struct apus_dp_arrival a = arrival(writer, key);
 
-	return apus_dp_admit(&f->inbox, &a, ms(t), &f->out);
+	return offer(f, &a, ms(t));
 }
 
 static enum apus_dp_admit_result notice(struct fixture *f, uint32_t writer, const char *key,
@@ -141,7 +135,7 @@ static enum apus_dp_admit_result notice(struct fixture *f, uint32_t writer, cons
 
 	a.has_data = false;
 	a.change = change;
-	return apus_dp_admit(&f->inbox, &a, ms(t), &f->out);
+	return offer(f, &a, ms(t));
 }
 
 static struct apus_dp_instance *instance(struct fixture *f, const char *key)
@@ -151,12 +145,12 @@ static struct apus_dp_instance *instance(struct fixture *f, const char *key)
 
 static uint32_t take_all(struct fixture *f, int64_t t)
 {
-	struct apus_dp_loan loans[8];
-	int n = apus_dp_history_access(&f->inbox.history, NULL, true, ms(t), loans, 8);
+	struct history_loan loans[8];
+	int n = history_access(&f->inbox.history, NULL, true, ms(t), loans, 8);
 
 	assert_true(n >= 0);
 	for (int i = 0; i < n; i++)
-		assert_int_equal(apus_dp_history_return(&f->inbox.history, loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&f->inbox.history, loans[i].entry_idx), 0);
 	return (uint32_t)n;
 }
 
@@ -208,8 +202,8 @@ static void admission_table(void **state)
 	o.history.max_samples = 1;
 	init(&f, &o);
 	a.reliable = false;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_STORED);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(1), &f.out), APUS_DP_REFUSED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_STORED);
+	assert_int_equal(offer(&f, &a, ms(1)), APUS_DP_REFUSED);
 	assert_int_equal(f.out.refusal, APUS_DP_REFUSED_SAMPLES);
 	assert_false(f.out.available);
 	assert_false(apus_dp_admit_settles(f.out.result));
@@ -219,14 +213,14 @@ static void admission_table(void **state)
 	assert_int_equal(c->refusals[APUS_DP_REFUSED_SAMPLES].value, 1);
 	/* Reliable: offered again, so not lost yet, and rejected once a number. */
 	a.reliable = true;
-	apus_dp_admit(&f.inbox, &a, ms(2), &f.out);
+	offer(&f, &a, ms(2));
 	assert_int_equal(c->lost, 1);
 	assert_int_equal(c->rejected, 2);
 	a.refused_before = true;
-	apus_dp_admit(&f.inbox, &a, ms(3), &f.out);
+	offer(&f, &a, ms(3));
 	assert_int_equal(c->rejected, 2);
 	assert_int_equal(take_all(&f, 4), 1);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(5), &f.out), APUS_DP_STORED);
+	assert_int_equal(offer(&f, &a, ms(5)), APUS_DP_STORED);
 	fini(&f);
 }
 
@@ -331,25 +325,25 @@ static void lifespan_on_arrival(void **state)
 	set_writer(&f, 0, 0, APUS_INFINITE_NS, 100, 0); /* the shorter one counts */
 	a.wall_now.ns = 5000;
 	a.source_time.ns = 4900;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_EXPIRED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_EXPIRED);
 	assert_null(instance(&f, "A"));
 	assert_int_equal(f.held, 0);
 	a.source_time.ns = 4901;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_STORED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_STORED);
 	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
 			 ms(0).ns + 1);
 	/* A source ahead of our clock, and one without time: age 0. */
 	a.source_time.ns = 6000;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_DISPLACED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_DISPLACED);
 	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
 			 ms(0).ns + 100);
 	a.source_time = APUS_WALL_NONE;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_DISPLACED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_DISPLACED);
 	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
 			 ms(0).ns + 100);
 	a.source_time.ns = -INT64_MAX; /* an age that overflows */
 	a.wall_now.ns = INT64_MAX;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_EXPIRED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_EXPIRED);
 	fini(&f);
 }
 
@@ -442,12 +436,12 @@ static void notices_in_every_form(void **state)
 	assert_null(instance(&f, "A"));
 	/* Full payload and dispose in one: data, and the state; no separate notice. */
 	a.change = APUS_DP_DISPOSE;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_STORED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_STORED);
 	assert_int_equal(instance(&f, "A")->state, APUS_STATE_DISPOSED);
 	assert_int_equal(take_all(&f, 0), 1);
 	/* Only the key hash, as Fast DDS sends it; dispose and unregister at once stays DISPOSED. */
 	a.change = 0;
-	apus_dp_admit(&f.inbox, &a, ms(1), &f.out);
+	offer(&f, &a, ms(1));
 	assert_int_equal(instance(&f, "A")->disposed_generation_count, 1);
 	fake_hash(NULL, (const uint8_t *)"A", 1, hash);
 	a = arrival(0, "A");
@@ -456,14 +450,14 @@ static void notices_in_every_form(void **state)
 	a.key_bytes = 0;
 	a.key_hash = hash;
 	a.change = APUS_DP_DISPOSE | APUS_DP_UNREGISTER;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(2), &f.out), APUS_DP_NOTICE);
+	assert_int_equal(offer(&f, &a, ms(2)), APUS_DP_NOTICE);
 	assert_true(f.out.available);
 	assert_int_equal(instance(&f, "A")->state, APUS_STATE_DISPOSED);
 	assert_int_equal(take_all(&f, 2), 2);
 	hash[3] ^= 1;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(3), &f.out), APUS_DP_IGNORED);
+	assert_int_equal(offer(&f, &a, ms(3)), APUS_DP_IGNORED);
 	a.key_hash = NULL;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(3), &f.out), APUS_DP_IGNORED);
+	assert_int_equal(offer(&f, &a, ms(3)), APUS_DP_IGNORED);
 	fini(&f);
 }
 
@@ -490,15 +484,15 @@ static void arrivals_that_make_no_sense(void **state)
 
 	(void)state;
 	init(&f, &o);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_MALFORMED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
 	apus_dp_inbox_unmatch(&f.inbox, 3, ms(0));
 	a.match_slot = 3;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_MALFORMED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
 	a.match_slot = 0;
 	a.key_bytes = 2;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_MALFORMED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
 	a.key = NULL;
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_MALFORMED);
+	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
 	assert_int_equal(f.inbox.counters.results[APUS_DP_MALFORMED], 4);
 	fini(&f);
 }
@@ -557,9 +551,9 @@ static void only_what_is_shown_is_activity(void **state)
 		init(&f, &o);
 		set_writer(&f, 0, 0, 400 * MS, APUS_INFINITE_NS, 0);
 		if (o.exclusive) /* nobody misses a deadline here: it would cost the ownership */
-			f.inbox.options.history.deadline_ns = APUS_INFINITE_NS;
+			apus_dp_history_set_deadline(&f.inbox.history, APUS_INFINITE_NS, ms(0));
 		set_writer(&f, 1, 9, APUS_INFINITE_NS, APUS_INFINITE_NS, 0);
-		assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(0), &f.out), APUS_DP_STORED);
+		assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_STORED);
 		if (o.exclusive)
 			admit(&f, 1, "A", 0);
 		if (kinds[i] == APUS_DP_REJECTED_FILTER)
@@ -567,6 +561,7 @@ static void only_what_is_shown_is_activity(void **state)
 						 NULL);
 		if (kinds[i] == APUS_DP_EXPIRED) {
 			f.inbox.options.lifespan_ns = 1;
+			apus_dp_inbox_plan(&f.inbox);
 			a.source_time.ns = a.wall_now.ns - 1;
 		}
 		f.no_slots = kinds[i] == APUS_DP_REFUSED;
@@ -574,7 +569,7 @@ static void only_what_is_shown_is_activity(void **state)
 			assert_int_equal(apus_dp_history_deadlines_missed(&f.inbox.history, ms(99)),
 					 0);
 		for (int64_t t = 10; t < 400; t += 10)
-			assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(t), &f.out), kinds[i]);
+			assert_int_equal(offer(&f, &a, ms(t)), kinds[i]);
 		if (!o.exclusive)
 			assert_int_equal(
 				apus_dp_history_deadlines_missed(&f.inbox.history, ms(399)), 3);
@@ -665,7 +660,7 @@ static void random_rejections_leave_no_trace(void **state)
 		f.no_slots = (x >> 53) % 16 == 0;
 		now += (int64_t)((x >> 57) % 3);
 		memcpy(before, f.memory, f.memory_bytes);
-		r = apus_dp_admit(&f.inbox, &a, ms(now), &f.out);
+		r = offer(&f, &a, ms(now));
 		seen[r]++;
 		if (leaves_no_trace(r)) {
 			assert_memory_equal(before, f.memory, f.memory_bytes);
@@ -724,12 +719,10 @@ static void separations_at_their_ends(void **state)
 	o.separation_ns = APUS_INFINITE_NS;
 	init(&f, &o);
 	assert_int_equal(admit(&f, 0, "A", 0), APUS_DP_STORED);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, (struct apus_mono){INT64_MAX}, &f.out),
-			 APUS_DP_REJECTED_RATE);
+	assert_int_equal(offer(&f, &a, (struct apus_mono){INT64_MAX}), APUS_DP_REJECTED_RATE);
 	f.inbox.options.separation_ns = 1;
 	assert_int_equal(admit(&f, 0, "A", 0), APUS_DP_REJECTED_RATE);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, (struct apus_mono){ms(0).ns + 1}, &f.out),
-			 APUS_DP_DISPLACED);
+	assert_int_equal(offer(&f, &a, (struct apus_mono){ms(0).ns + 1}), APUS_DP_DISPLACED);
 	fini(&f);
 }
 
@@ -787,7 +780,7 @@ static void the_last_suppressed_comes_late(void **state)
 	assert_int_equal(take_all(&f, 20), 2);
 	a.seq = 7;
 	assert_int_equal(admit(&f, 0, "A", 30), APUS_DP_REJECTED_RATE);
-	assert_int_equal(apus_dp_admit(&f.inbox, &a, ms(40), &f.out), APUS_DP_REJECTED_RATE);
+	assert_int_equal(offer(&f, &a, ms(40)), APUS_DP_REJECTED_RATE);
 	assert_int_equal(f.held, 1); /* one slot an instance */
 	assert_int_equal(instance(&f, "A")->last_accepted.ns, ms(0).ns);
 	assert_int_equal(f.inbox.late.due_ns, ms(100).ns);

@@ -4,7 +4,7 @@
  * limits that refuse without a trace, loans that stay valid, and every payload slot let go exactly once.
  * Method: rules one by one; the comparison with a model is in test_history_model.c.
  */
-#include "dataplane/rhc/history.h"
+#include "tests/dataplane/support/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>
@@ -26,10 +26,10 @@ struct fixture {
 	void *memory;
 	uint8_t released[256];
 	uint32_t slots; /* given out */
-	struct apus_dp_loan loans[16];
+	struct history_loan loans[16];
 };
 
-static void on_release(void *context, uint32_t slot_ref)
+static void on_release(void *context, uintptr_t slot_ref)
 {
 	struct fixture *f = context;
 
@@ -125,13 +125,13 @@ static bool unregister(struct fixture *f, char key, uint32_t writer)
 
 static int access_all(struct fixture *f, bool take)
 {
-	return apus_dp_history_access(&f->h, NULL, take, ms(0), f->loans, 16);
+	return history_access(&f->h, NULL, take, ms(0), f->loans, 16);
 }
 
 static void return_all(struct fixture *f, int count)
 {
 	for (int i = 0; i < count; i++)
-		assert_int_equal(apus_dp_history_return(&f->h, f->loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&f->h, f->loans[i].entry_idx), 0);
 }
 
 static uint32_t slot_of(const struct fixture *f, int i)
@@ -226,7 +226,7 @@ static void keep_all_refuses_by_each_limit(void **state)
 	assert_int_equal(n, 5);
 	return_all(&f, n);
 	assert_int_equal(apus_dp_history_room(&f.h, instance(&f, 'b'), 1), APUS_DP_REFUSED_SAMPLES);
-	n = apus_dp_history_access(&f.h, NULL, true, ms(0), f.loans, 1);
+	n = history_access(&f.h, NULL, true, ms(0), f.loans, 1);
 	assert_int_equal(n, 1);
 	assert_int_equal(apus_dp_history_room(&f.h, instance(&f, 'b'), 1), APUS_DP_REFUSED_NOT);
 	return_all(&f, n);
@@ -334,7 +334,7 @@ static void no_writers_when_the_last_one_leaves(void **state)
 static int select_count(struct fixture *f, struct apus_dp_select s)
 {
 	bool available = apus_dp_history_available(&f->h, &s, ms(0));
-	int n = apus_dp_history_access(&f->h, &s, false, ms(0), f->loans, 16);
+	int n = history_access(&f->h, &s, false, ms(0), f->loans, 16);
 
 	assert_int_equal(available, n > 0);
 	return_all(f, n);
@@ -391,23 +391,22 @@ static void lifespan(void **state)
 	store_until(&f, 'a', 0, 0, ms(100));
 	assert_true(apus_dp_history_is_timed(&f.h));
 	store_until(&f, 'b', 0, 0, ms(200));
-	n = apus_dp_history_access(&f.h, NULL, false, (struct apus_mono){ms(100).ns - 1}, f.loans,
-				   16);
+	n = history_access(&f.h, NULL, false, (struct apus_mono){ms(100).ns - 1}, f.loans, 16);
 	assert_int_equal(n, 2);
 	return_all(&f, n);
 	/* Age equal to the lifespan is expired; read steps over it and leaves it. */
-	n = apus_dp_history_access(&f.h, NULL, false, ms(100), f.loans, 16);
+	n = history_access(&f.h, NULL, false, ms(100), f.loans, 16);
 	assert_int_equal(n, 1);
 	assert_int_equal(slot_of(&f, 0), 1);
 	return_all(&f, n);
 	assert_int_equal(f.h.sample_count, 2);
 	assert_int_equal(f.released[0], 0);
 	/* A clock that went back: not expired. */
-	n = apus_dp_history_access(&f.h, NULL, false, ms(-500), f.loans, 16);
+	n = history_access(&f.h, NULL, false, ms(-500), f.loans, 16);
 	assert_int_equal(n, 2);
 	return_all(&f, n);
 	assert_false(apus_dp_history_available(&f.h, NULL, ms(200)));
-	assert_int_equal(apus_dp_history_access(&f.h, NULL, true, ms(200), f.loans, 16), 0);
+	assert_int_equal(history_access(&f.h, NULL, true, ms(200), f.loans, 16), 0);
 	assert_int_equal(f.h.counters.expired, 2);
 	assert_int_equal(f.h.sample_count, 0);
 	assert_int_equal(f.released[0] + f.released[1], 2);
@@ -454,12 +453,12 @@ static void loans_outlive_what_happens_to_the_history(void **state)
 	assert_int_equal(f.loans[0].entry_idx, first);
 	store(&f, 'a', 0);
 	assert_int_equal(f.released[0], 0);
-	assert_int_equal(apus_dp_history_return(&f.h, first), 0);
+	assert_int_equal(history_return(&f.h, first), 0);
 	assert_int_equal(f.released[0], 0);
-	assert_int_equal(apus_dp_history_return(&f.h, first), 0);
+	assert_int_equal(history_return(&f.h, first), 0);
 	assert_int_equal(f.released[0], 1);
-	assert_int_equal(apus_dp_history_return(&f.h, first), APUS_EINVAL);
-	assert_int_equal(apus_dp_history_return(&f.h, 100000), APUS_EINVAL);
+	assert_int_equal(history_return(&f.h, first), APUS_EINVAL);
+	assert_int_equal(history_return(&f.h, 100000), APUS_EINVAL);
 	/* Displaced while lent. */
 	n = access_all(&f, false);
 	assert_int_equal(n, 1);
@@ -489,7 +488,10 @@ static void a_loan_pins_its_instance(void **state)
 	n = access_all(&f, true);
 	assert_int_equal(n, 2);
 	assert_int_equal(apus_dp_history_room(&f.h, NULL, 1), APUS_DP_REFUSED_INSTANCES);
-	assert_int_equal(*apus_dp_history_key(&f.h, f.loans[1].entry, &bytes), 'a');
+	bytes = apus_dp_history_instance(&f.h, f.loans[1].entry)->key_bytes;
+	assert_int_equal(*apus_dp_instances_key(&f.h.instances,
+						apus_dp_history_instance(&f.h, f.loans[1].entry)),
+			 'a');
 	assert_int_equal(bytes, 1);
 	return_all(&f, n);
 	store(&f, 'b', 0);
@@ -516,7 +518,7 @@ static void prune(void **state)
 	store(&f, 'd', 0);
 	dispose(&f, 'd'); /* a notice is not tested */
 	of_b.instance = instance(&f, 'b')->handle;
-	assert_int_equal(apus_dp_history_access(&f.h, &of_b, false, ms(0), f.loans, 1), 1);
+	assert_int_equal(history_access(&f.h, &of_b, false, ms(0), f.loans, 1), 1);
 	assert_int_equal(apus_dp_history_prune(&f.h, keeps_even_slots, NULL, 7), 2);
 	assert_int_equal(f.released[3], 1);
 	assert_int_equal(f.released[1], 0); /* lent: valid until it comes back */
@@ -543,13 +545,13 @@ static void deadlines_survive_their_instance(void **state)
 	init(&f, &o);
 	i = instance(&f, 'a');
 	store_until(&f, 'a', 0, 0, ms(1));
-	apus_dp_deadline_activity(&i->deadline, o.deadline_ns, ms(0));
+	apus_dp_deadlines_activity(&f.h.instances.deadlines, i->idx, ms(0));
 	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(250)), 2);
 	apus_dp_history_dispose(&f.h, i, &r, false);
 	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(9000)), 3);
-	assert_int_equal(apus_dp_history_access(&f.h, NULL, true, ms(400), f.loans, 16), 0);
+	assert_int_equal(history_access(&f.h, NULL, true, ms(400), f.loans, 16), 0);
 	store_until(&f, 'b', 0, 400, (struct apus_mono){INT64_MAX}); /* in a's place */
-	assert_int_equal(f.h.counters.deadline_gone, 3);
+	assert_int_equal(f.h.instances.deadlines.banked, 3);
 	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(9000)), 3);
 	fini(&f);
 }

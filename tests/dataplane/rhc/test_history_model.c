@@ -5,7 +5,7 @@
  * model that keeps its samples in one array in order of reception; every access is compared sample by
  * sample, every slot must be let go once and no later than the model lets it go.
  */
-#include "dataplane/rhc/history.h"
+#include "tests/dataplane/support/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>
@@ -60,7 +60,7 @@ static uint32_t rnd(uint32_t n)
 	return (uint32_t)((rng_state >> 20) % n);
 }
 
-static void on_release(void *context, uint32_t slot_ref)
+static void on_release(void *context, uintptr_t slot_ref)
 {
 	(void)context;
 	assert_in_range(slot_ref, 0, SLOTS - 1);
@@ -337,7 +337,7 @@ static bool model_wants(const struct apus_dp_select *s, uint32_t key, const stru
 	       (!s->view_states || (s->view_states & (k->view_new ? 1 : 2)));
 }
 
-static void compare_loan(const struct apus_dp_loan *loan, const struct model_sample *s)
+static void compare_loan(const struct history_loan *loan, const struct model_sample *s)
 {
 	const struct model_key *k = &m.keys[s->key];
 
@@ -352,7 +352,7 @@ static void compare_loan(const struct apus_dp_loan *loan, const struct model_sam
 
 /** The model's side of an access whose loans are known; views and read flags move only at the end. */
 static void model_access(const struct apus_dp_select *s, uint32_t key, bool take, int64_t now,
-			 const struct apus_dp_loan *loans, uint32_t count, uint32_t max)
+			 const struct history_loan *loans, uint32_t count, uint32_t max)
 {
 	uint32_t order[LOANS], n = 0;
 
@@ -393,7 +393,7 @@ static void step_access(struct apus_dp_history *h, int64_t now)
 				   .sample_states = (uint8_t)rnd(4),
 				   .view_states = (uint8_t)rnd(4)};
 	uint32_t max = 1 + rnd(LOANS), key = KEYS;
-	struct apus_dp_loan loans[LOANS];
+	struct history_loan loans[LOANS];
 	bool take = rnd(2), all = rnd(3) == 0;
 	int count;
 
@@ -405,8 +405,7 @@ static void step_access(struct apus_dp_history *h, int64_t now)
 		s = (struct apus_dp_select){0};
 		key = KEYS;
 	}
-	count = apus_dp_history_access(h, all ? NULL : &s, take, (struct apus_mono){now}, loans,
-				       max);
+	count = history_access(h, all ? NULL : &s, take, (struct apus_mono){now}, loans, max);
 	if (m.loans == LOANS) {
 		assert_int_equal(count, APUS_ELIMIT);
 		return;
@@ -427,7 +426,7 @@ static void step_return(struct apus_dp_history *h)
 
 		if (e->loans == 0)
 			continue;
-		assert_int_equal(apus_dp_history_return(h, e->entry_idx), 0);
+		assert_int_equal(history_return(h, e->entry_idx), 0);
 		m.loans--;
 		if (--e->loans == 0 && !e->in_history)
 			model_forget(idx);

@@ -4,7 +4,7 @@
  * source, and the purge delays of the reader data lifecycle (DDS 1.4 §2.2.2.5, §2.2.3.17, §2.2.3.22).
  * Method: small histories with 1-byte keys; a sample is named by its slot, which counts from 0.
  */
-#include "dataplane/rhc/history.h"
+#include "tests/dataplane/support/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>
@@ -16,10 +16,10 @@
 static struct apus_dp_history h;
 static void *memory;
 static uint32_t slots, released;
-static struct apus_dp_loan loans[64];
+static struct history_loan loans[64];
 static int64_t clock_ns;
 
-static void on_release(void *context, uint32_t slot_ref)
+static void on_release(void *context, uintptr_t slot_ref)
 {
 	(void)context;
 	(void)slot_ref;
@@ -105,13 +105,13 @@ static void unregister(char key, uint32_t writer)
 
 static int get(const struct apus_dp_select *s, bool take, uint32_t max)
 {
-	return apus_dp_history_access(&h, s, take, (struct apus_mono){clock_ns}, loans, max);
+	return history_access(&h, s, take, (struct apus_mono){clock_ns}, loans, max);
 }
 
 static void give_back(int n)
 {
 	for (int i = 0; i < n; i++)
-		assert_int_equal(apus_dp_history_return(&h, loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&h, loans[i].entry_idx), 0);
 }
 
 /* What an access returns, as slots; -1 = no data; ends with -2. */

@@ -6,7 +6,7 @@
  * three observers, storage that fails after the tests have passed, assertions, departures. The reference moves a
  * clock from tick to tick and fires timers; it shares no code with what is tested.
  */
-#include "dataplane/rhc/admit.h"
+#include "tests/dataplane/support/history.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>
@@ -43,7 +43,8 @@ static struct apus_mono at(int64_t tick)
 
 struct model_writer {
 	bool matched, alive;
-	int64_t lease, timer; /* ticks; timer 0: not running */
+	int64_t lease, timer;  /* ticks; timer 0: not running */
+	int64_t standby_timer; /* its registrations last while this or `timer` runs */
 	int64_t strength;
 	uint64_t lapses;
 };
@@ -133,13 +134,16 @@ static void tick(struct model *m, int64_t now)
 	}
 	for (int w = 0; w < WRITERS; w++) {
 		struct model_writer *x = &m->writers[w];
+		bool ends = x->standby_timer && --x->standby_timer == 0;
 
 		if (x->matched && x->alive && x->timer && --x->timer == 0) {
 			x->alive = false;
 			x->lapses++;
 			m->lapses++;
-			leave(m, w, now);
+			ends = true;
 		}
+		if (ends && x->matched && !x->alive && !x->standby_timer)
+			leave(m, w, now);
 	}
 }
 
@@ -166,6 +170,8 @@ static enum apus_dp_admit_result model_admit(struct model *m, int w, int i, int6
 	if (x->owner != w && x->owner >= 0 && m->writers[x->owner].alive && !x->missed_since &&
 	    !outranks(m, w, x->owner)) {
 		m->ownership++;
+		m->writers[w].standby_timer = m->writers[w].lease;
+		x->registered[w] |= x->accepted >= 0;
 		return APUS_DP_REJECTED_OWNERSHIP;
 	}
 	x->owner = w;
@@ -216,15 +222,7 @@ struct fixture {
 	bool fail;
 };
 
-static uint32_t on_hold(void *context, const struct apus_dp_arrival *a)
-{
-	struct fixture *f = context;
-
-	(void)a;
-	return f->fail ? APUS_DP_NONE : f->held++;
-}
-
-static void on_release(void *context, uint32_t slot)
+static void on_release(void *context, uintptr_t slot)
 {
 	struct fixture *f = context;
 
@@ -256,8 +254,6 @@ static void setup(struct fixture *f, struct model *m, bool late)
 		.separation_ns = SEPARATION * MS,
 		.late = late,
 		.lifespan_ns = APUS_INFINITE_NS,
-		.hold = on_hold,
-		.hold_context = f,
 		.history = {.depth = 1,
 			    .max_samples = 8,
 			    .max_samples_per_instance = 1,
@@ -306,7 +302,9 @@ static void arrive(struct fixture *f, struct model *m, int64_t now)
 	known = apus_dp_instances_find(&f->inbox.history.instances, &key, 1);
 	f->fail = any(5) == 0;
 	expected = model_admit(m, w, i, now, age, f->fail, known && known->sample_count > 0);
-	assert_int_equal(apus_dp_admit(&f->inbox, &a, at(now), &out), expected);
+	assert_int_equal(
+		admit_in_slot(&f->inbox, a, f->fail ? APUS_DP_NONE : f->held++, at(now), &out),
+		expected);
 }
 
 static void look(struct fixture *f, const struct model *m, struct observer *o, int64_t now)

@@ -3,11 +3,10 @@
  * Goal: over the network the express lane sends the bytes that the ordinary way sends, recognises
  * nothing that the parser reads otherwise, and delivers a stream as the protocol demands.
  * Method: two workers joined in memory (wire_pair.h) run the same script with the lane and without;
- * every bit of a lone datagram is flipped; a stream goes through loss, duplication and reordering.
+ * a stream goes through loss, duplication and reordering.
  */
 #include "tests/dataplane/support/wire_pair.h"
 
-#include "dataplane/reader/express.h"
 #include "dataplane/writer/internal.h"
 #include "wire/bytes.h"
 
@@ -107,10 +106,7 @@ static void check_and_return(struct apus_sample *s, int32_t rank)
 	assert_int_equal(s->info.seq, shape.x);
 	assert_int_equal(s->info.source_time_ns, time_of(shape.x).ns);
 	assert_int_equal(s->info.sample_rank, rank);
-	assert_int_equal(s->reserved & APUS_DP_EXPRESS_LOAN
-				 ? apus_dp_reader_express_return(ends.reader, s)
-				 : apus_dp_reader_return(ends.reader, s),
-			 0);
+	assert_int_equal(apus_dp_reader_return(ends.reader, s), 0);
 }
 
 /* As apus_take() does, up to 16. Returns how many, and their numbers. */
@@ -121,8 +117,9 @@ static int take_some(uint32_t max, apus_seq *seqs_out)
 	int n;
 
 	begin_turn(r->worker);
-	n = apus_dp_reader_express(r, s, max);
-	if (n == APUS_DP_EXPRESS_CLOSED)
+	n = r->inbox.history.first == APUS_DP_NONE ? (int)apus_dp_worker_receive_into(r, s, max)
+						   : 0;
+	if (n == 0)
 		n = apus_dp_reader_access(r, NULL, true, pair.now, s, max);
 	for (int i = 0; i < n; i++) {
 		seqs_out[i] = s[i].info.seq;
@@ -617,8 +614,7 @@ static void stream(bool reliable, uint32_t depth, int32_t burst, uint32_t max)
 	assert_int_equal(taken + ends.reader->window_lost, SAMPLES);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.delivered), taken);
 	assert_in_range(apus_counter_get(&ends.reader->counters.express), SAMPLES / 4, taken - 1);
-	apus_dp_reader_clear_tray(ends.reader);
-	assert_int_equal(ends.reader->pool.free_count, ends.reader->pool.slot_count);
+	assert_int_equal(ends.reader->inbox.history.loan_count, 0);
 	close_pair();
 }
 
@@ -674,7 +670,7 @@ static void take_bursts(bool by_instance, bool has_lane)
 		for (int i = 0; i <= round % 16; i++)
 			write_one(++x);
 		begin_turn(r->worker);
-		n = has_lane ? apus_dp_reader_express(r, s, 16) : 0;
+		n = has_lane ? (int)apus_dp_worker_receive_into(r, s, 16) : 0;
 		check_take(s, n, by_instance);
 		taken += n > 0 ? n : 0;
 		apus_dp_worker_poll(r->worker, pair.now);
@@ -687,7 +683,7 @@ static void take_bursts(bool by_instance, bool has_lane)
 		assert_int_equal(taken, x);
 		wire_run(&pair, 10 * APUS_NS_PER_MS);
 	}
-	assert_int_equal(apus_counter_get(&r->counters.express) > (uint64_t)x / 2, has_lane);
+	assert_int_equal(apus_counter_get(&r->counters.express) > 0, has_lane);
 	close_pair();
 }
 

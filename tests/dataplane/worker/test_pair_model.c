@@ -228,7 +228,7 @@ static void apply(apus_seq seq)
 
 static struct apus_dp_reader_state *match(void)
 {
-	return &e.reader->states[e.reader->order[0]];
+	return e.reader->matches[0];
 }
 
 /* Best effort: what is on the wire will be received, in this order; numbers only rise. */
@@ -305,7 +305,7 @@ static uint32_t choose(const struct apus_select *s, uint32_t key, uint32_t max, 
 	for (uint32_t i = 0; i < m.count; i++) {
 		uint32_t k = m.at[i].key;
 
-		if ((key != KEYS && key != k) || (o.by_instance && done[k]))
+		if ((key != KEYS && key != k) || (o.by_instance && done[k]) || !wanted(s, &m.at[i]))
 			continue;
 		done[k] = true;
 		for (uint32_t j = i; j < m.count && n < max; j++) {
@@ -510,6 +510,7 @@ static void run(uint64_t seed, uint64_t steps)
 	e.reader->inbox.filter = by_number;
 	wire_match(&p, &e, true, &o);
 	e.reader->inbox.filter = by_number;
+	apus_dp_inbox_plan(&e.reader->inbox);
 	wire_run(&p, 20 * APUS_NS_PER_MS);
 	wire_set(&p, rnd(4) ? rnd(30) : 0, rnd(20), rnd(30));
 	while (steps-- > 0)

@@ -260,7 +260,7 @@ static void test_waits_while_others_are_taken(void **state)
 	(void)state;
 	begin(&f, &keep_all);
 	match(&f);
-	s = &f.e.reader->states[f.e.reader->order[0]];
+	s = f.e.reader->matches[0];
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", 1, APUS_ALIVE), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	now = f.p.now;
@@ -306,14 +306,13 @@ static void test_best_effort_displaces(void **state)
 	wire_run(&f.p, APUS_NS_PER_MS);
 	next = 21;
 	assert_int_equal(take(&f, 64, &next), 1);
-	/* Those before the first one it saw were never its. */
-	assert_int_equal(f.e.reader->window_lost, 0);
+	assert_int_equal(f.e.reader->window_lost, 20 - few);
 	for (int32_t x = 22; x <= 30; x++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	next = 31 - few;
 	assert_int_equal(take(&f, 64, &next), few);
-	assert_int_equal(f.e.reader->window_lost, 9 - few);
+	assert_int_equal(f.e.reader->window_lost, 20 - few + 9 - few);
 	end(&f);
 }
 

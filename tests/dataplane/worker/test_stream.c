@@ -129,7 +129,7 @@ static void data_comes(struct wire_pair *p, struct wire_endpoints *e, apus_seq s
 	struct apus_dp_origin origin = {0};
 
 	apus_dp_worker_take_turn(p->b.worker);
-	apus_dp_reader_data(&e->reader->states[e->reader->order[0]], &d, &origin, p->now);
+	apus_dp_reader_data(e->reader->matches[0], &d, &origin, p->now);
 	apus_dp_worker_end_turn(p->b.worker);
 }
 

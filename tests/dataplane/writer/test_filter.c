@@ -329,13 +329,12 @@ static void hostile_info(void **state)
 		memset(whole + 12, 7, 16);
 		memcpy(info, whole,
 		       cases[k].bytes); /* exactly: a sanitizer sees what is read beyond */
-		data.qos.filter_info = info;
+		data.qos.list = data.qos.filter_info = info;
 		data.qos.filter_info_bytes = cases[k].bytes;
 		data.payload_bytes = (uint32_t)apus_type_encode(
 			&apus_shape_type, &shape, APUS_XCDR1, false, payload, sizeof(payload));
 		apus_dp_worker_take_turn(pair.b.worker);
-		apus_dp_reader_data(&ends.reader->states[ends.reader->order[0]], &data, &origin,
-				    pair.now);
+		apus_dp_reader_data(ends.reader->matches[0], &data, &origin, pair.now);
 		apus_dp_worker_end_turn(pair.b.worker);
 		assert_int_equal(apus_counter_get(&ends.reader->counters.filter_info),
 				 cases[k].believed);

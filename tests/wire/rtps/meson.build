@@ -4,7 +4,6 @@ foreach name : [
   'data',
   'info',
   'message',
-  'run',
 ]
   test('wire-rtps-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which limits of a reader are allocated at creation, and which follow use. */
+#ifndef APUS_CONTROL_READER_LIMITS_H
+#define APUS_CONTROL_READER_LIMITS_H
+
+#include "control/participant/core/participant.h"
+
+/** Completes a configuration whose limits are those of the completed QoS: raises the unset ones to
+ *  their ceilings, and sets the limits that follow from them. */
+void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			    struct apus_dp_reader_config *c);
+
+#endif

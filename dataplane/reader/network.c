@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* DATA, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
+#include "dataplane/reader/receive.h"
+
+/* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
+enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_state *s,
+						    const struct apus_wire_inline_qos *qos)
+{
+	const uint32_t head_bytes = 12;
+	const uint8_t *info = qos->filter_info;
+	uint32_t results, count;
+
+	if (!info || !s->filter_trusted || !s->reader->inbox.filter ||
+	    qos->filter_info_bytes < head_bytes || apus_wire_load_u32(info, true) != 1)
+		return APUS_DP_FILTER_UNKNOWN;
+	results = apus_wire_load_u32(info + 4, true);
+	count = apus_wire_load_u32(info + 8, true);
+	if (count > 32 || count > (qos->filter_info_bytes - head_bytes) / 16)
+		return APUS_DP_FILTER_UNKNOWN;
+	for (size_t i = 0; i < count; i++)
+		if (memcmp(info + head_bytes + 16 * i, s->reader->filter_signature, 16) == 0)
+			return results >> (31 - i) & 1 ? APUS_DP_FILTER_PASSED
+						       : APUS_DP_FILTER_REJECTED;
+	return APUS_DP_FILTER_UNKNOWN;
+}
+
+/* ---- samples -------------------------------------------------------------------------------- */
+
+enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
+					      struct apus_mono now)
+{
+	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
+
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
+		return v;
+	switch (apus_dp_window_deny(&s->window, seq)) {
+	case APUS_DP_DENY_NOTHING: return v;
+	case APUS_DP_DENY_ASK: apus_dp_reader_ask(s, now, 0); return v;
+	case APUS_DP_DENY_RESTORED: break;
+	}
+	apus_dp_reader_drop_held(s); /* the window has forgotten them */
+	return apus_dp_window_check(&s->window, seq);
+}
+
+bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			    const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_batch batch = {.now = now, .taker = r->taker, .origin = origin};
+	enum apus_dp_admit_result result;
+
+	apus_dp_batch_begin(r, now);
+	if (APUS_UNLIKELY(r->inbox.counters.rejected))
+		a->refused_before = apus_dp_window_was_refused(&s->window, a->seq);
+	if (r->taker)
+		a->may_bypass = apus_dp_taker_has_room(r, r->taker, r->is_queue,
+						       origin && origin->is_last && !s->held_first);
+	apus_counter_add(&r->counters.filter_info, a->filter_word != APUS_DP_FILTER_UNKNOWN);
+	result = apus_dp_reader_receive(s, a, &batch);
+	if (a->slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
+		apus_dp_window_refuse(&s->window, a->seq);
+		r->any_refused = true;
+	} else if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable) {
+		apus_dp_window_reject(&s->window, a->seq);
+	} else if (a->seq == s->window.next && apus_dp_window_may_step(&s->window)) {
+		apus_dp_window_step(&s->window);
+	} else {
+		apus_dp_window_done(&s->window, a->seq);
+	}
+	apus_dp_batch_end(r, &batch);
+	return result != APUS_DP_REFUSED;
+}
+
+void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			   const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq, now);
+
+	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
+		apus_dp_reader_deliver(s, a, origin, now);
+		if (s->held_first)
+			apus_dp_reader_drain(s, now);
+	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
+		apus_dp_reader_hold_back(s, a);
+		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
+	} else {
+		apus_counter_add(
+			v == APUS_DP_SEQ_BEYOND ? &r->counters.beyond : &r->counters.duplicates, 1);
+		if (a->slot_ref != APUS_DP_NONE)
+			apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	}
+	apus_counter_add(&r->counters.received, 1);
+	apus_dp_reader_note_lost(s);
+}
+
+/* The window has given numbers up: what waited behind them is admitted, and their fragments go. */
+static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	apus_dp_reader_drain(s, now);
+	apus_dp_reader_sweep_fragments(s);
+	apus_dp_reader_note_lost(s);
+}
+
+/* A DATA of an Apus writer that names this reader also stands for a final HEARTBEAT. The reader
+ * requests what is missing in front of it, or gives up what the writer cannot have any more. */
+static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
+					  struct apus_mono now)
+{
+	if (!apus_dp_prefix_is_apus(&s->prefix))
+		return;
+	if (s->kept && apus_dp_window_infer(&s->window, last - s->kept + 1, last))
+		follow_window(s, now);
+	/* Below the highest number the DATA is a repair, and more repairs may be under way. */
+	if (last >= s->window.highest && apus_dp_window_has_missing(&s->window))
+		apus_dp_reader_ask(s, now, s->reader->worker->config.ack_delay_ns);
+}
+
+static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
+					const struct apus_wire_data *data,
+					const struct apus_dp_origin *origin,
+					struct apus_dp_marks *marks, struct apus_dp_arrival *a)
+{
+	*a = (struct apus_dp_arrival){
+		.seq = data->seq,
+		.source_time = origin->timestamp,
+		.received = origin->received,
+		.payload = data->payload,
+		.payload_bytes = data->payload ? data->payload_bytes : 0,
+		.slot_ref = APUS_DP_NONE,
+		.has_data = data->payload && !data->key_only,
+	};
+	if (!data->qos.list)
+		return;
+	*marks = (struct apus_dp_marks){0};
+	apus_dp_marks_read(&data->qos, marks);
+	a->marks = marks;
+	a->change = data->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
+	a->key_hash = data->qos.has_key_hash ? data->qos.key_hash : NULL;
+	if (a->has_data)
+		a->filter_word = apus_dp_reader_filter_word(s, &data->qos);
+}
+
+void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
+			 const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_dp_marks marks;
+	struct apus_dp_arrival a;
+
+	if (APUS_UNLIKELY(state->local || state->shm)) {
+		apus_counter_add(&state->reader->counters.other_route, 1);
+		return;
+	}
+	describe(state, data, origin, &marks, &a);
+	apus_dp_reader_arrive(state, &a, origin, now);
+	if (APUS_UNLIKELY(state->window.next <= data->seq) && data->reader.value && a.has_data &&
+	    !data->qos.list)
+		infer_heartbeat(state, data->seq, now);
+}
+
+void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,
+			      const struct apus_wire_data *data,
+			      const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_dp_reader_state anybody = {.guid = *writer, .reader = reader};
+	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	struct apus_dp_marks marks;
+	struct apus_dp_arrival a;
+
+	describe(&anybody, data, origin, &marks, &a);
+	apus_counter_add(&reader->counters.received, 1);
+	apus_dp_reader_receive_any(&anybody, &a, &batch);
+}
+
+/* ---- HEARTBEAT and GAP ---------------------------------------------------------------------- */
+
+/* Several HEARTBEATs within the delay get one answer. */
+static void answer_later(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns)
+{
+	struct apus_mono due = apus_mono_add(now, delay_ns);
+
+	s->answer_due = true;
+	if (!apus_dp_timer_armed(&s->timer) || apus_mono_before(due, s->timer.due))
+		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, due);
+}
+
+void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
+			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
+{
+	int64_t delay_ns = state->reader->worker->config.ack_delay_ns, ask_ns;
+	unsigned result;
+
+	if (state->local || state->shm)
+		return;
+	if (!state->reliable) {
+		/* To a best-effort match it can only say that the writer is alive. */
+		if (heartbeat->liveliness && apus_dp_count_accept(&state->window.heartbeat_count,
+								  (int32_t)heartbeat->count, now))
+			apus_dp_reader_assert_writer(state, now);
+		return;
+	}
+	apus_counter_add(&state->reader->counters.heartbeats, 1);
+	if (apus_dp_window_sets_aside(&state->window, heartbeat->last, now, &ask_ns)) {
+		answer_later(state, now, ask_ns);
+		return;
+	}
+	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
+					  (int32_t)heartbeat->count, heartbeat->final,
+					  heartbeat->liveliness, now);
+	if (result & APUS_DP_HB_RESTORED)
+		apus_dp_reader_drop_held(state); /* the window has forgotten them */
+	if (result & APUS_DP_HB_ADVANCED)
+		follow_window(state, now);
+	apus_dp_reader_note_lost(state);
+	if (result & APUS_DP_HB_LIVELINESS)
+		apus_dp_reader_assert_writer(state, now);
+	if (!(result & APUS_DP_HB_ACK))
+		return;
+	if (state->assembly_count && !heartbeat->final)
+		apus_dp_reader_settle_fragments(state, heartbeat->last);
+	if (apus_dp_window_has_missing(&state->window))
+		apus_dp_reader_ask(state, now, delay_ns);
+	else if (delay_ns == 0)
+		apus_dp_reader_queue_ack(state);
+	else
+		answer_later(state, now, delay_ns);
+}
+
+/* An Apus writer says why a range will not come; see writer/gap.c. */
+static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap)
+{
+	uint64_t lost = s->window.lost + s->window.lost_pending;
+
+	if (!s->reliable || (s->reader->config.sink && !s->reader->topic) ||
+	    !apus_dp_prefix_is_apus(&s->prefix) ||
+	    (gap->has_filtered_count && gap->filtered_count != 0))
+		return;
+	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);
+	/* These losses have their own place, which need not be in front of the next sample. */
+	s->lost_before += s->window.lost + s->window.lost_pending - lost;
+}
+
+void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
+			struct apus_mono now)
+{
+	if (state->local || state->shm)
+		return;
+	apus_counter_add(&state->reader->counters.gaps, 1);
+	note_hole(state, gap);
+	apus_dp_window_gap(&state->window, gap->start, &gap->set);
+	follow_window(state, now);
+}

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reception of any kind of change (see receive.h), and from writers of the same worker. */
+#include "dataplane/reader/receive.h"
+
+#include "dataplane/reader/group.h"
+
+static const struct apus_dp_marks no_marks;
+
+void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
+{
+	if (r->config.sink)
+		return;
+	apus_dp_reader_expire(r, now);
+	apus_dp_history_purge(&r->inbox.history, now);
+	if (r->inbox.history.any_expires)
+		apus_dp_history_shed(&r->inbox.history, now);
+}
+
+/* ---- samples that are not accepted ---------------------------------------------------------- */
+
+static enum apus_dp_admit_result count(struct apus_dp_reader *r, enum apus_dp_admit_result result)
+{
+	apus_counter_add(&r->counters.results[result], 1);
+	return result;
+}
+
+enum apus_dp_admit_result apus_dp_reader_bad_key(struct apus_dp_reader_state *s)
+{
+	apus_counter_add(&s->reader->counters.bad_key, 1);
+	s->damaged = true;
+	return count(s->reader, APUS_DP_MALFORMED);
+}
+
+void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+				 enum apus_dp_admit_result result,
+				 const struct apus_dp_admission *out)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	if (out->refusal) {
+		if (result == APUS_DP_REFUSED && s->reliable && (s->local || s->shm))
+			s->refused = a->seq;
+		apus_dp_reader_note_limit(r, out->refusal, out->instance,
+					  result != APUS_DP_REFUSED || !s->reliable);
+	}
+	if (out->refusal || result == APUS_DP_DISPLACED || result == APUS_DP_REJECTED_SET)
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+}
+
+enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s,
+						   struct apus_dp_arrival *a)
+{
+	struct apus_dp_admission out = {0};
+
+	a->reliable = s->reliable;
+	apus_dp_inbox_refuse(&s->reader->inbox, a, APUS_DP_REFUSED_SLOTS, &out);
+	apus_dp_reader_note_trouble(s, a, APUS_DP_REFUSED, &out);
+	return count(s->reader, APUS_DP_REFUSED);
+}
+
+/* ---- sinks ---------------------------------------------------------------------------------- */
+
+static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
+					 const struct apus_dp_arrival *a,
+					 const struct apus_dp_batch *batch)
+{
+	const struct apus_dp_reader_config *c = &s->reader->config;
+	const struct apus_dp_marks *marks = a->marks ? a->marks : &no_marks;
+	const struct apus_dp_sink_sample sample = {
+		.writer = s->guid,
+		.seq = a->seq,
+		.change = a->change,
+		.key_only = a->payload && !a->has_data,
+		.payload = a->payload,
+		.payload_bytes = (uint32_t)a->payload_bytes,
+		.key_hash = a->key_hash,
+		.from = batch->origin ? batch->origin->from : NULL,
+		.datagram_bytes = batch->origin ? batch->origin->datagram_bytes : 0,
+		.source = a->source_time,
+		.received = a->received.ns ? a->received : batch->now,
+		.related_writer = marks->related_writer,
+		.related_seq = marks->related_seq,
+	};
+
+	if (c->sink_accept && !c->sink_accept(c->sink_user, sample.payload_bytes)) {
+		s->reader->any_refused = true;
+		s->reader->inbox.counters.lost += !s->reliable;
+		return APUS_DP_REFUSED;
+	}
+	c->sink(c->sink_user, &sample, batch->now);
+	return APUS_DP_STORED;
+}
+
+/* ---- coherent sets -------------------------------------------------------------------------- */
+
+/* A GAP inside a set means a lost member, unless the reader has asked the writer to leave samples
+ * out. An Apus writer leaves the time-based filter to the reader. */
+static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
+
+	return a->marks && a->marks->coherent_seq != 0 && a->marks->coherent_seq != a->seq &&
+	       a->seq != s->last_admitted + 1 && inbox->filter_generation == 0 &&
+	       (inbox->options.separation_ns <= 0 || apus_dp_prefix_is_apus(&s->prefix));
+}
+
+/* True if samples were lost between the last one admitted and this one. */
+static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_window *w = &s->window;
+	bool skips = a->seq != s->last_admitted + 1;
+
+	if (s->damaged || s->last_admitted == 0 || s->shm)
+		return s->damaged;
+	if (s->local)
+		return skips;
+	/* A count of losses that a forged jump has saturated says nothing any more. */
+	return lacks_member(s, a) || apus_dp_window_has_hole(w, s->last_admitted, a->seq) ||
+	       (w->lost == UINT64_MAX && skips) || w->lost + w->lost_pending != s->lost_before ||
+	       (!s->reliable && apus_dp_window_skips(w, a->seq));
+}
+
+static void note_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			  struct apus_mono now)
+{
+	s->last_admitted = a->seq;
+	s->damaged = false;
+	s->lost_before = s->window.lost + s->window.lost_pending;
+	/* A best-effort window counts the numbers that it skips only afterwards. */
+	if (!s->reliable && !s->local && !s->shm)
+		s->lost_before += apus_dp_window_skips(&s->window, a->seq);
+	apus_dp_group_passed(s, a->marks ? a->marks : &no_marks, now);
+}
+
+/* The marker that ends a set. A marker behind a set that waits for its group waits, too. */
+static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
+					 const struct apus_dp_arrival *a,
+					 struct apus_dp_batch *batch)
+{
+	struct apus_dp_inbox *inbox = &s->reader->inbox;
+	bool available = false, waits;
+
+	if (!inbox->sets)
+		return APUS_DP_IGNORED;
+	waits = inbox->sets[s->slot].ended;
+	if (!apus_dp_inbox_end_set(inbox, s->slot, a->lost, batch->now, &available) && waits &&
+	    s->reliable)
+		return APUS_DP_REFUSED;
+	batch->news += available;
+	note_admitted(s, a, batch->now);
+	return APUS_DP_NOTICE;
+}
+
+/* ---- any change ----------------------------------------------------------------------------- */
+
+/* Names the instance of a state change by its key-only payload, by the key that a short key hash
+ * holds in clear, or by the hash itself. Interop: vendors hash different bytes (wire/cdr/key.h). */
+static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			  uint8_t key[APUS_DP_KEY_BYTES_MAX])
+{
+	const struct apus_wire_keyplan *plan = s->reader->plan;
+	int bytes;
+
+	if (plan->max_bytes == 0)
+		return true;
+	if (a->payload) {
+		bytes = s->xtypes_keys
+				? apus_wire_key_extract_xtypes(plan, a->payload, a->payload_bytes,
+							       key, APUS_DP_KEY_BYTES_MAX)
+				: apus_wire_key_extract(plan, a->payload, a->payload_bytes, true,
+							key, APUS_DP_KEY_BYTES_MAX);
+		if (bytes < 0)
+			return false;
+	} else {
+		if (!a->key_hash)
+			return false;
+		a->hash_is_alias = plan->fast_differs && s->xcdr1_key_hash;
+		if (a->hash_is_alias)
+			return true;
+		bytes = apus_wire_key_from_clear(plan, a->key_hash, key, APUS_DP_KEY_BYTES_MAX);
+		if (bytes < 0 ||
+		    (plan->use_md5 && !apus_dp_instances_find(&s->reader->inbox.history.instances,
+							      key, (size_t)bytes)))
+			return true;
+	}
+	a->key = key;
+	a->key_bytes = (size_t)bytes;
+	return true;
+}
+
+enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state *s,
+						     struct apus_dp_arrival *a,
+						     struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	enum apus_dp_admit_result result;
+	struct apus_dp_admission out;
+	uint32_t steps;
+
+	if (a->payload_bytes > r->config.payload_bytes_max) {
+		apus_dp_reader_too_large(s, a->payload_bytes);
+		return APUS_DP_MALFORMED;
+	}
+	if (r->config.sink)
+		return count(r, to_sink(s, a, batch));
+	steps = r->inbox.peers.peers[s->slot].steps;
+	if (steps & APUS_DP_STEP_SET) {
+		s->began = s->began ? s->began : a->seq;
+		a->began = s->began;
+		a->lost = has_lost(s, a);
+	}
+	if (a->has_data) {
+		if ((result = apus_dp_reader_prepare(s, a, steps, key)))
+			return result;
+	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
+		return count(r, end_set(s, a, batch));
+	} else if (!a->change || !name_instance(s, a, key)) {
+		return apus_dp_reader_bad_key(s);
+	}
+	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
+		a->source_time = apus_quick_wall(&r->worker->clock); /* as if written on arrival */
+	a->may_bypass &= !a->change;
+	result = apus_dp_admit(&r->inbox, a, batch->now, &out);
+	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
+		note_admitted(s, a, batch->now);
+	apus_dp_reader_note_flips(r);
+	return apus_dp_reader_conclude(s, a, result, &out, batch);
+}
+
+/* ---- writers of the same worker ------------------------------------------------------------- */
+
+static struct apus_dp_reader_state *find_match(const struct apus_dp_reader *r, uint64_t match_id)
+{
+	for (uint32_t i = 0; i < r->match_count; i++)
+		if (r->matches[i]->match_id == match_id)
+			return r->matches[i];
+	return NULL;
+}
+
+bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_local_sample *sample,
+			  struct apus_mono now)
+{
+	struct apus_dp_reader_state *s = find_match(reader, sample->match_id);
+	struct apus_dp_batch batch = {.now = now};
+	struct apus_dp_arrival a = {
+		.seq = sample->seq,
+		.source_time = sample->source,
+		.payload = sample->payload_bytes ? sample->payload : NULL,
+		.payload_bytes = sample->payload_bytes,
+		.slot_ref = APUS_DP_NONE,
+		.marks = apus_dp_marks_any(&sample->marks) ? &sample->marks : NULL,
+		.change = sample->kind,
+		.filter_word =
+			sample->filter_passed ? APUS_DP_FILTER_PASSED : APUS_DP_FILTER_UNKNOWN,
+		.has_data = sample->payload_bytes && !sample->key_only,
+	};
+	bool is_refused;
+
+	if (!s)
+		return false;
+	a.refused_before = s->refused == a.seq;
+	apus_counter_add(&reader->counters.received, 1);
+	apus_dp_batch_begin(reader, now);
+	is_refused = apus_dp_reader_receive(s, &a, &batch) == APUS_DP_REFUSED;
+	if (a.slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(reader, apus_dp_slot_of(a.slot_ref));
+	if (is_refused)
+		reader->any_refused = true;
+	else
+		s->refused = 0;
+	apus_dp_batch_end(reader, &batch);
+	return !is_refused;
+}
+
+bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id)
+{
+	return find_match(reader, match_id) != NULL;
+}
+
+/* A sample that is too large is lost whatever the filter says. Sets count every sequence number. */
+bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t match_id,
+				   uint64_t filter_generation, uint32_t payload_bytes_max)
+{
+	const struct apus_dp_inbox *inbox = &reader->inbox;
+
+	return inbox->filter && inbox->filter_generation == filter_generation && !inbox->sets &&
+	       !inbox->options.last_value &&
+	       reader->config.payload_bytes_max >= payload_bytes_max &&
+	       find_match(reader, match_id);
+}
+
+void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count)
+{
+	apus_counter_add(&reader->counters.received, count);
+	apus_counter_add(&reader->counters.results[APUS_DP_REJECTED_FILTER], count);
+	reader->inbox.counters.results[APUS_DP_REJECTED_FILTER] += count;
+}
+
+void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)
+{
+	for (uint32_t i = 0; i < reader->match_count; i++) {
+		const struct apus_dp_reader_state *s = reader->matches[i];
+		struct apus_dp_writer *w =
+			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
+
+		if (w)
+			reader->worker->upcalls->count_skipped(w, reader);
+	}
+}
+
+void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)
+{
+	struct apus_dp_reader_state *s = find_match(reader, match_id);
+
+	if (s && count) {
+		s->refused = 0; /* it is among them */
+		apus_dp_reader_lose(reader, count);
+	}
+}
+
+void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_id,
+				 struct apus_mono now)
+{
+	struct apus_dp_reader_state *s = find_match(reader, match_id);
+
+	if (s)
+		apus_dp_reader_assert_writer(s, now);
+}

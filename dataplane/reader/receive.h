@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The part of reception that all routes share. A route describes each change as an arrival, puts
+ * the arrivals in order, and calls
+ *
+ *     apus_dp_batch_begin();  apus_dp_reader_receive() for each;  apus_dp_batch_end();
+ *
+ * The batch does once what need not be done for each sample: timers before, and wake-ups after.
+ */
+#ifndef APUS_DATAPLANE_READER_RECEIVE_H
+#define APUS_DATAPLANE_READER_RECEIVE_H
+
+#include "dataplane/reader/internal.h"
+#include "dataplane/rhc/steps.h"
+
+struct apus_dp_batch {
+	struct apus_mono now;
+	struct apus_dp_taker *taker;         /* needed only if an arrival has may_bypass */
+	const struct apus_dp_origin *origin; /* for a sink; may be NULL */
+	uint32_t news;                       /* times that something became readable */
+};
+
+/** receive.c: the work of apus_dp_batch_begin() for a reader with timed QoS. */
+void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now);
+/** apus_dp_reader_receive() for any change and any plan. */
+enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state *s,
+						     struct apus_dp_arrival *a,
+						     struct apus_dp_batch *batch);
+/** Refuses a sample because there is no slot for its payload. Returns APUS_DP_REFUSED. */
+enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s,
+						   struct apus_dp_arrival *a);
+/** Counts a change that names no instance. Returns APUS_DP_MALFORMED. */
+enum apus_dp_admit_result apus_dp_reader_bad_key(struct apus_dp_reader_state *s);
+/** Reports a limit, a loss or a displacement to the watchers and the log. */
+void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+				 enum apus_dp_admit_result result,
+				 const struct apus_dp_admission *out);
+
+static APUS_ALWAYS_INLINE void apus_dp_batch_begin(struct apus_dp_reader *r, struct apus_mono now)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+
+	if (APUS_UNLIKELY(apus_dp_inbox_is_behind(&r->inbox, now) || h->purges || h->any_expires))
+		apus_dp_batch_catch_up(r, now);
+}
+
+static APUS_ALWAYS_INLINE void apus_dp_batch_end(struct apus_dp_reader *r,
+						 const struct apus_dp_batch *batch)
+{
+	if (batch->news) {
+		apus_counter_add(&r->counters.delivered, batch->news);
+		r->news += batch->news;
+		if (APUS_UNLIKELY(r->watched.mask || r->event_interest)) {
+			r->news--;
+			apus_dp_reader_raise(r);
+		}
+	}
+	if (APUS_UNLIKELY(r->alarm.wanted))
+		apus_dp_reader_hint_alarm(r, batch->now);
+	if (APUS_UNLIKELY(r->flips_told != r->inbox.peers.flips))
+		apus_dp_reader_note_flips(r);
+}
+
+/** Begins a take that may get up to `max` samples directly. */
+static inline struct apus_dp_taker apus_dp_taker_begin(const struct apus_dp_reader *r,
+						       struct apus_sample *samples, uint32_t max)
+{
+	/* A group orders samples across readers. A refused sample may be due before any other. */
+	return (struct apus_dp_taker){samples, 0, r->config.subscriber || r->any_refused ? 0 : max};
+}
+
+/** True if the next sample may go straight to the taker. Unless the reader is a plain queue, that
+ *  sample must be the only one: a later one could displace it or change its instance's state. */
+static APUS_ALWAYS_INLINE bool apus_dp_taker_has_room(struct apus_dp_reader *r,
+						      const struct apus_dp_taker *taker,
+						      bool is_queue, bool is_last)
+{
+	return taker->count < taker->max && (is_queue || (is_last && taker->count == 0)) &&
+	       apus_dp_loan_reserve(r);
+}
+
+/** Ends the take, and returns how many samples it has got. Several are all of one instance. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
+						     const struct apus_dp_taker *taker)
+{
+	if (taker->count == 0)
+		return 0;
+	for (uint32_t i = 0; i + 1 < taker->count; i++)
+		taker->samples[i].info.sample_rank = (int32_t)(taker->count - 1 - i);
+	apus_counter_add(&r->counters.express, taker->count);
+	r->is_taking = r->has_taken = true;
+	if (APUS_UNLIKELY(r->event_raised) && r->inbox.history.first == APUS_DP_NONE)
+		apus_dp_reader_lower_event(r);
+	return taker->count;
+}
+
+/* Lends a sample that has bypassed the history, as a take from the history would describe it. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(const struct apus_dp_reader_state *s,
+							const struct apus_dp_arrival *a,
+							struct apus_dp_instance *i,
+							const struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_sample *out = &batch->taker->samples[batch->taker->count++];
+
+	out->info = (struct apus_sample_info){
+		.writer = s->guid,
+		.seq = a->seq,
+		.source_time_ns = a->source_time.ns,
+		.reception_time_ns = a->received.ns ? a->received.ns : batch->now.ns,
+		.instance = apus_dp_history_handle(i),
+		.instance_state = APUS_STATE_ALIVE,
+		.valid_data = true,
+		.disposed_generation_count = i->disposed_generation_count,
+		.no_writers_generation_count = i->no_writers_generation_count,
+		.filter_generation = r->inbox.filter_generation,
+	};
+	if (APUS_UNLIKELY(a->marks)) {
+		out->info.related_writer = a->marks->related_writer;
+		out->info.related_seq = a->marks->related_seq;
+	}
+	apus_dp_history_pin(&r->inbox.history, i);
+	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, i->idx, out);
+}
+
+/* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_reader_prepare(struct apus_dp_reader_state *s, struct apus_dp_arrival *a, uint32_t steps,
+		       uint8_t key[APUS_DP_KEY_BYTES_MAX])
+{
+	struct apus_dp_reader *r = s->reader;
+
+	a->key = key;
+	if (steps & APUS_DP_STEP_FILTER) {
+		a->filter_word = apus_dp_inbox_filter(&r->inbox, a);
+		if (a->filter_word == APUS_DP_FILTER_REJECTED && !(steps & APUS_DP_STEP_LAST_VALUE))
+			return APUS_DP_STORED; /* admission needs no more to reject it */
+	}
+	if (steps & APUS_DP_STEP_KEY) {
+		int bytes = apus_wire_key_path_extract(&r->key_path, r->plan, a->payload,
+						       a->payload_bytes, key);
+
+		if (APUS_UNLIKELY(bytes < 0))
+			return apus_dp_reader_bad_key(s);
+		a->key_bytes = (size_t)bytes;
+	}
+	if (steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER))
+		a->wall_now = apus_quick_wall(&r->worker->clock);
+	if (a->slot_ref == APUS_DP_NONE) {
+		struct apus_dp_slot *slot =
+			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
+
+		if (APUS_UNLIKELY(!slot))
+			return apus_dp_reader_lack_slot(s, a);
+		a->slot_ref = (uintptr_t)slot;
+	}
+	return APUS_DP_STORED;
+}
+
+/* Delivery and bookkeeping after admission. */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_reader_conclude(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			enum apus_dp_admit_result result, const struct apus_dp_admission *out,
+			struct apus_dp_batch *batch)
+{
+	if (out->direct)
+		apus_dp_reader_hand_over(s, a, out->direct, batch);
+	else if (APUS_UNLIKELY(out->refusal || result == APUS_DP_MALFORMED ||
+			       s->reader->watched.mask & APUS_STATUS_SAMPLE_LOST))
+		apus_dp_reader_note_trouble(s, a, result, out);
+	if (out->direct || out->keeps_slot)
+		a->slot_ref = APUS_DP_NONE;
+	batch->news += out->direct || out->available;
+	apus_counter_add(&s->reader->counters.results[result], 1);
+	return result;
+}
+
+/**
+ * Takes the next change of a writer through admission.
+ *
+ * a->slot_ref is a slot with the payload, or APUS_DP_NONE if the payload is yet to be copied. If it
+ * is a slot on return, the caller releases that slot.
+ */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_reader_receive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+		       struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
+	struct apus_dp_admission out = {0};
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	enum apus_dp_admit_result result;
+
+	a->match_slot = s->slot;
+	a->reliable = s->reliable;
+	if (APUS_UNLIKELY(steps & APUS_DP_STEPS_RARE || !a->has_data || a->change ||
+			  a->payload_bytes > r->config.payload_bytes_max))
+		return apus_dp_reader_receive_any(s, a, batch);
+	steps &= ~APUS_DP_STEPS_RARE; /* lets the compiler drop those steps */
+	if ((result = apus_dp_reader_prepare(s, a, steps, key)))
+		return result;
+	result = apus_dp_admit_data(&r->inbox, a, steps, batch->now, &out);
+	r->inbox.counters.results[result]++;
+	return apus_dp_reader_conclude(s, a, result, &out, batch);
+}
+
+#endif

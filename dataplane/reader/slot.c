@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Borrowed payloads and the table of loans; see slot.h. */
+#include "dataplane/reader/internal.h"
+
+/* A smaller payload costs less to copy than its writer would pay to wait for the buffer. */
+#define BORROW_MIN_BYTES 512
+/* An application that has taken within this time will take again soon. */
+#define TAKING_NS (100 * APUS_NS_PER_US)
+
+static uint32_t borrowed_from(const struct apus_dp_shm_in *shm)
+{
+	/* Relaxed: only the holder of the worker lock writes it. */
+	return atomic_load_explicit(&shm->lent, memory_order_relaxed);
+}
+
+static bool may_borrow_more(const struct apus_dp_reader_state *s)
+{
+	return s->reader->borrowed_count < s->reader->config.lent_max &&
+	       borrowed_from(s->shm) < s->shm->lend_max;
+}
+
+/* A memory image needs no parsing, so it is safe whatever its writer does to it. */
+static bool may_stay(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+{
+	struct apus_wire_cdr cdr;
+
+	return r->config.lend_any || (apus_wire_cdr_open(&cdr, payload, bytes) == 0 &&
+				      apus_wire_is_image(&cdr, r->config.type));
+}
+
+struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_t ticket,
+					 const uint8_t *payload, uint32_t bytes)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_slot *slot;
+
+	if (bytes < BORROW_MIN_BYTES || !may_borrow_more(s) || !may_stay(r, payload, bytes) ||
+	    !(slot = apus_dp_slot_new(r, 0)))
+		return NULL;
+	*slot = (struct apus_dp_slot){.payload = payload,
+				      .bytes = bytes,
+				      .holders = 1,
+				      .ticket = ticket,
+				      .source = s->shm,
+				      .next = r->borrowed,
+				      .link = &r->borrowed};
+	if (slot->next)
+		slot->next->link = &slot->next;
+	r->borrowed = slot;
+	r->borrowed_count++;
+	/* Relaxed: control reads it only after the match has ended; see end_borrowing(). */
+	atomic_store_explicit(&s->shm->lent, borrowed_from(s->shm) + 1, memory_order_relaxed);
+	return slot;
+}
+
+static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot, bool gives_back)
+{
+	struct apus_dp_shm_in *shm = slot->source;
+
+	if (gives_back)
+		apus_shm_return(shm->page->returned, slot->ticket);
+	*slot->link = slot->next;
+	if (slot->next)
+		slot->next->link = slot->link;
+	slot->source = NULL;
+	r->borrowed_count--;
+	/* Release: pairs with the acquire of control, which unmaps the memory when it reads 0. */
+	atomic_store_explicit(&shm->lent, borrowed_from(shm) - 1, memory_order_release);
+}
+
+void apus_dp_slot_cancel(struct apus_dp_reader *r, struct apus_dp_slot *slot)
+{
+	end_borrowing(r, slot, false);
+	apus_dp_pool_put(&r->pool, apus_dp_slot_room(slot));
+}
+
+void apus_dp_slot_release_payload(struct apus_dp_reader *r, struct apus_dp_slot *slot)
+{
+	if (slot->source)
+		end_borrowing(r, slot, true);
+	else
+		apus_dp_pool_put(&r->pool, slot->payload);
+}
+
+/* Returns false without memory. In a fixed pool the slot's own buffer is large enough. */
+static bool copy_home(struct apus_dp_reader *r, struct apus_dp_slot *slot)
+{
+	uint8_t *room = apus_dp_slot_room(slot);
+
+	if (apus_dp_pool_room(room) < slot->bytes)
+		room = apus_dp_pool_get(&r->pool, slot->bytes);
+	if (!room)
+		return false;
+	slot->payload = memcpy(room, slot->payload, slot->bytes);
+	end_borrowing(r, slot, true);
+	return true;
+}
+
+void apus_dp_slots_copy_orphans(struct apus_dp_reader *r)
+{
+	r->has_orphans = false;
+	for (struct apus_dp_slot *slot = r->borrowed; slot; slot = slot->next)
+		if (slot->source->ended && (slot->loans || !copy_home(r, slot)))
+			r->has_orphans = true;
+}
+
+bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
+			   struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	if (payload_bytes < BORROW_MIN_BYTES || borrowed_from(s->shm) == 0 || may_borrow_more(s) ||
+	    s->shm->ended || r->inbox.history.first == APUS_DP_NONE ||
+	    !apus_dp_shm_in_pushes_back(s->shm))
+		return false;
+	if (r->has_taken) {
+		r->has_taken = false;
+		r->taken_at = now;
+	}
+	return now.ns - r->taken_at.ns < TAKING_NS;
+}
+
+bool apus_dp_loans_refill(struct apus_dp_reader *r)
+{
+	uint32_t idx = r->loans_used;
+
+	if (idx == r->inbox.history.options.max_loans)
+		return false;
+	if (idx == r->loan_capacity) {
+		const struct apus_dp_array loans = APUS_DP_ARRAY(r->loans, 2 * (size_t)idx, idx);
+
+		if (apus_dp_block_resize(&r->loan_block, &loans, 1, NULL, r->worker->config.budget))
+			return false;
+		r->loan_capacity *= 2;
+	}
+	/* Readers begin at different generations, so that one reader refuses another's token. */
+	r->loans[idx] = (struct apus_dp_loan){
+		.token = ((uint32_t)apus_guid_hash(&r->config.guid) & ~r->loan_mask) | idx,
+		.next_free = APUS_DP_NONE};
+	r->loan_free = r->loans_used++;
+	return true;
+}

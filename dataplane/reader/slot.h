@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Slots and loans. A slot is a buffer of the reader's pool with a count of its holders: a history
+ * entry, a loan, a sample that waits. Its address is the history's slot_ref.
+ *
+ * The payload of a *borrowed* slot stays in the shared memory of its writer, which gets its buffer
+ * back when the slot is released. When the match ends the reader copies the borrowed payloads, but
+ * not one that is on loan. The writer's memory stays mapped until that loan returns.
+ *
+ * Every sample that the application holds has one loan. A loan's token changes with each use, so a
+ * stale copy of a sample cannot end a later loan.
+ */
+#ifndef APUS_DATAPLANE_READER_SLOT_H
+#define APUS_DATAPLANE_READER_SLOT_H
+
+#include "dataplane/reader/reader.h"
+
+#define APUS_DP_LOAN_OUT (APUS_DP_NONE - 1)
+
+/** Lies in apus_dp_buffer.user. */
+struct apus_dp_slot {
+	const uint8_t *payload;
+	uint32_t bytes;
+	uint32_t holders;
+	uint32_t loans; /* holders that are loans */
+	/* Valid if the payload does not lie in the slot's own buffer. */
+	uint32_t ticket;               /* gives the writer's buffer back */
+	struct apus_dp_shm_in *source; /* NULL: the payload was copied into a second buffer */
+	struct apus_dp_slot *next, **link;
+};
+_Static_assert(sizeof(struct apus_dp_slot) <= offsetof(struct apus_dp_buffer, line), "fits");
+
+static inline struct apus_dp_slot *apus_dp_slot_of(uintptr_t slot_ref)
+{
+	return (struct apus_dp_slot *)slot_ref;
+}
+
+/** The slot's own buffer. */
+static inline uint8_t *apus_dp_slot_room(struct apus_dp_slot *slot)
+{
+	return (uint8_t *)slot + APUS_DP_SLOT_PAYLOAD;
+}
+
+/** A slot with one holder and room for `bytes`; NULL without memory. */
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r,
+								uint32_t bytes)
+{
+	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
+	struct apus_dp_slot *slot;
+
+	if (APUS_UNLIKELY(!room)) {
+		apus_counter_add(&r->counters.no_slot, 1);
+		return NULL;
+	}
+	slot = (struct apus_dp_slot *)(void *)apus_dp_buffer_of(room);
+	slot->payload = room;
+	slot->bytes = bytes;
+	slot->holders = 1;
+	slot->loans = 0;
+	return slot;
+}
+
+/** The same with a copy of a payload. */
+static APUS_ALWAYS_INLINE struct apus_dp_slot *
+apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+{
+	struct apus_dp_slot *slot = apus_dp_slot_new(r, bytes);
+
+	if (APUS_UNLIKELY(!slot))
+		return NULL;
+	if (APUS_LIKELY(bytes >= APUS_WIRE_ENCAP_BYTES))
+		apus_wire_join(apus_dp_slot_room(slot), apus_wire_parts_of(payload, bytes));
+	else
+		memcpy(apus_dp_slot_room(slot), payload, bytes);
+	return slot;
+}
+
+/** A borrowed slot for a payload of the match; NULL if the payload has to be copied. */
+struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_t ticket,
+					 const uint8_t *payload, uint32_t bytes);
+/** Frees a borrowed slot that was not used. The writer does not get its buffer back. */
+void apus_dp_slot_cancel(struct apus_dp_reader *r, struct apus_dp_slot *slot);
+/** Lets go of a payload that does not lie in the slot's own buffer. */
+void apus_dp_slot_release_payload(struct apus_dp_reader *r, struct apus_dp_slot *slot);
+/** Copies the borrowed payloads of matches that have ended, unless they are on loan. */
+void apus_dp_slots_copy_orphans(struct apus_dp_reader *r);
+/** True if a sample should wait in its ring rather than be copied: the reader has borrowed all
+ *  that it may, and the application is taking. A copy would make a slow reader slower. */
+bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
+			   struct apus_mono now);
+
+static APUS_ALWAYS_INLINE void apus_dp_slot_release(struct apus_dp_reader *r,
+						    struct apus_dp_slot *slot)
+{
+	if (--slot->holders)
+		return;
+	if (APUS_UNLIKELY(slot->payload != apus_dp_slot_room(slot)))
+		apus_dp_slot_release_payload(r, slot);
+	apus_dp_pool_put(&r->pool, apus_dp_slot_room(slot));
+}
+
+/** Puts one loan on the empty free list. Returns false at max_loans, and without memory. */
+bool apus_dp_loans_refill(struct apus_dp_reader *r);
+
+/** True if apus_dp_loan_open() will succeed. */
+static inline bool apus_dp_loan_reserve(struct apus_dp_reader *r)
+{
+	return APUS_LIKELY(r->loan_free != APUS_DP_NONE) || apus_dp_loans_refill(r);
+}
+
+/** Lends a payload (NULL: none). The loan takes one hold of the slot over. */
+static APUS_ALWAYS_INLINE void apus_dp_loan_open(struct apus_dp_reader *r,
+						 struct apus_dp_slot *slot, uint32_t entry_idx,
+						 uint32_t instance_idx, struct apus_sample *out)
+{
+	struct apus_dp_loan *loan = &r->loans[r->loan_free];
+
+	r->loan_free = loan->next_free;
+	loan->next_free = APUS_DP_LOAN_OUT;
+	loan->entry_idx = entry_idx;
+	loan->instance_idx = instance_idx;
+	loan->slot = slot;
+	out->reserved = loan->token;
+	out->payload = slot ? slot->payload : NULL;
+	out->payload_bytes = slot ? slot->bytes : 0;
+	if (slot)
+		slot->loans++;
+}
+
+/** Ends a loan that is out. */
+static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint32_t idx)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+	struct apus_dp_loan *loan = &r->loans[idx];
+
+	loan->token += r->loan_mask + 1;
+	loan->next_free = r->loan_free;
+	r->loan_free = idx;
+	if (loan->entry_idx == APUS_DP_NONE)
+		apus_dp_history_unpin(h, &h->instances.items[loan->instance_idx]);
+	else
+		apus_dp_history_return(h, loan->entry_idx);
+	if (APUS_LIKELY(loan->slot)) {
+		loan->slot->loans--;
+		apus_dp_slot_release(r, loan->slot);
+	}
+}
+
+/** apus_dp_reader_return(), for the public call to inline. */
+static APUS_ALWAYS_INLINE int apus_dp_loan_return(struct apus_dp_reader *r,
+						  struct apus_sample *sample)
+{
+	uint32_t token = sample->reserved, idx = token & r->loan_mask;
+
+	if (APUS_UNLIKELY(idx >= r->loans_used || r->loans[idx].token != token ||
+			  r->loans[idx].next_free != APUS_DP_LOAN_OUT ||
+			  (!sample->payload && !sample->info.seq)))
+		return APUS_EINVAL;
+	sample->payload = NULL;
+	sample->info.seq = 0;
+	apus_dp_loan_close(r, idx);
+	if (APUS_UNLIKELY(r->has_orphans))
+		apus_dp_slots_copy_orphans(r);
+	return 0;
+}
+
+#endif

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A last-value cache that stays current across a failover and a filter change.
+ *
+ * The reader keeps the latest sample of each writer for each instance, also one that its filter or
+ * a stronger writer suppressed. The kept entries of an instance form a list from `kept`, outside
+ * the history, and each pins the instance. `kept_current` is the one that the application was given
+ * last. When another entry becomes the value of the instance, the reader stores a copy of it.
+ */
+#include "dataplane/rhc/steps.h"
+
+#define NONE APUS_DP_NONE
+
+/* Removes the kept values of one writer (NONE: of all). Returns true if there was one. */
+static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t slot)
+{
+	uint32_t pins = i->pins;
+
+	for (uint32_t *link = &i->kept; *link != NONE;) {
+		uint32_t idx = *link;
+		struct apus_dp_sample *e = &h->entries[idx];
+
+		if (slot != NONE && e->record.match_slot != slot) {
+			link = &e->next;
+			continue;
+		}
+		*link = e->next;
+		e->withheld = false;
+		apus_dp_history_free_entry(h, idx);
+		if (i->kept_current == idx)
+			i->kept_current = NONE;
+		i->pins--;
+	}
+	return i->pins != pins;
+}
+
+void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			     struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_instance *i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
+	uint32_t idx;
+
+	if (!i) {
+		apus_dp_inbox_expect_key(inbox, a);
+		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+	}
+	/* Under shared ownership the latest sample of any writer is the value. */
+	if (i)
+		remove_kept(h, i, inbox->options.exclusive ? a->match_slot : NONE);
+	if (!i || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
+		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
+	} else {
+		idx = apus_dp_history_new_entry(h);
+		h->entries[idx] = (struct apus_dp_sample){.instance_idx = i->idx,
+							  .next = i->kept,
+							  .valid_data = true,
+							  .withheld = true};
+		apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now),
+				     &h->entries[idx].record);
+		inbox->options.retain(h->options.release_context, a->slot_ref);
+		i->kept = idx;
+		i->pins++;
+		if (out->result != APUS_DP_REJECTED_FILTER &&
+		    out->result != APUS_DP_REJECTED_OWNERSHIP)
+			i->kept_current = idx;
+	}
+	if (i)
+		apus_dp_instances_settle(&h->instances, i);
+}
+
+/* The kept value of the strongest writer, unless a stronger one owns the instance; or NONE. */
+static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i)
+{
+	const struct apus_dp_sample *all = inbox->history.entries;
+	const struct apus_dp_peer *peers = inbox->peers.peers;
+	uint32_t best = NONE, slot = i->owner;
+
+	for (uint32_t idx = i->kept; idx != NONE; idx = all[idx].next) {
+		uint32_t own = all[idx].record.match_slot;
+
+		if (slot == NONE || own == slot ||
+		    apus_dp_peer_stronger(&peers[own], &peers[slot])) {
+			best = idx;
+			slot = own;
+		}
+	}
+	return best;
+}
+
+static void restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+	uint32_t idx = value_of(inbox, i);
+	struct apus_dp_record record;
+	enum apus_dp_refusal why;
+
+	if (idx == NONE)
+		return;
+	if (!inbox->options.passes(h->options.release_context, &h->entries[idx])) {
+		if (i->kept_current == idx)
+			i->kept_current = NONE;
+		return;
+	}
+	record = h->entries[idx].record;
+	if (i->kept_current == idx || !apus_mono_before(now, record.expires_at) ||
+	    !apus_dp_history_in_order(h, i, &record, true))
+		return;
+	if ((why = apus_dp_inbox_room(inbox, i))) {
+		apus_counter_add(&inbox->counters.refusals[why], 1);
+		inbox->counters.rejected++;
+		return;
+	}
+	if (inbox->options.exclusive)
+		i->owner = record.match_slot;
+	i->kept_current = idx;
+	record.filter_generation = inbox->filter_generation;
+	inbox->options.retain(h->options.release_context, record.slot_ref);
+	apus_dp_inbox_store(inbox, i, &record, 0, now);
+	apus_counter_add(&inbox->counters.restored, 1);
+	inbox->lapsed++;
+}
+
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			       uint32_t slot, struct apus_mono now)
+{
+	if (remove_kept(&inbox->history, instance, slot))
+		apus_dp_instances_settle(&inbox->history.instances, instance);
+	restore(inbox, instance, now);
+}
+
+void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+
+	for (uint32_t idx = 0; inbox->options.last_value && idx < t->used; idx++)
+		if (t->items[idx].handle)
+			restore(inbox, &t->items[idx], now);
+}

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The steps of admission for a sample with data; see admit.h. apus_dp_admit_data() is compiled into
+ * its callers, so that the steps which a caller masks out cost nothing. Rare work is out of line.
+ */
+#ifndef APUS_DATAPLANE_RHC_STEPS_H
+#define APUS_DATAPLANE_RHC_STEPS_H
+
+#include "dataplane/rhc/admit.h"
+
+/** The steps that only apus_dp_admit() prepares. */
+#define APUS_DP_STEPS_RARE                                                                     \
+	(APUS_DP_STEP_RATE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_LAST_VALUE | \
+	 APUS_DP_STEP_SINK)
+
+/* ---- admit.c. A result of APUS_DP_STORED means that the sample goes on. --------------------- */
+
+/** Makes room for a new instance if the table can grow. */
+void apus_dp_inbox_expect_key(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a);
+/** Decides ownership for a writer that is not the owner. Adds the instance if it is NULL. */
+enum apus_dp_admit_result apus_dp_inbox_contest(struct apus_dp_inbox *inbox,
+						const struct apus_dp_arrival *a,
+						struct apus_dp_instance **instance,
+						struct apus_mono now,
+						struct apus_dp_admission *out);
+/** Counts a refusal, and returns APUS_DP_REFUSED. */
+enum apus_dp_admit_result apus_dp_inbox_refuse(struct apus_dp_inbox *inbox,
+					       const struct apus_dp_arrival *a,
+					       enum apus_dp_refusal why,
+					       struct apus_dp_admission *out);
+/** Applies a dispose or unregister. Returns true if the instance has changed state. */
+bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+				const struct apus_dp_record *record, uint8_t change,
+				bool with_data);
+/** Stores a sample that has waited outside the history, as of `at`. It has room and an entry. */
+void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			 const struct apus_dp_record *record, uint8_t change, struct apus_mono at);
+/** Which limit refuses such a sample, if any. */
+enum apus_dp_refusal apus_dp_inbox_room(struct apus_dp_inbox *inbox,
+					const struct apus_dp_instance *instance);
+
+/* ---- late.c --------------------------------------------------------------------------------- */
+
+size_t apus_dp_late_item_bytes(void);
+/** The time-based filter has suppressed a sample. With late delivery the sample waits. */
+enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
+						const struct apus_dp_arrival *a,
+						struct apus_dp_instance *instance,
+						struct apus_mono now,
+						struct apus_dp_admission *out);
+/** A sample of the instance has been accepted: the minimum separation runs from `at`. */
+void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			  struct apus_mono at);
+/** Stores the samples that are due. */
+void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now);
+/** Stores at once what waits for an instance (NULL: any) from a writer (APUS_DP_NONE: any). */
+void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			uint32_t slot, struct apus_mono now);
+/** Drops the waiting samples that `keep` rejects (NULL: all). Returns how many. */
+uint32_t apus_dp_late_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context);
+
+/* ---- sets.c --------------------------------------------------------------------------------- */
+
+/** Opens, continues or ends the writer's set as the arrival says. */
+enum apus_dp_admit_result apus_dp_sets_follow(struct apus_dp_inbox *inbox,
+					      const struct apus_dp_arrival *a, struct apus_mono now,
+					      struct apus_dp_admission *out);
+/** Withholds a sample or state change of an open set. `instance` may be NULL. */
+enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
+						const struct apus_dp_arrival *a,
+						struct apus_dp_instance *instance,
+						const struct apus_dp_record *record,
+						struct apus_dp_admission *out);
+/** Drops the open set of a writer that leaves. */
+void apus_dp_sets_abandon(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
+/** Drops the withheld samples that `keep` rejects. Returns how many. */
+uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context);
+
+/* ---- last_value.c --------------------------------------------------------------------------- */
+
+/** Keeps a sample that admission is done with as its writer's latest value of the instance. */
+void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			     struct apus_mono now, struct apus_dp_admission *out);
+/** Forgets the value of one writer (APUS_DP_NONE: of all), and restores that of the next owner. */
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			       uint32_t slot, struct apus_mono now);
+
+/* ---- the steps ------------------------------------------------------------------------------ */
+
+/** The result of the content filter, which is evaluated unless the arrival has it. */
+static inline enum apus_dp_filter_word apus_dp_inbox_filter(const struct apus_dp_inbox *inbox,
+							    const struct apus_dp_arrival *a)
+{
+	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
+		return a->filter_word;
+	return 1 + inbox->filter(inbox->filter_context, a->payload, a->payload_bytes);
+}
+
+static inline bool apus_dp_arrival_is_in_set(const struct apus_dp_arrival *a)
+{
+	return a->marks && a->marks->coherent_seq > 0;
+}
+
+/** When a sample expires; not after `now` if it has expired. Its age is taken once, from the wall
+ *  clock, and is never negative. The shorter of the writer's and the reader's lifespan counts. */
+static inline struct apus_mono apus_dp_inbox_expiry(const struct apus_dp_inbox *inbox,
+						    const struct apus_dp_arrival *a,
+						    struct apus_mono now)
+{
+	int64_t lifespan_ns = inbox->peers.peers[a->match_slot].lifespan_ns, age_ns = 0;
+
+	if (inbox->options.lifespan_ns < lifespan_ns)
+		lifespan_ns = inbox->options.lifespan_ns;
+	if (lifespan_ns == APUS_INFINITE_NS)
+		return (struct apus_mono){INT64_MAX};
+	if (a->source_time.ns != APUS_WALL_NONE.ns && a->wall_now.ns > a->source_time.ns &&
+	    __builtin_sub_overflow(a->wall_now.ns, a->source_time.ns, &age_ns))
+		return now;
+	return apus_mono_add(now, lifespan_ns - age_ns);
+}
+
+static APUS_ALWAYS_INLINE void
+apus_dp_inbox_record(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+		     struct apus_mono now, struct apus_mono expires_at, struct apus_dp_record *out)
+{
+	const struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
+
+	out->writer = peer->guid;
+	out->publisher = peer->publisher;
+	out->match_slot = a->match_slot;
+	out->seq = a->seq;
+	out->source_time = a->source_time;
+	out->reception_time = a->received.ns ? a->received : now;
+	out->expires_at = expires_at;
+	out->filter_generation = inbox->filter_generation;
+	out->slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE;
+	if (APUS_UNLIKELY(a->marks))
+		out->marks = *a->marks;
+	else
+		out->marks = (struct apus_dp_marks){0};
+}
+
+static inline void apus_dp_inbox_displace(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
+{
+	bool was_unread = apus_dp_history_displace(&inbox->history, i);
+
+	inbox->counters.lost += was_unread;
+	apus_counter_add(&inbox->counters.replaced, was_unread);
+}
+
+/* Puts an accepted sample into the history. Its instance is alive and registered, or is made so. */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+		    struct apus_dp_instance *i, bool is_active, uint32_t steps,
+		    struct apus_mono now, struct apus_mono expires_at,
+		    struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	bool displaces = apus_dp_history_displaces(h, i);
+	struct apus_dp_record *record;
+
+	apus_dp_history_tick(h, now);
+	if (displaces)
+		apus_dp_inbox_displace(inbox, i);
+	if (APUS_UNLIKELY(!is_active))
+		apus_dp_history_activate(h, i, a->match_slot);
+	out->entry_idx = apus_dp_history_new_entry(h);
+	out->keeps_slot = out->available = true;
+	record = &h->entries[out->entry_idx].record;
+	apus_dp_inbox_record(inbox, a, now, expires_at, record);
+	if (steps & APUS_DP_STEP_LIFESPAN)
+		h->any_expires = true;
+	apus_dp_history_link(h, i, out->entry_idx,
+			     steps & APUS_DP_STEP_ORDER ? apus_dp_history_later(h, i, record)
+							: APUS_DP_NONE,
+			     true);
+	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
+}
+
+/* What follows from a sample that the application can see, stored or delivered directly. */
+static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbox,
+						      struct apus_dp_peer *peer,
+						      struct apus_dp_instance *i, uint32_t steps,
+						      struct apus_mono now)
+{
+	/* The caller has caught up, so a lease that is marked alive has not expired. */
+	if (APUS_UNLIKELY(!peer->lease.alive))
+		apus_dp_peer_assert(&inbox->peers, peer, now);
+	else if (apus_mono_before(peer->lease.since, now))
+		peer->lease.since = now;
+	if (steps & APUS_DP_STEP_RATE)
+		apus_dp_late_restart(inbox, i, now);
+	if (steps & APUS_DP_STEP_DEADLINE)
+		apus_dp_deadlines_activity(&inbox->history.instances.deadlines, i->idx, now);
+	inbox->history.counters.stored++;
+	inbox->counters.available++;
+}
+
+/**
+ * Takes a sample with data through the `steps` of its writer's plan. The caller has zeroed `out`
+ * and caught up with the time. Afterwards it counts the result and applies a->change.
+ */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a, uint32_t steps,
+		   struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
+	struct apus_mono expires_at = {INT64_MAX};
+	enum apus_dp_admit_result result = APUS_DP_STORED;
+	struct apus_dp_instance *i;
+	bool is_active;
+
+	if (steps & APUS_DP_STEP_FILTER) {
+		enum apus_dp_filter_word word = apus_dp_inbox_filter(inbox, a);
+
+		if (word != APUS_DP_FILTER_PASSED)
+			return word == APUS_DP_FILTER_FAILED ? APUS_DP_MALFORMED
+							     : APUS_DP_REJECTED_FILTER;
+	}
+	if (steps & APUS_DP_STEP_KEY)
+		i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
+	else
+		i = h->instances.count ? h->instances.items : NULL;
+	if (APUS_UNLIKELY(!i))
+		apus_dp_inbox_expect_key(inbox, a);
+	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {
+		struct apus_dp_instance *contested = i;
+
+		if ((result = apus_dp_inbox_contest(inbox, a, &contested, now, out)))
+			return result;
+		i = contested;
+	}
+	if (steps & APUS_DP_STEP_RATE && i && i->last_accepted.ns &&
+	    now.ns - i->last_accepted.ns < inbox->options.separation_ns)
+		return apus_dp_late_suppress(inbox, a, i, now, out);
+	if (steps & APUS_DP_STEP_LIFESPAN) {
+		expires_at = apus_dp_inbox_expiry(inbox, a, now);
+		if (!apus_mono_before(now, expires_at))
+			return APUS_DP_EXPIRED;
+	}
+	if (steps & (APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)) {
+		struct apus_dp_record record;
+
+		apus_dp_inbox_record(inbox, a, now, expires_at, &record);
+		if (!apus_dp_history_in_order(h, i, &record, true))
+			return APUS_DP_REJECTED_ORDER;
+		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))
+			return apus_dp_sets_withhold(inbox, a, i, &record, out);
+	}
+	is_active = i && i->writers & peer->bit && i->state == APUS_STATE_ALIVE;
+	/* Stored and taken at once, such a sample would change nothing in the history. */
+	if (a->may_bypass && is_active && !i->view_new && h->first == APUS_DP_NONE &&
+	    !(steps & APUS_DP_STEP_ORDER)) {
+		out->direct = i;
+	} else {
+		enum apus_dp_refusal why = apus_dp_history_room(h, i, a->key_bytes);
+
+		if (APUS_UNLIKELY(why || a->slot_ref == APUS_DP_NONE ||
+				  !apus_dp_history_reserve(h))) {
+			out->instance = i ? apus_dp_history_handle(i) : APUS_INSTANCE_NONE;
+			return apus_dp_inbox_refuse(inbox, a, why ? why : APUS_DP_REFUSED_SLOTS,
+						    out);
+		}
+		if (APUS_UNLIKELY(!i))
+			i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+		result = apus_dp_admit_store(inbox, a, i, is_active, steps, now, expires_at, out);
+	}
+	apus_dp_admit_activity(inbox, peer, i, steps, now);
+	return result;
+}
+
+#endif

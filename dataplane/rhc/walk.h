@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reading and taking from a history. An access first walks the entries and lends those that it
+ * selects. It then finishes them from the last to the first, which computes the ranks and changes
+ * the states. So all samples of one access show the states from before the access.
+ *
+ *     begin();  while (next() != APUS_DP_NONE) ...;  finish() each entry, in reverse order
+ *
+ * Nothing else may change the history in between.
+ */
+#ifndef APUS_DATAPLANE_RHC_WALK_H
+#define APUS_DATAPLANE_RHC_WALK_H
+
+#include "dataplane/rhc/history.h"
+
+/** Which entries an access wants. A mask of 0 allows all states. */
+struct apus_dp_select {
+	uint8_t instance_states; /* mask of enum apus_instance_state */
+	uint8_t sample_states;   /* 1: read, 2: not read */
+	uint8_t view_states;     /* 1: new, 2: not new */
+	apus_instance instance;  /* APUS_INSTANCE_NONE: any */
+	bool next_instance;      /* the first instance behind `instance` that has such entries */
+	uint64_t stamp_max;      /* entries up to this stamp; 0: all */
+	apus_dp_keep_fn *match;  /* a further condition, or NULL */
+	void *match_context;
+};
+
+struct apus_dp_walk {
+	const struct apus_dp_select *select; /* NULL: all entries */
+	struct apus_mono now;
+	uint32_t all; /* the next entry by reception */
+	uint32_t one; /* the next entry of the present instance */
+	bool by_index;
+	bool take;
+};
+
+/** DDS 1.4 §2.2.2.5.1.6 to 8. */
+struct apus_dp_ranks {
+	int32_t sample, generation, absolute_generation;
+};
+
+/** Sets where the walk of a select begins. Part of apus_dp_walk_begin(). */
+struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_dp_walk walk);
+bool apus_dp_select_wants(const struct apus_dp_history *h, const struct apus_dp_select *select,
+			  const struct apus_dp_sample *e);
+
+static APUS_ALWAYS_INLINE struct apus_dp_walk
+apus_dp_walk_begin(struct apus_dp_history *h, const struct apus_dp_select *select, bool take,
+		   struct apus_mono now)
+{
+	struct apus_dp_walk walk = {
+		.select = select, .now = now, .one = APUS_DP_NONE, .take = take};
+
+	apus_dp_history_tick(h, now);
+	if (APUS_UNLIKELY(h->purges))
+		apus_dp_history_purge(h, now);
+	h->access_stamp++;
+	walk.all = h->first;
+	return select ? apus_dp_walk_narrow(h, walk) : walk;
+}
+
+/* The next entry to examine. Instances come in the order of their oldest selected entries. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_step(struct apus_dp_history *h,
+						     struct apus_dp_walk *w)
+{
+	uint32_t idx = w->one;
+
+	while (idx == APUS_DP_NONE) {
+		struct apus_dp_instance *i;
+
+		idx = w->by_index ? apus_dp_index_next(h) : w->all;
+		if (idx == APUS_DP_NONE)
+			return idx;
+		w->all = h->entries[idx].next;
+		if (!h->options.by_instance)
+			return idx;
+		i = apus_dp_history_instance(h, &h->entries[idx]);
+		if (i->walked_stamp == h->access_stamp ||
+		    (w->select && !apus_dp_select_wants(h, w->select, &h->entries[idx]))) {
+			idx = APUS_DP_NONE;
+			continue;
+		}
+		if (w->by_index && h->options.by_source)
+			idx = i->first; /* the oldest by arrival need not be the first by source */
+		i->walked_stamp = h->access_stamp;
+	}
+	w->one = h->entries[idx].instance_next;
+	return idx;
+}
+
+/** The next selected entry, or APUS_DP_NONE. A take removes the expired entries that it meets. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_next(struct apus_dp_history *h,
+						     struct apus_dp_walk *w)
+{
+	uint32_t idx;
+
+	while ((idx = apus_dp_walk_step(h, w)) != APUS_DP_NONE) {
+		const struct apus_dp_sample *e = &h->entries[idx];
+
+		if (w->select && !apus_dp_select_wants(h, w->select, e))
+			continue;
+		if (APUS_LIKELY(w->now.ns < e->record.expires_at.ns))
+			break;
+		if (!w->take)
+			continue;
+		if (w->all == idx)
+			w->all = e->next;
+		h->counters.expired++;
+		apus_dp_history_remove(h, idx);
+	}
+	return idx;
+}
+
+/** A loan keeps its instance from being evicted. */
+static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp_instance *i)
+{
+	h->loan_count++;
+	i->pins++;
+}
+
+static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_dp_instance *i)
+{
+	h->loan_count--;
+	i->pins--;
+	apus_dp_instances_settle(&h->instances, i);
+}
+
+/** Lends an entry that the walk has returned. The caller keeps to max_loans. */
+static inline void apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_sample *e)
+{
+	e->loans++;
+	apus_dp_history_pin(h, apus_dp_history_instance(h, e));
+}
+
+/** Ends one loan of an entry. */
+static inline void apus_dp_history_return(struct apus_dp_history *h, uint32_t idx)
+{
+	struct apus_dp_sample *e = &h->entries[idx];
+
+	if (--e->loans == 0 && !e->in_history)
+		apus_dp_history_free_entry(h, idx);
+	apus_dp_history_unpin(h, apus_dp_history_instance(h, e));
+}
+
+/** Marks a lent entry as read, or takes it out of the history. Returns its ranks. */
+static APUS_ALWAYS_INLINE struct apus_dp_ranks
+apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uint32_t idx)
+{
+	struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+	uint32_t generation = e->disposed_generation_count + e->no_writers_generation_count;
+
+	if (i->ranked_stamp != h->access_stamp) {
+		i->ranked_stamp = h->access_stamp;
+		i->ranked_count = 0;
+		i->ranked_generation = generation;
+	}
+	e->read = true;
+	if (w->take) {
+		if (APUS_UNLIKELY(h->options.by_source) && e->valid_data)
+			apus_dp_history_raise_floor(h, i, &e->record);
+		apus_dp_history_unlink(h, i, idx);
+	} else if (h->index.is_on) {
+		apus_dp_index_update(h, idx);
+	}
+	if (APUS_UNLIKELY(i->view_new)) {
+		i->view_new = false;
+		apus_dp_index_update_instance(h, i);
+	}
+	return (struct apus_dp_ranks){
+		(int32_t)i->ranked_count++,
+		(int32_t)(i->ranked_generation - generation),
+		(int32_t)(i->disposed_generation_count + i->no_writers_generation_count -
+			  generation),
+	};
+}
+
+/** True if an access with this select (NULL: all) would return something. */
+bool apus_dp_history_available(struct apus_dp_history *h, const struct apus_dp_select *select,
+			       struct apus_mono now);
+/** The selected entry that follows `idx` (APUS_DP_NONE: the first) by reception, or APUS_DP_NONE. */
+uint32_t apus_dp_history_peek(struct apus_dp_history *h, const struct apus_dp_select *select,
+			      uint32_t idx, struct apus_mono now);
+
+#endif
