@@ -309,6 +309,8 @@ static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx
 			    .now = now};
 	enum apus_wire_verdict v = apus_wire_open(&m, rx->bytes, rx->length);
 
+	if (worker->config.queue->has_timestamps)
+		c.origin.received.ns = rx->received_ns;
 	if (v != APUS_WIRE_ACCEPT) {
 		apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_not_rtps
 						     : &worker->counters.rx_malformed,

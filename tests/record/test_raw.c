@@ -39,9 +39,10 @@ struct log {
 		assert_true(condition);                               \
 	} while (0)
 
-static struct apus_participant *join(const char *shm, const char *name)
+/* Joins with the configuration, and destroys it. */
+static struct apus_participant *join_with(struct apus_config *config, const char *shm,
+					  const char *name)
 {
-	struct apus_config *config = apus_config_create();
 	struct apus_participant *p;
 	char domain[8];
 
@@ -53,6 +54,11 @@ static struct apus_participant *join(const char *shm, const char *name)
 	assert_int_equal(apus_participant_create(config, &p, NULL, 0), 0);
 	apus_config_destroy(config);
 	return p;
+}
+
+static struct apus_participant *join(const char *shm, const char *name)
+{
+	return join_with(apus_config_create(), shm, name);
 }
 
 static struct pair open_pair(enum route route)
@@ -290,6 +296,53 @@ static void a_watch_sees_each_change(void **state)
 	apus_participant_destroy(pair.to);
 }
 
+/* The reader's worker is not polled until after `before_poll_ns`. Only a kernel timestamp can be older. */
+static bool is_stamped_before_poll(const char *transport, const char *timestamps)
+{
+	struct apus_config *config = apus_config_create();
+	struct apus_endpoint_options o = {"Stamps", &apus_blob_type};
+	struct apus_participant *from = join("off", "raw from"), *to;
+	struct apus_reader *reader;
+	struct apus_writer *w;
+	int stamped = 0;
+
+	assert_int_equal(apus_config_set(config, "worker.mode", "driven", NULL, 0), 0);
+	assert_int_equal(apus_config_set(config, "transport", transport, NULL, 0), 0);
+	assert_int_equal(apus_config_set(config, "rx.timestamps", timestamps, NULL, 0), 0);
+	to = join_with(config, "off", "raw to");
+	assert_int_equal(apus_reader_create(to, &o, &reader), 0);
+	assert_int_equal(apus_writer_create(from, &o, &w), 0);
+	assert_int_equal(apus_reader_wait_matched(reader, 1, PATIENCE_NS), 0);
+	AWAIT(apus_worker_poll(to, 0) >= 0 && apus_writer_matched(w) == 1);
+	/* Enough bursts to make io_uring change from plain calls to its ring. */
+	for (int round = 0; round < 100; round++) {
+		struct apus_sample samples[4];
+		int64_t before_poll_ns;
+		int count = 0;
+
+		for (uint32_t key = 0; key < 4; key++)
+			assert_int_equal(apus_write(w, &(struct apus_blob){key}), 0);
+		usleep(1000);
+		before_poll_ns = wall_ns();
+		assert_int_equal(apus_reader_wait(reader, PATIENCE_NS), 0);
+		while (count < 4 && apus_worker_poll(to, 0) >= 0)
+			count += apus_take(reader, samples + count, 4 - (uint32_t)count, NULL);
+		stamped += apus_reception_wall_time(&samples[0].info) < before_poll_ns - 500000;
+		apus_return(reader, samples, 4);
+	}
+	close_pair((struct pair){from, to});
+	/* The kernel starts to stamp only a moment after the first socket has asked for it. */
+	return stamped > 80;
+}
+
+static void the_kernel_gives_the_reception_time(void **state)
+{
+	(void)state;
+	assert_true(is_stamped_before_poll("socket", "kernel"));
+	assert_true(is_stamped_before_poll("auto", "nic"));
+	assert_false(is_stamped_before_poll("auto", "off"));
+}
+
 static void bad_type_objects_are_refused(void **state)
 {
 	const struct apus_type *type;
@@ -304,6 +357,7 @@ int main(void)
 		cmocka_unit_test(every_change_passes_twice),
 		cmocka_unit_test(a_writer_for_one_reader),
 		cmocka_unit_test(a_watch_sees_each_change),
+		cmocka_unit_test(the_kernel_gives_the_reception_time),
 		cmocka_unit_test(bad_type_objects_are_refused),
 	};
 

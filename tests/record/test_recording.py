@@ -34,10 +34,10 @@ def record_shapes(rig, count, *words, qos=RELIABLE, name="a.mcap", pub=()):
 def test_a_replay_is_recorded_alike(rig):
     """Topics that appear later, a discovered type, 1,000 instances, large samples, disposes and QoS."""
     qos = RELIABLE + ",deadline=90s,partition=Desk;B*"
-    recorder = rig.start("record", "-o", "a.mcap", "--json", "--exclude", "Noise", "--max-sample", "400K")
+    recorder = rig.start("record", "-o", "a.mcap", "--json", "--exclude", "Noise")
     rig.publish("Quotes", map(quote, range(1000)), *QUOTE, "--dispose", '{"symbol":"S1"}',
-                "--unregister", '{"symbol":"S2"}', qos=qos + ",max_instances=1000,autodispose=off")
-    rig.publish("Blobs", [blob(1, 300000), blob(2, 5)], "--type", "Blob", "--set", "sample.bytes=400000")
+                "--unregister", '{"symbol":"S2"}', qos=qos + ",autodispose=off")
+    rig.publish("Blobs", [blob(1, 300000), blob(2, 5)], "--type", "Blob")
     rig.run("pub", "Noise", json.dumps(shape("RED", 1)), "--count", 20, "--rate", 100)
     summary = recorder.stop().lines()[0]
     equal([(t["topic"], t["recorded"], t["missed"]) for t in summary["topics"]], [("Blobs", 2, 0), ("Quotes", 1002, 0)])
@@ -49,7 +49,7 @@ def test_a_replay_is_recorded_alike(rig):
     equal([line["seq"] for line in first[:1002]], list(range(1, 1003)))
     assert all(abs(line["reception_time"] - line["source_time"]) < 40e9 for line in first)
 
-    again = rig.start("record", "-o", "b.mcap", "--count", 1004, "--compression", "zstd", "--max-sample", "400K")
+    again = rig.start("record", "-o", "b.mcap", "--count", 1004, "--compression", "zstd")
     rig.run("replay", "a.mcap", "--fast", "--wait-matched", 1, "--keep-times")
     again.wait()
     for topic in ("Quotes", "Blobs"):
@@ -152,12 +152,16 @@ def test_kill_and_damage(rig):
 def fill_up(rig, path, message, **options):
     recorder = rig.start("record", "-o", path, "--json", **options)
     rig.start("pub", "Blobs", "--type", "Blob", "--qos", RELIABLE, "--wait-matched", 1, "--rate", 50, "--count", 9999,
-              json.dumps(blob(1, 9000)), "--set", "sample.bytes=10000")
+              json.dumps(blob(1, 9000)))
     topic = recorder.says(message).wait(3).lines()[0]["topics"][0]
     assert topic["missed"] > 0, topic
     info = rig.run("info", "a.mcap", "--json")
     equal((info.err, info.lines()[0]["topics"][0]["samples"]), ("", topic["recorded"]))
     return info.lines()[0]
+
+
+def test_a_file_size_limit(rig):
+    fill_up(rig, "a.mcap", "File too large", prefix=("prlimit", "--fsize=40000"))
 
 
 def test_a_full_disk(rig):

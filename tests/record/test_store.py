@@ -86,11 +86,11 @@ def test_only_persistent_samples_survive_kill(rig):
     store = start_store(rig)
     assert "another store" in rig.run("store", "--db", "store.db", code=3).err
     rig.publish("Square", [shape("RED", 1)], qos=TRANSIENT)
-    rig.publish("Quotes", map(quote, range(600)), *QUOTE, qos=PERSISTENT + ",max_instances=600")
+    rig.publish("Quotes", map(quote, range(600)), *QUOTE, qos=PERSISTENT)
     store.kill()
     start_store(rig).says("with 600 samples")
     # This reader has no IDL: the type, too, comes from the store.
-    sub = rig.subscribe("Quotes", 600, qos=PERSISTENT + ",max_instances=600")
+    sub = rig.subscribe("Quotes", 600, qos=PERSISTENT)
     equal(alive(sub.wait()), list(map(quote, range(600))))
 
 

@@ -186,6 +186,8 @@ static bool define_schema(struct mcap_reader *r, struct mcap_input body)
 	}
 	s->bytes = (size_t)(place - s->data) - 1;
 	r->schemas[id] = s;
+	if (id >= r->schema_ids)
+		r->schema_ids = id + 1u;
 	return true;
 }
 
@@ -241,14 +243,12 @@ bool mcap_define(struct mcap_reader *r, uint8_t opcode, struct mcap_input body)
 
 void mcap_forget_definitions(struct mcap_reader *r)
 {
-	for (uint32_t id = 0; r->definition_bytes && id < MCAP_IDS; id++) {
-		if (!r->schemas[id] && !r->channels[id])
-			continue;
+	for (uint32_t id = 0; id < r->schema_ids || id < r->contents.channel_ids; id++) {
 		free(r->schemas[id]);
 		free(r->channels[id]);
 		r->schemas[id] = NULL;
 		r->channels[id] = NULL;
 	}
 	r->definition_bytes = 0;
-	r->contents.channel_ids = 0;
+	r->schema_ids = r->contents.channel_ids = 0;
 }

@@ -24,6 +24,7 @@ struct mcap_reader {
 	int read_error;           /* -errno of the last failed read */
 	struct mcap_buffer spans; /* struct mcap_span; sorted by start time once the file is open */
 	size_t definition_bytes;
+	uint32_t schema_ids; /* all schema ids are below this */
 	bool orphans_reported, disorder_reported;
 	struct mcap_schema *schemas[MCAP_IDS];
 	struct mcap_channel *channels[MCAP_IDS];
