@@ -113,6 +113,9 @@ static void fuzz_participant(const uint8_t *data, size_t size)
 	/* An absent version was not refused, but a written 0.0 would be. */
 	if (first.version_major == 0)
 		first.version_major = 2;
+	/* The encoder writes the product version in the parameter of Apus only, and not for a client. */
+	if (first.vendor != APUS_WIRE_VENDOR || first.client)
+		first.product = 0;
 	first.metatraffic_unicast.skipped_count = 0;
 	first.metatraffic_multicast.skipped_count = 0;
 	first.default_unicast.skipped_count = 0;
