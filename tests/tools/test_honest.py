@@ -173,8 +173,7 @@ class Losses(Case):
                 sub = self.start("sub", "Refused", "--type", "ShapeType", "-s", route, "--qos", f"{RELIABLE},{limit}")
                 pub = self.start("pub", "Refused", "-s", route, "--wait-matched", "1", "--linger", "30", *samples)
                 self.assertIn("alive", sub.stdout.readline())
-                self.assertTrue(any("warning" in line and limit.split("=")[0] in line for line in sub.stderr)
-                                if WARNS else not time.sleep(0.3))
+                self.assertTrue(any("warning" in line and limit.split("=")[0] in line for line in sub.stderr))
                 sub.terminate()
                 self.assertIn("were refused", sub.communicate(timeout=PATIENCE_S)[1])
                 self.assertEqual(sub.returncode, 3)
@@ -222,5 +221,4 @@ class Monitoring(Case):
         self.until(lambda: self.rows(path).get("reader", {}).get("problem") == "full")
 
 
-WARNS = False
 unittest.main()

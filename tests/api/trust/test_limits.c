@@ -27,7 +27,11 @@ static const struct limit limits[] = {
 	{"limits.discovery_bytes", "65536", "limits.discovery_bytes (65536) reached"},
 	{"filter.expression_max_count", "1", "filter.expression_max_count (1) reached"},
 	{"limits.generations", "1"},
-	{"history.instances", "1"},
+	{"history.instances", "1", "max_instances (1) reached"},
+	{"limits.types", "16"},
+	{"limits.type_bytes", "0"},
+	{"rx.buffers", "16"},
+	{"shm.readers", "1"},
 	{"history.samples_per_instance", "1"},
 	{"shm.matches", "1"},
 	{"shm.slots", "16"},
@@ -60,7 +64,7 @@ static void make_endpoints(const struct route_pair *pair, struct apus_writer **w
 		char expression[32];
 
 		for (int k = 0; k < 60; k++) {
-			snprintf(names[k], sizeof(names[k]), "%d-%d-%0240d", i, k, 0);
+			snprintf(names[k], sizeof(names[k]), "%d-%d-%0230d", i, k, 0);
 			partitions[k + 1] = names[k];
 		}
 		if (!succeeds(apus_writer_create(pair->w, &o, &writers[i])))
@@ -87,8 +91,6 @@ static void exceed(enum route route, const struct limit *limit)
 		make_writer(others[i], "Orders", &order_type, reliable_qos());
 		make_reader(&plain, "Orders", &order_type, reliable_qos());
 	}
-	if (limit->cause)
-		await_warning(&pair, limit->cause);
 	route_settle(&pair);
 	for (uint32_t n = 0; n < 40; n++) {
 		for (int i = 0; i < ENDPOINTS; i++)
@@ -96,6 +98,8 @@ static void exceed(enum route route, const struct limit *limit)
 				succeeds(apus_write(writers[i], &(struct order){n % 4, n}));
 		route_poll(&pair);
 	}
+	if (limit->cause)
+		await_warning(&pair, limit->cause);
 	for (int i = 0; i < OTHERS; i++)
 		apus_participant_destroy(others[i]);
 	route_close(&pair);
@@ -134,6 +138,80 @@ static void built_in_matches_do_not_overflow_match_tables(void **state)
 	for (int i = 0; i < 4; i++)
 		apus_participant_destroy(others[i]);
 	route_close(&pair);
+}
+
+/* The writer has no limit; the reader has the one in its QoS. */
+static void overflow_reader(enum route route, struct apus_qos qos, uint32_t instances,
+			    const char *cause)
+{
+	struct apus_qos of_writer = reliable_qos();
+	struct apus_shape shape = {.color = "a colour with a long name"};
+	struct route_pair pair;
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	begin_logging(NULL);
+	route_open(&pair, route, DOMAIN + 1, NULL);
+	of_writer.history = qos.history = APUS_KEEP_ALL;
+	w = make_writer(pair.w, "Shapes", &apus_shape_type, of_writer);
+	r = make_reader(&pair, "Shapes", &apus_shape_type, qos);
+	route_match(&pair, w, 1, r, 1);
+	for (uint32_t n = 0; n < 12; n++) {
+		shape.color[0] = (char)('a' + n % instances);
+		assert_int_equal(apus_write(w, &shape), 0);
+		route_poll(&pair);
+	}
+	await_warning(&pair, cause);
+	route_settle(&pair);
+	assert_int_equal(times_logged(cause), 1);
+	apus_reader_destroy(r);
+	route_close(&pair);
+}
+
+static void a_reader_warns_once_of_each_limit(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_qos small = reliable_qos(), narrow = small, shallow = small,
+				few = small;
+
+		small.max_sample_bytes = 24;
+		narrow.max_instances = 2;
+		shallow.reliability = few.reliability = APUS_BEST_EFFORT;
+		shallow.max_samples_per_instance = 2;
+		few.max_samples = 3;
+		overflow_reader(route, small, 1, "more than max_sample_bytes (24)");
+		overflow_reader(route, narrow, 3, "max_instances (2) reached");
+		overflow_reader(route, shallow, 1, "max_samples_per_instance (2) reached");
+		overflow_reader(route, few, 6, "max_samples (3) reached");
+	}
+}
+
+static void the_memory_budget_can_be_reached(void **state)
+{
+	static const char *const settings[] = {"memory.budget_mib", "8", NULL};
+	static uint8_t data[1 << 20];
+	struct apus_qos durable = reliable_qos();
+
+	(void)state;
+	durable.durability = APUS_TRANSIENT_LOCAL;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_blob blob = {.data = {sizeof(data), 0, data}};
+		struct route_pair pair;
+		struct apus_writer *w;
+		int rc = 0;
+
+		route_open(&pair, route, DOMAIN + 1, settings);
+		w = make_writer(pair.w, "Blobs", &apus_blob_type, durable);
+		route_match(&pair, w, 1, make_reader(&pair, "Blobs", &apus_blob_type, durable), 1);
+		for (; rc == 0 && blob.kid < 64; blob.kid++) {
+			rc = apus_write(w, &blob);
+			route_settle(&pair);
+		}
+		assert_true(rc < 0);
+		assert_failure(rc, rc, "memory.budget_mib");
+		route_close(&pair);
+	}
 }
 
 static void receive_longer_version(const struct route_pair *pair, const struct apus_type *longer,
@@ -188,6 +266,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(built_in_matches_do_not_overflow_match_tables),
 		cmocka_unit_test(a_type_can_grow),
+		cmocka_unit_test(a_reader_warns_once_of_each_limit),
+		cmocka_unit_test(the_memory_budget_can_be_reached),
 		cmocka_unit_test(every_limit_can_be_reached),
 	};
 

@@ -88,7 +88,7 @@ static void *keep_writing(void *user)
 static void a_late_joiner_gets_the_history_of_its_own_participant(void **state)
 {
 	struct apus_qos durable = reliable_qos();
-	struct traffic traffic = {0};
+	static struct traffic traffic; /* the thread outlives a failed assertion */
 	struct route_pair pair;
 	pthread_t thread;
 
