@@ -49,20 +49,48 @@ static void *open_file(const char *file, char *why, size_t why_bytes)
 	return library;
 }
 
-int apus_dp_plugin_load(const char *file, char *why, size_t why_bytes,
-			const struct apus_dp_plugin **plugin_out)
+/* A second copy of DPDK would register itself in the tables of a static one, which panics. */
+static bool has_static_dpdk(void)
 {
-	const struct apus_dp_plugin *plugin;
-	void *library = open_file(file, why, why_bytes);
+	void *symbol = dlsym(RTLD_DEFAULT, "rte_eal_tailq_register");
+	Dl_info info;
 
+	return symbol && dladdr(symbol, &info) && !strstr(info.dli_fname, "librte_eal.so");
+}
+
+static int load_file(const char *file, char *why, size_t why_bytes,
+		     const struct apus_dp_plugin **plugin_out)
+{
+	void *library;
+
+	if (has_static_dpdk()) {
+		snprintf(
+			why, why_bytes,
+			"this program links DPDK statically, so it must link the transport "
+			"statically too: add the flags of pkg-config --libs apus-dpdk, and leave dpdk.library empty");
+		return APUS_ENOTSUP;
+	}
+	library = open_file(file, why, why_bytes);
 	if (!library)
 		return APUS_ENOTSUP;
 	/* A library once loaded stays: threads of DPDK run in it. */
-	plugin = dlsym(library, APUS_DP_PLUGIN_SYMBOL);
-	if (!plugin) {
-		snprintf(why, why_bytes, "%s is no transport of Apus", file);
-		return APUS_EINVAL;
-	}
+	*plugin_out = dlsym(library, APUS_DP_PLUGIN_SYMBOL);
+	if (*plugin_out)
+		return 0;
+	snprintf(why, why_bytes, "%s is no transport of Apus", file);
+	return APUS_EINVAL;
+}
+
+int apus_dp_plugin_load(const char *file, char *why, size_t why_bytes,
+			const struct apus_dp_plugin **plugin_out)
+{
+	/* The application may have linked the static archive. */
+	const struct apus_dp_plugin *plugin =
+		file[0] ? NULL : dlsym(RTLD_DEFAULT, APUS_DP_PLUGIN_SYMBOL);
+	int rc = plugin ? 0 : load_file(file, why, why_bytes, &plugin);
+
+	if (rc != 0)
+		return rc;
 	if (plugin->version != APUS_DP_PLUGIN_VERSION ||
 	    plugin->queue_bytes != sizeof(struct apus_dp_queue) ||
 	    plugin->config_bytes != sizeof(struct apus_dp_port_config)) {

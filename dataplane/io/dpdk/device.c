@@ -18,6 +18,7 @@
 #include <rte_mbuf.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -94,11 +95,9 @@ static uint32_t read_mtu(const struct apus_dpdk_device *d)
 /* The device's MTU, or what is wanted instead: smaller is our affair, larger the driver's. */
 static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, struct reason why)
 {
-	uint32_t mtu = read_mtu(d);
+	uint32_t mtu = d->found_mtu_bytes;
 	int rc;
 
-	if (mtu > 9000)
-		mtu = 9000;
 	d->mtu_bytes = wanted ? wanted : mtu;
 	if (d->mtu_bytes < 576) {
 		snprintf(why.text, why.bytes, "dpdk.mtu: %u is below 576", d->mtu_bytes);
@@ -113,13 +112,16 @@ static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, struct reason
 	return APUS_EINVAL;
 }
 
-/* What no flow rule matches is spread by addresses where the device can. Not by ports: fragments
- * have none, and a stream must stay in one queue to stay in order. */
+/* What no flow rule matches is spread by addresses where the device can: fragments have no ports, and
+ * a stream is best kept in one queue. i40e hashes a whole UDP datagram only if UDP is asked for, and
+ * then by its ports too. The fragments of a datagram still share a queue. */
 static void spread(const struct apus_dpdk_device *d, const struct rte_eth_dev_info *info,
 		   struct rte_eth_conf *conf)
 {
-	const uint64_t wanted = RTE_ETH_RSS_IP;
+	uint64_t wanted = RTE_ETH_RSS_IP;
 
+	if (!(info->flow_type_rss_offloads & RTE_ETH_RSS_IPV4))
+		wanted |= RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP;
 	if (d->queue_count == 1 || !(info->flow_type_rss_offloads & wanted))
 		return;
 	conf->rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
@@ -138,7 +140,9 @@ static bool can_attach(const struct apus_dpdk_device *d, const struct rte_eth_de
 	       (d->is_pci ? rte_eal_iova_mode() == RTE_IOVA_VA : d->is_af_packet);
 }
 
-static int configure(struct apus_dpdk_device *d, struct reason why)
+/* Configuring sets the device's MTU, by default to 1,500. It gets the one that it had, or the smaller
+ * one that is wanted, so that its frames fit our buffers. */
+static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct reason why)
 {
 	const uint64_t sums = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
 	const uint64_t checks = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
@@ -160,9 +164,21 @@ static int configure(struct apus_dpdk_device *d, struct reason why)
 								 : info.max_tx_queues);
 		return APUS_EINVAL;
 	}
+	if (!d->is_af_packet)
+		conf.rxmode.mtu = wanted_mtu ? RTE_MIN(d->found_mtu_bytes,
+						       RTE_MAX(wanted_mtu, (uint32_t)RTE_ETHER_MTU))
+					     : d->found_mtu_bytes;
 	spread(d, &info, &conf);
 	rc = rte_eth_dev_configure(d->id, (uint16_t)d->queue_count, (uint16_t)d->queue_count,
 				   &conf);
+	if (rc == -EBUSY) {
+		d->is_borrowed = true;
+		snprintf(
+			why.text, why.bytes,
+			"dpdk.port: the application has started %s; stop it, or give Apus another port",
+			d->name);
+		return APUS_EEXIST;
+	}
 	if (rc != 0)
 		return fail(why, "configuration refused", rc);
 	d->rx_descriptors = d->tx_descriptors = APUS_DPDK_DESCRIPTORS;
@@ -203,21 +219,23 @@ static uint32_t size_pool(struct apus_dpdk_device *d, uint32_t frame_count)
 	return count < FRAMES_MIN ? FRAMES_MIN : count;
 }
 
-/* Each pair has a pool of its own, which its claim guards. */
+/* Each pair has a pool of its own, which its claim guards. The pools outlast a reset. */
 static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
 {
 	uint32_t count = size_pool(d, frame_count);
 	int rc = 0;
 
 	for (uint16_t i = 0; i < d->queue_count && rc == 0; i++) {
-		d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, true);
+		unsigned node;
+
+		if (!d->pools[i])
+			d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, true, d->node);
 		if (!d->pools[i])
 			return fail(why, "frame buffers", rte_errno ? rte_errno : ENOMEM);
-		rc = rte_eth_rx_queue_setup(d->id, i, d->rx_descriptors, SOCKET_ID_ANY, NULL,
-					    d->pools[i]);
+		node = (unsigned)d->pools[i]->socket_id;
+		rc = rte_eth_rx_queue_setup(d->id, i, d->rx_descriptors, node, NULL, d->pools[i]);
 		if (rc == 0)
-			rc = rte_eth_tx_queue_setup(d->id, i, d->tx_descriptors, SOCKET_ID_ANY,
-						    NULL);
+			rc = rte_eth_tx_queue_setup(d->id, i, d->tx_descriptors, node, NULL);
 	}
 	return rc == 0 ? 0 : fail(why, "queues", rc);
 }
@@ -235,13 +253,13 @@ static int set_up_xdp_queues(struct apus_dpdk_device *d, uint32_t frame_count, s
 
 /* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
  * not the device's, whose own is left as it is. Returns 0 or a negative errno. */
-static int hear_all(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d)
+static int hear_all(struct apus_dpdk_device *d)
 {
 	int rc;
 
 	if (*d->host.interface)
 		return apus_dpdk_host_hear_all(&d->host);
-	if (!s->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
+	if (!d->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
 		return 0;
 	rc = rte_eth_promiscuous_enable(d->id);
 	d->is_promiscuous = rc == 0;
@@ -261,7 +279,7 @@ static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
-	rc = hear_all(s, d);
+	rc = hear_all(d);
 	if (rc != 0 && s->has_mac)
 		return fail(why, "dpdk.mac: it hears no address but its own", rc);
 	return 0;
@@ -344,6 +362,49 @@ static int tune(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	return d->is_af_packet ? tune_af_packet(s, d, arguments, bytes, why) : 0;
 }
 
+/* Finds the first port of a device. A port's name need not be the device's: mlx4 calls it "mlx4_0 port
+ * 1", and mlx5 may add a suffix. A PCI device has the name that the application gave, perhaps without
+ * the domain. */
+static bool find_port(const char *device, uint16_t *id_out)
+{
+	for (uint16_t id = rte_eth_find_next(0); id < RTE_MAX_ETHPORTS;
+	     id = rte_eth_find_next(id + 1)) {
+		struct rte_eth_dev_info info;
+		const char *name;
+
+		if (rte_eth_dev_info_get(id, &info) != 0 || !info.device ||
+		    *info.dev_flags & RTE_ETH_DEV_REPRESENTOR)
+			continue;
+		name = rte_dev_name(info.device);
+		if (strcasecmp(name, device) == 0 ||
+		    (strncmp(device, "0000:", 5) == 0 && strcasecmp(name, device + 5) == 0)) {
+			*id_out = id;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* An owned port is left out of RTE_ETH_FOREACH_DEV(), so the application passes over ours. */
+static int claim(struct apus_dpdk_device *d, struct reason why)
+{
+	struct rte_eth_dev_owner owner = {.name = "apus"};
+	int rc = rte_eth_dev_owner_new(&owner.id);
+
+	if (rc != 0)
+		return fail(why, "no owner id", rc);
+	if (rte_eth_dev_owner_set(d->id, &owner) == 0) {
+		d->owner = owner.id;
+		return 0;
+	}
+	d->is_borrowed = true;
+	rte_eth_dev_owner_get(d->id, &owner);
+	snprintf(why.text, why.bytes,
+		 "dpdk.port: %s is owned by \"%s\" in this process; give Apus another port",
+		 d->name, owner.name);
+	return APUS_EEXIST;
+}
+
 static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, struct reason why)
 {
 	char arguments[APUS_DPDK_DEVICE_BYTES + 128];
@@ -351,10 +412,11 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 
 	if (rc != 0)
 		return rc;
-	if (rte_eth_dev_get_port_by_name(s->device, &d->id) == 0) {
+	if (find_port(s->device, &d->id)) {
 		if (!s->is_pci)
 			return fail(why, "exists already", EEXIST);
-		return 0; /* probed when EAL started */
+		d->is_borrowed = !apus_dpdk_eal_take_probed(s->device);
+		return 0;
 	}
 	apus_dpdk_quiet_begin();
 	rc = rte_eal_hotplug_add(s->is_pci ? "pci" : "vdev", s->device, arguments);
@@ -377,8 +439,10 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 			 s->device, s->arguments);
 		return APUS_EIO;
 	}
-	if (rc == 0)
-		rc = rte_eth_dev_get_port_by_name(s->device, &d->id);
+	if (rc == 0 && !find_port(s->device, &d->id)) {
+		rte_eal_hotplug_remove(s->is_pci ? "pci" : "vdev", s->device);
+		rc = -ENODEV;
+	}
 	return rc == 0 ? 0 : fail(why, "cannot be opened", rc);
 }
 
@@ -419,6 +483,7 @@ static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, ch
 	struct apus_dpdk_device d = {.is_pci = s->is_pci,
 				     .is_af_xdp = s->is_af_xdp,
 				     .is_af_packet = s->is_af_packet,
+				     .has_mac = s->has_mac,
 				     .queue_count = s->queue_count};
 	int rc;
 
@@ -439,8 +504,12 @@ static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, ch
 		memcpy(d.mac, s->mac, sizeof(d.mac));
 	else
 		read_mac(&d);
+	d.node = rte_eth_dev_socket_id(d.id);
+	d.found_mtu_bytes = RTE_MIN(read_mtu(&d), 9000u);
 	apus_dpdk_quiet_begin();
-	rc = configure(&d, why);
+	rc = claim(&d, why);
+	if (rc == 0)
+		rc = configure(&d, s->mtu_bytes, why);
 	if (rc == 0)
 		rc = settle_mtu(&d, s->mtu_bytes, why);
 	if (rc == 0)
@@ -473,6 +542,42 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 	return rc == APUS_EAGAIN ? APUS_EIO : rc;
 }
 
+int apus_dpdk_device_reset(struct apus_dpdk_device *d, char *why_text, size_t why_bytes)
+{
+	struct reason why = {why_text, why_bytes, d->name};
+	int rc = rte_eth_dev_reset(d->id); /* stops the device first */
+
+	d->is_started = false;
+	if (rc != 0)
+		return fail(why, "reset", rc);
+	rc = configure(d, d->mtu_bytes, why);
+	if (rc == 0)
+		rc = settle_mtu(d, d->mtu_bytes, why);
+	if (rc == 0)
+		rc = set_up_queues(d, 0, why);
+	if (rc != 0)
+		return rc;
+	rc = rte_eth_dev_start(d->id);
+	if (rc != 0)
+		return fail(why, "start", rc);
+	d->is_started = true;
+	hear_all(d);
+	return 0;
+}
+
+/* The queues of a borrowed port point to their pools until they are set up again. So those pools stay
+ * until Apus has set that port up once more. */
+static void free_pools(struct apus_dpdk_device *d)
+{
+	static struct rte_mempool *left[RTE_MAX_ETHPORTS][APUS_DPDK_QUEUES_MAX];
+
+	for (uint32_t i = 0; i < APUS_DPDK_QUEUES_MAX && d->pools[i]; i++) {
+		rte_mempool_free(d->is_borrowed ? left[d->id][i] : d->pools[i]);
+		if (d->is_borrowed)
+			left[d->id][i] = d->pools[i];
+	}
+}
+
 void apus_dpdk_device_close(struct apus_dpdk_device *d)
 {
 	apus_dpdk_quiet_begin();
@@ -481,15 +586,18 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
 	apus_dpdk_regions_unmap(d);
-	rte_eth_dev_close(d->id);
-	rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
+	if (d->owner)
+		rte_eth_dev_owner_unset(d->id, d->owner);
+	if (!d->is_borrowed) {
+		rte_eth_dev_close(d->id);
+		rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
+	}
 	apus_dpdk_quiet_end();
 	apus_dpdk_xdp_close(&d->xdp_sockets);
 	if (rte_eth_dev_count_total() == 0)
 		apus_dpdk_eal_forget_unmapped();
 	apus_dpdk_regions_free(d);
-	for (uint32_t i = 0; i < APUS_DPDK_QUEUES_MAX; i++)
-		rte_mempool_free(d->pools[i]);
+	free_pools(d);
 	apus_dpdk_host_release(&d->host);
 }
 

@@ -23,6 +23,10 @@ struct apus_dpdk_device {
 	uint16_t id;
 	bool is_pci, is_started, is_promiscuous;
 	bool is_af_xdp, is_af_packet;
+	bool is_borrowed;        /* the application probed it, and closes it */
+	bool has_mac;            /* `mac` is from the settings, not the device's */
+	uint64_t owner;          /* our id as its owner in DPDK; 0: it is not claimed */
+	int node;                /* NUMA node of its rings and pools, or SOCKET_ID_ANY */
 	bool reassembles;        /* gives fragments put together, in frames longer than the MTU */
 	bool attaches;           /* sends from memory that is not DPDK's */
 	struct rte_device *card; /* for which that must be mapped; NULL: a virtual device */
@@ -31,7 +35,8 @@ struct apus_dpdk_device {
 	uint32_t queue_count; /* queue pairs */
 	char name[64];
 	uint8_t mac[6];
-	uint32_t mtu_bytes; /* of IP packets */
+	uint32_t mtu_bytes;       /* of IP packets */
+	uint32_t found_mtu_bytes; /* of the device before Apus configured it */
 	uint32_t
 		frame_bytes; /* data room of a buffer for one frame of the MTU, headroom included */
 	uint32_t room_bytes; /* the same of a received frame */
@@ -59,9 +64,14 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
  *  itself holds. */
 void apus_dpdk_device_close(struct apus_dpdk_device *device);
 
+/** Brings a device back that has asked for a reset; no thread may poll it meanwhile. Its multicast
+ *  addresses and flow rules are gone afterwards. Returns 0, or an error with a sentence in `why`. */
+int apus_dpdk_device_reset(struct apus_dpdk_device *device, char *why, size_t why_bytes);
+
 /** pool.c: a pool of `count` buffers of so much data room, headroom included. claimed: it is used by one thread at a time,
- *  else by one that takes and one that gives. NULL: no memory. */
-struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed);
+ *  else by one that takes and one that gives. It lies on `node` if that has the memory. NULL: no memory. */
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
+					  int node);
 
 struct rte_flow;
 

@@ -10,9 +10,11 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <glob.h>
 #include <pthread.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
+#include <rte_lcore.h>
 #include <rte_log.h>
 #include <sched.h>
 #include <stdarg.h>
@@ -30,9 +32,12 @@
 #define USER_MB 6
 /* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_PAGES_MIN 48
+#define HUGE_PAGES     "/sys/kernel/mm/hugepages/hugepages-"
 
-static bool started, with_pci, has_unmapped, expects_refusal;
+static bool started, was_tried, with_pci, has_unmapped, expects_refusal;
 static char first_log[256], last_log[256];
+/* Why a start has failed; the device that our start has probed, until a port takes it. */
+static char failure[600], probed[APUS_DPDK_DEVICE_BYTES];
 
 struct start {
 	int argc;
@@ -147,17 +152,26 @@ void apus_dpdk_quiet_end(void)
 
 /* --- arguments ------------------------------------------------------------------------------------ */
 
-static unsigned free_huge_pages(void)
+/* Free huge pages of every size, in units of 2 MiB. */
+static unsigned long free_huge_pages(void)
 {
-	FILE *file = fopen("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "re");
-	unsigned count = 0;
+	unsigned long kib = 0;
+	glob_t sizes;
 
-	if (file) {
-		if (fscanf(file, "%u", &count) != 1)
-			count = 0;
-		fclose(file);
+	if (glob(HUGE_PAGES "*kB/free_hugepages", 0, NULL, &sizes) != 0)
+		return 0;
+	for (size_t i = 0; i < sizes.gl_pathc; i++) {
+		FILE *file = fopen(sizes.gl_pathv[i], "re");
+		char count[32];
+
+		if (file && fgets(count, sizeof(count), file))
+			kib += strtoul(count, NULL, 10) *
+			       strtoul(sizes.gl_pathv[i] + strlen(HUGE_PAGES), NULL, 10);
+		if (file)
+			fclose(file);
 	}
-	return count;
+	globfree(&sizes);
+	return kib / 2048;
 }
 
 /* "0@(0,1)": one lcore that may run wherever the caller may, so that nothing is pinned. */
@@ -275,6 +289,19 @@ static int result_of(int error)
 /* What EAL points to; it starts once. Volatile, or nobody would store what nobody reads. */
 static char *volatile kept[2];
 
+/* EAL logs the cause first, and the step that failed last. After most failures it cannot start again,
+ * and then says only that it has been started before. */
+static void explain_failure(int error, char *why, size_t why_bytes)
+{
+	bool has_two = strcmp(first_log, last_log) != 0;
+
+	if (error != EALREADY || !failure[0])
+		snprintf(failure, sizeof(failure), "%s%s%s%s",
+			 first_log[0] ? first_log : rte_strerror(error), has_two ? " (" : "",
+			 has_two ? last_log : "", has_two ? ")" : "");
+	snprintf(why, why_bytes, "DPDK does not start: %s", failure);
+}
+
 static int first_start(const struct apus_dpdk_eal_config *config, char *why, size_t why_bytes)
 {
 	struct start s = {.result = -1};
@@ -283,7 +310,9 @@ static int first_start(const struct apus_dpdk_eal_config *config, char *why, siz
 
 	if (!extra || !cores)
 		goto free_texts;
+	was_tried = true;
 	catch_log();
+	apus_dpdk_eal_clear_log();
 	core_list(cores, CORES_BYTES);
 	make_arguments(&s, config, extra, cores);
 	if (s.argc == ARGUMENTS_MAX) {
@@ -292,15 +321,15 @@ static int first_start(const struct apus_dpdk_eal_config *config, char *why, siz
 		goto free_texts;
 	}
 	rc = run(&s) == 0 ? 0 : APUS_EIO;
-	if (rc == 0 && s.result < 0 && s.error != EALREADY)
+	if (rc == 0 && s.result < 0)
 		rc = result_of(s.error);
 	if (rc != 0)
-		snprintf(why, why_bytes, "DPDK does not start: %s%s%s", rte_strerror(s.error),
-			 last_log[0] ? ": " : "", last_log);
+		explain_failure(s.error, why, why_bytes);
 	/* EAL keeps pointers into its arguments, for as long as the process runs. */
 	if (rc == 0) {
 		kept[0] = extra;
 		kept[1] = cores;
+		snprintf(probed, sizeof(probed), "%s", config->pci ? config->pci : "");
 		return 0;
 	}
 free_texts:
@@ -314,7 +343,8 @@ int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, si
 	int rc;
 
 	if (!started) {
-		rc = first_start(config, why, why_bytes);
+		/* EAL counts the cores first. If it has, and not for us, it is the application's. */
+		rc = was_tried || rte_lcore_count() == 0 ? first_start(config, why, why_bytes) : 0;
 		if (rc != 0)
 			return rc;
 		started = true;
@@ -325,4 +355,13 @@ int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, si
 	snprintf(why, why_bytes, "this process runs DPDK without PCI: open %s before other ports",
 		 config->pci);
 	return APUS_ENOTSUP;
+}
+
+bool apus_dpdk_eal_take_probed(const char *address)
+{
+	bool is_ours = strcmp(probed, address) == 0;
+
+	if (is_ours)
+		probed[0] = '\0';
+	return is_ours;
 }

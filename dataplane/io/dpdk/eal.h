@@ -4,7 +4,7 @@
  * keeps its cores, its signals and its lcore id, without telemetry, without files other processes could trip over,
  * and with what it would print kept for the error text. Once started it stays: DPDK cannot start twice.
  *
- * An application that has started EAL itself keeps its own; ports are then added to it.
+ * An application that has started EAL itself keeps its own, and its log; ports are then added to it.
  */
 #ifndef APUS_DPDK_EAL_H
 #define APUS_DPDK_EAL_H
@@ -26,9 +26,12 @@ struct apus_dpdk_eal_config {
 /**
  * Starts EAL if nobody has. Serialised by the caller.
  * Returns 0, APUS_EINVAL (an argument of `extra` is refused), APUS_ENOTSUP (a PCI device is wanted, but EAL runs
- * without that bus), APUS_EPERM, APUS_ENOMEM, APUS_EIO; then `why` says what DPDK said last.
+ * without that bus), APUS_EPERM, APUS_ENOMEM, APUS_EIO; then `why` names the cause.
  */
 int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, size_t why_bytes);
+
+/** True once, if the device at this PCI address was probed because Apus started EAL. */
+bool apus_dpdk_eal_take_probed(const char *address);
 
 /** The last line DPDK logged, "" if none; static storage, overwritten by the next. Creation time only. */
 const char *apus_dpdk_eal_last_log(void);

@@ -5,7 +5,9 @@
  */
 #include "dataplane/io/dpdk/device.h"
 
+#include <rte_ethdev.h>
 #include <rte_flow.h>
+#include <string.h>
 
 static struct rte_flow *create(const struct apus_dpdk_device *d, uint16_t vlan_id,
 			       struct rte_flow_item network, uint16_t udp_port, uint16_t queue_idx)
@@ -33,6 +35,15 @@ static struct rte_flow *create(const struct apus_dpdk_device *d, uint16_t vlan_i
 	return rte_flow_create(d->id, &attributes, pattern, actions, &error);
 }
 
+/* ixgbe refuses a rule that mentions fragments. */
+static bool has_fragment_masks(const struct apus_dpdk_device *d)
+{
+	struct rte_eth_dev_info info;
+
+	return rte_eth_dev_info_get(d->id, &info) != 0 ||
+	       strncmp(info.driver_name, "net_ixgbe", 9) != 0;
+}
+
 /* Only the first fragment of a datagram has the port, and all must reach the same engine: the
  * rule matches whole datagrams only. */
 struct rte_flow *apus_dpdk_flow_create(const struct apus_dpdk_device *d, uint16_t vlan_id,
@@ -43,8 +54,12 @@ struct rte_flow *apus_dpdk_flow_create(const struct apus_dpdk_device *d, uint16_
 		.hdr.fragment_offset = RTE_BE16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK)};
 	static const struct rte_flow_item_ipv6 whole6 = {.hdr.proto = IPPROTO_UDP};
 	static const struct rte_flow_item_ipv6 mask6 = {.hdr.proto = UINT8_MAX};
-	const struct rte_flow_item ipv4 = {RTE_FLOW_ITEM_TYPE_IPV4, .spec = &whole4,
-					   .mask = &mask4};
+	static const struct rte_flow_item_ipv4 udp4 = {.hdr.next_proto_id = IPPROTO_UDP};
+	static const struct rte_flow_item_ipv4 udp_mask4 = {.hdr.next_proto_id = UINT8_MAX};
+	const bool has_masks = has_fragment_masks(d);
+	const struct rte_flow_item ipv4 = {RTE_FLOW_ITEM_TYPE_IPV4,
+					   .spec = has_masks ? &whole4 : &udp4,
+					   .mask = has_masks ? &mask4 : &udp_mask4};
 	const struct rte_flow_item ipv6 = {RTE_FLOW_ITEM_TYPE_IPV6, .spec = &whole6,
 					   .mask = &mask6};
 

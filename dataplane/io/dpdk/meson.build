@@ -5,14 +5,32 @@ dpdk_dep = dependency('libdpdk', required: get_option('dpdk'))
 if not dpdk_dep.found()
   subdir_done()
 endif
-dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'pci.c',
+dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
   'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'xdp.c']
 # gcc 12 inlines nothing between files of different -march, and DPDK's flags have one. Where the linker optimises, the IP
 # layer is compiled with them.
 is_whole = is_lto or get_option('b_lto')
-libapus_dpdk = shared_library('apus-dpdk', dpdk_sources, is_whole ? ip_sources : [],
-  include_directories: root, dependencies: [threads, dpdk_dep.as_system()],
-  link_with: [is_whole ? [] : ip_lib, base_lib], link_args: lto_link_args, install: true)
+dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [], pic: true,
+  include_directories: root, dependencies: [threads, dpdk_dep.as_system()])
+dpdk_parts = [is_whole ? [] : ip_lib, base_lib]
+libapus_dpdk = shared_library('apus-dpdk', link_whole: dpdk_lib, link_with: dpdk_parts,
+  dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args, install: true)
+
+# The same for applications that link DPDK statically. The archive is one object of machine code, whose
+# only global symbol is the table that libapus looks for.
+dpdk_prelinked = custom_target('dpdk-prelinked', input: [dpdk_lib, dpdk_parts], output: 'prelinked.o',
+  command: [cc.cmd_array(), '-r', '-nostdlib', '-fPIC', is_lto ? ['-flto=auto', '-flinker-output=nolto-rel'] : [],
+            get_option('b_lto') and not is_lto ? ['-flto'] : [],
+            '-Wl,-u,apus_dp_plugin_entry', '-o', '@OUTPUT@', '@INPUT@'])
+objcopy = find_program('objcopy', native: true)
+libapus_dpdk_static = static_library('apus-dpdk', install: true,
+  sources: custom_target('dpdk-localised', input: dpdk_prelinked, output: 'apus-dpdk.o',
+    command: [objcopy, '--localize-hidden', '@INPUT@', '@OUTPUT@']))
+dpdk_static_flags = ['-Wl,-u,apus_dp_plugin_entry', '-Wl,--export-dynamic-symbol=apus_dp_plugin_entry']
+import('pkgconfig').generate(name: 'apus-dpdk', version: meson.project_version(),
+  description: 'The DPDK transport of Apus, for programs that link DPDK themselves',
+  libraries: ['-L${libdir}', dpdk_static_flags, '-l:libapus-dpdk.a'])
+
 # For its unit tests: the library's inside.
 dpdk_internal_dep = declare_dependency(include_directories: root, link_with: base_lib,
   dependencies: [threads, dpdk_dep.as_system()])

@@ -437,8 +437,13 @@ static void advance(struct apus_dpdk_pair *pair, struct apus_mono now)
 void apus_dpdk_port_take(struct apus_dp_port *port)
 {
 	for (uint32_t i = 0; i < port->device.queue_count; i++) {
-		while (!try_claim(&port->pair[i]))
-			sched_yield();
+		/* A real-time thread that only yielded would keep a preempted holder from running. */
+		for (int tries = 0; !try_claim(&port->pair[i]); tries++) {
+			if (tries < 64)
+				sched_yield();
+			else
+				usleep(20);
+		}
 		advance(&port->pair[i], apus_mono_now());
 		port->pair[i].ready_for = NULL;
 	}

@@ -25,8 +25,9 @@ struct stack {
 
 static int stack_alloc(struct rte_mempool *pool)
 {
-	struct stack *s = rte_malloc(NULL, sizeof(*s) + (size_t)pool->size * sizeof(s->objects[0]),
-				     APUS_CACHE_LINE);
+	struct stack *s =
+		rte_malloc_socket(NULL, sizeof(*s) + (size_t)pool->size * sizeof(s->objects[0]),
+				  APUS_CACHE_LINE, pool->socket_id);
 
 	if (!s)
 		return -ENOMEM;
@@ -82,7 +83,7 @@ static const struct rte_mempool_ops stack_ops = {
 /* Registers the stack with DPDK when the library is loaded. */
 RTE_MEMPOOL_REGISTER_OPS(stack_ops)
 
-struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed)
+static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool claimed, int node)
 {
 	static unsigned serial; /* creation is serialised */
 	struct rte_pktmbuf_pool_private private = {.mbuf_data_room_size = (uint16_t)room_bytes};
@@ -91,7 +92,7 @@ struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, b
 
 	snprintf(name, sizeof(name), "apus_%u", serial++);
 	pool = rte_mempool_create_empty(name, count, sizeof(struct rte_mbuf) + room_bytes, 0,
-					sizeof(private), SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
+					sizeof(private), node, RTE_MEMPOOL_F_NO_SPREAD);
 	if (!pool)
 		return NULL;
 	if (rte_mempool_set_ops_byname(pool, claimed ? stack_ops.name : "ring_sp_sc", NULL) != 0) {
@@ -105,4 +106,13 @@ struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, b
 	}
 	rte_mempool_obj_iter(pool, rte_pktmbuf_init, NULL);
 	return pool;
+}
+
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
+					  int node)
+{
+	struct rte_mempool *pool = create_on(count, room_bytes, claimed, node);
+
+	return pool || node == SOCKET_ID_ANY ? pool
+					     : create_on(count, room_bytes, claimed, SOCKET_ID_ANY);
 }

@@ -140,6 +140,7 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	char text[INET6_ADDRSTRLEN] = "";
 	uint8_t mac[6];
 
+	apus_dpdk_nic_set_groups(port);
 	for (int i = 0; i < PROBES && apus_dpdk_device_is_up(&port->device) &&
 			!apus_ip_rival(port->pair[0].ip, mac);
 	     i++)
@@ -155,6 +156,7 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	}
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_tick(port->pair[i].ip, apus_mono_now());
+	apus_dpdk_nic_set_groups(port); /* the first tick has joined those of neighbour discovery */
 	return 0;
 }
 
@@ -219,6 +221,8 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 		rc = make_pair(port, i, why, why_bytes);
 	if (rc == 0)
 		rc = probe(port, why, why_bytes);
+	if (rc == 0)
+		rc = apus_dpdk_nic_watch(port, why, why_bytes);
 	if (rc != 0) {
 		destroy(port, true);
 		return rc;
@@ -309,6 +313,7 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 			at = &(*at)->next;
 		*at = port->next;
 		apus_dpdk_memif_unwatch(port);
+		apus_dpdk_nic_unwatch(port);
 		destroy(port, true);
 	}
 	pthread_mutex_unlock(&list_lock);
@@ -388,11 +393,12 @@ static const struct {
 	const char *name;
 	size_t offset;
 } port_counters[] = {
-	PORT(rx_frames),    PORT(rx_bytes),      PORT(rx_segmented), PORT(rx_overflow),
-	PORT(rx_no_queue),  PORT(tx_frames),     PORT(tx_bytes),     PORT(tx_full),
-	PORT(tx_refused),   PORT(tx_no_buffer),  PORT(local),        PORT(wakes),
-	PORT(polls),        PORT(rx_other_pair), PORT(notices_lost), PORT(flow_rules),
-	PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded), PORT(map_refused),
+	PORT(rx_frames),   PORT(rx_bytes),     PORT(rx_segmented),  PORT(rx_overflow),
+	PORT(rx_no_queue), PORT(tx_frames),    PORT(tx_bytes),      PORT(tx_full),
+	PORT(tx_refused),  PORT(tx_no_buffer), PORT(local),         PORT(wakes),
+	PORT(resets),      PORT(polls),        PORT(rx_other_pair), PORT(notices_lost),
+	PORT(flow_rules),  PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
+	PORT(map_refused),
 };
 
 /* The engine's names with "ip." in front; made once, with the first port. */
@@ -487,6 +493,7 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 	const char *advice = misfit(port);
 
 	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
+	    apus_dpdk_nic_warning(port, text_out, text_bytes) ||
 	    apus_dpdk_memif_warning(port, text_out, text_bytes))
 		return true;
 	if (port->device.is_pci && !apus_dpdk_device_is_up(&port->device)) {

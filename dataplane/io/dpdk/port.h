@@ -5,6 +5,7 @@
  *   port.c    opens and closes ports, one object a process and device
  *   poll.c    the claim: receives, steers to queues
  *   send.c    datagrams into frames, frames to the device
+ *   nic.c     multicast addresses, flow rules, recovery from a reset
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
@@ -38,6 +39,8 @@
 #include "dataplane/io/ip/flow.h"
 
 #include <rte_mbuf.h>
+
+#include <pthread.h>
 
 /** Most queues on one port. */
 #define APUS_DPDK_PLACES_MAX APUS_DP_PORT_QUEUES_MAX
@@ -171,6 +174,7 @@ struct apus_dpdk_port_counters {
 	struct apus_counter
 		map_refused;         /* writers' pools; the first pair's, under the list's lock */
 	struct apus_counter tx_full; /* frames that the device would not take */
+	struct apus_counter resets;  /* recoveries from a reset of the NIC */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
 	struct apus_counter tx_no_buffer; /* frames for which no buffer was left */
 	struct apus_counter local;        /* datagrams handed over within this process */
@@ -221,6 +225,15 @@ struct apus_dpdk_pair {
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
 
+/** The thread that brings a NIC back after a reset; see nic.c. */
+struct apus_dpdk_nic {
+	pthread_t thread;
+	int event_fd;
+	_Atomic bool stop;
+	pthread_mutex_t lock; /* of `failure` */
+	char failure[256];    /* why the last attempt failed; "": it did not */
+};
+
 struct apus_dp_port {
 	struct apus_dpdk_pair pair[APUS_DPDK_QUEUES_MAX]; /* device.queue_count of them */
 	struct apus_dpdk_device device;
@@ -240,6 +253,7 @@ struct apus_dp_port {
 	uint32_t hold_left; /* datagrams that queues still to be opened may hold */
 	struct apus_dpdk_settings settings;
 
+	struct apus_dpdk_nic nic;
 	int knock_fd; /* memif.c's, on DPDK's own thread; negative: none */
 };
 
@@ -359,5 +373,18 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 	memcpy(a.ip, e->ip, sizeof(a.ip));
 	return a;
 }
+
+/* ---- nic.c ---- */
+
+/** Programs the groups that the port has joined into the NIC. The caller holds every claim. */
+void apus_dpdk_nic_set_groups(struct apus_dp_port *port);
+/** Adds and removes the flow rules of a queue. The caller holds every claim. */
+void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q);
+void apus_dpdk_nic_remove_rules(struct apus_dpdk_queue *q);
+/** Begins and ends watching for resets. Returns 0, or APUS_EIO with a sentence in `why`. */
+int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes);
+void apus_dpdk_nic_unwatch(struct apus_dp_port *port);
+/** Returns true, with a sentence, while the NIC has not recovered from a reset. */
+bool apus_dpdk_nic_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
 
 #endif

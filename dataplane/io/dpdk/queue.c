@@ -385,6 +385,7 @@ static int join_claimed(struct apus_dpdk_queue *q, int place, const struct apus_
 	port->member[port->member_count++] = (struct apus_dpdk_member){
 		.group = *group, .place_idx = q->place_idx, .socket_idx = (uint8_t)(place + 1)};
 	q->group[place] = *group;
+	apus_dpdk_nic_set_groups(port);
 	return 0;
 }
 
@@ -419,6 +420,7 @@ static void leave_claimed(struct apus_dpdk_queue *q, int place)
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_leave(port->pair[i].ip, &address, port->pair[i].now);
 	memset(&q->group[place], 0, sizeof(q->group[place]));
+	apus_dpdk_nic_set_groups(port);
 }
 
 static int queue_leave(struct apus_dp_queue *queue, const struct apus_dp_group *group)
@@ -502,8 +504,7 @@ static void queue_close(struct apus_dp_queue *queue)
 		if (q->group[i].family != 0)
 			leave_claimed(q, i);
 	apus_dpdk_send_staged(q->home); /* what it staged last leaves before it does */
-	apus_dpdk_flow_destroy(&port->device, q->flow[0]);
-	apus_dpdk_flow_destroy(&port->device, q->flow[1]);
+	apus_dpdk_nic_remove_rules(q);
 	port->by_port[queue->unicast_port] = 0;
 	apus_dpdk_port_reclaim(q);
 	port->queue[q->place_idx] = NULL;
@@ -610,28 +611,11 @@ static uint16_t free_port(const struct apus_dp_port *port)
 static int equip(struct apus_dp_port *port, struct apus_dpdk_place *place)
 {
 	if (!place->pool)
-		place->pool = apus_dpdk_pool_create(APUS_DPDK_STAGE_FRAMES,
-						    port->device.frame_bytes, false);
+		place->pool = apus_dpdk_pool_create(
+			APUS_DPDK_STAGE_FRAMES, port->device.frame_bytes, false, port->device.node);
 	if (!place->large)
 		place->large = calloc(APUS_DPDK_LARGE_COUNT, sizeof(place->large[0]));
 	return place->pool && place->large ? 0 : APUS_ENOMEM;
-}
-
-/* Has the device deliver to the queue's home pair. Where it refuses, the pair that receives a
- * datagram hands it over. */
-static void add_flow_rules(struct apus_dpdk_queue *q)
-{
-	const struct apus_dp_port *port = q->port;
-	struct apus_dpdk_port_counters *counters = &q->home->counters;
-
-	for (int i = 0; i < 2 && port->device.queue_count > 1; i++) {
-		if (port->own[i].family == 0)
-			continue;
-		q->flow[i] =
-			apus_dpdk_flow_create(&port->device, port->settings.vlan,
-					      port->own[i].family, q->q.unicast_port, q->home->idx);
-		apus_counter_add(q->flow[i] ? &counters->flow_rules : &counters->flow_refused, 1);
-	}
 }
 
 static bool is_place_for(const struct apus_dpdk_queue *q, uint32_t idx)
@@ -672,7 +656,7 @@ static int enter(struct apus_dp_port *port, const struct apus_dp_queue_config *c
 		port->queue_count = idx + 1;
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		port->pair[i].channel[idx] = &q->channel[i];
-	add_flow_rules(q);
+	apus_dpdk_nic_add_rules(q);
 	return 0;
 }
 

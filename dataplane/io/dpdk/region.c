@@ -5,6 +5,7 @@
 
 #include "dataplane/io/dpdk/eal.h"
 
+#include <errno.h>
 #include <rte_dev.h>
 #include <rte_memory.h>
 #include <stdlib.h>
@@ -81,6 +82,26 @@ static bool show_to_card(struct rte_device *card, void *at, size_t bytes, size_t
 	return rc == 0;
 }
 
+/* A card addresses memory by its virtual address here, and many IOMMUs take 39 bits only. Mappings
+ * lie near 47 bits by default, so this looks for a gap from that limit down. DPDK fills the range
+ * from 4 GiB up. */
+static void *map_low(size_t bytes, size_t page_bytes, int fd)
+{
+	const uintptr_t limit = UINT64_C(1) << 39, floor = UINT64_C(1) << 32;
+	const size_t step = RTE_ALIGN_CEIL(bytes, RTE_MAX(page_bytes, (size_t)64 << 20));
+	const int access =
+		PROT_READ | PROT_WRITE; /* writable only because DPDK asks VFIO for that */
+
+	for (uintptr_t end = limit; end >= floor + step; end -= step) {
+		void *at = mmap((void *)(end - step), bytes, access,
+				MAP_SHARED | MAP_POPULATE | MAP_FIXED_NOREPLACE, fd, 0);
+
+		if (at != MAP_FAILED || errno != EEXIST)
+			return at;
+	}
+	return mmap(NULL, bytes, access, MAP_SHARED | MAP_POPULATE, fd, 0);
+}
+
 static bool map(const struct apus_dpdk_device *d, struct apus_dpdk_region *r, int fd)
 {
 	struct statfs fs;
@@ -88,8 +109,9 @@ static bool map(const struct apus_dpdk_device *d, struct apus_dpdk_region *r, in
 	if (fstatfs(fd, &fs) != 0)
 		return false;
 	r->page_bits = rte_log2_u64((uint64_t)fs.f_bsize);
-	/* Writable only because DPDK asks VFIO for that. */
-	r->alias = mmap(NULL, r->bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, fd, 0);
+	r->alias = d->card ? map_low(r->bytes, (size_t)fs.f_bsize, fd)
+			   : mmap(NULL, r->bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE,
+				  fd, 0);
 	if (r->alias == MAP_FAILED)
 		return false;
 	if (!d->card || show_to_card(d->card, r->alias, r->bytes, (size_t)fs.f_bsize))

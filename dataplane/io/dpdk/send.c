@@ -43,8 +43,19 @@ static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_off
 		apus_counter_add(&pair->counters.tx_offloaded, 1);
 }
 
+/* Lets the driver adapt a frame to its offloads, as ENA must. False: the driver rejects the frame. */
+static inline bool prepare(const struct apus_dpdk_pair *pair, struct rte_mbuf *m)
+{
+	return rte_eth_tx_prepare(pair->device_id, pair->idx, &m, 1) == 1;
+}
+
 static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
+	if (APUS_UNLIKELY(!prepare(pair, m))) {
+		apus_counter_add(&pair->counters.tx_refused, 1);
+		rte_pktmbuf_free(m);
+		return;
+	}
 	count_frame(pair, m->pkt_len, m->ol_flags & RTE_MBUF_F_TX_OFFLOAD_MASK);
 	if (APUS_UNLIKELY(pair->tx_count == APUS_ARRAY_LENGTH(pair->tx))) {
 		apus_counter_add(&pair->counters.tx_full, 1);
@@ -324,7 +335,8 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, u
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
 	rte_mbuf_refcnt_set(pair->spare, pair->enters_kernel ? 2 : 1);
-	is_sent = rte_eth_tx_burst(pair->device_id, pair->idx, &pair->spare, 1) == 1;
+	is_sent = prepare(pair, pair->spare) &&
+		  rte_eth_tx_burst(pair->device_id, pair->idx, &pair->spare, 1) == 1;
 	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
 	if (APUS_UNLIKELY(!is_sent)) {
 		spare_is_refused(pair);

@@ -18,3 +18,22 @@ test('dpdk-offloads', executable('test_offloads', 'test_offloads.c',
 test('dpdk-attach', executable('test_attach', 'test_attach.c',
     dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+# It exports stubs, which the library calls in place of DPDK's functions.
+test('dpdk-nic', executable('test_nic', 'test_nic.c', export_dynamic: true,
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+
+# Debian's pkg-config file cannot link all of DPDK statically, so these programs name the parts.
+static_dpdk = ['-Wl,--whole-archive']
+foreach part : ['eal', 'ethdev', 'kvargs', 'mbuf', 'mempool', 'mempool_ring', 'meter', 'net', 'ring',
+                'telemetry', 'bus_vdev', 'net_null']
+  static_dpdk += '-l:librte_@0@.a'.format(part)
+endforeach
+static_dpdk += ['-Wl,--no-whole-archive', '-lnuma', '-lbsd', '-lm']
+foreach name, archive : {'with': [libapus_dpdk_static], 'without': []}
+  test('dpdk-static-' + name + '-archive', executable('static_' + name, 'static_dpdk.c', export_dynamic: true,
+      c_args: '-DWITH_ARCHIVE=@0@'.format(archive.length()), link_with: archive,
+      link_args: static_dpdk + (archive.length() > 0 ? dpdk_static_flags : []),
+      dependencies: [apus_dep, threads, dpdk_dep.as_system().partial_dependency(compile_args: true, includes: true)]),
+    depends: libapus_dpdk, suite: 'unit', timeout: 120)
+endforeach

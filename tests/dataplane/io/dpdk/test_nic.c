@@ -1,0 +1,423 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the transport treats a NIC as real drivers need it, and shares a process with an application
+ * that runs DPDK itself.
+ *
+ * Method: this program starts EAL, and exports functions that the transport calls in place of DPDK's.
+ * They make a null device look like a PCI NIC with the quirks of i40e, iavf, ixgbe, ENA and mlx4, and
+ * record what the transport asks for. Exit 77 (skipped) where EAL cannot start.
+ */
+#define ALLOW_EXPERIMENTAL_API
+#include "dataplane/io/plugin.h"
+
+#include <apus/core.h>
+
+#include <dlfcn.h>
+#include <rte_ethdev.h>
+#include <rte_flow.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define ADDRESS "0000:3b:00.0"
+#define VDEV    "net_null_nic" /* the port's name, which is not its address */
+#define NODE    0
+#define STUB    __attribute__((visibility("default")))
+#define REAL(f) ((__typeof__(&(f)))dlsym(RTLD_NEXT, #f))
+
+static const struct apus_dp_plugin *plugin;
+static struct apus_dp_port *port;
+static struct apus_dp_queue *queue;
+static char why[512];
+
+/* The NIC. The transport's thread writes it during a reset, which the test awaits by a counter. */
+static struct {
+	uint16_t id;
+	struct rte_eth_conf conf;
+	struct rte_ether_addr groups[16];
+	uint32_t group_count, rules, prepared, failing_resets;
+	unsigned ring_node;
+	uint64_t iova;
+	rte_eth_dev_cb_fn on_reset;
+	void *on_reset_argument;
+	bool is_starting_eal;
+} nic;
+
+STUB int rte_eal_init(int argc, char **argv)
+{
+	static bool has_run;
+	bool is_huge = false;
+
+	if (nic.is_starting_eal)
+		return REAL(rte_eal_init)(argc, argv);
+	for (int i = 0; i < argc; i++)
+		is_huge |= strcmp(argv[i], "--in-memory") == 0;
+	rte_log(RTE_LOG_ERR, 0,
+		has_run   ? "already called\n"
+		: is_huge ? "huge cause\n"
+			  : "cause\n");
+	rte_log(RTE_LOG_ERR, 0, "Cannot init memory\n");
+	rte_errno = has_run ? EALREADY : ENOMEM;
+	has_run = true;
+	return -1;
+}
+
+STUB int rte_eal_has_pci(void)
+{
+	return 1;
+}
+
+STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *arguments)
+{
+	int rc = REAL(rte_eal_hotplug_add)("vdev", VDEV, "no-rx=1");
+
+	(void)bus, (void)name, (void)arguments;
+	return rc ? rc : rte_eth_dev_get_port_by_name(VDEV, &nic.id);
+}
+
+STUB int rte_eal_hotplug_remove(const char *bus, const char *name)
+{
+	(void)bus, (void)name;
+	return REAL(rte_eal_hotplug_remove)("vdev", VDEV);
+}
+
+STUB const char *rte_dev_name(const struct rte_device *device)
+{
+	(void)device;
+	return "3b:00.0";
+}
+
+STUB int rte_eth_dev_info_get(uint16_t id, struct rte_eth_dev_info *info)
+{
+	int rc = REAL(rte_eth_dev_info_get)(id, info);
+
+	info->driver_name = "net_ixgbe";
+	info->tx_offload_capa |= RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
+	info->flow_type_rss_offloads = RTE_ETH_RSS_FRAG_IPV4 | RTE_ETH_RSS_NONFRAG_IPV4_UDP |
+				       RTE_ETH_RSS_NONFRAG_IPV4_TCP |
+				       RTE_ETH_RSS_NONFRAG_IPV4_OTHER;
+	return rc;
+}
+
+STUB int rte_eth_dev_socket_id(uint16_t id)
+{
+	(void)id;
+	return NODE;
+}
+
+STUB int rte_eth_dev_get_mtu(uint16_t id, uint16_t *mtu)
+{
+	(void)id;
+	*mtu = nic.conf.rxmode.mtu ? (uint16_t)nic.conf.rxmode.mtu : 4000;
+	return 0;
+}
+
+STUB int rte_eth_dev_configure(uint16_t id, uint16_t rx, uint16_t tx,
+			       const struct rte_eth_conf *conf)
+{
+	nic.conf = *conf;
+	if (!nic.conf.rxmode.mtu)
+		nic.conf.rxmode.mtu = RTE_ETHER_MTU;
+	return REAL(rte_eth_dev_configure)(id, rx, tx, &(struct rte_eth_conf){0});
+}
+
+STUB int rte_eth_rx_queue_setup(uint16_t id, uint16_t idx, uint16_t count, unsigned node,
+				const struct rte_eth_rxconf *conf, struct rte_mempool *pool)
+{
+	nic.ring_node = pool->socket_id == NODE ? node : (unsigned)SOCKET_ID_ANY;
+	return REAL(rte_eth_rx_queue_setup)(id, idx, count, node, conf, pool);
+}
+
+static uint16_t prepare(void *ring, struct rte_mbuf **frames, uint16_t count)
+{
+	(void)ring, (void)frames;
+	nic.prepared += count;
+	return count;
+}
+
+STUB int rte_eth_dev_start(uint16_t id)
+{
+	int rc = REAL(rte_eth_dev_start)(id);
+
+	rte_eth_fp_ops[id].tx_pkt_prepare = prepare;
+	return rc;
+}
+
+STUB int rte_eth_dev_set_mc_addr_list(uint16_t id, struct rte_ether_addr *list, uint32_t count)
+{
+	(void)id;
+	nic.group_count = RTE_MIN(count, (uint32_t)RTE_DIM(nic.groups));
+	memcpy(nic.groups, list, nic.group_count * sizeof(list[0]));
+	return 0;
+}
+
+STUB struct rte_flow *rte_flow_create(uint16_t id, const struct rte_flow_attr *attributes,
+				      const struct rte_flow_item pattern[],
+				      const struct rte_flow_action actions[],
+				      struct rte_flow_error *error)
+{
+	const struct rte_flow_item_ipv4 *mask = pattern[2].mask;
+
+	(void)id, (void)attributes, (void)actions, (void)error;
+	if (mask->hdr.fragment_offset)
+		return NULL;
+	nic.rules++;
+	return (struct rte_flow *)&nic;
+}
+
+STUB int rte_flow_destroy(uint16_t id, struct rte_flow *flow, struct rte_flow_error *error)
+{
+	(void)id, (void)flow, (void)error;
+	nic.rules--;
+	return 0;
+}
+
+STUB int rte_eth_dev_callback_register(uint16_t id, enum rte_eth_event_type event,
+				       rte_eth_dev_cb_fn callback, void *argument)
+{
+	assert_int_equal(event, RTE_ETH_EVENT_INTR_RESET);
+	nic.on_reset = callback;
+	nic.on_reset_argument = argument;
+	return REAL(rte_eth_dev_callback_register)(id, event, callback, argument);
+}
+
+STUB int rte_eth_dev_reset(uint16_t id)
+{
+	rte_eth_dev_stop(id);
+	nic.group_count = 0;
+	if (!nic.failing_resets)
+		return 0;
+	nic.failing_resets--;
+	return -EIO;
+}
+
+STUB int rte_dev_dma_map(struct rte_device *device, void *at, uint64_t iova, size_t bytes)
+{
+	(void)device, (void)at;
+	nic.iova = iova + bytes;
+	return 0;
+}
+
+STUB int rte_dev_dma_unmap(struct rte_device *device, void *at, uint64_t iova, size_t bytes)
+{
+	(void)device, (void)at, (void)iova, (void)bytes;
+	return 0;
+}
+
+static int open_port(void)
+{
+	struct apus_dp_port_config config = {.device = ADDRESS,
+					     .eal = "",
+					     .address = "10.9.0.1/24",
+					     .gateway = "",
+					     .ipv6 = "",
+					     .mac = "",
+					     .neighbours = "",
+					     .multicast_ttl = 1,
+					     .hugepages = true,
+					     .poll_period_ns = APUS_NS_PER_MS,
+					     .queue_count = 2};
+	struct apus_dp_queue_config queue_config;
+	int rc = plugin->port_open(&config, why, sizeof(why), &port);
+
+	apus_dp_queue_config_default(&queue_config);
+	return rc ? rc : plugin->queue_open(port, &queue_config, why, sizeof(why), &queue);
+}
+
+static void close_port(void)
+{
+	apus_dp_queue_close(queue);
+	plugin->port_close(port);
+}
+
+static uint64_t counter(const char *name)
+{
+	struct apus_dp_port_stat stat;
+
+	for (uint32_t i = 0; plugin->port_stat(port, i, &stat); i++)
+		if (strcmp(stat.name, name) == 0)
+			return stat.value;
+	return UINT64_MAX;
+}
+
+static bool listens_to_discovery(void)
+{
+	for (uint32_t i = 0; i < nic.group_count; i++)
+		if (memcmp(nic.groups[i].addr_bytes, "\x01\x00\x5e\x7f\x00\x01", 6) == 0)
+			return true;
+	return false;
+}
+
+static void a_nic_is_set_up_as_its_driver_needs(void **state)
+{
+	const struct apus_dp_group group = {
+		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
+	struct apus_dp_netif netif;
+	FILE *log = rte_log_get_stream();
+
+	(void)state;
+	assert_int_equal(open_port(), 0);
+	assert_ptr_equal(rte_log_get_stream(), log);
+	assert_int_equal(rte_eth_dev_count_avail(),
+			 0); /* the application does not see an owned port */
+	assert_int_equal(plugin->port_netif(port, AF_INET, &netif), 0);
+	assert_int_equal(netif.mtu_bytes, 4000);
+	assert_int_equal(nic.conf.rxmode.mtu, 4000);
+	assert_int_equal(nic.ring_node, NODE);
+	assert_true(nic.conf.rx_adv_conf.rss_conf.rss_hf & RTE_ETH_RSS_NONFRAG_IPV4_UDP);
+	assert_int_equal(nic.rules, 1);
+	assert_true(nic.prepared > 0); /* the probes for our address */
+	assert_int_equal(nic.prepared, counter("port.tx_frames"));
+	assert_false(listens_to_discovery());
+	assert_int_equal(apus_dp_queue_join(queue, &group), 0);
+	assert_true(listens_to_discovery());
+	assert_int_equal(apus_dp_queue_leave(queue, &group), 0);
+	assert_false(listens_to_discovery());
+	close_port();
+	assert_int_equal(rte_eth_dev_count_total(), 0);
+}
+
+static void a_nic_comes_back_after_a_reset(void **state)
+{
+	const struct apus_dp_group group = {
+		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
+	struct apus_dp_tx tx = {.to = group.group, .iov_count = 1, .iov = {{"ping", 4}}};
+	uint64_t sent;
+
+	(void)state;
+	assert_int_equal(open_port(), 0);
+	assert_int_equal(apus_dp_queue_join(queue, &group), 0);
+	nic.failing_resets = 1;
+	nic.on_reset(nic.id, RTE_ETH_EVENT_INTR_RESET, nic.on_reset_argument, NULL);
+	while (counter("port.resets") == 0)
+		usleep(1000);
+	while (plugin->port_warning(port, why, sizeof(why)))
+		usleep(1000);
+	assert_true(listens_to_discovery());
+	assert_int_equal(nic.rules, 1);
+	sent = nic.prepared;
+	assert_int_equal(apus_dp_queue_tx(queue, &tx, 1), 1);
+	assert_true(nic.prepared > sent);
+	close_port();
+}
+
+static void slots_are_mapped_within_39_bits(void **state)
+{
+	const size_t bytes = 65536;
+	int fd = memfd_create("slots", 0);
+	struct apus_dp_region *region;
+	void *slots;
+
+	(void)state;
+#ifdef __SANITIZE_ADDRESS__
+	skip(); /* the sanitizer's shadow memory takes that range */
+#endif
+	assert_int_equal(ftruncate(fd, (off_t)bytes), 0);
+	slots = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	assert_int_equal(open_port(), 0);
+	region = queue->ops->map(queue, fd, slots, bytes, 1);
+	assert_non_null(region);
+	assert_in_range(nic.iova, 1, UINT64_C(1) << 39);
+	queue->ops->unmap(queue, region);
+	close_port();
+	munmap(slots, bytes);
+	close(fd);
+}
+
+static void start_as_the_application(struct rte_mempool *pool)
+{
+	assert_int_equal(rte_eth_dev_configure(nic.id, 1, 1, &(struct rte_eth_conf){0}), 0);
+	assert_int_equal(rte_eth_rx_queue_setup(nic.id, 0, 64, 0, NULL, pool), 0);
+	assert_int_equal(rte_eth_tx_queue_setup(nic.id, 0, 64, 0, NULL), 0);
+	assert_int_equal(rte_eth_dev_start(nic.id), 0);
+}
+
+static void the_applications_port_is_left_to_it(void **state)
+{
+	struct rte_mempool *pool = rte_pktmbuf_pool_create("own", 127, 0, 0, 2176, SOCKET_ID_ANY);
+	struct rte_eth_dev_owner owner = {.name = "router"};
+
+	(void)state;
+	assert_int_equal(rte_eal_hotplug_add("pci", ADDRESS, ""), 0);
+	start_as_the_application(pool);
+	assert_int_equal(open_port(), APUS_EEXIST);
+	assert_non_null(strstr(why, "the application has started"));
+	assert_int_equal(rte_eth_dev_configure(nic.id, 1, 1, &nic.conf),
+			 -EBUSY); /* it still runs */
+	assert_int_equal(rte_eth_dev_stop(nic.id), 0);
+
+	assert_int_equal(rte_eth_dev_owner_new(&owner.id), 0);
+	assert_int_equal(rte_eth_dev_owner_set(nic.id, &owner), 0);
+	assert_int_equal(open_port(), APUS_EEXIST);
+	assert_non_null(strstr(why, "router"));
+	assert_int_equal(rte_eth_dev_owner_unset(nic.id, owner.id), 0);
+
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(open_port(), 0);
+		close_port();
+		assert_int_equal(rte_eth_dev_count_avail(), 1);
+	}
+	start_as_the_application(pool);
+}
+
+/* In a child, whose /sys has one free page of 1 GiB, the transport starts EAL twice in vain. */
+static int fail_to_start(void)
+{
+	const char *wanted = "DPDK does not start: huge cause (Cannot init memory)";
+	FILE *file;
+
+	if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("tmpfs", "/sys/kernel/mm", "tmpfs", 0, NULL) != 0)
+		return 77;
+	mkdir("/sys/kernel/mm/hugepages", 0700);
+	mkdir("/sys/kernel/mm/hugepages/hugepages-1048576kB", 0700);
+	file = fopen("/sys/kernel/mm/hugepages/hugepages-1048576kB/free_hugepages", "w");
+	fputs("1\n", file);
+	fclose(file);
+	for (int i = 0; i < 2; i++)
+		if (open_port() == 0 || strcmp(why, wanted) != 0)
+			return fprintf(stderr, "%s\n", why) > 0;
+	return 0;
+}
+
+static int start_status;
+
+static void a_failed_start_names_its_cause(void **state)
+{
+	(void)state;
+	if (WIFEXITED(start_status) && WEXITSTATUS(start_status) == 77)
+		skip();
+	assert_int_equal(start_status, 0);
+}
+
+int main(int argc, char **argv)
+{
+	char *eal[] = {"test",     "--no-huge",      "--no-shconf",
+		       "--no-pci", "--no-telemetry", "-m",
+		       "160",      "--iova-mode=va", "--log-level=critical"};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_failed_start_names_its_cause),
+		cmocka_unit_test(a_nic_is_set_up_as_its_driver_needs),
+		cmocka_unit_test(a_nic_comes_back_after_a_reset),
+		cmocka_unit_test(slots_are_mapped_within_39_bits),
+		cmocka_unit_test(the_applications_port_is_left_to_it),
+	};
+
+	if (argc != 2 || apus_dp_plugin_load(argv[1], why, sizeof(why), &plugin) != 0)
+		return 1;
+	if (fork() == 0)
+		_exit(fail_to_start());
+	wait(&start_status);
+	nic.is_starting_eal = true;
+	if (rte_eal_init(RTE_DIM(eal), eal) < 0)
+		return 77;
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
