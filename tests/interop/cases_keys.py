@@ -107,3 +107,10 @@ def echo_fragments():
         equal(echo(world, "default", "default", "s_arrays_large_a", "256"), 1, "shapes")
         checks.traffic_is_clean(world, path)
         expect(capture.count_kind(path, DATA_FRAG, VENDOR["apus"]) > 12, "too few fragments")
+
+
+@case("keys/echo-loss")
+def echo_loss():
+    """Repairs of converted samples and of their fragments are converted too."""
+    with World(loss=5) as world:
+        expect(echo(world, "default", "default", "s_arrays", "256") > 10, "too few shapes")

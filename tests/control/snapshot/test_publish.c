@@ -6,6 +6,7 @@
  * reads them. Under AddressSanitizer every read of a held snapshot is also a proof that it is not freed.
  */
 #include "wire/discovery/form.h"
+#include "wire/rtps/quirks.h"
 #include "control/snapshot/publish.h"
 #include "tests/control/graph/graph_fixture.h"
 
@@ -207,6 +208,49 @@ static void a_writers_snapshot_says_what_the_graph_says(void **state)
 	assert_int_equal(s->match[2].multicast.family, 0);
 	assert_true(s->match[0].match_id && s->match[0].match_id != s->match[1].match_id);
 	close_world(&w);
+}
+
+static void key_forms_follow_vendor_and_version(void **state)
+{
+	enum { XTYPES = APUS_FORM_XTYPES_KEYS, HASH = APUS_FORM_HASH_ONLY };
+	static const struct {
+		uint16_t vendor;
+		uint32_t product;
+		uint8_t form;
+		bool xtypes_keys, xcdr1_key_hash;
+	} peers[] = {
+		{APUS_WIRE_VENDOR, 0, 0, false, false},
+		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(0, 10, 2), 0, false, false},
+		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(11, 0, 1), XTYPES, true, false},
+		{APUS_WIRE_VENDOR_FASTDDS, 0, HASH | APUS_FORM_XCDR1_KEY_HASH, true, true},
+		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0), HASH, true, false},
+		{0x0101, 0, XTYPES, true, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(peers); i++) {
+		struct apus_wire_participant_record peer = fixture_participant(1);
+		const struct apus_dp_writer_match *writer;
+		struct apus_wire_endpoint_record r;
+		struct world w;
+
+		open_world(&w);
+		peer.vendor = peers[i].vendor;
+		peer.product = peers[i].product;
+		apus_ctl_graph_add_participant(w.graph, &peer, true, NULL);
+		local_writer(&w, 1, NULL);
+		local_reader(&w, 1, NULL);
+		remote_reader(&w, 8, 1, NULL, NULL, NULL);
+		fixture_record(&r, 1, 9, true, "Square", "ShapeType", NULL);
+		assert_int_equal(apus_ctl_graph_add_endpoint(w.graph, &r, NULL, 1, NULL), 1);
+		assert_int_equal(apus_ctl_publisher_turn(w.p), 0);
+		/* The local endpoints come first. */
+		assert_int_equal(seen(&w, 1)->match[1].form, peers[i].form);
+		writer = &seen_by_reader(&w, 1)->match[1];
+		assert_int_equal(writer->xtypes_keys, peers[i].xtypes_keys);
+		assert_int_equal(writer->xcdr1_key_hash, peers[i].xcdr1_key_hash);
+		close_world(&w);
+	}
 }
 
 static void a_readers_snapshot_says_what_the_graph_says(void **state)
@@ -885,6 +929,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_writers_snapshot_says_what_the_graph_says),
 		cmocka_unit_test(a_readers_snapshot_says_what_the_graph_says),
+		cmocka_unit_test(key_forms_follow_vendor_and_version),
 		cmocka_unit_test(only_keep_last_has_a_depth),
 		cmocka_unit_test(builtin_endpoints_are_served_too),
 		cmocka_unit_test(a_turn_publishes_an_endpoint_once),
