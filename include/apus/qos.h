@@ -141,7 +141,8 @@ struct apus_qos {
 	uint32_t partition_count;
 
 	/** Representations in order of preference (enum apus_representation). A writer uses the first.
-	 *  count 0 = the default: XCDR1 offered by writers of final types, both accepted by readers. */
+	 *  count 0 = the default: readers accept both; writers offer XCDR1, and XCDR2 to
+	 *  peers that are known to read nothing else for the type. */
 	int16_t representations[APUS_REPRESENTATIONS_MAX];
 	uint32_t representation_count;
 
