@@ -2,24 +2,39 @@
 /* The calls that wait for a reader (include/apus/participant.h). */
 #include "dataplane/api/entity.h"
 
+/* A waiter that is awake needs no system call to learn what it receives itself. */
+static void on_awake(void *reader)
+{
+	((struct apus_dp_reader *)reader)->event_interest--;
+}
+
+static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
+			  struct apus_mono until)
+{
+	int fd = apus_dp_reader_watch_fd(reader, now);
+
+	if (fd < 0)
+		return fd;
+	apus_dp_worker_wait(reader->worker, fd, until, on_awake, reader);
+	return 0;
+}
+
 int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 {
 	struct apus_mono now = apus_mono_now(), deadline = apus_mono_add(now, timeout_ns);
 	struct apus_dp_worker *worker = reader->worker;
-	int fd, rc;
+	int rc = 0;
 
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
-	fd = apus_dp_reader_fd(reader->dp, now);
-	rc = fd < 0 ? fd : 0;
 	while (rc == 0 && !apus_dp_reader_available(reader->dp, now)) {
 		if (!apus_mono_before(now, deadline)) {
 			rc = APUS_ETIMEDOUT;
 		} else if (apus_dp_worker_thread) {
 			rc = APUS_EDEADLK;
 		} else if (worker->spawned) {
-			apus_dp_worker_wait(worker, fd, deadline, NULL, NULL);
+			rc = sleep_for_data(reader->dp, now, deadline);
 		} else {
 			apus_dp_worker_end_turn(worker);
 			apus_dp_pass_time_until(worker, deadline);

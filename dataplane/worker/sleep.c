@@ -161,8 +161,7 @@ void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono
 	apus_dp_worker_end_turn(worker);
 	sleep_cancellably(stands_in ? worker : NULL, fds, until);
 	apus_dp_worker_take_turn(worker);
-	if (awake)
-		awake(user);
+	awake(user);
 	if (!stands_in)
 		return;
 	if (worker->allows_stand_in && !receive(worker, fds))

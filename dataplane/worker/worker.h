@@ -95,7 +95,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns);
  * Sleeps in an application thread until the eventfd `fd` is readable or `until`, and may return
  * earlier. Where it can, the thread receives in the worker thread's place meanwhile (sleep.c). The
  * caller holds the worker lock, which is released for the sleep. After the sleep, and before anything
- * is received, the call runs `awake(user)` under the lock, unless that is NULL.
+ * is received, the call runs `awake(user)` under the lock.
  */
 void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono until,
 			 void (*awake)(void *user), void *user);
