@@ -10,10 +10,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -21,7 +23,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define BACKLOG  64
+#define BACKLOG  1024
 #define ATTEMPTS 8
 
 /* --- the directory ------------------------------------------------------------------------------- */
@@ -42,9 +44,15 @@ static int check_directory(const char *path)
 
 int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes)
 {
-	const char *run = getenv("XDG_RUNTIME_DIR");
+	return apus_shm_group_directory(configured, APUS_SHM_NO_GROUP, path_out, path_bytes);
+}
+
+int apus_shm_group_directory(const char *configured, gid_t group, char *path_out, size_t path_bytes)
+{
+	const bool is_named = group != APUS_SHM_NO_GROUP && group != APUS_SHM_ANY_GROUP;
+	const char *run = secure_getenv("XDG_RUNTIME_DIR");
 	char here[PATH_MAX];
-	int n;
+	int n, rc;
 
 	/* A relative one is made absolute: the process may go elsewhere. */
 	if (configured && configured[0] && configured[0] != '/')
@@ -52,6 +60,8 @@ int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes
 			     configured);
 	else if (configured)
 		n = snprintf(path_out, path_bytes, "%s", configured);
+	else if (is_named)
+		n = snprintf(path_out, path_bytes, "/tmp/apus-group-%u", (unsigned)group);
 	else if (run && run[0] == '/')
 		n = snprintf(path_out, path_bytes, "%s/apus", run);
 	else
@@ -61,7 +71,10 @@ int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes
 		return APUS_ELIMIT;
 	while (n > 1 && path_out[n - 1] == '/') /* or lstat() follows a link */
 		path_out[--n] = '\0';
-	return check_directory(path_out);
+	rc = is_named ? APUS_EPERM : check_directory(path_out);
+	return rc == APUS_EPERM && group != APUS_SHM_NO_GROUP
+		       ? apus_shm_check_group_directory(path_out, group)
+		       : rc;
 }
 
 const char *apus_shm_directory_error(int error)
@@ -179,7 +192,8 @@ int apus_shm_clear(const char *directory, const char *name)
 /* One attempt. Until it listens a socket looks like one of a dead process, and whoever has seen it
  * so may remove that name at any later time. So it is made under a draft's name and moved into
  * place. APUS_EAGAIN: the draft was removed. */
-static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un *at)
+static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un *at,
+		       bool for_group)
 {
 	int fd = new_socket(), rc;
 
@@ -191,6 +205,10 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 		return rc;
 	}
 	APUS_SHM_POINT(true);
+	/* The directory keeps other users out. Its members can replace names, so no link is followed.
+	 * A draft that has been removed fails below. */
+	if (for_group)
+		(void)fchmodat(AT_FDCWD, draft->sun_path, 0666, AT_SYMLINK_NOFOLLOW);
 	if (listen(fd, BACKLOG) != 0) {
 		(void)unlink(draft->sun_path);
 		close(fd);
@@ -203,7 +221,7 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 	return APUS_EAGAIN;
 }
 
-int apus_shm_listen(const char *directory, const char *name)
+static int listen_at(const char *directory, const char *name, bool for_group)
 {
 	char draft_name[APUS_SHM_LINK_NAME + 1];
 	struct sockaddr_un at, draft;
@@ -219,11 +237,21 @@ int apus_shm_listen(const char *directory, const char *name)
 	if (rc != 0)
 		return rc;
 	for (int i = 0; i < ATTEMPTS; i++) {
-		rc = listen_once(&draft, &at);
+		rc = listen_once(&draft, &at, for_group);
 		if (rc != APUS_EAGAIN)
 			return rc;
 	}
 	return APUS_EIO;
+}
+
+int apus_shm_listen(const char *directory, const char *name)
+{
+	return listen_at(directory, name, false);
+}
+
+int apus_shm_listen_for_group(const char *directory, const char *name)
+{
+	return listen_at(directory, name, true);
 }
 
 void apus_shm_unlisten(const char *directory, const char *name, int fd)
@@ -237,10 +265,8 @@ void apus_shm_unlisten(const char *directory, const char *name, int fd)
 	close(fd);
 }
 
-int apus_shm_accept(int listener)
+int apus_shm_accept_for_group(int listener)
 {
-	struct ucred peer;
-	socklen_t bytes = sizeof(peer);
 	int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	/* A lack of descriptors is reported even if nobody waits. */
@@ -250,6 +276,17 @@ int apus_shm_accept(int listener)
 	if (fd < 0)
 		return APUS_EAGAIN;
 	APUS_SHM_POINT(true);
+	return fd;
+}
+
+int apus_shm_accept(int listener)
+{
+	struct ucred peer;
+	socklen_t bytes = sizeof(peer);
+	int fd = apus_shm_accept_for_group(listener);
+
+	if (fd < 0)
+		return fd;
 	/* The directory's mode keeps others out; a privileged process may still come in. */
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0 && peer.uid == geteuid())
 		return fd;
@@ -289,6 +326,13 @@ int apus_shm_send(int fd, const void *bytes, uint32_t length, const int *fds, ui
 	}
 	return errno == EAGAIN || errno == ENOBUFS || errno == ETOOMANYREFS ? APUS_EAGAIN
 									    : APUS_ECLOSED;
+}
+
+uint32_t apus_shm_unread_bytes(int fd)
+{
+	int bytes = 0;
+
+	return ioctl(fd, SIOCOUTQ, &bytes) == 0 ? (uint32_t)bytes : 0;
 }
 
 static void take_descriptors(struct msghdr *m, struct apus_shm_message *out)
@@ -429,8 +473,8 @@ static bool answers(const char *directory, const char *name)
 	return fd != APUS_ENOENT;
 }
 
-int apus_shm_sweep(const char *directory, bool remove_dead,
-		   void (*found)(void *user, const char *name, bool alive), void *user)
+static int sweep(const char *directory, bool remove_dead, bool (*is_spared)(const char *name),
+		 void (*found)(void *user, const char *name, bool alive), void *user)
 {
 	DIR *dir = opendir(directory);
 	struct dirent *entry;
@@ -442,15 +486,28 @@ int apus_shm_sweep(const char *directory, bool remove_dead,
 		struct sockaddr_un at;
 		bool alive;
 
-		if (address_of(directory, entry->d_name, &at) != 0 || entry->d_type != DT_SOCK)
+		if (address_of(directory, entry->d_name, &at) != 0 || entry->d_type != DT_SOCK ||
+		    (is_spared && is_spared(entry->d_name)))
 			continue;
 		alive = answers(directory, entry->d_name);
 		/* It may have begun to listen meanwhile; one that begins only now looks again itself. */
 		if (!alive && remove_dead && !(alive = answers(directory, entry->d_name)))
 			(void)unlink(at.sun_path);
-		found(user, entry->d_name, alive);
+		if (found)
+			found(user, entry->d_name, alive);
 		n++;
 	}
 	closedir(dir);
 	return n;
+}
+
+int apus_shm_sweep(const char *directory, bool remove_dead,
+		   void (*found)(void *user, const char *name, bool alive), void *user)
+{
+	return sweep(directory, remove_dead, NULL, found, user);
+}
+
+void apus_shm_sweep_others(const char *directory, bool (*is_spared)(const char *name))
+{
+	(void)sweep(directory, true, is_spared, NULL, NULL);
 }

@@ -19,6 +19,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /** Most descriptors in one message. */
 #define APUS_SHM_LINK_FDS 4
@@ -41,6 +42,22 @@ struct apus_shm_message {
  */
 int apus_shm_directory(const char *configured, char *path_out, size_t path_bytes);
 
+/** For the group of a directory: none, which is a user's own directory; whichever it has. */
+#define APUS_SHM_NO_GROUP  ((gid_t)-1)
+#define APUS_SHM_ANY_GROUP ((gid_t)-2)
+
+/** Looks a group up by its name or number. Returns 0 or APUS_ENOENT. */
+int apus_shm_find_group(const char *name, gid_t *group_out);
+/**
+ * As apus_shm_directory(), for the users of a group: the default is /tmp/apus-group-<gid>, and the
+ * directory must belong to the group and have mode 0770. APUS_SHM_ANY_GROUP accepts the user's own
+ * directory as well as one of any group of the user.
+ */
+int apus_shm_group_directory(const char *configured, gid_t group, char *path_out,
+			     size_t path_bytes);
+/** The part of that call that makes and checks the directory of a group. */
+int apus_shm_check_group_directory(const char *path, gid_t group);
+
 /** What an error of that call means, for people; static storage. */
 const char *apus_shm_directory_error(int error);
 
@@ -60,6 +77,8 @@ int apus_shm_clear(const char *directory, const char *name);
 /** Listens under a name, taking over what a dead process left. Returns a descriptor, or APUS_EADDRINUSE if somebody
  *  answers there, APUS_EINVAL (name), APUS_EIO. */
 int apus_shm_listen(const char *directory, const char *name);
+/** The same in a directory of a group: every user who can enter the directory can connect. */
+int apus_shm_listen_for_group(const char *directory, const char *name);
 /** Removes the name and closes the descriptor. */
 void apus_shm_unlisten(const char *directory, const char *name, int fd);
 /** Connects to a name. Returns a descriptor, or APUS_ENOENT if nobody listens there, APUS_EAGAIN if its backlog is
@@ -68,6 +87,10 @@ int apus_shm_connect(const char *directory, const char *name);
 /** The next connection: a descriptor, APUS_EAGAIN if there is none, or APUS_ENOMEM if there is no
  *  descriptor for it: the listener then stays readable. A peer of another user is hung up on. */
 int apus_shm_accept(int listener);
+/** The same for a listener of a group, which accepts any user. */
+int apus_shm_accept_for_group(int listener);
+/** What the kernel holds of the messages that were sent on a connection and are not read yet. */
+uint32_t apus_shm_unread_bytes(int fd);
 
 /** Sends one message with descriptors, which stay the caller's. Returns 0, APUS_EAGAIN (try later), APUS_ECLOSED
  *  (nobody is there any more), APUS_EINVAL. */
@@ -105,5 +128,7 @@ int apus_shm_seal(const struct apus_shm_segment *segment);
  *  apus_shm_directory(). remove_dead: unlinks those where nobody does. */
 int apus_shm_sweep(const char *directory, bool remove_dead,
 		   void (*found)(void *user, const char *name, bool alive), void *user);
+/** Removes the names that nobody answers at, without asking those that `is_spared` picks. */
+void apus_shm_sweep_others(const char *directory, bool (*is_spared)(const char *name));
 
 #endif

@@ -112,6 +112,15 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 	return rc;
 }
 
+void apus_shm_segment_close_fd(struct apus_shm_segment *segment)
+{
+	if (!segment->base || segment->fd < 0)
+		return;
+	close(segment->fd);
+	segment->fd = -1;
+	segment->is_private = true;
+}
+
 void apus_shm_segment_destroy(struct apus_shm_segment *segment)
 {
 	if (segment->shelf) {

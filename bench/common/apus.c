@@ -71,6 +71,7 @@ struct apus_participant *open_participant(uint32_t domain, const char *transport
 	snprintf(text, sizeof(text), "%u", domain);
 	set(config, "domain", text);
 	set(config, "worker.mode", "driven");
+	set(config, "shm", "off");
 	if (transport) {
 		set(config, "interfaces", "lo");
 		set(config, "transport", transport);

@@ -46,6 +46,7 @@ enum apus_ctl_udp_checksum { APUS_CTL_UDP_CHECKSUM_AUTO = 0, APUS_CTL_UDP_CHECKS
 
 enum apus_ctl_worker_mode { APUS_CTL_SPAWNED = 0, APUS_CTL_DRIVEN = 1 };
 enum apus_ctl_idle { APUS_CTL_IDLE_POLL = 0, APUS_CTL_IDLE_PAUSE = 1, APUS_CTL_IDLE_BLOCK = 2 };
+enum apus_ctl_shm_mode { APUS_CTL_SHM_OFF = 0, APUS_CTL_SHM_ON = 1, APUS_CTL_SHM_AUTO = 2 };
 enum apus_ctl_shm_lend { APUS_CTL_LEND_OFF = 0, APUS_CTL_LEND_FIXED = 1, APUS_CTL_LEND_ALL = 2 };
 enum apus_ctl_announce_types {
 	APUS_CTL_ANNOUNCE_AUTO = 0,
@@ -137,7 +138,8 @@ struct apus_ctl_config {
 	int32_t worker_priority;                  /**< SCHED_FIFO; 0: ordinary; or APUS_CTL_AUTO */
 	int32_t control_core;                     /**< or APUS_CTL_AUTO: unpinned */
 
-	bool shm; /**< matches with participants of this host go through shared memory */
+	uint32_t shm;                                /**< enum apus_ctl_shm_mode */
+	char shm_group[APUS_CTL_TEXT_BYTES + 1];     /**< empty: this user alone */
 	char shm_directory[APUS_CTL_TEXT_BYTES + 1]; /**< empty: the user's own */
 	uint32_t shm_lend;                           /**< enum apus_ctl_shm_lend */
 	uint32_t shm_slots;   /**< of a writer, for readers of other processes */

@@ -21,6 +21,7 @@ static const char *const checksum_words[] = {"accept", "refuse", NULL};
 static const char *const udp_words[] = {"auto", "always", NULL};
 static const char *const hugepage_words[] = {"auto", "no", NULL};
 static const char *const mode_words[] = {"spawned", "driven", NULL};
+static const char *const shm_words[] = {"off", "on", "auto", NULL};
 static const char *const lend_words[] = {"off", "fixed", "all", NULL};
 static const char *const timestamp_words[] = {"off", "kernel", "nic", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
@@ -238,12 +239,16 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "Core to pin the control thread to. With auto, it is not pinned."),
 
 	/* Shared memory. */
-	SWITCH("shm", "off", shm,
-	       "Use shared memory with participants of the same host and user that also enable "
-	       "it."),
+	WORD("shm", "auto", "off | on | auto", shm_words, shm,
+	     "Use shared memory with participants of the same host and user. If it is not "
+	     "available, auto warns and uses the network, and on refuses to start."),
 	TEXT("shm.directory", "", "path, up to 64 bytes", APUS_CTL_KIND_TEXT, shm_directory,
 	     "Directory of the sockets through which local participants connect, private to "
-	     "its user. Empty means $XDG_RUNTIME_DIR/apus, else /tmp/apus-UID."),
+	     "its user or to shm.group. Empty means $XDG_RUNTIME_DIR/apus, else /tmp/apus-UID; "
+	     "with shm.group, /tmp/apus-group-GID."),
+	TEXT("shm.group", "", "name or number", APUS_CTL_KIND_TEXT, shm_group,
+	     "Group whose users share memory with each other. Every participant must name it. "
+	     "Empty shares memory with this user only."),
 	WORD("shm.lend", "fixed", "off | fixed | all", lend_words, shm_lend,
 	     "Which samples of 512 bytes or more a reader uses in the writer's memory, "
 	     "without a copy. fixed covers fixed-layout types. all covers every type, and "

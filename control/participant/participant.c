@@ -135,6 +135,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.regressed =
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
 		.may_hear = is_control ? apus_ctl_domain_may_hear : NULL,
+		.reader_woke = p->shm ? apus_ctl_domain_shm_reader_woke : NULL,
 		.control_user = p,
 		.has_bells = !is_control && p->shm,
 		.watch_fd = !is_control ? -1
@@ -534,11 +535,11 @@ static void reserve_descriptors(int fd)
 /* Without shared memory the network still reaches every peer, so an old kernel is no error. */
 static void check_kernel(struct apus_participant *p)
 {
-	if (!p->config.shm ||
+	if (p->config.shm == APUS_CTL_SHM_OFF ||
 	    apus_shm_kernel_suffices(p->net.shm_refusal, sizeof(p->net.shm_refusal)))
 		return;
 	apus_warn("shared memory is unavailable: %s", p->net.shm_refusal);
-	p->config.shm = false;
+	p->config.shm = APUS_CTL_SHM_OFF;
 }
 
 static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)

@@ -44,10 +44,29 @@ struct apus_dp_listening {
 	};
 };
 
+/** Matches through shared memory that count as matched before they are in a snapshot
+ *  (control/participant/shm/idle.c). Control writes all of it under its lock. */
+struct apus_dp_idle_matches {
+	_Atomic uint32_t count;    /* those that are in no snapshot */
+	_Atomic uint32_t promised; /* those that have been idle, and still exist */
+	bool is_allowed;
+};
+
+/** Adds the idle matches to the `matched` ones of the data plane. Any thread. */
+static inline uint32_t apus_dp_with_idle(const struct apus_dp_idle_matches *idle, uint32_t matched)
+{
+	/* Relaxed, both: numbers to look at. `promised` covers a match on its way into a snapshot. */
+	uint32_t promised = atomic_load_explicit(&idle->promised, memory_order_relaxed);
+
+	matched += atomic_load_explicit(&idle->count, memory_order_relaxed);
+	return matched > promised ? matched : promised;
+}
+
 struct apus_writer {
 	struct apus_dp_writer *dp;       /* all zero while it is dormant */
 	struct apus_dp_dormant *dormant; /* NULL: it was created awake */
 	struct apus_dp_worker *worker;
+	void (*_Atomic before_write)(struct apus_writer *writer); /* see apus_dp_before_write() */
 	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
 	uint32_t fork_count;          /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
@@ -63,6 +82,7 @@ struct apus_writer {
 	bool deaf;                /* being deleted; under the listeners' lock */
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
+	struct apus_dp_idle_matches idle;
 	struct apus_publisher *publisher;    /* NULL: a group of its own */
 	struct apus_writer *next, **link;    /* the participant's list */
 	struct apus_dp_board board;          /* written under control's lock */
@@ -100,6 +120,7 @@ struct apus_reader {
 	bool deaf;                  /* likewise */
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
+	struct apus_dp_idle_matches idle;
 	struct apus_subscriber *subscriber; /* NULL: a group of its own */
 	struct apus_reader *next, **link;
 	struct apus_dp_board board; /* as in struct apus_writer */
@@ -107,6 +128,18 @@ struct apus_reader {
 	struct apus_condition *conditions;
 	const char *topic;
 };
+
+/** Every call that writes a change begins with this, without the worker lock: the
+ *  first one gives the writer's idle matches their route. */
+static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
+{
+	/* Acquire: pairs with the release in control/participant/shm/idle.c. */
+	void (*prepare)(struct apus_writer *) =
+		atomic_load_explicit(&w->before_write, memory_order_acquire);
+
+	if (APUS_UNLIKELY(prepare != NULL))
+		prepare(w);
+}
 
 /** Takes the turn for a call that needs the writer's state: a dormant one wakes. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)

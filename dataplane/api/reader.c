@@ -20,9 +20,10 @@ uint32_t apus_reader_matched(const struct apus_reader *reader)
 	uint8_t matched = apus_dp_dormant_matched(reader->dormant);
 
 	if (matched != APUS_DP_DORMANT_AWAKE)
-		return matched;
+		return apus_dp_with_idle(&reader->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */
-	return atomic_load_explicit(&reader->dp->matched, memory_order_relaxed);
+	return apus_dp_with_idle(&reader->idle,
+				 atomic_load_explicit(&reader->dp->matched, memory_order_relaxed));
 }
 
 /* Reads the clock only if the time matters to an access. Under the worker lock. */

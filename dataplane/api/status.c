@@ -290,7 +290,8 @@ static void count_writers(struct apus_reader *reader, struct apus_liveliness_sta
 
 	apus_dp_reader_expire(r, now);
 	apus_dp_peers_observe(&r->inbox.peers, &none, now, &l);
-	out->alive = l.alive_count;
+	/* The writer of an idle match has no lease. */
+	out->alive = apus_dp_with_idle(&reader->idle, l.alive_count);
 	out->not_alive = l.not_alive_count;
 	out->losses = l.losses;
 	out->last = p->last;

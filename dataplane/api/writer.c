@@ -31,9 +31,10 @@ uint32_t apus_writer_matched(const struct apus_writer *writer)
 	uint8_t matched = apus_dp_dormant_matched(writer->dormant);
 
 	if (matched != APUS_DP_DORMANT_AWAKE)
-		return matched;
+		return apus_dp_with_idle(&writer->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */
-	return atomic_load_explicit(&writer->dp->matched, memory_order_relaxed);
+	return apus_dp_with_idle(&writer->idle,
+				 atomic_load_explicit(&writer->dp->matched, memory_order_relaxed));
 }
 
 /* --- encoding -------------------------------------------------------------------------------- */
@@ -411,6 +412,7 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
+	apus_dp_before_write(w);
 	/* A reader polls the next cell. Its lines come back while the lock is taken and the clock is read.
 	 * Relaxed: the address is only prefetched. */
 	cell = atomic_load_explicit(&w->dp->next_cell, memory_order_relaxed);
@@ -524,6 +526,7 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 		return fail_no_sample(writer);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
+	apus_dp_before_write(writer);
 	while (rc == 0 && done < count) {
 		/* Other threads get the lock in between; what has been written leaves first. */
 		const uint32_t end = count - done > MANY_AT_ONCE ? done + MANY_AT_ONCE : count;

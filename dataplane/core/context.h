@@ -89,6 +89,8 @@ struct apus_dp_worker_config {
 			 const struct apus_dp_addr *from);
 	/** A matched writer says that it has written less than was received of it; may be NULL. */
 	void (*regressed)(void *user, const struct apus_prefix *source, struct apus_mono now);
+	/** A lazily initialised reader has been initialised; may be NULL. */
+	void (*reader_woke)(void *user);
 	void *control_user; /**< of these */
 	bool has_bells;     /**< writers of other processes may wake it */
 	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */

@@ -3,6 +3,7 @@
 #include "dataplane/core/pool.h"
 
 #include "base/page.h"
+#include "shm/link.h"
 
 #include <apus/core.h>
 
@@ -29,26 +30,79 @@ void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
 	*pool = (struct apus_dp_pool){.budget = budget};
 }
 
-int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget)
+/* Pools of one participant ask for the same size, so that their areas can share files. */
+static int open_area(struct apus_dp_pool *pool, const struct apus_budget *budget,
+		     uint64_t min_bytes)
 {
-	int fd;
+	uint64_t bytes = budget && budget->limit_bytes < SHARED_BYTES_MAX ? budget->limit_bytes
+									  : SHARED_BYTES_MAX;
+	int fd = apus_shm_area_create(&pool->area, budget, bytes > min_bytes ? bytes : min_bytes);
 
-	apus_dp_pool_init(pool, budget);
-	fd = apus_shm_area_create(&pool->area, budget,
-				  budget && budget->limit_bytes < SHARED_BYTES_MAX
-					  ? budget->limit_bytes
-					  : SHARED_BYTES_MAX);
 	if (fd < 0)
 		return fd;
 	pool->segment.fd = fd;
 	return 0;
 }
 
+int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget)
+{
+	apus_dp_pool_init(pool, budget);
+	return open_area(pool, budget, 0);
+}
+
+static size_t fixed_stride(uint32_t payload_bytes)
+{
+	return ((size_t)payload_bytes + APUS_DP_SLOT_PAYLOAD + APUS_LINE_BYTES - 1) /
+	       APUS_LINE_BYTES * APUS_LINE_BYTES;
+}
+
+static void begin_fixed(struct apus_dp_pool *pool, size_t stride, uint32_t count)
+{
+	pool->fixed_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
+	pool->uncut = pool->segment.base;
+	pool->uncut_bytes = stride * count;
+	pool->is_capped = true;
+}
+
+/* Huge pages need a file of their own. The host's reserve bounds how many such pools there are. */
+static bool map_huge(struct apus_dp_pool *pool, size_t bytes, unsigned segment_flags)
+{
+	if (!(segment_flags & APUS_SHM_HUGE) || bytes < APUS_SHM_HUGE_MIN_BYTES)
+		return false;
+	if (apus_shm_segment_create(bytes, APUS_SHM_HUGE | APUS_SHM_OWN, &pool->segment) == 0 &&
+	    pool->segment.huge && apus_shm_seal(&pool->segment) == 0)
+		return true;
+	apus_shm_segment_destroy(&pool->segment);
+	return false;
+}
+
+int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_bytes,
+				   uint32_t count, const struct apus_budget *owner,
+				   unsigned segment_flags)
+{
+	const size_t stride = fixed_stride(payload_bytes);
+	const size_t bytes = apus_page_round_up(stride * count);
+
+	apus_dp_pool_init(pool, NULL);
+	if (!map_huge(pool, bytes, segment_flags)) {
+		if (open_area(pool, owner, bytes) == 0)
+			pool->segment.base = apus_shm_area_grow(&pool->area, bytes);
+		pool->segment.bytes = bytes;
+	}
+	if (!pool->segment.base) {
+		apus_dp_pool_fini(pool);
+		return APUS_ENOMEM;
+	}
+	if (segment_flags & APUS_SHM_TOUCH)
+		apus_shm_segment_touch(&pool->segment);
+	begin_fixed(pool, stride, count);
+	return 0;
+}
+
 int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, uint32_t count,
 			    struct apus_shm_arena *arena, unsigned segment_flags)
 {
-	size_t stride = ((size_t)payload_bytes + APUS_DP_SLOT_PAYLOAD + APUS_LINE_BYTES - 1) /
-			APUS_LINE_BYTES * APUS_LINE_BYTES;
+	const size_t stride = fixed_stride(payload_bytes);
 	int rc = 0;
 
 	apus_dp_pool_init(pool, NULL);
@@ -61,13 +115,9 @@ int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, u
 			.fd = -1};
 	else
 		rc = apus_shm_segment_create(stride * count, segment_flags, &pool->segment);
-	if (rc != 0)
-		return rc;
-	pool->fixed_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
-	pool->uncut = pool->segment.base;
-	pool->uncut_bytes = stride * count;
-	pool->is_capped = true;
-	return 0;
+	if (rc == 0)
+		begin_fixed(pool, stride, count);
+	return rc;
 }
 
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget)
@@ -85,8 +135,10 @@ void apus_dp_pool_fini(struct apus_dp_pool *pool)
 		apus_shm_unreserve(&chunk->memory);
 		free(chunk);
 	}
-	apus_shm_area_close(&pool->area);
-	apus_shm_segment_destroy(&pool->segment);
+	if (pool->area.next_page)
+		apus_shm_area_close(&pool->area);
+	else
+		apus_shm_segment_destroy(&pool->segment);
 	apus_budget_refund(pool->budget, pool->bytes);
 	apus_dp_pool_init(pool, NULL);
 }

@@ -47,7 +47,7 @@ struct apus_dp_pool {
 	size_t bytes; /* of all chunks that growth has added */
 	struct apus_budget *budget;
 	struct apus_dp_pool_chunk *chunks; /* of a private growing pool */
-	struct apus_shm_area area;         /* of a shared growing pool */
+	struct apus_shm_area area;         /* of a shared pool without huge pages */
 	struct apus_shm_segment segment;   /* of a fixed pool; `fd` also of a shared growing one */
 	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
 };
@@ -60,10 +60,20 @@ int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budg
  *  Returns 0, APUS_EINVAL or APUS_ENOMEM. */
 int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, uint32_t count,
 			    struct apus_shm_arena *arena, unsigned segment_flags);
+/** Creates a fixed pool that other processes can map. `owner` is the participant's budget, which is
+ *  not charged. Returns 0 or APUS_ENOMEM. */
+int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_bytes,
+				   uint32_t count, const struct apus_budget *owner,
+				   unsigned segment_flags);
 /** Lets a private fixed pool add buffers of its size when all are in use. */
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Frees the memory, also of buffers that are in use. */
 void apus_dp_pool_fini(struct apus_dp_pool *pool);
+
+static inline bool apus_dp_pool_is_shared(const struct apus_dp_pool *pool)
+{
+	return pool->area.next_page || (pool->segment.base && pool->segment.fd >= 0);
+}
 
 /** The slow half of apus_dp_pool_get(). */
 uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes);

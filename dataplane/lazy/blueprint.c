@@ -113,9 +113,9 @@ struct apus_dp_blueprint *apus_dp_blueprint_of_writer(struct apus_dp_worker *wor
 {
 	struct apus_dp_blueprint wanted = {.worker = worker, .is_writer = true};
 
-	if (c->publisher || c->proof_secret || c->cache.lent_slots || c->cache.attached_slots ||
-	    c->cache.alike || c->liveliness != APUS_AUTOMATIC || apus_dp_is_finite(c->lease_ns) ||
-	    apus_dp_is_finite(c->deadline_ns))
+	if (c->publisher || c->proof_secret || (c->cache.lent_slots && c->cache.loaned_slots) ||
+	    c->cache.attached_slots || c->cache.alike || c->liveliness != APUS_AUTOMATIC ||
+	    apus_dp_is_finite(c->lease_ns) || apus_dp_is_finite(c->deadline_ns))
 		return NULL;
 	memcpy(&wanted.config.writer, c, sizeof(*c));
 	wanted.config.writer.guid = (struct apus_guid){0};
@@ -127,7 +127,7 @@ struct apus_dp_blueprint *apus_dp_blueprint_of_reader(struct apus_dp_worker *wor
 {
 	struct apus_dp_blueprint wanted = {.worker = worker}, *b;
 
-	if (c->subscriber || c->sink || c->lent_max ||
+	if (c->subscriber || c->sink ||
 	    apus_dp_keyplan_acquire(c->type, APUS_DP_KEY_BYTES_MAX, &wanted.plan) != 0)
 		return NULL;
 	memcpy(&wanted.config.reader, c, sizeof(*c));

@@ -91,6 +91,8 @@ void apus_dp_dormant_wake(struct apus_dp_dormant *d, struct apus_mono now)
 	else
 		apus_dp_dormant_reader_wake(d, now);
 	apus_dp_dormant_set_matched(d, APUS_DP_DORMANT_AWAKE);
+	if (!d->blueprint->is_writer && d->blueprint->worker->config.reader_woke)
+		d->blueprint->worker->config.reader_woke(d->blueprint->worker->config.control_user);
 }
 
 const struct apus_dp_dormant_match *apus_dp_dormant_match(const struct apus_dp_dormant *d,

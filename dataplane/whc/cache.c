@@ -78,6 +78,11 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 	       l->payload_bytes_max >= 4 && l->payload_bytes_max <= APUS_DP_POOL_BYTES_MAX;
 }
 
+static uint32_t all_slots(const struct apus_dp_cache_limits *l)
+{
+	return l->max_samples + 1 + l->lent_slots + l->loaned_slots + l->attached_slots;
+}
+
 static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
 			 unsigned segment_flags)
 {
@@ -85,9 +90,14 @@ static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apu
 
 	if (!(l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))) {
 		cache->keep_bytes = APUS_DP_ALIKE - 1;
-		return apus_dp_pool_init_fixed(
-			&cache->pool, l->payload_bytes_max, slots, arena,
-			segment_flags | (l->lent_slots || l->attached_slots ? APUS_SHM_OWN : 0));
+		/* If that fails the pool is private, and the first match tries again. */
+		if (l->lent_slots && !l->attached_slots && !arena &&
+		    apus_dp_pool_init_fixed_shared(&cache->pool, l->payload_bytes_max, slots,
+						   cache->budget, segment_flags) == 0)
+			return 0;
+		return apus_dp_pool_init_fixed(&cache->pool, l->payload_bytes_max, slots, arena,
+					       segment_flags |
+						       (l->attached_slots ? APUS_SHM_OWN : 0));
 	}
 	cache->keep_bytes = KEEP_BYTES;
 	apus_dp_pool_init(&cache->pool, cache->budget);
@@ -105,8 +115,8 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 		       struct apus_shm_arena *arena, struct apus_budget *budget,
 		       unsigned segment_flags)
 {
-	const uint32_t slots = limits->max_samples + 1 + limits->lent_slots + limits->loaned_slots +
-			       limits->attached_slots;
+	/* A lazily initialised writer gets its slots for shared memory with its first such match. */
+	const uint32_t slots = all_slots(limits) - (arena ? limits->lent_slots : 0);
 	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
 	const uint32_t instances = has_few ? 1 : limits->max_instances;
 
@@ -156,14 +166,23 @@ static void move_payloads(struct apus_dp_cache *cache, struct apus_dp_pool *to)
 
 int apus_dp_cache_share(struct apus_dp_cache *cache)
 {
+	const struct apus_dp_cache_limits *l = &cache->limits;
 	struct apus_dp_buffer *taken = NULL;
 	struct apus_dp_pool shared;
+	int rc;
 
-	if (cache->pool.fixed_bytes || cache->pool.area.next_page)
+	if (apus_dp_pool_is_shared(&cache->pool))
 		return 0;
-	if ((cache->limits.loaned_slots && cache->slots_used) ||
-	    apus_dp_pool_init_shared(&shared, cache->budget) != 0)
+	if ((l->loaned_slots && cache->slots_used) ||
+	    (!(l->grows & APUS_GROWS_SAMPLES) && cache->slot_count < all_slots(l) &&
+	     resize_slots(cache, all_slots(l), NULL, NULL) != 0))
 		return APUS_ENOMEM;
+	rc = cache->pool.fixed_bytes
+		     ? apus_dp_pool_init_fixed_shared(&shared, l->payload_bytes_max, all_slots(l),
+						      cache->budget, 0)
+		     : apus_dp_pool_init_shared(&shared, cache->budget);
+	if (rc != 0)
+		return rc;
 	for (uint32_t slot = cache->head; slot != NONE; slot = cache->entries[slot].next) {
 		const uint8_t *payload = apus_dp_pool_get(&shared, cache->entries[slot].room_bytes);
 

@@ -29,6 +29,7 @@ static struct apus_participant *participant(const char *transport)
 	assert_non_null(c);
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "domain", "144", why, sizeof(why)), 0);
+	assert_int_equal(apus_config_set(c, "shm", "off", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "transport", transport, why, sizeof(why)), 0);
 	/* This declares every limit. */
 	assert_int_equal(apus_config_set(c, "memory.growth", "off", why, sizeof(why)), 0);

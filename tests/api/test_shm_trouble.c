@@ -246,8 +246,11 @@ static void lose_descriptors(bool of_offer)
 	pair.w->shm->routes->out.failed = true;
 	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_now());
 	(void)apus_ctl_domain_settle(pair.w);
-	if (!of_offer)
+	if (!of_offer) {
+		/* Only the first ACCEPT of a worker brings a descriptor. */
+		pair.r->shm->peers->bells_sent = pair.w->shm->peers->bells_held = 0;
 		apus_ctl_shm_serve_all(pair.r);
+	}
 	serve_in_want(of_offer ? pair.r : pair.w, false);
 	unlock_both();
 	await_flow();
@@ -383,11 +386,13 @@ static void test_fallbacks_count_once(void **state)
 static bool has_broadcast_pages(void)
 {
 	struct stat st;
+	size_t bytes;
 
 	pthread_mutex_lock(&pair.w->lock);
 	assert_int_equal(fstat(pair.w->shm->routes->broadcast->cells.fd, &st), 0);
+	bytes = pair.w->shm->routes->broadcast->cells.bytes;
 	pthread_mutex_unlock(&pair.w->lock);
-	return st.st_blocks * 512 >= st.st_size;
+	return (size_t)st.st_blocks * 512 >= bytes;
 }
 
 static void test_second_reader_brings_broadcast_pages(void **state)

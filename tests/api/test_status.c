@@ -34,6 +34,7 @@ static struct apus_participant *participant(const char *mode)
 	assert_non_null(c);
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", NULL, 0), 0);
 	assert_int_equal(apus_config_set(c, "domain", "91", NULL, 0), 0);
+	assert_int_equal(apus_config_set(c, "shm", "off", NULL, 0), 0);
 	assert_int_equal(apus_config_set(c, "worker.mode", mode, NULL, 0), 0);
 	if (apus_participant_create(c, &p, why, sizeof(why)) != 0)
 		fail_msg("%s", why);

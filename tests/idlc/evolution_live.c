@@ -108,11 +108,10 @@ static void add_topics(bool from_newer)
 
 static void open_apus(void)
 {
-	static const char *const settings[][2] = {{"limits.local_endpoints", "1024"},
-						  {"worker.idle", "block"},
-						  {"history.samples", "8"},
-						  {"history.instances", "8"},
-						  {"history.samples_per_instance", "8"}};
+	static const char *const settings[][2] = {
+		{"limits.local_endpoints", "1024"}, {"worker.idle", "block"},
+		{"history.samples", "8"},           {"shm", "off"},
+		{"history.instances", "8"},         {"history.samples_per_instance", "8"}};
 	struct apus_config *config = apus_config_create();
 	char why[256] = "";
 

@@ -47,6 +47,7 @@ static void join(struct member *m, const char *domain, const char *lease)
 	int result;
 
 	must(apus_config_set(config, "domain", domain, NULL, 0), "domain");
+	must(apus_config_set(config, "shm", "off", NULL, 0), "shm");
 	must(apus_config_set(config, "lease", lease, NULL, 0), "lease");
 	must(apus_config_set(config, "announce.period", "1s", NULL, 0), "announce.period");
 	result = apus_participant_create(config, &m->participant, why, sizeof(why));

@@ -59,6 +59,7 @@ static struct apus_participant *join(const char *domain)
 	char why[256] = "";
 
 	must(apus_config_set(config, "domain", domain, NULL, 0), "domain");
+	must(apus_config_set(config, "shm", "off", NULL, 0), "shm");
 	for (int i = 0; i < 3; i++)
 		must(apus_config_set(config, settings[i][0], settings[i][1], NULL, 0),
 		     settings[i][0]);

@@ -89,6 +89,8 @@ static inline struct apus_participant *stress_participant(const char *domain,
 		rc = apus_config_set(c, "interfaces", "lo", why, sizeof(why));
 	if (rc == 0)
 		rc = apus_config_set(c, "domain", actual, why, sizeof(why));
+	if (rc == 0)
+		rc = apus_config_set(c, "shm", "off", why, sizeof(why));
 	for (; rc == 0 && settings && *settings; settings += 2)
 		rc = apus_config_set(c, settings[0], settings[1], why, sizeof(why));
 	if (rc == 0)

@@ -34,9 +34,13 @@ static uint32_t samples_each = 25;
 static struct apus_participant *participant(void)
 {
 	static const char *const settings[][2] = {
-		{"interfaces", "lo"},        {"domain", "94"},
-		{"worker.idle", "block"},    {"limits.local_endpoints", "10100"},
-		{"limits.matches", "20000"}, {"limits.matches_per_endpoint", "2100"},
+		{"interfaces", "lo"},
+		{"domain", "94"},
+		{"worker.idle", "block"},
+		{"limits.local_endpoints", "10100"},
+		{"shm", "off"},
+		{"limits.matches", "20000"},
+		{"limits.matches_per_endpoint", "2100"},
 	};
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p = NULL;

@@ -288,7 +288,7 @@ def settings(directory):
         code, out, err = run("config", "--json", *words, env=env)
         rows = {row["name"]: row for row in map(json.loads, out.splitlines())}
         expect(code == 0 and rows["domain"]["value"] == domain, f"config {words} {env}: {err}")
-        expect(all({"name", "value", "default", "range", "unit", "help", "origin"} == set(row)
+        expect(all({"name", "value", "default", "range", "unit", "help", "origin", "undeclared"} == set(row)
                    for row in rows.values()), "keys of config --json")
 
     def values(text):
@@ -298,6 +298,7 @@ def settings(directory):
     _, listing, _ = run("config", "--set", "peers=127.0.0.1,127.0.0.1:7410", "--set", "lease=7s")
     code, again, err = run("config", "--config", file(listing))
     expect(code == 0 and values(again) == values(listing), f"config does not read its own listing: {err}")
+    expect("limits.matches = auto" in values(again), "a saved listing declares a limit")
 
 
 def no_io_uring():

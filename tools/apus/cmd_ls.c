@@ -516,7 +516,7 @@ const struct command cmd_ls = {
 	"List participants, topics and endpoints, and why endpoints do not match.",
 	"With --json, \"kind\" is participant, topic, writer, reader, mismatch, route or type; a mismatch names\n"
 	"the first policy that differs. --routes shows addresses as this host, with these settings, chooses\n"
-	"them; whether two processes of this host share memory (shm=on) instead, or why not, they are asked themselves\n"
+	"them; whether two processes of this host share memory instead, or why not, they are asked themselves\n"
 	"in the directory --set shm.directory=PATH names, else the user's.\n"
 	"QoS is shown in the words that pub and sub understand.\n",
 	options,

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <grp.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -215,7 +216,9 @@ static int failure(const struct values *v, int rc)
 	const char *why = apus_strerror(rc);
 
 	switch (apus_host_directory(v->directory, path, sizeof(path))) {
-	case APUS_EPERM: why = "must be a directory of yours alone, not a link (chmod 700)"; break;
+	case APUS_EPERM:
+		why = "must be a directory of yours alone, not a link (chmod 700), or of your group (770)";
+		break;
 	case APUS_EIO: why = "is not there, and cannot be made"; break;
 	case APUS_ELIMIT: why = "its path is too long"; break;
 	default: break;
@@ -234,7 +237,7 @@ static int list(const struct values *v)
 	if (rc < 0)
 		return failure(v, rc);
 	if (rc == 0 && !v->json)
-		printf("nobody in %s (participants need shm=on; --directory looks elsewhere)\n",
+		printf("nobody in %s (participants with shm=off are not there; --directory looks elsewhere)\n",
 		       path);
 	return EXIT_DONE;
 }
@@ -254,13 +257,22 @@ static int clean(struct values *v)
 static int choose_directory(struct values *v)
 {
 	static char configured[PATH_MAX];
+	char group[1024] = "";
 	struct apus_config *config;
 	int rc = session_configure(&v->session, NULL, &config);
 
 	if (rc != EXIT_DONE)
 		return rc;
 	apus_config_get(config, "shm.directory", configured, sizeof(configured));
+	apus_config_get(config, "shm.group", group, sizeof(group));
 	apus_config_destroy(config);
+	if (!*configured && *group) {
+		const struct group *entry = getgrnam(group);
+
+		if (entry)
+			snprintf(group, sizeof(group), "%u", (unsigned)entry->gr_gid);
+		snprintf(configured, sizeof(configured), "/tmp/apus-group-%s", group);
+	}
 	if (!v->directory && *configured)
 		v->directory = configured;
 	return EXIT_DONE;
@@ -308,7 +320,7 @@ const struct command cmd_shm = {
 	"shm",
 	"ls|gc [--directory PATH] [--json] [--timeout SECONDS] [--dry-run]",
 	"Show what processes of this host share memory for, and remove what dead ones left.",
-	"ls asks every participant of this user that has shm=on: its writers' slots, how many of them are in use, and\n"
+	"ls asks every participant of this user that shares memory: its writers' slots, how many of them are in use, and\n"
 	"which reader of which process has how many; and which matches take the network all the same, and why.\n"
 	"  alive    it has answered\n"
 	"  silent   somebody listens and does not answer in time: a stopped process, for example\n"

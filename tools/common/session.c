@@ -228,7 +228,9 @@ static bool print_others(const char *report, const char *other, const char *key,
 	bool any = false;
 
 	for (const char *line = report; *line; line = next_line(line)) {
-		if (!begins(line, key) || has_line(other, line))
+		/* The library has logged why it does not use shared memory. */
+		if (!begins(line, key) || has_line(other, line) ||
+		    begins(line, "warning: not through shared memory: "))
 			continue;
 		fprintf(stderr, "%s%.*s\n", prefix, (int)strcspn(line + strlen(key), "\n"),
 			line + strlen(key));

@@ -16,7 +16,7 @@ struct apus_ctl_net {
 	struct apus_ctl_resolver *resolver; /* NULL: every host name resolved at the start */
 	struct apus_ctl_bundler *bundler;   /* NULL until the first crowd */
 	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
-	char shm_refusal[192];        /* why the kernel rules shared memory out; "": it does not */
+	char shm_refusal[256];        /* why shared memory is unavailable; "": it is not */
 	struct apus_mono round_began; /* the time of the datagrams being handled */
 };
 

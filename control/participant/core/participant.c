@@ -95,6 +95,13 @@ bool apus_ctl_domain_settle(struct apus_participant *p)
 	return deferred;
 }
 
+void apus_ctl_domain_changed(struct apus_participant *p)
+{
+	/* Timers armed meanwhile have ended its sleep already. */
+	if (apus_ctl_domain_settle(p) || p->filters_due.ns)
+		apus_dp_worker_wake(p->control);
+}
+
 struct apus_guid apus_participant_guid(const struct apus_participant *participant)
 {
 	return apus_guid_make(&participant->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});

@@ -185,13 +185,6 @@ static void withdraw(struct apus_participant *p, struct apus_ctl_endpoint *endpo
 	apus_dp_worker_end_turn(p->control);
 }
 
-void apus_ctl_domain_changed(struct apus_participant *p)
-{
-	/* Timers armed meanwhile have ended its sleep already. */
-	if (apus_ctl_domain_settle(p) || p->filters_due.ns)
-		apus_dp_worker_wake(p->control);
-}
-
 /* The most matches that an endpoint of this participant has which a new one is matched with; 0: there is none. Such pairs
  * are in force when the call returns, but of a reader in a crowd. */
 static uint32_t most_matches(const struct apus_participant *p, const struct apus_ctl_endpoint *e)
@@ -233,11 +226,11 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
 	}
 }
 
-/* Where latency counts everything is prepared at creation. Routes through shared memory and the
- * counter file look into every endpoint. */
+/* Where latency counts, which shm = on also says, everything is prepared at creation. The counter
+ * file looks into every endpoint. */
 static bool allows_dormant(const struct apus_participant *p, const struct apus_dp_worker *worker)
 {
-	return worker->config.lazy_memory && !p->shm && !p->stats;
+	return worker->config.lazy_memory && p->config.shm != APUS_CTL_SHM_ON && !p->stats;
 }
 
 /* --- writers ------------------------------------------------------------------------------------- */
@@ -302,8 +295,10 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 		   : prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;
-	if (w->dormant)
+	if (w->dormant) {
 		w->dp = w->dormant->block.base;
+		apus_ctl_domain_shm_allow_idle(p, w, NULL);
+	}
 	apus_dp_worker_take_turn(w->worker);
 	rc = apus_dp_worker_reserve_scratch(w->worker, apus_dp_scratch_bytes(w->type));
 	apus_dp_worker_end_turn(w->worker);
@@ -553,9 +548,11 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 	if (!later)
 		return prepare_reader(p, r, &c);
 	rc = apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &r->dormant);
-	if (rc == 0)
-		r->dp = r->dormant->block.base;
-	return rc;
+	if (rc != 0)
+		return rc;
+	r->dp = r->dormant->block.base;
+	apus_ctl_domain_shm_allow_idle(p, NULL, r);
+	return 0;
 }
 
 /* A class of the application has no way to say where it stumbled: all of the expression is at fault. */

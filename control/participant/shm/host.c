@@ -43,7 +43,7 @@ struct visit {
 
 int apus_host_directory(const char *directory, char *path_out, size_t path_bytes)
 {
-	return apus_shm_directory(directory, path_out, path_bytes);
+	return apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path_out, path_bytes);
 }
 
 /* ---- names ----------------------------------------------------------------------------------------- */
@@ -279,7 +279,8 @@ int apus_host_visit(const char *directory, int64_t timeout_ns,
 	char path[108];
 	int rc = timeout_ns < 1 || timeout_ns > 60 * APUS_NS_PER_SEC
 			 ? APUS_EINVAL
-			 : apus_shm_directory(directory, path, sizeof(path));
+			 : apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path,
+						    sizeof(path));
 
 	if (rc == 0)
 		rc = collect_names(path, &n);
@@ -314,7 +315,7 @@ int apus_host_clean(const char *directory, bool dry_run,
 {
 	struct cleaning c = {removed, user, 0};
 	char path[108];
-	int rc = apus_shm_directory(directory, path, sizeof(path));
+	int rc = apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path, sizeof(path));
 
 	if (rc == 0)
 		rc = apus_shm_sweep(path, !dry_run, note_dead, &c);

@@ -33,13 +33,16 @@ struct apus_ctl_shm_message {
 	struct apus_guid writer, reader;
 	uint64_t offer; /* the writer's number for it */
 	uint64_t pool_offset,
-		pool_bytes; /* in the pool's file; of a growing pool, its most bytes */
+		pool_bytes;        /* in the pool's file; of a growing pool, its most bytes */
+	uint64_t broadcast_offset; /* in the file of the broadcast ring */
 	uint32_t pool_grows;
-	uint32_t unused;
 	uint32_t quota;        /* slots the reader may have */
 	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
 	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
-	uint32_t no_reader;    /* REFUSE, DETACH: 1 if it is because that reader is no more */
+	uint32_t worker; /* ACCEPT: the reader's; the first for a worker brings its doorbell */
+	uint32_t unused;
+	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
+	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
 };
 
 /* What a peer is to be told as soon as its socket has room, with descriptors of its own. */
@@ -50,6 +53,8 @@ struct apus_ctl_shm_letter {
 	uint32_t fd_count;
 };
 
+struct apus_ctl_shm_queued;
+
 /* A participant on this host. */
 struct apus_ctl_shm_peer {
 	struct apus_ctl_shm_peer *next;
@@ -57,12 +62,20 @@ struct apus_ctl_shm_peer {
 		**letters_end; /* first written, first sent; NULL: none */
 	uint32_t letter_count;
 	struct apus_prefix prefix;
-	int out;      /* our connection to it; -1: it is gone */
-	int pidfd;    /* of its process; -1: not known yet, or dead */
-	int spare;    /* keeps a place for its connection to us until it has greeted; else -1 */
-	bool greeted; /* its HELLO has come */
-	bool told;    /* pidfd came with its HELLO; else it is of who listened */
-	bool left;    /* it has said BYE: what its process does now is no death of a participant */
+	int out;         /* our connection to it; -1: it is gone */
+	int pidfd;       /* of its process; -1: not known yet, or dead */
+	int spare;       /* keeps a place for its connection to us until it has greeted; else -1 */
+	bool greeted;    /* its HELLO has come */
+	bool told;       /* pidfd came with its HELLO; else it is of who listened */
+	bool is_eager;   /* no reader is idle for it; see idle.c */
+	bool is_overdue; /* a first write has waited for it in vain, and it has said nothing since */
+	struct apus_mono greet_due; /* when its HELLO should have come */
+	struct apus_mono offered;   /* when its last OFFER came */
+	uint32_t route_count;
+	struct apus_ctl_shm_queued *queue, **queue_end; /* queue.c */
+	uint64_t bells_sent, bells_held; /* by worker: of ours that it has; of its own in `bells` */
+	int bells[APUS_CTL_CORES_MAX];
+	bool left; /* it has said BYE: what its process does now is no death of a participant */
 };
 
 /* A connection somebody made to us. */
@@ -70,6 +83,7 @@ struct apus_ctl_shm_connection {
 	struct apus_ctl_shm_connection *next;
 	struct apus_ctl_shm_peer *peer; /* NULL: it has not said who it is */
 	int fd;
+	bool is_ready;        /* it is to be read in this round */
 	bool answered;        /* it has asked; once is enough */
 	bool is_unanswerable; /* its HELLO was in order, and no connection can be made in return */
 };
@@ -78,7 +92,8 @@ enum apus_ctl_shm_state { APUS_CTL_SHM_WAITING, APUS_CTL_SHM_OFFERED, APUS_CTL_S
 
 /* A writer's broadcast ring; it goes with the last route that has it. */
 struct apus_ctl_shm_broadcast {
-	struct apus_shm_segment cells;
+	struct apus_shm_area area;
+	struct apus_shm_segment cells; /* describes the memory of `area` */
 	struct apus_dp_shm_broadcast ring;
 	uint32_t route_count;
 	bool is_touched;
@@ -86,7 +101,7 @@ struct apus_ctl_shm_broadcast {
 
 /* A match, or an offer for one that we do not know yet. */
 struct apus_ctl_shm_route {
-	struct apus_ctl_shm_route *next;
+	struct apus_ctl_shm_route *next, **link, *chain_next; /* routes.c */
 	struct apus_ctl_shm_peer *peer;
 	struct apus_guid writer, reader;
 	uint64_t match_id; /* 0: not known yet */
@@ -112,7 +127,13 @@ struct apus_ctl_shm_route {
 /* What is known of the match in one slot of the graph. */
 struct apus_ctl_shm_match {
 	uint64_t network_id; /* the id of the match that has been given to the network */
-	uint8_t why;         /* enum apus_shm_reason, of that match */
+	/* Each of these is the id of the match for which it holds. */
+	uint64_t pending_id;  /* it had no route when it was last published */
+	uint64_t counted_id;  /* the matched status includes it */
+	uint64_t promised_id; /* it has been idle */
+	uint64_t queued_id;   /* it waits to be offered */
+	bool is_idle;         /* it is promised, and has no route yet */
+	uint8_t why;          /* enum apus_shm_reason, of that match */
 };
 
 struct apus_ctl_shm {
@@ -126,7 +147,15 @@ struct apus_ctl_shm {
 		own; /* of routes between our workers; not among them, never spoken to */
 	struct apus_ctl_shm_connection *connections;
 	struct apus_ctl_shm_route *routes;
-	uint32_t connection_count, route_count;
+	struct apus_ctl_shm_route **buckets; /* by writer */
+	uint32_t bucket_mask;
+	uint32_t peer_count, connection_count, route_count, route_max, queued_count;
+	struct apus_budget *budget; /* pays for routes; NULL: shm.matches is declared */
+	bool for_group;             /* other users may connect */
+	bool fell_back;             /* a match went to the network, and no NONE could be sent */
+	bool has_ended_routes;
+	_Atomic bool has_woken_readers;
+	struct apus_mono scan_due; /* the routes are not all visited again before this */
 	uint64_t offers;
 	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
 	uint32_t match_capacity;
@@ -149,6 +178,9 @@ void apus_ctl_shm_say_of(struct apus_participant *p, const struct apus_ctl_shm_r
  *  listen … */
 struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 					       const struct apus_prefix *prefix, int *why_out);
+/** The newest link to a participant, or NULL. */
+struct apus_ctl_shm_peer *apus_ctl_shm_find_peer(const struct apus_ctl_shm *s,
+						 const struct apus_prefix *prefix);
 /** False if it has said that it leaves, or hung up, or is dead: its matches end, they do not fall back. */
 bool apus_ctl_shm_is_there(const struct apus_ctl_shm_peer *peer);
 /** True if it has hung up without a HELLO and listens all the same: it could not answer. */
@@ -157,6 +189,48 @@ bool apus_ctl_shm_is_mute(const struct apus_ctl_shm *s, const struct apus_ctl_sh
 void apus_ctl_shm_serve_all(struct apus_participant *p);
 /** Forgets peers that are gone and of whom nothing is left. */
 void apus_ctl_shm_forget_peers(struct apus_participant *p);
+
+/* ---- shm/routes.c --------------------------------------------------------------------------- */
+
+/** Prepares the table and its limit. Returns false without memory. */
+bool apus_ctl_shm_open_routes(struct apus_participant *p);
+/** A new route; NULL, and an enum apus_shm_reason, at a limit. */
+struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
+						  struct apus_ctl_shm_peer *peer,
+						  const struct apus_guid *writer,
+						  const struct apus_guid *reader, int *why_out);
+/** Frees a route that holds no shared memory any more. */
+void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
+/** Iterates the routes of a writer, local or remote. `after` is NULL at first. */
+struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
+						   const struct apus_guid *writer,
+						   const struct apus_ctl_shm_route *after);
+
+/* ---- shm/queue.c ---------------------------------------------------------------------------- */
+
+/** True if a match has to wait before it is offered. Its writer becomes dirty in its turn. */
+bool apus_ctl_shm_must_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
+			     const struct apus_ctl_match *match, const struct apus_guid *writer,
+			     const struct apus_guid *reader);
+/** Lets the next matches go on, if the peer has caught up. */
+void apus_ctl_shm_serve_queue(struct apus_participant *p, struct apus_ctl_shm_peer *peer);
+void apus_ctl_shm_drop_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer);
+
+/* ---- shm/idle.c ----------------------------------------------------------------------------- */
+
+/** True if a match without a route is to be idle, which it then is. */
+bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_match *match,
+			     const struct apus_ctl_endpoint *local,
+			     const struct apus_ctl_endpoint *remote,
+			     const struct apus_ctl_shm_peer *peer);
+/** A match has a route now; a match has ended. */
+void apus_ctl_shm_end_idle(struct apus_participant *p, const struct apus_ctl_match *match);
+void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_match *match);
+/** These start the set-up of idle matches: of an endpoint (NULL and remote ones are ignored), of
+ *  the readers of a peer's writers, and of the readers that have been initialised. */
+void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e);
+void apus_ctl_shm_start_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer);
+void apus_ctl_shm_start_woken_readers(struct apus_participant *p);
 
 /* ---- shm/tell.c ----------------------------------------------------------------------------- */
 
@@ -170,6 +244,13 @@ void apus_ctl_shm_tell(struct apus_participant *p, int fd);
 
 /* ---- shm/shm.c ---------------------------------------------------------------------------------- */
 
+/** The match of two endpoints, or NULL. */
+struct apus_ctl_match *apus_ctl_shm_match_of(const struct apus_participant *p,
+					     const struct apus_guid *writer,
+					     const struct apus_guid *reader);
+/** Gives the match of a local writer to the network, because its reader does not answer. */
+void apus_ctl_shm_abandon(struct apus_participant *p, const struct apus_ctl_match *match,
+			  struct apus_ctl_shm_peer *peer);
 /** True for a writer and a reader of this participant that different workers serve. */
 bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
 				  const struct apus_ctl_endpoint *reader);

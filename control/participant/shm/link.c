@@ -13,21 +13,28 @@
 #include "control/participant/shm/internal.h"
 
 #include "base/fresh.h"
+#include "base/log.h"
 
+#include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define MAGIC       0x53555041u /* "APUS" */
 #define VERSION     8
-#define CONNECTIONS 256  /* that others made; more are hung up on */
+#define CONNECTIONS 256  /* that others made, besides one for each peer; more are hung up on */
+#define EVENTS      64   /* descriptors served in a round */
 #define MESSAGES    64   /* read of one connection in a round */
-#define LETTERS     4096 /* kept for one peer */
-#define LAST_ROUNDS 32   /* of a dead process's connections: more than a socket's buffer holds */
+#define LETTERS     4096 /* kept for one peer, besides three for each of its routes */
+#define GREET_NS    APUS_NS_PER_SEC /* until a peer returns our HELLO */
+#define LAST_ROUNDS 32 /* of a dead process's connections: more than a socket's buffer holds */
 
 static void name_of(const struct apus_prefix *prefix, char out[2 * sizeof(*prefix) + 1])
 {
@@ -47,7 +54,7 @@ static void drop_fd(struct apus_ctl_shm *s, int fd)
 
 static int watch(struct apus_ctl_shm *s, int fd)
 {
-	struct epoll_event event = {.events = EPOLLIN};
+	struct epoll_event event = {.events = EPOLLIN, .data.fd = fd};
 
 	return fd < 0 || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) == 0 ? 0 : APUS_EIO;
 }
@@ -104,7 +111,8 @@ static void drop_first(struct apus_ctl_shm_peer *peer)
 static int keep(struct apus_ctl_shm_peer *peer, const struct apus_ctl_shm_message *m,
 		const int *fds, uint32_t fd_count)
 {
-	struct apus_ctl_shm_letter *l = peer->letter_count < LETTERS ? calloc(1, sizeof(*l)) : NULL;
+	struct apus_ctl_shm_letter *l =
+		peer->letter_count < LETTERS + 3 * peer->route_count ? calloc(1, sizeof(*l)) : NULL;
 
 	if (!l)
 		return APUS_EAGAIN;
@@ -147,7 +155,7 @@ bool apus_ctl_domain_shm_deliver(struct apus_participant *p)
 	for (struct apus_ctl_shm_peer *peer = p->shm ? p->shm->peers : NULL; peer;
 	     peer = peer->next)
 		done &= deliver(peer);
-	return done;
+	return done && !(p->shm && p->shm->queued_count);
 }
 
 int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -204,9 +212,10 @@ static int compare(const struct apus_wire_shm *a, const struct apus_wire_shm *b)
 		return APUS_SHM_HOST;
 	if (a->version != b->version)
 		return APUS_SHM_VERSION;
-	if (a->user != b->user)
-		return APUS_SHM_USER;
-	return a->directory != b->directory ? APUS_SHM_DIRECTORY : APUS_SHM_POSSIBLE;
+	/* In one directory the users are of one group, or one user in two user namespaces. */
+	if (a->directory == b->directory)
+		return APUS_SHM_POSSIBLE;
+	return a->user != b->user ? APUS_SHM_USER : APUS_SHM_DIRECTORY;
 }
 
 static int compare_with(const struct apus_participant *p, const struct apus_prefix *prefix)
@@ -224,11 +233,20 @@ int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_
 		return APUS_SHM_PROCESS;
 	if ((writer->is_local || reader->is_local) && !p->shm)
 		return APUS_SHM_OFF;
-	if (match && apus_ctl_domain_shm_has(p, match->id))
+	if (match && apus_ctl_domain_shm_has(p, match))
 		return APUS_SHM_USED;
 	if (match && p->shm && p->shm->matches[match->idx].network_id == match->id)
 		return p->shm->matches[match->idx].why;
 	return compare(&writer->participant->record.shm, &reader->participant->record.shm);
+}
+
+/* An application that has not asked for shared memory keeps the last quarter of its descriptors.
+ * `fd` is new, so all lower numbers are in use. */
+static bool is_short_of_descriptors(int fd)
+{
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_NOFILE, &limit) == 0 && (rlim_t)fd >= limit.rlim_cur / 4 * 3;
 }
 
 /* Connects to who listens under a name. Returns a descriptor, or -1 and why there is none. What is announced decides where
@@ -242,6 +260,11 @@ static int meet(struct apus_participant *p, const struct apus_prefix *prefix, co
 	if (*why_out == APUS_SHM_HOST || *why_out == APUS_SHM_VERSION)
 		return -1;
 	fd = apus_shm_connect(p->shm->directory, name);
+	if (fd >= 0 && p->config.shm == APUS_CTL_SHM_AUTO && is_short_of_descriptors(fd)) {
+		close(fd);
+		*why_out = APUS_SHM_MEMORY;
+		return -1;
+	}
 	if (fd >= 0)
 		return fd;
 	if (*why_out == APUS_SHM_POSSIBLE)
@@ -267,9 +290,8 @@ bool apus_ctl_shm_is_mute(const struct apus_ctl_shm *s, const struct apus_ctl_sh
 	return !peer->greeted && !apus_ctl_shm_is_there(peer) && still_listens(s, name);
 }
 
-/* The newest link to a participant. */
-static struct apus_ctl_shm_peer *find_peer(const struct apus_ctl_shm *s,
-					   const struct apus_prefix *prefix)
+struct apus_ctl_shm_peer *apus_ctl_shm_find_peer(const struct apus_ctl_shm *s,
+						 const struct apus_prefix *prefix)
 {
 	struct apus_ctl_shm_peer *peer = s->peers;
 
@@ -293,7 +315,7 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 					  const struct apus_prefix *prefix, int fd, int *why_out)
 {
 	struct apus_ctl_shm *s = p->shm;
-	struct apus_ctl_shm_message hello = {.kind = APUS_CTL_SHM_HELLO};
+	struct apus_ctl_shm_message hello = {.kind = APUS_CTL_SHM_HELLO, .fell_back = s->fell_back};
 	struct apus_ctl_shm_peer *peer = calloc(1, sizeof(*peer));
 	int spare = peer ? fcntl(s->epoll, F_DUPFD_CLOEXEC, 0) : -1;
 
@@ -306,6 +328,8 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	*peer = (struct apus_ctl_shm_peer){
 		.next = s->peers, .prefix = *prefix, .out = fd, .pidfd = -1, .spare = spare};
 	s->peers = peer;
+	s->peer_count++;
+	peer->greet_due = apus_mono_add(apus_mono_now(), GREET_NS);
 	if (apus_ctl_shm_say(p, peer, &hello, &s->self, s->self >= 0) != 0) {
 		close(fd);
 		peer->out = -1;
@@ -332,6 +356,7 @@ link_anew(struct apus_participant *p, struct apus_ctl_shm_peer *old, const char 
 	drop_fd(p->shm, old->out);
 	drop_fd(p->shm, old->pidfd);
 	old->out = old->pidfd = -1;
+	apus_ctl_shm_start_peer(p, old);
 	release_spare(p->shm, old);
 	return add_peer(p, &old->prefix, fd, why_out);
 }
@@ -341,7 +366,7 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 					       const struct apus_prefix *prefix, int *why_out)
 {
 	struct apus_ctl_shm *s = p->shm;
-	struct apus_ctl_shm_peer *peer = find_peer(s, prefix);
+	struct apus_ctl_shm_peer *peer = apus_ctl_shm_find_peer(s, prefix);
 	char name[sizeof(s->name)];
 
 	name_of(prefix, name);
@@ -362,7 +387,8 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 
 bool apus_ctl_domain_shm_lives(const struct apus_participant *p, const struct apus_prefix *prefix)
 {
-	const struct apus_ctl_shm_peer *peer = p->shm ? find_peer(p->shm, prefix) : NULL;
+	const struct apus_ctl_shm_peer *peer =
+		p->shm ? apus_ctl_shm_find_peer(p->shm, prefix) : NULL;
 
 	return peer && peer->pidfd >= 0 && apus_ctl_shm_is_there(peer) &&
 	       !apus_shm_is_dead(peer->pidfd);
@@ -379,10 +405,12 @@ static struct apus_ctl_shm_peer *greet(struct apus_participant *p,
 
 	/* It has gone since; whether in good order, its next messages tell. */
 	if (!peer && why == APUS_SHM_GONE)
-		peer = find_peer(p->shm, &m->sender);
+		peer = apus_ctl_shm_find_peer(p->shm, &m->sender);
 	if (!peer || peer->out < 0)
 		return NULL;
 	peer->greeted = true;
+	if (m->fell_back)
+		apus_ctl_shm_start_peer(p, peer);
 	release_spare(p->shm, peer);
 	if (peer->told || raw->fd_count != 1 || watch(p->shm, raw->fds[0]) != 0)
 		return peer;
@@ -409,9 +437,16 @@ static void lose(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 {
 	drop_fd(p->shm, peer->out);
 	peer->out = -1;
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-		if (r->peer == peer)
-			r->let_go = true;
+	if (!peer->left)
+		apus_ctl_shm_start_peer(p, peer);
+	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (r->peer != peer)
+			continue;
+		r->let_go = true;
+		/* An offer whose writer's process has gone before we knew of the match. */
+		if (r->match_id == 0 && !r->is_writer)
+			r->ended = p->shm->has_ended_routes = true;
+	}
 }
 
 /* False: this connection is of no use. */
@@ -446,6 +481,7 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 	}
 	if (!speaks_for_itself(&m))
 		return false;
+	c->peer->is_overdue = false;
 	switch (m.kind) {
 	case APUS_CTL_SHM_OFFER: apus_ctl_shm_on_offer(p, c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_NONE: apus_ctl_shm_on_none(p, c->peer, &m); return true;
@@ -483,7 +519,7 @@ static bool serve(struct apus_participant *p, struct apus_ctl_shm_connection *c)
 
 static void set_deaf(struct apus_ctl_shm *s, bool is_deaf)
 {
-	struct epoll_event event = {.events = is_deaf ? 0 : EPOLLIN};
+	struct epoll_event event = {.events = is_deaf ? 0 : EPOLLIN, .data.fd = s->listener};
 
 	if (is_deaf != s->is_deaf && epoll_ctl(s->epoll, EPOLL_CTL_MOD, s->listener, &event) == 0)
 		s->is_deaf = is_deaf;
@@ -492,13 +528,14 @@ static void set_deaf(struct apus_ctl_shm *s, bool is_deaf)
 /* A writer waits until its offer is answered or hung up on, and either takes a connection. */
 static int accept_next(struct apus_ctl_shm *s)
 {
-	int fd = apus_shm_accept(s->listener);
+	int (*accept_one)(int) = s->for_group ? apus_shm_accept_for_group : apus_shm_accept;
+	int fd = accept_one(s->listener);
 
 	if (fd != APUS_ENOMEM || s->spare < 0)
 		return fd;
 	close(s->spare);
 	s->spare = -1;
-	return apus_shm_accept(s->listener);
+	return accept_one(s->listener);
 }
 
 static void admit_connections(struct apus_ctl_shm *s)
@@ -507,7 +544,8 @@ static void admit_connections(struct apus_ctl_shm *s)
 
 	while ((fd = accept_next(s)) >= 0) {
 		struct apus_ctl_shm_connection *c =
-			s->connection_count < CONNECTIONS ? calloc(1, sizeof(*c)) : NULL;
+			s->connection_count < CONNECTIONS + s->peer_count ? calloc(1, sizeof(*c))
+									  : NULL;
 
 		if (!c || watch(s, fd) != 0) {
 			free(c);
@@ -515,6 +553,7 @@ static void admit_connections(struct apus_ctl_shm *s)
 			continue;
 		}
 		c->fd = fd;
+		c->is_ready = true;
 		c->next = s->connections;
 		s->connections = c;
 		s->connection_count++;
@@ -541,14 +580,17 @@ static void bury(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 	apus_dp_worker_end_turn(p->control);
 }
 
-/* Reads the connections of one peer, or of all; ends those that have ended. Returns how many of them are left. */
+/* Reads the connections of one peer, or all that are ready; ends those that have ended. Returns how many of them are left. */
 static uint32_t serve_connections(struct apus_participant *p, const struct apus_ctl_shm_peer *only)
 {
 	struct apus_ctl_shm *s = p->shm;
 	uint32_t left = 0;
 
 	for (struct apus_ctl_shm_connection **link = &s->connections, *c; (c = *link);) {
-		if ((only && c->peer != only) || serve(p, c)) {
+		const bool is_skipped = only ? c->peer != only : !c->is_ready;
+
+		c->is_ready = false;
+		if (is_skipped || serve(p, c)) {
 			left += !only || c->peer == only;
 			link = &c->next;
 			continue;
@@ -564,18 +606,31 @@ static uint32_t serve_connections(struct apus_participant *p, const struct apus_
 	return left;
 }
 
+static bool is_among(const struct epoll_event *events, int count, int fd)
+{
+	while (count > 0 && events[count - 1].data.fd != fd)
+		count--;
+	return count > 0;
+}
+
 void apus_ctl_shm_serve_all(struct apus_participant *p)
 {
 	struct apus_ctl_shm *s = p->shm;
-	struct epoll_event event;
+	struct epoll_event events[EVENTS];
+	int count;
 
 	keep_spare(s);
-	if (!s->is_deaf && epoll_wait(s->epoll, &event, 1, 0) <= 0)
+	count = epoll_wait(s->epoll, events, EVENTS, 0);
+	if (!s->is_deaf && count <= 0)
 		return;
-	admit_connections(s);
+	for (struct apus_ctl_shm_connection *c = s->connections; c; c = c->next)
+		c->is_ready = is_among(events, count, c->fd);
+	if (s->is_deaf || is_among(events, count, s->listener))
+		admit_connections(s);
 	(void)serve_connections(p, NULL);
 	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
-		if (peer->pidfd < 0 || !apus_shm_is_dead(peer->pidfd))
+		if (peer->pidfd < 0 || !is_among(events, count, peer->pidfd) ||
+		    !apus_shm_is_dead(peer->pidfd))
 			continue;
 		/* It may have said something since we read, or more than we read; somebody may hold its socket
 		 * open, and go on. */
@@ -583,6 +638,25 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 			;
 		bury(p, peer);
 	}
+}
+
+static void close_bells(const struct apus_ctl_shm_peer *peer)
+{
+	for (uint32_t i = 0; i < APUS_CTL_CORES_MAX; i++)
+		if (peer->bells_held >> i & 1)
+			close(peer->bells[i]);
+}
+
+static void free_peer(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
+{
+	drop_fd(s, peer->pidfd);
+	release_spare(s, peer);
+	while (peer->letters)
+		drop_first(peer);
+	apus_ctl_shm_drop_queue(s, peer);
+	close_bells(peer);
+	s->peer_count--;
+	free(peer);
 }
 
 /* Peers that are gone and of whom nothing is left. */
@@ -595,8 +669,7 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 		bool used = peer->out >= 0 || (peer->pidfd >= 0 &&
 					       apus_ctl_graph_participant(p->graph, &peer->prefix));
 
-		for (const struct apus_ctl_shm_route *r = s->routes; r && !used; r = r->next)
-			used = r->peer == peer;
+		used |= peer->route_count > 0 || peer->queue;
 		for (const struct apus_ctl_shm_connection *c = s->connections; c && !used;
 		     c = c->next)
 			used = c->peer == peer;
@@ -605,50 +678,71 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 			continue;
 		}
 		*link = peer->next;
-		drop_fd(s, peer->pidfd);
-		release_spare(s, peer);
-		while (peer->letters)
-			drop_first(peer);
-		free(peer);
+		free_peer(s, peer);
 	}
 }
 
 /* --- life ---------------------------------------------------------------------------------------- */
 
-static void ignore(void *user, const char *name, bool alive)
+/* A name begins with the vendor and the process id. Asking a live participant would wake it, and a
+ * crowd that starts would do so N² times. In another PID namespace a wrong id only delays the sweep. */
+static bool seems_alive(const char *name)
 {
-	(void)user;
-	(void)name;
-	(void)alive;
+	char digits[9] = "";
+	pid_t pid;
+
+	if (strlen(name) != 2 * sizeof(struct apus_prefix))
+		return false;
+	memcpy(digits, name + 4, 8);
+	pid = (pid_t)be32toh((uint32_t)strtoul(digits, NULL, 16));
+	return pid > 0 && (kill(pid, 0) == 0 || errno == EPERM);
 }
 
-int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes)
+static int open_directory(struct apus_participant *p, char *why, size_t why_bytes)
 {
-	struct apus_ctl_shm *s;
+	const struct apus_ctl_config *c = &p->config;
+	struct apus_ctl_shm *s = p->shm;
+	gid_t group = APUS_SHM_NO_GROUP;
 	int rc;
 
-	if (!p->config.shm)
-		return 0;
-	s = p->shm = calloc(1, sizeof(*s));
+	s->for_group = c->shm_group[0] != '\0';
+	if (s->for_group && apus_shm_find_group(c->shm_group, &group) != 0) {
+		snprintf(why, why_bytes, "shm.group: there is no group \"%.64s\"", c->shm_group);
+		return APUS_EINVAL;
+	}
+	rc = apus_shm_group_directory(c->shm_directory[0] ? c->shm_directory : NULL, group,
+				      s->directory, sizeof(s->directory));
+	if (rc != 0)
+		snprintf(
+			why, why_bytes, "shm.directory: %s: %s", s->directory,
+			rc == APUS_EPERM && s->for_group
+				? "must be a directory of shm.group with mode 770, not a link, and "
+				  "this process must be in that group"
+				: apus_shm_directory_error(rc));
+	return rc;
+}
+
+static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	struct apus_ctl_shm *s = p->shm = calloc(1, sizeof(*s));
+	int rc;
+
 	if (!s)
 		return APUS_ENOMEM;
 	s->listener = s->epoll = s->self = s->spare = -1;
-	rc = apus_shm_directory(p->config.shm_directory[0] ? p->config.shm_directory : NULL,
-				s->directory, sizeof(s->directory));
-	if (rc != 0) {
-		snprintf(why, why_bytes, "shm.directory: %s: %s", s->directory,
-			 apus_shm_directory_error(rc));
+	rc = apus_ctl_shm_open_routes(p) ? open_directory(p, why, why_bytes) : APUS_ENOMEM;
+	if (rc != 0)
 		return rc;
-	}
 	rc = apus_shm_place(s->directory, &s->place);
 	if (rc != 0)
 		return rc;
 	/* Names of those that were killed. */
-	(void)apus_shm_sweep(s->directory, true, ignore, NULL);
+	apus_shm_sweep_others(s->directory, seems_alive);
 	s->own = (struct apus_ctl_shm_peer){
 		.prefix = p->prefix, .out = -1, .pidfd = -1, .spare = -1};
 	name_of(&p->prefix, s->name);
-	s->listener = apus_shm_listen(s->directory, s->name);
+	s->listener = s->for_group ? apus_shm_listen_for_group(s->directory, s->name)
+				   : apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0) {
 		snprintf(why, why_bytes, "shm: cannot listen in %s: %s", s->directory,
 			 apus_strerror(s->listener));
@@ -659,6 +753,23 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	keep_spare(s);
 	rc = s->epoll < 0 ? APUS_EIO : watch(s, s->listener);
 	return rc ? rc : watch(s, p->netwatch_fd);
+}
+
+int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	char *cause = p->net.shm_refusal;
+	int rc;
+
+	if (p->config.shm != APUS_CTL_SHM_AUTO)
+		return p->config.shm == APUS_CTL_SHM_ON ? open_shm(p, why, why_bytes) : 0;
+	rc = open_shm(p, cause, sizeof(p->net.shm_refusal));
+	if (rc == 0)
+		return 0;
+	apus_ctl_domain_shm_close(p);
+	if (!cause[0])
+		snprintf(cause, sizeof(p->net.shm_refusal), "%s", apus_strerror(rc));
+	apus_warn("shared memory is unavailable, so samples use the network: %s", cause);
+	return 0;
 }
 
 bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots)
@@ -692,12 +803,10 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		s->peers = peer->next;
 		(void)apus_ctl_shm_say(p, peer, &bye, NULL, 0);
 		drop_fd(s, peer->out);
-		drop_fd(s, peer->pidfd);
-		release_spare(s, peer);
-		while (peer->letters)
-			drop_first(peer);
-		free(peer);
+		free_peer(s, peer);
 	}
+	close_bells(&s->own);
+	free(s->buckets);
 	if (s->listener >= 0)
 		apus_shm_unlisten(s->directory, s->name, s->listener);
 	if (s->self >= 0)

@@ -27,6 +27,7 @@
 #include "control/participant/shm/internal.h"
 
 #include "base/log.h"
+#include "base/page.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,64 +42,55 @@
 #define INLINE_RING_BYTES ((uint32_t)64 << 10) /* of a ring whose cells have payloads */
 #define INLINE_TYPICAL    216u /* of a type without a size: what four cache lines have room for */
 
+/* From so many routes on, control pauses between two visits of all, this long for each. */
+#define PACED_ROUTES  256
+#define SCAN_PAUSE_NS INT64_C(2000)
+
 /* --- routes -------------------------------------------------------------------------------------- */
 
-static struct apus_ctl_shm_route *route_of(const struct apus_ctl_shm *s, uint64_t match_id,
-					   bool is_writer)
+static struct apus_ctl_shm_route *route_of(const struct apus_participant *p,
+					   const struct apus_ctl_match *match, bool is_writer)
 {
-	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
-		if (r->match_id == match_id && r->is_writer == is_writer && !r->ended)
-			return r;
-	return NULL;
+	const struct apus_guid *writer = &apus_ctl_graph_endpoint_at(p->graph, match->writer)->guid;
+	struct apus_ctl_shm_route *r = NULL;
+
+	while ((r = apus_ctl_shm_next_route(p->shm, writer, r)))
+		if (r->match_id == match->id && r->is_writer == is_writer && !r->ended)
+			break;
+	return r;
 }
 
-/* NULL, and why: shm.matches, or no memory. */
-static struct apus_ctl_shm_route *new_route(struct apus_participant *p,
-					    struct apus_ctl_shm_peer *peer,
-					    const struct apus_guid *writer,
-					    const struct apus_guid *reader, int *why_out)
+/* The writer's route that a reader's message answers. */
+static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
+						const struct apus_ctl_shm_peer *peer,
+						const struct apus_ctl_shm_message *m)
 {
-	struct apus_ctl_shm *s = p->shm;
-	struct apus_ctl_shm_route *r;
+	struct apus_ctl_shm_route *r = NULL;
 
-	*why_out = APUS_SHM_MATCHES;
-	if (s->route_count == p->config.shm_matches)
-		return NULL;
-	*why_out = APUS_SHM_MEMORY;
-	r = calloc(1, sizeof(*r));
-	if (!r)
-		return NULL;
-	r->peer = peer;
-	r->writer = *writer;
-	r->reader = *reader;
-	r->out.bell_fd = -1;
-	r->next = s->routes;
-	s->routes = r;
-	s->route_count++;
+	while ((r = apus_ctl_shm_next_route(s, &m->writer, r)))
+		if (r->is_writer && r->offer == m->offer && r->peer == peer)
+			break;
 	return r;
+}
+
+static void end_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	r->ended = s->has_ended_routes = true;
 }
 
 void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
 {
-	struct apus_ctl_shm_route **link = &s->routes;
-
-	while (*link != r)
-		link = &(*link)->next;
-	*link = r->next;
-	s->route_count--;
-	if (r->out.bell_fd >= 0)
-		close(r->out.bell_fd);
 	apus_dp_shm_out_fini(&r->out);
 	apus_shm_segment_destroy(&r->cells);
 	apus_shm_segment_destroy(&r->page);
 	if (r->broadcast && --r->broadcast->route_count == 0) {
-		apus_shm_segment_destroy(&r->broadcast->cells);
+		apus_shm_area_close(&r->broadcast->area);
 		free(r->broadcast);
 	}
 	apus_shm_area_close(&r->pool);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
 		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
-	free(r);
+	apus_ctl_shm_remove_route(s, r);
 }
 
 static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
@@ -135,11 +127,12 @@ static void count_fallback(struct apus_participant *p, const struct apus_ctl_mat
 	apus_counter_add(&p->shm_counters.fallbacks, 1);
 	apus_counter_add(by_reason, 1);
 	if (apus_counter_get(by_reason) == 1)
-		apus_warn("topic \"%s\" uses the network in place of shared memory: %s",
-			  match ? apus_ctl_graph_topic(p->graph, apus_ctl_graph_endpoint_at(
-									 p->graph, match->writer))
-				: "?",
-			  apus_shm_reason_text(why));
+		apus_warn(
+			"not through shared memory: %s (first on topic \"%s\"); using the network",
+			apus_shm_reason_text(why),
+			match ? apus_ctl_graph_topic(p->graph, apus_ctl_graph_endpoint_at(
+								       p->graph, match->writer))
+			      : "?");
 }
 
 /* What the other side gives as its reason. */
@@ -165,8 +158,9 @@ static enum apus_ctl_route to_network(struct apus_participant *p,
 	return keep_network(p, match, why);
 }
 
-static struct apus_ctl_match *match_of(struct apus_participant *p, const struct apus_guid *writer,
-				       const struct apus_guid *reader)
+struct apus_ctl_match *apus_ctl_shm_match_of(const struct apus_participant *p,
+					     const struct apus_guid *writer,
+					     const struct apus_guid *reader)
 {
 	const struct apus_ctl_endpoint *w = apus_ctl_graph_endpoint(p->graph, writer);
 	const struct apus_ctl_endpoint *r = apus_ctl_graph_endpoint(p->graph, reader);
@@ -177,17 +171,19 @@ static struct apus_ctl_match *match_of(struct apus_participant *p, const struct 
 /* Begins the match anew: the other side has done so, or its ring is broken. */
 static void renew(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
-	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
+	struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &r->writer, &r->reader);
 
-	if (match && match->id == r->match_id)
+	if (match && match->id == r->match_id) {
 		apus_ctl_graph_renew_match(p->graph, match);
-	r->ended = true;
+		p->shm->matches[match->idx].counted_id = match->id;
+	}
+	end_route(p->shm, r);
 }
 
 /* A route that comes to nothing: its match goes by the network, unless its other end is leaving. */
 static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, int why)
 {
-	struct apus_ctl_match *match = match_of(p, &r->writer, &r->reader);
+	struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &r->writer, &r->reader);
 
 	if (!apus_ctl_shm_is_there(r->peer))
 		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
@@ -228,7 +224,8 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	     c->limits.payload_bytes_max <= APUS_SHM_INLINE_MAX))
 		return quota;
 	/* An ended match may still have slots, unless it never began. */
-	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
+	for (const struct apus_ctl_shm_route *r = NULL;
+	     (r = apus_ctl_shm_next_route(p->shm, &w->dp->config.guid, r));)
 		readers += r->owner == w && (!r->ended || r->state == APUS_CTL_SHM_READY);
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
@@ -257,16 +254,21 @@ static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
 	return capacity;
 }
 
-static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm_message *m)
+/* Later readers need its descriptor, so it is an area, which shares that with others. */
+static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm *s,
+						    const struct apus_ctl_shm_message *m)
 {
 	struct apus_ctl_shm_broadcast *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return NULL;
-	if (apus_shm_segment_create(apus_shm_ring_bytes(m->capacity, m->inline_bytes), APUS_SHM_OWN,
-				    &b->cells) != 0 ||
-	    apus_shm_seal(&b->cells) != 0) {
-		apus_shm_segment_destroy(&b->cells);
+	b->cells.bytes = apus_page_round_up(apus_shm_ring_bytes(m->capacity, m->inline_bytes));
+	b->cells.fd = apus_shm_area_create(&b->area, s,
+					   apus_shm_ring_bytes(CAPACITY_MAX, APUS_SHM_INLINE_MAX));
+	if (b->cells.fd >= 0)
+		b->cells.base = apus_shm_area_grow(&b->area, b->cells.bytes);
+	if (!b->cells.base) {
+		apus_shm_area_close(&b->area);
 		free(b);
 		return NULL;
 	}
@@ -281,15 +283,17 @@ static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_rout
 {
 	if (m->inline_bytes == 0 || p->config.shm_readers < 2)
 		return;
-	for (const struct apus_ctl_shm_route *o = p->shm->routes; o && !r->broadcast; o = o->next)
+	for (const struct apus_ctl_shm_route *o = NULL;
+	     !r->broadcast && (o = apus_ctl_shm_next_route(p->shm, &r->writer, o));)
 		if (o->owner == r->owner)
 			r->broadcast = o->broadcast;
 	if (!r->broadcast)
-		r->broadcast = new_broadcast(m);
+		r->broadcast = new_broadcast(p->shm, m);
 	if (!r->broadcast)
 		return;
 	/* It takes two to use it, and most writers never have a second reader. */
-	if (++r->broadcast->route_count > 1 && !r->broadcast->is_touched) {
+	if (++r->broadcast->route_count > 1 && !r->broadcast->is_touched &&
+	    !r->owner->worker->config.lazy_memory) {
 		apus_shm_segment_touch(&r->broadcast->cells);
 		r->broadcast->is_touched = true;
 	}
@@ -309,6 +313,8 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 					 .capacity = capacity_of(quota, inline_of(r->owner)),
 					 .inline_bytes = inline_of(r->owner),
 					 .quota = quota};
+	const unsigned flags =
+		APUS_SHM_OWN | (r->owner->worker->config.lazy_memory ? 0 : APUS_SHM_TOUCH);
 	int *fds = raw_out->fds, rc;
 
 	r->is_writer = true;
@@ -322,10 +328,9 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	m.pool_bytes = m.pool_grows ? pool->area.max_bytes : pool->segment.bytes;
 	apus_dp_worker_end_turn(r->owner->worker);
 	if (rc != 0 ||
-	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
-				    APUS_SHM_OWN | APUS_SHM_TOUCH, &r->cells) != 0 ||
-	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), APUS_SHM_OWN | APUS_SHM_TOUCH,
-				    &r->page) != 0 ||
+	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes), flags,
+				    &r->cells) != 0 ||
+	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), flags, &r->page) != 0 ||
 	    apus_shm_seal(&r->cells) != 0 ||
 	    (!m.pool_grows && apus_shm_seal(&pool->segment) != 0) ||
 	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
@@ -336,9 +341,17 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	fds[1] = r->cells.fd;
 	fds[2] = r->page.fd;
 	fds[3] = r->broadcast ? r->broadcast->cells.fd : -1;
+	m.broadcast_offset = r->broadcast ? r->broadcast->area.file_offset : 0;
 	raw_out->fd_count = r->broadcast ? 4 : 3;
 	*offer_out = m;
 	return true;
+}
+
+/* Only one reader ever gets the ring and the page. */
+static void close_offered(struct apus_ctl_shm_route *r)
+{
+	apus_shm_segment_close_fd(&r->cells);
+	apus_shm_segment_close_fd(&r->page);
 }
 
 /* Returns APUS_SHM_POSSIBLE, or why not. */
@@ -346,11 +359,13 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 {
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
+	int rc;
 
 	if (!make_offer(p, r, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
-	return apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count) == 0 ? APUS_SHM_POSSIBLE
-									    : APUS_SHM_UNREACHABLE;
+	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
+	close_offered(r);
+	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
 }
 
 static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -376,11 +391,17 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	uint32_t quota;
 	struct apus_ctl_shm_route *r;
 
-	if (!peer)
+	if (!peer) {
+		p->shm->fell_back |= why == APUS_SHM_UNREACHABLE || why == APUS_SHM_MEMORY;
 		return to_network(p, match, why);
+	}
+	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer) ||
+	    apus_ctl_shm_must_queue(p->shm, peer, match, &writer->guid, &reader->guid))
+		return APUS_CTL_ROUTE_PENDING;
+	apus_dp_ensure_awake(w->dormant);
 	quota = w->dp->config.cache.lent_slots ? quota_of(p, w) : 0;
 	why = APUS_SHM_READERS;
-	r = quota ? new_route(p, peer, &writer->guid, &reader->guid, &why) : NULL;
+	r = quota ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;
 	if (r) {
 		r->match_id = match->id;
 		r->owner = w;
@@ -395,46 +416,71 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	return to_network(p, match, why);
 }
 
+/* All matches with one worker of a peer ring the same doorbell. Takes the descriptor if it is new. */
+static void keep_bell(struct apus_ctl_shm_peer *peer, uint32_t worker, int *fd)
+{
+	if (*fd < 0 || peer->bells_held >> worker & 1)
+		return;
+	peer->bells_held |= UINT64_C(1) << worker;
+	peer->bells[worker] = *fd;
+	*fd = -1;
+}
+
 /* The reader has what it needs, and has told where its worker sleeps. */
 void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw)
 {
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
-		    r->state != APUS_CTL_SHM_OFFERED || r->ended)
-			continue;
-		if (raw->fd_count != 1) { /* there was no room for the bell */
-			say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
-			give_up(p, r, APUS_SHM_MEMORY);
-			return;
-		}
-		r->out.bell_fd = raw->fds[0];
-		raw->fds[0] = -1;
-		r->state = APUS_CTL_SHM_READY;
-		apus_counter_add(&p->shm_counters.matches, 1);
-		mark_dirty(p, &r->writer);
+	struct apus_ctl_shm_route *r = offered_route(p->shm, peer, m);
+	const uint32_t worker = m->worker % APUS_CTL_CORES_MAX;
+
+	if (raw->fd_count == 1)
+		keep_bell(peer, worker, &raw->fds[0]);
+	if (!r || r->state != APUS_CTL_SHM_OFFERED || r->ended)
+		return;
+	if (!(peer->bells_held >> worker & 1)) { /* there was no room for the bell */
+		say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
+		give_up(p, r, APUS_SHM_MEMORY);
 		return;
 	}
+	r->out.bell_fd = peer->bells[worker];
+	r->state = APUS_CTL_SHM_READY;
+	apus_counter_add(&p->shm_counters.matches, 1);
+	mark_dirty(p, &r->writer);
 }
 
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m)
 {
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		if (!r->is_writer || r->offer != m->offer || r->peer != peer ||
-		    r->state != APUS_CTL_SHM_OFFERED)
-			continue;
+	struct apus_ctl_shm_route *r = offered_route(p->shm, peer, m);
+
+	if (r && r->state == APUS_CTL_SHM_OFFERED)
 		give_up(p, r, m->no_reader ? APUS_SHM_GONE : told(m));
+}
+
+void apus_ctl_shm_abandon(struct apus_participant *p, const struct apus_ctl_match *match,
+			  struct apus_ctl_shm_peer *peer)
+{
+	struct apus_ctl_endpoint *writer = apus_ctl_graph_endpoint_at(p->graph, match->writer);
+	struct apus_ctl_shm_route *r = route_of(p, match, true);
+
+	if ((r && r->state == APUS_CTL_SHM_READY) ||
+	    p->shm->matches[match->idx].network_id == match->id)
 		return;
-	}
+	say_none(p, peer, &writer->guid, &apus_ctl_graph_endpoint_at(p->graph, match->reader)->guid,
+		 APUS_SHM_UNREACHABLE);
+	if (r)
+		apus_ctl_shm_free_route(p->shm, r);
+	to_network(p, match, apus_ctl_shm_is_there(peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE);
+	apus_ctl_graph_mark_dirty(p->graph, writer, APUS_CTL_DIRTY_MATCHES);
 }
 
 /* NONE may have been said before the reader knew of the match. */
 void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			   const struct apus_ctl_shm_message *m)
 {
-	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 
+	apus_ctl_shm_start_endpoint(p, apus_ctl_graph_endpoint(p->graph, &m->writer));
 	if (match && p->shm->matches[match->idx].network_id == match->id)
 		say_none(p, peer, &m->writer, &m->reader, p->shm->matches[match->idx].why);
 }
@@ -442,23 +488,24 @@ void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer 
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m)
 {
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		if (!r->is_writer || r->offer != m->offer || r->peer != peer)
-			continue;
-		r->let_go = true;
-		/* Of a reader that is no more discovery will tell; one that is has begun anew. */
-		if (!r->ended && !m->no_reader)
-			renew(p, r);
-	}
+	struct apus_ctl_shm_route *r = offered_route(p->shm, peer, m);
+
+	if (!r)
+		return;
+	r->let_go = true;
+	/* Of a reader that is no more discovery will tell; one that is has begun anew. */
+	if (!r->ended && !m->no_reader)
+		renew(p, r);
 }
 
 void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_writer *writer)
 {
-	struct apus_ctl_shm_route *next;
+	const struct apus_guid guid = apus_writer_guid(writer);
+	struct apus_ctl_shm_route *r = p->shm ? apus_ctl_shm_next_route(p->shm, &guid, NULL) : NULL;
 
-	for (struct apus_ctl_shm_route *r = p->shm ? p->shm->routes : NULL; r; r = next) {
-		next = r->next;
-		if (!r->is_writer || r->owner != writer)
+	for (struct apus_ctl_shm_route *next; r; r = next) {
+		next = apus_ctl_shm_next_route(p->shm, &guid, r);
+		if (!r->is_writer)
 			continue;
 		/* The reader keeps its own mapping of what it is looking at. */
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
@@ -473,6 +520,7 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
 		  const struct apus_shm_message *raw)
 {
+	const uint64_t offsets[4] = {m->pool_offset, 0, 0, m->broadcast_offset};
 	size_t bytes[4] = {m->pool_bytes, apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
 
 	if (raw->fd_count == 0) /* there was no room for them */
@@ -484,10 +532,10 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 	bytes[2] = apus_dp_shm_page_bytes(m->quota);
 	bytes[3] = bytes[1];
 	for (uint32_t i = 0; i < raw->fd_count; i++) {
-		int rc = i == 0 && m->pool_grows
-				 ? apus_shm_area_open(&r->pool, raw->fds[0], m->pool_offset,
-						      m->pool_bytes)
-				 : apus_shm_map(raw->fds[i], bytes[i], i == 2, &r->mapped[i]);
+		int rc = i == 0 && m->pool_grows ? apus_shm_area_open(&r->pool, raw->fds[0],
+								      m->pool_offset, m->pool_bytes)
+						 : apus_shm_map_at(raw->fds[i], offsets[i],
+								   bytes[i], i == 2, &r->mapped[i]);
 
 		if (rc != 0)
 			return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
@@ -503,7 +551,17 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 	return APUS_SHM_POSSIBLE;
 }
 
-static bool accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r)
+static uint32_t worker_index(const struct apus_participant *p, const struct apus_reader *reader)
+{
+	uint32_t i = 0;
+
+	while (p->workers[i] != reader->worker)
+		i++;
+	return i;
+}
+
+/* Returns APUS_SHM_POSSIBLE, or why not. */
+static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
 	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &r->reader);
 	const struct apus_reader *reader = e && e->own ? e->own->local.owner : NULL;
@@ -511,28 +569,37 @@ static bool accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *
 					 .writer = r->writer,
 					 .reader = r->reader,
 					 .offer = r->offer};
-	int bell_fd = reader ? apus_shm_bells_add(reader->worker->bells_fd) : -1, rc;
+	int bell_fd = -1, rc;
 
-	if (bell_fd < 0)
-		return false;
-	rc = apus_ctl_shm_say(p, r->peer, &m, &bell_fd, 1);
-	close(bell_fd);
+	if (!reader)
+		return APUS_SHM_GONE;
+	m.worker = worker_index(p, reader);
+	if (!(r->peer->bells_sent >> m.worker & 1)) {
+		bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
+		if (bell_fd < 0)
+			return APUS_SHM_MEMORY;
+	}
+	rc = apus_ctl_shm_say(p, r->peer, &m, &bell_fd, bell_fd >= 0);
+	if (bell_fd >= 0)
+		close(bell_fd);
 	if (rc != 0)
-		return false;
+		return apus_ctl_shm_is_there(r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
+	r->peer->bells_sent |= UINT64_C(1) << m.worker;
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_counters.matches, 1);
-	return true;
+	return APUS_SHM_POSSIBLE;
 }
 
 static struct apus_ctl_shm_route *reader_route(const struct apus_ctl_shm *s,
 					       const struct apus_guid *writer,
 					       const struct apus_guid *reader)
 {
-	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
-		if (!r->is_writer && !r->ended && apus_guid_equal(&r->writer, writer) &&
-		    apus_guid_equal(&r->reader, reader))
-			return r;
-	return NULL;
+	struct apus_ctl_shm_route *r = NULL;
+
+	while ((r = apus_ctl_shm_next_route(s, writer, r)))
+		if (!r->is_writer && !r->ended && apus_guid_equal(&r->reader, reader))
+			break;
+	return r;
 }
 
 static enum apus_ctl_route first_in(struct apus_participant *p, const struct apus_ctl_match *match,
@@ -547,15 +614,17 @@ static enum apus_ctl_route first_in(struct apus_participant *p, const struct apu
 	/* It has been offered before we knew of the match. */
 	if (r && r->match_id == 0) {
 		r->match_id = match->id;
-		if (accept_offer(p, r))
+		why = accept_offer(p, r);
+		if (why == APUS_SHM_POSSIBLE)
 			return APUS_CTL_ROUTE_SHM;
-		why = apus_ctl_shm_is_there(r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_REFUSE); /* or the writer waits for ever */
 		apus_ctl_shm_free_route(p->shm, r);
 		return to_network(p, match, why);
 	}
 	peer = apus_dp_prefix_is_apus(&prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why) : NULL;
-	r = peer ? new_route(p, peer, &writer->guid, &reader->guid, &why) : NULL;
+	if (peer && apus_ctl_shm_stays_idle(p, match, reader, writer, peer))
+		return APUS_CTL_ROUTE_PENDING;
+	r = peer ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;
 	if (!r)
 		return to_network(p, match, why);
 	r->match_id = match->id;
@@ -569,7 +638,7 @@ static enum apus_ctl_route first_in(struct apus_participant *p, const struct apu
 static bool is_unwanted(struct apus_participant *p, const struct apus_ctl_shm_message *m)
 {
 	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &m->reader);
-	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 
 	return !e || !e->is_local || e->is_writer ||
 	       (match && p->shm->matches[match->idx].network_id == match->id);
@@ -578,7 +647,7 @@ static bool is_unwanted(struct apus_participant *p, const struct apus_ctl_shm_me
 /* Why that is so: as this side has it of the match. */
 static int why_unwanted(struct apus_participant *p, const struct apus_ctl_shm_message *m)
 {
-	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 
 	return match && p->shm->matches[match->idx].network_id == match->id
 		       ? p->shm->matches[match->idx].why
@@ -607,6 +676,7 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 	int why = APUS_SHM_REFUSED;
 	bool waiting;
 
+	peer->offered = apus_mono_now();
 	if (r && r->peer == peer && r->match_id == 0) {
 		apus_ctl_shm_free_route(p->shm, r);
 		r = NULL;
@@ -615,29 +685,31 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 		struct apus_ctl_match *match;
 
 		renew(p, r);
-		r = new_route(p, peer, &m->writer, &m->reader, &why);
-		match = match_of(p, &m->writer, &m->reader);
+		r = apus_ctl_shm_add_route(p->shm, peer, &m->writer, &m->reader, &why);
+		match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 		if (r && match)
 			r->match_id = match->id;
 	} else if (!is_unwanted(p, m) && !r) {
-		r = new_route(p, peer, &m->writer, &m->reader, &why);
+		r = apus_ctl_shm_add_route(p->shm, peer, &m->writer, &m->reader, &why);
 	} else if (r && (r->state != APUS_CTL_SHM_WAITING || r->match_id == 0)) {
 		r = NULL;
 	}
 	if (!r || is_unwanted(p, m)) {
 		refuse(p, &refused, is_unwanted(p, m) ? why_unwanted(p, m) : why);
+		apus_ctl_shm_start_peer(p, peer);
 		return;
 	}
 	waiting = r->match_id != 0;
 	why = attach(r, m, raw);
-	if (why == APUS_SHM_POSSIBLE && waiting && !accept_offer(p, r))
-		why = APUS_SHM_UNREACHABLE;
+	if (why == APUS_SHM_POSSIBLE && waiting)
+		why = accept_offer(p, r);
 	if (why == APUS_SHM_POSSIBLE) {
-		if (waiting)
+		if (apus_ctl_shm_match_of(p, &m->writer, &m->reader))
 			mark_dirty(p, &r->reader);
 		return;
 	}
 	refuse(p, &refused, why);
+	apus_ctl_shm_start_peer(p, peer);
 	give_up(p, r, why);
 }
 
@@ -645,8 +717,11 @@ void apus_ctl_shm_on_none(struct apus_participant *p, struct apus_ctl_shm_peer *
 			  const struct apus_ctl_shm_message *m)
 {
 	struct apus_ctl_shm_route *r = reader_route(p->shm, &m->writer, &m->reader);
-	const struct apus_ctl_match *match = match_of(p, &m->writer, &m->reader);
+	const struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 
+	apus_ctl_shm_start_peer(p, peer);
+	if (told(m) == APUS_SHM_MEMORY) /* it may have had no room for a doorbell */
+		peer->bells_sent = 0;
 	if (!r || r->peer != peer)
 		return;
 	if (r->state == APUS_CTL_SHM_WAITING) {
@@ -685,14 +760,26 @@ bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
 static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 		struct apus_ctl_shm_route *in, uint32_t quota, const struct apus_reader *reader)
 {
+	struct apus_ctl_shm_peer *own = &p->shm->own;
+	const uint32_t worker = worker_index(p, reader);
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
+	int why;
 
 	if (!make_offer(p, out, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
-	out->out.bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
+	why = attach(in, &m, &raw);
+	close_offered(out);
+	if (!(own->bells_held >> worker & 1)) {
+		int bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
+
+		if (bell_fd < 0)
+			return APUS_SHM_MEMORY;
+		keep_bell(own, worker, &bell_fd);
+	}
+	out->out.bell_fd = own->bells[worker];
 	out->state = in->state = APUS_CTL_SHM_READY;
-	return out->out.bell_fd < 0 ? APUS_SHM_MEMORY : attach(in, &m, &raw);
+	return why;
 }
 
 /* Gives such a match both its routes, or the network. It is never pending: what is written once
@@ -706,9 +793,11 @@ static void first_across(struct apus_participant *p, const struct apus_ctl_match
 	int why = APUS_SHM_READERS;
 
 	if (quota)
-		out = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+		out = apus_ctl_shm_add_route(p->shm, &p->shm->own, &writer->guid, &reader->guid,
+					     &why);
 	if (out)
-		in = new_route(p, &p->shm->own, &writer->guid, &reader->guid, &why);
+		in = apus_ctl_shm_add_route(p->shm, &p->shm->own, &writer->guid, &reader->guid,
+					    &why);
 	if (in) {
 		out->match_id = in->match_id = match->id;
 		out->owner = writer->own->local.owner;
@@ -734,10 +823,28 @@ static bool may_share(struct apus_participant *p, const struct apus_ctl_match *m
 	    p->shm->matches[match->idx].network_id != match->id) {
 		if (!apus_ctl_shm_crosses_workers(writer, reader))
 			return false;
-		if (!apus_ctl_domain_shm_has(p, match->id))
+		if (!apus_ctl_domain_shm_has(p, match)) {
+			apus_dp_ensure_awake(
+				((struct apus_writer *)writer->own->local.owner)->dormant);
 			first_across(p, match, writer, reader);
+		}
 	}
 	return p->shm->matches[match->idx].network_id != match->id;
+}
+
+/* Notes what a publication makes of a match. */
+static enum apus_ctl_route publish_as(struct apus_participant *p,
+				      const struct apus_ctl_match *match, enum apus_ctl_route route)
+{
+	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+
+	if (route == APUS_CTL_ROUTE_PENDING) {
+		m->pending_id = match->id;
+	} else if (m->pending_id == match->id) {
+		m->counted_id = match->id;
+		apus_ctl_shm_end_idle(p, match);
+	}
+	return route;
 }
 
 enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_match *match,
@@ -749,14 +856,14 @@ enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_ma
 	struct apus_ctl_shm_route *r;
 
 	if (!may_share(p, match, writer, reader))
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id, true);
+		return publish_as(p, match, APUS_CTL_ROUTE_NETWORK);
+	r = route_of(p, match, true);
 	if (!r)
-		return first_out(p, match, writer, reader);
+		return publish_as(p, match, first_out(p, match, writer, reader));
 	if (r->state != APUS_CTL_SHM_READY)
-		return APUS_CTL_ROUTE_PENDING;
+		return publish_as(p, match, APUS_CTL_ROUTE_PENDING);
 	*out = &r->out;
-	return APUS_CTL_ROUTE_SHM;
+	return publish_as(p, match, APUS_CTL_ROUTE_SHM);
 }
 
 enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_match *match,
@@ -767,16 +874,15 @@ enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_mat
 	struct apus_participant *p = user;
 	struct apus_ctl_shm_route *r;
 
-	if (!may_share(p, match, writer, reader))
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id, false);
-	if (!r && first_in(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK)
-		return APUS_CTL_ROUTE_NETWORK;
-	r = route_of(p->shm, match->id, false);
+	if (!may_share(p, match, writer, reader) ||
+	    (!route_of(p, match, false) &&
+	     first_in(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK))
+		return publish_as(p, match, APUS_CTL_ROUTE_NETWORK);
+	r = route_of(p, match, false);
 	if (!r || r->state != APUS_CTL_SHM_READY)
-		return APUS_CTL_ROUTE_PENDING;
+		return publish_as(p, match, APUS_CTL_ROUTE_PENDING);
 	*in_out = &r->in;
-	return APUS_CTL_ROUTE_SHM;
+	return publish_as(p, match, APUS_CTL_ROUTE_SHM);
 }
 
 /* --- ends ---------------------------------------------------------------------------------------- */
@@ -785,10 +891,13 @@ void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match)
 {
 	struct apus_participant *p = user;
 
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		if (r->match_id != match->id || r->ended)
+	apus_ctl_shm_end_promise(p, match);
+	for (int is_writer = 0; is_writer < 2; is_writer++) {
+		struct apus_ctl_shm_route *r = route_of(p, match, is_writer);
+
+		if (!r)
 			continue;
-		r->ended = true;
+		end_route(p->shm, r);
 		apus_dp_worker_wake(p->control);
 	}
 }
@@ -816,8 +925,9 @@ static void drain(struct apus_participant *p, const struct apus_ctl_shm_route *r
 static void detach(struct apus_participant *p, const struct apus_ctl_shm_route *r)
 {
 	if (r->peer == &p->shm->own)
-		apus_ctl_shm_on_detach(p, r->peer,
-				       &(struct apus_ctl_shm_message){.offer = r->offer});
+		apus_ctl_shm_on_detach(
+			p, r->peer,
+			&(struct apus_ctl_shm_message){.writer = r->writer, .offer = r->offer});
 	else
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_DETACH);
 }
@@ -851,16 +961,21 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 	return true;
 }
 
-struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apus_mono now)
+/* A reader waits longer while the peer works through its queue of offers. */
+static void extend_wait(struct apus_ctl_shm_route *r)
+{
+	const struct apus_mono later = apus_mono_add(r->peer->offered, WAIT_NS);
+
+	if (apus_mono_before(r->deadline, later))
+		r->deadline = later;
+}
+
+/* Acts on broken rings and on deadlines. Returns when to do so again. */
+static struct apus_mono scan_routes(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_mono next_look = (struct apus_mono){INT64_MAX};
 	struct apus_ctl_shm_route *next;
 
-	if (!p->shm)
-		return next_look;
-	apus_ctl_shm_serve_all(p);
-	if (p->shm->is_deaf) /* nothing tells when a descriptor is free again */
-		next_look = apus_mono_add(now, LOOK_NS);
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
 		next = r->next;
 		/* Relaxed: a flag; nothing is read because of it. */
@@ -870,6 +985,7 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 		if (r->ended && !r->is_writer && is_looked_at(r) && now.ns + LOOK_NS < next_look.ns)
 			next_look = apus_mono_add(now, LOOK_NS);
 		if (r->state == APUS_CTL_SHM_WAITING && r->match_id && !r->ended) {
+			extend_wait(r);
 			if (!apus_mono_before(now, r->deadline))
 				give_up(p, r, APUS_SHM_SILENT);
 			else if (apus_mono_before(r->deadline, next_look))
@@ -886,29 +1002,62 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	return next_look;
 }
 
+static struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
+{
+	return apus_mono_before(a, b) ? a : b;
+}
+
+struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_shm *s = p->shm;
+	struct apus_mono next = (struct apus_mono){INT64_MAX};
+
+	if (!s)
+		return next;
+	apus_ctl_shm_serve_all(p);
+	apus_ctl_shm_start_woken_readers(p);
+	if (s->is_deaf) /* nothing tells when a descriptor is free again */
+		next = apus_mono_add(now, LOOK_NS);
+	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
+		apus_ctl_shm_serve_queue(p, peer);
+		if (!peer->greeted && !apus_mono_before(now, peer->greet_due))
+			apus_ctl_shm_start_peer(p, peer);
+		else if (!peer->greeted)
+			next = earlier(next, peer->greet_due);
+	}
+	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
+		return earlier(next, s->scan_due);
+	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
+	return earlier(next, scan_routes(p, now));
+}
+
 bool apus_ctl_domain_shm_reclaim(struct apus_participant *p)
 {
+	struct apus_ctl_shm *s = p->shm;
+	struct apus_ctl_shm_route *r, *next;
 	bool left = false;
-	struct apus_ctl_shm_route *next;
 
-	if (!p->shm)
+	if (!s)
 		return false;
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = next) {
+	r = s->has_ended_routes ? s->routes : NULL;
+	s->has_ended_routes = false;
+	for (; r; r = next) {
 		next = r->next;
-		/* An offer whose writer's process has gone before we knew of the match. */
-		if (r->let_go && r->match_id == 0 && !r->is_writer)
-			r->ended = true;
-		if (r->ended)
-			left |= !release(p, r) && (r->is_writer ? r->let_go : !is_looked_at(r));
+		if (!r->ended || release(p, r))
+			continue;
+		s->has_ended_routes = true;
+		left |= r->is_writer ? r->let_go : !is_looked_at(r);
 	}
 	apus_ctl_shm_forget_peers(p);
 	return left;
 }
 
-bool apus_ctl_domain_shm_has(const struct apus_participant *p, uint64_t match_id)
+bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus_ctl_match *match)
 {
-	for (const struct apus_ctl_shm_route *r = p->shm ? p->shm->routes : NULL; r; r = r->next)
-		if (r->match_id == match_id && !r->ended)
-			return r->state == APUS_CTL_SHM_READY;
-	return false;
+	const struct apus_ctl_shm_route *r = NULL;
+
+	if (p->shm)
+		r = route_of(p, match,
+			     apus_ctl_graph_endpoint_at(p->graph, match->writer)->is_local);
+	return r && r->state == APUS_CTL_SHM_READY;
 }

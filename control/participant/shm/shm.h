@@ -9,9 +9,11 @@
 #include "control/snapshot/publish.h"
 
 struct apus_participant;
+struct apus_reader;
 struct apus_writer;
 
-/** Begins to listen, if configured. Returns 0, APUS_ENOMEM, APUS_EPERM (the directory), APUS_EIO … with a reason. */
+/** Begins to listen, if configured. Returns 0, APUS_ENOMEM, APUS_EPERM (the directory), APUS_EIO … with a reason.
+ *  With shm = auto it warns instead, returns 0 and leaves the participant without shared memory. */
 int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes);
 /** Follows the graph's slots. Returns false without memory. */
 bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots);
@@ -47,7 +49,15 @@ void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match);
  *  its lease does not run out. Under lock. */
 bool apus_ctl_domain_shm_lives(const struct apus_participant *p, const struct apus_prefix *prefix);
 /** Whether a match takes this route. */
-bool apus_ctl_domain_shm_has(const struct apus_participant *p, uint64_t match_id);
+bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus_ctl_match *match);
+/** Matches of a local endpoint that wait for their first route, and that statuses leave out. */
+uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
+				       const struct apus_ctl_endpoint *endpoint);
+/** A new writer or reader (the other is NULL) is lazily initialised: its matches may be idle. */
+void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
+				    struct apus_reader *reader);
+/** Such a reader has been initialised. `user` is the participant. Any thread, under any lock. */
+void apus_ctl_domain_shm_reader_woke(void *user);
 /** Why two endpoints, matched (`match`) or not, of this participant or not, do not take this route: enum
  *  apus_shm_reason. */
 int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_ctl_match *match,

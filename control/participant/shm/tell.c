@@ -58,9 +58,17 @@ static uint32_t count_returned(const struct apus_ctl_shm_route *r)
 	return count;
 }
 
-static bool is_reader_of(const struct apus_ctl_shm_route *r, const struct apus_writer *w)
+/* Iterates the routes from a writer to its readers. */
+static struct apus_ctl_shm_route *next_reader(const struct apus_participant *p,
+					      const struct apus_writer *w,
+					      const struct apus_ctl_shm_route *after)
 {
-	return r->is_writer && r->owner == w;
+	const struct apus_guid guid = apus_writer_guid(w);
+	struct apus_ctl_shm_route *r = apus_ctl_shm_next_route(p->shm, &guid, after);
+
+	while (r && !r->is_writer)
+		r = apus_ctl_shm_next_route(p->shm, &guid, r);
+	return r;
 }
 
 /* Slots of a writer that are in use, not counting those whose tickets have all been returned. */
@@ -70,8 +78,8 @@ static uint32_t count_used(const struct apus_participant *p, const struct apus_w
 	uint32_t *returned = calloc((size_t)cache->slots_used + 1, sizeof(*returned));
 	uint32_t count = apus_dp_cache_slots_in_use(cache);
 
-	for (const struct apus_ctl_shm_route *r = p->shm->routes; r && returned; r = r->next)
-		for (uint32_t i = 0; is_reader_of(r, w) && i < r->out.held.words; i++)
+	for (const struct apus_ctl_shm_route *r = NULL; returned && (r = next_reader(p, w, r));)
+		for (uint32_t i = 0; i < r->out.held.words; i++)
 			for (uint64_t bits = returned_of(r, i); bits; bits &= bits - 1) {
 				uint32_t slot =
 					r->out.slots[64 * i + (uint32_t)__builtin_ctzll(bits)];
@@ -136,11 +144,8 @@ static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *r
 {
 	const struct apus_dp_pool *pool = &w->dp->cache.pool;
 	struct apus_ctl_shm_report_row *row;
-	bool is_shared = false;
 
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-		is_shared |= is_reader_of(r, w);
-	row = is_shared ? new_row(report, max, APUS_HOST_POOL, w->topic) : NULL;
+	row = next_reader(p, w, NULL) ? new_row(report, max, APUS_HOST_POOL, w->topic) : NULL;
 	if (!row)
 		return;
 	apus_dp_worker_take_turn(w->worker);
@@ -151,9 +156,8 @@ static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *r
 	row->slots = w->dp->cache.slot_count;
 	row->slots_used = count_used(p, w);
 	report->bytes += row->bytes;
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next)
-		if (is_reader_of(r, w))
-			add_route(report, max, r, w->topic);
+	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
+		add_route(report, max, r, w->topic);
 	apus_dp_worker_end_turn(w->worker);
 }
 
@@ -245,11 +249,7 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 		out->bytes += r->cells.bytes + r->page.bytes;
 	}
 	for (const struct apus_writer *w = p->writers; w; w = w->next) {
-		const struct apus_ctl_shm_route *r = p->shm->routes;
-
-		while (r && !is_reader_of(r, w))
-			r = r->next;
-		if (!r)
+		if (!next_reader(p, w, NULL))
 			continue;
 		out->pools++;
 		apus_dp_worker_take_turn(w->worker);

@@ -8,6 +8,7 @@
  * sleep, and is woken by whoever gives the lock up.
  */
 #include "control/participant/core/participant.h"
+#include "control/participant/shm/shm.h"
 
 #include "base/error.h"
 #include "dataplane/api/observe.h"
@@ -21,11 +22,11 @@
 
 /* Which kinds of a writer or reader the difference between two looks of control amounts to. */
 static uint32_t changed_kinds(const struct apus_ctl_endpoint *e,
-			      const struct apus_dp_graph_status *before)
+			      const struct apus_dp_graph_status *before, uint32_t unsettled)
 {
 	uint32_t kinds = 0;
 
-	if (e->own->transitions != before->transitions)
+	if (e->own->transitions - unsettled != before->transitions)
 		kinds |= APUS_STATUS_PUBLICATION_MATCHED | APUS_STATUS_SUBSCRIPTION_MATCHED;
 	if (e->own->incompatible_total != before->incompatible)
 		kinds |= APUS_STATUS_OFFERED_INCOMPATIBLE_QOS |
@@ -39,19 +40,20 @@ void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, u
 {
 	struct apus_dp_board *board = endpoint->own->local.board;
 	struct apus_dp_graph_status s;
-	uint32_t kinds;
+	uint32_t kinds, unsettled;
 
-	(void)user;
 	(void)dirty;
 	if (!board)
 		return;
 	apus_dp_board_mine(board, &s);
-	kinds = changed_kinds(endpoint, &s);
+	/* An application may write as soon as it learns of a match, so the match must have a route. */
+	unsettled = apus_ctl_domain_shm_unsettled(user, endpoint);
+	kinds = changed_kinds(endpoint, &s, unsettled);
 	if (!kinds)
 		return;
-	s.current = endpoint->match_count;
-	s.total = endpoint->own->matched_total;
-	s.transitions = endpoint->own->transitions;
+	s.current = endpoint->match_count - unsettled;
+	s.total = endpoint->own->matched_total - unsettled;
+	s.transitions = endpoint->own->transitions - unsettled;
 	s.incompatible = endpoint->own->incompatible_total;
 	s.inconsistent = endpoint->own->inconsistent_topics;
 	s.last_policy = endpoint->own->incompatible_policy;

@@ -98,7 +98,7 @@ static void leaving_shared_memory_is_logged(void **state)
 	make_writer(pair.w, "Orders", &order_type, reliable_qos());
 	make_reader(&pair, "Orders", &order_type, reliable_qos());
 	make_reader(&pair, "Orders", &order_type, reliable_qos());
-	await_warning(&pair, "topic \"Orders\" uses the network in place of shared memory");
+	await_warning(&pair, "(first on topic \"Orders\"); using the network");
 	assert_true(times_logged("shm.readers"));
 	route_close(&pair);
 }

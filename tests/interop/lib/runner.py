@@ -124,6 +124,8 @@ def main(description="Runs the interoperability tests.", prefix=""):
     Paths.build = os.path.abspath(options.build)
     Paths.peers = os.path.abspath(options.peers or options.build)
     Paths.shm = options.shm
+    # The cases are about the network, unless their command lines ask for shared memory.
+    os.environ["APUS_SHM"] = "off"
     Process.stall_s = options.stall / 1000
     if options.keep:
         Paths.keep = os.path.abspath(options.keep)

@@ -24,6 +24,7 @@ static struct apus_participant *join(const struct blob_options *o)
 
 	snprintf(domain, sizeof(domain), "%d", o->domain);
 	must(apus_config_set(config, "domain", domain, NULL, 0), "domain");
+	must(apus_config_set(config, "shm", "off", NULL, 0), "shm");
 	for (int i = 0; i < o->setting_count; i++) {
 		char *key = strdup(o->settings[i]), *value = key ? strchr(key, '=') : NULL;
 

@@ -141,6 +141,7 @@ static void open_participant(struct peer *p)
 	snprintf(domain, sizeof(domain), "%d", o->domain);
 	must(apus_config_set(c, "domain", domain, why, sizeof(why)), why);
 	must(apus_config_set(c, "interfaces", o->interface, why, sizeof(why)), why);
+	must(apus_config_set(c, "shm", "off", why, sizeof(why)), why);
 	must(apus_config_set(c, "worker.idle", "block", why, sizeof(why)), why);
 	if (o->lease_s > 0) {
 		snprintf(text, sizeof(text), "%.0fms", o->lease_s * 1e3);

@@ -85,6 +85,7 @@ static struct apus_participant *join(const char *const settings[][2])
 	struct apus_participant *p = NULL;
 	char why[256] = "";
 
+	assert_int_equal(apus_config_set(config, "shm", "off", NULL, 0), 0);
 	for (; (*settings)[0]; settings++)
 		assert_int_equal(apus_config_set(config, (*settings)[0], (*settings)[1], NULL, 0),
 				 0);

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Matches that will use shared memory, and have none yet.
+ *
+ * A ring costs mappings, system calls and messages, and most matches of a large graph never carry a
+ * sample. With shm = auto, the match of a lazily initialised endpoint therefore begins idle: it
+ * counts as matched, and is in no snapshot. Any of these starts the usual set-up (shm.c):
+ *
+ *   - The writer's first write, which waits until the match has a route.
+ *   - The reader's initialisation. The reader then sends WAITS, which the writer answers.
+ *   - A message about the match from the other side, where the match is not idle.
+ *
+ * An idle reader sends nothing, so it must learn when a writer has chosen the network. A writer says
+ * so with NONE, which may arrive before the reader knows the match. After any NONE, and after any
+ * trouble with the link, no reader stays idle for that peer.
+ */
+#include "control/participant/shm/internal.h"
+
+/* The longest time for which a first write waits for the reader's process. */
+#define FIRST_WRITE_NS (250 * APUS_NS_PER_MS)
+
+static struct apus_dp_idle_matches *idle_of(const struct apus_ctl_endpoint *e)
+{
+	return e->is_writer ? &((struct apus_writer *)e->own->local.owner)->idle
+			    : &((struct apus_reader *)e->own->local.owner)->idle;
+}
+
+static uint32_t idle_count(const struct apus_ctl_endpoint *e)
+{
+	/* Relaxed: only holders of the participant's lock write it. */
+	return atomic_load_explicit(&idle_of(e)->count, memory_order_relaxed);
+}
+
+static void add(_Atomic uint32_t *count, int amount)
+{
+	/* Relaxed: a number to look at; nothing is published with it. */
+	atomic_fetch_add_explicit(count, (uint32_t)amount, memory_order_relaxed);
+}
+
+/* An idle match has one local endpoint. */
+static struct apus_ctl_endpoint *local_end(const struct apus_participant *p,
+					   const struct apus_ctl_match *match)
+{
+	struct apus_ctl_endpoint *writer = apus_ctl_graph_endpoint_at(p->graph, match->writer);
+
+	return writer->is_local ? writer : apus_ctl_graph_endpoint_at(p->graph, match->reader);
+}
+
+static bool may_idle(const struct apus_ctl_endpoint *local, const struct apus_ctl_endpoint *remote,
+		     const struct apus_ctl_shm_peer *peer)
+{
+	if (!idle_of(local)->is_allowed)
+		return false;
+	if (local->is_writer)
+		return true;
+	return !peer->is_eager && remote->record->qos.lease_ns == APUS_INFINITE_NS &&
+	       !apus_dp_dormant_is_awake(((struct apus_reader *)local->own->local.owner)->dormant);
+}
+
+bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_match *match,
+			     const struct apus_ctl_endpoint *local,
+			     const struct apus_ctl_endpoint *remote,
+			     const struct apus_ctl_shm_peer *peer)
+{
+	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+
+	if (!may_idle(local, remote, peer))
+		return false;
+	if (m->promised_id != match->id) {
+		m->promised_id = m->counted_id = match->id;
+		m->is_idle = true;
+		add(&idle_of(local)->promised, 1);
+		add(&idle_of(local)->count, 1);
+	}
+	return true;
+}
+
+void apus_ctl_shm_end_idle(struct apus_participant *p, const struct apus_ctl_match *match)
+{
+	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+
+	if (m->is_idle)
+		add(&idle_of(local_end(p, match))->count, -1);
+	m->is_idle = false;
+}
+
+void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_match *match)
+{
+	apus_ctl_shm_end_idle(p, match);
+	if (p->shm->matches[match->idx].promised_id == match->id)
+		add(&idle_of(local_end(p, match))->promised, -1);
+}
+
+void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e)
+{
+	if (!e || !e->is_local || e->is_builtin || !idle_of(e)->is_allowed)
+		return;
+	idle_of(e)->is_allowed = false;
+	if (idle_count(e) > 0)
+		apus_ctl_graph_mark_dirty(p->graph, e, APUS_CTL_DIRTY_MATCHES);
+}
+
+void apus_ctl_shm_start_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
+{
+	if (peer->is_eager)
+		return;
+	peer->is_eager = true;
+	for (struct apus_reader *r = p->readers; r; r = r->next)
+		if (idle_count(r->endpoint) > 0)
+			apus_ctl_graph_mark_dirty(p->graph, r->endpoint, APUS_CTL_DIRTY_MATCHES);
+}
+
+void apus_ctl_domain_shm_reader_woke(void *user)
+{
+	struct apus_participant *p = user;
+
+	/* Release: pairs with the acquire below; control finds the reader initialised. */
+	if (!atomic_exchange_explicit(&p->shm->has_woken_readers, true, memory_order_release))
+		apus_dp_worker_wake(p->control);
+}
+
+void apus_ctl_shm_start_woken_readers(struct apus_participant *p)
+{
+	/* Acquire: pairs with the release above. */
+	if (!atomic_exchange_explicit(&p->shm->has_woken_readers, false, memory_order_acquire))
+		return;
+	for (struct apus_reader *r = p->readers; r; r = r->next)
+		if (apus_dp_dormant_is_awake(r->dormant))
+			apus_ctl_shm_start_endpoint(p, r->endpoint);
+}
+
+/* Gives idle matches to the network: all of them, or those with peers that are known to be slow. */
+static void stop_waiting(struct apus_participant *p, struct apus_ctl_endpoint *writer, bool all)
+{
+	const struct apus_ctl_match *m = NULL;
+
+	while ((m = apus_ctl_graph_next_match(p->graph, writer, m))) {
+		const struct apus_prefix prefix =
+			apus_guid_prefix(&apus_ctl_graph_endpoint_at(p->graph, m->reader)->guid);
+		struct apus_ctl_shm_peer *peer = apus_ctl_shm_find_peer(p->shm, &prefix);
+
+		if (!p->shm->matches[m->idx].is_idle || !peer || !(all || peer->is_overdue))
+			continue;
+		peer->is_overdue = true;
+		apus_ctl_shm_abandon(p, m, peer);
+	}
+}
+
+static void before_first_write(struct apus_writer *w)
+{
+	struct apus_participant *p = w->participant;
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), FIRST_WRITE_NS);
+
+	pthread_mutex_lock(&p->lock);
+	apus_ctl_shm_start_endpoint(p, w->endpoint);
+	/* A match that control has not published yet must not miss this write either. */
+	apus_ctl_domain_changed(p);
+	while (idle_count(w->endpoint) > 0) {
+		stop_waiting(p, w->endpoint, !apus_mono_before(apus_mono_now(), deadline));
+		apus_ctl_domain_changed(p);
+		if (idle_count(w->endpoint) == 0)
+			break;
+		if (!apus_ctl_domain_shm_deliver(p))
+			apus_dp_worker_wake(p->control);
+		pthread_mutex_unlock(&p->lock);
+		apus_dp_pass_time(w->worker);
+		pthread_mutex_lock(&p->lock);
+	}
+	/* Release: pairs with the acquire in apus_dp_before_write(); the snapshot is published. */
+	atomic_store_explicit(&w->before_write, NULL, memory_order_release);
+	pthread_mutex_unlock(&p->lock);
+}
+
+void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
+				    struct apus_reader *reader)
+{
+	if (!p->shm)
+		return;
+	if (reader) {
+		reader->idle.is_allowed = true;
+		return;
+	}
+	writer->idle.is_allowed = true;
+	/* Relaxed: no other thread knows the writer yet. */
+	atomic_store_explicit(&writer->before_write, before_first_write, memory_order_relaxed);
+}
+
+uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
+				       const struct apus_ctl_endpoint *e)
+{
+	const struct apus_ctl_match *m = NULL;
+	uint32_t count = 0;
+
+	while (p->shm && !e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m)))
+		count += p->shm->matches[m->idx].pending_id == m->id &&
+			 p->shm->matches[m->idx].counted_id != m->id;
+	return count;
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: with default settings samples go through shared memory, idle matches cost none of it, and no
+ * sample is lost on the way from an idle match to a ring or to the network.
+ * Method: two participants with library threads. Each test writes once, as early as an application
+ * may, and expects that sample.
+ */
+#include "tests/api/defaults/support.h"
+
+#include <dirent.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+#define MANY 250
+
+static struct apus_participant *sender, *receiver;
+static struct apus_writer *writers[MANY];
+static struct apus_reader *readers[MANY];
+
+static void match(uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		writers[i] = writer_on(sender, i);
+		readers[i] = reader_on(receiver, i);
+	}
+	for (uint32_t i = 0; i < count; i++)
+		AWAIT(apus_writer_matched(writers[i]) == 1 && apus_reader_matched(readers[i]) == 1);
+}
+
+static int open_pair(void **state)
+{
+	sender = join(NULL, NULL);
+	receiver = join(NULL, NULL);
+	return begin_logging(state);
+}
+
+static int close_pair(void **state)
+{
+	(void)state;
+	return apus_participant_destroy(sender) | apus_participant_destroy(receiver);
+}
+
+static void a_match_is_idle_until_the_first_write(void **state)
+{
+	(void)state;
+	match(10);
+	assert_int_equal(participant_stat(sender, "shm.matches"), 0);
+	for (uint32_t i = 0; i < 2; i++) {
+		put(writers[i], i);
+		assert_int_equal(apus_writer_matched(writers[i]), 1);
+		expect_sample(readers[i], i);
+		assert_int_equal(apus_reader_matched(readers[i]), 1);
+	}
+	assert_int_equal(participant_stat(sender, "shm.matches"), 2);
+	assert_int_equal(route_writer_stat(writers[0], "writer.data"), 0);
+
+	apus_reader_destroy(readers[5]);
+	apus_writer_destroy(writers[6]);
+	AWAIT(apus_writer_matched(writers[5]) == 0 && apus_reader_matched(readers[6]) == 0);
+	assert_int_equal(times_logged(""), 0);
+}
+
+static void a_reader_in_use_gets_its_ring_beforehand(void **state)
+{
+	struct apus_liveliness_status liveliness;
+
+	(void)state;
+	match(1);
+	assert_true(apus_reader_liveliness_status(readers[0], NULL, &liveliness) >= 0);
+	assert_int_equal(liveliness.alive, 1);
+	AWAIT(participant_stat(sender, "shm.matches") == 1);
+	put(writers[0], 7);
+	expect_sample(readers[0], 7);
+}
+
+/* The writer is in use, so its next match is not idle. */
+static void the_matched_status_waits_for_the_route(void **state)
+{
+	struct apus_matched_status status;
+
+	(void)state;
+	for (uint32_t i = 0; i < 20; i++) {
+		const int64_t end = route_now() + PATIENCE_NS;
+
+		writers[i] = writer_on(sender, i);
+		put(writers[i], 0);
+		readers[i] = reader_on(receiver, i);
+		do
+			assert_true(apus_writer_matched_status(writers[i], NULL, &status) >= 0);
+		while (status.current == 0 && route_now() < end);
+		put(writers[i], 1);
+		expect_sample(readers[i], 1);
+	}
+}
+
+static int count_descriptors(void)
+{
+	DIR *dir = opendir("/proc/self/fd");
+	int count = 0;
+
+	assert_non_null(dir);
+	while (readdir(dir))
+		count++;
+	closedir(dir);
+	return count;
+}
+
+/* The readers are in use, so all offers are due at once. */
+static void descriptors_follow_peers(void **state)
+{
+	const int before = count_descriptors();
+	struct apus_liveliness_status liveliness;
+	struct rlimit usual;
+
+	(void)state;
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){256, usual.rlim_max}), 0);
+	match(MANY);
+	for (uint32_t i = 0; i < MANY; i++)
+		assert_true(apus_reader_liveliness_status(readers[i], NULL, &liveliness) >= 0);
+	AWAIT(participant_stat(sender, "shm.matches") + participant_stat(sender, "shm.fallbacks") ==
+	      MANY);
+	for (uint32_t i = 0; i < MANY; i++) {
+		put(writers[i], i);
+		expect_sample(readers[i], i);
+	}
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+	assert_int_equal(participant_stat(sender, "shm.matches"), MANY);
+	assert_in_range(count_descriptors() - before, 1, 50);
+}
+
+static void a_refused_idle_match_uses_the_network(void **state)
+{
+	for (int side = 0; side < 2; side++) {
+		sender = join(side == 0 ? "shm.matches" : NULL, "1");
+		receiver = join(side == 1 ? "shm.matches" : NULL, "1");
+		begin_logging(state);
+		match(6);
+		for (uint32_t i = 0; i < 6; i += 2) {
+			put(writers[i], i);
+			expect_sample(readers[i], i);
+		}
+		assert_int_equal(participant_stat(sender, "shm.matches"), 1);
+		assert_in_range(times_logged("not through shared memory: there are too many"), 1,
+				2);
+		close_pair(state);
+	}
+}
+
+static int read_two_topics(void)
+{
+	receiver = join(NULL, NULL);
+	readers[0] = reader_on(receiver, 0);
+	readers[1] = reader_on(receiver, 2);
+	expect_sample(readers[0], 5);
+	expect_sample(readers[1], 6);
+	return apus_participant_destroy(receiver);
+}
+
+static void a_first_write_gives_up_on_a_stopped_reader(void **state)
+{
+	pid_t child = fork();
+	int status;
+
+	(void)state;
+	if (child == 0)
+		_exit(read_two_topics());
+	sender = join(NULL, NULL);
+	writers[0] = writer_on(sender, 0);
+	writers[1] = writer_on(sender, 2);
+	AWAIT(apus_writer_matched(writers[0]) == 1 && apus_writer_matched(writers[1]) == 1);
+	kill(child, SIGSTOP);
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	put(writers[0], 5);
+	put(writers[1], 6);
+	kill(child, SIGCONT);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	assert_int_equal(participant_stat(sender, "shm.fallbacks.unreachable"), 2);
+	apus_participant_destroy(sender);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_first_write_gives_up_on_a_stopped_reader),
+		cmocka_unit_test_setup_teardown(a_match_is_idle_until_the_first_write, open_pair,
+						close_pair),
+		cmocka_unit_test_setup_teardown(a_reader_in_use_gets_its_ring_beforehand, open_pair,
+						close_pair),
+		cmocka_unit_test_setup_teardown(the_matched_status_waits_for_the_route, open_pair,
+						close_pair),
+		cmocka_unit_test_setup_teardown(descriptors_follow_peers, open_pair, close_pair),
+		cmocka_unit_test(a_refused_idle_match_uses_the_network),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
