@@ -2,6 +2,8 @@
 /* Requests and acknowledgements of a reader, and when they leave (RTPS 2.5 §8.4.12.2). */
 #include "dataplane/reader/internal.h"
 
+#include "wire/rtps/quirks.h"
+
 #include <stddef.h>
 
 /* Requests for the same holes are at least this far apart: what was asked for may be on its way. */
@@ -100,7 +102,7 @@ static void recall(struct apus_dp_reader_state *s)
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_acknack a = {.reader = r->eid, .writer = s->eid, .count = ++s->ack_count};
 
-	if (s->addr.family && s->prefix.bytes[0] == 0x01 && s->prefix.bytes[1] == 0x0f &&
+	if (s->addr.family && apus_wire_prefix_has(&s->prefix, APUS_QUIRK_FORGETS_ACKED) &&
 	    apus_wire_acknack(
 		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, APUS_DP_ACKNACK_BYTES),
 		    &a) == 0)

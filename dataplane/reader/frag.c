@@ -14,6 +14,8 @@
  */
 #include "dataplane/reader/internal.h"
 
+#include "wire/rtps/quirks.h"
+
 /* The smallest fragments in which a sample of the largest size is accepted. */
 #define FRAGMENT_BYTES_MIN 256
 /* A slot may always be this large, or so many times the bytes that have arrived. */
@@ -414,12 +416,6 @@ void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state)
 	}
 }
 
-/* Fast DDS sends large samples from a thread of its own and heartbeats from another, by a timer. */
-static bool heartbeats_aside(const struct apus_prefix *p)
-{
-	return p->bytes[0] == 0x01 && p->bytes[1] == 0x0f;
-}
-
 /* What was asked for last may still come. */
 static bool is_under_way(const struct apus_dp_assembly *a, struct apus_mono now)
 {
@@ -491,7 +487,7 @@ void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_se
 	struct apus_dp_reader *r = state->reader;
 	bool asks = false;
 
-	if (heartbeats_aside(&state->prefix))
+	if (apus_wire_prefix_has(&state->prefix, APUS_QUIRK_HEARTBEATS_ASIDE))
 		return;
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
