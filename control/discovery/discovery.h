@@ -269,6 +269,8 @@ struct apus_ctl_address {
 uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *discovery,
 				      const struct apus_ctl_participant *participant,
 				      struct apus_ctl_address out[APUS_CTL_ADDRESSES_MAX]);
+/** Counts the times that an address was validated. */
+uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *discovery);
 /** True once the participant has proved that it receives at its address. */
 bool apus_ctl_discovery_proved(const struct apus_ctl_discovery *discovery,
 			       const struct apus_ctl_participant *participant);

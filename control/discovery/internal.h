@@ -111,6 +111,7 @@ struct apus_ctl_discovery {
 	int64_t backoff_ns;              /* for that crowd, as of the last turn */
 	struct departure departures[DEPARTURES_MAX]; /* a ring of the latest */
 	uint32_t departure_count;
+	uint64_t validation_count;
 	uint32_t burst_left;
 	uint64_t random;
 	bool any_refused;              /* some peer has a refused record */

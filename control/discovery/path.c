@@ -193,6 +193,7 @@ void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
 {
 	char old_text[APUS_LOCATOR_TEXT_BYTES], new_text[APUS_LOCATOR_TEXT_BYTES];
 
+	d->validation_count++;
 	if (!p->proof.family) {
 		d->last_handshake = now;
 	} else if (!apus_dp_addr_equal(&p->proof, &p->metatraffic)) {
@@ -278,6 +279,11 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 		begin_trial(d, p, first, now);
 	else if (path->count > 1)
 		d->next_path = earlier(d->next_path, path->due);
+}
+
+uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *d)
+{
+	return d->validation_count;
 }
 
 uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *d,

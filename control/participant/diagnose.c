@@ -316,7 +316,10 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 		       "`addresses.deny`");
 	else if (!apus_ctl_discovery_proved(d->p->discovery, peer))
 		fix_firewall(d, "on both hosts");
-	find(d, name_of(peer, name), "%s", count ? list : "announces no address that may be used");
+	find(d, name_of(peer, name), "%s%s", count ? list : "announces no address that may be used",
+	     apus_ctl_mtu_is_narrow(d->p, &peer->proof)
+		     ? "; gets small datagrams, because it has not answered one of our MTU"
+		     : "");
 }
 
 static void check_peers(struct diagnosis *d)

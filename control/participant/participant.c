@@ -72,27 +72,6 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->sqpoll_core = p->config.uring_sqpoll;
 }
 
-/* Largest piece of a payload that fits one packet on every interface: less IPv4 (20; IPv6: 40), UDP (8), RTPS
- * header (20), INFO_DST (16), INFO_TS (12), DATA_FRAG (36) and inline QoS with key hash, status and sentinel (44). */
-static uint32_t fragment_bytes(const struct apus_participant *p)
-{
-	uint32_t bytes = 64000, heads = p->config.ipv6 ? 176 : 156;
-
-	if (p->config.fragment_bytes >= 0)
-		return (uint32_t)p->config.fragment_bytes & ~3u;
-	for (size_t i = 0; i < p->interface_count; i++) {
-		uint32_t mtu = p->interfaces[i].mtu_bytes ? p->interfaces[i].mtu_bytes : 1500;
-
-		if (p->interfaces[i].loopback && p->net.unused.absent_count)
-			mtu = 1500; /* stands in for an interface that is still to come */
-		if (mtu < 576)
-			mtu = 576;
-		if (mtu - heads < bytes)
-			bytes = (mtu - heads) & ~3u;
-	}
-	return bytes;
-}
-
 /* A thread that sleeps when idle is woken for each burst, which takes longer than touching a page for the first
  * time: its memory need not be touched before. */
 static bool is_lazy(const struct apus_participant *p, bool is_control)
@@ -117,7 +96,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.heartbeat_ns = p->config.heartbeat_period_ns,
 		/* Discovery waits for nobody, and gives nobody up. */
 		.demote_ns = is_control ? 0 : p->config.demote_ns,
-		.fragment_bytes = fragment_bytes(p),
+		.fragment_bytes = apus_ctl_mtu_fragment_bytes(p, is_control),
 		.pace_bytes = p->config.pace_bytes,
 		.ack_delay_ns = p->config.ack_delay_ns,
 		.nack_delay_ns = is_control ? 0 : p->config.nack_delay_ns,
@@ -437,6 +416,9 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
+	alive = apus_ctl_mtu_turn(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_domain_shm_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -566,7 +548,9 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	if (rc != 0)
 		return rc;
 	apus_ctl_domain_make_self(p);
-	rc = apus_ctl_backlog_open(p);
+	rc = apus_ctl_mtu_open(p);
+	if (rc == 0)
+		rc = apus_ctl_backlog_open(p);
 	if (rc == 0)
 		rc = apus_ctl_domain_open_types(p);
 	if (rc == 0)
@@ -604,6 +588,7 @@ static void close_parts(struct apus_participant *p)
 		apus_dp_worker_destroy(p->workers[i]);
 	apus_dp_worker_destroy(p->control);
 	apus_ctl_bundle_close(p);
+	apus_ctl_mtu_close(p);
 	apus_ctl_peers_close(p);
 	apus_ctl_domain_shm_close(p);
 	apus_ctl_domain_close_port(p);

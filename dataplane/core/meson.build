@@ -6,6 +6,7 @@ dataplane_sources += files(
   'deadlines.c',
   'keyplan.c',
   'out.c',
+  'rate_limit.c',
   'pool.c',
   'registry.c',
   'shm_in.c',

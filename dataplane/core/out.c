@@ -22,6 +22,7 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 				  : APUS_DP_OUT_COPY_BYTES;
 	out->packet_bytes = packet_bytes;
 	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
+	out->mtu = (struct apus_dp_path_mtu){.piece_bytes = UINT32_MAX, .piece_count = 1};
 	out->count = 0;
 	out->used = 0;
 	out->open = false;
@@ -209,23 +210,9 @@ static void refer_payload(struct apus_dp_out *out, const uint8_t *payload,
 		ticket->burst = out->bursts;
 }
 
-void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
-		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
-{
-	bool copy =
-		place_payload(out, to, dest, timestamp, data->payload_bytes, &data->qos, ticket);
-	const uint8_t *payload = data->payload;
-
-	if (!copy)
-		data->payload = NULL;
-	if (apus_wire_data(&out->builder, data) == 0 && !copy)
-		refer_payload(out, payload, ticket);
-}
-
-void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
-		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
+static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
+		     const struct apus_prefix *dest, struct apus_wall timestamp,
+		     struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
 {
 	bool copy =
 		place_payload(out, to, dest, timestamp, frag->payload_bytes, &frag->qos, ticket);
@@ -234,5 +221,80 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 	if (!copy)
 		frag->payload = NULL;
 	if (apus_wire_data_frag(&out->builder, frag) == 0 && !copy)
+		refer_payload(out, payload, ticket);
+}
+
+/* Sends each piece of `whole` in a datagram of its own. */
+static void put_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
+		       const struct apus_prefix *dest, struct apus_wall timestamp,
+		       const struct apus_wire_data_frag_out *whole)
+{
+	const uint32_t size = out->mtu.piece_bytes;
+
+	for (uint32_t at = 0; at < whole->payload_bytes; at += size) {
+		struct apus_wire_data_frag_out piece = *whole;
+
+		piece.first += at / size;
+		piece.count = 1;
+		piece.fragment_bytes = (uint16_t)size;
+		piece.payload += at;
+		piece.payload_bytes =
+			whole->payload_bytes - at < size ? whole->payload_bytes - at : size;
+		put_frag(out, to, dest, timestamp, &piece, NULL);
+	}
+}
+
+void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
+		      const struct apus_prefix *dest, struct apus_wall timestamp,
+		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
+{
+	const struct apus_dp_path_mtu *mtu = &out->mtu;
+
+	if (mtu->piece_count > 1) {
+		frag->first = (frag->first - 1) * mtu->piece_count + 1;
+		frag->count = (uint16_t)((frag->payload_bytes - 1) / mtu->piece_bytes + 1);
+		frag->fragment_bytes = (uint16_t)mtu->piece_bytes;
+	}
+	if (frag->count > 1 && !apus_dp_path_is_wide(mtu, to))
+		put_pieces(out, to, dest, timestamp, frag);
+	else
+		put_frag(out, to, dest, timestamp, frag, ticket);
+}
+
+/* Returns false, and sends nothing, if the host takes the sample in one datagram. */
+static APUS_NOINLINE bool put_in_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					const struct apus_prefix *dest, struct apus_wall timestamp,
+					const struct apus_wire_data_out *data)
+{
+	const struct apus_wire_data_frag_out whole = {.reader = data->reader,
+						      .writer = data->writer,
+						      .seq = data->seq,
+						      .first = 1,
+						      .sample_bytes = data->payload_bytes,
+						      .payload = data->payload,
+						      .payload_bytes = data->payload_bytes,
+						      .key_only = data->key_only,
+						      .qos = data->qos};
+
+	if (apus_dp_path_is_wide(&out->mtu, to))
+		return false;
+	put_pieces(out, to, dest, timestamp, &whole);
+	return true;
+}
+
+void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
+		      const struct apus_prefix *dest, struct apus_wall timestamp,
+		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
+{
+	const uint8_t *payload = data->payload;
+	bool copy;
+
+	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
+	    put_in_pieces(out, to, dest, timestamp, data))
+		return;
+	copy = place_payload(out, to, dest, timestamp, data->payload_bytes, &data->qos, ticket);
+	if (!copy)
+		data->payload = NULL;
+	if (apus_wire_data(&out->builder, data) == 0 && !copy)
 		refer_payload(out, payload, ticket);
 }

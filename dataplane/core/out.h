@@ -14,6 +14,7 @@
 #ifndef APUS_DATAPLANE_OUT_H
 #define APUS_DATAPLANE_OUT_H
 
+#include "dataplane/core/path_mtu.h"
 #include "dataplane/io/transport.h"
 #include "wire/rtps/message.h"
 
@@ -58,6 +59,7 @@ struct apus_dp_out {
 	uint32_t packet_bytes; /* so many fit one packet: a longer datagram is not attached */
 	uint32_t arena_bytes;  /* so much of the arena is used; at least one datagram */
 	uint32_t used;         /* bytes of the arena that closed datagrams take */
+	struct apus_dp_path_mtu mtu;
 	_Alignas(8) uint8_t arena[APUS_DP_OUT_ARENA_BYTES];
 };
 

@@ -32,7 +32,7 @@ struct destination {
 	struct chunk *head, *tail;
 	size_t chunk_count;
 	struct apus_mono progress; /* when the queue last accepted a datagram */
-	bool has_warned;
+	bool is_overloaded;
 };
 
 struct apus_dp_backlog {
@@ -112,6 +112,8 @@ int apus_dp_backlog_attach(struct apus_dp_queue *q, const struct apus_dp_backlog
 	if (!b)
 		return APUS_ENOMEM;
 	b->config = *config;
+	if (!config->counters)
+		b->config.counters = &q->counters;
 	b->chunk_max = (config->max_bytes + CHUNK_BYTES - 1) / CHUNK_BYTES;
 	if (!config->preallocate)
 		return 0;
@@ -164,15 +166,15 @@ bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus
 
 static void drop(struct apus_dp_queue *q, struct destination *d)
 {
+	const struct apus_dp_backlog_config *config = &q->backlog->config;
 	const uint8_t *ip = d->host.family == AF_INET6 ? d->host.ip : d->host.ip + 12;
 	char text[INET6_ADDRSTRLEN];
 
-	apus_counter_add(&q->counters.tx_dropped, 1);
-	apus_warn_once(
-		&d->has_warned,
-		"the link to %s is slower than the writers, and datagrams for it are dropped; "
-		"write less, or set a rate limit",
-		inet_ntop(d->host.family, ip, text, sizeof(text)));
+	apus_counter_add(&config->counters->tx_dropped, 1);
+	apus_warn_once(&d->is_overloaded, "%s %s is slower than the %s, and datagrams are dropped",
+		       config->is_rate_limit ? "the rate limit towards" : "the link to",
+		       inet_ntop(d->host.family, ip, text, sizeof(text)),
+		       config->is_rate_limit ? "writer" : "writers");
 }
 
 /* Copies a datagram to the end of its destination's list. Returns false if it was dropped. */
@@ -184,7 +186,7 @@ static bool keep(struct apus_dp_queue *q, struct destination *d, const struct ap
 
 	for (unsigned i = 0; i < tx->iov_count; i++)
 		length += tx->iov[i].iov_len;
-	if (length > APUS_DP_DATAGRAM_MAX_BYTES ||
+	if (length > APUS_DP_DATAGRAM_MAX_BYTES || (d->head && d->is_overloaded) ||
 	    (d->head &&
 	     now.ns - record_at(d->head, d->head->read)->queued.ns > APUS_DP_BACKLOG_DELAY_NS) ||
 	    ((!d->head ||
@@ -193,6 +195,7 @@ static bool keep(struct apus_dp_queue *q, struct destination *d, const struct ap
 		drop(q, d);
 		return false;
 	}
+	d->is_overloaded = false;
 	r = record_at(d->tail, d->tail->written);
 	*r = (struct record){.queued = now, .to = tx->to, .interface_idx = tx->interface_idx};
 	for (unsigned i = 0; i < tx->iov_count; i++) {
@@ -201,7 +204,7 @@ static bool keep(struct apus_dp_queue *q, struct destination *d, const struct ap
 		r->length += (uint16_t)tx->iov[i].iov_len;
 	}
 	d->tail->written += record_bytes(r->length);
-	apus_counter_add(&q->counters.tx_delayed, 1);
+	apus_counter_add(&q->backlog->config.counters->tx_delayed, 1);
 	return true;
 }
 

@@ -10,6 +10,9 @@
  *   - its oldest datagram has waited for APUS_DP_BACKLOG_DELAY_NS; or
  *   - the queue has accepted nothing for it for five times as long. That empties its list.
  *
+ * After a drop, the host's new datagrams are dropped until its list is empty. Dropping single ones
+ * would spoil every large sample.
+ *
  * All calls are serialised with those on the queue.
  */
 #ifndef APUS_DATAPLANE_IO_BACKLOG_H
@@ -28,6 +31,9 @@ struct apus_dp_backlog_config {
 	 * every millisecond, for as long as queue->is_backlogged. May be NULL. */
 	void (*on_waiting)(void *user);
 	void *user;
+	struct apus_dp_queue_counters
+		*counters;  /* for tx_delayed and tx_dropped; NULL: the queue's */
+	bool is_rate_limit; /* the queue is a writer's rate limit, as warnings should say */
 };
 
 /** Gives a queue a backlog, which apus_dp_backlog_detach() frees. Returns 0 or APUS_ENOMEM. */
@@ -39,7 +45,7 @@ void apus_dp_backlog_detach(struct apus_dp_queue *queue);
 /** Sends what waits, as far as the queue accepts it. Returns the number of datagrams sent. */
 int apus_dp_backlog_resume(struct apus_dp_queue *queue);
 
-/** True if datagrams wait for the host of `to`. A sender that can resume by itself should pause. */
+/** True if datagrams wait for the host of `to`. */
 bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
 
 #endif

@@ -28,6 +28,8 @@
  */
 #include "dataplane/writer/internal.h"
 
+#include "dataplane/core/rate_limit.h"
+
 #define NONE APUS_SHM_NO_SLOT
 
 /* Bounds of push_bytes. The lower one fits the smallest buffer with small fragments; the upper one keeps
@@ -420,7 +422,7 @@ uint32_t apus_dp_writer_push_again(struct apus_dp_writer *w, uint32_t slot,
 	uint64_t left = behind < s->push_bytes ? s->push_bytes - behind : 0;
 	uint32_t count = fitting(w, slot, s->form, left < budget ? left : budget);
 
-	if (count == 0)
+	if (count == 0 || apus_dp_rate_limit_is_waiting(w->worker, w->eid, &s->addr))
 		return 0; /* those before it come first */
 	if (s->pushed_seq == seq)
 		shrink(s); /* not one fragment has come */
@@ -484,7 +486,7 @@ static void invite(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apu
 		.reader = s->eid,
 		.writer = w->eid,
 		.seq = seq,
-		.last = fragments,
+		.last = fragments * w->worker->out.mtu.piece_count,
 		.count = ++w->frag_hb_count,
 	};
 
@@ -588,10 +590,24 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 		invite(w, s, nack->seq, count);
 }
 
+/* A sample of one fragment may have been sent in pieces (core/path_mtu.h). Without pieces, a request
+ * for its fragments is nonsense. */
+static void answer_whole(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq,
+			 struct apus_mono now)
+{
+	struct apus_wire_seqset set = {.base = seq};
+
+	if (w->worker->out.mtu.piece_count == 1)
+		return;
+	(void)apus_wire_seqset_add(&set, seq);
+	apus_dp_writer_answer(w, s, &set, now);
+}
+
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,
 			      const struct apus_wire_nack_frag *nack, struct apus_mono now)
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
+	struct apus_wire_nack_frag request = *nack;
 	uint32_t slot;
 
 	if (!s || !s->reliable || s->local || s->shm)
@@ -617,9 +633,14 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 				   apus_dp_writer_gap_kind(writer, s, nack->seq));
 		return true;
 	}
-	if (!apus_dp_writer_is_large(writer, slot, s->form))
-		return true; /* it was never cut: nonsense */
-	learn(writer, s, nack);
-	answer(writer, s, slot, nack, now);
+	if (!apus_dp_writer_is_large(writer, slot, s->form)) {
+		answer_whole(writer, s, nack->seq, now);
+		return true;
+	}
+	if (apus_dp_rate_limit_is_waiting(writer->worker, writer->eid, &s->addr))
+		return true; /* a HEARTBEAT behind those datagrams invites a new request */
+	request.set = apus_dp_path_fragments_of(&writer->worker->out.mtu, &nack->set);
+	learn(writer, s, &request);
+	answer(writer, s, slot, &request, now);
 	return true;
 }

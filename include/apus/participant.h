@@ -172,6 +172,16 @@ APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, ui
  * beyond the turn. While the publisher is suspended nothing is sent.
  */
 APUS_API int apus_writer_flush(struct apus_writer *writer);
+/**
+ * Limits what the writer sends to the network, for all readers together; 0 removes the limit.
+ * Repairs and the RTPS, UDP and IP headers count. Datagrams beyond the limit wait in a backlog, as
+ * for a slow link. Readers in this participant or in shared memory are not slowed. Removing the
+ * limit or destroying the writer sends at once what still waits.
+ *
+ * Any thread; allocates. Returns 0, APUS_ENOMEM, APUS_ECLOSED, or APUS_ENOTSUP if the settings
+ * allow no backlog.
+ */
+APUS_API int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second);
 /** Like apus_write_as(), for a change that answers the sample `related_seq` (> 0) of `related_writer`
  *  (PID_RELATED_SAMPLE_IDENTITY): a reader can select by it. */
 APUS_API int apus_write_related(struct apus_writer *writer, const void *sample,

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Links that are slow, hosts that vanish, and paths that carry less than the sender's interface."""
 
+import functools
 import os
+import time
 
+import cases_large
 from lib.network import Network
 from lib.runner import case, equal, eventually, expect
 from lib.world import Paths
@@ -30,9 +33,17 @@ class Stream:
         return written(self.start("pub", "a", readers, settings))
 
     def expect_all(self, sub, missing=0):
-        """A best-effort reader on a busy machine may miss a few, by overflow of its own socket."""
-        eventually(lambda: len(taken(sub)) >= self.count - missing, 30)
-        expect(len(taken(sub)) >= self.count - missing, f"{len(taken(sub))} of {self.count} samples: {sub.errors}")
+        """Samples arrive in order, and at most `missing` are lost.
+
+        On a busy machine a best-effort reader may match late, so its stream counts from its first sample.
+        """
+        def is_complete():
+            numbers = taken(sub)
+            first = numbers[0] if numbers and self.words[0] == "best_effort" else 0
+            return first < self.count / 2 and len(numbers) >= self.count - first - missing
+
+        expect(eventually(is_complete, 30), f"of {self.count} samples: {taken(sub)} {sub.errors}")
+        equal(taken(sub), sorted(set(taken(sub))), "order")
 
 
 def written(pub):
@@ -54,7 +65,6 @@ def bursts_wait(pub_settings=(), before=lambda net: None):
         sub = stream.start("sub", "b", settings=["socket.receive_bytes=67108864"])
         counters = stream.publish(1, [SMALL_BUFFER, *pub_settings])
         stream.expect_all(sub)
-        equal(taken(sub), list(range(10)), "frames")
         equal(counters["queue.tx_dropped"], 0, "datagrams dropped")
 
 
@@ -124,3 +134,63 @@ def small_hop(near, far, settings=()):
 @case("links/small-hop-without-icmp")
 def small_hop_ipv4():
     small_hop("10.1.0.", "10.2.0.")
+
+
+@case("links/small-hop-without-icmp-ipv6")
+def small_hop_ipv6():
+    small_hop("fd01::", "fd02::", ["transport.ipv6=on"])
+
+
+def jumbo_sender(reader, receiver_mtu):
+    """Sizes around a piece (1,260 bytes) and a fragment (8,820), and large ones, with a little loss."""
+    sizes = "100,1244-1252:4,2508,5000,8804-8812:4,17628,100000x4,1000000"
+    with Network() as net:
+        net.link("lan", LAN, mtu={"a": 9000, "b": receiver_mtu})
+        net.lose("b", 2)
+        net.await_carrier("b", "lan")
+        sub = cases_large.start(net, reader, "sub", "b", sizes)
+        cases_large.start(net, "apus", "pub", "a", sizes)
+        sub.wait_event(lambda event: event.get("bytes") == 1000000, "last sample", 60)
+        cases_large.exact(sub.events, sizes)
+
+
+for peer in ("apus", "cyclone", "fastdds"):
+    case(f"links/jumbo-sender-to-{peer}")(functools.partial(jumbo_sender, peer, 1500))
+    case(f"links/jumbo-frames-to-{peer}")(functools.partial(jumbo_sender, peer, 9000))
+
+
+@case("links/jumbo-frames-follow-the-path")
+def jumbo_follows():
+    """A best-effort stream takes jumbo frames to the host that has them, and reaches the other one, too."""
+    with Network() as net:
+        net.link("wide", LAN, mtu={"a": 9000, "b": 9000})
+        net.link("narrow", {"a": "10.2.0.1/24", "c": "10.2.0.2/24"}, mtu={"a": 9000})
+        stream = Stream(net, "best_effort", 40000, 100, 100)
+        subs = [stream.start("sub", host) for host in "bc"]
+        stream.publish(2)
+        for sub in subs:
+            stream.expect_all(sub, missing=2)
+        wide = net.sent("a", "wide")
+        expect(wide["bytes"] > 2000 * wide["packets"], f"no jumbo frames: {wide}")
+
+
+def rate_limit(reliability):
+    """2 MB are written at once with a limit of 2 MB/s, into a link whose queue is far too short for a burst."""
+    with Network() as net:
+        net.link("lan", LAN)
+        net.limit_rate("a", "lan", "40mbit", queue="64k")
+        stream = Stream(net, reliability, 50000, 40, 0)
+        sub = stream.start("sub", "b")
+        net.environment = {**os.environ, "FRAMES_RATE_LIMIT": "2000000"}
+        begun = time.monotonic()
+        counters = stream.publish(1)
+        stream.expect_all(sub)
+        expect(counters["queue.tx_delayed"] > 0, "nothing waited")
+        sent = net.sent("a", "lan")["bytes"]
+        expect(sent < 1.5 * 2000000, f"{sent} bytes: what waited was sent again")
+        # A slow machine only lowers the rate. Ethernet headers and discovery are not limited.
+        expect(sent < 1.05 * 2000000 * (time.monotonic() - begun - 0.25), f"{sent} bytes exceed the limit")
+
+
+for kind in ("best_effort", "reliable"):
+    case(f"links/rate-limit-{kind}")(functools.partial(rate_limit, kind))

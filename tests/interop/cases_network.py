@@ -50,7 +50,7 @@ def failover(deaf, extra=(), reader="apus"):
         sub = net.sub(reader, "Square", count=0, timeout=60, extra=options)
         pub = net.pub("apus", "Square", count=3000, matched=1, keep_all=True, rate=100, extra=options)
         expect(eventually(lambda: len(sub.samples()) >= 60, 20), "no samples before the failure")
-        used = max(("lan", "second"), key=lambda device: net.sent_packets("a", device))
+        used = max(("lan", "second"), key=lambda device: net.sent("a", device)["packets"])
         for host in deaf:
             net.deafen(host, used)
         pub.process.wait_error("is now reached at", timeout_s=20)

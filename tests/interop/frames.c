@@ -4,6 +4,7 @@
  *
  *   frames pub|sub best_effort|reliable BYTES COUNT HZ READERS [SETTING=VALUE...]
  *
+ * FRAMES_RATE_LIMIT in the environment is the writer's limit in bytes a second.
  * The subscriber prints the number of each sample whose contents are right. The publisher prints
  * its counters after the last write. Both then stay until their standard input ends.
  */
@@ -55,9 +56,11 @@ static uint8_t *make_pattern(const struct stream *s)
 static void publish(struct apus_participant *p, struct apus_endpoint_options *options,
 		    const struct stream *s, uint8_t *pattern)
 {
+	const char *limit = getenv("FRAMES_RATE_LIMIT");
 	struct apus_writer *w;
 
 	check(apus_writer_create(p, options, &w));
+	check(apus_writer_set_rate_limit(w, limit ? strtoull(limit, NULL, 10) : 0));
 	check(apus_writer_wait_matched(w, s->readers, 20 * SECOND_NS));
 	usleep(300000); /* a best-effort reader may not have matched this writer yet */
 	for (uint32_t n = 0; n < s->count; n++) {

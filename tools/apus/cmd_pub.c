@@ -37,7 +37,7 @@ struct values {
 	struct session_options session;
 	struct type_choice type;
 	const char *qos, *increment;
-	int64_t period_ns, count, wait_matched, linger_ns, timeout_ns;
+	int64_t period_ns, rate_limit, count, wait_matched, linger_ns, timeout_ns;
 	struct option_list partitions, endings;
 };
 
@@ -54,6 +54,8 @@ static const struct option options[] = {
 	OPTION("partition", "P", "write into this partition too", OPTION_LIST, 0, partitions, 0, 0),
 	OPTION("rate", "HZ", "samples a second (default: as fast as possible)", OPTION_RATE, 0,
 	       period_ns, 0, 0),
+	OPTION("rate-limit", "BYTES", "send at most so many bytes a second to the network",
+	       OPTION_NUMBER, 0, rate_limit, 1, INT64_MAX),
 	OPTION("count", "N", "write N samples, repeating those on the command line", OPTION_NUMBER,
 	       0, count, 0, INT64_MAX),
 	OPTION("increment", "FIELD", "add 1 to this integer with each repetition", OPTION_TEXT, 0,
@@ -418,6 +420,8 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 	if (rc != EXIT_DONE)
 		return rc;
 	rc = apus_writer_create(p->session.participant, &endpoint, &p->writer);
+	if (rc == 0 && p->values->rate_limit > 0)
+		rc = apus_writer_set_rate_limit(p->writer, (uint64_t)p->values->rate_limit);
 	if (rc != 0) {
 		rc = endpoint_complain_create("writer", rc);
 	} else {

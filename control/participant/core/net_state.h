@@ -8,6 +8,7 @@
 
 struct apus_ctl_backlog_timer;
 struct apus_ctl_bundler;
+struct apus_ctl_mtu;
 struct apus_ctl_resolver;
 
 /** Under the participant's lock. */
@@ -17,6 +18,7 @@ struct apus_ctl_net {
 	struct apus_ctl_bundler *bundler;   /* NULL until the first crowd */
 	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
 	char shm_refusal[256];        /* why shared memory is unavailable; "": it is not */
+	struct apus_ctl_mtu *mtu;     /* NULL: every host gets datagrams of one size */
 	struct apus_mono round_began; /* the time of the datagrams being handled */
 };
 

@@ -13,6 +13,7 @@
 #include "control/types/builtin.h"
 #include "control/types/traits.h"
 #include "dataplane/core/keyplan.h"
+#include "dataplane/core/rate_limit.h"
 #include "wire/discovery/form.h"
 
 #include <apus/filter_class.h>
@@ -307,11 +308,14 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 
 static void unregister_writer(struct apus_writer *w)
 {
+	const struct apus_guid guid = apus_writer_guid(w);
+
 	apus_dp_worker_take_turn(w->worker);
 	if (w->dormant)
 		apus_dp_dormant_remove(w->dormant);
 	else
 		apus_dp_worker_remove_writer(w->worker, w->dp);
+	apus_dp_rate_limit_remove(w->worker, apus_guid_eid(&guid));
 	apus_dp_worker_end_turn(w->worker);
 }
 

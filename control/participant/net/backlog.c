@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sets up the send backlog (dataplane/io/backlog.h) of each worker, and the timer that empties it. */
+/* Sets up the send backlog (dataplane/io/backlog.h) of each worker, the timer that empties it, and
+ * the rate limits of writers. */
 #include "control/participant/net/net.h"
 
+#include "base/error.h"
 #include "base/log.h"
+#include "dataplane/core/rate_limit.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -93,9 +96,10 @@ static bool resume(struct apus_dp_worker *w)
 	bool is_backlogged;
 
 	apus_dp_worker_take_turn(w);
+	is_backlogged = apus_dp_rate_limit_resume(w);
 	if (queue->is_backlogged)
 		apus_dp_backlog_resume(queue);
-	is_backlogged = queue->is_backlogged;
+	is_backlogged |= queue->is_backlogged;
 	apus_dp_worker_end_turn(w);
 	return is_backlogged;
 }
@@ -118,4 +122,31 @@ void apus_ctl_backlog_close(struct apus_participant *p)
 		apus_dp_backlog_detach(w->config.queue);
 	}
 	free(p->net.backlog_timers);
+}
+
+int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second)
+{
+	struct apus_participant *p = writer->participant;
+	struct apus_dp_backlog_config backlog = apus_ctl_backlog_config(&p->config);
+	struct apus_eid eid;
+	int rc = 0;
+
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (bytes_per_second && backlog.max_bytes == 0)
+		return apus_fail(
+			APUS_ENOTSUP,
+			"writer \"%s\": a rate limit needs a backlog; set send.backlog_bytes",
+			writer->topic);
+	eid = apus_guid_eid(&writer->endpoint->guid);
+	backlog.budget = &p->budget;
+	pthread_mutex_lock(&p->lock);
+	apus_dp_worker_take_turn(writer->worker);
+	if (bytes_per_second)
+		rc = apus_dp_rate_limit_set(writer->worker, eid, bytes_per_second, &backlog);
+	else
+		apus_dp_rate_limit_remove(writer->worker, eid);
+	apus_dp_worker_end_turn(writer->worker);
+	pthread_mutex_unlock(&p->lock);
+	return rc;
 }

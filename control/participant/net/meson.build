@@ -2,6 +2,7 @@
 control_sources += files(
   'backlog.c',
   'bundle.c',
+  'mtu.c',
   'net.c',
   'peers.c',
   'port.c',

@@ -45,6 +45,20 @@ void apus_ctl_backlog_drain(struct apus_participant *p);
 /** Frees the backlogs, once no thread runs the workers. */
 void apus_ctl_backlog_close(struct apus_participant *p);
 
+/* ---- mtu.c ---- */
+
+/** The largest payload that a worker puts into one datagram. */
+uint32_t apus_ctl_mtu_fragment_bytes(const struct apus_participant *p, bool is_control);
+/** Has the workers send small datagrams to hosts that are not known to take large ones, if the
+ *  interfaces call for that. Returns 0 or APUS_ENOMEM. */
+int apus_ctl_mtu_open(struct apus_participant *p);
+/** Probes hosts. Returns when to call again. No worker lock is held. */
+struct apus_mono apus_ctl_mtu_turn(struct apus_participant *p, struct apus_mono now);
+/** True if a host gets smaller datagrams than the interfaces allow. */
+bool apus_ctl_mtu_is_narrow(const struct apus_participant *p, const struct apus_dp_addr *addr);
+/** Frees the state, once the workers are gone. */
+void apus_ctl_mtu_close(struct apus_participant *p);
+
 /* ---- bundle.c ---- */
 
 /** Makes the built-in endpoints back off and bundle their messages while many participants

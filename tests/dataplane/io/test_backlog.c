@@ -129,6 +129,10 @@ static void a_stuck_host_leaves_memory_for_others(void **state)
 	assert_in_range(fill(&f, 2), MIB, 3 * MIB / 2);
 	assert_int_equal(apus_counter_get(&f.q.counters.tx_dropped), 2);
 	assert_int_equal(f.wake_count, 1);
+	/* An overloaded host gets nothing new until its list is empty. */
+	f.room[1] = 1000;
+	apus_dp_backlog_resume(&f.q);
+	assert_int_equal(fill(&f, 1), 0);
 	assert_in_range(apus_counter_get(&budget.used_bytes), 3 * MIB, 6 * MIB);
 	apus_dp_backlog_detach(&f.q);
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);

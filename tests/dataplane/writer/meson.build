@@ -12,6 +12,7 @@ foreach name : [
   'many_filters',
   'multicast_writer',
   'proof',
+  'rate_limit',
 ]
   test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [rig_dep]), suite: 'unit', timeout: 120)

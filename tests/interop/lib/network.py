@@ -9,7 +9,7 @@ import json
 import subprocess
 
 from .process import Failure
-from .runner import Skip
+from .runner import Skip, eventually, expect
 from .world import World
 
 
@@ -56,6 +56,10 @@ class Network(World):
             self.ip(host, f"addr add {address} dev {device}" + (" nodad" if ":" in address else ""),
                     f"link set {device} gso_max_segs 1 mtu {(mtu or {}).get(host, 1500)} up")
 
+    def await_carrier(self, host, device):
+        """The kernel reports a new link as running up to a second late, and Fast DDS ignores it until then."""
+        expect(eventually(lambda: "state UP" in self.on(host, "ip", "link", "show", device)), f"{device} is not up")
+
     def bridges(self, host, addresses, kind="bridge"):
         """One bridge with a live port for each address, as a container engine leaves them.
 
@@ -92,14 +96,18 @@ class Network(World):
         """`host` silently drops what arrives through `device`. The link stays up."""
         self._filter(host, "input", f"iifname {device} drop")
 
+    def lose(self, host, percent):
+        self._filter(host, "input", f"meta l4proto udp numgen random mod 100 < {percent} drop")
+
     def vanish(self, host, device, neighbours):
         """`host` loses its address without a word, and its neighbours' ARP entries for it expire."""
         self.ip(host, f"addr flush dev {device}")
         for neighbour in neighbours:
             self.ip(neighbour, f"neigh flush dev {device}")
 
-    def sent_packets(self, host, device):
-        return json.loads(self.on(host, "ip", "-j", "-s", "link", "show", device))[0]["stats64"]["tx"]["packets"]
+    def sent(self, host, device):
+        """The "packets" and "bytes" that have left through `device`."""
+        return json.loads(self.on(host, "ip", "-j", "-s", "link", "show", device))[0]["stats64"]["tx"]
 
     def sent_datagrams(self, host):
         names, values = [line.split() for line in self.on(host, "cat", "/proc/net/snmp").splitlines()
