@@ -86,19 +86,21 @@ def full_daemon():
 
 @case("links/slow-link-hurts-no-other")
 def slow_link():
-    """Host b gets a thirtieth of the stream. Host c and a local subscriber must get all of it."""
+    """Hosts b and d get a thirtieth of the stream. Host c and a local subscriber must get all of it."""
     with Network() as net:
         net.link("slow", LAN)
         net.link("fast", {"a": "10.2.0.1/24", "c": "10.2.0.2/24"})
-        net.limit_rate("a", "slow", "1mbit")
+        net.link("slow2", {"a": "10.3.0.1/24", "d": "10.3.0.2/24"})
+        for device in ("slow", "slow2"):
+            net.limit_rate("a", device, "1mbit")
         stream = Stream(net, "best_effort", 32000, 250, 125)
-        subs = [stream.start("sub", host) for host in "bca"]
-        pub = stream.start("pub", "a", 3)
+        subs = [stream.start("sub", host) for host in "bdca"]
+        pub = stream.start("pub", "a", 4)
         counters = written(pub)
-        for sub in subs[1:]:
+        for sub in subs[2:]:
             stream.expect_all(sub, missing=5)
-        expect(counters["queue.host_sockets"] > 0, "the send buffer was never full")
-        expect(taken(subs[0]), "the slow host got nothing")
+        expect(counters["queue.host_sockets"] >= 2, "a slow host stayed on the shared socket")
+        expect(taken(subs[0]) and taken(subs[1]), "a slow host got nothing")
         pub.wait_error("the link to 10.1.0.2 is slower than the writers")
 
 

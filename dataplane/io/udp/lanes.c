@@ -23,8 +23,8 @@ static bool set_flag(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
 }
 
-/* Both sockets allow the sharing only for this moment: a port that others can bind would no longer
- * claim a participant index. */
+/* The shared socket allows the sharing only for this moment: a port that others can bind would no
+ * longer claim a participant index. A lane goes on allowing it, for the next lane. */
 static bool bind_beside(int fd, int shared_fd)
 {
 	union apus_dp_sockaddr own;
@@ -34,7 +34,6 @@ static bool bind_beside(int fd, int shared_fd)
 			set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 1) && bind(fd, &own.any, bytes) == 0;
 
 	set_flag(shared_fd, SOL_SOCKET, SO_REUSEADDR, 0);
-	set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 0);
 	return is_bound;
 }
 
