@@ -5,6 +5,7 @@
 #include "base/message.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
+#include "shm/kernel.h"
 
 #include <arpa/inet.h>
 #include <poll.h>
@@ -378,8 +379,13 @@ static void check_shm(struct diagnosis *d)
 	d->area = "shm";
 	apus_ctl_domain_shm_state(d->p, &shm);
 	if (d->p->net.shm_refusal[0]) {
-		fix(d,
-		    "uname -r   # use Linux 5.3 or later, or allow the call in the seccomp profile");
+		char unused[1];
+
+		if (apus_shm_kernel_suffices(unused, sizeof(unused)))
+			fix(d,
+			    "--set shm.directory=PATH   # a directory that only this user may enter");
+		else
+			fix(d, "uname -r   # use Linux 5.1 or later, or allow the call in seccomp");
 		find(d, "unavailable", "%s", d->p->net.shm_refusal);
 		return;
 	}
