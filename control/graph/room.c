@@ -22,8 +22,8 @@
 
 /* What a slot costs outside the graph, rounded up: in discovery and the built-in endpoints, in the
  * publisher and the workers, and in snapshots. */
-#define PARTICIPANT_EXTRA_BYTES 512
-#define OWN_EXTRA_BYTES         256
+#define PARTICIPANT_EXTRA_BYTES 4096
+#define OWN_EXTRA_BYTES         512
 #define MATCH_EXTRA_BYTES       256
 /* A hash table is between a quarter and half full. */
 #define HASHED_BYTES (4 * sizeof(struct apus_ctl_table_entry))

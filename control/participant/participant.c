@@ -89,7 +89,8 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 	struct apus_dp_worker_config c = {
 		.prefix = p->prefix,
 		.epoch = p->epoch,
-		.budget = &p->budget,
+		/* Discovery must go on at the budget. The graph's tables bound and pay for it. */
+		.budget = is_control ? NULL : &p->budget,
 		.endpoint_max = is_control || grows ? CONTROL_ENDPOINTS : p->config.local_endpoints,
 		.endpoints_grow = grows,
 		.match_max = is_control ? 6 * p->config.participants : p->config.matches,

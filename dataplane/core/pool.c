@@ -106,7 +106,8 @@ int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, u
 	int rc = 0;
 
 	apus_dp_pool_init(pool, NULL);
-	if (payload_bytes == 0 || payload_bytes > APUS_DP_POOL_BYTES_MAX || count == 0)
+	/* A reader adds room for reassembly to the largest payload. */
+	if (payload_bytes == 0 || payload_bytes / 2 > APUS_DP_POOL_BYTES_MAX || count == 0)
 		return APUS_EINVAL;
 	if (arena)
 		pool->segment = (struct apus_shm_segment){

@@ -29,7 +29,8 @@ struct apus_dp_blueprint {
 /**
  * A blueprint, to be released; any thread. NULL: the endpoint is to be created at once, which also
  * reports what is wrong with it, if anything. So are members of a group, writers that promise a
- * deadline or liveliness, and endpoints whose slots are shared or may lie on huge pages.
+ * deadline or liveliness, writers that loan shared slots, and endpoints whose slots may lie on
+ * huge pages.
  */
 struct apus_dp_blueprint *apus_dp_blueprint_of_writer(struct apus_dp_worker *worker,
 						      const struct apus_dp_writer_config *config);

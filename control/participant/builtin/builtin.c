@@ -440,6 +440,9 @@ static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid
  * somebody just heard of takes to answer. */
 #define ROOM_WAIT_NS APUS_NS_PER_SEC
 
+/* Ends of endpoints that a discovery history keeps although all peers have acknowledged them. */
+#define ENDED_KEPT 512
+
 /* Can a record that nobody has heard of yet be kept? Under lock. */
 static bool has_room(struct apus_participant *p, int which)
 {
@@ -447,6 +450,9 @@ static bool has_room(struct apus_participant *p, int which)
 	bool room;
 
 	apus_dp_worker_take_turn(p->control);
+	/* Every later participant is sent the whole history, so ended endpoints must not pile up. */
+	if (w->cache.keys.count >= 2 * apus_ctl_graph_local_count(p->graph) + ENDED_KEPT)
+		(void)apus_dp_cache_evict(&w->cache, w->min_acked);
 	room = w->cache.keys.count < w->cache.limits.max_instances ||
 	       apus_dp_cache_evict(&w->cache, w->min_acked) > 0;
 	apus_dp_worker_end_turn(p->control);
@@ -618,7 +624,7 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.guid = apus_guid_make(&p->prefix, (struct apus_eid){eid}),
 		.reliable = reliable,
 		.transient_local = transient_local,
-		.match_max = p->config.participants,
+		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
 		.proof_secret = reliable && eid != APUS_CTL_EID_SPDP_WRITER ? random_secret() : 0,
 		.proof_bits = proof_bits(p, eid),
 		.writes_records = eid == APUS_CTL_EID_PUBLICATIONS_WRITER ||
@@ -647,7 +653,7 @@ static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t d
 		.guid = apus_guid_make(&p->prefix, (struct apus_eid){eid}),
 		.reliable = true,
 		.directed = true,
-		.match_max = p->config.participants,
+		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
 		.cache = {.max_samples = depth,
 			  .max_instances = 1,
 			  .max_samples_per_instance = depth,
@@ -662,7 +668,10 @@ static int make_type_writer(struct apus_participant *p, uint32_t eid, uint32_t d
 static int make_pair_writer(struct apus_participant *p, int which,
 			    struct apus_dp_writer **writer_out)
 {
-	uint32_t instances = which == APUS_CTL_MESSAGE ? 4 : 2 * p->config.local_endpoints;
+	uint32_t instances =
+		which == APUS_CTL_MESSAGE
+			? 4
+			: 2 * apus_ctl_config_limit(&p->config, &p->config.local_endpoints);
 
 	if (which == APUS_CTL_TYPE_REQUEST)
 		return make_type_writer(p, topics[which].writer, TYPE_REQUESTS,
@@ -684,7 +693,7 @@ static int make_reader(struct apus_participant *p, uint32_t eid, bool reliable,
 		.transient_local = transient_local,
 		.stateless = !reliable,
 		.payload_bytes_max = RX_PAYLOAD_BYTES,
-		.match_max = p->config.participants,
+		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
 		.held_max = HELD_MAX,
 		.grows = APUS_GROWS_SAMPLES | (p->config.memory_growth ? APUS_GROWS_MATCHES : 0),
 		.assembly_max = ASSEMBLY_MAX,

@@ -2,6 +2,7 @@
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
 #include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
+#include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
 #include "control/participant/entity/reader_limits.h"
 #include "control/participant/entity/writer_limits.h"
@@ -125,7 +126,8 @@ static int explain(const struct apus_participant *p, const char *kind, const cha
 {
 	if (apus_error_is_set(rc))
 		return rc;
-	if (rc == APUS_ELIMIT)
+	if (rc == APUS_ELIMIT &&
+	    !apus_ctl_config_follows_use(&p->config, &p->config.local_endpoints))
 		return apus_fail(
 			rc, "%s \"%s\": limits.local_endpoints (%u) reached; raise that setting",
 			kind, topic, p->config.local_endpoints);
@@ -291,6 +293,9 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 
 	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
 	configure_writer(p, w, o, qos, &c);
+	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
+	if (rc != 0)
+		return rc;
 	later = allows_dormant(p, w->worker) ? apus_dp_blueprint_of_writer(w->worker, &c) : NULL;
 	rc = later ? apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &w->dormant)
 		   : prepare_writer(p, w, &c);
@@ -548,6 +553,9 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 		c.lent_max = 0;
 		c.grows |= APUS_GROWS_SAMPLES; /* it holds few, and for a short time */
 	}
+	rc = apus_ctl_check_reader_fits(r->worker, o->topic, &c);
+	if (rc != 0)
+		return rc;
 	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
 	if (!later)
 		return prepare_reader(p, r, &c);

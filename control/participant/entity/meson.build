@@ -3,6 +3,7 @@ control_sources += files(
   'check.c',
   'entities.c',
   'filter.c',
+  'fit.c',
   'groups.c',
   'qos.c',
   'raw.c',
