@@ -21,8 +21,10 @@ static void set_limits(struct apus_config *c, const struct bulk_options *o)
 
 	snprintf(number, sizeof(number), "%u", o->domain);
 	must(apus_config_set(c, "domain", number, NULL, 0), "domain");
-	if (o->crowd)
+	if (o->crowd) {
+		must(apus_config_set(c, "shm", "off", NULL, 0), "shm"); /* as the peers have it */
 		return;
+	}
 	snprintf(number, sizeof(number), "%u", o->endpoints + 16);
 	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++)
 		must(apus_config_set(c, limits[i], number, NULL, 0), limits[i]);

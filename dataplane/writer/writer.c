@@ -132,6 +132,24 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *writer, struct apus_dp_writ
 				     false);
 }
 
+/* The more readers a writer has, the more of them tend to start at once and to answer late. Each
+ * reader beyond the first few adds this much to the pause between first HEARTBEATs. */
+#define GREET_FEW_READERS   8
+#define GREET_PER_READER_NS (20 * APUS_NS_PER_MS)
+#define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
+
+/* True if a reader that has never answered, and lacks no sample, need not be greeted again yet. It
+ * is greeted at once when it sends its own first ACKNACK. */
+static bool is_greeted_lately(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			      struct apus_mono now)
+{
+	int64_t pause_ns = ((int64_t)w->match_count - GREET_FEW_READERS) * GREET_PER_READER_NS;
+	int64_t since_ns = now.ns - s->asked_last.ns;
+
+	return s->awaited && s->acked >= w->sent && since_ns < pause_ns &&
+	       since_ns < GREET_PAUSE_MAX_NS;
+}
+
 /* While somebody lags: a heartbeat to each who does, at a period that doubles up to the configured one, or up to a
  * short one while a foreign reader asks for fragments, and starts over with the next write. */
 static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
@@ -160,7 +178,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 			continue; /* a HEARTBEAT follows when all is sent */
 		if (s->waiting_seq && s->acked + 1 >= s->waiting_seq)
 			apus_dp_writer_window_move(w, s, now);
-		else if (apus_dp_writer_ask(w, s, now))
+		else if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now))
 			apus_dp_writer_heartbeat(w, s);
 	}
 	if (apus_dp_writer_demote_silent(w, now))
