@@ -16,7 +16,7 @@ from typing import Any
 import topics
 
 MIB = 1 << 20
-HEAD = ("Recording", "Samples/s", "File MB/s", "Of the disk's rate", "Missed", "Peak memory")
+HEAD = ("Recording", "Samples/s", "File MB/s", "Of the disk's rate", "Missed", "CPU for a sample", "Peak memory")
 # Name, sample size, sample count, the publisher's rate (0: unlimited), compression.
 ROWS = (
     ("64 B, lz4", 64, 4_000_000, 0, "lz4"),
@@ -55,11 +55,12 @@ def record(apus: str, path: str, size: int, count: int, rate: int, compression: 
         assert recorder.stdout
         summary = json.loads(recorder.stdout.read())
         seconds = sent["seconds"] + time.monotonic() - published
-        peak_kib = os.wait4(recorder.pid, 0)[2].ru_maxrss
+        usage = os.wait4(recorder.pid, 0)[2]
     os.unlink(path)
     recorded = sum(topic["recorded"] for topic in summary["topics"])
     return {"samples_per_second": recorded / seconds, "file_bytes_per_second": summary["file_bytes"] / seconds,
-            "missed": count - recorded, "peak_kib": peak_kib}
+            "missed": count - recorded, "peak_kib": usage.ru_maxrss,
+            "cpu_us": (usage.ru_utime + usage.ru_stime) * 1e6 / count}
 
 
 def main(chosen: argparse.Namespace, build: str) -> int:
@@ -79,6 +80,6 @@ def main(chosen: argparse.Namespace, build: str) -> int:
             row["disk_bytes_per_second"] = disk_rate(path, size * count)
             share = f"{100 * row['file_bytes_per_second'] / row['disk_bytes_per_second']:.0f} %"
         table.append([name, f"{row['samples_per_second']:,.0f}", f"{row['file_bytes_per_second'] / 1e6:.0f}", share,
-                      str(row["missed"]), f"{row['peak_kib'] / 1024:.0f} MiB"])
+                      str(row["missed"]), f"{row['cpu_us']:,.2f} µs", f"{row['peak_kib'] / 1024:.0f} MiB"])
     topics.report(chosen, HEAD, table, results)
     return 0 if results and not any(row["missed"] for row in results.values()) else 1

@@ -39,6 +39,8 @@ for source in PEERS:
             world.pub(source, "Square", count=COUNT, colors=("RED", "BLUE"), matched=1, keep_all=True, settle=0.5,
                       dispose="RED", linger=0.5).finish()
             equal([(t["recorded"], t["missed"]) for t in recorder.wait()[0]["topics"]], [(COUNT + 1, 0)], "summary")
+            schema = world.apus("info", path, "--json").wait()[0]["topics"][0]["schema"]
+            equal(schema, "omgidl", "schema")
             sinks = [world.sub(sink, "Square", host="a", count=COUNT, not_alive=1, linger=0) for sink in PEERS]
             world.apus("replay", path, "--fast", "--wait-matched", 2, "--delay", 1, "--set", "socket.segment=off",
                        host="b").wait(code=None)

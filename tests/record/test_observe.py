@@ -50,6 +50,15 @@ def test_top_shows_a_rate(rig):
     wait_for(lambda: re.search(r"writer Square +0 +[1-9]", rig.run("top", "--count", 2, "--interval", 200).out), "rate")
 
 
+def test_a_recorder_shows_its_traffic(rig):
+    rig.start("record", "-o", "a.mcap")
+    pub = rig.start("pub", "Square", "--qos", RELIABLE, "--wait-matched", 1).feed(shape("RED", 1))
+    wait_for(lambda: [row for row in rig.run("stats", "--json").lines() if row["counters"].get("status.available")],
+             "sample")
+    rows = {row["kind"]: row for row in rig.run("stats", "--json").lines()}
+    equal(rows["matched_writer"]["peer_pid"], pub.child.pid)
+
+
 def test_a_stopped_process_is_named(rig):
     pub, sub = start_pair(rig)
     sub.child.send_signal(signal.SIGSTOP)

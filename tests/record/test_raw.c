@@ -225,6 +225,40 @@ static void every_change_passes_twice(void **state)
 	}
 }
 
+/* Fast DDS disposes by key hash alone. Other routes do not carry that, but must go on working. */
+static void a_dispose_with_only_a_hash(void **state)
+{
+	static const uint8_t payloads[2][12] = {{0, 1, 0, 0, 7}, {0, 1, 0, 0, 8}};
+	static const uint8_t hash[APUS_KEY_HASH_BYTES] = {0, 0, 0, 7};
+	const struct apus_raw_sample changes[] = {
+		{.payload = payloads[0], .payload_bytes = 12},
+		{.kind = APUS_DISPOSE, .key_hash = hash},
+		{.payload = payloads[1], .payload_bytes = 12},
+	};
+
+	(void)state;
+	for (enum route route = LOCAL; route <= UDP; route++) {
+		struct pair pair = open_pair(route);
+		struct apus_qos qos;
+		struct apus_endpoint_options o = options_of(&apus_blob_type, &qos);
+		struct apus_sample samples[4];
+		struct apus_reader *reader;
+		struct apus_writer *w;
+
+		assert_int_equal(apus_reader_create(pair.to, &o, &reader), 0);
+		o.type = apus_type_opaque(true);
+		assert_int_equal(apus_writer_create(pair.from, &o, &w), 0);
+		assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
+		for (size_t i = 0; i < 3; i++)
+			assert_int_equal(apus_write_raw(w, &changes[i]), 0);
+		assert_int_equal(apus_writer_wait_acked(w, PATIENCE_NS), 0);
+		assert_int_equal(apus_take(reader, samples, 4, NULL), route == UDP ? 3 : 2);
+		assert_int_equal(samples[0].info.instance_state,
+				 route == UDP ? APUS_STATE_DISPOSED : APUS_STATE_ALIVE);
+		close_pair(pair);
+	}
+}
+
 static void a_writer_for_one_reader(void **state)
 {
 	struct pair pair = open_pair(UDP);
@@ -355,6 +389,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_change_passes_twice),
+		cmocka_unit_test(a_dispose_with_only_a_hash),
 		cmocka_unit_test(a_writer_for_one_reader),
 		cmocka_unit_test(a_watch_sees_each_change),
 		cmocka_unit_test(the_kernel_gives_the_reception_time),

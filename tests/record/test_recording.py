@@ -85,6 +85,24 @@ def test_writers_with_different_qos_are_recorded_once(rig):
     equal([line["data"]["x"] for line in rig.samples("a.mcap", "--filter", "color = 'RED'")], [0, 1, 2])
 
 
+def test_a_long_durable_history_is_replayed_to_a_late_joiner(rig):
+    qos = RELIABLE + ",durability=transient_local"
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 6000)
+    rig.publish("Known", [shape("RED", x) for x in range(3000)], qos=qos + ",history=keep_all")
+    unknown = ("--type", "ShapeType", "--type-name", "Secret")
+    rig.publish("Unknown", [shape(f"C{x}", x) for x in range(3000)], *unknown, "--set", "announce_types=never", qos=qos)
+    recorder.wait()
+    rig.start("replay", "a.mcap", "--fast", "--delay", 0, "--linger", 99).says("published 6000 samples")
+    for sub in (rig.subscribe("Known", 3000, qos=qos), rig.subscribe("Unknown", 3000, *unknown, qos=qos)):
+        equal([line["data"]["x"] for line in sub.wait().lines()], list(range(3000)))
+
+
+def test_a_full_buffer_slows_a_reliable_writer_and_loses_nothing(rig):
+    recorder = rig.start("record", "-o", "a.mcap", "--buffer", "1M", "--compression", "zstd", "--json")
+    rig.run("perf", "pub", "--size", "1M", "--count", 30)
+    equal([(t["recorded"], t["missed"]) for t in recorder.stop().lines()[0]["topics"]], [(30, 0)])
+
+
 def test_selection_and_timing(rig):
     record_shapes(rig, 30, pub=("--rate", 50))
     times = [line["reception_time"] for line in rig.samples("a.mcap")]

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #ifdef APUS_HAVE_IDL
 #include "tools/idlc/load.h"
@@ -18,6 +19,8 @@
 
 #define FETCH_NS        INT64_C(500000000)
 #define COMPILE_SECONDS 20
+/* A file with thousands of schemas must not keep a command busy for hours. */
+#define TEXT_BUDGET_NS INT64_C(60000000000)
 
 enum origin { FROM_WRITER, FROM_OBJECTS, FROM_TEXT, FROM_FILES };
 
@@ -161,15 +164,19 @@ static const struct apus_type *compile(const struct catalog *c, const char *path
 	return type;
 }
 
-static const struct apus_type *compile_text(const struct catalog *c, const char *idl,
-					    const char *name)
+static const struct apus_type *compile_text(struct catalog *c, const char *idl, const char *name)
 {
 	char path[] = "/tmp/apus-schema-XXXXXX.idl";
 	const struct apus_type *type = NULL;
+	int64_t start_ns = session_now_ns();
 	int fd;
 
-	/* A schema is self-contained. A directive could make the compiler read any local file. */
-	if (strstr(idl, "include") && strchr(idl, '#'))
+	if (c->text_ns > TEXT_BUDGET_NS)
+		return NULL;
+	/* A schema is self-contained. An #include, also one split over lines, could make
+	 * the compiler read any local file. */
+	if (strchr(idl, '#') &&
+	    (strstr(idl, "include") || strstr(idl, "\\\n") || strstr(idl, "\\\r")))
 		return NULL;
 	fd = mkostemps(path, 4, O_CLOEXEC);
 	if (fd < 0)
@@ -178,6 +185,10 @@ static const struct apus_type *compile_text(const struct catalog *c, const char 
 		type = compile(c, path, name, true);
 	close(fd);
 	unlink(path);
+	c->text_ns += session_now_ns() - start_ns;
+	if (c->text_ns > TEXT_BUDGET_NS)
+		complain(
+			"warning: compiling schemas takes too long; the remaining types stay unknown");
 	return type;
 }
 

@@ -15,6 +15,7 @@
 struct catalog {
 	struct option_list idl_files, include_dirs; /**< --idl and -I */
 	struct catalog_entry *entries;
+	int64_t text_ns; /**< time spent on compiling untrusted text */
 };
 
 /** Rows of an option table for a struct with a member `catalog`. */

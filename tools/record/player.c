@@ -33,15 +33,11 @@ static void choose_history(struct apus_qos *qos, const struct track *t,
 			qos->history = APUS_KEEP_ALL;
 		return;
 	}
-	if (qos->history == APUS_KEEP_LAST && !one_instance)
-		return;
-	/* A durable KEEP_ALL history never drains, so it must hold the whole track. */
-	qos->max_samples =
-		(uint32_t)(changes < DURABLE_SAMPLES_MAX ? changes + 1 : DURABLE_SAMPLES_MAX);
-	qos->max_samples_per_instance = qos->max_samples;
-	if (one_instance || o->loops || changes >= DURABLE_SAMPLES_MAX) {
+	/* A durable KEEP_ALL history never drains, so a loop keeps one round of it. */
+	if (one_instance || (qos->history == APUS_KEEP_ALL && o->loops)) {
 		qos->history = APUS_KEEP_LAST;
-		qos->depth = qos->max_samples;
+		qos->depth =
+			(uint32_t)(changes < DURABLE_SAMPLES_MAX ? changes : DURABLE_SAMPLES_MAX);
 	}
 }
 
@@ -51,7 +47,7 @@ static void declare_sample_size(struct apus_qos *qos, uint32_t bytes)
 	uint32_t samples = bytes ? DECLARED_BYTES / bytes + 1 : UINT32_MAX;
 
 	qos->max_sample_bytes = bytes;
-	if (samples < 1024 && qos->max_samples == 0)
+	if (samples < 1024 && qos->max_samples == 0 && qos->durability == APUS_VOLATILE)
 		qos->max_samples = samples > qos->depth ? samples : qos->depth;
 }
 

@@ -10,6 +10,7 @@
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 #include "tools/json/base64.h"
+#include "tools/mcap/codec.h"
 #include "tools/record/layout.h"
 #include "tools/record/ros.h"
 
@@ -107,6 +108,19 @@ static void free_track(struct track *t)
 	free(t);
 }
 
+static uint32_t digest_of(const struct track *t)
+{
+	char qos[QOS_PARTITION_BYTES_MAX];
+	const char *const texts[] = {t->name,         t->writer,           t->encoding,
+				     t->stream.topic, t->stream.type_name, qos};
+	uint32_t digest = 0;
+
+	qos_to_words(&t->stream.qos, true, qos, sizeof(qos));
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		digest = mcap_crc(digest, texts[i], strlen(texts[i]) + 1);
+	return digest;
+}
+
 static struct track *make_track(struct recording *r, const struct mcap_channel *c)
 {
 	static struct qos_words words;
@@ -132,6 +146,7 @@ static struct track *make_track(struct recording *r, const struct mcap_channel *
 	    stream_init(&t->stream, value_or(c, LAYOUT_TOPIC, topic),
 			value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
 		find_type(r, c, t);
+		t->digest = digest_of(t);
 		return t;
 	}
 	free_track(t);
@@ -146,8 +161,9 @@ static struct track *track_of(struct recording *r, const struct mcap_channel *c)
 	for (; t && *link; link = &(*link)->next) {
 		struct track *known = *link;
 
-		if (strcmp(known->writer, t->writer) == 0 && strcmp(known->name, t->name) == 0 &&
-		    known->type == t->type && strcmp(known->encoding, t->encoding) == 0 &&
+		if (known->digest == t->digest && strcmp(known->writer, t->writer) == 0 &&
+		    strcmp(known->name, t->name) == 0 && known->type == t->type &&
+		    strcmp(known->encoding, t->encoding) == 0 &&
 		    stream_equal(&known->stream, &t->stream)) {
 			free_track(t);
 			return known;

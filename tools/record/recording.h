@@ -22,6 +22,7 @@ struct track {
 	const struct apus_type *type;        /**< NULL: unknown */
 	bool builtin_type;                   /**< the writer itself did not announce this type */
 	bool is_ros;
+	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
 	uint64_t sample_count, event_count; /**< as the index or the scan says */
 	void *user;
 };

@@ -555,7 +555,12 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 static void put_matched_writers(struct apus_participant *p, const struct apus_reader *rd)
 {
 	const struct apus_dp_peers *peers = &rd->dp->inbox.peers;
+	const struct apus_ctl_match *m = NULL;
 
+	/* A raw reader does not track liveliness, so only the graph knows its writers. */
+	while (rd->dp->config.sink && (m = apus_ctl_graph_next_match(p->graph, rd->endpoint, m)))
+		begin_match(p, APUS_STATS_MATCHED_WRITER,
+			    &apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid, rd->topic);
 	for (uint32_t i = 0; i < peers->capacity; i++) {
 		const struct apus_dp_peer *peer = &peers->peers[i];
 		struct row *r;
@@ -625,7 +630,9 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 	apus_dp_peers_observe(&rd->dp->inbox.peers, &none, now, &live);
 	put(r, "status.lost", rd->dp->inbox.counters.lost + rd->dp->window_lost);
 	put(r, "status.rejected", rd->dp->inbox.counters.rejected);
-	put(r, "status.available", rd->dp->inbox.counters.available);
+	put(r, "status.available",
+	    rd->dp->config.sink ? apus_counter_get(&rd->dp->counters.results[APUS_DP_STORED])
+				: rd->dp->inbox.counters.available);
 	put(r, "status.waiting", rd->dp->inbox.history.sample_count);
 	put(r, "status.alive", live.alive_count);
 	put(r, "status.not_alive", live.not_alive_count);
