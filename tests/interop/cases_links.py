@@ -6,6 +6,7 @@ import os
 import time
 
 import cases_large
+import checks
 from lib.network import Network
 from lib.runner import case, equal, eventually, expect
 from lib.world import Paths
@@ -167,6 +168,7 @@ def jumbo_follows():
     with Network() as net:
         net.link("wide", LAN, mtu={"a": 9000, "b": 9000})
         net.link("narrow", {"a": "10.2.0.1/24", "c": "10.2.0.2/24"}, mtu={"a": 9000})
+        capture = net.record("a", "wide")
         stream = Stream(net, "best_effort", 40000, 100, 100)
         subs = [stream.start("sub", host) for host in "bc"]
         stream.publish(2)
@@ -174,6 +176,7 @@ def jumbo_follows():
             stream.expect_all(sub, missing=2)
         wide = net.sent("a", "wide")
         expect(wide["bytes"] > 2000 * wide["packets"], f"no jumbo frames: {wide}")
+        checks.traffic_is_clean(net, capture)
 
 
 def rate_limit(reliability):

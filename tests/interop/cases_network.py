@@ -4,6 +4,7 @@
 import os
 import sys
 
+import checks
 from lib.network import Network
 from lib.runner import case, equal, eventually, expect
 from lib.world import Paths
@@ -134,6 +135,17 @@ def crowd(count):
         pairs = count * (count + 1) // 2
         print(f"     {sent} datagrams, {sent / pairs:.1f} for each pair")
         expect(sent <= 39 * pairs, f"{sent} datagrams for {pairs} pairs")
+
+
+@case("network/bundles-are-well-formed")
+def bundles():
+    """Twelve participants are just enough for discovery to bundle its messages."""
+    with Network() as net:
+        capture = net.record("a", "lo")
+        net.pub("apus", "Square", count=1, matched=11)
+        for sub in [net.sub("apus", "Square", host="a", count=0) for _ in range(11)]:
+            sub.wait_sample()
+        checks.traffic_is_clean(net, capture)
 
 
 @case("network/crowd-of-30")

@@ -6,8 +6,10 @@ when a link first names them. Nothing leads out of these namespaces.
 """
 
 import json
+import os
 import subprocess
 
+from .capture import Capture
 from .process import Failure
 from .runner import Skip, eventually, expect
 from .world import World
@@ -104,6 +106,12 @@ class Network(World):
         self.ip(host, f"addr flush dev {device}")
         for neighbour in neighbours:
             self.ip(neighbour, f"neigh flush dev {device}")
+
+    def record(self, host, device):
+        """Captures the UDP traffic of one device, and returns the file's path."""
+        path = os.path.join(self.directory, f"{host}-{device}.pcapng")
+        self._captures.append(Capture(self.prefix(host), device, path))
+        return path
 
     def sent(self, host, device):
         """The "packets" and "bytes" that have left through `device`."""
