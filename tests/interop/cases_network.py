@@ -42,13 +42,13 @@ def many_interfaces():
             flow(net, "Circle", hosts="ba")
 
 
-def failover(deaf, extra=(), reader="apus"):
+def failover(deaf, extra=()):
     """deaf: the hosts that stop receiving on the path that the samples take."""
     with Network() as net:
         net.link("lan", LAN)
         net.link("second", SECOND)
         options = SHORT_LEASE + list(extra)
-        sub = net.sub(reader, "Square", count=0, timeout=60, extra=options)
+        sub = net.sub("apus", "Square", count=0, timeout=60, extra=options)
         pub = net.pub("apus", "Square", count=3000, matched=1, keep_all=True, rate=100, extra=options)
         expect(eventually(lambda: len(sub.samples()) >= 60, 20), "no samples before the failure")
         used = max(("lan", "second"), key=lambda device: net.sent("a", device)["packets"])
