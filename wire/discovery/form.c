@@ -5,7 +5,6 @@
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/transcode.h"
 #include "wire/plist/plist.h"
-#include "wire/rtps/quirks.h"
 
 #define RECORD_SHIFT       4
 #define PARAM_HEADER_BYTES 4

@@ -11,6 +11,7 @@
 #define APUS_WIRE_FORM_H
 
 #include "wire/cdr/key.h"
+#include "wire/rtps/quirks.h"
 
 /** Traits of a local endpoint. Its SEDP record carries them, as APUS_PID_TRAITS. */
 enum apus_wire_trait {

@@ -33,7 +33,7 @@ enum apus_wire_quirk {
 	APUS_QUIRK_MATCHES_BY_NAME = 1 << 7,
 	/** Its durable writers answer a volatile reader's request for older samples with samples. */
 	APUS_QUIRK_RESENDS_PAST = 1 << 8,
-	/** Its readers wait 100 ms before they request what they lack. */
+	/** Its readers wait 100 ms (NackDelay) before they ask other vendors for what they lack. */
 	APUS_QUIRK_ASKS_LATE = 1 << 9,
 	/** A repeated SPDP announcement keeps its source timestamp. */
 	APUS_QUIRK_KEEPS_STAMPS = 1 << 10,
@@ -90,6 +90,12 @@ static inline bool apus_wire_prefix_has(const struct apus_prefix *prefix,
 					enum apus_wire_quirk quirk)
 {
 	return apus_wire_quirks((uint16_t)(prefix->bytes[0] << 8 | prefix->bytes[1]), 0) & quirk;
+}
+
+/** True for a participant with APUS_QUIRK_ASKS_LATE. */
+static inline bool apus_dp_prefix_asks_late(const struct apus_prefix *prefix)
+{
+	return apus_wire_prefix_has(prefix, APUS_QUIRK_ASKS_LATE);
 }
 
 #endif

@@ -29,11 +29,4 @@ static inline bool apus_dp_keeps_last_numbers(struct apus_eid writer, bool has_p
 	return (writer.value & 0xff) == APUS_EID_WRITER_KEYLESS && !has_publisher;
 }
 
-/** True for a participant whose readers ask late for what they lack of an answer. Interop: Cyclone DDS 0.10.2
- *  waits 100 ms (NackDelay), unless the writer is of its own kind. */
-static inline bool apus_dp_prefix_asks_late(const struct apus_prefix *prefix)
-{
-	return prefix->bytes[0] == 0x01 && prefix->bytes[1] == 0x10;
-}
-
 #endif
