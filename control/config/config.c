@@ -383,9 +383,7 @@ static bool store(struct apus_ctl_config *config, const struct apus_ctl_setting 
 	case APUS_CTL_KIND_SWITCH: return store_switch(value, at);
 	case APUS_CTL_KIND_WORD: return store_word(s, value, at);
 	case APUS_CTL_KIND_TEXT:
-		/* A participant's name must fit its record; an interface list may be longer. */
-		return store_text(value, at == config->participant_name ? 255 : APUS_CTL_TEXT_BYTES,
-				  at);
+		return store_text(value, s->max ? (size_t)s->max : APUS_CTL_TEXT_BYTES, at);
 	case APUS_CTL_KIND_SERVERS:
 	case APUS_CTL_KIND_PEERS:
 	case APUS_CTL_KIND_CORES:
@@ -629,6 +627,36 @@ int apus_config_set(struct apus_config *config, const char *name, const char *va
 	if (rc == 0)
 		config->origin[s - apus_ctl_settings] = (struct apus_ctl_origin){0};
 	return rc;
+}
+
+struct apus_bytes apus_ctl_config_user_data(const struct apus_ctl_config *config)
+{
+	if (config->user_data_text[0])
+		return (struct apus_bytes){.data = config->user_data_text,
+					   .bytes = (uint32_t)strlen(config->user_data_text)};
+	return (struct apus_bytes){.data = config->user_data, .bytes = config->user_data_bytes};
+}
+
+int apus_ctl_config_store_user_data(struct apus_ctl_config *config, const void *data, size_t bytes)
+{
+	if (bytes && !data)
+		return apus_fail(APUS_EINVAL, "the user data has a length but no bytes");
+	if (bytes > sizeof(config->user_data))
+		return apus_fail(APUS_ELIMIT,
+				 "the participant's user data has %zu bytes; shorten it to %zu",
+				 bytes, sizeof(config->user_data));
+	if (bytes)
+		memcpy(config->user_data, data, bytes);
+	config->user_data_bytes = (uint32_t)bytes;
+	config->user_data_text[0] = '\0';
+	return 0;
+}
+
+int apus_config_set_user_data(struct apus_config *config, const void *data, size_t bytes)
+{
+	if (!config)
+		return apus_fail(APUS_EINVAL, "no configuration was given");
+	return apus_ctl_config_store_user_data(&config->parsed, data, bytes);
 }
 
 int apus_config_get(const struct apus_config *config, const char *name, char *value_out,

@@ -66,6 +66,11 @@ struct apus_ctl_config {
 	uint32_t domain;
 	int32_t participant_index; /**< 0…119, or APUS_CTL_AUTO */
 	char participant_name[APUS_CTL_TEXT_BYTES + 1];
+	char domain_tag[APUS_CTL_TEXT_BYTES + 1];
+	/* USER_DATA is the text of the setting if that has one, else the bytes from a call. */
+	char user_data_text[APUS_CTL_TEXT_BYTES + 1];
+	uint8_t user_data[APUS_PARTICIPANT_DATA_BYTES_MAX];
+	uint32_t user_data_bytes;
 	uint32_t dpdk_queues;
 	char stats_file[APUS_CTL_TEXT_BYTES + 1];
 	bool stats_socket;
@@ -200,6 +205,11 @@ struct apus_ctl_config {
 /** The parsed settings of a configuration; NULL gives those of the defaults. Never NULL; lives as long
  *  as `config` and changes with it. Reading it follows the thread rule of apus_config. */
 const struct apus_ctl_config *apus_ctl_config_of(const struct apus_config *config);
+
+/** The participant's USER_DATA; the bytes are in `*config`. */
+struct apus_bytes apus_ctl_config_user_data(const struct apus_ctl_config *config);
+/** Replaces it. Returns 0, or an error with its cause recorded and nothing changed. */
+int apus_ctl_config_store_user_data(struct apus_ctl_config *config, const void *data, size_t bytes);
 
 /** "FILE:LINE: " of the line that set a setting, "" unless a file did so last. */
 void apus_ctl_config_where(const struct apus_config *config, const char *name, char *out,

@@ -62,11 +62,17 @@ static const char *const type_words[] = {"names", "strict", NULL};
 	{                                                                 \
 		{name, "", def, range, help}, kind, AT(field), 0, 0, NULL \
 	}
+#define SHORT_TEXT(name, def, range, bytes, field, help)                                    \
+	{                                                                                   \
+		{name, "", def, range, help}, APUS_CTL_KIND_TEXT, AT(field), 0, bytes, NULL \
+	}
 
 const struct apus_ctl_setting apus_ctl_settings[] = {
 	/* Who and where. */
 	NUMBER("domain", "", "0", "0…232", 0, 232, domain,
 	       "DDS domain id. Only participants of the same domain communicate."),
+	SHORT_TEXT("domain.tag", "", "up to 255 bytes", APUS_WIRE_NAME_BYTES, domain_tag,
+		   "Domain tag. Only participants with the same domain id and tag communicate."),
 	AUTO("participant.index", "", "auto", "auto | 0…119", 0, 119, participant_index,
 	     "Index that selects the unicast ports. With auto, Apus takes the lowest free "
 	     "index."),
@@ -77,8 +83,11 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Whether `apus stats` and `apus top` can find the participant and ask for its counters."),
 	TEXT("stats.directory", "", "path, up to 64 bytes", APUS_CTL_KIND_TEXT, stats_directory,
 	     "Directory of the sockets for stats.socket, with mode 0700. Empty means /tmp/apus-stats-UID."),
-	TEXT("participant.name", "apus", "up to 255 bytes", APUS_CTL_KIND_TEXT, participant_name,
-	     "Name that tools such as `apus ls` show for this participant."),
+	SHORT_TEXT("participant.name", "apus", "up to 255 bytes", APUS_WIRE_NAME_BYTES,
+		   participant_name,
+		   "Name that tools such as `apus ls` show for this participant."),
+	SHORT_TEXT("participant.user_data", "", "up to 512 bytes", APUS_PARTICIPANT_DATA_BYTES_MAX,
+		   user_data_text, "Text that the participant announces as its USER_DATA."),
 	TEXT("interfaces", "auto", "auto | names or addresses", APUS_CTL_KIND_TEXT, interfaces,
 	     "Network interfaces to use. With auto, Apus uses all that are up, or loopback "
 	     "if there is no other."),

@@ -30,7 +30,7 @@ struct apus_ctl_setting {
 	struct apus_setting shown;
 	enum apus_ctl_kind kind;
 	size_t offset;            /**< in struct apus_ctl_config */
-	int64_t min, max;         /**< NUMBER, AUTO, and DURATION in ns */
+	int64_t min, max;         /**< NUMBER, AUTO, DURATION in ns; TEXT: bytes, or 0 */
 	const char *const *words; /**< WORD: NULL-terminated */
 };
 

@@ -11,6 +11,7 @@
 #include "wire/rtps/quirks.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Longest random delay of an answer: spreads the answers of a domain's participants to one newcomer. So much
  * for each participant known, since each of them answers, too. */
@@ -553,6 +554,15 @@ static int on_own_word(struct apus_ctl_discovery *d,
 	return result;
 }
 
+static bool is_of_domain(const struct apus_ctl_discovery *d,
+			 const struct apus_wire_participant_record *record)
+{
+	const struct apus_ctl_participant *self = apus_ctl_graph_participant(d->graph, &d->prefix);
+
+	return (!record->has_domain || record->domain == d->config.domain) &&
+	       strcmp(record->domain_tag, self->record.domain_tag) == 0;
+}
+
 int apus_ctl_discovery_on_participant(struct apus_ctl_discovery *d,
 				      const struct apus_wire_participant_record *record,
 				      const struct apus_ctl_heard *heard, struct apus_mono now)
@@ -568,7 +578,7 @@ int apus_ctl_discovery_on_participant(struct apus_ctl_discovery *d,
 		if (!server)
 			return refuse_foreign(d, APUS_EPERM);
 	}
-	if (record->has_domain && record->domain != d->config.domain)
+	if (!is_of_domain(d, record))
 		return refuse_foreign(d, APUS_EINVAL);
 	return server ? apus_ctl_discovery_on_relayed(d, record, heard, server, now)
 		      : on_own_word(d, record, heard, now);

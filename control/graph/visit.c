@@ -44,6 +44,27 @@ static void add_locators(struct locator_texts *texts, const struct apus_wire_loc
 	}
 }
 
+/* A callback gets the first member. The released structs cannot grow, so accessors find the rest. */
+struct shown_participant {
+	struct apus_participant_info info;
+	const struct apus_wire_participant_record *record;
+};
+
+struct shown_endpoint {
+	struct apus_endpoint_info info;
+	const struct apus_wire_endpoint_record *record;
+};
+
+struct apus_bytes apus_participant_info_data(const struct apus_participant_info *info)
+{
+	return apus_wire_participant_record_data(((const struct shown_participant *)info)->record);
+}
+
+struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_info *info)
+{
+	return apus_wire_endpoint_record_data(((const struct shown_endpoint *)info)->record);
+}
+
 bool apus_ctl_show_participant(const struct apus_ctl_participant *p,
 			       bool (*visit)(const struct apus_participant_info *, void *),
 			       void *user)
@@ -73,7 +94,7 @@ bool apus_ctl_show_participant(const struct apus_ctl_participant *p,
 	add_locators(&texts, &p->record.metatraffic_unicast, " (metatraffic)");
 	add_locators(&texts, &p->record.metatraffic_multicast, " (metatraffic multicast)");
 	info.locator_count = texts.count;
-	return visit(&info, user);
+	return visit(&(struct shown_participant){info, &p->record}.info, user);
 }
 
 int apus_ctl_visit_participants(const struct apus_ctl_graph *graph,
@@ -125,7 +146,7 @@ bool apus_ctl_show_endpoint(const struct apus_ctl_graph *graph, const struct apu
 		add_locators(&texts, &e->own_path->locators.multicast, " (multicast)");
 	}
 	info.locator_count = texts.count;
-	return visit(&info, user);
+	return visit(&(struct shown_endpoint){info, r}.info, user);
 }
 
 int apus_ctl_visit_endpoints(const struct apus_ctl_graph *graph,

@@ -5,6 +5,7 @@
 #include "dataplane/writer/write.h"
 #include "wire/cdr/cdr.h"
 
+#include <apus/identity.h>
 #include <string.h>
 
 #define KEY_BYTES_MAX 1024
@@ -45,7 +46,8 @@ struct source {
 	const void *payload;
 	uint32_t payload_bytes;
 	bool is_loan;
-	bool has_key; /* the change comes with its key */
+	bool has_key;      /* the change comes with its key */
+	apus_seq *seq_out; /* may be NULL */
 };
 
 static APUS_COLD int fail_too_large(const struct apus_writer *w)
@@ -425,6 +427,8 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 	rc = try_write(w, &src, change, now);
 	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
 		rc = write_or_wait(w, src, change, &(struct wait){0});
+	if (src.seq_out)
+		*src.seq_out = w->dp->last;
 	if (APUS_UNLIKELY(change->payload_bytes >= LARGE_BYTES) && rc == 0)
 		poll_for_answers(w);
 	apus_dp_worker_end_turn(w->worker);
@@ -460,7 +464,7 @@ int apus_write_loaned(struct apus_writer *writer, void *sample)
 }
 
 static int write_kind(struct apus_writer *w, const void *sample, enum apus_change kind,
-		      int64_t source_time_ns, const struct apus_dp_marks *marks)
+		      int64_t source_time_ns, const struct apus_dp_marks *marks, apus_seq *seq_out)
 {
 	struct apus_dp_write change = {.kind = (uint8_t)kind,
 				       .key_only = kind != APUS_ALIVE,
@@ -477,13 +481,13 @@ static int write_kind(struct apus_writer *w, const void *sample, enum apus_chang
 			APUS_EINVAL,
 			"writer \"%s\": a type without a key has no instances to dispose or unregister",
 			w->topic);
-	return write_any(w, (struct source){.sample = sample}, &change);
+	return write_any(w, (struct source){.sample = sample, .seq_out = seq_out}, &change);
 }
 
 int apus_write_as(struct apus_writer *writer, const void *sample, enum apus_change kind,
 		  int64_t source_time_ns)
 {
-	return write_kind(writer, sample, kind, source_time_ns, NULL);
+	return write_kind(writer, sample, kind, source_time_ns, NULL, NULL);
 }
 
 int apus_write_related(struct apus_writer *writer, const void *sample, enum apus_change kind,
@@ -497,7 +501,43 @@ int apus_write_related(struct apus_writer *writer, const void *sample, enum apus
 			writer->topic);
 	return write_kind(writer, sample, kind, source_time_ns,
 			  &(struct apus_dp_marks){.related_writer = *related_writer,
-						  .related_seq = related_seq});
+						  .related_seq = related_seq},
+			  NULL);
+}
+
+static const struct apus_write_options no_options;
+
+static int64_t source_time_of(const struct apus_write_options *o)
+{
+	return o->has_source_time ? o->source_time_ns : INT64_MIN;
+}
+
+static int marks_of(const struct apus_writer *w, const struct apus_write_options *o,
+		    struct apus_dp_marks *marks_out)
+{
+	const struct apus_sample_identity *id = &o->related;
+
+	if (id->seq && (!apus_dp_is_related(&id->guid, id->seq) || id->seq > APUS_WIRE_SEQ_MAX))
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": a related identity needs a sequence number from 1, or a GUID and APUS_SEQ_UNKNOWN",
+			w->topic);
+	*marks_out = (struct apus_dp_marks){.related_writer = id->guid, .related_seq = id->seq};
+	return 0;
+}
+
+int64_t apus_write_with(struct apus_writer *writer, const void *sample,
+			const struct apus_write_options *options)
+{
+	const struct apus_write_options *o = options ? options : &no_options;
+	struct apus_dp_marks marks;
+	apus_seq seq = 0;
+	int rc = marks_of(writer, o, &marks);
+
+	if (rc == 0)
+		rc = write_kind(writer, sample, (enum apus_change)o->kind, source_time_of(o),
+				o->related.seq ? &marks : NULL, &seq);
+	return rc == 0 ? seq : rc;
 }
 
 int apus_dispose(struct apus_writer *writer, const void *sample)
@@ -568,9 +608,11 @@ static bool is_offered(const struct apus_writer *w, const void *payload, size_t 
 	       cdr.xcdr2 == (w->representation == APUS_XCDR2);
 }
 
-int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes)
+static int write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes,
+		     struct apus_dp_write *change, apus_seq *seq_out)
 {
-	const struct source src = {.payload = payload, .payload_bytes = (uint32_t)payload_bytes};
+	const struct source src = {
+		.payload = payload, .payload_bytes = (uint32_t)payload_bytes, .seq_out = seq_out};
 	size_t size = (writer->type->size_bytes + 15) & ~(size_t)15;
 	int rc;
 
@@ -596,7 +638,32 @@ int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t paylo
 			writer->topic);
 	if (payload_bytes > APUS_DP_POOL_BYTES_MAX)
 		return fail_too_large(writer);
-	return write_any(writer, src, &(struct apus_dp_write){.source = {INT64_MIN}});
+	return write_any(writer, src, change);
+}
+
+int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes)
+{
+	return write_cdr(writer, payload, payload_bytes,
+			 &(struct apus_dp_write){.source = {INT64_MIN}}, NULL);
+}
+
+int64_t apus_write_cdr_with(struct apus_writer *writer, const void *payload, size_t payload_bytes,
+			    const struct apus_write_options *options)
+{
+	const struct apus_write_options *o = options ? options : &no_options;
+	struct apus_dp_marks marks;
+	struct apus_dp_write change = {.source = {source_time_of(o)},
+				       .marks = o->related.seq ? &marks : NULL};
+	apus_seq seq = 0;
+	int rc = marks_of(writer, o, &marks);
+
+	if (o->kind != APUS_ALIVE)
+		return apus_fail(APUS_EINVAL,
+				 "writer \"%s\": a serialised sample cannot dispose or unregister",
+				 writer->topic);
+	if (rc == 0)
+		rc = write_cdr(writer, payload, payload_bytes, &change, &seq);
+	return rc == 0 ? seq : rc;
 }
 
 int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_write *change)

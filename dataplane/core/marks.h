@@ -17,6 +17,14 @@ struct apus_dp_marks {
 	apus_seq related_seq;
 };
 
+/** True for a related identity that names a sample, or an endpoint without a sequence number. */
+static inline bool apus_dp_is_related(const struct apus_guid *guid, apus_seq seq)
+{
+	static const struct apus_guid unknown;
+
+	return seq > 0 || (seq == APUS_WIRE_SEQ_UNKNOWN && !apus_guid_equal(guid, &unknown));
+}
+
 /** As received, into marks that are all zero: most samples say nothing, and then nothing is written. */
 static inline void apus_dp_marks_read(const struct apus_wire_inline_qos *qos,
 				      struct apus_dp_marks *marks)
@@ -26,7 +34,7 @@ static inline void apus_dp_marks_read(const struct apus_wire_inline_qos *qos,
 	marks->coherent_seq = qos->coherent_seq;
 	marks->group_coherent_seq = qos->group_coherent_seq;
 	marks->group_seq = qos->group_seq;
-	if (qos->has_related && qos->related_seq > 0) {
+	if (qos->has_related && apus_dp_is_related(&qos->related_guid, qos->related_seq)) {
 		marks->related_writer = qos->related_guid;
 		marks->related_seq = qos->related_seq;
 	}

@@ -188,6 +188,13 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 	return true;
 }
 
+static bool is_addressed_to(const struct apus_dp_arrival *a, const struct apus_guid guids[2])
+{
+	return a->marks && a->marks->related_seq &&
+	       (apus_guid_equal(&a->marks->related_writer, &guids[0]) ||
+		apus_guid_equal(&a->marks->related_writer, &guids[1]));
+}
+
 enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state *s,
 						     struct apus_dp_arrival *a,
 						     struct apus_dp_batch *batch)
@@ -198,6 +205,8 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	struct apus_dp_admission out;
 	uint32_t steps;
 
+	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
+		return count(r, APUS_DP_REJECTED_FILTER);
 	if (a->payload_bytes > r->config.payload_bytes_max) {
 		apus_dp_reader_too_large(s, a->payload_bytes);
 		return APUS_DP_MALFORMED;

@@ -141,7 +141,7 @@ static APUS_NOINLINE bool describe_other(struct apus_dp_shm_in *end, struct apus
 					    bytes_of(&d));
 	if (a->payload && flags_of(&d) & APUS_DP_SHM_MARKED) {
 		memcpy(&x->marks, a->payload - APUS_DP_SLOT_PAYLOAD, sizeof(x->marks));
-		if (x->marks.related_seq <= 0) {
+		if (!apus_dp_is_related(&x->marks.related_writer, x->marks.related_seq)) {
 			x->marks.related_seq = 0;
 			x->marks.related_writer = (struct apus_guid){0};
 		}

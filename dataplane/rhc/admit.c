@@ -92,6 +92,7 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 		      (o->history.by_source ? APUS_DP_STEP_ORDER : 0) |
 		      (o->coherent ? APUS_DP_STEP_SET : 0) |
 		      (has_deadline ? APUS_DP_STEP_DEADLINE : 0) |
+		      (inbox->addressees ? APUS_DP_STEP_ADDRESSEE : 0) |
 		      (o->last_value ? APUS_DP_STEP_LAST_VALUE : 0);
 }
 

@@ -53,6 +53,7 @@ enum apus_dp_step {
 	APUS_DP_STEP_DEADLINE = 1 << 7,
 	APUS_DP_STEP_LAST_VALUE = 1 << 8,
 	APUS_DP_STEP_SINK = 1 << 9, /* the reader has no history; see reader/reader.h */
+	APUS_DP_STEP_ADDRESSEE = 1 << 10,
 };
 
 /** Bits of the status info (RTPS 2.5 §9.6.4.9). */
@@ -108,7 +109,7 @@ typedef enum apus_dp_verdict apus_dp_filter_fn(const void *context, const uint8_
 struct apus_dp_inbox_options {
 	struct apus_dp_history_options history;
 	bool exclusive;        /* ownership */
-	bool coherent;         /* coherent sets are requested, at topic or group scope */
+	bool coherent;         /* coherent sets are requested */
 	bool late;             /* late.c; not with `coherent` */
 	bool last_value;       /* last_value.c; with KEEP_LAST, and not with `coherent` */
 	int64_t separation_ns; /* time-based filter; 0: off */
@@ -164,6 +165,8 @@ struct apus_dp_inbox {
 	uint64_t filter_generation;
 	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
+	/** Not NULL: two GUIDs. Only changes whose related identity has one of them are admitted. */
+	const struct apus_guid *addressees;
 	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;

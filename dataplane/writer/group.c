@@ -158,7 +158,7 @@ static bool is_member(const struct apus_dp_writer *w, const struct apus_dp_publi
 
 int apus_dp_publisher_begin(struct apus_dp_publisher *g)
 {
-	if (!g->coherent_access || g->access_scope == APUS_SCOPE_INSTANCE)
+	if (!g->coherent_access)
 		return APUS_EQOS;
 	if (g->coherent_depth == UINT32_MAX)
 		return APUS_ELIMIT;

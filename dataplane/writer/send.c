@@ -96,7 +96,6 @@ void apus_dp_writer_inline_qos(struct apus_dp_writer *w, const struct apus_dp_en
 	const struct apus_dp_cache_instance *inst = &w->cache.instances[e->instance_idx];
 
 	apus_dp_marks_put(apus_dp_cache_marks(e), qos);
-	qos->related_fastdds = w->config.related_fastdds;
 	qos->status_info = e->kind; /* the bits are those of StatusInfo_t */
 	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
 		qos->key_hash = target->form & APUS_FORM_XCDR1_KEY_HASH

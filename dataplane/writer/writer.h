@@ -56,7 +56,6 @@ struct apus_dp_writer_config {
 	 *  begin at a random place above the challenges. Random; keeps strangers from guessing. */
 	uint64_t proof_secret;
 	uint8_t proof_bits; /* with a secret: challenges are below 2 to this power; 8 … 30 */
-	bool related_fastdds; /* the related sample is named as Fast DDS does; see wire/rtps/message.h */
 	/* What converting for a peer needs; see writer/form.h. */
 	bool writes_records;    /* its samples are SEDP records */
 	bool may_transcode;     /* some peer may get XCDR2 instead of `representation` */

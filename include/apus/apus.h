@@ -10,6 +10,7 @@
 #include <apus/filter_class.h>
 #include <apus/group.h>
 #include <apus/host.h>
+#include <apus/identity.h>
 #include <apus/log.h>
 #include <apus/observe.h>
 #include <apus/participant.h>
@@ -20,6 +21,7 @@
 #include <apus/stats.h>
 #include <apus/status.h>
 #include <apus/type.h>
+#include <apus/user_data.h>
 #include <apus/waitset.h>
 
 #endif

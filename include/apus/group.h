@@ -6,7 +6,8 @@
  * A group states the PRESENTATION of its members, and all of them belong to one worker. An endpoint that
  * joins none is a group of its own, with the presentation of its QoS.
  *
- * - Instance scope: nothing beyond the order within each instance.
+ * - Instance scope: the order within each instance. Coherent: as at topic scope, so the changes
+ *   that a set makes to an instance become visible together, or never.
  * - Topic scope: what one writer wrote. Ordered: across its instances in the order written. Coherent: a
  *   set becomes visible as a whole, or never.
  * - Group scope: the same across all writers of one publisher, as far as their readers are in one
@@ -48,7 +49,7 @@ APUS_API int apus_publisher_destroy(struct apus_publisher *publisher);
 /**
  * Begins a set of changes that readers see as a whole or not at all: what the publisher's writers write from
  * here to apus_publisher_end_coherent(). Calls nest; the outermost pair delimits the set.
- * Returns 0, APUS_EQOS (the publisher offers no coherent access, or instance scope), APUS_ECLOSED.
+ * Returns 0, APUS_EQOS (the publisher offers no coherent access), APUS_ECLOSED.
  */
 APUS_API int apus_publisher_begin_coherent(struct apus_publisher *publisher);
 /** Ends the set. A set in which nothing was written is none. Returns 0, APUS_EINVAL (no set is begun). */

@@ -64,3 +64,4 @@ endif
 
 subdir('threads')
 subdir('random')
+subdir('qos')

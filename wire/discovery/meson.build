@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 wire_sources += files(
   'form.c',
+  'record_data.c',
   'record_decode.c',
   'record_encode.c',
   'record_endpoint.c',

@@ -17,7 +17,7 @@
  *   - every policy holds a value inside its range, absent ones the specification's default.
  *
  * Rules of decoding: a policy that is absent means the default of that kind of endpoint, one that is
- * present and out of range rejects the whole record; unknown and vendor-specific parameters are passed
+ * present and out of range rejects the whole record, unless Apus does not use it; unknown and vendor-specific parameters are passed
  * over, unknown must-understand ones (0x4000) make the record SKIP; a parameter given twice counts as
  * given last, locators accumulate; the list must end in PID_SENTINEL inside the payload.
  */
@@ -26,6 +26,7 @@
 
 #include <apus/core.h>
 #include <apus/qos.h>
+#include <apus/user_data.h>
 #include "base/guid.h"
 #include "wire/rtps/vendor.h"
 #include "wire/xtypes/typeid.h"
@@ -43,14 +44,16 @@
 #define APUS_WIRE_FILTER_TEXT_BYTES 15360
 /** Longest TypeInformation announced as it is; of a longer one the dependencies are left out. */
 #define APUS_WIRE_INFORMATION_BYTES 4096
-/** The text area: the empty text, topic and type, all partition names, a filter, type information, at their
- *  limits. */
+/** USER_DATA that is kept of a participant. */
+#define APUS_WIRE_PARTICIPANT_DATA_BYTES 1024
+/** The text area: the empty text, topic and type, all partition names, a filter, type information,
+ *  and user, topic and group data, at their limits. */
 #define APUS_WIRE_RECORD_TEXT                                                                  \
 	(1 + 2 * (APUS_WIRE_NAME_BYTES + 1) +                                                  \
 	 APUS_WIRE_PARTITIONS_MAX * (APUS_WIRE_NAME_BYTES + 1) + APUS_WIRE_FILTER_TEXT_BYTES + \
-	 APUS_WIRE_INFORMATION_BYTES)
+	 APUS_WIRE_INFORMATION_BYTES + 3 * (APUS_ENDPOINT_DATA_BYTES_MAX + 1))
 /** A buffer of this size holds every record the encoders can produce. */
-#define APUS_WIRE_RECORD_PAYLOAD_MAX 40960
+#define APUS_WIRE_RECORD_PAYLOAD_MAX 53312
 
 /** Builtin endpoints that exist in a participant (RTPS 2.5 table 9.4, PID_BUILTIN_ENDPOINT_SET). */
 #define APUS_WIRE_BUILTIN_SPDP_WRITER          0x00000001u
@@ -121,12 +124,21 @@ struct apus_wire_participant_record {
 	struct apus_wire_shm shm; /**< APUS_PID_SHM of a participant of our vendor */
 	char name[APUS_WIRE_NAME_BYTES +
 		  1]; /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
+	char domain_tag[APUS_WIRE_NAME_BYTES + 1]; /**< "" if absent */
+	uint32_t user_data_bytes;                  /**< as announced; it can exceed what is kept */
+	uint8_t user_data[APUS_WIRE_PARTICIPANT_DATA_BYTES + 4]; /**< zeros follow the bytes */
 };
 
 /** A text in the record's text area. */
 struct apus_wire_text {
 	uint16_t offset; /**< from text[0] */
 	uint16_t bytes;  /**< without the NUL behind it */
+};
+
+/** USER_DATA, TOPIC_DATA or GROUP_DATA in the text area: any bytes, and a NUL behind them. */
+struct apus_wire_octets {
+	struct apus_wire_text kept;
+	bool truncated;
 };
 
 /** ContentFilterProperty_t (RTPS 2.5 §9.6.4.2). */
@@ -159,6 +171,7 @@ struct apus_wire_endpoint_record {
 	uint16_t partition_count;   /**< 0 = the default partition */
 	uint16_t partitions_offset; /**< in the text area: the names, each with its NUL */
 	struct apus_wire_filter filter;
+	struct apus_wire_octets user_data, topic_data, group_data;
 	/** Local endpoints: the serialised TypeInformation to announce, in the text area. No text. */
 	uint16_t information_offset, information_bytes;
 	uint32_t text_bytes; /**< bytes of text in use */
@@ -189,6 +202,7 @@ struct apus_wire_endpoint_source {
 	uint32_t type_information_bytes;
 	uint8_t traits;
 	uint8_t builtin_type;
+	struct apus_endpoint_data data;
 	/* Content filter; filter_name NULL = none. */
 	const char *filter_name;
 	const char *filter_class;
@@ -205,6 +219,14 @@ static inline const char *apus_wire_record_text(const struct apus_wire_endpoint_
 {
 	return record->text + text.offset;
 }
+
+/** The USER_DATA of a participant. The bytes live as long as the record. */
+struct apus_bytes
+apus_wire_participant_record_data(const struct apus_wire_participant_record *record);
+
+/** The user, topic and group data. The bytes live as long as the record. */
+struct apus_endpoint_data
+apus_wire_endpoint_record_data(const struct apus_wire_endpoint_record *record);
 
 /**
  * Bytes at the start of a record that are in use, but for its locators. That many bytes, copied to memory aligned
@@ -245,7 +267,7 @@ void apus_wire_endpoint_record_qos(const struct apus_wire_endpoint_record *recor
  * Decodes an SPDP payload (RTPS 2.5 §8.5.3.2, §9.6.3) with its encapsulation header, PL_CDR in either
  * byte order. payload is hostile and need not be aligned. Cost: linear in payload_bytes.
  * ACCEPT: *record_out is complete. SKIP: other encapsulation, unknown must-understand parameter,
- * or another domain tag than "". MALFORMED: the rest. Except for ACCEPT *record_out is unspecified.
+ * or a domain tag above APUS_WIRE_NAME_BYTES. MALFORMED: the rest. Except for ACCEPT *record_out is unspecified.
  */
 enum apus_wire_verdict
 apus_wire_participant_decode(const uint8_t *payload, size_t payload_bytes,

@@ -91,7 +91,7 @@ struct participant_walk {
 	/* The vendor, which says which of these counts, may come later in the list. */
 	uint32_t apus_product, cyclone_product, fastdds_product;
 	bool has_guid;
-	bool foreign; /* of a later protocol or of another domain tag */
+	bool foreign; /* of a later protocol, or with a domain tag that cannot be ours */
 };
 
 static enum apus_wire_verdict read_entity_name(struct apus_wire_value *value,
@@ -106,6 +106,35 @@ static enum apus_wire_verdict read_entity_name(struct apus_wire_value *value,
 		bytes = APUS_WIRE_NAME_BYTES;
 	memcpy(record->name, name, bytes);
 	record->name[bytes] = '\0';
+	return APUS_WIRE_ACCEPT;
+}
+
+static enum apus_wire_verdict read_domain_tag(struct apus_wire_value *value,
+					      struct participant_walk *walk)
+{
+	size_t bytes;
+	const char *tag = apus_wire_value_string(value, &bytes);
+
+	if (!tag)
+		return APUS_WIRE_MALFORMED;
+	memset(walk->record->domain_tag, 0, sizeof(walk->record->domain_tag));
+	if (bytes > APUS_WIRE_NAME_BYTES)
+		walk->foreign = true;
+	else
+		memcpy(walk->record->domain_tag, tag, bytes);
+	return APUS_WIRE_ACCEPT;
+}
+
+static enum apus_wire_verdict read_user_data(const struct apus_wire_value *value,
+					     struct apus_wire_participant_record *record)
+{
+	const struct apus_bytes announced = apus_wire_record_octets(*value);
+
+	memset(record->user_data, 0, apus_wire_participant_record_data(record).bytes);
+	record->user_data_bytes = announced.bytes;
+	if (announced.bytes)
+		memcpy(record->user_data, announced.data,
+		       apus_wire_participant_record_data(record).bytes);
 	return APUS_WIRE_ACCEPT;
 }
 
@@ -138,7 +167,6 @@ static enum apus_wire_verdict participant_locator(struct apus_wire_participant_r
 		return apus_wire_record_locator(value, &record->metatraffic_unicast);
 	case APUS_PID_METATRAFFIC_MULTICAST_LOCATOR:
 		return apus_wire_record_locator(value, &record->metatraffic_multicast);
-	case APUS_PID_USER_DATA:
 	case APUS_PID_PROPERTY_LIST:
 	case APUS_PID_MANUAL_LIVELINESS_COUNT:
 	case APUS_PID_BUILTIN_ENDPOINT_QOS:
@@ -185,7 +213,6 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 {
 	struct participant_walk *walk = context;
 	struct apus_wire_participant_record *record = walk->record;
-	size_t tag_bytes = 0;
 
 	switch (id) {
 	case APUS_PID_PARTICIPANT_GUID:
@@ -205,10 +232,8 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		record->domain = apus_wire_value_u32(value);
 		record->has_domain = true;
 		return APUS_WIRE_ACCEPT;
-	case APUS_PID_DOMAIN_TAG:
-		apus_wire_value_string(value, &tag_bytes);
-		walk->foreign |= tag_bytes > 0;
-		return APUS_WIRE_ACCEPT;
+	case APUS_PID_DOMAIN_TAG: return read_domain_tag(value, walk);
+	case APUS_PID_USER_DATA: return read_user_data(value, record);
 	case APUS_PID_PARTICIPANT_LEASE_DURATION:
 		record->lease_ns = apus_wire_value_duration_ns(value);
 		return APUS_WIRE_ACCEPT;

@@ -8,11 +8,12 @@
  */
 #include "wire/rtps/message.h"
 #include "wire/plist/plist.h"
-#include "wire/discovery/record.h"
+#include "wire/discovery/record_walk.h"
 
 #include <md5.h>
 
 #define ENTITY_PARTICIPANT 0x000001c1u
+#define MUST_UNDERSTAND    0x4000u
 
 static const uint8_t protocol_version[2] = {2, 3};
 
@@ -219,6 +220,7 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->partitions_offset =
 		store_all(record_out, source->qos->partitions, source->qos->partition_count);
 	store_filter(source, record_out);
+	apus_wire_record_store_data(record_out, &source->data);
 	if (!store_information(source, record_out))
 		return APUS_EINVAL;
 	record_out->topic = store(record_out, source->topic);
@@ -270,6 +272,17 @@ static void put_string_param(struct apus_wire_plist_writer *w, uint16_t pid, con
 {
 	apus_wire_plist_open_param(w, pid);
 	apus_wire_plist_put_string(w, text, strlen(text));
+	apus_wire_plist_close_param(w);
+}
+
+static void put_octets_param(struct apus_wire_plist_writer *w, uint16_t pid,
+			     struct apus_bytes value)
+{
+	if (value.bytes == 0)
+		return;
+	apus_wire_plist_open_param(w, pid);
+	apus_wire_plist_put_u32(w, value.bytes);
+	apus_wire_plist_put_bytes(w, value.data, value.bytes);
 	apus_wire_plist_close_param(w);
 }
 
@@ -357,6 +370,8 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 	put_guid_param(&w, APUS_PID_PARTICIPANT_GUID, &guid);
 	if (record->has_domain)
 		put_u32_param(&w, APUS_PID_DOMAIN_ID, record->domain);
+	if (record->domain_tag[0] != '\0')
+		put_string_param(&w, APUS_PID_DOMAIN_TAG | MUST_UNDERSTAND, record->domain_tag);
 	put_locators(&w, APUS_PID_METATRAFFIC_UNICAST_LOCATOR, &record->metatraffic_unicast);
 	put_locators(&w, APUS_PID_METATRAFFIC_MULTICAST_LOCATOR, &record->metatraffic_multicast);
 	put_locators(&w, APUS_PID_DEFAULT_UNICAST_LOCATOR, &record->default_unicast);
@@ -367,6 +382,7 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 		put_bool_param(&w, APUS_PID_EXPECTS_INLINE_QOS, true);
 	if (record->name[0] != '\0')
 		put_string_param(&w, APUS_PID_ENTITY_NAME, record->name);
+	put_octets_param(&w, APUS_PID_USER_DATA, apus_wire_participant_record_data(record));
 	if (record->product && !record->client)
 		put_product(&w, record->product);
 	if (record->shm.version && !record->client)
@@ -513,6 +529,7 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 			      size_t out_bytes)
 {
 	const struct apus_guid participant = participant_guid(record->guid.bytes);
+	const struct apus_endpoint_data data = apus_wire_endpoint_record_data(record);
 	struct apus_wire_plist_writer w;
 
 	apus_wire_plist_begin(&w, out, out_bytes);
@@ -531,6 +548,9 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	put_locators(&w, APUS_PID_UNICAST_LOCATOR, &record->locators.unicast);
 	put_locators(&w, APUS_PID_MULTICAST_LOCATOR, &record->locators.multicast);
 	put_filter(&w, record);
+	put_octets_param(&w, APUS_PID_USER_DATA, data.user_data);
+	put_octets_param(&w, APUS_PID_TOPIC_DATA, data.topic_data);
+	put_octets_param(&w, APUS_PID_GROUP_DATA, data.group_data);
 	put_type_information(&w, record);
 	if (record->builtin_type)
 		put_u32_param(&w, APUS_PID_BUILTIN_TYPE, record->builtin_type);

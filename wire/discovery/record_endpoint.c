@@ -72,17 +72,6 @@ static enum apus_wire_verdict read_history(struct apus_wire_value *value, struct
 	return APUS_WIRE_ACCEPT;
 }
 
-/* Says nothing that matching needs, but a nonsensical one still condemns the record. */
-static enum apus_wire_verdict check_durability_service(struct apus_wire_value *value)
-{
-	struct apus_qos scratch = {0};
-
-	apus_wire_value_duration_ns(value);
-	if (read_history(value, &scratch) != APUS_WIRE_ACCEPT)
-		return APUS_WIRE_MALFORMED;
-	return read_limits(value, &scratch);
-}
-
 static enum apus_wire_verdict read_presentation(struct apus_wire_value *value, struct apus_qos *qos)
 {
 	enum apus_wire_verdict verdict = read_enum(value, APUS_SCOPE_GROUP, &qos->access_scope);
@@ -148,7 +137,6 @@ static enum apus_wire_verdict qos_param(struct apus_qos *qos, uint16_t id,
 	switch (id) {
 	case APUS_PID_RELIABILITY: return read_reliability(value, qos);
 	case APUS_PID_DURABILITY: return read_enum(value, APUS_PERSISTENT, &qos->durability);
-	case APUS_PID_DURABILITY_SERVICE: return check_durability_service(value);
 	case APUS_PID_HISTORY: return read_history(value, qos);
 	case APUS_PID_RESOURCE_LIMITS: return read_limits(value, qos);
 	case APUS_PID_OWNERSHIP: return read_enum(value, APUS_EXCLUSIVE, &qos->ownership);
@@ -210,6 +198,7 @@ struct endpoint_walk {
 	struct apus_wire_value partitions; /* cursor at the first name */
 	uint32_t partition_count;
 	struct filter_view filter;
+	struct apus_endpoint_data data;
 	bool has_participant, has_guid, has_key_hash;
 };
 
@@ -297,9 +286,7 @@ static enum apus_wire_verdict ignored_endpoint_param(uint16_t id)
 	switch (id) {
 	case APUS_PID_PROTOCOL_VERSION:
 	case APUS_PID_VENDOR_ID:
-	case APUS_PID_USER_DATA:
-	case APUS_PID_TOPIC_DATA:
-	case APUS_PID_GROUP_DATA:
+	case APUS_PID_DURABILITY_SERVICE: /* Interop: CoreDX sends all zeros, which is invalid. */
 	case APUS_PID_PROPERTY_LIST:
 	case APUS_PID_ENTITY_NAME:
 	case APUS_PID_STATUS_INFO: return APUS_WIRE_ACCEPT;
@@ -346,6 +333,15 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 	case APUS_PID_TYPE_NAME: return read_name(value, &walk->type);
 	case APUS_PID_PARTITION: return read_partitions(value, walk);
 	case APUS_PID_CONTENT_FILTER: return read_filter(value, &walk->filter);
+	case APUS_PID_USER_DATA:
+		walk->data.user_data = apus_wire_record_octets(*value);
+		return APUS_WIRE_ACCEPT;
+	case APUS_PID_TOPIC_DATA:
+		walk->data.topic_data = apus_wire_record_octets(*value);
+		return APUS_WIRE_ACCEPT;
+	case APUS_PID_GROUP_DATA:
+		walk->data.group_data = apus_wire_record_octets(*value);
+		return APUS_WIRE_ACCEPT;
 	case APUS_PID_UNICAST_LOCATOR:
 		return apus_wire_record_locator(value, &record->locators.unicast);
 	case APUS_PID_MULTICAST_LOCATOR:
@@ -476,6 +472,7 @@ enum apus_wire_verdict apus_wire_endpoint_decode(const uint8_t *payload, size_t 
 	record_out->partitions_offset =
 		store_sequence(record_out, context.partitions, context.partition_count);
 	store_filter(record_out, &context.filter);
+	apus_wire_record_store_data(record_out, &context.data);
 	record_out->topic = store(record_out, context.topic);
 	return APUS_WIRE_ACCEPT;
 }

@@ -26,6 +26,13 @@ enum apus_wire_verdict apus_wire_record_walk(const uint8_t *payload, size_t payl
 /** Reads a GUID; *guid_out is untouched if the value is too short. */
 void apus_wire_record_guid(struct apus_wire_value *value, struct apus_guid *guid_out);
 
+/** Reads a sequence of octets. One whose length overruns the parameter counts as empty. */
+struct apus_bytes apus_wire_record_octets(struct apus_wire_value value);
+
+/** Copies at most APUS_ENDPOINT_DATA_BYTES_MAX of each policy into the record's text area. */
+void apus_wire_record_store_data(struct apus_wire_endpoint_record *record,
+				 const struct apus_endpoint_data *data);
+
 /** True for GUIDPREFIX_UNKNOWN. */
 bool apus_wire_prefix_is_unknown(const struct apus_guid *guid);
 

@@ -234,7 +234,7 @@ static size_t inline_bytes(const struct apus_wire_inline_out *q)
 	bytes += q->qos_list_bytes;
 	bytes += q->key_hash ? 4 + 16 : 0;
 	bytes += q->status_info ? 4 + 4 : 0;
-	bytes += q->related_guid ? 4 + 24 : 0;
+	bytes += q->related_guid ? (q->related_once ? 1u : 2u) * (4 + 24) : 0;
 	bytes += q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
 	bytes += q->coherent_seq ? 4 + 8 : 0;
 	bytes += q->group_coherent_seq ? 4 + 8 : 0;
@@ -256,6 +256,14 @@ static void sink_seq_parameter(struct apus_wire_sink *w, uint16_t pid, apus_seq 
 	sink_seq(w, seq);
 }
 
+static void sink_related(struct apus_wire_sink *w, uint16_t pid,
+			 const struct apus_wire_inline_out *q)
+{
+	sink_parameter(w, pid, 24);
+	apus_wire_sink_bytes(w, q->related_guid->bytes, 16);
+	sink_seq(w, q->related_seq);
+}
+
 static void sink_inline(struct apus_wire_sink *w, const struct apus_wire_inline_out *q)
 {
 	if (inline_bytes(q) == 0)
@@ -270,10 +278,11 @@ static void sink_inline(struct apus_wire_sink *w, const struct apus_wire_inline_
 	sink_seq_parameter(w, PID_GROUP_COHERENT_SET, q->group_coherent_seq);
 	sink_seq_parameter(w, PID_GROUP_SEQ_NUM, q->group_seq);
 	if (q->related_guid) {
-		sink_parameter(w, q->related_fastdds ? PID_FASTDDS_RELATED : PID_RELATED_SAMPLE,
-			       24);
-		apus_wire_sink_bytes(w, q->related_guid->bytes, 16);
-		sink_seq(w, q->related_seq);
+		/* Interop: Fast DDS 2.9 knows only its own id, and 2.14 reads only the standard one
+		 * from other vendors. */
+		sink_related(w, PID_RELATED_SAMPLE, q);
+		if (!q->related_once)
+			sink_related(w, PID_FASTDDS_RELATED, q);
 	}
 	if (q->key_hash) {
 		sink_parameter(w, PID_KEY_HASH, 16);

@@ -334,19 +334,19 @@ static inline uint32_t apus_wire_padded(uint32_t payload_bytes)
 
 /** Inline QoS to write; a NULL or 0 member is left out. An all-zero struct writes none. */
 struct apus_wire_inline_out {
-	const uint8_t *key_hash;              /**< 16 bytes */
-	uint32_t status_info;                 /**< APUS_WIRE_STATUS_… bits */
-	const struct apus_guid *related_guid; /**< PID_RELATED_SAMPLE_IDENTITY (0x0083) */
-	apus_seq related_seq;                 /**< with related_guid */
-	const uint8_t *filter_info;           /**< little-endian ContentFilterInfo_t */
-	uint32_t filter_info_bytes;           /**< multiple of 4, ≤ 65532 */
-	apus_seq coherent_seq;                /**< PID_COHERENT_SET, > 0 or …_UNKNOWN */
-	apus_seq group_coherent_seq;          /**< PID_GROUP_COHERENT_SET, > 0 */
-	apus_seq group_seq;                   /**< PID_GROUP_SEQ_NUM, > 0 */
-	const uint8_t *qos_list; /**< little-endian parameters to be put first, as they are */
-	uint32_t qos_list_bytes; /**< multiple of 4, ≤ 1024 */
-	/** Interop: the related sample stands in PID 0x800f instead, which Fast DDS 2.9.1 knows. */
-	bool related_fastdds;
+	const uint8_t *key_hash; /**< 16 bytes */
+	uint32_t status_info;    /**< APUS_WIRE_STATUS_… bits */
+	const struct apus_guid
+		*related_guid;       /**< PID_RELATED_SAMPLE_IDENTITY, as 0x0083 and 0x800f */
+	apus_seq related_seq;        /**< with related_guid */
+	bool related_once;           /**< only as 0x0083 */
+	const uint8_t *filter_info;  /**< little-endian ContentFilterInfo_t */
+	uint32_t filter_info_bytes;  /**< multiple of 4, ≤ 65532 */
+	apus_seq coherent_seq;       /**< PID_COHERENT_SET, > 0 or …_UNKNOWN */
+	apus_seq group_coherent_seq; /**< PID_GROUP_COHERENT_SET, > 0 */
+	apus_seq group_seq;          /**< PID_GROUP_SEQ_NUM, > 0 */
+	const uint8_t *qos_list;     /**< little-endian parameters to be put first, as they are */
+	uint32_t qos_list_bytes;     /**< multiple of 4, ≤ 1024 */
 };
 
 /** DATA to write. */

@@ -395,7 +395,6 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 	if (to_server) {
 		d.qos.related_guid = &w->config.guid;
 		d.qos.related_seq = d.seq;
-		d.qos.related_fastdds = true;
 	}
 	put_announcement(p, to, gone ? apus_wall_now() : p->spdp_stamp, &d);
 }
@@ -629,7 +628,6 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.proof_bits = proof_bits(p, eid),
 		.writes_records = eid == APUS_CTL_EID_PUBLICATIONS_WRITER ||
 				  eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER,
-		.related_fastdds = eid == APUS_CTL_EID_SPDP_WRITER,
 		.batch_bytes = instances > 4 ? SEDP_BATCH_BYTES : 0,
 		.batch_delay_ns = SEDP_BATCH_DELAY_NS,
 		.cache = {.max_samples = instances,

@@ -5,6 +5,7 @@
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
 #include "control/participant/entity/reader_limits.h"
+#include "control/participant/entity/user_data.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/shm/shm.h"
 
@@ -32,6 +33,8 @@
 /* Matches of a writer that are a crowd, and how long readers that join it wait for others, for each. */
 #define CROWD_MIN      256u
 #define CROWD_DELAY_NS 5000
+
+static const struct apus_endpoint_data no_data;
 
 /* Which instance of a filter class evaluates for the endpoints of a worker. */
 static uint32_t context_of(const struct apus_participant *p, const struct apus_dp_worker *worker)
@@ -327,11 +330,13 @@ static void unregister_writer(struct apus_writer *w)
 /* Under lock. */
 static int register_writer(struct apus_participant *p, struct apus_writer *w,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			   const struct apus_endpoint_data *data,
 			   const struct apus_guid *sole_reader)
 {
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
+		.data = *(data ? data : &no_data),
 		.traits = qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
 		.max_sample_bytes = apus_dp_writer_config_of(w)->cache.payload_bytes_max,
@@ -381,15 +386,10 @@ static void free_writer(struct apus_writer *w)
 	free(w);
 }
 
-int apus_writer_create(struct apus_participant *participant,
-		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
-{
-	return apus_writer_create_for(participant, options, NULL, writer_out);
-}
-
-int apus_writer_create_for(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_guid *reader, struct apus_writer **writer_out)
+static int create_writer(struct apus_participant *participant,
+			 const struct apus_endpoint_options *options,
+			 const struct apus_endpoint_data *data, const struct apus_guid *reader,
+			 struct apus_writer **writer_out)
 {
 	struct apus_writer *w;
 	struct apus_qos qos;
@@ -399,6 +399,8 @@ int apus_writer_create_for(struct apus_participant *participant,
 		return APUS_ECLOSED;
 	apus_error_clear();
 	rc = apus_ctl_check_options(participant, options, true);
+	if (rc == 0)
+		rc = apus_ctl_check_data(options->topic, data);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, true, &qos);
 	if (rc == 0 && options->loans &&
@@ -432,7 +434,7 @@ int apus_writer_create_for(struct apus_participant *participant,
 	if (rc == 0)
 		rc = make_dp_writer(participant, w, options, &qos);
 	if (rc == 0)
-		rc = register_writer(participant, w, options, &qos, reader);
+		rc = register_writer(participant, w, options, &qos, data, reader);
 	if (rc == 0) {
 		w->next = participant->writers;
 		w->link = &participant->writers;
@@ -457,6 +459,27 @@ int apus_writer_create_for(struct apus_participant *participant,
 	else
 		*writer_out = w;
 	return rc;
+}
+
+int apus_writer_create(struct apus_participant *participant,
+		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
+{
+	return create_writer(participant, options, NULL, NULL, writer_out);
+}
+
+int apus_writer_create_for(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_guid *reader, struct apus_writer **writer_out)
+{
+	return create_writer(participant, options, NULL, reader, writer_out);
+}
+
+int apus_writer_create_with_data(struct apus_participant *participant,
+				 const struct apus_endpoint_options *options,
+				 const struct apus_endpoint_data *data,
+				 struct apus_writer **writer_out)
+{
+	return create_writer(participant, options, data, NULL, writer_out);
 }
 
 void apus_writer_destroy(struct apus_writer *writer)
@@ -510,7 +533,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->inbox.separation_ns = qos->time_filter_ns;
 	c->inbox.late = qos->time_filter_late;
 	c->inbox.lifespan_ns = qos->lifespan_ns;
-	c->inbox.coherent = qos->coherent_access && qos->access_scope > APUS_SCOPE_INSTANCE;
+	c->inbox.coherent = qos->coherent_access;
 	h->keep_all = qos->history == APUS_KEEP_ALL;
 	h->depth = qos->depth;
 	h->max_samples = qos->max_samples;
@@ -631,11 +654,13 @@ static void generate_filter_name(const struct apus_reader *r, const char *topic,
 }
 
 static int reader_record(struct apus_participant *p, struct apus_reader *r,
-			 const struct apus_endpoint_options *o, const struct apus_qos *qos)
+			 const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			 const struct apus_endpoint_data *data)
 {
 	char name[APUS_WIRE_NAME_BYTES + 1];
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_reader_guid(r),
+		.data = *(data ? data : &no_data),
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -685,6 +710,7 @@ static void name_reader(struct apus_reader *r)
 /* Under lock. The predicate passes on, also on failure. */
 static int register_reader(struct apus_participant *p, struct apus_reader *r,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			   const struct apus_endpoint_data *data,
 			   struct apus_dp_predicate *predicate)
 {
 	struct apus_ctl_local local = {
@@ -694,7 +720,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 		.match_limit = r->dormant ? r->dormant->blueprint->config.reader.match_max
 					  : r->dp->config.match_max,
 		.board = &r->board};
-	int rc = reader_record(p, r, o, qos);
+	int rc = reader_record(p, r, o, qos, data);
 
 	if (rc == 0 && o->filter_name && o->filter_expression)
 		rc = apus_ctl_check_filter_name(p, p->scratch);
@@ -732,7 +758,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 /* Under lock. */
 static int build_reader(struct apus_participant *p, struct apus_reader *r,
 			const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			const struct apus_ctl_sink *sink)
+			const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_predicate *predicate;
 	int rc = compile_for(p, r, o->topic, o->type_name ? o->type_name : o->type->name,
@@ -746,7 +772,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 		apus_ctl_filter_free(predicate);
 		return rc;
 	}
-	return register_reader(p, r, o, qos, predicate);
+	return register_reader(p, r, o, qos, data, predicate);
 }
 
 /* With its arena of values and the name of its filter class. NULL without memory. */
@@ -778,12 +804,21 @@ static void free_reader(struct apus_reader *r)
 int apus_reader_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
 {
-	return apus_ctl_reader_create(participant, options, NULL, reader_out);
+	return apus_ctl_reader_create(participant, options, NULL, NULL, reader_out);
+}
+
+int apus_reader_create_with_data(struct apus_participant *participant,
+				 const struct apus_endpoint_options *options,
+				 const struct apus_endpoint_data *data,
+				 struct apus_reader **reader_out)
+{
+	return apus_ctl_reader_create(participant, options, data, NULL, reader_out);
 }
 
 int apus_ctl_reader_create(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
-			   const struct apus_ctl_sink *sink, struct apus_reader **reader_out)
+			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
+			   struct apus_reader **reader_out)
 {
 	struct apus_reader *r;
 	struct apus_qos qos;
@@ -793,6 +828,8 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 		return APUS_ECLOSED;
 	apus_error_clear();
 	rc = apus_ctl_check_options(participant, options, false);
+	if (rc == 0)
+		rc = apus_ctl_check_data(options->topic, data);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
 	if (rc == 0)
@@ -810,7 +847,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
 	pthread_mutex_lock(&participant->lock);
-	rc = build_reader(participant, r, options, &qos, sink);
+	rc = build_reader(participant, r, options, &qos, data, sink);
 	if (rc == 0) {
 		r->next = participant->readers;
 		r->link = &participant->readers;
@@ -898,6 +935,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
 		.builtin_type = old->builtin_type,
+		.data = apus_wire_endpoint_record_data(old),
 	};
 	int rc;
 

@@ -8,5 +8,6 @@ control_sources += files(
   'qos.c',
   'raw.c',
   'reader_limits.c',
+  'user_data.c',
   'writer_limits.c',
 )

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "control/participant/entity/check.h"
+#include "control/participant/entity/user_data.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -107,9 +108,10 @@ static int check(const struct apus_participant *p, const struct apus_endpoint_op
 
 /* --- announcing ------------------------------------------------------------------------------------ */
 
-/* The present record with another QoS, in p->scratch. */
+/* The present record with another QoS, and other data unless that is NULL, in p->scratch. */
 static int make_record(struct apus_participant *p, const struct apus_ctl_endpoint *e,
-		       const struct apus_dp_worker *worker, const struct apus_qos *qos)
+		       const struct apus_dp_worker *worker, const struct apus_qos *qos,
+		       const struct apus_endpoint_data *data)
 {
 	const struct apus_wire_endpoint_record *old = e->record;
 	const char *parameters[APUS_WIRE_FILTER_PARAMETERS_MAX];
@@ -126,6 +128,7 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
 		.builtin_type = old->builtin_type,
+		.data = data ? *data : apus_wire_endpoint_record_data(old),
 	};
 	int rc;
 
@@ -145,9 +148,10 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 
 /* Announces it again and matches it again, unless nothing that others see has changed. */
 static int announce(struct apus_participant *p, struct apus_ctl_endpoint *e,
-		    const struct apus_dp_worker *worker, const struct apus_qos *qos)
+		    const struct apus_dp_worker *worker, const struct apus_qos *qos,
+		    const struct apus_endpoint_data *data)
 {
-	int rc = make_record(p, e, worker, qos);
+	int rc = make_record(p, e, worker, qos, data);
 
 	if (rc != 0)
 		return rc;
@@ -165,7 +169,7 @@ static int announce(struct apus_participant *p, struct apus_ctl_endpoint *e,
 static int change_writer(struct apus_writer *w, const struct apus_qos *next)
 {
 	struct apus_participant *p = w->participant;
-	int rc = announce(p, w->endpoint, w->worker, next);
+	int rc = announce(p, w->endpoint, w->worker, next, NULL);
 
 	if (rc == 0) {
 		apus_dp_writer_turn(w);
@@ -241,7 +245,7 @@ static int change_reader(struct apus_reader *r, const struct apus_qos *next)
 		.purge_no_writers_ns = apus_ctl_domain_purge_delay(next->autopurge_no_writers_ns),
 		.purge_disposed_ns = apus_ctl_domain_purge_delay(next->autopurge_disposed_ns),
 	};
-	int rc = announce(p, r->endpoint, r->worker, next);
+	int rc = announce(p, r->endpoint, r->worker, next, NULL);
 
 	if (rc != 0)
 		return rc;
@@ -275,6 +279,45 @@ int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, 
 		rc = change_reader(reader, &next);
 	pthread_mutex_unlock(&reader->participant->lock);
 	return rc;
+}
+
+/* --- user, topic and group data -------------------------------------------------------------------- */
+
+static int set_data(struct apus_participant *p, struct apus_ctl_endpoint *e, const char *topic,
+		    const struct apus_dp_worker *worker, const struct apus_endpoint_data *data)
+{
+	const char *names[APUS_WIRE_PARTITIONS_MAX];
+	struct apus_qos qos;
+	int rc = apus_ctl_check_data(topic, data);
+
+	if (rc != 0)
+		return rc;
+	apus_ctl_domain_await_room(p, e->is_writer);
+	pthread_mutex_lock(&p->lock);
+	apus_wire_endpoint_record_qos(e->record, names, &qos);
+	rc = announce(p, e, worker, &qos, data);
+	if (rc == 0)
+		apus_ctl_domain_changed(p);
+	pthread_mutex_unlock(&p->lock);
+	return rc;
+}
+
+int apus_writer_set_data(struct apus_writer *writer, const struct apus_endpoint_data *data)
+{
+	if (!writer || !data)
+		return apus_fail(APUS_EINVAL, "a writer and its data are needed");
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	return set_data(writer->participant, writer->endpoint, writer->topic, writer->worker, data);
+}
+
+int apus_reader_set_data(struct apus_reader *reader, const struct apus_endpoint_data *data)
+{
+	if (!reader || !data)
+		return apus_fail(APUS_EINVAL, "a reader and its data are needed");
+	if (!apus_dp_alive(reader->fork_count))
+		return APUS_ECLOSED;
+	return set_data(reader->participant, reader->endpoint, reader->topic, reader->worker, data);
 }
 
 /* --- looking --------------------------------------------------------------------------------------- */

@@ -112,7 +112,7 @@ int apus_raw_reader_create(struct apus_participant *participant,
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, o->filter_error);
 	if (rc == 0)
-		rc = apus_ctl_reader_create(participant, o,
+		rc = apus_ctl_reader_create(participant, o, NULL,
 					    &(struct apus_ctl_sink){deliver, accept_change, r},
 					    &r->reader);
 	if (rc != 0)

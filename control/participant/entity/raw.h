@@ -12,9 +12,10 @@ struct apus_ctl_sink {
 	void *user;
 };
 
-/** apus_reader_create(), with a sink unless that is NULL. */
+/** apus_reader_create_with_data(), with a sink unless that is NULL. */
 int apus_ctl_reader_create(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
-			   const struct apus_ctl_sink *sink, struct apus_reader **reader_out);
+			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
+			   struct apus_reader **reader_out);
 
 #endif

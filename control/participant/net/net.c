@@ -112,6 +112,7 @@ static void add_own(const struct apus_participant *p, uint16_t port,
 
 void apus_ctl_domain_make_self(struct apus_participant *p)
 {
+	const struct apus_bytes user_data = apus_ctl_config_user_data(&p->config);
 	struct apus_wire_participant_record *r = &p->self;
 	struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX];
 	uint32_t group_count = apus_ctl_domain_groups(p, 0, groups);
@@ -128,6 +129,10 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->lease_ns = p->config.lease_ns;
 	memcpy(r->name, p->config.participant_name,
 	       strnlen(p->config.participant_name, sizeof(r->name) - 1));
+	memcpy(r->domain_tag, p->config.domain_tag,
+	       strnlen(p->config.domain_tag, sizeof(r->domain_tag) - 1));
+	r->user_data_bytes = user_data.bytes;
+	memcpy(r->user_data, user_data.data, user_data.bytes);
 	apus_ctl_domain_shm_announce(p, &r->shm);
 	add_own(p, p->control->config.queue->unicast_port, &r->metatraffic_unicast);
 	add_own(p, p->workers[0]->config.queue->unicast_port, &r->default_unicast);

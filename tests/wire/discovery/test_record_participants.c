@@ -135,7 +135,8 @@ static void test_foreign_participants_are_skipped(void **state)
 	assert_int_equal(finish(), APUS_WIRE_ACCEPT);
 	begin(false);
 	raw_name(&list, 0x4014, "other");
-	assert_int_equal(finish(), APUS_WIRE_SKIP);
+	assert_int_equal(finish(), APUS_WIRE_ACCEPT);
+	assert_string_equal(record.domain_tag, "other"); /* discovery compares it */
 	assert_int_equal(with_words(APUS_PID_PROTOCOL_VERSION, (uint32_t[]){0x0003}, 1),
 			 APUS_WIRE_SKIP);
 	assert_int_equal(with_words(0x7f00, (uint32_t[]){1}, 1), APUS_WIRE_SKIP);

@@ -91,8 +91,6 @@ static void test_policies_out_of_range_reject_the_record(void **state)
 		{APUS_PID_HISTORY, {1, NONE}, 2, {0, NONE}},
 		{APUS_PID_RESOURCE_LIMITS, {NONE, NONE, NONE}, 3, {0xfffffffeu, 1, 1}},
 		{APUS_PID_RESOURCE_LIMITS, {1, 1, 1}, 3, {1, 1, NEG}},
-		{APUS_PID_DURABILITY_SERVICE, {0, 0, 0, 1, NONE, NONE, NONE}, 7, {NEG, 0, 1}},
-		{APUS_PID_DURABILITY_SERVICE, {INF, 1, 0, 1, 1, 1}, 7, {0, 0, 2, 1, 1, 1, 1}},
 		{APUS_PID_EXPECTS_INLINE_QOS, {1}, 1, {2}},
 		{APUS_PID_TYPE_CONSISTENCY, {1, 0}, 2, {2, 0}},
 		{APUS_PID_OWNERSHIP_STRENGTH, {NONE}, 1, {0}},
@@ -121,6 +119,33 @@ static void test_policies_out_of_range_reject_the_record(void **state)
 			assert_int_equal(with_words(true, pid, cases[i].bad, words),
 					 APUS_WIRE_MALFORMED);
 	}
+}
+
+/* CoreDX sends an all-zero DURABILITY_SERVICE, whose history depth is invalid. */
+static void test_unused_policies_never_reject_the_record(void **state)
+{
+	static const uint16_t pids[] = {APUS_PID_DURABILITY_SERVICE, APUS_PID_USER_DATA,
+					APUS_PID_TOPIC_DATA, APUS_PID_GROUP_DATA};
+	static const uint32_t zeros[7], nonsense[7] = {NONE, NEG, 9};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(pids) / sizeof(pids[0]); i++)
+		for (size_t words = 0; words <= 7; words++) {
+			assert_int_equal(with_words(true, pids[i], zeros, words), APUS_WIRE_ACCEPT);
+			assert_int_equal(with_words(false, pids[i], nonsense, words),
+					 APUS_WIRE_ACCEPT);
+			assert_int_equal(record.user_data.kept.bytes, 0);
+		}
+}
+
+static void test_long_user_data_is_truncated(void **state)
+{
+	static const uint32_t words[1 + 1025] = {4100};
+
+	(void)state;
+	assert_int_equal(with_words(true, APUS_PID_USER_DATA, words, 1026), APUS_WIRE_ACCEPT);
+	assert_int_equal(apus_wire_endpoint_record_data(&record).user_data.bytes, 4096);
+	assert_true(apus_wire_endpoint_record_data(&record).user_data.truncated);
 }
 
 static void test_policies_present_are_kept(void **state)
@@ -468,6 +493,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_absent_policies_are_defaults),
 		cmocka_unit_test(test_policies_out_of_range_reject_the_record),
+		cmocka_unit_test(test_unused_policies_never_reject_the_record),
+		cmocka_unit_test(test_long_user_data_is_truncated),
 		cmocka_unit_test(test_policies_present_are_kept),
 		cmocka_unit_test(test_representations),
 		cmocka_unit_test(test_last_parameter_counts_and_locators_accumulate),
