@@ -7,6 +7,11 @@
 
 #include <sys/socket.h>
 
+uint16_t apus_ctl_domain_family(const struct apus_participant *p)
+{
+	return p->config.ipv6 ? AF_INET6 : AF_INET;
+}
+
 uint32_t apus_ctl_domain_groups(const struct apus_participant *p, uint16_t port,
 				struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX])
 {

@@ -14,11 +14,6 @@
 #include <stdio.h>
 #include <string.h>
 
-uint16_t apus_ctl_domain_family(const struct apus_participant *p)
-{
-	return p->config.ipv6 ? AF_INET6 : AF_INET;
-}
-
 static bool is_automatic(const struct apus_participant *p)
 {
 	return !p->config.interfaces[0] || strcmp(p->config.interfaces, "auto") == 0;
