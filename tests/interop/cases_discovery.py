@@ -170,15 +170,14 @@ def wrong_usage():
 
 @case("usage/interface-missing")
 def no_such_interface():
-    """An interface that does not exist is a clear error that names it."""
+    """An interface that does not exist gives a warning that names it, and the command runs."""
     with World() as world:
         config = os.path.join(world.directory, "apus.conf")
         with open(config, "w") as file:
             file.write("interfaces = nowhere0\n")
         process = world.apus("sub", "Square", "--timeout", 2, "--config", config)
-        process.wait(10, code=None)
-        expect(process.child.returncode in (2, 3), f"exit code {process.child.returncode}")
-        expect("nowhere0" in process.errors, "the message does not name the interface")
+        process.wait(10, code=0)
+        expect("warning" in process.errors and "nowhere0" in process.errors, "no warning names the interface")
 
 
 @case("usage/timeout")
