@@ -385,7 +385,7 @@ static void check_shm(struct diagnosis *d)
 			fix(d,
 			    "--set shm.directory=PATH   # a directory that only this user may enter");
 		else
-			fix(d, "uname -r   # use Linux 5.1 or later, or allow the call in seccomp");
+			fix(d, "uname -r   # use Linux 5.8 or later, or allow the call in seccomp");
 		find(d, "unavailable", "%s", d->p->net.shm_refusal);
 		return;
 	}

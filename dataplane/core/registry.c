@@ -54,10 +54,11 @@ void apus_dp_registry_add(struct apus_dp_registry *registry, struct apus_eid eid
 
 void apus_dp_registry_remove(struct apus_dp_registry *registry, const void *endpoint)
 {
-	uint32_t i = 0;
+	uint32_t i = registry->count - 1;
 
+	/* A participant deletes its newest endpoints first. */
 	while (registry->at[i].endpoint != endpoint)
-		i++;
+		i--;
 	memmove(&registry->at[i], &registry->at[i + 1],
 		(--registry->count - i) * sizeof(*registry->at));
 }

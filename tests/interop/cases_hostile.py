@@ -11,7 +11,7 @@ import sys
 import time
 
 import checks
-from lib.runner import case, eventually, expect
+from lib.runner import case, equal, eventually, expect
 from lib.world import Paths, World
 
 SECONDS = int(os.environ.get("APUS_HOSTILE_SECONDS", "12"))
@@ -109,7 +109,10 @@ def stream_under_forgery(writer, reader):
         sanitized = Paths.peers != Paths.build  # then memory says nothing
         after = [process.rss_kib() for process in ours if not sanitized]
         pub.finish(code=None)
-        samples = sub.stop_at(TRAFFIC_COUNT) if reader == "apus" else sub.finish(40)
+        samples = sub.stop_at(TRAFFIC_COUNT, code=None) if reader == "apus" else sub.finish(40)
+        if reader == "apus":  # `apus sub` fails if a forged sample was too large for it
+            equal(sub.process.child.returncode, 3 if "refused for their size" in sub.process.errors else 0,
+                  "the reader's exit code")
         expect(sent > 4000, f"only {sent} forged datagrams were sent")
         checks.complete([s for s in samples if s.valid], TRAFFIC_COUNT, ("RED",))
         expect(all(b - a < TRAFFIC_GROWTH_KIB for a, b in zip(before, after)),

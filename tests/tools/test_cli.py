@@ -404,7 +404,7 @@ def late_joiner():
 
 def routes():
     """Where data goes: to the default address that the reader's participant announces, and why."""
-    other = start("sub", "Square", "--partition", "A", "--timeout", "60")
+    other = start("sub", "Square", "--partition", "A", "--timeout", "60", "--set", "shm=off")
     code, out, err = run("ls", "--json", "--routes", "--wait", "2")
     found = [json.loads(line) for line in out.splitlines()]
     ways = [row for row in found if row["kind"] == "route"]

@@ -100,7 +100,7 @@ def check_words(directory):
 def check_sharing(directory):
     """Both are shown with what they have; stopped, then killed, then removed."""
     sub = start(directory, "sub", "Square")
-    pub = start(directory, "pub", "Square", stdin=subprocess.PIPE)
+    pub = start(directory, "pub", "Square", "--set", "memory.growth=off", stdin=subprocess.PIPE)
     said = until(directory, "no pool is shown", lambda r: of(r, kind="lent") and of(r, kind="borrowed"))
     for _ in range(5):
         pub.stdin.write(SAMPLE)

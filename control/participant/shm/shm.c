@@ -44,7 +44,7 @@
 
 /* From so many routes on, control pauses between two visits of all, this long for each. */
 #define PACED_ROUTES  256
-#define SCAN_PAUSE_NS INT64_C(2000)
+#define SCAN_PAUSE_NS INT64_C(50000)
 
 /* --- routes -------------------------------------------------------------------------------------- */
 
@@ -1015,7 +1015,6 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	if (!s)
 		return next;
 	apus_ctl_shm_serve_all(p);
-	apus_ctl_shm_start_woken_readers(p);
 	if (s->is_deaf) /* nothing tells when a descriptor is free again */
 		next = apus_mono_add(now, LOOK_NS);
 	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
@@ -1028,6 +1027,7 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
 		return earlier(next, s->scan_due);
 	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
+	apus_ctl_shm_start_woken_readers(p);
 	return earlier(next, scan_routes(p, now));
 }
 

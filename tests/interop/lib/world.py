@@ -114,12 +114,12 @@ class Subscriber:
     def wait_sample(self, timeout_s=20.0):
         self.process.wait_event(self._is_sample, "sample", timeout_s)
 
-    def stop_at(self, x, timeout_s=60.0):
+    def stop_at(self, x, timeout_s=60.0, code=0):
         """Of one without a count, which stays for as long as the case needs it: waits for the sample with this x, ends it,
         and returns what it took."""
         self._wait_x(x, timeout_s)
         self.process.child.terminate()
-        return self.finish()
+        return self.finish(code=code)
 
     def _wait_x(self, x, timeout_s):
         self.process.wait_event(lambda event: self._is_sample(event) and self._sample(event).x == x, f"sample {x}", timeout_s)
