@@ -27,6 +27,7 @@ const char *apus_strerror(int result)
 	case APUS_ENOENT: return "not found";
 	case APUS_EEXIST: return "already exists";
 	case APUS_EPERM: return "permission denied";
+	case APUS_ELOST: return "samples lost";
 	default: return "unknown result";
 	}
 }

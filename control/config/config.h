@@ -155,6 +155,7 @@ struct apus_ctl_config {
 	uint32_t pace_bytes;    /**< writer: of a large best-effort sample, at a time */
 	int32_t fragment_bytes; /**< -1 = what the interfaces' packets hold */
 	int64_t demote_ns;      /**< writer: a reader silent for so long is waited for no more */
+	int64_t linger_ns;      /**< writer: longest wait for acknowledgements at its deletion */
 	int64_t ack_delay_ns;   /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
 	int64_t nack_delay_ns;  /**< writer: from a request for samples to its answer */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */

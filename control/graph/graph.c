@@ -742,14 +742,28 @@ void apus_ctl_graph_set_self(struct apus_ctl_graph *g,
 	resolve_participant(g, participant_at(g, 0));
 }
 
+static void count_death(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *dead)
+{
+	for (struct apus_ctl_match *m = NULL; (m = apus_ctl_graph_next_match(g, dead, m));) {
+		struct apus_ctl_endpoint *peer =
+			endpoint_at(g, dead->is_writer ? m->reader : m->writer);
+
+		if (peer->own)
+			peer->own->dead_peers++;
+	}
+}
+
 int apus_ctl_graph_remove_participant(struct apus_ctl_graph *g, const struct apus_prefix *prefix)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_participant(g, prefix);
 
 	if (!p || p->local)
 		return APUS_ENOENT;
-	while (p->first_endpoint != APUS_CTL_NONE)
+	while (p->first_endpoint != APUS_CTL_NONE) {
+		if (p->expired || p->died)
+			count_death(g, endpoint_at(g, p->first_endpoint));
 		drop_endpoint(g, endpoint_at(g, p->first_endpoint));
+	}
 	apus_ctl_graph_notify(g, APUS_GRAPH_LEFT, p, NULL);
 	apus_ctl_table_remove(&g->participant_table, bits_of(g, prefix, sizeof(*prefix)), p->idx);
 	*(p->prev == APUS_CTL_NONE ? &g->participant_first : &participant_at(g, p->prev)->next) =

@@ -146,6 +146,7 @@ struct apus_ctl_participant {
 	uint32_t idx;                               /**< its slot, below the capacity + 1 */
 	bool local;                                 /**< this participant */
 	bool expired;              /**< it is being removed because its lease has ended */
+	bool died;                 /**< it is being removed because its process has died */
 	bool same_host;            /**< its announcements come from this host */
 	bool proved;               /**< it has answered: its endpoints may match */
 	struct apus_dp_addr proof; /**< the address it answered at; family 0 = none */
@@ -189,6 +190,7 @@ struct apus_ctl_own {
 	/* Statuses: cumulative, never fall. */
 	uint64_t matched_total;       /**< arrivals (DDS total_count) */
 	uint64_t transitions;         /**< arrivals and departures */
+	uint64_t dead_peers;          /**< departures of participants that expired or died */
 	uint64_t incompatible_total;  /**< once for each version of the other endpoint */
 	uint64_t inconsistent_topics; /**< same topic, other type */
 

@@ -679,6 +679,7 @@ static bool publish_writer(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	while ((m = apus_ctl_graph_next_match(p->graph, e, m)))
 		snapshot->match_count +=
 			fill_reader(p, e, m, g, &snapshot->match[snapshot->match_count]);
+	snapshot->dead_readers = (uint32_t)e->own->dead_peers;
 	avoid_mixed_multicast(snapshot);
 	if (!make_index(e->own->local.type, g, old)) {
 		free_generation(p, g);

@@ -199,6 +199,9 @@ int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
 /** api/loan.c: completes the payload around a loaned sample. Returns its slot, which is no longer on
  *  loan, or an error. Needs the worker lock. */
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
+/** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
+ *  of responsive readers. No lock held. */
+void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
 /** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */
 void apus_dp_pass_time(struct apus_dp_worker *worker);
 /** The same for a call that gives up at that instant: it is not slept through. */

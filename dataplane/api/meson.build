@@ -8,5 +8,5 @@ dataplane_sources += files(
   'status.c',
   'value.c',
   'wait.c',
-  'writer.c',
+  'writer.c', 'writer_wait.c',
 )

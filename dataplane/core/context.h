@@ -56,6 +56,7 @@ struct apus_dp_worker_config {
 	uint32_t match_max;      /* matched writers of all its readers together */
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
+	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */

@@ -12,7 +12,7 @@
 /** ACKNACKs to a writer that has sent no HEARTBEAT yet: soon after the match, then ever rarer. */
 #define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)
 #define APUS_DP_GREET_MAX_NS   (5 * APUS_NS_PER_SEC)
-#define APUS_DP_ACKNACK_BYTES  64
+#define APUS_DP_ACKNACK_BYTES  72
 
 /** A hole that a DATA shows is requested after this time if no HEARTBEAT has come. Some writers
  *  heartbeat only every 3 s, and reordering closes most holes sooner. */

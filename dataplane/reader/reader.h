@@ -163,6 +163,7 @@ struct apus_dp_reader_state {
 	struct apus_dp_window window;
 	uint64_t lost_seen; /* the part of window.lost that is in the reader's total */
 	uint32_t kept;      /* the writer keeps at most so many last numbers; 0: not known */
+	bool tells_room;    /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due;    /* a HEARTBEAT waits for its answer */
 	bool ack_queued;    /* it is in the worker's ack_list */
 	struct apus_dp_reader_state *ack_next;

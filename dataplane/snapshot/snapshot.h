@@ -78,6 +78,8 @@ struct apus_dp_writer_snapshot {
 	/** What readers that expect inline QoS are told: see apus_wire_inline_out. Of the snapshot; none expects it: 0. */
 	const uint8_t *inline_list;
 	uint32_t inline_bytes;
+	uint32_t
+		dead_readers; /**< matches that have ended by a death or a lease, since the start */
 	uint32_t match_count;
 	struct apus_dp_reader_match match[];
 };

@@ -31,13 +31,15 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 	return &w->states[w->states_used++];
 }
 
-static void end_state(struct apus_dp_writer *w, uint32_t idx)
+static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (!s->local && !s->shm && apus_dp_writer_has_fallen_silent(s) &&
-	    apus_dp_writer_acked_by(w, s) < w->sent)
+	if (died && s->reliable && !s->awaited && !s->local &&
+	    apus_dp_writer_acked_by(w, s) < w->sent) {
 		apus_counter_add(&w->counters.left_behind, 1);
+		w->lost_reader_count++;
+	}
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
 	if (idx < w->free_state)
@@ -78,6 +80,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
 	apus_dp_writer_push_begin(w, s);
+	s->room = UINT32_MAX;
 	s->window_bytes = APUS_DP_WINDOW_FIRST_BYTES;
 	s->window_limit = APUS_DP_WINDOW_LIMIT_BYTES;
 	s->relevant = history ? 1 : w->last + 1;
@@ -135,8 +138,11 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
  * of the old order that were not taken over end. A match beyond match_max is left out, counted. */
 static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
+	/* A reader that leaves in the same snapshot as a dead one is taken for dead, too. */
+	const bool died = snap->dead_readers != w->dead_readers;
 	uint32_t old = 0, n = 0;
 
+	w->dead_readers = snap->dead_readers;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
@@ -144,7 +150,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 
 		while (old < w->match_count &&
 		       apus_guid_compare(&w->states[w->order[old]].guid, &m->guid) < 0)
-			end_state(w, w->order[old++]);
+			end_state(w, w->order[old++], died);
 		if (old < w->match_count && w->states[w->order[old]].match_id == m->match_id) {
 			s = &w->states[w->order[old++]];
 			s->mark = false; /* unless its address has changed */
@@ -152,7 +158,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 			/* The same reader in a new match begins afresh. */
 			if (old < w->match_count &&
 			    apus_guid_equal(&w->states[w->order[old]].guid, &m->guid))
-				end_state(w, w->order[old++]);
+				end_state(w, w->order[old++], died);
 			s = free_state(w);
 			if (!s) {
 				apus_counter_add(&w->counters.matches_refused, 1);
@@ -167,7 +173,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 		w->order_new[n++] = s->idx;
 	}
 	while (old < w->match_count)
-		end_state(w, w->order[old++]);
+		end_state(w, w->order[old++], died);
 	return n;
 }
 

@@ -1,21 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Readers that have stopped answering.
+ * Unresponsive readers.
  *
- * A KEEP_ALL writer may not overwrite what a reliable reader has not acknowledged, so one reader that hangs
- * would stop it, and with it all the others. So a reader is *demoted* when it has been asked at least
- * ASKED_MIN times and for demote_ns on end, and has not been heard: neither ACKNACK nor NACK_FRAG. One that
- * answers, but acknowledges nothing because its own history is full, is slow and not silent: for that
- * KEEP_ALL has back-pressure and max_blocking_time, and it is never demoted.
+ * A reliable reader is demoted when it has been asked at least ASKED_MIN times over demote.after, and has
+ * sent neither ACKNACK nor NACK_FRAG. A reader that answers without acknowledging is only slow. A demoted
+ * reader is sent nothing but a HEARTBEAT each period, until it answers and requests what it lacks.
  *
- * Nothing waits for a demoted reader and nothing is sent to it but a HEARTBEAT each heartbeat period. What
- * it lacks stays in the history until a write finds that full; then the oldest that everybody else has goes,
- * counted. As soon as it is heard it is a reader like any other: it asks for what it lacks, gets what is still
- * there and a GAP for the rest.
- *
- * So a write that finds the history full because of a silent reader fails with a time-out, after at most
- * max_blocking_time each, until demote_ns has passed; if the history holds what is written in demote_ns, no
- * write notices anything.
+ * Its samples stay in the history. A write that finds the history full drops the oldest of them only if
+ * the writer may give up on the reader; see may_give_up_on().
  */
 #include "dataplane/writer/internal.h"
 
@@ -23,8 +15,6 @@
 
 /* A single lost datagram or a busy moment of the reader is no silence. */
 #define ASKED_MIN 4
-/* Longer than it takes to hear that a reader has left. */
-#define GOOD_BYE_NS (250 * APUS_NS_PER_MS)
 
 /* The worker's back-off doubles at most this many times for a reader that stays silent. */
 #define BACKOFF_DOUBLINGS 2
@@ -48,11 +38,6 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	return !backoff_ns || s->asked > 1;
 }
 
-bool apus_dp_writer_has_fallen_silent(const struct apus_dp_writer_state *s)
-{
-	return s->asked >= ASKED_MIN && s->asked_last.ns - s->asked_at.ns >= GOOD_BYE_NS;
-}
-
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	s->asked = 0;
@@ -69,13 +54,13 @@ bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now
 {
 	uint32_t n = 0;
 
-	if (w->worker->config.demote_ns <= 0)
+	if (apus_dp_writer_demote_ns(w) <= 0)
 		return false;
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
 
 		if (s->demoted || s->asked < ASKED_MIN ||
-		    now.ns - s->asked_at.ns < w->worker->config.demote_ns)
+		    now.ns - s->asked_at.ns < apus_dp_writer_demote_ns(w))
 			continue;
 		s->demoted = true;
 		s->unsent_seq = 0;
@@ -89,33 +74,46 @@ bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now
 	return true;
 }
 
-/* What everybody has acknowledged but those demoted. */
-static apus_seq acked_by_active(const struct apus_dp_writer *w)
+bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 {
-	apus_seq low = w->sent;
+	for (uint32_t i = 0; i < w->owing_count; i++)
+		if (!w->states[w->owing[i]].demoted && w->states[w->owing[i]].acked < w->sent)
+			return true;
+	return false;
+}
 
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+/* KEEP_ALL drops nothing for a matched reader unless the user has chosen so. A reader that has never
+ * answered does not count as matched. */
+static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
+					    : !w->worker->config.keeps_for_demoted;
 
-		if (!s->demoted && s->acked < low)
-			low = s->acked;
-	}
-	return low;
+	return s->demoted && (s->awaited || w->cache.limits.depth || is_chosen);
 }
 
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const struct apus_dp_cache_instance *inst = &c->instances[instance_idx];
-	uint32_t slot = c->head;
+	const uint32_t slot =
+		inst->count >= w->config.cache.max_samples_per_instance ? inst->oldest : c->head;
+	bool is_loss = false;
 
-	if (w->demoted_count == 0 || w->config.transient_local)
+	if (w->demoted_count == 0 || w->config.transient_local || slot == NONE ||
+	    c->entries[slot].seq > w->sent)
 		return false;
-	if (inst->count >= w->config.cache.max_samples_per_instance)
-		slot = inst->oldest;
-	if (slot == NONE || c->entries[slot].seq > acked_by_active(w))
-		return false;
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		if (s->acked >= c->entries[slot].seq)
+			continue;
+		if (!may_give_up_on(w, s))
+			return false;
+		is_loss |= !s->awaited;
+	}
 	apus_dp_writer_drop(w, slot);
 	apus_counter_add(&w->counters.demoted_lost, 1);
+	w->has_given_up |= is_loss;
 	return true;
 }

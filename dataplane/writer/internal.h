@@ -260,8 +260,13 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			struct apus_mono now);
 /** A reader was heard; true if it had been demoted. */
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** True if it has left questions unanswered for longer than a reader that has just been deleted. */
-bool apus_dp_writer_has_fallen_silent(const struct apus_dp_writer_state *s);
+/** The silence after which a reader is demoted; 0: never. */
+static inline int64_t apus_dp_writer_demote_ns(const struct apus_dp_writer *w)
+{
+	return w->demote_ns ? w->demote_ns : w->worker->config.demote_ns;
+}
+/** True while a reliable reader that is not demoted has samples to acknowledge. */
+bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);
 /** Demotes the readers that have been silent for too long; true if there were any. */
 bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now);
 /** Makes room in a full history at the cost of demoted readers; true if something was removed. */

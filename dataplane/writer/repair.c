@@ -245,6 +245,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 	apus_dp_writer_heard(writer, s);
 	s->acked = apus_dp_writer_acked_by(writer, s);
 	s->heard = now;
+	s->room = acknack->has_room ? acknack->room : UINT32_MAX;
 	s->ack_count = acknack->count;
 	apus_dp_writer_purge(writer, now);
 	if (s->awaited && has_answered(writer, s, acknack, from)) {

@@ -335,6 +335,8 @@ static void grant_credit(const struct apus_dp_writer *w, struct apus_dp_destinat
 		count = apus_seq_min(
 			count, (apus_seq)(apus_dp_writer_window_room(w, s) /
 					  (d->credit_bytes + apus_dp_writer_overhead(w, true))));
+	if (apus_dp_writer_windowed(w, d) && !s->lazy)
+		count = apus_seq_min(count, apus_dp_writer_acked_by(w, s) + s->room - w->sent);
 	d->credit_seq = w->sent + count;
 }
 

@@ -281,8 +281,8 @@ static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end
 		end->asked = 0;
 		return true;
 	}
-	if (now.ns - end->moved.ns < w->worker->config.demote_ns / 4 ||
-	    (end->asked && now.ns - end->asked_at.ns < w->worker->config.demote_ns / 4))
+	if (now.ns - end->moved.ns < apus_dp_writer_demote_ns(w) / 4 ||
+	    (end->asked && now.ns - end->asked_at.ns < apus_dp_writer_demote_ns(w) / 4))
 		return false;
 	end->asked_at = now;
 	if (end->asked == 0)
@@ -305,13 +305,13 @@ static bool judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		end->asked = 0;
 		return further && apus_dp_writer_heard(w, s);
 	}
-	if (w->worker->config.demote_ns <= 0)
+	if (apus_dp_writer_demote_ns(w) <= 0)
 		return false;
 	if (is_there(w, end, now)) {
 		end->moved = now;
 		return apus_dp_writer_heard(w, s);
 	}
-	if (s->demoted || now.ns - end->moved.ns < w->worker->config.demote_ns)
+	if (s->demoted || now.ns - end->moved.ns < apus_dp_writer_demote_ns(w))
 		return false;
 	s->demoted = true;
 	apus_counter_add(&w->counters.demotions, 1);

@@ -12,6 +12,9 @@
  * quarters of where it last failed (at first, below what a default buffer holds), slowly above, and very slowly
  * above that buffer, for there nearly every step ends in a loss.
  *
+ * An Apus reader that has once been full also says how many samples it has room for, as a TCP receiver
+ * does. One sample is always let through: a reader that refuses it requests it again when it has room.
+ *
  * A foreign reader may take its time to acknowledge (Fast DDS 2.9: 5 ms), so once a millisecond one window
  * goes to it unasked: `paced_seq`.
  *
@@ -34,7 +37,9 @@ bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_write
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	uint64_t before = s->lazy ? s->pending_bytes : apus_dp_writer_outstanding(w, from, slot);
 
-	if (before == 0 || before + e->payload_bytes <= s->window_bytes ||
+	if (before == 0 ||
+	    (before + e->payload_bytes <= s->window_bytes &&
+	     (s->lazy || e->seq <= s->acked + s->room)) ||
 	    apus_dp_writer_is_large(w, slot, s->form))
 		return true;
 	s->waiting_seq = e->seq;

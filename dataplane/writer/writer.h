@@ -111,7 +111,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter returns;       /* demoted readers that were heard again */
 	struct apus_counter
 		demoted_lost; /* samples removed for room that only demoted readers lacked */
-	struct apus_counter left_behind; /* silent readers whose match ended with samples owed */
+	struct apus_counter left_behind;     /* readers that died with unacknowledged samples */
 	struct apus_counter matches_refused; /* matches beyond match_max */
 };
 
@@ -174,8 +174,9 @@ struct apus_dp_writer_state {
 	bool push_lost; /* some of that was asked for again */
 	apus_seq
 		paced_seq; /* a foreign reader's window counts from here, if it has not acknowledged so far */
-	apus_seq window_mark;     /* the window does not shrink again before this is acknowledged */
-	uint32_t window_limit;    /* up to here it grows fast */
+	apus_seq window_mark;  /* the window does not shrink again before this is acknowledged */
+	uint32_t window_limit; /* up to here it grows fast */
+	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: it has not said */
 	uint32_t window_bytes;    /* of small samples that may be on their way: writer/window.c */
 	uint32_t unsent_fragment; /* first unsent one of that sample */
 	apus_seq rest_seq;        /* best effort: this sample's fragments … */
@@ -388,9 +389,14 @@ struct apus_dp_writer {
 	uint32_t match_count;
 	uint32_t *by_addr; /* scratch of derivation: a hash table by address, of places + 1 */
 	uint32_t by_addr_mask;
-	uint32_t local_count;     /* matches delivered directly */
-	uint32_t awaited_count;   /* states that are awaited */
-	uint32_t demoted_count;   /* states that are demoted */
+	uint32_t local_count;   /* matches delivered directly */
+	uint32_t awaited_count; /* states that are awaited */
+	uint32_t demoted_count; /* states that are demoted */
+	uint32_t dead_readers;  /* as in the last snapshot */
+	int64_t demote_ns;      /* of apus_writer_set_demote_after(); 0: the worker's */
+	/* Losses that apus_writer_wait_acked() has yet to report. */
+	uint32_t lost_reader_count;
+	bool has_given_up;
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
 
 	/* As a member of its publisher: writer/group.c. */

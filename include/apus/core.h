@@ -53,6 +53,7 @@ enum apus_result {
 	APUS_ENOENT = -16,    /**< no such entity, setting, type or instance */
 	APUS_EEXIST = -17,    /**< the name or identity is already taken */
 	APUS_EPERM = -18,     /**< the operating system denies the right */
+	APUS_ELOST = -19,     /**< samples did not reach a reliable reader, and never will */
 };
 
 /**

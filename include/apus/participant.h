@@ -111,7 +111,8 @@ struct apus_endpoint_options {
 APUS_API int apus_writer_create(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
 				struct apus_writer **writer_out);
-/** Deletes a writer: unregisters nothing by itself, announces its end; unacknowledged samples are gone. */
+/** Deletes a writer and announces its end; it unregisters nothing. It first waits up to the setting
+ *  `writer.linger` for acknowledgements, except on a worker's own thread. */
 APUS_API void apus_writer_destroy(struct apus_writer *writer);
 /** GUID of the writer. */
 APUS_API struct apus_guid apus_writer_guid(const struct apus_writer *writer);
@@ -212,9 +213,14 @@ APUS_API int apus_unregister(struct apus_writer *writer, const void *sample);
  *  writer offers (the first of its QoS): its readers may not understand that. */
 APUS_API int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes);
 /** Waits until every matched reliable reader has acknowledged all samples written before the call.
- *  One whose match ends is not waited for; the counter `writer.left_behind` tells of those that had fallen silent.
- *  Returns 0 or APUS_ETIMEDOUT, APUS_EDEADLK. */
+ *  A reader that is deleted meanwhile is not waited for. Returns 0, APUS_ETIMEDOUT, APUS_EDEADLK, or
+ *  APUS_ELOST in place of 0 if a reader died with unacknowledged samples, or samples were dropped for an
+ *  unresponsive reader. Each loss is reported once. */
 APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns);
+/** Lets this writer drop the samples of a reader that has not answered for `after_ns`, when its history
+ *  is full. With APUS_INFINITE_NS it keeps them. This replaces the setting `demote.after`. Any thread.
+ *  Returns 0, APUS_EINVAL (after_ns is not positive) or APUS_ECLOSED. */
+APUS_API int apus_writer_set_demote_after(struct apus_writer *writer, int64_t after_ns);
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
  *  answered: from then on every sample written is for it. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);

@@ -334,29 +334,6 @@ static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_
 	return rc == 0 ? EXIT_DONE : complain_failed("%s: %s", what, apus_last_error(rc));
 }
 
-static void pick_stat(const struct apus_stat *stat, void *user)
-{
-	struct apus_stat *wanted = user;
-
-	if (strcmp(stat->name, wanted->name) == 0)
-		wanted->value = stat->value;
-}
-
-/* Nobody waits for a reader whose match has ended. One that says good-bye has had enough; one whose
- * lease has run out is dead or cut off. */
-static int check_left_behind(struct publisher *p)
-{
-	struct apus_stat readers = {"writer.left_behind", 0}, lapsed = {"discovery.lapsed", 0};
-
-	(void)apus_visit_writer_stats(p->writer, pick_stat, &readers);
-	(void)apus_visit_stats(p->session.participant, pick_stat, &lapsed);
-	if (readers.value == 0 || lapsed.value == 0)
-		return EXIT_DONE;
-	return complain_failed("%lld samples written, but a lease ran out before all were "
-			       "acknowledged; readers lost: %llu",
-			       (long long)p->written, (unsigned long long)readers.value);
-}
-
 /* Everything is written: a signal only cuts the stay short. */
 static void linger(struct publisher *p)
 {
@@ -384,8 +361,6 @@ static int publish(struct publisher *p, bool reliable)
 		rc = write_endings(p);
 	if (rc == EXIT_DONE && reliable)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
-	if (rc == EXIT_DONE)
-		rc = check_left_behind(p);
 	if (rc == EXIT_DONE && apus_writer_matched(p->writer) == 0)
 		note("%lld samples written, but no reader is matched; --wait-matched 1 waits for one",
 		     (long long)p->written);

@@ -487,6 +487,11 @@ int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknac
 	sink_seq(&w, set->base);
 	sink_bitmap(&w, set->num_bits, set->bitmap);
 	apus_wire_sink_u32(&w, acknack->count);
+	if (!acknack->has_room)
+		return 0;
+	w = reserve(b, APUS_WIRE_ROOM, 0, 4, 0);
+	if (!w.failed)
+		apus_wire_sink_u32(&w, acknack->room);
 	return 0;
 }
 

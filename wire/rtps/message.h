@@ -40,6 +40,7 @@ enum apus_wire_id {
 	APUS_WIRE_HEARTBEAT_FRAG = 0x13,
 	APUS_WIRE_DATA = 0x15,
 	APUS_WIRE_DATA_FRAG = 0x16,
+	APUS_WIRE_ROOM = 0x80, /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
@@ -224,6 +225,8 @@ struct apus_wire_acknack {
 	struct apus_wire_seqset set;
 	uint32_t count;
 	bool final;
+	bool has_room; /**< a ROOM submessage follows */
+	uint32_t room; /**< samples that the reader can store, from set.base on */
 };
 
 /** NACK_FRAG (RTPS 2.5 §8.3.8.10): the members of set are wanted again. */

@@ -374,6 +374,19 @@ static bool parse_acknack(uint8_t flags, struct apus_wire_cursor *r, struct apus
 	return seq_valid(a->set.base) || (a->set.base == 0 && a->set.num_bits == 0);
 }
 
+/* Adds a ROOM submessage at `next` to the ACKNACK in front of it. */
+static void parse_room(const struct apus_wire_message *m, const uint8_t *next,
+		       struct apus_wire_submessage *s)
+{
+	static const uint8_t header[] = {APUS_WIRE_ROOM, FLAG_LITTLE, 4, 0};
+
+	s->acknack.has_room = m->receiver.vendor == APUS_WIRE_VENDOR &&
+			      m->bytes + m->length - next >= 8 &&
+			      memcmp(next, header, sizeof(header)) == 0;
+	s->acknack.room = s->acknack.has_room ? apus_wire_load_u32(next + 4, true) : 0;
+	s->bytes += s->acknack.has_room ? 8 : 0;
+}
+
 static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_frag *n)
 {
 	n->reader = take_eid(r);
@@ -540,7 +553,9 @@ parse_other(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_s
 	case APUS_WIRE_HEARTBEAT_FRAG:
 		return malformed_unless(parse_heartbeat_frag(r, &s->heartbeat_frag));
 	case APUS_WIRE_GAP: return malformed_unless(parse_gap(s->flags, r, &s->gap));
-	case APUS_WIRE_ACKNACK: return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
+	case APUS_WIRE_ACKNACK:
+		parse_room(m, body + s->bytes, s);
+		return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));
 	case APUS_WIRE_INFO_SRC: return malformed_unless(parse_info_src(r, state));
 	case APUS_WIRE_INFO_REPLY: return malformed_unless(parse_info_reply(s->flags, r, state));

@@ -482,16 +482,19 @@ int apus_writer_create_with_data(struct apus_participant *participant,
 	return create_writer(participant, options, data, NULL, writer_out);
 }
 
-void apus_writer_destroy(struct apus_writer *writer)
+static struct apus_mono linger_deadline(const struct apus_participant *p)
 {
-	struct apus_participant *p;
+	return apus_mono_add(apus_mono_now(), p->config.linger_ns);
+}
 
-	if (!writer || !apus_dp_alive(writer->fork_count))
-		return;
-	p = writer->participant;
+static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_until)
+{
+	struct apus_participant *p = writer->participant;
+
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
 	apus_ctl_durability_await(p, writer);
+	apus_dp_linger(writer, linger_until);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;
@@ -508,6 +511,12 @@ void apus_writer_destroy(struct apus_writer *writer)
 	apus_ctl_domain_changed(p);
 	pthread_mutex_unlock(&p->lock);
 	free_writer(writer);
+}
+
+void apus_writer_destroy(struct apus_writer *writer)
+{
+	if (writer && apus_dp_alive(writer->fork_count))
+		destroy_writer(writer, linger_deadline(writer->participant));
 }
 
 /* --- readers ------------------------------------------------------------------------------------- */
@@ -895,8 +904,10 @@ void apus_reader_destroy(struct apus_reader *reader)
 
 void apus_ctl_domain_delete_entities(struct apus_participant *p)
 {
+	const struct apus_mono linger_until = linger_deadline(p);
+
 	while (p->writers)
-		apus_writer_destroy(p->writers);
+		destroy_writer(p->writers, linger_until);
 	while (p->readers)
 		apus_reader_destroy(p->readers);
 	while (p->publishers)

@@ -566,8 +566,11 @@ static void bury(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 {
 	struct apus_guid gone =
 		apus_guid_make(&peer->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+	struct apus_ctl_participant *known = apus_ctl_graph_participant(p->graph, &peer->prefix);
 	char name[sizeof(p->shm->name)];
 
+	if (known)
+		known->died = !peer->left;
 	name_of(&peer->prefix, name);
 	(void)apus_shm_clear(p->shm->directory, name);
 	drop_fd(p->shm, peer->pidfd);

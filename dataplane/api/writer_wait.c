@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calls in which a writer waits for its readers (include/apus/participant.h). */
+#include "base/error.h"
+#include "base/log.h"
+#include "dataplane/api/entity.h"
+#include "dataplane/writer/internal.h"
+
+/* Lets a little time pass, without the worker lock. Returns 0, or the reason why the call ends. */
+static int pass_time(struct apus_writer *w, struct apus_mono deadline)
+{
+	if (!apus_mono_before(apus_mono_now(), deadline))
+		return APUS_ETIMEDOUT;
+	if (apus_dp_worker_thread)
+		return APUS_EDEADLK;
+	apus_dp_pass_time_until(w->worker, deadline);
+	return 0;
+}
+
+/* The same under the worker lock. A ring tells of acknowledgements only when it is polled. */
+static int await_acks(struct apus_writer *w, struct apus_mono deadline)
+{
+	const apus_seq before = w->dp->min_acked;
+	int rc;
+
+	if (w->dp->shm_count)
+		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
+	if (w->dp->min_acked > before && apus_dp_writer_acked(w->dp, w->dp->sent))
+		return 0;
+	apus_dp_worker_end_turn(w->worker);
+	rc = pass_time(w, deadline);
+	apus_dp_writer_turn(w);
+	return rc;
+}
+
+static int fail_own_thread(const struct apus_writer *w)
+{
+	return apus_fail(APUS_EDEADLK, "writer \"%s\": the worker's own thread cannot wait",
+			 w->topic);
+}
+
+static int report_loss(struct apus_writer *w)
+{
+	struct apus_dp_writer *dp = w->dp;
+	int rc = 0;
+
+	if (dp->lost_reader_count)
+		rc = apus_fail(
+			APUS_ELOST,
+			"writer \"%s\": a reader died or its lease ran out before it had all samples; readers lost: %u",
+			w->topic, dp->lost_reader_count);
+	else if (dp->has_given_up)
+		rc = apus_fail(
+			APUS_ELOST,
+			"writer \"%s\": samples were dropped for an unresponsive reader; see demote.after",
+			w->topic);
+	dp->lost_reader_count = 0;
+	dp->has_given_up = false;
+	return rc;
+}
+
+int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	struct apus_dp_writer *dp = writer->dp;
+	apus_seq target;
+	int rc = 0;
+
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_writer_turn(writer);
+	apus_dp_writer_release(dp, apus_mono_now());
+	target = dp->last;
+	while (rc == 0 && !apus_dp_writer_acked(dp, target))
+		rc = await_acks(writer, deadline);
+	if (apus_dp_writer_acked(dp, target))
+		rc = report_loss(writer);
+	else if (rc == APUS_EDEADLK)
+		rc = fail_own_thread(writer);
+	else
+		rc = apus_fail(
+			rc,
+			"writer \"%s\": not all samples are acknowledged; %u readers are unresponsive",
+			writer->topic, dp->demoted_count);
+	apus_dp_worker_end_turn(writer->worker);
+	return rc;
+}
+
+void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
+{
+	bool is_cut_short;
+	int rc = 0;
+
+	if (!apus_dp_dormant_is_awake(w->dormant))
+		return;
+	apus_dp_writer_turn(w);
+	apus_dp_writer_release(w->dp, apus_mono_now());
+	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
+		rc = await_acks(w, deadline);
+	is_cut_short = !apus_dp_writer_acked(w->dp, w->dp->sent) && w->dp->cache.limits.depth == 0;
+	apus_dp_worker_end_turn(w->worker);
+	if (is_cut_short)
+		apus_warn(
+			"writer \"%s\" is deleted with unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
+			w->topic);
+}
+
+int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	int rc = 0;
+
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	while (rc == 0 && apus_writer_matched(writer) < count)
+		rc = pass_time(writer, deadline);
+	if (rc == APUS_ETIMEDOUT)
+		return apus_fail(rc, "writer \"%s\": %u of %u readers are matched", writer->topic,
+				 apus_writer_matched(writer), count);
+	return rc == 0 ? 0 : fail_own_thread(writer);
+}
+
+int apus_writer_set_demote_after(struct apus_writer *writer, int64_t after_ns)
+{
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (after_ns <= 0)
+		return apus_fail(APUS_EINVAL, "writer \"%s\": after_ns must be positive",
+				 writer->topic);
+	apus_dp_writer_turn(writer);
+	writer->dp->demote_ns = after_ns;
+	apus_dp_worker_end_turn(writer->worker);
+	return 0;
+}
