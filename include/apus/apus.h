@@ -18,6 +18,7 @@
 #include <apus/qos.h>
 #include <apus/raw.h>
 #include <apus/relay.h>
+#include <apus/request.h>
 #include <apus/stats.h>
 #include <apus/status.h>
 #include <apus/type.h>

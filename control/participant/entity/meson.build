@@ -8,6 +8,9 @@ control_sources += files(
   'qos.c',
   'raw.c',
   'reader_limits.c',
+  'replier.c',
+  'requester.c',
+  'service.c',
   'user_data.c',
   'writer_limits.c',
 )

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Repliers (include/apus/request.h).
+ *
+ * The two topics of a service are matched independently. A volatile writer does not send a sample to
+ * a reader that it matches later, so a reply waits until the writer serves the requester's reader.
+ */
+#include "base/error.h"
+#include "control/participant/entity/service.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct apus_replier {
+	struct apus_ctl_service service;
+};
+
+int apus_replier_create(struct apus_participant *participant,
+			const struct apus_service_options *options,
+			struct apus_replier **replier_out)
+{
+	struct apus_replier *replier;
+	int rc;
+
+	if (!participant || !options || !replier_out)
+		return apus_fail_argument();
+	replier = calloc(1, sizeof(*replier));
+	if (!replier)
+		return apus_fail(APUS_ENOMEM, "there is no memory for a replier");
+	rc = apus_ctl_service_init(&replier->service, participant, options, false);
+	if (rc != 0)
+		free(replier);
+	else
+		*replier_out = replier;
+	return rc;
+}
+
+void apus_replier_destroy(struct apus_replier *replier)
+{
+	if (replier)
+		apus_ctl_service_fini(&replier->service);
+	free(replier);
+}
+
+struct apus_reader *apus_replier_reader(const struct apus_replier *replier)
+{
+	return replier->service.reader;
+}
+
+struct apus_writer *apus_replier_writer(const struct apus_replier *replier)
+{
+	return replier->service.writer;
+}
+
+/* ---- receiving ------------------------------------------------------------------------------ */
+
+static bool is_reader(const struct apus_guid *guid)
+{
+	const uint8_t kind = guid->bytes[15] & 0x3f; /* RTPS 2.5 table 9.1 */
+
+	return kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS;
+}
+
+struct apus_request_id apus_request_id_of(const struct apus_sample_info *info)
+{
+	struct apus_request_id id = {.writer = info->writer, .seq = info->seq};
+
+	if (info->related_seq == APUS_SEQ_UNKNOWN && is_reader(&info->related_writer))
+		id.reader = info->related_writer;
+	return id;
+}
+
+int apus_replier_receive(struct apus_replier *replier, void *request_out,
+			 struct apus_request_id *id_out, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
+	struct apus_reader *r = replier->service.reader;
+	struct apus_sample_info info;
+	int rc;
+
+	if (!request_out || !id_out)
+		return apus_fail_argument();
+	do {
+		rc = apus_take_next(r, request_out, &info, NULL);
+		if (rc == 1 && info.valid_data) {
+			*id_out = apus_request_id_of(&info);
+			return 0;
+		}
+		if (rc == 0)
+			rc = apus_reader_wait(r, apus_ctl_service_left_ns(deadline));
+	} while (rc >= 0);
+	return rc;
+}
+
+/* ---- sending -------------------------------------------------------------------------------- */
+
+/* Without a named reader, any reader of the requester's participant counts. */
+static bool serves(const struct apus_dp_writer *w, const struct apus_request_id *id)
+{
+	const bool is_named = is_reader(&id->reader);
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (!s->awaited &&
+		    (is_named ? apus_guid_equal(&s->guid, &id->reader)
+			      : memcmp(&s->guid, &id->writer, sizeof(s->prefix)) == 0))
+			return true;
+	}
+	return false;
+}
+
+static bool is_reachable(struct apus_writer *w, const struct apus_request_id *id)
+{
+	bool result;
+
+	apus_dp_writer_turn(w);
+	result = serves(w->dp, id);
+	apus_dp_worker_end_turn(w->worker);
+	return result;
+}
+
+static bool has_gone(struct apus_participant *p, const struct apus_request_id *id)
+{
+	bool result;
+
+	pthread_mutex_lock(&p->lock);
+	result = !apus_ctl_graph_endpoint(p->graph, &id->writer);
+	pthread_mutex_unlock(&p->lock);
+	return result;
+}
+
+static int await_requester(struct apus_writer *w, const struct apus_request_id *id,
+			   int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
+
+	if (!id)
+		return apus_fail_argument();
+	if (!apus_dp_alive(w->fork_count))
+		return APUS_ECLOSED;
+	while (!is_reachable(w, id)) {
+		if (apus_dp_worker_thread)
+			return apus_fail(
+				APUS_EDEADLK,
+				"replier \"%s\": the requester's reader is not matched, and the worker's own thread cannot wait for it",
+				w->topic);
+		if (has_gone(w->participant, id))
+			return apus_fail(APUS_ENOENT, "replier \"%s\": the requester has gone",
+					 w->topic);
+		if (apus_ctl_service_left_ns(deadline) == 0)
+			return apus_fail(
+				APUS_ETIMEDOUT,
+				"replier \"%s\": the requester's reader was not matched in time; check its topic, type and QoS",
+				w->topic);
+		apus_dp_pass_time_until(w->worker, deadline);
+	}
+	return 0;
+}
+
+static struct apus_write_options answering(const struct apus_request_id *id)
+{
+	return (struct apus_write_options){
+		.related = {is_reader(&id->reader) ? id->reader : id->writer, id->seq}};
+}
+
+int apus_replier_send(struct apus_replier *replier, const struct apus_request_id *id,
+		      const void *reply, int64_t timeout_ns)
+{
+	int64_t rc = await_requester(replier->service.writer, id, timeout_ns);
+
+	if (rc == 0) {
+		const struct apus_write_options options = answering(id);
+
+		rc = apus_write_with(replier->service.writer, reply, &options);
+	}
+	return rc < 0 ? (int)rc : 0;
+}
+
+int apus_replier_send_cdr(struct apus_replier *replier, const struct apus_request_id *id,
+			  const void *payload, size_t payload_bytes, int64_t timeout_ns)
+{
+	int64_t rc = await_requester(replier->service.writer, id, timeout_ns);
+
+	if (rc == 0) {
+		const struct apus_write_options options = answering(id);
+
+		rc = apus_write_cdr_with(replier->service.writer, payload, payload_bytes, &options);
+	}
+	return rc < 0 ? (int)rc : 0;
+}

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Requesters (include/apus/request.h).
+ *
+ * Every reader of the reply topic is sent every reply. This reader acknowledges the replies to other
+ * requesters without storing them, so an idle requester holds up no replier. Its own replies move
+ * from the history to their open requests, as loans. Late and repeated replies have no open request,
+ * and are discarded at that point.
+ *
+ * Interop: a request names the reply reader in its related identity, with an unknown sequence
+ * number, as ROS 2 does on Fast DDS. A reply may name that reader or the request's writer.
+ */
+#include "base/error.h"
+#include "control/participant/entity/service.h"
+
+#include <stdlib.h>
+
+#define PENDING_DEFAULT 1024
+#define PENDING_MAX     65536
+#define NOT_FOUND       UINT32_MAX
+
+struct pending {
+	int64_t seq;
+	bool is_answered;
+};
+
+struct apus_requester {
+	struct apus_ctl_service service;
+	struct apus_guid addressees[2]; /* the reader and the writer; the reader points here */
+	uint32_t count, capacity;
+	struct apus_sample *replies; /* by index in `pending`, where that is answered */
+	struct pending pending[];    /* in no order */
+};
+
+static void admit_only_own_replies(struct apus_requester *rq)
+{
+	struct apus_reader *r = rq->service.reader;
+
+	rq->addressees[0] = apus_reader_guid(r);
+	rq->addressees[1] = apus_writer_guid(rq->service.writer);
+	apus_dp_reader_turn(r);
+	r->dp->inbox.addressees = rq->addressees;
+	apus_dp_inbox_plan(&r->dp->inbox);
+	apus_dp_worker_end_turn(r->worker);
+}
+
+int apus_requester_create(struct apus_participant *participant,
+			  const struct apus_service_options *options,
+			  struct apus_requester **requester_out)
+{
+	struct apus_requester *rq;
+	uint32_t capacity;
+	int rc;
+
+	if (!participant || !options || !requester_out)
+		return apus_fail_argument();
+	if (options->max_pending > PENDING_MAX)
+		return apus_fail(APUS_EINVAL, "max_pending is %u, and can be %d at most",
+				 options->max_pending, PENDING_MAX);
+	if ((options->reply.qos && options->reply.qos->coherent_access) ||
+	    (options->reply.subscriber && options->reply.subscriber->dp.coherent_access))
+		return apus_fail(APUS_EQOS, "a requester cannot have coherent access to replies");
+	capacity = options->max_pending ? options->max_pending : PENDING_DEFAULT;
+	rq = calloc(1, sizeof(*rq) + capacity * (sizeof(*rq->pending) + sizeof(*rq->replies)));
+	if (!rq)
+		return apus_fail(APUS_ENOMEM, "there is no memory for a requester");
+	rq->capacity = capacity;
+	rq->replies = (struct apus_sample *)(rq->pending + capacity);
+	rc = apus_ctl_service_init(&rq->service, participant, options, true);
+	if (rc != 0) {
+		free(rq);
+		return rc;
+	}
+	admit_only_own_replies(rq);
+	*requester_out = rq;
+	return 0;
+}
+
+void apus_requester_destroy(struct apus_requester *requester)
+{
+	if (requester)
+		apus_ctl_service_fini(&requester->service);
+	free(requester);
+}
+
+struct apus_writer *apus_requester_writer(const struct apus_requester *requester)
+{
+	return requester->service.writer;
+}
+
+struct apus_reader *apus_requester_reader(const struct apus_requester *requester)
+{
+	return requester->service.reader;
+}
+
+int apus_requester_wait_replier(struct apus_requester *requester, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
+	const struct apus_ctl_service *s = &requester->service;
+	int rc = apus_writer_wait_matched(s->writer, 1, apus_ctl_service_left_ns(deadline));
+
+	if (rc == 0)
+		rc = apus_reader_wait_matched(s->reader, 1, apus_ctl_service_left_ns(deadline));
+	if (rc == APUS_ETIMEDOUT)
+		return apus_fail(rc, "requester \"%s\": no replier was matched in time",
+				 s->writer->topic);
+	return rc;
+}
+
+/* ---- open requests -------------------------------------------------------------------------- */
+
+/* The open request `seq`, or with 0 any that is answered. */
+static uint32_t find(const struct apus_requester *rq, int64_t seq)
+{
+	for (uint32_t i = 0; i < rq->count; i++)
+		if (seq ? rq->pending[i].seq == seq : rq->pending[i].is_answered)
+			return i;
+	return NOT_FOUND;
+}
+
+static void close_request(struct apus_requester *rq, uint32_t idx)
+{
+	rq->pending[idx] = rq->pending[--rq->count];
+	if (rq->pending[idx].is_answered)
+		rq->replies[idx] = rq->replies[rq->count];
+}
+
+static int fail_not_open(const struct apus_requester *rq, int64_t seq)
+{
+	return apus_fail(APUS_ENOENT, "requester \"%s\": request %lld is not open",
+			 rq->service.writer->topic, (long long)seq);
+}
+
+int apus_requester_cancel(struct apus_requester *requester, int64_t seq)
+{
+	const uint32_t idx = seq ? find(requester, seq) : NOT_FOUND;
+
+	if (idx == NOT_FOUND)
+		return fail_not_open(requester, seq);
+	if (requester->pending[idx].is_answered)
+		apus_return(requester->service.reader, &requester->replies[idx], 1);
+	close_request(requester, idx);
+	return 0;
+}
+
+/* ---- sending -------------------------------------------------------------------------------- */
+
+static int64_t send_request(struct apus_requester *rq, const void *request, size_t cdr_bytes,
+			    bool is_cdr)
+{
+	const struct apus_write_options options = {
+		.related = {rq->addressees[0], APUS_SEQ_UNKNOWN}};
+	struct apus_writer *w = rq->service.writer;
+	int64_t seq;
+
+	if (rq->count == rq->capacity)
+		return apus_fail(
+			APUS_ELIMIT,
+			"requester \"%s\": max_pending (%u) reached; receive or cancel open requests, or raise it",
+			w->topic, rq->capacity);
+	seq = is_cdr ? apus_write_cdr_with(w, request, cdr_bytes, &options)
+		     : apus_write_with(w, request, &options);
+	if (seq > 0)
+		rq->pending[rq->count++] = (struct pending){.seq = seq};
+	return seq;
+}
+
+int64_t apus_requester_send(struct apus_requester *requester, const void *request)
+{
+	return send_request(requester, request, 0, false);
+}
+
+int64_t apus_requester_send_cdr(struct apus_requester *requester, const void *payload,
+				size_t payload_bytes)
+{
+	return send_request(requester, payload, payload_bytes, true);
+}
+
+/* ---- receiving ------------------------------------------------------------------------------ */
+
+/* The open request that still needs this reply. The GUID is checked for the samples that the reader
+ * stored before it had its addressees. */
+static uint32_t request_of(const struct apus_requester *rq, const struct apus_sample_info *info)
+{
+	uint32_t idx;
+
+	if (!info->valid_data || info->related_seq < 1 ||
+	    !(apus_guid_equal(&info->related_writer, &rq->addressees[0]) ||
+	      apus_guid_equal(&info->related_writer, &rq->addressees[1])))
+		return NOT_FOUND;
+	idx = find(rq, info->related_seq);
+	return idx != NOT_FOUND && !rq->pending[idx].is_answered ? idx : NOT_FOUND;
+}
+
+/* Takes samples until one answers `seq` (0: any). Returns the index of its request, APUS_EAGAIN if
+ * the history is empty, or an error. */
+static int collect(struct apus_requester *rq, int64_t seq)
+{
+	struct apus_sample sample;
+	int taken;
+
+	while ((taken = apus_take(rq->service.reader, &sample, 1, NULL)) == 1) {
+		const uint32_t idx = request_of(rq, &sample.info);
+
+		if (idx == NOT_FOUND) {
+			apus_return(rq->service.reader, &sample, 1);
+			continue;
+		}
+		rq->replies[idx] = sample;
+		rq->pending[idx].is_answered = true;
+		if (seq == 0 || seq == rq->pending[idx].seq)
+			return (int)idx;
+	}
+	return taken == 0 ? APUS_EAGAIN : taken;
+}
+
+static int await_reply(struct apus_requester *rq, int64_t seq, struct apus_mono deadline)
+{
+	int rc;
+
+	while ((rc = collect(rq, seq)) == APUS_EAGAIN) {
+		rc = apus_reader_wait(rq->service.reader, apus_ctl_service_left_ns(deadline));
+		if (rc == APUS_ETIMEDOUT)
+			return apus_fail(rc, "requester \"%s\": no reply came in time",
+					 rq->service.writer->topic);
+		if (rc != 0)
+			break;
+	}
+	return rc;
+}
+
+int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
+				      struct apus_sample *reply_out, int64_t timeout_ns)
+{
+	uint32_t idx = find(requester, seq);
+
+	if (!reply_out)
+		return apus_fail_argument();
+	if (seq && idx == NOT_FOUND)
+		return fail_not_open(requester, seq);
+	if (idx == NOT_FOUND || !requester->pending[idx].is_answered) {
+		const int rc = await_reply(requester, seq, apus_ctl_service_deadline(timeout_ns));
+
+		if (rc < 0)
+			return rc;
+		idx = (uint32_t)rc;
+	}
+	*reply_out = requester->replies[idx];
+	close_request(requester, idx);
+	return reply_out->info.related_seq;
+}
+
+int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq, void *reply_out,
+			       int64_t timeout_ns)
+{
+	struct apus_reader *r = requester->service.reader;
+	struct apus_sample sample = {0};
+	int rc;
+
+	if (!reply_out)
+		return apus_fail_argument();
+	seq = apus_requester_receive_sample(requester, seq, &sample, timeout_ns);
+	if (seq < 0)
+		return seq;
+	rc = apus_type_decode(r->type, sample.payload, sample.payload_bytes, false, reply_out,
+			      r->values, r->value_bytes);
+	apus_return(r, &sample, 1);
+	if (rc < 0)
+		return apus_fail(
+			rc,
+			"requester \"%s\": the reply to request %lld is no sample of the type, or needs more than value_bytes (%u)",
+			r->topic, (long long)seq, r->value_bytes);
+	return seq;
+}
+
+int apus_requester_call(struct apus_requester *requester, const void *request, void *reply_out,
+			int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
+	int64_t seq, rc;
+
+	if (!request || !reply_out)
+		return apus_fail_argument();
+	rc = apus_requester_wait_replier(requester, timeout_ns);
+	seq = rc == 0 ? apus_requester_send(requester, request) : rc;
+	if (seq < 0)
+		return (int)seq;
+	rc = apus_requester_receive(requester, seq, reply_out, apus_ctl_service_left_ns(deadline));
+	if (rc < 0 && find(requester, seq) != NOT_FOUND)
+		apus_requester_cancel(requester, seq);
+	return rc < 0 ? (int)rc : 0;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The two endpoints of a requester or replier, with the defaults of a service. */
+#include "control/participant/entity/service.h"
+
+#include "base/error.h"
+
+#include <stdio.h>
+
+#define VALUE_BYTES (64 * 1024)
+
+/* Complete options of one endpoint, and what they point to. */
+struct endpoint {
+	struct apus_endpoint_options options;
+	struct apus_qos qos;
+	char topic[APUS_WIRE_NAME_BYTES + 2]; /* a name that is cut here is still refused */
+};
+
+static void complete(struct endpoint *e, const struct apus_service_options *o, bool is_request,
+		     bool is_writer)
+{
+	e->options = is_request ? o->request : o->reply;
+	if (!e->options.topic) {
+		snprintf(e->topic, sizeof(e->topic), "%s_%s", o->name,
+			 is_request ? "Request" : "Reply");
+		e->options.topic = e->topic;
+	}
+	if (!e->options.qos) {
+		(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&e->qos);
+		e->qos.reliability = APUS_RELIABLE;
+		e->qos.history = APUS_KEEP_ALL;
+		e->options.qos = &e->qos;
+	}
+	if (!is_writer && e->options.value_bytes == 0)
+		e->options.value_bytes = VALUE_BYTES;
+}
+
+int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
+			  const struct apus_service_options *options, bool is_requester)
+{
+	struct endpoint in, out;
+	int rc;
+
+	if (!options->name && !(options->request.topic && options->reply.topic))
+		return apus_fail(APUS_EINVAL,
+				 "a service needs a name, or the names of both topics");
+	if (options->request.worker_idx != options->reply.worker_idx)
+		return apus_fail(APUS_EINVAL,
+				 "both endpoints of a service need the same worker_idx");
+	complete(&out, options, is_requester, true);
+	complete(&in, options, !is_requester, false);
+	rc = apus_writer_create_with_data(
+		participant, &out.options,
+		is_requester ? options->request_data : options->reply_data, &service->writer);
+	if (rc != 0)
+		return rc;
+	rc = apus_reader_create_with_data(
+		participant, &in.options,
+		is_requester ? options->reply_data : options->request_data, &service->reader);
+	if (rc != 0)
+		apus_writer_destroy(service->writer);
+	return rc;
+}
+
+void apus_ctl_service_fini(struct apus_ctl_service *service)
+{
+	apus_reader_destroy(service->reader);
+	apus_writer_destroy(service->writer);
+}

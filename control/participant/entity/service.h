@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What requesters and repliers share (include/apus/request.h): a writer, a reader and deadlines. */
+#ifndef APUS_CONTROL_ENTITY_SERVICE_H
+#define APUS_CONTROL_ENTITY_SERVICE_H
+
+#include "control/participant/core/participant.h"
+
+#include <apus/request.h>
+
+struct apus_ctl_service {
+	struct apus_writer *writer;
+	struct apus_reader *reader;
+};
+
+/** Creates both endpoints of one side, or neither. Returns as apus_writer_create(). */
+int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
+			  const struct apus_service_options *options, bool is_requester);
+void apus_ctl_service_fini(struct apus_ctl_service *service);
+
+/** The end of a time-out that starts now. */
+static inline struct apus_mono apus_ctl_service_deadline(int64_t timeout_ns)
+{
+	return apus_mono_add(apus_mono_now(), timeout_ns > 0 ? timeout_ns : 0);
+}
+
+/** What is left of a time-out; 0 if it is over. */
+static inline int64_t apus_ctl_service_left_ns(struct apus_mono deadline)
+{
+	const int64_t left_ns = deadline.ns - apus_mono_now().ns;
+
+	return left_ns > 0 ? left_ns : 0;
+}
+
+#endif

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: requesters get their own replies, whatever other requesters do. Method: participants with
+ * spawned workers on every route, and a replier that doubles a number.
+ */
+#include "tests/api/support/tick_type.h"
+
+#include <pthread.h>
+
+#define DOMAIN  7
+#define PATIENT (20 * SEC)
+#define CLIENTS 4
+#define CALLS   300
+
+static const char *const spawned[] = {"worker.mode", "spawned", NULL};
+static const struct apus_service_options service = {
+	.name = "Double", .request.type = &tick_types[0], .reply.type = &tick_types[0]};
+
+static struct apus_requester *make_requester(const struct route_pair *p,
+					     struct apus_service_options options)
+{
+	struct apus_requester *rq = NULL;
+
+	options.request.worker_idx = options.reply.worker_idx = p->worker_idx;
+	assert_int_equal(apus_requester_create(p->r, &options, &rq), 0);
+	return rq;
+}
+
+static struct apus_replier *make_replier(const struct route_pair *p)
+{
+	struct apus_replier *rp = NULL;
+
+	assert_int_equal(apus_replier_create(p->w, &service, &rp), 0);
+	return rp;
+}
+
+static int serve_one(struct apus_replier *rp)
+{
+	struct apus_request_id id;
+	struct tick tick;
+	int rc = apus_replier_receive(rp, &tick, &id, PATIENT);
+
+	if (rc != 0)
+		return rc;
+	tick.number *= 2;
+	return apus_replier_send(rp, &id, &tick, PATIENT);
+}
+
+struct client {
+	pthread_t thread;
+	struct apus_requester *requester;
+	uint32_t id, correct;
+};
+
+static void *run_client(void *argument)
+{
+	struct client *c = argument;
+	struct tick reply;
+
+	while (c->correct < CALLS &&
+	       apus_requester_call(c->requester, &(struct tick){c->id, c->correct}, &reply,
+				   PATIENT) == 0 &&
+	       reply.id == c->id && reply.number == 2 * c->correct)
+		c->correct++;
+	return NULL;
+}
+
+/* The idle requester has room for four replies, and is sent 1,200. */
+static void many_clients_and_an_idle_one(void **state)
+{
+	struct apus_service_options small = service;
+	struct apus_qos qos;
+
+	(void)state;
+	apus_qos_reader_default(&qos);
+	qos.reliability = APUS_RELIABLE;
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = qos.max_samples_per_instance = 4;
+	small.reply.qos = &qos;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct client clients[CLIENTS];
+		struct apus_requester *idle;
+		struct apus_replier *rp;
+		struct route_pair p;
+
+		route_open(&p, route, DOMAIN, spawned);
+		rp = make_replier(&p);
+		idle = make_requester(&p, small);
+		assert_int_equal(apus_writer_wait_matched(apus_replier_writer(rp), 1, PATIENT), 0);
+		for (uint32_t i = 0; i < CLIENTS; i++) {
+			clients[i] =
+				(struct client){.requester = make_requester(&p, service), .id = i};
+			assert_int_equal(
+				pthread_create(&clients[i].thread, NULL, run_client, &clients[i]),
+				0);
+		}
+		for (int i = 0; i < CLIENTS * CALLS; i++)
+			assert_int_equal(serve_one(rp), 0);
+		for (int i = 0; i < CLIENTS; i++) {
+			pthread_join(clients[i].thread, NULL);
+			assert_int_equal(clients[i].correct, CALLS);
+		}
+		assert_int_equal(apus_writer_wait_acked(apus_replier_writer(rp), PATIENT), 0);
+		assert_int_equal(apus_reader_wait(apus_requester_reader(idle), 0), APUS_ETIMEDOUT);
+		for (int i = 0; i < CLIENTS; i++)
+			apus_requester_destroy(clients[i].requester);
+		apus_requester_destroy(idle);
+		apus_replier_destroy(rp);
+		route_close(&p);
+	}
+}
+
+static void replies_are_received_in_any_order(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_requester *rq;
+		struct apus_replier *rp;
+		struct route_pair p;
+		struct tick reply;
+
+		route_open(&p, route, DOMAIN, spawned);
+		rp = make_replier(&p);
+		rq = make_requester(&p, service);
+		assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+		for (uint32_t i = 1; i <= 1024; i++) {
+			assert_int_equal(apus_requester_send(rq, &(struct tick){0, i}), i);
+			assert_int_equal(serve_one(rp), 0);
+		}
+		assert_int_equal(apus_requester_send(rq, &(struct tick){0}), APUS_ELIMIT);
+		for (uint32_t i = 1024; i > 2; i--) {
+			assert_int_equal(apus_requester_receive(rq, i, &reply, PATIENT), i);
+			assert_int_equal(reply.number, 2 * i);
+		}
+		assert_int_equal(apus_requester_cancel(rq, 1), 0);
+		assert_int_equal(apus_requester_receive(rq, 0, &reply, 0), 2);
+		assert_int_equal(apus_requester_receive(rq, 2, &reply, 0), APUS_ENOENT);
+		assert_int_equal(apus_requester_receive(rq, 0, &reply, 0), APUS_ETIMEDOUT);
+		apus_requester_destroy(rq);
+		apus_replier_destroy(rp);
+		route_close(&p);
+	}
+}
+
+static void late_and_repeated_replies_are_discarded(void **state)
+{
+	struct apus_requester *rq;
+	struct apus_request_id id;
+	struct apus_replier *rp;
+	struct route_pair p;
+	struct tick tick;
+
+	(void)state;
+	route_open(&p, ROUTE_UDP, DOMAIN, spawned);
+	rq = make_requester(&p, service);
+	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
+	assert_non_null(strstr(apus_last_error(APUS_ETIMEDOUT), "no replier"));
+	rp = make_replier(&p);
+	assert_int_equal(apus_replier_receive(rp, &tick, &id, 0), APUS_ETIMEDOUT);
+	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
+	assert_int_equal(serve_one(rp), 0);
+
+	assert_int_equal(apus_requester_send(rq, &(struct tick){0}), 2);
+	assert_int_equal(apus_replier_receive(rp, &tick, &id, PATIENT), 0);
+	assert_int_equal(apus_replier_send(rp, &id, &(struct tick){0, 1}, PATIENT), 0);
+	assert_int_equal(apus_replier_send(rp, &id, &(struct tick){0, 2}, PATIENT), 0);
+	assert_int_equal(apus_requester_send(rq, &(struct tick){0, 4}), 3);
+	assert_int_equal(serve_one(rp), 0);
+	assert_int_equal(apus_requester_receive(rq, 3, &tick, PATIENT), 3);
+	assert_int_equal(apus_requester_receive(rq, 0, &tick, 0), 2);
+	assert_int_equal(tick.number, 1);
+	assert_int_equal(apus_requester_receive(rq, 0, &tick, 0), APUS_ETIMEDOUT);
+	apus_requester_destroy(rq);
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
+/* The client is a plain writer and reader, and its reader comes late. */
+static void a_reply_waits_for_its_reader(void **state)
+{
+	struct apus_sample_info info;
+	struct apus_request_id id;
+	struct apus_replier *rp;
+	struct route_pair p, clients;
+	struct apus_writer *w;
+	struct apus_reader *r;
+	struct tick tick;
+
+	(void)state;
+	route_open(&p, ROUTE_UDP, DOMAIN, spawned);
+	clients = (struct route_pair){.w = p.r, .r = p.r};
+	rp = make_replier(&p);
+	w = tick_writer(&clients, "Double_Request", false);
+	assert_int_equal(apus_writer_wait_matched(w, 1, PATIENT), 0);
+	assert_int_equal(apus_write(w, &(struct tick){0}), 0);
+	assert_int_equal(apus_replier_receive(rp, &tick, &id, PATIENT), 0);
+	assert_int_equal(apus_replier_send(rp, &id, &tick, MSEC), APUS_ETIMEDOUT);
+	r = tick_reader(&clients, "Double_Reply", false, 0);
+	assert_int_equal(apus_replier_send(rp, &id, &tick, PATIENT), 0);
+	assert_int_equal(apus_reader_wait(r, PATIENT), 0);
+	assert_int_equal(apus_take_next(r, &tick, &info, NULL), 1);
+	assert_int_equal(info.related_seq, 1);
+	assert_memory_equal(&info.related_writer, &id.writer, sizeof(id.writer));
+
+	apus_reader_destroy(r);
+	apus_writer_destroy(w);
+	route_match(&p, apus_replier_writer(rp), 0, NULL, 0);
+	assert_int_equal(apus_replier_send(rp, &id, &tick, PATIENT), APUS_ENOENT);
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(many_clients_and_an_idle_one),
+		cmocka_unit_test(replies_are_received_in_any_order),
+		cmocka_unit_test(late_and_repeated_replies_are_discarded),
+		cmocka_unit_test(a_reply_waits_for_its_reader),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
