@@ -121,7 +121,9 @@ static int access(struct apus_reader *r, struct apus_sample *samples_out, uint32
 int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 	      const struct apus_select *select)
 {
-	return access_where(reader, samples_out, max, select, NULL, true);
+	if (select)
+		return access(reader, samples_out, max, select, true);
+	return access_where(reader, samples_out, max, NULL, NULL, true);
 }
 
 int apus_read(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
@@ -210,24 +212,36 @@ static inline bool lacks_a_place(const struct apus_dp_reader *r)
 	       !apus_dp_instances_room(&r->inbox.history.instances, 0);
 }
 
-int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
+static APUS_NOINLINE int return_any(struct apus_dp_reader *r, struct apus_sample *samples,
+				    uint32_t count)
 {
-	struct apus_dp_reader *r = reader->dp;
-	bool lacked;
+	bool lacked = lacks_a_place(r);
 	int rc = 0;
 
-	if (!samples && count)
-		return APUS_EINVAL;
-	if (!apus_dp_alive(reader->fork_count))
-		return APUS_ECLOSED;
-	apus_dp_reader_turn(reader);
-	lacked = lacks_a_place(r);
 	for (uint32_t i = 0; i < count; i++)
 		if (APUS_UNLIKELY(apus_dp_loan_return(r, &samples[i]) != 0))
 			rc = APUS_EINVAL;
 	if (lacked && !lacks_a_place(r))
 		apus_dp_reader_ask_again(r, false, access_time(r));
-	apus_dp_worker_end_turn(reader->worker);
+	return rc;
+}
+
+int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
+{
+	struct apus_dp_worker *worker = reader->worker;
+	struct apus_dp_reader *r = reader->dp; /* all zero while it is dormant: it has no loan */
+	int rc;
+
+	if (!samples && count)
+		return APUS_EINVAL;
+	if (!apus_dp_alive(reader->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_worker_take_turn(worker);
+	if (APUS_LIKELY(count == 1 && !r->any_refused))
+		rc = apus_dp_loan_return(r, samples);
+	else
+		rc = return_any(r, samples, count);
+	apus_dp_worker_end_turn(worker);
 	return rc;
 }
 

@@ -89,7 +89,7 @@ static inline uint32_t apus_dp_pool_class(uint32_t payload_bytes)
 	uint32_t last_line = (payload_bytes + APUS_DP_SLOT_PAYLOAD - 1) / APUS_LINE_BYTES;
 	uint32_t top = 31 - (uint32_t)__builtin_clz(last_line | 2);
 
-	return 2 * top - 2 + (last_line >> (top - 1));
+	return APUS_LIKELY(last_line < 4) ? last_line : 2 * top - 2 + (last_line >> (top - 1));
 }
 
 /** Returns a buffer for `payload_bytes` (at most APUS_DP_POOL_BYTES_MAX; in a fixed pool at most its

@@ -42,21 +42,26 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	return apus_dp_window_check(&s->window, seq);
 }
 
-bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			    const struct apus_dp_origin *origin, struct apus_mono now)
+static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				       const struct apus_dp_origin *origin, bool may_step,
+				       struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_batch batch = {.now = now, .taker = r->taker, .origin = origin};
+	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	struct apus_sample *direct = NULL;
 	enum apus_dp_admit_result result;
 
 	apus_dp_batch_begin(r, now);
-	if (APUS_UNLIKELY(r->inbox.counters.rejected))
-		a->refused_before = apus_dp_window_was_refused(&s->window, a->seq);
 	if (r->taker)
-		a->may_bypass = apus_dp_taker_has_room(r, r->taker, r->is_queue,
-						       origin && origin->is_last && !s->held_first);
-	apus_counter_add(&r->counters.filter_info, a->filter_word != APUS_DP_FILTER_UNKNOWN);
+		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
+					    origin && origin->is_last && !s->held_first);
+	batch.direct = direct;
+	a->refused_before = !may_step && apus_dp_window_was_refused(&s->window, a->seq);
+	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
+		apus_counter_add(&r->counters.filter_info, 1);
 	result = apus_dp_reader_receive(s, a, &batch);
+	if (direct != batch.direct)
+		r->taker->count++;
 	if (a->slot_ref != APUS_DP_NONE)
 		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
 	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
@@ -64,13 +69,19 @@ bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arriv
 		r->any_refused = true;
 	} else if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable) {
 		apus_dp_window_reject(&s->window, a->seq);
-	} else if (a->seq == s->window.next && apus_dp_window_may_step(&s->window)) {
+	} else if (may_step && a->seq == s->window.next) {
 		apus_dp_window_step(&s->window);
 	} else {
 		apus_dp_window_done(&s->window, a->seq);
 	}
 	apus_dp_batch_end(r, &batch);
 	return result != APUS_DP_REFUSED;
+}
+
+bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			    const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	return deliver(s, a, origin, false, now);
 }
 
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
@@ -154,7 +165,16 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 		return;
 	}
 	describe(state, data, origin, &marks, &a);
-	apus_dp_reader_arrive(state, &a, origin, now);
+	if (APUS_LIKELY(data->seq == state->window.next &&
+			apus_dp_window_may_step(&state->window) && !state->held_first)) {
+		apus_counter_add(&state->reader->counters.received, 1);
+		deliver(state, &a, origin, true, now);
+		apus_dp_reader_note_lost(state);
+	} else {
+		struct apus_dp_arrival copy = a; /* `a` stays in registers */
+
+		apus_dp_reader_arrive(state, &copy, origin, now);
+	}
 	if (APUS_UNLIKELY(state->window.next <= data->seq) && data->reader.value && a.has_data &&
 	    !data->qos.list)
 		infer_heartbeat(state, data->seq, now);

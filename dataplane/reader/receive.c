@@ -31,30 +31,31 @@ enum apus_dp_admit_result apus_dp_reader_bad_key(struct apus_dp_reader_state *s)
 	return count(s->reader, APUS_DP_MALFORMED);
 }
 
-void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-				 enum apus_dp_admit_result result,
-				 const struct apus_dp_admission *out)
+void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, apus_seq seq,
+				 enum apus_dp_admit_result result, enum apus_dp_refusal refusal,
+				 apus_instance instance)
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (out->refusal) {
+	if (refusal) {
 		if (result == APUS_DP_REFUSED && s->reliable && (s->local || s->shm))
-			s->refused = a->seq;
-		apus_dp_reader_note_limit(r, out->refusal, out->instance,
+			s->refused = seq;
+		apus_dp_reader_note_limit(r, refusal, instance,
 					  result != APUS_DP_REFUSED || !s->reliable);
 	}
-	if (out->refusal || result == APUS_DP_DISPLACED || result == APUS_DP_REJECTED_SET)
+	if (refusal || result == APUS_DP_DISPLACED || result == APUS_DP_REJECTED_SET)
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 }
 
-enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s,
-						   struct apus_dp_arrival *a)
+enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s, apus_seq seq,
+						   bool refused_before)
 {
-	struct apus_dp_admission out = {0};
+	const struct apus_dp_arrival a = {.reliable = s->reliable,
+					  .refused_before = refused_before};
+	struct apus_dp_admission out;
 
-	a->reliable = s->reliable;
-	apus_dp_inbox_refuse(&s->reader->inbox, a, APUS_DP_REFUSED_SLOTS, &out);
-	apus_dp_reader_note_trouble(s, a, APUS_DP_REFUSED, &out);
+	apus_dp_inbox_refuse(&s->reader->inbox, &a, APUS_DP_REFUSED_SLOTS, &out);
+	apus_dp_reader_note_trouble(s, seq, APUS_DP_REFUSED, out.refusal, APUS_INSTANCE_NONE);
 	return count(s->reader, APUS_DP_REFUSED);
 }
 

@@ -15,7 +15,7 @@
 
 struct apus_dp_batch {
 	struct apus_mono now;
-	struct apus_dp_taker *taker;         /* needed only if an arrival has may_bypass */
+	struct apus_sample *direct; /* where the next sample may be delivered; NULL once it is */
 	const struct apus_dp_origin *origin; /* for a sink; may be NULL */
 	uint32_t news;                       /* times that something became readable */
 };
@@ -27,14 +27,14 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 						     struct apus_dp_arrival *a,
 						     struct apus_dp_batch *batch);
 /** Refuses a sample because there is no slot for its payload. Returns APUS_DP_REFUSED. */
-enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s,
-						   struct apus_dp_arrival *a);
+enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s, apus_seq seq,
+						   bool refused_before);
 /** Counts a change that names no instance. Returns APUS_DP_MALFORMED. */
 enum apus_dp_admit_result apus_dp_reader_bad_key(struct apus_dp_reader_state *s);
 /** Reports a limit, a loss or a displacement to the watchers and the log. */
-void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-				 enum apus_dp_admit_result result,
-				 const struct apus_dp_admission *out);
+void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, apus_seq seq,
+				 enum apus_dp_admit_result result, enum apus_dp_refusal refusal,
+				 apus_instance instance);
 
 static APUS_ALWAYS_INLINE void apus_dp_batch_begin(struct apus_dp_reader *r, struct apus_mono now)
 {
@@ -69,14 +69,15 @@ static inline struct apus_dp_taker apus_dp_taker_begin(const struct apus_dp_read
 	return (struct apus_dp_taker){samples, 0, r->config.subscriber || r->any_refused ? 0 : max};
 }
 
-/** True if the next sample may go straight to the taker. Unless the reader is a plain queue, that
- *  sample must be the only one: a later one could displace it or change its instance's state. */
-static APUS_ALWAYS_INLINE bool apus_dp_taker_has_room(struct apus_dp_reader *r,
-						      const struct apus_dp_taker *taker,
-						      bool is_queue, bool is_last)
+/** Where the next sample may be delivered, or NULL. Unless the reader is a plain queue, that sample
+ *  must be the only one: a later one could displace it or change its instance's state. */
+static APUS_ALWAYS_INLINE struct apus_sample *apus_dp_taker_next(struct apus_dp_reader *r,
+								 const struct apus_dp_taker *taker,
+								 bool is_queue, bool is_last)
 {
-	return taker->count < taker->max && (is_queue || (is_last && taker->count == 0)) &&
-	       apus_dp_loan_reserve(r);
+	bool is_allowed = taker->count < taker->max && (is_queue || (is_last && taker->count == 0));
+
+	return is_allowed && apus_dp_loan_reserve(r) ? &taker->samples[taker->count] : NULL;
 }
 
 /** Ends the take, and returns how many samples it has got. Several are all of one instance. */
@@ -98,10 +99,10 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(const struct apus_dp_reader_state *s,
 							const struct apus_dp_arrival *a,
 							struct apus_dp_instance *i,
-							const struct apus_dp_batch *batch)
+							struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_sample *out = &batch->taker->samples[batch->taker->count++];
+	struct apus_sample *out = batch->direct;
 
 	out->info = (struct apus_sample_info){
 		.writer = s->guid,
@@ -119,6 +120,7 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(const struct apus_dp_rea
 		out->info.related_writer = a->marks->related_writer;
 		out->info.related_seq = a->marks->related_seq;
 	}
+	batch->direct = NULL;
 	apus_dp_history_pin(&r->inbox.history, i);
 	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, i->idx, out);
 }
@@ -144,14 +146,14 @@ apus_dp_reader_prepare(struct apus_dp_reader_state *s, struct apus_dp_arrival *a
 			return apus_dp_reader_bad_key(s);
 		a->key_bytes = (size_t)bytes;
 	}
-	if (steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER))
+	if (APUS_UNLIKELY(steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER)))
 		a->wall_now = apus_quick_wall(&r->worker->clock);
 	if (a->slot_ref == APUS_DP_NONE) {
 		struct apus_dp_slot *slot =
 			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
 
 		if (APUS_UNLIKELY(!slot))
-			return apus_dp_reader_lack_slot(s, a);
+			return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
 		a->slot_ref = (uintptr_t)slot;
 	}
 	return APUS_DP_STORED;
@@ -167,7 +169,7 @@ apus_dp_reader_conclude(struct apus_dp_reader_state *s, struct apus_dp_arrival *
 		apus_dp_reader_hand_over(s, a, out->direct, batch);
 	else if (APUS_UNLIKELY(out->refusal || result == APUS_DP_MALFORMED ||
 			       s->reader->watched.mask & APUS_STATUS_SAMPLE_LOST))
-		apus_dp_reader_note_trouble(s, a, result, out);
+		apus_dp_reader_note_trouble(s, a->seq, result, out->refusal, out->instance);
 	if (out->direct || out->keeps_slot)
 		a->slot_ref = APUS_DP_NONE;
 	batch->news += out->direct || out->available;
@@ -186,16 +188,27 @@ apus_dp_reader_receive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a
 		       struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
-	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
+	uint32_t steps = APUS_UNLIKELY(r->config.sink) ? APUS_DP_STEP_SINK
+						       : r->inbox.peers.peers[s->slot].steps;
 	struct apus_dp_admission out = {0};
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	enum apus_dp_admit_result result;
 
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
+	a->may_bypass = batch->direct != NULL;
 	if (APUS_UNLIKELY(steps & APUS_DP_STEPS_RARE || !a->has_data || a->change ||
-			  a->payload_bytes > r->config.payload_bytes_max))
-		return apus_dp_reader_receive_any(s, a, batch);
+			  a->payload_bytes > r->config.payload_bytes_max)) {
+		/* Copies, so that the originals can stay in registers. */
+		struct apus_dp_arrival any = *a;
+		struct apus_dp_batch same = *batch;
+
+		result = apus_dp_reader_receive_any(s, &any, &same);
+		a->slot_ref = any.slot_ref;
+		batch->direct = same.direct;
+		batch->news = same.news;
+		return result;
+	}
 	steps &= ~APUS_DP_STEPS_RARE; /* lets the compiler drop those steps */
 	if ((result = apus_dp_reader_prepare(s, a, steps, key)))
 		return result;

@@ -188,18 +188,26 @@ static APUS_NOINLINE void settle_ticket(struct apus_dp_reader_state *s, struct a
 	}
 }
 
+static APUS_ALWAYS_INLINE bool claim(struct apus_dp_shm_in *end, uint64_t *displaced_out)
+{
+	uint64_t displaced = 0;
+	bool is_claimed = apus_shm_ring_claim(&end->ring, &displaced) == APUS_SHM_DONE;
+
+	*displaced_out = displaced;
+	return is_claimed;
+}
+
 enum step { STOP, GO_ON, CONTESTED };
 
 /* Takes the cell at the head. A reliable ring keeps the cell until its sample is admitted, so the
  * head is the acknowledgement. A best-effort cell may be overwritten until it is claimed. */
 static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 					      const apus_shm_word *cell,
-					      const struct apus_shm_desc d, bool may_bypass,
+					      const struct apus_shm_desc d, const uint8_t flags,
 					      struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_shm_in *end = s->shm;
-	const uint8_t flags = flags_of(&d);
 	struct apus_dp_arrival a = {
 		.seq = (apus_seq)d.word[0],
 		.source_time = {(int64_t)d.word[3]},
@@ -209,7 +217,6 @@ static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 		.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
 		.has_data = !(flags & APUS_DP_SHM_KEY_ONLY),
 		.refused_before = s->refused == (apus_seq)d.word[0],
-		.may_bypass = may_bypass,
 	};
 	bool is_sane = a.seq > s->shm_last, has_slot = true, is_borrowed = false, stays;
 	enum apus_dp_admit_result result;
@@ -226,7 +233,7 @@ static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 		is_sane = is_sane && describe_other(end, d, &a, &x);
 		ticket = x.ticket;
 	}
-	if (!s->reliable && apus_shm_ring_claim(&end->ring, &displaced) != APUS_SHM_DONE) {
+	if (!s->reliable && !claim(end, &displaced)) {
 		if (a.slot_ref != APUS_DP_NONE)
 			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
 		return CONTESTED;
@@ -248,7 +255,7 @@ static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 		note_hole(s, a.seq, (apus_seq)d.word[1], displaced);
 	apus_counter_add(&r->counters.received, 1);
 	result = APUS_LIKELY(has_slot) ? apus_dp_reader_receive(s, &a, batch)
-				       : apus_dp_reader_lack_slot(s, &a);
+				       : apus_dp_reader_lack_slot(s, a.seq, a.refused_before);
 	stays = result == APUS_DP_REFUSED && s->reliable;
 	if (ticket != APUS_DP_NONE)
 		settle_ticket(s, &a, ticket, is_borrowed, stays);
@@ -264,6 +271,48 @@ static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 	return GO_ON;
 }
 
+static APUS_NOINLINE enum step take_any_cell(struct apus_dp_reader_state *s,
+					     const apus_shm_word *cell,
+					     const struct apus_shm_desc *d,
+					     struct apus_dp_batch *batch)
+{
+	return take_cell(s, cell, *d, flags_of(d), batch);
+}
+
+/* The same is compiled once more for a sample that lies in its cell, where most of it falls away.
+ * The copies let the originals stay in registers. */
+static APUS_ALWAYS_INLINE enum step
+take_head(struct apus_dp_reader_state *s, const apus_shm_word *cell, struct apus_dp_batch *batch)
+{
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+	struct apus_shm_desc d, copy;
+	struct apus_dp_batch same;
+	enum step step;
+
+	if (!s->reliable) {
+		enum apus_shm_ring_result found = apus_shm_ring_look(ring, &copy);
+
+		if (found == APUS_SHM_RECALLED && obey_recall(s->shm))
+			found = apus_shm_ring_look(ring, &copy);
+		if (found != APUS_SHM_DONE)
+			return STOP;
+		cell = apus_shm_ring_cell(ring, 0);
+		d = copy;
+	} else if (!apus_shm_ring_read(ring, cell, &d)) {
+		/* Relaxed: only compared. A stamp of a later lap has been written too early. */
+		ring->broken |= apus_shm_load(cell, relaxed) > ring->head + 1;
+		return STOP;
+	}
+	if (APUS_LIKELY(flags_of(&d) == APUS_DP_SHM_INLINE))
+		return take_cell(s, cell, d, APUS_DP_SHM_INLINE, batch);
+	copy = d;
+	same = *batch;
+	step = take_any_cell(s, cell, &copy, &same);
+	batch->direct = same.direct;
+	batch->news = same.news;
+	return step;
+}
+
 /* ---- one ring ------------------------------------------------------------------------------- */
 
 /* True if samples are as well off in the ring as in the history: the writer waits for the reader,
@@ -273,56 +322,49 @@ static inline bool is_queue(const struct apus_dp_reader_state *s)
 	return s->reader->is_queue && s->reliable && apus_dp_shm_in_pushes_back(s->shm);
 }
 
+/* Acknowledges the cells that have been taken, and ends their batch. */
+static APUS_ALWAYS_INLINE void end_burst(struct apus_dp_reader_state *s,
+					 const struct apus_dp_batch *batch)
+{
+	struct apus_dp_shm_in *end = s->shm;
+
+	if (s->reliable)
+		apus_shm_ring_give(&end->ring);
+	/* Relaxed: a flag that control finds sooner or later. */
+	if (APUS_UNLIKELY(end->ring.broken) &&
+	    !atomic_exchange_explicit(&end->failed, true, memory_order_relaxed))
+		apus_counter_add(&s->reader->counters.shm_broken, 1);
+	apus_dp_batch_end(s->reader, batch);
+}
+
 /* Admits a burst, and returns how many cells it has consumed. It ends early when the taker has got
  * a sample directly and can take no more that way. */
 static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_shm_ring_reader *ring = &s->shm->ring;
-	struct apus_dp_batch batch = {.now = now, .taker = taker};
+	struct apus_dp_batch batch = {.now = now};
+	const bool in_order = taker->max && is_queue(s);
 	uint32_t taken = 0, contests = 0;
 
 	apus_dp_batch_begin(r, now);
 	do {
-		struct apus_shm_desc d;
-		bool may_bypass, is_last;
+		bool is_last = taker->max && !in_order && !apus_shm_ring_exceeds(ring, 1);
+		struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
 		enum step step;
 
-		if (!s->reliable) {
-			enum apus_shm_ring_result found = apus_shm_ring_look(ring, &d);
-
-			if (found == APUS_SHM_RECALLED && obey_recall(s->shm))
-				found = apus_shm_ring_look(ring, &d);
-			if (found != APUS_SHM_DONE)
-				break;
-		} else if (!apus_shm_ring_read(ring, apus_shm_ring_cell(ring, 0), &d)) {
-			/* A stamp of a later lap has been written too early. */
-			ring->broken |=
-				taken == 0 && apus_shm_ring_peek(ring, &d) == APUS_SHM_BROKEN;
+		if (taker->count && !direct)
 			break;
-		}
-		is_last = !apus_shm_ring_exceeds(ring, 1);
-		may_bypass = apus_dp_taker_has_room(r, taker, is_queue(s), is_last);
-		if (taker->count && !may_bypass)
+		batch.direct = direct;
+		step = take_head(s, apus_shm_ring_cell(ring, 0), &batch);
+		taker->count += direct != batch.direct;
+		if (APUS_LIKELY(step == GO_ON))
+			apus_shm_ring_read_ahead(ring, ++taken);
+		else if (step == STOP || ++contests == CLAIM_ATTEMPTS)
 			break;
-		step = take_cell(s, apus_shm_ring_cell(ring, 0), d, may_bypass, &batch);
-		if (APUS_UNLIKELY(step != GO_ON)) {
-			if (step == STOP || ++contests == CLAIM_ATTEMPTS)
-				break;
-			continue;
-		}
-		apus_shm_ring_read_ahead(ring, ++taken);
-		if (is_last && taker->count)
-			break;
-	} while (taken < BURST || taker->count);
-	if (s->reliable)
-		apus_shm_ring_give(ring);
+	} while (taken < BURST + taker->count);
 	r->worker->shm_busy |= taken != 0;
-	/* Relaxed: a flag that control finds sooner or later. */
-	if (APUS_UNLIKELY(ring->broken) &&
-	    !atomic_exchange_explicit(&s->shm->failed, true, memory_order_relaxed))
-		apus_counter_add(&r->counters.shm_broken, 1);
-	apus_dp_batch_end(r, &batch);
+	end_burst(s, &batch);
 	return (int)taken;
 }
 
@@ -357,37 +399,84 @@ void apus_dp_shm_unstall(struct apus_dp_reader_state *state)
 
 /* ---- the rings of a reader ------------------------------------------------------------------ */
 
-/* Polls the rings in turn, beginning behind the ring that gave the last sample. */
-static APUS_ALWAYS_INLINE void fetch(struct apus_dp_reader *r, struct apus_dp_taker *taker)
+/* Polls the rings in turn, and returns the first that has something, or NULL. *cell_out is its head,
+ * and *has_more_out says whether a second cell is ready. */
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
+find_ready(const struct apus_dp_reader *r, const apus_shm_word **cell_out, bool *has_more_out)
 {
-	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
-	struct apus_mono now = apus_quick_mono(&r->worker->clock);
 	struct apus_dp_reader_state *s = r->ring;
 
 	for (uint32_t left = r->shm_count + SPINS; left > 0; left--, s = s->ring_next) {
-		if (!apus_shm_ring_is_ready(&s->shm->ring) || s->shm_stalled)
-			continue;
-		r->ring = s->ring_next;
-		drain(s, taker, now);
-		if (taker->count)
-			return;
-		if (left > r->shm_count)
-			left = r->shm_count;
+		const struct apus_shm_ring_reader *ring = &s->shm->ring;
+		const apus_shm_word *cell = apus_shm_ring_cell(ring, 0),
+				    *next = apus_shm_ring_cell(ring, 1);
+		const uint64_t head = ring->head;
+
+		/* The lines of a sample that is being written travel side by side. */
+		__builtin_prefetch(cell + APUS_SHM_CELL_ALIGN);
+		__builtin_prefetch(next);
+		/* Relaxed, both: hints. take_head() reads the stamp again, with acquire. */
+		if (apus_shm_load(cell, relaxed) > head && !s->shm_stalled) {
+			*has_more_out = apus_shm_load(next, relaxed) > head + 1;
+			*cell_out = cell;
+			return s;
+		}
 	}
+	return NULL;
+}
+
+/* Drains each ring once, and stops at the ring that has given the taker something. */
+static APUS_NOINLINE uint32_t fetch(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				    uint32_t max, struct apus_mono now)
+{
+	struct apus_dp_taker taker = apus_dp_taker_begin(r, samples_out, max);
+
+	for (uint32_t left = r->shm_count; left > 0 && taker.count == 0; left--) {
+		struct apus_dp_reader_state *s = r->ring;
+
+		r->ring = s->ring_next;
+		if (apus_shm_ring_is_ready(&s->shm->ring) && !s->shm_stalled)
+			drain(s, &taker, now);
+	}
+	return apus_dp_taker_end(r, &taker);
 }
 
 void apus_dp_reader_fetch(struct apus_dp_reader *reader)
 {
 	if (reader->ring)
-		fetch(reader, &(struct apus_dp_taker){0});
+		fetch(reader, NULL, 0, apus_quick_mono(&reader->worker->clock));
 }
 
 uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
 				   uint32_t max)
 {
-	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, max);
+	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
+	struct apus_dp_batch batch = {.now = apus_quick_mono(&reader->worker->clock)};
+	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, 1);
+	const apus_shm_word *cell;
+	bool has_more;
+	struct apus_dp_reader_state *s = find_ready(reader, &cell, &has_more);
 
-	fetch(reader, &taker);
+	if (!s)
+		return 0;
+	reader->ring = s;
+	if (has_more) {
+		if (max > 1 || !is_queue(s))
+			return fetch(reader, samples_out, max, batch.now);
+		apus_shm_ring_read_ahead(&s->shm->ring, UINT32_MAX);
+	}
+	if (APUS_UNLIKELY(!apus_dp_taker_next(reader, &taker, true, true)))
+		return fetch(reader, samples_out, max, batch.now);
+	/* A burst of one cell needs no loop. */
+	apus_dp_batch_begin(reader, batch.now);
+	batch.direct = samples_out;
+	take_head(s, cell, &batch);
+	end_burst(s, &batch);
+	reader->ring = s->ring_next;
+	reader->worker->shm_busy = true;
+	if (APUS_UNLIKELY(batch.direct))
+		return fetch(reader, samples_out, max, batch.now);
+	taker.count = 1;
 	return apus_dp_taker_end(reader, &taker);
 }
 

@@ -135,26 +135,6 @@ uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn
 
 /* ---- rare parts of the steps ---------------------------------------------------------------- */
 
-void apus_dp_inbox_expect_key(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
-{
-	apus_dp_instances_reserve(&inbox->history.instances, a->key_bytes);
-}
-
-enum apus_dp_admit_result apus_dp_inbox_refuse(struct apus_dp_inbox *inbox,
-					       const struct apus_dp_arrival *a,
-					       enum apus_dp_refusal why,
-					       struct apus_dp_admission *out)
-{
-	if (!a->refused_before) {
-		apus_counter_add(&inbox->counters.refusals[why], 1);
-		inbox->counters.rejected++;
-	}
-	/* A reliable writer offers the sample again. It is lost only if the writer gives it up. */
-	inbox->counters.lost += !a->reliable;
-	out->refusal = why;
-	return APUS_DP_REFUSED;
-}
-
 /* An owner that has lapsed or missed the deadline holds nothing. */
 static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
 			    struct apus_mono now)
@@ -185,20 +165,13 @@ static void register_standby(struct apus_dp_inbox *inbox, struct apus_dp_instanc
 		apus_dp_instances_settle(&inbox->history.instances, i);
 }
 
-enum apus_dp_admit_result apus_dp_inbox_contest(struct apus_dp_inbox *inbox,
-						const struct apus_dp_arrival *a,
-						struct apus_dp_instance **instance,
-						struct apus_mono now, struct apus_dp_admission *out)
+bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			   uint32_t slot, struct apus_mono now)
 {
-	if (!*instance)
-		*instance =
-			apus_dp_instances_insert(&inbox->history.instances, a->key, a->key_bytes);
-	if (!*instance)
-		return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
-	if (takes_ownership(inbox, *instance, a->match_slot, now))
-		return APUS_DP_STORED;
-	register_standby(inbox, *instance, a->match_slot, now);
-	return APUS_DP_REJECTED_OWNERSHIP;
+	if (takes_ownership(inbox, instance, slot, now))
+		return true;
+	register_standby(inbox, instance, slot, now);
+	return false;
 }
 
 bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,

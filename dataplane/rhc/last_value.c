@@ -42,7 +42,7 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 	uint32_t idx;
 
 	if (!i) {
-		apus_dp_inbox_expect_key(inbox, a);
+		apus_dp_instances_reserve(&inbox->history.instances, a->key_bytes);
 		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	}
 	/* Under shared ownership the latest sample of any writer is the value. */

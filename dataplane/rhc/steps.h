@@ -2,6 +2,7 @@
 /*
  * The steps of admission for a sample with data; see admit.h. apus_dp_admit_data() is compiled into
  * its callers, so that the steps which a caller masks out cost nothing. Rare work is out of line.
+ * Only the rare steps pass the address of the arrival on, so the others keep it in registers.
  */
 #ifndef APUS_DATAPLANE_RHC_STEPS_H
 #define APUS_DATAPLANE_RHC_STEPS_H
@@ -15,19 +16,9 @@
 
 /* ---- admit.c. A result of APUS_DP_STORED means that the sample goes on. --------------------- */
 
-/** Makes room for a new instance if the table can grow. */
-void apus_dp_inbox_expect_key(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a);
-/** Decides ownership for a writer that is not the owner. Adds the instance if it is NULL. */
-enum apus_dp_admit_result apus_dp_inbox_contest(struct apus_dp_inbox *inbox,
-						const struct apus_dp_arrival *a,
-						struct apus_dp_instance **instance,
-						struct apus_mono now,
-						struct apus_dp_admission *out);
-/** Counts a refusal, and returns APUS_DP_REFUSED. */
-enum apus_dp_admit_result apus_dp_inbox_refuse(struct apus_dp_inbox *inbox,
-					       const struct apus_dp_arrival *a,
-					       enum apus_dp_refusal why,
-					       struct apus_dp_admission *out);
+/** Returns true if a writer that is not the owner takes the instance over. */
+bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
+			   uint32_t slot, struct apus_mono now);
 /** Applies a dispose or unregister. Returns true if the instance has changed state. */
 bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 				const struct apus_dp_record *record, uint8_t change,
@@ -87,9 +78,24 @@ void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_insta
 
 /* ---- the steps ------------------------------------------------------------------------------ */
 
+/** Counts a refusal, and returns APUS_DP_REFUSED. */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_inbox_refuse(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+		     enum apus_dp_refusal why, struct apus_dp_admission *out)
+{
+	if (!a->refused_before) {
+		apus_counter_add(&inbox->counters.refusals[why], 1);
+		inbox->counters.rejected++;
+	}
+	/* A reliable writer offers the sample again. It is lost only if the writer gives it up. */
+	inbox->counters.lost += !a->reliable;
+	out->refusal = why;
+	return APUS_DP_REFUSED;
+}
+
 /** The result of the content filter, which is evaluated unless the arrival has it. */
-static inline enum apus_dp_filter_word apus_dp_inbox_filter(const struct apus_dp_inbox *inbox,
-							    const struct apus_dp_arrival *a)
+static APUS_ALWAYS_INLINE enum apus_dp_filter_word
+apus_dp_inbox_filter(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
 {
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
 		return a->filter_word;
@@ -103,9 +109,9 @@ static inline bool apus_dp_arrival_is_in_set(const struct apus_dp_arrival *a)
 
 /** When a sample expires; not after `now` if it has expired. Its age is taken once, from the wall
  *  clock, and is never negative. The shorter of the writer's and the reader's lifespan counts. */
-static inline struct apus_mono apus_dp_inbox_expiry(const struct apus_dp_inbox *inbox,
-						    const struct apus_dp_arrival *a,
-						    struct apus_mono now)
+static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apus_dp_inbox *inbox,
+								const struct apus_dp_arrival *a,
+								struct apus_mono now)
 {
 	int64_t lifespan_ns = inbox->peers.peers[a->match_slot].lifespan_ns, age_ns = 0;
 
@@ -223,18 +229,17 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	else
 		i = h->instances.count ? h->instances.items : NULL;
 	if (APUS_UNLIKELY(!i))
-		apus_dp_inbox_expect_key(inbox, a);
+		apus_dp_instances_reserve(&h->instances, a->key_bytes);
 	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {
-		struct apus_dp_instance *contested = i;
-
-		if ((result = apus_dp_inbox_contest(inbox, a, &contested, now, out)))
-			return result;
-		i = contested;
+		if (!i && !(i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes)))
+			return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
+		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
+			return APUS_DP_REJECTED_OWNERSHIP;
 	}
 	if (steps & APUS_DP_STEP_RATE && i && i->last_accepted.ns &&
 	    now.ns - i->last_accepted.ns < inbox->options.separation_ns)
 		return apus_dp_late_suppress(inbox, a, i, now, out);
-	if (steps & APUS_DP_STEP_LIFESPAN) {
+	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN)) {
 		expires_at = apus_dp_inbox_expiry(inbox, a, now);
 		if (!apus_mono_before(now, expires_at))
 			return APUS_DP_EXPIRED;
