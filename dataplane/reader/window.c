@@ -536,6 +536,14 @@ bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct a
 	return apus_mono_before(now, w->denial_end);
 }
 
+/* True if a HEARTBEAT merely lags behind a GAP that has given numbers up. Going back would count
+ * them as lost once more. */
+static bool lags_behind_hole(const struct apus_dp_window *w, apus_seq last)
+{
+	return w->hole_end > w->delivered_end &&
+	       w->next - w->delivered_end <= APUS_DP_WINDOW_JUMP && last + 1 >= w->delivered_end;
+}
+
 /** Numbers below `first` are gone. */
 static void lose_below(struct apus_dp_window *w, apus_seq first)
 {
@@ -589,7 +597,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		start_at(w, last + 1, true);
 	before = w->next;
 	if (last + 1 < w->next) {
-		if (restore(w, first, last))
+		if (!lags_behind_hole(w, last) && restore(w, first, last))
 			result |= APUS_DP_HB_RESTORED;
 	} else {
 		believe(w, first, last);
