@@ -118,6 +118,7 @@ struct apus_reader {
 	const char *filter_class;   /* a constant, or behind this struct */
 	bool own_representations;   /* as in struct apus_writer */
 	bool deaf;                  /* likewise */
+	bool keeps_last_values;     /* its filter is not announced, so that it gets every sample */
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
 	struct apus_dp_idle_matches idle;

@@ -289,6 +289,16 @@ APUS_API int apus_reader_create(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
 				struct apus_reader **reader_out);
 /**
+ * Creates a reader whose history stays a current last-value cache. When the owner of an instance
+ * leaves, the reader gets the latest sample of the strongest standby. After a filter change it gets
+ * the latest sample of each instance that now passes. See docs/qos.md for the cost.
+ *
+ * Any thread. Returns as apus_reader_create(), and APUS_EINVAL with KEEP_ALL or coherent access.
+ */
+APUS_API int apus_reader_create_last_value(struct apus_participant *participant,
+					   const struct apus_endpoint_options *options,
+					   struct apus_reader **reader_out);
+/**
  * Changes the QoS of a reader, as apus_writer_set_qos(). Changeable are deadline, latency budget, minimum separation
  * (but not whether suppressed samples come late), lifespan, partitions, and the purge delays, which then run
  * from the change. Samples in the history keep their lifespan.

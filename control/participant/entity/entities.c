@@ -540,6 +540,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->user = r;
 	c->inbox.exclusive = qos->ownership == APUS_EXCLUSIVE;
 	c->inbox.separation_ns = qos->time_filter_ns;
+	c->inbox.last_value = r->keeps_last_values;
 	c->inbox.late = qos->time_filter_late;
 	c->inbox.lifespan_ns = qos->lifespan_ns;
 	c->inbox.coherent = qos->coherent_access;
@@ -678,7 +679,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	};
 	int rc;
 
-	if (o->filter_expression) {
+	if (o->filter_expression && !r->keeps_last_values) {
 		source.filter_name = o->filter_name;
 		if (!o->filter_name) {
 			generate_filter_name(r, o->topic, name);
@@ -731,7 +732,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 		.board = &r->board};
 	int rc = reader_record(p, r, o, qos, data);
 
-	if (rc == 0 && o->filter_name && o->filter_expression)
+	if (rc == 0 && o->filter_name && o->filter_expression && !r->keeps_last_values)
 		rc = apus_ctl_check_filter_name(p, p->scratch);
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
@@ -810,24 +811,19 @@ static void free_reader(struct apus_reader *r)
 	free(r);
 }
 
-int apus_reader_create(struct apus_participant *participant,
-		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
+static int check_last_value(const char *topic, const struct apus_qos *qos)
 {
-	return apus_ctl_reader_create(participant, options, NULL, NULL, reader_out);
+	if (qos->history == APUS_KEEP_LAST && !qos->coherent_access)
+		return 0;
+	return apus_fail(
+		APUS_EINVAL,
+		"reader \"%s\": a last-value reader needs KEEP_LAST and no coherent access", topic);
 }
 
-int apus_reader_create_with_data(struct apus_participant *participant,
-				 const struct apus_endpoint_options *options,
-				 const struct apus_endpoint_data *data,
-				 struct apus_reader **reader_out)
-{
-	return apus_ctl_reader_create(participant, options, data, NULL, reader_out);
-}
-
-int apus_ctl_reader_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
-			   struct apus_reader **reader_out)
+static int create_reader(struct apus_participant *participant,
+			 const struct apus_endpoint_options *options,
+			 const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
+			 bool keeps_last_values, struct apus_reader **reader_out)
 {
 	struct apus_reader *r;
 	struct apus_qos qos;
@@ -843,6 +839,8 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
 	if (rc == 0)
 		rc = check_room(participant, options, &qos, false);
+	if (rc == 0 && keeps_last_values)
+		rc = check_last_value(options->topic, &qos);
 	if (rc != 0)
 		return rc;
 	r = allocate_reader(options);
@@ -852,6 +850,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	r->worker = participant->workers[options->worker_idx];
 	r->type = options->type;
 	r->subscriber = options->subscriber;
+	r->keeps_last_values = keeps_last_values;
 	r->own_representations = qos.representation_count > 0;
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
@@ -878,6 +877,35 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	else
 		*reader_out = r;
 	return rc;
+}
+
+int apus_reader_create(struct apus_participant *participant,
+		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, NULL, NULL, false, reader_out);
+}
+
+int apus_reader_create_with_data(struct apus_participant *participant,
+				 const struct apus_endpoint_options *options,
+				 const struct apus_endpoint_data *data,
+				 struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, data, NULL, false, reader_out);
+}
+
+int apus_reader_create_last_value(struct apus_participant *participant,
+				  const struct apus_endpoint_options *options,
+				  struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, NULL, NULL, true, reader_out);
+}
+
+int apus_ctl_reader_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
+			   struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, data, sink, false, reader_out);
 }
 
 void apus_reader_destroy(struct apus_reader *reader)
@@ -951,7 +979,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 	int rc;
 
 	apus_wire_endpoint_record_qos(old, partitions, &qos);
-	if (expression) {
+	if (expression && !r->keeps_last_values) {
 		/* A name that other readers share goes on meaning their filter. */
 		if (old->filter.present && !shares_filter_name(p, r))
 			snprintf(name, sizeof(name), "%s",

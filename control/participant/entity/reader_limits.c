@@ -73,7 +73,8 @@ void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_
 	c->held_max = held_max(c->payload_bytes_max, h->max_samples);
 	c->assembly_max = c->payload_bytes_max > UNFRAGMENTED_BYTES ? ASSEMBLY_MAX : 1;
 	c->lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL;
-	c->lent_max = lent_max(p, c);
+	/* A kept value would hold its writer's buffer for ever. */
+	c->lent_max = c->inbox.last_value ? 0 : lent_max(p, c);
 	c->grows = apus_ctl_domain_unset_limits(p, o);
 	if (!apus_type_is_keyed(c->type))
 		c->grows &= ~(uint32_t)APUS_GROWS_INSTANCES;
