@@ -73,7 +73,7 @@ async function write(path, kind) {
     schemaId,
     topic: isRos ? "/chatter" : "Points",
     messageEncoding: "cdr",
-    metadata: new Map(isRos ? [["offered_qos_profiles", LATCHED]] : []),
+    metadata: new Map(isRos ? [["offered_qos_profiles", LATCHED]] : [["dds.user_data", "AGEB"]]),
   });
   const other = await writer.registerChannel({ schemaId: 0, topic: "notes", messageEncoding: "json", metadata: new Map() });
   const encoder = isRos

@@ -95,6 +95,15 @@ def test_their_file_without_chunks_is_replayed(rig):
     equal([line["data"] for line in sub.wait().lines()], wanted[15:])
 
 
+def test_user_data_is_replayed_and_recorded(rig):
+    node(rig, "write", "a.mcap", "bare")
+    recorder = rig.start("record", "-o", "b.mcap", "--count", 1)
+    rig.run("replay", "a.mcap", "--end", 0, "--wait-matched", 1)
+    recorder.wait()
+    metadata = node(rig, "read", "b.mcap")[0]["metadata"]
+    equal((metadata["dds.user_data"], metadata.get("dds.topic_data")), ("AGEB", None))
+
+
 def test_promtool_accepts_the_metrics(rig):
     promtool = oracles() / "promtool"
     start_pair(rig, NAME)

@@ -14,6 +14,9 @@
 #define RESERVE_STEP_BYTES ((uint64_t)16 << 20)
 /* DataEnd, Statistics without its map, four SummaryOffsets, Footer and magic, rounded up. */
 #define ENDING_BYTES 512
+/* After a large chunk that did not compress, such as JPEG images, this many are not even tried. */
+#define UNTRIED_CHUNKS    7
+#define LARGE_CHUNK_BYTES ((size_t)256 << 10)
 /* A channel id and a 64-bit number, as in the maps of ChunkIndex and Statistics. */
 #define MAP_ENTRY_BYTES   10
 #define INDEX_ENTRY_BYTES 16
@@ -35,6 +38,7 @@ struct mcap_writer {
 
 	struct mcap_buffer chunk; /* Message records, uncompressed */
 	uint64_t chunk_start_ns, chunk_end_ns;
+	unsigned untried_left;
 	struct mcap_buffer head, packed, tail; /* the parts of one write */
 
 	/* For the summary. */
@@ -368,6 +372,20 @@ static void count_chunk(struct mcap_writer *w)
 	w->chunk.bytes = 0;
 }
 
+/* Compresses the open chunk into w->packed. Returns false if it is to be stored as it is. */
+static bool pack(struct mcap_writer *w)
+{
+	if (w->untried_left > 0) {
+		w->untried_left--;
+		return false;
+	}
+	if (mcap_compress(&w->codec, w->options->compression, w->chunk.data, w->chunk.bytes,
+			  cleared(&w->packed)))
+		return true;
+	w->untried_left = w->chunk.bytes >= LARGE_CHUNK_BYTES ? UNTRIED_CHUNKS : 0;
+	return false;
+}
+
 int mcap_writer_flush(struct mcap_writer *w)
 {
 	const struct mcap_buffer *parts[] = {&w->head, &w->chunk, &w->tail};
@@ -377,8 +395,7 @@ int mcap_writer_flush(struct mcap_writer *w)
 
 	if (w->error || w->chunk.bytes == 0)
 		return w->error;
-	if (mcap_compress(&w->codec, w->options->compression, w->chunk.data, w->chunk.bytes,
-			  cleared(&w->packed))) {
+	if (pack(w)) {
 		parts[1] = &w->packed;
 		compression = mcap_compression_name(w->options->compression);
 	}

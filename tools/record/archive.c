@@ -12,13 +12,12 @@
 #include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
-#include "tools/json/base64.h"
 #include "tools/record/layout.h"
 #include "tools/record/ros.h"
 
 #define CHUNK_BYTES   ((size_t)1 << 20)
 #define IDL_BYTES_MAX ((size_t)4 << 20)
-#define PAIRS_MAX     (QOS_PARTITIONS_MAX + 12)
+#define PAIRS_MAX     (QOS_PARTITIONS_MAX + POLICY_DATA_COUNT + 12)
 
 /* A source in the archive. */
 struct lane {
@@ -266,15 +265,6 @@ static int schema_of(struct archive *a, const char *name, const struct apus_type
 
 /* ---- channels ---- */
 
-static char *base64_of(const uint8_t *data, size_t bytes)
-{
-	char *text = calloc(1, base64_length(bytes) + 1);
-
-	if (text && bytes)
-		base64_encode(data, bytes, text);
-	return text;
-}
-
 static const char *topic_in_file(const struct archive *a, const struct source *s)
 {
 	return a->options->ros ? ros_topic_of(s->stream.topic) : s->stream.topic;
@@ -301,6 +291,10 @@ static int add_data_channel(struct archive *a, const struct source *s, const str
 		snprintf(keys[i], sizeof(keys[i]), LAYOUT_PARTITION, i);
 		pairs[count++] = (struct mcap_pair){keys[i], l->qos.partitions[i]};
 	}
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
+		if (s->data.texts[i])
+			pairs[count++] =
+				(struct mcap_pair){LAYOUT_POLICY_DATA(i), s->data.texts[i]};
 	if (a->options->ros)
 		pairs[count++] = (struct mcap_pair){LAYOUT_ROS_QOS, ros_qos_text(&l->qos, ros_qos)};
 	if (l->type && !s->guessed) {

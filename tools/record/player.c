@@ -5,9 +5,11 @@
 #include <search.h>
 
 #include <apus/log.h>
+#include <apus/user_data.h>
 
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
+#include "tools/json/base64.h"
 #include "tools/record/layout.h"
 
 /* The most samples that a durable history keeps where the recording cannot say what is needed. */
@@ -64,6 +66,30 @@ static const struct apus_type *type_for(struct player *p)
 	return &p->unannounced;
 }
 
+static int create_writer(struct player *p, struct apus_participant *participant,
+			 const struct apus_endpoint_options *o)
+{
+	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2];
+	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
+
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++) {
+		const char *text = p->track->data.texts[i];
+		size_t bytes;
+
+		if (!text || !*text)
+			continue;
+		if (strlen(text) <= base64_length(APUS_ENDPOINT_DATA_BYTES_MAX) &&
+		    base64_decode(text, strlen(text), decoded[i], &bytes))
+			policies[i] = (struct apus_bytes){decoded[i], (uint32_t)bytes};
+		else
+			complain("warning: %s of topic %s is malformed or too long; it is left out",
+				 LAYOUT_POLICY_DATA(i), shown(p->track->name));
+	}
+	return apus_writer_create_with_data(
+		participant, o, &(struct apus_endpoint_data){policies[0], policies[1], policies[2]},
+		&p->writer);
+}
+
 int player_init(struct player *p, struct apus_participant *participant, const struct track *t,
 		const struct player_options *o)
 {
@@ -86,10 +112,9 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 	declare_sample_size(&words.qos, o->max_sample_bytes);
 	p->qos = words.qos;
 	p->qos.partition_count = 0;
-	rc = apus_writer_create(participant,
-				&(struct apus_endpoint_options){o->topic, type_for(p),
-								t->stream.type_name, &words.qos},
-				&p->writer);
+	rc = create_writer(p, participant,
+			   &(struct apus_endpoint_options){o->topic, type_for(p),
+							   t->stream.type_name, &words.qos});
 	return rc == 0 ? EXIT_DONE
 		       : complain_failed("cannot publish topic %s: %s", shown(t->name),
 					 shown(apus_last_error(rc)));

@@ -100,6 +100,7 @@ static void find_type(struct recording *r, const struct mcap_channel *c, struct 
 static void free_track(struct track *t)
 {
 	stream_fini(&t->stream);
+	policy_data_fini(&t->data);
 	free(t->name);
 	free(t->writer);
 	free(t->encoding);
@@ -130,6 +131,8 @@ static struct track *make_track(struct recording *r, const struct mcap_channel *
 
 	if (!t)
 		return NULL;
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
+		t->data.texts[i] = strdup(value_or(c, LAYOUT_POLICY_DATA(i), ""));
 	t->name = strdup(topic);
 	t->writer = strdup(value_or(c, LAYOUT_WRITER, ""));
 	t->encoding = strdup(c->encoding);

@@ -15,6 +15,7 @@
 struct track {
 	struct track *next;
 	struct stream stream;
+	struct policy_data data;
 	char *name;                          /**< the topic as the file names it */
 	char *writer;                        /**< the GUID as text; "" if the file does not say */
 	char *encoding;                      /**< of the messages; DDS carries only "cdr" */

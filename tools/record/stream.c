@@ -6,6 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/json/base64.h"
+
+char *base64_of(const void *data, size_t bytes)
+{
+	char *text = calloc(1, base64_length(bytes) + 1);
+
+	if (text && bytes)
+		base64_encode(data, bytes, text);
+	return text;
+}
+
+void policy_data_fini(struct policy_data *data)
+{
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
+		free(data->texts[i]);
+}
+
 /* Other vendors announce periods of 0, which Apus does not offer. */
 static int64_t period(int64_t ns)
 {

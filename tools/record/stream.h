@@ -11,6 +11,16 @@
 /** Room for stream_qos_text(). */
 #define STREAM_QOS_BYTES 512
 
+/** A writer's USER_DATA, TOPIC_DATA and GROUP_DATA in Base64; NULL or "" where one is empty. */
+#define POLICY_DATA_COUNT 3
+struct policy_data {
+	char *texts[POLICY_DATA_COUNT];
+};
+
+/** The Base64 form of some bytes, which the caller frees; NULL without memory. */
+char *base64_of(const void *data, size_t bytes);
+void policy_data_fini(struct policy_data *data);
+
 /** Owns its strings, also those of qos.partitions. */
 struct stream {
 	char *topic, *type_name;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <apus/log.h>
+#include <apus/user_data.h>
 
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
@@ -132,14 +133,19 @@ static struct subscription *subscription_for(struct tap *t, const struct source 
 
 static void free_source(struct source *s)
 {
-	if (s)
-		stream_fini(&s->stream);
+	if (!s)
+		return;
+	stream_fini(&s->stream);
+	policy_data_fini(&s->data);
 	free(s);
 }
 
 static struct source *make_source(const struct apus_graph_event *event)
 {
 	const struct apus_endpoint_info *e = event->endpoint;
+	const struct apus_endpoint_data data = apus_endpoint_info_data(e);
+	const struct apus_bytes policies[POLICY_DATA_COUNT] = {data.user_data, data.topic_data,
+							       data.group_data};
 	struct source *s = calloc(1, sizeof(*s));
 
 	if (!s || !stream_init(&s->stream, e->topic, e->type_name, event->keyed, e->qos)) {
@@ -147,6 +153,9 @@ static struct source *make_source(const struct apus_graph_event *event)
 		return NULL;
 	}
 	s->guid = e->guid;
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
+		s->data.texts[i] =
+			policies[i].bytes ? base64_of(policies[i].data, policies[i].bytes) : NULL;
 	s->has_hash = e->complete_hash != NULL;
 	if (s->has_hash)
 		memcpy(s->hash, e->complete_hash, sizeof(s->hash));
@@ -167,7 +176,7 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 	struct source *s = make_source(event), **node;
 
 	if (s && former && !former->ended && stream_equal(&s->stream, &former->stream)) {
-		free_source(s); /* only its addresses have changed */
+		free_source(s); /* no policy that matters here has changed */
 		return;
 	}
 	if (s)

@@ -23,6 +23,7 @@ struct tap;
 struct source {
 	struct apus_guid guid;
 	struct stream stream;
+	struct policy_data data; /**< as first announced */
 	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */
 	const struct apus_type *type;
 	bool resolved;
