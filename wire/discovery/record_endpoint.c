@@ -40,36 +40,44 @@ static enum apus_wire_verdict read_reliability(struct apus_wire_value *value, st
 	return APUS_WIRE_ACCEPT;
 }
 
-/* LENGTH_UNLIMITED is -1 and becomes our 0; below it nothing is defined. */
-static bool read_length(struct apus_wire_value *value, uint32_t *out)
+/*
+ * Matching uses neither the resource limits nor the history of a peer, so these never reject a
+ * record. The two readers take the cursor by value, and an invalid policy counts as absent.
+ */
+
+/* LENGTH_UNLIMITED is -1 and becomes our 0. */
+static uint32_t read_length(struct apus_wire_value *value)
 {
 	int32_t length = (int32_t)apus_wire_value_u32(value);
 
-	if (length < -1)
-		return false;
-	*out = length == -1 ? 0 : (uint32_t)length;
-	return true;
+	return length > 0 ? (uint32_t)length : 0;
 }
 
-static enum apus_wire_verdict read_limits(struct apus_wire_value *value, struct apus_qos *qos)
+static enum apus_wire_verdict read_limits(struct apus_wire_value value, struct apus_qos *qos)
 {
-	return apus_wire_accept_if(read_length(value, &qos->max_samples) &&
-				   read_length(value, &qos->max_instances) &&
-				   read_length(value, &qos->max_samples_per_instance));
+	qos->max_samples = read_length(&value);
+	qos->max_instances = read_length(&value);
+	qos->max_samples_per_instance = read_length(&value);
+	return APUS_WIRE_ACCEPT;
 }
 
 /* The depth of KEEP_ALL has no meaning: Cyclone sends 0. */
-static enum apus_wire_verdict read_history(struct apus_wire_value *value, struct apus_qos *qos)
+static enum apus_wire_verdict read_history(struct apus_wire_value value, struct apus_qos *qos)
 {
-	enum apus_wire_verdict verdict = read_enum(value, APUS_KEEP_ALL, &qos->history);
-	int32_t depth = (int32_t)apus_wire_value_u32(value);
+	const uint32_t kind = apus_wire_value_u32(&value), depth = read_length(&value);
 
-	if (verdict != APUS_WIRE_ACCEPT || qos->history == APUS_KEEP_ALL)
-		return verdict;
-	if (depth < 1)
-		return APUS_WIRE_MALFORMED;
-	qos->depth = (uint32_t)depth;
+	qos->history = kind == APUS_KEEP_ALL ? APUS_KEEP_ALL : APUS_KEEP_LAST;
+	qos->depth = kind == APUS_KEEP_LAST && depth ? depth : 1;
 	return APUS_WIRE_ACCEPT;
+}
+
+static void drop_contradicting_limits(struct apus_qos *qos)
+{
+	if (qos->max_samples && qos->max_samples < qos->max_samples_per_instance)
+		qos->max_samples = 0;
+	if (qos->history == APUS_KEEP_LAST && qos->max_samples_per_instance &&
+	    qos->max_samples_per_instance < qos->depth)
+		qos->max_samples = qos->max_samples_per_instance = 0;
 }
 
 static enum apus_wire_verdict read_presentation(struct apus_wire_value *value, struct apus_qos *qos)
@@ -137,8 +145,8 @@ static enum apus_wire_verdict qos_param(struct apus_qos *qos, uint16_t id,
 	switch (id) {
 	case APUS_PID_RELIABILITY: return read_reliability(value, qos);
 	case APUS_PID_DURABILITY: return read_enum(value, APUS_PERSISTENT, &qos->durability);
-	case APUS_PID_HISTORY: return read_history(value, qos);
-	case APUS_PID_RESOURCE_LIMITS: return read_limits(value, qos);
+	case APUS_PID_HISTORY: return read_history(*value, qos);
+	case APUS_PID_RESOURCE_LIMITS: return read_limits(*value, qos);
 	case APUS_PID_OWNERSHIP: return read_enum(value, APUS_EXCLUSIVE, &qos->ownership);
 	case APUS_PID_OWNERSHIP_STRENGTH: return read_i32(value, &qos->strength);
 	case APUS_PID_PRESENTATION: return read_presentation(value, qos);
@@ -467,6 +475,7 @@ enum apus_wire_verdict apus_wire_endpoint_decode(const uint8_t *payload, size_t 
 		return verdict;
 	if (!context.topic.text || !context.type.text || !endpoint_identity_ok(&context))
 		return APUS_WIRE_MALFORMED;
+	drop_contradicting_limits(&record_out->qos);
 	record_out->type = store(record_out, context.type);
 	record_out->partition_count = (uint16_t)context.partition_count;
 	record_out->partitions_offset =

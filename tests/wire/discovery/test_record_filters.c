@@ -393,6 +393,8 @@ static void test_type_information_is_announced(void **state)
 static void test_every_limit_at_once_fits(void **state)
 {
 	static uint8_t information[APUS_WIRE_INFORMATION_BYTES];
+	static uint8_t octets[APUS_ENDPOINT_DATA_BYTES_MAX];
+	const struct apus_bytes data = {.data = octets, .bytes = sizeof(octets)};
 	static struct texts t;
 	static char expression[APUS_WIRE_FILTER_TEXT_BYTES], longest[256];
 	struct apus_qos qos = {.partition_count = 64, .partitions = t.partition_list, .depth = 1};
@@ -405,6 +407,7 @@ static void test_every_limit_at_once_fits(void **state)
 		.filter_expression = expression,
 		.filter_parameters = t.parameter_list,
 		.filter_parameter_count = 100,
+		.data = {data, data, data},
 		.type_information = information,
 		.type_information_bytes = sizeof(information),
 	};
@@ -427,7 +430,7 @@ static void test_every_limit_at_once_fits(void **state)
 			(struct apus_locator){1, 7400, {[15] = 1}};
 	record.locators.unicast.count = record.locators.multicast.count = 8;
 	bytes = apus_wire_endpoint_encode(&record, payload, sizeof(payload));
-	assert_true(bytes > 37000);
+	assert_true(bytes > 49000);
 	assert_int_equal(decode_endpoint(payload, (size_t)bytes, false, &second), APUS_WIRE_ACCEPT);
 	assert_memory_equal(record.text, second.text, record.information_offset);
 	assert_false(second.filter.over_limit);

@@ -86,11 +86,6 @@ static void test_policies_out_of_range_reject_the_record(void **state)
 		{APUS_PID_PRESENTATION, {2, 0x0101}, 2, {3, 0}},
 		{APUS_PID_PRESENTATION, {0, 0x0001}, 2, {0, 0x0002}},
 		{APUS_PID_PRESENTATION, {0, 0x0100}, 2, {0, 0x0200}},
-		{APUS_PID_HISTORY, {0, 1}, 2, {0, 0}},
-		{APUS_PID_HISTORY, {1, 0}, 2, {2, 1}},
-		{APUS_PID_HISTORY, {1, NONE}, 2, {0, NONE}},
-		{APUS_PID_RESOURCE_LIMITS, {NONE, NONE, NONE}, 3, {0xfffffffeu, 1, 1}},
-		{APUS_PID_RESOURCE_LIMITS, {1, 1, 1}, 3, {1, 1, NEG}},
 		{APUS_PID_EXPECTS_INLINE_QOS, {1}, 1, {2}},
 		{APUS_PID_TYPE_CONSISTENCY, {1, 0}, 2, {2, 0}},
 		{APUS_PID_OWNERSHIP_STRENGTH, {NONE}, 1, {0}},
@@ -124,8 +119,9 @@ static void test_policies_out_of_range_reject_the_record(void **state)
 /* CoreDX sends an all-zero DURABILITY_SERVICE, whose history depth is invalid. */
 static void test_unused_policies_never_reject_the_record(void **state)
 {
-	static const uint16_t pids[] = {APUS_PID_DURABILITY_SERVICE, APUS_PID_USER_DATA,
-					APUS_PID_TOPIC_DATA, APUS_PID_GROUP_DATA};
+	static const uint16_t pids[] = {
+		APUS_PID_DURABILITY_SERVICE, APUS_PID_USER_DATA, APUS_PID_TOPIC_DATA,
+		APUS_PID_GROUP_DATA,         APUS_PID_HISTORY,   APUS_PID_RESOURCE_LIMITS};
 	static const uint32_t zeros[7], nonsense[7] = {NONE, NEG, 9};
 
 	(void)state;
@@ -135,7 +131,15 @@ static void test_unused_policies_never_reject_the_record(void **state)
 			assert_int_equal(with_words(false, pids[i], nonsense, words),
 					 APUS_WIRE_ACCEPT);
 			assert_int_equal(record.user_data.kept.bytes, 0);
+			assert_int_equal(record.qos.depth, 1);
+			assert_int_equal(record.qos.max_samples, 0);
 		}
+	raw_begin_endpoint(&list, true, false);
+	raw_words(&list, APUS_PID_HISTORY, (uint32_t[]){0, 1000}, 2);
+	raw_words(&list, APUS_PID_RESOURCE_LIMITS, (uint32_t[]){5000, 10, 400}, 3);
+	assert_int_equal(finish(true), APUS_WIRE_ACCEPT);
+	assert_int_equal(record.qos.depth, 1000);
+	assert_int_equal(record.qos.max_samples_per_instance, 0);
 }
 
 static void test_long_user_data_is_truncated(void **state)
