@@ -105,6 +105,11 @@ COMMUNICATE = {
     "partition-wildcard": ("-t Square -p robots", "-t Square -p r*"),
     "deadline-offered-shorter": ("-t Square -f 2000", "-t Square -f 5000"),
     "durability-offered-more": ("-t Square -D l", "-t Square -D v"),
+    "durability-transient": ("-t Square -D t", "-t Square -D t"),
+    "durability-persistent": ("-t Square -D p", "-t Square -D p"),
+    "durability-persistent-to-transient": ("-t Square -D p", "-t Square -D t"),
+    "durability-transient-to-local": ("-t Square -D t", "-t Square -D l"),
+    "announcement-rare": ("-t Square --periodic-announcement 30000", "-t Square"),
     "exclusive": ("-t Square -s 3", "-t Square -s 0"),
     "keep-all": ("-t Square -k 0", "-t Square -k 0"),
     "take-read": ("-t Square", "-t Square --take-read"),
@@ -117,6 +122,8 @@ COMMUNICATE = {
 INCOMPATIBLE = {
     "reliability": ("-t Square -b", "-t Square -r"),
     "durability": ("-t Square -D v", "-t Square -D l"),
+    "durability-transient": ("-t Square -D l", "-t Square -D t"),
+    "durability-persistent": ("-t Square -D t", "-t Square -D p"),
     "deadline": ("-t Square -f 5000", "-t Square -f 2000"),
     "ownership": ("-t Square -s 3", "-t Square -s -1"),
     "ownership-shared": ("-t Square -s -1", "-t Square -s 3"),
@@ -219,6 +226,20 @@ def durability():
         sub.end()
         got = sizes(sub.samples)
         expect(got[0] > 10 and consecutive(got), f"not the last ones, then the live ones: {got[:12]}")
+
+
+@case("shape/late-joiner-gets-thousands")
+def long_history():
+    with World() as world:
+        pub = Shape(world, "-P -t Square -D l -k 0 -z 0 -w --num-instances 4 --write-period 1")
+        pub.wait_samples(6000, 40)
+        sub = Shape(world, "-S -t Square -D l -k 0")
+        sub.wait_samples(6400, 40)
+        pub.end()
+        sub.end()
+        for color in ("BLUE", "BLUE1", "BLUE2", "BLUE3"):
+            got = sizes(sub.samples, color)
+            expect(got[0] == 1 and len(got) >= 1500 and consecutive(got), f"{color}: {len(got)} from {got[0]}")
 
 
 @case("shape/deadline")
@@ -374,12 +395,21 @@ def large():
 
 # ---- presentation ------------------------------------------------------------------------------------
 
+@case("shape/coherent-instance")
+def coherent_instance():
+    coherent_sets("i")
+
+
 @case("shape/coherent-topic")
 def coherent_topic():
+    coherent_sets("t")
+
+
+def coherent_sets(scope):
     """Sets of 3 rounds of 2 instances: a round of reading shows whole sets."""
     with World() as world:
-        sub = Shape(world, "-S -t Square -k 0 --coherent --access-scope t --read-period 50")
-        pub = Shape(world, "-P -t Square -k 0 -z 0 --coherent --access-scope t --num-instances 2 "
+        sub = Shape(world, f"-S -t Square -k 0 --coherent --access-scope {scope} --read-period 50")
+        pub = Shape(world, f"-P -t Square -k 0 -z 0 --coherent --access-scope {scope} --num-instances 2 "
                            "--coherent-sample-count 3 --write-period 30")
         sub.wait_samples(30)
         pub.end()
@@ -519,9 +549,6 @@ def refused():
             program = Shape(world, words)
             program.process.wait(5, code=1)
             expect(program.process.errors.startswith("shape_main: "), f"no complaint about '{words}'")
-        program = Shape(world, "-P -t Square -D p")
-        program.process.wait(5, code=1)
-        expect(program.saw("PERSISTENT durability not supported"), "persistent is not refused")
         shown = Shape(world, "--help")
         shown.process.wait(5, code=0)
         expect(shown.saw("Usage: shape_main"), "--help")

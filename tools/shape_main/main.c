@@ -12,9 +12,7 @@
 
 #include "tools/shape_main/shape.h"
 
-/* The extra member has no bound: large samples of the test have 100,000 bytes. */
-#define SAMPLES      256
-#define SAMPLE_BYTES (1u << 17)
+#define DEFAULT_LEASE_MS 20000
 
 void shape_topic_name(const struct shape_options *options, uint32_t idx,
 		      char name_out[SHAPE_NAME_BYTES])
@@ -41,7 +39,7 @@ int shape_complain(const char *what, int result)
 	if (result == APUS_ENOTSUP)
 		printf("%s not supported\n", what);
 	else
-		fprintf(stderr, "shape_main: %s: %s\n", what, apus_strerror(result));
+		fprintf(stderr, "shape_main: %s: %s\n", what, apus_last_error(result));
 	return EXIT_FAILURE;
 }
 
@@ -49,10 +47,6 @@ void shape_endpoint_options(const struct shape_options *options, const char *nam
 			    struct apus_qos *qos, struct apus_endpoint_options *endpoint_out)
 {
 	*qos = options->qos;
-	qos->max_samples = qos->max_samples_per_instance = SAMPLES;
-	if (qos->history == APUS_KEEP_LAST && qos->depth > SAMPLES)
-		qos->max_samples = qos->max_samples_per_instance = qos->depth;
-	qos->max_sample_bytes = SAMPLE_BYTES;
 	if (options->partition) {
 		qos->partitions = &options->partition;
 		qos->partition_count = 1;
@@ -78,23 +72,11 @@ bool shape_pause(struct shape_run *run, int64_t ns)
 	}
 }
 
-/* Policies that need a service Apus does not have are said in the words the test looks for. */
-static bool supported(const struct shape_options *options)
-{
-	static const char *const names[] = {"VOLATILE", "TRANSIENT_LOCAL", "TRANSIENT",
-					    "PERSISTENT"};
-
-	if (options->qos.durability <= APUS_TRANSIENT_LOCAL)
-		return true;
-	printf("%s durability not supported\n", names[options->qos.durability]);
-	return false;
-}
-
 /* Settings that the command line carries, as the library's own words. Returns 0 or an exit code. */
 static int open_session(struct shape_run *run)
 {
 	const struct shape_options *options = run->options;
-	static char announce[48], fragment[48];
+	static char announce[48], lease[48], fragment[48];
 	struct session_options session;
 
 	session_options_default(&session);
@@ -104,6 +86,10 @@ static int open_session(struct shape_run *run)
 		snprintf(announce, sizeof(announce), "announce.period=%ums",
 			 options->announcement_ms);
 		session.settings.items[session.settings.count++] = announce;
+	}
+	if (options->announcement_ms > DEFAULT_LEASE_MS / 2) {
+		snprintf(lease, sizeof(lease), "lease=%llums", 3ull * options->announcement_ms);
+		session.settings.items[session.settings.count++] = lease;
 	}
 	if (options->fragment_bytes) {
 		snprintf(fragment, sizeof(fragment), "fragment.bytes=%u", options->fragment_bytes);
@@ -122,8 +108,6 @@ int main(int argc, char **argv)
 	rc = shape_options_parse(argc, argv, &options);
 	if (rc >= 0)
 		return rc;
-	if (!supported(&options))
-		return EXIT_FAILURE;
 	rc = open_session(&run);
 	if (rc != 0)
 		return rc;

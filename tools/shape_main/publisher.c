@@ -126,7 +126,7 @@ static void write_instances(struct publisher *p, uint32_t topic)
 		name_instance(p, i);
 		rc = apus_write(p->writers[topic], &p->shape);
 		if (rc != 0)
-			fprintf(stderr, "shape_main: write: %s\n", apus_strerror(rc));
+			fprintf(stderr, "shape_main: write: %s\n", apus_last_error(rc));
 		else if (p->options->print_written)
 			shape_print_sample(p->topics[topic], &p->shape);
 	}

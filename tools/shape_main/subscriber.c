@@ -135,10 +135,12 @@ static void drain(struct subscriber *s, uint32_t topic)
 	} while (count == BATCH);
 }
 
-static void drain_instances(struct subscriber *s, uint32_t topic)
+/* Visits each instance once. Returns true if any had a sample. */
+static bool visit_instances(struct subscriber *s, uint32_t topic)
 {
 	apus_instance previous = APUS_INSTANCE_NONE;
 	struct apus_sample samples[BATCH];
+	bool any = false;
 	int count;
 
 	do {
@@ -150,8 +152,17 @@ static void drain_instances(struct subscriber *s, uint32_t topic)
 		/* A full batch may have left samples of that instance: the same one again. */
 		if (count > 0 && count < BATCH)
 			previous = samples[0].info.instance;
-		print_all(s, topic, samples, count);
+		any |= print_all(s, topic, samples, count) > 0;
 	} while (count > 0);
+	return any;
+}
+
+/* A set that arrives during a visit also has samples in the instances that the visit has passed. */
+static void drain_instances(struct subscriber *s, uint32_t topic)
+{
+	while (visit_instances(s, topic) && s->options->qos.coherent_access &&
+	       !session_stopped(&s->run->session))
+		continue;
 }
 
 /* Group order: the readers in the order in which to take from them, a sample each. */
