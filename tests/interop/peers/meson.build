@@ -7,6 +7,7 @@ fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
 
 peer_lib = static_library('peer', 'peer.c')
 executable('peer-apus', 'peer_apus.c', link_with: peer_lib, dependencies: apus_dep)
+executable('service-apus', 'service_apus.c', dependencies: apus_dep)
 
 if cyclone.found() and idlc.found()
   shape_idl = custom_target('shape-idl', input: 'shape.idl', output: ['shape.c', 'shape.h'],
@@ -15,11 +16,14 @@ if cyclone.found() and idlc.found()
   shape_lib = static_library('shape', shape_idl, dependencies: cyclone, c_args: '-w')
   peer_cyclone = executable('peer-cyclone', 'peer_cyclone.c', shape_idl[1],
     link_with: [peer_lib, shape_lib], dependencies: cyclone)
+  executable('service-cyclone', 'service_cyclone.c', shape_idl[1], link_with: shape_lib, dependencies: cyclone)
 endif
 
 if fastrtps.found() and fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
   peer_fastdds = executable('peer-fastdds', 'peer_fastdds.cc', 'shape_fastdds.cc',
     link_with: peer_lib, dependencies: [fastrtps, fastcdr, threads])
+  executable('service-fastdds', 'service_fastdds.cc', objects: peer_fastdds.extract_objects('shape_fastdds.cc'),
+    dependencies: [fastrtps, fastcdr, threads])
 endif
 
 # The blob programs: samples of any size.
