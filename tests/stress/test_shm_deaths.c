@@ -9,6 +9,7 @@
  * files that touch shared memory or speak of it are compiled with APUS_SHM_POINTS: the first two victims note which
  * points there are and how often each is passed; the others die at each in turn, at a random passage, and every
  * fourth at a random instant. Sessions take turns between payloads in slots and payloads in the ring.
+ * In every other session with slots the pools grow, so victims also die in the middle of that.
  * APUS_CRASH_ROUNDS: how many victims (60). Not under sanitizers: they do not like processes that die.
  */
 #include "stress_util.h"
@@ -105,6 +106,7 @@ void apus_shm_point(const char *file, int line, bool after)
 
 static char directory[64];
 static bool in_ring; /* this session's payloads */
+static bool grows;   /* its writers' pools follow use */
 
 /* Without a key, so that a writer with one reader takes the express lane. */
 static const struct apus_member small_members[] = {
@@ -190,6 +192,8 @@ static void options_of(bool is_writer, struct apus_qos *qos, struct apus_endpoin
 	stress_qos(is_writer, qos);
 	qos->max_samples_per_instance = qos->max_samples = 64;
 	qos->max_instances = 64;
+	if (grows && is_writer)
+		qos->max_samples = qos->max_instances = 0;
 	*o = (struct apus_endpoint_options){.topic = in_ring ? "small" : "large",
 					    .type = in_ring ? &small_type : &block_type,
 					    .qos = qos};
@@ -569,6 +573,7 @@ static void test_deaths(void **state)
 			int n = i / SESSION;
 
 			in_ring = n % 2;
+			grows = n % 4 == 0;
 			writer_count = 1 + (uint32_t)n % LIVING;
 			reader_count = 1 + (uint32_t)(n / LIVING) % LIVING;
 			begin_session();
