@@ -140,6 +140,7 @@ struct apus_dp_reader_state {
 	bool reliable;
 	bool local;       /* the writer is on the same worker */
 	bool shm_stalled; /* the ring waits for room in the history */
+	bool shm_armed;   /* its doorbell has been armed since a poll last found something */
 	bool damaged;     /* since last_admitted a sample was lost or not understood */
 	apus_seq refused; /* without a window: the sequence number that waits for room; 0: none */
 	struct apus_guid guid;

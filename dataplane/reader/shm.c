@@ -516,7 +516,7 @@ static void leave_ring(struct apus_dp_reader_state *s, struct apus_mono now)
 	before->ring_next = s->ring_next;
 	r->ring = --r->shm_count ? before : NULL;
 	r->worker->other_matches++;
-	s->shm_stalled = false;
+	s->shm_stalled = s->shm_armed = false;
 }
 
 /* Makes the next poll drain the ring. */
@@ -570,6 +570,9 @@ static APUS_NOINLINE int poll_ring(struct apus_dp_reader_state *s, struct apus_m
 	int work =
 		is_left_to_takes(s, now) ? apus_shm_ring_is_ready(ring) : apus_dp_shm_drain(s, now);
 
+	if (s->shm_armed)
+		apus_shm_bell_wake(&s->shm->page->bell);
+	s->shm_armed = false;
 	/* A take leaves these two behind, which only makes the ring look ready. */
 	s->idle_cell = apus_shm_ring_cell(ring, 0);
 	s->idle_head = ring->head;
@@ -590,23 +593,30 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 	return work;
 }
 
+/* The doorbell of an idle ring stays armed while the worker is awake, so that a wake-up writes only
+ * to the rings that have had something. That costs a writer at most one needless ring. */
 bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 {
-	worker->shm_dozing = worker->shm_first != NULL;
 	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next) {
-		if (s->shm_stalled || s->shm->ring.broken ||
-		    apus_shm_bell_doze(&s->shm->page->bell, &s->shm->ring))
+		struct apus_shm_bell *bell = &s->shm->page->bell;
+
+		/* Seq_cst: pairs with the exchange in apus_shm_bell_signal(). While the flag is up,
+		 * the writer has yet to ring for all that it has published since the arming. */
+		if ((s->shm_armed && apus_shm_load(&bell->asleep, seq_cst)) || s->shm_stalled ||
+		    s->shm->ring.broken)
 			continue;
-		mark_ready(s);
-		apus_dp_shm_awake(worker);
-		return false;
+		s->shm_armed = apus_shm_bell_doze(bell, &s->shm->ring);
+		if (!s->shm_armed) {
+			apus_shm_bell_wake(bell);
+			mark_ready(s);
+			return worker->shm_dozing = false;
+		}
 	}
+	worker->shm_dozing = worker->shm_first != NULL;
 	return true;
 }
 
 void apus_dp_shm_awake(struct apus_dp_worker *worker)
 {
 	worker->shm_dozing = false;
-	for (struct apus_dp_reader_state *s = worker->shm_first; s; s = s->shm_next)
-		apus_shm_bell_wake(&s->shm->page->bell);
 }

@@ -9,6 +9,7 @@
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
+#include "wire/rtps/next.h"
 
 #define RX_BURST_SHORT 3
 /* About so many bytes are taken from the queue at once: what the first level of a core's own cache and a part of
@@ -81,7 +82,7 @@ static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 }
 
 /* The next state, from `s` on, of a reader that this submessage is for. */
-static struct apus_dp_reader_state *next_for(struct apus_dp_reader_state *s,
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *next_for(struct apus_dp_reader_state *s,
 					     const struct apus_guid *writer, struct apus_eid reader)
 {
 	for (; (s = next_of(s, writer)); s = s->chain_next)
@@ -282,7 +283,7 @@ static inline bool is_at_end(const struct apus_wire_message *m)
 	return left == 0 || (left == heartbeat_bytes && m->bytes[m->offset] == APUS_WIRE_HEARTBEAT);
 }
 
-static inline void on_submessage(struct context *c, const struct apus_wire_message *message,
+static APUS_ALWAYS_INLINE void on_submessage(struct context *c, const struct apus_wire_message *message,
 				 const struct apus_wire_submessage *m, bool is_last_datagram)
 {
 	apus_counter_add(&c->worker->counters.rx_submessages, 1);
@@ -323,7 +324,7 @@ static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx
 		return;
 	}
 	while (m.offset < m.length) {
-		v = apus_wire_next(&m, &sub);
+		v = apus_wire_next_inline(&m, &sub);
 		if (v == APUS_WIRE_ACCEPT)
 			on_submessage(&c, &m, &sub, is_last);
 		else

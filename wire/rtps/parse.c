@@ -4,16 +4,8 @@
  * ends in the validity rules of RTPS 2.5 §8.3.8; the iterator around them knows only headers and
  * lengths. Bytes behind the fields we know are passed over: later minor versions append there.
  */
-#include "wire/rtps/message.h"
+#include "wire/rtps/next.h"
 
-#include "base/atomics.h"
-#include "wire/bytes.h"
-
-#define FLAG_LITTLE     0x01u
-#define FLAG_DATA_Q     0x02u
-#define FLAG_DATA_D     0x04u
-#define FLAG_DATA_K     0x08u
-#define FLAG_DATA_N     0x10u
 #define FLAG_FRAG_Q     0x02u
 #define FLAG_FRAG_K     0x04u
 #define FLAG_FRAG_N     0x08u
@@ -21,7 +13,6 @@
 #define FLAG_GAP_F      0x04u
 #define FLAG_FINAL      0x02u
 #define FLAG_LIVELINESS 0x04u
-#define FLAG_INVALIDATE 0x02u
 #define FLAG_MULTICAST  0x02u
 
 /* Parameter ids: 0x8000 marks a vendor's, 0x4000 is "must understand" (RTPS 2.5 §9.6.4.1). */
@@ -44,11 +35,6 @@ static apus_seq take_seq(struct apus_wire_cursor *r)
 	uint64_t high = apus_wire_take_u32(r);
 
 	return (apus_seq)(high << 32 | apus_wire_take_u32(r));
-}
-
-static bool seq_valid(apus_seq seq)
-{
-	return seq > 0 && seq <= APUS_WIRE_SEQ_MAX;
 }
 
 /* num_bits and the words behind it; whatever stands beyond num_bits in the last word is cleared. */
@@ -188,7 +174,7 @@ static void take_parameter(uint16_t pid, struct apus_wire_cursor *r, uint16_t ve
 }
 
 /* Walks the list to its sentinel, which must be there; r ends behind it (RTPS 2.5 §9.4.2.11). */
-static enum apus_wire_verdict take_inline_qos(struct apus_wire_cursor *r, uint16_t vendor,
+enum apus_wire_verdict apus_wire_take_inline_qos(struct apus_wire_cursor *r, uint16_t vendor,
 					      struct apus_wire_inline_qos *qos)
 {
 	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
@@ -220,47 +206,6 @@ static enum apus_wire_verdict take_inline_qos(struct apus_wire_cursor *r, uint16
 
 /* --- Data ----------------------------------------------------------------------------------------- */
 
-static const struct apus_wire_inline_qos no_qos;
-
-/* Extra flags, the offset of the inline QoS, two entity ids and a sequence number. */
-#define DATA_FIXED_BYTES 20
-
-static APUS_ALWAYS_INLINE enum apus_wire_verdict parse_data(const struct apus_wire_message *m,
-							    uint8_t flags, const uint8_t *body,
-							    uint32_t bytes,
-							    struct apus_wire_data *d)
-{
-	const bool little = flags & FLAG_LITTLE, has_payload = flags & (FLAG_DATA_D | FLAG_DATA_K);
-	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
-	uint32_t at;
-
-	if (bytes < DATA_FIXED_BYTES)
-		return APUS_WIRE_MALFORMED;
-	at = 4u + apus_wire_load_u16(body + 2, little);
-	d->reader.value = apus_wire_load_u32(body + 4, false);
-	d->writer.value = apus_wire_load_u32(body + 8, false);
-	d->seq = (apus_seq)((uint64_t)apus_wire_load_u32(body + 12, little) << 32 |
-			    apus_wire_load_u32(body + 16, little));
-	if (!seq_valid(d->seq) || at < DATA_FIXED_BYTES || at > bytes ||
-	    ((flags & FLAG_DATA_D) && (flags & FLAG_DATA_K)))
-		return APUS_WIRE_MALFORMED;
-	d->qos = no_qos;
-	if (flags & FLAG_DATA_Q) {
-		struct apus_wire_cursor r = apus_wire_cursor_make(body + at, bytes - at, little);
-
-		verdict = take_inline_qos(&r, m->receiver.vendor, &d->qos);
-		if (verdict == APUS_WIRE_MALFORMED)
-			return verdict;
-		at += d->qos.list_bytes;
-	}
-	d->key_only = (flags & FLAG_DATA_K) != 0;
-	d->payload = has_payload ? body + at : NULL;
-	d->payload_bytes = has_payload ? bytes - at : 0;
-	if (flags & FLAG_DATA_N)
-		return APUS_WIRE_SKIP;
-	return has_payload && d->payload_bytes < 4 ? APUS_WIRE_MALFORMED : verdict;
-}
-
 /* Fragment numbers against sample size, and the payload cut to exactly what the fragments cover. */
 static bool fragments_valid(struct apus_wire_data_frag *f, size_t available_bytes)
 {
@@ -290,7 +235,7 @@ static enum apus_wire_verdict parse_data_frag(const struct apus_wire_message *m,
 	uint16_t to_inline_qos;
 	struct apus_wire_cursor fields;
 
-	f->qos = no_qos;
+	memset(&f->qos, 0, sizeof(f->qos));
 	(void)apus_wire_take_u16(r); /* extra flags: none defined */
 	to_inline_qos = apus_wire_take_u16(r);
 	fields = *r;
@@ -301,11 +246,11 @@ static enum apus_wire_verdict parse_data_frag(const struct apus_wire_message *m,
 	f->count = apus_wire_take_u16(&fields);
 	f->fragment_bytes = apus_wire_take_u16(&fields);
 	f->sample_bytes = apus_wire_take_u32(&fields);
-	if (fields.failed || !seq_valid(f->seq) || to_inline_qos < 28 ||
+	if (fields.failed || !apus_wire_seq_is_valid(f->seq) || to_inline_qos < 28 ||
 	    !apus_wire_take(r, to_inline_qos))
 		return APUS_WIRE_MALFORMED;
 	if (flags & FLAG_FRAG_Q)
-		verdict = take_inline_qos(r, m->receiver.vendor, &f->qos);
+		verdict = apus_wire_take_inline_qos(r, m->receiver.vendor, &f->qos);
 	if (verdict == APUS_WIRE_MALFORMED || !fragments_valid(f, apus_wire_cursor_left(r)))
 		return APUS_WIRE_MALFORMED;
 	f->key_only = (flags & FLAG_FRAG_K) != 0;
@@ -325,7 +270,7 @@ static bool parse_heartbeat(uint8_t flags, struct apus_wire_cursor *r,
 	h->count = apus_wire_take_u32(r);
 	h->final = (flags & FLAG_FINAL) != 0;
 	h->liveliness = (flags & FLAG_LIVELINESS) != 0;
-	return !r->failed && seq_valid(h->first) && h->last >= h->first - 1 &&
+	return !r->failed && apus_wire_seq_is_valid(h->first) && h->last >= h->first - 1 &&
 	       h->last <= APUS_WIRE_SEQ_MAX;
 }
 
@@ -336,7 +281,7 @@ static bool parse_heartbeat_frag(struct apus_wire_cursor *r, struct apus_wire_he
 	h->seq = take_seq(r);
 	h->last = apus_wire_take_u32(r);
 	h->count = apus_wire_take_u32(r);
-	return !r->failed && seq_valid(h->seq) && h->last > 0;
+	return !r->failed && apus_wire_seq_is_valid(h->seq) && h->last > 0;
 }
 
 /* Before RTPS 2.5 the flag meant nothing: without the bytes it is passed over. */
@@ -358,7 +303,7 @@ static bool parse_gap(uint8_t flags, struct apus_wire_cursor *r, struct apus_wir
 	g->start = take_seq(r);
 	take_seqset(r, &g->set);
 	take_filtered_count(flags, *r, g);
-	return !r->failed && seq_valid(g->start) && seq_valid(g->set.base);
+	return !r->failed && apus_wire_seq_is_valid(g->start) && apus_wire_seq_is_valid(g->set.base);
 }
 
 static bool parse_acknack(uint8_t flags, struct apus_wire_cursor *r, struct apus_wire_acknack *a)
@@ -371,14 +316,14 @@ static bool parse_acknack(uint8_t flags, struct apus_wire_cursor *r, struct apus
 	if (r->failed)
 		return false;
 	/* Interop: base 0 without bits is how Fast DDS (2.9.1) opens, against §8.3.8.1.3. */
-	return seq_valid(a->set.base) || (a->set.base == 0 && a->set.num_bits == 0);
+	return apus_wire_seq_is_valid(a->set.base) || (a->set.base == 0 && a->set.num_bits == 0);
 }
 
 /* Adds a ROOM submessage at `next` to the ACKNACK in front of it. */
 static void parse_room(const struct apus_wire_message *m, const uint8_t *next,
 		       struct apus_wire_submessage *s)
 {
-	static const uint8_t header[] = {APUS_WIRE_ROOM, FLAG_LITTLE, 4, 0};
+	static const uint8_t header[] = {APUS_WIRE_ROOM, APUS_WIRE_FLAG_LITTLE, 4, 0};
 
 	s->acknack.has_room = m->receiver.vendor == APUS_WIRE_VENDOR &&
 			      m->bytes + m->length - next >= 8 &&
@@ -394,40 +339,11 @@ static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_fr
 	n->seq = take_seq(r);
 	take_fragset(r, &n->set);
 	n->count = apus_wire_take_u32(r);
-	return !r->failed && seq_valid(n->seq) && n->set.base > 0 &&
+	return !r->failed && apus_wire_seq_is_valid(n->seq) && n->set.base > 0 &&
 	       n->set.base <= UINT32_MAX - APUS_WIRE_SET_BITS;
 }
 
 /* --- Interpreter submessages ---------------------------------------------------------------------- */
-
-static inline bool parse_info_ts(uint8_t flags, struct apus_wire_cursor *r,
-				 struct apus_wire_receiver *state)
-{
-	if (flags & FLAG_INVALIDATE) {
-		state->timestamp = APUS_WALL_NONE;
-		return true;
-	}
-	struct apus_wire_time t = {apus_wire_take_u32(r), 0};
-
-	t.fraction = apus_wire_take_u32(r);
-	if (r->failed)
-		return false;
-	state->timestamp = apus_wire_time_to_wall(t);
-	return true;
-}
-
-static inline bool parse_info_dst(struct apus_wire_cursor *r, struct apus_wire_receiver *state)
-{
-	static const struct apus_prefix unknown;
-	struct apus_prefix dest;
-
-	apus_wire_take_bytes(r, dest.bytes, 12);
-	if (r->failed)
-		return false;
-	state->dest = dest;
-	state->has_dest = !apus_prefix_equal(&dest, &unknown);
-	return true;
-}
 
 /* A new source: neither its time stamp nor where to reply is known (RTPS 2.5 §8.3.8.9.4). */
 static bool parse_info_src(struct apus_wire_cursor *r, struct apus_wire_receiver *state)
@@ -541,7 +457,7 @@ static APUS_NOINLINE enum apus_wire_verdict
 parse_other(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_submessage *s)
 {
 	struct apus_wire_cursor cursor =
-		apus_wire_cursor_make(body, s->bytes, s->flags & FLAG_LITTLE);
+		apus_wire_cursor_make(body, s->bytes, s->flags & APUS_WIRE_FLAG_LITTLE);
 	struct apus_wire_cursor *r = &cursor;
 	struct apus_wire_receiver *state = &m->receiver;
 
@@ -565,55 +481,9 @@ parse_other(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_s
 	}
 }
 
-static APUS_ALWAYS_INLINE enum apus_wire_verdict
-dispatch(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_submessage *s)
-{
-	struct apus_wire_cursor r = apus_wire_cursor_make(body, s->bytes, s->flags & FLAG_LITTLE);
-
-	if (s->id == APUS_WIRE_DATA)
-		return parse_data(m, s->flags, body, s->bytes, &s->data);
-	if (s->id == APUS_WIRE_INFO_TS)
-		return malformed_unless(parse_info_ts(s->flags, &r, &m->receiver));
-	if (s->id == APUS_WIRE_INFO_DST)
-		return malformed_unless(parse_info_dst(&r, &m->receiver));
-	return parse_other(m, body, s);
-}
-
-/*
- * Bytes behind the submessage header at m->offset. A length of 0 means "to the end of the message",
- * except for PAD and INFO_TS, which may be empty (RTPS 2.5 §9.4.5.1.3).
- */
-static bool submessage_length(const struct apus_wire_message *m, struct apus_wire_submessage *s)
-{
-	uint32_t left = m->length - m->offset - APUS_WIRE_SUBHEADER_BYTES;
-	uint16_t stated = apus_wire_load_u16(m->bytes + m->offset + 2, s->flags & FLAG_LITTLE);
-
-	s->bytes = stated;
-	if (stated == 0 && s->id != APUS_WIRE_PAD && s->id != APUS_WIRE_INFO_TS)
-		s->bytes = left;
-	/* All but the last end on a multiple of 4 (§9.4.1), so that the next header is aligned. */
-	return s->bytes <= left && (s->bytes == left || s->bytes % 4 == 0);
-}
-
 enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_wire_submessage *out)
 {
-	enum apus_wire_verdict verdict = APUS_WIRE_MALFORMED;
-	uint32_t offset = m->offset;
-	uint32_t left = m->length - offset;
-
-	if (left == 0)
-		return APUS_WIRE_END;
-	out->id = m->bytes[offset];
-	out->flags = left > 1 ? m->bytes[offset + 1] : 0;
-	out->offset = offset;
-	out->bytes = 0;
-	if (left >= APUS_WIRE_SUBHEADER_BYTES && submessage_length(m, out))
-		verdict = dispatch(m, m->bytes + offset + APUS_WIRE_SUBHEADER_BYTES, out);
-	if (verdict == APUS_WIRE_MALFORMED)
-		m->offset = m->length;
-	else
-		m->offset = offset + APUS_WIRE_SUBHEADER_BYTES + out->bytes;
-	return verdict;
+	return apus_wire_next_inline(m, out);
 }
 
 bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t head_bytes,
@@ -626,10 +496,10 @@ bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t
 	for (uint32_t at = APUS_WIRE_HEADER_BYTES; at < head_bytes && head_bytes - at >= fixed;) {
 		const uint8_t *sub = datagram + at;
 		uint32_t left = bytes - at - APUS_WIRE_SUBHEADER_BYTES;
-		uint32_t stated = apus_wire_load_u16(sub + 2, sub[1] & FLAG_LITTLE);
+		uint32_t stated = apus_wire_load_u16(sub + 2, sub[1] & APUS_WIRE_FLAG_LITTLE);
 		bool is_frag = sub[0] == APUS_WIRE_DATA_FRAG;
 
-		/* The last one may leave its length out; see submessage_length(). */
+		/* The last one may leave its length out; see next.h. */
 		if (stated == 0 && sub[0] != APUS_WIRE_PAD && sub[0] != APUS_WIRE_INFO_TS)
 			stated = left;
 		if (stated > left)
@@ -637,7 +507,7 @@ bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t
 		at += APUS_WIRE_SUBHEADER_BYTES + stated;
 		if (is_frag)
 			return !(sub[1] & FLAG_FRAG_Q) &&
-			       sub + fixed + apus_wire_load_u16(sub + 6, sub[1] & FLAG_LITTLE) ==
+			       sub + fixed + apus_wire_load_u16(sub + 6, sub[1] & APUS_WIRE_FLAG_LITTLE) ==
 				       datagram + head_bytes &&
 			       at >= head_bytes + payload_bytes;
 	}
