@@ -82,8 +82,8 @@ static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 }
 
 /* The next state, from `s` on, of a reader that this submessage is for. */
-static APUS_ALWAYS_INLINE struct apus_dp_reader_state *next_for(struct apus_dp_reader_state *s,
-					     const struct apus_guid *writer, struct apus_eid reader)
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
+next_for(struct apus_dp_reader_state *s, const struct apus_guid *writer, struct apus_eid reader)
 {
 	for (; (s = next_of(s, writer)); s = s->chain_next)
 		if (reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s))
@@ -283,8 +283,10 @@ static inline bool is_at_end(const struct apus_wire_message *m)
 	return left == 0 || (left == heartbeat_bytes && m->bytes[m->offset] == APUS_WIRE_HEARTBEAT);
 }
 
-static APUS_ALWAYS_INLINE void on_submessage(struct context *c, const struct apus_wire_message *message,
-				 const struct apus_wire_submessage *m, bool is_last_datagram)
+static APUS_ALWAYS_INLINE void on_submessage(struct context *c,
+					     const struct apus_wire_message *message,
+					     const struct apus_wire_submessage *m,
+					     bool is_last_datagram)
 {
 	apus_counter_add(&c->worker->counters.rx_submessages, 1);
 	if (m->id == APUS_WIRE_INFO_SRC)

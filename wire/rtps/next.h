@@ -32,13 +32,13 @@ static inline bool apus_wire_seq_is_valid(apus_seq seq)
 /* Extra flags, the offset of the inline QoS, two entity ids and a sequence number. */
 #define APUS_WIRE_DATA_FIXED_BYTES 20
 
-static APUS_ALWAYS_INLINE enum apus_wire_verdict apus_wire_parse_data(const struct apus_wire_message *m,
-							    uint8_t flags, const uint8_t *body,
-							    uint32_t bytes,
-							    struct apus_wire_data *d)
+static APUS_ALWAYS_INLINE enum apus_wire_verdict
+apus_wire_parse_data(const struct apus_wire_message *m, uint8_t flags, const uint8_t *body,
+		     uint32_t bytes, struct apus_wire_data *d)
 {
 	static const struct apus_wire_inline_qos none;
-	const bool little = flags & APUS_WIRE_FLAG_LITTLE, has_payload = flags & (APUS_WIRE_FLAG_DATA_D | APUS_WIRE_FLAG_DATA_K);
+	const bool little = flags & APUS_WIRE_FLAG_LITTLE,
+		   has_payload = flags & (APUS_WIRE_FLAG_DATA_D | APUS_WIRE_FLAG_DATA_K);
 	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
 	uint32_t at;
 

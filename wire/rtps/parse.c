@@ -175,7 +175,7 @@ static void take_parameter(uint16_t pid, struct apus_wire_cursor *r, uint16_t ve
 
 /* Walks the list to its sentinel, which must be there; r ends behind it (RTPS 2.5 §9.4.2.11). */
 enum apus_wire_verdict apus_wire_take_inline_qos(struct apus_wire_cursor *r, uint16_t vendor,
-					      struct apus_wire_inline_qos *qos)
+						 struct apus_wire_inline_qos *qos)
 {
 	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
 
@@ -303,7 +303,8 @@ static bool parse_gap(uint8_t flags, struct apus_wire_cursor *r, struct apus_wir
 	g->start = take_seq(r);
 	take_seqset(r, &g->set);
 	take_filtered_count(flags, *r, g);
-	return !r->failed && apus_wire_seq_is_valid(g->start) && apus_wire_seq_is_valid(g->set.base);
+	return !r->failed && apus_wire_seq_is_valid(g->start) &&
+	       apus_wire_seq_is_valid(g->set.base);
 }
 
 static bool parse_acknack(uint8_t flags, struct apus_wire_cursor *r, struct apus_wire_acknack *a)
@@ -452,9 +453,8 @@ static enum apus_wire_verdict malformed_unless(bool valid)
 	return valid ? APUS_WIRE_ACCEPT : APUS_WIRE_MALFORMED;
 }
 
-/* The kinds that do not come with every sample. */
-static APUS_NOINLINE enum apus_wire_verdict
-parse_other(struct apus_wire_message *m, const uint8_t *body, struct apus_wire_submessage *s)
+enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const uint8_t *body,
+					     struct apus_wire_submessage *s)
 {
 	struct apus_wire_cursor cursor =
 		apus_wire_cursor_make(body, s->bytes, s->flags & APUS_WIRE_FLAG_LITTLE);
@@ -507,7 +507,9 @@ bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t
 		at += APUS_WIRE_SUBHEADER_BYTES + stated;
 		if (is_frag)
 			return !(sub[1] & FLAG_FRAG_Q) &&
-			       sub + fixed + apus_wire_load_u16(sub + 6, sub[1] & APUS_WIRE_FLAG_LITTLE) ==
+			       sub + fixed +
+					       apus_wire_load_u16(sub + 6,
+								  sub[1] & APUS_WIRE_FLAG_LITTLE) ==
 				       datagram + head_bytes &&
 			       at >= head_bytes + payload_bytes;
 	}
