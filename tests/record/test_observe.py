@@ -118,6 +118,19 @@ def test_coordinated_omission(rig):
     assert result["latency_ns"]["max"] > result["uncorrected_ns"]["max"], result
 
 
+def test_an_endpoint_that_has_left_is_explained(rig):
+    """A timeout must not blame the network for a peer that was there and did not match."""
+    for topic, words, text in (("A", ("--qos", "durability=transient_local"), "it differed in durability"),
+                               ("B", ("--type", "Blob"), "it had another type")):
+        sub = rig.start("sub", topic, *words)
+        pub = rig.start("pub", topic, "--wait-matched", 1, "--timeout", 3).says("does not match")
+        sub.stop()
+        # On a loaded machine the reader can outlast the timeout; the message then names it.
+        err = pub.wait(1).err
+        assert text in err or "apus pub: reader" in err, err
+        assert "no other participant" not in err, err
+
+
 def test_perf_refuses(rig):
     for words, code, text in (((), 2, "one role"), (("pub", "--size", 4), 2, "at least"),
                               (("sub", "--rate", 5), 2, "ping and pub"), (("sub", "--filter", "x = 1"), 2, "position"),

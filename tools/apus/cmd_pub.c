@@ -348,12 +348,9 @@ static int publish(struct publisher *p, bool reliable)
 
 	if (wanted > 0)
 		rc = wait_for(p, wait_matched, wanted, "not enough matched readers");
-	if (rc == EXIT_TIMED_OUT && !p->session.stopped) {
-		struct apus_guid guid = apus_writer_guid(p->writer);
-
-		explain_unmatched(p->session.participant, apus_writer_topic(p->writer), &guid, true,
-				  true);
-	}
+	if (rc == EXIT_TIMED_OUT && !p->session.stopped)
+		explain_unmatched(p->session.participant, apus_writer_topic(p->writer), p->writer,
+				  NULL, true);
 	p->next_ns = session_now_ns();
 	if (rc == EXIT_DONE)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);

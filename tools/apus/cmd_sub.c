@@ -409,13 +409,8 @@ static int subscribe(struct subscriber *s)
 		complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
 			 s->session.stopped ? "stopped" : "time is over", s->printed,
 			 s->values->count, matched);
-	if (s->printed == 0 && matched == 0 && !s->session.stopped) {
-		struct apus_guid guid =
-			s->reader ? apus_reader_guid(s->reader) : (struct apus_guid){0};
-
-		explain_unmatched(s->session.participant, s->topic, s->reader ? &guid : NULL, false,
-				  is_short);
-	}
+	if (s->printed == 0 && matched == 0 && !s->session.stopped)
+		explain_unmatched(s->session.participant, s->topic, NULL, s->reader, is_short);
 	rc = check_dropped(s);
 	return rc == EXIT_DONE && is_short ? EXIT_TIMED_OUT : rc;
 }

@@ -3,6 +3,7 @@
 #include "tools/apus/unmatched.h"
 
 #include <apus/log.h>
+#include <apus/status.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -112,16 +113,51 @@ static void explain_absence(const struct survey *s, bool has_failed)
 		note("%s", text);
 }
 
-void explain_unmatched(struct apus_participant *participant, const char *topic,
-		       const struct apus_guid *own, bool is_writer, bool has_failed)
+/* Discovery forgets an endpoint that has left, but the statuses still count it. Returns false if the
+ * command's endpoint has met none. */
+static bool explain_departure(struct apus_writer *writer, struct apus_reader *reader,
+			      bool has_failed)
 {
-	struct survey s = {.topic = topic, .is_writer = is_writer};
+	const char *kind = writer ? "reader" : "writer";
+	struct apus_incompatible_status qos = {0};
+	struct apus_inconsistent_status type = {0};
+	struct apus_matched_status matched = {0};
+
+	if (writer) {
+		apus_writer_incompatible_status(writer, NULL, &qos);
+		apus_writer_inconsistent_status(writer, NULL, &type);
+		apus_writer_matched_status(writer, NULL, &matched);
+	} else if (reader) {
+		apus_reader_incompatible_status(reader, NULL, &qos);
+		apus_reader_inconsistent_status(reader, NULL, &type);
+		apus_reader_matched_status(reader, NULL, &matched);
+	}
+	if (qos.total > 0)
+		complain("a %s did not match and has left: it differed in %s", kind,
+			 apus_policy_name(qos.last_policy));
+	else if (type.total > 0)
+		complain("a %s did not match and has left: it had another type", kind);
+	else if (matched.total > 0 && has_failed)
+		complain("a %s matched and has left", kind);
+	else if (matched.total > 0)
+		note("a %s matched and has left", kind);
+	return qos.total > 0 || type.total > 0 || matched.total > 0;
+}
+
+void explain_unmatched(struct apus_participant *participant, const char *topic,
+		       struct apus_writer *writer, struct apus_reader *reader, bool has_failed)
+{
+	struct survey s = {.topic = topic, .is_writer = writer != NULL};
+	struct apus_guid own;
 
 	apus_log_flush();
 	apus_visit_participants(participant, note_participant, &s);
 	apus_visit_endpoints(participant, note_endpoint, &s);
-	if (s.other_count == 0)
+	if (s.other_count == 0 && !explain_departure(writer, reader, has_failed))
 		explain_absence(&s, has_failed);
-	for (uint32_t i = 0; own && i < s.other_count && i < SHOWN_MAX; i++)
-		explain_pair(participant, &s, own, i);
+	if (!writer && !reader)
+		return;
+	own = writer ? apus_writer_guid(writer) : apus_reader_guid(reader);
+	for (uint32_t i = 0; i < s.other_count && i < SHOWN_MAX; i++)
+		explain_pair(participant, &s, &own, i);
 }

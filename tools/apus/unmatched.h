@@ -6,11 +6,12 @@
 #include <apus/participant.h>
 
 /**
- * Prints a line on stderr for each endpoint of the topic that does not match `own`, or points to a
- * topic with a similar name. `own` may be NULL if the command has no endpoint yet. If there is
- * neither, it says what is missing, but to a script only if the command `has_failed`.
+ * Prints a line on stderr for each endpoint of the topic that does not match the command's own,
+ * says that such an endpoint has left, or points to a topic with a similar name. Otherwise it says
+ * what is missing, but to a script only if the command `has_failed`. The command passes its `writer`
+ * or its `reader`; both are NULL if it has not created its reader yet.
  */
 void explain_unmatched(struct apus_participant *participant, const char *topic,
-		       const struct apus_guid *own, bool is_writer, bool has_failed);
+		       struct apus_writer *writer, struct apus_reader *reader, bool has_failed);
 
 #endif
