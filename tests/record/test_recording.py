@@ -175,6 +175,7 @@ def fill_up(rig, path, message, **options):
     assert topic["missed"] > 0, topic
     info = rig.run("info", "a.mcap", "--json")
     equal((info.err, info.lines()[0]["topics"][0]["samples"]), ("", topic["recorded"]))
+    equal(topic["bytes"], info.lines()[0]["topics"][0]["bytes"])
     return info.lines()[0]
 
 

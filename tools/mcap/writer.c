@@ -22,9 +22,10 @@
 #define INDEX_ENTRY_BYTES 16
 
 struct channel {
-	uint64_t stored;
-	uint32_t pending; /* messages in the open chunk */
-	size_t index_at;  /* while a chunk is indexed: where the next entry goes */
+	uint64_t stored, stored_bytes;
+	uint64_t pending_bytes; /* of the data of the pending messages */
+	uint32_t pending;       /* messages in the open chunk */
+	size_t index_at;        /* while a chunk is indexed: where the next entry goes */
 };
 
 struct mcap_writer {
@@ -255,6 +256,7 @@ int mcap_writer_write(struct mcap_writer *w, const struct mcap_message *m)
 		w->chunk_start_ns = m->log_time_ns;
 	if (first || m->log_time_ns > w->chunk_end_ns)
 		w->chunk_end_ns = m->log_time_ns;
+	w->by_id[m->channel].pending_bytes += m->bytes;
 	if (w->by_id[m->channel].pending++ == 0)
 		w->active[w->active_count++] = m->channel;
 	return w->chunk.bytes >= w->options->chunk_bytes ? mcap_writer_flush(w) : 0;
@@ -367,7 +369,9 @@ static void count_chunk(struct mcap_writer *w)
 
 		c->stored += c->pending;
 		w->message_count += c->pending;
+		c->stored_bytes += c->pending_bytes;
 		c->pending = 0;
+		c->pending_bytes = 0;
 	}
 	w->chunk.bytes = 0;
 }
@@ -558,4 +562,9 @@ size_t mcap_writer_pending_bytes(const struct mcap_writer *w)
 uint64_t mcap_writer_stored(const struct mcap_writer *w, uint16_t channel)
 {
 	return w->by_id[channel].stored;
+}
+
+uint64_t mcap_writer_stored_bytes(const struct mcap_writer *w, uint16_t channel)
+{
+	return w->by_id[channel].stored_bytes;
 }

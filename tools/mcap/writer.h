@@ -51,5 +51,7 @@ uint64_t mcap_writer_file_bytes(const struct mcap_writer *writer);
 size_t mcap_writer_pending_bytes(const struct mcap_writer *writer);
 /** Messages of a channel that are in the file; those of the open chunk do not count. */
 uint64_t mcap_writer_stored(const struct mcap_writer *writer, uint16_t channel);
+/** Uncompressed bytes of the data of those messages. */
+uint64_t mcap_writer_stored_bytes(const struct mcap_writer *writer, uint16_t channel);
 
 #endif

@@ -112,6 +112,8 @@ static void retire_channels(struct archive *a, struct lane *l)
 
 	l->tally.stored +=
 		mcap_writer_stored(a->writer, l->data) + (events > l->ends ? events - l->ends : 0);
+	l->tally.bytes += mcap_writer_stored_bytes(a->writer, l->data) +
+			  mcap_writer_stored_bytes(a->writer, l->events) - events * EVENT_PAYLOAD;
 	l->data = l->events = 0;
 	l->ends = 0;
 }
@@ -415,7 +417,6 @@ bool archive_write(struct archive *a, struct source *source, const struct apus_r
 	if (!l)
 		return fail(a, -ENOMEM);
 	l->tally.offered += s->kind != KIND_WRITER_ENDED;
-	l->tally.bytes += s->payload_bytes;
 	/* Readers sort by log time, so it must not run backwards when the clock is set. */
 	if (s->reception_time_ns > a->last_ns)
 		a->last_ns = s->reception_time_ns;

@@ -25,7 +25,7 @@ struct archive_options {
 struct archive_tally {
 	uint64_t offered; /**< changes given to archive_write() */
 	uint64_t stored;  /**< of these, those that are in a finished file */
-	uint64_t bytes;   /**< payload bytes offered */
+	uint64_t bytes;   /**< payload bytes of the stored changes */
 };
 
 /** Creates the first file. The options are borrowed. Returns an exit code. */
