@@ -8,6 +8,8 @@ words_lib = static_library('apus_words', ['apus/qos_words.c', 'common/text.c'],
 
 idl_args = have_idl ? ['-DAPUS_HAVE_IDL'] : []
 idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies: idl_front)] : []
+# The host checks name the scripts of scripts/host where they are installed.
+script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_option('datadir') / 'apus/scripts')]
 # The commands that have a folder of their own.
 command_sources = files('common/display.c')
 command_deps = []
@@ -18,7 +20,7 @@ subdir('store')
 apus = executable('apus', command_sources,
   'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',
   'apus/lines.c', 'apus/listing.c', 'apus/meter.c', 'apus/unmatched.c', 'common/options.c', 'common/session.c', 'common/terminal.c',
-  include_directories: root, dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], c_args: idl_args,
+  include_directories: root, dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], c_args: [idl_args, script_args],
   link_with: [json_lib, words_lib], install: true,
   install_rpath: ':'.join([command_rpath, have_idl ? idl_rpath : '']).strip(':'))
 subdir('shape_main')

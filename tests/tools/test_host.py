@@ -83,6 +83,11 @@ for path, (text, name) in BAD.items():
     found = [row["name"] for row in rows if not row["ok"]]
     assert code == 1 and found == [name], (path, code, found)
     assert all(row["mend"] and row["cost"] for row in rows if not row["ok"]), rows
+# A fix that names one of our scripts works from any directory.
+fixes = [row.get("mend", "") for row in check({**GOOD, **{path: text for path, (text, _) in BAD.items()}})[1]]
+named = {fix.split()[0] for fix in fixes if "scripts/" in fix}
+assert {os.path.basename(script) for script in named} == {"isolate", "hugepages"}, named
+assert all(os.path.isabs(script) and "/apus/scripts/" in script for script in named), named
 # Who may run for the whole period is never throttled.
 assert check({**GOOD, "proc/sys/kernel/sched_rt_runtime_us": "1000000"})[0] == 0
 # What a kernel does not tell is no finding; what is no host is nothing to look at.
