@@ -404,6 +404,11 @@ int apus_ctl_setting_store(struct apus_ctl_config *config, const struct apus_ctl
 		config->is_set[s - apus_ctl_settings] = !is_auto_limit(s, value);
 		return 0;
 	}
+	if (s->kind == APUS_CTL_KIND_DURATION)
+		return complain(
+			to,
+			"%s: '%.64s' is not in the range %s; a duration needs its unit: ns, us, ms, s, min or h",
+			s->shown.name, value, s->shown.range);
 	return complain(to, "%s: '%.64s' is not in the range %s%s%s", s->shown.name, value,
 			s->shown.range, *s->shown.unit ? " " : "", s->shown.unit);
 }

@@ -84,8 +84,10 @@ static const char *why_used(const struct apus_participant *p, const struct apus_
 {
 	if (!uses_kernel(p))
 		return p->port ? "it is the DPDK port" : "the I/O daemon has it";
-	if (n->loopback && (is_automatic(p) || p->net.unused.absent_count))
+	if (n->loopback && is_automatic(p))
 		return "no other is up, so only this host is reached";
+	if (n->loopback && p->net.unused.absent_count)
+		return "an interface that `interfaces` names is absent; it reaches only this host";
 	return is_automatic(p) ? "interfaces = auto takes all that are up"
 			       : "`interfaces` names it";
 }

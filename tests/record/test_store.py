@@ -138,7 +138,9 @@ def test_other_files_are_left_alone(rig):
         db.execute(sql)
         db.close()
     (rig.dir / "text.db").write_text("precious " * 100)
-    for name, text in (("newer.db", "newer Apus"), ("other.db", "another program"), ("text.db", "not a database")):
+    (rig.dir / "cut.db").write_bytes((HERE / "data" / "store-1.db").read_bytes()[:5000])
+    for name, text in (("newer.db", "newer Apus"), ("other.db", "another program"),
+                       ("text.db", "not a database; choose another file"), ("cut.db", "restore a backup")):
         before = (rig.dir / name).read_bytes()
         assert text in rig.run("store", "--db", name, code=3).err
         equal((rig.dir / name).read_bytes(), before)

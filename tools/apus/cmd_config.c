@@ -119,7 +119,9 @@ static int run(const struct command *command, int argc, char **argv)
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (word_count > 0)
-		return complain("%s: `apus config` takes no further word", argv[0]);
+		return complain(
+			"%s: `apus config` takes no further word; name a file with --config",
+			argv[0]);
 	rc = session_configure(&values.session, NULL, &config);
 	if (rc != EXIT_DONE)
 		return rc;

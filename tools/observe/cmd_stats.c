@@ -114,7 +114,8 @@ const struct command cmd_stats = {
 	"[FILE...] [--json | --prometheus | --listen ADDRESS:PORT]",
 	"Print the counters of running participants once, or serve them to Prometheus.",
 	"Without FILE, it finds the participants that this user runs on this host. FILE is what a\n"
-	"participant's or an I/O daemon's setting stats.file names.\n",
+	"participant's or an I/O daemon's setting stats.file names. If the participants set\n"
+	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -167,7 +167,8 @@ const struct command cmd_top = {
 	"[FILE...] [--interval MS] [--count N]",
 	"Show rates, backlogs and losses of running participants, live.",
 	"Without FILE, it finds the participants that this user runs on this host. FILE is what a\n"
-	"participant's or an I/O daemon's setting stats.file names.\n\n"
+	"participant's or an I/O daemon's setting stats.file names. If the participants set\n"
+	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n\n"
 	"The column \"of\" counts matches. For a writer, waiting counts the samples that some reader has\n"
 	"not acknowledged, lost counts repairs, and reject counts refused writes. Each endpoint's matches\n"
 	"stand below it, with how far a reader is behind or how often a writer's lease expired. For an\n"

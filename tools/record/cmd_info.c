@@ -198,9 +198,10 @@ static void print_text(const struct values *v, const struct recording *r)
 	for (size_t i = 0; i < r->part_count; i++) {
 		const struct recording_part *p = &r->parts[i];
 
-		printf("%s: %s, %" PRIu64 " chunks, compression %s, %s, written by %s\n", p->path,
+		printf("%s: %s, %" PRIu64 " chunk%s, compression %s, %s, written by %s\n", p->path,
 		       shown_bytes(p->contents.file_bytes), p->contents.chunk_count,
-		       compression_of(&p->contents), p->contents.indexed ? "indexed" : "no index",
+		       p->contents.chunk_count == 1 ? "" : "s", compression_of(&p->contents),
+		       p->contents.indexed ? "indexed" : "no index",
 		       shown(*p->library ? p->library : "an unnamed tool"));
 	}
 	if (gmtime_r(&seconds, &tm))

@@ -347,7 +347,8 @@ static int play(struct replay *r)
 		rc = r->values.loop ? EXIT_DONE : EXIT_TIMED_OUT;
 	else if (rc == EXIT_DONE)
 		rc = await_acknowledgements(r);
-	fprintf(stderr, "published %" PRIu64 " samples\n", r->published);
+	fprintf(stderr, "published %" PRIu64 " sample%s\n", r->published,
+		r->published == 1 ? "" : "s");
 	if (rc == EXIT_DONE && !r->session.stopped)
 		session_wait(&r->session, -1, session_deadline(r->values.linger_ns));
 	return r->refused ? complain_failed("%" PRIu64 " samples were not published", r->refused)

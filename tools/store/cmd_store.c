@@ -109,7 +109,8 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&s->session, &s->values.session);
-	fprintf(stderr, "serving %s with %" PRId64 " samples\n", s->values.path, count);
+	fprintf(stderr, "serving %s with %" PRId64 " sample%s\n", s->values.path, count,
+		count == 1 ? "" : "s");
 	rc = serve(s, count > 0 ? session_deadline(DISCOVERY_NS) : 0);
 	tap_stop(store->tap);
 	courier_fini(store);

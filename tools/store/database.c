@@ -73,10 +73,22 @@ static const char *const statements[DATABASE_STATEMENTS] = {
 		  " FROM samples s WHERE shelf = ? AND id > ? AND id <= ? ORDER BY id",
 };
 
+static const char *remedy(int error)
+{
+	switch (error) {
+	case SQLITE_NOTADB: return "; choose another file";
+	case SQLITE_CORRUPT:
+		return "; restore a backup, or move the file away to start with no samples";
+	case SQLITE_FULL: return "; free some space and start the store again";
+	default: return "";
+	}
+}
+
 static bool fail(struct database *d)
 {
 	if (!d->failed)
-		complain("%s: %s", d->path, shown(sqlite3_errmsg(d->db)));
+		complain("%s: %s%s", d->path, shown(sqlite3_errmsg(d->db)),
+			 remedy(sqlite3_errcode(d->db)));
 	d->failed = true;
 	return false;
 }

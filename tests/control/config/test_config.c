@@ -374,6 +374,7 @@ static void a_file_is_taken_whole_or_not_at_all(void **state)
 	assert_int_equal(load(config, "domain = 8\nlease = 5\n", error, sizeof(error)),
 			 APUS_EINVAL);
 	assert_non_null(strstr(error, ":2: lease: '5' is not in the range 1s…inf"));
+	assert_non_null(strstr(error, "needs its unit"));
 	assert_int_equal(c->domain, 7);
 	assert_int_equal(load(config, "domain = 8\nnonsense\n", error, sizeof(error)), APUS_EINVAL);
 	assert_non_null(strstr(error, ":2: 'nonsense' is not of the form name = value"));
