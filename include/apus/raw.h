@@ -105,7 +105,7 @@ APUS_API int apus_writer_create_for(struct apus_participant *participant,
 				    struct apus_writer **writer_out);
 
 /** The identity of an instance, in the forms in which writers send it. */
-struct apus_raw_key {
+struct apus_raw_key_forms {
 	uint8_t hash[APUS_KEY_HASH_BYTES];          /**< as RTPS specifies it */
 	uint8_t fast_dds_hash[APUS_KEY_HASH_BYTES]; /**< as Fast DDS 2 computes it */
 	uint32_t payload_bytes;
@@ -118,7 +118,7 @@ struct apus_raw_key {
  * (the key exceeds 1,024 bytes). Any thread; does not block or allocate.
  */
 APUS_API int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *sample,
-			  struct apus_raw_key *key_out);
+			  struct apus_raw_key_forms *key_out);
 
 /* ---- types that can be stored ---- */
 

@@ -159,7 +159,7 @@ static void check_script(const struct log *log, int64_t since_ns)
 {
 	for (int i = 0; i < STEPS; i++) {
 		const struct apus_raw_sample *s = &log->samples[i];
-		struct apus_raw_key key;
+		struct apus_raw_key_forms key;
 
 		assert_int_equal(s->seq, i + 1);
 		assert_int_equal(s->kind, script[i].kind);

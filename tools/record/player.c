@@ -132,7 +132,7 @@ static int compare_hashes(const void *a, const void *b)
 	return memcmp(a, b, APUS_KEY_HASH_BYTES);
 }
 
-static void remember_as(struct player *p, const uint8_t *hash, const struct apus_raw_key *key)
+static void remember_as(struct player *p, const uint8_t *hash, const struct apus_raw_key_forms *key)
 {
 	struct known_key *known;
 
@@ -178,7 +178,7 @@ int player_write(struct player *p, const struct apus_raw_sample *s)
 {
 	const struct track *t = p->track;
 	int rc = set_withdrawn(p, s->kind == KIND_WRITER_ENDED);
-	struct apus_raw_key key;
+	struct apus_raw_key_forms key;
 
 	if (rc != 0 || s->kind == KIND_WRITER_ENDED)
 		return rc;

@@ -60,7 +60,7 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 static bool find_instance(const struct source *s, struct writer_state *w,
 			  const struct apus_raw_sample *sample, struct instance *instance_out)
 {
-	struct apus_raw_key key;
+	struct apus_raw_key_forms key;
 
 	*instance_out = (struct instance){{0}};
 	if (!s->stream.keyed)

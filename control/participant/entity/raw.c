@@ -190,7 +190,7 @@ int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *s)
 }
 
 int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
-		 struct apus_raw_key *key_out)
+		 struct apus_raw_key_forms *key_out)
 {
 	struct apus_wire_keyplan plan;
 	struct apus_wire_cdr cdr;
