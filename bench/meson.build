@@ -182,7 +182,7 @@ executable('filters', filters_objects, link_with: e2e_lib,
 
 # Instructions for one sample, counted by callgrind (scripts/bench --only instructions).
 if have_idl
-  routes_programs += executable('instructions', 'instructions/instructions.c',
+  routes_programs += executable('instructions', 'instructions/instructions.c', 'instructions/typed.cc',
     apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
     dependencies: apus_dep)
 endif

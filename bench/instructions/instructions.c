@@ -9,6 +9,7 @@
  * Usage: instructions [WORKLOAD]     Without a workload, it lists them.
  */
 #include "bench/common/common.h"
+#include "bench/instructions/typed.h"
 #include "bench/peers/market.h"
 #include "types.h"
 
@@ -17,10 +18,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SAMPLES    10000
-#define POLL_EVERY 16 /* samples to one poll of a worker that has nothing to receive */
-#define DOMAIN     178
-#define LONG_NS    (1000 * NS_PER_SEC)
+#define SAMPLES 10000
+#define DOMAIN  178
+#define LONG_NS (1000 * NS_PER_SEC)
 
 enum feature {
 	FILTER = 1 << 0,
@@ -32,6 +32,8 @@ enum feature {
 	LIFESPAN = 1 << 6,
 	LEASE = 1 << 7,
 	UDP = 1 << 8,
+	TYPED = 1 << 9, /* typed_exchange(), which also reads the value */
+	CPP = 1 << 10,
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
 
@@ -58,6 +60,12 @@ static const struct workload {
 	{"string-key", &bench_Named_type, 0, 1},
 	{"two-keys-appendable", &bench_Order_type, 0, 1},
 	{"depth-8", &bench_Keyed_type, DURABLE, 8},
+	{"typed-market-c", &bench_Named_type, TYPED | MARKET, 1},
+	{"typed-market-c++", &bench_Named_type, TYPED | MARKET | CPP, 1},
+	{"typed-plain-c", &bench_Plain_type, TYPED},
+	{"typed-plain-c++", &bench_Plain_type, TYPED | CPP},
+	{"typed-string-c", &bench_Framed_type, TYPED},
+	{"typed-string-c++", &bench_Framed_type, TYPED | CPP},
 };
 
 static struct apus_participant *sender, *receiver;
@@ -130,6 +138,13 @@ static void exchange(const struct workload *w, uint32_t count)
 	} value = {.head = {.size = 100, .bid = 99.5, .ask = 100.5}};
 	struct apus_sample sample;
 
+	if (w->features & TYPED) {
+		const struct typed_loop loop = {sender, receiver, writer,
+						reader, w->type,  w->features & CPP};
+
+		must(typed_exchange(&loop, count));
+		return;
+	}
 	if (w->type == &bench_Framed_type)
 		value.framed.frame = (char *)"odom";
 	for (uint32_t i = 0; i < count; i++) {

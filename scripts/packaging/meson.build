@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What an application needs to find and link libapus: headers, pkg-config, CMake.
-install_subdir('../../include/apus', install_dir: get_option('includedir'))
+install_subdir('../../include/apus', install_dir: get_option('includedir'),
+  exclude_files: 'cpp/.clang-format')
 
 private_libraries = ['-lmd', '-lxxhash', '-pthread'] + (liburing.found() ? ['-luring'] : [])
 import('pkgconfig').generate(libapus,

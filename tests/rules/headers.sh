@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Goal: each public header stands alone, in strict C11 and in C++11.
+# Goal: each public header stands alone, in strict C11 and in C++11. The C++ interface does so
+# in C++17, with and without exceptions, and in C++20.
 # Method: a translation unit that includes nothing else, all warnings errors, with each compiler found.
 # Usage: headers.sh INCLUDE_DIR
 include=$1
@@ -13,6 +14,17 @@ for header in "$include"/apus/*.h; do
 		if ! echo "#include <$name>" | $compiler -Wall -Wextra -Wpedantic -Werror \
 			-fsyntax-only -I "$include" -; then
 			echo "FAIL: <$name> alone with $compiler"
+			failed=1
+		fi
+	done
+done
+for compiler in g++ clang++; do
+	command -v $compiler >/dev/null || continue
+	for mode in "-std=c++17 -fexceptions" "-std=c++17 -fno-exceptions" "-std=c++20 -fexceptions"; do
+		# shellcheck disable=SC2086  # the mode is two words
+		if ! echo "#include <apus/apus.hpp>" | $compiler -xc++ $mode -Wall -Wextra -Wpedantic \
+			-Wconversion -Wshadow -Wold-style-cast -Werror -fsyntax-only -I "$include" -; then
+			echo "FAIL: <apus/apus.hpp> alone with $compiler $mode"
 			failed=1
 		fi
 	done

@@ -237,6 +237,19 @@ static void print_include(FILE *out, const char *path)
 	fprintf(out, "#include \"%s\"\n%s", header, slash ? "#endif\n" : "");
 }
 
+/* <apus/cpp/type.hpp> finds a struct's descriptor through these overloads. */
+static void print_cpp_traits(FILE *out, const struct idl_types *types)
+{
+	fputs("extern \"C++\" {\n", out);
+	for (const struct idl_type_node *n = types->first; n; n = n->next)
+		if (n->node && !n->foreign &&
+		    (n->type.kind == APUS_KIND_STRUCT || n->type.kind == APUS_KIND_UNION))
+			fprintf(out,
+				"inline const struct apus_type *apus_type_of(struct %s **) { return &%s; }\n",
+				n->c_name, n->symbol);
+	fputs("}\n", out);
+}
+
 void idl_print_header(FILE *out, struct idl_types *types, const struct idl_include *includes,
 		      const char *guard)
 {
@@ -255,5 +268,7 @@ void idl_print_header(FILE *out, struct idl_types *types, const struct idl_inclu
 		if (n->node && !n->foreign)
 			fprintf(out, "extern const struct apus_type %s; /* %s */\n", n->symbol,
 				n->type.name);
-	fputs("\n#ifdef __cplusplus\n}\n#endif\n\n#endif\n", out);
+	fputs("\n#ifdef __cplusplus\n}\n\n", out);
+	print_cpp_traits(out, types);
+	fputs("#endif\n\n#endif\n", out);
 }

@@ -2,53 +2,39 @@
 /* `app pub` writes one area. `app sub` prints its id, its last x and its number of corners. */
 #include "area.h"
 
-#include <apus/apus.h>
+#include <apus/apus.hpp>
 
 #include <cstdio>
 #include <cstring>
 
-static const int64_t patience_ns = 60000000000;
+static constexpr std::chrono::seconds patience(60);
 static const int corners = sizeof(Area::corners) / sizeof(geometry_Point);
 
-static bool publish(apus_participant *participant, const apus_endpoint_options &options)
+static void publish(const apus::Participant &participant)
 {
-	apus_writer *writer;
+	const apus::Writer<Area> writer(participant, "Areas");
 	Area area = {};
 
 	area.id = 7;
 	area.corners[corners - 1].x = 1.5;
-	return apus_writer_create(participant, &options, &writer) == 0 &&
-	       apus_writer_wait_matched(writer, 1, patience_ns) == 0 &&
-	       apus_write(writer, &area) == 0 && apus_writer_wait_acked(writer, patience_ns) == 0;
+	writer.wait_matched(1, patience).check();
+	writer.write(area).check();
+	writer.wait_acked(patience).check();
 }
 
-static bool subscribe(apus_participant *participant, const apus_endpoint_options &options)
+static void subscribe(const apus::Participant &participant)
 {
-	apus_reader *reader;
-	Area area;
+	const apus::Reader<Area> reader(participant, "Areas", apus::Qos().reliable());
 
-	if (apus_reader_create(participant, &options, &reader) != 0 ||
-	    apus_reader_wait(reader, patience_ns) != 0 ||
-	    apus_take_next(reader, &area, nullptr, nullptr) != 1)
-		return false;
-	std::printf("%d %.1f %d\n", area.id, area.corners[corners - 1].x, corners);
-	return true;
+	reader.wait(patience).check();
+	for (const auto &area : reader.take<1>())
+		std::printf("%d %.1f %d\n", area->id, area->corners[corners - 1].x, corners);
 }
 
 int main(int argc, char **argv)
 {
-	apus_participant *participant;
-	apus_endpoint_options options = {};
-	apus_qos qos;
-
-	if (argc != 2 || apus_participant_create(nullptr, &participant, nullptr, 0) != 0)
+	if (argc != 2)
 		return 2;
-	apus_qos_writer_default(&qos);
-	options.topic = "Areas";
-	options.type = &Area_type;
-	options.qos = &qos;
-	bool is_done =
-		(std::strcmp(argv[1], "pub") == 0 ? publish : subscribe)(participant, options);
-	apus_participant_destroy(participant);
-	return is_done ? 0 : 1;
+	(std::strcmp(argv[1], "pub") == 0 ? publish : subscribe)(apus::Participant());
+	return 0;
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A project of its own: tests/packaging/test_consumers.py copies it out of the checkout.
-project('app', 'cpp')
+project('app', 'cpp', default_options: ['cpp_std=c++17'])
 add_languages('c', native: false)
 apus = dependency('apus')
 idl = generator(find_program('apus-idlc'), output: ['@BASENAME@.c', '@BASENAME@.h'], depfile: '@BASENAME@.d',

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The C++17 interface of Apus: inline wrappers of the C API. docs/cpp.md is its guide.
+ *
+ * Each member has the thread rule and the error codes of the C call that it wraps. Members that
+ * are noexcept do not allocate either. A moved-from object can only be assigned to or destroyed.
+ */
+#ifndef APUS_APUS_HPP
+#define APUS_APUS_HPP
+
+#include <apus/apus.h>
+#include <apus/cpp/filter.hpp>
+#include <apus/cpp/listener.hpp>
+#include <apus/cpp/participant.hpp>
+#include <apus/cpp/qos.hpp>
+#include <apus/cpp/reader.hpp>
+#include <apus/cpp/request.hpp>
+#include <apus/cpp/result.hpp>
+#include <apus/cpp/type.hpp>
+#include <apus/cpp/waitset.hpp>
+#include <apus/cpp/writer.hpp>
+
+#endif

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Participants, publishers, subscribers, and what writers and readers have in common.
+ *
+ * An entity shares the ownership of its parent, so the objects can be destroyed in any order. The
+ * participant leaves the domain with the last of them; that must not happen inside a listener.
+ */
+#ifndef APUS_CPP_PARTICIPANT_HPP
+#define APUS_CPP_PARTICIPANT_HPP
+
+#include <apus/cpp/qos.hpp>
+#include <apus/cpp/result.hpp>
+#include <apus/cpp/type.hpp>
+#include <apus/group.h>
+#include <apus/status.h>
+
+#include <memory>
+
+namespace apus
+{
+
+namespace detail
+{
+
+/** A move-only handle that its children keep alive. */
+template <class Handle> class Parent
+{
+public:
+	Parent(Parent &&) noexcept = default;
+	Parent &operator=(Parent &&) noexcept = default;
+
+	/** The handle for the C API. It stays the property of this object. */
+	Handle *native() const noexcept { return handle_.get(); }
+	/** A reference that keeps the handle alive. */
+	const std::shared_ptr<Handle> &share() const noexcept { return handle_; }
+
+protected:
+	explicit Parent(std::shared_ptr<Handle> handle) noexcept : handle_(std::move(handle)) {}
+
+private:
+	std::shared_ptr<Handle> handle_;
+};
+
+/** A handle that ends before its parent does, also when it is assigned to. */
+template <class Handle, auto destroy> class Child : public Parent<Handle>
+{
+public:
+	/** Takes over a handle that a C call has created. */
+	Child(Handle *handle, std::shared_ptr<void> parent)
+	    : Parent<Handle>(std::shared_ptr<Handle>(
+		      handle, [parent = std::move(parent)](Handle *child) { destroy(child); }))
+	{
+	}
+};
+
+/** Makes a view move-only and the owner of its handle. The handle ends before what it uses. */
+template <class View, class Handle> class Owner : public View
+{
+public:
+	using Destroy = void (*)(Handle *, void *parent);
+
+	/** Takes over a handle that a C call has created. `parent` is released after `destroy`. */
+	Owner(Handle *handle, std::shared_ptr<void> parent, Destroy destroy) noexcept
+	    : View(handle), destroy_(destroy), parent_(std::move(parent))
+	{
+	}
+	Owner(Owner &&other) noexcept
+	    : View(std::exchange<View>(other, View(nullptr))), destroy_(other.destroy_),
+	      parent_(std::move(other.parent_)), listener_(std::move(other.listener_))
+	{
+	}
+	Owner &operator=(Owner &&other) noexcept
+	{
+		Owner old(std::move(other));
+
+		std::swap<View>(*this, old);
+		std::swap(destroy_, old.destroy_);
+		parent_.swap(old.parent_);
+		listener_.swap(old.listener_);
+		return *this;
+	}
+	~Owner()
+	{
+		if (this->native())
+			destroy_(this->native(), parent_.get());
+	}
+
+protected:
+	/** Installs a listener through `set`, and then releases the old one. */
+	template <class Listener, class Set> Result<> replace_listener(Listener listener, Set set)
+	{
+		auto held = std::make_shared<Listener>(std::move(listener));
+		const apus_listener callbacks = held->native();
+		const int code = set(this->native(), &callbacks);
+
+		if (code == 0)
+			listener_ = std::move(held);
+		return result_of(code);
+	}
+
+private:
+	Destroy destroy_;
+	std::shared_ptr<void> parent_, listener_;
+};
+
+} // namespace detail
+
+/** Names and values of settings, as in {{"domain", "7"}, {"shm", "off"}}. */
+using Settings = std::initializer_list<std::pair<std::string, std::string>>;
+
+class Participant : public detail::Parent<apus_participant>
+{
+public:
+	/** Applies `settings` to the defaults, and then the environment. */
+	static Result<Participant> create(Settings settings = {})
+	{
+		const std::unique_ptr<apus_config, void (*)(apus_config *)> config(
+			apus_config_create(), apus_config_destroy);
+		char why[512] = "";
+
+		if (!config)
+			return Error(APUS_ENOMEM, "there is no memory for a configuration");
+		for (const auto &[name, value] : settings)
+			if (int code = apus_config_set(config.get(), name.c_str(), value.c_str(),
+						       why, sizeof(why)))
+				return Error(code, why);
+		if (int code = apus_config_load_environment(config.get(), why, sizeof(why)))
+			return Error(code, why);
+		return create(*config);
+	}
+	/** Uses `config` as it is. */
+	static Result<Participant> create(const apus_config &config)
+	{
+		apus_participant *handle;
+		char why[512] = "";
+
+		if (int code = apus_participant_create(&config, &handle, why, sizeof(why)))
+			return why[0] ? Error(code, why) : Error(code);
+		return Participant(
+			std::shared_ptr<apus_participant>(handle, apus_participant_destroy));
+	}
+	Participant() : Participant(create().value()) {}
+	explicit Participant(Settings settings) : Participant(create(settings).value()) {}
+	explicit Participant(const apus_config &config) : Participant(create(config).value()) {}
+
+	/** Shares a participant that a C call has created. */
+	explicit Participant(std::shared_ptr<apus_participant> handle) noexcept
+	    : Parent(std::move(handle))
+	{
+	}
+
+	apus_guid guid() const noexcept { return apus_participant_guid(native()); }
+	/** Runs a driven worker once. The code is the amount of work done. */
+	Status poll(uint32_t worker_idx = 0) const noexcept
+	{
+		return Status(apus_worker_poll(native(), worker_idx));
+	}
+	/** Calls the listeners that are due, on this thread. The code is their number. */
+	Status dispatch() const noexcept { return Status(apus_participant_dispatch(native())); }
+	/** A descriptor that is readable while dispatch() may have work, or a negative code. */
+	int fd() const noexcept { return apus_participant_fd(native()); }
+	Status assert_liveliness() const noexcept
+	{
+		return Status(apus_participant_assert_liveliness(native()));
+	}
+};
+
+namespace detail
+{
+
+template <class Group, class Handle, auto make, auto destroy>
+class GroupBase : public Child<Handle, destroy>
+{
+public:
+	using Child<Handle, destroy>::Child;
+
+	static Result<Group> create(const Participant &participant,
+				    const apus_group_options &options = {})
+	{
+		Handle *handle;
+
+		if (int code = make(participant.native(), &options, &handle))
+			return Error(code);
+		return Group(handle, participant.share());
+	}
+	explicit GroupBase(const Participant &participant, const apus_group_options &options = {})
+	    : GroupBase(create(participant, options).value())
+	{
+	}
+};
+
+} // namespace detail
+
+/** Writers whose changes are presented together; see <apus/group.h>. */
+class Publisher : public detail::GroupBase<Publisher, apus_publisher, apus_publisher_create,
+					   apus_publisher_destroy>
+{
+public:
+	using GroupBase::GroupBase;
+
+	Status begin_coherent() const noexcept
+	{
+		return Status(apus_publisher_begin_coherent(native()));
+	}
+	Status end_coherent() const noexcept
+	{
+		return Status(apus_publisher_end_coherent(native()));
+	}
+	Status suspend() const noexcept { return Status(apus_publisher_suspend(native())); }
+	Status resume() const noexcept { return Status(apus_publisher_resume(native())); }
+};
+
+/** Readers whose changes are presented together. */
+class Subscriber : public detail::GroupBase<Subscriber, apus_subscriber, apus_subscriber_create,
+					    apus_subscriber_destroy>
+{
+public:
+	using GroupBase::GroupBase;
+
+	Status begin_access() const noexcept
+	{
+		return Status(apus_subscriber_begin_access(native()));
+	}
+	Status end_access() const noexcept { return Status(apus_subscriber_end_access(native())); }
+};
+
+/** The fields of struct apus_endpoint_options that few endpoints need. Used during creation
+ *  only. */
+struct WriterOptions {
+	uint32_t loans = 0;
+	uint32_t worker_idx = 0;
+	const char *type_name = nullptr;
+	const Publisher *publisher = nullptr;
+};
+
+struct ReaderOptions {
+	/** The arena for strings and sequences. A type that is its own CDR image gets none. */
+	uint32_t value_bytes = 65536;
+	uint32_t worker_idx = 0;
+	const char *type_name = nullptr;
+	const Subscriber *subscriber = nullptr;
+	const char *filter_name = nullptr;
+	const char *filter_class = nullptr;
+};
+
+namespace detail
+{
+
+/** Creates endpoints in a participant. <apus/cpp/ros.hpp> has a class like it for a node. */
+struct DomainFactory {
+	static constexpr auto create_writer = apus_writer_create;
+	static constexpr auto create_reader = apus_reader_create;
+
+	static void destroy(apus_writer *writer, void *) { apus_writer_destroy(writer); }
+	static void destroy(apus_reader *reader, void *) { apus_reader_destroy(reader); }
+	static Error error_of(int code) { return Error(code); }
+	/** An endpoint keeps its group alive, and the group keeps the participant alive. */
+	template <class Group>
+	static std::shared_ptr<void> parent(const Participant &participant, const Group *group)
+	{
+		if (group)
+			return group->share();
+		return participant.share();
+	}
+};
+
+template <class T, class Options>
+apus_endpoint_options endpoint_options(const std::string &topic, const Qos::Native &qos,
+				       const Options &options) noexcept
+{
+	apus_endpoint_options native = {};
+
+	native.topic = topic.c_str();
+	native.type = type_of<T>();
+	native.type_name = options.type_name;
+	native.qos = qos.get();
+	native.worker_idx = options.worker_idx;
+	return native;
+}
+
+} // namespace detail
+
+} // namespace apus
+
+#endif

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Typed readers and the samples that they lend. <apus/participant.h> documents the calls. */
+#ifndef APUS_CPP_READER_HPP
+#define APUS_CPP_READER_HPP
+
+#include <apus/cpp/filter.hpp>
+#include <apus/cpp/listener.hpp>
+#include <apus/cpp/participant.hpp>
+
+#include <algorithm>
+
+namespace apus
+{
+
+namespace detail
+{
+
+template <class T> const T *image_of(const apus_reader *reader, const apus_sample &sample) noexcept
+{
+	const void *image = apus_sample_image(reader, &sample);
+
+	return reinterpret_cast<uintptr_t>(image) % alignof(T) == 0 ? static_cast<const T *>(image)
+								    : nullptr;
+}
+
+} // namespace detail
+
+/**
+ * One lent sample. Its value is used in place where the type allows that, and is otherwise decoded
+ * on first use. Strings and sequences may lie in the reader's arena: they last until the reader
+ * decodes its next value, so only one thread at a time may use the values of such a reader.
+ */
+template <class T> class Sample
+{
+	static_assert(sizeof(T) <= 1 << 20,
+		      "T is too large for the stack: use Samples::image() or take_next()");
+
+public:
+	Sample(apus_reader *reader, const apus_sample &sample) noexcept
+	    : reader_(reader), sample_(sample)
+	{
+	}
+	Sample(const Sample &) = delete;
+	Sample &operator=(const Sample &) = delete;
+
+	/** Whether it has data. It has none after a dispose or an unregister, or if decoding
+	 *  fails. */
+	explicit operator bool() const noexcept { return sample_.info.valid_data && status(); }
+	/** The value. Without data only the key members are set; if decoding fails, all is zero. */
+	const T &operator*() const noexcept { return *value(); }
+	const T *operator->() const noexcept { return value(); }
+	/** The result of decoding. APUS_ELIMIT asks for a larger ReaderOptions::value_bytes. */
+	Status status() const noexcept
+	{
+		value();
+		return Status(code_);
+	}
+	const apus_sample_info &info() const noexcept { return sample_.info; }
+	const apus_sample &native() const noexcept { return sample_; }
+
+private:
+	const T *value() const noexcept
+	{
+		if (!value_)
+			value_ = detail::image_of<T>(reader_, sample_);
+		if (!value_) {
+			code_ = apus_sample_value(reader_, &sample_, &decoded_);
+			value_ = &decoded_;
+		}
+		return value_;
+	}
+
+	apus_reader *reader_;
+	const apus_sample &sample_;
+	mutable const T *value_ = nullptr;
+	mutable int code_ = 0;
+	mutable T decoded_;
+};
+
+/** Up to `N` lent samples, as a range of Sample<T>. It returns them when it ends, which must be
+ *  before its reader does. */
+template <class T, uint32_t N> class Samples
+{
+	static_assert(N > 0, "take at least one sample");
+
+public:
+	class Iterator
+	{
+	public:
+		Iterator(apus_reader *reader, const apus_sample *at) noexcept
+		    : reader_(reader), at_(at)
+		{
+		}
+
+		Sample<T> operator*() const noexcept { return {reader_, *at_}; }
+		Iterator &operator++() noexcept
+		{
+			++at_;
+			return *this;
+		}
+		bool operator==(const Iterator &other) const noexcept { return at_ == other.at_; }
+		bool operator!=(const Iterator &other) const noexcept { return at_ != other.at_; }
+
+	private:
+		apus_reader *reader_;
+		const apus_sample *at_;
+	};
+
+	/** `lend(samples_out, max)` is a C call such as apus_take() or apus_take_where(). */
+	template <class Lend> Samples(apus_reader *reader, Lend lend) noexcept : reader_(reader)
+	{
+		count_ = lend(samples_, N);
+	}
+	Samples(Samples &&other) noexcept { take_over(other); }
+	Samples &operator=(Samples &&other) noexcept
+	{
+		if (this != &other) {
+			give_back();
+			take_over(other);
+		}
+		return *this;
+	}
+	~Samples() { give_back(); }
+
+	/** The result of the take or read. The range is empty after a failure. */
+	Status status() const noexcept { return Status(count_); }
+	uint32_t size() const noexcept { return count_ > 0 ? static_cast<uint32_t>(count_) : 0; }
+	bool empty() const noexcept { return count_ <= 0; }
+	Iterator begin() const noexcept { return {reader_, samples_}; }
+	Iterator end() const noexcept { return {reader_, samples_ + size()}; }
+	Sample<T> operator[](uint32_t idx) const &noexcept { return {reader_, samples_[idx]}; }
+	/** A temporary would return the sample before it is used. */
+	void operator[](uint32_t idx) const && = delete;
+	const apus_sample_info &info(uint32_t idx) const noexcept { return samples_[idx].info; }
+	/** The value in place, or NULL if it needs decoding. */
+	const T *image(uint32_t idx) const noexcept
+	{
+		return detail::image_of<T>(reader_, samples_[idx]);
+	}
+
+private:
+	void give_back() noexcept
+	{
+		if (count_ > 0)
+			apus_return(reader_, samples_, size());
+	}
+	void take_over(Samples &other) noexcept
+	{
+		reader_ = other.reader_;
+		count_ = std::exchange(other.count_, 0);
+		std::copy_n(other.samples_, size(), samples_);
+	}
+
+	apus_reader *reader_;
+	int count_; /* or a negative code */
+	apus_sample samples_[N];
+};
+
+/** The calls of a reader of `T`, without its ownership. */
+template <class T> class ReaderView
+{
+public:
+	explicit ReaderView(apus_reader *reader) noexcept : reader_(reader) {}
+
+	apus_reader *native() const noexcept { return reader_; }
+	apus_guid guid() const noexcept { return apus_reader_guid(reader_); }
+	const char *topic() const noexcept { return apus_reader_topic(reader_); }
+
+	/** Takes up to `N` samples. More may remain: call again until the range is empty. */
+	template <uint32_t N = 32>
+	[[nodiscard]] Samples<T, N> take(const apus_select *select = nullptr) const noexcept
+	{
+		return {reader_, [&](apus_sample *out, uint32_t max) {
+				return apus_take(reader_, out, max, select);
+			}};
+	}
+	template <uint32_t N = 32>
+	[[nodiscard]] Samples<T, N> read(const apus_select *select = nullptr) const noexcept
+	{
+		return {reader_, [&](apus_sample *out, uint32_t max) {
+				return apus_read(reader_, out, max, select);
+			}};
+	}
+	/** Takes one sample into the caller's memory. The code is APUS_EAGAIN if there is none. */
+	Status take_next(T &value_out, apus_sample_info &info_out,
+			 const apus_select *select = nullptr) const noexcept
+	{
+		const int count = apus_take_next(reader_, &value_out, &info_out, select);
+
+		return Status(count == 0 ? APUS_EAGAIN : count);
+	}
+	apus_instance lookup_instance(const T &key) const noexcept
+	{
+		return apus_reader_lookup_instance(reader_, &key);
+	}
+
+	Status wait(Duration timeout = forever) const noexcept
+	{
+		return Status(apus_reader_wait(reader_, timeout.ns()));
+	}
+	/** A descriptor that is readable while there may be samples, or a negative code. */
+	int fd() const noexcept { return apus_reader_fd(reader_); }
+	uint32_t matched() const noexcept { return apus_reader_matched(reader_); }
+	Status wait_matched(uint32_t count, Duration timeout) const noexcept
+	{
+		return Status(apus_reader_wait_matched(reader_, count, timeout.ns()));
+	}
+
+	/** `qos` is the whole QoS, not only what changes. */
+	Result<> set_qos(const Qos &qos) const
+	{
+		return detail::result_of(
+			apus_reader_set_qos(reader_, qos.for_reader().get(), nullptr));
+	}
+	/** Replaces the filter, and returns its generation. The default Filter removes it. */
+	Result<int64_t> set_filter(const Filter &filter) const
+	{
+		detail::FilterCall call(filter);
+		const int64_t generation = apus_reader_set_filter(
+			reader_, call.expression, call.parameters.data(), call.count, &call.error);
+
+		if (generation < 0)
+			return call.error_of(static_cast<int>(generation));
+		return generation;
+	}
+
+private:
+	apus_reader *reader_;
+};
+
+template <class T> class Reader : public detail::Owner<ReaderView<T>, apus_reader>
+{
+public:
+	using detail::Owner<ReaderView<T>, apus_reader>::Owner;
+	using Listener = ReaderListener<T>;
+
+	static Result<Reader> create(const Participant &participant, const std::string &topic,
+				     const Qos &qos = {}, const Filter &filter = {},
+				     const ReaderOptions &options = {})
+	{
+		return create_in<detail::DomainFactory>(participant, topic, qos, filter, options);
+	}
+	/** create() for any kind of parent. */
+	template <class Factory, class Parent>
+	static Result<Reader> create_in(const Parent &parent, const std::string &topic,
+					const Qos &qos, const Filter &filter,
+					const ReaderOptions &options)
+	{
+		const Qos::Native native_qos = qos.for_reader();
+		apus_endpoint_options native =
+			detail::endpoint_options<T>(topic, native_qos, options);
+		detail::FilterCall call(filter);
+		apus_reader *handle;
+
+		if (!native.type->plain_xcdr1 && !native.type->plain_xcdr2)
+			native.value_bytes = options.value_bytes;
+		native.filter_name = options.filter_name;
+		native.filter_class = options.filter_class;
+		native.filter_expression = call.expression;
+		native.filter_parameters = call.parameters.data();
+		native.filter_parameter_count = call.count;
+		native.filter_error = &call.error;
+		if (options.subscriber)
+			native.subscriber = options.subscriber->native();
+		if (int code = Factory::create_reader(parent.native(), &native, &handle))
+			return code == APUS_EFILTER ? call.error_of(code) : Factory::error_of(code);
+		return Reader(handle, Factory::parent(parent, options.subscriber),
+			      Factory::destroy);
+	}
+	Reader(const Participant &participant, const std::string &topic, const Qos &qos = {},
+	       const Filter &filter = {}, const ReaderOptions &options = {})
+	    : Reader(create(participant, topic, qos, filter, options).value())
+	{
+	}
+
+	/** Replaces the listener; an empty one removes it. One thread at a time. */
+	Result<> listen(Listener listener)
+	{
+		return this->replace_listener(std::move(listener), apus_reader_set_listener);
+	}
+};
+
+} // namespace apus
+
+#endif

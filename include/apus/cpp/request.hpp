@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Typed request and reply. <apus/request.h> has the thread rules and the error codes. */
+#ifndef APUS_CPP_REQUEST_HPP
+#define APUS_CPP_REQUEST_HPP
+
+#include <apus/cpp/reader.hpp>
+#include <apus/cpp/writer.hpp>
+#include <apus/request.h>
+
+namespace apus
+{
+
+/** A Status with the sequence number of the request concerned. */
+class RequestStatus : public Status
+{
+public:
+	constexpr explicit RequestStatus(int64_t result) noexcept
+	    : Status(result < 0 ? static_cast<int>(result) : 0), seq_(result)
+	{
+	}
+
+	/** Negative after a failure. */
+	constexpr int64_t seq() const noexcept { return seq_; }
+
+private:
+	int64_t seq_;
+};
+
+namespace detail
+{
+
+template <class Side, class Request, class Reply, class Handle>
+Result<Side> create_service(int (*create)(apus_participant *, const apus_service_options *,
+					  Handle **),
+			    const Participant &participant, const std::string &name,
+			    apus_service_options options)
+{
+	Handle *handle;
+
+	options.name = name.c_str();
+	options.request.type = type_of<Request>();
+	options.reply.type = type_of<Reply>();
+	if (int code = create(participant.native(), &options, &handle))
+		return Error(code);
+	return Side(handle, participant.share());
+}
+
+} // namespace detail
+
+template <class Request, class Reply>
+class Requester : public detail::Child<apus_requester, apus_requester_destroy>
+{
+public:
+	using Child::Child;
+
+	/** The name and the types in `options` are ignored. */
+	static Result<Requester> create(const Participant &participant, const std::string &name,
+					const apus_service_options &options = {})
+	{
+		return detail::create_service<Requester, Request, Reply>(
+			apus_requester_create, participant, name, options);
+	}
+	Requester(const Participant &participant, const std::string &name,
+		  const apus_service_options &options = {})
+	    : Requester(create(participant, name, options).value())
+	{
+	}
+
+	Status wait_replier(Duration timeout) const noexcept
+	{
+		return Status(apus_requester_wait_replier(native(), timeout.ns()));
+	}
+	/** Waits for a replier, sends the request and waits for its reply. */
+	Status call(const Request &request, Reply &reply_out, Duration timeout) const noexcept
+	{
+		return Status(apus_requester_call(native(), &request, &reply_out, timeout.ns()));
+	}
+	RequestStatus send(const Request &request) const noexcept
+	{
+		return RequestStatus(apus_requester_send(native(), &request));
+	}
+	/** Waits for the reply to request `seq`, or to any open request if `seq` is 0. */
+	RequestStatus receive(int64_t seq, Reply &reply_out, Duration timeout) const noexcept
+	{
+		return RequestStatus(
+			apus_requester_receive(native(), seq, &reply_out, timeout.ns()));
+	}
+	Status cancel(int64_t seq) const noexcept
+	{
+		return Status(apus_requester_cancel(native(), seq));
+	}
+
+	WriterView<Request> writer() const noexcept
+	{
+		return WriterView<Request>(apus_requester_writer(native()));
+	}
+	/** For conditions and descriptors. Do not take from it. */
+	ReaderView<Reply> reader() const noexcept
+	{
+		return ReaderView<Reply>(apus_requester_reader(native()));
+	}
+};
+
+template <class Request, class Reply>
+class Replier : public detail::Child<apus_replier, apus_replier_destroy>
+{
+public:
+	using Child::Child;
+
+	/** The name and the types in `options` are ignored. */
+	static Result<Replier> create(const Participant &participant, const std::string &name,
+				      const apus_service_options &options = {})
+	{
+		return detail::create_service<Replier, Request, Reply>(apus_replier_create,
+								       participant, name, options);
+	}
+	Replier(const Participant &participant, const std::string &name,
+		const apus_service_options &options = {})
+	    : Replier(create(participant, name, options).value())
+	{
+	}
+
+	Status receive(Request &request_out, apus_request_id &id_out,
+		       Duration timeout = forever) const noexcept
+	{
+		return Status(apus_replier_receive(native(), &request_out, &id_out, timeout.ns()));
+	}
+	/** Waits up to `timeout` if the requester's reader is not matched yet. */
+	Status send(const apus_request_id &id, const Reply &reply,
+		    Duration timeout = std::chrono::seconds(1)) const noexcept
+	{
+		return Status(apus_replier_send(native(), &id, &reply, timeout.ns()));
+	}
+	/** Receives one request and sends what `answer(request)` returns. Throws only what
+	 *  `answer` throws. */
+	template <class Answer> Status serve(Answer &&answer, Duration timeout = forever) const
+	{
+		Request request;
+		apus_request_id id;
+		const Status received = receive(request, id, timeout);
+
+		return received ? send(id, answer(std::as_const(request))) : received;
+	}
+
+	ReaderView<Request> reader() const noexcept
+	{
+		return ReaderView<Request>(apus_replier_reader(native()));
+	}
+	WriterView<Reply> writer() const noexcept
+	{
+		return WriterView<Reply>(apus_replier_writer(native()));
+	}
+};
+
+} // namespace apus
+
+#endif

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Typed writers and their loans. <apus/participant.h> documents the calls. */
+#ifndef APUS_CPP_WRITER_HPP
+#define APUS_CPP_WRITER_HPP
+
+#include <apus/cpp/listener.hpp>
+#include <apus/cpp/participant.hpp>
+
+namespace apus
+{
+
+/** A sample to fill in place. It goes back to its writer unless it is written, and must end
+ *  before the writer. */
+template <class T> class Loan
+{
+public:
+	explicit Loan(apus_writer *writer) noexcept
+	    : writer_(writer), code_(apus_loan(writer, &sample_))
+	{
+	}
+	Loan(Loan &&other) noexcept
+	    : writer_(other.writer_), sample_(std::exchange(other.sample_, nullptr)),
+	      code_(other.code_)
+	{
+	}
+	Loan &operator=(Loan &&other) noexcept
+	{
+		Loan old(std::move(other));
+
+		std::swap(writer_, old.writer_);
+		std::swap(sample_, old.sample_);
+		std::swap(code_, old.code_);
+		return *this;
+	}
+	~Loan()
+	{
+		if (sample_)
+			apus_discard_loan(writer_, sample_);
+	}
+
+	/** Whether it holds a sample. If it never did, status() says why. */
+	explicit operator bool() const noexcept { return sample_ != nullptr; }
+	Status status() const noexcept { return Status(code_); }
+	T &operator*() const noexcept { return *static_cast<T *>(sample_); }
+	T *operator->() const noexcept { return static_cast<T *>(sample_); }
+
+	/** Writes the sample and ends the loan. After a failure the loan goes on. */
+	Status write() noexcept
+	{
+		const Status written(code_ < 0 ? code_ : apus_write_loaned(writer_, sample_));
+
+		if (written)
+			sample_ = nullptr;
+		return written;
+	}
+
+private:
+	apus_writer *writer_;
+	void *sample_ = nullptr;
+	int code_;
+};
+
+/** The calls of a writer of `T`, without its ownership. */
+template <class T> class WriterView
+{
+public:
+	explicit WriterView(apus_writer *writer) noexcept : writer_(writer) {}
+
+	apus_writer *native() const noexcept { return writer_; }
+	apus_guid guid() const noexcept { return apus_writer_guid(writer_); }
+	const char *topic() const noexcept { return apus_writer_topic(writer_); }
+
+	Status write(const T &sample) const noexcept
+	{
+		return Status(apus_write(writer_, &sample));
+	}
+	Status write(const T &sample,
+		     std::chrono::system_clock::time_point source_time) const noexcept
+	{
+		return Status(apus_write_as(writer_, &sample, APUS_ALIVE,
+					    Duration(source_time.time_since_epoch()).ns()));
+	}
+	/** The code is the number written, which is below `count` if a later sample was refused. */
+	Status write_many(const T *samples, uint32_t count) const noexcept
+	{
+		return Status(apus_write_many(writer_, samples, count));
+	}
+	Status dispose(const T &key) const noexcept { return Status(apus_dispose(writer_, &key)); }
+	Status unregister(const T &key) const noexcept
+	{
+		return Status(apus_unregister(writer_, &key));
+	}
+	/** Needs WriterOptions::loans. */
+	[[nodiscard]] Loan<T> loan() const noexcept { return Loan<T>(writer_); }
+	Status flush() const noexcept { return Status(apus_writer_flush(writer_)); }
+	Status assert_liveliness() const noexcept
+	{
+		return Status(apus_writer_assert_liveliness(writer_));
+	}
+
+	uint32_t matched() const noexcept { return apus_writer_matched(writer_); }
+	Status wait_matched(uint32_t count, Duration timeout) const noexcept
+	{
+		return Status(apus_writer_wait_matched(writer_, count, timeout.ns()));
+	}
+	Status wait_acked(Duration timeout) const noexcept
+	{
+		return Status(apus_writer_wait_acked(writer_, timeout.ns()));
+	}
+
+	/** `qos` is the whole QoS, not only what changes. */
+	Result<> set_qos(const Qos &qos) const
+	{
+		return detail::result_of(
+			apus_writer_set_qos(writer_, qos.for_writer().get(), nullptr));
+	}
+	Result<> set_strength(int32_t strength) const
+	{
+		return detail::result_of(apus_writer_set_strength(writer_, strength));
+	}
+	Result<> set_rate_limit(uint64_t bytes_per_second) const
+	{
+		return detail::result_of(apus_writer_set_rate_limit(writer_, bytes_per_second));
+	}
+
+private:
+	apus_writer *writer_;
+};
+
+template <class T> class Writer : public detail::Owner<WriterView<T>, apus_writer>
+{
+public:
+	using detail::Owner<WriterView<T>, apus_writer>::Owner;
+	using Listener = WriterListener;
+
+	static Result<Writer> create(const Participant &participant, const std::string &topic,
+				     const Qos &qos = {}, const WriterOptions &options = {})
+	{
+		return create_in<detail::DomainFactory>(participant, topic, qos, options);
+	}
+	/** create() for any kind of parent. */
+	template <class Factory, class Parent>
+	static Result<Writer> create_in(const Parent &parent, const std::string &topic,
+					const Qos &qos, const WriterOptions &options)
+	{
+		const Qos::Native native_qos = qos.for_writer();
+		apus_endpoint_options native =
+			detail::endpoint_options<T>(topic, native_qos, options);
+		apus_writer *handle;
+
+		native.loans = options.loans;
+		if (options.publisher)
+			native.publisher = options.publisher->native();
+		if (int code = Factory::create_writer(parent.native(), &native, &handle))
+			return Factory::error_of(code);
+		return Writer(handle, Factory::parent(parent, options.publisher), Factory::destroy);
+	}
+	Writer(const Participant &participant, const std::string &topic, const Qos &qos = {},
+	       const WriterOptions &options = {})
+	    : Writer(create(participant, topic, qos, options).value())
+	{
+	}
+
+	/** Replaces the listener; an empty one removes it. One thread at a time. */
+	Result<> listen(Listener listener)
+	{
+		return this->replace_listener(std::move(listener), apus_writer_set_listener);
+	}
+};
+
+} // namespace apus
+
+#endif

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+# <apus/apus.hpp>, with and without exceptions.
+if not have_idl
+  subdir_done()
+endif
+foreach name, flags : {'wrappers': [], 'wrappers_no_exceptions': ['-fno-exceptions', '-fno-rtti']}
+  test('cpp-' + name, executable('test_' + name, 'test_wrappers.cc', apus_idl.process('types.idl'),
+    '../compat/v0.1/fleet.c', cpp_args: flags + ['-Wshadow', '-Wconversion'], include_directories: root,
+    override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
+endforeach
