@@ -198,7 +198,7 @@ int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_wr
 /** api/writer.c: returns a slot for a loan, APUS_EAGAIN or APUS_ENOMEM. Needs the worker lock. */
 int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
 /** api/loan.c: completes the payload around a loaned sample. Returns its slot, which is no longer on
- *  loan, or an error. Needs the worker lock. */
+ *  loan, or an error; APUS_ENOTSUP if the sample must be copied. Needs the worker lock. */
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
 /** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
  *  of responsive readers. No lock held. */

@@ -2,12 +2,17 @@
 /*
  * Samples that the application fills where they will be read (include/apus/participant.h).
  *
- * A loan is a slot of the writer's cache that is in no list, and is found by the address of the sample. The cache has slots for all loans
- * beside its own, so that loans never stand in the way of apus_write().
+ * A loan is a slot of the writer's cache that is in no list, and is found by the address of the sample.
+ * That sample is either in the slot, or the application's own with sequences that point into the slot.
+ * The cache has slots for all loans beside its own, so that loans never stand in the way of apus_write().
  */
 #include "base/error.h"
 #include "dataplane/api/entity.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/in_place.h"
+
+_Static_assert(sizeof(struct apus_wire_holes) <= sizeof(((struct apus_dp_buffer *)0)->user),
+	       "a loaned buffer describes its own holes");
 
 static int fail_no_loan(const struct apus_writer *w)
 {
@@ -18,6 +23,37 @@ static int fail_no_loan(const struct apus_writer *w)
 static uint32_t plain_bytes(const struct apus_writer *w)
 {
 	return APUS_WIRE_ENCAP_BYTES + apus_wire_padded(w->type->size_bytes);
+}
+
+static bool is_plain(const struct apus_writer *w)
+{
+	return apus_wire_says_plain(w->type, w->representation == APUS_XCDR2);
+}
+
+static uint32_t room_of(const struct apus_dp_cache *c, uint32_t slot)
+{
+	const uint32_t room = c->entries[slot].room_bytes;
+
+	return room < c->limits.payload_bytes_max ? room : c->limits.payload_bytes_max;
+}
+
+static int finish_sequences(struct apus_writer *w, const void *sample, uint32_t slot,
+			    uint32_t *payload_bytes_out)
+{
+	struct apus_dp_cache *c = &w->dp->cache;
+	uint8_t *payload = c->entries[slot].payload;
+	struct apus_wire_holes holes;
+	int rc;
+
+	memcpy(&holes, apus_dp_buffer_of(payload)->user, sizeof(holes));
+	rc = apus_wire_encode_around(w->type, sample, w->representation, payload, room_of(c, slot),
+				     holes);
+	if (rc < 0) {
+		apus_dp_cache_begin_loan(c, slot, sample);
+		return APUS_ENOTSUP;
+	}
+	*payload_bytes_out = (uint32_t)rc;
+	return (int)slot;
 }
 
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out)
@@ -31,6 +67,8 @@ int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *pay
 
 	if (slot == APUS_SHM_NO_SLOT)
 		return fail_no_loan(w);
+	if (!is_plain(w))
+		return finish_sequences(w, sample, slot, payload_bytes_out);
 	payload = w->dp->cache.entries[slot].payload;
 	memcpy(payload, header, sizeof(header));
 	if (pad)
@@ -39,9 +77,9 @@ int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *pay
 	return (int)slot;
 }
 
-static int lend(struct apus_writer *w, void **sample_out)
+/* Returns a slot for one more loan, or an error. */
+static int acquire(struct apus_writer *w, uint32_t payload_bytes)
 {
-	struct apus_dp_cache *c = &w->dp->cache;
 	int slot;
 
 	if (w->loan_count == w->loan_max)
@@ -49,13 +87,20 @@ static int lend(struct apus_writer *w, void **sample_out)
 			APUS_ELIMIT,
 			"writer \"%s\": all %u loans are out; write or discard one, or raise `loans` in the endpoint options",
 			w->topic, w->loan_max);
-	slot = apus_dp_acquire_slot(w, plain_bytes(w));
+	slot = apus_dp_acquire_slot(w, payload_bytes);
+	if (slot == APUS_EAGAIN)
+		return apus_fail(APUS_ELIMIT,
+				 "writer \"%s\": unacknowledged samples hold all memory", w->topic);
+	return slot;
+}
+
+static int lend(struct apus_writer *w, void **sample_out)
+{
+	struct apus_dp_cache *c = &w->dp->cache;
+	const int slot = acquire(w, plain_bytes(w));
+
 	if (slot < 0)
-		return slot == APUS_EAGAIN
-			       ? apus_fail(APUS_ELIMIT,
-					   "writer \"%s\": unacknowledged samples hold all memory",
-					   w->topic)
-			       : slot;
+		return slot;
 	w->loan_count++;
 	*sample_out = c->entries[slot].payload + APUS_WIRE_ENCAP_BYTES;
 	apus_dp_cache_begin_loan(c, (uint32_t)slot, *sample_out);
@@ -70,10 +115,87 @@ int apus_loan(struct apus_writer *writer, void **sample_out)
 		return APUS_EINVAL;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	if (!apus_wire_says_plain(writer->type, writer->representation == APUS_XCDR2))
-		return APUS_ENOTSUP;
+	if (!is_plain(writer))
+		return apus_fail(
+			APUS_ENOTSUP,
+			"writer \"%s\": the type has no fixed layout; see apus_loan_sequences()",
+			writer->topic);
 	apus_dp_writer_turn(writer);
 	rc = lend(writer, sample_out);
+	apus_dp_worker_end_turn(writer->worker);
+	return rc;
+}
+
+static int fail_layout(const struct apus_writer *w, int rc)
+{
+	const char *cause =
+		rc == APUS_EINVAL ? "a sequence to loan is empty, listed twice or not in the sample"
+		: rc == APUS_ENOTSUP
+			? "the elements of a sequence cannot be filled in place in this representation"
+		: rc == APUS_ELIMIT
+			? "the sample is larger than max_sample_bytes"
+			: "a string, sequence or bitmask of the sample exceeds its bound or is malformed";
+
+	return apus_fail(rc, "writer \"%s\": %s", w->topic, cause);
+}
+
+static int lend_sequences(struct apus_writer *w, void *sample,
+			  struct apus_sequence *const *sequences, uint32_t count)
+{
+	struct apus_dp_cache *c = &w->dp->cache;
+	const uint64_t bound = apus_wire_payload_bound(w->type, sample);
+	const uint32_t max = c->limits.payload_bytes_max;
+	/* The bound is at most about ten times the size. */
+	const int slot = bound / 16 > max ? fail_layout(w, APUS_ELIMIT)
+					  : acquire(w, bound < max ? (uint32_t)bound : max);
+	struct apus_wire_holes holes;
+	int rc;
+
+	if (slot < 0)
+		return slot;
+	rc = apus_wire_encode_holes(w->type, sample, w->representation, sequences, count,
+				    c->entries[slot].payload, room_of(c, (uint32_t)slot), &holes);
+	if (rc != 0) {
+		apus_dp_cache_abandon(c, (uint32_t)slot);
+		return fail_layout(w, rc);
+	}
+	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &holes, sizeof(holes));
+	apus_dp_cache_begin_loan(c, (uint32_t)slot, sample);
+	w->loan_count++;
+	return 0;
+}
+
+static void detach(struct apus_sequence *const *sequences, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		*sequences[i] = (struct apus_sequence){.length = sequences[i]->length};
+}
+
+int apus_loan_sequences(struct apus_writer *writer, void *sample,
+			struct apus_sequence *const *sequences, uint32_t count)
+{
+	uint32_t earlier;
+	int rc;
+
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (!sample || !sequences || count == 0 || count > APUS_WIRE_HOLES_MAX)
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": a loan needs a sample and 1 to %d of its sequences",
+			writer->topic, APUS_WIRE_HOLES_MAX);
+	apus_dp_writer_turn(writer);
+	earlier = apus_dp_cache_end_loan(&writer->dp->cache, sample);
+	if (earlier != APUS_SHM_NO_SLOT) {
+		apus_dp_cache_begin_loan(&writer->dp->cache, earlier, sample);
+		rc = apus_fail(APUS_EINVAL, "writer \"%s\": the sample has a loan already",
+			       writer->topic);
+	} else {
+		detach(sequences, count);
+		rc = lend_sequences(writer, sample, sequences, count);
+		if (rc != 0)
+			detach(sequences, count);
+	}
 	apus_dp_worker_end_turn(writer->worker);
 	return rc;
 }

@@ -457,10 +457,17 @@ static APUS_NOINLINE int write_any(struct apus_writer *w, struct source src,
 
 int apus_write_loaned(struct apus_writer *writer, void *sample)
 {
+	int rc;
+
 	if (!sample)
 		return fail_no_sample(writer);
-	return write_any(writer, (struct source){.sample = sample, .is_loan = true},
-			 &(struct apus_dp_write){.source = {INT64_MIN}});
+	rc = write_any(writer, (struct source){.sample = sample, .is_loan = true},
+		       &(struct apus_dp_write){.source = {INT64_MIN}});
+	if (rc != APUS_ENOTSUP)
+		return rc;
+	/* The loaned elements no longer lie where the sample needs them. */
+	rc = apus_write(writer, sample);
+	return rc == 0 ? apus_discard_loan(writer, sample) : rc;
 }
 
 static int write_kind(struct apus_writer *w, const void *sample, enum apus_change kind,

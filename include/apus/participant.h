@@ -198,6 +198,18 @@ APUS_API int apus_write_related(struct apus_writer *writer, const void *sample,
  */
 APUS_API int apus_loan(struct apus_writer *writer, void **sample_out);
 /**
+ * Loans the room for the elements of 1 to 8 sequences of the caller's own `sample`, such as the pixels
+ * of an image. Set all other members and each sequence's `length` first. The call overwrites each `data`
+ * with a pointer into the payload. Fill the elements, then pass `sample` to apus_write_loaned() or
+ * apus_discard_loan(), after which those pointers are invalid. Members may change meanwhile, and a
+ * loaned sequence may shrink but not grow. If a change moves loaned elements, the write copies them.
+ * Any thread. Returns 0; APUS_EINVAL if a sequence is empty or not in the sample, or the sample has a loan;
+ * APUS_ENOTSUP unless the elements are numbers or unpadded structs of numbers, and aligned in the payload;
+ * APUS_ELIMIT (`loans`, max_sample_bytes), APUS_EENCODING, APUS_ENOMEM or APUS_ECLOSED.
+ */
+APUS_API int apus_loan_sequences(struct apus_writer *writer, void *sample,
+				 struct apus_sequence *const *sequences, uint32_t count);
+/**
  * Writes a loaned sample and ends the loan. Shared-memory readers may use it in place (shm.lend).
  * Returns as apus_write(), and APUS_EINVAL if it is not lent. Refused, the sample stays lent.
  */

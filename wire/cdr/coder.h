@@ -20,7 +20,8 @@ struct apus_wire_encoder {
 	uint8_t align_max;
 	bool xcdr2;
 	bool swap;
-	bool key_only; /* see encode_key_struct() */
+	bool key_only;                       /* see encode_key_struct() */
+	struct apus_wire_in_place *in_place; /* NULL unless there are holes; see in_place.h */
 };
 
 /** A payload being read, and the memory for what does not fit into the sample itself. */

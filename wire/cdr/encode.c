@@ -6,8 +6,17 @@
  * the type's bounds, so nothing that a peer must refuse ever leaves. Padding is written as zeros:
  * no memory contents leak onto the wire.
  */
+#include "wire/cdr/in_place.h"
 #include "wire/cdr/program.h"
 #include <limits.h>
+
+/* The state of either pass of in_place.h. */
+struct apus_wire_in_place {
+	struct apus_sequence *const *sequences; /* NULL in the second pass */
+	struct apus_wire_holes holes;
+	uint32_t passed; /* holes behind the position */
+	size_t end;      /* of the buffer; the encoder's own end is the next hole */
+};
 
 static int encode_value(struct apus_wire_encoder *e, const struct apus_type *type,
 			const void *value, int depth);
@@ -145,6 +154,54 @@ static int write_elements(struct apus_wire_encoder *e, const struct apus_type *e
 	return rc;
 }
 
+static bool is_hole(const struct apus_wire_encoder *e, const struct apus_sequence *sequence)
+{
+	const struct apus_wire_in_place *p = e->in_place;
+
+	if (p->passed == p->holes.count)
+		return false;
+	for (uint32_t i = 0; p->sequences && i < p->holes.count; i++)
+		if (p->sequences[i] == sequence)
+			return true;
+	return !p->sequences && sequence->data == e->base + p->holes.offset_bytes[p->passed];
+}
+
+static void stop_at_next_hole(struct apus_wire_encoder *e)
+{
+	const struct apus_wire_in_place *p = e->in_place;
+
+	e->end = p->sequences || p->passed == p->holes.count ? p->end
+							     : p->holes.offset_bytes[p->passed];
+}
+
+/* Steps over the elements of a sequence. */
+static int pass_hole(struct apus_wire_encoder *e, const struct apus_type *element,
+		     const struct apus_sequence *sequence)
+{
+	struct apus_wire_in_place *p = e->in_place;
+	size_t align = 1;
+
+	if (apus_wire_plain_bytes(element, e->xcdr2 ? APUS_XCDR2 : APUS_XCDR1, &align) !=
+	    element->size_bytes)
+		return APUS_ENOTSUP;
+	if (apus_wire_write_align(e, align))
+		return APUS_ELIMIT;
+	for (uint32_t i = 0; p->sequences && i < p->holes.count; i++)
+		if (p->sequences[i] == sequence) {
+			p->sequences[i]->data = e->base + e->pos;
+			p->holes.offset_bytes[p->passed] = (uint32_t)e->pos;
+		}
+	if (sequence->data != e->base + e->pos ||
+	    !apus_wire_is_aligned(sequence->data, element->align_bytes))
+		return APUS_ENOTSUP;
+	p->passed++;
+	stop_at_next_hole(e);
+	if (sequence->length > (e->end - e->pos) / element->size_bytes)
+		return APUS_ELIMIT;
+	e->pos += (size_t)sequence->length * element->size_bytes;
+	return 0;
+}
+
 /* ARRAY and SEQUENCE: [DHEADER] [length] elements. */
 static int encode_collection(struct apus_wire_encoder *e, const struct apus_type *type,
 			     const void *value, int depth)
@@ -154,10 +211,11 @@ static int encode_collection(struct apus_wire_encoder *e, const struct apus_type
 	const bool is_sequence = type->kind == APUS_KIND_SEQUENCE;
 	uint32_t count = is_sequence ? sequence->length : type->bound;
 	const void *data = is_sequence ? sequence->data : value;
+	const bool in_place = e->in_place && is_sequence && count && is_hole(e, sequence);
 	size_t start;
 	int rc;
 
-	if (is_sequence && ((type->bound && count > type->bound) || (count && !data)))
+	if (is_sequence && ((type->bound && count > type->bound) || (count && !data && !in_place)))
 		return APUS_EENCODING;
 	if (dheader) {
 		rc = apus_wire_write_u32(e, 0);
@@ -171,9 +229,10 @@ static int encode_collection(struct apus_wire_encoder *e, const struct apus_type
 			return rc;
 	}
 	if (apus_type_is_wstring(type))
-		return count % 2 ? APUS_EENCODING
-				 : write_scalars(e, &apus_type_uint16, data, count / 2);
-	rc = write_elements(e, type->element, data, count, depth);
+		return count % 2 || in_place ? APUS_EENCODING
+					     : write_scalars(e, &apus_type_uint16, data, count / 2);
+	rc = in_place ? pass_hole(e, type->element, sequence)
+		      : write_elements(e, type->element, data, count, depth);
 	if (!rc && dheader)
 		apus_wire_store_u32(e, start - 4, (uint32_t)(e->pos - start));
 	return rc;
@@ -261,6 +320,9 @@ static int extend_header(struct apus_wire_encoder *e, size_t start, uint32_t id,
 {
 	size_t bytes = e->pos - start;
 
+	if (e->in_place && e->in_place->passed &&
+	    e->in_place->holes.offset_bytes[e->in_place->passed - 1] >= start)
+		return APUS_ENOTSUP;
 	if (e->end - e->pos < 8)
 		return APUS_ELIMIT;
 	memmove(e->base + start + 8, e->base + start, bytes);
@@ -549,6 +611,46 @@ int apus_wire_cdr_encode(const struct apus_type *type, const void *sample, int r
 			 bool key_only, bool big_endian, void *out, size_t out_bytes)
 {
 	return encode(type, sample, representation, key_only, big_endian, false, out, out_bytes);
+}
+
+static int encode_in_place(const struct apus_type *type, const void *sample, bool xcdr2,
+			   uint8_t *out, struct apus_wire_in_place *p)
+{
+	struct apus_wire_encoder e = {.base = out + APUS_WIRE_ENCAP_BYTES,
+				      .xcdr2 = xcdr2,
+				      .align_max = xcdr2 ? 4 : 8,
+				      .in_place = p};
+	size_t body;
+	int rc;
+
+	stop_at_next_hole(&e);
+	rc = encode_value(&e, type, sample, 0);
+	body = e.pos;
+	if (rc == 0)
+		rc = apus_wire_write_align(&e, 4);
+	write_encapsulation(out, type, xcdr2, false, (unsigned int)(e.pos - body));
+	return rc ? rc : (int)(APUS_WIRE_ENCAP_BYTES + e.pos);
+}
+
+int apus_wire_encode_holes(const struct apus_type *type, const void *sample, int representation,
+			   struct apus_sequence *const *sequences, uint32_t count, void *out,
+			   size_t out_bytes, struct apus_wire_holes *holes_out)
+{
+	struct apus_wire_in_place p = {.sequences = sequences,
+				       .holes.count = count,
+				       .end = out_bytes - APUS_WIRE_ENCAP_BYTES};
+	const int rc = encode_in_place(type, sample, representation == APUS_XCDR2, out, &p);
+
+	*holes_out = p.holes;
+	return rc < 0 ? rc : p.passed == count ? 0 : APUS_EINVAL;
+}
+
+int apus_wire_encode_around(const struct apus_type *type, const void *sample, int representation,
+			    void *out, size_t out_bytes, struct apus_wire_holes holes)
+{
+	struct apus_wire_in_place p = {.holes = holes, .end = out_bytes - APUS_WIRE_ENCAP_BYTES};
+
+	return encode_in_place(type, sample, representation == APUS_XCDR2, out, &p);
 }
 
 int apus_wire_cdr_encode_key(const struct apus_type *type, const void *sample, uint8_t *out,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An upper bound of the bytes of one sample's payload, for choosing a buffer before encoding. */
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/in_place.h"
 
 #include <string.h>
 
@@ -25,9 +26,10 @@ static uint64_t elements_bound(const struct apus_type *element, const uint8_t *d
 {
 	uint64_t bytes = 2 * (uint64_t)LENGTH_BYTES + PADDING_BYTES;
 
-	if (apus_wire_scalar_bytes(element) || (element->plain_xcdr1 && element->plain_xcdr2))
+	if (!data || apus_wire_scalar_bytes(element) ||
+	    (element->plain_xcdr1 && element->plain_xcdr2))
 		return bytes + (uint64_t)count * element->size_bytes;
-	for (uint32_t i = 0; data && i < count && bytes <= UINT32_MAX; i++)
+	for (uint32_t i = 0; i < count && bytes <= UINT32_MAX; i++)
 		bytes += value_bound(element, data + (size_t)i * element->size_bytes, depth + 1);
 	return bytes;
 }
@@ -67,4 +69,17 @@ static uint64_t value_bound(const struct apus_type *type, const void *value, int
 uint64_t apus_wire_payload_bound(const struct apus_type *type, const void *sample)
 {
 	return APUS_WIRE_ENCAP_BYTES + value_bound(type, sample, 0) + 3;
+}
+
+bool apus_wire_has_sequence(const struct apus_type *type)
+{
+	if (type->kind == APUS_KIND_ARRAY)
+		return apus_wire_has_sequence(type->element);
+	for (uint32_t i = 0; i < type->member_count; i++) {
+		const struct apus_member *m = &type->members[i];
+
+		if (!m->optional && !m->external && apus_wire_has_sequence(m->type))
+			return true;
+	}
+	return type->kind == APUS_KIND_SEQUENCE;
 }

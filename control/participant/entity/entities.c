@@ -17,6 +17,7 @@
 #include "dataplane/core/keyplan.h"
 #include "dataplane/core/rate_limit.h"
 #include "wire/discovery/form.h"
+#include "wire/cdr/in_place.h"
 
 #include <apus/filter_class.h>
 #include <apus/raw.h>
@@ -403,11 +404,11 @@ static int create_writer(struct apus_participant *participant,
 		rc = apus_ctl_check_data(options->topic, data);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, true, &qos);
-	if (rc == 0 && options->loans &&
+	if (rc == 0 && options->loans && !apus_wire_has_sequence(options->type) &&
 	    !apus_wire_says_plain(options->type, representation_of(&qos) == APUS_XCDR2))
 		rc = apus_fail(
 			APUS_ENOTSUP,
-			"writer \"%s\": loans need a type whose memory layout is its wire format",
+			"writer \"%s\": loans need a type with a sequence, or one whose memory layout is its wire format",
 			options->topic);
 	if (rc == 0)
 		rc = check_room(participant, options, &qos, true);
