@@ -218,6 +218,7 @@ def test_refusals(rig):
             (("record", "-o", "b.mcap", "--compression", "zip"), 2, "lz4, zstd or none"),
             (("record", "-o", "b.mcap", "--split-size", "1X"), 2, "not a size"),
             (("record", "-o", "b.mcap", "--filter", "x >"), 2, "position"),
+            (("record", "-o", "b.mcap", "--filter", "price = = 3"), 2, "is expected"),
             (("info", "a.mcap"), 3, "not an MCAP file"),
             (("replay", "missing.mcap"), 3, "No such file"),
             (("replay", "a.mcap", "--rate", 0), 2, "--fast"),

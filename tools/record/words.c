@@ -2,6 +2,8 @@
 /* Option values that several commands share; see words.h. */
 #include "tools/record/words.h"
 
+#include <string.h>
+
 #include "tools/apus/endpoint.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
@@ -33,16 +35,18 @@ int read_max_sample(const char *text, uint32_t *bytes_out)
 
 int check_filter_syntax(const char *filter, const struct option_list *parameters)
 {
-	struct apus_filter_error error;
+	struct apus_filter_error error, other;
 
 	if (!filter)
 		return parameters->count
 			       ? complain("--param %s: there is no --filter", parameters->items[0])
 			       : EXIT_DONE;
-	/* An unexpected end is the one fault that does not depend on the type. */
+	/* A fault that two unrelated types report in the same words does not depend on the type. */
 	if (apus_filter_check(&apus_shape_type, filter, parameters->items, parameters->count,
 			      &error) == APUS_EFILTER &&
-	    error.length == 0)
+	    apus_filter_check(&apus_blob_type, filter, parameters->items, parameters->count,
+			      &other) == APUS_EFILTER &&
+	    strcmp(error.reason, other.reason) == 0)
 		return endpoint_complain_filter(filter, &error);
 	return EXIT_DONE;
 }
