@@ -274,6 +274,42 @@ static void loans_return_themselves_without_allocating()
 	CHECK(allocations == before);
 }
 
+static void a_last_value_reader_follows_its_filter()
+{
+	const Participant participant = join();
+	apus::ReaderOptions options;
+
+	options.last_value = true;
+
+	const Writer<test_Tick> writer(participant, "Last");
+	const Reader<test_Tick> reader(participant, "Last", Qos().reliable(), Filter("size > 5"),
+				       options);
+
+	CHECK(writer.wait_matched(1, patience) && writer.write({1, 3}) &&
+	      writer.wait_acked(patience));
+	CHECK(reader.take().empty() && reader.set_filter({}) && reader.wait(patience));
+	CHECK(reader.take().size() == 1);
+}
+
+static void a_sequence_is_filled_in_place()
+{
+	Pair<apus_blob> pair({}, {/* loans */ 1});
+	apus_blob blob = {1, {100000, 0, nullptr}};
+
+	CHECK(pair.writer.loan(blob, {&blob.data}));
+
+	auto loan = pair.writer.loan(blob, {&blob.data});
+
+	CHECK(loan);
+	std::memset(loan->data.data, 7, blob.data.length);
+	CHECK(loan.write() && pair.reader.wait(patience));
+
+	const auto samples = pair.reader.take();
+
+	CHECK(samples.size() == 1 && samples[0]->data.length == 100000);
+	CHECK(static_cast<const uint8_t *>(samples[0]->data.data)[99999] == 7);
+}
+
 static void code_of_release_0_1_works()
 {
 	Pair<fleet_Tick> pair(Filter("size > %0", 5));
@@ -388,6 +424,8 @@ int main()
 	filter_parameters_keep_their_values();
 	samples_have_values_and_states();
 	loans_return_themselves_without_allocating();
+	a_last_value_reader_follows_its_filter();
+	a_sequence_is_filled_in_place();
 	code_of_release_0_1_works();
 	assignment_deletes_the_old_entity();
 	a_listener_follows_a_move_and_can_remove_itself();

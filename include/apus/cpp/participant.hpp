@@ -241,6 +241,8 @@ struct ReaderOptions {
 	const Subscriber *subscriber = nullptr;
 	const char *filter_name = nullptr;
 	const char *filter_class = nullptr;
+	/** As apus_reader_create_last_value(). */
+	bool last_value = false;
 };
 
 namespace detail
@@ -249,8 +251,14 @@ namespace detail
 /** Creates endpoints in a participant. <apus/cpp/ros.hpp> has a class like it for a node. */
 struct DomainFactory {
 	static constexpr auto create_writer = apus_writer_create;
-	static constexpr auto create_reader = apus_reader_create;
 
+	static int create_reader(apus_participant *participant,
+				 const apus_endpoint_options *options, bool is_last_value,
+				 apus_reader **reader_out)
+	{
+		return (is_last_value ? apus_reader_create_last_value
+				      : apus_reader_create)(participant, options, reader_out);
+	}
 	static void destroy(apus_writer *writer, void *) { apus_writer_destroy(writer); }
 	static void destroy(apus_reader *reader, void *) { apus_reader_destroy(reader); }
 	static Error error_of(int code) { return Error(code); }

@@ -87,29 +87,31 @@ public:
 	class Iterator
 	{
 	public:
-		Iterator(apus_reader *reader, const apus_sample *at) noexcept
-		    : reader_(reader), at_(at)
+		Iterator(const Samples &samples, uint32_t idx) noexcept
+		    : samples_(&samples), idx_(idx)
 		{
 		}
 
-		Sample<T> operator*() const noexcept { return {reader_, *at_}; }
+		Sample<T> operator*() const noexcept { return (*samples_)[idx_]; }
 		Iterator &operator++() noexcept
 		{
-			++at_;
+			++idx_;
 			return *this;
 		}
-		bool operator==(const Iterator &other) const noexcept { return at_ == other.at_; }
-		bool operator!=(const Iterator &other) const noexcept { return at_ != other.at_; }
+		bool operator==(const Iterator &other) const noexcept { return idx_ == other.idx_; }
+		bool operator!=(const Iterator &other) const noexcept { return idx_ != other.idx_; }
 
 	private:
-		apus_reader *reader_;
-		const apus_sample *at_;
+		const Samples *samples_;
+		uint32_t idx_;
 	};
 
 	/** `lend(samples_out, max)` is a C call such as apus_take() or apus_take_where(). */
 	template <class Lend> Samples(apus_reader *reader, Lend lend) noexcept : reader_(reader)
 	{
 		count_ = lend(samples_, N);
+		if (count_ > static_cast<int>(N))
+			__builtin_unreachable(); /* lets the compiler drop the loop of take<1>() */
 	}
 	Samples(Samples &&other) noexcept { take_over(other); }
 	Samples &operator=(Samples &&other) noexcept
@@ -126,8 +128,8 @@ public:
 	Status status() const noexcept { return Status(count_); }
 	uint32_t size() const noexcept { return count_ > 0 ? static_cast<uint32_t>(count_) : 0; }
 	bool empty() const noexcept { return count_ <= 0; }
-	Iterator begin() const noexcept { return {reader_, samples_}; }
-	Iterator end() const noexcept { return {reader_, samples_ + size()}; }
+	Iterator begin() const noexcept { return {*this, 0}; }
+	Iterator end() const noexcept { return {*this, size()}; }
 	Sample<T> operator[](uint32_t idx) const &noexcept { return {reader_, samples_[idx]}; }
 	/** A temporary would return the sample before it is used. */
 	void operator[](uint32_t idx) const && = delete;
@@ -262,7 +264,8 @@ public:
 		native.filter_error = &call.error;
 		if (options.subscriber)
 			native.subscriber = options.subscriber->native();
-		if (int code = Factory::create_reader(parent.native(), &native, &handle))
+		if (int code = Factory::create_reader(parent.native(), &native, options.last_value,
+						      &handle))
 			return code == APUS_EFILTER ? call.error_of(code) : Factory::error_of(code);
 		return Reader(handle, Factory::parent(parent, options.subscriber),
 			      Factory::destroy);

@@ -18,6 +18,14 @@ public:
 	    : writer_(writer), code_(apus_loan(writer, &sample_))
 	{
 	}
+	Loan(apus_writer *writer, T &sample,
+	     std::initializer_list<apus_sequence *> sequences) noexcept
+	    : writer_(writer), code_(apus_loan_sequences(writer, &sample, sequences.begin(),
+							 static_cast<uint32_t>(sequences.size())))
+	{
+		if (code_ == 0)
+			sample_ = &sample;
+	}
 	Loan(Loan &&other) noexcept
 	    : writer_(other.writer_), sample_(std::exchange(other.sample_, nullptr)),
 	      code_(other.code_)
@@ -92,6 +100,12 @@ public:
 	}
 	/** Needs WriterOptions::loans. */
 	[[nodiscard]] Loan<T> loan() const noexcept { return Loan<T>(writer_); }
+	/** Points sequences of `sample` into the payload, as apus_loan_sequences(). */
+	[[nodiscard]] Loan<T> loan(T &sample,
+				   std::initializer_list<apus_sequence *> sequences) const noexcept
+	{
+		return {writer_, sample, sequences};
+	}
 	Status flush() const noexcept { return Status(apus_writer_flush(writer_)); }
 	Status assert_liveliness() const noexcept
 	{
@@ -117,6 +131,10 @@ public:
 	Result<> set_strength(int32_t strength) const
 	{
 		return detail::result_of(apus_writer_set_strength(writer_, strength));
+	}
+	Result<> set_demote_after(Duration silence) const
+	{
+		return detail::result_of(apus_writer_set_demote_after(writer_, silence.ns()));
 	}
 	Result<> set_rate_limit(uint64_t bytes_per_second) const
 	{
