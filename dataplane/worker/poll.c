@@ -25,7 +25,8 @@ struct context {
 	const struct apus_wire_receiver *receiver;
 	struct apus_dp_origin origin; /* datagram_bytes: those not yet credited to a participant */
 	struct apus_mono now;
-	bool evidence; /* matched traffic addressed to us has been seen, from: */
+	bool is_for_another; /* participant, as the latest INFO_DST says */
+	bool evidence;       /* matched traffic addressed to us has been seen, from: */
 	struct apus_prefix evident;
 	/* The writer of the latest submessage, for the next is mostly of the same. Matches change when a turn
 	 * begins, not within a datagram. eid 0: none. */
@@ -256,10 +257,9 @@ static inline bool concerns_us(const struct context *c)
 	if (config->may_hear &&
 	    !config->may_hear(config->control_user, &c->receiver->source, c->origin.from))
 		return false;
-	if (!c->receiver->has_dest || apus_prefix_equal(&c->receiver->dest, &config->prefix))
-		return true;
-	apus_counter_add(&w->counters.rx_other_dest, 1);
-	return false;
+	if (APUS_UNLIKELY(c->is_for_another))
+		apus_counter_add(&w->counters.rx_other_dest, 1);
+	return !c->is_for_another;
 }
 
 static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_submessage *m)
@@ -291,6 +291,10 @@ static APUS_ALWAYS_INLINE void on_submessage(struct context *c,
 	apus_counter_add(&c->worker->counters.rx_submessages, 1);
 	if (m->id == APUS_WIRE_INFO_SRC)
 		c->writer_eid.value = 0; /* the next writer is another participant's */
+	if (m->id == APUS_WIRE_INFO_DST)
+		c->is_for_another =
+			message->receiver.has_dest &&
+			!apus_prefix_equal(&message->receiver.dest, &c->worker->config.prefix);
 	if (!concerns_us(c) || m->id == APUS_WIRE_INFO_TS || m->id == APUS_WIRE_INFO_DST)
 		return;
 	c->origin.timestamp = message->receiver.timestamp;
