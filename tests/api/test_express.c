@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: what an application relies on holds for samples that take the express lane through shared
- * memory, and when the lane has to close.
+ * Goal: what an application relies on holds for samples that are delivered directly through shared
+ * memory, and when that has to stop.
  * Method: one writer and one reader of driven participants, with samples that fit a cell and
- * samples that do not; each test begins when the counters show that both ends use the lane.
+ * samples that do not; each test begins when the counters show that both ends do so.
  */
 #include "tests/api/support/block_type.h"
 #include "tests/api/support/tick_type.h"
@@ -178,7 +178,7 @@ static void a_loan_outlives_its_writer_and_comes_back_once(void **state)
 	}
 }
 
-/* Whichever way they come, and with the tray among them. */
+/* Whichever way they come. */
 static void as_many_can_be_lent_as_the_history_holds(void **state)
 {
 	struct apus_sample s[ROOM + 1];

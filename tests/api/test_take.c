@@ -36,7 +36,7 @@ static void compare(const struct apus_sample *a, const struct apus_sample *b)
 	SAME(info.filter_generation);
 }
 
-/* The express lane leaves in the ring what a walk would have admitted, so the two readers may
+/* A direct delivery leaves in the ring what a walk would have admitted, so the two readers may
  * differ in how many samples they show at once: the walker gets all there are, and asks for as
  * many. */
 static uint32_t catch_up(struct apus_reader *walker, uint32_t max, int shown)

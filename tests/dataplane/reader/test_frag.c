@@ -321,6 +321,25 @@ static void forge(apus_seq seq, uint32_t first, uint16_t fragment_bytes, uint32_
 	apus_dp_worker_end_turn(p.b.worker);
 }
 
+/* A growing pool follows the bytes that have arrived, whatever size and position they claim. */
+static void test_a_claim_takes_no_memory(void **state)
+{
+	const uint32_t claimed = 200 * MB;
+
+	(void)state;
+	begin(APUS, 1344, &reliable);
+	apus_dp_pool_fini(&e.reader->pool);
+	apus_dp_pool_init(&e.reader->pool, NULL);
+	e.reader->config.payload_bytes_max = claimed;
+	for (apus_seq seq = 1; seq <= 20; seq++) {
+		forge(seq, 1, 1344, claimed);
+		forge(seq, claimed / 1344, 1344, claimed);
+	}
+	assert_true(e.reader->matches[0]->assembly_count > 0);
+	assert_in_range(e.reader->pool.bytes, 1, 4 * MB);
+	finish();
+}
+
 /* Claims of 4 GB, fragments of 4 bytes, of other sizes than the first, late and repeated ones: each is counted
  * under its name, holds no memory beyond the places there are, and the stream goes on. */
 static void test_forged(void **state)
@@ -504,6 +523,7 @@ int main(void)
 		cmocka_unit_test(test_best_effort_is_paced),
 		cmocka_unit_test(test_pace_is_a_setting),
 		cmocka_unit_test(test_displaced_on_the_way),
+		cmocka_unit_test(test_a_claim_takes_no_memory),
 		cmocka_unit_test(test_forged),
 		cmocka_unit_test(test_requests_are_not_amplified),
 		cmocka_unit_test(test_repeated_requests_get_one_fragment),

@@ -311,6 +311,21 @@ static void numbers_near_the_end(void **state)
 }
 
 /** Decision of the refusal: stays missing, is counted once, and is lost when it finally goes. */
+static void a_lagging_heartbeat_counts_nothing_twice(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	deliver(&w, 1);
+	for (int round = 0; round < 2; round++) {
+		apus_dp_window_hole(&w, 2, 6, true);
+		gap(&w, 2, 6);
+		heartbeat(&w, 1, 3);
+	}
+	assert_int_equal(w.next, 6);
+	assert_int_equal(w.lost, 4);
+}
+
 static void refused_numbers(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -1074,6 +1089,7 @@ int main(void)
 		cmocka_unit_test(gaps_with_lists),
 		cmocka_unit_test(huge_ranges),
 		cmocka_unit_test(numbers_near_the_end),
+		cmocka_unit_test(a_lagging_heartbeat_counts_nothing_twice),
 		cmocka_unit_test(refused_numbers),
 		cmocka_unit_test(refused_numbers_of_an_older_filter),
 		cmocka_unit_test(forged_jumps_are_undone),
