@@ -48,6 +48,8 @@
 #include "shm/returns.h"
 #include "shm/ring.h"
 
+#include <string.h>
+
 struct apus_dp_cache;
 struct apus_dp_worker;
 struct apus_dp_reader_state;
@@ -73,6 +75,9 @@ struct apus_dp_shm_broadcast;
 /** In a descriptor that has no slot. */
 #define APUS_DP_SHM_NO_SLOT (APUS_DP_SHM_SLOTS_MAX - 1)
 
+/** Likewise, for a sample that has passed the filter that the page names. */
+#define APUS_DP_SHM_PASSED (APUS_DP_SHM_SLOTS_MAX - 2)
+
 /** The descriptor of a sample. */
 static inline struct apus_shm_desc apus_dp_shm_describe(apus_seq seq, apus_seq before,
 							uint64_t flags, uint32_t slot,
@@ -95,9 +100,39 @@ struct apus_dp_shm_page {
 	apus_shm_word lost;       /* samples it gave up before they were in the ring */
 	apus_shm_word
 		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
-	uint8_t pad[88];
+	/* The filter behind APUS_DP_SHM_PASSED: the start of its signature, and the first number it judged. */
+	apus_shm_word filter, filter_from;
+	uint8_t pad[72];
 	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(quota) */
 };
+
+static inline uint64_t apus_dp_shm_filter_word(const uint8_t signature[16])
+{
+	uint64_t word;
+
+	memcpy(&word, signature, sizeof(word));
+	return word;
+}
+
+/** The writer names the filter that judges the numbers from `from` on. */
+static inline void apus_dp_shm_name_filter(struct apus_dp_shm_page *page,
+					   const uint8_t signature[16], apus_seq from)
+{
+	/* Release: a reader that sees the new filter also sees where it begins. */
+	apus_shm_store(&page->filter_from, (uint64_t)from, relaxed);
+	apus_shm_store(&page->filter, apus_dp_shm_filter_word(signature), release);
+}
+
+/** True if the cell with this number, which the reader has seen, was judged by this filter. */
+static inline bool apus_dp_shm_is_judged(const struct apus_dp_shm_page *page,
+					 const uint8_t signature[16], apus_seq seq)
+{
+	const uint64_t word = apus_dp_shm_filter_word(signature);
+
+	/* Acquire: pairs with apus_dp_shm_name_filter(). */
+	return word && apus_shm_load(&page->filter, acquire) == word &&
+	       apus_shm_load(&page->filter_from, relaxed) <= (uint64_t)seq;
+}
 
 /** Bytes of a page for a reader with this quota. */
 size_t apus_dp_shm_page_bytes(uint32_t quota);

@@ -228,6 +228,9 @@ static APUS_ALWAYS_INLINE enum step take_cell(struct apus_dp_reader_state *s,
 			APUS_DP_SHM_INLINE)) {
 		is_sane &= a.payload_bytes <= end->inline_bytes;
 		has_slot = is_sane && secure(s, &a, APUS_DP_NONE);
+		if (s->filter_trusted && (d.word[2] & APUS_DP_SHM_NO_SLOT) == APUS_DP_SHM_PASSED &&
+		    r->inbox.filter && apus_dp_shm_is_judged(end->page, r->filter_signature, a.seq))
+			a.filter_word = APUS_DP_FILTER_PASSED;
 	} else if (!(flags & CONTROL_FLAGS)) {
 		x.ticket = APUS_DP_NONE;
 		is_sane = is_sane && describe_other(end, d, &a, &x);

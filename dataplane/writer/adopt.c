@@ -127,6 +127,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		/* Relaxed: see apus_dp_shm_in_pushes_back(). */
 		apus_shm_store(&m->shm->page->keeps_all, w->config.cache.depth == 0, relaxed);
 	}
+	if (m->shm && (s->shm != m->shm || s->signed_from > w->sent))
+		apus_dp_shm_name_filter(m->shm->page, s->filter_signature, w->sent + 1);
 	s->shm = m->shm;
 	if (s->shm && s->shm->broadcast)
 		w->broadcast = s->shm->broadcast;

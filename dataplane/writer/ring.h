@@ -33,14 +33,16 @@ static inline void apus_dp_ring_note_next(struct apus_dp_writer *w,
 /** Copies such a sample into the next cell, which is free. */
 static APUS_ALWAYS_INLINE void apus_dp_ring_put(struct apus_dp_writer *w,
 						struct apus_shm_ring_writer *ring,
-						const struct apus_dp_entry *e, apus_seq before)
+						const struct apus_dp_entry *e, apus_seq before,
+						bool has_passed)
 {
 	/* The compiler keeps a copy in registers, while any store into the cell might change *ring. */
 	struct apus_shm_ring_writer copy = *ring;
 	struct apus_shm_desc desc;
 
 	apus_wire_join(apus_shm_ring_room(&copy), apus_wire_parts_of(e->payload, e->payload_bytes));
-	desc = apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE, APUS_DP_SHM_NO_SLOT);
+	desc = apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE,
+				     has_passed ? APUS_DP_SHM_PASSED : APUS_DP_SHM_NO_SLOT);
 	apus_shm_ring_seal(&copy, &desc, e->payload_bytes);
 	ring->tail = copy.tail;
 	apus_dp_ring_note_next(w, &copy);

@@ -162,7 +162,7 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (!reserve_cell(w, end)) {
 		return end->ring.broken;
 	} else if (is_inline) {
-		apus_dp_ring_put(w, &end->ring, e, end->before);
+		apus_dp_ring_put(w, &end->ring, e, end->before, false);
 	} else {
 		put_by_ticket(w, end, slot);
 	}
@@ -251,7 +251,7 @@ bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t s
 		apus_dp_shm_broadcast_dismiss(b);
 		return false;
 	}
-	apus_dp_ring_put(w, &b->ring, &w->cache.entries[slot], b->last++);
+	apus_dp_ring_put(w, &b->ring, &w->cache.entries[slot], b->last++, false);
 	apus_counter_add(&w->counters.shm_broadcast, 1);
 	return true;
 }

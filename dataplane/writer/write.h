@@ -64,7 +64,8 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w
 		if (APUS_LIKELY(end && !(*d)->state->behind && !end->follows &&
 				apus_dp_ring_fits(e, end->inline_bytes) &&
 				apus_shm_ring_has_room(&end->ring))) {
-			apus_dp_ring_put(w, &end->ring, e, end->before);
+			apus_dp_ring_put(w, &end->ring, e, end->before,
+					 e->evaluated && (*d)->filtered && !e->unsure);
 			end->before = e->seq;
 			apus_counter_add(&w->counters.express, 1);
 		} else if ((*d)->kind != APUS_DP_TO_NETWORK) {
