@@ -301,6 +301,16 @@ static bool is_in_step(const struct apus_dp_writer *w, const struct apus_dp_writ
 	       (w->cache.limits.depth || first_kept(w) <= s->confirmed + 1);
 }
 
+/* True if a final HEARTBEAT would tell an Apus reader nothing this time, whatever the QoS. */
+static bool knows_what_is_gone(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_writer_state *s = d->state;
+
+	return d->target.reader.value && apus_dp_prefix_is_apus(&s->prefix) &&
+	       !w->config.directed && !w->expires && s->confirmed >= s->relevant &&
+	       first_kept(w) <= s->confirmed + 1;
+}
+
 /* Inline QoS and fragments need decisions whatever the credit. */
 static bool is_plain(const struct apus_dp_entry *e, uint32_t bytes_max)
 {
@@ -415,6 +425,6 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	if (slot != NONE || first == NONE)
 		decide_and_send(w, d, from, slot,
 				(struct apus_dp_follow_up){.heartbeat = count > 0}, now);
-	else if (d->has_heartbeat && count)
+	else if (d->has_heartbeat && count && !knows_what_is_gone(w, d))
 		put_last_heartbeat(w, d, w->sent, true);
 }
