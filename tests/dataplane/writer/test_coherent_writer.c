@@ -183,7 +183,8 @@ static void test_refusals(void **state)
 {
 	(void)state;
 	open_writers(APUS_SCOPE_INSTANCE);
-	assert_int_equal(begin(), APUS_EQOS);
+	assert_int_equal(begin(), 0);
+	assert_int_equal(end(), 0);
 	close_writers();
 	open_writers(APUS_SCOPE_TOPIC);
 	publisher.coherent_access = false;
