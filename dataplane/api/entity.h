@@ -203,6 +203,8 @@ int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *pay
 /** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
  *  of responsive readers. No lock held. */
 void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
+/** api/writer_wait.c: returns APUS_EINVAL, with its sentence. */
+APUS_COLD int apus_dp_fail_no_writer(void);
 /** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */
 void apus_dp_pass_time(struct apus_dp_worker *worker);
 /** The same for a call that gives up at that instant: it is not slept through. */

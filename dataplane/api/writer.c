@@ -333,6 +333,11 @@ static int await_room(struct apus_writer *w, struct wait *wait)
 	if (wait->deadline.ns == 0)
 		wait->deadline =
 			apus_mono_add(now, w->dp->config.reliable ? w->max_blocking_ns : 0);
+	if (!apus_mono_before(now, wait->deadline) && apus_dp_writer_holds_too_many_bytes(w->dp))
+		return apus_fail(
+			APUS_ETIMEDOUT,
+			"writer \"%s\": 64 MiB stayed unacknowledged for max_blocking_ns, so a reliable reader is slow or has stopped. Raise max_blocking_ns, or declare max_samples in the QoS",
+			w->topic);
 	if (!apus_mono_before(now, wait->deadline))
 		return apus_fail(
 			APUS_ETIMEDOUT,
@@ -437,13 +442,14 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 
 static APUS_COLD int fail_no_sample(const struct apus_writer *w)
 {
-	return apus_fail(APUS_EINVAL, "writer \"%s\": no sample was given", w->topic);
+	return w ? apus_fail(APUS_EINVAL, "writer \"%s\": no sample was given", w->topic)
+		 : apus_dp_fail_no_writer();
 }
 
 /* The most frequent call has a copy of write_change() of its own, in which constants fold away. */
 int apus_write(struct apus_writer *writer, const void *sample)
 {
-	if (!sample)
+	if (!writer || !sample)
 		return fail_no_sample(writer);
 	return write_change(writer, (struct source){.sample = sample},
 			    &(struct apus_dp_write){.source = {INT64_MIN}});
@@ -459,7 +465,7 @@ int apus_write_loaned(struct apus_writer *writer, void *sample)
 {
 	int rc;
 
-	if (!sample)
+	if (!writer || !sample)
 		return fail_no_sample(writer);
 	rc = write_any(writer, (struct source){.sample = sample, .is_loan = true},
 		       &(struct apus_dp_write){.source = {INT64_MIN}});
@@ -478,7 +484,7 @@ static int write_kind(struct apus_writer *w, const void *sample, enum apus_chang
 				       .source = {source_time_ns},
 				       .marks = marks};
 
-	if (!sample)
+	if (!w || !sample)
 		return fail_no_sample(w);
 	if (kind < APUS_ALIVE || kind > APUS_DISPOSE_UNREGISTER)
 		return apus_fail(APUS_EINVAL, "writer \"%s\": %d is no kind of change", w->topic,
@@ -569,7 +575,7 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 	uint32_t done = 0;
 	int rc = 0;
 
-	if (!samples || count == 0 || count > INT32_MAX)
+	if (!writer || !samples || count == 0 || count > INT32_MAX)
 		return fail_no_sample(writer);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
@@ -598,6 +604,8 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 
 int apus_writer_flush(struct apus_writer *writer)
 {
+	if (!writer)
+		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_writer_turn(writer);
@@ -623,7 +631,7 @@ static int write_cdr(struct apus_writer *writer, const void *payload, size_t pay
 	size_t size = (writer->type->size_bytes + 15) & ~(size_t)15;
 	int rc;
 
-	if (!payload)
+	if (!writer || !payload)
 		return fail_no_sample(writer);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;

@@ -32,6 +32,11 @@ static int await_acks(struct apus_writer *w, struct apus_mono deadline)
 	return rc;
 }
 
+int apus_dp_fail_no_writer(void)
+{
+	return apus_fail(APUS_EINVAL, "the writer is NULL");
+}
+
 static int fail_own_thread(const struct apus_writer *w)
 {
 	return apus_fail(APUS_EDEADLK, "writer \"%s\": the worker's own thread cannot wait",
@@ -61,10 +66,12 @@ static int report_loss(struct apus_writer *w)
 int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
-	struct apus_dp_writer *dp = writer->dp;
+	struct apus_dp_writer *dp = writer ? writer->dp : NULL;
 	apus_seq target;
 	int rc = 0;
 
+	if (!writer)
+		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_writer_turn(writer);
@@ -109,6 +116,8 @@ int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	int rc = 0;
 
+	if (!writer)
+		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	while (rc == 0 && apus_writer_matched(writer) < count)
@@ -121,6 +130,8 @@ int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t
 
 int apus_writer_set_demote_after(struct apus_writer *writer, int64_t after_ns)
 {
+	if (!writer)
+		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	if (after_ns <= 0)

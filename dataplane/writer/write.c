@@ -173,11 +173,12 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 
 /* --- making room ----------------------------------------------------------------------------- */
 
-static bool holds_too_many_bytes(const struct apus_dp_writer *w)
+bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache *c = &w->cache;
 
-	return c->limits.grows & APUS_GROWS_SAMPLES && !w->config.transient_local && c->count &&
+	return c->limits.grows & APUS_GROWS_SAMPLES && !c->limits.depth &&
+	       !w->config.transient_local && c->count &&
 	       w->written_bytes - c->entries[c->head].offset_bytes >= FLOW_CONTROL_BYTES;
 }
 
@@ -190,7 +191,7 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	if (c->limits.depth)
 		return count >= c->limits.depth || c->count < c->limits.max_samples;
 	if (count >= c->limits.max_samples_per_instance || c->count >= c->limits.max_samples ||
-	    (c->count && holds_too_many_bytes(w)))
+	    apus_dp_writer_holds_too_many_bytes(w))
 		return false;
 	/* A sample that is only in rings counts against the limits until it is acknowledged. */
 	return APUS_LIKELY(unacknowledged < c->limits.max_samples &&

@@ -13,6 +13,8 @@
  *  the next writes. Returns the index of the instance, or the error of the write. */
 int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			   struct apus_dp_write change, struct apus_mono now);
+/** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
+bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
 void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
 				const struct apus_dp_marks *marks, const struct apus_prefix *to,
