@@ -49,6 +49,8 @@ def build(include, symbols, folder):
     # Some types are in no prototype: samples, flags and result codes. A variable makes each visible.
     headers = "".join(header.read_text() for header in sorted(Path(include, "apus").glob("*.h")))
     in_prototypes = set(re.findall(r"\w+", " ".join(prototypes.values())))
+    # A type keeps the variable that it had in the release, even if a later call names it.
+    in_prototypes -= set(re.findall(r"name='type_(apus_\w+)'", (RELEASE / "abi.xml").read_text()))
     for kind, name in re.findall(r"^(struct|union|enum) (apus_\w+) \{", headers, re.M):
         if kind == "enum" or name not in in_prototypes:
             source += f"{kind} {name} type_{name};\n"
