@@ -92,10 +92,14 @@ void apus_quick_clock_sync(struct apus_quick_clock *clock)
 		clock->is_asked = true;
 		clock->is_reliable = apus_quick_clock_is_reliable();
 	}
+	if (!clock->is_reliable) {
+		clock->mono = apus_mono_now();
+		clock->wall = apus_wall_now();
+		return;
+	}
 	before = APUS_QUICK_TICKS();
 	mono = apus_mono_now();
 	wall = apus_wall_now();
 	after = APUS_QUICK_TICKS();
-	apus_quick_clock_take(clock, before, mono, wall,
-			      clock->is_reliable && after - before <= reading_ticks_max());
+	apus_quick_clock_take(clock, before, mono, wall, after - before <= reading_ticks_max());
 }
