@@ -51,6 +51,7 @@ subdir('wire')
 subdir('shm')
 subdir('dataplane')
 subdir('control')
+subdir('ros')
 subdir('include')   # libapus itself
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
 subdir('tools/apus-idlc')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-modules = [base_lib, wire_lib, shm_lib, dataplane_lib, control_lib]
+modules = [base_lib, wire_lib, shm_lib, dataplane_lib, control_lib, ros_lib]
 libapus_deps = [threads, liburing, libmd, xxhash]
 is_static_subproject = meson.is_subproject() and get_option('default_library') == 'static'
 libapus = shared_library('apus', link_whole: modules,

@@ -16,6 +16,7 @@ command_deps = []
 subdir('observe')
 subdir('perf')
 subdir('record')
+subdir('ros')
 subdir('store')
 apus = executable('apus', command_sources,
   'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',

@@ -19,6 +19,7 @@
 #include <apus/raw.h>
 #include <apus/relay.h>
 #include <apus/request.h>
+#include <apus/ros.h>
 #include <apus/stats.h>
 #include <apus/status.h>
 #include <apus/type.h>

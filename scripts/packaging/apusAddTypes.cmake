@@ -4,6 +4,9 @@
 # Generates the C types of IDL files and compiles them into a target of the current directory. The
 # target and its users include "X.h" for X.idl. A file is generated again when a file that it
 # includes changes. List an included file under FILES too if it declares types.
+#
+# A file may also be PKG/msg/X.msg or PKG/srv/X.srv of ROS 2. The types that it uses come with it,
+# from INCLUDE_DIRS or AMENT_PREFIX_PATH.
 
 # Generated code is C. enable_language() does not work inside a function, so this is a macro.
 macro(apus_add_types)

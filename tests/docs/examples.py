@@ -53,7 +53,8 @@ def make_environment(build, scratch):
         f"Cflags: -I{manual.ROOT}/include -Wall -Wextra -Werror {sanitize}\n"
         f"Libs: -L{build}/include -Wl,-rpath,{build}/include -lapus\n")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
-    environment.update(PATH=f"{build}/tools:{os.environ['PATH']}", PKG_CONFIG_PATH=str(scratch))
+    environment.update(PATH=f"{build}/tools:{build}/tools/apus-idlc:{os.environ['PATH']}",
+                       PKG_CONFIG_PATH=str(scratch))
     return environment
 
 

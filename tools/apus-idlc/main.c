@@ -16,14 +16,19 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/apus-idlc/msg.h"
+
 #define PLUGIN    "libcycloneddsidlapus.so"
 #define FILES_MAX 4096
 
 static const char help[] =
 	"Usage: apus-idlc [OPTIONS] FILE.idl\n\n"
 	"Generate FILE.c and FILE.h, the C types of an IDL file.\n\n"
+	"For ROS 2, name PKG/msg/FILE.msg or PKG/srv/FILE.srv, or a type such as\n"
+	"std_msgs/msg/String. Types are found through --msg-path, -I and AMENT_PREFIX_PATH.\n\n"
 	"Options:\n"
 	"  -I DIRECTORY             look for included files there too\n"
+	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
 	"  --output PATH/FILE.c     write to the directory of this file\n"
 	"  --depfile PATH           also write a Make rule that names all included files\n"
@@ -111,17 +116,21 @@ static void put_escaped(FILE *out, const char *path)
 	}
 }
 
-static void write_depfile(struct job *job)
+static void scan_input(struct job *job)
 {
 	char *input = find(".", job->input);
-	FILE *out;
 
 	if (!input)
 		quit(2, job->input, strerror(errno));
 	add_file(job, input);
 	for (size_t i = 0; i < job->file_count; i++)
 		scan(job, job->files[i]);
-	out = fopen(job->depfile, "we");
+}
+
+static void write_depfile(const struct job *job)
+{
+	FILE *out = fopen(job->depfile, "we");
+
 	if (!out)
 		quit(3, job->depfile, strerror(errno));
 	put_escaped(out, job->output);
@@ -163,6 +172,8 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 			value = &job->depfile;
 		else if (strcmp(word, "-o") == 0)
 			value = &job->directory;
+		else if (strcmp(word, "--msg-path") == 0)
+			value = &job->include_directories[job->include_count++];
 		else if (strncmp(word, "-I", 2) == 0)
 			job->include_directories[job->include_count++] =
 				word[2] ? word + 2 : argv[i + 1];
@@ -178,6 +189,81 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 	if (job->depfile && !job->output)
 		quit(2, "--depfile", "needs --output, the target of its rule");
 	return count;
+}
+
+/* True for a .msg or .srv file, and for the name of a type. */
+static bool is_ros_input(const char *input)
+{
+	const char *dot = strrchr(input, '.');
+
+	if (dot)
+		return strcmp(dot, ".msg") == 0 || strcmp(dot, ".srv") == 0;
+	return (strstr(input, "/msg/") || strstr(input, "/srv/")) && access(input, F_OK) != 0;
+}
+
+/* Gives the type name of ROOT/PKG/msg/NAME.msg, and puts ROOT first in the search path. */
+static char *name_of_file(struct job *job)
+{
+	char *folder = realpath(directory_of(job->input), NULL), *name;
+	const char *file = basename(allocated(strdup(job->input))), *dot = strrchr(file, '.');
+
+	if (!folder || access(job->input, R_OK) != 0)
+		quit(2, job->input, strerror(errno));
+	if (strcmp(basename(folder), dot + 1) != 0)
+		quit(1, job->input, "must lie in PKG/msg or PKG/srv, which names its package");
+	memmove(job->include_directories + 1, job->include_directories,
+		job->include_count++ * sizeof(char *));
+	job->include_directories[0] = directory_of(directory_of(folder));
+	if (asprintf(&name, "%s/%s/%.*s", basename(directory_of(folder)), dot + 1,
+		     (int)(dot - file), file) < 0)
+		name = NULL;
+	return allocated(name);
+}
+
+static void write_ros_file(const struct job *job, const struct apus_ros_types *types,
+			   const char *stem, char extension)
+{
+	char path[PATH_MAX];
+	FILE *out;
+
+	snprintf(path, sizeof(path), "%s/%s.%c",
+		 job->output ? directory_of(job->output) : job->directory, stem, extension);
+	out = fopen(path, "we");
+	if (!out)
+		quit(3, path, strerror(errno));
+	if (extension == 'h')
+		msg_print_header(out, types);
+	else
+		msg_print_source(out, types, stem);
+	if (ferror(out) || fclose(out) != 0)
+		quit(3, path, strerror(errno));
+}
+
+static int generate_ros(struct job *job)
+{
+	const char *name = strchr(job->input, '.') ? name_of_file(job) : job->input;
+	bool is_service = strstr(name, "/srv/") != NULL;
+	struct apus_ros_types *types;
+	const struct apus_type *type;
+	char full[PATH_MAX];
+
+	if (apus_ros_types_create(job->include_directories, job->include_count, &types) != 0)
+		quit(3, name, apus_ros_error());
+	for (int half = 0; half <= is_service; half++) {
+		snprintf(full, sizeof(full), "%s%s", name,
+			 !is_service ? ""
+			 : half      ? "_Response"
+				     : "_Request");
+		if (apus_ros_types_load(types, full, &type) != 0)
+			quit(1, name, apus_ros_error());
+	}
+	write_ros_file(job, types, strrchr(name, '/') + 1, 'h');
+	write_ros_file(job, types, strrchr(name, '/') + 1, 'c');
+	for (size_t i = 0; apus_ros_types_at(types, i); i++)
+		add_file(job, allocated(realpath(apus_ros_types_at(types, i)->path, NULL)));
+	if (job->depfile)
+		write_depfile(job);
+	return 0;
 }
 
 int main(int argc, char **argv)
@@ -196,8 +282,12 @@ int main(int argc, char **argv)
 	job.include_directories = allocated(calloc((size_t)argc, sizeof(char *)));
 	words[count++] = "idlc";
 	count += parse(&job, argc, argv, words + count);
-	if (job.depfile)
+	if (is_ros_input(job.input))
+		return generate_ros(&job);
+	if (job.depfile) {
+		scan_input(&job);
 		write_depfile(&job);
+	}
 	words[count++] = "-l";
 	words[count++] = find_plugin();
 	words[count++] = "-o";

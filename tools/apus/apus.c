@@ -13,10 +13,10 @@
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 
-static const struct command *const commands[] = {&cmd_pub,    &cmd_sub,    &cmd_ls,     &cmd_filter,
-						 &cmd_stats,  &cmd_top,    &cmd_record, &cmd_replay,
-						 &cmd_info,   &cmd_store,  &cmd_perf,   &cmd_shm,
-						 &cmd_worker, &cmd_config, &cmd_doctor};
+static const struct command *const commands[] = {
+	&cmd_pub, &cmd_sub,    &cmd_ls,     &cmd_call,  &cmd_filter, &cmd_stats,
+	&cmd_top, &cmd_record, &cmd_replay, &cmd_info,  &cmd_store,  &cmd_perf,
+	&cmd_shm, &cmd_worker, &cmd_config, &cmd_doctor};
 
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 

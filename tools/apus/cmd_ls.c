@@ -21,6 +21,7 @@
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
+#include "tools/ros/ros.h"
 
 /* How long others may take to tell a type, and the longest text of one. */
 #define LOOKUP_NS INT64_C(2000000000)
@@ -35,6 +36,8 @@ struct values {
 
 static const struct option options[] = {
 	SESSION_OPTIONS(struct values),
+	{"ros", NULL, "show the nodes, topics and services of ROS 2", OPTION_FLAG, 0,
+	 offsetof(struct values, session.ros), 0, 0},
 	{"wait", "S", "listen for S seconds first (default 1)", OPTION_SECONDS, 0,
 	 offsetof(struct values, wait_ns), 0, 0},
 	{"types", NULL, "show the types of topics, asked of who uses them", OPTION_FLAG, 0,
@@ -501,11 +504,14 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (word_count > 0)
 		return complain("%s: `apus ls` takes no further word", argv[0]);
+	if (values.session.ros && (values.types || values.routes))
+		return complain("--types and --routes do not go with --ros");
 	rc = session_open(&session, &values.session, "apus ls");
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&session, &values.session);
-	rc = list(&session, &values);
+	rc = values.session.ros ? ros_list(&session, values.wait_ns, values.json)
+				: list(&session, &values);
 	session_close(&session);
 	return rc;
 }

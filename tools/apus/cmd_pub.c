@@ -21,6 +21,7 @@
 #include "tools/apus/unmatched.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/ros/ros.h"
 
 #define REASON_BYTES 512
 #define NS_PER_SEC   INT64_C(1000000000)
@@ -38,7 +39,7 @@ struct values {
 	struct type_choice type;
 	const char *qos, *increment;
 	int64_t period_ns, rate_limit, count, wait_matched, linger_ns, timeout_ns;
-	struct option_list partitions, endings;
+	struct option_list msg_paths, partitions, endings;
 };
 
 #define OPTION(name, argument, help, kind, tag, field, min, max) \
@@ -70,6 +71,7 @@ static const struct option options[] = {
 	       linger_ns, 0, 0),
 	OPTION("timeout", "S", "longest wait for readers or acknowledgements (default 60)",
 	       OPTION_SECONDS, 0, timeout_ns, 0, 0),
+	ROS_OPTIONS(struct values),
 	SESSION_OPTIONS(struct values),
 };
 
@@ -95,9 +97,12 @@ static int parse(struct publisher *p, const char *where, int64_t number, const c
 		 bool key_only)
 {
 	char reason[REASON_BYTES];
+	int rc = p->values->session.ros ? json_to_sample_filling(p->type, text, p->sample,
+								 &p->arena, reason, sizeof(reason))
+					: json_to_sample_growing(p->type, text, key_only, p->sample,
+								 &p->arena, reason, sizeof(reason));
 
-	if (json_to_sample_growing(p->type, text, key_only, p->sample, &p->arena, reason,
-				   sizeof(reason)) >= 0)
+	if (rc >= 0)
 		return EXIT_DONE;
 	if (number)
 		return complain("%s %lld: %s", where, (long long)number, reason);
@@ -391,7 +396,12 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 
 	if (rc != EXIT_DONE)
 		return rc;
-	rc = apus_writer_create(p->session.participant, &endpoint, &p->writer);
+	if (!p->session.node) {
+		rc = apus_writer_create(p->session.participant, &endpoint, &p->writer);
+	} else if (apus_ros_publisher_create(p->session.node, &endpoint, &p->writer) != 0) {
+		session_close(&p->session);
+		return complain("cannot create the publisher: %s", apus_ros_error());
+	}
 	if (rc == 0 && p->values->rate_limit > 0)
 		rc = apus_writer_set_rate_limit(p->writer, (uint64_t)p->values->rate_limit);
 	if (rc != 0) {
@@ -413,7 +423,10 @@ static int check_and_run(struct publisher *p, const char *topic)
 		rc = endpoint_qos(p->values->qos, &p->values->partitions, true, &words);
 	if (rc != EXIT_DONE)
 		return rc;
-	p->type = endpoint_type(&p->values->type, true);
+	if (p->values->session.ros)
+		ros_load_type(&p->values->msg_paths, p->values->type.name, "", &p->type);
+	else
+		p->type = endpoint_type(&p->values->type, true);
 	if (!p->type)
 		return EXIT_USAGE;
 	complete_qos(&words);
@@ -428,7 +441,8 @@ static int check_and_run(struct publisher *p, const char *topic)
 
 static int run(const struct command *command, int argc, char **argv)
 {
-	static struct values values = {.qos = "", .count = -1, .timeout_ns = 60 * NS_PER_SEC};
+	static struct values values = {
+		.qos = "", .count = -1, .wait_matched = -1, .timeout_ns = 60 * NS_PER_SEC};
 	struct publisher publisher = {.values = &values};
 	int word_count, rc;
 
@@ -436,8 +450,13 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = options_parse(command, argc, argv, &values, &word_count);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
+	if (values.session.ros ? values.type.idl != NULL : values.msg_paths.count > 0)
+		return complain("--ros takes its types from --msg-path, and others from --idl");
 	if (word_count == 0)
 		return complain("a topic is wanted: apus pub %s", command->words);
+	/* A volatile ROS message that is written before discovery reaches nobody. */
+	if (values.wait_matched < 0)
+		values.wait_matched = values.session.ros && !strstr(values.qos, "transient");
 	publisher.samples = argv + 1;
 	publisher.sample_count = word_count - 1;
 	return check_and_run(&publisher, argv[0]);

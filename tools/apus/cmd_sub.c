@@ -27,6 +27,7 @@
 #include "tools/json/json.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/ros/ros.h"
 
 #define TOPIC_JSON_BYTES 2048
 /* Samples printed between two looks at the clock and the signals. */
@@ -45,7 +46,7 @@ struct values {
 	struct type_choice type;
 	const char *qos, *filter;
 	int64_t count, timeout_ns;
-	struct option_list partitions, parameters;
+	struct option_list msg_paths, partitions, parameters;
 	bool json, stats, rate, full;
 };
 
@@ -73,6 +74,7 @@ static const struct option options[] = {
 	       full, 0, 0),
 	OPTION("stats", NULL, "print the reader's counters on stderr at the end", OPTION_FLAG,
 	       stats, 0, 0),
+	ROS_OPTIONS(struct values),
 	SESSION_OPTIONS(struct values),
 };
 
@@ -82,6 +84,7 @@ struct subscriber {
 	const char *topic;
 	const struct apus_type *type;
 	struct session session;
+	int64_t ros_deadline_ns;    /* the wait for a publisher counts against --timeout */
 	struct apus_reader *reader; /* NULL while a filter or a guess waits for its type */
 	int64_t guess_ns;           /* monotonic: when a guess is announced, writer or not */
 	void *sample;
@@ -275,7 +278,7 @@ struct other_writer {
 static bool is_guess(const struct subscriber *s)
 {
 	return !s->values->type.name && !s->values->type.idl && !s->values->type.wire_name &&
-	       !s->given_up && s->printed == 0;
+	       !s->values->session.ros && !s->given_up && s->printed == 0;
 }
 
 static bool look_for_other(const struct apus_endpoint_info *e, void *user)
@@ -343,7 +346,8 @@ static int follow_writer(struct subscriber *s)
 /* Prints samples until there are enough, the time is over or a signal comes. */
 static int receive(struct subscriber *s)
 {
-	int64_t deadline = session_deadline(s->values->timeout_ns);
+	int64_t deadline =
+		s->session.node ? s->ros_deadline_ns : session_deadline(s->values->timeout_ns);
 	int rc = EXIT_DONE;
 
 	s->meter.begun_ns = session_now_ns();
@@ -410,7 +414,9 @@ static int subscribe(struct subscriber *s)
 			 s->session.stopped ? "stopped" : "time is over", s->printed,
 			 s->values->count, matched);
 	if (s->printed == 0 && matched == 0 && !s->session.stopped)
-		explain_unmatched(s->session.participant, s->topic, NULL, s->reader, is_short);
+		explain_unmatched(s->session.participant,
+				  s->reader ? apus_reader_topic(s->reader) : s->topic, NULL,
+				  s->reader, is_short);
 	rc = check_dropped(s);
 	return rc == EXIT_DONE && is_short ? EXIT_TIMED_OUT : rc;
 }
@@ -436,18 +442,23 @@ static int open_reader(struct subscriber *s)
 		.filter_parameter_count = s->values->parameters.count,
 		.filter_error = &error,
 	};
-	int rc = apus_reader_create(s->session.participant, &endpoint, &s->reader);
+	int rc = s->session.node
+			 ? apus_ros_subscription_create(s->session.node, &endpoint, &s->reader)
+			 : apus_reader_create(s->session.participant, &endpoint, &s->reader);
 
 	if (rc == 0)
 		return EXIT_DONE;
 	if (rc == APUS_EFILTER)
 		return endpoint_complain_filter(s->values->filter, &error);
+	if (s->session.node)
+		return complain("cannot create the subscription: %s", apus_ros_error());
 	return endpoint_complain_create("reader", rc);
 }
 
 static int open_and_subscribe(struct subscriber *s)
 {
-	int rc = session_open(&s->session, &s->values->session, "apus sub");
+	int rc = s->session.node ? EXIT_DONE
+				 : session_open(&s->session, &s->values->session, "apus sub");
 
 	if (rc != EXIT_DONE)
 		return rc;
@@ -464,7 +475,6 @@ static int open_and_subscribe(struct subscriber *s)
 		if (s->values->stats && s->reader)
 			apus_visit_reader_stats(s->reader, print_stat, NULL);
 	}
-	session_close(&s->session);
 	return rc;
 }
 
@@ -498,6 +508,32 @@ static int check_filter(struct subscriber *s)
 	return rc == 0 ? EXIT_DONE : complain_failed("--filter: %s", apus_last_error(rc));
 }
 
+/* Joins as a node, and takes what the options leave open from the topic's publishers. */
+static int follow_publishers(struct subscriber *s, struct apus_qos *qos)
+{
+	const struct values *v = s->values;
+	char topic[APUS_ROS_NAME_BYTES];
+	struct ros_offer offer;
+	int rc =
+		v->type.name ? ros_load_type(&v->msg_paths, v->type.name, "", &s->type) : EXIT_DONE;
+
+	if (rc == EXIT_DONE)
+		rc = session_open(&s->session, &v->session, "apus sub");
+	if (rc == EXIT_DONE)
+		rc = ros_topic(&s->session, "rt", s->topic, "", topic);
+	s->ros_deadline_ns = session_deadline(v->timeout_ns);
+	if (rc != EXIT_DONE || (s->type && *v->qos))
+		return rc;
+	rc = ros_await_writers(&s->session, topic, s->ros_deadline_ns, &offer);
+	if (rc != EXIT_DONE)
+		return rc;
+	if (!*v->qos && offer.all_reliable) {
+		qos->reliability = APUS_RELIABLE;
+		qos->durability = offer.all_latched ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
+	}
+	return s->type ? EXIT_DONE : ros_load_type(&v->msg_paths, offer.type_name, "", &s->type);
+}
+
 static int check_and_run(struct subscriber *s)
 {
 	static struct qos_words words;
@@ -505,9 +541,12 @@ static int check_and_run(struct subscriber *s)
 
 	if (rc == EXIT_DONE)
 		rc = endpoint_qos(s->values->qos, &s->values->partitions, false, &words);
+	if (rc == EXIT_DONE && s->values->session.ros)
+		rc = follow_publishers(s, &words.qos);
 	if (rc != EXIT_DONE)
 		return rc;
-	s->type = endpoint_type(&s->values->type, true);
+	if (!s->type)
+		s->type = endpoint_type(&s->values->type, true);
 	if (!s->type)
 		return EXIT_USAGE;
 	rc = check_filter(s);
@@ -539,12 +578,17 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = options_parse(command, argc, argv, &values, &word_count);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
+	if (values.session.ros ? values.type.idl != NULL : values.msg_paths.count > 0)
+		return complain("--ros takes its types from --msg-path, and others from --idl");
 	if (word_count == 0)
 		return complain("a topic is wanted: apus sub %s", command->words);
 	if (word_count > 1)
 		return complain("%s: one topic is wanted, and no further word", argv[1]);
 	subscriber.topic = argv[0];
-	return check_and_run(&subscriber);
+	rc = check_and_run(&subscriber);
+	if (subscriber.session.participant)
+		session_close(&subscriber.session);
+	return rc;
 }
 
 const struct command cmd_sub = {

@@ -5,7 +5,8 @@
 
 #include "tools/common/options.h"
 
-extern const struct command cmd_pub, cmd_sub, cmd_ls, cmd_config, cmd_filter, cmd_stats, cmd_top,
-	cmd_shm, cmd_worker, cmd_record, cmd_replay, cmd_info, cmd_store, cmd_perf, cmd_doctor;
+extern const struct command cmd_pub, cmd_sub, cmd_ls, cmd_call, cmd_config, cmd_filter, cmd_stats,
+	cmd_top, cmd_shm, cmd_worker, cmd_record, cmd_replay, cmd_info, cmd_store, cmd_perf,
+	cmd_doctor;
 
 #endif

@@ -175,6 +175,22 @@ static int join(struct session *session, const struct apus_config *config)
 	return complain_failed("cannot join the domain: %s", *why ? why : apus_strerror(rc));
 }
 
+static int join_as_node(struct session *session, struct apus_config *config)
+{
+	char name[32];
+	const struct apus_ros_node_options options = {.name = name, .config = config};
+	int rc;
+
+	snprintf(name, sizeof(name), "apus_%d", (int)getpid());
+	rc = apus_ros_node_create(&options, &session->node);
+	if (rc == APUS_EINVAL)
+		return complain("%s", apus_ros_error());
+	if (rc != 0)
+		return complain_failed("cannot join the domain: %s", apus_ros_error());
+	session->participant = apus_ros_node_participant(session->node);
+	return EXIT_DONE;
+}
+
 int session_open(struct session *session, const struct session_options *options, const char *name)
 {
 	struct apus_config *config;
@@ -194,7 +210,7 @@ int session_open(struct session *session, const struct session_options *options,
 	if (session->signal_fd < 0)
 		rc = complain_failed("cannot catch signals: %s", strerror(errno));
 	else
-		rc = join(session, config);
+		rc = options->ros ? join_as_node(session, config) : join(session, config);
 	apus_config_destroy(config);
 	if (rc != EXIT_DONE && session->signal_fd >= 0)
 		close(session->signal_fd);
@@ -286,7 +302,10 @@ void session_close(struct session *session)
 {
 	if (session->look_ns)
 		tell_news(session, false);
-	apus_participant_destroy(session->participant);
+	if (session->node)
+		apus_ros_node_destroy(session->node);
+	else
+		apus_participant_destroy(session->participant);
 	close(session->signal_fd);
 }
 

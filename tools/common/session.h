@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include <apus/participant.h>
+#include <apus/ros.h>
 
 #include "tools/common/options.h"
 
@@ -21,6 +22,7 @@ struct session_options {
 	const char *config_path;
 	struct option_list settings; /**< "name=value" */
 	bool verbose;
+	bool ros;                         /**< the participant is that of a ROS 2 node */
 	enum apus_config_section section; /**< not an option: whose part of a file counts */
 	bool drives;                      /**< not an option: the command polls worker 0 itself */
 	bool see_all; /**< not an option: Discovery Servers, if any, are to tell all they know */
@@ -51,9 +53,10 @@ struct session_options {
 
 struct session {
 	struct apus_participant *participant;
-	int signal_fd;           /**< -1: signals are not waited for */
-	bool stopped;            /**< a signal has asked for the end */
-	char shm_directory[128]; /**< as configured; "" for the user's */
+	struct apus_ros_node *node; /**< with --ros: it owns the participant */
+	int signal_fd;              /**< -1: signals are not waited for */
+	bool stopped;               /**< a signal has asked for the end */
+	char shm_directory[128];    /**< as configured; "" for the user's */
 	bool verbose;
 	int64_t look_ns; /**< when to look for news in the report; 0: it has not been asked for */
 	char told[SESSION_REPORT_BYTES]; /**< the report at the last look */

@@ -29,6 +29,7 @@
 
 /* State of one parse. `path` names the value being read ("in.v[2].p"), for messages. */
 struct reader {
+	bool fills; /* a missing member takes its default */
 	uint8_t *arena;
 	size_t used;
 	size_t bytes;
@@ -546,6 +547,23 @@ static int read_member(struct reader *r, const struct apus_member *m, const json
 	return read_value(r, m->type, json, value, key_only, depth + 1);
 }
 
+/* Gives a member, which is zero so far, its default or those of its parts. */
+static void fill_member(const struct apus_member *m, uint8_t *parent)
+{
+	bool is_array = m->type->kind == APUS_KIND_ARRAY;
+	const struct apus_type *part = is_array ? m->type->element : m->type;
+	uint8_t *value = parent + m->offset_bytes;
+
+	if (m->optional || m->external)
+		return;
+	if (m->default_value)
+		memcpy(value, m->default_value, m->type->size_bytes);
+	else if (part->kind == APUS_KIND_STRUCT)
+		for (size_t i = 0; i < (is_array ? m->type->bound : 1); i++)
+			for (uint32_t j = 0; j < part->member_count; j++)
+				fill_member(&part->members[j], value + i * part->size_bytes);
+}
+
 static int read_struct(struct reader *r, const struct apus_type *type, const json_t *json,
 		       uint8_t *value, bool key_only, int depth)
 {
@@ -562,6 +580,10 @@ static int read_struct(struct reader *r, const struct apus_type *type, const jso
 
 		if ((keys && !m->key) || (m->optional && (!item || json_is_null(item))))
 			continue;
+		if (!item && r->fills) {
+			fill_member(m, value);
+			continue;
+		}
 		before = push_member(r, m->name);
 		rc = item ? read_member(r, m, item, value, keys, depth) : refuse(r, "missing");
 		path_pop(r, before);
@@ -728,10 +750,12 @@ static json_t *parse(struct reader *r, const char *text)
 	return json;
 }
 
-int json_to_sample(const struct apus_type *type, const char *text, bool key_only, void *sample,
-		   void *arena, size_t arena_bytes, char *error, size_t error_bytes)
+static int read_sample(const struct apus_type *type, const char *text, bool key_only, bool fills,
+		       void *sample, void *arena, size_t arena_bytes, char *error,
+		       size_t error_bytes)
 {
-	struct reader r = {.arena = arena,
+	struct reader r = {.fills = fills,
+			   .arena = arena,
 			   .bytes = arena ? arena_bytes : 0,
 			   .error = error,
 			   .error_bytes = error_bytes};
@@ -755,16 +779,35 @@ int json_to_sample(const struct apus_type *type, const char *text, bool key_only
 	return rc ? rc : (int)r.used;
 }
 
-int json_to_sample_growing(const struct apus_type *type, const char *text, bool key_only,
-			   void *sample, struct buffer *arena, char *error, size_t error_bytes)
+int json_to_sample(const struct apus_type *type, const char *text, bool key_only, void *sample,
+		   void *arena, size_t arena_bytes, char *error, size_t error_bytes)
+{
+	return read_sample(type, text, key_only, false, sample, arena, arena_bytes, error,
+			   error_bytes);
+}
+
+static int read_growing(const struct apus_type *type, const char *text, bool key_only, bool fills,
+			void *sample, struct buffer *arena, char *error, size_t error_bytes)
 {
 	int rc;
 
 	/* Enough for strings and octets at the first attempt. */
 	buffer_reserve(arena, strlen(text));
 	do
-		rc = json_to_sample(type, text, key_only, sample, arena->at, arena->bytes, error,
-				    error_bytes);
+		rc = read_sample(type, text, key_only, fills, sample, arena->at, arena->bytes,
+				 error, error_bytes);
 	while (rc == APUS_ELIMIT && buffer_grow(arena));
 	return rc;
+}
+
+int json_to_sample_growing(const struct apus_type *type, const char *text, bool key_only,
+			   void *sample, struct buffer *arena, char *error, size_t error_bytes)
+{
+	return read_growing(type, text, key_only, false, sample, arena, error, error_bytes);
+}
+
+int json_to_sample_filling(const struct apus_type *type, const char *text, void *sample,
+			   struct buffer *arena, char *error, size_t error_bytes)
+{
+	return read_growing(type, text, false, true, sample, arena, error, error_bytes);
 }

@@ -45,6 +45,10 @@ int json_to_sample(const struct apus_type *type, const char *text, bool key_only
 int json_to_sample_growing(const struct apus_type *type, const char *text, bool key_only,
 			   void *sample, struct buffer *arena, char *error, size_t error_bytes);
 
+/** json_to_sample_growing() for a text that may leave members out: they take their defaults. */
+int json_to_sample_filling(const struct apus_type *type, const char *text, void *sample,
+			   struct buffer *arena, char *error, size_t error_bytes);
+
 /**
  * Prints a sample as one JSON object on one line, without a newline, NUL-terminated.
  *

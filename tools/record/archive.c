@@ -237,7 +237,7 @@ static int add_schema(struct archive *a, const char *name, const struct apus_typ
 		free(text);
 		return id;
 	}
-	text = ros_schema(ros_type_of(name, ros_name), &a->options->msg_directories, type);
+	text = ros_schema(apus_ros_type_name(name, ros_name), &a->options->msg_directories, type);
 	if (!text && a->file_count == 1)
 		complain("warning: %s is recorded without a schema; its .msg files are not under "
 			 "AMENT_PREFIX_PATH or --msg-path",

@@ -142,7 +142,7 @@ static struct track *make_track(struct recording *r, const struct mcap_channel *
 		    (c->schema && strncmp(c->schema->encoding, "ros2", 4) == 0);
 	if (t->is_ros) {
 		topic = ros_dds_topic(topic, ros_topic);
-		type_name = ros_dds_type(type_name, ros_type);
+		type_name = apus_ros_dds_type_name(type_name, ros_type);
 	}
 	read_qos(r, c, t->is_ros, &words);
 	if (t->name && t->writer && t->encoding && t->schema_name && t->schema_encoding &&

@@ -21,39 +21,9 @@ const char *ros_topic_of(const char *dds_topic)
 	return strncmp(dds_topic, "rt/", 3) == 0 ? dds_topic + 2 : NULL;
 }
 
-const char *ros_type_of(const char *dds_type, char name_out[ROS_NAME_BYTES])
-{
-	bool mangled = strstr(dds_type, "::dds_::") != NULL;
-	size_t at = 0;
-
-	while (*dds_type && at < ROS_NAME_BYTES - 1) {
-		if (strncmp(dds_type, "::", 2) != 0) {
-			name_out[at++] = *dds_type++;
-			continue;
-		}
-		name_out[at++] = '/';
-		dds_type += strncmp(dds_type, "::dds_::", 8) == 0 ? 8 : 2;
-	}
-	name_out[at - (mangled && at > 0 && name_out[at - 1] == '_')] = '\0';
-	return name_out;
-}
-
 const char *ros_dds_topic(const char *ros_topic, char name_out[ROS_NAME_BYTES])
 {
 	snprintf(name_out, ROS_NAME_BYTES, "rt%s%s", *ros_topic == '/' ? "" : "/", ros_topic);
-	return name_out;
-}
-
-const char *ros_dds_type(const char *ros_type, char name_out[ROS_NAME_BYTES])
-{
-	const char *first = strchr(ros_type, '/'), *last = strrchr(ros_type, '/');
-
-	if (!first)
-		snprintf(name_out, ROS_NAME_BYTES, "%s", ros_type);
-	else
-		snprintf(name_out, ROS_NAME_BYTES, "%.*s::%.*s::dds_::%s_", (int)(first - ros_type),
-			 ros_type, first == last ? 3 : (int)(last - first - 1),
-			 first == last ? "msg" : first + 1, last + 1);
 	return name_out;
 }
 
@@ -244,7 +214,7 @@ static bool print_element(struct parts *p, const struct apus_type *type)
 	if (type->kind == APUS_KIND_STRING)
 		return fprintf(p->out, type->bound ? "string<=%u" : "string", type->bound) >= 0;
 	return type->kind == APUS_KIND_STRUCT && type->name &&
-	       short_name(ros_type_of(type->name, full), name) && add_part(p, name, type) &&
+	       short_name(apus_ros_type_name(type->name, full), name) && add_part(p, name, type) &&
 	       fputs(name, p->out) >= 0;
 }
 

@@ -4,20 +4,17 @@
 #define APUS_TOOLS_RECORD_ROS_H
 
 #include <apus/qos.h>
-#include <apus/type.h>
+#include <apus/ros_types.h>
 
 #include "tools/common/options.h"
 
-#define ROS_NAME_BYTES 288
+#define ROS_NAME_BYTES APUS_ROS_NAME_BYTES
 #define ROS_QOS_BYTES  512
 
 /** "/chatter" for the DDS topic "rt/chatter", pointing into it; NULL for other topics. */
 const char *ros_topic_of(const char *dds_topic);
-/** "std_msgs/msg/String" for "std_msgs::msg::dds_::String_" or "std_msgs::msg::String". */
-const char *ros_type_of(const char *dds_type, char name_out[ROS_NAME_BYTES]);
-/** The reverse of both. They return name_out. */
+/** The reverse. Returns name_out. */
 const char *ros_dds_topic(const char *ros_topic, char name_out[ROS_NAME_BYTES]);
-const char *ros_dds_type(const char *ros_type, char name_out[ROS_NAME_BYTES]);
 
 /** A QoS as rosbag2's `offered_qos_profiles`. Returns text_out. */
 const char *ros_qos_text(const struct apus_qos *qos, char text_out[ROS_QOS_BYTES]);

@@ -1,0 +1,2 @@
+float64 w 1
+int8 n

@@ -1,0 +1,4 @@
+string name
+uint32 offset
+uint8 datatype
+uint32 count
