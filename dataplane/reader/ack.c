@@ -52,14 +52,17 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	if (state->addr.family == 0)
 		return;
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
+	state->tells_room |= r->any_refused && !r->config.sink;
+	a.room = state->tells_room ? apus_dp_reader_room(r) : UINT32_MAX;
+	a.has_room = a.room != UINT32_MAX && apus_dp_prefix_is_apus(&state->prefix);
+	/* More would only be refused again. One request stays, so that its refusal is noted. */
+	if (a.has_room && a.set.num_bits > a.room)
+		a.set.num_bits = a.room ? a.room : 1;
 	if (state->assembly_count) {
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0; /* fragments are asked for aside */
 	}
 	a.count = ++state->ack_count;
-	state->tells_room |= r->any_refused && !r->config.sink;
-	a.room = state->tells_room ? apus_dp_reader_room(r) : UINT32_MAX;
-	a.has_room = a.room != UINT32_MAX && apus_dp_prefix_is_apus(&state->prefix);
 	if (a.set.num_bits) {
 		state->asked = now;
 		state->asked_end = a.set.base + a.set.num_bits;

@@ -237,7 +237,7 @@ def stopped_demoted():
         expect(len(got) >= 1024, f"only {len(got)} of what the history held")
         equal(taken(subs[0]), list(range(1, 4002)), "samples of the other")
         pub.close_input()
-        pub.wait(30)
+        pub.wait(30, code=3)  # it reports the samples that it has dropped
 
 
 @case("shm/falls-back")

@@ -285,6 +285,27 @@ static void test_a_full_reader_is_not_sent_everything_again(void **state)
 	route_close(&f.p);
 }
 
+static void test_a_late_joiner_is_sent_only_what_it_wants(void **state)
+{
+	struct apus_qos qos;
+	struct apus_endpoint_options o = options(&qos, 100);
+	struct fixture f = {0};
+
+	(void)state;
+	route_open(&f.p, ROUTE_UDP, DOMAIN, NULL);
+	qos.durability = APUS_TRANSIENT_LOCAL;
+	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	while (f.written < 100)
+		assert_int_equal(write_next(&f), 0);
+	o.filter_expression = "x >= 90";
+	assert_int_equal(apus_reader_create(f.p.r, &o, &f.r), 0);
+	route_match(&f.p, f.w, 1, f.r, 1);
+	assert_int_equal(drain(&f), 0);
+	assert_int_equal(f.received, 10);
+	assert_int_equal(route_reader_stat(f.r, "reader.rejected.filter"), 0);
+	route_close(&f.p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -295,6 +316,7 @@ int main(void)
 		cmocka_unit_test(test_deletion_waits_for_the_last_burst),
 		cmocka_unit_test(test_lost_and_received_add_up),
 		cmocka_unit_test(test_a_full_reader_is_not_sent_everything_again),
+		cmocka_unit_test(test_a_late_joiner_is_sent_only_what_it_wants),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
