@@ -16,6 +16,7 @@
 #include <apus/cpp/reader.hpp>
 #include <apus/cpp/request.hpp>
 #include <apus/cpp/result.hpp>
+#include <apus/cpp/ros.hpp>
 #include <apus/cpp/type.hpp>
 #include <apus/cpp/waitset.hpp>
 #include <apus/cpp/writer.hpp>

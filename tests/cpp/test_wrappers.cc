@@ -5,6 +5,8 @@
  * use cmocka, whose longjmp() would skip destructors.
  */
 #include "tests/compat/v0.1/fleet.h"
+#include "AddTwoInts.h"
+#include "Float64.h"
 #include "types.h"
 
 #include <apus/apus.hpp>
@@ -38,6 +40,8 @@ template class apus::ReaderListener<test_Order>;
 template class apus::Samples<test_Order, 2>;
 template class apus::Requester<test_Tick, test_Order>;
 template class apus::Replier<test_Tick, test_Order>;
+template class apus::RosClient<test_Tick, test_Order>;
+template class apus::RosService<test_Tick, test_Order>;
 
 template <class... T>
 constexpr bool are_move_only = (... && (!std::is_copy_constructible_v<T> &&
@@ -96,7 +100,7 @@ template <class T> static bool fails(const apus::Result<T> &result, int code, co
 
 static Participant join()
 {
-	return Participant({{"domain", "181"}, {"interfaces", "lo"}});
+	return Participant({{"participant.user_data", "test"}});
 }
 
 static Qos lossless()
@@ -415,9 +419,64 @@ static void a_requester_receives_its_replies()
 	service.join();
 }
 
+static void a_ros_node_has_topics()
+{
+	using Number = std_msgs_msg_Float64;
+	std::optional<apus::RosNode> node(std::in_place, "talker");
+	const Qos latched = apus::ros_qos(APUS_ROS_LATCHED);
+	Writer<Number> publisher = node->create_publisher<Number>("~/level", latched).value();
+
+	CHECK(fails(apus::RosNode::create("no good"), APUS_EINVAL, "no good"));
+	CHECK(fails(node->create_publisher<Number>("a//b"), APUS_EINVAL, "a//b"));
+	CHECK(fails(node->create_subscription<Number>("a", latched, Filter("date > 1")),
+		    APUS_EFILTER, "date"));
+	CHECK(std::string(publisher.topic()) == "rt/talker/level" && publisher.write({2.5}));
+
+	const Reader<Number> subscription =
+		node->create_subscription<Number>("/talker/level", latched, Filter("data > %0", 2))
+			.value();
+	const Participant participant = node->participant();
+
+	node.reset();
+	CHECK(subscription.wait(patience));
+
+	const auto samples = subscription.take();
+
+	CHECK(samples.size() == 1 && samples[0]->data == 2.5);
+	publisher = Writer<Number>(participant, "Plain"); /* each is deleted in its own way */
+}
+
+static void a_ros_client_calls_a_service()
+{
+	using Request = example_interfaces_srv_AddTwoInts_Request;
+	using Response = example_interfaces_srv_AddTwoInts_Response;
+	const auto service =
+		apus::RosNode("server").create_service<Request, Response>("add").value();
+	const auto client = apus::RosNode("client").create_client<Request, Response>("add").value();
+	std::thread server([&] {
+		for (int i = 0; i < 2; i++)
+			CHECK(service.serve(
+				[](const Request &request) {
+					return Response{request.a + request.b};
+				},
+				patience));
+	});
+	Response response;
+
+	CHECK(client.call({2, 3}, response, patience) && response.sum == 5);
+
+	const apus::RosStatus sent = client.send(apus::ros_message<Request>(), patience);
+
+	CHECK(sent && client.take(response, patience).seq() == sent.seq() && response.sum == 0);
+	CHECK(client.take(response, 0s).code() == APUS_ETIMEDOUT);
+	server.join();
+}
+
 int main()
 {
 	alarm(110);
+	setenv("APUS_DOMAIN", "181", 1);
+	setenv("APUS_INTERFACES", "lo", 1);
 	a_constructor_raises_the_sentence();
 	set_up_errors_have_their_sentence();
 	qos_keeps_the_defaults_of_each_kind();
@@ -432,5 +491,7 @@ int main()
 	groups_live_as_long_as_their_members();
 	a_waitset_waits_for_conditions();
 	a_requester_receives_its_replies();
+	a_ros_node_has_topics();
+	a_ros_client_calls_a_service();
 	return 0;
 }
