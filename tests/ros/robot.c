@@ -190,7 +190,7 @@ static void view(struct apus_ros_node *node)
 int main(int argc, char **argv)
 {
 	const struct apus_ros_node_options options = {.name = "robot", .name_space = "arm"};
-	struct apus_ros_node *node;
+	struct apus_ros_node *node = NULL;
 
 	CHECK(argc > 1 && apus_ros_node_create(&options, &node) == 0);
 	check_names(node);
