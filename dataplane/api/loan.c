@@ -89,8 +89,10 @@ static int acquire(struct apus_writer *w, uint32_t payload_bytes)
 			w->topic, w->loan_max);
 	slot = apus_dp_acquire_slot(w, payload_bytes);
 	if (slot == APUS_EAGAIN)
-		return apus_fail(APUS_ELIMIT,
-				 "writer \"%s\": unacknowledged samples hold all memory", w->topic);
+		return apus_fail(
+			APUS_ELIMIT,
+			"writer \"%s\": unacknowledged samples hold all memory; wait for acknowledgements, or raise max_samples or memory.budget_mib",
+			w->topic);
 	return slot;
 }
 

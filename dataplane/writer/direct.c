@@ -172,6 +172,14 @@ void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 	apus_dp_cache_remove(&w->cache, slot);
 }
 
+void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	uint32_t slot = s->behind ? apus_dp_cache_find_from(&w->cache, s->cursor + 1) : NONE;
+
+	for (; slot != NONE; slot = w->cache.entries[slot].next)
+		count_lost(w, s, slot);
+}
+
 /* --- calls of local readers ------------------------------------------------------------------ */
 
 /* Nothing is derived here. A reader may apply its snapshot before the writer does, whose index is then

@@ -260,6 +260,8 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			struct apus_mono now);
 /** A reader was heard; true if it had been demoted. */
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** writer/direct.c: the writer ends, so a local reader or ring that is behind loses the rest. */
+void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** The silence after which a reader is demoted; 0: never. */
 static inline int64_t apus_dp_writer_demote_ns(const struct apus_dp_writer *w)
 {

@@ -88,8 +88,10 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer)
 						&writer->pace_timer,   &writer->batch_timer,
 						&writer->answer_timer, &writer->shm_timer};
 
-	for (uint32_t i = 0; i < writer->match_count; i++)
+	for (uint32_t i = 0; i < writer->match_count; i++) {
 		apus_dp_writer_skip_to(&writer->states[writer->order[i]], writer->sent);
+		apus_dp_writer_abandon_backlog(writer, &writer->states[writer->order[i]]);
+	}
 	apus_dp_writer_pace_flush(writer);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)

@@ -445,7 +445,7 @@ def come_and_go():
                 equal(got, list(range(got[0], got[0] + 200)), f"samples of reader {i}")
         shm.reaches("pub", "shm.matches", 20, "matches")
         pub.close_input()
-        pub.wait(30)
+        pub.wait(30, code=3)  # it reports the readers that were killed
 
 
 def _departures(shm, qos):

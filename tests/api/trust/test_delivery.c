@@ -266,6 +266,32 @@ static void test_lost_and_received_add_up(void **state)
 	}
 }
 
+static void test_what_a_deleted_writer_still_held_is_lost(void **state)
+{
+	(void)state;
+	for (enum route route = ROUTE_SHM; route <= ROUTE_SAME; route++) {
+		struct apus_qos qos;
+		const struct apus_endpoint_options o = options(&qos, 1000);
+		struct apus_lost_status lost;
+		struct fixture f;
+
+		begin(&f, route, HISTORY, (const char *[]){"writer.linger", "0ns", NULL});
+		apus_writer_destroy(f.w);
+		route_match(&f.p, NULL, 0, f.r, 0);
+		assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+		route_match(&f.p, f.w, 1, f.r, 1);
+		while (write_next(&f) == 0)
+			route_poll(&f.p);
+		apus_writer_destroy(f.w);
+		route_match(&f.p, NULL, 0, f.r, 0);
+		route_settle(&f.p);
+		take_all(&f);
+		apus_reader_lost_status(f.r, NULL, &lost);
+		assert_int_equal(f.received + lost.total, f.written);
+		route_close(&f.p);
+	}
+}
+
 static void test_a_full_reader_is_not_sent_everything_again(void **state)
 {
 	struct apus_qos qos;
@@ -315,6 +341,7 @@ int main(void)
 		cmocka_unit_test(test_a_deleted_reader_is_no_loss),
 		cmocka_unit_test(test_deletion_waits_for_the_last_burst),
 		cmocka_unit_test(test_lost_and_received_add_up),
+		cmocka_unit_test(test_what_a_deleted_writer_still_held_is_lost),
 		cmocka_unit_test(test_a_full_reader_is_not_sent_everything_again),
 		cmocka_unit_test(test_a_late_joiner_is_sent_only_what_it_wants),
 	};
