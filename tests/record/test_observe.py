@@ -13,9 +13,9 @@ from rig import RELIABLE, equal, main, shape, wait_for
 NAME = 'a"b\\c\x1b[2J\né'
 
 
-def start_pair(rig, topic="Square"):
+def start_pair(rig, topic="Square", readers=1):
     sub = rig.subscribe(topic, 999, "--type", "ShapeType", "--set", "participant.name=the\u009breader")
-    pub = rig.start("pub", topic, "--qos", RELIABLE, "--wait-matched", 1).feed(shape("RED", 1))
+    pub = rig.start("pub", topic, "--qos", RELIABLE, "--wait-matched", readers).feed(shape("RED", 1))
     wait_for(sub.lines, "sample")
     return pub, sub
 

@@ -107,7 +107,7 @@ def test_user_data_is_replayed_and_recorded(rig):
 def test_promtool_accepts_the_metrics(rig):
     promtool = oracles() / "promtool"
     start_pair(rig, NAME)
-    start_pair(rig, NAME)
+    start_pair(rig, NAME, readers=2)
     text = scrape(rig)[1]("/metrics")
     series = [line.rpartition(" ")[0] for line in text.splitlines() if not line.startswith("#")]
     assert len(series) > 400 and len(set(series)) == len(series)
