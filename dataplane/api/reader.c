@@ -2,6 +2,7 @@
 /* The public data calls of a reader (include/apus/participant.h). */
 #include <apus/status.h>
 
+#include "base/error.h"
 #include "dataplane/api/entity.h"
 #include "dataplane/reader/slot.h"
 
@@ -90,8 +91,9 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 {
 	int n;
 
-	if (!samples_out || max == 0)
-		return APUS_EINVAL;
+	if (!r || !samples_out || max == 0)
+		return apus_fail(APUS_EINVAL,
+				 "a take or read needs a reader and room for a sample");
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
 	if (APUS_UNLIKELY(!apus_dp_dormant_is_awake(r->dormant)))
@@ -221,28 +223,42 @@ static APUS_NOINLINE int return_any(struct apus_dp_reader *r, struct apus_sample
 	for (uint32_t i = 0; i < count; i++)
 		if (APUS_UNLIKELY(apus_dp_loan_return(r, &samples[i]) != 0))
 			rc = APUS_EINVAL;
-	if (lacked && !lacks_a_place(r))
+	/* With an empty history only the loans can have held the memory that a sample waits for, and
+	 * no take will follow that could ask for it. */
+	if (r->any_refused &&
+	    ((lacked && !lacks_a_place(r)) || r->inbox.history.first == APUS_DP_NONE))
 		apus_dp_reader_ask_again(r, false, access_time(r));
 	return rc;
 }
 
+static APUS_COLD int fail_not_lent(const struct apus_reader *r)
+{
+	return apus_fail(
+		APUS_EINVAL,
+		"reader \"%s\": the sample is not on loan from this reader; use each sample "
+		"only between its take and its one return",
+		r->topic);
+}
+
 int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count)
 {
-	struct apus_dp_worker *worker = reader->worker;
-	struct apus_dp_reader *r = reader->dp; /* all zero while it is dormant: it has no loan */
+	struct apus_dp_worker *worker;
+	struct apus_dp_reader *r;
 	int rc;
 
-	if (!samples && count)
-		return APUS_EINVAL;
+	if (!reader || (!samples && count))
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
+	worker = reader->worker;
+	r = reader->dp; /* all zero while it is dormant: it has no loan */
 	apus_dp_worker_take_turn(worker);
 	if (APUS_LIKELY(count == 1 && !r->any_refused))
 		rc = apus_dp_loan_return(r, samples);
 	else
 		rc = return_any(r, samples, count);
 	apus_dp_worker_end_turn(worker);
-	return rc;
+	return APUS_LIKELY(rc == 0) ? 0 : fail_not_lent(reader);
 }
 
 int apus_reader_fd(struct apus_reader *reader)

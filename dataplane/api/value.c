@@ -3,15 +3,24 @@
  * The calls of a reader that give values instead of payloads (include/apus/participant.h). The arena is
  * the caller's for as long as the value is in use, so the turn is not held while it is filled.
  */
+#include "base/error.h"
 #include "dataplane/api/entity.h"
 #include "wire/cdr/cdr.h"
 
-static int refuse(struct apus_reader *r, int rc)
+static APUS_COLD int refuse(struct apus_reader *r, int rc)
 {
 	apus_dp_reader_turn(r); /* counters belong to who has the turn */
 	apus_counter_add(&r->dp->counters.values_refused, 1);
 	apus_dp_worker_end_turn(r->worker);
-	return rc;
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc,
+			"reader \"%s\": the strings and sequences of a sample need more than "
+			"value_bytes (%u); raise it in the options of the reader",
+			r->topic, r->value_bytes);
+	return apus_fail(
+		rc, "reader \"%s\": a sample is no value of its type; compare the writer's type",
+		r->topic);
 }
 
 /* Returns 1, or an error. */
@@ -55,7 +64,7 @@ const void *apus_sample_image(const struct apus_reader *reader, const struct apu
 {
 	struct apus_wire_cdr cdr;
 
-	if (!sample || !sample->payload || !sample->info.valid_data ||
+	if (!reader || !sample || !sample->payload || !sample->info.valid_data ||
 	    !apus_dp_alive(reader->fork_count) ||
 	    apus_wire_cdr_open(&cdr, sample->payload, sample->payload_bytes) != 0 ||
 	    !apus_wire_is_image(&cdr, reader->type))
@@ -67,8 +76,12 @@ int apus_sample_value(struct apus_reader *reader, const struct apus_sample *samp
 {
 	int rc;
 
-	if (!sample || !sample->payload || !value_out)
-		return APUS_EINVAL;
+	if (!reader || !sample || !value_out)
+		return apus_fail_argument();
+	if (!sample->payload)
+		return apus_fail(APUS_EINVAL,
+				 "reader \"%s\": the sample has no payload or has been returned",
+				 reader->topic);
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	rc = apus_type_view(reader->type, sample->payload, sample->payload_bytes,

@@ -4,7 +4,8 @@
  *
  * Thread rule for the whole file unless a call says otherwise: any thread may call; a call on an
  * entity that another thread is deleting is the caller's error. Data calls (write, take, read …) run
- * in the caller's thread and hold the worker's lock ("the turn"); they allocate nothing.
+ * in the caller's thread and hold the worker's lock ("the turn"). They allocate only while a history
+ * grows, which declared limits prevent. A handle must not be NULL unless a call says so.
  *
  * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
  * participants of its own, but none on a DPDK port (APUS_ENOTSUP) once the parent has had one.

@@ -87,8 +87,9 @@ static inline void route_open(struct route_pair *p, enum route route, int domain
 {
 	p->route = route;
 	p->worker_idx = route == ROUTE_WORKERS;
-	snprintf(p->directory, sizeof(p->directory), "/tmp/apus-test-route-%d-%u", (int)getpid(),
-		 route);
+	/* A process id would not be unique among PID namespaces. */
+	snprintf(p->directory, sizeof(p->directory), "/tmp/apus-test-route-%llx",
+		 (unsigned long long)route_now());
 	p->w = route_participant(p, domain, settings);
 	p->r = route == ROUTE_SAME || p->worker_idx ? p->w : route_participant(p, domain, settings);
 }

@@ -214,6 +214,45 @@ static void the_memory_budget_can_be_reached(void **state)
 	}
 }
 
+/* The reader holds all its memory in loans, and afterwards waits instead of taking. */
+static void a_return_frees_memory_for_a_refused_sample(void **state)
+{
+	static const char *const settings[] = {"memory.budget_mib", "8", NULL};
+	static uint8_t data[1 << 20];
+	struct apus_blob blob = {.data = {sizeof(data), 0, data}};
+	struct apus_qos qos = reliable_qos();
+	struct route_pair pair, writing;
+	struct apus_sample lent[16];
+	struct apus_writer *w;
+	struct apus_reader *r;
+	int held = 0;
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, DOMAIN + 1, settings);
+	writing = pair;
+	writing.w = route_participant(&pair, DOMAIN + 1, NULL);
+	qos.history = APUS_KEEP_ALL;
+	w = make_writer(writing.w, "Blobs", &apus_blob_type, qos);
+	r = make_reader(&pair, "Blobs", &apus_blob_type, qos);
+	route_match(&writing, w, 1, r, 1);
+	for (int i = 0; i < 12; i++) {
+		assert_int_equal(apus_write(w, &blob), 0);
+		route_poll(&writing);
+	}
+	for (int n = 1; n > 0; held += n) {
+		route_settle(&writing);
+		n = apus_take(r, lent + held, 16 - (uint32_t)held, NULL);
+	}
+	assert_in_range(held, 2, 11);
+	assert_int_equal(apus_return(r, lent, (uint32_t)held), 0);
+	assert_int_equal(apus_reader_wait(r, 10 * SEC), 0);
+	assert_failure(apus_return(r, lent, 1), APUS_EINVAL, "not on loan");
+	assert_failure(apus_take_next(r, &blob, NULL, NULL), APUS_ELIMIT, "value_bytes (0)");
+	apus_reader_destroy(r);
+	apus_participant_destroy(writing.w);
+	route_close(&pair);
+}
+
 static void receive_longer_version(const struct route_pair *pair, const struct apus_type *longer,
 				   const struct apus_type *shorter)
 {
@@ -268,6 +307,7 @@ int main(void)
 		cmocka_unit_test(a_type_can_grow),
 		cmocka_unit_test(a_reader_warns_once_of_each_limit),
 		cmocka_unit_test(the_memory_budget_can_be_reached),
+		cmocka_unit_test(a_return_frees_memory_for_a_refused_sample),
 		cmocka_unit_test(every_limit_can_be_reached),
 	};
 
