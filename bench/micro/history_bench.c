@@ -116,8 +116,8 @@ static void store_and_take(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++) {
 			admit(&f, (uint32_t)f.seq % count);
-			taken += history_access(&f.inbox.history, &all, true, f.now, &loan, 1);
-			history_return(&f.inbox.history, loan.entry_idx);
+			if (history_access(&f.inbox.history, &all, true, f.now, &loan, 1) == 1)
+				taken += history_return(&f.inbox.history, loan.entry_idx) == 0;
 		}
 	if (taken != bench_iterations(s))
 		bench_skip(s, "samples are missing");
