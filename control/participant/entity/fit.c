@@ -28,9 +28,11 @@ int apus_ctl_check_writer_fits(struct apus_dp_worker *worker, const char *topic,
 	struct apus_dp_writer trial = {.worker = NULL};
 	struct apus_shm_arena arena = {0};
 
-	/* In an arena the slots for shared memory count only as slots of another kind. */
-	c.cache.loaned_slots += c.cache.lent_slots;
-	c.cache.lent_slots = 0;
+	/* The trial must take nothing outside its arena. Slots for shared memory and for a port
+	 * therefore count as slots of another kind, and a group's few markers are left out. */
+	c.cache.loaned_slots += c.cache.lent_slots + c.cache.attached_slots;
+	c.cache.lent_slots = c.cache.attached_slots = 0;
+	c.publisher = NULL;
 	if (apus_dp_writer_init(&trial, worker, &c, &arena) != 0)
 		return 0;
 	return check("writer", topic, arena.used_bytes);
