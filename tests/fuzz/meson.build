@@ -22,7 +22,7 @@ fuzz_sources = {
   'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'wire/plist/plist.c',
             'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'] + type_sources,
   'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
-            'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
+            'wire/discovery/record_data.c', 'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
 }
 foreach name, sources : fuzz_sources
   fuzz_files = ['fuzz_' + name + '.c']

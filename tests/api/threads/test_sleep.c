@@ -137,6 +137,9 @@ static void the_worker_receives_after_a_cancelled_wait(void **state)
 	struct fixture f;
 
 	(void)state;
+#ifdef __SANITIZE_THREAD__
+	skip(); /* ThreadSanitizer ignores the atomics of a thread that is cancelled in ppoll() */
+#endif
 	open_fixture(&f, ROUTE_UDP, false);
 	await_stand_in(&f, 0);
 	pthread_cancel(f.thread);
