@@ -2,8 +2,6 @@
 /* Reading the system's clocks beside the processor's count; see quick_clock.h. */
 #include "base/quick_clock.h"
 
-#include "base/atomics.h"
-
 #if defined(__x86_64__)
 #include <cpuid.h>
 #endif
@@ -84,7 +82,7 @@ void apus_quick_clock_take(struct apus_quick_clock *clock, uint64_t ticks, struc
 	clock->base_mono = mono;
 }
 
-APUS_NOINLINE void apus_quick_clock_sync(struct apus_quick_clock *clock)
+void apus_quick_clock_sync(struct apus_quick_clock *clock)
 {
 	uint64_t before, after;
 	struct apus_mono mono;
@@ -104,16 +102,4 @@ APUS_NOINLINE void apus_quick_clock_sync(struct apus_quick_clock *clock)
 	wall = apus_wall_now();
 	after = APUS_QUICK_TICKS();
 	apus_quick_clock_take(clock, before, mono, wall, after - before <= reading_ticks_max());
-}
-
-int64_t apus_quick_clock_ask(struct apus_quick_clock *clock)
-{
-	if (clock->is_asked && !clock->is_reliable) {
-		int64_t since = apus_mono_now().ns - clock->mono.ns;
-
-		if (since < SPAN_NS)
-			return since;
-	}
-	apus_quick_clock_sync(clock);
-	return 0;
 }

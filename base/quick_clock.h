@@ -5,8 +5,7 @@
  *
  * What is in between is extrapolated by the speed between the last two readings, if the one before was the same within a
  * thousandth: off by less than a microsecond, and monotonic time never before what this clock has told already. Where the
- * processor's count cannot be relied on, the system's monotonic clock stands in for it. Until its speed is known, both
- * of the system's clocks are read each time.
+ * processor's count cannot be relied on, or its speed is not known yet, the system's clocks are read each time.
  *
  * Invariants: scale is nanoseconds a tick in units of 2^-32; span_ticks is 0 unless it is confirmed. One thread at a
  * time.
@@ -52,8 +51,6 @@ struct apus_quick_clock {
 bool apus_quick_clock_is_reliable(void);
 /** Reads the system's clocks. */
 void apus_quick_clock_sync(struct apus_quick_clock *clock);
-/** apus_quick_clock_since() when the count cannot tell. */
-int64_t apus_quick_clock_ask(struct apus_quick_clock *clock);
 /** What sync() has read: the count and the clocks, and whether that was at one instant. */
 void apus_quick_clock_take(struct apus_quick_clock *clock, uint64_t ticks, struct apus_mono mono,
 			   struct apus_wall wall, bool is_sharp);
@@ -65,7 +62,8 @@ static inline int64_t apus_quick_clock_since(struct apus_quick_clock *clock)
 
 	if (__builtin_expect(ticks < clock->span_ticks, 1))
 		return (int64_t)((ticks * clock->scale) >> 32);
-	return apus_quick_clock_ask(clock);
+	apus_quick_clock_sync(clock);
+	return 0;
 }
 
 /** As apus_mono_now(). */

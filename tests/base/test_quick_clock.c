@@ -128,22 +128,6 @@ static void test_the_counter_advances(void **state)
 	assert_true(APUS_QUICK_TICKS() - before >= 9000); /* 10 MHz or more */
 }
 
-static void test_without_a_count_it_tells_the_system_time(void **state)
-{
-	struct apus_quick_clock c = {.is_asked = true};
-	struct apus_mono end = apus_mono_add(apus_mono_now(), 3 * MS), before;
-
-	(void)state;
-	do {
-		int64_t told;
-
-		before = apus_mono_now();
-		told = apus_quick_mono(&c).ns;
-		assert_in_range(told, before.ns, apus_mono_now().ns);
-		assert_in_range(told - c.mono.ns, 0, MS); /* the age of the time of day */
-	} while (apus_mono_before(before, end));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -153,7 +137,6 @@ int main(void)
 		cmocka_unit_test(test_it_goes_with_the_real_ones),
 		cmocka_unit_test(test_a_slow_counter_is_used),
 		cmocka_unit_test(test_the_counter_advances),
-		cmocka_unit_test(test_without_a_count_it_tells_the_system_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
