@@ -368,7 +368,9 @@ static void test_crowd(void **state)
 	descriptors = open_descriptors();
 	for (uint32_t round = 1; round < ROUNDS; round++)
 		one_round(&crowd, reader, round);
-	assert_int_equal(open_descriptors(), descriptors);
+	/* The crowd's one address may yet get a socket in each of two queues. One descriptor left behind in
+	 * each round would make four. */
+	assert_in_range(open_descriptors(), 0, descriptors + 2);
 	check_growth("crowd", before);
 	close(crowd.socket);
 	apus_participant_destroy(p);
