@@ -80,9 +80,6 @@ static struct apus_wire_submessage read_back(const struct apus_wire_builder *b)
 
 	require(apus_wire_open(&m, b->bytes, b->length) == APUS_WIRE_ACCEPT);
 	require(apus_wire_next(&m, &s) == APUS_WIRE_ACCEPT);
-	/* The ACKNACK has read the ROOM behind it, which is then skipped. */
-	if (s.id == APUS_WIRE_ACKNACK && s.acknack.has_room)
-		require(apus_wire_next(&m, &none) == APUS_WIRE_SKIP && none.id == APUS_WIRE_ROOM);
 	require(apus_wire_next(&m, &none) == APUS_WIRE_END);
 	return s;
 }
