@@ -364,6 +364,16 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 	return rc;
 }
 
+static void on_match_ended(void *user, const struct apus_ctl_match *match)
+{
+	struct apus_participant *p = user;
+
+	if (!apus_ctl_domain_shm_has(p, match))
+		apus_ctl_departure_note_match(p, match);
+	if (p->shm)
+		apus_ctl_domain_shm_ended(p, match);
+}
+
 static int create_publisher(struct apus_participant *p)
 {
 	const struct apus_dp_turn *turns[APUS_CTL_CORES_MAX + 1] = {&p->control->turn};
@@ -385,7 +395,7 @@ static int create_publisher(struct apus_participant *p)
 		.published = apus_ctl_domain_published,
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,
-		.match_ended = p->shm ? apus_ctl_domain_shm_ended : NULL,
+		.match_ended = on_match_ended,
 		.user = p,
 	};
 
@@ -582,6 +592,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_backlog_close(p);
 	apus_ctl_discovery_destroy(p->discovery);
 	apus_ctl_publisher_destroy(p->publisher); /* before the ports it publishes to */
+	apus_ctl_departure_clear(&p->departures);
 	apus_ctl_domain_drop_classes(p);
 	apus_ctl_graph_destroy(p->graph);
 	apus_ctl_domain_close_builtin(p);

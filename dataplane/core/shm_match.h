@@ -102,7 +102,11 @@ struct apus_dp_shm_page {
 		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
 	/* The filter behind APUS_DP_SHM_PASSED: the start of its signature, and the first number it judged. */
 	apus_shm_word filter, filter_from;
-	uint8_t pad[72];
+	/* So that a reader can count what a killed writer still had for it. Reliable: what the tail of
+	 * the reader's own ring and `lost` will add up to when no sample waits in the history any more.
+	 * Best effort: the sequence number of the latest sample that was dropped without a cell. */
+	apus_shm_word owed;
+	uint8_t pad[64];
 	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(quota) */
 };
 
@@ -169,12 +173,13 @@ struct apus_dp_shm_out {
 		before; /* the last number in the ring; at first the last that did not concern the reader */
 	struct apus_mono
 		moved; /* when the reader last got further, answered, or owed nothing; 0: never looked */
-	struct apus_mono asked_at; /* when it was last asked whether it is there */
-	uint64_t asked;            /* the question it has not answered; 0: none */
-	uint64_t questions;        /* so far */
-	uint64_t false_returns;    /* slots that came back and were not the reader's */
-	uint64_t assertions, lost; /* as in the page */
-	_Atomic bool failed;       /* its ring is broken; set under the turn, for control */
+	struct apus_mono asked_at;       /* when it was last asked whether it is there */
+	uint64_t asked;                  /* the question it has not answered; 0: none */
+	uint64_t questions;              /* so far */
+	uint64_t false_returns;          /* slots that came back and were not the reader's */
+	uint64_t assertions, lost, owed; /* as in the page */
+	apus_seq owed_to;                /* the last number that `owed` includes */
+	_Atomic bool failed;             /* its ring is broken; set under the turn, for control */
 	/* See shm_broadcast.h. */
 	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
 	struct apus_dp_shm_out *next_member;
@@ -256,6 +261,10 @@ void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_
  *  lend_max for samples of this size. Returns NULL if the cell is nonsense or mapping fails. */
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
 				      uint32_t slot, uint32_t payload_bytes);
+/** The match ends, and the reader has admitted what it could, up to number `last`. Returns the
+ *  samples that are lost and not counted yet: those in the rings, and those that never got there. */
+uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end, bool reliable,
+				    bool is_filtered, apus_seq last);
 /** Takes samples out of all rings of a worker, a burst of each. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** The set that kept a match from going on is out of the way: it is looked at again. */

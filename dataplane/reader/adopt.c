@@ -3,6 +3,7 @@
  * A reader applies a new snapshot. It merges its matches with those of the snapshot (both are sorted
  * by GUID), and tests the samples that it has against a new filter.
  */
+#include "dataplane/reader/departure.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 
@@ -51,8 +52,8 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	/* What was refused will not be offered again. */
 	if (s->local)
 		apus_dp_reader_lose(r, s->refused != 0);
-	if (s->reliable && r->inbox.counters.rejected)
-		apus_dp_reader_lose(r, apus_dp_window_refused_count(&s->window));
+	else
+		apus_dp_reader_count_outstanding(s);
 	apus_dp_reader_drop_held(s);
 	apus_dp_reader_note_lost(s);
 	if (r->spent_count < s->ack_count)

@@ -483,21 +483,6 @@ uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader, struct apus_sa
 	return apus_dp_taker_end(reader, &taker);
 }
 
-/* Counts the samples that stay behind in a ring for want of room. */
-static uint64_t count_left(const struct apus_dp_shm_in *end)
-{
-	struct apus_shm_ring_reader ring = end->ring;
-	struct apus_shm_desc d;
-	uint64_t count = 0;
-
-	for (uint32_t n = 0; n < ring.capacity && apus_shm_ring_peek(&ring, &d) == APUS_SHM_DONE;
-	     n++) {
-		count += !(flags_of(&d) & (CONTROL_FLAGS | APUS_DP_SHM_END));
-		apus_shm_ring_advance(&ring);
-	}
-	return count;
-}
-
 /* A writer that has left, or was killed, had published what is in its rings. */
 static void leave_ring(struct apus_dp_reader_state *s, struct apus_mono now)
 {
@@ -508,8 +493,8 @@ static void leave_ring(struct apus_dp_reader_state *s, struct apus_mono now)
 	s->shm->ended = true;
 	for (uint32_t n = 0; taken && n < 2 * s->shm->ring.capacity; n += (uint32_t)taken)
 		taken = apus_dp_shm_drain(s, now);
-	if (s->reliable)
-		apus_dp_reader_lose(r, newly_lost(s->shm) + count_left(s->shm));
+	apus_dp_reader_lose(
+		r, apus_dp_shm_in_outstanding(s->shm, s->reliable, r->inbox.filter, s->shm_last));
 	apus_dp_slots_copy_orphans(r);
 	while (*link != s)
 		link = &(*link)->shm_next;

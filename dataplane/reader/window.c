@@ -204,6 +204,50 @@ static uint64_t give_up(struct apus_dp_window *w, apus_seq first, apus_seq end, 
 	return count;
 }
 
+static void mark_hole(struct apus_dp_window *w, apus_seq first, apus_seq end)
+{
+	w->hole_first = w->hole_end < w->delivered_end ? first : apus_seq_min(w->hole_first, first);
+	w->hole_end = seq_max(w->hole_end, end);
+}
+
+/* Gives [first, end) up as lost. is_large: the count waits for confirmation. */
+static void lose(struct apus_dp_window *w, apus_seq first, apus_seq end, bool is_large)
+{
+	const apus_seq counted_end = apus_seq_min(end, w->recount_end);
+	uint64_t count = 0;
+
+	/* Many deliveries show that the earlier count rested on a forged message. */
+	if (first < counted_end && w->delivered_end - w->recount_first <= APUS_DP_WINDOW_JUMP) {
+		mark_hole(w, first, counted_end);
+		count = give_up(w, first, counted_end, false);
+		first = counted_end;
+	}
+	if (first < end)
+		count += give_up(w, first, end, true);
+	apus_dp_window_add_lost(is_large ? &w->lost_pending : &w->lost, count);
+	if (count && is_large)
+		w->pending_end = end;
+	else if (count)
+		w->lost_end = seq_max(w->lost_end, end);
+}
+
+static void confirm_losses(struct apus_dp_window *w)
+{
+	if (w->lost_pending)
+		w->lost_end = seq_max(w->lost_end, w->pending_end);
+	apus_dp_window_add_lost(&w->lost, w->lost_pending);
+	w->lost_pending = 0;
+}
+
+/* The window has gone back. What it has counted as lost above `next` must not count again. */
+static void forget_jump(struct apus_dp_window *w)
+{
+	clear_all(w);
+	w->lost_pending = 0;
+	w->recount_first = w->delivered_end;
+	w->recount_end = w->lost_end;
+}
+
 /* The writer says they do not concern us. What had been refused is lost then, unless that was for another filter. */
 static uint64_t give_up_irrelevant(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
@@ -251,8 +295,7 @@ static void appeared(struct apus_dp_window *w, apus_seq seq)
 	if (!w->started || (seq < w->next && w->start_movable))
 		start_at(w, seq, false);
 	w->highest = seq_max(w->highest, seq);
-	apus_dp_window_add_lost(&w->lost, w->lost_pending);
-	w->lost_pending = 0;
+	confirm_losses(w);
 }
 
 /** After anything that moves `next`: remembers a large jump, unless an earlier one is still in doubt. */
@@ -394,12 +437,27 @@ bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq)
 	return first;
 }
 
-uint32_t apus_dp_window_refused_count(const struct apus_dp_window *w)
+uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end)
 {
-	uint32_t count = 0;
+	uint64_t count = w->lost_pending;
+	struct span s;
 
-	for (uint32_t i = 0; w->started && i < APUS_DP_WINDOW_WORDS; i++)
-		count += (uint32_t)__builtin_popcountll(w->bits->refused[i]);
+	end = apus_seq_min(end, APUS_DP_SEQ_MAX + 1);
+	if (!w->reliable)
+		return apus_dp_window_skips(w, end);
+	/* Before the first HEARTBEAT or sample it is not known where the reader's share begins. */
+	if (end < w->next || !w->started || (!w->heartbeat_seen && w->delivered_end == 1))
+		end = w->next;
+	s = span_begin(w->next, (uint32_t)(apus_seq_min(end, window_end(w)) - w->next));
+	for (uint32_t i = 0; i < APUS_DP_WINDOW_WORDS; i++)
+		count += (uint64_t)__builtin_popcountll(w->bits->held[i] | w->bits->refused[i]);
+	while (span_next(&s))
+		count += (uint64_t)__builtin_popcountll(s.mask & ~w->bits->settled[s.word] &
+							~w->bits->held[s.word] &
+							~w->bits->refused[s.word]);
+	if (end > window_end(w))
+		apus_dp_window_add_lost(&count, (uint64_t)(end - window_end(w)) -
+							far_overlap(w, window_end(w), end));
 	return count;
 }
 
@@ -430,6 +488,8 @@ bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 
 	if (start < 1 || list->base < start || start > APUS_DP_SEQ_MAX)
 		return false;
+	if (list->base == start && list->num_bits == 0)
+		w->announced_end = start;
 	if (!w->reliable) {
 		apus_dp_window_note_gap(w, start, list);
 		return false;
@@ -455,14 +515,11 @@ void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end,
 	end = apus_seq_min(end, APUS_DP_SEQ_MAX + 1);
 	if (!w->started || first >= end)
 		return;
-	w->hole_first = w->hole_end < w->delivered_end ? first : apus_seq_min(w->hole_first, first);
-	w->hole_end = seq_max(w->hole_end, end);
+	mark_hole(w, first, end);
 	/* Beyond the window nothing was asked for, and the same could be counted twice. */
 	if (!lost || first >= window_end(w))
 		return;
-	uint64_t *count = end > window_end(w) ? &w->lost_pending : &w->lost;
-
-	apus_dp_window_add_lost(count, give_up(w, first, end, true));
+	lose(w, first, end, end > window_end(w));
 	note_jump(w, before);
 }
 
@@ -484,6 +541,9 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 	bool denied = w->jump_to > last + 1;
 	apus_seq end = denied ? apus_seq_min(w->delivered_end, w->jump_from) : w->delivered_end;
 	apus_seq target = seq_max(first, end);
+	/* The numbers that this HEARTBEAT still skips go on waiting for confirmation. */
+	const uint64_t skipped = (uint64_t)seq_max(target - seq_max(end, w->lost_end), 0);
+	const uint64_t pending = skipped < w->lost_pending ? skipped : w->lost_pending;
 
 	if (w->start_movable) {
 		start_at(w, last + 1, true);
@@ -497,8 +557,9 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 		if (target < w->jump_to || w->since_jump == APUS_DP_WINDOW_NUMBERS || !w->jump_to)
 			doubt(w, end, target);
 	}
-	clear_all(w);
-	w->lost_pending = 0;
+	forget_jump(w);
+	w->lost_pending = pending;
+	w->pending_end = target;
 	w->highest = last;
 	return true;
 }
@@ -515,8 +576,7 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 	}
 	w->next = w->delivered_end = w->jump_from;
 	w->highest = w->jump_from - 1;
-	clear_all(w);
-	w->lost_pending = 0;
+	forget_jump(w);
 	doubt(w, w->next, w->next);
 	return APUS_DP_DENY_RESTORED;
 }
@@ -548,19 +608,16 @@ static bool lags_behind_hole(const struct apus_dp_window *w, apus_seq last)
 static void lose_below(struct apus_dp_window *w, apus_seq first)
 {
 	/* What was gone before a transient-local reader came was never owed to it. */
-	bool owed = w->heartbeat_seen || w->delivered_end > 1;
-	bool large = first - w->next > APUS_DP_WINDOW_NUMBERS;
-	uint64_t lost = give_up(w, w->next, first, true);
-
-	if (owed)
-		apus_dp_window_add_lost(large ? &w->lost_pending : &w->lost, lost);
+	if (w->heartbeat_seen || w->delivered_end > 1)
+		lose(w, w->next, first, first - w->next > APUS_DP_WINDOW_NUMBERS);
+	else
+		(void)give_up(w, w->next, first, true);
 }
 
 /* The writer has [first, last], and nothing contradicts that. */
 static void believe(struct apus_dp_window *w, apus_seq first, apus_seq last)
 {
-	apus_dp_window_add_lost(&w->lost, w->lost_pending);
-	w->lost_pending = 0;
+	confirm_losses(w);
 	if (first > w->next)
 		lose_below(w, first);
 	w->highest = seq_max(last, w->delivered_end - 1);

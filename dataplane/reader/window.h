@@ -113,7 +113,11 @@ struct apus_dp_window {
 	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
 	bool heartbeat_seen;
 	struct apus_dp_window_bits *bits;
-	apus_seq hole_first, hole_end; /* spans the holes behind the last sample delivered */
+	apus_seq hole_first, hole_end;  /* spans the holes behind the last sample delivered */
+	apus_seq lost_end, pending_end; /* one above the highest number in lost, in lost_pending */
+	apus_seq recount_first, recount_end; /* were counted as lost before the window went back */
+	apus_seq
+		announced_end; /* readable: where the latest empty GAP stood; see writer/farewell.c */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
@@ -171,8 +175,9 @@ void apus_dp_window_excuse(struct apus_dp_window *w);
 
 /** True if refuse() has been called for this number and it is still missing. */
 bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq);
-/** Of how many numbers that is true. */
-uint32_t apus_dp_window_refused_count(const struct apus_dp_window *w);
+/** What is lost, and not in `lost` yet, if the match ends now: the samples that are held or were
+ *  refused, and the missing numbers below `end`. */
+uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end);
 
 /** True if `next` is held: deliver it, then call done() or refuse(). After anything that can advance:
  *  done(), a GAP, a HEARTBEAT. */

@@ -144,6 +144,52 @@ static void put_by_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
 	apus_dp_ring_note_next(w, &end->ring);
 }
 
+static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
+{
+	/* Relaxed: a total that the reader reads when the writer has ended. */
+	apus_shm_store(&end->page->owed, end->owed = owed, relaxed);
+}
+
+/* The samples from number `first` on wait in the history. Each is added to `owed` once, and neither
+ * its later cell nor its loss changes that total. */
+static void note_backlog(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 apus_seq first)
+{
+	struct apus_dp_shm_out *end = s->shm;
+	const struct apus_dp_entry *entries = w->cache.entries;
+	uint64_t owed = end->owed;
+
+	if (end->owed_to >= w->sent || first > w->sent)
+		return;
+	if (first > end->owed_to) {
+		owed = end->ring.tail + end->lost;
+		end->owed_to = first - 1;
+	}
+	for (uint32_t slot = w->cache.tail; slot != NONE && entries[slot].seq > end->owed_to;
+	     slot = entries[slot].prev)
+		owed += entries[slot].seq <= w->sent &&
+			!apus_dp_writer_is_rejected(w, slot, s->idx);
+	end->owed_to = w->sent;
+	set_owed(end, owed);
+}
+
+/* Puts a cell that is no sample. It moves the tail, which `owed` has to make up for. */
+static void put_control(struct apus_dp_shm_out *end, const struct apus_shm_desc *desc)
+{
+	apus_shm_ring_put(&end->ring, desc, NULL, 0);
+	if (!end->displaces)
+		set_owed(end, end->owed + 1);
+}
+
+/* Returns true if the ring is broken, so that nothing has to wait for it. */
+static bool find_no_room(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 apus_seq seq)
+{
+	if (s->reliable)
+		note_backlog(w, s, seq);
+	return s->shm->ring.broken;
+}
+
 bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			      uint32_t slot)
 {
@@ -156,11 +202,12 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 		return true;
 	if (!is_inline && !reserve_ticket(w, end, e->payload_bytes)) {
 		if (s->reliable)
-			return false;
+			return find_no_room(w, s, e->seq);
 		/* The reader's application holds all tickets. */
+		set_owed(end, (uint64_t)e->seq);
 		apus_counter_add(&w->counters.shm_displaced, 1);
 	} else if (!reserve_cell(w, end)) {
-		return end->ring.broken;
+		return find_no_room(w, s, e->seq);
 	} else if (is_inline) {
 		apus_dp_ring_put(w, &end->ring, e, end->before, false);
 	} else {
@@ -182,8 +229,8 @@ bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_
 				     began, (struct apus_wall){m->group_seq});
 
 	if (!reserve_cell(w, end))
-		return end->ring.broken;
-	apus_shm_ring_put(&end->ring, &desc, NULL, 0);
+		return find_no_room(w, s, marker->seq);
+	put_control(end, &desc);
 	end->before = marker->seq;
 	return true;
 }
@@ -380,6 +427,6 @@ void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_wr
 	apus_dp_shm_broadcast_dismiss(end->broadcast);
 	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
 		return;
-	apus_shm_ring_put(&end->ring, &desc, NULL, 0);
+	put_control(end, &desc);
 	apus_dp_shm_out_publish(end);
 }

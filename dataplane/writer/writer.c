@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and its HEARTBEAT timer; see writer.h. */
 #include "dataplane/reader/reader.h"
+#include "dataplane/writer/farewell.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/participant.h>
@@ -88,11 +89,14 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer)
 						&writer->pace_timer,   &writer->batch_timer,
 						&writer->answer_timer, &writer->shm_timer};
 
-	for (uint32_t i = 0; i < writer->match_count; i++) {
-		apus_dp_writer_skip_to(&writer->states[writer->order[i]], writer->sent);
-		apus_dp_writer_abandon_backlog(writer, &writer->states[writer->order[i]]);
-	}
 	apus_dp_writer_pace_flush(writer);
+	for (uint32_t i = 0; i < writer->match_count; i++) {
+		struct apus_dp_writer_state *s = &writer->states[writer->order[i]];
+
+		apus_dp_writer_skip_to(s, writer->sent);
+		apus_dp_writer_abandon_backlog(writer, s);
+		apus_dp_writer_bid_farewell(writer, s);
+	}
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);
@@ -182,6 +186,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 			apus_dp_writer_window_move(w, s, now);
 		else if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now))
 			apus_dp_writer_heartbeat(w, s);
+		apus_dp_writer_announce_backlog(w, s);
 	}
 	if (apus_dp_writer_demote_silent(w, now))
 		apus_dp_writer_settle(w);

@@ -154,17 +154,30 @@ static apus_seq generation(const struct apus_dp_sink_sample *s, const struct apu
 	return s->related_seq > 0 && apus_prefix_equal(&of, &related) ? s->related_seq : 0;
 }
 
+static void on_endpoint_gone(struct apus_participant *p, const struct apus_dp_sink_sample *s,
+			     struct apus_mono now)
+{
+	const struct apus_prefix source = apus_guid_prefix(&s->writer);
+	struct apus_guid gone;
+
+	if (!gone_guid(s, apus_wire_endpoint_key_decode, &gone)) {
+		count_malformed(p, s);
+		return;
+	}
+	/* See write_builtin(). Only a writer's own participant knows that number. */
+	if (s->related_seq > 0 && apus_guid_equal(&s->related_writer, &gone) &&
+	    apus_dp_prefix_is_apus(&source) && memcmp(&gone, &source, sizeof(source)) == 0)
+		apus_ctl_departure_note_last(p, &gone, s->related_seq);
+	apus_ctl_discovery_on_endpoint_gone(p->discovery, &gone, &source, now);
+}
+
 static void on_sedp(struct apus_participant *p, bool is_writer, const struct apus_dp_sink_sample *s,
 		    struct apus_mono now)
 {
 	struct apus_prefix source = apus_guid_prefix(&s->writer);
-	struct apus_guid gone;
 
 	if (s->change) {
-		if (gone_guid(s, apus_wire_endpoint_key_decode, &gone))
-			apus_ctl_discovery_on_endpoint_gone(p->discovery, &gone, &source, now);
-		else
-			count_malformed(p, s);
+		on_endpoint_gone(p, s, now);
 		return;
 	}
 	if (!s->payload || s->key_only ||
@@ -308,14 +321,6 @@ static int write_marked(struct apus_dp_writer *w, const struct apus_guid *key,
 		"the discovery history is full, because other participants have not acknowledged earlier changes of endpoints; try again, or raise limits.local_endpoints");
 }
 
-static int write_sample(struct apus_dp_writer *w, const struct apus_guid *key,
-			const uint8_t *payload, size_t payload_bytes, bool gone)
-{
-	const struct apus_dp_marks none = {0};
-
-	return write_marked(w, key, payload, payload_bytes, gone, &none);
-}
-
 /* To a group through every link: a host on one of them may not be reachable through the others. */
 static void put_announcement(struct apus_participant *p, const struct apus_dp_addr *to,
 			     struct apus_wall stamp, const struct apus_wire_data_out *data)
@@ -430,9 +435,17 @@ static struct apus_dp_writer *builtin_writer(struct apus_participant *p, struct 
 static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid *key,
 			 const uint8_t *payload, size_t payload_bytes, bool gone)
 {
-	struct apus_dp_writer *w = builtin_writer(user, eid);
+	struct apus_participant *p = user;
+	struct apus_dp_writer *w = builtin_writer(p, eid);
+	struct apus_dp_marks marks = {0};
 
-	return w ? write_sample(w, key, payload, payload_bytes, gone) : APUS_EINVAL;
+	/* The end of a writer names its last sample as the related one. That reaches a reader whose
+	 * socket for user data has overflowed. A Discovery Server has its own use for the field. */
+	if (gone && p->departures.own_last && !p->config.server_count) {
+		marks.related_writer = *key;
+		marks.related_seq = p->departures.own_last;
+	}
+	return w ? write_marked(w, key, payload, payload_bytes, gone, &marks) : APUS_EINVAL;
 }
 
 /* How long the creation of an endpoint waits for others to acknowledge the end of earlier ones: longer than

@@ -19,6 +19,7 @@
 #include "control/config/config.h"
 #include "control/discovery/discovery.h"
 #include "control/graph/graph.h"
+#include "control/participant/core/departure.h"
 #include "control/participant/core/net_state.h"
 #include "control/snapshot/publish.h"
 #include "control/types/typebuild.h"
@@ -121,6 +122,7 @@ struct apus_participant {
 	_Atomic bool stop;
 
 	/* All below: under lock. */
+	struct apus_ctl_departures departures;
 	struct apus_ctl_graph *graph;
 	struct apus_ctl_discovery *discovery;
 	struct apus_ctl_publisher *publisher;

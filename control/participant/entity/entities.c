@@ -503,7 +503,10 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 		writer->next->link = writer->link;
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
 	unregister_writer(writer);
+	if (apus_dp_dormant_is_awake(writer->dormant) && !writer->dp->config.directed)
+		p->departures.own_last = writer->dp->last;
 	withdraw(p, writer->endpoint);
+	p->departures.own_last = 0;
 	if (writer->publisher)
 		writer->publisher->member_count--;
 	if (!writer->dormant && apus_dp_is_finite(writer->dp->config.lease_ns))

@@ -53,6 +53,58 @@ static void deliver(struct apus_dp_window *w, apus_seq seq)
 		apus_dp_window_done(w, seq);
 }
 
+static void gone(struct apus_dp_window *w, apus_seq first, apus_seq end)
+{
+	apus_dp_window_hole(w, first, end, true);
+	gap(w, first, end);
+}
+
+/** A GAP overtakes a HEARTBEAT, which takes the window back. The writer then repeats itself. */
+static void a_late_heartbeat_counts_nothing_twice(void **state)
+{
+	static const apus_seq lengths[] = {10, 64, 65, 500, 1024, 1025, 5000};
+
+	(void)state;
+	for (size_t i = 0; i < 4 * sizeof(lengths) / sizeof(lengths[0]); i++) {
+		struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+		const apus_seq end = 2 + lengths[i / 4];
+
+		heartbeat(&w, 1, 1);
+		deliver(&w, 1);
+		gone(&w, 2, end);
+		heartbeat(&w, i & 1 ? 5 : 2, 6);
+		if (i & 2)
+			gone(&w, w.next, end);
+		heartbeat(&w, end, end);
+		if (end - 2 <= APUS_DP_WINDOW_NUMBERS) /* its first count stands */
+			assert_true(apus_dp_window_has_hole(&w, 1, end));
+		deliver(&w, end);
+		assert_int_equal(w.lost, end - 2);
+		heartbeat(&w, end + 4, end + 4);
+		assert_int_equal(w.lost, end + 1);
+	}
+}
+
+static void what_is_outstanding_at_the_end(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	assert_int_equal(apus_dp_window_outstanding(&w, 100), 0); /* the start is not known */
+	heartbeat(&w, 1, 10);
+	deliver(&w, 1);
+	apus_dp_window_refuse(&w, 2);
+	apus_dp_window_hold(&w, 4);
+	gap(&w, 6, 8);
+	gap(&w, 3000, 3100);
+	gap(&w, 5001, 5001);
+	assert_int_equal(w.announced_end, 5001);
+	assert_int_equal(w.highest, 10);
+	assert_int_equal(apus_dp_window_outstanding(&w, 0), 2);
+	assert_int_equal(apus_dp_window_outstanding(&w, 11), 7);
+	assert_int_equal(apus_dp_window_outstanding(&w, 5001), 5000 - 1 - 2 - 100);
+}
+
 static void in_order_out_of_order_duplicate(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -804,6 +856,7 @@ struct model {
 	uint8_t state[UNIVERSE];
 	bool refused[UNIVERSE];
 	apus_seq next, highest, delivered_end, far_first, far_end, jump_from, jump_to, since_jump;
+	apus_seq lost_end, pending_end, recount_first, recount_end;
 	uint64_t lost, pending;
 	bool heartbeat_seen;
 };
@@ -861,12 +914,38 @@ static void model_jump(struct model *m, apus_seq before)
 	m->since_jump = 0;
 }
 
+static void model_confirm(struct model *m)
+{
+	if (m->pending && m->pending_end > m->lost_end)
+		m->lost_end = m->pending_end;
+	m->lost += m->pending;
+	m->pending = 0;
+}
+
+/* A number that was counted before the window went back does not count again. */
+static void model_lose_below(struct model *m, apus_seq end)
+{
+	const bool large = end - m->next > APUS_DP_WINDOW_NUMBERS;
+	apus_seq first = m->next;
+	uint64_t lost = 0;
+
+	if (first < m->recount_end && m->delivered_end - m->recount_first <= APUS_DP_WINDOW_JUMP) {
+		first = end < m->recount_end ? end : m->recount_end;
+		lost = model_give_up(m, m->next, first, false);
+	}
+	lost += model_give_up(m, first, end, true);
+	*(large ? &m->pending : &m->lost) += lost;
+	if (lost && large)
+		m->pending_end = end;
+	else if (lost && end > m->lost_end)
+		m->lost_end = end;
+}
+
 static void model_appeared(struct model *m, apus_seq seq)
 {
 	if (seq > m->highest)
 		m->highest = seq;
-	m->lost += m->pending;
-	m->pending = 0;
+	model_confirm(m);
 }
 
 static void both_done(struct apus_dp_window *w, struct model *m, apus_seq seq)
@@ -966,6 +1045,7 @@ static void model_heartbeat(struct model *m, apus_seq first, apus_seq last)
 		apus_seq end =
 			denied && m->jump_from < m->delivered_end ? m->jump_from : m->delivered_end;
 		apus_seq target = first > end ? first : end;
+		uint64_t skipped = 0;
 
 		if (target <= last + 1) {
 			memset(m->state + target, MISSING, (size_t)(UNIVERSE - target));
@@ -981,20 +1061,18 @@ static void model_heartbeat(struct model *m, apus_seq first, apus_seq last)
 				m->since_jump = 0;
 			}
 			m->far_first = m->far_end = 0;
-			m->pending = 0;
+			for (apus_seq n = end > m->lost_end ? end : m->lost_end; n < target; n++)
+				skipped++;
+			m->pending = skipped < m->pending ? skipped : m->pending;
+			m->pending_end = target;
+			m->recount_first = end;
+			m->recount_end = m->lost_end;
 			m->highest = last;
 		}
 	} else {
-		m->lost += m->pending;
-		m->pending = 0;
-		if (first > m->next) {
-			bool owed = m->heartbeat_seen || m->delivered_end > 1;
-			bool large = first - m->next > APUS_DP_WINDOW_NUMBERS;
-			uint64_t lost = model_give_up(m, m->next, first, true);
-
-			if (owed)
-				*(large ? &m->pending : &m->lost) += lost;
-		}
+		model_confirm(m);
+		if (first > m->next)
+			model_lose_below(m, first);
 		m->highest = last > m->delivered_end - 1 ? last : m->delivered_end - 1;
 	}
 	m->heartbeat_seen = true;
@@ -1081,6 +1159,8 @@ int main(void)
 		cmocka_unit_test(in_order_out_of_order_duplicate),
 		cmocka_unit_test(start_of_a_volatile_reader),
 		cmocka_unit_test(moving_the_start_never_aliases_held_numbers),
+		cmocka_unit_test(a_late_heartbeat_counts_nothing_twice),
+		cmocka_unit_test(what_is_outstanding_at_the_end),
 		cmocka_unit_test(history_before_the_match_is_not_lost),
 		cmocka_unit_test(heartbeat_flags_and_counts),
 		cmocka_unit_test(forged_counts_silence_a_writer_for_a_second),

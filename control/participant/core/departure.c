@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The last samples of a writer on the network; see departure.h. */
+#include "control/participant/core/participant.h"
+
+#include "base/fresh.h"
+#include "dataplane/reader/departure.h"
+
+/* Enough for a full socket buffer. A queue that other writers keep filling is never empty. */
+#define BURSTS_MAX 512
+
+void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus_ctl_match *match)
+{
+	const struct apus_ctl_endpoint *writer =
+		apus_ctl_graph_endpoint_at(p->graph, match->writer);
+	const struct apus_ctl_endpoint *reader =
+		apus_ctl_graph_endpoint_at(p->graph, match->reader);
+
+	p->departures.is_due |= reader->is_local && !reader->is_builtin &&
+				(!writer->is_local || p->worker_count > 1);
+}
+
+void apus_ctl_departure_note_last(struct apus_participant *p, const struct apus_guid *writer,
+				  apus_seq last)
+{
+	struct apus_ctl_departures *d = &p->departures;
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, writer);
+
+	if (e && e->match_count && APUS_FRESH_RESERVE(d->words, d->capacity, d->count + 1))
+		d->words[d->count++] = (struct apus_ctl_last_word){*writer, last};
+}
+
+/* Returns true if something has come. The worker's own thread may run between two bursts. */
+static bool receive_burst(struct apus_dp_worker *w)
+{
+	uint64_t count;
+
+	apus_dp_worker_take_turn(w);
+	count = apus_counter_get(&w->counters.rx_submessages);
+	w->net_looked.ns = 0;
+	(void)apus_dp_worker_poll(w, apus_mono_now());
+	count = apus_counter_get(&w->counters.rx_submessages) - count;
+	apus_dp_worker_end_turn(w);
+	return count > 0;
+}
+
+static void settle_worker(const struct apus_ctl_departures *d, struct apus_dp_worker *w)
+{
+	for (int i = 0; i < BURSTS_MAX && receive_burst(w); i++)
+		continue;
+	apus_dp_worker_take_turn(w);
+	for (uint32_t i = 0; i < d->count; i++)
+		apus_dp_worker_note_last(w, &d->words[i].writer, d->words[i].last);
+	apus_dp_worker_end_turn(w);
+	apus_dp_worker_wake(w); /* a poll disarms the doorbells that its thread sleeps on */
+}
+
+void apus_ctl_departure_settle(struct apus_participant *p)
+{
+	struct apus_ctl_departures *d = &p->departures;
+
+	for (uint32_t i = 0; d->is_due && i < p->worker_count; i++)
+		settle_worker(d, p->workers[i]);
+	apus_ctl_departure_clear(d);
+}
+
+void apus_ctl_departure_clear(struct apus_ctl_departures *d)
+{
+	apus_fresh_free(d->words, d->capacity, sizeof(*d->words));
+	*d = (struct apus_ctl_departures){0};
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The last samples of a writer on the network.
+ *
+ * Discovery and user data come through different sockets, so the control thread may learn of a
+ * writer's end while its samples still wait in a worker's queue. The workers therefore receive what
+ * is there before the end of the match is published. All calls need the participant's lock.
+ */
+#ifndef APUS_CONTROL_PARTICIPANT_DEPARTURE_H
+#define APUS_CONTROL_PARTICIPANT_DEPARTURE_H
+
+#include "base/guid.h"
+
+struct apus_ctl_match;
+struct apus_participant;
+
+/** A deleted writer, and the last sequence number that it has written. */
+struct apus_ctl_last_word {
+	struct apus_guid writer;
+	apus_seq last;
+};
+
+struct apus_ctl_departures {
+	struct apus_ctl_last_word *words; /* those that the workers have yet to learn */
+	uint32_t count, capacity;
+	bool is_due;       /* a reader has lost a writer on the network */
+	apus_seq own_last; /* of the local writer that is being withdrawn; else 0 */
+};
+
+/** A match that does not use shared memory ends. */
+void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus_ctl_match *match);
+/** A writer that is about to leave the graph has announced its last sequence number. */
+void apus_ctl_departure_note_last(struct apus_participant *p, const struct apus_guid *writer,
+				  apus_seq last);
+/** Precedes a publication. The caller holds no worker lock. */
+void apus_ctl_departure_settle(struct apus_participant *p);
+/** Frees what has been noted. */
+void apus_ctl_departure_clear(struct apus_ctl_departures *d);
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The end of a match over the network; see departure.h, and writer/farewell.c for the other side.
+ *
+ * A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
+ * may begin again, and the writer then repeats both samples in their order.
+ */
+#include "dataplane/reader/departure.h"
+
+#include "dataplane/reader/internal.h"
+
+/* True if a sequence number that has not come may be of a sample that the reader does not want. */
+static bool is_selective(const struct apus_dp_reader *r)
+{
+	return r->inbox.filter_generation || r->inbox.addressees;
+}
+
+void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
+			      apus_seq last)
+{
+	struct apus_dp_reader_state *s =
+		worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
+
+	for (; s && last <= APUS_DP_SEQ_MAX; s = s->chain_next)
+		if (apus_guid_equal(&s->guid, writer) && !is_selective(s->reader))
+			s->window.announced_end = last + 1;
+}
+
+/* One above the highest sequence number that is known to be meant for the reader. */
+static apus_seq known_end(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+	apus_seq end = apus_dp_prefix_is_apus(&s->prefix) ? s->window.announced_end : 0;
+
+	if (is_selective(r))
+		return end;
+	if (s->window.highest >= end)
+		end = s->window.highest + 1;
+	for (uint32_t i = 0; s->assembly_count && i < r->config.assembly_max; i++)
+		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq >= end)
+			end = r->assemblies[i].sample.seq + 1;
+	return end;
+}
+
+void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
+{
+	apus_dp_window_add_lost(&s->window.lost,
+				apus_dp_window_outstanding(&s->window, known_end(s)));
+}

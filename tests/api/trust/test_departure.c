@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: lost + received = written, also if the writer ends while its readers are full or stopped.
+ * Method: workers are driven by the test, so a reader that is not polled is stopped. A writer that
+ * is killed is a child process.
+ */
+#include "tests/api/trust/support.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define READERS_MAX 3
+#define ROOM        16
+
+struct note {
+	uint32_t kind;
+	uint8_t text[20000];
+};
+
+static const struct apus_type text_type = {.kind = APUS_KIND_ARRAY,
+					   .element = &apus_type_uint8,
+					   .bound = sizeof(((struct note *)0)->text),
+					   .size_bytes = sizeof(((struct note *)0)->text),
+					   .align_bytes = 1};
+
+static const struct apus_member note_members[] = {
+	{.name = "kind", .type = &apus_type_uint32},
+	{.name = "text", .type = &text_type, .offset_bytes = 4, .id = 1},
+};
+
+#define NOTE_TYPE(count, bytes)                                                        \
+	{                                                                              \
+		.name = "Note", .kind = APUS_KIND_STRUCT, .extensibility = APUS_FINAL, \
+		.size_bytes = (bytes), .align_bytes = 4, .members = note_members,      \
+		.member_count = (count)                                                \
+	}
+
+static const struct apus_type small_type = NOTE_TYPE(1, 4),
+			      large_type = NOTE_TYPE(2, sizeof(struct note));
+
+struct scene {
+	uint32_t count;        /* samples to write */
+	uint32_t depth;        /* of the writer; 0: KEEP_ALL */
+	uint32_t more_readers; /* beyond the first */
+	bool is_large, is_best_effort, is_stopped;
+	bool is_filtered;      /* the readers want every third sample */
+	bool ends_participant; /* and not only the writer */
+};
+
+static const char *const settings[] = {
+	"writer.linger",        "0ns",    "lease", "1s", "announce.period", "200ms",
+	"socket.receive_bytes", "131072", NULL};
+
+static struct apus_endpoint_options options(const struct scene *s, struct apus_qos *qos)
+{
+	*qos = reliable_qos();
+	qos->reliability = s->is_best_effort ? APUS_BEST_EFFORT : APUS_RELIABLE;
+	qos->history = APUS_KEEP_ALL;
+	return (struct apus_endpoint_options){
+		.topic = "Departure", .type = s->is_large ? &large_type : &small_type, .qos = qos};
+}
+
+static struct apus_writer *add_writer(const struct route_pair *p, const struct scene *s)
+{
+	struct apus_qos qos;
+	const struct apus_endpoint_options o = options(s, &qos);
+
+	qos.max_samples = qos.max_samples_per_instance = s->depth ? s->depth : s->count;
+	qos.history = s->depth ? APUS_KEEP_LAST : APUS_KEEP_ALL;
+	qos.depth = s->depth ? s->depth : 1;
+	return make_writer(p->w, o.topic, o.type, qos);
+}
+
+static void add_readers(const struct route_pair *p, const struct scene *s,
+			struct apus_reader *readers[READERS_MAX])
+{
+	struct apus_qos qos;
+	struct apus_endpoint_options o = options(s, &qos);
+
+	qos.max_samples = qos.max_samples_per_instance = ROOM;
+	o.worker_idx = p->worker_idx;
+	o.filter_expression = s->is_filtered ? "kind = 0" : NULL;
+	for (uint32_t i = 0; i <= s->more_readers; i++)
+		assert_int_equal(apus_reader_create(p->r, &o, &readers[i]), 0);
+}
+
+static void write_all(const struct route_pair *p, const struct scene *s, struct apus_writer *w)
+{
+	static struct note note;
+
+	for (uint32_t i = 0; i < s->count; i++) {
+		note.kind = i % 3;
+		assert_int_equal(apus_write(w, &note), 0);
+		if (s->is_stopped)
+			apus_worker_poll(p->w, 0);
+		else
+			route_poll(p);
+	}
+}
+
+/* Waits for the end of the match without polling, as the control thread of a stopped worker does. */
+static void check_sum(enum route route, const struct scene *s, struct apus_reader *r)
+{
+	const int64_t end = route_now() + 30 * SEC;
+	struct apus_lost_status lost;
+	struct apus_sample sample;
+	uint64_t received = 0;
+
+	while (apus_reader_matched(r) > 0) {
+		assert_true(route_now() < end);
+		usleep(500);
+	}
+	while (apus_take(r, &sample, 1, NULL) == 1) {
+		received += sample.info.valid_data;
+		assert_int_equal(apus_return(r, &sample, 1), 0);
+	}
+	apus_reader_lost_status(r, NULL, &lost);
+	assert_true(received > 0);
+	/* Between two workers only the reader filters, and only the samples that reach it. */
+	if (s->is_filtered && route == ROUTE_WORKERS)
+		assert_int_equal(received + lost.total +
+					 route_reader_stat(r, "reader.rejected.filter"),
+				 s->count);
+	else
+		assert_int_equal(received + lost.total,
+				 s->is_filtered ? (s->count + 2) / 3 : s->count);
+}
+
+static void delete_on(enum route route, const struct scene *s)
+{
+	struct apus_reader *readers[READERS_MAX];
+	struct apus_writer *w;
+	struct route_pair p;
+
+	print_message("%s\n", route_names[route]);
+	route_open(&p, route, DOMAIN, settings);
+	w = add_writer(&p, s);
+	add_readers(&p, s, readers);
+	for (uint32_t i = 0; i <= s->more_readers; i++)
+		route_match(&p, w, s->more_readers + 1, readers[i], 1);
+	route_settle(&p);
+	write_all(&p, s, w);
+	if (s->ends_participant && p.w != p.r) {
+		apus_participant_destroy(p.w);
+		p.w = p.r;
+	} else {
+		apus_writer_destroy(w);
+	}
+	for (uint32_t i = 0; i <= s->more_readers; i++)
+		check_sum(route, s, readers[i]);
+	route_close(&p);
+}
+
+static void test_deleted(void **state)
+{
+	const struct scene *s = *state;
+
+	for (enum route route = 0; route < ROUTES; route++)
+		delete_on(route, s);
+}
+
+static void be_writer(struct route_pair *p, const struct scene *s, int domain, int pipe_fd)
+{
+	struct apus_writer *w;
+	char byte;
+
+	/* route_participant() adds a number that depends on the process. */
+	p->w = p->r = route_participant(p, domain - 12 * (getpid() % 11), settings);
+	w = add_writer(p, s);
+	route_match(p, w, s->more_readers + 1, NULL, 0);
+	if (read(pipe_fd, &byte, 1) != 1)
+		_exit(1);
+	write_all(p, s, w);
+	/* Over the network, the HEARTBEAT timer announces what waits. */
+	for (int64_t end = route_now() + 100 * MSEC; p->route == ROUTE_UDP && route_now() < end;)
+		route_settle(p);
+	raise(SIGKILL);
+}
+
+static void kill_on(enum route route, const struct scene *s)
+{
+	const int domain = DOMAIN + 12 * (getpid() % 11);
+	struct apus_reader *readers[READERS_MAX];
+	struct route_pair p = {.route = route};
+	int status = 0, fds[2];
+	pid_t child;
+
+	print_message("%s\n", route_names[route]);
+	snprintf(p.directory, sizeof(p.directory), "/tmp/apus-test-departure-%d", (int)getpid());
+	assert_int_equal(pipe(fds), 0);
+	child = fork();
+	if (child == 0) {
+		close(fds[1]);
+		be_writer(&p, s, domain, fds[0]);
+	}
+	p.w = p.r = route_participant(&p, DOMAIN, settings);
+	add_readers(&p, s, readers);
+	for (uint32_t i = 0; i <= s->more_readers; i++)
+		route_match(&p, NULL, 0, readers[i], 1);
+	assert_int_equal(write(fds[1], "", 1), 1);
+	while (waitpid(child, &status, WNOHANG) == 0)
+		if (route_poll(&p) == 0)
+			usleep(200);
+	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+	for (uint32_t i = 0; i <= s->more_readers; i++)
+		check_sum(route, s, readers[i]);
+	route_close(&p);
+	close(fds[0]);
+	close(fds[1]);
+}
+
+static void test_killed(void **state)
+{
+	kill_on(ROUTE_SHM, *state);
+	kill_on(ROUTE_UDP, *state);
+}
+
+static void test_killed_on_this_host(void **state)
+{
+	kill_on(ROUTE_SHM, *state);
+}
+
+#define SCENE(test, ...)                                              \
+	{                                                             \
+		.name = #test ": " #__VA_ARGS__, .test_func = (test), \
+		.initial_state = &(struct scene)                      \
+		{                                                     \
+			__VA_ARGS__                                   \
+		}                                                     \
+	}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		SCENE(test_deleted, .count = 5000),
+		SCENE(test_deleted, .count = 5000, .more_readers = 2),
+		SCENE(test_deleted, .count = 5000, .is_filtered = true),
+		SCENE(test_deleted, .count = 500, .depth = 2),
+		SCENE(test_deleted, .count = 100, .is_large = true),
+		SCENE(test_deleted, .count = 10, .is_stopped = true),
+		SCENE(test_deleted, .count = 5000, .is_stopped = true, .ends_participant = true),
+		SCENE(test_deleted, .count = 5000, .is_stopped = true, .more_readers = 2),
+		SCENE(test_deleted, .count = 90, .is_stopped = true, .is_filtered = true),
+		SCENE(test_deleted, .count = 5000, .is_stopped = true, .depth = 1),
+		SCENE(test_deleted, .count = 5000, .is_stopped = true, .is_best_effort = true),
+		SCENE(test_deleted, .count = 100, .is_stopped = true, .is_large = true, .depth = 1),
+		SCENE(test_killed, .count = 5000),
+		SCENE(test_killed_on_this_host, .count = 5000, .more_readers = 2),
+		SCENE(test_killed_on_this_host, .count = 5000, .depth = 100),
+		SCENE(test_killed_on_this_host, .count = 9000, .is_filtered = true),
+		SCENE(test_killed_on_this_host, .count = 500, .is_large = true),
+	};
+
+	return cmocka_run_group_tests(tests, begin_logging, NULL);
+}
