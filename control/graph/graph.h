@@ -196,6 +196,7 @@ struct apus_ctl_own {
 
 	uint32_t dirty_next, dirty_prev; /**< the first also of free slots */
 	uint8_t dirty;                   /**< APUS_CTL_DIRTY_… */
+	bool met_store;                  /**< it has ever matched an endpoint of `apus store` */
 	bool starved; /**< a match was refused for want of room; looked at again when one ends */
 	int16_t incompatible_policy; /**< the last one, enum apus_policy */
 	uint32_t warned; /**< causes of refused matches that were logged; see report.c */
@@ -429,5 +430,8 @@ uint64_t apus_ctl_graph_record_bytes(const struct apus_ctl_graph *graph); /**< i
 /** Differs from what it was once something has gone, so that what had been refused may find room. */
 uint64_t apus_ctl_graph_freed(const struct apus_ctl_graph *graph);
 const struct apus_ctl_graph_counters *apus_ctl_graph_counters(const struct apus_ctl_graph *graph);
+
+/** True for a durability service. */
+bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant);
 
 #endif

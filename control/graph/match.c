@@ -13,6 +13,8 @@
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
 
+#include <apus/observe.h>
+
 #include <string.h>
 
 /* ---- the rule ----------------------------------------------------------------------------------- */
@@ -246,6 +248,11 @@ static void note_transition(struct apus_ctl_graph *g, struct apus_ctl_endpoint *
 	apus_ctl_graph_mark_dirty(g, e, dirty);
 }
 
+bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant)
+{
+	return strncmp(participant->record.name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+}
+
 /* Appends a match to an endpoint's list and counts its arrival. */
 static void append(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e, struct apus_ctl_match *m)
 {
@@ -259,6 +266,9 @@ static void append(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e, struct
 	e->match_count++;
 	if (e->own)
 		e->own->matched_total++;
+	if (e->own && e->is_writer && !e->is_builtin)
+		e->own->met_store |=
+			apus_ctl_participant_is_store(endpoint_at(g, m->reader)->participant);
 	note_transition(g, e, m, APUS_CTL_DIRTY_MATCHES);
 }
 

@@ -12,6 +12,15 @@ extern "C" {
 /** A participant whose name starts with this is a durability service. */
 #define APUS_STORE_NAME "apus store"
 
+/**
+ * Waits until a durability service has acknowledged all samples written before the call. A new
+ * writer first waits for a service to match it (docs/durability.md); a best-effort writer waits only
+ * for that. Returns 0, also for a writer below TRANSIENT; APUS_ENOENT if no service has matched the
+ * writer; APUS_ELOST if its service has left or died; APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or
+ * APUS_ECLOSED. Any thread.
+ */
+APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns);
+
 enum apus_graph_change {
 	APUS_GRAPH_APPEARED = 0,
 	APUS_GRAPH_CHANGED = 1, /**< its QoS, filter, name or addresses */

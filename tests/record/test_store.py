@@ -5,14 +5,16 @@
 To show that a reader gets nothing more, a test lets a later reader be served and then sends a marker.
 """
 
+import json
 import shutil
 import sqlite3
 
-from rig import HERE, RELIABLE, equal, main, shape, wait_for
+from rig import HERE, PATIENCE_S, RELIABLE, Process, equal, main, shape, wait_for
 from test_recording import QUOTE, quote
 
 PERSISTENT = RELIABLE + ",durability=persistent"
 TRANSIENT = RELIABLE + ",durability=transient"
+BRIEF_LEASE = ("--set", "lease=2s", "--set", "announce.period=500ms")
 
 
 def start_store(rig, *words):
@@ -98,6 +100,37 @@ def test_a_short_lived_writer_reaches_the_store(rig):
     start_store(rig)
     assert "store" not in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait().err
     equal(alive(rig.subscribe("Square", 1, qos=PERSISTENT).wait()), [shape("RED", 1)])
+
+
+def stored_count(rig):
+    with sqlite3.connect(rig.dir / "store.db") as db:
+        return db.execute("SELECT count(*) FROM samples").fetchone()[0]
+
+
+def test_a_writer_fails_if_its_store_goes(rig):
+    for n, (end, settings) in enumerate(((Process.stop, ()), (Process.kill, ()), (Process.kill, ("--set", "shm=off")))):
+        store = start_store(rig, *BRIEF_LEASE, *settings)
+        writer = rig.start("pub", f"Square{n}", "--qos", PERSISTENT).feed(shape("RED", 1))
+        wait_for(lambda: stored_count(rig) == n + 1, "stored sample")
+        end(store)
+        assert "store has left or died" in writer.feed(shape("BLUE", 2)).wait(3).err
+
+
+def test_a_full_store_acknowledges_only_what_it_has(rig):
+    store = rig.start("store", "--db", "store.db", *BRIEF_LEASE, "--set", "shm=off",
+                      prefix=("prlimit", "--fsize=100000")).says("serving")
+    count = 0
+    while (code := rig.start("pub", "Square", "--qos", PERSISTENT, "--wait-matched", 1, json.dumps(shape(f"C{count}", 1)))
+           .child.wait(PATIENCE_S)) == 0:
+        count += 1
+        equal(stored_count(rig), count)
+    equal(code, 3)
+    assert "the store stops" in store.wait(3).err
+
+
+def test_a_store_of_other_topics_is_no_store(rig):
+    start_store(rig, "Other")
+    assert "finds no store" in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait().err
 
 
 def test_ownership_and_lifespan(rig):

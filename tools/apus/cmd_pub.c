@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <apus/log.h>
+#include <apus/observe.h>
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
@@ -313,6 +314,15 @@ static int wait_acked(struct publisher *p, uint32_t count)
 	return apus_writer_wait_acked(p->writer, SLICE_NS);
 }
 
+/* A writer that never had a store logs a warning, and does not fail. */
+static int wait_stored(struct publisher *p, uint32_t count)
+{
+	int rc = apus_writer_wait_stored(p->writer, SLICE_NS);
+
+	(void)count;
+	return rc == APUS_ENOENT ? 0 : rc;
+}
+
 /* Repeats a wait of the library in slices, so that signals are seen; complains when time is over. */
 static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_t), uint32_t count,
 		    const char *what)
@@ -361,6 +371,8 @@ static int publish(struct publisher *p, bool reliable)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
 	if (rc == EXIT_DONE)
 		rc = write_endings(p);
+	if (rc == EXIT_DONE)
+		rc = wait_for(p, wait_stored, 0, "not all samples stored");
 	if (rc == EXIT_DONE && reliable)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
 	if (rc == EXIT_DONE && apus_writer_matched(p->writer) == 0)
@@ -468,7 +480,7 @@ const struct command cmd_pub = {
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
-	"Fails if a reader dies or is given up before it has done so.\n"
+	"Fails if a reader dies or is given up before it has done so, or if its store leaves.\n"
 	"1,000 different samples: apus pub Square --count 1000 --increment x \\\n"
 	"  '{\"color\":\"RED\",\"x\":0,\"y\":0,\"shapesize\":30}'\n\n" ENDPOINT_QOS_HELP
 	"The history of reliable volatile writers is keep_all unless given, else keep_last:1.\n",

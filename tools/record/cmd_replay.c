@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include <apus/log.h>
+#include <apus/observe.h>
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
@@ -234,6 +235,14 @@ static int await_readers(struct replay *r)
 	return EXIT_DONE;
 }
 
+/* A writer that never had a store logs a warning, and does not fail. */
+static int wait_delivered(struct apus_writer *writer)
+{
+	int rc = apus_writer_wait_stored(writer, 10 * LOOK_NS);
+
+	return rc == 0 || rc == APUS_ENOENT ? apus_writer_wait_acked(writer, 10 * LOOK_NS) : rc;
+}
+
 static int await_acknowledgements(struct replay *r)
 {
 	int64_t end_ns = session_deadline(r->values.timeout_ns);
@@ -241,9 +250,7 @@ static int await_acknowledgements(struct replay *r)
 	for (const struct track *t = r->recording.tracks; t; t = t->next) {
 		int rc = 0;
 
-		while (t->user &&
-		       (rc = apus_writer_wait_acked(writer_of(t), 10 * LOOK_NS)) ==
-			       APUS_ETIMEDOUT &&
+		while (t->user && (rc = wait_delivered(writer_of(t))) == APUS_ETIMEDOUT &&
 		       session_now_ns() < end_ns && !session_stopped(&r->session))
 			;
 		if (rc == 0)

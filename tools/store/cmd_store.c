@@ -82,8 +82,7 @@ static int serve(struct service *s, int64_t serve_ns)
 		if (session_now_ns() < maintain_ns)
 			continue;
 		if (!keeper_maintain(&s->store, !busy))
-			return complain_failed(
-				"the store stops; its file holds what was committed");
+			return complain_failed(STORE_STOPS);
 		maintain_ns = session_deadline(MAINTAIN_NS);
 	}
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "tools/common/display.h"
 #include "tools/common/session.h"
@@ -114,9 +115,8 @@ static uint32_t depth_of(const struct store *store, const struct source *s)
 	return s->stream.qos.history == APUS_KEEP_LAST ? s->stream.qos.depth : 0;
 }
 
-void keeper_on_sample(void *user, struct source *s, const struct apus_raw_sample *sample)
+static void keep(struct store *store, struct source *s, const struct apus_raw_sample *sample)
 {
-	struct store *store = user;
 	struct database *d = &store->database;
 	struct writer_state *w = state_of(store, s);
 	bool has_data = sample->payload && !sample->key_only, known;
@@ -134,8 +134,16 @@ void keeper_on_sample(void *user, struct source *s, const struct apus_raw_sample
 		database_put(d, w->shelf, &instance, sample, known ? depth_of(store, s) : 0);
 	if (s->stream.qos.durability == APUS_PERSISTENT)
 		database_commit(d);
-	if (d->failed)
-		tap_wake(store->tap);
+}
+
+void keeper_on_sample(void *user, struct source *s, const struct apus_raw_sample *sample)
+{
+	struct store *store = user;
+
+	keep(store, s, sample);
+	/* Returning would acknowledge a sample that the file lacks. The file survives this exit. */
+	if (store->database.failed)
+		_exit(complain_failed(STORE_STOPS));
 }
 
 bool keeper_has_room(void *user)

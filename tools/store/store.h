@@ -12,7 +12,8 @@
 #include "tools/record/tap.h"
 #include "tools/store/database.h"
 
-#define NS_PER_MS INT64_C(1000000)
+#define STORE_STOPS "the store stops; its file holds what was committed"
+#define NS_PER_MS   INT64_C(1000000)
 
 /** What the store knows about a writer, in source->user. Times are monotonic. */
 struct writer_state {

@@ -1,27 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The warning for a writer without a durability service; see durability.h. */
+/* Writers and their durability service; see durability.h. */
 #include "control/participant/builtin/durability.h"
 
+#include "base/error.h"
 #include "base/log.h"
+#include "dataplane/writer/internal.h"
 
 #include <apus/observe.h>
-
-#include <string.h>
 
 /* Long enough to discover a store even if the first announcements are lost. */
 #define PATIENCE_NS (2 * APUS_NS_PER_SEC)
 
-/* How long the deletion of a writer waits while no store is even known. */
+/* How long a new writer waits while no store is even known. */
 #define UNKNOWN_NS (APUS_NS_PER_SEC / 2)
 
 static bool needs_store(const struct apus_writer *w)
 {
-	return w->endpoint->record->qos.durability >= APUS_TRANSIENT;
-}
-
-static bool is_store(const struct apus_ctl_participant *participant)
-{
-	return strncmp(participant->record.name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	return w->endpoint->record->qos.durability >= APUS_TRANSIENT &&
+	       !apus_ctl_participant_is_store(w->endpoint->participant);
 }
 
 static bool knows_store(const struct apus_participant *p)
@@ -29,55 +25,146 @@ static bool knows_store(const struct apus_participant *p)
 	const struct apus_ctl_participant *other = NULL;
 
 	while ((other = apus_ctl_graph_next_participant(p->graph, other)))
-		if (is_store(other))
+		if (apus_ctl_participant_is_store(other))
 			return true;
 	return false;
 }
 
+/* The reader of a store that is matched now, or NULL. */
+static const struct apus_ctl_endpoint *store_of(const struct apus_participant *p,
+						const struct apus_writer *w)
+{
+	const struct apus_ctl_match *m = NULL;
+
+	while ((m = apus_ctl_graph_next_match(p->graph, w->endpoint, m))) {
+		const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint_at(p->graph, m->reader);
+
+		if (apus_ctl_participant_is_store(e->participant))
+			return e;
+	}
+	return NULL;
+}
+
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *w)
 {
-	if (!needs_store(w) || p->store_search_due.ns)
+	if (!needs_store(w))
 		return;
 	p->store_search_due = apus_mono_add(apus_mono_now(), PATIENCE_NS);
 	apus_dp_worker_wake(p->control);
 }
 
-static bool awaits_store(const struct apus_participant *p, const struct apus_writer *w)
+/* True while a store may yet come for a writer that has had none. */
+static bool is_searching(const struct apus_participant *p, const struct apus_writer *w)
 {
 	int64_t left_ns = p->store_search_due.ns - apus_mono_now().ns;
-	const struct apus_ctl_match *m = NULL;
 
-	if (!needs_store(w) || is_store(w->endpoint->participant) ||
-	    left_ns <= (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS))
-		return false;
-	while ((m = apus_ctl_graph_next_match(p->graph, w->endpoint, m)))
-		if (is_store(apus_ctl_graph_endpoint_at(p->graph, m->reader)->participant))
-			return apus_writer_matched(w) ==
-			       0; /* the worker has yet to apply the match */
-	return true;
+	return needs_store(w) && !w->endpoint->own->met_store &&
+	       left_ns > (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS);
+}
+
+/* Returns 0 with the store's reader, APUS_EAGAIN, APUS_ENOENT or APUS_ELOST. Takes the lock. */
+static int find_store(struct apus_writer *w, struct apus_guid *reader_out)
+{
+	struct apus_participant *p = w->participant;
+	const struct apus_ctl_endpoint *reader;
+	int rc = 0;
+
+	pthread_mutex_lock(&p->lock);
+	reader = store_of(p, w);
+	if (reader)
+		*reader_out = reader->guid;
+	else if (w->endpoint->own->met_store)
+		rc = APUS_ELOST;
+	else
+		rc = is_searching(p, w) ? APUS_EAGAIN : APUS_ENOENT;
+	pthread_mutex_unlock(&p->lock);
+	return rc;
+}
+
+/* The first call sends what waits in a batch, and sets `*target`, which is negative until then. */
+static bool has_acknowledged(struct apus_writer *w, const struct apus_guid *reader,
+			     apus_seq *target)
+{
+	const struct apus_dp_writer_state *s;
+	bool has_all;
+
+	apus_dp_writer_turn(w);
+	if (*target < 0) {
+		apus_dp_writer_release(w->dp, apus_mono_now());
+		*target = w->dp->last;
+	}
+	if (w->dp->shm_count)
+		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
+	s = apus_dp_writer_find_state(w->dp, reader); /* NULL until the worker applies the match */
+	has_all = s && apus_dp_writer_acked_by(w->dp, s) >= *target;
+	apus_dp_worker_end_turn(w->worker);
+	return has_all;
+}
+
+static int explain(const struct apus_writer *w, int rc)
+{
+	const char *cause = "the store has yet to acknowledge all samples";
+
+	if (rc == APUS_ELOST)
+		cause = "its store has left or died, and may lack samples; start it and write them again";
+	else if (rc == APUS_ENOENT)
+		cause = "no store keeps this topic; run `apus store --db FILE` in this domain";
+	else if (rc == APUS_EDEADLK)
+		cause = "the worker's own thread cannot wait";
+	return apus_fail(rc, "writer \"%s\": %s", w->topic, cause);
+}
+
+int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	apus_seq target = -1;
+	bool is_needed;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (apus_dp_worker_thread)
+		return explain(writer, APUS_EDEADLK);
+	pthread_mutex_lock(&writer->participant->lock);
+	is_needed = needs_store(writer);
+	pthread_mutex_unlock(&writer->participant->lock);
+	while (is_needed) {
+		struct apus_guid reader;
+		int rc = find_store(writer, &reader);
+
+		if (rc == 0 && has_acknowledged(writer, &reader, &target))
+			break;
+		if (rc != 0 && rc != APUS_EAGAIN)
+			return explain(writer, rc);
+		if (!apus_mono_before(apus_mono_now(), deadline))
+			return explain(writer, APUS_ETIMEDOUT);
+		apus_dp_pass_time_until(writer->worker, deadline);
+	}
+	return 0;
 }
 
 void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w)
 {
-	bool waited = false;
+	bool is_young;
 
 	if (apus_dp_worker_thread)
 		return;
 	pthread_mutex_lock(&p->lock);
-	while (awaits_store(p, w)) {
+	is_young = needs_store(w) && p->store_search_due.ns;
+	while (is_searching(p, w)) {
 		pthread_mutex_unlock(&p->lock);
 		apus_dp_pass_time(w->worker);
-		waited = true;
 		pthread_mutex_lock(&p->lock);
 	}
 	pthread_mutex_unlock(&p->lock);
-	if (waited)
-		apus_writer_wait_acked(w, UNKNOWN_NS);
+	if (is_young)
+		apus_writer_wait_stored(w, UNKNOWN_NS);
 }
 
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
 {
-	if (!needs_store(w) || p->store_warned || knows_store(p))
+	if (!needs_store(w) || p->store_warned || store_of(p, w))
 		return;
 	apus_warn_once(&p->store_warned,
 		       "writer \"%s\" is %s but finds no store, so its samples end with it; "
@@ -91,7 +178,9 @@ struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apu
 {
 	if (p->store_search_due.ns && !apus_mono_before(now, p->store_search_due)) {
 		p->store_search_due.ns = 0;
-		for (const struct apus_writer *w = p->writers; w; w = w->next)
+		/* A store that is known may still be busy with other topics. */
+		for (const struct apus_writer *w = knows_store(p) ? NULL : p->writers; w;
+		     w = w->next)
 			apus_ctl_durability_check(p, w);
 	}
 	return p->store_search_due.ns ? p->store_search_due : (struct apus_mono){INT64_MAX};

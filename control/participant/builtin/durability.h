@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The warning for a TRANSIENT or PERSISTENT writer that has no durability service. Such a writer
+ * Whether a TRANSIENT or PERSISTENT writer has a durability service. Such a writer
  * keeps its history like a TRANSIENT_LOCAL one, and `apus store` keeps it afterwards.
  * Thread rule: under the control lock.
  */
@@ -13,7 +13,7 @@
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *writer);
 /** Before a young writer is deleted, gives a store the time to fetch its history. Without the lock. */
 void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *writer);
-/** Warns now if the writer needs a store and none is known. A participant warns once. */
+/** Warns now if the writer needs a store and has none. A participant warns once. */
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *writer);
 /** Runs a search that is due. Returns when the next one is. */
 struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now);
