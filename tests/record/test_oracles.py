@@ -60,11 +60,8 @@ def test_our_files_are_read_and_decoded(rig):
 def record_scan(rig, *words, **options):
     (rig.dir / "ros.idl").write_text(ROS_IDL)
     recorder = rig.start("record", "--ros", "/sc*", "-o", "a.mcap", "--force", "--count", 1, **options)
-    # The writer stays until the recorder has asked it for the type.
-    writer = rig.start("pub", "rt/scan", "--qos", RELIABLE, "--wait-matched", 1, "--idl", "ros.idl",
-                       "--type", "demo::msg::dds_::Scan_", *words).feed(SCAN)
+    rig.publish("rt/scan", [SCAN], "--idl", "ros.idl", "--type", "demo::msg::dds_::Scan_", *words)
     recorder.wait()
-    writer.wait()
     (line,) = node(rig, "read", "a.mcap")
     equal((line["profile"], line["topic"], line["schema"], line["value"]), ("ros2", "/scan", "demo/msg/Scan", SCAN))
     assert "reliability: 1\n" in line["metadata"]["offered_qos_profiles"]

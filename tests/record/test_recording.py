@@ -31,6 +31,19 @@ def record_shapes(rig, count, *words, qos=RELIABLE, name="a.mcap", pub=()):
     return recorder.wait()
 
 
+def test_writers_that_leave_at_once_have_their_schemas(rig):
+    """Each type takes a round trip for each of its levels, and all writers come at the same time."""
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 6)
+    for n in range(6):
+        (rig.dir / f"{n}.idl").write_text(f"@final struct L0 {{ long v{n}; }};" + "".join(
+            f"@final struct L{level + 1} {{ sequence<L{level}> s; }};" for level in range(6)))
+    for writer in [rig.start("pub", f"T{n}", "--idl", f"{n}.idl", "--type", "L6", "--wait-matched", 1, '{"s":[]}')
+                   for n in range(6)]:
+        writer.wait()
+    recorder.wait()
+    equal([topic["schema"] for topic in rig.run("info", "a.mcap", "--json").lines()[0]["topics"]], ["omgidl"] * 6)
+
+
 def test_a_replay_is_recorded_alike(rig):
     """Topics that appear later, a discovered type, 1,000 instances, large samples, disposes and QoS."""
     qos = RELIABLE + ",deadline=90s,partition=Desk;B*"

@@ -17,7 +17,6 @@
 #include "tools/idlc/load.h"
 #endif
 
-#define FETCH_NS        INT64_C(500000000)
 #define COMPILE_SECONDS 20
 /* A file with thousands of schemas must not keep a command busy for hours. */
 #define TEXT_BUDGET_NS INT64_C(60000000000)
@@ -71,7 +70,8 @@ void catalog_fini(struct catalog *c)
 
 const struct apus_type *catalog_from_writer(struct catalog *c, struct apus_participant *participant,
 					    const struct apus_guid *writer,
-					    const uint8_t hash[APUS_TYPE_HASH_BYTES])
+					    const uint8_t hash[APUS_TYPE_HASH_BYTES],
+					    int64_t timeout_ns)
 {
 	struct catalog_entry *known = find(c, FROM_WRITER, hash, APUS_TYPE_HASH_BYTES);
 	const struct apus_type *type = NULL;
@@ -79,7 +79,7 @@ const struct apus_type *catalog_from_writer(struct catalog *c, struct apus_parti
 
 	if (known)
 		return known->type;
-	rc = apus_type_fetch(participant, writer, FETCH_NS, &type);
+	rc = apus_type_fetch(participant, writer, timeout_ns, &type);
 	if (rc == APUS_ENOENT || rc == APUS_ETIMEDOUT)
 		return NULL; /* another writer of the type may answer */
 	return add(c, FROM_WRITER, hash, APUS_TYPE_HASH_BYTES, type);

@@ -31,11 +31,12 @@ void catalog_fini(struct catalog *catalog);
 
 /* Each of these returns NULL if it cannot find the type. */
 
-/** Asks a writer for its type, whose complete hash is given. Blocks for up to half a second. */
+/** Asks a writer for its type, whose complete hash is given. Blocks for up to timeout_ns. */
 const struct apus_type *catalog_from_writer(struct catalog *catalog,
 					    struct apus_participant *participant,
 					    const struct apus_guid *writer,
-					    const uint8_t hash[APUS_TYPE_HASH_BYTES]);
+					    const uint8_t hash[APUS_TYPE_HASH_BYTES],
+					    int64_t timeout_ns);
 /** Builds a type from its TypeInformation and TypeMapping. */
 const struct apus_type *catalog_from_objects(struct catalog *catalog, const void *information,
 					     size_t information_bytes, const void *mapping,

@@ -13,9 +13,14 @@
 #include <apus/user_data.h>
 
 #include "tools/common/display.h"
+#include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
 #define NAME_BYTES 256
+/* The longest wait for a writer's type. */
+#define FETCH_NS INT64_C(500000000)
+/* The longest that a new reader is put off for it. */
+#define HOLD_NS INT64_C(200000000)
 
 /* One raw reader. It stays after its writers have left, so that their successors match at once. */
 struct subscription {
@@ -338,13 +343,35 @@ static void subscribe(struct tap *t, const struct source *s)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
 }
 
+static const struct apus_type *fetch(struct tap *t, const struct source *s, int64_t timeout_ns)
+{
+	return s->has_hash ? catalog_from_writer(t->options->catalog, t->participant, &s->guid,
+						 s->hash, timeout_ns > 0 ? timeout_ns : 0)
+			   : NULL;
+}
+
+/*
+ * A writer may leave as soon as a reader has acknowledged its samples, and then nobody can tell its
+ * type. So the types are fetched before the readers exist, all at the same time.
+ */
+static void fetch_and_subscribe(struct tap *t, const struct source *first)
+{
+	const int64_t end_ns = session_deadline(HOLD_NS);
+
+	for (const struct source *s = first; s; s = s->next_pending)
+		if (!s->has_hash || fetch(t, s, 0))
+			subscribe(t, s);
+	for (const struct source *s = first; s; s = s->next_pending) {
+		fetch(t, s, end_ns - session_now_ns());
+		subscribe(t, s);
+	}
+}
+
 static void resolve(struct tap *t, struct source *s)
 {
-	const struct apus_type *type = NULL;
+	const struct apus_type *type = fetch(t, s, FETCH_NS);
 	bool guessed;
 
-	if (s->has_hash)
-		type = catalog_from_writer(t->options->catalog, t->participant, &s->guid, s->hash);
 	if (!type)
 		type = catalog_from_files(t->options->catalog, s->stream.type_name);
 	guessed = !type;
@@ -376,9 +403,8 @@ void tap_poll(struct tap *t)
 	tap_unlock(t);
 	if (short_of_memory)
 		complain("a writer is not followed: no memory");
-	/* Finding a type takes a round trip, and samples must not wait for that. */
-	for (; s && !types_first; s = s->next_pending)
-		subscribe(t, s);
+	if (!types_first)
+		fetch_and_subscribe(t, s);
 	s = t->untyped;
 	if (!s)
 		return;

@@ -59,7 +59,7 @@ struct tap_options {
 	const struct option_list *parameters;
 	uint32_t max_sample_bytes; /**< 0: as the settings say */
 	uint8_t max_durability;    /**< the most that a reader requests */
-	bool types_first;          /**< find a source's type before subscribing to it */
+	bool types_first;          /**< settle a source's type before subscribing, however slow */
 };
 
 /** What was missed on one topic. */
