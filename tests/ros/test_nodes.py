@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes and commands against stand-ins for ROS on both vendors. Usage: as tests/record/rig.py."""
 
+import re
+
 from common import apus, equal, main, program, wait_for
 from test_types import HASHES
 
@@ -94,6 +96,24 @@ def test_mistakes_and_time_outs(rig):
     assert "needs --type" in apus(rig, "pub", "/a", "{}").wait(2).err
     assert "typo" in apus(rig, "pub", "/a", *STRING, '{"typo":1}').wait(2).err
     assert "ROS_DOMAIN_ID" in apus(rig, "ls", ROS_DOMAIN_ID="x").wait(2).err
+
+
+def test_messages_use_ros_names(rig):
+    apus(rig, "pub", "/arm/state", *STRING, "--qos", "reliability=best_effort", "--linger", 60, "--wait-matched", 0, "{}")
+    recorder = apus(rig, "record", "-o", "bag.mcap", "--filter", "nothing = 1").says("recording")
+    short = ("--qos", "reliability=reliable", "--count", 1, "--timeout", 2)
+    for process, code, text in (
+            (apus(rig, "sub", "/none", "--timeout", 0.1), 1, "nobody writes /none;"),
+            (apus(rig, "call", "/none", "--timeout", 0.1), 1, "nobody serves /none;"),
+            (apus(rig, "pub", "/a", *STRING, "--timeout", 0.1, "--dispose", "{}"), 2, "std_msgs/msg/String has no key"),
+            (apus(rig, "sub", "/arm/state", "--filter", "nothing = 1"), 2, "nothing"),
+            (apus(rig, "sub", "/arm/stat", *STRING, *short), 1, '/arm/stat was found; did you mean "/arm/state"'),
+            (apus(rig, "sub", "/arm/state", "--type", "std_msgs/msg/Float64", *short), 1, '"std_msgs/msg/String"'),
+            (apus(rig, "sub", "/arm/state", *STRING, *short), 1, '"/arm/state"'),
+            (recorder.stop(), 0, "recording /arm/state (std_msgs/msg/String)")):
+        said = process.wait(code).err
+        assert text in said and not re.search(r"dds_|\br[tqr]/", said), said
+    assert " rt/none/bag.mcap" in apus(rig, "record", "-o", "rt/none/bag.mcap").wait(3).err
 
 
 def test_pub_fills_defaults_and_sub_follows_sensor_data(rig):

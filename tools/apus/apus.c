@@ -12,6 +12,7 @@
 #include "tools/apus/commands.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
+#include "tools/ros/ros.h"
 
 static const struct command *const commands[] = {
 	&cmd_pub, &cmd_sub,    &cmd_ls,     &cmd_call,  &cmd_filter, &cmd_stats,
@@ -51,12 +52,22 @@ static int written(int rc)
 				       : rc;
 }
 
+static bool has_word(int argc, char **argv, const char *word)
+{
+	for (int i = 0; i < argc; i++)
+		if (strcmp(argv[i], word) == 0)
+			return true;
+	return false;
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	static char name[32];
 
 	snprintf(name, sizeof(name), "apus %s", command->name);
 	terminal_set_name(name);
+	if (has_word(argc, argv, "--ros"))
+		ros_use_names(argc, argv);
 	return written(command->run(command, argc, argv));
 }
 

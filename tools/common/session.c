@@ -241,6 +241,7 @@ static bool has_line(const char *text, const char *line)
 /* Prints the lines of one report that have this key and are not in another; true if any. */
 static bool print_others(const char *report, const char *other, const char *key, const char *prefix)
 {
+	char text[SESSION_REPORT_BYTES + 32];
 	bool any = false;
 
 	for (const char *line = report; *line; line = next_line(line)) {
@@ -248,8 +249,9 @@ static bool print_others(const char *report, const char *other, const char *key,
 		if (!begins(line, key) || has_line(other, line) ||
 		    begins(line, "warning: not through shared memory: "))
 			continue;
-		fprintf(stderr, "%s%.*s\n", prefix, (int)strcspn(line + strlen(key), "\n"),
-			line + strlen(key));
+		snprintf(text, sizeof(text), "%s%.*s\n", prefix,
+			 (int)strcspn(line + strlen(key), "\n"), line + strlen(key));
+		terminal_print(text);
 		any = true;
 	}
 	return any;

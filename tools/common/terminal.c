@@ -15,6 +15,21 @@ void terminal_set_name(const char *new_name)
 	name = new_name;
 }
 
+static terminal_wording *wording;
+
+void terminal_set_wording(terminal_wording *new_wording)
+{
+	wording = new_wording;
+}
+
+void terminal_print(const char *text)
+{
+	if (wording)
+		wording(stderr, text);
+	else
+		fputs(text, stderr);
+}
+
 static bool coloured(FILE *stream)
 {
 	const char *refused = getenv("NO_COLOR");
@@ -34,9 +49,16 @@ const char *ink(FILE *stream, enum ink colour)
 
 static void say(enum ink colour, const char *format, va_list args)
 {
+	char *text;
+
+	if (vasprintf(&text, format, args) < 0)
+		text = NULL;
+	flockfile(stderr);
 	fprintf(stderr, "%s%s:%s ", ink(stderr, colour), name, ink(stderr, INK_NONE));
-	vfprintf(stderr, format, args);
+	terminal_print(text ? text : "no memory");
 	fputc('\n', stderr);
+	funlockfile(stderr);
+	free(text);
 }
 
 int complain(const char *format, ...)

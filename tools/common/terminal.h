@@ -32,6 +32,13 @@ enum ink {
 /** Sets the name complaints start with; it must stay valid. */
 void terminal_set_name(const char *name);
 
+/** Prints a text in other words. Any thread. */
+typedef void terminal_wording(FILE *to, const char *text);
+/** Passes all complaints and notes through `wording` from now on. Before threads are started. */
+void terminal_set_wording(terminal_wording *wording);
+/** Prints a text on stderr in that wording. */
+void terminal_print(const char *text);
+
 /** Prints one complaint as a line on stderr. Returns EXIT_USAGE, for `return complain(…)`. */
 int complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -203,6 +203,7 @@ static void clear_progress(void)
 static void on_source(void *user, struct source *source)
 {
 	struct recorder *r = user;
+	char type[ROS_NAME_BYTES];
 
 	/* Sources are added at the head, so those behind this one are older and stay as they are. */
 	for (const struct source *older = source->next; older; older = older->next)
@@ -210,7 +211,8 @@ static void on_source(void *user, struct source *source)
 			return;
 	clear_progress();
 	fprintf(stderr, "recording %s (%s%s)\n", shown(name_of(r, source->stream.topic)),
-		shown(source->stream.type_name),
+		shown(r->values.archive.ros ? apus_ros_type_name(source->stream.type_name, type)
+					    : source->stream.type_name),
 		source->type || r->values.archive.ros ? ""
 						      : "; no schema, which --idl FILE can give");
 }
@@ -404,6 +406,7 @@ static int run(const struct command *command, int argc, char **argv)
 	session_options_default(&r.values.session);
 	r.values.session.see_all = true;
 	rc = options_parse(command, argc, argv, &r.values, &word_count);
+	r.values.session.ros = r.values.archive.ros;
 	if (rc == EXIT_DONE)
 		rc = read_words(&r, &buffer_bytes);
 	if (rc == EXIT_DONE)

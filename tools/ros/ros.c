@@ -66,7 +66,8 @@ int ros_await_writers(struct session *session, const char *topic, int64_t deadli
 			break;
 		if (session_now_ns() >= deadline_ns ||
 		    session_wait(session, -1, session_deadline(LOOK_NS)) == SESSION_STOPPED) {
-			complain("nobody writes %s; `apus ls --ros` shows what there is", topic);
+			complain("nobody %s %s; `apus ls --ros` shows what there is",
+				 strncmp(topic, "rr/", 3) == 0 ? "serves" : "writes", topic);
 			return EXIT_TIMED_OUT;
 		}
 	}

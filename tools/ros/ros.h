@@ -15,6 +15,9 @@
 			   "look for PKG/msg/NAME.msg here, before AMENT_PREFIX_PATH", \
 			   OPTION_LIST, 0, offsetof(type, msg_paths), 0, 0)
 
+/** Makes complaints, notes and the log show ROS names, except for those in these arguments. */
+void ros_use_names(int argc, char *const *argv);
+
 /** Loads the type with the name `name` + `suffix`. It lives as long as the process. */
 int ros_load_type(const struct option_list *paths, const char *name, const char *suffix,
 		  const struct apus_type **type_out);
