@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Benchmarks: micro/<module>_bench.c over a C shim of Google Benchmark, the other folders programs of their own.
-micro_benches = []   # these three for tests/bench
-e2e_benches = []
+micro_benches = []   # these two for tests/bench
 routes_programs = []
 if get_option('bench').disabled()
   subdir_done() # nothing is built, and no other implementation looked for
@@ -57,56 +56,21 @@ if gbench.found()
     test('bench_types_ratio', types_ratio, args: '3', suite: 'bench', timeout: 60)
   endif
 endif
-executable('pingpong_transport', 'pingpong/transport.c', dependencies: apus_internal_dep)
-executable('relay_transport', 'relay/transport.c', dependencies: apus_internal_dep)
 
 # The public API only; what plain sockets do stands beside it in the same run.
 e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', '../tools/common/histogram.c',
-  commit_h,
   include_directories: root,
   dependencies: [apus_dep, cc.find_library('m', required: false)])
-e2e_benches += [executable('pingpong', 'pingpong/pingpong.c', link_with: e2e_lib,
-  dependencies: [apus_dep, threads],
-  include_directories: root)]
 
 # Other implementations, where they are installed.
-bench_peers = []
-bench_peer_deps = []
-bench_peer_args = []
 bench_cyclone = dependency('CycloneDDS', required: get_option('peers'))
 bench_idlc = find_program(idl_programs, required: get_option('peers'))
 if bench_cyclone.found() and bench_idlc.found()
   bench_peer_idl = custom_target('bench-peer-idl', input: 'peers/bench_peer.idl',
     output: ['bench_peer.c', 'bench_peer.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])
-  bench_peers += static_library('bench_cyclone', 'peers/cyclone.c', bench_peer_idl[1],
-    dependencies: bench_cyclone,
-    include_directories: root)
-  bench_peers += static_library('bench_peer_types', bench_peer_idl, c_args: '-w',
-    dependencies: bench_cyclone)
-  bench_peer_deps += bench_cyclone
-  bench_peer_args += '-DBENCH_CYCLONE'
 endif
 bench_fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
 bench_fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
-if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  bench_peers += static_library('bench_fastdds', 'peers/fastdds.cc',
-    dependencies: [bench_fastrtps, bench_fastcdr],
-    include_directories: root)
-  bench_peer_deps += [bench_fastrtps, bench_fastcdr]
-  bench_peer_args += '-DBENCH_FASTDDS'
-endif
-bench_zeromq = dependency('libzmq', required: false) # a yardstick only
-if bench_zeromq.found()
-  bench_peers += static_library('bench_zeromq', 'peers/zeromq.c', dependencies: [bench_zeromq, threads],
-    include_directories: root)
-  bench_peer_deps += bench_zeromq
-  bench_peer_args += '-DBENCH_ZEROMQ'
-endif
-e2e_benches += executable('throughput', 'throughput/throughput.c', 'peers/none.c',
-  link_with: [e2e_lib] + bench_peers, c_args: bench_peer_args,
-  dependencies: [apus_dep, threads] + bench_peer_deps,
-  link_language: bench_fastrtps.found() ? 'cpp' : 'c',
-  include_directories: root)
 
 # One implementation on one of its routes, a program each: what starts, and what memory it takes, is its own.
 routes_files = files('routes/routes.c', 'routes/latency.c', 'routes/stream.c', 'routes/start.c')

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is Apus of the shared parts, and the report's head; see common.h. Apart, so that programs of other
+/* What is Apus of the shared parts; see common.h. Apart, so that programs of other
  * implementations do without libapus. */
 #include "common.h"
 
-#include "bench/common/cpu.h"
-
-#include <commit.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/utsname.h>
 
 /* ---- endpoints ---- */
 
@@ -83,130 +78,4 @@ struct apus_participant *open_participant(uint32_t domain, const char *transport
 		die(why);
 	apus_config_destroy(config);
 	return p;
-}
-
-static struct apus_endpoint_options options_for(char *topic, size_t topic_bytes, const char *name,
-						const struct sized_type *type, uint32_t bytes,
-						const struct apus_qos *qos)
-{
-	snprintf(topic, topic_bytes, "%s_%u_%s", name, bytes,
-		 qos->reliability == APUS_RELIABLE ? "reliable" : "best_effort");
-	return (struct apus_endpoint_options){.topic = topic, .type = &type->type, .qos = qos};
-}
-
-struct apus_writer *open_writer(struct apus_participant *p, const char *name,
-				const struct sized_type *type, uint32_t bytes, struct apus_qos *qos)
-{
-	char topic[64];
-	struct apus_endpoint_options o = options_for(topic, sizeof(topic), name, type, bytes, qos);
-	struct apus_writer *w = NULL;
-	int rc;
-
-	o.loans = 1;
-	rc = apus_writer_create(p, &o, &w);
-
-	errno = 0;
-	if (rc != 0)
-		die(apus_strerror(rc));
-	return w;
-}
-
-struct apus_reader *open_reader(struct apus_participant *p, const char *name,
-				const struct sized_type *type, uint32_t bytes, struct apus_qos *qos)
-{
-	char topic[64];
-	struct apus_endpoint_options o = options_for(topic, sizeof(topic), name, type, bytes, qos);
-	struct apus_reader *r = NULL;
-	int rc = apus_reader_create(p, &o, &r);
-
-	errno = 0;
-	if (rc != 0)
-		die(apus_strerror(rc));
-	return r;
-}
-
-struct sockaddr_in loopback_address(uint16_t port)
-{
-	return (struct sockaddr_in){.sin_family = AF_INET,
-				    .sin_port = htons(port),
-				    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-}
-
-int open_socket(int receive_bytes, uint16_t *port_out)
-{
-	struct sockaddr_in address = loopback_address(0);
-	socklen_t bytes = sizeof(address);
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-	if (fd < 0 || bind(fd, (struct sockaddr *)&address, bytes) != 0 ||
-	    getsockname(fd, (struct sockaddr *)&address, &bytes) != 0)
-		die("plain socket");
-	if (receive_bytes > 0)
-		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
-	*port_out = ntohs(address.sin_port);
-	return fd;
-}
-
-/* ---- context ---- */
-
-static void print_context_json(const char *benchmark, const int core[2])
-{
-	struct utsname uts;
-	char model[256];
-
-	uname(&uts);
-	cpu_model(model, sizeof(model));
-	printf("{\"benchmark\":\"%s\",\"apus\":\"%s\",\"commit\":\"%s\",\"cpu\":\"%s\","
-	       "\"kernel\":\"%s\",\"cores\":[%d,%d]",
-	       benchmark, apus_version(), BENCH_COMMIT, model, uts.release, core[0], core[1]);
-}
-
-static void print_context_text(const int core[2])
-{
-	struct utsname uts;
-	char model[256];
-
-	uname(&uts);
-	cpu_model(model, sizeof(model));
-	printf("Apus %s (%s), %s, kernel %s, cores %d and %d\n", apus_version(), BENCH_COMMIT,
-	       model, uts.release, core[0], core[1]);
-}
-
-/* The part of the participant's report that tells of its worker's transport. */
-static void transport_of(const struct apus_participant *p, char *text_out, size_t text_bytes)
-{
-	char report[4096], *line;
-
-	snprintf(text_out, text_bytes, "unknown");
-	if (apus_participant_report(p, report, sizeof(report)) != 0)
-		return;
-	line = strstr(report, "worker.0: ");
-	if (!line)
-		return;
-	line += strlen("worker.0: ");
-	line[strcspn(line, "\n\"\\")] = '\0';
-	snprintf(text_out, text_bytes, "%s", line);
-}
-
-void print_head(const char *benchmark, const struct options *options,
-		const struct apus_participant *participant, const double *line_ns,
-		const char *columns)
-{
-	char transport[128];
-
-	transport_of(participant, transport, sizeof(transport));
-	if (options->json) {
-		print_context_json(benchmark, options->core);
-		printf(",\"transport\":\"%s\",\"rounds\":%u,\"cache_line_one_way_ns\":[", transport,
-		       options->rounds);
-	} else {
-		print_context_text(options->core);
-		printf("transport: %s\ncache line, one way, in each round, ns:", transport);
-	}
-	for (uint32_t i = 0; i < options->rounds; i++)
-		printf("%s%.0f", !options->json ? " " : i ? "," : "", line_ns[i]);
-	if (options->json)
-		printf("],\"results\":[");
-	else
-		printf("\n\n%s\n", columns);
 }

@@ -271,7 +271,6 @@ static void apus_leave(void)
 static const char *const routes[] = {"shm", "process", "udp", NULL};
 
 static const struct peer apus = {.name = "apus",
-				 .batches = true,
 				 .has_variants = true,
 				 .takes_turns = true,
 #ifdef BENCH_IDL

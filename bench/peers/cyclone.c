@@ -180,7 +180,6 @@ static void cyclone_leave(void)
 
 static const char *const cyclone_routes[] = {"udp", NULL};
 static const struct peer cyclone = {.name = "cyclone",
-				    .batches = true,
 				    .open = cyclone_open,
 				    .matched = cyclone_matched,
 				    .write = cyclone_write,

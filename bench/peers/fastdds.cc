@@ -320,11 +320,10 @@ const char *fastdds_version()
 
 const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};
 
-const peer fastdds = {"fastdds",     false,         fastdds_open,   fastdds_matched,
-		      fastdds_write, fastdds_drain, fastdds_routes, fastdds_version,
-		      nullptr,       nullptr,       nullptr,        nullptr,
-		      nullptr,       nullptr,       false,          false,
-		      true};
+const peer fastdds = {"fastdds",     fastdds_open,   fastdds_matched, fastdds_write,
+		      fastdds_drain, fastdds_routes, fastdds_version, nullptr,
+		      nullptr,       nullptr,        nullptr,         nullptr,
+		      nullptr,       false,          false,           true};
 } // namespace
 
 const struct peer *const peer_fastdds = &fastdds;

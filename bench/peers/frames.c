@@ -296,7 +296,6 @@ static void frames_leave(void)
 static const char *const routes[] = {"port", NULL};
 
 static const struct peer frames = {.name = "frames",
-				   .batches = true,
 				   .open = frames_open,
 				   .matched = frames_matched,
 				   .write = frames_write,

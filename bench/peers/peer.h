@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What an implementation has to do to take part in the end-to-end benchmarks `throughput` (beside Apus) and `routes`
+ * What an implementation has to do to take part in the end-to-end benchmark `routes`
  * (Apus is one of them): carry samples of one size from a writer to a reader of another process. Samples are images of
  * sized_type, which bench_peer.idl repeats; each implementation serialises and deserialises them by its own
  * means.
@@ -30,7 +30,7 @@ struct peer_options {
 	uint32_t history; /* KEEP_ALL with room for so many */
 	void (*on_sample)(void *user, const void *sample); /* readers */
 	void *user;
-	/* `routes` only; zero means nothing special. */
+	/* In the rest, zero means nothing special. */
 	const char *route; /* one of those the implementation has; NULL: the first */
 	const char *topic; /* NULL: the implementation makes one of the rest */
 	bool spawned;      /* as applications have it by default: nobody polls */
@@ -53,7 +53,6 @@ struct peer_options {
 /** One implementation. */
 struct peer {
 	const char *name;
-	bool batches; /* options.batch has an effect */
 	/** Creates an endpoint (and, for the first, a participant); NULL on failure. */
 	void *(*open)(const struct peer_options *options);
 	/** With how many others it is matched. */
@@ -63,7 +62,7 @@ struct peer {
 	/** Sends what is batched, and waits up to 2 s for acknowledgements if it is reliable. */
 	void (*drain)(void *endpoint);
 
-	/* The rest is for `routes`, and NULL where there is no such thing. */
+	/* The rest is NULL where there is no such thing. */
 
 	/** Names of the routes it can take, NULL-terminated. */
 	const char *const *routes;
@@ -86,9 +85,8 @@ struct peer {
 	bool has_market;   /* options.market has */
 };
 
-/** NULL where not built. */
-extern const struct peer *const peer_cyclone, *const peer_fastdds, *const peer_zeromq;
-/** Only in programs of their own (routes_NAME). */
+/** Each is in a program of its own (routes_NAME). */
+extern const struct peer *const peer_cyclone, *const peer_fastdds;
 extern const struct peer *const peer_apus,
 	*const peer_iceoryx, *const peer_raw, *const peer_socket, *const peer_frames,
 									  *const peer_eventfd;

@@ -228,7 +228,6 @@ static const char *raw_version(void)
 static const char *const routes[] = {"ring", "flag", NULL};
 
 static const struct peer raw = {.name = "raw",
-				.batches = true,
 				.open = raw_open,
 				.matched = raw_matched,
 				.write = raw_write,

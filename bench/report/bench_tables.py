@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the other benchmarks (micro-benchmarks; Apus beside plain sockets) and makes tables of what they said. Used
-by scripts/bench --only."""
+"""Runs the micro-benchmarks and makes a table of what they said. Used by scripts/bench --only."""
 
 import json
 import os
 import subprocess
 
 MICRO = ("base", "cdr", "filter", "history", "snapshot", "stream", "wire")
-E2E = ("pingpong", "throughput")
 
 
 def expand(only):
@@ -16,8 +14,8 @@ def expand(only):
         return []
     names = []
     for word in only.split(","):
-        names += MICRO if word == "micro" else E2E if word == "sockets" else (word,)
-    return names if all(n in MICRO + E2E for n in names) else None
+        names += MICRO if word == "micro" else (word,)
+    return names if all(n in MICRO for n in names) else None
 
 
 def run(command):
@@ -31,17 +29,12 @@ def run(command):
 
 def program(name, build):
     """Path of a benchmark."""
-    return os.path.join(build, "bench", name + "_bench" if name in MICRO else name)
+    return os.path.join(build, "bench", name + "_bench")
 
 
 def command_for(name, build, seconds):
     """The command line of a benchmark."""
-    if name in MICRO:
-        return [program(name, build), "--benchmark_format=json",
-                f"--benchmark_min_time={seconds}"]
-    peers = ["--peers", "--bytes", "16,256,4096,1048576"] if name == "throughput" else []
-    return [program(name, build), "--json", *peers,
-            "--seconds", str(max(1, round(seconds * (200 if peers else 50))))]
+    return [program(name, build), "--benchmark_format=json", f"--benchmark_min_time={seconds}"]
 
 
 def micro_table(results):
@@ -57,50 +50,16 @@ def micro_table(results):
     return rows
 
 
-def pingpong_table(result):
-    """Round trips, in microseconds."""
-    rows = ["| bytes | kind | p50 µs | p90 | p99 | p99.9 | of plain | rounds |",
-            "| ---: | --- | ---: | ---: | ---: | ---: | ---: | --- |"]
-    for r in result["results"]:
-        spread = r["round_ratio"]
-        times = " | ".join(f"{r[k] / 1000:.2f}" for k in ("p50_ns", "p90_ns", "p99_ns", "p999_ns"))
-        rows.append(f"| {r['bytes']} | {r['kind']} | {times} | {r['ratio_to_plain']:.2f} | "
-                    f"{spread['low']:.2f}…{spread['high']:.2f} |")
-    return rows
-
-
-def throughput_table(result):
-    """Streams, in samples a second."""
-    rows = ["| bytes | kind | samples/s | lost % | of plain_single |",
-            "| ---: | --- | ---: | ---: | ---: |"]
-    for r in result["results"]:
-        lost = 100 * (r["sent"] - r["received"]) / max(1, r["sent"])
-        rows.append(f"| {r['bytes']} | {r['kind']} | {r['samples_per_second']:,.0f} | {lost:.1f} | "
-                    f"{r['ratio_to_plain_single']:.2f} |")
-    return rows
-
-
-def state_of(result):
-    """What an end-to-end result says of the machine while it ran."""
-    lines = ", ".join(f"{ns:.0f}" for ns in result["cache_line_one_way_ns"])
-    return f"Transport: {result['transport']}. Cache line, one way, by rounds: {lines} ns."
-
-
 def markdown(results):
     """The whole page."""
     first = next(iter(results.values()))
-    context = first.get("context", first)
+    context = first["context"]
     page = ["# Benchmark results", "",
             f"Apus {context['apus']}, commit {context['commit']}, {context['cpu']}, "
             f"kernel {context['kernel']}.", ""]
     micro = [results[n] for n in MICRO if n in results]
     if micro:
         page += ["## Micro-benchmarks", ""] + micro_table(micro) + [""]
-    for name, table, title in (("pingpong", pingpong_table, "Round trips"),
-                               ("throughput", throughput_table, "Streams")):
-        if name in results:
-            page += [f"## {title}", "", state_of(results[name]), ""]
-            page += table(results[name]) + [""]
     return "\n".join(page)
 
 

@@ -2,12 +2,7 @@
 # Every benchmark runs for a moment and gives complete JSON; nothing here judges a time.
 smoke = find_program('smoke.py')
 foreach program : micro_benches
-  test('bench_' + program.name(), smoke, args: ['micro', program], suite: 'bench', timeout: 120)
-endforeach
-# Two polling processes each: not beside anything else.
-foreach program : e2e_benches
-  test('bench_' + program.name(), smoke, args: ['e2e', program], suite: 'bench', timeout: 120,
-    is_parallel: false)
+  test('bench_' + program.name(), smoke, args: program, suite: 'bench', timeout: 120)
 endforeach
 # The page of scripts/bench.
 if routes_programs.length() > 0
