@@ -120,8 +120,8 @@ def test_a_full_store_acknowledges_only_what_it_has(rig):
     store = rig.start("store", "--db", "store.db", *BRIEF_LEASE, "--set", "shm=off",
                       prefix=("prlimit", "--fsize=100000")).says("serving")
     count = 0
-    while (code := rig.start("pub", "Square", "--qos", PERSISTENT, "--wait-matched", 1, json.dumps(shape(f"C{count}", 1)))
-           .child.wait(PATIENCE_S)) == 0:
+    pub = ("pub", "Square", "--qos", PERSISTENT, "--wait-matched", 1)
+    while (code := rig.start(*pub, json.dumps(shape(f"C{count}", 1))).child.wait(PATIENCE_S)) == 0:
         count += 1
         equal(stored_count(rig), count)
     equal(code, 3)

@@ -99,7 +99,8 @@ def test_mistakes_and_time_outs(rig):
 
 
 def test_messages_use_ros_names(rig):
-    apus(rig, "pub", "/arm/state", *STRING, "--qos", "reliability=best_effort", "--linger", 60, "--wait-matched", 0, "{}")
+    apus(rig, "pub", "/arm/state", *STRING, "--qos", "reliability=best_effort", "--linger", 60,
+         "--wait-matched", 0, "{}")
     recorder = apus(rig, "record", "-o", "bag.mcap", "--filter", "nothing = 1").says("recording")
     short = ("--qos", "reliability=reliable", "--count", 1, "--timeout", 2)
     for process, code, text in (
