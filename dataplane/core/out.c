@@ -2,8 +2,6 @@
 /* Outgoing datagrams; see out.h. */
 #include "dataplane/core/out.h"
 
-#include "wire/rtps/quirks.h"
-
 /* INFO_DST (16), INFO_TS (12): what may precede a submessage. */
 #define CONTEXT_BYTES 28
 /* DATA without payload: header, ids, sequence number, inline QoS with key hash, status and sentinel. */
@@ -220,9 +218,6 @@ static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		place_payload(out, to, dest, timestamp, frag->payload_bytes, &frag->qos, ticket);
 	const uint8_t *payload = frag->payload;
 
-	/* A full fragment has no room in its packet for both INFO_DST and the second id. */
-	frag->qos.related_once = dest && frag->qos.related_guid &&
-				 !apus_wire_prefix_has(dest, APUS_QUIRK_OWN_RELATED_ID);
 	if (!copy)
 		frag->payload = NULL;
 	if (apus_wire_data_frag(&out->builder, frag) == 0 && !copy)

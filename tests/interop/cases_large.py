@@ -3,7 +3,7 @@
 
 Method: the blob programs write samples of a list of sizes whose bytes follow a pattern; the subscriber
 compares every byte. All traffic is recorded and shown to tshark. On loopback (MTU 65,536) Apus cuts to
-64,000 bytes, over the virtual Ethernet to 1,344. Where Apus writes, what its repairs cost is printed.
+64,000 bytes, over the virtual Ethernet to 1,328. Where Apus writes, what its repairs cost is printed.
 """
 
 import functools
@@ -17,10 +17,10 @@ from lib.world import Paths, World
 
 PAIRS = [("cyclone", "apus"), ("apus", "cyclone"), ("fastdds", "apus"), ("apus", "fastdds"),
          ("apus", "apus")]
-# By the fragment size of each side: 1,344 of Apus and Cyclone, 64,000 of Apus, 65,324 of Fast DDS.
+# By the fragment size of each side: 1,344 of Cyclone, 1,328 and 64,000 of Apus, 65,324 of Fast DDS.
 OVERHEAD = 12
 EDGES = ",".join(f"{n * size - OVERHEAD + d}-{n * size - OVERHEAD + d}:1"
-                 for size, n in ((1344, 1), (1344, 2), (64000, 1))
+                 for size, n in ((1328, 1), (1328, 2), (1344, 1), (1344, 2), (64000, 1))
                  for d in (-9, -4, -1, 0, 1, 4, 9))
 STEPS = "0-70000:3500," + EDGES
 LARGE = "100000,204800,1048576,4194304"

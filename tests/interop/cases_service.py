@@ -3,9 +3,10 @@
 
 import os
 
+import cases_large
 from lib import capture
-from lib.runner import case, expect
-from lib.world import Paths, World
+from lib.runner import case, equal, expect
+from lib.world import VENDOR, Paths, World
 
 
 def start(world, impl, word, **settings):
@@ -32,6 +33,25 @@ def with_fastdds(fast_role, apus_role):
 
 case("service/fastdds-calls-apus")(lambda: with_fastdds("client", "server"))
 case("service/apus-calls-fastdds")(lambda: with_fastdds("server", "client"))
+
+
+@case("service/fragments-carry-both-ids")
+def fragments_carry_both_ids():
+    """Whoever reads, each fragment has the identity under both parameter ids, and still fits one packet."""
+    sizes = "1300-1340:4,20000"
+    with World(two_hosts=True) as world:
+        traffic = world.capture(everything=True)
+        for reader in ("apus", "cyclone", "fastdds"):
+            sub = cases_large.start(world, reader, "sub", "b", sizes, "--linger", 0.2)
+            pub = cases_large.start(world, "apus", "pub", "a", sizes, "--related", "--linger", 0)
+            cases_large.exact(sub.wait(60), sizes)
+            pub.wait(60)
+        world.stop_captures()
+        ours = f"rtps.vendorId == {VENDOR['apus']} && rtps.sm.id == 0x16"
+        fragments = [row[0] for row in capture.tshark_fields(traffic, ours, ["udp.payload"])]
+        expect(len(fragments) > 45, f"only {len(fragments)} fragments")
+        equal([text for text in fragments if "83001800" not in text or "0f801800" not in text], [], "without both ids")
+        equal(capture.tshark_fields(traffic, "ip.flags.mf == 1", ["frame.number"]), [], "IP fragments")
 
 
 @case("service/cyclone-data-and-tag")

@@ -260,7 +260,7 @@ for pair in PAIRS:
         patience=600, extra=("--depth", 8)))
     if pair[0] == "apus":
         case(f"writer/edges-mtu-1500/{pair[0]}-to-{pair[1]}", long=True)(functools.partial(
-            transfer, edges(1344, boundaries("cyclone")), *pair, two_hosts=True, patience=600,
+            transfer, edges(1328, boundaries("cyclone")), *pair, two_hosts=True, patience=600,
             extra=("--depth", 8)))
 
 # --- a sample of 250 socket buffers ------------------------------------------------------------------

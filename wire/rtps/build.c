@@ -234,7 +234,7 @@ static size_t inline_bytes(const struct apus_wire_inline_out *q)
 	bytes += q->qos_list_bytes;
 	bytes += q->key_hash ? 4 + 16 : 0;
 	bytes += q->status_info ? 4 + 4 : 0;
-	bytes += q->related_guid ? (q->related_once ? 1u : 2u) * (4 + 24) : 0;
+	bytes += q->related_guid ? 2 * (4 + 24) : 0;
 	bytes += q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
 	bytes += q->coherent_seq ? 4 + 8 : 0;
 	bytes += q->group_coherent_seq ? 4 + 8 : 0;
@@ -281,8 +281,7 @@ static void sink_inline(struct apus_wire_sink *w, const struct apus_wire_inline_
 		/* Interop: Fast DDS 2.9 knows only its own id, and 2.14 reads only the standard one
 		 * from other vendors. */
 		sink_related(w, PID_RELATED_SAMPLE, q);
-		if (!q->related_once)
-			sink_related(w, PID_FASTDDS_RELATED, q);
+		sink_related(w, PID_FASTDDS_RELATED, q);
 	}
 	if (q->key_hash) {
 		sink_parameter(w, PID_KEY_HASH, 16);

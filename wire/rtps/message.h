@@ -342,7 +342,6 @@ struct apus_wire_inline_out {
 	const struct apus_guid
 		*related_guid;       /**< PID_RELATED_SAMPLE_IDENTITY, as 0x0083 and 0x800f */
 	apus_seq related_seq;        /**< with related_guid */
-	bool related_once;           /**< only as 0x0083 */
 	const uint8_t *filter_info;  /**< little-endian ContentFilterInfo_t */
 	uint32_t filter_info_bytes;  /**< multiple of 4, ≤ 65532 */
 	apus_seq coherent_seq;       /**< PID_COHERENT_SET, > 0 or …_UNKNOWN */

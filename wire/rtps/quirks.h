@@ -37,8 +37,6 @@ enum apus_wire_quirk {
 	APUS_QUIRK_ASKS_LATE = 1 << 9,
 	/** A repeated SPDP announcement keeps its source timestamp. */
 	APUS_QUIRK_KEEPS_STAMPS = 1 << 10,
-	/** It may read the related sample identity only from parameter 0x800f. */
-	APUS_QUIRK_OWN_RELATED_ID = 1 << 11,
 	/** Its writers offer acknowledged samples again only after an ACKNACK with base 0. */
 	APUS_QUIRK_FORGETS_ACKED = 1 << 11,
 	/** Its writers send fragments from one thread and HEARTBEATs from another, by a timer. */
@@ -71,9 +69,9 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 			 APUS_QUIRK_KEEPS_STAMPS},
 		/* Seen in 2.9.1. Versions before 3 announce none. */
 		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
-		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_XCDR1_KEY_HASH | APUS_QUIRK_OWN_RELATED_ID |
-			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
-			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_XCDR1_KEY_HASH | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_FORGETS_ACKED |
+			 APUS_QUIRK_HEARTBEATS_ASIDE},
 		/* From the sources of 3.0.0 and 3.6.2; the last two are kept from 2.9.1. */
 		{APUS_WIRE_VENDOR_FASTDDS, UINT32_MAX,
 		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_MATCHES_BY_NAME | APUS_QUIRK_TAKES_OLD_OBJECTS |

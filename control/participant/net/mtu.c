@@ -17,9 +17,9 @@
 /* Any path carries so much, if need be after IPv4 routers have fragmented it. */
 #define SAFE_MTU_IPV4 1500
 #define SAFE_MTU_IPV6 1280
-/* Around a fragment: RTPS header (20), INFO_DST (16), INFO_TS (12), DATA_FRAG (36) and inline QoS
- * with key hash, status and sentinel (44). */
-#define RTPS_HEAD_BYTES    128
+/* Around a fragment: RTPS header (20), INFO_DST (16), INFO_TS (12), DATA_FRAG (36) and inline QoS.
+ * The longest usual one has a related sample identity under both ids, and the sentinel (60). */
+#define RTPS_HEAD_BYTES    144
 #define FRAGMENT_MAX_BYTES 64000
 
 #define ANSWER_NS (200 * APUS_NS_PER_MS)

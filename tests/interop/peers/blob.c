@@ -18,6 +18,7 @@ static const char help[] =
 	"  --message-bytes N   Fast DDS: largest datagram\n"
 	"  --nack-delay MS     Cyclone DDS: its reader asks again after that (100)\n"
 	"  --set KEY=VALUE     Apus: a setting, repeatable\n"
+	"  --related           Apus: write with a related sample identity\n"
 	"  --blocking S        Apus: max_blocking_time; refused writes are repeated\n"
 	"  --timeout S (60)  --linger S (0)\n";
 
@@ -68,6 +69,7 @@ static const struct option long_options[] = {{"topic", required_argument, NULL, 
 					     {"rate", required_argument, NULL, 'r'},
 					     {"timeout", required_argument, NULL, 'T'},
 					     {"linger", required_argument, NULL, 'l'},
+					     {"related", no_argument, NULL, 'I'},
 					     {"blocking", required_argument, NULL, 'B'},
 					     {"help", no_argument, NULL, 'h'},
 					     {NULL, 0, NULL, 0}};
@@ -85,6 +87,7 @@ static void take_option(int code, struct blob_options *o, const char *program)
 	case 'n': o->nack_delay_ms = atoi(optarg); break;
 	case 'r': o->rate_hz = atof(optarg); break;
 	case 'T': o->timeout_s = atof(optarg); break;
+	case 'I': o->related = true; break;
 	case 'B': o->blocking_s = atof(optarg); break;
 	case 'l': o->linger_s = atof(optarg); break;
 	case 'x':

@@ -30,6 +30,7 @@ extern "C" {
 /* The command line, decoded. */
 struct blob_options {
 	bool publish, reliable;
+	bool related; /* Apus: samples carry a related sample identity */
 	const char *topic;
 	const char *interface; /* IPv4 address */
 	int domain;

@@ -84,12 +84,15 @@ static void note_write(const struct blob_options *o, int rc, int64_t took_ns)
 static void write_one(const struct blob_options *o, struct apus_writer *writer,
 		      const struct apus_blob *blob, int64_t give_up_ns)
 {
+	const struct apus_write_options reply = {.related = {apus_writer_guid(writer), 1}};
 	int rc;
 
 	do {
 		int64_t begun_ns = blob_now_ns();
+		int64_t result = o->related ? apus_write_with(writer, blob, &reply)
+					    : apus_write(writer, blob);
 
-		rc = apus_write(writer, blob);
+		rc = result < 0 ? (int)result : 0;
 		note_write(o, rc, blob_now_ns() - begun_ns);
 	} while (rc == APUS_ETIMEDOUT && o->blocking_s > 0 && blob_now_ns() < give_up_ns &&
 		 !blob_stopped());
