@@ -165,19 +165,22 @@ static int check_limits(const struct apus_ctl_filter_limits *l, const char *expr
 	size_t bytes = strnlen(expression, (size_t)l->expression_bytes + 1);
 
 	if (bytes > l->expression_bytes)
-		return apus_ctl_filter_fail(error, l->expression_bytes, 0,
-					    "the expression is longer than %u bytes",
-					    (unsigned int)l->expression_bytes);
+		return apus_ctl_filter_fail(
+			error, l->expression_bytes, 0,
+			"the expression is longer than %u bytes (filter.expression_max_length)",
+			(unsigned int)l->expression_bytes);
 	if (parameter_count > l->parameter_count)
-		return apus_ctl_filter_fail(error, 0, 0, "%u parameters are more than %u",
-					    (unsigned int)parameter_count,
-					    (unsigned int)l->parameter_count);
+		return apus_ctl_filter_fail(
+			error, 0, 0,
+			"%u parameters are more than %u (filter.parameter_max_count_per_expression)",
+			(unsigned int)parameter_count, (unsigned int)l->parameter_count);
 	for (uint32_t i = 0; i < parameter_count; i++) {
 		if (!parameters[i])
 			return APUS_EINVAL;
 		if (strnlen(parameters[i], (size_t)l->parameter_bytes + 1) > l->parameter_bytes)
 			return apus_ctl_filter_fail(
-				error, 0, 0, "parameter %u is longer than %u bytes",
+				error, 0, 0,
+				"parameter %u is longer than %u bytes (filter.parameter_max_length)",
 				(unsigned int)i, (unsigned int)l->parameter_bytes);
 	}
 	return 0;

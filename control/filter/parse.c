@@ -168,9 +168,10 @@ static int add_leaf(struct parser *p)
 	struct apus_ctl_filter_leaf *leaf = &tree->leaves[tree->leaf_count];
 
 	if (tree->leaf_count == tree->leaf_capacity)
-		return apus_ctl_filter_fail(p->error, p->token.position, p->token.length,
-					    "more than %u comparisons",
-					    (unsigned int)tree->leaf_capacity);
+		return apus_ctl_filter_fail(
+			p->error, p->token.position, p->token.length,
+			"more than %u comparisons (filter.predicate_max_count_per_expression)",
+			(unsigned int)tree->leaf_capacity);
 	*leaf = (struct apus_ctl_filter_leaf){.c.kind = APUS_CTL_TOKEN_END};
 	push_node(p, (struct apus_ctl_filter_node){.kind = APUS_CTL_NODE_LEAF,
 						   .first_leaf = (uint16_t)tree->leaf_count++});
@@ -213,7 +214,7 @@ static int open_one(struct parser *p)
 {
 	if (p->depth == p->depth_limit)
 		return apus_ctl_filter_fail(p->error, p->token.position, p->token.length,
-					    "nested deeper than %u levels",
+					    "nested deeper than %u levels (filter.depth)",
 					    (unsigned int)p->depth_limit);
 	p->depth++;
 	p->operators[p->operator_count++] = p->token;

@@ -2,116 +2,10 @@
 /*
  * Goal: a limit that is reached says so and corrupts nothing, and a reader's own type sets no limit
  * unless it is final.
- * Method: on every route, each limit is set small and a workload exceeds it. The sanitizer builds of
- * this test check the tables that the limits size.
+ * Method: a reader's QoS or the memory budget is small, on every route. test_every_limit.c has the
+ * settings.
  */
 #include "tests/api/trust/support.h"
-
-#define ENDPOINTS 6
-#define OTHERS    3
-
-struct limit {
-	const char *name, *value;
-	const char
-		*cause; /* in a warning or a last error; NULL: the limit only slows things down */
-	bool is_remote; /* only other participants reach it */
-};
-
-static const struct limit limits[] = {
-	{"limits.participants", "1", "limits.participants (1) reached", true},
-	{"limits.local_endpoints", "4", "limits.local_endpoints (4) reached"},
-	{"limits.remote_writers", "1", "limits.remote_writers (1) reached", true},
-	{"limits.remote_readers", "1", "limits.remote_readers (1) reached", true},
-	{"limits.matches", "3", "limits.matches (3) reached"},
-	{"limits.matches_per_endpoint", "1", "max_matches (1) reached"},
-	{"limits.discovery_bytes", "65536", "limits.discovery_bytes (65536) reached"},
-	{"filter.expression_max_count", "1", "filter.expression_max_count (1) reached"},
-	{"limits.generations", "1"},
-	{"history.instances", "1", "max_instances (1) reached"},
-	{"limits.types", "16"},
-	{"limits.type_bytes", "0"},
-	{"rx.buffers", "16"},
-	{"shm.readers", "1"},
-	{"history.samples_per_instance", "1"},
-	{"shm.matches", "1"},
-	{"shm.slots", "16"},
-};
-
-/* Failures of calls are searched together with the warnings. */
-static bool succeeds(int rc)
-{
-	if (rc < 0) {
-		assert_true(rc == APUS_ELIMIT || rc == APUS_EAGAIN || rc == APUS_ETIMEDOUT);
-		remember(NULL, APUS_LOG_WARNING, apus_last_error(rc));
-	}
-	return rc >= 0;
-}
-
-/* Each endpoint has 15 KiB of partitions of its own, so that a few fill the discovery memory. */
-static void make_endpoints(const struct route_pair *pair, struct apus_writer **writers)
-{
-	static char names[60][256];
-	const char *partitions[61] = {""};
-	struct apus_qos qos = reliable_qos();
-	struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type, .qos = &qos};
-
-	qos.max_blocking_ns = 0;
-	qos.partitions = partitions;
-	qos.partition_count = 61;
-	for (int i = 0; i < ENDPOINTS; i++) {
-		struct apus_endpoint_options filtered = o;
-		struct apus_reader *r;
-		char expression[32];
-
-		for (int k = 0; k < 60; k++) {
-			snprintf(names[k], sizeof(names[k]), "%d-%d-%0230d", i, k, 0);
-			partitions[k + 1] = names[k];
-		}
-		if (!succeeds(apus_writer_create(pair->w, &o, &writers[i])))
-			writers[i] = NULL;
-		snprintf(expression, sizeof(expression), "number >= %d", i);
-		filtered.filter_expression = expression;
-		filtered.worker_idx = pair->worker_idx;
-		succeeds(apus_reader_create(pair->r, &filtered, &r));
-	}
-}
-
-static void exceed(enum route route, const struct limit *limit)
-{
-	const char *const settings[] = {limit->name, limit->value, NULL};
-	struct route_pair pair, plain = {.route = ROUTE_UDP};
-	struct apus_participant *others[OTHERS] = {0};
-	struct apus_writer *writers[ENDPOINTS];
-
-	begin_logging(NULL);
-	route_open(&pair, route, DOMAIN + 1, settings);
-	make_endpoints(&pair, writers);
-	for (int i = 0; limit->is_remote && i < OTHERS; i++) {
-		plain.r = others[i] = route_participant(&plain, DOMAIN + 1, NULL);
-		make_writer(others[i], "Orders", &order_type, reliable_qos());
-		make_reader(&plain, "Orders", &order_type, reliable_qos());
-	}
-	route_settle(&pair);
-	for (uint32_t n = 0; n < 40; n++) {
-		for (int i = 0; i < ENDPOINTS; i++)
-			if (writers[i])
-				succeeds(apus_write(writers[i], &(struct order){n % 4, n}));
-		route_poll(&pair);
-	}
-	if (limit->cause)
-		await_warning(&pair, limit->cause);
-	for (int i = 0; i < OTHERS; i++)
-		apus_participant_destroy(others[i]);
-	route_close(&pair);
-}
-
-static void every_limit_can_be_reached(void **state)
-{
-	(void)state;
-	for (enum route route = 0; route < ROUTES; route++)
-		for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++)
-			exceed(route, &limits[i]);
-}
 
 /* The matches of built-in endpoints take the low slots, far more than limits.matches. */
 static void built_in_matches_do_not_overflow_match_tables(void **state)
@@ -308,7 +202,6 @@ int main(void)
 		cmocka_unit_test(a_reader_warns_once_of_each_limit),
 		cmocka_unit_test(the_memory_budget_can_be_reached),
 		cmocka_unit_test(a_return_frees_memory_for_a_refused_sample),
-		cmocka_unit_test(every_limit_can_be_reached),
 	};
 
 	return cmocka_run_group_tests(tests, begin_logging, NULL);

@@ -298,7 +298,7 @@ static void nesting_is_bounded(void **state)
 	assert_int_equal(compile(text, &limits, &error), APUS_EFILTER);
 	assert_int_equal(error.position, 64);
 	assert_int_equal(error.length, 1);
-	assert_string_equal(error.reason, "nested deeper than 64 levels");
+	assert_string_equal(error.reason, "nested deeper than 64 levels (filter.depth)");
 	free(text);
 	text = repeated("NOT ", 50000, "x = 5");
 	assert_int_equal(compile(text, &limits, &error), APUS_EFILTER);
