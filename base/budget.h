@@ -27,15 +27,21 @@ enum apus_grows {
 struct apus_budget {
 	uint64_t limit_bytes; /* the setting memory.budget_mib; constant */
 	struct apus_counter used_bytes, growths, refusals;
+	/** Refunds unused memory when a charge does not fit. Constant; may be NULL. It runs in the thread
+	 *  that charges, under any locks, and does not wait. */
+	void (*reclaim)(struct apus_budget *budget);
 };
 
-/** Charges `bytes`. Returns false, and charges nothing, if they do not fit. */
+/** Charges `bytes`. Returns false, and charges nothing, if they do not fit. Free buffers of any pool
+ *  of the participant may be released meanwhile. */
 static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
 {
 	uint64_t used;
 
 	if (!budget)
 		return true;
+	if (budget->reclaim && bytes > budget->limit_bytes - apus_counter_get(&budget->used_bytes))
+		budget->reclaim(budget);
 	/* Relaxed, here and below: see the struct. */
 	used = atomic_load_explicit(&budget->used_bytes.value, memory_order_relaxed);
 	do {

@@ -434,6 +434,9 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_domain_shm_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
+	alive = apus_ctl_reclaim_retry(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_durability_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -635,6 +638,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
 	p->budget.limit_bytes = (uint64_t)p->config.memory_budget_mib << 20;
+	p->budget.reclaim = apus_ctl_reclaim_memory;
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)
@@ -705,7 +709,7 @@ int apus_participant_destroy(struct apus_participant *participant)
 
 uint32_t apus_participant_worker_count(const struct apus_participant *participant)
 {
-	return participant->worker_count;
+	return participant ? participant->worker_count : 0;
 }
 
 int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
@@ -739,6 +743,8 @@ int apus_worker_fd(struct apus_participant *participant, uint32_t idx)
 	struct apus_dp_worker *w;
 	int fd;
 
+	if (!participant)
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	if (idx >= participant->worker_count)

@@ -19,10 +19,15 @@
 #define SHARED_BYTES_MAX ((uint64_t)UINT32_MAX / 2 * APUS_LINE_BYTES)
 /* From this size on, one system call for the pages of a new buffer is faster than their faults. */
 #define POPULATE_MIN_BYTES 65536
+/* An idle pool keeps a buffer of up to this size, so that other endpoints cannot starve it. */
+#define IDLE_SPARE_BYTES 65536
 
 struct apus_dp_pool_chunk {
 	struct apus_dp_pool_chunk *next;
 	struct apus_shm_reserve memory;
+	size_t bytes;
+	size_t cut_bytes;  /* of its buffers */
+	size_t free_bytes; /* scratch of apus_dp_pool_trim() */
 };
 
 void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
@@ -152,6 +157,8 @@ static uint8_t *allocate_private(struct apus_dp_pool *pool, size_t bytes)
 		free(chunk);
 		return NULL;
 	}
+	chunk->bytes = bytes;
+	chunk->cut_bytes = 0;
 	chunk->next = pool->chunks;
 	pool->chunks = chunk;
 	return chunk->memory.base;
@@ -226,7 +233,81 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 	buffer->line = (uint32_t)((pool->bytes - pool->uncut_bytes) / APUS_LINE_BYTES);
 	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
 	buffer->size_class = size_class;
+	if (pool->chunks)
+		pool->chunks->cut_bytes += stride;
 	pool->uncut += stride;
 	pool->uncut_bytes -= stride;
 	return buffer->payload;
+}
+
+/* NULL for a buffer of a fixed pool's own segment. Most buffers lie in the newest, largest chunks. */
+static struct apus_dp_pool_chunk *chunk_of(const struct apus_dp_pool *pool, const void *buffer)
+{
+	struct apus_dp_pool_chunk *chunk = pool->chunks;
+
+	while (chunk && (uintptr_t)buffer - (uintptr_t)chunk->memory.base >= chunk->bytes)
+		chunk = chunk->next;
+	return chunk;
+}
+
+static bool is_unused(const struct apus_dp_pool_chunk *chunk)
+{
+	return chunk && chunk->free_bytes == chunk->cut_bytes;
+}
+
+/* Sets free_bytes of all chunks. KEEP_LAST stores a sample before it frees the one that it replaces,
+ * so one of the largest free buffers counts as used: that in the smallest chunk. */
+static void count_free(struct apus_dp_pool *pool)
+{
+	struct apus_dp_pool_chunk *spare = NULL;
+	uint32_t spare_bytes = 0;
+	bool is_idle = !pool->fixed_bytes;
+
+	for (struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
+		chunk->free_bytes = 0;
+	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
+		for (struct apus_dp_buffer *b = pool->free[size_class]; b; b = b->next) {
+			struct apus_dp_pool_chunk *chunk = chunk_of(pool, b);
+
+			if (!chunk)
+				continue;
+			chunk->free_bytes += (size_t)b->room_bytes + APUS_DP_SLOT_PAYLOAD;
+			if (!spare || b->room_bytes > spare_bytes || chunk->bytes < spare->bytes) {
+				spare = chunk;
+				spare_bytes = b->room_bytes;
+			}
+		}
+	for (struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
+		is_idle &= is_unused(chunk);
+	if (spare && (!is_idle || spare_bytes <= IDLE_SPARE_BYTES))
+		spare->free_bytes = 0;
+}
+
+void apus_dp_pool_trim(struct apus_dp_pool *pool)
+{
+	struct apus_dp_pool_chunk **link = &pool->chunks, *chunk;
+
+	if (!pool->chunks)
+		return;
+	count_free(pool);
+	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
+		for (struct apus_dp_buffer **b = &pool->free[size_class]; *b;) {
+			if (is_unused(chunk_of(pool, *b)))
+				*b = (*b)->next;
+			else
+				b = &(*b)->next;
+		}
+	if (is_unused(pool->chunks))
+		pool->uncut_bytes = 0;
+	while ((chunk = *link)) {
+		if (!is_unused(chunk)) {
+			link = &chunk->next;
+			continue;
+		}
+		*link = chunk->next;
+		pool->bytes -= chunk->bytes;
+		apus_budget_refund(pool->budget, chunk->bytes);
+		apus_shm_unreserve(&chunk->memory);
+		free(chunk);
+	}
 }

@@ -5,7 +5,8 @@
  * A fixed pool has a number of buffers of one size from its creation, and allocates nothing later. A
  * growing pool starts empty, takes chunks from the system as the participant's budget allows, and
  * cuts them into buffers of two size classes for each power of two. A free buffer waits in the list
- * of its class, the most recently used first. Memory goes back to the system with the pool.
+ * of its class, the most recently used first. Memory goes back to the system with the pool, or
+ * when the budget runs short (apus_dp_pool_trim()).
  *
  * All calls need the lock of the worker that owns the pool, except init and fini.
  */
@@ -69,6 +70,9 @@ int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_b
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Frees the memory, also of buffers that are in use. */
 void apus_dp_pool_fini(struct apus_dp_pool *pool);
+/** Frees the private chunks that have no buffer in use, and refunds them. One spare buffer stays,
+ *  unless it is large and the pool is otherwise idle. Takes time for each free buffer. */
+void apus_dp_pool_trim(struct apus_dp_pool *pool);
 
 static inline bool apus_dp_pool_is_shared(const struct apus_dp_pool *pool)
 {

@@ -2,4 +2,5 @@
 control_sources += files(
   'departure.c',
   'participant.c',
+  'reclaim.c',
 )

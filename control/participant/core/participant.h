@@ -21,6 +21,7 @@
 #include "control/graph/graph.h"
 #include "control/participant/core/departure.h"
 #include "control/participant/core/net_state.h"
+#include "control/participant/core/reclaim.h"
 #include "control/snapshot/publish.h"
 #include "control/types/typebuild.h"
 #include "control/types/types.h"
@@ -105,6 +106,7 @@ struct apus_participant {
 	uint32_t participant_idx;
 
 	struct apus_budget budget;
+	struct apus_ctl_reclaim reclaim;
 	struct apus_dp_epoch *epoch;
 	struct apus_dp_worker *control;
 	struct apus_dp_worker *workers[APUS_CTL_CORES_MAX];

@@ -34,6 +34,8 @@ static void churn(struct apus_dp_pool *pool, struct apus_shm_area *view)
 			assert_int_equal(held[i][at], i);
 		if (held[i])
 			apus_dp_pool_put(pool, held[i]);
+		if (step % 100 == 0)
+			apus_dp_pool_trim(pool);
 		sizes[i] = 1 + (uint32_t)(seed >> 20) % (2u << (seed >> 50) % 17);
 		held[i] = apus_dp_pool_get(pool, sizes[i]);
 		assert_int_equal((uintptr_t)(held[i] + 4) % 64, 0);
@@ -180,9 +182,34 @@ static void a_block_keeps_its_contents(void **state)
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
+static void trimming_refunds_unused_chunks(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 64 << 20};
+	struct apus_dp_pool pool;
+	uint8_t *held[BUFFERS];
+
+	(void)state;
+	apus_dp_pool_init(&pool, &budget);
+	for (int i = 0; i < BUFFERS; i++)
+		memset(held[i] = apus_dp_pool_get(&pool, 100000), i, 100000);
+	for (int i = 1; i < BUFFERS; i++)
+		apus_dp_pool_put(&pool, held[i]);
+	apus_dp_pool_trim(&pool);
+	assert_int_equal(pool.bytes, 2 * 131072); /* the buffer in use, and a spare */
+	assert_int_equal(apus_counter_get(&budget.used_bytes), pool.bytes);
+	assert_int_equal(held[0][99999], 0);
+	apus_dp_pool_put(&pool, held[0]);
+	apus_dp_pool_trim(&pool);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
+	churn(&pool, NULL);
+	apus_dp_pool_fini(&pool);
+	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(trimming_refunds_unused_chunks),
 		cmocka_unit_test(a_private_pool_reuses_its_buffers),
 		cmocka_unit_test(a_shared_pool_can_be_followed_but_not_written),
 		cmocka_unit_test(many_shared_pools_have_few_descriptors),
