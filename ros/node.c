@@ -40,6 +40,8 @@ int apus_ros_graph_type(struct apus_ros_types *types, uint32_t gid_bytes,
 	char gid[32];
 	int rc;
 
+	if (!types)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	snprintf(gid, sizeof(gid), "char[%u] data", gid_bytes);
 	rc = apus_ros_types_add(types, "rmw_dds_common/Gid", gid, &part);
 	if (rc == 0)
@@ -132,9 +134,12 @@ static int refuse_name(const char *what, const char *name)
 int apus_ros_resolve(const struct apus_ros_node *node, const char *name,
 		     char name_out[APUS_ROS_NAME_BYTES])
 {
-	const char *space = node->info.name_space[1] ? node->info.name_space : "";
+	const char *space;
 	char full[3 * APUS_ROS_NAME_BYTES];
 
+	if (!node)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	space = node->info.name_space[1] ? node->info.name_space : "";
 	if (!name)
 		return refuse_name("name", "");
 	if (name[0] == '/')
@@ -225,7 +230,7 @@ int apus_ros_subscription_create(struct apus_ros_node *node,
 
 void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer)
 {
-	if (!writer)
+	if (!node || !writer)
 		return;
 	delist(node, &node->info.writers, apus_writer_guid(writer));
 	apus_writer_destroy(writer);
@@ -233,7 +238,7 @@ void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *
 
 void apus_ros_subscription_destroy(struct apus_ros_node *node, struct apus_reader *reader)
 {
-	if (!reader)
+	if (!node || !reader)
 		return;
 	delist(node, &node->info.readers, apus_reader_guid(reader));
 	apus_reader_destroy(reader);
@@ -349,5 +354,5 @@ void apus_ros_node_destroy(struct apus_ros_node *node)
 
 struct apus_participant *apus_ros_node_participant(const struct apus_ros_node *node)
 {
-	return node->participant;
+	return node ? node->participant : NULL;
 }

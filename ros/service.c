@@ -364,17 +364,21 @@ void apus_ros_service_destroy(struct apus_ros_service *service)
 
 struct apus_reader *apus_ros_service_reader(const struct apus_ros_service *service)
 {
-	return service->end.reader;
+	return service ? service->end.reader : NULL;
 }
 
 int apus_ros_service_take(struct apus_ros_service *service, void *request_out,
 			  struct apus_ros_request_id *id_out, int64_t timeout_ns)
 {
-	struct end *end = &service->end;
+	struct end *end;
 	struct apus_ros_request_id id = {0};
 	struct apus_sample sample;
-	int rc = take(end, &sample, deadline_after(timeout_ns));
+	int rc;
 
+	if (!service)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	end = &service->end;
+	rc = take(end, &sample, deadline_after(timeout_ns));
 	if (rc != 0)
 		return rc;
 	id.layout = (int)layout_of(end, &sample.info.writer);
@@ -397,10 +401,13 @@ int apus_ros_service_take(struct apus_ros_service *service, void *request_out,
 int apus_ros_service_respond(struct apus_ros_service *service, const struct apus_ros_request_id *id,
 			     const void *response)
 {
-	struct end *end = &service->end;
+	struct end *end;
 	struct peers peers;
 	int64_t rc;
 
+	if (!service)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	end = &service->end;
 	/* A request can overtake the discovery of its client's reader. */
 	if (layout_of(end, &id->client) != LAYOUT_GONE)
 		await_peers(end, &id->client, deadline_after(NS_PER_SEC), &peers);
@@ -445,7 +452,7 @@ void apus_ros_client_destroy(struct apus_ros_client *client)
 
 struct apus_reader *apus_ros_client_reader(const struct apus_ros_client *client)
 {
-	return client->end.reader;
+	return client ? client->end.reader : NULL;
 }
 
 /* The layouts of the servers. Participants that only read the requests do not count. */
@@ -461,14 +468,19 @@ static unsigned layouts_of(const struct peers *peers)
 int64_t apus_ros_client_send(struct apus_ros_client *client, const void *request,
 			     int64_t timeout_ns)
 {
-	struct end *end = &client->end;
-	const char *topic = apus_writer_topic(end->writer);
-	int64_t seq = client->last_seq + 1;
+	struct end *end;
+	const char *topic;
+	int64_t seq;
 	uint8_t header[HEADER_BYTES];
 	struct peers peers;
 	unsigned layouts = LAYOUT_GONE;
 	int rc;
 
+	if (!client)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	end = &client->end;
+	topic = apus_writer_topic(end->writer);
+	seq = client->last_seq + 1;
 	if (await_peers(end, NULL, deadline_after(timeout_ns), &peers))
 		layouts = layouts_of(&peers);
 	if (layouts == LAYOUT_GONE)
@@ -520,6 +532,8 @@ int64_t apus_ros_client_take(struct apus_ros_client *client, void *response_out,
 	enum layout layout;
 	int rc = 0;
 
+	if (!client)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	while (seq == 0 && (rc = take(&client->end, &sample, deadline)) == 0) {
 		seq = answered_request(client, &sample, &layout);
 		if (seq > 0)

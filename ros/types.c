@@ -66,10 +66,12 @@ static bool add_directory(struct apus_ros_types *types, const char *path, size_t
 int apus_ros_types_create(const char *const *directories, size_t count,
 			  struct apus_ros_types **types_out)
 {
-	struct apus_ros_types *types = calloc(1, sizeof(*types));
+	struct apus_ros_types *types = types_out ? calloc(1, sizeof(*types)) : NULL;
 	const char *prefixes = secure_getenv("AMENT_PREFIX_PATH");
 	bool ok;
 
+	if (!types_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	if (!types)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	if (!prefixes)
@@ -108,7 +110,7 @@ void apus_ros_types_destroy(struct apus_ros_types *types)
 
 const struct apus_ros_definition *apus_ros_types_at(const struct apus_ros_types *types, size_t idx)
 {
-	return idx < types->entry_count ? &types->entries[idx]->definition : NULL;
+	return types && idx < types->entry_count ? &types->entries[idx]->definition : NULL;
 }
 
 static size_t suffix_bytes(const char *name, const char *suffix)
@@ -208,8 +210,10 @@ int apus_ros_types_load(struct apus_ros_types *types, const char *name,
 {
 	char full[APUS_ROS_NAME_BYTES], file[APUS_ROS_NAME_BYTES], path[PATH_MAX];
 	int rc = spell_out(name, full, file);
-	const struct apus_type *loaded = rc == 0 ? find_loaded(types, full) : NULL;
+	const struct apus_type *loaded = rc == 0 && types ? find_loaded(types, full) : NULL;
 
+	if (!types)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	if (loaded)
 		*type_out = loaded;
 	if (loaded || rc != 0)
@@ -240,6 +244,8 @@ int apus_ros_types_add(struct apus_ros_types *types, const char *name, const cha
 	char full[APUS_ROS_NAME_BYTES], file[APUS_ROS_NAME_BYTES];
 	int rc = spell_out(name, full, file);
 
+	if (!types)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	if (rc == 0 && find_loaded(types, full))
 		return apus_ros_fail(APUS_EEXIST, "%s is loaded already", full);
 	return rc == 0 ? define(types, full, NULL, text, type_out) : rc;

@@ -669,6 +669,8 @@ int apus_config_get(const struct apus_config *config, const char *name, char *va
 {
 	const struct apus_ctl_setting *s = apus_ctl_setting_find(name);
 
+	if (!config)
+		return apus_fail_argument();
 	if (!s)
 		return apus_fail(APUS_ENOENT, "%.64s: no such setting", name);
 	if (print(&config->parsed, s, value_out, value_bytes) != 0)
@@ -681,6 +683,8 @@ int apus_config_is_undeclared(const struct apus_config *config, const char *name
 {
 	const struct apus_ctl_setting *s = apus_ctl_setting_find(name);
 
+	if (!config)
+		return apus_fail_argument();
 	return s ? is_undeclared(&config->parsed, s) : APUS_ENOENT;
 }
 

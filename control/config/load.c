@@ -6,6 +6,7 @@
  * accepted. The origin of each value is kept for apus_config_origin().
  */
 #include "control/config/internal.h"
+#include "base/error.h"
 
 #include "base/log.h"
 
@@ -406,9 +407,11 @@ int apus_config_load_variables(struct apus_config *config, char *error, size_t e
 int apus_config_origin(const struct apus_config *config, const char *name, char *place_out,
 		       size_t place_bytes)
 {
-	const struct apus_ctl_setting *s = config && name ? apus_ctl_setting_find(name) : NULL;
+	const struct apus_ctl_setting *s = name ? apus_ctl_setting_find(name) : NULL;
 	const struct apus_ctl_origin *origin;
 
+	if (!config)
+		return apus_fail_argument();
 	if (!s)
 		return apus_ctl_complain((struct apus_ctl_complaint){0}, APUS_ENOENT,
 					 "%.64s: no such setting", name ? name : "NULL");

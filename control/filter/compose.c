@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/atomics.h"
+#include "base/error.h"
 #include "control/filter/filter.h"
 
 /* How tightly the outermost operator of a text binds. */
@@ -326,7 +327,7 @@ static int join(const struct apus_predicate *a, const struct apus_predicate *b,
 	struct writing w = {.text = NULL};
 
 	if (!a || !b || !predicate_out || a->type != b->type)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	put_operand(&w, a, binding);
 	put(&w, binding == BINDS_AND ? " AND " : " OR ");
 	put_operand(&w, b, binding);
@@ -350,7 +351,7 @@ int apus_predicate_not(const struct apus_predicate *a, struct apus_predicate **p
 	struct writing w = {.text = NULL};
 
 	if (!a || !predicate_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	put(&w, "NOT ");
 	put_operand(&w, a, BINDS_LEAF);
 	return finish(&w, a->type, BINDS_NOT, predicate_out);
@@ -371,7 +372,7 @@ int apus_predicate_open(const struct apus_predicate *predicate, struct apus_filt
 	int result;
 
 	if (!predicate || !filter_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	apus_ctl_filter_limits_default(&limits);
 	limits.expression_bytes = APUS_CTL_FILTER_BYTES_MAX;
 	limits.predicate_count = APUS_CTL_FILTER_PREDICATES_MAX;

@@ -2,6 +2,7 @@
 /* Explains a participant's interfaces, sockets, multicast, peers and shared memory. */
 #include <apus/diagnose.h>
 
+#include "base/error.h"
 #include "base/message.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
@@ -414,7 +415,7 @@ int apus_participant_diagnose(struct apus_participant *participant, int64_t list
 	struct diagnosis d = {.p = participant, .visit = visit, .user = user};
 
 	if (!participant || !visit || listen_ns < 0 || listen_ns == APUS_INFINITE_NS)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	listen_to_group(&d, listen_ns);

@@ -3,6 +3,7 @@
  * The worker process made of a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
  * port that it drives without the kernel: then applications share that port's address.
  */
+#include "base/error.h"
 #include "control/participant/net/net.h"
 
 #include "base/log.h"
@@ -248,7 +249,7 @@ int apus_relay_create(const struct apus_config *config, struct apus_relay **rela
 	int rc;
 
 	if (!r)
-		return config && relay_out ? APUS_ENOMEM : APUS_EINVAL;
+		return config && relay_out ? APUS_ENOMEM : apus_fail_argument();
 	if (!why || !why_bytes) {
 		why = unread;
 		why_bytes = sizeof(unread);
@@ -312,7 +313,7 @@ int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 	int n = 0;
 
 	if (!relay || timeout_ns < 0 || timeout_ns > POLL_MAX_NS)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (relay->stats && timeout_ns > STATS_TURN_NS)
 		timeout_ns = STATS_TURN_NS;
 	if (relay->port && queue_count(relay) == 0) {
@@ -385,6 +386,8 @@ void apus_relay_visit(struct apus_relay *relay,
 {
 	const struct apus_dp_relay_thread_counters *t;
 
+	if (!relay)
+		return;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(counters); i++)
 		visit(&(struct apus_stat){counters[i].name,
 					  value_of(apus_dp_relay_counters(relay->relay),

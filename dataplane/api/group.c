@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a subscriber (include/apus/group.h). */
+#include "base/error.h"
 #include "dataplane/api/entity.h"
 
 int apus_subscriber_begin_access(struct apus_subscriber *subscriber)
 {
-	struct apus_dp_subscriber *g = &subscriber->dp;
+	struct apus_dp_subscriber *g;
 	int rc = 0;
 
+	if (!subscriber)
+		return apus_fail_argument();
+	g = &subscriber->dp;
 	if (!apus_dp_alive(subscriber->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(subscriber->worker);
@@ -20,9 +24,12 @@ int apus_subscriber_begin_access(struct apus_subscriber *subscriber)
 
 int apus_subscriber_end_access(struct apus_subscriber *subscriber)
 {
-	struct apus_dp_subscriber *g = &subscriber->dp;
+	struct apus_dp_subscriber *g;
 	int rc = 0;
 
+	if (!subscriber)
+		return apus_fail_argument();
+	g = &subscriber->dp;
 	if (!apus_dp_alive(subscriber->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(subscriber->worker);
@@ -40,8 +47,8 @@ int apus_subscriber_readers(struct apus_subscriber *subscriber, const struct apu
 	struct apus_dp_select s = {.stamp_max = 0};
 	int n;
 
-	if (!readers_out || max == 0 || max > INT32_MAX)
-		return APUS_EINVAL;
+	if (!subscriber || !readers_out || max == 0 || max > INT32_MAX)
+		return apus_fail_argument();
 	if (select && (select->instance != APUS_INSTANCE_NONE || select->next_instance ||
 		       select->related_writer))
 		return APUS_EINVAL;

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a publisher (include/apus/group.h). */
+#include "base/error.h"
 #include "dataplane/api/entity.h"
 
 int apus_publisher_begin_coherent(struct apus_publisher *publisher)
 {
 	int rc;
 
+	if (!publisher)
+		return apus_fail_argument();
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
@@ -18,6 +21,8 @@ int apus_publisher_end_coherent(struct apus_publisher *publisher)
 {
 	int rc;
 
+	if (!publisher)
+		return apus_fail_argument();
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
@@ -31,6 +36,8 @@ int apus_publisher_suspend(struct apus_publisher *publisher)
 {
 	int rc;
 
+	if (!publisher)
+		return apus_fail_argument();
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
@@ -43,6 +50,8 @@ int apus_publisher_resume(struct apus_publisher *publisher)
 {
 	int rc;
 
+	if (!publisher)
+		return apus_fail_argument();
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);

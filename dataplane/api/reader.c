@@ -8,18 +8,23 @@
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
+	if (!reader)
+		return (struct apus_guid){{0}};
 	return reader->dormant ? apus_dp_dormant_guid(reader->dormant) : reader->dp->config.guid;
 }
 
 const char *apus_reader_topic(const struct apus_reader *reader)
 {
-	return reader->topic;
+	return reader ? reader->topic : NULL;
 }
 
 uint32_t apus_reader_matched(const struct apus_reader *reader)
 {
-	uint8_t matched = apus_dp_dormant_matched(reader->dormant);
+	uint8_t matched;
 
+	if (!reader)
+		return 0;
+	matched = apus_dp_dormant_matched(reader->dormant);
 	if (matched != APUS_DP_DORMANT_AWAKE)
 		return apus_dp_with_idle(&reader->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */
@@ -162,12 +167,15 @@ int apus_read_next_instance(struct apus_reader *reader, struct apus_sample *samp
 
 apus_instance apus_reader_lookup_instance(struct apus_reader *reader, const void *sample)
 {
-	const struct apus_dp_instances *t = &reader->dp->inbox.history.instances;
+	const struct apus_dp_instances *t;
 	const struct apus_dp_instance *i = NULL;
 	apus_instance handle = APUS_INSTANCE_NONE;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	int n;
 
+	if (!reader)
+		return APUS_INSTANCE_NONE;
+	t = &reader->dp->inbox.history.instances;
 	if (!sample || !apus_dp_dormant_is_awake(reader->dormant) || !reader->dp->plan ||
 	    reader->dp->plan->max_bytes == 0 || !apus_dp_alive(reader->fork_count))
 		return APUS_INSTANCE_NONE;
@@ -186,12 +194,13 @@ apus_instance apus_reader_lookup_instance(struct apus_reader *reader, const void
 int apus_reader_instance_key(struct apus_reader *reader, apus_instance instance, void *payload_out,
 			     size_t payload_bytes)
 {
-	const struct apus_dp_reader *r = reader->dp;
+	const struct apus_dp_reader *r;
 	const struct apus_dp_instance *i;
 	int rc = APUS_ENOENT;
 
-	if (!payload_out)
-		return APUS_EINVAL;
+	if (!reader || !payload_out)
+		return apus_fail_argument();
+	r = reader->dp;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
@@ -265,6 +274,8 @@ int apus_reader_fd(struct apus_reader *reader)
 {
 	int fd;
 
+	if (!reader)
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public calls that look at statuses (include/apus/status.h). */
+#include "base/error.h"
 #include "dataplane/api/observe.h"
 
 _Static_assert(APUS_DP_PLACES <= sizeof(struct apus_observer) / sizeof(uint64_t),
@@ -135,7 +136,7 @@ static void board_totals(const struct apus_dp_board *board, uint64_t *totals)
 #define CHECK(entity, out)                                \
 	do {                                              \
 		if (!(entity) || !(out))                  \
-			return APUS_EINVAL;               \
+			return apus_fail_argument();      \
 		if (!apus_dp_alive((entity)->fork_count)) \
 			return APUS_ECLOSED;              \
 	} while (0)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The calls that wait for a reader (include/apus/participant.h). */
+#include "base/error.h"
 #include "dataplane/api/entity.h"
 
 /* A waiter that is awake needs no system call to learn what it receives itself. */
@@ -22,9 +23,12 @@ static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
 int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 {
 	struct apus_mono now = apus_mono_now(), deadline = apus_mono_add(now, timeout_ns);
-	struct apus_dp_worker *worker = reader->worker;
+	struct apus_dp_worker *worker;
 	int rc = 0;
 
+	if (!reader)
+		return apus_fail_argument();
+	worker = reader->worker;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
@@ -50,6 +54,8 @@ int apus_reader_wait_matched(struct apus_reader *reader, uint32_t count, int64_t
 {
 	struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 
+	if (!reader)
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	while (apus_reader_matched(reader) < count) {

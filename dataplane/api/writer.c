@@ -19,18 +19,23 @@
 
 struct apus_guid apus_writer_guid(const struct apus_writer *writer)
 {
+	if (!writer)
+		return (struct apus_guid){{0}};
 	return writer->dormant ? apus_dp_dormant_guid(writer->dormant) : writer->dp->config.guid;
 }
 
 const char *apus_writer_topic(const struct apus_writer *writer)
 {
-	return writer->topic;
+	return writer ? writer->topic : NULL;
 }
 
 uint32_t apus_writer_matched(const struct apus_writer *writer)
 {
-	uint8_t matched = apus_dp_dormant_matched(writer->dormant);
+	uint8_t matched;
 
+	if (!writer)
+		return 0;
+	matched = apus_dp_dormant_matched(writer->dormant);
 	if (matched != APUS_DP_DORMANT_AWAKE)
 		return apus_dp_with_idle(&writer->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */

@@ -5,6 +5,13 @@
  * Every public function that can fail returns 0 (or, where declared beside the function, a positive
  * value) on success and one of the negative APUS_E… codes on failure. A failed call changes nothing
  * and leaves its outputs untouched unless its comment says otherwise.
+ *
+ * A NULL handle is an error that a call reports: it returns APUS_EINVAL, and apus_last_error() gives
+ * a sentence. A call without a result code returns 0, NULL or a zero GUID, and destroying NULL does
+ * nothing. A call that creates a handle checks its options and its output in the same way. The data
+ * path need not check: the handle of a write, dispose, unregister or loan call, of
+ * apus_worker_poll() and of apus_filter_match() must be valid. So must every other pointer, unless
+ * its comment allows NULL.
  */
 #ifndef APUS_CORE_H
 #define APUS_CORE_H

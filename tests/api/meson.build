@@ -65,3 +65,4 @@ endif
 subdir('threads')
 subdir('random')
 subdir('qos')
+subdir('null')

@@ -118,7 +118,7 @@ int apus_type_lookup(struct apus_participant *participant, const struct apus_gui
 	const struct apus_type *type;
 	int rc;
 
-	if (!endpoint || !type_out || timeout_ns < 0)
+	if (!participant || !endpoint || !type_out || timeout_ns < 0)
 		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
@@ -196,6 +196,8 @@ int apus_pair_mismatch(struct apus_participant *participant, const struct apus_g
 	char ignored[8];
 	int rc = APUS_ENOENT;
 
+	if (!participant)
+		return apus_fail_argument();
 	apus_error_clear();
 	if (!writer || !reader)
 		return apus_fail_argument();

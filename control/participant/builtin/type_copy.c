@@ -160,11 +160,11 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 {
 	struct apus_mono end = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct apus_wire_type_information hashes = {0};
-	struct mapping m = {.types = p->types};
+	struct mapping m = {.types = p ? p->types : NULL};
 	uint8_t information[128];
 	int rc;
 
-	if (!endpoint || !type_out || timeout_ns < 0)
+	if (!p || !endpoint || !type_out || timeout_ns < 0)
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;

@@ -110,6 +110,8 @@ void apus_ctl_domain_changed(struct apus_participant *p)
 
 struct apus_guid apus_participant_guid(const struct apus_participant *participant)
 {
+	if (!participant)
+		return (struct apus_guid){{0}};
 	return apus_guid_make(&participant->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 }
 

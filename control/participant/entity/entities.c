@@ -396,6 +396,9 @@ static int create_writer(struct apus_participant *participant,
 	struct apus_qos qos;
 	int rc;
 
+	if (!participant || !writer_out)
+		return apus_fail(APUS_EINVAL,
+				 "a new writer needs a participant and a place for its handle");
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	apus_error_clear();
@@ -833,6 +836,9 @@ static int create_reader(struct apus_participant *participant,
 	struct apus_qos qos;
 	int rc;
 
+	if (!participant || !reader_out)
+		return apus_fail(APUS_EINVAL,
+				 "a new reader needs a participant and a place for its handle");
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	apus_error_clear();
@@ -1042,11 +1048,14 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 			       const char *const *parameters, uint32_t parameter_count,
 			       struct apus_filter_error *error_out)
 {
-	struct apus_participant *p = reader->participant;
+	struct apus_participant *p;
 	struct apus_dp_predicate *predicate;
 	int64_t result;
 	int rc;
 
+	if (!reader)
+		return apus_fail_argument();
+	p = reader->participant;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	/* The slow part, before anything is touched; a class of the application needs the lock. */

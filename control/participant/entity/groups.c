@@ -28,8 +28,11 @@ int apus_publisher_create(struct apus_participant *participant,
 	static const struct apus_group_options none;
 	const struct apus_group_options *o = options ? options : &none;
 	struct apus_publisher *g;
-	int rc = check_group(participant, o);
+	int rc;
 
+	if (!participant || !publisher_out)
+		return apus_fail_argument();
+	rc = check_group(participant, o);
 	if (rc != 0)
 		return rc;
 	g = calloc(1, sizeof(*g));
@@ -85,8 +88,11 @@ int apus_subscriber_create(struct apus_participant *participant,
 	static const struct apus_group_options none;
 	const struct apus_group_options *o = options ? options : &none;
 	struct apus_subscriber *g;
-	int rc = check_group(participant, o);
+	int rc;
 
+	if (!participant || !subscriber_out)
+		return apus_fail_argument();
+	rc = check_group(participant, o);
 	if (rc != 0)
 		return rc;
 	g = calloc(1, sizeof(*g));

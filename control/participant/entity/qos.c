@@ -190,7 +190,7 @@ int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, 
 	struct apus_qos next;
 
 	if (!writer || !qos)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	o.topic = writer->topic;
@@ -214,6 +214,8 @@ int apus_writer_set_strength(struct apus_writer *writer, int32_t strength)
 	struct apus_qos next;
 	int rc;
 
+	if (!writer)
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_ctl_domain_await_room(writer->participant, true);
@@ -263,7 +265,7 @@ int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, 
 	struct apus_qos next;
 
 	if (!reader || !qos)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	o.topic = reader->topic;
@@ -350,7 +352,7 @@ int apus_writer_qos(struct apus_writer *writer, struct apus_qos *qos_out, const 
 		    uint32_t max)
 {
 	if (!writer || !qos_out || (!names_out && max))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	return get_qos(writer->participant, writer->endpoint, writer->own_representations, qos_out,
@@ -361,7 +363,7 @@ int apus_reader_qos(struct apus_reader *reader, struct apus_qos *qos_out, const 
 		    uint32_t max)
 {
 	if (!reader || !qos_out || (!names_out && max))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	return get_qos(reader->participant, reader->endpoint, reader->own_representations, qos_out,

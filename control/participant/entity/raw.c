@@ -101,6 +101,8 @@ int apus_raw_reader_create(struct apus_participant *participant,
 	struct apus_raw_reader *r;
 	int rc = 0;
 
+	if (!participant || !reader_out)
+		return apus_fail_argument();
 	if (!o || !handler || !handler->on_sample || o->subscriber || o->filter_class)
 		return apus_fail(APUS_EINVAL, "a raw reader needs options and an on_sample "
 					      "callback, and takes no subscriber or filter class");
@@ -133,8 +135,11 @@ void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 
 void apus_raw_reader_resume(struct apus_raw_reader *reader)
 {
-	struct apus_reader *r = reader->reader;
+	struct apus_reader *r;
 
+	if (!reader)
+		return;
+	r = reader->reader;
 	if (!apus_dp_alive(r->fork_count))
 		return;
 	apus_dp_reader_turn(r);
@@ -151,8 +156,11 @@ static void note_too_large(const struct apus_stat *stat, void *user)
 int apus_raw_reader_losses(struct apus_raw_reader *reader, struct apus_raw_losses *losses_out)
 {
 	struct apus_lost_status status;
-	int rc = apus_reader_lost_status(reader->reader, NULL, &status);
+	int rc;
 
+	if (!reader)
+		return apus_fail_argument();
+	rc = apus_reader_lost_status(reader->reader, NULL, &status);
 	if (rc < 0)
 		return rc;
 	*losses_out = (struct apus_raw_losses){.lost = status.total};

@@ -44,12 +44,12 @@ void apus_replier_destroy(struct apus_replier *replier)
 
 struct apus_reader *apus_replier_reader(const struct apus_replier *replier)
 {
-	return replier->service.reader;
+	return replier ? replier->service.reader : NULL;
 }
 
 struct apus_writer *apus_replier_writer(const struct apus_replier *replier)
 {
-	return replier->service.writer;
+	return replier ? replier->service.writer : NULL;
 }
 
 /* ---- receiving ------------------------------------------------------------------------------ */
@@ -74,12 +74,13 @@ int apus_replier_receive(struct apus_replier *replier, void *request_out,
 			 struct apus_request_id *id_out, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
-	struct apus_reader *r = replier->service.reader;
+	struct apus_reader *r;
 	struct apus_sample_info info;
 	int rc;
 
-	if (!request_out || !id_out)
+	if (!replier || !request_out || !id_out)
 		return apus_fail_argument();
+	r = replier->service.reader;
 	do {
 		rc = apus_take_next(r, request_out, &info, NULL);
 		if (rc == 1 && info.valid_data) {
@@ -167,8 +168,11 @@ static struct apus_write_options answering(const struct apus_request_id *id)
 int apus_replier_send(struct apus_replier *replier, const struct apus_request_id *id,
 		      const void *reply, int64_t timeout_ns)
 {
-	int64_t rc = await_requester(replier->service.writer, id, timeout_ns);
+	int64_t rc;
 
+	if (!replier)
+		return apus_fail_argument();
+	rc = await_requester(replier->service.writer, id, timeout_ns);
 	if (rc == 0) {
 		const struct apus_write_options options = answering(id);
 
@@ -180,8 +184,11 @@ int apus_replier_send(struct apus_replier *replier, const struct apus_request_id
 int apus_replier_send_cdr(struct apus_replier *replier, const struct apus_request_id *id,
 			  const void *payload, size_t payload_bytes, int64_t timeout_ns)
 {
-	int64_t rc = await_requester(replier->service.writer, id, timeout_ns);
+	int64_t rc;
 
+	if (!replier)
+		return apus_fail_argument();
+	rc = await_requester(replier->service.writer, id, timeout_ns);
 	if (rc == 0) {
 		const struct apus_write_options options = answering(id);
 

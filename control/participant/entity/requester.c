@@ -85,20 +85,24 @@ void apus_requester_destroy(struct apus_requester *requester)
 
 struct apus_writer *apus_requester_writer(const struct apus_requester *requester)
 {
-	return requester->service.writer;
+	return requester ? requester->service.writer : NULL;
 }
 
 struct apus_reader *apus_requester_reader(const struct apus_requester *requester)
 {
-	return requester->service.reader;
+	return requester ? requester->service.reader : NULL;
 }
 
 int apus_requester_wait_replier(struct apus_requester *requester, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
-	const struct apus_ctl_service *s = &requester->service;
-	int rc = apus_writer_wait_matched(s->writer, 1, apus_ctl_service_left_ns(deadline));
+	const struct apus_ctl_service *s;
+	int rc;
 
+	if (!requester)
+		return apus_fail_argument();
+	s = &requester->service;
+	rc = apus_writer_wait_matched(s->writer, 1, apus_ctl_service_left_ns(deadline));
 	if (rc == 0)
 		rc = apus_reader_wait_matched(s->reader, 1, apus_ctl_service_left_ns(deadline));
 	if (rc == APUS_ETIMEDOUT)
@@ -133,8 +137,11 @@ static int fail_not_open(const struct apus_requester *rq, int64_t seq)
 
 int apus_requester_cancel(struct apus_requester *requester, int64_t seq)
 {
-	const uint32_t idx = seq ? find(requester, seq) : NOT_FOUND;
+	uint32_t idx;
 
+	if (!requester)
+		return apus_fail_argument();
+	idx = seq ? find(requester, seq) : NOT_FOUND;
 	if (idx == NOT_FOUND)
 		return fail_not_open(requester, seq);
 	if (requester->pending[idx].is_answered)
@@ -167,13 +174,14 @@ static int64_t send_request(struct apus_requester *rq, const void *request, size
 
 int64_t apus_requester_send(struct apus_requester *requester, const void *request)
 {
-	return send_request(requester, request, 0, false);
+	return requester ? send_request(requester, request, 0, false) : apus_fail_argument();
 }
 
 int64_t apus_requester_send_cdr(struct apus_requester *requester, const void *payload,
 				size_t payload_bytes)
 {
-	return send_request(requester, payload, payload_bytes, true);
+	return requester ? send_request(requester, payload, payload_bytes, true)
+			 : apus_fail_argument();
 }
 
 /* ---- receiving ------------------------------------------------------------------------------ */
@@ -232,10 +240,11 @@ static int await_reply(struct apus_requester *rq, int64_t seq, struct apus_mono 
 int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
 				      struct apus_sample *reply_out, int64_t timeout_ns)
 {
-	uint32_t idx = find(requester, seq);
+	uint32_t idx;
 
-	if (!reply_out)
+	if (!requester || !reply_out)
 		return apus_fail_argument();
+	idx = find(requester, seq);
 	if (seq && idx == NOT_FOUND)
 		return fail_not_open(requester, seq);
 	if (idx == NOT_FOUND || !requester->pending[idx].is_answered) {
@@ -253,12 +262,13 @@ int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t 
 int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq, void *reply_out,
 			       int64_t timeout_ns)
 {
-	struct apus_reader *r = requester->service.reader;
+	struct apus_reader *r;
 	struct apus_sample sample = {0};
 	int rc;
 
-	if (!reply_out)
+	if (!requester || !reply_out)
 		return apus_fail_argument();
+	r = requester->service.reader;
 	seq = apus_requester_receive_sample(requester, seq, &sample, timeout_ns);
 	if (seq < 0)
 		return seq;
@@ -279,7 +289,7 @@ int apus_requester_call(struct apus_requester *requester, const void *request, v
 	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
 	int64_t seq, rc;
 
-	if (!request || !reply_out)
+	if (!requester || !request || !reply_out)
 		return apus_fail_argument();
 	rc = apus_requester_wait_replier(requester, timeout_ns);
 	seq = rc == 0 ? apus_requester_send(requester, request) : rc;

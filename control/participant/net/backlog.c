@@ -126,11 +126,15 @@ void apus_ctl_backlog_close(struct apus_participant *p)
 
 int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second)
 {
-	struct apus_participant *p = writer->participant;
-	struct apus_dp_backlog_config backlog = apus_ctl_backlog_config(&p->config);
+	struct apus_participant *p;
+	struct apus_dp_backlog_config backlog;
 	struct apus_eid eid;
 	int rc = 0;
 
+	if (!writer)
+		return apus_fail_argument();
+	p = writer->participant;
+	backlog = apus_ctl_backlog_config(&p->config);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	if (bytes_per_second && backlog.max_bytes == 0)

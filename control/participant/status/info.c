@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a participant tells about itself and its domain: reports, visits, counters. */
+#include "base/error.h"
 #include "control/participant/core/participant.h"
 
 #include "control/participant/shm/shm.h"
@@ -114,8 +115,8 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 	struct text t = {text_out, text_bytes, false};
 	char warning[256];
 
-	if (!text_out || text_bytes == 0)
-		return APUS_EINVAL;
+	if (!participant || !text_out || text_bytes == 0)
+		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	text_out[0] = '\0';
@@ -149,6 +150,8 @@ int apus_visit_participants(struct apus_participant *participant,
 {
 	int n;
 
+	if (!participant || !visit)
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&participant->lock);
@@ -162,6 +165,8 @@ int apus_visit_endpoints(struct apus_participant *participant,
 {
 	int n;
 
+	if (!participant || !visit)
+		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&participant->lock);
@@ -420,11 +425,14 @@ int apus_visit_stats(struct apus_participant *participant,
 		     void (*visit)(const struct apus_stat *, void *), void *user)
 {
 	struct apus_participant *p = participant;
-	const void *workers[APUS_CTL_CORES_MAX + 1] = {&p->control->counters};
-	const void *queues[APUS_CTL_CORES_MAX + 1] = {&p->control->config.queue->counters};
+	const void *workers[APUS_CTL_CORES_MAX + 1], *queues[APUS_CTL_CORES_MAX + 1];
 	const void *one;
 	int n;
 
+	if (!p || !visit)
+		return apus_fail_argument();
+	workers[0] = &p->control->counters;
+	queues[0] = &p->control->config.queue->counters;
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
@@ -456,6 +464,8 @@ int apus_ctl_domain_visit_reader(struct apus_reader *reader, visit_fn *visit, vo
 int apus_visit_reader_stats(struct apus_reader *reader,
 			    void (*visit)(const struct apus_stat *, void *), void *user)
 {
+	if (!reader || !visit)
+		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
@@ -467,8 +477,11 @@ int apus_visit_reader_stats(struct apus_reader *reader,
 int apus_visit_writer_stats(struct apus_writer *writer,
 			    void (*visit)(const struct apus_stat *, void *), void *user)
 {
-	const void *one = &writer->dp->counters;
+	const void *one;
 
+	if (!writer || !visit)
+		return apus_fail_argument();
+	one = &writer->dp->counters;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_ensure_awake(writer->dormant);

@@ -64,7 +64,7 @@ int apus_graph_watch_create(struct apus_participant *p,
 	struct apus_ctl_endpoint *e = NULL;
 	struct apus_graph_watch *w;
 
-	if (!on_change || !watch_out)
+	if (!p || !on_change || !watch_out)
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;

@@ -71,7 +71,7 @@ int apus_pair_route(struct apus_participant *participant, const struct apus_guid
 	const struct apus_ctl_endpoint *w, *r;
 	int rc = 0;
 
-	if (!writer || !reader || !route_out)
+	if (!participant || !writer || !reader || !route_out)
 		return apus_fail_argument();
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;

@@ -9,6 +9,7 @@
  * Neither side maps the file: others may cut it short and its disk may be full, which a mapping answers with SIGBUS.
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
+#include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/status/stats_socket.h"
 
@@ -825,19 +826,23 @@ bool apus_stats_is_stale(const struct apus_stats *stats)
 {
 	struct flock lock = whole(F_RDLCK);
 
+	if (!stats)
+		return false;
 	return !stats->is_answer && fcntl(stats->fd, F_OFD_GETLK, &lock) == 0 &&
 	       lock.l_type == F_UNLCK;
 }
 
 uint32_t apus_stats_pid(const struct apus_stats *stats)
 {
-	return stats->pid;
+	return stats ? stats->pid : 0;
 }
 
 int64_t apus_stats_time_ns(const struct apus_stats *stats)
 {
 	int64_t mono_ns = 0;
 
+	if (!stats)
+		return apus_fail_argument();
 	return read_at(stats->fd, &mono_ns, sizeof(mono_ns), MONO_AT) ? mono_ns : 0;
 }
 
@@ -933,7 +938,7 @@ int apus_stats_visit(struct apus_stats *stats, bool (*visit)(const struct apus_s
 	uint32_t count, i;
 
 	if (!stats || !visit)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	stats->lacks_memory = false;
 	count = copy_rows(stats);
 	if (count == 0)

@@ -250,6 +250,8 @@ bool apus_condition_triggered(struct apus_condition *condition)
 	uint64_t totals[APUS_DP_PLACES];
 	bool is = false;
 
+	if (!condition)
+		return false;
 	if (!apus_dp_alive(condition->fork_count))
 		return false;
 	if (condition->kind == GUARD)
