@@ -410,13 +410,15 @@ static int create_publisher(struct apus_participant *p)
 static void control_round(struct apus_participant *p)
 {
 	struct apus_mono now, next, types_due, alive;
+	int work;
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
 	now = p->net.round_began = apus_mono_now();
-	while (apus_dp_worker_poll(p->control, now) > 0 &&
-	       apus_mono_now().ns - now.ns < APUS_NS_PER_MS)
-		;
+	do
+		work = apus_dp_worker_poll(p->control, now);
+	while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS);
+	apus_ctl_departure_obey(p, work == 0, now);
 	apus_ctl_peers_follow(p);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	next = apus_ctl_discovery_turn(p->discovery, now);
@@ -454,6 +456,8 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	if (!p->settle_due.ns && p->filters_due.ns && p->filters_due.ns < next.ns)
 		next = p->filters_due;
+	if (p->goodbyes.count)
+		next = now;
 	apus_dp_worker_take_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
 	apus_dp_worker_sleep(p->control, next.ns);
@@ -698,6 +702,8 @@ int apus_participant_destroy(struct apus_participant *participant)
 	apus_ctl_domain_delete_entities(participant);
 	stop_control(participant);
 	pthread_mutex_lock(&participant->lock);
+	/* The disposals of the writers, which wait in a batch, name their last samples. */
+	apus_ctl_domain_send_records(participant, true);
 	apus_dp_worker_take_turn(participant->control);
 	apus_ctl_bundle_set_backoff(participant, 0);
 	apus_ctl_discovery_depart(participant->discovery);

@@ -104,6 +104,9 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 		if (!participant_gone(p, s, &gone))
 			return;
 		prefix = apus_guid_prefix(&gone);
+		if (apus_prefix_equal(&prefix, &source) &&
+		    apus_ctl_departure_put_off(p, &prefix, now))
+			return;
 		if (!is_relayed(p, &prefix, &source))
 			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source, now);
 		return;

@@ -7,6 +7,39 @@
 
 /* Enough for a full socket buffer. A queue that other writers keep filling is never empty. */
 #define BURSTS_MAX 512
+#define GOODBYE_NS (20 * APUS_NS_PER_MS)
+
+bool apus_ctl_departure_put_off(struct apus_participant *p, const struct apus_prefix *prefix,
+				struct apus_mono now)
+{
+	struct apus_ctl_goodbyes *g = &p->goodbyes;
+
+	for (uint32_t i = 0; i < g->count; i++)
+		if (apus_prefix_equal(&g->from[i], prefix))
+			return true;
+	if (g->count == APUS_CTL_GOODBYES_MAX || !apus_dp_prefix_is_apus(prefix) ||
+	    !apus_ctl_graph_participant(p->graph, prefix))
+		return false;
+	if (g->count == 0)
+		g->due = apus_mono_add(now, GOODBYE_NS);
+	g->from[g->count++] = *prefix;
+	return true;
+}
+
+void apus_ctl_departure_obey(struct apus_participant *p, bool is_queue_empty, struct apus_mono now)
+{
+	struct apus_ctl_goodbyes *g = &p->goodbyes;
+
+	if (!is_queue_empty && apus_mono_before(now, g->due))
+		return;
+	for (uint32_t i = 0; i < g->count; i++) {
+		const struct apus_guid gone =
+			apus_guid_make(&g->from[i], (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+
+		apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &g->from[i], now);
+	}
+	g->count = 0;
+}
 
 void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus_ctl_match *match)
 {

@@ -4,11 +4,14 @@
  *
  * Discovery and user data come through different sockets, so the control thread may learn of a
  * writer's end while its samples still wait in a worker's queue. The workers therefore receive what
- * is there before the end of the match is published. All calls need the participant's lock.
+ * is there before the end of the match is published. Likewise a participant's goodbye, which is
+ * multicast, may overtake the disposals that name the last samples of its writers. The goodbye of an
+ * Apus peer therefore waits until the control queue is empty. All calls need the participant's lock.
  */
 #ifndef APUS_CONTROL_PARTICIPANT_DEPARTURE_H
 #define APUS_CONTROL_PARTICIPANT_DEPARTURE_H
 
+#include "base/clock.h"
 #include "base/guid.h"
 
 struct apus_ctl_match;
@@ -18,6 +21,15 @@ struct apus_participant;
 struct apus_ctl_last_word {
 	struct apus_guid writer;
 	apus_seq last;
+};
+
+#define APUS_CTL_GOODBYES_MAX 16
+
+/** Participants that have said goodbye, and that discovery has yet to remove. */
+struct apus_ctl_goodbyes {
+	struct apus_prefix from[APUS_CTL_GOODBYES_MAX];
+	uint32_t count;
+	struct apus_mono due; /* also if the queue is not empty by then */
 };
 
 struct apus_ctl_departures {
@@ -32,6 +44,11 @@ void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus
 /** A writer that is about to leave the graph has announced its last sequence number. */
 void apus_ctl_departure_note_last(struct apus_participant *p, const struct apus_guid *writer,
 				  apus_seq last);
+/** Puts off a goodbye that a participant has sent itself. Returns false if it has to be obeyed now. */
+bool apus_ctl_departure_put_off(struct apus_participant *p, const struct apus_prefix *prefix,
+				struct apus_mono now);
+/** Obeys those goodbyes if their time has come. Needs the control worker's lock. */
+void apus_ctl_departure_obey(struct apus_participant *p, bool is_queue_empty, struct apus_mono now);
 /** Precedes a publication. The caller holds no worker lock. */
 void apus_ctl_departure_settle(struct apus_participant *p);
 /** Frees what has been noted. */

@@ -125,6 +125,7 @@ struct apus_participant {
 
 	/* All below: under lock. */
 	struct apus_ctl_departures departures;
+	struct apus_ctl_goodbyes goodbyes;
 	struct apus_ctl_graph *graph;
 	struct apus_ctl_discovery *discovery;
 	struct apus_ctl_publisher *publisher;

@@ -6,6 +6,8 @@
  */
 #include "tests/api/trust/support.h"
 
+#include "control/participant/core/participant.h"
+
 #include <signal.h>
 #include <sys/wait.h>
 
@@ -141,7 +143,10 @@ static void delete_on(enum route route, const struct scene *s)
 	route_settle(&p);
 	write_all(&p, s, w);
 	if (s->ends_participant && p.w != p.r) {
+		/* The reader's control thread stops too, and finds the goodbye and the disposal together. */
+		pthread_mutex_lock(&p.r->lock);
 		apus_participant_destroy(p.w);
+		pthread_mutex_unlock(&p.r->lock);
 		p.w = p.r;
 	} else {
 		apus_writer_destroy(w);
@@ -244,6 +249,8 @@ int main(void)
 		SCENE(test_deleted, .count = 5000, .is_stopped = true, .depth = 1),
 		SCENE(test_deleted, .count = 5000, .is_stopped = true, .is_best_effort = true),
 		SCENE(test_deleted, .count = 100, .is_stopped = true, .is_large = true, .depth = 1),
+		SCENE(test_deleted, .count = 100, .is_stopped = true, .is_large = true, .depth = 1,
+		      .ends_participant = true),
 		SCENE(test_killed, .count = 5000),
 		SCENE(test_killed_on_this_host, .count = 5000, .more_readers = 2),
 		SCENE(test_killed_on_this_host, .count = 5000, .depth = 100),
