@@ -9,7 +9,12 @@
 /* Between readings whose distance gives the speed. */
 #define BASE_NS_MIN (APUS_NS_PER_MS / 2)
 #define BASE_NS_MAX APUS_NS_PER_SEC
-#define SPAN_NS     APUS_NS_PER_MS
+/* A reading that takes more than this many times the shortest was interrupted, so the instant of its
+ * result is uncertain. The shortest takes 50 ns, or a microsecond where it needs system calls. */
+#define SHARP_READINGS 8
+/* A speed is measured over a thousand times that uncertainty, or more. */
+#define BASE_READINGS (UINT64_C(1024) * SHARP_READINGS)
+#define SPAN_NS       APUS_NS_PER_MS
 /* A count slower than 10 MHz is none. */
 #define SCALE_MAX (UINT64_C(100) << 32)
 
@@ -23,20 +28,6 @@ bool apus_quick_clock_is_reliable(void)
 	return true;
 #else
 	return false;
-#endif
-}
-
-/* About a microsecond. A longer reading was interrupted, so the time of its result is uncertain. */
-static uint64_t reading_ticks_max(void)
-{
-#if defined(__aarch64__)
-	uint64_t hertz;
-
-	/* From 19.2 MHz to 1 GHz. Even the shortest reading can see the count step once. */
-	__asm__("mrs %0, cntfrq_el0" : "=r"(hertz));
-	return hertz / 1000000 + 1;
-#else
-	return 2048;
 #endif
 }
 
@@ -54,6 +45,13 @@ static bool confirm_speed(struct apus_quick_clock *c, uint64_t ticks, int64_t ns
 	return (scale > before ? scale - before : before - scale) <= before >> 10;
 }
 
+/* Without a speed the length of a reading is not known yet. */
+static bool is_base_long_enough(const struct apus_quick_clock *c, int64_t ns)
+{
+	return ns >= BASE_NS_MIN &&
+	       (uint64_t)ns >= (c->reading_ticks * c->scale >> 32) * BASE_READINGS;
+}
+
 void apus_quick_clock_take(struct apus_quick_clock *clock, uint64_t ticks, struct apus_mono mono,
 			   struct apus_wall wall, bool is_sharp)
 {
@@ -63,28 +61,23 @@ void apus_quick_clock_take(struct apus_quick_clock *clock, uint64_t ticks, struc
 	clock->mono = mono;
 	clock->wall = wall;
 	clock->span_ticks = 0;
-	if (!is_sharp) {
-		clock->base_mono.ns = 0;
+	if (!is_sharp)
 		return;
-	}
 	if (clock->base_mono.ns == 0 || ns < 0)
 		ns = BASE_NS_MAX + 1; /* the first one */
-	if (ns < BASE_NS_MIN)
-		return;
-	if (ns > BASE_NS_MAX ? clock->is_confirmed
-			     : confirm_speed(clock, ticks - clock->base_ticks, ns)) {
-		clock->is_confirmed = true;
-		clock->span_ticks = ((uint64_t)SPAN_NS << 32) / clock->scale;
-	} else {
-		clock->is_confirmed = false;
+	if (ns > BASE_NS_MAX || is_base_long_enough(clock, ns)) {
+		if (ns <= BASE_NS_MAX)
+			clock->is_confirmed = confirm_speed(clock, ticks - clock->base_ticks, ns);
+		clock->base_ticks = ticks;
+		clock->base_mono = mono;
 	}
-	clock->base_ticks = ticks;
-	clock->base_mono = mono;
+	if (clock->is_confirmed)
+		clock->span_ticks = ((uint64_t)SPAN_NS << 32) / clock->scale;
 }
 
 void apus_quick_clock_sync(struct apus_quick_clock *clock)
 {
-	uint64_t before, after;
+	uint64_t before, took;
 	struct apus_mono mono;
 	struct apus_wall wall;
 
@@ -100,6 +93,10 @@ void apus_quick_clock_sync(struct apus_quick_clock *clock)
 	before = APUS_QUICK_TICKS();
 	mono = apus_mono_now();
 	wall = apus_wall_now();
-	after = APUS_QUICK_TICKS();
-	apus_quick_clock_take(clock, before, mono, wall, after - before <= reading_ticks_max());
+	/* Even the shortest reading can see a slow count step once. */
+	took = APUS_QUICK_TICKS() - before + 1;
+	if (took < clock->reading_ticks || clock->reading_ticks == 0)
+		clock->reading_ticks = (uint32_t)took;
+	apus_quick_clock_take(clock, before, mono, wall,
+			      took <= (uint64_t)SHARP_READINGS * clock->reading_ticks);
 }

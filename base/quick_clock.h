@@ -4,7 +4,7 @@
  * the system's clocks were read last, which is done anew every millisecond. A third of what a system's clock costs.
  *
  * What is in between is extrapolated by the speed between the last two readings, if the one before was the same within a
- * thousandth: off by less than a microsecond, and monotonic time never before what this clock has told already. Where the
+ * thousandth: off by a microsecond or a few readings, and monotonic time never before what this clock has told already. Where the
  * processor's count cannot be relied on, or its speed is not known yet, the system's clocks are read each time.
  *
  * Invariants: scale is nanoseconds a tick in units of 2^-32; span_ticks is 0 unless it is confirmed. One thread at a
@@ -13,6 +13,7 @@
 #ifndef APUS_BASE_QUICK_CLOCK_H
 #define APUS_BASE_QUICK_CLOCK_H
 
+#include "base/atomics.h"
 #include "base/clock.h"
 
 #if defined(__x86_64__)
@@ -43,6 +44,7 @@ struct apus_quick_clock {
 	uint64_t base_ticks;        /* from where the speed is measured; */
 	struct apus_mono base_mono; /* 0: nowhere yet */
 	struct apus_mono told;      /* the latest */
+	uint32_t reading_ticks;     /* of the shortest reading; 0: there was none */
 	bool is_confirmed;          /* the last two speeds agreed */
 	bool is_asked, is_reliable; /* whether the count may be used at all */
 };
@@ -50,7 +52,7 @@ struct apus_quick_clock {
 /** Does the processor count at one speed, whatever it does? (x86: invariant TSC; aarch64: always) */
 bool apus_quick_clock_is_reliable(void);
 /** Reads the system's clocks. */
-void apus_quick_clock_sync(struct apus_quick_clock *clock);
+APUS_COLD void apus_quick_clock_sync(struct apus_quick_clock *clock);
 /** What sync() has read: the count and the clocks, and whether that was at one instant. */
 void apus_quick_clock_take(struct apus_quick_clock *clock, uint64_t ticks, struct apus_mono mono,
 			   struct apus_wall wall, bool is_sharp);
@@ -71,9 +73,17 @@ static inline struct apus_mono apus_quick_mono(struct apus_quick_clock *clock)
 {
 	int64_t since = apus_quick_clock_since(clock);
 
-	if (clock->mono.ns + since > clock->told.ns)
+	if (APUS_LIKELY(clock->mono.ns + since > clock->told.ns))
 		clock->told.ns = clock->mono.ns + since;
 	return clock->told;
+}
+
+/** Both times from one reading. */
+static inline struct apus_wall apus_quick_both(struct apus_quick_clock *clock,
+					       struct apus_mono *mono_out)
+{
+	*mono_out = apus_quick_mono(clock);
+	return (struct apus_wall){clock->wall.ns + (mono_out->ns - clock->mono.ns)};
 }
 
 /** As apus_wall_now(): it may be set back, which is seen within a millisecond. */

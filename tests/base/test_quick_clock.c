@@ -112,6 +112,24 @@ static void test_a_slow_counter_is_used(void **state)
 	assert_in_range(c.span_ticks, 19190, 19210);
 }
 
+/* Where a reading needs system calls, its instant is less certain, so a speed takes longer to measure.
+ * Here a reading takes 2 us, and its result is off by up to that much. */
+static void test_slow_readings_are_used(void **state)
+{
+	struct apus_quick_clock c = {.reading_ticks = 4000};
+	int unused = 0;
+
+	(void)state;
+	for (int64_t ms = 1; ms <= 400; ms++) {
+		apus_quick_clock_take(&c, (uint64_t)ms * 2 * MS,
+				      (struct apus_mono){ms * MS + ms * ms % 3 * 1000},
+				      (struct apus_wall){1}, true);
+		unused += ms > 60 && c.span_ticks == 0;
+	}
+	assert_int_equal(unused, 0);
+	assert_in_range(c.span_ticks, 2 * MS - 2000, 2 * MS + 2000);
+}
+
 static void test_the_counter_advances(void **state)
 {
 	uint64_t before = APUS_QUICK_TICKS();
@@ -136,6 +154,7 @@ int main(void)
 		cmocka_unit_test(test_interrupted_readings_and_long_pauses),
 		cmocka_unit_test(test_it_goes_with_the_real_ones),
 		cmocka_unit_test(test_a_slow_counter_is_used),
+		cmocka_unit_test(test_slow_readings_are_used),
 		cmocka_unit_test(test_the_counter_advances),
 	};
 
