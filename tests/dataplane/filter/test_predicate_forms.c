@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: the brief and the short form of a program say what the program says, of any bytes.
+ * Goal: the short form of a program says what the program says, of any bytes.
  * Method: random conjunctions over a string and two integers, and the same with a first test that always holds but
  * that no form knows; both over random payloads, most of them damaged a little, in memory of exactly their size.
  */
