@@ -215,84 +215,107 @@ int apus_wire_pad(struct apus_wire_builder *b, uint32_t bytes)
 
 #define QOS_LIST_BYTES_MAX 1024
 
-static bool inline_valid(const struct apus_wire_inline_out *q)
+/* True if the list speaks of a coherent set or a related sample. */
+static inline bool has_marks(const struct apus_wire_inline_out *q)
 {
-	return q->filter_info_bytes % 4 == 0 && q->filter_info_bytes <= UINT16_MAX &&
-	       q->qos_list_bytes % 4 == 0 && q->qos_list_bytes <= QOS_LIST_BYTES_MAX &&
-	       q->related_seq <= APUS_WIRE_SEQ_MAX &&
+	return (uintptr_t)q->related_guid |
+	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
+}
+
+static bool marks_valid(const struct apus_wire_inline_out *q)
+{
+	return q->related_seq <= APUS_WIRE_SEQ_MAX &&
 	       (q->coherent_seq >= 0 || q->coherent_seq == APUS_WIRE_SEQ_UNKNOWN) &&
 	       q->coherent_seq <= APUS_WIRE_SEQ_MAX && q->group_coherent_seq >= 0 &&
 	       q->group_coherent_seq <= APUS_WIRE_SEQ_MAX && q->group_seq >= 0 &&
 	       q->group_seq <= APUS_WIRE_SEQ_MAX;
 }
 
-/* Bytes of the parameter list with its sentinel, 0 if there is nothing to say. */
-static size_t inline_bytes(const struct apus_wire_inline_out *q)
+static APUS_ALWAYS_INLINE bool inline_valid(const struct apus_wire_inline_out *q)
 {
-	size_t bytes = 0;
+	return (q->filter_info_bytes | q->qos_list_bytes) % 4 == 0 &&
+	       q->filter_info_bytes <= UINT16_MAX && q->qos_list_bytes <= QOS_LIST_BYTES_MAX &&
+	       (APUS_LIKELY(!has_marks(q)) || marks_valid(q));
+}
 
-	bytes += q->qos_list_bytes;
-	bytes += q->key_hash ? 4 + 16 : 0;
-	bytes += q->status_info ? 4 + 4 : 0;
-	bytes += q->related_guid ? 2 * (4 + 24) : 0;
-	bytes += q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
-	bytes += q->coherent_seq ? 4 + 8 : 0;
-	bytes += q->group_coherent_seq ? 4 + 8 : 0;
-	bytes += q->group_seq ? 4 + 8 : 0;
+/* The size of the list with its sentinel; 0 if there is no list. */
+static APUS_ALWAYS_INLINE size_t inline_bytes(const struct apus_wire_inline_out *q)
+{
+	size_t bytes = q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
+
+	if (APUS_UNLIKELY((uintptr_t)q->key_hash | q->status_info | q->qos_list_bytes))
+		bytes += q->qos_list_bytes + (q->key_hash ? 4 + 16 : 0) +
+			 (q->status_info ? 4 + 4 : 0);
+	if (APUS_UNLIKELY(has_marks(q)))
+		bytes += (q->related_guid ? 2 * (4 + 24) : 0) +
+			 (4 + 8) * (size_t)(!!q->coherent_seq + !!q->group_coherent_seq +
+					    !!q->group_seq);
 	return bytes ? bytes + 4 : 0;
 }
 
-static void sink_parameter(struct apus_wire_sink *w, uint16_t pid, uint16_t bytes)
+/* The put functions write into room that has been reserved, and return the place behind. */
+static inline uint8_t *put_u32(uint8_t *p, uint32_t value)
 {
-	apus_wire_sink_u16(w, pid);
-	apus_wire_sink_u16(w, bytes);
+	apus_wire_store_u32le(p, value);
+	return p + 4;
 }
 
-static void sink_seq_parameter(struct apus_wire_sink *w, uint16_t pid, apus_seq seq)
+static inline uint8_t *put_bytes(uint8_t *p, const void *bytes, size_t count)
 {
-	if (seq == 0)
-		return;
-	sink_parameter(w, pid, 8);
-	sink_seq(w, seq);
+	apus_wire_copy_short(p, bytes, count);
+	return p + count;
 }
 
-static void sink_related(struct apus_wire_sink *w, uint16_t pid,
-			 const struct apus_wire_inline_out *q)
+static inline uint8_t *put_parameter(uint8_t *p, uint32_t pid, uint32_t bytes)
 {
-	sink_parameter(w, pid, 24);
-	apus_wire_sink_bytes(w, q->related_guid->bytes, 16);
-	sink_seq(w, q->related_seq);
+	return put_u32(p, pid | bytes << 16);
 }
 
-static void sink_inline(struct apus_wire_sink *w, const struct apus_wire_inline_out *q)
+static inline uint8_t *put_seq(uint8_t *p, apus_seq seq)
 {
-	if (inline_bytes(q) == 0)
-		return;
-	if (q->qos_list_bytes)
-		apus_wire_sink_bytes(w, q->qos_list, q->qos_list_bytes);
-	if (q->filter_info_bytes) {
-		sink_parameter(w, PID_FILTER_INFO, (uint16_t)q->filter_info_bytes);
-		apus_wire_sink_bytes(w, q->filter_info, q->filter_info_bytes);
-	}
-	sink_seq_parameter(w, PID_COHERENT_SET, q->coherent_seq);
-	sink_seq_parameter(w, PID_GROUP_COHERENT_SET, q->group_coherent_seq);
-	sink_seq_parameter(w, PID_GROUP_SEQ_NUM, q->group_seq);
-	if (q->related_guid) {
-		/* Interop: Fast DDS 2.9 knows only its own id, and 2.14 reads only the standard one
-		 * from other vendors. */
-		sink_related(w, PID_RELATED_SAMPLE, q);
-		sink_related(w, PID_FASTDDS_RELATED, q);
-	}
-	if (q->key_hash) {
-		sink_parameter(w, PID_KEY_HASH, 16);
-		apus_wire_sink_bytes(w, q->key_hash, 16);
-	}
-	if (q->status_info) {
-		/* Octets, the flags in the last one: big-endian in either byte order. */
-		sink_parameter(w, PID_STATUS_INFO, 4);
-		apus_wire_sink_u32(w, __builtin_bswap32(q->status_info));
-	}
-	sink_parameter(w, PID_SENTINEL, 0);
+	return put_u32(put_u32(p, (uint32_t)((uint64_t)seq >> 32)), (uint32_t)seq);
+}
+
+static uint8_t *put_seq_parameter(uint8_t *p, uint32_t pid, apus_seq seq)
+{
+	return seq ? put_seq(put_parameter(p, pid, 8), seq) : p;
+}
+
+static uint8_t *put_related(uint8_t *p, uint32_t pid, const struct apus_wire_inline_out *q)
+{
+	return put_seq(put_bytes(put_parameter(p, pid, 24), q->related_guid->bytes, 16),
+		       q->related_seq);
+}
+
+static APUS_NOINLINE uint8_t *put_marks(uint8_t *p, const struct apus_wire_inline_out *q)
+{
+	p = put_seq_parameter(p, PID_COHERENT_SET, q->coherent_seq);
+	p = put_seq_parameter(p, PID_GROUP_COHERENT_SET, q->group_coherent_seq);
+	p = put_seq_parameter(p, PID_GROUP_SEQ_NUM, q->group_seq);
+	if (!q->related_guid)
+		return p;
+	/* Interop: Fast DDS 2.9 knows only its own id, and 2.14 reads only the standard one from other
+	 * vendors. */
+	return put_related(put_related(p, PID_RELATED_SAMPLE, q), PID_FASTDDS_RELATED, q);
+}
+
+/* Writes inline_bytes() bytes, which are not 0. */
+static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inline_out *q)
+{
+	if (APUS_UNLIKELY(q->qos_list_bytes))
+		p = put_bytes(p, q->qos_list, q->qos_list_bytes);
+	if (q->filter_info_bytes)
+		p = put_bytes(put_parameter(p, PID_FILTER_INFO, q->filter_info_bytes),
+			      q->filter_info, q->filter_info_bytes);
+	if (APUS_UNLIKELY(has_marks(q)))
+		p = put_marks(p, q);
+	if (q->key_hash)
+		p = put_bytes(put_parameter(p, PID_KEY_HASH, 16), q->key_hash, 16);
+	/* The status is four octets in either byte order, with the flags in the last one. */
+	if (q->status_info)
+		p = put_u32(put_parameter(p, PID_STATUS_INFO, 4),
+			    __builtin_bswap32(q->status_info));
+	put_parameter(p, PID_SENTINEL, 0);
 }
 
 /* What of a payload goes into the buffer, and what the caller gathers. */
@@ -317,20 +340,13 @@ static void sink_payload(struct apus_wire_sink *w, const uint8_t *payload, uint3
 	apus_wire_sink_zeros(w, -payload_bytes & 3);
 }
 
-static bool has_inline(const struct apus_wire_inline_out *q)
-{
-	return (uintptr_t)q->key_hash | (uintptr_t)q->related_guid | q->status_info |
-	       q->filter_info_bytes | q->qos_list_bytes |
-	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
-}
-
 /* Every sample passes here, so the fixed fields are stored without the checks of a sink. */
 int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out *data)
 {
 	const uint32_t head_bytes = APUS_WIRE_SUBHEADER_BYTES + 4 + DATA_FIELD_BYTES,
 		       bytes = data->payload_bytes;
 	const struct payload_room room = payload_room(data->payload, bytes);
-	const size_t list_bytes = has_inline(&data->qos) ? inline_bytes(&data->qos) : 0;
+	const size_t list_bytes = inline_bytes(&data->qos);
 	const size_t total = head_bytes + list_bytes + room.internal_bytes;
 	const size_t length = total - APUS_WIRE_SUBHEADER_BYTES + room.external_bytes;
 	uint32_t flags = list_bytes ? FLAG_LITTLE | FLAG_DATA_Q : FLAG_LITTLE;
@@ -351,11 +367,8 @@ int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out 
 	apus_wire_store_u32le(p + 12, __builtin_bswap32(data->writer.value));
 	apus_wire_store_u32le(p + 16, (uint32_t)((uint64_t)data->seq >> 32));
 	apus_wire_store_u32le(p + 20, (uint32_t)data->seq);
-	if (list_bytes) {
-		struct apus_wire_sink w = apus_wire_sink_make(p + head_bytes, list_bytes);
-
-		sink_inline(&w, &data->qos);
-	}
+	if (list_bytes)
+		put_inline(p + head_bytes, &data->qos);
 	if (room.internal_bytes) {
 		apus_wire_store_u32le(p + total - 4, 0); /* the padding */
 		apus_wire_copy_short(p + head_bytes + list_bytes, data->payload, bytes);
@@ -401,7 +414,8 @@ int apus_wire_data_frag(struct apus_wire_builder *b, const struct apus_wire_data
 	apus_wire_sink_u16(&w, frag->count);
 	apus_wire_sink_u16(&w, frag->fragment_bytes);
 	apus_wire_sink_u32(&w, frag->sample_bytes);
-	sink_inline(&w, &frag->qos);
+	if (list_bytes)
+		put_inline(apus_wire_sink_room(&w, list_bytes), &frag->qos);
 	sink_payload(&w, frag->payload, frag->payload_bytes);
 	return 0;
 }

@@ -178,29 +178,34 @@ enum apus_wire_verdict apus_wire_take_inline_qos(struct apus_wire_cursor *r, uin
 						 struct apus_wire_inline_qos *qos)
 {
 	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
+	const uint8_t *at = r->at;
 
-	qos->list = r->at;
+	qos->list = at;
+	if (r->failed)
+		return APUS_WIRE_MALFORMED;
 	for (;;) {
-		uint16_t pid = apus_wire_take_u16(r);
-		uint16_t bytes = apus_wire_take_u16(r);
+		struct apus_wire_cursor v;
+		uint16_t pid, bytes;
 
-		if (r->failed)
+		if (r->end - at < 4)
 			return APUS_WIRE_MALFORMED;
+		pid = apus_wire_load_u16(at, r->little);
+		at += 4;
 		if (pid == PID_SENTINEL)
 			break;
-		const uint8_t *value = apus_wire_take(r, bytes);
-
-		if (!value || bytes % 4)
+		bytes = apus_wire_load_u16(at - 2, r->little);
+		if (bytes > r->end - at || bytes % 4)
 			return APUS_WIRE_MALFORMED;
-		struct apus_wire_cursor v = apus_wire_cursor_make(value, bytes, r->little);
-
+		v = apus_wire_cursor_make(at, bytes, r->little);
+		at += bytes;
 		take_parameter(pid, &v, vendor, qos);
 		if (v.failed)
 			return APUS_WIRE_MALFORMED;
 		if ((pid & PID_MUST_UNDERSTAND) && !(pid & PID_VENDOR) && !pid_known(pid))
 			verdict = APUS_WIRE_SKIP;
 	}
-	qos->list_bytes = (uint32_t)(r->at - qos->list);
+	r->at = at;
+	qos->list_bytes = (uint32_t)(at - qos->list);
 	return verdict;
 }
 
