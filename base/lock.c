@@ -62,7 +62,7 @@ void apus_lock_wait(struct apus_lock *lock)
 {
 	int error = errno;
 
-	/* Relaxed: a hint for apus_lock_has_waiters(). */
+	/* Relaxed: a hint for apus_lock_waiters(). */
 	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
 	while (!spin_for(lock) && !sleep_for(lock))
 		;
@@ -81,8 +81,8 @@ void apus_lock_hand_over(struct apus_lock *lock)
 
 void apus_lock_give_way(const struct apus_lock *lock)
 {
-	for (int i = 0;
-	     i < GIVE_WAY_SPINS && apus_lock_has_waiters(lock) && apus_lock_is_free(lock); i++)
+	for (int i = 0; i < GIVE_WAY_SPINS && apus_lock_waiters(lock) && apus_lock_is_free(lock);
+	     i++)
 		apus_cpu_relax();
 }
 

@@ -27,9 +27,9 @@ struct apus_lock {
 extern _Thread_local uint32_t apus_lock_thread __attribute__((tls_model("initial-exec")));
 
 /* The slow paths of the calls below. */
-uint32_t apus_lock_learn_thread(void);
-void apus_lock_wait(struct apus_lock *lock);
-void apus_lock_hand_over(struct apus_lock *lock);
+APUS_COLD uint32_t apus_lock_learn_thread(void);
+APUS_COLD void apus_lock_wait(struct apus_lock *lock);
+APUS_COLD void apus_lock_hand_over(struct apus_lock *lock);
 
 /** Returns the kernel's id of the calling thread. */
 static inline uint32_t apus_thread_id(void)
@@ -69,10 +69,10 @@ static inline bool apus_lock_is_free(const struct apus_lock *lock)
 	return atomic_load(&lock->word) == 0;
 }
 
-static inline bool apus_lock_has_waiters(const struct apus_lock *lock)
+static inline uint32_t apus_lock_waiters(const struct apus_lock *lock)
 {
 	/* Relaxed: a hint. A waiter that is seen late goes on to sleep and is handed the lock. */
-	return atomic_load_explicit(&lock->waiters, memory_order_relaxed) != 0;
+	return atomic_load_explicit(&lock->waiters, memory_order_relaxed);
 }
 
 /** Pauses briefly after a release, so that a caller in a loop lets a spinning waiter in. */

@@ -216,14 +216,15 @@ static inline void *apus_shm_ring_room(const struct apus_shm_ring_writer *ring)
 	return apus_shm_ring_own_cell(ring, ring->tail) + APUS_SHM_HEAD_WORDS;
 }
 
-/** … and the rest. */
-static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *ring,
-						  const struct apus_shm_desc *desc,
-						  uint32_t payload_bytes)
+/** … and the rest, for a caller that has the cell at the tail. */
+static APUS_ALWAYS_INLINE void apus_shm_ring_seal_cell(struct apus_shm_ring_writer *ring,
+						       apus_shm_word *cell,
+						       const struct apus_shm_desc *desc,
+						       uint32_t payload_bytes)
 {
-	uint64_t stamp = ring->tail + 1;
-	apus_shm_word *cell = apus_shm_ring_own_cell(ring, ring->tail);
-	const apus_shm_word *soon = apus_shm_ring_own_cell(ring, stamp + 3);
+	const uint64_t stamp = ring->tail + 1;
+	/* Only an address to prefetch, so it need not wrap with the ring. */
+	const apus_shm_word *soon = cell + (size_t)4 * ring->cell_words;
 
 	/* Relaxed: C orders them. */
 #pragma GCC unroll 4
@@ -236,15 +237,22 @@ static APUS_ALWAYS_INLINE void apus_shm_ring_seal(struct apus_shm_ring_writer *r
 	 * Not those of the next cell, which it is about to poll; and between two dies a line
 	 * takes as long as three or four writes. */
 	apus_prefetch_owned(soon, 1);
-	if (payload_bytes > APUS_LINE_BYTES - APUS_SHM_HEAD_WORDS * 8)
+	if (APUS_LIKELY(payload_bytes > APUS_LINE_BYTES - APUS_SHM_HEAD_WORDS * 8))
 		apus_prefetch_owned(soon + 8, 1);
 	if (APUS_UNLIKELY(payload_bytes > 2 * APUS_LINE_BYTES - APUS_SHM_HEAD_WORDS * 8))
 		apus_prefetch_owned(soon + 16,
 				    payload_bytes + APUS_SHM_HEAD_WORDS * 8 - 2 * APUS_LINE_BYTES);
 	/* In a burst they are needed sooner, and are asked for further ahead. */
-	if (stamp - ring->published > 1)
+	if (APUS_UNLIKELY(stamp - 1 != ring->published))
 		apus_prefetch_owned(apus_shm_ring_own_cell(ring, stamp + 8),
 				    APUS_SHM_HEAD_WORDS * 8 + payload_bytes);
+}
+
+static inline void apus_shm_ring_seal(struct apus_shm_ring_writer *ring,
+				      const struct apus_shm_desc *desc, uint32_t payload_bytes)
+{
+	apus_shm_ring_seal_cell(ring, apus_shm_ring_own_cell(ring, ring->tail), desc,
+				payload_bytes);
 }
 
 /** The cell so many places behind the reader's head. */
@@ -298,8 +306,9 @@ static inline uint32_t apus_shm_ring_await(const struct apus_shm_ring_reader *ri
 static inline bool apus_shm_ring_read(const struct apus_shm_ring_reader *ring,
 				      const apus_shm_word *cell, struct apus_shm_desc *desc_out)
 {
-	/* Acquire: C, pairs with the release in apus_shm_ring_seal(): the rest is written. */
-	if (ring->broken || apus_shm_load(cell, acquire) != ring->head + 1)
+	/* Acquire: C, pairs with the release in apus_shm_ring_seal_cell(): the rest is written. */
+	if (APUS_UNLIKELY(ring->broken) ||
+	    APUS_UNLIKELY(apus_shm_load(cell, acquire) != ring->head + 1))
 		return false;
 		/* Relaxed: ordered by C before, and by H behind. */
 #pragma GCC unroll 4

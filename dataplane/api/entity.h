@@ -145,8 +145,10 @@ static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
 /** Takes the turn for a call that needs the writer's state: a dormant one wakes. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)
 {
+	const struct apus_dp_writer *dp = w->dp;
+
 	apus_dp_worker_take_turn(w->worker);
-	if (APUS_UNLIKELY(!w->dp->worker))
+	if (APUS_UNLIKELY(!dp->worker))
 		apus_dp_dormant_wake(w->dormant, apus_mono_now());
 }
 
@@ -169,7 +171,7 @@ static inline void apus_dp_ensure_awake(struct apus_dp_dormant *dormant)
 }
 
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */
-extern uint32_t apus_dp_fork_count;
+extern uint32_t apus_dp_fork_count __attribute__((visibility("hidden")));
 
 /** False in a child of the process that made the handle: there it is dead. */
 static inline bool apus_dp_alive(uint32_t fork_count)

@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "dataplane/api/entity.h"
-#include "dataplane/reader/slot.h"
+#include "dataplane/reader/cell.h"
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
@@ -61,19 +61,30 @@ static inline bool polls_queue(const struct apus_dp_reader *r)
 	       w->event_fd < 0;
 }
 
-/* An application that takes in a loop need not poll the worker in between. */
-static APUS_ALWAYS_INLINE int take_any(struct apus_dp_reader *r, struct apus_sample *samples_out,
-				       uint32_t max)
+/* A take of anything, after the rings have delivered nothing directly. */
+static APUS_NOINLINE int take_other(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				    uint32_t max, bool was_empty)
 {
-	if (r->inbox.history.first == APUS_DP_NONE) {
-		uint32_t count = r->ring ? apus_dp_reader_fetch_into(r, samples_out, max) : 0;
+	if (was_empty) {
+		const uint32_t count =
+			polls_queue(r) ? apus_dp_worker_receive_into(r, samples_out, max) : 0;
 
-		if (count == 0 && polls_queue(r))
-			count = apus_dp_worker_receive_into(r, samples_out, max);
 		if (count || is_idle(r))
 			return (int)count;
 	}
 	return apus_dp_reader_access_where(r, NULL, NULL, true, access_time(r), samples_out, max);
+}
+
+/* An application that takes in a loop need not poll the worker in between. */
+static APUS_ALWAYS_INLINE int take_any(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				       uint32_t max)
+{
+	uint32_t count;
+
+	if (r->inbox.history.first != APUS_DP_NONE)
+		return take_other(r, samples_out, max, false);
+	count = r->ring ? apus_dp_reader_fetch_into(r, samples_out, max) : 0;
+	return count ? (int)count : take_other(r, samples_out, max, true);
 }
 
 static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, struct apus_sample *samples_out,
@@ -90,21 +101,28 @@ static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, struct apus_s
 	return n;
 }
 
+static APUS_COLD int fail_no_room(void)
+{
+	return apus_fail(APUS_EINVAL, "a take or read needs a reader and room for a sample");
+}
+
 static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sample *samples_out,
 					   uint32_t max, const struct apus_select *select,
-					   const struct apus_dp_predicate *query, bool take)
+					   const struct apus_dp_predicate *query, bool take,
+					   bool is_any)
 {
 	int n;
 
-	if (!r || !samples_out || max == 0)
-		return apus_fail(APUS_EINVAL,
-				 "a take or read needs a reader and room for a sample");
+	if (APUS_UNLIKELY(!r) || APUS_UNLIKELY(!samples_out))
+		return fail_no_room();
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
+	if (APUS_UNLIKELY(max == 0))
+		return fail_no_room();
 	if (APUS_UNLIKELY(!apus_dp_dormant_is_awake(r->dormant)))
 		return 0; /* its first sample wakes it */
 	apus_dp_worker_take_turn(r->worker);
-	if (take && !select && !query)
+	if (is_any)
 		n = take_any(r->dp, samples_out, max);
 	else
 		n = access_selected(r->dp, samples_out, max, select, query, take);
@@ -112,31 +130,34 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 	return n;
 }
 
+static APUS_NOINLINE int access_some(struct apus_reader *r, struct apus_sample *samples_out,
+				     uint32_t max, const struct apus_select *select,
+				     const struct apus_dp_predicate *query, bool take)
+{
+	return access_where(r, samples_out, max, select, query, take, false);
+}
+
 int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
 		   const struct apus_select *select, const struct apus_dp_predicate *query,
 		   bool take)
 {
-	return access_where(r, samples_out, max, select, query, take);
-}
-
-static int access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
-		  const struct apus_select *select, bool take)
-{
-	return apus_dp_access(r, samples_out, max, select, NULL, take);
+	if (take && !select && !query)
+		return apus_take(r, samples_out, max, NULL);
+	return access_some(r, samples_out, max, select, query, take);
 }
 
 int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 	      const struct apus_select *select)
 {
 	if (select)
-		return access(reader, samples_out, max, select, true);
-	return access_where(reader, samples_out, max, NULL, NULL, true);
+		return access_some(reader, samples_out, max, select, NULL, true);
+	return access_where(reader, samples_out, max, NULL, NULL, true, true);
 }
 
 int apus_read(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 	      const struct apus_select *select)
 {
-	return access(reader, samples_out, max, select, false);
+	return access_some(reader, samples_out, max, select, NULL, false);
 }
 
 static int access_next(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
@@ -150,7 +171,7 @@ static int access_next(struct apus_reader *r, struct apus_sample *samples_out, u
 		return APUS_EINVAL;
 	s.instance = previous;
 	s.next_instance = true;
-	return access(r, samples_out, max, &s, take);
+	return access_some(r, samples_out, max, &s, NULL, take);
 }
 
 int apus_take_next_instance(struct apus_reader *reader, struct apus_sample *samples_out,
@@ -255,10 +276,12 @@ int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_
 	struct apus_dp_reader *r;
 	int rc;
 
-	if (!reader || (!samples && count))
+	if (APUS_UNLIKELY(!reader))
 		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
+	if (APUS_UNLIKELY(!samples))
+		return count ? apus_fail_argument() : 0;
 	worker = reader->worker;
 	r = reader->dp; /* all zero while it is dormant: it has no loan */
 	apus_dp_worker_take_turn(worker);

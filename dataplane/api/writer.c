@@ -4,6 +4,7 @@
 #include "dataplane/api/entity.h"
 #include "dataplane/writer/write.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/program.h"
 
 #include <apus/identity.h>
 #include <string.h>
@@ -93,10 +94,11 @@ static APUS_NOINLINE int acquire_after_poll(struct apus_writer *w, uint32_t byte
 }
 
 /* A large sample polls the readers first: a buffer that they have just returned is still in a cache. */
-static APUS_ALWAYS_INLINE int acquire(struct apus_writer *w, uint32_t bytes, struct apus_mono now)
+static APUS_ALWAYS_INLINE int acquire(struct apus_writer *w, struct apus_dp_cache *cache,
+				      uint32_t bytes, struct apus_mono now)
 {
-	const uint32_t slot = bytes < LARGE_BYTES ? apus_dp_cache_acquire(&w->dp->cache, bytes)
-						  : APUS_SHM_NO_SLOT;
+	const uint32_t slot = APUS_LIKELY(bytes < LARGE_BYTES) ? apus_dp_cache_acquire(cache, bytes)
+							       : APUS_SHM_NO_SLOT;
 
 	return APUS_LIKELY(slot != APUS_SHM_NO_SLOT) ? (int)slot
 						     : acquire_after_poll(w, bytes, now);
@@ -108,52 +110,51 @@ int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes)
 				      ? apus_dp_cache_acquire(&w->dp->cache, payload_bytes)
 				      : APUS_SHM_NO_SLOT;
 
-	return slot != APUS_SHM_NO_SLOT
-		       ? (int)slot
-		       : acquire(w, payload_bytes, apus_quick_mono(&w->worker->clock));
+	return slot != APUS_SHM_NO_SLOT ? (int)slot
+					: acquire(w, &w->dp->cache, payload_bytes,
+						  apus_quick_mono(&w->worker->clock));
 }
 
-/* Encodes into a buffer of at least `bytes`. Returns the slot, or an error with nothing held. */
+/* Encodes into a buffer of at least `bytes`. Returns the slot, whose entry has the size of the
+ * payload, or an error with nothing held. */
 static APUS_ALWAYS_INLINE int encode_within(struct apus_writer *w, const void *sample,
-					    uint32_t bytes, struct apus_dp_write *change,
-					    struct apus_mono now)
+					    bool key_only, uint32_t bytes, struct apus_mono now)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
-	const int slot = acquire(w, bytes, now);
-	const struct apus_dp_entry *e;
+	const int slot = acquire(w, cache, bytes, now);
+	struct apus_dp_entry *e;
 	int rc;
 
-	if (slot < 0)
+	if (APUS_UNLIKELY(slot < 0))
 		return slot;
 	e = &cache->entries[slot];
-	rc = apus_type_encode(w->type, sample, w->representation, change->key_only, e->payload,
-			      e->room_bytes < cache->limits.payload_bytes_max
-				      ? e->room_bytes
-				      : cache->limits.payload_bytes_max);
+	rc = apus_wire_encode_checked(w->type, sample, w->representation, key_only, e->payload,
+				      e->room_bytes < cache->limits.payload_bytes_max
+					      ? e->room_bytes
+					      : cache->limits.payload_bytes_max);
 	if (APUS_UNLIKELY(rc < 0)) {
 		apus_dp_cache_abandon(cache, (uint32_t)slot);
 		return rc;
 	}
-	change->payload_bytes = (uint32_t)rc;
+	e->payload_bytes = (uint32_t)rc;
 	return slot;
 }
 
 /* Corrects a wrong guess of the size. `slot` is the result of the first attempt. */
-static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample, int slot,
-				      struct apus_dp_write *change, struct apus_mono now)
+static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample, bool key_only,
+				      int slot, struct apus_mono now)
 {
 	struct apus_dp_cache *cache = &w->dp->cache;
 	const uint32_t max = cache->limits.payload_bytes_max;
-	uint32_t smaller;
+	uint32_t smaller, bytes;
 
 	if (slot < 0 && slot != APUS_EENCODING && !cache->pool.fixed_bytes) {
 		const uint64_t bound = apus_wire_payload_bound(w->type, sample);
 
 		/* The bound is at most about ten times the size. */
-		slot = bound / 16 > max
-			       ? APUS_ELIMIT
-			       : encode_within(w, sample, bound < max ? (uint32_t)bound : max,
-					       change, now);
+		slot = bound / 16 > max ? APUS_ELIMIT
+					: encode_within(w, sample, key_only,
+							bound < max ? (uint32_t)bound : max, now);
 	}
 	if (slot == APUS_ELIMIT)
 		return fail_too_large(w);
@@ -162,14 +163,17 @@ static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample,
 			slot,
 			"writer \"%s\": a string, sequence or bitmask of the sample exceeds its bound or is malformed",
 			w->topic);
-	if (slot < 0 || cache->entries[slot].room_bytes / 4 <= change->payload_bytes)
+	if (slot < 0)
+		return slot;
+	bytes = cache->entries[slot].payload_bytes;
+	if (cache->entries[slot].room_bytes / 4 <= bytes)
 		return slot;
 	/* A small sample must not keep a large buffer in the history. */
-	smaller = apus_dp_cache_keep(cache, cache->entries[slot].payload, change->payload_bytes,
-				     true);
+	smaller = apus_dp_cache_keep(cache, cache->entries[slot].payload, bytes, true);
 	if (smaller == APUS_SHM_NO_SLOT)
 		return slot;
 	apus_dp_cache_abandon(cache, (uint32_t)slot);
+	cache->entries[smaller].payload_bytes = bytes;
 	return (int)smaller;
 }
 
@@ -178,33 +182,50 @@ static APUS_ALWAYS_INLINE int encode(struct apus_writer *w, const void *sample,
 				     struct apus_dp_write *change, struct apus_mono now)
 {
 	const struct apus_dp_cache *cache = &w->dp->cache;
-	int slot = encode_within(w, sample, w->last_bytes ? w->last_bytes : 1, change, now);
+	int slot =
+		encode_within(w, sample, change->key_only, w->last_bytes ? w->last_bytes : 1, now);
 
-	if (APUS_UNLIKELY(slot < 0 ||
-			  (cache->entries[slot].room_bytes > cache->keep_bytes &&
-			   cache->entries[slot].room_bytes / 4 > change->payload_bytes)))
-		slot = encode_again(w, sample, slot, change, now);
-	if (slot >= 0 && !change->key_only)
+	if (APUS_UNLIKELY(slot < 0 || (cache->entries[slot].room_bytes > cache->keep_bytes &&
+				       cache->entries[slot].room_bytes / 4 >
+					       cache->entries[slot].payload_bytes)))
+		slot = encode_again(w, sample, change->key_only, slot, now);
+	if (APUS_UNLIKELY(slot < 0))
+		return slot;
+	change->payload_bytes = cache->entries[slot].payload_bytes;
+	if (!change->key_only)
 		w->last_bytes = change->payload_bytes;
 	return slot;
 }
 
-/* Copies a payload that is not small. If its fragments can be sent from where they lie, only the first
- * one is copied now, and copy_rest() completes the slot if the history keeps it. */
-static APUS_NOINLINE void copy_long(struct apus_writer *w, uint32_t slot,
-				    struct apus_wire_parts parts)
+/* Copies a payload of any size into a slot, and returns the slot or an error. `body` NULL: it follows
+ * its header. If the fragments can be sent from where they lie, only the first one is copied now, and
+ * copy_rest() completes the slot if the history keeps it. */
+static APUS_NOINLINE int copy(struct apus_writer *w, const uint8_t *body, const uint8_t *header,
+			      uint32_t bytes, struct apus_mono now)
 {
 	struct apus_dp_writer *dp = w->dp;
-	uint8_t *payload = dp->cache.entries[slot].payload;
+	struct apus_wire_parts parts;
+	uint8_t *payload;
+	int slot;
 
-	if (parts.bytes % 4 == 0 && apus_dp_writer_takes_outside(dp, parts.bytes)) {
+	if (bytes > dp->cache.limits.payload_bytes_max)
+		return fail_too_large(w);
+	slot = acquire(w, &dp->cache, bytes ? bytes : 1, now);
+	if (slot < 0 || bytes == 0)
+		return slot;
+	payload = dp->cache.entries[slot].payload;
+	parts = apus_wire_parts_of(header, bytes);
+	if (body)
+		parts.body = body;
+	if (bytes % 4 == 0 && apus_dp_writer_takes_outside(dp, bytes)) {
 		dp->outside = parts.body;
-		dp->outside_slot = slot;
+		dp->outside_slot = (uint32_t)slot;
 		parts.bytes = w->worker->config.fragment_bytes;
 	}
 	apus_wire_join(payload, parts);
 	/* A datagram carries whole words, so the padding leaves the process too. */
 	memset(payload + parts.bytes, 0, -parts.bytes & 3);
+	return slot;
 }
 
 static APUS_NOINLINE void copy_rest(struct apus_writer *w)
@@ -220,30 +241,34 @@ static APUS_NOINLINE void copy_rest(struct apus_writer *w)
 }
 
 /* Puts the payload of a change into a slot. Returns the slot, or an error. */
-static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, const struct source *src,
-				   struct apus_dp_write *change, struct apus_mono now)
+static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *cache,
+				   const struct source *src, struct apus_dp_write *change,
+				   struct apus_mono now)
 {
-	struct apus_dp_cache *cache = &w->dp->cache;
 	const uint32_t bytes = src->sample ? w->fixed.payload_bytes : src->payload_bytes;
 	int slot;
 
-	if (src->is_loan)
-		return apus_dp_loan_finish(w, src->sample, &change->payload_bytes);
+	if (src->is_loan) {
+		uint32_t loan_bytes = 0;
+
+		slot = apus_dp_loan_finish(w, src->sample, &loan_bytes);
+		change->payload_bytes = loan_bytes;
+		return slot;
+	}
 	if (src->sample && (bytes == 0 || change->key_only))
 		return encode(w, src->sample, change, now);
-	if (APUS_UNLIKELY(bytes > cache->limits.payload_bytes_max))
-		return fail_too_large(w);
-	slot = acquire(w, src->sample || bytes ? bytes : 1, now);
 	change->payload_bytes = bytes;
-	if (slot < 0 || bytes == 0)
-		return slot;
-	if (!src->sample)
-		copy_long(w, (uint32_t)slot, apus_wire_parts_of(src->payload, bytes));
-	else if (APUS_LIKELY(bytes <= APUS_SHM_INLINE_MAX))
-		apus_wire_join(cache->entries[slot].payload,
-			       apus_wire_fixed_parts(&w->fixed, src->sample));
-	else
-		copy_long(w, (uint32_t)slot, apus_wire_fixed_parts(&w->fixed, src->sample));
+	if (!src->sample ||
+	    APUS_UNLIKELY(bytes > APUS_SHM_INLINE_MAX || bytes > cache->limits.payload_bytes_max))
+		return src->sample ? copy(w, src->sample, w->fixed.header, bytes, now)
+				   : copy(w, NULL, src->payload, bytes, now);
+	slot = acquire(w, cache, bytes, now);
+	if (APUS_LIKELY(slot >= 0)) {
+		struct apus_wire_parts parts = apus_wire_fixed_parts(&w->fixed, src->sample);
+
+		parts.bytes = bytes;
+		apus_wire_join(cache->entries[(uint32_t)slot].payload, parts);
+	}
 	return slot;
 }
 
@@ -288,31 +313,46 @@ static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *lo
 	return rc == APUS_ENOMEM ? fail_budget(w) : rc;
 }
 
-/* One attempt at any write, under the worker lock. */
-static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, const struct source *src,
-					struct apus_dp_write *change, struct apus_mono now)
+/* A large sample fills a reader's window, and acknowledgements let the rest go. An application that
+ * writes several between two polls of a driven worker would leave the path idle. */
+static APUS_NOINLINE void poll_for_answers(struct apus_writer *w)
 {
-	const void *loan = src->is_loan ? src->sample : NULL;
-	const int slot = fill(w, src, change, now);
+	if (!w->worker->spawned && w->dp->network_count && w->dp->min_acked < w->dp->sent)
+		apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
+}
+
+/* One attempt at any write, under the worker lock. The arguments are values, so that they can stay
+ * in registers. */
+static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_writer *dp,
+					const struct source src, struct apus_dp_write change,
+					struct apus_mono now)
+{
+	const void *loan = src.is_loan ? src.sample : NULL;
+	const int slot = fill(w, &dp->cache, &src, &change, now);
 	uint8_t key[KEY_BYTES_MAX];
 	int rc;
 
 	if (APUS_UNLIKELY(slot < 0))
 		return slot;
-	if (w->plan->max_bytes && !src->has_key) {
-		rc = find_key(w, src, (uint32_t)slot, change, key);
+	if (w->plan->max_bytes && !src.has_key) {
+		rc = find_key(w, &src, (uint32_t)slot, &change, key);
 		if (APUS_UNLIKELY(rc < 0))
 			return refuse(w, (uint32_t)slot, loan, rc, true);
-		change->key = key;
-		change->key_bytes = (uint32_t)rc;
-		change->plan = w->plan;
+		change.key = key;
+		change.key_bytes = (uint32_t)rc;
+		change.plan = w->plan;
 	}
-	rc = apus_dp_writer_write_inline(w->dp, (uint32_t)slot, change, now);
+	rc = apus_dp_writer_write_inline(dp, (uint32_t)slot, &change, now);
 	if (APUS_UNLIKELY(rc != 0))
 		return refuse(w, (uint32_t)slot, loan, rc, false);
-	if (APUS_UNLIKELY(w->dp->outside))
+	if (APUS_UNLIKELY(dp->outside))
 		copy_rest(w);
-	w->loan_count -= src->is_loan;
+	if (src.is_loan)
+		w->loan_count--;
+	if (src.seq_out)
+		*src.seq_out = dp->last;
+	if (APUS_UNLIKELY(change.payload_bytes >= LARGE_BYTES) && !change.more)
+		poll_for_answers(w);
 	return 0;
 }
 
@@ -366,57 +406,44 @@ static int await_room(struct apus_writer *w, struct wait *wait)
 
 /* Repeats an attempt that found no room. Under the worker lock, which it releases while it waits. */
 static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
-				       struct apus_dp_write *change, struct wait *wait)
+				       struct apus_dp_write change, struct wait *wait)
 {
 	int rc;
 
-	change->is_retry = true;
+	change.is_retry = true;
 	do {
-		if (change->more)
+		if (change.more)
 			apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));
 		rc = await_room(w, wait);
 		if (rc == 0)
-			rc = try_write(w, &src, change, apus_quick_mono(&w->worker->clock));
+			rc = try_write(w, w->dp, src, change, apus_quick_mono(&w->worker->clock));
 	} while (rc == APUS_EAGAIN);
-	change->is_retry = false;
 	return rc;
 }
 
 /* The source time of a sample that is given none, and the monotonic time from the same reading of the
  * clock. The samples of a fast batch share one reading. */
-static APUS_ALWAYS_INLINE struct apus_wall read_clock(struct apus_writer *w,
-						      struct apus_mono *now_out)
+static APUS_ALWAYS_INLINE struct apus_wall
+read_clock(struct apus_writer *w, const struct apus_dp_writer *dp, struct apus_mono *now_out)
 {
-	const struct apus_dp_writer *dp = w->dp;
 	struct apus_quick_clock *clock = &w->worker->clock;
-	const bool batches = APUS_UNLIKELY(dp->config.batch_bytes) &&
-			     dp->config.batch_delay_ns != APUS_INFINITE_NS;
-	struct apus_wall wall;
 
-	if (batches && dp->sent != dp->last && !dp->has_status &&
-	    apus_dp_batch_time_serves(w->batch_time, w->worker->wheel.tick)) {
+	if (APUS_LIKELY(!dp->config.batch_bytes) || dp->config.batch_delay_ns == APUS_INFINITE_NS)
+		return apus_quick_both(clock, now_out);
+	if (dp->sent != dp->last && !dp->has_status &&
+	    apus_dp_batch_time_serves(w->batch_time, w->worker->wheel.tick))
 		*now_out = clock->told;
-		return w->batch_time->time;
-	}
-	*now_out = apus_quick_mono(clock);
-	wall.ns = clock->wall.ns + (now_out->ns - clock->mono.ns);
-	if (batches)
-		apus_dp_batch_time_set(w->batch_time, wall, w->worker->wheel.tick);
-	return wall;
+	else
+		apus_dp_batch_time_set(w->batch_time, apus_quick_both(clock, now_out),
+				       w->worker->wheel.tick);
+	return w->batch_time->time;
 }
 
-/* A large sample fills a reader's window, and acknowledgements let the rest go. An application that
- * writes several between two polls of a driven worker would leave the path idle. */
-static APUS_NOINLINE void poll_for_answers(struct apus_writer *w)
-{
-	if (!w->worker->spawned && w->dp->network_count && w->dp->min_acked < w->dp->sent)
-		apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
-}
-
-/* All calls that write one change. change->source is INT64_MIN for the present time. */
+/* All calls that write one change. change.source is INT64_MIN for the present time. */
 static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source src,
-					   struct apus_dp_write *change)
+					   struct apus_dp_write change)
 {
+	struct apus_dp_writer *dp = w->dp;
 	struct apus_mono now;
 	struct apus_wall wall;
 	const uint8_t *cell;
@@ -427,20 +454,18 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 	apus_dp_before_write(w);
 	/* A reader polls the next cell. Its lines come back while the lock is taken and the clock is read.
 	 * Relaxed: the address is only prefetched. */
-	cell = atomic_load_explicit(&w->dp->next_cell, memory_order_relaxed);
-	if (cell)
-		apus_prefetch_owned(cell, 2 * (size_t)APUS_LINE_BYTES);
+	cell = atomic_load_explicit(&dp->next_cell, memory_order_relaxed);
+	if (APUS_LIKELY(cell)) {
+		apus_prefetch_owned(cell, 1);
+		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
+	}
 	apus_dp_writer_turn(w);
-	wall = read_clock(w, &now);
-	if (change->source.ns == INT64_MIN)
-		change->source = wall;
-	rc = try_write(w, &src, change, now);
+	wall = read_clock(w, dp, &now);
+	if (change.source.ns == INT64_MIN)
+		change.source = wall;
+	rc = try_write(w, dp, src, change, now);
 	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
 		rc = write_or_wait(w, src, change, &(struct wait){0});
-	if (src.seq_out)
-		*src.seq_out = w->dp->last;
-	if (APUS_UNLIKELY(change->payload_bytes >= LARGE_BYTES) && rc == 0)
-		poll_for_answers(w);
 	apus_dp_worker_end_turn(w->worker);
 	return rc;
 }
@@ -454,16 +479,18 @@ static APUS_COLD int fail_no_sample(const struct apus_writer *w)
 /* The most frequent call has a copy of write_change() of its own, in which constants fold away. */
 int apus_write(struct apus_writer *writer, const void *sample)
 {
-	if (!writer || !sample)
+	if (APUS_UNLIKELY(!writer))
+		return apus_dp_fail_no_writer();
+	if (APUS_UNLIKELY(!sample))
 		return fail_no_sample(writer);
 	return write_change(writer, (struct source){.sample = sample},
-			    &(struct apus_dp_write){.source = {INT64_MIN}});
+			    (struct apus_dp_write){.source = {INT64_MIN}});
 }
 
 static APUS_NOINLINE int write_any(struct apus_writer *w, struct source src,
-				   struct apus_dp_write *change)
+				   const struct apus_dp_write *change)
 {
-	return write_change(w, src, change);
+	return write_change(w, src, *change);
 }
 
 int apus_write_loaned(struct apus_writer *writer, void *sample)
@@ -595,10 +622,10 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 		for (; rc == 0 && done < end; done += rc == 0) {
 			src.sample =
 				(const uint8_t *)samples + (size_t)done * writer->type->size_bytes;
-			rc = try_write(writer, &src, &change, now);
+			rc = try_write(writer, writer->dp, src, change, now);
 			if (APUS_LIKELY(rc != APUS_EAGAIN))
 				continue;
-			rc = write_or_wait(writer, src, &change, &wait);
+			rc = write_or_wait(writer, src, change, &wait);
 			now = apus_quick_mono(&writer->worker->clock);
 		}
 		apus_dp_writer_many_done(writer->dp, now);

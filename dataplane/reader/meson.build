@@ -3,6 +3,7 @@ dataplane_sources += files(
   'access.c',
   'ack.c',
   'adopt.c',
+  'cell.c',
   'departure.c',
   'frag.c',
   'group.c',

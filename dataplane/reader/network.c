@@ -145,9 +145,12 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 	};
 	if (!data->qos.list)
 		return;
-	*marks = (struct apus_dp_marks){0};
-	apus_dp_marks_read(&data->qos, marks);
-	a->marks = marks;
+	if (APUS_UNLIKELY(data->qos.coherent_seq | data->qos.group_coherent_seq |
+			  data->qos.group_seq | data->qos.has_related)) {
+		*marks = (struct apus_dp_marks){0};
+		apus_dp_marks_read(&data->qos, marks);
+		a->marks = marks;
+	}
 	a->change = data->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
 	a->key_hash = data->qos.has_key_hash ? data->qos.key_hash : NULL;
 	if (a->has_data)

@@ -364,10 +364,6 @@ void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_i
 
 /** Admits a burst from each ring that has something. */
 void apus_dp_reader_fetch(struct apus_dp_reader *reader);
-/** The same for a take of anything from an empty history. Returns how many samples it has
- *  delivered directly; with 0 the caller takes from the history. */
-uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
-				   uint32_t max);
 /** Takes or reads from the history. Returns the number of samples, or APUS_ELIMIT. */
 int apus_dp_reader_access(struct apus_dp_reader *reader, const struct apus_select *select,
 			  bool take, struct apus_mono now, struct apus_sample *samples_out,

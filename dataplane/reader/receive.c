@@ -206,6 +206,9 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	struct apus_dp_admission out;
 	uint32_t steps;
 
+	a->match_slot = s->slot;
+	a->reliable = s->reliable;
+	a->may_bypass = batch->direct != NULL;
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
 		return count(r, APUS_DP_REJECTED_FILTER);
 	if (a->payload_bytes > r->config.payload_bytes_max) {
@@ -221,7 +224,7 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 		a->lost = has_lost(s, a);
 	}
 	if (a->has_data) {
-		if ((result = apus_dp_reader_prepare(s, a, steps, key)))
+		if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
 			return result;
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
 		return count(r, end_set(s, a, batch));
@@ -235,7 +238,7 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
 		note_admitted(s, a, batch->now);
 	apus_dp_reader_note_flips(r);
-	return apus_dp_reader_conclude(s, a, result, &out, batch);
+	return apus_dp_reader_conclude(r, s, a, result, &out, batch);
 }
 
 /* ---- writers of the same worker ------------------------------------------------------------- */

@@ -47,7 +47,7 @@ static APUS_ALWAYS_INLINE void apus_dp_batch_begin(struct apus_dp_reader *r, str
 static APUS_ALWAYS_INLINE void apus_dp_batch_end(struct apus_dp_reader *r,
 						 const struct apus_dp_batch *batch)
 {
-	if (batch->news) {
+	if (APUS_LIKELY(batch->news)) {
 		apus_counter_add(&r->counters.delivered, batch->news);
 		r->news += batch->news;
 		if (APUS_UNLIKELY(r->watched.mask || r->event_interest)) {
@@ -61,12 +61,18 @@ static APUS_ALWAYS_INLINE void apus_dp_batch_end(struct apus_dp_reader *r,
 		apus_dp_reader_note_flips(r);
 }
 
+/** False if samples must pass through the history. A group orders samples across readers, and a
+ *  refused sample may be due before any other. */
+static inline bool apus_dp_reader_delivers_directly(const struct apus_dp_reader *r)
+{
+	return APUS_LIKELY(!r->config.subscriber) && APUS_LIKELY(!r->any_refused);
+}
+
 /** Begins a take that may get up to `max` samples directly. */
 static inline struct apus_dp_taker apus_dp_taker_begin(const struct apus_dp_reader *r,
 						       struct apus_sample *samples, uint32_t max)
 {
-	/* A group orders samples across readers. A refused sample may be due before any other. */
-	return (struct apus_dp_taker){samples, 0, r->config.subscriber || r->any_refused ? 0 : max};
+	return (struct apus_dp_taker){samples, 0, apus_dp_reader_delivers_directly(r) ? max : 0};
 }
 
 /** Where the next sample may be delivered, or NULL. Unless the reader is a plain queue, that sample
@@ -96,12 +102,12 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 }
 
 /* Lends a sample that has bypassed the history, as a take from the history would describe it. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(const struct apus_dp_reader_state *s,
+static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r,
+							const struct apus_dp_reader_state *s,
 							const struct apus_dp_arrival *a,
 							struct apus_dp_instance *i,
 							struct apus_dp_batch *batch)
 {
-	struct apus_dp_reader *r = s->reader;
 	struct apus_sample *out = batch->direct;
 
 	out->info = (struct apus_sample_info){
@@ -127,11 +133,10 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(const struct apus_dp_rea
 
 /* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
 static APUS_ALWAYS_INLINE enum apus_dp_admit_result
-apus_dp_reader_prepare(struct apus_dp_reader_state *s, struct apus_dp_arrival *a, uint32_t steps,
+apus_dp_reader_prepare(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+		       struct apus_dp_arrival *a, uint32_t steps,
 		       uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
-	struct apus_dp_reader *r = s->reader;
-
 	a->key = key;
 	if (steps & APUS_DP_STEP_FILTER) {
 		a->filter_word = apus_dp_inbox_filter(&r->inbox, a);
@@ -161,20 +166,56 @@ apus_dp_reader_prepare(struct apus_dp_reader_state *s, struct apus_dp_arrival *a
 
 /* Delivery and bookkeeping after admission. */
 static APUS_ALWAYS_INLINE enum apus_dp_admit_result
-apus_dp_reader_conclude(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			enum apus_dp_admit_result result, const struct apus_dp_admission *out,
-			struct apus_dp_batch *batch)
+apus_dp_reader_conclude(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+			struct apus_dp_arrival *a, enum apus_dp_admit_result result,
+			const struct apus_dp_admission *out, struct apus_dp_batch *batch)
 {
-	if (out->direct)
-		apus_dp_reader_hand_over(s, a, out->direct, batch);
-	else if (APUS_UNLIKELY(out->refusal || result == APUS_DP_MALFORMED ||
-			       s->reader->watched.mask & APUS_STATUS_SAMPLE_LOST))
-		apus_dp_reader_note_trouble(s, a->seq, result, out->refusal, out->instance);
-	if (out->direct || out->keeps_slot)
+	if (out->direct) {
+		apus_dp_reader_hand_over(r, s, a, out->direct, batch);
 		a->slot_ref = APUS_DP_NONE;
-	batch->news += out->direct || out->available;
-	apus_counter_add(&s->reader->counters.results[result], 1);
+		batch->news++;
+		apus_counter_add(&r->counters.results[APUS_DP_STORED], 1);
+		return APUS_DP_STORED;
+	}
+	if (APUS_UNLIKELY(out->refusal || result == APUS_DP_MALFORMED ||
+			  r->watched.mask & APUS_STATUS_SAMPLE_LOST))
+		apus_dp_reader_note_trouble(s, a->seq, result, out->refusal, out->instance);
+	if (out->keeps_slot)
+		a->slot_ref = APUS_DP_NONE;
+	batch->news += out->available;
+	apus_counter_add(&r->counters.results[result], 1);
 	return result;
+}
+
+/** The plan for a sample with data of this size. It has one of APUS_DP_STEPS_RARE if the sample needs
+ *  apus_dp_reader_receive_any(). */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_steps(const struct apus_dp_reader *r,
+							const struct apus_dp_reader_state *s,
+							size_t payload_bytes)
+{
+	if (APUS_UNLIKELY(r->config.sink || payload_bytes > r->config.payload_bytes_max))
+		return APUS_DP_STEP_SINK;
+	return r->inbox.peers.peers[s->slot].steps;
+}
+
+/** apus_dp_reader_receive() for a sample with data whose plan has no rare step. */
+static APUS_ALWAYS_INLINE enum apus_dp_admit_result
+apus_dp_reader_receive_data(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+			    struct apus_dp_arrival *a, uint32_t steps, struct apus_dp_batch *batch)
+{
+	struct apus_dp_admission out = {0};
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	enum apus_dp_admit_result result;
+
+	steps &= ~APUS_DP_STEPS_RARE; /* lets the compiler drop those steps */
+	a->match_slot = s->slot;
+	a->reliable = s->reliable;
+	a->may_bypass = batch->direct != NULL;
+	if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
+		return result;
+	result = apus_dp_admit_data(&r->inbox, a, steps, batch->now, &out);
+	r->inbox.counters.results[result]++;
+	return apus_dp_reader_conclude(r, s, a, result, &out, batch);
 }
 
 /**
@@ -188,33 +229,21 @@ apus_dp_reader_receive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a
 		       struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
-	uint32_t steps = APUS_UNLIKELY(r->config.sink) ? APUS_DP_STEP_SINK
-						       : r->inbox.peers.peers[s->slot].steps;
-	struct apus_dp_admission out = {0};
-	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	const uint32_t steps = apus_dp_reader_steps(r, s, a->payload_bytes);
 	enum apus_dp_admit_result result;
+	struct apus_dp_arrival any;
+	struct apus_dp_batch same;
 
-	a->match_slot = s->slot;
-	a->reliable = s->reliable;
-	a->may_bypass = batch->direct != NULL;
-	if (APUS_UNLIKELY(steps & APUS_DP_STEPS_RARE || !a->has_data || a->change ||
-			  a->payload_bytes > r->config.payload_bytes_max)) {
-		/* Copies, so that the originals can stay in registers. */
-		struct apus_dp_arrival any = *a;
-		struct apus_dp_batch same = *batch;
-
-		result = apus_dp_reader_receive_any(s, &any, &same);
-		a->slot_ref = any.slot_ref;
-		batch->direct = same.direct;
-		batch->news = same.news;
-		return result;
-	}
-	steps &= ~APUS_DP_STEPS_RARE; /* lets the compiler drop those steps */
-	if ((result = apus_dp_reader_prepare(s, a, steps, key)))
-		return result;
-	result = apus_dp_admit_data(&r->inbox, a, steps, batch->now, &out);
-	r->inbox.counters.results[result]++;
-	return apus_dp_reader_conclude(s, a, result, &out, batch);
+	if (APUS_LIKELY(!(steps & APUS_DP_STEPS_RARE) && a->has_data && !a->change))
+		return apus_dp_reader_receive_data(r, s, a, steps, batch);
+	/* Copies, so that the originals can stay in registers. */
+	any = *a;
+	same = *batch;
+	result = apus_dp_reader_receive_any(s, &any, &same);
+	a->slot_ref = any.slot_ref;
+	batch->direct = same.direct;
+	batch->news = same.news;
+	return result;
 }
 
 #endif

@@ -192,7 +192,7 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 	/* The caller has caught up, so a lease that is marked alive has not expired. */
 	if (APUS_UNLIKELY(!peer->lease.alive))
 		apus_dp_peer_assert(&inbox->peers, peer, now);
-	else if (apus_mono_before(peer->lease.since, now))
+	else if (APUS_LIKELY(apus_mono_before(peer->lease.since, now)))
 		peer->lease.since = now;
 	if (steps & APUS_DP_STEP_RATE)
 		apus_dp_late_restart(inbox, i, now);
@@ -213,7 +213,8 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	struct apus_dp_history *h = &inbox->history;
 	struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
 	struct apus_mono expires_at = {INT64_MAX};
-	enum apus_dp_admit_result result = APUS_DP_STORED;
+	enum apus_dp_admit_result result;
+	enum apus_dp_refusal why;
 	struct apus_dp_instance *i;
 	bool is_active;
 
@@ -227,7 +228,7 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	if (steps & APUS_DP_STEP_KEY)
 		i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
 	else
-		i = h->instances.count ? h->instances.items : NULL;
+		i = APUS_LIKELY(h->instances.count) ? h->instances.items : NULL;
 	if (APUS_UNLIKELY(!i))
 		apus_dp_instances_reserve(&h->instances, a->key_bytes);
 	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {
@@ -253,24 +254,22 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))
 			return apus_dp_sets_withhold(inbox, a, i, &record, out);
 	}
-	is_active = i && i->writers & peer->bit && i->state == APUS_STATE_ALIVE;
+	is_active = APUS_LIKELY(i && i->writers & peer->bit && i->state == APUS_STATE_ALIVE);
 	/* Stored and taken at once, such a sample would change nothing in the history. */
-	if (a->may_bypass && is_active && !i->view_new && h->first == APUS_DP_NONE &&
+	if (a->may_bypass && APUS_LIKELY(is_active && !i->view_new && h->first == APUS_DP_NONE) &&
 	    !(steps & APUS_DP_STEP_ORDER)) {
+		apus_dp_admit_activity(inbox, peer, i, steps, now);
 		out->direct = i;
-	} else {
-		enum apus_dp_refusal why = apus_dp_history_room(h, i, a->key_bytes);
-
-		if (APUS_UNLIKELY(why || a->slot_ref == APUS_DP_NONE ||
-				  !apus_dp_history_reserve(h))) {
-			out->instance = i ? apus_dp_history_handle(i) : APUS_INSTANCE_NONE;
-			return apus_dp_inbox_refuse(inbox, a, why ? why : APUS_DP_REFUSED_SLOTS,
-						    out);
-		}
-		if (APUS_UNLIKELY(!i))
-			i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
-		result = apus_dp_admit_store(inbox, a, i, is_active, steps, now, expires_at, out);
+		return APUS_DP_STORED;
 	}
+	why = apus_dp_history_room(h, i, a->key_bytes);
+	if (APUS_UNLIKELY(why || a->slot_ref == APUS_DP_NONE || !apus_dp_history_reserve(h))) {
+		out->instance = i ? apus_dp_history_handle(i) : APUS_INSTANCE_NONE;
+		return apus_dp_inbox_refuse(inbox, a, why ? why : APUS_DP_REFUSED_SLOTS, out);
+	}
+	if (APUS_UNLIKELY(!i))
+		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+	result = apus_dp_admit_store(inbox, a, i, is_active, steps, now, expires_at, out);
 	apus_dp_admit_activity(inbox, peer, i, steps, now);
 	return result;
 }

@@ -219,20 +219,19 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 	worker->pulses[tail % APUS_DP_PULSES] = *pulse;
 	/* Release: P1, pairs with P2. */
 	atomic_store_explicit(&worker->pulse_tail, tail + 1, memory_order_release);
+	/* S2: seq_cst, pairs with T3. The next holder of the lock catches up. */
+	atomic_fetch_add(&worker->config.epoch->current, 1);
 	if (apus_dp_worker_try_turn(worker))
 		apus_dp_worker_end_turn(worker);
 }
 
 /* --- the turn ------------------------------------------------------------------------------------ */
 
-APUS_NOINLINE void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
+void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
-	/* Relaxed: only the holder of the lock writes it. */
-	if (epoch != atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed)) {
-		/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
-		atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
-		adopt_news(worker, apus_mono_now());
-	}
+	/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
+	atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
+	adopt_news(worker, apus_mono_now());
 	drain_pulses(worker); /* before anything judges a lease */
 }
 

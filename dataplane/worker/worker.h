@@ -34,7 +34,7 @@ int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, 
 void apus_dp_worker_stop(struct apus_dp_worker *worker);
 
 /** The rare halves of the calls below, which every sample pays for several times. */
-void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
+APUS_COLD void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
 void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
 
 /** Applies what control has published since the lock was last held. */
@@ -43,11 +43,8 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *
 	/* T3 for all ports at once: seq_cst, pairs with S2. */
 	uint64_t epoch = atomic_load(&worker->config.epoch->current);
 
-	/* Relaxed: only lock holders write the recorded epoch and the head. P2 acquires the pulses. */
-	if (APUS_UNLIKELY(epoch !=
-				  atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed) ||
-			  atomic_load_explicit(&worker->pulse_tail, memory_order_relaxed) !=
-				  atomic_load_explicit(&worker->pulse_head, memory_order_relaxed)))
+	/* Relaxed: only lock holders write the recorded epoch. */
+	if (APUS_UNLIKELY(epoch != atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed)))
 		apus_dp_worker_catch_up(worker, epoch);
 }
 
@@ -78,10 +75,13 @@ static inline void apus_dp_worker_release_turn(struct apus_dp_worker *worker)
  *  than it meant to sleep. */
 static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *worker)
 {
-	/* Seq_cst: W2, pairs with W1 (sleep.c). */
-	if (APUS_UNLIKELY(atomic_load(&worker->sleep_until_ns) ||
-			  apus_lock_has_waiters(&worker->turn.lock) || worker->ack_list ||
-			  worker->out.open || worker->out.count || worker->event_fd >= 0))
+	/* One branch for all. Seq_cst: W2, pairs with W1 (sleep.c). */
+	const uint64_t is_busy = (uint64_t)atomic_load(&worker->sleep_until_ns) |
+				 (uintptr_t)worker->ack_list |
+				 (apus_lock_waiters(&worker->turn.lock) | worker->out.count |
+				  worker->out.open | (uint32_t)~worker->event_fd);
+
+	if (APUS_UNLIKELY(is_busy))
 		apus_dp_worker_end_busy_turn(worker);
 	else
 		apus_dp_worker_release_turn(worker);

@@ -10,6 +10,7 @@
  */
 #include "dataplane/filter/index.h"
 #include "dataplane/writer/internal.h"
+#include "wire/bytes.h"
 
 #include <string.h>
 
@@ -125,15 +126,11 @@ static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t i
 	return false;
 }
 
-static void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
+static APUS_NOINLINE void note_one_of_many(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
 {
 	struct apus_dp_writer_verdict *v = &w->filtering.verdicts[slot];
 	uint64_t *many = many_of(w, slot);
 
-	if (v->count < APUS_DP_VERDICT_FEW) {
-		v->state[v->count++] = idx;
-		return;
-	}
 	if (v->count == APUS_DP_VERDICT_FEW) {
 		memset(many, 0, w->filtering.words * sizeof(*many));
 		for (uint32_t i = 0; i < APUS_DP_VERDICT_FEW; i++)
@@ -141,6 +138,16 @@ static void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
 	}
 	v->count++;
 	many[idx / 64] |= UINT64_C(1) << idx % 64;
+}
+
+static inline void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
+{
+	struct apus_dp_writer_verdict *v = &w->filtering.verdicts[slot];
+
+	if (APUS_LIKELY(v->count < APUS_DP_VERDICT_FEW))
+		v->state[v->count++] = idx;
+	else
+		note_one_of_many(w, slot, idx);
 }
 
 bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, uint32_t state_idx)
@@ -155,26 +162,6 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 		return e->evaluated && e->seq < s->filtered_to && !has_passed(w, slot, state_idx);
 	return s->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
 	       apus_dp_predicate_eval(s->predicate, e->payload, e->payload_bytes) == APUS_DP_REJECT;
-}
-
-/* Writes the ids of the filters that a sample passes. A filter that cannot be evaluated passes. */
-static uint32_t evaluate(const struct apus_dp_filter_index *index, struct apus_dp_entry *e,
-			 uint32_t *passed)
-{
-	uint32_t count = 0;
-
-	if (index->filter_count > FEW_FILTERS)
-		return apus_dp_filter_index_match(index, e->payload, e->payload_bytes, passed,
-						  &e->unsure);
-	for (uint32_t id = 0; id < index->filter_count; id++) {
-		enum apus_dp_verdict result =
-			apus_dp_predicate_eval(index->filters[id], e->payload, e->payload_bytes);
-
-		passed[count] = id;
-		count += result != APUS_DP_REJECT;
-		e->unsure |= result == APUS_DP_ERROR;
-	}
-	return count;
 }
 
 /* Returns true if the sample is news for a filtered destination. */
@@ -197,38 +184,77 @@ static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 	       apus_dp_writer_reserve_results(w, NULL, w->cache.budget) == 0;
 }
 
-void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+/* Selects the destinations of a filter that the sample has passed. Returns for how many remote
+ * destinations the sample is news. */
+static APUS_ALWAYS_INLINE uint32_t follow(struct apus_dp_writer *w, uint32_t slot, apus_seq seq,
+					  uint32_t id, apus_seq from)
 {
-	struct apus_dp_writer_filtering *f = &w->filtering;
-	struct apus_dp_entry *e = slot != APUS_SHM_NO_SLOT ? &w->cache.entries[slot] : NULL;
-	uint32_t count, left_out = f->remote_count;
+	const struct apus_dp_writer_filtering *f = &w->filtering;
+	const struct apus_dp_writer_follower *it = f->followers + f->first[id],
+					     *end = f->followers + f->first[id + 1];
+	uint32_t count = 0;
 
-	if (APUS_UNLIKELY(!e || e->kind != APUS_ALIVE || !f->index ||
-			  !has_room_for_result(w, slot))) {
-		for (uint32_t i = 0; i < w->destination_count; i++)
-			(void)pass(w, &w->destinations[i], e ? e->seq : w->last, from);
-		return;
+	for (; it != end; it++) {
+		const bool is_news = pass(w, it->destination, seq, from);
+
+		if (it->destination && it->destination->kind >= APUS_DP_TO_LOCAL)
+			continue;
+		note_passed(w, slot, it->state);
+		count += is_news;
 	}
-	f->verdicts[slot].count = 0;
-	e->evaluated = true;
-	count = evaluate(f->index, e, f->passed);
-	for (uint32_t i = 0; i < count; i++)
-		for (uint32_t k = f->first[f->passed[i]]; k < f->first[f->passed[i] + 1]; k++) {
-			struct apus_dp_destination *d = f->followers[k].destination;
-			const bool is_news = pass(w, d, e->seq, from);
-
-			if (d && d->kind >= APUS_DP_TO_LOCAL)
-				continue;
-			note_passed(w, slot, f->followers[k].state);
-			left_out -= is_news;
-		}
-	apus_counter_add(&w->counters.filtered, left_out);
+	return count;
 }
 
-static void put_word(uint8_t *at, uint32_t word)
+static APUS_NOINLINE void select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
-	for (int i = 0; i < 4; i++)
-		at[i] = (uint8_t)(word >> 8 * i);
+	const apus_seq seq = slot != APUS_SHM_NO_SLOT ? w->cache.entries[slot].seq : w->last;
+
+	for (uint32_t i = 0; i < w->destination_count; i++)
+		(void)pass(w, &w->destinations[i], seq, from);
+}
+
+static APUS_NOINLINE uint32_t follow_index(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+{
+	const struct apus_dp_writer_filtering *f = &w->filtering;
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+	const uint32_t passed = apus_dp_filter_index_match(f->index, e->payload, e->payload_bytes,
+							   f->passed, &e->unsure);
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < passed; i++)
+		count += follow(w, slot, e->seq, f->passed[i], from);
+	return count;
+}
+
+/* A filter that cannot be evaluated passes. */
+void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+{
+	const struct apus_dp_writer_filtering *f = &w->filtering;
+	struct apus_dp_entry *e;
+	uint32_t left_out = f->remote_count;
+
+	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT || w->cache.entries[slot].kind != APUS_ALIVE ||
+			  !f->index || !has_room_for_result(w, slot))) {
+		select_all(w, slot, from);
+		return;
+	}
+	e = &w->cache.entries[slot];
+	f->verdicts[slot].count = 0;
+	e->evaluated = true;
+	if (f->index->filter_count > FEW_FILTERS) {
+		left_out -= follow_index(w, slot, from);
+	} else {
+		for (uint32_t id = 0; id < f->index->filter_count; id++) {
+			const enum apus_dp_verdict result = apus_dp_predicate_eval(
+				f->index->filters[id], e->payload, e->payload_bytes);
+
+			if (APUS_UNLIKELY(result == APUS_DP_ERROR))
+				e->unsure = true;
+			if (result != APUS_DP_REJECT)
+				left_out -= follow(w, slot, e->seq, id, from);
+		}
+	}
+	apus_counter_add(&w->counters.filtered, left_out);
 }
 
 /* Signature i is spoken for by bit 31 - i of the one word of results (RTPS 2.5 §9.6.4.1). */
@@ -237,6 +263,7 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 				    uint8_t out[APUS_DP_FILTER_INFO_BYTES])
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const apus_seq seq = e->seq;
 	uint32_t results = 0, n = 0;
 
 	if (!e->evaluated || e->unsure || w->filtered_count == 0)
@@ -244,16 +271,16 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 	for (uint32_t i = 0; i < count && n < APUS_DP_FILTER_INFO_MAX; i++) {
 		const struct apus_dp_writer_state *s = &w->states[states[i]];
 
-		if (!s->filter_info || e->seq < s->filtered_from || e->seq >= s->filtered_to ||
-		    e->seq < s->signed_from)
+		if (!s->filter_info || seq < s->filtered_from || seq >= s->filtered_to ||
+		    seq < s->signed_from)
 			continue;
-		memcpy(out + 12 + 16 * n, s->filter_signature, 16);
 		results |= (uint32_t)has_passed(w, slot, states[i]) << (31 - n);
+		memcpy(out + 12 + (size_t)16 * n, s->filter_signature, 16);
 		n++;
 	}
-	put_word(out, 1);
-	put_word(out + 4, results);
-	put_word(out + 8, n);
+	apus_wire_store_u32le(out, 1);
+	apus_wire_store_u32le(out + 4, results);
+	apus_wire_store_u32le(out + 8, n);
 	return n ? 12 + 16 * n : 0;
 }
 

@@ -30,22 +30,31 @@ static inline void apus_dp_ring_note_next(struct apus_dp_writer *w,
 			      memory_order_relaxed);
 }
 
-/** Copies such a sample into the next cell, which is free. */
-static APUS_ALWAYS_INLINE void apus_dp_ring_put(struct apus_dp_writer *w,
-						struct apus_shm_ring_writer *ring,
-						const struct apus_dp_entry *e, apus_seq before,
-						bool has_passed)
+/** Copies such a sample into the next cell, which is free. `flags` are its kind and
+ *  APUS_DP_SHM_KEY_ONLY. has_passed: the sample has passed the reader's filter. */
+static APUS_ALWAYS_INLINE void apus_dp_ring_put_as(struct apus_dp_writer *w,
+						   struct apus_shm_ring_writer *ring,
+						   const struct apus_dp_entry *e, apus_seq before,
+						   uint64_t flags, bool has_passed)
 {
-	/* The compiler keeps a copy in registers, while any store into the cell might change *ring. */
-	struct apus_shm_ring_writer copy = *ring;
+	apus_shm_word *cell = apus_shm_ring_own_cell(ring, ring->tail);
 	struct apus_shm_desc desc;
 
-	apus_wire_join(apus_shm_ring_room(&copy), apus_wire_parts_of(e->payload, e->payload_bytes));
-	desc = apus_dp_ring_describe(e, before, APUS_DP_SHM_INLINE,
-				     has_passed ? APUS_DP_SHM_PASSED : APUS_DP_SHM_NO_SLOT);
-	apus_shm_ring_seal(&copy, &desc, e->payload_bytes);
-	ring->tail = copy.tail;
-	apus_dp_ring_note_next(w, &copy);
+	apus_wire_join((void *)(cell + APUS_SHM_HEAD_WORDS),
+		       apus_wire_parts_of(e->payload, e->payload_bytes));
+	desc = apus_dp_shm_describe(e->seq, before, flags | APUS_DP_SHM_INLINE,
+				    has_passed ? APUS_DP_SHM_PASSED : APUS_DP_SHM_NO_SLOT,
+				    e->payload_bytes, e->source);
+	/* Relaxed: only an address to prefetch, which may be wrong once in a lap. */
+	atomic_store_explicit(&w->next_cell, cell + ring->cell_words, memory_order_relaxed);
+	apus_shm_ring_seal_cell(ring, cell, &desc, (uint32_t)(desc.word[2] >> 32));
+}
+
+static inline void apus_dp_ring_put(struct apus_dp_writer *w, struct apus_shm_ring_writer *ring,
+				    const struct apus_dp_entry *e, apus_seq before, bool has_passed)
+{
+	apus_dp_ring_put_as(w, ring, e, before, e->kind | e->key_only * APUS_DP_SHM_KEY_ONLY,
+			    has_passed);
 }
 
 /** Wakes a reader that sleeps, after any number of cells. */

@@ -289,10 +289,10 @@ static int64_t count_room(const struct apus_dp_writer *w)
 }
 
 int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-			   struct apus_dp_write change, struct apus_mono now)
+			   const struct apus_dp_write *change, struct apus_mono now)
 {
 	const int idx =
-		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, &change, now);
+		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, change, now);
 
 	apus_dp_writer_pace_flush(w);
 	if (idx < 0) {
@@ -300,14 +300,14 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 		return idx;
 	}
 	if (!has_room(w, (uint32_t)idx) && !make_room(w, (uint32_t)idx, now)) {
-		apus_counter_add(&w->counters.refused_full, !change.is_retry);
+		apus_counter_add(&w->counters.refused_full, !change->is_retry);
 		ask_for_room(w);
 		return APUS_EAGAIN;
 	}
-	if (change.payload_bytes > w->largest_bytes) {
+	if (change->payload_bytes > w->largest_bytes) {
 		const bool had_window = apus_dp_writer_has_window(w);
 
-		w->largest_bytes = change.payload_bytes;
+		w->largest_bytes = change->payload_bytes;
 		if (had_window && !apus_dp_writer_has_window(w))
 			apus_dp_writer_derive(w);
 	}

@@ -12,7 +12,7 @@
 /** Does what a write needs first: adds the instance, makes room in the history, and grants credit for
  *  the next writes. Returns the index of the instance, or the error of the write. */
 int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-			   struct apus_dp_write change, struct apus_mono now);
+			   const struct apus_dp_write *change, struct apus_mono now);
 /** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
 bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
@@ -52,26 +52,27 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, ui
 	apus_dp_cache_add(c, slot);
 }
 
-/** Hands a new sample to the selected local readers and rings. Those without credit fall behind. */
+/** Hands a new sample to the selected local readers and rings. Those without credit fall behind.
+ *  is_data: the change is a whole sample. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w, uint32_t slot,
-							const struct apus_dp_entry *e,
+							const struct apus_dp_entry *e, bool is_data,
 							struct apus_mono now)
 {
 	if (APUS_UNLIKELY(w->broadcast) && apus_dp_writer_broadcast(w, e->seq, slot))
 		apus_counter_add(&w->counters.express, 1);
-	for (struct apus_dp_destination **d = w->selected, **last = d + w->selected_count;
-	     d != last; d++) {
-		struct apus_dp_shm_out *end = (*d)->ring;
+	for (uint32_t i = 0; i < w->selected_count; i++) {
+		const struct apus_dp_destination *d = w->selected[i];
+		struct apus_dp_shm_out *end = d->ring;
 
-		if (APUS_LIKELY(end && !(*d)->state->behind && !end->follows &&
+		if (APUS_LIKELY(end && is_data && !d->state->behind && !end->follows &&
 				apus_dp_ring_fits(e, end->inline_bytes) &&
 				apus_shm_ring_has_room(&end->ring))) {
-			apus_dp_ring_put(w, &end->ring, e, end->before,
-					 e->evaluated && (*d)->filtered && !e->unsure);
+			apus_dp_ring_put_as(w, &end->ring, e, end->before, APUS_ALIVE,
+					    d->filtered && e->evaluated && !e->unsure);
 			end->before = e->seq;
 			apus_counter_add(&w->counters.express, 1);
-		} else if ((*d)->kind != APUS_DP_TO_NETWORK) {
-			apus_dp_writer_offer(w, *d, slot, now);
+		} else if (d->kind != APUS_DP_TO_NETWORK) {
+			apus_dp_writer_offer(w, d, slot, now);
 		}
 	}
 }
@@ -88,11 +89,11 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w,
 	for (uint32_t i = 0; i < w->selected_count; i++) {
 		struct apus_dp_destination *d = w->selected[i];
 
-		if (APUS_UNLIKELY(d->state->behind)) {
+		if (APUS_UNLIKELY(w->behind_count) && d->state->behind) {
 			apus_dp_writer_catch_up(w, d->state, now);
 			w->awaits_acks = false;
 		}
-		if (d->ring && !more)
+		if (APUS_LIKELY(d->ring) && !more)
 			apus_dp_ring_publish(w, d->ring);
 		else if (d->kind == APUS_DP_TO_NETWORK)
 			apus_dp_writer_send(w, d, from, first, now);
@@ -114,18 +115,24 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 {
 	uint32_t idx = apus_dp_cache_find_instance(&w->cache, change->key, change->key_bytes);
 	struct apus_dp_entry *e;
-	apus_seq seq;
 
 	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || w->last >= w->credit_seq ||
 			  change->payload_bytes > w->largest_bytes)) {
-		const int rc = apus_dp_writer_prepare(w, idx, *change, now);
+		/* A copy, field by field, lets the compiler keep the original in registers. */
+		const struct apus_dp_write copy = {.is_retry = change->is_retry,
+						   .payload_bytes = change->payload_bytes,
+						   .key_bytes = change->key_bytes,
+						   .key = change->key,
+						   .key_hash = change->key_hash,
+						   .plan = change->plan};
+		const int rc = apus_dp_writer_prepare(w, idx, &copy, now);
 
 		if (rc < 0)
 			return rc;
 		idx = (uint32_t)rc;
 	}
 	e = &w->cache.entries[slot];
-	e->seq = seq = w->last + 1;
+	e->seq = w->last + 1;
 	e->source = change->source;
 	e->payload_bytes = change->payload_bytes;
 	e->instance_idx = idx;
@@ -142,17 +149,17 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	} else {
 		if (w->has_filters) {
 			w->selected_count = w->open_count;
-			apus_dp_writer_select(w, slot, seq);
+			apus_dp_writer_select(w, slot, e->seq);
 		}
-		apus_dp_writer_hand_over(w, slot, e, now);
-		w->sent = w->last = seq;
+		apus_dp_writer_hand_over(w, slot, e, !change->kind && !change->key_only, now);
+		w->sent = ++w->last;
 		if (w->keeps_all_samples || w->behind_count || change->kind != APUS_ALIVE) {
 			apus_dp_writer_store(w, slot, true);
 		} else {
-			w->unkept = seq;
+			w->unkept = w->last;
 			apus_dp_cache_abandon(&w->cache, slot);
 		}
-		apus_dp_writer_transmit(w, seq, slot, change->more, true, now);
+		apus_dp_writer_transmit(w, w->last, slot, change->more, true, now);
 	}
 	if (w->has_status)
 		apus_dp_writer_wrote(w, idx, change->kind, now);

@@ -52,7 +52,7 @@ static void no_update_is_lost(void **state)
 	assert_int_equal(sum, THREADS * ROUNDS);
 	assert_int_equal(apus_thread_id(), gettid());
 	assert_true(apus_lock_is_free(&lock));
-	assert_false(apus_lock_has_waiters(&lock));
+	assert_false(apus_lock_waiters(&lock));
 }
 
 static void *hold(void *unused)

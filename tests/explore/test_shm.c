@@ -467,16 +467,16 @@ static void test_broken(void **state)
 		enum explore_kind kind;
 		enum explore_order order;
 	} variants[] = {
-		{&pushes_back, "apus_shm_ring_seal", EXPLORE_STORE, EXPLORE_relaxed},
+		{&pushes_back, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_ring_read", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_ring_give", EXPLORE_STORE, EXPLORE_relaxed},
 		{&pushes_back, "refresh_head", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_held_collect", EXPLORE_EXCHANGE, EXPLORE_relaxed},
-		{&displaces, "apus_shm_ring_seal", EXPLORE_STORE, EXPLORE_relaxed},
+		{&displaces, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
 		{&displaces, "apus_shm_ring_read", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&displaces, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
-		{&recalled, "apus_shm_ring_seal", EXPLORE_STORE, EXPLORE_relaxed},
+		{&recalled, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
 		{&bells, "apus_shm_ring_has_more", EXPLORE_LOAD, EXPLORE_acquire},
 		{&bells, "apus_shm_ring_publish", EXPLORE_EXCHANGE, EXPLORE_release},
 		{&bells, "apus_shm_bell_signal", EXPLORE_LOAD, EXPLORE_acquire},

@@ -593,10 +593,11 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 	/* The result is an int and DHEADERs are 32 bits: larger payloads do not exist. */
 	e.end = (out_bytes > INT_MAX ? INT_MAX : out_bytes) - APUS_WIRE_ENCAP_BYTES;
 	ops = e.xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
-	if (ops && may_run && !key_only && !e.swap)
-		rc = apus_wire_program_encode(ops, &e, sample);
-	else
-		rc = encode_value(&e, type, sample, 0);
+	if (ops && may_run && !key_only && !e.swap && !big_endian)
+		return apus_wire_program_encode(ops, sample, e.xcdr2,
+						(uint8_t)apus_wire_encap_of(type, e.xcdr2), out,
+						(uint32_t)e.end + APUS_WIRE_ENCAP_BYTES);
+	rc = encode_value(&e, type, sample, 0);
 	if (rc)
 		return rc;
 	body = e.pos;

@@ -83,7 +83,7 @@ static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_par
 	uint8_t *to = out + APUS_WIRE_ENCAP_BYTES;
 
 	/* From the end: in a ring the first line is polled, and is then written in one go. */
-	if (bytes - 33 < 32) { /* 33 to 64, most often; the parts may overlap */
+	if (APUS_LIKELY(bytes - 33 < 32)) { /* 33 to 64, most often; the parts may overlap */
 		apus_wire_copy16(to + bytes - 16, from + bytes - 16);
 		apus_wire_copy16(to + bytes - 32, from + bytes - 32);
 		apus_wire_copy16(to + 16, from + 16);

@@ -21,14 +21,30 @@ bool apus_wire_program_is_of(const struct apus_op *ops, const struct apus_type *
 			     int representation);
 
 /**
- * Runs a program of a type that was checked: writes the body of `sample` from e->pos on. Returns 0
- * or what apus_type_encode() returns. `e` is in native order, not key-only, at the body's start.
+ * Runs a program of a type that was checked: writes the payload of a whole sample in native order.
+ * `room_bytes` is from APUS_WIRE_ENCAP_BYTES to INT_MAX. Returns what apus_type_encode() returns.
  */
-int apus_wire_program_encode(const struct apus_op *ops, struct apus_wire_encoder *e,
-			     const void *sample);
+int apus_wire_program_encode(const struct apus_op *ops, const void *sample, bool xcdr2,
+			     uint8_t encapsulation, uint8_t *payload_out, uint32_t room_bytes);
+
+/** apus_type_encode() for a caller that has checked the arguments, with that much room. */
+static inline int apus_wire_encode_checked(const struct apus_type *type, const void *sample,
+					   int representation, bool key_only, uint8_t *payload_out,
+					   uint32_t room_bytes)
+{
+	const bool xcdr2 = representation == APUS_XCDR2;
+	const struct apus_op *ops = xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
+
+	if (!ops || key_only || __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__)
+		return apus_type_encode(type, sample, representation, key_only, payload_out,
+					room_bytes);
+	return apus_wire_program_encode(ops, sample, xcdr2,
+					(uint8_t)apus_wire_encap_of(type, xcdr2), payload_out,
+					room_bytes);
+}
 
 /**
- * The same, reading the body from its start. False: not accepted, and the walk must judge; `sample`
+ * Runs a program to read the body from its start. False: not accepted, and the walk must judge; `sample`
  * and the arena are undefined then. True: everything but padding is written, and `d->c.pos` is
  * behind the last member.
  */

@@ -2,8 +2,6 @@
 /*
  * Writing a sample by a program; see program.h. The sample is the caller's own and its pointers are
  * trusted, its lengths are not.
- *
- * The position lives in a register: a store of bytes might change *e for all the compiler knows.
  */
 #include "wire/cdr/program.h"
 
@@ -87,9 +85,9 @@ static inline int put_string(struct writer *w, const struct apus_op *op, const v
 	}
 	if (length >= w->end - w->pos || !reserve(w, 4, length + 5))
 		return APUS_ELIMIT;
-	put_u32(w, (uint32_t)length + 1);
-	apus_wire_copy_short(w->base + w->pos, chars, length + 1);
-	w->pos += length + 1;
+	memcpy(w->base + w->pos, &(uint32_t){(uint32_t)length + 1}, 4);
+	apus_wire_copy_short(w->base + w->pos + 4, chars, length + 1);
+	w->pos += length + 5;
 	return 0;
 }
 
@@ -153,26 +151,39 @@ static int open_collection(struct writer *w, const struct apus_op *op, const uin
 	return 0;
 }
 
-static int put_member(struct writer *w, struct apus_wire_encoder *e, const struct apus_op *op,
-		      const uint8_t *object)
+/* Hands a member to the walk over the descriptor. */
+static inline int put_member(struct writer *w, bool xcdr2, const struct apus_op *op,
+			     const uint8_t *object)
 {
-	int rc;
+	struct apus_wire_encoder e = {.base = w->base,
+				      .pos = w->pos,
+				      .end = w->end,
+				      .xcdr2 = xcdr2,
+				      .align_max = xcdr2 ? 4 : 8};
+	int rc = apus_wire_encode_member(&e, &op->parent->members[op->index],
+					 object + op->offset_bytes, 0);
 
-	e->pos = w->pos;
-	rc = apus_wire_encode_member(e, &op->parent->members[op->index], object + op->offset_bytes,
-				     0);
-	w->pos = e->pos;
+	w->pos = e.pos;
 	return rc;
 }
 
-int apus_wire_program_encode(const struct apus_op *op, struct apus_wire_encoder *e,
-			     const void *sample)
+/* Pads the body to whole words, and says so in the header. Returns the bytes of the payload. */
+static inline int finish(struct writer *w)
+{
+	w->base[-1] = -w->pos & 3;
+	return reserve(w, 4, 0) ? (int)(APUS_WIRE_ENCAP_BYTES + w->pos) : APUS_ELIMIT;
+}
+
+int apus_wire_program_encode(const struct apus_op *op, const void *sample, bool xcdr2,
+			     uint8_t encapsulation, uint8_t *payload_out, uint32_t room_bytes)
 {
 	struct frame frames[APUS_WIRE_OPS_DEPTH_MAX], *f = frames;
-	struct writer w = {.base = e->base, .end = e->end, .pos = e->pos};
+	struct writer w = {.base = payload_out + APUS_WIRE_ENCAP_BYTES,
+			   .end = room_bytes - APUS_WIRE_ENCAP_BYTES};
 	const uint8_t *object = sample;
 	int rc = 0;
 
+	memcpy(payload_out, (const uint8_t[]){0, encapsulation, 0, 0}, APUS_WIRE_ENCAP_BYTES);
 	for (;; op++) {
 		const void *value = object + op->offset_bytes;
 
@@ -209,8 +220,8 @@ int apus_wire_program_encode(const struct apus_op *op, struct apus_wire_encoder 
 			f++->start = w.pos;
 			break;
 		case APUS_OP_OBJECT_END: close_object(&w, (--f)->start); break;
-		case APUS_OP_MEMBER: rc = put_member(&w, e, op, object); break;
-		default: e->pos = w.pos; return 0;
+		case APUS_OP_MEMBER: rc = put_member(&w, xcdr2, op, object); break;
+		default: return finish(&w);
 		}
 		if (rc)
 			return rc;

@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Taking a cell out of a shared-memory ring (core/shm_match.h). It is in a header so that apus_take()
+ * can have a copy. The steps that few cells need are in cell.c.
+ *
+ * A descriptor is untrusted input. A writer that writes nonsense loses the samples of its own match and
+ * nothing else.
+ */
+#ifndef APUS_DATAPLANE_READER_CELL_H
+#define APUS_DATAPLANE_READER_CELL_H
+
+#include "dataplane/reader/receive.h"
+
+/* A take that finds nothing polls this many rings more: that is quicker than the next call. */
+#define APUS_DP_SHM_SPINS 48
+/* Flags of the cells that are neither a sample nor the end of a set. */
+#define APUS_DP_CELL_CONTROL_FLAGS (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_SWITCH)
+
+static inline uint8_t apus_dp_cell_flags(const struct apus_shm_desc *d)
+{
+	return (uint8_t)(d->word[2] >> 24);
+}
+
+static inline uint32_t apus_dp_cell_bytes(const struct apus_shm_desc *d)
+{
+	return (uint32_t)(d->word[2] >> 32);
+}
+
+/* What a cell gives beside the arrival. */
+struct apus_dp_cell_extras {
+	uint32_t ticket; /* of the writer's buffer; APUS_DP_NONE: the cell names none */
+	struct apus_dp_marks marks;
+};
+
+enum apus_dp_cell_step { APUS_DP_CELL_STOP, APUS_DP_CELL_GO_ON, APUS_DP_CELL_CONTESTED };
+
+/* ---- cell.c and shm.c ----------------------------------------------------------------------- */
+
+/** Each assertion of liveliness counts once, whether it comes in the ring or in the page. */
+void apus_dp_cell_note_assertions(struct apus_dp_reader_state *s, uint64_t total,
+				  struct apus_mono now);
+/** The writer has moved what was left in the broadcast ring into the reader's own. */
+bool apus_dp_cell_obey_recall(struct apus_dp_shm_in *end);
+/** A best-effort reader has claimed the cell already. */
+bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t argument,
+		       struct apus_mono now);
+/** Samples that a reliable writer has given up since the reader last asked. */
+uint64_t apus_dp_cell_newly_lost(struct apus_dp_shm_in *end);
+/** The number in front of this sample, `before`, is not the last one received. A match begins behind
+ *  numbers that did not concern the reader. displaced: cells that a best-effort ring has lost. */
+void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before,
+			    uint64_t displaced);
+/** Describes a cell that has no inline payload. Returns false if the descriptor is nonsense. */
+bool apus_dp_cell_describe(struct apus_dp_shm_in *end, struct apus_shm_desc d,
+			   struct apus_dp_arrival *a, struct apus_dp_cell_extras *x);
+/** After admission of a sample in a buffer of the writer's. stays: the cell stays in the ring. */
+void apus_dp_cell_settle_ticket(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				uint32_t ticket, bool is_borrowed, bool stays);
+/** apus_dp_cell_take() for any cell and any plan. */
+enum apus_dp_cell_step apus_dp_cell_take_any(struct apus_dp_reader_state *s,
+					     const apus_shm_word *cell,
+					     const struct apus_shm_desc *d,
+					     struct apus_dp_batch *batch);
+/** Drains each ring once, and stops at the ring that has delivered something directly. Returns how
+ *  many samples that were. */
+uint32_t apus_dp_shm_fetch(struct apus_dp_reader *r, struct apus_sample *samples_out, uint32_t max,
+			   struct apus_mono now);
+
+/* ---- one cell ------------------------------------------------------------------------------- */
+
+/* Moves the payload out of reach of its writer. Returns false if there is no slot. */
+static APUS_ALWAYS_INLINE bool apus_dp_cell_copy(struct apus_dp_reader *r,
+						 struct apus_dp_arrival *a)
+{
+	struct apus_dp_slot *slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
+
+	if (APUS_UNLIKELY(!slot))
+		return false;
+	a->payload = apus_dp_slot_room(slot);
+	a->slot_ref = (uintptr_t)slot;
+	return true;
+}
+
+/* The same for a payload of any size, which may be borrowed instead. It stays unread if it is too large.
+ * Returns false if there is no slot. */
+static APUS_ALWAYS_INLINE bool apus_dp_cell_secure(struct apus_dp_reader *r,
+						   struct apus_dp_reader_state *s,
+						   struct apus_dp_arrival *a, uint32_t ticket)
+{
+	struct apus_dp_slot *slot = NULL;
+	uint32_t bytes = (uint32_t)a->payload_bytes;
+
+	if (APUS_UNLIKELY(bytes == 0 || bytes > r->config.payload_bytes_max)) {
+		a->payload = NULL;
+		a->has_data = false;
+		return true;
+	}
+	if (ticket != APUS_DP_NONE && a->has_data)
+		slot = apus_dp_slot_borrow(s, ticket, a->payload, bytes);
+	if (!slot)
+		return apus_dp_cell_copy(r, a);
+	a->slot_ref = (uintptr_t)slot;
+	return true;
+}
+
+static APUS_ALWAYS_INLINE bool apus_dp_cell_claim(struct apus_dp_shm_in *end,
+						  uint64_t *displaced_out)
+{
+	uint64_t displaced = 0;
+	bool is_claimed = apus_shm_ring_claim(&end->ring, &displaced) == APUS_SHM_DONE;
+
+	*displaced_out = displaced;
+	return is_claimed;
+}
+
+/* Takes the cell at the head. A reliable ring keeps the cell until its sample is admitted, so the
+ * head is the acknowledgement. A best-effort cell may be overwritten until it is claimed.
+ * `steps` is the plan of a cell that satisfies apus_dp_cell_is_next(). For any other cell it has the rare steps. */
+static APUS_ALWAYS_INLINE enum apus_dp_cell_step
+apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+		  const apus_shm_word *cell, const struct apus_shm_desc d, const uint8_t flags,
+		  const uint32_t steps, struct apus_dp_batch *batch)
+{
+	struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_arrival a = {
+		.seq = (apus_seq)d.word[0],
+		.source_time = {(int64_t)d.word[3]},
+		.payload = apus_shm_ring_content(cell),
+		.payload_bytes = apus_dp_cell_bytes(&d),
+		.slot_ref = APUS_DP_NONE,
+		.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
+		.has_data = !(flags & APUS_DP_SHM_KEY_ONLY),
+		.refused_before = s->refused == (apus_seq)d.word[0],
+	};
+	const bool is_expected = !(steps & APUS_DP_STEPS_RARE);
+	bool is_sane = is_expected || a.seq > s->shm_last, has_slot = true, is_borrowed = false,
+	     stays;
+	enum apus_dp_admit_result result;
+	uint32_t ticket = APUS_DP_NONE;
+	uint64_t displaced = 0;
+	struct apus_dp_cell_extras x;
+
+	if (APUS_LIKELY((flags & (APUS_DP_CELL_CONTROL_FLAGS | APUS_DP_SHM_END |
+				  APUS_DP_SHM_INLINE)) == APUS_DP_SHM_INLINE)) {
+		is_sane &= is_expected || a.payload_bytes <= end->inline_bytes;
+		has_slot = is_expected ? apus_dp_cell_copy(r, &a)
+				       : is_sane && apus_dp_cell_secure(r, s, &a, APUS_DP_NONE);
+		if (steps & APUS_DP_STEP_FILTER && s->filter_trusted &&
+		    (d.word[2] & APUS_DP_SHM_NO_SLOT) == APUS_DP_SHM_PASSED &&
+		    apus_dp_shm_is_judged(end->page, r->filter_signature, a.seq))
+			a.filter_word = APUS_DP_FILTER_PASSED;
+	} else if (!(flags & APUS_DP_CELL_CONTROL_FLAGS)) {
+		x.ticket = APUS_DP_NONE;
+		is_sane = is_sane && apus_dp_cell_describe(end, d, &a, &x);
+		ticket = x.ticket;
+	}
+	if (APUS_UNLIKELY(!s->reliable) && !apus_dp_cell_claim(end, &displaced)) {
+		if (a.slot_ref != APUS_DP_NONE)
+			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
+		return APUS_DP_CELL_CONTESTED;
+	}
+	if (APUS_UNLIKELY(flags & APUS_DP_CELL_CONTROL_FLAGS))
+		return apus_dp_cell_obey(s, flags, d.word[3], batch->now) ? APUS_DP_CELL_GO_ON
+									  : APUS_DP_CELL_STOP;
+	if (APUS_UNLIKELY(!is_sane)) {
+		end->ring.broken = true;
+		return APUS_DP_CELL_STOP;
+	}
+	if (ticket != APUS_DP_NONE) {
+		if (s->reliable && apus_dp_lent_may_wait(s, apus_dp_cell_bytes(&d), batch->now))
+			return APUS_DP_CELL_STOP;
+		has_slot = apus_dp_cell_secure(r, s, &a, ticket);
+		is_borrowed = a.slot_ref != APUS_DP_NONE &&
+			      a.payload != apus_dp_slot_room(apus_dp_slot_of(a.slot_ref));
+	}
+	if (!is_expected && ((apus_seq)d.word[1] != s->shm_last || s->shm_last == 0))
+		apus_dp_cell_note_hole(s, a.seq, (apus_seq)d.word[1], displaced);
+	apus_counter_add(&r->counters.received, 1);
+	if (APUS_UNLIKELY(!has_slot))
+		result = apus_dp_reader_lack_slot(s, a.seq, s->refused == a.seq);
+	else if (is_expected)
+		result = apus_dp_reader_receive_data(r, s, &a, steps, batch);
+	else
+		result = apus_dp_reader_receive(s, &a, batch);
+	stays = result == APUS_DP_REFUSED && s->reliable;
+	if (ticket != APUS_DP_NONE)
+		apus_dp_cell_settle_ticket(s, &a, ticket, is_borrowed, stays);
+	if (a.slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
+	if (APUS_UNLIKELY(stays)) {
+		s->shm_stalled = r->any_refused = true;
+		return APUS_DP_CELL_STOP;
+	}
+	s->shm_last = (apus_seq)d.word[0];
+	if (APUS_LIKELY(s->reliable))
+		apus_shm_ring_advance(&end->ring);
+	return APUS_DP_CELL_GO_ON;
+}
+
+/* True if a cell has a payload of a possible size, and follows the last cell without a hole. */
+static APUS_ALWAYS_INLINE bool apus_dp_cell_is_next(const struct apus_dp_reader_state *s,
+						    const struct apus_shm_desc *d)
+{
+	const apus_seq before = (apus_seq)d->word[1];
+
+	return apus_dp_cell_bytes(d) >= APUS_WIRE_ENCAP_BYTES &&
+	       apus_dp_cell_bytes(d) <= s->shm->inline_bytes && before != 0 &&
+	       before == s->shm_last && (apus_seq)d->word[0] > before;
+}
+
+/* The same is compiled again for the next sample in its cell, with and without steps, where most of it
+ * falls away. The copies let the originals stay in registers. */
+static APUS_ALWAYS_INLINE enum apus_dp_cell_step
+apus_dp_cell_take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+		       const apus_shm_word *cell, struct apus_dp_batch *batch)
+{
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+	struct apus_shm_desc d, copy;
+	struct apus_dp_batch same;
+	enum apus_dp_cell_step step;
+	uint32_t steps;
+
+	if (APUS_UNLIKELY(!s->reliable)) {
+		enum apus_shm_ring_result found = apus_shm_ring_look(ring, &copy);
+
+		if (found == APUS_SHM_RECALLED && apus_dp_cell_obey_recall(s->shm))
+			found = apus_shm_ring_look(ring, &copy);
+		if (found != APUS_SHM_DONE)
+			return APUS_DP_CELL_STOP;
+		cell = apus_shm_ring_cell(ring, 0);
+		d = copy;
+	} else if (!apus_shm_ring_read(ring, cell, &d)) {
+		/* Relaxed: only compared. A stamp of a later lap has been written too early. */
+		ring->broken |= apus_shm_load(cell, relaxed) > ring->head + 1;
+		return APUS_DP_CELL_STOP;
+	}
+	steps = apus_dp_reader_steps(r, s, apus_dp_cell_bytes(&d));
+	if (APUS_LIKELY(apus_dp_cell_flags(&d) == APUS_DP_SHM_INLINE &&
+			apus_dp_cell_is_next(s, &d))) {
+		if (steps == 0)
+			return apus_dp_cell_take(r, s, cell, d, APUS_DP_SHM_INLINE, 0, batch);
+		if (APUS_LIKELY(!(steps & APUS_DP_STEPS_RARE)))
+			return apus_dp_cell_take(r, s, cell, d, APUS_DP_SHM_INLINE,
+						 steps & ~APUS_DP_STEPS_RARE, batch);
+	}
+	copy = (struct apus_shm_desc){{d.word[0], d.word[1], d.word[2], d.word[3]}};
+	same = *batch;
+	step = apus_dp_cell_take_any(s, cell, &copy, &same);
+	batch->direct = same.direct;
+	batch->news = same.news;
+	return step;
+}
+
+/* ---- a take --------------------------------------------------------------------------------- */
+
+/* True if samples are as well off in the ring as in the history: the writer waits for the reader,
+ * and no sample that waits can displace another or change its state. */
+static inline bool apus_dp_shm_is_queue(const struct apus_dp_reader_state *s)
+{
+	return s->reader->is_queue && s->reliable && apus_dp_shm_in_pushes_back(s->shm);
+}
+
+/* Acknowledges the cells that have been taken, and ends their batch. */
+static APUS_ALWAYS_INLINE void apus_dp_shm_end_burst(struct apus_dp_reader *r,
+						     struct apus_dp_reader_state *s,
+						     const struct apus_dp_batch *batch)
+{
+	struct apus_dp_shm_in *end = s->shm;
+
+	if (APUS_LIKELY(s->reliable))
+		apus_shm_ring_give(&end->ring);
+	/* Relaxed: a flag that control finds sooner or later. */
+	if (APUS_UNLIKELY(end->ring.broken) &&
+	    !atomic_exchange_explicit(&end->failed, true, memory_order_relaxed))
+		apus_counter_add(&r->counters.shm_broken, 1);
+	apus_dp_batch_end(r, batch);
+}
+
+/* Polls the rings in turn, and returns the first that has something, or NULL. *cell_out is its head,
+ * and *has_more_out says whether a second cell is ready. */
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
+apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cell_out,
+		       bool *has_more_out)
+{
+	struct apus_dp_reader_state *s = r->ring;
+
+	for (uint32_t left = r->shm_count + APUS_DP_SHM_SPINS; left > 0; left--, s = s->ring_next) {
+		const struct apus_shm_ring_reader *ring = &s->shm->ring;
+		const apus_shm_word *cell = apus_shm_ring_cell(ring, 0),
+				    *next = apus_shm_ring_cell(ring, 1);
+		const uint64_t head = ring->head;
+
+		/* The lines of a sample that is being written travel side by side. */
+		__builtin_prefetch(cell + APUS_SHM_CELL_ALIGN);
+		__builtin_prefetch(next);
+		/* Relaxed, both: hints. apus_dp_cell_take_head() reads the stamp again, with acquire. */
+		if (APUS_LIKELY(apus_shm_load(cell, relaxed) > head && !s->shm_stalled)) {
+			*has_more_out = apus_shm_load(next, relaxed) > head + 1;
+			*cell_out = cell;
+			return s;
+		}
+	}
+	return NULL;
+}
+
+/** Receives for a take of anything from an empty history. Returns how many samples it has delivered
+ *  directly; with 0 the caller takes from the history. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader,
+							     struct apus_sample *samples_out,
+							     uint32_t max)
+{
+	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
+	struct apus_dp_batch batch = {.now = apus_quick_mono(&reader->worker->clock)};
+	const apus_shm_word *cell;
+	bool has_more;
+	struct apus_dp_reader_state *s = apus_dp_shm_find_ready(reader, &cell, &has_more);
+
+	if (APUS_UNLIKELY(!s))
+		return 0;
+	reader->ring = s;
+	if (APUS_UNLIKELY(has_more)) {
+		if (max > 1 || !apus_dp_shm_is_queue(s))
+			return apus_dp_shm_fetch(reader, samples_out, max, batch.now);
+		apus_shm_ring_read_ahead(&s->shm->ring, UINT32_MAX);
+	} else {
+		s->shm->drained_at = batch.now;
+	}
+	if (APUS_UNLIKELY(!apus_dp_reader_delivers_directly(reader) ||
+			  !apus_dp_loan_reserve(reader)))
+		return apus_dp_shm_fetch(reader, samples_out, max, batch.now);
+	/* A burst of one cell needs no loop. */
+	apus_dp_batch_begin(reader, batch.now);
+	batch.direct = samples_out;
+	apus_dp_cell_take_head(reader, s, cell, &batch);
+	apus_dp_shm_end_burst(reader, s, &batch);
+	reader->ring = s->ring_next;
+	reader->worker->shm_busy = true;
+	if (APUS_UNLIKELY(batch.direct))
+		return apus_dp_shm_fetch(reader, samples_out, max, batch.now);
+	return apus_dp_taker_end(reader, &(struct apus_dp_taker){samples_out, 1, 1});
+}
+
+#endif
