@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The end of a match over the network; see departure.h, and writer/farewell.c for the other side.
+ * The end of a match over the network; see departure.h, and writer/writer.c for the other side.
  *
  * A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
  * may begin again, and the writer then repeats both samples in their order.

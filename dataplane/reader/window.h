@@ -117,7 +117,7 @@ struct apus_dp_window {
 	apus_seq lost_end, pending_end; /* one above the highest number in lost, in lost_pending */
 	apus_seq recount_first, recount_end; /* were counted as lost before the window went back */
 	apus_seq
-		announced_end; /* readable: where the latest empty GAP stood; see writer/farewell.c */
+		announced_end; /* readable: where the latest empty GAP stood; see writer/writer.c */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the

@@ -5,7 +5,6 @@ dataplane_sources += files(
   'attach.c',
   'demote.c',
   'direct.c',
-  'farewell.c',
   'filter.c',
   'form.c',
   'frag.c',
