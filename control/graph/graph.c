@@ -498,6 +498,10 @@ link_participant(struct apus_ctl_graph *g, const struct apus_wire_participant_re
 /* Do we speak with a participant through row `i`? */
 static bool speaks_through(const struct apus_ctl_participant *p, int i)
 {
+	/* What a server reports is believed only once its address is validated. A reader that
+	 * acknowledged it earlier would never be sent it again. */
+	if (p->role == APUS_CTL_SERVER && !p->proved && !(i & 1))
+		return false;
 	switch (builtins[i].eid) {
 	case APUS_CTL_EID_SPDP_WRITER:
 	case APUS_CTL_EID_SPDP_READER: return p->role == APUS_CTL_SERVER;

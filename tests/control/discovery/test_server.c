@@ -695,9 +695,32 @@ static void limits_hold_for_what_is_told(void **state)
 	close_world(&w);
 }
 
+/* A server does not repeat what a reader has acknowledged, and its reports count only once it is
+ * validated. */
+static void a_server_is_read_only_once_validated(void **state)
+{
+	static const uint32_t writers[] = {APUS_CTL_EID_SPDP_WRITER,
+					   APUS_CTL_EID_PUBLICATIONS_WRITER,
+					   APUS_CTL_EID_SUBSCRIPTIONS_WRITER};
+	struct apus_wire_participant_record r = server_record(SERVER);
+	static struct world w;
+
+	(void)state;
+	open_world(&w, 1, false);
+	assert_true(hear(&w, &r, SERVER, loopback(40000), at(0)) > 0);
+	assert_true(has_builtin(&w, SERVER, APUS_CTL_EID_PUBLICATIONS_READER));
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(writers); i++)
+		assert_false(has_builtin(&w, SERVER, writers[i]));
+	prove(&w, SERVER, at(0));
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(writers); i++)
+		assert_true(has_builtin(&w, SERVER, writers[i]));
+	close_world(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_server_is_read_only_once_validated),
 		cmocka_unit_test(only_servers_are_told_that_we_are_their_client),
 		cmocka_unit_test(a_server_is_sought_until_it_has_answered),
 		cmocka_unit_test(nobody_but_a_proved_server_tells_of_others),
