@@ -90,7 +90,8 @@ def jumbo(card):
     with Guest(card, mtu=9000) as guest:
         path = guest.capture(host="b", everything=True)
         for pair in both_ways("cyclone"):
-            counters = blobs(guest, pair, "dpdk.mtu=9000", "dpdk.attached_slots=16")
+            # With fragment.bytes, frames are long from the start, before any probe of the path.
+            counters = blobs(guest, pair, "dpdk.mtu=9000", "fragment.bytes=8800", "dpdk.attached_slots=16")
             equal(counters["port.rx_segmented"], 0, "chains of buffers")
             equal(mostly_attached(counters), pair[0] == "apus", f"no copy: {counters}")
         clean(guest, path)

@@ -15,6 +15,7 @@ import time
 import cases_large
 import checks
 from lib import capture
+from lib.network import Network
 from lib.process import Failure
 from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths, World
@@ -167,6 +168,29 @@ def blobs(port, pub_impl, sub_impl, sizes, loss=0, patience=60):
         sent = pub.wait(patience + 20, code=None if loss else 0)
         cases_large.exact(taken, sizes)
         cases_large.told(pub_impl, sub_impl, sent, taken, sizes)
+
+
+def jumbo_port(reader, far_mtu):
+    """A port with an MTU of 9,000 sends through a switch, which drops frames above far_mtu without a word."""
+    sizes = "5000,100000x20"
+    with Network() as net:
+        net.link("va", {"a": "10.77.0.1/24", "s": "10.78.0.1/24"}, mtu={"a": 9000, "s": 9000})
+        net.link("far", {"b": "10.77.0.2/24", "s": "10.79.0.1/24"}, mtu={"b": far_mtu, "s": far_mtu})
+        net.ip("a", "addr flush dev va")
+        net.ip("s", "link add switch type bridge mcast_snooping 0", "link set va master switch",
+               "link set far master switch", "link set switch up")
+        # With br_netfilter, a Linux bridge fragments packets as no switch does.
+        net.on("s", "sysctl", "-eqw", "net.bridge.bridge-nf-call-iptables=0")
+        net.await_carrier("b", "far")
+        sub = start_blob(net, "af_packet", reader, "sub", sizes)
+        start_blob(net, "af_packet", "apus", "pub", sizes, "--rate", 20, "--timeout", 30)
+        cases_large.exact(sub.wait(80), sizes)
+        sent = net.sent("s", "far")
+        expect(far_mtu == 1500 or sent["bytes"] > 1600 * sent["packets"], f"no jumbo frames: {sent}")
+
+
+case("dpdk/jumbo-port-to-small-hop")(functools.partial(jumbo_port, "cyclone", 1500))
+case("dpdk/jumbo-port-to-jumbo-host")(functools.partial(jumbo_port, "cyclone", 9000))
 
 
 def both_ways(peer):

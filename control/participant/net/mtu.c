@@ -88,10 +88,10 @@ static uint32_t smallest_mtu(const struct apus_participant *p)
 	return least > 576 ? least : 576;
 }
 
-/* The user vouches for fragment.bytes and for the MTU of a DPDK port. */
+/* The user vouches for fragment.bytes. */
 static bool needs_care(const struct apus_participant *p)
 {
-	return p->config.fragment_bytes < 0 && !p->port && smallest_mtu(p) > safe_mtu(p) &&
+	return p->config.fragment_bytes < 0 && smallest_mtu(p) > safe_mtu(p) &&
 	       (!p->loopback_only || p->net.unused.absent_count);
 }
 
