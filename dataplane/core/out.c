@@ -81,21 +81,19 @@ static bool send_in_place(struct apus_dp_out *out)
 	return true;
 }
 
-void apus_dp_out_flush(struct apus_dp_out *out)
+void apus_dp_out_send(struct apus_dp_out *out)
 {
 	uint32_t n;
 
-	if (!out->open && out->count == 0)
-		return;
 	close_datagram(out);
 	n = out->count;
 	if (n == 0) /* closing filled the burst, which left */
 		return;
 	out->count = 0;
 	out->used = 0;
-	/* What the kernel refuses counts as lost on the way (the queue's tx_dropped): reliable streams
-	 * repair it like any other loss. Only samples, which have a timestamp, use a ready frame: an
-	 * acknowledgement in between would spoil it for them. */
+	/* What the queue drops is lost on the way: reliable streams repair it like any other loss.
+	 * Only samples, which have a timestamp, use a ready frame: an acknowledgement in between would
+	 * spoil it for them. */
 	if (n > 1 || out->timestamp.ns == APUS_WALL_NONE.ns || !send_in_place(out))
 		(void)apus_dp_queue_tx(out->queue, out->tx, (int)n);
 	out->bursts++;

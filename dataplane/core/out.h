@@ -92,7 +92,14 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx);
 
+/** The part of apus_dp_out_flush() for an output that is not empty. */
+void apus_dp_out_send(struct apus_dp_out *out);
+
 /** Sends everything. Called at the end of each turn and whenever the burst is full. */
-void apus_dp_out_flush(struct apus_dp_out *out);
+static inline void apus_dp_out_flush(struct apus_dp_out *out)
+{
+	if (out->open || out->count)
+		apus_dp_out_send(out);
+}
 
 #endif

@@ -161,7 +161,9 @@ static struct destination *find(struct apus_dp_backlog *b, const struct apus_dp_
 
 bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus_dp_addr *to)
 {
-	return q->is_backlogged && find(q->backlog, to);
+	const struct destination *d = q->is_backlogged ? find(q->backlog, to) : NULL;
+
+	return d && d->head;
 }
 
 static void drop(struct apus_dp_queue *q, struct destination *d)
@@ -240,17 +242,20 @@ static int drain(struct apus_dp_queue *q, struct destination *d, struct apus_mon
 	return sent;
 }
 
-static void forget_empty(struct apus_dp_queue *q)
+void apus_dp_backlog_watch(struct apus_dp_queue *q)
 {
-	struct apus_dp_backlog *b = q->backlog;
-	bool was_backlogged = q->is_backlogged;
+	if (q->is_backlogged || !q->backlog)
+		return;
+	q->is_backlogged = true;
+	if (q->backlog->config.on_waiting)
+		q->backlog->config.on_waiting(q->backlog->config.user);
+}
 
+static void forget_empty(struct apus_dp_backlog *b)
+{
 	for (uint32_t i = b->destination_count; i-- > 0;)
 		if (!b->destinations[i].head)
 			b->destinations[i] = b->destinations[--b->destination_count];
-	q->is_backlogged = b->destination_count > 0;
-	if (q->is_backlogged && !was_backlogged && b->config.on_waiting)
-		b->config.on_waiting(b->config.user);
 }
 
 int apus_dp_backlog_resume(struct apus_dp_queue *q)
@@ -258,6 +263,7 @@ int apus_dp_backlog_resume(struct apus_dp_queue *q)
 	struct apus_dp_backlog *b = q->backlog;
 	struct apus_mono now = apus_mono_now();
 	int sent = 0;
+	bool is_unconfirmed;
 
 	b->first_served++;
 	for (uint32_t i = 0; i < b->destination_count; i++) {
@@ -270,7 +276,9 @@ int apus_dp_backlog_resume(struct apus_dp_queue *q)
 			pop(b, d);
 		}
 	}
-	forget_empty(q);
+	is_unconfirmed = q->ops->confirm && q->ops->confirm(q);
+	forget_empty(b);
+	q->is_backlogged = is_unconfirmed || b->destination_count > 0;
 	return sent;
 }
 
@@ -287,6 +295,17 @@ static bool begin_waiting(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
 	}
 	b->destinations[b->destination_count++] = d;
 	return keep(q, &b->destinations[b->destination_count - 1], tx, now);
+}
+
+void apus_dp_backlog_keep(struct apus_dp_queue *q, const struct apus_dp_tx *tx)
+{
+	struct destination *d = find(q->backlog, &tx->to);
+
+	if (d)
+		keep(q, d, tx, apus_mono_now());
+	else
+		begin_waiting(q, tx, apus_mono_now());
+	apus_dp_backlog_watch(q);
 }
 
 int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
@@ -317,6 +336,10 @@ int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int
 		accepted += q->ops->tx(q, tx + at, count);
 		count -= q->refused_count;
 	}
-	forget_empty(q);
+	forget_empty(q->backlog);
+	if (q->backlog->destination_count > 0)
+		apus_dp_backlog_watch(q);
+	else if (!q->ops->confirm)
+		q->is_backlogged = false;
 	return accepted;
 }

@@ -45,6 +45,12 @@ void apus_dp_backlog_detach(struct apus_dp_queue *queue);
 /** Sends what waits, as far as the queue accepts it. Returns the number of datagrams sent. */
 int apus_dp_backlog_resume(struct apus_dp_queue *queue);
 
+/** For a queue with ops->confirm that has results outstanding: has its owner call
+ *  apus_dp_backlog_resume() until they are in. */
+void apus_dp_backlog_watch(struct apus_dp_queue *queue);
+/** For the same queues, from any of their operations: adds a refused datagram to its host's list. */
+void apus_dp_backlog_keep(struct apus_dp_queue *queue, const struct apus_dp_tx *tx);
+
 /** True if datagrams wait for the host of `to`. */
 bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
 

@@ -234,8 +234,8 @@ struct apus_dp_queue_config {
 
 /** What happened on a queue. Written under the turn, read by anybody. */
 struct apus_dp_queue_counters {
-	/* Datagrams accepted by the kernel; with sqpoll_core those given to its thread, and what it refuses is in
-	 * tx_dropped, too. */
+	/* Datagrams accepted by the kernel; with sqpoll_core those given to its thread. What that
+	 * refuses is counted again, here or in tx_dropped. */
 	struct apus_counter tx;
 	struct apus_counter tx_bytes;
 	struct apus_counter rx; /* datagrams delivered, truncated ones included */
@@ -297,6 +297,9 @@ struct apus_dp_queue_ops {
 				      size_t bytes, uint32_t slot_count);
 	/** The caller has done with it, and may unmap but not change its memory. Does not wait. */
 	void (*unmap)(struct apus_dp_queue *q, struct apus_dp_region *region);
+	/** Of kinds that learn only after tx that the kernel had no room: passes such datagrams to
+	 *  apus_dp_backlog_keep(). Returns true while results are outstanding. */
+	bool (*confirm)(struct apus_dp_queue *q);
 };
 
 /**
@@ -334,7 +337,7 @@ struct apus_dp_queue {
 	 * a caller that cares. */
 	bool has_steered;
 	bool has_timestamps;             /* constant: struct apus_dp_rx has received_ns */
-	bool is_backlogged;              /* datagrams wait in `backlog` */
+	bool is_backlogged;              /* datagrams wait in `backlog`, or may come to */
 	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
 	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */
 	char fallback_reason[96];        /* constant: why AUTO is no io_uring; else "" */

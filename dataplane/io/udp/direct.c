@@ -3,7 +3,7 @@
  * Connected sockets for destinations on this host that single datagrams go to again and again.
  *
  * For a socket that is not connected the kernel looks up route and source address at each send: a tenth of what a
- * small datagram costs. So whoever of this host has been sent DIRECT_AFTER single datagrams without many others in
+ * small datagram costs. So whoever of this host has been sent APUS_DP_UDP_DIRECT_AFTER single datagrams without many others in
  * between gets a socket of its own, with another source port; RTPS answers go to the announced locators. Only
  * 127.0.0.0/8 and ::1: there neither route nor source address ever changes, so nothing has to be watched. Nobody
  * receives from these sockets.
@@ -11,14 +11,9 @@
  * A connected socket reports that nobody listened to the datagram before last, and does not send meanwhile: the
  * datagram then goes the common way, and the place is free again.
  */
-#include "dataplane/io/udp/calls.h"
 #include "dataplane/io/udp/udp.h"
 
-#include <errno.h>
 #include <unistd.h>
-
-/* Single datagrams to one destination, more than to others of its place, before it gets a socket. */
-#define DIRECT_AFTER 64
 
 static bool is_loopback(const struct apus_dp_addr *to)
 {
@@ -56,15 +51,10 @@ void apus_dp_udp_direct_fini(struct apus_dp_udp *u)
 	apus_dp_udp_direct_init(u);
 }
 
-/* The place of a destination that has a socket; NULL: it has none. Counts. */
-static struct apus_dp_udp_direct *find(struct apus_dp_udp *u, const struct apus_dp_addr *to)
+struct apus_dp_udp_direct *apus_dp_udp_direct_count(struct apus_dp_udp *u,
+						    struct apus_dp_udp_direct *d,
+						    const struct apus_dp_addr *to)
 {
-	struct apus_dp_udp_direct *d = &u->direct[to->port % APUS_DP_UDP_DIRECT_MAX];
-
-	if (APUS_LIKELY(d->connected && apus_dp_addr_equal(&d->to, to))) {
-		d->count = DIRECT_AFTER;
-		return d;
-	}
 	if (!is_loopback(to))
 		return NULL;
 	if (!apus_dp_addr_equal(&d->to, to)) {
@@ -75,36 +65,9 @@ static struct apus_dp_udp_direct *find(struct apus_dp_udp *u, const struct apus_
 		d->to = *to;
 		d->connected = false;
 	}
-	if (++d->count < DIRECT_AFTER)
+	if (++d->count < APUS_DP_UDP_DIRECT_AFTER)
 		return NULL;
 	d->connected = connect_place(u, d);
-	d->count = d->connected ? DIRECT_AFTER : 0;
+	d->count = d->connected ? APUS_DP_UDP_DIRECT_AFTER : 0;
 	return d->connected ? d : NULL;
-}
-
-static ssize_t send_on(int fd, const struct apus_dp_tx *tx)
-{
-	struct msghdr message;
-
-	if (tx->iov_count == 1)
-		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
-					  NULL, 0);
-	message = (struct msghdr){.msg_iov = (struct iovec *)(uintptr_t)tx->iov,
-				  .msg_iovlen = tx->iov_count};
-	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
-}
-
-bool apus_dp_udp_direct_send(struct apus_dp_udp *u, const struct apus_dp_tx *tx, ssize_t *sent_out)
-{
-	struct apus_dp_udp_direct *d = find(u, &tx->to);
-
-	if (!d)
-		return false;
-	*sent_out = send_on(d->fd, tx);
-	if (*sent_out >= 0 || errno != ECONNREFUSED)
-		return true;
-	d->connected = false;
-	d->count = 0;
-	apus_counter_add(&u->q.counters.syscalls, 1);
-	return false;
 }

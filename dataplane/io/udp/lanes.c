@@ -59,30 +59,27 @@ static int open_lane(const struct apus_dp_udp *u, struct apus_dp_addr host)
 	return -1;
 }
 
-/* Closes a lane that has nothing left to send, if there is one. */
-static void close_idle_lane(struct apus_dp_udp *u)
+bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane)
 {
-	for (uint32_t i = 0; i < u->lane_count; i++) {
-		int queued_bytes;
+	int queued_bytes;
 
-		if (ioctl(u->lanes[i].fd, SIOCOUTQ, &queued_bytes) == 0 && queued_bytes > 0)
-			continue;
-		close(u->lanes[i].fd);
-		u->lanes[i] = u->lanes[--u->lane_count];
-		return;
-	}
+	if (ioctl(lane->fd, SIOCOUTQ, &queued_bytes) == 0 && queued_bytes > 0)
+		return false;
+	close(lane->fd);
+	*lane = u->lanes[--u->lane_count];
+	return true;
 }
 
 bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to)
 {
 	int fd;
 
-	if (u->lane_count == APUS_DP_UDP_LANE_MAX)
-		close_idle_lane(u);
+	for (uint32_t i = 0; i < u->lane_count && u->lane_count == APUS_DP_UDP_LANE_MAX; i++)
+		(void)apus_dp_udp_close_idle_lane(u, &u->lanes[i]);
 	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, *to) : -1;
 	if (fd < 0)
 		return false;
-	u->lanes[u->lane_count++] = (struct apus_dp_udp_lane){*to, fd};
+	u->lanes[u->lane_count++] = (struct apus_dp_udp_lane){.host = *to, .fd = fd};
 	apus_counter_add(&u->q.counters.lanes, 1);
 	return true;
 }

@@ -198,7 +198,8 @@ bool apus_dp_udp_is_segment_refusal(int error)
 	       error == ENOPROTOOPT;
 }
 
-static ssize_t send_message(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx)
+static APUS_NOINLINE ssize_t send_message(struct apus_dp_udp *u, int fd,
+					  const struct apus_dp_tx *tx)
 {
 	union apus_dp_sockaddr to;
 	socklen_t to_bytes = apus_dp_udp_sockaddr(&tx->to, 0, &to);
@@ -220,13 +221,25 @@ static ssize_t send_message(struct apus_dp_udp *u, int fd, const struct apus_dp_
 	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
 }
 
+static ssize_t send_connected(int fd, const struct apus_dp_tx *tx)
+{
+	struct msghdr message;
+
+	if (tx->iov_count == 1)
+		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
+					  NULL, 0);
+	message = (struct msghdr){.msg_iov = (struct iovec *)(uintptr_t)tx->iov,
+				  .msg_iovlen = tx->iov_count};
+	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
+}
+
 /* What became of the datagrams of one call. */
 struct outcome {
 	int sent;
 	int done; /* sent or dropped; the socket had no room for the next one */
 };
 
-static bool is_full(int error)
+bool apus_dp_udp_is_full(int error)
 {
 	return error == EAGAIN || error == ENOBUFS || error == ENOMEM;
 }
@@ -234,22 +247,27 @@ static bool is_full(int error)
 /* A lane reports an ICMP error by failing the next send, which may be for another port. */
 static bool may_be_stale_error(const struct apus_dp_udp *u, int fd, int error)
 {
-	return fd != u->socket[0].fd && !is_full(error);
+	return fd != u->socket[0].fd && !apus_dp_udp_is_full(error);
 }
 
 /* Sends one datagram without what planning and sendmmsg cost around it: a quarter of a microsecond,
  * which every sample that leaves alone would pay. */
-static struct outcome send_datagram(struct apus_dp_udp *u, int fd, const struct apus_dp_tx *tx)
+static APUS_ALWAYS_INLINE struct outcome send_datagram(struct apus_dp_udp *u, int fd,
+						       const struct apus_dp_tx *tx)
 {
-	ssize_t bytes;
+	struct apus_dp_udp_direct *direct = apus_dp_udp_direct_for(u, &tx->to);
+	ssize_t bytes = direct ? send_connected(direct->fd, tx) : send_message(u, fd, tx);
 
-	if (tx->interface_idx > 0 || !apus_dp_udp_direct_send(u, tx, &bytes))
+	if (APUS_UNLIKELY(bytes < 0) &&
+	    (direct ? errno == ECONNREFUSED : may_be_stale_error(u, fd, errno))) {
+		if (direct)
+			*direct = (struct apus_dp_udp_direct){.fd = direct->fd};
+		apus_counter_add(&u->q.counters.syscalls, 1);
 		bytes = send_message(u, fd, tx);
-	if (APUS_UNLIKELY(bytes < 0) && may_be_stale_error(u, fd, errno))
-		bytes = send_message(u, fd, tx);
+	}
 	apus_counter_add(&u->q.counters.syscalls, 1);
 	if (bytes < 0)
-		return (struct outcome){0, !is_full(errno)};
+		return (struct outcome){0, !apus_dp_udp_is_full(errno)};
 	apus_counter_add(&u->q.counters.tx, 1);
 	apus_counter_add(&u->q.counters.tx_bytes, (uint64_t)bytes);
 	return (struct outcome){1, 1};
@@ -278,7 +296,7 @@ static struct outcome conclude(struct apus_dp_udp *u, int fd, const struct apus_
 	if (count > 1 && apus_dp_udp_is_segment_refusal(error))
 		apus_dp_udp_learn_refusal(u, error, total_bytes(&tx[u->burst.first[h]]));
 	else if (!may_be_stale_error(u, fd, error))
-		return (struct outcome){0, is_full(error) ? 0 : count};
+		return (struct outcome){0, apus_dp_udp_is_full(error) ? 0 : count};
 	return send_singly(u, fd, tx, h);
 }
 
@@ -303,12 +321,11 @@ static struct outcome send_chunk(struct apus_dp_udp *u, int fd, const struct apu
 	return (struct outcome){sent, n};
 }
 
-static int socket_for(const struct apus_dp_udp *u, const struct apus_dp_addr *to)
+static int socket_for(struct apus_dp_udp *u, const struct apus_dp_addr *to)
 {
-	for (uint32_t i = 0; i < u->lane_count; i++)
-		if (apus_dp_addr_same_host(&u->lanes[i].host, to))
-			return u->lanes[i].fd;
-	return u->socket[0].fd;
+	const struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, to);
+
+	return lane ? lane->fd : u->socket[0].fd;
 }
 
 int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)

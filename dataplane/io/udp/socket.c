@@ -12,7 +12,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -65,7 +64,19 @@ static uint32_t nth_free(const struct apus_dp_udp_pool *pool, int i)
 	return pool->free_idx[pool->free_count - 1 - (uint32_t)i];
 }
 
-/* Points the first `n` headers at the buffers on top of the stack. */
+void apus_dp_udp_headers_init(struct apus_dp_udp *u)
+{
+	for (int i = 0; i < APUS_DP_BURST_MAX; i++) {
+		u->rx_iov[i].iov_len = u->config.rx_buffer_bytes;
+		u->rx_header[i].msg_hdr = (struct msghdr){.msg_name = &u->rx_from[i],
+							  .msg_iov = &u->rx_iov[i],
+							  .msg_iovlen = 1,
+							  .msg_control = u->rx_control[i]};
+	}
+}
+
+/* Points the first `n` headers at the buffers on top of the stack, and restores the lengths that the
+ * kernel overwrites. */
 static void offer(struct apus_dp_udp *u, int n)
 {
 	for (int i = 0; i < n; i++) {
@@ -73,15 +84,9 @@ static void offer(struct apus_dp_udp *u, int n)
 
 		u->rx_iov[i].iov_base =
 			u->pool.memory + nth_free(&u->pool, i) * u->pool.stride_bytes;
-		u->rx_iov[i].iov_len = u->config.rx_buffer_bytes;
-		message->msg_name = &u->rx_from[i];
 		message->msg_namelen = sizeof(u->rx_from[i]);
-		message->msg_iov = &u->rx_iov[i];
-		message->msg_iovlen = 1;
-		if (u->q.has_timestamps) {
-			message->msg_control = u->rx_control[i];
+		if (u->q.has_timestamps)
 			message->msg_controllen = sizeof(u->rx_control[i]);
-		}
 	}
 }
 
@@ -248,12 +253,10 @@ static int receive_groups(struct apus_dp_udp *u, bool all, int max, struct apus_
 	return n;
 }
 
-int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
+static APUS_NOINLINE int receive_with_groups(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 {
 	int n;
 
-	if (u->socket_count == 1)
-		return apus_dp_udp_receive(u, 0, max, out);
 	if (u->calls_to_sweep > 0) {
 		u->calls_to_sweep--;
 		n = apus_dp_udp_receive(u, 0, max, out);
@@ -264,6 +267,12 @@ int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 	u->calls_to_sweep = (uint8_t)(u->config.group_poll_interval - 1);
 	n = receive_groups(u, true, max, out);
 	return n + apus_dp_udp_receive(u, 0, max - n, out + n);
+}
+
+int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
+{
+	return u->socket_count == 1 ? apus_dp_udp_receive(u, 0, max, out)
+				    : receive_with_groups(u, max, out);
 }
 
 static int socket_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)

@@ -11,11 +11,15 @@
  * time it spends sending what we gave it. If it makes none (somebody else has its core) datagrams leave by plain calls,
  * before what it still has, until it is seen to work again. Nothing waits for ever, and nothing is lost.
  *
- * A run that the kernel refuses to cut up is sent singly from its slot, as send.c does.
+ * The result of a request comes later. What the kernel has refused is then sent from its slot by
+ * plain calls, which give the host a socket of its own (lanes.c) and fill the backlog. Such a host is
+ * sent to by plain calls, so that its datagrams stay in order, until that socket is found empty.
  */
 #include "dataplane/io/udp/uring.h"
 
 #ifdef APUS_HAVE_URING
+
+#include "dataplane/io/backlog.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -25,8 +29,8 @@
 #define SLOTS      64
 #define SLOT_BYTES 65536
 
-/* With fewer slots free the completions are looked at, which costs a cache line of the kernel's. */
-#define FREE_ENOUGH (SLOTS / 2)
+/* A lane is checked once in so many datagrams. If it is empty, its host returns to the thread. */
+#define LANE_CHECK_DATAGRAMS 4096
 /* So many requests are told the thread at once, so that it begins while we go on copying. */
 #define SUBMIT_EVERY 8
 /* Looks without progress before a send does without the thread; some tens of ns each. */
@@ -66,7 +70,7 @@ static uint8_t *memory_of(const struct apus_dp_sqpoll *s, uint32_t idx)
 
 /* --- completions ---------------------------------------------------------------------------------- */
 
-/* Sends what a refused run holds by plain calls, one by one. */
+/* Sends the datagrams of a refused request by plain calls, or keeps them in the backlog. */
 static void send_singly(struct apus_dp_udp *u, const struct slot *slot)
 {
 	uint8_t *at = slot->iov.iov_base;
@@ -79,7 +83,11 @@ static void send_singly(struct apus_dp_udp *u, const struct slot *slot)
 					.iov_count = 1,
 					.iov = {{at, bytes}}};
 
-		(void)apus_dp_udp_tx(&u->q, &tx, 1);
+		if (apus_dp_backlog_is_waiting(&u->q, &tx.to) ||
+		    (apus_dp_udp_tx(&u->q, &tx, 1) == 0 && u->q.refused_count)) {
+			u->q.refused_count = 0;
+			apus_dp_backlog_keep(&u->q, &tx);
+		}
 		at += bytes;
 		left -= bytes;
 	}
@@ -96,6 +104,11 @@ static void settle(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t idx
 	}
 	if (slot->count > 1 && apus_dp_udp_is_segment_refusal(-result)) {
 		apus_dp_udp_learn_refusal(u, -result, slot->piece_bytes);
+		send_singly(u, slot);
+	} else if (apus_dp_udp_is_full(-result)) {
+		/* The lane comes first, so that new datagrams do not go to the thread meanwhile. */
+		if (!apus_dp_udp_lane_of(u, &slot->address))
+			(void)apus_dp_udp_add_lane(u, &slot->address);
 		send_singly(u, slot);
 	} else {
 		apus_counter_add(&u->q.counters.tx_dropped, slot->count);
@@ -135,22 +148,17 @@ static void submit(struct apus_dp_udp *u, struct apus_dp_sqpoll *s)
 	s->unsubmitted = 0;
 }
 
-/* False: no slot is free, and the thread does not get on. */
-static bool await_slot(struct apus_dp_udp *u, struct apus_dp_sqpoll *s)
+/* Waits until `count` slots are free. False: the thread does not get on. */
+static bool await_slots(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t count)
 {
-	if (s->free_count < FREE_ENOUGH)
-		reap(u, s);
-	if (s->free_count > 0)
-		return true;
-	if (s->unsubmitted > 0)
+	if (s->free_count < count && s->unsubmitted > 0)
 		submit(u, s);
-	for (int i = 0; i < LOOKS_MAX && !s->stalled; i++) {
+	for (int looks = 0; s->free_count < count && !s->stalled;) {
 		apus_cpu_relax();
-		if (reap(u, s))
-			return true;
+		looks = reap(u, s) ? 0 : looks + 1;
+		s->stalled = looks == LOOKS_MAX;
 	}
-	s->stalled = true;
-	return false;
+	return s->free_count >= count;
 }
 
 static uint32_t gather(const struct apus_dp_tx *tx, int count, uint8_t *out)
@@ -189,13 +197,10 @@ static void fill_slot(struct apus_dp_udp *u, struct slot *slot, uint8_t *memory,
 static bool stage(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, const struct apus_dp_tx *tx,
 		  int count)
 {
-	struct io_uring_sqe *sqe;
+	/* There are as many entries as slots, and a slot is free only when its entry is done with. */
+	struct io_uring_sqe *sqe = s->free_count ? io_uring_get_sqe(&s->ring) : NULL;
 	uint32_t idx;
 
-	if (!await_slot(u, s))
-		return false;
-	/* There are as many entries as slots, and a slot is free only when its entry is done with. */
-	sqe = io_uring_get_sqe(&s->ring);
 	if (!sqe)
 		return false;
 	idx = s->free_idx[--s->free_count];
@@ -213,11 +218,27 @@ static bool stage(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, const struct 
 	return true;
 }
 
+/* True if a host is to be sent to by plain calls. */
+static bool keeps_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to, int count)
+{
+	struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, to);
+
+	if (!lane)
+		return false;
+	lane->sent_count += (uint32_t)count;
+	if (lane->sent_count < LANE_CHECK_DATAGRAMS)
+		return true;
+	lane->sent_count = 0;
+	return apus_dp_backlog_is_waiting(&u->q, to) || !apus_dp_udp_close_idle_lane(u, lane);
+}
+
 int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
 	struct apus_dp_sqpoll *s = u->uring->sender;
+	const uint64_t delayed = apus_counter_get(&q->counters.tx_delayed);
 	int accepted = 0, count;
+	bool is_plain;
 
 	for (int i = 0; i < n; i += count) {
 		count = 1;
@@ -226,7 +247,19 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 			continue;
 		}
 		count = n - i > 1 ? apus_dp_udp_run_length(u, &tx[i], n - i) : 1;
-		accepted += stage(u, s, &tx[i], count) ? count : apus_dp_udp_tx(q, &tx[i], count);
+		reap(u, s);
+		(void)await_slots(u, s, 1);
+		is_plain = keeps_lane(u, &tx[i].to, count);
+		if (is_plain)
+			(void)await_slots(u, s, SLOTS); /* the thread may have earlier ones */
+		/* Refused datagrams have just gone to the backlog, and these belong behind them. */
+		if (apus_counter_get(&q->counters.tx_delayed) != delayed) {
+			apus_dp_queue_refuse(q, n - i);
+			break;
+		}
+		accepted += !is_plain && stage(u, s, &tx[i], count)
+				    ? count
+				    : apus_dp_udp_tx(q, &tx[i], count);
 		if (q->refused_count) {
 			q->refused_count += n - i - count;
 			break;
@@ -234,12 +267,17 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 	}
 	if (s->unsubmitted > 0)
 		submit(u, s);
+	if (s->free_count < SLOTS)
+		apus_dp_backlog_watch(q);
 	return accepted;
 }
 
-void apus_dp_sqpoll_look(struct apus_dp_udp *u)
+bool apus_dp_sqpoll_confirm(struct apus_dp_queue *q)
 {
+	struct apus_dp_udp *u = apus_dp_udp_of(q);
+
 	reap(u, u->uring->sender);
+	return u->uring->sender->free_count < SLOTS;
 }
 
 /* --- opening and closing -------------------------------------------------------------------------- */

@@ -42,6 +42,8 @@
 
 /* Destinations with a socket of their own, by port; see direct.c. */
 #define APUS_DP_UDP_DIRECT_MAX 4
+/* Single datagrams to one destination, more than to others of its place, before it gets a socket. */
+#define APUS_DP_UDP_DIRECT_AFTER 64
 
 /* With 20 memberships a socket, so many more sockets cover APUS_DP_NETIF_MAX links. */
 #define APUS_DP_UDP_HOLDER_MAX 3
@@ -114,6 +116,7 @@ struct apus_dp_udp_direct {
 struct apus_dp_udp_lane {
 	struct apus_dp_addr host;
 	int fd;
+	uint32_t sent_count; /* datagrams since sqpoll.c last checked it */
 };
 
 struct apus_dp_udp {
@@ -188,15 +191,43 @@ int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t po
 int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd);
 /** Gives the host of `to` a send socket of its own. Returns false if there can be no more. */
 bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to);
-/** Closes all such sockets. */
+/** Closes a lane if it has nothing left to send. Returns false if it has. */
+bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane);
+
+/** Returns the lane of the host of `to`, or NULL. */
+static inline struct apus_dp_udp_lane *apus_dp_udp_lane_of(struct apus_dp_udp *u,
+							   const struct apus_dp_addr *to)
+{
+	for (uint32_t i = 0; i < u->lane_count; i++)
+		if (apus_dp_addr_same_host(&u->lanes[i].host, to))
+			return &u->lanes[i];
+	return NULL;
+}
+
+/** Closes all lanes. */
 void apus_dp_udp_close_lanes(struct apus_dp_udp *u);
 
 /** Asks for a send buffer of so many bytes; 0: the kernel's default. */
 void apus_dp_udp_set_sndbuf(int fd, uint32_t bytes);
-/** Sends a datagram through a socket of its destination's own. False: it has none, and nothing was
- *  sent; else *sent_out is what send() returned, with errno. */
-bool apus_dp_udp_direct_send(struct apus_dp_udp *u, const struct apus_dp_tx *tx, ssize_t *sent_out);
-/** Nobody has one. */
+/** Counts a single datagram to a destination that has no connected socket in its place `d`. Returns
+ *  `d` if the destination has one now, else NULL. */
+struct apus_dp_udp_direct *apus_dp_udp_direct_count(struct apus_dp_udp *u,
+						    struct apus_dp_udp_direct *d,
+						    const struct apus_dp_addr *to);
+
+/** Returns the connected socket for a single datagram to `to`, or NULL. */
+static inline struct apus_dp_udp_direct *apus_dp_udp_direct_for(struct apus_dp_udp *u,
+								const struct apus_dp_addr *to)
+{
+	struct apus_dp_udp_direct *d = &u->direct[to->port % APUS_DP_UDP_DIRECT_MAX];
+
+	if (!d->connected || !apus_dp_addr_equal(&d->to, to))
+		return apus_dp_udp_direct_count(u, d, to);
+	d->count = APUS_DP_UDP_DIRECT_AFTER;
+	return d;
+}
+
+/** No destination has a connected socket. */
 void apus_dp_udp_direct_init(struct apus_dp_udp *u);
 /** Closes them all. */
 void apus_dp_udp_direct_fini(struct apus_dp_udp *u);
@@ -222,6 +253,8 @@ void apus_dp_udp_pool_fini(struct apus_dp_udp_pool *pool);
 /** Gives one buffer back by its token. */
 void apus_dp_udp_pool_release(struct apus_dp_udp_pool *pool, uint32_t token);
 
+/** Fills in the parts of the receive headers that never change. */
+void apus_dp_udp_headers_init(struct apus_dp_udp *u);
 /** Receives from one socket by recvmmsg, into the pool: one system call. 0…max datagrams. */
 int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max,
 			struct apus_dp_rx *out);
@@ -239,6 +272,8 @@ int apus_dp_udp_run_length(const struct apus_dp_udp *u, const struct apus_dp_tx 
  *  APUS_DP_UDP_CONTROL_BYTES, or sets that to NULL if there are none. */
 void apus_dp_udp_set_control(const struct apus_dp_udp *u, const struct apus_dp_tx *tx,
 			     uint16_t piece_bytes, struct msghdr *message);
+/** Whether an errno says that a send has found no room. */
+bool apus_dp_udp_is_full(int error);
 /** Whether an errno says that the kernel will not cut a run up. */
 bool apus_dp_udp_is_segment_refusal(int error);
 /** Remembers that, for pieces of that length. Counts. */

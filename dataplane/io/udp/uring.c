@@ -366,7 +366,7 @@ static int polled_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 	if (r->arm_pending)
 		arm_all(u);
 	if (n == 0 && ++r->idle_looks % LOOKS_PER_SEND_LOOK == 0)
-		apus_dp_sqpoll_look(u);
+		(void)apus_dp_sqpoll_confirm(&u->q);
 	return n;
 }
 
@@ -460,16 +460,22 @@ static int uring_fd(struct apus_dp_queue *q)
 	return u->epoll_fd;
 }
 
-static int uring_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
-{
-	return apus_dp_udp_of(q)->uring->polled ? apus_dp_sqpoll_tx(q, tx, n)
-						: apus_dp_udp_tx(q, tx, n);
-}
-
 const struct apus_dp_queue_ops apus_dp_uring_ops = {
 	.rx = uring_rx,
 	.release = uring_release,
-	.tx = uring_tx,
+	.tx = apus_dp_udp_tx,
+	.join = uring_join,
+	.leave = uring_leave,
+	.fd = uring_fd,
+	.set_interfaces = apus_dp_udp_set_interfaces,
+	.close = apus_dp_uring_close,
+};
+
+const struct apus_dp_queue_ops apus_dp_uring_polled_ops = {
+	.rx = uring_rx,
+	.release = uring_release,
+	.tx = apus_dp_sqpoll_tx,
+	.confirm = apus_dp_sqpoll_confirm,
 	.join = uring_join,
 	.leave = uring_leave,
 	.fd = uring_fd,

@@ -64,7 +64,7 @@ static inline void apus_dp_uring_stage_buffer(struct apus_dp_uring *r, uint32_t 
 
 /* uring.c */
 
-extern const struct apus_dp_queue_ops apus_dp_uring_ops;
+extern const struct apus_dp_queue_ops apus_dp_uring_ops, apus_dp_uring_polled_ops;
 /** Polled: registers or forgets the descriptor of a place. False: the kernel refuses. Under the turn. */
 bool apus_dp_uring_set_file(struct apus_dp_uring *r, uint32_t socket_idx, int fd);
 /** Whether the calling thread is the one that may submit. */
@@ -87,8 +87,8 @@ static inline bool apus_dp_uring_sleeps(const struct io_uring *ring)
 int apus_dp_sqpoll_open(struct apus_dp_udp *u, int wq_fd, struct apus_dp_sqpoll **sqpoll_out);
 /** See apus_dp_queue_tx(). What is sent is copied; the kernel's thread takes it from there. */
 int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n);
-/** Looks at what has become of requests: a run that was refused is sent singly now. */
-void apus_dp_sqpoll_look(struct apus_dp_udp *u);
+/** Handles the results of requests. Returns true while some are outstanding. */
+bool apus_dp_sqpoll_confirm(struct apus_dp_queue *q);
 /** What was staged is sent first, within bounded time. NULL is allowed. */
 void apus_dp_sqpoll_close(struct apus_dp_udp *u, struct apus_dp_sqpoll *sqpoll);
 
