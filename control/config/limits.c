@@ -292,7 +292,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Readers that must request a sample before it is repaired by multicast. 0 turns "
 	       "off multicast repairs and nack.group_delay."),
 	DURATION("nack.suppression", "500us", "0ns…1s", 0, SEC, nack_suppression_ns,
-		 "A writer does not repeat a repair to the same reader within this time."),
+		 "Least time before a writer repeats a repair that may still be in flight. "
+		 "0 answers every request in full."),
 
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
 	       "Bytes of a large sample sent to best-effort readers every 1 to 2 ms. Lower it "

@@ -96,15 +96,6 @@ bool apus_dp_rate_limit_resume(struct apus_dp_worker *worker)
 	return is_waiting;
 }
 
-bool apus_dp_rate_limit_is_waiting(const struct apus_dp_worker *worker, struct apus_eid writer,
-				   const struct apus_dp_addr *to)
-{
-	struct dispatcher *d = dispatcher_of(worker);
-	const struct limit *l = d ? *find(d, writer) : NULL;
-
-	return l && apus_dp_backlog_is_waiting(&l->queue, to);
-}
-
 static void arm(void *user)
 {
 	struct dispatcher *d = user;

@@ -21,10 +21,6 @@ int apus_dp_rate_limit_set(struct apus_dp_worker *worker, struct apus_eid writer
 			   uint64_t bytes_per_second, const struct apus_dp_backlog_config *backlog);
 /** Removes a writer's limit, if it has one, and sends at once what waits. */
 void apus_dp_rate_limit_remove(struct apus_dp_worker *worker, struct apus_eid writer);
-/** True if a writer's limit holds back datagrams for the host of `to`. What a reader there
- *  requests is probably among them. */
-bool apus_dp_rate_limit_is_waiting(const struct apus_dp_worker *worker, struct apus_eid writer,
-				   const struct apus_dp_addr *to);
 /** Sends what the limits allow by now. Returns true if datagrams still wait. */
 bool apus_dp_rate_limit_resume(struct apus_dp_worker *worker);
 

@@ -449,8 +449,10 @@ static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->sample.seq};
-	bool quiet =
-		a->settled || now.ns - a->last.ns >= QUIET_NS || (a->asked && a->asked_left == 0);
+	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
+	bool has_paused = now.ns - a->last.ns >= QUIET_NS &&
+			  (a->asked || !apus_dp_prefix_is_apus(&s->prefix));
+	bool quiet = a->settled || has_paused || (a->asked && a->asked_left == 0);
 	bool repeated;
 	uint32_t end_k = quiet ? a->fragment_count : a->highest;
 

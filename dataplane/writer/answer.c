@@ -10,7 +10,8 @@
  * that `nack_group_readers` of them ask for goes to the group, once. Everything else (GAPs, the ends of sets, large
  * samples, whose pace is a matter of each reader's buffer) goes to the one who asked.
  *
- * What has just been sent again, to the reader or its group, is taken off a request when it comes.
+ * What has just been sent again to the group, or is in flight to the reader (flight/flight.h), is taken off a
+ * request when it comes.
  *
  * Cost: an answer looks at each number of 256 once, and at each reader of the writer.
  */
@@ -50,6 +51,8 @@ static void join_request(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			 const struct apus_wire_seqset *set, struct apus_mono now)
 {
 	struct apus_wire_seqset joined = {.base = set->base};
+	const bool may_probe = apus_dp_flights_is_probe_due(
+		&s->flights, w->worker->config.nack_suppression_ns, now);
 
 	for (uint32_t i = 0; i < s->request.num_bits; i++)
 		if (apus_wire_bit_test(s->request.bitmap, i))
@@ -59,7 +62,7 @@ static void join_request(struct apus_dp_writer *w, struct apus_dp_writer_state *
 
 		if (!apus_wire_bit_test(set->bitmap, i) || apus_wire_seqset_test(&joined, seq))
 			continue;
-		if (apus_dp_writer_is_recent(w, &s->repaired, seq, now) ||
+		if ((!may_probe && apus_dp_flights_find(&s->flights, seq)) ||
 		    (group && apus_dp_writer_is_recent(w, &group->repaired, seq, now)))
 			apus_counter_add(&w->counters.suppressed, 1);
 		else
@@ -103,6 +106,7 @@ struct merge {
 	uint32_t copies; /* of each sample: see apus_dp_writer_copies() */
 	struct apus_wire_seqset sent;
 	uint32_t sent_count;
+	apus_seq last_sent; /* the budget has not reached the rest of `sent` */
 };
 
 /* The i-th reader of a group, if its request waits. */
@@ -180,6 +184,7 @@ static void send_merged(struct apus_dp_writer *w, uint32_t group, struct merge *
 		if (m->budget == 0)
 			continue;
 		m->sent_count++;
+		m->last_sent = seq;
 		put_to_group(w, group, slot, m);
 		apus_dp_writer_note_recent(w, &w->destinations[group].repaired, seq, now);
 		apus_counter_add(&w->counters.repairs, 1);
@@ -197,7 +202,8 @@ static void send_copy(struct apus_dp_writer *w, uint32_t group, struct merge *m)
 }
 
 /* Takes what the group was sent off the requests; what is left of them is each reader's own. */
-static void strike_out(struct apus_dp_writer *w, uint32_t group, struct merge *m)
+static void strike_out(struct apus_dp_writer *w, uint32_t group, struct merge *m,
+		       struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->destinations[group].state_count; i++) {
 		struct apus_dp_writer_state *s = asking(w, group, i);
@@ -207,10 +213,20 @@ static void strike_out(struct apus_dp_writer *w, uint32_t group, struct merge *m
 		if (!s)
 			continue;
 		rest = (struct apus_wire_seqset){.base = s->request.base};
-		for (uint32_t k = 0; k < s->request.num_bits; k++)
-			if (apus_wire_bit_test(s->request.bitmap, k) &&
-			    !apus_wire_seqset_test(&m->sent, s->request.base + k))
-				(void)apus_wire_seqset_add(&rest, s->request.base + k);
+		s->flights.is_open = false;
+		for (uint32_t k = 0; k < s->request.num_bits; k++) {
+			apus_seq seq = s->request.base + k;
+
+			if (!apus_wire_bit_test(s->request.bitmap, k))
+				continue;
+			if (!apus_wire_seqset_test(&m->sent, seq))
+				(void)apus_wire_seqset_add(&rest, seq);
+			else if (apus_dp_flights_find(&s->flights, seq))
+				(void)apus_dp_flights_try_probe(
+					&s->flights, w->worker->config.nack_suppression_ns, now);
+			else if (seq <= m->last_sent)
+				apus_dp_flights_add_sample(&s->flights, seq, 0, now);
+		}
 		/* It waits for its HEARTBEAT, even if nothing is left. */
 		rest.num_bits = s->request.num_bits;
 		s->request = rest;
@@ -230,7 +246,7 @@ static void answer_group(struct apus_dp_writer *w, uint32_t group, struct apus_m
 	send_merged(w, group, &m, now);
 	if (m.sent.num_bits == 0)
 		return;
-	strike_out(w, group, &m);
+	strike_out(w, group, &m, now);
 	for (; m.copies > 1; m.copies--)
 		send_copy(w, group, &m);
 }

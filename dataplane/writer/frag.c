@@ -17,18 +17,14 @@
  * whole, and whatever waits when acknowledgements stay away, goes by request as above.
  *
  * A foreign reader takes its time to request (Fast DDS 2.9: 5 ms, Cyclone DDS 0.10: 100 ms), so the rest
- * is sent to it unasked too, in portions of push_bytes every PACE_NS, and the HEARTBEAT that makes it request
- * comes at the end.
+ * is sent to it unasked too, in portions of push_bytes every PACE_NS, and HEARTBEATs announce a sample
+ * only once all of it is sent.
  *
- * A request that is the same as the one answered last for its sample shows that nothing of the
- * answer has arrived. That may still stand in a queue, so ever less is sent, in the end one
- * fragment: whichever arrives changes the request.
+ * Fragments that were requested before may still be on their way; see flight/flight.h.
  *
  * A best-effort reader gets it all: it could not ask. If all readers of a destination are, see writer/pace.c.
  */
 #include "dataplane/writer/internal.h"
-
-#include "dataplane/core/rate_limit.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -36,6 +32,9 @@
  * what one lost datagram can cost within reason. */
 #define PUSH_MIN_BYTES ((uint32_t)64 * 1024)
 #define PUSH_MAX_BYTES ((uint32_t)4 * 1024 * 1024)
+
+/* Up to here push_bytes doubles. Above, the step that overflows a buffer would lose too much. */
+#define DOUBLING_MAX_BYTES ((uint32_t)256 * 1024)
 
 /* Datagrams from this size on are counted for little more than they carry. */
 #define LARGE_FRAGMENT_BYTES 16384
@@ -50,11 +49,6 @@
  * together at a time and throws others away. */
 #define AHEAD_SAMPLES 12
 #define AHEAD_BYTES   ((uint32_t)1024 * 1024)
-
-/* Fragments sent when a request comes again for the first, the second and any further time. With
- * one from the start, transfers at 30 % loss took 12 % longer. */
-#define REPEATS_MAX 3
-static const uint8_t repeat_fragments[REPEATS_MAX] = {16, 4, 1};
 
 /* Time between portions of a large sample for a foreign reader. */
 #define PACE_NS APUS_DP_WRITER_PACE_NS
@@ -144,7 +138,8 @@ static uint32_t at_least(uint32_t a, uint32_t b)
 static void grow(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	uint32_t slowly = s->push_bytes / (s->push_bytes < buffer_holds(w) ? 32 : 256);
-	uint32_t more = s->push_bytes + (s->push_bytes < s->push_limit ? s->push_bytes : slowly);
+	uint32_t fast = s->push_bytes < DOUBLING_MAX_BYTES ? s->push_bytes : s->push_bytes / 4;
+	uint32_t more = s->push_bytes + (s->push_bytes < s->push_limit ? fast : slowly);
 
 	if (s->push_bytes < s->push_limit && more > s->push_limit)
 		more = s->push_limit;
@@ -286,13 +281,10 @@ static uint32_t unsent_from(struct apus_dp_writer *w, const struct apus_dp_write
 	return seq == s->unsent_seq ? s->unsent_fragment : 1;
 }
 
-/* Fragments first … last have just been sent: a request for them has crossed with them. */
-static void note_sent(struct apus_dp_writer_state *s, apus_seq seq, uint32_t first, uint32_t last,
-		      struct apus_mono now)
+/* The HEARTBEAT period stays short for a while after this. */
+static void note_sent(struct apus_dp_writer_state *s, apus_seq seq, struct apus_mono now)
 {
 	s->answered_seq = seq;
-	s->answered_first = first;
-	s->answered_last = last;
 	s->answered_at = now;
 }
 
@@ -326,14 +318,16 @@ static void push_portion(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			put_for(w, slot, n, s);
 		if (n > first) {
 			note_pushed(s, w->cache.entries[slot].seq, n - 1);
-			note_sent(s, w->cache.entries[slot].seq, first, n - 1, now);
+			note_sent(s, w->cache.entries[slot].seq, now);
 		}
-		if (n > count && w->cache.entries[slot].next != NONE)
-			apus_dp_writer_heartbeat(w, s); /* so that it acknowledges meanwhile */
 		s->unsent_seq = w->cache.entries[slot].seq;
 		s->unsent_fragment = n;
 		if (n && n <= count)
 			return;
+		s->unsent_seq++;
+		s->unsent_fragment = 1;
+		if (n && w->cache.entries[slot].next != NONE)
+			apus_dp_writer_heartbeat(w, s); /* so that it acknowledges meanwhile */
 	}
 	s->unsent_seq = 0;
 	s->held_up = false;
@@ -422,14 +416,14 @@ uint32_t apus_dp_writer_push_again(struct apus_dp_writer *w, uint32_t slot,
 	uint64_t left = behind < s->push_bytes ? s->push_bytes - behind : 0;
 	uint32_t count = fitting(w, slot, s->form, left < budget ? left : budget);
 
-	if (count == 0 || apus_dp_rate_limit_is_waiting(w->worker, w->eid, &s->addr))
+	if (count == 0)
 		return 0; /* those before it come first */
 	if (s->pushed_seq == seq)
 		shrink(s); /* not one fragment has come */
 	for (uint32_t n = 1; n <= count; n++)
 		put_for(w, slot, n, s);
 	note_pushed(s, seq, count);
-	return count * w->worker->config.fragment_bytes;
+	return count;
 }
 
 /* Do the fragments asked for again, up to number `to`, lack in runs? */
@@ -463,18 +457,12 @@ static void learn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			shrink(s);
 		s->push_lost = true;
 	} else {
-		if (!s->push_lost)
+		/* An answer cannot try out more than one request can name. */
+		if (!s->push_lost &&
+		    s->push_bytes <= APUS_WIRE_SET_BITS * w->worker->config.fragment_bytes)
 			grow(w, s);
 		s->push_lost = false;
 	}
-}
-
-/* True if fragment n was sent in the last answer, and that was just now. */
-static bool just_sent(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-		      apus_seq seq, uint32_t n, struct apus_mono now)
-{
-	return s->answered_seq == seq && n >= s->answered_first && n <= s->answered_last &&
-	       now.ns - s->answered_at.ns < w->worker->config.nack_suppression_ns;
 }
 
 /* That was all for now: whoever still misses something may say so at once. An Apus reader is told by
@@ -513,36 +501,6 @@ static void send_copy(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 	}
 }
 
-/* Never 0. Where two requests collide, the second costs one more round. */
-static uint32_t digest_of(const struct apus_wire_nack_frag *nack)
-{
-	const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
-	uint64_t h = (uint64_t)nack->seq;
-
-	for (uint32_t i = 0; i < nack->set.num_bits; i++)
-		if (apus_wire_bit_test(nack->set.bitmap, i))
-			h = h * odd + nack->set.base + i;
-	return (uint32_t)(h * odd >> 32) | 1;
-}
-
-/* Notes a request; returns how often in a row it has come before. Interop: Fast DDS 2.9.1
- * asks for all its incomplete samples 5 ms after any HEARTBEAT, however long answers take. Readers
- * of Apus and Cyclone DDS hold back by themselves. */
-static uint32_t note_request(struct apus_dp_writer_state *s, const struct apus_wire_nack_frag *nack)
-{
-	size_t i = (uint64_t)nack->seq % APUS_ARRAY_LENGTH(s->answered_digests);
-	uint32_t before = s->answered_digests[i];
-
-	if (apus_dp_prefix_is_apus(&s->prefix) || apus_dp_prefix_asks_late(&s->prefix))
-		return 0;
-	s->answered_digests[i] = digest_of(nack);
-	if (s->answered_digests[i] != before)
-		s->answered_repeats[i] = 0;
-	else if (s->answered_repeats[i] < REPEATS_MAX)
-		s->answered_repeats[i]++;
-	return s->answered_repeats[i];
-}
-
 /* Sends requested fragments within the budget; those left over are asked for again. */
 static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 		   const struct apus_wire_nack_frag *nack, struct apus_mono now)
@@ -553,11 +511,8 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 				  ? at_least(s->push_bytes, LATE_ANSWER_BYTES)
 				  : s->push_bytes;
 	struct apus_wire_fragset sent = {.base = nack->set.base};
-	uint32_t first = 0, last = 0, sent_count = 0;
-	uint32_t repeats = note_request(s, nack);
+	uint32_t last = 0, sent_count = 0;
 
-	if (repeats && budget > repeat_fragments[repeats - 1] * size)
-		budget = repeat_fragments[repeats - 1] * size;
 	for (uint32_t i = 0; i < nack->set.num_bits && budget >= size; i++) {
 		uint32_t n = nack->set.base + i;
 
@@ -565,29 +520,50 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 			continue;
 		if (s->unsent_seq == nack->seq && n >= s->unsent_fragment)
 			break; /* they will come unasked */
-		if (just_sent(w, s, nack->seq, n, now)) {
-			apus_counter_add(&w->counters.suppressed, 1);
-			continue;
-		}
 		put_for(w, slot, n, s);
 		(void)apus_wire_fragset_add(&sent, n);
 		sent_count++;
 		budget -= size;
-		first = first ? first : n;
 		last = n;
 	}
 	if (last > s->pushed_to)
 		s->pushed_to = last;
-	if (first == 0)
+	if (sent_count == 0)
 		return;
-	note_sent(s, nack->seq, first, last, now);
+	note_sent(s, nack->seq, now);
+	apus_dp_flights_add_fragments(&s->flights, nack->seq, last, sent_count, now);
 	/* More of the same is no help against a full buffer. */
 	for (uint32_t c = apus_dp_writer_copies(s, sent_count);
 	     c > 1 && !lacks_runs(nack, UINT32_MAX); c--)
 		send_copy(w, s, slot, &sent, &budget);
 	apus_dp_writer_lagging(w, now);
-	if (repeats < REPEATS_MAX)
-		invite(w, s, nack->seq, count);
+	invite(w, s, nack->seq, count);
+}
+
+/* Returns true if the requested fragments are in flight. They then get a probe at most. */
+static bool is_in_flight(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
+			 const struct apus_wire_nack_frag *nack, struct apus_mono now)
+{
+	const uint32_t count = apus_dp_writer_fragment_count(w, slot, s->form);
+	const uint32_t last =
+		apus_dp_flights_nack_frag(&s->flights, nack->seq, count, &nack->set,
+					  APUS_WIRE_SET_BITS / w->worker->out.mtu.piece_count, now);
+
+	if (last == 0)
+		return false;
+	if (!apus_dp_flights_try_probe(&s->flights, w->worker->config.nack_suppression_ns, now)) {
+		for (uint32_t i = 0; i < nack->set.num_bits; i++)
+			apus_counter_add(&w->counters.suppressed,
+					 apus_wire_bit_test(nack->set.bitmap, i));
+		return true;
+	}
+	if (nack->set.base < last)
+		put_for(w, slot, nack->set.base, s);
+	put_for(w, slot, last, s);
+	note_sent(s, nack->seq, now);
+	apus_dp_writer_lagging(w, now);
+	invite(w, s, nack->seq, count);
+	return true;
 }
 
 /* A sample of one fragment may have been sent in pieces (core/path_mtu.h). Without pieces, a request
@@ -637,10 +613,13 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 		answer_whole(writer, s, nack->seq, now);
 		return true;
 	}
-	if (apus_dp_rate_limit_is_waiting(writer->worker, writer->eid, &s->addr))
-		return true; /* a HEARTBEAT behind those datagrams invites a new request */
 	request.set = apus_dp_path_fragments_of(&writer->worker->out.mtu, &nack->set);
 	learn(writer, s, &request);
+	if (writer->worker->config.nack_suppression_ns == 0)
+		s->flights.count = 0;
+	if (is_in_flight(writer, s, slot, &request, now) ||
+	    apus_dp_writer_lacks_flight(s, nack->seq))
+		return true;
 	answer(writer, s, slot, &request, now);
 	return true;
 }

@@ -334,7 +334,7 @@ void apus_dp_writer_window_acked(const struct apus_dp_writer *w, struct apus_dp_
 static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
 					   const struct apus_dp_writer_state *s)
 {
-	if (s->unsent_seq && s->reliable && apus_dp_prefix_is_apus(&s->prefix))
+	if (s->unsent_seq && s->reliable)
 		return s->unsent_seq - 1;
 	return s->waiting_seq ? s->waiting_seq - 1 : w->sent;
 }
@@ -366,6 +366,12 @@ static inline void apus_dp_writer_note_recent(const struct apus_dp_writer *w,
 	if (now.ns - recent->since.ns >= w->worker->config.nack_suppression_ns)
 		*recent = (struct apus_dp_recent){.since = now};
 	recent->bits[(uint64_t)seq / 64 % 4] |= UINT64_C(1) << (uint64_t)seq % 64;
+}
+
+/** True if a repair has to wait until a flight ends. The oldest unacknowledged sample never waits. */
+static inline bool apus_dp_writer_lacks_flight(const struct apus_dp_writer_state *s, apus_seq seq)
+{
+	return s->flights.count == APUS_DP_FLIGHTS_MAX && seq > s->acked + 1;
 }
 
 /** writer/repair.c: answers a request of one reader: samples again, GAPs, and a HEARTBEAT behind them. */
@@ -406,7 +412,8 @@ apus_seq apus_dp_writer_pace_low(const struct apus_dp_writer *w);
 
 /** Timer function of pace_timer. */
 void apus_dp_writer_pace_fn(struct apus_dp_timer *timer, struct apus_mono now);
-/** Sends up to `budget` bytes of a large sample that a reader asked for as a whole. Returns the bytes. */
+/** Sends up to `budget` bytes of a large sample that a reader asked for as a whole. Returns the number
+ *  of fragments. */
 uint32_t apus_dp_writer_push_again(struct apus_dp_writer *w, uint32_t slot,
 				   struct apus_dp_writer_state *s, uint32_t budget);
 /** A reader has acknowledged more. */

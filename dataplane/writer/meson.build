@@ -6,6 +6,7 @@ dataplane_sources += files(
   'demote.c',
   'direct.c',
   'filter.c',
+  'flight/flight.c',
   'form.c',
   'frag.c',
   'gap.c',

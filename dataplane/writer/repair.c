@@ -11,6 +11,11 @@
 
 /* What a DATA costs beside its payload, for the budget of a repair. */
 #define DATA_OVERHEAD_BYTES 64
+/* After so many probes in vain, the link is slow rather than lossy. A HEARTBEAT would then only make
+ * the reader repeat its request. */
+#define QUICK_PROBES 3
+/* A probe takes no further samples from the start of a request once it has so many bytes. */
+#define PROBE_BYTES 1024
 
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid)
@@ -45,7 +50,10 @@ struct repair {
 	struct apus_dp_gap_run run;
 	struct apus_wire_seqset sent; /* small samples */
 	uint32_t sent_count;
+	bool has_sent;   /* any sample or fragment */
 	uint32_t budget; /* bytes that may still be sent; what is left over is asked for again */
+	apus_seq last_skipped; /* the last requested sample that is in flight; 0: none */
+	uint32_t probe_bytes;  /* of those, sent as a probe */
 };
 
 /* Puts the DATA of a sample for one reader. */
@@ -56,31 +64,74 @@ static void put_again(struct apus_dp_writer *w, const struct apus_dp_writer_stat
 	apus_dp_writer_put_sample(w, slot, &target);
 }
 
+/* Sends a small sample once more, or the first or last fragment that a large one has in flight.
+ * Returns the bytes. */
+static uint32_t put_probe(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq,
+			  bool is_last)
+{
+	const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
+	const struct apus_dp_flight *flight = apus_dp_flights_find(&s->flights, seq);
+	const uint32_t slot = apus_dp_cache_find(&w->cache, seq);
+
+	apus_counter_add(&w->counters.repairs, 1);
+	if (!apus_dp_writer_is_large(w, slot, s->form))
+		put_again(w, s, slot);
+	else if (!is_last)
+		apus_dp_writer_put_fragment(w, slot, 1, &target);
+	else if (flight && flight->seq == seq && flight->fragment)
+		apus_dp_writer_put_fragment(w, slot, flight->fragment, &target);
+	else
+		apus_dp_writer_put_fragment(
+			w, slot, apus_dp_writer_fragment_count(w, slot, s->form), &target);
+	return w->cache.entries[slot].payload_bytes + DATA_OVERHEAD_BYTES;
+}
+
+/* A requested sample is in flight. If a probe is due, the first packet's worth of those is sent. */
+static void skip_or_probe(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seq,
+			  struct repair *r)
+{
+	s->flights.is_open = false;
+	if (r->probe_bytes ? r->probe_bytes < PROBE_BYTES
+			   : apus_dp_flights_try_probe(
+				     &s->flights, w->worker->config.nack_suppression_ns, r->now)) {
+		r->probe_bytes += put_probe(w, s, seq, false);
+		r->has_sent = true;
+		if (!apus_dp_flights_find(&s->flights, seq)->fragment)
+			return;
+	}
+	apus_counter_add(&w->counters.suppressed, 1);
+	r->last_skipped = seq;
+}
+
 /* Sends one sample again, within the budget. */
 static void repair_sample(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 			  struct repair *r)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	uint32_t bytes = e->payload_bytes + DATA_OVERHEAD_BYTES;
+	uint32_t bytes = e->payload_bytes + DATA_OVERHEAD_BYTES, fragments = 0;
 
-	if (r->budget == 0)
+	if (apus_dp_flights_find(&s->flights, e->seq)) {
+		skip_or_probe(w, s, e->seq, r);
+		return;
+	}
+	if (r->budget == 0 || apus_dp_writer_lacks_flight(s, e->seq))
 		return;
 	if (s->unsent_seq && e->seq >= s->unsent_seq && apus_dp_writer_is_large(w, slot, s->form))
 		return; /* it will come unasked */
-	if (apus_dp_writer_is_recent(w, &s->repaired, e->seq, r->now)) {
-		apus_counter_add(&w->counters.suppressed, 1);
-		return;
-	}
-	apus_dp_writer_note_recent(w, &s->repaired, e->seq, r->now);
 	if (apus_dp_writer_is_large(w, slot, s->form)) {
-		bytes = apus_dp_writer_push_again(w, slot, s, r->budget);
-		apus_counter_add(&w->counters.data_sent, bytes > 0);
+		fragments = apus_dp_writer_push_again(w, slot, s, r->budget);
+		if (fragments == 0)
+			return;
+		bytes = fragments * w->worker->config.fragment_bytes;
+		apus_counter_add(&w->counters.data_sent, 1);
 	} else {
 		put_again(w, s, slot);
 		(void)apus_wire_seqset_add(&r->sent, e->seq);
 		r->sent_count++;
 	}
-	apus_counter_add(&w->counters.repairs, bytes > 0);
+	apus_dp_flights_add_sample(&s->flights, e->seq, fragments, r->now);
+	apus_counter_add(&w->counters.repairs, 1);
+	r->has_sent = true;
 	r->budget -= bytes < r->budget ? bytes : r->budget;
 }
 
@@ -152,12 +203,14 @@ static void send_copy(struct apus_dp_writer *w, struct apus_dp_writer_state *s, 
 	}
 }
 
-static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+/* Returns false if the next HEARTBEAT is left to the timer. */
+static bool repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   const struct apus_wire_seqset *set, struct apus_mono now)
 {
 	struct repair r = {.now = now, .sent = {.base = set->base}, .budget = s->push_bytes};
 	apus_seq from = skip_past(w, s, set->base, &r.run);
 
+	s->flights.is_open = false;
 	for (uint32_t i = 0; i < set->num_bits; i++) {
 		apus_seq seq = set->base + i;
 
@@ -168,13 +221,16 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	apus_dp_writer_put_gap(w, s, &r.run);
 	for (uint32_t c = apus_dp_writer_copies(s, r.sent_count); c > 1; c--)
 		send_copy(w, s, &r);
+	if (r.probe_bytes && r.last_skipped)
+		put_probe(w, s, r.last_skipped, true);
+	return r.has_sent || r.last_skipped == 0 || s->flights.backoff < QUICK_PROBES;
 }
 
 void apus_dp_writer_answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   const struct apus_wire_seqset *set, struct apus_mono now)
 {
-	if (set->num_bits)
-		repair(w, s, set, now);
+	if (set->num_bits && !repair(w, s, set, now))
+		return;
 	apus_dp_writer_cover(w, s, apus_dp_writer_told(w, s));
 	apus_dp_writer_put_heartbeat(
 		w, apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix, APUS_WIRE_HEARTBEAT_BYTES),
@@ -245,6 +301,10 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 	apus_dp_writer_heard(writer, s);
 	s->acked = apus_dp_writer_acked_by(writer, s);
 	s->heard = now;
+	/* A reader without room has refused what was in flight. */
+	if ((s->room == 0 && acknack->room > 0) || writer->worker->config.nack_suppression_ns == 0)
+		s->flights.count = 0;
+	apus_dp_flights_acknack(&s->flights, &acknack->set, now);
 	s->room = acknack->has_room ? acknack->room : UINT32_MAX;
 	s->ack_count = acknack->count;
 	apus_dp_writer_purge(writer, now);
@@ -284,7 +344,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 	 * answered: a reader that has just matched may be waiting for the first HEARTBEAT. */
 	if (greeted || s->awaited) {
 		if (missing)
-			repair(writer, s, &acknack->set, now);
+			(void)repair(writer, s, &acknack->set, now);
 		apus_dp_writer_heartbeat(writer, s);
 	} else if (missing ? !apus_dp_writer_put_off(writer, s, &acknack->set, now)
 			   : !acknack->final) {

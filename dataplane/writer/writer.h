@@ -22,6 +22,7 @@
 
 #include "dataplane/core/alarm.h"
 #include "dataplane/writer/attach.h"
+#include "dataplane/writer/flight/flight.h"
 #include "dataplane/writer/group.h"
 #include "dataplane/whc/cache.h"
 #include "dataplane/snapshot/snapshot.h"
@@ -182,13 +183,9 @@ struct apus_dp_writer_state {
 	apus_seq rest_seq;        /* best effort: this sample's fragments … */
 	uint32_t rest_fragment;   /* … from here on wait for pace_timer; 0 = none */
 	bool held_up;             /* those wait for an acknowledgement, too */
-	apus_seq answered_seq;    /* fragments of the last answer to a NACK_FRAG */
-	uint32_t answered_first, answered_last;
+	apus_seq answered_seq;    /* the sample whose fragments were last sent to it alone */
 	struct apus_mono answered_at;
-	/** Digests of the NACK_FRAGs answered last, by sample number modulo the length. */
-	uint32_t answered_digests[16];
-	uint8_t answered_repeats[16];    /* how often each has come again */
-	struct apus_dp_recent repaired;  /* what only it was sent again */
+	struct apus_dp_flights flights;  /* repairs that may still be on their way */
 	struct apus_wire_seqset request; /* waits for an answer; num_bits 0: nothing does */
 	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
 	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind

@@ -8,7 +8,7 @@ import time
 import cases_large
 import checks
 from lib.network import Network
-from lib.runner import case, equal, eventually, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths
 
 LAN = {"a": "10.1.0.1/24", "b": "10.1.0.2/24"}
@@ -56,22 +56,39 @@ def taken(sub):
     return [event["n"] for event in sub.events if event.get("event") == "sample"]
 
 
-def bursts_wait(pub_settings=(), before=lambda net: None):
+def bursts_wait(pub_settings=(), before=lambda net: None, mbit=300, count=10):
     """Each frame is many times the send buffer, and the link takes most of a period to carry it."""
     with Network() as net:
         net.link("lan", LAN)
-        net.limit_rate("a", "lan", "300mbit")
+        net.limit_rate("a", "lan", f"{mbit}mbit")
         before(net)
-        stream = Stream(net, "best_effort", FRAME_BYTES, 10, 10)
+        stream = Stream(net, "best_effort", FRAME_BYTES, count, mbit // 30)
         sub = stream.start("sub", "b", settings=["socket.receive_bytes=67108864"])
         counters = stream.publish(1, [SMALL_BUFFER, *pub_settings])
         stream.expect_all(sub)
         equal(counters["queue.tx_dropped"], 0, "datagrams dropped")
+        return counters
 
 
 @case("links/full-socket-delays")
 def full_socket():
     bursts_wait()
+
+
+@case("links/full-socket-under-sqpoll-delays")
+def full_socket_sqpoll():
+    """The kernel's thread reports a full socket only after the write has returned."""
+    settings = ["transport=io_uring", f"uring.sqpoll={min(os.sched_getaffinity(0))}"]
+
+    def check_kernel(net):
+        probe = net.apus("ls", "--wait", 0, *(word for setting in settings for word in ("--set", setting)))
+        probe.wait(20, None)
+        if "io_uring" in probe.errors:
+            raise Skip(probe.errors.strip())
+
+    # The link is slow enough to fill the socket even while the kernel's thread has to share its core.
+    counters = bursts_wait(settings, check_kernel, mbit=60, count=3)
+    expect(counters["queue.tx_delayed"] > 0, "nothing waited")
 
 
 @case("links/full-socket-of-the-daemon-delays")
@@ -119,6 +136,38 @@ def vanished_host():
         counters = written(pub)
         stream.expect_all(local, missing=5)
         expect(counters["queue.host_sockets"] > 0, "the send buffer was never full")
+
+
+def slow_link_bytes(reader, size, queue="20m", loss=0):
+    """A reliable writer sends 400 kB at once through a router with a slow link. Headers add up to 15 %."""
+    count = 400000 // size
+    sizes = f"{size}x{count}"
+    with Network() as net:
+        net.link("near", {"a": "10.1.0.2/24", "r": "10.1.0.1/24"})
+        net.link("far", {"b": "10.2.0.2/24", "r": "10.2.0.1/24"})
+        net.router("r", {"a": "10.1.0.1", "b": "10.2.0.1"})
+        net.limit_rate("r", "far", "4mbit", queue, burst="4k")
+        if loss:
+            net.lose("b", loss)
+        net.await_carrier("b", "far")
+        sub = cases_large.start(net, reader, "sub", "b", sizes)
+        cases_large.start(net, "apus", "pub", "a", sizes, "--set", "peers=10.2.0.2")
+        expect(eventually(lambda: len(blobs_taken(sub)) == count, 60), f"{len(blobs_taken(sub))} of {count} samples")
+        sent = net.sent("r", "far")["bytes"] + net.queued_bytes("r", "far")
+        cases_large.exact(sub.events, sizes)
+        print(f"     {reader}, {sizes}: sent / needed {sent / 400000:.2f}")
+        expect(sent < 1.6 * 400000, f"{sent} bytes for 400,000: what was still queued was sent again")
+
+
+def blobs_taken(sub):
+    sub.poll_events()
+    return [event for event in sub.events if event.get("event") == "sample"]
+
+
+for name, words in {"fragments-apus": ("apus", 8000), "one-sample-apus": ("apus", 400000, "20m", 2),
+                    "short-queue-apus": ("apus", 1000, "64k"), "fragments-cyclone": ("cyclone", 100000),
+                    "fragments-fastdds": ("fastdds", 8000, "20m", 2)}.items():
+    case(f"links/slow-link-is-not-wasted/{name}")(functools.partial(slow_link_bytes, *words))
 
 
 def small_hop(near, far, settings=()):

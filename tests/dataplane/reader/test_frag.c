@@ -25,6 +25,7 @@ static struct wire_pair p;
 static struct wire_endpoints e;
 static uint32_t taken[4096]; /* sizes */
 static uint32_t taken_count;
+static uint32_t seed = 17;
 
 static const struct wire_options reliable = {.reliable = true,
 					     .keep_all = true,
@@ -59,7 +60,7 @@ static void take_all(void)
 static void begin(uint16_t vendor, uint32_t fragment_bytes, const struct wire_options *o)
 {
 	taken_count = 0;
-	wire_pair_init_as(&p, 17, vendor, fragment_bytes);
+	wire_pair_init_as(&p, seed, vendor, fragment_bytes);
 	wire_endpoints_init(&p, &e, o);
 	wire_match(&p, &e, true, o);
 	wire_run(&p, 10 * APUS_NS_PER_MS);
@@ -178,6 +179,18 @@ static uint32_t cost(uint16_t vendor, uint32_t loss, uint32_t capacity)
 	return (uint32_t)percent;
 }
 
+/* Under heavy loss, a few unlucky requests decide whether the reader runs out of places. */
+static uint32_t mean_cost(uint16_t vendor, uint32_t loss, uint32_t capacity)
+{
+	const uint32_t first = seed, count = 5;
+	uint32_t sum = 0;
+
+	for (; seed < first + count; seed++)
+		sum += cost(vendor, loss, capacity);
+	seed = first;
+	return sum / count;
+}
+
 /* Without loss nothing is sent twice (headers are 6 %); with it, not much more than 1 / (1 - loss) says. A
  * queue of 92 is a socket buffer of 212,992 bytes full of small datagrams. */
 static void test_repair_cost(void **state)
@@ -189,7 +202,7 @@ static void test_repair_cost(void **state)
 		assert_in_range(cost(vendors[i], 0, 512), 100, 108);
 		assert_in_range(cost(vendors[i], 1, 512), 100, 110);
 		assert_in_range(cost(vendors[i], 10, 512), 110, 123);
-		assert_in_range(cost(vendors[i], 30, 512), 140, 180);
+		assert_in_range(mean_cost(vendors[i], 30, 512), 140, 180);
 		assert_in_range(cost(vendors[i], 0, 92), 100, 110);
 		assert_in_range(cost(vendors[i], 10, 92), 110, 123);
 	}
@@ -448,8 +461,10 @@ static uint64_t ask_for_all(uint32_t from)
 }
 
 /* A reader behind a long queue asks for the same until the answer is through. */
-static void test_repeated_requests_get_one_fragment(void **state)
+static void test_repeated_requests_get_probes(void **state)
 {
+	uint64_t again = 0;
+
 	(void)state;
 	begin(FOREIGN, 1344, &reliable);
 	wire_set(&p, 100, 0, 0);
@@ -457,11 +472,16 @@ static void test_repeated_requests_get_one_fragment(void **state)
 		assert_int_equal(wire_write_blob(&p, &e, 50000), 0);
 	wire_run(&p, 50 * APUS_NS_PER_MS);
 	assert_int_equal(ask_for_all(1), 12 * 30);
-	assert_int_equal(ask_for_all(1), 12 * 16);
-	assert_int_equal(ask_for_all(1), 12 * 4);
-	for (int i = 0; i < 20; i++)
-		assert_int_equal(ask_for_all(1), 12);
-	assert_int_equal(ask_for_all(2), 12 * 29);
+	/* A probe of two fragments comes after 5, 5, 5, 20 and 65 ms. */
+	for (int i = 0; i < 22; i++)
+		again += ask_for_all(1);
+	assert_int_equal(again, 5 * 2);
+	/* The answers begin to arrive. When that has stopped for 20 ms, the rest is lost. */
+	for (uint32_t from = 2; from <= 10; from++)
+		assert_int_equal(ask_for_all(from), 0);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(ask_for_all(10), 0);
+	assert_in_range(ask_for_all(10), 21, 12 * 21);
 	finish();
 }
 
@@ -526,7 +546,7 @@ int main(void)
 		cmocka_unit_test(test_a_claim_takes_no_memory),
 		cmocka_unit_test(test_forged),
 		cmocka_unit_test(test_requests_are_not_amplified),
-		cmocka_unit_test(test_repeated_requests_get_one_fragment),
+		cmocka_unit_test(test_repeated_requests_get_probes),
 		cmocka_unit_test(test_heartbeats_after_an_answer),
 		cmocka_unit_test(test_window_opens),
 	};

@@ -235,8 +235,8 @@ static void test_delay(void **state)
 	pass_to_answer();
 	assert_string_equal(sent(), "5@100 6@100 2@101");
 	/* Crossed with that: taken off when it comes, not when its own delay has passed. */
-	REQUEST(0, 4, 5);
-	assert_int_equal(suppressed(), 1);
+	REQUEST(0, 4, 5, 6);
+	assert_int_equal(suppressed(), 2);
 	pass(20 * MS);
 	assert_string_equal(sent(), "");
 	close_writer();

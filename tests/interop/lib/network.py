@@ -86,10 +86,10 @@ class Network(World):
         if not icmp:
             self._filter(host, "output", "icmp type destination-unreachable drop; icmpv6 type packet-too-big drop")
 
-    def limit_rate(self, host, device, rate, queue="20m"):
+    def limit_rate(self, host, device, rate, queue="20m", burst="64k"):
         """What `host` sends through `device` waits in a queue that drains at `rate`, such as "2mbit"."""
         try:
-            self.on(host, "tc", "qdisc", "add", "dev", device, "root", "tbf", "rate", rate, "burst", "64k",
+            self.on(host, "tc", "qdisc", "add", "dev", device, "root", "tbf", "rate", rate, "burst", burst,
                     "limit", queue)
         except Failure as failure:
             raise Skip(f"the kernel has no tbf: {failure}") from failure
@@ -116,6 +116,10 @@ class Network(World):
     def sent(self, host, device):
         """The "packets" and "bytes" that have left through `device`."""
         return json.loads(self.on(host, "ip", "-j", "-s", "link", "show", device))[0]["stats64"]["tx"]
+
+    def queued_bytes(self, host, device):
+        """What waits in front of a rate limit."""
+        return json.loads(self.on(host, "tc", "-j", "-s", "qdisc", "show", "dev", device))[0]["backlog"]
 
     def sent_datagrams(self, host):
         names, values = [line.split() for line in self.on(host, "cat", "/proc/net/snmp").splitlines()
