@@ -33,6 +33,7 @@ GET_TYPES, GET_DEPENDENCIES = 0x018252d3, 0x05aafb31
 TYPE_IDS, TYPES = 0x0c536065, 0x02804ad1
 MINIMAL = 0xf1
 CHAIN = 3000  # types that refer to the next one: more than anybody is to keep
+TURNS_MIN = 200  # a busy machine may spend all the time on the first 100, which only announce
 
 
 def sized(body):
@@ -241,7 +242,7 @@ def main():
     mute = Liar(b"somewhere.", rng, targets, victim.getsockname())
     begun, turn = time.monotonic(), 0
     victim_got = 0
-    while time.monotonic() < begun + options.seconds:
+    while turn < TURNS_MIN or time.monotonic() < begun + options.seconds:
         if turn % 50 == 0:
             liar.send(liar.announcement())
             mute.send(mute.announcement())

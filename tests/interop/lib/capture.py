@@ -38,7 +38,9 @@ class Capture:
 
 def tshark_fields(path, display_filter, fields, options=()):
     """One list of strings a frame that passes the filter."""
-    argv = ["tshark", "-n", *options, "-r", path, "-Y", display_filter, "-T", "fields", "-E", "separator=|"]
+    # Peers send from random ports, and tshark has other protocols registered for some of those.
+    argv = ["tshark", "-n", "-o", "udp.try_heuristic_first:TRUE", *options, "-r", path, "-Y", display_filter,
+            "-T", "fields", "-E", "separator=|"]
     for field in fields:
         argv += ["-e", field]
     done = subprocess.run(argv, capture_output=True, text=True, timeout=180)
