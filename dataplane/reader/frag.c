@@ -320,6 +320,10 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		n = n < f->fragment_bytes ? n : f->fragment_bytes;
 		if (to != payload + from) /* which it is if it was placed there */
 			memmove(to, payload + from, n);
+		/* Interop: Fast DDS 3 declares the padding at the end of a sample in its
+		 * encapsulation header, but leaves it out of the size of a fragmented one. */
+		if (k == 0 && n >= APUS_WIRE_ENCAP_BYTES && a->sample_bytes % 4 != 0)
+			to[3] &= (uint8_t)~3u;
 		a->bits[k / 64] |= UINT64_C(1) << k % 64;
 		a->have++;
 		if (a->asked_left)
