@@ -593,19 +593,44 @@ static int learn(struct apus_ctl_types *t, struct entry *e, const uint8_t *objec
 	return 0;
 }
 
+static bool has_hash(const uint8_t *object, size_t object_bytes,
+		     const struct apus_wire_type_hash *hash)
+{
+	struct apus_wire_type_hash actual;
+
+	apus_wire_type_hash_of(hash->kind, object, object_bytes, &actual);
+	return object_bytes <= UINT32_MAX && apus_wire_type_hash_equal(&actual, hash);
+}
+
+/* Interop: Fast DDS 3 hashes an object with zeros as padding, but sends it with stale bytes there. */
+static int learn_without_padding(struct apus_ctl_types *t, struct entry *e, const uint8_t *object,
+				 size_t object_bytes, struct apus_mono now)
+{
+	const size_t arena_bytes = apus_wire_type_object_arena(object_bytes);
+	uint8_t *memory = malloc(arena_bytes + object_bytes), *copy;
+	int learnt;
+
+	if (!memory)
+		return refuse(&t->counters.refused);
+	copy = memcpy(memory + arena_bytes, object, object_bytes);
+	apus_wire_type_object_clear_padding(copy, object_bytes,
+					    &(struct apus_wire_type_arena){memory, arena_bytes, 0});
+	learnt = has_hash(copy, object_bytes, &e->hash) ? learn(t, e, copy, object_bytes, now)
+							: refuse(&t->counters.forged);
+	free(memory);
+	return learnt;
+}
+
 int apus_ctl_types_learn(struct apus_ctl_types *t, const struct apus_wire_type_hash *hash,
 			 const uint8_t *object, size_t object_bytes, const struct apus_prefix *from,
 			 struct apus_mono now)
 {
-	struct apus_wire_type_hash actual;
 	struct entry *e = find(t, hash);
 
 	if (!e || e->state != WANTED)
 		return refuse(&t->counters.unwanted);
-	apus_wire_type_hash_of(hash->kind, object, object_bytes, &actual);
-	if (!apus_wire_type_hash_equal(&actual, hash) || object_bytes > UINT32_MAX)
-		return refuse(&t->counters.forged);
-	if (!learn(t, e, object, object_bytes, now))
+	if (!(has_hash(object, object_bytes, hash) ? learn : learn_without_padding)(
+		    t, e, object, object_bytes, now))
 		return 0;
 	apus_counter_add(&t->counters.learnt, 1);
 	apus_ctl_types_closure(t, hash, from, now);

@@ -55,9 +55,11 @@ const uint8_t *apus_wire_value_bytes(struct apus_wire_value *value, size_t count
 
 static void align(struct apus_wire_value *value, size_t alignment)
 {
-	size_t at = (size_t)(value->cursor.at - value->start);
+	const size_t bytes = -(size_t)(value->cursor.at - value->start) & (alignment - 1);
+	const uint8_t *padding = apus_wire_take(&value->cursor, bytes);
 
-	apus_wire_take(&value->cursor, -at & (alignment - 1));
+	if (padding && value->clears_padding)
+		memset((uint8_t *)padding, 0, bytes);
 }
 
 uint8_t apus_wire_value_u8(struct apus_wire_value *value)

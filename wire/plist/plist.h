@@ -155,13 +155,14 @@ static inline uint16_t apus_wire_param_id(const struct apus_wire_param *param)
 struct apus_wire_value {
 	struct apus_wire_cursor cursor;
 	const uint8_t *start;
+	bool clears_padding; /**< the bytes are writable, and alignment zeroes those that it skips */
 };
 
 /** Starts reading count bytes as one value. */
 static inline struct apus_wire_value apus_wire_value_make(const uint8_t *bytes, size_t count,
 							  bool little)
 {
-	return (struct apus_wire_value){apus_wire_cursor_make(bytes, count, little), bytes};
+	return (struct apus_wire_value){apus_wire_cursor_make(bytes, count, little), bytes, false};
 }
 
 /** Starts reading a parameter's value. */

@@ -201,6 +201,15 @@ static const char *read_name(struct apus_wire_value *v)
 	return name;
 }
 
+/* An optional member with a DHEADER, not wanted. */
+static void skip_optional(struct apus_wire_value *v)
+{
+	struct apus_wire_value skipped;
+
+	if (apus_wire_value_bool(v))
+		apus_wire_value_enter(v, &skipped);
+}
+
 /* MemberDetail: annotations that may follow the name end with the member. */
 static void read_detail(struct parse *p, struct apus_wire_value *v, struct apus_wire_type_member *m)
 {
@@ -210,20 +219,17 @@ static void read_detail(struct parse *p, struct apus_wire_value *v, struct apus_
 		m->name = read_name(v);
 		if (!apus_wire_value_bad(v))
 			apus_wire_type_name_hash(m->name, m->name_hash);
+		if (v->clears_padding) {
+			struct apus_wire_value annotations = *v; /* which may be absent */
+
+			skip_optional(&annotations);
+			skip_optional(&annotations);
+		}
 		return;
 	}
 	hash = apus_wire_value_bytes(v, sizeof(m->name_hash));
 	if (hash)
 		memcpy(m->name_hash, hash, sizeof(m->name_hash));
-}
-
-/* An optional member with a DHEADER, not wanted. */
-static void skip_optional(struct apus_wire_value *v)
-{
-	struct apus_wire_value skipped;
-
-	if (apus_wire_value_bool(v))
-		apus_wire_value_enter(v, &skipped);
 }
 
 /* CompleteTypeDetail; the minimal one is empty. */
@@ -446,11 +452,11 @@ static enum apus_wire_verdict read_object(struct parse *p, struct apus_wire_valu
 	return apus_wire_value_bad(v) ? APUS_WIRE_MALFORMED : APUS_WIRE_ACCEPT;
 }
 
-enum apus_wire_verdict apus_wire_type_object_parse(const uint8_t *object, size_t object_bytes,
-						   struct apus_wire_type_arena *arena,
-						   struct apus_wire_type_object *object_out)
+static enum apus_wire_verdict read_whole(struct apus_wire_value whole,
+					 struct apus_wire_type_arena *arena,
+					 struct apus_wire_type_object *object_out)
 {
-	struct apus_wire_value whole = apus_wire_value_make(object, object_bytes, true), v;
+	struct apus_wire_value v;
 	struct parse p = {.arena = arena};
 
 	memset(object_out, 0, sizeof(*object_out));
@@ -463,6 +469,23 @@ enum apus_wire_verdict apus_wire_type_object_parse(const uint8_t *object, size_t
 		return APUS_WIRE_MALFORMED;
 	p.complete = object_out->equivalence == APUS_WIRE_EK_COMPLETE;
 	return read_object(&p, &v, object_out);
+}
+
+enum apus_wire_verdict apus_wire_type_object_parse(const uint8_t *object, size_t object_bytes,
+						   struct apus_wire_type_arena *arena,
+						   struct apus_wire_type_object *object_out)
+{
+	return read_whole(apus_wire_value_make(object, object_bytes, true), arena, object_out);
+}
+
+void apus_wire_type_object_clear_padding(uint8_t *object, size_t object_bytes,
+					 struct apus_wire_type_arena *scratch)
+{
+	struct apus_wire_value whole = apus_wire_value_make(object, object_bytes, true);
+	struct apus_wire_type_object ignored;
+
+	whole.clears_padding = true;
+	(void)read_whole(whole, scratch, &ignored);
 }
 
 /* The dearest byte is one of a collection within collections: five bytes on the wire, one reference here. A

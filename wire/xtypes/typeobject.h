@@ -131,6 +131,10 @@ enum apus_wire_verdict apus_wire_type_object_parse(const uint8_t *object, size_t
 						   struct apus_wire_type_arena *arena,
 						   struct apus_wire_type_object *object_out);
 
+/** Zeroes the padding of a TypeObject, as far as it parses, except inside annotations. */
+void apus_wire_type_object_clear_padding(uint8_t *object, size_t object_bytes,
+					 struct apus_wire_type_arena *scratch);
+
 /** Most arena bytes an object of so many bytes can need. */
 size_t apus_wire_type_object_arena(size_t object_bytes);
 

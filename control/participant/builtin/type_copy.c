@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "control/types/typebuild.h"
+#include "wire/rtps/quirks.h"
 
 #include <apus/raw.h>
 
@@ -137,8 +138,13 @@ static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 	bool known = true;
 
 	/* The answers may still arrive after the endpoint has left. */
-	if (e && !e->is_builtin)
+	if (e && !e->is_builtin) {
+		const struct apus_wire_participant_record *peer = &e->participant->record;
+
 		*hashes = e->record->types;
+		if (apus_wire_quirks(peer->vendor, peer->product) & APUS_QUIRK_MATCHES_BY_NAME)
+			hashes->minimal = (struct apus_wire_type_hash){0}; /* it would never come */
+	}
 	if (hashes->complete.kind == APUS_WIRE_EK_NONE)
 		return APUS_ENOENT;
 	for (int i = 0; i < 2; i++)
