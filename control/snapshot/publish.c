@@ -498,6 +498,17 @@ static uint8_t form_of(const struct apus_ctl_endpoint *writer,
 	return apus_wire_sample_form(quirks_of(reader), writer->record->traits);
 }
 
+static bool needs_key_hashes(const struct apus_ctl_endpoint *writer,
+			     const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_type *type = writer->own->local.type;
+	struct apus_wire_keyplan plan;
+
+	return type && (quirks_of(reader) & APUS_QUIRK_LOOSE_KEY_HASH) &&
+	       apus_wire_keyplan_init(&plan, type, 0) == 0 && plan.has_strings && !plan.use_md5 &&
+	       !plan.fast_differs;
+}
+
 /* A reader that hears a sample in a representation that it cannot read loses that sample. */
 static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 {
@@ -532,7 +543,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
 		.form = form_of(writer, reader),
-		.inline_qos = wants_inline_qos(reader),
+		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = apus_ctl_endpoint_path(reader)->unicast,
 		.multicast = apus_ctl_endpoint_path(reader)->multicast,
 		.shm = shm,

@@ -39,9 +39,10 @@ bool apus_dp_reader_passes(void *context, const struct apus_dp_sample *entry)
 	       inbox->filter(inbox->filter_context, slot->payload, slot->bytes) == APUS_DP_PASS;
 }
 
+/* A standard hash that differs from this one holds its key in clear, and needs no table. */
 static void hash_key(const void *plan, const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
 {
-	apus_wire_key_hash(plan, key, key_bytes, hash_out);
+	apus_wire_key_hash_fast3(plan, key, key_bytes, hash_out);
 }
 
 static void hash_key_xcdr1(const void *plan, const uint8_t *key, size_t key_bytes,

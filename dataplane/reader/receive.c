@@ -3,6 +3,7 @@
 #include "dataplane/reader/receive.h"
 
 #include "dataplane/reader/group.h"
+#include "wire/rtps/quirks.h"
 
 static const struct apus_dp_marks no_marks;
 
@@ -178,7 +179,11 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 		a->hash_is_alias = plan->fast_differs && s->xcdr1_key_hash;
 		if (a->hash_is_alias)
 			return true;
-		bytes = apus_wire_key_from_clear(plan, a->key_hash, key, APUS_DP_KEY_BYTES_MAX);
+		bytes = apus_wire_prefix_has(&s->prefix, APUS_QUIRK_LOOSE_KEY_HASH)
+				? apus_wire_key_from_hash_fast3(plan, a->key_hash, key,
+								APUS_DP_KEY_BYTES_MAX)
+				: apus_wire_key_from_clear(plan, a->key_hash, key,
+							   APUS_DP_KEY_BYTES_MAX);
 		if (bytes < 0 ||
 		    (plan->use_md5 && !apus_dp_instances_find(&s->reader->inbox.history.instances,
 							      key, (size_t)bytes)))

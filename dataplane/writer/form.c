@@ -118,18 +118,24 @@ struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t 
 	return (struct apus_dp_formed){NULL, e->payload_bytes, true};
 }
 
-const uint8_t *apus_dp_writer_xcdr1_key_hash(struct apus_dp_writer *w,
-					     const struct apus_dp_entry *e,
-					     const uint8_t *otherwise)
+const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
+					    uint8_t form, const uint8_t *otherwise)
 {
+	const struct apus_wire_keyplan *plan = w->config.plan;
 	uint8_t key[KEY_BYTES_MAX];
-	const int bytes = apus_wire_key_extract(w->config.plan, e->payload, e->payload_bytes,
-						e->key_only, key, sizeof(key));
+	int bytes;
 
-	return bytes > 0 && apus_wire_key_hash_fast(w->config.plan, key, (size_t)bytes,
-						    w->forms.key_hash)
-		       ? w->forms.key_hash
-		       : otherwise;
+	if (!plan->fast_differs)
+		return otherwise;
+	bytes = apus_wire_key_extract(plan, e->payload, e->payload_bytes, e->key_only, key,
+				      sizeof(key));
+	if (bytes <= 0)
+		return otherwise;
+	if (!(form & APUS_FORM_XCDR1_KEY_HASH))
+		apus_wire_key_hash_fast3(plan, key, (size_t)bytes, w->forms.key_hash);
+	else if (!apus_wire_key_hash_fast(plan, key, (size_t)bytes, w->forms.key_hash))
+		return otherwise;
+	return w->forms.key_hash;
 }
 
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,

@@ -51,11 +51,10 @@ static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uin
 	return w->cache.entries[slot].payload_bytes;
 }
 
-/** The key hash of a sample for APUS_FORM_XCDR1_KEY_HASH, valid until the next call; `otherwise`
+/** The key hash of a sample for a form with APUS_FORM_HASH_ONLY, valid until the next call; `otherwise`
  *  if the payload has no key. */
-const uint8_t *apus_dp_writer_xcdr1_key_hash(struct apus_dp_writer *w,
-					     const struct apus_dp_entry *e,
-					     const uint8_t *otherwise);
+const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
+					    uint8_t form, const uint8_t *otherwise);
 
 /** True if one message cannot serve all who listen at a destination. */
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,

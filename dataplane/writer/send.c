@@ -98,9 +98,10 @@ void apus_dp_writer_inline_qos(struct apus_dp_writer *w, const struct apus_dp_en
 	apus_dp_marks_put(apus_dp_cache_marks(e), qos);
 	qos->status_info = e->kind; /* the bits are those of StatusInfo_t */
 	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
-		qos->key_hash = target->form & APUS_FORM_XCDR1_KEY_HASH
-					? apus_dp_writer_xcdr1_key_hash(w, e, inst->key_hash)
-					: inst->key_hash;
+		qos->key_hash =
+			target->form & APUS_FORM_HASH_ONLY
+				? apus_dp_writer_fast_key_hash(w, e, target->form, inst->key_hash)
+				: inst->key_hash;
 	if (target->inline_qos) {
 		qos->qos_list = w->inline_list;
 		qos->qos_list_bytes = w->inline_bytes;

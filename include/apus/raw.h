@@ -106,8 +106,9 @@ APUS_API int apus_writer_create_for(struct apus_participant *participant,
 
 /** The identity of an instance, in the forms in which writers send it. */
 struct apus_raw_key_forms {
-	uint8_t hash[APUS_KEY_HASH_BYTES];          /**< as RTPS specifies it */
-	uint8_t fast_dds_hash[APUS_KEY_HASH_BYTES]; /**< as Fast DDS 2 computes it */
+	uint8_t hash[APUS_KEY_HASH_BYTES];            /**< as RTPS specifies it */
+	uint8_t fast_dds_hash[APUS_KEY_HASH_BYTES];   /**< as Fast DDS 2 computes it */
+	uint8_t fast_dds_3_hash[APUS_KEY_HASH_BYTES]; /**< as Fast DDS 3 does */
 	uint32_t payload_bytes;
 	uint8_t payload[2560]; /**< a key-only payload, in the representation of the sample */
 };

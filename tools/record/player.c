@@ -187,6 +187,7 @@ int player_write(struct player *p, const struct apus_raw_sample *s)
 	if (t->type && t->event_count > 0 && apus_raw_key(t->type, s, &key) == 0) {
 		remember_as(p, key.hash, &key);
 		remember_as(p, key.fast_dds_hash, &key);
+		remember_as(p, key.fast_dds_3_hash, &key);
 	}
 	return apus_write_raw(p->writer, s);
 }

@@ -68,7 +68,9 @@ static bool find_instance(const struct source *s, struct writer_state *w,
 		return true;
 	if (w->key_type && apus_raw_key(w->key_type, sample, &key) == 0) {
 		memcpy(instance_out->hash, key.hash, APUS_KEY_HASH_BYTES);
-		memcpy(instance_out->alias, key.fast_dds_hash, APUS_KEY_HASH_BYTES);
+		/* Interop: Fast DDS 3 sends its own form of the hash with each sample. */
+		memcpy(instance_out->alias, sample->key_hash ? sample->key_hash : key.fast_dds_hash,
+		       APUS_KEY_HASH_BYTES);
 		return true;
 	}
 	/* The samples of an unknown type can be told apart only if all of them carry a hash. */

@@ -275,6 +275,8 @@ int apus_wire_keyplan_init(struct apus_wire_keyplan *plan, const struct apus_typ
 	plan->use_md5 = longest > 16;
 	plan->fast_md5 = longest_fast(plan, &plan->fast_differs) > 16;
 	plan->fast_differs |= plan->fast_md5 != plan->use_md5;
+	for (uint16_t i = 0; i < plan->leaf_count; i++)
+		plan->has_strings |= plan->steps[plan->canonical[i]].wire_bytes == 0;
 	plan->max_bytes = longest == UINT64_MAX ? limit_bytes : (uint32_t)longest;
 	return 0;
 }
@@ -642,12 +644,11 @@ int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *
 			      key_bytes_max);
 }
 
-void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
-			uint8_t hash_out[16])
+static void hash_canonical(bool use_md5, const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
 {
 	MD5_CTX md5;
 
-	if (!plan->use_md5) {
+	if (!use_md5) {
 		memset(hash_out, 0, 16);
 		memcpy(hash_out, key, key_bytes < 16 ? key_bytes : 16);
 		return;
@@ -655,6 +656,31 @@ void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key
 	MD5Init(&md5);
 	MD5Update(&md5, key, key_bytes);
 	MD5Final(hash_out, &md5);
+}
+
+void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
+			uint8_t hash_out[16])
+{
+	hash_canonical(plan->use_md5, key, key_bytes, hash_out);
+}
+
+void apus_wire_key_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t *key,
+			      size_t key_bytes, uint8_t hash_out[16])
+{
+	hash_canonical(plan->use_md5 || plan->fast_md5, key, key_bytes, hash_out);
+}
+
+int apus_wire_key_from_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
+				  uint8_t *key_out, size_t key_bytes_max)
+{
+	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	size_t length;
+
+	if (plan->leaf_count == 0 || plan->use_md5 || plan->fast_md5)
+		return APUS_ENOTSUP;
+	if (!leaves_from_canonical(plan, hash, 16, refs, &length))
+		return APUS_EENCODING;
+	return emit_canonical(plan, refs, true, key_out, key_bytes_max);
 }
 
 /* Bytes on their way into a hash: MD5 of all, and the first 16 in clear. */

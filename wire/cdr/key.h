@@ -59,6 +59,7 @@ struct apus_wire_keyplan {
 	bool indirect;        /* some key is held by pointer */
 	bool fast_differs;    /* apus_wire_key_hash_fast() may differ from apus_wire_key_hash() */
 	bool fast_md5;        /* the longest possible key of that form exceeds 16 bytes */
+	bool has_strings;     /* the key's length varies */
 	uint8_t lone_bytes;   /* the only key is one number of this size, in place; else 0 */
 	uint32_t lone_offset; /* and where it lies in the outermost C struct */
 	struct apus_wire_fixed image[2]; /* with such a key: as XCDR1 and XCDR2 have that struct */
@@ -183,6 +184,21 @@ void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key
  */
 bool apus_wire_key_hash_fast(const struct apus_wire_keyplan *plan, const uint8_t *key,
 			     size_t key_bytes, uint8_t hash_out[16]);
+
+/**
+ * The key hash of Fast DDS 3. It hashes the canonical key, but its generator still measures the form
+ * of apus_wire_key_hash_fast() to choose MD5. So a key such as {long, long long, char} is hashed
+ * although it fits 16 bytes.
+ */
+void apus_wire_key_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t *key,
+			      size_t key_bytes, uint8_t hash_out[16]);
+
+/**
+ * As apus_wire_key_from_hash(), for the hash of apus_wire_key_hash_fast3(). Padding and the bytes
+ * behind the key are ignored: Fast DDS leaves there what a longer key has written before.
+ */
+int apus_wire_key_from_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
+				  uint8_t *key_out, size_t key_bytes_max);
 
 /**
  * As apus_wire_key_from_hash(), for a sender that writes a key in clear wherever it is short enough, even

@@ -32,8 +32,8 @@ enum apus_wire_trait {
 enum apus_wire_form {
 	APUS_FORM_XCDR2 = 1 << 0,          /**< samples and keys are transcoded */
 	APUS_FORM_XTYPES_KEYS = 1 << 1,    /**< key-only payloads as XTypes has them */
-	APUS_FORM_HASH_ONLY = 1 << 2,      /**< no key-only payloads */
-	APUS_FORM_XCDR1_KEY_HASH = 1 << 3, /**< apus_wire_key_hash_fast() */
+	APUS_FORM_HASH_ONLY = 1 << 2,      /**< no key-only payloads; hashes of Fast DDS */
+	APUS_FORM_XCDR1_KEY_HASH = 1 << 3, /**< with it: those of version 2, not 3 */
 	APUS_FORM_RECORDS = 0xf0,          /**< SEDP: the traits that matter to the peer, shifted */
 };
 

@@ -41,6 +41,9 @@ enum apus_wire_quirk {
 	APUS_QUIRK_FORGETS_ACKED = 1 << 11,
 	/** Its writers send fragments from one thread and HEARTBEATs from another, by a timer. */
 	APUS_QUIRK_HEARTBEATS_ASIDE = 1 << 12,
+	/** A key hash in clear can hold stale bytes around a short string, so its readers get the
+	 *  hash of such a key with each sample. See also apus_wire_key_hash_fast3(). */
+	APUS_QUIRK_LOOSE_KEY_HASH = 1 << 13,
 };
 
 /** Returns the enum apus_wire_quirk bits of a product. */
@@ -69,14 +72,14 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 			 APUS_QUIRK_KEEPS_STAMPS},
 		/* Seen in 2.9.1. Versions before 3 announce none. */
 		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
-		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_XCDR1_KEY_HASH | APUS_QUIRK_TAKES_OLD_OBJECTS |
-			 APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_FORGETS_ACKED |
-			 APUS_QUIRK_HEARTBEATS_ASIDE},
-		/* From the sources of 3.0.0 and 3.6.2; the last two are kept from 2.9.1. */
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_XCDR1_KEY_HASH |
+			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
+			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
+		/* Seen in 3.6.2; the last two are kept from 2.9.1. */
 		{APUS_WIRE_VENDOR_FASTDDS, UINT32_MAX,
-		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_MATCHES_BY_NAME | APUS_QUIRK_TAKES_OLD_OBJECTS |
-			 APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_FORGETS_ACKED |
-			 APUS_QUIRK_HEARTBEATS_ASIDE},
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_MATCHES_BY_NAME |
+			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
+			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
 	};
 
 	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)
