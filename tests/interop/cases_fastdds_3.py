@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Apus with Fast DDS 3, which no package provides. recorded_peer.py plays what it sent in tests/captures/fastdds-3."""
+
+import functools
+import json
+import os
+import sys
+
+import cases_service
+from lib.runner import case, equal, expect
+from lib.world import Paths, World
+
+KEY_HASH, RELATED, OWN_RELATED = "0070", "0083", "800f"
+LEVELS = [{"side": "ASK", "price": [1.5, 2.5], "note": "n"}]
+# The recorded run wrote these, then disposed the second and unregistered the third.
+KEYS = {
+    "Pair": [{"a": n, "b": -n} for n in (1, 2, 3)],
+    "Triple": [{"a": 1, "b": 2, "c": n} for n in (1, 2, 3)],
+    "Renumbered": [{"a": a, "b": b} for a, b in ((1, 2), (2, 1), (3, 3))],
+    "Ticker": [{"symbol": symbol, "venue": 7} for symbol in ("ABCDEF", "AB", "ABCD")],
+    "Book": [{"symbol": symbol} for symbol in "ABC"],
+}
+
+
+def path_of(name):
+    return os.path.join(Paths.source, "tests", "captures", "fastdds-3", name)
+
+
+def samples_of(name):
+    return [{**key, **({"levels": LEVELS, "text": "x" * 3000 * (n == 0)} if name == "Book" else {"v": n})}
+            for n, key in enumerate(KEYS[name])]
+
+
+def play(world, name):
+    return world.start([sys.executable, os.path.join(os.path.dirname(__file__), "recorded_peer.py"), path_of(name)],
+                       "recorded peer")
+
+
+def write(world, name):
+    return world.apus("pub", name, "--idl", path_of("types.idl"), "--type", name, "--wait-matched", 1,
+                      "--qos", "autodispose=off", "--dispose", json.dumps(KEYS[name][1]),
+                      "--unregister", json.dumps(KEYS[name][2]), *map(json.dumps, samples_of(name)))
+
+
+def read(world, name, *words):
+    return world.apus("sub", "echo_" + name, "--json", "--count", 5, "--timeout", 20, "--qos", "reliability=reliable",
+                      *words)
+
+
+def check_read(lines, name):
+    wanted = [("alive", sample) for sample in samples_of(name)]
+    equal([(line["state"], line["data"]) for line in lines],
+          wanted + [("disposed", KEYS[name][1]), ("no_writers", KEYS[name][2])], name)
+
+
+def inline(peer, way, topic, last_seq, pid):
+    """A parameter of the changes up to last_seq, in order."""
+    def is_wanted(event):
+        return (event.get("way"), event.get("topic")) == (way, topic)
+    peer.wait_event(lambda event: is_wanted(event) and event["seq"] == last_seq, f"{topic} {way}")
+    return [event["qos"].get(pid) for event in peer.events if is_wanted(event)]
+
+
+def to_apus(name):
+    """Samples, fragments, and changes that have only a key hash; the type comes from IDL, then from the peer."""
+    for words in (("--idl", path_of("types.idl"), "--type", name), ()):
+        with World() as world:
+            play(world, "echo.pcapng")
+            check_read(read(world, name, *words).wait(30), name)
+
+
+def from_apus(name):
+    """A default writer matches the default reader, and names instances by the hashes of Fast DDS."""
+    with World() as world:
+        peer = play(world, "echo.pcapng")
+        write(world, name).wait(30)
+        theirs, ours = inline(peer, "sent", "echo_" + name, 5, KEY_HASH), inline(peer, "received", name, 5, KEY_HASH)
+        if name != "Ticker":
+            equal(ours[-2:], theirs[-2:], "key hashes")
+            return
+        # Its reader would compute hashes with stale bytes too, so each sample brings its own.
+        equal(ours[-2:], ours[1:3], "key hashes")
+        equal(ours[1], "00000003414200000000000700000000", "key hash")
+        expect(theirs[-2] != ours[1], "the capture has no stale bytes")
+
+
+for type_name in KEYS:
+    case(f"fastdds-3/{type_name}-to-apus")(functools.partial(to_apus, type_name))
+    case(f"fastdds-3/{type_name}-from-apus")(functools.partial(from_apus, type_name))
+
+
+@case("fastdds-3/record")
+def record():
+    """The recorder gets the schema from the peer, and a replay finds the instances of its hashes."""
+    with World() as world:
+        peer, path = play(world, "echo.pcapng"), os.path.join(world.directory, "a.mcap")
+        world.apus("record", "-o", path, "--count", 5, "echo_Triple").wait(30)
+        peer.stop()
+        sub = read(world, "Triple")
+        world.apus("replay", path, "--fast", "--wait-matched", 1).wait(30)
+        check_read(sub.wait(30), "Triple")
+
+
+@case("fastdds-3/calls-apus")
+def calls_apus():
+    """Each reply names the reader that its request named, and the request's number."""
+    with World() as world:
+        peer = play(world, "client.pcapng")
+        cases_service.start(world, "apus", "server")
+        reader = inline(peer, "sent", "Double_Request", 3, RELATED)[0][:32]
+        for pid in (RELATED, OWN_RELATED):
+            equal(inline(peer, "received", "Double_Reply", 3, pid),
+                  [f"{reader}000000000{n}000000" for n in (1, 2, 3)], "related identities")
