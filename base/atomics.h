@@ -70,7 +70,7 @@ static inline void apus_prefetch_owned(const void *from, size_t bytes)
 	for (size_t at = 0; at < bytes; at += APUS_LINE_BYTES)
 #if defined(__x86_64__)
 		/* Without -mprfchw the built-in asks for a shared copy only. */
-		__asm__ volatile("prefetchw %a0" : : "p"((const char *)from + at));
+		__asm__ volatile("prefetchw %0" : : "m"(((const char *)from)[at]));
 #else
 		__builtin_prefetch((const char *)from + at, 1);
 #endif
