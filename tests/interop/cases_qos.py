@@ -132,15 +132,16 @@ def periods(since_ns, report):
 
 
 def count_misses(impl, process, written_ns, seen_ns):
-    """Nobody counts more misses than periods have passed since the sample was written; Apus counts all that have
-    since this side had it. The peers' timers drift."""
+    """Apus counts no more misses than periods have passed since the sample was written, and all that have since
+    this side had it. The peers' timers drift both ways, so a peer may be one period ahead."""
     def is_complete(report):
         return report["deadline"] >= (max(5, periods(seen_ns, report)) if impl == "apus" else 5)
 
     wait_status(process, "miss for each period", is_complete)
     reports = [report for report in statuses(process) if report["deadline"]]
     for report in reports:
-        expect(report["deadline"] <= periods(written_ns, report), f"{process.name}: too early: {report}")
+        expect(report["deadline"] <= periods(written_ns, report) + (impl != "apus"),
+               f"{process.name}: too early: {report}")
     counts = [report["deadline"] for report in reports]
     equal(counts, sorted(counts), "totals")
 
