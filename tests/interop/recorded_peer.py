@@ -4,7 +4,7 @@
 It listens on the recorded ports of 127.0.0.1, offers the recorded DATA and DATA_FRAG submessages again and again
 to the first participant of the host, and is a reliable reader of whatever it is offered. It prints the user
 changes that it sends and receives, once each, as
-{"way": "sent" or "received", "topic": ..., "seq": ..., "qos": {PID: hex}}.
+{"way": "sent" or "received", "topic": ..., "seq": ..., "qos": {PID: hex}, "payload": hex}.
 """
 
 import collections
@@ -17,7 +17,7 @@ import time
 
 from forged_announcement import submessage
 
-ACKNACK, HEARTBEAT, DATA, DATA_FRAG = 0x06, 0x07, 0x15, 0x16
+ACKNACK, HEARTBEAT, GAP, DATA, DATA_FRAG = 0x06, 0x07, 0x08, 0x15, 0x16
 SPDP, PUBLICATIONS, TYPE_REQUESTS, TYPE_REPLIES = (bytes.fromhex(eid) for eid in (
     "000100c2", "000003c2", "000300c3", "000301c3"))
 METATRAFFIC_PORT, USER_PORT = 7410, 7411
@@ -83,7 +83,7 @@ class Peer:
                 self.streams[change.writer].append(change)
                 self.note("sent", change)
         self.replies = self.streams.pop(TYPE_REPLIES, [])
-        self.reply_seq, self.received = 0, set()
+        self.reply_seq, self.received, self.readers = 0, set(), {}
         self.sockets = []
         for pid in (0x0032, 0x0031):
             self.sockets.append(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
@@ -96,8 +96,9 @@ class Peer:
         topic = self.topics.get((way, change.writer))
         if topic and (topic, change.seq) not in self.printed:
             self.printed.add((topic, change.seq))
-            qos = {f"{pid:04x}": value.hex() for pid, value in change.split()[0].items()}
-            print(json.dumps({"way": way, "topic": topic, "seq": change.seq, "qos": qos}), flush=True)
+            qos, payload = change.split()
+            print(json.dumps({"way": way, "topic": topic, "seq": change.seq, "payload": payload.hex(),
+                              "qos": {f"{pid:04x}": value.hex() for pid, value in qos.items()}}), flush=True)
 
     def send(self, is_builtin, content):
         self.sockets[not is_builtin].sendto(self.header + content,
@@ -105,13 +106,14 @@ class Peer:
 
     def heartbeat(self, writer, first, last):
         self.count += 1
+        ends = self.readers.get(writer, bytes(4)) + writer
         self.send(writer[3] >= 0xc0, submessage(
-            HEARTBEAT, 2, bytes(4) + writer + number(first) + number(last) + struct.pack("<I", self.count)))
+            HEARTBEAT, 2, ends + number(first) + number(last) + struct.pack("<I", self.count)))
 
     def offer(self):
         for writer, changes in self.streams.items():
             if writer != SPDP:
-                self.heartbeat(writer, 1, changes[-1].seq)
+                self.heartbeat(writer, changes[0].seq, changes[-1].seq)
             for change in changes:
                 self.send(change.is_builtin, change.for_all(change.seq))
 
@@ -126,8 +128,15 @@ class Peer:
         for kind, flags, body in submessages(datagram):
             if kind == HEARTBEAT:
                 self.acknowledge(datagram[8:20], body)
+            elif kind == ACKNACK:
+                self.readers[body[4:8]] = body[:4]  # the reader of an Apus writer waits to be named
+            elif kind == GAP:
+                start, base = struct.unpack_from("<I4xI", body, 12)
+                self.received.update((body[4:8], seq) for seq in range(start, base))
             elif kind in (DATA, DATA_FRAG):
                 change = Change(kind, flags, body)
+                if not change.is_builtin and ("received", change.writer) not in self.topics:
+                    continue  # the change overtook its writer's announcement, and is asked for later
                 self.received.add((change.writer, change.seq))
                 self.note("received", change)
                 if change.writer == TYPE_REQUESTS:

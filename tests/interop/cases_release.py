@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Apus with release 0.1 as a peer, with default settings.
+
+The long cases build that release from the history. The others play what it sent in tests/captures/apus-0.1.
+"""
+
+import base64
+import fcntl
+import functools
+import json
+import os
+import random
+import subprocess
+
+import checks
+import cases_fastdds_3 as recorded
+from lib.runner import Skip, case, equal
+from lib.world import Paths, World
+
+RELEASE = "768f02e"
+RELIABLE = "reliability=reliable"
+LATCHED = RELIABLE + ",durability=transient_local"
+SHAPES = [{"color": color, "x": x, "y": 0, "shapesize": 30} for x in range(1, 4) for color in ("RED", "BLUE")]
+ENDS = ("--dispose", '{"color":"RED"}', "--unregister", '{"color":"BLUE"}')
+FILTER = ("--filter", "x > %0", "--param", 1)
+
+
+def alive(samples):
+    return [("alive", sample) for sample in samples]
+
+
+def changes(lines):
+    return [(line["state"], line["data"]) for line in lines]
+
+
+def blob(size):
+    return {"kid": 1, "data": base64.b64encode(random.Random(size).randbytes(size)).decode()}
+
+
+def typed(name):
+    return "--idl", recorded.path_of("types.idl"), "--type", name
+
+
+def build_release():
+    """Returns its apus command. The first case that asks builds it, in half a minute."""
+    source = os.path.join(Paths.peers, "release-0.1")
+    os.makedirs(source, exist_ok=True)
+    run = functools.partial(subprocess.run, cwd=source, capture_output=True, check=True)
+    with open(os.path.join(source, "lock"), "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(os.path.join(source, "build", "build.ninja")):
+            try:
+                archive = run(["git", "-C", Paths.source, "archive", RELEASE]).stdout
+            except (OSError, subprocess.CalledProcessError) as error:
+                raise Skip(f"commit {RELEASE} is not at hand") from error
+            run(["tar", "x"], input=archive)
+            run(["meson", "setup", "build", "-Doptimization=0", "-Ddebug=false", "-Db_lto=false", "-Dtests=false",
+                 "-Dbench=disabled", "-Ddpdk=disabled", "-Dpeers=disabled"])
+        run(["ninja", "-C", "build", "tools/apus"])
+    return os.path.join(source, "build", "tools", "apus")
+
+
+class Side:
+    """The apus command of one version on one host."""
+
+    def __init__(self, world, program, host, *settings):
+        self.world, self.program, self.host = world, program, host
+        self.settings = [word for setting in settings for word in ("--set", setting)]
+        # Release 0.1 takes no sample above 16 KiB by default.
+        self.for_large = () if program == Paths.program("apus") else ("--set", "sample.bytes=300000")
+
+    def start(self, *words, stdin=False):
+        environment = {name: value for name, value in os.environ.items() if name != "APUS_SHM"}
+        return self.world.start([self.program, *map(str, words), *self.settings], f"{self.program} {words[0]}",
+                                self.host, stdin, environment)
+
+    def sub(self, topic, count, *words, qos=RELIABLE):
+        return self.start("sub", topic, "--json", "--count", count, "--timeout", 30, "--qos", qos, *words)
+
+    def pub(self, topic, samples, *words, qos=RELIABLE):
+        """It stays until its input is closed, unless it has a --count."""
+        process = self.start("pub", topic, "--qos", qos, *words, stdin=True)
+        for sample in samples:
+            process.write_line(json.dumps(sample))
+        return process
+
+
+def keyed(writer, reader):
+    """One reader has a filter, and one takes its type from the writer."""
+    subs = [reader.sub("Square", 8), reader.sub("Square", 6, *FILTER)]
+    pub = writer.pub("Square", SHAPES, "--count", 6, "--wait-matched", 2, *ENDS, qos=RELIABLE + ",autodispose=off")
+    ends = [("disposed", {"color": "RED"}), ("no_writers", {"color": "BLUE"})]
+    equal(changes(subs[0].wait(40)), alive(SHAPES) + ends, "changes")
+    equal(changes(subs[1].wait(40)), alive(SHAPES[2:]) + ends, "filtered changes")
+    pub.wait(40)
+
+
+def fragments(writer, reader):
+    blobs = [blob(size) for size in (1, 1321, 1333, 20001, 63999, 200002)]
+    sub = reader.sub("Blobs", len(blobs), "--type", "Blob", *reader.for_large)
+    pub = writer.pub("Blobs", blobs, "--type", "Blob", "--count", len(blobs), "--wait-matched", 1, *writer.for_large)
+    equal(changes(sub.wait(40)), alive(blobs), "blobs")
+    pub.wait(40)
+
+
+def late_joiner(writer, reader):
+    early = reader.sub("Circle", 6, qos=LATCHED)
+    writer.pub("Circle", SHAPES, "--wait-matched", 1, qos=LATCHED + ",history=keep_last:3")
+    early.wait(40)
+    equal(sorted(changes(reader.sub("Circle", 6, qos=LATCHED).wait(40)), key=str), sorted(alive(SHAPES), key=str),
+          "history")
+
+
+def own_types(writer, reader):
+    """The reader has no IDL."""
+    for name, keys in recorded.KEYS.items():
+        sub = reader.sub(name, 5)
+        pub = writer.pub(name, recorded.samples_of(name), *typed(name), "--count", 3, "--wait-matched", 1,
+                         "--dispose", json.dumps(keys[1]), "--unregister", json.dumps(keys[2]),
+                         qos=RELIABLE + ",autodispose=off")
+        recorded.check_read(sub.wait(40), name)
+        pub.wait(40)
+
+
+def live(old_writes, two_hosts, shares_memory):
+    program = build_release()
+    with World(two_hosts=two_hosts) as world:
+        traffic = world.capture()
+        directory = "shm.directory=" + os.path.join(world.directory, "shm")
+        old = Side(world, program, "a", directory, *["shm=on"] * shares_memory)
+        new = Side(world, Paths.program("apus"), "b", directory)
+        for scenario in (keyed, fragments, late_joiner, own_types):
+            scenario(*((old, new) if old_writes else (new, old)))
+        checks.traffic_is_clean(world, traffic)
+
+
+for way, is_old in (("from-0.1", True), ("to-0.1", False)):
+    for place, options in (("one-host", (False, False)), ("shm-on", (False, True)), ("two-hosts", (True, False))):
+        case(f"release/{way}/{place}", long=True)(functools.partial(live, is_old, *options))
+
+
+def play(world, name):
+    return recorded.play(world, os.path.join("..", "apus-0.1", name + ".pcapng"))
+
+
+def recorded_writer(name):
+    """Its history, with fragments, a dispose and an unregister, reaches a late reader that has no IDL."""
+    with World() as world:
+        play(world, name + "-writer")
+        sub = Side(world, Paths.program("apus"), "a").sub(name, 5, qos=LATCHED)
+        recorded.check_read(sub.wait(40), name)
+
+
+for type_name in ("Book", "Renumbered"):
+    case(f"release/recorded/{type_name}-writer")(functools.partial(recorded_writer, type_name))
+
+
+@case("release/recorded/Renumbered-reader")
+def recorded_reader():
+    """A default writer applies its filter, and sends it the very payloads that release 0.1 writes."""
+    def payloads(peer, way):
+        peer.wait_event(lambda event: event.get("way") == way and event["seq"] == 5, "last change")
+        return {event["seq"]: event["payload"] for event in peer.events if event.get("way") == way}
+
+    with World() as world:
+        wanted = payloads(play(world, "Renumbered-writer"), "sent")
+    del wanted[1]  # v = 0 does not pass
+    with World() as world:
+        peer = play(world, "Renumbered-reader")
+        recorded.write(world, "Renumbered").wait(40)
+        equal(payloads(peer, "received"), wanted, "payloads")
