@@ -149,4 +149,8 @@ if have_idl
   routes_programs += executable('instructions', 'instructions/instructions.c', 'instructions/typed.cc',
     apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
     dependencies: apus_dep)
+  cache_size = executable('cache_size', 'instructions/cache_size.c',
+    apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+    dependencies: apus_dep)
+  test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif
