@@ -52,7 +52,7 @@ static int type_mismatch(const struct apus_wire_endpoint_record *writer,
 /* form: enum apus_wire_form of the match. */
 static int mismatch_in_form(const struct apus_wire_endpoint_record *writer,
 			    const struct apus_wire_endpoint_record *reader,
-			    const struct apus_ctl_type_rule *types, uint8_t form)
+			    const struct apus_ctl_type_rule *types, uint16_t form)
 {
 	const char *writer_partitions[APUS_WIRE_PARTITIONS_MAX];
 	const char *reader_partitions[APUS_WIRE_PARTITIONS_MAX];

@@ -7,6 +7,7 @@
  */
 #include "control/snapshot/publish.h"
 
+#include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
 
@@ -486,8 +487,16 @@ static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
 }
 
-static uint8_t form_of(const struct apus_ctl_endpoint *writer,
-		       const struct apus_ctl_endpoint *reader)
+static bool needs_fast_cdr(const struct apus_ctl_endpoint *own,
+			   const struct apus_ctl_endpoint *peer)
+{
+	const struct apus_type *type = own->own->local.type;
+
+	return type && (quirks_of(peer) & APUS_QUIRK_FAST_CDR) && apus_wire_fast_cdr_differs(type);
+}
+
+static uint16_t form_of(const struct apus_ctl_endpoint *writer,
+			const struct apus_ctl_endpoint *reader)
 {
 	const uint32_t eid = apus_guid_eid(&writer->guid).value;
 
@@ -495,7 +504,8 @@ static uint8_t form_of(const struct apus_ctl_endpoint *writer,
 		return apus_wire_record_form(quirks_of(reader));
 	if (writer->is_builtin || reader->is_local)
 		return 0;
-	return apus_wire_sample_form(quirks_of(reader), writer->record->traits);
+	return apus_wire_sample_form(quirks_of(reader), writer->record->traits) |
+	       (needs_fast_cdr(writer, reader) ? APUS_FORM_FAST_CDR : 0);
 }
 
 static bool needs_key_hashes(const struct apus_ctl_endpoint *writer,
@@ -512,12 +522,16 @@ static bool needs_key_hashes(const struct apus_ctl_endpoint *writer,
 /* A reader that hears a sample in a representation that it cannot read loses that sample. */
 static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 {
-	uint32_t count[2] = {0, 0};
+	const uint16_t layouts = APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR;
+	uint16_t some = 0, all = layouts;
 
-	for (uint32_t i = 0; i < snapshot->match_count; i++)
-		if (!snapshot->match[i].local && !snapshot->match[i].shm)
-			count[(snapshot->match[i].form & APUS_FORM_XCDR2) != 0]++;
-	for (uint32_t i = 0; count[0] && count[1] && i < snapshot->match_count; i++)
+	for (uint32_t i = 0; i < snapshot->match_count; i++) {
+		if (snapshot->match[i].local || snapshot->match[i].shm)
+			continue;
+		some |= snapshot->match[i].form & layouts;
+		all &= snapshot->match[i].form;
+	}
+	for (uint32_t i = 0; (some & ~all) && i < snapshot->match_count; i++)
 		snapshot->match[i].multicast = (struct apus_dp_addr){0};
 }
 
@@ -593,6 +607,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		out->xtypes_keys =
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->xcdr1_key_hash = quirks_of(writer) & APUS_QUIRK_XCDR1_KEY_HASH;
+		out->fast_cdr = needs_fast_cdr(reader, writer);
 		out->publisher = writer->record->group;
 		out->strength = writer->record->qos.strength;
 		if (writer->record->qos.history == APUS_KEEP_LAST)

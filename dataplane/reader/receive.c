@@ -3,6 +3,7 @@
 #include "dataplane/reader/receive.h"
 
 #include "dataplane/reader/group.h"
+#include "wire/cdr/transcode.h"
 #include "wire/rtps/quirks.h"
 
 static const struct apus_dp_marks no_marks;
@@ -194,6 +195,40 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 	return true;
 }
 
+/* Moves an XCDR1 sample of Fast CDR into a slot of its own, in the layout that Apus reads.
+ * Returns APUS_DP_STORED if admission follows. */
+static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct apus_dp_arrival *a)
+{
+	struct apus_dp_reader *r = s->reader;
+	const size_t needed = apus_wire_fast_cdr_room(a->payload_bytes);
+	const uint32_t room = needed < r->config.payload_bytes_max ? (uint32_t)needed
+								   : r->config.payload_bytes_max;
+	struct apus_dp_slot *slot;
+	struct apus_wire_cdr cdr;
+	int bytes;
+
+	if (apus_wire_cdr_open(&cdr, a->payload, a->payload_bytes) != 0 || cdr.xcdr2)
+		return APUS_DP_STORED;
+	slot = apus_dp_slot_new(r, room);
+	if (!slot)
+		return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
+	bytes = apus_wire_transcode(r->plan->type, a->payload, a->payload_bytes,
+				    APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1, apus_dp_slot_room(slot),
+				    room);
+	if (a->slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	a->slot_ref = (uintptr_t)slot;
+	if (bytes == APUS_ELIMIT) {
+		apus_dp_reader_too_large(s, needed);
+		return APUS_DP_MALFORMED;
+	}
+	if (bytes < 0)
+		return apus_dp_reader_bad_key(s);
+	a->payload = slot->payload;
+	a->payload_bytes = slot->bytes = (uint32_t)bytes;
+	return APUS_DP_STORED;
+}
+
 static bool is_addressed_to(const struct apus_dp_arrival *a, const struct apus_guid guids[2])
 {
 	return a->marks && a->marks->related_seq &&
@@ -229,6 +264,8 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 		a->lost = has_lost(s, a);
 	}
 	if (a->has_data) {
+		if ((steps & APUS_DP_STEP_CONVERT) && (result = convert(s, a)))
+			return result;
 		if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
 			return result;
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {

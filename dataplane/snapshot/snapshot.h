@@ -54,7 +54,7 @@ struct apus_dp_reader_match {
 	bool transient_local; /**< it wants history from before the match */
 	bool inline_qos;      /**< it expects inline QoS */
 	bool local;       /**< same participant: delivered directly where the worker is the same */
-	uint8_t form;     /**< enum apus_wire_form: how stored payloads are changed for it */
+	uint16_t form;    /**< enum apus_wire_form: how stored payloads are changed for it */
 	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr
 		unicast; /**< where its samples go: the reader's locator, else its participant's */
@@ -96,6 +96,7 @@ struct apus_dp_writer_match {
 	bool past_unwanted;
 	bool xtypes_keys;    /**< its key-only payloads are as XTypes has them, not by member id */
 	bool xcdr1_key_hash; /**< its key hashes are those of apus_wire_key_hash_fast() */
+	bool fast_cdr;       /**< its XCDR1 samples need APUS_WIRE_FROM_FAST_CDR */
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;

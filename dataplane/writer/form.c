@@ -49,7 +49,7 @@ int apus_dp_writer_reserve_forms(struct apus_dp_writer *w, struct apus_shm_arena
 	return bytes ? resize(w, bytes, arena, NULL) : 0;
 }
 
-uint8_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint8_t form)
+uint16_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint16_t form)
 {
 	if (w->config.writes_records)
 		return form & APUS_FORM_RECORDS;
@@ -58,7 +58,7 @@ uint8_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint8_t form)
 	return apus_wire_form_for_type(form, w->config.plan, w->config.representation);
 }
 
-static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint8_t form)
+static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
@@ -66,12 +66,12 @@ static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint8
 		return !e->key_only &&
 		       apus_wire_record_varies(apus_dp_cache_payload(&w->cache, slot),
 					       e->payload_bytes);
-	return e->payload_bytes &&
-	       ((form & APUS_FORM_XCDR2) || (e->key_only && (form & APUS_FORM_XTYPES_KEYS)));
+	return e->payload_bytes && (form & (APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS
+									   : APUS_FORM_FAST_CDR)));
 }
 
 /* Returns as apus_wire_form_payload(); APUS_ELIMIT if the buffer cannot grow enough. */
-static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
+static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_forms *f = &w->forms;
@@ -91,7 +91,7 @@ static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
 	}
 }
 
-struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
+struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_forms *f = &w->forms;
@@ -112,14 +112,14 @@ struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t 
 					       e->payload_bytes, false};
 	apus_warn_once(&f->has_warned,
 		       "writer " APUS_GUID_FORMAT
-		       ": no memory to convert a sample of %u bytes to XCDR2; raise "
+		       ": no memory to convert a sample of %u bytes for a peer; raise "
 		       "memory.budget_mib, or set the writer's representation",
 		       APUS_GUID_ARGS(w->config.guid), e->payload_bytes);
 	return (struct apus_dp_formed){NULL, e->payload_bytes, true};
 }
 
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
-					    uint8_t form, const uint8_t *otherwise)
+					    uint16_t form, const uint8_t *otherwise)
 {
 	const struct apus_wire_keyplan *plan = w->config.plan;
 	uint8_t key[KEY_BYTES_MAX];

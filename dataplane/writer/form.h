@@ -13,7 +13,7 @@
 #include "wire/discovery/form.h"
 
 /** Forms that change whole samples, and all that change any payload. */
-#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_XCDR2 | APUS_FORM_RECORDS)
+#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR | APUS_FORM_RECORDS)
 #define APUS_DP_FORMS_OF_PAYLOADS (APUS_DP_FORMS_OF_SAMPLES | APUS_FORM_XTYPES_KEYS)
 
 /** A payload as it goes to one peer. */
@@ -27,14 +27,15 @@ struct apus_dp_formed {
 int apus_dp_writer_reserve_forms(struct apus_dp_writer *w, struct apus_shm_arena *arena);
 
 /** The form of a match without the bits that change nothing for this writer. */
-uint8_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint8_t form);
+uint16_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint16_t form);
 
 /** The slow part of apus_dp_writer_formed(). It may flush the worker's output. */
-struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint8_t form);
+struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot,
+					     uint16_t form);
 
 /** The payload of a sample in a form. */
 static inline struct apus_dp_formed apus_dp_writer_formed(struct apus_dp_writer *w, uint32_t slot,
-							  uint8_t form)
+							  uint16_t form)
 {
 	if (APUS_UNLIKELY(form & APUS_DP_FORMS_OF_PAYLOADS))
 		return apus_dp_writer_convert(w, slot, form);
@@ -44,7 +45,7 @@ static inline struct apus_dp_formed apus_dp_writer_formed(struct apus_dp_writer 
 
 /** Its size alone. */
 static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uint32_t slot,
-						   uint8_t form)
+						   uint16_t form)
 {
 	if (APUS_UNLIKELY(form & APUS_DP_FORMS_OF_PAYLOADS))
 		return apus_dp_writer_convert(w, slot, form).bytes;
@@ -54,7 +55,7 @@ static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uin
 /** The key hash of a sample for a form with APUS_FORM_HASH_ONLY, valid until the next call; `otherwise`
  *  if the payload has no key. */
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
-					    uint8_t form, const uint8_t *otherwise);
+					    uint16_t form, const uint8_t *otherwise);
 
 /** True if one message cannot serve all who listen at a destination. */
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,

@@ -53,7 +53,7 @@
 /* Time between portions of a large sample for a foreign reader. */
 #define PACE_NS APUS_DP_WRITER_PACE_NS
 
-uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
+uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 {
 	uint32_t size = w->worker->config.fragment_bytes;
 
@@ -212,7 +212,7 @@ static uint64_t room(const struct apus_dp_writer *w, uint32_t slot, uint32_t des
 }
 
 /* How many of the first fragments go into so many bytes. */
-static uint32_t fitting(struct apus_dp_writer *w, uint32_t slot, uint8_t form, uint64_t bytes)
+static uint32_t fitting(struct apus_dp_writer *w, uint32_t slot, uint16_t form, uint64_t bytes)
 {
 	uint64_t n = bytes / w->worker->config.fragment_bytes;
 	uint32_t count = apus_dp_writer_fragment_count(w, slot, form);

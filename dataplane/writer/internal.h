@@ -51,7 +51,7 @@ static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknac
 #define APUS_DP_GAPS_A_TIME  64
 
 /** True if the sample is cut into fragments for a reader of this form. */
-static inline bool apus_dp_writer_is_large(struct apus_dp_writer *w, uint32_t slot, uint8_t form)
+static inline bool apus_dp_writer_is_large(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 {
 	return apus_dp_writer_formed_bytes(w, slot, form) > w->worker->config.fragment_bytes;
 }
@@ -397,7 +397,7 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t desti
 /** An Apus reader with unsent_seq has acknowledged more: sends on as far as its window goes. */
 void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Number of fragments of a large sample. */
-uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint8_t form);
+uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint16_t form);
 
 /** writer/pace.c: sends the beginning of a large sample to a destination whose readers are all best-effort; the
  *  rest follows by the timer. */

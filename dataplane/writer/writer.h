@@ -58,9 +58,9 @@ struct apus_dp_writer_config {
 	uint64_t proof_secret;
 	uint8_t proof_bits; /* with a secret: challenges are below 2 to this power; 8 … 30 */
 	/* What converting for a peer needs; see writer/form.h. */
-	bool writes_records;    /* its samples are SEDP records */
-	bool may_transcode;     /* some peer may get XCDR2 instead of `representation` */
-	uint8_t representation; /* of what it stores */
+	bool writes_records;                  /* its samples are SEDP records */
+	bool may_transcode;                   /* some peer may get its samples in another form */
+	uint8_t representation;               /* of what it stores */
 	const struct apus_wire_keyplan *plan; /* of its type; NULL: it has none */
 };
 
@@ -204,7 +204,7 @@ struct apus_dp_writer_state {
 	uint32_t asked;              /* HEARTBEATs that ask for an answer, since it was heard */
 	struct apus_mono asked_at;   /* the first of them */
 	struct apus_mono asked_last; /* the latest */
-	uint8_t form;                /* enum apus_wire_form */
+	uint16_t form;               /* enum apus_wire_form */
 	bool inline_qos;             /* it wants key hash and QoS with every sample */
 	bool mark;
 	bool filter_info; /* its samples carry the verdict of its filter */
@@ -224,7 +224,7 @@ struct apus_dp_writer_target {
 	const uint32_t *states;         /* readers whose filter results the sample carries */
 	uint32_t state_count;
 	struct apus_eid reader; /* 0: several */
-	uint8_t form;           /* enum apus_wire_form */
+	uint16_t form;          /* enum apus_wire_form */
 	bool inline_qos;        /* each sample has its key hash and the writer's QoS */
 };
 
@@ -249,7 +249,7 @@ struct apus_dp_destination {
 	apus_seq credit_seq;   /* the credit: samples up to this number, … */
 	uint32_t credit_bytes; /* … of up to this size */
 	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
-	uint8_t mixed_forms;   /* the bits of a form that some listeners need and others do not */
+	uint16_t mixed_forms;  /* the bits of a form that some listeners need and others do not */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
@@ -306,7 +306,7 @@ struct apus_dp_writer_forms {
 	apus_seq seq; /* 0: none */
 	uint32_t room;
 	int bytes; /* or why there are none */
-	uint8_t form;
+	uint16_t form;
 	bool has_warned;
 	uint8_t key_hash[16];
 };

@@ -19,6 +19,7 @@ KEYS = {
     "Renumbered": [{"a": a, "b": b} for a, b in ((1, 2), (2, 1), (3, 3))],
     "Ticker": [{"symbol": symbol, "venue": 7} for symbol in ("ABCDEF", "AB", "ABCD")],
     "Book": [{"symbol": symbol} for symbol in "ABC"],
+    "Sparse": [{"k": n} for n in (1, 2, 3)],
 }
 
 
@@ -27,8 +28,13 @@ def path_of(name):
 
 
 def samples_of(name):
-    return [{**key, **({"levels": LEVELS, "text": "x" * 3000 * (n == 0)} if name == "Book" else {"v": n})}
-            for n, key in enumerate(KEYS[name])]
+    def values(n):
+        if name == "Book":
+            return {"levels": LEVELS, "text": "x" * 3000 * (n == 0)}
+        if name == "Sparse":
+            return {**({"a": 7} if n else {}), "b": 2.5, "more": {"n": 8}, "c": -9, "v": n}
+        return {"v": n}
+    return [{**key, **values(n)} for n, key in enumerate(KEYS[name])]
 
 
 def play(world, name):
@@ -61,6 +67,12 @@ def inline(peer, way, topic, last_seq, pid):
     return [event["qos"].get(pid) for event in peer.events if is_wanted(event)]
 
 
+def layouts(peer, way, topic):
+    """The samples of Sparse, without the id of their last member."""
+    return [event["payload"][:-16] + event["payload"][-12:] for event in peer.events
+            if (event.get("way"), event.get("topic")) == (way, topic) and event["seq"] <= 3]
+
+
 def to_apus(name):
     """Samples, fragments, and changes that have only a key hash; the type comes from IDL, then from the peer."""
     for words in (("--idl", path_of("types.idl"), "--type", name), ()):
@@ -75,6 +87,8 @@ def from_apus(name):
         peer = play(world, "echo.pcapng")
         write(world, name).wait(30)
         theirs, ours = inline(peer, "sent", "echo_" + name, 5, KEY_HASH), inline(peer, "received", name, 5, KEY_HASH)
+        if name == "Sparse":
+            equal(layouts(peer, "received", name), layouts(peer, "sent", "echo_" + name), "payloads")
         if name != "Ticker":
             equal(ours[-2:], theirs[-2:], "key hashes")
             return

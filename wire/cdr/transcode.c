@@ -92,6 +92,9 @@ static int copy_with_header(struct transcoder *t, const struct apus_member *m, b
 
 	if (rc == 0 && present)
 		rc = copy_value(t, m->type, depth + 1);
+	/* An extended header moves the value by 8 bytes, which changes no alignment. */
+	if (t->what == APUS_WIRE_TO_FAST_CDR)
+		open.outer_origin = t->out.origin;
 	return rc ? rc : apus_wire_end_member(&t->out, m, &open);
 }
 
@@ -106,6 +109,13 @@ static struct apus_wire_cdr enter_member(struct apus_wire_cdr *in,
 	if (!in->xcdr2)
 		in->origin = in->pos;
 	return behind;
+}
+
+static void leave_member(struct transcoder *t, struct apus_wire_cdr behind)
+{
+	if (t->what == APUS_WIRE_FROM_FAST_CDR)
+		behind.origin = t->in.origin;
+	t->in = behind;
 }
 
 static int write_optional(struct transcoder *t, const struct apus_member *m, bool present,
@@ -131,11 +141,12 @@ static int copy_optional(struct transcoder *t, const struct apus_member *m, int 
 			return APUS_EENCODING;
 		return write_optional(t, m, t->in.base[t->in.pos++] != 0, depth);
 	}
-	if (!apus_wire_cdr_member_header(&t->in, &header) || header.id != m->id)
+	if (!apus_wire_cdr_member_header(&t->in, &header) || header.list_end ||
+	    (header.id != m->id && t->what != APUS_WIRE_FROM_FAST_CDR))
 		return APUS_EENCODING;
 	behind = enter_member(&t->in, &header);
 	rc = write_optional(t, m, apus_wire_cdr_left(&t->in) > 0, depth);
-	t->in = behind;
+	leave_member(t, behind);
 	return rc;
 }
 
@@ -189,9 +200,28 @@ static int copy_mutable(struct transcoder *t, const struct apus_type *type, int 
 			return APUS_EENCODING;
 		behind = enter_member(&t->in, &header);
 		rc = m ? copy_with_header(t, m, true, depth) : 0;
-		t->in = behind;
+		leave_member(t, behind);
 	}
 	return rc ? rc : apus_wire_end_members(&t->out);
+}
+
+static bool has_inner_headers(const struct apus_type *type, bool is_nested)
+{
+	const bool is_listed =
+		type->kind == APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
+
+	if (is_listed && is_nested)
+		return true;
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if ((type->members[i].optional && !is_listed) ||
+		    has_inner_headers(type->members[i].type, true))
+			return true;
+	return type->element && has_inner_headers(type->element, true);
+}
+
+bool apus_wire_fast_cdr_differs(const struct apus_type *type)
+{
+	return has_inner_headers(type, false);
 }
 
 /* ---- keys ---- */
@@ -312,8 +342,8 @@ static int copy_object(struct transcoder *t, const struct apus_type *type, int d
 	const bool delimited = is_struct || type->kind == APUS_KIND_UNION
 				       ? type->extensibility != APUS_FINAL
 				       : apus_wire_needs_dheader(type->element);
-	const bool header_in =
-		delimited && t->in.xcdr2 && (!is_struct || t->what == APUS_WIRE_SAMPLE);
+	const bool is_keys = t->what == APUS_WIRE_KEYS_BY_ID || t->what == APUS_WIRE_KEYS_XTYPES;
+	const bool header_in = delimited && t->in.xcdr2 && !(is_struct && is_keys);
 	const bool header_out =
 		delimited && t->out.xcdr2 && (!is_struct || t->what != APUS_WIRE_KEYS_BY_ID);
 	const size_t outer_end = t->in.end;

@@ -6,7 +6,7 @@
 #include "wire/cdr/transcode.h"
 #include "wire/plist/plist.h"
 
-#define RECORD_SHIFT       4
+#define RECORD_SHIFT       8
 #define PARAM_HEADER_BYTES 4
 
 #define TRAITS_TO_HIDE (APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS)
@@ -19,7 +19,7 @@ static uint8_t traits_that_matter(uint32_t quirks)
 	       (quirks & APUS_QUIRK_REFUSES_NEW_OBJECTS ? APUS_TRAIT_NEW_OBJECTS : 0);
 }
 
-uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
+uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
 {
 	return (traits & traits_that_matter(quirks) & APUS_TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
 	       (quirks & (APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_HASH_ONLY) ? 0
@@ -28,20 +28,22 @@ uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
 	       (quirks & APUS_QUIRK_XCDR1_KEY_HASH ? APUS_FORM_XCDR1_KEY_HASH : 0);
 }
 
-uint8_t apus_wire_record_form(uint32_t quirks)
+uint16_t apus_wire_record_form(uint32_t quirks)
 {
-	return (uint8_t)(traits_that_matter(quirks) << RECORD_SHIFT);
+	return (uint16_t)(traits_that_matter(quirks) << RECORD_SHIFT);
 }
 
-uint8_t apus_wire_form_for_type(uint8_t form, const struct apus_wire_keyplan *plan,
-				int representation)
+uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *plan,
+				 int representation)
 {
 	if (plan->leaf_count == 0 ||
 	    !apus_wire_key_forms_differ(plan->type,
 					form & APUS_FORM_XCDR2 ? APUS_XCDR2 : representation))
-		form &= (uint8_t)~APUS_FORM_XTYPES_KEYS;
+		form &= (uint16_t)~APUS_FORM_XTYPES_KEYS;
+	if (representation != APUS_XCDR1)
+		form &= (uint16_t)~APUS_FORM_FAST_CDR;
 	if (!plan->fast_differs)
-		form &= (uint8_t)~APUS_FORM_XCDR1_KEY_HASH;
+		form &= (uint16_t)~APUS_FORM_XCDR1_KEY_HASH;
 	return form;
 }
 
@@ -64,7 +66,7 @@ bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes)
 }
 
 /* A writer that has traits for XCDR2 lists one representation, XCDR1, after the list's length. */
-static int adapt_record(uint8_t form, const uint8_t *payload, size_t payload_bytes, uint8_t *out,
+static int adapt_record(uint16_t form, const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			size_t out_bytes)
 {
 	const uint32_t traits = record_traits(payload, payload_bytes) & (form >> RECORD_SHIFT);
@@ -92,11 +94,12 @@ static int adapt_record(uint8_t form, const uint8_t *payload, size_t payload_byt
 	return (int)(payload_bytes - hidden_bytes);
 }
 
-int apus_wire_form_payload(uint8_t form, const struct apus_wire_keyplan *plan, bool key_only,
+int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, bool key_only,
 			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			   size_t out_bytes)
 {
-	enum apus_wire_transcode what = APUS_WIRE_SAMPLE;
+	enum apus_wire_transcode what =
+		form & APUS_FORM_FAST_CDR ? APUS_WIRE_TO_FAST_CDR : APUS_WIRE_SAMPLE;
 	struct apus_wire_cdr stored;
 
 	if (!plan)

@@ -34,18 +34,19 @@ enum apus_wire_form {
 	APUS_FORM_XTYPES_KEYS = 1 << 1,    /**< key-only payloads as XTypes has them */
 	APUS_FORM_HASH_ONLY = 1 << 2,      /**< no key-only payloads; hashes of Fast DDS */
 	APUS_FORM_XCDR1_KEY_HASH = 1 << 3, /**< with it: those of version 2, not 3 */
-	APUS_FORM_RECORDS = 0xf0,          /**< SEDP: the traits that matter to the peer, shifted */
+	APUS_FORM_FAST_CDR = 1 << 4,       /**< samples in the XCDR1 of Fast CDR */
+	APUS_FORM_RECORDS = 0xf00,         /**< SEDP: the traits that matter to the peer, shifted */
 };
 
 /** The form of a user writer with these traits for a peer with these quirks. */
-uint8_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);
+uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);
 
 /** The form of an SEDP writer for a peer with these quirks. */
-uint8_t apus_wire_record_form(uint32_t quirks);
+uint16_t apus_wire_record_form(uint32_t quirks);
 
 /** Clears the bits of a form that change nothing for a type that is stored in `representation`. */
-uint8_t apus_wire_form_for_type(uint8_t form, const struct apus_wire_keyplan *plan,
-				int representation);
+uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *plan,
+				 int representation);
 
 /** True if some peer gets another version of this SEDP payload, which Apus has encoded. */
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes);
@@ -54,7 +55,7 @@ bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes);
  * Writes a stored payload in a form. `plan` is of the writer's type; NULL for SEDP.
  * Returns the bytes written, APUS_ELIMIT if `out` is too small, or APUS_EENCODING.
  */
-int apus_wire_form_payload(uint8_t form, const struct apus_wire_keyplan *plan, bool key_only,
+int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, bool key_only,
 			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			   size_t out_bytes);
 

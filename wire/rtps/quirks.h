@@ -44,6 +44,8 @@ enum apus_wire_quirk {
 	/** A key hash in clear can hold stale bytes around a short string, so its readers get the
 	 *  hash of such a key with each sample. See also apus_wire_key_hash_fast3(). */
 	APUS_QUIRK_LOOSE_KEY_HASH = 1 << 13,
+	/** Its XCDR1 is that of Fast CDR; see apus_wire_fast_cdr_differs(). */
+	APUS_QUIRK_FAST_CDR = 1 << 14,
 };
 
 /** Returns the enum apus_wire_quirk bits of a product. */
@@ -70,16 +72,18 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 		{APUS_WIRE_VENDOR_CYCLONE, UINT32_MAX,
 		 APUS_QUIRK_XCDR2_IF_NESTED | APUS_QUIRK_RESENDS_PAST | APUS_QUIRK_ASKS_LATE |
 			 APUS_QUIRK_KEEPS_STAMPS},
-		/* Seen in 2.9.1. Versions before 3 announce none. */
+		/* Seen in 2.9.1, but for the last: later 2.x have Fast CDR 2 and no version. */
 		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
 		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_XCDR1_KEY_HASH |
 			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
-			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
-		/* Seen in 3.6.2; the last two are kept from 2.9.1. */
+			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE |
+			 APUS_QUIRK_FAST_CDR},
+		/* Seen in 3.6.2; FORGETS_ACKED and HEARTBEATS_ASIDE are kept from 2.9.1. */
 		{APUS_WIRE_VENDOR_FASTDDS, UINT32_MAX,
 		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_MATCHES_BY_NAME |
 			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
-			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
+			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE |
+			 APUS_QUIRK_FAST_CDR},
 	};
 
 	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)

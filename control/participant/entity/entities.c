@@ -18,6 +18,7 @@
 #include "dataplane/core/rate_limit.h"
 #include "wire/discovery/form.h"
 #include "wire/cdr/in_place.h"
+#include "wire/cdr/transcode.h"
 
 #include <apus/filter_class.h>
 #include <apus/raw.h>
@@ -270,7 +271,8 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	/* The key of an opaque type is its key hash, which no payload holds. */
 	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
 	c->representation = w->representation;
-	c->may_transcode = !w->own_representations && apus_ctl_type_is_extensible(w->type);
+	c->may_transcode = (!w->own_representations && apus_ctl_type_is_extensible(w->type)) ||
+			   (w->representation == APUS_XCDR1 && apus_wire_fast_cdr_differs(w->type));
 	c->cache.loaned_slots = w->loan_max;
 	apus_ctl_writer_limits(p, w, o, c);
 }

@@ -103,13 +103,41 @@ static void xtypes_keys_name_the_same_instance(void **state)
 	}
 }
 
+/* The recordings of Fast DDS 3 in the interop cases hold the layout itself. */
+static void fast_cdr_converts_back(void **state)
+{
+	size_t changed = 0;
+
+	(void)state;
+	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
+		const struct round r = prepare(i & ~(size_t)3, false); /* XCDR1 on both sides */
+		const int bytes =
+			apus_wire_transcode(r.type, source, r.source_bytes, APUS_WIRE_TO_FAST_CDR,
+					    APUS_XCDR1, wanted, ROOM);
+
+		assert_true(bytes > 0);
+		if ((size_t)bytes != r.source_bytes ||
+		    memcmp(wanted, source, r.source_bytes) != 0) {
+			assert_true(apus_wire_fast_cdr_differs(r.type));
+			changed++;
+		}
+		assert_int_equal(apus_wire_transcode(r.type, wanted, (size_t)bytes,
+						     APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1, got,
+						     apus_wire_fast_cdr_room((size_t)bytes)),
+				 r.source_bytes);
+		assert_memory_equal(got, source, r.source_bytes);
+	}
+	assert_true(changed > 0);
+}
+
 /* The copy has exactly the payload's size, so that a sanitizer sees a read beyond it. */
 static void damaged_input_is_refused_or_copied(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
-		const enum apus_wire_transcode what = (enum apus_wire_transcode)(i % 3);
-		const struct round r = prepare(i, what != APUS_WIRE_SAMPLE);
+		const enum apus_wire_transcode what = (enum apus_wire_transcode)(i % 5);
+		const struct round r =
+			prepare(i, what == APUS_WIRE_KEYS_BY_ID || what == APUS_WIRE_KEYS_XTYPES);
 		const size_t bytes =
 			i & 8 ? r.source_bytes : 1 + sample_bits(&random_state) % r.source_bytes;
 		uint8_t *copy = malloc(bytes);
@@ -130,6 +158,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(same_bytes_as_the_encoder),
 		cmocka_unit_test(xtypes_keys_name_the_same_instance),
+		cmocka_unit_test(fast_cdr_converts_back),
 		cmocka_unit_test(damaged_input_is_refused_or_copied),
 	};
 
