@@ -107,6 +107,15 @@ def stored_count(rig):
         return db.execute("SELECT count(*) FROM samples").fetchone()[0]
 
 
+def test_an_unregistered_instance_keeps_its_value(rig):
+    start_store(rig)
+    rig.start("pub", "Square", "--qos", PERSISTENT + ",autodispose=off", "--unregister", '{"color":"RED"}',
+              json.dumps(shape("RED", 1))).wait()
+    late = listen(rig)
+    wait_for(lambda: alive(late), "stored sample")
+    equal(alive(late), [shape("RED", 1)])
+
+
 def test_a_writer_fails_if_its_store_goes(rig):
     for n, (end, settings) in enumerate(((Process.stop, ()), (Process.kill, ()), (Process.kill, ("--set", "shm=off")))):
         store = start_store(rig, *BRIEF_LEASE, *settings)

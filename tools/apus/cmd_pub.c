@@ -66,7 +66,7 @@ static const struct option options[] = {
 	       wait_matched, 0, UINT32_MAX),
 	OPTION("dispose", "JSON", "at the end, dispose the instance with this key", OPTION_LIST,
 	       'd', endings, 0, 0),
-	OPTION("unregister", "JSON", "at the end, unregister the instance with this key",
+	OPTION("unregister", "JSON", "at the end, unregister this instance without a dispose",
 	       OPTION_LIST, 'u', endings, 0, 0),
 	OPTION("linger", "S", "stay S seconds after the end, for late readers", OPTION_SECONDS, 0,
 	       linger_ns, 0, 0),
@@ -369,6 +369,9 @@ static int publish(struct publisher *p, bool reliable)
 	p->next_ns = session_now_ns();
 	if (rc == EXIT_DONE)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
+	/* Under KEEP_LAST an unregister replaces the value that the store is to keep. */
+	if (rc == EXIT_DONE && p->values->endings.count)
+		rc = wait_for(p, wait_stored, 0, "not all samples stored");
 	if (rc == EXIT_DONE)
 		rc = write_endings(p);
 	if (rc == EXIT_DONE)

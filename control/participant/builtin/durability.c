@@ -30,19 +30,19 @@ static bool knows_store(const struct apus_participant *p)
 	return false;
 }
 
-/* The reader of a store that is matched now, or NULL. */
+/* The reader of the store that has matched last, or NULL. An earlier one may have died. */
 static const struct apus_ctl_endpoint *store_of(const struct apus_participant *p,
 						const struct apus_writer *w)
 {
-	const struct apus_ctl_match *m = NULL;
+	const struct apus_ctl_match *m = NULL, *last = NULL;
 
 	while ((m = apus_ctl_graph_next_match(p->graph, w->endpoint, m))) {
 		const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint_at(p->graph, m->reader);
 
-		if (apus_ctl_participant_is_store(e->participant))
-			return e;
+		if (apus_ctl_participant_is_store(e->participant) && (!last || m->id > last->id))
+			last = m;
 	}
-	return NULL;
+	return last ? apus_ctl_graph_endpoint_at(p->graph, last->reader) : NULL;
 }
 
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *w)
