@@ -27,9 +27,10 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 	return 0;
 }
 
-void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out)
+void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
+				  uint32_t capacity)
 {
-	apus_shm_ring_reader_init(&end->other, out, &end->page->broadcast, end->ring.capacity,
+	apus_shm_ring_reader_init(&end->other, out, &end->page->broadcast, capacity,
 				  end->inline_bytes);
 }
 

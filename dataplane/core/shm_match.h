@@ -252,8 +252,9 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
 			const uint8_t *pool, size_t pool_bytes, struct apus_shm_area *area,
 			uint32_t quota);
-/** Its writer has a broadcast ring, of the same sizes as its own. Control, right after init. */
-void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out);
+/** Its writer has a broadcast ring, with cells like its own. Control, right after init. */
+void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
+				  uint32_t capacity);
 
 /* ---- reader: reader/shm.c, under the turn ---------------------------------------------------------- */
 

@@ -40,7 +40,7 @@ struct apus_ctl_shm_message {
 	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
 	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
 	uint32_t worker; /* ACCEPT: the reader's; the first for a worker brings its doorbell */
-	uint32_t unused;
+	uint32_t broadcast_capacity;
 	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
 	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
 };
@@ -114,6 +114,7 @@ struct apus_ctl_shm_route {
 	struct apus_mono deadline;
 	struct apus_writer *owner; /* writer */
 	/* Writer. */
+	size_t deep_bytes; /* charged for a deep ring, whose pages are touched only by use */
 	struct apus_shm_segment cells, page;
 	struct apus_ctl_shm_broadcast *broadcast; /* NULL: none */
 	struct apus_dp_shm_out out;

@@ -115,7 +115,7 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 		r->next->link = r->link;
 	s->route_count--;
 	r->peer->route_count--;
-	apus_budget_refund(s->budget, ROUTE_BYTES);
+	apus_budget_refund(s->budget, ROUTE_BYTES + r->deep_bytes);
 	free(r);
 }
 

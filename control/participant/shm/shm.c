@@ -39,6 +39,8 @@
 #define LENT_MIN          16u
 #define SLOTS_MAX         APUS_DP_SHM_SLOTS_MAX
 #define CAPACITY_MAX      4096u
+#define DEEP_CAPACITY     8192u
+#define DEEP_SHARE        8 /* deep rings take no more than this part of the memory budget */
 #define INLINE_RING_BYTES ((uint32_t)64 << 10) /* of a ring whose cells have payloads */
 #define INLINE_TYPICAL    216u /* of a type without a size: what four cache lines have room for */
 
@@ -254,6 +256,26 @@ static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
 	return capacity;
 }
 
+/* A best-effort reader loses what its ring cannot hold, and a snapshot of many instances comes faster
+ * than the reader wakes. Its ring therefore holds about as many samples as a socket buffer would. */
+static void deepen(struct apus_participant *p, struct apus_ctl_shm_route *r,
+		   struct apus_ctl_shm_message *m)
+{
+	const struct apus_dp_cache_limits *l = &r->owner->dp->config.cache;
+	const size_t bytes = apus_shm_ring_bytes(DEEP_CAPACITY, m->inline_bytes);
+	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
+	struct apus_budget *budget = p->shm->budget;
+
+	if (!reader || reader->record->qos.reliability == APUS_RELIABLE || !budget ||
+	    apus_ctl_config_is_set(&p->config, &p->config.shm_slots) || m->inline_bytes == 0 ||
+	    l->key_bytes_max == 0 || l->max_instances <= m->capacity ||
+	    apus_counter_get(&budget->used_bytes) + bytes > budget->limit_bytes / DEEP_SHARE ||
+	    !apus_budget_charge(budget, bytes))
+		return;
+	r->deep_bytes = bytes;
+	m->capacity = DEEP_CAPACITY;
+}
+
 /* Later readers need its descriptor, so it is an area, which shares that with others. */
 static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm *s,
 						    const struct apus_ctl_shm_message *m)
@@ -262,7 +284,8 @@ static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm *s
 
 	if (!b)
 		return NULL;
-	b->cells.bytes = apus_page_round_up(apus_shm_ring_bytes(m->capacity, m->inline_bytes));
+	b->cells.bytes =
+		apus_page_round_up(apus_shm_ring_bytes(m->broadcast_capacity, m->inline_bytes));
 	b->cells.fd = apus_shm_area_create(&b->area, s,
 					   apus_shm_ring_bytes(CAPACITY_MAX, APUS_SHM_INLINE_MAX));
 	if (b->cells.fd >= 0)
@@ -272,7 +295,7 @@ static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm *s
 		free(b);
 		return NULL;
 	}
-	apus_dp_shm_broadcast_init(&b->ring, b->cells.base, m->capacity, m->inline_bytes);
+	apus_dp_shm_broadcast_init(&b->ring, b->cells.base, m->broadcast_capacity, m->inline_bytes);
 	return b;
 }
 
@@ -321,6 +344,8 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	r->state = APUS_CTL_SHM_OFFERED;
 	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
 	m.offer = r->offer = ++p->shm->offers;
+	m.broadcast_capacity = m.capacity;
+	deepen(p, r, &m);
 	apus_dp_worker_take_turn(r->owner->worker);
 	rc = apus_dp_cache_share(cache);
 	m.pool_grows = !pool->fixed_bytes;
@@ -328,8 +353,8 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	m.pool_bytes = m.pool_grows ? pool->area.max_bytes : pool->segment.bytes;
 	apus_dp_worker_end_turn(r->owner->worker);
 	if (rc != 0 ||
-	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes), flags,
-				    &r->cells) != 0 ||
+	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
+				    r->deep_bytes ? APUS_SHM_OWN : flags, &r->cells) != 0 ||
 	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), flags, &r->page) != 0 ||
 	    apus_shm_seal(&r->cells) != 0 ||
 	    (!m.pool_grows && apus_shm_seal(&pool->segment) != 0) ||
@@ -527,10 +552,13 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 		return APUS_SHM_MEMORY;
 	if (raw->fd_count < 3 || raw->fd_count > 4 || m->quota == 0 || bytes[1] == 0)
 		return APUS_SHM_REFUSED;
-	if (m->quota >= SLOTS_MAX || m->capacity > CAPACITY_MAX)
+	if (m->quota >= SLOTS_MAX || m->capacity > DEEP_CAPACITY ||
+	    m->broadcast_capacity > CAPACITY_MAX)
 		return APUS_SHM_SIZE;
 	bytes[2] = apus_dp_shm_page_bytes(m->quota);
-	bytes[3] = bytes[1];
+	bytes[3] = apus_shm_ring_bytes(m->broadcast_capacity, m->inline_bytes);
+	if (raw->fd_count == 4 && bytes[3] == 0)
+		return APUS_SHM_REFUSED;
 	for (uint32_t i = 0; i < raw->fd_count; i++) {
 		int rc = i == 0 && m->pool_grows ? apus_shm_area_open(&r->pool, raw->fds[0],
 								      m->pool_offset, m->pool_bytes)
@@ -547,7 +575,7 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 				m->quota) != 0)
 		return APUS_SHM_REFUSED;
 	if (r->mapped[3])
-		apus_dp_shm_in_add_broadcast(&r->in, r->mapped[3]);
+		apus_dp_shm_in_add_broadcast(&r->in, r->mapped[3], m->broadcast_capacity);
 	return APUS_SHM_POSSIBLE;
 }
 

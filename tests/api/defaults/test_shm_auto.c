@@ -94,6 +94,39 @@ static void the_matched_status_waits_for_the_route(void **state)
 	}
 }
 
+/* The reader's process is stopped meanwhile, as one that has yet to wake. */
+static void a_best_effort_reader_gets_a_whole_snapshot(void **state)
+{
+	enum { INSTANCES = 5000 };
+	const pid_t child = fork();
+	struct order order;
+	int status;
+
+	(void)state;
+	if (child == 0) {
+		readers[0] = reader_on(join(NULL, NULL), 1);
+		expect_sample(readers[0], 7);
+		raise(SIGSTOP);
+		for (uint32_t n = 0; n < INSTANCES; n++)
+			AWAIT(apus_take_next(readers[0], &order, NULL, NULL) == 1 &&
+			      order.id == n + 2);
+		_exit(0);
+	}
+	sender = join(NULL, NULL);
+	writers[0] = writer_on(sender, 1);
+	AWAIT(apus_writer_matched(writers[0]) == 1);
+	put(writers[0], 7);
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	for (order.id = 2, order.number = 0; order.id < INSTANCES + 2; order.id++)
+		assert_int_equal(apus_write(writers[0], &order), 0);
+	kill(child, SIGCONT);
+	assert_int_equal(route_writer_stat(writers[0], "writer.data"), 0);
+	assert_int_equal(route_writer_stat(writers[0], "writer.shm_displaced"), 0);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	apus_participant_destroy(sender);
+}
+
 static int count_descriptors(void)
 {
 	DIR *dir = opendir("/proc/self/fd");
@@ -185,6 +218,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_first_write_gives_up_on_a_stopped_reader),
+		cmocka_unit_test(a_best_effort_reader_gets_a_whole_snapshot),
 		cmocka_unit_test_setup_teardown(a_match_is_idle_until_the_first_write, open_pair,
 						close_pair),
 		cmocka_unit_test_setup_teardown(a_reader_in_use_gets_its_ring_beforehand, open_pair,

@@ -137,7 +137,7 @@ static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 		if (inline_bytes == 0)
 			continue;
 		end->out.broadcast = &f->broadcast;
-		apus_dp_shm_in_add_broadcast(&end->in, f->broadcast_cells);
+		apus_dp_shm_in_add_broadcast(&end->in, f->broadcast_cells, CAPACITY);
 	}
 	memset(f->broadcast_cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
 	apus_dp_shm_broadcast_init(&f->broadcast, f->broadcast_cells, CAPACITY, INLINE);
