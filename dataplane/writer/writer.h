@@ -361,8 +361,12 @@ struct apus_dp_writer {
 	uint32_t outside_slot;
 	struct apus_dp_attached attached;
 	uint32_t frag_hb_count;
-	apus_seq asked_for_room;        /* `sent` when a refused write last had the readers asked */
-	struct apus_dp_timer gap_timer; /* tells lazy states of what they reject */
+	apus_seq asked_for_room; /* `sent` when a refused write last had the readers asked */
+	/* A reader that has not acknowledged `overdue` is falling behind; later samples may be in flight. */
+	apus_seq overdue;
+	apus_seq next_overdue; /* `sent` at overdue_since */
+	struct apus_mono overdue_since;
+	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
 	struct apus_dp_timer batch_timer;  /* what is held leaves then */
 	struct apus_dp_timer answer_timer; /* requests that wait are answered then */

@@ -533,6 +533,12 @@ static struct row *begin_match(struct apus_participant *p, uint32_t kind,
 	return begin_row(p->stats, kind, guid, topic, 1);
 }
 
+/* Samples in flight are no problem, so `behind` counts only if it reaches back to an overdue one. */
+static uint32_t behind_flag(const struct apus_dp_writer *w, apus_seq behind)
+{
+	return behind > w->last - w->overdue ? BEHIND : 0;
+}
+
 /* Under the worker's turn. */
 static void put_matched_readers(struct apus_participant *p, const struct apus_writer *w)
 {
@@ -548,7 +554,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 		put(r, "match.behind", behind > 0 ? (uint64_t)behind : 0);
 		put(r, "match.silent", s->demoted);
 		put(r, "match.awaited", s->awaited);
-		r->flags = (s->demoted ? SILENT : 0) | (behind > 0 ? BEHIND : 0);
+		r->flags = (s->demoted ? SILENT : 0) | behind_flag(w->dp, behind);
 	}
 }
 
@@ -600,10 +606,10 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 	put(r, "status.liveliness_lost", w->dp->lease.losses);
 	put(r, "status.deadline_missed",
 	    apus_dp_deadlines_missed(&w->dp->cache.deadlines, now, &last));
+	r->flags = behind_flag(w->dp, (apus_seq)behind);
 	put_matched_readers(p, w);
 	apus_dp_worker_end_turn(w->worker);
 	/* A reader that the writer has given up no longer counts as behind, and is still a problem. */
-	r->flags = behind ? BEHIND : 0;
 	for (const struct row *match = r + 1; match < p->stats->rows + p->stats->row_count; match++)
 		r->flags |= match->flags;
 }
