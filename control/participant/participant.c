@@ -643,6 +643,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->netwatch_fd = -1;
 	p->budget.limit_bytes = (uint64_t)p->config.memory_budget_mib << 20;
 	p->budget.reclaim = apus_ctl_reclaim_memory;
+	p->value_budget.limit_bytes = p->budget.limit_bytes;
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)

@@ -110,8 +110,9 @@ struct apus_reader {
 	struct apus_dp_dormant *dormant; /* as in struct apus_writer */
 	struct apus_dp_worker *worker;
 	const struct apus_type *type;
-	uint8_t *
-		values; /* the arena of apus_take_next() and its like; first of what is behind this struct */
+	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
+	uint8_t *values;
+	struct apus_budget *value_budget; /* NULL unless the arena follows use */
 	uint32_t value_bytes;
 	uint32_t fork_count;
 	uint64_t filter_generation; /* under control's lock */
@@ -129,6 +130,11 @@ struct apus_reader {
 	struct apus_condition *conditions;
 	const char *topic;
 };
+
+/** Copies a lent sample into `value_out` as apus_take_next() does. Returns 0 or its error. */
+int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, void *value_out);
+/** Frees the reader's arena if that follows use. */
+void apus_dp_free_values(struct apus_reader *r);
 
 /** Every call that writes a change begins with this, without the worker lock: the
  *  first one gives the writer's idle matches their route. */

@@ -7,11 +7,58 @@
 #include "dataplane/api/entity.h"
 #include "wire/cdr/cdr.h"
 
-static APUS_COLD int refuse(struct apus_reader *r, int rc)
+#include <limits.h>
+#include <stdlib.h>
+
+#define FIRST_BYTES 1024
+
+/* apus_type_decode() or apus_type_view(). */
+typedef int decode_fn(const struct apus_type *type, const void *payload, size_t payload_bytes,
+		      bool key_only, void *sample, void *arena, size_t arena_bytes);
+
+void apus_dp_free_values(struct apus_reader *r)
+{
+	if (!r->value_budget)
+		return;
+	free(r->values);
+	apus_budget_refund(r->value_budget, r->value_bytes);
+	r->values = NULL;
+	r->value_bytes = 0;
+}
+
+/* Doubles the arena, to at least `least_bytes` and at most what the budget has left. Its contents
+ * are lost. If it cannot grow it is freed, so that one huge sample does not keep the budget. */
+static bool grow(struct apus_reader *r, uint64_t least_bytes)
+{
+	const uint64_t old_bytes = r->value_bytes;
+	uint64_t bytes = 2 * old_bytes > least_bytes ? 2 * old_bytes : least_bytes, left_bytes;
+
+	apus_dp_free_values(r);
+	left_bytes = r->value_budget->limit_bytes - apus_counter_get(&r->value_budget->used_bytes);
+	bytes = bytes < left_bytes ? bytes : left_bytes;
+	bytes = bytes < INT_MAX ? bytes : INT_MAX;
+	if (bytes <= old_bytes || !apus_budget_charge(r->value_budget, bytes))
+		return false;
+	r->values = malloc(bytes);
+	if (r->values)
+		r->value_bytes = (uint32_t)bytes;
+	else
+		apus_budget_refund(r->value_budget, bytes);
+	return r->values != NULL;
+}
+
+static int refuse(struct apus_reader *r, int rc)
 {
 	apus_dp_reader_turn(r); /* counters belong to who has the turn */
 	apus_counter_add(&r->dp->counters.values_refused, 1);
 	apus_dp_worker_end_turn(r->worker);
+	if (rc == APUS_ELIMIT && r->value_budget)
+		return apus_fail(
+			rc,
+			"reader \"%s\": no memory for the strings and sequences of a sample "
+			"within memory.budget_mib (%u); raise it, or set value_bytes in the "
+			"options of the reader",
+			r->topic, (unsigned)(r->value_budget->limit_bytes >> 20));
 	if (rc == APUS_ELIMIT)
 		return apus_fail(
 			rc,
@@ -23,17 +70,49 @@ static APUS_COLD int refuse(struct apus_reader *r, int rc)
 		r->topic);
 }
 
+static APUS_ALWAYS_INLINE int decode_once(struct apus_reader *r, const struct apus_sample *s,
+					  void *value_out, decode_fn *decode)
+{
+	return decode(r->type, s->payload, s->payload_bytes, !s->info.valid_data, value_out,
+		      r->values, r->value_bytes);
+}
+
+/* Decoding has failed with `rc`. Tries again while the arena can grow. Returns 0 or an error. */
+static APUS_COLD int grow_or_refuse(struct apus_reader *r, const struct apus_sample *s,
+				    void *value_out, decode_fn *decode, int rc)
+{
+	/* A copy needs about as much as the payload has; a view leaves most of that in place. */
+	const uint64_t least_bytes =
+		FIRST_BYTES + (decode == apus_type_decode ? (uint64_t)s->payload_bytes : 0);
+
+	while (rc == APUS_ELIMIT && r->value_budget && grow(r, least_bytes))
+		rc = decode_once(r, s, value_out, decode);
+	return rc < 0 ? refuse(r, rc) : 0;
+}
+
+static APUS_ALWAYS_INLINE int decode_with(struct apus_reader *r, const struct apus_sample *s,
+					  void *value_out, decode_fn *decode)
+{
+	int rc = decode_once(r, s, value_out, decode);
+
+	return rc < 0 ? grow_or_refuse(r, s, value_out, decode, rc) : 0;
+}
+
+int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, void *value_out)
+{
+	return decode_with(r, s, value_out, apus_type_decode);
+}
+
 /* Returns 1, or an error. */
 static int copy_out(struct apus_reader *r, struct apus_sample *s, void *value_out,
 		    struct apus_sample_info *info_out)
 {
-	int rc = apus_type_decode(r->type, s->payload, s->payload_bytes, !s->info.valid_data,
-				  value_out, r->values, r->value_bytes);
+	int rc = decode_with(r, s, value_out, apus_type_decode);
 
 	if (info_out)
 		*info_out = s->info;
 	apus_return(r, s, 1);
-	return rc < 0 ? refuse(r, rc) : 1;
+	return rc < 0 ? rc : 1;
 }
 
 int apus_take_next(struct apus_reader *reader, void *value_out, struct apus_sample_info *info_out,
@@ -74,8 +153,6 @@ const void *apus_sample_image(const struct apus_reader *reader, const struct apu
 
 int apus_sample_value(struct apus_reader *reader, const struct apus_sample *sample, void *value_out)
 {
-	int rc;
-
 	if (!reader || !sample || !value_out)
 		return apus_fail_argument();
 	if (!sample->payload)
@@ -84,8 +161,5 @@ int apus_sample_value(struct apus_reader *reader, const struct apus_sample *samp
 				 reader->topic);
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	rc = apus_type_view(reader->type, sample->payload, sample->payload_bytes,
-			    !sample->info.valid_data, value_out, reader->values,
-			    reader->value_bytes);
-	return rc < 0 ? refuse(reader, rc) : 0;
+	return decode_with(reader, sample, value_out, apus_type_view);
 }

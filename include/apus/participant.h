@@ -86,7 +86,8 @@ struct apus_endpoint_options {
 
 	uint32_t
 		value_bytes; /**< readers: arena for what one value holds by pointer (unbounded strings,
-			       *   sequences, optional and external members), see apus_take_next(); 0: none */
+			       *   sequences, optional and external members), see apus_take_next().
+			       *   0: it follows use; with memory.growth = off it has 64 KiB */
 	uint32_t
 		loans; /**< writers: samples apus_loan() lends at a time, up to 65536; 0: none. Types
 			 *   that it cannot lend: APUS_ENOTSUP */
@@ -362,10 +363,10 @@ APUS_API int apus_reader_instance_key(struct apus_reader *reader, apus_instance 
  * reader's type; nothing is lent. What the value holds by pointer is in the reader's arena
  * (`value_bytes` of its options) and stays valid until the next of these three calls for the same reader,
  * which therefore must not overlap. Without valid data the key members are set, and the others zero.
- * info_out may be NULL. Allocates nothing.
+ * info_out may be NULL. Allocates only to grow an arena whose `value_bytes` is 0.
  * Returns 1, 0 (nothing to take), APUS_EENCODING (not a sample of the type), APUS_ELIMIT (larger than
- * the arena, or too many samples are lent). What cannot be deserialised is taken nevertheless and counted
- * as reader.values_refused; the value is all zero then, never half-filled.
+ * the arena may be, or too many samples are lent). What cannot be deserialised is taken nevertheless and
+ * counted as reader.values_refused; the value is all zero then, never half-filled.
  */
 APUS_API int apus_take_next(struct apus_reader *reader, void *value_out,
 			    struct apus_sample_info *info_out, const struct apus_select *select);

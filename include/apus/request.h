@@ -26,8 +26,8 @@ struct apus_replier;
 struct apus_service_options {
 	/** The topics are NAME_Request and NAME_Reply, unless `request` and `reply` name others. */
 	const char *name;
-	/** The two endpoints. A NULL `qos` means reliable, volatile and KEEP_ALL. A `value_bytes` of 0
-	 *  means 64 KiB. Both must have the same worker_idx. */
+	/** The two endpoints. A NULL `qos` means reliable, volatile and KEEP_ALL. Both must have
+	 *  the same worker_idx. */
 	struct apus_endpoint_options request, reply;
 	const struct apus_endpoint_data *request_data, *reply_data; /**< may be NULL */
 	uint32_t max_pending; /**< requester: open requests, up to 65,536; 0 means 1,024 */

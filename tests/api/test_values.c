@@ -209,6 +209,7 @@ static void test_arena_too_small(void **state)
 	assert_int_equal(apus_reader_wait(p.r, 5 * SECOND_NS), 0);
 	memset(&value, 0xee, sizeof(value));
 	assert_int_equal(apus_read_next(p.r, &value, &info, NULL), APUS_ELIMIT);
+	assert_non_null(strstr(apus_last_error(APUS_ELIMIT), "value_bytes (299)"));
 	assert_zero(&value, sizeof(value));
 	assert_true(info.valid_data);
 	assert_int_equal(refused(p.r), 1);

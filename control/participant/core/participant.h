@@ -106,6 +106,9 @@ struct apus_participant {
 	uint32_t participant_idx;
 
 	struct apus_budget budget;
+	/* For the readers' arenas of values, with the same limit. They are counted apart because
+	 * taking samples is what frees a full `budget`, so a take must not depend on it. */
+	struct apus_budget value_budget;
 	struct apus_ctl_reclaim reclaim;
 	struct apus_dp_epoch *epoch;
 	struct apus_dp_worker *control;

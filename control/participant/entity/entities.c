@@ -795,18 +795,21 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 }
 
 /* With its arena of values and the name of its filter class. NULL without memory. */
-static struct apus_reader *allocate_reader(const struct apus_endpoint_options *o)
+static struct apus_reader *allocate_reader(struct apus_participant *p,
+					   const struct apus_endpoint_options *o)
 {
+	const uint32_t value_bytes = apus_ctl_reader_value_bytes(p, o);
 	size_t class_bytes = o->filter_class ? strlen(o->filter_class) + 1 : 0;
-	struct apus_reader *r = calloc(1, sizeof(*r) + o->value_bytes + class_bytes);
+	struct apus_reader *r = calloc(1, sizeof(*r) + value_bytes + class_bytes);
 
 	if (!r)
 		return NULL;
-	r->values = (uint8_t *)(r + 1);
-	r->value_bytes = o->value_bytes;
-	r->filter_class = class_bytes ? memcpy((char *)r->values + o->value_bytes, o->filter_class,
-					       class_bytes)
-				      : APUS_CTL_FILTER_CLASS;
+	r->values = value_bytes ? (uint8_t *)(r + 1) : NULL;
+	r->value_bytes = value_bytes;
+	r->value_budget = !value_bytes && p->config.memory_growth ? &p->value_budget : NULL;
+	r->filter_class =
+		class_bytes ? memcpy((char *)(r + 1) + value_bytes, o->filter_class, class_bytes)
+			    : APUS_CTL_FILTER_CLASS;
 	return r;
 }
 
@@ -817,6 +820,7 @@ static void free_reader(struct apus_reader *r)
 	else
 		apus_dp_reader_destroy(r->dp);
 	apus_dp_board_fini(&r->board);
+	apus_dp_free_values(r);
 	free(r);
 }
 
@@ -855,7 +859,7 @@ static int create_reader(struct apus_participant *participant,
 		rc = check_last_value(options->topic, &qos);
 	if (rc != 0)
 		return rc;
-	r = allocate_reader(options);
+	r = allocate_reader(participant, options);
 	if (!r)
 		return APUS_ENOMEM;
 	r->participant = participant;

@@ -22,6 +22,8 @@
 #define HELD_BYTES (16u * 1024 * 1024)
 /* Payloads that stay in their writers' shared memory. */
 #define LENT_MAX 1024u
+/* An arena of values that is unset and may not grow. */
+#define VALUE_BYTES (64u * 1024)
 
 static uint32_t smaller(uint64_t a, uint32_t b)
 {
@@ -63,6 +65,31 @@ static void unset_sample_bytes(struct apus_dp_reader_config *c)
 		c->payload_bytes_max = smaller(bound, SAMPLE_BYTES_MAX);
 	else
 		c->grows &= ~(uint32_t)APUS_GROWS_SAMPLE_BYTES;
+}
+
+/* True if a value of the type can hold something by pointer. */
+static bool needs_arena(const struct apus_type *type)
+{
+	if (type->kind == APUS_KIND_ARRAY)
+		return needs_arena(type->element);
+	if (type->kind != APUS_KIND_STRUCT && type->kind != APUS_KIND_UNION)
+		return type->kind == APUS_KIND_SEQUENCE ||
+		       (type->kind == APUS_KIND_STRING && type->bound == 0);
+	for (uint32_t i = 0; i < type->member_count; i++) {
+		const struct apus_member *m = &type->members[i];
+
+		if (m->optional || m->external || needs_arena(m->type))
+			return true;
+	}
+	return false;
+}
+
+uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
+				     const struct apus_endpoint_options *o)
+{
+	if (o->value_bytes || p->config.memory_growth)
+		return o->value_bytes;
+	return needs_arena(o->type) ? VALUE_BYTES : 0;
 }
 
 void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,

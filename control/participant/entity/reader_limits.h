@@ -10,4 +10,8 @@
 void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			    struct apus_dp_reader_config *c);
 
+/** The size of the arena of values that is reserved with the reader; 0 if none is. */
+uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
+				     const struct apus_endpoint_options *o);
+
 #endif

@@ -272,15 +272,9 @@ int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq, vo
 	seq = apus_requester_receive_sample(requester, seq, &sample, timeout_ns);
 	if (seq < 0)
 		return seq;
-	rc = apus_type_decode(r->type, sample.payload, sample.payload_bytes, false, reply_out,
-			      r->values, r->value_bytes);
+	rc = apus_dp_decode_value(r, &sample, reply_out);
 	apus_return(r, &sample, 1);
-	if (rc < 0)
-		return apus_fail(
-			rc,
-			"requester \"%s\": the reply to request %lld is no sample of the type, or needs more than value_bytes (%u)",
-			r->topic, (long long)seq, r->value_bytes);
-	return seq;
+	return rc < 0 ? rc : seq;
 }
 
 int apus_requester_call(struct apus_requester *requester, const void *request, void *reply_out,

@@ -6,8 +6,6 @@
 
 #include <stdio.h>
 
-#define VALUE_BYTES (64 * 1024)
-
 /* Complete options of one endpoint, and what they point to. */
 struct endpoint {
 	struct apus_endpoint_options options;
@@ -30,8 +28,6 @@ static void complete(struct endpoint *e, const struct apus_service_options *o, b
 		e->qos.history = APUS_KEEP_ALL;
 		e->options.qos = &e->qos;
 	}
-	if (!is_writer && e->options.value_bytes == 0)
-		e->options.value_bytes = VALUE_BYTES;
 }
 
 int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,

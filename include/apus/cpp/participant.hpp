@@ -234,8 +234,8 @@ struct WriterOptions {
 };
 
 struct ReaderOptions {
-	/** The arena for strings and sequences. A type that is its own CDR image gets none. */
-	uint32_t value_bytes = 65536;
+	/** The arena for strings and sequences. With 0 it follows use. */
+	uint32_t value_bytes = 0;
 	uint32_t worker_idx = 0;
 	const char *type_name = nullptr;
 	const Subscriber *subscriber = nullptr;

@@ -254,8 +254,7 @@ public:
 		detail::FilterCall call(filter);
 		apus_reader *handle;
 
-		if (!native.type->plain_xcdr1 && !native.type->plain_xcdr2)
-			native.value_bytes = options.value_bytes;
+		native.value_bytes = options.value_bytes;
 		native.filter_name = options.filter_name;
 		native.filter_class = options.filter_class;
 		native.filter_expression = call.expression;

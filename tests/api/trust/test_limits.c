@@ -141,7 +141,7 @@ static void a_return_frees_memory_for_a_refused_sample(void **state)
 	assert_int_equal(apus_return(r, lent, (uint32_t)held), 0);
 	assert_int_equal(apus_reader_wait(r, 10 * SEC), 0);
 	assert_failure(apus_return(r, lent, 1), APUS_EINVAL, "not on loan");
-	assert_failure(apus_take_next(r, &blob, NULL, NULL), APUS_ELIMIT, "value_bytes (0)");
+	assert_int_equal(apus_take_next(r, &blob, NULL, NULL), 1);
 	apus_reader_destroy(r);
 	apus_participant_destroy(writing.w);
 	route_close(&pair);
