@@ -131,7 +131,7 @@ static int parse_value(struct apus_ros_types *types, const struct apus_type *typ
 						     quote);
 	} else {
 		end = start + strcspn(start, ends);
-		while (end > start && strchr(" \t\r", end[-1]))
+		while (end > start && strchr(" \t", end[-1]))
 			end--;
 	}
 	*at = apus_ros_skip_blanks(end + is_quoted);

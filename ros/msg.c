@@ -205,7 +205,7 @@ static int parse_line(struct parser *p, const char *at)
 	if (word == at || !isalpha((unsigned char)*word))
 		return apus_ros_fail(APUS_EINVAL, "a blank and a name are expected after the type");
 	at = word + strspn(word, APUS_ROS_WORD);
-	if (!strchr(" \t\r=#", *at) || at - word > 255)
+	if (!strchr(" \t=#", *at) || at - word > 255)
 		return apus_ros_fail(APUS_EINVAL, "a name has up to 255 letters, digits and _");
 	name = apus_ros_copy(p->types, word, (size_t)(at - word));
 	if (!name)
@@ -218,6 +218,16 @@ static int parse_line(struct parser *p, const char *at)
 	return rc == 0 ? add_member(p, name, type, default_value) : rc;
 }
 
+/* Cuts the first line off `*rest`, which is NULL after the last. Lines end with LF, CR LF or CR. */
+static char *cut_line(char **rest)
+{
+	char *line = *rest, *end = line + strcspn(line, "\r\n");
+
+	*rest = *end ? end + 1 + (end[0] == '\r' && end[1] == '\n') : NULL;
+	*end = '\0';
+	return line;
+}
+
 static int parse_lines(struct parser *p, const char *origin, char *text)
 {
 	bool is_service = strstr(p->name, "/srv/") != NULL;
@@ -225,7 +235,7 @@ static int parse_lines(struct parser *p, const char *origin, char *text)
 	unsigned part = 0, number = 0;
 
 	while (text) {
-		const char *line = apus_ros_skip_blanks(strsep(&text, "\n"));
+		const char *line = apus_ros_skip_blanks(cut_line(&text));
 		int rc = 0;
 
 		number++;
@@ -274,7 +284,7 @@ int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *o
 	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
 		text += 3;
 	for (const char *at = text; *at && lines < CONSTANTS_MAX; at++)
-		lines += *at == '\n';
+		lines += *at == '\n' || (*at == '\r' && at[1] != '\n');
 	copy = apus_ros_copy(types, text, strlen(text));
 	p.members = apus_ros_allocate(types, lines * sizeof(*p.members));
 	p.constants = apus_ros_allocate(types, lines * sizeof(*p.constants));

@@ -36,7 +36,7 @@ static inline bool apus_ros_is_wstring(const struct apus_type *type)
 
 static inline const char *apus_ros_skip_blanks(const char *text)
 {
-	return text + strspn(text, " \t\r");
+	return text + strspn(text, " \t");
 }
 
 #endif

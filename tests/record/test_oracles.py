@@ -26,7 +26,7 @@ module std_msgs { module msg { module dds_ { @final struct String_ { string data
 MSG_FILES = {
     "builtin_interfaces/msg/Time.msg": "int32 sec\nuint32 nanosec",
     "demo/msg/Cell.msg": "\ufeff# Two values.\r\nfloat32[2] values\r\n",
-    "demo/msg/Scan.msg": "uint8 KIND=1\nbuiltin_interfaces/Time stamp # When\nstring<=9 frame\n  Cell[] cells\n",
+    "demo/msg/Scan.msg": "uint8 KIND=1\rbuiltin_interfaces/Time stamp # When\nstring<=9 frame\r  Cell[] cells\n",
 }
 SCAN = {"stamp": {"sec": 1, "nanosec": 2}, "frame": "laser", "cells": [{"values": [0.5, 1.5]}]}
 

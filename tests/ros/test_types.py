@@ -62,9 +62,30 @@ def test_defaults_loaded_and_generated(rig):
     part = {"w": 1, "n": 0}
     equal(loaded["data"], {
         "flag": True, "raw": 127, "letter": 65, "default": -3, "text": "it's plain", "short_text": "abc",
-        "wide": [233], "pair": [1.5, -2], "words": ["a,b", "c]"], "tags": ["x"], "none": [], "part": part,
+        "wide": "é", "pair": [1.5, -2], "words": ["a,b", "c]"], "tags": ["x"], "none": [], "part": part,
         "parts": [part, part], "more": [], "nothing": {"structure_needs_at_least_one_member": 0}})
     equal(program(rig, "robot", "print").wait().lines(), [{"hash": loaded["hash"], "hex": loaded["hex"]}])
+
+
+def test_every_line_end(rig):
+    for n, end in enumerate(("\n", "\r\n", "\r")):
+        write(rig, f"p/msg/M{n}.msg", "# One\nint32 a 1\nstring b text \n\nint32 C=3\nint32 c\n".replace("\n", end))
+        write(rig, f"p/srv/S{n}.srv", "# One\nint32 a\n---\n# Two\nint32 b 2".replace("\n", end))
+        write(rig, f"p/msg/Bad{n}.msg", "# One\n\nint33 a\n".replace("\n", end))
+        *good, bad = codec(rig, [(name, "-") for name in (f"p/M{n}", f"p/srv/S{n}_Request", f"p/srv/S{n}_Response",
+                                                          f"p/Bad{n}")], rig.dir)
+        equal([result["data"] for result in good], [{"a": 1, "b": "text", "c": 0}, {"a": 0}, {"b": 2}])
+        assert f"Bad{n}.msg:3: " in bad["error"], bad
+
+
+def test_a_wstring_is_a_json_string(rig):
+    write(rig, "p/msg/W.msg", "wstring<=4 one\nwstring[] many")
+    words = ("--ros", "/w", "--msg-path", rig.dir, "--type", "p/msg/W")
+    sub = rig.start("sub", *words, "--qos", "reliability=reliable", "--json", "--count", 2)
+    text = {"one": "hé\U0001F600", "many": ["", 'a"\\\n']}
+    rig.start("pub", *words).feed(text, {"one": [104, 233]}).wait()
+    equal([line["data"] for line in sub.wait().lines()], [text, {"one": "hé", "many": []}])
+    assert "5 UTF-16 units, at most 4" in rig.run("pub", *words, '{"one":"abcde"}', code=2).err
 
 
 def test_wrong_files_name_line_and_reason(rig):

@@ -452,19 +452,30 @@ static int read_elements(struct reader *r, const struct apus_type *element, cons
 	return rc;
 }
 
+static void store_unit(void *units, bool is_ros, size_t idx, uint32_t unit)
+{
+	if (is_ros)
+		((uint32_t *)units)[idx] = unit;
+	else
+		((uint16_t *)units)[idx] = (uint16_t)unit;
+}
+
 /* UTF-8, which the JSON library has checked, to UTF-16. */
 static int read_wstring(struct reader *r, const struct apus_type *type, const json_t *json,
 			struct apus_sequence *value)
 {
 	size_t length, count = 0;
 	const uint8_t *text = (const uint8_t *)text_of(json, &length);
-	uint16_t *units;
+	const bool is_ros = json_is_ros_wstring(type);
+	const uint32_t unit_bytes = is_ros ? sizeof(uint32_t) : sizeof(uint16_t);
+	const uint32_t per_unit = unit_bytes / type->element->size_bytes; /* elements */
+	void *units;
 
 	if (!text)
 		return refuse(r, "expected a string");
 	if (length == 0)
 		return 0;
-	units = arena_take(r, length * sizeof(*units), _Alignof(uint16_t));
+	units = arena_take(r, length * unit_bytes, unit_bytes);
 	if (!units)
 		return APUS_ELIMIT;
 	for (size_t i = 0; i < length;) {
@@ -474,14 +485,14 @@ static int read_wstring(struct reader *r, const struct apus_type *type, const js
 		for (int k = 0; k < more; k++)
 			code = code << 6 | (text[i++] & 0x3f);
 		if (code >= 0x10000)
-			units[count++] = (uint16_t)(0xd800 + ((code - 0x10000) >> 10));
-		units[count++] = (uint16_t)(code >= 0x10000 ? 0xdc00 + (code & 0x3ff) : code);
+			store_unit(units, is_ros, count++, 0xd800 + ((code - 0x10000) >> 10));
+		store_unit(units, is_ros, count++,
+			   code >= 0x10000 ? 0xdc00 + (code & 0x3ff) : code);
 	}
-	if (type->bound && count > type->bound / 2)
+	if (type->bound && count > type->bound / per_unit)
 		return refuse(r, "%zu UTF-16 units, at most %" PRIu32 " allowed", count,
-			      type->bound / 2);
-	*value =
-		(struct apus_sequence){.length = (uint32_t)(count * sizeof(*units)), .data = units};
+			      type->bound / per_unit);
+	*value = (struct apus_sequence){.length = (uint32_t)(count * per_unit), .data = units};
 	return 0;
 }
 
@@ -673,8 +684,10 @@ static int read_value(struct reader *r, const struct apus_type *type, const json
 	case APUS_KIND_STRING: return read_string(r, type, json, value);
 	case APUS_KIND_ARRAY:
 	case APUS_KIND_SEQUENCE:
-		return apus_type_is_wstring(type) ? read_wstring(r, type, json, value)
-						  : read_collection(r, type, json, value, depth);
+		if (apus_type_is_wstring(type) ||
+		    (json_is_ros_wstring(type) && !json_is_array(json)))
+			return read_wstring(r, type, json, value);
+		return read_collection(r, type, json, value, depth);
 	case APUS_KIND_STRUCT: return read_struct(r, type, json, value, key_only, depth);
 	case APUS_KIND_UNION: return read_union(r, type, json, value, depth);
 	default: return read_int(r, type, json, value);

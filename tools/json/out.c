@@ -90,26 +90,36 @@ static void print_string(struct text_out *o, const char *chars, size_t length)
 	put(o, "\"", 1);
 }
 
-static bool is_surrogate(uint16_t unit, uint16_t half)
+static bool is_surrogate(uint32_t unit, uint32_t half)
 {
-	return (unit & 0xfc00) == half;
+	return (unit & ~UINT32_C(0x3ff)) == half;
+}
+
+static uint32_t unit_at(const void *units, bool is_ros, size_t idx)
+{
+	return is_ros ? ((const uint32_t *)units)[idx] : ((const uint16_t *)units)[idx];
 }
 
 /* JSON escapes are UTF-16 units. A surrogate without its partner is no character. */
-static void print_wstring(struct text_out *o, const uint16_t *units, size_t count)
+static void print_wstring(struct text_out *o, const struct apus_sequence *value, bool is_ros)
 {
+	const size_t count = is_ros ? value->length : value->length / 2;
+
 	put(o, "\"", 1);
 	for (size_t i = 0; i < count; i++) {
-		if (is_surrogate(units[i], 0xd800) && i + 1 < count &&
-		    is_surrogate(units[i + 1], 0xdc00)) {
-			putf(o, "\\u%04x\\u%04x", units[i], units[i + 1]);
+		const uint32_t unit = unit_at(value->data, is_ros, i);
+		const uint32_t next = i + 1 < count ? unit_at(value->data, is_ros, i + 1) : 0;
+
+		if (is_surrogate(unit, 0xd800) && is_surrogate(next, 0xdc00)) {
+			putf(o, "\\u%04x\\u%04x", unit, next);
 			i++;
-		} else if (is_surrogate(units[i], 0xd800) || is_surrogate(units[i], 0xdc00)) {
+		} else if (is_surrogate(unit, 0xd800) || is_surrogate(unit, 0xdc00) ||
+			   unit > 0xffff) {
 			put(o, "\\ufffd", 6);
-		} else if (units[i] < 0x20 || units[i] >= 0x7f) {
-			putf(o, "\\u%04x", units[i]);
+		} else if (unit < 0x20 || unit >= 0x7f) {
+			putf(o, "\\u%04x", unit);
 		} else {
-			putf(o, units[i] == '"' || units[i] == '\\' ? "\\%c" : "%c", units[i]);
+			putf(o, unit == '"' || unit == '\\' ? "\\%c" : "%c", (int)unit);
 		}
 	}
 	put(o, "\"", 1);
@@ -301,8 +311,8 @@ static void print_value(struct text_out *o, const struct apus_type *type, const 
 	case APUS_KIND_STRING: print_chars(o, type, value); break;
 	case APUS_KIND_ARRAY: print_elements(o, type->element, value, type->bound, depth); break;
 	case APUS_KIND_SEQUENCE:
-		if (apus_type_is_wstring(type))
-			print_wstring(o, sequence->data, sequence->length / 2);
+		if (apus_type_is_wstring(type) || json_is_ros_wstring(type))
+			print_wstring(o, sequence, json_is_ros_wstring(type));
 		else
 			print_elements(o, type->element, sequence->data, sequence->length, depth);
 		break;

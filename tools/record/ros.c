@@ -187,8 +187,15 @@ static bool print_file(struct parts *p, size_t idx, const struct option_list *di
 	while (good && getline(&line, &room, file) > 0) {
 		const char *text = line + (strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
 
-		fprintf(p->out, "%.*s\n", (int)strcspn(text, "\r\n"), text);
-		good = add_field_type(p, p->names[idx], text);
+		/* A CR without LF ends a line, too. */
+		while (good && *text) {
+			int bytes = (int)strcspn(text, "\r\n");
+
+			fprintf(p->out, "%.*s\n", bytes, text);
+			good = add_field_type(p, p->names[idx], text);
+			text += bytes + (text[bytes] == '\r');
+			text += *text == '\n';
+		}
 	}
 	free(line);
 	if (file)
