@@ -103,6 +103,51 @@ def test_round_trips(rig):
     assert pong.stop().lines()[0]["received"] >= 400
 
 
+def counter(rig, process, name):
+    return sum(row["counters"].get(name, 0) for row in rig.run("stats", "--json").lines()
+               if row["pid"] == process.child.pid)
+
+
+def test_ping_fails_without_its_pong(rig):
+    pings = []
+    for n, words in enumerate((("--set", "shm=auto"), ("--set", "shm=off"),
+                               ("--set", "shm=off", "--qos", "reliability=best_effort"))):
+        pong = rig.start("perf", "pong", "--topic", f"T{n}", *words)
+        pings.append(rig.start("perf", "ping", "--topic", f"T{n}", "--rate", 100, "--count", 400, *words))
+        wait_for(lambda: counter(rig, pong, "writer.written") > 40, "answers")
+        pong.kill()
+    for ping in pings:
+        assert "has stopped answering" in ping.wait(3).err
+
+
+def test_ping_accepts_a_filter(rig):
+    rig.start("perf", "pong", "--filter", "percent < 10")
+    result, = rig.run("perf", "ping", "--rate", 50, "--count", 80, "--warm-up", 0, "--json").lines()
+    equal((result["received"], result["lost"]), (10, 70))
+
+
+def test_only_a_stuck_reader_is_behind(rig):
+    def writer(topic):
+        return next((row for row in rig.run("stats", "--json").lines()
+                     if row["kind"] == "writer" and row["topic"] == topic and row["matched"]), None)
+
+    for route in ("auto", "off"):
+        words = ("--set", "shm=" + route, "--set", "demote.after=1h")
+        sub = rig.subscribe(route, 999999, "--type", "ShapeType", *words)
+        pub = rig.start("pub", route, json.dumps(shape("RED", 1)), "--rate", 2000, "--count", 999999,
+                        "--qos", "history=keep_last:1", *words)
+        wait_for(lambda: (row := writer(route)) and row["counters"]["status.behind"] and not row["problem"],
+                 "healthy writer with samples in flight")
+        pub.kill()
+        pub = rig.start("pub", route, "--wait-matched", 1, *words).feed(shape("BLUE", 1))
+        wait_for(lambda: '"BLUE"' in sub.out, "sample")
+        sub.child.send_signal(signal.SIGSTOP)
+        pub.feed(shape("BLUE", 2))
+        wait_for(lambda: writer(route)["problem"] == "behind", "reader that is behind by one sample")
+        sub.child.send_signal(signal.SIGCONT)
+        wait_for(lambda: not writer(route)["problem"], "recovery")
+
+
 def test_a_stream_with_a_filter(rig):
     sub = rig.start("perf", "sub", "--filter", "percent < %0", "--param", 10, "--json")
     equal(rig.run("perf", "pub", "--count", 5000, "--keys", 100, "--json").lines()[0]["sent"], 5000)
@@ -134,7 +179,9 @@ def test_an_endpoint_that_has_left_is_explained(rig):
 def test_perf_refuses(rig):
     for words, code, text in (((), 2, "one role"), (("pub", "--size", 4), 2, "at least"),
                               (("sub", "--rate", 5), 2, "ping and pub"), (("sub", "--filter", "x = 1"), 2, "position"),
-                              (("ping", "--timeout", 0.1), 1, "apus perf pong")):
+                              (("ping", "--timeout", 0.1), 1, "apus perf pong"),
+                              (("pong", "--timeout", 0.1), 1, "apus perf ping"),
+                              (("sub", "--timeout", 0.1), 1, "apus perf pub")):
         assert text in rig.run("perf", *words, code=code).err, words
 
 

@@ -35,8 +35,8 @@ static const struct option options[] = {
 	       OPTION_SECONDS, warm_up_ns, 0, 0),
 	OPTION("wait-matched", "N", "pub: first wait for N readers (default: 1)", OPTION_NUMBER,
 	       readers, 0, 65536),
-	OPTION("timeout", "S", "longest wait for the other side (default: 30)", OPTION_SECONDS,
-	       timeout_ns, 0, 0),
+	OPTION("timeout", "S", "longest wait for the other side (default for ping and pub: 30)",
+	       OPTION_SECONDS, timeout_ns, 0, 0),
 	OPTION("topic", "NAME", "keeps several measurements apart (default: Perf)", OPTION_TEXT,
 	       topic, 0, 0),
 	OPTION("json", NULL, "print the results as one JSON object", OPTION_FLAG, json, 0, 0),
@@ -197,7 +197,7 @@ static int run(const struct command *command, int argc, char **argv)
 					   .qos = "",
 					   .duration_ns = -1,
 					   .warm_up_ns = NS_PER_SEC / 5,
-					   .timeout_ns = 30 * NS_PER_SEC,
+					   .timeout_ns = -1,
 					   .readers = 1}};
 	const struct role *role = NULL;
 	FILE *hgrm = NULL;
@@ -213,6 +213,8 @@ static int run(const struct command *command, int argc, char **argv)
 	if (!role)
 		return complain("one role is wanted: apus perf %s", command->words);
 	p.role = role->name;
+	if (p.values.timeout_ns < 0)
+		p.values.timeout_ns = role->sends ? 30 * NS_PER_SEC : APUS_INFINITE_NS;
 	p.values.session.drives = p.values.poll;
 	rc = check_words(&p.values, role);
 	if (rc == EXIT_DONE)

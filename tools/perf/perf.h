@@ -42,6 +42,8 @@ struct perf {
 	struct apus_reader *reader;
 	struct perf_sample sample;
 	int64_t next_look_ns, next_progress_ns;
+	int64_t alone_until_ns; /**< pong, sub: the end of --timeout; 0 while a writer is matched */
+	int64_t unanswered_ns; /**< ping: when the first sample after the last answer was sent, or 0 */
 
 	/* Results, without the warm-up. */
 	int64_t first_ns, last_ns;

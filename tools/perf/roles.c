@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "tools/apus/unmatched.h"
 #include "tools/common/terminal.h"
 
 #define TAKE_MAX 64
@@ -59,6 +60,32 @@ static void idle(struct perf *p, int64_t now_ns, int64_t until_ns)
 		session_wait(&p->session, -1, now_ns + sleep_ns);
 }
 
+static int complain_no_peer(struct perf *p, const char *peer)
+{
+	complain("no `apus perf %s` has matched; start it with the same domain, topic and QoS",
+		 peer);
+	if (p->session.stopped)
+		return EXIT_TIMED_OUT;
+	if (p->reader)
+		explain_unmatched(p->session.participant, apus_reader_topic(p->reader), NULL,
+				  p->reader, true);
+	else
+		explain_unmatched(p->session.participant, p->values.topic, p->writer, NULL, true);
+	return EXIT_TIMED_OUT;
+}
+
+/* For the roles that receive first: true once no writer has been matched for --timeout. */
+static bool is_left_alone(struct perf *p, int64_t now_ns)
+{
+	if (p->values.timeout_ns == APUS_INFINITE_NS)
+		return false;
+	if (apus_reader_matched(p->reader) > 0)
+		p->alone_until_ns = 0;
+	else if (p->alone_until_ns == 0)
+		p->alone_until_ns = session_deadline(p->values.timeout_ns);
+	return p->alone_until_ns != 0 && now_ns >= p->alone_until_ns;
+}
+
 static int await_peer(struct perf *p, const char *peer)
 {
 	int64_t now_ns, end_ns = session_deadline(p->values.timeout_ns), ready_ns = INT64_MAX;
@@ -67,12 +94,8 @@ static int await_peer(struct perf *p, const char *peer)
 		bool matched = apus_writer_matched(p->writer) >= p->values.readers &&
 			       (!p->reader || apus_reader_matched(p->reader) > 0);
 
-		if (is_stopped(p, now_ns) || (!matched && now_ns >= end_ns)) {
-			complain(
-				"no `apus perf %s` has matched; start it with the same domain, topic and QoS",
-				peer);
-			return EXIT_TIMED_OUT;
-		}
+		if (is_stopped(p, now_ns) || (!matched && now_ns >= end_ns))
+			return complain_no_peer(p, peer);
 		if (matched)
 			ready_ns = earlier(ready_ns, now_ns + SETTLE_NS);
 		idle(p, now_ns, now_ns + SETTLE_NS / 10);
@@ -86,12 +109,16 @@ static int await_peer(struct perf *p, const char *peer)
 static int send_one(struct perf *p, int64_t due_ns)
 {
 	struct perf_sample *s = &p->sample;
+	int64_t end_ns = 0;
 	int rc;
 
 	do {
 		s->late_ns = due_ns ? session_now_ns() - due_ns : 0;
 		rc = apus_write(p->writer, s);
-	} while (rc == APUS_ETIMEDOUT && !session_stopped(&p->session));
+		if (rc == APUS_ETIMEDOUT && end_ns == 0)
+			end_ns = session_deadline(p->values.timeout_ns);
+	} while (rc == APUS_ETIMEDOUT && !session_stopped(&p->session) &&
+		 session_now_ns() < end_ns);
 	if (rc != 0)
 		return p->session.stopped ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
 	s->key = s->key + 1 < p->values.keys ? s->key + 1 : 0;
@@ -177,6 +204,8 @@ static int receive(struct perf *p, int64_t since_wall_ns)
 	}
 	if (count > 0)
 		apus_return(p->reader, samples, (uint32_t)count);
+	if (valid > 0)
+		p->unanswered_ns = 0;
 	return valid;
 }
 
@@ -198,6 +227,8 @@ int perf_sub(struct perf *p)
 
 		if (count == 0 && p->received > 0 && !has_writers)
 			break;
+		if (count == 0 && is_left_alone(p, now_ns))
+			return complain_no_peer(p, "pub");
 		if (count == 0)
 			idle(p, now_ns, end_ns);
 		now_ns = session_now_ns();
@@ -244,8 +275,12 @@ int perf_pong(struct perf *p)
 				rc = answer(p, &samples[i]);
 		if (count > 0)
 			apus_return(p->reader, samples, (uint32_t)count);
-		else
+		else if (!is_left_alone(p, now_ns))
 			idle(p, now_ns, end_ns);
+		else if (p->received > 0)
+			break;
+		else
+			return complain_no_peer(p, "ping");
 		now_ns = session_now_ns();
 		if (count > 0) {
 			p->first_ns = p->first_ns ? p->first_ns : now_ns;
@@ -267,6 +302,7 @@ static int ping_until(struct perf *p, int64_t end_ns, int64_t since_wall_ns)
 		if (now_ns >= due_ns) {
 			rc = send_one(p, period_ns ? due_ns : 0);
 			due_ns = period_ns ? due_ns + period_ns : now_ns + ANSWER_NS;
+			p->unanswered_ns = p->unanswered_ns ? p->unanswered_ns : now_ns;
 		}
 		if (receive(p, since_wall_ns) == 0)
 			idle(p, now_ns, earlier(due_ns, end_ns));
@@ -275,6 +311,33 @@ static int ping_until(struct perf *p, int64_t end_ns, int64_t since_wall_ns)
 		now_ns = session_now_ns();
 	}
 	return rc;
+}
+
+struct filter_search {
+	const char *topic;
+	bool found;
+};
+
+static bool look_for_filter(const struct apus_endpoint_info *e, void *user)
+{
+	struct filter_search *search = user;
+
+	search->found =
+		!e->is_writer && e->filter_expression && strcmp(e->topic, search->topic) == 0;
+	return !search->found;
+}
+
+/* Whether answers are missing because the pong has ended or hangs. A filter or a best-effort QoS
+ * loses samples, too, and that is a result. A killed pong can stay matched until its lease ends. */
+static bool has_lost_pong(struct perf *p)
+{
+	struct filter_search search = {apus_writer_topic(p->writer), false};
+
+	if (apus_reader_matched(p->reader) == 0 ||
+	    apus_writer_wait_acked(p->writer, ANSWER_NS) != 0)
+		return true;
+	apus_visit_endpoints(p->session.participant, look_for_filter, &search);
+	return !search.found && p->unanswered_ns != 0 && p->last_ns - p->unanswered_ns > ANSWER_NS;
 }
 
 int perf_ping(struct perf *p)
@@ -304,5 +367,9 @@ int perf_ping(struct perf *p)
 			idle(p, now_ns, end_ns);
 	}
 	p->lost = p->sent > p->received ? p->sent - p->received : 0;
+	if (rc == EXIT_DONE && p->lost > 0 && has_lost_pong(p))
+		return complain_failed("`apus perf pong` has stopped answering; %" PRIu64
+				       " of %" PRIu64 " samples have no answer",
+				       p->lost, p->sent);
 	return rc == EXIT_DONE && p->received == 0 ? EXIT_TIMED_OUT : rc;
 }
