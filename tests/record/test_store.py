@@ -14,6 +14,8 @@ from test_recording import QUOTE, quote
 
 PERSISTENT = RELIABLE + ",durability=persistent"
 TRANSIENT = RELIABLE + ",durability=transient"
+QUOTES = [quote(0), quote(1)]
+FILTER = "symbol = 'S1'"
 BRIEF_LEASE = ("--set", "lease=2s", "--set", "announce.period=500ms")
 
 
@@ -45,6 +47,38 @@ def test_a_late_joiner_gets_the_last_samples(rig):
     wait_for(lambda: len(alive(late)) >= 4, "stored samples")
     equal(sorted(finish(rig, late, TRANSIENT), key=str), [shape(color, x) for color in ("BLUE", "RED") for x in (2, 3)])
     equal([sample for sample in alive(volatile) if sample["color"] != "END"], [])
+
+
+def store_quotes(rig):
+    store = start_store(rig)
+    rig.publish("Quotes", QUOTES, *QUOTE, qos=PERSISTENT)
+    return store
+
+
+def test_sub_gets_the_type_from_the_store(rig):
+    store = store_quotes(rig)
+    for _ in range(2):
+        sub = rig.subscribe("Quotes", 1, "--filter", FILTER, qos=PERSISTENT).wait()
+        equal((alive(sub), sub.err), (QUOTES[1:], ""))
+        sub = rig.subscribe("Quotes", 2, qos=PERSISTENT).wait()
+        equal((alive(sub), sub.err), (QUOTES, ""))
+        store.stop()
+        store = start_store(rig)
+
+
+def test_sub_says_why_the_store_gives_nothing(rig):
+    store_quotes(rig)
+    for policy, more, given in (("deadline", ",deadline=1s", QUOTE), ("ownership", ",ownership=exclusive", QUOTE),
+                                ("deadline", ",deadline=1s", ("--filter", FILTER))):
+        rig.subscribe("Quotes", 1, *given, qos=PERSISTENT + more).says("incompatible QoS, " + policy).kill()
+    wait_for(lambda: "writer" not in rig.run("ls").out, "end of the notices")
+    for qos, text in ((PERSISTENT + ",partition=X", "in the partitions of this reader"),
+                      (RELIABLE, "durability=transient_local or more")):
+        def explains():
+            err = rig.run("sub", "Quotes", "--qos", qos, "--count", 1, "--timeout", 1.5, code=1).err
+            assert "type" not in err, err
+            return text in err
+        wait_for(explains, text)
 
 
 def test_no_duplicates(rig):

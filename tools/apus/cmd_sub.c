@@ -86,6 +86,7 @@ struct subscriber {
 	struct session session;
 	int64_t ros_deadline_ns;    /* the wait for a publisher counts against --timeout */
 	struct apus_reader *reader; /* NULL while a filter or a guess waits for its type */
+	struct apus_reader *probe;  /* asks a store for the type meanwhile; nothing is taken */
 	int64_t guess_ns;           /* monotonic: when a guess is announced, writer or not */
 	void *sample;
 	struct buffer arena, json; /* of one sample */
@@ -301,13 +302,35 @@ static int complain_unfit(const struct subscriber *s)
 	return endpoint_complain_filter(s->values->filter, &s->filter_error);
 }
 
+/* A store announces a writer, and with it the type, only to a durable reader. Returns an exit code. */
+static int open_probe(struct subscriber *s)
+{
+	struct apus_endpoint_options endpoint = {
+		.topic = s->topic, .type = s->type, .qos = &s->words->qos};
+	int rc;
+
+	if (s->probe || s->words->qos.durability == APUS_VOLATILE || session_now_ns() < s->guess_ns)
+		return EXIT_DONE;
+	rc = apus_reader_create(s->session.participant, &endpoint, &s->probe);
+	return rc == 0 ? EXIT_DONE : endpoint_complain_create("reader", rc);
+}
+
+/* A guess that turns out wrong is not the user's mistake, so the library's warning is left out. */
+static void log_without_guess(void *user, enum apus_log_level level, const char *message)
+{
+	(void)user;
+	if (!strstr(message, "\" has the type ShapeType and does not match the endpoints"))
+		fprintf(stderr, "apus: %s: %s\n", level == APUS_LOG_ERROR ? "error" : "warning",
+			message);
+}
+
 /* The guess is right, or there is nobody to tell. Returns an exit code. */
 static int keep_guess(struct subscriber *s, bool confirmed)
 {
 	if (s->reader)
 		return EXIT_DONE;
 	if (s->filter_error.reason[0])
-		return confirmed ? complain_unfit(s) : EXIT_DONE;
+		return confirmed ? complain_unfit(s) : open_probe(s);
 	return confirmed || session_now_ns() >= s->guess_ns ? open_reader(s) : EXIT_DONE;
 }
 
@@ -337,7 +360,9 @@ static int follow_writer(struct subscriber *s)
 		return complain_failed("no memory");
 	if (s->reader)
 		apus_reader_destroy(s->reader);
-	s->reader = NULL;
+	if (s->probe)
+		apus_reader_destroy(s->probe);
+	s->reader = s->probe = NULL;
 	s->type = type;
 	/* XCDR1 is what a writer offers by default; what is not final may come as XCDR2 only. Both are read. */
 	return open_reader(s);
@@ -353,13 +378,17 @@ static int receive(struct subscriber *s)
 	s->meter.begun_ns = session_now_ns();
 	do {
 		int64_t wake = wake_time(s, deadline);
-		int64_t until =
-			is_guess(s) ? session_deadline(s->reader ? WATCH_NS : LOOK_NS) : wake;
+		bool was_guess = is_guess(s);
+		int64_t until = was_guess ? session_deadline(s->reader ? WATCH_NS : LOOK_NS) : wake;
 		enum session_event event =
 			session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : -1,
 				     until < wake ? until : wake);
 
 		rc = drain(s, wake);
+		if (was_guess && !is_guess(s)) {
+			apus_log_flush();
+			apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING);
+		}
 		if (rc == EXIT_DONE && event == SESSION_TIME_OVER && is_guess(s) &&
 		    session_now_ns() < deadline)
 			rc = follow_writer(s);
@@ -407,8 +436,11 @@ static int subscribe(struct subscriber *s)
 
 	if (rc != EXIT_DONE)
 		return rc;
-	if (s->filter_error.reason[0] && !s->reader)
-		return complain_unfit(s); /* nobody has told another type */
+	if (s->filter_error.reason[0] && !s->reader) {
+		explain_unmatched(s->session.participant, s->topic, NULL, s->probe, true);
+		complain("no writer has told the type, so it is taken to be %s", s->type->name);
+		return complain_unfit(s);
+	}
 	if (is_short)
 		complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
 			 s->session.stopped ? "stopped" : "time is over", s->printed,
@@ -462,12 +494,14 @@ static int open_and_subscribe(struct subscriber *s)
 
 	if (rc != EXIT_DONE)
 		return rc;
+	if (is_guess(s)) {
+		s->guess_ns = session_deadline(GUESS_NS);
+		apus_set_log_handler(log_without_guess, NULL, APUS_LOG_WARNING);
+	}
 	if (s->filter_error.reason[0])
 		note("the filter does not fit %s (%s); a writer of %s is to tell its type",
 		     s->type->name, s->filter_error.reason, s->topic);
-	else if (is_guess(s))
-		s->guess_ns = session_deadline(GUESS_NS);
-	else
+	else if (!is_guess(s))
 		rc = open_reader(s);
 	if (rc == EXIT_DONE) {
 		session_report(&s->session, &s->values->session);

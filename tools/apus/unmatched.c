@@ -3,6 +3,7 @@
 #include "tools/apus/unmatched.h"
 
 #include <apus/log.h>
+#include <apus/observe.h>
 #include <apus/status.h>
 
 #include <stdio.h>
@@ -25,6 +26,11 @@ struct survey {
 		char type[QUOTED_BYTES];
 	} others[SHOWN_MAX];
 	uint32_t other_count, participant_count;
+	/* The command's own endpoint, which discovery lists before the remote ones. */
+	char own_type[256];
+	bool is_durable;
+	uint32_t rival_count; /* endpoints of its topic and kind that have another type */
+	bool has_store;
 	char similar[QUOTED_BYTES];
 };
 
@@ -39,6 +45,13 @@ static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 {
 	struct survey *s = user;
 
+	if (e->is_writer == s->is_writer && strcmp(e->topic, s->topic) == 0) {
+		if (e->local) {
+			snprintf(s->own_type, sizeof(s->own_type), "%s", e->type_name);
+			s->is_durable = e->qos->durability != APUS_VOLATILE;
+		}
+		s->rival_count += strcmp(e->type_name, s->own_type) != 0;
+	}
 	if (e->local || e->is_writer == s->is_writer)
 		return true;
 	if (strcmp(e->topic, s->topic) == 0) {
@@ -55,7 +68,10 @@ static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 
 static bool note_participant(const struct apus_participant_info *p, void *user)
 {
-	((struct survey *)user)->participant_count += !p->local;
+	struct survey *s = user;
+
+	s->participant_count += !p->local;
+	s->has_store |= strncmp(p->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
 	return true;
 }
 
@@ -96,6 +112,14 @@ static void explain_absence(const struct survey *s, bool has_failed)
 	if (s->similar[0])
 		snprintf(text, sizeof(text), "no %s of the topic %s was found; did you mean %s?",
 			 kind, s->topic, s->similar);
+	else if (s->has_store && !s->is_writer)
+		snprintf(text, sizeof(text), "no writer of the topic %s was found, and %s",
+			 s->topic,
+			 s->is_durable
+				 ? "the store has offered no samples of it in the partitions of "
+				   "this reader"
+				 : "the store serves only readers that request "
+				   "durability=transient_local or more");
 	else if (s->participant_count > 0)
 		snprintf(
 			text, sizeof(text),
@@ -114,9 +138,9 @@ static void explain_absence(const struct survey *s, bool has_failed)
 }
 
 /* Discovery forgets an endpoint that has left, but the statuses still count it. Returns false if the
- * command's endpoint has met none. */
-static bool explain_departure(struct apus_writer *writer, struct apus_reader *reader,
-			      bool has_failed)
+ * command's endpoint has met none. Another type is counted for writers and readers alike. */
+static bool explain_departure(const struct survey *s, struct apus_writer *writer,
+			      struct apus_reader *reader, bool has_failed)
 {
 	const char *kind = writer ? "reader" : "writer";
 	struct apus_incompatible_status qos = {0};
@@ -135,13 +159,13 @@ static bool explain_departure(struct apus_writer *writer, struct apus_reader *re
 	if (qos.total > 0)
 		complain("a %s did not match and has left: it differed in %s", kind,
 			 apus_policy_name(qos.last_policy));
-	else if (type.total > 0)
-		complain("a %s did not match and has left: it had another type", kind);
+	else if (type.total > s->rival_count)
+		complain("an endpoint of the topic has left: it had another type");
 	else if (matched.total > 0 && has_failed)
 		complain("a %s matched and has left", kind);
 	else if (matched.total > 0)
 		note("a %s matched and has left", kind);
-	return qos.total > 0 || type.total > 0 || matched.total > 0;
+	return qos.total > 0 || type.total > s->rival_count || matched.total > 0;
 }
 
 void explain_unmatched(struct apus_participant *participant, const char *topic,
@@ -153,7 +177,7 @@ void explain_unmatched(struct apus_participant *participant, const char *topic,
 	apus_log_flush();
 	apus_visit_participants(participant, note_participant, &s);
 	apus_visit_endpoints(participant, note_endpoint, &s);
-	if (s.other_count == 0 && !explain_departure(writer, reader, has_failed))
+	if (s.other_count == 0 && !explain_departure(&s, writer, reader, has_failed))
 		explain_absence(&s, has_failed);
 	if (!writer && !reader)
 		return;

@@ -6,6 +6,9 @@
  * joined. Each batch of them goes through a writer that is created for that reader alone and is
  * deleted once the batch is acknowledged. Readers that had the samples from the original writer
  * therefore never get them again, and the store holds no history in memory.
+ *
+ * A reader that gets nothing because its QoS is incompatible is shown such a writer for a moment: a
+ * *notice*. It never matches, but the reader's status and log then name the policy that differs.
  */
 #include "tools/store/store.h"
 
@@ -29,6 +32,7 @@
 /* After the match the reader, too, needs a moment to learn of the writer. */
 #define SETTLE_NS      (100 * NS_PER_MS)
 #define ACKNOWLEDGE_NS (30000 * NS_PER_MS)
+#define NOTICE_NS      (2000 * NS_PER_MS)
 
 enum phase { MATCHING, SETTLING, SENDING };
 
@@ -44,6 +48,8 @@ struct late_joiner {
 	int64_t from_ns, to_ns;
 	const struct shelf *shelf; /* NULL between rounds */
 	int64_t after_id;
+	bool answered;  /* it has had a batch, or there was no notice to give */
+	bool is_notice; /* the present batch */
 	struct apus_writer *writer;
 	enum phase phase;
 	int64_t phase_end_ns;
@@ -123,7 +129,7 @@ static bool add_to_batch(void *user, const struct stored *stored)
 	uint32_t largest = bytes > r->largest_bytes ? bytes : r->largest_bytes;
 
 	if (is_owed(c, stored)) {
-		if (r->batch_count == BATCH_SAMPLES ||
+		if (r->batch_count == (r->is_notice ? 1 : BATCH_SAMPLES) ||
 		    (r->batch_count > 0 && (uint64_t)largest * (r->batch_count + 1) > BATCH_BYTES))
 			return false;
 		mcap_put_bytes(&r->batch, &stored->sample, sizeof(stored->sample));
@@ -143,6 +149,30 @@ static bool suits(const struct shelf *shelf, const struct late_joiner *r)
 	       apus_qos_mismatch(&shelf->stream.qos, &r->requested) == APUS_POLICY_NONE;
 }
 
+/* Partitions keep endpoints apart on purpose, so only other policies are worth a notice. */
+static bool conflicts(const struct shelf *shelf, const struct late_joiner *r)
+{
+	struct apus_qos placed = shelf->stream.qos;
+
+	placed.partitions = r->requested.partitions;
+	placed.partition_count = r->requested.partition_count;
+	return strcmp(shelf->stream.topic, r->stream.topic) == 0 && !suits(shelf, r) &&
+	       apus_qos_mismatch(&shelf->stream.qos, &placed) != APUS_POLICY_PARTITION;
+}
+
+/* Loads a batch from the reader's present shelf or a later one. Returns false if there is none. */
+static bool load_from_shelves(struct store *store, struct late_joiner *r)
+{
+	for (; r->shelf; r->shelf = r->shelf->next, r->after_id = 0) {
+		if (r->is_notice ? conflicts(r->shelf, r) : suits(r->shelf, r))
+			database_visit(&store->database, r->shelf, r->after_id, r->last_id,
+				       add_to_batch, &(struct choice){store, r});
+		if (r->batch_count > 0)
+			return true;
+	}
+	return false;
+}
+
 /* Loads the reader's next batch, if it is owed any. */
 static void load_batch(struct store *store, struct late_joiner *r)
 {
@@ -152,13 +182,13 @@ static void load_batch(struct store *store, struct late_joiner *r)
 		r->shelf = store->database.shelves;
 		r->after_id = 0;
 	}
-	for (; r->shelf; r->shelf = r->shelf->next, r->after_id = 0) {
-		if (suits(r->shelf, r))
-			database_visit(&store->database, r->shelf, r->after_id, r->last_id,
-				       add_to_batch, &(struct choice){store, r});
-		if (r->batch_count > 0)
-			return;
+	r->is_notice = false;
+	if (!load_from_shelves(store, r) && !r->answered) {
+		r->is_notice = true;
+		r->shelf = store->database.shelves;
+		load_from_shelves(store, r);
 	}
+	r->answered = true;
 }
 
 /* Whether a departure since the reader's last round can concern it. Spares a scan of its shelves. */
@@ -192,7 +222,7 @@ static void give_up(struct late_joiner *r, const char *why)
 {
 	char guid[GUID_TEXT_BYTES];
 
-	if (strcmp(r->shelf->stream.type_name, r->stream.type_name) == 0)
+	if (!r->is_notice && strcmp(r->shelf->stream.type_name, r->stream.type_name) == 0)
 		complain("warning: reader %s of %s has not got all stored samples: %s",
 			 guid_to_text(&r->guid, guid), shown(r->stream.topic), shown(why));
 	r->after_id = INT64_MAX;
@@ -226,7 +256,7 @@ static void create_writer(struct store *store, struct late_joiner *r)
 			     : apus_writer_create_for(store->participant, &o, &r->guid, &r->writer);
 	if (rc != 0)
 		give_up(r, apus_last_error(rc));
-	enter(r, MATCHING, MATCH_NS);
+	enter(r, MATCHING, r->is_notice ? NOTICE_NS : MATCH_NS);
 }
 
 static void send_batch(struct late_joiner *r)
@@ -287,7 +317,7 @@ static struct late_joiner *take_leaver(struct store *store)
 bool courier_poll(struct store *store)
 {
 	struct late_joiner *first, *r;
-	unsigned busy = 0;
+	unsigned busy = 0, notices = 0; /* apart, so that notices delay no delivery */
 
 	tap_lock(store->tap);
 	while ((r = take_leaver(store))) {
@@ -298,12 +328,12 @@ bool courier_poll(struct store *store)
 	/* Other threads add readers only at the head, so the list from here on stays as it is. */
 	first = store->readers;
 	for (r = first; r; r = r->next)
-		busy += r->writer != NULL;
+		*(r->is_notice ? &notices : &busy) += r->writer != NULL;
 	for (r = first; r && busy < DELIVERIES_MAX; r = r->next) {
 		if (r->writer || !may_be_owed(store, r))
 			continue;
 		load_batch(store, r);
-		busy += r->batch_count > 0;
+		*(r->is_notice ? &notices : &busy) += r->batch_count > 0;
 	}
 	tap_unlock(store->tap);
 	for (r = first; r; r = r->next) {
@@ -312,7 +342,7 @@ bool courier_poll(struct store *store)
 		else if (r->batch_count > 0)
 			create_writer(store, r);
 	}
-	return busy > 0;
+	return busy + notices > 0;
 }
 
 void courier_fini(struct store *store)
