@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key.h"
+#include "wire/cdr/transcode.h"
 
 #define REQUIRE(condition)                                                              \
 	do {                                                                            \
@@ -125,6 +126,19 @@ static void check_other_ways(const struct apus_type *type, const uint8_t *data, 
 		check_equal(type, again);
 }
 
+/* A reader converts the samples of Fast DDS before anything else has checked them. */
+static void check_fast_cdr(const struct apus_type *type, const uint8_t *data, size_t bytes)
+{
+	const int n = apus_wire_transcode(type, data, bytes, APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1,
+					  first, sizeof(first));
+
+	if (n < 0)
+		return;
+	REQUIRE(apus_wire_transcode(type, first, (size_t)n, APUS_WIRE_SAMPLE, APUS_XCDR1, second,
+				    sizeof(second)) == n);
+	REQUIRE(memcmp(first, second, (size_t)n) == 0);
+}
+
 static uint8_t replaced[1 << 16];
 
 /* The payload with the encapsulation header its type and the flags ask for. */
@@ -173,6 +187,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 			REQUIRE(sample[i] == 0);
 	if (!key_only)
 		check_other_ways(type, data, bytes, rc);
+	if (!key_only && bytes > 1 && data[1] < 4) /* XCDR1 */
+		check_fast_cdr(type, data, bytes);
 	check_key(plan, data, bytes, key_only, rc >= 0);
 	if (rc >= 0)
 		check_round_trip(type, key_only);

@@ -5,22 +5,27 @@ if not get_option('fuzz')
   subdir_done()
 endif
 fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
-# What serialising a type takes.
-type_sources = ['wire/cdr/cdr.c', 'wire/cdr/decode.c', 'wire/cdr/encode.c', 'wire/cdr/plain.c', 'wire/cdr/program.c',
-                'wire/cdr/program_decode.c', 'wire/cdr/program_encode.c', 'wire/cdr/type.c']
+# Most targets need the serialiser, so it is compiled once.
+cdr_files = []
+foreach name : ['access', 'access_build', 'access_walk', 'cdr', 'decode', 'encode', 'key', 'plain', 'program',
+                'program_decode', 'program_encode', 'transcode', 'type']
+  cdr_files += files('../../wire/cdr' / name + '.c')
+endforeach
+fuzz_cdr_lib = static_library('instrumented_cdr', cdr_files, include_directories: root,
+  implicit_include_directories: false, c_args: fuzz_flags, dependencies: [libmd])
 fuzz_sources = {
-  'cdr': ['wire/cdr/key.c', 'tests/wire/cdr/zoo.c'] + type_sources,
+  'cdr': ['tests/wire/cdr/zoo.c'],
   'filter': ['base/error.c', 'base/message.c', 'base/result.c', 'control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
              'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c',
              'control/filter/term.c', 'control/filter/value.c', 'dataplane/filter/index.c', 'dataplane/filter/pattern.c',
-             'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c', 'wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c'] + type_sources,
+             'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c'],
   'ip': ['dataplane/io/ip/arp.c', 'dataplane/io/ip/config.c', 'dataplane/io/ip/control.c', 'dataplane/io/ip/engine.c', 'dataplane/io/ip/group.c', 'dataplane/io/ip/icmp.c', 'dataplane/io/ip/igmp.c',
          'dataplane/io/ip/input.c', 'dataplane/io/ip/input6.c', 'dataplane/io/ip/mld.c', 'dataplane/io/ip/nd.c', 'dataplane/io/ip/neighbour.c', 'dataplane/io/ip/output.c', 'dataplane/io/ip/reassembly.c',
          'dataplane/io/ip/sibling.c', 'dataplane/io/ip/state.c', 'dataplane/io/ip/sum.c'],
   'message': ['wire/rtps/build.c', 'wire/rtps/parse.c'],
-  'msg': ['ros/error.c', 'ros/identity.c', 'ros/literal.c', 'ros/msg.c', 'ros/types.c'] + type_sources,
+  'msg': ['ros/error.c', 'ros/identity.c', 'ros/literal.c', 'ros/msg.c', 'ros/types.c'],
   'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'wire/plist/plist.c',
-            'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'] + type_sources,
+            'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'],
   'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
             'wire/discovery/record_data.c', 'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
 }
@@ -31,7 +36,7 @@ foreach name, sources : fuzz_sources
   endforeach
   executable('fuzz_' + name, fuzz_files, include_directories: root,
     implicit_include_directories: false,
-    c_args: fuzz_flags, link_args: fuzz_flags, dependencies: [libmd])
+    c_args: fuzz_flags, link_args: fuzz_flags, link_with: fuzz_cdr_lib, dependencies: [libmd])
 endforeach
 
 executable('fuzz_mcap', 'fuzz_mcap.c', mcap_sources, include_directories: root,
@@ -41,18 +46,17 @@ executable('fuzz_mcap', 'fuzz_mcap.c', mcap_sources, include_directories: root,
 # Every construct of IDL, where the front end is there to generate the types (tests/idlc).
 if is_variable('idl_outputs')
   shapes_sources = {
-    'fields': ['wire/cdr/access.c', 'wire/cdr/access_build.c', 'wire/cdr/access_walk.c', 'tests/idlc/fields.c',
-               'tests/idlc/sample.c'],
+    'fields': ['tests/idlc/fields.c', 'tests/idlc/sample.c'],
     'json': ['tools/json/base64.c', 'tools/json/json.c', 'tools/json/out.c', 'tests/idlc/sample.c'],
-    'shapes': ['wire/cdr/key.c'],
+    'shapes': [],
   }
   foreach name, sources : shapes_sources
     shapes_files = ['fuzz_' + name + '.c', idl_outputs['apus'], shapes_table]
-    foreach source : type_sources + sources
+    foreach source : sources
       shapes_files += files('../..' / source)
     endforeach
     executable('fuzz_' + name, shapes_files, include_directories: [root, include_directories('../idlc')],
       implicit_include_directories: false,
-      c_args: fuzz_flags, link_args: fuzz_flags, dependencies: [libmd, jansson])
+      c_args: fuzz_flags, link_args: fuzz_flags, link_with: fuzz_cdr_lib, dependencies: [libmd, jansson])
   endforeach
 endif

@@ -20,6 +20,7 @@ if get_option('b_sanitize') == 'none'
   test('shm-deaths', executable('test_shm_deaths',
     ['test_shm_deaths.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c', '../../shm/segment.c',
      '../../dataplane/reader/shm.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
+     '../../dataplane/reader/cell.c',
      '../../dataplane/api/writer.c', '../../dataplane/writer/write.c',
      '../../dataplane/core/shm_in.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],
