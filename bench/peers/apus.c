@@ -67,8 +67,7 @@ static struct apus_participant *join(const struct peer_options *o)
 		goto joined;
 	snprintf(directory, sizeof(directory), "shm.directory=/tmp/apus-bench-%u",
 		 (unsigned)geteuid());
-	if (!o->sleeps)
-		settings[n++] = is_route(o, "udp") ? "shm=off" : "shm=on";
+	settings[n++] = is_route(o, "udp") ? "shm=off" : o->sleeps ? "shm=auto" : "shm=on";
 	settings[n++] = directory;
 	settings[n++] = is_route(o, "process") ? "worker.count=2" : "worker.count=1";
 	if (o->spawned)
