@@ -95,13 +95,15 @@ struct apus_dp_shm_page {
 	struct apus_shm_ring_in ring, broadcast;
 	struct apus_shm_bell bell;
 	apus_shm_word asked, answered; /* is anybody there? The reader copies one into the other */
-	/* Totals of the writer's, which a reader learns though its ring is full. */
-	apus_shm_word assertions; /* of its liveliness */
-	apus_shm_word lost;       /* samples it gave up before they were in the ring */
+	apus_shm_word
+		assertions; /* of the writer's liveliness; a full ring does not hide this total */
 	apus_shm_word
 		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
 	/* The filter behind APUS_DP_SHM_PASSED: the start of its signature, and the first number it judged. */
 	apus_shm_word filter, filter_from;
+	/* Each take may read the words above, and each write may change those below. */
+	uint8_t apart[64];
+	apus_shm_word lost; /* samples that the writer gave up before they were in the ring */
 	/* So that a reader can count what a killed writer still had for it. Reliable: what the tail of
 	 * the reader's own ring and `lost` will add up to when no sample waits in the history any more.
 	 * Best effort: the sequence number of the latest sample that was dropped without a cell. */

@@ -13,6 +13,8 @@
 
 /* A take that finds nothing polls this many rings more: that is quicker than the next call. */
 #define APUS_DP_SHM_SPINS 48
+/* A reader that is behind acknowledges at least once for so many cells. */
+#define APUS_DP_SHM_DEFERRED_MAX 32
 /* Flags of the cells that are neither a sample nor the end of a set. */
 #define APUS_DP_CELL_CONTROL_FLAGS (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_SWITCH)
 
@@ -260,14 +262,23 @@ static inline bool apus_dp_shm_is_queue(const struct apus_dp_reader_state *s)
 	return s->reader->is_queue && s->reliable && apus_dp_shm_in_pushes_back(s->shm);
 }
 
-/* Acknowledges the cells that have been taken, and ends their batch. */
+/* True if the acknowledgement of a cell can wait for a later one. A writer that the reader holds back
+ * polls the head, so each store to it would cost both sides a cache miss. The cells that wait
+ * ensure that a take or a poll follows. */
+static inline bool apus_dp_shm_may_defer(const struct apus_shm_ring_reader *ring)
+{
+	return ring->head - ring->given < APUS_DP_SHM_DEFERRED_MAX &&
+	       apus_shm_ring_exceeds(ring, 4);
+}
+
+/* Ends the batch of the cells that have been taken, and acknowledges them unless that is deferred. */
 static APUS_ALWAYS_INLINE void apus_dp_shm_end_burst(struct apus_dp_reader *r,
 						     struct apus_dp_reader_state *s,
-						     const struct apus_dp_batch *batch)
+						     const struct apus_dp_batch *batch, bool defers)
 {
 	struct apus_dp_shm_in *end = s->shm;
 
-	if (APUS_LIKELY(s->reliable))
+	if (APUS_LIKELY(s->reliable && !defers))
 		apus_shm_ring_give(&end->ring);
 	/* Relaxed: a flag that control finds sooner or later. */
 	if (APUS_UNLIKELY(end->ring.broken) &&
@@ -332,7 +343,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 	apus_dp_batch_begin(reader, batch.now);
 	batch.direct = samples_out;
 	apus_dp_cell_take_head(reader, s, cell, &batch);
-	apus_dp_shm_end_burst(reader, s, &batch);
+	apus_dp_shm_end_burst(reader, s, &batch, has_more && apus_dp_shm_may_defer(&s->shm->ring));
 	reader->ring = s->ring_next;
 	reader->worker->shm_busy = true;
 	if (APUS_UNLIKELY(batch.direct))

@@ -41,7 +41,7 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 			break;
 	} while (taken < BURST + taker->count);
 	r->worker->shm_busy |= taken != 0;
-	apus_dp_shm_end_burst(r, s, &batch);
+	apus_dp_shm_end_burst(r, s, &batch, false);
 	return (int)taken;
 }
 
