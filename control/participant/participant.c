@@ -525,12 +525,15 @@ static void stop_control(struct apus_participant *p)
 
 /* Has the kernel make room for them now, while there may be one thread only: with more, whoever needs another one when
  * the table is full waits until it is safe to replace it, for tens of milliseconds. */
-static void reserve_descriptors(int fd)
+static void reserve_descriptors(void)
 {
-	int high = fcntl(fd, F_DUPFD_CLOEXEC, DESCRIPTORS - 1);
+	const int fd = open("/", O_PATH | O_CLOEXEC);
+	const int high = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, DESCRIPTORS - 1);
 
 	if (high >= 0)
 		close(high);
+	if (fd >= 0)
+		close(fd);
 }
 
 /* Without shared memory the network still reaches every peer, so an old kernel is no error. */
@@ -582,7 +585,6 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 		rc = apus_ctl_domain_open_builtin(p);
 	if (rc == 0)
 		rc = apus_ctl_domain_stats_open(p, why, why_bytes);
-	reserve_descriptors(p->control->wake_fd);
 	if (rc == 0)
 		rc = spawn_workers(p, why, why_bytes);
 	if (rc == 0)
@@ -632,6 +634,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p = calloc(1, sizeof(*p));
 	if (!p)
 		return APUS_ENOMEM;
+	reserve_descriptors(); /* before the log thread starts */
 	rc = apus_log_acquire();
 	if (rc != 0) {
 		snprintf(why, why_bytes, "cannot start the log thread: %s", strerror(rc));
