@@ -293,9 +293,9 @@ static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
 apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cell_out,
 		       bool *has_more_out)
 {
-	struct apus_dp_reader_state *s = r->ring;
+	uint32_t polls = 0;
 
-	for (uint32_t left = r->shm_count + APUS_DP_SHM_SPINS; left > 0; left--, s = s->ring_next) {
+	for (struct apus_dp_reader_state *s = r->ring;; s = s->ring_next) {
 		const struct apus_shm_ring_reader *ring = &s->shm->ring;
 		const apus_shm_word *cell = apus_shm_ring_cell(ring, 0),
 				    *next = apus_shm_ring_cell(ring, 1);
@@ -310,8 +310,9 @@ apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cel
 			*cell_out = cell;
 			return s;
 		}
+		if (++polls == r->shm_count + APUS_DP_SHM_SPINS)
+			return NULL;
 	}
-	return NULL;
 }
 
 /** Receives for a take of anything from an empty history. Returns how many samples it has delivered
