@@ -3,6 +3,7 @@
 """apus stats and apus top without arguments, the Prometheus server, and apus perf. See rig.py for the usage."""
 
 import json
+import os
 import re
 import signal
 import urllib.error
@@ -129,7 +130,8 @@ def test_ping_accepts_a_filter(rig):
 def test_only_a_stuck_reader_is_behind(rig):
     def writer(topic):
         return next((row for row in rig.run("stats", "--json").lines()
-                     if row["kind"] == "writer" and row["topic"] == topic and row["matched"]), None)
+                     if row["pid"] == pub.child.pid and row["kind"] == "writer" and row["topic"] == topic
+                     and row["matched"]), None)
 
     for route in ("auto", "off"):
         words = ("--set", "shm=" + route, "--set", "demote.after=1h")
@@ -142,8 +144,9 @@ def test_only_a_stuck_reader_is_behind(rig):
         pub = rig.start("pub", route, "--wait-matched", 1, *words).feed(shape("BLUE", 1))
         wait_for(lambda: '"BLUE"' in sub.out, "sample")
         sub.child.send_signal(signal.SIGSTOP)
+        os.waitpid(sub.child.pid, os.WUNTRACED)  # until then its threads may still acknowledge
         pub.feed(shape("BLUE", 2))
-        wait_for(lambda: writer(route)["problem"] == "behind", "reader that is behind by one sample")
+        wait_for(lambda: (row := writer(route)) and row["problem"] == "behind", "reader that is behind by one sample")
         sub.child.send_signal(signal.SIGCONT)
         wait_for(lambda: not writer(route)["problem"], "recovery")
 
