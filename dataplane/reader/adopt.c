@@ -122,13 +122,10 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
 	is_changed = !s->mark && peer->strength != m->strength;
+	peer->converts = m->fast_cdr; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);
 	peer->publisher = m->publisher;
-	if (peer->converts != m->fast_cdr) {
-		peer->converts = m->fast_cdr;
-		apus_dp_inbox_plan(&r->inbox);
-	}
 	return is_changed;
 }
 
