@@ -522,13 +522,12 @@ static bool needs_key_hashes(const struct apus_ctl_endpoint *writer,
 /* A reader that hears a sample in a representation that it cannot read loses that sample. */
 static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 {
-	const uint16_t layouts = APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR;
-	uint16_t some = 0, all = layouts;
+	uint16_t some = 0, all = APUS_FORM_LAYOUTS;
 
 	for (uint32_t i = 0; i < snapshot->match_count; i++) {
 		if (snapshot->match[i].local || snapshot->match[i].shm)
 			continue;
-		some |= snapshot->match[i].form & layouts;
+		some |= snapshot->match[i].form & APUS_FORM_LAYOUTS;
 		all &= snapshot->match[i].form;
 	}
 	for (uint32_t i = 0; (some & ~all) && i < snapshot->match_count; i++)

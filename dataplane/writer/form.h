@@ -13,7 +13,7 @@
 #include "wire/discovery/form.h"
 
 /** Forms that change whole samples, and all that change any payload. */
-#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR | APUS_FORM_RECORDS)
+#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_LAYOUTS | APUS_FORM_RECORDS)
 #define APUS_DP_FORMS_OF_PAYLOADS (APUS_DP_FORMS_OF_SAMPLES | APUS_FORM_XTYPES_KEYS)
 
 /** A payload as it goes to one peer. */

@@ -38,6 +38,9 @@ enum apus_wire_form {
 	APUS_FORM_RECORDS = 0xf00,         /**< SEDP: the traits that matter to the peer, shifted */
 };
 
+/** The bits that lay a user writer's whole samples out anew. */
+#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR)
+
 /** The form of a user writer with these traits for a peer with these quirks. */
 uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);
 
