@@ -29,11 +29,6 @@ int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *o
 int apus_ros_parse_literal(struct apus_ros_types *types, const struct apus_type *type,
 			   const char *text, const void **image_out);
 
-static inline bool apus_ros_is_wstring(const struct apus_type *type)
-{
-	return type->kind == APUS_KIND_SEQUENCE && type->name && strcmp(type->name, "wstring") == 0;
-}
-
 static inline const char *apus_ros_skip_blanks(const char *text)
 {
 	return text + strspn(text, " \t");

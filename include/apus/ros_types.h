@@ -21,6 +21,13 @@ extern "C" {
 /** Room for "RIHS01_", 64 hex digits and a NUL. */
 #define APUS_ROS_HASH_BYTES 72
 
+/** True if the type is the `wstring` of ROS 2, as described above. Any thread. */
+static inline bool apus_ros_is_wstring(const struct apus_type *type)
+{
+	return type->kind == APUS_KIND_SEQUENCE && type->element->kind == APUS_KIND_UINT32 &&
+	       type->name && __builtin_strcmp(type->name, "wstring") == 0;
+}
+
 /**
  * Returns why the calling thread's last failed apus_ros_ call failed, for example
  * `demo/msg/Scan.msg:3: 300 is no value of uint8`. The text belongs to the calling thread and is

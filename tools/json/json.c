@@ -466,7 +466,7 @@ static int read_wstring(struct reader *r, const struct apus_type *type, const js
 {
 	size_t length, count = 0;
 	const uint8_t *text = (const uint8_t *)text_of(json, &length);
-	const bool is_ros = json_is_ros_wstring(type);
+	const bool is_ros = apus_ros_is_wstring(type);
 	const uint32_t unit_bytes = is_ros ? sizeof(uint32_t) : sizeof(uint16_t);
 	const uint32_t per_unit = unit_bytes / type->element->size_bytes; /* elements */
 	void *units;
@@ -685,7 +685,7 @@ static int read_value(struct reader *r, const struct apus_type *type, const json
 	case APUS_KIND_ARRAY:
 	case APUS_KIND_SEQUENCE:
 		if (apus_type_is_wstring(type) ||
-		    (json_is_ros_wstring(type) && !json_is_array(json)))
+		    (apus_ros_is_wstring(type) && !json_is_array(json)))
 			return read_wstring(r, type, json, value);
 		return read_collection(r, type, json, value, depth);
 	case APUS_KIND_STRUCT: return read_struct(r, type, json, value, key_only, depth);

@@ -311,8 +311,8 @@ static void print_value(struct text_out *o, const struct apus_type *type, const 
 	case APUS_KIND_STRING: print_chars(o, type, value); break;
 	case APUS_KIND_ARRAY: print_elements(o, type->element, value, type->bound, depth); break;
 	case APUS_KIND_SEQUENCE:
-		if (apus_type_is_wstring(type) || json_is_ros_wstring(type))
-			print_wstring(o, sequence, json_is_ros_wstring(type));
+		if (apus_type_is_wstring(type) || apus_ros_is_wstring(type))
+			print_wstring(o, sequence, apus_ros_is_wstring(type));
 		else
 			print_elements(o, type->element, sequence->data, sequence->length, depth);
 		break;

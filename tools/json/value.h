@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include <apus/ros_types.h>
 #include <apus/type.h>
 
 /** True if some member of the struct is marked as key. */
@@ -23,13 +24,6 @@ static inline bool json_has_keys(const struct apus_type *type)
 static inline bool json_is_open_string(const struct apus_type *type)
 {
 	return type->kind == APUS_KIND_STRING && type->bound == 0;
-}
-
-/** True for the `wstring` of ROS 2, which has four bytes for each UTF-16 unit: <apus/ros_types.h>. */
-static inline bool json_is_ros_wstring(const struct apus_type *type)
-{
-	return type->kind == APUS_KIND_SEQUENCE && type->element->kind == APUS_KIND_UINT32 &&
-	       type->name && strcmp(type->name, "wstring") == 0;
 }
 
 /** Where a member's value is; NULL if it is absent. */
