@@ -17,11 +17,11 @@ PAIRS = [(writer, reader) for peer in ("cyclone", "fastdds") for writer, reader 
          (("apus", peer), (peer, "apus"))] + [("apus", "apus")]
 
 
-def start(world, impl, role, topic, *flags):
+def start(world, impl, role, topic, *flags, stdin=False):
     program = os.path.join(Paths.peers, "tests", "interop", "peers", "peer-" + impl)
     if not os.access(program, os.X_OK):
         raise Failure(f"not built: {program}")
-    return world.start([program, role, "--topic", topic, *map(str, flags)], f"{impl} {role} {topic}")
+    return world.start([program, role, "--topic", topic, *map(str, flags)], f"{impl} {role} {topic}", stdin=stdin)
 
 
 def statuses(process):

@@ -60,7 +60,7 @@ struct peer_options {
 	double rate_hz;   /* 0 = as fast as the writer accepts */
 	double timeout_s;
 	double settle_s; /* publisher: pause between the match and the first sample */
-	double at_s;     /* publisher: and not before that second of CLOCK_REALTIME */
+	int step;        /* publisher: samples for each line of stdin; 0: stdin is not read */
 	double linger_s; /* publisher: stay for late joiners; subscriber: stay to see too many */
 	double lease_s;  /* participant lease; 0 = the vendor's default */
 	int64_t deadline_ms; /* 0 = infinite */
@@ -95,9 +95,11 @@ int64_t peer_mono_ns(void);
 /* Sleeps until a monotonic instant or a signal. */
 void peer_sleep_until(int64_t mono_ns);
 
-/* Waits settle_s, and until at_s, or until a signal: the other side may learn of a match later than this
- * one, and several publishers may be meant to start together. */
+/* Waits settle_s, or until a signal: the other side may learn of a match later than this one. */
 void peer_settle(const struct peer_options *options);
+
+/* With --step, waits for a line if sample n begins a step, and restarts the schedule in *next_ns. */
+void peer_await_step(const struct peer_options *options, int n, int64_t *next_ns);
 
 /* One sample or state change as the reader took it. writer: 16 GUID bytes, or NULL if unknown. */
 struct peer_sample {

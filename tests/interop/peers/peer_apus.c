@@ -277,6 +277,7 @@ static void write_samples(struct peer *p)
 			.x = peer_x(o, n), .y = 2 * peer_x(o, n), .shapesize = o->size};
 
 		snprintf(shape.color, sizeof(shape.color), "%s", peer_color(o, n));
+		peer_await_step(o, n, &next_ns);
 		must(apus_write(p->writer, &shape), "write");
 		p->samples++;
 		change_deadline(p);

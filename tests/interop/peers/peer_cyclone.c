@@ -365,6 +365,7 @@ static void write_samples(struct peer *p)
 		ShapeType shape = {.x = peer_x(o, n), .y = 2 * peer_x(o, n), .shapesize = o->size};
 
 		snprintf(shape.color, sizeof(shape.color), "%s", peer_color(o, n));
+		peer_await_step(o, n, &next_ns);
 		must(write_patiently(p, &shape), "write");
 		p->samples++;
 		poll_status(p);

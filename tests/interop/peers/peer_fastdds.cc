@@ -457,6 +457,7 @@ void write_samples(Peer &p)
 	for (int n = 1; (!o.count || n <= o.count) && !peer_stopped() && !timed_out(p); n++) {
 		shape.color = peer_color(&o, n);
 		shape.x = peer_x(&o, n), shape.y = 2 * shape.x, shape.shapesize = o.size;
+		peer_await_step(&o, n, &next_ns);
 		if (!p.writer->write(&shape)) {
 			fprintf(stderr, "peer-fastdds: write failed at sample %d\n", n);
 			exit(3);
