@@ -567,6 +567,16 @@ uint32_t apus_ctl_types_next_request(struct apus_ctl_types *t, struct apus_mono 
 	return count;
 }
 
+void apus_ctl_types_forget_source(struct apus_ctl_types *t, const struct apus_prefix *from)
+{
+	for (uint32_t i = 0; i < t->unused; i++) {
+		struct entry *e = &t->entries[i];
+
+		if (e->state == WANTED && apus_prefix_equal(&e->from, from))
+			drop(t, e);
+	}
+}
+
 static int refuse(struct apus_counter *reason)
 {
 	apus_counter_add(reason, 1);

@@ -100,6 +100,9 @@ uint32_t apus_ctl_types_next_request(struct apus_ctl_types *types, struct apus_m
 				     struct apus_wire_type_hash *hashes_out, uint32_t max,
 				     struct apus_mono *due_out);
 
+/** A participant has left: what was wanted from it is forgotten, so that others can be asked at once. */
+void apus_ctl_types_forget_source(struct apus_ctl_types *types, const struct apus_prefix *from);
+
 /**
  * An object arrived in a reply of `from`. Returns 1 if it was learnt, 0 if not (counted). What it refers to
  * is wanted from the same participant.

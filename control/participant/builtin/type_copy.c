@@ -128,6 +128,13 @@ static void put_closure(struct mapping *m, struct apus_ctl_types *types,
 		memcpy(m->data + start, header, sizeof(header));
 }
 
+static bool can_answer(const struct apus_participant *p, const struct apus_prefix *prefix)
+{
+	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, prefix);
+
+	return peer && peer->record.builtin_endpoints & APUS_WIRE_BUILTIN_TYPE_REQUEST_READER;
+}
+
 /* Writes the mapping of an endpoint's type once all objects are known. Under the control lock. */
 static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 		       struct apus_wire_type_information *hashes, struct mapping *m)
@@ -153,7 +160,7 @@ static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 				 APUS_CTL_CLOSURE_COMPLETE;
 	if (!known) {
 		apus_dp_worker_wake(p->control);
-		return apus_ctl_graph_participant(p->graph, &owner) ? APUS_EAGAIN : APUS_ENOENT;
+		return can_answer(p, &owner) ? APUS_EAGAIN : APUS_ENOENT;
 	}
 	put_closure(m, p->types, &hashes->minimal);
 	put_closure(m, p->types, &hashes->complete);

@@ -439,7 +439,9 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 		int bytes = apus_wire_type_request_encode(&w->config.guid, w->last + 1, &from,
 							  hashes, count, payload, sizeof(payload));
 
-		if (send_one(w, &from, payload, bytes) == 0)
+		if (!apus_ctl_graph_participant(p->graph, &from))
+			apus_ctl_types_forget_source(p->types, &from);
+		else if (send_one(w, &from, payload, bytes) == 0)
 			apus_counter_add(&p->type_counters.asked, 1);
 	}
 	return due;
