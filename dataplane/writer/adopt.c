@@ -31,15 +31,22 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 	return &w->states[w->states_used++];
 }
 
+static void count_death(struct apus_dp_writer *w, apus_seq acked)
+{
+	if (apus_counter_get(&w->counters.first_missed) == 0)
+		apus_counter_add(&w->counters.first_missed, (uint64_t)acked + 1);
+	if (acked < w->sent) {
+		apus_counter_add(&w->counters.left_behind, 1);
+		w->lost_reader_count++;
+	}
+}
+
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (died && s->reliable && !s->awaited && !s->local &&
-	    apus_dp_writer_acked_by(w, s) < w->sent) {
-		apus_counter_add(&w->counters.left_behind, 1);
-		w->lost_reader_count++;
-	}
+	if (died && s->reliable && !s->awaited && !s->local)
+		count_death(w, apus_dp_writer_acked_by(w, s));
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
 	if (idx < w->free_state)

@@ -113,6 +113,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter
 		demoted_lost; /* samples removed for room that only demoted readers lacked */
 	struct apus_counter left_behind;     /* readers that died with unacknowledged samples */
+	struct apus_counter first_missed;    /* the first number that the first dead reader lacks */
 	struct apus_counter matches_refused; /* matches beyond match_max */
 };
 

@@ -386,6 +386,7 @@ static const struct named writer_counters[] = {
 	COUNTER(apus_dp_writer_counters, returns, "writer.returns"),
 	COUNTER(apus_dp_writer_counters, demoted_lost, "writer.demoted_lost"),
 	COUNTER(apus_dp_writer_counters, left_behind, "writer.left_behind"),
+	COUNTER(apus_dp_writer_counters, first_missed, "writer.first_missed"),
 };
 
 typedef void visit_fn(const struct apus_stat *, void *);
