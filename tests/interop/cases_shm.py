@@ -207,7 +207,8 @@ def readers_killed():
         await_taken(subs[0], 6000, "while one is stopped")
         subs[1].resume()
         pub.close_input()
-        pub.wait(60)
+        pub.wait(60, code=3)
+        expect("a reliable reader died" in pub.errors, pub.errors)
         for sub in subs[:2]:
             sub.wait(60)
             equal(taken(sub), list(range(1, 6001)), "samples")

@@ -6,7 +6,9 @@ import base64
 import json
 import os
 import random
+import signal
 import subprocess
+import time
 
 from rig import HERE, RELIABLE, Skip, equal, main, shape, wait_for
 
@@ -29,6 +31,26 @@ def record_shapes(rig, count, *words, qos=RELIABLE, name="a.mcap", pub=()):
     recorder = rig.start("record", "-o", name, "--count", count, "--json", *words)
     rig.publish("Square", [shape("RED", x) for x in range(count)], *pub, qos=qos)
     return recorder.wait()
+
+
+def test_a_writer_that_is_slow_to_provide_its_type(rig):
+    """For a second the two processes run only in turns, which makes each round trip take 60 ms."""
+    (rig.dir / "deep.idl").write_text("@final struct L0 { long v; };" + "".join(
+        f"@final struct L{level + 1} {{ L{level} s; }};" for level in range(14)))
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 1, "--verbose").says("pages: ")
+    recorder.child.send_signal(signal.SIGSTOP)
+    writer = rig.start("pub", "Deep", "--idl", "deep.idl", "--type", "L14", "--wait-matched", 1, "--verbose",
+                       '{"s":' * 14 + '{"v":1}' + "}" * 14).says("pages: ")
+    running, stopped, end = writer.child, recorder.child, time.monotonic() + 1
+    while time.monotonic() < end:
+        running.send_signal(signal.SIGSTOP)
+        stopped.send_signal(signal.SIGCONT)
+        running, stopped = stopped, running
+        time.sleep(0.03)
+    stopped.send_signal(signal.SIGCONT)
+    writer.wait()
+    recorder.wait()
+    equal([topic["schema"] for topic in rig.run("info", "a.mcap", "--json").lines()[0]["topics"]], ["omgidl"])
 
 
 def test_writers_that_leave_at_once_have_their_schemas(rig):

@@ -55,6 +55,12 @@ def store_quotes(rig):
     return store
 
 
+def test_a_sample_that_is_too_large_fails_the_store(rig):
+    store = start_store(rig, "--max-sample", 100)
+    rig.publish("Square", [shape("R" * 120, 0)], qos=PERSISTENT)
+    assert "1 samples were too large" in store.stop(3).err
+
+
 def test_sub_gets_the_type_from_the_store(rig):
     store = store_quotes(rig)
     for _ in range(2):
@@ -62,7 +68,7 @@ def test_sub_gets_the_type_from_the_store(rig):
         equal((alive(sub), sub.err), (QUOTES[1:], ""))
         sub = rig.subscribe("Quotes", 2, qos=PERSISTENT).wait()
         equal((alive(sub), sub.err), (QUOTES, ""))
-        store.stop()
+        assert "warning" not in store.stop().err, store.err
         store = start_store(rig)
 
 

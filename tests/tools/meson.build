@@ -14,5 +14,5 @@ test('tools_shm', find_program('test_shm.py'), args: [apus], suite: 'unit', time
 test('tools_host', find_program('test_host.py'), args: [apus, meson.project_source_root() / 'scripts'],
   suite: 'unit', timeout: 120)
 # Large samples, input as people write it, and what the commands say when something is lost.
-test('tools_honest', find_program('../../scripts/lib/alone'), args: [files('test_honest.py'), apus],
+test('tools_honest', find_program('../../scripts/lib/alone'), args: [files('test_honest.py'), apus, shape_main],
   suite: 'unit', timeout: 120)

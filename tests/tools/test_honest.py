@@ -3,13 +3,14 @@
 """Goal: the apus command handles what the library handles, and never hides a loss or its cause.
 
 Method: runs the commands against each other, in a network namespace, and checks output and exit codes.
-Usage: scripts/lib/alone test_honest.py APUS [TEST...]
+Usage: scripts/lib/alone test_honest.py APUS SHAPE_MAIN [TEST...]
 """
 
 import base64
 import json
 import os
 import pty
+import re
 import signal
 import subprocess
 import sys
@@ -17,7 +18,7 @@ import tempfile
 import time
 import unittest
 
-APUS = sys.argv.pop(1)
+APUS, SHAPE_MAIN = sys.argv.pop(1), sys.argv.pop(1)
 PATIENCE_S = 30
 RELIABLE = "reliability=reliable"
 
@@ -36,10 +37,19 @@ def run(*words, stdin="", env=None):
     return done.returncode, done.stdout.decode(), done.stderr.decode()
 
 
+def stats_row(kind, topic):
+    rows = map(json.loads, run("stats", "--json")[1].splitlines())
+    return next((row for row in rows if (row["kind"], row.get("topic")) == (kind, topic)), {})
+
+
+def writer_counters(topic):
+    return stats_row("writer", topic).get("counters", {})
+
+
 class Case(unittest.TestCase):
-    def start(self, *words, stdout=subprocess.PIPE):
+    def start(self, *words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE):
         """Starts a command and waits until it has joined the domain."""
-        process = subprocess.Popen([APUS, *words, "--verbose"], stdin=subprocess.DEVNULL, stdout=stdout,
+        process = subprocess.Popen([APUS, *words, "--verbose"], stdin=stdin, stdout=stdout,
                                    stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
@@ -152,6 +162,16 @@ class Types(Case):
         self.until(lambda: "incompatible type" in run("pub", "Alias", "--wait-matched", "1", "--timeout", "0.3",
                                                       *strict)[2])
 
+    def test_a_sub_that_waits_for_its_type_causes_no_warning(self):
+        for topic, sample, words, announced in (("Waits", blob(b"1"), ["--type", "Blob"], "?"),
+                                                ("Triangle", shape(), [], "ShapeType")):
+            sub = self.start("sub", topic, "--count", "1", "--timeout", "25")
+            self.until(lambda announced=announced: f'"type":"{announced}"' in run("ls", "--json", "--wait", "0.2")[1])
+            code, _, err = run("pub", topic, *words, "--wait-matched", "1", sample)
+            out, sub_err = sub.communicate(timeout=PATIENCE_S)
+            self.assertEqual((code, sub.returncode, out.count("alive")), (0, 0, 1))
+            self.assertNotIn("does not match", err + sub_err)
+
     def test_an_incompatible_version_is_explained(self):
         paths = [self.path("a.idl"), self.path("b.idl")]
         for path, kind in zip(paths, ("long", "string")):
@@ -178,6 +198,79 @@ class Losses(Case):
                 self.assertIn("were refused", sub.communicate(timeout=PATIENCE_S)[1])
                 self.assertEqual(sub.returncode, 3)
                 pub.kill()
+
+    def burst(self, topic, lines, *words):
+        """Writes into a reader that cannot print meanwhile, because nothing reads its output yet."""
+        sub = self.start("sub", topic, *words)
+        self.assertEqual(run("pub", topic, "--wait-matched", "1", stdin="\n".join(lines))[0], 0)
+        self.until(lambda: (row := stats_row("reader", topic)).get("matched") == 0 and
+                   row["counters"].get("reader.received"))
+        return sub
+
+    def test_a_default_sub_keeps_a_burst(self):
+        for topic, lines in (("Keys", [shape(f"c{n}") for n in range(5000)]),
+                             ("OneKey", [shape(x=n) for n in range(5000)])):
+            sub = self.burst(topic, lines, "--count", "5000", "--timeout", "20")
+            out, err = sub.communicate(timeout=PATIENCE_S)
+            self.assertEqual((sub.returncode, out.count("alive")), (0, 5000), err)
+            self.assertNotIn("lost", err)
+
+    def test_sub_ends_with_the_total_of_its_losses(self):
+        for topic, words, remedy in (("Full", ["--qos", "max_samples=8"], "raise max_samples"),
+                                     ("Replaced", ["--qos", "history=keep_last:1"], "history=keep_all"),
+                                     ("Unread", [], "read the output faster")):
+            sub = self.burst(topic, [shape(x=n) for n in range(5000)], *words)
+            sub.terminate()
+            out, err = sub.communicate(timeout=PATIENCE_S)
+            self.assertEqual(sub.returncode, 0)
+            if out.count("alive") < 5000:
+                self.assertRegex(err.splitlines()[-1], r"^apus sub: \d+ samples .*" + remedy)
+            counts = re.findall(r"^apus sub: (\d+) samples", err, re.MULTILINE)
+            self.assertEqual(out.count("alive") + sum(map(int, counts)), 5000, err)
+
+    def kill_reader_of(self, reader, *writer):
+        """The reader dies once it has samples. Between two samples it has acknowledged them all."""
+        topic = writer[-1]
+        sub, pub = self.start(*reader), self.start(*writer)
+        self.until(lambda: writer_counters(topic).get("writer.written"))
+        sub.kill()
+        self.until(lambda: 0 < (c := writer_counters(topic)).get("writer.first_missed", 0) <= c["writer.written"])
+        return pub
+
+    def test_writing_commands_fail_if_their_reader_is_killed(self):
+        recording = self.path("a.mcap")
+        recorder = self.start("record", "-o", recording, "--count", "2", "Replayed")
+        run("pub", "Replayed", "--wait-matched", "1", "--rate", "20", shape(), shape())
+        self.assertEqual(recorder.wait(PATIENCE_S), 0)
+        for reader, writer in ((["perf", "sub", "--topic", "Timed"],
+                                ["perf", "pub", "--rate", "20", "--duration", "60", "--topic", "Timed"]),
+                               (["sub", "Replayed", "--qos", RELIABLE],
+                                ["replay", recording, "--loop", "--wait-matched", "1", "--topic", "Replayed"])):
+            pub = self.kill_reader_of(reader, *writer)
+            pub.terminate()
+            self.assertRegex(pub.communicate(timeout=PATIENCE_S)[1], r"reader died, .* the last \d+ of \d+ samples")
+            self.assertEqual(pub.returncode, 3)
+
+    def test_shape_main_fails_if_its_reader_is_killed(self):
+        sub = self.start("sub", "Shapes", "--type", "ShapeTypeExtended", "--type-name", "ShapeType", "--qos", RELIABLE)
+        with subprocess.Popen([SHAPE_MAIN, "-P", "-t", "Shapes", "-r", "--num-iterations", "100", "--write-period",
+                               "20"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as pub:
+            self.assertIn("alive", sub.stdout.readline())
+            sub.kill()
+            self.assertIn("a reliable reader died", pub.communicate(timeout=PATIENCE_S)[1])
+        self.assertEqual(pub.returncode, 1)
+
+    def test_pub_fails_only_if_it_writes_after_the_death(self):
+        for topic, more, code in (("Later", shape(), 3), ("Complete", "", 0)):
+            sub = self.start("sub", topic, "--qos", RELIABLE)
+            pub = self.start("pub", topic, "--wait-matched", "1", stdin=subprocess.PIPE)
+            print(shape(), file=pub.stdin, flush=True)
+            self.assertIn("alive", sub.stdout.readline())
+            self.until(lambda topic=topic: writer_counters(topic).get("status.behind") == 0)
+            sub.kill()
+            self.until(lambda topic=topic: writer_counters(topic).get("writer.first_missed"))
+            err = pub.communicate(more, timeout=PATIENCE_S)[1]
+            self.assertEqual((pub.returncode, "the last 1 of 2 samples" in err), (code, bool(more)), err)
 
     def test_why_nothing_matched(self):
         self.assertIn("no other participant", run("sub", "Square", "--count", "1", "--timeout", "0.1")[2])

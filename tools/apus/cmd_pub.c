@@ -20,6 +20,7 @@
 #include "tools/json/json.h"
 #include "tools/apus/lines.h"
 #include "tools/apus/unmatched.h"
+#include "tools/common/losses.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/ros/ros.h"
@@ -378,6 +379,8 @@ static int publish(struct publisher *p, bool reliable)
 		rc = wait_for(p, wait_stored, 0, "not all samples stored");
 	if (rc == EXIT_DONE && reliable)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
+	if (losses_check_writer(p->writer) != EXIT_DONE && rc == EXIT_DONE)
+		rc = EXIT_FAILED;
 	if (rc == EXIT_DONE && apus_writer_matched(p->writer) == 0)
 		note("%lld samples written, but no reader is matched; --wait-matched 1 waits for one",
 		     (long long)p->written);
@@ -483,7 +486,7 @@ const struct command cmd_pub = {
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
-	"Fails if a reader dies or is given up before it has done so, or if its store leaves.\n"
+	"Fails if a reader dies or is given up before it has all samples, or if its store leaves.\n"
 	"1,000 different samples: apus pub Square --count 1000 --increment x \\\n"
 	"  '{\"color\":\"RED\",\"x\":0,\"y\":0,\"shapesize\":30}'\n\n" ENDPOINT_QOS_HELP
 	"The history of reliable volatile writers is keep_all unless given, else keep_last:1.\n",

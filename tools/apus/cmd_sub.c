@@ -13,10 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <apus/log.h>
+#include <apus/observe.h>
+#include <apus/raw.h>
 #include <apus/status.h>
 
 #include "tools/apus/commands.h"
@@ -25,6 +28,7 @@
 #include "tools/apus/meter.h"
 #include "tools/apus/unmatched.h"
 #include "tools/json/json.h"
+#include "tools/common/losses.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/ros/ros.h"
@@ -36,9 +40,7 @@
 /* How often a guessed type is compared with what writers announce, and how long they may take to tell. */
 #define WATCH_NS  INT64_C(50000000)
 #define LOOKUP_NS INT64_C(3000000000)
-/* While nothing is announced for want of a type: how often one looks for a writer, and for how long before the guess
- * is announced, so that it can be found by others. A reader of a wrong type would count as inconsistent at a writer. */
-#define LOOK_NS  INT64_C(10000000)
+/* How long discovery may take to find a writer before a reader is announced without one. */
 #define GUESS_NS INT64_C(1000000000)
 
 struct values {
@@ -84,15 +86,18 @@ struct subscriber {
 	const char *topic;
 	const struct apus_type *type;
 	struct session session;
-	int64_t ros_deadline_ns;    /* the wait for a publisher counts against --timeout */
-	struct apus_reader *reader; /* NULL while a filter or a guess waits for its type */
-	struct apus_reader *probe;  /* asks a store for the type meanwhile; nothing is taken */
-	int64_t guess_ns;           /* monotonic: when a guess is announced, writer or not */
+	int64_t ros_deadline_ns;             /* the wait for a publisher counts against --timeout */
+	struct apus_reader *reader;          /* NULL while a filter or a guess waits for its type */
+	struct apus_raw_reader *placeholder; /* stands in for the reader meanwhile */
+	struct apus_graph_watch *watch;      /* signals writer_fd meanwhile */
+	int writer_fd;
+	int64_t guess_ns; /* monotonic: when a guess or the placeholder is announced */
 	void *sample;
 	struct buffer arena, json; /* of one sample */
 	bool shortens;
 	struct meter meter;
-	uint64_t too_large; /* samples that could not be printed for their size */
+	uint64_t left_out, too_large; /* samples that could not be printed; those for their size */
+	bool is_behind;               /* the last drain() ended before the history was empty */
 	char topic_json[TOPIC_JSON_BYTES];
 	int64_t printed;
 	const struct qos_words *words;
@@ -179,6 +184,7 @@ static void print(struct subscriber *s, const struct apus_sample *sample)
 	int rc = to_json(s, sample);
 
 	if (rc < 0) {
+		s->left_out++;
 		s->too_large += rc == APUS_ELIMIT;
 		complain("sample %" PRId64 " of writer %s is left out: %s", sample->info.seq,
 			 guid_to_text(&sample->info.writer, writer),
@@ -251,6 +257,7 @@ static int drain(struct subscriber *s, int64_t until_ns)
 
 		if (n < 0)
 			return complain_failed("cannot take: %s", apus_last_error(n));
+		s->is_behind = n > 0;
 		if (n == 0)
 			break;
 		(s->values->rate ? measure : print)(s, &sample);
@@ -295,6 +302,14 @@ static bool look_for_other(const struct apus_endpoint_info *e, void *user)
 	return false;
 }
 
+static bool has_left(const struct subscriber *s, const struct apus_guid *writer)
+{
+	struct other_writer first = {.s = s};
+
+	apus_visit_endpoints(s->session.participant, look_for_other, &first);
+	return memcmp(&first.guid, writer, sizeof(*writer)) != 0;
+}
+
 static int open_reader(struct subscriber *s);
 
 static int complain_unfit(const struct subscriber *s)
@@ -302,36 +317,70 @@ static int complain_unfit(const struct subscriber *s)
 	return endpoint_complain_filter(s->values->filter, &s->filter_error);
 }
 
-/* A store announces a writer, and with it the type, only to a durable reader. Returns an exit code. */
-static int open_probe(struct subscriber *s)
+static void on_graph_change(const struct apus_graph_event *event, void *user)
 {
-	struct apus_endpoint_options endpoint = {
-		.topic = s->topic, .type = s->type, .qos = &s->words->qos};
-	int rc;
+	if (event->endpoint && event->endpoint->is_writer)
+		eventfd_write(((struct subscriber *)user)->writer_fd, 1);
+}
 
-	if (s->probe || s->words->qos.durability == APUS_VOLATILE || session_now_ns() < s->guess_ns)
+static int start_waiting(struct subscriber *s)
+{
+	s->guess_ns = session_deadline(GUESS_NS);
+	s->writer_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (s->writer_fd >= 0 &&
+	    apus_graph_watch_create(s->session.participant, on_graph_change, s, &s->watch) == 0)
 		return EXIT_DONE;
-	rc = apus_reader_create(s->session.participant, &endpoint, &s->probe);
+	return complain_failed("cannot watch the domain: no memory or no descriptor is left");
+}
+
+static void stop_waiting(struct subscriber *s)
+{
+	if (!s->watch)
+		return;
+	apus_raw_reader_destroy(s->placeholder);
+	apus_graph_watch_destroy(s->watch);
+	close(s->writer_fd);
+	s->placeholder = NULL;
+	s->watch = NULL;
+}
+
+static void ignore_sample(void *user, const struct apus_raw_sample *sample)
+{
+	(void)user;
+	(void)sample;
+}
+
+/* Stores and Discovery Servers announce a topic's writers only to its readers. */
+static int open_placeholder(struct subscriber *s)
+{
+	const struct apus_endpoint_options endpoint = {s->topic, apus_type_opaque(true),
+						       APUS_TYPE_NAME_UNKNOWN, &s->words->qos};
+	int rc = apus_raw_reader_create(s->session.participant, &endpoint,
+					&(struct apus_raw_handler){.on_sample = ignore_sample},
+					&s->placeholder);
+
 	return rc == 0 ? EXIT_DONE : endpoint_complain_create("reader", rc);
 }
 
-/* A guess that turns out wrong is not the user's mistake, so the library's warning is left out. */
-static void log_without_guess(void *user, enum apus_log_level level, const char *message)
+/* The publishers of the shapes demo write without waiting for readers, so a volatile reader of their
+ * topics is announced ahead of them. Any other topic most likely has another type. */
+static bool expects_shapes(const struct subscriber *s)
 {
-	(void)user;
-	if (!strstr(message, "\" has the type ShapeType and does not match the endpoints"))
-		fprintf(stderr, "apus: %s: %s\n", level == APUS_LOG_ERROR ? "error" : "warning",
-			message);
+	return (strcmp(s->topic, "Square") == 0 || strcmp(s->topic, "Circle") == 0 ||
+		strcmp(s->topic, "Triangle") == 0) &&
+	       s->words->qos.durability == APUS_VOLATILE && !s->filter_error.reason[0];
 }
 
-/* The guess is right, or there is nobody to tell. Returns an exit code. */
+/* A writer has confirmed the guess, or there is no writer. Returns an exit code. */
 static int keep_guess(struct subscriber *s, bool confirmed)
 {
 	if (s->reader)
 		return EXIT_DONE;
-	if (s->filter_error.reason[0])
-		return confirmed ? complain_unfit(s) : open_probe(s);
-	return confirmed || session_now_ns() >= s->guess_ns ? open_reader(s) : EXIT_DONE;
+	if (confirmed)
+		return s->filter_error.reason[0] ? complain_unfit(s) : open_reader(s);
+	if (s->placeholder || session_now_ns() < s->guess_ns)
+		return EXIT_DONE;
+	return expects_shapes(s) ? open_reader(s) : open_placeholder(s);
 }
 
 /* The first writer of the topic decides: where it writes another type, the reader is made anew with that.
@@ -342,16 +391,22 @@ static int follow_writer(struct subscriber *s)
 	const struct apus_type *type;
 	int rc;
 
+	if (s->watch)
+		eventfd_read(s->writer_fd, &(eventfd_t){0});
 	apus_visit_endpoints(s->session.participant, look_for_other, &other);
 	if (!other.found)
 		return keep_guess(s, other.any);
 	type = apus_type_builtin(other.type_name);
 	rc = type ? 0 : apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
 	if (rc != 0) {
-		s->given_up = true;
 		complain(
 			"cannot get type %s from the writer of topic %s (%s); pass its definition with --idl FILE",
 			other.type_name, s->topic, apus_strerror(rc));
+		if (has_left(s, &other.guid))
+			return EXIT_DONE; /* the next writer may stay longer */
+		s->given_up = true;
+		if (s->placeholder && !s->filter_error.reason[0])
+			return open_reader(s);
 		return s->reader ? EXIT_DONE : EXIT_USAGE;
 	}
 	free(s->sample);
@@ -360,12 +415,18 @@ static int follow_writer(struct subscriber *s)
 		return complain_failed("no memory");
 	if (s->reader)
 		apus_reader_destroy(s->reader);
-	if (s->probe)
-		apus_reader_destroy(s->probe);
-	s->reader = s->probe = NULL;
+	s->reader = NULL;
 	s->type = type;
 	/* XCDR1 is what a writer offers by default; what is not final may come as XCDR2 only. Both are read. */
 	return open_reader(s);
+}
+
+/* When follow_writer() is due, unless writer_fd calls for it earlier. */
+static int64_t next_look(const struct subscriber *s)
+{
+	if (!is_guess(s) || s->placeholder)
+		return APUS_INFINITE_NS;
+	return s->reader ? session_deadline(WATCH_NS) : s->guess_ns;
 }
 
 /* Prints samples until there are enough, the time is over or a signal comes. */
@@ -378,18 +439,12 @@ static int receive(struct subscriber *s)
 	s->meter.begun_ns = session_now_ns();
 	do {
 		int64_t wake = wake_time(s, deadline);
-		bool was_guess = is_guess(s);
-		int64_t until = was_guess ? session_deadline(s->reader ? WATCH_NS : LOOK_NS) : wake;
-		enum session_event event =
-			session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : -1,
-				     until < wake ? until : wake);
+		int64_t until = next_look(s);
 
+		session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : s->writer_fd,
+			     until < wake ? until : wake);
 		rc = drain(s, wake);
-		if (was_guess && !is_guess(s)) {
-			apus_log_flush();
-			apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING);
-		}
-		if (rc == EXIT_DONE && event == SESSION_TIME_OVER && is_guess(s) &&
+		if (rc == EXIT_DONE && is_guess(s) && !s->session.stopped &&
 		    session_now_ns() < deadline)
 			rc = follow_writer(s);
 	} while (rc == EXIT_DONE && !enough(s) && !s->session.stopped &&
@@ -399,33 +454,52 @@ static int receive(struct subscriber *s)
 	return rc;
 }
 
-static void add_dropped(const struct apus_stat *stat, void *sum)
+/* Discards the samples that arrived before the end and still wait, and returns their number. */
+static uint64_t count_unprinted(struct subscriber *s)
 {
-	if (strcmp(stat->name, "reader.too_large") == 0 ||
-	    strcmp(stat->name, "reader.refused.instances") == 0)
-		*(uint64_t *)sum += stat->value;
+	const int64_t end_ns = session_now_ns();
+	struct apus_sample sample;
+	bool is_older = s->is_behind && !enough(s);
+	uint64_t count = 0;
+
+	while (is_older && apus_take(s->reader, &sample, 1, NULL) == 1) {
+		is_older = sample.info.reception_time_ns <= end_ns;
+		count += is_older && sample.info.valid_data;
+		apus_return(s->reader, &sample, 1);
+	}
+	return count;
 }
 
-/* Whoever asks for reliability must not take an incomplete stream for a whole one. */
-static int check_dropped(const struct subscriber *s)
+/* Reports all that was not printed. It is a failure if a limit cut into a reliable stream. */
+static int report_losses(struct subscriber *s)
 {
-	uint64_t dropped = s->too_large;
+	const struct reader_losses losses =
+		losses_of_reader(s->reader, s->words->qos.reliability == APUS_RELIABLE);
+	const uint64_t refused = s->too_large + losses.too_large + losses.no_instance;
+	const uint64_t unprinted = count_unprinted(s);
 
-	if (!s->reader || s->words->qos.reliability != APUS_RELIABLE)
-		return EXIT_DONE;
-	apus_visit_reader_stats(s->reader, add_dropped, &dropped);
 	apus_log_flush();
-	if (dropped > 0)
-		return complain_failed(
-			"%" PRIu64
-			" samples of a reliable stream were refused for their size or for the number of instances; raise max_sample_bytes or max_instances with --qos",
-			dropped);
-	if (lost_total(s) > 0)
-		complain(
-			"%" PRIu64
-			" samples were lost: a writer replaced or gave them up before they arrived",
-			lost_total(s));
-	return EXIT_DONE;
+	if (unprinted > 0)
+		complain("%" PRIu64 " samples had arrived and were not printed before the end; "
+			 "read the output faster, or run longer",
+			 unprinted);
+	if (s->left_out > 0)
+		complain("%" PRIu64 " samples were left out; check that the writers have the "
+			 "type %s, or pass theirs with --idl FILE",
+			 s->left_out, s->type->name);
+	losses_report(&losses);
+	if (!losses.is_reliable || refused == 0)
+		return EXIT_DONE;
+	return complain_failed("%" PRIu64 " samples of a reliable stream were refused for their "
+			       "size or for the number of instances; raise max_sample_bytes or "
+			       "max_instances with --qos",
+			       refused);
+}
+
+static void print_stat(const struct apus_stat *stat, void *user)
+{
+	(void)user;
+	fprintf(stderr, "%s %" PRIu64 "\n", stat->name, stat->value);
 }
 
 static int subscribe(struct subscriber *s)
@@ -437,7 +511,7 @@ static int subscribe(struct subscriber *s)
 	if (rc != EXIT_DONE)
 		return rc;
 	if (s->filter_error.reason[0] && !s->reader) {
-		explain_unmatched(s->session.participant, s->topic, NULL, s->probe, true);
+		explain_unmatched(s->session.participant, s->topic, NULL, NULL, true);
 		complain("no writer has told the type, so it is taken to be %s", s->type->name);
 		return complain_unfit(s);
 	}
@@ -449,14 +523,10 @@ static int subscribe(struct subscriber *s)
 		explain_unmatched(s->session.participant,
 				  s->reader ? apus_reader_topic(s->reader) : s->topic, NULL,
 				  s->reader, is_short);
-	rc = check_dropped(s);
+	if (s->values->stats && s->reader)
+		apus_visit_reader_stats(s->reader, print_stat, NULL);
+	rc = s->reader ? report_losses(s) : EXIT_DONE;
 	return rc == EXIT_DONE && is_short ? EXIT_TIMED_OUT : rc;
-}
-
-static void print_stat(const struct apus_stat *stat, void *user)
-{
-	(void)user;
-	fprintf(stderr, "%s %" PRIu64 "\n", stat->name, stat->value);
 }
 
 /* ---- setting up --------------------------------------------------------------------------------- */
@@ -478,6 +548,7 @@ static int open_reader(struct subscriber *s)
 			 ? apus_ros_subscription_create(s->session.node, &endpoint, &s->reader)
 			 : apus_reader_create(s->session.participant, &endpoint, &s->reader);
 
+	stop_waiting(s);
 	if (rc == 0)
 		return EXIT_DONE;
 	if (rc == APUS_EFILTER)
@@ -494,21 +565,15 @@ static int open_and_subscribe(struct subscriber *s)
 
 	if (rc != EXIT_DONE)
 		return rc;
-	if (is_guess(s)) {
-		s->guess_ns = session_deadline(GUESS_NS);
-		apus_set_log_handler(log_without_guess, NULL, APUS_LOG_WARNING);
-	}
 	if (s->filter_error.reason[0])
 		note("the filter does not fit %s (%s); a writer of %s is to tell its type",
 		     s->type->name, s->filter_error.reason, s->topic);
-	else if (!is_guess(s))
-		rc = open_reader(s);
+	rc = is_guess(s) ? start_waiting(s) : open_reader(s);
 	if (rc == EXIT_DONE) {
 		session_report(&s->session, &s->values->session);
 		rc = subscribe(s);
-		if (s->values->stats && s->reader)
-			apus_visit_reader_stats(s->reader, print_stat, NULL);
 	}
+	stop_waiting(s);
 	return rc;
 }
 
@@ -633,11 +698,12 @@ const struct command cmd_sub = {
 	"nanoseconds since 1970, state one of alive, disposed, no_writers. Without --count and\n"
 	"--timeout it runs until SIGINT or SIGTERM.\n\n"
 	"Without --type and --idl the type is ShapeType, until a writer of the topic says otherwise:\n"
-	"then it is that writer's, asked of it. The reader is announced once a writer is known, or after a\n"
-	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
+	"then it is that writer's, asked of it. The reader is created once a writer is known; on Square,\n"
+	"Circle and Triangle after a second at the latest, unless it is durable or its filter does not\n"
+	"fit ShapeType.\n\n" ENDPOINT_QOS_HELP
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
 	"it is being matched, or faster than it takes. reliability=reliable misses nothing, and the exit\n"
-	"code is 3 if a limit refused samples.\n",
+	"code is 3 if a limit refused samples. The last lines on stderr count what was lost.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -4,6 +4,7 @@
 
 #include <apus/log.h>
 #include <apus/observe.h>
+#include <apus/raw.h>
 #include <apus/status.h>
 
 #include <stdio.h>
@@ -50,7 +51,8 @@ static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 			snprintf(s->own_type, sizeof(s->own_type), "%s", e->type_name);
 			s->is_durable = e->qos->durability != APUS_VOLATILE;
 		}
-		s->rival_count += strcmp(e->type_name, s->own_type) != 0;
+		s->rival_count += strcmp(e->type_name, s->own_type) != 0 &&
+				  strcmp(e->type_name, APUS_TYPE_NAME_UNKNOWN) != 0;
 	}
 	if (e->local || e->is_writer == s->is_writer)
 		return true;

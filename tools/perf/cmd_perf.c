@@ -6,6 +6,7 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
+#include "tools/common/losses.h"
 #include "tools/common/terminal.h"
 #include "tools/perf/perf.h"
 #include "tools/record/words.h"
@@ -127,6 +128,7 @@ static int create_endpoint(struct perf *p, const struct role *role, bool is_writ
 		rc = endpoint_check_topic(topic);
 	if (rc != EXIT_DONE)
 		return rc;
+	p->is_reliable = qos.reliability == APUS_RELIABLE;
 	if (!is_writer) {
 		o.filter_expression = p->values.filter;
 		o.filter_parameters = p->values.parameters.items;
@@ -172,6 +174,18 @@ static int make_sample(struct perf *p)
 	return EXIT_DONE;
 }
 
+/* A ping has checked its own answers, and a pong serves one ping after the other. */
+static int report_losses(struct perf *p, int rc)
+{
+	struct reader_losses losses;
+
+	if (!p->reader)
+		return losses_check_writer(p->writer) != EXIT_DONE ? EXIT_FAILED : rc;
+	losses = losses_of_reader(p->reader, p->is_reliable);
+	losses_report(&losses);
+	return rc;
+}
+
 static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 {
 	int rc = session_open(&p->session, &p->values.session, "apus perf");
@@ -186,6 +200,8 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 		session_report(&p->session, &p->values.session);
 		rc = role->run(p);
 		perf_report(p, hgrm);
+		fflush(stdout);
+		rc = report_losses(p, rc);
 	}
 	session_close(&p->session);
 	return rc;

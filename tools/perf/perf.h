@@ -40,6 +40,7 @@ struct perf {
 	struct session session;
 	struct apus_writer *writer;
 	struct apus_reader *reader;
+	bool is_reliable;
 	struct perf_sample sample;
 	int64_t next_look_ns, next_progress_ns;
 	int64_t alone_until_ns; /**< pong, sub: the end of --timeout; 0 while a writer is matched */

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "tools/apus/unmatched.h"
+#include "tools/common/losses.h"
 #include "tools/common/terminal.h"
 
 #define TAKE_MAX 64
@@ -140,6 +141,20 @@ static int64_t end_of_run(const struct perf *p, bool sends)
 	return sends && p->values.count == 0 ? session_deadline(10 * NS_PER_SEC) : INT64_MAX;
 }
 
+/* A signal is a normal end of a measurement, and leaves the readers a moment to acknowledge. */
+static int await_acknowledgements(struct perf *p)
+{
+	int64_t end_ns = session_deadline(p->values.timeout_ns);
+	int rc;
+
+	do {
+		rc = apus_writer_wait_acked(p->writer, LOOK_NS);
+		if (session_stopped(&p->session))
+			end_ns = earlier(end_ns, session_deadline(ANSWER_NS));
+	} while (rc == APUS_ETIMEDOUT && session_now_ns() < end_ns);
+	return rc == 0 ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
+}
+
 int perf_pub(struct perf *p)
 {
 	int rc = await_peer(p, "sub");
@@ -157,12 +172,8 @@ int perf_pub(struct perf *p)
 		idle(p, now_ns, earlier(due_ns, end_ns));
 		now_ns = session_now_ns();
 	}
-	if (rc == EXIT_DONE && !p->session.stopped) {
-		int acked = apus_writer_wait_acked(p->writer, p->values.timeout_ns);
-
-		if (acked != 0)
-			rc = complain_failed("%s", apus_last_error(acked));
-	}
+	if (rc == EXIT_DONE)
+		rc = await_acknowledgements(p);
 	p->last_ns = session_now_ns();
 	p->bytes = p->sent * (PERF_HEADER_BYTES + p->sample.data.length);
 	return rc;
@@ -209,14 +220,6 @@ static int receive(struct perf *p, int64_t since_wall_ns)
 	return valid;
 }
 
-static uint64_t lost_by(struct perf *p)
-{
-	struct apus_lost_status status = {0};
-
-	apus_reader_lost_status(p->reader, NULL, &status);
-	return status.total;
-}
-
 int perf_sub(struct perf *p)
 {
 	int64_t now_ns = session_now_ns(), end_ns = end_of_run(p, false);
@@ -237,7 +240,7 @@ int perf_sub(struct perf *p)
 			p->last_ns = now_ns;
 		}
 	}
-	p->lost = lost_by(p);
+	p->lost = losses_of_reader(p->reader, p->is_reliable).total;
 	return p->received == 0 || (p->values.count && wants_more(p, p->received)) ? EXIT_TIMED_OUT
 										   : EXIT_DONE;
 }
@@ -287,7 +290,7 @@ int perf_pong(struct perf *p)
 			p->last_ns = now_ns;
 		}
 	}
-	p->lost = lost_by(p);
+	p->lost = losses_of_reader(p->reader, p->is_reliable).total;
 	return rc;
 }
 

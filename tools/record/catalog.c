@@ -68,21 +68,21 @@ void catalog_fini(struct catalog *c)
 	}
 }
 
-const struct apus_type *catalog_from_writer(struct catalog *c, struct apus_participant *participant,
-					    const struct apus_guid *writer,
-					    const uint8_t hash[APUS_TYPE_HASH_BYTES],
-					    int64_t timeout_ns)
+bool catalog_from_writer(struct catalog *c, struct apus_participant *participant,
+			 const struct apus_guid *writer, const uint8_t hash[APUS_TYPE_HASH_BYTES],
+			 int64_t timeout_ns, const struct apus_type **type_out)
 {
 	struct catalog_entry *known = find(c, FROM_WRITER, hash, APUS_TYPE_HASH_BYTES);
-	const struct apus_type *type = NULL;
 	int rc;
 
+	*type_out = known ? known->type : NULL;
 	if (known)
-		return known->type;
-	rc = apus_type_fetch(participant, writer, timeout_ns, &type);
-	if (rc == APUS_ENOENT || rc == APUS_ETIMEDOUT)
-		return NULL; /* another writer of the type may answer */
-	return add(c, FROM_WRITER, hash, APUS_TYPE_HASH_BYTES, type);
+		return true;
+	rc = apus_type_fetch(participant, writer, timeout_ns, type_out);
+	/* After these two errors, another writer of the type may answer. */
+	if (rc != APUS_ENOENT && rc != APUS_ETIMEDOUT)
+		*type_out = add(c, FROM_WRITER, hash, APUS_TYPE_HASH_BYTES, *type_out);
+	return rc != APUS_ETIMEDOUT;
 }
 
 const struct apus_type *catalog_from_objects(struct catalog *c, const void *information,

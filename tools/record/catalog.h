@@ -29,14 +29,16 @@ struct catalog {
 int catalog_check(const struct catalog *catalog);
 void catalog_fini(struct catalog *catalog);
 
+/**
+ * Asks a writer for its type, whose complete hash is given. `*type_out` is NULL if there is none.
+ * Blocks for up to timeout_ns, and returns false if the answer is still to come.
+ */
+bool catalog_from_writer(struct catalog *catalog, struct apus_participant *participant,
+			 const struct apus_guid *writer, const uint8_t hash[APUS_TYPE_HASH_BYTES],
+			 int64_t timeout_ns, const struct apus_type **type_out);
+
 /* Each of these returns NULL if it cannot find the type. */
 
-/** Asks a writer for its type, whose complete hash is given. Blocks for up to timeout_ns. */
-const struct apus_type *catalog_from_writer(struct catalog *catalog,
-					    struct apus_participant *participant,
-					    const struct apus_guid *writer,
-					    const uint8_t hash[APUS_TYPE_HASH_BYTES],
-					    int64_t timeout_ns);
 /** Builds a type from its TypeInformation and TypeMapping. */
 const struct apus_type *catalog_from_objects(struct catalog *catalog, const void *information,
 					     size_t information_bytes, const void *mapping,

@@ -26,6 +26,8 @@
 /* A sample reaches the kernel within the sum of these two, well inside the promised second. */
 #define IDLE_NS  (NS_PER_SEC / 20)
 #define FLUSH_NS (NS_PER_SEC / 4)
+/* A type takes a round trip for each level of nesting, and a lost request is repeated after 0.2 s. */
+#define TYPE_WAIT_NS (3 * NS_PER_SEC)
 /* The disk thread reads the clock after this many entries. */
 #define BATCH 256
 
@@ -291,9 +293,9 @@ static void print_topic(const struct recorder *r, const char *topic, const struc
 /* Returns an exit code: a limit of the recorder's own that cost samples is a failure. */
 static int print_summary(struct recorder *r)
 {
-	struct tap_losses all = tap_losses(r->tap, NULL);
 	const char *first = next_topic(r, "");
 	uint32_t files = archive_file_count(r->archive);
+	int rc;
 
 	clear_progress();
 	if (r->values.json)
@@ -310,14 +312,13 @@ static int print_summary(struct recorder *r)
 		printf("%s%s in %u file%s\n",
 		       first ? "" : "no writer of a selected topic was found; ",
 		       shown_bytes(archive_file_bytes(r->archive)), files, files == 1 ? "" : "s");
-	if (all.reader.too_large)
-		return complain_failed("%" PRIu64 " samples were too large; raise --max-sample",
-				       all.reader.too_large);
+	fflush(stdout);
+	rc = tap_report_losses(r->tap);
 	if (r->no_memory)
 		return complain_failed("%" PRIu64
 				       " samples were dropped for lack of memory; lower --buffer",
 				       r->no_memory);
-	return all.unsubscribed ? EXIT_FAILED : EXIT_DONE;
+	return rc;
 }
 
 /* ---- the main thread ---- */
@@ -378,7 +379,8 @@ static int read_words(struct recorder *r, uint64_t *buffer_bytes_out)
 
 	v->archive.compression = mcap_compression_named(name, strlen(name));
 	r->tap_options = (struct tap_options){&v->catalog, v->filter, &v->parameters,
-					      .max_durability = APUS_TRANSIENT_LOCAL};
+					      .max_durability = APUS_TRANSIENT_LOCAL,
+					      .type_wait_ns = TYPE_WAIT_NS};
 	if (!v->archive.path)
 		return complain("an output file is wanted: apus record -o FILE [PATTERN...]");
 	if (v->archive.compression == MCAP_COMPRESSIONS || !*v->compression)

@@ -8,6 +8,7 @@
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
 #include "tools/common/display.h"
+#include "tools/common/losses.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
@@ -335,6 +336,15 @@ static int play_once(struct replay *r)
 	return rc;
 }
 
+/* Also finds a loss that an earlier wait has consumed, or that a loop never waited for. */
+static int check_losses(const struct replay *r, int rc)
+{
+	for (const struct track *t = r->recording.tracks; t; t = t->next)
+		if (t->user && losses_check_writer(writer_of(t)) != EXIT_DONE && rc == EXIT_DONE)
+			rc = EXIT_FAILED;
+	return rc;
+}
+
 static int play(struct replay *r)
 {
 	int rc = create_writers(r);
@@ -356,6 +366,7 @@ static int play(struct replay *r)
 		rc = await_acknowledgements(r);
 	fprintf(stderr, "published %" PRIu64 " sample%s\n", r->published,
 		r->published == 1 ? "" : "s");
+	rc = check_losses(r, rc);
 	if (rc == EXIT_DONE && !r->session.stopped)
 		session_wait(&r->session, -1, session_deadline(r->values.linger_ns));
 	return r->refused ? complain_failed("%" PRIu64 " samples were not published", r->refused)

@@ -2,6 +2,7 @@
 /* Follows the writers of a domain; see tap.h. */
 #include "tools/record/tap.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <search.h>
 #include <stdlib.h>
@@ -17,10 +18,8 @@
 #include "tools/common/terminal.h"
 
 #define NAME_BYTES 256
-/* The longest wait for a writer's type. */
-#define FETCH_NS INT64_C(500000000)
-/* The longest that a new reader is put off for it. */
-#define HOLD_NS INT64_C(200000000)
+/* The longest that tap_poll() waits for a type. */
+#define SLICE_NS INT64_C(5000000)
 
 /* One raw reader. It stays after its writers have left, so that their successors match at once. */
 struct subscription {
@@ -41,8 +40,8 @@ struct tap {
 	const struct tap_handler *handler;
 	struct apus_graph_watch *watch;
 	int event_fd;
-	/* Sources that have a reader and wait for their type; the polling thread's. */
-	struct source *untyped, **untyped_end;
+	/* Sources that wait for their type, the oldest first; the polling thread's. */
+	struct source *untyped;
 
 	pthread_mutex_t lock; /* guards the rest; the lists grow only at their heads */
 	pthread_cond_t resolved;
@@ -343,33 +342,28 @@ static void subscribe(struct tap *t, const struct source *s)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
 }
 
-static const struct apus_type *fetch(struct tap *t, const struct source *s, int64_t timeout_ns)
+/* Asks the writer for its type, and waits up to `timeout_ns` of the time that the source has left.
+ * Returns NULL if there is no type; `is_fetching` then says whether it may still come. */
+static const struct apus_type *fetch(struct tap *t, struct source *s, int64_t timeout_ns)
 {
-	return s->has_hash ? catalog_from_writer(t->options->catalog, t->participant, &s->guid,
-						 s->hash, timeout_ns > 0 ? timeout_ns : 0)
-			   : NULL;
+	const struct apus_type *type = NULL;
+	int64_t left_ns;
+
+	if (s->fetch_end_ns == 0)
+		s->fetch_end_ns = session_deadline(t->options->type_wait_ns);
+	left_ns = s->fetch_end_ns - session_now_ns();
+	if (timeout_ns > left_ns)
+		timeout_ns = left_ns > 0 ? left_ns : 0;
+	s->is_fetching = s->has_hash &&
+			 !catalog_from_writer(t->options->catalog, t->participant, &s->guid,
+					      s->hash, timeout_ns, &type) &&
+			 left_ns > 0;
+	return type;
 }
 
-/*
- * A writer may leave as soon as a reader has acknowledged its samples, and then nobody can tell its
- * type. So the types are fetched before the readers exist, all at the same time.
- */
-static void fetch_and_subscribe(struct tap *t, const struct source *first)
+/* Settles the type of a source. `type` is what its writer has provided, or NULL. */
+static void resolve(struct tap *t, struct source *s, const struct apus_type *type)
 {
-	const int64_t end_ns = session_deadline(HOLD_NS);
-
-	for (const struct source *s = first; s; s = s->next_pending)
-		if (!s->has_hash || fetch(t, s, 0))
-			subscribe(t, s);
-	for (const struct source *s = first; s; s = s->next_pending) {
-		fetch(t, s, end_ns - session_now_ns());
-		subscribe(t, s);
-	}
-}
-
-static void resolve(struct tap *t, struct source *s)
-{
-	const struct apus_type *type = fetch(t, s, FETCH_NS);
 	bool guessed;
 
 	if (!type)
@@ -385,17 +379,44 @@ static void resolve(struct tap *t, struct source *s)
 	tap_unlock(t);
 }
 
+/*
+ * A writer may leave as soon as a reader has acknowledged its samples, and then its type cannot be
+ * fetched any more. So each source gets its reader after the fetch. All fetches run at the same
+ * time, and a slow one delays no other source.
+ */
+static void advance_fetches(struct tap *t)
+{
+	const bool types_first = t->options->types_first || t->options->filter;
+	int64_t wait_ns = SLICE_NS;
+
+	for (struct source **link = &t->untyped, *s; (s = *link);) {
+		const struct apus_type *type = fetch(t, s, wait_ns);
+
+		wait_ns = 0;
+		if (s->is_fetching) {
+			link = &s->next_pending;
+			continue;
+		}
+		*link = s->next_pending;
+		if (!types_first)
+			subscribe(t, s); /* before the slow search in IDL files */
+		resolve(t, s, type);
+		subscribe(t, s);
+		t->handler->on_source(t->handler->user, s);
+	}
+}
+
 void tap_poll(struct tap *t)
 {
-	bool types_first = t->options->types_first || t->options->filter, short_of_memory;
-	struct source *s;
+	struct source **end = &t->untyped;
+	bool short_of_memory;
 	eventfd_t count;
 
 	eventfd_read(t->event_fd, &count);
+	while (*end)
+		end = &(*end)->next_pending;
 	tap_lock(t);
-	s = *t->untyped_end = t->fresh;
-	if (s)
-		t->untyped_end = t->fresh_end;
+	*end = t->fresh;
 	t->fresh = NULL;
 	t->fresh_end = &t->fresh;
 	short_of_memory = t->short_of_memory;
@@ -403,19 +424,9 @@ void tap_poll(struct tap *t)
 	tap_unlock(t);
 	if (short_of_memory)
 		complain("a writer is not followed: no memory");
-	if (!types_first)
-		fetch_and_subscribe(t, s);
-	s = t->untyped;
-	if (!s)
-		return;
-	t->untyped = s->next_pending;
+	advance_fetches(t);
 	if (t->untyped)
 		tap_wake(t);
-	else
-		t->untyped_end = &t->untyped;
-	resolve(t, s);
-	subscribe(t, s);
-	t->handler->on_source(t->handler->user, s);
 }
 
 void tap_await_type(struct tap *t, const struct source *s)
@@ -459,6 +470,21 @@ struct tap_losses tap_losses(struct tap *t, const char *topic)
 	return sum;
 }
 
+int tap_report_losses(struct tap *t)
+{
+	const struct tap_losses all = tap_losses(t, NULL);
+
+	apus_log_flush();
+	if (all.reader.lost > all.reader.too_large)
+		complain("%" PRIu64 " samples were lost before they were received; make their "
+			 "writers reliable and KEEP_ALL, and let them wait for acknowledgements",
+			 all.reader.lost - all.reader.too_large);
+	if (all.reader.too_large)
+		return complain_failed("%" PRIu64 " samples were too large; raise --max-sample",
+				       all.reader.too_large);
+	return all.unsubscribed ? EXIT_FAILED : EXIT_DONE;
+}
+
 /* ---- life ---- */
 
 int tap_create(struct apus_participant *participant, const struct tap_options *options,
@@ -471,7 +497,6 @@ int tap_create(struct apus_participant *participant, const struct tap_options *o
 	t->participant = participant;
 	t->options = options;
 	t->handler = handler;
-	t->untyped_end = &t->untyped;
 	t->fresh_end = &t->fresh;
 	pthread_mutex_init(&t->lock, NULL);
 	pthread_cond_init(&t->resolved, NULL);
@@ -497,7 +522,7 @@ void tap_stop(struct tap *t)
 	/* Samples that are still to be written need their types. */
 	for (struct source *s = t->sources; s; s = s->next)
 		if (!s->resolved && s->first_seq)
-			resolve(t, s);
+			resolve(t, s, fetch(t, s, APUS_INFINITE_NS));
 	tap_lock(t);
 	t->stopped = true;
 	pthread_cond_broadcast(&t->resolved);

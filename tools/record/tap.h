@@ -36,7 +36,8 @@ struct source {
 	/* Private. */
 	struct source *next_pending;
 	struct subscription *home, *former_home;
-	bool has_hash;
+	int64_t fetch_end_ns; /* monotonic; 0 before the first fetch */
+	bool is_fetching, has_hash;
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 };
 
@@ -59,7 +60,8 @@ struct tap_options {
 	const struct option_list *parameters;
 	uint32_t max_sample_bytes; /**< 0: as the settings say */
 	uint8_t max_durability;    /**< the most that a reader requests */
-	bool types_first;          /**< settle a source's type before subscribing, however slow */
+	int64_t type_wait_ns;      /**< how long a writer may take to provide its type */
+	bool types_first;          /**< search the IDL files, too, before subscribing */
 };
 
 /** What was missed on one topic. */
@@ -79,7 +81,7 @@ void tap_destroy(struct tap *tap);
 int tap_fd(const struct tap *tap);
 /** Makes tap_fd() readable. Any thread, with or without the lock. */
 void tap_wake(struct tap *tap);
-/** Subscribes to new sources and finds the type of one of them. */
+/** Finds the types of new sources, and subscribes to them. Waits a few milliseconds at most. */
 void tap_poll(struct tap *tap);
 /** Asks all writers for what has_room refused. The thread of tap_poll() only. */
 void tap_resume(struct tap *tap);
@@ -97,5 +99,10 @@ void tap_forget(struct tap *tap, bool (*is_done)(void *user, struct source *sour
 
 /** The losses of a topic, or of all topics if it is NULL. The thread of tap_poll() only. */
 struct tap_losses tap_losses(struct tap *tap, const char *topic);
+/**
+ * Prints the total of the losses and their remedy on stderr, after tap_stop(). Returns an exit code:
+ * a limit of the command's own that cost samples is a failure.
+ */
+int tap_report_losses(struct tap *tap);
 
 #endif

@@ -2,5 +2,5 @@
 # The program the OMG's interoperability test drives.
 shape_main = executable('shape_main',
   'events.c', 'main.c', 'options.c', 'publisher.c', 'subscriber.c', '../common/session.c', '../common/terminal.c',
-  '../common/text.c', include_directories: root, dependencies: [apus_dep, threads], install: true,
+  '../common/losses.c', '../common/text.c', include_directories: root, dependencies: [apus_dep, threads], install: true,
   install_rpath: command_rpath)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/common/losses.h"
 #include "tools/shape_main/shape.h"
 
 #define WIDTH      240
@@ -176,15 +177,23 @@ static void end_instances(struct publisher *p)
 		}
 }
 
-static void wait_acked(struct publisher *p)
+/* Returns an exit code. A test driver ends its programs with signals, in any order, so only a run that
+ * has completed its iterations can fail. */
+static int wait_acked(struct publisher *p)
 {
-	int64_t until_ns = session_now_ns() + ACK_WAIT;
+	int64_t until_ns = session_deadline(p->run->session.stopped ? ACK_WAIT : 5 * ACK_WAIT);
+	int rc = EXIT_SUCCESS;
 
 	for (uint32_t i = 0; i < p->options->topics; i++) {
 		int64_t left_ns = until_ns - session_now_ns();
+		int acked = apus_writer_wait_acked(p->writers[i], left_ns > 0 ? left_ns : 0);
 
-		apus_writer_wait_acked(p->writers[i], left_ns > 0 ? left_ns : 0);
+		if (losses_check_writer(p->writers[i]) != 0)
+			rc = EXIT_FAILURE;
+		else if (acked != 0)
+			rc = shape_complain("writer", acked);
 	}
+	return p->run->session.stopped ? EXIT_SUCCESS : rc;
 }
 
 static void destroy(struct publisher *p)
@@ -197,9 +206,10 @@ static void destroy(struct publisher *p)
 	free(p->shape.additional_payload_size.data);
 }
 
-static void write_rounds(struct publisher *p)
+static int write_rounds(struct publisher *p)
 {
 	uint32_t round = 0;
+	int rc;
 
 	do {
 		shape_print_events(p->run);
@@ -208,8 +218,9 @@ static void write_rounds(struct publisher *p)
 		 (p->options->iterations == 0 || round < p->options->iterations));
 	set_end(p);
 	end_instances(p);
-	wait_acked(p);
+	rc = wait_acked(p);
 	shape_print_events(p->run);
+	return rc;
 }
 
 int shape_publish(struct shape_run *run)
@@ -227,7 +238,7 @@ int shape_publish(struct shape_run *run)
 		rc = create(p);
 	session_report(&run->session, &(struct session_options){.verbose = run->options->verbose});
 	if (rc == 0)
-		write_rounds(p);
+		rc = write_rounds(p);
 	destroy(p);
 	free(p);
 	return rc;

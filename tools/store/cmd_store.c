@@ -17,6 +17,8 @@
 #define DISCOVERY_NS (1000 * NS_PER_MS)
 #define BUSY_NS      (10 * NS_PER_MS)
 #define MAINTAIN_NS  (500 * NS_PER_MS)
+/* Less than the 2 s for which a new writer waits for the store to match it. */
+#define TYPE_WAIT_NS (1500 * NS_PER_MS)
 
 struct values {
 	struct session_options session;
@@ -92,6 +94,7 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 	const struct tap_options tap_options = {.catalog = &s->values.catalog,
 						.max_sample_bytes = max_sample_bytes,
 						.max_durability = APUS_PERSISTENT,
+						.type_wait_ns = TYPE_WAIT_NS,
 						.types_first = true};
 	const struct tap_handler handler = {on_event,        keeper_on_end, keeper_on_sample,
 					    keeper_has_room, on_source,     s};
@@ -114,6 +117,8 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 	tap_stop(store->tap);
 	courier_fini(store);
 	if (!database_commit(&store->database))
+		rc = EXIT_FAILED;
+	if (tap_report_losses(store->tap) != EXIT_DONE)
 		rc = EXIT_FAILED;
 	for (struct source *source = tap_sources(store->tap); source; source = source->next)
 		free(source->user);

@@ -282,13 +282,15 @@ static void advance(struct late_joiner *r)
 {
 	bool over = session_now_ns() >= r->phase_end_ns;
 	bool reliable = r->requested.reliability == APUS_RELIABLE;
+	int acked = r->phase == SENDING && reliable ? apus_writer_wait_acked(r->writer, 0) : 0;
 
 	if (r->phase == MATCHING && apus_writer_matched(r->writer) > 0)
 		enter(r, SETTLING, SETTLE_NS);
 	else if (r->phase == SETTLING && over)
 		send_batch(r);
-	else if (r->phase == SENDING &&
-		 (reliable ? apus_writer_wait_acked(r->writer, 0) != APUS_ETIMEDOUT : over))
+	else if (acked != 0 && acked != APUS_ETIMEDOUT)
+		give_up(r, apus_last_error(acked));
+	else if (r->phase == SENDING && (reliable ? acked == 0 : over))
 		end_batch(r);
 	else if (over)
 		give_up(r, r->phase == MATCHING ? "it does not match"
