@@ -113,8 +113,7 @@ static uint64_t count_samples(struct apus_shm_ring_reader *own,
 	return count;
 }
 
-uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end, bool reliable,
-				    bool is_filtered, apus_seq last)
+uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end)
 {
 	/* Relaxed, both: totals of a writer that has ended; they publish nothing else. */
 	const uint64_t owed = apus_shm_load(&end->page->owed, relaxed);
@@ -122,14 +121,8 @@ uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end, bool relia
 	struct apus_shm_ring_reader own = end->follows ? end->other : end->ring;
 	uint64_t count;
 
-	if (!reliable) {
-		if (owed <= (uint64_t)last)
-			return 0;
-		return last && !is_filtered ? owed - (uint64_t)last : own.head - own.claimed + 1;
-	}
 	count = end->follows ? count_broadcast(end->ring) : 0;
 	count += count_samples(&own, end->follows ? NULL : &end->other);
-	count += lost > end->lost ? lost - end->lost : 0;
 	if (!own.broken && owed > own.head + lost)
 		count += owed - own.head - lost;
 	return count;

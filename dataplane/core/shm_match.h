@@ -103,10 +103,9 @@ struct apus_dp_shm_page {
 	apus_shm_word filter, filter_from;
 	/* Each take may read the words above, and each write may change those below. */
 	uint8_t apart[64];
-	apus_shm_word lost; /* samples that the writer gave up before they were in the ring */
-	/* So that a reader can count what a killed writer still had for it. Reliable: what the tail of
-	 * the reader's own ring and `lost` will add up to when no sample waits in the history any more.
-	 * Best effort: the sequence number of the latest sample that was dropped without a cell. */
+	apus_shm_word lost; /* samples that the writer has displaced, or given up without a cell */
+	/* So that a reliable reader can count what a killed writer still had for it: what the tail of the
+	 * reader's own ring and `lost` will add up to when no sample waits in the history any more. */
 	apus_shm_word owed;
 	uint8_t pad[64];
 	apus_shm_word returned[]; /* APUS_SHM_RETURN_WORDS(quota) */
@@ -243,6 +242,8 @@ static inline void apus_dp_shm_out_publish(struct apus_dp_shm_out *end)
 	if (apus_shm_ring_publish(&end->ring))
 		apus_dp_shm_out_signal(end);
 }
+/** Counts a sample that the reader will not get, where the reader sees it. */
+void apus_dp_shm_out_lose(struct apus_dp_shm_out *end);
 /** The reader has let go, or is dead: its slots are free. Under the turn of the writer's worker. */
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end);
 /** Frees private memory; after apus_dp_shm_out_drop(). A zeroed one is allowed. */
@@ -264,10 +265,9 @@ void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_
  *  lend_max for samples of this size. Returns NULL if the cell is nonsense or mapping fails. */
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
 				      uint32_t slot, uint32_t payload_bytes);
-/** The match ends, and the reader has admitted what it could, up to number `last`. Returns the
- *  samples that are lost and not counted yet: those in the rings, and those that never got there. */
-uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end, bool reliable,
-				    bool is_filtered, apus_seq last);
+/** A reliable match ends, and the reader has admitted what it could. Returns the samples that are in
+ *  the rings, or that still waited in the writer's history. */
+uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end);
 /** Takes samples out of all rings of a worker, a burst of each. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** The set that kept a match from going on is out of the way: it is looked at again. */

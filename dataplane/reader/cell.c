@@ -53,36 +53,14 @@ bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t a
 
 /* ---- losses --------------------------------------------------------------------------------- */
 
-uint64_t apus_dp_cell_newly_lost(struct apus_dp_shm_in *end)
+void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before)
 {
-	/* Relaxed: ordered by the stamp of the cell behind the hole. */
-	uint64_t total = apus_shm_load(&end->page->lost, relaxed), before = end->lost;
-
-	if (total > before)
-		end->lost = total;
-	return end->lost - before;
-}
-
-void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before,
-			    uint64_t displaced)
-{
-	uint64_t lost;
-
 	if (s->began == 0)
 		s->began = (uint64_t)before < (uint64_t)seq ? before + 1 : seq;
 	if (before <= s->shm_last)
 		return;
 	s->damaged |= s->shm_last != 0;
-	if (s->reliable) {
-		lost = apus_dp_cell_newly_lost(s->shm);
-	} else {
-		/* The hole may contain numbers that the filter rejected, of which the ring knows
-		 * nothing. */
-		lost = s->shm_last ? (uint64_t)(before - s->shm_last) : displaced;
-		if (s->reader->inbox.filter && displaced < lost)
-			lost = displaced ? displaced : 1;
-	}
-	apus_dp_reader_lose(s->reader, lost);
+	apus_dp_cell_count_lost(s);
 }
 
 /* ---- cells that are not the next sample in its cell ---------------------------------------- */

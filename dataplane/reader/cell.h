@@ -46,12 +46,9 @@ bool apus_dp_cell_obey_recall(struct apus_dp_shm_in *end);
 /** A best-effort reader has claimed the cell already. */
 bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t argument,
 		       struct apus_mono now);
-/** Samples that a reliable writer has given up since the reader last asked. */
-uint64_t apus_dp_cell_newly_lost(struct apus_dp_shm_in *end);
 /** The number in front of this sample, `before`, is not the last one received. A match begins behind
- *  numbers that did not concern the reader. displaced: cells that a best-effort ring has lost. */
-void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before,
-			    uint64_t displaced);
+ *  numbers that did not concern the reader. */
+void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before);
 /** Describes a cell that has no inline payload. Returns false if the descriptor is nonsense. */
 bool apus_dp_cell_describe(struct apus_dp_shm_in *end, struct apus_shm_desc d,
 			   struct apus_dp_arrival *a, struct apus_dp_cell_extras *x);
@@ -105,14 +102,25 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_secure(struct apus_dp_reader *r,
 	return true;
 }
 
-static APUS_ALWAYS_INLINE bool apus_dp_cell_claim(struct apus_dp_shm_in *end,
-						  uint64_t *displaced_out)
+/** Counts the samples that the writer has given up since the reader last looked. */
+static inline void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 {
-	uint64_t displaced = 0;
-	bool is_claimed = apus_shm_ring_claim(&end->ring, &displaced) == APUS_SHM_DONE;
+	/* Relaxed: ordered by the stamp of the cell that the writer put after the loss. */
+	const uint64_t total = apus_shm_load(&s->shm->page->lost, relaxed);
 
-	*displaced_out = displaced;
-	return is_claimed;
+	if (APUS_UNLIKELY(total > s->shm->lost)) {
+		apus_dp_reader_lose(s->reader, total - s->shm->lost);
+		s->shm->lost = total;
+	}
+}
+
+/* A hole may show before the writer has counted the displaced cell, so each claim looks at that count. */
+static APUS_ALWAYS_INLINE bool apus_dp_cell_claim(struct apus_dp_reader_state *s)
+{
+	uint64_t cells_displaced;
+
+	apus_dp_cell_count_lost(s);
+	return apus_shm_ring_claim(&s->shm->ring, &cells_displaced) == APUS_SHM_DONE;
 }
 
 /* Takes the cell at the head. A reliable ring keeps the cell until its sample is admitted, so the
@@ -139,7 +147,6 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 	     stays;
 	enum apus_dp_admit_result result;
 	uint32_t ticket = APUS_DP_NONE;
-	uint64_t displaced = 0;
 	struct apus_dp_cell_extras x;
 
 	if (APUS_LIKELY((flags & (APUS_DP_CELL_CONTROL_FLAGS | APUS_DP_SHM_END |
@@ -156,7 +163,7 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 		is_sane = is_sane && apus_dp_cell_describe(end, d, &a, &x);
 		ticket = x.ticket;
 	}
-	if (APUS_UNLIKELY(!s->reliable) && !apus_dp_cell_claim(end, &displaced)) {
+	if (APUS_UNLIKELY(!s->reliable) && !apus_dp_cell_claim(s)) {
 		if (a.slot_ref != APUS_DP_NONE)
 			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
 		return APUS_DP_CELL_CONTESTED;
@@ -176,7 +183,7 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 			      a.payload != apus_dp_slot_room(apus_dp_slot_of(a.slot_ref));
 	}
 	if (!is_expected && ((apus_seq)d.word[1] != s->shm_last || s->shm_last == 0))
-		apus_dp_cell_note_hole(s, a.seq, (apus_seq)d.word[1], displaced);
+		apus_dp_cell_note_hole(s, a.seq, (apus_seq)d.word[1]);
 	apus_counter_add(&r->counters.received, 1);
 	if (APUS_UNLIKELY(!has_slot))
 		result = apus_dp_reader_lack_slot(s, a.seq, s->refused == a.seq);

@@ -107,8 +107,9 @@ static void leave_ring(struct apus_dp_reader_state *s, struct apus_mono now)
 	s->shm->ended = true;
 	for (uint32_t n = 0; taken && n < 2 * s->shm->ring.capacity; n += (uint32_t)taken)
 		taken = apus_dp_shm_drain(s, now);
-	apus_dp_reader_lose(
-		r, apus_dp_shm_in_outstanding(s->shm, s->reliable, r->inbox.filter, s->shm_last));
+	apus_dp_cell_count_lost(s);
+	if (s->reliable)
+		apus_dp_reader_lose(r, apus_dp_shm_in_outstanding(s->shm));
 	apus_dp_slots_copy_orphans(r);
 	while (*link != s)
 		link = &(*link)->shm_next;

@@ -152,8 +152,7 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		s->indexed ? w->filtering.index->filters[s->filter_id] : NULL;
 
 	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
-		/* Relaxed: the stamp of the cell behind the hole orders it. */
-		apus_shm_store(&s->shm->page->lost, ++s->shm->lost, relaxed);
+		apus_dp_shm_out_lose(s->shm);
 	else if (filter && e->kind == APUS_ALIVE &&
 		 apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) == APUS_DP_REJECT)
 		apus_dp_reader_skipped(s->local, 1);

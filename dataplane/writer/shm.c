@@ -62,6 +62,12 @@ static void collect(struct apus_dp_shm_out *end)
 
 /* --- putting samples into a ring ------------------------------------------------------------- */
 
+void apus_dp_shm_out_lose(struct apus_dp_shm_out *end)
+{
+	/* Relaxed: the stamp of the next cell orders it. */
+	apus_shm_store(&end->page->lost, ++end->lost, relaxed);
+}
+
 static void note_displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
 			   const struct apus_shm_desc *old)
 {
@@ -74,6 +80,7 @@ static void note_displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end
 		return;
 	if (!(flags & APUS_DP_SHM_INLINE) && apus_shm_held_remove(&end->held, ticket))
 		take_back(end, ticket);
+	apus_dp_shm_out_lose(end);
 	apus_counter_add(&w->counters.shm_displaced, 1);
 }
 
@@ -204,7 +211,7 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 		if (s->reliable)
 			return find_no_room(w, s, e->seq);
 		/* The reader's application holds all tickets. */
-		set_owed(end, (uint64_t)e->seq);
+		apus_dp_shm_out_lose(end);
 		apus_counter_add(&w->counters.shm_displaced, 1);
 	} else if (!reserve_cell(w, end)) {
 		return find_no_room(w, s, e->seq);
