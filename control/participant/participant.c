@@ -113,6 +113,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.hear_own = !is_control && p->config.worker_count > 1,
 		.evidence = is_control ? apus_ctl_domain_evidence : NULL,
 		.may_send = is_control ? apus_ctl_domain_may_send : NULL,
+		.tally = is_control ? apus_ctl_departure_note_last : NULL,
 		.regressed =
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
 		.may_hear = is_control ? apus_ctl_domain_may_hear : NULL,

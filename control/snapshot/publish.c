@@ -559,6 +559,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = apus_ctl_endpoint_path(reader)->unicast,
 		.multicast = apus_ctl_endpoint_path(reader)->multicast,
+		.metatraffic = reader->participant->metatraffic,
 		.shm = shm,
 	};
 	if (says_filter(reader))

@@ -27,6 +27,7 @@ struct apus_dp_dormant;
 struct apus_dp_reader;
 struct apus_dp_writer;
 struct apus_dp_reader_state;
+struct apus_wire_tally;
 
 /** How a spawned worker waits. */
 enum apus_dp_idle { APUS_DP_IDLE_POLL, APUS_DP_IDLE_PAUSE, APUS_DP_IDLE_BLOCK };
@@ -90,6 +91,9 @@ struct apus_dp_worker_config {
 			 const struct apus_dp_addr *from);
 	/** A matched writer says that it has written less than was received of it; may be NULL. */
 	void (*regressed)(void *user, const struct apus_prefix *source, struct apus_mono now);
+	/** Takes the TALLYs that come to this worker, for readers of other workers; may be NULL. */
+	void (*tally)(void *user, const struct apus_guid *writer,
+		      const struct apus_wire_tally *tally);
 	/** A lazily initialised reader has been initialised; may be NULL. */
 	void (*reader_woke)(void *user);
 	void *control_user; /**< of these */

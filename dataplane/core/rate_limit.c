@@ -144,6 +144,7 @@ static struct apus_dp_queue *queue_for(struct dispatcher *d, const uint8_t *subm
 	case APUS_WIRE_DATA:
 	case APUS_WIRE_DATA_FRAG: id = submessage + 12; break;
 	case APUS_WIRE_GAP:
+	case APUS_WIRE_TALLY:
 	case APUS_WIRE_HEARTBEAT:
 	case APUS_WIRE_HEARTBEAT_FRAG: id = submessage + 8; break;
 	default: return network_of(d);

@@ -67,6 +67,9 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		state->asked = now;
 		state->asked_end = a.set.base + a.set.num_bits;
 		repeat_later(state, now);
+	} else if (apus_dp_tally_is_missing(state)) {
+		a.final = false; /* every answer has a tally */
+		repeat_later(state, now);
 	}
 	if (apus_wire_acknack(apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix,
 					     APUS_DP_ACKNACK_BYTES),
@@ -155,7 +158,8 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 								     : APUS_DP_GREET_MAX_NS;
 		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer,
 				  apus_mono_add(now, s->greet_ns));
-	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window)) {
+	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window) ||
+		   apus_dp_tally_is_missing(s)) {
 		apus_dp_reader_queue_ack(s);
 	}
 	s->answer_due = false;

@@ -215,6 +215,7 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		r->matches[i]->kept = 0; /* see begin_match() */
 		apus_dp_window_excuse(&r->matches[i]->window);
+		apus_dp_tally_end(r->matches[i]);
 	}
 	return true;
 }

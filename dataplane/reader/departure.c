@@ -16,14 +16,19 @@ static bool is_selective(const struct apus_dp_reader *r)
 }
 
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
-			      apus_seq last)
+			      const struct apus_wire_tally *last)
 {
 	struct apus_dp_reader_state *s =
 		worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
 
-	for (; s && last <= APUS_DP_SEQ_MAX; s = s->chain_next)
-		if (apus_guid_equal(&s->guid, writer) && !is_selective(s->reader))
-			s->window.announced_end = last + 1;
+	for (; s; s = s->chain_next) {
+		if (!apus_guid_equal(&s->guid, writer))
+			continue;
+		if (last->reader.value == s->reader->eid.value)
+			apus_dp_reader_tally(s, last);
+		else if (last->reader.value == 0 && !is_selective(s->reader))
+			s->window.announced_end = last->end;
+	}
 }
 
 /* One above the highest sequence number that is known to be meant for the reader. */
@@ -44,6 +49,9 @@ static apus_seq known_end(const struct apus_dp_reader_state *s)
 
 void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 {
+	apus_dp_window_confirm_losses(&s->window);
 	apus_dp_window_add_lost(&s->window.lost,
 				apus_dp_window_outstanding(&s->window, known_end(s)));
+	apus_dp_tally_reach(s, INT64_MAX);
+	apus_dp_tally_end(s);
 }

@@ -129,6 +129,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 		apus_dp_window_gap(&s->window, seq, &behind);
 	else
 		apus_dp_window_done(&s->window, seq);
+	apus_dp_reader_note_arrived(s, seq, false);
 	if (s->held_first)
 		apus_dp_reader_drain(s, now);
 	apus_dp_reader_note_lost(s);
@@ -371,6 +372,7 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 	apus_counter_add(&r->counters.fragments, 1);
 	if (state->local || state->shm)
 		return;
+	state->tallies.is_shared |= f->reader.value == 0;
 	v = apus_dp_reader_check(state, f->seq, now);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;

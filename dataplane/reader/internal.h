@@ -93,9 +93,24 @@ void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
 /** Adds what a writer's window has given up to the reader's total. */
 static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 {
-	if (APUS_UNLIKELY(s->lost_seen != s->window.lost))
+	if (APUS_UNLIKELY(s->tallies.is_used)) {
+		if (s->tallies.next.end)
+			apus_dp_tally_reach(s, s->window.next);
+	} else if (APUS_UNLIKELY(s->lost_seen != s->window.lost)) {
 		apus_dp_reader_lose(s->reader, s->window.lost - s->lost_seen);
-	s->lost_seen = s->window.lost;
+		s->lost_seen = s->window.lost;
+	}
+}
+/** The change `seq` has arrived in its order and will not come again. is_rejected: by the filter.
+ *  The writer has not counted such a sample if it was sent for another reader. */
+static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, apus_seq seq,
+					       bool is_rejected)
+{
+	if (APUS_LIKELY(!s->tallies.is_used))
+		return;
+	if (s->tallies.next.end)
+		apus_dp_tally_reach(s, seq);
+	s->tallies.arrived += !(is_rejected && s->tallies.is_shared);
 }
 /** Counts and reports a sample that is larger than the reader accepts. */
 void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes);

@@ -14,6 +14,7 @@ dataplane_sources += files(
   'shm.c',
   'slot.c',
   'status.c',
+  'tally.c',
   'window.c',
   'window_best_effort.c',
 )

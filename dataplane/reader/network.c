@@ -74,6 +74,8 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct ap
 	} else {
 		apus_dp_window_done(&s->window, a->seq);
 	}
+	if (result != APUS_DP_REFUSED || !s->reliable)
+		apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
 	apus_dp_batch_end(r, &batch);
 	return result != APUS_DP_REFUSED;
 }
@@ -113,6 +115,8 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_dp_reader_drain(s, now);
 	apus_dp_reader_sweep_fragments(s);
 	apus_dp_reader_note_lost(s);
+	if (apus_dp_tally_is_missing(s))
+		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 }
 
 /* A DATA of an Apus writer that names this reader also stands for a final HEARTBEAT. The reader
@@ -167,6 +171,7 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 		apus_counter_add(&state->reader->counters.other_route, 1);
 		return;
 	}
+	state->tallies.is_shared |= data->reader.value == 0;
 	describe(state, data, origin, &marks, &a);
 	if (APUS_LIKELY(data->seq == state->window.next &&
 			apus_dp_window_may_step(&state->window) && !state->held_first)) {

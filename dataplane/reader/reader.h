@@ -19,6 +19,7 @@
 #include "dataplane/core/alarm.h"
 #include "dataplane/core/pool.h"
 #include "dataplane/core/watch.h"
+#include "dataplane/reader/tally.h"
 #include "dataplane/reader/window.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
@@ -162,11 +163,12 @@ struct apus_dp_reader_state {
 	struct apus_dp_reader_state *chain_next; /* same bucket of worker->by_writer */
 	struct apus_dp_addr addr;
 	struct apus_dp_window window;
-	uint64_t lost_seen; /* the part of window.lost that is in the reader's total */
-	uint32_t kept;      /* the writer keeps at most so many last numbers; 0: not known */
-	bool tells_room;    /* the history has been full, so ACKNACKs say how much room it has */
-	bool answer_due;    /* a HEARTBEAT waits for its answer */
-	bool ack_queued;    /* it is in the worker's ack_list */
+	uint64_t lost_seen; /* the part of window.lost that the reader's total accounts for */
+	struct apus_dp_tallies tallies;
+	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
+	bool tells_room; /* the history has been full, so ACKNACKs say how much room it has */
+	bool answer_due; /* a HEARTBEAT waits for its answer */
+	bool ack_queued; /* it is in the worker's ack_list */
 	struct apus_dp_reader_state *ack_next;
 	struct apus_dp_timer timer;     /* repeats a request */
 	struct apus_mono asked;         /* when something missing was last requested… */

@@ -231,7 +231,7 @@ static void lose(struct apus_dp_window *w, apus_seq first, apus_seq end, bool is
 		w->lost_end = seq_max(w->lost_end, end);
 }
 
-static void confirm_losses(struct apus_dp_window *w)
+void apus_dp_window_confirm_losses(struct apus_dp_window *w)
 {
 	if (w->lost_pending)
 		w->lost_end = seq_max(w->lost_end, w->pending_end);
@@ -295,7 +295,7 @@ static void appeared(struct apus_dp_window *w, apus_seq seq)
 	if (!w->started || (seq < w->next && w->start_movable))
 		start_at(w, seq, false);
 	w->highest = seq_max(w->highest, seq);
-	confirm_losses(w);
+	apus_dp_window_confirm_losses(w);
 }
 
 /** After anything that moves `next`: remembers a large jump, unless an earlier one is still in doubt. */
@@ -617,7 +617,7 @@ static void lose_below(struct apus_dp_window *w, apus_seq first)
 /* The writer has [first, last], and nothing contradicts that. */
 static void believe(struct apus_dp_window *w, apus_seq first, apus_seq last)
 {
-	confirm_losses(w);
+	apus_dp_window_confirm_losses(w);
 	if (first > w->next)
 		lose_below(w, first);
 	w->highest = seq_max(last, w->delivered_end - 1);

@@ -173,6 +173,9 @@ bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
  *  writer may know that the filter rejects it. */
 void apus_dp_window_excuse(struct apus_dp_window *w);
 
+/** Moves the losses that await confirmation into `lost`. */
+void apus_dp_window_confirm_losses(struct apus_dp_window *w);
+
 /** True if refuse() has been called for this number and it is still missing. */
 bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq);
 /** What is lost, and not in `lost` yet, if the match ends now: the samples that are held or were

@@ -58,13 +58,14 @@ struct apus_dp_reader_match {
 	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr
 		unicast; /**< where its samples go: the reader's locator, else its participant's */
-	struct apus_dp_addr multicast; /**< family 0 = none */
+	struct apus_dp_addr multicast;   /**< family 0 = none */
+	struct apus_dp_addr metatraffic; /**< of its participant; family 0 = none */
 	const struct apus_dp_predicate
 		*predicate; /**< writer-side filter, NULL = send everything */
 	/** Of a local reader: its filter with that generation of its own is `filter_id` of the index, too; 0: it
 	 *  is not in the index. */
 	uint64_t local_generation;
-	uint64_t filter_generation;
+	uint64_t filter_generation;  /**< 0: the reader has announced no filter */
 	struct apus_dp_shm_out *shm; /**< its samples go through shared memory; NULL: they do not */
 	uint32_t filter_id;          /**< with a predicate: its id in the snapshot's index */
 	uint8_t filter_signature[16]; /**< RTPS 2.5 §9.6.4.1 */

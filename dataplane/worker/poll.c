@@ -231,6 +231,20 @@ static void on_gap(struct context *c, const struct apus_wire_gap *gap)
 		apus_dp_reader_gap(s, gap, c->now);
 }
 
+static void on_tally(struct context *c, const struct apus_wire_tally *tally)
+{
+	const struct apus_dp_worker_config *config = &c->worker->config;
+	const struct apus_guid writer = source_guid(c, tally->writer);
+	struct apus_dp_reader_state *s;
+
+	if (tally->reader.value == 0)
+		return;
+	if (config->tally)
+		config->tally(config->control_user, &writer, tally);
+	else if ((s = first_for(c, tally->writer, tally->reader)))
+		apus_dp_reader_tally(s, tally);
+}
+
 static void on_acknack(struct context *c, const struct apus_wire_acknack *acknack)
 {
 	struct apus_guid reader = source_guid(c, acknack->reader);
@@ -271,6 +285,7 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_sub
 	case APUS_WIRE_DATA_FRAG: on_data_frag(c, &m->data_frag); break;
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
+	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
 	default: break;
 	}
 }

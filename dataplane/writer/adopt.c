@@ -123,8 +123,10 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->predicate = m->predicate;
 	s->filter_id = m->filter_id;
 	s->filter_info = m->filter_info;
-	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0)
+	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0) {
 		s->signed_from = w->sent + 1;
+		s->tallied = -1;
+	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
@@ -141,6 +143,9 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		w->broadcast = s->shm->broadcast;
 	if (s->local || s->shm)
 		s->awaited = false;
+	s->is_tallied = m->filter_generation && !m->local && !m->shm && s->addr.family &&
+			apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed;
+	s->metatraffic = m->metatraffic;
 }
 
 /* Merges the snapshot with the present states. order_new receives the states in snapshot order; states

@@ -78,9 +78,11 @@ static void note_periods(struct apus_dp_writer *w)
 		if (s->predicate && s->filtered_to != INT64_MAX) {
 			s->filtered_from = w->sent + 1;
 			s->filtered_to = INT64_MAX;
+			s->rejected -= w->filtering.evaluated;
 			w->filtering.has_evaluated = true;
 		} else if (!s->predicate && s->filtered_to == INT64_MAX) {
 			s->filtered_to = w->sent + 1;
+			s->rejected += w->filtering.evaluated;
 		}
 	}
 }
@@ -178,10 +180,12 @@ static bool pass(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_s
 
 static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 {
-	const struct apus_dp_writer_filtering *f = &w->filtering;
+	struct apus_dp_writer_filtering *f = &w->filtering;
 
-	return APUS_LIKELY(slot < f->slot_count && w->states_used <= 64 * f->words) ||
-	       apus_dp_writer_reserve_results(w, NULL, w->cache.budget) == 0;
+	if (APUS_LIKELY(slot < f->slot_count && w->states_used <= 64 * f->words))
+		return true;
+	f->lacks_room = apus_dp_writer_reserve_results(w, NULL, w->cache.budget) != 0;
+	return !f->lacks_room;
 }
 
 /* Selects the destinations of a filter that the sample has passed. Returns for how many remote
@@ -200,6 +204,7 @@ static APUS_ALWAYS_INLINE uint32_t follow(struct apus_dp_writer *w, uint32_t slo
 		if (it->destination && it->destination->kind >= APUS_DP_TO_LOCAL)
 			continue;
 		note_passed(w, slot, it->state);
+		w->states[it->state].rejected--;
 		count += is_news;
 	}
 	return count;
@@ -241,6 +246,7 @@ void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fro
 	e = &w->cache.entries[slot];
 	f->verdicts[slot].count = 0;
 	e->evaluated = true;
+	w->filtering.evaluated++;
 	if (f->index->filter_count > FEW_FILTERS) {
 		left_out -= follow_index(w, slot, from);
 	} else {

@@ -142,6 +142,17 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state 
 /** Timer function of gap_timer. */
 void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
+/* writer/tally.c */
+
+/** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader is not tallied. */
+void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** Precedes samples for a destination that is tallied. */
+void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				      struct apus_mono now);
+/** The writer ends: sends a tallied reader its last tally. */
+void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now);
+
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged
  * everything that was sent, or has no use for it. */
 

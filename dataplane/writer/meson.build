@@ -19,6 +19,7 @@ dataplane_sources += files(
   'shm.c',
   'shm_broadcast.c',
   'status.c',
+  'tally.c',
   'window.c',
   'write.c',
   'writer.c',

@@ -229,6 +229,7 @@ static bool repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 void apus_dp_writer_answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   const struct apus_wire_seqset *set, struct apus_mono now)
 {
+	apus_dp_writer_tally(w, s);
 	if (set->num_bits && !repair(w, s, set, now))
 		return;
 	apus_dp_writer_cover(w, s, apus_dp_writer_told(w, s));

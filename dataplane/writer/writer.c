@@ -51,6 +51,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->eid = apus_guid_eid(&config->guid);
 	w->hb_timer.fn = hb_timer_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
+	w->tally_timer.fn = apus_dp_writer_tally_fn;
 	w->pace_timer.fn = apus_dp_writer_pace_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
 	w->answer_timer.fn = apus_dp_writer_answer_fn;
@@ -88,7 +89,8 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
  * A HEARTBEAT names only the samples that a reader may request, and a best-effort reader gets none.
  * So an Apus writer tells an Apus reader how far it has written by an empty GAP, whose start and
  * base are one above the last sample. That GAP causes no request and gives nothing up. The reader
- * uses it only to count its losses when the match ends (reader/departure.c).
+ * uses it only to count its losses when the match ends (reader/departure.c). A reader whose filter
+ * the writer applies gets a tally instead.
  */
 
 static bool counts_losses(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -109,56 +111,17 @@ static void announce_backlog(struct apus_dp_writer *w, const struct apus_dp_writ
 		announce(w, s, w->sent + 1);
 }
 
-/* Sends GAPs for the numbers of [first, end) that the reader would not get on request. */
-static void excuse(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, apus_seq first,
-		   apus_seq end)
-{
-	struct apus_dp_gap_run run = {0};
-
-	for (apus_seq seq = first; seq < end; seq++) {
-		const uint32_t slot = apus_dp_cache_find(&w->cache, seq);
-		enum apus_dp_gap_kind kind;
-
-		if (slot != APUS_SHM_NO_SLOT && !apus_dp_writer_is_rejected(w, slot, s->idx))
-			continue;
-		kind = apus_dp_writer_gap_kind(w, s, seq);
-		if (run.start && (run.end != seq || run.kind != kind))
-			apus_dp_writer_put_gap(w, s, &run);
-		run = (struct apus_dp_gap_run){run.start ? run.start : seq, seq + 1, kind};
-	}
-	apus_dp_writer_put_gap(w, s, &run);
-}
-
-/* A reader remembers GAPs only within its window. Beyond the window the announcement leaves the
- * rejected samples out, as if the others had consecutive numbers. */
-static void announce_filtered(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	const apus_seq first = apus_dp_writer_acked_by(w, s) + 1;
-	apus_seq end = apus_seq_min(w->sent + 1, first + APUS_DP_WINDOW_NUMBERS);
-
-	if (s->confirmed + 1 < first)
-		apus_dp_writer_gap(w, s, s->confirmed + 1, first, APUS_DP_GAP_FILTERED);
-	excuse(w, s, first, end);
-	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, end); slot != APUS_SHM_NO_SLOT;
-	     slot = w->cache.entries[slot].next)
-		end += !apus_dp_writer_is_rejected(w, slot, s->idx);
-	announce(w, s, end);
-}
-
 /* The writer ends: announces all that the reader may still lack. */
 static void bid_farewell(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	if (!counts_losses(w, s))
+	if (!counts_losses(w, s) || s->predicate)
 		return;
 	if (!s->reliable) {
 		if (apus_dp_writer_is_on_network(w, s) &&
 		    w->destinations[s->destination].covered > s->matched_after)
 			announce(w, s, w->destinations[s->destination].covered + 1);
 	} else if (apus_dp_writer_acked_by(w, s) < w->sent) {
-		if (s->predicate)
-			announce_filtered(w, s);
-		else
-			announce(w, s, w->sent + 1);
+		announce(w, s, w->sent + 1);
 	}
 }
 
@@ -166,7 +129,8 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer)
 {
 	struct apus_dp_timer *const timers[] = {&writer->hb_timer,     &writer->gap_timer,
 						&writer->pace_timer,   &writer->batch_timer,
-						&writer->answer_timer, &writer->shm_timer};
+						&writer->answer_timer, &writer->shm_timer,
+						&writer->tally_timer};
 
 	apus_dp_writer_pace_flush(writer);
 	for (uint32_t i = 0; i < writer->match_count; i++) {
@@ -175,6 +139,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer)
 		apus_dp_writer_skip_to(s, writer->sent);
 		apus_dp_writer_abandon_backlog(writer, s);
 		bid_farewell(writer, s);
+		apus_dp_writer_tally_last(writer, s);
 	}
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
@@ -205,6 +170,7 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 
 void apus_dp_writer_heartbeat(struct apus_dp_writer *writer, struct apus_dp_writer_state *state)
 {
+	apus_dp_writer_tally(writer, state);
 	/* In front of the GAP it would have the reader ask for what it does not want. */
 	apus_dp_writer_cover(writer, state, apus_dp_writer_told(writer, state));
 	apus_dp_writer_put_heartbeat(writer,

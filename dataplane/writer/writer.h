@@ -148,6 +148,7 @@ struct apus_dp_writer_state {
 	/** Lazy: up to here it was sent everything, or told of it. Best effort: see its destination's, of which this
 	 *  is a copy while destinations are derived. */
 	apus_seq covered;
+	int64_t rejected;       /* by its filters; less filtering.evaluated while it has one */
 	apus_seq confirmed;     /* up to here it has said itself that it is done */
 	uint64_t pending_bytes; /* lazy: of what it was sent and has not acknowledged */
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
@@ -211,8 +212,11 @@ struct apus_dp_writer_state {
 	bool filter_info; /* its samples carry the verdict of its filter */
 	uint8_t filter_signature[16];
 	apus_seq signed_from; /* verdicts from here on are those of that signature */
-	bool group_pays;      /* derivation: its multicast address reaches others as well */
-	uint32_t filter_id;   /* with a predicate, or local_generation: its place in the index */
+	bool is_tallied;      /* see writer/tally.c */
+	int64_t tallied;      /* the count in its latest tally; -1: it needs one in any case */
+	struct apus_dp_addr metatraffic; /* of its participant */
+	bool group_pays;    /* derivation: its multicast address reaches others as well */
+	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */
 	/* local, see writer/local.c */
 	uint64_t local_generation; /* of the reader's filter that is in the index; 0: none is */
 	bool indexed;              /* that is its present filter: visited only when it passes */
@@ -251,6 +255,8 @@ struct apus_dp_destination {
 	uint32_t credit_bytes; /* … of up to this size */
 	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
 	uint16_t mixed_forms;  /* the bits of a form that some listeners need and others do not */
+	bool is_tallied;       /* some reader is; */
+	struct apus_mono tally_due; /* from then on the next sample takes tallies along */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
@@ -283,10 +289,12 @@ struct apus_dp_writer_filtering {
 	uint32_t *passed; /* scratch: the filters that a sample passes */
 	uint32_t *first;  /* by filter id: where its part of `followers` begins */
 	struct apus_dp_writer_follower *followers;
+	int64_t evaluated;     /* samples that the filters have been evaluated for */
 	uint32_t remote_count; /* filtered destinations that are not local */
 	uint32_t gap_cursor;   /* place in `order` where the GAP timer goes on */
 	uint32_t lazy_count;   /* states that are lazy */
 	bool has_evaluated;    /* some reader has had a filter */
+	bool lacks_room;       /* for some results, so some samples are not evaluated */
 };
 
 /** Room for ends of coherent sets, at least; twice as much as for samples. */
@@ -368,6 +376,7 @@ struct apus_dp_writer {
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
 	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
+	struct apus_dp_timer tally_timer;  /* sends the tallies that no sample has taken along */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
 	struct apus_dp_timer batch_timer;  /* what is held leaves then */
 	struct apus_dp_timer answer_timer; /* requests that wait are answered then */

@@ -198,6 +198,16 @@ static void again_nack_frag(struct apus_wire_builder *b, const struct apus_wire_
 	require(memcmp(s.nack_frag.set.bitmap, n->set.bitmap, sizeof(n->set.bitmap)) == 0);
 }
 
+static void again_tally(struct apus_wire_builder *b, const struct apus_wire_tally *t)
+{
+	require(apus_wire_tally(b, t) == 0);
+	struct apus_wire_submessage s = read_back(b);
+
+	require(s.id == APUS_WIRE_TALLY && s.tally.end == t->end && s.tally.passed == t->passed);
+	require(s.tally.is_applied == t->is_applied);
+	require(memcmp(s.tally.signature, t->signature, sizeof(t->signature)) == 0);
+}
+
 static void again_info_ts(struct apus_wire_builder *b, struct apus_wall timestamp)
 {
 	struct apus_wire_message m;
@@ -226,6 +236,7 @@ static void again(const struct apus_wire_message *m, const struct apus_wire_subm
 	case APUS_WIRE_GAP: again_gap(&b, &s->gap); break;
 	case APUS_WIRE_ACKNACK: again_acknack(&b, &s->acknack); break;
 	case APUS_WIRE_NACK_FRAG: again_nack_frag(&b, &s->nack_frag); break;
+	case APUS_WIRE_TALLY: again_tally(&b, &s->tally); break;
 	case APUS_WIRE_INFO_TS: again_info_ts(&b, m->receiver.timestamp); break;
 	}
 }

@@ -22,6 +22,7 @@
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_INVALIDATE 0x02u
 #define FLAG_MULTICAST  0x02u
+#define FLAG_APPLIED    0x02u
 
 #define PID_SENTINEL           0x0001u
 #define PID_FILTER_INFO        0x0055u
@@ -526,5 +527,22 @@ int apus_wire_nack_frag(struct apus_wire_builder *b, const struct apus_wire_nack
 	apus_wire_sink_u32(&w, set->base);
 	sink_bitmap(&w, set->num_bits, set->bitmap);
 	apus_wire_sink_u32(&w, nack->count);
+	return 0;
+}
+
+int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *tally)
+{
+	if (!seq_valid(tally->end))
+		return APUS_EINVAL;
+	struct apus_wire_sink w = reserve(b, APUS_WIRE_TALLY, tally->is_applied ? FLAG_APPLIED : 0,
+					  APUS_WIRE_TALLY_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
+
+	if (w.failed)
+		return APUS_ELIMIT;
+	sink_eid(&w, tally->reader);
+	sink_eid(&w, tally->writer);
+	sink_seq(&w, tally->end);
+	sink_seq(&w, tally->passed);
+	apus_wire_sink_bytes(&w, tally->signature, sizeof(tally->signature));
 	return 0;
 }

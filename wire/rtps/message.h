@@ -40,12 +40,14 @@ enum apus_wire_id {
 	APUS_WIRE_HEARTBEAT_FRAG = 0x13,
 	APUS_WIRE_DATA = 0x15,
 	APUS_WIRE_DATA_FRAG = 0x16,
-	APUS_WIRE_ROOM = 0x80, /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
+	APUS_WIRE_ROOM = 0x80,  /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
+	APUS_WIRE_TALLY = 0x81, /**< Apus only */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
 #define APUS_WIRE_SUBHEADER_BYTES 4
 #define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
+#define APUS_WIRE_TALLY_BYTES     44
 /** Highest sequence number accepted: sums with a set's 256 bits never overflow (our limit). */
 #define APUS_WIRE_SEQ_MAX (INT64_MAX - APUS_WIRE_SET_BITS)
 /** SEQUENCENUMBER_UNKNOWN (RTPS 2.5 §9.4.2.5 {-1, 0}): as PID_COHERENT_SET it marks the end of a set. */
@@ -238,6 +240,17 @@ struct apus_wire_nack_frag {
 	uint32_t count;
 };
 
+/** TALLY: the writer's count of the changes that a reader's filter has passed. Only the difference
+ *  between two tallies has a meaning; see dataplane/writer/tally.c. */
+struct apus_wire_tally {
+	struct apus_eid reader;
+	struct apus_eid writer;
+	apus_seq end;          /**< > 0: the count is of the sequence numbers below this one */
+	int64_t passed;        /**< unchecked */
+	bool is_applied;       /**< the writer evaluates the filter for every sample */
+	uint8_t signature[16]; /**< of that filter (RTPS 2.5 §9.6.4.1) */
+};
+
 /** One submessage. Valid after ACCEPT; after SKIP and MALFORMED only id, flags, offset and bytes. The
  *  INFO_… kinds have no member: what they said stands in the message's receiver. */
 struct apus_wire_submessage {
@@ -253,6 +266,7 @@ struct apus_wire_submessage {
 		struct apus_wire_gap gap;
 		struct apus_wire_acknack acknack;
 		struct apus_wire_nack_frag nack_frag;
+		struct apus_wire_tally tally;
 	};
 };
 
@@ -429,5 +443,6 @@ int apus_wire_heartbeat_frag(struct apus_wire_builder *b,
 int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap);
 int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknack *acknack);
 int apus_wire_nack_frag(struct apus_wire_builder *b, const struct apus_wire_nack_frag *nack);
+int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *tally);
 
 #endif

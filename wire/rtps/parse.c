@@ -14,6 +14,7 @@
 #define FLAG_FINAL      0x02u
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_MULTICAST  0x02u
+#define FLAG_APPLIED    0x02u
 
 /* Parameter ids: 0x8000 marks a vendor's, 0x4000 is "must understand" (RTPS 2.5 §9.6.4.1). */
 #define PID_VENDOR          0x8000u
@@ -349,6 +350,22 @@ static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_fr
 	       n->set.base <= UINT32_MAX - APUS_WIRE_SET_BITS;
 }
 
+static bool parse_tally(uint8_t flags, struct apus_wire_cursor *r, struct apus_wire_tally *t)
+{
+	const uint8_t *signature;
+
+	t->reader = take_eid(r);
+	t->writer = take_eid(r);
+	t->end = take_seq(r);
+	t->passed = take_seq(r);
+	t->is_applied = (flags & FLAG_APPLIED) != 0;
+	signature = apus_wire_take(r, sizeof(t->signature));
+	if (r->failed)
+		return false;
+	memcpy(t->signature, signature, sizeof(t->signature));
+	return apus_wire_seq_is_valid(t->end);
+}
+
 /* --- Interpreter submessages ---------------------------------------------------------------------- */
 
 /* A new source: neither its time stamp nor where to reply is known (RTPS 2.5 §8.3.8.9.4). */
@@ -478,6 +495,10 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 		parse_room(m, body + s->bytes, s);
 		return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));
+	case APUS_WIRE_TALLY:
+		return state->vendor == APUS_WIRE_VENDOR
+			       ? malformed_unless(parse_tally(s->flags, r, &s->tally))
+			       : APUS_WIRE_SKIP;
 	case APUS_WIRE_INFO_SRC: return malformed_unless(parse_info_src(r, state));
 	case APUS_WIRE_INFO_REPLY: return malformed_unless(parse_info_reply(s->flags, r, state));
 	case APUS_WIRE_INFO_REPLY_IP4:

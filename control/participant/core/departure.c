@@ -8,6 +8,8 @@
 /* Enough for a full socket buffer. A queue that other writers keep filling is never empty. */
 #define BURSTS_MAX 512
 #define GOODBYE_NS (20 * APUS_NS_PER_MS)
+/* Bounds the memory that a flood of tallies takes until the next publication. */
+#define WORDS_MAX 65536
 
 bool apus_ctl_departure_put_off(struct apus_participant *p, const struct apus_prefix *prefix,
 				struct apus_mono now)
@@ -52,14 +54,18 @@ void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus
 				(!writer->is_local || p->worker_count > 1);
 }
 
-void apus_ctl_departure_note_last(struct apus_participant *p, const struct apus_guid *writer,
-				  apus_seq last)
+void apus_ctl_departure_note_last(void *participant, const struct apus_guid *writer,
+				  const struct apus_wire_tally *last)
 {
+	struct apus_participant *p = participant;
 	struct apus_ctl_departures *d = &p->departures;
 	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, writer);
 
-	if (e && e->match_count && APUS_FRESH_RESERVE(d->words, d->capacity, d->count + 1))
-		d->words[d->count++] = (struct apus_ctl_last_word){*writer, last};
+	if (!e || !e->match_count || d->count == WORDS_MAX ||
+	    !APUS_FRESH_RESERVE(d->words, d->capacity, d->count + 1))
+		return;
+	d->words[d->count++] = (struct apus_ctl_last_word){*writer, *last};
+	d->is_due |= last->reader.value != 0; /* the disposal may come after the next publication */
 }
 
 /* Returns true if something has come. The worker's own thread may run between two bursts. */
@@ -82,7 +88,7 @@ static void settle_worker(const struct apus_ctl_departures *d, struct apus_dp_wo
 		continue;
 	apus_dp_worker_take_turn(w);
 	for (uint32_t i = 0; i < d->count; i++)
-		apus_dp_worker_note_last(w, &d->words[i].writer, d->words[i].last);
+		apus_dp_worker_note_last(w, &d->words[i].writer, &d->words[i].last);
 	apus_dp_worker_end_turn(w);
 	apus_dp_worker_wake(w); /* a poll disarms the doorbells that its thread sleeps on */
 }

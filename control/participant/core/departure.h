@@ -13,14 +13,15 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "wire/rtps/message.h"
 
 struct apus_ctl_match;
 struct apus_participant;
 
-/** A deleted writer, and the last sequence number that it has written. */
+/** A deleted writer, and how far it has written; see apus_dp_worker_note_last(). */
 struct apus_ctl_last_word {
 	struct apus_guid writer;
-	apus_seq last;
+	struct apus_wire_tally last;
 };
 
 #define APUS_CTL_GOODBYES_MAX 16
@@ -41,9 +42,9 @@ struct apus_ctl_departures {
 
 /** A match that does not use shared memory ends. */
 void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus_ctl_match *match);
-/** A writer that is about to leave the graph has announced its last sequence number. */
-void apus_ctl_departure_note_last(struct apus_participant *p, const struct apus_guid *writer,
-				  apus_seq last);
+/** A writer that is about to leave the graph has announced how far it has written. */
+void apus_ctl_departure_note_last(void *participant, const struct apus_guid *writer,
+				  const struct apus_wire_tally *last);
 /** Puts off a goodbye that a participant has sent itself. Returns false if it has to be obeyed now. */
 bool apus_ctl_departure_put_off(struct apus_participant *p, const struct apus_prefix *prefix,
 				struct apus_mono now);

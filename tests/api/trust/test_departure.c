@@ -45,7 +45,8 @@ struct scene {
 	uint32_t depth;        /* of the writer; 0: KEEP_ALL */
 	uint32_t more_readers; /* beyond the first */
 	bool is_large, is_best_effort, is_stopped;
-	bool is_filtered;      /* the readers want every third sample */
+	bool is_filtered;      /* each reader wants another third of the samples */
+	bool is_history;       /* the samples are written before the match */
 	bool ends_participant; /* and not only the writer */
 };
 
@@ -58,6 +59,7 @@ static struct apus_endpoint_options options(const struct scene *s, struct apus_q
 	*qos = reliable_qos();
 	qos->reliability = s->is_best_effort ? APUS_BEST_EFFORT : APUS_RELIABLE;
 	qos->history = APUS_KEEP_ALL;
+	qos->durability = s->is_history ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	return (struct apus_endpoint_options){
 		.topic = "Departure", .type = s->is_large ? &large_type : &small_type, .qos = qos};
 }
@@ -76,14 +78,16 @@ static struct apus_writer *add_writer(const struct route_pair *p, const struct s
 static void add_readers(const struct route_pair *p, const struct scene *s,
 			struct apus_reader *readers[READERS_MAX])
 {
+	static const char *const filters[READERS_MAX] = {"kind = 0", "kind = 1", "kind = 2"};
 	struct apus_qos qos;
 	struct apus_endpoint_options o = options(s, &qos);
 
 	qos.max_samples = qos.max_samples_per_instance = ROOM;
 	o.worker_idx = p->worker_idx;
-	o.filter_expression = s->is_filtered ? "kind = 0" : NULL;
-	for (uint32_t i = 0; i <= s->more_readers; i++)
+	for (uint32_t i = 0; i <= s->more_readers; i++) {
+		o.filter_expression = s->is_filtered ? filters[i] : NULL;
 		assert_int_equal(apus_reader_create(p->r, &o, &readers[i]), 0);
+	}
 }
 
 static void write_all(const struct route_pair *p, const struct scene *s, struct apus_writer *w)
@@ -137,11 +141,14 @@ static void delete_on(enum route route, const struct scene *s)
 	print_message("%s\n", route_names[route]);
 	route_open(&p, route, DOMAIN, settings);
 	w = add_writer(&p, s);
+	if (s->is_history)
+		write_all(&p, s, w);
 	add_readers(&p, s, readers);
 	for (uint32_t i = 0; i <= s->more_readers; i++)
 		route_match(&p, w, s->more_readers + 1, readers[i], 1);
 	route_settle(&p);
-	write_all(&p, s, w);
+	if (!s->is_history)
+		write_all(&p, s, w);
 	if (s->ends_participant && p.w != p.r) {
 		/* The reader's control thread stops too, and finds the goodbye and the disposal together. */
 		pthread_mutex_lock(&p.r->lock);
@@ -251,10 +258,21 @@ int main(void)
 		SCENE(test_deleted, .count = 100, .is_stopped = true, .is_large = true, .depth = 1),
 		SCENE(test_deleted, .count = 100, .is_stopped = true, .is_large = true, .depth = 1,
 		      .ends_participant = true),
+		SCENE(test_deleted, .count = 6000, .is_stopped = true, .is_filtered = true,
+		      .depth = 1),
+		SCENE(test_deleted, .count = 6000, .is_stopped = true, .is_filtered = true,
+		      .depth = 1, .more_readers = 2, .ends_participant = true),
+		SCENE(test_deleted, .count = 6000, .is_stopped = true, .is_filtered = true,
+		      .is_best_effort = true, .more_readers = 1),
+		SCENE(test_deleted, .count = 6000, .is_filtered = true, .depth = 2,
+		      .more_readers = 1),
+		SCENE(test_deleted, .count = 300, .is_stopped = true, .is_filtered = true,
+		      .depth = 1, .is_large = true),
+		SCENE(test_deleted, .count = 3000, .is_filtered = true, .is_history = true),
 		SCENE(test_killed, .count = 5000),
+		SCENE(test_killed, .count = 9000, .is_filtered = true),
 		SCENE(test_killed_on_this_host, .count = 5000, .more_readers = 2),
 		SCENE(test_killed_on_this_host, .count = 5000, .depth = 100),
-		SCENE(test_killed_on_this_host, .count = 9000, .is_filtered = true),
 		SCENE(test_killed_on_this_host, .count = 500, .is_large = true),
 	};
 

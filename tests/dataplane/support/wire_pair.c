@@ -360,6 +360,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 	if (matched && o->signature) {
 		ws->match[0].filter_info = true;
 		memset(ws->match[0].filter_signature, o->signature, 16);
+		ws->match[0].filter_generation = 1;
 		rs->match[0].filter_trusted = true;
 		rs->filter = o->predicate;
 		rs->filter_generation = 1;

@@ -13,6 +13,7 @@ foreach name : [
   'multicast_writer',
   'proof',
   'rate_limit',
+  'tally',
 ]
   test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [rig_dep]), suite: 'unit', timeout: 120)

@@ -278,6 +278,36 @@ static void check_built_protocol(struct apus_wire_message *m)
 	assert_int_equal(s.nack_frag.count, 4);
 }
 
+/* Other vendors give the id 0x81 meanings of their own. */
+static void test_tally(void **state)
+{
+	(void)state;
+	const struct apus_wire_tally tally = {{0x107}, {0x102}, 9, 4, true, {0xa0, [15] = 0xaf}};
+	uint8_t buffer[APUS_WIRE_HEADER_BYTES + APUS_WIRE_TALLY_BYTES];
+	struct apus_wire_builder b;
+	struct apus_wire_message m;
+	struct apus_wire_submessage s;
+
+	assert_int_equal(apus_wire_begin(&b, buffer, sizeof(buffer), &own), 0);
+	assert_int_equal(apus_wire_tally(&b, &(struct apus_wire_tally){0}), APUS_EINVAL);
+	assert_int_equal(apus_wire_tally(&b, &tally), 0);
+	assert_int_equal(apus_wire_open(&m, buffer, sizeof(buffer)), APUS_WIRE_ACCEPT);
+	expect(&m, APUS_WIRE_TALLY, &s);
+	assert_int_equal(s.tally.reader.value, 0x107);
+	assert_int_equal(s.tally.writer.value, 0x102);
+	assert_int_equal(s.tally.end, 9);
+	assert_int_equal(s.tally.passed, 4);
+	assert_true(s.tally.is_applied);
+	assert_memory_equal(s.tally.signature, tally.signature, 16);
+
+	buffer[APUS_WIRE_HEADER_BYTES + 2] -= 4; /* the length */
+	assert_int_equal(apus_wire_open(&m, buffer, sizeof(buffer)), APUS_WIRE_ACCEPT);
+	assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_MALFORMED);
+	buffer[7] = 0x01; /* the vendor */
+	assert_int_equal(apus_wire_open(&m, buffer, sizeof(buffer)), APUS_WIRE_ACCEPT);
+	assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_SKIP);
+}
+
 static void test_build_round_trip(void **state)
 {
 	(void)state;
@@ -504,6 +534,7 @@ int main(void)
 		cmocka_unit_test(test_durations),
 		cmocka_unit_test(test_build_bytes),
 		cmocka_unit_test(test_build_round_trip),
+		cmocka_unit_test(test_tally),
 		cmocka_unit_test(test_build_every_capacity),
 		cmocka_unit_test(test_build_external_payload),
 		cmocka_unit_test(test_build_submessage_limit),

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The losses of a filtered reader of an Apus writer on the network; see writer/tally.c.
+ *
+ * The window counts every number that it gives up, also if the filter would have rejected the sample.
+ * Once tallies come, that count is held back. When all numbers below a tally's end are settled, the
+ * tally is *reached*, and the reader has lost what has passed since the tally before it, less what has
+ * arrived. The window's count stands in where one of the two tallies is missing.
+ *
+ * All calls need the worker lock.
+ */
+#ifndef APUS_DATAPLANE_READER_TALLY_H
+#define APUS_DATAPLANE_READER_TALLY_H
+
+#include "base/clock.h"
+#include "base/guid.h"
+
+struct apus_dp_reader_state;
+struct apus_wire_tally;
+
+struct apus_dp_tally {
+	apus_seq end;   /* 0: there is no tally */
+	int64_t passed; /* negative: not known */
+};
+
+struct apus_dp_tallies {
+	bool is_used;   /* a tally has come for the reader's present filter */
+	bool is_shared; /* samples come that are addressed to several readers */
+	struct apus_dp_tally reached;
+	struct apus_dp_tally next;   /* the lowest that is not reached */
+	struct apus_dp_tally latest; /* follows `next`; those in between are not needed */
+	int64_t arrived; /* since `reached`, of the changes that the writer has counted */
+};
+
+/** Handles a TALLY. */
+void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally);
+/** Counts the losses below `end`, where all numbers are settled. */
+void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end);
+/** True if the window has given up numbers that no tally covers, so that the reader asks for one. */
+bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s);
+/** Returns to the window's count, from the last tally that was reached. */
+void apus_dp_tally_end(struct apus_dp_reader_state *s);
+
+#endif

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: lost + received = the samples that pass a reader's filter, whatever the network does.
+ * Method: a keyed writer that keeps the last sample, on a wire in memory (wire_pair.h) with random
+ * faults and outages. The filter rejects a negative x. The reader has room for every sample.
+ */
+#include "control/filter/filter.h"
+#include "tests/dataplane/support/wire_pair.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#define SEEDS 30
+#define MS    APUS_NS_PER_MS
+
+struct scene {
+	uint32_t loss, duplicate, reorder; /* percent */
+	uint32_t keys;
+	uint32_t batch_bytes;
+	bool is_best_effort, is_unfiltered, has_outages;
+};
+
+static struct wire_pair pair;
+static struct wire_endpoints ends;
+static struct wire_options options;
+static struct apus_dp_predicate *predicate;
+static uint64_t passed, received, random_state;
+
+static int compile(void **state)
+{
+	(void)state;
+	return apus_ctl_filter_compile(&apus_shape_type, "x >= 0", NULL, 0, NULL, &predicate, NULL);
+}
+
+static int free_filter(void **state)
+{
+	(void)state;
+	apus_ctl_filter_free(predicate);
+	return 0;
+}
+
+static void begin(const struct scene *s, uint64_t seed)
+{
+	options = (struct wire_options){.reliable = !s->is_best_effort,
+					.depth = 1,
+					.reader_depth = 512,
+					.max_samples = 2048,
+					.batch_bytes = s->batch_bytes,
+					.batch_delay_ns = MS,
+					.predicate = s->is_unfiltered ? NULL : predicate,
+					.signature = !s->is_unfiltered,
+					.reader_signature = 1};
+	passed = received = 0;
+	random_state = seed;
+	wire_pair_init_as(&pair, seed, 0x01ee, 1344);
+	wire_endpoints_init(&pair, &ends, &options);
+	wire_match(&pair, &ends, true, &options);
+	wire_run(&pair, 10 * MS);
+}
+
+static void finish(void)
+{
+	wire_endpoints_fini(&pair, &ends);
+	wire_pair_fini(&pair);
+}
+
+static void run(int64_t ns)
+{
+	struct apus_sample sample;
+
+	wire_run(&pair, ns);
+	apus_dp_worker_take_turn(pair.b.worker);
+	for (; apus_dp_reader_access(ends.reader, NULL, true, pair.now, &sample, 1) == 1;
+	     received++)
+		apus_dp_reader_return(ends.reader, &sample);
+	apus_dp_worker_end_turn(pair.b.worker);
+}
+
+static void write_one(uint32_t key, int32_t x)
+{
+	char color[16];
+
+	snprintf(color, sizeof(color), "K%u", key);
+	assert_int_equal(wire_write(&pair, &ends, color, x, APUS_ALIVE), 0);
+	passed += x >= 0 || !options.predicate;
+}
+
+/* A quarter of the samples passes. */
+static void write_some(uint32_t count, uint32_t keys)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		write_one(wire_random(&random_state, keys),
+			  wire_random(&random_state, 4) == 0 ? 1 : -1);
+		if (i % 8 == 7)
+			run(MS / 10);
+	}
+}
+
+/* A best-effort reader counts only between samples that have arrived. */
+static void write_without_faults(void)
+{
+	wire_set(&pair, 0, 0, 0);
+	write_one(0, 1);
+	run(5 * MS);
+}
+
+static void assert_sum(void)
+{
+	assert_int_equal(received + ends.reader->window_lost + ends.reader->inbox.counters.lost,
+			 passed);
+}
+
+static void test_sum(void **state)
+{
+	const struct scene *s = *state;
+	uint64_t lost = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		begin(s, seed);
+		write_without_faults();
+		for (int round = 0; round < 6; round++) {
+			const bool is_out = s->has_outages && round % 2;
+
+			wire_set(&pair, is_out ? 100 : s->loss, s->duplicate, s->reorder);
+			write_some(wire_random(&random_state, is_out ? 3000 : 400), s->keys);
+			run(wire_random(&random_state, 20) * MS);
+		}
+		wire_set(&pair, s->loss, s->duplicate, s->reorder);
+		if (s->is_best_effort)
+			write_without_faults();
+		run(s->is_best_effort ? 110 * MS : 1000 * MS);
+		wire_set(&pair, 0, 0, 0);
+		run(s->is_best_effort ? 0 : 1000 * MS);
+		assert_sum();
+		lost += ends.reader->window_lost;
+		wire_match(&pair, &ends, false, &options);
+		assert_sum();
+		finish();
+	}
+	assert_true(lost > 0);
+}
+
+/* The reader has acknowledged everything, so the writer sends nothing unless it is asked. */
+static void a_reader_asks_for_the_tally(void **state)
+{
+	(void)state;
+	begin(&(struct scene){0}, 1);
+	write_without_faults();
+	run(50 * MS);
+	wire_set(&pair, 100, 0, 0);
+	write_one(0, 1);
+	write_one(0, -1);
+	write_one(0, 1);
+	wire_set(&pair, 0, 0, 0);
+	write_one(0, 1);
+	ends.writer->states[ends.writer->order[0]].is_tallied = false;
+	run(50 * MS);
+	assert_int_equal(ends.writer->min_acked, ends.writer->sent);
+	assert_int_equal(ends.reader->window_lost, 0);
+	ends.writer->states[ends.writer->order[0]].is_tallied = true;
+	run(500 * MS);
+	assert_int_equal(ends.reader->window_lost, 2);
+	pair.b_to_a.sent = 0;
+	run(1000 * MS);
+	assert_int_equal(pair.b_to_a.sent, 0);
+	finish();
+}
+
+/* Tallies that speak of another filter leave the counting to the window. */
+static void a_writer_with_another_filter_hides_no_loss(void **state)
+{
+	(void)state;
+	begin(&(struct scene){0}, 1);
+	write_without_faults();
+	ends.match_id--; /* the next snapshot is of the same match */
+	options.signature = 2;
+	wire_match(&pair, &ends, true, &options);
+	wire_set(&pair, 100, 0, 0);
+	write_one(0, 1);
+	write_without_faults();
+	run(50 * MS);
+	assert_false(ends.reader->matches[0]->tallies.is_used);
+	assert_int_equal(ends.reader->window_lost, 1);
+	finish();
+}
+
+static void give_tally(apus_seq end, int64_t count)
+{
+	struct apus_wire_tally tally = {.end = end, .passed = count, .is_applied = true};
+
+	memcpy(tally.signature, ends.reader->filter_signature, sizeof(tally.signature));
+	apus_dp_worker_take_turn(pair.b.worker);
+	apus_dp_reader_tally(ends.reader->matches[0], &tally);
+	apus_dp_worker_end_turn(pair.b.worker);
+}
+
+static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
+{
+	const int64_t counts[] = {INT64_MIN, -1, 0, 1000, INT64_MAX};
+
+	(void)state;
+	begin(&(struct scene){0}, 1);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(counts); i++) {
+		write_without_faults();
+		give_tally(ends.writer->sent + 1, counts[i]);
+		give_tally(APUS_WIRE_SEQ_MAX, counts[i]);
+		write_without_faults();
+		run(50 * MS);
+	}
+	assert_int_equal(ends.reader->window_lost, 0);
+	wire_set(&pair, 100, 0, 0);
+	write_some(100, 1);
+	write_without_faults();
+	run(500 * MS);
+	assert_sum();
+	finish();
+}
+
+#define SCENE(...)                                                                            \
+	{                                                                                     \
+		.name = #__VA_ARGS__, .test_func = test_sum, .initial_state = &(struct scene) \
+		{                                                                             \
+			__VA_ARGS__                                                           \
+		}                                                                             \
+	}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		SCENE(.keys = 1, .loss = 10),
+		SCENE(.keys = 4, .has_outages = true),
+		SCENE(.keys = 16, .loss = 30, .duplicate = 10, .reorder = 20, .has_outages = true),
+		SCENE(.keys = 16, .loss = 10, .batch_bytes = 300, .has_outages = true),
+		SCENE(.keys = 4, .is_best_effort = true, .loss = 30, .has_outages = true),
+		SCENE(.keys = 4, .is_best_effort = true, .loss = 10, .duplicate = 10,
+		      .reorder = 20),
+		SCENE(.keys = 16, .is_best_effort = true, .loss = 10, .batch_bytes = 300),
+		SCENE(.keys = 1, .is_unfiltered = true, .loss = 10, .has_outages = true),
+		SCENE(.keys = 16, .is_unfiltered = true, .loss = 30, .duplicate = 10, .reorder = 20,
+		      .has_outages = true),
+		cmocka_unit_test(a_reader_asks_for_the_tally),
+		cmocka_unit_test(a_writer_with_another_filter_hides_no_loss),
+		cmocka_unit_test(a_false_tally_counts_nothing_and_blocks_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, compile, free_filter);
+}
