@@ -8,7 +8,7 @@
 #include "bench/micro/context.h"
 #include "tests/wire/cdr/zoo.h"
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 #include <stdalign.h>
 

@@ -9,6 +9,7 @@
  */
 #include "bench/micro/context.h"
 #include "tests/dataplane/support/wire_pair.h"
+#include "wire/cdr/key_hash.h"
 
 #include <string.h>
 

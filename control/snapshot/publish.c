@@ -487,12 +487,16 @@ static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
 }
 
-static bool needs_fast_cdr(const struct apus_ctl_endpoint *own,
-			   const struct apus_ctl_endpoint *peer)
+/* The bit of a form that translates a writer's samples between `own` and `peer`, or 0. */
+static uint16_t translation_of(const struct apus_ctl_endpoint *own,
+			       const struct apus_ctl_endpoint *peer,
+			       const struct apus_ctl_endpoint *writer)
 {
-	const struct apus_type *type = own->own->local.type;
+	const bool xcdr2 = writer->record->qos.representation_count > 0 &&
+			   writer->record->qos.representations[0] == APUS_XCDR2;
 
-	return type && (quirks_of(peer) & APUS_QUIRK_FAST_CDR) && apus_wire_fast_cdr_differs(type);
+	return apus_wire_translation_form(quirks_of(peer), own->own->local.type,
+					  xcdr2 ? APUS_XCDR2 : APUS_XCDR1);
 }
 
 static uint16_t form_of(const struct apus_ctl_endpoint *writer,
@@ -505,18 +509,21 @@ static uint16_t form_of(const struct apus_ctl_endpoint *writer,
 	if (writer->is_builtin || reader->is_local)
 		return 0;
 	return apus_wire_sample_form(quirks_of(reader), writer->record->traits) |
-	       (needs_fast_cdr(writer, reader) ? APUS_FORM_FAST_CDR : 0);
+	       translation_of(writer, reader, writer);
 }
 
+/* Interop: Fast DDS leaves stale bytes around a short string in a hash in clear. Its readers would
+ * not find such an instance again, unless each sample brings its hash. */
 static bool needs_key_hashes(const struct apus_ctl_endpoint *writer,
 			     const struct apus_ctl_endpoint *reader)
 {
 	const struct apus_type *type = writer->own->local.type;
+	const enum apus_wire_dialect dialect = apus_wire_dialect_of(quirks_of(reader));
 	struct apus_wire_keyplan plan;
 
-	return type && (quirks_of(reader) & APUS_QUIRK_LOOSE_KEY_HASH) &&
-	       apus_wire_keyplan_init(&plan, type, 0) == 0 && plan.has_strings && !plan.use_md5 &&
-	       !plan.fast_differs;
+	return type && dialect != APUS_WIRE_STANDARD &&
+	       apus_wire_keyplan_init(&plan, type, 0) == 0 && plan.has_strings &&
+	       !plan.hashes[dialect].md5;
 }
 
 /* A reader that hears a sample in a representation that it cannot read loses that sample. */
@@ -606,8 +613,8 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 				     (quirks_of(writer) & APUS_QUIRK_RESENDS_PAST);
 		out->xtypes_keys =
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
-		out->xcdr1_key_hash = quirks_of(writer) & APUS_QUIRK_XCDR1_KEY_HASH;
-		out->fast_cdr = needs_fast_cdr(reader, writer);
+		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));
+		out->translated = translation_of(reader, writer, writer) != 0;
 		out->publisher = writer->record->group;
 		out->strength = writer->record->qos.strength;
 		if (writer->record->qos.history == APUS_KEEP_LAST)

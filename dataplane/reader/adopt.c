@@ -117,12 +117,12 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->liveliness = m->liveliness;
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
-	s->xcdr1_key_hash = m->xcdr1_key_hash;
+	s->dialect = m->dialect;
 	if (r->config.sink)
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
 	is_changed = !s->mark && peer->strength != m->strength;
-	peer->converts = m->fast_cdr; /* before the match is planned */
+	peer->converts = m->translated; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);
 	peer->publisher = m->publisher;

@@ -114,6 +114,8 @@ static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, a
 }
 /** Counts and reports a sample that is larger than the reader accepts. */
 void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes);
+/** Reports a sample that does not fit the type in its writer's dialect. */
+void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s);
 /** Records and reports that a limit has been reached. is_dropped: a sample was lost by it. */
 void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal why,
 			       apus_instance instance, bool is_dropped);

@@ -3,6 +3,7 @@
 #include "dataplane/core/keyplan.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
+#include "wire/cdr/key_hash.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -39,16 +40,16 @@ bool apus_dp_reader_passes(void *context, const struct apus_dp_sample *entry)
 	       inbox->filter(inbox->filter_context, slot->payload, slot->bytes) == APUS_DP_PASS;
 }
 
-/* A standard hash that differs from this one holds its key in clear, and needs no table. */
-static void hash_key(const void *plan, const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
-{
-	apus_wire_key_hash_fast3(plan, key, key_bytes, hash_out);
-}
+_Static_assert(APUS_DP_HASH_FORMS == APUS_WIRE_DIALECTS, "a form of key hash is a dialect");
 
-static void hash_key_xcdr1(const void *plan, const uint8_t *key, size_t key_bytes,
-			   uint8_t hash_out[16])
+static void hash_key(const void *plan, int dialect, const uint8_t *key, size_t key_bytes,
+		     uint8_t hash_out[16])
 {
-	(void)apus_wire_key_hash_fast(plan, key, key_bytes, hash_out); /* the key is canonical */
+	if (dialect == APUS_WIRE_STANDARD)
+		apus_wire_key_hash(plan, key, key_bytes, hash_out);
+	else /* the key is canonical, so this does not fail */
+		(void)apus_wire_key_hash_in(plan, (enum apus_wire_dialect)dialect, key, key_bytes,
+					    hash_out);
 }
 
 /* ---- creation ------------------------------------------------------------------------------- */
@@ -86,7 +87,9 @@ static void complete_options(struct apus_dp_reader *r)
 		return;
 	}
 	t->key_hash = hash_key;
-	t->alias_hash = r->plan->fast_differs ? hash_key_xcdr1 : NULL;
+	/* A hash in clear gives its key back, and needs no table. */
+	for (int d = 0; d < APUS_WIRE_DIALECTS; d++)
+		t->hash_forms |= (uint8_t)(r->plan->hashes[d].md5 << r->plan->hashes[d].same_as);
 	t->key_hash_context = r->plan;
 }
 

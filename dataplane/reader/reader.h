@@ -148,10 +148,11 @@ struct apus_dp_reader_state {
 	uint64_t match_id; /* 0: free */
 	struct apus_prefix prefix;
 	struct apus_eid eid;
-	struct apus_eid publisher;                        /* 0: the writer is in no group */
-	uint8_t liveliness;                               /* enum apus_liveliness of the writer */
-	bool filter_trusted, xtypes_keys, xcdr1_key_hash; /* see apus_dp_writer_match */
-	bool mark;                                        /* new: its first ACKNACK is due */
+	struct apus_eid publisher;        /* 0: the writer is in no group */
+	uint8_t liveliness;               /* enum apus_liveliness of the writer */
+	bool filter_trusted, xtypes_keys; /* see apus_dp_writer_match */
+	uint8_t dialect;                  /* likewise */
+	bool mark;                        /* new: its first ACKNACK is due */
 
 	/* Coherent sets. */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */

@@ -3,8 +3,8 @@
 #include "dataplane/reader/receive.h"
 
 #include "dataplane/reader/group.h"
+#include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
-#include "wire/rtps/quirks.h"
 
 static const struct apus_dp_marks no_marks;
 
@@ -157,7 +157,7 @@ static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 /* ---- any change ----------------------------------------------------------------------------- */
 
 /* Names the instance of a state change by its key-only payload, by the key that a short key hash
- * holds in clear, or by the hash itself. Interop: vendors hash different bytes (wire/cdr/key.h). */
+ * holds in clear, or by the hash itself. Interop: vendors hash different bytes (key_hash.h). */
 static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			  uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
@@ -177,17 +177,15 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 	} else {
 		if (!a->key_hash)
 			return false;
-		a->hash_is_alias = plan->fast_differs && s->xcdr1_key_hash;
-		if (a->hash_is_alias)
-			return true;
-		bytes = apus_wire_prefix_has(&s->prefix, APUS_QUIRK_LOOSE_KEY_HASH)
-				? apus_wire_key_from_hash_fast3(plan, a->key_hash, key,
-								APUS_DP_KEY_BYTES_MAX)
-				: apus_wire_key_from_clear(plan, a->key_hash, key,
-							   APUS_DP_KEY_BYTES_MAX);
-		if (bytes < 0 ||
-		    (plan->use_md5 && !apus_dp_instances_find(&s->reader->inbox.history.instances,
-							      key, (size_t)bytes)))
+		a->hash_form = plan->hashes[s->dialect].same_as;
+		bytes = s->dialect == APUS_WIRE_STANDARD
+				? apus_wire_key_from_clear(plan, a->key_hash, key,
+							   APUS_DP_KEY_BYTES_MAX)
+				: apus_wire_key_from_hash(plan, s->dialect, a->key_hash, key,
+							  APUS_DP_KEY_BYTES_MAX);
+		if (bytes < 0 || (plan->hashes[s->dialect].md5 &&
+				  !apus_dp_instances_find(&s->reader->inbox.history.instances, key,
+							  (size_t)bytes)))
 			return true;
 	}
 	a->key = key;
@@ -195,35 +193,37 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 	return true;
 }
 
-/* Moves an XCDR1 sample of Fast CDR into a slot of its own, in the layout that Apus reads.
- * Returns APUS_DP_STORED if admission follows. */
+/* Translates a sample from its writer's dialect into a slot of its own. Most translations gain
+ * less than a third, so the room starts there. Returns APUS_DP_STORED if admission follows. */
 static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;
-	const size_t needed = apus_wire_fast_cdr_room(a->payload_bytes);
-	const uint32_t room = needed < r->config.payload_bytes_max ? (uint32_t)needed
-								   : r->config.payload_bytes_max;
+	const uint32_t room_max = r->config.payload_bytes_max;
 	struct apus_dp_slot *slot;
-	struct apus_wire_cdr cdr;
 	int bytes;
 
-	if (apus_wire_cdr_open(&cdr, a->payload, a->payload_bytes) != 0 || cdr.xcdr2)
-		return APUS_DP_STORED;
-	slot = apus_dp_slot_new(r, room);
-	if (!slot)
-		return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
-	bytes = apus_wire_transcode(r->plan->type, a->payload, a->payload_bytes,
-				    APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1, apus_dp_slot_room(slot),
-				    room);
+	for (size_t room = a->payload_bytes + a->payload_bytes / 3 + 8;; room *= 2) {
+		room = room < room_max ? room : room_max;
+		slot = apus_dp_slot_new(r, (uint32_t)room);
+		if (!slot)
+			return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
+		bytes = apus_wire_translate(r->plan->type, a->payload, a->payload_bytes, s->dialect,
+					    APUS_WIRE_STANDARD, apus_dp_slot_room(slot), room);
+		if (bytes != APUS_ELIMIT || room == room_max)
+			break;
+		apus_dp_slot_release(r, slot);
+	}
 	if (a->slot_ref != APUS_DP_NONE)
 		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
 	a->slot_ref = (uintptr_t)slot;
 	if (bytes == APUS_ELIMIT) {
-		apus_dp_reader_too_large(s, needed);
+		apus_dp_reader_too_large(s, (size_t)room_max + 1);
 		return APUS_DP_MALFORMED;
 	}
-	if (bytes < 0)
-		return apus_dp_reader_bad_key(s);
+	if (bytes < 0) {
+		apus_dp_reader_note_untranslated(s);
+		return count(r, APUS_DP_MALFORMED);
+	}
 	a->payload = slot->payload;
 	a->payload_bytes = slot->bytes = (uint32_t)bytes;
 	return APUS_DP_STORED;

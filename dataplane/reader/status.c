@@ -99,6 +99,17 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 			r->topic, bytes, r->config.payload_bytes_max);
 }
 
+void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s)
+{
+	s->damaged = true;
+	if (warns(s->reader, APUS_DP_REFUSAL_KINDS))
+		apus_warn(
+			"reader \"%s\": dropped a sample of the Fast DDS writer " APUS_GUID_FORMAT
+			" that does not fit the type as Fast DDS-Gen lays it out; give both sides "
+			"the same IDL, without @bit_bound on enums",
+			s->reader->topic, APUS_GUID_ARGS(s->guid));
+}
+
 static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal why, bool is_dropped)
 {
 	static const char *const names[][2] = {

@@ -221,7 +221,7 @@ static struct apus_dp_instance *instance_of(const struct apus_dp_inbox *inbox,
 
 	if (a->key || t->options.key_bytes_max == 0)
 		return apus_dp_instances_find(t, a->key, a->key_bytes);
-	return a->key_hash ? apus_dp_instances_find_hash(t, a->key_hash, a->hash_is_alias) : NULL;
+	return a->key_hash ? apus_dp_instances_find_hash(t, a->key_hash, a->hash_form) : NULL;
 }
 
 /* A dispose or unregister without data. No filter, lifespan or limit applies. Only the owner

@@ -86,7 +86,7 @@ struct apus_dp_arrival {
 	uint8_t change;      /* enum apus_dp_change */
 	uint8_t filter_word; /* enum apus_dp_filter_word */
 	bool has_data;       /* the payload is a whole sample, not only a key */
-	bool hash_is_alias;
+	uint8_t hash_form;   /* of `key_hash`; see apus_dp_instances_find_hash() */
 	bool reliable;       /* the writer offers a refused sample again */
 	bool refused_before; /* that refusal has been counted */
 	bool lost;           /* step SET: samples in front of this one were lost */

@@ -28,14 +28,14 @@ static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t *bytes,
 
 static uint32_t home_of(const struct apus_dp_instances *t, int table, uint32_t idx)
 {
-	const struct apus_dp_instance *i = &t->items[idx];
-
-	return (table == 0 ? i->hash : hash_of(t, i->key_hashes[table - 1], 16)) & t->bucket_mask;
+	return (table == 0 ? t->items[idx].hash : hash_of(t, t->key_hashes[table - 1][idx], 16)) &
+	       t->bucket_mask;
 }
 
 static void add_to_tables(struct apus_dp_instances *t, uint32_t idx)
 {
-	for (int table = 0; table < t->table_count; table++) {
+	for (unsigned left = t->tables; left; left &= left - 1) {
+		const int table = __builtin_ctz(left);
 		uint32_t b = home_of(t, table, idx);
 
 		while (t->buckets[table][b] != 0)
@@ -61,16 +61,16 @@ static void remove_from_table(struct apus_dp_instances *t, int table, uint32_t i
 }
 
 struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instances *t,
-						     const uint8_t key_hash[16], bool alias)
+						     const uint8_t key_hash[16], int form)
 {
-	const uint32_t *buckets = t->buckets[1 + alias];
+	const uint32_t *buckets = t->buckets[1 + form];
 
-	if (1 + alias >= t->table_count)
+	if (!(t->options.hash_forms >> form & 1))
 		return NULL;
 	for (uint32_t b = hash_of(t, key_hash, 16); buckets[b & t->bucket_mask]; b++) {
 		struct apus_dp_instance *i = &t->items[buckets[b & t->bucket_mask] - 1];
 
-		if (memcmp(i->key_hashes[alias], key_hash, 16) == 0)
+		if (memcmp(t->key_hashes[form][i->idx], key_hash, 16) == 0)
 			return i;
 	}
 	return NULL;
@@ -100,14 +100,20 @@ static bool reshape(struct apus_dp_instances *t, struct apus_dp_instances_shape 
 	const struct apus_dp_instances_options *o = &t->options;
 	const size_t n = shape.capacity, used = t->used;
 	const size_t buckets = (size_t)4 << (31 - __builtin_clz(shape.capacity - 1 + (n == 1)));
+	const bool has[APUS_DP_HASH_FORMS] = {o->hash_forms & 1, o->hash_forms & 2,
+					      o->hash_forms & 4};
 	void *no_extra = NULL;
 	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(t->items, n, used),
 		APUS_DP_ARRAY(t->deadlines.nodes, n, used),
 		APUS_DP_ARRAY(t->occupied, (n + 63) / 64, (used + 63) / 64),
 		APUS_DP_ARRAY(t->buckets[0], buckets, 0),
-		APUS_DP_ARRAY(t->buckets[1], t->table_count > 1 ? buckets : 0, 0),
-		APUS_DP_ARRAY(t->buckets[2], t->table_count > 2 ? buckets : 0, 0),
+		APUS_DP_ARRAY(t->buckets[1], has[0] * buckets, 0),
+		APUS_DP_ARRAY(t->key_hashes[0], has[0] * n, has[0] * used),
+		APUS_DP_ARRAY(t->buckets[2], has[1] * buckets, 0),
+		APUS_DP_ARRAY(t->key_hashes[1], has[1] * n, has[1] * used),
+		APUS_DP_ARRAY(t->buckets[3], has[2] * buckets, 0),
+		APUS_DP_ARRAY(t->key_hashes[2], has[2] * n, has[2] * used),
 		{&t->keys, n, shape.key_bytes, used, t->shape.key_bytes},
 		{&t->more_writers, n, shape.more_words * sizeof(uint64_t),
 		 t->shape.more_words ? used : 0, t->shape.more_words * sizeof(uint64_t)},
@@ -133,7 +139,7 @@ static size_t lay_out(struct apus_dp_instances *t, const struct apus_dp_instance
 
 	*t = (struct apus_dp_instances){
 		.options = *o,
-		.table_count = o->key_hash ? 2 + (o->alias_hash != NULL) : 1,
+		.tables = 1 | (unsigned)o->hash_forms << 1,
 		.free_first = NONE,
 		.idle_first = NONE,
 		.idle_last = NONE,
@@ -238,8 +244,8 @@ void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance
 	if (t->options.dropped)
 		t->options.dropped(t->options.dropped_context, i);
 	set_idle(t, i, false);
-	for (int table = 0; table < t->table_count; table++)
-		remove_from_table(t, table, i->idx);
+	for (unsigned left = t->tables; left; left &= left - 1)
+		remove_from_table(t, __builtin_ctz(left), i->idx);
 	i->handle = APUS_INSTANCE_NONE;
 	i->idle_next = t->free_first;
 	t->free_first = i->idx;
@@ -283,10 +289,10 @@ struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, c
 	       (size_t)t->shape.more_words * 8);
 	if (key_bytes)
 		memcpy(t->keys + (size_t)idx * t->shape.key_bytes, key, key_bytes);
-	if (t->table_count > 1)
-		o->key_hash(o->key_hash_context, key, key_bytes, i->key_hashes[0]);
-	if (t->table_count > 2)
-		o->alias_hash(o->key_hash_context, key, key_bytes, i->key_hashes[1]);
+	for (int form = 0; o->hash_forms >> form; form++)
+		if (o->hash_forms >> form & 1)
+			o->key_hash(o->key_hash_context, form, key, key_bytes,
+				    t->key_hashes[form][idx]);
 	add_to_tables(t, idx);
 	t->count++;
 	set_idle(t, i, true);

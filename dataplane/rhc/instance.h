@@ -57,12 +57,15 @@ struct apus_dp_instance {
 	struct apus_wall floor_time;
 	struct apus_guid floor_writer;
 	apus_seq floor_seq;
-	uint8_t key_hashes[2][16]; /* the standard form, and another vendor's */
+	uint8_t padding[32]; /* gcc indexes 224 bytes in one instruction, and 192 in two */
 };
 
-/** Computes the key hash of a key; see apus_wire_key_hash(). */
-typedef void apus_dp_key_hash_fn(const void *context, const uint8_t *key, size_t key_bytes,
-				 uint8_t hash_out[16]);
+/** Vendors hash a key in different ways. A table can find its instances by this many of them. */
+#define APUS_DP_HASH_FORMS 3
+
+/** Computes one form of the key hash of a key; see apus_wire_key_hash_in(). */
+typedef void apus_dp_key_hash_fn(const void *context, int form, const uint8_t *key,
+				 size_t key_bytes, uint8_t hash_out[16]);
 
 struct apus_dp_instances_options {
 	uint32_t capacity;        /* 1 … 2^24 */
@@ -73,9 +76,9 @@ struct apus_dp_instances_options {
 	bool grows;               /* the table begins small, and `capacity` is its ceiling */
 	bool zeroed;              /* the memory given to init is zero, and init leaves it alone */
 	struct apus_budget *budget;
-	uint64_t seed;                   /* of the hash tables */
-	apus_dp_key_hash_fn *key_hash;   /* NULL: key hashes are not looked up */
-	apus_dp_key_hash_fn *alias_hash; /* a second form of the key hash, or NULL */
+	uint64_t seed;      /* of the hash tables */
+	uint8_t hash_forms; /* a bit for each form of key hash that is looked up */
+	apus_dp_key_hash_fn *key_hash;
 	const void *key_hash_context;
 	void (*dropped)(void *context, const struct apus_dp_instance *instance); /* may be NULL */
 	void *dropped_context;
@@ -90,17 +93,19 @@ struct apus_dp_instances_shape {
 
 struct apus_dp_instances {
 	struct apus_dp_instance *items;
-	/* By key, by key hash, by alias: an index plus 1, or 0. Linear probing, at most half full. */
-	uint32_t *buckets[3];
+	/* By key, then by each form of key hash: an index plus 1, or 0. Linear probing, at most half
+	 * full. */
+	uint32_t *buckets[1 + APUS_DP_HASH_FORMS];
 	uint32_t bucket_mask;
 	uint32_t count;
 	struct apus_dp_deadlines deadlines;
 	struct apus_dp_instances_options options;
 	struct apus_dp_instances_shape shape;
 	uint8_t *keys;
+	uint8_t (*key_hashes[APUS_DP_HASH_FORMS])[16];
 	uint64_t *more_writers;
 	uint64_t *occupied; /* bit for each instance that has entries; state_index.c keeps it */
-	int table_count;    /* of `buckets` */
+	unsigned tables;    /* a bit for each of `buckets` that exists */
 	uint32_t used;      /* indices from here on have never been used */
 	uint32_t free_first;
 	uint32_t idle_first, idle_last, idle_count;
@@ -151,7 +156,7 @@ apus_dp_instances_find(const struct apus_dp_instances *t, const uint8_t *key, si
 	}
 }
 struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instances *t,
-						     const uint8_t key_hash[16], bool alias);
+						     const uint8_t key_hash[16], int form);
 struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t,
 					       apus_instance handle);
 /** The first instance at index `idx` or above. */

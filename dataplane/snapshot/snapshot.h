@@ -95,9 +95,9 @@ struct apus_dp_writer_match {
 	 *  one of a volatile reader for samples from before its match, where others answer by GAP. A reader
 	 *  of such a writer must not ask below the first number it hears. */
 	bool past_unwanted;
-	bool xtypes_keys;    /**< its key-only payloads are as XTypes has them, not by member id */
-	bool xcdr1_key_hash; /**< its key hashes are those of apus_wire_key_hash_fast() */
-	bool fast_cdr;       /**< its XCDR1 samples need APUS_WIRE_FROM_FAST_CDR */
+	bool xtypes_keys; /**< its key-only payloads are as XTypes has them, not by member id */
+	uint8_t dialect;  /**< enum apus_wire_dialect of its key hashes and samples */
+	bool translated;  /**< that dialect changes its samples */
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;

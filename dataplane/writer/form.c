@@ -3,6 +3,8 @@
 #include "dataplane/writer/internal.h"
 
 #include "base/log.h"
+#include "wire/cdr/key_hash.h"
+#include "wire/cdr/transcode.h"
 
 /* The longest key with the headers of all its members and structs. */
 #define KEY_BYTES_MAX     1024
@@ -36,9 +38,10 @@ static size_t first_room(const struct apus_dp_writer_config *c)
 			       : 0;
 	if (c->cache.grows & APUS_GROWS_SAMPLE_BYTES)
 		return KEY_PAYLOAD_BYTES;
-	bound = apus_type_max_bytes(c->plan->type, APUS_XCDR2);
+	bound = apus_wire_longest_payload(c->plan->type);
 	if (bound == 0 || bound / 8 > c->cache.payload_bytes_max)
-		bound = 2 * (size_t)c->cache.payload_bytes_max;
+		bound = (apus_wire_has_narrow_enums(c->plan->type) ? 4 : 2) *
+			(size_t)c->cache.payload_bytes_max;
 	return bound < KEY_PAYLOAD_BYTES ? KEY_PAYLOAD_BYTES : bound + APUS_WIRE_ENCAP_BYTES;
 }
 
@@ -66,8 +69,9 @@ static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint1
 		return !e->key_only &&
 		       apus_wire_record_varies(apus_dp_cache_payload(&w->cache, slot),
 					       e->payload_bytes);
-	return e->payload_bytes && (form & (APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS
-									   : APUS_FORM_FAST_CDR)));
+	return e->payload_bytes &&
+	       (form &
+		(APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS : APUS_FORM_TRANSLATIONS)));
 }
 
 /* Returns as apus_wire_form_payload(); APUS_ELIMIT if the buffer cannot grow enough. */
@@ -125,15 +129,13 @@ const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const stru
 	uint8_t key[KEY_BYTES_MAX];
 	int bytes;
 
-	if (!plan->fast_differs)
+	if (!(form & APUS_FORM_KEY_HASHES))
 		return otherwise;
 	bytes = apus_wire_key_extract(plan, e->payload, e->payload_bytes, e->key_only, key,
 				      sizeof(key));
-	if (bytes <= 0)
-		return otherwise;
-	if (!(form & APUS_FORM_XCDR1_KEY_HASH))
-		apus_wire_key_hash_fast3(plan, key, (size_t)bytes, w->forms.key_hash);
-	else if (!apus_wire_key_hash_fast(plan, key, (size_t)bytes, w->forms.key_hash))
+	if (bytes <= 0 ||
+	    !apus_wire_key_hash_in(plan, apus_wire_form_dialect(form & APUS_FORM_KEY_HASHES), key,
+				   (size_t)bytes, w->forms.key_hash))
 		return otherwise;
 	return w->forms.key_hash;
 }
@@ -141,9 +143,11 @@ const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const stru
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			       uint32_t slot)
 {
-	return changes_payload(w, slot, d->mixed_forms) ||
-	       (w->cache.entries[slot].kind != APUS_ALIVE &&
-		(d->mixed_forms & (APUS_FORM_HASH_ONLY | APUS_FORM_XCDR1_KEY_HASH)));
+	if (changes_payload(w, slot, d->mixed_forms))
+		return true;
+	if (w->cache.entries[slot].kind == APUS_ALIVE)
+		return d->target.inline_qos && (d->mixed_forms & APUS_FORM_KEY_HASHES);
+	return d->mixed_forms & (APUS_FORM_HASH_ONLY | APUS_FORM_KEY_HASHES);
 }
 
 void apus_dp_writer_put_to_each(struct apus_dp_writer *w, uint32_t destination, uint32_t slot)

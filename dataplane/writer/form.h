@@ -53,7 +53,7 @@ static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uin
 }
 
 /** The key hash of a sample for a form with APUS_FORM_HASH_ONLY, valid until the next call; `otherwise`
- *  if the payload has no key. */
+ *  if the standard hash serves, or the payload has no key. */
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 					    uint16_t form, const uint8_t *otherwise);
 

@@ -255,7 +255,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
-	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_XCDR1_KEY_HASH)) != 0;
+	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
 /* A volatile writer needs no copy of what all its local readers and rings have taken. A limit for

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps of a write that few samples need, and the samples that wait for a batch; see write.h. */
 #include "dataplane/writer/write.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 #define NONE APUS_SHM_NO_SLOT
 

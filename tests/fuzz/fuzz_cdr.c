@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include "tests/wire/cdr/zoo.h"
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 #define REQUIRE(condition)                                                              \
 	do {                                                                            \
@@ -67,7 +67,7 @@ static void check_key(const struct apus_wire_keyplan *plan, const uint8_t *paylo
 	REQUIRE(apus_wire_key_extract(plan, second, m, true, other, sizeof(other)) == n);
 	REQUIRE(memcmp(key, other, n) == 0);
 	apus_wire_key_hash(plan, key, n, hash);
-	m = apus_wire_key_from_hash(plan, hash, other, sizeof(other));
+	m = apus_wire_key_from_hash(plan, APUS_WIRE_STANDARD, hash, other, sizeof(other));
 	REQUIRE(m == APUS_ENOTSUP || (m == n && memcmp(key, other, n) == 0));
 }
 

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
 
 #define REQUIRE(condition)                                                              \
@@ -62,20 +62,25 @@ static void check_round_trip(const struct apus_type *type, bool key_only)
 static void check_hashes(const struct apus_wire_keyplan *plan, const uint8_t *payload, size_t bytes,
 			 const uint8_t *key, int n)
 {
-	uint8_t other[APUS_WIRE_KEY_LIMIT_DEFAULT], hash[16] = {0};
+	uint8_t other[APUS_WIRE_KEY_LIMIT_DEFAULT], hash[16] = {0}, own[16];
 	int m;
 
 	memcpy(hash, payload, bytes < 16 ? bytes : 16);
 	m = apus_wire_key_from_clear(plan, hash, other, sizeof(other));
 	REQUIRE(m <= 16);
 	if (m > 0)
-		REQUIRE(apus_wire_key_hash_fast(plan, other, (size_t)m, hash));
+		REQUIRE(apus_wire_key_hash_in(plan, APUS_WIRE_FAST_DDS_2, other, (size_t)m, own));
+	for (enum apus_wire_dialect d = 0; d < APUS_WIRE_DIALECTS; d++) {
+		m = apus_wire_key_from_hash(plan, d, hash, other, sizeof(other));
+		REQUIRE(m <= 0 || apus_wire_key_hash_in(plan, d, other, (size_t)m, own));
+		if (n <= 0)
+			continue;
+		REQUIRE(apus_wire_key_hash_in(plan, d, key, (size_t)n, own));
+		m = apus_wire_key_from_hash(plan, d, own, other, sizeof(other));
+		REQUIRE(m == APUS_ENOTSUP || (m == n && memcmp(key, other, (size_t)n) == 0));
+	}
 	if (n <= 0)
 		return;
-	REQUIRE(apus_wire_key_hash_fast(plan, key, (size_t)n, hash));
-	apus_wire_key_hash(plan, key, (size_t)n, hash);
-	m = apus_wire_key_from_hash(plan, hash, other, sizeof(other));
-	REQUIRE(m == APUS_ENOTSUP || (m == n && memcmp(key, other, (size_t)n) == 0));
 	m = apus_wire_key_payload(plan, key, (size_t)n, bytes & 1 ? APUS_XCDR1 : APUS_XCDR2, second,
 				  sizeof(second));
 	REQUIRE(m >= 4);
@@ -127,15 +132,16 @@ static void check_other_ways(const struct apus_type *type, const uint8_t *data, 
 }
 
 /* A reader converts the samples of Fast DDS before anything else has checked them. */
-static void check_fast_cdr(const struct apus_type *type, const uint8_t *data, size_t bytes)
+static void check_dialect(const struct apus_type *type, enum apus_wire_dialect dialect,
+			  const uint8_t *data, size_t bytes)
 {
-	const int n = apus_wire_transcode(type, data, bytes, APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1,
-					  first, sizeof(first));
+	const int n = apus_wire_translate(type, data, bytes, dialect, APUS_WIRE_STANDARD, first,
+					  sizeof(first));
 
 	if (n < 0)
 		return;
-	REQUIRE(apus_wire_transcode(type, first, (size_t)n, APUS_WIRE_SAMPLE, APUS_XCDR1, second,
-				    sizeof(second)) == n);
+	REQUIRE(apus_wire_translate(type, first, (size_t)n, APUS_WIRE_STANDARD, APUS_WIRE_STANDARD,
+				    second, sizeof(second)) == n);
 	REQUIRE(memcmp(first, second, (size_t)n) == 0);
 }
 
@@ -188,7 +194,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	if (!key_only)
 		check_other_ways(type, data, bytes, rc);
 	if (!key_only && bytes > 1 && data[1] < 4) /* XCDR1 */
-		check_fast_cdr(type, data, bytes);
+		check_dialect(type, APUS_WIRE_FAST_DDS_2, data, bytes);
+	check_dialect(type, APUS_WIRE_FAST_DDS_3, data, bytes);
 	check_key(plan, data, bytes, key_only, rc >= 0);
 	if (rc >= 0)
 		check_round_trip(type, key_only);

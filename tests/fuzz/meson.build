@@ -7,8 +7,8 @@ endif
 fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
 # Most targets need the serialiser, so it is compiled once.
 cdr_files = []
-foreach name : ['access', 'access_build', 'access_walk', 'cdr', 'decode', 'encode', 'key', 'plain', 'program',
-                'program_decode', 'program_encode', 'transcode', 'type']
+foreach name : ['access', 'access_build', 'access_walk', 'cdr', 'decode', 'encode', 'key', 'key_hash', 'plain',
+                'program', 'program_decode', 'program_encode', 'transcode', 'type']
   cdr_files += files('../../wire/cdr' / name + '.c')
 endforeach
 fuzz_cdr_lib = static_library('instrumented_cdr', cdr_files, include_directories: root,

@@ -14,7 +14,7 @@
 #include "sample.h"
 #include "tools/json/json.h"
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"
@@ -58,7 +58,7 @@ static void print_sample(const struct apus_type *type, const struct apus_wire_ke
 	print_hex("canonical", key, n);
 	apus_wire_key_hash(plan, key, (size_t)n, hash);
 	print_hex("hash", hash, 16);
-	if (!apus_wire_key_hash_fast(plan, key, (size_t)n, hash))
+	if (!apus_wire_key_hash_in(plan, APUS_WIRE_FAST_DDS_2, key, (size_t)n, hash))
 		exit(1);
 	print_hex("fast", hash, 16);
 	printf("}\n");
@@ -77,7 +77,7 @@ static void dump(void)
 		if (apus_wire_keyplan_init(&plan, type, 0))
 			exit(1);
 		printf("type {\"name\":\"%s\",\"differs\":%d,\"type\":", shapes[i].name,
-		       plan.fast_differs);
+		       plan.hashes[APUS_WIRE_FAST_DDS_2].same_as != APUS_WIRE_STANDARD);
 		describe_type(type);
 		printf("}\n");
 		for (int n = 0; n < 30; n++) {
@@ -113,7 +113,8 @@ static void extract(void)
 			    apus_wire_keyplan_init(&plan, shapes[i].type, 0))
 				exit(1);
 		if (form[0] == 'h')
-			n = apus_wire_key_from_hash(&plan, out, key, sizeof(key));
+			n = apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, out, key,
+						    sizeof(key));
 		else if (form[0] == 'c')
 			n = apus_wire_key_from_clear(&plan, out, key, sizeof(key));
 		else

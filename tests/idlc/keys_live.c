@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "sample.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"
@@ -197,7 +197,7 @@ static void print_hashes(const struct shape *s)
 		size_t bytes = key_of(s, n, key);
 
 		apus_wire_key_hash(&s->plan, key, bytes, hash[0]);
-		apus_wire_key_hash_fast(&s->plan, key, bytes, hash[1]);
+		apus_wire_key_hash_in(&s->plan, APUS_WIRE_FAST_DDS_2, key, bytes, hash[1]);
 		printf("{\"shape\":\"%s\",\"n\":%u,\"key_bytes\":%zu", shapes[s->index].name, n,
 		       bytes);
 		for (int form = 0; form < 2; form++) {

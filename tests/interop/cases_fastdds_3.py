@@ -20,6 +20,10 @@ KEYS = {
     "Ticker": [{"symbol": symbol, "venue": 7} for symbol in ("ABCDEF", "AB", "ABCD")],
     "Book": [{"symbol": symbol} for symbol in "ABC"],
     "Sparse": [{"k": n} for n in (1, 2, 3)],
+    "Legs": [{"phase": phase, "lot": 9, "sides": ["ASK", "BID"]} for phase in ("OPEN", "AUCTION", "CLOSED")],
+    "Spread": [{"symbol": "ABC", "sides": ["ASK"], "account": n} for n in (1, 2, 3)],
+    "Order": [{"id": {"high": 1, "low": n}} for n in (1, 2, 3)],
+    "Session": [{"id": n} for n in (1, 2, 3)],
 }
 
 
@@ -33,6 +37,8 @@ def samples_of(name):
             return {"levels": LEVELS, "text": "x" * 3000 * (n == 0)}
         if name == "Sparse":
             return {**({"a": 7} if n else {}), "b": 2.5, "more": {"n": 8}, "c": -9, "v": n}
+        if name == "Session":
+            return {"sides": ["ASK", "BID"][:n], "phases": ["CLOSED", "AUCTION"][n:], "v": n}
         return {"v": n}
     return [{**key, **values(n)} for n, key in enumerate(KEYS[name])]
 
@@ -42,9 +48,13 @@ def play(world, name):
                        "recorded peer")
 
 
+def writer_qos(name):
+    return "autodispose=off" + ",representation=xcdr2" * (name == "Session")
+
+
 def write(world, name):
     return world.apus("pub", name, "--idl", path_of("types.idl"), "--type", name, "--wait-matched", 1,
-                      "--qos", "autodispose=off", "--dispose", json.dumps(KEYS[name][1]),
+                      "--qos", writer_qos(name), "--dispose", json.dumps(KEYS[name][1]),
                       "--unregister", json.dumps(KEYS[name][2]), *map(json.dumps, samples_of(name)))
 
 
@@ -59,18 +69,27 @@ def check_read(lines, name):
           wanted + [("disposed", KEYS[name][1]), ("no_writers", KEYS[name][2])], name)
 
 
+def changes(peer, way, topic, last_seq):
+    """The changes up to last_seq, in order. A repair can arrive behind a later change."""
+    def wait(seq):
+        wanted = {"way": way, "topic": topic, "seq": seq}
+        return peer.wait_event(lambda event: wanted.items() <= event.items(), f"change {seq} of {topic} {way}")
+    return [wait(seq) for seq in range(1, last_seq + 1)]
+
+
 def inline(peer, way, topic, last_seq, pid):
-    """A parameter of the changes up to last_seq, in order."""
-    def is_wanted(event):
-        return (event.get("way"), event.get("topic")) == (way, topic)
-    peer.wait_event(lambda event: is_wanted(event) and event["seq"] == last_seq, f"{topic} {way}")
-    return [event["qos"].get(pid) for event in peer.events if is_wanted(event)]
+    """A parameter of those changes."""
+    return [event["qos"].get(pid) for event in changes(peer, way, topic, last_seq)]
 
 
 def layouts(peer, way, topic):
-    """The samples of Sparse, without the id of their last member."""
-    return [event["payload"][:-16] + event["payload"][-12:] for event in peer.events
-            if (event.get("way"), event.get("topic")) == (way, topic) and event["seq"] <= 3]
+    """The three samples, without what the vendors are free to write differently."""
+    payloads = [event["payload"] for event in changes(peer, way, topic, 3)]
+    if topic.endswith("Sparse"):  # the id of the last member
+        return [payload[:-16] + payload[-12:] for payload in payloads]
+    if topic.endswith("Session"):  # the key's must-understand flag
+        return [payload[:22] + payload[23:] for payload in payloads]
+    return payloads
 
 
 def to_apus(name):
@@ -87,7 +106,7 @@ def from_apus(name):
         peer = play(world, "echo.pcapng")
         write(world, name).wait(30)
         theirs, ours = inline(peer, "sent", "echo_" + name, 5, KEY_HASH), inline(peer, "received", name, 5, KEY_HASH)
-        if name == "Sparse":
+        if name in ("Sparse", "Legs", "Session"):
             equal(layouts(peer, "received", name), layouts(peer, "sent", "echo_" + name), "payloads")
         if name != "Ticker":
             equal(ours[-2:], theirs[-2:], "key hashes")
@@ -101,6 +120,19 @@ def from_apus(name):
 for type_name in KEYS:
     case(f"fastdds-3/{type_name}-to-apus")(functools.partial(to_apus, type_name))
     case(f"fastdds-3/{type_name}-from-apus")(functools.partial(from_apus, type_name))
+
+
+@case("fastdds-3/other-layout")
+def other_layout():
+    """A sample that does not fit the reader's type is dropped with a warning."""
+    with World() as world:
+        path = os.path.join(world.directory, "other.idl")
+        with open(path_of("types.idl"), encoding="utf-8") as idl, open(path, "w", encoding="utf-8") as other:
+            other.write(idl.read().replace("@key Side sides[2]", "@key Side sides[1]"))
+        play(world, "echo.pcapng")
+        sub = read(world, "Legs", "--idl", path, "--type", "Legs")
+        sub.wait_error("does not fit the type as Fast DDS-Gen lays it out")
+        equal(sub.events, [], "samples")
 
 
 @case("fastdds-3/record")

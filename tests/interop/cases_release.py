@@ -117,7 +117,7 @@ def own_types(writer, reader):
         sub = reader.sub(name, 5)
         pub = writer.pub(name, recorded.samples_of(name), *typed(name), "--count", 3, "--wait-matched", 1,
                          "--dispose", json.dumps(keys[1]), "--unregister", json.dumps(keys[2]),
-                         qos=RELIABLE + ",autodispose=off")
+                         qos=RELIABLE + "," + recorded.writer_qos(name))
         recorded.check_read(sub.wait(40), name)
         pub.wait(40)
 

@@ -9,7 +9,7 @@
  */
 #include "wire/cdr/key.h"
 #include "wire/cdr/cdr.h"
-#include <md5.h>
+#include "wire/cdr/key_hash.h"
 
 enum step_op {
 	STEP_SKIP,  /* members first … first + count - 1 of a struct */
@@ -18,12 +18,6 @@ enum step_op {
 	STEP_FIND,  /* go to the member of a mutable struct with the id `count` … */
 	STEP_FOUND, /* … and back to where the members begin */
 	STEP_LEAF,  /* a key */
-};
-
-/* Where the bytes of one leaf are: its elements, or a string's characters without the NUL. */
-struct leaf_ref {
-	const uint8_t *data;
-	uint32_t bytes;
 };
 
 /* ---- preparing a plan ---- */
@@ -174,57 +168,6 @@ static void rank_struct(struct apus_wire_keyplan *plan, const struct apus_type *
 	}
 }
 
-/* Longest canonical key; UINT64_MAX if a string has no bound. */
-static uint64_t longest_key(const struct apus_wire_keyplan *plan)
-{
-	uint64_t pos = 0;
-
-	for (uint16_t i = 0; i < plan->leaf_count; i++) {
-		const struct apus_wire_keystep *step = &plan->steps[plan->canonical[i]];
-		uint64_t mask =
-			(step->wire_bytes && step->wire_bytes < 4 ? step->wire_bytes : 4) - 1;
-
-		if (step->dheader)
-			pos = ((pos + 3) & ~UINT64_C(3)) + 4;
-		pos = (pos + mask) & ~mask;
-		if (step->wire_bytes)
-			pos += (uint64_t)step->wire_bytes * step->count;
-		else if (step->type->bound)
-			pos += 5 + (uint64_t)step->type->bound;
-		else
-			return UINT64_MAX;
-	}
-	return pos;
-}
-
-/* Longest XCDR1 form in declaration order, for apus_wire_key_hash_fast(); UINT64_MAX if a string has no
- * bound. `*differs_out`: it may have other bytes than the canonical key. */
-static uint64_t longest_fast(const struct apus_wire_keyplan *plan, bool *differs_out)
-{
-	uint64_t pos = 0;
-	bool open = false, strings = false;
-
-	*differs_out = false;
-	for (uint16_t i = 0, leaf = 0; i < plan->step_count; i++) {
-		const struct apus_wire_keystep *step = &plan->steps[i];
-		uint64_t mask = (step->wire_bytes ? step->wire_bytes : 4) - 1;
-
-		if (step->op != STEP_LEAF)
-			continue;
-		*differs_out |= plan->canonical[leaf++] != i || step->dheader ||
-				(mask == 7 && (strings || ((pos + 3) & 4)));
-		pos = (pos + mask) & ~mask;
-		if (step->wire_bytes) {
-			pos += (uint64_t)step->wire_bytes * step->count;
-			continue;
-		}
-		strings = true;
-		open |= step->type->bound == 0;
-		pos += 5 + (uint64_t)step->type->bound;
-	}
-	return open ? UINT64_MAX : pos;
-}
-
 static void finish_plan(struct apus_wire_keyplan *plan)
 {
 	const struct apus_wire_keystep *steps = plan->steps;
@@ -267,16 +210,12 @@ int apus_wire_keyplan_init(struct apus_wire_keyplan *plan, const struct apus_typ
 	if (k.rc)
 		return k.rc;
 	finish_plan(plan);
-	longest = longest_key(plan);
+	longest = apus_wire_key_longest(plan, APUS_WIRE_STANDARD);
 	if (!limit_bytes)
 		limit_bytes = APUS_WIRE_KEY_LIMIT_DEFAULT;
 	if (longest != UINT64_MAX && longest > limit_bytes)
 		return APUS_ELIMIT;
-	plan->use_md5 = longest > 16;
-	plan->fast_md5 = longest_fast(plan, &plan->fast_differs) > 16;
-	plan->fast_differs |= plan->fast_md5 != plan->use_md5;
-	for (uint16_t i = 0; i < plan->leaf_count; i++)
-		plan->has_strings |= plan->steps[plan->canonical[i]].wire_bytes == 0;
+	apus_wire_key_plan_hashes(plan);
 	plan->max_bytes = longest == UINT64_MAX ? limit_bytes : (uint32_t)longest;
 	return 0;
 }
@@ -284,7 +223,7 @@ int apus_wire_keyplan_init(struct apus_wire_keyplan *plan, const struct apus_typ
 /* ---- finding the leaves ---- */
 
 static bool leaf_from_cdr(struct apus_wire_cdr *c, const struct apus_wire_keystep *step,
-			  struct leaf_ref *ref)
+			  struct apus_wire_key_leaf *ref)
 {
 	size_t bytes = (size_t)step->wire_bytes * step->count, object_end;
 	const char *chars;
@@ -321,7 +260,7 @@ static bool skip_members(struct apus_wire_cdr *c, const struct apus_wire_keystep
 
 /* Walks a body that holds the keys alone, in ascending member id and without structs' DHEADERs. */
 static bool leaves_by_id(const struct apus_wire_keyplan *plan, struct apus_wire_cdr *c,
-			 struct leaf_ref *refs)
+			 struct apus_wire_key_leaf *refs)
 {
 	for (uint16_t i = 0; i < plan->leaf_count; i++) {
 		const struct apus_wire_keystep *step = &plan->steps[plan->canonical[i]];
@@ -375,7 +314,7 @@ static bool step_find(struct apus_wire_cdr *c, uint32_t id, struct outer *outer)
 /* Walks a body in declaration order, or by id where a struct is mutable. key_only: as XTypes has it,
  * where the members that are no keys are missing and everything else is in place. */
 static bool leaves_by_declaration(const struct apus_wire_keyplan *plan, struct apus_wire_cdr *c,
-				  bool key_only, struct leaf_ref *refs)
+				  bool key_only, struct apus_wire_key_leaf *refs)
 {
 	struct outer outer[2 * (APUS_WIRE_TYPE_DEPTH_MAX + 2)];
 	const uint16_t step_count = key_only ? plan->step_count_whole : plan->step_count;
@@ -410,7 +349,7 @@ static bool leaves_by_declaration(const struct apus_wire_keyplan *plan, struct a
  * where the payload does is taken, Cyclone's if both do; then one that leaves what may be padding.
  */
 static bool leaves_from_key_payload(const struct apus_wire_keyplan *plan, struct apus_wire_cdr *c,
-				    struct leaf_ref *refs)
+				    struct apus_wire_key_leaf *refs)
 {
 	struct apus_wire_cdr by_id = *c, declared = *c;
 	bool may_declare = c->xcdr2 || c->members;
@@ -438,31 +377,31 @@ static struct apus_wire_cdr canonical_cursor(const uint8_t *key, size_t key_byte
 				      .swap = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__};
 }
 
-static bool leaves_from_canonical(const struct apus_wire_keyplan *plan, const uint8_t *key,
-				  size_t key_bytes, struct leaf_ref *refs, size_t *length_out)
+bool apus_wire_key_split(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
+			 struct apus_wire_key_leaf *leaves_out, size_t *length_out)
 {
 	struct apus_wire_cdr c = canonical_cursor(key, key_bytes);
 
-	if (!leaves_by_id(plan, &c, refs))
+	if (!leaves_by_id(plan, &c, leaves_out))
 		return false;
 	*length_out = c.pos;
 	return true;
 }
 
 static bool leaves_from_sample(const struct apus_wire_keyplan *plan, const uint8_t *sample,
-			       struct leaf_ref *refs)
+			       struct apus_wire_key_leaf *refs)
 {
 	for (uint16_t i = 0; i < plan->step_count; i++) {
 		const struct apus_wire_keystep *step = &plan->steps[i];
 		const void *value = sample + step->offset_bytes;
-		struct leaf_ref *ref = &refs[step->first];
+		struct apus_wire_key_leaf *ref = &refs[step->first];
 		const char *chars = value;
 		size_t length;
 
 		if (step->op != STEP_LEAF)
 			continue;
 		if (step->wire_bytes) {
-			*ref = (struct leaf_ref){value, step->wire_bytes * step->count};
+			*ref = (struct apus_wire_key_leaf){value, step->wire_bytes * step->count};
 			continue;
 		}
 		if (!step->type->bound) {
@@ -474,7 +413,7 @@ static bool leaves_from_sample(const struct apus_wire_keyplan *plan, const uint8
 							  : plan->max_bytes);
 		if (step->type->bound && length > step->type->bound)
 			return false;
-		*ref = (struct leaf_ref){(const uint8_t *)chars, (uint32_t)length};
+		*ref = (struct apus_wire_key_leaf){(const uint8_t *)chars, (uint32_t)length};
 	}
 	return true;
 }
@@ -516,7 +455,7 @@ static bool emit_u32(struct emitter *e, uint32_t value)
 }
 
 static bool emit_leaf(struct emitter *e, const struct apus_wire_keystep *step,
-		      const struct leaf_ref *ref)
+		      const struct apus_wire_key_leaf *ref)
 {
 	const size_t width = step->wire_bytes;
 	uint8_t *dst;
@@ -551,8 +490,9 @@ static bool emit_leaf(struct emitter *e, const struct apus_wire_keystep *step,
 }
 
 /* Writes the canonical key from references. src_big: their byte order. */
-static int emit_canonical(const struct apus_wire_keyplan *plan, const struct leaf_ref *refs,
-			  bool src_big, uint8_t *key_out, size_t key_bytes_max)
+static int emit_canonical(const struct apus_wire_keyplan *plan,
+			  const struct apus_wire_key_leaf *refs, bool src_big, uint8_t *key_out,
+			  size_t key_bytes_max)
 {
 	struct emitter e = {
 		.out = key_out, .align_max = 4, .big = true, .swap = !src_big, .dheaders = true};
@@ -593,7 +533,7 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
 			  size_t payload_bytes, bool key_only, uint8_t *key_out,
 			  size_t key_bytes_max)
 {
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	struct apus_wire_key_leaf refs[APUS_WIRE_KEY_LEAVES_MAX];
 	struct apus_wire_cdr c;
 	bool found;
 
@@ -616,7 +556,7 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
 int apus_wire_key_extract_xtypes(const struct apus_wire_keyplan *plan, const uint8_t *payload,
 				 size_t payload_bytes, uint8_t *key_out, size_t key_bytes_max)
 {
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	struct apus_wire_key_leaf refs[APUS_WIRE_KEY_LEAVES_MAX];
 	struct apus_wire_cdr c;
 
 	if (plan->leaf_count > 0 && apus_wire_cdr_open(&c, payload, payload_bytes) == 0 &&
@@ -629,7 +569,7 @@ int apus_wire_key_extract_xtypes(const struct apus_wire_keyplan *plan, const uin
 int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *sample,
 			      uint8_t *key_out, size_t key_bytes_max)
 {
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	struct apus_wire_key_leaf refs[APUS_WIRE_KEY_LEAVES_MAX];
 
 	if (plan->lone_bytes && key_bytes_max >= plan->lone_bytes)
 		return apus_wire_key_of_number(plan, sample, plan->lone_bytes, key_out);
@@ -644,124 +584,11 @@ int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *
 			      key_bytes_max);
 }
 
-static void hash_canonical(bool use_md5, const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
+int apus_wire_key_join(const struct apus_wire_keyplan *plan,
+		       const struct apus_wire_key_leaf *leaves, uint8_t *key_out,
+		       size_t key_bytes_max)
 {
-	MD5_CTX md5;
-
-	if (!use_md5) {
-		memset(hash_out, 0, 16);
-		memcpy(hash_out, key, key_bytes < 16 ? key_bytes : 16);
-		return;
-	}
-	MD5Init(&md5);
-	MD5Update(&md5, key, key_bytes);
-	MD5Final(hash_out, &md5);
-}
-
-void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
-			uint8_t hash_out[16])
-{
-	hash_canonical(plan->use_md5, key, key_bytes, hash_out);
-}
-
-void apus_wire_key_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t *key,
-			      size_t key_bytes, uint8_t hash_out[16])
-{
-	hash_canonical(plan->use_md5 || plan->fast_md5, key, key_bytes, hash_out);
-}
-
-int apus_wire_key_from_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-				  uint8_t *key_out, size_t key_bytes_max)
-{
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
-	size_t length;
-
-	if (plan->leaf_count == 0 || plan->use_md5 || plan->fast_md5)
-		return APUS_ENOTSUP;
-	if (!leaves_from_canonical(plan, hash, 16, refs, &length))
-		return APUS_EENCODING;
-	return emit_canonical(plan, refs, true, key_out, key_bytes_max);
-}
-
-/* Bytes on their way into a hash: MD5 of all, and the first 16 in clear. */
-struct hash_stream {
-	MD5_CTX md5;
-	uint8_t clear[16];
-	size_t pos;
-};
-
-static void stream(struct hash_stream *s, const void *bytes, size_t count)
-{
-	if (s->pos < sizeof(s->clear))
-		memcpy(s->clear + s->pos, bytes,
-		       count < sizeof(s->clear) - s->pos ? count : sizeof(s->clear) - s->pos);
-	MD5Update(&s->md5, bytes, count);
-	s->pos += count;
-}
-
-static void stream_leaf(struct hash_stream *s, const struct apus_wire_keystep *step,
-			const struct leaf_ref *ref)
-{
-	static const uint8_t zeros[8];
-	const size_t align = step->wire_bytes ? step->wire_bytes : 4;
-	const uint32_t chars = ref->bytes + 1;
-	const uint8_t length[4] = {(uint8_t)(chars >> 24), (uint8_t)(chars >> 16),
-				   (uint8_t)(chars >> 8), (uint8_t)chars};
-
-	stream(s, zeros, -s->pos & (align - 1));
-	if (step->wire_bytes == 0)
-		stream(s, length, sizeof(length));
-	stream(s, ref->data, ref->bytes);
-	if (step->wire_bytes == 0)
-		stream(s, zeros, 1);
-}
-
-bool apus_wire_key_hash_fast(const struct apus_wire_keyplan *plan, const uint8_t *key,
-			     size_t key_bytes, uint8_t hash_out[16])
-{
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
-	struct hash_stream s = {.pos = 0};
-	size_t length;
-
-	if (plan->leaf_count == 0 || !leaves_from_canonical(plan, key, key_bytes, refs, &length) ||
-	    length != key_bytes)
-		return false;
-	MD5Init(&s.md5);
-	for (uint16_t i = 0; i < plan->step_count; i++)
-		if (plan->steps[i].op == STEP_LEAF)
-			stream_leaf(&s, &plan->steps[i], &refs[plan->steps[i].first]);
-	if (plan->fast_md5)
-		MD5Final(hash_out, &s.md5);
-	else
-		memcpy(hash_out, s.clear, sizeof(s.clear));
-	return true;
-}
-
-int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-			    uint8_t *key_out, size_t key_bytes_max)
-{
-	if (plan->use_md5)
-		return APUS_ENOTSUP;
-	return apus_wire_key_from_clear(plan, hash, key_out, key_bytes_max);
-}
-
-int apus_wire_key_from_clear(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-			     uint8_t *key_out, size_t key_bytes_max)
-{
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
-	size_t length;
-
-	if (plan->leaf_count == 0)
-		return APUS_ENOTSUP;
-	if (!leaves_from_canonical(plan, hash, 16, refs, &length))
-		return APUS_EENCODING;
-	for (size_t i = length; i < 16; i++)
-		if (hash[i] != 0)
-			return APUS_EENCODING;
-	if (length > key_bytes_max)
-		return APUS_ELIMIT;
-	memcpy(key_out, hash, length);
-	return (int)length;
+	return emit_canonical(plan, leaves, true, key_out, key_bytes_max);
 }
 
 static void put_encapsulation(uint8_t *out, const struct apus_type *type, int representation,
@@ -778,12 +605,12 @@ int apus_wire_key_payload(const struct apus_wire_keyplan *plan, const uint8_t *k
 {
 	const bool xcdr2 = representation == APUS_XCDR2;
 	struct emitter e = {.align_max = xcdr2 ? 4 : 8, .swap = true, .dheaders = xcdr2};
-	struct leaf_ref refs[APUS_WIRE_KEY_LEAVES_MAX];
+	struct apus_wire_key_leaf refs[APUS_WIRE_KEY_LEAVES_MAX];
 	size_t length, body;
 
 	if (representation != APUS_XCDR1 && !xcdr2)
 		return APUS_EINVAL;
-	if (!leaves_from_canonical(plan, key, key_bytes, refs, &length) || length != key_bytes)
+	if (!apus_wire_key_split(plan, key, key_bytes, refs, &length) || length != key_bytes)
 		return APUS_EENCODING;
 	if (out_bytes < APUS_WIRE_ENCAP_BYTES)
 		return APUS_ELIMIT;

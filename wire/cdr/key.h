@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Instance keys: from a payload to canonical key bytes, from there to the key hash and back to a
- * key-only payload.
+ * Instance keys: from a payload to canonical key bytes, and back to a key-only payload. key_hash.h
+ * has the hashes.
  *
  * The *canonical key* identifies an instance everywhere inside Apus: the key members in ascending
  * order of member id, as big-endian XCDR2 (alignment at most 4) without the DHEADERs of structs. It
  * is what RTPS 2.5 §9.6.4.8 and XTypes 1.3 §7.6.8 hash, and two samples are of one instance exactly
- * if these bytes are equal, whatever byte order or representation they came in. Interop: Cyclone
- * 0.10.2 hashes the same bytes for XCDR2 writers, those that XCDR1's alignment makes of the key for XCDR1
- * writers, and decides by the actual length whether in clear; but it never sends a hash without the key
- * (measured). Types for Fast DDS 2.9.1 serialise keys as XCDR1 in declaration order, so that their hash
- * differs where that form does: apus_wire_key_hash_fast(); it sends notices with nothing but that hash. Which
- * form a peer sends and gets is in wire/rtps/quirks.h.
+ * if these bytes are equal, whatever byte order or representation they came in.
  *
  * A plan is prepared once per type (apus_wire_keyplan_init) and immutable afterwards: any number of
  * threads may use it at once. No function here allocates. Payloads are untrusted.
@@ -21,6 +16,7 @@
 
 #include "base/atomics.h"
 #include "wire/bytes.h"
+#include "wire/cdr/dialect.h"
 #include "wire/cdr/fixed.h"
 
 #include <apus/type.h>
@@ -47,21 +43,26 @@ struct apus_wire_keystep {
 	bool dheader;          /* LEAF: array of enums or bitmasks: has a DHEADER under XCDR2 */
 };
 
-/** Prepared key access for one type. Fields are private except `max_bytes` and `lone_bytes`. */
+/** The key hashes of a type in one dialect. */
+struct apus_wire_hash_plan {
+	bool md5;        /**< else a hash holds its key in clear */
+	uint8_t same_as; /**< the first dialect that gives the same hashes */
+};
+
+/** Prepared key access for one type. Fields are private except `max_bytes`, `lone_bytes`,
+ *  `has_strings` and `hashes`. */
 struct apus_wire_keyplan {
 	const struct apus_type *type;
 	uint32_t max_bytes;        /* = apus_wire_key_max() */
 	uint16_t step_count;       /* as far as the last key */
 	uint16_t step_count_whole; /* to the end of the body: for payloads of keys alone */
 	uint16_t leaf_count;
-	bool use_md5;         /* the longest possible key exceeds 16 bytes */
-	bool string_only;     /* final or appendable, the only key is a string as first member */
-	bool indirect;        /* some key is held by pointer */
-	bool fast_differs;    /* apus_wire_key_hash_fast() may differ from apus_wire_key_hash() */
-	bool fast_md5;        /* the longest possible key of that form exceeds 16 bytes */
-	bool has_strings;     /* the key's length varies */
-	uint8_t lone_bytes;   /* the only key is one number of this size, in place; else 0 */
-	uint32_t lone_offset; /* and where it lies in the outermost C struct */
+	bool string_only;   /* final or appendable, the only key is a string as first member */
+	bool indirect;      /* some key is held by pointer */
+	bool has_strings;   /* the key's length varies */
+	uint8_t lone_bytes; /* the only key is one number of this size, in place; else 0 */
+	struct apus_wire_hash_plan hashes[APUS_WIRE_DIALECTS];
+	uint32_t lone_offset;            /* where that one number lies in the outermost C struct */
 	struct apus_wire_fixed image[2]; /* with such a key: as XCDR1 and XCDR2 have that struct */
 	uint16_t
 		canonical[APUS_WIRE_KEY_LEAVES_MAX]; /* canonical[i]: step index of the i-th leaf */
@@ -167,55 +168,6 @@ static inline bool apus_wire_key_is_in_image(const struct apus_wire_keyplan *pla
 	return apus_wire_fixed_is(&plan->image[0], payload, payload_bytes) ||
 	       apus_wire_fixed_is(&plan->image[1], payload, payload_bytes);
 }
-
-/**
- * Computes the 16-byte key hash (PID_KEY_HASH) of a canonical key: the key padded with zeros if the
- * type's *longest possible* key fits 16 bytes, else its MD5 (RTPS 2.5 §9.6.4.8). A keyless type
- * gives zeros.
- */
-void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
-			uint8_t hash_out[16]);
-
-/**
- * The key hash of types for Fast DDS, as its generator makes them: of the keys in declaration order in
- * big-endian XCDR1, that is 8-byte numbers aligned to 8 and arrays without DHEADER; in clear if the
- * longest possible such form fits 16 bytes. key: canonical. Returns false, with nothing written, if it
- * is not a canonical key of the type. Interop: Fast DDS 2.9.1.
- */
-bool apus_wire_key_hash_fast(const struct apus_wire_keyplan *plan, const uint8_t *key,
-			     size_t key_bytes, uint8_t hash_out[16]);
-
-/**
- * The key hash of Fast DDS 3. It hashes the canonical key, but its generator still measures the form
- * of apus_wire_key_hash_fast() to choose MD5. So a key such as {long, long long, char} is hashed
- * although it fits 16 bytes.
- */
-void apus_wire_key_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t *key,
-			      size_t key_bytes, uint8_t hash_out[16]);
-
-/**
- * As apus_wire_key_from_hash(), for the hash of apus_wire_key_hash_fast3(). Padding and the bytes
- * behind the key are ignored: Fast DDS leaves there what a longer key has written before.
- */
-int apus_wire_key_from_hash_fast3(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-				  uint8_t *key_out, size_t key_bytes_max);
-
-/**
- * As apus_wire_key_from_hash(), for a sender that writes a key in clear wherever it is short enough, even
- * if others of the type are not. What comes back is a guess: an MD5 may look like a key.
- * Interop: Cyclone DDS 0.10.2.
- */
-int apus_wire_key_from_clear(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-			     uint8_t *key_out, size_t key_bytes_max);
-
-/**
- * Recovers the canonical key from a key hash that holds it in clear.
- * Returns the key's length, APUS_ENOTSUP if the type's hash is an MD5 (or the type keyless),
- * APUS_EENCODING if the hash cannot be a key of this type, APUS_ELIMIT if `key_bytes_max` is too
- * small.
- */
-int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
-			    uint8_t *key_out, size_t key_bytes_max);
 
 /**
  * Rebuilds a key-only payload (little-endian, encapsulation header included, padded to 4 with the

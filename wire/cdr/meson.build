@@ -7,6 +7,7 @@ wire_sources += files(
   'decode.c',
   'encode.c',
   'key.c',
+  'key_hash.c',
   'key_path.c',
   'plain.c',
   'program.c',

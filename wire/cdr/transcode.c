@@ -13,6 +13,7 @@ struct transcoder {
 	struct apus_wire_cdr in;
 	struct apus_wire_encoder out;
 	enum apus_wire_transcode what;
+	enum apus_wire_dialect from, to;
 };
 
 static int copy_value(struct transcoder *t, const struct apus_type *type, int depth);
@@ -26,16 +27,47 @@ static int copy_bytes(struct transcoder *t, const void *bytes, size_t count)
 	return 0;
 }
 
-static int copy_scalars(struct transcoder *t, size_t bytes, size_t count)
+/* What a dialect takes a type for. Fast DDS 3 takes enums and bitmasks for integers. */
+static const struct apus_type *seen_in(enum apus_wire_dialect dialect, const struct apus_type *type)
 {
+	static const struct apus_type integers[] = {
+		{.kind = APUS_KIND_UINT8, .size_bytes = 1},
+		{.kind = APUS_KIND_UINT16, .size_bytes = 2},
+		{.kind = APUS_KIND_UINT32, .size_bytes = 4},
+		{.kind = APUS_KIND_UINT64, .size_bytes = 8},
+	};
+	static const struct apus_type int32 = {.kind = APUS_KIND_INT32, .size_bytes = 4};
+
+	if (dialect != APUS_WIRE_FAST_DDS_3)
+		return type;
+	if (type->kind == APUS_KIND_BITMASK)
+		return &integers[__builtin_ctz(type->size_bytes)];
+	return type->kind == APUS_KIND_ENUM ? &int32 : type;
+}
+
+static int copy_scalars(struct transcoder *t, const struct apus_type *type, size_t count)
+{
+	const size_t in_bytes = seen_in(t->from, type)->size_bytes;
+	const size_t out_bytes = seen_in(t->to, type)->size_bytes;
+	const uint8_t *in;
+
 	if (count == 0)
 		return 0;
-	if (!apus_wire_cdr_align(&t->in, bytes) || count > apus_wire_cdr_left(&t->in) / bytes)
+	if (!apus_wire_cdr_align(&t->in, in_bytes) || count > apus_wire_cdr_left(&t->in) / in_bytes)
 		return APUS_EENCODING;
-	if (apus_wire_write_align(&t->out, bytes))
+	if (apus_wire_write_align(&t->out, out_bytes))
 		return APUS_ELIMIT;
-	t->in.pos += bytes * count;
-	return copy_bytes(t, t->in.base + t->in.pos - bytes * count, bytes * count);
+	in = t->in.base + t->in.pos;
+	t->in.pos += in_bytes * count;
+	if (in_bytes == out_bytes)
+		return copy_bytes(t, in, in_bytes * count);
+	if (count > (t->out.end - t->out.pos) / out_bytes)
+		return APUS_ELIMIT;
+	for (; count; count--, in += in_bytes, t->out.pos += out_bytes)
+		if (!apus_wire_resize_integer(in, in_bytes, t->out.base + t->out.pos, out_bytes,
+					      t->in.big))
+			return APUS_EENCODING;
+	return 0;
 }
 
 static int copy_string(struct transcoder *t, const struct apus_type *type)
@@ -52,7 +84,6 @@ static int copy_string(struct transcoder *t, const struct apus_type *type)
 
 static int copy_collection(struct transcoder *t, const struct apus_type *type, int depth)
 {
-	const size_t scalar = apus_wire_scalar_bytes(type->element);
 	uint32_t count = type->bound;
 	int rc = 0;
 
@@ -61,8 +92,8 @@ static int copy_collection(struct transcoder *t, const struct apus_type *type, i
 			return APUS_EENCODING;
 		rc = apus_wire_write_u32(&t->out, count);
 	}
-	if (scalar && rc == 0)
-		return copy_scalars(t, scalar, count);
+	if (apus_wire_scalar_bytes(type->element) && rc == 0)
+		return copy_scalars(t, type->element, count);
 	for (uint32_t i = 0; i < count && rc == 0; i++)
 		rc = copy_value(t, type->element, depth + 1);
 	return rc;
@@ -70,30 +101,47 @@ static int copy_collection(struct transcoder *t, const struct apus_type *type, i
 
 static int copy_union(struct transcoder *t, const struct apus_type *type, int depth)
 {
+	const struct apus_type sent = {.element = seen_in(t->from, type->element)};
 	struct apus_wire_cdr ahead = t->in;
 	const struct apus_member *selected;
 	int64_t discriminator;
 	int rc;
 
-	if (!apus_wire_cdr_discriminator(&ahead, type, &discriminator))
+	if (!apus_wire_cdr_discriminator(&ahead, &sent, &discriminator))
 		return APUS_EENCODING;
 	selected = apus_wire_select(type, discriminator);
-	rc = copy_scalars(t, type->element->size_bytes, 1);
+	rc = copy_scalars(t, type->element, 1);
 	return rc || !selected ? rc : copy_value(t, selected->type, depth + 1);
 }
 
 /* ---- members ---- */
 
+/* An EMHEADER says how the length follows from the value, so it depends on the dialect. */
+static int begin_member(struct transcoder *t, const struct apus_member *m,
+			struct apus_wire_open_member *open_out)
+{
+	struct apus_member member;
+	struct apus_type type;
+
+	if (t->to == APUS_WIRE_STANDARD)
+		return apus_wire_begin_member(&t->out, m, open_out);
+	type = *seen_in(t->to, m->type);
+	type.element = type.element ? seen_in(t->to, type.element) : NULL;
+	member = *m;
+	member.type = &type;
+	return apus_wire_begin_member(&t->out, &member, open_out);
+}
+
 static int copy_with_header(struct transcoder *t, const struct apus_member *m, bool present,
 			    int depth)
 {
 	struct apus_wire_open_member open;
-	int rc = apus_wire_begin_member(&t->out, m, &open);
+	int rc = begin_member(t, m, &open);
 
 	if (rc == 0 && present)
 		rc = copy_value(t, m->type, depth + 1);
 	/* An extended header moves the value by 8 bytes, which changes no alignment. */
-	if (t->what == APUS_WIRE_TO_FAST_CDR)
+	if (t->to != APUS_WIRE_STANDARD)
 		open.outer_origin = t->out.origin;
 	return rc ? rc : apus_wire_end_member(&t->out, m, &open);
 }
@@ -113,7 +161,7 @@ static struct apus_wire_cdr enter_member(struct apus_wire_cdr *in,
 
 static void leave_member(struct transcoder *t, struct apus_wire_cdr behind)
 {
-	if (t->what == APUS_WIRE_FROM_FAST_CDR)
+	if (t->from != APUS_WIRE_STANDARD)
 		behind.origin = t->in.origin;
 	t->in = behind;
 }
@@ -142,7 +190,7 @@ static int copy_optional(struct transcoder *t, const struct apus_member *m, int 
 		return write_optional(t, m, t->in.base[t->in.pos++] != 0, depth);
 	}
 	if (!apus_wire_cdr_member_header(&t->in, &header) || header.list_end ||
-	    (header.id != m->id && t->what != APUS_WIRE_FROM_FAST_CDR))
+	    (header.id != m->id && t->from == APUS_WIRE_STANDARD))
 		return APUS_EENCODING;
 	behind = enter_member(&t->in, &header);
 	rc = write_optional(t, m, apus_wire_cdr_left(&t->in) > 0, depth);
@@ -205,23 +253,66 @@ static int copy_mutable(struct transcoder *t, const struct apus_type *type, int 
 	return rc ? rc : apus_wire_end_members(&t->out);
 }
 
-static bool has_inner_headers(const struct apus_type *type, bool is_nested)
+/* ---- where dialects differ ---- */
+
+enum feature {
+	INNER_HEADERS = 1 << 0, /* XCDR1: member headers that something else may follow */
+	NARROW_ENUMS = 1 << 1,
+	ENUM_COLLECTIONS = 1 << 2, /* arrays or sequences of enums or bitmasks */
+};
+
+static unsigned features_of(const struct apus_type *type, bool is_nested)
 {
 	const bool is_listed =
 		type->kind == APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
+	unsigned features = (is_listed && is_nested ? INNER_HEADERS : 0) |
+			    (apus_wire_is_narrow_enum(type) ? NARROW_ENUMS : 0);
 
-	if (is_listed && is_nested)
-		return true;
 	for (uint32_t i = 0; i < type->member_count; i++)
-		if ((type->members[i].optional && !is_listed) ||
-		    has_inner_headers(type->members[i].type, true))
-			return true;
-	return type->element && has_inner_headers(type->element, true);
+		features |= (type->members[i].optional && !is_listed ? INNER_HEADERS : 0) |
+			    features_of(type->members[i].type, true);
+	if (!type->element)
+		return features;
+	if (type->kind != APUS_KIND_UNION &&
+	    (type->element->kind == APUS_KIND_ENUM || type->element->kind == APUS_KIND_BITMASK))
+		features |= ENUM_COLLECTIONS;
+	return features | features_of(type->element, true);
 }
 
-bool apus_wire_fast_cdr_differs(const struct apus_type *type)
+bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_dialect dialect,
+				 int representation)
 {
-	return has_inner_headers(type, false);
+	/* For XCDR1, and for XCDR2. */
+	static const unsigned differences[APUS_WIRE_DIALECTS][2] = {
+		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS, 0},
+		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS | NARROW_ENUMS,
+					  ENUM_COLLECTIONS | NARROW_ENUMS},
+	};
+	const unsigned wanted = differences[dialect][representation == APUS_XCDR2];
+
+	return wanted && (features_of(type, false) & wanted);
+}
+
+bool apus_wire_has_narrow_enums(const struct apus_type *type)
+{
+	return features_of(type, false) & NARROW_ENUMS;
+}
+
+size_t apus_wire_longest_payload(const struct apus_type *type)
+{
+	const size_t v1 = apus_type_max_bytes(type, APUS_XCDR1);
+	const size_t v2 = apus_type_max_bytes(type, APUS_XCDR2);
+	size_t body = v1 > v2 ? v1 : v2;
+	unsigned features;
+
+	if (!v1 || !v2)
+		return 0;
+	features = features_of(type, false);
+	if (features & NARROW_ENUMS)
+		body *= 4;
+	else if (features & INNER_HEADERS)
+		body += body / 12 * 4; /* a header and an 8-byte value gain at most 4 bytes */
+	return APUS_WIRE_ENCAP_BYTES + body;
 }
 
 /* ---- keys ---- */
@@ -335,17 +426,21 @@ static int copy_body(struct transcoder *t, const struct apus_type *type, int dep
 						   : copy_members(t, type, depth);
 }
 
+static bool is_delimited(const struct apus_type *type, enum apus_wire_dialect dialect)
+{
+	return type->kind == APUS_KIND_STRUCT || type->kind == APUS_KIND_UNION
+		       ? type->extensibility != APUS_FINAL
+		       : apus_wire_needs_dheader(seen_in(dialect, type->element));
+}
+
 /* A struct, union or collection, with the DHEADER that XCDR2 may give it on either side. */
 static int copy_object(struct transcoder *t, const struct apus_type *type, int depth)
 {
 	const bool is_struct = type->kind == APUS_KIND_STRUCT;
-	const bool delimited = is_struct || type->kind == APUS_KIND_UNION
-				       ? type->extensibility != APUS_FINAL
-				       : apus_wire_needs_dheader(type->element);
-	const bool is_keys = t->what == APUS_WIRE_KEYS_BY_ID || t->what == APUS_WIRE_KEYS_XTYPES;
-	const bool header_in = delimited && t->in.xcdr2 && !(is_struct && is_keys);
-	const bool header_out =
-		delimited && t->out.xcdr2 && (!is_struct || t->what != APUS_WIRE_KEYS_BY_ID);
+	const bool header_in = t->in.xcdr2 && is_delimited(type, t->from) &&
+			       (!is_struct || t->what == APUS_WIRE_SAMPLE);
+	const bool header_out = t->out.xcdr2 && is_delimited(type, t->to) &&
+				(!is_struct || t->what != APUS_WIRE_KEYS_BY_ID);
 	const size_t outer_end = t->in.end;
 	size_t start;
 	int rc;
@@ -369,8 +464,38 @@ static int copy_value(struct transcoder *t, const struct apus_type *type, int de
 	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
 		return APUS_EENCODING;
 	if (apus_wire_scalar_bytes(type))
-		return copy_scalars(t, type->size_bytes, 1);
+		return copy_scalars(t, type, 1);
 	return type->kind == APUS_KIND_STRING ? copy_string(t, type) : copy_object(t, type, depth);
+}
+
+/* The input is open. */
+static int copy_payload(struct transcoder *t, const struct apus_type *type, bool xcdr2,
+			uint8_t *out, size_t out_bytes)
+{
+	size_t body;
+	int rc;
+
+	if (!apus_wire_cdr_fits(&t->in, type))
+		return APUS_EENCODING;
+	if (out_bytes < APUS_WIRE_ENCAP_BYTES)
+		return APUS_ELIMIT;
+	t->out = (struct apus_wire_encoder){
+		.base = out + APUS_WIRE_ENCAP_BYTES,
+		.end = (out_bytes > INT_MAX ? INT_MAX : out_bytes) - APUS_WIRE_ENCAP_BYTES,
+		.xcdr2 = xcdr2,
+		.align_max = xcdr2 ? 4 : 8,
+		.swap = t->in.swap,
+	};
+	rc = copy_value(t, type, 0);
+	body = t->out.pos;
+	if (rc == 0)
+		rc = apus_wire_write_align(&t->out, 4);
+	if (rc)
+		return rc;
+	out[0] = out[2] = 0;
+	out[1] = (uint8_t)(apus_wire_encap_of(type, xcdr2) - t->in.big);
+	out[3] = (uint8_t)(t->out.pos - body);
+	return (int)(APUS_WIRE_ENCAP_BYTES + t->out.pos);
 }
 
 int apus_wire_transcode(const struct apus_type *type, const uint8_t *payload, size_t payload_bytes,
@@ -378,28 +503,24 @@ int apus_wire_transcode(const struct apus_type *type, const uint8_t *payload, si
 			size_t out_bytes)
 {
 	struct transcoder t = {.what = what};
-	size_t body;
-	int rc;
 
-	if (apus_wire_cdr_open(&t.in, payload, payload_bytes) || !apus_wire_cdr_fits(&t.in, type))
+	if (apus_wire_cdr_open(&t.in, payload, payload_bytes))
 		return APUS_EENCODING;
-	if (out_bytes < APUS_WIRE_ENCAP_BYTES)
-		return APUS_ELIMIT;
-	t.out = (struct apus_wire_encoder){
-		.base = out + APUS_WIRE_ENCAP_BYTES,
-		.end = (out_bytes > INT_MAX ? INT_MAX : out_bytes) - APUS_WIRE_ENCAP_BYTES,
-		.xcdr2 = representation == APUS_XCDR2,
-		.align_max = representation == APUS_XCDR2 ? 4 : 8,
-		.swap = t.in.swap,
-	};
-	rc = copy_value(&t, type, 0);
-	body = t.out.pos;
-	if (rc == 0)
-		rc = apus_wire_write_align(&t.out, 4);
-	if (rc)
-		return rc;
-	out[0] = out[2] = 0;
-	out[1] = (uint8_t)(apus_wire_encap_of(type, t.out.xcdr2) - t.in.big);
-	out[3] = (uint8_t)(t.out.pos - body);
-	return (int)(APUS_WIRE_ENCAP_BYTES + t.out.pos);
+	return copy_payload(&t, type, representation == APUS_XCDR2, out, out_bytes);
+}
+
+int apus_wire_translate(const struct apus_type *type, const uint8_t *payload, size_t payload_bytes,
+			enum apus_wire_dialect from, enum apus_wire_dialect to, uint8_t *out,
+			size_t out_bytes)
+{
+	struct transcoder t = {.what = APUS_WIRE_SAMPLE, .from = from, .to = to};
+	int bytes;
+
+	if (apus_wire_cdr_open(&t.in, payload, payload_bytes))
+		return APUS_EENCODING;
+	bytes = copy_payload(&t, type, t.in.xcdr2, out, out_bytes);
+	/* More than padding behind a final struct shows that the sender has another layout. */
+	if (bytes > 0 && type->extensibility == APUS_FINAL && apus_wire_cdr_left(&t.in) >= 4)
+		return APUS_EENCODING;
+	return bytes;
 }

@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Rewrites a payload for a peer that needs another representation or another form of key-only
+ * Rewrites a payload for a peer that needs another representation, dialect or form of key-only
  * payload than the one Apus stores. No sample is built in between, and nothing is allocated.
  */
 #ifndef APUS_WIRE_TRANSCODE_H
 #define APUS_WIRE_TRANSCODE_H
 
-#include <apus/type.h>
+#include "wire/cdr/dialect.h"
 
 /** What a payload holds, and what becomes of it. */
 enum apus_wire_transcode {
 	APUS_WIRE_SAMPLE,      /**< a whole sample */
 	APUS_WIRE_KEYS_BY_ID,  /**< keys as apus_type_encode() writes them; they keep that form */
 	APUS_WIRE_KEYS_XTYPES, /**< such keys, to declaration order with all headers (XTypes 1.3) */
-	APUS_WIRE_TO_FAST_CDR, /**< a whole sample, to the XCDR1 of Fast CDR */
-	APUS_WIRE_FROM_FAST_CDR, /**< a whole sample, from that XCDR1 */
 };
 
 /**
@@ -27,18 +25,23 @@ int apus_wire_transcode(const struct apus_type *type, const uint8_t *payload, si
 			size_t out_bytes);
 
 /**
- * True if Fast CDR 2 lays the type out differently in XCDR1. Alignment restarts at the value of each
- * optional member and of each member of a mutable struct. Fast CDR keeps that origin for all that
- * follows, where Cyclone DDS and Apus return to the outer one. It also writes an optional member's
- * position in place of its id.
+ * Writes a whole sample in another dialect. The representation and the byte order stay.
+ * Returns as apus_wire_transcode().
  */
-bool apus_wire_fast_cdr_differs(const struct apus_type *type);
+int apus_wire_translate(const struct apus_type *type, const uint8_t *payload, size_t payload_bytes,
+			enum apus_wire_dialect from, enum apus_wire_dialect to, uint8_t *out,
+			size_t out_bytes);
 
-/** Room for either layout of a payload: a member header and an 8-byte value gain at most 4 bytes. */
-static inline size_t apus_wire_fast_cdr_room(size_t payload_bytes)
-{
-	return payload_bytes + payload_bytes / 3 + 8;
-}
+/** True if a dialect lays some samples of the type out differently in this representation. */
+bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_dialect dialect,
+				 int representation);
+
+/** True if the type holds an enum of 8 or 16 bits. A translation can then be four times as long. */
+bool apus_wire_has_narrow_enums(const struct apus_type *type);
+
+/** The longest payload of a type in any representation and dialect, with its header; 0 if the type
+ *  has no bound. */
+size_t apus_wire_longest_payload(const struct apus_type *type);
 
 /** True if the two forms of a key-only payload of the type differ under this representation. */
 bool apus_wire_key_forms_differ(const struct apus_type *type, int representation);

@@ -19,13 +19,43 @@ static uint8_t traits_that_matter(uint32_t quirks)
 	       (quirks & APUS_QUIRK_REFUSES_NEW_OBJECTS ? APUS_TRAIT_NEW_OBJECTS : 0);
 }
 
+enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks)
+{
+	if (quirks & APUS_QUIRK_FAST_3_DIALECT)
+		return APUS_WIRE_FAST_DDS_3;
+	return quirks & APUS_QUIRK_FAST_2_DIALECT ? APUS_WIRE_FAST_DDS_2 : APUS_WIRE_STANDARD;
+}
+
+enum apus_wire_dialect apus_wire_form_dialect(uint16_t form)
+{
+	if (form & (APUS_FORM_FAST_3_HASHES | APUS_FORM_FAST_3_SAMPLES))
+		return APUS_WIRE_FAST_DDS_3;
+	return form & (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_2_SAMPLES) ? APUS_WIRE_FAST_DDS_2
+									   : APUS_WIRE_STANDARD;
+}
+
+uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
+				    int representation)
+{
+	const enum apus_wire_dialect dialect = apus_wire_dialect_of(quirks);
+
+	if (!type || !apus_wire_needs_translation(type, dialect, representation))
+		return 0;
+	/* Both versions get the same bytes then, and can share a datagram. */
+	if (representation == APUS_XCDR1 && !apus_wire_has_narrow_enums(type))
+		return APUS_FORM_FAST_2_SAMPLES;
+	return dialect == APUS_WIRE_FAST_DDS_3 ? APUS_FORM_FAST_3_SAMPLES
+					       : APUS_FORM_FAST_2_SAMPLES;
+}
+
 uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
 {
 	return (traits & traits_that_matter(quirks) & APUS_TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
 	       (quirks & (APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_HASH_ONLY) ? 0
 									: APUS_FORM_XTYPES_KEYS) |
 	       (quirks & APUS_QUIRK_HASH_ONLY ? APUS_FORM_HASH_ONLY : 0) |
-	       (quirks & APUS_QUIRK_XCDR1_KEY_HASH ? APUS_FORM_XCDR1_KEY_HASH : 0);
+	       (quirks & APUS_QUIRK_FAST_2_DIALECT ? APUS_FORM_FAST_2_HASHES : 0) |
+	       (quirks & APUS_QUIRK_FAST_3_DIALECT ? APUS_FORM_FAST_3_HASHES : 0);
 }
 
 uint16_t apus_wire_record_form(uint32_t quirks)
@@ -40,10 +70,9 @@ uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *
 	    !apus_wire_key_forms_differ(plan->type,
 					form & APUS_FORM_XCDR2 ? APUS_XCDR2 : representation))
 		form &= (uint16_t)~APUS_FORM_XTYPES_KEYS;
-	if (representation != APUS_XCDR1)
-		form &= (uint16_t)~APUS_FORM_FAST_CDR;
-	if (!plan->fast_differs)
-		form &= (uint16_t)~APUS_FORM_XCDR1_KEY_HASH;
+	if (plan->hashes[apus_wire_form_dialect(form & APUS_FORM_KEY_HASHES)].same_as ==
+	    APUS_WIRE_STANDARD)
+		form &= (uint16_t)~APUS_FORM_KEY_HASHES;
 	return form;
 }
 
@@ -98,12 +127,15 @@ int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, 
 			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			   size_t out_bytes)
 {
-	enum apus_wire_transcode what =
-		form & APUS_FORM_FAST_CDR ? APUS_WIRE_TO_FAST_CDR : APUS_WIRE_SAMPLE;
+	enum apus_wire_transcode what = APUS_WIRE_SAMPLE;
 	struct apus_wire_cdr stored;
 
 	if (!plan)
 		return adapt_record(form, payload, payload_bytes, out, out_bytes);
+	if (!key_only && (form & APUS_FORM_TRANSLATIONS))
+		return apus_wire_translate(plan->type, payload, payload_bytes, APUS_WIRE_STANDARD,
+					   apus_wire_form_dialect(form & APUS_FORM_TRANSLATIONS),
+					   out, out_bytes);
 	if (apus_wire_cdr_open(&stored, payload, payload_bytes) != 0)
 		return APUS_EENCODING;
 	if (key_only)

@@ -30,16 +30,31 @@ enum apus_wire_trait {
 
 /** Bits of a form; 0 sends everything as it is stored. */
 enum apus_wire_form {
-	APUS_FORM_XCDR2 = 1 << 0,          /**< samples and keys are transcoded */
-	APUS_FORM_XTYPES_KEYS = 1 << 1,    /**< key-only payloads as XTypes has them */
-	APUS_FORM_HASH_ONLY = 1 << 2,      /**< no key-only payloads; hashes of Fast DDS */
-	APUS_FORM_XCDR1_KEY_HASH = 1 << 3, /**< with it: those of version 2, not 3 */
-	APUS_FORM_FAST_CDR = 1 << 4,       /**< samples in the XCDR1 of Fast CDR */
-	APUS_FORM_RECORDS = 0xf00,         /**< SEDP: the traits that matter to the peer, shifted */
+	APUS_FORM_XCDR2 = 1 << 0,         /**< samples and keys are transcoded */
+	APUS_FORM_XTYPES_KEYS = 1 << 1,   /**< key-only payloads as XTypes has them */
+	APUS_FORM_HASH_ONLY = 1 << 2,     /**< no key-only payloads */
+	APUS_FORM_FAST_2_HASHES = 1 << 3, /**< key hashes in a dialect */
+	APUS_FORM_FAST_3_HASHES = 1 << 4,
+	APUS_FORM_FAST_2_SAMPLES = 1 << 5, /**< samples are translated to a dialect */
+	APUS_FORM_FAST_3_SAMPLES = 1 << 6,
+	APUS_FORM_RECORDS = 0xf00, /**< SEDP: the traits that matter to the peer, shifted */
 };
 
+/** The bits for key hashes, and for samples, in any dialect. */
+#define APUS_FORM_KEY_HASHES   (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_3_HASHES)
+#define APUS_FORM_TRANSLATIONS (APUS_FORM_FAST_2_SAMPLES | APUS_FORM_FAST_3_SAMPLES)
 /** The bits that lay a user writer's whole samples out anew. */
-#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_FAST_CDR)
+#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_TRANSLATIONS)
+
+/** The dialect of a peer with these quirks. */
+enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks);
+
+/** The dialect that some bit of a form names. */
+enum apus_wire_dialect apus_wire_form_dialect(uint16_t form);
+
+/** The bit that translates samples for a peer with these quirks; 0 if they need no translation. */
+uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
+				    int representation);
 
 /** The form of a user writer with these traits for a peer with these quirks. */
 uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);

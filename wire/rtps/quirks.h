@@ -19,8 +19,8 @@ enum apus_wire_quirk {
 	APUS_QUIRK_KEYS_BY_ID = 1 << 0,
 	/** It takes the start of a key-only payload for the key hash, so it gets the hash alone. */
 	APUS_QUIRK_HASH_ONLY = 1 << 1,
-	/** It hashes keys in declaration order and XCDR1. */
-	APUS_QUIRK_XCDR1_KEY_HASH = 1 << 2,
+	/** Its samples and key hashes are in the dialect APUS_WIRE_FAST_DDS_2 (dialect.h). */
+	APUS_QUIRK_FAST_2_DIALECT = 1 << 2,
 	/** It reads only XCDR2 if a type has anything appendable, mutable or optional. */
 	APUS_QUIRK_XCDR2_IF_EXTENSIBLE = 1 << 3,
 	/** It reads only XCDR2 if a type holds an appendable type, or derives from one. */
@@ -41,11 +41,8 @@ enum apus_wire_quirk {
 	APUS_QUIRK_FORGETS_ACKED = 1 << 11,
 	/** Its writers send fragments from one thread and HEARTBEATs from another, by a timer. */
 	APUS_QUIRK_HEARTBEATS_ASIDE = 1 << 12,
-	/** A key hash in clear can hold stale bytes around a short string, so its readers get the
-	 *  hash of such a key with each sample. See also apus_wire_key_hash_fast3(). */
-	APUS_QUIRK_LOOSE_KEY_HASH = 1 << 13,
-	/** Its XCDR1 is that of Fast CDR; see apus_wire_fast_cdr_differs(). */
-	APUS_QUIRK_FAST_CDR = 1 << 14,
+	/** Its samples and key hashes are in the dialect APUS_WIRE_FAST_DDS_3. */
+	APUS_QUIRK_FAST_3_DIALECT = 1 << 13,
 };
 
 /** Returns the enum apus_wire_quirk bits of a product. */
@@ -72,18 +69,16 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 		{APUS_WIRE_VENDOR_CYCLONE, UINT32_MAX,
 		 APUS_QUIRK_XCDR2_IF_NESTED | APUS_QUIRK_RESENDS_PAST | APUS_QUIRK_ASKS_LATE |
 			 APUS_QUIRK_KEEPS_STAMPS},
-		/* Seen in 2.9.1, but for the last: later 2.x have Fast CDR 2 and no version. */
+		/* Seen in 2.9.1, but for the samples: later 2.x have Fast CDR 2 and no version. */
 		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
-		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_XCDR1_KEY_HASH |
-			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
-			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE |
-			 APUS_QUIRK_FAST_CDR},
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_FAST_2_DIALECT | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_FORGETS_ACKED |
+			 APUS_QUIRK_HEARTBEATS_ASIDE},
 		/* Seen in 3.6.2; FORGETS_ACKED and HEARTBEATS_ASIDE are kept from 2.9.1. */
 		{APUS_WIRE_VENDOR_FASTDDS, UINT32_MAX,
-		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_LOOSE_KEY_HASH | APUS_QUIRK_MATCHES_BY_NAME |
+		 APUS_QUIRK_HASH_ONLY | APUS_QUIRK_FAST_3_DIALECT | APUS_QUIRK_MATCHES_BY_NAME |
 			 APUS_QUIRK_TAKES_OLD_OBJECTS | APUS_QUIRK_KEEPS_STAMPS |
-			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE |
-			 APUS_QUIRK_FAST_CDR},
+			 APUS_QUIRK_FORGETS_ACKED | APUS_QUIRK_HEARTBEATS_ASIDE},
 	};
 
 	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)

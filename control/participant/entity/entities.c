@@ -100,7 +100,8 @@ static uint32_t payload_bytes(const struct apus_participant *p, const struct apu
 {
 	size_t v1 = apus_type_max_bytes(type, APUS_XCDR1);
 	size_t v2 = apus_type_max_bytes(type, APUS_XCDR2);
-	size_t bound = (v1 > v2 ? v1 : v2) + APUS_WIRE_ENCAP_BYTES;
+	size_t bound = is_writer ? (v1 > v2 ? v1 : v2) + APUS_WIRE_ENCAP_BYTES
+				 : apus_wire_longest_payload(type);
 
 	if (qos->max_sample_bytes)
 		return qos->max_sample_bytes;
@@ -271,8 +272,9 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	/* The key of an opaque type is its key hash, which no payload holds. */
 	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
 	c->representation = w->representation;
-	c->may_transcode = (!w->own_representations && apus_ctl_type_is_extensible(w->type)) ||
-			   (w->representation == APUS_XCDR1 && apus_wire_fast_cdr_differs(w->type));
+	c->may_transcode =
+		(!w->own_representations && apus_ctl_type_is_extensible(w->type)) ||
+		apus_wire_needs_translation(w->type, APUS_WIRE_FAST_DDS_3, w->representation);
 	c->cache.loaned_slots = w->loan_max;
 	apus_ctl_writer_limits(p, w, o, c);
 }

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/key_hash.h"
 
 #include <apus/raw.h>
 #include <apus/status.h>
@@ -221,9 +222,10 @@ int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
 		return rc;
 	key_out->payload_bytes = (uint32_t)rc;
 	apus_wire_key_hash(&plan, key, (size_t)bytes, key_out->hash);
-	apus_wire_key_hash_fast3(&plan, key, (size_t)bytes, key_out->fast_dds_3_hash);
-	if (!plan.fast_differs ||
-	    !apus_wire_key_hash_fast(&plan, key, (size_t)bytes, key_out->fast_dds_hash))
-		memcpy(key_out->fast_dds_hash, key_out->hash, sizeof(key_out->hash));
+	/* The key is canonical, so neither call fails. */
+	(void)apus_wire_key_hash_in(&plan, APUS_WIRE_FAST_DDS_2, key, (size_t)bytes,
+				    key_out->fast_dds_hash);
+	(void)apus_wire_key_hash_in(&plan, APUS_WIRE_FAST_DDS_3, key, (size_t)bytes,
+				    key_out->fast_dds_3_hash);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include "control/participant/entity/reader_limits.h"
 
 #include "control/participant/entity/check.h"
+#include "wire/cdr/transcode.h"
 
 /* The ceilings of limits that follow use. The memory budget is usually reached first. */
 #define SAMPLE_BYTES_MAX (UINT32_C(256) << 20)
@@ -58,11 +59,9 @@ static uint32_t lent_max(const struct apus_participant *p, const struct apus_dp_
 /* A bound of the type counts only if no writer can have a longer version of the type. */
 static void unset_sample_bytes(struct apus_dp_reader_config *c)
 {
-	size_t v1 = apus_type_max_bytes(c->type, APUS_XCDR1);
-	size_t v2 = apus_type_max_bytes(c->type, APUS_XCDR2);
-	uint64_t bound = (uint64_t)(v1 > v2 ? v1 : v2) + APUS_WIRE_ENCAP_BYTES;
+	const size_t bound = apus_wire_longest_payload(c->type);
 
-	if (!v1 || !v2 || !apus_ctl_type_is_final(c->type))
+	if (!bound || !apus_ctl_type_is_final(c->type))
 		c->payload_bytes_max = SAMPLE_BYTES_MAX;
 	else if (bound > c->payload_bytes_max)
 		c->payload_bytes_max = smaller(bound, SAMPLE_BYTES_MAX);

@@ -217,14 +217,19 @@ static void key_forms_follow_vendor_and_version(void **state)
 		uint16_t vendor;
 		uint32_t product;
 		uint8_t form;
-		bool xtypes_keys, xcdr1_key_hash;
+		bool xtypes_keys;
+		uint8_t dialect;
 	} peers[] = {
-		{APUS_WIRE_VENDOR, 0, 0, false, false},
-		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(0, 10, 2), 0, false, false},
-		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(11, 0, 1), XTYPES, true, false},
-		{APUS_WIRE_VENDOR_FASTDDS, 0, HASH | APUS_FORM_XCDR1_KEY_HASH, true, true},
-		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0), HASH, true, false},
-		{0x0101, 0, XTYPES, true, false},
+		{APUS_WIRE_VENDOR, 0, 0, false, APUS_WIRE_STANDARD},
+		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(0, 10, 2), 0, false,
+		 APUS_WIRE_STANDARD},
+		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(11, 0, 1), XTYPES, true,
+		 APUS_WIRE_STANDARD},
+		{APUS_WIRE_VENDOR_FASTDDS, 0, HASH | APUS_FORM_FAST_2_HASHES, true,
+		 APUS_WIRE_FAST_DDS_2},
+		{APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 0, 0),
+		 HASH | APUS_FORM_FAST_3_HASHES, true, APUS_WIRE_FAST_DDS_3},
+		{0x0101, 0, XTYPES, true, APUS_WIRE_STANDARD},
 	};
 
 	(void)state;
@@ -248,7 +253,7 @@ static void key_forms_follow_vendor_and_version(void **state)
 		assert_int_equal(seen(&w, 1)->match[1].form, peers[i].form);
 		writer = &seen_by_reader(&w, 1)->match[1];
 		assert_int_equal(writer->xtypes_keys, peers[i].xtypes_keys);
-		assert_int_equal(writer->xcdr1_key_hash, peers[i].xcdr1_key_hash);
+		assert_int_equal(writer->dialect, peers[i].dialect);
 		close_world(&w);
 	}
 }

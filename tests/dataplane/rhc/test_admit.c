@@ -43,10 +43,11 @@ static void on_release(void *context, uintptr_t slot_ref)
 	f->held--;
 }
 
-static void fake_hash(const void *context, const uint8_t *key, size_t key_bytes,
+static void fake_hash(const void *context, int form, const uint8_t *key, size_t key_bytes,
 		      uint8_t hash_out[16])
 {
 	(void)context;
+	(void)form;
 	memset(hash_out, 0x11, 16);
 	memcpy(hash_out, key, key_bytes);
 }
@@ -63,6 +64,7 @@ static struct apus_dp_inbox_options options(struct fixture *f)
 				.instances = {.capacity = 3,
 					      .key_bytes_max = 1,
 					      .match_count_max = 4,
+					      .hash_forms = 1,
 					      .key_hash = fake_hash},
 				.release = on_release,
 				.release_context = f,
@@ -443,7 +445,7 @@ static void notices_in_every_form(void **state)
 	a.change = 0;
 	offer(&f, &a, ms(1));
 	assert_int_equal(instance(&f, "A")->disposed_generation_count, 1);
-	fake_hash(NULL, (const uint8_t *)"A", 1, hash);
+	fake_hash(NULL, 0, (const uint8_t *)"A", 1, hash);
 	a = arrival(0, "A");
 	a.has_data = false;
 	a.key = NULL;

@@ -13,20 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void fake_hash(const void *context, const uint8_t *key, size_t key_bytes,
+static void fake_hash(const void *context, int form, const uint8_t *key, size_t key_bytes,
 		      uint8_t hash_out[16])
 {
 	(void)context;
-	memset(hash_out, 0xa5, 16);
+	memset(hash_out, 0xa5 + form, 16);
 	memcpy(hash_out + 3, key, key_bytes);
-}
-
-/* Another form of the same hash. */
-static void fake_alias(const void *context, const uint8_t *key, size_t key_bytes,
-		       uint8_t hash_out[16])
-{
-	fake_hash(context, key, key_bytes, hash_out);
-	hash_out[0] = 0x5a;
 }
 
 struct drops {
@@ -48,6 +40,7 @@ static struct apus_dp_instances_options options(uint32_t capacity, struct drops 
 						  .key_bytes_max = 4,
 						  .match_count_max = 70,
 						  .seed = 42,
+						  .hash_forms = 1,
 						  .key_hash = fake_hash,
 						  .dropped = on_drop,
 						  .dropped_context = drops};
@@ -106,10 +99,10 @@ static void found_by_key_hash_and_handle(void **state)
 	assert_ptr_equal(find(&t, "R"), r);
 	assert_null(find(&t, "RE"));
 	assert_null(find(&t, "GREEN")); /* too long to be in it */
-	fake_hash(NULL, (const uint8_t *)"RED", 3, hash);
-	assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, false), red);
+	fake_hash(NULL, 0, (const uint8_t *)"RED", 3, hash);
+	assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, 0), red);
 	hash[15] ^= 1;
-	assert_null(apus_dp_instances_find_hash(&t, hash, false));
+	assert_null(apus_dp_instances_find_hash(&t, hash, 0));
 	assert_ptr_equal(apus_dp_instances_get(&t, red->handle), red);
 	assert_null(apus_dp_instances_get(&t, APUS_INSTANCE_NONE));
 	assert_null(apus_dp_instances_get(&t, red->handle + ((apus_instance)1 << 32)));
@@ -133,19 +126,20 @@ static void found_by_an_alias_of_its_hash(void **state)
 	void *memory;
 
 	(void)state;
-	o.alias_hash = fake_alias;
+	o.hash_forms = 1 << 0 | 1 << 2;
 	memory = make(&t, &o);
 	red = insert(&t, "RED");
-	fake_hash(NULL, (const uint8_t *)"RED", 3, hash);
-	fake_alias(NULL, (const uint8_t *)"RED", 3, alias);
-	assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, false), red);
-	assert_ptr_equal(apus_dp_instances_find_hash(&t, alias, true), red);
-	assert_null(apus_dp_instances_find_hash(&t, alias, false));
-	assert_null(apus_dp_instances_find_hash(&t, hash, true));
-	assert_non_null(insert(&t, "BLUE")); /* in its place */
-	assert_null(apus_dp_instances_find_hash(&t, alias, true));
-	fake_alias(NULL, (const uint8_t *)"BLUE", 4, alias);
-	assert_non_null(apus_dp_instances_find_hash(&t, alias, true));
+	fake_hash(NULL, 0, (const uint8_t *)"RED", 3, hash);
+	fake_hash(NULL, 2, (const uint8_t *)"RED", 3, alias);
+	assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, 0), red);
+	assert_ptr_equal(apus_dp_instances_find_hash(&t, alias, 2), red);
+	assert_null(apus_dp_instances_find_hash(&t, alias, 0));
+	assert_null(apus_dp_instances_find_hash(&t, hash, 2));
+	assert_null(apus_dp_instances_find_hash(&t, alias, 1)); /* it has no table */
+	assert_non_null(insert(&t, "BLUE"));                    /* in its place */
+	assert_null(apus_dp_instances_find_hash(&t, alias, 2));
+	fake_hash(NULL, 2, (const uint8_t *)"BLUE", 4, alias);
+	assert_non_null(apus_dp_instances_find_hash(&t, alias, 2));
 	free(memory);
 }
 
@@ -221,7 +215,7 @@ static void keyless(void **state)
 	only = apus_dp_instances_insert(&t, NULL, 0);
 	assert_non_null(only);
 	assert_ptr_equal(apus_dp_instances_find(&t, NULL, 0), only);
-	assert_null(apus_dp_instances_find_hash(&t, (const uint8_t *)"0123456789abcdef", false));
+	assert_null(apus_dp_instances_find_hash(&t, (const uint8_t *)"0123456789abcdef", 0));
 	free(memory);
 }
 
@@ -253,8 +247,8 @@ static void random_operations(void **state)
 		key[0] = (uint8_t)k;
 		key[3] = (uint8_t)(k * 7);
 		i = apus_dp_instances_find(&t, key, 4);
-		fake_hash(NULL, key, 4, hash);
-		assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, false), i);
+		fake_hash(NULL, 0, key, 4, hash);
+		assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, 0), i);
 		assert_int_equal(i != NULL, idle_since[k] != ABSENT);
 		if (i) {
 			assert_ptr_equal(apus_dp_instances_get(&t, i->handle), i);

@@ -4,6 +4,7 @@
 
 #include "control/filter/filter.h"
 #include "control/filter/index.h"
+#include "wire/cdr/key_hash.h"
 
 #include <stdlib.h>
 #include <string.h>

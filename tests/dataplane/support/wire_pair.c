@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Two workers joined by a wire in memory; see wire_pair.h. */
 #include "wire_pair.h"
+#include "wire/cdr/key_hash.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -14,7 +14,7 @@
 
 #include "tests/idlc/sample.h"
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
@@ -103,31 +103,75 @@ static void xtypes_keys_name_the_same_instance(void **state)
 	}
 }
 
-/* The recordings of Fast DDS 3 in the interop cases hold the layout itself. */
-static void fast_cdr_converts_back(void **state)
+static int translate(const struct apus_type *type, enum apus_wire_dialect dialect, bool is_back,
+		     const uint8_t *payload, size_t bytes, uint8_t *out, size_t room)
 {
-	size_t changed = 0;
+	return apus_wire_translate(type, payload, bytes, is_back ? dialect : APUS_WIRE_STANDARD,
+				   is_back ? APUS_WIRE_STANDARD : dialect, out, room);
+}
+
+/* test_fast_dds_3.c and the recordings in the interop cases hold the layouts themselves. */
+static void dialects_translate_back(void **state)
+{
+	size_t changed[APUS_WIRE_DIALECTS] = {0};
+
+	(void)state;
+	for (size_t i = 0; i < APUS_WIRE_DIALECTS * SHAPE_COUNT * ROUNDS; i++) {
+		const enum apus_wire_dialect d = (enum apus_wire_dialect)(i % APUS_WIRE_DIALECTS);
+		const struct round r = prepare(i / APUS_WIRE_DIALECTS, false);
+		const int bytes = translate(r.type, d, false, source, r.source_bytes, wanted, ROOM);
+
+		assert_true(bytes > 0);
+		assert_true(!apus_wire_longest_payload(r.type) ||
+			    (size_t)bytes <= apus_wire_longest_payload(r.type));
+		if ((size_t)bytes != r.source_bytes ||
+		    memcmp(wanted, source, r.source_bytes) != 0) {
+			assert_true(apus_wire_needs_translation(r.type, d, r.from));
+			changed[d]++;
+		}
+		assert_int_equal(
+			translate(r.type, d, false, source, r.source_bytes, got, (size_t)bytes - 1),
+			APUS_ELIMIT);
+		assert_int_equal(
+			translate(r.type, d, true, wanted, (size_t)bytes, got, r.source_bytes),
+			r.source_bytes);
+		assert_memory_equal(got, source, r.source_bytes);
+	}
+	assert_true(changed[APUS_WIRE_FAST_DDS_2] > 0);
+	assert_true(changed[APUS_WIRE_FAST_DDS_3] > changed[APUS_WIRE_FAST_DDS_2]);
+}
+
+/* Dialects that a plan calls the same share a reader's table, so they must be the same. */
+static void hashes_of_each_dialect_lead_back(void **state)
+{
+	static struct apus_wire_keyplan plan;
+	uint8_t key[APUS_WIRE_KEY_LIMIT_DEFAULT], found[APUS_WIRE_KEY_LIMIT_DEFAULT];
 
 	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
-		const struct round r = prepare(i & ~(size_t)3, false); /* XCDR1 on both sides */
-		const int bytes =
-			apus_wire_transcode(r.type, source, r.source_bytes, APUS_WIRE_TO_FAST_CDR,
-					    APUS_XCDR1, wanted, ROOM);
+		const struct round r = prepare(i, true);
+		uint8_t hashes[APUS_WIRE_DIALECTS][16];
+		int bytes;
 
-		assert_true(bytes > 0);
-		if ((size_t)bytes != r.source_bytes ||
-		    memcmp(wanted, source, r.source_bytes) != 0) {
-			assert_true(apus_wire_fast_cdr_differs(r.type));
-			changed++;
+		if (!apus_type_is_keyed(r.type))
+			continue;
+		assert_int_equal(apus_wire_keyplan_init(&plan, r.type, 0), 0);
+		bytes = apus_wire_key_from_sample(&plan, sample, key, sizeof(key));
+		for (enum apus_wire_dialect d = 0; d < APUS_WIRE_DIALECTS; d++) {
+			assert_true(apus_wire_key_hash_in(&plan, d, key, (size_t)bytes, hashes[d]));
+			assert_memory_equal(hashes[d], hashes[plan.hashes[d].same_as], 16);
+			assert_int_equal(
+				apus_wire_key_from_hash(&plan, d, hashes[d], found, sizeof(found)),
+				plan.hashes[d].md5 ? APUS_ENOTSUP : bytes);
+			if (!plan.hashes[d].md5)
+				assert_memory_equal(found, key, (size_t)bytes);
 		}
-		assert_int_equal(apus_wire_transcode(r.type, wanted, (size_t)bytes,
-						     APUS_WIRE_FROM_FAST_CDR, APUS_XCDR1, got,
-						     apus_wire_fast_cdr_room((size_t)bytes)),
-				 r.source_bytes);
-		assert_memory_equal(got, source, r.source_bytes);
 	}
-	assert_true(changed > 0);
+}
+
+static bool is_refused_or_copied(int result)
+{
+	return result == APUS_EENCODING || (result >= APUS_WIRE_ENCAP_BYTES && result % 4 == 0);
 }
 
 /* The copy has exactly the payload's size, so that a sanitizer sees a read beyond it. */
@@ -135,9 +179,8 @@ static void damaged_input_is_refused_or_copied(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
-		const enum apus_wire_transcode what = (enum apus_wire_transcode)(i % 5);
-		const struct round r =
-			prepare(i, what == APUS_WIRE_KEYS_BY_ID || what == APUS_WIRE_KEYS_XTYPES);
+		const enum apus_wire_transcode what = (enum apus_wire_transcode)(i % 3);
+		const struct round r = prepare(i, what != APUS_WIRE_SAMPLE);
 		const size_t bytes =
 			i & 8 ? r.source_bytes : 1 + sample_bits(&random_state) % r.source_bytes;
 		uint8_t *copy = malloc(bytes);
@@ -147,9 +190,11 @@ static void damaged_input_is_refused_or_copied(void **state)
 		memcpy(copy, source, bytes);
 		copy[sample_bits(&random_state) % bytes] ^= (uint8_t)sample_bits(&random_state);
 		result = apus_wire_transcode(r.type, copy, bytes, what, r.to, got, ROOM);
+		assert_true(is_refused_or_copied(result));
+		result = translate(r.type, APUS_WIRE_FAST_DDS_2 + i / 3 % 2, i & 16, copy, bytes,
+				   got, ROOM);
 		free(copy);
-		assert_true(result == APUS_EENCODING ||
-			    (result >= APUS_WIRE_ENCAP_BYTES && result % 4 == 0));
+		assert_true(is_refused_or_copied(result));
 	}
 }
 
@@ -158,7 +203,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(same_bytes_as_the_encoder),
 		cmocka_unit_test(xtypes_keys_name_the_same_instance),
-		cmocka_unit_test(fast_cdr_converts_back),
+		cmocka_unit_test(dialects_translate_back),
+		cmocka_unit_test(hashes_of_each_dialect_lead_back),
 		cmocka_unit_test(damaged_input_is_refused_or_copied),
 	};
 

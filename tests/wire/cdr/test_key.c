@@ -13,7 +13,7 @@
 #include <cmocka.h>
 #include "zoo.h"
 #include "wire/cdr/cdr.h"
-#include "wire/cdr/key.h"
+#include "wire/cdr/key_hash.h"
 
 static int extract_hex(const struct apus_wire_keyplan *plan, const char *hex, bool key_only,
 		       uint8_t *key, size_t room)
@@ -236,16 +236,21 @@ static void keys_come_back_from_clear_hashes_only(void **state)
 	(void)state;
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_key2_type, 0), 0);
 	zoo_hex("01020304050607080102000000000000", hash);
-	assert_int_equal(apus_wire_key_from_hash(&plan, hash, key, sizeof(key)), 10);
+	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
+			 10);
 	assert_memory_equal(key, hash, 10);
-	assert_int_equal(apus_wire_key_from_hash(&plan, hash, key, 9), APUS_ELIMIT);
+	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, 9),
+			 APUS_ELIMIT);
 	hash[12] = 1;
-	assert_int_equal(apus_wire_key_from_hash(&plan, hash, key, sizeof(key)), APUS_EENCODING);
+	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
+			 APUS_EENCODING);
 	assert_int_equal(apus_wire_keyplan_init(&plan, &apus_shape_type, 0), 0);
-	assert_int_equal(apus_wire_key_from_hash(&plan, hash, key, sizeof(key)), APUS_ENOTSUP);
+	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
+			 APUS_ENOTSUP);
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_prims_type, 0), 0);
 	assert_int_equal(apus_wire_key_max(&plan), 0);
-	assert_int_equal(apus_wire_key_from_hash(&plan, hash, key, sizeof(key)), APUS_ENOTSUP);
+	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
+			 APUS_ENOTSUP);
 	assert_int_equal(apus_wire_key_extract(&plan, hash, 16, false, key, sizeof(key)), 0);
 }
 

@@ -340,12 +340,12 @@ static void test_version_decides_the_quirks(void **state)
 
 	(void)state;
 	assert_false(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_FASTDDS_VERSION, three, 4) &
-		     APUS_QUIRK_XCDR1_KEY_HASH);
+		     APUS_QUIRK_FAST_2_DIALECT);
 	assert_int_equal(record.product, APUS_WIRE_PRODUCT(3, 2, 1));
 	assert_true(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_FASTDDS_VERSION, three, 0) &
-		    APUS_QUIRK_XCDR1_KEY_HASH);
+		    APUS_QUIRK_FAST_2_DIALECT);
 	assert_true(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_VERSION, three, 4) &
-		    APUS_QUIRK_XCDR1_KEY_HASH);
+		    APUS_QUIRK_FAST_2_DIALECT);
 	assert_false(quirks_with(APUS_WIRE_VENDOR, APUS_PID_VERSION, three, 4) &
 		     APUS_QUIRK_REFUSES_NEW_OBJECTS);
 	assert_int_equal(quirks_with(0x0101, APUS_PID_FASTDDS_VERSION, three, 4), 0);
