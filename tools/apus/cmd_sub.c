@@ -3,9 +3,7 @@
  * `apus sub`: prints what arrives on a topic, one line a sample or change of state.
  *
  * Lines are written out as soon as nothing more is waiting, so that a pipe sees each sample at once and
- * a burst costs few system calls. The JSON form is a contract with scripts:
- * {"topic","writer","seq","source_time","state","data"}; source_time in nanoseconds since 1970, null if
- * the writer sent none; data of a line that is not alive holds the key fields.
+ * a burst costs few system calls.
  */
 #include <inttypes.h>
 #include <poll.h>
@@ -14,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <apus/log.h>
@@ -24,8 +21,8 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
-#include "tools/apus/guid.h"
 #include "tools/apus/meter.h"
+#include "tools/apus/printer.h"
 #include "tools/apus/unmatched.h"
 #include "tools/json/json.h"
 #include "tools/common/losses.h"
@@ -33,10 +30,8 @@
 #include "tools/common/terminal.h"
 #include "tools/ros/ros.h"
 
-#define TOPIC_JSON_BYTES 2048
 /* Samples printed between two looks at the clock and the signals. */
-#define BURST      64
-#define NS_PER_SEC INT64_C(1000000000)
+#define BURST 64
 /* How often a guessed type is compared with what writers announce, and how long they may take to tell. */
 #define WATCH_NS  INT64_C(50000000)
 #define LOOKUP_NS INT64_C(3000000000)
@@ -92,111 +87,15 @@ struct subscriber {
 	struct apus_graph_watch *watch;      /* signals writer_fd meanwhile */
 	int writer_fd;
 	int64_t guess_ns; /* monotonic: when a guess or the placeholder is announced */
-	void *sample;
-	struct buffer arena, json; /* of one sample */
-	bool shortens;
+	struct printer printer;
 	struct meter meter;
-	uint64_t left_out, too_large; /* samples that could not be printed; those for their size */
-	bool is_behind;               /* the last drain() ended before the history was empty */
-	char topic_json[TOPIC_JSON_BYTES];
+	bool is_behind; /* the last drain() ended before the history was empty */
 	int64_t printed;
 	const struct qos_words *words;
 	bool given_up; /* on finding the type out */
 	/* Why the filter does not fit the guessed type; while there is no reader. */
 	struct apus_filter_error filter_error;
 };
-
-/* ---- printing ----------------------------------------------------------------------------------- */
-
-/* A line without data tells how the instance ended. If it has been born again meanwhile, it had been
- * left without writers or disposed; disposal is what only a writer can have said. */
-static const char *state_name(const struct apus_sample_info *info)
-{
-	if (info->valid_data)
-		return "alive";
-	return info->instance_state == APUS_STATE_NO_WRITERS ? "no_writers" : "disposed";
-}
-
-/* Decodes a sample and writes it into s->json. Returns a negative APUS_E… code on failure. */
-static int to_json(struct subscriber *s, const struct apus_sample *sample)
-{
-	bool key_only = !sample->info.valid_data;
-	int rc;
-
-	do
-		rc = apus_type_view(s->type, sample->payload, sample->payload_bytes, key_only,
-				    s->sample, s->arena.at, s->arena.bytes);
-	while (rc == APUS_ELIMIT && buffer_grow(&s->arena));
-	if (rc < 0)
-		return rc;
-	do
-		rc = (s->shortens ? sample_to_short_text : sample_to_json)(
-			s->type, s->sample, key_only, s->json.at, s->json.bytes);
-	while (rc == APUS_ELIMIT && buffer_grow(&s->json));
-	return rc;
-}
-
-static void print_json(const struct subscriber *s, const struct apus_sample_info *info)
-{
-	char writer[GUID_TEXT_BYTES];
-
-	printf("{\"topic\":%s,\"writer\":\"%s\",\"seq\":%" PRId64 ",\"source_time\":",
-	       s->topic_json, guid_to_text(&info->writer, writer), info->seq);
-	if (info->source_time_ns == INT64_MIN)
-		fputs("null", stdout);
-	else
-		printf("%" PRId64, info->source_time_ns);
-	printf(",\"state\":\"%s\",\"data\":%s}\n", state_name(info), (const char *)s->json.at);
-}
-
-static void print_time(int64_t wall_ns)
-{
-	time_t seconds = (time_t)(wall_ns / NS_PER_SEC);
-	struct tm tm;
-	char text[16];
-
-	if (wall_ns < 0 || !localtime_r(&seconds, &tm)) {
-		fputs("--:--:--.------", stdout);
-		return;
-	}
-	strftime(text, sizeof(text), "%H:%M:%S", &tm);
-	printf("%s.%06d", text, (int)(wall_ns % NS_PER_SEC / 1000));
-}
-
-static void print_text(const struct subscriber *s, const struct apus_sample_info *info)
-{
-	char writer[GUID_TEXT_BYTES];
-	const char *plain = ink(stdout, INK_NONE);
-
-	fputs(ink(stdout, INK_DIM), stdout);
-	print_time(info->source_time_ns);
-	printf("%s  %s%-10s%s  %s%s%s  %s%s #%" PRId64 "%s\n", plain,
-	       ink(stdout, info->valid_data ? INK_GOOD : INK_BAD), state_name(info), plain,
-	       ink(stdout, INK_STRONG), (const char *)s->json.at, plain, ink(stdout, INK_DIM),
-	       guid_to_text(&info->writer, writer), info->seq, plain);
-}
-
-/* What cannot be printed is told and left out: one writer's bad sample must not end what is shown of all
- * others. */
-static void print(struct subscriber *s, const struct apus_sample *sample)
-{
-	char writer[GUID_TEXT_BYTES];
-	int rc = to_json(s, sample);
-
-	if (rc < 0) {
-		s->left_out++;
-		s->too_large += rc == APUS_ELIMIT;
-		complain("sample %" PRId64 " of writer %s is left out: %s", sample->info.seq,
-			 guid_to_text(&sample->info.writer, writer),
-			 rc == APUS_ELIMIT ? "no memory to print it" : apus_strerror(rc));
-		return;
-	}
-	if (s->values->json)
-		print_json(s, &sample->info);
-	else
-		print_text(s, &sample->info);
-	s->printed++;
-}
 
 /* ---- taking ------------------------------------------------------------------------------------- */
 
@@ -235,7 +134,7 @@ static uint64_t lost_total(const struct subscriber *s)
 static void print_rate(struct subscriber *s)
 {
 	meter_print(&s->meter, session_now_ns(), lost_total(s),
-		    s->values->json ? s->topic_json : NULL);
+		    s->values->json ? s->printer.topic_json : NULL);
 }
 
 /* When the wait for samples has to end: at the deadline, or for the next line of --rate. */
@@ -260,7 +159,10 @@ static int drain(struct subscriber *s, int64_t until_ns)
 		s->is_behind = n > 0;
 		if (n == 0)
 			break;
-		(s->values->rate ? measure : print)(s, &sample);
+		if (s->values->rate)
+			measure(s, &sample);
+		else
+			s->printed += printer_print(&s->printer, &sample);
 		apus_return(s->reader, &sample, 1);
 		if (taken % BURST == 0 &&
 		    (session_stopped(&s->session) || session_now_ns() >= until_ns))
@@ -409,9 +311,7 @@ static int follow_writer(struct subscriber *s)
 			return open_reader(s);
 		return s->reader ? EXIT_DONE : EXIT_USAGE;
 	}
-	free(s->sample);
-	s->sample = calloc(1, type->size_bytes);
-	if (!s->sample)
+	if (!printer_set_type(&s->printer, type))
 		return complain_failed("no memory");
 	if (s->reader)
 		apus_reader_destroy(s->reader);
@@ -475,7 +375,7 @@ static int report_losses(struct subscriber *s)
 {
 	const struct reader_losses losses =
 		losses_of_reader(s->reader, s->words->qos.reliability == APUS_RELIABLE);
-	const uint64_t refused = s->too_large + losses.too_large + losses.no_instance;
+	const uint64_t refused = s->printer.too_large + losses.too_large + losses.no_instance;
 	const uint64_t unprinted = count_unprinted(s);
 
 	apus_log_flush();
@@ -483,10 +383,10 @@ static int report_losses(struct subscriber *s)
 		complain("%" PRIu64 " samples had arrived and were not printed before the end; "
 			 "read the output faster, or run longer",
 			 unprinted);
-	if (s->left_out > 0)
+	if (s->printer.left_out > 0)
 		complain("%" PRIu64 " samples were left out; check that the writers have the "
 			 "type %s, or pass theirs with --idl FILE",
-			 s->left_out, s->type->name);
+			 s->printer.left_out, s->type->name);
 	losses_report(&losses);
 	if (!losses.is_reliable || refused == 0)
 		return EXIT_DONE;
@@ -655,15 +555,12 @@ static int check_and_run(struct subscriber *s)
 	if (!words.history_given)
 		words.qos.history = APUS_KEEP_ALL;
 	s->words = &words;
-	text_to_json(s->topic, s->topic_json, sizeof(s->topic_json));
-	s->shortens = !s->values->json && !s->values->full && isatty(STDOUT_FILENO);
-	s->sample = calloc(1, s->type->size_bytes);
-	rc = s->sample && buffer_grow(&s->json) && buffer_grow(&s->arena)
-		     ? open_and_subscribe(s)
-		     : complain_failed("no memory");
-	free(s->json.at);
-	free(s->sample);
-	free(s->arena.at);
+	text_to_json(s->topic, s->printer.topic_json, sizeof(s->printer.topic_json));
+	s->printer.as_json = s->values->json;
+	s->printer.shortens = !s->values->json && !s->values->full && isatty(STDOUT_FILENO);
+	rc = printer_set_type(&s->printer, s->type) ? open_and_subscribe(s)
+						    : complain_failed("no memory");
+	printer_fini(&s->printer);
 	return rc;
 }
 

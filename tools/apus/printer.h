@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Prints samples on stdout, one a line, for `apus sub`.
+ *
+ * The JSON form is a contract with scripts: {"topic","writer","seq","source_time","state","data"}.
+ * source_time is in nanoseconds since 1970, or null if the writer sent none. In a line that is not
+ * alive, data holds the key fields.
+ */
+#ifndef APUS_TOOLS_PRINTER_H
+#define APUS_TOOLS_PRINTER_H
+
+#include <apus/participant.h>
+
+#include "tools/json/json.h"
+
+#define TOPIC_JSON_BYTES 2048
+
+/** Zero-initialise, fill in the first three fields, and set a type. */
+struct printer {
+	char topic_json[TOPIC_JSON_BYTES]; /**< the topic's name as a JSON string */
+	bool as_json;
+	bool shortens; /**< long arrays and strings */
+	uint64_t left_out,
+		too_large; /**< samples that could not be printed; those for their size */
+	/* Private. */
+	const struct apus_type *type;
+	void *sample;
+	struct buffer arena, json;
+};
+
+/** Sets the type of the samples that follow. Returns false without memory. */
+bool printer_set_type(struct printer *printer, const struct apus_type *type);
+void printer_fini(struct printer *printer);
+
+/**
+ * Prints a sample, or complains and returns false. The caller goes on then, because one writer's bad
+ * sample must not end the output of all others.
+ */
+bool printer_print(struct printer *printer, const struct apus_sample *sample);
+
+#endif
