@@ -17,6 +17,7 @@ import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 APUS, SHAPE_MAIN = sys.argv.pop(1), sys.argv.pop(1)
 PATIENCE_S = 30
@@ -35,6 +36,11 @@ def run(*words, stdin="", env=None):
     done = subprocess.run([APUS, *words], input=stdin.encode(), capture_output=True, timeout=PATIENCE_S,
                           env={**os.environ, **(env or {})}, check=False)
     return done.returncode, done.stdout.decode(), done.stderr.decode()
+
+
+def last_line(err):
+    """Without what --verbose adds when the command leaves the domain."""
+    return [line for line in err.splitlines() if not line.startswith("shm: ")][-1]
 
 
 def stats_row(kind, topic):
@@ -186,6 +192,10 @@ class Types(Case):
 
 
 class Losses(Case):
+    def setUp(self):
+        """`apus stats` is to find only this test's participants."""
+        self.enterContext(mock.patch.dict(os.environ, APUS_STATS_DIRECTORY=self.path("stats")))
+
     def test_sub_fails_after_refusing_samples(self):
         for route in ("shm=off", "shm=on"):
             for limit, samples in (("max_sample_bytes=32", [shape("R" * 50), shape()]),
@@ -224,9 +234,29 @@ class Losses(Case):
             out, err = sub.communicate(timeout=PATIENCE_S)
             self.assertEqual(sub.returncode, 0)
             if out.count("alive") < 5000:
-                self.assertRegex(err.splitlines()[-1], r"^apus sub: \d+ samples .*" + remedy)
+                self.assertRegex(last_line(err), r"^apus sub: \d+ samples .*" + remedy)
             counts = re.findall(r"^apus sub: (\d+) samples", err, re.MULTILINE)
             self.assertEqual(out.count("alive") + sum(map(int, counts)), 5000, err)
+
+    def test_perf_and_record_end_with_the_total_of_their_losses(self):
+        self.start("perf", "pong", "--topic", "Half", "--filter", "percent < 50")
+        code, _, err = run("perf", "ping", "--topic", "Half", "--count", "100", "--rate", "1000", "--warm-up", "0")
+        self.assertEqual(code, 0, err)
+        self.assertIn("50 of 100 samples have no answer", last_line(err))
+        for reader in (["perf", "sub", "--qos", "reliability=best_effort"],
+                       ["record", "-o", self.path("a.mcap"), "Perf"]):
+            sub = self.start(*reader)
+            pub = self.start("perf", "pub", "--qos", "reliability=best_effort", "--rate", "100000", "--duration", "60")
+            self.until(lambda: stats_row("reader", "Perf").get("counters", {}).get("reader.received"))
+            sub.send_signal(signal.SIGSTOP)
+            self.until(lambda: writer_counters("Perf").get("writer.shm_displaced"))
+            sub.send_signal(signal.SIGCONT)
+            self.until(lambda: stats_row("reader", "Perf")["counters"]["status.lost"])
+            sub.terminate()
+            self.assertRegex(last_line(sub.communicate(timeout=PATIENCE_S)[1]), r"\d+ samples were lost.*reliable")
+            self.assertEqual(sub.returncode, 0)
+            pub.terminate()
+            pub.wait(PATIENCE_S)
 
     def kill_reader_of(self, reader, *writer):
         """The reader dies once it has samples. Between two samples it has acknowledged them all."""

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `apus perf`: its options and its endpoints; see perf.h. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -174,15 +175,20 @@ static int make_sample(struct perf *p)
 	return EXIT_DONE;
 }
 
-/* A ping has checked its own answers, and a pong serves one ping after the other. */
-static int report_losses(struct perf *p, int rc)
+/* A pong serves one ping after the other, so the death of a ping is no loss of its writer. */
+static int report_losses(struct perf *p, const struct role *role, int rc)
 {
 	struct reader_losses losses;
 
 	if (!p->reader)
 		return losses_check_writer(p->writer) != EXIT_DONE ? EXIT_FAILED : rc;
 	losses = losses_of_reader(p->reader, p->is_reliable);
-	losses_report(&losses);
+	if (!role->sends)
+		losses_report(&losses);
+	else if (p->lost > 0 && rc != EXIT_FAILED)
+		complain("%" PRIu64 " of %" PRIu64 " samples have no answer; for all answers, keep "
+			 "the default QoS and give the pong no filter",
+			 p->lost, p->sent);
 	return rc;
 }
 
@@ -201,7 +207,7 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 		rc = role->run(p);
 		perf_report(p, hgrm);
 		fflush(stdout);
-		rc = report_losses(p, rc);
+		rc = report_losses(p, role, rc);
 	}
 	session_close(&p->session);
 	return rc;
