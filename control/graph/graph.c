@@ -10,8 +10,6 @@
 
 #include "base/log.h"
 
-#include <apus/raw.h>
-
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -188,11 +186,6 @@ static void tell_inconsistent(struct apus_ctl_graph *g, const struct apus_ctl_gr
 	}
 }
 
-static bool names_a_type(const struct apus_wire_endpoint_record *record)
-{
-	return strcmp(apus_wire_record_text(record, record->type), APUS_TYPE_NAME_UNKNOWN) != 0;
-}
-
 uint32_t apus_ctl_graph_inconsistent(struct apus_ctl_graph *g,
 				     const struct apus_wire_endpoint_record *record,
 				     struct apus_ctl_group_place own,
@@ -204,8 +197,7 @@ uint32_t apus_ctl_graph_inconsistent(struct apus_ctl_graph *g,
 	       APUS_CTL_TABLE_NONE) {
 		struct apus_ctl_group *group = &g->groups[idx];
 
-		if (idx == own.idx || !same_topic(group, record) || !names_a_type(record) ||
-		    !names_a_type(member(g, group)))
+		if (idx == own.idx || !same_topic(group, record))
 			continue;
 		count += group->count;
 		tell_inconsistent(g, group, record);

@@ -40,13 +40,6 @@ struct apus_raw_sample {
  */
 APUS_API const struct apus_type *apus_type_opaque(bool keyed);
 
-/**
- * The `type_name` of a reader that waits to learn its topic's type. The reader makes stores and
- * Discovery Servers announce the topic's writers. It matches none of them, and Apus does not count
- * it as an inconsistent topic.
- */
-#define APUS_TYPE_NAME_UNKNOWN "?"
-
 /* ---- reading ---- */
 
 struct apus_raw_reader;

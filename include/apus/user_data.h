@@ -34,6 +34,10 @@ struct apus_endpoint_data {
 	struct apus_bytes group_data;
 };
 
+/** The USER_DATA, without the NUL, of a reader that only guesses its type until it finds a writer.
+ *  It matches as usual, but Apus logs no warning if the topic has endpoints of another type. */
+#define APUS_GUESSED_TYPE_DATA "apus.type=guessed;"
+
 /**
  * Sets the USER_DATA that participants of this configuration have from their first announcement.
  * It takes any bytes, and replaces the text of the setting participant.user_data.

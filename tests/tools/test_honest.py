@@ -169,10 +169,9 @@ class Types(Case):
                                                       *strict)[2])
 
     def test_a_sub_that_waits_for_its_type_causes_no_warning(self):
-        for topic, sample, words, announced in (("Waits", blob(b"1"), ["--type", "Blob"], "?"),
-                                                ("Triangle", shape(), [], "ShapeType")):
+        for topic, sample, words in (("Waits", blob(b"1"), ["--type", "Blob"]), ("Guessed", shape(), [])):
             sub = self.start("sub", topic, "--count", "1", "--timeout", "25")
-            self.until(lambda announced=announced: f'"type":"{announced}"' in run("ls", "--json", "--wait", "0.2")[1])
+            self.until(lambda topic=topic: f'"{topic}"' in run("ls", "--json", "--wait", "0.2")[1])
             code, _, err = run("pub", topic, *words, "--wait-matched", "1", sample)
             out, sub_err = sub.communicate(timeout=PATIENCE_S)
             self.assertEqual((code, sub.returncode, out.count("alive")), (0, 0, 1))

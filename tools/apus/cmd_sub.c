@@ -16,7 +16,7 @@
 
 #include <apus/log.h>
 #include <apus/observe.h>
-#include <apus/raw.h>
+#include <apus/user_data.h>
 #include <apus/status.h>
 
 #include "tools/apus/commands.h"
@@ -81,10 +81,10 @@ struct subscriber {
 	const char *topic;
 	const struct apus_type *type;
 	struct session session;
-	int64_t ros_deadline_ns;             /* the wait for a publisher counts against --timeout */
-	struct apus_reader *reader;          /* NULL while a filter or a guess waits for its type */
-	struct apus_raw_reader *placeholder; /* stands in for the reader meanwhile */
-	struct apus_graph_watch *watch;      /* signals writer_fd meanwhile */
+	int64_t ros_deadline_ns;         /* the wait for a publisher counts against --timeout */
+	struct apus_reader *reader;      /* NULL while a filter or a guess waits for its type */
+	struct apus_reader *placeholder; /* stands in for the reader meanwhile */
+	struct apus_graph_watch *watch;  /* signals writer_fd meanwhile */
 	int writer_fd;
 	int64_t guess_ns; /* monotonic: when a guess or the placeholder is announced */
 	struct printer printer;
@@ -212,6 +212,9 @@ static bool has_left(const struct subscriber *s, const struct apus_guid *writer)
 	return memcmp(&first.guid, writer, sizeof(*writer)) != 0;
 }
 
+static const struct apus_endpoint_data guessed = {
+	.user_data = {APUS_GUESSED_TYPE_DATA, sizeof(APUS_GUESSED_TYPE_DATA) - 1}};
+
 static int open_reader(struct subscriber *s);
 
 static int complain_unfit(const struct subscriber *s)
@@ -239,50 +242,40 @@ static void stop_waiting(struct subscriber *s)
 {
 	if (!s->watch)
 		return;
-	apus_raw_reader_destroy(s->placeholder);
+	if (s->placeholder)
+		apus_reader_destroy(s->placeholder);
 	apus_graph_watch_destroy(s->watch);
 	close(s->writer_fd);
 	s->placeholder = NULL;
 	s->watch = NULL;
 }
 
-static void ignore_sample(void *user, const struct apus_raw_sample *sample)
-{
-	(void)user;
-	(void)sample;
-}
-
-/* Stores and Discovery Servers announce a topic's writers only to its readers. */
+/* The reader of a filter that does not fit has to wait for its type. Stores and Discovery Servers
+ * announce a topic's writers only to its readers, so one without the filter stands in. */
 static int open_placeholder(struct subscriber *s)
 {
-	const struct apus_endpoint_options endpoint = {s->topic, apus_type_opaque(true),
-						       APUS_TYPE_NAME_UNKNOWN, &s->words->qos};
-	int rc = apus_raw_reader_create(s->session.participant, &endpoint,
-					&(struct apus_raw_handler){.on_sample = ignore_sample},
-					&s->placeholder);
+	const struct apus_endpoint_options endpoint = {
+		.topic = s->topic, .type = s->type, .qos = &s->words->qos};
+	int rc = apus_reader_create_with_data(s->session.participant, &endpoint, &guessed,
+					      &s->placeholder);
 
 	return rc == 0 ? EXIT_DONE : endpoint_complain_create("reader", rc);
-}
-
-/* The publishers of the shapes demo write without waiting for readers, so a volatile reader of their
- * topics is announced ahead of them. Any other topic most likely has another type. */
-static bool expects_shapes(const struct subscriber *s)
-{
-	return (strcmp(s->topic, "Square") == 0 || strcmp(s->topic, "Circle") == 0 ||
-		strcmp(s->topic, "Triangle") == 0) &&
-	       s->words->qos.durability == APUS_VOLATILE && !s->filter_error.reason[0];
 }
 
 /* A writer has confirmed the guess, or there is no writer. Returns an exit code. */
 static int keep_guess(struct subscriber *s, bool confirmed)
 {
+	const bool fits = !s->filter_error.reason[0];
+
+	if (confirmed)
+		stop_waiting(s);
 	if (s->reader)
 		return EXIT_DONE;
 	if (confirmed)
-		return s->filter_error.reason[0] ? complain_unfit(s) : open_reader(s);
+		return fits ? open_reader(s) : complain_unfit(s);
 	if (s->placeholder || session_now_ns() < s->guess_ns)
 		return EXIT_DONE;
-	return expects_shapes(s) ? open_reader(s) : open_placeholder(s);
+	return fits ? open_reader(s) : open_placeholder(s);
 }
 
 /* The first writer of the topic decides: where it writes another type, the reader is made anew with that.
@@ -307,14 +300,14 @@ static int follow_writer(struct subscriber *s)
 		if (has_left(s, &other.guid))
 			return EXIT_DONE; /* the next writer may stay longer */
 		s->given_up = true;
-		if (s->placeholder && !s->filter_error.reason[0])
-			return open_reader(s);
+		stop_waiting(s);
 		return s->reader ? EXIT_DONE : EXIT_USAGE;
 	}
 	if (!printer_set_type(&s->printer, type))
 		return complain_failed("no memory");
 	if (s->reader)
 		apus_reader_destroy(s->reader);
+	stop_waiting(s);
 	s->reader = NULL;
 	s->type = type;
 	/* XCDR1 is what a writer offers by default; what is not final may come as XCDR2 only. Both are read. */
@@ -324,9 +317,9 @@ static int follow_writer(struct subscriber *s)
 /* When follow_writer() is due, unless writer_fd calls for it earlier. */
 static int64_t next_look(const struct subscriber *s)
 {
-	if (!is_guess(s) || s->placeholder)
-		return APUS_INFINITE_NS;
-	return s->reader ? session_deadline(WATCH_NS) : s->guess_ns;
+	if (!s->watch)
+		return is_guess(s) ? session_deadline(WATCH_NS) : APUS_INFINITE_NS;
+	return s->reader || s->placeholder ? APUS_INFINITE_NS : s->guess_ns;
 }
 
 /* Prints samples until there are enough, the time is over or a signal comes. */
@@ -341,9 +334,11 @@ static int receive(struct subscriber *s)
 		int64_t wake = wake_time(s, deadline);
 		int64_t until = next_look(s);
 
-		session_wait(&s->session, s->reader ? apus_reader_fd(s->reader) : s->writer_fd,
+		session_wait(&s->session, s->watch ? s->writer_fd : apus_reader_fd(s->reader),
 			     until < wake ? until : wake);
 		rc = drain(s, wake);
+		if (!is_guess(s))
+			stop_waiting(s);
 		if (rc == EXIT_DONE && is_guess(s) && !s->session.stopped &&
 		    session_now_ns() < deadline)
 			rc = follow_writer(s);
@@ -446,9 +441,9 @@ static int open_reader(struct subscriber *s)
 	};
 	int rc = s->session.node
 			 ? apus_ros_subscription_create(s->session.node, &endpoint, &s->reader)
-			 : apus_reader_create(s->session.participant, &endpoint, &s->reader);
+			 : apus_reader_create_with_data(s->session.participant, &endpoint,
+							s->watch ? &guessed : NULL, &s->reader);
 
-	stop_waiting(s);
 	if (rc == 0)
 		return EXIT_DONE;
 	if (rc == APUS_EFILTER)
@@ -595,9 +590,8 @@ const struct command cmd_sub = {
 	"nanoseconds since 1970, state one of alive, disposed, no_writers. Without --count and\n"
 	"--timeout it runs until SIGINT or SIGTERM.\n\n"
 	"Without --type and --idl the type is ShapeType, until a writer of the topic says otherwise:\n"
-	"then it is that writer's, asked of it. The reader is created once a writer is known; on Square,\n"
-	"Circle and Triangle after a second at the latest, unless it is durable or its filter does not\n"
-	"fit ShapeType.\n\n" ENDPOINT_QOS_HELP
+	"then it is that writer's, asked of it. The reader is created once a writer is known, or after a\n"
+	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
 	"it is being matched, or faster than it takes. reliability=reliable misses nothing, and the exit\n"
 	"code is 3 if a limit refused samples. The last lines on stderr count what was lost.\n",
