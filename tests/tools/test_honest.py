@@ -216,18 +216,12 @@ class Losses(Case):
                    row["counters"].get("reader.received"))
         return sub
 
-    def test_a_default_sub_keeps_a_burst(self):
-        for topic, lines in (("Keys", [shape(f"c{n}") for n in range(5000)]),
-                             ("OneKey", [shape(x=n) for n in range(5000)])):
-            sub = self.burst(topic, lines, "--count", "5000", "--timeout", "20")
-            out, err = sub.communicate(timeout=PATIENCE_S)
-            self.assertEqual((sub.returncode, out.count("alive")), (0, 5000), err)
-            self.assertNotIn("lost", err)
-
     def test_sub_ends_with_the_total_of_its_losses(self):
         for topic, words, remedy in (("Full", ["--qos", "max_samples=8"], "raise max_samples"),
                                      ("Replaced", ["--qos", "history=keep_last:1"], "history=keep_all"),
-                                     ("Unread", [], "read the output faster")):
+                                     ("Default", [], "raise max_samples"),
+                                     ("Unread", ["--qos", "max_samples=5000,max_samples_per_instance=5000"],
+                                      "read the output faster")):
             sub = self.burst(topic, [shape(x=n) for n in range(5000)], *words)
             sub.terminate()
             out, err = sub.communicate(timeout=PATIENCE_S)

@@ -10,9 +10,6 @@
 #define INSTANCES_MAX    (UINT32_C(1) << 24)
 #define SAMPLES_MAX      (UINT32_C(1) << 24)
 #define MATCHES_MAX      UINT32_C(65536)
-/* The KEEP_ALL history of a best-effort reader: many times what a ring or a socket buffer holds,
- * yet little memory if the application stops taking small samples. */
-#define BURST_SAMPLES UINT32_C(65536)
 /* This leaves 16 bits of a loan's token for its generation. */
 #define LOANS_MAX UINT32_C(65536)
 
@@ -69,25 +66,6 @@ static void unset_sample_bytes(struct apus_dp_reader_config *c)
 		c->grows &= ~(uint32_t)APUS_GROWS_SAMPLE_BYTES;
 }
 
-/* A reliable KEEP_ALL history keeps the default length, which is its flow control. A best-effort
- * reader cannot slow its writers, so its history must hold a burst. */
-static void unset_samples(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			  struct apus_dp_reader_config *c)
-{
-	struct apus_dp_history_options *h = &c->inbox.history;
-
-	if (!h->keep_all) {
-		h->max_samples =
-			larger(h->max_samples,
-			       smaller((uint64_t)h->depth * h->instances.capacity, SAMPLES_MAX));
-	} else if (!c->reliable) {
-		h->max_samples = larger(h->max_samples, BURST_SAMPLES);
-		if (!(o->qos && o->qos->max_samples_per_instance) &&
-		    !apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance))
-			h->max_samples_per_instance = h->max_samples;
-	}
-}
-
 /* True if a value of the type can hold something by pointer. */
 static bool needs_arena(const struct apus_type *type)
 {
@@ -132,8 +110,11 @@ void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_
 		c->match_max = MATCHES_MAX;
 	if (c->grows & APUS_GROWS_SAMPLE_BYTES)
 		unset_sample_bytes(c);
-	if (c->grows & APUS_GROWS_SAMPLES)
-		unset_samples(p, o, c);
+	/* A KEEP_ALL history keeps the default length, which is its flow control. */
+	if (c->grows & APUS_GROWS_SAMPLES && !h->keep_all)
+		h->max_samples =
+			larger(h->max_samples,
+			       smaller((uint64_t)h->depth * h->instances.capacity, SAMPLES_MAX));
 	h->max_loans =
 		c->grows & APUS_GROWS_SAMPLES ? smaller(h->max_samples, LOANS_MAX) : h->max_samples;
 }
