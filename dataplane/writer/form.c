@@ -40,8 +40,7 @@ static size_t first_room(const struct apus_dp_writer_config *c)
 		return KEY_PAYLOAD_BYTES;
 	bound = apus_wire_longest_payload(c->plan->type);
 	if (bound == 0 || bound / 8 > c->cache.payload_bytes_max)
-		bound = (apus_wire_has_narrow_enums(c->plan->type) ? 4 : 2) *
-			(size_t)c->cache.payload_bytes_max;
+		bound = 2 * (size_t)c->cache.payload_bytes_max;
 	return bound < KEY_PAYLOAD_BYTES ? KEY_PAYLOAD_BYTES : bound + APUS_WIRE_ENCAP_BYTES;
 }
 
@@ -71,7 +70,7 @@ static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint1
 					       e->payload_bytes);
 	return e->payload_bytes &&
 	       (form &
-		(APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS : APUS_FORM_TRANSLATIONS)));
+		(APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS : APUS_FORM_FAST_SAMPLES)));
 }
 
 /* Returns as apus_wire_form_payload(); APUS_ELIMIT if the buffer cannot grow enough. */
@@ -133,9 +132,8 @@ const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const stru
 		return otherwise;
 	bytes = apus_wire_key_extract(plan, e->payload, e->payload_bytes, e->key_only, key,
 				      sizeof(key));
-	if (bytes <= 0 ||
-	    !apus_wire_key_hash_in(plan, apus_wire_form_dialect(form & APUS_FORM_KEY_HASHES), key,
-				   (size_t)bytes, w->forms.key_hash))
+	if (bytes <= 0 || !apus_wire_key_hash_in(plan, apus_wire_hash_dialect(form), key,
+						 (size_t)bytes, w->forms.key_hash))
 		return otherwise;
 	return w->forms.key_hash;
 }

@@ -128,9 +128,9 @@ def other_layout():
     with World() as world:
         path = os.path.join(world.directory, "other.idl")
         with open(path_of("types.idl"), encoding="utf-8") as idl, open(path, "w", encoding="utf-8") as other:
-            other.write(idl.read().replace("@key Side sides[2]", "@key Side sides[1]"))
+            other.write(idl.read().replace("phases; long v;", "phases; long long v;"))
         play(world, "echo.pcapng")
-        sub = read(world, "Legs", "--idl", path, "--type", "Legs")
+        sub = read(world, "Session", "--idl", path, "--type", "Session")
         sub.wait_error("does not fit the type as Fast DDS-Gen lays it out")
         equal(sub.events, [], "samples")
 
@@ -145,6 +145,22 @@ def record():
         sub = read(world, "Triple")
         world.apus("replay", path, "--fast", "--wait-matched", 1).wait(30)
         check_read(sub.wait(30), "Triple")
+
+
+@case("fastdds-3/opaque-writer")
+def opaque_writer():
+    """A writer without a type cannot compute the hashes of Fast DDS, and sends the ones that it is given."""
+    with World() as world:
+        peer, path = play(world, "echo.pcapng"), os.path.join(world.directory, "a.mcap")
+        recorder = world.apus("record", "-o", path, "--count", 5, "untyped")
+        world.apus("pub", "untyped", "--idl", path_of("types.idl"), "--type", "Pair", "--wait-matched", 1,
+                   "--set", "announce_types=never", "--qos", writer_qos("Pair"),
+                   "--dispose", json.dumps(KEYS["Pair"][1]), "--unregister", json.dumps(KEYS["Pair"][2]),
+                   *map(json.dumps, samples_of("Pair"))).wait(30)
+        recorder.wait(30)
+        world.apus("replay", path, "--fast", "--rename", "untyped=Pair", "--wait-matched", 1).wait(30)
+        equal(inline(peer, "received", "Pair", 5, KEY_HASH)[-2:],
+              ["00000002fffffffffffffffe00000000", "00000003fffffffffffffffd00000000"], "key hashes")
 
 
 @case("fastdds-3/calls-apus")

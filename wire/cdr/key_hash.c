@@ -10,13 +10,12 @@
 
 static const struct layout {
 	uint8_t align_max;
-	bool declared;   /* declaration order, not that of member ids */
-	bool dheaders;   /* in front of arrays of enums and bitmasks */
-	bool wide_enums; /* every enum has 32 bits */
+	bool declared; /* declaration order, not that of member ids */
+	bool dheaders; /* in front of arrays of enums and bitmasks */
 } layouts[APUS_WIRE_DIALECTS] = {
 	[APUS_WIRE_STANDARD] = {.align_max = 4, .dheaders = true},
 	[APUS_WIRE_FAST_DDS_2] = {.align_max = 8, .declared = true},
-	[APUS_WIRE_FAST_DDS_3] = {.align_max = 4, .wide_enums = true},
+	[APUS_WIRE_FAST_DDS_3] = {.align_max = 4},
 };
 
 static const struct apus_wire_keystep *leaf_at(const struct apus_wire_keyplan *plan,
@@ -30,11 +29,9 @@ static const struct apus_wire_keystep *leaf_at(const struct apus_wire_keyplan *p
 }
 
 /* The size of an element, or of a string's length. */
-static size_t width_of(const struct layout *l, const struct apus_wire_keystep *leaf)
+static size_t width_of(const struct apus_wire_keystep *leaf)
 {
-	return leaf->wire_bytes == 0 || (l->wide_enums && apus_wire_is_narrow_enum(leaf->type))
-		       ? 4
-		       : leaf->wire_bytes;
+	return leaf->wire_bytes ? leaf->wire_bytes : 4;
 }
 
 static uint64_t aligned(uint64_t pos, uint64_t align)
@@ -45,7 +42,7 @@ static uint64_t aligned(uint64_t pos, uint64_t align)
 /* Where the value of a leaf starts, if the previous leaf ends at `pos`. */
 static uint64_t start_of(const struct layout *l, const struct apus_wire_keystep *leaf, uint64_t pos)
 {
-	const size_t width = width_of(l, leaf);
+	const size_t width = width_of(leaf);
 
 	if (l->dheaders && leaf->dheader)
 		return aligned(pos, 4) + 4;
@@ -64,7 +61,7 @@ uint64_t apus_wire_key_longest(const struct apus_wire_keyplan *plan, enum apus_w
 
 		if (leaf->wire_bytes == 0 && leaf->type->bound == 0)
 			return UINT64_MAX;
-		pos = start_of(l, leaf, pos) + (uint64_t)width_of(l, leaf) * leaf->count;
+		pos = start_of(l, leaf, pos) + (uint64_t)width_of(leaf) * leaf->count;
 		pos += leaf->wire_bytes ? 0 : (uint64_t)leaf->type->bound + 1;
 	}
 	return pos;
@@ -100,7 +97,7 @@ static uint64_t estimate_struct(const struct apus_type *type, bool keys_only, ui
  */
 static uint64_t estimate_value(const struct apus_type *type, bool keys_only, uint64_t pos)
 {
-	const size_t scalar = type->kind == APUS_KIND_ENUM ? 4 : apus_wire_scalar_bytes(type);
+	const size_t scalar = apus_wire_scalar_bytes(type);
 
 	if (scalar)
 		return aligned(pos, scalar) + scalar;
@@ -127,12 +124,11 @@ static bool are_alike(const struct apus_wire_keyplan *plan, const struct layout 
 	for (uint16_t i = 0; i < plan->leaf_count; i++) {
 		const struct apus_wire_keystep *leaf = leaf_at(plan, a, i);
 
-		if (leaf != leaf_at(plan, b, i) || width_of(a, leaf) != width_of(b, leaf) ||
-		    (leaf->dheader && a->dheaders != b->dheaders) ||
+		if (leaf != leaf_at(plan, b, i) || (leaf->dheader && a->dheaders != b->dheaders) ||
 		    start_of(a, leaf, pos) != start_of(b, leaf, pos) ||
 		    (behind_string && leaf->wire_bytes == 8 && a->align_max != b->align_max))
 			return false;
-		pos = start_of(a, leaf, pos) + (uint64_t)width_of(a, leaf) * leaf->count;
+		pos = start_of(a, leaf, pos) + (uint64_t)width_of(leaf) * leaf->count;
 		behind_string |= leaf->wire_bytes == 0;
 	}
 	return true;
@@ -200,14 +196,8 @@ static void put_leaf(struct stream *s, const struct layout *l, const struct apus
 		put(s, word, sizeof(word));
 		put(s, value->data, value->bytes);
 		put(s, zeros, 1);
-	} else if (width_of(l, leaf) == leaf->wire_bytes) {
-		put(s, value->data, value->bytes);
 	} else {
-		for (size_t at = 0; at < value->bytes; at += leaf->wire_bytes) {
-			(void)apus_wire_resize_integer(value->data + at, leaf->wire_bytes, word,
-						       sizeof(word), true);
-			put(s, word, sizeof(word));
-		}
+		put(s, value->data, value->bytes);
 	}
 }
 
@@ -260,13 +250,11 @@ int apus_wire_key_from_clear(const struct apus_wire_keyplan *plan, const uint8_t
 	return (int)length;
 }
 
-/* The longest key fits the hash, so no value passes its end. `narrowed` is as long as the hash, and
- * takes the enums that lose bits. */
+/* The longest key fits the hash, so no value passes its end. */
 static bool take_leaf(struct apus_wire_cdr *c, const struct layout *l,
-		      const struct apus_wire_keystep *leaf, uint8_t *narrowed,
-		      struct apus_wire_key_leaf *value_out)
+		      const struct apus_wire_keystep *leaf, struct apus_wire_key_leaf *value_out)
 {
-	const size_t width = width_of(l, leaf), start = start_of(l, leaf, c->pos);
+	const size_t start = start_of(l, leaf, c->pos);
 	const char *chars;
 
 	if (leaf->wire_bytes == 0) {
@@ -275,14 +263,9 @@ static bool take_leaf(struct apus_wire_cdr *c, const struct layout *l,
 		value_out->data = (const uint8_t *)chars;
 		return true;
 	}
-	c->pos = start + width * leaf->count;
-	value_out->data = (width == leaf->wire_bytes ? c->base : narrowed) + start;
+	value_out->data = c->base + start;
 	value_out->bytes = leaf->wire_bytes * leaf->count;
-	for (size_t i = 0; width != leaf->wire_bytes && i < leaf->count; i++)
-		if (!apus_wire_resize_integer(c->base + start + i * width, width,
-					      narrowed + start + i * leaf->wire_bytes,
-					      leaf->wire_bytes, true))
-			return false;
+	c->pos = start + value_out->bytes;
 	return true;
 }
 
@@ -295,7 +278,6 @@ int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, enum apus_wire
 				  .end = HASH_BYTES,
 				  .align_max = l->align_max,
 				  .swap = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__};
-	uint8_t narrowed[HASH_BYTES];
 
 	if (plan->leaf_count == 0 || plan->hashes[dialect].md5)
 		return APUS_ENOTSUP;
@@ -304,7 +286,7 @@ int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, enum apus_wire
 	for (uint16_t i = 0; i < plan->leaf_count; i++) {
 		const struct apus_wire_keystep *leaf = leaf_at(plan, l, i);
 
-		if (!take_leaf(&c, l, leaf, narrowed, &values[leaf->first]))
+		if (!take_leaf(&c, l, leaf, &values[leaf->first]))
 			return APUS_EENCODING;
 	}
 	return apus_wire_key_join(plan, values, key_out, key_bytes_max);

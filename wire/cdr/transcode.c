@@ -36,38 +36,23 @@ static const struct apus_type *seen_in(enum apus_wire_dialect dialect, const str
 		{.kind = APUS_KIND_UINT32, .size_bytes = 4},
 		{.kind = APUS_KIND_UINT64, .size_bytes = 8},
 	};
-	static const struct apus_type int32 = {.kind = APUS_KIND_INT32, .size_bytes = 4};
+	const bool is_enumerated = type->kind == APUS_KIND_ENUM || type->kind == APUS_KIND_BITMASK;
 
-	if (dialect != APUS_WIRE_FAST_DDS_3)
+	if (dialect != APUS_WIRE_FAST_DDS_3 || !is_enumerated)
 		return type;
-	if (type->kind == APUS_KIND_BITMASK)
-		return &integers[__builtin_ctz(type->size_bytes)];
-	return type->kind == APUS_KIND_ENUM ? &int32 : type;
+	return &integers[__builtin_ctz(type->size_bytes)];
 }
 
-static int copy_scalars(struct transcoder *t, const struct apus_type *type, size_t count)
+static int copy_scalars(struct transcoder *t, size_t bytes, size_t count)
 {
-	const size_t in_bytes = seen_in(t->from, type)->size_bytes;
-	const size_t out_bytes = seen_in(t->to, type)->size_bytes;
-	const uint8_t *in;
-
 	if (count == 0)
 		return 0;
-	if (!apus_wire_cdr_align(&t->in, in_bytes) || count > apus_wire_cdr_left(&t->in) / in_bytes)
+	if (!apus_wire_cdr_align(&t->in, bytes) || count > apus_wire_cdr_left(&t->in) / bytes)
 		return APUS_EENCODING;
-	if (apus_wire_write_align(&t->out, out_bytes))
+	if (apus_wire_write_align(&t->out, bytes))
 		return APUS_ELIMIT;
-	in = t->in.base + t->in.pos;
-	t->in.pos += in_bytes * count;
-	if (in_bytes == out_bytes)
-		return copy_bytes(t, in, in_bytes * count);
-	if (count > (t->out.end - t->out.pos) / out_bytes)
-		return APUS_ELIMIT;
-	for (; count; count--, in += in_bytes, t->out.pos += out_bytes)
-		if (!apus_wire_resize_integer(in, in_bytes, t->out.base + t->out.pos, out_bytes,
-					      t->in.big))
-			return APUS_EENCODING;
-	return 0;
+	t->in.pos += bytes * count;
+	return copy_bytes(t, t->in.base + t->in.pos - bytes * count, bytes * count);
 }
 
 static int copy_string(struct transcoder *t, const struct apus_type *type)
@@ -84,6 +69,7 @@ static int copy_string(struct transcoder *t, const struct apus_type *type)
 
 static int copy_collection(struct transcoder *t, const struct apus_type *type, int depth)
 {
+	const size_t scalar = apus_wire_scalar_bytes(type->element);
 	uint32_t count = type->bound;
 	int rc = 0;
 
@@ -92,8 +78,8 @@ static int copy_collection(struct transcoder *t, const struct apus_type *type, i
 			return APUS_EENCODING;
 		rc = apus_wire_write_u32(&t->out, count);
 	}
-	if (apus_wire_scalar_bytes(type->element) && rc == 0)
-		return copy_scalars(t, type->element, count);
+	if (scalar && rc == 0)
+		return copy_scalars(t, scalar, count);
 	for (uint32_t i = 0; i < count && rc == 0; i++)
 		rc = copy_value(t, type->element, depth + 1);
 	return rc;
@@ -101,16 +87,15 @@ static int copy_collection(struct transcoder *t, const struct apus_type *type, i
 
 static int copy_union(struct transcoder *t, const struct apus_type *type, int depth)
 {
-	const struct apus_type sent = {.element = seen_in(t->from, type->element)};
 	struct apus_wire_cdr ahead = t->in;
 	const struct apus_member *selected;
 	int64_t discriminator;
 	int rc;
 
-	if (!apus_wire_cdr_discriminator(&ahead, &sent, &discriminator))
+	if (!apus_wire_cdr_discriminator(&ahead, type, &discriminator))
 		return APUS_EENCODING;
 	selected = apus_wire_select(type, discriminator);
-	rc = copy_scalars(t, type->element, 1);
+	rc = copy_scalars(t, type->element->size_bytes, 1);
 	return rc || !selected ? rc : copy_value(t, selected->type, depth + 1);
 }
 
@@ -256,17 +241,15 @@ static int copy_mutable(struct transcoder *t, const struct apus_type *type, int 
 /* ---- where dialects differ ---- */
 
 enum feature {
-	INNER_HEADERS = 1 << 0, /* XCDR1: member headers that something else may follow */
-	NARROW_ENUMS = 1 << 1,
-	ENUM_COLLECTIONS = 1 << 2, /* arrays or sequences of enums or bitmasks */
+	INNER_HEADERS = 1 << 0,    /* XCDR1: member headers that something else may follow */
+	ENUM_COLLECTIONS = 1 << 1, /* arrays or sequences of enums or bitmasks */
 };
 
 static unsigned features_of(const struct apus_type *type, bool is_nested)
 {
 	const bool is_listed =
 		type->kind == APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
-	unsigned features = (is_listed && is_nested ? INNER_HEADERS : 0) |
-			    (apus_wire_is_narrow_enum(type) ? NARROW_ENUMS : 0);
+	unsigned features = is_listed && is_nested ? INNER_HEADERS : 0;
 
 	for (uint32_t i = 0; i < type->member_count; i++)
 		features |= (type->members[i].optional && !is_listed ? INNER_HEADERS : 0) |
@@ -285,17 +268,11 @@ bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_di
 	/* For XCDR1, and for XCDR2. */
 	static const unsigned differences[APUS_WIRE_DIALECTS][2] = {
 		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS, 0},
-		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS | NARROW_ENUMS,
-					  ENUM_COLLECTIONS | NARROW_ENUMS},
+		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS, ENUM_COLLECTIONS},
 	};
 	const unsigned wanted = differences[dialect][representation == APUS_XCDR2];
 
 	return wanted && (features_of(type, false) & wanted);
-}
-
-bool apus_wire_has_narrow_enums(const struct apus_type *type)
-{
-	return features_of(type, false) & NARROW_ENUMS;
 }
 
 size_t apus_wire_longest_payload(const struct apus_type *type)
@@ -303,14 +280,10 @@ size_t apus_wire_longest_payload(const struct apus_type *type)
 	const size_t v1 = apus_type_max_bytes(type, APUS_XCDR1);
 	const size_t v2 = apus_type_max_bytes(type, APUS_XCDR2);
 	size_t body = v1 > v2 ? v1 : v2;
-	unsigned features;
 
 	if (!v1 || !v2)
 		return 0;
-	features = features_of(type, false);
-	if (features & NARROW_ENUMS)
-		body *= 4;
-	else if (features & INNER_HEADERS)
+	if (features_of(type, false) & INNER_HEADERS)
 		body += body / 12 * 4; /* a header and an 8-byte value gain at most 4 bytes */
 	return APUS_WIRE_ENCAP_BYTES + body;
 }
@@ -464,7 +437,7 @@ static int copy_value(struct transcoder *t, const struct apus_type *type, int de
 	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
 		return APUS_EENCODING;
 	if (apus_wire_scalar_bytes(type))
-		return copy_scalars(t, type, 1);
+		return copy_scalars(t, type->size_bytes, 1);
 	return type->kind == APUS_KIND_STRING ? copy_string(t, type) : copy_object(t, type, depth);
 }
 

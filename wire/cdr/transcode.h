@@ -36,9 +36,6 @@ int apus_wire_translate(const struct apus_type *type, const uint8_t *payload, si
 bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_dialect dialect,
 				 int representation);
 
-/** True if the type holds an enum of 8 or 16 bits. A translation can then be four times as long. */
-bool apus_wire_has_narrow_enums(const struct apus_type *type);
-
 /** The longest payload of a type in any representation and dialect, with its header; 0 if the type
  *  has no bound. */
 size_t apus_wire_longest_payload(const struct apus_type *type);

@@ -26,12 +26,11 @@ enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks)
 	return quirks & APUS_QUIRK_FAST_2_DIALECT ? APUS_WIRE_FAST_DDS_2 : APUS_WIRE_STANDARD;
 }
 
-enum apus_wire_dialect apus_wire_form_dialect(uint16_t form)
+enum apus_wire_dialect apus_wire_hash_dialect(uint16_t form)
 {
-	if (form & (APUS_FORM_FAST_3_HASHES | APUS_FORM_FAST_3_SAMPLES))
+	if (form & APUS_FORM_FAST_3_HASHES)
 		return APUS_WIRE_FAST_DDS_3;
-	return form & (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_2_SAMPLES) ? APUS_WIRE_FAST_DDS_2
-									   : APUS_WIRE_STANDARD;
+	return form & APUS_FORM_FAST_2_HASHES ? APUS_WIRE_FAST_DDS_2 : APUS_WIRE_STANDARD;
 }
 
 uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
@@ -41,11 +40,7 @@ uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *typ
 
 	if (!type || !apus_wire_needs_translation(type, dialect, representation))
 		return 0;
-	/* Both versions get the same bytes then, and can share a datagram. */
-	if (representation == APUS_XCDR1 && !apus_wire_has_narrow_enums(type))
-		return APUS_FORM_FAST_2_SAMPLES;
-	return dialect == APUS_WIRE_FAST_DDS_3 ? APUS_FORM_FAST_3_SAMPLES
-					       : APUS_FORM_FAST_2_SAMPLES;
+	return APUS_FORM_FAST_SAMPLES;
 }
 
 uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
@@ -70,8 +65,7 @@ uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *
 	    !apus_wire_key_forms_differ(plan->type,
 					form & APUS_FORM_XCDR2 ? APUS_XCDR2 : representation))
 		form &= (uint16_t)~APUS_FORM_XTYPES_KEYS;
-	if (plan->hashes[apus_wire_form_dialect(form & APUS_FORM_KEY_HASHES)].same_as ==
-	    APUS_WIRE_STANDARD)
+	if (plan->hashes[apus_wire_hash_dialect(form)].same_as == APUS_WIRE_STANDARD)
 		form &= (uint16_t)~APUS_FORM_KEY_HASHES;
 	return form;
 }
@@ -132,10 +126,10 @@ int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, 
 
 	if (!plan)
 		return adapt_record(form, payload, payload_bytes, out, out_bytes);
-	if (!key_only && (form & APUS_FORM_TRANSLATIONS))
+	/* Version 2 needs a translation only in XCDR1, where both versions have the same layout. */
+	if (!key_only && (form & APUS_FORM_FAST_SAMPLES))
 		return apus_wire_translate(plan->type, payload, payload_bytes, APUS_WIRE_STANDARD,
-					   apus_wire_form_dialect(form & APUS_FORM_TRANSLATIONS),
-					   out, out_bytes);
+					   APUS_WIRE_FAST_DDS_3, out, out_bytes);
 	if (apus_wire_cdr_open(&stored, payload, payload_bytes) != 0)
 		return APUS_EENCODING;
 	if (key_only)

@@ -35,24 +35,22 @@ enum apus_wire_form {
 	APUS_FORM_HASH_ONLY = 1 << 2,     /**< no key-only payloads */
 	APUS_FORM_FAST_2_HASHES = 1 << 3, /**< key hashes in a dialect */
 	APUS_FORM_FAST_3_HASHES = 1 << 4,
-	APUS_FORM_FAST_2_SAMPLES = 1 << 5, /**< samples are translated to a dialect */
-	APUS_FORM_FAST_3_SAMPLES = 1 << 6,
-	APUS_FORM_RECORDS = 0xf00, /**< SEDP: the traits that matter to the peer, shifted */
+	APUS_FORM_FAST_SAMPLES = 1 << 5, /**< samples are translated for Fast DDS */
+	APUS_FORM_RECORDS = 0xf00,       /**< SEDP: the traits that matter to the peer, shifted */
 };
 
-/** The bits for key hashes, and for samples, in any dialect. */
-#define APUS_FORM_KEY_HASHES   (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_3_HASHES)
-#define APUS_FORM_TRANSLATIONS (APUS_FORM_FAST_2_SAMPLES | APUS_FORM_FAST_3_SAMPLES)
+/** The bits for key hashes in any dialect. */
+#define APUS_FORM_KEY_HASHES (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_3_HASHES)
 /** The bits that lay a user writer's whole samples out anew. */
-#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_TRANSLATIONS)
+#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_FAST_SAMPLES)
 
 /** The dialect of a peer with these quirks. */
 enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks);
 
-/** The dialect that some bit of a form names. */
-enum apus_wire_dialect apus_wire_form_dialect(uint16_t form);
+/** The dialect of the key hashes of a form. */
+enum apus_wire_dialect apus_wire_hash_dialect(uint16_t form);
 
-/** The bit that translates samples for a peer with these quirks; 0 if they need no translation. */
+/** APUS_FORM_FAST_SAMPLES if a peer with these quirks needs samples translated, else 0. */
 uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
 				    int representation);
 

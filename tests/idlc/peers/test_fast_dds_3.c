@@ -2,7 +2,8 @@
 /*
  * Goal: Apus computes the key hashes of Fast DDS 3, and reads and writes its layout of samples.
  * Method: the hashes and payloads here are what Fast DDS 3.6.2 made of the types of fast_dds_3.idl,
- * with the code of Fast DDS-Gen 4.3.0.
+ * with the code of Fast DDS-Gen 4.3.0. That generator ignores @bit_bound, so Tiny and Mid got their
+ * declared widths in its output, and the key sizes of the Narrow types were corrected to match.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -36,11 +37,11 @@ static const struct observed {
 	 "0001000301020304050607010203040506000000"},
 	{&MaskBehind_type, "00000001000000000000000500000000",
 	 "0001000001000000000000000500000000000000"},
-	{&Narrow_type, "00000001090000000000000200000000", "00010000010000000900000002000000"},
-	{&Narrow16_type, "00000001000000020000000000000001",
-	 "000300000000100001000000020000000000000001000000023f0000"},
-	{&Narrow20_type, "68e86af4965cbc1b4edf11573e7712d6",
-	 "000100000100000002000000000000000100000002000000"},
+	{&Narrow_type, "01090002000000000000000000000000", "0001000001090200"},
+	{&Narrow16_type, "01020001020001020001020001020001",
+	 "000300000000100001020001020001020001020001020001023f0000"},
+	{&Narrow18_type, "2089e0050856985bd6339fdf936a10d1",
+	 "000100020100020000000100020000000100020000000000"},
 	{&Aligned_type, "6db2d49763e7ae3d1523b730b8fda1d7",
 	 "000100030100000000000000020000000000000009000000"},
 	{&Reordered_type, "151ffd5e061e34f6feca51686e881444",
@@ -113,6 +114,7 @@ static void dialects_share_a_hash_only_where_they_agree(void **state)
 		uint8_t fast_2, fast_3;
 	} cases[] = {
 		{&Text17_type, APUS_WIRE_STANDARD, APUS_WIRE_STANDARD},
+		{&Narrow_type, APUS_WIRE_STANDARD, APUS_WIRE_STANDARD},
 		{&Enums17_type, APUS_WIRE_FAST_DDS_2, APUS_WIRE_FAST_DDS_2},
 		{&InAppendable_type, APUS_WIRE_STANDARD, APUS_WIRE_FAST_DDS_3},
 		{&ThreeWays_type, APUS_WIRE_FAST_DDS_2, APUS_WIRE_FAST_DDS_3},
@@ -146,13 +148,12 @@ static void samples_are_the_peers(void **state)
 {
 	static const char *const payloads[] = {
 		"0003000000000c0002000000010000000200000001000700030000000102030002001000"
-		"010000000000000005000000000000000300080001000000020000000400100002000000"
-		"010000000100000000000000050003000405060006000c00020000000100000002000000"
-		"023f0000",
-		"000b00007000000000000060020000000100000002000000010000500300000001020300"
-		"020000700100000005000000000000000300006001000000020000000400005010000000"
-		"02000000010000000100000000000000050000400300000004050600060000400c000000"
-		"020000000100000002000000",
+		"010000000000000005000000000000000300060001000000020000000400100002000000"
+		"0100000001000000000000000500030004050600060006000200010002000000023f0000",
+		"000b00026e00000000000060020000000100000002000000010000500300000001020300"
+		"020000700100000005000000000000000300004006000000010000000200000004000050"
+		"100000000200000001000000010000000000000005000040030000000405060006000040"
+		"060000000200010002000000",
 	};
 
 	(void)state;
@@ -175,35 +176,23 @@ static void samples_are_the_peers(void **state)
 	}
 }
 
-static void other_layouts_are_refused(void **state)
+static void the_standard_layout_is_refused(void **state)
 {
-	uint8_t out[ROOM], hash[16];
+	uint8_t out[ROOM];
 
 	(void)state;
-	/* The standard layouts: narrow enums, and a DHEADER. */
-	assert_int_equal(from_fast_dds(&Narrow_type, "0001000001090200", out), APUS_EENCODING);
 	assert_int_equal(from_fast_dds(&Enums8_type, "00070000080000000100000002000000", out),
-			 APUS_EENCODING);
-	/* 257 is no value of 8 bits, in a sample or in a hash. */
-	assert_int_equal(from_fast_dds(&Narrow_type, "00010000010100000900000002000000", out),
-			 APUS_EENCODING);
-	assert_int_equal(apus_wire_keyplan_init(&plan, &Narrow_type, 0), 0);
-	zoo_hex("00000101090000000000000200000000", hash);
-	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_FAST_DDS_3, hash, out, ROOM),
 			 APUS_EENCODING);
 }
 
-static void negative_enums_keep_their_sign(void **state)
+/* Programs that honour @bit_bound need no translation, except for the DHEADER of a collection. */
+static void narrow_enums_are_standard(void **state)
 {
-	uint8_t wide[4], narrow[2];
-
 	(void)state;
-	assert_true(apus_wire_resize_integer((const uint8_t *)"\xff\x7e", 2, wide, 4, true));
-	assert_memory_equal(wide, "\xff\xff\xff\x7e", 4);
-	assert_true(
-		apus_wire_resize_integer((const uint8_t *)"\x7e\xff\xff\xff", 4, narrow, 2, false));
-	assert_memory_equal(narrow, "\x7e\xff", 2);
-	assert_false(apus_wire_resize_integer(wide, 4, narrow, 1, true));
+	assert_false(apus_wire_needs_translation(&Narrow_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR1));
+	assert_false(apus_wire_needs_translation(&Narrow_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR2));
+	assert_false(apus_wire_needs_translation(&Narrow18_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR1));
+	assert_true(apus_wire_needs_translation(&Narrow18_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR2));
 }
 
 int main(void)
@@ -212,8 +201,8 @@ int main(void)
 		cmocka_unit_test(hashes_are_the_peers),
 		cmocka_unit_test(dialects_share_a_hash_only_where_they_agree),
 		cmocka_unit_test(samples_are_the_peers),
-		cmocka_unit_test(other_layouts_are_refused),
-		cmocka_unit_test(negative_enums_keep_their_sign),
+		cmocka_unit_test(the_standard_layout_is_refused),
+		cmocka_unit_test(narrow_enums_are_standard),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
