@@ -179,6 +179,7 @@ struct apus_dp_shm_out {
 	uint64_t questions;              /* so far */
 	uint64_t false_returns;          /* slots that came back and were not the reader's */
 	uint64_t assertions, lost, owed; /* as in the page */
+	uint64_t lost_shown;             /* `lost` when a cell last made the reader look at it */
 	apus_seq owed_to;                /* the last number that `owed` includes */
 	_Atomic bool failed;             /* its ring is broken; set under the turn, for control */
 	/* See shm_broadcast.h. */

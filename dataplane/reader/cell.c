@@ -48,6 +48,7 @@ bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t a
 	if (!(flags & APUS_DP_SHM_ASSERTION))
 		return switch_rings(s->shm, argument);
 	apus_dp_cell_note_assertions(s, argument, now);
+	apus_dp_cell_count_lost(s);
 	return true;
 }
 

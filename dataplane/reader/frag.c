@@ -380,6 +380,8 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 		apus_counter_add(&r->counters.late_fragments, 1);
 		return;
 	}
+	if (!state->reliable)
+		apus_dp_window_begin_at(&state->window, f->seq);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
 		settle_too_large(state, f->seq, f->sample_bytes, now);
 		return;

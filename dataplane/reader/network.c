@@ -31,7 +31,9 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
-	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
+	/* A tally has confirmed the jump over such a number, and has counted it. */
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) ||
+	    (seq < s->tallies.reached.end && s->tallies.reached.passed >= 0))
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
 	case APUS_DP_DENY_NOTHING: return v;

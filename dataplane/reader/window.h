@@ -230,6 +230,8 @@ static inline void apus_dp_window_add_lost(uint64_t *lost, uint64_t n)
 
 /** The sample `seq`, which check() called new, has come, whatever became of it: it is the newest. */
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq);
+/** A part of sample `seq` has come. Losses count from the first such sample, even if it stays incomplete. */
+void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq);
 /** How many numbers pass() will count as lost, `seq` being new. */
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq);
 /** Remembers a GAP; arguments as of apus_dp_window_gap(), and consistent. */

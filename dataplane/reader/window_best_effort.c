@@ -79,6 +79,14 @@ uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq)
 	return n - least(n, named);
 }
 
+void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
+{
+	if (w->started)
+		return;
+	w->started = w->start_movable = true;
+	w->next = seq;
+}
+
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq)
 {
 	apus_dp_window_add_lost(&w->lost, apus_dp_window_skips(w, seq));
@@ -89,6 +97,7 @@ void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq)
 	else
 		w->skipped = least(w->skipped, (uint64_t)(w->skipped_end - seq - 1));
 	w->started = true;
+	w->start_movable = false;
 	if (seq > w->highest)
 		w->highest = seq;
 	w->next = seq + 1;

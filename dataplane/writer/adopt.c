@@ -125,7 +125,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->filter_info = m->filter_info;
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0) {
 		s->signed_from = w->sent + 1;
-		s->tallied = -1;
+		s->first_tallies = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;

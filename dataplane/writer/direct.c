@@ -126,7 +126,7 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	if (!give_markers(w, s, w->sent + 1, now))
 		return false;
 	s->cursor = apus_seq_max(s->cursor, w->sent);
-	return true;
+	return !s->shm || !s->reliable || apus_dp_writer_show_losses(s->shm);
 }
 
 void apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

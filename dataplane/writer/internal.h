@@ -104,6 +104,9 @@ bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_
 bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t slot);
 /** What is left to do for a ring that has broken, or whose reader holds slots. */
 void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring);
+/** Makes a reliable reader count its losses, which no later sample may come to show. Returns false if
+ *  its ring has no room. */
+bool apus_dp_writer_show_losses(struct apus_dp_shm_out *end);
 /** Tells a reader that the writer is alive. */
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);

@@ -419,21 +419,35 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	apus_dp_writer_look_at_shm(w, now);
 }
 
+/* The cell makes the reader look at the totals of assertions and of losses. */
+static bool put_totals(struct apus_dp_shm_out *end)
+{
+	const struct apus_shm_desc desc = {
+		{(uint64_t)end->before, 0,
+		 (uint64_t)APUS_DP_SHM_ASSERTION << 24 | APUS_DP_SHM_NO_SLOT, end->assertions}};
+
+	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
+		return false;
+	put_control(end, &desc);
+	end->lost_shown = end->lost;
+	return true;
+}
+
+bool apus_dp_writer_show_losses(struct apus_dp_shm_out *end)
+{
+	return end->lost_shown == end->lost || put_totals(end) || end->ring.broken;
+}
+
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	struct apus_shm_desc desc = {{(uint64_t)end->before, 0,
-				      (uint64_t)APUS_DP_SHM_ASSERTION << 24 | APUS_DP_SHM_NO_SLOT,
-				      ++end->assertions}};
 
 	/* Relaxed: a number; the system call orders it before the reader wakes. */
-	apus_shm_store(&end->page->assertions, end->assertions, relaxed);
+	apus_shm_store(&end->page->assertions, ++end->assertions, relaxed);
 	/* One that has no room sleeps without its bell up. */
 	if (s->reliable && s->acked < w->sent)
 		apus_dp_shm_out_wake(end);
 	apus_dp_shm_broadcast_dismiss(end->broadcast);
-	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
-		return;
-	put_control(end, &desc);
-	apus_dp_shm_out_publish(end);
+	if (put_totals(end))
+		apus_dp_shm_out_publish(end);
 }

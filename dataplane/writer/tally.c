@@ -15,6 +15,8 @@
 #include <string.h>
 
 #define PERIOD_NS (100 * APUS_NS_PER_MS)
+/* A reader can only estimate what it loses before its first tally, so that one is repeated. */
+#define FIRST_REPEATS 8
 
 /* How many of the numbers up to `sent` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -62,25 +64,31 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 }
 
 /* These tallies take the way of the samples, so that no later sample overtakes them. They end behind
- * the destination's latest sample, because a best-effort reader learns of no later number. */
-static void put_changed(struct apus_dp_writer *w, const struct apus_dp_destination *d)
+ * the destination's latest sample, because a best-effort reader learns of no later number.
+ * Returns true if the next samples need tallies, too. */
+static bool put_changed(struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const apus_seq last = d->filtered && d->passed ? d->passed : w->sent;
+	bool repeats = false;
 
 	for (uint32_t i = 0; i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->by_destination[d->first_idx + i]];
+		const bool is_first = s->first_tallies < FIRST_REPEATS;
 
-		if (has_tally(w, s) && s->tallied != count_passed(w, s))
-			put_present(w, s, &d->addr, last + 1);
+		if (!has_tally(w, s) || (!is_first && s->tallied == count_passed(w, s)))
+			continue;
+		put_present(w, s, &d->addr, last + 1);
+		s->first_tallies += is_first;
+		repeats |= is_first;
 	}
+	return repeats;
 }
 
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now)
 {
 	if (!apus_mono_before(now, d->tally_due)) {
-		d->tally_due = apus_mono_add(now, PERIOD_NS);
-		put_changed(w, d);
+		d->tally_due = apus_mono_add(now, put_changed(w, d) ? 0 : PERIOD_NS);
 	} else if (d->best_effort && !apus_dp_timer_armed(&w->tally_timer)) {
 		apus_dp_wheel_arm(&w->worker->wheel, &w->tally_timer,
 				  apus_mono_add(now, PERIOD_NS));
@@ -95,7 +103,7 @@ void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	(void)now;
 	for (uint32_t i = 0; i < w->network_count; i++)
 		if (w->destinations[i].is_tallied && w->destinations[i].best_effort)
-			put_changed(w, &w->destinations[i]);
+			(void)put_changed(w, &w->destinations[i]);
 }
 
 /* The count includes the history from before the match whole, because the filter has not been

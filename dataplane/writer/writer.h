@@ -211,9 +211,10 @@ struct apus_dp_writer_state {
 	bool mark;
 	bool filter_info; /* its samples carry the verdict of its filter */
 	uint8_t filter_signature[16];
-	apus_seq signed_from; /* verdicts from here on are those of that signature */
-	bool is_tallied;      /* see writer/tally.c */
-	int64_t tallied;      /* the count in its latest tally; -1: it needs one in any case */
+	apus_seq signed_from;            /* verdicts from here on are those of that signature */
+	bool is_tallied;                 /* see writer/tally.c */
+	uint8_t first_tallies;           /* for its present filter that samples have taken along */
+	int64_t tallied;                 /* the count in its latest tally */
 	struct apus_dp_addr metatraffic; /* of its participant */
 	bool group_pays;    /* derivation: its multicast address reaches others as well */
 	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */

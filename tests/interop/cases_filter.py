@@ -77,6 +77,8 @@ def apus_both():
         rows = capture.tshark_fields(path, "rtps.sm.id == 0x08", ["rtps.sm.id", "rtps.sm.flags"])
         expect(Paths.shm or any(("0x08", "0x05") in zip(ids.split(","), flags.split(",")) for ids, flags in rows),
                "no GAP with a filteredCount")
+        notes = capture.tshark_fields(path, "rtps.sm.id == 0x90", ["frame.number", "_ws.expert.message"])
+        expect(Paths.shm or (notes and not any("".join(row[1:]) for row in notes)), f"tallies in tshark: {notes}")
 
 
 def info_between(reader, writer):

@@ -41,7 +41,7 @@ enum apus_wire_id {
 	APUS_WIRE_DATA = 0x15,
 	APUS_WIRE_DATA_FRAG = 0x16,
 	APUS_WIRE_ROOM = 0x80,  /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
-	APUS_WIRE_TALLY = 0x81, /**< Apus only */
+	APUS_WIRE_TALLY = 0x90, /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20

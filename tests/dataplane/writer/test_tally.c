@@ -120,7 +120,8 @@ static void test_sum(void **state)
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		begin(s, seed);
-		write_without_faults();
+		if (s->is_best_effort)
+			write_without_faults();
 		for (int round = 0; round < 6; round++) {
 			const bool is_out = s->has_outages && round % 2;
 
@@ -148,8 +149,8 @@ static void a_reader_asks_for_the_tally(void **state)
 {
 	(void)state;
 	begin(&(struct scene){0}, 1);
-	write_without_faults();
-	run(50 * MS);
+	for (int i = 0; i < 10; i++) /* the first samples take tallies along */
+		write_without_faults();
 	wire_set(&pair, 100, 0, 0);
 	write_one(0, 1);
 	write_one(0, -1);
@@ -166,6 +167,53 @@ static void a_reader_asks_for_the_tally(void **state)
 	pair.b_to_a.sent = 0;
 	run(1000 * MS);
 	assert_int_equal(pair.b_to_a.sent, 0);
+	finish();
+}
+
+/* With multicast, samples can wait in one socket while the tally is read from another. */
+static void samples_behind_their_tally_count_once(void **state)
+{
+	uint32_t first, end;
+
+	(void)state;
+	begin(&(struct scene){0}, 1);
+	write_without_faults();
+	first = pair.a_to_b.tail;
+	for (int i = 0; i < 100; i++)
+		write_one(0, 1);
+	end = pair.a_to_b.head = pair.a_to_b.tail;
+	wire_set(&pair, 100, 0, 0);
+	write_one(0, -1);
+	wire_set(&pair, 0, 0, 0);
+	run(50 * MS);
+	assert_int_equal(ends.reader->window_lost, 100);
+	while (first != end)
+		pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] =
+			pair.a_to_b.ring[first++ % WIRE_DATAGRAMS];
+	write_without_faults();
+	run(200 * MS);
+	assert_sum();
+	finish();
+}
+
+/* No sample is ever complete, so only fragments show where the reader's share begins. */
+static void incomplete_first_samples_are_lost(void **state)
+{
+	(void)state;
+	options = (struct wire_options){
+		.depth = 1, .max_samples = 8, .assembly_max = 8, .blob_bytes = 60000};
+	received = 0;
+	wire_pair_init_as(&pair, 1, 0x01ee, 1344);
+	wire_endpoints_init(&pair, &ends, &options);
+	wire_match(&pair, &ends, true, &options);
+	wire_set(&pair, 50, 0, 0);
+	for (passed = 0; passed < 5; passed++) {
+		assert_int_equal(wire_write_blob(&pair, &ends, 60000), 0);
+		run(10 * MS);
+	}
+	wire_match(&pair, &ends, false, &options);
+	assert_int_equal(received, 0);
+	assert_sum();
 	finish();
 }
 
@@ -242,6 +290,8 @@ int main(void)
 		SCENE(.keys = 16, .is_unfiltered = true, .loss = 30, .duplicate = 10, .reorder = 20,
 		      .has_outages = true),
 		cmocka_unit_test(a_reader_asks_for_the_tally),
+		cmocka_unit_test(samples_behind_their_tally_count_once),
+		cmocka_unit_test(incomplete_first_samples_are_lost),
 		cmocka_unit_test(a_writer_with_another_filter_hides_no_loss),
 		cmocka_unit_test(a_false_tally_counts_nothing_and_blocks_nothing),
 	};

@@ -278,7 +278,7 @@ static void check_built_protocol(struct apus_wire_message *m)
 	assert_int_equal(s.nack_frag.count, 4);
 }
 
-/* Other vendors give the id 0x81 meanings of their own. */
+/* Other vendors give the same id meanings of their own. */
 static void test_tally(void **state)
 {
 	(void)state;
