@@ -170,13 +170,12 @@ static void a_reader_asks_for_the_tally(void **state)
 	finish();
 }
 
-/* With multicast, samples can wait in one socket while the tally is read from another. */
-static void samples_behind_their_tally_count_once(void **state)
+/* With multicast, samples can wait in one socket while later HEARTBEATs are read from another. */
+static void overtaken_samples_count_once(void **state)
 {
 	uint32_t first, end;
 
-	(void)state;
-	begin(&(struct scene){0}, 1);
+	begin(*state, 1);
 	write_without_faults();
 	first = pair.a_to_b.tail;
 	for (int i = 0; i < 100; i++)
@@ -290,7 +289,9 @@ int main(void)
 		SCENE(.keys = 16, .is_unfiltered = true, .loss = 30, .duplicate = 10, .reorder = 20,
 		      .has_outages = true),
 		cmocka_unit_test(a_reader_asks_for_the_tally),
-		cmocka_unit_test(samples_behind_their_tally_count_once),
+		cmocka_unit_test_prestate(overtaken_samples_count_once, &(struct scene){0}),
+		cmocka_unit_test_prestate(overtaken_samples_count_once,
+					  &(struct scene){.is_unfiltered = true}),
 		cmocka_unit_test(incomplete_first_samples_are_lost),
 		cmocka_unit_test(a_writer_with_another_filter_hides_no_loss),
 		cmocka_unit_test(a_false_tally_counts_nothing_and_blocks_nothing),
