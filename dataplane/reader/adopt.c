@@ -90,6 +90,8 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	/* What a filter leaves out is not lost, and only the writer can tell the two apart. */
 	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
 		s->kept = m->depth;
+	/* Other vendors may leave their history out of their records. */
+	s->replaces = m->depth && apus_dp_prefix_is_apus(&s->prefix);
 	s->timer.fn = apus_dp_reader_timer;
 	s->mark = true;
 	apus_dp_window_init(&s->window, s->window.bits, s->reliable,

@@ -26,14 +26,21 @@ enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_
 
 /* ---- samples -------------------------------------------------------------------------------- */
 
+/* A sample can wait in the multicast socket while later HEARTBEATs are read from the unicast one. It
+ * has been counted as lost then, and is no sign that those HEARTBEATs were forged. */
+static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
+{
+	if (!s->replaces || !s->tallies.is_shared)
+		return false;
+	return seq < s->window.lost_end || seq < s->tallies.reached.end;
+}
+
 enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
 					      struct apus_mono now)
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
-	/* A tally has confirmed the jump over such a number, and has counted it. */
-	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) ||
-	    (seq < s->tallies.reached.end && s->tallies.reached.passed >= 0))
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq))
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
 	case APUS_DP_DENY_NOTHING: return v;

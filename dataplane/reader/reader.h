@@ -167,6 +167,7 @@ struct apus_dp_reader_state {
 	uint64_t lost_seen; /* the part of window.lost that the reader's total accounts for */
 	struct apus_dp_tallies tallies;
 	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
+	bool replaces;   /* the writer is known to have KEEP_LAST */
 	bool tells_room; /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due; /* a HEARTBEAT waits for its answer */
 	bool ack_queued; /* it is in the worker's ack_list */

@@ -567,7 +567,7 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->reliable || !w->jump_to || seq < w->jump_from || seq >= w->jump_to ||
-	    seq >= w->next || w->since_jump == APUS_DP_WINDOW_NUMBERS || seq < w->lost_end)
+	    seq >= w->next || w->since_jump == APUS_DP_WINDOW_NUMBERS)
 		return APUS_DP_DENY_NOTHING;
 	w->heartbeat_count.at.ns = 0; /* the true one's count may look old */
 	if (w->since_jump) {

@@ -141,8 +141,7 @@ enum apus_dp_denial {
 /**
  * A DATA came for number `seq`, below `next`. If a jump in doubt skipped it, somebody lied: nothing having been
  * delivered behind the jump, it is taken back at once; else only a HEARTBEAT can tell, for this may be a late
- * duplicate of what a true GAP has skipped. A number that has been counted as lost takes nothing back: samples
- * that waited in the multicast socket can be read after later HEARTBEATs from the unicast one.
+ * duplicate of what a true GAP has skipped.
  */
 enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
 

@@ -176,6 +176,7 @@ static void overtaken_samples_count_once(void **state)
 	uint32_t first, end;
 
 	begin(*state, 1);
+	ends.writer->destinations[0].target.reader.value = 0; /* as for a group */
 	write_without_faults();
 	first = pair.a_to_b.tail;
 	for (int i = 0; i < 100; i++)
