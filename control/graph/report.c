@@ -217,18 +217,13 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 		warn_qos(g, e, other, policy);
 }
 
-static bool is_guess(const struct apus_wire_endpoint_record *record)
-{
-	const struct apus_bytes data = apus_wire_endpoint_record_data(record).user_data;
-
-	return data.bytes == strlen(APUS_GUESSED_TYPE_DATA) &&
-	       memcmp(data.data, APUS_GUESSED_TYPE_DATA, data.bytes) == 0;
-}
-
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other)
 {
-	if (!is_guess(e->record) && !is_guess(other) && is_first(e, WARNED_TYPE_NAME))
+	if (apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(e->record)) ||
+	    apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(other)))
+		return;
+	if (is_first(e, WARNED_TYPE_NAME))
 		apus_warn(
 			"%s \"%s\" has the type %s and does not match the endpoints of that topic "
 			"that have the type %s",

@@ -66,13 +66,14 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 /* These tallies take the way of the samples, so that no later sample overtakes them. They end behind
  * the destination's latest sample, because a best-effort reader learns of no later number.
  * Returns true if the next samples need tallies, too. */
-static bool put_changed(struct apus_dp_writer *w, const struct apus_dp_destination *d)
+static bool put_changed(struct apus_dp_writer *w, uint32_t destination)
 {
+	const struct apus_dp_destination *d = &w->destinations[destination];
 	const apus_seq last = d->filtered && d->passed ? d->passed : w->sent;
 	bool repeats = false;
 
 	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->by_destination[d->first_idx + i]];
+		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
 		const bool is_first = s->first_tallies < FIRST_REPEATS;
 
 		if (!has_tally(w, s) || (!is_first && s->tallied == count_passed(w, s)))
@@ -88,7 +89,9 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 				      struct apus_mono now)
 {
 	if (!apus_mono_before(now, d->tally_due)) {
-		d->tally_due = apus_mono_add(now, put_changed(w, d) ? 0 : PERIOD_NS);
+		const bool repeats = put_changed(w, (uint32_t)(d - w->destinations));
+
+		d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	} else if (d->best_effort && !apus_dp_timer_armed(&w->tally_timer)) {
 		apus_dp_wheel_arm(&w->worker->wheel, &w->tally_timer,
 				  apus_mono_add(now, PERIOD_NS));
@@ -103,7 +106,7 @@ void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	(void)now;
 	for (uint32_t i = 0; i < w->network_count; i++)
 		if (w->destinations[i].is_tallied && w->destinations[i].best_effort)
-			(void)put_changed(w, &w->destinations[i]);
+			(void)put_changed(w, i);
 }
 
 /* The count includes the history from before the match whole, because the filter has not been

@@ -93,9 +93,9 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
  * the writer applies gets a tally instead.
  */
 
-static bool counts_losses(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+static bool needs_announcement(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return !s->local && !s->shm && !s->awaited && s->addr.family &&
+	return !s->local && !s->shm && !s->awaited && !s->predicate && s->addr.family &&
 	       apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed && !w->config.proof_secret;
 }
 
@@ -107,14 +107,14 @@ static void announce(struct apus_dp_writer *w, const struct apus_dp_writer_state
 /* Announces the samples that wait for a reader's window, in case the writer is killed. */
 static void announce_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	if (counts_losses(w, s) && !s->predicate && apus_dp_writer_told(w, s) < w->sent)
+	if (needs_announcement(w, s) && apus_dp_writer_told(w, s) < w->sent)
 		announce(w, s, w->sent + 1);
 }
 
 /* The writer ends: announces all that the reader may still lack. */
 static void bid_farewell(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	if (!counts_losses(w, s) || s->predicate)
+	if (!needs_announcement(w, s))
 		return;
 	if (!s->reliable) {
 		if (apus_dp_writer_is_on_network(w, s) &&

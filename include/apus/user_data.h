@@ -38,6 +38,14 @@ struct apus_endpoint_data {
  *  It matches as usual, but Apus logs no warning if the topic has endpoints of another type. */
 #define APUS_GUESSED_TYPE_DATA "apus.type=guessed;"
 
+/** True if these are the policies of such a reader. Any thread. */
+static inline bool apus_endpoint_data_is_guess(struct apus_endpoint_data data)
+{
+	return data.user_data.bytes == sizeof(APUS_GUESSED_TYPE_DATA) - 1 &&
+	       __builtin_memcmp(data.user_data.data, APUS_GUESSED_TYPE_DATA,
+				data.user_data.bytes) == 0;
+}
+
 /**
  * Sets the USER_DATA that participants of this configuration have from their first announcement.
  * It takes any bytes, and replaces the text of the setting participant.user_data.

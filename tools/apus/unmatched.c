@@ -42,14 +42,6 @@ static bool is_similar(const char *wanted, const char *found)
 	       (strncmp(found, "rt/", 3) == 0 && strcmp(wanted + (*wanted == '/'), found + 3) == 0);
 }
 
-static bool is_guess(const struct apus_endpoint_info *e)
-{
-	const struct apus_bytes data = apus_endpoint_info_data(e).user_data;
-
-	return data.bytes == strlen(APUS_GUESSED_TYPE_DATA) &&
-	       memcmp(data.data, APUS_GUESSED_TYPE_DATA, data.bytes) == 0;
-}
-
 static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 {
 	struct survey *s = user;
@@ -59,7 +51,8 @@ static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 			snprintf(s->own_type, sizeof(s->own_type), "%s", e->type_name);
 			s->is_durable = e->qos->durability != APUS_VOLATILE;
 		}
-		s->rival_count += strcmp(e->type_name, s->own_type) != 0 && !is_guess(e);
+		s->rival_count += strcmp(e->type_name, s->own_type) != 0 &&
+				  !apus_endpoint_data_is_guess(apus_endpoint_info_data(e));
 	}
 	if (e->local || e->is_writer == s->is_writer)
 		return true;
