@@ -487,6 +487,12 @@ static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
 }
 
+/* Apus 0.1 announces no version, and sends no tallies. */
+static bool has_tallies(const struct apus_ctl_endpoint *e)
+{
+	return e->participant->record.vendor == APUS_WIRE_VENDOR && e->participant->record.product;
+}
+
 /* The bit of a form that translates a writer's samples between `own` and `peer`, or 0. */
 static uint16_t translation_of(const struct apus_ctl_endpoint *own,
 			       const struct apus_ctl_endpoint *peer,
@@ -609,6 +615,8 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 	};
 	if (!writer->is_builtin) {
 		out->filter_trusted = !writer->is_local && is_trusted(p, reader, writer);
+		out->sends_tallies =
+			!writer->is_local && says_filter(reader) && has_tallies(writer);
 		out->past_unwanted = keeps_history(writer) && !keeps_history(reader) &&
 				     (quirks_of(writer) & APUS_QUIRK_RESENDS_PAST);
 		out->xtypes_keys =
@@ -742,6 +750,7 @@ static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	snapshot = snapshot_of(g);
 	snapshot->generation = ++s->number;
 	snapshot->filter_generation = s->filter_generation;
+	snapshot->published = apus_mono_now();
 	if (s->filter) {
 		snapshot->filter = s->filter->predicate;
 		if (e->record->filter.present)

@@ -63,6 +63,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
+	r->unmatched = now;
 	apus_dp_reader_sweep_fragments(s);
 	unqueue_ack(s);
 	r->worker->other_matches--;
@@ -73,7 +74,8 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 }
 
 static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
-						const struct apus_dp_writer_match *m)
+						const struct apus_dp_writer_match *m,
+						struct apus_mono published)
 {
 	struct apus_dp_reader_state *s = apus_dp_reader_new_state(r);
 
@@ -96,6 +98,8 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->mark = true;
 	apus_dp_window_init(&s->window, s->window.bits, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
+	if (!m->shm)
+		apus_dp_tally_begin(s, m->sends_tallies && !r->inbox.addressees, published);
 	chain(s);
 	r->worker->other_matches++;
 	return s;
@@ -165,7 +169,8 @@ static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_writer_match *m = &snap->match[k];
 		bool is_old = old < r->match_count && r->matches[old]->match_id == m->match_id;
-		struct apus_dp_reader_state *s = is_old ? r->matches[old++] : begin_match(r, m);
+		struct apus_dp_reader_state *s =
+			is_old ? r->matches[old++] : begin_match(r, m, snap->published);
 
 		if (!s)
 			continue;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The end of a match over the network; see departure.h, and writer/writer.c for the other side.
+ * The end of a match over the network; see departure.h, and writer/tally.c for the other side.
  *
  * A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
  * may begin again, and the writer then repeats both samples in their order.
@@ -16,7 +16,7 @@ static bool is_selective(const struct apus_dp_reader *r)
 }
 
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
-			      const struct apus_wire_tally *last)
+			      const struct apus_wire_tally *last, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s =
 		worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
@@ -25,9 +25,9 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 		if (!apus_guid_equal(&s->guid, writer))
 			continue;
 		if (last->reader.value == s->reader->eid.value)
-			apus_dp_reader_tally(s, last);
+			apus_dp_reader_tally(s, last, now);
 		else if (last->reader.value == 0 && !is_selective(s->reader))
-			s->window.announced_end = last->end;
+			s->tallies.announced_end = last->end;
 	}
 }
 
@@ -35,7 +35,7 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 static apus_seq known_end(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_reader *r = s->reader;
-	apus_seq end = apus_dp_prefix_is_apus(&s->prefix) ? s->window.announced_end : 0;
+	apus_seq end = s->tallies.announced_end;
 
 	if (is_selective(r))
 		return end;

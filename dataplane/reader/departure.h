@@ -8,7 +8,7 @@
 /** Gives a reader of a worker the last tally of a writer that has been deleted. A tally that names no
  *  reader has only its end, and is for all readers without a filter. */
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
-			      const struct apus_wire_tally *last);
+			      const struct apus_wire_tally *last, struct apus_mono now);
 /** Counts the samples that are known to have been written, and that the ending match still lacks. */
 void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s);
 

@@ -85,6 +85,11 @@ static uint32_t choose(struct apus_dp_reader *r, const struct apus_dp_reader_sta
 				  : s->assembly_count == 0 && a->state->assembly_count > 1)
 			latest = !latest || a->sample.seq > latest->sample.seq ? a : latest;
 	}
+	/* No later sample may ever be complete, and show this loss. */
+	if (!oldest->state->reliable && (oldest->state != s || oldest->sample.seq < seq)) {
+		apus_dp_window_give_up_below(&oldest->state->window, oldest->sample.seq + 1);
+		apus_dp_reader_note_lost(oldest->state);
+	}
 	if (!oldest->state->reliable || now.ns - oldest->last.ns >= STALE_NS)
 		return give_way(r, oldest);
 	return latest ? give_way(r, latest) : r->config.assembly_max;

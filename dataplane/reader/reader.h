@@ -237,6 +237,7 @@ struct apus_dp_reader {
 	/* Where the ACKNACK and NACK_FRAG counts of a new match begin. Its writer may not have
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
 	uint32_t spent_count;
+	struct apus_mono unmatched; /* when a match last ended; 0: never */
 	uint8_t filter_signature[16];
 	struct apus_dp_taker *taker; /* while a take polls the worker's queue */
 

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The losses of a filtered reader of an Apus writer on the network; see writer/tally.c.
+ * The losses that an Apus writer on the network reports in tallies; see writer/tally.c.
  *
  * The window counts every number that it gives up, also if the filter would have rejected the sample.
- * Once tallies come, that count is held back. When all numbers below a tally's end are settled, the
+ * With tallies for the reader's filter, that count is held back. When all numbers below a tally's end are settled, the
  * tally is *reached*, and the reader has lost what has passed since the tally before it, less what has
  * arrived. The window's count stands in where one of the two tallies is missing.
+ *
+ * Any other tally leaves the counting to the window, and tells it where the stream begins and ends.
  *
  * All calls need the worker lock.
  */
@@ -24,16 +26,21 @@ struct apus_dp_tally {
 };
 
 struct apus_dp_tallies {
-	bool is_used;   /* a tally has come for the reader's present filter */
+	bool is_used;   /* tallies come for the reader's present filter */
 	bool is_shared; /* samples come that are addressed to several readers */
 	struct apus_dp_tally reached;
 	struct apus_dp_tally next;   /* the lowest that is not reached */
 	struct apus_dp_tally latest; /* follows `next`; those in between are not needed */
-	int64_t arrived; /* since `reached`, of the changes that the writer has counted */
+	int64_t arrived;          /* since `reached`, of the changes that the writer has counted */
+	apus_seq announced_end;   /* the reader wants every number below this one; 0: not known */
+	struct apus_mono matched; /* when the match began; 0 once a tally has come */
 };
 
+/** A match has begun at `matched`. is_used: the writer sends tallies for the filter. */
+void apus_dp_tally_begin(struct apus_dp_reader_state *s, bool is_used, struct apus_mono matched);
 /** Handles a TALLY. */
-void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally);
+void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally,
+			  struct apus_mono now);
 /** Counts the losses below `end`, where all numbers are settled. */
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end);
 /** True if the window has given up numbers that no tally covers, so that the reader asks for one. */

@@ -488,8 +488,6 @@ bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 
 	if (start < 1 || list->base < start || start > APUS_DP_SEQ_MAX)
 		return false;
-	if (list->base == start && list->num_bits == 0)
-		w->announced_end = start;
 	if (!w->reliable) {
 		apus_dp_window_note_gap(w, start, list);
 		return false;
@@ -660,6 +658,8 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		believe(w, first, last);
 	}
 	note_jump(w, before);
+	if (!w->heartbeat_seen)
+		w->first = first;
 	w->heartbeat_seen = true;
 	if (w->next > before)
 		result |= APUS_DP_HB_ADVANCED;

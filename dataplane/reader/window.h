@@ -116,8 +116,7 @@ struct apus_dp_window {
 	apus_seq hole_first, hole_end;  /* spans the holes behind the last sample delivered */
 	apus_seq lost_end, pending_end; /* one above the highest number in lost, in lost_pending */
 	apus_seq recount_first, recount_end; /* were counted as lost before the window went back */
-	apus_seq
-		announced_end; /* readable: where the latest empty GAP stood; see writer/writer.c */
+	apus_seq first; /* readable: losses count from here; 0: not known yet */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
@@ -232,6 +231,10 @@ static inline void apus_dp_window_add_lost(uint64_t *lost, uint64_t n)
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq);
 /** A part of sample `seq` has come. Losses count from the first such sample, even if it stays incomplete. */
 void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq);
+/** Losses count from `first`, unless a sample has come already. Nothing below it is accepted. */
+void apus_dp_window_open_at(struct apus_dp_window *w, apus_seq first);
+/** What has not come below `end` will not come. It is lost, as if a sample had skipped it. */
+void apus_dp_window_give_up_below(struct apus_dp_window *w, apus_seq end);
 /** How many numbers pass() will count as lost, `seq` being new. */
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq);
 /** Remembers a GAP; arguments as of apus_dp_window_gap(), and consistent. */

@@ -84,21 +84,44 @@ void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
 	if (w->started)
 		return;
 	w->started = w->start_movable = true;
-	w->next = seq;
+	w->first = w->next = seq;
+}
+
+/* Counts the numbers below `seq` that have not come, and moves on to `end`. */
+static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
+{
+	apus_dp_window_add_lost(&w->lost, apus_dp_window_skips(w, seq));
+	if (end > w->far_first)
+		forget(w);
+	else if (end >= w->skipped_end)
+		w->skipped = 0;
+	else
+		w->skipped = least(w->skipped, (uint64_t)(w->skipped_end - end));
+	if (!w->started || seq < w->next)
+		w->first = seq;
+	w->started = true;
+	w->start_movable = false;
+	w->next = end;
 }
 
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq)
 {
-	apus_dp_window_add_lost(&w->lost, apus_dp_window_skips(w, seq));
-	if (seq >= w->far_first)
-		forget(w);
-	else if (seq >= w->skipped_end)
-		w->skipped = 0;
-	else
-		w->skipped = least(w->skipped, (uint64_t)(w->skipped_end - seq - 1));
-	w->started = true;
-	w->start_movable = false;
+	move(w, seq, seq + 1);
 	if (seq > w->highest)
 		w->highest = seq;
-	w->next = seq + 1;
+}
+
+void apus_dp_window_give_up_below(struct apus_dp_window *w, apus_seq end)
+{
+	if (end > w->next && end <= APUS_DP_SEQ_MAX)
+		move(w, end, end);
+}
+
+void apus_dp_window_open_at(struct apus_dp_window *w, apus_seq first)
+{
+	if ((!w->started || w->start_movable) && first <= APUS_DP_SEQ_MAX) {
+		w->started = false;
+		move(w, first, first);
+	}
+	apus_dp_window_give_up_below(w, first);
 }

@@ -101,6 +101,7 @@ struct apus_dp_writer_match {
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;
+	bool sends_tallies;        /**< for our filter; see reader/tally.h */
 	struct apus_eid publisher; /**< its group, within its participant; 0: of its own */
 	int32_t strength;          /**< ownership strength it offers */
 	uint32_t depth;            /**< of its KEEP_LAST history, as it says; 0: KEEP_ALL */
@@ -119,6 +120,7 @@ struct apus_dp_reader_snapshot {
 	const struct apus_dp_predicate *filter; /**< NULL = everything passes */
 	uint64_t filter_generation;             /**< 0 = never had a filter */
 	uint8_t filter_signature[16];           /**< of the filter, for `filter_trusted` writers */
+	struct apus_mono published;             /**< a dormant reader applies it much later */
 	uint32_t match_count;
 	struct apus_dp_writer_match match[];
 };

@@ -242,7 +242,7 @@ static void on_tally(struct context *c, const struct apus_wire_tally *tally)
 	if (config->tally)
 		config->tally(config->control_user, &writer, tally);
 	else if ((s = first_for(c, tally->writer, tally->reader)))
-		apus_dp_reader_tally(s, tally);
+		apus_dp_reader_tally(s, tally, c->now);
 }
 
 static void on_acknack(struct context *c, const struct apus_wire_acknack *acknack)

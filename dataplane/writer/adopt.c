@@ -92,6 +92,8 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->window_limit = APUS_DP_WINDOW_LIMIT_BYTES;
 	s->relevant = history ? 1 : w->last + 1;
 	s->matched_after = w->last;
+	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
+	s->tallies.passed = w->sent;
 	s->acked = history ? 0 : w->last;
 	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
@@ -125,7 +127,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->filter_info = m->filter_info;
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0) {
 		s->signed_from = w->sent + 1;
-		s->first_tallies = 0;
+		s->tallies.first_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
@@ -141,10 +143,14 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->shm = m->shm;
 	if (s->shm && s->shm->broadcast)
 		w->broadcast = s->shm->broadcast;
-	if (s->local || s->shm)
+	if (s->local || s->shm) {
 		s->awaited = false;
-	s->is_tallied = m->filter_generation && !m->local && !m->shm && s->addr.family &&
-			apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed;
+		s->tallies.first = 0;
+	}
+	s->tallies.is_wanted = !s->local && !s->shm && s->addr.family &&
+			       apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed &&
+			       !w->config.proof_secret;
+	s->tallies.has_filter = m->filter_generation && !m->local;
 	s->metatraffic = m->metatraffic;
 }
 

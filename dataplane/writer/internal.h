@@ -147,13 +147,16 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* writer/tally.c */
 
-/** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader is not tallied. */
+/** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader has no filter. */
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** Precedes samples for a destination that is tallied. */
+/** Tells a reliable reader of the samples that wait for its window, in case the writer is killed. */
+void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** Precedes samples for a destination whose tallies are due. */
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now);
-/** The writer ends: sends a tallied reader its last tally. */
-void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** The writer ends: sends a reader its last tally. */
+void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			       struct apus_mono now);
 void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged

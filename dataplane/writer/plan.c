@@ -153,7 +153,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->filtered &= s->predicate || w->config.directed;
 	d->reliable |= s->reliable;
 	d->best_effort |= !s->reliable;
-	d->is_tallied |= s->is_tallied;
+	d->is_tallied |= s->tallies.is_wanted && (s->tallies.has_filter || !s->reliable);
 	if (!s->reliable && s->covered < d->covered)
 		d->covered = s->covered;
 	d->mixed_forms |= d->target.form ^ s->form;

@@ -411,7 +411,7 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	const bool is_wanted = !d->filtered || (from == w->sent && !w->config.directed);
 	uint32_t slot = first, count = 0;
 
-	if (APUS_UNLIKELY(d->is_tallied))
+	if (APUS_UNLIKELY(d->is_tallied) && !apus_mono_before(now, d->tally_due))
 		apus_dp_writer_tally_destination(w, d, now);
 	for (; slot != NONE; slot = w->cache.entries[slot].next) {
 		const struct apus_dp_entry *e = &w->cache.entries[slot];

@@ -1,22 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tallies: how a filtered Apus reader on the network learns what it has lost.
+ * Tallies: how an Apus reader on the network learns of losses that sequence numbers do not show.
  *
- * Such a reader cannot tell a lost sample from one that its filter would have rejected, and the writer
- * forgets that result with the sample. The writer therefore counts the changes that have passed, and
- * the reader subtracts those that have arrived (reader/tally.c). The count is cumulative, so any later
- * tally makes up for a lost one.
+ * A filtered reader cannot tell a lost sample from one that its filter would have rejected, and the
+ * writer forgets that result with the sample. The writer therefore counts the changes that have
+ * passed, and the reader subtracts those that have arrived (reader/tally.c). The count is cumulative,
+ * so any later tally makes up for a lost one. Such a reader gets a tally in front of each HEARTBEAT or
+ * repair, and once in a period with the samples.
  *
- * A tally precedes each HEARTBEAT or repair for one reader. It also goes with the samples, or by a
- * timer, once in a period; a best-effort reader gets no others.
+ * A best-effort reader gets no HEARTBEATs, so it misses losses at both ends of a stream. Its tallies
+ * name the match's first number, and go with the first samples. When the stream pauses for longer than
+ * before, a timer sends a *final* tally and repeats it. A steady stream needs no extra datagram.
+ *
+ * Every reader that may lack samples gets a last tally when the writer ends.
  */
 #include "dataplane/writer/internal.h"
 
 #include <string.h>
 
 #define PERIOD_NS (100 * APUS_NS_PER_MS)
-/* A reader can only estimate what it loses before its first tally, so that one is repeated. */
-#define FIRST_REPEATS 8
+/* A pause that is a period longer than the one before it, or longer than this, ends a stream. */
+#define PAUSE_MAX_NS APUS_NS_PER_SEC
+/* The first tally is repeated, in each period. With a filter it is repeated with each send, because the
+ * reader can only estimate its losses between a change of that filter and the next tally. */
+#define FIRST_COUNT 8
+/* A best-effort reader cannot ask, and its socket may be full. The repeats last for a default lease. */
+#define REPEATS       17
+#define REPEAT_MAX_NS (16 * PERIOD_NS)
 
 /* How many of the numbers up to `sent` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -24,90 +34,168 @@ static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp
 	return w->sent - s->rejected - (s->filtered_to == INT64_MAX ? w->filtering.evaluated : 0);
 }
 
+/* No change from tally.end on has passed. */
 static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-		const struct apus_dp_addr *to, apus_seq end, int64_t passed)
+		const struct apus_dp_addr *to, struct apus_wire_tally tally)
 {
-	struct apus_wire_tally tally = {
-		.reader = s->eid,
-		.writer = w->eid,
-		.end = end,
-		.passed = passed,
-		.is_applied = s->predicate && w->filtering.index && !w->filtering.lacks_room,
-	};
-
+	tally.reader = s->eid;
+	tally.writer = w->eid;
+	tally.first = s->tallies.first <= tally.end ? s->tallies.first : 0;
+	tally.is_applied = s->predicate && w->filtering.index && !w->filtering.lacks_room;
 	memcpy(tally.signature, s->filter_signature, sizeof(tally.signature));
 	(void)apus_wire_tally(
 		apus_dp_out_at(&w->worker->out, to, &s->prefix, APUS_WIRE_TALLY_BYTES), &tally);
 }
 
-/* No change from `end` on has passed. A reader counts from its first tally, so a reliable one also
- * gets the tally of the match's beginning until it has acknowledged a later number. */
+/* The history from before the match has no count. A tally of the match's beginning separates it from
+ * later samples, until the reader has acknowledged one of those. */
 static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			const struct apus_dp_addr *to, apus_seq end)
+			const struct apus_dp_addr *to, struct apus_wire_tally tally)
 {
-	if (s->reliable && s->confirmed <= s->matched_after)
-		put(w, s, to, s->matched_after + 1, s->matched_after);
-	s->tallied = count_passed(w, s);
-	put(w, s, to, end, s->tallied);
+	if (s->reliable && s->tallies.has_filter && s->confirmed <= s->matched_after)
+		put(w, s, to,
+		    (struct apus_wire_tally){.end = s->matched_after + 1,
+					     .passed = s->matched_after});
+	tally.passed = s->tallies.passed = count_passed(w, s);
+	put(w, s, to, tally);
+}
+
+/* A tally that a best-effort reader can begin with, still without its count. */
+static struct apus_wire_tally ending_at(const struct apus_dp_writer_state *s, apus_seq end,
+					struct apus_mono now)
+{
+	return (struct apus_wire_tally){.end = end, .age_ns = now.ns - s->tallies.first_sent.ns};
 }
 
 /* A tally would wake a dormant reader, so none is sent before there is a sample for that reader. */
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->is_tallied && w->sent >= s->relevant;
+	return s->tallies.is_wanted && w->sent >= (s->reliable ? s->relevant : s->tallies.first);
 }
+
+/* ---- with HEARTBEATs ------------------------------------------------------------------------ */
 
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	if (has_tally(w, s))
-		put_present(w, s, &s->addr, w->sent + 1);
+	if (s->tallies.has_filter && has_tally(w, s))
+		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
 }
 
-/* These tallies take the way of the samples, so that no later sample overtakes them. They end behind
- * the destination's latest sample, because a best-effort reader learns of no later number.
- * Returns true if the next samples need tallies, too. */
-static bool put_changed(struct apus_dp_writer *w, uint32_t destination)
+/* A HEARTBEAT names only the samples that a reader may request. */
+void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_destination *d = &w->destinations[destination];
-	const apus_seq last = d->filtered && d->passed ? d->passed : w->sent;
-	bool repeats = false;
+	if (!s->predicate && !s->awaited && has_tally(w, s) && apus_dp_writer_told(w, s) < w->sent)
+		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
+}
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
-		const bool is_first = s->first_tallies < FIRST_REPEATS;
+/* ---- on the way of the samples, so that neither overtakes the other ------------------------- */
 
-		if (!has_tally(w, s) || (!is_first && s->tallied == count_passed(w, s)))
-			continue;
-		put_present(w, s, &d->addr, last + 1);
-		s->first_tallies += is_first;
-		repeats |= is_first;
-	}
-	return repeats;
+/* Behind the destination's latest sample, because a best-effort reader learns of no later number. */
+static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+		       const struct apus_dp_writer_state *s)
+{
+	return (d->filtered ? apus_seq_max(d->passed, s->covered) : w->sent) + 1;
+}
+
+/* Returns true if the reader may not know the present count yet. The caller then sends that count. */
+static bool take_repeat(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	struct apus_dp_writer_tallies *t = &s->tallies;
+
+	if (t->passed != count_passed(w, s))
+		t->repeats_left = s->reliable ? 1 : REPEATS;
+	if (t->repeats_left == 0)
+		return false;
+	t->repeats_left--;
+	return true;
+}
+
+/* Returns true if the next samples need a tally, too. */
+static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			     struct apus_dp_writer_state *s, struct apus_mono now)
+{
+	struct apus_dp_writer_tallies *t = &s->tallies;
+	const bool is_first = t->first_count < FIRST_COUNT;
+
+	if (!has_tally(w, s) || (!t->has_filter && (s->reliable || !is_first)))
+		return false;
+	if (!take_repeat(w, s) && !is_first)
+		return false;
+	if (t->first_sent.ns == 0)
+		t->first_sent = now;
+	put_present(w, s, &d->addr, ending_at(s, end_of(w, d, s), now));
+	t->first_count += is_first;
+	return t->has_filter && t->first_count < FIRST_COUNT;
 }
 
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now)
 {
-	if (!apus_mono_before(now, d->tally_due)) {
-		const bool repeats = put_changed(w, (uint32_t)(d - w->destinations));
+	const uint32_t destination = (uint32_t)(d - w->destinations);
+	const int64_t pause_ns = d->tally_due.ns ? now.ns - d->tally_due.ns : 0;
+	bool repeats = false;
 
-		d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
-	} else if (d->best_effort && !apus_dp_timer_armed(&w->tally_timer)) {
-		apus_dp_wheel_arm(&w->worker->wheel, &w->tally_timer,
-				  apus_mono_add(now, PERIOD_NS));
+	for (uint32_t i = 0; i < d->state_count; i++)
+		repeats |= put_with_samples(w, d, apus_dp_writer_behind(w, destination, i), now);
+	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
+	if (!d->best_effort)
+		return;
+	/* Samples of the next period do not come here, so a final tally waits for two at least. */
+	d->final_due = apus_mono_add(
+		now, 2 * PERIOD_NS + (pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS));
+	d->final_ns = 0;
+	if (!apus_dp_timer_armed(&w->tally_timer) ||
+	    apus_mono_before(d->final_due, w->tally_timer.due))
+		apus_dp_wheel_arm(&w->worker->wheel, &w->tally_timer, d->final_due);
+}
+
+/* Returns true if a reader may need another final tally. */
+static bool put_finals(struct apus_dp_writer *w, uint32_t destination, struct apus_mono now)
+{
+	const struct apus_dp_destination *d = &w->destinations[destination];
+	bool repeats = false;
+
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
+		struct apus_wire_tally tally = ending_at(s, end_of(w, d, s), now);
+
+		if (s->reliable || !has_tally(w, s) || !take_repeat(w, s))
+			continue;
+		tally.is_final = true;
+		put_present(w, s, &d->addr, tally);
+		repeats |= s->tallies.repeats_left > 0;
 	}
+	return repeats;
 }
 
 void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_writer *w =
 		(void *)((char *)timer - offsetof(struct apus_dp_writer, tally_timer));
+	const struct apus_mono soonest = apus_mono_add(now, PERIOD_NS);
+	struct apus_mono next = {INT64_MAX};
 
-	(void)now;
-	for (uint32_t i = 0; i < w->network_count; i++)
-		if (w->destinations[i].is_tallied && w->destinations[i].best_effort)
-			(void)put_changed(w, i);
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		struct apus_dp_destination *d = &w->destinations[i];
+
+		if (!d->is_tallied || !d->best_effort)
+			continue;
+		/* A final tally must not overtake fragments that wait for the pacing timer. */
+		if (!apus_mono_before(now, d->final_due) && !w->paces) {
+			d->final_ns = d->final_ns ? 2 * d->final_ns : PERIOD_NS;
+			d->final_ns = d->final_ns < REPEAT_MAX_NS ? d->final_ns : REPEAT_MAX_NS;
+			d->final_due =
+				apus_mono_add(now, put_finals(w, i, now) ? d->final_ns : INT64_MAX);
+		}
+		if (apus_mono_before(d->final_due, next))
+			next = d->final_due;
+	}
+	if (next.ns != INT64_MAX)
+		apus_dp_wheel_arm(&w->worker->wheel, timer,
+				  apus_mono_before(next, soonest) ? soonest : next);
 }
+
+/* ---- the writer ends ------------------------------------------------------------------------ */
 
 /* The count includes the history from before the match whole, because the filter has not been
  * evaluated for it. This tally makes the reader count the unacknowledged part that passes. */
@@ -120,23 +208,27 @@ static void put_history(struct apus_dp_writer *w, const struct apus_dp_writer_st
 	     slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].seq <= s->matched_after;
 	     slot = w->cache.entries[slot].next)
 		passed -= !apus_dp_writer_is_rejected(w, slot, s->idx);
-	put(w, s, to, s->confirmed + 1, passed);
+	put(w, s, to, (struct apus_wire_tally){.end = s->confirmed + 1, .passed = passed});
 }
 
 static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		     const struct apus_dp_addr *to)
+		     const struct apus_dp_addr *to, struct apus_mono now)
 {
-	if (s->reliable && s->confirmed < s->matched_after)
+	if (s->reliable && s->tallies.has_filter && s->confirmed < s->matched_after)
 		put_history(w, s, to);
-	put_present(w, s, to, w->sent + 1);
+	put_present(w, s, to, ending_at(s, w->sent + 1, now));
 }
 
 /* The socket for user data of a stopped reader may be full, so its control thread gets a copy. */
-void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			       struct apus_mono now)
 {
+	const bool may_lack = !s->reliable || apus_dp_writer_acked_by(w, s) < w->sent;
+
 	if (!has_tally(w, s) || s->awaited)
 		return;
-	put_last(w, s, &s->addr);
-	if (s->metatraffic.family && (!s->reliable || apus_dp_writer_acked_by(w, s) < w->sent))
-		put_last(w, s, &s->metatraffic);
+	if (may_lack || s->tallies.has_filter)
+		put_last(w, s, &s->addr, now);
+	if (may_lack && s->metatraffic.family)
+		put_last(w, s, &s->metatraffic, now);
 }

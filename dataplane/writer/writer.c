@@ -85,47 +85,7 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
 
 /* --- the end ----------------------------------------------------------------------------------- */
 
-/*
- * A HEARTBEAT names only the samples that a reader may request, and a best-effort reader gets none.
- * So an Apus writer tells an Apus reader how far it has written by an empty GAP, whose start and
- * base are one above the last sample. That GAP causes no request and gives nothing up. The reader
- * uses it only to count its losses when the match ends (reader/departure.c). A reader whose filter
- * the writer applies gets a tally instead.
- */
-
-static bool needs_announcement(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return !s->local && !s->shm && !s->awaited && !s->predicate && s->addr.family &&
-	       apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed && !w->config.proof_secret;
-}
-
-static void announce(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, apus_seq end)
-{
-	apus_dp_writer_gap(w, s, end, end, APUS_DP_GAP_UNSAID);
-}
-
-/* Announces the samples that wait for a reader's window, in case the writer is killed. */
-static void announce_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	if (needs_announcement(w, s) && apus_dp_writer_told(w, s) < w->sent)
-		announce(w, s, w->sent + 1);
-}
-
-/* The writer ends: announces all that the reader may still lack. */
-static void bid_farewell(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	if (!needs_announcement(w, s))
-		return;
-	if (!s->reliable) {
-		if (apus_dp_writer_is_on_network(w, s) &&
-		    w->destinations[s->destination].covered > s->matched_after)
-			announce(w, s, w->destinations[s->destination].covered + 1);
-	} else if (apus_dp_writer_acked_by(w, s) < w->sent) {
-		announce(w, s, w->sent + 1);
-	}
-}
-
-void apus_dp_writer_leave(struct apus_dp_writer *writer)
+void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_timer *const timers[] = {&writer->hb_timer,     &writer->gap_timer,
 						&writer->pace_timer,   &writer->batch_timer,
@@ -138,8 +98,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer)
 
 		apus_dp_writer_skip_to(s, writer->sent);
 		apus_dp_writer_abandon_backlog(writer, s);
-		bid_farewell(writer, s);
-		apus_dp_writer_tally_last(writer, s);
+		apus_dp_writer_tally_last(writer, s, now);
 	}
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
@@ -244,7 +203,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 			apus_dp_writer_window_move(w, s, now);
 		else if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now))
 			apus_dp_writer_heartbeat(w, s);
-		announce_backlog(w, s);
+		apus_dp_writer_tally_backlog(w, s);
 	}
 	if (apus_dp_writer_demote_silent(w, now))
 		apus_dp_writer_settle(w);

@@ -123,6 +123,17 @@ struct apus_dp_recent {
 	uint64_t bits[4];
 };
 
+/** What a reader has been told, so that it can count its losses; see writer/tally.c. */
+struct apus_dp_writer_tallies {
+	bool is_wanted;      /* it is an Apus reader on the network */
+	bool has_filter;     /* it has announced one, which the writer may be unable to apply */
+	uint8_t first_count; /* of the tallies that samples have taken along for its present filter */
+	uint8_t repeats_left; /* of `passed` */
+	int64_t passed;       /* the count in its latest tally */
+	apus_seq first;       /* the match's first number; 0: some samples took another route */
+	struct apus_mono first_sent; /* when its first sample left */
+};
+
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
  *  what is not looked at is in no cache. */
 struct apus_dp_writer_state {
@@ -211,10 +222,8 @@ struct apus_dp_writer_state {
 	bool mark;
 	bool filter_info; /* its samples carry the verdict of its filter */
 	uint8_t filter_signature[16];
-	apus_seq signed_from;            /* verdicts from here on are those of that signature */
-	bool is_tallied;                 /* see writer/tally.c */
-	uint8_t first_tallies;           /* for its present filter that samples have taken along */
-	int64_t tallied;                 /* the count in its latest tally */
+	apus_seq signed_from; /* verdicts from here on are those of that signature */
+	struct apus_dp_writer_tallies tallies;
 	struct apus_dp_addr metatraffic; /* of its participant */
 	bool group_pays;    /* derivation: its multicast address reaches others as well */
 	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */
@@ -256,8 +265,12 @@ struct apus_dp_destination {
 	uint32_t credit_bytes; /* … of up to this size */
 	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
 	uint16_t mixed_forms;  /* the bits of a form that some listeners need and others do not */
-	bool is_tallied;       /* some reader is; */
-	struct apus_mono tally_due; /* from then on the next sample takes tallies along */
+	/* Tallies; see writer/tally.c. */
+	bool is_tallied;            /* the samples take some reader's tallies along, … */
+	struct apus_mono tally_due; /* … from then on */
+	struct apus_mono
+		final_due; /* best effort: the stream has paused if no sample comes by then */
+	int64_t final_ns;  /* the back-off of final tallies */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
@@ -377,7 +390,7 @@ struct apus_dp_writer {
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
 	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
-	struct apus_dp_timer tally_timer;  /* sends the tallies that no sample has taken along */
+	struct apus_dp_timer tally_timer;  /* sends final tallies */
 	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
 	struct apus_dp_timer batch_timer;  /* what is held leaves then */
 	struct apus_dp_timer answer_timer; /* requests that wait are answered then */
@@ -508,7 +521,7 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 			      const struct apus_wire_nack_frag *nack, struct apus_mono now);
 
 /** The writer leaves its worker: sends what is left of large samples, and stops the timers. */
-void apus_dp_writer_leave(struct apus_dp_writer *writer);
+void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now);
 
 /** Offers waiting samples again to readers of the same worker that refused them. */
 void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono now);

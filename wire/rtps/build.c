@@ -11,18 +11,19 @@
 #include "wire/bytes.h"
 #include "wire/time.h"
 
-#define FLAG_LITTLE     0x01u
-#define FLAG_DATA_Q     0x02u
-#define FLAG_DATA_D     0x04u
-#define FLAG_DATA_K     0x08u
-#define FLAG_FRAG_Q     0x02u
-#define FLAG_FRAG_K     0x04u
-#define FLAG_GAP_F      0x04u
-#define FLAG_FINAL      0x02u
-#define FLAG_LIVELINESS 0x04u
-#define FLAG_INVALIDATE 0x02u
-#define FLAG_MULTICAST  0x02u
-#define FLAG_APPLIED    0x02u
+#define FLAG_LITTLE      0x01u
+#define FLAG_DATA_Q      0x02u
+#define FLAG_DATA_D      0x04u
+#define FLAG_DATA_K      0x08u
+#define FLAG_FRAG_Q      0x02u
+#define FLAG_FRAG_K      0x04u
+#define FLAG_GAP_F       0x04u
+#define FLAG_FINAL       0x02u
+#define FLAG_LIVELINESS  0x04u
+#define FLAG_INVALIDATE  0x02u
+#define FLAG_MULTICAST   0x02u
+#define FLAG_APPLIED     0x02u
+#define FLAG_TALLY_FINAL 0x04u
 
 #define PID_SENTINEL           0x0001u
 #define PID_FILTER_INFO        0x0055u
@@ -532,9 +533,11 @@ int apus_wire_nack_frag(struct apus_wire_builder *b, const struct apus_wire_nack
 
 int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *tally)
 {
-	if (!seq_valid(tally->end))
+	if (!seq_valid(tally->end) || tally->first < 0 || tally->first > tally->end)
 		return APUS_EINVAL;
-	struct apus_wire_sink w = reserve(b, APUS_WIRE_TALLY, tally->is_applied ? FLAG_APPLIED : 0,
+	uint8_t flags =
+		(tally->is_applied ? FLAG_APPLIED : 0) | (tally->is_final ? FLAG_TALLY_FINAL : 0);
+	struct apus_wire_sink w = reserve(b, APUS_WIRE_TALLY, flags,
 					  APUS_WIRE_TALLY_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
 
 	if (w.failed)
@@ -544,5 +547,7 @@ int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *t
 	sink_seq(&w, tally->end);
 	sink_seq(&w, tally->passed);
 	apus_wire_sink_bytes(&w, tally->signature, sizeof(tally->signature));
+	sink_seq(&w, tally->first);
+	sink_seq(&w, tally->age_ns);
 	return 0;
 }

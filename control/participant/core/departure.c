@@ -88,7 +88,8 @@ static void settle_worker(const struct apus_ctl_departures *d, struct apus_dp_wo
 		continue;
 	apus_dp_worker_take_turn(w);
 	for (uint32_t i = 0; i < d->count; i++)
-		apus_dp_worker_note_last(w, &d->words[i].writer, &d->words[i].last);
+		apus_dp_worker_note_last(w, &d->words[i].writer, &d->words[i].last,
+					 apus_mono_now());
 	apus_dp_worker_end_turn(w);
 	apus_dp_worker_wake(w); /* a poll disarms the doorbells that its thread sleeps on */
 }

@@ -98,7 +98,6 @@ static void what_is_outstanding_at_the_end(void **state)
 	gap(&w, 6, 8);
 	gap(&w, 3000, 3100);
 	gap(&w, 5001, 5001);
-	assert_int_equal(w.announced_end, 5001);
 	assert_int_equal(w.highest, 10);
 	assert_int_equal(apus_dp_window_outstanding(&w, 0), 2);
 	assert_int_equal(apus_dp_window_outstanding(&w, 11), 7);

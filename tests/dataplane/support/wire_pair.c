@@ -333,6 +333,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 		abort();
 	e->match_id += matched;
 	ws->generation = rs->generation = ++e->generation;
+	rs->published = p->now;
 	ws->match_count = rs->match_count = matched;
 	ws->index = index_of(matched ? o->predicate : NULL);
 	if (matched) {
@@ -363,6 +364,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 		memset(ws->match[0].filter_signature, o->signature, 16);
 		ws->match[0].filter_generation = 1;
 		rs->match[0].filter_trusted = true;
+		rs->match[0].sends_tallies = apus_dp_prefix_is_apus(&p->a.prefix);
 		rs->filter = o->predicate;
 		rs->filter_generation = 1;
 		memset(rs->filter_signature, o->reader_signature, 16);

@@ -191,7 +191,7 @@ static void stream(uint32_t loss, const struct fan_options *o, uint64_t with_see
 			acknowledge();
 		if (dice(200) == 0) {
 			if (fan.writer->sent < fan.writer->last)
-				fan_run(&fan, 2 * APUS_NS_PER_MS);
+				fan_run(&fan, 3 * APUS_NS_PER_MS); /* the delay and two ticks */
 			acknowledge();
 			era++;
 			fan_refilter(&fan, expression);
@@ -267,6 +267,7 @@ static void one_gap_one_datagram(void **state)
 		assert_int_equal(fan_write(&fan, "RED", 1000), 0);
 	fan_run(&fan, 10 * APUS_NS_PER_MS);
 	assert_int_equal(fan.datagrams, 0);
+	fan.writer->destinations[0].tally_due.ns = INT64_MAX; /* test_tally.c counts those */
 	assert_int_equal(fan_write(&fan, "RED", 3), 0);
 	assert_int_equal(fan_write(&fan, "RED", 4), 0);
 	assert_int_equal(fan.datagrams, 2);

@@ -73,9 +73,10 @@ static void run(int64_t ns)
 
 	wire_run(&pair, ns);
 	apus_dp_worker_take_turn(pair.b.worker);
-	for (; apus_dp_reader_access(ends.reader, NULL, true, pair.now, &sample, 1) == 1;
-	     received++)
+	while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &sample, 1) == 1) {
+		received += sample.info.valid_data;
 		apus_dp_reader_return(ends.reader, &sample);
+	}
 	apus_dp_worker_end_turn(pair.b.worker);
 }
 
@@ -99,7 +100,6 @@ static void write_some(uint32_t count, uint32_t keys)
 	}
 }
 
-/* A best-effort reader counts only between samples that have arrived. */
 static void write_without_faults(void)
 {
 	wire_set(&pair, 0, 0, 0);
@@ -107,10 +107,27 @@ static void write_without_faults(void)
 	run(5 * MS);
 }
 
+static uint64_t count_lost(void)
+{
+	return ends.reader->window_lost + ends.reader->inbox.counters.lost;
+}
+
+/* Begins or ends the match at the reader alone. */
+static void match_reader(bool is_matched)
+{
+	struct apus_dp_reader_snapshot *snapshot = ends.reader_snapshot;
+	uint64_t retired;
+
+	snapshot->generation = ++ends.generation;
+	snapshot->match_count = is_matched;
+	snapshot->published = pair.now;
+	apus_dp_reader_publish(&pair.epoch, &ends.reader->port, snapshot, &retired);
+	run(MS);
+}
+
 static void assert_sum(void)
 {
-	assert_int_equal(received + ends.reader->window_lost + ends.reader->inbox.counters.lost,
-			 passed);
+	assert_int_equal(received + count_lost(), passed);
 }
 
 static void test_sum(void **state)
@@ -120,21 +137,17 @@ static void test_sum(void **state)
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		begin(s, seed);
-		if (s->is_best_effort)
-			write_without_faults();
 		for (int round = 0; round < 6; round++) {
-			const bool is_out = s->has_outages && round % 2;
+			const bool is_out = s->has_outages && (round + seed) % 2;
 
 			wire_set(&pair, is_out ? 100 : s->loss, s->duplicate, s->reorder);
 			write_some(wire_random(&random_state, is_out ? 3000 : 400), s->keys);
 			run(wire_random(&random_state, 20) * MS);
 		}
 		wire_set(&pair, s->loss, s->duplicate, s->reorder);
-		if (s->is_best_effort)
-			write_without_faults();
-		run(s->is_best_effort ? 110 * MS : 1000 * MS);
+		run(1000 * MS);
 		wire_set(&pair, 0, 0, 0);
-		run(s->is_best_effort ? 0 : 1000 * MS);
+		run(1000 * MS);
 		assert_sum();
 		lost += ends.reader->window_lost;
 		wire_match(&pair, &ends, false, &options);
@@ -157,11 +170,11 @@ static void a_reader_asks_for_the_tally(void **state)
 	write_one(0, 1);
 	wire_set(&pair, 0, 0, 0);
 	write_one(0, 1);
-	ends.writer->states[ends.writer->order[0]].is_tallied = false;
+	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
 	run(50 * MS);
 	assert_int_equal(ends.writer->min_acked, ends.writer->sent);
 	assert_int_equal(ends.reader->window_lost, 0);
-	ends.writer->states[ends.writer->order[0]].is_tallied = true;
+	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = true;
 	run(500 * MS);
 	assert_int_equal(ends.reader->window_lost, 2);
 	pair.b_to_a.sent = 0;
@@ -196,25 +209,124 @@ static void overtaken_samples_count_once(void **state)
 	finish();
 }
 
-/* No sample is ever complete, so only fragments show where the reader's share begins. */
-static void incomplete_first_samples_are_lost(void **state)
+/* Half of all fragments are lost, so no sample is ever complete. */
+static void incomplete_samples_are_lost(void **state)
 {
+	const uint32_t places = 8;
+
 	(void)state;
 	options = (struct wire_options){
-		.depth = 1, .max_samples = 8, .assembly_max = 8, .blob_bytes = 60000};
+		.depth = 1, .max_samples = 8, .assembly_max = places, .blob_bytes = 60000};
 	received = 0;
 	wire_pair_init_as(&pair, 1, 0x01ee, 1344);
 	wire_endpoints_init(&pair, &ends, &options);
 	wire_match(&pair, &ends, true, &options);
 	wire_set(&pair, 50, 0, 0);
-	for (passed = 0; passed < 5; passed++) {
+	for (passed = 0; passed < 30; passed++) {
 		assert_int_equal(wire_write_blob(&pair, &ends, 60000), 0);
 		run(10 * MS);
 	}
+	assert_int_equal(count_lost(), passed - places); /* while the stream runs */
+	wire_set(&pair, 0, 0, 0);
+	run(300 * MS);
+	assert_int_equal(count_lost(), passed);
+	assert_int_equal(ends.reader->matches[0]->assembly_count, 0);
 	wire_match(&pair, &ends, false, &options);
-	assert_int_equal(received, 0);
 	assert_sum();
 	finish();
+}
+
+/* The writer has matched first, and the reader misses all tallies that go with the first sends. */
+static void a_late_reader_has_lost_a_writers_first_samples(void **state)
+{
+	begin(*state, 1);
+	match_reader(false);
+	write_some(200, 4);
+	match_reader(true);
+	wire_set(&pair, 30, 0, 0);
+	write_some(200, 4);
+	wire_set(&pair, 0, 0, 0);
+	run(300 * MS);
+	assert_sum();
+	finish();
+}
+
+static void write_and_forget(void)
+{
+	write_some(200, 4);
+	run(MS);
+	passed = received = 0;
+}
+
+static void a_reader_that_joins_a_stream_has_lost_nothing(void **state)
+{
+	begin(*state, 1);
+	wire_match(&pair, &ends, false, &options);
+	write_and_forget();
+	wire_match(&pair, &ends, true, &options);
+	match_reader(false);
+	write_and_forget();
+	match_reader(true);
+	write_some(200, 4);
+	run(300 * MS);
+	assert_int_equal(count_lost(), 0);
+	assert_sum();
+	finish();
+}
+
+/* The reader has taken the writer for dead, and the writer's count goes on. */
+static void a_second_match_does_not_count_what_the_first_has_received(void **state)
+{
+	begin(*state, 1);
+	write_some(200, 4);
+	run(500 * MS);
+	match_reader(false);
+	assert_int_not_equal(ends.reader->unmatched.ns, 0);
+	ends.reader->unmatched = pair.now; /* a worker applies snapshots by the real clock */
+	match_reader(true);
+	run(500 * MS);
+	write_some(200, 4);
+	run(500 * MS);
+	assert_int_equal(count_lost(), 0);
+	assert_sum();
+	finish();
+}
+
+static void a_stream_that_began_earlier_counts_from_the_match(void **state)
+{
+	begin(*state, 1);
+	wire_match(&pair, &ends, false, &options);
+	write_and_forget();
+	wire_match(&pair, &ends, true, &options);
+	run(10 * MS);
+	wire_set(&pair, 100, 0, 0);
+	write_some(200, 4);
+	wire_set(&pair, 0, 0, 0);
+	run(1000 * MS);
+	assert_true(count_lost() > 0);
+	assert_sum();
+	finish();
+}
+
+/* Final tallies would multiply the datagrams of a slow topic, and keep an idle writer awake. */
+static void only_a_pause_costs_datagrams(void **state)
+{
+	const int64_t periods_ms[] = {10, 100, 300, 1000};
+
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(periods_ms); i++) {
+		begin(*state, 1);
+		for (int n = 0; n < 30; n++) {
+			pair.a_to_b.sent *= n != 10; /* by now the writer knows the period */
+			write_one(0, 1);
+			run(periods_ms[i] * MS);
+		}
+		assert_int_equal(pair.a_to_b.sent, 20);
+		run(25000 * MS);
+		assert_in_range(pair.a_to_b.sent, 30, 40);
+		assert_false(apus_dp_timer_armed(&ends.writer->tally_timer));
+		assert_int_equal(count_lost(), 0);
+		finish();
+	}
 }
 
 /* Tallies that speak of another filter leave the counting to the window. */
@@ -241,7 +353,7 @@ static void give_tally(apus_seq end, int64_t count)
 
 	memcpy(tally.signature, ends.reader->filter_signature, sizeof(tally.signature));
 	apus_dp_worker_take_turn(pair.b.worker);
-	apus_dp_reader_tally(ends.reader->matches[0], &tally);
+	apus_dp_reader_tally(ends.reader->matches[0], &tally, pair.now);
 	apus_dp_worker_end_turn(pair.b.worker);
 }
 
@@ -275,6 +387,12 @@ static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
 		}                                                                             \
 	}
 
+static struct scene filtered = {.is_best_effort = true};
+static struct scene unfiltered = {.is_best_effort = true, .is_unfiltered = true};
+
+#define BEST_EFFORT(test) \
+	cmocka_unit_test_prestate(test, &filtered), cmocka_unit_test_prestate(test, &unfiltered)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -286,6 +404,10 @@ int main(void)
 		SCENE(.keys = 4, .is_best_effort = true, .loss = 10, .duplicate = 10,
 		      .reorder = 20),
 		SCENE(.keys = 16, .is_best_effort = true, .loss = 10, .batch_bytes = 300),
+		SCENE(.keys = 4, .is_best_effort = true, .is_unfiltered = true, .loss = 30,
+		      .has_outages = true),
+		SCENE(.keys = 4, .is_best_effort = true, .is_unfiltered = true, .loss = 30,
+		      .duplicate = 10, .reorder = 20, .batch_bytes = 300),
 		SCENE(.keys = 1, .is_unfiltered = true, .loss = 10, .has_outages = true),
 		SCENE(.keys = 16, .is_unfiltered = true, .loss = 30, .duplicate = 10, .reorder = 20,
 		      .has_outages = true),
@@ -293,7 +415,16 @@ int main(void)
 		cmocka_unit_test_prestate(overtaken_samples_count_once, &(struct scene){0}),
 		cmocka_unit_test_prestate(overtaken_samples_count_once,
 					  &(struct scene){.is_unfiltered = true}),
-		cmocka_unit_test(incomplete_first_samples_are_lost),
+		cmocka_unit_test(incomplete_samples_are_lost),
+		BEST_EFFORT(a_late_reader_has_lost_a_writers_first_samples),
+		BEST_EFFORT(a_reader_that_joins_a_stream_has_lost_nothing),
+		BEST_EFFORT(a_second_match_does_not_count_what_the_first_has_received),
+		BEST_EFFORT(a_stream_that_began_earlier_counts_from_the_match),
+		BEST_EFFORT(only_a_pause_costs_datagrams),
+		cmocka_unit_test_prestate(a_second_match_does_not_count_what_the_first_has_received,
+					  &(struct scene){0}),
+		cmocka_unit_test_prestate(a_stream_that_began_earlier_counts_from_the_match,
+					  &(struct scene){0}),
 		cmocka_unit_test(a_writer_with_another_filter_hides_no_loss),
 		cmocka_unit_test(a_false_tally_counts_nothing_and_blocks_nothing),
 	};

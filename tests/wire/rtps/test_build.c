@@ -282,7 +282,15 @@ static void check_built_protocol(struct apus_wire_message *m)
 static void test_tally(void **state)
 {
 	(void)state;
-	const struct apus_wire_tally tally = {{0x107}, {0x102}, 9, 4, true, {0xa0, [15] = 0xaf}};
+	const struct apus_wire_tally tally = {.reader = {0x107},
+					      .writer = {0x102},
+					      .end = 9,
+					      .passed = 4,
+					      .is_applied = true,
+					      .signature = {0xa0, [15] = 0xaf},
+					      .is_final = true,
+					      .first = 3,
+					      .age_ns = INT64_C(1) << 40};
 	uint8_t buffer[APUS_WIRE_HEADER_BYTES + APUS_WIRE_TALLY_BYTES];
 	struct apus_wire_builder b;
 	struct apus_wire_message m;
@@ -290,6 +298,8 @@ static void test_tally(void **state)
 
 	assert_int_equal(apus_wire_begin(&b, buffer, sizeof(buffer), &own), 0);
 	assert_int_equal(apus_wire_tally(&b, &(struct apus_wire_tally){0}), APUS_EINVAL);
+	assert_int_equal(apus_wire_tally(&b, &(struct apus_wire_tally){.end = 1, .first = 2}),
+			 APUS_EINVAL);
 	assert_int_equal(apus_wire_tally(&b, &tally), 0);
 	assert_int_equal(apus_wire_open(&m, buffer, sizeof(buffer)), APUS_WIRE_ACCEPT);
 	expect(&m, APUS_WIRE_TALLY, &s);
@@ -299,6 +309,9 @@ static void test_tally(void **state)
 	assert_int_equal(s.tally.passed, 4);
 	assert_true(s.tally.is_applied);
 	assert_memory_equal(s.tally.signature, tally.signature, 16);
+	assert_true(s.tally.is_final);
+	assert_int_equal(s.tally.first, 3);
+	assert_int_equal(s.tally.age_ns, tally.age_ns);
 
 	buffer[APUS_WIRE_HEADER_BYTES + 2] -= 4; /* the length */
 	assert_int_equal(apus_wire_open(&m, buffer, sizeof(buffer)), APUS_WIRE_ACCEPT);
