@@ -71,7 +71,12 @@ static void run(int64_t ns)
 {
 	struct apus_sample sample;
 
-	wire_run(&pair, ns);
+	/* Only timers are left after the first milliseconds, and their ticks are coarse. */
+	for (int64_t done = 0, step; done < ns; done += step) {
+		step = done < 20 * MS ? MS / 10 : 2 * MS;
+		pair.now.ns += step - MS / 10;
+		wire_run(&pair, MS / 10);
+	}
 	apus_dp_worker_take_turn(pair.b.worker);
 	while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &sample, 1) == 1) {
 		received += sample.info.valid_data;
