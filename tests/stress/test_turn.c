@@ -13,8 +13,12 @@
 #include <sched.h>
 
 #define STREAMS  3
-#define SAMPLES  6000
 #define CHURNERS 2
+#ifdef __SANITIZE_THREAD__ /* it slows the streams down, while the other threads go on churning */
+#define SAMPLES 2000
+#else
+#define SAMPLES 6000
+#endif
 
 struct arena {
 	const char *domain;
