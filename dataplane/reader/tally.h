@@ -3,9 +3,9 @@
  * The losses that an Apus writer on the network reports in tallies; see writer/tally.c.
  *
  * The window counts every number that it gives up, also if the filter would have rejected the sample.
- * With tallies for the reader's filter, that count is held back. When all numbers below a tally's end are settled, the
- * tally is *reached*, and the reader has lost what has passed since the tally before it, less what has
- * arrived. The window's count stands in where one of the two tallies is missing.
+ * With tallies for the reader's filter, that count is held back. When all numbers below a tally's end
+ * are settled, the tally is *reached*, and the reader has lost what has passed since the tally before
+ * it, less what has arrived. The window's count stands in where one of the two tallies is missing.
  *
  * Any other tally leaves the counting to the window, and tells it where the stream begins and ends.
  *

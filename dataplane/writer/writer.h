@@ -268,9 +268,8 @@ struct apus_dp_destination {
 	/* Tallies; see writer/tally.c. */
 	bool is_tallied;            /* the samples take some reader's tallies along, … */
 	struct apus_mono tally_due; /* … from then on */
-	struct apus_mono
-		final_due; /* best effort: the stream has paused if no sample comes by then */
-	int64_t final_ns;  /* the back-off of final tallies */
+	struct apus_mono final_due; /* unless another sample comes */
+	int64_t final_ns;           /* the back-off of final tallies */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */

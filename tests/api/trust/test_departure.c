@@ -171,10 +171,11 @@ static void test_deleted(void **state)
 		delete_on(route, s);
 }
 
-/* The last samples do not pass, so no later sample shows the hole. */
+/* The last samples do not pass or do not arrive, so no later sample shows the hole. */
 static void test_writer_stays(void **state)
 {
 	const struct scene *s = *state;
+	const uint32_t expected = s->is_filtered ? s->count / 3 : s->count;
 
 	for (enum route route = 0; route < ROUTES; route++) {
 		const int64_t end = route_now() + 30 * SEC;
@@ -185,7 +186,7 @@ static void test_writer_stays(void **state)
 		struct apus_writer *w;
 		struct route_pair p;
 
-		if (route == ROUTE_WORKERS)
+		if (route == ROUTE_WORKERS && s->is_filtered)
 			continue; /* only the reader filters */
 		route_open(&p, route, DOMAIN, settings);
 		w = add_writer(&p, s);
@@ -193,14 +194,14 @@ static void test_writer_stays(void **state)
 		route_match(&p, w, 1, readers[0], 1);
 		route_settle(&p);
 		write_all(&p, s, w);
-		while (received + lost.total < s->count / 3 && route_now() < end) {
+		while (received + lost.total < expected && route_now() < end) {
 			route_poll(&p);
 			for (; apus_take(readers[0], &sample, 1, NULL) == 1; received++)
 				assert_int_equal(apus_return(readers[0], &sample, 1), 0);
 			apus_reader_lost_status(readers[0], NULL, &lost);
 		}
 		assert_true(lost.total > 0);
-		assert_int_equal(received + lost.total, s->count / 3);
+		assert_int_equal(received + lost.total, expected);
 		route_close(&p);
 	}
 }
@@ -305,6 +306,9 @@ int main(void)
 		SCENE(test_deleted, .count = 3000, .is_filtered = true, .is_history = true),
 		SCENE(test_writer_stays, .count = 6000, .is_stopped = true, .is_filtered = true,
 		      .depth = 1),
+		SCENE(test_writer_stays, .count = 6000, .is_stopped = true, .is_best_effort = true),
+		SCENE(test_writer_stays, .count = 6000, .is_stopped = true, .is_best_effort = true,
+		      .is_filtered = true),
 		SCENE(test_killed, .count = 5000),
 		SCENE(test_killed, .count = 9000, .is_filtered = true),
 		SCENE(test_killed_on_this_host, .count = 5000, .more_readers = 2),
