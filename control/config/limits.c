@@ -278,7 +278,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 		 "A reliable reader that has not answered for this long is unresponsive. Only "
 		 "if this is set do KEEP_ALL writers drop its samples to make room."),
 	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
-		 "Longest time that deleting a reliable writer, or its participant, waits for "
+		 "Longest time that deleting a writer, or its participant, waits for "
 		 "acknowledgements."),
 	DURATION("ack.delay", "0ns", "0ns…1s", 0, SEC, ack_delay_ns,
 		 "Time that a reader waits before it answers a HEARTBEAT, so that ACKNACKs "

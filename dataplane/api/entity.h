@@ -89,6 +89,7 @@ struct apus_writer {
 	struct apus_dp_listening *listening; /* NULL: nobody listens; under the listeners' lock */
 	struct apus_condition *conditions;   /* under control's lock */
 	const char *topic;                   /* of the graph, as long as `endpoint` */
+	uint64_t introduced;                 /* so many matches know it; under control's lock */
 	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
 
@@ -211,6 +212,8 @@ int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *pay
 /** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
  *  of responsive readers. No lock held. */
 void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
+/** api/writer_wait.c: the part of apus_writer_wait_matched() that waits for the count. No lock held. */
+int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline);
 /** api/writer_wait.c: returns APUS_EINVAL, with its sentence. */
 APUS_COLD int apus_dp_fail_no_writer(void);
 /** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */

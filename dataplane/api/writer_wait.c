@@ -111,9 +111,8 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 			w->topic);
 }
 
-int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t timeout_ns)
+int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)
 {
-	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	int rc = 0;
 
 	if (!writer)

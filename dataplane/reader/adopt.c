@@ -49,6 +49,9 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	struct apus_dp_reader *r = s->reader;
 
 	apus_dp_shm_set_ring(s, NULL, now);
+	if (!s->reliable && s->window.started && !s->is_deleted &&
+	    apus_dp_prefix_is_apus(&s->prefix))
+		r->unmatched = now;
 	/* What was refused will not be offered again. */
 	if (s->local)
 		apus_dp_reader_lose(r, s->refused != 0);
@@ -63,7 +66,6 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
-	r->unmatched = now;
 	apus_dp_reader_sweep_fragments(s);
 	unqueue_ack(s);
 	r->worker->other_matches--;
@@ -98,8 +100,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->mark = true;
 	apus_dp_window_init(&s->window, s->window.bits, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
-	if (!m->shm)
-		apus_dp_tally_begin(s, m->sends_tallies && !r->inbox.addressees, published);
+	s->tallies.matched = published;
 	chain(s);
 	r->worker->other_matches++;
 	return s;
@@ -124,6 +125,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
 	s->dialect = m->dialect;
+	apus_dp_tally_expect(s, m->sends_tallies && !m->shm, m->transient_local);
 	if (r->config.sink)
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
@@ -222,7 +224,7 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		r->matches[i]->kept = 0; /* see begin_match() */
 		apus_dp_window_excuse(&r->matches[i]->window);
-		apus_dp_tally_end(r->matches[i]);
+		apus_dp_tally_refilter(r->matches[i]);
 	}
 	return true;
 }

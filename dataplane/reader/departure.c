@@ -24,6 +24,7 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 	for (; s; s = s->chain_next) {
 		if (!apus_guid_equal(&s->guid, writer))
 			continue;
+		s->is_deleted = true;
 		if (last->reader.value == s->reader->eid.value)
 			apus_dp_reader_tally(s, last, now);
 		else if (last->reader.value == 0 && !is_selective(s->reader))

@@ -168,6 +168,7 @@ struct apus_dp_reader_state {
 	struct apus_dp_tallies tallies;
 	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
 	bool replaces;   /* the writer is known to have KEEP_LAST */
+	bool is_deleted; /* the writer has said so */
 	bool tells_room; /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due; /* a HEARTBEAT waits for its answer */
 	bool ack_queued; /* it is in the worker's ack_list */
@@ -237,7 +238,7 @@ struct apus_dp_reader {
 	/* Where the ACKNACK and NACK_FRAG counts of a new match begin. Its writer may not have
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
 	uint32_t spent_count;
-	struct apus_mono unmatched; /* when a match last ended; 0: never */
+	struct apus_mono unmatched; /* when it last lost a best-effort writer that may return */
 	uint8_t filter_signature[16];
 	struct apus_dp_taker *taker; /* while a take polls the worker's queue */
 

@@ -6,19 +6,22 @@
 
 #include <string.h>
 
-/* The losses between the tally that was reached and the next one. The count of a new match at the
- * writer, or of a forged tally, need not continue the one before it. */
+/* The losses between the tally that was reached and the next one. */
 static uint64_t count_lost(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_tallies *t = &s->tallies;
 	const apus_seq span = t->next.end - t->reached.end;
-	const uint64_t absent = (uint64_t)apus_seq_max(span - t->arrived, 0),
-		       given_up = s->window.lost - s->lost_seen;
+	const uint64_t given_up = s->window.lost - s->lost_seen;
+	/* The count of a new match at the writer, or of a forged tally, need not continue the last. */
+	const bool continues = t->reached.passed >= 0 && t->next.passed >= t->reached.passed &&
+			       t->next.passed - t->reached.passed <= span;
+	const uint64_t absent = (uint64_t)apus_seq_max(
+		(continues ? t->next.passed - t->reached.passed : span) - t->arrived, 0);
+	/* Of samples for several readers, only the writer's own filter tells which it has counted. */
+	const bool is_exact =
+		continues && (!t->is_shared || (t->reached.is_ours && t->next.is_ours));
 
-	if (t->reached.passed < 0 || t->next.passed < t->reached.passed ||
-	    t->next.passed - t->reached.passed > span)
-		return given_up < absent ? given_up : absent;
-	return (uint64_t)apus_seq_max(t->next.passed - t->reached.passed - t->arrived, 0);
+	return is_exact || absent < given_up ? absent : given_up;
 }
 
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
@@ -35,21 +38,47 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 	}
 }
 
-void apus_dp_tally_begin(struct apus_dp_reader_state *s, bool is_used, struct apus_mono matched)
+/* Holds back the window's count from now on. No filter has rejected anything so far, so the writer's
+ * count is known, except within the history from before the match. */
+static void begin(struct apus_dp_reader_state *s, bool has_history)
 {
-	s->tallies = (struct apus_dp_tallies){
-		.is_used = is_used, .reached.passed = -1, .matched = matched};
+	struct apus_dp_tallies *t = &s->tallies;
+	struct apus_dp_window *w = &s->window;
+
+	apus_dp_window_confirm_losses(w);
+	apus_dp_reader_note_lost(s);
+	t->is_used = true;
+	t->announced_end = 0;
+	t->reached = (struct apus_dp_tally){w->next, w->first && !has_history ? w->next - 1 : -1,
+					    !w->first};
+	if (w->first && has_history)
+		t->matched.ns = 0;
 }
 
 void apus_dp_tally_end(struct apus_dp_reader_state *s)
 {
-	s->tallies = (struct apus_dp_tallies){.is_shared = s->tallies.is_shared};
+	s->tallies = (struct apus_dp_tallies){.is_shared = s->tallies.is_shared,
+					      .matched = s->tallies.matched};
 	apus_dp_reader_note_lost(s);
+}
+
+/* A writer that has never heard of a filter sends no regular tallies. */
+void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history)
+{
+	if (is_expected && !s->tallies.is_used && !s->reader->inbox.addressees)
+		begin(s, has_history && s->reliable);
+	else if (!is_expected && s->tallies.is_used && !s->tallies.is_regular)
+		apus_dp_tally_end(s);
+}
+
+void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
+{
+	s->tallies.reached.is_ours = s->tallies.next.is_ours = s->tallies.latest.is_ours = false;
 }
 
 static bool is_of_our_filter(const struct apus_dp_reader *r, const struct apus_wire_tally *tally)
 {
-	return tally->is_applied && r->inbox.filter && !r->inbox.addressees &&
+	return tally->is_applied && r->inbox.filter &&
 	       memcmp(tally->signature, r->filter_signature, sizeof(tally->signature)) == 0;
 }
 
@@ -60,8 +89,7 @@ static bool is_late(const struct apus_dp_reader_state *s, apus_seq end)
 
 	if (end >= w->next)
 		return false;
-	return !s->reliable || !s->tallies.is_used || end < w->delivered_end ||
-	       end < s->tallies.reached.end;
+	return !s->reliable || end < w->delivered_end || end < s->tallies.reached.end;
 }
 
 static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
@@ -70,10 +98,8 @@ static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 
 	if (is_late(s, tally->end))
 		return;
-	if (!t->is_used)
-		t->reached = (struct apus_dp_tally){s->window.next, -1};
-	t->is_used = true;
-	t->latest = (struct apus_dp_tally){tally->end, tally->passed};
+	t->latest = (struct apus_dp_tally){tally->end, tally->passed,
+					   is_of_our_filter(s->reader, tally)};
 	if (t->next.end == 0 || t->latest.end <= t->next.end)
 		t->next = t->latest;
 	apus_dp_tally_reach(s, s->window.next);
@@ -106,29 +132,36 @@ static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 	if (t->is_used && w->next == tally->first) {
 		s->lost_seen = w->lost;
 		t->arrived = 0;
+		t->reached.passed = -1;
 	} else if (w->first < tally->first) {
 		return;
 	}
-	if (t->is_used && is_of_our_filter(s->reader, tally))
-		t->reached = (struct apus_dp_tally){tally->first, tally->first - 1};
-	else if (!tally->is_applied && w->first > tally->first)
+	if (t->is_used && t->reached.passed < 0)
+		t->reached =
+			(struct apus_dp_tally){tally->first, tally->first - 1, t->reached.is_ours};
+	else if (w->first > tally->first)
 		apus_dp_reader_lose(s->reader, (uint64_t)(w->first - tally->first));
 }
 
 void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally,
 			  struct apus_mono now)
 {
-	if (s->local || s->shm)
+	struct apus_dp_tallies *t = &s->tallies;
+	const bool is_filtered = tally->is_applied || tally->passed != tally->end - 1;
+
+	if (s->local || s->shm || (is_filtered && s->reader->inbox.addressees))
 		return;
+	/* The reader has removed its filter, and the writer has applied it meanwhile. */
+	if (is_filtered && !t->is_used)
+		begin(s, s->reliable);
+	t->is_regular |= is_filtered;
 	if (counts_from_first(s, tally, now))
 		open_count(s, tally);
-	s->tallies.matched.ns = 0;
-	if (is_of_our_filter(s->reader, tally)) {
+	t->matched.ns = 0;
+	if (t->is_used)
 		note_count(s, tally);
-	} else {
-		apus_dp_tally_end(s);
-		s->tallies.announced_end = tally->is_applied ? 0 : tally->end;
-	}
+	else
+		t->announced_end = tally->end;
 	if (tally->is_final && !s->reliable) {
 		apus_dp_window_give_up_below(&s->window, tally->end);
 		apus_dp_reader_sweep_fragments(s);

@@ -2,12 +2,12 @@
 /*
  * The losses that an Apus writer on the network reports in tallies; see writer/tally.c.
  *
- * The window counts every number that it gives up, also if the filter would have rejected the sample.
- * With tallies for the reader's filter, that count is held back. When all numbers below a tally's end
- * are settled, the tally is *reached*, and the reader has lost what has passed since the tally before
- * it, less what has arrived. The window's count stands in where one of the two tallies is missing.
+ * The window counts every number that it gives up, also if a filter would have rejected the sample.
+ * Once a match has a filter, that count is held back. When all numbers below a tally's end are
+ * settled, the tally is *reached*, and the reader has lost what has passed since the tally before it,
+ * less what has arrived. The window's count stands in where one of the two tallies is missing.
  *
- * Any other tally leaves the counting to the window, and tells it where the stream begins and ends.
+ * Without a filter the window counts, and tallies tell it where the stream begins and ends.
  *
  * All calls need the worker lock.
  */
@@ -23,11 +23,13 @@ struct apus_wire_tally;
 struct apus_dp_tally {
 	apus_seq end;   /* 0: there is no tally */
 	int64_t passed; /* negative: not known */
+	bool is_ours;   /* the writer applies the reader's present filter */
 };
 
 struct apus_dp_tallies {
-	bool is_used;   /* tallies come for the reader's present filter */
-	bool is_shared; /* samples come that are addressed to several readers */
+	bool is_used;    /* the window's count is held back */
+	bool is_regular; /* the writer has applied a filter, so tallies come until the match ends */
+	bool is_shared;  /* samples come that are addressed to several readers */
 	struct apus_dp_tally reached;
 	struct apus_dp_tally next;   /* the lowest that is not reached */
 	struct apus_dp_tally latest; /* follows `next`; those in between are not needed */
@@ -36,8 +38,10 @@ struct apus_dp_tallies {
 	struct apus_mono matched; /* when the match began; 0 once a tally has come */
 };
 
-/** A match has begun at `matched`. is_used: the writer sends tallies for the filter. */
-void apus_dp_tally_begin(struct apus_dp_reader_state *s, bool is_used, struct apus_mono matched);
+/** A snapshot says whether the reader has a filter that the writer sends tallies for. */
+void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history);
+/** The reader's filter has changed. */
+void apus_dp_tally_refilter(struct apus_dp_reader_state *s);
 /** Handles a TALLY. */
 void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally,
 			  struct apus_mono now);

@@ -150,7 +150,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->tallies.is_wanted = !s->local && !s->shm && s->addr.family &&
 			       apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed &&
 			       !w->config.proof_secret;
-	s->tallies.has_filter = m->filter_generation && !m->local;
+	s->tallies.has_filter |= m->filter_generation && !m->local;
 	s->metatraffic = m->metatraffic;
 }
 

@@ -118,3 +118,11 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 	else
 		apus_dp_writer_owing_moved(w, s);
 }
+
+bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
+				  apus_seq seq)
+{
+	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
+
+	return s && (s->awaited || apus_dp_writer_acked_by(writer, s) < seq);
+}

@@ -126,7 +126,7 @@ struct apus_dp_recent {
 /** What a reader has been told, so that it can count its losses; see writer/tally.c. */
 struct apus_dp_writer_tallies {
 	bool is_wanted;      /* it is an Apus reader on the network */
-	bool has_filter;     /* it has announced one, which the writer may be unable to apply */
+	bool has_filter;     /* it has announced one in this match, applied or not */
 	uint8_t first_count; /* of the tallies that samples have taken along for its present filter */
 	uint8_t repeats_left; /* of `passed` */
 	int64_t passed;       /* the count in its latest tally */
@@ -561,6 +561,10 @@ static inline apus_seq apus_dp_writer_acked_by(const struct apus_dp_writer *writ
 {
 	return state->owing_at ? state->acked : writer->sent;
 }
+
+/** True if that reader is matched, and has not acknowledged `seq`. */
+bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
+				  apus_seq seq);
 
 /** True if every matched reliable reader has acknowledged everything up to seq. */
 static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apus_seq seq)

@@ -238,7 +238,8 @@ APUS_API int apus_writer_set_demote_after(struct apus_writer *writer, int64_t af
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
  *  answered: from then on every sample written is for it. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);
-/** Waits until at least `count` readers are matched. Returns 0 or APUS_ETIMEDOUT. */
+/** Waits until at least `count` readers are matched. Within the timeout, it then gives new best-effort
+ *  readers up to 500 ms to discover this writer. Returns 0 or APUS_ETIMEDOUT. */
 APUS_API int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count,
 				      int64_t timeout_ns);
 

@@ -3,6 +3,7 @@ control_sources += files(
   'alive.c',
   'builtin.c',
   'durability.c',
+  'introduction.c',
   'lookup.c',
   'type_copy.c',
   'types.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
 #include "control/participant/builtin/durability.h"
+#include "control/participant/builtin/introduction.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
@@ -503,6 +504,8 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
 	apus_ctl_durability_await(p, writer);
 	apus_dp_linger(writer, linger_until);
+	if (apus_dp_dormant_is_awake(writer->dormant))
+		apus_ctl_introduction_await(writer, linger_until);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;

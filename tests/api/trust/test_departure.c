@@ -8,6 +8,7 @@
 
 #include "control/participant/core/participant.h"
 
+#include <sched.h>
 #include <signal.h>
 #include <sys/wait.h>
 
@@ -206,6 +207,72 @@ static void test_writer_stays(void **state)
 	}
 }
 
+static atomic_bool has_begun, has_ended; /* the stores pair with the loads in outrun_discovery() */
+
+/* Keeps the reader's control thread from discovering anything for a while. */
+static void *keep_busy(void *participant)
+{
+	struct apus_participant *p = participant;
+
+	pthread_mutex_lock(&p->lock);
+	atomic_store(&has_begun, true);
+	usleep(50000);
+	atomic_store(&has_ended, true);
+	pthread_mutex_unlock(&p->lock);
+	return NULL;
+}
+
+/* A writer knows a best-effort reader at once, but that reader is slow to discover the writer. */
+static void outrun_discovery(const struct scene *s, bool waits)
+{
+	const char *const defaults[] = {NULL};
+	const int64_t end = route_now() + 30 * SEC;
+	struct apus_reader *readers[READERS_MAX];
+	struct apus_lost_status lost = {0};
+	struct apus_sample sample;
+	uint64_t received = 0;
+	struct apus_writer *w;
+	struct route_pair p;
+	pthread_t thread;
+
+	route_open(&p, ROUTE_UDP, DOMAIN, defaults);
+	add_readers(&p, s, readers);
+	w = add_writer(&p, s);
+	route_match(&p, w, 1, readers[0], 1);
+	write_all(&p, s, w);
+	has_begun = has_ended = false;
+	assert_int_equal(pthread_create(&thread, NULL, keep_busy, p.r), 0);
+	while (!atomic_load(&has_begun))
+		sched_yield();
+	apus_writer_destroy(w);
+	w = add_writer(&p, s);
+	if (waits) {
+		assert_int_equal(apus_writer_wait_matched(w, 1, 30 * SEC), 0);
+		assert_true(atomic_load(&has_ended));
+	}
+	while (apus_writer_matched(w) == 0 && route_now() < end)
+		route_poll(&p);
+	write_all(&p, s, w);
+	apus_writer_destroy(w);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	while (received + lost.total < 2 * (uint64_t)s->count && route_now() < end) {
+		route_poll(&p);
+		while (apus_take(readers[0], &sample, 1, NULL) == 1) {
+			received += sample.info.valid_data;
+			assert_int_equal(apus_return(readers[0], &sample, 1), 0);
+		}
+		apus_reader_lost_status(readers[0], NULL, &lost);
+	}
+	assert_int_equal(received + lost.total, 2 * s->count);
+	route_close(&p);
+}
+
+static void test_short_lived_writer(void **state)
+{
+	outrun_discovery(*state, true);
+	outrun_discovery(*state, false);
+}
+
 static void be_writer(struct route_pair *p, const struct scene *s, int domain, int pipe_fd)
 {
 	struct apus_writer *w;
@@ -309,6 +376,7 @@ int main(void)
 		SCENE(test_writer_stays, .count = 6000, .is_stopped = true, .is_best_effort = true),
 		SCENE(test_writer_stays, .count = 6000, .is_stopped = true, .is_best_effort = true,
 		      .is_filtered = true),
+		SCENE(test_short_lived_writer, .count = 5, .is_best_effort = true),
 		SCENE(test_killed, .count = 5000),
 		SCENE(test_killed, .count = 9000, .is_filtered = true),
 		SCENE(test_killed_on_this_host, .count = 5000, .more_readers = 2),

@@ -366,7 +366,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 		rs->match[0].filter_trusted = true;
 		rs->match[0].sends_tallies = apus_dp_prefix_is_apus(&p->a.prefix);
 		rs->filter = o->predicate;
-		rs->filter_generation = 1;
+		rs->filter_generation = 1u + o->reader_signature;
 		memset(rs->filter_signature, o->reader_signature, 16);
 	}
 	apus_dp_writer_publish(&p->epoch, &e->writer->port, ws, &retired);

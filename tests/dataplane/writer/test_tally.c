@@ -286,7 +286,7 @@ static void a_second_match_does_not_count_what_the_first_has_received(void **sta
 	write_some(200, 4);
 	run(500 * MS);
 	match_reader(false);
-	assert_int_not_equal(ends.reader->unmatched.ns, 0);
+	assert_true(options.reliable || ends.reader->unmatched.ns != 0);
 	ends.reader->unmatched = pair.now; /* a worker applies snapshots by the real clock */
 	match_reader(true);
 	run(500 * MS);
@@ -334,7 +334,6 @@ static void only_a_pause_costs_datagrams(void **state)
 	}
 }
 
-/* Tallies that speak of another filter leave the counting to the window. */
 static void a_writer_with_another_filter_hides_no_loss(void **state)
 {
 	(void)state;
@@ -347,9 +346,60 @@ static void a_writer_with_another_filter_hides_no_loss(void **state)
 	write_one(0, 1);
 	write_without_faults();
 	run(50 * MS);
-	assert_false(ends.reader->matches[0]->tallies.is_used);
 	assert_int_equal(ends.reader->window_lost, 1);
 	finish();
+}
+
+/* Gives both sides another filter in the same match. Signature 0 stands for none. */
+static void change_filter(uint8_t signature)
+{
+	options.signature = options.reader_signature = signature;
+	options.predicate = signature ? predicate : NULL;
+	ends.match_id--;
+	wire_match(&pair, &ends, true, &options);
+}
+
+static void filter_changes_keep_the_count(void **state)
+{
+	const struct scene *s = *state;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		begin(s, seed);
+		for (uint8_t round = 2; round < 10; round++) {
+			wire_set(&pair, wire_random(&random_state, 3) * 50, 0, 0);
+			write_some(wire_random(&random_state, 100), 4);
+			run(MS); /* a new filter would prune what has not been taken */
+			change_filter(wire_random(&random_state, 3) ? round : 0);
+		}
+		wire_set(&pair, 0, 0, 0);
+		run(2000 * MS);
+		/* A repair can come after the reader has a filter that rejects it. */
+		passed -= ends.reader->inbox.counters.results[APUS_DP_REJECTED_FILTER];
+		assert_sum();
+		finish();
+	}
+}
+
+/* No sample follows those that the filter has rejected, so no GAP excuses them. */
+static void removing_a_filter_loses_nothing(void **state)
+{
+	for (int passing = 0; passing < 2; passing++) {
+		begin(*state, 1);
+		if (passing)
+			write_without_faults();
+		for (int i = 0; i < 100; i++)
+			write_one(0, -1);
+		change_filter(0);
+		run(2000 * MS);
+		assert_int_equal(count_lost(), 0);
+		apus_dp_worker_take_turn(pair.a.worker);
+		apus_dp_writer_leave(ends.writer, pair.now);
+		apus_dp_worker_end_turn(pair.a.worker);
+		run(MS);
+		match_reader(false);
+		assert_int_equal(count_lost(), 0);
+		finish();
+	}
 }
 
 static void give_tally(apus_seq end, int64_t count)
@@ -425,6 +475,10 @@ int main(void)
 		BEST_EFFORT(a_reader_that_joins_a_stream_has_lost_nothing),
 		BEST_EFFORT(a_second_match_does_not_count_what_the_first_has_received),
 		BEST_EFFORT(a_stream_that_began_earlier_counts_from_the_match),
+		BEST_EFFORT(filter_changes_keep_the_count),
+		cmocka_unit_test_prestate(filter_changes_keep_the_count, &(struct scene){0}),
+		cmocka_unit_test_prestate(removing_a_filter_loses_nothing, &filtered),
+		cmocka_unit_test_prestate(removing_a_filter_loses_nothing, &(struct scene){0}),
 		BEST_EFFORT(only_a_pause_costs_datagrams),
 		cmocka_unit_test_prestate(a_second_match_does_not_count_what_the_first_has_received,
 					  &(struct scene){0}),

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Waiting until best-effort readers know a writer; see introduction.h. */
+#include "control/participant/builtin/introduction.h"
+
+#include "control/participant/core/participant.h"
+#include "dataplane/writer/writer.h"
+
+#define WAIT_MAX_NS (500 * APUS_NS_PER_MS)
+
+/* The sequence number of the writer's SEDP record; 0 if there is none. */
+static apus_seq record_seq(const struct apus_dp_cache *records, const struct apus_guid *writer)
+{
+	const uint32_t idx =
+		apus_dp_cache_find_instance(records, writer->bytes, sizeof(writer->bytes));
+
+	if (idx == APUS_DP_NO_KEY || records->instances[idx].count == 0)
+		return 0;
+	return records->entries[records->instances[idx].newest].seq;
+}
+
+static bool is_best_effort(const struct apus_ctl_endpoint *e)
+{
+	return e->record->qos.reliability == APUS_BEST_EFFORT;
+}
+
+/* Needs the participant's lock. A client of a Discovery Server has no SEDP match to wait for. */
+static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer)
+{
+	struct apus_dp_writer *sedp = p->builtin[APUS_CTL_PUBLICATIONS].writer;
+	struct apus_ctl_match *m = NULL;
+	bool is_awaited = false;
+	apus_seq seq;
+
+	apus_dp_worker_take_turn(p->control);
+	seq = record_seq(&sedp->cache, &writer->guid);
+	while (!is_awaited && (m = apus_ctl_graph_next_match(p->graph, writer, m))) {
+		const struct apus_ctl_endpoint *reader =
+			apus_ctl_graph_endpoint_at(p->graph, m->reader);
+		const struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
+		const struct apus_guid peer = apus_guid_make(
+			&prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
+
+		is_awaited = !reader->is_local && is_best_effort(reader) &&
+			     apus_dp_writer_awaits_reader(sedp, &peer, seq);
+	}
+	apus_dp_worker_end_turn(p->control);
+	return is_awaited;
+}
+
+void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadline)
+{
+	struct apus_participant *p = w->participant;
+	const struct apus_mono limit = apus_mono_add(apus_mono_now(), WAIT_MAX_NS);
+	uint64_t matches;
+
+	if (apus_dp_worker_thread)
+		return;
+	pthread_mutex_lock(&p->lock);
+	while (w->introduced != (matches = w->endpoint->own->matched_total)) {
+		const struct apus_mono now = apus_mono_now();
+
+		/* A silent participant delays one call, and not each later one. */
+		if (!apus_mono_before(now, limit) || !is_unknown(p, w->endpoint)) {
+			w->introduced = matches;
+		} else if (apus_mono_before(now, deadline)) {
+			pthread_mutex_unlock(&p->lock);
+			apus_dp_pass_time_until(w->worker, deadline);
+			pthread_mutex_lock(&p->lock);
+		} else {
+			break;
+		}
+	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	const int rc = apus_dp_wait_matched(writer, count, deadline);
+
+	if (rc == 0 && count > 0 && timeout_ns > 0)
+		apus_ctl_introduction_await(writer, deadline);
+	return rc;
+}
