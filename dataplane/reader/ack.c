@@ -36,7 +36,9 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 	} else if (s->repeat_ns <= REPEAT_MAX_NS) {
 		s->repeat_ns *= 2;
 	}
-	if (s->repeat_ns > REPEAT_MAX_NS || s->reader->any_refused)
+	/* A writer sends no HEARTBEATs for a tally, so that request goes on. */
+	if ((s->repeat_ns > REPEAT_MAX_NS && !apus_dp_tally_is_missing(s)) ||
+	    s->reader->any_refused)
 		return;
 	if (!apus_dp_timer_armed(&s->timer))
 		apus_dp_wheel_arm(

@@ -49,8 +49,9 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 	apus_dp_reader_note_lost(s);
 	t->is_used = true;
 	t->announced_end = 0;
-	t->reached = (struct apus_dp_tally){w->next, w->first && !has_history ? w->next - 1 : -1,
-					    !w->first};
+	t->reached = (struct apus_dp_tally){.end = w->next,
+					    .passed = w->first && !has_history ? w->next - 1 : -1,
+					    .is_ours = w->first == 0};
 	if (w->first && has_history)
 		t->matched.ns = 0;
 }
@@ -121,7 +122,8 @@ static bool counts_from_first(const struct apus_dp_reader_state *s,
 	return s->reliable ? tally->first == s->window.first : tally->age_ns <= now.ns - since.ns;
 }
 
-/* Samples below `first` were sent for other readers at this address. */
+/* Moves the beginning of the count to tally->first. Samples below it were sent for other readers at
+ * this address. If both those and later ones have come, the reader cannot tell them apart. */
 static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
 {
 	struct apus_dp_tallies *t = &s->tallies;
@@ -136,11 +138,12 @@ static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 	} else if (w->first < tally->first) {
 		return;
 	}
-	if (t->is_used && t->reached.passed < 0)
-		t->reached =
-			(struct apus_dp_tally){tally->first, tally->first - 1, t->reached.is_ours};
-	else if (w->first > tally->first)
+	if (t->is_used && t->reached.passed < 0) {
+		t->reached.end = tally->first;
+		t->reached.passed = tally->first - 1;
+	} else if (w->first > tally->first) {
 		apus_dp_reader_lose(s->reader, (uint64_t)(w->first - tally->first));
+	}
 }
 
 void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally,
@@ -176,5 +179,5 @@ bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 
 	return s->tallies.is_used && s->reliable &&
 	       apus_seq_min(apus_seq_max(lost_end, w->hole_end), w->next) >
-		       apus_seq_max(s->tallies.latest.end, w->first);
+		       apus_seq_max(s->tallies.reached.end, w->first);
 }

@@ -47,7 +47,7 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 			  struct apus_mono now);
 /** Counts the losses below `end`, where all numbers are settled. */
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end);
-/** True if the window has given up numbers that no tally covers, so that the reader asks for one. */
+/** True if the window has given up numbers that no reached tally covers, so that the reader asks. */
 bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s);
 /** Returns to the window's count, from the last tally that was reached. */
 void apus_dp_tally_end(struct apus_dp_reader_state *s);

@@ -188,6 +188,39 @@ static void a_reader_asks_for_the_tally(void **state)
 	finish();
 }
 
+static void give_tally(apus_seq end, int64_t count)
+{
+	struct apus_wire_tally tally = {.end = end, .passed = count, .is_applied = true};
+
+	memcpy(tally.signature, ends.reader->filter_signature, sizeof(tally.signature));
+	apus_dp_worker_take_turn(pair.b.worker);
+	apus_dp_reader_tally(ends.reader->matches[0], &tally, pair.now);
+	apus_dp_worker_end_turn(pair.b.worker);
+}
+
+/* A tally ends behind rejected samples whose GAP is lost, and the writer expects no answer. */
+static void a_reader_asks_until_it_reaches_the_tally(void **state)
+{
+	(void)state;
+	begin(&(struct scene){0}, 1);
+	write_without_faults();
+	wire_set(&pair, 100, 0, 0);
+	write_one(0, 1);
+	wire_set(&pair, 0, 0, 0);
+	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
+	write_one(0, 1);
+	run(50 * MS);
+	wire_set(&pair, 100, 0, 0);
+	write_one(0, -1);
+	run(500 * MS);
+	give_tally(ends.writer->sent + 1, (int64_t)passed);
+	assert_int_equal(count_lost(), 0);
+	wire_set(&pair, 0, 0, 0);
+	run(2000 * MS);
+	assert_int_equal(count_lost(), 1);
+	finish();
+}
+
 /* With multicast, samples can wait in one socket while later HEARTBEATs are read from another. */
 static void overtaken_samples_count_once(void **state)
 {
@@ -402,16 +435,6 @@ static void removing_a_filter_loses_nothing(void **state)
 	}
 }
 
-static void give_tally(apus_seq end, int64_t count)
-{
-	struct apus_wire_tally tally = {.end = end, .passed = count, .is_applied = true};
-
-	memcpy(tally.signature, ends.reader->filter_signature, sizeof(tally.signature));
-	apus_dp_worker_take_turn(pair.b.worker);
-	apus_dp_reader_tally(ends.reader->matches[0], &tally, pair.now);
-	apus_dp_worker_end_turn(pair.b.worker);
-}
-
 static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
 {
 	const int64_t counts[] = {INT64_MIN, -1, 0, 1000, INT64_MAX};
@@ -467,6 +490,7 @@ int main(void)
 		SCENE(.keys = 16, .is_unfiltered = true, .loss = 30, .duplicate = 10, .reorder = 20,
 		      .has_outages = true),
 		cmocka_unit_test(a_reader_asks_for_the_tally),
+		cmocka_unit_test(a_reader_asks_until_it_reaches_the_tally),
 		cmocka_unit_test_prestate(overtaken_samples_count_once, &(struct scene){0}),
 		cmocka_unit_test_prestate(overtaken_samples_count_once,
 					  &(struct scene){.is_unfiltered = true}),
