@@ -154,9 +154,8 @@ void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_write
 /** Precedes samples for a destination whose tallies are due. */
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now);
-/** The writer ends: sends a reader its last tally. */
-void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			       struct apus_mono now);
+/** The writer ends: sends the readers their last tallies. */
+void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now);
 void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged

@@ -27,6 +27,8 @@
 /* A best-effort reader cannot ask, and its socket may be full. The repeats last for a default lease. */
 #define REPEATS       17
 #define REPEAT_MAX_NS (16 * PERIOD_NS)
+/* Nothing else tells a filtered reader the last count, so it leaves in several datagrams. */
+#define LAST_COPIES 3
 
 /* How many of the numbers up to `sent` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -220,8 +222,8 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 }
 
 /* The socket for user data of a stopped reader may be full, so its control thread gets a copy. */
-void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			       struct apus_mono now)
+static void take_leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		       struct apus_mono now)
 {
 	const bool may_lack = !s->reliable || apus_dp_writer_acked_by(w, s) < w->sent;
 
@@ -231,4 +233,14 @@ void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_dp_writer_s
 		put_last(w, s, &s->addr, now);
 	if (may_lack && s->metatraffic.family)
 		put_last(w, s, &s->metatraffic, now);
+}
+
+void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
+{
+	for (int copy = 0; copy < (w->filtering.has_evaluated ? LAST_COPIES : 1); copy++) {
+		if (copy)
+			apus_dp_out_flush(&w->worker->out);
+		for (uint32_t i = 0; i < w->match_count; i++)
+			take_leave(w, &w->states[w->order[i]], now);
+	}
 }

@@ -98,8 +98,8 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 
 		apus_dp_writer_skip_to(s, writer->sent);
 		apus_dp_writer_abandon_backlog(writer, s);
-		apus_dp_writer_tally_last(writer, s, now);
 	}
+	apus_dp_writer_tally_last(writer, now);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);
