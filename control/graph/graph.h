@@ -421,6 +421,8 @@ const struct apus_ctl_locator_policy *apus_ctl_graph_policy(const struct apus_ct
 struct apus_ctl_graph_slots apus_ctl_graph_slots(const struct apus_ctl_graph *graph);
 /** About how much memory a new graph and the tables that follow its slots take. */
 uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config);
+/** The id of the latest match of a best-effort reader of this participant; 0 if there has been none. */
+uint64_t apus_ctl_graph_best_effort_match(const struct apus_ctl_graph *graph);
 /** The endpoints of this participant, without built-in ones. */
 uint32_t apus_ctl_graph_local_count(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *graph); /**< remote ones */

@@ -107,6 +107,7 @@ struct apus_ctl_graph {
 	struct apus_ctl_free match_free;
 	uint32_t match_count; /* without built-in ones */
 	uint64_t match_last_id;
+	uint64_t best_effort_last_id; /* of the latest match of a best-effort reader of ours */
 	struct apus_ctl_table match_table;
 	uint64_t freed;   /* grows with every end of a match or an endpoint */
 	bool match_ended; /* since the last refill */

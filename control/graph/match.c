@@ -303,6 +303,9 @@ static void make(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
 	m = &g->matches[idx];
 	m->idx = idx;
 	m->id = ++g->match_last_id;
+	if (reader->is_local && !reader->is_builtin &&
+	    reader->record->qos.reliability == APUS_BEST_EFFORT)
+		g->best_effort_last_id = m->id;
 	m->writer = writer->idx;
 	m->reader = reader->idx;
 	apus_ctl_table_add(&g->match_table, pair_bits(writer->idx, reader->idx), idx);
@@ -477,4 +480,9 @@ void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 		g->dirty_last = e->idx;
 	}
 	own->dirty |= (uint8_t)dirty;
+}
+
+uint64_t apus_ctl_graph_best_effort_match(const struct apus_ctl_graph *g)
+{
+	return g->best_effort_last_id;
 }

@@ -411,14 +411,19 @@ static int create_publisher(struct apus_participant *p)
 static void control_round(struct apus_participant *p)
 {
 	struct apus_mono now, next, types_due, alive;
+	uint64_t match;
 	int work;
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
 	now = p->net.round_began = apus_mono_now();
+	/* A new match of a best-effort reader is published at once. Its writer has been acknowledged,
+	 * and may write or even end before the next poll; see builtin/introduction.h. */
+	match = apus_ctl_graph_best_effort_match(p->graph);
 	do
 		work = apus_dp_worker_poll(p->control, now);
-	while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS);
+	while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS &&
+	       match == apus_ctl_graph_best_effort_match(p->graph));
 	apus_ctl_departure_obey(p, work == 0, now);
 	apus_ctl_peers_follow(p);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
