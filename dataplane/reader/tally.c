@@ -18,8 +18,7 @@ static uint64_t count_lost(const struct apus_dp_reader_state *s)
 	const uint64_t absent = (uint64_t)apus_seq_max(
 		(continues ? t->next.passed - t->reached.passed : span) - t->arrived, 0);
 	/* Of samples for several readers, only the writer's own filter tells which it has counted. */
-	const bool is_exact =
-		continues && (!t->is_shared || (t->reached.is_ours && t->next.is_ours));
+	const bool is_exact = continues && (!t->is_shared || t->next.agreed_from <= t->reached.end);
 
 	return is_exact || absent < given_up ? absent : given_up;
 }
@@ -50,8 +49,7 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 	t->is_used = true;
 	t->announced_end = 0;
 	t->reached = (struct apus_dp_tally){.end = w->next,
-					    .passed = w->first && !has_history ? w->next - 1 : -1,
-					    .is_ours = w->first == 0};
+					    .passed = w->first && !has_history ? w->next - 1 : -1};
 	if (w->first && has_history)
 		t->matched.ns = 0;
 }
@@ -74,13 +72,19 @@ void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool
 
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
 {
-	s->tallies.reached.is_ours = s->tallies.next.is_ours = s->tallies.latest.is_ours = false;
+	s->tallies.filter_from = s->window.next;
+	s->tallies.next.agreed_from = s->tallies.latest.agreed_from = INT64_MAX;
 }
 
-static bool is_of_our_filter(const struct apus_dp_reader *r, const struct apus_wire_tally *tally)
+static apus_seq agreed_from(const struct apus_dp_reader_state *s,
+			    const struct apus_wire_tally *tally)
 {
-	return tally->is_applied && r->inbox.filter &&
-	       memcmp(tally->signature, r->filter_signature, sizeof(tally->signature)) == 0;
+	const struct apus_dp_reader *r = s->reader;
+
+	if (!tally->applied_from || !r->inbox.filter ||
+	    memcmp(tally->signature, r->filter_signature, sizeof(tally->signature)) != 0)
+		return INT64_MAX;
+	return apus_seq_max(tally->applied_from, s->tallies.filter_from);
 }
 
 /* True if the reader can no longer tell how many changes below the tally's end have arrived. */
@@ -99,8 +103,7 @@ static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 
 	if (is_late(s, tally->end))
 		return;
-	t->latest = (struct apus_dp_tally){tally->end, tally->passed,
-					   is_of_our_filter(s->reader, tally)};
+	t->latest = (struct apus_dp_tally){tally->end, tally->passed, agreed_from(s, tally)};
 	if (t->next.end == 0 || t->latest.end <= t->next.end)
 		t->next = t->latest;
 	apus_dp_tally_reach(s, s->window.next);
@@ -150,7 +153,7 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 			  struct apus_mono now)
 {
 	struct apus_dp_tallies *t = &s->tallies;
-	const bool is_filtered = tally->is_applied || tally->passed != tally->end - 1;
+	const bool is_filtered = tally->applied_from || tally->passed != tally->end - 1;
 
 	if (s->local || s->shm || (is_filtered && s->reader->inbox.addressees))
 		return;

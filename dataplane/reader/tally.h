@@ -21,9 +21,9 @@ struct apus_dp_reader_state;
 struct apus_wire_tally;
 
 struct apus_dp_tally {
-	apus_seq end;   /* 0: there is no tally */
-	int64_t passed; /* negative: not known */
-	bool is_ours;   /* the writer applies the reader's present filter */
+	apus_seq end;         /* 0: there is no tally */
+	int64_t passed;       /* negative: not known */
+	apus_seq agreed_from; /* from here to `end` both sides have applied the same filter */
 };
 
 struct apus_dp_tallies {
@@ -33,7 +33,8 @@ struct apus_dp_tallies {
 	struct apus_dp_tally reached;
 	struct apus_dp_tally next;   /* the lowest that is not reached */
 	struct apus_dp_tally latest; /* follows `next`; those in between are not needed */
-	int64_t arrived;          /* since `reached`, of the changes that the writer has counted */
+	int64_t arrived;      /* since `reached`, of the changes that the writer has counted */
+	apus_seq filter_from; /* the reader's present filter has judged the numbers from here on */
 	apus_seq announced_end;   /* the reader wants every number below this one; 0: not known */
 	struct apus_mono matched; /* when the match began; 0 once a tally has come */
 };

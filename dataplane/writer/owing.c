@@ -120,9 +120,11 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 }
 
 bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
-				  apus_seq seq)
+				  apus_seq seq, struct apus_mono silent_since)
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	return s && (s->awaited || apus_dp_writer_acked_by(writer, s) < seq);
+	if (!s || (s->asked && apus_mono_before(s->asked_at, silent_since)))
+		return false;
+	return s->awaited || apus_dp_writer_acked_by(writer, s) < seq;
 }

@@ -43,7 +43,8 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 	tally.reader = s->eid;
 	tally.writer = w->eid;
 	tally.first = s->tallies.first <= tally.end ? s->tallies.first : 0;
-	tally.is_applied = s->predicate && w->filtering.index && !w->filtering.lacks_room;
+	if (s->predicate && w->filtering.index && !w->filtering.lacks_room)
+		tally.applied_from = apus_seq_max(s->signed_from, s->filtered_from);
 	memcpy(tally.signature, s->filter_signature, sizeof(tally.signature));
 	(void)apus_wire_tally(
 		apus_dp_out_at(&w->worker->out, to, &s->prefix, APUS_WIRE_TALLY_BYTES), &tally);

@@ -562,9 +562,10 @@ static inline apus_seq apus_dp_writer_acked_by(const struct apus_dp_writer *writ
 	return state->owing_at ? state->acked : writer->sent;
 }
 
-/** True if that reader is matched, and has not acknowledged `seq`. */
+/** True if that reader is matched and has not acknowledged `seq`, unless it has left HEARTBEATs
+ *  unanswered since before `silent_since`. */
 bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
-				  apus_seq seq);
+				  apus_seq seq, struct apus_mono silent_since);
 
 /** True if every matched reliable reader has acknowledged everything up to seq. */
 static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apus_seq seq)

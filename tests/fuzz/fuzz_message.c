@@ -204,7 +204,7 @@ static void again_tally(struct apus_wire_builder *b, const struct apus_wire_tall
 	struct apus_wire_submessage s = read_back(b);
 
 	require(s.id == APUS_WIRE_TALLY && s.tally.end == t->end && s.tally.passed == t->passed);
-	require(s.tally.is_applied == t->is_applied && s.tally.is_final == t->is_final);
+	require(s.tally.applied_from == t->applied_from && s.tally.is_final == t->is_final);
 	require(s.tally.first == t->first && s.tally.age_ns == t->age_ns);
 	require(memcmp(s.tally.signature, t->signature, sizeof(t->signature)) == 0);
 }

@@ -11,19 +11,17 @@
 #include "wire/bytes.h"
 #include "wire/time.h"
 
-#define FLAG_LITTLE      0x01u
-#define FLAG_DATA_Q      0x02u
-#define FLAG_DATA_D      0x04u
-#define FLAG_DATA_K      0x08u
-#define FLAG_FRAG_Q      0x02u
-#define FLAG_FRAG_K      0x04u
-#define FLAG_GAP_F       0x04u
-#define FLAG_FINAL       0x02u
-#define FLAG_LIVELINESS  0x04u
-#define FLAG_INVALIDATE  0x02u
-#define FLAG_MULTICAST   0x02u
-#define FLAG_APPLIED     0x02u
-#define FLAG_TALLY_FINAL 0x04u
+#define FLAG_LITTLE     0x01u
+#define FLAG_DATA_Q     0x02u
+#define FLAG_DATA_D     0x04u
+#define FLAG_DATA_K     0x08u
+#define FLAG_FRAG_Q     0x02u
+#define FLAG_FRAG_K     0x04u
+#define FLAG_GAP_F      0x04u
+#define FLAG_FINAL      0x02u
+#define FLAG_LIVELINESS 0x04u
+#define FLAG_INVALIDATE 0x02u
+#define FLAG_MULTICAST  0x02u
 
 #define PID_SENTINEL           0x0001u
 #define PID_FILTER_INFO        0x0055u
@@ -535,9 +533,7 @@ int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *t
 {
 	if (!seq_valid(tally->end) || tally->first < 0 || tally->first > tally->end)
 		return APUS_EINVAL;
-	uint8_t flags =
-		(tally->is_applied ? FLAG_APPLIED : 0) | (tally->is_final ? FLAG_TALLY_FINAL : 0);
-	struct apus_wire_sink w = reserve(b, APUS_WIRE_TALLY, flags,
+	struct apus_wire_sink w = reserve(b, APUS_WIRE_TALLY, tally->is_final ? FLAG_FINAL : 0,
 					  APUS_WIRE_TALLY_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
 
 	if (w.failed)
@@ -546,6 +542,7 @@ int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *t
 	sink_eid(&w, tally->writer);
 	sink_seq(&w, tally->end);
 	sink_seq(&w, tally->passed);
+	sink_seq(&w, tally->applied_from);
 	apus_wire_sink_bytes(&w, tally->signature, sizeof(tally->signature));
 	sink_seq(&w, tally->first);
 	sink_seq(&w, tally->age_ns);

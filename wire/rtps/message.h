@@ -47,7 +47,7 @@ enum apus_wire_id {
 #define APUS_WIRE_HEADER_BYTES    20
 #define APUS_WIRE_SUBHEADER_BYTES 4
 #define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
-#define APUS_WIRE_TALLY_BYTES     60
+#define APUS_WIRE_TALLY_BYTES     68
 /** Highest sequence number accepted: sums with a set's 256 bits never overflow (our limit). */
 #define APUS_WIRE_SEQ_MAX (INT64_MAX - APUS_WIRE_SET_BITS)
 /** SEQUENCENUMBER_UNKNOWN (RTPS 2.5 §9.4.2.5 {-1, 0}): as PID_COHERENT_SET it marks the end of a set. */
@@ -247,7 +247,7 @@ struct apus_wire_tally {
 	struct apus_eid writer;
 	apus_seq end;          /**< > 0: the count is of the sequence numbers below this one */
 	int64_t passed;        /**< unchecked */
-	bool is_applied;       /**< the writer evaluates the filter for every sample */
+	apus_seq applied_from; /**< the writer evaluates a filter from here on; 0: it does not */
 	uint8_t signature[16]; /**< of that filter (RTPS 2.5 §9.6.4.1) */
 	bool is_final;         /**< all that lies below `end` left the writer long ago */
 	apus_seq first; /**< the match began here, with a count of first - 1; 0 or up to `end` */

@@ -6,16 +6,14 @@
  */
 #include "wire/rtps/next.h"
 
-#define FLAG_FRAG_Q      0x02u
-#define FLAG_FRAG_K      0x04u
-#define FLAG_FRAG_N      0x08u
-#define FLAG_GAP_G       0x02u
-#define FLAG_GAP_F       0x04u
-#define FLAG_FINAL       0x02u
-#define FLAG_LIVELINESS  0x04u
-#define FLAG_MULTICAST   0x02u
-#define FLAG_APPLIED     0x02u
-#define FLAG_TALLY_FINAL 0x04u
+#define FLAG_FRAG_Q     0x02u
+#define FLAG_FRAG_K     0x04u
+#define FLAG_FRAG_N     0x08u
+#define FLAG_GAP_G      0x02u
+#define FLAG_GAP_F      0x04u
+#define FLAG_FINAL      0x02u
+#define FLAG_LIVELINESS 0x04u
+#define FLAG_MULTICAST  0x02u
 
 /* Parameter ids: 0x8000 marks a vendor's, 0x4000 is "must understand" (RTPS 2.5 §9.6.4.1). */
 #define PID_VENDOR          0x8000u
@@ -359,8 +357,8 @@ static bool parse_tally(uint8_t flags, struct apus_wire_cursor *r, struct apus_w
 	t->writer = take_eid(r);
 	t->end = take_seq(r);
 	t->passed = take_seq(r);
-	t->is_applied = (flags & FLAG_APPLIED) != 0;
-	t->is_final = (flags & FLAG_TALLY_FINAL) != 0;
+	t->applied_from = take_seq(r);
+	t->is_final = (flags & FLAG_FINAL) != 0;
 	signature = apus_wire_take(r, sizeof(t->signature));
 	t->first = take_seq(r);
 	t->age_ns = take_seq(r);

@@ -24,7 +24,8 @@ static bool is_best_effort(const struct apus_ctl_endpoint *e)
 }
 
 /* Needs the participant's lock. A client of a Discovery Server has no SEDP match to wait for. */
-static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer)
+static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+		       struct apus_mono now)
 {
 	struct apus_dp_writer *sedp = p->builtin[APUS_CTL_PUBLICATIONS].writer;
 	struct apus_ctl_match *m = NULL;
@@ -41,7 +42,8 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 			&prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
 
 		is_awaited = !reader->is_local && is_best_effort(reader) &&
-			     apus_dp_writer_awaits_reader(sedp, &peer, seq);
+			     apus_dp_writer_awaits_reader(sedp, &peer, seq,
+							  apus_mono_add(now, -WAIT_MAX_NS));
 	}
 	apus_dp_worker_end_turn(p->control);
 	return is_awaited;
@@ -59,8 +61,8 @@ void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadlin
 	while (w->introduced != (matches = w->endpoint->own->matched_total)) {
 		const struct apus_mono now = apus_mono_now();
 
-		/* A silent participant delays one call, and not each later one. */
-		if (!apus_mono_before(now, limit) || !is_unknown(p, w->endpoint)) {
+		/* A participant that never acknowledges delays one call, and not each later one. */
+		if (!apus_mono_before(now, limit) || !is_unknown(p, w->endpoint, now)) {
 			w->introduced = matches;
 		} else if (apus_mono_before(now, deadline)) {
 			pthread_mutex_unlock(&p->lock);

@@ -190,7 +190,7 @@ static void a_reader_asks_for_the_tally(void **state)
 
 static void give_tally(apus_seq end, int64_t count)
 {
-	struct apus_wire_tally tally = {.end = end, .passed = count, .is_applied = true};
+	struct apus_wire_tally tally = {.end = end, .passed = count, .applied_from = 1};
 
 	memcpy(tally.signature, ends.reader->filter_signature, sizeof(tally.signature));
 	apus_dp_worker_take_turn(pair.b.worker);
@@ -413,6 +413,30 @@ static void filter_changes_keep_the_count(void **state)
 	}
 }
 
+/* The reader rejects samples that the writer has counted, because it had no filter yet. */
+static void a_filter_that_the_writer_learns_late_loses_nothing(void **state)
+{
+	begin(*state, 1);
+	wire_match(&pair, &ends, false, &options);
+	options.predicate = NULL;
+	wire_match(&pair, &ends, true, &options);
+	ends.reader_snapshot->filter = predicate;
+	ends.reader_snapshot->filter_generation++;
+	match_reader(false);
+	match_reader(true);
+	run(200 * MS);
+	ends.writer->destinations[0].target.reader.value = 0; /* as for a group */
+	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
+	write_some(100, 4);
+	run(10 * MS);
+	change_filter(1);
+	write_some(100, 4);
+	run(1000 * MS);
+	assert_true(ends.reader->inbox.counters.results[APUS_DP_REJECTED_FILTER] > 0);
+	assert_int_equal(count_lost(), 0);
+	finish();
+}
+
 /* No sample follows those that the filter has rejected, so no GAP excuses them. */
 static void removing_a_filter_loses_nothing(void **state)
 {
@@ -503,6 +527,8 @@ int main(void)
 		cmocka_unit_test_prestate(filter_changes_keep_the_count, &(struct scene){0}),
 		cmocka_unit_test_prestate(removing_a_filter_loses_nothing, &filtered),
 		cmocka_unit_test_prestate(removing_a_filter_loses_nothing, &(struct scene){0}),
+		cmocka_unit_test_prestate(a_filter_that_the_writer_learns_late_loses_nothing,
+					  &(struct scene){0}),
 		BEST_EFFORT(only_a_pause_costs_datagrams),
 		cmocka_unit_test_prestate(a_second_match_does_not_count_what_the_first_has_received,
 					  &(struct scene){0}),

@@ -286,7 +286,7 @@ static void test_tally(void **state)
 					      .writer = {0x102},
 					      .end = 9,
 					      .passed = 4,
-					      .is_applied = true,
+					      .applied_from = 2,
 					      .signature = {0xa0, [15] = 0xaf},
 					      .is_final = true,
 					      .first = 3,
@@ -307,7 +307,7 @@ static void test_tally(void **state)
 	assert_int_equal(s.tally.writer.value, 0x102);
 	assert_int_equal(s.tally.end, 9);
 	assert_int_equal(s.tally.passed, 4);
-	assert_true(s.tally.is_applied);
+	assert_int_equal(s.tally.applied_from, 2);
 	assert_memory_equal(s.tally.signature, tally.signature, 16);
 	assert_true(s.tally.is_final);
 	assert_int_equal(s.tally.first, 3);
