@@ -72,7 +72,9 @@ def check(name, participants, trouble, restarts, mistake, kind, holds, timeout_s
         if made.returncode != 0:
             print(f"FAIL {name}: {made.stdout}{made.stderr}")
             return False
-        subprocess.run(["gcc", "-O2", "-w", *BUILD[kind], "-o", "pan", "pan.c"], cwd=directory,
+        # Optimising takes longer than a small search does.
+        level = "-O2" if any(name == case[0] for case in LONG) else "-O0"
+        subprocess.run(["gcc", level, "-w", *BUILD[kind], "-o", "pan", "pan.c"], cwd=directory,
                        check=True)
         begun = time.monotonic()
         try:
