@@ -235,6 +235,12 @@ struct apus_ctl_endpoint {
 	uint32_t group_next, group_prev; /**< same topic, type, kind and side */
 };
 
+/** SPDP is matched with Discovery Servers only, and reliable with them. */
+static inline bool apus_ctl_endpoint_is_reliable(const struct apus_ctl_endpoint *endpoint)
+{
+	return endpoint->is_builtin || endpoint->record->qos.reliability == APUS_RELIABLE;
+}
+
 /** Where traffic to an endpoint goes. */
 static inline const struct apus_ctl_path *
 apus_ctl_endpoint_path(const struct apus_ctl_endpoint *endpoint)

@@ -303,8 +303,7 @@ static void make(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
 	m = &g->matches[idx];
 	m->idx = idx;
 	m->id = ++g->match_last_id;
-	if (reader->is_local && !reader->is_builtin &&
-	    reader->record->qos.reliability == APUS_BEST_EFFORT)
+	if (reader->is_local && !apus_ctl_endpoint_is_reliable(reader))
 		g->best_effort_last_id = m->id;
 	m->writer = writer->idx;
 	m->reader = reader->idx;

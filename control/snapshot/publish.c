@@ -400,12 +400,6 @@ static struct generation *new_generation(struct apus_ctl_publisher *p,
 	return g;
 }
 
-/* SPDP is matched with Discovery Servers only, and reliable with them. */
-static bool reliable(const struct apus_ctl_endpoint *e)
-{
-	return e->is_builtin || e->record->qos.reliability == APUS_RELIABLE;
-}
-
 /* What the TypeLookup service says is of use only to whoever asked. */
 static bool is_volatile_builtin(const struct apus_ctl_endpoint *e)
 {
@@ -487,12 +481,6 @@ static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
 }
 
-/* Apus 0.1 announces no version, and sends no tallies. */
-static bool has_tallies(const struct apus_ctl_endpoint *e)
-{
-	return e->participant->record.vendor == APUS_WIRE_VENDOR && e->participant->record.product;
-}
-
 /* The bit of a form that translates a writer's samples between `own` and `peer`, or 0. */
 static uint16_t translation_of(const struct apus_ctl_endpoint *own,
 			       const struct apus_ctl_endpoint *peer,
@@ -565,7 +553,8 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	*out = (struct apus_dp_reader_match){
 		.guid = reader->guid,
 		.match_id = match->id,
-		.reliable = reliable(reader) && reliable(writer),
+		.reliable = apus_ctl_endpoint_is_reliable(reader) &&
+			    apus_ctl_endpoint_is_reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
 		.form = form_of(writer, reader),
@@ -605,7 +594,8 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 	*out = (struct apus_dp_writer_match){
 		.guid = writer->guid,
 		.match_id = match->id,
-		.reliable = reliable(reader) && reliable(writer),
+		.reliable = apus_ctl_endpoint_is_reliable(reader) &&
+			    apus_ctl_endpoint_is_reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = writer->is_local,
 		.lease_ns = APUS_INFINITE_NS,
@@ -615,8 +605,8 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 	};
 	if (!writer->is_builtin) {
 		out->filter_trusted = !writer->is_local && is_trusted(p, reader, writer);
-		out->sends_tallies =
-			!writer->is_local && says_filter(reader) && has_tallies(writer);
+		out->sends_tallies = !writer->is_local && says_filter(reader) &&
+				     (quirks_of(writer) & APUS_QUIRK_SENDS_TALLIES);
 		out->past_unwanted = keeps_history(writer) && !keeps_history(reader) &&
 				     (quirks_of(writer) & APUS_QUIRK_RESENDS_PAST);
 		out->xtypes_keys =

@@ -62,8 +62,8 @@ static void follow(struct apus_dp_alarms *a)
 {
 	if (a->count == 0)
 		apus_dp_wheel_cancel(a->wheel, &a->timer);
-	else if (!apus_dp_timer_armed(&a->timer) || a->heap[0]->due.ns < a->timer.due.ns)
-		apus_dp_wheel_arm(a->wheel, &a->timer, a->heap[0]->due);
+	else
+		apus_dp_wheel_arm_by(a->wheel, &a->timer, a->heap[0]->due);
 }
 
 void apus_dp_alarm_set(struct apus_dp_alarms *alarms, struct apus_dp_alarm *alarm,

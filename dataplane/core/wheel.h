@@ -56,4 +56,12 @@ static inline bool apus_dp_timer_armed(const struct apus_dp_timer *timer)
 	return timer->link != NULL;
 }
 
+/** Arms a timer for `due`, unless it is armed for that time or an earlier one. */
+static inline void apus_dp_wheel_arm_by(struct apus_dp_wheel *wheel, struct apus_dp_timer *timer,
+					struct apus_mono due)
+{
+	if (!apus_dp_timer_armed(timer) || apus_mono_before(due, timer->due))
+		apus_dp_wheel_arm(wheel, timer, due);
+}
+
 #endif

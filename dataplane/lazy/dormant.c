@@ -114,6 +114,5 @@ void apus_dp_dormant_repeat(struct apus_dp_dormant *d, int64_t first_ns, int64_t
 		d->repeats = REPEATS_MAX;
 	ns = first_ns << d->repeats;
 	due = apus_mono_add(now, ns < max_ns ? ns : max_ns);
-	if (!apus_dp_timer_armed(&d->timer) || apus_mono_before(due, d->timer.due))
-		apus_dp_wheel_arm(&d->blueprint->worker->wheel, &d->timer, due);
+	apus_dp_wheel_arm_by(&d->blueprint->worker->wheel, &d->timer, due);
 }

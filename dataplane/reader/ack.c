@@ -102,8 +102,7 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 		apus_dp_reader_queue_ack(s);
 		return;
 	}
-	if (!apus_dp_timer_armed(&s->timer) || apus_mono_before(due, s->timer.due))
-		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, due);
+	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
 }
 
 /* Interop: a Fast DDS 2.9.1 writer has forgotten whatever was acknowledged, and remembers all it still has when it is

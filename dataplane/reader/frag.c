@@ -609,6 +609,5 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 		wait_ns = own_ns < wait_ns ? own_ns : wait_ns;
 	}
 	due = apus_mono_add(now, wait_ns);
-	if (!apus_dp_timer_armed(&state->timer) || apus_mono_before(due, state->timer.due))
-		apus_dp_wheel_arm(&r->worker->wheel, &state->timer, due);
+	apus_dp_wheel_arm_by(&r->worker->wheel, &state->timer, due);
 }

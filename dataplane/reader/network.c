@@ -219,8 +219,7 @@ static void answer_later(struct apus_dp_reader_state *s, struct apus_mono now, i
 	struct apus_mono due = apus_mono_add(now, delay_ns);
 
 	s->answer_due = true;
-	if (!apus_dp_timer_armed(&s->timer) || apus_mono_before(due, s->timer.due))
-		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, due);
+	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
 }
 
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,

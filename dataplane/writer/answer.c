@@ -91,9 +91,8 @@ bool apus_dp_writer_put_off(struct apus_dp_writer *w, struct apus_dp_writer_stat
 	join_request(w, s, group, set, now);
 	if (s->request.num_bits == 0)
 		apus_dp_writer_answer(w, s, &s->request, now); /* only where things stand */
-	else if (!apus_dp_timer_armed(&w->answer_timer) ||
-		 apus_mono_before(due, w->answer_timer.due))
-		apus_dp_wheel_arm(&w->worker->wheel, &w->answer_timer, due);
+	else
+		apus_dp_wheel_arm_by(&w->worker->wheel, &w->answer_timer, due);
 	return true;
 }
 

@@ -147,9 +147,7 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 	d->final_due = apus_mono_add(
 		now, 2 * PERIOD_NS + (pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS));
 	d->final_ns = 0;
-	if (!apus_dp_timer_armed(&w->tally_timer) ||
-	    apus_mono_before(d->final_due, w->tally_timer.due))
-		apus_dp_wheel_arm(&w->worker->wheel, &w->tally_timer, d->final_due);
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->tally_timer, d->final_due);
 }
 
 /* Returns true if a reader may need another final tally. */

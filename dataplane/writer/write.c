@@ -40,8 +40,7 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 	if (asks_soon(writer))
 		return;
 	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
-	if (!apus_dp_timer_armed(&writer->hb_timer) || apus_mono_before(due, writer->hb_timer.due))
-		apus_dp_wheel_arm(&writer->worker->wheel, &writer->hb_timer, due);
+	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
 }
 
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)

@@ -43,6 +43,8 @@ enum apus_wire_quirk {
 	APUS_QUIRK_HEARTBEATS_ASIDE = 1 << 12,
 	/** Its samples and key hashes are in the dialect APUS_WIRE_FAST_DDS_3. */
 	APUS_QUIRK_FAST_3_DIALECT = 1 << 13,
+	/** Its writers count the samples that pass a reader's filter, and send that count in TALLYs. */
+	APUS_QUIRK_SENDS_TALLIES = 1 << 14,
 };
 
 /** Returns the enum apus_wire_quirk bits of a product. */
@@ -59,7 +61,8 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS |
 			 APUS_QUIRK_REFUSES_NEW_OBJECTS},
 		{APUS_WIRE_VENDOR, UINT32_MAX,
-		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS},
+		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS |
+			 APUS_QUIRK_SENDS_TALLIES},
 		/* Seen in 0.10.2. Snapshots on the way to 11 call themselves 0.11. */
 		{APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(0, 11, 0),
 		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_XCDR2_IF_EXTENSIBLE |

@@ -18,11 +18,6 @@ static apus_seq record_seq(const struct apus_dp_cache *records, const struct apu
 	return records->entries[records->instances[idx].newest].seq;
 }
 
-static bool is_best_effort(const struct apus_ctl_endpoint *e)
-{
-	return e->record->qos.reliability == APUS_BEST_EFFORT;
-}
-
 /* Needs the participant's lock. A client of a Discovery Server has no SEDP match to wait for. */
 static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
 		       struct apus_mono now)
@@ -41,7 +36,7 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 		const struct apus_guid peer = apus_guid_make(
 			&prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
 
-		is_awaited = !reader->is_local && is_best_effort(reader) &&
+		is_awaited = !reader->is_local && !apus_ctl_endpoint_is_reliable(reader) &&
 			     apus_dp_writer_awaits_reader(sedp, &peer, seq,
 							  apus_mono_add(now, -WAIT_MAX_NS));
 	}

@@ -105,22 +105,47 @@ static void write_all(const struct route_pair *p, const struct scene *s, struct 
 	}
 }
 
+/* Returns how many samples with data the reader had. */
+static uint64_t take_all(struct apus_reader *r)
+{
+	struct apus_sample sample;
+	uint64_t count = 0;
+
+	while (apus_take(r, &sample, 1, NULL) == 1) {
+		count += sample.info.valid_data;
+		assert_int_equal(apus_return(r, &sample, 1), 0);
+	}
+	return count;
+}
+
+/* Polls until lost + received is as expected. Returns the lost part. */
+static uint64_t await_sum(const struct route_pair *p, struct apus_reader *r, uint64_t expected)
+{
+	const int64_t end = route_now() + 30 * SEC;
+	struct apus_lost_status lost = {0};
+	uint64_t received = 0;
+
+	while (received + lost.total < expected && route_now() < end) {
+		route_poll(p);
+		received += take_all(r);
+		apus_reader_lost_status(r, NULL, &lost);
+	}
+	assert_int_equal(received + lost.total, expected);
+	return lost.total;
+}
+
 /* Waits for the end of the match without polling, as the control thread of a stopped worker does. */
 static void check_sum(enum route route, const struct scene *s, struct apus_reader *r)
 {
 	const int64_t end = route_now() + 30 * SEC;
 	struct apus_lost_status lost;
-	struct apus_sample sample;
-	uint64_t received = 0;
+	uint64_t received;
 
 	while (apus_reader_matched(r) > 0) {
 		assert_true(route_now() < end);
 		usleep(500);
 	}
-	while (apus_take(r, &sample, 1, NULL) == 1) {
-		received += sample.info.valid_data;
-		assert_int_equal(apus_return(r, &sample, 1), 0);
-	}
+	received = take_all(r);
 	apus_reader_lost_status(r, NULL, &lost);
 	assert_true(received > 0);
 	/* Between two workers only the reader filters, and only the samples that reach it. */
@@ -179,11 +204,7 @@ static void test_writer_stays(void **state)
 	const uint32_t expected = s->is_filtered ? s->count / 3 : s->count;
 
 	for (enum route route = 0; route < ROUTES; route++) {
-		const int64_t end = route_now() + 30 * SEC;
 		struct apus_reader *readers[READERS_MAX];
-		struct apus_lost_status lost = {0};
-		struct apus_sample sample;
-		uint64_t received = 0;
 		struct apus_writer *w;
 		struct route_pair p;
 
@@ -195,14 +216,7 @@ static void test_writer_stays(void **state)
 		route_match(&p, w, 1, readers[0], 1);
 		route_settle(&p);
 		write_all(&p, s, w);
-		while (received + lost.total < expected && route_now() < end) {
-			route_poll(&p);
-			for (; apus_take(readers[0], &sample, 1, NULL) == 1; received++)
-				assert_int_equal(apus_return(readers[0], &sample, 1), 0);
-			apus_reader_lost_status(readers[0], NULL, &lost);
-		}
-		assert_true(lost.total > 0);
-		assert_int_equal(received + lost.total, expected);
+		assert_true(await_sum(&p, readers[0], expected) > 0);
 		route_close(&p);
 	}
 }
@@ -228,9 +242,6 @@ static void outrun_discovery(const struct scene *s, bool waits)
 	const char *const defaults[] = {NULL};
 	const int64_t end = route_now() + 30 * SEC;
 	struct apus_reader *readers[READERS_MAX];
-	struct apus_lost_status lost = {0};
-	struct apus_sample sample;
-	uint64_t received = 0;
 	struct apus_writer *w;
 	struct route_pair p;
 	pthread_t thread;
@@ -255,15 +266,7 @@ static void outrun_discovery(const struct scene *s, bool waits)
 	write_all(&p, s, w);
 	apus_writer_destroy(w);
 	assert_int_equal(pthread_join(thread, NULL), 0);
-	while (received + lost.total < 2 * (uint64_t)s->count && route_now() < end) {
-		route_poll(&p);
-		while (apus_take(readers[0], &sample, 1, NULL) == 1) {
-			received += sample.info.valid_data;
-			assert_int_equal(apus_return(readers[0], &sample, 1), 0);
-		}
-		apus_reader_lost_status(readers[0], NULL, &lost);
-	}
-	assert_int_equal(received + lost.total, 2 * s->count);
+	(void)await_sum(&p, readers[0], 2 * (uint64_t)s->count);
 	route_close(&p);
 }
 
