@@ -40,6 +40,9 @@ if not get_option('libdir').startswith('/') and not get_option('bindir').startsw
 endif
 command_rpath = get_option('prefix') == '/usr' ? '' : '$ORIGIN' / libdir_from_bindir
 
+# Threads of Apus and of DPDK can outlive dlclose(), so the code of the libraries stays mapped.
+stay_loaded = ['-Wl,-z,nodelete']
+
 threads = dependency('threads')
 liburing = dependency('liburing', required: get_option('io_uring'))
 libmd = dependency('libmd')

@@ -14,6 +14,7 @@
 
 #include "base/atomics.h"
 
+#include <linux/futex.h>
 #include <pthread.h>
 #include <stdbool.h>
 
@@ -23,8 +24,9 @@ struct apus_lock {
 	_Atomic uint32_t waiters; /* threads in apus_lock_wait() */
 };
 
-/** The id of the calling thread, or 0 before its first lock. */
-extern _Thread_local uint32_t apus_lock_thread __attribute__((tls_model("initial-exec")));
+/** The id of the calling thread, or 0 before its first lock. No variable of the library may use the
+ *  initial-exec model: that makes all thread-local storage static, and dlopen() then fails. */
+extern _Thread_local uint32_t apus_lock_thread __attribute__((visibility("hidden")));
 
 /* The slow paths of the calls below. */
 APUS_COLD uint32_t apus_lock_learn_thread(void);
@@ -54,7 +56,8 @@ static inline void apus_lock_take(struct apus_lock *lock)
 
 static inline void apus_lock_release(struct apus_lock *lock)
 {
-	uint32_t own = apus_lock_thread;
+	/* Relaxed: the caller holds the lock, so the id in the word is its own. */
+	uint32_t own = atomic_load_explicit(&lock->word, memory_order_relaxed) & FUTEX_TID_MASK;
 
 	/* K2: release, pairs with K1. It fails if a waiter sleeps in the kernel. */
 	if (APUS_UNLIKELY(!atomic_compare_exchange_strong_explicit(

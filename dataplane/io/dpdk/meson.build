@@ -14,7 +14,7 @@ dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [],
   include_directories: root, dependencies: [threads, dpdk_dep.as_system()])
 dpdk_parts = [is_whole ? [] : ip_lib, base_lib]
 libapus_dpdk = shared_library('apus-dpdk', link_whole: dpdk_lib, link_with: dpdk_parts,
-  dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args, install: true)
+  dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args + stay_loaded, install: true)
 
 # The same for applications that link DPDK statically. The archive is one object of machine code, whose
 # only global symbol is the table that libapus looks for.

@@ -24,6 +24,8 @@
  */
 #include "dataplane/io/udp/uring.h"
 
+#include "base/lock.h"
+
 #include <errno.h>
 
 #ifdef APUS_HAVE_URING
@@ -42,17 +44,6 @@
 /* Completions of requests that are about a socket, but no receive. */
 #define USER_DATA_CANCEL UINT64_C(0x100)
 
-/* Cached, because the system call would cost more than the receive. The model spares the function call that
- * a shared library otherwise makes for each look at a thread's variable; so small a one always fits. */
-static pid_t this_thread(void)
-{
-	static __thread pid_t tid __attribute__((tls_model("initial-exec")));
-
-	if (APUS_UNLIKELY(tid == 0))
-		tid = (pid_t)syscall(SYS_gettid);
-	return tid;
-}
-
 static void recycle(struct apus_dp_uring *r, uint32_t idx)
 {
 	apus_dp_uring_stage_buffer(r, idx, 0);
@@ -69,7 +60,7 @@ static int enable(struct io_uring *ring)
 /* True if the calling thread may submit; the first one asked becomes that thread. */
 static bool is_issuer(struct apus_dp_uring *r)
 {
-	if (APUS_LIKELY(r->issuer == this_thread()))
+	if (APUS_LIKELY(r->issuer == (pid_t)apus_thread_id()))
 		return !r->lost;
 	if (r->issuer != 0 || r->lost)
 		return false;
@@ -77,14 +68,14 @@ static bool is_issuer(struct apus_dp_uring *r)
 		r->lost = true;
 		return false;
 	}
-	r->issuer = this_thread();
+	r->issuer = (pid_t)apus_thread_id();
 	r->arm_pending = true;
 	return true;
 }
 
 bool apus_dp_uring_is_own(const struct apus_dp_uring *r)
 {
-	return r->issuer == this_thread() && !r->lost;
+	return r->issuer == (pid_t)apus_thread_id() && !r->lost;
 }
 
 /* A thread id can be reused after the issuer's end; the kernel is not deceived and says EEXIST.
