@@ -4,5 +4,6 @@ control_sources += files(
   'filter.c',
   'limits.c',
   'load.c',
+  'ros_security.c',
   'spelling.c',
 )

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/machine.h"
 #include "base/thread.h"
+#include "control/config/ros_security.h"
 #include "control/policy/locators.h"
 #include "shm/kernel.h"
 
@@ -655,6 +656,8 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->value_budget.limit_bytes = p->budget.limit_bytes;
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
+	if (rc == 0)
+		rc = apus_ctl_check_ros_security(why, why_bytes);
 	if (rc == 0)
 		rc = open_parts(p, why, why_bytes);
 	if (rc != 0) {

@@ -36,7 +36,7 @@ struct apus_subscriber; /* <apus/group.h> */
  * config is copied; NULL means the defaults with apus_config_load_environment() applied.
  * why/why_bytes (may be NULL/0) receive a sentence on failure.
  * Returns 0, APUS_EINVAL, APUS_ENODEV (interface), APUS_EADDRINUSE (ports), APUS_ENOMEM, APUS_EIO,
- * APUS_EEXIST (stats.file is kept by another participant).
+ * APUS_EEXIST (stats.file is kept by another participant), APUS_ENOTSUP (ROS enforces security).
  */
 APUS_API int apus_participant_create(const struct apus_config *config,
 				     struct apus_participant **participant_out, char *why,

@@ -13,3 +13,5 @@ if have_idl
   test('compat-commands', find_program('test_commands.py'),
     args: [apus, shape_main, dpdk_dep.found() ? libapus_dpdk : []], suite: 'compat', timeout: 240)
 endif
+test('compat-loading', find_program('test_loading.py'), suite: 'compat', timeout: 120,
+  args: [libapus, get_variable('libapus_dpdk', []), have_idl ? idlc_plugin : []])
