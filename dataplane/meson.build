@@ -8,7 +8,6 @@ subdir('whc')
 subdir('rhc')
 subdir('reader')
 subdir('writer')
-subdir('lazy')
 subdir('worker')
 subdir('api')
 # The path of a sample is long, and its loops mostly run once. Register allocation for each loop, and

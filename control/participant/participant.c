@@ -118,7 +118,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.regressed =
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
 		.may_hear = is_control ? apus_ctl_domain_may_hear : NULL,
-		.reader_woke = p->shm ? apus_ctl_domain_shm_reader_woke : NULL,
+		.reader_used = p->shm ? apus_ctl_domain_shm_reader_used : NULL,
 		.control_user = p,
 		.has_bells = !is_control && p->shm,
 		.watch_fd = !is_control ? -1

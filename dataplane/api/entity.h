@@ -11,7 +11,6 @@
 #include <apus/status.h>
 
 #include "dataplane/api/batch_time.h"
-#include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/worker/worker.h"
@@ -63,8 +62,7 @@ static inline uint32_t apus_dp_with_idle(const struct apus_dp_idle_matches *idle
 }
 
 struct apus_writer {
-	struct apus_dp_writer *dp;       /* all zero while it is dormant */
-	struct apus_dp_dormant *dormant; /* NULL: it was created awake */
+	struct apus_dp_writer *dp;
 	struct apus_dp_worker *worker;
 	void (*_Atomic before_write)(struct apus_writer *writer); /* see apus_dp_before_write() */
 	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
@@ -93,13 +91,6 @@ struct apus_writer {
 	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
 
-/** The configuration of a writer, also of a dormant one. */
-static inline const struct apus_dp_writer_config *
-apus_dp_writer_config_of(const struct apus_writer *w)
-{
-	return w->dormant ? &w->dormant->blueprint->config.writer : &w->dp->config;
-}
-
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */
 static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
 {
@@ -108,7 +99,6 @@ static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
 
 struct apus_reader {
 	struct apus_dp_reader *dp;
-	struct apus_dp_dormant *dormant; /* as in struct apus_writer */
 	struct apus_dp_worker *worker;
 	const struct apus_type *type;
 	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
@@ -121,6 +111,7 @@ struct apus_reader {
 	bool own_representations;   /* as in struct apus_writer */
 	bool deaf;                  /* likewise */
 	bool keeps_last_values;     /* its filter is not announced, so that it gets every sample */
+	_Atomic bool is_unused;     /* see apus_dp_reader_turn() */
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
 	struct apus_dp_idle_matches idle;
@@ -149,32 +140,29 @@ static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
 		prepare(w);
 }
 
-/** Takes the turn for a call that needs the writer's state: a dormant one wakes. */
+/** Takes the lock of the writer's worker. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)
 {
-	const struct apus_dp_writer *dp = w->dp;
-
 	apus_dp_worker_take_turn(w->worker);
-	if (APUS_UNLIKELY(!dp->worker))
-		apus_dp_dormant_wake(w->dormant, apus_mono_now());
 }
 
-/** The same for a reader. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_turn(const struct apus_reader *r)
+/** True while the reader's shared-memory matches may stay idle. Any thread. */
+static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
+{
+	/* Relaxed: control looks again after the acquire that pairs with reader_used(). */
+	return atomic_load_explicit(&r->is_unused, memory_order_relaxed);
+}
+
+/** Takes the lock of the reader's worker, for a call that waits for samples or depends on the state
+ *  of the matches. The first such call has the idle matches set up. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
-	if (APUS_UNLIKELY(!r->dp->worker))
-		apus_dp_dormant_wake(r->dormant, apus_mono_now());
-}
-
-/** Wakes an endpoint for a call that looks at it without the turn. No turn held. */
-static inline void apus_dp_ensure_awake(struct apus_dp_dormant *dormant)
-{
-	if (apus_dp_dormant_is_awake(dormant))
+	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
-	apus_dp_worker_take_turn(dormant->blueprint->worker);
-	apus_dp_dormant_wake(dormant, apus_mono_now());
-	apus_dp_worker_end_turn(dormant->blueprint->worker);
+	/* Relaxed: the release in reader_used() publishes it. */
+	atomic_store_explicit(&r->is_unused, false, memory_order_relaxed);
+	r->worker->config.reader_used(r->worker->config.control_user);
 }
 
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */

@@ -10,7 +10,7 @@ struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
 	if (!reader)
 		return (struct apus_guid){{0}};
-	return reader->dormant ? apus_dp_dormant_guid(reader->dormant) : reader->dp->config.guid;
+	return reader->dp->config.guid;
 }
 
 const char *apus_reader_topic(const struct apus_reader *reader)
@@ -20,13 +20,8 @@ const char *apus_reader_topic(const struct apus_reader *reader)
 
 uint32_t apus_reader_matched(const struct apus_reader *reader)
 {
-	uint8_t matched;
-
 	if (!reader)
 		return 0;
-	matched = apus_dp_dormant_matched(reader->dormant);
-	if (matched != APUS_DP_DORMANT_AWAKE)
-		return apus_dp_with_idle(&reader->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */
 	return apus_dp_with_idle(&reader->idle,
 				 atomic_load_explicit(&reader->dp->matched, memory_order_relaxed));
@@ -119,8 +114,6 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 		return APUS_ECLOSED;
 	if (APUS_UNLIKELY(max == 0))
 		return fail_no_room();
-	if (APUS_UNLIKELY(!apus_dp_dormant_is_awake(r->dormant)))
-		return 0; /* its first sample wakes it */
 	apus_dp_worker_take_turn(r->worker);
 	if (is_any)
 		n = take_any(r->dp, samples_out, max);
@@ -197,8 +190,8 @@ apus_instance apus_reader_lookup_instance(struct apus_reader *reader, const void
 	if (!reader)
 		return APUS_INSTANCE_NONE;
 	t = &reader->dp->inbox.history.instances;
-	if (!sample || !apus_dp_dormant_is_awake(reader->dormant) || !reader->dp->plan ||
-	    reader->dp->plan->max_bytes == 0 || !apus_dp_alive(reader->fork_count))
+	if (!sample || !reader->dp->plan || reader->dp->plan->max_bytes == 0 ||
+	    !apus_dp_alive(reader->fork_count))
 		return APUS_INSTANCE_NONE;
 	n = apus_wire_key_from_sample(reader->dp->plan, sample, key, sizeof(key));
 	if (n < 0)
@@ -283,7 +276,7 @@ int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_
 	if (APUS_UNLIKELY(!samples))
 		return count ? apus_fail_argument() : 0;
 	worker = reader->worker;
-	r = reader->dp; /* all zero while it is dormant: it has no loan */
+	r = reader->dp;
 	apus_dp_worker_take_turn(worker);
 	if (APUS_LIKELY(count == 1 && !r->any_refused))
 		rc = apus_dp_loan_return(r, samples);

@@ -210,7 +210,7 @@ void apus_dp_writer_totals(struct apus_writer *writer, uint32_t mask,
 	memset(totals_out, 0, APUS_DP_PLACES * sizeof(totals_out[0]));
 	if (mask & BOARD_MASK)
 		board_totals(&writer->board, totals_out);
-	if (!(mask & ~BOARD_MASK) || !apus_dp_dormant_is_awake(writer->dormant) || !w->has_status)
+	if (!(mask & ~BOARD_MASK) || !w->has_status)
 		return;
 	apus_dp_writer_turn(writer);
 	now = apus_mono_now();
@@ -296,8 +296,8 @@ static void count_writers(struct apus_reader *reader, struct apus_liveliness_sta
 	out->not_alive = l.not_alive_count;
 	out->losses = l.losses;
 	out->last = p->last;
-	/* While it was dormant writers only came and went, which control has noted. */
-	if (reader->dormant && apus_guid_eid(&p->last).value == 0) {
+	/* Only control knows the writers of idle matches. */
+	if (apus_guid_eid(&p->last).value == 0) {
 		struct apus_dp_graph_status g;
 
 		apus_dp_board_read(&reader->board, &g);

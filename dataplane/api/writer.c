@@ -22,7 +22,7 @@ struct apus_guid apus_writer_guid(const struct apus_writer *writer)
 {
 	if (!writer)
 		return (struct apus_guid){{0}};
-	return writer->dormant ? apus_dp_dormant_guid(writer->dormant) : writer->dp->config.guid;
+	return writer->dp->config.guid;
 }
 
 const char *apus_writer_topic(const struct apus_writer *writer)
@@ -32,13 +32,8 @@ const char *apus_writer_topic(const struct apus_writer *writer)
 
 uint32_t apus_writer_matched(const struct apus_writer *writer)
 {
-	uint8_t matched;
-
 	if (!writer)
 		return 0;
-	matched = apus_dp_dormant_matched(writer->dormant);
-	if (matched != APUS_DP_DORMANT_AWAKE)
-		return apus_dp_with_idle(&writer->idle, matched);
 	/* Relaxed: a number to look at; nothing is published with it. */
 	return apus_dp_with_idle(&writer->idle,
 				 atomic_load_explicit(&writer->dp->matched, memory_order_relaxed));
@@ -169,7 +164,7 @@ static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample,
 	if (cache->entries[slot].room_bytes / 4 <= bytes)
 		return slot;
 	/* A small sample must not keep a large buffer in the history. */
-	smaller = apus_dp_cache_keep(cache, cache->entries[slot].payload, bytes, true);
+	smaller = apus_dp_cache_keep(cache, cache->entries[slot].payload, bytes);
 	if (smaller == APUS_SHM_NO_SLOT)
 		return slot;
 	apus_dp_cache_abandon(cache, (uint32_t)slot);

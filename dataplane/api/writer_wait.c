@@ -97,8 +97,6 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 	bool is_cut_short;
 	int rc = 0;
 
-	if (!apus_dp_dormant_is_awake(w->dormant))
-		return;
 	apus_dp_writer_turn(w);
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))

@@ -34,9 +34,7 @@ void apus_dp_worker_wake(struct apus_dp_worker *worker)
 
 bool apus_dp_worker_is_full(const struct apus_dp_worker *w)
 {
-	return w->readers.count + w->writers.count + w->dormant.lists[0].count +
-		       w->dormant.lists[1].count >=
-	       w->config.endpoint_max;
+	return w->readers.count + w->writers.count >= w->config.endpoint_max;
 }
 
 void apus_dp_worker_make_room(struct apus_dp_worker *w)
@@ -45,11 +43,8 @@ void apus_dp_worker_make_room(struct apus_dp_worker *w)
 
 	if (!w->config.endpoints_grow || !apus_dp_worker_is_full(w))
 		return;
-	/* An endpoint that wakes changes its registry, and must find room there. */
 	if (APUS_FRESH_RESERVE(w->readers.at, w->readers.capacity, count) &&
 	    APUS_FRESH_RESERVE(w->writers.at, w->writers.capacity, count) &&
-	    APUS_FRESH_RESERVE(w->dormant.lists[0].at, w->dormant.lists[0].capacity, count) &&
-	    APUS_FRESH_RESERVE(w->dormant.lists[1].at, w->dormant.lists[1].capacity, count) &&
 	    APUS_FRESH_RESERVE(w->alarms.heap, w->alarms.capacity, count))
 		w->config.endpoint_max = count;
 }

@@ -23,7 +23,6 @@
 #include <pthread.h>
 
 struct apus_dp_worker;
-struct apus_dp_dormant;
 struct apus_dp_reader;
 struct apus_dp_writer;
 struct apus_dp_reader_state;
@@ -94,8 +93,8 @@ struct apus_dp_worker_config {
 	/** Takes the TALLYs that come to this worker, for readers of other workers; may be NULL. */
 	void (*tally)(void *user, const struct apus_guid *writer,
 		      const struct apus_wire_tally *tally);
-	/** A lazily initialised reader has been initialised; may be NULL. */
-	void (*reader_woke)(void *user);
+	/** A reader with idle matches is used for the first time; NULL without shared memory. */
+	void (*reader_used)(void *user);
 	void *control_user; /**< of these */
 	bool has_bells;     /**< writers of other processes may wake it */
 	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */
@@ -140,22 +139,12 @@ struct apus_dp_expected {
 	bool right;
 };
 
-/** The dormant endpoints of a worker (dormant.h); under the turn. */
-struct apus_dp_dormants {
-	uint32_t chained_count;                   /* matches in by_writer */
-	struct apus_dp_dormant_match **by_writer; /* those of readers, as the worker's table */
-	struct apus_dp_registry lists[2];         /* [is_writer] */
-};
-
 /** The calls that go from an endpoint to a folder above its own. The worker fills the table. */
 struct apus_dp_upcalls {
 	/* From a reader to a writer of the same worker; writer/writer.h describes them. */
 	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
 	void (*count_skipped)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
-	/* From an endpoint to the record of a dormant endpoint; lazy/dormant.h describes them. */
-	void (*wake)(struct apus_dp_dormant *dormant, struct apus_mono now);
-	void (*hand_over)(const struct apus_dp_dormant *dormant);
 };
 
 struct apus_dp_worker {
@@ -193,7 +182,6 @@ struct apus_dp_worker {
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
 	struct apus_dp_reader_state **by_writer;
 	uint32_t by_writer_mask;
-	struct apus_dp_dormants dormant;
 
 	/* Matches of readers through shared memory. */
 	struct apus_dp_reader_state *shm_first;
@@ -247,10 +235,10 @@ void apus_dp_worker_wake(struct apus_dp_worker *worker);
 /** Extends the tables of endpoints if they are full and may grow; under the turn. Without memory
  *  the worker stays full. */
 void apus_dp_worker_make_room(struct apus_dp_worker *worker);
-/** True if it has endpoint_max endpoints, awake or dormant; under the turn. */
+/** True if it has endpoint_max endpoints; under the turn. */
 bool apus_dp_worker_is_full(const struct apus_dp_worker *worker);
 
-/** Finds a reader by entity id. Returns NULL if the reader is not this worker's, or is dormant. */
+/** Finds a reader by entity id. Returns NULL if the reader is not this worker's. */
 static inline struct apus_dp_reader *apus_dp_worker_reader(const struct apus_dp_worker *worker,
 							   struct apus_eid eid)
 {
@@ -262,13 +250,6 @@ static inline struct apus_dp_writer *apus_dp_worker_writer(const struct apus_dp_
 							   struct apus_eid eid)
 {
 	return apus_dp_registry_find(&worker->writers, eid);
-}
-
-/** Finds the record of a dormant writer or reader of this worker. Returns NULL if there is none. */
-static inline struct apus_dp_dormant *apus_dp_dormant_find(const struct apus_dp_worker *worker,
-							   bool is_writer, struct apus_eid eid)
-{
-	return apus_dp_registry_find(&worker->dormant.lists[is_writer], eid);
 }
 
 /** Most datagrams taken from the queue at once. */

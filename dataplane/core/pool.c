@@ -114,6 +114,10 @@ int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, u
 	/* A reader adds room for reassembly to the largest payload. */
 	if (payload_bytes == 0 || payload_bytes / 2 > APUS_DP_POOL_BYTES_MAX || count == 0)
 		return APUS_EINVAL;
+	/* Thousands of small pools must cost neither descriptors nor pages. */
+	if ((segment_flags & (APUS_SHM_LAZY | APUS_SHM_OWN)) == APUS_SHM_LAZY &&
+	    stride * count < APUS_SHM_HUGE_MIN_BYTES)
+		segment_flags = APUS_SHM_LAZY;
 	if (arena)
 		pool->segment = (struct apus_shm_segment){
 			.base = apus_shm_arena_take(arena, stride * count),

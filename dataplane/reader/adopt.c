@@ -119,8 +119,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (m->shm != s->shm)
 		apus_dp_shm_set_ring(s, m->shm, now);
 	s->publisher = m->publisher;
-	s->local = m->local && (apus_dp_worker_writer(r->worker, s->eid) ||
-				apus_dp_dormant_find(r->worker, true, s->eid));
+	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);
 	s->liveliness = m->liveliness;
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
@@ -234,12 +233,11 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
-	apus_dp_reader_adopt_snapshot(reader, atomic_load(&reader->port.snapshot), NULL, now);
+	apus_dp_reader_adopt_snapshot(reader, atomic_load(&reader->port.snapshot), now);
 }
 
 void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
-				   const struct apus_dp_reader_snapshot *snap,
-				   const struct apus_dp_dormant *waking, struct apus_mono now)
+				   const struct apus_dp_reader_snapshot *snap, struct apus_mono now)
 {
 	bool has_new_filter, has_new_strength, has_new_local;
 
@@ -248,8 +246,6 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	apus_dp_reader_count_skipped(reader); /* under the previous filter */
 	has_new_filter = adopt_filter(reader, snap);
 	has_new_strength = merge(reader, snap, now);
-	if (waking)
-		reader->worker->upcalls->hand_over(waking);
 	reader->adopted_generation = snap->generation;
 	has_new_local = tell_writers(reader, now);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
@@ -264,7 +260,6 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	/* Pruning has made room, and a local writer may have offered its history before the reader
 	 * knew the match. The writers are asked when all readers have applied their snapshots, because
 	 * a writer visits other readers, too, whose previous filters may be freed already. */
-	has_new_local &= !waking;
 	reader->any_refused |= has_new_local;
 	if (has_new_filter || has_new_local) {
 		reader->ask_next = reader->worker->ask_first;

@@ -29,7 +29,6 @@
 /** Longest canonical key that a reader handles, in bytes. */
 #define APUS_DP_KEY_BYTES_MAX 1024
 
-struct apus_dp_dormant;
 struct apus_dp_guess;
 struct apus_dp_slot;
 struct apus_dp_subscriber;
@@ -292,10 +291,10 @@ void apus_dp_reader_fini(struct apus_dp_reader *reader);
 int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 /** Applies the published snapshot. */
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now);
-/** Applies a snapshot from another port. waking: the record that the reader takes over, or NULL. */
+/** Applies a snapshot unless it is NULL or applied already. */
 void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 				   const struct apus_dp_reader_snapshot *snap,
-				   const struct apus_dp_dormant *waking, struct apus_mono now);
+				   struct apus_mono now);
 /** Ends every match before the reader leaves its worker. */
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now);
 

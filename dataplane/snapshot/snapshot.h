@@ -120,7 +120,7 @@ struct apus_dp_reader_snapshot {
 	const struct apus_dp_predicate *filter; /**< NULL = everything passes */
 	uint64_t filter_generation;             /**< 0 = never had a filter */
 	uint8_t filter_signature[16];           /**< of the filter, for `filter_trusted` writers */
-	struct apus_mono published;             /**< a dormant reader applies it much later */
+	struct apus_mono published;             /**< the reader may apply it much later */
 	uint32_t match_count;
 	struct apus_dp_writer_match match[];
 };
@@ -137,7 +137,6 @@ struct apus_dp_news_link {
 	struct apus_dp_news *news; /* NULL: of no worker; set under control's lock and the turn */
 	struct apus_dp_news_link *next;
 	_Atomic bool listed;
-	bool of_dormant; /* the port is in a struct apus_dp_dormant; constant */
 };
 
 /** Where control publishes a writer's snapshot. Lives inside the data plane's writer. */

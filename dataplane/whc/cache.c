@@ -9,7 +9,6 @@
 #define KEEP_BYTES 1024
 /* A table that could grow keeps its unregistered instances for late joiners up to this size. */
 #define EVICT_FROM_INSTANCES 256
-#define DIFFERENCES_MAX      16384
 
 static uint32_t *bucket_of(const struct apus_dp_cache *cache, apus_seq seq)
 {
@@ -89,9 +88,9 @@ static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apu
 	const struct apus_dp_cache_limits *l = &cache->limits;
 
 	if (!(l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))) {
-		cache->keep_bytes = APUS_DP_ALIKE - 1;
+		cache->keep_bytes = UINT32_MAX;
 		/* If that fails the pool is private, and the first match tries again. */
-		if (l->lent_slots && !l->attached_slots && !arena &&
+		if (l->lent_slots && !l->attached_slots && !l->shares_later && !arena &&
 		    apus_dp_pool_init_fixed_shared(&cache->pool, l->payload_bytes_max, slots,
 						   cache->budget, segment_flags) == 0)
 			return 0;
@@ -101,10 +100,6 @@ static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apu
 	}
 	cache->keep_bytes = KEEP_BYTES;
 	apus_dp_pool_init(&cache->pool, cache->budget);
-	if (l->alike)
-		return apus_dp_alike_init_in(arena, &cache->alike,
-					     slots < DIFFERENCES_MAX ? slots : DIFFERENCES_MAX,
-					     segment_flags);
 	/* A loaned buffer cannot move later. Without a descriptor the readers use the network. */
 	if (l->lent_slots && l->loaned_slots)
 		(void)apus_dp_cache_share(cache);
@@ -115,8 +110,8 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 		       struct apus_shm_arena *arena, struct apus_budget *budget,
 		       unsigned segment_flags)
 {
-	/* A lazily initialised writer gets its slots for shared memory with its first such match. */
-	const uint32_t slots = all_slots(limits) - (arena ? limits->lent_slots : 0);
+	const uint32_t slots =
+		all_slots(limits) - (arena || limits->shares_later ? limits->lent_slots : 0);
 	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
 	const uint32_t instances = has_few ? 1 : limits->max_instances;
 
@@ -140,7 +135,6 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 void apus_dp_cache_fini(struct apus_dp_cache *cache)
 {
 	apus_dp_pool_fini(&cache->pool);
-	apus_dp_alike_fini(&cache->alike);
 	apus_dp_keytable_fini(&cache->keys, cache->budget);
 	apus_dp_block_fini(&cache->slot_block, cache->budget);
 	apus_dp_block_fini(&cache->instance_block, cache->budget);
@@ -218,8 +212,6 @@ void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry
 {
 	if (entry->payload)
 		apus_dp_pool_put(&cache->pool, entry->payload);
-	else if (entry->room_bytes)
-		apus_dp_alike_release(&cache->alike, entry->room_bytes & ~APUS_DP_ALIKE);
 	entry->payload = NULL;
 	entry->room_bytes = 0;
 }
@@ -258,26 +250,15 @@ uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload
 }
 
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
-			    uint32_t payload_bytes, bool needs_buffer)
+			    uint32_t payload_bytes)
 {
-	uint32_t difference = NONE, slot;
+	const uint32_t slot = apus_dp_cache_acquire(cache, payload_bytes + !payload_bytes);
 
-	if (cache->limits.alike && !needs_buffer)
-		difference = apus_dp_alike_keep(&cache->alike, payload, payload_bytes);
-	if (difference == NONE) {
-		slot = apus_dp_cache_acquire(cache, payload_bytes + !payload_bytes);
-		if (slot == NONE || payload_bytes == 0)
-			return slot;
-		memcpy(cache->entries[slot].payload, payload, payload_bytes);
-		/* A datagram carries whole words, so the padding leaves the process too. */
-		memset(cache->entries[slot].payload + payload_bytes, 0, -payload_bytes & 3);
+	if (slot == NONE || payload_bytes == 0)
 		return slot;
-	}
-	slot = acquire_bare(cache);
-	if (slot == NONE)
-		apus_dp_alike_release(&cache->alike, difference);
-	else
-		cache->entries[slot].room_bytes = APUS_DP_ALIKE | difference;
+	memcpy(cache->entries[slot].payload, payload, payload_bytes);
+	/* A datagram carries whole words, so the padding leaves the process too. */
+	memset(cache->entries[slot].payload + payload_bytes, 0, -payload_bytes & 3);
 	return slot;
 }
 

@@ -19,8 +19,8 @@
 #include "dataplane/core/deadlines.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/core/pool.h"
-#include "dataplane/whc/alike.h"
 #include "dataplane/whc/keytable.h"
+#include "shm/pool.h"
 
 #include <apus/participant.h>
 
@@ -33,7 +33,7 @@ struct apus_dp_cache_limits {
 	uint32_t payload_bytes_max;
 	uint32_t key_bytes_max;  /* 0: the topic has no key */
 	uint32_t grows;          /* enum apus_grows */
-	bool alike;              /* payloads resemble each other; see apus_dp_cache_keep() */
+	bool shares_later;       /* the pool is private until apus_dp_cache_share() */
 	uint32_t loaned_slots;   /* that the application may be filling */
 	uint32_t lent_slots;     /* that shared-memory readers may use, beyond the history */
 	uint32_t attached_slots; /* that a device may use (writer/attach.h) */
@@ -45,8 +45,8 @@ struct apus_dp_entry {
 	struct apus_wall source;
 	uint64_t offset_bytes;       /* window bytes of all samples before this one */
 	struct apus_mono expires_at; /* INT64_MAX: never */
-	uint8_t *payload;            /* NULL: no buffer, or kept as a difference */
-	uint32_t room_bytes; /* of the buffer; of a difference, APUS_DP_ALIKE and its slot */
+	uint8_t *payload;            /* NULL: no buffer */
+	uint32_t room_bytes;         /* of the buffer */
 	uint32_t payload_bytes;
 	uint32_t instance_idx;
 	uint32_t next, prev; /* by sequence number; `next` also links free slots */
@@ -59,7 +59,6 @@ struct apus_dp_entry {
 	bool evaluated; /* the writer has filter results for this sample */
 	bool unsure;    /* some filter could not be evaluated */
 };
-#define APUS_DP_ALIKE (UINT32_C(1) << 31)
 
 struct apus_dp_cache_instance {
 	uint32_t oldest, newest; /* slots; valid if count is not 0 */
@@ -89,7 +88,6 @@ struct apus_dp_cache {
 	uint32_t lent_count; /* references of shared-memory readers */
 	struct apus_budget *budget;
 	struct apus_dp_block slot_block, instance_block;
-	struct apus_dp_alike alike;
 	struct apus_dp_pool pool;
 };
 
@@ -124,9 +122,9 @@ static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32
 	return slot;
 }
 
-/** Acquires a slot with a copy of a payload, as a difference from another payload where it can. */
+/** Acquires a slot with a copy of a payload. */
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
-			    uint32_t payload_bytes, bool needs_buffer);
+			    uint32_t payload_bytes);
 
 /** Drops one reference. The last one frees the slot. */
 static inline void apus_dp_cache_release(struct apus_dp_cache *cache, uint32_t slot)
@@ -148,14 +146,10 @@ static inline void apus_dp_cache_abandon(struct apus_dp_cache *cache, uint32_t s
 	apus_dp_cache_release(cache, slot);
 }
 
-/** The payload of a slot. That of a difference is valid until the next call. */
+/** The payload of a slot. */
 static inline uint8_t *apus_dp_cache_payload(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	const struct apus_dp_entry *e = &cache->entries[slot];
-
-	if (APUS_LIKELY(e->payload))
-		return e->payload;
-	return apus_dp_alike_payload(&cache->alike, e->room_bytes & ~APUS_DP_ALIKE);
+	return cache->entries[slot].payload;
 }
 
 /** The inline QoS of a sample; all zero if it has none. */

@@ -4,7 +4,6 @@
  * is acted on unless it comes from an endpoint that one of ours is matched with; the only exception is
  * the announcement of a participant (SPDP), which goes to the stateless reader.
  */
-#include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/receive.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"
@@ -92,15 +91,13 @@ next_for(struct apus_dp_reader_state *s, const struct apus_guid *writer, struct 
 	return NULL;
 }
 
-/* Sets c->writer and c->found; its dormant readers wake. */
+/* Sets c->writer and c->found. */
 static void find_writer(struct context *c, struct apus_eid writer)
 {
 	const struct apus_dp_worker *w = c->worker;
 
 	c->writer_eid = writer;
 	c->writer = source_guid(c, writer);
-	if (APUS_UNLIKELY(w->dormant.chained_count))
-		apus_dp_dormant_wake_readers(c->worker, &c->writer, c->now);
 	c->found =
 		next_of(w->by_writer[apus_guid_hash(&c->writer) & w->by_writer_mask], &c->writer);
 }
@@ -187,33 +184,11 @@ static void on_nack_frag(struct context *c, const struct apus_wire_nack_frag *na
 		apus_counter_add(&c->worker->counters.rx_unmatched, 1);
 }
 
-/* A writer that has written nothing lets its dormant readers be. */
-static void on_empty_heartbeat(struct context *c, const struct apus_wire_heartbeat *hb)
-{
-	struct apus_dp_worker *w = c->worker;
-	struct apus_guid writer = source_guid(c, hb->writer);
-	struct apus_dp_reader_state *s = w->by_writer[apus_guid_hash(&writer) & w->by_writer_mask];
-	bool matched = apus_dp_dormant_heartbeat(w, &writer, hb, c->now);
-
-	for (; (s = next_for(s, &writer, hb->reader)); s = s->chain_next) {
-		apus_dp_reader_heartbeat(s, hb, c->now);
-		matched = true;
-	}
-	if (matched)
-		note_evidence(c, false);
-	else
-		apus_counter_add(&w->counters.rx_unmatched, 1);
-}
-
 static void on_heartbeat(struct context *c, const struct apus_wire_heartbeat *hb)
 {
 	const struct apus_dp_worker_config *config = &c->worker->config;
 	struct apus_dp_reader_state *s;
 
-	if (hb->last == 0 && hb->first == 1 && c->worker->dormant.chained_count) {
-		on_empty_heartbeat(c, hb);
-		return;
-	}
 	s = config->regressed ? first_for(c, hb->writer, hb->reader) : NULL;
 	if (s && hb->last >= 0 && hb->last + 1 < s->window.next)
 		config->regressed(config->control_user, &c->receiver->source, c->now);
@@ -249,13 +224,10 @@ static void on_acknack(struct context *c, const struct apus_wire_acknack *acknac
 {
 	struct apus_guid reader = source_guid(c, acknack->reader);
 	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, acknack->writer);
-	struct apus_dp_dormant *dormant;
 	unsigned answer = APUS_DP_ANSWER_NONE;
 
 	if (w)
 		answer = apus_dp_writer_acknack(w, &reader, acknack, c->origin.from, c->now);
-	else if ((dormant = apus_dp_dormant_find(c->worker, true, acknack->writer)))
-		answer = apus_dp_dormant_acknack(dormant, &reader, acknack, c->origin.from, c->now);
 	if (answer)
 		note_evidence(c, answer & APUS_DP_ANSWER_PROVED);
 	else

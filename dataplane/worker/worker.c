@@ -5,7 +5,6 @@
 #include "base/fresh.h"
 #include "base/thread.h"
 
-#include "dataplane/lazy/dormant.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/core/shm_match.h"
@@ -35,8 +34,6 @@ static const struct apus_dp_upcalls upcalls = {
 	.retry_local = apus_dp_writer_retry_local,
 	.count_skipped = apus_dp_writer_count_skipped,
 	.refilter = apus_dp_writer_refilter,
-	.wake = apus_dp_dormant_wake,
-	.hand_over = apus_dp_dormant_hand_over,
 };
 
 static bool allocate_tables(struct apus_dp_worker *w)
@@ -45,12 +42,8 @@ static bool allocate_tables(struct apus_dp_worker *w)
 	uint32_t capacity = w->config.endpoint_max;
 
 	w->by_writer = apus_fresh_alloc(buckets, sizeof(void *));
-	w->dormant.by_writer = apus_fresh_alloc(buckets, sizeof(void *));
-	return w->by_writer && w->dormant.by_writer &&
-	       apus_dp_registry_init(&w->readers, capacity) == 0 &&
-	       apus_dp_registry_init(&w->writers, capacity) == 0 &&
-	       apus_dp_registry_init(&w->dormant.lists[0], capacity) == 0 &&
-	       apus_dp_registry_init(&w->dormant.lists[1], capacity) == 0;
+	return w->by_writer && apus_dp_registry_init(&w->readers, capacity) == 0 &&
+	       apus_dp_registry_init(&w->writers, capacity) == 0;
 }
 
 static void free_tables(struct apus_dp_worker *w)
@@ -58,11 +51,8 @@ static void free_tables(struct apus_dp_worker *w)
 	size_t buckets = (size_t)w->by_writer_mask + 1;
 
 	apus_fresh_free(w->by_writer, buckets, sizeof(void *));
-	apus_fresh_free(w->dormant.by_writer, buckets, sizeof(void *));
 	apus_dp_registry_fini(&w->readers);
 	apus_dp_registry_fini(&w->writers);
-	apus_dp_registry_fini(&w->dormant.lists[0]);
-	apus_dp_registry_fini(&w->dormant.lists[1]);
 }
 
 int apus_dp_worker_create(const struct apus_dp_worker_config *config,
@@ -142,12 +132,6 @@ static struct apus_dp_writer *writer_of(struct apus_dp_news_link *link)
 	return (void *)((char *)link - offsetof(struct apus_dp_writer, port.link));
 }
 
-/* Both kinds of port have their link at one place. */
-static struct apus_dp_dormant *dormant_of(struct apus_dp_news_link *link)
-{
-	return (void *)((char *)link - offsetof(struct apus_dp_dormant, writer_port.link));
-}
-
 /* Readers first: a writer that greets a reader of this worker finds its match there. What is refused until now is asked
  * for last. */
 static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
@@ -156,17 +140,11 @@ static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
 
 	for (; l; l = next) {
 		next = apus_dp_news_begin(l);
-		if (l->of_dormant)
-			apus_dp_dormant_reader_adopt(dormant_of(l), now);
-		else
-			apus_dp_reader_adopt(reader_of(l), now);
+		apus_dp_reader_adopt(reader_of(l), now);
 	}
 	for (l = apus_dp_news_take(&w->news_writers); l; l = next) {
 		next = apus_dp_news_begin(l);
-		if (l->of_dormant)
-			apus_dp_dormant_writer_adopt(dormant_of(l), now);
-		else
-			apus_dp_writer_adopt(writer_of(l), now);
+		apus_dp_writer_adopt(writer_of(l), now);
 	}
 	while (w->ask_first) {
 		struct apus_dp_reader *r = w->ask_first;
@@ -376,18 +354,4 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 	worker->other_matches -= writer->match_count - writer->shm_count;
 	apus_dp_writer_leave(writer, apus_mono_now());
 	apus_dp_registry_remove(&worker->writers, writer);
-}
-
-void apus_dp_dormant_remove(struct apus_dp_dormant *d)
-{
-	struct apus_dp_worker *w = d->blueprint->worker;
-
-	adopt_news(w, apus_mono_now()); /* afterwards it stands in no list */
-	apus_dp_dormant_unregister(d);
-	if (!apus_dp_dormant_is_awake(d))
-		return;
-	if (d->blueprint->is_writer)
-		apus_dp_worker_remove_writer(w, d->block.base);
-	else
-		apus_dp_worker_remove_reader(w, d->block.base);
 }

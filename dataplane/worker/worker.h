@@ -133,8 +133,6 @@ void apus_dp_worker_apply_pulse(struct apus_dp_worker *worker, const struct apus
 /** Removes an endpoint; under the turn. */
 void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer);
-/** Removes a dormant endpoint's record, and the endpoint if that is awake. */
-void apus_dp_dormant_remove(struct apus_dp_dormant *dormant);
 
 /** Receives a burst of datagrams for a take of anything from an empty history. Returns how many
  *  samples it has delivered directly. Under the turn. */

@@ -100,16 +100,6 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	apus_dp_writer_owing_begin(s);
 }
 
-/* NULL: it is another worker's. It is still dormant if its own snapshot comes later than ours. */
-static struct apus_dp_reader *local_reader(struct apus_dp_worker *worker, struct apus_eid eid)
-{
-	struct apus_dp_dormant *dormant = apus_dp_dormant_find(worker, false, eid);
-
-	if (dormant)
-		worker->upcalls->wake(dormant, apus_mono_now());
-	return apus_dp_worker_reader(worker, eid);
-}
-
 /* What a refreshed match may change: where it is reached. */
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
@@ -130,7 +120,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->tallies.first_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
-	s->local = m->local ? local_reader(w->worker, s->eid) : NULL;
+	s->local = m->local ? apus_dp_worker_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
 	if (m->shm && s->shm != m->shm) {
 		m->shm->before = s->cursor;
@@ -234,13 +224,7 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_writer_publish(). */
-	apus_dp_writer_adopt_snapshot(writer, atomic_load(&writer->port.snapshot), NULL, now);
-}
-
-void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
-				   const struct apus_dp_writer_snapshot *snap,
-				   const struct apus_dp_dormant *waking, struct apus_mono now)
-{
+	const struct apus_dp_writer_snapshot *snap = atomic_load(&writer->port.snapshot);
 	uint32_t *swap;
 
 	if (!snap || snap->generation == writer->adopted_generation)
@@ -253,8 +237,6 @@ void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
 	swap = writer->order;
 	writer->order = writer->order_new;
 	writer->order_new = swap;
-	if (waking)
-		writer->worker->upcalls->hand_over(waking);
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;

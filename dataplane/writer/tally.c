@@ -70,7 +70,7 @@ static struct apus_wire_tally ending_at(const struct apus_dp_writer_state *s, ap
 	return (struct apus_wire_tally){.end = end, .age_ns = now.ns - s->tallies.first_sent.ns};
 }
 
-/* A tally would wake a dormant reader, so none is sent before there is a sample for that reader. */
+/* No tally is sent before there is a sample for that reader. */
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return s->tallies.is_wanted && w->sent >= (s->reliable ? s->relevant : s->tallies.first);

@@ -207,7 +207,7 @@ static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *ch
 	int idx;
 
 	/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. */
-	if (c->limits.depth && c->keys.count && !c->pool.fixed_bytes && !c->limits.alike) {
+	if (c->limits.depth && c->keys.count && !c->pool.fixed_bytes) {
 		const uint32_t spare = apus_dp_cache_acquire(c, change->payload_bytes + 1);
 
 		if (spare == NONE)

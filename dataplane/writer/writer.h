@@ -31,7 +31,6 @@
 #include "dataplane/core/wheel.h"
 #include "wire/rtps/message.h"
 
-struct apus_dp_dormant;
 struct apus_dp_worker;
 struct apus_dp_publisher;
 struct apus_dp_shm_broadcast;
@@ -550,10 +549,6 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 
 /** Brings match states in line with the published snapshot. Called when the turn is taken. */
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now);
-/** The same with a snapshot from another port. waking: the record it takes over from, or NULL. */
-void apus_dp_writer_adopt_snapshot(struct apus_dp_writer *writer,
-				   const struct apus_dp_writer_snapshot *snap,
-				   const struct apus_dp_dormant *waking, struct apus_mono now);
 
 /** Up to here a reliable reader has acknowledged everything, or it is irrelevant to it. */
 static inline apus_seq apus_dp_writer_acked_by(const struct apus_dp_writer *writer,

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: endpoints of a blocking worker match without touching their memory, wake without an
- * allocation, and any call may be their first; those of a driven worker are complete at creation.
- * Method: two participants on loopback; whether a page is in use is asked of the kernel.
+ * Goal: with declared limits the first samples of idle endpoints allocate nothing, and any call may
+ * be an endpoint's first. Method: two participants on loopback.
  */
 #include "tests/api/support/allocations.h"
-#include "dataplane/api/entity.h"
 #include "tests/api/support/route_pair.h"
-
-#include <sys/mman.h>
 
 #define DOMAIN 57
 #define PAIRS  40
@@ -45,7 +41,7 @@ static void open_matched(enum route route)
 	}
 }
 
-/* Not in the order of creation. Looking for a sample does not wake a reader: its arrival has to. */
+/* Not in the order of creation. */
 static void pass_samples(void)
 {
 	for (int k = 0; k < PAIRS; k++) {
@@ -60,29 +56,14 @@ static void pass_samples(void)
 	}
 }
 
-static void assert_untouched(const struct apus_dp_dormant *d)
-{
-	unsigned char in_use;
-
-	assert_false(apus_dp_dormant_is_awake(d));
-	/* Under the address sanitizer it is heap memory, not aligned to a page. */
-	if (mincore(d->block.base, 1, &in_use) == 0)
-		assert_false(in_use & 1);
-}
-
-static void test_untouched_until_the_first_sample(void **state)
+static void test_first_samples_allocate_nothing(void **state)
 {
 	struct apus_sample sample;
 
 	(void)state;
 	open_matched(ROUTE_UDP);
-	for (int i = 0; i < PAIRS; i++) {
+	for (int i = 0; i < PAIRS; i++)
 		assert_int_equal(apus_take(r[i], &sample, 1, NULL), 0);
-		assert_untouched(w[i]->dormant);
-		assert_untouched(r[i]->dormant);
-	}
-	assert_ptr_equal(w[0]->dormant->blueprint, w[2]->dormant->blueprint);
-	assert_ptr_equal(r[0]->dormant->blueprint, r[2]->dormant->blueprint);
 	allocations_begin();
 	pass_samples();
 	assert_int_equal(allocations_end(), 0);
@@ -134,32 +115,11 @@ static void test_any_call_may_be_the_first(void **state)
 	route_close(&pair);
 }
 
-static void test_local_match_wakes(void **state)
-{
-	(void)state;
-	open_matched(ROUTE_SAME);
-	assert_true(apus_dp_dormant_is_awake(w[0]->dormant));
-	assert_true(apus_dp_dormant_is_awake(r[0]->dormant));
-	pass_samples();
-	route_close(&pair);
-}
-
-static void test_driven_is_never_dormant(void **state)
-{
-	(void)state;
-	open_pairs(ROUTE_UDP, "driven");
-	assert_null(w[0]->dormant);
-	assert_null(r[0]->dormant);
-	route_close(&pair);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_untouched_until_the_first_sample),
+		cmocka_unit_test(test_first_samples_allocate_nothing),
 		cmocka_unit_test(test_any_call_may_be_the_first),
-		cmocka_unit_test(test_local_match_wakes),
-		cmocka_unit_test(test_driven_is_never_dormant),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

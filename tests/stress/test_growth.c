@@ -24,8 +24,6 @@
 #define ROUNDS       5
 #define PEOPLE       50 /* limits.participants */
 #define WRITERS      40 /* limits.remote_writers */
-#define PAIR_DIRECT  16 /* four for each queue, of two participants with two queues each */
-#define CROWD_DIRECT 1  /* the control queue's, for the crowd's one address */
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define SANITIZED 1
@@ -51,32 +49,17 @@ static int64_t resident_bytes(void)
 	return resident * sysconf(_SC_PAGESIZE);
 }
 
-/* A queue connects a socket to a port of this host once it has sent 64 single datagrams there
- * (io/udp/direct.c). Timers decide when that is. The socket is unbound for a moment before. */
-static bool is_direct_socket(int fd)
-{
-	struct sockaddr_in address;
-	socklen_t bytes = sizeof(address);
-
-	if (getsockname(fd, (struct sockaddr *)&address, &bytes) != 0 ||
-	    address.sin_family != AF_INET)
-		return false;
-	return address.sin_port == 0 || getpeername(fd, (struct sockaddr *)&address, &bytes) == 0;
-}
-
-/* Counts the descriptors other than those sockets, of which there may be `direct_max`. */
-static int open_descriptors(int direct_max)
+static int open_descriptors(void)
 {
 	DIR *d = opendir("/proc/self/fd");
 	const struct dirent *entry;
-	int n = 0, direct = 0;
+	int n = 0;
 
 	assert_non_null(d);
 	while ((entry = readdir(d)))
 		if (entry->d_name[0] != '.')
-			++*(is_direct_socket((int)strtol(entry->d_name, NULL, 10)) ? &direct : &n);
+			n++;
 	closedir(d);
-	assert_in_range(direct, 0, direct_max);
 	return n;
 }
 
@@ -154,10 +137,10 @@ static void test_endpoints(void **state)
 	for (uint32_t i = 0; i < WARM_UP; i++)
 		one_pair(p, i);
 	before = resident_bytes();
-	descriptors = open_descriptors(PAIR_DIRECT);
+	descriptors = open_descriptors();
 	for (uint32_t i = WARM_UP; i < PAIRS; i++)
 		one_pair(p, i);
-	assert_int_equal(open_descriptors(PAIR_DIRECT), descriptors);
+	assert_int_equal(open_descriptors(), descriptors);
 	check_growth("endpoints", before);
 	apus_participant_destroy(p);
 	apus_participant_destroy(peer);
@@ -383,10 +366,10 @@ static void test_crowd(void **state)
 	open_crowd(&crowd, p);
 	one_round(&crowd, reader, 0);
 	before = resident_bytes();
-	descriptors = open_descriptors(CROWD_DIRECT);
+	descriptors = open_descriptors();
 	for (uint32_t round = 1; round < ROUNDS; round++)
 		one_round(&crowd, reader, round);
-	assert_int_equal(open_descriptors(CROWD_DIRECT), descriptors);
+	assert_int_equal(open_descriptors(), descriptors);
 	check_growth("crowd", before);
 	close(crowd.socket);
 	apus_participant_destroy(p);

@@ -66,8 +66,7 @@ void apus_ctl_domain_alive_changed(struct apus_participant *p)
 	for (const struct apus_writer *w = p->writers; w; w = w->next) {
 		const struct apus_dp_writer_config *c = &w->dp->config;
 
-		/* One with a lease never begins dormant. */
-		if (w->dormant || !apus_dp_is_finite(c->lease_ns))
+		if (!apus_dp_is_finite(c->lease_ns))
 			continue;
 		if (c->liveliness == APUS_AUTOMATIC)
 			shorter(&a->automatic_ns, c->lease_ns);
@@ -175,8 +174,7 @@ int apus_writer_assert_liveliness(struct apus_writer *writer)
 		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	/* Only automatic ones begin dormant. */
-	if (writer->dormant || writer->dp->config.liveliness == APUS_AUTOMATIC)
+	if (writer->dp->config.liveliness == APUS_AUTOMATIC)
 		return apus_fail_argument();
 	if (writer->dp->config.liveliness == APUS_MANUAL_BY_PARTICIPANT)
 		return apus_participant_assert_liveliness(writer->participant);

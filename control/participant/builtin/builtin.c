@@ -313,8 +313,7 @@ static int write_marked(struct apus_dp_writer *w, const struct apus_guid *key,
 
 	if (payload_bytes > w->config.cache.payload_bytes_max)
 		return APUS_ELIMIT;
-	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes,
-				  apus_dp_marks_any(marks));
+	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
 	rc = slot == APUS_SHM_NO_SLOT ? APUS_ELIMIT
 				      : apus_dp_writer_write(w, slot, &change, apus_mono_now());
 	if (rc != 0 && slot != APUS_SHM_NO_SLOT)
@@ -654,8 +653,7 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 			  .depth = 1,
 			  .payload_bytes_max = APUS_WIRE_RECORD_PAYLOAD_MAX,
 			  .key_bytes_max = 16,
-			  .grows = BUILTIN_GROWS,
-			  .alike = true},
+			  .grows = BUILTIN_GROWS},
 	};
 
 	return add_writer(p, &c, writer_out);

@@ -97,7 +97,7 @@ static int send_one(struct apus_dp_writer *w, const struct apus_prefix *to, cons
 
 	if (payload_bytes < 0)
 		return payload_bytes;
-	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes, true);
+	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
 	if (slot == APUS_SHM_NO_SLOT)
 		return APUS_ELIMIT;
 	rc = apus_dp_writer_write(w, slot, &change, apus_mono_now());

@@ -236,9 +236,9 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
 	}
 }
 
-/* Where latency counts, which shm = on also says, everything is prepared at creation. The counter
- * file looks into every endpoint. */
-static bool allows_dormant(const struct apus_participant *p, const struct apus_dp_worker *worker)
+/* Where latency counts, which shm = on also says, a match gets its ring at once. The counter file
+ * shows the route of every match. */
+static bool allows_idle(const struct apus_participant *p, const struct apus_dp_worker *worker)
 {
 	return worker->config.lazy_memory && p->config.shm != APUS_CTL_SHM_ON && !p->stats;
 }
@@ -251,7 +251,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 {
 	bool keyed = w->plan->max_bytes != 0;
 
-	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
+	memset(c, 0, sizeof(*c));
 	c->guid = next_guid(p, &p->writer_key,
 			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
@@ -293,11 +293,24 @@ static int prepare_writer(struct apus_participant *p, struct apus_writer *w,
 	return rc;
 }
 
+/* Group markers and liveliness need a route without a write. Buffers that are loaned, attached or on
+ * huge pages cannot move to shared memory later. */
+static bool writer_may_idle(const struct apus_dp_writer_config *c)
+{
+	const struct apus_dp_cache_limits *l = &c->cache;
+	const bool is_huge =
+		!(l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)) &&
+		(size_t)l->max_samples * l->payload_bytes_max >= APUS_SHM_HUGE_MIN_BYTES;
+
+	return !c->publisher && c->liveliness == APUS_AUTOMATIC &&
+	       !apus_dp_is_finite(c->lease_ns) && !apus_dp_is_finite(c->deadline_ns) &&
+	       !l->loaned_slots && !l->attached_slots && !is_huge;
+}
+
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_endpoint_options *o, const struct apus_qos *qos)
 {
 	struct apus_dp_writer_config c;
-	struct apus_dp_blueprint *later;
 	int rc;
 
 	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
@@ -305,15 +318,12 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
 	if (rc != 0)
 		return rc;
-	later = allows_dormant(p, w->worker) ? apus_dp_blueprint_of_writer(w->worker, &c) : NULL;
-	rc = later ? apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &w->dormant)
-		   : prepare_writer(p, w, &c);
+	c.cache.shares_later = allows_idle(p, w->worker) && writer_may_idle(&c);
+	rc = prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;
-	if (w->dormant) {
-		w->dp = w->dormant->block.base;
+	if (c.cache.shares_later)
 		apus_ctl_domain_shm_allow_idle(p, w, NULL);
-	}
 	apus_dp_worker_take_turn(w->worker);
 	rc = apus_dp_worker_reserve_scratch(w->worker, apus_dp_scratch_bytes(w->type));
 	apus_dp_worker_end_turn(w->worker);
@@ -325,10 +335,7 @@ static void unregister_writer(struct apus_writer *w)
 	const struct apus_guid guid = apus_writer_guid(w);
 
 	apus_dp_worker_take_turn(w->worker);
-	if (w->dormant)
-		apus_dp_dormant_remove(w->dormant);
-	else
-		apus_dp_worker_remove_writer(w->worker, w->dp);
+	apus_dp_worker_remove_writer(w->worker, w->dp);
 	apus_dp_rate_limit_remove(w->worker, apus_guid_eid(&guid));
 	apus_dp_worker_end_turn(w->worker);
 }
@@ -345,21 +352,21 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.data = *(data ? data : &no_data),
 		.traits = qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
-		.max_sample_bytes = apus_dp_writer_config_of(w)->cache.payload_bytes_max,
+		.max_sample_bytes = w->dp->config.cache.payload_bytes_max,
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
 		.type_information = o->type->type_information,
 		.type_information_bytes = o->type->type_information_bytes,
 	};
-	struct apus_ctl_local local = {
-		.owner = w,
-		.writer_port = w->dormant ? &w->dormant->writer_port : &w->dp->port,
-		.type = w->type,
-		.match_limit = apus_dp_writer_config_of(w)->match_max,
-		.board = &w->board,
-		.sole_peer = sole_reader ? *sole_reader : (struct apus_guid){{0}},
-		.context = context_of(p, w->worker)};
+	struct apus_ctl_local local = {.owner = w,
+				       .writer_port = &w->dp->port,
+				       .type = w->type,
+				       .match_limit = w->dp->config.match_max,
+				       .board = &w->board,
+				       .sole_peer =
+					       sole_reader ? *sole_reader : (struct apus_guid){{0}},
+				       .context = context_of(p, w->worker)};
 	int rc = make_record(p, &source);
 
 	if (rc != 0)
@@ -367,8 +374,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 	apus_ctl_domain_add_locators(p, w->worker, p->scratch);
 	apus_dp_worker_take_turn(w->worker);
 	apus_dp_worker_make_room(w->worker);
-	rc = w->dormant ? apus_dp_dormant_add(w->dormant)
-			: apus_dp_worker_add_writer(w->worker, w->dp);
+	rc = apus_dp_worker_add_writer(w->worker, w->dp);
 	apus_dp_worker_end_turn(w->worker);
 	if (rc != 0)
 		return rc;
@@ -383,10 +389,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 
 static void free_writer(struct apus_writer *w)
 {
-	if (w->dormant)
-		apus_dp_dormant_destroy(w->dormant);
-	else
-		apus_dp_writer_destroy(w->dp);
+	apus_dp_writer_destroy(w->dp);
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
 	free(w);
@@ -504,7 +507,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
 	apus_ctl_durability_await(p, writer);
 	apus_dp_linger(writer, linger_until);
-	if (apus_dp_dormant_is_awake(writer->dormant))
+	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, linger_until);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
@@ -513,13 +516,13 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 		writer->next->link = writer->link;
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
 	unregister_writer(writer);
-	if (apus_dp_dormant_is_awake(writer->dormant) && !writer->dp->config.directed)
+	if (!writer->dp->config.directed)
 		p->departures.own_last = writer->dp->last;
 	withdraw(p, writer->endpoint);
 	p->departures.own_last = 0;
 	if (writer->publisher)
 		writer->publisher->member_count--;
-	if (!writer->dormant && apus_dp_is_finite(writer->dp->config.lease_ns))
+	if (apus_dp_is_finite(writer->dp->config.lease_ns))
 		apus_ctl_domain_alive_changed(p);
 	apus_ctl_domain_shm_forget(p, writer);
 	apus_ctl_domain_changed(p);
@@ -541,7 +544,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	struct apus_dp_history_options *h = &c->inbox.history;
 	bool keyed = apus_type_is_keyed(r->type);
 
-	memset(c, 0, sizeof(*c)); /* padding too: blueprints are compared by their bytes */
+	memset(c, 0, sizeof(*c));
 	c->guid = next_guid(p, &p->reader_key,
 			    keyed ? APUS_EID_READER_KEYED : APUS_EID_READER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
@@ -588,7 +591,6 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 			  const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_reader_config c;
-	struct apus_dp_blueprint *later;
 	int rc;
 
 	configure_reader(p, r, qos, &c);
@@ -603,15 +605,9 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 	rc = apus_ctl_check_reader_fits(r->worker, o->topic, &c);
 	if (rc != 0)
 		return rc;
-	later = allows_dormant(p, r->worker) ? apus_dp_blueprint_of_reader(r->worker, &c) : NULL;
-	if (!later)
-		return prepare_reader(p, r, &c);
-	rc = apus_dp_dormant_create(later, apus_guid_eid(&c.guid), &r->dormant);
-	if (rc != 0)
-		return rc;
-	r->dp = r->dormant->block.base;
-	apus_ctl_domain_shm_allow_idle(p, NULL, r);
-	return 0;
+	if (allows_idle(p, r->worker) && !c.subscriber && !sink)
+		apus_ctl_domain_shm_allow_idle(p, NULL, r);
+	return prepare_reader(p, r, &c);
 }
 
 /* A class of the application has no way to say where it stumbled: all of the expression is at fault. */
@@ -713,10 +709,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 static void unregister_reader(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
-	if (r->dormant)
-		apus_dp_dormant_remove(r->dormant);
-	else
-		apus_dp_worker_remove_reader(r->worker, r->dp);
+	apus_dp_worker_remove_reader(r->worker, r->dp);
 	apus_dp_worker_end_turn(r->worker);
 }
 
@@ -724,10 +717,7 @@ static void unregister_reader(struct apus_reader *r)
 static void name_reader(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
-	if (r->dormant)
-		r->dormant->topic = r->topic;
-	if (apus_dp_dormant_is_awake(r->dormant))
-		r->dp->topic = r->topic;
+	r->dp->topic = r->topic;
 	apus_dp_worker_end_turn(r->worker);
 }
 
@@ -737,13 +727,11 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 			   const struct apus_endpoint_data *data,
 			   struct apus_dp_predicate *predicate)
 {
-	struct apus_ctl_local local = {
-		.owner = r,
-		.reader_port = r->dormant ? &r->dormant->reader_port : &r->dp->port,
-		.type = r->type,
-		.match_limit = r->dormant ? r->dormant->blueprint->config.reader.match_max
-					  : r->dp->config.match_max,
-		.board = &r->board};
+	struct apus_ctl_local local = {.owner = r,
+				       .reader_port = &r->dp->port,
+				       .type = r->type,
+				       .match_limit = r->dp->config.match_max,
+				       .board = &r->board};
 	int rc = reader_record(p, r, o, qos, data);
 
 	if (rc == 0 && o->filter_name && o->filter_expression && !r->keeps_last_values)
@@ -751,8 +739,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
 		apus_dp_worker_make_room(r->worker);
-		rc = r->dormant ? apus_dp_dormant_add(r->dormant)
-				: apus_dp_worker_add_reader(r->worker, r->dp);
+		rc = apus_dp_worker_add_reader(r->worker, r->dp);
 		apus_dp_worker_end_turn(r->worker);
 	}
 	if (rc != 0) {
@@ -820,10 +807,7 @@ static struct apus_reader *allocate_reader(struct apus_participant *p,
 
 static void free_reader(struct apus_reader *r)
 {
-	if (r->dormant)
-		apus_dp_dormant_destroy(r->dormant);
-	else
-		apus_dp_reader_destroy(r->dp);
+	apus_dp_reader_destroy(r->dp);
 	apus_dp_board_fini(&r->board);
 	apus_dp_free_values(r);
 	free(r);

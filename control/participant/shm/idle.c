@@ -3,11 +3,11 @@
  * Matches that will use shared memory, and have none yet.
  *
  * A ring costs mappings, system calls and messages, and most matches of a large graph never carry a
- * sample. With shm = auto, the match of a lazily initialised endpoint therefore begins idle: it
+ * sample. With shm = auto, the match of an endpoint that is not in use therefore begins idle: it
  * counts as matched, and is in no snapshot. Any of these starts the usual set-up (shm.c):
  *
  *   - The writer's first write, which waits until the match has a route.
- *   - The reader's initialisation. The reader then sends WAITS, which the writer answers.
+ *   - The reader's first wait or listener. The reader then sends WAITS, which the writer answers.
  *   - A message about the match from the other side, where the match is not idle.
  *
  * An idle reader sends nothing, so it must learn when a writer has chosen the network. A writer says
@@ -54,7 +54,7 @@ static bool may_idle(const struct apus_ctl_endpoint *local, const struct apus_ct
 	if (local->is_writer)
 		return true;
 	return !peer->is_eager && remote->record->qos.lease_ns == APUS_INFINITE_NS &&
-	       !apus_dp_dormant_is_awake(((struct apus_reader *)local->own->local.owner)->dormant);
+	       apus_dp_reader_is_unused(local->own->local.owner);
 }
 
 bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_match *match,
@@ -110,22 +110,22 @@ void apus_ctl_shm_start_peer(struct apus_participant *p, struct apus_ctl_shm_pee
 			apus_ctl_graph_mark_dirty(p->graph, r->endpoint, APUS_CTL_DIRTY_MATCHES);
 }
 
-void apus_ctl_domain_shm_reader_woke(void *user)
+void apus_ctl_domain_shm_reader_used(void *user)
 {
 	struct apus_participant *p = user;
 
-	/* Release: pairs with the acquire below; control finds the reader initialised. */
-	if (!atomic_exchange_explicit(&p->shm->has_woken_readers, true, memory_order_release))
+	/* Release: pairs with the acquire below; control finds the reader in use. */
+	if (!atomic_exchange_explicit(&p->shm->has_used_readers, true, memory_order_release))
 		apus_dp_worker_wake(p->control);
 }
 
-void apus_ctl_shm_start_woken_readers(struct apus_participant *p)
+void apus_ctl_shm_start_used_readers(struct apus_participant *p)
 {
 	/* Acquire: pairs with the release above. */
-	if (!atomic_exchange_explicit(&p->shm->has_woken_readers, false, memory_order_acquire))
+	if (!atomic_exchange_explicit(&p->shm->has_used_readers, false, memory_order_acquire))
 		return;
 	for (struct apus_reader *r = p->readers; r; r = r->next)
-		if (apus_dp_dormant_is_awake(r->dormant))
+		if (!apus_dp_reader_is_unused(r))
 			apus_ctl_shm_start_endpoint(p, r->endpoint);
 }
 
@@ -178,6 +178,8 @@ void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apu
 		return;
 	if (reader) {
 		reader->idle.is_allowed = true;
+		/* Relaxed: no other thread knows the reader yet. */
+		atomic_store_explicit(&reader->is_unused, true, memory_order_relaxed);
 		return;
 	}
 	writer->idle.is_allowed = true;

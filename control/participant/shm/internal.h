@@ -155,7 +155,7 @@ struct apus_ctl_shm {
 	bool for_group;             /* other users may connect */
 	bool fell_back;             /* a match went to the network, and no NONE could be sent */
 	bool has_ended_routes;
-	_Atomic bool has_woken_readers;
+	_Atomic bool has_used_readers;
 	struct apus_mono scan_due; /* the routes are not all visited again before this */
 	uint64_t offers;
 	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
@@ -231,7 +231,7 @@ void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_
  *  the readers of a peer's writers, and of the readers that have been initialised. */
 void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e);
 void apus_ctl_shm_start_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer);
-void apus_ctl_shm_start_woken_readers(struct apus_participant *p);
+void apus_ctl_shm_start_used_readers(struct apus_participant *p);
 
 /* ---- shm/tell.c ----------------------------------------------------------------------------- */
 

@@ -423,7 +423,6 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer) ||
 	    apus_ctl_shm_must_queue(p->shm, peer, match, &writer->guid, &reader->guid))
 		return APUS_CTL_ROUTE_PENDING;
-	apus_dp_ensure_awake(w->dormant);
 	quota = w->dp->config.cache.lent_slots ? quota_of(p, w) : 0;
 	why = APUS_SHM_READERS;
 	r = quota ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;
@@ -851,11 +850,8 @@ static bool may_share(struct apus_participant *p, const struct apus_ctl_match *m
 	    p->shm->matches[match->idx].network_id != match->id) {
 		if (!apus_ctl_shm_crosses_workers(writer, reader))
 			return false;
-		if (!apus_ctl_domain_shm_has(p, match)) {
-			apus_dp_ensure_awake(
-				((struct apus_writer *)writer->own->local.owner)->dormant);
+		if (!apus_ctl_domain_shm_has(p, match))
 			first_across(p, match, writer, reader);
-		}
 	}
 	return p->shm->matches[match->idx].network_id != match->id;
 }
@@ -1055,7 +1051,7 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
 		return earlier(next, s->scan_due);
 	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
-	apus_ctl_shm_start_woken_readers(p);
+	apus_ctl_shm_start_used_readers(p);
 	return earlier(next, scan_routes(p, now));
 }
 

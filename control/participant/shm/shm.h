@@ -53,11 +53,11 @@ bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus
 /** Matches of a local endpoint that wait for their first route, and that statuses leave out. */
 uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
 				       const struct apus_ctl_endpoint *endpoint);
-/** A new writer or reader (the other is NULL) is lazily initialised: its matches may be idle. */
+/** Lets the matches of a new writer or reader (the other is NULL) begin idle. */
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
 				    struct apus_reader *reader);
-/** Such a reader has been initialised. `user` is the participant. Any thread, under any lock. */
-void apus_ctl_domain_shm_reader_woke(void *user);
+/** Such a reader has come into use. `user` is the participant. Any thread, under any lock. */
+void apus_ctl_domain_shm_reader_used(void *user);
 /** Why two endpoints, matched (`match`) or not, of this participant or not, do not take this route: enum
  *  apus_shm_reason. */
 int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_ctl_match *match,

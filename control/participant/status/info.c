@@ -78,9 +78,9 @@ static void report_pages(struct text *t, const struct apus_participant *p)
 	uint32_t huge = 0, ordinary = 0;
 
 	for (const struct apus_writer *w = p->writers; w; w = w->next)
-		*(!w->dormant && w->dp->cache.pool.segment.huge ? &huge : &ordinary) += 1;
+		*(w->dp->cache.pool.segment.huge ? &huge : &ordinary) += 1;
 	for (const struct apus_reader *r = p->readers; r; r = r->next)
-		*(!r->dormant && r->dp->pool.segment.huge ? &huge : &ordinary) += 1;
+		*(r->dp->pool.segment.huge ? &huge : &ordinary) += 1;
 	line(t, "pages: %u pools on 2 MiB pages, %u on ordinary ones\n", huge, ordinary);
 }
 
@@ -469,7 +469,7 @@ int apus_visit_reader_stats(struct apus_reader *reader,
 		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_reader_turn(reader);
+	apus_dp_worker_take_turn(reader->worker);
 	apus_dp_reader_count_skipped(reader->dp);
 	apus_dp_worker_end_turn(reader->worker);
 	return apus_ctl_domain_visit_reader(reader, visit, user);
@@ -485,6 +485,5 @@ int apus_visit_writer_stats(struct apus_writer *writer,
 	one = &writer->dp->counters;
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	apus_dp_ensure_awake(writer->dormant);
 	return REPORT(writer_counters, &one, 1);
 }

@@ -61,14 +61,11 @@ void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, u
 	if (endpoint->is_writer) {
 		struct apus_writer *w = endpoint->own->local.owner;
 
-		/* Watching an endpoint wakes it. */
-		if (apus_dp_dormant_is_awake(w->dormant))
-			apus_dp_watched_tell(&w->dp->watched, kinds);
+		apus_dp_watched_tell(&w->dp->watched, kinds);
 	} else {
 		struct apus_reader *r = endpoint->own->local.owner;
 
-		if (apus_dp_dormant_is_awake(r->dormant))
-			apus_dp_watched_tell(&r->dp->watched, kinds);
+		apus_dp_watched_tell(&r->dp->watched, kinds);
 	}
 }
 

@@ -641,23 +641,13 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 	    rd->dp->config.sink ? apus_counter_get(&rd->dp->counters.results[APUS_DP_STORED])
 				: rd->dp->inbox.counters.available);
 	put(r, "status.waiting", rd->dp->inbox.history.sample_count);
-	put(r, "status.alive", live.alive_count);
+	put(r, "status.alive", apus_dp_with_idle(&rd->idle, live.alive_count));
 	put(r, "status.not_alive", live.not_alive_count);
 	put(r, "status.liveliness_losses", live.losses);
 	put(r, "status.deadline_missed", apus_dp_reader_deadlines(rd->dp, now, &last));
 	put_matched_writers(p, rd);
 	r->flags = (live.not_alive_count ? NOT_ALIVE : 0) | (rd->dp->any_refused ? FULL : 0);
 	apus_dp_worker_end_turn(rd->worker);
-}
-
-/* An endpoint that is not initialised yet has counted nothing, and a look must not cost it memory. */
-static bool put_if_idle(struct apus_participant *p, uint32_t kind, struct apus_dp_dormant *dormant,
-			const struct apus_ctl_endpoint *e)
-{
-	if (apus_dp_dormant_is_awake(dormant))
-		return false;
-	begin_row(p->stats, kind, &e->guid, apus_ctl_graph_topic(p->graph, e), e->match_count);
-	return true;
 }
 
 /* Fills p->stats, with up to p->stats_matches rows of matches. */
@@ -672,11 +662,9 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
 	apus_visit_stats(p, put_stat, r);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
-		if (!put_if_idle(p, APUS_STATS_WRITER, w->dormant, w->endpoint))
-			put_writer(p, w, now);
+		put_writer(p, w, now);
 	for (struct apus_reader *rd = p->readers; rd; rd = rd->next)
-		if (!put_if_idle(p, APUS_STATS_READER, rd->dormant, rd->endpoint))
-			put_reader(p, rd, now);
+		put_reader(p, rd, now);
 	for (uint32_t i = 1; i < f->row_count; i++)
 		r->matched += f->rows[i].kind <= APUS_STATS_READER ? f->rows[i].matched : 0;
 	put(r, "stats.unshown_matches", p->stats_unshown);

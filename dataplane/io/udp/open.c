@@ -82,7 +82,6 @@ static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 	u->segment_max_bytes = config->segment ? APUS_DP_SEGMENT_RUN_BYTES / 2 : 0;
 	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		u->socket[i].fd = -1;
-	apus_dp_udp_direct_init(u);
 	apus_dp_udp_headers_init(u);
 	u->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	return u;

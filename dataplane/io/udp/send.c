@@ -221,18 +221,6 @@ static APUS_NOINLINE ssize_t send_message(struct apus_dp_udp *u, int fd,
 	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
 }
 
-static ssize_t send_connected(int fd, const struct apus_dp_tx *tx)
-{
-	struct msghdr message;
-
-	if (tx->iov_count == 1)
-		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
-					  NULL, 0);
-	message = (struct msghdr){.msg_iov = (struct iovec *)(uintptr_t)tx->iov,
-				  .msg_iovlen = tx->iov_count};
-	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
-}
-
 /* What became of the datagrams of one call. */
 struct outcome {
 	int sent;
@@ -255,13 +243,9 @@ static bool may_be_stale_error(const struct apus_dp_udp *u, int fd, int error)
 static APUS_ALWAYS_INLINE struct outcome send_datagram(struct apus_dp_udp *u, int fd,
 						       const struct apus_dp_tx *tx)
 {
-	struct apus_dp_udp_direct *direct = apus_dp_udp_direct_for(u, &tx->to);
-	ssize_t bytes = direct ? send_connected(direct->fd, tx) : send_message(u, fd, tx);
+	ssize_t bytes = send_message(u, fd, tx);
 
-	if (APUS_UNLIKELY(bytes < 0) &&
-	    (direct ? errno == ECONNREFUSED : may_be_stale_error(u, fd, errno))) {
-		if (direct)
-			*direct = (struct apus_dp_udp_direct){.fd = direct->fd};
+	if (APUS_UNLIKELY(bytes < 0) && may_be_stale_error(u, fd, errno)) {
 		apus_counter_add(&u->q.counters.syscalls, 1);
 		bytes = send_message(u, fd, tx);
 	}

@@ -331,7 +331,6 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 		if (u->socket[i].fd >= 0)
 			apus_dp_udp_socket_close(&u->socket[i]);
 	apus_dp_udp_close_lanes(u);
-	apus_dp_udp_direct_fini(u);
 	if (u->epoll_fd >= 0)
 		close(u->epoll_fd);
 	apus_dp_udp_pool_fini(&u->pool);

@@ -5,7 +5,6 @@
  *
  *   udp.c     opens, joins, leaves, closes; chooses the kind
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
- *   direct.c  sockets of their own for destinations on this host
  *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
  *   gro.c     runs of datagrams that the sockets kind receives in one piece
@@ -39,11 +38,6 @@
 /* Control data of a send: an interface and UDP_SEGMENT. */
 #define APUS_DP_UDP_CONTROL_BYTES \
 	(CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(uint16_t)))
-
-/* Destinations with a socket of their own, by port; see direct.c. */
-#define APUS_DP_UDP_DIRECT_MAX 4
-/* Single datagrams to one destination, more than to others of its place, before it gets a socket. */
-#define APUS_DP_UDP_DIRECT_AFTER 64
 
 /* With 20 memberships a socket, so many more sockets cover APUS_DP_NETIF_MAX links. */
 #define APUS_DP_UDP_HOLDER_MAX 3
@@ -103,13 +97,6 @@ struct apus_dp_udp_burst {
 	int iov_count;
 };
 
-struct apus_dp_udp_direct {
-	int fd; /* -1: not made yet */
-	bool connected;
-	uint8_t count; /* single datagrams to `to`, less those to others of this place */
-	struct apus_dp_addr to;
-};
-
 /* Hosts with a send socket of their own at once; see lanes.c. */
 #define APUS_DP_UDP_LANE_MAX 64
 
@@ -128,7 +115,6 @@ struct apus_dp_udp {
 	int epoll_fd;
 	bool epoll_live;        /* somebody sleeps on epoll_fd */
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
-	struct apus_dp_udp_direct direct[APUS_DP_UDP_DIRECT_MAX];
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
 	uint32_t lane_count;
 	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];
@@ -209,28 +195,6 @@ void apus_dp_udp_close_lanes(struct apus_dp_udp *u);
 
 /** Asks for a send buffer of so many bytes; 0: the kernel's default. */
 void apus_dp_udp_set_sndbuf(int fd, uint32_t bytes);
-/** Counts a single datagram to a destination that has no connected socket in its place `d`. Returns
- *  `d` if the destination has one now, else NULL. */
-struct apus_dp_udp_direct *apus_dp_udp_direct_count(struct apus_dp_udp *u,
-						    struct apus_dp_udp_direct *d,
-						    const struct apus_dp_addr *to);
-
-/** Returns the connected socket for a single datagram to `to`, or NULL. */
-static inline struct apus_dp_udp_direct *apus_dp_udp_direct_for(struct apus_dp_udp *u,
-								const struct apus_dp_addr *to)
-{
-	struct apus_dp_udp_direct *d = &u->direct[to->port % APUS_DP_UDP_DIRECT_MAX];
-
-	if (!d->connected || !apus_dp_addr_equal(&d->to, to))
-		return apus_dp_udp_direct_count(u, d, to);
-	d->count = APUS_DP_UDP_DIRECT_AFTER;
-	return d;
-}
-
-/** No destination has a connected socket. */
-void apus_dp_udp_direct_init(struct apus_dp_udp *u);
-/** Closes them all. */
-void apus_dp_udp_direct_fini(struct apus_dp_udp *u);
 
 /** Turns UDP_GRO on, once the pool is there. 0, APUS_ENOTSUP or APUS_ENOMEM. */
 int apus_dp_udp_gro_init(struct apus_dp_udp *u);

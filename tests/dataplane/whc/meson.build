@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
-  'alike',
   'cache',
   'keytable',
 ]

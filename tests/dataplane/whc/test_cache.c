@@ -28,8 +28,7 @@ static uint32_t below(uint32_t n)
 	return (uint32_t)(seed >> 33) % n;
 }
 
-static void open_cache(struct apus_dp_cache *c, uint32_t grows, bool alike,
-		       struct apus_budget *budget)
+static void open_cache(struct apus_dp_cache *c, uint32_t grows, struct apus_budget *budget)
 {
 	const struct apus_dp_cache_limits limits = {.max_samples = INSTANCES * DEPTH,
 						    .max_instances = INSTANCES,
@@ -37,8 +36,7 @@ static void open_cache(struct apus_dp_cache *c, uint32_t grows, bool alike,
 						    .depth = DEPTH,
 						    .payload_bytes_max = LARGE,
 						    .key_bytes_max = 4,
-						    .grows = grows,
-						    .alike = alike};
+						    .grows = grows};
 
 	memset(sizes, 0, sizeof(sizes));
 	seed = 1;
@@ -60,7 +58,7 @@ static uint32_t put(struct apus_dp_cache *c, uint32_t key, apus_seq seq, uint32_
 		idx = (uint32_t)apus_dp_cache_add_instance(c, (const uint8_t *)&key, 4, 0);
 	assert_true(idx < INSTANCES);
 	memset(payload, (int)seq, bytes);
-	slot = apus_dp_cache_keep(c, payload, bytes, false);
+	slot = apus_dp_cache_keep(c, payload, bytes);
 	assert_int_not_equal(slot, NONE);
 	if (apus_dp_cache_would_replace(c, idx))
 		take_out(c, c->instances[idx].oldest);
@@ -97,11 +95,11 @@ static void compare(const struct apus_dp_cache *c, apus_seq last)
 static void agrees_with_an_array(void **state)
 {
 	(void)state;
-	for (int kind = 0; kind < 4; kind++) {
+	for (int kind = 0; kind < 3; kind++) {
 		struct apus_budget budget = {.limit_bytes = 1 << 24};
 		struct apus_dp_cache c;
 
-		open_cache(&c, kind ? GROWS : 0, kind == 2, &budget);
+		open_cache(&c, kind ? GROWS : 0, &budget);
 		for (apus_seq seq = 1; seq <= STEPS; seq++) {
 			uint32_t slot;
 
@@ -114,7 +112,7 @@ static void agrees_with_an_array(void **state)
 				apus_dp_cache_remove_to(&c, seq - 20);
 				memset(sizes, 0, (size_t)(seq - 19) * sizeof(sizes[0]));
 			}
-			if (kind == 3 && seq == 1000)
+			if (kind == 2 && seq == 1000)
 				assert_int_equal(apus_dp_cache_share(&c), 0);
 			if (seq % 100 == 0)
 				compare(&c, seq);
@@ -132,7 +130,7 @@ static void a_slot_with_a_reference_is_not_used_again(void **state)
 	uint32_t held;
 
 	(void)state;
-	open_cache(&c, 0, false, NULL);
+	open_cache(&c, 0, NULL);
 	held = put(&c, 1, 1, 100);
 	c.entries[held].refs++;
 	for (apus_seq seq = 2; seq < 20; seq++)
@@ -149,7 +147,7 @@ static void an_unregistered_instance_makes_room_once_it_is_acknowledged(void **s
 	struct apus_dp_cache c;
 
 	(void)state;
-	open_cache(&c, GROWS, false, NULL);
+	open_cache(&c, GROWS, NULL);
 	for (uint32_t i = 0; i < INSTANCES; i++)
 		put(&c, i, i + 1, 8);
 	apus_dp_cache_unregister(&c, 7);
@@ -166,7 +164,7 @@ static void a_loan_is_found_by_its_address_once(void **state)
 	uint32_t slots[100];
 
 	(void)state;
-	open_cache(&c, GROWS, false, NULL);
+	open_cache(&c, GROWS, NULL);
 	for (int i = 0; i < 100; i++)
 		apus_dp_cache_begin_loan(&c, slots[i] = apus_dp_cache_acquire(&c, 8), places + i);
 	assert_int_equal(apus_dp_cache_end_loan(&c, &c), NONE);
