@@ -12,6 +12,9 @@ root = include_directories('.', 'include')
 # Descriptors name their leading fields and leave the others zero.
 hidden = ['-fvisibility=hidden', '-D_GNU_SOURCE', '-Wno-missing-field-initializers']
 add_project_arguments(hidden, language: 'c')
+if get_option('invariants') or get_option('b_sanitize') != 'none'
+  add_project_arguments('-DAPUS_INVARIANTS=1', language: 'c')
+endif
 # GCC clears and copies structs of 128 bytes and more by "rep stos", which takes some 30 cycles to begin: several
 # times a sample. Vector stores save an eighth of what a sample costs.
 # The tuning needs no newer processor; it has structs of up to 256 bytes cleared without a loop.
