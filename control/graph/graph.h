@@ -359,6 +359,15 @@ struct apus_ctl_endpoint *apus_ctl_graph_endpoint(const struct apus_ctl_graph *g
 						  const struct apus_guid *guid);
 struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_graph *graph,
 							const struct apus_prefix *prefix);
+
+/** True if the participant is known and runs Apus. */
+static inline bool apus_ctl_graph_is_apus(const struct apus_ctl_graph *graph,
+					  const struct apus_prefix *prefix)
+{
+	const struct apus_ctl_participant *p = apus_ctl_graph_participant(graph, prefix);
+
+	return p && p->record.vendor == APUS_WIRE_VENDOR;
+}
 /** The endpoint in a slot that is in use. */
 struct apus_ctl_endpoint *apus_ctl_graph_endpoint_at(const struct apus_ctl_graph *graph,
 						     uint32_t idx);

@@ -476,9 +476,16 @@ static bool expects_inline_qos(const struct apus_ctl_publisher *p,
 	return false;
 }
 
+static struct apus_wire_peer peer_of(const struct apus_ctl_endpoint *e)
+{
+	const struct apus_wire_participant_record *record = &e->participant->record;
+
+	return apus_wire_peer_of(record->vendor, record->product, record->features);
+}
+
 static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 {
-	return apus_wire_quirks(e->participant->record.vendor, e->participant->record.product);
+	return peer_of(e).quirks;
 }
 
 /* The bit of a form that translates a writer's samples between `own` and `peer`, or 0. */
@@ -552,6 +559,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	filter = filter_of(p, match, writer, reader);
 	*out = (struct apus_dp_reader_match){
 		.guid = reader->guid,
+		.peer = peer_of(reader),
 		.match_id = match->id,
 		.reliable = apus_ctl_endpoint_is_reliable(reader) &&
 			    apus_ctl_endpoint_is_reliable(writer),
@@ -593,6 +601,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		return false;
 	*out = (struct apus_dp_writer_match){
 		.guid = writer->guid,
+		.peer = peer_of(writer),
 		.match_id = match->id,
 		.reliable = apus_ctl_endpoint_is_reliable(reader) &&
 			    apus_ctl_endpoint_is_reliable(writer),

@@ -56,7 +56,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
 	state->tells_room |= r->any_refused && !r->config.sink;
 	a.room = state->tells_room ? apus_dp_reader_room(r) : UINT32_MAX;
-	a.has_room = a.room != UINT32_MAX && apus_dp_prefix_is_apus(&state->prefix);
+	a.has_room = a.room != UINT32_MAX && apus_wire_peer_is_apus(&state->peer);
 	/* More would only be refused again. One request stays, so that its refusal is noted. */
 	if (a.has_room && a.set.num_bits > a.room)
 		a.set.num_bits = a.room ? a.room : 1;
@@ -112,7 +112,7 @@ static void recall(struct apus_dp_reader_state *s)
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_acknack a = {.reader = r->eid, .writer = s->eid, .count = ++s->ack_count};
 
-	if (s->addr.family && apus_wire_prefix_has(&s->prefix, APUS_QUIRK_FORGETS_ACKED) &&
+	if (s->addr.family && (s->peer.quirks & APUS_QUIRK_FORGETS_ACKED) &&
 	    apus_wire_acknack(
 		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, APUS_DP_ACKNACK_BYTES),
 		    &a) == 0)

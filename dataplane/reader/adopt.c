@@ -49,8 +49,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	struct apus_dp_reader *r = s->reader;
 
 	apus_dp_shm_set_ring(s, NULL, now);
-	if (!s->reliable && s->window.started && !s->is_deleted &&
-	    apus_dp_prefix_is_apus(&s->prefix))
+	if (!s->reliable && s->window.started && !s->is_deleted && apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	/* What was refused will not be offered again. */
 	if (s->local)
@@ -95,7 +94,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
 		s->kept = m->depth;
 	/* Other vendors may leave their history out of their records. */
-	s->replaces = m->depth && apus_dp_prefix_is_apus(&s->prefix);
+	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
 	s->timer.fn = apus_dp_reader_timer;
 	s->mark = true;
 	apus_dp_window_init(&s->window, s->window.bits, s->reliable,
@@ -115,6 +114,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	bool is_immortal = m->local && m->liveliness == APUS_AUTOMATIC, is_changed;
 	struct apus_dp_peer *peer;
 
+	s->peer = m->peer;
 	s->addr = m->unicast;
 	if (m->shm != s->shm)
 		apus_dp_shm_set_ring(s, m->shm, now);

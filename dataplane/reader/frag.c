@@ -463,8 +463,8 @@ static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->sample.seq};
 	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
-	bool has_paused = now.ns - a->last.ns >= QUIET_NS &&
-			  (a->asked || !apus_dp_prefix_is_apus(&s->prefix));
+	bool has_paused =
+		now.ns - a->last.ns >= QUIET_NS && (a->asked || !apus_wire_peer_is_apus(&s->peer));
 	bool quiet = a->settled || has_paused || (a->asked && a->asked_left == 0);
 	bool repeated;
 	uint32_t end_k = quiet ? a->fragment_count : a->highest;
@@ -502,7 +502,7 @@ void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_se
 	struct apus_dp_reader *r = state->reader;
 	bool asks = false;
 
-	if (apus_wire_prefix_has(&state->prefix, APUS_QUIRK_HEARTBEATS_ASIDE))
+	if (state->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE)
 		return;
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
@@ -564,7 +564,7 @@ void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
 	if (!state->reliable || state->local || state->shm)
 		return;
 	/* Other writers send them in the middle of a sample, where they tell us nothing. */
-	if (!apus_dp_prefix_is_apus(&state->prefix) ||
+	if (!apus_wire_peer_is_apus(&state->peer) ||
 	    !apus_dp_count_accept(&state->frag_hb_count, (int32_t)heartbeat->count, now))
 		return;
 	a = find(state->reader, state, heartbeat->seq);
@@ -594,7 +594,7 @@ static struct apus_dp_assembly *next_above(struct apus_dp_reader_state *s, apus_
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
-	uint32_t budget = apus_dp_prefix_is_apus(&state->prefix) ? UINT32_MAX : ASK_BYTES;
+	uint32_t budget = apus_wire_peer_is_apus(&state->peer) ? UINT32_MAX : ASK_BYTES;
 
 	int64_t wait_ns = SILENT_MAX_NS;
 	struct apus_mono due;

@@ -133,7 +133,7 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
 					  struct apus_mono now)
 {
-	if (!apus_dp_prefix_is_apus(&s->prefix))
+	if (!apus_wire_peer_is_apus(&s->peer))
 		return;
 	if (s->kept && apus_dp_window_infer(&s->window, last - s->kept + 1, last))
 		follow_window(s, now);
@@ -270,7 +270,7 @@ static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap
 	uint64_t lost = s->window.lost + s->window.lost_pending;
 
 	if (!s->reliable || (s->reader->config.sink && !s->reader->topic) ||
-	    !apus_dp_prefix_is_apus(&s->prefix) ||
+	    !apus_wire_peer_is_apus(&s->peer) ||
 	    (gap->has_filtered_count && gap->filtered_count != 0))
 		return;
 	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);

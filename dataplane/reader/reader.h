@@ -145,6 +145,7 @@ struct apus_dp_reader_state {
 	apus_seq refused; /* without a window: the sequence number that waits for room; 0: none */
 	struct apus_guid guid;
 	uint64_t match_id; /* 0: free */
+	struct apus_wire_peer peer;
 	struct apus_prefix prefix;
 	struct apus_eid eid;
 	struct apus_eid publisher;        /* 0: the writer is in no group */

@@ -104,7 +104,7 @@ static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus
 
 	return a->marks && a->marks->coherent_seq != 0 && a->marks->coherent_seq != a->seq &&
 	       a->seq != s->last_admitted + 1 && inbox->filter_generation == 0 &&
-	       (inbox->options.separation_ns <= 0 || apus_dp_prefix_is_apus(&s->prefix));
+	       (inbox->options.separation_ns <= 0 || apus_wire_peer_is_apus(&s->peer));
 }
 
 /* True if samples were lost between the last one admitted and this one. */

@@ -40,6 +40,7 @@
 #include "dataplane/io/transport.h"
 #include "dataplane/filter/index.h"
 #include "dataplane/filter/predicate.h"
+#include "wire/rtps/quirks.h"
 
 struct apus_dp_shm_in;
 struct apus_dp_shm_out;
@@ -47,6 +48,7 @@ struct apus_dp_shm_out;
 /** One matched reader in a writer's snapshot. */
 struct apus_dp_reader_match {
 	struct apus_guid guid;
+	struct apus_wire_peer peer;
 	/** Identity of the match, never reused within a participant. It keys the mutable state (sequence
 	 *  windows, acknowledgements), so a new snapshot that still has the match keeps that state. */
 	uint64_t match_id;
@@ -88,6 +90,7 @@ struct apus_dp_writer_snapshot {
 /** One matched writer in a reader's snapshot. */
 struct apus_dp_writer_match {
 	struct apus_guid guid;
+	struct apus_wire_peer peer;
 	uint64_t match_id;    /**< as above */
 	bool reliable;        /**< it heartbeats; false makes the match best-effort */
 	bool transient_local; /**< writer and reader both: history before the match is wanted */

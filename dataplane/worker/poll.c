@@ -78,7 +78,7 @@ static struct apus_dp_reader_state *next_of(struct apus_dp_reader_state *s,
 static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 {
 	return s->window.heartbeat_seen || !s->reliable || s->local || s->shm ||
-	       s->reader->config.sink || !apus_dp_prefix_is_apus(&s->prefix);
+	       s->reader->config.sink || !apus_wire_peer_is_apus(&s->peer);
 }
 
 /* The next state, from `s` on, of a reader that this submessage is for. */

@@ -82,6 +82,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->idx = (uint32_t)(s - w->states);
 	s->match_id = m->match_id;
 	s->guid = m->guid;
+	s->peer = m->peer;
 	s->prefix = apus_guid_prefix(&m->guid);
 	s->eid = apus_guid_eid(&m->guid);
 	s->destination = UINT32_MAX;
@@ -106,6 +107,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 {
 	bool moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
+	s->peer = m->peer;
 	s->addr = m->unicast;
 	s->multicast = m->multicast;
 	s->inline_qos = m->inline_qos;
@@ -138,7 +140,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->tallies.first = 0;
 	}
 	s->tallies.is_wanted = !s->local && !s->shm && s->addr.family &&
-			       apus_dp_prefix_is_apus(&s->prefix) && !w->config.directed &&
+			       apus_wire_peer_is_apus(&s->peer) && !w->config.directed &&
 			       !w->config.proof_secret;
 	s->tallies.has_filter |= m->filter_generation && !m->local;
 	s->metatraffic = m->metatraffic;

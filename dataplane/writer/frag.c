@@ -127,7 +127,7 @@ void apus_dp_writer_push_begin(const struct apus_dp_writer *w, struct apus_dp_wr
 {
 	s->push_bytes = APUS_DP_PUSH_FIRST_BYTES;
 	s->push_limit =
-		apus_dp_prefix_is_apus(&s->prefix) ? buffer_holds(w) : APUS_DP_PUSH_FIRST_BYTES;
+		apus_wire_peer_is_apus(&s->peer) ? buffer_holds(w) : APUS_DP_PUSH_FIRST_BYTES;
 }
 
 static uint32_t at_least(uint32_t a, uint32_t b)
@@ -224,7 +224,7 @@ static uint32_t fitting(struct apus_dp_writer *w, uint32_t slot, uint16_t form, 
 static bool rest_follows(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 uint32_t slot)
 {
-	if (!apus_dp_prefix_is_apus(&s->prefix) || s->unsent_seq)
+	if (!apus_wire_peer_is_apus(&s->peer) || s->unsent_seq)
 		return true;
 	return w->destinations[s->destination].target.reader.value && !s->lazy &&
 	       outstanding(w, s, slot) > 0;
@@ -238,7 +238,7 @@ static void leave_rest(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		return;
 	s->unsent_seq = seq;
 	s->unsent_fragment = fragment;
-	if (!apus_dp_prefix_is_apus(&s->prefix) && !apus_dp_timer_armed(&w->pace_timer))
+	if (!apus_wire_peer_is_apus(&s->peer) && !apus_dp_timer_armed(&w->pace_timer))
 		apus_dp_wheel_arm(&w->worker->wheel, &w->pace_timer, apus_mono_add(now, PACE_NS));
 }
 
@@ -344,13 +344,13 @@ void apus_dp_writer_pace_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (s->waiting_seq && !apus_dp_prefix_is_apus(&s->prefix)) {
+		if (s->waiting_seq && !apus_wire_peer_is_apus(&s->peer)) {
 			s->paced_seq = s->waiting_seq;
 			s->pending_bytes = 0; /* counts from there, too */
 			apus_dp_writer_window_move(w, s, now);
 			more |= s->waiting_seq != 0;
 		}
-		if (s->unsent_seq == 0 || apus_dp_prefix_is_apus(&s->prefix))
+		if (s->unsent_seq == 0 || apus_wire_peer_is_apus(&s->peer))
 			continue;
 		push_portion(w, s, now);
 		more |= s->unsent_seq != 0;
@@ -451,7 +451,7 @@ static void learn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		s->pushed_to = 0;
 		s->push_lost = true; /* nothing is known of how it went */
 	} else if (nack->set.base <= s->pushed_to) {
-		if (apus_dp_prefix_is_apus(&s->prefix) && !lacks_runs(nack, s->pushed_to))
+		if (apus_wire_peer_is_apus(&s->peer) && !lacks_runs(nack, s->pushed_to))
 			return;
 		if (!s->push_lost)
 			shrink(s);
@@ -478,7 +478,7 @@ static void invite(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apu
 		.count = ++w->frag_hb_count,
 	};
 
-	if (!apus_dp_prefix_is_apus(&s->prefix)) {
+	if (!apus_wire_peer_is_apus(&s->peer)) {
 		apus_dp_writer_heartbeat(w, s);
 		return;
 	}
@@ -507,7 +507,7 @@ static void answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uin
 {
 	uint32_t count = apus_dp_writer_fragment_count(w, slot, s->form),
 		 size = w->worker->config.fragment_bytes;
-	uint32_t budget = apus_dp_prefix_asks_late(&s->prefix)
+	uint32_t budget = (s->peer.quirks & APUS_QUIRK_ASKS_LATE)
 				  ? at_least(s->push_bytes, LATE_ANSWER_BYTES)
 				  : s->push_bytes;
 	struct apus_wire_fragset sent = {.base = nack->set.base};

@@ -35,7 +35,7 @@ void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			apus_seq start, apus_seq end, enum apus_dp_gap_kind kind)
 {
-	if (!apus_dp_prefix_is_apus(&s->prefix))
+	if (!apus_wire_peer_is_apus(&s->peer))
 		kind = APUS_DP_GAP_UNSAID;
 	put(w, &s->addr, &s->prefix, s->eid, (struct apus_dp_gap_run){start, end, kind});
 }
@@ -52,7 +52,7 @@ void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_write
 enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 					      const struct apus_dp_writer_state *s, apus_seq seq)
 {
-	if (seq < s->relevant || w->config.directed || !apus_dp_prefix_is_apus(&s->prefix))
+	if (seq < s->relevant || w->config.directed || !apus_wire_peer_is_apus(&s->peer))
 		return APUS_DP_GAP_UNSAID;
 	if (apus_dp_cache_find(&w->cache, seq) != APUS_SHM_NO_SLOT)
 		return APUS_DP_GAP_FILTERED;

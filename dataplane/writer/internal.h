@@ -360,7 +360,7 @@ static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
  *  for what comes behind; a second copy costs less than the pause. */
 static inline uint32_t apus_dp_writer_copies(const struct apus_dp_writer_state *s, uint32_t count)
 {
-	if (!apus_dp_prefix_asks_late(&s->prefix))
+	if (!(s->peer.quirks & APUS_QUIRK_ASKS_LATE))
 		return 1;
 	return count <= 8 ? 4 : 2;
 }

@@ -288,7 +288,7 @@ static apus_seq samples_before_request(const struct apus_dp_writer *w,
  * tells that too, if a KEEP_LAST writer has no key. */
 static bool may_omit_heartbeat(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	if (!d->target.reader.value || !apus_dp_prefix_is_apus(&d->state->prefix) ||
+	if (!d->target.reader.value || !apus_wire_peer_is_apus(&d->state->peer) ||
 	    d->target.inline_qos || w->filtering.has_evaluated || w->config.directed ||
 	    w->marker_count || w->expires)
 		return false;
@@ -307,9 +307,8 @@ static bool knows_what_is_gone(const struct apus_dp_writer *w, const struct apus
 {
 	const struct apus_dp_writer_state *s = d->state;
 
-	return d->target.reader.value && apus_dp_prefix_is_apus(&s->prefix) &&
-	       !w->config.directed && !w->expires && s->confirmed >= s->relevant &&
-	       first_kept(w) <= s->confirmed + 1;
+	return d->target.reader.value && apus_wire_peer_is_apus(&s->peer) && !w->config.directed &&
+	       !w->expires && s->confirmed >= s->relevant && first_kept(w) <= s->confirmed + 1;
 }
 
 /* Inline QoS and fragments need decisions whatever the credit. */

@@ -43,7 +43,7 @@ bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_write
 	    apus_dp_writer_is_large(w, slot, s->form))
 		return true;
 	s->waiting_seq = e->seq;
-	if (!apus_dp_prefix_is_apus(&s->prefix) && !apus_dp_timer_armed(&w->pace_timer))
+	if (!apus_wire_peer_is_apus(&s->peer) && !apus_dp_timer_armed(&w->pace_timer))
 		apus_dp_wheel_arm(&w->worker->wheel, &w->pace_timer, apus_mono_add(now, PACE_NS));
 	return false;
 }

@@ -191,10 +191,10 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		if (s->acked >= w->sent && !s->awaited)
 			continue;
 		lagging = true;
-		if (s->answered_seq && !apus_dp_prefix_is_apus(&s->prefix) &&
+		if (s->answered_seq && !apus_wire_peer_is_apus(&s->peer) &&
 		    now.ns - s->answered_at.ns < HB_ANSWERED_NS && longest_ns > HB_ANSWERED_MAX_NS)
 			longest_ns = HB_ANSWERED_MAX_NS;
-		if (s->unsent_seq && apus_dp_prefix_is_apus(&s->prefix) &&
+		if (s->unsent_seq && apus_wire_peer_is_apus(&s->peer) &&
 		    now.ns - s->heard.ns >= APUS_DP_HB_FIRST_NS)
 			s->unsent_seq = 0; /* no acknowledgement sends it on: it is asked for */
 		if (s->local || s->shm || (s->unsent_seq && !s->held_up))

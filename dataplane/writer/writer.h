@@ -172,6 +172,7 @@ struct apus_dp_writer_state {
 		unsent_seq; /* from here on large samples wait for pace_timer or acknowledgements; 0: none */
 	uint64_t match_id; /* 0 = free */
 	struct apus_guid guid;
+	struct apus_wire_peer peer;
 	struct apus_dp_addr multicast; /* family 0 = none */
 	struct apus_dp_reader *local;  /* same worker: delivered directly */
 	struct apus_dp_shm_out *shm;   /* delivered through shared memory */

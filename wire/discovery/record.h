@@ -115,6 +115,8 @@ struct apus_wire_participant_record {
 	uint8_t client;
 	uint32_t product; /**< its software's version, APUS_WIRE_PRODUCT(); 0 if not announced */
 	uint32_t domain;  /**< valid if has_domain */
+	/** enum apus_wire_feature. Only an Apus peer means that by it: see apus_wire_peer_of(). */
+	uint32_t features;
 	uint32_t builtin_endpoints; /**< APUS_WIRE_BUILTIN_… bits */
 	int64_t lease_ns;           /**< absent: 100 s; APUS_INFINITE_NS: never lapses */
 	struct apus_wire_locators metatraffic_unicast;

@@ -175,7 +175,12 @@ static enum apus_wire_verdict participant_locator(struct apus_wire_participant_r
 	}
 }
 
-/* These two take the cursor by value: another vendor may use the parameter id for anything. */
+/* These three take the cursor by value: another vendor may use the parameter id for anything. */
+static uint32_t read_features(struct apus_wire_value value)
+{
+	return apus_wire_value_u32(&value);
+}
+
 static uint32_t read_product(struct apus_wire_value value)
 {
 	const uint8_t *bytes = apus_wire_value_bytes(&value, 4);
@@ -251,6 +256,7 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 	case APUS_PID_CYCLONE_VERSION:
 		walk->cyclone_product = read_cyclone_product(*value);
 		return APUS_WIRE_ACCEPT;
+	case APUS_PID_FEATURES: record->features = read_features(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_SHM: return read_shm(value, &record->shm);
 	default: return participant_locator(record, id, value);
 	}

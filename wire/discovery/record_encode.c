@@ -385,6 +385,8 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 	put_octets_param(&w, APUS_PID_USER_DATA, apus_wire_participant_record_data(record));
 	if (record->product && !record->client)
 		put_product(&w, record->product);
+	if (record->features)
+		put_u32_param(&w, APUS_PID_FEATURES, record->features);
 	if (record->shm.version && !record->client)
 		put_shm(&w, &record->shm);
 	if (record->client)
@@ -535,7 +537,6 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	apus_wire_plist_begin(&w, out, out_bytes);
 	put_guid_param(&w, APUS_PID_PARTICIPANT_GUID, &participant);
 	put_version_and_vendor(&w, protocol_version, APUS_WIRE_VENDOR);
-	/* What differs between a participant's endpoints stands together (dataplane/whc/alike.h). */
 	put_guid_param(&w, APUS_PID_ENDPOINT_GUID, &record->guid);
 	put_string_param(&w, APUS_PID_TOPIC_NAME, apus_wire_record_text(record, record->topic));
 	put_string_param(&w, APUS_PID_TYPE_NAME, apus_wire_record_text(record, record->type));

@@ -90,17 +90,27 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 	return 0;
 }
 
-/** For a quirk that all versions of a product share: a GUID prefix starts with the vendor id. */
-static inline bool apus_wire_prefix_has(const struct apus_prefix *prefix,
-					enum apus_wire_quirk quirk)
+/** The implementation at the other end of a match. All zero: a peer that follows the specifications. */
+struct apus_wire_peer {
+	uint32_t quirks; /**< enum apus_wire_quirk */
+	uint32_t
+		features; /**< enum apus_wire_feature; 0 for other vendors and for Apus before 0.3 */
+	uint16_t vendor;
+};
+
+/** Describes a participant from the fields of its SPDP record. */
+static inline struct apus_wire_peer apus_wire_peer_of(uint16_t vendor, uint32_t product,
+						      uint32_t features)
 {
-	return apus_wire_quirks((uint16_t)(prefix->bytes[0] << 8 | prefix->bytes[1]), 0) & quirk;
+	return (struct apus_wire_peer){.quirks = apus_wire_quirks(vendor, product),
+				       .features = vendor == APUS_WIRE_VENDOR ? features : 0,
+				       .vendor = vendor};
 }
 
-/** True for a participant with APUS_QUIRK_ASKS_LATE. */
-static inline bool apus_dp_prefix_asks_late(const struct apus_prefix *prefix)
+/** True for any release of Apus. */
+static inline bool apus_wire_peer_is_apus(const struct apus_wire_peer *peer)
 {
-	return apus_wire_prefix_has(prefix, APUS_QUIRK_ASKS_LATE);
+	return peer->vendor == APUS_WIRE_VENDOR;
 }
 
 #endif

@@ -15,12 +15,14 @@
 #define APUS_WIRE_VENDOR_FASTDDS 0x010f
 #define APUS_WIRE_VENDOR_CYCLONE 0x0110
 
-/** True for a participant of this implementation: GUID prefixes begin with the vendor's number. What depends
- *  on it is efficiency only, never correctness. */
-static inline bool apus_dp_prefix_is_apus(const struct apus_prefix *prefix)
-{
-	return prefix->bytes[0] == 0x01 && prefix->bytes[1] == 0xee;
-}
+/** Protocol extensions that an Apus participant announces in SPDP. A bit is never reused. */
+enum apus_wire_feature {
+	/** Its readers report their missing ranges and their room, and its writers use the reports. */
+	APUS_WIRE_FEATURE_REPORTS = 1 << 0,
+};
+
+/** The features of this release. */
+#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURE_REPORTS)
 
 /** True if a KEEP_LAST writer of ours has no more than its last `depth` numbers, whatever it has
  *  written: all are samples, and of one instance. Then each DATA tells what is gone. */

@@ -169,7 +169,8 @@ static void on_endpoint_gone(struct apus_participant *p, const struct apus_dp_si
 	}
 	/* See write_builtin(). Only a writer's own participant knows that number. */
 	if (s->related_seq > 0 && s->related_seq <= APUS_DP_SEQ_MAX &&
-	    apus_guid_equal(&s->related_writer, &gone) && apus_dp_prefix_is_apus(&source) &&
+	    apus_guid_equal(&s->related_writer, &gone) &&
+	    apus_ctl_graph_is_apus(p->graph, &source) &&
 	    memcmp(&gone, &source, sizeof(source)) == 0)
 		apus_ctl_departure_note_last(p, &gone,
 					     &(struct apus_wire_tally){.end = s->related_seq + 1});

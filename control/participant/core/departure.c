@@ -19,8 +19,7 @@ bool apus_ctl_departure_put_off(struct apus_participant *p, const struct apus_pr
 	for (uint32_t i = 0; i < g->count; i++)
 		if (apus_prefix_equal(&g->from[i], prefix))
 			return true;
-	if (g->count == APUS_CTL_GOODBYES_MAX || !apus_dp_prefix_is_apus(prefix) ||
-	    !apus_ctl_graph_participant(p->graph, prefix))
+	if (g->count == APUS_CTL_GOODBYES_MAX || !apus_ctl_graph_is_apus(p->graph, prefix))
 		return false;
 	if (g->count == 0)
 		g->due = apus_mono_add(now, GOODBYE_NS);

@@ -118,6 +118,7 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->version_minor = 3;
 	r->vendor = APUS_WIRE_VENDOR;
 	r->product = APUS_WIRE_PRODUCT(APUS_VERSION_MAJOR, APUS_VERSION_MINOR, APUS_VERSION_PATCH);
+	r->features = APUS_WIRE_FEATURES;
 	r->has_domain = true;
 	r->domain = p->config.domain;
 	r->builtin_endpoints = APUS_WIRE_BUILTIN_ALL;

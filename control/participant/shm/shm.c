@@ -411,8 +411,9 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	struct apus_writer *w = writer->own->local.owner;
 	struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
 	int why = APUS_SHM_NOT_OFFERED;
-	struct apus_ctl_shm_peer *peer =
-		apus_dp_prefix_is_apus(&prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why) : NULL;
+	struct apus_ctl_shm_peer *peer = apus_ctl_graph_is_apus(p->graph, &prefix)
+						 ? apus_ctl_shm_peer_of(p, &prefix, &why)
+						 : NULL;
 	uint32_t quota;
 	struct apus_ctl_shm_route *r;
 
@@ -648,7 +649,8 @@ static enum apus_ctl_route first_in(struct apus_participant *p, const struct apu
 		apus_ctl_shm_free_route(p->shm, r);
 		return to_network(p, match, why);
 	}
-	peer = apus_dp_prefix_is_apus(&prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why) : NULL;
+	peer = apus_ctl_graph_is_apus(p->graph, &prefix) ? apus_ctl_shm_peer_of(p, &prefix, &why)
+							 : NULL;
 	if (peer && apus_ctl_shm_stays_idle(p, match, reader, writer, peer))
 		return APUS_CTL_ROUTE_PENDING;
 	r = peer ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;

@@ -112,6 +112,7 @@ void fan_join(struct fan *fan, uint32_t i)
 	s->filter = fan->predicates[i];
 	s->match_count = 1;
 	s->match[0] = (struct apus_dp_writer_match){.guid = fan->writer->config.guid,
+						    .peer = {.vendor = APUS_WIRE_VENDOR},
 						    .match_id = i + 1,
 						    .local = true,
 						    .reliable = fan->writer->config.reliable,
@@ -244,6 +245,7 @@ static void publish(struct fan *fan, fan_expression_fn *expression)
 		to.ip[15] = (uint8_t)address;
 		fan->snapshot->match[i] =
 			(struct apus_dp_reader_match){.guid = guid_of(i),
+						      .peer = {.vendor = APUS_WIRE_VENDOR},
 						      .match_id = i + 1,
 						      .reliable = is_reliable(fan, i),
 						      .unicast = to};

@@ -140,6 +140,7 @@ static void side_init(struct wire_pair *p, struct wire_side *s, uint8_t id, uint
 	s->queue.in = in;
 	s->queue.out = out;
 	memset(s->prefix.bytes, id, sizeof(s->prefix.bytes));
+	s->peer = apus_wire_peer_of(vendor, 0, APUS_WIRE_FEATURES);
 	s->prefix.bytes[0] = (uint8_t)(vendor >> 8);
 	s->prefix.bytes[1] = (uint8_t)vendor;
 	c.prefix = s->prefix;
@@ -339,6 +340,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 	if (matched) {
 		ws->match[0] = (struct apus_dp_reader_match){
 			.guid = e->reader->config.guid,
+			.peer = p->b.peer,
 			.match_id = e->match_id,
 			.reliable = o->reliable,
 			.transient_local = o->transient_local,
@@ -348,6 +350,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 		};
 		rs->match[0] = (struct apus_dp_writer_match){
 			.guid = e->writer->config.guid,
+			.peer = p->a.peer,
 			.match_id = e->match_id,
 			.reliable = o->reliable,
 			.transient_local = o->transient_local,
@@ -364,7 +367,7 @@ void wire_match(struct wire_pair *p, struct wire_endpoints *e, bool matched,
 		memset(ws->match[0].filter_signature, o->signature, 16);
 		ws->match[0].filter_generation = 1;
 		rs->match[0].filter_trusted = true;
-		rs->match[0].sends_tallies = apus_dp_prefix_is_apus(&p->a.prefix);
+		rs->match[0].sends_tallies = apus_wire_peer_is_apus(&p->a.peer);
 		rs->filter = o->predicate;
 		rs->filter_generation = 1u + o->reader_signature;
 		memset(rs->filter_signature, o->reader_signature, 16);

@@ -42,6 +42,7 @@ struct wire_side {
 	struct wire_queue queue;
 	struct apus_dp_worker *worker;
 	struct apus_prefix prefix;
+	struct apus_wire_peer peer;
 };
 
 struct wire_pair {

@@ -63,6 +63,7 @@ static void publish(uint32_t count, const struct setup *o)
 		struct apus_dp_reader_match *m = &s->match[i];
 
 		m->guid = guid_of(i, o->vendor);
+		m->peer = apus_wire_peer_of(o->vendor, 0, 0);
 		m->match_id = 1 + i;
 		m->reliable = true;
 		m->unicast = apus_dp_addr_v4(

@@ -332,6 +332,31 @@ static uint32_t quirks_with(uint16_t vendor, uint16_t pid, const uint8_t *value,
 	return apus_wire_quirks(record.vendor, record.product);
 }
 
+static uint32_t features_with(uint16_t vendor, size_t bytes)
+{
+	static const uint8_t mask[4] = {1, 0, 0, 1};
+
+	quirks_with(vendor, APUS_PID_FEATURES, mask, bytes);
+	return apus_wire_peer_of(record.vendor, record.product, record.features).features;
+}
+
+static void test_only_apus_has_features(void **state)
+{
+	uint8_t payload[1024];
+	int bytes;
+
+	(void)state;
+	assert_int_equal(features_with(APUS_WIRE_VENDOR_CYCLONE, 4), 0);
+	assert_int_equal(features_with(APUS_WIRE_VENDOR, 0), 0);
+	assert_int_equal(features_with(APUS_WIRE_VENDOR, 4), 0x01000001);
+	record.version_major = 2;
+	bytes = apus_wire_participant_encode(&record, payload, sizeof(payload));
+	assert_true(bytes > 0);
+	assert_int_equal(apus_wire_participant_decode(payload, (size_t)bytes, &record),
+			 APUS_WIRE_ACCEPT);
+	assert_int_equal(record.features, 0x01000001);
+}
+
 /* A version counts only under its own vendor's parameter, and a damaged one counts as none. */
 static void test_version_decides_the_quirks(void **state)
 {
@@ -374,6 +399,7 @@ int main(void)
 		cmocka_unit_test(test_round_trip_and_truncation),
 		cmocka_unit_test(test_shared_memory_is_of_our_vendor),
 		cmocka_unit_test(test_version_decides_the_quirks),
+		cmocka_unit_test(test_only_apus_has_features),
 		cmocka_unit_test(test_keys),
 		cmocka_unit_test(test_liveliness),
 	};
