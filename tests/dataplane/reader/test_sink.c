@@ -104,8 +104,8 @@ static void test_forgotten_writer_is_recalled(void **state)
 	wire_pair_init(&pair, 1);
 	assert_int_equal(apus_dp_reader_create(pair.b.worker, &c, &r), 0);
 	snap->match_count = 1;
-	snap->match[0] =
-		(struct apus_dp_writer_match){.guid.bytes = {0x01, 0x0f}, .reliable = true};
+	snap->match[0] = (struct apus_dp_writer_match){
+		.peer = apus_wire_peer_of(APUS_WIRE_VENDOR_FASTDDS, 0, 0), .reliable = true};
 	snap->match[0].unicast = apus_dp_addr_v4((const uint8_t[]){127, 0, 0, 1}, 1);
 	for (int i = 0; i < 2; i++) {
 		snap->match[0].match_id = ++snap->generation;
