@@ -227,7 +227,7 @@ struct apus_dp_writer_state {
 	struct apus_dp_addr metatraffic; /* of its participant */
 	bool group_pays;    /* derivation: its multicast address reaches others as well */
 	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */
-	/* local, see writer/local.c */
+	/* local, see writer/direct.c */
 	uint64_t local_generation; /* of the reader's filter that is in the index; 0: none is */
 	bool indexed;              /* that is its present filter: visited only when it passes */
 };

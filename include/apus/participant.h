@@ -4,8 +4,8 @@
  *
  * Thread rule for the whole file unless a call says otherwise: any thread may call; a call on an
  * entity that another thread is deleting is the caller's error. Data calls (write, take, read …) run
- * in the caller's thread and hold the worker's lock ("the turn"). They allocate only while a history
- * grows, which declared limits prevent. A handle must not be NULL unless a call says so.
+ * in the caller's thread and hold the worker's lock. They allocate only while a history
+ * grows, which declared limits prevent. <apus/core.h> has the rule for NULL handles.
  *
  * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
  * participants of its own, but none on a DPDK port (APUS_ENOTSUP) once the parent has had one.
@@ -41,7 +41,8 @@ struct apus_subscriber; /* <apus/group.h> */
 APUS_API int apus_participant_create(const struct apus_config *config,
 				     struct apus_participant **participant_out, char *why,
 				     size_t why_bytes);
-/** Deletes the participant and all its entities; announces the departure. Blocks briefly (< 1 s), and as long as a
+/** Deletes the participant and all its entities; announces the departure. Waits for acknowledgements
+ *  (writer.linger), for the send backlog (1 s at most), for a store (2 s at most), and as long as a
  *  listener is being called by another thread. Returns 0 (NULL included), APUS_EDEADLK (inside a callback of one
  *  of its listeners: nothing is done), APUS_ECLOSED. */
 APUS_API int apus_participant_destroy(struct apus_participant *participant);
@@ -56,9 +57,9 @@ APUS_API int apus_participant_report(const struct apus_participant *participant,
 				     size_t text_bytes);
 
 /**
- * One turn of worker `idx` (mode driven): receives, admits, sends, runs timers; never blocks.
+ * One poll iteration of worker `idx` (mode driven): receives, admits, sends, runs timers; never blocks.
  * Returns the amount of work done (datagrams and timers; 0 = idle), APUS_EINVAL (no such worker),
- * APUS_EAGAIN (another thread holds the turn), APUS_ENOTSUP (the worker is spawned).
+ * APUS_EAGAIN (another thread holds the worker's lock), APUS_ENOTSUP (the worker is spawned).
  */
 APUS_API int apus_worker_poll(struct apus_participant *participant, uint32_t idx);
 /**
@@ -155,7 +156,8 @@ enum apus_change {
  * Writes one sample (the in-memory image of the writer's type).
  * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns.
  * Returns 0, APUS_EENCODING (a string or sequence beyond its bound), APUS_ELIMIT (sample too large, or too
- * many instances), APUS_ETIMEDOUT, APUS_EDEADLK (would wait inside a callback).
+ * many instances), APUS_ENOMEM (the history cannot grow), APUS_EINVAL (no sample), APUS_ETIMEDOUT,
+ * APUS_EDEADLK (would wait inside a callback), APUS_ECLOSED.
  */
 APUS_API int apus_write(struct apus_writer *writer, const void *sample);
 /** Like apus_write(), for a change of instance state: only the key members of `sample` matter unless
@@ -163,7 +165,7 @@ APUS_API int apus_write(struct apus_writer *writer, const void *sample);
 APUS_API int apus_write_as(struct apus_writer *writer, const void *sample, enum apus_change kind,
 			   int64_t source_time_ns);
 /**
- * Writes `count` samples (an array of in-memory images) in few turns, with one source time: what one call
+ * Writes `count` samples (an array of in-memory images) as a batch, with one source time: what one call
  * after another costs is paid once, and small samples share datagrams.
  * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns in all.
  * Returns how many were written, in order; fewer than `count` if one was refused, for which alone the next
@@ -172,7 +174,7 @@ APUS_API int apus_write_as(struct apus_writer *writer, const void *sample, enum 
 APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count);
 /**
  * Sends what a batch (qos batch_bytes) still holds. Returns 0, APUS_ECLOSED. Any thread; does not block
- * beyond the turn. While the publisher is suspended nothing is sent.
+ * beyond the worker's lock. While the publisher is suspended nothing is sent.
  */
 APUS_API int apus_writer_flush(struct apus_writer *writer);
 /**

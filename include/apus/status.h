@@ -9,7 +9,7 @@
  * Statuses of time (deadlines, liveliness) are computed from stored monotonic instants when somebody asks;
  * a wall clock that is set creates and erases nothing.
  *
- * Thread rule: any thread may ask; one observer belongs to one thread at a time. A look takes the turn of the
+ * Thread rule: any thread may ask; one observer belongs to one thread at a time. A look takes the lock of the
  * endpoint's worker for a moment; it allocates nothing. Not to be called from a filter callback.
  */
 #ifndef APUS_STATUS_H
@@ -220,12 +220,12 @@ APUS_API int apus_writer_assert_liveliness(struct apus_writer *writer);
 enum apus_listen_on {
 	APUS_LISTEN_DISPATCH = 0, /**< whoever calls apus_participant_dispatch() */
 	APUS_LISTEN_WORKER =
-		1, /**< the thread that runs worker `worker_idx`, between two turns: the library's
+		1, /**< the thread that runs worker `worker_idx`, between two polls: the library's
 				       of a spawned worker, the caller of apus_worker_poll() of a driven one */
 };
 
 /**
- * Callbacks; NULL ones are not called. A callback holds no turn and may call anything but what waits for the
+ * Callbacks; NULL ones are not called. A callback holds no worker lock and may call anything but what waits for the
  * library's own thread (waits return APUS_EDEADLK on a worker's thread). Callbacks of one participant run one
  * after another, whichever threads they are called on: a slow one holds up the others, but no data. A listener looks with an observer of
  * its own, which begins at the entity's creation, so nothing is missed when it is set late. Several changes

@@ -32,7 +32,7 @@ SECTIONS = {
     "shm": "Shared memory",
     "heartbeat.period": "Reliability",
     "type_matching": "Matching and filters",
-    "limits.participants": "Capacities",
+    "memory.budget_mib": "Capacities",
 }
 
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Where a participant's queues and interfaces come from: of this process, or of a worker process (`transport =
- * worker`; dataplane/io/relay/relay.h). That process itself is net/relay_host.c.
+ * worker`; dataplane/io/relay/relay.h). That process itself is ../relay_host.c.
  */
 #include "control/participant/net/net.h"
 
