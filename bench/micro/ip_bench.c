@@ -228,17 +228,6 @@ static void header6_64(struct bench_state *s)
 	headers(s, true, 64);
 }
 
-static void peek_port(struct bench_state *s)
-{
-	if (!make_frames(s, false, 64))
-		return;
-	while (bench_keep_running_batch(s, BATCH))
-		for (int i = 0; i < BATCH; i++) {
-			frames.data[0][37] = (uint8_t)i;
-			bench_use(apus_ip_peek_port(frames.data[0], frames.bytes[0]));
-		}
-}
-
 int main(int argc, char **argv)
 {
 	for (uint32_t i = 0; i < sizeof(payload); i++)
@@ -254,6 +243,5 @@ int main(int argc, char **argv)
 	bench_register("ip/header_64", header_64);
 	bench_register("ip/header_1472", header_1472);
 	bench_register("ip/header6_64", header6_64);
-	bench_register("ip/peek_port", peek_port);
 	return micro_main(argc, argv);
 }

@@ -4,44 +4,6 @@
 
 #include <string.h>
 
-/* ---- deadlines ----------------------------------------------------------------------------- */
-
-uint64_t apus_dp_deadline_missed(const struct apus_dp_deadline *d, int64_t period_ns,
-				 struct apus_mono now)
-{
-	int64_t elapsed_ns = now.ns - d->since.ns;
-
-	/* Most activity comes in time: admission pays a comparison instead of a division. */
-	if (d->since.ns == 0 || !apus_dp_is_finite(period_ns) || elapsed_ns < period_ns)
-		return d->folded;
-	return d->folded + (uint64_t)(elapsed_ns / period_ns);
-}
-
-void apus_dp_deadline_activity(struct apus_dp_deadline *d, int64_t period_ns, struct apus_mono now)
-{
-	/* Bank first: moving the instant before would erase the periods that have elapsed. */
-	d->folded = apus_dp_deadline_missed(d, period_ns, now);
-	d->since = now;
-}
-
-struct apus_mono apus_dp_deadline_due(const struct apus_dp_deadline *d, int64_t period_ns,
-				      struct apus_mono now)
-{
-	if (d->since.ns == 0 || !apus_dp_is_finite(period_ns))
-		return (struct apus_mono){INT64_MAX};
-	if (now.ns < d->since.ns)
-		return apus_mono_add(d->since, period_ns);
-	return apus_mono_add(now, period_ns - (now.ns - d->since.ns) % period_ns);
-}
-
-void apus_dp_deadline_stop(struct apus_dp_deadline *d, int64_t period_ns, struct apus_mono now)
-{
-	d->folded = apus_dp_deadline_missed(d, period_ns, now);
-	d->since.ns = 0;
-}
-
-/* ---- liveliness ---------------------------------------------------------------------------- */
-
 void apus_dp_lease_init(struct apus_dp_lease *l, int64_t lease_ns, struct apus_mono now)
 {
 	*l = (struct apus_dp_lease){.lease_ns = lease_ns, .since = now, .alive = true};
@@ -194,23 +156,4 @@ bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cu
 	out->not_alive_change = (int32_t)(not_alive - cursor->not_alive);
 	*cursor = (struct apus_dp_liveliness_cursor){alive, not_alive};
 	return out->alive_change != 0 || out->not_alive_change != 0;
-}
-
-/* ---- matches ------------------------------------------------------------------------------- */
-
-bool apus_dp_matches_observe(const struct apus_dp_matches *m, struct apus_dp_matches_cursor *cursor,
-			     struct apus_dp_match_report *out)
-{
-	uint64_t transitions = m->arrivals + m->departures;
-
-	if (m->current == cursor->current && transitions == cursor->transitions)
-		return false;
-	*out = (struct apus_dp_match_report){
-		.current = m->current,
-		.change = (int32_t)(m->current - cursor->current),
-		.transitions = transitions,
-		.total = m->arrivals,
-	};
-	*cursor = (struct apus_dp_matches_cursor){m->current, transitions};
-	return true;
 }

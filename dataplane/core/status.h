@@ -14,43 +14,6 @@
 #include "base/clock.h"
 #include "base/guid.h"
 
-/** What one observer has seen of one total. Zero-initialise. */
-struct apus_dp_cursor {
-	uint64_t reported;
-};
-
-/** Returns how much `total` has grown since this cursor last looked, and moves the cursor. */
-static inline uint64_t apus_dp_observe(struct apus_dp_cursor *cursor, uint64_t total)
-{
-	uint64_t change = total - cursor->reported;
-
-	cursor->reported = total;
-	return change;
-}
-
-/* ---- deadlines ----------------------------------------------------------------------------- */
-
-/** Deadline of one instance. Zero-initialise: stopped, nothing missed. */
-struct apus_dp_deadline {
-	struct apus_mono since; /* last qualifying activity; 0 = not running */
-	uint64_t folded;        /* misses banked before `since` */
-};
-
-/** Complete periods missed up to `now`. period_ns: 0 or APUS_INFINITE_NS = none expected. */
-uint64_t apus_dp_deadline_missed(const struct apus_dp_deadline *d, int64_t period_ns,
-				 struct apus_mono now);
-
-/** A sample was published, or entered visible history: banks what elapsed, then restarts the period. */
-void apus_dp_deadline_activity(struct apus_dp_deadline *d, int64_t period_ns, struct apus_mono now);
-
-/** The next instant at which a miss comes to count; INT64_MAX if none will. */
-struct apus_mono apus_dp_deadline_due(const struct apus_dp_deadline *d, int64_t period_ns,
-				      struct apus_mono now);
-/** Banks and stops (the instance was disposed of, or has no writers). */
-void apus_dp_deadline_stop(struct apus_dp_deadline *d, int64_t period_ns, struct apus_mono now);
-
-/* ---- liveliness ---------------------------------------------------------------------------- */
-
 /** One lease. lease_ns 0 or APUS_INFINITE_NS never lapses. */
 struct apus_dp_lease {
 	int64_t lease_ns;
@@ -137,42 +100,5 @@ struct apus_dp_liveliness_cursor {
 /** Books due lapses of all writers and reports. Returns true if a change is not zero. O(capacity). */
 bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cursor *cursor,
 			   struct apus_mono now, struct apus_dp_liveliness *out);
-
-/* ---- matches ------------------------------------------------------------------------------- */
-
-/** Matched peers as counted by whoever matches. */
-struct apus_dp_matches {
-	uint32_t current;
-	uint64_t arrivals;
-	uint64_t departures;
-};
-struct apus_dp_matches_cursor {
-	uint32_t current;
-	uint64_t transitions;
-};
-/** What a poll of the match status reports. */
-struct apus_dp_match_report {
-	uint32_t current;
-	int32_t change;       /* since this cursor last looked */
-	uint64_t transitions; /* arrivals and departures */
-	uint64_t total;       /* arrivals: DDS total_count */
-};
-
-static inline void apus_dp_matches_arrive(struct apus_dp_matches *m)
-{
-	m->current++;
-	m->arrivals++;
-}
-
-static inline void apus_dp_matches_depart(struct apus_dp_matches *m)
-{
-	m->current--;
-	m->departures++;
-}
-
-/** Reports if the count or the number of transitions moved; returns false, `*out` untouched, if not:
- *  churn that nets to zero shows, an unchanged graph is silent. */
-bool apus_dp_matches_observe(const struct apus_dp_matches *m, struct apus_dp_matches_cursor *cursor,
-			     struct apus_dp_match_report *out);
 
 #endif

@@ -80,7 +80,6 @@ static void input_frame(struct apus_ip *ip, struct input *in, struct apus_mono n
 	memcpy(frame, in->bytes, length);
 	in->bytes += length;
 	in->count -= length;
-	sink ^= (uint8_t)apus_ip_peek_port(frame, length);
 	if (apus_ip_input(ip, frame, length, rx_flags, now, &d) == APUS_IP_UDP)
 		check_datagram(ip, frame, length, &d, now, refused);
 	free(frame);

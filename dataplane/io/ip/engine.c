@@ -205,17 +205,6 @@ void apus_ip_destroy(struct apus_ip *ip)
 	free(ip);
 }
 
-uint32_t apus_ip_addresses(const struct apus_ip *ip, struct apus_ip_endpoint addresses_out[3])
-{
-	uint32_t count = 0;
-
-	if (ip->ipv4)
-		addresses_out[count++] = apus_ip_endpoint_v4(ip->config.ipv4, 0);
-	for (uint32_t i = ip->own6_count; i-- > 0;)
-		addresses_out[count++] = apus_ip_endpoint_v6(ip->own6[i].ip, 0);
-	return count;
-}
-
 /* --- Time ----------------------------------------------------------------------------------------- */
 
 static void start(struct apus_ip *ip, struct apus_mono now)

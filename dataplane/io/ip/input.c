@@ -340,27 +340,3 @@ void apus_ip_repeated(struct apus_ip *ip)
 {
 	apus_ip_count(ip, APUS_IP_RX_UDP);
 }
-
-uint16_t apus_ip_peek_port(const uint8_t *frame, uint32_t frame_bytes)
-{
-	uint32_t at = APUS_IP_LINK_BYTES;
-
-	if (frame_bytes < at + 4)
-		return 0;
-	uint16_t type = apus_ip_get16(frame + 12);
-
-	if (type == APUS_IP_ETHER_VLAN) {
-		type = apus_ip_get16(frame + 16);
-		at += 4;
-	}
-	if (type == APUS_IP_ETHER_IPV4) {
-		if (frame_bytes < at + APUS_IP_IPV4_BYTES + 4 || frame[at] != 0x45 ||
-		    frame[at + 9] != APUS_IP_PROTO_UDP || (apus_ip_get16(frame + at + 6) & 0x3fff))
-			return 0;
-		return apus_ip_get16(frame + at + APUS_IP_IPV4_BYTES + 2);
-	}
-	if (type != APUS_IP_ETHER_IPV6 || frame_bytes < at + APUS_IP_IPV6_BYTES + 4 ||
-	    frame[at + 6] != APUS_IP_PROTO_UDP)
-		return 0;
-	return apus_ip_get16(frame + at + APUS_IP_IPV6_BYTES + 2);
-}

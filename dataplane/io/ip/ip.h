@@ -181,10 +181,6 @@ void apus_ip_destroy(struct apus_ip *ip);
 /** Whether the address (not the port) is one of ours: nothing is ever sent there, the caller loops. */
 bool apus_ip_is_own(const struct apus_ip *ip, const struct apus_ip_endpoint *address);
 
-/** Our addresses, port 0, in the order to announce: IPv4, global IPv6, link-local. Returns how many, at most
- *  three. */
-uint32_t apus_ip_addresses(const struct apus_ip *ip, struct apus_ip_endpoint addresses_out[3]);
-
 /** Largest payload of an unfragmented datagram of that family: the MTU less headers. */
 uint32_t apus_ip_payload_bytes(const struct apus_ip *ip, uint16_t family);
 
@@ -234,10 +230,6 @@ void apus_ip_release(struct apus_ip *ip, int32_t buffer_idx);
  *  spent (RFC 1122 §3.2.2, RFC 4443 §2.4). While the frame, or the buffer, is still there. */
 void apus_ip_unreachable(struct apus_ip *ip, const struct apus_ip_datagram *datagram,
 			 struct apus_mono now);
-
-/** The UDP destination port of a frame (host order), for steering before apus_ip_input(); 0 if there is none to
- *  read: not UDP, a fragment, options, IPv6 with extensions, too short. Proves nothing else. */
-uint16_t apus_ip_peek_port(const uint8_t *frame, uint32_t frame_bytes);
 
 /* --- Sending -------------------------------------------------------------------------------------- */
 

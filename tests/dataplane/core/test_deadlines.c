@@ -5,6 +5,7 @@
  * Method: random activity, stops and period changes, against one apus_dp_deadline an instance.
  */
 #include "dataplane/core/deadlines.h"
+#include "tests/dataplane/support/status_model.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,6 +5,7 @@
  * against a reference that counts period by period.
  */
 #include "dataplane/core/status.h"
+#include "tests/dataplane/support/status_model.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,17 +22,6 @@ static struct apus_mono ms(int64_t t)
 static struct apus_guid guid(uint8_t n)
 {
 	return (struct apus_guid){{[11] = n, [15] = 2}};
-}
-
-static void observers_do_not_disturb_each_other(void **state)
-{
-	struct apus_dp_cursor a = {0}, b = {0};
-
-	(void)state;
-	assert_int_equal(apus_dp_observe(&a, 3), 3);
-	assert_int_equal(apus_dp_observe(&a, 3), 0);
-	assert_int_equal(apus_dp_observe(&a, 7), 4);
-	assert_int_equal(apus_dp_observe(&b, 7), 7);
 }
 
 static void four_missed_deadlines_then_a_publish_reports_four(void **state)
@@ -152,32 +142,6 @@ static void stronger_is_total_and_the_same_everywhere(void **state)
 	a.strength = -1;
 	b.strength = -2;
 	assert_true(apus_dp_peer_stronger(&a, &b));
-}
-
-static void matches_show_churn_and_are_silent_otherwise(void **state)
-{
-	struct apus_dp_matches m = {0};
-	struct apus_dp_matches_cursor c = {0};
-	struct apus_dp_match_report r = {.current = 77};
-
-	(void)state;
-	assert_false(apus_dp_matches_observe(&m, &c, &r));
-	assert_int_equal(r.current, 77);
-	apus_dp_matches_arrive(&m);
-	apus_dp_matches_arrive(&m);
-	assert_true(apus_dp_matches_observe(&m, &c, &r));
-	assert_int_equal(r.change, 2);
-	assert_false(apus_dp_matches_observe(&m, &c, &r));
-	/* Two arrive and two leave: the count nets to zero, four transitions show. */
-	apus_dp_matches_arrive(&m);
-	apus_dp_matches_arrive(&m);
-	apus_dp_matches_depart(&m);
-	apus_dp_matches_depart(&m);
-	assert_true(apus_dp_matches_observe(&m, &c, &r));
-	assert_int_equal(r.current, 2);
-	assert_int_equal(r.change, 0);
-	assert_int_equal(r.transitions, 6);
-	assert_int_equal(r.total, 4);
 }
 
 /** Random activity and polls; the reference ticks through every millisecond. */
@@ -316,13 +280,11 @@ int main(void)
 		cmocka_unit_test(durations_at_their_ends),
 		cmocka_unit_test(strengths_at_their_ends),
 		cmocka_unit_test(two_thousand_leases),
-		cmocka_unit_test(observers_do_not_disturb_each_other),
 		cmocka_unit_test(four_missed_deadlines_then_a_publish_reports_four),
 		cmocka_unit_test(a_lapse_polled_a_thousand_times_counts_once),
 		cmocka_unit_test(leases_that_never_lapse),
 		cmocka_unit_test(liveliness_over_many_writers),
 		cmocka_unit_test(stronger_is_total_and_the_same_everywhere),
-		cmocka_unit_test(matches_show_churn_and_are_silent_otherwise),
 		cmocka_unit_test(random_activity),
 	};
 

@@ -7,6 +7,7 @@
  * clock from tick to tick and fires timers; it shares no code with what is tested.
  */
 #include "tests/dataplane/support/history.h"
+#include "tests/dataplane/support/status_model.h"
 
 #include <apus/participant.h>
 #include <setjmp.h>

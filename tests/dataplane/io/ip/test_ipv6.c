@@ -147,12 +147,6 @@ static void sources_by_scope(void **state)
 	/* No router. */
 	link_hex("20010db8000100000000000000000002", address);
 	assert_int_equal(link_send(l, 0, apus_ip_endpoint_v6(address, 7400), "x", 1), APUS_ENODEV);
-	struct apus_ip_endpoint own[3];
-
-	assert_int_equal(apus_ip_addresses(l->host[0], own), 3);
-	assert_int_equal(own[0].family, AF_INET);
-	assert_memory_equal(own[1].ip, "\x20\1\xd\xb8", 4);
-	assert_memory_equal(own[2].ip, "\xfe\x80\0\0\0\0\0\0\0\0\0\xff\xfe\0\0\1", 16);
 }
 
 #define HELLO "1ce8 1cf3 000d 0000 68656c6c6f"
@@ -263,7 +257,6 @@ static void refused_packets(void **state)
 	bytes = make(frame, THEIRS, ALL_NODES, 17, 64, HELLO, 0, 17, 6);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_UDP);
 	assert_true(l->rx[0].multicast);
-	assert_int_equal(apus_ip_peek_port(frame, bytes), 7411);
 }
 
 static void only_asked_answers_count(void **state)

@@ -256,7 +256,6 @@ static void vlan_tags(void **state)
 	assert_int_equal(apus_ip_input(l->host[host], plain, bytes,
 				       APUS_IP_RX_VLAN_STRIPPED | 0xa02a, l->now, &d),
 			 APUS_IP_UDP);
-	assert_int_equal(apus_ip_peek_port(tagged, bytes + 4), 7411);
 	l->rx_count = 0;
 	expect_drop(l, tagged, bytes + 4, APUS_IP_DROP_VLAN);
 	for (uint32_t n = 14; n < 18; n++)
@@ -272,22 +271,6 @@ static void vlan_tags(void **state)
 	link_hex("8100a02a0800", tagged);
 	assert_memory_equal(l->frames[0].data + 12, tagged, 6);
 	assert_int_equal(l->frames[0].bytes, bytes + 4);
-}
-
-static void peeked_ports(void **state)
-{
-	uint8_t frame[128];
-	uint32_t bytes = link_udp4(2, 1, 7400, 7411, "hello", 5, frame);
-
-	(void)state;
-	assert_int_equal(apus_ip_peek_port(frame, bytes), 7411);
-	for (uint32_t n = 0; n < 38; n++)
-		assert_int_equal(apus_ip_peek_port(frame, n), 0);
-	frame[20] = 0x20; /* a fragment */
-	assert_int_equal(apus_ip_peek_port(frame, bytes), 0);
-	frame[20] = 0;
-	frame[23] = 6;
-	assert_int_equal(apus_ip_peek_port(frame, bytes), 0);
 }
 
 static void refused_to_send(void **state)
@@ -374,7 +357,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(super_frames, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(to_everybody, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(vlan_tags, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(peeked_ports, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_to_send, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(gathered_odd_parts, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(checksums_left_to_hardware, set_up, tear_down),
