@@ -90,6 +90,11 @@ void apus_fresh_free(void *memory, size_t count, size_t item_bytes)
 	atomic_fetch_sub_explicit(&mapped, bytes, memory_order_relaxed);
 }
 
+bool apus_fresh_remaps(size_t bytes)
+{
+	return is_mapped(bytes) && !HIDES_REMAP;
+}
+
 /* Moves the pages instead of copying them, so that unused ones stay untouched. */
 static void *remap(void *memory, size_t old_bytes, size_t bytes)
 {
@@ -114,7 +119,7 @@ bool apus_fresh_reserve(void *array, uint32_t *capacity, uint32_t count, size_t 
 	memcpy(&old, array, sizeof(old));
 	if (old && count <= *capacity)
 		return true;
-	if (old && bytes && is_mapped(old_bytes) && !HIDES_REMAP) {
+	if (old && bytes && apus_fresh_remaps(old_bytes)) {
 		grown = remap(old, old_bytes, bytes);
 	} else {
 		grown = apus_fresh_alloc(count, item_bytes);

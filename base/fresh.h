@@ -26,6 +26,8 @@ bool apus_fresh_reserve(void *array, uint32_t *capacity, uint32_t count, size_t 
 #define APUS_FRESH_RESERVE(array, capacity, count) \
 	apus_fresh_reserve(&(array), &(capacity), count, sizeof(*(array)))
 /* NOLINTEND(bugprone-sizeof-expression) */
+/** True if an array of this size is a mapping, which that call extends without copying it. */
+bool apus_fresh_remaps(size_t bytes);
 /** Bytes of address space that mappings of this process have now. For measurements. */
 uint64_t apus_fresh_mapped(void);
 

@@ -36,6 +36,22 @@ static APUS_ALWAYS_INLINE struct apus_key_words apus_key_words_of(const uint8_t 
 	return words;
 }
 
+/** The reverse, for a short key. */
+static inline void apus_key_of_words(struct apus_key_words words, size_t bytes, uint8_t *key_out)
+{
+	if (bytes >= 8) {
+		memcpy(key_out, &words.first, 8);
+		memcpy(key_out + bytes - 8, &words.last, 8);
+	} else if (bytes >= 4) {
+		memcpy(key_out, &(uint32_t){(uint32_t)words.first}, 4);
+		memcpy(key_out + bytes - 4, &(uint32_t){(uint32_t)words.last}, 4);
+	} else if (bytes > 0) {
+		key_out[0] = (uint8_t)words.first;
+		key_out[bytes / 2] = (uint8_t)(words.first >> 8);
+		key_out[bytes - 1] = (uint8_t)words.last;
+	}
+}
+
 /* Multiplies to 128 bits and folds the halves. The operands are added, because one zero operand
  * would otherwise erase the other. */
 static inline uint64_t apus_hash_mix(uint64_t a, uint64_t b)
@@ -43,6 +59,14 @@ static inline uint64_t apus_hash_mix(uint64_t a, uint64_t b)
 	__extension__ unsigned __int128 product = (unsigned __int128)a * b;
 
 	return ((uint64_t)(product >> 64) ^ (uint64_t)product) + a + b;
+}
+
+/** Looks random for consecutive numbers, as the priorities of a treap must. */
+static inline uint64_t apus_hash_number(uint64_t number)
+{
+	const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15);
+
+	return apus_hash_mix((number + 1) * golden, golden) * golden;
 }
 
 /** A seeded hash of a key whose words are known. */

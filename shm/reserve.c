@@ -7,6 +7,7 @@
 
 #include "base/process_lock.h"
 #include "base/fresh.h"
+#include "base/page.h"
 
 #include <apus/core.h>
 
@@ -21,6 +22,10 @@
 #define SIZES      (APUS_SHM_SHELVED_MAX_BYTES / UNIT_BYTES)
 /* More is a mistake, and no allocator need be asked; sanitizers end the process that does. */
 #define BYTES_MAX ((size_t)1 << 38)
+
+#define HUGE_BYTES ((size_t)2 << 20)
+/* Lazy pieces below this size stay untouched, because a process may have thousands. */
+#define LAZY_BYTES ((size_t)512 << 10)
 
 struct apus_shm_shelf {
 	char *base;
@@ -107,15 +112,34 @@ static int take_piece(size_t piece_bytes, bool is_lazy, struct apus_shm_reserve 
 
 static int take_whole(size_t bytes, struct apus_shm_reserve *out)
 {
+	char *whole;
+
 	/* Under the address sanitizer it may be heap memory, which is aligned to 16. */
-	char *whole = apus_fresh_alloc(1, bytes + UNIT_BYTES);
+	bytes += UNIT_BYTES;
+	/* The kernel aligns a multiple of the huge page size. */
+	if (bytes > HUGE_BYTES)
+		bytes += -bytes % HUGE_BYTES;
+	whole = apus_fresh_alloc(1, bytes);
 
 	if (!whole)
 		return APUS_ENOMEM;
 	out->whole = whole;
-	out->whole_bytes = bytes + UNIT_BYTES;
+	out->whole_bytes = bytes;
 	out->base = whole + (-(uintptr_t)whole & (UNIT_BYTES - 1));
 	return 0;
+}
+
+void apus_shm_reserve_touch(const struct apus_shm_reserve *reserve, unsigned flags)
+{
+	if (flags & APUS_SHM_LAZY &&
+	    (!(flags & APUS_SHM_TOUCH) || reserve->whole_bytes < LAZY_BYTES))
+		return;
+	if (reserve->shelf)
+		memset(reserve->base, 0, reserve->shelf->piece_bytes);
+	if (reserve->whole_bytes >= HUGE_BYTES)
+		(void)madvise(reserve->whole, reserve->whole_bytes, MADV_HUGEPAGE);
+	for (size_t at = 0; at < reserve->whole_bytes; at += apus_page_bytes())
+		((volatile char *)reserve->whole)[at] = 0;
 }
 
 int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *reserve_out)
@@ -129,8 +153,7 @@ int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *rese
 		     ? take_piece((bytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES,
 				  flags & APUS_SHM_LAZY, reserve_out)
 		     : take_whole(bytes, reserve_out);
-	if (rc == 0 && !(flags & APUS_SHM_LAZY))
-		memset(reserve_out->base, 0, bytes);
+	apus_shm_reserve_touch(reserve_out, flags);
 	return rc;
 }
 

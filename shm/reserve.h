@@ -27,9 +27,12 @@ struct apus_shm_reserve {
 	size_t whole_bytes;
 };
 
-/** Gets at least `bytes` (≥ 1) zero bytes. flags: without APUS_SHM_LAZY they are touched now. Returns 0 or
+/** Gets at least `bytes` (≥ 1) zero bytes. flags: see apus_shm_reserve_touch(). Returns 0 or
  *  APUS_ENOMEM, with *reserve_out empty. Any thread. */
 int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *reserve_out);
+/** Makes an unused piece resident, on transparent huge pages if it is large. With APUS_SHM_LAZY in
+ *  `flags` that needs APUS_SHM_TOUCH too, and small pieces are left alone. An empty one is allowed. */
+void apus_shm_reserve_touch(const struct apus_shm_reserve *reserve, unsigned flags);
 /** Gives it back; it becomes empty. An empty one is allowed. Any thread. */
 void apus_shm_unreserve(struct apus_shm_reserve *reserve);
 

@@ -75,6 +75,8 @@ void apus_shm_segment_touch(const struct apus_shm_segment *segment)
 	size_t step = segment->huge ? HUGE_BYTES : apus_page_bytes();
 	volatile char *p = segment->base;
 
+	if (!segment->huge && segment->bytes >= HUGE_BYTES)
+		(void)madvise(segment->base, segment->bytes, MADV_HUGEPAGE);
 	/* One system call instead of a fault a page, since Linux 5.14. */
 	if (madvise(segment->base, segment->bytes, MADV_POPULATE_WRITE) == 0)
 		return;

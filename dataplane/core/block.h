@@ -2,6 +2,8 @@
 /*
  * Several arrays in one allocation, which can be replaced by a larger one. New elements are zero, and
  * their pages stay untouched until they are used. Growth moves the arrays, so users keep indices.
+ *
+ * An array that has grown large gets a mapping of its own, whose pages move without being copied.
  */
 #ifndef APUS_DATAPLANE_CORE_BLOCK_H
 #define APUS_DATAPLANE_CORE_BLOCK_H
@@ -12,6 +14,7 @@
 /** All zero is an empty block. */
 struct apus_dp_block {
 	struct apus_shm_reserve memory;
+	struct apus_dp_mapping *mappings;
 	size_t charged_bytes;
 };
 
@@ -19,7 +22,7 @@ struct apus_dp_block {
 struct apus_dp_array {
 	void *pointer; /* the address of the variable that points to the array */
 	size_t count, item_bytes;
-	size_t keep_count;     /* items that are copied from the old array */
+	size_t keep_count;     /* items that stay; unless 0, later old ones may stay too */
 	size_t old_item_bytes; /* if the items grow, their size until now; else 0 */
 };
 
@@ -32,7 +35,7 @@ struct apus_dp_array {
 /**
  * Allocates the arrays and frees their predecessors. The memory comes from `arena`, or with NULL from
  * the system, and is then charged to `budget` (NULL: to none). The first array is aligned to 128 bytes,
- * the others to 16. Returns 0, or APUS_ENOMEM with nothing changed.
+ * the others to 16. Returns 0, or APUS_ENOMEM with no content changed; large arrays may have moved.
  */
 int apus_dp_block_resize(struct apus_dp_block *block, const struct apus_dp_array *arrays,
 			 size_t array_count, struct apus_shm_arena *arena,

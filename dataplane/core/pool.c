@@ -234,7 +234,10 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 
 		(void)madvise(pool->uncut - before, before + payload_bytes, MADV_POPULATE_WRITE);
 	}
-	buffer->line = (uint32_t)((pool->bytes - pool->uncut_bytes) / APUS_LINE_BYTES);
+	buffer->line = apus_dp_pool_is_shared(pool)
+			       ? (uint32_t)((pool->bytes - pool->uncut_bytes) / APUS_LINE_BYTES) &
+					 INT32_MAX
+			       : APUS_DP_PRIVATE_LINE;
 	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
 	buffer->size_class = size_class;
 	if (pool->chunks)

@@ -24,6 +24,9 @@
 #define APUS_DP_POOL_BYTES_MAX (UINT32_C(1) << 30)
 #define APUS_DP_POOL_CLASSES   50
 
+/** The `line` of a buffer in a private pool. */
+#define APUS_DP_PRIVATE_LINE UINT32_MAX
+
 /** The start of a buffer. In a shared pool other processes can read it, but cannot change it. */
 struct apus_dp_buffer {
 	union {

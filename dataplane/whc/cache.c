@@ -2,6 +2,10 @@
 /* The writer history cache; see cache.h. */
 #include "dataplane/whc/cache.h"
 
+#include "base/invariant.h"
+
+#include <stdlib.h>
+
 #define NONE APUS_SHM_NO_SLOT
 
 #define SLOTS_MAX (UINT32_C(1) << 29)
@@ -9,63 +13,43 @@
 #define KEEP_BYTES 1024
 /* A table that could grow keeps its unregistered instances for late joiners up to this size. */
 #define EVICT_FROM_INSTANCES 256
-
-static uint32_t *bucket_of(const struct apus_dp_cache *cache, apus_seq seq)
-{
-	return &cache->by_seq[(uint32_t)seq & cache->seq_mask];
-}
-
-static void hash(struct apus_dp_cache *cache, uint32_t slot)
-{
-	uint32_t *bucket = bucket_of(cache, cache->entries[slot].seq);
-
-	cache->entries[slot].hash_next = *bucket;
-	*bucket = slot + 1;
-}
-
-static APUS_ALWAYS_INLINE void unhash(struct apus_dp_cache *cache, uint32_t slot)
-{
-	uint32_t *link = bucket_of(cache, cache->entries[slot].seq);
-
-	while (*link != slot + 1)
-		link = &cache->entries[*link - 1].hash_next;
-	*link = cache->entries[slot].hash_next;
-}
+/* A pool of up to this size moves into shared memory at once. */
+#define SHARE_AT_ONCE_BYTES 65536
 
 /* --- memory ---------------------------------------------------------------------------------- */
 
 static int resize_slots(struct apus_dp_cache *cache, uint32_t count, struct apus_shm_arena *arena,
 			struct apus_budget *budget)
 {
-	const uint32_t buckets = UINT32_C(2) << (31 - __builtin_clz(count | 1));
+	const uint32_t runs = apus_dp_order_runs(count), used = cache->slots_used;
+	const uint32_t loans = cache->limits.loaned_slots + 1;
 	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(cache->entries, count, cache->slots_used),
-		APUS_DP_ARRAY(cache->by_seq, buckets, 0),
+		APUS_DP_ARRAY(cache->entries, count, used),
+		APUS_DP_ARRAY(cache->order.slots, runs, cache->order.used),
+		APUS_DP_ARRAY(cache->order.runs, runs + 1, used ? cache->order.used + 1 : 0),
+		APUS_DP_ARRAY(cache->expiries, count, used),
+		APUS_DP_ARRAY(cache->loans, loans, used ? loans : 0),
 	};
 
 	if (count > SLOTS_MAX ||
-	    apus_dp_block_resize(&cache->slot_block, arrays, 2, arena, budget) != 0)
+	    apus_dp_block_resize(&cache->slot_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+				 budget) != 0)
 		return APUS_ENOMEM;
 	cache->slot_count = count;
-	cache->seq_mask = buckets - 1;
-	for (uint32_t slot = 0; slot < cache->slots_used; slot++)
-		if (cache->entries[slot].seq)
-			hash(cache, slot);
 	return 0;
 }
 
-static int resize_instances(struct apus_dp_cache *cache, uint32_t count,
+static int resize_instances(struct apus_dp_cache *cache, uint32_t count, uint32_t key_bytes,
 			    struct apus_shm_arena *arena, struct apus_budget *budget)
 {
 	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(cache->instances, count, cache->keys.used),
-		APUS_DP_ARRAY(cache->deadlines.nodes, count,
-			      apus_dp_deadlines_are_set(&cache->deadlines) ? cache->keys.used : 0),
-	};
-	int rc = apus_dp_block_resize(&cache->instance_block, arrays, 2, arena, budget);
+		APUS_DP_ARRAY(cache->deadlines.nodes, count, cache->keys.used)};
+	int rc = apus_dp_block_resize(&cache->instance_block, arrays, APUS_ARRAY_LENGTH(arrays),
+				      arena, budget);
 
 	if (rc == 0)
-		cache->instance_capacity = count;
+		rc = apus_dp_keytable_reserve(&cache->keys, count, key_bytes, arena);
+	cache->instances = cache->keys.lines;
 	return rc;
 }
 
@@ -79,7 +63,8 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
-	return l->max_samples + 1 + l->lent_slots + l->loaned_slots + l->attached_slots;
+	return l->max_samples + 1 + l->lent_slots + l->loaned_slots + l->attached_slots +
+	       l->detached_slots;
 }
 
 static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
@@ -120,48 +105,78 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 					.head = NONE,
 					.tail = NONE,
 					.first_free = NONE,
-					.first_listed = APUS_DP_NO_KEY};
+					.keys.budget = budget};
 	apus_dp_deadlines_init(&cache->deadlines, NULL, 0);
 	if (!are_valid(limits))
 		return APUS_EINVAL;
 	if (resize_slots(cache, limits->grows & APUS_GROWS_SAMPLES ? 3 : slots, arena, NULL) != 0 ||
-	    resize_instances(cache, instances, arena, NULL) != 0 ||
-	    apus_dp_keytable_reserve(&cache->keys, instances, has_few ? 0 : limits->key_bytes_max,
-				     arena, NULL) != 0)
+	    resize_instances(cache, instances, has_few ? 0 : limits->key_bytes_max, arena, NULL) !=
+		    0)
 		return APUS_ENOMEM;
+	apus_shm_reserve_touch(&cache->slot_block.memory, segment_flags);
+	apus_shm_reserve_touch(&cache->instance_block.memory, segment_flags);
+	apus_shm_reserve_touch(&cache->keys.block.memory, segment_flags);
+	apus_shm_reserve_touch(&cache->keys.hash.now.block.memory, segment_flags);
 	return init_payloads(cache, slots, arena, segment_flags);
+}
+
+static void free_private_pool(struct apus_dp_cache *cache)
+{
+	if (cache->private_pool)
+		apus_dp_pool_fini(cache->private_pool);
+	free(cache->private_pool);
+	cache->private_pool = NULL;
 }
 
 void apus_dp_cache_fini(struct apus_dp_cache *cache)
 {
+	free_private_pool(cache);
 	apus_dp_pool_fini(&cache->pool);
-	apus_dp_keytable_fini(&cache->keys, cache->budget);
+	apus_dp_keytable_fini(&cache->keys);
 	apus_dp_block_fini(&cache->slot_block, cache->budget);
 	apus_dp_block_fini(&cache->instance_block, cache->budget);
 	memset(cache, 0, sizeof(*cache));
 }
 
-/* Copies the history into new buffers, which a first pass has shown to be there. */
-static void move_payloads(struct apus_dp_cache *cache, struct apus_dp_pool *to)
+static struct apus_dp_pool *pool_of(struct apus_dp_cache *cache, const uint8_t *payload)
 {
-	for (uint32_t slot = 0; slot < cache->slots_used; slot++) {
-		struct apus_dp_entry *e = &cache->entries[slot];
-		const uint8_t *old = e->payload;
+	return cache->private_pool && apus_dp_buffer_of(payload)->line == APUS_DP_PRIVATE_LINE
+		       ? cache->private_pool
+		       : &cache->pool;
+}
 
-		e->payload = e->refs ? apus_dp_pool_get(to, e->room_bytes) : NULL;
-		e->room_bytes = e->payload ? apus_dp_pool_room(e->payload) : 0;
-		if (!e->payload)
-			continue;
-		memcpy(apus_dp_buffer_of(e->payload)->user, apus_dp_buffer_of(old)->user,
-		       sizeof(struct apus_dp_marks));
-		memcpy(e->payload, old, apus_wire_padded(e->payload_bytes));
-	}
+bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot)
+{
+	struct apus_dp_entry *e = &cache->entries[slot];
+	uint8_t *payload;
+
+	if (pool_of(cache, e->payload) == &cache->pool)
+		return true;
+	payload = apus_dp_pool_get(&cache->pool, e->room_bytes);
+	if (!payload)
+		return false;
+	memcpy(apus_dp_buffer_of(payload)->user, apus_dp_buffer_of(e->payload)->user,
+	       sizeof(apus_dp_buffer_of(payload)->user));
+	memcpy(payload, e->payload, apus_wire_padded(e->payload_bytes));
+	apus_dp_cache_free_buffer(cache, e);
+	e->payload = payload;
+	e->room_bytes = apus_dp_pool_room(payload);
+	return true;
+}
+
+static void share_all(struct apus_dp_cache *cache)
+{
+	for (uint32_t slot = 0; slot < cache->slots_used; slot++)
+		if (cache->entries[slot].refs == 0)
+			apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
+		else if (!apus_dp_cache_share_slot(cache, slot))
+			return;
+	free_private_pool(cache);
 }
 
 int apus_dp_cache_share(struct apus_dp_cache *cache)
 {
 	const struct apus_dp_cache_limits *l = &cache->limits;
-	struct apus_dp_buffer *taken = NULL;
 	struct apus_dp_pool shared;
 	int rc;
 
@@ -177,24 +192,29 @@ int apus_dp_cache_share(struct apus_dp_cache *cache)
 		     : apus_dp_pool_init_shared(&shared, cache->budget);
 	if (rc != 0)
 		return rc;
-	for (uint32_t slot = cache->head; slot != NONE; slot = cache->entries[slot].next) {
-		const uint8_t *payload = apus_dp_pool_get(&shared, cache->entries[slot].room_bytes);
-
-		if (!payload) {
-			apus_dp_pool_fini(&shared);
-			return APUS_ENOMEM;
-		}
-		apus_dp_buffer_of(payload)->next = taken;
-		taken = apus_dp_buffer_of(payload);
+	cache->private_pool = malloc(sizeof(*cache->private_pool));
+	if (!cache->private_pool) {
+		apus_dp_pool_fini(&shared);
+		return APUS_ENOMEM;
 	}
-	for (struct apus_dp_buffer *next; taken; taken = next) {
-		next = taken->next;
-		apus_dp_pool_put(&shared, taken->payload);
-	}
-	move_payloads(cache, &shared);
-	apus_dp_pool_fini(&cache->pool);
+	*cache->private_pool = cache->pool;
 	cache->pool = shared;
+	if (cache->private_pool->bytes <= SHARE_AT_ONCE_BYTES)
+		share_all(cache);
 	return 0;
+}
+
+/* Free slots keep their small buffers, which would pin every chunk. The first keeps its own. */
+void apus_dp_cache_trim(struct apus_dp_cache *cache)
+{
+	struct apus_dp_pool *pool = cache->private_pool ? cache->private_pool : &cache->pool;
+
+	if (!pool->chunks)
+		return;
+	for (uint32_t slot = cache->first_free; slot != NONE; slot = cache->entries[slot].link)
+		if (slot != cache->first_free)
+			apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
+	apus_dp_pool_trim(pool);
 }
 
 /* --- slots ----------------------------------------------------------------------------------- */
@@ -211,7 +231,7 @@ uint32_t apus_dp_cache_slots_in_use(const struct apus_dp_cache *cache)
 void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry *entry)
 {
 	if (entry->payload)
-		apus_dp_pool_put(&cache->pool, entry->payload);
+		apus_dp_pool_put(pool_of(cache, entry->payload), entry->payload);
 	entry->payload = NULL;
 	entry->room_bytes = 0;
 }
@@ -222,7 +242,7 @@ static uint32_t acquire_bare(struct apus_dp_cache *cache)
 	uint32_t slot = cache->first_free;
 
 	if (slot != NONE)
-		cache->first_free = cache->entries[slot].next;
+		cache->first_free = cache->entries[slot].link;
 	else if (cache->slots_used < cache->slot_count ||
 		 (!cache->pool.fixed_bytes &&
 		  resize_slots(cache, 2 * cache->slot_count + 1, NULL, cache->budget) == 0))
@@ -262,7 +282,7 @@ uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
 	return slot;
 }
 
-/* A loan stands in the hash table under a negative number. Each step can be undone, so addresses
+/* A loan has its hashed address as a negative number. Each step can be undone, so addresses
  * below 2^63 have different numbers. */
 static apus_seq loan_number(const void *address)
 {
@@ -271,22 +291,29 @@ static apus_seq loan_number(const void *address)
 	return -1 - (apus_seq)(mixed ^ mixed >> 32);
 }
 
+static uint32_t *loan_bucket(const struct apus_dp_cache *cache, apus_seq number)
+{
+	return &cache->loans[(uint32_t)number * (cache->limits.loaned_slots + UINT64_C(1)) >> 32];
+}
+
 void apus_dp_cache_begin_loan(struct apus_dp_cache *cache, uint32_t slot, const void *address)
 {
-	cache->entries[slot].seq = loan_number(address);
-	hash(cache, slot);
+	uint32_t *bucket = loan_bucket(cache, cache->entries[slot].seq = loan_number(address));
+
+	cache->entries[slot].link = *bucket;
+	*bucket = slot + 1;
 }
 
 uint32_t apus_dp_cache_end_loan(struct apus_dp_cache *cache, const void *address)
 {
 	const apus_seq number = loan_number(address);
-	uint32_t slot = *bucket_of(cache, number) - 1;
+	uint32_t *link = loan_bucket(cache, number), slot;
 
-	while (slot != NONE && cache->entries[slot].seq != number)
-		slot = cache->entries[slot].hash_next - 1;
+	while ((slot = *link - 1) != NONE && cache->entries[slot].seq != number)
+		link = &cache->entries[slot].link;
 	if (slot == NONE)
 		return NONE;
-	unhash(cache, slot);
+	*link = cache->entries[slot].link;
 	cache->entries[slot].seq = 0;
 	return slot;
 }
@@ -295,32 +322,36 @@ uint32_t apus_dp_cache_end_loan(struct apus_dp_cache *cache, const void *address
 
 void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx)
 {
-	struct apus_dp_cache_instance *inst = &cache->instances[instance_idx];
+	struct apus_dp_cache_instance *all = cache->instances, *inst = &all[instance_idx];
 
 	inst->unregistered = true;
 	if (inst->is_listed)
 		return;
 	inst->is_listed = true;
-	inst->next_listed = cache->first_listed;
-	cache->first_listed = instance_idx;
+	*(cache->listed_count++ ? &all[cache->last_listed].next_listed : &cache->first_listed) =
+		instance_idx;
+	cache->last_listed = instance_idx;
 }
 
+/* A write fails if nothing is evicted, so only a search that has found something ends early. */
 uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked)
 {
+	const uint32_t listed = cache->listed_count;
 	uint32_t evicted = 0;
 
-	for (uint32_t *link = &cache->first_listed; *link != APUS_DP_NO_KEY;) {
-		const uint32_t idx = *link;
+	for (uint32_t n = 0; n < listed && (n < APUS_DP_SLICE || !evicted); n++) {
+		const uint32_t idx = cache->first_listed;
 		struct apus_dp_cache_instance *inst = &cache->instances[idx];
 
-		if (inst->unregistered && inst->count && cache->entries[inst->newest].seq > acked) {
-			link = &inst->next_listed;
-			continue;
-		}
-		*link = inst->next_listed;
+		cache->first_listed = inst->next_listed;
+		cache->listed_count--;
 		inst->is_listed = false;
 		if (!inst->unregistered)
 			continue;
+		if (inst->count && cache->entries[inst->newest].seq > acked) {
+			apus_dp_cache_unregister(cache, idx);
+			continue;
+		}
 		while (inst->count)
 			apus_dp_cache_remove(cache, inst->oldest);
 		apus_dp_keytable_remove(&cache->keys, idx);
@@ -336,10 +367,7 @@ static int grow_instances(struct apus_dp_cache *cache, uint32_t key_bytes)
 	if (cache->keys.count == count)
 		count = 2 * count < cache->limits.max_instances ? 2 * count
 								: cache->limits.max_instances;
-	if (count > cache->instance_capacity &&
-	    resize_instances(cache, count, NULL, cache->budget) != 0)
-		return APUS_ENOMEM;
-	return apus_dp_keytable_reserve(&cache->keys, count, key_bytes, NULL, cache->budget);
+	return resize_instances(cache, count, key_bytes, NULL, cache->budget);
 }
 
 int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
@@ -357,36 +385,34 @@ int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, 
 		idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
 	if (idx == APUS_DP_NO_KEY)
 		return APUS_ENOMEM;
-	cache->instances[idx] = (struct apus_dp_cache_instance){0};
+	apus_invariant(cache->instances[idx].count == 0 && !cache->instances[idx].is_listed);
+	cache->instances[idx].unregistered = cache->instances[idx].has_key_hash = false;
 	return (int)idx;
 }
 
 /* --- samples --------------------------------------------------------------------------------- */
 
-uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
+uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq)
 {
-	uint32_t slot = seq > 0 ? *bucket_of(cache, seq) - 1 : NONE;
+	uint32_t slot;
 
-	while (slot != NONE && cache->entries[slot].seq != seq)
-		slot = cache->entries[slot].hash_next - 1;
+	if (cache->tail == NONE || cache->entries[cache->tail].seq < seq)
+		return NONE;
+	if (cache->entries[cache->tail].seq == seq)
+		return cache->tail;
+	slot = apus_dp_order_find(&cache->order, cache->entries, seq);
+	apus_invariant(cache->entries[slot].seq >= seq);
+	apus_invariant(slot == cache->head ||
+		       cache->entries[apus_dp_cache_prev(cache, slot)].seq < seq);
+	apus_invariant(cache->order.used <= apus_dp_order_runs(cache->slots_used));
 	return slot;
 }
 
-/* Searches forwards by number and along the list at once, so the shorter way sets the cost. */
-uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq)
+uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
 {
-	uint32_t slot = cache->head;
+	const uint32_t slot = apus_dp_cache_find_from(cache, seq);
 
-	if (slot == NONE || cache->entries[cache->tail].seq < seq)
-		return NONE;
-	for (apus_seq probe = seq; cache->entries[slot].seq < seq; probe++) {
-		const uint32_t found = apus_dp_cache_find(cache, probe);
-
-		if (found != NONE)
-			return found;
-		slot = cache->entries[slot].next;
-	}
-	return slot;
+	return slot != NONE && cache->entries[slot].seq == seq ? slot : NONE;
 }
 
 /* Only a lifespan removes a sample that is not the oldest of its instance. */
@@ -395,28 +421,48 @@ static APUS_COLD void unlink_younger(struct apus_dp_cache *cache,
 {
 	uint32_t older = inst->oldest;
 
-	while (cache->entries[older].inst_next != slot)
-		older = cache->entries[older].inst_next;
-	cache->entries[older].inst_next = cache->entries[slot].inst_next;
+	while (cache->entries[older].link != slot)
+		older = cache->entries[older].link;
+	cache->entries[older].link = cache->entries[slot].link;
 	if (inst->newest == slot)
 		inst->newest = older;
 }
 
-static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32_t slot)
+static APUS_ALWAYS_INLINE void leave_instance(struct apus_dp_cache *cache, uint32_t slot)
 {
-	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
-	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
-	const uint32_t prev = e->prev, next = e->next;
+	struct apus_dp_cache_instance *inst = &cache->instances[cache->entries[slot].instance_idx];
 
-	unhash(cache, slot);
-	*(prev != NONE ? &entries[prev].next : &cache->head) = next;
-	*(next != NONE ? &entries[next].prev : &cache->tail) = prev;
+	apus_invariant(inst->count && cache->count >= inst->count);
 	if (APUS_LIKELY(inst->oldest == slot))
-		inst->oldest = e->inst_next;
+		inst->oldest = cache->entries[slot].link;
 	else
 		unlink_younger(cache, inst, slot);
 	inst->count--;
 	cache->count--;
+}
+
+void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot)
+{
+	leave_instance(cache, slot);
+	cache->entries[slot].detached = true;
+}
+
+static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32_t slot)
+{
+	struct apus_dp_entry *e = &cache->entries[slot];
+
+	apus_invariant(e->seq > 0 && e->refs);
+	apus_invariant(cache->order.slots[e->position / APUS_DP_RUN_PLACES - 1]
+					 [e->position % APUS_DP_RUN_PLACES] == slot);
+	if (slot == cache->tail)
+		cache->tail = slot == cache->head ? NONE : apus_dp_cache_prev(cache, slot);
+	if (slot == cache->head)
+		cache->head = apus_dp_cache_next(cache, slot);
+	apus_dp_order_remove(&cache->order, cache->entries, e->position);
+	if (APUS_UNLIKELY(e->detached))
+		e->detached = false;
+	else
+		leave_instance(cache, slot);
 	apus_dp_cache_abandon(cache, slot);
 }
 

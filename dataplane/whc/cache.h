@@ -4,8 +4,8 @@
  *
  * A slot is an entry with a payload buffer. It has one reference from whoever acquired it (later from
  * the history), and one from each shared-memory reader or device that uses its payload. The samples
- * of the history form a list by sequence number, a list for each instance, and a hash table by
- * sequence number. Every operation on a sample is O(1).
+ * of the history are ordered by sequence number (order.h), and form a list for each instance. An entry
+ * and an instance are one cache line each. A new sample gets the slot that was freed last.
  *
  * Declared limits are allocated at creation. Limits in `grows` are ceilings, and their memory follows
  * use. Slot and instance indices are stable, but pointers to entries end with the next acquire. All
@@ -17,10 +17,11 @@
 #include "base/clock.h"
 #include "base/guid.h"
 #include "dataplane/core/deadlines.h"
+#include "dataplane/core/keytable.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/core/pool.h"
-#include "dataplane/whc/keytable.h"
-#include "shm/pool.h"
+#include "dataplane/core/slice.h"
+#include "dataplane/whc/order.h"
 
 #include <apus/participant.h>
 
@@ -37,44 +38,50 @@ struct apus_dp_cache_limits {
 	uint32_t loaned_slots;   /* that the application may be filling */
 	uint32_t lent_slots;     /* that shared-memory readers may use, beyond the history */
 	uint32_t attached_slots; /* that a device may use (writer/attach.h) */
+	uint32_t detached_slots; /* see apus_dp_cache_detach() */
 };
 
 /** A slot. */
 struct apus_dp_entry {
-	apus_seq seq; /* 0: not in the hash table; negative: on loan */
+	apus_seq seq; /* 0: not in the history; negative: on loan */
 	struct apus_wall source;
-	uint64_t offset_bytes;       /* window bytes of all samples before this one */
-	struct apus_mono expires_at; /* INT64_MAX: never */
-	uint8_t *payload;            /* NULL: no buffer */
-	uint32_t room_bytes;         /* of the buffer */
+	uint64_t offset_bytes; /* window bytes of all samples before this one */
+	uint8_t *payload;      /* NULL: no buffer */
+	uint32_t room_bytes;   /* of the buffer */
 	uint32_t payload_bytes;
 	uint32_t instance_idx;
-	uint32_t next, prev; /* by sequence number; `next` also links free slots */
-	uint32_t inst_next;  /* the next newer sample of the instance */
-	uint32_t hash_next;  /* slot + 1 */
+	uint32_t position; /* in the order */
+	uint32_t link; /* the next newer sample of the instance, free slot, or loan of the bucket */
 	uint32_t refs;
-	uint8_t kind; /* enum apus_change */
-	bool key_only;
-	bool marked;    /* inline QoS stands at the start of the buffer */
-	bool evaluated; /* the writer has filter results for this sample */
-	bool unsure;    /* some filter could not be evaluated */
-};
+	uint32_t passed; /* the first filter results; see writer/filter.c */
+	uint8_t kind;    /* enum apus_change */
+	bool evaluated;  /* the writer has filter results for this sample */
+	bool unsure;     /* some filter could not be evaluated */
+	bool key_only : 1;
+	bool marked : 1;  /* inline QoS stands at the start of the buffer */
+	bool expires : 1; /* it has an instant in `expiries` */
+	bool detached : 1;
+	bool passed_many : 1;
+} __attribute__((aligned(APUS_LINE_BYTES)));
+_Static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
 
 struct apus_dp_cache_instance {
+	APUS_DP_KEY_FIELDS;
+	bool unregistered;
+	bool is_listed; /* in the queue of instances that were unregistered at some time */
+	bool has_key_hash;
 	uint32_t oldest, newest; /* slots; valid if count is not 0 */
 	uint32_t count;
-	bool unregistered;
-	bool is_listed; /* in the list of instances that were unregistered at some time */
-	bool has_key_hash;
 	uint32_t next_listed;
 	uint8_t key_hash[16];
 };
+_Static_assert(sizeof(struct apus_dp_cache_instance) == APUS_LINE_BYTES, "a line of the key table");
 
+/** Must not move after init. */
 struct apus_dp_cache {
 	struct apus_dp_entry *entries;
-	struct apus_dp_cache_instance *instances;
-	uint32_t *by_seq; /* slot + 1 */
-	uint32_t seq_mask;
+	struct apus_dp_cache_instance *instances; /* the lines of `keys` */
+	struct apus_dp_order order;
 	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT: empty */
 	uint32_t count;
 	uint32_t first_free;
@@ -83,12 +90,14 @@ struct apus_dp_cache {
 	struct apus_dp_keytable keys;
 	struct apus_dp_deadlines deadlines; /* by instance */
 	uint32_t slot_count, slots_used;    /* slots from slots_used on have never been acquired */
-	uint32_t instance_capacity;
-	uint32_t first_listed;
-	uint32_t lent_count; /* references of shared-memory readers */
+	uint32_t first_listed, last_listed, listed_count;
+	struct apus_mono *expiries; /* by slot */
+	uint32_t *loans;            /* buckets by address: slot + 1 */
+	uint32_t lent_count;        /* references of shared-memory readers */
 	struct apus_budget *budget;
 	struct apus_dp_block slot_block, instance_block;
 	struct apus_dp_pool pool;
+	struct apus_dp_pool *private_pool; /* the pool from before apus_dp_cache_share(), or NULL */
 };
 
 /** Allocates what the limits declare, in `arena` unless that is NULL. Returns 0, APUS_EINVAL or
@@ -98,9 +107,13 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 		       unsigned segment_flags);
 /** A zeroed cache is allowed. */
 void apus_dp_cache_fini(struct apus_dp_cache *cache);
-/** Moves the payloads to memory that other processes can map, unless they are there. No slot may be
- *  on loan then. Returns 0, or APUS_ENOMEM with nothing changed. */
+/** Changes to a pool that other processes can map, unless the cache has one. No slot may be on loan
+ *  then. A large history stays where it is. Returns 0, or APUS_ENOMEM with nothing changed. */
 int apus_dp_cache_share(struct apus_dp_cache *cache);
+/** Moves a payload into that pool, unless it is there. Returns false without memory. */
+bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot);
+/** Gives unused payload memory back. No datagram may refer to a free buffer. */
+void apus_dp_cache_trim(struct apus_dp_cache *cache);
 /** Slots that have a reference. O(slots). */
 uint32_t apus_dp_cache_slots_in_use(const struct apus_dp_cache *cache);
 
@@ -117,7 +130,7 @@ static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT ||
 			  cache->entries[slot].room_bytes < payload_bytes))
 		return apus_dp_cache_acquire_new(cache, payload_bytes);
-	cache->first_free = cache->entries[slot].next;
+	cache->first_free = cache->entries[slot].link;
 	cache->entries[slot].refs = 1;
 	return slot;
 }
@@ -133,7 +146,7 @@ static inline void apus_dp_cache_release(struct apus_dp_cache *cache, uint32_t s
 
 	if (--e->refs)
 		return;
-	e->next = cache->first_free;
+	e->link = cache->first_free;
 	cache->first_free = slot;
 	if (APUS_UNLIKELY(e->room_bytes > cache->keep_bytes))
 		apus_dp_cache_free_buffer(cache, e);
@@ -150,6 +163,20 @@ static inline void apus_dp_cache_abandon(struct apus_dp_cache *cache, uint32_t s
 static inline uint8_t *apus_dp_cache_payload(const struct apus_dp_cache *cache, uint32_t slot)
 {
 	return cache->entries[slot].payload;
+}
+
+/** When the lifespan of a sample ends; INT64_MAX: never. */
+static inline struct apus_mono apus_dp_cache_expiry(const struct apus_dp_cache *cache,
+						    uint32_t slot)
+{
+	return cache->entries[slot].expires ? cache->expiries[slot] : (struct apus_mono){INT64_MAX};
+}
+
+static inline void apus_dp_cache_set_expiry(struct apus_dp_cache *cache, uint32_t slot,
+					    struct apus_mono at)
+{
+	cache->entries[slot].expires = true;
+	cache->expiries[slot] = at;
 }
 
 /** The inline QoS of a sample; all zero if it has none. */
@@ -180,8 +207,8 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_cache_find_instance(const struct apus
 int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
 			       apus_seq acked);
 
-/** Forgets the unregistered instances whose samples are all at most `acked`. A late joiner need not
- *  learn of them (DDS 1.4 §2.2.3.5, service_cleanup_delay 0). Returns how many. */
+/** Forgets a slice of the unregistered instances whose samples are all at most `acked`. A late joiner need
+ *  not learn of them (DDS 1.4 §2.2.3.5, service_cleanup_delay 0). Returns how many. */
 uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked);
 
 /** Samples that a KEEP_ALL history holds. Without a key, those of its one instance. */
@@ -206,15 +233,11 @@ static APUS_ALWAYS_INLINE void apus_dp_cache_add(struct apus_dp_cache *cache, ui
 {
 	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
 	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
-	uint32_t *bucket = &cache->by_seq[(uint32_t)e->seq & cache->seq_mask];
-	const uint32_t prev = cache->tail;
 
-	e->hash_next = *bucket;
-	*bucket = slot + 1;
-	e->next = APUS_SHM_NO_SLOT;
-	e->prev = prev;
-	*(prev != APUS_SHM_NO_SLOT ? &entries[prev].next : &cache->head) = slot;
-	*(inst->count++ ? &entries[inst->newest].inst_next : &inst->oldest) = slot;
+	e->position = apus_dp_order_add(&cache->order, entries, slot, e->seq);
+	if (cache->head == APUS_SHM_NO_SLOT)
+		cache->head = slot;
+	*(inst->count++ ? &entries[inst->newest].link : &inst->oldest) = slot;
 	cache->tail = inst->newest = slot;
 	cache->count++;
 }
@@ -223,11 +246,26 @@ static APUS_ALWAYS_INLINE void apus_dp_cache_add(struct apus_dp_cache *cache, ui
 void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx);
 /** The slot of a sequence number, or APUS_SHM_NO_SLOT. */
 uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq);
-/** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. */
+/** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. Both searches take O(log samples). */
 uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq);
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot);
+/** Takes a sample out of its instance and of `count`. It keeps its place among the sequence numbers
+ *  until it is removed. At most limits.detached_slots samples may be detached at a time. */
+void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot);
 /** Removes all samples up to and including `seq`; returns how many. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
+
+/** The next newer sample of the history, or APUS_SHM_NO_SLOT. */
+static inline uint32_t apus_dp_cache_next(const struct apus_dp_cache *cache, uint32_t slot)
+{
+	return apus_dp_order_next(&cache->order, cache->entries[slot].position);
+}
+
+/** The next older one, or APUS_SHM_NO_SLOT. */
+static inline uint32_t apus_dp_cache_prev(const struct apus_dp_cache *cache, uint32_t slot)
+{
+	return apus_dp_order_prev(&cache->order, cache->entries[slot].position);
+}
 
 /** The lowest sequence number in the history, or `otherwise` if that is empty. */
 static inline apus_seq apus_dp_cache_first(const struct apus_dp_cache *cache, apus_seq otherwise)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'cache.c',
-  'keytable.c',
+  'order.c',
 )

@@ -112,7 +112,7 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 		s->cursor = apus_seq_max(s->cursor, s->shm->before);
 	slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
-	     slot = w->cache.entries[slot].next) {
+	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		const struct apus_dp_entry *e = &w->cache.entries[slot];
 
 		if (!give_markers(w, s, e->seq, now))
@@ -175,7 +175,7 @@ void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_wri
 {
 	uint32_t slot = s->behind ? apus_dp_cache_find_from(&w->cache, s->cursor + 1) : NONE;
 
-	for (; slot != NONE; slot = w->cache.entries[slot].next)
+	for (; slot != NONE; slot = apus_dp_cache_next(&w->cache, slot))
 		count_lost(w, s, slot);
 }
 

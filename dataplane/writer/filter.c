@@ -16,6 +16,8 @@
 
 /* Up to this many filters, evaluating each is cheaper than a look-up in the index. */
 #define FEW_FILTERS 2
+/* An entry has the results for so many states. Those for later states are valid with `passed_many`. */
+#define IN_ENTRY 32
 
 static uint64_t *many_of(const struct apus_dp_writer *w, uint32_t slot)
 {
@@ -26,14 +28,13 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 				   struct apus_budget *budget)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
-	const uint32_t slots = w->cache.slot_count, words = (w->match_capacity + 63) / 64;
-	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(f->verdicts, slots, f->slot_count),
-		{&f->many, slots, words * sizeof(*f->many), f->slot_count,
-		 f->words * sizeof(*f->many)},
-	};
+	const uint32_t slots = w->cache.slot_count,
+		       words = w->match_capacity > IN_ENTRY ? (w->match_capacity + 63) / 64 : 0;
+	const struct apus_dp_array many = {&f->many, slots, words * sizeof(*f->many),
+					   f->words ? f->slot_count : 0,
+					   f->words * sizeof(*f->many)};
 
-	if (apus_dp_block_resize(&f->block, arrays, 2, arena, budget) != 0)
+	if (words && apus_dp_block_resize(&f->block, &many, 1, arena, budget) != 0)
 		return APUS_ENOMEM;
 	f->slot_count = slots;
 	f->words = words;
@@ -118,38 +119,25 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 
 static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
 {
-	const struct apus_dp_writer_verdict *v = &w->filtering.verdicts[slot];
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-	if (v->count > APUS_DP_VERDICT_FEW)
-		return many_of(w, slot)[idx / 64] >> idx % 64 & 1;
-	for (uint32_t i = 0; i < v->count; i++)
-		if (v->state[i] == idx)
-			return true;
-	return false;
-}
-
-static APUS_NOINLINE void note_one_of_many(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
-{
-	struct apus_dp_writer_verdict *v = &w->filtering.verdicts[slot];
-	uint64_t *many = many_of(w, slot);
-
-	if (v->count == APUS_DP_VERDICT_FEW) {
-		memset(many, 0, w->filtering.words * sizeof(*many));
-		for (uint32_t i = 0; i < APUS_DP_VERDICT_FEW; i++)
-			many[v->state[i] / 64] |= UINT64_C(1) << v->state[i] % 64;
-	}
-	v->count++;
-	many[idx / 64] |= UINT64_C(1) << idx % 64;
+	if (idx < IN_ENTRY)
+		return e->passed >> idx & 1;
+	return e->passed_many && many_of(w, slot)[idx / 64] >> idx % 64 & 1;
 }
 
 static inline void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
 {
-	struct apus_dp_writer_verdict *v = &w->filtering.verdicts[slot];
+	struct apus_dp_entry *e = &w->cache.entries[slot];
 
-	if (APUS_LIKELY(v->count < APUS_DP_VERDICT_FEW))
-		v->state[v->count++] = idx;
-	else
-		note_one_of_many(w, slot, idx);
+	if (APUS_LIKELY(idx < IN_ENTRY)) {
+		e->passed |= UINT32_C(1) << idx;
+		return;
+	}
+	if (!e->passed_many)
+		memset(many_of(w, slot), 0, w->filtering.words * sizeof(uint64_t));
+	e->passed_many = true;
+	many_of(w, slot)[idx / 64] |= UINT64_C(1) << idx % 64;
 }
 
 bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, uint32_t state_idx)
@@ -182,7 +170,8 @@ static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 
-	if (APUS_LIKELY(slot < f->slot_count && w->states_used <= 64 * f->words))
+	if (APUS_LIKELY(w->states_used <= IN_ENTRY) ||
+	    (slot < f->slot_count && w->states_used <= 64 * f->words))
 		return true;
 	f->lacks_room = apus_dp_writer_reserve_results(w, NULL, w->cache.budget) != 0;
 	return !f->lacks_room;
@@ -244,7 +233,7 @@ void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fro
 		return;
 	}
 	e = &w->cache.entries[slot];
-	f->verdicts[slot].count = 0;
+	e->passed = 0;
 	e->evaluated = true;
 	w->filtering.evaluated++;
 	if (f->index->filter_count > FEW_FILTERS) {

@@ -304,7 +304,7 @@ static void push_portion(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->unsent_seq > s->acked ? s->unsent_seq
 										    : s->acked + 1);
 
-	for (; slot != NONE; slot = w->cache.entries[slot].next) {
+	for (; slot != NONE; slot = apus_dp_cache_next(&w->cache, slot)) {
 		uint32_t n = unsent_from(w, s, slot),
 			 count = apus_dp_writer_fragment_count(w, slot, s->form), first = n;
 
@@ -326,7 +326,7 @@ static void push_portion(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			return;
 		s->unsent_seq++;
 		s->unsent_fragment = 1;
-		if (n && w->cache.entries[slot].next != NONE)
+		if (n && apus_dp_cache_next(&w->cache, slot) != NONE)
 			apus_dp_writer_heartbeat(w, s); /* so that it acknowledges meanwhile */
 	}
 	s->unsent_seq = 0;
@@ -390,7 +390,7 @@ void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_stat
 										    : s->acked + 1);
 
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
-	     slot = w->cache.entries[slot].next) {
+	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		uint32_t from = unsent_from(w, s, slot);
 
 		if (from == 0)

@@ -86,7 +86,7 @@ static void forget_markers(struct apus_dp_writer *w)
 		bool stays = m->seq > w->sent || i + eighth >= w->marker_count;
 
 		for (; slot != APUS_SHM_NO_SLOT && entries[slot].seq < m->seq;
-		     slot = entries[slot].next)
+		     slot = apus_dp_cache_next(&w->cache, slot))
 			stays |= m->first && entries[slot].seq >= m->first;
 		if (stays || (m->first && m->seq > w->min_acked && awaited++ < eighth))
 			w->markers[kept++] = *m;

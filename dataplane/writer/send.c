@@ -377,7 +377,7 @@ static APUS_NOINLINE void decide_and_send(struct apus_dp_writer *w, struct apus_
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++)
 		if (!apus_dp_writer_behind(w, destination, i)->owing_at)
 			apus_dp_writer_behind(w, destination, i)->acked = from - 1;
-	for (; slot != NONE; slot = w->cache.entries[slot].next) {
+	for (; slot != NONE; slot = apus_dp_cache_next(&w->cache, slot)) {
 		if (!apus_dp_writer_wanted(w, slot, destination))
 			continue;
 		if (s && !s->waiting_seq && !apus_dp_writer_window_admits(w, s, slot, now)) {
@@ -412,7 +412,7 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 
 	if (APUS_UNLIKELY(d->is_tallied) && !apus_mono_before(now, d->tally_due))
 		apus_dp_writer_tally_destination(w, d, now);
-	for (; slot != NONE; slot = w->cache.entries[slot].next) {
+	for (; slot != NONE; slot = apus_dp_cache_next(&w->cache, slot)) {
 		const struct apus_dp_entry *e = &w->cache.entries[slot];
 
 		if (e->seq > d->credit_seq || !is_plain(e, d->credit_bytes))

@@ -173,7 +173,7 @@ static void note_backlog(const struct apus_dp_writer *w, const struct apus_dp_wr
 		end->owed_to = first - 1;
 	}
 	for (uint32_t slot = w->cache.tail; slot != NONE && entries[slot].seq > end->owed_to;
-	     slot = entries[slot].prev)
+	     slot = apus_dp_cache_prev(&w->cache, slot))
 		owed += entries[slot].seq <= w->sent &&
 			!apus_dp_writer_is_rejected(w, slot, s->idx);
 	end->owed_to = w->sent;
@@ -207,7 +207,8 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 	/* A reader that has broken its ring is owed nothing; its match is about to end. */
 	if (end->ring.broken)
 		return true;
-	if (!is_inline && !reserve_ticket(w, end, e->payload_bytes)) {
+	if (!is_inline && (!reserve_ticket(w, end, e->payload_bytes) ||
+			   !apus_dp_cache_share_slot(&w->cache, slot))) {
 		if (s->reliable)
 			return find_no_room(w, s, e->seq);
 		/* The reader's application holds all tickets. */

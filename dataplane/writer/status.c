@@ -177,9 +177,9 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 	if (!writer->expires)
 		return 0;
 	while (slot != APUS_SHM_NO_SLOT && c->entries[slot].seq <= writer->sent) {
-		uint32_t next = c->entries[slot].next;
+		uint32_t next = apus_dp_cache_next(c, slot);
 
-		if (c->entries[slot].expires_at.ns <= now.ns) {
+		if (apus_dp_cache_expiry(c, slot).ns <= now.ns) {
 			apus_dp_writer_drop(writer, slot);
 			count++;
 		} else if (c->entries[slot].seq > writer->mixed_until) {

@@ -207,7 +207,7 @@ static void put_history(struct apus_dp_writer *w, const struct apus_dp_writer_st
 
 	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->confirmed + 1);
 	     slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].seq <= s->matched_after;
-	     slot = w->cache.entries[slot].next)
+	     slot = apus_dp_cache_next(&w->cache, slot))
 		passed -= !apus_dp_writer_is_rejected(w, slot, s->idx);
 	put(w, s, to, (struct apus_wire_tally){.end = s->confirmed + 1, .passed = passed});
 }

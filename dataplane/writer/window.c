@@ -86,7 +86,7 @@ void apus_dp_writer_window_acked(const struct apus_dp_writer *w, struct apus_dp_
 	}
 	for (slot = apus_dp_cache_find_from(&w->cache, from);
 	     slot != NONE && w->cache.entries[slot].seq <= seq;
-	     slot = w->cache.entries[slot].next) {
+	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		uint64_t share = share_of(w, slot);
 
 		if (!apus_dp_writer_is_rejected(w, slot, idx))
@@ -105,7 +105,7 @@ void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_
 		apus_dp_writer_find_gone_unsent(w, from);
 	s->waiting_seq = 0;
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
-	     slot = w->cache.entries[slot].next) {
+	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		if (!apus_dp_writer_wanted(w, slot, s->destination))
 			continue;
 		if (!apus_dp_writer_window_admits(w, s, slot, now))

@@ -78,7 +78,7 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 			apus_dp_writer_select(w, slot, from);
 		if (w->broadcast)
 			(void)apus_dp_writer_broadcast(w, seq, slot);
-		next = slot != NONE ? w->cache.entries[slot].next : next;
+		next = slot != NONE ? apus_dp_cache_next(&w->cache, slot) : next;
 	}
 	for (uint32_t i = 0; i < w->selected_count; i++)
 		if (w->selected[i]->kind == APUS_DP_TO_RING ||
@@ -336,7 +336,8 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 		w->has_unregistered = w->has_details = true;
 	}
 	if (w->expires)
-		e->expires_at = apus_dp_writer_expiry(w, e->source, now);
+		apus_dp_cache_set_expiry(&w->cache, (uint32_t)(e - w->cache.entries),
+					 apus_dp_writer_expiry(w, e->source, now));
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,

@@ -136,10 +136,9 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	e->source = change->source;
 	e->payload_bytes = change->payload_bytes;
 	e->instance_idx = idx;
-	e->expires_at.ns = INT64_MAX;
 	e->kind = change->kind;
 	e->key_only = change->key_only;
-	e->marked = e->evaluated = e->unsure = false;
+	e->marked = e->expires = e->passed_many = e->evaluated = e->unsure = false;
 	if (APUS_UNLIKELY(change->marks || change->to || change->kind || w->has_details))
 		apus_dp_writer_add_details(w, e, change->marks, change->to, now);
 	apus_counter_add(&w->counters.written, 1);

@@ -277,15 +277,6 @@ struct apus_dp_destination {
 	struct apus_dp_recent repaired;  /* what a multicast group was sent again */
 };
 
-/** Readers that are named one by one in a verdict. */
-#define APUS_DP_VERDICT_FEW 15
-
-/** Which states' filters a sample has passed; valid if its entry is judged. 64 bytes: a cache line a sample. */
-struct apus_dp_writer_verdict {
-	uint32_t count; /* above APUS_DP_VERDICT_FEW: see writer_filtering.many */
-	uint32_t state[APUS_DP_VERDICT_FEW];
-};
-
 /** A reader that has a given filter. */
 struct apus_dp_writer_follower {
 	uint32_t state;
@@ -295,9 +286,8 @@ struct apus_dp_writer_follower {
 /** The readers' filters and their results; see writer/filter.c. */
 struct apus_dp_writer_filtering {
 	const struct apus_dp_filter_index *index; /* of the snapshot; NULL: no filters */
-	struct apus_dp_writer_verdict *verdicts;  /* by slot */
-	uint64_t *many; /* by slot, a bit for each state, where a verdict names too few */
-	uint32_t slot_count, words; /* the size of those two arrays */
+	uint64_t *many;             /* by slot, a bit for each state, if the entry has too few */
+	uint32_t slot_count, words; /* the size of that array */
 	struct apus_dp_block block;
 	uint32_t *passed; /* scratch: the filters that a sample passes */
 	uint32_t *first;  /* by filter id: where its part of `followers` begins */

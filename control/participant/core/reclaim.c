@@ -13,25 +13,13 @@
 #define PAUSE_FACTOR 8
 #define PAUSE_MAX_NS APUS_NS_PER_SEC
 
-/* Free slots keep their small buffers, which would pin every chunk. The first keeps its own. */
-static void trim_writer(struct apus_dp_cache *cache)
-{
-	if (!cache->pool.chunks)
-		return;
-	for (uint32_t slot = cache->first_free; slot != APUS_SHM_NO_SLOT;
-	     slot = cache->entries[slot].next)
-		if (slot != cache->first_free)
-			apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
-	apus_dp_pool_trim(&cache->pool);
-}
-
 static void trim_worker(struct apus_dp_worker *w)
 {
 	for (uint32_t i = 0; i < w->readers.count; i++)
 		apus_dp_pool_trim(&((struct apus_dp_reader *)w->readers.at[i].endpoint)->pool);
 	/* A datagram that has yet to leave may refer to a buffer that is free by now. */
 	for (uint32_t i = 0; i < w->writers.count && !w->out.open && !w->out.count; i++)
-		trim_writer(&((struct apus_dp_writer *)w->writers.at[i].endpoint)->cache);
+		apus_dp_cache_trim(&((struct apus_dp_writer *)w->writers.at[i].endpoint)->cache);
 }
 
 static void try_trim(struct apus_dp_worker *w)

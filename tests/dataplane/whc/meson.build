@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
   'cache',
-  'keytable',
 ]
   test('dataplane-whc-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')

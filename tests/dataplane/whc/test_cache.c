@@ -78,7 +78,9 @@ static void compare(const struct apus_dp_cache *c, apus_seq last)
 
 		assert_int_equal(slot != NONE, sizes[seq] != 0);
 		if (slot != NONE) {
-			assert_int_equal(c->entries[slot].next, next);
+			assert_int_equal(apus_dp_cache_next(c, slot), next);
+			assert_int_equal(next == NONE ? c->tail : apus_dp_cache_prev(c, next),
+					 slot);
 			assert_int_equal(apus_dp_cache_payload(c, slot)[0], seq & 0xff);
 			assert_int_equal(apus_dp_cache_payload(c, slot)[sizes[seq] - 1],
 					 seq & 0xff);
@@ -114,6 +116,8 @@ static void agrees_with_an_array(void **state)
 			}
 			if (kind == 2 && seq == 1000)
 				assert_int_equal(apus_dp_cache_share(&c), 0);
+			if (seq % 7 == 0)
+				assert_true(apus_dp_cache_share_slot(&c, c.head));
 			if (seq % 100 == 0)
 				compare(&c, seq);
 		}
@@ -175,12 +179,31 @@ static void a_loan_is_found_by_its_address_once(void **state)
 	apus_dp_cache_fini(&c);
 }
 
+static void a_detached_sample_keeps_its_number(void **state)
+{
+	struct apus_dp_cache c;
+	uint32_t slot;
+
+	(void)state;
+	open_cache(&c, GROWS, NULL);
+	apus_dp_cache_detach(&c, slot = put(&c, 1, 1, 8));
+	for (apus_seq seq = 2; seq < STEPS; seq++)
+		put(&c, 1, seq, 8);
+	assert_int_equal(c.count, DEPTH);
+	assert_int_equal(apus_dp_cache_find(&c, 1), slot);
+	assert_int_equal(c.entries[apus_dp_cache_find_from(&c, 2)].seq, STEPS - DEPTH);
+	assert_int_equal(apus_dp_cache_remove_to(&c, 1), 1);
+	assert_int_equal(c.count, DEPTH);
+	apus_dp_cache_fini(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(agrees_with_an_array),
 		cmocka_unit_test(a_slot_with_a_reference_is_not_used_again),
 		cmocka_unit_test(an_unregistered_instance_makes_room_once_it_is_acknowledged),
+		cmocka_unit_test(a_detached_sample_keeps_its_number),
 		cmocka_unit_test(a_loan_is_found_by_its_address_once),
 	};
 

@@ -216,8 +216,9 @@ static void expired_while_waiting_tears(void **state)
 	begin_beyond_the_window();
 	cache = &ends.writer->cache;
 	send_one("B", 1);
-	for (uint32_t i = cache->head; i != APUS_SHM_NO_SLOT; i = cache->entries[i].next)
-		cache->entries[i].expires_at.ns = i == cache->tail ? pair.now.ns : INT64_MAX;
+	for (uint32_t i = cache->head; i != APUS_SHM_NO_SLOT; i = apus_dp_cache_next(cache, i))
+		apus_dp_cache_set_expiry(
+			cache, i, (struct apus_mono){i == cache->tail ? pair.now.ns : INT64_MAX});
 	ends.writer->expires = true;
 	ends.writer->mixed_until = ends.writer->last;
 	send_one("C", 2);

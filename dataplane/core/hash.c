@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Changes to a hash table of indices; see hash.h. */
+#include "dataplane/core/hash.h"
+
+#include <apus/core.h>
+
+/* Items that an addition carries over. Each may touch a new page. */
+#define CARRIED 16
+
+static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
+{
+	return (b->at[at] & ((UINT32_C(1) << b->idx_bits) - 1)) - 1;
+}
+
+/* Returns the bucket of an item, or the empty one where it belongs. */
+static uint32_t locate(const struct apus_dp_buckets *b, uint32_t hash, uint32_t idx)
+{
+	uint32_t at = apus_dp_buckets_home(b, hash);
+
+	while (b->at[at] && idx_at(b, at) != idx)
+		at = apus_dp_buckets_after(b, at);
+	return at;
+}
+
+static void put(struct apus_dp_buckets *b, struct apus_dp_hash_owner owner, uint32_t idx)
+{
+	const int64_t hash = owner.hash_of(owner.context, idx);
+
+	if (hash >= 0)
+		b->at[locate(b, (uint32_t)hash, idx)] = (uint32_t)hash << b->idx_bits | (idx + 1);
+}
+
+static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t count)
+{
+	for (; count && t->unmoved; count--)
+		put(&t->now, owner, --t->unmoved);
+	if (t->unmoved == 0 && t->old.at) {
+		apus_dp_block_fini(&t->old.block, owner.budget);
+		t->old.at = NULL;
+	}
+}
+
+int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t capacity,
+			 uint32_t used, struct apus_shm_arena *arena)
+{
+	struct apus_dp_buckets b = {.count = 2 * capacity,
+				    .idx_bits = 32 - (uint32_t)__builtin_clz(capacity)};
+	const struct apus_dp_array array = APUS_DP_ARRAY(b.at, b.count, 0);
+
+	if (b.count <= t->now.count)
+		return 0;
+	if (apus_dp_block_resize(&b.block, &array, 1, arena, t->now.count ? owner.budget : NULL))
+		return APUS_ENOMEM;
+	carry(t, owner, UINT32_MAX); /* a table that doubles has nothing left */
+	*t = (struct apus_dp_hash){.now = b, .old = t->now, .unmoved = used};
+	return 0;
+}
+
+void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget)
+{
+	apus_dp_block_fini(&t->now.block, budget);
+	apus_dp_block_fini(&t->old.block, budget);
+}
+
+void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)
+{
+	put(&t->now, owner, idx);
+	carry(t, owner, CARRIED);
+}
+
+void apus_dp_hash_remove(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)
+{
+	struct apus_dp_buckets *b = &t->now;
+	uint32_t hole = locate(b, (uint32_t)owner.hash_of(owner.context, idx), idx);
+
+	if (b->at[hole] == 0)
+		return;
+	/* Later items of the run move into the hole, but never in front of their home. */
+	for (uint32_t at = hole; b->at[at = apus_dp_buckets_after(b, at)];) {
+		const uint32_t hash = (uint32_t)owner.hash_of(owner.context, idx_at(b, at));
+
+		if (at - apus_dp_buckets_home(b, hash) >= at - hole) {
+			b->at[hole] = b->at[at];
+			hole = at;
+		}
+	}
+	b->at[hole] = 0;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A hash table of the indices of items that the caller stores and compares. It uses linear probing
+ * and backward-shift deletion. A bucket has an index and the lowest bits of its hash, so a search
+ * rarely visits a wrong item.
+ *
+ * Growth takes constant time. The previous buckets stay searchable, and each addition carries a few
+ * items over. A search may meanwhile return the index of an item that has been removed.
+ */
+#ifndef APUS_DATAPLANE_CORE_HASH_H
+#define APUS_DATAPLANE_CORE_HASH_H
+
+#include "dataplane/core/block.h"
+
+#define APUS_DP_HASH_END UINT32_MAX
+
+struct apus_dp_buckets {
+	uint32_t *at; /* hash << idx_bits | (index + 1); 0: empty */
+	uint32_t count, idx_bits;
+	struct apus_dp_block block;
+};
+
+/** All zero is a table without room. */
+struct apus_dp_hash {
+	struct apus_dp_buckets now, old;
+	uint32_t unmoved; /* the items below this index may be in `old` only */
+};
+
+/** How a table reaches its owner. */
+struct apus_dp_hash_owner {
+	/** Returns the hash of an item, or -1 for a free index. */
+	int64_t (*hash_of)(const void *context, uint32_t idx);
+	const void *context;
+	struct apus_budget *budget;
+};
+
+/** Makes room for `capacity` items, of which the first `used` may exist. The first call takes its
+ *  memory from `arena` (may be NULL), and later calls charge the budget. Returns 0 or APUS_ENOMEM. */
+int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t capacity,
+			 uint32_t used, struct apus_shm_arena *arena);
+void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget);
+/** For both calls the owner must know the hash of the item. */
+void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx);
+void apus_dp_hash_remove(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx);
+
+static inline uint32_t apus_dp_buckets_home(const struct apus_dp_buckets *b, uint32_t hash)
+{
+	return (uint32_t)((uint64_t)hash * b->count >> 32);
+}
+
+static inline uint32_t apus_dp_buckets_after(const struct apus_dp_buckets *b, uint32_t at)
+{
+	return APUS_LIKELY(at + 1 < b->count) ? at + 1 : 0;
+}
+
+struct apus_dp_hash_search {
+	const struct apus_dp_buckets *buckets;
+	uint32_t hash, at;
+};
+
+static inline struct apus_dp_hash_search apus_dp_hash_begin(const struct apus_dp_hash *t,
+							    uint32_t hash)
+{
+	return (struct apus_dp_hash_search){&t->now, hash, apus_dp_buckets_home(&t->now, hash)};
+}
+
+/** Returns the next index that may have the hash, or APUS_DP_HASH_END. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_hash_next(const struct apus_dp_hash *t,
+						     struct apus_dp_hash_search *s)
+{
+	for (;;) {
+		const struct apus_dp_buckets *b = s->buckets;
+		const uint32_t bucket = b->at[s->at], place = bucket ^ s->hash << b->idx_bits;
+
+		s->at = apus_dp_buckets_after(b, s->at);
+		if (APUS_LIKELY(bucket)) {
+			if (place >> b->idx_bits == 0)
+				return place - 1;
+		} else if (t->unmoved && b == &t->now) {
+			s->buckets = &t->old;
+			s->at = apus_dp_buckets_home(&t->old, s->hash);
+		} else {
+			return APUS_DP_HASH_END;
+		}
+	}
+}
+
+#endif

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The samples of a writer history cache in the order of their sequence numbers. Adding or removing a
+ * sample touches no other sample.
+ *
+ * Slots are appended to *runs* of 64 places, and a removal clears a bit of its run. Two neighbouring
+ * runs that have become sparse are merged, so the number of runs follows the samples that exist. The
+ * runs form a list for walking, and a search tree (a treap) for finding a sequence number.
+ */
+#ifndef APUS_DATAPLANE_WHC_ORDER_H
+#define APUS_DATAPLANE_WHC_ORDER_H
+
+#include "base/atomics.h"
+#include "base/guid.h"
+#include "shm/pool.h"
+
+#define APUS_DP_RUN_PLACES 64
+/** Any two neighbouring runs in front of the last one have more samples than this together. */
+#define APUS_DP_RUN_SPARSE 24
+
+struct apus_dp_entry;
+
+/** Run 0 stands for none: it is empty, and closes the list into a circle. */
+struct apus_dp_run {
+	uint64_t live; /* a bit for each place that has a sample */
+	apus_seq from; /* above the samples of earlier runs, and not above those of this run */
+	uint32_t count;
+	uint32_t prev, next; /* `next` also links free runs */
+	uint32_t child[2];
+};
+
+/** All zero, with zeroed arrays, is empty. A position is run * APUS_DP_RUN_PLACES + place. */
+struct apus_dp_order {
+	struct apus_dp_run *runs;
+	uint32_t (*slots)[APUS_DP_RUN_PLACES]; /* by run - 1 */
+	uint32_t end;                          /* the position after the newest; 0: none yet */
+	uint32_t root, first_free;
+	uint32_t used; /* the highest run so far */
+};
+
+/** The most runs that so many samples need, without run 0. */
+static inline uint32_t apus_dp_order_runs(uint32_t samples)
+{
+	return 2 * (samples / (APUS_DP_RUN_SPARSE + 1)) + 2;
+}
+
+/** The slow halves of the next two calls. */
+void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, apus_seq from);
+void apus_dp_order_shrink(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t run);
+
+/** Appends a sample, and returns its position. Merging updates the positions in `entries`. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_order_add(struct apus_dp_order *o,
+						     struct apus_dp_entry *entries, uint32_t slot,
+						     apus_seq seq)
+{
+	uint32_t run, place;
+
+	if (APUS_UNLIKELY(o->end % APUS_DP_RUN_PLACES == 0))
+		apus_dp_order_open(o, entries, seq);
+	run = o->end / APUS_DP_RUN_PLACES;
+	place = o->end % APUS_DP_RUN_PLACES;
+	o->runs[run].live |= UINT64_C(1) << place;
+	o->runs[run].count++;
+	o->slots[run - 1][place] = slot;
+	return o->end++;
+}
+
+static APUS_ALWAYS_INLINE void
+apus_dp_order_remove(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t position)
+{
+	struct apus_dp_run *r = &o->runs[position / APUS_DP_RUN_PLACES];
+
+	r->live &= ~(UINT64_C(1) << position % APUS_DP_RUN_PLACES);
+	if (--r->count < APUS_DP_RUN_SPARSE && r->next)
+		apus_dp_order_shrink(o, entries, position / APUS_DP_RUN_PLACES);
+}
+
+/** The slot after a position, or APUS_SHM_NO_SLOT. Position 0 lies in front of all. */
+static inline uint32_t apus_dp_order_next(const struct apus_dp_order *o, uint32_t position)
+{
+	uint32_t run = position / APUS_DP_RUN_PLACES;
+	uint64_t live = o->runs[run].live & ~UINT64_C(1) << position % APUS_DP_RUN_PLACES;
+
+	if (!live) {
+		run = o->runs[run].next;
+		live = o->runs[run].live;
+	}
+	return live ? o->slots[run - 1][__builtin_ctzll(live)] : APUS_SHM_NO_SLOT;
+}
+
+/** The slot in front of a sample's position, or APUS_SHM_NO_SLOT. */
+uint32_t apus_dp_order_prev(const struct apus_dp_order *o, uint32_t position);
+/** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. */
+uint32_t apus_dp_order_find(const struct apus_dp_order *o, const struct apus_dp_entry *entries,
+			    apus_seq seq);
+
+#endif
