@@ -11,8 +11,6 @@
 #include <string.h>
 
 #define CAPACITY_MAX (UINT32_C(1) << 20)
-/* In place of a head; no position gets so far. */
-#define RECALLED (UINT64_C(1) << 63)
 
 static uint32_t words_for(uint32_t inline_bytes)
 {
@@ -49,25 +47,6 @@ void apus_shm_ring_reader_init(struct apus_shm_ring_reader *ring,
 {
 	*ring = (struct apus_shm_ring_reader){
 		.out = out, .in = in, .capacity = capacity, .cell_words = words_for(inline_bytes)};
-}
-
-void apus_shm_ring_add_reader(const struct apus_shm_ring_writer *ring, struct apus_shm_ring_in *in,
-			      struct apus_shm_ring_writer *view_out)
-{
-	*view_out = *ring;
-	view_out->in = in;
-	view_out->head = ring->tail;
-	/* Relaxed: C of the cell that tells the reader orders it before the reader's first
-	 * give(). */
-	apus_shm_store(&in->head, ring->tail, relaxed);
-}
-
-bool apus_shm_ring_seek(struct apus_shm_ring_reader *ring, uint64_t position)
-{
-	if (position < ring->head || position > INT64_MAX)
-		return false;
-	ring->head = ring->given = ring->claimed = position;
-	return true;
 }
 
 /* --- the writer's end ---------------------------------------------------------------------------- */
@@ -193,42 +172,6 @@ enum apus_shm_ring_result apus_shm_ring_take_back(struct apus_shm_ring_writer *r
 	return refresh_head(ring) ? APUS_SHM_NOTHING : APUS_SHM_BROKEN;
 }
 
-static void put_copy(struct apus_shm_ring_writer *ring, const apus_shm_word *cell)
-{
-	apus_shm_word *to = apus_shm_ring_own_cell(ring, ring->tail);
-	struct apus_shm_desc desc;
-
-	/* Relaxed: no one else writes cells. */
-	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
-		desc.word[i] = apus_shm_load(&cell[1 + i], relaxed);
-	/* Relaxed: as in put_payload(). */
-	for (uint32_t i = APUS_SHM_HEAD_WORDS; i < ring->cell_words; i++)
-		apus_shm_store(&to[i], apus_shm_load(&cell[i], relaxed), relaxed);
-	apus_shm_ring_seal(ring, &desc, apus_shm_ring_inline_bytes(ring->cell_words));
-}
-
-void apus_shm_ring_recall(const struct apus_shm_ring_writer *view, struct apus_shm_ring_writer *own)
-{
-	/* Acquire: H, as in take_back(): a claim has come before this, or fails. */
-	uint64_t head = apus_shm_exchange(&view->in->head, RECALLED, acq_rel);
-
-	own->broken |= head < view->head || head > view->tail;
-	for (; head < view->tail && apus_shm_ring_has_room(own); head++)
-		put_copy(own, apus_shm_ring_own_cell(view, head));
-}
-
-bool apus_shm_ring_is_recalling(const struct apus_shm_ring_in *in)
-{
-	/* Relaxed: only the order of this word's own values matters. */
-	return apus_shm_load(&in->head, relaxed) == RECALLED;
-}
-
-void apus_shm_ring_end_recall(struct apus_shm_ring_in *in)
-{
-	/* Relaxed: as above. */
-	apus_shm_store(&in->head, 0, relaxed);
-}
-
 uint32_t apus_shm_ring_waiting(struct apus_shm_ring_writer *ring)
 {
 	if (ring->broken || !refresh_head(ring))
@@ -299,8 +242,6 @@ enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
 		return APUS_SHM_BROKEN;
 	/* Relaxed: what is read under a head that has moved is not claimed. */
 	head = apus_shm_load(&ring->in->head, relaxed);
-	if (head == RECALLED)
-		return APUS_SHM_RECALLED;
 	if (head < ring->head) {
 		ring->broken = true;
 		return APUS_SHM_BROKEN;

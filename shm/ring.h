@@ -46,9 +46,8 @@
 /** What a call found; the positive value is success. */
 enum apus_shm_ring_result {
 	APUS_SHM_DONE = 1,
-	APUS_SHM_NOTHING = 0,   /* empty for the reader, full for the writer */
-	APUS_SHM_BROKEN = -1,   /* the other side wrote nonsense */
-	APUS_SHM_RECALLED = -2, /* see apus_shm_ring_recall() */
+	APUS_SHM_NOTHING = 0, /* empty for the reader, full for the writer */
+	APUS_SHM_BROKEN = -1, /* the other side wrote nonsense */
 };
 
 /** A descriptor as either side handles it; opaque to the ring. */
@@ -104,30 +103,6 @@ void apus_shm_ring_writer_init(struct apus_shm_ring_writer *ring, struct apus_sh
 void apus_shm_ring_reader_init(struct apus_shm_ring_reader *ring,
 			       const struct apus_shm_ring_out *out, struct apus_shm_ring_in *in,
 			       uint32_t capacity, uint32_t inline_bytes);
-
-/**
- * Several readers of one ring that pushes back: `in` becomes the half of one more, which begins at
- * the tail. *view_out is the writer's end for that head; the caller keeps its tail up to date and
- * overwrites nothing behind any head. The reader must be told the position through another ring,
- * and then calls apus_shm_ring_seek().
- */
-void apus_shm_ring_add_reader(const struct apus_shm_ring_writer *ring, struct apus_shm_ring_in *in,
-			      struct apus_shm_ring_writer *view_out);
-/** False, and nothing changes, for a position that this side has passed. */
-bool apus_shm_ring_seek(struct apus_shm_ring_reader *ring, uint64_t position);
-
-/**
- * Ends the stay of such a reader, if it claims what it takes: the cells it has not claimed move to
- * `own`, which has their size and room for them, and is yet to be published. Nothing need be kept
- * for it afterwards; its next apus_shm_ring_look() says RECALLED. A head that is nonsense breaks
- * `own`. Takes time for each cell.
- */
-void apus_shm_ring_recall(const struct apus_shm_ring_writer *view,
-			  struct apus_shm_ring_writer *own);
-/** True from then until apus_shm_ring_end_recall(); so long the reader must not be added again. */
-bool apus_shm_ring_is_recalling(const struct apus_shm_ring_in *in);
-/** By the reader when it has left, or by the writer if the reader will never come. */
-void apus_shm_ring_end_recall(struct apus_shm_ring_in *in);
 
 /** Bytes of payload that fit into a cell: at least as many as asked for. */
 uint32_t apus_shm_ring_inline_bytes(uint32_t cell_words);
@@ -364,7 +339,7 @@ static inline void apus_shm_ring_give(struct apus_shm_ring_reader *ring)
 /**
  * The oldest descriptor of a ring that displaces. It and its payload are this reader's once apus_shm_ring_claim() has
  * returned DONE; until then they may be overwritten while they are read. NOTHING: there is none, or the writer
- * displaces it at this moment. Or BROKEN, or RECALLED.
+ * displaces it at this moment. Or BROKEN.
  */
 enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
 					     struct apus_shm_desc *desc_out);

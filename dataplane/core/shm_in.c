@@ -27,13 +27,6 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 	return 0;
 }
 
-void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
-				  uint32_t capacity)
-{
-	apus_shm_ring_reader_init(&end->other, out, &end->page->broadcast, capacity,
-				  end->inline_bytes);
-}
-
 static const uint8_t *find_buffer(struct apus_dp_shm_in *end, const apus_shm_word *place,
 				  size_t bytes)
 {
@@ -76,53 +69,20 @@ const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }
 
-/* Counts the reader's share of the broadcast ring: from its head up to the first SWITCH. */
-static uint64_t count_broadcast(struct apus_shm_ring_reader ring)
-{
-	struct apus_shm_desc d;
-	uint64_t count = 0;
-
-	while (count < ring.capacity && apus_shm_ring_peek(&ring, &d) == APUS_SHM_DONE &&
-	       !(d.word[2] >> 24 & APUS_DP_SHM_SWITCH)) {
-		count++;
-		apus_shm_ring_advance(&ring);
-	}
-	return count;
-}
-
-/* Counts the samples in the reader's own ring, and moves `own` behind them. `broadcast` is the ring
- * that a SWITCH among them leads to, or NULL. */
-static uint64_t count_samples(struct apus_shm_ring_reader *own,
-			      const struct apus_shm_ring_reader *broadcast)
-{
-	const uint64_t no_sample = APUS_DP_SHM_ASSERTION | APUS_DP_SHM_SWITCH | APUS_DP_SHM_END;
-	struct apus_shm_desc d;
-	uint64_t count = 0;
-
-	for (uint32_t n = 0; n < own->capacity && apus_shm_ring_peek(own, &d) == APUS_SHM_DONE;
-	     n++) {
-		count += !(d.word[2] >> 24 & no_sample);
-		if (d.word[2] >> 24 & APUS_DP_SHM_SWITCH && broadcast && broadcast->out) {
-			struct apus_shm_ring_reader there = *broadcast;
-
-			count += apus_shm_ring_seek(&there, d.word[3]) ? count_broadcast(there) : 0;
-			broadcast = NULL; /* a reader joins again only after it has come back */
-		}
-		apus_shm_ring_advance(own);
-	}
-	return count;
-}
-
 uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end)
 {
 	/* Relaxed, both: totals of a writer that has ended; they publish nothing else. */
 	const uint64_t owed = apus_shm_load(&end->page->owed, relaxed);
 	const uint64_t lost = apus_shm_load(&end->page->lost, relaxed);
-	struct apus_shm_ring_reader own = end->follows ? end->other : end->ring;
-	uint64_t count;
+	struct apus_shm_ring_reader own = end->ring;
+	struct apus_shm_desc d;
+	uint64_t count = 0;
 
-	count = end->follows ? count_broadcast(end->ring) : 0;
-	count += count_samples(&own, end->follows ? NULL : &end->other);
+	for (uint32_t n = 0; n < own.capacity && apus_shm_ring_peek(&own, &d) == APUS_SHM_DONE;
+	     n++) {
+		count += !(d.word[2] >> 24 & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END));
+		apus_shm_ring_advance(&own);
+	}
 	if (!own.broken && owed > own.head + lost)
 		count += owed - own.head - lost;
 	return count;

@@ -53,7 +53,6 @@
 struct apus_dp_cache;
 struct apus_dp_worker;
 struct apus_dp_reader_state;
-struct apus_dp_shm_broadcast;
 
 /** A quota is below this number, which is what a descriptor can name. */
 #define APUS_DP_SHM_SLOTS_MAX (UINT32_C(1) << 24)
@@ -68,9 +67,6 @@ struct apus_dp_shm_broadcast;
 #define APUS_DP_SHM_END 0x10u
 /** The payload is in the ring. There is no slot. */
 #define APUS_DP_SHM_INLINE 0x08u
-/** No sample: the match goes on in its other ring (shm_broadcast.h); the broadcast ring at position
- *  word 3. */
-#define APUS_DP_SHM_SWITCH 0x04u
 
 /** In a descriptor that has no slot. */
 #define APUS_DP_SHM_NO_SLOT (APUS_DP_SHM_SLOTS_MAX - 1)
@@ -89,10 +85,10 @@ static inline struct apus_shm_desc apus_dp_shm_describe(apus_seq seq, apus_seq b
 				       (uint64_t)source.ns}};
 }
 
-/** What both processes may write: the reader's halves of the rings, its bell, and the slots that
+/** What both processes may write: the reader's half of the ring, its bell, and the slots that
  *  come back. */
 struct apus_dp_shm_page {
-	struct apus_shm_ring_in ring, broadcast;
+	struct apus_shm_ring_in ring;
 	struct apus_shm_bell bell;
 	apus_shm_word asked, answered; /* is anybody there? The reader copies one into the other */
 	apus_shm_word
@@ -182,20 +178,12 @@ struct apus_dp_shm_out {
 	uint64_t lost_shown;             /* `lost` when a cell last made the reader look at it */
 	apus_seq owed_to;                /* the last number that `owed` includes */
 	_Atomic bool failed;             /* its ring is broken; set under the turn, for control */
-	/* See shm_broadcast.h. */
-	struct apus_dp_shm_broadcast *broadcast; /* its writer's, set by control; NULL: none */
-	struct apus_dp_shm_out *next_member;
-	bool is_member, follows;
-	bool displaces;                   /* the match is best effort */
-	struct apus_shm_ring_writer view; /* of a member: the part of that ring it has to read */
+	bool displaces;                  /* the match is best effort */
 };
 
 /** The reader's end. */
 struct apus_dp_shm_in {
 	struct apus_shm_ring_reader ring; /* where the next descriptor comes */
-	struct apus_shm_ring_reader
-		other; /* takes its place at a SWITCH; `out` NULL: there is none */
-	bool follows;  /* `ring` is the writer's broadcast ring */
 	struct apus_dp_shm_page *page;
 	const uint8_t *pool; /* the writer's fixed pool, or … */
 	size_t pool_bytes;
@@ -256,9 +244,6 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
 			const uint8_t *pool, size_t pool_bytes, struct apus_shm_area *area,
 			uint32_t quota);
-/** Its writer has a broadcast ring, with cells like its own. Control, right after init. */
-void apus_dp_shm_in_add_broadcast(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
-				  uint32_t capacity);
 
 /* ---- reader: reader/shm.c, under the turn ---------------------------------------------------------- */
 

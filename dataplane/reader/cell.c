@@ -13,43 +13,13 @@ void apus_dp_cell_note_assertions(struct apus_dp_reader_state *s, uint64_t total
 	apus_dp_reader_assert_writer(s, now);
 }
 
-/* Goes on in the other ring. Returns false if there is none, or none at that position. */
-static bool switch_rings(struct apus_dp_shm_in *end, uint64_t position)
+void apus_dp_cell_note_totals(struct apus_dp_reader_state *s, uint64_t assertions,
+			      struct apus_mono now)
 {
-	struct apus_shm_ring_reader next = end->other;
-
-	if (!next.out || (!end->follows && !apus_shm_ring_seek(&next, position))) {
-		end->ring.broken = true;
-		return false;
-	}
-	end->other = end->ring;
-	end->ring = next;
-	end->follows = !end->follows;
-	return true;
-}
-
-bool apus_dp_cell_obey_recall(struct apus_dp_shm_in *end)
-{
-	if (!end->follows) {
-		end->ring.broken = true;
-		return false;
-	}
-	apus_shm_ring_end_recall(end->ring.in);
-	return switch_rings(end, 0);
-}
-
-bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t argument,
-		       struct apus_mono now)
-{
-	if (s->reliable) {
+	if (s->reliable)
 		apus_shm_ring_advance(&s->shm->ring);
-		apus_shm_ring_give(&s->shm->ring);
-	}
-	if (!(flags & APUS_DP_SHM_ASSERTION))
-		return switch_rings(s->shm, argument);
-	apus_dp_cell_note_assertions(s, argument, now);
+	apus_dp_cell_note_assertions(s, assertions, now);
 	apus_dp_cell_count_lost(s);
-	return true;
 }
 
 /* ---- losses --------------------------------------------------------------------------------- */

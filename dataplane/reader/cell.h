@@ -15,8 +15,6 @@
 #define APUS_DP_SHM_SPINS 48
 /* A reader that is behind acknowledges at least once for so many cells. */
 #define APUS_DP_SHM_DEFERRED_MAX 32
-/* Flags of the cells that are neither a sample nor the end of a set. */
-#define APUS_DP_CELL_CONTROL_FLAGS (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_SWITCH)
 
 static inline uint8_t apus_dp_cell_flags(const struct apus_shm_desc *d)
 {
@@ -41,11 +39,9 @@ enum apus_dp_cell_step { APUS_DP_CELL_STOP, APUS_DP_CELL_GO_ON, APUS_DP_CELL_CON
 /** Each assertion of liveliness counts once, whether it comes in the ring or in the page. */
 void apus_dp_cell_note_assertions(struct apus_dp_reader_state *s, uint64_t total,
 				  struct apus_mono now);
-/** The writer has moved what was left in the broadcast ring into the reader's own. */
-bool apus_dp_cell_obey_recall(struct apus_dp_shm_in *end);
-/** A best-effort reader has claimed the cell already. */
-bool apus_dp_cell_obey(struct apus_dp_reader_state *s, uint8_t flags, uint64_t argument,
-		       struct apus_mono now);
+/** Takes an APUS_DP_SHM_ASSERTION cell, which a best-effort reader has claimed already. */
+void apus_dp_cell_note_totals(struct apus_dp_reader_state *s, uint64_t assertions,
+			      struct apus_mono now);
 /** The number in front of this sample, `before`, is not the last one received. A match begins behind
  *  numbers that did not concern the reader. */
 void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before);
@@ -149,8 +145,8 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 	uint32_t ticket = APUS_DP_NONE;
 	struct apus_dp_cell_extras x;
 
-	if (APUS_LIKELY((flags & (APUS_DP_CELL_CONTROL_FLAGS | APUS_DP_SHM_END |
-				  APUS_DP_SHM_INLINE)) == APUS_DP_SHM_INLINE)) {
+	if (APUS_LIKELY((flags & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END | APUS_DP_SHM_INLINE)) ==
+			APUS_DP_SHM_INLINE)) {
 		is_sane &= is_expected || a.payload_bytes <= end->inline_bytes;
 		has_slot = is_expected ? apus_dp_cell_copy(r, &a)
 				       : is_sane && apus_dp_cell_secure(r, s, &a, APUS_DP_NONE);
@@ -158,7 +154,7 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 		    (d.word[2] & APUS_DP_SHM_NO_SLOT) == APUS_DP_SHM_PASSED &&
 		    apus_dp_shm_is_judged(end->page, r->filter_signature, a.seq))
 			a.filter_word = APUS_DP_FILTER_PASSED;
-	} else if (!(flags & APUS_DP_CELL_CONTROL_FLAGS)) {
+	} else if (!(flags & APUS_DP_SHM_ASSERTION)) {
 		x.ticket = APUS_DP_NONE;
 		is_sane = is_sane && apus_dp_cell_describe(end, d, &a, &x);
 		ticket = x.ticket;
@@ -168,9 +164,10 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
 		return APUS_DP_CELL_CONTESTED;
 	}
-	if (APUS_UNLIKELY(flags & APUS_DP_CELL_CONTROL_FLAGS))
-		return apus_dp_cell_obey(s, flags, d.word[3], batch->now) ? APUS_DP_CELL_GO_ON
-									  : APUS_DP_CELL_STOP;
+	if (APUS_UNLIKELY(flags & APUS_DP_SHM_ASSERTION)) {
+		apus_dp_cell_note_totals(s, d.word[3], batch->now);
+		return APUS_DP_CELL_GO_ON;
+	}
 	if (APUS_UNLIKELY(!is_sane)) {
 		end->ring.broken = true;
 		return APUS_DP_CELL_STOP;
@@ -230,11 +227,7 @@ apus_dp_cell_take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 	uint32_t steps;
 
 	if (APUS_UNLIKELY(!s->reliable)) {
-		enum apus_shm_ring_result found = apus_shm_ring_look(ring, &copy);
-
-		if (found == APUS_SHM_RECALLED && apus_dp_cell_obey_recall(s->shm))
-			found = apus_shm_ring_look(ring, &copy);
-		if (found != APUS_SHM_DONE)
+		if (apus_shm_ring_look(ring, &copy) != APUS_SHM_DONE)
 			return APUS_DP_CELL_STOP;
 		cell = apus_shm_ring_cell(ring, 0);
 		d = copy;

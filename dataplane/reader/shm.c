@@ -179,8 +179,7 @@ static APUS_NOINLINE int poll_ring(struct apus_dp_reader_state *s, struct apus_m
 	/* A take leaves these two behind, which only makes the ring look ready. */
 	s->idle_cell = apus_shm_ring_cell(ring, 0);
 	s->idle_head = ring->head;
-	/* A recall from the broadcast ring, and a displaced cell, show in the head only. */
-	if (s->shm_stalled || (!s->reliable && s->shm->follows))
+	if (s->shm_stalled)
 		mark_ready(s);
 	return work;
 }

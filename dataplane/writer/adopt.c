@@ -7,7 +7,7 @@
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
 #include "dataplane/reader/reader.h"
-#include "dataplane/writer/shm_broadcast.h"
+#include "dataplane/core/shm_match.h"
 #include "dataplane/writer/internal.h"
 
 #include <string.h>
@@ -133,8 +133,6 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (m->shm && (s->shm != m->shm || s->signed_from > w->sent))
 		apus_dp_shm_name_filter(m->shm->page, s->filter_signature, w->sent + 1);
 	s->shm = m->shm;
-	if (s->shm && s->shm->broadcast)
-		w->broadcast = s->shm->broadcast;
 	if (s->local || s->shm) {
 		s->awaited = false;
 		s->tallies.first = 0;
@@ -231,9 +229,6 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
-	/* A follower may have a filter now, or no match. */
-	apus_dp_shm_broadcast_dismiss(writer->broadcast);
-	writer->broadcast = NULL;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	writer->match_count = merge(writer, snap);
 	swap = writer->order;
@@ -246,8 +241,6 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	apus_counter_add(&writer->worker->counters.adoptions, 1);
 	apus_dp_writer_derive(writer);
 	writer->worker->other_matches += writer->match_count - writer->shm_count;
-	if (writer->shm_count < 2)
-		writer->broadcast = NULL;
 	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);
 	apus_dp_writer_settle(writer);

@@ -66,7 +66,7 @@ void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destina
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_state *s = d->state;
 
-	if (s->behind || (d->ring ? d->ring->follows : !s->local))
+	if (s->behind || (!d->ring && !s->local))
 		return;
 	apus_dp_writer_skip_to(s, e->seq - 1);
 	if (d->ring ? apus_dp_writer_push_ring(w, s, slot)
@@ -108,8 +108,6 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 {
 	uint32_t slot;
 
-	if (s->shm) /* the broadcast ring may have taken it further */
-		s->cursor = apus_seq_max(s->cursor, s->shm->before);
 	slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
 	     slot = apus_dp_cache_next(&w->cache, slot)) {

@@ -99,9 +99,6 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 			      uint32_t slot);
 bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				const struct apus_dp_marker *marker);
-/** Gives sample `seq` to the readers of the broadcast ring, or sends them back to their own rings.
- *  The slot is APUS_SHM_NO_SLOT for the end of a set. Returns true if they have the sample. */
-bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t slot);
 /** What is left to do for a ring that has broken, or whose reader holds slots. */
 void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring);
 /** Makes a reliable reader count its losses, which no later sample may come to show. Returns false if

@@ -17,7 +17,6 @@ dataplane_sources += files(
   'repair.c',
   'send.c',
   'shm.c',
-  'shm_broadcast.c',
   'status.c',
   'tally.c',
   'window.c',

@@ -3,8 +3,8 @@
 #ifndef APUS_DATAPLANE_WRITER_RING_H
 #define APUS_DATAPLANE_WRITER_RING_H
 
+#include "dataplane/core/shm_match.h"
 #include "dataplane/writer/internal.h"
-#include "dataplane/writer/shm_broadcast.h"
 #include "wire/cdr/fixed.h"
 
 static inline struct apus_shm_desc apus_dp_ring_describe(const struct apus_dp_entry *e,

@@ -6,10 +6,6 @@
 
 #define NONE APUS_SHM_NO_SLOT
 
-/* Samples between two invitations to the broadcast ring: going there and back costs each reader a
- * cell. A prime, so that some of a series of regular bursts begin with one, when rings are empty. */
-#define INVITE_EVERY 61
-
 size_t apus_dp_shm_page_bytes(uint32_t quota)
 {
 	return sizeof(struct apus_dp_shm_page) +
@@ -43,8 +39,6 @@ static void take_back(void *user, uint32_t ticket)
 
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end)
 {
-	if (end->is_member)
-		apus_dp_shm_broadcast_leave(end);
 	apus_shm_held_drop(&end->held, take_back, end);
 }
 
@@ -74,9 +68,7 @@ static void note_displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end
 	const uint32_t ticket = (uint32_t)old->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
 	const uint64_t flags = old->word[2] >> 24;
 
-	if (flags & APUS_DP_SHM_SWITCH)
-		apus_shm_ring_end_recall(&end->page->broadcast);
-	if (flags & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END | APUS_DP_SHM_SWITCH))
+	if (flags & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END))
 		return;
 	if (!(flags & APUS_DP_SHM_INLINE) && apus_shm_held_remove(&end->held, ticket))
 		take_back(end, ticket);
@@ -262,67 +254,16 @@ void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *
 				    apus_dp_shm_warm_bytes(next->payload_bytes));
 }
 
-/* --- the broadcast ring ---------------------------------------------------------------------- */
-
-static bool may_follow(const struct apus_dp_writer_state *s, apus_seq seq)
-{
-	return s->shm && s->shm->broadcast && !s->predicate && !s->demoted && !s->behind &&
-	       s->shm->before == seq - 1 && apus_dp_shm_broadcast_may_join(s->shm);
-}
-
-/* Moves readers to the broadcast ring, if they are not alone there and it is not about to be full. */
-static APUS_NOINLINE void invite(struct apus_dp_writer *w, apus_seq seq)
-{
-	struct apus_dp_shm_broadcast *b = w->broadcast;
-	uint32_t count = 0;
-
-	if (b->members && !b->is_followed)
-		(void)apus_dp_shm_broadcast_room(b); /* finds the readers that have gone back */
-	for (uint32_t i = 0; i < w->match_count; i++)
-		count += may_follow(&w->states[w->order[i]], seq);
-	if (count + b->is_followed < 2 || apus_dp_shm_broadcast_room(b) <= b->ring.capacity / 2)
-		return;
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (may_follow(&w->states[w->order[i]], seq))
-			apus_dp_shm_broadcast_join(w->states[w->order[i]].shm);
-}
-
-bool apus_dp_writer_broadcast(struct apus_dp_writer *w, apus_seq seq, uint32_t slot)
-{
-	struct apus_dp_shm_broadcast *b = w->broadcast;
-	const bool fits =
-		slot != NONE && apus_dp_ring_fits(&w->cache.entries[slot],
-						  (b->ring.cell_words - APUS_SHM_HEAD_WORDS) * 8);
-
-	/* Before the sample, because no best-effort ring is empty behind it. */
-	if (seq > b->invite_at && seq == w->sent + 1) {
-		b->invite_at = w->sent + INVITE_EVERY;
-		if (fits)
-			invite(w, seq);
-	}
-	if (!b->is_followed)
-		return false;
-	if (!fits || !apus_dp_shm_broadcast_has_room(b)) {
-		apus_dp_shm_broadcast_dismiss(b);
-		return false;
-	}
-	apus_dp_ring_put(w, &b->ring, &w->cache.entries[slot], b->last++, false);
-	apus_counter_add(&w->counters.shm_broadcast, 1);
-	return true;
-}
-
 /* --- acknowledgements ------------------------------------------------------------------------ */
 
 /* A reader acknowledges a sample by taking it out of the ring. */
 static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	const apus_seq there = end->is_member ? apus_dp_shm_broadcast_admitted(end) : INT64_MAX;
-	apus_seq own = s->behind ? s->cursor : w->sent;
 
 	if (apus_shm_ring_waiting(&end->ring) > 0 && !end->ring.broken)
-		own = (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
-	return there < own ? there : own;
+		return (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
+	return s->behind ? s->cursor : w->sent;
 }
 
 /* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
@@ -395,8 +336,6 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool is_waiting = false;
 
-	if (w->broadcast)
-		apus_dp_shm_broadcast_publish(w->broadcast);
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
@@ -448,7 +387,6 @@ void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_wr
 	/* One that has no room sleeps without its bell up. */
 	if (s->reliable && s->acked < w->sent)
 		apus_dp_shm_out_wake(end);
-	apus_dp_shm_broadcast_dismiss(end->broadcast);
 	if (put_totals(end))
 		apus_dp_shm_out_publish(end);
 }

@@ -69,15 +69,12 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 	flush |= w->held_largest > APUS_DP_OUT_COPY_BYTES;
 	w->held_bytes = w->held_largest = 0;
 	w->selected_count = w->open_count;
-	for (apus_seq seq = from; seq <= w->last && (w->has_filters || w->broadcast); seq++) {
+	for (apus_seq seq = from; seq <= w->last && w->has_filters; seq++) {
 		/* A number without a sample is the end of a set. */
 		const uint32_t slot =
 			next != NONE && w->cache.entries[next].seq == seq ? next : NONE;
 
-		if (w->has_filters)
-			apus_dp_writer_select(w, slot, from);
-		if (w->broadcast)
-			(void)apus_dp_writer_broadcast(w, seq, slot);
+		apus_dp_writer_select(w, slot, from);
 		next = slot != NONE ? apus_dp_cache_next(&w->cache, slot) : next;
 	}
 	for (uint32_t i = 0; i < w->selected_count; i++)
@@ -103,8 +100,6 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 {
 	if (writer->config.batch_bytes == 0)
 		apus_dp_writer_release(writer, now);
-	if (writer->broadcast)
-		apus_dp_shm_broadcast_publish(writer->broadcast);
 	for (uint32_t i = writer->network_count; writer->shm_count && i < writer->destination_count;
 	     i++)
 		if (writer->destinations[i].ring)

@@ -58,13 +58,11 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w
 							const struct apus_dp_entry *e, bool is_data,
 							struct apus_mono now)
 {
-	if (APUS_UNLIKELY(w->broadcast) && apus_dp_writer_broadcast(w, e->seq, slot))
-		apus_counter_add(&w->counters.express, 1);
 	for (uint32_t i = 0; i < w->selected_count; i++) {
 		const struct apus_dp_destination *d = w->selected[i];
 		struct apus_dp_shm_out *end = d->ring;
 
-		if (APUS_LIKELY(end && is_data && !d->state->behind && !end->follows &&
+		if (APUS_LIKELY(end && is_data && !d->state->behind &&
 				apus_dp_ring_fits(e, end->inline_bytes) &&
 				apus_shm_ring_has_room(&end->ring))) {
 			apus_dp_ring_put_as(w, &end->ring, e, end->before, APUS_ALIVE,
@@ -84,8 +82,6 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w,
 						       uint32_t first, bool more, bool flush,
 						       struct apus_mono now)
 {
-	if (APUS_UNLIKELY(w->broadcast) && !more)
-		apus_dp_shm_broadcast_publish(w->broadcast);
 	for (uint32_t i = 0; i < w->selected_count; i++) {
 		struct apus_dp_destination *d = w->selected[i];
 

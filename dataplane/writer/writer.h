@@ -33,7 +33,6 @@
 
 struct apus_dp_worker;
 struct apus_dp_publisher;
-struct apus_dp_shm_broadcast;
 struct apus_wire_keyplan;
 
 /** Fixed parameters of a writer. */
@@ -104,7 +103,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter refused_instances;
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
-	struct apus_counter shm_broadcast; /* samples put once for several readers there */
+	struct apus_counter shm_broadcast; /* always 0 */
 	struct apus_counter not_attached;  /* datagrams copied because the device had its quota */
 	struct apus_counter shm_broken;    /* rings given up: their reader wrote nonsense */
 	struct apus_counter demotions;     /* readers demoted */
@@ -350,8 +349,7 @@ struct apus_dp_writer {
 	bool keeps_all_samples;        /* also those that all local readers and rings have taken */
 	bool paces;                    /* some state may have a rest_seq */
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
-	struct apus_dp_shm_broadcast *broadcast; /* of its matches through shared memory, or NULL */
-	int64_t hb_period_ns;                    /* present back-off */
+	int64_t hb_period_ns;          /* present back-off */
 	struct apus_dp_timer hb_timer;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
 	struct apus_dp_writer_counters counters;

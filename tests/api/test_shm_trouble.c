@@ -383,31 +383,6 @@ static void test_fallbacks_count_once(void **state)
 
 /* --- what a match does not wait for ----------------------------------------------------------- */
 
-static bool has_broadcast_pages(void)
-{
-	struct stat st;
-	size_t bytes;
-
-	pthread_mutex_lock(&pair.w->lock);
-	assert_int_equal(fstat(pair.w->shm->routes->broadcast->cells.fd, &st), 0);
-	bytes = pair.w->shm->routes->broadcast->cells.bytes;
-	pthread_mutex_unlock(&pair.w->lock);
-	return (size_t)st.st_blocks * 512 >= bytes;
-}
-
-static void test_second_reader_brings_broadcast_pages(void **state)
-{
-	struct apus_endpoint_options o = {.topic = "Small", .type = &apus_shape_type};
-
-	(void)state;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
-	for (uint32_t count = 1; count <= 2; count++) {
-		assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
-		route_match(&pair, writer, count, reader, 1);
-		assert_int_equal(has_broadcast_pages(), count == 2);
-	}
-}
-
 static void test_lone_record_is_not_held(void **state)
 {
 	struct apus_endpoint_options o = {.topic = "Lone", .type = &block_type};
@@ -433,8 +408,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_displaced_is_lost, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_writer_leaves_a_full_ring, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_bell_blocks_nobody, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_second_reader_brings_broadcast_pages, set_up,
-						tear_down),
 		cmocka_unit_test_setup_teardown(test_lone_record_is_not_held, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_no_descriptors_for_offer, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_no_descriptor_for_accept, set_up, tear_down),

@@ -335,117 +335,12 @@ static void end_bell(void)
 static const struct explore_program bells = {
 	"bell", begin_bell, {push_and_signal, drain_and_sleep}, end_bell};
 
-/* --- a detour that ends by a recall ----------------------------------------------------------- */
-
-/* A descriptor is a sample's number, or this and a position; see dataplane/writer/shm_broadcast.h. */
-#define SWITCH 0x100
-
-static __typeof__(half) common_half;
-static struct apus_shm_ring_in common_in;
-static struct {
-	struct apus_shm_ring_writer writer;
-	struct apus_shm_ring_reader reader;
-	bool follows;
-} common;
-
-static void begin_detour(void)
-{
-	begin();
-	common.follows = false;
-	apus_shm_ring_writer_init(&common.writer, &common_half.out, NULL, CAPACITY, 8);
-	apus_shm_ring_reader_init(&common.reader, &common_half.out, &common_in, CAPACITY, 8);
-	apus_shm_store(&common_half.out.tail, 0, relaxed);
-	apus_shm_store(&common_in.head, 0, relaxed);
-	for (int i = 0; i < CAPACITY * WORDS; i++)
-		apus_shm_store(&common_half.out.cells[i], 0, relaxed);
-}
-
-static void put_word(struct apus_shm_ring_writer *ring, uint64_t word)
-{
-	apus_shm_ring_put(ring, &(struct apus_shm_desc){{word}}, &word, sizeof(word));
-}
-
-static void send_by_detour(void)
-{
-	struct apus_shm_ring_writer view;
-
-	apus_shm_ring_add_reader(&common.writer, &common_in, &view);
-	put_word(&run.writer, SWITCH | common.writer.tail);
-	put_word(&common.writer, ++run.sent);
-	view.tail = common.writer.tail;
-	apus_shm_ring_recall(&view, &run.writer);
-	put_word(&common.writer, SWITCH);
-}
-
-/* The second sample overwrites the first in the common ring, whether this reader is there or not. */
-static void send_two(void)
-{
-	struct apus_shm_desc old;
-	bool displaced;
-
-	send_by_detour();
-	if (apus_shm_ring_waiting(&run.writer) == 0 && !apus_shm_ring_is_recalling(&common_in)) {
-		send_by_detour();
-		return;
-	}
-	put_word(&common.writer, ++run.sent);
-	(void)apus_shm_ring_reserve_over(&run.writer, &old, &displaced);
-	if (displaced)
-		apus_shm_ring_end_recall(&common_in);
-	put_word(&run.writer, run.sent);
-}
-
-static bool follow_one(void)
-{
-	struct apus_shm_ring_reader *ring = common.follows ? &common.reader : &run.reader;
-	struct apus_shm_desc desc;
-	enum apus_shm_ring_result found = apus_shm_ring_look(ring, &desc);
-	uint64_t word, lost;
-
-	if (found == APUS_SHM_RECALLED) {
-		apus_shm_ring_end_recall(&common_in);
-		common.follows = false;
-		return true;
-	}
-	if (found != APUS_SHM_DONE)
-		return false;
-	apus_shm_ring_payload(ring, &word, sizeof(word));
-	if (apus_shm_ring_claim(ring, &lost) != APUS_SHM_DONE)
-		return false;
-	explore_check(word == desc.word[0], "a torn payload");
-	if (word & SWITCH)
-		common.follows = apus_shm_ring_seek(&common.reader, word - SWITCH);
-	else
-		explore_check(word == ++run.received, "skipped, out of order or twice");
-	return true;
-}
-
-static void follow_some(void)
-{
-	for (int look = 0; look < LOOKS; look++)
-		follow_one();
-}
-
-static void end_detour(void)
-{
-	while (follow_one())
-		;
-	explore_check(run.received == run.sent, "a sample was lost");
-	explore_check(!run.writer.broken && !run.reader.broken && !common.reader.broken,
-		      "a ring is broken");
-	explore_check(!common.follows && !apus_shm_ring_is_recalling(&common_in),
-		      "the detour has no end");
-}
-
-static const struct explore_program recalled = {
-	"recalled", begin_detour, {send_two, follow_some}, end_detour};
-
 /* --- tests --------------------------------------------------------------------------------------- */
 
 static void test_holds(void **state)
 {
-	static const struct explore_program *const programs[] = {
-		&pushes_back, &displaces, &killed, &killed_displacing, &bells, &recalled};
+	static const struct explore_program *const programs[] = {&pushes_back, &displaces, &killed,
+								 &killed_displacing, &bells};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
@@ -476,7 +371,6 @@ static void test_broken(void **state)
 		{&displaces, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
 		{&displaces, "apus_shm_ring_read", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&displaces, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
-		{&recalled, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
 		{&bells, "apus_shm_ring_has_more", EXPLORE_LOAD, EXPLORE_acquire},
 		{&bells, "apus_shm_ring_publish", EXPLORE_EXCHANGE, EXPLORE_release},
 		{&bells, "apus_shm_bell_signal", EXPLORE_LOAD, EXPLORE_acquire},

@@ -8,7 +8,7 @@
 
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
-#include "dataplane/writer/shm_broadcast.h"
+#include "dataplane/core/shm_match.h"
 #include "shm/link.h"
 
 enum apus_ctl_shm_kind {
@@ -33,14 +33,12 @@ struct apus_ctl_shm_message {
 	struct apus_guid writer, reader;
 	uint64_t offer; /* the writer's number for it */
 	uint64_t pool_offset,
-		pool_bytes;        /* in the pool's file; of a growing pool, its most bytes */
-	uint64_t broadcast_offset; /* in the file of the broadcast ring */
+		pool_bytes; /* in the pool's file; of a growing pool, its most bytes */
 	uint32_t pool_grows;
 	uint32_t quota;        /* slots the reader may have */
 	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
 	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
-	uint32_t worker; /* ACCEPT: the reader's; the first for a worker brings its doorbell */
-	uint32_t broadcast_capacity;
+	uint32_t worker;    /* ACCEPT: the reader's; the first for a worker brings its doorbell */
 	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
 	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
 };
@@ -90,15 +88,6 @@ struct apus_ctl_shm_connection {
 
 enum apus_ctl_shm_state { APUS_CTL_SHM_WAITING, APUS_CTL_SHM_OFFERED, APUS_CTL_SHM_READY };
 
-/* A writer's broadcast ring; it goes with the last route that has it. */
-struct apus_ctl_shm_broadcast {
-	struct apus_shm_area area;
-	struct apus_shm_segment cells; /* describes the memory of `area` */
-	struct apus_dp_shm_broadcast ring;
-	uint32_t route_count;
-	bool is_touched;
-};
-
 /* A match, or an offer for one that we do not know yet. */
 struct apus_ctl_shm_route {
 	struct apus_ctl_shm_route *next, **link, *chain_next; /* routes.c */
@@ -116,11 +105,10 @@ struct apus_ctl_shm_route {
 	/* Writer. */
 	size_t deep_bytes; /* charged for a deep ring, whose pages are touched only by use */
 	struct apus_shm_segment cells, page;
-	struct apus_ctl_shm_broadcast *broadcast; /* NULL: none */
 	struct apus_dp_shm_out out;
 	/* Reader. */
-	void *mapped[4]; /* pool, cells, page, broadcast cells if any */
-	size_t mapped_bytes[4];
+	void *mapped[3]; /* pool, cells, page */
+	size_t mapped_bytes[3];
 	struct apus_shm_area pool; /* instead of mapped[0], if the pool grows */
 	struct apus_dp_shm_in in;
 };

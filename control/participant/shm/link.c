@@ -28,7 +28,7 @@
 #include <unistd.h>
 
 #define MAGIC       0x53555041u /* "APUS" */
-#define VERSION     8
+#define VERSION     9
 #define CONNECTIONS 256  /* that others made, besides one for each peer; more are hung up on */
 #define EVENTS      64   /* descriptors served in a round */
 #define MESSAGES    64   /* read of one connection in a round */

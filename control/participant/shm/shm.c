@@ -85,10 +85,6 @@ void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *
 	apus_dp_shm_out_fini(&r->out);
 	apus_shm_segment_destroy(&r->cells);
 	apus_shm_segment_destroy(&r->page);
-	if (r->broadcast && --r->broadcast->route_count == 0) {
-		apus_shm_area_close(&r->broadcast->area);
-		free(r->broadcast);
-	}
 	apus_shm_area_close(&r->pool);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
 		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
@@ -276,53 +272,6 @@ static void deepen(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	m->capacity = DEEP_CAPACITY;
 }
 
-/* Later readers need its descriptor, so it is an area, which shares that with others. */
-static struct apus_ctl_shm_broadcast *new_broadcast(const struct apus_ctl_shm *s,
-						    const struct apus_ctl_shm_message *m)
-{
-	struct apus_ctl_shm_broadcast *b = calloc(1, sizeof(*b));
-
-	if (!b)
-		return NULL;
-	b->cells.bytes =
-		apus_page_round_up(apus_shm_ring_bytes(m->broadcast_capacity, m->inline_bytes));
-	b->cells.fd = apus_shm_area_create(&b->area, s,
-					   apus_shm_ring_bytes(CAPACITY_MAX, APUS_SHM_INLINE_MAX));
-	if (b->cells.fd >= 0)
-		b->cells.base = apus_shm_area_grow(&b->area, b->cells.bytes);
-	if (!b->cells.base) {
-		apus_shm_area_close(&b->area);
-		free(b);
-		return NULL;
-	}
-	apus_dp_shm_broadcast_init(&b->ring, b->cells.base, m->broadcast_capacity, m->inline_bytes);
-	return b;
-}
-
-/* Gives a route its writer's broadcast ring, if that could be used. A route does without where
- * there is no memory. */
-static void share_broadcast(struct apus_participant *p, struct apus_ctl_shm_route *r,
-			    const struct apus_ctl_shm_message *m)
-{
-	if (m->inline_bytes == 0 || p->config.shm_readers < 2)
-		return;
-	for (const struct apus_ctl_shm_route *o = NULL;
-	     !r->broadcast && (o = apus_ctl_shm_next_route(p->shm, &r->writer, o));)
-		if (o->owner == r->owner)
-			r->broadcast = o->broadcast;
-	if (!r->broadcast)
-		r->broadcast = new_broadcast(p->shm, m);
-	if (!r->broadcast)
-		return;
-	/* It takes two to use it, and most writers never have a second reader. */
-	if (++r->broadcast->route_count > 1 && !r->broadcast->is_touched &&
-	    !r->owner->worker->config.lazy_memory) {
-		apus_shm_segment_touch(&r->broadcast->cells);
-		r->broadcast->is_touched = true;
-	}
-	r->out.broadcast = &r->broadcast->ring;
-}
-
 /* Makes what a match shares, and the offer of it; the descriptors stay the route's. False: no
  * memory. */
 static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
@@ -344,7 +293,6 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	r->state = APUS_CTL_SHM_OFFERED;
 	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
 	m.offer = r->offer = ++p->shm->offers;
-	m.broadcast_capacity = m.capacity;
 	deepen(p, r, &m);
 	apus_dp_worker_take_turn(r->owner->worker);
 	rc = apus_dp_cache_share(cache);
@@ -361,13 +309,10 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
 				 cache, quota, -1) != 0)
 		return false;
-	share_broadcast(p, r, &m);
 	fds[0] = pool->segment.fd;
 	fds[1] = r->cells.fd;
 	fds[2] = r->page.fd;
-	fds[3] = r->broadcast ? r->broadcast->cells.fd : -1;
-	m.broadcast_offset = r->broadcast ? r->broadcast->area.file_offset : 0;
-	raw_out->fd_count = r->broadcast ? 4 : 3;
+	raw_out->fd_count = 3;
 	*offer_out = m;
 	return true;
 }
@@ -545,20 +490,16 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
 		  const struct apus_shm_message *raw)
 {
-	const uint64_t offsets[4] = {m->pool_offset, 0, 0, m->broadcast_offset};
-	size_t bytes[4] = {m->pool_bytes, apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
+	const uint64_t offsets[3] = {m->pool_offset};
+	size_t bytes[3] = {m->pool_bytes, apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
 
 	if (raw->fd_count == 0) /* there was no room for them */
 		return APUS_SHM_MEMORY;
-	if (raw->fd_count < 3 || raw->fd_count > 4 || m->quota == 0 || bytes[1] == 0)
+	if (raw->fd_count != 3 || m->quota == 0 || bytes[1] == 0)
 		return APUS_SHM_REFUSED;
-	if (m->quota >= SLOTS_MAX || m->capacity > DEEP_CAPACITY ||
-	    m->broadcast_capacity > CAPACITY_MAX)
+	if (m->quota >= SLOTS_MAX || m->capacity > DEEP_CAPACITY)
 		return APUS_SHM_SIZE;
 	bytes[2] = apus_dp_shm_page_bytes(m->quota);
-	bytes[3] = apus_shm_ring_bytes(m->broadcast_capacity, m->inline_bytes);
-	if (raw->fd_count == 4 && bytes[3] == 0)
-		return APUS_SHM_REFUSED;
 	for (uint32_t i = 0; i < raw->fd_count; i++) {
 		int rc = i == 0 && m->pool_grows ? apus_shm_area_open(&r->pool, raw->fds[0],
 								      m->pool_offset, m->pool_bytes)
@@ -574,8 +515,6 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 				r->mapped[0], bytes[0], m->pool_grows ? &r->pool : NULL,
 				m->quota) != 0)
 		return APUS_SHM_REFUSED;
-	if (r->mapped[3])
-		apus_dp_shm_in_add_broadcast(&r->in, r->mapped[3], m->broadcast_capacity);
 	return APUS_SHM_POSSIBLE;
 }
 

@@ -93,7 +93,7 @@ static uint32_t count_used(const struct apus_participant *p, const struct apus_w
 /* Of a copy of the writer's end: looking changes nothing. */
 static uint32_t count_samples(struct apus_shm_ring_writer ring)
 {
-	const uint64_t no_sample = APUS_DP_SHM_SWITCH | APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END;
+	const uint64_t no_sample = APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END;
 	uint32_t count = 0;
 
 	for (uint32_t back = apus_shm_ring_waiting(&ring); back > 0; back--) {
@@ -103,15 +103,6 @@ static uint32_t count_samples(struct apus_shm_ring_writer ring)
 		count += !(apus_shm_load(&desc[2], relaxed) >> 24 & no_sample);
 	}
 	return count;
-}
-
-static uint32_t count_waiting(const struct apus_dp_shm_out *end)
-{
-	struct apus_shm_ring_writer view = end->view;
-
-	if (end->follows)
-		view.tail = end->broadcast->ring.tail;
-	return count_samples(end->ring) + (end->is_member ? count_samples(view) : 0);
 }
 
 static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
@@ -134,7 +125,7 @@ static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
 	row->bytes = r->cells.bytes + r->page.bytes;
 	row->slots = r->out.quota;
 	row->slots_used = r->out.held.count - count_returned(r);
-	row->waiting = count_waiting(&r->out);
+	row->waiting = count_samples(r->out.ring);
 	report->bytes += row->bytes;
 }
 

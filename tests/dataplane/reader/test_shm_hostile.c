@@ -7,7 +7,7 @@
  * have everything once and in order, and all slots have to be free at the end. Then a process that stores into a
  * writer's payload, which has to fault.
  */
-#include "dataplane/writer/shm_broadcast.h"
+#include "dataplane/core/shm_match.h"
 #include "shm/link.h"
 #include "tests/dataplane/support/wire_pair.h"
 
@@ -46,8 +46,6 @@ struct fixture {
 	struct wire_endpoints e[2]; /* both readers are of the first one's writer */
 	struct end ends[2];
 	struct apus_dp_writer_snapshot *snapshot;
-	struct apus_shm_ring_out *broadcast_cells;
-	struct apus_dp_shm_broadcast broadcast;
 	size_t page_bytes;
 	uint64_t matches;
 	bool is_best_effort; /* the second reader */
@@ -71,7 +69,6 @@ static void begin(struct fixture *f)
 		o.number = i;
 		wire_endpoints_init(&f->p, &f->e[i], &o);
 	}
-	f->broadcast_cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
 	f->page_bytes = apus_dp_shm_page_bytes(QUOTA);
 	for (int i = 0; i < 2; i++) {
 		f->ends[i].cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
@@ -116,7 +113,6 @@ static void publish(struct fixture *f, bool matched)
 	f->snapshot = ws;
 }
 
-/* With payloads in the rings both readers share a broadcast ring, too. */
 static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 {
 	struct apus_dp_cache *cache = &f->e[0].writer->cache;
@@ -134,14 +130,7 @@ static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 						     inline_bytes, pool->segment.base,
 						     pool->segment.bytes, NULL, QUOTA),
 				 0);
-		if (inline_bytes == 0)
-			continue;
-		end->out.broadcast = &f->broadcast;
-		apus_dp_shm_in_add_broadcast(&end->in, f->broadcast_cells, CAPACITY);
 	}
-	memset(f->broadcast_cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
-	apus_dp_shm_broadcast_init(&f->broadcast, f->broadcast_cells, CAPACITY, INLINE);
-	f->broadcast.invite_at = f->e[0].writer->sent + 1;
 	publish(f, true);
 }
 
@@ -253,8 +242,6 @@ static void test_scribbling_reader(void **state)
 	kill(scribbler, SIGKILL);
 	assert_int_equal(waitpid(scribbler, NULL, 0), scribbler);
 	assert_true(broken > ROUNDS / 10);
-	assert_true(apus_counter_get(&f.e[0].writer->counters.shm_broadcast) > ROUNDS);
-	munmap(f.broadcast_cells, apus_shm_ring_bytes(CAPACITY, INLINE));
 	for (int i = 0; i < 2; i++) {
 		munmap(f.ends[i].cells, apus_shm_ring_bytes(CAPACITY, INLINE));
 		munmap(f.ends[i].page, f.page_bytes);

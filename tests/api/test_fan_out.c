@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: readers in shared memory get every sample once and in order however often they are sent to
- * their writer's broadcast ring and back; one that stands still holds no other up; one that sleeps
- * is woken; best-effort ones get and lose exactly what they would in their own rings.
- * Method: a writer and three readers on driven workers; writer.shm_broadcast tells which way
- * samples went.
+ * Goal: several readers in shared memory get every sample once and in order. One that stands still
+ * holds no other up, one that sleeps is woken, and a best-effort one loses exactly its oldest samples.
+ * Method: a writer and three readers on driven workers.
  */
 #include "control/participant/shm/internal.h"
 #include "tests/api/support/tick_type.h"
@@ -88,12 +86,9 @@ static void catch_up(void)
 	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 }
 
-/* Samples that the readers from `first` on take one by one; returns how many went in the broadcast
- * ring. */
-static uint64_t stream(uint32_t count, int first)
+/* Samples that the readers from `first` on take one by one. */
+static void stream(uint32_t count, int first)
 {
-	uint64_t before = route_writer_stat(writer, "writer.shm_broadcast");
-
 	while (count-- > 0) {
 		assert_true(write_one());
 		for (int k = first; k < READERS; k++) {
@@ -101,23 +96,22 @@ static uint64_t stream(uint32_t count, int first)
 			assert_int_equal(taken[k], written);
 		}
 	}
-	return route_writer_stat(writer, "writer.shm_broadcast") - before;
 }
 
 static void test_one_stands_still(void **state)
 {
 	(void)state;
 	stream(100, 0);
-	assert_int_equal(stream(5000, 0), 5000);
-	assert_int_equal(stream(1, 1), 1);
+	stream(5000, 0);
+	stream(1, 1);
 	assert_int_equal(apus_writer_wait_acked(writer, 5 * MSEC), APUS_ETIMEDOUT);
-	assert_in_range(stream(4000, 1), 1, 1023);
+	stream(4000, 1);
 	catch_up();
 	stream(100, 0);
-	assert_int_equal(stream(100, 0), 100);
+	stream(100, 0);
 }
 
-static void test_filter_ends_following(void **state)
+static void test_filter_concerns_one_reader(void **state)
 {
 	int64_t end = route_now() + 60 * SEC;
 
@@ -129,7 +123,7 @@ static void test_filter_ends_following(void **state)
 		stream(1, 1);
 		route_poll(&pair);
 	}
-	assert_int_equal(stream(100, 1), 100);
+	stream(100, 1);
 }
 
 static void random_step(int resting)
@@ -167,11 +161,8 @@ static void test_random(void **state)
 		add_reader(resting % READERS, READERS);
 	}
 	catch_up();
-	assert_in_range(route_writer_stat(writer, "writer.shm_broadcast"), written / 10,
-			written - written / 10);
 }
 
-/* The first samples go in the readers' own rings, the others in the broadcast ring. */
 static void test_descriptor_is_raised(void **state)
 {
 	struct pollfd fd = {.fd = apus_worker_fd(pair.r, 0), .events = POLLIN};
@@ -183,7 +174,6 @@ static void test_descriptor_is_raised(void **state)
 		assert_true(write_one());
 		assert_int_equal(poll(&fd, 1, 0), 1);
 	}
-	assert_true(route_writer_stat(writer, "writer.shm_broadcast") > 0);
 	catch_up();
 }
 
@@ -234,7 +224,7 @@ static void take_newest(void)
 	assert_int_equal(route_writer_stat(writer, "writer.shm_displaced"), lost);
 }
 
-/* Rests begin anywhere between two invitations, and end around a full ring. */
+/* Rests end around a full ring. */
 static void test_best_effort_loses_the_oldest(void **state)
 {
 	struct apus_guid guid = apus_writer_guid(writer);
@@ -261,26 +251,26 @@ static void test_best_effort_holds_nobody_up(void **state)
 
 	(void)state;
 	stream(100, 0);
-	assert_int_equal(stream(129, 1), 128); /* no recall copies more */
+	stream(129, 1);
 	stream(100, 1);
-	assert_int_equal(stream(3 * RING_CELLS, 1), 3 * RING_CELLS);
+	stream(3 * RING_CELLS, 1);
 	take_newest();
 	stream(100, 0);
 	express = route_writer_stat(writer, "writer.express");
-	assert_int_equal(stream(100, 0), 100);
+	stream(100, 0);
 	assert_int_equal(route_writer_stat(writer, "writer.express"),
-			 express + 100); /* all follow */
+			 express + UINT64_C(100) * READERS);
 	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 }
 
-static void test_broken_follower_is_noticed(void **state)
+static void test_broken_ring_is_noticed(void **state)
 {
 	(void)state;
 	stream(100, 0);
 	pthread_mutex_lock(&pair.w->lock);
 	for (struct apus_ctl_shm_route *r = pair.w->shm->routes; r; r = r->next)
 		if (apus_guid_equal(&r->reader, &readers[0]->endpoint->guid))
-			r->out.page->broadcast.head = UINT32_MAX;
+			r->out.page->ring.head = UINT32_MAX;
 	pthread_mutex_unlock(&pair.w->lock);
 	stream(2 * RING_CELLS, 1);
 	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
@@ -301,12 +291,11 @@ static void expect_waiting(uint32_t count)
 	assert_int_equal(waiting, count * READERS);
 }
 
-/* While they follow, and when they have been sent back. */
 static void test_waiting_is_told(void **state)
 {
 	(void)state;
 	stream(100, 0);
-	assert_int_equal(stream(10, READERS), 10);
+	stream(10, READERS);
 	expect_waiting(10);
 	assert_int_equal(apus_write_related(writer, &(struct tick){0, written++}, APUS_ALIVE,
 					    INT64_MIN, &writer->endpoint->guid, 1),
@@ -322,7 +311,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_one_stands_still, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_filter_ends_following, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_filter_concerns_one_reader, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_random, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_descriptor_is_raised, set_up, tear_down),
 		BEST_EFFORT(test_best_effort_loses_the_oldest, NULL),
@@ -331,7 +320,7 @@ int main(void)
 		BEST_EFFORT(test_best_effort_holds_nobody_up, "mixed"),
 		BEST_EFFORT(test_descriptor_is_raised, NULL),
 		BEST_EFFORT(test_descriptor_is_raised, "mixed"),
-		BEST_EFFORT(test_broken_follower_is_noticed, NULL),
+		BEST_EFFORT(test_broken_ring_is_noticed, NULL),
 		BEST_EFFORT(test_waiting_is_told, "mixed"),
 	};
 
