@@ -94,10 +94,13 @@ def guids(world, topic, wait=0.5):
 def stream_under_forgery(writer, reader):
     """A reliable stream while an impostor speaks to both ends under each other's GUIDs: claims of 2^40
     numbers and 4 GB cost nothing, and every sample arrives, in order, once."""
+    # A reader acknowledges a forged jump, and Cyclone DDS then frees samples that are still on their way.
+    durable = writer == "cyclone"
     with World() as world:
-        sub = world.sub(reader, "Square", count=0 if reader == "apus" else TRAFFIC_COUNT, timeout=90)
+        sub = world.sub(reader, "Square", count=0 if reader == "apus" else TRAFFIC_COUNT, timeout=90,
+                        transient_local=durable)
         pub = world.pub(writer, "Square", count=TRAFFIC_COUNT, matched=1, keep_all=True,
-                        rate=TRAFFIC_RATE, timeout=40)
+                        rate=TRAFFIC_RATE, timeout=40, transient_local=durable)
         sub.wait_sample()
         ours = [end.process for end in (sub, pub) if end.impl == "apus"]
         words = guids(world, "Square", 2)

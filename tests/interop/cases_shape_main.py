@@ -12,7 +12,7 @@ import signal
 import time
 
 from lib.process import Failure
-from lib.runner import case, expect
+from lib.runner import case, eventually, expect
 from lib.world import Paths, World
 
 SAMPLE = re.compile(r"^(\S+) +(\S+) +(-?\d{3,}) (-?\d{3,}) \[(\d+)\](?: \{(\d+)\})?$")
@@ -71,9 +71,9 @@ class Shape:
     def wait(self, text, timeout_s=15):
         self.process.wait_event(lambda event: event.get("text", "").startswith(text), text, timeout_s)
 
-    def wait_samples(self, count, timeout_s=20):
+    def wait_samples(self, count, timeout_s=20, color=None):
         deadline = time.monotonic() + timeout_s
-        while len(self.samples) < count:
+        while len(sizes(self.samples, color)) < count:
             expect(time.monotonic() < deadline,
                    f"{self.process.name}: {len(self.samples)} of {count} samples; {self.lines[-5:]}")
             time.sleep(0.05)
@@ -234,10 +234,12 @@ def long_history():
         pub = Shape(world, "-P -t Square -D l -k 0 -z 0 -w --num-instances 4 --write-period 1")
         pub.wait_samples(6000, 40)
         sub = Shape(world, "-S -t Square -D l -k 0")
-        sub.wait_samples(6400, 40)
+        colors = ("BLUE", "BLUE1", "BLUE2", "BLUE3")
+        for color in colors:  # the subscriber takes one instance after another, so their counts differ
+            sub.wait_samples(1600, 40, color)
         pub.end()
         sub.end()
-        for color in ("BLUE", "BLUE1", "BLUE2", "BLUE3"):
+        for color in colors:
             got = sizes(sub.samples, color)
             expect(got[0] == 1 and len(got) >= 1500 and consecutive(got), f"{color}: {len(got)} from {got[0]}")
 
@@ -278,8 +280,7 @@ def ownership():
         time.sleep(1.0)
         strong.end()
         expect(30 in sizes(sub.samples), "nothing of the stronger writer")
-        before = len(sub.samples)
-        sub.wait_samples(before + 10)
+        eventually(lambda: sizes(sub.samples)[-10:] == [20] * 10, 20)
         weak.end()
         sub.end()
         got = sizes(sub.samples)

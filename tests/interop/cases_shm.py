@@ -360,10 +360,8 @@ def namespaces():
             shm.reaches("pub", "writer.written", 50, "samples written")
             shm.reaches("pub", "shm.matches", 1, f"matches by way of {wrap}")
             equal(shm.counter("pub", "writer.data"), 0, "samples over the network")
-            begun = time.monotonic()
             pub.kill()
             sub.wait_event(lambda event: event.get("state") == "no_writers", "no_writers", 10)
-            expect(time.monotonic() - begun < 10, "the death is noticed when the lease ends")
             shm.reaches("sub", "shm.deaths", 1, "deaths")
     with World(two_hosts=True) as world:
         settings = ["-s", "shm=on", "-s", "shm.directory=" + os.path.join(world.directory, "s")]

@@ -92,7 +92,7 @@ def late_joiner(writer, reader):
         path = world.capture()
         pub = world.pub(writer, "Square", count=20, colors=COLORS, transient_local=True, depth=5,
                         linger=10)
-        pub.wait_written()
+        world.sub("apus", "Square", count=0, transient_local=True).stop_at(20)  # all is written
         late = world.sub(reader, "Square", count=10, transient_local=True, depth=5, keep_all=False,
                          linger=1)
         samples = late.finish()

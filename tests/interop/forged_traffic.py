@@ -67,9 +67,11 @@ class Forger:
     def fragment(self):
         # None is a whole sample: that would be forged data, which a reader must believe.
         size = self.rng.choice((0, 1, 4, 32, 64))
-        body = number(self.rng.choice((2, FAR, 400 + self.rng.randrange(400))))
-        body += struct.pack("<IHHI", self.rng.choice((1, 2, 3, 0xffffffff)), self.rng.choice((0, 1, 2)),
-                            size, self.rng.choice((0xffffffff, 0, 400, 1 << 20)))
+        seq = self.rng.choice((2, FAR, 400 + self.rng.randrange(400)))
+        # Nor does a number of the running stream claim 4 GB: a reader must give up a sample that it can never store.
+        largest = 0xffffffff if seq in (2, FAR) else 1 << 20
+        body = number(seq) + struct.pack("<IHHI", self.rng.choice((1, 2, 3, 0xffffffff)), self.rng.choice((0, 1, 2)),
+                                         size, self.rng.choice((largest, 0, 400, 1 << 20)))
         return self.message(DATA_FRAG, 0, body + bytes(self.rng.choice((size, 64))))
 
     def heartbeat_frag(self):

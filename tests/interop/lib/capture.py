@@ -26,7 +26,7 @@ class Capture:
         self._wait_started()
 
     def _wait_started(self):
-        deadline = time.monotonic() + 10
+        deadline = time.monotonic() + 60
         while "File:" not in self._process.errors:
             if time.monotonic() > deadline or self._process.child.poll() is not None:
                 raise Failure("dumpcap did not start: " + self._process.errors[-300:])

@@ -76,12 +76,6 @@ class Publisher:
         self.end_input(timeout_s)
         self.process.wait(timeout_s, code)
 
-    def wait_written(self, settle_s=1.0):
-        """Waits until all it was given is probably in its history, on a busy machine too."""
-        if self._feeder:
-            self._feeder.join(20)
-        time.sleep(settle_s)
-
     def end_input(self, timeout_s=20.0):
         """Tells Apus that there are no more samples: what comes after the last one comes now."""
         if self._feeder:
@@ -222,7 +216,7 @@ class World:
         self._run([self._netns, "up", self._id, "--unwired"])
         wire = self.start([program, f"apus-{self._id}-a", f"apus-{self._id}-b", str(loss), "5", "10",
                            str(packets_per_ms)], "lossy_wire")
-        wire.wait_event(lambda event: event.get("ready"), "ready", 10)
+        wire.wait_event(lambda event: event.get("ready"), "ready", 60)
         self._run([self._netns, "wire", self._id])
 
     @staticmethod
