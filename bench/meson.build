@@ -148,6 +148,7 @@ executable('filters', filters_objects, link_with: e2e_lib,
 if have_idl
   routes_programs += executable('instructions', 'instructions/instructions.c', 'instructions/typed.cc',
     apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+    cpp_args: get_option('optimization') == '2' ? '-O2' : [], # scripts/test compiles other C++ with -O0
     dependencies: apus_dep)
   cache_size = executable('cache_size', 'instructions/cache_size.c',
     apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,

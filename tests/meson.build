@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One folder a module. unit tests: tests/<folder>/test_<file>.c, one cmocka program each.
 # A test that takes more than 5 s of CPU time also names the suite 'slow', as in suite: ['unit', 'slow'].
-# scripts/test leaves that suite out of --quick and of the clang and aarch64 builds.
+# scripts/test leaves that suite out of --quick and of the aarch64 build.
 if not get_option('tests')
   subdir_done()
 endif
@@ -10,6 +10,8 @@ if not cmocka.found()
   message('no tests: cmocka is missing (scripts/setup installs it)')
   subdir_done()
 endif
+# Optimising a test's own code takes longer than running it. A test that computes a lot adds c_args: '-O2'.
+cmocka = declare_dependency(dependencies: cmocka, compile_args: ['-O0', '-U_FORTIFY_SOURCE'])
 subdir('base')
 subdir('bench')
 subdir('wire')

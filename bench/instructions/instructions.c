@@ -32,7 +32,7 @@ enum feature {
 	LIFESPAN = 1 << 6,
 	LEASE = 1 << 7,
 	UDP = 1 << 8,
-	TYPED = 1 << 9, /* typed_exchange(), which also reads the value */
+	TYPED = 1 << 9, /* typed_exchange(), to compare C++ with C */
 	CPP = 1 << 10,
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
@@ -66,6 +66,14 @@ static const struct workload {
 	{"typed-plain-c++", &bench_Plain_type, TYPED | CPP},
 	{"typed-string-c", &bench_Framed_type, TYPED},
 	{"typed-string-c++", &bench_Framed_type, TYPED | CPP},
+};
+
+union any_value {
+	struct bench_Head head;
+	struct bench_Plain plain;
+	struct bench_Named named;
+	struct bench_Framed framed;
+	struct bench_Order order;
 };
 
 static struct apus_participant *sender, *receiver;
@@ -126,16 +134,22 @@ static void await_quiet(uint32_t writers)
 	}
 }
 
+/* Reads a member, as an application does: in place where the layout allows that. */
+static uint32_t read_id(const struct apus_sample *sample)
+{
+	const struct bench_Head *head = apus_sample_image(reader, sample);
+	union any_value decoded;
+
+	if (head)
+		return head->id;
+	must(apus_sample_value(reader, sample, &decoded));
+	return decoded.head.id;
+}
+
 static void exchange(const struct workload *w, uint32_t count)
 {
 	static struct market_quote quote;
-	static union {
-		struct bench_Head head;
-		struct bench_Plain plain;
-		struct bench_Named named;
-		struct bench_Framed framed;
-		struct bench_Order order;
-	} value = {.head = {.size = 100, .bid = 99.5, .ask = 100.5}};
+	static union any_value value = {.head = {.size = 100, .bid = 99.5, .ask = 100.5}};
 	struct apus_sample sample;
 
 	if (w->features & TYPED) {
@@ -160,6 +174,8 @@ static void exchange(const struct workload *w, uint32_t count)
 			apus_worker_poll(receiver, 0);
 		while (apus_take(reader, &sample, 1, NULL) != 1)
 			apus_worker_poll(receiver, 0);
+		if (read_id(&sample) != value.head.id)
+			die("a sample differs from what was written");
 		apus_return(reader, &sample, 1);
 	}
 }

@@ -30,6 +30,7 @@ TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local
 HEAD = ("Topic", "Implementation and route", "One way, p50", "p99", "Rate")
 TOPICS: dict[str, list[str]] = {"market data": ["--market"], "plain": []}
 LIMIT_S = 60
+ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 
 Result = dict[str, Any]
 
@@ -138,7 +139,7 @@ def main_topics(chosen: argparse.Namespace, build: str) -> int:
 
 def count_instructions(program: str, workload: str) -> Optional[int]:
     with tempfile.NamedTemporaryFile() as profile:
-        done = subprocess.run(["valgrind", "--tool=callgrind", "--toggle-collect=measured*",
+        done = subprocess.run([ALONE, "valgrind", "--tool=callgrind", "--toggle-collect=measured*",
                                f"--callgrind-out-file={profile.name}", program, workload],
                               capture_output=True, text=True, check=False)
     collected = re.search(r"Collected : (\d+)", done.stderr)

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs one Meson test suite for scripts/test, each test in a network namespace of its own.
 
-Prints the output of each test that fails. The last line is `N passed, N failed`.
+Prints the output of each test that fails. The last line is `N passed, N failed, N skipped`, where
+the skips include single cases of the tests that passed.
 Exit codes: 0 nothing failed, 1 something failed, 2 wrong usage.
 """
 import argparse
@@ -15,8 +16,6 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
-
-import flaky
 
 ALONE = Path(__file__).resolve().with_name("alone")
 # Of a long output, so many lines are shown from its start and from its end.
@@ -34,6 +33,13 @@ class Result:
     @property
     def has_failed(self) -> bool:
         return self.verdict not in ("OK", "SKIP", "EXPECTEDFAIL")
+
+    @property
+    def skips(self) -> int:
+        """The whole test, or the cases that cmocka or unittest reports as skipped."""
+        if self.verdict == "SKIP":
+            return 1
+        return sum(map(int, re.findall(r"^(?:\[  SKIPPED \] (?:\S+: )?|OK \(skipped=)(\d+)\b", self.output, re.M)))
 
 
 def introspect(build: Path, subject: str) -> Any:
@@ -108,7 +114,6 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--compiled", action="store_true", help="only programs of the build, no scripts")
     parser.add_argument("--not-linking", metavar="SYMBOL", help="no programs that define or need this symbol")
     parser.add_argument("--targets", action="store_true", help="print the Ninja targets that the tests need, and stop")
-    parser.add_argument("--retry", action="store_true", help="run a failed test again, alone (see flaky.py)")
     parser.add_argument("--jobs", type=int, default=1)
     parser.add_argument("--repeat", type=int, default=1)
     parser.add_argument("--timeout-multiplier", type=float, default=1)
@@ -131,22 +136,14 @@ def main() -> int:
     failures = [result for result in results if result.has_failed]
     for failure in failures:
         print(f"FAIL {failure.name}\n{excerpt(failure.output)}", flush=True)
-    failed = len(failures)
-    if options.retry and flaky.may_retry([failure.output for failure in failures]):
-        for failure in (failure for failure in failures if failure.name in names):
-            again = [result for result in run(options, [failure.name], 1, "retry") if result.has_failed]
-            if again:
-                print(f"FAIL {failure.name} (again, alone)\n{excerpt(again[0].output)}")
-            else:
-                print(f"{flaky.LABEL} {failure.name} (passed again, alone)")
-                failed -= 1
-    skipped = [result.name for result in results if result.verdict == "SKIP"]
+    skipped = [result for result in results if result.skips]
     if skipped:
-        print("skipped:", ", ".join(skipped))
+        print("skipped:", ", ".join(f"{result.name} ({result.skips})" for result in skipped))
     slowest = sorted(results, key=lambda result: -result.seconds)[:SLOWEST_SHOWN]
     print("slowest:", ", ".join(f"{result.name} {result.seconds:.0f} s" for result in slowest))
-    print(f"{len(results) - len(skipped) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+    passed = sum(not result.has_failed and result.verdict != "SKIP" for result in results)
+    print(f"{passed} passed, {len(failures)} failed, {sum(result.skips for result in skipped)} skipped")
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":

@@ -5,12 +5,16 @@ Its debug information holds the public types and nothing else. So the ABI check 
 structs nor depends on the options of the build under test.
 """
 import collections
+import os
 import re
 import subprocess
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
-RELEASE = Path(__file__).resolve().with_name("v0.1")
+# The release that a test compares with.
+VERSION = os.environ.get("COMPAT_RELEASE", "0.1")
+RELEASE = Path(__file__).resolve().with_name("v" + VERSION)
+FIRST_RELEASE = RELEASE.with_name("v0.1")
 Symbol = collections.namedtuple("Symbol", "name version is_default is_function")
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: a program built against release 0.1 finds the same symbols, layouts and constants today.
+"""Goal: a program built against a release finds the same symbols, layouts and constants today.
 
-Method: abidiff compares v0.1/abi.xml with today's public interface (interface.py). The compiler
+Method: abidiff compares its abi.xml with today's public interface (interface.py). The compiler
 checks that the released macros, enumerators and member names still exist with their values. Then
 the check is given altered headers, and must report each alteration.
 
@@ -18,7 +18,7 @@ import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
 import interface
-from interface import RELEASE, run
+from interface import RELEASE, VERSION, run
 
 # The header, its text, the altered text.
 BREAKS = [
@@ -33,7 +33,8 @@ BREAKS = [
 
 def source_assertions():
     """What source code may rely on, and abidiff does not see or takes for harmless."""
-    macros = run("gcc", "-dM", "-E", "-I", RELEASE / "include", "-xc", "-", input="#include <apus/apus.h>\n")
+    macros = run("gcc", "-dM", "-E", "-I", RELEASE / "include", "-xc", "-",
+                 input=interface.include_all(RELEASE / "include"))
     for name, value in re.findall(r"^#define (APUS_(?!API|VERSION_)\w+) (.+)$", macros, re.M):
         # A mask of all statuses may gain a new status.
         holds = f"({name} & {value}) == {value}" if name.endswith("_MASK") else f"{name} == {value}"
@@ -58,7 +59,7 @@ def differences(symbols, include, folder):
                         RELEASE.parent / "accepted.abignore", RELEASE / "abi.xml", stub],
                        capture_output=True, text=True),
         subprocess.run(["gcc", "-fsyntax-only", "-w", "-I", include, "-xc", "-"], capture_output=True, text=True,
-                       input="#include <apus/apus.h>\n" + "\n".join(source_assertions())),
+                       input=interface.include_all(include) + "\n".join(source_assertions())),
     ]
     return "".join(f"{done.args[0]}: {done.stdout}{done.stderr}" for done in checks if done.returncode)
 
@@ -69,8 +70,8 @@ def check_library(library, include, scratch):
     assert not missing, f"the library no longer exports {sorted(missing)}"
     assert "[libapus.so.0]" in run("readelf", "--dynamic", library), "the soname has changed"
     report = differences(symbols, include, scratch / "today")
-    assert not report, f"programs built against release 0.1 break:\n{report}"
-    print(f"{len(released)} symbols of release 0.1 are compatible")
+    assert not report, f"programs built against release {VERSION} break:\n{report}"
+    print(f"{len(released)} symbols of release {VERSION} are compatible")
 
 
 def check_the_check(scratch):
@@ -91,7 +92,8 @@ def main():
                       "--no-elf-needed", stub), end="")
             return
         check_library(library, include, scratch)
-        check_the_check(scratch)
+        if RELEASE == interface.FIRST_RELEASE:
+            check_the_check(scratch)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: scripts written for the commands of release 0.1 keep working.
+"""Goal: scripts written for the commands of a release keep working.
 
-Method: the scenes below use every released option in command lines that must succeed. From the
-output they collect names: each JSON key with the type of its value, each counter, each Prometheus
-metric with its labels. The names that the release gave are stored in v0.1/names.txt, and each must
+Method: the scenes below use every option of 0.1, and the commands of 0.2, in command lines that
+must succeed. From the output they collect names: each option of a help text,
+each JSON key with the type of its value, each counter, each Prometheus
+metric with its labels. The names that the release gave are stored in its names.txt, and each must
 appear again. A scene repeats a query until it does, so the test waits for no fixed time.
 
 Usage: test_commands.py APUS SHAPE_MAIN [DPDK_PLUGIN]           checks
@@ -21,7 +22,7 @@ import time
 from pathlib import Path
 
 import isolation
-from interface import RELEASE
+from interface import FIRST_RELEASE, RELEASE, VERSION
 
 PATIENCE_S = 30
 RED = '{"color":"RED","x":1,"y":2,"shapesize":3}'
@@ -59,16 +60,15 @@ def counter_names(text):
 
 
 class Stage:
-    """Runs commands, and keeps the names that they print and the options that they were given."""
+    """Runs commands, and keeps the names that they print."""
 
     def __init__(self, programs, stored):
         self.programs, self.stored = programs, stored
-        self.seen, self.options_used = set(), set()
+        self.seen = set()
         self.running = contextlib.ExitStack()
 
     def argv(self, words):
         words = words[0].split() + list(words[1:])
-        self.options_used |= {(words[0], word) for word in words}
         if words[0] == "shape_main":
             return [self.programs["shape_main"], *words[1:]]
         return [self.programs["apus"], *words]
@@ -198,14 +198,32 @@ def shape_main(stage):
     stage.run("shape_main -S -t Circle -b -c BLUE --num-iterations 1")
 
 
-def check_help(stage, is_recording):
-    """Each option that a release lists must have been used by a scene."""
-    for command in ("pub", "sub", "ls", "filter", "stats", "top", "shm", "worker", "config", "shape_main"):
+def recordings(stage):
+    recorder = stage.start("record Kept -o run.mcap --force -x Other --compression zstd --count 3 --duration 30 --json")
+    stage.start("pub Kept --rate 50 --count 100000", RED)
+    stage.note("record", json_names(recorder.stdout.read()))
+    assert recorder.wait(PATIENCE_S) == 0
+    stage.note("info", json_names(stage.run("info run.mcap --json").stdout))
+    stage.note("info --samples", json_names(stage.run("info run.mcap --samples -t Kept --start 0 --end 99").stdout))
+    sub = stage.start("sub Played --json --count 3 --timeout 30 --qos reliability=reliable")
+    stage.run("replay run.mcap --fast --keep-times --rename Kept=Played --wait-matched 1 --delay 0 --timeout 30")
+    assert [json.loads(line)["data"] for line in sub.stdout] == [json.loads(RED)] * 3
+
+
+def measurements(stage):
+    for first, second in (("pong", "ping"), ("sub", "pub")):
+        other = stage.start(f"perf {first} --json --topic {first}")
+        done = stage.run(f"perf {second} --json --topic {first} --count 20 --size 100 --keys 2 --rate 1000")
+        other.terminate()
+        stage.note(f"perf {second}", json_names(done.stdout))
+        stage.note(f"perf {first}", json_names(other.stdout.read()))
+
+
+def help_texts(stage):
+    for command in (*re.findall(r"^  ([a-z]+)  ", stage.run("--help").stdout, re.M), "shape_main"):
         stage.run(command + " -h")
         listed = re.findall(r"^  (-\S.*?)(?:  |$)", stage.run(command + " --help").stdout, re.M)
-        options = set(re.findall(r"(?<!\S)--?[A-Za-z][a-z-]*", " ".join(listed)))
-        unused = {option for option in options if (command, option) not in stage.options_used}
-        assert not (is_recording and unused), f"no scene uses {command} {unused}"
+        stage.note(command + " --help", re.findall(r"(?<!\S)--?[A-Za-z][a-z-]*", " ".join(listed)))
 
 
 def main():
@@ -216,17 +234,17 @@ def main():
     with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
         os.environ["XDG_RUNTIME_DIR"] = scratch
         Path("empty.conf").touch()
-        Path("fleet.idl").symlink_to(RELEASE / "fleet.idl")
-        for scene in (samples, instance_states, filters, monitoring, io_daemon, dpdk_port, shape_main):
+        Path("fleet.idl").symlink_to(FIRST_RELEASE / "fleet.idl")
+        scenes = [samples, instance_states, filters, monitoring, io_daemon, dpdk_port, shape_main, help_texts]
+        for scene in scenes + [recordings, measurements] * (RELEASE != FIRST_RELEASE):
             with stage.running:
                 scene(stage)
-        check_help(stage, is_recording)
     if is_recording:
         print("\n".join(sorted(stage.seen)))
         return
     missing = sorted(stage.stored - stage.seen)
-    assert not missing, "release 0.1 printed these names, and today's commands do not:\n" + "\n".join(missing)
-    print(f"{len(stage.stored)} names of release 0.1")
+    assert not missing, f"release {VERSION} printed these names, and today's commands do not:\n" + "\n".join(missing)
+    print(f"{len(stage.stored)} names of release {VERSION}")
 
 
 if __name__ == "__main__":

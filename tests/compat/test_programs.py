@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: the programs and the generated code of release 0.1 run against today's library.
+"""Goal: the programs and the generated code of a release run against today's library.
 
-Method: each program is built twice. The first binary is the one that a user of 0.1 has: it is
+Method: each program is built twice. The first binary is the one that a user of the release has: it is
 compiled against the stored headers and linked against the released symbol versions. The second is
 the same source compiled against today's headers. Both run with today's library. The application
 with generated types is also built from what today's IDL back-end makes of the stored IDL file.
@@ -17,7 +17,7 @@ from pathlib import Path
 
 import interface
 import isolation
-from interface import RELEASE, run
+from interface import FIRST_RELEASE, RELEASE, run
 
 FLEET_PROGRAM = RELEASE.parent / "fleet_program.c"
 
@@ -51,12 +51,13 @@ def main():
         scratch = Path(name)
         released = interface.build(RELEASE / "include", interface.released_symbols(), scratch / "release")
         for kind, against in (("old-binary", (RELEASE / "include", released)), ("recompiled", (include, library))):
-            check_readme_example(compiled(scratch / f"{kind}-readme", *against, RELEASE / "readme_example.c"), apus)
-            run(compiled(scratch / f"{kind}-sum", *against, RELEASE / "sum_filter.c"))
+            readme = compiled(scratch / f"{kind}-readme", *against, FIRST_RELEASE / "readme_example.c")
+            check_readme_example(readme, apus)
+            run(compiled(scratch / f"{kind}-sum", *against, FIRST_RELEASE / "sum_filter.c"))
             run(compiled(scratch / f"{kind}-fleet", *against, "-I", RELEASE, FLEET_PROGRAM, RELEASE / "fleet.c"))
             print("ok", kind)
         if plugin:
-            run("idlc", "-l", plugin[0], "-o", scratch, RELEASE / "fleet.idl")
+            run("idlc", "-l", plugin[0], "-o", scratch, FIRST_RELEASE / "fleet.idl")
             run(compiled(scratch / "regenerated", include, library, "-I", scratch, FLEET_PROGRAM, scratch / "fleet.c"))
             print("ok regenerated")
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: every setting of release 0.1 still takes the values that it took then.
+"""Goal: every setting of a release still takes the values that it took then.
 
-Method: v0.1/settings.jsonl has, for each setting, the released default, both ends of its range and
+Method: its settings.jsonl has, for each setting, the released default, both ends of its range and
 each of its words, with the text that `apus config` showed for the value. A default may change.
 
 Usage: test_settings.py APUS           checks
@@ -18,7 +18,7 @@ from interface import RELEASE, run
 
 # For settings whose range is a description, by its first word. The values are only parsed.
 EXAMPLES = {
-    "path": ["/tmp/apus"], "up": ["robot-1"], "auto": ["lo", "127.0.0.1"], "address": ["127.0.0.0/8,::1/128"],
+    "name": ["0"], "path": ["/tmp/apus"], "up": ["robot-1"], "auto": ["lo", "127.0.0.1"], "address": ["127.0.0.0/8,::1/128"],
     "host": ["127.0.0.1:7400,localhost"], "device": ["net_memif0,role=server"], "IPv6": ["fd77::1/64"],
     "IPv4": ["10.77.0.1/24"], "MAC": ["02:00:00:00:00:01"], "arguments": ["--no-huge"], "core": ["0-3,5"],
     "dpdk.gateway": ["10.77.0.2"], "dpdk.neighbours": ["10.77.0.2=02:00:00:00:00:02"],

@@ -23,8 +23,8 @@ from lib.world import Paths, World
 PORTS = {"af_packet": "net_af_packet0,iface=va,qdisc_bypass=1", "af_xdp": "net_af_xdp0,iface=va,busy_budget=0"}
 PEERS = ("cyclone", "fastdds")
 COUNT = 200
-# Every driver, peer and direction once without --long.
-SHORT = ("af_packet/apus-to-cyclone", "af_xdp/fastdds-to-apus")
+# Each driver and each peer in both directions. The other combinations need a longer run.
+SHORT = ("af_packet/apus-to-cyclone", "af_xdp/fastdds-to-apus", "af_xdp/apus-to-fastdds", "af_packet/cyclone-to-apus")
 
 
 def library():
@@ -201,13 +201,13 @@ for port in PORTS:
     for peer in PEERS:
         for pair in both_ways(peer):
             name = f"{port}/{pair[0]}-to-{pair[1]}"
-            case(f"dpdk/shapes/{name}", long=name not in SHORT)(functools.partial(shapes, port, *pair))
-            case(f"dpdk/loss-10/{name}", long=True)(functools.partial(shapes, port, *pair, loss=10))
-            case(f"dpdk/unicast/{name}", long=True)(
+            case(f"dpdk/shapes/{name}", extended=name not in SHORT)(functools.partial(shapes, port, *pair))
+            case(f"dpdk/loss-10/{name}", extended=True)(functools.partial(shapes, port, *pair, loss=10))
+            case(f"dpdk/unicast/{name}", extended=True, long=name not in SHORT)(
                 functools.partial(shapes, port, *pair, more=("multicast=off", "peers=10.77.0.2")))
-            case(f"dpdk/4-mb/{name}", long=True)(
+            case(f"dpdk/4-mb/{name}", extended=True, long=name not in SHORT)(
                 functools.partial(blobs, port, *pair, "0-70000:3500,100000,1048576,4194304"))
-            case(f"dpdk/4-mb-loss-10/{name}", long=True)(
+            case(f"dpdk/4-mb-loss-10/{name}", extended=True, long=name not in SHORT)(
                 functools.partial(blobs, port, *pair, "0-70000:7000,204800,1048576,4194304", loss=10))
 
 
@@ -232,7 +232,7 @@ def hostile(port, seconds):
 
 
 for port in PORTS:
-    case(f"dpdk/hostile/{port}", long=port != "af_xdp")(functools.partial(hostile, port, 3))
+    case(f"dpdk/hostile/{port}", extended=port != "af_xdp")(functools.partial(hostile, port, 3))
     case(f"dpdk/hostile-60-s/{port}", long=True)(functools.partial(hostile, port, 60))
 
 
@@ -241,14 +241,14 @@ for port, pair in (("af_packet", ("apus", "cyclone")), ("af_xdp", ("fastdds", "a
                    ("af_xdp", ("apus", "cyclone")), ("af_packet", ("cyclone", "apus")), ("af_xdp", ("apus", "fastdds")),
                    ("af_packet", ("apus", "fastdds")), ("af_xdp", ("cyclone", "apus"))):
     name = f"{port}/{pair[0]}-to-{pair[1]}"
-    case(f"dpdk/ipv6/{name}", long=True)(functools.partial(ipv6, port, *pair))
-    case(f"dpdk/vlan/{name}", long=True)(functools.partial(vlan, port, *pair))
+    case(f"dpdk/ipv6/{name}", extended=True, long=name not in SHORT)(functools.partial(ipv6, port, *pair))
+    case(f"dpdk/vlan/{name}", extended=True, long=name not in SHORT[:2])(functools.partial(vlan, port, *pair))
     case(f"dpdk/own-mac/{name}", long=name != SHORT[0])(functools.partial(own_mac, port, *pair))
 
 # Two workers with a queue pair each. The kernel spreads frames over both by a hash, ARP included.
 for peer in PEERS:
     for pair in both_ways(peer):
-        case(f"dpdk/two-queues/{pair[0]}-to-{pair[1]}", long=True)(
+        case(f"dpdk/two-queues/{pair[0]}-to-{pair[1]}", extended=True, long=peer != "cyclone")(
             functools.partial(shapes, "af_packet", *pair, more=("dpdk.queues=2", "worker.count=2")))
 
 

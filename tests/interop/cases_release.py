@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Apus with release 0.1 as a peer, with default settings.
+"""Apus with its earlier releases as peers, with default settings.
 
-The long cases build that release from the history. The others play what it sent in tests/captures/apus-0.1.
+The live cases build those releases from the history. The others play what 0.1 sent in tests/captures/apus-0.1.
 """
 
 import base64
-import fcntl
 import functools
 import json
 import os
@@ -14,10 +13,10 @@ import subprocess
 
 import checks
 import cases_fastdds_3 as recorded
-from lib.runner import Skip, case, equal
+import cases_large
+from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
-RELEASE = "768f02e"
 RELIABLE = "reliability=reliable"
 LATCHED = RELIABLE + ",durability=transient_local"
 SHAPES = [{"color": color, "x": x, "y": 0, "shapesize": 30} for x in range(1, 4) for color in ("RED", "BLUE")]
@@ -41,33 +40,24 @@ def typed(name):
     return "--idl", recorded.path_of("types.idl"), "--type", name
 
 
-def build_release():
-    """Returns its apus command. The first case that asks builds it, in half a minute."""
-    source = os.path.join(Paths.peers, "release-0.1")
-    os.makedirs(source, exist_ok=True)
-    run = functools.partial(subprocess.run, cwd=source, capture_output=True, check=True)
-    with open(os.path.join(source, "lock"), "w", encoding="utf-8") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.exists(os.path.join(source, "build", "build.ninja")):
-            try:
-                archive = run(["git", "-C", Paths.source, "archive", RELEASE]).stdout
-            except (OSError, subprocess.CalledProcessError) as error:
-                raise Skip(f"commit {RELEASE} is not at hand") from error
-            run(["tar", "x"], input=archive)
-            run(["meson", "setup", "build", "-Doptimization=0", "-Ddebug=false", "-Db_lto=false", "-Dtests=false",
-                 "-Dbench=disabled", "-Ddpdk=disabled", "-Dpeers=disabled"])
-        run(["ninja", "-C", "build", "tools/apus"])
-    return os.path.join(source, "build", "tools", "apus")
+def build_release(version):
+    """Returns its build directory. The first case that asks builds it, in half a minute."""
+    done = subprocess.run([os.path.join(Paths.source, "scripts", "lib", "release"), version], capture_output=True,
+                          text=True)
+    if done.returncode == 77:
+        raise Skip(done.stderr.strip())
+    expect(done.returncode == 0, f"release {version} does not build: {done.stderr[-1000:]}")
+    return done.stdout.strip()
 
 
 class Side:
     """The apus command of one version on one host."""
 
-    def __init__(self, world, program, host, *settings):
+    def __init__(self, world, program, host, *settings, version=None):
         self.world, self.program, self.host = world, program, host
         self.settings = [word for setting in settings for word in ("--set", setting)]
         # Release 0.1 takes no sample above 16 KiB by default.
-        self.for_large = () if program == Paths.program("apus") else ("--set", "sample.bytes=300000")
+        self.for_large = ("--set", "sample.bytes=300000") if version == "0.1" else ()
 
     def start(self, *words, stdin=False):
         environment = {name: value for name, value in os.environ.items() if name != "APUS_SHM"}
@@ -122,21 +112,43 @@ def own_types(writer, reader):
         pub.wait(40)
 
 
-def live(old_writes, two_hosts, shares_memory):
-    program = build_release()
+def live(version, old_writes, two_hosts, shares_memory):
+    program = os.path.join(build_release(version), "tools", "apus")
     with World(two_hosts=two_hosts) as world:
         traffic = world.capture()
         directory = "shm.directory=" + os.path.join(world.directory, "shm")
-        old = Side(world, program, "a", directory, *["shm=on"] * shares_memory)
+        old = Side(world, program, "a", directory, *["shm=on"] * shares_memory, version=version)
         new = Side(world, Paths.program("apus"), "b", directory)
         for scenario in (keyed, fragments, late_joiner, own_types):
             scenario(*((old, new) if old_writes else (new, old)))
         checks.traffic_is_clean(world, traffic)
 
 
-for way, is_old in (("from-0.1", True), ("to-0.1", False)):
-    for place, options in (("one-host", (False, False)), ("shm-on", (False, True)), ("two-hosts", (True, False))):
-        case(f"release/{way}/{place}", long=True)(functools.partial(live, is_old, *options))
+def stream(version, old_writes, sizes, depth, loss):
+    """A writer at full speed, on a wire that also doubles and reorders packets if it loses any. Every byte arrives."""
+    builds = (build_release(version), Paths.build)
+    with World(two_hosts=True, loss=loss, faults=loss > 0) as world:
+        def start(build, role, host):
+            return world.start([os.path.join(build, "tests", "interop", "peers", "blob-apus"), role, "--topic", "Blobs",
+                                "--interface", world.interface[host], "--sizes", sizes, "--depth", str(depth),
+                                "--timeout", "90", "--linger", "90"], f"{build} {role}", host)
+
+        sub, pub = start(builds[old_writes], "sub", "b"), start(builds[not old_writes], "pub", "a")
+        for process in (sub, pub):
+            done = process.wait_event(lambda event: event.get("event") == "done", "end", 110)
+            expect(not done["timed_out"], f"{process.name}: {done}")
+        cases_large.exact(sub.events, sizes)
+
+
+PLACES = {"one-host": (False, False), "shm-on": (False, True), "two-hosts": (True, False)}
+STREAMS = {"load": ("64x16000", 4096, 0), "load-loss-1": ("64x16000", 4096, 1),
+           "mixed-loss-10": ("64x1000,0-70000:3500,1000000x3,64x1000", 64, 10)}
+for release in ("0.1", "0.2"):
+    for way, is_old in (("from", True), ("to", False)):
+        for function, variants in ((live, PLACES), (stream, STREAMS)):
+            for variant, options in variants.items():
+                case(f"release/live/{way}-{release}/{variant}", extended=True)(
+                    functools.partial(function, release, is_old, *options))
 
 
 def play(world, name):
@@ -159,7 +171,8 @@ for type_name in ("Book", "Renumbered"):
 def recorded_reader():
     """A default writer applies its filter, and sends it the very payloads that release 0.1 writes."""
     def payloads(peer, way):
-        peer.wait_event(lambda event: event.get("way") == way and event["seq"] == 5, "last change")
+        for seq in range(2, 6):  # a repair can arrive behind a later change
+            peer.wait_event(lambda event: event.get("way") == way and event["seq"] == seq, f"change {seq}")
         return {event["seq"]: event["payload"] for event in peer.events if event.get("way") == way}
 
     with World() as world:

@@ -134,7 +134,8 @@ def matrix(sizes, loss, writer, reader, tuned=True):
 for percent in (0, 1, 10, 30):
     for pair in PAIRS:
         for label, what in (("small", SMALL), ("large", LARGE)):
-            case(f"writer/matrix-{label}-{percent}/{pair[0]}-to-{pair[1]}", long=True)(
+            case(f"writer/matrix-{label}-{percent}/{pair[0]}-to-{pair[1]}", extended=True,
+                 long=(label, percent) != ("small", 1))(
                 functools.partial(matrix, what, percent, *pair))
 case("writer/faults-small-10/apus-to-apus")(
     functools.partial(matrix, "100x2000", 10, "apus", "apus"))
@@ -266,6 +267,6 @@ for pair in PAIRS:
 # --- a sample of 250 socket buffers ------------------------------------------------------------------
 
 for pair in PAIRS:
-    case(f"writer/50-mb/{pair[0]}-to-{pair[1]}", long=True)(functools.partial(
+    case(f"writer/50-mb/{pair[0]}-to-{pair[1]}", extended=True, long=pair[0] != "apus")(functools.partial(
         transfer, "52428800", *pair, two_hosts=True, recorded=False, patience=120,
         extra=("--depth", 2, "--set", "socket.receive_bytes=106496")))  # the kernel doubles it

@@ -6,7 +6,7 @@ sh = find_program('sh')
 
 test('layers', find_program('../../scripts/lint/check-layers'), args: meson.project_build_root(),
   depends: [libapus, ip_lib, get_variable('libapus_dpdk', [])], suite: 'rules')
-test('format', find_program('../../scripts/lint/check-format'), suite: 'rules', timeout: 120)
+test('format', find_program('../../scripts/lint/check-format'), suite: 'lint', timeout: 120)
 test('headers', sh, args: [files('headers.sh'), source_root / 'include'], suite: 'rules', timeout: 120)
 test('readme', sh, args: [files('readme.sh'), source_root], suite: 'rules')
 test('exports', python,
@@ -16,6 +16,6 @@ test('install', sh, args: [files('install.sh'), meson.project_build_root(), sour
   depends: [libapus, libapus_static], suite: 'rules', timeout: 180)
 test('counters', python, args: [files('counters.py'), source_root], suite: 'rules')
 test('lint', find_program('../../scripts/lint/check-code'), args: ['--build', meson.project_build_root()],
-  suite: 'rules', timeout: 600, priority: 10)
-test('lint-itself', python, args: [files('test_lint.py'), meson.project_build_root()], suite: 'rules', timeout: 180)
+  suite: 'lint', timeout: 600, priority: 10)
+test('lint-itself', python, args: [files('test_lint.py'), meson.project_build_root()], suite: 'lint', timeout: 180)
 test('suites', python, args: [files('suites.py'), meson.project_build_root()], suite: 'rules')

@@ -4,7 +4,7 @@ import json
 import sys
 from pathlib import Path
 
-RUN = {"rules", "compat", "packaging", "unit", "stress", "bench"}
+RUN = {"rules", "lint", "compat", "releases", "packaging", "unit", "stress", "bench"}
 
 tests = json.loads(Path(sys.argv[1], "meson-info", "intro-tests.json").read_text())
 left_out = [test["name"] for test in tests if not RUN & {suite.partition(":")[2] for suite in test["suite"]}]

@@ -4,19 +4,14 @@ test('snapshot', executable('test_snapshot', 'test_snapshot.c', dependencies: [a
 test('adopt', executable('test_adopt', 'test_adopt.c', '../dataplane/support/wire_pair.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'stress', timeout: 120)
 
-if get_option('b_sanitize') == 'none'
+# The suite 'crash' also runs under ASan. TSan sees no race between processes, and allows no thread after fork().
+if get_option('b_sanitize') != 'thread'
   test('shm', executable('test_shm_crash', 'test_shm.c', dependencies: [apus_internal_dep, cmocka]),
-    suite: 'stress', timeout: 300)
-endif
-
-if get_option('b_sanitize') == 'none'
+    suite: ['stress', 'crash'], timeout: 300)
   test('shm-points', executable('test_shm_points',
     ['test_shm_points.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
-    suite: 'stress', timeout: 300)
-endif
-
-if get_option('b_sanitize') == 'none'
+    suite: ['stress', 'crash'], timeout: 300)
   test('shm-deaths', executable('test_shm_deaths',
     ['test_shm_deaths.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c', '../../shm/segment.c',
      '../../dataplane/reader/shm.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
@@ -25,7 +20,7 @@ if get_option('b_sanitize') == 'none'
      '../../dataplane/core/shm_in.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
-    suite: 'stress', timeout: 300)
+    suite: ['stress', 'crash'], timeout: 300)
 endif
 
 # Through the public API, on loopback.

@@ -5,8 +5,7 @@
  * published, whole, and their memory stays valid.
  * Method: ROUNDS rounds of each. The writer's payload and cells go to the readers as memfds that only it can write,
  * through a socket; the reader to die gets SIGKILL after a random time of up to some milliseconds. Each payload is
- * a number repeated, so that a torn one shows. Not under sanitizers: they do not like processes that die in the
- * middle of everything.
+ * a number repeated, so that a torn one shows.
  */
 #include "shm/bell.h"
 #include "shm/link.h"

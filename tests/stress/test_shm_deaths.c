@@ -10,7 +10,7 @@
  * points there are and how often each is passed; the others die at each in turn, at a random passage, and every
  * fourth at a random instant. Sessions take turns between payloads in slots and payloads in the ring.
  * In every other session with slots the pools grow, so victims also die in the middle of that.
- * APUS_CRASH_ROUNDS: how many victims (60). Not under sanitizers: they do not like processes that die.
+ * APUS_CRASH_ROUNDS: how many victims (60).
  */
 #include "stress_util.h"
 

@@ -6,8 +6,7 @@
  * Method: the files of shm/ are compiled with APUS_SHM_POINTS, so that each access to shared memory is a labelled
  * point before and after which the victim may kill itself. The first round notes which points there are and how
  * often each is passed; the others go through all of them in turn, at a random one of the passages, and every fourth
- * kills at a random instant instead. APUS_CRASH_ROUNDS: how many (300). Not under sanitizers: they do not like
- * processes that die in the middle of everything.
+ * kills at a random instant instead. APUS_CRASH_ROUNDS: how many (300).
  */
 #include "shm/bell.h"
 #include "shm/link.h"

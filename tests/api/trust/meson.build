@@ -2,7 +2,7 @@
 # Nothing fails silently: warnings, error sentences, limits and races.
 foreach name : ['delivery', 'departure', 'limits', 'races', 'warnings']
   test('api-trust-' + name, executable('test_' + name, 'test_' + name + '.c',
-    dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
+    dependencies: [apus_internal_dep, cmocka]), suite: name == 'races' ? ['unit', 'stress'] : 'unit', timeout: 120)
 endforeach
 # Only generated types have the TypeObjects that fill the table of types.
 every_limit_sources = ['test_every_limit.c']

@@ -3,8 +3,7 @@
 
 With --jobs N, N cases run at a time, each in a process and in namespaces of its own; a case that
 measures its process registers with alone=True and runs after those, with nothing beside it.
-With --retry, a case that failed runs once more at the end, alone (scripts/lib/flaky.py has the rules).
-The last line is `N passed, N failed` (and how many were skipped, if any, on the line before).
+Every failure is final. The last line is `N passed, N failed, N skipped`.
 """
 
 import argparse
@@ -20,9 +19,6 @@ import traceback
 from .process import Failure, Process
 from .world import Paths
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "scripts", "lib"))
-import flaky  # noqa: E402
-
 _cases = []
 
 
@@ -30,10 +26,10 @@ class Skip(Exception):
     """The machine cannot run this case; the text says why."""
 
 
-def case(name, long=False, alone=False):
-    """Registers the decorated function as a case of that name."""
+def case(name, long=False, alone=False, extended=False):
+    """Registers the decorated function as a case of that name. An extended case needs --all or --long."""
     def register(function):
-        _cases.append((name, function, long, alone))
+        _cases.append((name, function, long, alone, extended))
         return function
     return register
 
@@ -68,16 +64,16 @@ def _arguments(description):
                         help="build directory of the peers, if another (Apus with a sanitizer)")
     parser.add_argument("--only", default="", metavar="TEXT,…",
                         help="cases whose name contains one of these")
+    parser.add_argument("--except", dest="left_out", metavar="TEXT", help="no cases whose name contains this")
     parser.add_argument("--keep", metavar="DIR", help="keep captures there, a directory a case")
     parser.add_argument("--list", action="store_true", help="print the names and stop")
     parser.add_argument("--jobs", type=int, default=1, metavar="N",
                         help="cases at a time (default: 1)")
+    parser.add_argument("--all", action="store_true", help="also the extended cases")
     parser.add_argument("--long", action="store_true", help="also the cases that take minutes")
     parser.add_argument("--shm", action="store_true",
                         help="Apus publishers and subscribers share memory with those of their host")
     parser.add_argument("--repeat", type=int, default=1, metavar="N", help="each case so often (default: 1)")
-    parser.add_argument("--retry", action="store_true",
-                        help="run a failed case again, alone; if it passes then, report it as flaky")
     parser.add_argument("--stall", type=int, default=0, metavar="MS",
                         help="hold every program up at random, for up to so long, to bring races out")
     return parser.parse_args()
@@ -131,32 +127,23 @@ def main(description="Runs the interoperability tests.", prefix=""):
         Paths.keep = os.path.abspath(options.keep)
         os.makedirs(Paths.keep, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
-    chosen = [index for index, (name, _, long, _) in enumerate(_cases)
+    chosen = [index for index, (name, _, long, _, extended) in enumerate(_cases)
               if name.startswith(prefix) and any(text in name for text in options.only.split(","))
-              and (options.long or not long)]
+              and not (options.left_out and options.left_out in name)
+              and (options.long or not long and (options.all or not extended))]
+    if not chosen:
+        sys.exit(f"no case is named like '{options.only}'; --long --list shows all names")
     if options.list:
         print("\n".join(_cases[index][0] for index in chosen))
         return 0
     if os.geteuid() != 0:
         print("skip: network namespaces need root")
-        print("0 passed, 0 failed")
+        print(f"0 passed, 0 failed, {len(chosen)} skipped")
         return 77
     subprocess.run([os.path.join(Paths.source, "scripts", "lib", "netns"), "gc"], check=False)
     counts = {"ok": 0, "FAIL": 0, "skip": 0}
-    failures = []
     for index, (verdict, text, took) in _results(chosen * options.repeat, options.jobs):
         counts[verdict] += 1
         _report(index, verdict, text, took)
-        if verdict == "FAIL":
-            failures.append((index, text))
-    if options.retry and flaky.may_retry([text for _, text in failures]):
-        for index, _ in failures:
-            verdict, text, took = _run_one(index)
-            _report(index, flaky.LABEL if verdict == "ok" else verdict, text, "again, alone: " + took)
-            if verdict == "ok":
-                counts["FAIL"] -= 1
-                counts["ok"] += 1
-    if counts["skip"]:
-        print(f"{counts['skip']} skipped")
-    print(f"{counts['ok']} passed, {counts['FAIL']} failed")
+    print(f"{counts['ok']} passed, {counts['FAIL']} failed, {counts['skip']} skipped")
     return 1 if counts["FAIL"] else 0

@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: large programs that were built with a release work with today's library.
+
+Method: build the release from the history. Its own `apus` and `shape_main` then play the scenes of
+test_commands.py with today's library. Its test of the C++ classes runs with that library too, and
+compiles with today's headers.
+
+Usage: test_binaries.py LIBRARY INCLUDE_DIR
+"""
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import isolation
+from interface import RELEASE, VERSION, run
+
+isolation.enter_or_skip()
+library, include = (Path(word).resolve() for word in sys.argv[1:])
+built = subprocess.run([RELEASE.parents[2] / "scripts/lib/release", VERSION], stdout=subprocess.PIPE, text=True)
+if built.returncode:
+    sys.exit(built.returncode)
+build = Path(built.stdout.strip())
+os.environ["LD_LIBRARY_PATH"] = str(library.parent)
+assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tools/apus"), "the program loads its own library"
+print(run(RELEASE.parent / "test_commands.py", build / "tools/apus", build / "tools/shape_main/shape_main"))
+if VERSION != "0.1":
+    run(build / "tests/cpp/test_wrappers")
+    run("g++", "-std=c++17", "-fsyntax-only", "-I", include, "-I", build.parent,
+        "-I", build / "tests/cpp/test_wrappers.p", build.parent / "tests/cpp/test_wrappers.cc")
