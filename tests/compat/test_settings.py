@@ -18,10 +18,10 @@ from interface import RELEASE, run
 
 # For settings whose range is a description, by its first word. The values are only parsed.
 EXAMPLES = {
-    "name": ["0"], "path": ["/tmp/apus"], "up": ["robot-1"], "auto": ["lo", "127.0.0.1"], "address": ["127.0.0.0/8,::1/128"],
+    "path": ["/tmp/apus"], "up": ["robot-1"], "auto": ["lo", "127.0.0.1"], "address": ["127.0.0.0/8,::1/128"],
     "host": ["127.0.0.1:7400,localhost"], "device": ["net_memif0,role=server"], "IPv6": ["fd77::1/64"],
     "IPv4": ["10.77.0.1/24"], "MAC": ["02:00:00:00:00:01"], "arguments": ["--no-huge"], "core": ["0-3,5"],
-    "dpdk.gateway": ["10.77.0.2"], "dpdk.neighbours": ["10.77.0.2=02:00:00:00:00:02"],
+    "name": ["0"], "dpdk.gateway": ["10.77.0.2"], "dpdk.neighbours": ["10.77.0.2=02:00:00:00:00:02"],
 }
 
 
