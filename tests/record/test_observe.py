@@ -158,6 +158,16 @@ def test_a_stream_with_a_filter(rig):
     equal((result["received"], result["lost"], result["latency_ns"]["count"]), (500, 0, 500))
 
 
+def test_perf_pub_counts_only_with_a_reader(rig):
+    alone = rig.run("perf", "pub", "--count", 1000, "--wait-matched", 0, "--json")
+    equal(alone.lines()[0]["sent"], 0)
+    assert "1000 samples were written while no reader" in alone.err, alone.err
+    rig.start("perf", "sub", "--count", 100, "--qos", "max_samples=64")
+    left = rig.run("perf", "pub", "--count", 1000000, "--qos", "max_samples=64", "--json", "--set", "shm=off")
+    sent = left.lines()[0]["sent"]
+    assert sent >= 100 and f" {1000000 - sent} samples were written while no reader" in left.err, (sent, left.err)
+
+
 def test_coordinated_omission(rig):
     """No host writes a thousand million samples a second, so each sample is later than the one before."""
     sub = rig.start("perf", "sub", "--json")

@@ -155,26 +155,43 @@ static int await_acknowledgements(struct perf *p)
 	return rc == 0 ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
 }
 
+/* A write without a reader costs almost nothing, so such writes and their time do not count. */
 int perf_pub(struct perf *p)
 {
 	int rc = await_peer(p, "sub");
 	int64_t now_ns = session_now_ns(), due_ns = now_ns, end_ns = end_of_run(p, true);
+	uint64_t unmatched = 0;
+	bool is_matched = false;
 
 	p->first_ns = now_ns;
-	while (rc == EXIT_DONE && wants_more(p, p->sent) && now_ns < end_ns &&
+	while (rc == EXIT_DONE && wants_more(p, p->sent + unmatched) && now_ns < end_ns &&
 	       !is_stopped(p, now_ns)) {
-		for (int i = 0;
-		     i < BURST && rc == EXIT_DONE && due_ns <= now_ns && wants_more(p, p->sent);
+		const uint64_t sent_before = p->sent;
+		const int64_t begun_ns = now_ns;
+
+		if (due_ns <= now_ns)
+			is_matched = apus_writer_matched(p->writer) > 0;
+		for (int i = 0; i < BURST && rc == EXIT_DONE && due_ns <= now_ns &&
+				wants_more(p, p->sent + unmatched);
 		     i++) {
 			rc = send_one(p, p->values.period_ns ? due_ns : 0);
 			due_ns += p->values.period_ns;
 		}
 		idle(p, now_ns, earlier(due_ns, end_ns));
 		now_ns = session_now_ns();
+		if (!is_matched) {
+			unmatched += p->sent - sent_before;
+			p->sent = sent_before;
+			p->first_ns += now_ns - begun_ns;
+		}
 	}
 	if (rc == EXIT_DONE)
 		rc = await_acknowledgements(p);
 	p->last_ns = session_now_ns();
+	if (unmatched)
+		complain("warning: %" PRIu64
+			 " samples were written while no reader was matched, and are not counted",
+			 unmatched);
 	p->bytes = p->sent * (PERF_HEADER_BYTES + p->sample.data.length);
 	return rc;
 }
