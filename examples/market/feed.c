@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define WRITES_PER_POLL 128
+
 static struct Quote quotes[MARKET_SYMBOLS];
 
 /* The symbols are A000 to E999. */
@@ -77,14 +79,17 @@ int main(int argc, char **argv)
 	start = next_report = now_ns();
 	end = start + number_of(argv[2]) * SECOND;
 	for (int64_t now = start; now < end; now = now_ns()) {
-		while (start + (int64_t)written * period_ns <= now)
+		const uint64_t due = (uint64_t)((now - start) / period_ns) + 1;
+
+		for (int i = 0; i < WRITES_PER_POLL && written < due; i++)
 			publish(writer, written++);
 		apus_worker_poll(participant, 0); /* acknowledgements and repairs */
 		if (now >= next_report) {
 			report(writer, written);
 			next_report += MARKET_REPORT_NS;
 		}
-		usleep(100); /* a real feed would wait for its exchange here */
+		if (written == due)
+			usleep(100); /* a real feed would wait for its exchange here */
 	}
 	return apus_participant_destroy(participant);
 }

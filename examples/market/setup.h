@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How the feed and the subscriber set up Apus for the lowest latency. */
+/* How the feed and the subscriber set up Apus for the lowest latency. With MARKET_UDP in the
+ * environment they use the network instead of shared memory. */
 #ifndef APUS_EXAMPLES_MARKET_SETUP_H
 #define APUS_EXAMPLES_MARKET_SETUP_H
 
@@ -28,7 +29,7 @@ static inline struct apus_participant *join_market(int core)
 	const char *const settings[][2] = {
 		{"domain", domain},
 		{"interfaces", "127.0.0.1"}, /* the example stays on this host */
-		{"shm", "on"},
+		{"shm", getenv("MARKET_UDP") ? "off" : "on"},
 		{"worker.mode", "driven"}, /* this thread polls, so no sample waits for a wake-up */
 		{"lease", "1s"}, /* peers on the network notice a dead feed after this time */
 		{"announce.period", "250ms"},

@@ -36,11 +36,14 @@ int main(int argc, char **argv)
 		struct Quote quote;
 		int taken;
 
-		while ((taken = apus_take_next(reader, &quote, &info, NULL)) == 1)
-			if (info.valid_data)
-				meter_add(&meter, quote.sent_ns, quote.strength);
+		while ((taken = apus_take_next(reader, &quote, &info, NULL)) == 1) {
+			if (!info.valid_data)
+				continue;
+			meter_add(&meter, quote.sent_ns, quote.strength);
+			meter_note_symbol(&meter, quote.symbol, quote.sent_ns);
+		}
 		must(taken);
-		meter_report(&meter, now);
+		meter_report(&meter, now_ns());
 		if (apus_worker_poll(participant, 0) <= 0)
 			sched_yield(); /* not needed on a core that no other subscriber shares */
 	}

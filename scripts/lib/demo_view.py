@@ -4,14 +4,17 @@
 
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
-Exit codes: 0 every subscriber went over to the standby, 1 not, 130 interrupted.
+The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
+Exit codes: 0 every subscriber went over to the standby and the last one was current, 1 not, 130 interrupted.
 """
 
 import argparse
 import dataclasses
 import json
 import os
+import re
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -19,7 +22,17 @@ import threading
 import time
 from collections.abc import Callable
 
-RATE = 20000
+RATE, FAST_RATE = 20000, 500000
+SYMBOLS, DEADLINE_NS = 5000, 2e9  # as in market.h
+QUOTES_PER_PACKET_MAX = 1500 // 40
+# Runs a command in a new network namespace, whose loopback interface drops single Ethernet-sized packets.
+LOSSY_PATH = ["unshare", "--net", *["--map-root-user"] * (os.geteuid() != 0), "sh", "-ec", """
+    PATH=$PATH:/usr/sbin
+    ip link set lo up mtu 1500 gso_max_segs 1
+    nft 'add table ip demo; add chain ip demo path { type filter hook input priority 0; };
+         add rule ip demo path counter numgen random mod 100 < 1 counter drop'
+    exec "$@"
+    """, "demo"]
 PRIMARY, STANDBY = 10, 5  # ownership strengths
 FILTERS = ("symbol LIKE 'A%'", "bid > 400 AND size >= 500")
 PATIENCE_S = 20
@@ -29,23 +42,23 @@ BOLD, GREEN, RED, PLAIN = "\033[1m", "\033[32m", "\033[31m", "\033[0m"
 
 @dataclasses.dataclass
 class Program:
-    """A running program and its last two reports."""
+    """A running program and its reports."""
 
     name: str
     note: str
     process: "subprocess.Popen[str]"
-    reports: tuple[dict[str, int], dict[str, int]] = ({}, {})
+    reports: list[dict[str, int]] = dataclasses.field(default_factory=lambda: [{}, {}])
 
     def listen(self) -> None:
         for line in self.process.stdout or ():
             if line.endswith("}\n"):
-                self.reports = (self.reports[1], json.loads(line))
+                self.reports.append(json.loads(line))
 
     def last(self, key: str) -> int:
-        return self.reports[1].get(key, 0)
+        return self.reports[-1].get(key, 0)
 
     def rate(self, key: str) -> float:
-        before, after = self.reports
+        before, after = self.reports[-2:]
         if not before or time.monotonic_ns() - after["time_ns"] > 2 * FRAME_S * 1e9:
             return 0
         return (after[key] - before[key]) * 1e9 / (after["time_ns"] - before["time_ns"])
@@ -67,7 +80,8 @@ class Demo:
     def start(self, name: str, note: str, program: str, *arguments: object) -> Program:
         path = os.path.join(self.options.build, "examples", "market", program)
         process = subprocess.Popen([path, *map(str, arguments)], stdout=subprocess.PIPE, text=True,
-                                   env={**os.environ, "XDG_RUNTIME_DIR": self.directory})
+                                   env={**os.environ, "XDG_RUNTIME_DIR": self.directory,
+                                        **({"MARKET_UDP": "1"} if self.options.lossy else {})})
         started = Program(name, note, process)
         threading.Thread(target=started.listen, daemon=True).start()
         return started
@@ -77,6 +91,11 @@ class Demo:
         cores = sorted(os.sched_getaffinity(0))
         spare = cores[1:] or cores
         seconds = round(2 * self.options.seconds + 2 * PATIENCE_S)  # ends them if this script dies
+        if self.options.lossy:
+            self.feeds.append(self.start("primary", "", "feed", cores[0], seconds, PRIMARY, FAST_RATE))
+            self.subscribers.append(self.start(f"Apus, UDP, core {spare[0]}", "", "subscriber", spare[0], seconds,
+                                               "size > 0"))
+            return
         for name, strength in (("primary", PRIMARY), ("standby", STANDBY)):
             self.feeds.append(self.start(name, f"core {cores[0]}", "feed", cores[0], seconds, strength, RATE))
         for number, expression in enumerate(FILTERS):
@@ -104,8 +123,9 @@ class Demo:
     def subscriber_lines(self, subscriber: Program) -> list[str]:
         source = {PRIMARY: "primary", STANDBY: self.paint(GREEN, "standby")}.get(subscriber.last("strength"), "")
         times = "".join(f"{duration(subscriber.last(key)):>10}" for key in ("p50_ns", "p90_ns", "p99_ns"))
+        note = subscriber.note or f"the least current symbol is {duration(subscriber.last('oldest_ns'))} old"
         return [f"{subscriber.name:<19}{subscriber.rate('count'):>9,.0f}{times}   {source}",
-                f"  {subscriber.note}"]
+                f"  {note}"]
 
     def draw(self, status: str) -> None:
         lines = [self.paint(BOLD, f"{'feed':<19}{'quotes/s':>9}{'readers':>10}   saved by filters"),
@@ -121,13 +141,11 @@ class Demo:
         print(*(line + "\033[K" if self.live else line for line in lines), sep="\n", flush=True)
 
     def show(self, seconds: float, status: str, is_over: Callable[[], bool] = lambda: False) -> None:
-        """Draws for `seconds`, or until `is_over`. Without a terminal it draws every fourth frame."""
+        """Draws for `seconds`, or until `is_over`. Without a terminal it only waits."""
         end = time.monotonic() + seconds
-        frame = 0
         while time.monotonic() < end and not is_over():
             time.sleep(FRAME_S)
-            frame += 1
-            if self.live or frame % 4 == 0:
+            if self.live:
                 self.draw(status.format(left=max(0, end - time.monotonic())))
 
     def await_feed(self, strength: int, status: str) -> bool:
@@ -150,12 +168,52 @@ class Demo:
         self.feeds[0].process.kill()
         if not self.await_feed(STANDBY, "Waiting for the standby feed."):
             return False
-        self.show(self.options.seconds, "The standby has taken over. The demo ends in {left:.0f} s.")
+        self.show(self.options.seconds, "The standby has taken over. This part ends in {left:.0f} s.")
+        self.draw("The primary feed was killed, and the standby has taken over.")
         print("Pause between the primary's last quote and the standby's first:")
         for subscriber in self.subscribers:
             print(f"  {subscriber.name:<19}{duration(subscriber.last('failover_ns')):>10}   {subscriber.note}")
+        return True
+
+    def run_lossy(self) -> bool:
+        print(f"\nThe same topic at {FAST_RATE:,} quotes/s over UDP, on a path that loses 1 % of its packets\n")
+        self.start_all()
+        if not self.await_feed(PRIMARY, "Waiting for the feed."):
+            return False
+        subscriber = self.subscribers[0]
+
+        def is_current() -> bool:
+            return subscriber.rate("count") > 0 and 0 < subscriber.last("oldest_ns") < DEADLINE_NS
+
+        self.show(PATIENCE_S, "Waiting for a quote of each symbol.", is_current)
+        first = len(subscriber.reports) - 1
+        self.show(self.options.seconds, "The demo ends in {left:.0f} s.")
+        self.show(PATIENCE_S, "The subscriber is behind.", is_current)
+        has_kept_up, received = is_current(), subscriber.last("count")
+        rules = subprocess.run(["nft", "list", "table", "ip", "demo"], stdout=subprocess.PIPE, text=True, check=True)
+        packets, dropped = map(int, re.findall(r"packets (\d+)", rules.stdout))
+        self.draw(f"The path dropped {dropped:,} of {packets:,} packets.")
+        if received > packets * QUOTES_PER_PACKET_MAX:
+            print("demo: the quotes have not crossed the lossy path", file=sys.stderr)
+            return False
+        if not has_kept_up:
+            print("demo: the subscriber has not stayed within the topic's deadline", file=sys.stderr)
+            return False
+        ages = [report["oldest_ns"] for report in subscriber.reports[first:]]
+        print(f"A symbol is due every {duration(SYMBOLS * 10**9 // FAST_RATE)}. In {len(ages)} checks, the least "
+              f"current one was typically {duration(statistics.median_low(ages))} old, at most {duration(max(ages))}.")
         print("The programs are in examples/market/.")
         return True
+
+
+def continue_on_lossy_path() -> None:
+    """Returns only if this host does not allow such a path."""
+    trial = subprocess.run([*LOSSY_PATH, "true"], stderr=subprocess.PIPE, text=True)
+    sys.stdout.flush()
+    if trial.returncode == 0:
+        os.execvp(LOSSY_PATH[0], [*LOSSY_PATH, sys.executable, *sys.argv, "--lossy"])
+    print(f"demo: the lossy path is left out; it needs nftables, and root or user namespaces: {trial.stderr.strip()}",
+          file=sys.stderr)
 
 
 def main() -> int:
@@ -163,17 +221,22 @@ def main() -> int:
     parser.add_argument("--build", required=True)
     parser.add_argument("--seconds", type=float, default=10)
     parser.add_argument("--plain", action="store_true")
+    parser.add_argument("--lossy", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     with tempfile.TemporaryDirectory() as directory:
         demo = Demo(options, directory)
         try:
-            return 0 if demo.run() else 1
+            if not (demo.run_lossy() if options.lossy else demo.run()):
+                return 1
         except KeyboardInterrupt:
             return 130
         finally:
             demo.stop_all()
+    if not options.lossy:
+        continue_on_lossy_path()
+    return 0
 
 
 if __name__ == "__main__":
