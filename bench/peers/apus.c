@@ -7,6 +7,9 @@
  * thread has a worker of its own. Spawned: as applications have it by default. With settings given, those say which
  * interface and transport "udp" takes. Over a DPDK port, whose floor sends back the very buffer it has received, the
  * following side of a round trip likewise writes each sample from where it lies.
+ *
+ * Route "worker" is UDP with send.thread = worker, between two participants of one process. The leading thread only
+ * writes. The following thread polls the writer's worker and the reader in turn, so two cores suffice.
  */
 #include "bench/common/common.h"
 #include "market.h"
@@ -42,8 +45,9 @@ struct endpoint {
 	struct apus_writer *echo; /* gets what the reader takes, instead of on_sample; or NULL */
 	uint32_t worker_idx;
 	uint32_t takes, burst;
-	bool has_more;   /* the last take was full: a poll would only overrun the history */
-	bool take_looks; /* at rings or at a DPDK queue */
+	bool has_more;     /* the last take was full: a poll would only overrun the history */
+	bool is_offloaded; /* route "worker" */
+	bool take_looks;   /* at rings or at a DPDK queue */
 };
 
 static struct apus_participant *participants[2]; /* the second: of a side that is driven */
@@ -54,9 +58,15 @@ static bool is_route(const struct peer_options *o, const char *route)
 	return strcmp(o->route ? o->route : "shm", route) == 0;
 }
 
+static bool is_network(const struct peer_options *o)
+{
+	return is_route(o, "udp") || is_route(o, "worker");
+}
+
 static struct apus_participant *join(const struct peer_options *o)
 {
-	struct apus_participant **participant = &participants[o->one_thread ? o->side : 0];
+	struct apus_participant **participant =
+		&participants[o->one_thread || is_route(o, "worker") ? o->side : 0];
 	const char *settings[32];
 	uint32_t n = 0;
 	char directory[64];
@@ -67,9 +77,11 @@ static struct apus_participant *join(const struct peer_options *o)
 		goto joined;
 	snprintf(directory, sizeof(directory), "shm.directory=/tmp/apus-bench-%u",
 		 (unsigned)geteuid());
-	settings[n++] = is_route(o, "udp") ? "shm=off" : o->sleeps ? "shm=auto" : "shm=on";
+	settings[n++] = is_network(o) ? "shm=off" : o->sleeps ? "shm=auto" : "shm=on";
 	settings[n++] = directory;
 	settings[n++] = is_route(o, "process") ? "worker.count=2" : "worker.count=1";
+	if (is_route(o, "worker") && o->side == 0)
+		settings[n++] = "send.thread=worker";
 	if (o->spawned)
 		settings[n++] = "worker.mode=spawned";
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)
@@ -164,9 +176,11 @@ static void *apus_open(const struct peer_options *o)
 	e->participant = join(o);
 	e->options = *o;
 	e->worker_idx = is_route(o, "process") ? o->side : 0;
-	e->burst =
-		!o->echoes && (o->batch || o->settings) ? BURST : 1; /* each ping has its answer */
-	e->take_looks = !is_route(o, "udp") || is_over_port(o);
+	e->burst = !o->echoes && (o->batch || o->feed || o->settings)
+			   ? BURST
+			   : 1; /* each ping has its answer */
+	e->take_looks = !is_network(o) || is_over_port(o);
+	e->is_offloaded = is_route(o, "worker");
 	sized_type_init(&e->type, o->bytes);
 	if (o->keyed)
 		add_key(&e->type);
@@ -224,6 +238,11 @@ static uint32_t apus_poll(void *endpoint)
 	struct apus_sample samples[BURST];
 	int n;
 
+	if (e->is_offloaded) {
+		if (e->writer)
+			return 0;
+		(void)apus_worker_poll(participants[0], 0);
+	}
 	if (e->options.spawned) {
 		if (!e->options.sleeps || !e->reader || apus_reader_wait(e->reader, WAIT_NS) != 0)
 			return 0;
@@ -267,7 +286,7 @@ static void apus_leave(void)
 	apus_participant_destroy(participants[1]);
 }
 
-static const char *const routes[] = {"shm", "process", "udp", NULL};
+static const char *const routes[] = {"shm", "process", "udp", "worker", NULL};
 
 static const struct peer apus = {.name = "apus",
 				 .has_variants = true,

@@ -52,4 +52,11 @@ static inline void market_fill(struct market_quote *quote)
 	quote->symbol[11] = '\0';
 }
 
+/** Reads the fields of a quote. True if they are as market_fill() leaves them. */
+static inline bool market_is_whole(const struct market_quote *quote)
+{
+	return quote->size == 100 && quote->ask - quote->bid == 1 &&
+	       memcmp(quote->symbol, "XNAS:US", 7) == 0;
+}
+
 #endif

@@ -37,6 +37,7 @@ struct peer_options {
 	bool echoes;       /* samples are written from within on_sample */
 	bool sleeps;       /* with `spawned`: `poll` sleeps until there is a sample */
 	bool market;       /* type and QoS of market.h */
+	bool feed;         /* readers take all that is waiting, and plain sockets pack samples */
 	bool one_thread;   /* drives both sides, so nothing may wait for the other */
 	uint32_t side;     /* 0, 1: which of the two */
 	/* Over an interface instead of loopback: the address of this side, and of the other; else NULL. */

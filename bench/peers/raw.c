@@ -2,13 +2,13 @@
 /*
  * The floor in the benchmark of routes: what shared memory does when nobody asks for more than the bytes.
  *
- * "ring": payloads are copied into slots, of which a reader learns by a position of its own in a line of its own; the
+ * "ring": payloads are copied into slots, which all readers poll for the stamp behind the payload; the
  * writer looks at a reader's position only when it might be full (the usual single-producer ring with cached
  * positions). "flag": one slot, its number beside the payload; the writer waits for nobody, so it is for round
  * trips alone. No types, history, discovery, death, or second thought.
  */
 #include "bench/common/common.h"
-#include "peer.h"
+#include "last_values.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,8 @@
 #include <sys/mman.h>
 
 #define CHANNELS    32
-#define READERS_MAX 8
+#define READERS_MAX 16
+#define TAKE_MAX    64
 
 /* One way of one size. Each position has a line, and a neighbour, of its own. */
 struct channel {
@@ -24,7 +25,6 @@ struct channel {
 	uint32_t bytes, slot_bytes, slot_count; /* power of two */
 	_Atomic uint32_t readers;
 	struct {
-		_Alignas(128) _Atomic uint64_t tail; /* writer: slots filled */
 		_Alignas(128) _Atomic uint64_t head; /* reader: slots read */
 	} position[READERS_MAX];
 	_Alignas(128) uint8_t *slots; /* mapped before the fork: the same address on both sides */
@@ -36,6 +36,7 @@ struct endpoint {
 	uint32_t reader_idx;
 	uint64_t next;              /* position */
 	uint64_t seen[READERS_MAX]; /* writer: heads as read last */
+	struct market_quote *last_values;
 	bool is_flag;
 };
 
@@ -78,6 +79,7 @@ static void *raw_open(const struct peer_options *o)
 	if (!e)
 		return NULL;
 	e->options = *o;
+	e->last_values = last_values_create(o);
 	e->is_flag = o->route && strcmp(o->route, "flag") == 0;
 	for (e->channel = channels; e->channel->bytes; e->channel++)
 		if (e->channel->bytes == o->bytes && strcmp(e->channel->topic, o->topic) == 0)
@@ -103,6 +105,12 @@ static uint32_t raw_matched(void *endpoint)
 static uint8_t *slot_at(const struct channel *c, uint64_t position)
 {
 	return c->slots + (size_t)c->slot_bytes * (position & (c->slot_count - 1));
+}
+
+/* Holds position + 1 once the slot is filled. */
+static _Atomic uint64_t *stamp_at(const struct channel *c, uint64_t position)
+{
+	return (_Atomic uint64_t *)(slot_at(c, position) + c->bytes);
 }
 
 /* True if all readers have read what the next slot holds. */
@@ -138,8 +146,6 @@ static bool raw_publish(void *endpoint, void *loan)
 {
 	struct endpoint *e = endpoint;
 	struct channel *c = e->channel;
-	/* Relaxed: as above. */
-	uint32_t readers = atomic_load_explicit(&c->readers, memory_order_relaxed);
 
 	(void)loan;
 	e->next++;
@@ -148,9 +154,8 @@ static bool raw_publish(void *endpoint, void *loan)
 		atomic_store_explicit((_Atomic uint64_t *)c->slots, e->next, memory_order_release);
 		return true;
 	}
-	for (uint32_t i = 0; i < readers; i++)
-		/* Release, pairs with the acquire in ring_poll(): the payload is there. */
-		atomic_store_explicit(&c->position[i].tail, e->next, memory_order_release);
+	/* Release, pairs with the acquire in ring_poll(): the payload is there. */
+	atomic_store_explicit(stamp_at(c, e->next - 1), e->next, memory_order_release);
 	return true;
 }
 
@@ -162,7 +167,10 @@ static bool raw_write(void *endpoint, const void *sample)
 	if (!loan)
 		return false;
 	memcpy(loan, sample, e->options.bytes);
-	return raw_publish(endpoint, loan);
+	raw_publish(endpoint, loan);
+	if (e->last_values)
+		last_values_store(e->last_values, sample);
+	return true;
 }
 
 static uint32_t raw_write_many(void *endpoint, const void *samples, uint32_t count)
@@ -185,25 +193,25 @@ static uint32_t flag_poll(struct endpoint *e)
 	if (number == e->next)
 		return 0;
 	e->next = number;
-	e->options.on_sample(e->options.user, c->slots + 8);
+	last_values_deliver(e->last_values, &e->options, c->slots + 8);
 	return 1;
 }
 
 static uint32_t ring_poll(struct endpoint *e)
 {
 	struct channel *c = e->channel;
-	uint64_t tail, begun = e->next;
+	const uint64_t begun = e->next;
+	const uint64_t end = begun + (e->options.batch || e->options.feed ? TAKE_MAX : 1);
 
 	/* Acquire, pairs with raw_publish(). */
-	tail = atomic_load_explicit(&c->position[e->reader_idx].tail, memory_order_acquire);
-	if (!e->options.batch && tail > begun)
-		tail = begun + 1;
-	for (; e->next != tail; e->next++)
-		e->options.on_sample(e->options.user, slot_at(c, e->next));
-	if (tail != begun)
+	while (e->next < end &&
+	       atomic_load_explicit(stamp_at(c, e->next), memory_order_acquire) == e->next + 1)
+		last_values_deliver(e->last_values, &e->options, slot_at(c, e->next++));
+	if (e->next != begun)
 		/* Release, pairs with has_room(): the slots have been read. */
-		atomic_store_explicit(&c->position[e->reader_idx].head, tail, memory_order_release);
-	return (uint32_t)(tail - begun);
+		atomic_store_explicit(&c->position[e->reader_idx].head, e->next,
+				      memory_order_release);
+	return (uint32_t)(e->next - begun);
 }
 
 static uint32_t raw_poll(void *endpoint)
@@ -228,6 +236,7 @@ static const char *raw_version(void)
 static const char *const routes[] = {"ring", "flag", NULL};
 
 static const struct peer raw = {.name = "raw",
+				.has_market = true,
 				.open = raw_open,
 				.matched = raw_matched,
 				.write = raw_write,

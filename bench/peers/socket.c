@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plain UDP sockets in the benchmark of routes: what the kernel does when nobody asks for more than datagrams. One
- * socket a topic, polled; nothing is repeated, so streams lose what the reader's buffer does not hold.
+ * socket a topic, polled; nothing is repeated, so streams lose what the reader's buffer does not hold. A feed
+ * fills each datagram with samples.
  */
 #include "bench/common/common.h"
-#include "peer.h"
+#include "last_values.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -16,12 +17,15 @@
 #define PORT_BASE     20000
 #define PORTS         20000
 #define RECEIVE_BYTES (1 << 20)
+#define PACKED_BYTES  1472 /* what an MTU of 1,500 carries */
 #define BURST         64
 
 struct endpoint {
 	struct peer_options options;
 	int fd;
-	uint64_t sample[BYTES_MAX / 8];
+	struct market_quote *last_values;
+	uint32_t packed_bytes;
+	_Alignas(8) uint8_t datagram[BYTES_MAX];
 };
 
 /* Both sides make the same port of a topic. */
@@ -52,6 +56,7 @@ static void *socket_open(const struct peer_options *o)
 	if (!e)
 		return NULL;
 	e->options = *o;
+	e->last_values = last_values_create(o);
 	e->fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	a = address_of(o, o->writer ? o->other : o->address);
 	if (e->fd < 0 || (o->writer ? connect : bind)(e->fd, (struct sockaddr *)&a, sizeof(a)) != 0)
@@ -66,28 +71,43 @@ static uint32_t socket_matched(void *endpoint)
 	return 1;
 }
 
+static void socket_drain(void *endpoint)
+{
+	struct endpoint *e = endpoint;
+
+	while (e->packed_bytes && send(e->fd, e->datagram, e->packed_bytes, 0) < 0)
+		if (errno != EAGAIN && errno != ENOBUFS)
+			die("cannot send");
+	e->packed_bytes = 0;
+}
+
 static bool socket_write(void *endpoint, const void *sample)
 {
 	struct endpoint *e = endpoint;
 
-	return send(e->fd, sample, e->options.bytes, 0) == (ssize_t)e->options.bytes;
+	memcpy(e->datagram + e->packed_bytes, sample, e->options.bytes);
+	e->packed_bytes += e->options.bytes;
+	if (!e->options.feed || e->packed_bytes + e->options.bytes > PACKED_BYTES)
+		socket_drain(e);
+	if (e->last_values)
+		last_values_store(e->last_values, sample);
+	return true;
 }
 
 static uint32_t socket_poll(void *endpoint)
 {
 	struct endpoint *e = endpoint;
+	const uint32_t most =
+		e->options.echoes ? 1 : BURST; /* an answer waits for no further recv() */
 	uint32_t n = 0;
+	ssize_t bytes;
 
 	if (e->options.writer)
 		return 0;
-	for (; n < BURST && recv(e->fd, e->sample, sizeof(e->sample), 0) > 0; n++)
-		e->options.on_sample(e->options.user, e->sample);
+	while (n < most && (bytes = recv(e->fd, e->datagram, sizeof(e->datagram), 0)) > 0)
+		for (ssize_t at = 0; at + e->options.bytes <= bytes; at += e->options.bytes, n++)
+			last_values_deliver(e->last_values, &e->options, e->datagram + at);
 	return n;
-}
-
-static void socket_drain(void *endpoint)
-{
-	(void)endpoint;
 }
 
 static const char *socket_version(void)
@@ -98,6 +118,7 @@ static const char *socket_version(void)
 static const char *const routes[] = {"udp", NULL};
 
 static const struct peer plain = {.name = "socket",
+				  .has_market = true,
 				  .open = socket_open,
 				  .matched = socket_matched,
 				  .write = socket_write,

@@ -13,7 +13,7 @@ import sys
 import time
 from typing import Any
 
-import topics
+import compare
 
 MIB = 1 << 20
 HEAD = ("Recording", "Samples/s", "File MB/s", "Of the disk's rate", "Missed", "CPU for a sample", "Peak memory")
@@ -67,7 +67,7 @@ def main(chosen: argparse.Namespace, build: str) -> int:
     apus, path = os.path.join(build, "tools", "apus"), os.path.join(chosen.out, "recorder.mcap")
     results, table = {}, []
     for name, size, count, rate, compression in ROWS:
-        if not topics.is_chosen(name, chosen):
+        if not compare.is_chosen(name, chosen):
             continue
         count //= 20 if chosen.quick else 1
         try:
@@ -81,5 +81,5 @@ def main(chosen: argparse.Namespace, build: str) -> int:
             share = f"{100 * row['file_bytes_per_second'] / row['disk_bytes_per_second']:.0f} %"
         table.append([name, f"{row['samples_per_second']:,.0f}", f"{row['file_bytes_per_second'] / 1e6:.0f}", share,
                       str(row["missed"]), f"{row['cpu_us']:,.2f} µs", f"{row['peak_kib'] / 1024:.0f} MiB"])
-    topics.report(chosen, HEAD, table, results)
+    compare.report(chosen, HEAD, table, results)
     return 0 if results and not any(row["missed"] for row in results.values()) else 1

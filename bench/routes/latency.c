@@ -15,20 +15,6 @@
 
 #define AHEAD_NS 60000 /* what a sleep may be late */
 
-static uint64_t consume(struct inlet *in, const void *sample)
-{
-	struct side *s = in->side;
-	uint64_t number;
-
-	if (s->o->lent) {
-		memcpy(&number, sample, sizeof(number));
-		return number;
-	}
-	memcpy(s->sink, sample, in->bytes);
-	memcpy(&number, s->sink, sizeof(number));
-	return number;
-}
-
 /* Round trips that are not counted. */
 static uint64_t warm_up(const struct side *s)
 {
@@ -52,7 +38,7 @@ static void on_ping(void *user, const void *sample)
 	struct inlet *in = user;
 	struct side *s = in->side;
 
-	s->number = consume(in, sample);
+	s->number = routes_read(in, sample);
 	s->arrived = true;
 	if (!s->peer->poll)
 		echo(s);
@@ -85,7 +71,7 @@ static void on_pong(void *user, const void *sample)
 {
 	struct inlet *in = user;
 	struct side *s = in->side;
-	uint64_t number = consume(in, sample);
+	uint64_t number = routes_read(in, sample);
 	int64_t now = now_ns();
 
 	if (s->interval_ns) {
@@ -113,7 +99,10 @@ static void run_closed(struct side *s)
 	s->start_ns = now_ns();
 	next_trip(s);
 	/* A slow contender gets up to a second more to come through its warm-up. */
-	while ((s->start_ns < end || s->number < 2 * warm_up(s)) && now_ns() < end + NS_PER_SEC) {
+	for (uint32_t polls = 1; s->start_ns < end || s->number < 2 * warm_up(s); polls++) {
+		/* Reading the clock at each poll would add to every round trip. */
+		if (polls % 256 == 0 && now_ns() >= end + NS_PER_SEC)
+			break;
 		routes_poll(s);
 		if (s->peer->poll && s->arrived)
 			next_trip(s);

@@ -26,6 +26,7 @@
 #endif
 
 #define MATCH_NS (20 * NS_PER_SEC)
+#define HISTORY  1024
 #define IDLE_US  200
 
 static const struct {
@@ -42,6 +43,17 @@ static const struct {
 };
 
 /* ---- both sides ---- */
+
+static bool is_route(const struct routes_options *o, const char *route)
+{
+	return o->route && strcmp(o->route, route) == 0;
+}
+
+/* True if the sides are threads of one process. */
+static bool has_threads(const struct routes_options *o)
+{
+	return is_route(o, "process") || is_route(o, "worker");
+}
 
 void routes_poll(struct side *s)
 {
@@ -126,11 +138,25 @@ bool routes_put(struct side *s)
 	return false;
 }
 
+uint64_t routes_read(const struct inlet *in, const void *sample)
+{
+	const struct side *s = in->side;
+	uint64_t number;
+
+	if (!s->o->lent)
+		sample = memcpy(s->sink, sample, in->bytes);
+	if (s->o->market && !market_is_whole(sample))
+		die("a quote is damaged");
+	memcpy(&number, sample, sizeof(number));
+	return number;
+}
+
 void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *topic,
 		  void (*on_sample)(void *user, const void *sample), void *user)
 {
 	const struct routes_options *o = s->o;
 	uint32_t history = (32u << 20) / o->bytes[size_idx];
+	uint32_t most = o->mode == MODE_STREAM ? o->history : HISTORY;
 	struct peer_options p = {.domain = o->domain,
 				 .writer = writer,
 				 .reliable = o->reliable,
@@ -138,7 +164,8 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .keyed = o->instances > 0,
 				 .keeps_last = o->keeps_last,
 				 .bytes = o->bytes[size_idx],
-				 .history = history < 1024 ? history : 1024,
+				 .history = history < most ? history : most,
+				 .feed = o->feed && o->mode == MODE_STREAM,
 				 .on_sample = on_sample,
 				 .user = user,
 				 .route = o->route,
@@ -209,7 +236,7 @@ static void open_side(struct side *s)
 	memset(s->source, 1, room);
 	memset(s->sink, 1, room);
 	/* The client of a memif finds its server, or fails. Acquire, pairs with the release below. */
-	while (s->o->setting_count && s->idx == 1 &&
+	while ((s->o->setting_count || has_threads(s->o)) && s->idx == 1 &&
 	       atomic_load_explicit(&s->shared->opened, memory_order_acquire) == 0)
 		usleep(1000);
 	modes[s->o->mode].open(s);
@@ -350,7 +377,7 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 {
 	static struct side leader, follower;
 	struct shared *shared = share();
-	bool threads = o->route && strcmp(o->route, "process") == 0;
+	bool threads = has_threads(o);
 	uint32_t limit_s = 60 + (1 + 3 * o->steps) * o->size_count * o->block_ms / 250 + o->steps;
 	pthread_t thread;
 	pid_t pid = -1;
@@ -482,9 +509,12 @@ static const char usage[] =
 	"  --route NAME       which way samples take; the first of: %s\n"
 	"  --bytes N[,N]...   of 16, 32, 64, 256, 1024, 4096, 65536, 1048576 (default 64)\n"
 	"  --ms N             time measured for each size, 1 to 60000 (default 100)\n"
-	"  --rate N           latency: so many a second, timed from when each was due (default: as fast as\n"
-	"                     they return)\n"
-	"  --readers N        stream, fanout: 1 to 8 readers (default 1)\n"
+	"  --rate N           latency, stream: so many a second, timed from when each was due (default: as\n"
+	"                     fast as possible)\n"
+	"  --burst N          stream with a rate: N samples are due together, and the last is timed\n"
+	"  --feed             stream: readers take all that is waiting; plain sockets pack samples\n"
+	"  --history N        stream: samples that an endpoint holds, within 32 MiB (default 1024)\n"
+	"  --readers N        stream, fanout: 1 to 16 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
 	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
 	"                     (1 to 1000) times, so that several programs can take turns\n"
@@ -534,9 +564,10 @@ static void check_options(const struct peer *peer, const struct routes_options *
 		refuse("--defaults", "only for round trips of Apus, with one size");
 	if (o->lent && !peer->loan)
 		refuse("--lent", "this implementation has no such thing");
-	if (o->netns[0] &&
-	    (o->mode == MODE_START || (o->route && strcmp(o->route, "process") == 0)))
+	if (o->netns[0] && (o->mode == MODE_START || has_threads(o)))
 		refuse("--netns", "only where the sides are processes, and not for their start");
+	if (is_route(o, "worker") && o->mode != MODE_STREAM && o->mode != MODE_FANOUT)
+		refuse("worker", "this route goes one way; use --mode stream or fanout");
 	if (o->steps && o->mode == MODE_START)
 		refuse("--steps", "a start has --repeats");
 	if (o->batch && o->mode != MODE_STREAM)
@@ -551,6 +582,9 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"bytes", required_argument, NULL, 'b'},
 		{"ms", required_argument, NULL, 't'},
 		{"rate", required_argument, NULL, 'f'},
+		{"burst", required_argument, NULL, 'u'},
+		{"feed", no_argument, NULL, 'F'},
+		{"history", required_argument, NULL, 'H'},
 		{"readers", required_argument, NULL, 'n'},
 		{"repeats", required_argument, NULL, 'c'},
 		{"steps", required_argument, NULL, 's'},
@@ -580,7 +614,10 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'r': parse_route(optarg, peer, o); break;
 		case 'b': parse_sizes(optarg, o); break;
 		case 't': o->block_ms = number_of(optarg, 1, 60000); break;
-		case 'f': o->rate = number_of(optarg, 1, 1000000); break;
+		case 'f': o->rate = number_of(optarg, 1, 100000000); break;
+		case 'u': o->burst = number_of(optarg, 1, 100000); break;
+		case 'F': o->feed = true; break;
+		case 'H': o->history = number_of(optarg, 16, 1 << 20); break;
 		case 'n': o->readers = number_of(optarg, 1, READERS_MAX); break;
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
 		case 's': o->steps = number_of(optarg, 1, 1000); break;
@@ -617,6 +654,8 @@ int main(int argc, char **argv)
 				   .size_count = 1,
 				   .block_ms = 100,
 				   .readers = 1,
+				   .burst = 1,
+				   .history = HISTORY,
 				   .repeats = 5,
 				   .reliable = true,
 				   .domain = 179,

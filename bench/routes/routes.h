@@ -11,7 +11,7 @@
 #include "tools/common/histogram.h"
 #include "bench/peers/peer.h"
 
-#define READERS_MAX  8
+#define READERS_MAX  16
 #define SETTINGS_MAX 16
 #define BATCH        64 /* samples of one batched write, or taken at a time */
 
@@ -23,12 +23,14 @@ struct routes_options {
 	uint32_t bytes[SIZES_MAX];
 	uint32_t size_count;
 	uint32_t block_ms;
-	uint32_t rate; /* latency: samples a second by the clock; 0: each when the last is back */
+	uint32_t rate;      /* samples a second by the clock; 0: as fast as possible */
+	uint32_t burst;     /* stream with a rate: samples that are due together */
+	uint32_t history;   /* stream: samples that an endpoint holds at most */
 	uint32_t readers;   /* stream, fanout */
 	uint32_t repeats;   /* start */
 	uint32_t steps;     /* measurements behind the first, each when asked for */
 	uint32_t instances; /* written in turn; 0: there is no key */
-	bool reliable, batch, lent, keeps_last, one_thread, market, defaults;
+	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
@@ -48,8 +50,11 @@ struct shared {
 	_Alignas(128) _Atomic uint64_t sent; /* leader, when a block is over; else UINT64_MAX */
 	/* Follower, before it begins the next order. */
 	uint64_t count, disordered;
-	int64_t first_ns, last_ns;
+	int64_t last_ns;
 	bool failed;
+	/* A stream with a rate. The leader sets the start before it writes; the follower adds delays. */
+	_Alignas(128) _Atomic int64_t start_ns;
+	_Alignas(128) struct histogram delays;
 };
 
 struct side;
@@ -60,7 +65,7 @@ struct inlet {
 	void *end;
 	uint32_t idx, bytes;
 	uint64_t count, last, disordered;
-	int64_t first_ns, last_ns;
+	int64_t last_ns;
 };
 
 /* One of the two sides. */
@@ -95,6 +100,8 @@ void routes_order(struct side *s, uint32_t order);
 bool routes_order_stands(const struct side *s, uint32_t order);
 /** Writes the next sample, by copy or in place; false if there was no room. */
 bool routes_put(struct side *s);
+/** Reads a whole sample, or only the number of a loan. Returns the number. */
+uint64_t routes_read(const struct inlet *in, const void *sample);
 
 /* ---- routes/latency.c, routes/stream.c ---- */
 

@@ -3,36 +3,51 @@
  * One way, to one or several readers of the other side. Streams: as many as go, counted where they arrive. Fan-out:
  * what a write costs the writer, by the number of readers; it writes a few samples at a time and then waits
  * until all have been read, so that no full queue is in the time.
+ *
+ * A stream with a rate follows a schedule. The reader times the last sample of each burst from when the burst was
+ * due, so a stall counts against every sample that it delays.
  */
 #include "routes.h"
 
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 
-#define BURST      16            /* writes timed together */
-#define WARM_UP    (100 * BURST) /* writes that are not counted */
-#define IDLE_NS    (300 * NS_PER_MS)
-#define POLL_EVERY 16
+#define BURST               16            /* writes timed together */
+#define WARM_UP             (100 * BURST) /* writes that are not counted */
+#define IDLE_NS             (300 * NS_PER_MS)
+#define POLL_EVERY          16
+#define SCHEDULE_WARM_UP_NS (30 * NS_PER_MS)
+
+/* When the burst with this sample is due, from the start of the schedule. */
+static int64_t due_ns(const struct routes_options *o, uint64_t number)
+{
+	return (int64_t)((number - 1) / o->burst * o->burst) * NS_PER_SEC / o->rate;
+}
+
+static void note_delay(struct side *s, uint64_t number)
+{
+	/* Relaxed: the leader stored it before it wrote the first sample. */
+	int64_t start = atomic_load_explicit(&s->shared->start_ns, memory_order_relaxed);
+	int64_t elapsed = now_ns() - start;
+
+	if (number % s->o->burst == 0 && elapsed >= SCHEDULE_WARM_UP_NS)
+		histogram_add(&s->shared->delays, (uint64_t)(elapsed - due_ns(s->o, number)));
+}
 
 static void on_sample(void *user, const void *sample)
 {
 	struct inlet *in = user;
 	struct side *s = in->side;
-	uint64_t number;
+	uint64_t number = routes_read(in, sample);
 
-	if (s->o->lent) {
-		memcpy(&number, sample, sizeof(number));
-	} else {
-		memcpy(s->sink, sample, in->bytes);
-		memcpy(&number, s->sink, sizeof(number));
-	}
+	if (s->o->rate)
+		note_delay(s, number);
 	in->disordered += number <= in->last;
 	in->last = number;
 	in->count++;
-	if (in->count % 64 == 1 || in->count < 64)
+	if (in->count % 64 == 1 || in->count < 4096)
 		in->last_ns = now_ns();
-	if (in->count == 1)
-		in->first_ns = in->last_ns;
 	if (s->o->mode == MODE_FANOUT)
 		/* Relaxed: a count to wait for. */
 		atomic_store_explicit(&s->shared->received[in->idx], number, memory_order_relaxed);
@@ -57,7 +72,6 @@ static void report(struct side *s)
 	s->shared->disordered = 0;
 	for (uint32_t i = 0; i < s->o->readers; i++)
 		s->shared->disordered += in[i].disordered;
-	s->shared->first_ns = in[0].first_ns;
 	s->shared->last_ns = in[0].last_ns;
 }
 
@@ -130,6 +144,26 @@ static void run_stream(struct side *s)
 	s->peer->drain(s->out[s->size_idx]);
 }
 
+/* A writer that falls behind its schedule still stops on time. */
+static void run_schedule(struct side *s)
+{
+	const int64_t start = now_ns(), length = SCHEDULE_WARM_UP_NS + s->o->block_ms * NS_PER_MS;
+
+	memset(&s->shared->delays, 0, sizeof(s->shared->delays));
+	/* Relaxed: the first sample carries it to note_delay(). */
+	atomic_store_explicit(&s->shared->start_ns, start, memory_order_relaxed);
+	for (int64_t elapsed = 0; elapsed < length; elapsed = now_ns() - start) {
+		for (uint32_t i = 0; i < BATCH && due_ns(s->o, s->number + 1) <= elapsed; i++)
+			for (uint32_t k = 0; k < s->o->burst; k++)
+				write_single(s);
+		if (s->peer->poll)
+			routes_poll(s);
+		else
+			sched_yield(); /* the implementation's threads share this core */
+	}
+	s->peer->drain(s->out[s->size_idx]);
+}
+
 static void await_all(struct side *s)
 {
 	int64_t limit = now_ns() + NS_PER_SEC;
@@ -188,26 +222,29 @@ void stream_lead(struct side *s)
 {
 	static struct histogram h;
 	struct shared *m = s->shared;
+	const int64_t start = now_ns();
 	double seconds;
 
 	memset(&h, 0, sizeof(h));
 	s->number = 0;
 	if (s->o->mode == MODE_FANOUT)
 		run_fanout(s, &h);
+	else if (s->o->rate)
+		run_schedule(s);
 	else
 		run_stream(s);
 	if (s->driven)
 		drive_to_end(s);
 	else
 		await_report(s);
-	seconds = (double)(m->last_ns - m->first_ns) / 1e9;
+	seconds = (double)(m->last_ns - start) / 1e9;
 	printf("\"sent\":%llu,\"received\":%llu,\"disordered\":%llu,\"samples_per_second\":%.0f",
 	       (unsigned long long)s->number, (unsigned long long)m->count,
 	       (unsigned long long)m->disordered,
 	       seconds > 0 ? (double)m->count / s->o->readers / seconds : 0);
-	if (s->o->mode == MODE_FANOUT) {
+	if (s->o->mode == MODE_FANOUT || s->o->rate) {
 		printf(",");
-		routes_print_histogram(s, &h);
+		routes_print_histogram(s, s->o->mode == MODE_FANOUT ? &h : &m->delays);
 	}
 }
 

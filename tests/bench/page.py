@@ -16,6 +16,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import xml.etree.ElementTree
 
 SCRIPT, BUILD = sys.argv[1:3]
 sys.dont_write_bytecode = True
@@ -148,7 +149,7 @@ def check_ports():
 
 
 def check_topics():
-    """Every implementation carries the market-data topic, and its instructions can be counted."""
+    """Every implementation carries the market-data topic, and each group of rows gives figures."""
     with tempfile.TemporaryDirectory() as out:
         def run(*words):
             done = subprocess.run([SCRIPT, *words, "--rounds", "1", "--time", "0.02", "--build", BUILD, "--out", out,
@@ -157,6 +158,15 @@ def check_topics():
             return json.loads(done.stdout)
         rows = run("--only", "topics", "--match", "market")
         check(rows and all(row["samples_per_second"] for row in rows), rows)
+        groups = {"subscribers": "market data to 16"}
+        if os.geteuid() == 0:
+            groups.update(bypass="auto", loss="64 KiB", load="10.0 k/s offered at 1")
+        for group, match in groups.items():
+            for row in run("--only", group, "--match", match):
+                check(any(row["spread"].values()) and any(row["ratio"].values()) == bool(row["reference"]), row)
+        if "load" in groups:
+            plot = xml.etree.ElementTree.parse(os.path.join(out, "load.svg"))
+            check(plot.findall(".//{*}circle"), "the plot has no point")
         check(run("--only", "instructions", "--match", "market-udp")["market-udp"] > 100, "nothing counted")
 
 

@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs rows of bench/routes in turns, and compares each row with its reference in the same round."""
+
+import argparse
+import contextlib
+import dataclasses
+import glob
+import json
+import os
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from typing import Any, Optional
+
+import bench_page
+import bench_routes
+import bench_transports
+
+Result = dict[str, Any]
+
+
+@dataclasses.dataclass(frozen=True)
+class Link:
+    """Two network namespaces, joined by a veth pair or through a switch."""
+
+    is_bare: bool = False  # the kernel has no addresses, because DPDK drives the interfaces
+    loss_percent: Optional[int] = None  # of the frames that a switch forwards; None: no switch
+
+
+@dataclasses.dataclass
+class Row:
+    topic: str
+    label: str
+    program: str
+    options: list[str]
+    reference: str = ""  # the label of a row of the same topic
+    modes: tuple[str, ...] = ("latency", "stream")
+    link: Optional[Link] = None  # None: loopback
+
+
+@dataclasses.dataclass
+class Column:
+    title: str
+    mode: str
+    key: str  # in the output of bench/routes
+    scale: float = 1
+    has_ratio: bool = True
+
+
+@dataclasses.dataclass
+class Group:
+    rows: Callable[[str], list[Row]]  # takes the build directory
+    columns: tuple[Column, ...]
+    plot: Optional[Callable[[list[Result]], str]] = None
+
+    def head(self) -> tuple[str, ...]:
+        return ("Workload", "Implementation and route",
+                *(title for column in self.columns for title in (column.title, "Ratio")[:1 + column.has_ratio]))
+
+
+def settings(*pairs: str) -> list[str]:
+    return [word for pair in pairs for word in ("--set", pair)]
+
+
+def add_switch(ident: str, loss_percent: int) -> None:
+    def on_switch(*command: str, text: str = "") -> None:
+        subprocess.run([bench_transports.NETNS, "exec", ident, "s", *command], input=text, text=True, check=True)
+
+    subprocess.run([bench_transports.NETNS, "host", ident, "s"], check=True)
+    on_switch("ip", "-batch", "-", text="link add switch up type bridge mcast_snooping 0\n" + "".join(
+        f"link add s{side} up master switch type veth peer name v{side} netns apus-{ident}-{side}\n" for side in "ab"))
+    on_switch("sysctl", "-eqw", "net.bridge.bridge-nf-call-iptables=0")
+    on_switch("nft", "add table bridge loss; add chain bridge loss frames { type filter hook forward priority 0; }; "
+              f"add rule bridge loss frames ip protocol udp numgen random mod 100 < {loss_percent} drop")
+    subprocess.run([bench_transports.NETNS, "wire", ident], check=True)
+
+
+@contextlib.contextmanager
+def connect(link: Link, ident: str) -> Iterator[list[str]]:
+    """Yields the options that put the two sides at the ends of the link."""
+    wiring = [] if link.loss_percent is None else ["--unwired"]
+    if subprocess.run([bench_transports.NETNS, "up", ident, *wiring], check=False).returncode:
+        sys.exit("bench: these rows need named network namespaces; run as root")
+    try:
+        if link.loss_percent is not None:
+            add_switch(ident, link.loss_percent)
+        if link.is_bare:
+            bench_transports.Rig().undress(ident)
+        yield ["--netns", f"apus-{ident}-a,apus-{ident}-b", "--address", bench_transports.ADDRESSES]
+    finally:
+        subprocess.run([bench_transports.NETNS, "down", ident], check=False)
+
+
+def run_block(command: list[str]) -> Result:
+    """A result with the key "failure" says why there are no figures."""
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, check=False)  # it limits its own time
+    finally:
+        for path in glob.glob(f"/tmp/apus-bench-{os.getpid()}-*"):
+            os.unlink(path)
+    if done.returncode != 0:
+        return {"failure": done.stderr.strip()[-300:] or f"exit code {done.returncode}"}
+    result: Result = json.loads(done.stdout)["results"][0]
+    return result
+
+
+def is_chosen(name: str, chosen: argparse.Namespace) -> bool:
+    return bool(bench_transports.is_matched(name, chosen.match))
+
+
+def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[tuple[str, str], list[Result]]:
+    """Returns the rounds of each row. A round has a result for each mode."""
+    rounds: dict[tuple[str, str], list[Result]] = {(row.topic, row.label): [] for row in rows}
+    milliseconds = max(1, round(chosen.time * (500 if chosen.quick else 2000)))
+    common = ["--feed", "--cores", chosen.cores, "--ms", str(milliseconds)]
+    subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
+    with contextlib.ExitStack() as stack:
+        ends = {link: stack.enter_context(connect(link, f"{os.getpid()}.{number}")) if link else []
+                for number, link in enumerate({row.link for row in rows})}
+        for number in range(chosen.rounds):
+            for row in rows[::-1] if number % 2 else rows:
+                command = [bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
+                rounds[row.topic, row.label].append({mode: run_block(command + ["--mode", mode]) for mode in row.modes})
+    return rounds
+
+
+def summarise(row: Row, columns: tuple[Column, ...], ours: list[Result], theirs: list[Result]) -> Result:
+    """The median of each column, its spread, and the median of the rounds' ratios to the reference."""
+    summary: Result = {"topic": row.topic, "label": row.label, "reference": row.reference, "spread": {}, "ratio": {},
+                       "failures": [f"{row.topic}, {row.label}: {block['failure']}"
+                                    for one in ours for block in one.values() if "failure" in block]}
+    for column in columns:
+        own, other = ([one.get(column.mode, {}).get(column.key) for one in rounds] for rounds in (ours, theirs))
+        values = [value * column.scale for value in own if value]
+        ratios = [value / base for value, base in zip(own, other) if value and base]
+        summary[column.key] = statistics.median(values) if values else None
+        summary["spread"][column.key] = [min(values), max(values)] if values else None
+        summary["ratio"][column.key] = statistics.median(ratios) if ratios else None
+    return summary
+
+
+def measure(group: Group, chosen: argparse.Namespace, build: str) -> list[Result]:
+    """Measures the chosen rows whose programs are built, and their references."""
+    rows = [row for row in group.rows(build) if os.path.exists(bench_routes.program(row.program, build))]
+    wanted = {(row.topic, label) for row in rows if is_chosen(f"{row.topic}, {row.label}", chosen)
+              for label in (row.label, row.reference)}
+    rows = [row for row in rows if (row.topic, row.label) in wanted]
+    rounds = run_rounds(rows, chosen, build)
+    return [summarise(row, group.columns, rounds[row.topic, row.label], rounds.get((row.topic, row.reference), []))
+            for row in rows]
+
+
+def cells(group: Group, row: Result) -> list[str]:
+    found = [row["topic"], row["label"]]
+    for column in group.columns:
+        say = bench_page.time_text if column.key.endswith("_ns") else bench_page.rate_text
+        value, spread, ratio = row[column.key], row["spread"][column.key], row["ratio"][column.key]
+        found.append(say(value) if value else "")
+        if column.has_ratio:
+            found[-1] += f" ({say(spread[0])} … {say(spread[1])})" if value and spread[0] < spread[1] else ""
+            found.append(f"{ratio:.2f}" if ratio and ratio >= 0.1 else f"{ratio:.2g}" if ratio else "")
+    return found
+
+
+def write(chosen: argparse.Namespace, suffix: str, content: str) -> None:
+    with open(os.path.join(chosen.out, chosen.only + suffix), "w", encoding="utf-8") as file:
+        file.write(content)
+
+
+def report(chosen: argparse.Namespace, head: tuple[str, ...], table: list[list[str]], data: object) -> None:
+    """Prints a table, and writes it as NAME.md and its data as NAME.json."""
+    text = "\n".join(bench_page.md_table(head, table))
+    write(chosen, ".md", text)
+    write(chosen, ".json", json.dumps(data))
+    print(json.dumps(data) if chosen.json else text)
+
+
+def main(group: Group, chosen: argparse.Namespace, build: str) -> int:
+    rows = measure(group, chosen, build)
+    report(chosen, group.head(), [cells(group, row) for row in rows], rows)
+    if group.plot:
+        write(chosen, ".svg", group.plot(rows))
+    failures = [failure for row in rows for failure in row["failures"]] if rows else ["no such row is built"]
+    for failure in failures:
+        print(f"bench: failed: {failure}", file=sys.stderr)
+    return 1 if failures else 0

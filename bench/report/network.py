@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rows of scripts/bench about feeds between hosts. docs/benchmarks.md describes each group."""
+
+import math
+import os
+
+import bench_page
+import bench_transports
+from compare import Column, Group, Link, Result, Row, settings
+
+STREAM = ("stream",)
+UDP = ["--route", "udp"]
+# The history covers some milliseconds of the fastest feed, so that a repair does not stop the writer.
+DEEP = ["--history", "8192"]
+SOCKETS = UDP + DEEP + settings("interfaces=va|vb")
+RATE = Column("Samples received", "stream", "samples_per_second")
+OFFERED = (10_000, 30_000, 100_000, 300_000, 1_000_000, 2_000_000)
+PERCENTILES = {"p50": "p50_ns", "p99": "p99_ns", "p99.9": "p999_ns"}
+# The program, its options, the highest rate that it is offered, and its colour on the page.
+CONTENDERS = {"Apus": ("apus", SOCKETS, OFFERED[-1], "apus-shm"), "Cyclone DDS": ("cyclone", DEEP, 300_000, "cyclone"),
+              "Fast DDS": ("fastdds", DEEP, 100_000, "fastdds-sharing")}
+
+
+def has_dpdk(build: str) -> bool:
+    return os.path.exists(bench_transports.program("frames", build))
+
+
+def over_port(device: str, build: str) -> list[str]:
+    return UDP + settings(*bench_transports.over_port(device, build)[1])
+
+
+def bypass_rows(build: str) -> list[Row]:
+    rows = [Row("kernel", "Apus, socket", "apus", SOCKETS + settings("transport=socket"), link=Link()),
+            Row("kernel", "Apus, auto", "apus", SOCKETS + settings("transport=auto"), "Apus, socket", link=Link())]
+    ports = (("AF_XDP", bench_transports.XDP, Link(is_bare=True)), ("memif", bench_transports.memif("bypass"), None))
+    for name, device, link in ports * has_dpdk(build):
+        rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device), link=link),
+                 Row(name, "Apus", "apus", over_port(device, build) + DEEP, "bare frames", link=link)]
+    return rows
+
+
+def loss_rows(build: str) -> list[Row]:
+    routes = [("sockets", SOCKETS)] + [("AF_XDP", over_port(bench_transports.XDP, build) + DEEP)] * has_dpdk(build)
+    return [Row(bench_page.size_text(size), f"{name}, {loss} % loss", "apus", options + ["--bytes", str(size)],
+                f"{name}, 0 % loss" if loss else "", STREAM, Link(name == "AF_XDP", loss))
+            for name, options in routes for size in (64, 1024, 65536, 1048576) for loss in (0, 1)]
+
+
+def burst_rows(_: str) -> list[Row]:
+    return [Row(f"burst of {burst}", f"send.coalesce = {value}", "apus",
+                SOCKETS + settings("send.coalesce=" + value) + ["--burst", str(burst), "--rate", str(250 * burst)],
+                reference, STREAM, Link())
+            for burst in (20, 100) for value, reference in (("off", ""), ("on", "send.coalesce = off"))]
+
+
+def write_rows(_: str) -> list[Row]:
+    routes: dict[str, list[str]] = {
+        "shared memory": [], "UDP, send.thread = caller": UDP, "UDP, send.thread = worker": ["--route", "worker"]}
+    return [Row(topic, label, "apus", options + route, "shared memory" if route else "", ("fanout",))
+            for topic, options in (("plain", []), ("market data", ["--market"])) for label, route in routes.items()]
+
+
+def load_topic(loss: int, rate: int) -> str:
+    return f"{bench_page.rate_text(rate)} offered at {loss} % loss"
+
+
+def load_rows(_: str) -> list[Row]:
+    return [Row(load_topic(loss, rate), label, program, options + ["--rate", str(rate)], "", STREAM, Link(False, loss))
+            for loss in (0, 1) for rate in OFFERED
+            for label, (program, options, highest, _colour) in CONTENDERS.items() if rate <= highest]
+
+
+def load_panel(rows: list[Result], loss: int, percentile: str) -> str:
+    def share(rate: int) -> float:
+        return 0.94 * math.log(rate / OFFERED[0]) / math.log(OFFERED[-1] / OFFERED[0])
+
+    key, title = PERCENTILES[percentile], f"{percentile}, {loss} % loss"
+    values = [row[name] for row in rows for name in PERCENTILES.values() if row[name]] or [1000]
+    marks = [(share(rate), bench_page.rate_text(rate)) for rate in OFFERED[:-1]]
+    (_, *out), place_y = bench_page.frame(title, min(values) / 2, max(values) * 2, marks, bench_page.time_text)
+    for label, (*_, colour_key) in CONTENDERS.items():
+        colour = bench_page.COLOURS[colour_key][0]
+        points = [(round(bench_page.LEFT + share(rate) * (bench_page.WIDE - bench_page.LEFT - 12)),
+                   round(place_y(row[key])), (row[RATE.key] or 0) >= 0.9 * rate)
+                  for rate in OFFERED for row in rows
+                  if (row["topic"], row["label"]) == (load_topic(loss, rate), label) and row[key]]
+        out.append(f'<polyline fill="none" stroke="{colour}" points="{" ".join(f"{x},{y}" for x, y, _ in points)}"/>')
+        out += [f'<circle cx="{x}" cy="{y}" r="4" stroke="{colour}" fill="{colour if keeps_up else "white"}"/>'
+                for x, y, keeps_up in points]
+    return f'<text x="{bench_page.LEFT}" y="4" font-weight="bold">{title}</text>' + "".join(out)
+
+
+def load_plot(rows: list[Result]) -> str:
+    """One SVG image, with a panel for each percentile and loss rate on common logarithmic axes."""
+    wide, high = bench_page.WIDE + 10, bench_page.HIGH + 10
+    legend = "".join(f'<tspan dx="20" font-weight="bold" fill="{bench_page.COLOURS[key][0]}">{label}</tspan>'
+                     for label, (*_, key) in CONTENDERS.items())
+    panels = [f'<g transform="translate({10 + column * wide} {50 + loss * high})">{load_panel(rows, loss, name)}</g>'
+              for loss in (0, 1) for column, name in enumerate(PERCENTILES)]
+    return "\n".join([
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {3 * wide} {2 * high + 40}" font-family="sans-serif" '
+        'font-size="12" stroke-width="2"><style>.grid{stroke:#ddd;stroke-width:1}</style>',
+        '<rect width="100%" height="100%" fill="white"/><text x="10" y="22" font-size="14">One-way latency against the '
+        f'offered rate. At a hollow point, less than 90 % of that rate arrived.{legend}</text>', *panels, "</svg>\n"])
+
+
+GROUPS = {
+    "bypass": Group(bypass_rows, (Column("Round trip", "latency", "p50_ns"), RATE)),
+    "loss": Group(loss_rows, (RATE,)),
+    "bursts": Group(burst_rows, (Column("Last sample arrives, p50", "stream", "p50_ns"),
+                                 Column("p99", "stream", "p99_ns", has_ratio=False))),
+    "write": Group(write_rows, (Column("Time inside a write", "fanout", "p50_ns"),)),
+    "load": Group(load_rows, tuple(Column(title, "stream", key, has_ratio=False)
+                                   for title, key in (*PERCENTILES.items(), (RATE.title, RATE.key))), load_plot),
+}
