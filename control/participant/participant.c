@@ -465,6 +465,9 @@ static void control_round(struct apus_participant *p)
 		next = p->filters_due;
 	if (p->goodbyes.count)
 		next = now;
+	apus_dp_worker_announce(p->control);
+	for (uint32_t i = 0; i < p->worker_count; i++)
+		apus_dp_worker_announce(p->workers[i]);
 	apus_dp_worker_take_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
 	apus_dp_worker_sleep(p->control, next.ns);
@@ -603,8 +606,10 @@ static void close_parts(struct apus_participant *p)
 {
 	stop_control(p);
 	apus_ctl_domain_stats_close(p);
-	for (uint32_t i = 0; i < p->worker_count; i++)
+	for (uint32_t i = 0; i < p->worker_count; i++) {
 		apus_dp_worker_stop(p->workers[i]);
+		apus_dp_worker_end_waits(p->workers[i]);
+	}
 	apus_ctl_backlog_close(p);
 	apus_ctl_discovery_destroy(p->discovery);
 	apus_ctl_publisher_destroy(p->publisher); /* before the ports it publishes to */
@@ -749,6 +754,7 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 	now = apus_quick_mono(&w->clock);
 	work = apus_dp_worker_poll(w, now) + w->has_untold_work;
 	w->has_untold_work = false;
+	apus_dp_worker_note_poll(w);
 	if (work == 0 && w->event_fd >= 0)
 		apus_dp_worker_fd_lower(w, now);
 	apus_dp_worker_end_turn(w);

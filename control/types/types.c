@@ -538,6 +538,14 @@ static bool attempt(struct apus_ctl_types *t, struct entry *e, struct apus_mono 
 	return true;
 }
 
+bool apus_ctl_types_has_new_requests(const struct apus_ctl_types *t)
+{
+	for (uint32_t i = 0; t->wanted_count && i < t->unused; i++)
+		if (t->entries[i].state == WANTED && t->entries[i].asked == 0)
+			return true;
+	return false;
+}
+
 uint32_t apus_ctl_types_next_request(struct apus_ctl_types *t, struct apus_mono now,
 				     struct apus_prefix *from_out,
 				     struct apus_wire_type_hash *hashes_out, uint32_t max,

@@ -91,6 +91,9 @@ void apus_ctl_types_dependencies(struct apus_ctl_types *types,
 				 bool (*visit)(void *user, const struct apus_wire_type_hash *hash),
 				 void *user);
 
+/** True if an object is wanted that has not been requested yet. */
+bool apus_ctl_types_has_new_requests(const struct apus_ctl_types *types);
+
 /**
  * The next request that is due: whom to ask (one participant a request) and for what. Returns the number of
  * hashes (at most `max`), 0 if nothing is due; then *due_out is when something will be.

@@ -13,6 +13,7 @@
 #include "dataplane/api/batch_time.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
+#include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/key_path.h"
@@ -138,6 +139,12 @@ static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
 
 	if (APUS_UNLIKELY(prepare != NULL))
 		prepare(w);
+}
+
+/** Begins a wait for the writer's acknowledgements or room, or for the control plane. */
+static inline struct apus_dp_wait apus_dp_writer_wait(const struct apus_writer *w)
+{
+	return (struct apus_dp_wait){.worker = w->worker, .writer = w->dp};
 }
 
 /** Takes the lock of the writer's worker. */

@@ -16,7 +16,13 @@ static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
 
 	if (fd < 0)
 		return fd;
-	apus_dp_worker_wait(reader->worker, fd, until, on_awake, reader);
+	if (reader->worker->spawned) {
+		apus_dp_worker_wait(reader->worker, fd, until, on_awake, reader);
+	} else {
+		apus_dp_sleeper_sleep(
+			&(struct apus_dp_sleeper){.worker = reader->worker, .until = until}, fd);
+		on_awake(reader);
+	}
 	return 0;
 }
 
@@ -37,11 +43,10 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 			rc = APUS_ETIMEDOUT;
 		} else if (apus_dp_worker_thread) {
 			rc = APUS_EDEADLK;
-		} else if (worker->spawned) {
+		} else if (!apus_dp_worker_spin(worker)) {
 			rc = sleep_for_data(reader->dp, now, deadline);
 		} else {
 			apus_dp_worker_end_turn(worker);
-			apus_dp_pass_time_until(worker, deadline);
 			apus_dp_worker_take_turn(worker);
 		}
 		now = apus_mono_now();
@@ -53,6 +58,7 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 int apus_reader_wait_matched(struct apus_reader *reader, uint32_t count, int64_t timeout_ns)
 {
 	struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	struct apus_dp_wait wait = {.worker = reader ? reader->worker : NULL};
 
 	if (!reader)
 		return apus_fail_argument();
@@ -63,7 +69,7 @@ int apus_reader_wait_matched(struct apus_reader *reader, uint32_t count, int64_t
 			return APUS_ETIMEDOUT;
 		if (apus_dp_worker_thread)
 			return APUS_EDEADLK;
-		apus_dp_pass_time_until(reader->worker, deadline);
+		apus_dp_wait(&wait, deadline);
 	}
 	return 0;
 }

@@ -355,7 +355,22 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_wr
 struct wait {
 	struct apus_mono deadline; /* the time runs from the first refusal on */
 	uint32_t polls;
+	struct apus_dp_wait sleep;
 };
+
+/* A sample that expires makes room without any event. */
+static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
+				    struct apus_mono now)
+{
+	struct apus_mono expiry;
+
+	if (!dp->expires || dp->cache.head == APUS_SHM_NO_SLOT)
+		return deadline;
+	expiry = apus_dp_cache_expiry(&dp->cache, dp->cache.head);
+	if (expiry.ns < now.ns + APUS_NS_PER_MS)
+		expiry.ns = now.ns + APUS_NS_PER_MS;
+	return apus_mono_before(expiry, deadline) ? expiry : deadline;
+}
 
 /* Releases the worker lock, waits a little for acknowledgements, and takes the lock again. Returns 0, or
  * the error of the write if it may not wait any longer. */
@@ -386,15 +401,16 @@ static int await_room(struct apus_writer *w, struct wait *wait)
 			w->dp->min_acked < w->dp->sent
 				? "A reliable reader is slow or has stopped"
 				: "Raise them in the QoS or set history.samples");
-	apus_dp_worker_end_turn(w->worker);
-	if (has_rings && wait->polls++ < POLLS_BEFORE_NAP) {
-		/* Each poll takes a cache line from the readers, so they get time to read several cells. */
-		for (int i = 0; i < PAUSES_A_POLL; i++)
-			apus_cpu_relax();
-	} else {
-		wait->polls = 0;
-		apus_dp_pass_time_until(w->worker, wait->deadline);
+	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {
+		if (!wait->sleep.worker)
+			wait->sleep = apus_dp_writer_wait(w);
+		apus_dp_wait_locked(&wait->sleep, sleep_limit(w->dp, wait->deadline, now));
+		return 0;
 	}
+	apus_dp_worker_end_turn(w->worker);
+	/* Each poll takes a cache line from the readers, so they get time to read several cells. */
+	for (int i = 0; i < PAUSES_A_POLL; i++)
+		apus_cpu_relax();
 	apus_dp_worker_take_turn(w->worker);
 	return 0;
 }
@@ -406,6 +422,7 @@ static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
 	int rc;
 
 	change.is_retry = true;
+	wait->polls = 0;
 	do {
 		if (change.more)
 			apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));

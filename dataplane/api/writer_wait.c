@@ -5,30 +5,23 @@
 #include "dataplane/api/entity.h"
 #include "dataplane/writer/internal.h"
 
-/* Lets a little time pass, without the worker lock. Returns 0, or the reason why the call ends. */
-static int pass_time(struct apus_writer *w, struct apus_mono deadline)
+/* Returns 0 if the call may sleep, or the reason why it ends. */
+static int check_wait(struct apus_mono deadline)
 {
 	if (!apus_mono_before(apus_mono_now(), deadline))
 		return APUS_ETIMEDOUT;
-	if (apus_dp_worker_thread)
-		return APUS_EDEADLK;
-	apus_dp_pass_time_until(w->worker, deadline);
-	return 0;
+	return apus_dp_worker_thread ? APUS_EDEADLK : 0;
 }
 
-/* The same under the worker lock. A ring tells of acknowledgements only when it is polled. */
-static int await_acks(struct apus_writer *w, struct apus_mono deadline)
+/* Needs the worker lock. A ring tells of acknowledgements only when it is polled. */
+static int await_acks(struct apus_dp_wait *wait, struct apus_mono deadline)
 {
-	const apus_seq before = w->dp->min_acked;
-	int rc;
+	const int rc = check_wait(deadline);
 
-	if (w->dp->shm_count)
-		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
-	if (w->dp->min_acked > before && apus_dp_writer_acked(w->dp, w->dp->sent))
-		return 0;
-	apus_dp_worker_end_turn(w->worker);
-	rc = pass_time(w, deadline);
-	apus_dp_writer_turn(w);
+	if (wait->writer->shm_count)
+		apus_dp_writer_look_at_shm(wait->writer, apus_mono_now());
+	if (rc == 0)
+		apus_dp_wait_locked(wait, deadline);
 	return rc;
 }
 
@@ -68,6 +61,7 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct apus_dp_writer *dp = writer ? writer->dp : NULL;
 	apus_seq target;
+	struct apus_dp_wait wait;
 	int rc = 0;
 
 	if (!writer)
@@ -77,8 +71,9 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(dp, apus_mono_now());
 	target = dp->last;
+	wait = apus_dp_writer_wait(writer);
 	while (rc == 0 && !apus_dp_writer_acked(dp, target))
-		rc = await_acks(writer, deadline);
+		rc = await_acks(&wait, deadline);
 	if (apus_dp_writer_acked(dp, target))
 		rc = report_loss(writer);
 	else if (rc == APUS_EDEADLK)
@@ -94,13 +89,14 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 
 void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 {
+	struct apus_dp_wait wait = apus_dp_writer_wait(w);
 	bool is_cut_short;
 	int rc = 0;
 
 	apus_dp_writer_turn(w);
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
-		rc = await_acks(w, deadline);
+		rc = await_acks(&wait, deadline);
 	is_cut_short = !apus_dp_writer_acked(w->dp, w->dp->sent) && w->dp->cache.limits.depth == 0;
 	apus_dp_worker_end_turn(w->worker);
 	if (is_cut_short)
@@ -111,14 +107,15 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)
 {
+	struct apus_dp_wait wait = {.worker = writer ? writer->worker : NULL};
 	int rc = 0;
 
 	if (!writer)
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	while (rc == 0 && apus_writer_matched(writer) < count)
-		rc = pass_time(writer, deadline);
+	while (apus_writer_matched(writer) < count && (rc = check_wait(deadline)) == 0)
+		apus_dp_wait(&wait, deadline);
 	if (rc == APUS_ETIMEDOUT)
 		return apus_fail(rc, "writer \"%s\": %u of %u readers are matched", writer->topic,
 				 apus_writer_matched(writer), count);

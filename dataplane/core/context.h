@@ -26,6 +26,7 @@ struct apus_dp_worker;
 struct apus_dp_reader;
 struct apus_dp_writer;
 struct apus_dp_reader_state;
+struct apus_dp_sleeper;
 struct apus_wire_tally;
 
 /** How a spawned worker waits. */
@@ -157,6 +158,7 @@ struct apus_dp_worker {
 	_Atomic uint32_t pulse_tail;    /* producer; under control's lock */
 	/* Driven, once somebody has asked for a descriptor (worker/fd.c); under the turn. -1: nobody has. */
 	int event_fd, timer_fd;
+	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;
@@ -185,6 +187,7 @@ struct apus_dp_worker {
 
 	/* Matches of readers through shared memory. */
 	struct apus_dp_reader_state *shm_first;
+	struct apus_dp_writer *stalled; /* writer/stall.h */
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
 	bool has_shared;        /* some match has been */
 	bool shm_busy;          /* something came there since the network was looked at */
@@ -208,6 +211,15 @@ struct apus_dp_worker {
 	void *scratch;
 	size_t scratch_bytes;
 
+	/* worker/sleeper.c. Control uses the first two without the lock. */
+	_Atomic uint64_t changes;
+	_Atomic bool has_sleepers;
+	bool is_ending;
+	struct {
+		uint32_t thread, polls;
+		struct apus_mono trusted_until;
+	} poller; /* the thread that polls a driven worker while others sleep */
+
 	/* Sleeping (idle = block). */
 	int wake_fd;          /* eventfd; never given to a peer */
 	int bells_fd;         /* shm/bell.h; negative without has_bells */
@@ -229,6 +241,13 @@ struct apus_dp_worker {
 int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes);
 /** True on a spawned worker's thread: a callback there must not wait for that thread. */
 extern _Thread_local bool apus_dp_worker_thread;
+
+/** Makes the threads in apus_dp_wait() test their conditions again, once the lock is released. */
+static inline void apus_dp_worker_notify(struct apus_dp_worker *worker)
+{
+	/* Z3: seq_cst, pairs with Z2 in worker/sleeper.c. */
+	atomic_fetch_add(&worker->changes, 1);
+}
 
 /** Ends a sleep; any thread. */
 void apus_dp_worker_wake(struct apus_dp_worker *worker);

@@ -17,6 +17,7 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_o
 	    quota >= APUS_DP_SHM_SLOTS_MAX)
 		return APUS_EINVAL;
 	end->page = page;
+	end->bell_fd = -1;
 	end->pool = pool;
 	end->pool_bytes = pool_bytes;
 	end->area = area;

@@ -97,6 +97,7 @@ struct apus_dp_shm_page {
 		keeps_all; /* not 0: a full ring holds the writer back, and costs no samples */
 	/* The filter behind APUS_DP_SHM_PASSED: the start of its signature, and the first number it judged. */
 	apus_shm_word filter, filter_from;
+	apus_shm_word wake_at; /* the head at which to wake the writer, or 0: writer/stall.h */
 	/* Each take may read the words above, and each write may change those below. */
 	uint8_t apart[64];
 	apus_shm_word lost; /* samples that the writer has displaced, or given up without a cell */
@@ -178,6 +179,7 @@ struct apus_dp_shm_out {
 	uint64_t lost_shown;             /* `lost` when a cell last made the reader look at it */
 	apus_seq owed_to;                /* the last number that `owed` includes */
 	_Atomic bool failed;             /* its ring is broken; set under the turn, for control */
+	bool awaits_doorbell;            /* it has set `wake_at` */
 	bool displaces;                  /* the match is best effort */
 };
 
@@ -185,6 +187,7 @@ struct apus_dp_shm_out {
 struct apus_dp_shm_in {
 	struct apus_shm_ring_reader ring; /* where the next descriptor comes */
 	struct apus_dp_shm_page *page;
+	int bell_fd;         /* wakes the writer's worker; -1: its timer has to do */
 	const uint8_t *pool; /* the writer's fixed pool, or … */
 	size_t pool_bytes;
 	struct apus_shm_area *area; /* … its growing pool; control's */
@@ -198,6 +201,19 @@ struct apus_dp_shm_in {
 	/* Slots that stay. Changed under the turn; as long as there are any, control leaves the memory mapped. */
 	_Atomic uint32_t lent;
 };
+
+/** Shows the writer how far the reader has come, and wakes a writer that waits for that. */
+static inline void apus_dp_shm_in_acknowledge(struct apus_dp_shm_in *end)
+{
+	apus_shm_ring_give(&end->ring);
+	/* Relaxed: the writer's timer makes up for a missed request. 0 wraps to the largest value. */
+	if (APUS_LIKELY(apus_shm_load(&end->page->wake_at, relaxed) - 1 >= end->ring.head))
+		return;
+	/* Release: pairs with the acquire in writer/stall.c, which then sees the head. */
+	apus_shm_store(&end->page->wake_at, 0, release);
+	if (end->bell_fd >= 0)
+		(void)apus_shm_bell_ring(end->bell_fd);
+}
 
 /** True if the writer waits for a reader that leaves samples in the ring. */
 static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)

@@ -278,6 +278,8 @@ struct apus_dp_queue_ops {
 	int (*join)(struct apus_dp_queue *q, const struct apus_dp_group *group);
 	int (*leave)(struct apus_dp_queue *q, const struct apus_dp_group *group);
 	int (*fd)(struct apus_dp_queue *q);
+	/* Ends the tracking that fd() has begun, and its cost. NULL: a driven worker must be polled. */
+	void (*end_fd)(struct apus_dp_queue *q);
 	/* NULL: the kind knows no interfaces. */
 	void (*set_interfaces)(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 			       uint32_t count);

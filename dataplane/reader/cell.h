@@ -279,7 +279,7 @@ static APUS_ALWAYS_INLINE void apus_dp_shm_end_burst(struct apus_dp_reader *r,
 	struct apus_dp_shm_in *end = s->shm;
 
 	if (APUS_LIKELY(s->reliable && !defers))
-		apus_shm_ring_give(&end->ring);
+		apus_dp_shm_in_acknowledge(end);
 	/* Relaxed: a flag that control finds sooner or later. */
 	if (APUS_UNLIKELY(end->ring.broken) &&
 	    !atomic_exchange_explicit(&end->failed, true, memory_order_relaxed))

@@ -55,7 +55,7 @@ void apus_dp_worker_fd_arm(struct apus_dp_worker *worker)
 	struct itimerspec at = {{0, 0}, {0, 1}}; /* what is due already: at once; 0 would disarm */
 
 	/* The application may sleep after any turn. */
-	if (worker->shm_first && !worker->shm_dozing && !apus_dp_shm_doze(worker))
+	if ((!worker->shm_dozing || worker->stalled) && !apus_dp_worker_arm_doorbells(worker))
 		apus_dp_worker_wake(worker);
 	if (next.ns >= worker->timer_due_ns)
 		return;

@@ -3,5 +3,6 @@ dataplane_sources += files(
   'fd.c',
   'poll.c',
   'sleep.c',
+  'sleeper.c',
   'worker.c',
 )

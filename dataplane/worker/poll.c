@@ -494,6 +494,8 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 	work = is_net_due(worker, now) ? receive(worker, polls_twice, now) : 0;
 	if (worker->shm_first)
 		work += apus_dp_shm_receive(worker, now);
+	if (APUS_UNLIKELY(worker->stalled))
+		work += apus_dp_stalls_poll(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);
 	apus_dp_worker_finish(worker, now);
 	return work;

@@ -10,7 +10,9 @@
  * listeners stay with the worker thread. A worker has one stand-in at a time.
  */
 #include "dataplane/core/shm_match.h"
+#include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
+#include "dataplane/writer/stall.h"
 
 #include <poll.h>
 #include <sys/epoll.h>
@@ -64,10 +66,9 @@ static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 	epoll_ctl(w->gate_fd, EPOLL_CTL_MOD, w->inputs_fd, &event);
 }
 
-/* Asks the writers in shared memory to ring. Returns false if a ring has samples already. */
-static bool arm_doorbells(struct apus_dp_worker *w)
+bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *w)
 {
-	return !w->shm_first || apus_dp_shm_doze(w);
+	return (!w->shm_first || apus_dp_shm_doze(w)) && !apus_dp_stalls_are_answered(w);
 }
 
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
@@ -90,9 +91,10 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	}
 	if (next.ns < until_ns)
 		until_ns = next.ns;
-	if (!arm_doorbells(worker))
+	if (!apus_dp_worker_arm_doorbells(worker))
 		until_ns = now.ns;
 	worker->net_looked.ns = 0; /* the network may be what ends the sleep */
+	apus_dp_worker_wake_sleepers(worker);
 	/* W1: seq_cst, pairs with W2. It is set under the lock, so a thread that arms an earlier timer
 	 * afterwards sees it. */
 	atomic_store(&worker->sleep_until_ns, until_ns);
@@ -122,7 +124,8 @@ static bool receive(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 		w->net_looked.ns = fds[QUEUE].revents ? 0 : now.ns;
 		if (apus_dp_worker_poll(w, now) == 0) {
 			w->net_looked.ns = 0;
-			return apus_dp_queue_fd(w->config.queue) >= 0 && arm_doorbells(w);
+			return apus_dp_queue_fd(w->config.queue) >= 0 &&
+			       apus_dp_worker_arm_doorbells(w);
 		}
 	}
 	w->net_looked.ns = 0;
@@ -187,6 +190,8 @@ void apus_dp_worker_end_waits(struct apus_dp_worker *worker)
 
 	apus_lock_take(&worker->turn.lock);
 	worker->allows_stand_in = false;
+	worker->is_ending = true;
+	apus_dp_worker_wake_sleepers(worker);
 	if (worker->stand_in_fd >= 0)
 		(void)!write(worker->stand_in_fd, &one, sizeof(one));
 	apus_lock_release(&worker->turn.lock);

@@ -8,6 +8,7 @@
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/core/shm_match.h"
+#include "dataplane/worker/sleeper.h"
 #include "dataplane/writer/writer.h"
 
 #include <errno.h>
@@ -211,6 +212,7 @@ void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 	atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
 	adopt_news(worker, apus_mono_now());
 	drain_pulses(worker); /* before anything judges a lease */
+	apus_dp_worker_notify(worker);
 }
 
 /* Sends the acknowledgements that came due. */
@@ -256,6 +258,8 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 	apus_dp_out_flush(&worker->out);
 	if (APUS_UNLIKELY(worker->event_fd >= 0))
 		apus_dp_worker_fd_arm(worker);
+	if (worker->sleepers)
+		apus_dp_worker_wake_sleepers(worker);
 	wake = must_wake(worker);
 	apus_dp_worker_release_turn(worker);
 	if (wake)
@@ -353,5 +357,6 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 	writer->port.link.news = NULL;
 	worker->other_matches -= writer->match_count - writer->shm_count;
 	apus_dp_writer_leave(writer, apus_mono_now());
+	apus_dp_writer_end_stall(writer);
 	apus_dp_registry_remove(&worker->writers, writer);
 }

@@ -77,7 +77,7 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *wo
 {
 	/* One branch for all. Seq_cst: W2, pairs with W1 (sleep.c). */
 	const uint64_t is_busy = (uint64_t)atomic_load(&worker->sleep_until_ns) |
-				 (uintptr_t)worker->ack_list |
+				 (uintptr_t)worker->ack_list | (uintptr_t)worker->sleepers |
 				 (apus_lock_waiters(&worker->turn.lock) | worker->out.count |
 				  worker->out.open | (uint32_t)~worker->event_fd);
 
@@ -89,6 +89,9 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *wo
 
 /** Queued acknowledgements and gathered datagrams leave; part of ending a turn, for loops that keep it. */
 void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now);
+/** Asks other processes to ring when they have work for the worker. Returns false if there is work
+ *  already. Needs the worker lock. */
+bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *worker);
 /** Gives the turn up and sleeps until a datagram, a timer, until_ns (monotonic) or apus_dp_worker_wake(). */
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns);
 /**
@@ -105,7 +108,7 @@ static inline bool apus_dp_worker_accepts_stand_in(const struct apus_dp_worker *
 	return worker->gate_fd >= 0 && worker->allows_stand_in && worker->stand_in_fd < 0;
 }
 /** Keeps a worker from being destroyed, for a thread whose endpoint another thread may delete. The
- *  thread may sleep meanwhile only as the stand-in, because the worker's end wakes no other. */
+ *  thread may sleep meanwhile only as the stand-in or as a sleeper, which the worker's end wakes. */
 void apus_dp_worker_retain(struct apus_dp_worker *worker);
 void apus_dp_worker_release(struct apus_dp_worker *worker);
 /** Ends such a wait, and returns when no thread retains the worker. The worker has been stopped. */

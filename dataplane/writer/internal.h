@@ -107,8 +107,6 @@ bool apus_dp_writer_show_losses(struct apus_dp_shm_out *end);
 /** Tells a reader that the writer is alive. */
 void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
-/** How often rings are polled for acknowledgements. */
-#define APUS_DP_POLL_RINGS_NS (100 * APUS_NS_PER_US)
 
 /* writer/filter.c */
 

@@ -17,6 +17,7 @@ dataplane_sources += files(
   'repair.c',
   'send.c',
   'shm.c',
+  'stall.c',
   'status.c',
   'tally.c',
   'window.c',

@@ -345,18 +345,8 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		is_waiting |= s->reliable && s->acked < w->sent;
 	}
 	apus_dp_writer_settle(w);
-	if (is_waiting && !apus_dp_timer_armed(&w->shm_timer))
-		apus_dp_wheel_arm(&w->worker->wheel, &w->shm_timer,
-				  apus_mono_add(now, APUS_DP_POLL_RINGS_NS));
-}
-
-void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w =
-		(void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer));
-
-	w->awaits_acks = false;
-	apus_dp_writer_look_at_shm(w, now);
+	if (is_waiting)
+		apus_dp_writer_watch_rings(w, now);
 }
 
 /* The cell makes the reader look at the totals of assertions and of losses. */

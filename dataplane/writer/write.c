@@ -50,7 +50,7 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 	if (!w->awaits_acks)
 		return;
 	if (w->shm_count)
-		apus_dp_writer_arm(w, &w->shm_timer, now, APUS_DP_POLL_RINGS_NS);
+		apus_dp_writer_watch_rings(w, now);
 	apus_dp_writer_lagging(w, now);
 }
 

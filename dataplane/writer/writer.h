@@ -29,6 +29,7 @@
 #include "dataplane/core/status.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/core/wheel.h"
+#include "dataplane/writer/stall.h"
 #include "wire/rtps/message.h"
 
 struct apus_dp_worker;
@@ -370,6 +371,7 @@ struct apus_dp_writer {
 	const uint8_t *outside;
 	uint32_t outside_slot;
 	struct apus_dp_attached attached;
+	struct apus_dp_stall stall;
 	uint32_t frag_hb_count;
 	apus_seq asked_for_room; /* `sent` when a refused write last had the readers asked */
 	/* A reader that has not acknowledged `overdue` is falling behind; later samples may be in flight. */

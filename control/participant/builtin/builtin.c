@@ -480,6 +480,7 @@ void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer)
 {
 	int which = is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS;
 	struct apus_mono deadline = apus_mono_add(apus_mono_now(), ROOM_WAIT_NS);
+	struct apus_dp_wait wait = {.worker = p->control, .never_polls = true};
 	bool room;
 
 	for (;;) {
@@ -489,7 +490,7 @@ void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer)
 		/* A worker's own thread would wait for itself. */
 		if (room || apus_dp_worker_thread || !apus_mono_before(apus_mono_now(), deadline))
 			return;
-		apus_dp_pass_time(p->control);
+		apus_dp_wait(&wait, deadline);
 	}
 }
 

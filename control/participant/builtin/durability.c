@@ -62,6 +62,17 @@ static bool is_searching(const struct apus_participant *p, const struct apus_wri
 	       left_ns > (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS);
 }
 
+/* The next instant at which is_searching() may turn false by itself, or an earlier deadline. */
+static struct apus_mono search_limit(struct apus_participant *p, struct apus_mono deadline)
+{
+	struct apus_mono end;
+
+	pthread_mutex_lock(&p->lock);
+	end.ns = p->store_search_due.ns - (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS);
+	pthread_mutex_unlock(&p->lock);
+	return apus_mono_before(end, deadline) ? end : deadline;
+}
+
 /* Returns 0 with the store's reader, APUS_EAGAIN, APUS_ENOENT or APUS_ELOST. Takes the lock. */
 static int find_store(struct apus_writer *w, struct apus_guid *reader_out)
 {
@@ -118,6 +129,7 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	apus_seq target = -1;
+	struct apus_dp_wait wait;
 	bool is_needed;
 
 	if (!writer)
@@ -129,6 +141,7 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 	pthread_mutex_lock(&writer->participant->lock);
 	is_needed = needs_store(writer);
 	pthread_mutex_unlock(&writer->participant->lock);
+	wait = apus_dp_writer_wait(writer);
 	while (is_needed) {
 		struct apus_guid reader;
 		int rc = find_store(writer, &reader);
@@ -139,13 +152,14 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 			return explain(writer, rc);
 		if (!apus_mono_before(apus_mono_now(), deadline))
 			return explain(writer, APUS_ETIMEDOUT);
-		apus_dp_pass_time_until(writer->worker, deadline);
+		apus_dp_wait(&wait, rc ? search_limit(writer->participant, deadline) : deadline);
 	}
 	return 0;
 }
 
 void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w)
 {
+	struct apus_dp_wait wait = {.worker = w->worker};
 	bool is_young;
 
 	if (apus_dp_worker_thread)
@@ -154,7 +168,7 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 	is_young = needs_store(w) && p->store_search_due.ns;
 	while (is_searching(p, w)) {
 		pthread_mutex_unlock(&p->lock);
-		apus_dp_pass_time(w->worker);
+		apus_dp_wait(&wait, search_limit(p, (struct apus_mono){INT64_MAX}));
 		pthread_mutex_lock(&p->lock);
 	}
 	pthread_mutex_unlock(&p->lock);

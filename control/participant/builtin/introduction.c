@@ -48,6 +48,7 @@ void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadlin
 {
 	struct apus_participant *p = w->participant;
 	const struct apus_mono limit = apus_mono_add(apus_mono_now(), WAIT_MAX_NS);
+	struct apus_dp_wait wait = {.worker = w->worker};
 	uint64_t matches;
 
 	if (apus_dp_worker_thread)
@@ -61,7 +62,7 @@ void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadlin
 			w->introduced = matches;
 		} else if (apus_mono_before(now, deadline)) {
 			pthread_mutex_unlock(&p->lock);
-			apus_dp_pass_time_until(w->worker, deadline);
+			apus_dp_wait(&wait, apus_mono_before(limit, deadline) ? limit : deadline);
 			pthread_mutex_lock(&p->lock);
 		} else {
 			break;

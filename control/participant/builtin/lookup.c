@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* How often a waiting question looks for answers. */
-#define LOOK_NS (5 * APUS_NS_PER_MS)
 /* Descriptors kept. */
 #define FOUND_MAX 1024
 
@@ -98,23 +96,19 @@ static int look(struct apus_participant *p, const struct apus_guid *guid,
 		return 0;
 	if (apus_ctl_types_closure(p->types, &information->complete, &prefix, apus_mono_now()) !=
 	    APUS_CTL_CLOSURE_COMPLETE) {
-		apus_dp_worker_wake(p->control);
+		if (apus_ctl_types_has_new_requests(p->types))
+			apus_dp_worker_wake(p->control);
 		return APUS_EAGAIN;
 	}
 	return build(p, information, type_out);
-}
-
-static void pause_for(int64_t ns)
-{
-	struct timespec t = {.tv_nsec = (long)ns};
-
-	nanosleep(&t, NULL);
 }
 
 int apus_type_lookup(struct apus_participant *participant, const struct apus_guid *endpoint,
 		     int64_t timeout_ns, const struct apus_type **type_out)
 {
 	struct apus_mono end = apus_mono_add(apus_mono_now(), timeout_ns);
+	struct apus_dp_wait wait = {.worker = participant ? participant->control : NULL,
+				    .never_polls = true};
 	const struct apus_type *type;
 	int rc;
 
@@ -130,7 +124,7 @@ int apus_type_lookup(struct apus_participant *participant, const struct apus_gui
 			break;
 		if (!apus_mono_before(apus_mono_now(), end))
 			return APUS_ETIMEDOUT;
-		pause_for(LOOK_NS);
+		apus_dp_wait(&wait, end);
 	}
 	if (rc == 0)
 		*type_out = type;

@@ -12,7 +12,6 @@
 #include <time.h>
 
 #define MAPPING_BYTES_MAX ((size_t)4 << 20)
-#define LOOK_NS           (2 * APUS_NS_PER_MS)
 
 struct owned_type {
 	struct apus_type type;
@@ -159,7 +158,8 @@ static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 			 apus_ctl_types_closure(p->types, both[i], &owner, apus_mono_now()) ==
 				 APUS_CTL_CLOSURE_COMPLETE;
 	if (!known) {
-		apus_dp_worker_wake(p->control);
+		if (apus_ctl_types_has_new_requests(p->types))
+			apus_dp_worker_wake(p->control);
 		return can_answer(p, &owner) ? APUS_EAGAIN : APUS_ENOENT;
 	}
 	put_closure(m, p->types, &hashes->minimal);
@@ -172,6 +172,7 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 		    int64_t timeout_ns, const struct apus_type **type_out)
 {
 	struct apus_mono end = apus_mono_add(apus_mono_now(), timeout_ns);
+	struct apus_dp_wait wait = {.worker = p ? p->control : NULL, .never_polls = true};
 	struct apus_wire_type_information hashes = {0};
 	struct mapping m = {.types = p ? p->types : NULL};
 	uint8_t information[128];
@@ -190,7 +191,7 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 		pthread_mutex_unlock(&p->lock);
 		if (rc != APUS_EAGAIN || !apus_mono_before(apus_mono_now(), end))
 			break;
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+		apus_dp_wait(&wait, end);
 	}
 	if (rc == 0)
 		rc = apus_type_build(

@@ -1065,10 +1065,11 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 	}
 	rc = install_filter(p, reader, predicate, expression, parameters, parameter_count);
 	result = rc ? rc : (int64_t)reader->filter_generation;
-	while (rc == 0 && apus_ctl_domain_settle(p)) {
+	for (struct apus_dp_wait wait = {.worker = reader->worker};
+	     rc == 0 && apus_ctl_domain_settle(p);) {
 		/* All retired snapshots are in use: let the workers move on. */
 		pthread_mutex_unlock(&p->lock);
-		apus_dp_pass_time(reader->worker);
+		apus_dp_wait(&wait, apus_mono_add(apus_mono_now(), APUS_NS_PER_MS));
 		pthread_mutex_lock(&p->lock);
 	}
 	apus_dp_worker_wake(p->control);

@@ -140,7 +140,7 @@ static int await_requester(struct apus_writer *w, const struct apus_request_id *
 		return apus_fail_argument();
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
-	while (!is_reachable(w, id)) {
+	for (struct apus_dp_wait wait = apus_dp_writer_wait(w); !is_reachable(w, id);) {
 		if (apus_dp_worker_thread)
 			return apus_fail(
 				APUS_EDEADLK,
@@ -154,7 +154,7 @@ static int await_requester(struct apus_writer *w, const struct apus_request_id *
 				APUS_ETIMEDOUT,
 				"replier \"%s\": the requester's reader was not matched in time; check its topic, type and QoS",
 				w->topic);
-		apus_dp_pass_time_until(w->worker, deadline);
+		apus_dp_wait(&wait, deadline);
 	}
 	return 0;
 }

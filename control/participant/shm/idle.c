@@ -150,6 +150,8 @@ static void before_first_write(struct apus_writer *w)
 {
 	struct apus_participant *p = w->participant;
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), FIRST_WRITE_NS);
+	struct apus_dp_wait wait = {.worker = w->worker};
+	bool has_woken_control = false;
 
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_shm_start_endpoint(p, w->endpoint);
@@ -160,10 +162,13 @@ static void before_first_write(struct apus_writer *w)
 		apus_ctl_domain_changed(p);
 		if (idle_count(w->endpoint) == 0)
 			break;
-		if (!apus_ctl_domain_shm_deliver(p))
+		/* Control keeps trying by itself, and each of its rounds ends the sleep below. */
+		if (!apus_ctl_domain_shm_deliver(p) && !has_woken_control) {
 			apus_dp_worker_wake(p->control);
+			has_woken_control = true;
+		}
 		pthread_mutex_unlock(&p->lock);
-		apus_dp_pass_time(w->worker);
+		apus_dp_wait(&wait, deadline);
 		pthread_mutex_lock(&p->lock);
 	}
 	/* Release: pairs with the acquire in apus_dp_before_write(); the snapshot is published. */

@@ -21,8 +21,9 @@ enum apus_ctl_shm_kind {
 	APUS_CTL_SHM_WITHDRAW,
 	APUS_CTL_SHM_ASK, /* of no participant: what do you share? */
 	APUS_CTL_SHM_TOLD,
-	APUS_CTL_SHM_BYE,  /* the last one of a participant that is destroyed */
-	APUS_CTL_SHM_WAITS /* a reader has a match and no offer */
+	APUS_CTL_SHM_BYE,     /* the last one of a participant that is destroyed */
+	APUS_CTL_SHM_WAITS,   /* a reader has a match and no offer */
+	APUS_CTL_SHM_DOORBELL /* of a writer's worker, ahead of its first offer */
 };
 
 struct apus_ctl_shm_message {
@@ -38,7 +39,7 @@ struct apus_ctl_shm_message {
 	uint32_t quota;        /* slots the reader may have */
 	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
 	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
-	uint32_t worker;    /* ACCEPT: the reader's; the first for a worker brings its doorbell */
+	uint32_t worker;    /* the sender's; an ACCEPT brings its doorbell if the peer lacks it */
 	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
 	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
 };
@@ -249,6 +250,17 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 			   const struct apus_shm_message *raw);
 void apus_ctl_shm_on_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			  const struct apus_ctl_shm_message *m);
+void apus_ctl_shm_on_doorbell(struct apus_ctl_shm_peer *peer, const struct apus_ctl_shm_message *m,
+			      struct apus_shm_message *raw);
+/* doorbell.c. The doorbell of a peer's worker, or -1. */
+int apus_ctl_shm_doorbell_of(const struct apus_ctl_shm_peer *peer, uint32_t worker_idx);
+/* The same for a worker of this participant; it is created on first use. */
+int apus_ctl_shm_own_doorbell(struct apus_participant *p, const struct apus_dp_worker *worker);
+/* Sets m->worker, and sends `m` with that worker's doorbell if the peer lacks it. A DOORBELL is only
+ * sent then. Returns APUS_SHM_POSSIBLE, or why not. */
+int apus_ctl_shm_say_with_doorbell(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+				   const struct apus_dp_worker *worker,
+				   struct apus_ctl_shm_message *m);
 void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw);
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,

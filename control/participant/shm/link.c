@@ -425,7 +425,7 @@ static struct apus_ctl_shm_peer *greet(struct apus_participant *p,
 static bool speaks_for_itself(const struct apus_ctl_shm_message *m)
 {
 	bool of_writer = m->kind == APUS_CTL_SHM_OFFER || m->kind == APUS_CTL_SHM_NONE ||
-			 m->kind == APUS_CTL_SHM_WITHDRAW;
+			 m->kind == APUS_CTL_SHM_WITHDRAW || m->kind == APUS_CTL_SHM_DOORBELL;
 	struct apus_prefix prefix = apus_guid_prefix(of_writer ? &m->writer : &m->reader);
 
 	return apus_prefix_equal(&prefix, &m->sender);
@@ -487,6 +487,7 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 	case APUS_CTL_SHM_NONE: apus_ctl_shm_on_none(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_WITHDRAW: apus_ctl_shm_on_withdraw(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_WAITS: apus_ctl_shm_on_waits(p, c->peer, &m); return true;
+	case APUS_CTL_SHM_DOORBELL: apus_ctl_shm_on_doorbell(c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_ACCEPT: apus_ctl_shm_on_accept(p, c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_REFUSE: apus_ctl_shm_on_refuse(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_DETACH: apus_ctl_shm_on_detach(p, c->peer, &m); return true;

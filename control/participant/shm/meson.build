@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
+  'doorbell.c',
   'host.c',
   'idle.c',
   'link.c',

@@ -333,6 +333,10 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 
 	if (!make_offer(p, r, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
+	/* Without this doorbell the match still works, by the writer's timer. */
+	m.kind = APUS_CTL_SHM_DOORBELL;
+	(void)apus_ctl_shm_say_with_doorbell(p, r->peer, r->owner->worker, &m);
+	m.kind = APUS_CTL_SHM_OFFER;
 	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
 	close_offered(r);
 	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
@@ -386,33 +390,21 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	return to_network(p, match, why);
 }
 
-/* All matches with one worker of a peer ring the same doorbell. Takes the descriptor if it is new. */
-static void keep_bell(struct apus_ctl_shm_peer *peer, uint32_t worker, int *fd)
-{
-	if (*fd < 0 || peer->bells_held >> worker & 1)
-		return;
-	peer->bells_held |= UINT64_C(1) << worker;
-	peer->bells[worker] = *fd;
-	*fd = -1;
-}
-
 /* The reader has what it needs, and has told where its worker sleeps. */
 void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw)
 {
 	struct apus_ctl_shm_route *r = offered_route(p->shm, peer, m);
-	const uint32_t worker = m->worker % APUS_CTL_CORES_MAX;
 
-	if (raw->fd_count == 1)
-		keep_bell(peer, worker, &raw->fds[0]);
+	apus_ctl_shm_on_doorbell(peer, m, raw);
 	if (!r || r->state != APUS_CTL_SHM_OFFERED || r->ended)
 		return;
-	if (!(peer->bells_held >> worker & 1)) { /* there was no room for the bell */
+	r->out.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
+	if (r->out.bell_fd < 0) { /* there was no room for the bell */
 		say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
 		give_up(p, r, APUS_SHM_MEMORY);
 		return;
 	}
-	r->out.bell_fd = peer->bells[worker];
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_counters.matches, 1);
 	mark_dirty(p, &r->writer);
@@ -518,15 +510,6 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 	return APUS_SHM_POSSIBLE;
 }
 
-static uint32_t worker_index(const struct apus_participant *p, const struct apus_reader *reader)
-{
-	uint32_t i = 0;
-
-	while (p->workers[i] != reader->worker)
-		i++;
-	return i;
-}
-
 /* Returns APUS_SHM_POSSIBLE, or why not. */
 static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
@@ -536,22 +519,13 @@ static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r
 					 .writer = r->writer,
 					 .reader = r->reader,
 					 .offer = r->offer};
-	int bell_fd = -1, rc;
+	int why;
 
 	if (!reader)
 		return APUS_SHM_GONE;
-	m.worker = worker_index(p, reader);
-	if (!(r->peer->bells_sent >> m.worker & 1)) {
-		bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
-		if (bell_fd < 0)
-			return APUS_SHM_MEMORY;
-	}
-	rc = apus_ctl_shm_say(p, r->peer, &m, &bell_fd, bell_fd >= 0);
-	if (bell_fd >= 0)
-		close(bell_fd);
-	if (rc != 0)
-		return apus_ctl_shm_is_there(r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
-	r->peer->bells_sent |= UINT64_C(1) << m.worker;
+	why = apus_ctl_shm_say_with_doorbell(p, r->peer, reader->worker, &m);
+	if (why != APUS_SHM_POSSIBLE)
+		return why;
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_counters.matches, 1);
 	return APUS_SHM_POSSIBLE;
@@ -669,6 +643,7 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 	}
 	waiting = r->match_id != 0;
 	why = attach(r, m, raw);
+	r->in.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
 	if (why == APUS_SHM_POSSIBLE && waiting)
 		why = accept_offer(p, r);
 	if (why == APUS_SHM_POSSIBLE) {
@@ -728,8 +703,6 @@ bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
 static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 		struct apus_ctl_shm_route *in, uint32_t quota, const struct apus_reader *reader)
 {
-	struct apus_ctl_shm_peer *own = &p->shm->own;
-	const uint32_t worker = worker_index(p, reader);
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
 	int why;
@@ -738,14 +711,10 @@ static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 		return APUS_SHM_MEMORY;
 	why = attach(in, &m, &raw);
 	close_offered(out);
-	if (!(own->bells_held >> worker & 1)) {
-		int bell_fd = apus_shm_bells_add(reader->worker->bells_fd);
-
-		if (bell_fd < 0)
-			return APUS_SHM_MEMORY;
-		keep_bell(own, worker, &bell_fd);
-	}
-	out->out.bell_fd = own->bells[worker];
+	out->out.bell_fd = apus_ctl_shm_own_doorbell(p, reader->worker);
+	if (out->out.bell_fd < 0)
+		return APUS_SHM_MEMORY;
+	in->in.bell_fd = apus_ctl_shm_own_doorbell(p, out->owner->worker);
 	out->state = in->state = APUS_CTL_SHM_READY;
 	return why;
 }

@@ -24,7 +24,6 @@
 
 /* Driven workers that one wait polls, at most; the others have to be polled by the application. */
 #define DRIVEN_MAX 16
-#define NAP_NS     (100 * APUS_NS_PER_US)
 
 enum kind { GUARD, STATUS, READ };
 
@@ -528,6 +527,8 @@ static uint32_t look(struct apus_waitset *ws, struct apus_condition **out, uint3
 
 struct driven {
 	struct apus_dp_worker *worker[DRIVEN_MAX];
+	struct apus_dp_sleeper sleeper[DRIVEN_MAX];
+	uint32_t sleeper_count;
 	uint32_t count;
 };
 
@@ -554,24 +555,58 @@ static void find_driven(struct apus_waitset *ws, struct driven *d)
 	}
 }
 
-/* Polls the driven workers of what is attached; true if there are any. `life` keeps them. */
-static bool poll_driven(struct apus_waitset *ws, int *work_out)
+static void release_driven(void *driven)
 {
-	struct driven d;
+	struct driven *d = driven;
 
-	*work_out = 0;
+	for (uint32_t i = 0; i < d->sleeper_count; i++) {
+		apus_dp_worker_take_turn(d->worker[i]);
+		apus_dp_sleeper_end(&d->sleeper[i]);
+		apus_dp_worker_end_turn(d->worker[i]);
+	}
+	for (uint32_t i = 0; i < d->count; i++)
+		apus_dp_worker_release(d->worker[i]);
+}
+
+static void poll_or_sleep(struct apus_waitset *ws, struct driven *d, struct apus_mono until)
+{
+	struct pollfd fds[1 + DRIVEN_MAX * APUS_DP_SLEEPER_FDS] = {{ws->target.fd, POLLIN, 0}};
+	bool has_work = false;
+
+	for (uint32_t i = 0; i < d->count; i++) {
+		apus_dp_worker_take_turn(d->worker[i]);
+		has_work |= apus_dp_worker_poll(d->worker[i], apus_mono_now()) > 0;
+		apus_dp_worker_end_turn(d->worker[i]);
+	}
+	if (has_work)
+		return;
+	for (uint32_t i = 0; i < d->count; i++) {
+		d->sleeper[i] = (struct apus_dp_sleeper){
+			.worker = d->worker[i], .fd = ws->target.fd, .until = until};
+		apus_dp_worker_take_turn(d->worker[i]);
+		apus_dp_sleeper_begin(&d->sleeper[i], &fds[1 + i * APUS_DP_SLEEPER_FDS]);
+		d->sleeper_count++;
+		until = d->sleeper[i].until;
+		apus_dp_worker_end_turn(d->worker[i]);
+	}
+	apus_dp_poll_until(fds, 1 + d->count * APUS_DP_SLEEPER_FDS, until);
+}
+
+/* Runs the driven workers of what is attached. `life` keeps them until they are retained. */
+static void drive(struct apus_waitset *ws, struct apus_mono deadline)
+{
+	struct driven d = {0};
+
 	pthread_mutex_lock(&life);
 	pthread_mutex_lock(&ws->lock);
 	find_driven(ws, &d);
 	pthread_mutex_unlock(&ws->lock);
-	for (uint32_t i = 0; i < d.count; i++) {
-		if (!apus_dp_worker_try_turn(d.worker[i]))
-			continue;
-		*work_out += apus_dp_worker_poll(d.worker[i], apus_mono_now());
-		apus_dp_worker_end_turn(d.worker[i]);
-	}
+	for (uint32_t i = 0; i < d.count; i++)
+		apus_dp_worker_retain(d.worker[i]);
 	pthread_mutex_unlock(&life);
-	return d.count > 0;
+	pthread_cleanup_push(release_driven, &d);
+	poll_or_sleep(ws, &d, deadline);
+	pthread_cleanup_pop(true);
 }
 
 /* Counts the threads and event loops that need the descriptor raised. */
@@ -631,21 +666,17 @@ static bool sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *wo
 static bool pass(struct apus_waitset *ws, struct apus_mono deadline)
 {
 	struct pollfd p = {.fd = ws->target.fd, .events = POLLIN};
-	int64_t left_ns = deadline.ns - apus_mono_now().ns;
-	struct timespec ts;
 	bool driven = ws->driven_count > 0;
 	struct apus_dp_worker *receiver;
-	int work = 0;
 
-	if (left_ns <= 0)
+	if (!apus_mono_before(apus_mono_now(), deadline))
 		return false;
 	receiver = driven ? NULL : retain_receiver(ws);
 	pthread_mutex_unlock(&ws->lock);
-	if (driven && poll_driven(ws, &work) && left_ns > NAP_NS)
-		left_ns = NAP_NS;
-	ts = (struct timespec){left_ns / APUS_NS_PER_SEC, left_ns % APUS_NS_PER_SEC};
-	if (work == 0 && !(receiver && sleep_as_receiver(ws, receiver, deadline)))
-		ppoll(&p, 1, &ts, NULL);
+	if (driven)
+		drive(ws, deadline);
+	else if (!receiver || !sleep_as_receiver(ws, receiver, deadline))
+		apus_dp_poll_until(&p, 1, deadline);
 	pthread_mutex_lock(&ws->lock);
 	return true;
 }

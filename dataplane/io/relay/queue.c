@@ -481,6 +481,11 @@ static int relay_fd(struct apus_dp_queue *q)
 	return of(q)->epoll_fd;
 }
 
+static void relay_end_fd(struct apus_dp_queue *q)
+{
+	of(q)->sleeps = false;
+}
+
 /* They are the process's own; only which of them this queue uses is known here. */
 static void relay_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				 uint32_t count)
@@ -516,6 +521,7 @@ static const struct apus_dp_queue_ops ops = {
 	.join = relay_join,
 	.leave = relay_leave,
 	.fd = relay_fd,
+	.end_fd = relay_end_fd,
 	.set_interfaces = relay_set_interfaces,
 	.close = relay_close,
 };

@@ -308,6 +308,7 @@ static const struct apus_dp_queue_ops socket_ops = {
 	.join = apus_dp_udp_join,
 	.leave = socket_leave,
 	.fd = apus_dp_udp_fd,
+	.end_fd = apus_dp_udp_end_fd,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = socket_close,
 };

@@ -451,6 +451,16 @@ int apus_dp_udp_fd(struct apus_dp_queue *q)
 	return u->epoll_fd;
 }
 
+void apus_dp_udp_end_fd(struct apus_dp_queue *q)
+{
+	struct apus_dp_udp *u = apus_dp_udp_of(q);
+
+	for (uint32_t i = 0; u->epoll_live && i < u->socket_count; i++)
+		if (u->socket[i].fd >= 0)
+			epoll_ctl(u->epoll_fd, EPOLL_CTL_DEL, u->socket[i].fd, NULL);
+	u->epoll_live = u->run.is_shown = false;
+}
+
 void *apus_dp_udp_map(size_t bytes)
 {
 	void *memory =

@@ -246,6 +246,7 @@ void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, uint32_t piece_
 /** Group and sleeping operations common to both kinds; contracts as in transport.h. */
 int apus_dp_udp_join(struct apus_dp_queue *q, const struct apus_dp_group *group);
 int apus_dp_udp_fd(struct apus_dp_queue *q);
+void apus_dp_udp_end_fd(struct apus_dp_queue *q);
 void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				uint32_t count);
 

@@ -458,6 +458,7 @@ const struct apus_dp_queue_ops apus_dp_uring_ops = {
 	.join = uring_join,
 	.leave = uring_leave,
 	.fd = uring_fd,
+	.end_fd = apus_dp_udp_end_fd,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = apus_dp_uring_close,
 };
@@ -470,6 +471,7 @@ const struct apus_dp_queue_ops apus_dp_uring_polled_ops = {
 	.join = uring_join,
 	.leave = uring_leave,
 	.fd = uring_fd,
+	.end_fd = apus_dp_udp_end_fd,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = apus_dp_uring_close,
 };

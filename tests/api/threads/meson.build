@@ -2,3 +2,5 @@
 test('api-threads-sleep', executable('test_sleep', 'test_sleep.c',
   link_args: '-Wl,--wrap=apus_dp_worker_sleep', dependencies: [apus_internal_dep, cmocka]),
   suite: ['unit', 'stress'], timeout: 120)
+test('api-threads-waits', executable('test_waits', 'test_waits.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)

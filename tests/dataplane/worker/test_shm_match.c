@@ -142,6 +142,7 @@ static void test_in_order_once(void **state)
 		}
 	}
 	assert_int_equal(taken, 1000);
+	wire_run(&f.p, 52 * APUS_NS_PER_MS); /* no thread waits, so the slow timer finds it */
 	assert_true(apus_dp_writer_acked(f.e.writer, 1000));
 	assert_int_equal(f.p.a_to_b.sent, 0);
 	assert_int_equal(f.p.b_to_a.sent, 0);
@@ -193,6 +194,7 @@ static void test_pushes_back(void **state)
 	/* All but the first four found no room when they came, and each got some in the end. */
 	assert_int_equal(f.e.reader->inbox.counters.rejected, 32);
 	assert_int_equal(f.e.reader->window_lost + f.e.reader->inbox.counters.lost, 0);
+	wire_run(&f.p, 52 * APUS_NS_PER_MS); /* no thread waits, so the slow timer finds it */
 	assert_true(apus_dp_writer_acked(f.e.writer, 36));
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 	end(&f);

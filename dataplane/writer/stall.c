@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A writer that waits for readers in shared memory; see stall.h. */
+#include "dataplane/writer/stall.h"
+
+#include "dataplane/core/shm_match.h"
+#include "dataplane/writer/internal.h"
+
+#define FIRST_NS APUS_NS_PER_MS
+#define SLOW_NS  (50 * APUS_NS_PER_MS)
+
+static uint64_t mix(uint64_t hash, uint64_t value)
+{
+	return hash * UINT64_C(0x9e3779b97f4a7c15) + value;
+}
+
+uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
+{
+	uint64_t hash = mix(seed, (uint64_t)w->min_acked);
+
+	hash = mix(mix(hash, w->cache.count), w->cache.lent_count);
+	hash = mix(mix(hash, w->awaited_count), w->demoted_count);
+	for (uint32_t i = 0; i < w->owing_count; i++)
+		hash = mix(hash, (uint64_t)w->states[w->owing[i]].acked);
+	return hash;
+}
+
+/* The ring of a match if its reader acknowledges, or NULL. */
+static struct apus_dp_shm_out *ring_at(const struct apus_dp_writer *w, uint32_t i)
+{
+	const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+	return s->reliable ? s->shm : NULL;
+}
+
+/* The timer also finds unresponsive readers, which takes several checks. */
+static int64_t slow_ns(const struct apus_dp_writer *w)
+{
+	const int64_t ns = apus_dp_writer_demote_ns(w) / 8;
+
+	if (ns <= 0 || ns > SLOW_NS)
+		return SLOW_NS;
+	return ns > FIRST_NS ? ns : FIRST_NS;
+}
+
+static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono now)
+{
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, ns));
+}
+
+void apus_dp_writer_watch_rings(struct apus_dp_writer *w, struct apus_mono now)
+{
+	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : slow_ns(w), now);
+}
+
+/* A reader that is moving rings after half of its backlog, so that one wake-up serves many samples. */
+static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct apus_mono now)
+{
+	struct apus_dp_stall *stall = &w->stall;
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_shm_out *end = ring_at(w, i);
+		uint64_t backlog, step;
+
+		if (!end)
+			continue;
+		backlog = end->ring.tail - end->ring.head;
+		step = is_moving && backlog > 1 ? backlog / 2 : 1;
+		end->awaits_doorbell = !end->ring.broken;
+		/* Seq_cst: it precedes the load of the head, which the reader may have moved. */
+		(void)apus_shm_exchange(&end->page->wake_at, end->ring.head + step, seq_cst);
+		if (apus_shm_ring_waiting(&end->ring) + step <= backlog)
+			check_within(w, 0, now);
+	}
+	stall->period_ns = is_moving || !stall->period_ns ? FIRST_NS : 4 * stall->period_ns;
+	if (stall->period_ns > slow_ns(w))
+		stall->period_ns = slow_ns(w);
+	check_within(w, stall->period_ns, now);
+	if (stall->link)
+		return;
+	stall->link = &w->worker->stalled;
+	stall->next = *stall->link;
+	*stall->link = w;
+	if (stall->next)
+		stall->next->stall.link = &stall->next;
+}
+
+/* True if a reader has moved since the last call. */
+static bool note_heads(struct apus_dp_writer *w)
+{
+	const uint64_t before = w->stall.heads;
+
+	w->stall.heads = 0;
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (ring_at(w, i))
+			w->stall.heads += ring_at(w, i)->ring.head;
+	return w->stall.heads != before;
+}
+
+void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now)
+{
+	if (w->shm_count && apus_dp_timer_armed(&w->shm_timer))
+		request_doorbells(w, note_heads(w) || !w->stall.link, now);
+}
+
+void apus_dp_writer_end_stall(struct apus_dp_writer *w)
+{
+	struct apus_dp_stall *stall = &w->stall;
+
+	if (!stall->link)
+		return;
+	*stall->link = stall->next;
+	if (stall->next)
+		stall->next->stall.link = stall->link;
+	stall->link = NULL;
+	stall->period_ns = 0;
+}
+
+static void check_rings(struct apus_dp_writer *w, struct apus_mono now)
+{
+	const uint64_t before = apus_dp_writer_progress(w, 0);
+	const bool is_writing = w->stall.last != w->last;
+	bool is_moving, is_awaited;
+
+	w->stall.last = w->last;
+	w->awaits_acks = false;
+	apus_dp_wheel_cancel(&w->worker->wheel, &w->shm_timer);
+	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a ring lags */
+	is_moving = note_heads(w);
+	/* Progress wakes the sleepers, which stall the writer again if they must. In a stream, the
+	 * writes themselves refill the rings. */
+	is_awaited = (w->stall.link && before == apus_dp_writer_progress(w, 0)) ||
+		     (w->behind_count && !(is_writing && is_moving));
+	if (!apus_dp_timer_armed(&w->shm_timer)) {
+		apus_dp_writer_end_stall(w);
+	} else if (is_awaited) {
+		request_doorbells(w, is_moving, now);
+	} else {
+		apus_dp_writer_end_stall(w);
+		apus_dp_writer_watch_rings(w, now);
+	}
+}
+
+void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	check_rings((void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer)), now);
+}
+
+static bool is_answered(const struct apus_dp_writer *w)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_shm_out *end = ring_at(w, i);
+
+		/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
+		if (end && end->awaits_doorbell && apus_shm_load(&end->page->wake_at, acquire) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool apus_dp_stalls_are_answered(const struct apus_dp_worker *worker)
+{
+	for (const struct apus_dp_writer *w = worker->stalled; w; w = w->stall.next)
+		if (is_answered(w))
+			return true;
+	return false;
+}
+
+int apus_dp_stalls_poll(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	int count = 0;
+
+	for (struct apus_dp_writer *w = worker->stalled, *next; w; w = next) {
+		next = w->stall.next;
+		if (!is_answered(w))
+			continue;
+		check_rings(w, now);
+		count++;
+	}
+	return count;
+}

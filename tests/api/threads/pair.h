@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A reliable KEEP_ALL writer and its reader, with short histories, for the tests of threads. */
+#ifndef APUS_TESTS_API_THREADS_PAIR_H
+#define APUS_TESTS_API_THREADS_PAIR_H
+
+#include "control/participant/core/participant.h"
+#include "tests/api/support/route_pair.h"
+
+#include <sys/resource.h>
+
+#define PATIENCE_NS (30 * SEC)
+
+struct pair {
+	struct route_pair route;
+	struct apus_qos qos; /* of both ends */
+	struct apus_endpoint_options options;
+	struct apus_writer *writer;
+	struct apus_reader *reader;
+};
+
+/** The caller may change `qos` and `options` before pair_match(). */
+static inline void pair_open(struct pair *p, enum route route, const char *const *settings)
+{
+	*p = (struct pair){
+		.options = {.topic = "Threads", .type = &apus_shape_type, .qos = &p->qos}};
+	route_open(&p->route, route, 92, settings);
+	apus_qos_writer_default(&p->qos);
+	p->qos.history = APUS_KEEP_ALL;
+	p->qos.max_samples = 32;
+	p->qos.max_blocking_ns = PATIENCE_NS;
+}
+
+static inline void pair_match(struct pair *p)
+{
+	struct apus_endpoint_options o = p->options;
+
+	assert_int_equal(apus_writer_create(p->route.w, &o, &p->writer), 0);
+	o.worker_idx = p->route.worker_idx;
+	o.publisher = NULL;
+	assert_int_equal(apus_reader_create(p->route.r, &o, &p->reader), 0);
+	route_match(&p->route, p->writer, 1, p->reader, 1);
+}
+
+static inline int pair_write(const struct pair *p, int32_t x)
+{
+	return apus_write(p->writer, &(struct apus_shape){.color = "RED", .x = x});
+}
+
+static inline struct apus_shape pair_take(const struct pair *p)
+{
+	struct apus_shape shape;
+
+	assert_int_equal(apus_reader_wait(p->reader, PATIENCE_NS), 0);
+	assert_int_equal(apus_take_next(p->reader, &shape, NULL, NULL), 1);
+	return shape;
+}
+
+/** How often the calling thread has slept. */
+static inline long thread_sleeps(void)
+{
+	struct rusage usage;
+
+	getrusage(RUSAGE_THREAD, &usage);
+	return usage.ru_nvcsw;
+}
+
+#endif

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a thread that waits for a match, an acknowledgement, room or a sample sleeps until it comes,
+ * on every route, with a worker thread and without one.
+ *
+ * Method: count the thread's sleeps in waits that time out. A slow machine only lowers that count.
+ */
+#include "shm/bell.h"
+#include "tests/api/threads/pair.h"
+
+#include <poll.h>
+
+#define WAIT_NS    (40 * MSEC)
+#define SLEEPS_MAX 60 /* naps of 100 us would make about 250 */
+#define STREAM     2000
+
+#define assert_sleeps_through(call)                                       \
+	do {                                                              \
+		const long before = thread_sleeps();                      \
+		assert_int_equal((call), APUS_ETIMEDOUT);                 \
+		assert_in_range(thread_sleeps() - before, 0, SLEEPS_MAX); \
+	} while (0)
+
+static void open_case(struct pair *p, int i)
+{
+	pair_open(p, (enum route)(i / 2),
+		  (const char *const[]){"worker.mode", i & 1 ? "driven" : "spawned",
+					"writer.linger", "0s", NULL});
+}
+
+static void check_waitset(const struct pair *p)
+{
+	struct apus_condition *data;
+	struct apus_waitset *set;
+
+	assert_int_equal(apus_waitset_create(&set), 0);
+	assert_int_equal(apus_reader_read_condition(p->reader, NULL, &data), 0);
+	assert_int_equal(apus_waitset_attach(set, data), 0);
+	assert_sleeps_through(apus_waitset_wait(set, NULL, 0, WAIT_NS));
+	apus_waitset_destroy(set);
+	apus_condition_destroy(data);
+}
+
+static void waits_do_not_poll(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	for (int i = 0; i < 2 * ROUTES; i++) {
+		long before;
+		int rc;
+
+		open_case(&p, i);
+		p.qos.max_blocking_ns = WAIT_NS;
+		pair_match(&p);
+		assert_sleeps_through(apus_writer_wait_matched(p.writer, 2, WAIT_NS));
+		assert_sleeps_through(apus_reader_wait_matched(p.reader, 2, WAIT_NS));
+		assert_sleeps_through(apus_reader_wait(p.reader, WAIT_NS));
+		check_waitset(&p);
+		do {
+			before = thread_sleeps();
+			rc = pair_write(&p, 0);
+		} while (rc == 0);
+		assert_int_equal(rc, APUS_ETIMEDOUT);
+		(void)apus_writer_wait_acked(p.writer, WAIT_NS); /* a late reader may end it */
+		assert_in_range(thread_sleeps() - before, 0, 2 * SLEEPS_MAX);
+		route_close(&p.route);
+	}
+}
+
+static void *write_stream(void *pair)
+{
+	const struct pair *p = pair;
+
+	for (int32_t x = 0; x < STREAM; x++)
+		if (pair_write(p, x) != 0)
+			return NULL;
+	return apus_writer_wait_acked(p->writer, PATIENCE_NS) == 0 ? pair : NULL;
+}
+
+static void await_sleeper(const struct apus_dp_worker *worker)
+{
+	/* Seq_cst, pairs with Z1. */
+	for (const int64_t end = route_now() + PATIENCE_NS; !atomic_load(&worker->has_sleepers);
+	     usleep(100))
+		assert_true(route_now() < end);
+}
+
+static void room_wakes_the_writer(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	for (int i = 0; i < 2 * ROUTES; i++) {
+		pthread_t thread;
+		void *result;
+
+		open_case(&p, i);
+		pair_match(&p);
+		assert_int_equal(pthread_create(&thread, NULL, write_stream, &p), 0);
+		await_sleeper(p.writer->worker);
+		for (int32_t x = 0; x < STREAM; x++)
+			assert_int_equal(pair_take(&p).x, x);
+		while (pthread_tryjoin_np(thread, &result) != 0)
+			apus_reader_wait(p.reader, MSEC);
+		assert_non_null(result);
+		route_close(&p.route);
+	}
+}
+
+static void a_reader_rings_only_for_a_stalled_writer(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		struct pollfd bells = {.events = POLLIN};
+
+		pair_open(&p, i ? ROUTE_WORKERS : ROUTE_SHM, NULL);
+		pair_match(&p);
+		bells.fd = p.writer->worker->bells_fd;
+		for (int stalls = 0; stalls < 2; stalls++) {
+			assert_int_equal(pair_write(&p, 0), 0);
+			while (stalls && !p.writer->dp->stall.link)
+				assert_int_equal(apus_writer_wait_acked(p.writer, MSEC),
+						 APUS_ETIMEDOUT);
+			apus_shm_bells_silence(bells.fd);
+			while (apus_worker_poll(p.route.r, p.route.worker_idx) != 0)
+				continue;
+			assert_int_equal(poll(&bells, 1, 0), stalls);
+		}
+		route_close(&p.route);
+	}
+}
+
+static void *await_second_reader(void *writer)
+{
+	return apus_writer_wait_matched(writer, 2, APUS_INFINITE_NS) == 0 ? writer : NULL;
+}
+
+static void a_cancelled_wait_leaves_no_sleeper(void **state)
+{
+	pthread_t thread;
+	struct pair p;
+
+	(void)state;
+#ifdef __SANITIZE_THREAD__
+	skip(); /* ThreadSanitizer ignores the atomics of a thread that is cancelled in ppoll() */
+#endif
+	open_case(&p, 2 * ROUTE_SAME);
+	pair_match(&p);
+	assert_int_equal(pthread_create(&thread, NULL, await_second_reader, p.writer), 0);
+	await_sleeper(p.writer->worker);
+	pthread_cancel(thread);
+	pthread_join(thread, NULL);
+	assert_null(p.writer->worker->sleepers);
+	route_close(&p.route);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(waits_do_not_poll),
+		cmocka_unit_test(room_wakes_the_writer),
+		cmocka_unit_test(a_reader_rings_only_for_a_stalled_writer),
+		cmocka_unit_test(a_cancelled_wait_leaves_no_sleeper),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
