@@ -18,7 +18,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#if defined(__x86_64__) && defined(__LP64__)
+/* The simulator compiles the users of this file again, with calls that the linker can redirect. */
+#if defined(__x86_64__) && defined(__LP64__) && !defined(APUS_DP_NO_INLINE_CALLS)
 
 /* The kernel takes the fourth argument in r10 and writes over rcx and r11; -4095 … -1 is an errno. */
 static inline long apus_dp_call(long number, long a, long b, long c, long d, long e, long f)

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The names of the checks, and the message of a failure; see checks.h. */
+#include "tests/sim/checks.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+const struct check_name check_names[CHECKS] = {
+	[CRASHES] = {"crashes", "no process crashes, breaks an invariant or spins"},
+	[CALLS] = {"calls", "no call fails without a cause"},
+	[CONTENT] = {"content", "a sample has the bytes and the identity that were written"},
+	[ORDER] = {"order", "a writer's samples arrive in order, and once"},
+	[FILTERS] = {"filters", "a sample passes the reader's current filter"},
+	[OWNERSHIP] = {"ownership", "a weaker writer does not displace a healthy owner"},
+	[HOLES] = {"holes", "a reliable KEEP_ALL pair skips no sample"},
+	[LOSS_COUNTS] = {"loss-counts", "lost + received = the samples that pass"},
+	[MATCHES] = {"matches", "endpoints match, and participants end"},
+	[CURRENT] = {"current", "once faults end, each reliable reader becomes current"},
+	[STALLS] = {"stalls", "a healthy pair keeps moving, and a healthy client is answered"},
+	[PROBES] = {"probes", "in the end, new samples reach every reader"},
+	[LATENCY] = {"latency", "on an idle link a sample leaves when it is due"},
+	[REPAIR_TIME] = {"repair-time", "a lost packet costs a few round trips"},
+	[FRESHNESS] = {"freshness", "a slow link carries new KEEP_LAST samples"},
+	[BYTES] = {"bytes", "each byte is sent about once"},
+	[PACKING] = {"packing", "small samples share datagrams under load"},
+	[CONTROL] = {"control", "HEARTBEATs, GAPs and ACKNACKs follow the data that is sent"},
+	[WAKEUPS] = {"wakeups", "wake-ups follow packets and calls"},
+	[SILENCE] = {"silence", "an idle system sends and wakes rarely"},
+	[MEMORY] = {"memory",
+		    "memory follows the histories; it and all descriptors are given back"},
+	[EXPECTATIONS] = {"expectations", "the scene's own FIGURE<VALUE and FIGURE>VALUE hold"},
+	[SICK_CLIENTS] = {"sick-clients", "a frozen or dead client delays no other"},
+	[REPLY_ONCE] = {"reply-once", "a reply goes to its client only"},
+	[MULTICAST_STOPS] = {"multicast-stops", "streams go on when only multicast fails"},
+	[FILTER_COST] = {"filter-cost", "a writer filters despite a liveliness lease or multicast"},
+	[BYSTANDERS] = {"bystanders", "a node receives only the topics that it reads"},
+};
+
+bool fail(enum check check, const struct item *item, const char *format, ...)
+{
+	const uint64_t bit = UINT64_C(1) << check;
+	char where[64] = "", what[512];
+	va_list arguments;
+
+	/* Sequentially consistent, as all of the ledger. */
+	if (!is_on(check) || atomic_fetch_or(&ledger->failed, bit) & bit)
+		return false;
+	if (item)
+		snprintf(where, sizeof(where), "%s %d: ", kind_names[item->kind], item->idx);
+	va_start(arguments, format);
+	vsnprintf(what, sizeof(what), format, arguments);
+	va_end(arguments);
+	printf("FAIL %s at %jd us: %s%s\n", check_names[check].name, now() / US, where, what);
+	fflush(stdout);
+	return false;
+}

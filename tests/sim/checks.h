@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The checks of a run. checks.c lists them; safety.c, progress.c and cost.c make them. */
+#ifndef APUS_TESTS_SIM_CHECKS_H
+#define APUS_TESTS_SIM_CHECKS_H
+
+#include "tests/sim/world.h"
+
+enum check {
+	CRASHES,
+	CALLS,
+	CONTENT,
+	ORDER,
+	FILTERS,
+	OWNERSHIP,
+	HOLES,
+	LOSS_COUNTS,
+	MATCHES,
+	CURRENT,
+	STALLS,
+	PROBES,
+	LATENCY,
+	REPAIR_TIME,
+	FRESHNESS,
+	BYTES,
+	PACKING,
+	CONTROL,
+	WAKEUPS,
+	SILENCE,
+	MEMORY,
+	EXPECTATIONS,
+	/* Apus does not keep the promises from here on yet. */
+	SICK_CLIENTS,
+	REPLY_ONCE,
+	MULTICAST_STOPS,
+	FILTER_COST,
+	BYSTANDERS,
+	CHECKS
+};
+
+#define FIRST_OPEN_CHECK SICK_CLIENTS
+
+extern const struct check_name {
+	const char *name, *promise;
+} check_names[CHECKS];
+
+static inline bool is_on(enum check check)
+{
+	return options.checks >> check & 1;
+}
+
+/** Prints the first failure of each check that is on. `item` may be NULL. Returns false. */
+__attribute__((format(printf, 3, 4))) bool fail(enum check check, const struct item *item,
+						const char *format, ...);
+/** Returns `holds`. */
+#define check(which, holds, ...) ({ (holds) ? true : fail(which, __VA_ARGS__); })
+
+/* --- what a scene promises: promises.c --- */
+
+/** False if the item's node crashes or the item leaves. */
+bool survives(const struct item *item);
+bool has_faults(void);
+/** Whether faults last long enough that one node's lease can expire at the other. */
+bool may_expire(const struct item *a, const struct item *b);
+/** Until when the faults that have begun may keep two endpoints apart; -1 if there are none. */
+int64_t disturbed_until(const struct item *a, const struct item *b);
+/** Whether the reader must get the writer's newest samples, or else all of them. */
+bool gets_newest(const struct item *writer, const struct item *reader);
+bool gets_all(const struct item *writer, const struct item *reader);
+/** The first index that those promises cover; NEVER while that is unknown. */
+int64_t first_owed(const struct item *writer, const struct item *reader);
+/** How many samples from `first` up to `end` pass the reader's first filter. */
+int64_t count_passing(const struct item *writer, const struct item *reader, int64_t first,
+		      int64_t end);
+/** How long the links, losses and applications of the scene can justify a wait. */
+int64_t patience_ns(void);
+
+/* --- safety.c --- */
+
+/** Checks a sample that the reader has taken, and enters it in the ledger. */
+void check_sample(const struct item *reader, const struct sample *sample,
+		  const struct apus_sample_info *info);
+/* This and the next conditions are polled. With `insists`, a false one fails its check. */
+bool losses_add_up(bool insists);
+
+/* --- progress.c --- */
+
+bool all_are_current(bool insists);
+bool all_are_probed(bool insists);
+bool is_probed(const struct item *writer, bool insists);
+/** Called as a sample arrives, before the pair's record changes. */
+void check_stall(const struct item *writer, const struct item *reader);
+void check_call(const struct item *client, int64_t begun_ns, int result);
+void check_latencies(void);
+
+/* --- cost.c --- */
+
+/** The payload bytes that the topic's writers must send on a perfect network. */
+int64_t needed_bytes(const struct item *topic);
+void check_costs(void);
+/** Lets time pass, in which next to nothing may happen. */
+void check_silence(void);
+void check_leaks(void);
+
+/* --- report.c --- */
+
+/** Compares the figures with the scene's expectations, and prints them if the options say so. */
+void report(void);
+void report_print_figures(void);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What all parts of the simulator share: units, random numbers and failing. */
+#ifndef APUS_TESTS_SIM_COMMON_H
+#define APUS_TESTS_SIM_COMMON_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/param.h>
+
+#define US     INT64_C(1000)
+#define MS     INT64_C(1000000)
+#define SECOND INT64_C(1000000000)
+/** A time that never comes. A few of them can be added without overflow. */
+#define NEVER (INT64_C(1) << 60)
+/** Shares and probabilities are in parts per million. */
+#define WHOLE INT64_C(1000000)
+
+#define NODES_MAX 1100
+
+/** The output function of SplitMix64. */
+static inline uint64_t mix(uint64_t x)
+{
+	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
+	return x ^ x >> 31;
+}
+
+static inline int64_t random_below(uint64_t *state, int64_t bound)
+{
+	*state += UINT64_C(0x9e3779b97f4a7c15);
+	return (int64_t)(mix(*state) % (uint64_t)bound);
+}
+
+/** A host's connection to the one switch. Loss, reordering and duplication hit what it receives. */
+struct link {
+	int64_t up_bps, down_bps;
+	int64_t queue_bytes; /* of the switch's port; a full queue drops */
+	int64_t delay_ns;    /* a packet takes the longer delay of its two links */
+	int64_t loss, loss_run, reorder, duplicate;
+};
+
+/** Ends the run for a reason that is no fault of the library. */
+__attribute__((noreturn, format(printf, 1, 2))) void die(const char *format, ...);
+/** Returns zeroed memory, or dies. */
+void *allocate(size_t bytes);
+
+#endif

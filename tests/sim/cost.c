@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Compares packets, wake-ups and memory with what the scene needs; see checks.h. */
+#include "tests/sim/checks.h"
+
+#include <string.h>
+
+#define ENCAPSULATION_BYTES 4
+/* What DATA, its timestamp and its inline QoS add to a sample, at most. */
+#define OVERHEAD_BYTES  120
+#define SILENCE_SECONDS 3
+#define KIB             INT64_C(1024)
+
+static bool uses_multicast(const struct item *item)
+{
+	return strcmp(scene_setting(node_of(item), "multicast", ""), "on") == 0;
+}
+
+/* Returns a bit for each tag that the writer has to send to the node. */
+static uint32_t wanted_tags(const struct item *writer, const struct item *node, bool filters)
+{
+	uint32_t tags = 0;
+
+	EACH_OF (writer->parent, READER, r)
+		for (uint32_t tag = 0;
+		     r->node == node->idx && r->node != writer->node && tag < TAGS; tag++)
+			tags |= (uint32_t)(!filters || r->refilter != NEVER ||
+					   passes(filter_tags(r, 0), tag))
+				<< tag;
+	return tags;
+}
+
+static int64_t writer_bytes(const struct item *writer, bool filters, bool multicasts)
+{
+	int64_t copies[TAGS] = {0}, bytes = 0;
+
+	EACH (NODE, node) {
+		const uint32_t tags = wanted_tags(writer, node, filters);
+
+		for (int tag = 0; tag < TAGS; tag++)
+			copies[tag] += tags >> tag & 1 && !(multicasts && copies[tag]);
+	}
+	for (int64_t i = writer->preload; i < record_of(writer)->written; i++)
+		bytes += copies[sample_tag(writer, i)] *
+			 (sample_bytes(writer, i) + ENCAPSULATION_BYTES);
+	EACH_OF (writer->parent, READER, r)
+		if (r->durable && (r->start || writer->start || writer->preload))
+			bytes += MIN(record_of(writer)->written,
+				     MAX(writer->keys, 1) * writer->depth) *
+				 (writer->large + ENCAPSULATION_BYTES);
+	return bytes;
+}
+
+int64_t needed_bytes(const struct item *topic)
+{
+	int64_t bytes = 0;
+
+	EACH_OF (topic, WRITER, w)
+		bytes += writer_bytes(w, true, uses_multicast(w));
+	return bytes;
+}
+
+static int64_t count_of(const struct item *topic, enum kind kind)
+{
+	int64_t count = 0;
+
+	EACH_OF (topic, kind, item)
+		count++;
+	return count;
+}
+
+/* A late packet looks lost, and a sender finds a full queue only by overrunning it. */
+static bool repairs_follow_loss(void)
+{
+	EACH (NODE, node)
+		if (node->link.reorder)
+			return false;
+	return !has_faults() && ledger->overflows == 0;
+}
+
+static void check_bytes(const struct item *topic)
+{
+	const struct traffic *t = &record_of(topic)->traffic;
+	/* Each pair may waste a few datagrams until it has learnt round trip and room. */
+	const int64_t slack =
+		count_of(topic, WRITER) * count_of(topic, READER) * (8 * KIB + topic->large);
+	int64_t least = t->lost_bytes, needed = t->lost_bytes;
+
+	EACH_OF (topic, WRITER, w) {
+		least += writer_bytes(w, true, false);
+		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
+	}
+	if (check(BYTES, t->sent_bytes <= needed * 115 / 100 + slack, topic,
+		  "%jd bytes were sent, and %jd needed", t->sent_bytes, needed))
+		check(FILTER_COST, t->sent_bytes <= least * 115 / 100 + slack, topic,
+		      "%jd bytes were sent, and %jd needed", t->sent_bytes, least);
+}
+
+static void check_packing(const struct item *topic)
+{
+	const struct traffic *t = &record_of(topic)->traffic;
+	const int64_t samples = t->sent_bytes / (topic->size + ENCAPSULATION_BYTES);
+
+	EACH_ITEM (item)
+		if (item->parent == topic &&
+		    ((item->kind == WRITER && item->rate) || item->wait || item->max_samples ||
+		     item->batch || item->limit || item->take || item->filter < WHOLE ||
+		     link_of(item)->loss ||
+		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
+			return;
+	if (6 * (topic->large + OVERHEAD_BYTES) <= scene.all.mtu)
+		check(PACKING,
+		      t->datagrams <=
+			      samples / 3 + 40 * count_of(topic, WRITER) * count_of(topic, READER),
+		      topic, "%jd samples took %jd datagrams", samples, t->datagrams);
+}
+
+static void check_control(const struct item *topic)
+{
+	const struct traffic *t = &record_of(topic)->traffic;
+	int64_t allowed = 4 * t->datagrams;
+
+	EACH_OF (topic, WRITER, w)
+		allowed +=
+			count_of(topic, READER) *
+			(100 + 4 * MAX(record_of(w)->written - w->preload, 0) + now() / (20 * MS));
+	check(CONTROL, t->control + t->requests <= allowed, topic,
+	      "%jd datagrams of writers and %jd of readers carried no data; %jd are allowed",
+	      t->control, t->requests, allowed);
+}
+
+static void check_replies(const struct item *service)
+{
+	const struct traffic *t = &record_of(service)->traffic;
+	const int64_t needed =
+		record_of(service)->written * (service->size + ENCAPSULATION_BYTES) + t->lost_bytes;
+
+	check(REPLY_ONCE, t->sent_bytes <= needed * 3 / 2 + 4 * service->size, service,
+	      "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
+}
+
+static int64_t items_on(const struct item *node)
+{
+	int64_t count = 0;
+
+	EACH_ITEM (item)
+		count += item->node == node->idx && item->kind < FREEZE && item->kind != TOPIC;
+	return count;
+}
+
+static void check_node(const struct item *node)
+{
+	const struct record *record = record_of(node);
+	const int64_t allowed =
+		3 * (record->packets + record->calls) + items_on(node) * (100 + now() / (50 * MS));
+
+	check(WAKEUPS, world_wakeups(node) <= allowed, node,
+	      "%jd wake-ups for %jd packets and %jd calls", world_wakeups(node), record->packets,
+	      record->calls);
+	check(BYSTANDERS, record->foreign_bytes == 0, node, "%jd bytes of other topics came",
+	      record->foreign_bytes);
+}
+
+static void check_memory(void)
+{
+	int64_t allowed = scene.count[NODE] * (2048 * KIB + scene.count[NODE] * 32 * KIB);
+
+	EACH (WRITER, w)
+		allowed += (1 + count_of(w->parent, READER)) *
+			   (256 * KIB + 4 * MIN(w->count + w->keys + 64, 65536) * (w->large + 512));
+	EACH (CLIENT, c)
+		allowed += 1024 * KIB + 4 * c->count * c->size;
+	check(MEMORY, world_heap_bytes() <= allowed, NULL, "%jd KiB are in use; %jd are allowed",
+	      world_heap_bytes() / KIB, allowed / KIB);
+}
+
+void check_costs(void)
+{
+	EACH (TOPIC, topic)
+		check_control(topic);
+	EACH (NODE, node)
+		check_node(node);
+	check_memory();
+	if (!repairs_follow_loss())
+		return;
+	EACH (TOPIC, topic) {
+		check_bytes(topic);
+		check_packing(topic);
+	}
+	EACH (SERVICE, service)
+		check_replies(service);
+}
+
+static int64_t activity(void)
+{
+	int64_t count = ledger->packets;
+
+	EACH (NODE, node)
+		count += world_wakeups(node);
+	return count;
+}
+
+void check_silence(void)
+{
+	int64_t each_second = 4 * scene.count[NODE] * scene.count[NODE] + 10 * scene.item_count,
+		count = activity();
+
+	EACH (WRITER, w)
+		each_second += 20 * count_of(w->parent, READER) +
+			       30 * scene.count[NODE] * SECOND / w->liveliness;
+	/* Writers go on asking a dead node until its lease ends. */
+	each_second += 30 * scene.count[CRASH] * scene.item_count;
+	sleep_for(SILENCE_SECONDS * SECOND);
+	count = (activity() - count) / SILENCE_SECONDS;
+	check(SILENCE, count <= each_second, NULL,
+	      "%jd packets and wake-ups a second; %jd are allowed", count, each_second);
+}
+
+void check_leaks(void)
+{
+	/* The simulator keeps its threads, its files and the text of the samples. */
+	int64_t allowed = 256 * KIB + scene.item_count * 8 * KIB + scene.count[NODE] * 32 * KIB;
+
+	EACH (TOPIC, topic)
+		allowed += topic->large;
+	EACH (NODE, node)
+		check(MEMORY, !survives(node) || world_descriptors(node) == 0, node,
+		      "%jd descriptors stay open", world_descriptors(node));
+	check(MEMORY, scene.first[CRASH] || world_heap_bytes() <= allowed, NULL,
+	      "%jd KiB stay in use; %jd are allowed", world_heap_bytes() / KIB, allowed / KIB);
+}

@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Turns a seed into the words of a scene.
+ *
+ * A seed first turns each feature on or off for the whole scene. Scenes with few features meet the
+ * conditions of the tight checks, and those with many reach the combinations. No call has two draws
+ * among its arguments, so that every compiler gives the same scene.
+ */
+#include "tests/sim/scene.h"
+
+#include <stdio.h>
+
+#define NODES_DRAWN 8
+/* Payload bytes of one writer. This keeps a seed cheap. */
+#define VOLUME_BYTES 600000
+
+#define PICK(...)                            \
+	pick((const int64_t[]){__VA_ARGS__}, \
+	     sizeof((const int64_t[]){__VA_ARGS__}) / sizeof(int64_t))
+
+enum feature {
+	LOSS,
+	DISORDER,
+	SLOW_LINKS,
+	FAR_LINKS,
+	FAULTS,
+	CHURN,
+	FILTERS,
+	SLOW_READERS,
+	LIMITS,
+	THREADS,
+	SHAPING,
+	RIVALS,
+	FEATURES
+};
+
+static struct {
+	uint64_t random;
+	FILE *out;
+	bool is_real, has[FEATURES];
+	int64_t span_ns, node_count;
+	int64_t crashed, crash_ns; /* -1: no node crashes */
+	bool restarts;             /* as node number node_count */
+} draw;
+
+static int64_t below(int64_t bound)
+{
+	return random_below(&draw.random, bound);
+}
+
+static bool chance(int percent)
+{
+	return below(100) < percent;
+}
+
+static bool with(enum feature feature, int percent)
+{
+	return draw.has[feature] && chance(percent);
+}
+
+static int64_t pick(const int64_t *values, size_t count)
+{
+	return values[below((int64_t)count)];
+}
+
+static void word(const char *text)
+{
+	fprintf(draw.out, " %s", text);
+}
+
+static int64_t number(const char *key, int64_t value)
+{
+	fprintf(draw.out, " %s=%jd", key, value);
+	return value;
+}
+
+static void span(const char *key, int64_t ns)
+{
+	fprintf(draw.out, " %s=%jd%s", key, ns % MS ? ns / US : ns / MS, ns % MS ? "us" : "ms");
+}
+
+static void percent(const char *key, int64_t value)
+{
+	fprintf(draw.out, " %s=%jd%%", key, value);
+}
+
+static int64_t moment(void)
+{
+	return (1 + below(draw.span_ns / US)) * US;
+}
+
+static void draw_link(void)
+{
+	if (with(SLOW_LINKS, 60))
+		fprintf(draw.out, " link=%jdM", PICK(2, 10, 100, 1000));
+	if (with(SLOW_LINKS, 30))
+		number("queue", PICK(20000, 100000));
+	if (with(FAR_LINKS, 60))
+		span("delay", PICK(50 * US, 300 * US, 3 * MS, 50 * MS));
+	if (with(LOSS, 70))
+		percent("loss", PICK(1, 1, 3, 3, 5, 10));
+	if (with(LOSS, 25))
+		number("loss_run", PICK(3, 20));
+	if (with(DISORDER, 60))
+		percent("reorder", PICK(1, 20));
+	if (with(DISORDER, 40))
+		percent("duplicate", PICK(1, 10));
+	if (with(LIMITS, 15))
+		number("socket.receive_bytes", PICK(65536, 212992));
+	if (with(LIMITS, 15))
+		number("socket.send_bytes", PICK(16384, 212992));
+}
+
+static void draw_node(int64_t idx)
+{
+	word("\nnode");
+	if (idx > 0 && chance(10))
+		word("host=0");
+	else if (!draw.is_real)
+		draw_link();
+	if (idx > 0 && idx != draw.crashed && with(CHURN, 30))
+		span("start", moment());
+	if (with(THREADS, 30))
+		word("worker.mode=driven");
+	else if (!draw.is_real && draw.span_ns < SECOND && with(THREADS, 40))
+		word("worker.idle=poll");
+	if (with(THREADS, 15))
+		word("worker.count=2");
+}
+
+struct topic {
+	int64_t bytes, keys, depth, strength;
+	bool is_reliable, is_durable, is_exclusive;
+};
+
+static void draw_life(int start_percent)
+{
+	if (with(CHURN, start_percent))
+		span("start", moment());
+	else if (with(CHURN, 15))
+		span("leave", moment());
+}
+
+static void draw_writer(struct topic *t)
+{
+	const int64_t wish = PICK(3, 40, 40, 150, 400, 1500);
+	const int64_t count = number("count", MIN(wish, VOLUME_BYTES / t->bytes + 2));
+
+	if (chance(70))
+		number("rate", count * SECOND / draw.span_ns + 1);
+	if (chance(30))
+		number("burst", PICK(2, 17, 100));
+	if (t->is_exclusive)
+		number("strength", t->strength = (t->strength + 3) % 7);
+	if (t->is_durable && t->keys > 1 && t->bytes < 300 && chance(30))
+		number("preload", PICK(100, 3000, 3000, 40000));
+	if (!t->depth && with(LIMITS, 50))
+		number("max_samples", t->keys + PICK(1, 8, 100));
+	if (with(SHAPING, 40)) {
+		number("batch", PICK(500, 4000, 60000));
+		span("batch_delay", PICK(20 * US, 200 * US, 5 * MS));
+	}
+	if (with(SHAPING, 25))
+		number("limit", PICK(500000, 20000000));
+	if (with(SHAPING, 30))
+		number("priority", below(3));
+	if (t->is_reliable && chance(10))
+		word("wait=1");
+	draw_life(15);
+}
+
+static void draw_reader(struct topic *t)
+{
+	const int64_t depth = chance(25) ? number("depth", PICK(0, 0, 1, 8)) : t->depth;
+
+	if (chance(15))
+		word("reliable=0 durable=0");
+	else if (t->is_durable && chance(20))
+		word("durable=0");
+	if (!depth && with(LIMITS, 50))
+		number("max_samples", t->keys + PICK(1, 16, 100));
+	if (with(SLOW_READERS, 60))
+		span("take", PICK(5 * US, 50 * US, draw.is_real ? 100 * US : MS));
+	if (with(FILTERS, 70))
+		percent("filter", PICK(5, 10, 50, 90));
+	if (with(FILTERS, 20))
+		span("refilter", draw.span_ns / PICK(2, 10));
+	draw_life(40);
+}
+
+static void draw_client(struct topic *t)
+{
+	const int64_t wish = PICK(0, 5, 40, 40, 100, 1200);
+	const int64_t count = number("count", MIN(wish, VOLUME_BYTES / 4 / t->bytes));
+
+	number("rate", count * SECOND / draw.span_ns);
+}
+
+/* A node that restarts has its endpoints again. */
+static void place(const char *kind, int64_t node, void (*draw_keys)(struct topic *),
+		  struct topic *t)
+{
+	fprintf(draw.out, " \n  %s node=%jd", kind, node);
+	draw_keys(t);
+	if (node == draw.crashed && draw.restarts)
+		place(kind, draw.node_count, draw_keys, t);
+}
+
+static int64_t mostly_other_than(int64_t node)
+{
+	return chance(12) ? node : (node + 1 + below(draw.node_count - 1)) % draw.node_count;
+}
+
+static void draw_topic(void)
+{
+	const int64_t home = chance(70) ? 0 : below(draw.node_count);
+	const int64_t near_mtu = 1200 + below(400);
+	struct topic t = {0};
+
+	word("\ntopic");
+	t.bytes =
+		number("size", PICK(24, 64, 64, 64, 200, 600, near_mtu, 3000, 8000, 20000, 100000));
+	if (chance(25))
+		word("fixed=1");
+	else if (chance(20))
+		t.bytes += number("large", PICK(2000, 9000, 70000)) / 100;
+	t.keys = number("keys", PICK(0, 0, 0, 2, 10, 300));
+	t.depth = number("depth", PICK(0, 0, 0, 1, 1, 5));
+	t.is_reliable = chance(85);
+	t.is_durable = t.is_reliable && t.depth && chance(40);
+	t.is_exclusive = with(RIVALS, 50);
+	t.strength = below(7);
+	fprintf(draw.out, "%s%s%s", t.is_reliable ? "" : " reliable=0",
+		t.is_durable ? " durable=1" : "", t.is_exclusive ? " exclusive=1" : "");
+	if (chance(t.is_exclusive ? 50 : 5))
+		span("liveliness", draw.span_ns < SECOND ? 2 * SECOND : 10 * SECOND);
+	if (t.bytes < 5000 && with(LIMITS, 40))
+		word("declared=1");
+	place("writer", home, draw_writer, &t);
+	for (int i = 0; i < 2 && with(RIVALS, i ? 20 : 80); i++)
+		place("writer", below(draw.node_count), draw_writer, &t);
+	for (int64_t i = 1 + below(draw.node_count); i > 0; i--)
+		place("reader", mostly_other_than(home), draw_reader, &t);
+}
+
+static void draw_service(void)
+{
+	struct topic t = {0};
+
+	word("\nservice");
+	t.bytes = number("size", PICK(64, 64, 600, 5000));
+	for (int64_t i = 1 + below(3); i > 0; i--)
+		place("client", mostly_other_than(0), draw_client, &t);
+}
+
+static void draw_fault(void)
+{
+	const int64_t kind =
+		draw.is_real ? FREEZE : PICK(FREEZE, FREEZE, OUTAGE, OUTAGE, OUTAGE, NO_MULTICAST);
+	const int64_t node = below(draw.node_count);
+
+	fprintf(draw.out, " \n%s node=%jd", kind_names[kind], node);
+	if (kind == OUTAGE && chance(60))
+		number("to", mostly_other_than(node));
+	span("at", moment() / 2);
+	span("for", draw.is_real || chance(60) ? moment() : PICK(SECOND, 4 * SECOND, 25 * SECOND));
+}
+
+static void draw_defaults(uint64_t seed)
+{
+	number("seed", (int64_t)seed);
+	span("duration", 3 * draw.span_ns);
+	if (chance(30))
+		word("settle=0");
+	if (chance(20))
+		number("first_seq", (INT64_C(1) << 32) - 1 - below(100));
+	/* Most of the real time of a short scene goes into touching receive buffers. */
+	if (chance(80))
+		word("rx.buffers=16");
+	if (draw.is_real)
+		return;
+	if (chance(25))
+		number("mtu", PICK(1280, 9000));
+	if (chance(30))
+		span("wake", PICK(US, 60 * US));
+	if (chance(25))
+		word("multicast=on");
+}
+
+void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
+{
+	int density;
+
+	draw.random = mix(seed);
+	draw.is_real = is_real;
+	draw.out = fmemopen(text_out, text_bytes, "w");
+	if (!draw.out)
+		die("no memory");
+	density = (int)PICK(15, 35, 60);
+	for (int i = 0; i < FEATURES; i++)
+		draw.has[i] = chance(density + (i == FAULTS || i == LOSS ? 10 : 0));
+	draw.span_ns = is_real ? PICK(20 * MS, 100 * MS)
+			       : PICK(2 * MS, 20 * MS, 20 * MS, 300 * MS, 300 * MS, 3 * SECOND,
+				      40 * SECOND);
+	draw.node_count = chance(2) ? NODES_DRAWN : PICK(2, 2, 2, 3, 3, 4);
+	draw.crashed = with(FAULTS, 35) ? below(draw.node_count) : -1;
+	draw.crash_ns = moment();
+	draw.restarts = draw.crashed >= 0 && chance(60);
+	draw_defaults(seed);
+	for (int64_t i = 0; i < draw.node_count; i++)
+		draw_node(i);
+	if (draw.restarts) {
+		fprintf(draw.out, " \nnode host=%jd", draw.crashed);
+		span("start", draw.crash_ns + moment() / 4);
+	}
+	for (int64_t i = PICK(1, 1, 1, 2, 3); i > 0; i--)
+		draw_topic();
+	if (chance(12))
+		draw_service();
+	if (draw.crashed >= 0) {
+		fprintf(draw.out, " \ncrash node=%jd", draw.crashed);
+		span("at", draw.crash_ns);
+	}
+	for (int i = 0; i < 3 && with(FAULTS, i || draw.crashed >= 0 ? 40 : 100); i++)
+		draw_fault();
+	fclose(draw.out);
+}

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+# The simulator; see docs/simulator.md. ThreadSanitizer cannot follow its coroutines.
+if get_option('b_sanitize').contains('thread')
+  subdir_done()
+endif
+sim_args = ['-O2', '-Wno-unused-parameter'] # the wrappers keep the signatures of the C library
+sim_scenes = declare_dependency(dependencies: apus_internal_dep, link_args: '-Wl,--wrap=apus_dp_writer_create',
+  link_whole: static_library('sim_scenes',
+    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'ledger.c', 'main.c', 'node.c', 'play.c',
+    'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c',
+    include_directories: root, c_args: sim_args))
+
+sim_wraps = []
+foreach name : [
+  '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_lock_wait', 'apus_quick_clock_sync',
+  'bind', 'clock_gettime', 'clock_nanosleep', 'close', 'connect', 'epoll_create1', 'epoll_ctl', 'epoll_wait',
+  'eventfd', 'eventfd_read', 'eventfd_write', 'fcntl64', 'freeifaddrs', 'getaddrinfo', 'getifaddrs', 'getpid',
+  'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'nanosleep', 'poll', 'ppoll', 'prctl',
+  'pthread_cond_broadcast', 'pthread_cond_clockwait', 'pthread_cond_signal', 'pthread_cond_timedwait',
+  'pthread_cond_wait', 'pthread_create', 'pthread_detach', 'pthread_getcpuclockid', 'pthread_join',
+  'pthread_mutex_lock', 'pthread_mutex_trylock', 'pthread_mutex_unlock', 'pthread_self',
+  'pthread_setaffinity_np', 'pthread_setname_np', 'pthread_setschedparam', 'pthread_timedjoin_np', 'read',
+  'recv', 'recvfrom', 'recvmmsg', 'recvmsg', 'sched_yield', 'sem_clockwait', 'sem_post', 'sem_wait',
+  'sendmmsg', 'sendmsg', 'sendto', 'setsockopt', 'socket', 'syscall', 'timerfd_create', 'timerfd_settime',
+  'usleep', 'write',
+]
+  sim_wraps += '-Wl,--wrap=' + name
+endforeach
+# The users of udp/calls.h make their system calls inline. These copies replace them in the archive.
+sim_socket_users = files('../../dataplane/io/udp/gro.c', '../../dataplane/io/udp/send.c',
+  '../../dataplane/io/udp/socket.c')
+sim = executable('sim', 'packets.c', 'world_virtual.c', sim_socket_users,
+  'kernel/files.c', 'kernel/network.c', 'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
+  c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + '-Wl,-z,now')
+sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)

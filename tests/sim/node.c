@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The application on a node: one participant, and a thread for each of its items. */
+#include "tests/sim/checks.h"
+
+#include <apus/request.h>
+
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The virtual time of a write or take beside its system calls, and of copying the sample. */
+#define CALL_NS      200
+#define BYTES_PER_NS 16
+/* How often a waiting thread checks whether the run has ended. */
+#define GLANCE_NS (world_is_real ? 20 * MS : SECOND)
+#define FILTER    "tag BETWEEN %u AND %u"
+
+struct actor {
+	const struct item *item;
+	struct record *record;
+	struct apus_participant *participant;
+	pthread_t thread;
+	struct sample *sample;
+	char topic[16];
+};
+
+static void must(const struct item *item, int64_t result)
+{
+	if (result < 0)
+		die("%s %d: %s", kind_names[item->kind], item->idx, apus_last_error((int)result));
+}
+
+static void pay_for_call(const struct item *item, int64_t bytes)
+{
+	if (world_is_real)
+		return;
+	record_of(node_of(item))->calls++;
+	world_spend(CALL_NS + bytes / BYTES_PER_NS);
+}
+
+static void print_counter(const struct apus_stat *counter, void *user)
+{
+	const struct item *item = user;
+
+	if (counter->value)
+		printf("%s %d: %s %ju\n", kind_names[item->kind], item->idx, counter->name,
+		       counter->value);
+}
+
+static struct apus_endpoint_options endpoint_options(const struct actor *a, struct apus_qos *qos)
+{
+	const struct item *item = a->item;
+
+	qos->reliability = (uint8_t)item->reliable;
+	qos->durability = (uint8_t)item->durable;
+	qos->ownership = (uint8_t)item->exclusive;
+	qos->history = item->depth ? APUS_KEEP_LAST : APUS_KEEP_ALL;
+	qos->depth = (uint32_t)MAX(item->depth, 1);
+	qos->max_samples = qos->max_samples_per_instance = (uint32_t)item->max_samples;
+	if (item->liveliness != NEVER)
+		qos->lease_ns = item->liveliness;
+	if (item->declared) {
+		qos->max_sample_bytes = (uint32_t)MAX(item->large + 4, 64);
+		qos->max_instances = (uint32_t)item->keys;
+	}
+	return (struct apus_endpoint_options){
+		.topic = a->topic,
+		.type = sample_type(item->parent),
+		.qos = qos,
+		.worker_idx = (uint32_t)item->parent->idx %
+			      apus_participant_worker_count(a->participant)};
+}
+
+/* Counts the peers that an endpoint waits for before the scene begins. */
+static uint32_t first_peers(const struct item *item, enum kind kind)
+{
+	uint32_t count = 0;
+
+	EACH_OF (item->parent, kind, peer)
+		count += !peer->start && !item->start;
+	return count;
+}
+
+static void keep_pace(const struct item *item, int64_t done)
+{
+	const int64_t due_ns = item->rate ? item->start + done * SECOND / item->rate : 0;
+
+	/* A busy feed does not sleep between its samples. */
+	if (due_ns - now() < 100 * US)
+		world_spend(due_ns - now());
+	else
+		world_await(ENDING, MIN(due_ns, MIN(item->duration, item->leave)));
+}
+
+/* --- writers --- */
+
+static bool write_next(struct actor *a, struct apus_writer *writer, int64_t until_ns)
+{
+	const struct item *item = a->item;
+	const int64_t index = a->record->written;
+	int rc;
+
+	sample_fill(item, index, a->sample);
+	a->record->begun_ns[index] = now();
+	a->record->begun = index + 1;
+	do {
+		pay_for_call(item, sample_bytes(item, index));
+		rc = apus_write(writer, a->sample);
+	} while (rc == APUS_ETIMEDOUT && now() < until_ns && ledger->phase < RESTING &&
+		 (!item->depth || world_is_real));
+	check(CALLS, rc == 0 || (rc == APUS_ETIMEDOUT && !item->depth), item, "%s",
+	      apus_last_error(rc));
+	a->record->begun = a->record->written = index + (rc == 0);
+	return rc == 0;
+}
+
+static void write_feed(struct actor *a, struct apus_writer *writer)
+{
+	const struct item *item = a->item;
+	const int64_t until_ns = MIN(item->duration, item->leave);
+
+	for (int64_t i = 0; i < item->count && now() < until_ns; i++) {
+		int64_t left_ns;
+
+		if (i % item->burst == 0)
+			keep_pace(item, i);
+		if (!write_next(a, writer, until_ns))
+			return;
+		left_ns = item->wait && (i + 1) % item->burst == 0 ? until_ns - now() : 0;
+		if (left_ns > 0 && apus_writer_wait_acked(writer, left_ns) == 0)
+			a->record->acknowledged = a->record->written;
+	}
+}
+
+static void write_probes(struct actor *a, struct apus_writer *writer)
+{
+	int64_t pause_ns = MS;
+
+	a->record->first_probe = a->record->written;
+	for (int i = 0; i < PROBES_MAX && ledger->phase == PROBING && !is_probed(a->item, false);
+	     i++) {
+		write_next(a, writer, NEVER);
+		world_await(RESTING, now() + pause_ns +
+					     (int64_t)(mix((uint64_t)now()) % (uint64_t)pause_ns));
+		pause_ns = MIN(pause_ns + pause_ns / (world_is_real ? 16 : 1), 200 * MS);
+	}
+	a->record->state = PROBED;
+}
+
+static void run_writer(struct actor *a)
+{
+	const struct item *item = a->item;
+	struct apus_endpoint_options endpoint;
+	struct apus_writer *writer;
+	struct apus_qos qos;
+
+	apus_qos_writer_default(&qos);
+	endpoint = endpoint_options(a, &qos);
+	qos.strength = (int32_t)item->strength;
+	qos.transport_priority = (int32_t)item->priority;
+	qos.batch_bytes = (uint32_t)item->batch;
+	qos.batch_delay_ns = item->batch_delay;
+	must(item, apus_writer_create(a->participant, &endpoint, &writer));
+	a->record->guid = apus_writer_guid(writer);
+	if (item->limit)
+		must(item, apus_writer_set_rate_limit(writer, (uint64_t)item->limit));
+	while (a->record->written < item->preload && write_next(a, writer, -1))
+		;
+	if (!item->start)
+		must(item,
+		     apus_writer_wait_matched(writer, first_peers(item, READER), APUS_INFINITE_NS));
+	a->record->state = READY;
+	world_await(RUNNING, NEVER);
+	write_feed(a, writer);
+	a->record->state = FINISHED;
+	world_await(PROBING, item->leave);
+	if (survives(item))
+		write_probes(a, writer);
+	world_await(ENDING, item->leave);
+	if (options.counters)
+		apus_visit_writer_stats(writer, print_counter, (void *)item);
+	apus_writer_destroy(writer);
+}
+
+/* --- readers --- */
+
+static const char *filter_text(const struct actor *a, char text_out[64])
+{
+	const struct tags tags = filter_tags(a->item, a->record->filter_changes);
+
+	snprintf(text_out, 64, FILTER, tags.first, tags.last);
+	return tags.last - tags.first + 1 < TAGS ? text_out : NULL;
+}
+
+static void take_or_wait(struct actor *a, struct apus_reader *reader, int64_t until_ns)
+{
+	struct apus_sample_info info;
+	struct apus_lost_status lost;
+	const int rc = apus_take_next(reader, a->sample, &info, NULL);
+	const int64_t left_ns = until_ns - now();
+
+	check(CALLS, rc >= 0, a->item, "%s", apus_last_error(rc));
+	pay_for_call(a->item, rc > 0 ? a->item->size : 0);
+	if (rc > 0 && info.valid_data) {
+		check_sample(a->item, a->sample, &info);
+		if (a->item->take > MS)
+			world_await(PROBING, MIN(now() + a->item->take, a->item->leave));
+		else
+			world_spend(a->item->take);
+	} else if (rc == 0) {
+		if (ledger->phase >= PROBING && apus_reader_lost_status(reader, NULL, &lost) >= 0)
+			a->record->lost = (int64_t)lost.total;
+		apus_reader_wait(reader, MAX(MIN(left_ns, GLANCE_NS), 0));
+	}
+}
+
+static void run_reader(struct actor *a)
+{
+	const struct item *item = a->item;
+	int64_t change_ns = item->start + item->refilter;
+	struct apus_endpoint_options endpoint;
+	struct apus_filter_error error;
+	struct apus_reader *reader;
+	struct apus_qos qos;
+	char filter[64];
+
+	apus_qos_reader_default(&qos);
+	endpoint = endpoint_options(a, &qos);
+	endpoint.filter_expression = filter_text(a, filter);
+	must(item, apus_reader_create(a->participant, &endpoint, &reader));
+	must(item, apus_reader_wait_matched(reader, first_peers(item, WRITER), APUS_INFINITE_NS));
+	a->record->state = PROBED;
+	world_await(RUNNING, NEVER);
+	while (ledger->phase < ENDING && now() < item->leave) {
+		if (now() >= change_ns) {
+			a->record->filter_changes++;
+			must(item, apus_reader_set_filter(reader, filter_text(a, filter), NULL, 0,
+							  &error));
+			change_ns = ledger->phase == RUNNING && now() < item->duration
+					    ? now() + item->refilter
+					    : NEVER;
+		}
+		take_or_wait(a, reader, MIN(change_ns, item->leave));
+	}
+	if (options.counters)
+		apus_visit_reader_stats(reader, print_counter, (void *)item);
+	apus_reader_destroy(reader);
+}
+
+/* --- services, which send each request back --- */
+
+static struct apus_service_options service_options(const struct actor *a,
+						   const struct item *service)
+{
+	return (struct apus_service_options){.name = a->topic,
+					     .request.type = sample_type(service),
+					     .reply.type = sample_type(service)};
+}
+
+static void run_service(struct actor *a)
+{
+	const struct apus_service_options service = service_options(a, a->item);
+	struct apus_replier *replier;
+	struct apus_request_id id;
+
+	must(a->item, apus_replier_create(a->participant, &service, &replier));
+	a->record->guid = apus_writer_guid(apus_replier_writer(replier));
+	a->record->state = PROBED;
+	while (ledger->phase < ENDING) {
+		pay_for_call(a->item, a->item->size);
+		if (apus_replier_receive(replier, a->sample, &id, GLANCE_NS) == 0)
+			a->record->written +=
+				apus_replier_send(replier, &id, a->sample, patience_ns() / 2) == 0;
+	}
+	apus_replier_destroy(replier);
+}
+
+static void call(struct actor *a, struct apus_requester *requester, struct sample *reply)
+{
+	const struct item *item = a->item;
+	const int64_t index = a->record->begun++, begun_ns = now();
+	int rc;
+
+	sample_fill(item, index, a->sample);
+	pay_for_call(item, item->size);
+	rc = apus_requester_call(requester, a->sample, reply,
+				 survives(item->parent) ? 2 * patience_ns() : GLANCE_NS);
+	check_call(item, begun_ns, rc);
+	check(CONTENT, rc != 0 || (reply->index == index && sample_is_intact(item, reply)), item,
+	      "call %jd got a wrong reply", index);
+	a->record->written += rc == 0;
+}
+
+static void run_client(struct actor *a)
+{
+	const struct item *item = a->item;
+	const struct apus_service_options service = service_options(a, item->parent);
+	struct sample *reply = sample_create(item);
+	struct apus_requester *requester;
+
+	must(item, apus_requester_create(a->participant, &service, &requester));
+	while (apus_requester_wait_replier(requester, GLANCE_NS) != 0 && now() < item->duration)
+		;
+	a->record->state = READY;
+	world_await(RUNNING, NEVER);
+	for (int64_t i = 0; i < item->count && now() < item->duration; i++) {
+		keep_pace(item, i);
+		call(a, requester, reply);
+	}
+	a->record->state = PROBED;
+	world_await(ENDING, NEVER);
+	apus_requester_destroy(requester);
+	free(reply);
+}
+
+/* --- the process --- */
+
+static void (*const roles[KINDS])(struct actor *) = {[WRITER] = run_writer,
+						     [READER] = run_reader,
+						     [SERVICE] = run_service,
+						     [CLIENT] = run_client};
+
+static void *actor_main(void *argument)
+{
+	struct actor *a = argument;
+	const struct item *topic = a->item->kind == SERVICE ? a->item : a->item->parent;
+
+	snprintf(a->topic, sizeof(a->topic), "%s%d", kind_names[topic->kind], topic->idx);
+	a->sample = sample_create(a->item);
+	if (a->item->start)
+		world_await(ENDING, a->item->start);
+	roles[a->item->kind](a);
+	free(a->sample);
+	a->record->state = GONE;
+	return NULL;
+}
+
+static struct apus_participant *create_participant(const struct item *node)
+{
+	struct apus_config *config = apus_config_create();
+	struct apus_participant *participant;
+	char why[512], name[64];
+
+	for (int i = 0; i < node->settings.count; i++) {
+		const char *word = node->settings.word[i], *equals = strchr(word, '=');
+
+		snprintf(name, sizeof(name), "%.*s", (int)(equals - word), word);
+		if (apus_config_set(config, name, equals + 1, why, sizeof(why)) != 0)
+			die("%s", why);
+	}
+	apus_config_set(config, "stats.socket", "off", NULL, 0);
+	world_configure(config);
+	if (apus_participant_create(config, &participant, why, sizeof(why)) != 0)
+		die("node %d: %s", node->idx, why);
+	apus_config_destroy(config);
+	return participant;
+}
+
+/* Runs the workers of `worker.mode = driven` in an event loop, until the actor has ended. */
+static void drive(const struct actor *a)
+{
+	const uint32_t count = apus_participant_worker_count(a->participant);
+	struct pollfd fds[64];
+
+	for (uint32_t i = 0; i < count; i++)
+		fds[i] = (struct pollfd){apus_worker_fd(a->participant, i), POLLIN};
+	while (fds[0].fd >= 0 && a->record->state != GONE) {
+		bool is_idle = true;
+
+		for (uint32_t i = 0; i < count; i++)
+			is_idle &= apus_worker_poll(a->participant, i) == 0;
+		if (is_idle)
+			poll(fds, count, (int)(GLANCE_NS / MS));
+		else
+			world_spend(US);
+	}
+}
+
+void *node_main(void *argument)
+{
+	const struct item *node = argument;
+	struct apus_participant *participant = create_participant(node);
+	struct actor *actors, *end;
+	size_t count = 1;
+
+	EACH_ITEM (item)
+		count += item->node == node->idx;
+	end = actors = allocate(count * sizeof(*actors));
+	EACH_ITEM (item) {
+		if (!roles[item->kind] || item->node != node->idx)
+			continue;
+		*end = (struct actor){item, record_of(item), participant};
+		if (pthread_create(&end->thread, NULL, actor_main, end) != 0)
+			die("cannot start a thread");
+		end++;
+	}
+	record_of(node)->state = PROBED;
+	for (struct actor *a = actors; a < end; a++) {
+		drive(a);
+		pthread_join(a->thread, NULL);
+	}
+	/* A node whose endpoints have all left leaves too. One without any stands by. */
+	if (end == actors)
+		world_await(ENDING, NEVER);
+	if (options.counters)
+		apus_visit_stats(participant, print_counter, argument);
+	apus_participant_destroy(participant);
+	free(actors);
+	record_of(node)->state = GONE;
+	return NULL;
+}

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads RTPS messages (RTPS 2.5 §9.4) without the library's parser; see packets.h. */
+#include "tests/sim/packets.h"
+
+#include "tests/sim/checks.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+
+#define HEADER_BYTES 20
+#define PREFIX_BYTES 12
+
+enum {
+	ACKNACK = 6,
+	HEARTBEAT,
+	GAP,
+	INFO_TS,
+	INFO_DST = 14,
+	NACK_FRAG = 18,
+	HEARTBEAT_FRAG,
+	DATA = 21,
+	DATA_FRAG
+};
+
+struct submessage {
+	uint8_t id, flags;
+	const uint8_t *body;
+	size_t length;
+};
+
+/* Returns a little-endian field, or 0 beyond the end. */
+static int64_t field(const struct submessage *s, size_t at, size_t bytes)
+{
+	uint32_t value = 0;
+
+	if (at + bytes <= s->length)
+		memcpy(&value, s->body + at, bytes);
+	return value;
+}
+
+static int64_t seq_at(const struct submessage *s, size_t at)
+{
+	return (int64_t)((uint64_t)field(s, at, 4) << 32) + field(s, at + 4, 4);
+}
+
+static bool next_submessage(const struct packet *packet, struct submessage *s)
+{
+	const uint8_t *at = s->body ? s->body + s->length : packet->bytes + HEADER_BYTES;
+	const ptrdiff_t left = packet->bytes + packet->length - at - 4;
+
+	if (left < 0)
+		return false;
+	*s = (struct submessage){at[0], at[1], at + 4, (size_t)(at[2] | at[3] << 8)};
+	if (s->length == 0 && s->id != INFO_TS)
+		s->length = (size_t)left;
+	return check(CONTENT, s->length <= (size_t)left, NULL, "a submessage exceeds its datagram");
+}
+
+static bool has_data(const struct submessage *s)
+{
+	return s->id == DATA || s->id == DATA_FRAG;
+}
+
+static bool is_request(const struct submessage *s)
+{
+	return s->id == ACKNACK || s->id == NACK_FRAG;
+}
+
+static const uint8_t *writer_id(const struct submessage *s)
+{
+	if (has_data(s))
+		return s->body + 8;
+	return is_request(s) || s->id == HEARTBEAT || s->id == GAP || s->id == HEARTBEAT_FRAG
+		       ? s->body + 4
+		       : NULL;
+}
+
+static int64_t payload_bytes(const struct submessage *s)
+{
+	size_t at = 4 + (size_t)field(s, 2, 2);
+
+	for (bool has_more = s->flags & 2; has_more && at < s->length;
+	     at += 4 + (size_t)field(s, at + 2, 2))
+		has_more = field(s, at, 2) != 1; /* PID_SENTINEL ends the inline QoS */
+	return (int64_t)s->length - (int64_t)at;
+}
+
+static const struct item *find_topic(const uint8_t *prefix, const uint8_t *id)
+{
+	static const enum kind kinds[] = {WRITER, SERVICE};
+
+	for (int i = 0; i < 2 && id && id[3] < 0x40; i++) {
+		EACH (kinds[i], w) {
+			const uint8_t *guid = (const uint8_t *)&record_of(w)->guid;
+
+			if (memcmp(guid + PREFIX_BYTES, id, 4) == 0 &&
+			    memcmp(guid, prefix, PREFIX_BYTES) == 0)
+				return w->kind == WRITER ? w->parent : w;
+		}
+	}
+	return NULL;
+}
+
+static bool takes_part(const struct item *topic, int node)
+{
+	EACH_ITEM (item)
+		if (item->node == node && item->parent == topic)
+			return true;
+	return topic->kind == SERVICE;
+}
+
+/* A datagram counts for the topic of its first sample, or else for the first topic that it names. */
+static void book(const struct packet *packet, enum fate fate, const struct process *process)
+{
+	const uint8_t *source = packet->bytes + 8, *destination = source;
+	struct traffic *owner = NULL;
+	int64_t *count = NULL;
+
+	for (struct submessage s = {0}; next_submessage(packet, &s);) {
+		const struct item *topic =
+			find_topic(is_request(&s) ? destination : source, writer_id(&s));
+		struct traffic *t = topic ? &record_of(topic)->traffic : NULL;
+
+		if (s.id == INFO_DST)
+			destination = s.body;
+		if (t && (!owner || (has_data(&s) && count != &owner->datagrams))) {
+			owner = t;
+			count = has_data(&s)     ? &t->datagrams
+				: is_request(&s) ? &t->requests
+						 : &t->control;
+		}
+		if (!t || !has_data(&s))
+			continue;
+		if (fate == FATE_SENT)
+			t->sent_bytes += payload_bytes(&s);
+		else if (fate == FATE_LOST)
+			t->lost_bytes += payload_bytes(&s);
+		else if (fate == FATE_RECEIVED && !takes_part(topic, process->id))
+			record_of(scene.nodes[process->id])->foreign_bytes += payload_bytes(&s);
+	}
+	if (owner && fate == FATE_SENT) {
+		++*count;
+		owner->wire_bytes += sim_wire_bytes(packet);
+	}
+}
+
+/* Prints the members of the set whose bit count stands at `at`, as ranges. */
+static void print_set(const struct submessage *s, size_t at, int64_t base)
+{
+	const int64_t count = MIN(field(s, at, 4), 256);
+
+	for (int64_t i = 0, run = 0; i <= count; i++) {
+		if (i < count && field(s, at + 4 + (size_t)i / 32 * 4, 4) >> (31 - i % 32) & 1) {
+			if (run++ == 0)
+				printf(",%jd", base + i);
+			continue;
+		}
+		if (run > 1)
+			printf("-%jd", base + i - 1);
+		run = 0;
+	}
+}
+
+static void print_submessage(const struct submessage *s)
+{
+	switch (s->id) {
+	case INFO_TS:
+	case INFO_DST: break;
+	case DATA: printf(" D%jd", seq_at(s, 12)); break;
+	case DATA_FRAG: printf(" D%jd.%jd", seq_at(s, 12), field(s, 20, 4)); break;
+	case HEARTBEAT:
+		printf(" HB%jd-%jd%s", seq_at(s, 8), seq_at(s, 16), s->flags & 2 ? "" : "?");
+		break;
+	case HEARTBEAT_FRAG: printf(" HBFRAG%jd.%jd", seq_at(s, 8), field(s, 16, 4)); break;
+	case GAP:
+		printf(" GAP%jd-%jd", seq_at(s, 8), seq_at(s, 16) - 1);
+		print_set(s, 24, seq_at(s, 16));
+		break;
+	case ACKNACK:
+		printf(" ACK<%jd", seq_at(s, 8));
+		print_set(s, 16, seq_at(s, 8));
+		break;
+	case NACK_FRAG:
+		printf(" NACKFRAG%jd", seq_at(s, 8));
+		print_set(s, 20, field(s, 16, 4));
+		break;
+	default:
+		printf(" %#x[", s->id);
+		for (size_t at = 8; at < MIN(s->length, 88); at += 4)
+			printf("%s%jd", at > 8 ? " " : "", field(s, at, 4));
+		printf("]");
+	}
+}
+
+static void print_packet(const struct packet *packet, enum fate fate)
+{
+	static const char *const fates[] = {"send", "recv", "LOST", "FULL"};
+	const bool is_local = packet->to.ip == INADDR_LOOPBACK,
+		   is_group = IN_MULTICAST(packet->to.ip);
+	const uint8_t *last_id = NULL;
+
+	printf("%12.3f us %s %d>", (double)(sim_now - ledger->zero_ns) / US, fates[fate],
+	       is_local ? packet->host : (int)(packet->from.ip - FIRST_ADDRESS));
+	if (!is_group || fate != FATE_SENT)
+		printf("%d",
+		       is_group || is_local ? packet->host : (int)(packet->to.ip - FIRST_ADDRESS));
+	printf("%s:%u %u B", is_group ? "*" : "", packet->to.port, packet->length);
+	for (struct submessage s = {0}; next_submessage(packet, &s);) {
+		const uint8_t *id = writer_id(&s);
+
+		if (id && (!last_id || memcmp(id, last_id, 4) != 0))
+			printf(" %s%x:", id[3] < 0x40 ? "user" : "builtin",
+			       id[0] << 16 | id[1] << 8 | id[2]);
+		last_id = id ? id : last_id;
+		print_submessage(&s);
+	}
+	putchar('\n');
+}
+
+void observe_packet(const struct packet *packet, enum fate fate, const struct process *process)
+{
+	ledger->digest = mix(ledger->digest + (uint64_t)sim_now) + packet->length;
+	ledger->lost_packets += fate == FATE_LOST;
+	ledger->overflows += fate == FATE_OVERFLOW;
+	if (fate == FATE_SENT) {
+		ledger->packets++;
+		ledger->wire_bytes += sim_wire_bytes(packet);
+	}
+	if (process)
+		record_of(scene.nodes[process->id])->packets++;
+	if (fate != FATE_RECEIVED || (IN_MULTICAST(packet->to.ip) && is_on(BYSTANDERS)))
+		book(packet, fate, process);
+	if (options.trace)
+		print_packet(packet, fate);
+}

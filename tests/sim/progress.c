@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks that samples arrive, and in time; see checks.h. */
+#include "tests/sim/checks.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Percentiles of fewer samples say little. */
+#define SAMPLES_MIN 30
+
+/* Returns the index of a sample that the reader still has to get, or -1. */
+static int64_t find_missing(const struct item *writer, const struct item *reader, int64_t end)
+{
+	const struct pair *pair = pair_of(writer, reader);
+	const int64_t first = first_owed(writer, reader);
+	const bool wants_all = gets_all(writer, reader);
+	bool *is_replaced = allocate((size_t)writer->keys + 1);
+	int64_t index = end - 1;
+
+	for (; index >= first; index--) {
+		const uint32_t key = sample_key(writer, index);
+
+		if (!is_replaced[key] && pair->next_by_key[key] <= index &&
+		    count_passing(writer, reader, index, index + 1))
+			break;
+		is_replaced[key] = !wants_all;
+	}
+	free(is_replaced);
+	return index >= first ? index : -1;
+}
+
+static bool is_current(const struct item *writer, const struct item *reader, bool insists)
+{
+	int64_t end = record_of(writer)->written, missing;
+
+	if (!survives(reader) || !gets_newest(writer, reader))
+		return true;
+	/* A writer that is gone owes what apus_writer_wait_acked() has confirmed. */
+	if (!survives(writer))
+		end = gets_all(writer, reader) && !writer->start && !reader->start
+			      ? record_of(writer)->acknowledged
+			      : 0;
+	missing = find_missing(writer, reader, end);
+	return missing < 0 ||
+	       (insists && fail(CURRENT, reader,
+				"sample %jd of writer %d is missing; the last to come was %jd",
+				missing, writer->idx, pair_of(writer, reader)->next_index - 1));
+}
+
+bool all_are_current(bool insists)
+{
+	EACH (WRITER, writer)
+		EACH_OF (writer->parent, READER, reader)
+			if (!is_current(writer, reader, insists))
+				return false;
+	return true;
+}
+
+bool is_probed(const struct item *writer, bool insists)
+{
+	EACH_OF (writer->parent, WRITER, rival)
+		if (writer->exclusive && rival != writer && survives(rival) &&
+		    rival->strength >= writer->strength)
+			return true;
+	EACH_OF (writer->parent, READER, reader)
+		if (survives(reader) &&
+		    pair_of(writer, reader)->next_index <= record_of(writer)->first_probe)
+			return insists && fail(PROBES, reader, "no new sample of writer %d arrives",
+					       writer->idx);
+	return true;
+}
+
+bool all_are_probed(bool insists)
+{
+	EACH (WRITER, writer)
+		if (survives(writer) && !is_probed(writer, insists))
+			return false;
+	return true;
+}
+
+void check_stall(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+	int64_t index = MAX(pair->next_index, first_owed(writer, reader)), since_ns = pair->last_ns;
+
+	if (world_is_real || now() - since_ns <= patience_ns() || !gets_newest(writer, reader))
+		return;
+	if ((!pair->received && (writer->start || reader->start)) ||
+	    (writer->depth && reader->filter < WHOLE))
+		return;
+	while (!count_passing(writer, reader, index, index + 1))
+		index++;
+	if (index >= record_of(writer)->begun)
+		return;
+	since_ns = MAX(since_ns, record_of(writer)->begun_ns[index]);
+	/* A KEEP_ALL writer waits for each of its reliable readers. */
+	EACH_OF (writer->parent, READER, other)
+		if (other == reader || (!writer->depth && other->reliable))
+			since_ns = MAX(since_ns, disturbed_until(writer, other));
+	check(STALLS, now() - since_ns <= patience_ns(), reader,
+	      "sample %jd of writer %d was due for %jd ms; %jd ms are allowed", index, writer->idx,
+	      (now() - since_ns) / MS, patience_ns() / MS);
+}
+
+void check_call(const struct item *client, int64_t begun_ns, int result)
+{
+	const struct item *service = client->parent;
+	enum check which = STALLS;
+
+	if (result == 0 ||
+	    !check(CALLS, result == APUS_ETIMEDOUT, client, "%s", apus_last_error(result)))
+		return;
+	if (begun_ns <= disturbed_until(client, service) || !survives(service))
+		return;
+	EACH_OF (service, CLIENT, other)
+		if (begun_ns <= disturbed_until(other, service))
+			which = SICK_CLIENTS;
+	fail(which, client, "the call at %jd us got no reply", begun_ns / US);
+}
+
+static bool polls(const struct item *item)
+{
+	return strcmp(scene_setting(node_of(item), "worker.idle", ""), "poll") == 0;
+}
+
+/* The time that one burst of each writer of the scene takes on the pair's links. */
+static int64_t burst_ns(const struct item *writer, const struct item *reader, bool *is_idle_out)
+{
+	const int64_t bps = MIN(link_of(writer)->up_bps, link_of(reader)->down_bps);
+	int64_t total_ns = 0, load_ns = 0;
+
+	EACH (WRITER, w) {
+		EACH_OF (w->parent, READER, r) {
+			const int64_t sample_ns =
+				(w->large + 300) * 8 * SECOND / bps + w->large + 10 * US;
+
+			total_ns += w->burst * sample_ns;
+			load_ns += w->rate && !w->limit && !r->take ? w->rate * sample_ns : SECOND;
+		}
+	}
+	*is_idle_out = load_ns < SECOND / 5;
+	return total_ns;
+}
+
+static void check_latency(const struct item *w, const struct item *r)
+{
+	const struct pair *pair = pair_of(w, r);
+	const int64_t delay_ns = MAX(link_of(w)->delay_ns, link_of(r)->delay_ns);
+	const int64_t loss = link_of(w)->loss + link_of(r)->loss;
+	const int64_t median_ns = latency_at(pair->latencies, WHOLE / 2);
+	bool is_idle;
+	const int64_t sending_ns = burst_ns(w, r, &is_idle);
+	const int64_t due_ns =
+		delay_ns + 2 * sending_ns + w->batch_delay + 6 * scene.all.wake + 150 * US;
+	const int64_t retry_ns = 2 * due_ns + (polls(w) && polls(r) ? 0 : MS);
+
+	if (w->depth == 1 && !w->keys && !loss && !r->take && !w->limit &&
+	    link_of(w)->up_bps <= link_of(r)->down_bps)
+		check(FRESHNESS, median_ns <= 8 * due_ns + 256000 * SECOND * 8 / link_of(w)->up_bps,
+		      r, "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
+	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2)
+		return;
+	if (!loss)
+		check(LATENCY, median_ns <= due_ns, r,
+		      "samples of writer %d take %jd us; %jd us are allowed", w->idx,
+		      median_ns / US, due_ns / US);
+	/* Few samples need more than two retries, and none waits for the repair of another. */
+	if (gets_all(w, r) && loss <= WHOLE / 16 && pair->received >= 300 && w->large <= 1000 &&
+	    w->burst == 1 && w->rate * retry_ns < SECOND && link_of(w)->loss_run == 1 &&
+	    link_of(r)->loss_run == 1)
+		check(REPAIR_TIME, latency_at(pair->latencies, WHOLE * 98 / 100) <= 3 * retry_ns, r,
+		      "2 %% of the samples of writer %d take over %jd us", w->idx,
+		      3 * retry_ns / US);
+}
+
+void check_latencies(void)
+{
+	if (has_faults() || scene.first[SERVICE])
+		return;
+	EACH (WRITER, w)
+		EACH_OF (w->parent, READER, r)
+			if (pair_of(w, r)->received >= SAMPLES_MIN && !w->start && !r->start &&
+			    !w->preload)
+				check_latency(w, r);
+}

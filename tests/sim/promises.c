@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the QoS and the faults of a scene promise, following docs/reliability.md; see checks.h. */
+#include "tests/sim/checks.h"
+
+/* Participants that have lost each other meet again within a few announcements. */
+#define REDISCOVERY_NS (10 * SECOND)
+/* Real processes have no bound on a busy host. This one only ends a run that hangs. */
+#define REAL_PATIENCE_NS (40 * SECOND)
+
+static bool crashes(const struct item *item)
+{
+	EACH (CRASH, fault)
+		if (fault->node == item->node)
+			return true;
+	return false;
+}
+
+bool survives(const struct item *item)
+{
+	return item->leave == NEVER && !crashes(item);
+}
+
+bool has_faults(void)
+{
+	return scene.first[FREEZE] || scene.first[CRASH] || scene.first[OUTAGE] ||
+	       scene.first[NO_MULTICAST];
+}
+
+static int64_t lease_ns(void)
+{
+	return scene_number(scene_setting(&scene.all, "lease", "20s"));
+}
+
+static bool separates(const struct item *fault, const struct item *a, const struct item *b)
+{
+	const int64_t host = node_of(fault)->host, host_a = node_of(a)->host,
+		      host_b = node_of(b)->host;
+
+	if (fault->kind == FREEZE || fault->kind == CRASH)
+		return fault->node == a->node || fault->node == b->node;
+	if (host_a == host_b || (host != host_a && host != host_b))
+		return false;
+	if (fault->kind == NO_MULTICAST)
+		return !is_on(MULTICAST_STOPS) || a->start || b->start;
+	return fault->to < 0 || scene.nodes[fault->to]->host == host_a + host_b - host;
+}
+
+bool may_expire(const struct item *a, const struct item *b)
+{
+	int64_t total_ns = 0;
+
+	if (!has_faults() || a->node == b->node)
+		return false;
+	EACH_FAULT (fault)
+		if (fault->kind != CRASH && separates(fault, a, b))
+			total_ns = MIN(total_ns + fault->length, NEVER);
+	return total_ns > 0 && total_ns > lease_ns() / 4;
+}
+
+int64_t disturbed_until(const struct item *a, const struct item *b)
+{
+	int64_t until_ns = -1;
+
+	EACH_FAULT (fault) {
+		/* Retries back off, so they may take as long again as the fault, up to a second. */
+		const int64_t length_ns = fault->kind == CRASH ? lease_ns() : fault->length;
+
+		if (fault->at <= now() && separates(fault, a, b))
+			until_ns = MAX(until_ns, fault->at + length_ns + MIN(length_ns, SECOND));
+	}
+	return until_ns >= 0 && may_expire(a, b) ? until_ns + REDISCOVERY_NS : until_ns;
+}
+
+static bool has_rival(const struct item *writer, int64_t strength)
+{
+	EACH_OF (writer->parent, WRITER, other)
+		if (other != writer && other->strength >= strength)
+			return true;
+	return false;
+}
+
+bool gets_newest(const struct item *writer, const struct item *reader)
+{
+	/* In a KEEP_LAST reader, another writer's sample can replace this writer's. */
+	return reader->reliable && reader->refilter == NEVER && !may_expire(writer, reader) &&
+	       !(writer->exclusive && has_rival(writer, writer->strength)) &&
+	       !(reader->depth && has_rival(writer, 0));
+}
+
+bool gets_all(const struct item *writer, const struct item *reader)
+{
+	return !writer->depth && !reader->depth && gets_newest(writer, reader);
+}
+
+int64_t first_owed(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+
+	if (reader->durable)
+		return 0;
+	if (!writer->start && !reader->start)
+		return writer->preload;
+	return pair->received ? pair->first_index : NEVER;
+}
+
+int64_t count_passing(const struct item *writer, const struct item *reader, int64_t first,
+		      int64_t end)
+{
+	const struct tags filter = filter_tags(reader, 0);
+	int64_t count = 0;
+
+	while (first < end) {
+		const int64_t runs = first % TAGS ? 0 : (end - first) / TAGS;
+
+		count += runs ? runs * (filter.last - filter.first + 1)
+			      : passes(filter, sample_tag(writer, first));
+		first += runs ? runs * TAGS : 1;
+	}
+	return count;
+}
+
+/* The time that all samples take if they pass the narrowest point one after another. */
+static int64_t work_ns(int64_t slowest_bps)
+{
+	double ns = 0;
+
+	EACH (WRITER, w) {
+		const int64_t count = w->count + MIN(w->preload, w->keys * w->depth);
+		const int64_t bytes =
+			count * (w->size + 150 + (w->large - w->size) * w->large_share / WHOLE) +
+			2 * w->large;
+
+		EACH_OF (w->parent, READER, r)
+			ns += (double)(count * r->take) +
+			      (double)bytes * 8e9 /
+				      (double)MIN(slowest_bps, w->limit ? w->limit * 8 : NEVER);
+	}
+	EACH (CLIENT, c)
+		ns += (double)(c->size * scene.count[CLIENT]) * 16e9 / (double)slowest_bps;
+	return (int64_t)MIN(ns, 1e13);
+}
+
+int64_t patience_ns(void)
+{
+	static int64_t patience;
+	int64_t slowest_bps = NEVER, delay_ns = 0, loss = 0;
+
+	if (world_is_real)
+		return REAL_PATIENCE_NS;
+	if (patience)
+		return patience;
+	EACH (NODE, node) {
+		slowest_bps = MIN(slowest_bps, MIN(node->link.up_bps, node->link.down_bps));
+		delay_ns = MAX(delay_ns, node->link.delay_ns);
+		loss = MAX(loss, node->link.loss);
+	}
+	patience = 250 * MS + 30 * delay_ns + 2 * work_ns(slowest_bps);
+	if (loss)
+		patience *= 3 + loss * 50 / WHOLE;
+	return patience;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A scene: nodes, topics, services and faults, read from words such as `topic size=8k reader node=2`.
+ *
+ * An item starts as a copy of its parent and then takes its own keys. The parent of a writer or
+ * reader is its topic, and that of a client is its service. All others copy the words that stand
+ * before the first item. The table in scene.c describes each key.
+ */
+#ifndef APUS_TESTS_SIM_SCENE_H
+#define APUS_TESTS_SIM_SCENE_H
+
+#include "tests/sim/common.h"
+
+#define ITEMS_MAX 4096
+#define WORDS_MAX 12
+
+enum kind {
+	SCENE,
+	NODE,
+	TOPIC,
+	WRITER,
+	READER,
+	SERVICE,
+	CLIENT,
+	FREEZE,
+	CRASH,
+	OUTAGE,
+	NO_MULTICAST,
+	KINDS
+};
+
+struct words {
+	int count;
+	const char *word[WORDS_MAX];
+};
+
+/** Times are in nanoseconds, and count from the moment when the first nodes have all matched. */
+struct item {
+	enum kind kind;
+	int idx;           /* among the items of its kind */
+	struct item *next; /* of its kind */
+	const struct item *parent;
+	struct words settings, expectations;
+
+	int64_t seed, mtu, wake, first_seq, settle, after;
+	struct link link;
+	int64_t host, node, start, leave;
+	int64_t size, large, large_share, keys, fixed, readers, exclusive, liveliness;
+	int64_t reliable, durable, depth, max_samples, declared;
+	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,
+		limit, wait;
+	int64_t take, filter, refilter;
+	int64_t at, length, to;
+};
+
+struct scene {
+	struct item all; /* the words before the first item */
+	struct item *first[KINDS], *last[KINDS];
+	int count[KINDS], item_count;
+	struct item *nodes[NODES_MAX];
+	struct item items[ITEMS_MAX];
+};
+
+extern struct scene scene;
+extern const char *const kind_names[KINDS];
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared */
+#define EACH(kind, it) for (const struct item *it = scene.first[kind]; it; it = it->next)
+#define EACH_OF(owner, kind, it) \
+	EACH (kind, it)          \
+		if (it->parent == (owner))
+#define EACH_ITEM(it) \
+	for (const struct item *it = scene.items; it < scene.items + scene.item_count; it++)
+#define EACH_FAULT(it) \
+	EACH_ITEM (it) \
+		if (it->kind >= FREEZE)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+/** Fills `scene`, which keeps pointers into the text. Dies if the text is wrong. */
+void scene_parse(char *text);
+void scene_print_keys(void);
+/** Reads a number with an optional unit, or dies. */
+int64_t scene_number(const char *text);
+/** Returns the node's value of a setting of the library, or `otherwise`. */
+const char *scene_setting(const struct item *node, const char *name, const char *otherwise);
+
+/** Writes the scene of a seed. `is_real` leaves out networks and long waits. */
+void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes);
+
+static inline const struct item *node_of(const struct item *item)
+{
+	return scene.nodes[item->node];
+}
+
+static inline const struct link *link_of(const struct item *item)
+{
+	return &scene.nodes[node_of(item)->host]->link;
+}
+
+#endif
