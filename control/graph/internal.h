@@ -218,6 +218,9 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 				  const struct apus_ctl_endpoint *other, int policy);
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other);
+/** Warns once if `e` is local and announces another ROS type hash than its new match. */
+void apus_ctl_graph_warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				   const struct apus_ctl_endpoint *other);
 
 /* ---- graph/keep.c ---- */
 

@@ -392,6 +392,8 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 		if (room == APUS_CTL_HAS_ROOM && has_room(endpoint) && has_room(other)) {
 			make(g, endpoint->is_writer ? endpoint : other,
 			     endpoint->is_writer ? other : endpoint);
+			apus_ctl_graph_warn_type_hash(g, endpoint, other);
+			apus_ctl_graph_warn_type_hash(g, other, endpoint);
 			continue;
 		}
 		apus_counter_add(&g->counters.unmatched_full, 1);

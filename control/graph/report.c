@@ -13,12 +13,14 @@
 
 #include <apus/type.h>
 #include <stdio.h>
+#include <string.h>
 
 /* Bits of apus_ctl_own.warned. The bits below APUS_POLICY_COUNT stand for the QoS policies. */
 enum { WARNED_TYPE = APUS_POLICY_COUNT, WARNED_TYPE_NAME, WARNED_LIMIT };
 _Static_assert(WARNED_LIMIT < 32, "a bit for each cause");
 
-#define VALUE_BYTES 64
+#define ROS_HASH_DIGITS 64
+#define VALUE_BYTES     64
 
 static const char *kind_name(bool is_writer)
 {
@@ -230,4 +232,33 @@ void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_end
 			kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
 			apus_wire_record_text(e->record, e->record->type),
 			apus_wire_record_text(other, other->type));
+}
+
+/* The digits of the hash that a ROS 2 endpoint has in its USER_DATA since Iron, or NULL. */
+static const char *ros_type_hash(const struct apus_ctl_endpoint *e)
+{
+	static const char key[] = "typehash=RIHS01_";
+	const struct apus_bytes data = apus_wire_endpoint_record_data(e->record).user_data;
+	const char *found =
+		data.bytes > ROS_HASH_DIGITS
+			? memmem(data.data, data.bytes - ROS_HASH_DIGITS, key, strlen(key))
+			: NULL;
+
+	return found ? found + strlen(key) : NULL;
+}
+
+/* ROS matches by type name alone, so the match stays. */
+void apus_ctl_graph_warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				   const struct apus_ctl_endpoint *other)
+{
+	const char *ours = e->own ? ros_type_hash(e) : NULL;
+	const char *theirs = ours ? ros_type_hash(other) : NULL;
+
+	if (theirs && memcmp(ours, theirs, ROS_HASH_DIGITS) != 0 && is_first(e, WARNED_TYPE))
+		apus_warn("%s \"%s\" and %s " APUS_GUID_FORMAT
+			  " have different definitions of %s (their type hashes differ), so values "
+			  "may be wrong; use the same interface files on both sides",
+			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
+			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
+			  apus_wire_record_text(e->record, e->record->type));
 }
