@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parses the text of a .msg or .srv file into a descriptor with the layout of a C struct. */
+/* Parses the text of a .msg, .srv or .action file into a descriptor with the layout of a C struct. */
 #include "ros/msg.h"
 
 #include <ctype.h>
@@ -13,6 +13,7 @@
 #define CONSTANTS_MAX   4096
 #define WEIGHT_MAX      16384
 #define IMAGE_BYTES_MAX (UINT64_C(1) << 28)
+#define DIVIDERS        "--- belongs once in a .srv file and twice in an .action file"
 
 struct parser {
 	struct apus_ros_types *types;
@@ -228,10 +229,9 @@ static char *cut_line(char **rest)
 	return line;
 }
 
-static int parse_lines(struct parser *p, const char *origin, char *text)
+static int parse_lines(struct parser *p, const char *origin, char *text,
+		       const struct apus_ros_role *role)
 {
-	bool is_service = strstr(p->name, "/srv/") != NULL;
-	unsigned wanted = is_service && strcmp(strrchr(p->name, '_'), "_Response") == 0;
 	unsigned part = 0, number = 0;
 
 	while (text) {
@@ -240,17 +240,17 @@ static int parse_lines(struct parser *p, const char *origin, char *text)
 
 		number++;
 		if (strncmp(line, "---", 3) == 0 && strchr("#", *apus_ros_skip_blanks(line + 3))) {
-			if (++part > (unsigned)is_service)
-				rc = apus_ros_fail(APUS_EINVAL, "--- belongs once in a .srv file");
-		} else if (part == wanted && *line != '\0' && *line != '#') {
+			if (++part == role->part_count)
+				rc = apus_ros_fail(APUS_EINVAL, DIVIDERS);
+		} else if (part == role->part && *line != '\0' && *line != '#') {
 			rc = parse_line(p, line);
 		}
 		if (rc != 0)
 			return apus_ros_fail(rc, "%s:%u: %s", origin, number, apus_ros_error());
 	}
-	if (is_service && part == 0)
-		return apus_ros_fail(APUS_EINVAL, "%s:%u: --- is missing before the response",
-				     origin, number);
+	if (part + 1 < role->part_count)
+		return apus_ros_fail(APUS_EINVAL, "%s:%u: --- is missing; " DIVIDERS, origin,
+				     number);
 	return 0;
 }
 
@@ -273,7 +273,7 @@ static int add_program(struct parser *p, struct apus_type *type)
 }
 
 int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *origin,
-		   const char *text, struct apus_ros_entry *entry)
+		   const char *text, const struct apus_ros_role *role, struct apus_ros_entry *entry)
 {
 	struct parser p = {.types = types, .name = name, .entry = entry};
 	struct apus_type *type = &entry->type;
@@ -295,7 +295,7 @@ int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *o
 				   .align_bytes = 1,
 				   .members = p.members};
 	entry->definition.constants = p.constants;
-	rc = parse_lines(&p, origin, copy);
+	rc = parse_lines(&p, origin, copy, role);
 	if (rc == 0 && type->member_count == 0)
 		rc = add_member(&p, "structure_needs_at_least_one_member", &apus_type_uint8, NULL);
 	if (rc != 0)

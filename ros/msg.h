@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include <apus/ros_types.h>
+#include "ros/interface.h"
 
 #define APUS_ROS_WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
@@ -23,7 +23,18 @@ char *apus_ros_copy(struct apus_ros_types *types, const char *text, size_t bytes
 
 /** Fills `entry` from the text of a file. `name` is in full; `origin` is for errors. */
 int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *origin,
-		   const char *text, struct apus_ros_entry *entry);
+		   const char *text, const struct apus_ros_role *role,
+		   struct apus_ros_entry *entry);
+
+/** A text that stands in for a file. `name` is the full name of a type, or that of an interface. */
+struct apus_ros_section {
+	const struct apus_ros_section *next;
+	const char *name, *text;
+};
+
+/** Lists the sections of the `ros2msg` schema of the type `name`, in the set's memory. */
+int apus_ros_split_schema(struct apus_ros_types *types, const char *name, const char *schema,
+			  const struct apus_ros_section **sections_out);
 
 /** Makes the image of a default or a constant. The text may end with a comment. */
 int apus_ros_parse_literal(struct apus_ros_types *types, const struct apus_type *type,

@@ -70,7 +70,7 @@ void apus_ros_qos(enum apus_ros_profile profile, bool is_publisher, struct apus_
 		qos_out->lifespan_ns = INT64_C(10000000000);
 	switch (profile) {
 	case APUS_ROS_SENSOR_DATA: qos_out->depth = 5; break;
-	case APUS_ROS_LATCHED: qos_out->depth = 1; break;
+	case APUS_ROS_LATCHED: qos_out->depth = is_publisher ? 1 : 100; break;
 	case APUS_ROS_PARAMETERS:
 	case APUS_ROS_ROSOUT: qos_out->depth = 1000; break;
 	default: qos_out->depth = 10; break;

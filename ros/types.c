@@ -29,6 +29,7 @@ struct apus_ros_types {
 	size_t entry_count;
 	const char *loading[NESTING_MAX]; /* the types that wait for a nested one */
 	size_t depth;
+	const struct apus_ros_section *sections; /* texts that the running call has brought */
 };
 
 void *apus_ros_allocate(struct apus_ros_types *types, size_t bytes)
@@ -113,37 +114,6 @@ const struct apus_ros_definition *apus_ros_types_at(const struct apus_ros_types 
 	return types && idx < types->entry_count ? &types->entries[idx]->definition : NULL;
 }
 
-static size_t suffix_bytes(const char *name, const char *suffix)
-{
-	size_t all = strlen(name), bytes = strlen(suffix);
-
-	return all > bytes && strcmp(name + all - bytes, suffix) == 0 ? bytes : 0;
-}
-
-/* Gives the full name of a type, and the path of its file below a directory. */
-static int spell_out(const char *name, char *full_out, char *file_out)
-{
-	int package = (int)strspn(name, APUS_ROS_WORD);
-	const char *rest = name + package + (name[package] == '/');
-	bool is_service = strncmp(rest, "srv/", 4) == 0;
-	const char *folder = is_service ? "srv" : "msg";
-	size_t half;
-
-	if (is_service || strncmp(rest, "msg/", 4) == 0)
-		rest += 4;
-	half = is_service ? suffix_bytes(rest, "_Request") + suffix_bytes(rest, "_Response") : 0;
-	if (package == 0 || *rest == '\0' || rest[strspn(rest, APUS_ROS_WORD)] != '\0' ||
-	    strlen(name) > 230 || (is_service && half == 0))
-		return apus_ros_fail(APUS_EINVAL,
-				     "\"%.230s\" is no type name; write pkg/msg/Name, "
-				     "pkg/srv/Name_Request or pkg/srv/Name_Response",
-				     name);
-	snprintf(full_out, APUS_ROS_NAME_BYTES, "%.*s/%s/%s", package, name, folder, rest);
-	snprintf(file_out, APUS_ROS_NAME_BYTES, "%.*s/%s/%.*s.%s", package, name, folder,
-		 (int)(strlen(rest) - half), rest, folder);
-	return 0;
-}
-
 static const struct apus_type *find_loaded(const struct apus_ros_types *types, const char *full)
 {
 	char name[APUS_ROS_NAME_BYTES];
@@ -155,9 +125,25 @@ static const struct apus_type *find_loaded(const struct apus_ros_types *types, c
 	return NULL;
 }
 
-static int define(struct apus_ros_types *types, const char *full, const char *path,
+/* The text of a type that ROS wraps around the parts of a service or an action. */
+static const char *wrapper_text(struct apus_ros_types *types, const struct apus_ros_name *name)
+{
+	const char *from = name->role->fields; /* names the interface at most twice */
+	char *text = apus_ros_allocate(types, strlen(from) + 2 * sizeof(name->interface));
+
+	for (char *to = text; text && *from; from++)
+		if (*from == '@')
+			to = stpcpy(to, name->interface);
+		else
+			*to++ = *from;
+	return text;
+}
+
+static int define(struct apus_ros_types *types, const struct apus_ros_name *name, const char *path,
 		  const char *text, const struct apus_type **type_out)
 {
+	const struct apus_ros_role *role = name->role;
+	const char *full = name->full;
 	struct apus_ros_entry *entry, **entries;
 	int rc;
 
@@ -166,14 +152,19 @@ static int define(struct apus_ros_types *types, const char *full, const char *pa
 			return apus_ros_fail(APUS_EINVAL, "%s contains itself", full);
 	if (types->depth == NESTING_MAX)
 		return apus_ros_fail(APUS_EINVAL, "types nest deeper than %d levels", NESTING_MAX);
+	if (role->fields) {
+		text = wrapper_text(types, name);
+		role = &apus_ros_message_role;
+	}
 	entry = apus_ros_allocate(types, sizeof(*entry));
-	if (!entry)
+	if (!entry || !text)
 		return APUS_ENOMEM;
 	entry->definition.type = &entry->type;
 	if (path && !(entry->definition.path = apus_ros_copy(types, path, strlen(path))))
 		return APUS_ENOMEM;
 	types->loading[types->depth++] = full;
-	rc = apus_ros_parse(types, full, path ? path : full, text, entry);
+	rc = apus_ros_parse(types, full, path && role == name->role ? path : full, text, role,
+			    entry);
 	types->depth--;
 	if (rc != 0)
 		return rc;
@@ -187,8 +178,8 @@ static int define(struct apus_ros_types *types, const char *full, const char *pa
 	return 0;
 }
 
-static int define_from_file(struct apus_ros_types *types, const char *full, const char *path,
-			    int fd, const struct apus_type **type_out)
+static int define_from_file(struct apus_ros_types *types, const struct apus_ros_name *name,
+			    const char *path, int fd, const struct apus_type **type_out)
 {
 	struct stat status;
 	char *text;
@@ -202,53 +193,96 @@ static int define_from_file(struct apus_ros_types *types, const char *full, cons
 	    strlen(text) != (size_t)status.st_size)
 		return apus_ros_fail(APUS_EINVAL, "%s: cannot be read as text; save it as UTF-8",
 				     path);
-	return define(types, full, path, text, type_out);
+	return define(types, name, path, text, type_out);
+}
+
+static bool find_file(const struct apus_ros_types *types, const struct apus_ros_name *name,
+		      char path_out[PATH_MAX])
+{
+	char directory[PATH_MAX];
+
+	for (size_t i = 0; i < 2 * types->directory_count; i++)
+		if (snprintf(directory, PATH_MAX, "%s%s", types->directories[i / 2],
+			     i % 2 ? "/share" : "") < PATH_MAX &&
+		    apus_ros_find_file(directory, name, path_out))
+			return true;
+	return false;
+}
+
+static int load(struct apus_ros_types *types, struct apus_ros_name *name,
+		const struct apus_type **type_out)
+{
+	char path[PATH_MAX];
+	int fd, rc;
+
+	for (const struct apus_ros_section *s = types->sections; s; s = s->next) {
+		if (strcmp(s->name, name->full) == 0)
+			name->role = &apus_ros_message_role;
+		else if (strcmp(s->name, name->interface) != 0)
+			continue;
+		return define(types, name, NULL, s->text, type_out);
+	}
+	if (!find_file(types, name, path))
+		return apus_ros_fail(
+			APUS_ENOENT,
+			"%s.%s is not found; set AMENT_PREFIX_PATH or add a directory (--msg-path)",
+			name->interface, name->role->kind);
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return apus_ros_fail(APUS_EINVAL, "%s: %s", path, strerror(errno));
+	rc = define_from_file(types, name, path, fd, type_out);
+	close(fd);
+	return rc;
 }
 
 int apus_ros_types_load(struct apus_ros_types *types, const char *name,
 			const struct apus_type **type_out)
 {
-	char full[APUS_ROS_NAME_BYTES], file[APUS_ROS_NAME_BYTES], path[PATH_MAX];
-	int rc = spell_out(name, full, file);
-	const struct apus_type *loaded = rc == 0 && types ? find_loaded(types, full) : NULL;
+	const struct apus_type *loaded;
+	struct apus_ros_name parsed;
 
-	if (!types)
+	if (!types || !name || !type_out)
 		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	if (loaded)
-		*type_out = loaded;
-	if (loaded || rc != 0)
-		return rc;
-	for (size_t i = 0; i < 2 * types->directory_count; i++) {
-		int fd;
+	if (apus_ros_name_parse(name, &parsed) != 0)
+		return APUS_EINVAL;
+	loaded = find_loaded(types, parsed.full);
+	if (!loaded)
+		return load(types, &parsed, type_out);
+	*type_out = loaded;
+	return 0;
+}
 
-		if ((size_t)snprintf(path, sizeof(path), "%s/%s%s", types->directories[i / 2],
-				     i % 2 ? "share/" : "", file) >= sizeof(path))
-			continue;
-		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-		if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
-			continue;
-		if (fd < 0)
-			return apus_ros_fail(APUS_EINVAL, "%s: %s", path, strerror(errno));
-		rc = define_from_file(types, full, path, fd, type_out);
-		close(fd);
-		return rc;
-	}
-	return apus_ros_fail(
-		APUS_ENOENT,
-		"%s is not found; set AMENT_PREFIX_PATH or add a directory (--msg-path)", file);
+static int add(struct apus_ros_types *types, const char *name, const char *text, bool is_schema,
+	       const struct apus_type **type_out)
+{
+	struct apus_ros_name parsed;
+	const struct apus_ros_section file = {NULL, parsed.interface, text};
+	int rc;
+
+	if (!types || !name || !text || !type_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	if (apus_ros_name_parse(name, &parsed) != 0)
+		return APUS_EINVAL;
+	if (find_loaded(types, parsed.full))
+		return apus_ros_fail(APUS_EEXIST, "%s is loaded already", parsed.full);
+	types->sections = &file;
+	rc = is_schema ? apus_ros_split_schema(types, name, text, &types->sections) : 0;
+	if (rc == 0)
+		rc = load(types, &parsed, type_out);
+	types->sections = NULL;
+	return rc;
 }
 
 int apus_ros_types_add(struct apus_ros_types *types, const char *name, const char *text,
 		       const struct apus_type **type_out)
 {
-	char full[APUS_ROS_NAME_BYTES], file[APUS_ROS_NAME_BYTES];
-	int rc = spell_out(name, full, file);
+	return add(types, name, text, false, type_out);
+}
 
-	if (!types)
-		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	if (rc == 0 && find_loaded(types, full))
-		return apus_ros_fail(APUS_EEXIST, "%s is loaded already", full);
-	return rc == 0 ? define(types, full, NULL, text, type_out) : rc;
+int apus_ros_types_add_schema(struct apus_ros_types *types, const char *name, const char *schema,
+			      const struct apus_type **type_out)
+{
+	return add(types, name, schema, true, type_out);
 }
 
 static void set_defaults(const struct apus_type *type, uint8_t *value)

@@ -11,6 +11,7 @@
 #define APUS_RAW_H
 
 #include <apus/participant.h>
+#include <apus/user_data.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -75,6 +76,12 @@ APUS_API int apus_raw_reader_create(struct apus_participant *participant,
 				    const struct apus_endpoint_options *options,
 				    const struct apus_raw_handler *handler,
 				    struct apus_raw_reader **reader_out);
+/** The same with data in the first announcement, as in apus_reader_create_with_data(). */
+APUS_API int apus_raw_reader_create_with_data(struct apus_participant *participant,
+					      const struct apus_endpoint_options *options,
+					      const struct apus_endpoint_data *data,
+					      const struct apus_raw_handler *handler,
+					      struct apus_raw_reader **reader_out);
 /** Deletes the reader; no callback runs afterwards. NULL is allowed. Any thread. */
 APUS_API void apus_raw_reader_destroy(struct apus_raw_reader *reader);
 /** Asks for the changes that has_room refused. Any thread; may run the callbacks. */

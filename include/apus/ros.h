@@ -51,9 +51,9 @@ APUS_API int apus_ros_resolve(const struct apus_ros_node *node, const char *name
 enum apus_ros_profile {
 	APUS_ROS_DEFAULT = 0,     /**< reliable, last 10; also that of services */
 	APUS_ROS_SENSOR_DATA = 1, /**< best effort, last 5 */
-	APUS_ROS_LATCHED = 2,     /**< reliable, transient local, last 1, as /tf_static */
-	APUS_ROS_PARAMETERS = 3,  /**< reliable, last 1000 */
-	APUS_ROS_ROSOUT = 4,      /**< reliable, transient local, last 1000, lifespan 10 s */
+	APUS_ROS_LATCHED = 2, /**< as /tf_static: transient local; sends last 1, keeps last 100 */
+	APUS_ROS_PARAMETERS = 3, /**< reliable, last 1000 */
+	APUS_ROS_ROSOUT = 4,     /**< reliable, transient local, last 1000, lifespan 10 s */
 };
 
 /** Fills `*qos_out` with a profile for a publisher or a subscription. It cannot fail. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ROS 2 message types as ordinary descriptors, read from .msg and .srv files at run time.
+ * ROS 2 message types as ordinary descriptors, read from .msg, .srv and .action files at run time.
  * apus-idlc generates the same descriptors, with C structs, at build time.
  *
  * `byte` is OCTET and `char` is UINT8. A `wstring` is a SEQUENCE of UINT32 with the name "wstring",
@@ -40,7 +40,8 @@ struct apus_ros_types;
 
 /**
  * Creates an empty set. It looks for `pkg/msg/Name.msg` in each of the `count` directories, which
- * are copied, and then in those of AMENT_PREFIX_PATH; in each also below `share/`.
+ * are copied, and then in those of AMENT_PREFIX_PATH; in each also below `share/`. It also finds
+ * files that the ament index lists, and files in the subfolders of `pkg/msg`.
  * Returns 0 or APUS_ENOMEM. Any thread.
  */
 APUS_API int apus_ros_types_create(const char *const *directories, size_t count,
@@ -50,7 +51,9 @@ APUS_API void apus_ros_types_destroy(struct apus_ros_types *types);
 
 /**
  * Loads a type and those that it uses. The name is "pkg/msg/Name", "pkg/Name",
- * "pkg/srv/Name_Request" or "pkg/srv/Name_Response". The descriptor belongs to the set.
+ * "pkg/srv/Name" with _Request, _Response or _Event, or "pkg/action/Name" with _Goal, _Result,
+ * _Feedback or _FeedbackMessage. "pkg/action/Name_SendGoal" and "pkg/action/Name_GetResult" take
+ * the suffixes of a service. The descriptor belongs to the set.
  * Returns 0, APUS_ENOENT (no such file), APUS_EINVAL (a wrong name or file) or APUS_ENOMEM.
  */
 APUS_API int apus_ros_types_load(struct apus_ros_types *types, const char *name,
@@ -58,6 +61,12 @@ APUS_API int apus_ros_types_load(struct apus_ros_types *types, const char *name,
 /** The same with the text of the type's file given. Also returns APUS_EEXIST. */
 APUS_API int apus_ros_types_add(struct apus_ros_types *types, const char *name, const char *text,
 				const struct apus_type **type_out);
+/**
+ * The same with a `ros2msg` schema of rosbag2, which also has the texts of the nested types. A
+ * nested type that the set has already is kept, and one that the schema lacks comes from its file.
+ */
+APUS_API int apus_ros_types_add_schema(struct apus_ros_types *types, const char *name,
+				       const char *schema, const struct apus_type **type_out);
 
 /** A constant of a message. `value` is an image of `type`. */
 struct apus_ros_constant {

@@ -5,8 +5,8 @@
 # target and its users include "X.h" for X.idl. A file is generated again when a file that it
 # includes changes. List an included file under FILES too if it declares types.
 #
-# A file may also be PKG/msg/X.msg or PKG/srv/X.srv of ROS 2. The types that it uses come with it,
-# from INCLUDE_DIRS or AMENT_PREFIX_PATH.
+# A file may also be a .msg, .srv or .action file of ROS 2. The types that it uses come with it, from
+# INCLUDE_DIRS or AMENT_PREFIX_PATH. The header of PKG/msg/X.msg is "PKG/msg/X.h", or "X.h" for short.
 
 # Generated code is C. enable_language() does not work inside a function, so this is a macro.
 macro(apus_add_types)
@@ -54,6 +54,11 @@ function(_apus_add_types target)
       COMMENT "Generating the types of ${name}" VERBATIM)
     target_sources(${target} PRIVATE "${stem}.c" "${stem}.h")
     target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${mirror}${directory}>")
+    if(file MATCHES "\\.(msg|srv|action)$")
+      string(REGEX REPLACE "/${CMAKE_MATCH_1}/[^/]+$" "/${CMAKE_MATCH_1}" folder "${directory}")
+      get_filename_component(packages "${folder}/../.." ABSOLUTE)
+      target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${mirror}${packages}>")
+    endif()
   endforeach()
 endfunction()
 cmake_policy(POP)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Any text as a .msg and a .srv file: an error with a cause, or a type whose defaults encode. */
+/* Any text as an interface file or a schema: an error with a cause, or a type whose defaults encode. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +13,7 @@ static void try_type(struct apus_ros_types *types, const char *name, const char 
 	char hash[APUS_ROS_HASH_BYTES];
 	const struct apus_type *type;
 
-	if (apus_ros_types_add(types, name, text, &type) != 0) {
+	if (apus_ros_types_add_schema(types, name, text, &type) != 0) {
 		if (!*apus_ros_error())
 			abort();
 		return;
@@ -39,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	try_type(types, "demo/Empty", "");
 	try_type(types, "demo/Fuzzed", text);
 	try_type(types, "demo/srv/Fuzzed_Response", text);
+	try_type(types, "demo/action/Fuzzed_SendGoal_Event", text);
 	apus_ros_types_destroy(types);
 	free(text);
 	return 0;

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/apus-idlc/msg.h"
@@ -24,12 +25,13 @@
 static const char help[] =
 	"Usage: apus-idlc [OPTIONS] FILE.idl\n\n"
 	"Generate FILE.c and FILE.h, the C types of an IDL file.\n\n"
-	"For ROS 2, name PKG/msg/FILE.msg or PKG/srv/FILE.srv, or a type such as\n"
+	"For ROS 2, name a .msg, .srv or .action file in its package, or a type such as\n"
 	"std_msgs/msg/String. Types are found through --msg-path, -I and AMENT_PREFIX_PATH.\n\n"
 	"Options:\n"
 	"  -I DIRECTORY             look for included files there too\n"
 	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
+	"  --package-folders        write a ROS type to PKG/msg/FILE.h and .c below it\n"
 	"  --output PATH/FILE.c     write to the directory of this file\n"
 	"  --depfile PATH           also write a Make rule that names all included files\n"
 	"  -h, --help               print this text\n\n"
@@ -39,6 +41,7 @@ static const char help[] =
 struct job {
 	const char *input, *output, *depfile;
 	const char *directory;
+	bool package_folders;
 	const char **include_directories;
 	size_t include_count;
 	char *files[FILES_MAX]; /* the input and what it includes, as canonical paths */
@@ -166,6 +169,10 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 	for (int i = 1; i < argc - 1; i++) {
 		const char *word = argv[i], **value = NULL;
 
+		if (strcmp(word, "--package-folders") == 0) {
+			job->package_folders = true;
+			continue;
+		}
 		if (strcmp(word, "--output") == 0)
 			value = &job->output;
 		else if (strcmp(word, "--depfile") == 0)
@@ -188,17 +195,33 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 	job->input = argv[argc - 1];
 	if (job->depfile && !job->output)
 		quit(2, "--depfile", "needs --output, the target of its rule");
+	if (job->package_folders && job->output)
+		quit(2, "--package-folders", "works with -o, and not with --output");
 	return count;
 }
 
-/* True for a .msg or .srv file, and for the name of a type. */
-static bool is_ros_input(const char *input)
+/* The kinds of ROS's files, and the suffixes of the types that are generated from each. */
+static const struct ros_kind {
+	const char *extension, *folder, *suffixes[6];
+} ros_kinds[] = {
+	{".msg", "/msg/", {""}},
+	{".srv", "/srv/", {"_Request", "_Response"}},
+	{".action",
+	 "/action/",
+	 {"_SendGoal_Request", "_SendGoal_Response", "_GetResult_Request", "_GetResult_Response",
+	  "_FeedbackMessage"}},
+};
+
+/* The kind of a ROS file or of the name of a type; NULL for any other input. */
+static const struct ros_kind *ros_kind_of(const char *input)
 {
 	const char *dot = strrchr(input, '.');
 
-	if (dot)
-		return strcmp(dot, ".msg") == 0 || strcmp(dot, ".srv") == 0;
-	return (strstr(input, "/msg/") || strstr(input, "/srv/")) && access(input, F_OK) != 0;
+	for (size_t i = 0; i < sizeof(ros_kinds) / sizeof(ros_kinds[0]); i++)
+		if (dot ? strcmp(dot, ros_kinds[i].extension) == 0
+			: strstr(input, ros_kinds[i].folder) && access(input, F_OK) != 0)
+			return &ros_kinds[i];
+	return NULL;
 }
 
 /* Gives the type name of ROOT/PKG/msg/NAME.msg, and puts ROOT first in the search path. */
@@ -209,8 +232,12 @@ static char *name_of_file(struct job *job)
 
 	if (!folder || access(job->input, R_OK) != 0)
 		quit(2, job->input, strerror(errno));
-	if (strcmp(basename(folder), dot + 1) != 0)
-		quit(1, job->input, "must lie in PKG/msg or PKG/srv, which names its package");
+	if (strcmp(basename(directory_of(folder)), dot + 1) == 0 &&
+	    strcmp(basename(folder), dot + 1) != 0)
+		folder = directory_of(folder);
+	if (strcmp(basename(folder), dot + 1) != 0 && !find(folder, "../../ament_index"))
+		quit(1, job->input,
+		     "must lie in PKG/msg, PKG/srv or PKG/action, which names its package");
 	memmove(job->include_directories + 1, job->include_directories,
 		job->include_count++ * sizeof(char *));
 	job->include_directories[0] = directory_of(directory_of(folder));
@@ -239,24 +266,36 @@ static void write_ros_file(const struct job *job, const struct apus_ros_types *t
 		quit(3, path, strerror(errno));
 }
 
-static int generate_ros(struct job *job)
+/* Moves the output directory down to PKG/msg for the type PKG/msg/NAME. */
+static void enter_package_folders(struct job *job, const char *name)
+{
+	for (const char *slash; (slash = strchr(name, '/')); name = slash + 1) {
+		char *path;
+
+		if (asprintf(&path, "%s/%.*s", job->directory, (int)(slash - name), name) < 0)
+			path = NULL;
+		job->directory = allocated(path);
+		if (mkdir(path, 0777) != 0 && errno != EEXIST)
+			quit(3, path, strerror(errno));
+	}
+}
+
+static int generate_ros(struct job *job, const struct ros_kind *kind)
 {
 	const char *name = strchr(job->input, '.') ? name_of_file(job) : job->input;
-	bool is_service = strstr(name, "/srv/") != NULL;
 	struct apus_ros_types *types;
 	const struct apus_type *type;
 	char full[PATH_MAX];
 
 	if (apus_ros_types_create(job->include_directories, job->include_count, &types) != 0)
 		quit(3, name, apus_ros_error());
-	for (int half = 0; half <= is_service; half++) {
-		snprintf(full, sizeof(full), "%s%s", name,
-			 !is_service ? ""
-			 : half      ? "_Response"
-				     : "_Request");
+	for (const char *const *suffix = kind->suffixes; *suffix; suffix++) {
+		snprintf(full, sizeof(full), "%s%s", name, *suffix);
 		if (apus_ros_types_load(types, full, &type) != 0)
 			quit(1, name, apus_ros_error());
 	}
+	if (job->package_folders)
+		enter_package_folders(job, name);
 	write_ros_file(job, types, strrchr(name, '/') + 1, 'h');
 	write_ros_file(job, types, strrchr(name, '/') + 1, 'c');
 	for (size_t i = 0; apus_ros_types_at(types, i); i++)
@@ -270,6 +309,7 @@ int main(int argc, char **argv)
 {
 	static struct job job = {.directory = "."};
 	const char **words = allocated(calloc((size_t)argc + 8, sizeof(*words)));
+	const struct ros_kind *kind;
 	int count = 0;
 
 	for (int i = 1; i < argc; i++)
@@ -282,8 +322,9 @@ int main(int argc, char **argv)
 	job.include_directories = allocated(calloc((size_t)argc, sizeof(char *)));
 	words[count++] = "idlc";
 	count += parse(&job, argc, argv, words + count);
-	if (is_ros_input(job.input))
-		return generate_ros(&job);
+	kind = ros_kind_of(job.input);
+	if (kind)
+		return generate_ros(&job, kind);
 	if (job.depfile) {
 		scan_input(&job);
 		write_depfile(&job);

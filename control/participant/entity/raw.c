@@ -99,6 +99,15 @@ int apus_raw_reader_create(struct apus_participant *participant,
 			   const struct apus_raw_handler *handler,
 			   struct apus_raw_reader **reader_out)
 {
+	return apus_raw_reader_create_with_data(participant, o, NULL, handler, reader_out);
+}
+
+int apus_raw_reader_create_with_data(struct apus_participant *participant,
+				     const struct apus_endpoint_options *o,
+				     const struct apus_endpoint_data *data,
+				     const struct apus_raw_handler *handler,
+				     struct apus_raw_reader **reader_out)
+{
 	struct apus_raw_reader *r;
 	int rc = 0;
 
@@ -115,7 +124,7 @@ int apus_raw_reader_create(struct apus_participant *participant,
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, o->filter_error);
 	if (rc == 0)
-		rc = apus_ctl_reader_create(participant, o, NULL,
+		rc = apus_ctl_reader_create(participant, o, data,
 					    &(struct apus_ctl_sink){deliver, accept_change, r},
 					    &r->reader);
 	if (rc != 0)
