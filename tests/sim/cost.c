@@ -150,8 +150,11 @@ static int64_t items_on(const struct item *node)
 static void check_node(const struct item *node)
 {
 	const struct record *record = record_of(node);
+	/* Each thread that waits on a driven worker watches its sockets. */
+	const bool is_driven = strcmp(scene_setting(node, "worker.mode", ""), "driven") == 0;
 	const int64_t allowed =
-		3 * (record->packets + record->calls) + items_on(node) * (100 + now() / (50 * MS));
+		(3 + is_driven * items_on(node)) * (record->packets + record->calls) +
+		items_on(node) * (100 + now() / (50 * MS));
 
 	check(WAKEUPS, world_wakeups(node) <= allowed, node,
 	      "%jd wake-ups for %jd packets and %jd calls", world_wakeups(node), record->packets,
@@ -208,7 +211,7 @@ void check_silence(void)
 		each_second += 20 * count_of(w->parent, READER) +
 			       30 * scene.count[NODE] * SECOND / w->liveliness;
 	/* Writers go on asking a dead node until its lease ends. */
-	each_second += 30 * scene.count[CRASH] * scene.item_count;
+	each_second += 60 * scene.count[CRASH] * scene.item_count;
 	sleep_for(SILENCE_SECONDS * SECOND);
 	count = (activity() - count) / SILENCE_SECONDS;
 	check(SILENCE, count <= each_second, NULL,

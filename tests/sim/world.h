@@ -22,7 +22,7 @@ void world_configure(struct apus_config *config);
 /** Starts the node's process, which calls run(node). */
 void world_start(const struct item *node, void *(*run)(void *));
 void world_fault(const struct item *fault, bool begins);
-/** Ends random loss, reordering and duplication. */
+/** Makes all links fast and faultless. */
 void world_mend_links(void);
 
 /** The application computes for this long. */

@@ -8,6 +8,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#define FAST_BPS         INT64_C(10000000000)
+#define DEEP_QUEUE_BYTES 1000000000
+
 const bool world_is_real = false;
 
 static struct process processes[NODES_MAX];
@@ -67,7 +70,7 @@ void world_mend_links(void)
 	EACH (NODE, node) {
 		struct link *link = &sim_network.hosts[node->idx].link;
 
-		link->loss = link->reorder = link->duplicate = 0;
+		*link = (struct link){FAST_BPS, FAST_BPS, DEEP_QUEUE_BYTES, link->delay_ns};
 	}
 }
 

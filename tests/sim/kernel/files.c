@@ -10,7 +10,7 @@
 #include <sys/timerfd.h>
 
 #define FIRST_FD    (1 << 30)
-#define FILES_MAX   (1 << 20)
+#define FILES_MAX   (1 << 24)
 #define WATCHES_MAX 80
 
 /* An eventfd or a timerfd. */
@@ -85,8 +85,12 @@ int __wrap_close(int fd)
 		return __real_close(fd);
 	file = sim_file(fd, NULL);
 	files[fd - FIRST_FD] = NULL;
-	if (--file->references == 0 && file->kind->close)
+	if (--file->references > 0)
+		return 0;
+	if (file->kind->close)
 		file->kind->close(file);
+	if (!file->is_kept)
+		free(file);
 	return 0;
 }
 
@@ -280,6 +284,7 @@ int __wrap_epoll_ctl(int set_fd, int operation, int fd, const struct epoll_event
 	}
 	if (i == WATCHES_MAX || event->events & EPOLLET)
 		die("epoll is simulated for %d level-triggered descriptors", WATCHES_MAX);
+	file->is_kept = true;
 	set->count += i == set->count;
 	set->watches[i] = (struct watch){file, *event};
 	sim_notify(set->file.process);

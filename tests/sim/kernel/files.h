@@ -12,12 +12,12 @@ struct file_kind {
 	void (*close)(struct file *); /* may be NULL */
 };
 
-/** The first member of each kind's struct. It is never freed, so packets and epoll sets may keep
- *  pointers to a closed file. */
+/** The first member of each kind's struct. */
 struct file {
 	const struct file_kind *kind;
 	struct process *process;
 	int references;
+	bool is_kept; /* after it is closed, because a packet or an epoll set may point to it */
 };
 
 /** Returns the descriptor of a new, zeroed file of the calling process. */

@@ -14,10 +14,10 @@
 #define EVENTS_MAX  (1 << 23)
 /* Linux's default timer slack. */
 #define SLACK_NS (50 * US)
-/* After this many empty polls, each further poll takes an eighth of the time since the process was
+/* After this many empty polls, each further poll takes a quarter of the time since the process was
  * last active. A polled timer is that much late, and an idle second stays cheap. */
 #define POLLS_BEFORE_DOZE 12
-#define DOZE_DIVISOR      8
+#define DOZE_DIVISOR      4
 
 /* These exist under AddressSanitizer only. */
 __attribute__((weak, visibility("default"))) void

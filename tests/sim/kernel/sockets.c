@@ -78,7 +78,7 @@ int __wrap_socket(int family, int type, int protocol)
 	fd = sim_open(&socket_kind, sizeof(*s));
 	s = sim_file(fd, NULL);
 	s->send_limit = s->receive_limit = DEFAULT_BUFFER_BYTES;
-	s->loops_multicast = true;
+	s->loops_multicast = s->file.is_kept = true;
 	return fd;
 }
 
