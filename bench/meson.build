@@ -153,5 +153,8 @@ if have_idl
   cache_size = executable('cache_size', 'instructions/cache_size.c',
     apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
     dependencies: apus_dep)
+  stalls = executable('stalls', 'stalls/stalls.c', apus_idl.process('instructions/types.idl'),
+    link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, dependency('threads')])
+  test('bench_stalls', stalls, args: ['shm', '2000', '1'], suite: 'bench')
   test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif

@@ -181,6 +181,10 @@ static inline bool apus_dp_alive(uint32_t fork_count)
 	return APUS_LIKELY(fork_count == apus_dp_fork_count);
 }
 
+/** api/status.c: take the worker lock, and finish the endpoint's work in slices, with the scan of its
+ *  deadlines. Other threads get the lock between the slices. Both return the time that they reach. */
+struct apus_mono apus_dp_writer_lock_current(struct apus_writer *writer);
+struct apus_mono apus_dp_reader_lock_current(struct apus_reader *reader);
 /** api/reader.c: a take or read of samples that satisfy `query` (NULL: all) besides. */
 int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
 		   const struct apus_select *select, const struct apus_dp_predicate *query,

@@ -31,7 +31,8 @@ uint32_t apus_reader_matched(const struct apus_reader *reader)
 static inline struct apus_mono access_time(const struct apus_dp_reader *r)
 {
 	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused ||
-	    r->inbox.peers.leased || r->inbox.late.waiting_count)
+	    apus_dp_inbox_is_sweeping(&r->inbox) || r->inbox.peers.leased ||
+	    r->inbox.late.waiting_count)
 		return apus_quick_mono(&r->worker->clock);
 	return r->inbox.history.clock;
 }
@@ -42,8 +43,8 @@ static inline bool is_idle(const struct apus_dp_reader *r)
 	const struct apus_dp_history *h = &r->inbox.history;
 
 	return h->first == APUS_DP_NONE && r->loan_free != APUS_DP_NONE && !r->event_raised &&
-	       !r->any_refused && !h->purges && !r->inbox.late.waiting_count &&
-	       !r->inbox.peers.leased;
+	       !r->any_refused && !h->instances.event_count && !h->purges &&
+	       !r->inbox.late.waiting_count && !r->inbox.peers.leased;
 }
 
 /* True if a take polls the worker's queue itself, which costs no system call there. A worker with

@@ -164,15 +164,26 @@ int apus_writer_inconsistent_status(struct apus_writer *writer, struct apus_obse
 	return report_inconsistent(&writer->board, observer, status_out);
 }
 
+struct apus_mono apus_dp_writer_lock_current(struct apus_writer *writer)
+{
+	for (struct apus_mono now;; apus_dp_worker_end_turn(writer->worker)) {
+		apus_dp_writer_turn(writer);
+		now = apus_mono_now();
+		if (apus_dp_deadlines_scan(&writer->dp->cache.deadlines, now))
+			return now;
+	}
+}
+
 int apus_writer_deadline_status(struct apus_writer *writer, struct apus_observer *observer,
 				struct apus_deadline_status *status_out)
 {
+	struct apus_mono now;
 	uint64_t total;
 	uint32_t last;
 
 	CHECK(writer, status_out);
-	apus_dp_writer_turn(writer);
-	total = apus_dp_deadlines_missed(&writer->dp->cache.deadlines, apus_mono_now(), &last);
+	now = apus_dp_writer_lock_current(writer);
+	total = apus_dp_deadlines_missed(&writer->dp->cache.deadlines, now, &last);
 	apus_dp_worker_end_turn(writer->worker);
 	*status_out = (struct apus_deadline_status){
 		.total = total,
@@ -232,6 +243,10 @@ int apus_writer_status_changes(struct apus_writer *writer, const struct apus_obs
 		return APUS_EINVAL;
 	if (mask == 0)
 		mask = APUS_STATUS_WRITER_MASK;
+	if (mask & APUS_STATUS_OFFERED_DEADLINE_MISSED) {
+		(void)apus_dp_writer_lock_current(writer);
+		apus_dp_worker_end_turn(writer->worker);
+	}
 	apus_dp_writer_totals(writer, mask, totals);
 	return (int)apus_dp_differing(totals, observer, mask);
 }
@@ -259,6 +274,17 @@ int apus_reader_inconsistent_status(struct apus_reader *reader, struct apus_obse
 	return report_inconsistent(&reader->board, observer, status_out);
 }
 
+struct apus_mono apus_dp_reader_lock_current(struct apus_reader *reader)
+{
+	for (struct apus_mono now;; apus_dp_worker_end_turn(reader->worker)) {
+		apus_dp_worker_take_turn(reader->worker);
+		now = apus_mono_now();
+		if (apus_dp_reader_sweep(reader->dp, now) &&
+		    apus_dp_deadlines_scan(&reader->dp->inbox.history.instances.deadlines, now))
+			return now;
+	}
+}
+
 int apus_reader_deadline_status(struct apus_reader *reader, struct apus_observer *observer,
 				struct apus_deadline_status *status_out)
 {
@@ -267,9 +293,7 @@ int apus_reader_deadline_status(struct apus_reader *reader, struct apus_observer
 	uint64_t total;
 
 	CHECK(reader, status_out);
-	apus_dp_reader_turn(reader);
-	now = apus_mono_now();
-	apus_dp_reader_expire(reader->dp, now); /* instances without writers miss no deadlines */
+	now = apus_dp_reader_lock_current(reader);
 	total = apus_dp_reader_deadlines(reader->dp, now, &last);
 	apus_dp_worker_end_turn(reader->worker);
 	*status_out = (struct apus_deadline_status){
@@ -424,6 +448,10 @@ int apus_reader_status_changes(struct apus_reader *reader, const struct apus_obs
 		return APUS_EINVAL;
 	if (mask == 0)
 		mask = APUS_STATUS_READER_MASK;
+	if (mask & APUS_STATUS_REQUESTED_DEADLINE_MISSED) {
+		(void)apus_dp_reader_lock_current(reader);
+		apus_dp_worker_end_turn(reader->worker);
+	}
 	apus_dp_reader_totals(reader, mask, totals);
 	return (int)apus_dp_differing(totals, observer, mask);
 }

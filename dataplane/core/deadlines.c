@@ -1,43 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The list of instances that are on time and the tree of overdue ones; see deadlines.h. */
+/* The scan for overdue instances, and their tree; see deadlines.h. */
 #include "dataplane/core/deadlines.h"
 
-#include "base/short_hash.h"
+#include "dataplane/core/slice.h"
 
 #define NONE APUS_DP_DEADLINE_NONE
 
+/* What the steps of a scan count against a slice. */
+#define GROUP_COST  1
+#define INSERT_COST 4
+
 enum { LEFT, RIGHT };
 
-void apus_dp_deadlines_init(struct apus_dp_deadlines *d, struct apus_dp_deadline_node *nodes,
-			    int64_t period_ns)
+void apus_dp_deadlines_init(struct apus_dp_deadlines *d, const struct apus_dp_keytable *keys)
 {
-	*d = (struct apus_dp_deadlines){
-		.nodes = nodes,
-		.period_ns = apus_dp_is_finite(period_ns) ? period_ns : INT64_MAX,
-		.head = NONE,
-		.tail = NONE,
-		.root = NONE,
-	};
+	*d = (struct apus_dp_deadlines){.keys = keys, .period_ns = INT64_MAX, .root = NONE};
+}
+
+static int64_t *active_of(const struct apus_dp_deadlines *d, uint32_t idx)
+{
+	return &apus_dp_keytable_line(d->keys, idx)->active_ns;
 }
 
 /* ---- the tree ------------------------------------------------------------------------------- */
 
 static int64_t phase_of(const struct apus_dp_deadlines *d, uint32_t idx)
 {
-	return d->nodes[idx].since_ns % d->period_ns;
+	return -*active_of(d, idx) % d->period_ns;
 }
 
 static uint32_t size_of(const struct apus_dp_deadlines *d, uint32_t idx)
 {
 	return idx == NONE ? 0 : d->nodes[idx].tree_size;
-}
-
-/* Looks random, which keeps the tree balanced in whatever order instances become overdue. */
-static uint64_t priority_of(uint32_t idx)
-{
-	const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15);
-
-	return apus_hash_mix((idx + UINT64_C(1)) * golden, golden) * golden;
 }
 
 /* The side of `at` on which a node belongs. Among equal phases the lower index is to the right. */
@@ -66,7 +60,7 @@ static uint32_t insert(struct apus_dp_deadlines *d, uint32_t at, uint32_t idx, i
 		return resize(d, idx);
 	side = side_of(d, idx, phase, at);
 	child = d->nodes[at].link[side] = insert(d, d->nodes[at].link[side], idx, phase);
-	if (priority_of(child) <= priority_of(at))
+	if (apus_hash_number(child) <= apus_hash_number(at))
 		return resize(d, at);
 	d->nodes[at].link[side] = d->nodes[child].link[!side];
 	d->nodes[child].link[!side] = resize(d, at);
@@ -77,7 +71,7 @@ static uint32_t join(struct apus_dp_deadlines *d, uint32_t left, uint32_t right)
 {
 	if (left == NONE || right == NONE)
 		return left == NONE ? right : left;
-	if (priority_of(left) > priority_of(right)) {
+	if (apus_hash_number(left) > apus_hash_number(right)) {
 		d->nodes[left].link[RIGHT] = join(d, d->nodes[left].link[RIGHT], right);
 		return resize(d, left);
 	}
@@ -121,36 +115,38 @@ static struct cut cut_at(const struct apus_dp_deadlines *d, int64_t phase)
 
 /* ---- instances ------------------------------------------------------------------------------ */
 
-static void unlink_node(struct apus_dp_deadlines *d, struct apus_dp_deadline_node *n)
+static int64_t larger(int64_t a, int64_t b)
 {
-	*(n->link[0] == NONE ? &d->head : &d->nodes[n->link[0]].link[1]) = n->link[1];
-	*(n->link[1] == NONE ? &d->tail : &d->nodes[n->link[1]].link[0]) = n->link[0];
-	n->link[0] = n->link[1] = NONE;
+	return a > b ? a : b;
 }
 
 static void start(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
 {
-	d->nodes[idx] = (struct apus_dp_deadline_node){now.ns, {d->tail, NONE}, 0};
-	*(d->tail == NONE ? &d->head : &d->nodes[d->tail].link[1]) = idx;
-	d->tail = idx;
+	*active_of(d, idx) = now.ns;
+	d->urgency = larger(d->urgency, INT64_MAX - now.ns);
+	for (int level = 0; level < APUS_DP_DEADLINE_LEVELS; level++) {
+		int64_t *urgency = &d->urgencies[level][idx >> APUS_DP_DEADLINE_SHIFT(level)];
+
+		*urgency = larger(*urgency, INT64_MAX - now.ns);
+	}
+}
+
+static void bank(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
+{
+	const int64_t since_ns = larger(*active_of(d, idx), -*active_of(d, idx));
+
+	if (since_ns && now.ns - since_ns >= d->period_ns)
+		d->banked += (uint64_t)((now.ns - since_ns) / d->period_ns);
+	*active_of(d, idx) = 0;
 }
 
 void apus_dp_deadlines_stop(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
 {
-	struct apus_dp_deadline_node *n;
-
-	if (!apus_dp_deadlines_are_set(d) || d->nodes[idx].since_ns == 0)
-		return;
-	n = &d->nodes[idx];
-	if (now.ns - n->since_ns >= d->period_ns)
-		d->banked += (uint64_t)((now.ns - n->since_ns) / d->period_ns);
-	if (n->tree_size) {
+	if (*active_of(d, idx) < 0) {
 		d->root = erase(d, d->root, idx, phase_of(d, idx));
-		d->tree_periods -= (uint64_t)(n->since_ns / d->period_ns);
-	} else {
-		unlink_node(d, n);
+		d->tree_periods -= (uint64_t)(-*active_of(d, idx) / d->period_ns);
 	}
-	*n = (struct apus_dp_deadline_node){0};
+	bank(d, idx, now);
 }
 
 void apus_dp_deadlines_restart(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
@@ -159,58 +155,97 @@ void apus_dp_deadlines_restart(struct apus_dp_deadlines *d, uint32_t idx, struct
 	start(d, idx, now);
 }
 
-void apus_dp_deadlines_set_period(struct apus_dp_deadlines *d, uint32_t node_count,
-				  int64_t period_ns, struct apus_mono now)
+void apus_dp_deadlines_set_period(struct apus_dp_deadlines *d, int64_t period_ns,
+				  struct apus_mono now)
 {
-	uint64_t missed = apus_dp_deadlines_missed(d, now, NULL);
-
-	apus_dp_deadlines_init(d, d->nodes, period_ns);
-	d->banked = missed;
-	for (uint32_t idx = 0; idx < node_count; idx++) {
-		if (d->nodes[idx].since_ns == 0)
+	for (uint32_t idx = 0; apus_dp_deadlines_are_set(d) && idx < d->keys->used; idx++) {
+		if (*active_of(d, idx) == 0)
 			continue;
-		d->nodes[idx] = (struct apus_dp_deadline_node){0};
-		if (apus_dp_deadlines_are_set(d))
+		bank(d, idx, now);
+		if (apus_dp_is_finite(period_ns))
 			start(d, idx, now);
 	}
+	d->period_ns = apus_dp_is_finite(period_ns) ? period_ns : INT64_MAX;
+	d->root = NONE;
+	d->tree_periods = 0;
 }
 
 /* ---- queries -------------------------------------------------------------------------------- */
 
-static void collect_overdue(struct apus_dp_deadlines *d, struct apus_mono now)
-{
-	while (d->head != NONE && now.ns - d->nodes[d->head].since_ns >= d->period_ns) {
-		uint32_t idx = d->head;
+struct scan {
+	int64_t overdue_ns; /* an instant up to this one is overdue */
+	int left;           /* of the slice */
+};
 
-		unlink_node(d, &d->nodes[idx]);
-		d->root = insert(d, d->root, idx, phase_of(d, idx));
-		d->tree_periods += (uint64_t)(d->nodes[idx].since_ns / d->period_ns);
+/* This function and the next return the urgency of what they have visited. */
+static int64_t scan_instance(struct apus_dp_deadlines *d, struct scan *s, uint32_t idx)
+{
+	const int64_t since_ns = *active_of(d, idx);
+
+	if (since_ns <= 0)
+		return 0;
+	if (since_ns > s->overdue_ns)
+		return INT64_MAX - since_ns;
+	*active_of(d, idx) = -since_ns;
+	d->nodes[idx] = (struct apus_dp_deadline_node){{NONE, NONE}, 1};
+	d->root = insert(d, d->root, idx, phase_of(d, idx));
+	d->tree_periods += (uint64_t)(since_ns / d->period_ns);
+	s->left -= INSERT_COST;
+	return 0;
+}
+
+/* Visits `count` instances from `first` on, through the groups of `level` unless that is -1. */
+static int64_t scan_range(struct apus_dp_deadlines *d, struct scan *s, int level, uint32_t first,
+			  uint32_t count)
+{
+	const uint32_t end = first + count < d->keys->used ? first + count : d->keys->used;
+	const int shift = level < 0 ? 0 : APUS_DP_DEADLINE_SHIFT(level);
+	int64_t most = 0;
+
+	s->left -= GROUP_COST;
+	for (uint32_t idx = first; idx < end; idx += 1u << shift) {
+		int64_t *group = level < 0 ? NULL : &d->urgencies[level][idx >> shift];
+
+		if (group && INT64_MAX - *group <= s->overdue_ns && s->left > 0)
+			*group = scan_range(d, s, level - 1, idx, 1u << shift);
+		most = larger(most, group ? *group : scan_instance(d, s, idx));
 	}
+	return most;
+}
+
+bool apus_dp_deadlines_scan(struct apus_dp_deadlines *d, struct apus_mono now)
+{
+	struct scan s = {now.ns - d->period_ns, APUS_DP_SLICE};
+
+	if (INT64_MAX - d->urgency <= s.overdue_ns)
+		d->urgency = scan_range(d, &s, APUS_DP_DEADLINE_LEVELS - 1, 0, d->keys->used);
+	return INT64_MAX - d->urgency > s.overdue_ns;
 }
 
 uint64_t apus_dp_deadlines_missed(struct apus_dp_deadlines *d, struct apus_mono now,
 				  uint32_t *last_out)
 {
-	struct cut cut;
+	const bool is_complete = apus_dp_deadlines_scan(d, now);
+	const struct cut cut = cut_at(d, now.ns % d->period_ns);
 
-	collect_overdue(d, now);
-	cut = cut_at(d, now.ns % d->period_ns);
 	if (last_out)
 		*last_out = cut.near[0] != NONE ? cut.near[0] : cut_at(d, INT64_MAX).near[0];
 	/* (now - since) / period is now / period - since / period, less 1 for a higher phase. */
-	return d->banked + (uint64_t)size_of(d, d->root) * (uint64_t)(now.ns / d->period_ns) -
-	       d->tree_periods - cut.above_count;
+	if (is_complete)
+		d->total = d->banked +
+			   (uint64_t)size_of(d, d->root) * (uint64_t)(now.ns / d->period_ns) -
+			   d->tree_periods - cut.above_count;
+	return d->total;
 }
 
-struct apus_mono apus_dp_deadlines_due(struct apus_dp_deadlines *d, struct apus_mono now)
+struct apus_mono apus_dp_deadlines_due(const struct apus_dp_deadlines *d, struct apus_mono now)
 {
-	struct apus_mono due = {INT64_MAX}, overdue_due;
+	const struct apus_mono due =
+		apus_mono_add((struct apus_mono){INT64_MAX - d->urgency}, d->period_ns);
+	struct apus_mono overdue_due;
 	int64_t phase = now.ns % d->period_ns;
 	uint32_t next;
 
-	collect_overdue(d, now);
-	if (d->head != NONE)
-		due = apus_mono_add((struct apus_mono){d->nodes[d->head].since_ns}, d->period_ns);
 	if (d->root == NONE)
 		return due;
 	next = cut_at(d, phase).near[1];

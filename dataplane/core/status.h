@@ -49,7 +49,7 @@ struct apus_dp_peer {
 	struct apus_mono standby_at; /* its latest sample that lost to a stronger writer */
 	struct apus_eid publisher;   /* 0: not known */
 	uint32_t steps;              /* the plan of the match: enum apus_dp_step */
-	uint64_t bit;                /* in apus_dp_instance.writers; 0 from match slot 64 on */
+	uint64_t bit;                /* in apus_dp_instance.writers; 0 if it has none of its own */
 };
 
 /**

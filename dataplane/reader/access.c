@@ -64,6 +64,10 @@ static inline void catch_up(struct apus_dp_reader *r, struct apus_mono now)
 {
 	if (APUS_UNLIKELY(apus_dp_inbox_is_behind(&r->inbox, now)))
 		apus_dp_reader_expire(r, now);
+	if (APUS_UNLIKELY(r->inbox.history.purges)) {
+		apus_dp_history_purge(&r->inbox.history, now);
+		apus_dp_reader_plan_sweep(r, now);
+	}
 	if (APUS_UNLIKELY(r->any_refused) && apus_dp_history_shed(&r->inbox.history, now))
 		apus_dp_reader_ask_again(r, false, now);
 }
@@ -73,6 +77,7 @@ static inline void catch_up(struct apus_dp_reader *r, struct apus_mono now)
 /* A select of the history, with the conditions that only the reader understands. */
 struct selection {
 	struct apus_dp_select select;
+	const struct apus_dp_history *history;
 	const struct apus_select *related;     /* with a related writer, or NULL */
 	const struct apus_dp_predicate *query; /* or NULL */
 };
@@ -80,7 +85,7 @@ struct selection {
 static bool matches(void *context, const struct apus_dp_sample *e)
 {
 	const struct selection *s = context;
-	const struct apus_dp_marks *m = &e->record.marks;
+	const struct apus_dp_marks *m = &apus_dp_history_extra(s->history, e)->marks;
 	const struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
 
 	if (s->related &&
@@ -96,7 +101,7 @@ static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 					      const struct apus_dp_predicate *query,
 					      struct selection *s)
 {
-	*s = (struct selection){.query = query};
+	*s = (struct selection){.history = &r->inbox.history, .query = query};
 	if (select) {
 		s->select = (struct apus_dp_select){.instance_states = select->instance_states,
 						    .sample_states = select->sample_states,
@@ -114,6 +119,53 @@ static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 	return &s->select;
 }
 
+/* Lists the entries that an access would return, in the `reserved` fields. Returns their number. */
+static uint32_t preview(struct apus_dp_history *h, const struct apus_dp_select *select,
+			struct apus_mono now, struct apus_sample *list, uint32_t max)
+{
+	struct apus_dp_walk walk = apus_dp_walk_begin(h, select, false, now);
+	uint32_t count = 0, idx;
+
+	while (count < max && (idx = apus_dp_walk_next(h, &walk)) != APUS_DP_NONE) {
+		apus_dp_history_instance(h, &h->entries[idx])->selected = 1;
+		list[count++].reserved = idx;
+	}
+	for (uint32_t n = 0; n < count; n++)
+		apus_dp_history_instance(h, &h->entries[list[n].reserved])->selected = 0;
+	return count;
+}
+
+/* During a sweep: makes current what an access would return. Returns how many entries the access may
+ * return. That is less than `max` only if it `may_be_short` and a slice has not sufficed. */
+static APUS_NOINLINE uint32_t refresh(struct apus_dp_reader *r, const struct apus_dp_select *select,
+				      bool may_be_short, struct apus_mono now,
+				      struct apus_sample *scratch, uint32_t max)
+{
+	struct apus_dp_inbox *inbox = &r->inbox;
+	uint32_t count, current, steps = 0;
+
+	if (select)
+		(void)apus_dp_inbox_current(
+			inbox, apus_dp_instances_get(&inbox->history.instances, select->instance));
+	if (!preview(&inbox->history, select, now, scratch, 1))
+		apus_dp_inbox_sweep(inbox);
+	for (;; steps += count) {
+		count = preview(&inbox->history, select, now, scratch, max);
+		for (current = 0; current < count; current++)
+			if (!apus_dp_inbox_is_current(inbox, scratch[current].reserved))
+				break;
+		if (current == count || (may_be_short && steps >= APUS_DP_SLICE))
+			break;
+		for (uint32_t n = current; n < count; n++)
+			apus_dp_inbox_refresh_entry(inbox, scratch[n].reserved);
+		if (steps >=
+		    APUS_DP_SLICE) /* a round that finds one stale entry must achieve more */
+			apus_dp_inbox_sweep(inbox);
+	}
+	apus_dp_reader_note_flips(r);
+	return current == count ? max : current;
+}
+
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now)
 {
@@ -122,8 +174,10 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 	if (reader->config.sink)
 		return false;
 	catch_up(reader, now);
-	return apus_dp_history_available(&reader->inbox.history,
-					 select_of(reader, select, query, &s), now);
+	select_of(reader, select, query, &s);
+	if (apus_dp_inbox_is_sweeping(&reader->inbox))
+		(void)refresh(reader, &s.select, true, now, &(struct apus_sample){0}, 1);
+	return apus_dp_history_available(&reader->inbox.history, &s.select, now);
 }
 
 bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono now)
@@ -166,6 +220,7 @@ static APUS_ALWAYS_INLINE void lend(struct apus_dp_reader *r, uint32_t idx, stru
 	struct apus_dp_sample *e = &h->entries[idx];
 	const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 	struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
+	const struct apus_dp_sample_extra *x = apus_dp_history_extra(h, e);
 	struct apus_sample_info *info = &out->info;
 
 	info->writer = e->record.writer;
@@ -177,10 +232,10 @@ static APUS_ALWAYS_INLINE void lend(struct apus_dp_reader *r, uint32_t idx, stru
 	info->valid_data = e->valid_data;
 	info->read_before = e->read;
 	info->view_new = i->view_new;
-	info->disposed_generation_count = e->disposed_generation_count;
-	info->no_writers_generation_count = e->no_writers_generation_count;
-	info->related_writer = e->record.marks.related_writer;
-	info->related_seq = e->record.marks.related_seq;
+	info->disposed_generation_count = x->generations.disposed;
+	info->no_writers_generation_count = x->generations.no_writers;
+	info->related_writer = x->marks.related_writer;
+	info->related_seq = x->marks.related_seq;
 	info->filter_generation = e->record.filter_generation;
 	info->sample_rank = (int32_t)idx; /* until the access is finished */
 	if (APUS_LIKELY(e->valid_data))
@@ -197,16 +252,19 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 					     uint32_t max)
 {
 	struct apus_dp_history *h = &r->inbox.history;
-	struct apus_dp_walk walk = apus_dp_walk_begin(h, select, take, now);
+	struct apus_dp_walk walk;
 	bool is_exhausted = false;
 	uint32_t count = 0, idx;
 
+	if (apus_dp_inbox_is_sweeping(&r->inbox))
+		max = refresh(r, select, take && !select, now, out, max);
+	walk = apus_dp_walk_begin(h, select, take, now);
 	while (count < max && !is_exhausted && apus_dp_loan_reserve(r)) {
 		is_exhausted = (idx = apus_dp_walk_next(h, &walk)) == APUS_DP_NONE;
 		if (!is_exhausted)
 			lend(r, idx, &out[count++]);
 	}
-	for (uint32_t n = count; n-- > 0;) {
+	for (uint32_t n = 0; n < count; n++) {
 		struct apus_sample_info *info = &out[n].info;
 		struct apus_dp_ranks ranks =
 			apus_dp_walk_finish(h, &walk, (uint32_t)info->sample_rank);
@@ -222,7 +280,7 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 	if (APUS_UNLIKELY(r->any_refused) && take &&
 	    (count || r->shm_spared || h->first == APUS_DP_NONE))
 		apus_dp_reader_ask_again(r, count && !is_exhausted, now);
-	return count || is_exhausted ? (int)count : APUS_ELIMIT;
+	return count || is_exhausted || max == 0 ? (int)count : APUS_ELIMIT;
 }
 
 static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, const struct apus_select *select,

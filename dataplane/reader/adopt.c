@@ -255,6 +255,7 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 		if (has_new_filter || has_new_strength)
 			apus_dp_inbox_restore(&reader->inbox, now);
 		apus_dp_reader_want_alarm(reader, now);
+		apus_dp_reader_plan_sweep(reader, now);
 		apus_dp_reader_note_flips(reader);
 	}
 	/* Pruning has made room, and a local writer may have offered its history before the reader
@@ -272,6 +273,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 	for (uint32_t i = 0; i < reader->match_count; i++)
 		end_match(reader->matches[i], now);
 	reader->match_count = 0;
+	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
 

@@ -211,11 +211,16 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 /* ---- order and the frozen view -------------------------------------------------------------- */
 
 /* True if b's sample must be shown before a's: both of one publisher, which counted b first. */
-static bool precedes(const struct apus_dp_record *b, const struct apus_dp_record *a)
+static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_reader *of_a)
 {
-	return b->publisher.value && b->publisher.value == a->publisher.value &&
-	       memcmp(b->writer.bytes, a->writer.bytes, 12) == 0 && b->marks.group_seq > 0 &&
-	       b->marks.group_seq < a->marks.group_seq;
+	const struct apus_dp_record a =
+		apus_dp_history_record(&of_a->inbox.history, of_a->group_head);
+	const struct apus_dp_record b =
+		apus_dp_history_record(&of_b->inbox.history, of_b->group_head);
+
+	return b.publisher.value && b.publisher.value == a.publisher.value &&
+	       memcmp(b.writer.bytes, a.writer.bytes, 12) == 0 && b.marks.group_seq > 0 &&
+	       b.marks.group_seq < a.marks.group_seq;
 }
 
 static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)
@@ -233,7 +238,7 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 		bool behind = !e || (best && head_of(best)->stamp < e->stamp);
 
 		for (struct apus_dp_reader *q = g->first; e && q && !behind; q = q->group_next)
-			behind = head_of(q) && precedes(&head_of(q)->record, &e->record);
+			behind = head_of(q) && precedes(q, r);
 		if (!behind)
 			best = r;
 	}
@@ -252,8 +257,8 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 	struct apus_dp_reader *r;
 
 	for (r = g->first; r; r = r->group_next) {
-		apus_dp_reader_expire(r, now);
-		apus_dp_history_purge(&r->inbox.history, now);
+		while (!apus_dp_reader_sweep(r, now))
+			continue;
 		r->group_head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
 	}
 	while (count < max && (r = first_of(g))) {

@@ -135,7 +135,7 @@ static int init_tables(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 		return apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox);
 	r->inbox.peers.due_ns = r->inbox.late.due_ns = INT64_MAX;
 	r->inbox.history.first = APUS_DP_NONE;
-	apus_dp_deadlines_init(&r->inbox.history.instances.deadlines, NULL, 0);
+	apus_dp_deadlines_init(&r->inbox.history.instances.deadlines, NULL);
 	return 0;
 }
 

@@ -221,6 +221,7 @@ struct apus_dp_reader {
 	uint64_t news;     /* how often something has become readable */
 	struct apus_dp_watched watched;
 	struct apus_dp_alarm alarm;
+	struct apus_dp_timer sweep_timer;
 	uint64_t flips_told, lapsed_told; /* of inbox.peers.flips and inbox.lapsed */
 	struct apus_dp_reader_counters counters;
 	struct apus_dp_inbox inbox;
@@ -412,12 +413,18 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 void apus_dp_reader_raise(struct apus_dp_reader *reader);
 /** Carries out expired leases and late samples. Two comparisons unless one is due. */
 void apus_dp_reader_expire(struct apus_dp_reader *reader, struct apus_mono now);
+/** Runs a slice of what departures, filter changes and time have left to do in the history. Returns
+ *  true if all is done. */
+bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now);
+/** Arms the timer for the next such slice, if one will be needed. */
+void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono now);
 /** A participant has asserted its writers of one liveliness kind. */
 void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
 			  uint8_t liveliness, struct apus_mono at);
 /** Starts or stops the alarm for timed statuses, as the watches and the eventfd need it. */
 void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono now);
-/** Requested deadlines missed by `now`, and the instance that missed one last. */
+/** Requested deadlines missed by `now`, and the instance that missed one last. While work in
+ *  slices is left, the result is the previous one. */
 uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mono now,
 				  apus_instance *last_out);
 

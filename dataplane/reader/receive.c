@@ -13,9 +13,12 @@ void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 	if (r->config.sink)
 		return;
 	apus_dp_reader_expire(r, now);
-	apus_dp_history_purge(&r->inbox.history, now);
+	apus_dp_history_tick(&r->inbox.history, now);
+	if (!r->inbox.history.is_purging)
+		apus_dp_history_purge(&r->inbox.history, now);
 	if (r->inbox.history.any_expires)
 		apus_dp_history_shed(&r->inbox.history, now);
+	apus_dp_reader_plan_sweep(r, now);
 }
 
 /* ---- samples that are not accepted ---------------------------------------------------------- */

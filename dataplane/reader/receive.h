@@ -109,6 +109,8 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 							struct apus_dp_batch *batch)
 {
 	struct apus_sample *out = batch->direct;
+	const struct apus_dp_generations generations =
+		apus_dp_instance_generations(&r->inbox.history.instances, i);
 
 	out->info = (struct apus_sample_info){
 		.writer = s->guid,
@@ -118,8 +120,8 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 		.instance = apus_dp_history_handle(i),
 		.instance_state = APUS_STATE_ALIVE,
 		.valid_data = true,
-		.disposed_generation_count = i->disposed_generation_count,
-		.no_writers_generation_count = i->no_writers_generation_count,
+		.disposed_generation_count = generations.disposed,
+		.no_writers_generation_count = generations.no_writers,
 		.filter_generation = r->inbox.filter_generation,
 	};
 	if (APUS_UNLIKELY(a->marks)) {
@@ -128,7 +130,8 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 	}
 	batch->direct = NULL;
 	apus_dp_history_pin(&r->inbox.history, i);
-	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, i->idx, out);
+	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, apus_dp_instance_idx(i),
+			  out);
 }
 
 /* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */

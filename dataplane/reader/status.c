@@ -125,7 +125,7 @@ static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal w
 							  : h->options.max_samples_per_instance;
 
 	if (why == APUS_DP_REFUSED_SLOTS ||
-	    (why == APUS_DP_REFUSED_INSTANCES && h->instances.count < value))
+	    (why == APUS_DP_REFUSED_INSTANCES && h->instances.keys.count < value))
 		apus_warn("reader \"%s\": %s: out of memory; take and return samples, or raise "
 			  "memory.budget_mib",
 			  r->topic, effect);
@@ -168,6 +168,47 @@ void apus_dp_reader_expire(struct apus_dp_reader *reader, struct apus_mono now)
 		return;
 	apus_dp_inbox_catch_up(&reader->inbox, now);
 	apus_dp_reader_note_flips(reader);
+	apus_dp_reader_plan_sweep(reader, now);
+}
+
+bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	struct apus_dp_inbox *inbox = &reader->inbox;
+
+	apus_dp_reader_expire(reader, now);
+	apus_dp_inbox_sweep(inbox);
+	apus_dp_history_purge(&inbox->history, now);
+	apus_dp_reader_note_flips(reader);
+	return !apus_dp_inbox_is_sweeping(inbox) && now.ns < inbox->late.due_ns;
+}
+
+static void sweep_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_reader *r =
+		(void *)((char *)timer - offsetof(struct apus_dp_reader, sweep_timer));
+
+	apus_dp_history_shed(&r->inbox.history, now);
+	if (apus_dp_reader_sweep(r, now))
+		apus_dp_reader_ask_again(r, false, now);
+	apus_dp_reader_plan_sweep(r, now);
+}
+
+/* A take removes all the expired samples that it meets, so a long history must not gather them. */
+void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	const struct apus_dp_history *h = &reader->inbox.history;
+	struct apus_mono due = {INT64_MAX};
+
+	if (h->any_expires && h->sample_count > APUS_DP_SLICE)
+		due = h->entries[h->first].record.expires_at;
+	if (apus_dp_inbox_is_sweeping(&reader->inbox) || now.ns >= reader->inbox.late.due_ns ||
+	    now.ns >= due.ns)
+		due = now;
+	if (due.ns == INT64_MAX)
+		return;
+	reader->sweep_timer.fn = sweep_timer_fn;
+	apus_dp_wheel_arm_by(&reader->worker->wheel, &reader->sweep_timer,
+			     apus_mono_add(due, APUS_DP_SLICE_PERIOD_NS));
 }
 
 void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -176,6 +217,7 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 
 	if (r->config.sink)
 		return;
+	apus_dp_reader_expire(r, now);
 	apus_dp_inbox_assert(&r->inbox, s->slot, now);
 	apus_dp_reader_hint_alarm(r, now);
 	apus_dp_reader_note_flips(r);
@@ -193,8 +235,11 @@ void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefi
 uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mono now,
 				  apus_instance *last_out)
 {
-	uint32_t last;
-	uint64_t missed = apus_dp_deadlines_missed(deadlines_of(reader), now, &last);
+	uint32_t last = APUS_DP_DEADLINE_NONE;
+	/* An instance that has yet to lose its last writer would count too many. */
+	uint64_t missed = reader->inbox.history.instances.event_count
+				  ? deadlines_of(reader)->total
+				  : apus_dp_deadlines_missed(deadlines_of(reader), now, &last);
 
 	*last_out = last == APUS_DP_DEADLINE_NONE
 			    ? APUS_INSTANCE_NONE
@@ -211,6 +256,8 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 	if (reader->config.sink)
 		return;
 	apus_dp_reader_expire(reader, now); /* under the previous QoS */
+	while (inbox->history.instances.event_count && !apus_dp_reader_sweep(reader, now))
+		continue;
 	inbox->options.separation_ns = timing->separation_ns;
 	inbox->options.lifespan_ns = timing->lifespan_ns;
 	reader->is_queue =
@@ -263,6 +310,9 @@ struct apus_mono apus_dp_reader_alarm(struct apus_dp_alarm *alarm, struct apus_m
 	struct apus_dp_reader *r = (void *)((char *)alarm - offsetof(struct apus_dp_reader, alarm));
 
 	apus_dp_reader_expire(r, now);
+	if (watches_deadlines(r) && (r->inbox.history.instances.event_count ||
+				     !apus_dp_deadlines_scan(deadlines_of(r), now)))
+		return apus_mono_add(now, APUS_DP_SLICE_PERIOD_NS);
 	/* The watcher has the cursor, and finds out whether a deadline was missed. */
 	if (watches_deadlines(r))
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_REQUESTED_DEADLINE_MISSED);

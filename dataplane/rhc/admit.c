@@ -55,7 +55,7 @@ int apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_o
 
 void apus_dp_inbox_fini(struct apus_dp_inbox *inbox)
 {
-	apus_dp_late_prune(inbox, NULL, NULL);
+	apus_dp_late_fini(inbox);
 	apus_dp_history_fini(&inbox->history);
 	apus_dp_block_fini(&inbox->block, inbox->options.history.instances.budget);
 }
@@ -83,7 +83,7 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 	bool expires = o->lifespan_ns != APUS_INFINITE_NS || peer->lifespan_ns != APUS_INFINITE_NS;
 	bool has_deadline = apus_dp_deadlines_are_set(&inbox->history.instances.deadlines);
 
-	peer->bit = slot < 64 ? UINT64_C(1) << slot : 0;
+	peer->bit = slot < APUS_DP_NEAR_WRITERS ? UINT64_C(1) << slot : 0;
 	peer->steps = (o->history.instances.key_bytes_max ? APUS_DP_STEP_KEY : 0) |
 		      (inbox->filter ? APUS_DP_STEP_FILTER : 0) |
 		      (o->exclusive ? APUS_DP_STEP_OWNERSHIP : 0) |
@@ -115,25 +115,6 @@ int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct
 	return rc;
 }
 
-uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
-				  const void *filter_context, uint64_t filter_generation,
-				  apus_dp_keep_fn *keep, void *keep_context)
-{
-	uint32_t pruned;
-
-	inbox->filter = filter;
-	inbox->filter_context = filter_context;
-	inbox->filter_generation = filter_generation;
-	apus_dp_inbox_plan(inbox);
-	if (!keep)
-		return 0;
-	pruned = apus_dp_late_prune(inbox, keep, keep_context);
-	pruned += apus_dp_sets_prune(inbox, keep, keep_context);
-	pruned += apus_dp_history_prune(&inbox->history, keep, keep_context, filter_generation);
-	apus_counter_add(&inbox->counters.pruned, pruned);
-	return pruned;
-}
-
 /* ---- rare parts of the steps ---------------------------------------------------------------- */
 
 /* An owner that has lapsed or missed the deadline holds nothing. */
@@ -143,7 +124,8 @@ static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance
 	const struct apus_dp_peer *peers = inbox->peers.peers;
 
 	if (i->owner != slot && i->owner != NONE && peers[i->owner].lease.alive &&
-	    !apus_dp_deadlines_is_overdue(&inbox->history.instances.deadlines, i->idx, now) &&
+	    !apus_dp_deadlines_is_overdue(&inbox->history.instances.deadlines,
+					  apus_dp_instance_idx(i), now) &&
 	    !apus_dp_peer_stronger(&peers[slot], &peers[i->owner]))
 		return false;
 	i->owner = slot;
@@ -206,7 +188,8 @@ void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *i
 	apus_dp_history_store(h, instance, record, &again);
 	apus_dp_late_restart(inbox, instance, at);
 	if (apus_dp_deadlines_are_set(&h->instances.deadlines))
-		apus_dp_deadlines_activity(&h->instances.deadlines, instance->idx, at);
+		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(instance),
+					   at);
 	inbox->counters.available++;
 	inbox->counters.results[displaces ? APUS_DP_DISPLACED : APUS_DP_STORED]++;
 	apus_dp_inbox_change_state(inbox, instance, record, change, true);
@@ -214,14 +197,17 @@ void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *i
 
 /* ---- any change ----------------------------------------------------------------------------- */
 
-static struct apus_dp_instance *instance_of(const struct apus_dp_inbox *inbox,
+static struct apus_dp_instance *instance_of(struct apus_dp_inbox *inbox,
 					    const struct apus_dp_arrival *a)
 {
 	const struct apus_dp_instances *t = &inbox->history.instances;
 
 	if (a->key || t->options.key_bytes_max == 0)
-		return apus_dp_instances_find(t, a->key, a->key_bytes);
-	return a->key_hash ? apus_dp_instances_find_hash(t, a->key_hash, a->hash_form) : NULL;
+		return apus_dp_inbox_current(inbox,
+					     apus_dp_instances_find(t, a->key, a->key_bytes));
+	return a->key_hash ? apus_dp_inbox_current(inbox, apus_dp_instances_find_hash(
+								  t, a->key_hash, a->hash_form))
+			   : NULL;
 }
 
 /* A dispose or unregister without data. No filter, lifespan or limit applies. Only the owner
@@ -236,7 +222,7 @@ static enum apus_dp_admit_result admit_state_change(struct apus_dp_inbox *inbox,
 	bool disposes = a->change & APUS_DP_DISPOSE;
 	struct apus_dp_record record;
 
-	if (!i || (!i->ever_stored && i->withheld_count == 0))
+	if (!i || (!i->ever_stored && apus_dp_instance_withheld(&inbox->history.instances, i) == 0))
 		return APUS_DP_IGNORED;
 	apus_dp_inbox_record(inbox, a, now, never, &record);
 	if (disposes && inbox->options.exclusive &&
@@ -298,7 +284,7 @@ static enum apus_dp_admit_result admit(struct apus_dp_inbox *inbox, const struct
 	steps = inbox->peers.peers[a->match_slot].steps;
 	if (APUS_UNLIKELY(apus_dp_inbox_is_behind(inbox, now)))
 		apus_dp_inbox_catch_up(inbox, now);
-	if (APUS_UNLIKELY(inbox->history.purges))
+	if (APUS_UNLIKELY(inbox->history.purges) && !inbox->history.is_purging)
 		apus_dp_history_purge(&inbox->history, now);
 	if (steps & APUS_DP_STEP_SET && (out->result = apus_dp_sets_follow(inbox, a, now, out)))
 		return out->result;
@@ -325,17 +311,9 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 
 static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
 {
-	const struct apus_dp_arrival a = {.match_slot = slot, .source_time = APUS_WALL_NONE};
-	struct apus_dp_instances *t = &inbox->history.instances;
-	struct apus_dp_record record;
-
-	apus_dp_inbox_record(inbox, &a, now, never, &record);
 	apus_dp_late_run(inbox, now);
-	apus_dp_late_flush(inbox, NULL, slot, now);
-	inbox->lapsed += apus_dp_history_writer_gone(&inbox->history, &record);
-	for (uint32_t idx = 0; inbox->options.last_value && idx < t->used; idx++)
-		if (t->items[idx].handle)
-			apus_dp_last_value_forget(inbox, &t->items[idx], slot, now);
+	apus_dp_inbox_post(inbox, (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
+							 inbox->peers.peers[slot].guid, now});
 }
 
 uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)

@@ -157,10 +157,19 @@ struct apus_dp_late {
 	uint32_t waiting_count;
 };
 
+/** Work in slices; sweep.c. */
+struct apus_dp_sweep {
+	uint32_t untested; /* entries below this index may not have met the present filter */
+	uint32_t next_instance, event_count; /* of the present pass */
+	apus_dp_keep_fn *keep;
+	void *keep_context;
+};
+
 /** A history and the state of its admission. Must not move after init. */
 struct apus_dp_inbox {
 	struct apus_dp_peers peers; /* by match slot */
 	struct apus_dp_late late;
+	struct apus_dp_sweep sweep;
 	apus_dp_filter_fn *filter; /* NULL: everything passes */
 	const void *filter_context;
 	uint64_t filter_generation;
@@ -192,13 +201,38 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 /** Works out all plans again, after a change of the options or of the deadline. */
 void apus_dp_inbox_plan(struct apus_dp_inbox *inbox);
 /** Sets another filter (NULL: none). `keep` applies the same filter to the samples that are there
- *  (NULL: all stay). Returns how many were pruned. */
+ *  (NULL: all stay). Returns how many the first slice has pruned. */
 uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
 				  const void *filter_context, uint64_t filter_generation,
 				  apus_dp_keep_fn *keep, void *keep_context);
 /** With last_value: stores the latest value of each instance that the application should have and
- *  has not been given. Call it after a change of the filter or of a strength. O(instances). */
+ *  has not been given. Call it after a change of the filter or of a strength. */
 void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now);
+
+/** Queues a change for all instances, and begins to sweep them. */
+void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event);
+/** Runs a slice of what filter changes and departures have left to do. */
+void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox);
+/** True if some entry or instance may not be current. */
+static inline bool apus_dp_inbox_is_sweeping(const struct apus_dp_inbox *inbox)
+{
+	return APUS_UNLIKELY(inbox->sweep.untested | inbox->history.instances.event_count |
+			     inbox->history.is_purging);
+}
+/** True if no sweep has yet to reach an entry or its instance. */
+bool apus_dp_inbox_is_current(const struct apus_dp_inbox *inbox, uint32_t idx);
+/** Makes both current. That may remove the entry, and add others. */
+void apus_dp_inbox_refresh_entry(struct apus_dp_inbox *inbox, uint32_t idx);
+/** The slow half of apus_dp_inbox_current(). */
+struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
+					       struct apus_dp_instance *i);
+/** Makes an instance (may be NULL) current and returns it. Returns NULL if it has been purged. */
+static inline struct apus_dp_instance *apus_dp_inbox_current(struct apus_dp_inbox *inbox,
+							     struct apus_dp_instance *i)
+{
+	return i && apus_dp_history_is_stale(&inbox->history, i) ? apus_dp_inbox_refresh(inbox, i)
+								 : i;
+}
 
 /** Matches a writer at a free slot, or changes its QoS. Returns 0 or APUS_EINVAL. */
 int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct apus_guid *guid,

@@ -19,45 +19,49 @@ static int64_t purge_delay(const struct apus_dp_history *h, uint8_t state)
 	return state == APUS_STATE_ALIVE || ns == APUS_INFINITE_NS ? 0 : ns;
 }
 
-static void purge_unlink(struct apus_dp_history *h, struct apus_dp_instance *i)
+static void purge_unlink(struct apus_dp_history *h, const struct apus_dp_instance *i)
 {
-	struct apus_dp_instance *all = h->instances.items;
-	int list = i->purge_state == APUS_STATE_DISPOSED;
+	struct apus_dp_instance_cold *all = h->instances.cold, *c = &all[apus_dp_instance_idx(i)];
+	int list;
 
-	if (i->purge_state == 0)
+	if (!i->has_cold || c->purge_state == 0)
 		return;
-	*(i->purge_prev == NONE ? &h->purge_first[list] : &all[i->purge_prev].purge_next) =
-		i->purge_next;
-	*(i->purge_next == NONE ? &h->purge_last[list] : &all[i->purge_next].purge_prev) =
-		i->purge_prev;
-	i->purge_state = 0;
+	list = c->purge_state == APUS_STATE_DISPOSED;
+	*(c->purge_prev == NONE ? &h->purge_first[list] : &all[c->purge_prev].purge_next) =
+		c->purge_next;
+	*(c->purge_next == NONE ? &h->purge_last[list] : &all[c->purge_next].purge_prev) =
+		c->purge_prev;
+	c->purge_state = 0;
 }
 
 /* A purge delay runs from the history's clock. */
 static void set_state(struct apus_dp_history *h, struct apus_dp_instance *i, uint8_t state)
 {
 	int list = state == APUS_STATE_DISPOSED;
+	struct apus_dp_instance_cold *c;
 
 	purge_unlink(h, i);
 	i->state = state;
 	apus_dp_index_update_instance(h, i);
 	if (purge_delay(h, state) == 0)
 		return;
-	i->not_alive_since = h->clock;
-	i->purge_state = state;
-	i->purge_prev = h->purge_last[list];
-	i->purge_next = NONE;
-	*(i->purge_prev == NONE ? &h->purge_first[list]
-				: &h->instances.items[i->purge_prev].purge_next) = i->idx;
-	h->purge_last[list] = i->idx;
+	c = apus_dp_instance_cold(&h->instances, i);
+	c->not_alive_since = h->clock;
+	c->purge_state = state;
+	c->purge_prev = h->purge_last[list];
+	c->purge_next = NONE;
+	*(c->purge_prev == NONE ? &h->purge_first[list]
+				: &h->instances.cold[c->purge_prev].purge_next) =
+		apus_dp_instance_idx(i);
+	h->purge_last[list] = apus_dp_instance_idx(i);
 }
 
 static void on_dropped(void *context, const struct apus_dp_instance *instance)
 {
 	struct apus_dp_history *h = context;
 
-	apus_dp_deadlines_stop(&h->instances.deadlines, instance->idx, h->clock);
-	purge_unlink(h, &h->instances.items[instance->idx]);
+	apus_dp_deadlines_stop(&h->instances.deadlines, apus_dp_instance_idx(instance), h->clock);
+	purge_unlink(h, instance);
 }
 
 /* ---- memory --------------------------------------------------------------------------------- */
@@ -80,7 +84,9 @@ size_t apus_dp_history_bytes(const struct apus_dp_history_options *o)
 	    o->purge_no_writers_ns < 0 || o->purge_disposed_ns < 0 ||
 	    (!o->keep_all && (o->depth < 1 || o->depth > o->max_samples_per_instance)))
 		return 0;
-	return instances + first_entry_count(o) * sizeof(struct apus_dp_sample);
+	return instances + first_entry_count(o) * (sizeof(struct apus_dp_sample) +
+						   sizeof(struct apus_dp_sample_extra) +
+						   sizeof(struct apus_dp_class_links));
 }
 
 int apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history_options *options,
@@ -102,6 +108,8 @@ int apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history
 		.purge_first = {NONE, NONE},
 		.purge_last = {NONE, NONE},
 	};
+	h->extras = (void *)(h->entries + h->entry_count);
+	h->index.links = (void *)(h->extras + h->entry_count);
 	instances.dropped = on_dropped;
 	instances.dropped_context = h;
 	apus_dp_instances_init(&h->instances, &instances, memory);
@@ -124,16 +132,37 @@ void apus_dp_history_fini(struct apus_dp_history *h)
 bool apus_dp_history_refill(struct apus_dp_history *h, struct apus_budget *budget)
 {
 	if (h->entries_used == h->entry_count) {
-		const struct apus_dp_array entries =
-			APUS_DP_ARRAY(h->entries, 2 * (size_t)h->entry_count, h->entry_count);
+		const size_t n = h->entry_count;
+		const struct apus_dp_array arrays[] = {APUS_DP_ARRAY(h->entries, 2 * n, n),
+						       APUS_DP_ARRAY(h->extras, 2 * n, n),
+						       APUS_DP_ARRAY(h->index.links, 2 * n, n)};
 
-		if (apus_dp_block_resize(&h->block, &entries, 1, NULL, budget) != 0)
+		if (apus_dp_block_resize(&h->block, arrays, APUS_ARRAY_LENGTH(arrays), NULL,
+					 budget) != 0)
 			return false;
 		h->entry_count *= 2;
 	}
 	h->free_first = h->entries_used++;
 	h->entries[h->free_first] = (struct apus_dp_sample){.next = NONE};
 	return true;
+}
+
+void apus_dp_history_set_record(struct apus_dp_history *h, uint32_t idx,
+				const struct apus_dp_record *record)
+{
+	h->entries[idx].record = record->receipt;
+	apus_dp_history_mark(h, idx, record->match_slot, &record->marks, record->publisher);
+}
+
+struct apus_dp_record apus_dp_history_record(const struct apus_dp_history *h, uint32_t idx)
+{
+	const struct apus_dp_sample *e = &h->entries[idx];
+	const struct apus_dp_sample_extra *x = apus_dp_history_extra(h, e);
+
+	return (struct apus_dp_record){.receipt = e->record,
+				       .match_slot = e->match_slot,
+				       .publisher = x->publisher,
+				       .marks = x->marks};
 }
 
 void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx)
@@ -148,7 +177,7 @@ void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx)
 
 /* ---- order by source ------------------------------------------------------------------------ */
 
-static int compare_source(const struct apus_dp_record *a, const struct apus_dp_record *b)
+static int compare_source(const struct apus_dp_receipt *a, const struct apus_dp_receipt *b)
 {
 	int order = apus_guid_compare(&a->writer, &b->writer);
 
@@ -157,22 +186,26 @@ static int compare_source(const struct apus_dp_record *a, const struct apus_dp_r
 	return order ? order : (a->seq > b->seq) - (a->seq < b->seq);
 }
 
-static int compare_floor(const struct apus_dp_instance *i, const struct apus_dp_record *record)
+static int compare_floor(const struct apus_dp_instance_cold *c,
+			 const struct apus_dp_receipt *record)
 {
-	struct apus_dp_record floor = {
-		.writer = i->floor_writer, .seq = i->floor_seq, .source_time = i->floor_time};
+	struct apus_dp_receipt floor = {
+		.writer = c->floor_writer, .seq = c->floor_seq, .source_time = c->floor_time};
 
 	return compare_source(&floor, record);
 }
 
 void apus_dp_history_raise_floor(struct apus_dp_history *h, struct apus_dp_instance *instance,
-				 const struct apus_dp_record *record)
+				 const struct apus_dp_receipt *record)
 {
-	if (!h->options.by_source || compare_floor(instance, record) >= 0)
+	struct apus_dp_instance_cold *c =
+		h->options.by_source ? apus_dp_instance_cold(&h->instances, instance) : NULL;
+
+	if (!c || compare_floor(c, record) >= 0)
 		return;
-	instance->floor_time = record->source_time;
-	instance->floor_writer = record->writer;
-	instance->floor_seq = record->seq;
+	c->floor_time = record->source_time;
+	c->floor_writer = record->writer;
+	c->floor_seq = record->seq;
 }
 
 bool apus_dp_history_in_order(const struct apus_dp_history *h,
@@ -183,27 +216,27 @@ bool apus_dp_history_in_order(const struct apus_dp_history *h,
 
 	if (!h->options.by_source || !instance)
 		return true;
-	if (compare_floor(instance, record) > 0)
+	if (compare_floor(apus_dp_instance_cold(&h->instances, instance), &record->receipt) > 0)
 		return false;
 	if (instance->sample_count == 0)
 		return true;
 	if (with_data)
 		return !apus_dp_history_displaces(h, instance) ||
-		       compare_source(&h->entries[instance->first].record, record) < 0;
+		       compare_source(&h->entries[instance->first].record, &record->receipt) < 0;
 	last = &h->entries[instance->last];
 	if (!last->valid_data)
 		last = &h->entries[last->instance_prev];
-	return compare_source(&last->record, record) < 0;
+	return compare_source(&last->record, &record->receipt) < 0;
 }
 
-bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_record *a,
-			     const struct apus_dp_record *b)
+bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_receipt *a,
+			     const struct apus_dp_receipt *b)
 {
 	return !h->options.by_source || compare_source(a, b) < 0;
 }
 
 uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apus_dp_instance *i,
-			       const struct apus_dp_record *record)
+			       const struct apus_dp_receipt *record)
 {
 	uint32_t later = NONE;
 
@@ -230,12 +263,14 @@ bool apus_dp_history_displace(struct apus_dp_history *h, struct apus_dp_instance
 void apus_dp_history_activate(struct apus_dp_history *h, struct apus_dp_instance *i,
 			      uint32_t match_slot)
 {
-	if (i->invalid != NONE)
-		apus_dp_history_remove(h, i->invalid);
+	if (i->has_invalid)
+		apus_dp_history_remove(h, i->last);
 	if (i->state != APUS_STATE_ALIVE) {
-		i->disposed_generation_count += i->state == APUS_STATE_DISPOSED;
-		i->no_writers_generation_count += i->state == APUS_STATE_NO_WRITERS;
-		i->view_new = true;
+		struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
+
+		c->generations.disposed += i->state == APUS_STATE_DISPOSED;
+		c->generations.no_writers += i->state == APUS_STATE_NO_WRITERS;
+		i->view_new = i->is_reborn = true;
 		set_state(h, i, APUS_STATE_ALIVE);
 	}
 	i->ever_stored = true;
@@ -256,8 +291,9 @@ uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instanc
 	apus_dp_history_activate(h, instance, record->match_slot);
 	(void)apus_dp_history_reserve(h);
 	idx = apus_dp_history_new_entry(h);
-	h->entries[idx].record = *record;
-	apus_dp_history_link(h, instance, idx, apus_dp_history_later(h, instance, record), true);
+	apus_dp_history_set_record(h, idx, record);
+	apus_dp_history_link(h, instance, idx, apus_dp_history_later(h, instance, &record->receipt),
+			     true);
 	h->counters.stored++;
 	return idx;
 }
@@ -269,12 +305,12 @@ static void report_state(struct apus_dp_history *h, struct apus_dp_instance *i,
 {
 	uint32_t idx;
 
-	if (i->invalid != NONE)
-		apus_dp_history_remove(h, i->invalid);
+	if (i->has_invalid)
+		apus_dp_history_remove(h, i->last);
 	if (!apus_dp_history_reserve(h) && !apus_dp_history_refill(h, NULL))
 		return;
 	idx = apus_dp_history_new_entry(h);
-	h->entries[idx].record = *record;
+	apus_dp_history_set_record(h, idx, record);
 	h->entries[idx].record.slot_ref = NONE;
 	h->entries[idx].record.expires_at.ns = INT64_MAX;
 	apus_dp_history_link(h, i, idx, NONE, false);
@@ -287,8 +323,9 @@ bool apus_dp_history_dispose(struct apus_dp_history *h, struct apus_dp_instance 
 	if (!instance->ever_stored || instance->state == APUS_STATE_DISPOSED)
 		return false;
 	set_state(h, instance, APUS_STATE_DISPOSED);
-	apus_dp_history_raise_floor(h, instance, record);
-	apus_dp_deadlines_stop(&h->instances.deadlines, instance->idx, record->reception_time);
+	apus_dp_history_raise_floor(h, instance, &record->receipt);
+	apus_dp_deadlines_stop(&h->instances.deadlines, apus_dp_instance_idx(instance),
+			       record->reception_time);
 	if (with_entry)
 		report_state(h, instance, record);
 	apus_dp_instances_settle(&h->instances, instance);
@@ -305,10 +342,10 @@ bool apus_dp_history_unregister(struct apus_dp_history *h, struct apus_dp_instan
 		instance->owner = NONE;
 	if (!apus_dp_instances_unregister(&h->instances, instance, record->match_slot))
 		return false;
-	was_last = instance->writer_count == 0 && instance->state == APUS_STATE_ALIVE;
+	was_last = instance->writers == 0 && instance->state == APUS_STATE_ALIVE;
 	if (was_last) {
 		set_state(h, instance, APUS_STATE_NO_WRITERS);
-		apus_dp_deadlines_stop(&h->instances.deadlines, instance->idx,
+		apus_dp_deadlines_stop(&h->instances.deadlines, apus_dp_instance_idx(instance),
 				       record->reception_time);
 		report_state(h, instance, record);
 	}
@@ -316,31 +353,31 @@ bool apus_dp_history_unregister(struct apus_dp_history *h, struct apus_dp_instan
 	return was_last;
 }
 
-uint32_t apus_dp_history_writer_gone(struct apus_dp_history *h, const struct apus_dp_record *record)
-{
-	uint32_t changed = 0;
-
-	for (struct apus_dp_instance *i = apus_dp_instances_from(&h->instances, 0); i;
-	     i = apus_dp_instances_from(&h->instances, i->idx + 1))
-		changed += apus_dp_history_unregister(h, i, record);
-	return changed;
-}
-
 /* ---- removing ------------------------------------------------------------------------------- */
 
-/* Removes the samples of an instance, and the instance itself if it has no writer. */
-static void purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i)
+bool apus_dp_history_is_purge_due(const struct apus_dp_history *h, const struct apus_dp_instance *i)
+{
+	const struct apus_dp_instance_cold *c = &h->instances.cold[apus_dp_instance_idx(i)];
+
+	return i->has_cold && c->purge_state &&
+	       h->clock.ns - c->not_alive_since.ns >= purge_delay(h, i->state);
+}
+
+void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i)
 {
 	purge_unlink(h, i);
 	h->counters.purged += i->sample_count;
 	while (i->first != NONE)
 		apus_dp_history_remove(h, i->first);
-	if (i->idle && i->writer_count == 0)
+	if (i->idle && i->writers == 0)
 		apus_dp_instances_drop(&h->instances, i);
 }
 
 void apus_dp_history_purge(struct apus_dp_history *h, struct apus_mono now)
 {
+	uint32_t steps = 0;
+
+	h->is_purging = false;
 	if (!h->purges)
 		return;
 	apus_dp_history_tick(h, now);
@@ -348,9 +385,13 @@ void apus_dp_history_purge(struct apus_dp_history *h, struct apus_mono now)
 		while (h->purge_first[list] != NONE) {
 			struct apus_dp_instance *i = &h->instances.items[h->purge_first[list]];
 
-			if (h->clock.ns - i->not_alive_since.ns < purge_delay(h, i->state))
+			if (!apus_dp_history_is_purge_due(h, i))
 				break;
-			purge_instance(h, i);
+			/* A departure that the instance has yet to have may decide whether it is dropped. */
+			h->is_purging |= steps++ == APUS_DP_SLICE || i->epoch != h->instances.epoch;
+			if (h->is_purging)
+				return;
+			apus_dp_history_purge_instance(h, i);
 		}
 	}
 }
@@ -363,7 +404,7 @@ void apus_dp_history_set_purge(struct apus_dp_history *h, int64_t no_writers_ns,
 	h->options.purge_disposed_ns = disposed_ns;
 	h->purges = purge_delay(h, APUS_STATE_DISPOSED) || purge_delay(h, APUS_STATE_NO_WRITERS);
 	for (struct apus_dp_instance *i = apus_dp_instances_from(&h->instances, 0); i;
-	     i = apus_dp_instances_from(&h->instances, i->idx + 1))
+	     i = apus_dp_instances_from(&h->instances, apus_dp_instance_idx(i) + 1))
 		set_state(h, i, i->state);
 }
 
@@ -371,7 +412,7 @@ void apus_dp_history_set_deadline(struct apus_dp_history *h, int64_t deadline_ns
 				  struct apus_mono now)
 {
 	apus_dp_history_tick(h, now);
-	apus_dp_deadlines_set_period(&h->instances.deadlines, h->instances.used, deadline_ns, now);
+	apus_dp_deadlines_set_period(&h->instances.deadlines, deadline_ns, now);
 	h->options.deadline_ns = deadline_ns;
 }
 
@@ -379,31 +420,27 @@ uint32_t apus_dp_history_shed(struct apus_dp_history *h, struct apus_mono now)
 {
 	uint32_t count = 0, held = h->sample_count + h->withheld_count;
 
-	if (held < h->options.max_samples &&
+	if (held <= APUS_DP_SLICE && held < h->options.max_samples &&
 	    (!h->options.keep_all || held < h->options.max_samples_per_instance))
 		return 0;
-	for (; h->first != NONE && h->entries[h->first].record.expires_at.ns <= now.ns; count++)
+	for (; count < APUS_DP_SLICE && h->first != NONE &&
+	       h->entries[h->first].record.expires_at.ns <= now.ns;
+	     count++)
 		apus_dp_history_remove(h, h->first);
 	h->counters.expired += count;
 	return count;
 }
 
-uint32_t apus_dp_history_prune(struct apus_dp_history *h, apus_dp_keep_fn *keep, void *context,
-			       uint64_t filter_generation)
+bool apus_dp_history_prune(struct apus_dp_history *h, uint32_t idx, apus_dp_keep_fn *keep,
+			   void *context, uint64_t filter_generation)
 {
-	uint32_t pruned = 0;
+	struct apus_dp_sample *e = &h->entries[idx];
 
-	for (uint32_t idx = h->first, next; idx != NONE; idx = next) {
-		struct apus_dp_sample *e = &h->entries[idx];
-
-		next = e->next;
-		if (e->valid_data && !keep(context, e)) {
-			apus_dp_history_remove(h, idx);
-			pruned++;
-		} else {
-			e->record.filter_generation = filter_generation;
-		}
+	if (!e->valid_data || keep(context, e)) {
+		e->record.filter_generation = filter_generation;
+		return false;
 	}
-	h->counters.pruned += pruned;
-	return pruned;
+	apus_dp_history_remove(h, idx);
+	h->counters.pruned++;
+	return true;
 }

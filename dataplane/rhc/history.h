@@ -19,6 +19,7 @@
 #ifndef APUS_DATAPLANE_HISTORY_H
 #define APUS_DATAPLANE_HISTORY_H
 
+#include "base/invariant.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/rhc/instance.h"
 #include "dataplane/rhc/state_index.h"
@@ -51,36 +52,58 @@ struct apus_dp_history_options {
 	void *release_context;
 };
 
+#define APUS_DP_RECEIPT_FIELDS                              \
+	struct apus_guid writer;                            \
+	apus_seq seq;                                       \
+	struct apus_wall source_time;                       \
+	struct apus_mono reception_time;                    \
+	struct apus_mono expires_at; /* INT64_MAX: never */ \
+	uint64_t filter_generation;                         \
+	uintptr_t slot_ref /* APUS_DP_NONE: no payload */
+
+/** The part of a record that stands in its entry. */
+struct apus_dp_receipt {
+	APUS_DP_RECEIPT_FIELDS;
+};
+
 /** What the history records of one sample. */
 struct apus_dp_record {
-	struct apus_guid writer;
-	struct apus_eid publisher; /* the writer's; 0: not known */
+	union {
+		struct {
+			APUS_DP_RECEIPT_FIELDS;
+		};
+		struct apus_dp_receipt receipt;
+	};
 	uint32_t match_slot;
-	apus_seq seq;
-	struct apus_wall source_time;
-	struct apus_mono reception_time;
-	struct apus_mono expires_at; /* INT64_MAX: never */
-	uint64_t filter_generation;
-	uintptr_t slot_ref; /* APUS_DP_NONE: no payload */
+	struct apus_eid publisher; /* the writer's; 0: not known. Kept only with marks */
 	struct apus_dp_marks marks;
 };
 
 /** One entry. */
 struct apus_dp_sample {
-	struct apus_dp_record record;
+	struct apus_dp_receipt record;
 	uint64_t stamp; /* position in the order of arrival */
-	uint32_t disposed_generation_count, no_writers_generation_count; /* when it was stored */
 	uint32_t instance_idx;
 	uint32_t loans;
 	uint32_t prev, next; /* by reception; `next` also links free and withheld entries */
 	uint32_t instance_prev, instance_next;
-	uint32_t class_prev, class_next; /* state_index.h */
+	uint16_t match_slot;
 	bool valid_data;
 	bool read;
 	bool in_history;
-	bool withheld;  /* it waits outside the history: sets.c, last_value.c */
-	uint8_t change; /* of a withheld entry: enum apus_dp_change */
-	uint8_t state_class;
+	bool has_extra;
+	bool withheld; /* it waits outside the history: sets.c, last_value.c */
+	union {
+		uint8_t change; /* of a withheld entry: enum apus_dp_change */
+		uint8_t state_class;
+	};
+};
+
+/** What is zero for most entries. Its array stays untouched for them. */
+struct apus_dp_sample_extra {
+	struct apus_dp_marks marks;
+	struct apus_eid publisher;
+	struct apus_dp_generations generations; /* when it was stored */
 };
 
 struct apus_dp_history_counters {
@@ -95,6 +118,7 @@ struct apus_dp_history_counters {
 /** Must not move after init. */
 struct apus_dp_history {
 	struct apus_dp_sample *entries;
+	struct apus_dp_sample_extra *extras;
 	uint32_t first, last; /* by reception */
 	uint32_t free_first;
 	uint32_t sample_count;   /* entries with data */
@@ -102,10 +126,10 @@ struct apus_dp_history {
 	uint32_t withheld_count; /* counted against max_samples */
 	uint32_t loan_count;
 	bool purges;            /* a purge delay is set */
+	bool is_purging;        /* a slice has not sufficed for the purges that are due */
 	bool any_expires;       /* a sample with a finite lifespan has been stored */
 	struct apus_mono clock; /* the latest time seen */
 	uint64_t *stamp;        /* of the latest entry */
-	uint64_t access_stamp;  /* counts reads and takes */
 	struct apus_dp_history_counters counters;
 	struct apus_dp_instances instances;
 	struct apus_dp_history_options options;
@@ -150,6 +174,33 @@ static inline bool apus_dp_history_is_timed(const struct apus_dp_history *h)
 
 /* ---- entries -------------------------------------------------------------------------------- */
 
+static inline const struct apus_dp_sample_extra *
+apus_dp_history_extra(const struct apus_dp_history *h, const struct apus_dp_sample *e)
+{
+	static const struct apus_dp_sample_extra none;
+
+	return APUS_UNLIKELY(e->has_extra) ? &h->extras[e - h->entries] : &none;
+}
+
+/** Sets the rest of a new entry's record. `marks` may be NULL. */
+static APUS_ALWAYS_INLINE void apus_dp_history_mark(struct apus_dp_history *h, uint32_t idx,
+						    uint32_t match_slot,
+						    const struct apus_dp_marks *marks,
+						    struct apus_eid publisher)
+{
+	const bool has_marks = APUS_UNLIKELY(marks) && apus_dp_marks_any(marks);
+
+	h->entries[idx].match_slot = (uint16_t)match_slot;
+	h->entries[idx].has_extra = has_marks;
+	if (has_marks)
+		h->extras[idx] =
+			(struct apus_dp_sample_extra){.marks = *marks, .publisher = publisher};
+}
+
+void apus_dp_history_set_record(struct apus_dp_history *h, uint32_t idx,
+				const struct apus_dp_record *record);
+struct apus_dp_record apus_dp_history_record(const struct apus_dp_history *h, uint32_t idx);
+
 /** Puts one entry on the empty free list, and grows if need be. Returns false without memory. */
 bool apus_dp_history_refill(struct apus_dp_history *h, struct apus_budget *budget);
 
@@ -189,10 +240,14 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	uint32_t *prev = later == APUS_DP_NONE ? &h->last : &all[later].prev;
 	uint32_t *own_prev = later == APUS_DP_NONE ? &i->last : &all[later].instance_prev;
 
+	apus_invariant(!e->in_history && !e->loans && !i->has_invalid && !i->selected);
 	e->stamp = ++*h->stamp;
-	e->disposed_generation_count = i->disposed_generation_count;
-	e->no_writers_generation_count = i->no_writers_generation_count;
-	e->instance_idx = i->idx;
+	if (APUS_UNLIKELY(i->is_reborn)) {
+		h->extras[idx] = *apus_dp_history_extra(h, e);
+		h->extras[idx].generations = apus_dp_instance_generations(&h->instances, i);
+		e->has_extra = true;
+	}
+	e->instance_idx = apus_dp_instance_idx(i);
 	e->valid_data = valid_data;
 	e->read = false;
 	e->in_history = true;
@@ -206,7 +261,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 		i->sample_count++;
 		h->sample_count++;
 	} else {
-		i->invalid = idx;
+		i->has_invalid = true;
 		h->invalid_count++;
 	}
 	if (APUS_UNLIKELY(h->index.is_on))
@@ -221,6 +276,8 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 	uint32_t prev = e->prev, next = e->next;
 	uint32_t own_prev = e->instance_prev, own_next = e->instance_next;
 
+	apus_invariant(e->in_history && (prev == APUS_DP_NONE ? h->first : all[prev].next) == idx);
+	apus_invariant((own_prev == APUS_DP_NONE ? i->first : all[own_prev].instance_next) == idx);
 	*(prev == APUS_DP_NONE ? &h->first : &all[prev].next) = next;
 	*(next == APUS_DP_NONE ? &h->last : &all[next].prev) = prev;
 	*(own_prev == APUS_DP_NONE ? &i->first : &all[own_prev].instance_next) = own_next;
@@ -230,7 +287,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 		i->sample_count--;
 		h->sample_count--;
 	} else {
-		i->invalid = APUS_DP_NONE;
+		i->has_invalid = false;
 		h->invalid_count--;
 	}
 	if (APUS_UNLIKELY(h->index.is_on))
@@ -253,8 +310,9 @@ apus_dp_history_room(const struct apus_dp_history *h, const struct apus_dp_insta
 		return APUS_DP_REFUSED_NOT;
 	if (h->sample_count + h->withheld_count >= h->options.max_samples)
 		return APUS_DP_REFUSED_SAMPLES;
-	if (instance && instance->sample_count + instance->withheld_count >=
-				h->options.max_samples_per_instance)
+	if (instance &&
+	    instance->sample_count + apus_dp_instance_withheld(&h->instances, instance) >=
+		    h->options.max_samples_per_instance)
 		return APUS_DP_REFUSED_PER_INSTANCE;
 	return APUS_DP_REFUSED_NOT;
 }
@@ -275,14 +333,14 @@ void apus_dp_history_activate(struct apus_dp_history *h, struct apus_dp_instance
 			      uint32_t match_slot);
 /** BY_SOURCE: the entry of the instance that a sample goes in front of, or APUS_DP_NONE. */
 uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apus_dp_instance *i,
-			       const struct apus_dp_record *record);
+			       const struct apus_dp_receipt *record);
 /** Stores a sample that has room and an entry. Returns the index of the entry. */
 uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instance *instance,
 			       const struct apus_dp_record *record, bool *displaced_out);
 
 /** True if the later arrival `b` may replace `a`: always, unless the order is by source. */
-bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_record *a,
-			     const struct apus_dp_record *b);
+bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_receipt *a,
+			     const struct apus_dp_receipt *b);
 /** False if the order is by source and a sample (with_data) or dispose is older than what was
  *  taken, what disposed the instance, or what it would displace. `instance` may be NULL. */
 bool apus_dp_history_in_order(const struct apus_dp_history *h,
@@ -290,7 +348,7 @@ bool apus_dp_history_in_order(const struct apus_dp_history *h,
 			      const struct apus_dp_record *record, bool with_data);
 /** BY_SOURCE: the instance accepts nothing older than this record from now on. */
 void apus_dp_history_raise_floor(struct apus_dp_history *h, struct apus_dp_instance *instance,
-				 const struct apus_dp_record *record);
+				 const struct apus_dp_receipt *record);
 
 /* ---- instance states ------------------------------------------------------------------------ */
 
@@ -302,11 +360,22 @@ bool apus_dp_history_dispose(struct apus_dp_history *h, struct apus_dp_instance 
  *  become NO_WRITERS. */
 bool apus_dp_history_unregister(struct apus_dp_history *h, struct apus_dp_instance *instance,
 				const struct apus_dp_record *record);
-/** Unregisters the writer from all instances. Returns how many changed state. O(instances). */
-uint32_t apus_dp_history_writer_gone(struct apus_dp_history *h,
-				     const struct apus_dp_record *record);
 
-/** Carries out the purge delays that have passed. */
+/** True if the purge delay of an instance has passed by the history's clock. */
+bool apus_dp_history_is_purge_due(const struct apus_dp_history *h,
+				  const struct apus_dp_instance *i);
+/** Removes the samples of an instance, and the instance itself if it has no writer. */
+void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i);
+
+/** True if work in slices has yet to reach the instance; see sweep.c. */
+static inline bool apus_dp_history_is_stale(const struct apus_dp_history *h,
+					    const struct apus_dp_instance *i)
+{
+	return APUS_UNLIKELY(i->epoch != h->instances.epoch) ||
+	       (APUS_UNLIKELY(h->is_purging) && apus_dp_history_is_purge_due(h, i));
+}
+
+/** Carries out a slice of the purge delays that have passed. */
 void apus_dp_history_purge(struct apus_dp_history *h, struct apus_mono now);
 /** Sets other purge delays. They run from now for all instances that are not alive. */
 void apus_dp_history_set_purge(struct apus_dp_history *h, int64_t no_writers_ns,
@@ -320,15 +389,14 @@ static inline uint64_t apus_dp_history_deadlines_missed(struct apus_dp_history *
 	return apus_dp_deadlines_missed(&h->instances.deadlines, now, NULL);
 }
 
-/** If a sample limit may be reached, removes the oldest samples that have expired. Returns how
- *  many. */
+/** Removes a slice of the oldest samples that have expired, if a sample limit may be reached or the
+ *  history is longer than a slice. Returns how many. */
 uint32_t apus_dp_history_shed(struct apus_dp_history *h, struct apus_mono now);
 
 /** Applies a filter to the payload of an entry. */
 typedef bool apus_dp_keep_fn(void *context, const struct apus_dp_sample *entry);
-/** Removes the samples that `keep` rejects, and gives the others the new filter generation.
- *  Returns how many were removed. */
-uint32_t apus_dp_history_prune(struct apus_dp_history *h, apus_dp_keep_fn *keep, void *context,
-			       uint64_t filter_generation);
+/** Removes a sample that `keep` rejects and returns true, or gives it the new filter generation. */
+bool apus_dp_history_prune(struct apus_dp_history *h, uint32_t idx, apus_dp_keep_fn *keep,
+			   void *context, uint64_t filter_generation);
 
 #endif

@@ -2,15 +2,17 @@
 /* The instance table: its layout and growth, its hash tables and its idle list. */
 #include "dataplane/rhc/instance.h"
 
+#include "base/invariant.h"
+
 #define NONE APUS_DP_NONE
 
 #define CAPACITY_MAX (1u << 24)
 #define MATCHES_MAX  (1u << 16)
-#define KEY_MAX      (1u << 16)
+#define KEY_MAX      (APUS_DP_KEY_FREE - 1)
+#define FAR_WRITERS  (UINT32_C(1) << APUS_DP_NEAR_WRITERS)
 
-/* Dimensions with which a table that follows use begins. */
-#define FIRST_CAPACITY  8
-#define FIRST_KEY_BYTES 32
+/* Instances with which a table that follows use begins. */
+#define FIRST_CAPACITY 8
 /* Such a table keeps this many idle instances before it evicts one rather than grow. */
 #define IDLE_KEPT 256
 
@@ -21,59 +23,70 @@ static uint32_t least(uint32_t a, uint32_t b)
 
 /* ---- hash tables ---------------------------------------------------------------------------- */
 
-static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t *bytes, size_t count)
+static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t key_hash[16])
 {
-	return apus_key_hash(bytes, count, apus_key_words_of(bytes, count), t->options.seed);
+	const uint32_t hash =
+		apus_key_hash(key_hash, 16, apus_key_words_of(key_hash, 16), t->options.seed);
+
+	return hash + !hash;
 }
 
-static uint32_t home_of(const struct apus_dp_instances *t, int table, uint32_t idx)
+static int64_t stored_hash(const void *form, uint32_t idx)
 {
-	return (table == 0 ? t->items[idx].hash : hash_of(t, t->key_hashes[table - 1][idx], 16)) &
-	       t->bucket_mask;
+	const int64_t hash = ((const struct apus_dp_hash_form *)form)->hashes[idx];
+
+	return hash ? hash : -1;
 }
 
-static void add_to_tables(struct apus_dp_instances *t, uint32_t idx)
+static struct apus_dp_hash_owner owner_of(const struct apus_dp_instances *t, int form)
 {
-	for (unsigned left = t->tables; left; left &= left - 1) {
-		const int table = __builtin_ctz(left);
-		uint32_t b = home_of(t, table, idx);
-
-		while (t->buckets[table][b] != 0)
-			b = (b + 1) & t->bucket_mask;
-		t->buckets[table][b] = idx + 1;
-	}
+	return (struct apus_dp_hash_owner){stored_hash, &t->forms[form], t->options.budget};
 }
 
-/* Backward-shift deletion: an item whose probe passes over the hole moves into the hole. */
-static void remove_from_table(struct apus_dp_instances *t, int table, uint32_t idx)
+static bool has_form(const struct apus_dp_instances *t, int form)
 {
-	uint32_t *buckets = t->buckets[table], mask = t->bucket_mask, hole = home_of(t, table, idx);
-
-	while (buckets[hole] != idx + 1)
-		hole = (hole + 1) & mask;
-	for (uint32_t b = (hole + 1) & mask; buckets[b] != 0; b = (b + 1) & mask) {
-		if (((b - home_of(t, table, buckets[b] - 1)) & mask) >= ((b - hole) & mask)) {
-			buckets[hole] = buckets[b];
-			hole = b;
-		}
-	}
-	buckets[hole] = 0;
+	return t->options.hash_forms >> form & 1;
 }
 
+static void compute_key_hash(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
+			     int form, uint8_t hash_out[16])
+{
+	t->options.key_hash(t->options.key_hash_context, form, apus_dp_instances_key(t, i),
+			    i->key_bytes, hash_out);
+}
+
+/* Such searches are rare, so the table computes a key hash again and does not store it. */
 struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instances *t,
 						     const uint8_t key_hash[16], int form)
 {
-	const uint32_t *buckets = t->buckets[1 + form];
+	struct apus_dp_hash_search s;
+	uint8_t own[16];
+	uint32_t idx;
 
-	if (!(t->options.hash_forms >> form & 1))
+	if (!has_form(t, form))
 		return NULL;
-	for (uint32_t b = hash_of(t, key_hash, 16); buckets[b & t->bucket_mask]; b++) {
-		struct apus_dp_instance *i = &t->items[buckets[b & t->bucket_mask] - 1];
-
-		if (memcmp(t->key_hashes[form][i->idx], key_hash, 16) == 0)
-			return i;
+	s = apus_dp_hash_begin(&t->forms[form].table, hash_of(t, key_hash));
+	while ((idx = apus_dp_hash_next(&t->forms[form].table, &s)) != APUS_DP_HASH_END) {
+		if (t->forms[form].hashes[idx] != s.hash)
+			continue;
+		compute_key_hash(t, &t->items[idx], form, own);
+		if (memcmp(own, key_hash, sizeof(own)) == 0)
+			return &t->items[idx];
 	}
 	return NULL;
+}
+
+struct apus_dp_instance_cold *apus_dp_instance_cold(const struct apus_dp_instances *t,
+						    const struct apus_dp_instance *i)
+{
+	const uint32_t idx = apus_dp_instance_idx(i);
+
+	if (!i->has_cold) {
+		t->items[idx].has_cold = true;
+		t->cold[idx] = (struct apus_dp_instance_cold){
+			.kept = NONE, .kept_current = NONE, .floor_time = APUS_WALL_NONE};
+	}
+	return &t->cold[idx];
 }
 
 struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t,
@@ -81,76 +94,85 @@ struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t
 {
 	uint32_t idx = (uint32_t)handle - 1;
 
-	return idx < t->used && t->items[idx].handle == handle ? &t->items[idx] : NULL;
+	return idx < t->keys.used && t->items[idx].handle == handle ? &t->items[idx] : NULL;
 }
 
 struct apus_dp_instance *apus_dp_instances_from(const struct apus_dp_instances *t, uint32_t idx)
 {
-	while (idx < t->used && t->items[idx].handle == APUS_INSTANCE_NONE)
+	while (idx < t->keys.used && t->items[idx].handle == APUS_INSTANCE_NONE)
 		idx++;
-	return idx < t->used ? &t->items[idx] : NULL;
+	return idx < t->keys.used ? &t->items[idx] : NULL;
 }
 
 /* ---- layout and growth ---------------------------------------------------------------------- */
 
-/* Moves the arrays into memory for another shape: from `arena`, or with NULL from the budget. */
-static bool reshape(struct apus_dp_instances *t, struct apus_dp_instances_shape shape,
-		    struct apus_shm_arena *arena)
+/* This function and the next take their memory from `arena`, or with NULL from the budget. */
+static bool resize_writers(struct apus_dp_instances *t, uint32_t capacity, uint32_t slots,
+			   struct apus_shm_arena *arena)
+{
+	const uint32_t words = slots > APUS_DP_NEAR_WRITERS ? (slots + 63) / 64 : 0;
+	const struct apus_dp_array array = {&t->more_writers, capacity, words * sizeof(uint64_t),
+					    t->more_words ? t->keys.used : 0,
+					    t->more_words * sizeof(uint64_t)};
+
+	if (words && apus_dp_block_resize(&t->writer_block, &array, 1, arena,
+					  arena ? NULL : t->options.budget) != 0)
+		return false;
+	t->more_words = words;
+	t->options.match_count_max = slots;
+	return true;
+}
+
+/* The key table grows last, because its capacity is the one that counts. */
+static void resize(struct apus_dp_instances *t, uint32_t n, uint32_t key_bytes,
+		   struct apus_shm_arena *arena)
 {
 	const struct apus_dp_instances_options *o = &t->options;
-	const size_t n = shape.capacity, used = t->used;
-	const size_t buckets = (size_t)4 << (31 - __builtin_clz(shape.capacity - 1 + (n == 1)));
-	const bool has[APUS_DP_HASH_FORMS] = {o->hash_forms & 1, o->hash_forms & 2,
-					      o->hash_forms & 4};
+	const uint32_t used = t->keys.used;
 	void *no_extra = NULL;
-	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(t->items, n, used),
-		APUS_DP_ARRAY(t->deadlines.nodes, n, used),
+	size_t count = 8;
+	struct apus_dp_array arrays[8 + APUS_DP_HASH_FORMS] = {
+		APUS_DP_ARRAY(t->cold, n, used),
+		APUS_DP_DEADLINE_ARRAYS(&t->deadlines, n, used),
 		APUS_DP_ARRAY(t->occupied, (n + 63) / 64, (used + 63) / 64),
-		APUS_DP_ARRAY(t->buckets[0], buckets, 0),
-		APUS_DP_ARRAY(t->buckets[1], has[0] * buckets, 0),
-		APUS_DP_ARRAY(t->key_hashes[0], has[0] * n, has[0] * used),
-		APUS_DP_ARRAY(t->buckets[2], has[1] * buckets, 0),
-		APUS_DP_ARRAY(t->key_hashes[1], has[1] * n, has[1] * used),
-		APUS_DP_ARRAY(t->buckets[3], has[2] * buckets, 0),
-		APUS_DP_ARRAY(t->key_hashes[2], has[2] * n, has[2] * used),
-		{&t->keys, n, shape.key_bytes, used, t->shape.key_bytes},
-		{&t->more_writers, n, shape.more_words * sizeof(uint64_t),
-		 t->shape.more_words ? used : 0, t->shape.more_words * sizeof(uint64_t)},
+		APUS_DP_ARRAY(t->events, apus_dp_instances_event_room(n), t->event_count),
 		{o->extra ? o->extra : &no_extra, n, o->extra_bytes, o->extra ? used : 0, 0},
 	};
 
-	if (apus_dp_block_resize(&t->block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
-				 arena ? NULL : o->budget) != 0)
-		return false;
-	t->shape = shape;
-	t->bucket_mask = (uint32_t)buckets - 1;
-	for (uint32_t idx = 0; idx < used; idx++)
-		if (t->items[idx].handle != APUS_INSTANCE_NONE)
-			add_to_tables(t, idx);
-	return true;
+	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
+		if (!has_form(t, form))
+			continue;
+		arrays[count++] =
+			(struct apus_dp_array)APUS_DP_ARRAY(t->forms[form].hashes, n, used);
+		if (apus_dp_hash_reserve(&t->forms[form].table, owner_of(t, form), n, used, arena))
+			return;
+	}
+	if (apus_dp_block_resize(&t->block, arrays, count, arena, arena ? NULL : o->budget) == 0 &&
+	    resize_writers(t, n, o->match_count_max, arena))
+		(void)apus_dp_keytable_reserve(&t->keys, n, key_bytes, arena);
+	t->items = t->keys.lines;
 }
 
 /* Returns the bytes that the table takes. With `memory` NULL it only measures. */
 static size_t lay_out(struct apus_dp_instances *t, const struct apus_dp_instances_options *o,
 		      void *memory)
 {
+	struct apus_dp_hash_form trial[APUS_DP_HASH_FORMS] = {0};
 	struct apus_shm_arena arena = {.base = memory};
+	struct apus_dp_hash_form *forms =
+		apus_shm_arena_take(&arena, o->hash_forms ? sizeof(trial) : 0);
 
 	*t = (struct apus_dp_instances){
 		.options = *o,
-		.tables = 1 | (unsigned)o->hash_forms << 1,
-		.free_first = NONE,
+		.keys = {.seed = o->seed, .budget = o->budget},
+		.forms = memory ? forms : trial,
 		.idle_first = NONE,
 		.idle_last = NONE,
 	};
-	apus_dp_deadlines_init(&t->deadlines, NULL, 0);
-	reshape(t,
-		(struct apus_dp_instances_shape){
-			o->grows ? least(o->capacity, FIRST_CAPACITY) : o->capacity,
-			o->grows ? least(o->key_bytes_max, FIRST_KEY_BYTES) : o->key_bytes_max,
-			o->match_count_max ? (o->match_count_max - 1) / 64 : 0},
-		&arena);
+	apus_dp_deadlines_init(&t->deadlines, &t->keys);
+	resize(t, o->grows ? least(o->capacity, FIRST_CAPACITY) : o->capacity,
+	       o->grows ? 0 : o->key_bytes_max, &arena);
+	t->forms = forms;
 	return arena.used_bytes;
 }
 
@@ -181,48 +203,60 @@ int apus_dp_instances_init(struct apus_dp_instances *t,
 
 void apus_dp_instances_fini(struct apus_dp_instances *t)
 {
+	for (int form = 0; form < APUS_DP_HASH_FORMS; form++)
+		if (has_form(t, form))
+			apus_dp_hash_fini(&t->forms[form].table, t->options.budget);
+	apus_dp_keytable_fini(&t->keys);
 	apus_dp_block_fini(&t->block, t->options.budget);
+	apus_dp_block_fini(&t->writer_block, t->options.budget);
 }
 
 void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
 {
-	struct apus_dp_instances_shape shape = t->shape;
+	uint32_t capacity = t->keys.capacity;
 
 	if (key_bytes > t->options.key_bytes_max)
 		return;
-	if (t->count == shape.capacity && t->idle_count < IDLE_KEPT)
-		shape.capacity = least(2 * shape.capacity, t->options.capacity);
-	while (shape.key_bytes < key_bytes)
-		shape.key_bytes = least(2 * shape.key_bytes, t->options.key_bytes_max);
-	if (shape.capacity != t->shape.capacity || shape.key_bytes != t->shape.key_bytes)
-		(void)reshape(t, shape, NULL);
+	if (t->keys.count == capacity && t->idle_count < IDLE_KEPT)
+		capacity = least(2 * capacity, t->options.capacity);
+	if (capacity != t->keys.capacity || !apus_dp_keytable_fits(&t->keys, key_bytes))
+		resize(t, capacity, (uint32_t)key_bytes, NULL);
 }
 
 bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count)
 {
-	struct apus_dp_instances_shape shape = t->shape;
-
-	shape.more_words = (count - 1) / 64;
-	if (shape.more_words > t->shape.more_words && !reshape(t, shape, NULL))
-		return false;
-	t->options.match_count_max = count;
-	return true;
+	return resize_writers(t, t->keys.capacity, count, NULL);
 }
 
 /* ---- adding and dropping -------------------------------------------------------------------- */
 
+/* Makes two instances neighbours in the idle list; NONE is an end. A new instance is idle for a
+ * moment, and mostly the only idle one, so the ends have no links that would touch its cold part. */
+static void join_idle(struct apus_dp_instances *t, uint32_t prev, uint32_t next)
+{
+	if (prev == NONE)
+		t->idle_first = next;
+	if (next == NONE)
+		t->idle_last = prev;
+	if (prev != NONE && next != NONE) {
+		apus_dp_instance_cold(t, &t->items[prev])->idle_next = next;
+		apus_dp_instance_cold(t, &t->items[next])->idle_prev = prev;
+	}
+}
+
 static void set_idle(struct apus_dp_instances *t, struct apus_dp_instance *i, bool idle)
 {
+	const uint32_t idx = apus_dp_instance_idx(i);
+
 	if (i->idle == idle)
 		return;
 	if (idle) {
-		i->idle_prev = t->idle_last;
-		i->idle_next = NONE;
+		join_idle(t, t->idle_last, idx);
+		t->idle_last = idx;
+	} else {
+		join_idle(t, idx == t->idle_first ? NONE : t->cold[idx].idle_prev,
+			  idx == t->idle_last ? NONE : t->cold[idx].idle_next);
 	}
-	*(i->idle_prev == NONE ? &t->idle_first : &t->items[i->idle_prev].idle_next) =
-		idle ? i->idx : i->idle_next;
-	*(i->idle_next == NONE ? &t->idle_last : &t->items[i->idle_next].idle_prev) =
-		idle ? i->idx : i->idle_prev;
 	t->idle_count += idle ? 1 : -1;
 	i->idle = idle;
 }
@@ -231,86 +265,88 @@ void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_i
 {
 	set_idle(t, i,
 		 i->first == NONE && i->pins == 0 &&
-			 (i->writer_count == 0 || i->state == APUS_STATE_DISPOSED));
+			 (i->writers == 0 || i->state == APUS_STATE_DISPOSED));
 }
 
 bool apus_dp_instances_room(const struct apus_dp_instances *t, size_t key_bytes)
 {
-	return key_bytes <= t->shape.key_bytes && (t->count < t->shape.capacity || t->idle_count);
+	return key_bytes <= t->options.key_bytes_max &&
+	       apus_dp_keytable_fits(&t->keys, key_bytes) &&
+	       (t->keys.count < t->keys.capacity || t->idle_count);
 }
 
 void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
+	const uint32_t idx = apus_dp_instance_idx(i);
+
+	apus_invariant(i->idle && i->first == NONE && i->pins == 0 && i->sample_count == 0);
 	if (t->options.dropped)
 		t->options.dropped(t->options.dropped_context, i);
 	set_idle(t, i, false);
-	for (unsigned left = t->tables; left; left &= left - 1)
-		remove_from_table(t, __builtin_ctz(left), i->idx);
+	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
+		if (!has_form(t, form))
+			continue;
+		apus_dp_hash_remove(&t->forms[form].table, owner_of(t, form), idx);
+		t->forms[form].hashes[idx] = 0;
+	}
+	if (i->writers & FAR_WRITERS)
+		memset(t->more_writers + (size_t)idx * t->more_words, 0,
+		       t->more_words * sizeof(uint64_t));
+	apus_dp_keytable_remove(&t->keys, idx);
+	i->owner = (uint32_t)(i->handle >> 32); /* a free line keeps its count of uses there */
 	i->handle = APUS_INSTANCE_NONE;
-	i->idle_next = t->free_first;
-	t->free_first = i->idx;
-	t->count--;
 }
 
 struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, const uint8_t *key,
 						  size_t key_bytes)
 {
-	const struct apus_dp_instances_options *o = &t->options;
 	struct apus_dp_instance *i;
-	uint32_t idx, reuse_count;
+	uint8_t key_hash[16];
+	uint32_t idx;
 
 	if (!apus_dp_instances_room(t, key_bytes))
 		return NULL;
-	if (t->count == t->shape.capacity)
+	if (t->keys.count == t->keys.capacity)
 		apus_dp_instances_drop(t, &t->items[t->idle_first]);
-	idx = t->free_first == NONE ? t->used++ : t->free_first;
+	idx = apus_dp_keytable_add(&t->keys, key, (uint32_t)key_bytes);
 	i = &t->items[idx];
-	if (idx == t->free_first)
-		t->free_first = i->idle_next;
-	reuse_count = i->reuse_count + 1;
 	*i = (struct apus_dp_instance){
-		.key_words = apus_key_words_of(key, key_bytes),
-		.key_bytes = (uint32_t)key_bytes,
-		.idx = idx,
-		.handle = (apus_instance)reuse_count << 32 | (idx + 1),
+		.key_words = i->key_words,
+		.key_bytes = i->key_bytes,
+		.handle = (apus_instance)(i->owner + 1) << 32 | (idx + 1),
 		.state = APUS_STATE_ALIVE,
 		.view_new = true,
 		.owner = NONE,
 		.first = NONE,
 		.last = NONE,
-		.invalid = NONE,
-		.kept = NONE,
-		.kept_current = NONE,
-		.hash = hash_of(t, key, key_bytes),
-		.reuse_count = reuse_count,
-		.floor_time = APUS_WALL_NONE,
+		.epoch = t->epoch,
 	};
-	memset(t->more_writers + (size_t)idx * t->shape.more_words, 0,
-	       (size_t)t->shape.more_words * 8);
-	if (key_bytes)
-		memcpy(t->keys + (size_t)idx * t->shape.key_bytes, key, key_bytes);
-	for (int form = 0; o->hash_forms >> form; form++)
-		if (o->hash_forms >> form & 1)
-			o->key_hash(o->key_hash_context, form, key, key_bytes,
-				    t->key_hashes[form][idx]);
-	add_to_tables(t, idx);
-	t->count++;
+	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
+		if (!has_form(t, form))
+			continue;
+		compute_key_hash(t, i, form, key_hash);
+		t->forms[form].hashes[idx] = hash_of(t, key_hash);
+		apus_dp_hash_add(&t->forms[form].table, owner_of(t, form), idx);
+	}
 	set_idle(t, i, true);
 	return i;
 }
 
 /* ---- writers -------------------------------------------------------------------------------- */
 
-static uint64_t *writer_word(const struct apus_dp_instances *t, uint32_t idx, uint32_t slot)
+static uint64_t *far_word(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
+			  uint32_t slot)
 {
-	return slot < 64 ? &t->items[idx].writers
-			 : &t->more_writers[(size_t)idx * t->shape.more_words + slot / 64 - 1];
+	return &t->more_writers[(size_t)apus_dp_instance_idx(i) * t->more_words + slot / 64];
 }
 
 bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
 				     const struct apus_dp_instance *i, uint32_t slot)
 {
-	return slot < t->options.match_count_max && *writer_word(t, i->idx, slot) >> slot % 64 & 1;
+	if (slot < APUS_DP_NEAR_WRITERS)
+		return i->writers >> slot & 1;
+	return i->writers & FAR_WRITERS && slot < t->options.match_count_max &&
+	       *far_word(t, i, slot) >> slot % 64 & 1;
 }
 
 bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_instance *i,
@@ -318,8 +354,11 @@ bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_inst
 {
 	if (slot >= t->options.match_count_max || apus_dp_instances_is_registered(t, i, slot))
 		return false;
-	*writer_word(t, i->idx, slot) |= UINT64_C(1) << slot % 64;
-	i->writer_count++;
+	if (slot >= APUS_DP_NEAR_WRITERS) {
+		*far_word(t, i, slot) |= UINT64_C(1) << slot % 64;
+		apus_dp_instance_cold(t, i)->far_writers++;
+	}
+	i->writers |= UINT32_C(1) << least(slot, APUS_DP_NEAR_WRITERS);
 	return true;
 }
 
@@ -328,7 +367,9 @@ bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_in
 {
 	if (!apus_dp_instances_is_registered(t, i, slot))
 		return false;
-	*writer_word(t, i->idx, slot) &= ~(UINT64_C(1) << slot % 64);
-	i->writer_count--;
+	if (slot >= APUS_DP_NEAR_WRITERS)
+		*far_word(t, i, slot) &= ~(UINT64_C(1) << slot % 64);
+	if (slot < APUS_DP_NEAR_WRITERS || --apus_dp_instance_cold(t, i)->far_writers == 0)
+		i->writers &= ~(UINT32_C(1) << least(slot, APUS_DP_NEAR_WRITERS));
 	return true;
 }

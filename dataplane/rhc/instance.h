@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The instances of a reader: an array, a hash table over canonical keys (wire/cdr/key.h), and
- * tables over 16-byte key hashes for peers that send only those. A keyless topic has one instance.
+ * The instances of a reader: a key table, and hash tables over 16-byte key hashes for peers that send
+ * only those. A keyless topic has one instance. What an ordinary sample needs of its instance is one
+ * cache line. The rest is in a cold array, whose pages stay untouched until a QoS or a state needs them.
  *
  * An instance keeps its index for life. A table that follows use moves when it grows, so a pointer
  * to an instance is valid only until the next insertion or match.
@@ -14,42 +15,47 @@
 
 #include <apus/participant.h>
 
-#include "base/short_hash.h"
-#include "dataplane/core/block.h"
 #include "dataplane/core/deadlines.h"
+#include "dataplane/core/slice.h"
 
 /** "No index" and "no payload slot", everywhere in the RHC. */
 #define APUS_DP_NONE UINT32_MAX
 
-/** The fields that every sample touches come first. */
+/** So many match slots have a bit in `writers`. The next bit stands for all others. */
+#define APUS_DP_NEAR_WRITERS 31
+
 struct apus_dp_instance {
-	struct apus_key_words key_words;
-	uint32_t key_bytes;
-	uint32_t idx;
-	apus_instance handle; /* 0: free. A reused index gets another handle */
-	uint64_t writers;     /* bit for each registered writer among the first 64 match slots */
+	APUS_DP_KEY_FIELDS;
 	uint8_t state;        /* enum apus_instance_state */
-	bool view_new;        /* not accessed since it was born or reborn */
-	bool ever_stored;     /* false: the application has not been shown the instance */
-	bool idle;
-	uint32_t owner; /* match slot, or APUS_DP_NONE */
-	uint32_t disposed_generation_count, no_writers_generation_count;
-	uint32_t pins; /* loans and waiting samples that need the instance */
-	uint32_t writer_count;
+	bool view_new : 1;    /* not accessed since it was born or reborn */
+	bool ever_stored : 1; /* false: the application has not been shown the instance */
+	bool idle : 1;
+	bool has_invalid : 1;   /* its last entry has no data */
+	bool has_cold : 1;      /* its cold part is initialised */
+	bool is_reborn : 1;     /* its generation counts are not 0 */
+	uint32_t owner;         /* match slot, or APUS_DP_NONE */
+	apus_instance handle;   /* uses of the index << 32 | (index + 1); 0: free */
+	uint32_t first, last;   /* its entries, oldest first */
+	uint32_t sample_count;  /* its entries with data */
+	uint32_t pins;          /* loans and waiting samples that need the instance */
+	uint32_t writers;       /* those that are registered */
+	uint32_t epoch : 8;     /* the events that it has had; sweep.c */
+	uint32_t selected : 24; /* its entries in the present access; walk.h */
+};
+_Static_assert(sizeof(struct apus_dp_instance) == APUS_LINE_BYTES, "a line of the key table");
 
-	uint32_t first, last;    /* its entries, oldest first */
-	uint32_t invalid;        /* its entry without data, which is the last one */
-	uint32_t sample_count;   /* its entries with data */
-	uint32_t withheld_count; /* its samples in incomplete coherent sets */
-	/* Scratch of one read or take (walk.h). */
-	uint32_t ranked_count, ranked_generation;
-	uint32_t hash;
-	uint64_t walked_stamp, ranked_stamp;
+struct apus_dp_generations {
+	uint32_t disposed, no_writers;
+};
+
+struct apus_dp_instance_cold {
+	struct apus_dp_generations generations;
+	uint32_t selected_generation;   /* of its last entry in the present access */
+	uint32_t withheld_count;        /* its samples in incomplete coherent sets */
 	struct apus_mono last_accepted; /* for the time-based filter; 0: never */
-
-	uint32_t idle_prev, idle_next; /* idle_next also links free instances */
-	uint32_t reuse_count;          /* of this index; the upper half of the handle */
-	uint32_t kept, kept_current;   /* last_value.c */
+	uint32_t kept, kept_current;    /* last_value.c */
+	uint32_t idle_prev, idle_next;  /* not valid at the ends of the list */
+	uint32_t far_writers;           /* registered in `more_writers` */
 	uint32_t purge_prev, purge_next;
 	uint8_t purge_state; /* the purge list that it is in; 0: none */
 	struct apus_mono not_alive_since;
@@ -57,7 +63,14 @@ struct apus_dp_instance {
 	struct apus_wall floor_time;
 	struct apus_guid floor_writer;
 	apus_seq floor_seq;
-	uint8_t padding[32]; /* gcc indexes 224 bytes in one instruction, and 192 in two */
+};
+
+/** A change that concerns all instances; sweep.c. */
+struct apus_dp_event {
+	enum { APUS_DP_EVENT_DEPARTURE, APUS_DP_EVENT_REFILTER, APUS_DP_EVENT_RESTORE } kind;
+	uint32_t slot; /* of the writer that has left */
+	struct apus_guid writer;
+	struct apus_mono at;
 };
 
 /** Vendors hash a key in different ways. A table can find its instances by this many of them. */
@@ -84,33 +97,35 @@ struct apus_dp_instances_options {
 	void *dropped_context;
 };
 
-/** The present dimensions of a table. */
-struct apus_dp_instances_shape {
-	uint32_t capacity;
-	uint32_t key_bytes;  /* room for each key */
-	uint32_t more_words; /* of writer bits for each instance, beyond `writers` */
+/** The instances by one form of key hash. */
+struct apus_dp_hash_form {
+	struct apus_dp_hash table;
+	uint32_t *hashes; /* of each key hash, by index; 0: free */
 };
 
+/** Must not move after init. */
 struct apus_dp_instances {
-	struct apus_dp_instance *items;
-	/* By key, then by each form of key hash: an index plus 1, or 0. Linear probing, at most half
-	 * full. */
-	uint32_t *buckets[1 + APUS_DP_HASH_FORMS];
-	uint32_t bucket_mask;
-	uint32_t count;
+	struct apus_dp_instance *items; /* the lines of `keys` */
+	uint8_t epoch;                  /* events so far */
+	uint32_t event_count;
+	struct apus_dp_keytable keys;
 	struct apus_dp_deadlines deadlines;
 	struct apus_dp_instances_options options;
-	struct apus_dp_instances_shape shape;
-	uint8_t *keys;
-	uint8_t (*key_hashes[APUS_DP_HASH_FORMS])[16];
-	uint64_t *more_writers;
-	uint64_t *occupied; /* bit for each instance that has entries; state_index.c keeps it */
-	unsigned tables;    /* a bit for each of `buckets` that exists */
-	uint32_t used;      /* indices from here on have never been used */
-	uint32_t free_first;
+	struct apus_dp_instance_cold *cold;
+	struct apus_dp_event *events;    /* that some instance has not had, oldest first */
+	struct apus_dp_hash_form *forms; /* APUS_DP_HASH_FORMS, if options.hash_forms has any */
+	uint64_t *more_writers; /* a bit for each match slot, in more_words for each instance */
+	uint64_t *occupied;     /* bit for each instance that has entries; state_index.c keeps it */
+	uint32_t more_words;
 	uint32_t idle_first, idle_last, idle_count;
-	struct apus_dp_block block;
+	struct apus_dp_block block, writer_block;
 };
+
+/** The length of `events`. A small table is swept at once. */
+static inline uint32_t apus_dp_instances_event_room(uint32_t capacity)
+{
+	return capacity > APUS_DP_SLICE ? UINT8_MAX : 1;
+}
 
 /** Bytes of memory that init needs; 0 if the options are out of range. */
 size_t apus_dp_instances_bytes(const struct apus_dp_instances_options *options);
@@ -128,32 +143,40 @@ static inline struct apus_dp_instance *apus_dp_instances_at(const struct apus_dp
 	return &t->items[idx];
 }
 
-/** The canonical key, of `instance->key_bytes` bytes. */
-static inline const uint8_t *apus_dp_instances_key(const struct apus_dp_instances *t,
-						   const struct apus_dp_instance *instance)
+static inline uint32_t apus_dp_instance_idx(const struct apus_dp_instance *i)
 {
-	return t->keys + (size_t)instance->idx * t->shape.key_bytes;
+	return (uint32_t)i->handle - 1;
 }
+
+/** The cold part of an instance, which its first use initialises. */
+struct apus_dp_instance_cold *apus_dp_instance_cold(const struct apus_dp_instances *t,
+						    const struct apus_dp_instance *i);
+
+static inline struct apus_dp_generations
+apus_dp_instance_generations(const struct apus_dp_instances *t, const struct apus_dp_instance *i)
+{
+	return APUS_UNLIKELY(i->is_reborn) ? t->cold[apus_dp_instance_idx(i)].generations
+					   : (struct apus_dp_generations){0, 0};
+}
+
+static inline uint32_t apus_dp_instance_withheld(const struct apus_dp_instances *t,
+						 const struct apus_dp_instance *i)
+{
+	return APUS_UNLIKELY(i->has_cold) ? t->cold[apus_dp_instance_idx(i)].withheld_count : 0;
+}
+
+/** The canonical key, of `instance->key_bytes` bytes. It is valid to the end of the caller's block. */
+#define apus_dp_instances_key(t, instance)                               \
+	apus_dp_keytable_key(&(t)->keys, apus_dp_instance_idx(instance), \
+			     (uint8_t[APUS_SHORT_KEY_BYTES]){0})
 
 /** The lookups return NULL if there is no such instance. */
 static APUS_ALWAYS_INLINE struct apus_dp_instance *
 apus_dp_instances_find(const struct apus_dp_instances *t, const uint8_t *key, size_t key_bytes)
 {
-	struct apus_key_words words = apus_key_words_of(key, key_bytes);
+	const uint32_t idx = apus_dp_keytable_find(&t->keys, key, (uint32_t)key_bytes);
 
-	for (uint32_t b = apus_key_hash(key, key_bytes, words, t->options.seed);; b++) {
-		uint32_t found = t->buckets[0][b & t->bucket_mask];
-		struct apus_dp_instance *i;
-
-		if (APUS_UNLIKELY(found == 0))
-			return NULL;
-		i = &t->items[found - 1];
-		if (i->key_words.last == words.last && i->key_words.first == words.first &&
-		    i->key_bytes == key_bytes &&
-		    (key_bytes <= APUS_SHORT_KEY_BYTES ||
-		     memcmp(apus_dp_instances_key(t, i), key, key_bytes) == 0))
-			return i;
-	}
+	return APUS_LIKELY(idx != APUS_DP_NO_KEY) ? &t->items[idx] : NULL;
 }
 struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instances *t,
 						     const uint8_t key_hash[16], int form);
@@ -186,7 +209,7 @@ static inline void apus_dp_instances_settle(struct apus_dp_instances *t,
 					    struct apus_dp_instance *instance)
 {
 	if (APUS_UNLIKELY(instance->idle || instance->state != APUS_STATE_ALIVE ||
-			  instance->writer_count == 0))
+			  instance->writers == 0))
 		apus_dp_instances_update_idle(t, instance);
 }
 

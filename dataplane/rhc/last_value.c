@@ -14,21 +14,22 @@
 /* Removes the kept values of one writer (NONE: of all). Returns true if there was one. */
 static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t slot)
 {
+	struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
 	uint32_t pins = i->pins;
 
-	for (uint32_t *link = &i->kept; *link != NONE;) {
+	for (uint32_t *link = &c->kept; *link != NONE;) {
 		uint32_t idx = *link;
 		struct apus_dp_sample *e = &h->entries[idx];
 
-		if (slot != NONE && e->record.match_slot != slot) {
+		if (slot != NONE && e->match_slot != slot) {
 			link = &e->next;
 			continue;
 		}
 		*link = e->next;
 		e->withheld = false;
 		apus_dp_history_free_entry(h, idx);
-		if (i->kept_current == idx)
-			i->kept_current = NONE;
+		if (c->kept_current == idx)
+			c->kept_current = NONE;
 		i->pins--;
 	}
 	return i->pins != pins;
@@ -38,7 +39,9 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 			     struct apus_mono now, struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
-	struct apus_dp_instance *i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
+	struct apus_dp_instance *i = apus_dp_inbox_current(
+		inbox, apus_dp_instances_find(&h->instances, a->key, a->key_bytes));
+	struct apus_dp_record record;
 	uint32_t idx;
 
 	if (!i) {
@@ -51,19 +54,21 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 	if (!i || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
 		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
 	} else {
+		struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
+
 		idx = apus_dp_history_new_entry(h);
-		h->entries[idx] = (struct apus_dp_sample){.instance_idx = i->idx,
-							  .next = i->kept,
+		h->entries[idx] = (struct apus_dp_sample){.instance_idx = apus_dp_instance_idx(i),
+							  .next = c->kept,
 							  .valid_data = true,
 							  .withheld = true};
-		apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now),
-				     &h->entries[idx].record);
+		apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
+		apus_dp_history_set_record(h, idx, &record);
 		inbox->options.retain(h->options.release_context, a->slot_ref);
-		i->kept = idx;
+		c->kept = idx;
 		i->pins++;
 		if (out->result != APUS_DP_REJECTED_FILTER &&
 		    out->result != APUS_DP_REJECTED_OWNERSHIP)
-			i->kept_current = idx;
+			c->kept_current = idx;
 	}
 	if (i)
 		apus_dp_instances_settle(&h->instances, i);
@@ -74,10 +79,11 @@ static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp
 {
 	const struct apus_dp_sample *all = inbox->history.entries;
 	const struct apus_dp_peer *peers = inbox->peers.peers;
+	const struct apus_dp_instance_cold *c = apus_dp_instance_cold(&inbox->history.instances, i);
 	uint32_t best = NONE, slot = i->owner;
 
-	for (uint32_t idx = i->kept; idx != NONE; idx = all[idx].next) {
-		uint32_t own = all[idx].record.match_slot;
+	for (uint32_t idx = c->kept; idx != NONE; idx = all[idx].next) {
+		uint32_t own = all[idx].match_slot;
 
 		if (slot == NONE || own == slot ||
 		    apus_dp_peer_stronger(&peers[own], &peers[slot])) {
@@ -88,9 +94,11 @@ static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp
 	return best;
 }
 
-static void restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, struct apus_mono now)
+void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+				struct apus_mono now)
 {
 	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
 	uint32_t idx = value_of(inbox, i);
 	struct apus_dp_record record;
 	enum apus_dp_refusal why;
@@ -98,12 +106,12 @@ static void restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, str
 	if (idx == NONE)
 		return;
 	if (!inbox->options.passes(h->options.release_context, &h->entries[idx])) {
-		if (i->kept_current == idx)
-			i->kept_current = NONE;
+		if (c->kept_current == idx)
+			c->kept_current = NONE;
 		return;
 	}
-	record = h->entries[idx].record;
-	if (i->kept_current == idx || !apus_mono_before(now, record.expires_at) ||
+	record = apus_dp_history_record(h, idx);
+	if (c->kept_current == idx || !apus_mono_before(now, record.expires_at) ||
 	    !apus_dp_history_in_order(h, i, &record, true))
 		return;
 	if ((why = apus_dp_inbox_room(inbox, i))) {
@@ -113,7 +121,7 @@ static void restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, str
 	}
 	if (inbox->options.exclusive)
 		i->owner = record.match_slot;
-	i->kept_current = idx;
+	c->kept_current = idx;
 	record.filter_generation = inbox->filter_generation;
 	inbox->options.retain(h->options.release_context, record.slot_ref);
 	apus_dp_inbox_store(inbox, i, &record, 0, now);
@@ -126,14 +134,5 @@ void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_insta
 {
 	if (remove_kept(&inbox->history, instance, slot))
 		apus_dp_instances_settle(&inbox->history.instances, instance);
-	restore(inbox, instance, now);
-}
-
-void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now)
-{
-	struct apus_dp_instances *t = &inbox->history.instances;
-
-	for (uint32_t idx = 0; inbox->options.last_value && idx < t->used; idx++)
-		if (t->items[idx].handle)
-			restore(inbox, &t->items[idx], now);
+	apus_dp_last_value_restore(inbox, instance, now);
 }

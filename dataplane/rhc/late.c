@@ -68,7 +68,7 @@ static void defer(struct apus_dp_late *late, uint32_t idx, struct apus_mono due)
 /* The caller owns the sample's slot afterwards. */
 static void end_wait(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
 {
-	item_at(&inbox->late, i->idx)->waits = false;
+	item_at(&inbox->late, apus_dp_instance_idx(i))->waits = false;
 	inbox->late.waiting_count--;
 	update_due(&inbox->late);
 	i->pins--;
@@ -78,12 +78,26 @@ static void end_wait(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
 static void drop(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
 {
 	const struct apus_dp_history_options *o = &inbox->history.options;
-	const struct item *x = item_at(&inbox->late, i->idx);
+	const struct item *x = item_at(&inbox->late, apus_dp_instance_idx(i));
 
 	if (!x->waits)
 		return;
 	o->release(o->release_context, x->record.slot_ref);
 	end_wait(inbox, i);
+}
+
+static struct apus_mono *last_accepted(const struct apus_dp_inbox *inbox,
+				       const struct apus_dp_instance *i)
+{
+	return &apus_dp_instance_cold(&inbox->history.instances, i)->last_accepted;
+}
+
+bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
+			      struct apus_mono now)
+{
+	const struct apus_mono last = *last_accepted(inbox, i);
+
+	return last.ns && now.ns - last.ns < inbox->options.separation_ns;
 }
 
 void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
@@ -93,9 +107,10 @@ void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *
 		drop(inbox, instance);
 	if (inbox->options.separation_ns <= 0)
 		return;
-	instance->last_accepted = at;
+	*last_accepted(inbox, instance) = at;
 	if (inbox->late.items)
-		defer(&inbox->late, instance->idx, apus_mono_add(at, inbox->options.separation_ns));
+		defer(&inbox->late, apus_dp_instance_idx(instance),
+		      apus_mono_add(at, inbox->options.separation_ns));
 }
 
 enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
@@ -107,21 +122,21 @@ enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
 	struct apus_dp_record record;
 	struct item *x;
 
-	if (!inbox->late.items || apus_mono_before(now, instance->last_accepted))
+	if (!inbox->late.items || apus_mono_before(now, *last_accepted(inbox, instance)))
 		return APUS_DP_REJECTED_RATE;
-	x = item_at(&inbox->late, instance->idx);
+	x = item_at(&inbox->late, apus_dp_instance_idx(instance));
 	apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
 	if (!apus_mono_before(now, record.expires_at))
 		return APUS_DP_EXPIRED;
 	if (!apus_dp_history_in_order(h, instance, &record, true) ||
-	    (x->waits && !apus_dp_history_follows(h, &x->record, &record)))
+	    (x->waits && !apus_dp_history_follows(h, &x->record.receipt, &record.receipt)))
 		return APUS_DP_REJECTED_ORDER;
 	if (a->slot_ref == NONE)
 		return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_SLOTS, out);
 	drop(inbox, instance);
 	if (!x->listed) /* the separation has been raised since the last sample */
-		defer(&inbox->late, instance->idx,
-		      apus_mono_add(instance->last_accepted, inbox->options.separation_ns));
+		defer(&inbox->late, apus_dp_instance_idx(instance),
+		      apus_mono_add(*last_accepted(inbox, instance), inbox->options.separation_ns));
 	x->record = record;
 	x->change = a->change;
 	x->waits = out->keeps_slot = true;
@@ -137,7 +152,7 @@ enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
 static enum apus_dp_refusal deliver(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				    struct apus_mono at)
 {
-	const struct item x = *item_at(&inbox->late, i->idx);
+	const struct item x = *item_at(&inbox->late, apus_dp_instance_idx(i));
 	bool has_expired = !apus_mono_before(at, x.record.expires_at);
 	enum apus_dp_refusal why;
 
@@ -160,14 +175,18 @@ void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now)
 	struct apus_dp_late *late = &inbox->late;
 	int64_t step_ns = inbox->options.separation_ns > 0 ? inbox->options.separation_ns : 1;
 
-	while (late->waiting_count && now.ns >= late->due_ns) {
+	for (uint32_t n = 0; n < APUS_DP_SLICE && now.ns >= late->due_ns && late->waiting_count;
+	     n++) {
 		uint32_t idx = late->first;
 		struct item *x = item_at(late, idx);
+		struct apus_dp_instance *i = &inbox->history.instances.items[idx];
 
 		if (!x->waits) {
 			unlist(late, x);
 			update_due(late);
-		} else if (deliver(inbox, &inbox->history.instances.items[idx], x->due)) {
+		} else if (apus_dp_history_is_stale(&inbox->history, i)) {
+			(void)apus_dp_inbox_refresh(inbox, i);
+		} else if (deliver(inbox, i, x->due)) {
 			/* No room can come before `now`: the next try is the first one after it. */
 			defer(late, idx,
 			      apus_mono_add(now, step_ns - (now.ns - x->due.ns) % step_ns));
@@ -178,9 +197,10 @@ void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now)
 static void flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
 		  struct apus_mono now)
 {
-	const struct item *x = item_at(&inbox->late, i->idx);
+	const struct item *x = item_at(&inbox->late, apus_dp_instance_idx(i));
 	enum apus_dp_refusal why;
 
+	apus_dp_late_prune(inbox, i); /* the filter may have changed since the writer left */
 	if (!x->waits || (slot != NONE && x->record.match_slot != slot) ||
 	    !(why = deliver(inbox, i, now)))
 		return;
@@ -193,31 +213,28 @@ static void flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint3
 void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 			uint32_t slot, struct apus_mono now)
 {
-	if (inbox->late.waiting_count == 0)
-		return;
-	if (instance) {
+	if (inbox->late.waiting_count)
 		flush(inbox, instance, slot, now);
-		return;
-	}
-	/* An instance whose sample is stored moves to the end of the list, and waits no longer. */
-	for (uint32_t idx = inbox->late.first, next; idx != NONE; idx = next) {
-		next = item_at(&inbox->late, idx)->next;
-		flush(inbox, &inbox->history.instances.items[idx], slot, now);
-	}
 }
 
-uint32_t apus_dp_late_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context)
+void apus_dp_late_prune(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance)
 {
-	struct apus_dp_late *late = &inbox->late;
-	uint32_t before = late->waiting_count;
+	struct item *x = item_at(&inbox->late, apus_dp_instance_idx(instance));
+	const struct apus_dp_sample entry = {.record = x->record.receipt, .valid_data = true};
 
-	for (uint32_t idx = late->first; idx != NONE; idx = item_at(late, idx)->next) {
-		struct item *x = item_at(late, idx);
-		const struct apus_dp_sample entry = {.record = x->record, .valid_data = true};
+	if (!x->waits || !inbox->sweep.keep ||
+	    x->record.filter_generation == inbox->filter_generation)
+		return;
+	x->record.filter_generation = inbox->filter_generation;
+	if (inbox->sweep.keep(inbox->sweep.keep_context, &entry))
+		return;
+	drop(inbox, instance);
+	apus_counter_add(&inbox->counters.pruned, 1);
+}
 
-		x->record.filter_generation = inbox->filter_generation;
-		if (x->waits && (!keep || !keep(context, &entry)))
+void apus_dp_late_fini(struct apus_dp_inbox *inbox)
+{
+	for (uint32_t idx = inbox->late.first; idx != NONE; idx = item_at(&inbox->late, idx)->next)
+		if (item_at(&inbox->late, idx)->waits)
 			drop(inbox, &inbox->history.instances.items[idx]);
-	}
-	return before - late->waiting_count;
 }

@@ -7,5 +7,6 @@ dataplane_sources += files(
   'late.c',
   'sets.c',
   'state_index.c',
+  'sweep.c',
   'walk.c',
 )

@@ -25,7 +25,7 @@ static void take_out(struct apus_dp_history *h, struct apus_dp_set *set, uint32_
 	*link = e->next;
 	set->count--;
 	h->withheld_count--;
-	i->withheld_count -= e->valid_data;
+	apus_dp_instance_cold(&h->instances, i)->withheld_count -= e->valid_data;
 	i->pins--;
 	e->withheld = false;
 	if (keep_slot)
@@ -52,8 +52,10 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 {
 	struct apus_dp_history *h = &inbox->history;
 	const struct apus_dp_sample e = h->entries[set->head];
-	struct apus_dp_instance *i = apus_dp_history_instance(h, &e);
-	bool is_in_order = apus_dp_history_in_order(h, i, &e.record, e.valid_data);
+	const struct apus_dp_record record = apus_dp_history_record(h, set->head);
+	/* The entry pins its instance. */
+	struct apus_dp_instance *i = apus_dp_inbox_current(inbox, apus_dp_history_instance(h, &e));
+	bool is_in_order = apus_dp_history_in_order(h, i, &record, e.valid_data);
 
 	take_out(h, set, &set->head, is_in_order);
 	if (!is_in_order) {
@@ -62,10 +64,10 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 	}
 	if (!e.valid_data) {
 		inbox->counters.results[APUS_DP_NOTICE]++;
-		return apus_dp_inbox_change_state(inbox, i, &e.record, e.change, false);
+		return apus_dp_inbox_change_state(inbox, i, &record, e.change, false);
 	}
-	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[e.record.match_slot], now);
-	apus_dp_inbox_store(inbox, i, &e.record, e.change, now);
+	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[record.match_slot], now);
+	apus_dp_inbox_store(inbox, i, &record, e.change, now);
 	return true;
 }
 
@@ -147,7 +149,8 @@ static enum apus_dp_refusal room(struct apus_dp_history *h, const struct apus_dp
 	if (h->sample_count + h->withheld_count >= h->options.max_samples)
 		return APUS_DP_REFUSED_SAMPLES;
 	if (h->options.keep_all && a->has_data && i &&
-	    i->sample_count + i->withheld_count >= h->options.max_samples_per_instance)
+	    i->sample_count + apus_dp_instance_cold(&h->instances, i)->withheld_count >=
+		    h->options.max_samples_per_instance)
 		return APUS_DP_REFUSED_PER_INSTANCE;
 	if ((a->has_data && a->slot_ref == NONE) || !apus_dp_history_reserve(h))
 		return APUS_DP_REFUSED_SLOTS;
@@ -178,16 +181,16 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 		instance = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	apus_dp_history_tick(h, record->reception_time);
 	idx = apus_dp_history_new_entry(h);
-	h->entries[idx] = (struct apus_dp_sample){.record = *record,
-						  .instance_idx = instance->idx,
+	h->entries[idx] = (struct apus_dp_sample){.instance_idx = apus_dp_instance_idx(instance),
 						  .next = NONE,
 						  .valid_data = a->has_data,
 						  .change = a->change,
 						  .withheld = true};
+	apus_dp_history_set_record(h, idx, record);
 	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
 	set->tail = idx;
 	h->withheld_count++;
-	instance->withheld_count += a->has_data;
+	apus_dp_instance_cold(&h->instances, instance)->withheld_count += a->has_data;
 	instance->pins++;
 	apus_dp_instances_settle(&h->instances, instance);
 	out->keeps_slot = a->has_data;

@@ -15,6 +15,7 @@ static uint8_t class_of(const struct apus_dp_history *h, const struct apus_dp_sa
 void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 {
 	struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_class_links *own = &h->index.links[idx];
 	struct apus_dp_state_class *c;
 
 	e->state_class = class_of(h, e);
@@ -23,9 +24,9 @@ void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 		h->index.unsorted &= ~(1u << e->state_class);
 	else if (h->entries[c->last].stamp > e->stamp)
 		h->index.unsorted |= 1u << e->state_class;
-	e->class_prev = c->last;
-	e->class_next = NONE;
-	*(c->last == NONE ? &c->first : &h->entries[c->last].class_next) = idx;
+	own->prev = c->last;
+	own->next = NONE;
+	*(c->last == NONE ? &c->first : &h->index.links[c->last].next) = idx;
 	c->last = idx;
 	h->instances.occupied[e->instance_idx / 64] |= UINT64_C(1) << e->instance_idx % 64;
 }
@@ -33,14 +34,14 @@ void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_class_links *own = &h->index.links[idx];
 	struct apus_dp_state_class *c = &h->index.classes[e->state_class];
 
-	*(e->class_prev == NONE ? &c->first : &h->entries[e->class_prev].class_next) =
-		e->class_next;
-	*(e->class_next == NONE ? &c->last : &h->entries[e->class_next].class_prev) = e->class_prev;
+	*(own->prev == NONE ? &c->first : &h->index.links[own->prev].next) = own->next;
+	*(own->next == NONE ? &c->last : &h->index.links[own->next].prev) = own->prev;
 	c->count--;
 	if (c->cursor == idx)
-		c->cursor = e->class_next;
+		c->cursor = own->next;
 	if (apus_dp_history_instance(h, e)->first == NONE)
 		h->instances.occupied[e->instance_idx / 64] &=
 			~(UINT64_C(1) << e->instance_idx % 64);
@@ -62,23 +63,23 @@ void apus_dp_index_update_instance(struct apus_dp_history *h, const struct apus_
 }
 
 /* Sorts the `count` entries from *list by arrival, and moves *list behind them. Returns the first
- * of the sorted entries. Only class_next is kept up to date. */
-static uint32_t merge_sort(struct apus_dp_sample *all, uint32_t *list, uint32_t count)
+ * of the sorted entries. Only `next` is kept up to date. */
+static uint32_t merge_sort(struct apus_dp_history *h, uint32_t *list, uint32_t count)
 {
 	uint32_t first = *list, *link = &first, a, b;
 
 	if (count == 1) {
-		*list = all[first].class_next;
-		all[first].class_next = NONE;
+		*list = h->index.links[first].next;
+		h->index.links[first].next = NONE;
 		return first;
 	}
-	a = merge_sort(all, list, count / 2);
-	b = merge_sort(all, list, count - count / 2);
+	a = merge_sort(h, list, count / 2);
+	b = merge_sort(h, list, count - count / 2);
 	while (a != NONE && b != NONE) {
-		uint32_t *older = all[a].stamp < all[b].stamp ? &a : &b;
+		uint32_t *older = h->entries[a].stamp < h->entries[b].stamp ? &a : &b;
 
 		*link = *older;
-		link = &all[*older].class_next;
+		link = &h->index.links[*older].next;
 		*older = *link;
 	}
 	*link = a != NONE ? a : b;
@@ -89,10 +90,10 @@ static void sort_class(struct apus_dp_history *h, struct apus_dp_state_class *c)
 {
 	uint32_t list = c->first;
 
-	c->first = merge_sort(h->entries, &list, c->count);
+	c->first = merge_sort(h, &list, c->count);
 	c->last = NONE;
-	for (uint32_t idx = c->first; idx != NONE; idx = h->entries[idx].class_next) {
-		h->entries[idx].class_prev = c->last;
+	for (uint32_t idx = c->first; idx != NONE; idx = h->index.links[idx].next) {
+		h->index.links[idx].prev = c->last;
 		c->last = idx;
 	}
 }
@@ -158,13 +159,13 @@ uint32_t apus_dp_index_next(struct apus_dp_history *h)
 	if (!oldest)
 		return NONE;
 	idx = *oldest;
-	*oldest = h->entries[idx].class_next;
+	*oldest = h->index.links[idx].next;
 	return idx;
 }
 
 static uint32_t next_occupied(const struct apus_dp_instances *t, uint32_t idx)
 {
-	for (; idx < t->used; idx = (idx | 63) + 1) {
+	for (; idx < t->keys.used; idx = (idx | 63) + 1) {
 		uint64_t word = t->occupied[idx / 64] >> idx % 64;
 
 		if (word)
@@ -180,11 +181,11 @@ uint32_t apus_dp_index_next_instance(struct apus_dp_history *h, const struct apu
 	uint32_t lowest = NONE;
 
 	/* Many entries lie close together among the instances. Few are quicker to go through. */
-	if (selected * selected > h->instances.used)
+	if (selected * selected > h->instances.keys.used)
 		return next_occupied(&h->instances, idx);
 	for (unsigned left = h->index.walking; left; left &= left - 1)
 		for (uint32_t e = h->index.classes[__builtin_ctz(left)].first; e != NONE;
-		     e = h->entries[e].class_next)
+		     e = h->index.links[e].next)
 			if (h->entries[e].instance_idx >= idx &&
 			    h->entries[e].instance_idx < lowest)
 				lowest = h->entries[e].instance_idx;

@@ -19,6 +19,9 @@ struct apus_dp_history;
 struct apus_dp_select;
 
 struct apus_dp_state_index {
+	struct apus_dp_class_links {
+		uint32_t prev, next;
+	} * links; /* by entry */
 	bool is_on;
 	uint16_t unsorted; /* mask of classes */
 	uint16_t walking;  /* mask of the classes of the present access */

@@ -33,6 +33,9 @@ enum apus_dp_refusal apus_dp_inbox_room(struct apus_dp_inbox *inbox,
 /* ---- late.c --------------------------------------------------------------------------------- */
 
 size_t apus_dp_late_item_bytes(void);
+/** True if the time-based filter suppresses a sample of the instance. */
+bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
+			      struct apus_mono now);
 /** The time-based filter has suppressed a sample. With late delivery the sample waits. */
 enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
 						const struct apus_dp_arrival *a,
@@ -44,11 +47,13 @@ void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *
 			  struct apus_mono at);
 /** Stores the samples that are due. */
 void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now);
-/** Stores at once what waits for an instance (NULL: any) from a writer (APUS_DP_NONE: any). */
+/** Stores at once what waits for an instance from a writer (APUS_DP_NONE: any). */
 void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 			uint32_t slot, struct apus_mono now);
-/** Drops the waiting samples that `keep` rejects (NULL: all). Returns how many. */
-uint32_t apus_dp_late_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context);
+/** Drops the waiting sample of an instance if the present filter rejects it. */
+void apus_dp_late_prune(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance);
+/** Drops all waiting samples. */
+void apus_dp_late_fini(struct apus_dp_inbox *inbox);
 
 /* ---- sets.c --------------------------------------------------------------------------------- */
 
@@ -72,6 +77,9 @@ uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, 
 /** Keeps a sample that admission is done with as its writer's latest value of the instance. */
 void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			     struct apus_mono now, struct apus_dp_admission *out);
+/** Stores the value that the application should have, unless it has been given that. */
+void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+				struct apus_mono now);
 /** Forgets the value of one writer (APUS_DP_NONE: of all), and restores that of the next owner. */
 void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 			       uint32_t slot, struct apus_mono now);
@@ -125,25 +133,29 @@ static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apu
 	return apus_mono_add(now, lifespan_ns - age_ns);
 }
 
-static APUS_ALWAYS_INLINE void
-apus_dp_inbox_record(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-		     struct apus_mono now, struct apus_mono expires_at, struct apus_dp_record *out)
+static APUS_ALWAYS_INLINE void apus_dp_inbox_receipt(const struct apus_dp_inbox *inbox,
+						     const struct apus_dp_arrival *a,
+						     struct apus_mono now,
+						     struct apus_mono expires_at,
+						     struct apus_dp_receipt *out)
 {
-	const struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
-
-	out->writer = peer->guid;
-	out->publisher = peer->publisher;
-	out->match_slot = a->match_slot;
+	out->writer = inbox->peers.peers[a->match_slot].guid;
 	out->seq = a->seq;
 	out->source_time = a->source_time;
 	out->reception_time = a->received.ns ? a->received : now;
 	out->expires_at = expires_at;
 	out->filter_generation = inbox->filter_generation;
 	out->slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE;
-	if (APUS_UNLIKELY(a->marks))
-		out->marks = *a->marks;
-	else
-		out->marks = (struct apus_dp_marks){0};
+}
+
+static inline void apus_dp_inbox_record(const struct apus_dp_inbox *inbox,
+					const struct apus_dp_arrival *a, struct apus_mono now,
+					struct apus_mono expires_at, struct apus_dp_record *out)
+{
+	apus_dp_inbox_receipt(inbox, a, now, expires_at, &out->receipt);
+	out->match_slot = a->match_slot;
+	out->publisher = inbox->peers.peers[a->match_slot].publisher;
+	out->marks = a->marks ? *a->marks : (struct apus_dp_marks){0};
 }
 
 static inline void apus_dp_inbox_displace(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
@@ -163,7 +175,7 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 {
 	struct apus_dp_history *h = &inbox->history;
 	bool displaces = apus_dp_history_displaces(h, i);
-	struct apus_dp_record *record;
+	struct apus_dp_receipt *record;
 
 	apus_dp_history_tick(h, now);
 	if (displaces)
@@ -173,7 +185,9 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 	out->entry_idx = apus_dp_history_new_entry(h);
 	out->keeps_slot = out->available = true;
 	record = &h->entries[out->entry_idx].record;
-	apus_dp_inbox_record(inbox, a, now, expires_at, record);
+	apus_dp_inbox_receipt(inbox, a, now, expires_at, record);
+	apus_dp_history_mark(h, out->entry_idx, a->match_slot, a->marks,
+			     inbox->peers.peers[a->match_slot].publisher);
 	if (steps & APUS_DP_STEP_LIFESPAN)
 		h->any_expires = true;
 	apus_dp_history_link(h, i, out->entry_idx,
@@ -197,7 +211,8 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 	if (steps & APUS_DP_STEP_RATE)
 		apus_dp_late_restart(inbox, i, now);
 	if (steps & APUS_DP_STEP_DEADLINE)
-		apus_dp_deadlines_activity(&inbox->history.instances.deadlines, i->idx, now);
+		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
+					   apus_dp_instance_idx(i), now);
 	inbox->history.counters.stored++;
 	inbox->counters.available++;
 }
@@ -228,7 +243,8 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	if (steps & APUS_DP_STEP_KEY)
 		i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
 	else
-		i = APUS_LIKELY(h->instances.count) ? h->instances.items : NULL;
+		i = APUS_LIKELY(h->instances.keys.count) ? h->instances.items : NULL;
+	i = apus_dp_inbox_current(inbox, i);
 	if (APUS_UNLIKELY(!i))
 		apus_dp_instances_reserve(&h->instances, a->key_bytes);
 	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {
@@ -237,8 +253,7 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
 			return APUS_DP_REJECTED_OWNERSHIP;
 	}
-	if (steps & APUS_DP_STEP_RATE && i && i->last_accepted.ns &&
-	    now.ns - i->last_accepted.ns < inbox->options.separation_ns)
+	if (steps & APUS_DP_STEP_RATE && i && apus_dp_late_is_too_soon(inbox, i, now))
 		return apus_dp_late_suppress(inbox, a, i, now, out);
 	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN)) {
 		expires_at = apus_dp_inbox_expiry(inbox, a, now);
@@ -254,7 +269,9 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))
 			return apus_dp_sets_withhold(inbox, a, i, &record, out);
 	}
-	is_active = APUS_LIKELY(i && i->writers & peer->bit && i->state == APUS_STATE_ALIVE);
+	is_active = APUS_LIKELY(i && i->state == APUS_STATE_ALIVE) &&
+		    (APUS_LIKELY(i->writers & peer->bit) ||
+		     apus_dp_instances_is_registered(&h->instances, i, a->match_slot));
 	/* Stored and taken at once, such a sample would change nothing in the history. */
 	if (a->may_bypass && APUS_LIKELY(is_active && !i->view_new && h->first == APUS_DP_NONE) &&
 	    !(steps & APUS_DP_STEP_ORDER)) {

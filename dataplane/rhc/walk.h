@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reading and taking from a history. An access first walks the entries and lends those that it
- * selects. It then finishes them from the last to the first, which computes the ranks and changes
+ * selects. It then finishes them in the same order, which computes the ranks and changes
  * the states. So all samples of one access show the states from before the access.
  *
- *     begin();  while (next() != APUS_DP_NONE) ...;  finish() each entry, in reverse order
+ *     begin();  while (next() != APUS_DP_NONE) lend();  finish() each entry
  *
  * Nothing else may change the history in between.
  */
@@ -52,9 +52,8 @@ apus_dp_walk_begin(struct apus_dp_history *h, const struct apus_dp_select *selec
 		.select = select, .now = now, .one = APUS_DP_NONE, .take = take};
 
 	apus_dp_history_tick(h, now);
-	if (APUS_UNLIKELY(h->purges))
+	if (APUS_UNLIKELY(h->purges) && !h->is_purging)
 		apus_dp_history_purge(h, now);
-	h->access_stamp++;
 	walk.all = h->first;
 	return select ? apus_dp_walk_narrow(h, walk) : walk;
 }
@@ -75,14 +74,14 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_step(struct apus_dp_history *h,
 		if (!h->options.by_instance)
 			return idx;
 		i = apus_dp_history_instance(h, &h->entries[idx]);
-		if (i->walked_stamp == h->access_stamp ||
+		if (i->selected ||
+		    (!w->take && w->now.ns >= h->entries[idx].record.expires_at.ns) ||
 		    (w->select && !apus_dp_select_wants(h, w->select, &h->entries[idx]))) {
 			idx = APUS_DP_NONE;
 			continue;
 		}
 		if (w->by_index && h->options.by_source)
 			idx = i->first; /* the oldest by arrival need not be the first by source */
-		i->walked_stamp = h->access_stamp;
 	}
 	w->one = h->entries[idx].instance_next;
 	return idx;
@@ -125,11 +124,22 @@ static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_
 	apus_dp_instances_settle(&h->instances, i);
 }
 
+static inline uint32_t apus_dp_generation(struct apus_dp_generations g)
+{
+	return g.disposed + g.no_writers;
+}
+
 /** Lends an entry that the walk has returned. The caller keeps to max_loans. */
 static inline void apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_sample *e)
 {
+	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+
 	e->loans++;
-	apus_dp_history_pin(h, apus_dp_history_instance(h, e));
+	i->selected++;
+	if (APUS_UNLIKELY(i->is_reborn))
+		h->instances.cold[e->instance_idx].selected_generation =
+			apus_dp_generation(apus_dp_history_extra(h, e)->generations);
+	apus_dp_history_pin(h, i);
 }
 
 /** Ends one loan of an entry. */
@@ -148,12 +158,14 @@ apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uin
 {
 	struct apus_dp_sample *e = &h->entries[idx];
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
-	uint32_t generation = e->disposed_generation_count + e->no_writers_generation_count;
+	struct apus_dp_ranks ranks = {.sample = --i->selected};
 
-	if (i->ranked_stamp != h->access_stamp) {
-		i->ranked_stamp = h->access_stamp;
-		i->ranked_count = 0;
-		i->ranked_generation = generation;
+	if (APUS_UNLIKELY(i->is_reborn)) {
+		const struct apus_dp_instance_cold *c = &h->instances.cold[e->instance_idx];
+		const uint32_t own = apus_dp_generation(apus_dp_history_extra(h, e)->generations);
+
+		ranks.generation = (int32_t)(c->selected_generation - own);
+		ranks.absolute_generation = (int32_t)(apus_dp_generation(c->generations) - own);
 	}
 	e->read = true;
 	if (w->take) {
@@ -167,12 +179,7 @@ apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uin
 		i->view_new = false;
 		apus_dp_index_update_instance(h, i);
 	}
-	return (struct apus_dp_ranks){
-		(int32_t)i->ranked_count++,
-		(int32_t)(i->ranked_generation - generation),
-		(int32_t)(i->disposed_generation_count + i->no_writers_generation_count -
-			  generation),
-	};
+	return ranks;
 }
 
 /** True if an access with this select (NULL: all) would return something. */

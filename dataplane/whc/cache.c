@@ -43,7 +43,7 @@ static int resize_instances(struct apus_dp_cache *cache, uint32_t count, uint32_
 			    struct apus_shm_arena *arena, struct apus_budget *budget)
 {
 	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(cache->deadlines.nodes, count, cache->keys.used)};
+		APUS_DP_DEADLINE_ARRAYS(&cache->deadlines, count, cache->keys.used)};
 	int rc = apus_dp_block_resize(&cache->instance_block, arrays, APUS_ARRAY_LENGTH(arrays),
 				      arena, budget);
 
@@ -106,7 +106,7 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 					.tail = NONE,
 					.first_free = NONE,
 					.keys.budget = budget};
-	apus_dp_deadlines_init(&cache->deadlines, NULL, 0);
+	apus_dp_deadlines_init(&cache->deadlines, &cache->keys);
 	if (!are_valid(limits))
 		return APUS_EINVAL;
 	if (resize_slots(cache, limits->grows & APUS_GROWS_SAMPLES ? 3 : slots, arena, NULL) != 0 ||

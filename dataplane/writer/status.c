@@ -28,7 +28,7 @@ void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 {
 	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
 
-	apus_dp_deadlines_init(deadlines, deadlines->nodes, writer->config.deadline_ns);
+	apus_dp_deadlines_set_period(deadlines, writer->config.deadline_ns, (struct apus_mono){0});
 	writer->alarm.fn = alarm_fn;
 	writer->has_status = is_manual(writer) || apus_dp_deadlines_are_set(deadlines);
 	writer->expires = apus_dp_is_finite(writer->config.lifespan_ns);
@@ -123,8 +123,7 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 	}
 	if (deadline_ns == writer->config.deadline_ns)
 		return;
-	apus_dp_deadlines_set_period(&writer->cache.deadlines, writer->cache.keys.used, deadline_ns,
-				     now);
+	apus_dp_deadlines_set_period(&writer->cache.deadlines, deadline_ns, now);
 	writer->config.deadline_ns = deadline_ns;
 	writer->has_status = is_manual(writer) || apus_dp_is_finite(deadline_ns);
 	apus_dp_writer_want_alarm(writer, now);
@@ -211,6 +210,8 @@ static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono n
 		(struct apus_dp_writer *)((char *)alarm - offsetof(struct apus_dp_writer, alarm));
 
 	apus_dp_writer_expire(w, now);
+	if (!apus_dp_deadlines_scan(&w->cache.deadlines, now))
+		return apus_mono_add(now, APUS_DP_SLICE_PERIOD_NS);
 	/* Whether a deadline was missed is the watcher's to find out: it has the cursor. */
 	if (apus_dp_deadlines_are_set(&w->cache.deadlines))
 		apus_dp_watched_tell(&w->watched, APUS_STATUS_OFFERED_DEADLINE_MISSED);

@@ -1032,11 +1032,13 @@ static int install_filter(struct apus_participant *p, struct apus_reader *r,
 	return 0;
 }
 
-/* The owning worker has pruned once it has had a turn at the new epoch. */
+/* Applies the snapshot and prunes the history. Other threads get the lock between the slices. */
 static void await_adoption(struct apus_reader *r)
 {
-	apus_dp_worker_take_turn(r->worker);
-	apus_dp_worker_end_turn(r->worker);
+	for (bool is_done = false; !is_done; apus_dp_worker_end_turn(r->worker)) {
+		apus_dp_worker_take_turn(r->worker);
+		is_done = apus_dp_reader_sweep(r->dp, apus_mono_now());
+	}
 }
 
 int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expression,

@@ -583,8 +583,9 @@ static void put_matched_writers(struct apus_participant *p, const struct apus_re
 	}
 }
 
-static void put_writer(struct apus_participant *p, struct apus_writer *w, struct apus_mono now)
+static void put_writer(struct apus_participant *p, struct apus_writer *w)
 {
+	struct apus_mono now;
 	struct apus_dp_graph_status graph;
 	struct row *r;
 	uint64_t behind;
@@ -599,7 +600,7 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 	put(r, "status.transitions", graph.transitions);
 	put(r, "status.incompatible", graph.incompatible);
 	put(r, "status.inconsistent", graph.inconsistent);
-	apus_dp_worker_take_turn(w->worker);
+	now = apus_dp_writer_lock_current(w);
 	apus_dp_writer_expire(w->dp, now);
 	behind = (uint64_t)(w->dp->last - w->dp->min_acked);
 	put(r, "status.behind", behind);
@@ -614,8 +615,9 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w, struct
 		r->flags |= match->flags;
 }
 
-static void put_reader(struct apus_participant *p, struct apus_reader *rd, struct apus_mono now)
+static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 {
+	struct apus_mono now;
 	struct apus_dp_liveliness_cursor none = {0, 0};
 	struct apus_dp_liveliness live;
 	struct apus_dp_graph_status graph;
@@ -627,13 +629,12 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd, struc
 
 	if (!r)
 		return;
-	apus_dp_worker_take_turn(rd->worker);
+	now = apus_dp_reader_lock_current(rd);
 	apus_dp_reader_count_skipped(rd->dp);
 	apus_ctl_domain_visit_reader(rd, put_stat, r);
 	put(r, "status.transitions", graph.transitions);
 	put(r, "status.incompatible", graph.incompatible);
 	put(r, "status.inconsistent", graph.inconsistent);
-	apus_dp_reader_expire(rd->dp, now);
 	apus_dp_peers_observe(&rd->dp->inbox.peers, &none, now, &live);
 	put(r, "status.lost", rd->dp->inbox.counters.lost + rd->dp->window_lost);
 	put(r, "status.rejected", rd->dp->inbox.counters.rejected);
@@ -662,9 +663,9 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
 	apus_visit_stats(p, put_stat, r);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
-		put_writer(p, w, now);
+		put_writer(p, w);
 	for (struct apus_reader *rd = p->readers; rd; rd = rd->next)
-		put_reader(p, rd, now);
+		put_reader(p, rd);
 	for (uint32_t i = 1; i < f->row_count; i++)
 		r->matched += f->rows[i].kind <= APUS_STATS_READER ? f->rows[i].matched : 0;
 	put(r, "stats.unshown_matches", p->stats_unshown);

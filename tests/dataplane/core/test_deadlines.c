@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: the deadline tracker gives the total, the latest miss and the next due instant that a scan
- * of all instances gives, and its tree stays shallow.
+ * Goal: the deadline tracker gives the total and the latest miss that a scan of all instances
+ * gives. It is never due late, works in slices, and its tree stays shallow.
  * Method: random activity, stops and period changes, against one apus_dp_deadline an instance.
  */
 #include "dataplane/core/deadlines.h"
@@ -45,21 +45,37 @@ static void compare(struct apus_dp_deadlines *d, const struct apus_dp_deadline *
 		assert_int_equal(apus_dp_deadlines_is_overdue(d, i, now),
 				 latest_miss(&model[i], period, now) != 0);
 	}
-	assert_int_equal(apus_dp_deadlines_due(d, now).ns, due);
+	assert_true(apus_dp_deadlines_scan(d, now));
+	assert_in_range(apus_dp_deadlines_due(d, now).ns, now.ns + 1, due);
 	assert_int_equal(apus_dp_deadlines_missed(d, now, &last), missed);
 	assert_int_equal(last == NONE ? 0 : latest_miss(&model[last], period, now), latest);
 }
 
+static struct apus_dp_keytable keys;
+static struct apus_dp_block block;
+
+static void open_deadlines(struct apus_dp_deadlines *d, uint32_t count, int64_t period_ns)
+{
+	const struct apus_dp_array arrays[] = {APUS_DP_DEADLINE_ARRAYS(d, count, 0)};
+
+	apus_dp_keytable_fini(&keys);
+	assert_int_equal(apus_dp_keytable_reserve(&keys, count, 0, NULL), 0);
+	keys.used = count;
+	apus_dp_deadlines_init(d, &keys);
+	assert_int_equal(
+		apus_dp_block_resize(&block, arrays, APUS_ARRAY_LENGTH(arrays), NULL, NULL), 0);
+	apus_dp_deadlines_set_period(d, period_ns, (struct apus_mono){0});
+}
+
 static void agrees_with_a_scan(void **state)
 {
-	struct apus_dp_deadline_node nodes[COUNT] = {0};
 	struct apus_dp_deadline model[COUNT] = {0};
 	struct apus_mono now = {1000};
 	struct apus_dp_deadlines d;
 	int64_t period = 50;
 
 	(void)state;
-	apus_dp_deadlines_init(&d, nodes, period);
+	open_deadlines(&d, COUNT, period);
 	for (int step = 0; step < 200000; step++) {
 		uint32_t what = any(1000), i = any(1 + any(COUNT));
 
@@ -77,7 +93,7 @@ static void agrees_with_a_scan(void **state)
 				if (model[i].since.ns)
 					apus_dp_deadline_activity(&model[i], period, now);
 			period = 1 + any(100);
-			apus_dp_deadlines_set_period(&d, COUNT, period, now);
+			apus_dp_deadlines_set_period(&d, period, now);
 		}
 	}
 }
@@ -96,18 +112,20 @@ static uint32_t depth_of(const struct apus_dp_deadlines *d, uint32_t at)
 static void the_tree_is_shallow_for_sorted_input(void **state)
 {
 	const uint32_t count = 100000;
-	struct apus_dp_deadline_node *nodes = calloc(count, sizeof(*nodes));
 	struct apus_dp_deadlines d;
 
 	(void)state;
-	apus_dp_deadlines_init(&d, nodes, APUS_NS_PER_SEC);
+	open_deadlines(&d, count, APUS_NS_PER_SEC);
 	for (uint32_t i = 0; i < count; i++)
 		apus_dp_deadlines_activity(&d, i, (struct apus_mono){1 + i});
+	for (uint32_t found = 0; found < count; found = d.nodes[d.root].tree_size) {
+		(void)apus_dp_deadlines_scan(&d, (struct apus_mono){2 * APUS_NS_PER_SEC});
+		assert_in_range(d.nodes[d.root].tree_size - found, 1, 512);
+	}
 	assert_int_equal(
 		apus_dp_deadlines_missed(&d, (struct apus_mono){7 * APUS_NS_PER_SEC / 2}, NULL),
 		3 * count);
 	assert_in_range(depth_of(&d, d.root), 17, 60);
-	free(nodes);
 }
 
 int main(void)

@@ -174,7 +174,7 @@ static void two_robots_at_100_ms(void **state)
 	assert_int_equal(f.inbox.counters.results[APUS_DP_REJECTED_RATE], 1);
 	/* The boundary: exactly the separation, and one nanosecond less; and out of order. */
 	assert_int_equal(admit(&f, 0, "A", 220), APUS_DP_DISPLACED);
-	instance(&f, "A")->last_accepted.ns++;
+	apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "A"))->last_accepted.ns++;
 	assert_int_equal(admit(&f, 0, "A", 320), APUS_DP_REJECTED_RATE);
 	assert_int_equal(admit(&f, 0, "A", 200), APUS_DP_REJECTED_RATE);
 	fini(&f);
@@ -311,7 +311,7 @@ static void a_full_instance_table_refuses_whole(void **state)
 	assert_int_equal(admit(&f, 0, "D", 5), APUS_DP_REFUSED);
 	assert_int_equal(f.out.refusal, APUS_DP_REFUSED_INSTANCES);
 	assert_null(instance(&f, "D"));
-	assert_int_equal(f.inbox.history.instances.count, 3);
+	assert_int_equal(f.inbox.history.instances.keys.count, 3);
 	fini(&f);
 }
 
@@ -444,7 +444,9 @@ static void notices_in_every_form(void **state)
 	/* Only the key hash, as Fast DDS sends it; dispose and unregister at once stays DISPOSED. */
 	a.change = 0;
 	offer(&f, &a, ms(1));
-	assert_int_equal(instance(&f, "A")->disposed_generation_count, 1);
+	assert_int_equal(apus_dp_instance_generations(&f.inbox.history.instances, instance(&f, "A"))
+				 .disposed,
+			 1);
 	fake_hash(NULL, 0, (const uint8_t *)"A", 1, hash);
 	a = arrival(0, "A");
 	a.has_data = false;
@@ -607,7 +609,9 @@ static void a_lapsed_writer_leaves_its_instances(void **state)
 	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(160)), 0);
 	assert_int_equal(instance(&f, "A")->state, APUS_STATE_NO_WRITERS);
 	admit(&f, 0, "A", 200);
-	assert_int_equal(instance(&f, "A")->no_writers_generation_count, 1);
+	assert_int_equal(apus_dp_instance_generations(&f.inbox.history.instances, instance(&f, "A"))
+				 .no_writers,
+			 1);
 	/* A second lapse is carried over again. */
 	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(300)), 1);
 	/* Departure: what it wrote remains to be taken. */
@@ -784,12 +788,16 @@ static void the_last_suppressed_comes_late(void **state)
 	assert_int_equal(admit(&f, 0, "A", 30), APUS_DP_REJECTED_RATE);
 	assert_int_equal(offer(&f, &a, ms(40)), APUS_DP_REJECTED_RATE);
 	assert_int_equal(f.held, 1); /* one slot an instance */
-	assert_int_equal(instance(&f, "A")->last_accepted.ns, ms(0).ns);
+	assert_int_equal(apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "A"))
+				 ->last_accepted.ns,
+			 ms(0).ns);
 	assert_int_equal(f.inbox.late.due_ns, ms(100).ns);
 	catch_up(&f, 99, 0);
 	/* Asked late, as of then. B waits for nothing. */
 	catch_up(&f, 130, 1);
-	assert_int_equal(instance(&f, "A")->last_accepted.ns, ms(100).ns);
+	assert_int_equal(apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "A"))
+				 ->last_accepted.ns,
+			 ms(100).ns);
 	assert_int_equal(f.inbox.history.sample_count, 1);
 	assert_int_equal(f.inbox.history.entries[f.inbox.history.first].record.seq, 7);
 	assert_int_equal(f.inbox.history.entries[f.inbox.history.first].record.reception_time.ns,
@@ -837,7 +845,9 @@ static void what_waits_precedes_the_end(void **state)
 	catch_up(&f, 59, 2);
 	catch_up(&f, 200, 3);
 	assert_int_equal(instance(&f, "C")->state, APUS_STATE_NO_WRITERS);
-	assert_int_equal(instance(&f, "C")->last_accepted.ns, ms(60).ns);
+	assert_int_equal(apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "C"))
+				 ->last_accepted.ns,
+			 ms(60).ns);
 	assert_int_equal(f.inbox.counters.lost, 0);
 	fini(&f);
 }

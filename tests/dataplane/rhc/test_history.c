@@ -260,8 +260,8 @@ static void dispose_and_rebirth(void **state)
 	assert_int_equal(n, 1);
 	assert_int_equal(f.loans[0].instance_state, APUS_STATE_ALIVE);
 	assert_true(f.loans[0].view_new);
-	assert_int_equal(f.loans[0].entry->disposed_generation_count, 1);
-	assert_int_equal(f.loans[0].entry->no_writers_generation_count, 0);
+	assert_int_equal(f.loans[0].generations.disposed, 1);
+	assert_int_equal(f.loans[0].generations.no_writers, 0);
 	return_all(&f, n);
 	n = access_all(&f, false);
 	assert_false(f.loans[0].view_new);
@@ -289,11 +289,11 @@ static void generation_counts(void **state)
 	assert_int_equal(n, 3); /* the notices were overtaken by data and are gone */
 	for (int i = 0; i < n; i++)
 		assert_true(f.loans[i].entry->valid_data);
-	assert_int_equal(f.loans[0].entry->disposed_generation_count, 0);
-	assert_int_equal(f.loans[1].entry->disposed_generation_count, 1);
-	assert_int_equal(f.loans[1].entry->no_writers_generation_count, 0);
-	assert_int_equal(f.loans[2].entry->disposed_generation_count, 1);
-	assert_int_equal(f.loans[2].entry->no_writers_generation_count, 1);
+	assert_int_equal(f.loans[0].generations.disposed, 0);
+	assert_int_equal(f.loans[1].generations.disposed, 1);
+	assert_int_equal(f.loans[1].generations.no_writers, 0);
+	assert_int_equal(f.loans[2].generations.disposed, 1);
+	assert_int_equal(f.loans[2].generations.no_writers, 1);
 	return_all(&f, n);
 	fini(&f);
 }
@@ -312,9 +312,9 @@ static void no_writers_when_the_last_one_leaves(void **state)
 	store(&f, 'b', 5);
 	store(&f, 'c', 5);
 	dispose(&f, 'c');
-	assert_false(unregister(&f, 'b', 6));                          /* it never wrote b */
-	assert_int_equal(apus_dp_history_writer_gone(&f.h, &gone), 1); /* b; c stays disposed */
-	assert_int_equal(apus_dp_history_writer_gone(&f.h, &gone), 0);
+	assert_false(unregister(&f, 'b', 6));                  /* it never wrote b */
+	assert_int_equal(history_writer_gone(&f.h, &gone), 1); /* b; c stays disposed */
+	assert_int_equal(history_writer_gone(&f.h, &gone), 0);
 	assert_int_equal(instance(&f, 'a')->state, APUS_STATE_ALIVE);
 	assert_int_equal(instance(&f, 'b')->state, APUS_STATE_NO_WRITERS);
 	assert_int_equal(instance(&f, 'c')->state, APUS_STATE_DISPOSED);
@@ -519,7 +519,7 @@ static void prune(void **state)
 	dispose(&f, 'd'); /* a notice is not tested */
 	of_b.instance = instance(&f, 'b')->handle;
 	assert_int_equal(history_access(&f.h, &of_b, false, ms(0), f.loans, 1), 1);
-	assert_int_equal(apus_dp_history_prune(&f.h, keeps_even_slots, NULL, 7), 2);
+	assert_int_equal(history_prune(&f.h, keeps_even_slots, NULL, 7), 2);
 	assert_int_equal(f.released[3], 1);
 	assert_int_equal(f.released[1], 0); /* lent: valid until it comes back */
 	return_all(&f, 1);
@@ -545,7 +545,7 @@ static void deadlines_survive_their_instance(void **state)
 	init(&f, &o);
 	i = instance(&f, 'a');
 	store_until(&f, 'a', 0, 0, ms(1));
-	apus_dp_deadlines_activity(&f.h.instances.deadlines, i->idx, ms(0));
+	apus_dp_deadlines_activity(&f.h.instances.deadlines, apus_dp_instance_idx(i), ms(0));
 	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(250)), 2);
 	apus_dp_history_dispose(&f.h, i, &r, false);
 	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(9000)), 3);

@@ -308,7 +308,7 @@ static void step_notice(struct apus_dp_history *h, int64_t now)
 	struct apus_dp_instance *i = find(h, key);
 
 	if (kind == 0) {
-		uint32_t changed = apus_dp_history_writer_gone(h, &r), expected = 0;
+		uint32_t changed = history_writer_gone(h, &r), expected = 0;
 
 		/* In the order of the table, which decides the order of the notices. */
 		for (uint32_t n = 0; n < CAPACITY; n++) {
@@ -343,8 +343,8 @@ static void compare_loan(const struct history_loan *loan, const struct model_sam
 
 	assert_int_equal(loan->entry->record.slot_ref, s->slot);
 	assert_int_equal(loan->entry->valid_data, s->slot != APUS_DP_NONE);
-	assert_int_equal(loan->entry->disposed_generation_count, s->dgc);
-	assert_int_equal(loan->entry->no_writers_generation_count, s->nwgc);
+	assert_int_equal(loan->generations.disposed, s->dgc);
+	assert_int_equal(loan->generations.no_writers, s->nwgc);
 	assert_int_equal(loan->read_before, s->read);
 	assert_int_equal(loan->instance_state, k->state);
 	assert_int_equal(loan->view_new, k->view_new);
@@ -444,7 +444,7 @@ static void step_prune(struct apus_dp_history *h)
 {
 	uint32_t out = rnd(3), pruned = 0;
 
-	pruned = apus_dp_history_prune(h, keeps, &out, 1);
+	pruned = history_prune(h, keeps, &out, 1);
 	m.pruned += pruned;
 	for (uint32_t i = 0; i < m.count; i++) {
 		struct model_sample *e = &m.samples[i];

@@ -356,7 +356,7 @@ static void purge_forgets_instances_without_writers(void **state)
 	EXPECT(NULL, false, 1);
 	assert_int_equal(h.counters.purged, 1);
 	assert_null(apus_dp_instances_get(&h.instances, a));
-	assert_int_equal(h.instances.count, 1);
+	assert_int_equal(h.instances.keys.count, 1);
 	/* A rebirth in time stops the delay. */
 	unregister('b', 0);
 	clock_ns += 50;
@@ -380,20 +380,20 @@ static void purge_forgets_samples_of_disposed_instances(void **state)
 	n = get(NULL, false, 1); /* lent: stays valid */
 	clock_ns = 2100;
 	assert_false(apus_dp_history_available(&h, NULL, (struct apus_mono){clock_ns}));
-	assert_int_equal(h.instances.count, 1); /* its writer is still registered */
+	assert_int_equal(h.instances.keys.count, 1); /* its writer is still registered */
 	assert_int_equal(instance('a')->state, APUS_STATE_DISPOSED);
 	assert_int_equal(released, 0);
 	give_back(n);
 	assert_int_equal(released, 1);
 	put('a', 0, 0);
-	assert_int_equal(instance('a')->disposed_generation_count, 1);
+	assert_int_equal(apus_dp_instance_generations(&h.instances, instance('a')).disposed, 1);
 	/* Disposed of and then without writers: nothing is left. */
 	clock_ns = 3000;
 	dispose('a');
 	unregister('a', 0);
 	clock_ns = 3200;
 	assert_int_equal(get(NULL, true, 64), 0);
-	assert_int_equal(h.instances.count, 0);
+	assert_int_equal(h.instances.keys.count, 0);
 	o.purge_disposed_ns = -1;
 	assert_int_equal(apus_dp_history_bytes(&o), 0);
 	fini();

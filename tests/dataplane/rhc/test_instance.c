@@ -111,7 +111,7 @@ static void found_by_key_hash_and_handle(void **state)
 	assert_int_equal(red->state, APUS_STATE_ALIVE);
 	assert_true(red->view_new);
 	assert_null(insert(&t, "GREEN"));
-	assert_int_equal(t.count, 2);
+	assert_int_equal(t.keys.count, 2);
 	free(memory);
 }
 
@@ -179,7 +179,7 @@ static void only_idle_instances_make_room(void **state)
 	assert_true(drops.last == old);
 	assert_null(apus_dp_instances_get(&t, old)); /* the handle does not come back */
 	assert_ptr_equal(find(&t, "e"), a);
-	assert_int_equal(a->writer_count, 0);
+	assert_int_equal(a->writers, 0);
 	free(memory);
 }
 
@@ -257,7 +257,7 @@ static void random_operations(void **state)
 			else if (x & 1)
 				apus_dp_instances_register(&t, i, slot);
 			apus_dp_instances_settle(&t, i);
-			if (i->writer_count > 0)
+			if (i->writers > 0)
 				idle_since[k] = BUSY;
 			else if (idle_since[k] == BUSY)
 				idle_since[k] = step;
@@ -281,7 +281,7 @@ static void random_operations(void **state)
 		}
 		assert_non_null(i);
 		idle_since[k] = step;
-		assert_int_equal(t.count, ++count);
+		assert_int_equal(t.keys.count, ++count);
 		assert_int_equal(drops.count, dropped);
 	}
 	assert_true(dropped > 10000);

@@ -8,6 +8,7 @@
 struct history_loan {
 	uint32_t entry_idx;
 	const struct apus_dp_sample *entry;
+	struct apus_dp_generations generations;
 	apus_instance instance;
 	uint8_t instance_state;
 	bool read_before, view_new;
@@ -29,15 +30,17 @@ static inline int history_access(struct apus_dp_history *h, const struct apus_dp
 		struct apus_dp_sample *e = &h->entries[idx];
 		const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-		out[count++] = (struct history_loan){.entry_idx = idx,
-						     .entry = e,
-						     .instance = apus_dp_history_handle(i),
-						     .instance_state = i->state,
-						     .read_before = e->read,
-						     .view_new = i->view_new};
+		out[count++] = (struct history_loan){
+			.entry_idx = idx,
+			.entry = e,
+			.generations = apus_dp_history_extra(h, e)->generations,
+			.instance = apus_dp_history_handle(i),
+			.instance_state = i->state,
+			.read_before = e->read,
+			.view_new = i->view_new};
 		apus_dp_history_lend(h, e);
 	}
-	for (uint32_t n = count; n-- > 0;) {
+	for (uint32_t n = 0; n < count; n++) {
 		struct apus_dp_ranks ranks = apus_dp_walk_finish(h, &walk, out[n].entry_idx);
 
 		out[n].sample_rank = ranks.sample;
@@ -54,6 +57,31 @@ static inline int history_return(struct apus_dp_history *h, uint32_t idx)
 		return APUS_EINVAL;
 	apus_dp_history_return(h, idx);
 	return 0;
+}
+
+/** Unregisters a writer from all instances. Returns how many changed state. */
+static inline uint32_t history_writer_gone(struct apus_dp_history *h,
+					   const struct apus_dp_record *record)
+{
+	uint32_t changed = 0;
+
+	for (uint32_t idx = 0; idx < h->instances.keys.used; idx++)
+		if (h->instances.items[idx].handle)
+			changed += apus_dp_history_unregister(h, &h->instances.items[idx], record);
+	return changed;
+}
+
+/** Applies a filter to all entries. Returns how many were removed. */
+static inline uint32_t history_prune(struct apus_dp_history *h, apus_dp_keep_fn *keep,
+				     void *context, uint64_t generation)
+{
+	uint32_t pruned = 0;
+
+	for (uint32_t idx = h->first, next; idx != APUS_DP_NONE; idx = next) {
+		next = h->entries[idx].next;
+		pruned += apus_dp_history_prune(h, idx, keep, context, generation);
+	}
+	return pruned;
 }
 
 /** Admits an arrival whose payload is in `slot_ref`, and releases a slot that was not kept. */

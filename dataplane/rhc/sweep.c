@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Changes that concern a whole history, in slices.
+ *
+ * A departure or a filter change is an *event* in a short queue. Each instance records how many events
+ * it has had, and each entry records its filter generation. A sweep brings them up to date in the
+ * background. A sample or an access does that at once for what it touches, and so sees no old state.
+ */
+#include "base/invariant.h"
+#include "dataplane/rhc/steps.h"
+
+#define NONE APUS_DP_NONE
+
+static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+		  const struct apus_dp_event *event)
+{
+	if (event->kind == APUS_DP_EVENT_REFILTER) {
+		apus_dp_late_prune(inbox, i);
+	} else if (event->kind == APUS_DP_EVENT_RESTORE) {
+		apus_dp_last_value_restore(inbox, i, event->at);
+	} else {
+		const struct apus_dp_record record = {.writer = event->writer,
+						      .source_time = APUS_WALL_NONE,
+						      .reception_time = event->at,
+						      .filter_generation = inbox->filter_generation,
+						      .match_slot = event->slot};
+
+		apus_dp_late_flush(inbox, i, event->slot, event->at);
+		inbox->lapsed += apus_dp_history_unregister(&inbox->history, i, &record);
+		if (inbox->options.last_value)
+			apus_dp_last_value_forget(inbox, i, event->slot, event->at);
+	}
+}
+
+struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
+					       struct apus_dp_instance *i)
+{
+	const struct apus_dp_instances *t = &inbox->history.instances;
+	uint8_t missed = (uint8_t)(t->epoch - i->epoch);
+
+	apus_invariant(missed <= t->event_count);
+	for (i->epoch = t->epoch; missed; missed--)
+		apply(inbox, i, &t->events[t->event_count - missed]);
+	if (apus_dp_history_is_purge_due(&inbox->history, i))
+		apus_dp_history_purge_instance(&inbox->history, i);
+	return i->handle ? i : NULL;
+}
+
+static bool is_untested(const struct apus_dp_inbox *inbox, const struct apus_dp_sample *e)
+{
+	return inbox->sweep.untested && e->in_history &&
+	       e->record.filter_generation != inbox->filter_generation;
+}
+
+static void retest(struct apus_dp_inbox *inbox, uint32_t idx)
+{
+	const struct apus_dp_sweep *s = &inbox->sweep;
+
+	if (is_untested(inbox, &inbox->history.entries[idx]))
+		apus_counter_add(&inbox->counters.pruned,
+				 apus_dp_history_prune(&inbox->history, idx, s->keep,
+						       s->keep_context, inbox->filter_generation));
+}
+
+bool apus_dp_inbox_is_current(const struct apus_dp_inbox *inbox, uint32_t idx)
+{
+	const struct apus_dp_history *h = &inbox->history;
+
+	return !is_untested(inbox, &h->entries[idx]) &&
+	       !apus_dp_history_is_stale(h, apus_dp_history_instance(h, &h->entries[idx]));
+}
+
+void apus_dp_inbox_refresh_entry(struct apus_dp_inbox *inbox, uint32_t idx)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
+
+	if (!h->entries[idx].in_history)
+		return;
+	retest(inbox, idx);
+	(void)apus_dp_inbox_refresh(inbox, i);
+}
+
+/* A pass ends the events that were in the queue when it began. */
+static void sweep_instances(struct apus_dp_inbox *inbox)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+	struct apus_dp_sweep *s = &inbox->sweep;
+
+	if (s->next_instance == 0)
+		s->event_count = t->event_count;
+	for (uint32_t steps = 0; s->next_instance < t->keys.used; s->next_instance++) {
+		if ((steps += t->event_count) > APUS_DP_SLICE)
+			return;
+		if (t->items[s->next_instance].handle)
+			(void)apus_dp_inbox_refresh(inbox, &t->items[s->next_instance]);
+	}
+	s->next_instance = 0;
+	t->event_count -= s->event_count;
+	memmove(t->events, t->events + s->event_count, t->event_count * sizeof(*t->events));
+}
+
+/* Pruning comes first, because it makes the room for restored values. */
+void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox)
+{
+	struct apus_dp_sweep *s = &inbox->sweep;
+
+	for (uint32_t steps = 0; s->untested && steps < APUS_DP_SLICE; steps++, s->untested--)
+		retest(inbox, s->untested - 1);
+	if (!s->untested && inbox->history.instances.event_count)
+		sweep_instances(inbox);
+}
+
+void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+
+	while (t->event_count == apus_dp_instances_event_room(t->keys.capacity))
+		apus_dp_inbox_sweep(inbox);
+	t->events[t->event_count++] = event;
+	t->epoch++;
+	if (t->event_count == 1)
+		apus_dp_inbox_sweep(inbox);
+}
+
+uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
+				  const void *filter_context, uint64_t filter_generation,
+				  apus_dp_keep_fn *keep, void *keep_context)
+{
+	const uint64_t before = apus_counter_get(&inbox->counters.pruned);
+
+	inbox->filter = filter;
+	inbox->filter_context = filter_context;
+	inbox->filter_generation = filter_generation;
+	apus_dp_inbox_plan(inbox);
+	inbox->sweep.keep = keep;
+	inbox->sweep.keep_context = keep_context;
+	inbox->sweep.untested = keep ? inbox->history.entries_used : 0;
+	if (!keep)
+		return 0;
+	apus_counter_add(&inbox->counters.pruned, apus_dp_sets_prune(inbox, keep, keep_context));
+	if (inbox->late.waiting_count)
+		apus_dp_inbox_post(inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_REFILTER});
+	else
+		apus_dp_inbox_sweep(inbox);
+	return (uint32_t)(apus_counter_get(&inbox->counters.pruned) - before);
+}
+
+void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now)
+{
+	if (inbox->options.last_value)
+		apus_dp_inbox_post(
+			inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_RESTORE, .at = now});
+}
