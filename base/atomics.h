@@ -25,6 +25,8 @@
 /** A step so rare that the branches to it are kept out of that path's cache lines, too. */
 #define APUS_COLD __attribute__((noinline, cold))
 
+#define APUS_CONTAINER_OF(pointer, type, member) \
+	((type *)(void *)((char *)(pointer)-offsetof(type, member)))
 #define APUS_ARRAY_LENGTH(a) (sizeof(a) / sizeof((a)[0]))
 
 /** A counter with a single writer, read by anybody at any time. */

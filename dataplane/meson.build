@@ -4,6 +4,7 @@ dataplane_sources = []
 subdir('io')
 subdir('filter')
 subdir('core')
+subdir('flow')
 subdir('whc')
 subdir('rhc')
 subdir('reader')

@@ -284,19 +284,24 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 		 "Time that a reader waits before it answers a HEARTBEAT, so that ACKNACKs "
 		 "merge."),
 	DURATION("nack.delay", "0ns", "0ns…1s", 0, SEC, nack_delay_ns,
-		 "Time that a writer waits before it sends repairs, so that requests merge."),
-	DURATION("nack.group_delay", "2ms", "0ns…1s", 0, SEC, nack_group_delay_ns,
-		 "Least repair delay for multicast readers, so that one repair can serve several "
-		 "of them."),
+		 "No effect: a writer repairs at once, and never repeats what is in flight."),
+	DURATION(
+		"nack.group_delay", "2ms", "0ns…1s", 0, SEC, nack_group_delay_ns,
+		"Time in which one multicast repair answers the requests of readers of other vendors "
+		"and of older releases."),
 	NUMBER("nack.group_readers", "readers", "2", "0…65536", 0, 65536, nack_group_readers,
 	       "Readers that must request a sample before it is repaired by multicast. 0 turns "
-	       "off multicast repairs and nack.group_delay."),
-	DURATION("nack.suppression", "500us", "0ns…1s", 0, SEC, nack_suppression_ns,
-		 "Least time before a writer repeats a repair that may still be in flight. "
-		 "0 answers every request in full."),
+	       "off multicast repairs."),
+	DURATION(
+		"nack.suppression", "500us", "0ns…1s", 0, SEC, nack_suppression_ns,
+		"Least time before a writer repeats a repair that may still be in flight to a reader of "
+		"another vendor or an older release. 0 answers every request in full."),
 
+	SWITCH("send.coalesce", "on", coalesce,
+	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
+	       "off sends each write at once."),
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
-	       "Bytes of a large sample sent to best-effort readers every 1 to 2 ms. Lower it "
+	       "Bytes of a large sample sent to best-effort readers every 1.5 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),
 	AUTO("fragment.bytes", "bytes", "auto", "auto | 256…64000", 256, 64000, fragment_bytes,
 	     "Largest fragment of a sample. auto fits the MTU of every interface."),

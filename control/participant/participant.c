@@ -102,7 +102,8 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.keeps_for_demoted = !apus_ctl_config_is_set(&p->config, &p->config.demote_ns),
 		.pace_bytes = p->config.pace_bytes,
 		.ack_delay_ns = p->config.ack_delay_ns,
-		.nack_delay_ns = is_control ? 0 : p->config.nack_delay_ns,
+		.coalesces = !is_control && p->config.coalesce,
+		.backstop = p->control,
 		.nack_group_delay_ns = is_control ? 0 : p->config.nack_group_delay_ns,
 		.nack_group_readers = p->config.nack_group_readers,
 		.nack_suppression_ns = p->config.nack_suppression_ns,
@@ -463,6 +464,11 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	if (!p->settle_due.ns && p->filters_due.ns && p->filters_due.ns < next.ns)
 		next = p->filters_due;
+	for (uint32_t i = 0; i < p->worker_count; i++) {
+		alive = apus_dp_worker_backstop(p->workers[i], now);
+		if (alive.ns < next.ns)
+			next = alive;
+	}
 	if (p->goodbyes.count)
 		next = now;
 	apus_dp_worker_announce(p->control);

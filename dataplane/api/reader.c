@@ -120,6 +120,8 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 		n = take_any(r->dp, samples_out, max);
 	else
 		n = access_selected(r->dp, samples_out, max, select, query, take);
+	if (n == 0 && APUS_UNLIKELY(r->worker->out.count))
+		apus_dp_pack_idle(r->worker);
 	apus_dp_worker_end_turn(r->worker);
 	return n;
 }

@@ -14,6 +14,8 @@
 #define MANY_AT_ONCE 256
 /* Beside a sample of this size, a poll for acknowledgements costs nothing. */
 #define LARGE_BYTES 32768
+/* Writes poll for acknowledgements from the network at most this often. */
+#define ANSWER_POLL_NS (10 * APUS_NS_PER_US)
 /* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
 #define POLLS_BEFORE_NAP 64
 #define PAUSES_A_POLL    16
@@ -308,11 +310,12 @@ static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *lo
 	return rc == APUS_ENOMEM ? fail_budget(w) : rc;
 }
 
-/* A large sample fills a reader's window, and acknowledgements let the rest go. An application that
- * writes several between two polls of a driven worker would leave the path idle. */
-static APUS_NOINLINE void poll_for_answers(struct apus_writer *w)
+/* Acknowledgements let a waiting stream go on. An application that writes much between two polls of a
+ * driven worker would leave the path idle, and KEEP_LAST would replace what waits. */
+static APUS_NOINLINE void poll_for_answers(struct apus_writer *w, struct apus_mono now)
 {
-	if (!w->worker->spawned && w->dp->network_count && w->dp->min_acked < w->dp->sent)
+	w->dp->needs_poll = false;
+	if (!w->worker->spawned && now.ns - w->worker->net_looked.ns >= ANSWER_POLL_NS)
 		apus_dp_worker_poll(w->worker, apus_quick_mono(&w->worker->clock));
 }
 
@@ -346,8 +349,8 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_wr
 		w->loan_count--;
 	if (src.seq_out)
 		*src.seq_out = dp->last;
-	if (APUS_UNLIKELY(change.payload_bytes >= LARGE_BYTES) && !change.more)
-		poll_for_answers(w);
+	if (APUS_UNLIKELY(dp->needs_poll) && !change.more)
+		poll_for_answers(w, now);
 	return 0;
 }
 

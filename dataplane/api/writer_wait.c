@@ -18,6 +18,7 @@ static int await_acks(struct apus_dp_wait *wait, struct apus_mono deadline)
 {
 	const int rc = check_wait(deadline);
 
+	apus_dp_writer_ask_now(wait->writer, apus_mono_now());
 	if (wait->writer->shm_count)
 		apus_dp_writer_look_at_shm(wait->writer, apus_mono_now());
 	if (rc == 0)

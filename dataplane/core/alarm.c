@@ -63,7 +63,10 @@ static void follow(struct apus_dp_alarms *a)
 	if (a->count == 0)
 		apus_dp_wheel_cancel(a->wheel, &a->timer);
 	else
-		apus_dp_wheel_arm_by(a->wheel, &a->timer, a->heap[0]->due);
+		/* The alarms of one tick ring together, which bounds the wake-ups for statuses. */
+		apus_dp_wheel_arm_by(
+			a->wheel, &a->timer,
+			(struct apus_mono){a->heap[0]->due.ns | (APUS_DP_WHEEL_TICK_NS - 1)});
 }
 
 void apus_dp_alarm_set(struct apus_dp_alarms *alarms, struct apus_dp_alarm *alarm,

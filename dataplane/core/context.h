@@ -15,6 +15,7 @@
 #include "dataplane/core/heard.h"
 #include "dataplane/io/transport.h"
 #include "dataplane/core/out.h"
+#include "dataplane/core/pack.h"
 #include "dataplane/core/registry.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "dataplane/core/watch.h"
@@ -61,10 +62,10 @@ struct apus_dp_worker_config {
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
-	/* From a request for samples to its answer (nackResponseDelay of RTPS 2.5 §8.4.7.1), and the same, if it
-	 * is longer, for readers that are sent to in a group. */
-	int64_t nack_delay_ns, nack_group_delay_ns;
-	/* Readers of a group that ask for a sample meanwhile, from which on it goes to the group; 0: never. */
+	bool coalesces;          /* samples share datagrams under load; see pack.h */
+	struct apus_dp_worker *backstop; /* the control thread's worker, or NULL */
+	int64_t nack_group_delay_ns; /* a multicast repair serves the standard requests of this time */
+	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
 	uint32_t nack_group_readers;
 	/* What a reader was sent is not sent again on request within this time: the request and the answer to
 	 * the one before have crossed (nackSuppressionDuration). */
@@ -168,6 +169,8 @@ struct apus_dp_worker {
 	struct apus_dp_wheel wheel;
 	/* Of application threads that publish and take; under the turn. */
 	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
+	struct apus_dp_pack pack;
+	struct apus_dp_paths *paths; /* flow/path.h */
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;
 	struct apus_dp_heard heard;

@@ -8,7 +8,7 @@ dataplane_sources += files(
   'keyplan.c',
   'keytable.c',
   'out.c',
-  'rate_limit.c',
+  'pack.c',
   'pool.c',
   'registry.c',
   'shm_in.c',

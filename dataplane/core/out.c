@@ -2,12 +2,13 @@
 /* Outgoing datagrams; see out.h. */
 #include "dataplane/core/out.h"
 
-/* INFO_DST (16), INFO_TS (12): what may precede a submessage. */
-#define CONTEXT_BYTES 28
-/* DATA without payload: header, ids, sequence number, inline QoS with key hash, status and sentinel. */
-#define DATA_BYTES 96
-/* What marks add to inline QoS: three numbers and a related sample under two ids. */
-#define MARKS_BYTES (3 * 12 + 2 * 28)
+#define INFO_TS_BYTES  12
+#define INFO_DST_BYTES 16
+/* The headers of DATA and DATA_FRAG, up to the inline QoS. */
+#define DATA_BYTES 24
+#define FRAG_BYTES 36
+/* A datagram is padded by at most this part of its length. */
+#define PADDING_DIVISOR 10
 
 void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 		      const struct apus_prefix *own, uint32_t packet_bytes)
@@ -24,47 +25,19 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
 	out->mtu = (struct apus_dp_path_mtu){.piece_bytes = UINT32_MAX, .piece_count = 1};
 	out->count = 0;
-	out->used = 0;
-	out->open = false;
+	out->current = NULL;
 	out->interface_idx = -1;
-}
-
-static void close_datagram(struct apus_dp_out *out)
-{
-	struct apus_dp_tx *tx = &out->tx[out->count];
-	const struct apus_wire_builder *b = &out->builder;
-
-	if (!out->open)
-		return;
-	out->open = false;
-	if (out->may_send && out->has_dest && !apus_dp_addr_is_multicast(&tx->to) &&
-	    !out->may_send(out->may_send_user, &out->dest, apus_wire_datagram_bytes(b))) {
-		apus_counter_add(&out->withheld, 1);
-		return;
-	}
-	out->used += (b->length + 7) & ~7u;
-	tx->interface_idx = out->interface_idx;
-	tx->iov_count = 1;
-	tx->iov[0] = (struct iovec){b->bytes, b->length};
-	if (out->split) {
-		tx->iov[0].iov_len = out->split;
-		tx->iov[1] = (struct iovec){(void *)out->external, b->external_bytes};
-		tx->iov_count = 2;
-		if (b->length > out->split)
-			tx->iov[tx->iov_count++] =
-				(struct iovec){b->bytes + out->split, b->length - out->split};
-	}
-	apus_counter_add(&out->datagrams, 1);
-	apus_counter_add(&out->bytes, apus_wire_datagram_bytes(b));
-	if (++out->count == APUS_DP_OUT_BURST)
-		apus_dp_out_flush(out);
 }
 
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx)
 {
-	close_datagram(out);
+	if (out->current)
+		out->current->is_open = false;
+	out->current = NULL;
 	out->interface_idx = interface_idx;
 }
+
+/* --- sending --------------------------------------------------------------------------------- */
 
 /* A queue may have a frame ready for a single datagram like the last one. Returns false if it has not. */
 static bool send_in_place(struct apus_dp_out *out)
@@ -74,30 +47,95 @@ static bool send_in_place(struct apus_dp_out *out)
 					 .bytes = (uint32_t)out->tx[0].iov[0].iov_len};
 
 	if (!q->ops->tx_place || out->tx[0].iov_count != 1 ||
-	    all.bytes > APUS_DP_OUT_BUFFER_BYTES || out->interface_idx >= 0 ||
+	    all.bytes > APUS_DP_OUT_BUFFER_BYTES || out->tx[0].interface_idx >= 0 ||
 	    !q->ops->tx_place(q, &out->tx[0].to, all.bytes))
 		return false;
 	q->ops->tx_built(q, all, 0);
 	return true;
 }
 
-void apus_dp_out_send(struct apus_dp_out *out)
+/* UDP_SEGMENT needs datagrams of equal size, so nearly full ones are padded to the longest. */
+static void equalise(const struct apus_dp_out *out, struct apus_dp_datagram *first)
 {
-	uint32_t n;
+	uint32_t longest = 0;
 
-	close_datagram(out);
-	n = out->count;
-	if (n == 0) /* closing filled the burst, which left */
-		return;
-	out->count = 0;
-	out->used = 0;
-	/* What the queue drops is lost on the way: reliable streams repair it like any other loss.
-	 * Only samples, which have a timestamp, use a ready frame: an acknowledgement in between would
+	for (const struct apus_dp_datagram *d = first; d; d = d->next)
+		if (d->builder.length > longest && d->builder.length <= out->pack_bytes)
+			longest = d->builder.length;
+	for (struct apus_dp_datagram *d = first; d->next; d = d->next) {
+		const uint32_t lack = longest - d->builder.length;
+
+		if (lack && lack <= longest / PADDING_DIVISOR && !d->split)
+			(void)apus_wire_pad(&d->builder, lack - APUS_WIRE_SUBHEADER_BYTES);
+	}
+}
+
+/* Returns false if the datagram may not leave. */
+static bool describe(struct apus_dp_out *out, const struct apus_dp_datagram *d,
+		     struct apus_dp_tx *tx)
+{
+	const struct apus_wire_builder *b = &d->builder;
+
+	if (out->may_send && d->has_dest && !apus_dp_addr_is_multicast(&d->to) &&
+	    !out->may_send(out->may_send_user, &d->dest, apus_wire_datagram_bytes(b))) {
+		apus_counter_add(&out->withheld, 1);
+		return false;
+	}
+	tx->to = d->to;
+	tx->interface_idx = d->interface_idx;
+	tx->iov_count = 1;
+	tx->iov[0] = (struct iovec){b->bytes, d->split ? d->split : b->length};
+	if (d->split) {
+		tx->ticket = d->ticket;
+		tx->iov[tx->iov_count++] = (struct iovec){(void *)d->external, b->external_bytes};
+		if (b->length > d->split)
+			tx->iov[tx->iov_count++] =
+				(struct iovec){b->bytes + d->split, b->length - d->split};
+	}
+	apus_counter_add(&out->datagrams, 1);
+	apus_counter_add(&out->bytes, apus_wire_datagram_bytes(b));
+	return true;
+}
+
+/* What the queue drops is lost on the way: reliable streams repair it like any other loss. */
+static void transmit(struct apus_dp_out *out)
+{
+	/* Only samples, which have a timestamp, use a ready frame. An acknowledgement in between would
 	 * spoil it for them. */
-	if (n > 1 || out->timestamp.ns == APUS_WALL_NONE.ns || !send_in_place(out))
-		(void)apus_dp_queue_tx(out->queue, out->tx, (int)n);
+	const bool is_lone_sample =
+		out->count == 1 && out->waiting[0].timestamp.ns != APUS_WALL_NONE.ns;
+	int n = 0;
+
+	for (struct apus_dp_datagram *first = out->waiting; first < out->waiting + out->count;
+	     first++) {
+		if (first->follows)
+			continue;
+		if (first->next && out->is_packing && !out->queue->is_memory)
+			equalise(out, first);
+		for (const struct apus_dp_datagram *d = first; d; d = d->next) {
+			n += describe(out, d, &out->tx[n]);
+			if (n == APUS_DP_OUT_BURST) {
+				(void)apus_dp_queue_tx(out->queue, out->tx, n);
+				n = 0;
+			}
+		}
+	}
+	if (n && !(is_lone_sample && send_in_place(out)))
+		(void)apus_dp_queue_tx(out->queue, out->tx, n);
+	out->count = 0;
+	out->current = NULL;
+	out->has_external = false;
 	out->bursts++;
 }
+
+void apus_dp_out_send(struct apus_dp_out *out)
+{
+	if (out->count)
+		transmit(out);
+	out->is_urgent = out->is_packing = false;
+}
+
+/* --- building -------------------------------------------------------------------------------- */
 
 /* Bytes of the arena for one datagram. */
 static uint32_t room_of(const struct apus_dp_out *out)
@@ -106,104 +144,148 @@ static uint32_t room_of(const struct apus_dp_out *out)
 							  : APUS_DP_OUT_BUFFER_BYTES;
 }
 
-static void open_datagram(struct apus_dp_out *out, const struct apus_dp_addr *to)
+/* Cuts the newest buffer down to what it can still need. Returns where the next buffer begins. */
+static uint8_t *trim_newest(struct apus_dp_out *out)
 {
-	uint32_t room = room_of(out);
+	struct apus_dp_datagram *d = &out->waiting[out->count - 1];
+	struct apus_wire_builder *b = &d->builder;
 
-	close_datagram(out);
-	if (out->arena_bytes - out->used < room)
-		apus_dp_out_flush(out);
-	out->tx[out->count].to = *to;
-	out->open = true;
-	out->has_dest = false;
-	out->timestamp = APUS_WALL_NONE;
-	out->split = 0;
-	apus_wire_begin(&out->builder, out->arena + out->used, room, &out->own);
+	d->is_open &= out->is_packing;
+	b->capacity = out->is_packing && !d->split && b->length < out->pack_bytes ? out->pack_bytes
+										  : b->length;
+	return b->bytes + ((b->capacity + 7) & ~7u);
 }
 
-/* May a submessage for `dest` join the open datagram? Under guard, only one for the same participant. */
-static bool joins(const struct apus_dp_out *out, const struct apus_prefix *dest)
+/* `before` is the open datagram of the same address, or NULL. */
+static struct apus_dp_datagram *open_datagram(struct apus_dp_out *out,
+					      const struct apus_dp_addr *to,
+					      struct apus_dp_datagram *before)
 {
-	if (!out->may_send)
-		return true;
-	return dest ? out->has_dest && apus_prefix_equal(&out->dest, dest) : !out->has_dest;
-}
+	uint8_t *buffer = out->count ? trim_newest(out) : out->arena;
+	struct apus_dp_datagram *d;
 
-/* True if `bytes` more fit the open datagram. The first submessage may be as large as the buffer. */
-static APUS_ALWAYS_INLINE bool fits(const struct apus_dp_out *out, const struct apus_dp_addr *to,
-				    const struct apus_prefix *dest, uint32_t bytes)
-{
-	return out->open && joins(out, dest) && apus_dp_addr_equal(&out->tx[out->count].to, to) &&
-	       !out->split && out->builder.length + bytes + CONTEXT_BYTES <= out->pack_bytes;
-}
-
-static APUS_ALWAYS_INLINE void set_dest(struct apus_dp_out *out, const struct apus_prefix *dest)
-{
-	if (!dest) {
-		if (out->has_dest)
-			apus_wire_info_dst(&out->builder, NULL);
-		out->has_dest = false;
-		return;
+	if (buffer + room_of(out) > out->arena + out->arena_bytes ||
+	    out->count >= (out->is_packing && !out->has_external ? APUS_DP_OUT_DATAGRAMS
+								 : APUS_DP_OUT_BURST)) {
+		transmit(out);
+		buffer = out->arena;
+		before = NULL;
 	}
-	if (out->has_dest && apus_prefix_equal(&out->dest, dest))
-		return;
-	apus_wire_info_dst(&out->builder, dest);
-	out->has_dest = true;
-	out->dest = *dest;
+	d = out->current = &out->waiting[out->count++];
+	*d = (struct apus_dp_datagram){.timestamp = APUS_WALL_NONE,
+				       .to = *to,
+				       .is_open = true,
+				       .follows = before != NULL,
+				       .interface_idx = out->interface_idx};
+	apus_wire_begin(&d->builder, buffer, room_of(out), &out->own);
+	if (before) {
+		before->next = d;
+		before->is_open = false;
+	}
+	out->is_urgent |= !out->is_packing;
+	return d;
+}
+
+/* A writer serves its addresses in turn, so the search begins behind the current datagram. */
+static APUS_NOINLINE struct apus_dp_datagram *search_open(struct apus_dp_out *out,
+							  const struct apus_dp_addr *to)
+{
+	struct apus_dp_datagram *d = out->current;
+
+	for (uint32_t i = 1; i < out->count; i++) {
+		d = d + 1 < out->waiting + out->count ? d + 1 : out->waiting;
+		if (d->is_open && apus_dp_addr_equal(&d->to, to))
+			return out->current = d;
+	}
+	return NULL;
+}
+
+static APUS_ALWAYS_INLINE struct apus_dp_datagram *find_open(struct apus_dp_out *out,
+							     const struct apus_dp_addr *to)
+{
+	if (!out->current || APUS_LIKELY(apus_dp_addr_equal(&out->current->to, to)))
+		return out->current;
+	return out->is_packing ? search_open(out, to) : NULL;
+}
+
+static APUS_ALWAYS_INLINE bool is_for(const struct apus_dp_datagram *d,
+				      const struct apus_prefix *dest)
+{
+	return dest ? d->has_dest && apus_prefix_equal(&d->dest, dest) : !d->has_dest;
+}
+
+/* Behind an external payload, only submessages without a payload may follow. */
+static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_out *out,
+					const struct apus_dp_datagram *d, uint32_t bytes,
+					bool has_payload)
+{
+	if (APUS_LIKELY(!d->split))
+		return d->builder.length + bytes <= out->pack_bytes;
+	return !has_payload && d->builder.length + bytes <= d->builder.capacity &&
+	       apus_wire_datagram_bytes(&d->builder) + bytes <= out->packet_bytes;
+}
+
+/* Returns a datagram with room for `bytes`. Its first submessage may be as large as the buffer. Under
+ * `may_send`, a datagram is for one participant only. */
+static APUS_ALWAYS_INLINE struct apus_dp_datagram *place(struct apus_dp_out *out,
+							 const struct apus_dp_addr *to,
+							 const struct apus_prefix *dest,
+							 uint32_t bytes, bool has_payload)
+{
+	struct apus_dp_datagram *d = find_open(out, to);
+
+	if (APUS_LIKELY(d && is_for(d, dest) && has_room(out, d, bytes, has_payload)))
+		return d;
+	if (!d || out->may_send || !has_room(out, d, bytes + INFO_DST_BYTES, has_payload))
+		d = open_datagram(out, to, d);
+	if (dest || d->has_dest)
+		apus_wire_info_dst(&d->builder, dest);
+	d->has_dest = dest != NULL;
+	if (dest)
+		d->dest = *dest;
+	return d;
+}
+
+struct apus_wire_builder *apus_dp_out_among_samples(struct apus_dp_out *out,
+						    const struct apus_dp_addr *to,
+						    const struct apus_prefix *dest, uint32_t bytes)
+{
+	return &place(out, to, dest, bytes, false)->builder;
 }
 
 struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					 const struct apus_prefix *dest, uint32_t bytes)
 {
-	/* Behind an external payload a heartbeat may still follow in the same datagram. */
-	bool behind = out->open && out->split && joins(out, dest) &&
-		      apus_dp_addr_equal(&out->tx[out->count].to, to) &&
-		      out->builder.length + bytes + CONTEXT_BYTES <= out->builder.capacity &&
-		      apus_wire_datagram_bytes(&out->builder) + bytes + CONTEXT_BYTES <=
-			      (out->tx[out->count].ticket ? out->packet_bytes
-							  : APUS_DP_DATAGRAM_MAX_BYTES);
-
-	if (!behind && !fits(out, to, dest, bytes))
-		open_datagram(out, to);
-	set_dest(out, dest);
-	return &out->builder;
+	out->is_urgent = true;
+	return apus_dp_out_among_samples(out, to, dest, bytes);
 }
 
-static void set_timestamp(struct apus_dp_out *out, struct apus_wall timestamp)
-{
-	if (out->timestamp.ns == timestamp.ns)
-		return;
-	apus_wire_info_ts(&out->builder, timestamp);
-	out->timestamp = timestamp;
-}
-
-/* Begins a place for a payload of so many bytes; true if it is to be copied. */
+/* Makes `current` the datagram for a payload behind `head_bytes`. Returns true if it is to be copied. */
 static APUS_ALWAYS_INLINE bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					     const struct apus_prefix *dest,
-					     struct apus_wall timestamp, uint32_t payload_bytes,
-					     const struct apus_wire_inline_out *qos,
-					     bool has_ticket)
+					     struct apus_wall timestamp, size_t head_bytes,
+					     uint32_t payload_bytes, bool has_ticket)
 {
-	bool marked = qos->coherent_seq || qos->group_seq || qos->related_guid;
-	uint32_t bytes = DATA_BYTES + (marked ? MARKS_BYTES : 0) + qos->filter_info_bytes +
-			 qos->qos_list_bytes + apus_wire_padded(payload_bytes);
+	const uint32_t bytes =
+		INFO_TS_BYTES + (uint32_t)head_bytes + apus_wire_padded(payload_bytes);
 	/* The longest inline QoS leaves no room to copy the longest payload. */
-	bool copy = !has_ticket && payload_bytes <= out->copy_bytes &&
-		    APUS_WIRE_HEADER_BYTES + CONTEXT_BYTES + bytes <= room_of(out);
+	const bool copy = !has_ticket && payload_bytes <= out->copy_bytes &&
+			  APUS_WIRE_HEADER_BYTES + INFO_DST_BYTES + bytes <= room_of(out);
+	struct apus_dp_datagram *d = place(out, to, dest, copy ? bytes : out->pack_bytes, true);
 
-	if (!fits(out, to, dest, copy ? bytes : out->pack_bytes))
-		open_datagram(out, to);
-	set_dest(out, dest);
-	set_timestamp(out, timestamp);
+	if (d->timestamp.ns != timestamp.ns)
+		apus_wire_info_ts(&d->builder, timestamp);
+	d->timestamp = timestamp;
 	return copy;
 }
 
 static void refer_payload(struct apus_dp_out *out, const uint8_t *payload,
 			  struct apus_dp_ticket *ticket)
 {
-	out->split = out->builder.length;
-	out->external = payload;
-	out->tx[out->count].ticket = ticket;
+	out->current->split = out->current->builder.length;
+	out->current->external = payload;
+	out->current->ticket = ticket;
+	out->has_external = out->is_urgent = true;
 	if (ticket)
 		ticket->burst = out->bursts;
 }
@@ -212,13 +294,14 @@ static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		     const struct apus_prefix *dest, struct apus_wall timestamp,
 		     struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
 {
-	bool copy =
-		place_payload(out, to, dest, timestamp, frag->payload_bytes, &frag->qos, ticket);
+	bool copy = place_payload(out, to, dest, timestamp,
+				  FRAG_BYTES + apus_wire_inline_bytes(&frag->qos),
+				  frag->payload_bytes, ticket);
 	const uint8_t *payload = frag->payload;
 
 	if (!copy)
 		frag->payload = NULL;
-	if (apus_wire_data_frag(&out->builder, frag) == 0 && !copy)
+	if (apus_wire_data_frag(&out->current->builder, frag) == 0 && !copy)
 		refer_payload(out, payload, ticket);
 }
 
@@ -290,9 +373,11 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
 	    put_in_pieces(out, to, dest, timestamp, data))
 		return;
-	copy = place_payload(out, to, dest, timestamp, data->payload_bytes, &data->qos, ticket);
+	copy = place_payload(out, to, dest, timestamp,
+			     DATA_BYTES + apus_wire_inline_bytes(&data->qos), data->payload_bytes,
+			     ticket);
 	if (!copy)
 		data->payload = NULL;
-	if (apus_wire_data(&out->builder, data) == 0 && !copy)
+	if (apus_wire_data(&out->current->builder, data) == 0 && !copy)
 		refer_payload(out, payload, ticket);
 }

@@ -2,12 +2,12 @@
 /*
  * Outgoing datagrams of one worker: submessages are packed into datagrams, datagrams into bursts.
  *
- * A caller says where a submessage goes; as long as the address stays the same and there is room it
- * joins the datagram under construction, else that one is closed and the next begun. INFO_DST and
- * INFO_TS are written only when they change. Payloads up to `copy_bytes` are copied; larger
- * ones are referenced where they lie and sent before flush returns, which happens when the burst is
- * full and at the end of every turn. So a slot must stay untouched until the end of the turn, which the
- * turn guarantees. A payload with a ticket (attach.h) is referenced whatever its size.
+ * A submessage joins the open datagram of its address while that has room. INFO_DST and INFO_TS are
+ * written only when they change. Normally only the latest datagram is open. While the worker packs
+ * (pack.h), each address has an open datagram, and the datagrams can outlast the worker lock.
+ *
+ * Payloads up to `copy_bytes` are copied. Larger ones, and those with a ticket (attach.h), are
+ * referenced where they lie. The caller then flushes before such a payload changes.
  *
  * Owned by the holder of the worker's turn. Nothing allocates after init.
  */
@@ -23,7 +23,9 @@
 /** Room for headers and copied payloads of a datagram that is not packed. */
 #define APUS_DP_OUT_BUFFER_BYTES 2304
 /** Room for headers and copied payloads of all datagrams of a burst. */
-#define APUS_DP_OUT_ARENA_BYTES (192 * 1024)
+#define APUS_DP_OUT_ARENA_BYTES (384 * 1024)
+/** Datagrams that can wait while the worker packs. */
+#define APUS_DP_OUT_DATAGRAMS 256
 /** Payloads up to this size are copied into the datagram: over links of the ordinary packet size … */
 #define APUS_DP_OUT_COPY_BYTES 2048
 /** … and of large packets: what a copy of so many costs is less than what a second part costs the kernel. */
@@ -34,10 +36,28 @@
  *  receive buffer. */
 #define APUS_DP_OUT_PACK_LARGE_BYTES 16384
 
+struct apus_dp_datagram {
+	struct apus_wire_builder builder;
+	struct apus_wall timestamp; /* INFO_TS in force */
+	struct apus_dp_addr to;
+	struct apus_prefix dest; /* INFO_DST in force */
+	bool has_dest;
+	bool is_open;
+	bool follows; /* another datagram's `next` */
+	int16_t interface_idx;
+	uint32_t split; /* buffer bytes in front of an external payload; 0: none */
+	const uint8_t *external;
+	struct apus_dp_ticket *ticket;
+	struct apus_dp_datagram *next; /* to the same address; they leave as one run */
+};
+
 struct apus_dp_out {
 	struct apus_dp_queue *queue;
-	uint32_t count; /* closed datagrams waiting for flush */
-	bool open;      /* one more is under construction in place `count` */
+	uint32_t count;                   /* datagrams that wait */
+	bool is_urgent;                   /* they leave before the worker lock is released */
+	bool is_packing;                  /* until the next flush */
+	bool has_external;                /* some datagram refers to a payload */
+	struct apus_dp_datagram *current; /* the latest that was written to; NULL: none */
 	struct apus_counter datagrams, bytes;
 	/** Asked before a datagram for one participant leaves; false: it stays here, which is a loss like any
 	 *  other. NULL: everything leaves. With it a datagram is for one participant only. */
@@ -46,20 +66,14 @@ struct apus_dp_out {
 	struct apus_counter withheld; /* datagrams it refused */
 	int16_t interface_idx;        /* through which multicast leaves; see apus_dp_tx */
 	struct apus_prefix own;
-	bool has_dest;
-	struct apus_prefix dest;    /* INFO_DST in force */
-	struct apus_wall timestamp; /* INFO_TS in force */
-	uint32_t split;             /* buffer bytes in front of an external payload; 0 = none */
-	const uint8_t *external;
-	uint64_t bursts; /* that have left */
-	struct apus_wire_builder builder;
-	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
+	uint64_t bursts;       /* that have left */
 	uint32_t copy_bytes;   /* payloads up to this size are copied */
 	uint32_t pack_bytes;   /* a datagram takes no more submessages beyond it */
 	uint32_t packet_bytes; /* so many fit one packet: a longer datagram is not attached */
 	uint32_t arena_bytes;  /* so much of the arena is used; at least one datagram */
-	uint32_t used;         /* bytes of the arena that closed datagrams take */
 	struct apus_dp_path_mtu mtu;
+	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
+	struct apus_dp_datagram waiting[APUS_DP_OUT_DATAGRAMS];
 	_Alignas(8) uint8_t arena[APUS_DP_OUT_ARENA_BYTES];
 };
 
@@ -70,10 +84,15 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 
 /**
  * Returns a builder with room for `bytes` more bytes of submessages in a datagram to `to`, whose INFO_DST
- * says `dest` (NULL: everybody). Valid until the next call on `out`. bytes ≤ 1024.
+ * says `dest` (NULL: everybody). Valid until the next call on `out`. bytes ≤ 1184.
  */
 struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					 const struct apus_prefix *dest, uint32_t bytes);
+
+/** The same for a submessage that may wait as long as the samples around it. */
+struct apus_wire_builder *apus_dp_out_among_samples(struct apus_dp_out *out,
+						    const struct apus_dp_addr *to,
+						    const struct apus_prefix *dest, uint32_t bytes);
 
 /**
  * Adds a DATA whose payload (data->payload, payload_bytes) lies in a slot; see the head of this
@@ -95,10 +114,10 @@ void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx);
 /** The part of apus_dp_out_flush() for an output that is not empty. */
 void apus_dp_out_send(struct apus_dp_out *out);
 
-/** Sends everything. Called at the end of each turn and whenever the burst is full. */
+/** Sends everything. */
 static inline void apus_dp_out_flush(struct apus_dp_out *out)
 {
-	if (out->open || out->count)
+	if (out->count | out->is_urgent | out->is_packing)
 		apus_dp_out_send(out);
 }
 

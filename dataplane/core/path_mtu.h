@@ -35,18 +35,4 @@ static inline bool apus_dp_path_is_wide(const struct apus_dp_path_mtu *mtu,
 	return false;
 }
 
-/** Turns a reader's request for pieces into one for the fragments that contain them. */
-static inline struct apus_wire_fragset
-apus_dp_path_fragments_of(const struct apus_dp_path_mtu *mtu,
-			  const struct apus_wire_fragset *pieces)
-{
-	struct apus_wire_fragset fragments = {.base = (pieces->base - 1) / mtu->piece_count + 1};
-
-	for (uint32_t i = 0; i < pieces->num_bits; i++)
-		if (apus_wire_bit_test(pieces->bitmap, i))
-			(void)apus_wire_fragset_add(&fragments,
-						    (pieces->base + i - 1) / mtu->piece_count + 1);
-	return fragments;
-}
-
 #endif

@@ -6,15 +6,6 @@
 
 #include <string.h>
 
-/* A timer sits in the slot of the first tick that begins at or after its due instant, so that firing
- * at a tick's beginning is never early. */
-static int64_t tick_of(struct apus_mono due)
-{
-	if (due.ns > INT64_MAX - APUS_DP_WHEEL_TICK_NS)
-		return INT64_MAX / APUS_DP_WHEEL_TICK_NS;
-	return (due.ns + APUS_DP_WHEEL_TICK_NS - 1) / APUS_DP_WHEEL_TICK_NS;
-}
-
 static void unlink_timer(struct apus_dp_timer *timer)
 {
 	*timer->link = timer->next;
@@ -37,12 +28,13 @@ void apus_dp_wheel_init(struct apus_dp_wheel *wheel, struct apus_mono now)
 {
 	memset(wheel, 0, sizeof(*wheel));
 	wheel->tick = now.ns / APUS_DP_WHEEL_TICK_NS;
+	wheel->next.ns = INT64_MAX;
 }
 
 void apus_dp_wheel_arm(struct apus_dp_wheel *wheel, struct apus_dp_timer *timer,
 		       struct apus_mono due)
 {
-	int64_t tick = tick_of(due);
+	int64_t tick = due.ns / APUS_DP_WHEEL_TICK_NS;
 
 	if (apus_dp_timer_armed(timer))
 		unlink_timer(timer);
@@ -50,6 +42,8 @@ void apus_dp_wheel_arm(struct apus_dp_wheel *wheel, struct apus_dp_timer *timer,
 		wheel->armed_count++;
 	if (tick < wheel->tick)
 		tick = wheel->tick;
+	if (apus_mono_before(due, wheel->next))
+		wheel->next = due;
 	timer->due = due;
 	link_timer(&wheel->slots[tick % APUS_DP_WHEEL_SLOTS], timer);
 }
@@ -59,11 +53,12 @@ void apus_dp_wheel_cancel(struct apus_dp_wheel *wheel, struct apus_dp_timer *tim
 	if (!apus_dp_timer_armed(timer))
 		return;
 	unlink_timer(timer);
-	wheel->armed_count--;
+	if (--wheel->armed_count == 0)
+		wheel->next.ns = INT64_MAX;
 }
 
 /* Fires the due timers of one slot. The slot's list is moved aside first: a callback may arm timers
- * into this very slot (next round), and cancel any timer, also one still in the list moved aside. */
+ * into this very slot, and cancel any timer, also one still in the list moved aside. */
 static int run_slot(struct apus_dp_wheel *wheel, struct apus_dp_timer **slot, struct apus_mono now)
 {
 	struct apus_dp_timer *list = *slot;
@@ -88,39 +83,38 @@ static int run_slot(struct apus_dp_wheel *wheel, struct apus_dp_timer **slot, st
 	return fired;
 }
 
-int apus_dp_wheel_run(struct apus_dp_wheel *wheel, struct apus_mono now)
+/* Only the timers of the present round count within a slot. If it has none, a later round decides. */
+static struct apus_mono find_next(const struct apus_dp_wheel *wheel)
 {
-	int64_t last = now.ns / APUS_DP_WHEEL_TICK_NS;
-	int fired = 0;
+	struct apus_mono next = {INT64_MAX};
 
-	if (APUS_LIKELY(wheel->tick > last))
-		return 0;
-	/* After a long sleep one round covers every slot. */
-	if (last - wheel->tick >= APUS_DP_WHEEL_SLOTS)
-		wheel->tick = last - APUS_DP_WHEEL_SLOTS + 1;
-	while (wheel->tick <= last) {
-		struct apus_dp_timer **slot = &wheel->slots[wheel->tick % APUS_DP_WHEEL_SLOTS];
-
-		wheel->tick++; /* first, so that a callback that arms "now" lands in a later slot */
-		if (wheel->armed_count)
-			fired += run_slot(wheel, slot, now);
+	for (int64_t tick = wheel->tick;
+	     wheel->armed_count && tick < wheel->tick + APUS_DP_WHEEL_SLOTS; tick++) {
+		for (const struct apus_dp_timer *t =
+			     wheel->slots[(uint64_t)tick % APUS_DP_WHEEL_SLOTS];
+		     t; t = t->next)
+			if (apus_mono_before(t->due, next))
+				next = t->due;
+		if (next.ns < (tick + 1) * APUS_DP_WHEEL_TICK_NS)
+			break;
 	}
-	return fired;
+	return next;
 }
 
-struct apus_mono apus_dp_wheel_next(const struct apus_dp_wheel *wheel)
+int apus_dp_wheel_run(struct apus_dp_wheel *wheel, struct apus_mono now)
 {
-	if (wheel->armed_count == 0)
-		return (struct apus_mono){INT64_MAX};
-	for (int64_t i = 0; i < APUS_DP_WHEEL_SLOTS; i++) {
-		const struct apus_dp_timer *t =
-			wheel->slots[(wheel->tick + i) % APUS_DP_WHEEL_SLOTS];
-		int64_t round_end = (wheel->tick + i + 1) * APUS_DP_WHEEL_TICK_NS;
+	int64_t tick = wheel->tick;
+	int fired = 0;
 
-		for (; t; t = t->next)
-			if (t->due.ns < round_end)
-				return (struct apus_mono){(wheel->tick + i) *
-							  APUS_DP_WHEEL_TICK_NS};
-	}
-	return (struct apus_mono){(wheel->tick + APUS_DP_WHEEL_SLOTS) * APUS_DP_WHEEL_TICK_NS};
+	if (now.ns / APUS_DP_WHEEL_TICK_NS > tick)
+		wheel->tick = now.ns / APUS_DP_WHEEL_TICK_NS;
+	if (APUS_LIKELY(apus_mono_before(now, wheel->next)))
+		return 0;
+	/* After a long sleep one round covers every slot. */
+	if (wheel->tick - tick >= APUS_DP_WHEEL_SLOTS)
+		tick = wheel->tick - APUS_DP_WHEEL_SLOTS + 1;
+	for (; tick <= wheel->tick; tick++)
+		fired += run_slot(wheel, &wheel->slots[tick % APUS_DP_WHEEL_SLOTS], now);
+	wheel->next = find_next(wheel);
+	return fired;
 }

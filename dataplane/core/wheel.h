@@ -4,6 +4,8 @@
  * owners, so that arming and cancelling allocate nothing and cost O(1). A timer further away than one
  * round stays in its slot and is looked at once a round; leases and heartbeats are few enough for that.
  *
+ * The slots only sort the timers. Each timer fires at the first run from its own instant on.
+ *
  * Owned by the holder of the worker's turn. Time is an argument.
  */
 #ifndef APUS_DATAPLANE_WHEEL_H
@@ -14,7 +16,7 @@
 #include <stddef.h>
 
 #define APUS_DP_WHEEL_SLOTS 256
-/** Resolution: a timer fires up to this many ns late, never early. */
+/** The span of a slot. */
 #define APUS_DP_WHEEL_TICK_NS (INT64_C(1) << 20)
 
 struct apus_dp_timer;
@@ -30,7 +32,8 @@ struct apus_dp_timer {
 };
 
 struct apus_dp_wheel {
-	int64_t tick; /* first tick not yet processed */
+	int64_t tick;          /* of the latest run */
+	struct apus_mono next; /* no timer is due earlier */
 	uint32_t armed_count;
 	struct apus_dp_timer *slots[APUS_DP_WHEEL_SLOTS];
 	/* Timers that repeat an unanswered HEARTBEAT or ACKNACK wait at least this long. Discovery
@@ -47,9 +50,12 @@ void apus_dp_wheel_arm(struct apus_dp_wheel *wheel, struct apus_dp_timer *timer,
 void apus_dp_wheel_cancel(struct apus_dp_wheel *wheel, struct apus_dp_timer *timer);
 /** Fires what is due at `now`; returns how many fired. */
 int apus_dp_wheel_run(struct apus_dp_wheel *wheel, struct apus_mono now);
-/** The earliest instant at which run() might have work: exact within one round, else one round ahead.
- *  INT64_MAX ns if nothing is armed. */
-struct apus_mono apus_dp_wheel_next(const struct apus_dp_wheel *wheel);
+
+/** The earliest instant at which run() might have work; INT64_MAX ns if nothing is armed. */
+static inline struct apus_mono apus_dp_wheel_next(const struct apus_dp_wheel *wheel)
+{
+	return wheel->next;
+}
 
 static inline bool apus_dp_timer_armed(const struct apus_dp_timer *timer)
 {

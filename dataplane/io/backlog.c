@@ -112,8 +112,6 @@ int apus_dp_backlog_attach(struct apus_dp_queue *q, const struct apus_dp_backlog
 	if (!b)
 		return APUS_ENOMEM;
 	b->config = *config;
-	if (!config->counters)
-		b->config.counters = &q->counters;
 	b->chunk_max = (config->max_bytes + CHUNK_BYTES - 1) / CHUNK_BYTES;
 	if (!config->preallocate)
 		return 0;
@@ -168,15 +166,13 @@ bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus
 
 static void drop(struct apus_dp_queue *q, struct destination *d)
 {
-	const struct apus_dp_backlog_config *config = &q->backlog->config;
 	const uint8_t *ip = d->host.family == AF_INET6 ? d->host.ip : d->host.ip + 12;
 	char text[INET6_ADDRSTRLEN];
 
-	apus_counter_add(&config->counters->tx_dropped, 1);
-	apus_warn_once(&d->is_overloaded, "%s %s is slower than the %s, and datagrams are dropped",
-		       config->is_rate_limit ? "the rate limit towards" : "the link to",
-		       inet_ntop(d->host.family, ip, text, sizeof(text)),
-		       config->is_rate_limit ? "writer" : "writers");
+	apus_counter_add(&q->counters.tx_dropped, 1);
+	apus_warn_once(&d->is_overloaded,
+		       "the link to %s is slower than the writers, and datagrams are dropped",
+		       inet_ntop(d->host.family, ip, text, sizeof(text)));
 }
 
 /* Copies a datagram to the end of its destination's list. Returns false if it was dropped. */
@@ -206,7 +202,7 @@ static bool keep(struct apus_dp_queue *q, struct destination *d, const struct ap
 		r->length += (uint16_t)tx->iov[i].iov_len;
 	}
 	d->tail->written += record_bytes(r->length);
-	apus_counter_add(&q->backlog->config.counters->tx_delayed, 1);
+	apus_counter_add(&q->counters.tx_delayed, 1);
 	return true;
 }
 

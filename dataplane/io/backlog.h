@@ -31,9 +31,6 @@ struct apus_dp_backlog_config {
 	 * every millisecond, for as long as queue->is_backlogged. May be NULL. */
 	void (*on_waiting)(void *user);
 	void *user;
-	struct apus_dp_queue_counters
-		*counters;  /* for tx_delayed and tx_dropped; NULL: the queue's */
-	bool is_rate_limit; /* the queue is a writer's rate limit, as warnings should say */
 };
 
 /** Gives a queue a backlog, which apus_dp_backlog_detach() frees. Returns 0 or APUS_ENOMEM. */

@@ -53,8 +53,8 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 		} else if (s->shm_stalled) {
 			apus_dp_shm_unstall(s);
 			apus_dp_shm_drain(s, now);
-		} else if (s->reliable && apus_dp_window_has_missing(&s->window)) {
-			apus_dp_reader_send_ack(s, now);
+		} else if (s->reliable) {
+			apus_dp_reader_announce_room(s, now);
 		}
 	}
 }

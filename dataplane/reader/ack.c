@@ -46,23 +46,37 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 			apus_mono_add(now, s->repeat_ns + s->reader->worker->wheel.backoff_ns));
 }
 
+/* Without reports, the ACKNACK's own set is the request, and fragments are requested aside. */
+static void trim_request(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
+			 struct apus_mono now)
+{
+	a->room = s->tells_room ? apus_dp_reader_room(s->reader) : UINT32_MAX;
+	a->has_room = a->room != UINT32_MAX && apus_wire_peer_is_apus(&s->peer);
+	/* More would only be refused again. One request stays, so that its refusal is noted. */
+	if (a->has_room && a->set.num_bits > a->room)
+		a->set.num_bits = a->room ? a->room : 1;
+	if (s->assembly_count) {
+		apus_dp_reader_spare_fragmented(s, &a->set, now);
+		a->final = a->set.num_bits == 0;
+	}
+}
+
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
 	struct apus_wire_acknack a = {.reader = r->eid, .writer = state->eid};
+	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
+	uint32_t bytes = APUS_DP_ACKNACK_BYTES;
 
 	if (state->addr.family == 0)
 		return;
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
 	state->tells_room |= r->any_refused && !r->config.sink;
-	a.room = state->tells_room ? apus_dp_reader_room(r) : UINT32_MAX;
-	a.has_room = a.room != UINT32_MAX && apus_wire_peer_is_apus(&state->peer);
-	/* More would only be refused again. One request stays, so that its refusal is noted. */
-	if (a.has_room && a.set.num_bits > a.room)
-		a.set.num_bits = a.room ? a.room : 1;
-	if (state->assembly_count) {
-		apus_dp_reader_spare_fragmented(state, &a.set, now);
-		a.final = a.set.num_bits == 0; /* fragments are asked for aside */
+	if (state->reports.is_on) {
+		apus_dp_reader_report(state, &a, ranges);
+		bytes += APUS_WIRE_REPORT_BYTES + a.report.range_count * APUS_WIRE_RANGE_BYTES;
+	} else {
+		trim_request(state, &a, now);
 	}
 	a.count = ++state->ack_count;
 	if (a.set.num_bits) {
@@ -73,11 +87,10 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.final = false; /* every answer has a tally */
 		repeat_later(state, now);
 	}
-	if (apus_wire_acknack(apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix,
-					     APUS_DP_ACKNACK_BYTES),
+	if (apus_wire_acknack(apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix, bytes),
 			      &a) == 0)
 		apus_counter_add(&r->counters.acknacks_sent, 1);
-	if (state->assembly_count)
+	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
 }
 
@@ -96,7 +109,8 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 	struct apus_mono spaced = apus_mono_add(s->asked, distance(s));
 
 	/* When all that was asked for has come, what lies beyond has not been asked for yet. */
-	if (s->asked.ns && s->window.next < s->asked_end && apus_mono_before(due, spaced))
+	if (!s->reports.is_on && s->asked.ns && s->window.next < s->asked_end &&
+	    apus_mono_before(due, spaced))
 		due = spaced;
 	if (!apus_mono_before(now, due)) {
 		apus_dp_reader_queue_ack(s);

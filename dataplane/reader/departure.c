@@ -42,7 +42,7 @@ static apus_seq known_end(const struct apus_dp_reader_state *s)
 		return end;
 	if (s->window.highest >= end)
 		end = s->window.highest + 1;
-	for (uint32_t i = 0; s->assembly_count && i < r->config.assembly_max; i++)
+	for (uint32_t i = 0; s->assembly_count && i < r->assembly_end; i++)
 		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq >= end)
 			end = r->assemblies[i].sample.seq + 1;
 	return end;

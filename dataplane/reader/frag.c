@@ -2,8 +2,9 @@
 /*
  * Reassembly of fragmented samples (RTPS 2.5 §8.4.14), in the slot that the sample will live in.
  *
- * A reader reassembles at most assembly_max samples at a time. In a growing pool a slot follows the
- * bytes that have arrived, so a peer cannot make the reader hold the size that it merely claims.
+ * A reader reassembles assembly_max samples at a time. A writer that gets reports (report.c) may use
+ * further places, within the budget for held samples. In a growing pool a slot follows the bytes that
+ * have arrived, so a peer cannot make the reader hold the size that it merely claims.
  *
  * When all places are taken, a sample whose writer is silent or best-effort gives way, then the
  * latest sample of a writer that has several. Otherwise the new sample is requested later.
@@ -18,6 +19,8 @@
 
 /* The smallest fragments in which a sample of the largest size is accepted. */
 #define FRAGMENT_BYTES_MIN 256
+/* Places beyond assembly_max. One report names the holes of half as many samples at most. */
+#define MORE_PLACES 124
 /* A slot may always be this large, or so many times the bytes that have arrived. */
 #define ROOM_FREE_BYTES  (UINT64_C(256) << 10)
 #define ROOM_PER_ARRIVED 4
@@ -49,7 +52,7 @@ static bool has(const struct apus_dp_assembly *a, uint32_t k)
 static struct apus_dp_assembly *find(struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
 				     apus_seq seq)
 {
-	for (uint32_t i = 0; i < r->config.assembly_max; i++)
+	for (uint32_t i = 0; i < r->assembly_end; i++)
 		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq == seq)
 			return &r->assemblies[i];
 	return NULL;
@@ -61,6 +64,19 @@ static void end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 		apus_dp_slot_release(r, a->sample.slot);
 	a->state->assembly_count--;
 	a->state = NULL;
+	if (a >= r->assemblies + r->config.assembly_max) {
+		r->held_count--;
+		r->held_bytes -= a->sample_bytes;
+	}
+	while (r->assembly_end && !r->assemblies[r->assembly_end - 1].state)
+		r->assembly_end--;
+}
+
+uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *c)
+{
+	const uint32_t more = c->held_max < MORE_PLACES ? c->held_max : MORE_PLACES;
+
+	return c->assembly_max + (c->reliable && c->assembly_max > 1 ? more : 0);
 }
 
 static uint32_t give_way(struct apus_dp_reader *r, struct apus_dp_assembly *a)
@@ -100,9 +116,12 @@ static struct apus_dp_assembly *place(struct apus_dp_reader_state *s, apus_seq s
 				      struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
+	const uint32_t places = s->reports.is_on && apus_dp_reader_may_hold(s)
+					? r->assembly_capacity
+					: r->config.assembly_max;
 	uint32_t i;
 
-	for (i = 0; i < r->config.assembly_max; i++)
+	for (i = 0; i < places; i++)
 		if (!r->assemblies[i].state)
 			return &r->assemblies[i];
 	if (i > 0)
@@ -135,7 +154,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 	else
 		apus_dp_window_done(&s->window, seq);
 	apus_dp_reader_note_arrived(s, seq, false);
-	if (s->held_first)
+	if (apus_dp_reader_holds(s))
 		apus_dp_reader_drain(s, now);
 	apus_dp_reader_note_lost(s);
 }
@@ -223,6 +242,12 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 	apus_dp_marks_read(&f->qos, &a->sample.marks);
 	memcpy(a->sample.key_hash, f->qos.key_hash, 16);
 	s->assembly_count++;
+	if (a >= r->assemblies + r->assembly_end)
+		r->assembly_end = (uint32_t)(a - r->assemblies) + 1;
+	if (a >= r->assemblies + r->config.assembly_max) {
+		r->held_count++;
+		r->held_bytes += a->sample_bytes;
+	}
 	return a;
 }
 
@@ -335,6 +360,8 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		if (a->asked_left)
 			a->asked_left--;
 	}
+	if (f->first - 1 > a->highest && a->state->reports.is_on)
+		apus_dp_reader_queue_ack(a->state); /* a new hole */
 	if (f->first - 1 + f->count > a->highest)
 		a->highest = f->first - 1 + f->count;
 	if (f->qos.filter_info)
@@ -381,10 +408,12 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 	v = apus_dp_reader_check(state, f->seq, now);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;
+	state->reports.kept_bytes += f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	if (v == APUS_DP_SEQ_DUPLICATE) {
 		apus_counter_add(&r->counters.late_fragments, 1);
 		return;
 	}
+	apus_dp_reader_note_seen(state, f->seq, f->seq - 1);
 	if (!state->reliable)
 		apus_dp_window_begin_at(&state->window, f->seq);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
@@ -394,8 +423,10 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 	a = find(r, state, f->seq);
 	if (!a)
 		a = begin(state, f, origin, now);
-	if (!a)
+	if (!a) {
+		state->reports.kept_bytes -= f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 		return;
+	}
 	if (a->sample_bytes != f->sample_bytes || a->fragment_bytes != f->fragment_bytes) {
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return;
@@ -407,7 +438,7 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 		complete(state, a, origin, now);
 	else if (state->reliable && a->asked && a->asked_left == 0)
 		apus_dp_reader_queue_ack(state); /* all that was asked for has come: ask for more */
-	else if (state->reliable && !apus_dp_timer_armed(&state->timer))
+	else if (state->reliable && !state->reports.is_on && !apus_dp_timer_armed(&state->timer))
 		apus_dp_wheel_arm(&r->worker->wheel, &state->timer,
 				  apus_mono_add(now, APUS_DP_HOLE_NS));
 }
@@ -416,7 +447,7 @@ void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state)
 {
 	struct apus_dp_reader *r = state->reader;
 
-	for (uint32_t i = 0; state->assembly_count && i < r->config.assembly_max; i++) {
+	for (uint32_t i = 0; state->assembly_count && i < r->assembly_end; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 
 		if (a->state != state)
@@ -575,13 +606,12 @@ void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
 		apus_counter_add(&state->reader->counters.nack_frags_sent, 1);
 }
 
-/* The assembly of a writer's lowest number above `seq`. */
-static struct apus_dp_assembly *next_above(struct apus_dp_reader_state *s, apus_seq seq)
+struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_assembly *next = NULL;
 
-	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
+	for (uint32_t i = 0; i < r->assembly_end; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 
 		if (a->state == s && a->sample.seq > seq &&
@@ -599,8 +629,8 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 	int64_t wait_ns = SILENT_MAX_NS;
 	struct apus_mono due;
 
-	for (struct apus_dp_assembly *a = next_above(state, 0); a;
-	     a = next_above(state, a->sample.seq)) {
+	for (struct apus_dp_assembly *a = apus_dp_assembly_above(state, 0); a;
+	     a = apus_dp_assembly_above(state, a->sample.seq)) {
 		int64_t own_ns;
 
 		if (ask_for(state, a, &budget, now))

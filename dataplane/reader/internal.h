@@ -52,6 +52,31 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 /** Admits the held samples that are now in order. */
 void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 void apus_dp_reader_drop_held(struct apus_dp_reader_state *s);
+/** Keeps a GAP that begins beyond the window until the window gets there. */
+void apus_dp_reader_hold_gap(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap);
+/** Passes a GAP to the window. */
+void apus_dp_reader_apply_gap(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap);
+/** Drops what waits beyond the window. */
+void apus_dp_reader_drop_early(struct apus_dp_reader_state *s);
+/** True if one more sample of this writer may wait, whole or in fragments. */
+bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s);
+void apus_dp_reader_free_held(struct apus_dp_reader *r);
+
+static inline bool apus_dp_reader_holds(const struct apus_dp_reader_state *s)
+{
+	return s->held_first || s->early_first;
+}
+
+/** Adds the room and a REPORT to an ACKNACK. `ranges` has room for APUS_WIRE_RANGES_MAX. */
+void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *acknack,
+			   uint8_t *ranges);
+/** A take has made room: tells a writer on the network that waits for it. */
+void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
+/** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */
+void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, apus_seq last);
+/** The assembly of a writer's lowest number above `seq`, or NULL. */
+struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
+uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *config);
 
 /* ---- frag.c --------------------------------------------------------------------------------- */
 

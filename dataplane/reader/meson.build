@@ -11,6 +11,7 @@ dataplane_sources += files(
   'network.c',
   'reader.c',
   'receive.c',
+  'report.c',
   'shm.c',
   'slot.c',
   'status.c',

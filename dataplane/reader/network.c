@@ -40,6 +40,8 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
+	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq <= APUS_DP_SEQ_MAX)
+		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq))
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
@@ -63,7 +65,7 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct ap
 	apus_dp_batch_begin(r, now);
 	if (r->taker)
 		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
-					    origin && origin->is_last && !s->held_first);
+					    origin && origin->is_last && !apus_dp_reader_holds(s));
 	batch.direct = direct;
 	a->refused_before = !may_step && apus_dp_window_was_refused(&s->window, a->seq);
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
@@ -103,9 +105,10 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
 		apus_dp_reader_deliver(s, a, origin, now);
-		if (s->held_first)
+		if (apus_dp_reader_holds(s))
 			apus_dp_reader_drain(s, now);
 	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
+		apus_dp_reader_note_seen(s, a->seq, a->seq);
 		apus_dp_reader_hold_back(s, a);
 		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 	} else {
@@ -128,6 +131,16 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 }
 
+/* The writer has nothing below `first`. The window moves there in steps, so that it delivers the early
+ * samples on its way. */
+static void deliver_early(struct apus_dp_reader_state *s, apus_seq first, apus_seq last,
+			  struct apus_mono now)
+{
+	while (s->early_first && s->early_first->sample.seq < first &&
+	       apus_dp_window_infer(&s->window, s->early_first->sample.seq, last))
+		follow_window(s, now);
+}
+
 /* A DATA of an Apus writer that names this reader also stands for a final HEARTBEAT. The reader
  * requests what is missing in front of it, or gives up what the writer cannot have any more. */
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
@@ -138,7 +151,8 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	if (s->kept && apus_dp_window_infer(&s->window, last - s->kept + 1, last))
 		follow_window(s, now);
 	/* Below the highest number the DATA is a repair, and more repairs may be under way. */
-	if (last >= s->window.highest && apus_dp_window_has_missing(&s->window))
+	if (!s->reports.is_on && last >= s->window.highest &&
+	    apus_dp_window_has_missing(&s->window))
 		apus_dp_reader_ask(s, now, s->reader->worker->config.ack_delay_ns);
 }
 
@@ -181,9 +195,10 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 		return;
 	}
 	state->tallies.is_shared |= data->reader.value == 0;
+	state->reports.kept_bytes += data->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	describe(state, data, origin, &marks, &a);
 	if (APUS_LIKELY(data->seq == state->window.next &&
-			apus_dp_window_may_step(&state->window) && !state->held_first)) {
+			apus_dp_window_may_step(&state->window) && !apus_dp_reader_holds(state))) {
 		apus_counter_add(&state->reader->counters.received, 1);
 		deliver(state, &a, origin, true, now);
 		apus_dp_reader_note_lost(state);
@@ -242,6 +257,9 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		answer_later(state, now, ask_ns);
 		return;
 	}
+	if (state->early_first && state->early_first->sample.seq > heartbeat->last)
+		apus_dp_reader_drop_early(state); /* they were forged */
+	deliver_early(state, heartbeat->first, heartbeat->last, now);
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
 					  heartbeat->liveliness, now);
@@ -254,7 +272,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		apus_dp_reader_assert_writer(state, now);
 	if (!(result & APUS_DP_HB_ACK))
 		return;
-	if (state->assembly_count && !heartbeat->final)
+	if (state->assembly_count && !heartbeat->final && !state->reports.is_on)
 		apus_dp_reader_settle_fragments(state, heartbeat->last);
 	if (apus_dp_window_has_missing(&state->window))
 		apus_dp_reader_ask(state, now, delay_ns);
@@ -264,27 +282,16 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		answer_later(state, now, delay_ns);
 }
 
-/* An Apus writer says why a range will not come; see writer/gap.c. */
-static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap)
-{
-	uint64_t lost = s->window.lost + s->window.lost_pending;
-
-	if (!s->reliable || (s->reader->config.sink && !s->reader->topic) ||
-	    !apus_wire_peer_is_apus(&s->peer) ||
-	    (gap->has_filtered_count && gap->filtered_count != 0))
-		return;
-	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);
-	/* These losses have their own place, which need not be in front of the next sample. */
-	s->lost_before += s->window.lost + s->window.lost_pending - lost;
-}
-
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now)
 {
 	if (state->local || state->shm)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
-	note_hole(state, gap);
-	apus_dp_window_gap(&state->window, gap->start, &gap->set);
+	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
+	if (state->reports.is_on && gap->start - state->window.next >= APUS_DP_WINDOW_NUMBERS)
+		apus_dp_reader_hold_gap(state, gap);
+	else
+		apus_dp_reader_apply_gap(state, gap);
 	follow_window(state, now);
 }

@@ -106,8 +106,9 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 	r->first_states = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_states));
 	r->first_bits = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_bits));
 	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
+	r->assembly_capacity = apus_dp_assembly_capacity(&r->config);
 	r->assemblies =
-		apus_shm_reserve_part(base, &at, r->config.assembly_max, sizeof(*r->assemblies));
+		apus_shm_reserve_part(base, &at, r->assembly_capacity, sizeof(*r->assemblies));
 	r->held_memory =
 		apus_shm_reserve_part(base, &at, r->config.held_max, sizeof(*r->held_memory));
 	*bytes_out = at;
@@ -213,6 +214,7 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 	apus_shm_unreserve(&r->memory);
 	if (r->event_fd >= 0)
 		close(r->event_fd);
+	apus_dp_reader_free_held(r);
 }
 
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,

@@ -25,6 +25,7 @@
 #include "dataplane/snapshot/snapshot.h"
 #include "shm/atomic.h"
 #include "wire/cdr/key_path.h"
+#include "wire/rtps/message.h"
 
 /** Longest canonical key that a reader handles, in bytes. */
 #define APUS_DP_KEY_BYTES_MAX 1024
@@ -101,8 +102,25 @@ struct apus_dp_pending {
 
 /** A sample that waits for those in front of it; hold.c. */
 struct apus_dp_held {
-	struct apus_dp_held *next, *prev;
+	struct apus_dp_held *next;
+	union {
+		struct apus_dp_held *prev;     /* within the window */
+		struct apus_dp_held *run_last; /* beyond it, in the first of consecutive entries */
+	};
 	struct apus_dp_pending sample;
+	apus_seq end; /* beyond the window: one above its last number */
+	bool is_gap, has_filtered_count, is_filtered; /* a GAP waits there like a sample */
+};
+
+/** What a reader tells a writer that sends PINGs; report.c. */
+struct apus_dp_reports {
+	bool is_on;          /* a PING has come */
+	bool is_full;        /* the writer waits to be told of room */
+	uint32_t kept_bytes; /* running total */
+	struct apus_wire_report next;
+	apus_seq base;        /* of the latest report */
+	apus_seq partial_seq; /* as in the latest PING */
+	uint32_t partial_fragments;
 };
 
 /** A fragmented sample being reassembled; frag.c. */
@@ -187,6 +205,8 @@ struct apus_dp_reader_state {
 	uint32_t assembly_count;
 	uint32_t largest_bytes;                      /* of the samples that have been reassembled */
 	struct apus_dp_held *held_first, *held_last; /* by sequence number */
+	struct apus_dp_held *early_first, *early_run; /* beyond the window; the last run */
+	struct apus_dp_reports reports;
 };
 
 /** One sample that the application holds. apus_sample.reserved is its token. */
@@ -250,7 +270,9 @@ struct apus_dp_reader {
 	struct apus_dp_reader_state *first_states;
 	struct apus_dp_window_bits *first_bits;
 
-	struct apus_dp_assembly *assemblies; /* assembly_max */
+	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
+	uint32_t assembly_capacity, assembly_end; /* none from assembly_end on is in use */
+	struct apus_dp_held_chunk *held_chunks; /* entries beyond held_max, if memory follows use */
 	struct apus_dp_held *held_memory, *held_free;
 	uint32_t held_used, held_count;
 	uint64_t held_bytes;
@@ -320,6 +342,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
 				   const struct apus_wire_heartbeat_frag *heartbeat,
 				   struct apus_mono now);
+void apus_dp_reader_ping(struct apus_dp_reader_state *state, const struct apus_wire_ping *ping);
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now);
 /** A DATA of any SPDP writer, at a stateless reader. */

@@ -674,14 +674,14 @@ static apus_seq ask_end(const struct apus_dp_window *w)
 	return seq_max(w->next, apus_seq_min(w->highest + 1, window_end(w)));
 }
 
-/** The first missing number, or ask_end(). */
-static apus_seq first_missing(const struct apus_dp_window *w)
+apus_seq apus_dp_window_find(const struct apus_dp_window *w, apus_seq seq, bool is_missing)
 {
-	apus_seq seq = w->next, end = ask_end(w);
+	const apus_seq end = ask_end(w);
 	struct span s = span_begin(seq, (uint32_t)(end - seq));
 
 	while (span_next(&s)) {
-		uint64_t m = s.mask & ~w->bits->settled[s.word] & ~w->bits->held[s.word];
+		const uint64_t present = w->bits->settled[s.word] | w->bits->held[s.word];
+		const uint64_t m = s.mask & (is_missing ? ~present : present);
 
 		if (m)
 			return seq + __builtin_ctzll(m) - __builtin_ctzll(s.mask);
@@ -692,7 +692,7 @@ static apus_seq first_missing(const struct apus_dp_window *w)
 
 bool apus_dp_window_has_missing(const struct apus_dp_window *w)
 {
-	return w->reliable && w->started && first_missing(w) <= w->highest;
+	return w->reliable && w->started && apus_dp_window_find(w, w->next, true) <= w->highest;
 }
 
 void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seqset *set_out,
@@ -706,7 +706,7 @@ void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seq
 		*final_out = false;
 		return;
 	}
-	set_out->base = w->started ? first_missing(w) : 1;
+	set_out->base = w->started ? apus_dp_window_find(w, w->next, true) : 1;
 	for (apus_seq seq = set_out->base; seq < end && w->started; seq++) {
 		if (seq - set_out->base >= APUS_WIRE_SET_BITS)
 			break;

@@ -283,6 +283,10 @@ bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq las
  *  any more. False, and nothing changed, unless `from` was done with. */
 bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from);
 
+/** The first number from `seq` on that is missing, or that is not. The search begins within the window,
+ *  and ends with it or behind `highest`. */
+apus_seq apus_dp_window_find(const struct apus_dp_window *w, apus_seq seq, bool is_missing);
+
 /** True if a number up to `highest` is missing. */
 bool apus_dp_window_has_missing(const struct apus_dp_window *w);
 

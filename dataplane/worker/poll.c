@@ -206,6 +206,15 @@ static void on_gap(struct context *c, const struct apus_wire_gap *gap)
 		apus_dp_reader_gap(s, gap, c->now);
 }
 
+static void on_ping(struct context *c, const struct apus_wire_ping *ping)
+{
+	struct apus_dp_reader_state *s;
+
+	for (s = first_for(c, ping->writer, ping->reader); s;
+	     s = next_for(s->chain_next, &c->writer, ping->reader))
+		apus_dp_reader_ping(s, ping);
+}
+
 static void on_tally(struct context *c, const struct apus_wire_tally *tally)
 {
 	const struct apus_dp_worker_config *config = &c->worker->config;
@@ -258,6 +267,7 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_sub
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
 	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
+	case APUS_WIRE_PING: on_ping(c, &m->ping); break;
 	default: break;
 	}
 }
@@ -498,5 +508,7 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		work += apus_dp_stalls_poll(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);
 	apus_dp_worker_finish(worker, now);
+	if (worker->out.count && work == 0)
+		apus_dp_pack_idle(worker);
 	return work;
 }

@@ -43,7 +43,8 @@ static bool allocate_tables(struct apus_dp_worker *w)
 	uint32_t capacity = w->config.endpoint_max;
 
 	w->by_writer = apus_fresh_alloc(buckets, sizeof(void *));
-	return w->by_writer && apus_dp_registry_init(&w->readers, capacity) == 0 &&
+	w->paths = apus_fresh_alloc(1, sizeof(*w->paths));
+	return w->by_writer && w->paths && apus_dp_registry_init(&w->readers, capacity) == 0 &&
 	       apus_dp_registry_init(&w->writers, capacity) == 0;
 }
 
@@ -52,6 +53,7 @@ static void free_tables(struct apus_dp_worker *w)
 	size_t buckets = (size_t)w->by_writer_mask + 1;
 
 	apus_fresh_free(w->by_writer, buckets, sizeof(void *));
+	apus_fresh_free(w->paths, 1, sizeof(*w->paths));
 	apus_dp_registry_fini(&w->readers);
 	apus_dp_registry_fini(&w->writers);
 }
@@ -235,7 +237,30 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	if (worker->ack_list)
 		send_acks(worker, now);
-	apus_dp_out_flush(&worker->out);
+	if (worker->out.is_urgent ||
+	    (worker->out.count && !apus_mono_before(now, worker->pack.due)))
+		apus_dp_out_send(&worker->out);
+}
+
+/* The control thread looks this often, and for so long after the last held sample. */
+#define BACKSTOP_NS       APUS_NS_PER_MS
+#define BACKSTOP_WATCH_NS (20 * APUS_NS_PER_MS)
+
+struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	/* Relaxed: pairs with begin_holding() in pack.c. The lock orders the rest. */
+	const int64_t due_ns = atomic_load_explicit(&worker->pack.watched_ns, memory_order_relaxed);
+
+	if (due_ns == 0)
+		return (struct apus_mono){INT64_MAX};
+	if (now.ns - due_ns > BACKSTOP_NS / 2 && apus_dp_worker_try_turn(worker)) {
+		apus_dp_out_flush(&worker->out);
+		/* Relaxed: as above. */
+		if (now.ns - worker->pack.due.ns > BACKSTOP_WATCH_NS)
+			atomic_store_explicit(&worker->pack.watched_ns, 0, memory_order_relaxed);
+		apus_dp_worker_end_turn(worker);
+	}
+	return apus_mono_add(now, BACKSTOP_NS);
 }
 
 /* W2: if the thread sleeps past the earliest timer, it must be told. seq_cst on both sides (W1 in
@@ -255,7 +280,8 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 
 	if (worker->ack_list)
 		send_acks(worker, apus_quick_mono(&worker->clock));
-	apus_dp_out_flush(&worker->out);
+	if (worker->out.is_urgent)
+		apus_dp_out_send(&worker->out);
 	if (APUS_UNLIKELY(worker->event_fd >= 0))
 		apus_dp_worker_fd_arm(worker);
 	if (worker->sleepers)

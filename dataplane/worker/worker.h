@@ -78,8 +78,8 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *wo
 	/* One branch for all. Seq_cst: W2, pairs with W1 (sleep.c). */
 	const uint64_t is_busy = (uint64_t)atomic_load(&worker->sleep_until_ns) |
 				 (uintptr_t)worker->ack_list | (uintptr_t)worker->sleepers |
-				 (apus_lock_waiters(&worker->turn.lock) | worker->out.count |
-				  worker->out.open | (uint32_t)~worker->event_fd);
+				 (apus_lock_waiters(&worker->turn.lock) | worker->out.is_urgent |
+				  (uint32_t)~worker->event_fd);
 
 	if (APUS_UNLIKELY(is_busy))
 		apus_dp_worker_end_busy_turn(worker);
@@ -92,6 +92,9 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now);
 /** Asks other processes to ring when they have work for the worker. Returns false if there is work
  *  already. Needs the worker lock. */
 bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *worker);
+/** For the control thread: sends what a driven worker holds for packing, if the application has stopped
+ *  calling. Never waits for the lock. Returns when to call again. */
+struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now);
 /** Gives the turn up and sleeps until a datagram, a timer, until_ns (monotonic) or apus_dp_worker_wake(). */
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns);
 /**

@@ -8,7 +8,7 @@
  */
 #include "dataplane/reader/reader.h"
 #include "dataplane/core/shm_match.h"
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/send/sender.h"
 
 #include <string.h>
 
@@ -87,10 +87,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->eid = apus_guid_eid(&m->guid);
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
-	apus_dp_writer_push_begin(w, s);
 	s->room = UINT32_MAX;
-	s->window_bytes = APUS_DP_WINDOW_FIRST_BYTES;
-	s->window_limit = APUS_DP_WINDOW_LIMIT_BYTES;
 	s->relevant = history ? 1 : w->last + 1;
 	s->matched_after = w->last;
 	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
@@ -141,6 +138,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			       apus_wire_peer_is_apus(&s->peer) && !w->config.directed &&
 			       !w->config.proof_secret;
 	s->tallies.has_filter |= m->filter_generation && !m->local;
+	s->reports = s->reliable && s->peer.features & APUS_WIRE_FEATURE_REPORTS &&
+		     apus_wire_may_ping(&s->peer, w->eid) && !w->config.proof_secret;
 	s->metatraffic = m->metatraffic;
 }
 
@@ -187,11 +186,12 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	return n;
 }
 
-static bool greet_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static bool greet_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		      struct apus_mono now)
 {
 	if (!s->reliable || s->local || s->shm || !s->addr.family)
 		return false;
-	apus_dp_writer_heartbeat(w, s);
+	apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 	return true;
 }
 
@@ -200,7 +200,7 @@ void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid 
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
 	if (s)
-		(void)greet_one(writer, s);
+		(void)greet_one(writer, s, apus_mono_now());
 }
 
 /* A reader that has just matched learns at once what there is: see docs/reliability.md. */
@@ -212,13 +212,28 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 		if (!s->mark)
 			continue;
 		s->mark = false;
-		if (greet_one(w, s) && (s->awaited || s->acked < w->sent))
+		if (greet_one(w, s, now) && (s->awaited || s->acked < w->sent))
 			apus_dp_writer_lagging(w, now);
 	}
 	if (w->local_count)
 		apus_dp_writer_retry_local(w, now);
 	if (w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
+}
+
+/* A late joiner must not get samples that KEEP_LAST has replaced. */
+static void drop_detached(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
+{
+	for (uint32_t k = 0; w->config.transient_local && w->detached[0] && k < snap->match_count;
+	     k++) {
+		const struct apus_dp_writer_state *s =
+			apus_dp_writer_find_state(w, &snap->match[k].guid);
+
+		for (uint32_t i = 0;
+		     (!s || s->match_id != snap->match[k].match_id) && i < APUS_DP_DETACHED_MAX;
+		     i++)
+			apus_dp_writer_drop_detached(w, i);
+	}
 }
 
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
@@ -230,6 +245,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
+	drop_detached(writer, snap);
+	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
 	swap = writer->order;
 	writer->order = writer->order_new;

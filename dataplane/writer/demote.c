@@ -9,7 +9,7 @@
  * Its samples stay in the history. A write that finds the history full drops the oldest of them only if
  * the writer may give up on the reader; see may_give_up_on().
  */
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/send/sender.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -63,8 +63,6 @@ bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now
 		    now.ns - s->asked_at.ns < apus_dp_writer_demote_ns(w))
 			continue;
 		s->demoted = true;
-		s->unsent_seq = 0;
-		apus_dp_writer_stop_waiting(w, s);
 		n++;
 	}
 	if (n == 0)
@@ -89,18 +87,22 @@ static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
 
-	return s->demoted && (s->awaited || w->cache.limits.depth || is_chosen);
+	return !s->reliable || (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen));
 }
 
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const struct apus_dp_cache_instance *inst = &c->instances[instance_idx];
-	const uint32_t slot =
+	uint32_t slot =
 		inst->count >= w->config.cache.max_samples_per_instance ? inst->oldest : c->head;
-	bool is_loss = false;
+	bool is_loss = false, is_demoted = false, is_owed = false;
 
-	if (w->demoted_count == 0 || w->config.transient_local || slot == NONE ||
+	/* A slow link would deliver nothing if each sample gave way before its last fragment. */
+	if (slot != NONE && apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
+	    apus_dp_cache_next(c, slot) != NONE)
+		slot = apus_dp_cache_next(c, slot);
+	if (w->owing_count == 0 || w->config.transient_local || slot == NONE ||
 	    c->entries[slot].seq > w->sent)
 		return false;
 	for (uint32_t i = 0; i < w->owing_count; i++) {
@@ -110,10 +112,14 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 			continue;
 		if (!may_give_up_on(w, s))
 			return false;
-		is_loss |= !s->awaited;
+		is_owed = true;
+		is_demoted |= s->demoted;
+		is_loss |= s->demoted && !s->awaited;
 	}
+	if (!is_owed && !w->demoted_count)
+		return false;
 	apus_dp_writer_drop(w, slot);
-	apus_counter_add(&w->counters.demoted_lost, 1);
+	apus_counter_add(&w->counters.demoted_lost, is_demoted);
 	w->has_given_up |= is_loss;
 	return true;
 }

@@ -5,8 +5,8 @@
  * a repair is answered by that result and not by a later filter. The history from before a match has
  * no result for that reader, and is evaluated when it is sent.
  *
- * A reliable network reader behind a filtered destination is lazy. It learns of the samples that it
- * has rejected from one GAP: with the next sample, in front of a HEARTBEAT, or by a timer (gap.c).
+ * A reliable network reader behind a filtered destination learns of the samples that it
+ * has rejected from one GAP: with the next sample, in front of a HEARTBEAT, or by a timer (send/gap.c).
  */
 #include "dataplane/filter/index.h"
 #include "dataplane/writer/internal.h"
@@ -88,33 +88,47 @@ static void note_periods(struct apus_dp_writer *w)
 	}
 }
 
-/* Who becomes lazy has heard of all that was sent or waits for it; who no longer is has to be told. One that
- * is not served any more asks for what it misses. */
-static void find_lazy(struct apus_dp_writer *w)
+static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	w->filtering.lazy_count = 0;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		bool served = apus_dp_writer_is_on_network(w, s);
-		bool lazy = s->reliable && served && w->destinations[s->destination].filtered;
+	d->open_at = w->open_count;
+	w->selected[w->open_count++] = d;
+}
 
-		if (s->lazy && !lazy && served)
-			apus_dp_writer_cover(w, s, apus_dp_writer_told(w, s));
-		if (lazy && !s->lazy) {
-			/* Not what it was told of: large samples that wait have been noted. */
-			s->covered = s->waiting_seq ? s->waiting_seq - 1 : w->sent;
-			s->pending_bytes = 0;
-		}
-		s->lazy = lazy;
-		w->filtering.lazy_count += lazy;
+static void note_selection(struct apus_dp_writer *w)
+{
+	w->selected_count = w->open_count;
+	w->has_filters = w->filtered_count || w->indexed_count;
+}
+
+void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				 bool filtered)
+{
+	if (filtered && !d->filtered) {
+		w->selected[d->open_at] = w->selected[--w->open_count];
+		w->selected[d->open_at]->open_at = d->open_at;
+	} else if (!filtered && d->filtered) {
+		open_destination(w, d);
 	}
+	d->filtered = filtered;
+	note_selection(w);
 }
 
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	note_periods(w);
 	group_by_filter(w);
-	find_lazy(w);
+	w->filtering.has_gaps = false;
+	w->open_count = w->filtering.remote_count = 0;
+	for (uint32_t i = 0; i < w->destination_count; i++) {
+		struct apus_dp_destination *d = &w->destinations[i];
+
+		w->filtering.has_gaps |= d->filtered && d->reliable;
+		if (!d->filtered || w->config.directed)
+			open_destination(w, d);
+		else
+			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
+	}
+	note_selection(w);
 }
 
 static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
@@ -279,9 +293,9 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 	return n ? 12 + 16 * n : 0;
 }
 
-bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot, uint32_t destination)
+bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot,
+			   const struct apus_dp_destination *d)
 {
-	const struct apus_dp_destination *d = &w->destinations[destination];
 	const uint32_t *states = w->by_destination + d->first_idx;
 
 	if (!d->filtered)

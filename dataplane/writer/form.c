@@ -147,17 +147,3 @@ bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus
 		return d->target.inline_qos && (d->mixed_forms & APUS_FORM_KEY_HASHES);
 	return d->mixed_forms & (APUS_FORM_HASH_ONLY | APUS_FORM_KEY_HASHES);
 }
-
-void apus_dp_writer_put_to_each(struct apus_dp_writer *w, uint32_t destination, uint32_t slot)
-{
-	for (uint32_t i = 0; i < w->destinations[destination].state_count; i++) {
-		const struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
-		const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
-		const uint32_t count = apus_dp_writer_fragment_count(w, slot, s->form);
-
-		if (count <= 1)
-			apus_dp_writer_put_sample(w, slot, &target);
-		for (uint32_t n = 1; count > 1 && n <= count; n++)
-			apus_dp_writer_put_fragment(w, slot, n, &target);
-	}
-}

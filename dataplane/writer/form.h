@@ -61,7 +61,4 @@ const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const stru
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			       uint32_t slot);
 
-/** Sends a sample, whole, to each reader of a destination in its own form. */
-void apus_dp_writer_put_to_each(struct apus_dp_writer *w, uint32_t destination, uint32_t slot);
-
 #endif

@@ -14,64 +14,7 @@
 
 #include <apus/qos.h>
 
-static bool counts(const struct apus_dp_publisher *g)
-{
-	return g->access_scope == APUS_SCOPE_GROUP && (g->coherent_access || g->ordered_access);
-}
-
-void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks)
-{
-	struct apus_dp_publisher *g = w->config.publisher;
-
-	if (!g)
-		return;
-	if (counts(g))
-		marks->group_seq = ++g->group_seq;
-	if (g->coherent_depth == 0)
-		return;
-	if (w->set_first == 0)
-		w->set_first = seq;
-	marks->coherent_seq = w->set_first;
-	if (!counts(g))
-		return;
-	if (g->set_first == 0)
-		g->set_first = marks->group_seq;
-	marks->group_coherent_seq = g->set_first;
-}
-
 /* --- ends of sets -------------------------------------------------------------------------------- */
-
-const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
-						   apus_seq to)
-{
-	uint32_t begin = 0, end = w->marker_count;
-	const struct apus_dp_marker *m;
-
-	/* Numbers rise along the array, and mostly the newest is asked for. */
-	if (end == begin || w->markers[end - 1].seq < from)
-		return NULL;
-	while (begin < end) {
-		uint32_t middle = begin + (end - begin) / 2;
-
-		if (w->markers[middle].seq < from)
-			begin = middle + 1;
-		else
-			end = middle;
-	}
-	m = &w->markers[begin];
-	return m->seq <= to ? m : NULL;
-}
-
-void apus_dp_writer_put_marker(struct apus_dp_writer *w, const struct apus_dp_marker *marker,
-			       const struct apus_dp_addr *to, const struct apus_prefix *dest,
-			       struct apus_eid reader)
-{
-	struct apus_wire_data_out d = {.reader = reader, .writer = w->eid, .seq = marker->seq};
-
-	apus_dp_marks_put(&marker->marks, &d.qos);
-	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_out_data(&w->worker->out, to, dest, marker->source, &d, NULL);
-}
 
 /* Frees at least a quarter of a full array, if all has been sent. What stays: the ends of sets that
  * have a sample in the history (half at most), the oldest that a reader may be withholding samples
@@ -92,26 +35,6 @@ static void forget_markers(struct apus_dp_writer *w)
 			w->markers[kept++] = *m;
 	}
 	w->marker_count = kept;
-}
-
-int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget)
-{
-	const struct apus_dp_cache *c = &w->cache;
-	const uint32_t samples =
-		c->slot_count < c->limits.max_samples ? c->slot_count : c->limits.max_samples;
-	struct apus_dp_array markers =
-		APUS_DP_ARRAY(w->markers, APUS_DP_MARKER_MIN, w->marker_count);
-
-	/* Ends of sets without samples need room too, which a small history does not give. */
-	while (markers.count < 2 * (size_t)samples ||
-	       (c->limits.grows & APUS_GROWS_SAMPLES && markers.count < 2048))
-		markers.count *= 2;
-	if (markers.count <= w->marker_max)
-		return 0;
-	if (apus_dp_block_resize(&w->marker_block, &markers, 1, NULL, budget) != 0)
-		return APUS_ENOMEM;
-	w->marker_max = (uint32_t)markers.count;
-	return 0;
 }
 
 static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
@@ -144,7 +67,7 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 		.source = source,
 		.marks = {.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
 			  .group_coherent_seq = group_coherent,
-			  .group_seq = counts(g) ? ++g->group_seq : 0},
+			  .group_seq = apus_dp_publisher_counts(g) ? ++g->group_seq : 0},
 	};
 	w->set_first = 0;
 	w->holds = true;

@@ -4,6 +4,7 @@
 #define APUS_DATAPLANE_WRITER_GROUP_H
 
 #include <apus/group.h>
+#include <apus/qos.h>
 
 #include "base/clock.h"
 #include "base/guid.h"
@@ -20,6 +21,12 @@ struct apus_dp_publisher {
 		set_first; /* group number the present set begins with; 0 = nothing written in it */
 	uint32_t suspended; /* suspend calls not resumed yet */
 };
+
+/** True if the samples of its writers carry group sequence numbers. */
+static inline bool apus_dp_publisher_counts(const struct apus_dp_publisher *g)
+{
+	return g->access_scope == APUS_SCOPE_GROUP && (g->coherent_access || g->ordered_access);
+}
 
 /** Begins a coherent set of the publisher's writers; calls nest. Returns 0, APUS_EQOS (it offers none),
  *  APUS_ELIMIT. This and what follows: under the worker's turn. */

@@ -11,7 +11,7 @@
 #include "wire/cdr/cdr.h"
 
 /** Of a GAP with its header. */
-#define APUS_DP_GAP_BYTES 68
+#define APUS_DP_GAP_BYTES 40
 
 /** An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
  *  its counter, or the high count was forged. */
@@ -34,27 +34,8 @@ static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknac
 	return a->final || a->set.num_bits || a->set.base > 1 || ++*early_acks >= 3;
 }
 
-/** Time between portions of a large sample that is sent unasked. */
-#define APUS_DP_WRITER_PACE_NS APUS_NS_PER_MS
-
-/** Bytes of large samples sent unasked at first; see writer/frag.c. */
-#define APUS_DP_PUSH_FIRST_BYTES ((uint32_t)96 * 1024)
-
-/** Bytes of small samples that may be on their way to a reader at first; see writer/window.c. */
-#define APUS_DP_WINDOW_FIRST_BYTES ((uint32_t)128 * 1024)
-/** Up to here a new match's window grows fast: what the default socket.receive_bytes holds. */
-#define APUS_DP_WINDOW_LIMIT_BYTES ((uint32_t)1024 * 1024)
-
-/** Samples filtered out are declared irrelevant within this time, merged, or with the next passing one; to so
- *  many readers, and to as many more in the same time again. */
+/** A GAP names rejected samples within this time, or with the next sample that passes. */
 #define APUS_DP_GAP_FLUSH_NS APUS_NS_PER_MS
-#define APUS_DP_GAPS_A_TIME  64
-
-/** True if the sample is cut into fragments for a reader of this form. */
-static inline bool apus_dp_writer_is_large(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
-{
-	return apus_dp_writer_formed_bytes(w, slot, form) > w->worker->config.fragment_bytes;
-}
 
 /** True if the state belongs to a destination on the network. */
 static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
@@ -68,11 +49,11 @@ static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 /** Allocates the arrays of matches, or enlarges them; derive() is due then. Returns 0 or APUS_ENOMEM. */
 int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 				   struct apus_shm_arena *arena, struct apus_budget *budget);
-/** Changes whether a local destination gets all samples. Not during a transmission. */
-void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
-				 bool filtered);
-/** Ends the credit of the history and of all destinations on the network. */
-void apus_dp_writer_revoke_credit(struct apus_dp_writer *w);
+/** Makes the next write check the history for room. */
+static inline void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
+{
+	w->credit_seq = 0;
+}
 
 /* writer/direct.c: local readers and rings */
 
@@ -99,6 +80,8 @@ bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_st
 			      uint32_t slot);
 bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				const struct apus_dp_marker *marker);
+/** Takes back the slots that a ring's reader has returned. */
+void apus_dp_shm_out_collect(struct apus_dp_shm_out *end);
 /** What is left to do for a ring that has broken, or whose reader holds slots. */
 void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring);
 /** Makes a reliable reader count its losses, which no later sample may come to show. Returns false if
@@ -113,7 +96,10 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
 /** Sizes the filter results for the present slots and matches. Returns 0 or APUS_ENOMEM. */
 int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_arena *arena,
 				   struct apus_budget *budget);
-/** Part of apus_dp_writer_derive(): groups the readers by filter. */
+/** Changes whether a local destination gets all samples. Not during a transmission. */
+void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				 bool filtered);
+/** Part of apus_dp_writer_derive(): groups the readers by filter, and selects the other destinations. */
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w);
 /** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
  *  the first number of the transmission. APUS_SHM_NO_SLOT, for the end of a set, selects all. */
@@ -128,19 +114,17 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 				    const uint32_t *states, uint32_t count,
 				    uint8_t out[APUS_DP_FILTER_INFO_BYTES]);
 /** True if some reader behind a destination wants the sample. */
-bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot, uint32_t destination);
-/** The i-th reader behind a destination. */
-static inline struct apus_dp_writer_state *apus_dp_writer_behind(const struct apus_dp_writer *w,
-								 uint32_t destination, uint32_t i)
+bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot,
+			   const struct apus_dp_destination *d);
+/** The i-th reader behind a destination on the network. */
+static inline struct apus_dp_writer_state *
+apus_dp_writer_member(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+		      uint32_t i)
 {
-	return &w->states[w->by_destination[w->destinations[destination].first_idx + i]];
+	return &w->states[w->by_destination[d->first_idx + i]];
 }
-/** A lazy reader is told that all up to number `last` that it has not heard of is irrelevant to it. */
-void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq last);
-/** Timer function of gap_timer. */
-void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
-/* writer/tally.c */
+/* writer/send/tally.c */
 
 /** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader has no filter. */
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
@@ -182,14 +166,6 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 /** A reader's `acked` has grown. */
 void apus_dp_writer_owing_moved(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 
-/** writer/send.c: the first number that a HEARTBEAT tells a reader of: that of the first sample that is still there. What
- *  lies before it a reader takes for lost; so where nothing but what its filter rejects lies there, and the GAP that
- *  said so may have been, HEARTBEATs begin behind what the reader has confirmed, and it asks if it does not know. */
-apus_seq apus_dp_writer_first(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
-/** Puts a HEARTBEAT that tells of numbers from `first` to `last`. */
-void apus_dp_writer_put_heartbeat(struct apus_dp_writer *w, struct apus_wire_builder *b,
-				  struct apus_eid reader, apus_seq first, apus_seq last,
-				  bool final);
 /** The target of a message for one reader. */
 static inline struct apus_dp_writer_target
 apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
@@ -202,35 +178,6 @@ apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
 					      .states = &s->idx,
 					      .state_count = s->filter_info};
 }
-/** Sends the changes from number `from` to `sent` to a destination on the network. `first` is the
- *  slot of the first sample among them, or APUS_SHM_NO_SLOT. */
-void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
-			 uint32_t first, struct apus_mono now);
-/** Fills in the inline QoS of a sample, but for filter results. `qos` is zero before. */
-void apus_dp_writer_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
-			       const struct apus_dp_writer_target *target,
-			       struct apus_wire_inline_out *qos);
-/** Puts fragment number n (from 1) of a sample. */
-void apus_dp_writer_put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
-				 const struct apus_dp_writer_target *target);
-/** Puts the DATA of a sample. */
-void apus_dp_writer_put_sample(struct apus_dp_writer *w, uint32_t slot,
-			       const struct apus_dp_writer_target *target);
-/** Why the numbers of a GAP do not come: see writer/gap.c. */
-enum apus_dp_gap_kind { APUS_DP_GAP_UNSAID, APUS_DP_GAP_FILTERED, APUS_DP_GAP_GONE };
-/** That of a number which a reader asks for, and which is rejected or not kept. */
-enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
-					      const struct apus_dp_writer_state *s, apus_seq seq);
-/** Numbers from `from` on have waited to be sent: brings `gone_unsent` up to date. */
-void apus_dp_writer_find_gone_unsent(struct apus_dp_writer *w, apus_seq from);
-/** A run of irrelevant numbers on its way into one GAP: start … end - 1; start 0 = none. */
-struct apus_dp_gap_run {
-	apus_seq start, end;
-	enum apus_dp_gap_kind kind;
-};
-/** Puts it for one reader, if there is one, and empties it. */
-void apus_dp_writer_put_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			    struct apus_dp_gap_run *run);
 /** State of a matched reader, or NULL. */
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid);
@@ -241,30 +188,19 @@ static inline bool apus_dp_writer_unproved(const struct apus_dp_writer *w,
 	return w->config.proof_secret && s->awaited;
 }
 
-/** Says at an address that numbers start … end - 1 are irrelevant to a reader there; 0: to all of them. dest: the
- *  participant, or NULL. */
-void apus_dp_writer_gap_to(struct apus_dp_writer *w, const struct apus_dp_addr *to,
-			   const struct apus_prefix *dest, struct apus_eid reader, apus_seq start,
-			   apus_seq end);
-/** Says to one reader that numbers start … end - 1 are irrelevant to it. */
-void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			apus_seq start, apus_seq end, enum apus_dp_gap_kind kind);
-
 /** writer/write.c: transmits the held samples, also of a suspended writer. */
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now);
+/** Frees a place of `detached`. */
+void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx);
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
-/** writer/group.c: what the publisher has to say of change `seq`; counts it. */
+/** writer/sets.c: what the publisher has to say of change `seq`; counts it. */
 void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks);
 /** Makes room for twice as many ends of sets as the history has for samples. Returns 0 or APUS_ENOMEM. */
 int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget);
 /** The first end of a set from number `from` to `to`, or NULL. */
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to);
-/** Puts the DATA that ends a set. */
-void apus_dp_writer_put_marker(struct apus_dp_writer *w, const struct apus_dp_marker *marker,
-			       const struct apus_dp_addr *to, const struct apus_prefix *dest,
-			       struct apus_eid reader);
 
 /** writer/demote.c: a HEARTBEAT by the timer is about to ask a lagging reader. False: not this time. */
 bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -285,152 +221,7 @@ bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now
 /** Makes room in a full history at the cost of demoted readers; true if something was removed. */
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx);
 
-/** What a HEARTBEAT behind some samples has to say. */
-struct apus_dp_follow_up {
-	bool heartbeat; /* there is one */
-	bool ask;       /* it asks for an answer whatever else */
-};
-/** writer/send.c: sends one sample to a destination. */
-void apus_dp_writer_send_one(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
-			     struct apus_mono now, struct apus_dp_follow_up *f);
-/** Sends the ends of sets numbered *next … below - 1 to a destination. */
-void apus_dp_writer_send_markers(struct apus_dp_writer *w, uint32_t destination, apus_seq *next,
-				 apus_seq below, struct apus_dp_follow_up *f);
-
-/** True if readers have a send window; see writer/window.c. */
-static inline bool apus_dp_writer_has_window(const struct apus_dp_writer *w)
-{
-	return w->config.cache.depth == 0 && !w->config.proof_secret &&
-	       w->largest_bytes <= w->worker->config.fragment_bytes;
-}
-
-/** What a small sample takes of a receive buffer beside its payload: the kernel's share of a datagram,
- *  or the headers in a packed one. */
-static inline uint32_t apus_dp_writer_overhead(const struct apus_dp_writer *w, bool alone)
-{
-	if (!apus_dp_writer_has_window(w))
-		return 0;
-	return alone && w->config.batch_bytes == 0 ? 640 : 40;
-}
-
-/** The reader whose window limits a destination, or NULL. */
-static inline struct apus_dp_writer_state *
-apus_dp_writer_windowed(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
-{
-	return d->target.reader.value && d->reliable && apus_dp_writer_has_window(w) ? d->state
-										     : NULL;
-}
-
-/** Bytes that are free in a reader's window after the newest sample. */
-uint64_t apus_dp_writer_window_room(const struct apus_dp_writer *w,
-				    const struct apus_dp_writer_state *s);
-/** True if its window has room for the sample in `slot`; else it waits from there on. */
-bool apus_dp_writer_window_admits(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				  uint32_t slot, struct apus_mono now);
-/** Sends what waits, as far as the window goes. */
-void apus_dp_writer_window_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				struct apus_mono now);
-/** From here on a reader asks for what it was not sent. */
-void apus_dp_writer_stop_waiting(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** A reader acknowledged (progress) or asked for something (missing). */
-void apus_dp_writer_window_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				 bool progress, bool missing);
-/** The sample in `slot` was sent to this reader. */
-void apus_dp_writer_window_sent(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				uint32_t slot);
-/** A reader acknowledges up to `seq`, which is not in `acked` yet: that is no longer in its window. */
-void apus_dp_writer_window_acked(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				 apus_seq seq);
-/** The last number that a reader may know of. */
-static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
-					   const struct apus_dp_writer_state *s)
-{
-	if (s->unsent_seq && s->reliable)
-		return s->unsent_seq - 1;
-	return s->waiting_seq ? s->waiting_seq - 1 : w->sent;
-}
-
-/** How often a reader gets each of so many samples or fragments that it asks for. Interop: a Cyclone DDS 0.10.2
- *  reader that lacks something of what it has asked for waits 100 ms before it asks for that again, but asks at once
- *  for what comes behind; a second copy costs less than the pause. */
-static inline uint32_t apus_dp_writer_copies(const struct apus_dp_writer_state *s, uint32_t count)
-{
-	if (!(s->peer.quirks & APUS_QUIRK_ASKS_LATE))
-		return 1;
-	return count <= 8 ? 4 : 2;
-}
-
-/** True if a number was sent again within the present period of suppression. A number 256 away may be taken for
- *  it: that one is then asked for again. */
-static inline bool apus_dp_writer_is_recent(const struct apus_dp_writer *w,
-					    const struct apus_dp_recent *recent, apus_seq seq,
-					    struct apus_mono now)
-{
-	return now.ns - recent->since.ns < w->worker->config.nack_suppression_ns &&
-	       (recent->bits[(uint64_t)seq / 64 % 4] >> (uint64_t)seq % 64 & 1);
-}
-/** Notes that a number is sent again. */
-static inline void apus_dp_writer_note_recent(const struct apus_dp_writer *w,
-					      struct apus_dp_recent *recent, apus_seq seq,
-					      struct apus_mono now)
-{
-	if (now.ns - recent->since.ns >= w->worker->config.nack_suppression_ns)
-		*recent = (struct apus_dp_recent){.since = now};
-	recent->bits[(uint64_t)seq / 64 % 4] |= UINT64_C(1) << (uint64_t)seq % 64;
-}
-
-/** True if a repair has to wait until a flight ends. The oldest unacknowledged sample never waits. */
-static inline bool apus_dp_writer_lacks_flight(const struct apus_dp_writer_state *s, apus_seq seq)
-{
-	return s->flights.count == APUS_DP_FLIGHTS_MAX && seq > s->acked + 1;
-}
-
-/** writer/repair.c: answers a request of one reader: samples again, GAPs, and a HEARTBEAT behind them. */
-void apus_dp_writer_answer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			   const struct apus_wire_seqset *set, struct apus_mono now);
-/** writer/answer.c: puts off the answer to a request, if the settings say so. False: it is to be answered now. */
-bool apus_dp_writer_put_off(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			    const struct apus_wire_seqset *set, struct apus_mono now);
-/** An ACKNACK acknowledges all below `base`: that part of a waiting request is done with. */
-void apus_dp_writer_request_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				  apus_seq base, struct apus_mono now);
-/** Timer function of answer_timer. */
-void apus_dp_writer_answer_fn(struct apus_dp_timer *timer, struct apus_mono now);
-
-/** writer/frag.c: bytes written before the sample in `slot`, from number `from` on. */
-uint64_t apus_dp_writer_outstanding(const struct apus_dp_writer *w, apus_seq from, uint32_t slot);
-/** Begins a new match. */
-void apus_dp_writer_push_begin(const struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** Sends as much of a large sample to a destination as its readers have shown to have room for. Returns
- *  false if all its readers will get the rest unasked, and a HEARTBEAT then. */
-bool apus_dp_writer_push(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
-			 struct apus_mono now);
-/** An Apus reader with unsent_seq has acknowledged more: sends on as far as its window goes. */
-void apus_dp_writer_push_on(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** Number of fragments of a large sample. */
-uint32_t apus_dp_writer_fragment_count(struct apus_dp_writer *w, uint32_t slot, uint16_t form);
-
-/** writer/pace.c: sends the beginning of a large sample to a destination whose readers are all best-effort; the
- *  rest follows by the timer. */
-void apus_dp_writer_pace_begin(struct apus_dp_writer *w, uint32_t slot, uint32_t destination,
-			       struct apus_mono now);
-/** Sends all those rests at once: before the next write, and at the end. */
-void apus_dp_writer_pace_flush(struct apus_dp_writer *writer);
-/** A portion of each such rest; true if something is left. */
-bool apus_dp_writer_pace_on(struct apus_dp_writer *w);
-/** The lowest number that some rest is of; only while `paces`. */
-apus_seq apus_dp_writer_pace_low(const struct apus_dp_writer *w);
-
-/** Timer function of pace_timer. */
-void apus_dp_writer_pace_fn(struct apus_dp_timer *timer, struct apus_mono now);
-/** Sends up to `budget` bytes of a large sample that a reader asked for as a whole. Returns the number
- *  of fragments. */
-uint32_t apus_dp_writer_push_again(struct apus_dp_writer *w, uint32_t slot,
-				   struct apus_dp_writer_state *s, uint32_t budget);
-/** A reader has acknowledged more. */
-void apus_dp_writer_push_acked(const struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-
-/** writer.c: a HEARTBEAT with the liveliness flag to every destination. */
+/** send/heartbeat.c: a HEARTBEAT with the liveliness flag to every destination. */
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now);
 
 /** With which so many bytes of a slot leave without a copy in the next datagram, or NULL. */

@@ -6,7 +6,7 @@
  *
  * A reader in the heap has a valid `acked`; one outside has done with all that was sent. Readers that are
  * served by no destination (awaited, demoted, without an address) and readers of rings are *pinned*: in
- * the heap for good.
+ * the heap for good. A best-effort reader is in the heap while samples wait in its stream.
  */
 #include "dataplane/writer/internal.h"
 
@@ -53,7 +53,6 @@ static void leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 	uint32_t at = s->owing_at - 1, last = w->owing[--w->owing_count];
 
 	s->owing_at = 0;
-	s->pending_bytes = 0;
 	if (&w->states[last] == s)
 		return;
 	if (at && acked_at(w, (at - 1) / 2) > w->states[last].acked)
@@ -91,8 +90,6 @@ void apus_dp_writer_owing_derive(struct apus_dp_writer *w)
 		s->owing_at = 0;
 		if (s->reliable && (s->pinned || s->acked < w->sent))
 			apus_dp_writer_owing_enter(w, w->order[i]);
-		else
-			s->pending_bytes = 0;
 	}
 }
 
@@ -112,8 +109,7 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 				apus_seq seq)
 {
 	s->acked = seq;
-	/* What waits for room in its window it has yet to be sent. */
-	if (s->owing_at && !s->pinned && seq >= s->owed_last && !s->waiting_seq && !s->unsent_seq)
+	if (s->owing_at && !s->pinned && seq >= s->owed_last)
 		leave(w, s);
 	else
 		apus_dp_writer_owing_moved(w, s);
@@ -127,4 +123,51 @@ bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct ap
 	if (!s || (s->asked && apus_mono_before(s->asked_at, silent_since)))
 		return false;
 	return s->awaited || apus_dp_writer_acked_by(writer, s) < seq;
+}
+
+struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
+						       const struct apus_guid *guid)
+{
+	uint32_t low = 0, high = w->match_count;
+
+	while (low < high) {
+		uint32_t mid = (low + high) / 2;
+		struct apus_dp_writer_state *s = &w->states[w->order[mid]];
+		int c = apus_guid_compare(&s->guid, guid);
+
+		if (c == 0)
+			return s;
+		if (c < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return NULL;
+}
+
+/* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
+void apus_dp_writer_settle(struct apus_dp_writer *w)
+{
+	apus_seq low = w->sent;
+
+	if (w->owing_count)
+		low = apus_seq_min(low, w->states[w->owing[0]].acked);
+	w->min_acked = low;
+	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
+		apus_dp_cache_remove_to(&w->cache, low);
+}
+
+static bool asks_soon(const struct apus_dp_writer *w)
+{
+	return w->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&w->hb_timer);
+}
+
+void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	const struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
+
+	if (asks_soon(writer))
+		return;
+	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
+	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
 }

@@ -3,7 +3,7 @@
  * The plan: which destinations a writer has, and what is the same for all samples to each of them.
  * It is derived anew when a snapshot is applied and when a reader starts or stops answering.
  */
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/send/sender.h"
 
 #include <string.h>
 
@@ -142,7 +142,6 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 		d = add_destination(w, s, APUS_DP_TO_NETWORK);
 		*place = w->destination_count;
 		d->addr = *addr;
-		d->covered = w->sent;
 		d->target = apus_dp_writer_target_of(s);
 		d->target.to = &d->addr;
 		/* A peer that is not known yet may listen, and would keep a record that is not for it. */
@@ -152,10 +151,9 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->state_count++;
 	d->filtered &= s->predicate || w->config.directed;
 	d->reliable |= s->reliable;
-	d->best_effort |= !s->reliable;
+	if (!s->reliable)
+		d->best_effort = s;
 	d->is_tallied |= s->tallies.is_wanted && (s->tallies.has_filter || !s->reliable);
-	if (!s->reliable && s->covered < d->covered)
-		d->covered = s->covered;
 	d->mixed_forms |= d->target.form ^ s->form;
 	d->target.form &= s->form;
 	d->target.inline_qos |= s->inline_qos;
@@ -203,47 +201,11 @@ static void derive_network(struct apus_dp_writer *w)
 	group_by_destination(w);
 }
 
-void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
-{
-	w->credit_seq = 0;
-	for (uint32_t i = 0; i < w->network_count; i++)
-		w->destinations[i].credit_seq = 0;
-}
-
 /* --- the whole plan -------------------------------------------------------------------------- */
-
-static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
-{
-	d->open_at = w->open_count;
-	w->selected[w->open_count++] = d;
-}
-
-static void note_selection(struct apus_dp_writer *w)
-{
-	w->selected_count = w->open_count;
-	w->has_filters = w->filtered_count || w->indexed_count;
-}
-
-void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
-				 bool filtered)
-{
-	if (filtered && !d->filtered) {
-		w->selected[d->open_at] = w->selected[--w->open_count];
-		w->selected[d->open_at]->open_at = d->open_at;
-	} else if (!filtered && d->filtered) {
-		open_destination(w, d);
-	}
-	d->filtered = filtered;
-	note_selection(w);
-}
 
 /* Takes from the old plan what a reader must keep, and counts the reader. */
 static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	if (!s->reliable)
-		s->covered = apus_dp_writer_is_on_network(w, s)
-				     ? w->destinations[s->destination].covered
-				     : w->sent;
 	apus_dp_writer_skip_to(s, w->sent);
 	if (s->local)
 		s->predicate = NULL; /* the reader's own test is just as near */
@@ -274,6 +236,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	/* An index that names more filters than there is room for matches cannot be used. */
 	if (w->filtering.index && w->filtering.index->filter_count > w->match_capacity)
 		w->filtering.index = NULL;
+	apus_dp_writer_pause_streams(w);
 	apus_dp_writer_owing_sync(w);
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = 0;
@@ -288,24 +251,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_RING);
 	}
 	apus_dp_writer_owing_derive(w);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		/* A reader that shares its destination has no window, and requests what it was not sent. */
-		if (!apus_dp_writer_is_on_network(w, s) ||
-		    apus_dp_writer_windowed(w, &w->destinations[s->destination]) != s)
-			apus_dp_writer_stop_waiting(w, s);
-	}
-	w->open_count = w->filtering.remote_count = 0;
-	for (uint32_t i = 0; i < w->destination_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
-
-		if (!d->filtered || w->config.directed)
-			open_destination(w, d);
-		else
-			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
-	}
-	note_selection(w);
+	apus_dp_writer_resume_streams(w);
 	w->credit_seq = 0;
 	w->awaits_acks = false;
 	w->keeps_all_samples = keeps_all_samples(w);

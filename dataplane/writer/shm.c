@@ -49,7 +49,7 @@ void apus_dp_shm_out_fini(struct apus_dp_shm_out *end)
 	memset(end, 0, sizeof(*end));
 }
 
-static void collect(struct apus_dp_shm_out *end)
+void apus_dp_shm_out_collect(struct apus_dp_shm_out *end)
 {
 	apus_shm_held_collect(&end->held, end->held.words, take_back, end, &end->false_returns);
 }
@@ -110,7 +110,7 @@ static bool reserve_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end
 
 	if (has_ticket(end, payload_bytes))
 		return true;
-	collect(end);
+	apus_dp_shm_out_collect(end);
 	while (!has_ticket(end, payload_bytes)) {
 		if (!end->displaces || apus_shm_ring_take_back(&end->ring, &old) != APUS_SHM_DONE)
 			return has_ticket(end, payload_bytes);
@@ -245,7 +245,7 @@ void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *
 		apus_counter_add(&w->counters.shm_broken, 1);
 	/* While a sample travels, what the next one needs is fetched from the reader's core. */
 	if (ring->held.count >= ring->quota)
-		collect(ring);
+		apus_dp_shm_out_collect(ring);
 	if (w->cache.first_free == NONE)
 		return;
 	next = &w->cache.entries[w->cache.first_free];
@@ -255,99 +255,6 @@ void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *
 }
 
 /* --- acknowledgements ------------------------------------------------------------------------ */
-
-/* A reader acknowledges a sample by taking it out of the ring. */
-static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	struct apus_dp_shm_out *end = s->shm;
-
-	if (apus_shm_ring_waiting(&end->ring) > 0 && !end->ring.broken)
-		return (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
-	return s->behind ? s->cursor : w->sent;
-}
-
-/* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
- * it has answered. */
-static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end,
-		     struct apus_mono now)
-{
-	/* Relaxed: a number, and nothing goes with it. */
-	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked) {
-		end->asked_at = now;
-		end->asked = 0;
-		return true;
-	}
-	if (now.ns - end->moved.ns < apus_dp_writer_demote_ns(w) / 4 ||
-	    (end->asked && now.ns - end->asked_at.ns < apus_dp_writer_demote_ns(w) / 4))
-		return false;
-	end->asked_at = now;
-	if (end->asked == 0)
-		end->asked = ++end->questions;
-	/* Relaxed: as above; the system call orders it before the reader wakes. */
-	apus_shm_store(&end->page->asked, end->asked, relaxed);
-	apus_dp_shm_out_wake(end);
-	return false;
-}
-
-/* A reader that neither admits anything nor answers for the configured time while there is something for it is waited
- * for no more (writer/demote.c), until it goes on. Returns true if that has changed. */
-static bool judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
-			  struct apus_mono now)
-{
-	struct apus_dp_shm_out *end = s->shm;
-
-	if (further || s->acked >= w->sent || end->moved.ns == 0) {
-		end->moved = now;
-		end->asked = 0;
-		return further && apus_dp_writer_heard(w, s);
-	}
-	if (apus_dp_writer_demote_ns(w) <= 0)
-		return false;
-	if (is_there(w, end, now)) {
-		end->moved = now;
-		return apus_dp_writer_heard(w, s);
-	}
-	if (s->demoted || now.ns - end->moved.ns < apus_dp_writer_demote_ns(w))
-		return false;
-	s->demoted = true;
-	apus_counter_add(&w->counters.demotions, 1);
-	apus_dp_writer_derive(w);
-	return true;
-}
-
-static void poll_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		      struct apus_mono now)
-{
-	const apus_seq before = s->acked;
-
-	collect(s->shm);
-	if (s->behind)
-		apus_dp_writer_catch_up(w, s, now);
-	apus_dp_ring_publish(w, s->shm);
-	if (!s->reliable)
-		return;
-	s->acked = apus_seq_max(before, acknowledged(w, s));
-	if (s->acked > before)
-		apus_dp_writer_owing_moved(w, s);
-	(void)judge_silence(w, s, s->acked > before, now);
-}
-
-void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
-{
-	bool is_waiting = false;
-
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (!s->shm)
-			continue;
-		poll_ring(w, s, now);
-		is_waiting |= s->reliable && s->acked < w->sent;
-	}
-	apus_dp_writer_settle(w);
-	if (is_waiting)
-		apus_dp_writer_watch_rings(w, now);
-}
 
 /* The cell makes the reader look at the totals of assertions and of losses. */
 static bool put_totals(struct apus_dp_shm_out *end)

@@ -3,7 +3,7 @@
 #include "dataplane/writer/stall.h"
 
 #include "dataplane/core/shm_match.h"
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/ring.h"
 
 #define FIRST_NS APUS_NS_PER_MS
 #define SLOW_NS  (50 * APUS_NS_PER_MS)
@@ -50,6 +50,99 @@ static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono 
 void apus_dp_writer_watch_rings(struct apus_dp_writer *w, struct apus_mono now)
 {
 	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : slow_ns(w), now);
+}
+
+/* A reader acknowledges a sample by taking it out of the ring. */
+static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	struct apus_dp_shm_out *end = s->shm;
+
+	if (apus_shm_ring_waiting(&end->ring) > 0 && !end->ring.broken)
+		return (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
+	return s->behind ? s->cursor : w->sent;
+}
+
+/* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
+ * it has answered. */
+static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end,
+		     struct apus_mono now)
+{
+	/* Relaxed: a number, and nothing goes with it. */
+	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked) {
+		end->asked_at = now;
+		end->asked = 0;
+		return true;
+	}
+	if (now.ns - end->moved.ns < apus_dp_writer_demote_ns(w) / 4 ||
+	    (end->asked && now.ns - end->asked_at.ns < apus_dp_writer_demote_ns(w) / 4))
+		return false;
+	end->asked_at = now;
+	if (end->asked == 0)
+		end->asked = ++end->questions;
+	/* Relaxed: as above; the system call orders it before the reader wakes. */
+	apus_shm_store(&end->page->asked, end->asked, relaxed);
+	apus_dp_shm_out_wake(end);
+	return false;
+}
+
+/* A reader that neither admits anything nor answers for the configured time while there is something for it is waited
+ * for no more (writer/demote.c), until it goes on. Returns true if that has changed. */
+static bool judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
+			  struct apus_mono now)
+{
+	struct apus_dp_shm_out *end = s->shm;
+
+	if (further || s->acked >= w->sent || end->moved.ns == 0) {
+		end->moved = now;
+		end->asked = 0;
+		return further && apus_dp_writer_heard(w, s);
+	}
+	if (apus_dp_writer_demote_ns(w) <= 0)
+		return false;
+	if (is_there(w, end, now)) {
+		end->moved = now;
+		return apus_dp_writer_heard(w, s);
+	}
+	if (s->demoted || now.ns - end->moved.ns < apus_dp_writer_demote_ns(w))
+		return false;
+	s->demoted = true;
+	apus_counter_add(&w->counters.demotions, 1);
+	apus_dp_writer_derive(w);
+	return true;
+}
+
+static void poll_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		      struct apus_mono now)
+{
+	const apus_seq before = s->acked;
+
+	apus_dp_shm_out_collect(s->shm);
+	if (s->behind)
+		apus_dp_writer_catch_up(w, s, now);
+	apus_dp_ring_publish(w, s->shm);
+	if (!s->reliable)
+		return;
+	s->acked = apus_seq_max(before, acknowledged(w, s));
+	if (s->acked > before)
+		apus_dp_writer_owing_moved(w, s);
+	(void)judge_silence(w, s, s->acked > before, now);
+}
+
+void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
+{
+	bool is_waiting = false;
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (!s->shm)
+			continue;
+		poll_ring(w, s, now);
+		is_waiting |= s->reliable && s->acked < w->sent;
+	}
+	apus_dp_writer_settle(w);
+	if (is_waiting)
+		apus_dp_writer_watch_rings(w, now);
 }
 
 /* A reader that is moving rings after half of its backlog, so that one wake-up serves many samples. */

@@ -9,39 +9,12 @@
  * reader of large samples would otherwise use up the memory budget of the whole participant. */
 #define FLOW_CONTROL_BYTES ((uint64_t)64 << 20)
 
+#define ASK_EVERY 32
+
 _Static_assert(sizeof(struct apus_dp_marks) <= sizeof(((struct apus_dp_buffer *)0)->user),
 	       "inline QoS fits at the start of a buffer");
 
 /* --- acknowledgements and timers ------------------------------------------------------------- */
-
-/* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
-void apus_dp_writer_settle(struct apus_dp_writer *w)
-{
-	apus_seq low = w->sent;
-
-	if (w->owing_count)
-		low = apus_seq_min(low, w->states[w->owing[0]].acked);
-	if (APUS_UNLIKELY(w->paces))
-		low = apus_seq_min(low, apus_dp_writer_pace_low(w) - 1);
-	w->min_acked = low;
-	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
-		apus_dp_cache_remove_to(&w->cache, low);
-}
-
-static bool asks_soon(const struct apus_dp_writer *w)
-{
-	return w->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&w->hb_timer);
-}
-
-void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
-{
-	const struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
-
-	if (asks_soon(writer))
-		return;
-	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
-	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
-}
 
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 {
@@ -54,9 +27,80 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_writer_lagging(w, now);
 }
 
+/* --- the network ----------------------------------------------------------------------------- */
+
+/* A batch is complete, so it leaves when the worker lock is released. A single write may be packed. */
+void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+			       bool is_batch, struct apus_mono now)
+{
+	struct apus_dp_out *out = &w->worker->out;
+	bool has_begun = false;
+
+	if (is_batch) {
+		out->is_urgent = true;
+		out->is_packing = w->worker->config.coalesces;
+	}
+	for (uint32_t i = 0; i < w->selected_count; i++) {
+		if (w->selected[i]->kind != APUS_DP_TO_NETWORK)
+			continue;
+		if (!is_batch && !has_begun)
+			apus_dp_pack_begin(w->worker, now);
+		has_begun = !is_batch;
+		apus_dp_writer_send(w, w->selected[i], from, first, now);
+	}
+	if (has_begun)
+		apus_dp_pack_end(w->worker, now);
+	else if (out->has_external)
+		apus_dp_out_flush(out);
+	if (w->filtering.has_gaps)
+		apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
+}
+
+void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx)
+{
+	const uint32_t slot =
+		w->detached[idx] ? apus_dp_cache_find(&w->cache, w->detached[idx]) : NONE;
+
+	if (slot != NONE)
+		apus_dp_writer_drop(w, slot);
+	w->detached[idx] = 0;
+}
+
+/* True if a stream has begun a sample, and its readers may still need fragments of it. */
+static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
+{
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		const struct apus_dp_destination *d = &w->destinations[i];
+
+		if (d->has_window && d->acked < seq && seq < d->state->stream.next.seq)
+			return true;
+	}
+	return apus_dp_writer_is_sending(w, seq);
+}
+
+void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const bool is_needed =
+		e->payload_bytes > w->worker->config.fragment_bytes && is_under_way(w, e->seq);
+	uint32_t oldest = NONE;
+
+	for (uint32_t i = 0; is_needed && i < w->cache.limits.detached_slots; i++)
+		if ((oldest == NONE || w->detached[i] < w->detached[oldest]) &&
+		    !apus_dp_writer_is_sending(w, w->detached[i]))
+			oldest = i;
+	if (oldest == NONE) {
+		apus_dp_writer_drop(w, slot);
+		return;
+	}
+	apus_dp_writer_drop_detached(w, oldest);
+	apus_dp_cache_detach(&w->cache, slot);
+	w->detached[oldest] = e->seq;
+}
+
 /* --- held samples ---------------------------------------------------------------------------- */
 
-static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono now)
+static void transmit_held(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->sent + 1;
 	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
@@ -66,8 +110,7 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 	if (w->sent == w->last)
 		return;
 	apus_counter_add(&w->counters.batches, from != w->last);
-	flush |= w->held_largest > APUS_DP_OUT_COPY_BYTES;
-	w->held_bytes = w->held_largest = 0;
+	w->held_bytes = 0;
 	w->selected_count = w->open_count;
 	for (apus_seq seq = from; seq <= w->last && w->has_filters; seq++) {
 		/* A number without a sample is the end of a set. */
@@ -82,18 +125,19 @@ static void transmit_held(struct apus_dp_writer *w, bool flush, struct apus_mono
 		    w->selected[i]->kind == APUS_DP_TO_LOCAL)
 			apus_dp_writer_fall_behind(w, w->selected[i]->state, from);
 	w->sent = w->last;
-	apus_dp_writer_transmit(w, from, first, false, flush, now);
+	apus_dp_writer_transmit(w, from, first, false, true, now);
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 {
-	transmit_held(w, false, now);
+	transmit_held(w, now);
 }
 
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
 {
+	writer->worker->out.is_urgent |= writer->network_count != 0;
 	if (!writer->suspended)
-		transmit_held(writer, false, now);
+		transmit_held(writer, now);
 }
 
 void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono now)
@@ -115,7 +159,7 @@ void apus_dp_writer_suspend(struct apus_dp_writer *writer)
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	if (writer->suspended && --writer->suspended == 0)
-		transmit_held(writer, false, now);
+		transmit_held(writer, now);
 }
 
 /* The timer is not stopped when a batch leaves, so it may find a younger batch. */
@@ -130,7 +174,7 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	if (apus_mono_before(now, due))
 		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
 	else
-		transmit_held(w, false, now);
+		transmit_held(w, now);
 }
 
 /* True if a sample of the instance would make KEEP_LAST replace one that is held. */
@@ -148,17 +192,15 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	const bool batches = w->config.batch_bytes != 0;
 
 	if (would_replace_held(w, w->cache.entries[slot].instance_idx))
-		transmit_held(w, false, now);
-	apus_dp_writer_store(w, slot, !more && !w->suspended);
+		transmit_held(w, now);
+	apus_dp_writer_store(w, slot);
 	w->last++;
 	w->holds = true;
 	w->held_bytes += payload_bytes;
-	if (payload_bytes > w->held_largest)
-		w->held_largest = payload_bytes;
 	if (w->suspended)
 		return;
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
-		transmit_held(w, true, now);
+		transmit_held(w, now);
 	} else if (batches && w->sent + 1 == w->last) {
 		w->held_since = now;
 		apus_dp_writer_arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
@@ -225,28 +267,24 @@ static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *ch
 	return idx;
 }
 
-/* Samples ask for an acknowledgement as the history fills, but not as one of its instances does. The
- * write that such an instance refuses would wait for the timer. */
-static void ask_for_room(struct apus_dp_writer *w)
+/* How many samples a stream sends before it asks for an acknowledgement. No write of a KEEP_LAST writer
+ * depends on one if all its samples fit, and no instance or end of a set is to be forgotten. */
+static uint32_t ask_every(const struct apus_dp_writer *w)
 {
-	if (!w->cache.limits.key_bytes_max || w->cache.count >= w->cache.limits.max_samples ||
-	    w->asked_for_room == w->sent)
-		return;
-	w->asked_for_room = w->sent;
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+	const struct apus_dp_cache_limits *l = &w->cache.limits;
+	const uint64_t instances = l->key_bytes_max ? l->max_instances : 1;
+	const bool fits = l->grows & APUS_GROWS_SAMPLES || l->depth * instances <= l->max_samples;
 
-		/* A reader that waits for more samples is asked behind those. */
-		if (!s->local && !s->shm && !s->demoted && !s->unsent_seq && !s->waiting_seq)
-			apus_dp_writer_heartbeat(w, s);
-	}
+	if (!l->depth)
+		return (apus_dp_cache_capacity(&w->cache) + 3) / 4;
+	return fits && !w->has_unregistered && !w->config.publisher ? UINT32_MAX : ASK_EVERY;
 }
 
 static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
 {
 	(void)apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx))
-		transmit_held(w, true, now);
+		transmit_held(w, now);
 	if (!has_room(w, idx) && w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	if (!has_room(w, idx)) {
@@ -272,8 +310,8 @@ static int64_t count_room(const struct apus_dp_writer *w)
 				       ? l->max_samples
 				       : l->max_samples_per_instance;
 
-	/* Fragments may be left over from a large sample, and its bytes count. */
-	if (w->largest_bytes > w->worker->config.fragment_bytes && (w->network_count || !l->depth))
+	/* The bytes of large samples count. */
+	if (w->has_large && !l->depth)
 		return 0;
 	if (!l->depth)
 		return limit - apus_seq_max(w->cache.count, w->last - w->min_acked);
@@ -288,23 +326,21 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 	const int idx =
 		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, change, now);
 
-	apus_dp_writer_pace_flush(w);
 	if (idx < 0) {
 		apus_counter_add(&w->counters.refused_instances, 1);
 		return idx;
 	}
 	if (!has_room(w, (uint32_t)idx) && !make_room(w, (uint32_t)idx, now)) {
 		apus_counter_add(&w->counters.refused_full, !change->is_retry);
-		ask_for_room(w);
+		apus_dp_writer_ask_now(w, now);
+		if (w->network_count)
+			w->worker->pack.returned.ns = INT64_MAX;
 		return APUS_EAGAIN;
 	}
-	if (change->payload_bytes > w->largest_bytes) {
-		const bool had_window = apus_dp_writer_has_window(w);
-
+	if (change->payload_bytes > w->largest_bytes)
 		w->largest_bytes = change->payload_bytes;
-		if (had_window && !apus_dp_writer_has_window(w))
-			apus_dp_writer_derive(w);
-	}
+	w->has_large = w->largest_bytes > w->worker->config.fragment_bytes;
+	w->ask_every = ask_every(w);
 	w->credit_seq = w->last + count_room(w);
 	return idx;
 }
@@ -329,6 +365,7 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 	if (e->kind & APUS_UNREGISTER) {
 		apus_dp_cache_unregister(&w->cache, e->instance_idx);
 		w->has_unregistered = w->has_details = true;
+		w->ask_every = ask_every(w);
 	}
 	if (w->expires)
 		apus_dp_cache_set_expiry(&w->cache, (uint32_t)(e - w->cache.entries),

@@ -8,6 +8,7 @@
 #define APUS_DATAPLANE_WRITER_WRITE_H
 
 #include "dataplane/writer/ring.h"
+#include "dataplane/writer/send/sender.h"
 
 /** Does what a write needs first: adds the instance, makes room in the history, and grants credit for
  *  the next writes. Returns the index of the instance, or the error of the write. */
@@ -21,6 +22,11 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 				struct apus_mono now);
 /** Stores a sample to be transmitted with others, and transmits them if their time has come. */
 void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now);
+/** KEEP_LAST replaces a sample. If its fragments are under way, the sample is only detached. */
+void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot);
+/** Offers the numbers from `from` on to the selected destinations on the network. */
+void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+			       bool is_batch, struct apus_mono now);
 /** Releases what is acknowledged, and starts the timers that wait for the rest. */
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
 
@@ -32,8 +38,7 @@ static inline void apus_dp_writer_arm(struct apus_dp_writer *w, struct apus_dp_t
 }
 
 /** Puts a sample into the history, in place of the oldest of its instance under KEEP_LAST. */
-static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, uint32_t slot,
-						    bool alone)
+static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_cache *c = &w->cache;
 	struct apus_dp_entry *e = &c->entries[slot];
@@ -41,14 +46,14 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, ui
 	if (apus_dp_cache_would_replace(c, e->instance_idx)) {
 		const uint32_t oldest = c->instances[e->instance_idx].oldest;
 
-		if (APUS_UNLIKELY(w->behind_count))
-			apus_dp_writer_drop(w, oldest);
+		if (APUS_UNLIKELY(w->behind_count || w->has_large))
+			apus_dp_writer_replace(w, oldest);
 		else
 			apus_dp_cache_remove(c, oldest);
 		apus_counter_add(&w->counters.displaced, 1);
 	}
 	e->offset_bytes = w->written_bytes;
-	w->written_bytes += e->payload_bytes + apus_dp_writer_overhead(w, alone);
+	w->written_bytes += e->payload_bytes;
 	apus_dp_cache_add(c, slot);
 }
 
@@ -76,10 +81,9 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w
 }
 
 /** Completes the transmission of the numbers from `from` to `sent`, whose first sample is in the slot
- *  `first`. If `more` follow, sleeping readers are woken later. With `flush` the datagrams leave before
- *  the history releases slots that they may refer to. */
+ *  `first`. If `more` follow, sleeping readers are woken later. is_batch: they were held. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, apus_seq from,
-						       uint32_t first, bool more, bool flush,
+						       uint32_t first, bool more, bool is_batch,
 						       struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->selected_count; i++) {
@@ -91,15 +95,9 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w,
 		}
 		if (APUS_LIKELY(d->ring) && !more)
 			apus_dp_ring_publish(w, d->ring);
-		else if (d->kind == APUS_DP_TO_NETWORK)
-			apus_dp_writer_send(w, d, from, first, now);
 	}
-	if (w->network_count) {
-		if (flush)
-			apus_dp_out_flush(&w->worker->out);
-		if (w->filtering.lazy_count)
-			apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
-	}
+	if (w->network_count)
+		apus_dp_writer_to_network(w, from, first, is_batch, now);
 	if (!w->awaits_acks || !w->owing_count)
 		apus_dp_writer_await_acks(w, now);
 }
@@ -149,12 +147,12 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 		apus_dp_writer_hand_over(w, slot, e, !change->kind && !change->key_only, now);
 		w->sent = ++w->last;
 		if (w->keeps_all_samples || w->behind_count || change->kind != APUS_ALIVE) {
-			apus_dp_writer_store(w, slot, true);
+			apus_dp_writer_store(w, slot);
 		} else {
 			w->unkept = w->last;
 			apus_dp_cache_abandon(&w->cache, slot);
 		}
-		apus_dp_writer_transmit(w, w->last, slot, change->more, true, now);
+		apus_dp_writer_transmit(w, w->last, slot, change->more, false, now);
 	}
 	if (w->has_status)
 		apus_dp_writer_wrote(w, idx, change->kind, now);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and its HEARTBEAT timer; see writer.h. */
-#include "dataplane/reader/reader.h"
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/send/sender.h"
 
 #include <apus/participant.h>
 
@@ -52,9 +51,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->hb_timer.fn = hb_timer_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
 	w->tally_timer.fn = apus_dp_writer_tally_fn;
-	w->pace_timer.fn = apus_dp_writer_pace_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
-	w->answer_timer.fn = apus_dp_writer_answer_fn;
 	w->shm_timer.fn = apus_dp_writer_shm_fn;
 	w->first = 1;
 	if (config->proof_secret)
@@ -87,12 +84,11 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
 
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	struct apus_dp_timer *const timers[] = {&writer->hb_timer,     &writer->gap_timer,
-						&writer->pace_timer,   &writer->batch_timer,
-						&writer->answer_timer, &writer->shm_timer,
+	struct apus_dp_timer *const timers[] = {&writer->hb_timer, &writer->gap_timer,
+						&writer->batch_timer, &writer->shm_timer,
 						&writer->tally_timer};
 
-	apus_dp_writer_pace_flush(writer);
+	apus_dp_writer_send_rest(writer, now);
 	for (uint32_t i = 0; i < writer->match_count; i++) {
 		struct apus_dp_writer_state *s = &writer->states[writer->order[i]];
 
@@ -100,6 +96,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 		apus_dp_writer_abandon_backlog(writer, s);
 	}
 	apus_dp_writer_tally_last(writer, now);
+	apus_dp_writer_pause_streams(writer);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);
@@ -126,21 +123,6 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 }
 
 /* --- heartbeats -------------------------------------------------------------------------------- */
-
-void apus_dp_writer_heartbeat(struct apus_dp_writer *writer, struct apus_dp_writer_state *state)
-{
-	apus_dp_writer_tally(writer, state);
-	/* In front of the GAP it would have the reader ask for what it does not want. */
-	apus_dp_writer_cover(writer, state, apus_dp_writer_told(writer, state));
-	apus_dp_writer_put_heartbeat(writer,
-				     apus_dp_out_at(&writer->worker->out, &state->addr,
-						    &state->prefix, APUS_WIRE_HEARTBEAT_BYTES),
-				     state->eid, apus_dp_writer_first(writer, state),
-				     apus_dp_writer_unproved(writer, state) ? state->challenge
-				     : state->awaited                       ? state->relevant - 1
-						      : apus_dp_writer_told(writer, state),
-				     false);
-}
 
 /* The more readers a writer has, the more of them tend to start at once and to answer late. Each
  * reader beyond the first few adds this much to the pause between first HEARTBEATs. */
@@ -172,6 +154,27 @@ static void mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
 	w->overdue_since = now;
 }
 
+static bool may_lack_fragments(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			       struct apus_mono now)
+{
+	const int64_t sent_ns =
+		apus_seq_max(s->repaired_at.ns, apus_dp_writer_stream_of(w, s)->sent_at.ns);
+
+	return !apus_wire_peer_is_apus(&s->peer) && w->has_large &&
+	       now.ns - sent_ns < HB_ANSWERED_NS;
+}
+
+/* A silent reader of a group is asked by itself, because multicast may not reach it. */
+static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			       struct apus_mono now)
+{
+	const struct apus_dp_destination *d =
+		apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination] : NULL;
+
+	return d && d->reports && s->echo && apus_dp_timer_armed(&d->state->stream.timer) &&
+	       (d->state_count == 1 || now.ns - s->asked_at.ns < w->worker->config.heartbeat_ns);
+}
+
 /* While somebody lags: a heartbeat to each who does, at a period that doubles up to the configured one, or up to a
  * short one while a foreign reader asks for fragments, and starts over with the next write. */
 static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
@@ -191,18 +194,13 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		if (s->acked >= w->sent && !s->awaited)
 			continue;
 		lagging = true;
-		if (s->answered_seq && !apus_wire_peer_is_apus(&s->peer) &&
-		    now.ns - s->answered_at.ns < HB_ANSWERED_NS && longest_ns > HB_ANSWERED_MAX_NS)
+		if (s->local || s->shm || !s->reliable)
+			continue;
+		if (may_lack_fragments(w, s, now) && longest_ns > HB_ANSWERED_MAX_NS)
 			longest_ns = HB_ANSWERED_MAX_NS;
-		if (s->unsent_seq && apus_wire_peer_is_apus(&s->peer) &&
-		    now.ns - s->heard.ns >= APUS_DP_HB_FIRST_NS)
-			s->unsent_seq = 0; /* no acknowledgement sends it on: it is asked for */
-		if (s->local || s->shm || (s->unsent_seq && !s->held_up))
-			continue; /* a HEARTBEAT follows when all is sent */
-		if (s->waiting_seq && s->acked + 1 >= s->waiting_seq)
-			apus_dp_writer_window_move(w, s, now);
-		else if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now))
-			apus_dp_writer_heartbeat(w, s);
+		if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now) &&
+		    !is_asked_by_stream(w, s, now))
+			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		apus_dp_writer_tally_backlog(w, s);
 	}
 	if (apus_dp_writer_demote_silent(w, now))
@@ -213,36 +211,4 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		return;
 	w->hb_period_ns = w->hb_period_ns * 2 < longest_ns ? w->hb_period_ns * 2 : longest_ns;
 	apus_dp_wheel_arm(&w->worker->wheel, &w->hb_timer, apus_mono_add(now, w->hb_period_ns));
-}
-
-void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
-{
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		apus_seq last = s->awaited ? s->relevant - 1 : apus_dp_writer_told(w, s);
-		apus_seq first = apus_dp_writer_first(w, s);
-		struct apus_wire_heartbeat hb = {
-			.reader = s->eid,
-			.writer = w->eid,
-			.first = first <= last ? first : last + 1,
-			.last = last,
-			.final = !s->awaited,
-			.liveliness = true,
-		};
-
-		if (s->local) {
-			apus_dp_reader_assert_local(s->local, s->match_id, now);
-			continue;
-		}
-		if (s->shm) {
-			apus_dp_writer_assert_shm(w, s);
-			continue;
-		}
-		apus_dp_writer_cover(w, s, last);
-		hb.count = ++w->hb_count;
-		if (apus_wire_heartbeat(apus_dp_out_at(&w->worker->out, &s->addr, &s->prefix,
-						       APUS_WIRE_HEARTBEAT_BYTES),
-					&hb) == 0)
-			apus_counter_add(&w->counters.heartbeats, 1);
-	}
 }

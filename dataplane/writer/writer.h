@@ -4,11 +4,10 @@
  * repairs and GAPs (RTPS 2.5 §8.4.7, §8.4.9).
  *
  * Applying a snapshot turns the matches into destinations (plan.c): a reader of the same worker, a
- * shared-memory ring, or a network address with the readers behind it. Each destination has a plan
- * and a credit, which is what it may be sent before the writer has to decide anything. Every write
- * takes one path (write.c): find the instance, check for room, evaluate the filters, hand the sample
- * to local readers and rings (direct.c), do the bookkeeping, and build the datagrams (send.c). A sample
- * enters the history only if a reader may need it later.
+ * shared-memory ring, or a network address with the readers behind it. Every write takes one path
+ * (write.h): find the instance, check for room, evaluate the filters, hand the sample to local readers
+ * and rings (direct.c), do the bookkeeping, and offer it to the network (send/send.c). A sample enters
+ * the history only if a reader may need it later.
  *
  * `sent` is the last sequence number that was offered to the destinations. A batch, a suspended
  * publisher and apus_write_many() hold samples in the history and transmit them together. HEARTBEATs
@@ -22,7 +21,7 @@
 
 #include "dataplane/core/alarm.h"
 #include "dataplane/writer/attach.h"
-#include "dataplane/writer/flight/flight.h"
+#include "dataplane/flow/path.h"
 #include "dataplane/writer/group.h"
 #include "dataplane/whc/cache.h"
 #include "dataplane/snapshot/snapshot.h"
@@ -51,6 +50,7 @@ struct apus_dp_writer_config {
 	struct apus_dp_publisher *publisher; /* its group; NULL: of its own */
 	uint32_t batch_bytes;   /* payloads gathered before they are sent; 0: each write sends */
 	int64_t batch_delay_ns; /* longest time a sample waits for that */
+	int32_t priority;       /* TRANSPORT_PRIORITY */
 	/** 0: a reader is sent to as soon as it is matched. Else every matched reader has to prove first
 	 *  that it receives what is sent to its address: see apus_dp_writer_acknack(). Sequence numbers then
 	 *  begin at a random place above the challenges. Random; keeps strangers from guessing. */
@@ -116,13 +116,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter matches_refused; /* matches beyond match_max */
 };
 
-/** Numbers (mod 256) sent again in the present period of suppression. */
-struct apus_dp_recent {
-	struct apus_mono since; /* its begin */
-	uint64_t bits[4];
-};
-
-/** What a reader has been told, so that it can count its losses; see writer/tally.c. */
+/** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
 struct apus_dp_writer_tallies {
 	bool is_wanted;      /* it is an Apus reader on the network */
 	bool has_filter;     /* it has announced one in this match, applied or not */
@@ -148,29 +142,21 @@ struct apus_dp_writer_state {
 	bool behind;
 	apus_seq cursor;
 	bool pinned; /* it stays there whatever it acknowledges: nobody sends to it, or directly */
-	/** It is looked at only when it passes something. What it rejects is told as a GAP some time later: all
-	 *  it has not been told of, behind `covered`, it rejects. */
-	bool lazy;
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
 	 *  acknowledgement: see apus_dp_writer_acked_by(). */
 	apus_seq acked;
 	apus_seq owed_last; /* the newest number it has to acknowledge */
-	/** Lazy: up to here it was sent everything, or told of it. Best effort: see its destination's, of which this
-	 *  is a copy while destinations are derived. */
+	/** Up to here, or to its stream's `covered`, it was sent everything or told of it by a GAP. */
 	apus_seq covered;
-	int64_t rejected;       /* by its filters; less filtering.evaluated while it has one */
-	apus_seq confirmed;     /* up to here it has said itself that it is done */
-	uint64_t pending_bytes; /* lazy: of what it was sent and has not acknowledged */
+	int64_t rejected;   /* by its filters; less filtering.evaluated while it has one */
+	apus_seq confirmed; /* up to here it has said itself that it is done */
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
 	apus_seq filtered_from, filtered_to;
 	const struct apus_dp_predicate
-		*predicate; /* of the adopted snapshot; NULL: send everything */
-	apus_seq
-		waiting_seq; /* from here on it has been sent nothing, for its window is full; 0 = none */
-	struct apus_mono heard; /* last accepted ACKNACK; 0 = never */
-	apus_seq
-		unsent_seq; /* from here on large samples wait for pace_timer or acknowledgements; 0: none */
-	uint64_t match_id; /* 0 = free */
+		*predicate;           /* of the adopted snapshot; NULL: send everything */
+	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
+	struct apus_dp_stream stream; /* of its destination, if it is the first reader there */
+	uint64_t match_id;            /* 0 = free */
 	struct apus_guid guid;
 	struct apus_wire_peer peer;
 	struct apus_dp_addr multicast; /* family 0 = none */
@@ -181,25 +167,22 @@ struct apus_dp_writer_state {
 	uint32_t ack_count;
 	uint32_t frag_count;         /* of its last NACK_FRAG */
 	struct apus_mono frag_heard; /* when that was accepted */
-	uint32_t push_bytes;         /* of large samples so much at a time: writer/frag.c */
-	uint32_t push_limit;         /* up to here it grows fast */
-	apus_seq pushed_seq; /* large sample whose first pushed_to fragments were sent; 0 = none */
-	uint32_t pushed_to;
-	bool push_lost; /* some of that was asked for again */
-	apus_seq
-		paced_seq; /* a foreign reader's window counts from here, if it has not acknowledged so far */
-	apus_seq window_mark;  /* the window does not shrink again before this is acknowledged */
-	uint32_t window_limit; /* up to here it grows fast */
-	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: it has not said */
-	uint32_t window_bytes;    /* of small samples that may be on their way: writer/window.c */
-	uint32_t unsent_fragment; /* first unsent one of that sample */
-	apus_seq rest_seq;        /* best effort: this sample's fragments … */
-	uint32_t rest_fragment;   /* … from here on wait for pace_timer; 0 = none */
-	bool held_up;             /* those wait for an acknowledgement, too */
-	apus_seq answered_seq;    /* the sample whose fragments were last sent to it alone */
-	struct apus_mono answered_at;
-	struct apus_dp_flights flights;  /* repairs that may still be on their way */
-	struct apus_wire_seqset request; /* waits for an answer; num_bits 0: nothing does */
+	/* What it has said of its stream; see send/stream.c. */
+	int64_t stream_began; /* identifies that stream */
+	int64_t echo;         /* the stamp of the latest PING that it has seen */
+	uint64_t answered_bytes, room_end;
+	uint32_t kept_bytes;
+	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: any number */
+	struct apus_mono refill_at; /* while it is full: when it is sent a sample all the same */
+	apus_seq announced;         /* written before it had a stream, so it requests these */
+	/* Its repairs; see send/repair.c. */
+	struct apus_dp_flights flights;
+	struct apus_dp_position lacked; /* the first range of its latest report */
+	struct apus_mono repaired_at, paid_until;
+	uint8_t retries;
+	bool reports;       /* it answers PINGs */
+	bool lacks;         /* something, by its latest report */
+	bool is_recovering; /* it lacks more than it has been sent, so new samples wait */
 	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
 	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind
 	 *  the `last` of the first HEARTBEAT it understands, so it must not hear of samples earlier. */
@@ -253,28 +236,28 @@ enum apus_dp_route_kind {
 /** One way out with its plan. A ring's credit is its free cells. A local reader has credit until it
  *  refuses a sample. */
 struct apus_dp_destination {
-	uint8_t kind;               /* enum apus_dp_route_kind */
-	bool filtered;              /* it gets only samples that pass some reader's filter */
-	bool reliable, best_effort; /* some reader is */
-	uint32_t open_at;           /* not filtered: its place in `selected` */
+	uint8_t kind;     /* enum apus_dp_route_kind */
+	bool filtered;    /* it gets only samples that pass some reader's filter */
+	bool reliable;    /* some reader is */
+	uint32_t open_at; /* not filtered: its place in `selected` */
 	struct apus_dp_writer_state *state; /* of its first reader */
 	struct apus_dp_shm_out *ring;
 	apus_seq passed; /* the latest sample that passed one of its filters */
 	/* The network only. */
-	apus_seq credit_seq;   /* the credit: samples up to this number, … */
-	uint32_t credit_bytes; /* … of up to this size */
-	bool has_heartbeat;    /* on credit, a final HEARTBEAT follows the samples */
-	uint16_t mixed_forms;  /* the bits of a form that some listeners need and others do not */
-	/* Tallies; see writer/tally.c. */
+	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
+	bool has_window;           /* its reliable readers can hold the stream back */
+	bool reports;              /* and all of them answer PINGs */
+	apus_seq acked, announced; /* the lowest and the highest of its readers */
+	apus_seq flushed;          /* the GAP timer has served it up to here */
+	uint16_t mixed_forms; /* the bits of a form that some listeners need and others do not */
+	/* Tallies; see writer/send/tally.c. */
 	bool is_tallied;            /* the samples take some reader's tallies along, … */
 	struct apus_mono tally_due; /* … from then on */
 	struct apus_mono final_due; /* unless another sample comes */
 	int64_t final_ns;           /* the back-off of final tallies */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
-	apus_seq covered;                /* best effort: sent, or named in a GAP, up to here */
 	uint32_t first_idx, state_count; /* its readers in `by_destination` */
-	struct apus_dp_recent repaired;  /* what a multicast group was sent again */
 };
 
 /** A reader that has a given filter. */
@@ -294,8 +277,8 @@ struct apus_dp_writer_filtering {
 	struct apus_dp_writer_follower *followers;
 	int64_t evaluated;     /* samples that the filters have been evaluated for */
 	uint32_t remote_count; /* filtered destinations that are not local */
-	uint32_t gap_cursor;   /* place in `order` where the GAP timer goes on */
-	uint32_t lazy_count;   /* states that are lazy */
+	uint32_t gap_cursor;   /* destination where the GAP timer goes on */
+	bool has_gaps;         /* some reliable destination on the network is filtered */
 	bool has_evaluated;    /* some reader has had a filter */
 	bool lacks_room;       /* for some results, so some samples are not evaluated */
 };
@@ -323,6 +306,9 @@ struct apus_dp_writer_forms {
 	uint8_t key_hash[16];
 };
 
+/** Replaced samples that a KEEP_LAST writer keeps until their fragments have arrived. */
+#define APUS_DP_DETACHED_MAX 3
+
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	/* What each write needs comes first. */
@@ -335,7 +321,7 @@ struct apus_dp_writer {
 	apus_seq min_acked;     /* the lowest `acked` in `owing`; `sent` if that is empty */
 	apus_seq credit_seq;    /* the history is sure to have room for samples up to this number */
 	apus_seq unkept;        /* the last sample that did not enter the history */
-	uint64_t written_bytes; /* payload and overhead of all samples in the history, ever */
+	uint64_t written_bytes; /* payload of all samples in the history, ever */
 	uint32_t largest_bytes; /* of all payloads so far */
 	uint32_t suspended;     /* not 0: everything is held */
 	uint32_t owing_count;   /* of `owing` */
@@ -348,7 +334,10 @@ struct apus_dp_writer {
 	bool has_filters; /* each sample has to be evaluated */
 	bool has_status;  /* it has a deadline or a lease of its own */
 	bool keeps_all_samples;        /* also those that all local readers and rings have taken */
-	bool paces;                    /* some state may have a rest_seq */
+	bool has_large;                /* some sample has needed fragments */
+	bool needs_poll;               /* a stream waits, and only a poll of the worker moves it */
+	uint32_t ask_every;            /* samples of a stream between two requests for an answer */
+	uint64_t rate_limit;           /* in bytes a second; 0: none */
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
 	int64_t hb_period_ns;          /* present back-off */
 	struct apus_dp_timer hb_timer;
@@ -360,9 +349,8 @@ struct apus_dp_writer {
 	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
 	struct apus_dp_writer_config config;
 	struct apus_eid eid;
-	apus_seq first;        /* of the first sample: 1, but for writers that ask for proof */
-	uint32_t held_bytes;   /* payload of sent + 1 … last */
-	uint32_t held_largest; /* of its samples */
+	apus_seq first;      /* of the first sample: 1, but for writers that ask for proof */
+	uint32_t held_bytes; /* payload of sent + 1 … last */
 	struct apus_mono held_since; /* begin of a batch */
 	bool needs_slot;             /* some reader's form is made of the whole payload */
 	bool has_unregistered;       /* some instance, at some time */
@@ -373,18 +361,18 @@ struct apus_dp_writer {
 	struct apus_dp_attached attached;
 	struct apus_dp_stall stall;
 	uint32_t frag_hb_count;
-	apus_seq asked_for_room; /* `sent` when a refused write last had the readers asked */
+	int64_t stamp;                           /* the latest; see apus_dp_writer_stamp() */
+	struct apus_mono paid_until;             /* the rate limit covers what was sent by then */
+	apus_seq detached[APUS_DP_DETACHED_MAX]; /* see apus_dp_writer_replace(); 0: none */
 	/* A reader that has not acknowledged `overdue` is falling behind; later samples may be in flight. */
 	apus_seq overdue;
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
-	struct apus_dp_timer gap_timer;    /* tells lazy states of what they reject */
-	struct apus_dp_timer tally_timer;  /* sends final tallies */
-	struct apus_dp_timer pace_timer;   /* next portion for the states with unsent_seq */
-	struct apus_dp_timer batch_timer;  /* what is held leaves then */
-	struct apus_dp_timer answer_timer; /* requests that wait are answered then */
-	uint32_t filtered_count;           /* states with a predicate */
-	uint32_t indexed_count;            /* states that are indexed */
+	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
+	struct apus_dp_timer tally_timer; /* sends final tallies */
+	struct apus_dp_timer batch_timer; /* what is held leaves then */
+	uint32_t filtered_count;          /* states with a predicate */
+	uint32_t indexed_count;           /* states that are indexed */
 	struct apus_dp_writer_filtering filtering;
 	struct apus_dp_writer_forms forms;
 	const uint8_t *inline_list; /* of the adopted snapshot */
@@ -417,7 +405,6 @@ struct apus_dp_writer {
 	apus_seq set_first;    /* first number in the publisher's present set; 0 = none */
 	uint32_t marker_count; /* kept; not 0 once there has been one */
 	uint32_t marker_max;   /* a power of 2 */
-	apus_seq gone_unsent;  /* the newest sample that left the history while it waited */
 	struct apus_dp_block marker_block;
 	struct apus_dp_marker *markers; /* marker_max; NULL without a publisher */
 
@@ -509,7 +496,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,
 			      const struct apus_wire_nack_frag *nack, struct apus_mono now);
 
-/** The writer leaves its worker: sends what is left of large samples, and stops the timers. */
+/** The writer leaves its worker: sends what still waits, and stops the timers. */
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now);
 
 /** Offers waiting samples again to readers of the same worker that refused them. */
@@ -531,10 +518,14 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer,
 void apus_dp_writer_derive(struct apus_dp_writer *writer);
 /** Recomputes what is acknowledged after matches changed. */
 void apus_dp_writer_settle(struct apus_dp_writer *writer);
-/** Sends one matched reader a HEARTBEAT that asks for an answer. */
-void apus_dp_writer_heartbeat(struct apus_dp_writer *writer, struct apus_dp_writer_state *state);
 /** A HEARTBEAT to a reliable reader that is reached over the network, as when it has just matched; nothing to others. */
 void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid *reader);
+/** A thread waits for acknowledgements: asks the readers that have not been asked since their last sample. */
+void apus_dp_writer_ask_now(struct apus_dp_writer *writer, struct apus_mono now);
+/** The writer or its process ends: sends what waits for credit, as far as the readers' buffers hold it. */
+void apus_dp_writer_send_rest(struct apus_dp_writer *writer, struct apus_mono now);
+/** Sets TRANSPORT_PRIORITY and the rate limit, in bytes a second or 0. */
+void apus_dp_writer_set_flow(struct apus_dp_writer *writer, int32_t priority, uint64_t rate_limit);
 /** Starts the heartbeat timer because some reader lags. */
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now);
 

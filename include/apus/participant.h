@@ -173,18 +173,17 @@ APUS_API int apus_write_as(struct apus_writer *writer, const void *sample, enum 
  */
 APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count);
 /**
- * Sends what a batch (qos batch_bytes) still holds. Returns 0, APUS_ECLOSED. Any thread; does not block
+ * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread; does not block
  * beyond the worker's lock. While the publisher is suspended nothing is sent.
  */
 APUS_API int apus_writer_flush(struct apus_writer *writer);
 /**
  * Limits what the writer sends to the network, for all readers together; 0 removes the limit.
- * Repairs and the RTPS, UDP and IP headers count. Datagrams beyond the limit wait in a backlog, as
+ * Repairs and the RTPS, UDP and IP headers count. Samples beyond the limit wait in the history, as
  * for a slow link. Readers in this participant or in shared memory are not slowed. Removing the
- * limit or destroying the writer sends at once what still waits.
+ * limit or destroying the writer sends what still waits.
  *
- * Any thread; allocates. Returns 0, APUS_ENOMEM, APUS_ECLOSED, or APUS_ENOTSUP if the settings
- * allow no backlog.
+ * Any thread; does not allocate. Returns 0, APUS_EINVAL or APUS_ECLOSED.
  */
 APUS_API int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second);
 /** Like apus_write_as(), for a change that answers the sample `related_seq` (> 0) of `related_writer`

@@ -134,7 +134,7 @@ struct apus_qos {
 	 *  not taken, and the samples of one that was disposed of; 0: they go at once, default infinite. */
 	int64_t autopurge_no_writers_ns;
 	int64_t autopurge_disposed_ns;
-	int32_t transport_priority; /**< announced only; default 0 */
+	int32_t transport_priority; /**< writers with a higher value get a busy path first; default 0 */
 
 	/** Partition names or patterns; NULL/0 = the default partition. Copied at creation. */
 	const char *const *partitions;

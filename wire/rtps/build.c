@@ -215,13 +215,6 @@ int apus_wire_pad(struct apus_wire_builder *b, uint32_t bytes)
 
 #define QOS_LIST_BYTES_MAX 1024
 
-/* True if the list speaks of a coherent set or a related sample. */
-static inline bool has_marks(const struct apus_wire_inline_out *q)
-{
-	return (uintptr_t)q->related_guid |
-	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
-}
-
 static bool marks_valid(const struct apus_wire_inline_out *q)
 {
 	return q->related_seq <= APUS_WIRE_SEQ_MAX &&
@@ -235,22 +228,7 @@ static APUS_ALWAYS_INLINE bool inline_valid(const struct apus_wire_inline_out *q
 {
 	return (q->filter_info_bytes | q->qos_list_bytes) % 4 == 0 &&
 	       q->filter_info_bytes <= UINT16_MAX && q->qos_list_bytes <= QOS_LIST_BYTES_MAX &&
-	       (APUS_LIKELY(!has_marks(q)) || marks_valid(q));
-}
-
-/* The size of the list with its sentinel; 0 if there is no list. */
-static APUS_ALWAYS_INLINE size_t inline_bytes(const struct apus_wire_inline_out *q)
-{
-	size_t bytes = q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
-
-	if (APUS_UNLIKELY((uintptr_t)q->key_hash | q->status_info | q->qos_list_bytes))
-		bytes += q->qos_list_bytes + (q->key_hash ? 4 + 16 : 0) +
-			 (q->status_info ? 4 + 4 : 0);
-	if (APUS_UNLIKELY(has_marks(q)))
-		bytes += (q->related_guid ? 2 * (4 + 24) : 0) +
-			 (4 + 8) * (size_t)(!!q->coherent_seq + !!q->group_coherent_seq +
-					    !!q->group_seq);
-	return bytes ? bytes + 4 : 0;
+	       (APUS_LIKELY(!apus_wire_has_marks(q)) || marks_valid(q));
 }
 
 /* The put functions write into room that has been reserved, and return the place behind. */
@@ -299,7 +277,7 @@ static APUS_NOINLINE uint8_t *put_marks(uint8_t *p, const struct apus_wire_inlin
 	return put_related(put_related(p, PID_RELATED_SAMPLE, q), PID_FASTDDS_RELATED, q);
 }
 
-/* Writes inline_bytes() bytes, which are not 0. */
+/* Writes apus_wire_inline_bytes() bytes, which are not 0. */
 static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inline_out *q)
 {
 	if (APUS_UNLIKELY(q->qos_list_bytes))
@@ -307,7 +285,7 @@ static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inl
 	if (q->filter_info_bytes)
 		p = put_bytes(put_parameter(p, PID_FILTER_INFO, q->filter_info_bytes),
 			      q->filter_info, q->filter_info_bytes);
-	if (APUS_UNLIKELY(has_marks(q)))
+	if (APUS_UNLIKELY(apus_wire_has_marks(q)))
 		p = put_marks(p, q);
 	if (q->key_hash)
 		p = put_bytes(put_parameter(p, PID_KEY_HASH, 16), q->key_hash, 16);
@@ -346,7 +324,7 @@ int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out 
 	const uint32_t head_bytes = APUS_WIRE_SUBHEADER_BYTES + 4 + DATA_FIELD_BYTES,
 		       bytes = data->payload_bytes;
 	const struct payload_room room = payload_room(data->payload, bytes);
-	const size_t list_bytes = inline_bytes(&data->qos);
+	const size_t list_bytes = apus_wire_inline_bytes(&data->qos);
 	const size_t total = head_bytes + list_bytes + room.internal_bytes;
 	const size_t length = total - APUS_WIRE_SUBHEADER_BYTES + room.external_bytes;
 	uint32_t flags = list_bytes ? FLAG_LITTLE | FLAG_DATA_Q : FLAG_LITTLE;
@@ -393,7 +371,7 @@ static bool frag_valid(const struct apus_wire_data_frag_out *f)
 
 int apus_wire_data_frag(struct apus_wire_builder *b, const struct apus_wire_data_frag_out *frag)
 {
-	size_t list_bytes = inline_bytes(&frag->qos);
+	size_t list_bytes = apus_wire_inline_bytes(&frag->qos);
 	struct payload_room room = payload_room(frag->payload, frag->payload_bytes);
 	uint8_t flags = (list_bytes ? FLAG_FRAG_Q : 0) | (frag->key_only ? FLAG_FRAG_K : 0);
 
@@ -482,6 +460,53 @@ int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap)
 	return 0;
 }
 
+static void sink_checkpoint(struct apus_wire_sink *w, const struct apus_wire_checkpoint *c)
+{
+	sink_seq(w, c->stamp);
+	sink_seq(w, (apus_seq)c->bytes);
+	apus_wire_sink_u32(w, c->samples);
+}
+
+int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *ping)
+{
+	struct apus_wire_sink w =
+		reserve(b, APUS_WIRE_PING, 0, APUS_WIRE_PING_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
+
+	if (w.failed)
+		return APUS_ELIMIT;
+	sink_eid(&w, ping->reader);
+	sink_eid(&w, ping->writer);
+	sink_checkpoint(&w, &ping->checkpoint);
+	sink_seq(&w, ping->seq);
+	apus_wire_sink_u32(&w, ping->fragments);
+	return 0;
+}
+
+void apus_wire_range_store(uint8_t *ranges, uint32_t idx, struct apus_wire_range range)
+{
+	put_u32(put_u32(put_seq(ranges + (size_t)idx * APUS_WIRE_RANGE_BYTES, range.seq),
+			range.fragment),
+		range.count);
+}
+
+static void put_report(struct apus_wire_builder *b, const struct apus_wire_acknack *acknack)
+{
+	const struct apus_wire_report *r = &acknack->report;
+	const size_t bytes = (size_t)r->range_count * APUS_WIRE_RANGE_BYTES;
+	struct apus_wire_sink w =
+		reserve(b, APUS_WIRE_REPORT, r->is_answer ? FLAG_FINAL : 0,
+			APUS_WIRE_REPORT_BYTES - APUS_WIRE_SUBHEADER_BYTES + bytes, 0);
+
+	if (w.failed)
+		return;
+	apus_wire_sink_u32(&w, acknack->has_room ? acknack->room : UINT32_MAX);
+	sink_checkpoint(&w, &r->checkpoint);
+	apus_wire_sink_u32(&w, r->kept_bytes);
+	apus_wire_sink_u32(&w, r->buffer_bytes);
+	if (bytes)
+		apus_wire_sink_bytes(&w, r->ranges, bytes);
+}
+
 int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknack *acknack)
 {
 	const struct apus_wire_seqset *set = &acknack->set;
@@ -500,7 +525,9 @@ int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknac
 	sink_seq(&w, set->base);
 	sink_bitmap(&w, set->num_bits, set->bitmap);
 	apus_wire_sink_u32(&w, acknack->count);
-	if (!acknack->has_room)
+	if (acknack->has_report)
+		put_report(b, acknack);
+	if (acknack->has_report || !acknack->has_room)
 		return 0;
 	w = reserve(b, APUS_WIRE_ROOM, 0, 4, 0);
 	if (!w.failed)

@@ -18,6 +18,7 @@
 #ifndef APUS_WIRE_MESSAGE_H
 #define APUS_WIRE_MESSAGE_H
 
+#include "base/atomics.h"
 #include "base/clock.h"
 #include "base/guid.h"
 #include "wire/rtps/vendor.h"
@@ -42,12 +43,20 @@ enum apus_wire_id {
 	APUS_WIRE_DATA_FRAG = 0x16,
 	APUS_WIRE_ROOM = 0x80,  /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
 	APUS_WIRE_TALLY = 0x90, /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
+	APUS_WIRE_PING = 0x91,  /**< Apus only */
+	APUS_WIRE_REPORT = 0x92, /**< Apus only: stands in the place of a ROOM */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
 #define APUS_WIRE_SUBHEADER_BYTES 4
 #define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
 #define APUS_WIRE_TALLY_BYTES     68
+#define APUS_WIRE_PING_BYTES      44
+#define APUS_WIRE_REPORT_BYTES    36 /* without its ranges */
+#define APUS_WIRE_RANGE_BYTES     16
+#define APUS_WIRE_RANGES_MAX      64
+/** What a DATA or DATA_FRAG counts beside its payload, in the byte counts of PING and REPORT. */
+#define APUS_WIRE_OVERHEAD_BYTES 40
 /** Highest sequence number accepted: sums with a set's 256 bits never overflow (our limit). */
 #define APUS_WIRE_SEQ_MAX (INT64_MAX - APUS_WIRE_SET_BITS)
 /** SEQUENCENUMBER_UNKNOWN (RTPS 2.5 §9.4.2.5 {-1, 0}): as PID_COHERENT_SET it marks the end of a set. */
@@ -219,6 +228,43 @@ struct apus_wire_gap {
 	int64_t filtered_count; /**< so many of them were filtered out, the rest is gone; unchecked */
 };
 
+/** A point in what a writer has sent. The reader returns it unchanged. */
+struct apus_wire_checkpoint {
+	int64_t stamp; /**< the writer's clock; rises with each PING */
+	uint64_t
+		bytes; /**< of the stream so far; 0: this PING has taken another way than the stream */
+	uint32_t samples; /**< likewise; wraps */
+};
+
+/** PING: asks for a REPORT at once. */
+struct apus_wire_ping {
+	struct apus_eid reader; /**< 0: all */
+	struct apus_eid writer;
+	struct apus_wire_checkpoint checkpoint;
+	apus_seq seq;       /**< a sample of which the writer has sent… */
+	uint32_t fragments; /**< …only so many fragments; 0: there is no such sample */
+};
+
+/** `count` samples from `seq` on or, unless `fragment` is 0, so many fragments of that sample. */
+struct apus_wire_range {
+	apus_seq seq;
+	uint32_t fragment, count;
+};
+
+/** REPORT: all that a reader lacks, and how far it has read the writer's stream. */
+struct apus_wire_report {
+	struct apus_wire_checkpoint checkpoint; /**< of the latest PING */
+	uint32_t kept_bytes;   /**< what had arrived and found room by that PING; wraps */
+	uint32_t buffer_bytes; /**< the reader's receive buffer */
+	bool is_answer;        /**< that PING has just arrived */
+	uint32_t range_count;
+	const uint8_t *ranges; /**< rising, in wire format; see apus_wire_range_load() */
+};
+
+/** Of the ranges of a REPORT. A range that was parsed has a valid `seq` and a count above 0. */
+struct apus_wire_range apus_wire_range_load(const uint8_t *ranges, uint32_t idx);
+void apus_wire_range_store(uint8_t *ranges, uint32_t idx, struct apus_wire_range range);
+
 /** ACKNACK (RTPS 2.5 §8.3.8.1): all below set.base is acknowledged, the members are wanted again.
  *  Interop: Fast DDS opens with base 0 and no bits; passed on as it is and acknowledges nothing. */
 struct apus_wire_acknack {
@@ -227,8 +273,10 @@ struct apus_wire_acknack {
 	struct apus_wire_seqset set;
 	uint32_t count;
 	bool final;
-	bool has_room; /**< a ROOM submessage follows */
-	uint32_t room; /**< samples that the reader can store, from set.base on */
+	bool has_room;   /**< a ROOM submessage follows */
+	uint32_t room;   /**< samples that the reader can store, from set.base on */
+	bool has_report; /**< a REPORT follows, which includes the room */
+	struct apus_wire_report report;
 };
 
 /** NACK_FRAG (RTPS 2.5 §8.3.8.10): the members of set are wanted again. */
@@ -270,6 +318,7 @@ struct apus_wire_submessage {
 		struct apus_wire_acknack acknack;
 		struct apus_wire_nack_frag nack_frag;
 		struct apus_wire_tally tally;
+		struct apus_wire_ping ping;
 	};
 };
 
@@ -447,5 +496,29 @@ int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap);
 int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknack *acknack);
 int apus_wire_nack_frag(struct apus_wire_builder *b, const struct apus_wire_nack_frag *nack);
 int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *tally);
+
+int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *ping);
+
+/** True if inline QoS speaks of a coherent set or a related sample. */
+static inline bool apus_wire_has_marks(const struct apus_wire_inline_out *q)
+{
+	return (uintptr_t)q->related_guid |
+	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
+}
+
+/** The size of inline QoS with its sentinel; 0 if there is no list. */
+static APUS_ALWAYS_INLINE size_t apus_wire_inline_bytes(const struct apus_wire_inline_out *q)
+{
+	size_t bytes = q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
+
+	if (APUS_UNLIKELY((uintptr_t)q->key_hash | q->status_info | q->qos_list_bytes))
+		bytes += q->qos_list_bytes + (q->key_hash ? 4 + 16 : 0) +
+			 (q->status_info ? 4 + 4 : 0);
+	if (APUS_UNLIKELY(apus_wire_has_marks(q)))
+		bytes += (q->related_guid ? 2 * (4 + 24) : 0) +
+			 (4 + 8) * (size_t)(!!q->coherent_seq + !!q->group_coherent_seq +
+					    !!q->group_seq);
+	return bytes ? bytes + 4 : 0;
+}
 
 #endif

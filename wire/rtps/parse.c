@@ -325,17 +325,81 @@ static bool parse_acknack(uint8_t flags, struct apus_wire_cursor *r, struct apus
 	return apus_wire_seq_is_valid(a->set.base) || (a->set.base == 0 && a->set.num_bits == 0);
 }
 
-/* Adds a ROOM submessage at `next` to the ACKNACK in front of it. */
-static void parse_room(const struct apus_wire_message *m, const uint8_t *next,
+static void take_checkpoint(struct apus_wire_cursor *r, struct apus_wire_checkpoint *c)
+{
+	c->stamp = take_seq(r);
+	c->bytes = (uint64_t)take_seq(r);
+	c->samples = apus_wire_take_u32(r);
+}
+
+static bool parse_ping(struct apus_wire_cursor *r, struct apus_wire_ping *p)
+{
+	p->reader = take_eid(r);
+	p->writer = take_eid(r);
+	take_checkpoint(r, &p->checkpoint);
+	p->seq = take_seq(r);
+	p->fragments = apus_wire_take_u32(r);
+	return !r->failed && (p->fragments == 0 || apus_wire_seq_is_valid(p->seq));
+}
+
+struct apus_wire_range apus_wire_range_load(const uint8_t *ranges, uint32_t idx)
+{
+	struct apus_wire_cursor r = apus_wire_cursor_make(
+		ranges + (size_t)idx * APUS_WIRE_RANGE_BYTES, APUS_WIRE_RANGE_BYTES, true);
+	struct apus_wire_range range = {.seq = take_seq(&r)};
+
+	range.fragment = apus_wire_take_u32(&r);
+	range.count = apus_wire_take_u32(&r);
+	return range;
+}
+
+/* The part behind the room. `bytes` is the length of the whole submessage. */
+static bool parse_report(struct apus_wire_cursor *r, uint32_t bytes,
+			 struct apus_wire_report *report)
+{
+	take_checkpoint(r, &report->checkpoint);
+	report->kept_bytes = apus_wire_take_u32(r);
+	report->buffer_bytes = apus_wire_take_u32(r);
+	report->range_count = (bytes - APUS_WIRE_REPORT_BYTES) / APUS_WIRE_RANGE_BYTES;
+	if (r->failed || report->range_count > APUS_WIRE_RANGES_MAX)
+		return false;
+	report->ranges = apus_wire_take(r, (size_t)report->range_count * APUS_WIRE_RANGE_BYTES);
+	for (uint32_t i = 0; i < report->range_count; i++) {
+		const struct apus_wire_range range = apus_wire_range_load(report->ranges, i);
+
+		if (range.seq < 1 || range.seq > APUS_WIRE_SEQ_MAX - range.count ||
+		    range.count == 0 || range.fragment > UINT32_MAX - range.count)
+			return false;
+	}
+	return true;
+}
+
+/* Adds a ROOM or REPORT submessage at `next` to the ACKNACK in front of it. Returns false if a REPORT
+ * is malformed. */
+static bool parse_room(const struct apus_wire_message *m, const uint8_t *next,
 		       struct apus_wire_submessage *s)
 {
-	static const uint8_t header[] = {APUS_WIRE_ROOM, APUS_WIRE_FLAG_LITTLE, 4, 0};
+	const size_t left = (size_t)(m->bytes + m->length - next);
+	struct apus_wire_acknack *a = &s->acknack;
+	struct apus_wire_cursor r;
+	uint32_t bytes;
 
-	s->acknack.has_room = m->receiver.vendor == APUS_WIRE_VENDOR &&
-			      m->bytes + m->length - next >= 8 &&
-			      memcmp(next, header, sizeof(header)) == 0;
-	s->acknack.room = s->acknack.has_room ? apus_wire_load_u32(next + 4, true) : 0;
-	s->bytes += s->acknack.has_room ? 8 : 0;
+	a->has_room = a->has_report = false;
+	a->room = 0;
+	if (m->receiver.vendor != APUS_WIRE_VENDOR || left < 8 ||
+	    !(next[1] & APUS_WIRE_FLAG_LITTLE))
+		return true;
+	bytes = APUS_WIRE_SUBHEADER_BYTES + apus_wire_load_u16(next + 2, true);
+	a->has_report = next[0] == APUS_WIRE_REPORT && bytes <= left && bytes % 4 == 0;
+	if (!a->has_report && (next[0] != APUS_WIRE_ROOM || bytes != 8))
+		return true;
+	r = apus_wire_cursor_make(next + APUS_WIRE_SUBHEADER_BYTES,
+				  bytes - APUS_WIRE_SUBHEADER_BYTES, true);
+	s->bytes += bytes;
+	a->has_room = true;
+	a->room = apus_wire_take_u32(&r);
+	a->report.is_answer = next[1] & FLAG_FINAL;
+	return !a->has_report || parse_report(&r, bytes, &a->report);
 }
 
 static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_frag *n)
@@ -494,8 +558,11 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 		return malformed_unless(parse_heartbeat_frag(r, &s->heartbeat_frag));
 	case APUS_WIRE_GAP: return malformed_unless(parse_gap(s->flags, r, &s->gap));
 	case APUS_WIRE_ACKNACK:
-		parse_room(m, body + s->bytes, s);
-		return malformed_unless(parse_acknack(s->flags, r, &s->acknack));
+		return malformed_unless(parse_room(m, body + s->bytes, s) &&
+					parse_acknack(s->flags, r, &s->acknack));
+	case APUS_WIRE_PING:
+		return state->vendor == APUS_WIRE_VENDOR ? malformed_unless(parse_ping(r, &s->ping))
+							 : APUS_WIRE_SKIP;
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));
 	case APUS_WIRE_TALLY:
 		return state->vendor == APUS_WIRE_VENDOR

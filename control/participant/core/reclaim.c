@@ -18,7 +18,7 @@ static void trim_worker(struct apus_dp_worker *w)
 	for (uint32_t i = 0; i < w->readers.count; i++)
 		apus_dp_pool_trim(&((struct apus_dp_reader *)w->readers.at[i].endpoint)->pool);
 	/* A datagram that has yet to leave may refer to a buffer that is free by now. */
-	for (uint32_t i = 0; i < w->writers.count && !w->out.open && !w->out.count; i++)
+	for (uint32_t i = 0; i < w->writers.count && !w->out.has_external; i++)
 		apus_dp_cache_trim(&((struct apus_dp_writer *)w->writers.at[i].endpoint)->cache);
 }
 

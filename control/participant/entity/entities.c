@@ -16,7 +16,6 @@
 #include "control/types/builtin.h"
 #include "control/types/traits.h"
 #include "dataplane/core/keyplan.h"
-#include "dataplane/core/rate_limit.h"
 #include "wire/discovery/form.h"
 #include "wire/cdr/in_place.h"
 #include "wire/cdr/transcode.h"
@@ -262,6 +261,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->lease_ns = qos->lease_ns;
 	c->lifespan_ns = qos->lifespan_ns;
 	c->publisher = w->publisher ? &w->publisher->dp : NULL;
+	c->priority = qos->transport_priority;
 	c->batch_bytes = qos->batch_bytes;
 	c->batch_delay_ns = qos->batch_delay_ns;
 	c->cache.max_samples = qos->max_samples;
@@ -332,11 +332,8 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 
 static void unregister_writer(struct apus_writer *w)
 {
-	const struct apus_guid guid = apus_writer_guid(w);
-
 	apus_dp_worker_take_turn(w->worker);
 	apus_dp_worker_remove_writer(w->worker, w->dp);
-	apus_dp_rate_limit_remove(w->worker, apus_guid_eid(&guid));
 	apus_dp_worker_end_turn(w->worker);
 }
 

@@ -19,7 +19,8 @@
 /* Samples that wait out of order: as many as fit HELD_BYTES, within bounds. */
 #define HELD_MIN   4u
 #define HELD_SMALL 16u
-#define HELD_MAX   256u
+#define HELD_MAX   4096u
+#define HELD_FIRST 256u /* if memory follows use */
 #define HELD_BYTES (16u * 1024 * 1024)
 /* Payloads that stay in their writers' shared memory. */
 #define LENT_MAX 1024u
@@ -110,6 +111,8 @@ void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_
 		c->match_max = MATCHES_MAX;
 	if (c->grows & APUS_GROWS_SAMPLE_BYTES)
 		unset_sample_bytes(c);
+	if (!c->reliable || c->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))
+		c->held_max = smaller(c->held_max, HELD_FIRST);
 	/* A KEEP_ALL history keeps the default length, which is its flow control. */
 	if (c->grows & APUS_GROWS_SAMPLES && !h->keep_all)
 		h->max_samples =

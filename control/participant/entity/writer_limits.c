@@ -79,6 +79,8 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 		if (l->attached_slots || (count_is_set && (l->depth || per_instance_is_set)))
 			l->grows &= ~(uint32_t)APUS_GROWS_SAMPLES;
 	}
+	if (l->depth && l->payload_bytes_max > w->worker->config.fragment_bytes)
+		l->detached_slots = APUS_DP_DETACHED_MAX;
 	/* A growing pool limits the bytes of large samples as they come. */
 	l->lent_slots = apus_ctl_domain_shm_lent(
 		p, l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)

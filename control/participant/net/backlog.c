@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "dataplane/core/rate_limit.h"
+#include "dataplane/io/backlog.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -90,16 +90,21 @@ int apus_ctl_backlog_open(struct apus_participant *p)
 }
 
 /* Returns true if datagrams still wait. */
-static bool resume(struct apus_dp_worker *w)
+static bool resume(struct apus_dp_worker *w, bool is_first)
 {
 	struct apus_dp_queue *queue = w->config.queue;
 	bool is_backlogged;
 
 	apus_dp_worker_take_turn(w);
-	is_backlogged = apus_dp_rate_limit_resume(w);
+	for (uint32_t i = 0; i < w->writers.count; i++) {
+		struct apus_dp_writer *writer = w->writers.at[i].endpoint;
+
+		if (is_first && !writer->rate_limit)
+			apus_dp_writer_send_rest(writer, apus_mono_now());
+	}
 	if (queue->is_backlogged)
 		apus_dp_backlog_resume(queue);
-	is_backlogged |= queue->is_backlogged;
+	is_backlogged = queue->is_backlogged;
 	apus_dp_worker_end_turn(w);
 	return is_backlogged;
 }
@@ -109,7 +114,9 @@ void apus_ctl_backlog_drain(struct apus_participant *p)
 	struct apus_mono deadline = apus_mono_add(apus_mono_now(), APUS_DP_BACKLOG_DELAY_NS);
 
 	for (uint32_t i = 0; i < p->worker_count; i++)
-		while (resume(p->workers[i]) && apus_mono_before(apus_mono_now(), deadline))
+		for (bool is_first = true;
+		     resume(p->workers[i], is_first) && apus_mono_before(apus_mono_now(), deadline);
+		     is_first = false)
 			nanosleep(&(struct timespec){0, APUS_DP_WHEEL_TICK_NS}, NULL);
 }
 
@@ -126,31 +133,12 @@ void apus_ctl_backlog_close(struct apus_participant *p)
 
 int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second)
 {
-	struct apus_participant *p;
-	struct apus_dp_backlog_config backlog;
-	struct apus_eid eid;
-	int rc = 0;
-
 	if (!writer)
 		return apus_fail_argument();
-	p = writer->participant;
-	backlog = apus_ctl_backlog_config(&p->config);
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	if (bytes_per_second && backlog.max_bytes == 0)
-		return apus_fail(
-			APUS_ENOTSUP,
-			"writer \"%s\": a rate limit needs a backlog; set send.backlog_bytes",
-			writer->topic);
-	eid = apus_guid_eid(&writer->endpoint->guid);
-	backlog.budget = &p->budget;
-	pthread_mutex_lock(&p->lock);
-	apus_dp_worker_take_turn(writer->worker);
-	if (bytes_per_second)
-		rc = apus_dp_rate_limit_set(writer->worker, eid, bytes_per_second, &backlog);
-	else
-		apus_dp_rate_limit_remove(writer->worker, eid);
+	apus_dp_writer_turn(writer);
+	apus_dp_writer_set_flow(writer->dp, writer->dp->config.priority, bytes_per_second);
 	apus_dp_worker_end_turn(writer->worker);
-	pthread_mutex_unlock(&p->lock);
-	return rc;
+	return 0;
 }

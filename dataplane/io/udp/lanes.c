@@ -17,6 +17,10 @@
 #include <unistd.h>
 
 #define DISCARD_PORT 9
+/* A lane's buffer holds what its link carries in this time. Data that waits longer does so in the
+ * writers' histories, where a newer sample can replace it and another topic can pass it. */
+#define QUEUE_NS        (10 * APUS_NS_PER_MS)
+#define QUEUE_MIN_BYTES 16384
 
 static bool set_flag(int fd, int level, int option, int value)
 {
@@ -82,4 +86,28 @@ bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to)
 	u->lanes[u->lane_count++] = (struct apus_dp_udp_lane){.host = *to, .fd = fd};
 	apus_counter_add(&u->q.counters.lanes, 1);
 	return true;
+}
+
+void apus_dp_udp_fit_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, uint64_t bytes,
+			  bool is_full)
+{
+	struct apus_mono now;
+	bool has_paused;
+
+	lane->taken_bytes += bytes;
+	if (!is_full)
+		return;
+	now = apus_mono_now();
+	/* Only a lane that has stayed full shows the rate of its link. */
+	has_paused = now.ns - lane->refused.ns > QUEUE_NS;
+	lane->refused = now;
+	if (!has_paused && now.ns - lane->sized.ns < QUEUE_NS)
+		return;
+	if (!has_paused) {
+		bytes = lane->taken_bytes > QUEUE_MIN_BYTES ? lane->taken_bytes : QUEUE_MIN_BYTES;
+		set_flag(lane->fd, SOL_SOCKET, SO_SNDBUF,
+			 (int)(bytes < u->q.sndbuf_bytes ? bytes : u->q.sndbuf_bytes));
+	}
+	lane->taken_bytes = 0;
+	lane->sized = now;
 }

@@ -319,12 +319,17 @@ int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 
 	while (at < n) {
 		int fd = socket_for(u, &tx[at].to), count = 1;
+		const uint64_t before_bytes = apus_counter_get(&q->counters.tx_bytes);
 		struct outcome chunk;
 
 		while (at + count < n && count < APUS_DP_BURST_MAX &&
 		       socket_for(u, &tx[at + count].to) == fd)
 			count++;
 		chunk = send_chunk(u, fd, &tx[at], count);
+		if (APUS_UNLIKELY(fd != u->socket[0].fd))
+			apus_dp_udp_fit_lane(u, apus_dp_udp_lane_of(u, &tx[at].to),
+					     apus_counter_get(&q->counters.tx_bytes) - before_bytes,
+					     chunk.done < count);
 		sent += chunk.sent;
 		at += chunk.done;
 		if (APUS_UNLIKELY(chunk.done < count) &&

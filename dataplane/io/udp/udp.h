@@ -103,7 +103,9 @@ struct apus_dp_udp_burst {
 struct apus_dp_udp_lane {
 	struct apus_dp_addr host;
 	int fd;
-	uint32_t sent_count; /* datagrams since sqpoll.c last checked it */
+	uint32_t sent_count;             /* datagrams since sqpoll.c last checked it */
+	uint64_t taken_bytes;            /* since `sized` */
+	struct apus_mono sized, refused; /* when its buffer was last sized, and last full */
 };
 
 struct apus_dp_udp {
@@ -177,6 +179,9 @@ int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t po
 int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd);
 /** Gives the host of `to` a send socket of its own. Returns false if there can be no more. */
 bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to);
+/** A lane has taken so many bytes. If it is full then, its buffer is fitted to the rate of its link. */
+void apus_dp_udp_fit_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, uint64_t bytes,
+			  bool is_full);
 /** Closes a lane if it has nothing left to send. Returns false if it has. */
 bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane);
 

@@ -14,7 +14,7 @@
  *
  * Every reader that may lack samples gets a last tally when the writer ends.
  */
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/send/sender.h"
 
 #include <string.h>
 
@@ -134,12 +134,11 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now)
 {
-	const uint32_t destination = (uint32_t)(d - w->destinations);
 	const int64_t pause_ns = d->tally_due.ns ? now.ns - d->tally_due.ns : 0;
 	bool repeats = false;
 
 	for (uint32_t i = 0; i < d->state_count; i++)
-		repeats |= put_with_samples(w, d, apus_dp_writer_behind(w, destination, i), now);
+		repeats |= put_with_samples(w, d, apus_dp_writer_member(w, d, i), now);
 	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	if (!d->best_effort)
 		return;
@@ -157,7 +156,7 @@ static bool put_finals(struct apus_dp_writer *w, uint32_t destination, struct ap
 	bool repeats = false;
 
 	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_behind(w, destination, i);
+		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 		struct apus_wire_tally tally = ending_at(s, end_of(w, d, s), now);
 
 		if (s->reliable || !has_tally(w, s) || !take_repeat(w, s))
@@ -181,8 +180,8 @@ void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 		if (!d->is_tallied || !d->best_effort)
 			continue;
-		/* A final tally must not overtake fragments that wait for the pacing timer. */
-		if (!apus_mono_before(now, d->final_due) && !w->paces) {
+		/* A final tally must not overtake samples that wait in the stream. */
+		if (!apus_mono_before(now, d->final_due) && !d->state->stream.is_behind) {
 			d->final_ns = d->final_ns ? 2 * d->final_ns : PERIOD_NS;
 			d->final_ns = d->final_ns < REPEAT_MAX_NS ? d->final_ns : REPEAT_MAX_NS;
 			d->final_due =

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Packing by load; see pack.h. */
+#include "dataplane/core/context.h"
+
+/* A long gap in a busy spell, as an interrupt makes it, costs only this much of the streak. */
+#define STREAK_PENALTY 8
+#define STREAK_MAX     (APUS_DP_PACK_AFTER + 4 * STREAK_PENALTY)
+/* A send that took longer was interrupted. */
+#define SEND_MAX_NS (20 * APUS_NS_PER_US)
+/* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
+#define SPELL_CHECK_NS (4 * APUS_DP_PACK_NS)
+
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_worker *w = APUS_CONTAINER_OF(timer, struct apus_dp_worker, pack.timer);
+
+	/* The poll that runs this timer sends what is due. */
+	if (apus_mono_before(now, w->pack.due))
+		apus_dp_wheel_arm(&w->wheel, timer, apus_mono_add(now, SPELL_CHECK_NS));
+}
+
+void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_pack *p = &w->pack;
+	const int64_t gap_ns = now.ns - p->returned.ns;
+
+	if (!w->config.coalesces)
+		return;
+	if (APUS_LIKELY(gap_ns < p->send_ns)) {
+		p->streak += p->streak < STREAK_MAX;
+		w->out.is_packing |= p->streak >= APUS_DP_PACK_AFTER;
+		return;
+	}
+	p->streak = p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS
+			    ? p->streak - STREAK_PENALTY
+			    : 0;
+	w->out.is_urgent = true;
+}
+
+static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_pack *p = &w->pack;
+
+	p->burst = w->out.bursts + 1;
+	p->due = apus_mono_add(now, APUS_DP_PACK_NS);
+	p->thread = apus_thread_id();
+	p->timer.fn = on_timer;
+	if (!apus_dp_timer_armed(&p->timer))
+		apus_dp_wheel_arm(&w->wheel, &p->timer, p->due);
+	/* Relaxed: pairs with apus_dp_worker_backstop(), which the wake-up orders after this. */
+	if (!w->spawned && w->config.backstop &&
+	    !atomic_exchange_explicit(&p->watched_ns, p->due.ns, memory_order_relaxed))
+		apus_dp_worker_wake(w->config.backstop);
+}
+
+static void send_now(struct apus_dp_worker *w, struct apus_mono began)
+{
+	struct apus_dp_pack *p = &w->pack;
+	const bool is_alone = !w->out.is_packing && w->out.count;
+	int64_t took_ns;
+
+	apus_dp_out_send(&w->out);
+	if (!w->config.coalesces)
+		return;
+	p->returned = apus_quick_mono(&w->clock);
+	took_ns = p->returned.ns - began.ns;
+	if (is_alone)
+		p->send_ns += ((took_ns < SEND_MAX_NS ? took_ns : SEND_MAX_NS) - p->send_ns) / 4;
+}
+
+void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_pack *p = &w->pack;
+
+	p->returned = now;
+	if (w->out.is_urgent || (p->burst > w->out.bursts && !apus_mono_before(now, p->due)))
+		send_now(w, now);
+	else if (p->burst <= w->out.bursts && w->out.count)
+		begin_holding(w, now);
+}
+
+void apus_dp_pack_idle(struct apus_dp_worker *w)
+{
+	if (w->out.count && w->pack.thread == apus_thread_id())
+		apus_dp_out_send(&w->out);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides when written samples leave: at once, or packed with the samples that follow.
+ *
+ * The measure of load is the gap between one write's return and the next write's entry. While the
+ * gaps are longer than a send takes, each write sends. After APUS_DP_PACK_AFTER writes with shorter
+ * gaps, the datagrams (out.h) stay open. They leave
+ *
+ *   - after APUS_DP_PACK_NS, by a later write, a poll or a timer;
+ *   - with anything urgent, such as a request for an acknowledgement;
+ *   - when the writing thread polls, takes or waits, and finds nothing;
+ *   - by the control thread, if the application has stopped polling a driven worker; and at exit().
+ *
+ * All calls need the worker lock.
+ */
+#ifndef APUS_DATAPLANE_CORE_PACK_H
+#define APUS_DATAPLANE_CORE_PACK_H
+
+#include "base/atomics.h"
+#include "dataplane/core/wheel.h"
+
+#define APUS_DP_PACK_AFTER 16
+#define APUS_DP_PACK_NS    (50 * APUS_NS_PER_US)
+
+struct apus_dp_worker;
+
+struct apus_dp_pack {
+	struct apus_mono
+		returned; /* the end of the latest write; INT64_MAX ns while it waits for room */
+	struct apus_mono due; /* when the datagrams that are held must leave */
+	int64_t send_ns;      /* what a write with its own send takes */
+	uint32_t streak;      /* short gaps in a row */
+	uint32_t thread;      /* that has written the held samples */
+	uint64_t burst;       /* of the output, + 1, for which `due` stands */
+	struct apus_dp_timer timer;
+	/* Of a driven worker: `due` for the control thread. 0 while that thread does not watch. */
+	_Atomic int64_t watched_ns;
+};
+
+/** A write that began at `now` is about to put a sample into the output. */
+void apus_dp_pack_begin(struct apus_dp_worker *worker, struct apus_mono now);
+/** That write is complete. Sends the output, or holds it. */
+void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono now);
+/** The calling thread has found nothing to do, so no sample will join those that it has written. */
+void apus_dp_pack_idle(struct apus_dp_worker *worker);
+
+#endif

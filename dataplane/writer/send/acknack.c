@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A writer receives ACKNACKs and NACK_FRAGs (RTPS 2.5 §8.4.9.2), and validates their readers. */
+#include "dataplane/writer/send/sender.h"
+
+#include <string.h>
+
+bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader)
+{
+	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
+
+	return writer->config.proof_secret && s && s->reliable && !s->awaited;
+}
+
+static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	if (apus_dp_acknack_is_stale(a, s->ack_count, s->heard, now)) {
+		apus_counter_add(&w->counters.acknacks_stale, 1);
+		return false;
+	}
+	if (a->set.base > w->last + 1) {
+		apus_counter_add(&w->counters.acknacks_forged, 1);
+		return false;
+	}
+	return true;
+}
+
+/* Neither a challenge nor a number that was written: only somebody who is looking for those says
+ * it. They are a wide target, so there is no second attempt. */
+static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
+{
+	return base >= (apus_seq)1 << w->config.proof_bits &&
+	       (base < w->first || base > w->last + 1);
+}
+
+/* Has an awaited reader answered? */
+static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
+{
+	if (!w->config.proof_secret)
+		return apus_dp_acknack_shows_listening(a, &s->early_acks);
+	if (s->wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
+		return false;
+	if (a->set.base != s->challenge + 1 && a->set.base < w->first) {
+		s->wrong_answers += s->last_wrong_answer != (uint32_t)a->set.base;
+		s->last_wrong_answer = (uint32_t)a->set.base;
+		return false;
+	}
+	/* Only a challenge made for this address shows by itself that the reader is there. */
+	if ((a->set.base >= w->first || s->challenge_moved) &&
+	    (!from || memcmp(from->ip, s->addr.ip, sizeof(from->ip)) != 0))
+		return false;
+	s->validated = s->addr;
+	return true;
+}
+
+static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	if (a->set.base - 1 <= s->acked)
+		return;
+	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
+	apus_dp_writer_settle(w);
+	/* A reader that makes no progress may be full, and is asked ever more rarely. */
+	if (a->set.num_bits)
+		apus_dp_writer_lagging(w, now);
+}
+
+unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid *reader,
+				const struct apus_wire_acknack *a, const struct apus_dp_addr *from,
+				struct apus_mono now)
+{
+	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
+	unsigned answer = APUS_DP_ANSWER_MATCHED;
+	bool is_news =
+		false; /* the reader has yet to learn what was written while it was not served */
+
+	if (!s || !s->reliable || s->local || s->shm)
+		return APUS_DP_ANSWER_NONE;
+	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
+		s->wrong_answers = APUS_DP_WRONG_ANSWERS;
+	if (!acknack_is_fresh(w, s, a, now))
+		return answer;
+	apus_counter_add(&w->counters.acknacks, 1);
+	s->confirmed = apus_seq_max(s->confirmed, a->set.base - 1);
+	apus_dp_writer_heard(w, s);
+	s->acked = apus_dp_writer_acked_by(w, s);
+	s->heard = now;
+	s->ack_count = a->count;
+	apus_dp_writer_purge(w, now);
+	if (s->awaited && has_answered(w, s, a, from)) {
+		s->awaited = false;
+		apus_dp_writer_derive(w);
+		is_news = s->acked < w->sent;
+		if (w->config.proof_secret)
+			answer |= APUS_DP_ANSWER_PROVED;
+	}
+	if (!apus_dp_writer_is_on_network(w, s)) {
+		/* A reader that has had its challenge would only repeat a wrong answer, without end. */
+		if (s->addr.family && a->set.base <= 1)
+			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+		return answer;
+	}
+	acknowledge(w, s, a, now);
+	apus_dp_writer_learn(w, s, a, now);
+	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
+	if (!apus_dp_writer_repair(w, s, a, now) && (is_news || !a->final)) {
+		const bool asks =
+			is_news || (!a->has_report && (s->reports || apus_dp_writer_acked_by(w, s) < w->sent));
+
+		if (!asks)
+			apus_dp_writer_tally(w, s);
+		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
+	}
+	apus_dp_writer_go_on(w, &w->destinations[s->destination], now);
+	return answer;
+}
+
+bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,
+			      const struct apus_wire_nack_frag *nack, struct apus_mono now)
+{
+	struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
+
+	if (!s || !s->reliable || s->local || s->shm)
+		return false;
+	if (s->frag_count && !apus_wire_count_newer(nack->count, s->frag_count) &&
+	    now.ns - s->frag_heard.ns < APUS_DP_COUNT_FORGET_NS) {
+		apus_counter_add(&writer->counters.acknacks_stale, 1);
+		return true;
+	}
+	if (apus_dp_writer_unproved(writer, s))
+		return true;
+	if (nack->seq > writer->last) {
+		apus_counter_add(&writer->counters.acknacks_forged, 1);
+		return true;
+	}
+	apus_dp_writer_heard(writer, s);
+	s->frag_count = nack->count;
+	s->frag_heard = now;
+	apus_counter_add(&writer->counters.nack_frags, 1);
+	if (apus_dp_writer_is_on_network(writer, s))
+		apus_dp_writer_repair_fragments(writer, s, nack, now);
+	return true;
+}

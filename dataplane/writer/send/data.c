@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The DATA and DATA_FRAG submessages of the changes in a history. */
+#include "dataplane/writer/send/sender.h"
+
+static void fill_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
+			    const struct apus_dp_writer_target *target,
+			    struct apus_wire_inline_out *qos)
+{
+	const struct apus_dp_cache_instance *inst = &w->cache.instances[e->instance_idx];
+
+	apus_dp_marks_put(apus_dp_cache_marks(e), qos);
+	qos->status_info = e->kind; /* the bits are those of StatusInfo_t */
+	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
+		qos->key_hash =
+			target->form & APUS_FORM_HASH_ONLY
+				? apus_dp_writer_fast_key_hash(w, e, target->form, inst->key_hash)
+				: inst->key_hash;
+	if (target->inline_qos) {
+		qos->qos_list = w->inline_list;
+		qos->qos_list_bytes = w->inline_bytes;
+	}
+}
+
+static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slot,
+					  const struct apus_dp_writer_target *target)
+{
+	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
+	struct apus_wire_data_out d = {
+		.reader = target->reader,
+		.writer = w->eid,
+		.seq = e->seq,
+		.payload = formed.payload,
+		.payload_bytes = formed.bytes,
+		.key_only = e->key_only,
+	};
+
+	if (APUS_UNLIKELY(formed.converted && !formed.payload))
+		return;
+	if (APUS_UNLIKELY(e->kind != APUS_ALIVE || e->marked || target->inline_qos)) {
+		fill_inline_qos(w, e, target, &d.qos);
+		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
+		    d.qos.key_hash)
+			d.payload_bytes = 0;
+		d.key_only &= d.payload_bytes != 0;
+	}
+	if (e->evaluated && target->state_count) {
+		d.qos.filter_info = info;
+		d.qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
+								     target->state_count, info);
+		apus_counter_add(&w->counters.filter_info, d.qos.filter_info_bytes > 0);
+	}
+	apus_counter_add(&w->counters.data_sent, 1);
+	apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d,
+			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes));
+}
+
+/* The payload from `offset` on, a multiple of the fragment size. */
+static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot,
+				 const uint8_t *payload, uint32_t offset)
+{
+	if (w->outside && w->outside_slot == slot && offset > 0)
+		return w->outside + (offset - APUS_WIRE_ENCAP_BYTES);
+	return payload + offset;
+}
+
+/* `n` counts from 1. */
+static APUS_NOINLINE void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
+				       const struct apus_dp_writer_target *target)
+{
+	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	uint32_t size = w->worker->config.fragment_bytes;
+	uint32_t offset = (n - 1) * size;
+	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
+	struct apus_wire_data_frag_out f = {
+		.reader = target->reader,
+		.writer = w->eid,
+		.seq = e->seq,
+		.first = n,
+		.count = 1,
+		.fragment_bytes = (uint16_t)size,
+		.sample_bytes = formed.bytes,
+		.payload_bytes = formed.bytes - offset < size ? formed.bytes - offset : size,
+		.key_only = e->key_only,
+	};
+
+	if (!formed.payload || offset >= formed.bytes)
+		return;
+	f.payload = payload_at(w, slot, formed.payload, offset);
+	fill_inline_qos(w, e, target, &f.qos);
+	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
+	if (!target->inline_qos && n == 1 && e->evaluated && target->state_count == 1 &&
+	    !e->marked) {
+		f.qos.filter_info = info;
+		f.qos.filter_info_bytes =
+			apus_dp_writer_filter_info(w, slot, target->states, 1, info);
+		apus_counter_add(&w->counters.filter_info, f.qos.filter_info_bytes > 0);
+	}
+	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
+			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, f.payload_bytes));
+	apus_counter_add(&w->counters.fragments, 1);
+	apus_counter_add(&w->counters.data_sent, n == 1);
+}
+
+static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,
+				     const struct apus_dp_writer_target *target)
+{
+	const struct apus_dp_marker *marker = apus_dp_writer_marker(w, seq, seq);
+	struct apus_wire_data_out d = {.reader = target->reader, .writer = w->eid, .seq = seq};
+
+	apus_dp_marks_put(&marker->marks, &d.qos);
+	apus_counter_add(&w->counters.data_sent, 1);
+	apus_dp_out_data(&w->worker->out, target->to, target->dest, marker->source, &d, NULL);
+}
+
+uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
+			    const struct apus_dp_writer_target *target)
+{
+	const uint32_t size = w->worker->config.fragment_bytes, offset = at->fragment * size;
+	uint32_t bytes = 0;
+
+	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT)) {
+		put_marker(w, at->seq, target);
+	} else {
+		bytes = apus_dp_writer_formed_bytes(w, slot, target->form);
+		if (APUS_LIKELY(bytes <= size))
+			put_sample(w, slot, target);
+		else
+			put_fragment(w, slot, ++at->fragment, target);
+		bytes -= offset < bytes ? offset : bytes;
+	}
+	if (bytes > size)
+		return size + APUS_WIRE_OVERHEAD_BYTES;
+	*at = (struct apus_dp_position){at->seq + 1, 0};
+	return apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * GAPs, and why their numbers do not come (RTPS 2.5 §8.3.8.4, filteredCount).
+ *
+ * All numbers of a GAP are of one kind, so the count is all of them (filtered), 0 (gone), or left
+ * out (unsaid). The third is needed because a verdict goes with its sample: of one that has left
+ * the history it is not always known whether the reader would have wanted it. Only reliable
+ * readers of Apus are told; the peers would make nothing of it.
+ */
+#include "dataplane/writer/send/sender.h"
+
+static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+		struct apus_dp_gap_run run)
+{
+	const struct apus_wire_gap gap = {
+		.reader = target->reader,
+		.writer = w->eid,
+		.start = run.start,
+		.set = {.base = run.end},
+		.has_filtered_count = run.kind != APUS_DP_GAP_UNSAID,
+		.filtered_count = run.kind == APUS_DP_GAP_FILTERED ? run.end - run.start : 0,
+	};
+
+	if (run.start < run.end &&
+	    apus_wire_gap(apus_dp_out_among_samples(&w->worker->out, target->to, target->dest,
+						    APUS_DP_GAP_BYTES),
+			  &gap) == 0)
+		apus_counter_add(&w->counters.gaps, 1);
+}
+
+void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			const struct apus_dp_addr *to, struct apus_dp_gap_run run)
+{
+	struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
+
+	target.to = to;
+	if (!s->reliable || !apus_wire_peer_is_apus(&s->peer))
+		run.kind = APUS_DP_GAP_UNSAID;
+	put(w, &target, run);
+}
+
+enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s, apus_seq seq)
+{
+	if (seq < s->relevant || w->config.directed || !apus_wire_peer_is_apus(&s->peer))
+		return APUS_DP_GAP_UNSAID;
+	if (apus_dp_cache_find(&w->cache, seq) != APUS_SHM_NO_SLOT)
+		return APUS_DP_GAP_FILTERED;
+	if (seq <= s->matched_after)
+		return APUS_DP_GAP_UNSAID;
+	if (seq >= s->filtered_to)
+		return APUS_DP_GAP_GONE;
+	/* What had passed its filter it would still have to acknowledge. */
+	if (seq > apus_dp_writer_stream_of(w, s)->gone && seq <= apus_dp_writer_acked_by(w, s))
+		return APUS_DP_GAP_FILTERED;
+	return APUS_DP_GAP_UNSAID;
+}
+
+/* A best-effort reader counts as lost what no GAP names, so it is told only of rejected samples. */
+static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
+				      const struct apus_dp_stream *st,
+				      const struct apus_dp_writer_state *s, apus_seq covered,
+				      apus_seq last)
+{
+	struct apus_dp_gap_run run = {covered + 1, last + 1, APUS_DP_GAP_FILTERED};
+
+	if (!s->reliable)
+		run.start = apus_seq_max(covered, st->gone) + 1;
+	if (!s->reliable || covered < st->gone)
+		run.kind = s->reliable && run.start >= s->filtered_to && !w->config.directed
+				   ? APUS_DP_GAP_GONE
+				   : APUS_DP_GAP_UNSAID;
+	return run;
+}
+
+/* A GAP that names no reader would mislead a reliable reader that is not served yet, unless it is true
+ * for every reader. */
+static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_stream *st = &d->state->stream;
+
+	return !w->config.reliable ||
+	       (d->reports && !d->best_effort && !w->filtering.has_evaluated &&
+		!w->config.directed && st->covered >= d->announced);
+}
+
+void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  apus_seq last, bool has_sample)
+{
+	struct apus_dp_stream *st = &d->state->stream;
+
+	if (st->covered >= last)
+		return;
+	if (is_for_all(w, d)) {
+		put(w, &d->target, run_for(w, st, d->state, st->covered, last));
+	} else {
+		for (uint32_t i = 0; i < d->state_count; i++) {
+			struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+
+			if (!s->reliable && !has_sample)
+				continue;
+			apus_dp_writer_gap(
+				w, s, &d->addr,
+				run_for(w, st, s, apus_seq_max(s->covered, st->covered), last));
+			if (s->reliable)
+				s->covered = apus_seq_max(s->covered, last);
+		}
+	}
+	if (has_sample || !d->best_effort)
+		st->covered = last;
+}

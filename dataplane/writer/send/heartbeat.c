@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* HEARTBEATs, and the PINGs that follow them for readers that report. */
+#include "dataplane/reader/reader.h"
+#include "dataplane/writer/send/sender.h"
+
+/* The GAP timer serves so many destinations at a time. */
+#define GAPS_A_TIME 64
+
+/* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
+ * a volatile writer has let go as soon as all had those. Without it a reader took that end for lost, and the set
+ * for broken. */
+static apus_seq first_kept(const struct apus_dp_writer *w)
+{
+	apus_seq first = apus_dp_cache_first(&w->cache, w->last + 1);
+	const struct apus_dp_marker *m = NULL;
+
+	if (w->marker_count && !w->config.transient_local)
+		m = apus_dp_writer_marker(w, w->min_acked + 1, first - 1);
+	return m ? m->seq : first;
+}
+
+/* Are there numbers its filter may have rejected, now or then, which it has not said it is done with? */
+static bool may_lack_rejected(const struct apus_dp_writer_state *s)
+{
+	return s->reliable && s->filtered_to > s->confirmed + 1;
+}
+
+/* A reader takes what lies below a HEARTBEAT's first number for lost. If only rejected samples lie there,
+ * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks. */
+static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	apus_seq first = first_kept(w);
+
+	if (first < s->relevant) /* kept for others */
+		first = s->relevant;
+	if (!may_lack_rejected(s) || s->confirmed + 1 >= first ||
+	    (s->owing_at && s->acked + 1 < first))
+		return first;
+	return s->confirmed + 1;
+}
+
+/* The same for all readers behind a destination. What names no reader is also heard by those that
+ * are not served there, or not matched yet, and must not hide the history from them. */
+static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	apus_seq least = INT64_MAX;
+
+	if (!w->filtering.has_evaluated)
+		return first_kept(w);
+	if (!d->target.reader.value)
+		least = first_kept(w);
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		const struct apus_dp_writer_state *s =
+			&w->states[w->by_destination[d->first_idx + i]];
+		apus_seq first = first_for(w, s);
+
+		if (first < least)
+			least = first;
+	}
+	return least;
+}
+
+static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+		apus_seq first, apus_seq last, unsigned flags)
+{
+	const struct apus_wire_heartbeat hb = {
+		.reader = target->reader,
+		.writer = w->eid,
+		.first = first <= last ? first : last + 1,
+		.last = last,
+		.count = ++w->hb_count,
+		.final = !(flags & APUS_DP_HB_ASK),
+		.liveliness = (flags & APUS_DP_HB_ALIVE) != 0,
+	};
+
+	if (apus_wire_heartbeat(apus_dp_out_at(&w->worker->out, target->to, target->dest,
+					       APUS_WIRE_HEARTBEAT_BYTES),
+				&hb) == 0)
+		apus_counter_add(&w->counters.heartbeats, 1);
+}
+
+void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+			 const struct apus_dp_stream *st, struct apus_mono now)
+{
+	struct apus_wire_ping ping = {.reader = target->reader,
+				      .writer = w->eid,
+				      .checkpoint.stamp = apus_dp_writer_stamp(w, now)};
+
+	if (st && st->path) {
+		ping.checkpoint.bytes = st->sent_bytes;
+		ping.checkpoint.samples = (uint32_t)st->sent_samples;
+		ping.seq = st->next.seq;
+		ping.fragments = st->next.fragment * w->worker->out.mtu.piece_count;
+	}
+	(void)apus_wire_ping(
+		apus_dp_out_at(&w->worker->out, target->to, target->dest, APUS_WIRE_PING_BYTES),
+		&ping);
+}
+
+void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			      unsigned flags, struct apus_mono now)
+{
+	const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	apus_seq last = apus_dp_writer_told(w, s);
+
+	if (flags & APUS_DP_HB_ASK)
+		apus_dp_writer_tally(w, s);
+	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
+	if (s->reliable && apus_dp_writer_is_on_network(w, s))
+		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
+				     false);
+	if (s->awaited)
+		last = apus_dp_writer_unproved(w, s) ? s->challenge : s->relevant - 1;
+	put(w, &target, first_for(w, s), last, flags);
+	if (flags & APUS_DP_HB_ASK && s->reports)
+		apus_dp_writer_ping(w, &target, st, now);
+}
+
+void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				  unsigned flags, struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->state->stream;
+	const apus_seq last = apus_dp_stream_last(st);
+
+	/* A reader that has joined a stream with a backlog knows of higher numbers than the others. */
+	if (d->state_count == 1 || last < d->announced) {
+		for (uint32_t i = 0; i < d->state_count; i++)
+			if (apus_dp_writer_member(w, d, i)->reliable)
+				apus_dp_writer_heartbeat(w, apus_dp_writer_member(w, d, i), flags,
+							 now);
+	} else {
+		apus_dp_writer_cover(w, d, last, false);
+		put(w, &d->target, first_behind(w, d), last, flags);
+		if (flags & APUS_DP_HB_ASK && d->reports)
+			apus_dp_writer_ping(w, &d->target, st, now);
+	}
+	st->has_tail = false;
+	if (!(flags & APUS_DP_HB_ASK))
+		return;
+	st->asked_bytes = st->sent_bytes;
+	st->asked_samples = st->sent_samples;
+	st->asked_at = now;
+}
+
+void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, gap_timer);
+	uint32_t told = 0;
+
+	for (uint32_t n = 0; n < w->network_count && told < GAPS_A_TIME; n++) {
+		struct apus_dp_destination *d =
+			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
+		const struct apus_dp_stream *st = &d->state->stream;
+
+		if (!d->reliable || st->is_behind ||
+		    apus_seq_max(st->covered, d->flushed) >= w->sent)
+			continue;
+		/* A reader with nothing to acknowledge need not answer. It finds a lost GAP later. */
+		apus_dp_writer_heartbeat_all(
+			w, d, st->asked_bytes < st->sent_bytes ? APUS_DP_HB_ASK : 0, now);
+		d->flushed = w->sent;
+		told++;
+	}
+	if (told == GAPS_A_TIME)
+		apus_dp_wheel_arm(&w->worker->wheel, timer,
+				  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
+}
+
+void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (s->local)
+			apus_dp_reader_assert_local(s->local, s->match_id, now);
+		else if (s->shm)
+			apus_dp_writer_assert_shm(w, s);
+		else
+			apus_dp_writer_heartbeat(
+				w, s, APUS_DP_HB_ALIVE | (s->awaited ? APUS_DP_HB_ASK : 0), now);
+	}
+}

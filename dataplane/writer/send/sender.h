@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the network sender share. send.c describes the whole. */
+#ifndef APUS_DATAPLANE_WRITER_SENDER_H
+#define APUS_DATAPLANE_WRITER_SENDER_H
+
+#include "base/invariant.h"
+#include "dataplane/writer/internal.h"
+
+/** The stream that serves a reader. If none does, its `path` is NULL. */
+static inline const struct apus_dp_stream *
+apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return &(apus_dp_writer_is_on_network(w, s) ? w->destinations[s->destination].state : s)
+			->stream;
+}
+
+/** The last number that a stream has passed. */
+static inline apus_seq apus_dp_stream_last(const struct apus_dp_stream *st)
+{
+	return st->is_behind ? st->next.seq - 1 : st->writer->sent;
+}
+
+/** The last number that a reader may request. */
+static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
+					   const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+
+	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->announced) : w->sent;
+}
+
+/** The present time, and later than all stamps before it. */
+static inline int64_t apus_dp_writer_stamp(struct apus_dp_writer *w, struct apus_mono now)
+{
+	return w->stamp = apus_seq_max(w->stamp + 1, now.ns);
+}
+
+/** The number of the first change from `seq` on; above `sent` if there is none. Its slot is
+ *  APUS_SHM_NO_SLOT for the end of a set. */
+static inline apus_seq apus_dp_writer_find_change(const struct apus_dp_writer *w, apus_seq seq,
+						  uint32_t *slot_out)
+{
+	const uint32_t slot = apus_dp_cache_find_from(&w->cache, seq);
+	const apus_seq found = slot == APUS_SHM_NO_SLOT
+				       ? w->sent + 1
+				       : apus_seq_min(w->cache.entries[slot].seq, w->sent + 1);
+	const struct apus_dp_marker *marker =
+		w->marker_count ? apus_dp_writer_marker(w, seq, found - 1) : NULL;
+
+	*slot_out = marker ? APUS_SHM_NO_SLOT : slot;
+	return marker ? marker->seq : found;
+}
+
+/** True if some stream has sent a part of this sample, and not the rest. */
+static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apus_seq seq)
+{
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		const struct apus_dp_position next = w->destinations[i].state->stream.next;
+
+		if (next.fragment && next.seq == seq)
+			return true;
+	}
+	return false;
+}
+
+/** Only bytes that a report will answer fill the path's window. */
+static inline void apus_dp_writer_count_sent(const struct apus_dp_destination *d, uint32_t bytes)
+{
+	struct apus_dp_stream *st = &d->state->stream;
+
+	st->sent_bytes += bytes;
+	*(d->reports ? &st->path->flight_bytes : &st->released_bytes) += bytes;
+}
+
+/* data.c */
+
+/** Puts the DATA or DATA_FRAG at a position, and moves the position on. Returns the bytes that it takes
+ *  of a window. The output may refer to the slot until it is flushed. */
+uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
+			    const struct apus_dp_writer_target *target);
+
+/* gap.c */
+
+enum apus_dp_gap_kind { APUS_DP_GAP_UNSAID, APUS_DP_GAP_FILTERED, APUS_DP_GAP_GONE };
+/** The numbers start … end - 1, and why they do not come. */
+struct apus_dp_gap_run {
+	apus_seq start, end;
+	enum apus_dp_gap_kind kind;
+};
+/** The kind of a requested number that is rejected or not kept. */
+enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s, apus_seq seq);
+/** Puts a GAP for one reader, unless the run is empty. */
+void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			const struct apus_dp_addr *to, struct apus_dp_gap_run run);
+/** Puts GAPs for what a stream has passed over, up to `last`. Best-effort readers get theirs only in
+ *  front of a sample. */
+void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  apus_seq last, bool has_sample);
+
+/* heartbeat.c */
+
+enum { APUS_DP_HB_ASK = 1, APUS_DP_HB_ALIVE = 2 };
+/** Sends a HEARTBEAT to one reader, or to the reliable readers of a destination. */
+void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			      unsigned flags, struct apus_mono now);
+void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				  unsigned flags, struct apus_mono now);
+/** `st` is NULL for a PING that does not follow a stream's data. */
+void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+			 const struct apus_dp_stream *st, struct apus_mono now);
+/** Tells filtered destinations of the samples that they have rejected. */
+apus_dp_timer_fn apus_dp_writer_gap_fn;
+
+/* send.c */
+
+/** Offers the changes from number `from` to `sent` to a destination. `slot` has the first sample among
+ *  them, or is APUS_SHM_NO_SLOT. */
+void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
+			 uint32_t slot, struct apus_mono now);
+/** Serves the path of a destination whose credit may have grown. */
+void apus_dp_writer_send_more(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			      struct apus_mono now);
+/** The bytes of one turn. */
+uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
+				const struct apus_dp_destination *d);
+/** Counts sent bytes against the writer's rate limit, which is set. */
+void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream *st, uint32_t bytes,
+				struct apus_mono now);
+/** Keeps what waits for best-effort readers in the history, as if it were unacknowledged. */
+void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d);
+apus_dp_timer_fn apus_dp_writer_stream_fn, apus_dp_writer_path_fn;
+
+/* stream.c */
+
+/** Takes the streams out of their paths and timers, so that states and destinations can move. The writer
+ *  has no destination on the network afterwards. */
+void apus_dp_writer_pause_streams(struct apus_dp_writer *w);
+/** Gives each new destination its stream. */
+void apus_dp_writer_resume_streams(struct apus_dp_writer *w);
+/** Takes the room, the round trip and the losses from a served reader's ACKNACK. */
+void apus_dp_writer_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			  const struct apus_wire_acknack *acknack, struct apus_mono now);
+/** Sends what that ACKNACK has made room for. */
+void apus_dp_writer_go_on(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			  struct apus_mono now);
+
+/* repair.c */
+
+/** Answers the request of a served reader. Returns false if the ACKNACK requests nothing. */
+bool apus_dp_writer_repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			   const struct apus_wire_acknack *acknack, struct apus_mono now);
+void apus_dp_writer_repair_fragments(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				     const struct apus_wire_nack_frag *nack, struct apus_mono now);
+
+#endif
