@@ -25,7 +25,7 @@
 
 #define HUGE_BYTES ((size_t)2 << 20)
 /* Lazy pieces below this size stay untouched, because a process may have thousands. */
-#define LAZY_BYTES ((size_t)512 << 10)
+#define LAZY_BYTES APUS_SHM_HUGE_MIN_BYTES
 
 struct apus_shm_shelf {
 	char *base;
@@ -123,6 +123,9 @@ static int take_whole(size_t bytes, struct apus_shm_reserve *out)
 
 	if (!whole)
 		return APUS_ENOMEM;
+	/* As for a shelf. Equal flags also let neighbours merge, and vm.max_map_count is low. */
+	if (bytes < APUS_SHM_HUGE_MIN_BYTES)
+		(void)madvise(whole, bytes, MADV_NOHUGEPAGE);
 	out->whole = whole;
 	out->whole_bytes = bytes;
 	out->base = whole + (-(uintptr_t)whole & (UNIT_BYTES - 1));

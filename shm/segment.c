@@ -58,8 +58,10 @@ close_fd:
 /* As with a memfd, only pages that are used count against the system's memory. */
 static int map_private(size_t bytes, struct apus_shm_segment *out)
 {
-	void *base = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
-			  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	/* Small ones have the flags of reserve.c, so that the kernel merges them with its mappings. */
+	const int flags = bytes < APUS_SHM_HUGE_MIN_BYTES ? 0 : MAP_NORESERVE;
+	void *base = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | flags,
+			  -1, 0);
 
 	if (base == MAP_FAILED)
 		return APUS_ENOMEM;

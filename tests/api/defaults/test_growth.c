@@ -329,12 +329,48 @@ static void defaults_stay_small_in_locked_memory(void **state)
 	munlockall();
 }
 
+static int count_mappings(void)
+{
+	FILE *maps = fopen("/proc/self/maps", "r");
+	int count = 0;
+
+	assert_non_null(maps);
+	for (int c; (c = fgetc(maps)) != EOF;)
+		count += c == '\n';
+	fclose(maps);
+	return count;
+}
+
+/* The kernel allows 65,530 mappings by default. A memfd for each endpoint would show here too. */
+static void idle_endpoints_stay_small(void **state)
+{
+	const uint32_t pairs = 120;
+
+	(void)state;
+	if (SANITIZED)
+		skip();
+	for (int grows = 0; grows < 2; grows++) {
+		struct apus_participant *p = join("memory.growth", grows ? "on" : "off");
+		const uint64_t resident = status_bytes("VmRSS:");
+		const int mappings = count_mappings();
+
+		for (uint32_t i = 0; i < pairs; i++) {
+			writer_on(p, i);
+			reader_on(p, pairs + i);
+		}
+		assert_in_range(count_mappings(), 0, mappings + pairs);
+		assert_in_range(status_bytes("VmRSS:"), 0, resident + (MIB / 16) * 2 * pairs);
+		apus_participant_destroy(p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(defaults_stay_small_in_locked_memory),
 		cmocka_unit_test(defaults_fit_a_small_address_space),
 		cmocka_unit_test(endpoints_follow_use),
+		cmocka_unit_test(idle_endpoints_stay_small),
 		cmocka_unit_test(participants_follow_use),
 		cmocka_unit_test(deleted_endpoints_leave_the_discovery_history),
 		cmocka_unit_test(filters_follow_use),
