@@ -69,8 +69,8 @@ REFUSED = {
     "empty_key": ("@nested struct E {};\nstruct T { @key E e; };", 2, r"e: type of a key member"),
     "other_typedef": ("typedef long A[2];\ntypedef long A[3];\nstruct T { A a; };", 2, r"A"),
     "huge_array": ("@final struct T {\n  octet a[65536][65536];\n};", 2, r"a: size of the array"),
-    "deep": ("".join(f"@nested @final struct L{i} {{ {'L%d next' % (i - 1) if i else 'long v'}; }};\n" for i in range(18)), 17,
-             r"L16: nested deeper"),
+    "deep": ("".join(f"@nested @final struct L{i} {{ {'L%d next' % (i - 1) if i else 'long v'}; }};\n" for i in range(18))
+             + "@final struct T { L17 l; };", 17, r"L16: nested deeper"),
     "many": ("@final struct T {\n" + "\n".join(f"  long m{i};" for i in range(257)) + "\n};", 1, r"T: more than 256 members"),
     "same_c_name": ("module a { struct b_c { long x; }; };\nmodule a_b { struct c { long x; }; };", 2, r"declaration has the name of another: a_b_c"),
     "same_c_name_enum": ("module a { enum b_E { X }; };\nmodule a_b { enum E { X }; };", 2, r"a_b_E"),
@@ -84,7 +84,7 @@ REFUSED = {
     "library_label": ("enum E { P,\n APUS_KIND_BOOL };", 2, r"APUS_KIND_BOOL"),
     "flag_and_macro": ("bitmask INT32 { P,\n MAX };", 2, r"INT32_MAX"),
     "wide": ("".join(f"@nested @final struct L{i} {{\n" + "".join(f" {f'L{i - 1}' if i else 'long'} m{j};" for j in range(256)) + "};\n"
-                     for i in range(6)), 3, r"L1: more than 65536 members"),
+                     for i in range(6)) + "@final struct T { L5 l; };", 3, r"L1: more than 65536 members"),
     "labels": ("enum E {" + ",".join(f"L{i}" for i in range(4097)) + "};\n@final struct T { E e; };", 1, r"E: more than 4096 labels"),
     "included": ("#include \"inner.idl\"\n@final struct T { Inner i; };", None, r"inner\.idl:1:.*ratio: type not supported"),
 }

@@ -145,6 +145,16 @@ class UserFiles(unittest.TestCase):
         self.write("user.idl", '#include "s.idl"\nstruct U { S s; };')
         self.quietly(IDLC, "-l", PLUGIN, "-x", "final", "user.idl")
 
+    def test_a_file_of_nested_types_survives_unsupported_ones(self):
+        self.write("helper.idl", "@nested struct Inner { long a; }; typedef map<long, long> Unused;\n"
+                                 "@nested struct M { Unused m; }; @nested struct D { long double d; };")
+        self.write("user.idl", '#include "helper.idl"\nstruct Outer { Inner i; };')
+        done = self.run_here(IDLC, "-l", PLUGIN, "-x", "final", "helper.idl")
+        self.assertEqual((done.returncode, done.stderr.count("is left out")), (0, 3))
+        self.quietly(IDLC, "-l", PLUGIN, "-x", "final", "user.idl")
+        self.compiles("helper.c")
+        self.compiles("user.c")
+
     def test_type_is_announced_whatever_else_there_is(self):
         self.write("s.idl", UNSUPPORTED)
         self.write("bin/idlc", "#!/bin/sh\nexit 1\n")

@@ -4,7 +4,8 @@
  * libcycloneddsidlapus.so by the usual library search, or takes its path.
  *
  * A type that Apus does not support is left out with a message, and so are the types that use it.
- * If that leaves the file without a topic type, nothing is written.
+ * If that leaves the file without a topic type, nothing is written, unless the file declares none and
+ * so exists to be included.
  */
 #include "tools/idlc/clashes.h"
 #include "tools/idlc/command.h"
@@ -95,6 +96,42 @@ static bool has_topic_type(const struct idl_types *types)
 	return false;
 }
 
+/* True for a struct or union that is not marked @nested. */
+static bool is_for_topics(const struct idl_item *item)
+{
+	bool nested = false;
+
+	for (const struct idl_lexeme *t = item->first; t < item->end; t++) {
+		if (!t->in_annotation && *t->text)
+			return !nested && (idl_token_is(t, "struct") || idl_token_is(t, "union"));
+		nested |= idl_token_is(t, "nested") && !idl_token_is(t + 2, "FALSE");
+	}
+	return false;
+}
+
+/* Whether the file has lost no topic type, and still has a declaration for those that include it. */
+static bool is_usable_helper(const struct idl_unit *unit)
+{
+	int usable = 0;
+
+	for (const struct idl_item *i = unit->outline.first; i; i = i->next) {
+		if (i->is_module || i->is_forward || strcmp(i->first->file, input.path) != 0)
+			continue;
+		if (i->problem && is_for_topics(i))
+			return false;
+		usable += !i->problem;
+	}
+	for (const struct idl_type_node *n = unit->types.declared; n; n = n->next_declared) {
+		if (!n->problem || n->foreign)
+			continue;
+		if (idl_is_struct(n->node) ? !((const idl_struct_t *)n->node)->nested.value
+		    : idl_is_union(n->node) && !((const idl_union_t *)n->node)->nested.value)
+			return false;
+		usable--;
+	}
+	return usable > 0;
+}
+
 static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *config)
 {
 	const char *header = output_name(config, "h"), *source = output_name(config, "c");
@@ -118,7 +155,8 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 
 static bool translate(struct idl_unit *unit, const idlc_generator_config_t *config)
 {
-	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 && !has_topic_type(&unit->types))
+	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 && !has_topic_type(&unit->types) &&
+	    !is_usable_helper(unit))
 		return false;
 	if (!idl_names_distinct(&unit->types)) {
 		fprintf(stderr, "%s\n", unit->types.problem);
