@@ -6,10 +6,12 @@ import json
 import os
 import re
 import signal
+import socket
+import subprocess
 import urllib.error
 import urllib.request
 
-from rig import RELIABLE, equal, main, shape, wait_for
+from rig import HERE, RELIABLE, Skip, equal, main, shape, wait_for
 
 NAME = 'a"b\\c\x1b[2J\né'
 
@@ -66,6 +68,36 @@ def test_a_stopped_process_is_named(rig):
     stats = rig.run("stats", "--prometheus")
     assert f"apus[{sub.child.pid}]: stalled" in stats.err, stats.err
     assert f'apus_stats_stalled{{pid="{sub.child.pid}"' in stats.out and f'pid="{pub.child.pid}"' in stats.out
+
+
+def test_stalled_participants_share_one_wait(rig):
+    """One after another, these silent sockets would take longer than a test may."""
+    pub, _ = start_pair(rig)
+    silent = [socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) for _ in range(100)]
+    for n, listener in enumerate(silent):
+        listener.bind(str(rig.dir / f"stats/{os.getpid()}-{n}"))
+        listener.listen()
+    text = scrape(rig)[1]("/metrics")
+    assert text.count("apus_stats_stalled{") >= 100 and f'pid="{pub.child.pid}"' in text
+    types = dict(re.findall(r"^# TYPE (\w+) (\w+)$", text, re.M))
+    equal(set(types), set(re.findall(r"^\w+", text, re.M)))
+    equal([types["apus_" + name] for name in ("writer_written", "status_behind", "status_not_alive", "stats_stalled")],
+          ["counter", "gauge", "gauge", "gauge"])
+
+
+def test_the_packaged_services_are_found(rig):
+    if subprocess.run(["unshare", "--mount", "mount", "--bind", rig.dir, "/run"], capture_output=True).returncode:
+        raise Skip("cannot mount a file system")
+    inside = ("unshare", "--mount", "sh", "-c",
+              'mount --bind . /run && mkdir -pm700 $0 && mount -t tmpfs -o mode=700 none $0 && exec "$@"',
+              f"/tmp/apus-stats-{os.geteuid()}")
+    pids = set()
+    for name, *words in (("store", "--db", "a.db", "--domain", rig.domain, "--set", "interfaces=lo"), ("worker",)):
+        (rig.dir / f"apus-{name}").mkdir(0o700)
+        config = HERE.parents[1] / f"scripts/packaging/debian/etc/{name}.conf"
+        pids.add(rig.spawn(*inside, rig.apus, name, "--config", config, *words).child.pid)
+    del rig.env["APUS_STATS_DIRECTORY"]
+    wait_for(lambda: pids <= {row["pid"] for row in rig.run("stats", "--json", prefix=inside).lines()}, "services")
 
 
 def test_names_stay_text(rig):

@@ -113,7 +113,9 @@ def test_promtool_accepts_the_metrics(rig):
     assert len(series) > 400 and len(set(series)) == len(series)
     check = rig.spawn(promtool, "check", "metrics")
     check.child.stdin.write(text.encode())
-    check.wait()
+    check.wait(3)
+    # The names of the counters are part of the compatibility promise, so they lack this suffix.
+    equal({line.partition(" ")[2] for line in check.err.splitlines()}, {'counter metrics should have "_total" suffix'})
 
 
 if __name__ == "__main__":

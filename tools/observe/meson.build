@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # apus stats and apus top. Without libmicrohttpd only --listen is missing.
+# The manual's table of counters says which of them are gauges.
+command_sources += custom_target('gauges', input: '../../docs/counters.md', output: 'gauges.h', capture: true,
+  command: [find_program('sed'), '-n', '/^|[^|]*|.*[*][Gg]auge/{s/^|//; s/|.*/,/; y/`/"/; p}', '@INPUT@'])
 command_sources += files('cmd_stats.c', 'cmd_top.c', 'metrics.c', 'survey.c')
 microhttpd = dependency('libmicrohttpd', required: false)
 if microhttpd.found()

@@ -32,6 +32,18 @@ struct series {
 	uint64_t value;
 };
 
+static const char *type_of(const char *counter)
+{
+	static const char *const gauges[] = {
+#include "tools/observe/gauges.h"
+	};
+
+	for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++)
+		if (strcmp(gauges[i], counter) == 0)
+			return "gauge";
+	return "counter";
+}
+
 static int by_name(const void *left, const void *right)
 {
 	const struct series *a = left, *b = right;
@@ -89,7 +101,8 @@ static void print_freshness(FILE *to, const struct subject *subjects)
 		if (s->stale || !s->rows)
 			continue;
 		if (first)
-			fputs("# HELP apus_stats_age_seconds Time since the counters were read.\n",
+			fputs("# HELP apus_stats_age_seconds Time since the counters were read.\n"
+			      "# TYPE apus_stats_age_seconds gauge\n",
 			      to);
 		first = false;
 		fputs("apus_stats_age_seconds", to);
@@ -98,10 +111,11 @@ static void print_freshness(FILE *to, const struct subject *subjects)
 	}
 	first = true;
 	for (const struct subject *s = subjects; s; s = s->next) {
-		if (!s->mute)
+		if (!s->mute && (s->stale || s->age < STALLED_SECONDS))
 			continue;
 		if (first)
-			fputs("# HELP apus_stats_stalled A participant that does not answer.\n",
+			fputs("# HELP apus_stats_stalled A participant that does not answer.\n"
+			      "# TYPE apus_stats_stalled gauge\n",
 			      to);
 		first = false;
 		fputs("apus_stats_stalled{", to);
@@ -144,8 +158,10 @@ bool metrics_print(FILE *to, const struct subject *subjects)
 	print_freshness(to, subjects);
 	for (size_t i = 0; i < count; i++) {
 		if (i == 0 || strcmp(all[i].name, all[i - 1].name) != 0)
-			fprintf(to, "# HELP apus_%s See the counters page of the Apus manual.\n",
-				all[i].name);
+			fprintf(to,
+				"# HELP apus_%s See the counters page of the Apus manual.\n"
+				"# TYPE apus_%s %s\n",
+				all[i].name, all[i].name, type_of(all[i].counter));
 		fprintf(to, "apus_%s", all[i].name);
 		print_labels(to, all[i].subject, all[i].row);
 		fprintf(to, "%" PRIu64 "\n", all[i].value);
@@ -265,9 +281,9 @@ int metrics_serve(const char *address, const struct survey_scope *scope)
 		rc = open_listener(address, &fd);
 	if (rc != EXIT_DONE)
 		return rc;
-	daemon = MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, 0, NULL, NULL, on_request,
-				  (void *)scope, MHD_OPTION_LISTEN_SOCKET, fd,
-				  MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+	daemon = MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD | MHD_USE_THREAD_PER_CONNECTION, 0,
+				  NULL, NULL, on_request, (void *)scope, MHD_OPTION_LISTEN_SOCKET,
+				  fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
 				  MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, MHD_OPTION_END);
 	if (!daemon)
 		return complain_failed("cannot start the HTTP server");

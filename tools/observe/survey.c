@@ -2,9 +2,13 @@
 /* One look at the counters of participants; see survey.h. */
 #include "tools/observe/survey.h"
 
+#include <errno.h>
+#include <glob.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <apus/log.h>
 
@@ -14,9 +18,17 @@
 
 /* The first 12 bytes of a GUID name its participant. */
 #define PREFIX_BYTES 12
+/* The counter files of the packaged services, which have their own user and their own /tmp. */
+#define SERVICE_FILES "/run/apus-*/stats"
+/* Each thread holds up to two descriptors. */
+#define THREADS_MAX 256
+#define STACK_BYTES (256 << 10)
 
+/* Reads one subject on a thread of its own, so that all stalled subjects share one time-out. */
 struct collector {
-	struct subject **end;
+	struct subject *subject;
+	pthread_t thread;
+	bool has_thread;
 	struct survey_row **row_end;
 	const struct survey_row *endpoint;
 	bool failed;
@@ -58,89 +70,147 @@ static bool copy_row(const struct apus_stats_row *row, void *user)
 	return true;
 }
 
-static struct subject *add_subject(struct collector *c, const char *path, uint32_t pid)
+static void name_process(struct subject *s)
 {
-	struct subject *s = calloc(1, sizeof(*s));
 	char name[64];
 	FILE *comm;
 
-	if (s)
-		s->path = strdup(path);
-	c->failed |= !s || !s->path;
-	if (!s)
-		return NULL;
-	s->pid = pid;
-	snprintf(name, sizeof(name), "/proc/%u/comm", pid);
+	snprintf(name, sizeof(name), "/proc/%u/comm", s->pid);
 	comm = fopen(name, "re");
 	if (comm && fgets(s->process, sizeof(s->process), comm))
 		s->process[strcspn(s->process, "\n")] = '\0';
 	if (comm)
 		fclose(comm);
-	*c->end = s;
-	c->end = &s->next;
-	c->row_end = &s->rows;
-	c->endpoint = NULL;
-	return s;
 }
 
-/* Returns 0 or an APUS_E… code. */
-static int collect(struct collector *c, const char *path)
+static void *collect(void *user)
 {
+	struct collector *c = user;
+	struct subject *s = c->subject;
 	struct apus_stats *stats;
-	struct subject *s;
-	int rc = apus_stats_open(path, &stats);
+	int rc = apus_stats_open(s->path, &stats);
 
-	if (rc != 0)
-		return rc;
-	s = add_subject(c, path, apus_stats_pid(stats));
-	if (s) {
+	if (rc == 0) {
+		s->pid = apus_stats_pid(stats);
 		s->stale = apus_stats_is_stale(stats);
 		s->time_ns = apus_stats_time_ns(stats);
 		s->age = session_now_ns() > s->time_ns
 				 ? (double)(session_now_ns() - s->time_ns) / 1e9
 				 : 0;
-		if (s->stale)
-			s->process[0] = '\0'; /* its id may belong to another process by now */
 		rc = apus_stats_visit(stats, copy_row, c);
+		apus_stats_close(stats);
 	}
-	apus_stats_close(stats);
-	return c->failed ? APUS_ENOMEM : rc < 0 ? rc : 0;
+	/* APUS_EAGAIN: the process has stopped in the middle of an update of its file. */
+	s->mute = rc == APUS_ETIMEDOUT || (rc == APUS_EAGAIN && !s->stale);
+	s->error = c->failed ? APUS_ENOMEM : rc < 0 && !s->mute ? rc : 0;
+	if (!s->stale) /* the id of an ended process may belong to another by now */
+		name_process(s);
+	return NULL;
 }
 
-/* A participant that ends meanwhile is left out. One that is stopped is listed without rows. */
-static bool collect_found(const char *path, uint32_t pid, void *user)
+static void finish(struct collector *c)
 {
-	struct collector *c = user;
-	int rc = collect(c, path);
-	struct subject *s = rc == APUS_ETIMEDOUT ? add_subject(c, path, pid) : NULL;
+	if (c->has_thread)
+		pthread_join(c->thread, NULL);
+}
 
-	if (s)
-		s->mute = true;
-	return !c->failed;
+static void collect_all(struct subject *subjects)
+{
+	struct collector collectors[THREADS_MAX] = {0};
+	pthread_attr_t attributes;
+	size_t count = 0;
+
+	pthread_attr_init(&attributes);
+	pthread_attr_setstacksize(&attributes, STACK_BYTES);
+	for (struct subject *s = subjects; s; s = s->next) {
+		struct collector *c = &collectors[count++ % THREADS_MAX];
+
+		finish(c);
+		*c = (struct collector){.subject = s, .row_end = &s->rows};
+		c->has_thread = pthread_create(&c->thread, &attributes, collect, c) == 0;
+		if (!c->has_thread)
+			collect(c);
+	}
+	for (size_t i = 0; i < THREADS_MAX; i++)
+		finish(&collectors[i]);
+	pthread_attr_destroy(&attributes);
+}
+
+/* ---- finding ---- */
+
+struct listing {
+	struct subject **end;
+	bool failed;
+};
+
+static bool add_subject(const char *path, uint32_t pid, void *user)
+{
+	struct subject *s = calloc(1, sizeof(*s));
+	struct listing *l = user;
+
+	if (s) {
+		*s = (struct subject){.path = strdup(path), .pid = pid};
+		*l->end = s;
+		l->end = &s->next;
+	}
+	l->failed |= !s || !s->path;
+	return !l->failed;
+}
+
+/* Returns 0 or an APUS_E… code. */
+static int list_subjects(const struct survey_scope *scope, struct subject **subjects_out)
+{
+	struct listing l = {subjects_out};
+	glob_t services;
+	int rc = 0;
+
+	for (int i = 0; i < scope->path_count; i++)
+		add_subject(scope->paths[i], 0, &l);
+	if (scope->path_count == 0)
+		rc = apus_stats_find(scope->directory, add_subject, &l);
+	if (scope->path_count == 0 && !scope->directory &&
+	    glob(SERVICE_FILES, 0, NULL, &services) == 0) {
+		for (size_t i = 0; i < services.gl_pathc; i++)
+			add_subject(services.gl_pathv[i], 0, &l);
+		globfree(&services);
+	}
+	return l.failed ? APUS_ENOMEM : rc < 0 ? rc : 0;
+}
+
+/* A service that runs by hand is found through both its socket and its file. */
+static bool is_duplicate(const struct subject *all, const struct subject *s)
+{
+	return s->rows && s->rows->row.kind == APUS_STATS_PARTICIPANT &&
+	       survey_owner(all, &s->rows->row.guid) != s;
 }
 
 int survey_take(const struct survey_scope *scope, struct subject **subjects_out)
 {
-	struct collector c = {.end = subjects_out};
+	const bool named = scope->path_count > 0;
 	int rc, missing = 0;
 
 	*subjects_out = NULL;
-	if (scope->path_count == 0) {
-		rc = apus_stats_find(scope->directory, collect_found, &c);
-		if (rc < 0 || c.failed)
-			return complain_failed("cannot look for participants: %s",
-					       apus_last_error(c.failed ? APUS_ENOMEM : rc));
-	}
-	for (int i = 0; i < scope->path_count; i++) {
-		rc = collect(&c, scope->paths[i]);
-		/* A participant that ends removes its file, and the others go on. */
-		if (rc == 0 ||
-		    (rc == APUS_ENOENT && scope->may_vanish && ++missing < scope->path_count))
+	rc = list_subjects(scope, subjects_out);
+	if (rc != 0)
+		return complain_failed("cannot look for participants: %s", apus_last_error(rc));
+	collect_all(*subjects_out);
+	for (struct subject **link = subjects_out, *s; (s = *link);) {
+		rc = s->error;
+		if (rc == 0 && (named || !is_duplicate(*subjects_out, s))) {
+			link = &s->next;
 			continue;
-		return complain_failed("%s: %s", scope->paths[i],
-				       rc == APUS_EENCODING ? "not a counter file of this version"
-				       : rc == APUS_EAGAIN  ? "it has no complete update"
-							    : apus_strerror(rc));
+		}
+		/* A participant that ends removes its file, and the others go on. */
+		if (rc == APUS_ENOMEM || (named && !(rc == APUS_ENOENT && scope->may_vanish &&
+						     ++missing < scope->path_count)))
+			return complain_failed("%s: %s", s->path,
+					       rc == APUS_EENCODING
+						       ? "not a counter file of this version"
+					       : rc == APUS_EAGAIN ? "it has no complete update"
+								   : apus_strerror(rc));
+		*link = s->next;
+		s->next = NULL;
+		survey_free(s);
 	}
 	return EXIT_DONE;
 }
@@ -156,6 +226,11 @@ void survey_free(struct subject *s)
 		free(s->path);
 		free(s);
 	}
+}
+
+static bool is_denied(const char *path)
+{
+	return access(path, R_OK) != 0 && errno == EACCES;
 }
 
 int survey_scope_init(struct survey_scope *scope, char **paths, int path_count)
@@ -175,6 +250,9 @@ int survey_scope_init(struct survey_scope *scope, char **paths, int path_count)
 	apus_config_get(config, "stats.directory", directory, sizeof(directory));
 	apus_config_destroy(config);
 	scope->directory = *directory ? directory : NULL;
+	if (!scope->directory &&
+	    (is_denied("/run/apus-store/stats") || is_denied("/run/apus-worker/stats")))
+		note("only root and the user apus see the services of Apus");
 	return EXIT_DONE;
 }
 

@@ -26,6 +26,7 @@ struct subject {
 	char process[32]; /**< the command's name; "" if unknown */
 	bool stale;       /**< the process has ended and left its file behind */
 	bool mute;        /**< it does not answer, so it has no rows */
+	int error;        /**< 0 in the result of a successful survey */
 	int64_t time_ns;  /**< of the counters, monotonic */
 	double age;       /**< seconds since then */
 	struct survey_row *rows;
