@@ -101,6 +101,32 @@ def test_wrong_files_name_line_and_reason(rig):
     assert "Time.msg" in (rig.dir / "d").read_text() and "std_msgs_msg_Header" in (rig.dir / "Image.h").read_text()
 
 
+def test_the_types_of_an_action(rig):
+    write(rig, "unique_identifier_msgs/msg/UUID.msg", "uint8[16] uuid")
+    write(rig, "p/action/Go.action", "int32 to 1\n---\nint32 at 2\n---\nint32 left 3\n")
+    write(rig, "p/action/Short.action", "int32 to\n---\n")
+    goal_id = ("goal_id", {"uuid": [0] * 16})
+    wanted = {"SendGoal_Request": [goal_id, ("goal", {"to": 1})], "GetResult_Request": [goal_id],
+              "SendGoal_Response": [("accepted", False), ("stamp", {"sec": 0, "nanosec": 0})],
+              "GetResult_Response": [("status", 0), ("result", {"at": 2})],
+              "FeedbackMessage": [goal_id, ("feedback", {"left": 3})]}
+    results = codec(rig, [(f"p/action/Go_{suffix}", "-") for suffix in wanted], rig.dir)
+    equal([list(result["data"].items()) for result in results], list(wanted.values()))
+    assert "--- is missing" in codec(rig, [("p/action/Short_Goal", "-")], rig.dir)[0]["error"]
+    rig.spawn(pathlib.Path(rig.apus).parent / "apus-idlc/apus-idlc", "-I", SHARE, "p/action/Go.action").wait()
+    assert all(f"p_action_Go_{suffix}_type" in (rig.dir / "Go.h").read_text() for suffix in wanted)
+
+
+def test_files_outside_msg_and_of_one_name(rig):
+    write(rig, "share/ament_index/resource_index/rosidl_interfaces/p", "msg/NoGoal.msg\nplanning/Goal.msg")
+    files = ("share/p/planning/Goal.msg", "q/msg/planning/Goal.msg")
+    for n, file in enumerate(files):
+        write(rig, file, f"int32 a {n}")
+        rig.spawn(pathlib.Path(rig.apus).parent / "apus-idlc/apus-idlc", "--package-folders", file).wait()
+    equal([result["data"]["a"] for result in codec(rig, [("p/Goal", "-"), ("q/msg/Goal", "-")], rig.dir)], [0, 1])
+    assert all(f"{package}_msg_Goal" in (rig.dir / package / "msg/Goal.h").read_text() for package in "pq")
+
+
 def recorded(name):
     """The CDR payloads of a recording, in hex, and all of its bytes."""
     seeds = types.ModuleType("seeds")
