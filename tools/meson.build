@@ -13,6 +13,7 @@ script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_optio
 # The commands that have a folder of their own.
 command_sources = files('common/display.c')
 command_deps = []
+subdir('bag')
 subdir('observe')
 subdir('perf')
 subdir('record')

@@ -120,6 +120,57 @@ def test_writers_with_different_qos_are_recorded_once(rig):
     equal([line["data"]["x"] for line in rig.samples("a.mcap", "--filter", "color = 'RED'")], [0, 1, 2])
 
 
+def test_a_writer_that_meets_a_weaker_reader_first(rig):
+    """Each writer matches the reader of the one before it, and may leave before it has its own."""
+    recorder = rig.start("record", "-o", "a.mcap")
+    for topic in "ABCD":
+        rig.publish(topic, [shape("BLUE", 0)], qos="reliability=best_effort")
+        rig.publish(topic, [shape("RED", 0), shape("RED", 1)])
+        rig.publish(topic, [shape("RED", 2), shape("RED", 3)],
+                    qos=RELIABLE + ",durability=transient_local,history=keep_last:2")
+    recorder.stop()
+    got = [(line["topic"], line["data"]["x"]) for line in rig.samples("a.mcap") if line["state"] == "alive"]
+    equal([pair for pair in got if pair[1] >= 2], [(topic, x) for topic in "ABCD" for x in (2, 3)])
+
+
+def test_a_later_start_gives_the_last_value_of_each_instance(rig):
+    qos = RELIABLE + ",durability=transient_local"
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 10)
+    rig.publish("Square", [shape("BLUE", 0)] + [shape("RED", x) for x in range(9)], qos=qos + ",history=keep_all")
+    recorder.wait()
+    rig.start("replay", "a.mcap", "--start", 99, "--qos", "history=keep_last:1", "--linger", 99).says("published 2 ")
+    equal([line["data"] for line in rig.subscribe("Square", 2, qos=qos).wait().lines()],
+          [shape("BLUE", 0), shape("RED", 8)])
+
+
+def test_every_ordinary_signal_ends_the_file(rig):
+    numbers = (signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGALRM, signal.SIGXCPU)
+    recorders = {n: rig.start("record", "-o", f"{n}.mcap", prefix=("env", "--default-signal")) for n in numbers}
+    immune = rig.start("record", "-o", "a.mcap", "--count", 2, prefix=("nohup",))
+    rig.start("pub", "Square", "--wait-matched", len(numbers) + 1, "--qos", RELIABLE).feed(shape("RED", 1)).wait()
+    immune.child.send_signal(signal.SIGHUP)
+    for n, recorder in recorders.items():
+        recorder.child.send_signal(n)
+        recorder.wait()
+        info = rig.run("info", f"{n}.mcap", "--json").lines()[0]
+        equal((info["files"][0]["indexed"], info["topics"][0]["samples"]), (True, 1))
+    rig.publish("Square", [shape("RED", 2)])
+    immune.wait()
+
+
+def test_leftover_parts(rig):
+    (rig.dir / "a_0042.mcap").write_text("old")
+    words = ("record", "-o", "a.mcap", "--split-size", "4K", "--count", 2)
+    assert "a_0042.mcap exists" in rig.run(*words, code=2).err
+    recorder = rig.start(*words, "--force")
+    wait_for((rig.dir / "a_0000.mcap").exists, "first part")
+    (rig.dir / "a_0001.mcap").write_text("precious")
+    rig.publish("Blobs", [blob(1, 5000), blob(2, 5000)], "--type", "Blob")
+    recorder.wait()
+    equal([line["data"]["kid"] for line in rig.samples("a_0000.mcap", "a_0002.mcap")], [1, 2])
+    equal(((rig.dir / "a_0001.mcap").read_text(), (rig.dir / "a_0042.mcap").exists()), ("precious", False))
+
+
 def test_a_long_durable_history_is_replayed_to_a_late_joiner(rig):
     qos = RELIABLE + ",durability=transient_local"
     recorder = rig.start("record", "-o", "a.mcap", "--count", 6000)
@@ -200,6 +251,7 @@ def test_kill_and_damage(rig):
     (rig.dir / "b.mcap").write_bytes(data)
     damaged = rig.run("info", "b.mcap", "--samples")
     assert "checksum" in damaged.err and len(damaged.lines()) < 50, damaged.err
+    rig.run("replay", "b.mcap", "--fast", "--delay", 0, code=3)
 
 
 def fill_up(rig, path, message, **options):

@@ -117,6 +117,34 @@ def test_messages_use_ros_names(rig):
     assert " rt/none/bag.mcap" in apus(rig, "record", "-o", "rt/none/bag.mcap").wait(3).err
 
 
+def test_another_definition_gets_a_warning(rig):
+    (rig.dir / "std_msgs/msg").mkdir(parents=True)
+    (rig.dir / "std_msgs/msg/String.msg").write_text("string text")
+    pub = apus(rig, "pub", "/a", *STRING, "--qos", "durability=transient_local", "--linger", 60, "{}")
+    assert "hash" not in apus(rig, "sub", "/a", *ONE).wait().err
+    assert "definitions of std_msgs/msg/String" in apus(rig, "sub", "/a", *ONE, "--msg-path", ".").wait().err
+    pub.says("type hashes differ")
+    assert "type hash differs" in apus(rig, "record", "-o", "a.mcap", "--count", 1, "--msg-path", ".").wait().err
+
+
+def test_the_recorder_announces_the_hash_and_writes_schemas(rig):
+    for name, text in (("unique_identifier_msgs/msg/UUID.msg", "uint8[16] uuid"),
+                       ("p/action/Go.action", "---\n---\nwstring[] words\ndemo/Everything all")):
+        (rig.dir / name).parent.mkdir(parents=True)
+        (rig.dir / name).write_text(text)
+    recorder = apus(rig, "record", "-o", "a.mcap", "--msg-path", ".")
+    apus(rig, "pub", "/go", "--msg-path", ".", "--type", "p/action/Go_FeedbackMessage",
+         '{"feedback":{"words":["é"]}}').wait()
+    # Only a reader that announces a hash can differ from this publisher.
+    (rig.dir / "other/p/action").mkdir(parents=True)
+    (rig.dir / "other/p/action/Go.action").write_text("---\n---")
+    apus(rig, "pub", "/go", "--msg-path", "other", "--msg-path", ".", "--type",
+         "p/action/Go_FeedbackMessage").says("type hashes differ")
+    recorder.stop()
+    feedback = rig.samples("a.mcap")[0]["data"]["feedback"]
+    equal((feedback["words"], feedback["all"]["default"]), (["é"], -3))
+
+
 def test_pub_fills_defaults_and_sub_follows_sensor_data(rig):
     apus(rig, "pub", "/all", "--type", "demo/msg/Everything", "--qos", "reliability=best_effort", "--rate", 20,
          "--count", 1000, '{"part":{"n":4},"more":[{}]}')

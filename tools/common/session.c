@@ -145,12 +145,18 @@ static void ask_for_all(struct apus_config *config)
 /* Before any thread exists, so that all inherit the mask. */
 static int catch_signals(void)
 {
+	static const int others[] = {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGXCPU, SIGPWR};
+	struct sigaction action;
 	sigset_t set;
 
 	signal(SIGPIPE, SIG_IGN);
 	sigemptyset(&set);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGTERM);
+	/* A signal that the parent has disabled, as nohup does, stays without effect. */
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		if (sigaction(others[i], NULL, &action) == 0 && action.sa_handler == SIG_DFL)
+			sigaddset(&set, others[i]);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
@@ -349,6 +355,14 @@ int64_t session_now_ns(void)
 	struct timespec now;
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * NS_PER_SEC + now.tv_nsec;
+}
+
+int64_t session_wall_ns(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
 	return now.tv_sec * NS_PER_SEC + now.tv_nsec;
 }
 

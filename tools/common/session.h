@@ -2,7 +2,7 @@
 /*
  * What every command that joins a domain needs: its options, its participant, its end by a signal.
  *
- * SIGINT and SIGTERM are blocked in all threads and read from a descriptor, so that a command sleeps in
+ * Terminating signals are blocked in all threads and read from a descriptor, so that a command sleeps in
  * one place, loses no signal, and leaves the domain in order. One thread uses a session.
  */
 #ifndef APUS_TOOLS_SESSION_H
@@ -99,6 +99,9 @@ bool session_stopped(struct session *session);
 
 /** The monotonic clock. */
 int64_t session_now_ns(void);
+
+/** The wall clock. */
+int64_t session_wall_ns(void);
 
 /** session_now_ns() + ns, APUS_INFINITE_NS if that is beyond all time. */
 int64_t session_deadline(int64_t ns);

@@ -10,6 +10,13 @@
 #define RUN_BYTES   ((uint64_t)1 << 20)
 #define BLOCK_BYTES ((uint64_t)8 << 10)
 
+/* Reports a fault that costs none of the messages in the file. */
+static void remark(const struct mcap_reader *r, const char *text)
+{
+	if (r->options.report)
+		r->options.report(r->options.user, text);
+}
+
 static size_t span_count(const struct mcap_reader *r)
 {
 	return r->spans.bytes / sizeof(struct mcap_span);
@@ -94,6 +101,20 @@ static bool read_chunk_index(struct mcap_reader *r, struct mcap_input body)
 	return true;
 }
 
+/* Interop: some writers leave a message at time 0 out of the times in the Statistics record. A chunk
+ * without messages has the times 0 and 0. */
+static void widen_times(struct mcap_reader *r)
+{
+	const struct mcap_span *spans = (const struct mcap_span *)r->spans.data;
+
+	for (size_t i = 0; i < span_count(r); i++) {
+		if (spans[i].end_ns > 0 && spans[i].start_ns < r->contents.start_ns)
+			r->contents.start_ns = spans[i].start_ns;
+		if (spans[i].end_ns > r->contents.end_ns)
+			r->contents.end_ns = spans[i].end_ns;
+	}
+}
+
 /* Applies the Statistics record. Returns false if the summary lacks something that it counts. */
 static bool read_statistics(struct mcap_reader *r, struct mcap_input body)
 {
@@ -104,6 +125,7 @@ static bool read_statistics(struct mcap_reader *r, struct mcap_input body)
 	chunks = mcap_get(&body, 4);
 	r->contents.start_ns = mcap_get(&body, 8);
 	r->contents.end_ns = mcap_get(&body, 8);
+	widen_times(r);
 	for (map = mcap_get_sized(&body); map.left > 0 && !map.failed;) {
 		struct mcap_channel *channel = r->channels[mcap_get(&map, 2)];
 		uint64_t count = mcap_get(&map, 8);
@@ -175,7 +197,7 @@ static bool read_summary(struct mcap_reader *r)
 		return false;
 	if (start > footer ||
 	    (crc && crc != crc_of_range(r, start, footer + MCAP_FOOTER_BYTES - 4))) {
-		mcap_report(r, "the index is damaged; the file is read without it");
+		remark(r, "the index is damaged; the file is read without it");
 		return false;
 	}
 	/* The groups may stand in any order, but each needs those that are read before it. */
@@ -343,9 +365,8 @@ static void scan(struct mcap_reader *r)
 	scan_file(&s, MCAP_MAGIC_BYTES);
 	free(s.records.data);
 	if (!ends_with_magic(r))
-		mcap_report(r,
-			    "the file is truncated, or is still being written; everything before "
-			    "the cut is read");
+		remark(r, "the file is truncated, or is still being written; everything before "
+			  "the cut is read");
 }
 
 /* ---- opening ---- */

@@ -42,7 +42,8 @@ struct mcap_contents {
 	uint64_t start_ns, end_ns; /**< log times of the first and last message */
 	unsigned compressions;     /**< a bit for each enum mcap_compression in use */
 	bool indexed;              /**< the summary was used */
-	uint32_t channel_ids;      /**< all channel ids are below this */
+	bool damaged; /**< reading has skipped or misordered messages; a cut end does not count */
+	uint32_t channel_ids; /**< all channel ids are below this */
 };
 
 struct mcap_reader_options {

@@ -18,6 +18,7 @@ void mcap_report(struct mcap_reader *r, const char *format, ...)
 	char text[256];
 	va_list args;
 
+	r->contents.damaged = true;
 	if (!r->options.report)
 		return;
 	va_start(args, format);

@@ -37,6 +37,7 @@ struct mcap_chunk {
 	enum mcap_compression compression;
 };
 
+/** Reports damage that costs messages or their order. */
 __attribute__((format(printf, 2, 3))) void mcap_report(struct mcap_reader *reader,
 						       const char *format, ...);
 

@@ -10,13 +10,15 @@
 #include <unistd.h>
 
 #include "tools/apus/guid.h"
-#include "tools/common/display.h"
+#include "tools/bag/db3.h"
+#include "tools/bag/profiles.h"
 #include "tools/common/terminal.h"
 #include "tools/record/layout.h"
 #include "tools/record/ros.h"
 
 #define CHUNK_BYTES   ((size_t)1 << 20)
 #define IDL_BYTES_MAX ((size_t)4 << 20)
+#define PARTS_CHECKED 10000 /* all numbers of four digits */
 #define PAIRS_MAX     (QOS_PARTITIONS_MAX + POLICY_DATA_COUNT + 12)
 
 /* A source in the archive. */
@@ -34,6 +36,7 @@ struct lane {
 struct schema {
 	struct schema *next;
 	const struct apus_type *type;
+	const char *ros_hash; /* a source's */
 	int id;
 	char name[];
 };
@@ -44,7 +47,7 @@ struct archive {
 	char library[32], directory[PATH_MAX], path[PATH_MAX];
 	int fd;
 	struct mcap_writer *writer; /* NULL between files */
-	uint32_t file_count, channel_count;
+	uint32_t file_count, next_part, channel_count;
 	uint64_t closed_bytes;
 	int64_t first_ns, last_ns; /* log times: the first of the open file (0: none), the latest */
 	struct lane *lanes;
@@ -87,11 +90,15 @@ static bool open_part(struct archive *a)
 {
 	int rc;
 
-	if (!name_part(a->options, a->file_count, a->path))
-		return fail(a, -ENAMETOOLONG);
-	a->fd = open(a->path,
-		     O_WRONLY | O_CREAT | O_CLOEXEC | (a->options->overwrite ? O_TRUNC : O_EXCL),
-		     0666);
+	/* A file that has taken the name of a later part must not end the recording. */
+	do {
+		const bool replaces = a->options->overwrite && a->next_part == 0;
+
+		if (!name_part(a->options, a->next_part++, a->path))
+			return fail(a, -ENAMETOOLONG);
+		a->fd = open(a->path,
+			     O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : O_EXCL), 0666);
+	} while (a->fd < 0 && errno == EEXIST && a->file_count > 0);
 	if (a->fd < 0)
 		return fail(a, -errno);
 	rc = mcap_writer_create(a->fd, &a->mcap, &a->writer);
@@ -145,7 +152,13 @@ static int clear_the_way(const struct archive_options *o)
 {
 	char path[PATH_MAX];
 
-	for (uint32_t part = 0; name_part(o, part, path) && access(path, F_OK) == 0; part++) {
+	for (uint32_t part = 0; name_part(o, part, path); part++) {
+		if (access(path, F_OK) != 0) {
+			/* The first parts may have been moved away. */
+			if (splits(o) && part < PARTS_CHECKED)
+				continue;
+			break;
+		}
 		if (!o->overwrite)
 			return complain(
 				"%s exists; choose another name, or pass --force to overwrite it",
@@ -224,7 +237,8 @@ static char *idl_of(const struct apus_type *type)
 }
 
 /* Returns the id of a new schema, 0 if there is no text for one, or -errno. */
-static int add_schema(struct archive *a, const char *name, const struct apus_type *type)
+static int add_schema(struct archive *a, const char *name, const struct apus_type *type,
+		      const char *ros_hash)
 {
 	char ros_name[ROS_NAME_BYTES], *text;
 	int id;
@@ -237,29 +251,28 @@ static int add_schema(struct archive *a, const char *name, const struct apus_typ
 		free(text);
 		return id;
 	}
-	text = ros_schema(apus_ros_type_name(name, ros_name), &a->options->msg_directories, type);
-	if (!text && a->file_count == 1)
-		complain("warning: %s is recorded without a schema; its .msg files are not under "
-			 "AMENT_PREFIX_PATH or --msg-path",
-			 shown(ros_name));
+	text = ros_schema(apus_ros_type_name(name, ros_name), ros_hash,
+			  &a->options->msg_directories, type, a->file_count == 1);
 	/* rosbag2 needs the type's name, and only a schema can carry that. */
 	id = mcap_writer_add_schema(a->writer, ros_name, text ? "ros2msg" : "", text ? text : "");
 	free(text);
 	return id;
 }
 
-static int schema_of(struct archive *a, const char *name, const struct apus_type *type)
+static int schema_of(struct archive *a, const char *name, const struct apus_type *type,
+		     const char *ros_hash)
 {
 	struct schema *s = a->schemas;
 
-	while (s && (s->type != type || strcmp(s->name, name) != 0))
+	while (s && (s->type != type || strcmp(s->name, name) != 0 ||
+		     strcmp(s->ros_hash, ros_hash) != 0))
 		s = s->next;
 	if (s)
 		return s->id;
 	s = malloc(sizeof(*s) + strlen(name) + 1);
 	if (!s)
 		return -ENOMEM;
-	*s = (struct schema){a->schemas, type, add_schema(a, name, type)};
+	*s = (struct schema){a->schemas, type, ros_hash, add_schema(a, name, type, ros_hash)};
 	memcpy(s->name, name, strlen(name) + 1);
 	a->schemas = s;
 	return s->id;
@@ -275,7 +288,7 @@ static const char *topic_in_file(const struct archive *a, const struct source *s
 /* Returns the id of the source's new data channel, or -errno. */
 static int add_data_channel(struct archive *a, const struct source *s, const struct lane *l)
 {
-	char writer[GUID_TEXT_BYTES], qos[STREAM_QOS_BYTES], ros_qos[ROS_QOS_BYTES], high[16];
+	char writer[GUID_TEXT_BYTES], qos[STREAM_QOS_BYTES], ros_qos[PROFILE_BYTES], high[16];
 	char keys[QOS_PARTITIONS_MAX][32], *information = NULL, *mapping = NULL;
 	struct mcap_pair pairs[PAIRS_MAX] = {
 		{LAYOUT_TOPIC, s->stream.topic},
@@ -286,7 +299,7 @@ static int add_data_channel(struct archive *a, const struct source *s, const str
 		{LAYOUT_SEQUENCE_HIGH, high},
 	};
 	size_t count = 6;
-	int id = schema_of(a, s->stream.type_name, l->type);
+	int id = schema_of(a, s->stream.type_name, l->type, s->ros_hash);
 
 	snprintf(high, sizeof(high), "%u", l->sequence_high);
 	for (uint32_t i = 0; i < l->qos.partition_count && i < QOS_PARTITIONS_MAX; i++) {
@@ -298,7 +311,9 @@ static int add_data_channel(struct archive *a, const struct source *s, const str
 			pairs[count++] =
 				(struct mcap_pair){LAYOUT_POLICY_DATA(i), s->data.texts[i]};
 	if (a->options->ros)
-		pairs[count++] = (struct mcap_pair){LAYOUT_ROS_QOS, ros_qos_text(&l->qos, ros_qos)};
+		pairs[count++] = (struct mcap_pair){PROFILES_KEY, profiles_print(&l->qos, ros_qos)};
+	if (*s->ros_hash)
+		pairs[count++] = (struct mcap_pair){BAG_TYPE_HASH_KEY, s->ros_hash};
 	if (l->type && !s->guessed) {
 		information = base64_of(l->type->type_information, l->type->type_information_bytes);
 		mapping = base64_of(l->type->type_mapping, l->type->type_mapping_bytes);
@@ -318,7 +333,7 @@ static int add_data_channel(struct archive *a, const struct source *s, const str
 static int add_event_channel(struct archive *a, const struct source *s, const struct lane *l)
 {
 	char topic[ROS_NAME_BYTES], data[8];
-	int schema = schema_of(a, LAYOUT_EVENT_TYPE, NULL);
+	int schema = schema_of(a, LAYOUT_EVENT_TYPE, NULL, "");
 
 	snprintf(topic, sizeof(topic), "%s" LAYOUT_EVENTS_SUFFIX, topic_in_file(a, s));
 	snprintf(data, sizeof(data), "%u", l->data);
@@ -417,7 +432,7 @@ bool archive_write(struct archive *a, struct source *source, const struct apus_r
 	if (!l)
 		return fail(a, -ENOMEM);
 	l->tally.offered += s->kind != KIND_WRITER_ENDED;
-	/* Readers sort by log time, so it must not run backwards when the clock is set. */
+	/* Readers sort by log time, so it must not run backwards. */
 	if (s->reception_time_ns > a->last_ns)
 		a->last_ns = s->reception_time_ns;
 	if (a->failed || (is_full(a, s->payload_bytes) && !(archive_finish(a) && open_part(a))) ||

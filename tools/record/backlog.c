@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "tools/common/session.h"
+#include "tools/record/stream.h"
 
 #define BLOCK_BYTES ((size_t)256 << 10)
 
@@ -18,9 +19,7 @@ struct backlog_block {
 
 static size_t entry_bytes(const struct apus_raw_sample *s)
 {
-	size_t bytes = s->payload_bytes + (s->key_hash ? APUS_KEY_HASH_BYTES : 0);
-
-	return sizeof(struct backlog_entry) + ((bytes + 7) & ~(size_t)7);
+	return sizeof(struct backlog_entry) + ((sample_data_bytes(s) + 7) & ~(size_t)7);
 }
 
 /* Takes the most recently used block if it fits. One that does not is freed, so that the spare
@@ -93,7 +92,6 @@ bool backlog_push(struct backlog *b, struct source *source, const struct apus_ra
 	size_t used = atomic_load_explicit(&block->used_bytes, memory_order_relaxed);
 	size_t bytes = entry_bytes(s);
 	struct backlog_entry *e;
-	uint8_t *data;
 
 	if (bytes > block->capacity - used) {
 		block = get_block(b, bytes);
@@ -102,13 +100,7 @@ bool backlog_push(struct backlog *b, struct source *source, const struct apus_ra
 		used = 0;
 	}
 	e = (struct backlog_entry *)(block->data + used);
-	data = (uint8_t *)(e + 1);
-	*e = (struct backlog_entry){source, *s};
-	if (s->payload)
-		e->sample.payload = memcpy(data, s->payload, s->payload_bytes);
-	if (s->key_hash)
-		e->sample.key_hash =
-			memcpy(data + s->payload_bytes, s->key_hash, APUS_KEY_HASH_BYTES);
+	*e = (struct backlog_entry){source, sample_copy(s, e + 1)};
 	/* Release: pairs with the acquire of used_bytes in backlog_pop(); publishes the entry. */
 	atomic_store_explicit(&block->used_bytes, used + bytes, memory_order_release);
 	if (block != b->tail) {

@@ -4,6 +4,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,21 +13,25 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/record/ros.h"
 #ifdef APUS_HAVE_IDL
 #include "tools/idlc/load.h"
 #endif
 
 #define COMPILE_SECONDS 20
 /* A file with thousands of schemas must not keep a command busy for hours. */
-#define TEXT_BUDGET_NS INT64_C(60000000000)
+#define TEXT_BUDGET_NS      INT64_C(60000000000)
+#define SCHEMA_BUDGET_BYTES ((size_t)512 << 20)
 
-enum origin { FROM_WRITER, FROM_OBJECTS, FROM_TEXT, FROM_FILES };
+enum origin { FROM_WRITER, FROM_OBJECTS, FROM_TEXT, FROM_FILES, FROM_SCHEMA, FROM_MSG_FILES };
 
 struct catalog_entry {
 	struct catalog_entry *next;
 	const struct apus_type *type; /* NULL: the search failed, and would again */
+	struct apus_ros_types *set;   /* owns the type unless NULL */
 	enum origin origin;
 	size_t key_bytes;
 	uint8_t key[];
@@ -51,7 +57,7 @@ static const struct apus_type *add(struct catalog *c, enum origin origin, const 
 		apus_type_free(type);
 		return NULL;
 	}
-	*e = (struct catalog_entry){c->entries, type, origin, bytes};
+	*e = (struct catalog_entry){c->entries, type, NULL, origin, bytes};
 	memcpy(e->key, key, bytes);
 	c->entries = e;
 	return type;
@@ -63,7 +69,8 @@ void catalog_fini(struct catalog *c)
 		struct catalog_entry *e = c->entries;
 
 		c->entries = e->next;
-		apus_type_free(e->type);
+		apus_type_free(e->set ? NULL : e->type);
+		apus_ros_types_destroy(e->set);
 		free(e);
 	}
 }
@@ -99,6 +106,59 @@ const struct apus_type *catalog_from_objects(struct catalog *c, const void *info
 		return known->type;
 	apus_type_build(information, information_bytes, mapping, mapping_bytes, &type);
 	return add(c, FROM_OBJECTS, information, information_bytes, type);
+}
+
+/* ---- ROS ---- */
+
+static size_t heap_bytes(void)
+{
+	const struct mallinfo2 heap = mallinfo2();
+
+	return heap.uordblks + heap.hblkhd;
+}
+
+/* Each type has a set of its own, since two bags may differ in a nested type. */
+static void load_ros_type(struct catalog *c, struct catalog_entry *e, const char *name,
+			  const char *schema, const char *hash)
+{
+	int rc = apus_ros_types_create(c->msg_directories.items, c->msg_directories.count, &e->set);
+
+	if (rc == 0)
+		rc = schema ? apus_ros_types_add_schema(e->set, name, schema, &e->type)
+			    : apus_ros_types_load(e->set, name, &e->type);
+	if (rc != 0 && (schema || rc != APUS_ENOENT || c->msg_directories.count))
+		complain("warning: the %s of %s cannot be used: %s", schema ? "schema" : "files",
+			 shown(name), shown(apus_ros_error()));
+	if (rc == 0 && !schema && ros_hash_differs(e->type, hash))
+		complain(
+			"warning: the recorded type hash of %s differs from that of the local files, so values may be wrong; pass the right files with --msg-path",
+			shown(name));
+}
+
+const struct apus_type *catalog_from_ros(struct catalog *c, const char *name, const char *schema,
+					 const char *hash)
+{
+	const enum origin origin = schema ? FROM_SCHEMA : FROM_MSG_FILES;
+	struct catalog_entry *e;
+	char *key;
+
+	if (asprintf(&key, "%s\n%s", name, schema ? schema : hash) < 0)
+		return NULL;
+	e = find(c, origin, key, strlen(key));
+	if (!e && c->schema_bytes < SCHEMA_BUDGET_BYTES) {
+		const size_t before = heap_bytes();
+
+		add(c, origin, key, strlen(key), NULL);
+		e = find(c, origin, key, strlen(key));
+		if (e)
+			load_ros_type(c, e, name, schema, hash);
+		c->schema_bytes += heap_bytes() > before ? heap_bytes() - before : 0;
+		if (c->schema_bytes >= SCHEMA_BUDGET_BYTES)
+			complain(
+				"warning: the schemas take too much memory; the remaining types stay unknown");
+	}
+	free(key);
+	return e ? e->type : NULL;
 }
 
 /* ---- IDL ---- */
@@ -151,6 +211,10 @@ static const struct apus_type *compile(const struct catalog *c, const char *path
 	const struct apus_type *type;
 
 	if (child == 0) {
+		sigset_t none;
+
+		sigemptyset(&none);
+		sigprocmask(SIG_SETMASK, &none, NULL); /* a session blocks SIGALRM */
 		if (quiet && !freopen("/dev/null", "w", stderr))
 			_exit(1);
 		alarm(COMPILE_SECONDS);

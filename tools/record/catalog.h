@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The types that a command has found: from writers, from stored TypeObjects, or from IDL. Each is
- * found once and lives until catalog_fini(), which comes after the participant has ended.
+ * The types that a command has found: from writers, from stored TypeObjects, from IDL or from ROS.
+ * Each is found once and lives until catalog_fini(), which comes after the participant has ended.
  * One thread uses a catalog.
  */
 #ifndef APUS_TOOLS_RECORD_CATALOG_H
@@ -14,8 +14,10 @@
 /** Zero-initialise. */
 struct catalog {
 	struct option_list idl_files, include_dirs; /**< --idl and -I */
+	struct option_list msg_directories;         /**< --msg-path */
 	struct catalog_entry *entries;
-	int64_t text_ns; /**< time spent on compiling untrusted text */
+	size_t schema_bytes; /**< memory that the types of untrusted schemas take */
+	int64_t text_ns;     /**< time spent on compiling untrusted text */
 };
 
 /** Rows of an option table for a struct with a member `catalog`. */
@@ -24,6 +26,11 @@ struct catalog {
 		   0, offsetof(type, catalog.idl_files), 0, 0),                                    \
 		OPTION_ROW("include", "DIR", "look here for the files that an IDL file includes",  \
 			   OPTION_LIST, 'I', offsetof(type, catalog.include_dirs), 0, 0)
+
+/** The row of --msg-path, likewise. */
+#define CATALOG_ROS_OPTION(type)                                                               \
+	OPTION_ROW("msg-path", "DIR", "look here for the .msg files of a bag without schemas", \
+		   OPTION_LIST, 0, offsetof(type, catalog.msg_directories), 0, 0)
 
 /** Checks that the --idl files can be read. Returns an exit code. */
 int catalog_check(const struct catalog *catalog);
@@ -46,6 +53,10 @@ const struct apus_type *catalog_from_objects(struct catalog *catalog, const void
 /** Compiles untrusted IDL text. */
 const struct apus_type *catalog_from_text(struct catalog *catalog, const char *idl,
 					  const char *name);
+/** Parses an untrusted `ros2msg` schema, and warns if it is malformed. With a NULL schema, looks for
+ *  the type's files, and warns if they differ from `hash`. */
+const struct apus_type *catalog_from_ros(struct catalog *catalog, const char *name,
+					 const char *schema, const char *hash);
 /** Looks in the --idl files. */
 const struct apus_type *catalog_from_files(struct catalog *catalog, const char *name);
 

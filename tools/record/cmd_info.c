@@ -31,6 +31,7 @@ static const struct option options[] = {
 	FLAG("quick", "trust the index; do not read and check the samples", quick),
 	SELECTION_OPTIONS(struct values),
 	CATALOG_OPTIONS(struct values),
+	CATALOG_ROS_OPTION(struct values),
 };
 
 /* A selected track. */
@@ -119,7 +120,7 @@ static void read_changes(const struct values *v, struct recording *r)
 	while ((t = recording_next(r, &s)) && !(v->samples && ferror(stdout))) {
 		struct row *row = t->user;
 
-		if (!row || s.kind == KIND_WRITER_ENDED || !selection_passes(row->filter, &s))
+		if (s.kind == KIND_WRITER_ENDED || !selection_passes(row->filter, &s))
 			continue;
 		*(s.kind == APUS_ALIVE ? &row->samples : &row->events) += 1;
 		row->bytes += s.payload_bytes;
@@ -196,10 +197,10 @@ static void print_text(const struct values *v, const struct recording *r)
 	struct tm tm;
 
 	for (size_t i = 0; i < r->part_count; i++) {
-		const struct recording_part *p = &r->parts[i];
+		const struct recording_part *p = r->parts[i];
 
-		printf("%s: %s, %" PRIu64 " chunk%s, compression %s, %s, written by %s\n", p->path,
-		       shown_bytes(p->contents.file_bytes), p->contents.chunk_count,
+		printf("%s: %s, %" PRIu64 " chunk%s, compression %s, %s, written by %s\n",
+		       shown(p->path), shown_bytes(p->contents.file_bytes), p->contents.chunk_count,
 		       p->contents.chunk_count == 1 ? "" : "s", compression_of(&p->contents),
 		       p->contents.indexed ? "indexed" : "no index",
 		       shown(*p->library ? p->library : "an unnamed tool"));
@@ -255,7 +256,7 @@ static void print_json(const struct values *v, const struct recording *r)
 	       ",\"files\":[",
 	       r->start_ns, r->end_ns, r->problem_count);
 	for (size_t i = 0; i < r->part_count; i++) {
-		const struct recording_part *p = &r->parts[i];
+		const struct recording_part *p = r->parts[i];
 
 		print_field(i ? ",{\"path\":" : "{\"path\":", p->path);
 		print_field(",\"profile\":", p->profile);
@@ -332,6 +333,7 @@ const struct command cmd_info = {
 	"info",
 	"FILE... [OPTIONS]",
 	"Summarise a recording, or print its samples.",
+	"FILE is an MCAP file, a folder of such files, or a ROS 2 bag or one of its files.\n"
 	"With --samples: {\"topic\",\"writer\",\"seq\",\"source_time\",\"reception_time\",\"state\",\"data\"};\n"
 	"times in nanoseconds since 1970, state one of alive, disposed, unregistered. A sample that\n"
 	"cannot be decoded has \"payload\", in Base64, in place of \"data\".\n"

@@ -8,7 +8,6 @@
  */
 #include <inttypes.h>
 #include <signal.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "tools/apus/commands.h"
@@ -20,6 +19,7 @@
 #include "tools/record/backlog.h"
 #include "tools/record/layout.h"
 #include "tools/record/ros.h"
+#include "tools/record/steady.h"
 #include "tools/record/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
@@ -84,6 +84,7 @@ struct recorder {
 	struct tap *tap;
 	struct archive *archive; /* the disk thread's while that runs */
 	struct backlog backlog;
+	struct steady_clock clock;                    /* under the tap's lock */
 	uint64_t received, received_bytes, no_memory; /* under the tap's lock */
 	/* Flags and one figure between the two threads; sequentially consistent, as they are rare. */
 	atomic_bool finishing, disk_failed, reopened;
@@ -117,13 +118,19 @@ static bool has_room(void *user)
 	return backlog_has_room(&((struct recorder *)user)->backlog);
 }
 
+static bool push(struct recorder *r, struct source *source, struct apus_raw_sample sample)
+{
+	sample.reception_time_ns = steady_time(&r->clock, sample.reception_time_ns);
+	return backlog_push(&r->backlog, source, &sample);
+}
+
 static void on_sample(void *user, struct source *source, const struct apus_raw_sample *sample)
 {
 	struct recorder *r = user;
 
 	if (has_enough(r))
 		return;
-	r->no_memory += !backlog_push(&r->backlog, source, sample);
+	r->no_memory += !push(r, source, *sample);
 	r->received++;
 	r->received_bytes += sample->payload_bytes;
 	if (has_enough(r))
@@ -133,18 +140,15 @@ static void on_sample(void *user, struct source *source, const struct apus_raw_s
 static void on_end(void *user, struct source *source, const struct apus_graph_event *event)
 {
 	struct recorder *r = user;
-	struct timespec now;
 
 	(void)event;
 	if (source->stream.qos.ownership != APUS_EXCLUSIVE || !source->first_seq || has_enough(r))
 		return;
-	clock_gettime(CLOCK_REALTIME, &now);
-	backlog_push(&r->backlog, source,
-		     &(struct apus_raw_sample){.seq = source->last_seq,
-					       .reception_time_ns =
-						       now.tv_sec * NS_PER_SEC + now.tv_nsec,
-					       .source_time_ns = INT64_MIN,
-					       .kind = KIND_WRITER_ENDED});
+	push(r, source,
+	     (struct apus_raw_sample){.seq = source->last_seq,
+				      .reception_time_ns = session_wall_ns(),
+				      .source_time_ns = INT64_MIN,
+				      .kind = KIND_WRITER_ENDED});
 }
 
 /* ---- the disk thread ---- */
@@ -313,6 +317,10 @@ static int print_summary(struct recorder *r)
 		       first ? "" : "no writer of a selected topic was found; ",
 		       shown_bytes(archive_file_bytes(r->archive)), files, files == 1 ? "" : "s");
 	fflush(stdout);
+	if (r->clock.stepped_ns)
+		complain(
+			"warning: the wall clock was stepped by %+.3f s; log times follow the clock as it was at the start",
+			(double)r->clock.stepped_ns / NS_PER_SEC);
 	rc = tap_report_losses(r->tap);
 	if (r->no_memory)
 		return complain_failed("%" PRIu64
@@ -331,9 +339,12 @@ static bool follow(struct recorder *r)
 	int64_t progress_ns = start_ns + NS_PER_SEC;
 	bool enough = false;
 
-	while (!enough && !r->disk_failed && session_now_ns() < end_ns &&
-	       session_wait(&r->session, tap_fd(r->tap),
-			    progress_ns < end_ns ? progress_ns : end_ns) != SESSION_STOPPED) {
+	while (!enough && !r->disk_failed && session_now_ns() < end_ns) {
+		const int64_t poll_ns = session_deadline(FLUSH_NS);
+
+		if (session_wait(&r->session, tap_fd(r->tap),
+				 poll_ns < end_ns ? poll_ns : end_ns) == SESSION_STOPPED)
+			break;
 		tap_poll(r->tap);
 		if (atomic_exchange(&r->reopened, false))
 			tap_resume(r->tap);
@@ -354,6 +365,7 @@ static int record(struct recorder *r)
 	bool reached, written;
 	int rc;
 
+	steady_init(&r->clock);
 	r->handler = (struct tap_handler){is_wanted, on_end, on_sample, has_room, on_source, r};
 	rc = tap_create(r->session.participant, &r->tap_options, &r->handler, &r->tap);
 	if (rc != EXIT_DONE)
@@ -378,9 +390,12 @@ static int read_words(struct recorder *r, uint64_t *buffer_bytes_out)
 	int rc = catalog_check(&v->catalog);
 
 	v->archive.compression = mcap_compression_named(name, strlen(name));
-	r->tap_options = (struct tap_options){&v->catalog, v->filter, &v->parameters,
+	r->tap_options = (struct tap_options){&v->catalog,
+					      v->filter,
+					      &v->parameters,
 					      .max_durability = APUS_TRANSIENT_LOCAL,
-					      .type_wait_ns = TYPE_WAIT_NS};
+					      .type_wait_ns = TYPE_WAIT_NS,
+					      .may_delay = true};
 	if (!v->archive.path)
 		return complain("an output file is wanted: apus record -o FILE [PATTERN...]");
 	if (v->archive.compression == MCAP_COMPRESSIONS || !*v->compression)
@@ -435,7 +450,7 @@ const struct command cmd_record = {
 	"-o FILE [PATTERN...] [OPTIONS]",
 	"Record topics to an MCAP file.",
 	"Records the topics that match a shell PATTERN, or all topics, as their writers appear. It runs\n"
-	"until SIGINT or SIGTERM, and then prints what it recorded and what it missed.\n"
+	"until a signal ends it, and then prints what it recorded and what it missed.\n"
 	"The parts of a split recording are named FILE_0000.mcap, FILE_0001.mcap and so on.\n"
 	"A topic whose type does not fit the filter is recorded unfiltered, with a warning.\n",
 	options,

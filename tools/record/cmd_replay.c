@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `apus replay`: publishes a recording with its QoS and timing, one writer for each track. */
 #include <inttypes.h>
+#include <unistd.h>
 
 #include <apus/log.h>
 #include <apus/observe.h>
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
+#include "tools/bag/clock.h"
 #include "tools/common/display.h"
 #include "tools/common/losses.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 #include "tools/record/layout.h"
-#include "tools/record/player.h"
+#include "tools/record/preroll.h"
 #include "tools/record/ros.h"
 #include "tools/record/words.h"
 
@@ -22,6 +24,7 @@
 /* The pause before the first sample, in which readers learn of the writers. */
 #define DISCOVERY_NS (NS_PER_SEC / 2)
 #define MATCHED_NS   (NS_PER_SEC / 5)
+#define TICK_NS      (NS_PER_SEC / 40)
 /* Changes between two looks for a signal, when there is no sleep between them. */
 #define SIGNAL_STRIDE 256
 
@@ -31,8 +34,8 @@ struct values {
 	struct catalog catalog;
 	struct option_list renames;
 	const char *rate, *qos, *max_sample;
-	int64_t readers, timeout_ns, delay_ns, linger_ns;
-	bool fast, loop, keep_times;
+	int64_t readers, timeout_ns, delay_ns, linger_ns, tick_ns;
+	bool fast, loop, keep_times, clock;
 };
 
 #define OPTION(name, argument, help, kind, field, min, max) \
@@ -59,8 +62,13 @@ static const struct option options[] = {
 	       linger_ns, 0, 0),
 	OPTION("keep-times", NULL, "send the recorded source times, not the present time",
 	       OPTION_FLAG, keep_times, 0, 0),
+	OPTION("clock", NULL, "publish the recorded time on /clock, for ROS's use_sim_time",
+	       OPTION_FLAG, clock, 0, 0),
+	OPTION("clock-rate", "HZ", "the same, this often a second (default: 40)", OPTION_RATE,
+	       tick_ns, 0, 0),
 	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, max_sample, 0, 0),
 	CATALOG_OPTIONS(struct values),
+	CATALOG_ROS_OPTION(struct values),
 	SESSION_OPTIONS(struct values),
 };
 
@@ -75,7 +83,12 @@ struct replay {
 	struct values values;
 	struct session session;
 	struct recording recording;
+	struct preroll preroll;
+	struct sim_clock clock;
 	int64_t rate_billionths;
+	/* This round: its start on the monotonic clock, and the recorded times of that moment and of the
+	 * last tick of /clock. */
+	int64_t start_ns, first_ns, ticked_ns;
 	uint32_t max_sample_bytes;
 	uint64_t published, refused;
 };
@@ -158,6 +171,27 @@ static int select_tracks(struct replay *r)
 	return any ? EXIT_DONE : complain_failed("the recording has no samples to publish");
 }
 
+/* A replay that can reach a ROS graph is a node, so that ROS's variables keep it from a live robot. */
+static int choose_node(struct replay *r)
+{
+	struct values *v = &r->values;
+	char ros_name[ROS_NAME_BYTES];
+
+	if (v->clock && !v->tick_ns)
+		v->tick_ns = TICK_NS;
+	v->session.ros = v->tick_ns > 0;
+	for (const struct track *t = r->recording.tracks; t; t = t->next) {
+		const char *topic = t->user ? topic_for(v, t, ros_name) : "";
+
+		v->session.ros |= ros_owns_topic(topic);
+		if (v->tick_ns && strcmp(topic, SIM_CLOCK_TOPIC) == 0)
+			return complain(
+				"the recording has a clock of its own; leave out --clock, or add --exclude %s",
+				shown(t->name));
+	}
+	return EXIT_DONE;
+}
+
 /* Other tools do not record the data representation, so the first sample of a track shows it. */
 static void find_representations(struct replay *r)
 {
@@ -169,7 +203,7 @@ static void find_representations(struct replay *r)
 		open += t->user && !t->is_ros && t->stream.qos.representation_count == 0;
 	recording_rewind(&r->recording, 0, APUS_INFINITE_NS);
 	while (open > 0 && (t = recording_next(&r->recording, &s))) {
-		if (!t->user || t->is_ros || t->stream.qos.representation_count > 0)
+		if (t->is_ros || t->stream.qos.representation_count > 0)
 			continue;
 		stream_offer_representation(&t->stream.qos, s.payload, s.payload_bytes);
 		open -= t->stream.qos.representation_count;
@@ -189,6 +223,43 @@ static int create_writers(struct replay *r)
 		if (t->user)
 			rc = player_init(&((struct output *)t->user)->player,
 					 r->session.participant, t, &o);
+	}
+	return rc == EXIT_DONE && v->tick_ns ? sim_clock_init(&r->clock, r->session.node) : rc;
+}
+
+static uint64_t durable_changes(const struct track *t)
+{
+	const struct output *o = t->user;
+
+	return o && o->player.qos.durability != APUS_VOLATILE ? t->sample_count + t->event_count
+							      : 0;
+}
+
+/* Reads the skipped part of the recording, up to its last durable change. */
+static int collect_preroll(struct replay *r)
+{
+	const int64_t skipped_ns = r->values.selection.start_ns;
+	const uint64_t start_ns = r->recording.start_ns + (uint64_t)skipped_ns;
+	struct apus_raw_sample s;
+	const struct track *t;
+	uint64_t left = 0;
+	int rc = EXIT_DONE;
+
+	if (skipped_ns == 0)
+		return EXIT_DONE;
+	for (t = r->recording.tracks; t; t = t->next)
+		left += durable_changes(t);
+	recording_rewind(&r->recording, 0, skipped_ns - 1);
+	for (uint64_t seen = 1;
+	     rc == EXIT_DONE && left > 0 && (t = recording_next(&r->recording, &s)); seen++) {
+		const struct output *o = t->user;
+
+		if (seen % SIGNAL_STRIDE == 0 && session_stopped(&r->session))
+			break;
+		left -= durable_changes(t) > 0;
+		if (selection_passes(o->filter, &s))
+			rc = preroll_add(&r->preroll, &o->player, &s,
+					 (int64_t)(start_ns - (uint64_t)s.reception_time_ns));
 	}
 	return rc;
 }
@@ -266,12 +337,14 @@ static int await_acknowledgements(struct replay *r)
 /* ---- playing ---- */
 
 /* Returns an exit code. A change that cannot be published is counted, and the replay goes on. */
-static int publish(struct replay *r, const struct track *t, const struct apus_raw_sample *s)
+static int publish(struct replay *r, const struct track *t, struct apus_raw_sample *s)
 {
 	struct output *o = t->user;
 	int64_t end_ns = 0;
 	int rc;
 
+	if (!r->values.keep_times)
+		s->source_time_ns = INT64_MIN;
 	while ((rc = player_write(&o->player, s)) == APUS_ETIMEDOUT &&
 	       !session_stopped(&r->session)) {
 		end_ns = end_ns ? end_ns : session_deadline(r->values.timeout_ns);
@@ -300,10 +373,50 @@ static void pace(struct replay *r, int64_t start_ns, int64_t offset_ns)
 		session_wait(&r->session, -1, due_ns < INT64_MAX ? (int64_t)due_ns : INT64_MAX);
 }
 
+static void tick(struct replay *r, int64_t time_ns)
+{
+	r->ticked_ns = time_ns;
+	if (r->values.tick_ns)
+		sim_clock_publish(&r->clock, time_ns);
+}
+
+/* Waits until a recorded time is due, and keeps /clock running meanwhile. */
+static void advance_to(struct replay *r, int64_t time_ns)
+{
+	const struct values *v = &r->values;
+	const __int128 step_ns =
+		v->tick_ns ? ((__int128)v->tick_ns * r->rate_billionths - 1) / NS_PER_SEC + 1 : 0;
+
+	while (step_ns && r->ticked_ns + step_ns <= time_ns && !session_stopped(&r->session)) {
+		__int128 now_ns = time_ns;
+
+		if (!v->fast) {
+			pace(r, r->start_ns, (int64_t)(r->ticked_ns + step_ns - r->first_ns));
+			now_ns = r->first_ns + (__int128)(session_now_ns() - r->start_ns) *
+						       r->rate_billionths / NS_PER_SEC;
+		}
+		/* A replay that is late skips ticks. The clock never passes an unpublished sample. */
+		now_ns = now_ns < time_ns ? now_ns : time_ns;
+		tick(r, (int64_t)(now_ns - (now_ns - r->ticked_ns) % step_ns));
+	}
+	if (!v->fast)
+		pace(r, r->start_ns, time_ns - r->first_ns);
+}
+
+static int publish_preroll(struct replay *r)
+{
+	int rc = EXIT_DONE;
+
+	for (struct preroll_change *c = r->preroll.first;
+	     c && rc == EXIT_DONE && !r->session.stopped; c = c->next)
+		rc = publish(r, c->track, &c->sample);
+	return rc;
+}
+
 static int play_once(struct replay *r)
 {
 	const struct values *v = &r->values;
-	int64_t start_ns = 0, first_ns = 0, last_ns = 0;
+	int64_t last_ns = 0;
 	struct apus_raw_sample s;
 	const struct track *t;
 	uint64_t count = 0;
@@ -314,25 +427,25 @@ static int play_once(struct replay *r)
 	     seen++) {
 		if (seen % SIGNAL_STRIDE == 0 && session_stopped(&r->session))
 			break;
-		if (!t->user || !selection_passes(((struct output *)t->user)->filter, &s))
+		if (!selection_passes(((struct output *)t->user)->filter, &s))
 			continue;
 		if (count++ == 0) {
-			start_ns = session_now_ns();
-			first_ns = s.reception_time_ns;
+			r->start_ns = session_now_ns();
+			r->first_ns = s.reception_time_ns;
+			tick(r, r->first_ns);
 		}
 		last_ns = s.reception_time_ns;
-		if (!v->fast)
-			pace(r, start_ns, last_ns - first_ns);
+		advance_to(r, last_ns);
 		if (r->session.stopped)
 			break;
-		if (!v->keep_times)
-			s.source_time_ns = INT64_MIN;
 		rc = publish(r, t, &s);
 	}
+	if (count > 0 && last_ns > r->ticked_ns && !r->session.stopped)
+		tick(r, last_ns);
 	/* The next loop follows after the average gap, so a steady stream stays steady. */
 	if (v->loop && !v->fast && count > 0 && !r->session.stopped)
 		pace(r, session_now_ns(),
-		     count > 1 ? (last_ns - first_ns) / (int64_t)(count - 1) : NS_PER_SEC);
+		     count > 1 ? (last_ns - r->first_ns) / (int64_t)(count - 1) : NS_PER_SEC);
 	return rc;
 }
 
@@ -349,14 +462,19 @@ static int play(struct replay *r)
 {
 	int rc = create_writers(r);
 
+	if (rc == EXIT_DONE)
+		rc = collect_preroll(r);
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&r->session, &r->values.session);
 	rc = await_readers(r);
 	while (rc == EXIT_DONE && !session_stopped(&r->session)) {
-		uint64_t before = r->published;
+		uint64_t before;
 
-		rc = play_once(r);
+		rc = publish_preroll(r);
+		before = r->published;
+		if (rc == EXIT_DONE)
+			rc = play_once(r);
 		if (!r->values.loop || r->published == before)
 			break;
 	}
@@ -369,6 +487,8 @@ static int play(struct replay *r)
 	rc = check_losses(r, rc);
 	if (rc == EXIT_DONE && !r->session.stopped)
 		session_wait(&r->session, -1, session_deadline(r->values.linger_ns));
+	if (r->recording.incomplete)
+		rc = complain_failed("the recording is damaged, so the replay is incomplete");
 	return r->refused ? complain_failed("%" PRIu64 " samples were not published", r->refused)
 			  : rc;
 }
@@ -397,6 +517,8 @@ static int open_and_play(struct replay *r)
 		rc = check_renames(r);
 	if (rc == EXIT_DONE)
 		rc = select_tracks(r);
+	if (rc == EXIT_DONE)
+		rc = choose_node(r);
 	if (rc != EXIT_DONE)
 		return rc;
 	find_representations(r);
@@ -420,6 +542,11 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = options_parse(command, argc, argv, &r.values, &word_count);
 	if (rc == EXIT_DONE && word_count == 0)
 		rc = complain("a file is wanted: apus replay %s", command->words);
+	/* `ros2 bag play` takes the rate after --clock. */
+	for (int i = 0; rc == EXIT_DONE && r.values.clock && i < word_count; i++)
+		if (!argv[i][strspn(argv[i], "0123456789.")] && access(argv[i], F_OK) != 0)
+			rc = complain("%s is no file; for a rate, write --clock-rate %s", argv[i],
+				      argv[i]);
 	if (rc == EXIT_DONE)
 		rc = read_words(&r);
 	if (rc != EXIT_DONE)
@@ -437,6 +564,8 @@ static int run(const struct command *command, int argc, char **argv)
 		}
 		free(o);
 	}
+	preroll_fini(&r.preroll);
+	sim_clock_fini(&r.clock);
 	recording_close(&r.recording);
 	catalog_fini(&r.values.catalog);
 	return rc;
@@ -446,9 +575,10 @@ const struct command cmd_replay = {
 	"replay",
 	"FILE... [OPTIONS]",
 	"Publish a recording with its QoS and timing.",
-	"Reads MCAP files with CDR messages: those of `apus record`, of rosbag2 and of other tools.\n"
-	"Several files are played as the parts of one recording. Of a truncated or damaged file,\n"
-	"everything intact is played, with a warning.\n\n" ENDPOINT_QOS_HELP,
+	"FILE is an MCAP file with CDR messages, a folder of such files, or a ROS 2 bag or one of its\n"
+	"files. Several files are merged in order of time. Of a truncated or damaged file, everything\n"
+	"intact is played, with a warning; the exit code is 3 if damage has cost messages.\n"
+	"A replay of ROS topics obeys ROS_DOMAIN_ID and ROS's other variables.\n\n" ENDPOINT_QOS_HELP,
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

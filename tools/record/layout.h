@@ -22,7 +22,6 @@
 #define LAYOUT_EVENTS_OF        "dds.events_of"
 #define LAYOUT_POLICY_DATA(idx) \
 	((const char *const[]){"dds.user_data", "dds.topic_data", "dds.group_data"}[idx])
-#define LAYOUT_ROS_QOS "offered_qos_profiles"
 
 #define LAYOUT_EVENTS_SUFFIX "/_instance_events"
 #define LAYOUT_EVENT_TYPE    "apus::InstanceEvent"

@@ -8,11 +8,15 @@ command_sources += files(
   'cmd_record.c',
   'cmd_replay.c',
   'player.c',
+  'preroll.c',
   'recording.c',
   'ros.c',
   'selection.c',
+  'sequencer.c',
+  'steady.c',
   'stream.c',
   'tap.c',
+  'track.c',
   'words.c',
 )
 command_deps += mcap_dep

@@ -11,10 +11,17 @@
 #include "tools/common/terminal.h"
 #include "tools/json/base64.h"
 #include "tools/record/layout.h"
+#include "tools/record/ros.h"
 
 /* The most samples that a durable history keeps where the recording cannot say what is needed. */
 #define DURABLE_SAMPLES_MAX ((uint64_t)1 << 20)
 #define DECLARED_BYTES      (128u << 20)
+#define KEY_BUCKETS         65536
+
+/* The changes to some instances since a wait for acknowledgements. */
+struct unacked {
+	uint32_t wait_count, changes;
+};
 
 /* An instance that has been written, under one form of its key hash. */
 struct known_key {
@@ -57,8 +64,11 @@ static const struct apus_type *type_for(struct player *p)
 {
 	const struct track *t = p->track;
 
-	if (!t->type || !t->builtin_type)
-		return t->type ? t->type : apus_type_opaque(t->stream.keyed);
+	/* A wrong schema must not change what is published. */
+	if (!t->type || t->ros_type)
+		return apus_type_opaque(t->stream.keyed);
+	if (!t->builtin_type)
+		return t->type;
 	/* The recorded writer was matched by its type name, and its readers may have another IDL. */
 	p->unannounced = *t->type;
 	p->unannounced.type_information = p->unannounced.type_mapping = NULL;
@@ -71,7 +81,10 @@ static int create_writer(struct player *p, struct apus_participant *participant,
 {
 	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2];
 	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
+	char ros_data[ROS_USER_DATA_BYTES];
 
+	if (p->track->is_ros)
+		policies[0] = ros_user_data(p->track->ros_hash, ros_data);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++) {
 		const char *text = p->track->data.texts[i];
 		size_t bytes;
@@ -112,6 +125,12 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 	declare_sample_size(&words.qos, o->max_sample_bytes);
 	p->qos = words.qos;
 	p->qos.partition_count = 0;
+	if (o->unpaced && !words.history_given && p->qos.reliability == APUS_RELIABLE &&
+	    p->qos.history == APUS_KEEP_LAST) {
+		p->unacked = calloc(t->stream.keyed ? KEY_BUCKETS : 1, sizeof(*p->unacked));
+		if (!p->unacked)
+			return complain_failed("no memory");
+	}
 	rc = create_writer(p, participant,
 			   &(struct apus_endpoint_options){o->topic, type_for(p),
 							   t->stream.type_name, &words.qos});
@@ -123,6 +142,7 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 void player_fini(struct player *p)
 {
 	tdestroy(p->keys, free);
+	free(p->unacked);
 }
 
 /* ---- changes ---- */
@@ -174,6 +194,28 @@ static int set_withdrawn(struct player *p, bool withdrawn)
 	return apus_writer_set_strength(p->writer, withdrawn ? INT32_MIN : p->qos.strength);
 }
 
+/* A durable history keeps its depth for late joiners, and so cannot hold a fast replay back as
+ * KEEP_ALL does. Returns false while a change could replace one that is not acknowledged. */
+static bool await_room(struct player *p, const struct apus_raw_sample *s)
+{
+	const struct track *t = p->track;
+	struct unacked *bucket = p->unacked;
+	struct apus_raw_key_forms key;
+
+	if (t->stream.keyed && t->type && apus_raw_key(t->type, s, &key) == 0)
+		bucket += mcap_crc(0, key.hash, sizeof(key.hash)) % KEY_BUCKETS;
+	if (!s->payload ||
+	    (bucket->wait_count == p->wait_count && bucket->changes >= p->qos.depth)) {
+		if (apus_writer_wait_acked(p->writer, p->qos.max_blocking_ns) == APUS_ETIMEDOUT)
+			return false;
+		p->wait_count++;
+	}
+	if (bucket->wait_count != p->wait_count)
+		*bucket = (struct unacked){p->wait_count, 0};
+	bucket->changes++;
+	return true;
+}
+
 int player_write(struct player *p, const struct apus_raw_sample *s)
 {
 	const struct track *t = p->track;
@@ -182,6 +224,8 @@ int player_write(struct player *p, const struct apus_raw_sample *s)
 
 	if (rc != 0 || s->kind == KIND_WRITER_ENDED)
 		return rc;
+	if (p->unacked && !await_room(p, s))
+		return APUS_ETIMEDOUT;
 	if (t->type && t->stream.keyed && !s->payload)
 		return write_by_hash(p, *s);
 	if (t->type && t->event_count > 0 && apus_raw_key(t->type, s, &key) == 0) {

@@ -19,6 +19,9 @@ struct player {
 	struct apus_qos qos;          /**< without partitions */
 	struct apus_type unannounced; /* the track's type without its type information */
 	void *keys;                   /* a tsearch() tree of the instances written, by key hash */
+	struct unacked
+		*unacked; /* by key hash; NULL: a write may replace an unacknowledged change */
+	uint32_t wait_count;
 	bool withdrawn;
 };
 

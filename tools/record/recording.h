@@ -1,58 +1,51 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads MCAP files as DDS data: those of `apus record` (layout.h), rosbag2's, and any other with
- * CDR messages. Several files are read one after another in order of their start, as the parts of
- * one recording. Damage is reported on stderr and skipped.
+ * Reads recordings as DDS data: those of `apus record` (layout.h), the bags of rosbag2, and any other
+ * MCAP file with CDR messages. The files are merged in order of time. A file is read only while the
+ * merge is within its times. Damage is reported on stderr and skipped.
  */
 #ifndef APUS_TOOLS_RECORD_RECORDING_H
 #define APUS_TOOLS_RECORD_RECORDING_H
 
-#include "tools/mcap/reader.h"
-#include "tools/record/catalog.h"
-#include "tools/record/stream.h"
+#include "tools/mcap/codec.h"
+#include "tools/record/track.h"
 
-/** The messages of one writer, or of one channel of another tool, in all files. */
-struct track {
-	struct track *next;
-	struct stream stream;
-	struct policy_data data;
-	char *name;                          /**< the topic as the file names it */
-	char *writer;                        /**< the GUID as text; "" if the file does not say */
-	char *encoding;                      /**< of the messages; DDS carries only "cdr" */
-	char *schema_name, *schema_encoding; /**< "" without a schema */
-	const struct apus_type *type;        /**< NULL: unknown */
-	bool builtin_type;                   /**< the writer itself did not announce this type */
-	bool is_ros;
-	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
-	uint64_t sample_count, event_count; /**< as the index or the scan says */
-	void *user;
-};
-
+/** One file. */
 struct recording_part {
 	const char *path;
 	struct mcap_contents contents; /**< without its strings */
 	char *profile, *library;
+	/* Private. */
+	struct recording *recording;
+	const struct folder *folder;
+	uint64_t device, inode;
+	struct storage *storage; /* NULL while closed, like `channels` */
+	struct recording_channel *channels;
+	bool stays_open, quiet;
+	struct recording_part *next_active;
+	struct mcap_message head; /* the next message of an active part */
 };
 
 struct recording {
 	struct catalog *catalog;
-	struct track *tracks; /**< in order of appearance */
-	struct recording_part *parts;
+	struct track *tracks;          /**< in order of appearance */
+	struct recording_part **parts; /**< in order of their start */
 	size_t part_count;
 	uint64_t start_ns, end_ns; /**< log times of the first and last message */
 	uint64_t problem_count;
-	/* Private: the open part. */
-	size_t next_part;
-	const char *path;
-	int fd;
-	bool quiet;
-	struct mcap_reader *reader;
-	struct mcap_cursor *cursor;
-	struct recording_channel *channels;
+	bool incomplete; /**< reading has skipped or misordered messages that the files hold */
+	/* Private. */
+	struct folder *folders;
+	size_t folder_count, next_part, kept_count;
+	struct recording_part *active;  /* in order of their start */
+	struct recording_part *current; /* its head has been yielded */
 	uint64_t from_ns, to_ns;
+	struct mcap_codec codec;
+	struct mcap_buffer unpacked;
 };
 
-/** Finds the tracks of the files. Returns an exit code; recording_close() is due in any case. */
+/** Finds the tracks of files and folders. Returns an exit code;
+ *  recording_close() is due in any case. */
 int recording_open(struct recording *recording, const char *const *paths, size_t count,
 		   struct catalog *catalog);
 void recording_close(struct recording *recording);
@@ -62,7 +55,7 @@ void recording_rewind(struct recording *recording, int64_t from_ns, int64_t to_n
 /**
  * Yields the next change, valid until the next call, and returns its track; NULL at the end. The
  * sample's `writer` is zero, its reception time is the log time, and its kind may be
- * KIND_WRITER_ENDED.
+ * KIND_WRITER_ENDED. Tracks whose `user` is NULL are skipped.
  */
 struct track *recording_next(struct recording *recording, struct apus_raw_sample *sample_out);
 

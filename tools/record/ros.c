@@ -2,17 +2,17 @@
 /* The conventions of ROS 2 and rosbag2; see ros.h. */
 #include "tools/record/ros.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_SEC INT64_C(1000000000)
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+
 /* Message types in one schema. */
-#define PARTS_MAX 256
-#define SEPARATOR "================================================================================"
+#define PARTS_MAX    256
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/"
+#define SEPARATOR    "================================================================================"
 
 /* ---- names ---- */
 
@@ -27,70 +27,34 @@ const char *ros_dds_topic(const char *ros_topic, char name_out[ROS_NAME_BYTES])
 	return name_out;
 }
 
-/* ---- QoS ---- */
-
-/* The numbers are those of rmw's enumerations. */
-const char *ros_qos_text(const struct apus_qos *q, char text_out[ROS_QOS_BYTES])
+bool ros_owns_topic(const char *dds_topic)
 {
-#define DURATION(name) "  " name ":\n    sec: %" PRId64 "\n    nsec: %" PRId64 "\n"
-	snprintf(
-		text_out, ROS_QOS_BYTES,
-		"- history: %d\n  depth: %u\n  reliability: %d\n  durability: %d\n" DURATION(
-			"deadline")
-			DURATION("lifespan") "  liveliness: %d\n" DURATION(
-				"liveliness_lease_duration") "  avoid_ros_namespace_conventions: false",
-		q->history == APUS_KEEP_ALL ? 2 : 1, q->depth,
-		q->reliability == APUS_RELIABLE ? 1 : 2, q->durability == APUS_VOLATILE ? 2 : 1,
-		q->deadline_ns / NS_PER_SEC, q->deadline_ns % NS_PER_SEC,
-		q->lifespan_ns / NS_PER_SEC, q->lifespan_ns % NS_PER_SEC,
-		q->liveliness == APUS_MANUAL_BY_TOPIC ? 3 : 1, q->lease_ns / NS_PER_SEC,
-		q->lease_ns % NS_PER_SEC);
-	return text_out;
+	return dds_topic[0] == 'r' && dds_topic[1] && strchr("tqr", dds_topic[1]) &&
+	       dds_topic[2] == '/';
 }
 
-/* What follows the first occurrence of a key; "" if there is none. */
-static const char *value_of(const char *text, const char *key)
-{
-	const char *at = strstr(text, key);
+/* ---- type hashes ---- */
 
-	return at ? at + strlen(key) + strspn(at + strlen(key), " ") : "";
+void ros_find_hash(const char *text, char hash_out[APUS_ROS_HASH_BYTES])
+{
+	const char *hash = strstr(text, "RIHS01_");
+
+	*hash_out = '\0';
+	if (hash && strspn(hash + 7, "0123456789abcdef") == 64)
+		*(char *)mempcpy(hash_out, hash, APUS_ROS_HASH_BYTES - 1) = '\0';
 }
 
-static bool is_value(const char *text, const char *key, char number, const char *word)
+bool ros_hash_differs(const struct apus_type *type, const char *hash)
 {
-	const char *value = value_of(text, key);
+	char own[APUS_ROS_HASH_BYTES];
 
-	return *value == number || strncmp(value, word, strlen(word)) == 0;
+	return *hash && apus_ros_type_hash(type, own) == 0 && strcmp(own, hash) != 0;
 }
 
-/* ROS writes "no limit" as 0, as 2^31 - 1 seconds, or as 2^63 - 1 nanoseconds. */
-static int64_t duration_of(const char *text, const char *key)
+struct apus_bytes ros_user_data(const char *hash, char text_out[ROS_USER_DATA_BYTES])
 {
-	const char *fields = value_of(text, key);
-	long long seconds = strtoll(value_of(fields, " sec:"), NULL, 10);
-	long long ns = strtoll(value_of(fields, "nsec:"), NULL, 10);
-
-	if (seconds < 0 || seconds >= INT32_MAX || ns < 0 || ns > UINT32_MAX || seconds + ns == 0)
-		return APUS_INFINITE_NS;
-	return seconds * NS_PER_SEC + ns;
-}
-
-void ros_qos_parse(const char *text, struct apus_qos *qos)
-{
-	long depth = strtol(value_of(text, "depth:"), NULL, 10);
-
-	if (is_value(text, "reliability:", '2', "best_effort"))
-		qos->reliability = APUS_BEST_EFFORT;
-	if (is_value(text, "durability:", '1', "transient_local"))
-		qos->durability = APUS_TRANSIENT_LOCAL;
-	if (is_value(text, "liveliness:", '3', "manual_by_topic"))
-		qos->liveliness = APUS_MANUAL_BY_TOPIC;
-	if (is_value(text, "history:", '2', "keep_all"))
-		qos->history = APUS_KEEP_ALL;
-	qos->depth = depth > 0 && depth <= INT32_MAX ? (uint32_t)depth : 10; /* ROS's default */
-	qos->deadline_ns = duration_of(text, "deadline:");
-	qos->lifespan_ns = duration_of(text, "lifespan:");
-	qos->lease_ns = duration_of(text, "liveliness_lease_duration:");
+	snprintf(text_out, ROS_USER_DATA_BYTES, *hash ? "typehash=%s;" : "tool=apus;", hash);
+	return (struct apus_bytes){text_out, (uint32_t)strlen(text_out)};
 }
 
 /* ---- schemas ---- */
@@ -98,6 +62,7 @@ void ros_qos_parse(const char *text, struct apus_qos *qos)
 /* The message types of a schema; each is printed after those before it. */
 struct parts {
 	FILE *out;
+	const struct apus_ros_types *files; /* NULL: the types are those of a writer */
 	size_t count;
 	char names[PARTS_MAX][ROS_NAME_BYTES]; /* "package/Name" */
 	const struct apus_type *types[PARTS_MAX];
@@ -115,92 +80,59 @@ static bool add_part(struct parts *p, const char *name, const struct apus_type *
 	return true;
 }
 
-/* "package/Name" for "package/msg/Name". The name comes from the network and becomes a path, so
- * it may hold only identifiers. */
-static bool short_name(const char *ros_type, char name_out[ROS_NAME_BYTES])
+/* "package/Name" for the type "package/msg/Name". The parts of services and actions keep their full
+ * names. Returns NULL for a name that a schema cannot hold. */
+static const char *short_name(const struct apus_type *type, char name_out[ROS_NAME_BYTES])
 {
-	const char *first = strchr(ros_type, '/'), *last = strrchr(ros_type, '/');
+	char *folder = strstr(apus_ros_type_name(type->name, name_out), "/msg/");
 
-	for (const char *c = ros_type; *c; c++)
-		if (!isalnum((uint8_t)*c) && *c != '_' && *c != '/')
-			return false;
-	if (first)
-		snprintf(name_out, ROS_NAME_BYTES, "%.*s%s", (int)(first - ros_type), ros_type,
-			 last);
-	return first != NULL;
+	if (folder)
+		memmove(folder, folder + 4, strlen(folder + 4) + 1);
+	return strchr(name_out, '/') && !name_out[strspn(name_out, NAME_LETTERS)] ? name_out : NULL;
 }
 
-static FILE *open_below(const char *directory, int directory_bytes, const char *name)
+/* The .msg file of a type, or NULL. */
+static const char *file_of(const struct parts *p, const struct apus_type *type)
 {
-	int package_bytes = (int)strcspn(name, "/");
-	char path[PATH_MAX];
-	FILE *file = NULL;
+	const struct apus_ros_definition *d;
 
-	for (int share = 0; share < 2 && !file; share++) {
-		snprintf(path, sizeof(path), "%.*s/%s%.*s/msg%s.msg", directory_bytes, directory,
-			 share ? "share/" : "", package_bytes, name, name + package_bytes);
-		file = fopen(path, "re");
-	}
-	return file;
+	for (size_t i = 0; (d = apus_ros_types_at(p->files, i)); i++)
+		if (d->type == type && strstr(type->name, "::msg::"))
+			return d->path;
+	return NULL;
 }
 
-static FILE *open_msg(const struct option_list *directories, const char *name)
+/* Unlike the descriptor, the file has the comments, constants and defaults. */
+static bool print_file(struct parts *p, const struct apus_type *type, const char *path)
 {
-	const char *prefixes = getenv("AMENT_PREFIX_PATH");
-	FILE *file = NULL;
-
-	for (uint32_t i = 0; i < directories->count && !file; i++)
-		file = open_below(directories->items[i], (int)strlen(directories->items[i]), name);
-	while (prefixes && *prefixes && !file) {
-		size_t bytes = strcspn(prefixes, ":");
-
-		file = open_below(prefixes, (int)bytes, name);
-		prefixes += bytes + (prefixes[bytes] == ':');
-	}
-	return file;
-}
-
-/* Adds the type of the field on this line, if it is a message. Those start with a capital. */
-static bool add_field_type(struct parts *p, const char *owner, const char *line)
-{
-	const char *type = line + strspn(line, " \t");
-	int bytes = (int)strcspn(type, " \t[<#\r\n");
-	char full[ROS_NAME_BYTES], name[ROS_NAME_BYTES];
-
-	if (memchr(type, '/', (size_t)bytes))
-		snprintf(full, sizeof(full), "%.*s", bytes, type);
-	else if (isupper((uint8_t)*type))
-		snprintf(full, sizeof(full), "%.*s/%.*s", (int)strcspn(owner, "/"), owner, bytes,
-			 type);
-	else
-		return true;
-	return short_name(full, name) && add_part(p, name, NULL);
-}
-
-static bool print_file(struct parts *p, size_t idx, const struct option_list *directories)
-{
-	FILE *file = open_msg(directories, p->names[idx]);
-	bool good = file != NULL;
-	char *line = NULL;
+	FILE *file = fopen(path, "re");
+	char *line = NULL, name[ROS_NAME_BYTES];
 	size_t room = 0;
 
-	while (good && getline(&line, &room, file) > 0) {
+	if (!file)
+		return false;
+	while (getline(&line, &room, file) > 0) {
 		const char *text = line + (strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
 
 		/* A CR without LF ends a line, too. */
-		while (good && *text) {
+		while (*text) {
 			int bytes = (int)strcspn(text, "\r\n");
 
 			fprintf(p->out, "%.*s\n", bytes, text);
-			good = add_field_type(p, p->names[idx], text);
 			text += bytes + (text[bytes] == '\r');
 			text += *text == '\n';
 		}
 	}
 	free(line);
-	if (file)
-		fclose(file);
-	return good;
+	fclose(file);
+	for (uint32_t i = 0; i < type->member_count; i++) {
+		const struct apus_type *t = type->members[i].type;
+
+		t = t->element ? t->element : t;
+		if (t->kind == APUS_KIND_STRUCT && !(short_name(t, name) && add_part(p, name, t)))
+			return false;
+	}
+	return true;
 }
 
 static bool print_element(struct parts *p, const struct apus_type *type)
@@ -214,15 +146,18 @@ static bool print_element(struct parts *p, const struct apus_type *type)
 		[APUS_KIND_UINT64] = "uint64",   [APUS_KIND_FLOAT32] = "float32",
 		[APUS_KIND_FLOAT64] = "float64",
 	};
-	char full[ROS_NAME_BYTES], name[ROS_NAME_BYTES];
+	char name[ROS_NAME_BYTES];
 
+	if (type->kind == APUS_KIND_OCTET && p->files)
+		return fputs("byte", p->out) >= 0;
+	if (apus_ros_is_wstring(type))
+		return fprintf(p->out, type->bound ? "wstring<=%u" : "wstring", type->bound) >= 0;
 	if (type->kind <= APUS_KIND_FLOAT64)
 		return fputs(words[type->kind], p->out) >= 0;
 	if (type->kind == APUS_KIND_STRING)
 		return fprintf(p->out, type->bound ? "string<=%u" : "string", type->bound) >= 0;
-	return type->kind == APUS_KIND_STRUCT && type->name &&
-	       short_name(apus_ros_type_name(type->name, full), name) && add_part(p, name, type) &&
-	       fputs(name, p->out) >= 0;
+	return type->kind == APUS_KIND_STRUCT && type->name && short_name(type, name) &&
+	       add_part(p, name, type) && fputs(name, p->out) >= 0;
 }
 
 /* Returns false for what a .msg file cannot say: unions, enums, optional members, nested arrays. */
@@ -232,7 +167,8 @@ static bool print_descriptor(struct parts *p, const struct apus_type *type)
 		return false;
 	for (uint32_t i = 0; i < type->member_count; i++) {
 		const struct apus_type *t = type->members[i].type;
-		bool is_list = t->kind == APUS_KIND_ARRAY || t->kind == APUS_KIND_SEQUENCE;
+		bool is_list = t->kind == APUS_KIND_ARRAY ||
+			       (t->kind == APUS_KIND_SEQUENCE && !apus_ros_is_wstring(t));
 
 		if (type->members[i].optional || !print_element(p, is_list ? t->element : t))
 			return false;
@@ -246,9 +182,7 @@ static bool print_descriptor(struct parts *p, const struct apus_type *type)
 	return true;
 }
 
-/* Prints the schema from the descriptor, or from files if that is NULL. */
-static char *print_schema(const char *name, const struct option_list *directories,
-			  const struct apus_type *type)
+static char *print_schema(const struct apus_ros_types *files, const struct apus_type *type)
 {
 	struct parts *p = calloc(1, sizeof(*p));
 	char *text = NULL;
@@ -258,11 +192,14 @@ static char *print_schema(const char *name, const struct option_list *directorie
 	if (!p)
 		return NULL;
 	p->out = open_memstream(&text, &bytes);
-	good = p->out && add_part(p, name, type);
+	p->files = files;
+	good = p->out && add_part(p, "", type);
 	for (size_t i = 0; good && i < p->count; i++) {
+		const char *path = file_of(p, p->types[i]);
+
 		if (i > 0)
 			fprintf(p->out, SEPARATOR "\nMSG: %s\n", p->names[i]);
-		good = type ? print_descriptor(p, p->types[i]) : print_file(p, i, directories);
+		good = path ? print_file(p, p->types[i], path) : print_descriptor(p, p->types[i]);
 	}
 	if (p->out && fclose(p->out) != 0)
 		good = false;
@@ -273,11 +210,27 @@ static char *print_schema(const char *name, const struct option_list *directorie
 	return NULL;
 }
 
-char *ros_schema(const char *ros_type, const struct option_list *directories,
-		 const struct apus_type *type)
+char *ros_schema(const char *ros_type, const char *hash, const struct option_list *directories,
+		 const struct apus_type *type, bool warns)
 {
-	char name[ROS_NAME_BYTES];
-	char *text = short_name(ros_type, name) ? print_schema(name, directories, NULL) : NULL;
+	const struct apus_type *loaded = NULL;
+	struct apus_ros_types *files = NULL;
+	const char *problem = "it has too many nested types";
+	char *text = NULL;
 
-	return text || !type ? text : print_schema(ros_type, directories, type);
+	if (apus_ros_types_create(directories->items, directories->count, &files) != 0 ||
+	    apus_ros_types_load(files, ros_type, &loaded) != 0)
+		problem = apus_ros_error();
+	else if (ros_hash_differs(loaded, hash))
+		problem =
+			"the publisher's type hash differs from that of the local files; pass the publisher's files with --msg-path";
+	else
+		text = print_schema(files, loaded);
+	if (!text && type)
+		text = print_schema(NULL, type);
+	if (!text && warns)
+		complain("warning: %s is recorded without a schema: %s", shown(ros_type),
+			 shown(problem));
+	apus_ros_types_destroy(files);
+	return text;
 }

@@ -19,10 +19,11 @@ static int check_filter(const struct selection *s, const struct track *t)
 	struct apus_filter_error error = {0};
 
 	if (!t->type)
-		return complain(
-			"cannot filter topic %s: its type %s is not known; pass --idl FILE, "
-			"or choose other topics with --topic",
-			shown(t->name), shown(t->stream.type_name));
+		return complain("cannot filter topic %s: its type %s is not known; pass %s, "
+				"or choose other topics with --topic",
+				shown(t->name),
+				shown(t->is_ros ? t->schema_name : t->stream.type_name),
+				t->is_ros ? "--msg-path DIR" : "--idl FILE");
 	if (apus_filter_check(t->type, s->filter, s->parameters.items, s->parameters.count,
 			      &error) == 0)
 		return EXIT_DONE;

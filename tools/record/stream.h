@@ -3,6 +3,8 @@
 #ifndef APUS_TOOLS_RECORD_STREAM_H
 #define APUS_TOOLS_RECORD_STREAM_H
 
+#include <string.h>
+
 #include <apus/raw.h>
 
 #include "tools/apus/qos_words.h"
@@ -44,6 +46,25 @@ const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS
 
 /** Sets the QoS's data representation to that of a payload. */
 void stream_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
+
+/** The bytes that a change points to. */
+static inline size_t sample_data_bytes(const struct apus_raw_sample *s)
+{
+	return (size_t)s->payload_bytes + (s->key_hash ? APUS_KEY_HASH_BYTES : 0);
+}
+
+/** Copies those bytes to `data`, and returns a change that points there. */
+static inline struct apus_raw_sample sample_copy(const struct apus_raw_sample *s, void *data)
+{
+	struct apus_raw_sample copy = *s;
+
+	if (s->payload)
+		copy.payload = memcpy(data, s->payload, s->payload_bytes);
+	if (s->key_hash)
+		copy.key_hash = memcpy((uint8_t *)data + s->payload_bytes, s->key_hash,
+				       APUS_KEY_HASH_BYTES);
+	return copy;
+}
 
 /** Whether a topic matches one of the shell patterns; true if there are none. */
 bool topic_selected(const char *const *patterns, size_t count, const char *topic);

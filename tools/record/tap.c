@@ -16,10 +16,13 @@
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/record/ros.h"
 
 #define NAME_BYTES 256
 /* The longest that tap_poll() waits for a type. */
 #define SLICE_NS INT64_C(5000000)
+/* The longest that a change waits for earlier ones of its writer. */
+#define HOLD_NS INT64_C(1000000000)
 
 /* One raw reader. It stays after its writers have left, so that their successors match at once. */
 struct subscription {
@@ -50,6 +53,7 @@ struct tap {
 	struct source *fresh, **fresh_end; /* not yet seen by the polling thread */
 	void *by_guid;                     /* a tsearch() tree of each writer's newest source */
 	bool stopped, short_of_memory;
+	bool holding; /* a sequencer may hold changes */
 };
 
 void tap_lock(struct tap *t)
@@ -101,15 +105,20 @@ static uint8_t durability_for(const struct tap *t, const struct apus_qos *offere
 								: t->options->max_durability;
 }
 
+/* A reader for another version of the type may filter differently, or not at all. */
+static bool filters_alike(const struct tap *t, const struct subscription *sub,
+			  const struct source *s)
+{
+	return !t->options->filter ||
+	       (sub->has_hash == s->has_hash && memcmp(sub->hash, s->hash, sizeof(s->hash)) == 0);
+}
+
 static bool serves(const struct tap *t, const struct subscription *sub, const struct source *s)
 {
 	const struct apus_qos *a = &sub->stream.qos, *b = &s->stream.qos;
 
-	if (t->options->filter &&
-	    (sub->has_hash != s->has_hash || memcmp(sub->hash, s->hash, sizeof(s->hash)) != 0))
-		return false;
-	return a->reliability == b->reliability && a->ownership == b->ownership &&
-	       durability_for(t, a) == durability_for(t, b) &&
+	return filters_alike(t, sub, s) && a->reliability == b->reliability &&
+	       a->ownership == b->ownership && durability_for(t, a) == durability_for(t, b) &&
 	       stream_same_place(&sub->stream, &s->stream);
 }
 
@@ -135,13 +144,46 @@ static struct subscription *subscription_for(struct tap *t, const struct source 
 	return sub;
 }
 
+static unsigned kind_of(const struct subscription *sub)
+{
+	return (sub->stream.qos.reliability == APUS_RELIABLE ? READER_RELIABLE : 0) |
+	       (sub->stream.qos.durability != APUS_VOLATILE ? READER_DURABLE : 0);
+}
+
+/* The kind of a new source's own reader, and those of the weaker readers that it matches. */
+static unsigned awaited_kinds(const struct tap *t, const struct source *s)
+{
+	const unsigned own = kind_of(s->home);
+	unsigned kinds = 1U << own;
+
+	for (const struct subscription *sub = t->subscriptions; sub && t->options->may_delay;
+	     sub = sub->next)
+		if ((kind_of(sub) & ~own) == 0 &&
+		    sub->stream.qos.ownership == s->stream.qos.ownership &&
+		    stream_same_place(&sub->stream, &s->stream) && filters_alike(t, sub, s))
+			kinds |= 1U << kind_of(sub);
+	return kinds;
+}
+
 static void free_source(struct source *s)
 {
 	if (!s)
 		return;
 	stream_fini(&s->stream);
 	policy_data_fini(&s->data);
+	sequencer_fini(&s->sequencer);
 	free(s);
+}
+
+static void deliver(void *user, const struct apus_raw_sample *sample)
+{
+	struct source *s = user;
+	const struct tap_handler *handler = s->home->tap->handler;
+
+	if (s->first_seq == 0 || sample->seq < s->first_seq)
+		s->first_seq = sample->seq;
+	s->last_seq = s->sequencer.last_seq;
+	handler->on_sample(handler->user, s, sample);
 }
 
 static struct source *make_source(const struct apus_graph_event *event)
@@ -157,6 +199,8 @@ static struct source *make_source(const struct apus_graph_event *event)
 		return NULL;
 	}
 	s->guid = e->guid;
+	s->sequencer = (struct sequencer){deliver, s};
+	ros_find_hash(data.user_data.data, s->ros_hash);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
 		s->data.texts[i] =
 			policies[i].bytes ? base64_of(policies[i].data, policies[i].bytes) : NULL;
@@ -170,6 +214,7 @@ static void end_source(struct tap *t, struct source *s, const struct apus_graph_
 {
 	if (!s || s->ended)
 		return;
+	sequencer_flush(&s->sequencer);
 	s->ended = true;
 	if (t->handler->on_end)
 		t->handler->on_end(t->handler->user, s, event);
@@ -191,9 +236,10 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 		free_source(s);
 		return;
 	}
+	s->sequencer.awaited = awaited_kinds(t, s);
 	end_source(t, former, event);
 	if (former) {
-		s->first_seq = s->last_seq = former->last_seq;
+		s->first_seq = s->last_seq = s->sequencer.last_seq = former->last_seq;
 		s->former_home = former->home;
 	}
 	t->recent = *node = s;
@@ -237,6 +283,19 @@ void tap_forget(struct tap *t, bool (*is_done)(void *user, struct source *source
 
 /* ---- receiving ---- */
 
+/* Ends the waits that are over at a monotonic time. Under the lock. */
+static void release_held(struct tap *t, int64_t now_ns)
+{
+	if (!t->holding)
+		return;
+	t->holding = false;
+	for (struct source *s = t->sources; s; s = s->next) {
+		if (s->sequencer.held && s->release_ns <= now_ns)
+			sequencer_flush(&s->sequencer);
+		t->holding |= s->sequencer.held != NULL;
+	}
+}
+
 static void on_sample(void *user, const struct apus_raw_sample *sample)
 {
 	struct subscription *sub = user;
@@ -245,12 +304,15 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 
 	tap_lock(t);
 	s = tap_find(t, &sample->writer);
-	/* A writer that is matched anew sends its history again. */
-	if (s && (s->home == sub || s->former_home == sub) && sample->seq > s->last_seq) {
-		if (s->first_seq == 0)
-			s->first_seq = sample->seq;
-		s->last_seq = sample->seq;
-		t->handler->on_sample(t->handler->user, s, sample);
+	if (s && (sub == s->former_home || filters_alike(t, sub, s))) {
+		const bool was_holding = s->sequencer.held != NULL;
+
+		sequencer_add(&s->sequencer, sample, kind_of(sub),
+			      sub == s->home || sub == s->former_home);
+		if (s->sequencer.held && !was_holding) {
+			s->release_ns = session_deadline(HOLD_NS);
+			t->holding = true;
+		}
 	}
 	tap_unlock(t);
 }
@@ -309,6 +371,8 @@ static void subscribe(struct tap *t, const struct source *s)
 	struct subscription *sub = s->home;
 	const struct apus_qos *offered = &sub->stream.qos;
 	const char *partitions[QOS_PARTITIONS_MAX];
+	struct apus_endpoint_data data = {0};
+	char ros_data[ROS_USER_DATA_BYTES];
 	struct apus_qos qos;
 	struct apus_endpoint_options o = {sub->stream.topic, apus_type_opaque(sub->stream.keyed),
 					  sub->stream.type_name, &qos};
@@ -334,9 +398,11 @@ static void subscribe(struct tap *t, const struct source *s)
 		o.filter_parameters = t->options->parameters->items;
 		o.filter_parameter_count = t->options->parameters->count;
 	}
-	rc = apus_raw_reader_create(t->participant, &o,
-				    &(struct apus_raw_handler){on_sample, has_room, sub},
-				    &sub->reader);
+	if (*s->ros_hash || ros_owns_topic(o.topic))
+		data.user_data = ros_user_data(s->ros_hash, ros_data);
+	rc = apus_raw_reader_create_with_data(t->participant, &o, &data,
+					      &(struct apus_raw_handler){on_sample, has_room, sub},
+					      &sub->reader);
 	sub->losses.unsubscribed = rc != 0;
 	if (rc != 0)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
@@ -416,6 +482,7 @@ void tap_poll(struct tap *t)
 	while (*end)
 		end = &(*end)->next_pending;
 	tap_lock(t);
+	release_held(t, session_now_ns());
 	*end = t->fresh;
 	t->fresh = NULL;
 	t->fresh_end = &t->fresh;
@@ -519,6 +586,9 @@ void tap_stop(struct tap *t)
 		apus_raw_reader_destroy(sub->reader);
 		sub->reader = NULL;
 	}
+	tap_lock(t);
+	release_held(t, INT64_MAX);
+	tap_unlock(t);
 	/* Samples that are still to be written need their types. */
 	for (struct source *s = t->sources; s; s = s->next)
 		if (!s->resolved && s->first_seq)

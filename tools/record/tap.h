@@ -3,18 +3,21 @@
  * Follows the writers of a domain and receives each change of each wanted writer exactly once.
  *
  * The tap creates one raw reader for each combination of topic, type, partitions and the policies
- * that decide matching. A writer may match several of these readers; only one of them counts.
+ * that decide matching. A writer may match several of these readers; sequencer.h merges them.
  *
  * Threads: the library's threads run the handler's callbacks, one at a time under the tap's lock.
- * One thread of the command calls tap_poll() whenever tap_fd() is readable. A thread that holds the
- * tap's lock must not call into the library.
+ * tap_poll() and tap_stop() may run on_sample too.
+ * One thread of the command calls tap_poll() whenever tap_fd() is readable, and at least once a
+ * second. A thread that holds the tap's lock must not call into the library.
  */
 #ifndef APUS_TOOLS_RECORD_TAP_H
 #define APUS_TOOLS_RECORD_TAP_H
 
 #include <apus/observe.h>
+#include <apus/ros_types.h>
 
 #include "tools/record/catalog.h"
+#include "tools/record/sequencer.h"
 #include "tools/record/stream.h"
 
 struct tap;
@@ -23,17 +26,20 @@ struct tap;
 struct source {
 	struct apus_guid guid;
 	struct stream stream;
-	struct policy_data data; /**< as first announced */
+	struct policy_data data;            /**< as first announced */
+	char ros_hash[APUS_ROS_HASH_BYTES]; /**< in its USER_DATA; "" if there is none */
 	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */
 	const struct apus_type *type;
 	bool resolved;
 	bool guessed;        /**< the type is a built-in one that was chosen by its name alone */
 	bool ended;          /**< under the lock, like the next two */
-	int64_t first_seq;   /**< the first change that arrived; 0: none yet */
-	int64_t last_seq;    /**< the latest one */
+	int64_t first_seq;   /**< the lowest that was passed on; 0: none yet */
+	int64_t last_seq;    /**< the highest */
 	void *user;          /**< the command's */
 	struct source *next; /**< all sources, the newest first */
 	/* Private. */
+	struct sequencer sequencer;
+	int64_t release_ns; /* monotonic: when the changes that the sequencer holds stop waiting */
 	struct source *next_pending;
 	struct subscription *home, *former_home;
 	int64_t fetch_end_ns; /* monotonic; 0 before the first fetch */
@@ -62,6 +68,8 @@ struct tap_options {
 	uint8_t max_durability;    /**< the most that a reader requests */
 	int64_t type_wait_ns;      /**< how long a writer may take to provide its type */
 	bool types_first;          /**< search the IDL files, too, before subscribing */
+	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader. */
+	bool may_delay;
 };
 
 /** What was missed on one topic. */

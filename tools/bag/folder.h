@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What one path of a command line names: a file, a folder of files, or a bag of rosbag2. */
+#ifndef APUS_TOOLS_BAG_FOLDER_H
+#define APUS_TOOLS_BAG_FOLDER_H
+
+#include <apus/qos.h>
+
+/** Zero-initialise. */
+struct folder {
+	char **files;
+	size_t file_count;
+	void *topics; /* a tsearch() tree of the QoS in metadata.yaml */
+};
+
+/** Lists the files. A bag is named by its folder or its metadata.yaml. Returns an exit code;
+ *  folder_close() is due in any case. */
+int folder_open(struct folder *folder, const char *path);
+void folder_close(struct folder *folder);
+
+/** The QoS that metadata.yaml gives a topic, or NULL. As in rosbag2, it overrides that in the files. */
+const struct apus_qos *folder_qos(const struct folder *folder, const char *topic);
+
+#endif

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tracks of a recording; see track.h. */
+#include "tools/record/track.h"
+
+#include "tools/bag/db3.h"
+#include "tools/bag/profiles.h"
+#include "tools/json/base64.h"
+#include "tools/mcap/codec.h"
+#include "tools/record/layout.h"
+#include "tools/record/ros.h"
+
+static const char *value_or(const struct mcap_channel *c, const char *key, const char *otherwise)
+{
+	const char *value = mcap_channel_value(c, key);
+
+	return value ? value : otherwise;
+}
+
+static void read_qos(const struct track_origin *o, const struct mcap_channel *c, struct track *t,
+		     struct qos_words *words)
+{
+	const char *text = mcap_channel_value(c, LAYOUT_QOS), *name;
+	const struct apus_qos *listed = folder_qos(o->folder, c->topic);
+	struct qos_error error;
+	char key[32];
+
+	qos_words_init(words, true);
+	if (text && qos_words_parse(words, text, true, &error) != 0) {
+		t->bad_qos = true;
+		qos_words_init(words, true);
+	}
+	if (!text && listed)
+		words->qos = *listed;
+	else if (!text && t->is_ros)
+		t->bad_qos = profiles_parse(value_or(c, PROFILES_KEY, ""), &words->qos) < 0;
+	do {
+		snprintf(key, sizeof(key), LAYOUT_PARTITION, words->qos.partition_count);
+		name = mcap_channel_value(c, key);
+	} while (name && qos_words_add_partition(words, name) == 0);
+}
+
+static const struct apus_type *stored_type(const struct track_origin *o,
+					   const struct mcap_channel *c)
+{
+	const char *information = value_or(c, LAYOUT_TYPE_INFORMATION, "");
+	const char *mapping = value_or(c, LAYOUT_TYPE_MAPPING, "");
+	uint8_t *data = malloc(strlen(information) + strlen(mapping) + 1);
+	const struct apus_type *type = NULL;
+	size_t first, second;
+
+	if (data && base64_decode(information, strlen(information), data, &first) &&
+	    base64_decode(mapping, strlen(mapping), data + first, &second))
+		type = catalog_from_objects(o->catalog, data, first, data + first, second);
+	free(data);
+	return type;
+}
+
+static const struct apus_type *ros_type(const struct track_origin *o, const struct mcap_channel *c,
+					const struct track *t)
+{
+	const struct apus_type *type = NULL;
+	char name[ROS_NAME_BYTES];
+	/* rosbag2 calls the encoding "unknown" for a service that has no nested types. */
+	const bool has_schema =
+		c->schema && (strcmp(t->schema_encoding, "ros2msg") == 0 ||
+			      (strcmp(t->schema_encoding, "unknown") == 0 && c->schema->bytes > 0));
+
+	if (!strstr(t->stream.type_name, "::dds_::"))
+		return NULL;
+	apus_ros_type_name(t->stream.type_name, name);
+	if (has_schema && c->schema->bytes > 0)
+		type = catalog_from_ros(o->catalog, name, c->schema->data, "");
+	if (!type)
+		type = catalog_from_ros(o->catalog, name, NULL, t->ros_hash);
+	/* An empty schema is that of an empty message, or one that the recorder did not find. */
+	if (!type && has_schema && strstr(name, "/Empty"))
+		type = catalog_from_ros(o->catalog, name, c->schema->data, "");
+	return type;
+}
+
+static void find_type(const struct track_origin *o, const struct mcap_channel *c, struct track *t)
+{
+	const char *keyed = mcap_channel_value(c, LAYOUT_KEYED);
+	const struct apus_type *type = stored_type(o, c);
+
+	if (!type)
+		type = catalog_from_files(o->catalog, t->stream.type_name);
+	if (!type && keyed && c->schema) {
+		type = apus_type_builtin(t->stream.type_name);
+		t->builtin_type = type != NULL;
+	}
+	if (!type && strcmp(t->schema_encoding, "omgidl") == 0)
+		type = catalog_from_text(o->catalog, c->schema->data, c->schema->name);
+	if (!type) {
+		type = ros_type(o, c, t);
+		t->ros_type = type != NULL;
+	}
+	t->stream.keyed = keyed ? strcmp(keyed, "true") == 0 : type && apus_type_is_keyed(type);
+	t->type = type && apus_type_is_keyed(type) == t->stream.keyed ? type : NULL;
+}
+
+void track_free(struct track *t)
+{
+	stream_fini(&t->stream);
+	policy_data_fini(&t->data);
+	free(t->name);
+	free(t->writer);
+	free(t->encoding);
+	free(t->schema_name);
+	free(t->schema_encoding);
+	free(t);
+}
+
+static uint32_t digest_of(const struct track *t)
+{
+	char qos[QOS_PARTITION_BYTES_MAX];
+	const char *const texts[] = {t->name,         t->writer,           t->encoding,
+				     t->stream.topic, t->stream.type_name, qos};
+	uint32_t digest = 0;
+
+	qos_to_words(&t->stream.qos, true, qos, sizeof(qos));
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		digest = mcap_crc(digest, texts[i], strlen(texts[i]) + 1);
+	return digest;
+}
+
+/* Interop: eProsima's DDS Recorder gives plain DDS topics the profile "ros2" too. rosbag2 does not
+ * insist on a topic's leading slash, but its type names always have slashes. */
+static bool has_ros_names(const struct track_origin *o, const struct mcap_channel *c)
+{
+	const char *encoding = c->schema ? c->schema->encoding : "";
+
+	if (strcmp(o->profile, "ros2") != 0 && strncmp(encoding, "ros2", 4) != 0)
+		return false;
+	return (c->schema && strchr(c->schema->name, '/')) ||
+	       (*c->topic == '/' && strcmp(encoding, "omgidl") != 0);
+}
+
+static struct track *make_track(const struct track_origin *o, const struct mcap_channel *c)
+{
+	static struct qos_words words;
+	char ros_topic[ROS_NAME_BYTES], ros_type[ROS_NAME_BYTES];
+	const char *topic = c->topic, *type_name = c->schema ? c->schema->name : "";
+	struct track *t = calloc(1, sizeof(*t));
+
+	if (!t)
+		return NULL;
+	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
+		t->data.texts[i] = strdup(value_or(c, LAYOUT_POLICY_DATA(i), ""));
+	t->name = strdup(topic);
+	t->writer = strdup(value_or(c, LAYOUT_WRITER, ""));
+	t->encoding = strdup(c->encoding);
+	t->schema_name = strdup(type_name);
+	t->schema_encoding = strdup(c->schema ? c->schema->encoding : "");
+	t->is_ros = has_ros_names(o, c);
+	ros_find_hash(value_or(c, BAG_TYPE_HASH_KEY, ""), t->ros_hash);
+	if (t->is_ros) {
+		topic = ros_dds_topic(topic, ros_topic);
+		type_name = apus_ros_dds_type_name(type_name, ros_type);
+	}
+	read_qos(o, c, t, &words);
+	if (t->name && t->writer && t->encoding && t->schema_name && t->schema_encoding &&
+	    stream_init(&t->stream, value_or(c, LAYOUT_TOPIC, topic),
+			value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
+		find_type(o, c, t);
+		t->digest = digest_of(t);
+		return t;
+	}
+	track_free(t);
+	return NULL;
+}
+
+struct track *track_of(struct track **list, const struct track_origin *o,
+		       const struct mcap_channel *c)
+{
+	struct track *t = make_track(o, c), **link = list;
+
+	for (; t && *link; link = &(*link)->next) {
+		struct track *known = *link;
+
+		if (known->digest == t->digest && strcmp(known->writer, t->writer) == 0 &&
+		    strcmp(known->name, t->name) == 0 && known->type == t->type &&
+		    strcmp(known->encoding, t->encoding) == 0 &&
+		    stream_equal(&known->stream, &t->stream)) {
+			track_free(t);
+			return known;
+		}
+	}
+	return t ? *link = t : NULL;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a channel of a recording means in DDS: its names, QoS and type. */
+#ifndef APUS_TOOLS_RECORD_TRACK_H
+#define APUS_TOOLS_RECORD_TRACK_H
+
+#include <apus/ros_types.h>
+
+#include "tools/bag/folder.h"
+#include "tools/mcap/reader.h"
+#include "tools/record/catalog.h"
+#include "tools/record/stream.h"
+
+/** The messages of one writer, or of one channel of another tool, in all files. */
+struct track {
+	struct track *next;
+	struct stream stream;
+	struct policy_data data;
+	char *name;                          /**< the topic as the file names it */
+	char *writer;                        /**< the GUID as text; "" if the file does not say */
+	char *encoding;                      /**< of the messages; DDS carries only "cdr" */
+	char *schema_name, *schema_encoding; /**< "" without a schema */
+	const struct apus_type *type;        /**< NULL: unknown */
+	bool builtin_type;                   /**< the writer itself did not announce this type */
+	bool is_ros;   /**< the file has the names of ROS, and not those on the wire */
+	bool ros_type; /**< the type comes from a schema or the files of ROS */
+	bool bad_qos;  /**< the recorded QoS is malformed */
+	char ros_hash[APUS_ROS_HASH_BYTES]; /**< as recorded; "" if unknown */
+	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
+	uint64_t sample_count, event_count; /**< as the index or the scan says */
+	void *user;
+};
+
+/** Where a channel comes from. */
+struct track_origin {
+	struct catalog *catalog;
+	const struct folder *folder;
+	const char *profile; /**< of the file */
+};
+
+/** The track of a channel: an equal one of the list, or a new one at its end. NULL without memory. */
+struct track *track_of(struct track **list, const struct track_origin *origin,
+		       const struct mcap_channel *channel);
+void track_free(struct track *track);
+
+#endif
