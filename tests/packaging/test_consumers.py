@@ -91,6 +91,20 @@ class Installed(Consumer):
         run("cmake", "-S", self.app, "-B", self.out, "-G", "Ninja", "-DLIBRARY=apus::static")
         self.check_build(True, "cmake", "--build", self.out)
 
+    def test_cmake_tells_ros_packages_apart(self):
+        for name, text in {
+                "a/msg/Same.msg": "int8 x", "b/srv/Same.srv": "---",
+                "same.c": '#include "a/msg/Same.h"\n#include "b/srv/Same.h"\n'
+                          "int main(void) { return a_msg_Same_type.name == b_srv_Same_Request_type.name; }",
+                "CMakeLists.txt": "cmake_minimum_required(VERSION 3.20)\nproject(same C)\nfind_package(apus)\n"
+                                  "add_executable(same same.c)\ntarget_link_libraries(same apus::apus)\n"
+                                  "apus_add_types(same FILES a/msg/Same.msg b/srv/Same.srv)"}.items():
+            (self.app / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.app / name).write_text(text + "\n")
+        run("cmake", "-S", self.app, "-B", self.out, "-G", "Ninja")
+        run("cmake", "--build", self.out)
+        run(self.out / "same")
+
     def test_meson(self):
         run("meson", "setup", self.out, self.app)
         self.check_build(False, "ninja", "-C", self.out)

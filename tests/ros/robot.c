@@ -187,6 +187,29 @@ static void view(struct apus_ros_node *node)
 	apus_return(reader, &sample, 1);
 }
 
+/* As on /tf_static: each publisher latches one message before the subscription takes any. */
+static void gather_latched(struct apus_ros_node *node)
+{
+	struct apus_qos qos;
+	const struct apus_endpoint_options options = {
+		.topic = "/static", .type = &demo_msg_Part_type, .qos = &qos};
+	struct demo_msg_Part part = {0};
+	struct apus_reader *reader;
+	struct apus_writer *writer;
+
+	apus_ros_qos(APUS_ROS_LATCHED, false, &qos);
+	CHECK(apus_ros_subscription_create(node, &options, &reader) == 0);
+	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
+	for (int i = 0; i < 12; i++) {
+		CHECK(apus_ros_publisher_create(node, &options, &writer) == 0);
+		CHECK(apus_writer_wait_matched(writer, 1, APUS_INFINITE_NS) == 0);
+		CHECK(apus_write(writer, &part) == 0);
+		CHECK(apus_writer_wait_acked(writer, APUS_INFINITE_NS) == 0);
+	}
+	for (int i = 0; i < 12; i++)
+		CHECK(apus_take_next(reader, &part, NULL, NULL) == 1);
+}
+
 int main(int argc, char **argv)
 {
 	const struct apus_ros_node_options options = {.name = "robot", .name_space = "arm"};
@@ -204,6 +227,8 @@ int main(int argc, char **argv)
 		view(node);
 	else if (strcmp(argv[1], "frames") == 0)
 		bounce_frames(node);
+	else if (strcmp(argv[1], "latch") == 0)
+		gather_latched(node);
 	else
 		print_generated();
 	apus_ros_node_destroy(node);

@@ -117,6 +117,10 @@ def test_messages_use_ros_names(rig):
     assert " rt/none/bag.mcap" in apus(rig, "record", "-o", "rt/none/bag.mcap").wait(3).err
 
 
+def test_a_latched_subscription_keeps_a_message_of_each_publisher(rig):
+    program(rig, "robot", "latch").wait()
+
+
 def test_another_definition_gets_a_warning(rig):
     (rig.dir / "std_msgs/msg").mkdir(parents=True)
     (rig.dir / "std_msgs/msg/String.msg").write_text("string text")
