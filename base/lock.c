@@ -2,6 +2,8 @@
 /* The contended paths of the lock; see lock.h. */
 #include "base/lock.h"
 
+#include "base/clock.h"
+
 #include <errno.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -68,6 +70,21 @@ void apus_lock_wait(struct apus_lock *lock)
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&lock->waiters, 1, memory_order_relaxed);
 	errno = error;
+}
+
+bool apus_lock_take_within(struct apus_lock *lock, int64_t timeout_ns)
+{
+	int64_t end_ns;
+
+	if (apus_lock_try(lock))
+		return true;
+	end_ns = apus_wall_now().ns + timeout_ns;
+	if (syscall(SYS_futex, &lock->word, FUTEX_LOCK_PI_PRIVATE, 0,
+		    &(struct timespec){end_ns / APUS_NS_PER_SEC, end_ns % APUS_NS_PER_SEC}, NULL,
+		    0) < 0)
+		return spin_for(lock);
+	/* K1, as in sleep_for(): seq_cst, pairs with K3 and K4. */
+	return atomic_fetch_or(&lock->word, 0) != 0;
 }
 
 void apus_lock_hand_over(struct apus_lock *lock)

@@ -54,6 +54,9 @@ static inline void apus_lock_take(struct apus_lock *lock)
 		apus_lock_wait(lock);
 }
 
+/** Returns false if the time has passed, or if the calling thread holds the lock already. */
+bool apus_lock_take_within(struct apus_lock *lock, int64_t timeout_ns);
+
 static inline void apus_lock_release(struct apus_lock *lock)
 {
 	/* Relaxed: the caller holds the lock, so the id in the word is its own. */

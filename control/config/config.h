@@ -46,6 +46,8 @@ enum apus_ctl_udp_checksum { APUS_CTL_UDP_CHECKSUM_AUTO = 0, APUS_CTL_UDP_CHECKS
 
 enum apus_ctl_worker_mode { APUS_CTL_SPAWNED = 0, APUS_CTL_DRIVEN = 1 };
 enum apus_ctl_idle { APUS_CTL_IDLE_POLL = 0, APUS_CTL_IDLE_PAUSE = 1, APUS_CTL_IDLE_BLOCK = 2 };
+/** The thread that transmits a written sample. */
+enum apus_ctl_send_thread { APUS_CTL_SEND_CALLER = 0, APUS_CTL_SEND_WORKER = 1 };
 enum apus_ctl_shm_mode { APUS_CTL_SHM_OFF = 0, APUS_CTL_SHM_ON = 1, APUS_CTL_SHM_AUTO = 2 };
 enum apus_ctl_shm_lend { APUS_CTL_LEND_OFF = 0, APUS_CTL_LEND_FIXED = 1, APUS_CTL_LEND_ALL = 2 };
 enum apus_ctl_announce_types {
@@ -136,6 +138,8 @@ struct apus_ctl_config {
 
 	uint32_t worker_count;
 	uint32_t worker_mode; /**< enum apus_ctl_worker_mode */
+	uint32_t send_thread; /**< enum apus_ctl_send_thread */
+	uint32_t send_ring_bytes;
 	uint32_t worker_idle; /**< enum apus_ctl_idle */
 	char worker_cores[APUS_CTL_TEXT_BYTES + 1];
 	uint16_t worker_core[APUS_CTL_CORES_MAX]; /**< worker i runs on worker_core[i] */

@@ -24,6 +24,7 @@ static const char *const mode_words[] = {"spawned", "driven", NULL};
 static const char *const shm_words[] = {"off", "on", "auto", NULL};
 static const char *const lend_words[] = {"off", "fixed", "all", NULL};
 static const char *const timestamp_words[] = {"off", "kernel", "nic", NULL};
+static const char *const send_thread_words[] = {"caller", "worker", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
 static const char *const announce_words[] = {"auto", "always", "never", NULL};
 static const char *const type_words[] = {"names", "strict", NULL};
@@ -238,6 +239,13 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("worker.idle", "block", "poll | pause | block", idle_words, worker_idle,
 	     "What an idle worker thread does. poll has the lowest latency and uses a whole "
 	     "core; block sleeps."),
+	WORD("send.thread", "caller", "caller | worker", send_thread_words, send_thread,
+	     "The thread that transmits a sample. With worker, a write only serialises the sample "
+	     "into its writer's ring (docs/tuning.md)."),
+	NUMBER("send.ring_bytes", "bytes", "262144", "4096…1073741824", 4096, 1073741824,
+	       send_ring_bytes,
+	       "Size of that ring, rounded up to a power of two. A writer with declared limits "
+	       "gets at least twice its max_sample_bytes."),
 	TEXT("worker.cores", "", "core | first-last,… (0…1023; up to 64 cores)",
 	     APUS_CTL_KIND_CORES, worker_cores,
 	     "Cores to pin the workers to, one per worker. Empty leaves them unpinned."),

@@ -11,6 +11,7 @@
 #include "base/thread.h"
 #include "control/config/ros_security.h"
 #include "control/policy/locators.h"
+#include "dataplane/worker/write_ring.h"
 #include "shm/kernel.h"
 
 #include <fcntl.h>
@@ -472,8 +473,12 @@ static void control_round(struct apus_participant *p)
 	if (p->goodbyes.count)
 		next = now;
 	apus_dp_worker_announce(p->control);
-	for (uint32_t i = 0; i < p->worker_count; i++)
+	for (uint32_t i = 0; i < p->worker_count; i++) {
 		apus_dp_worker_announce(p->workers[i]);
+		alive = apus_dp_write_rings_backstop(p->workers[i], now);
+		if (alive.ns < next.ns)
+			next = alive;
+	}
 	apus_dp_worker_take_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
 	apus_dp_worker_sleep(p->control, next.ns);
@@ -605,6 +610,8 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 		rc = spawn_workers(p, why, why_bytes);
 	if (rc == 0)
 		rc = announce_and_start(p, why, why_bytes);
+	for (uint32_t i = 0; rc == 0 && i < p->worker_count; i++)
+		apus_dp_worker_flush_at_exit(p->workers[i], true);
 	return rc;
 }
 
@@ -613,6 +620,7 @@ static void close_parts(struct apus_participant *p)
 	stop_control(p);
 	apus_ctl_domain_stats_close(p);
 	for (uint32_t i = 0; i < p->worker_count; i++) {
+		apus_dp_worker_flush_at_exit(p->workers[i], false);
 		apus_dp_worker_stop(p->workers[i]);
 		apus_dp_worker_end_waits(p->workers[i]);
 	}
@@ -761,6 +769,8 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 	work = apus_dp_worker_poll(w, now) + w->has_untold_work;
 	w->has_untold_work = false;
 	apus_dp_worker_note_poll(w);
+	if (w->write_rings && w->event_fd < 0 && apus_dp_write_rings_watch(w))
+		apus_dp_worker_wake(participant->control); /* it is the backstop */
 	if (work == 0 && w->event_fd >= 0)
 		apus_dp_worker_fd_lower(w, now);
 	apus_dp_worker_end_turn(w);

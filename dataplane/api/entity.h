@@ -66,8 +66,9 @@ struct apus_writer {
 	struct apus_dp_writer *dp;
 	struct apus_dp_worker *worker;
 	void (*_Atomic before_write)(struct apus_writer *writer); /* see apus_dp_before_write() */
-	struct apus_wire_fixed fixed; /* the type's layout, if that is fixed */
-	uint32_t fork_count;          /* of its maker; see apus_dp_alive() */
+	struct apus_dp_write_ring *ring; /* NULL unless the worker does the sending */
+	struct apus_wire_fixed fixed;    /* the type's layout, if that is fixed */
+	uint32_t fork_count;             /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
 	const struct apus_wire_keyplan *plan;      /* shared */
 	const struct apus_wire_key_path *key_path; /* of that plan; NULL: its type has none */

@@ -8,5 +8,6 @@ dataplane_sources += files(
   'status.c',
   'value.c',
   'wait.c',
+  'write_ring.c',
   'writer.c', 'writer_wait.c',
 )

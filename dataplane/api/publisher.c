@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a publisher (include/apus/group.h). */
 #include "base/error.h"
-#include "dataplane/api/entity.h"
+#include "dataplane/api/write.h"
 
 int apus_publisher_begin_coherent(struct apus_publisher *publisher)
 {
@@ -41,6 +41,7 @@ int apus_publisher_suspend(struct apus_publisher *publisher)
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
+	apus_dp_write_rings_flush(publisher->worker);
 	rc = apus_dp_publisher_suspend(&publisher->dp, publisher->worker);
 	apus_dp_worker_end_turn(publisher->worker);
 	return rc;
@@ -55,6 +56,7 @@ int apus_publisher_resume(struct apus_publisher *publisher)
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
+	apus_dp_write_rings_flush(publisher->worker);
 	rc = apus_dp_publisher_resume(&publisher->dp, publisher->worker, apus_mono_now());
 	apus_dp_worker_end_turn(publisher->worker);
 	return rc;

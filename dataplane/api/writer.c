@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public data calls of a writer (include/apus/participant.h). */
 #include "base/error.h"
-#include "dataplane/api/entity.h"
+#include "dataplane/api/write.h"
 #include "dataplane/writer/write.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/program.h"
@@ -16,9 +16,6 @@
 #define LARGE_BYTES 32768
 /* Writes poll for acknowledgements from the network at most this often. */
 #define ANSWER_POLL_NS (10 * APUS_NS_PER_US)
-/* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
-#define POLLS_BEFORE_NAP 64
-#define PAUSES_A_POLL    16
 
 struct apus_guid apus_writer_guid(const struct apus_writer *writer)
 {
@@ -49,6 +46,7 @@ struct source {
 	const void *payload;
 	uint32_t payload_bytes;
 	bool is_loan;
+	bool is_own;       /* this writer has encoded the payload */
 	bool has_key;      /* the change comes with its key */
 	apus_seq *seq_out; /* may be NULL */
 };
@@ -274,6 +272,9 @@ static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct
 				       uint32_t slot, const struct apus_dp_write *change,
 				       uint8_t key[KEY_BYTES_MAX])
 {
+	if (src->is_own && w->key_path && !change->key_only)
+		return apus_wire_key_path_extract(w->key_path, w->plan, src->payload,
+						  src->payload_bytes, key);
 	if (!src->sample)
 		return apus_wire_key_extract(w->plan, src->payload, src->payload_bytes,
 					     change->key_only, key, KEY_BYTES_MAX);
@@ -354,73 +355,18 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_wr
 	return 0;
 }
 
-/* A write that waits for room; zero at first. */
-struct wait {
-	struct apus_mono deadline; /* the time runs from the first refusal on */
-	uint32_t polls;
-	struct apus_dp_wait sleep;
-};
-
-/* A sample that expires makes room without any event. */
-static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
-				    struct apus_mono now)
+int apus_dp_try_write(struct apus_writer *w, const void *payload, bool is_own,
+		      const struct apus_dp_write *change, struct apus_mono now)
 {
-	struct apus_mono expiry;
+	const struct source src = {
+		.payload = payload, .payload_bytes = change->payload_bytes, .is_own = is_own};
 
-	if (!dp->expires || dp->cache.head == APUS_SHM_NO_SLOT)
-		return deadline;
-	expiry = apus_dp_cache_expiry(&dp->cache, dp->cache.head);
-	if (expiry.ns < now.ns + APUS_NS_PER_MS)
-		expiry.ns = now.ns + APUS_NS_PER_MS;
-	return apus_mono_before(expiry, deadline) ? expiry : deadline;
-}
-
-/* Releases the worker lock, waits a little for acknowledgements, and takes the lock again. Returns 0, or
- * the error of the write if it may not wait any longer. */
-static int await_room(struct apus_writer *w, struct wait *wait)
-{
-	const struct apus_dp_cache *cache = &w->dp->cache;
-	const struct apus_mono now = apus_mono_now();
-	const bool has_rings = w->dp->shm_count > 0;
-
-	if (apus_dp_worker_thread)
-		return apus_fail(
-			APUS_EDEADLK,
-			"writer \"%s\": the history is full, and the worker's own thread cannot wait for acknowledgements",
-			w->topic);
-	if (wait->deadline.ns == 0)
-		wait->deadline =
-			apus_mono_add(now, w->dp->config.reliable ? w->max_blocking_ns : 0);
-	if (!apus_mono_before(now, wait->deadline) && apus_dp_writer_holds_too_many_bytes(w->dp))
-		return apus_fail(
-			APUS_ETIMEDOUT,
-			"writer \"%s\": 64 MiB stayed unacknowledged for max_blocking_ns, so a reliable reader is slow or has stopped. Raise max_blocking_ns, or declare max_samples in the QoS",
-			w->topic);
-	if (!apus_mono_before(now, wait->deadline))
-		return apus_fail(
-			APUS_ETIMEDOUT,
-			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s",
-			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
-			w->dp->min_acked < w->dp->sent
-				? "A reliable reader is slow or has stopped"
-				: "Raise them in the QoS or set history.samples");
-	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {
-		if (!wait->sleep.worker)
-			wait->sleep = apus_dp_writer_wait(w);
-		apus_dp_wait_locked(&wait->sleep, sleep_limit(w->dp, wait->deadline, now));
-		return 0;
-	}
-	apus_dp_worker_end_turn(w->worker);
-	/* Each poll takes a cache line from the readers, so they get time to read several cells. */
-	for (int i = 0; i < PAUSES_A_POLL; i++)
-		apus_cpu_relax();
-	apus_dp_worker_take_turn(w->worker);
-	return 0;
+	return try_write(w, w->dp, src, *change, now);
 }
 
 /* Repeats an attempt that found no room. Under the worker lock, which it releases while it waits. */
 static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
-				       struct apus_dp_write change, struct wait *wait)
+				       struct apus_dp_write change, struct apus_dp_room_wait *wait)
 {
 	int rc;
 
@@ -429,7 +375,7 @@ static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
 	do {
 		if (change.more)
 			apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));
-		rc = await_room(w, wait);
+		rc = apus_dp_await_room(w, wait);
 		if (rc == 0)
 			rc = try_write(w, w->dp, src, change, apus_quick_mono(&w->worker->clock));
 	} while (rc == APUS_EAGAIN);
@@ -454,6 +400,21 @@ read_clock(struct apus_writer *w, const struct apus_dp_writer *dp, struct apus_m
 	return w->batch_time->time;
 }
 
+/* A loan, a given key and a sequence number to return all need the history. The copy of the change
+ * lets the compiler keep the original in registers. */
+static APUS_ALWAYS_INLINE int enqueue(struct apus_writer *w, struct source src,
+				      struct apus_dp_write change)
+{
+	if (src.is_loan || src.has_key || src.seq_out)
+		return apus_dp_enqueue(w, NULL, NULL, NULL);
+	return apus_dp_enqueue(w, src.sample, src.payload,
+			       &(struct apus_dp_write){.kind = change.kind,
+						       .key_only = change.key_only,
+						       .source = change.source,
+						       .marks = change.marks,
+						       .payload_bytes = src.payload_bytes});
+}
+
 /* All calls that write one change. change.source is INT64_MIN for the present time. */
 static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source src,
 					   struct apus_dp_write change)
@@ -462,11 +423,14 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 	struct apus_mono now;
 	struct apus_wall wall;
 	const uint8_t *cell;
+	bool has_collided;
 	int rc;
 
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_before_write(w);
+	if (w->ring && (rc = enqueue(w, src, change)) != APUS_DP_NOT_QUEUED)
+		return rc;
 	/* A reader polls the next cell. Its lines come back while the lock is taken and the clock is read.
 	 * Relaxed: the address is only prefetched. */
 	cell = atomic_load_explicit(&dp->next_cell, memory_order_relaxed);
@@ -474,14 +438,17 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 		apus_prefetch_owned(cell, 1);
 		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
 	}
-	apus_dp_writer_turn(w);
+	has_collided = apus_lock_share_take(&w->worker->share, &w->worker->turn.lock);
+	apus_dp_worker_begin_turn(w->worker);
 	wall = read_clock(w, dp, &now);
 	if (change.source.ns == INT64_MIN)
 		change.source = wall;
 	rc = try_write(w, dp, src, change, now);
 	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
-		rc = write_or_wait(w, src, change, &(struct wait){0});
+		rc = write_or_wait(w, src, change, &(struct apus_dp_room_wait){0});
 	apus_dp_worker_end_turn(w->worker);
+	if (APUS_UNLIKELY(has_collided))
+		apus_lock_share_done();
 	return rc;
 }
 
@@ -618,7 +585,7 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 {
 	struct apus_dp_write change = {.more = true, .source = apus_wall_now()};
 	struct source src = {0};
-	struct wait wait = {0};
+	struct apus_dp_room_wait wait = {0};
 	uint32_t done = 0;
 	int rc = 0;
 
@@ -627,6 +594,10 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_before_write(writer);
+	for (; writer->ring && rc == 0 && done < count; done += rc == 0) {
+		src.sample = (const uint8_t *)samples + (size_t)done * writer->type->size_bytes;
+		rc = write_any(writer, src, &(struct apus_dp_write){.source = change.source});
+	}
 	while (rc == 0 && done < count) {
 		/* Other threads get the lock in between; what has been written leaves first. */
 		const uint32_t end = count - done > MANY_AT_ONCE ? done + MANY_AT_ONCE : count;
@@ -651,14 +622,17 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 
 int apus_writer_flush(struct apus_writer *writer)
 {
+	int rc;
+
 	if (!writer)
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
+	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
 	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(writer->dp, apus_mono_now());
 	apus_dp_worker_end_turn(writer->worker);
-	return 0;
+	return rc;
 }
 
 /* Readers have matched the representation the writer offers, and may understand no other. */

@@ -2,8 +2,67 @@
 /* The calls in which a writer waits for its readers (include/apus/participant.h). */
 #include "base/error.h"
 #include "base/log.h"
-#include "dataplane/api/entity.h"
-#include "dataplane/writer/internal.h"
+#include "dataplane/api/write.h"
+#include "dataplane/writer/write.h"
+
+/* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
+#define POLLS_BEFORE_NAP 64
+#define PAUSES_A_POLL    16
+
+/* A sample that expires makes room without any event. */
+static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
+				    struct apus_mono now)
+{
+	struct apus_mono expiry;
+
+	if (!dp->expires || dp->cache.head == APUS_SHM_NO_SLOT)
+		return deadline;
+	expiry = apus_dp_cache_expiry(&dp->cache, dp->cache.head);
+	if (expiry.ns < now.ns + APUS_NS_PER_MS)
+		expiry.ns = now.ns + APUS_NS_PER_MS;
+	return apus_mono_before(expiry, deadline) ? expiry : deadline;
+}
+
+int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
+{
+	const struct apus_dp_cache *cache = &w->dp->cache;
+	const struct apus_mono now = apus_mono_now();
+	const bool has_rings = w->dp->shm_count > 0;
+
+	if (apus_dp_worker_thread)
+		return apus_fail(
+			APUS_EDEADLK,
+			"writer \"%s\": the history is full, and the worker's own thread cannot wait for acknowledgements",
+			w->topic);
+	if (wait->deadline.ns == 0)
+		wait->deadline =
+			apus_mono_add(now, w->dp->config.reliable ? w->max_blocking_ns : 0);
+	if (!apus_mono_before(now, wait->deadline) && apus_dp_writer_holds_too_many_bytes(w->dp))
+		return apus_fail(
+			APUS_ETIMEDOUT,
+			"writer \"%s\": 64 MiB stayed unacknowledged for max_blocking_ns, so a reliable reader is slow or has stopped. Raise max_blocking_ns, or declare max_samples in the QoS",
+			w->topic);
+	if (!apus_mono_before(now, wait->deadline))
+		return apus_fail(
+			APUS_ETIMEDOUT,
+			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s",
+			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
+			w->dp->min_acked < w->dp->sent
+				? "A reliable reader is slow or has stopped"
+				: "Raise them in the QoS or set history.samples");
+	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {
+		if (!wait->sleep.worker)
+			wait->sleep = apus_dp_writer_wait(w);
+		apus_dp_wait_locked(&wait->sleep, sleep_limit(w->dp, wait->deadline, now));
+		return 0;
+	}
+	apus_dp_worker_end_turn(w->worker);
+	/* Each poll takes a cache line from the readers, so they get time to read several cells. */
+	for (int i = 0; i < PAUSES_A_POLL; i++)
+		apus_cpu_relax();
+	apus_dp_worker_take_turn(w->worker);
+	return 0;
+}
 
 /* Returns 0 if the call may sleep, or the reason why it ends. */
 static int check_wait(struct apus_mono deadline)
@@ -69,6 +128,9 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
+	rc = apus_dp_dequeue_all(writer, deadline);
+	if (rc != 0)
+		return rc;
 	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(dp, apus_mono_now());
 	target = dp->last;

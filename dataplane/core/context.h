@@ -10,6 +10,7 @@
 #include "base/atomics.h"
 #include "base/budget.h"
 #include "base/clock.h"
+#include "base/lock_share.h"
 #include "base/quick_clock.h"
 #include "dataplane/core/alarm.h"
 #include "dataplane/core/heard.h"
@@ -28,6 +29,7 @@ struct apus_dp_reader;
 struct apus_dp_writer;
 struct apus_dp_reader_state;
 struct apus_dp_sleeper;
+struct apus_dp_write_ring;
 struct apus_wire_tally;
 
 /** How a spawned worker waits. */
@@ -190,7 +192,8 @@ struct apus_dp_worker {
 
 	/* Matches of readers through shared memory. */
 	struct apus_dp_reader_state *shm_first;
-	struct apus_dp_writer *stalled; /* writer/stall.h */
+	struct apus_dp_writer *stalled;         /* writer/stall.h */
+	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
 	bool has_shared;        /* some match has been */
 	bool shm_busy;          /* something came there since the network was looked at */
@@ -213,6 +216,15 @@ struct apus_dp_worker {
 	/* What a call decodes on the way, e.g. apus_write_cdr() to check it. The turn's. */
 	void *scratch;
 	size_t scratch_bytes;
+
+	struct apus_lock_share share; /* of the threads that write */
+	/* Each queued write reads this line, so it seldom changes. */
+	struct {
+		_Atomic uint32_t state APUS_CACHE_ALIGNED; /* enum apus_dp_ring_watch */
+		_Atomic uint32_t thread;                   /* that last began to watch */
+		struct apus_mono due; /* of the backstop; the control thread's */
+	} ring_watch;
+	struct apus_dp_worker *exit_next; /* worker/exit.c */
 
 	/* worker/sleeper.c. Control uses the first two without the lock. */
 	_Atomic uint64_t changes;

@@ -51,12 +51,14 @@ int apus_dp_worker_fd(struct apus_dp_worker *worker)
 
 void apus_dp_worker_fd_arm(struct apus_dp_worker *worker)
 {
-	struct apus_mono next = apus_dp_wheel_next(&worker->wheel);
+	struct apus_mono next;
 	struct itimerspec at = {{0, 0}, {0, 1}}; /* what is due already: at once; 0 would disarm */
 
 	/* The application may sleep after any turn. */
-	if ((!worker->shm_dozing || worker->stalled) && !apus_dp_worker_arm_doorbells(worker))
+	if ((!worker->shm_dozing || worker->stalled || worker->write_rings) &&
+	    !apus_dp_worker_arm_doorbells(worker))
 		apus_dp_worker_wake(worker);
+	next = apus_dp_wheel_next(&worker->wheel);
 	if (next.ns >= worker->timer_due_ns)
 		return;
 	worker->timer_due_ns = next.ns;

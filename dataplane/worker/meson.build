@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
+  'exit.c',
   'fd.c',
   'poll.c',
   'sleep.c',
   'sleeper.c',
   'worker.c',
+  'write_ring.c',
 )

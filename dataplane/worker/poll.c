@@ -7,6 +7,7 @@
 #include "dataplane/reader/receive.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"
+#include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/writer.h"
 #include "wire/rtps/next.h"
 
@@ -506,6 +507,8 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		work += apus_dp_shm_receive(worker, now);
 	if (APUS_UNLIKELY(worker->stalled))
 		work += apus_dp_stalls_poll(worker, now);
+	if (worker->write_rings)
+		work += apus_dp_write_rings_poll(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);
 	apus_dp_worker_finish(worker, now);
 	if (worker->out.count && work == 0)

@@ -12,6 +12,7 @@
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
+#include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/stall.h"
 
 #include <poll.h>
@@ -68,7 +69,8 @@ static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 
 bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *w)
 {
-	return (!w->shm_first || apus_dp_shm_doze(w)) && !apus_dp_stalls_are_answered(w);
+	return (!w->shm_first || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
+	       !apus_dp_stalls_are_answered(w);
 }
 
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
@@ -80,6 +82,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 		[OTHER] = {.fd = worker->config.watch_fd > 0 ? worker->config.watch_fd : -1},
 	};
 	struct apus_mono now = apus_mono_now();
+	const bool is_idle = apus_dp_worker_arm_doorbells(worker); /* it may arm a timer */
 	struct apus_mono next = apus_dp_wheel_next(&worker->wheel);
 	uint64_t count;
 
@@ -91,7 +94,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	}
 	if (next.ns < until_ns)
 		until_ns = next.ns;
-	if (!apus_dp_worker_arm_doorbells(worker))
+	if (!is_idle)
 		until_ns = now.ns;
 	worker->net_looked.ns = 0; /* the network may be what ends the sleep */
 	apus_dp_worker_wake_sleepers(worker);

@@ -32,8 +32,8 @@ static bool has_reason(const struct apus_dp_sleeper *s)
 
 	if (w->is_ending || (s->wait && s->wait->seen != summary_of(s->wait)))
 		return true;
-	return s->drives && (apus_mono_before(apus_dp_wheel_next(&w->wheel), s->until) ||
-			     !apus_dp_worker_arm_doorbells(w));
+	return s->drives && (w->poller.polls >= SPIN_POLLS || !apus_dp_worker_arm_doorbells(w) ||
+			     apus_mono_before(apus_dp_wheel_next(&w->wheel), s->until));
 }
 
 void apus_dp_worker_wake_sleepers(struct apus_dp_worker *worker)

@@ -9,6 +9,7 @@
 #include "dataplane/reader/reader.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/sleeper.h"
+#include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/writer.h"
 
 #include <errno.h>
@@ -271,7 +272,8 @@ static bool must_wake(struct apus_dp_worker *w)
 	/* seq_cst: W2, pairs with W1. */
 	int64_t until = atomic_load(&w->sleep_until_ns);
 
-	return until != 0 && apus_dp_wheel_next(&w->wheel).ns < until;
+	return until != 0 && (apus_dp_wheel_next(&w->wheel).ns < until ||
+			      (w->write_rings && apus_dp_write_rings_can_resume(w)));
 }
 
 APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
@@ -300,6 +302,7 @@ static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 	int work;
 
 	apus_dp_worker_take_turn(w);
+	(void)apus_dp_write_rings_watch(w);
 	/* Who sleeps in between would mostly find the quick clock too old, and read two. */
 	work = apus_dp_worker_poll(w, idle == APUS_DP_IDLE_BLOCK ? apus_mono_now()
 								 : apus_quick_mono(&w->clock));

@@ -33,6 +33,9 @@ int apus_dp_worker_spawn(struct apus_dp_worker *worker, enum apus_dp_idle idle, 
 /** Ends the thread and joins it; a worker without a thread is allowed. */
 void apus_dp_worker_stop(struct apus_dp_worker *worker);
 
+/** Says whether exit() sends what the worker holds. A worker must leave that list before its end. */
+void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, bool is_wanted);
+
 /** The rare halves of the calls below, which every sample pays for several times. */
 APUS_COLD void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
 void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
@@ -89,7 +92,7 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_end_turn(struct apus_dp_worker *wo
 
 /** Queued acknowledgements and gathered datagrams leave; part of ending a turn, for loops that keep it. */
 void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now);
-/** Asks other processes to ring when they have work for the worker. Returns false if there is work
+/** Asks other threads and processes to ring when they have work for the worker. Returns false if there is work
  *  already. Needs the worker lock. */
 bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *worker);
 /** For the control thread: sends what a driven worker holds for packing, if the application has stopped

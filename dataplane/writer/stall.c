@@ -15,7 +15,7 @@ static uint64_t mix(uint64_t hash, uint64_t value)
 
 uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 {
-	uint64_t hash = mix(seed, (uint64_t)w->min_acked);
+	uint64_t hash = mix(mix(seed, (uint64_t)w->last), (uint64_t)w->min_acked);
 
 	hash = mix(mix(hash, w->cache.count), w->cache.lent_count);
 	hash = mix(mix(hash, w->awaited_count), w->demoted_count);

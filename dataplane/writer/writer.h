@@ -102,6 +102,7 @@ struct apus_dp_writer_counters {
 	struct apus_counter acknacks_forged; /* for numbers never written */
 	struct apus_counter refused_full;    /* writes refused because the history is full */
 	struct apus_counter refused_instances;
+	struct apus_counter refused_queued; /* dropped between the write ring and the history */
 	struct apus_counter
 		shm_displaced; /* samples a best-effort reader in shared memory was too slow for */
 	struct apus_counter shm_broadcast; /* always 0 */

@@ -20,7 +20,7 @@
 
 #include "tests/api/support/allocations.h"
 
-static struct apus_participant *participant(const char *transport)
+static struct apus_participant *participant(const char *name, const char *value)
 {
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p = NULL;
@@ -30,7 +30,7 @@ static struct apus_participant *participant(const char *transport)
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "domain", "144", why, sizeof(why)), 0);
 	assert_int_equal(apus_config_set(c, "shm", "off", why, sizeof(why)), 0);
-	assert_int_equal(apus_config_set(c, "transport", transport, why, sizeof(why)), 0);
+	assert_int_equal(apus_config_set(c, name, value, why, sizeof(why)), 0);
 	/* This declares every limit. */
 	assert_int_equal(apus_config_set(c, "memory.growth", "off", why, sizeof(why)), 0);
 	if (apus_participant_create(c, &p, why, sizeof(why)) != 0)
@@ -77,9 +77,9 @@ static void await_quiet(void)
 	fail_msg("control allocates for ever");
 }
 
-static void run(const char *transport)
+static void run(const char *name, const char *value)
 {
-	struct apus_participant *a = participant(transport), *b = participant(transport);
+	struct apus_participant *a = participant(name, value), *b = participant(name, value);
 	struct apus_qos wq, rq;
 	struct apus_endpoint_options wo = {.topic = "T", .type = &apus_shape_type, .qos = &wq};
 	struct apus_endpoint_options ro = {.topic = "T",
@@ -126,13 +126,19 @@ static void run(const char *transport)
 static void test_sockets(void **state)
 {
 	(void)state;
-	run("socket");
+	run("transport", "socket");
+}
+
+static void test_worker_sends(void **state)
+{
+	(void)state;
+	run("send.thread", "worker");
 }
 
 static void test_auto(void **state)
 {
 	(void)state;
-	run("auto");
+	run("transport", "auto");
 }
 
 /* ---- many filters ------------------------------------------------------------------------------- */
@@ -248,7 +254,8 @@ static uint32_t drain_one(struct apus_reader *r, int i)
 
 static void test_many_filters(void **state)
 {
-	struct apus_participant *a = participant("socket"), *b = participant("socket");
+	struct apus_participant *a = participant("transport", "socket"),
+				*b = participant("transport", "socket");
 	struct apus_predicate *composed = compose();
 	struct apus_reader *r[READERS];
 	uint32_t got[READERS] = {0};
@@ -303,9 +310,8 @@ static void test_counter_counts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_counter_counts),
-		cmocka_unit_test(test_sockets),
-		cmocka_unit_test(test_auto),
+		cmocka_unit_test(test_counter_counts), cmocka_unit_test(test_sockets),
+		cmocka_unit_test(test_auto),           cmocka_unit_test(test_worker_sends),
 		cmocka_unit_test(test_many_filters),
 	};
 

@@ -8,6 +8,7 @@
  */
 #include "base/clock.h"
 #include "base/lock.h"
+#include "base/lock_share.h"
 #include "base/thread.h"
 
 #include <sched.h>
@@ -104,11 +105,68 @@ static void a_waiter_lends_its_priority(void **state)
 	assert_false(hog_gave_up);
 }
 
+/* Two threads whose calls take 1 us and always collide, for 20 slices of made-up time. Thread 0
+ * pauses for `pause_ns` after every `burst` calls. Returns how often they are told to sleep. */
+static int count_sleeps(int burst, int64_t pause_ns)
+{
+	struct apus_lock_share share = {0};
+	struct apus_lock_habit habits[2] = {0};
+	int64_t resume_ns = 0;
+	int sleeps = 0, calls = 0;
+
+	for (int64_t now_ns = 1000; now_ns < 20 * (int64_t)APUS_LOCK_SLICE_NS; now_ns += 1100) {
+		for (uint32_t i = 0; i < 2 && now_ns >= resume_ns; i++) {
+			habits[i].calls++;
+			if (apus_lock_share_collide(&share, &habits[i], i + 1, now_ns)) {
+				habits[i].slice_ns = now_ns;
+				sleeps++;
+			}
+			habits[i].taken_ns = now_ns;
+			habits[i].released_ns = now_ns + 1000;
+		}
+		if (now_ns < resume_ns)
+			habits[1].calls += burst == 1 ? 4 : 0; /* it floods beside single calls */
+		else if (++calls % burst == 0)
+			resume_ns = now_ns + pause_ns;
+	}
+	return sleeps;
+}
+
+static void only_two_floods_share_by_time(void **state)
+{
+	(void)state;
+	assert_in_range(count_sleeps(1, 0), 15, 40);
+	assert_int_equal(count_sleeps(1, 10000), 0);
+	assert_int_equal(count_sleeps(100, 100000), 0);
+}
+
+static void *take_for_a_moment(void *unused)
+{
+	return apus_lock_take_within(&lock, 1000000) ? &lock : unused;
+}
+
+static void a_timed_take_gives_up(void **state)
+{
+	pthread_t thread;
+	void *taken;
+
+	(void)state;
+	assert_true(apus_lock_take_within(&lock, 0));
+	assert_false(apus_lock_take_within(&lock, 1000000));
+	assert_int_equal(pthread_create(&thread, NULL, take_for_a_moment, NULL), 0);
+	pthread_join(thread, &taken);
+	assert_null(taken);
+	apus_lock_release(&lock);
+	assert_true(apus_lock_is_free(&lock));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_update_is_lost),
 		cmocka_unit_test(a_waiter_lends_its_priority),
+		cmocka_unit_test(only_two_floods_share_by_time),
+		cmocka_unit_test(a_timed_take_gives_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

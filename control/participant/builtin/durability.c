@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "dataplane/api/write.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/observe.h>
@@ -131,6 +132,7 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 	apus_seq target = -1;
 	struct apus_dp_wait wait;
 	bool is_needed;
+	int queued;
 
 	if (!writer)
 		return apus_dp_fail_no_writer();
@@ -138,6 +140,9 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 		return APUS_ECLOSED;
 	if (apus_dp_worker_thread)
 		return explain(writer, APUS_EDEADLK);
+	queued = apus_dp_dequeue_all(writer, deadline);
+	if (queued != 0)
+		return queued;
 	pthread_mutex_lock(&writer->participant->lock);
 	is_needed = needs_store(writer);
 	pthread_mutex_unlock(&writer->participant->lock);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
 #include "control/participant/builtin/durability.h"
+#include "base/log.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/fit.h"
@@ -15,6 +16,7 @@
 #include "control/participant/entity/check.h"
 #include "control/types/builtin.h"
 #include "control/types/traits.h"
+#include "dataplane/api/write.h"
 #include "dataplane/core/keyplan.h"
 #include "wire/discovery/form.h"
 #include "wire/cdr/in_place.h"
@@ -307,6 +309,15 @@ static bool writer_may_idle(const struct apus_dp_writer_config *c)
 	       !l->loaned_slots && !l->attached_slots && !is_huge;
 }
 
+/* Coherent sets and ordered access number the samples of several writers as they are written. */
+static bool needs_write_ring(const struct apus_participant *p, const struct apus_writer *w)
+{
+	const struct apus_dp_publisher *group = w->publisher ? &w->publisher->dp : NULL;
+
+	return p->config.send_thread == APUS_CTL_SEND_WORKER &&
+	       !(group && (group->coherent_access || group->ordered_access));
+}
+
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_endpoint_options *o, const struct apus_qos *qos)
 {
@@ -386,6 +397,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 
 static void free_writer(struct apus_writer *w)
 {
+	apus_dp_write_ring_destroy(w);
 	apus_dp_writer_destroy(w->dp);
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
@@ -442,6 +454,8 @@ static int create_writer(struct apus_participant *participant,
 	rc = apus_dp_keyplan_acquire(w->type, KEY_BYTES_MAX, &w->plan);
 	if (rc == 0)
 		rc = make_dp_writer(participant, w, options, &qos);
+	if (rc == 0 && needs_write_ring(participant, w))
+		rc = apus_dp_write_ring_create(w, participant->config.send_ring_bytes);
 	if (rc == 0)
 		rc = register_writer(participant, w, options, &qos, data, reader);
 	if (rc == 0) {
@@ -502,6 +516,11 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
+	if (apus_dp_dequeue_all(writer, linger_until) != 0)
+		apus_warn(
+			"writer \"%s\" is deleted, and queued samples are lost; call apus_writer_wait_acked() first, or raise writer.linger",
+			writer->topic);
+	apus_dp_write_ring_destroy(writer);
 	apus_ctl_durability_await(p, writer);
 	apus_dp_linger(writer, linger_until);
 	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/user_data.h"
+#include "dataplane/api/write.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -198,6 +199,9 @@ int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, 
 	o.type = writer->type;
 	o.publisher = writer->publisher;
 	o.worker_idx = writer->publisher ? writer->publisher->worker_idx : 0;
+	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0}); /* they keep their partition */
+	if (rc != 0)
+		return rc;
 	apus_ctl_domain_await_room(writer->participant, true);
 	pthread_mutex_lock(&writer->participant->lock);
 	rc = check(writer->participant, &o, true,

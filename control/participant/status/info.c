@@ -376,6 +376,7 @@ static const struct named writer_counters[] = {
 	COUNTER(apus_dp_writer_counters, acknacks_forged, "writer.acknacks_forged"),
 	COUNTER(apus_dp_writer_counters, refused_full, "writer.refused_full"),
 	COUNTER(apus_dp_writer_counters, refused_instances, "writer.refused_instances"),
+	COUNTER(apus_dp_writer_counters, refused_queued, "writer.refused_queued"),
 	COUNTER(apus_dp_writer_counters, matches_refused, "writer.matches_refused"),
 	COUNTER(apus_dp_writer_counters, shm_displaced, "writer.shm_displaced"),
 	COUNTER(apus_dp_writer_counters, shm_broadcast, "writer.shm_broadcast"),

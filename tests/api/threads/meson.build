@@ -2,5 +2,7 @@
 test('api-threads-sleep', executable('test_sleep', 'test_sleep.c',
   link_args: '-Wl,--wrap=apus_dp_worker_sleep', dependencies: [apus_internal_dep, cmocka]),
   suite: ['unit', 'stress'], timeout: 120)
+test('api-threads-write-ring', executable('test_write_ring', 'test_write_ring.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
 test('api-threads-waits', executable('test_waits', 'test_waits.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)

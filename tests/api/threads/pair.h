@@ -22,7 +22,7 @@ struct pair {
 static inline void pair_open(struct pair *p, enum route route, const char *const *settings)
 {
 	*p = (struct pair){
-		.options = {.topic = "Threads", .type = &apus_shape_type, .qos = &p->qos}};
+		.options = {.topic = "Threads", .type = &apus_shape_extended_type, .qos = &p->qos}};
 	route_open(&p->route, route, 92, settings);
 	apus_qos_writer_default(&p->qos);
 	p->qos.history = APUS_KEEP_ALL;
@@ -43,12 +43,12 @@ static inline void pair_match(struct pair *p)
 
 static inline int pair_write(const struct pair *p, int32_t x)
 {
-	return apus_write(p->writer, &(struct apus_shape){.color = "RED", .x = x});
+	return apus_write(p->writer, &(struct apus_shape_extended){.color = "RED", .x = x});
 }
 
-static inline struct apus_shape pair_take(const struct pair *p)
+static inline struct apus_shape_extended pair_take(const struct pair *p)
 {
-	struct apus_shape shape;
+	struct apus_shape_extended shape;
 
 	assert_int_equal(apus_reader_wait(p->reader, PATIENCE_NS), 0);
 	assert_int_equal(apus_take_next(p->reader, &shape, NULL, NULL), 1);

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Time slices for threads that flood a lock; see lock_share.h. */
+#include "base/lock_share.h"
+
+#include "base/clock.h"
+
+#include <sched.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* A flood survives two pauses, such as preemptions, in a row. */
+#define STREAK_MIN 8
+#define STREAK_MAX 32
+/* A call that took longer was probably preempted, and says nothing of the others. */
+#define CALL_MAX_NS (20 * APUS_NS_PER_US)
+/* The longest sleep, however many threads flood. */
+#define SLICES_MAX 16
+
+_Thread_local struct apus_lock_habit apus_lock_habit;
+
+static bool floods(struct apus_lock_habit *h, int64_t now_ns)
+{
+	const int64_t call_ns = h->released_ns - h->taken_ns;
+	const int64_t period_ns = (now_ns - h->released_ns) / (h->calls ? h->calls : 1);
+
+	h->calls = 0;
+	if (period_ns < call_ns && period_ns < CALL_MAX_NS) {
+		h->streak += h->streak < STREAK_MAX;
+	} else {
+		h->streak /= 2;
+		h->slice_ns = now_ns;
+	}
+	return h->streak >= STREAK_MIN;
+}
+
+static void show_flood(struct apus_lock_share *share, uint32_t thread, int64_t now_ns)
+{
+	/* Relaxed, both: a stale or torn pair only moves a sleep. */
+	atomic_store_explicit(&share->flooder, thread, memory_order_relaxed);
+	atomic_store_explicit(&share->flooded_ns, now_ns, memory_order_relaxed);
+}
+
+bool apus_lock_share_collide(struct apus_lock_share *share, struct apus_lock_habit *habit,
+			     uint32_t thread, int64_t now_ns)
+{
+	if (!floods(habit, now_ns))
+		return false;
+	/* Relaxed, both: see show_flood(). */
+	if (now_ns - habit->slice_ns >= APUS_LOCK_SLICE_NS &&
+	    atomic_load_explicit(&share->flooder, memory_order_relaxed) != thread &&
+	    now_ns - atomic_load_explicit(&share->flooded_ns, memory_order_relaxed) <
+		    APUS_LOCK_SLICE_NS)
+		return true;
+	show_flood(share, thread, now_ns);
+	return false;
+}
+
+static bool is_real_time(void)
+{
+	const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
+
+	return policy != SCHED_OTHER && policy != SCHED_BATCH && policy != SCHED_IDLE;
+}
+
+/* The threads that sleep already get their slices first. */
+static void step_aside(struct apus_lock_share *share)
+{
+	/* Relaxed: the count only sets the length of a sleep. */
+	const long slices =
+		1L + atomic_fetch_add_explicit(&share->sleepers, 1, memory_order_relaxed);
+	const struct timespec sleep = {0, (slices < SLICES_MAX ? slices : SLICES_MAX) *
+						  APUS_LOCK_SLICE_NS};
+
+	syscall(SYS_nanosleep, &sleep, NULL); /* the raw call is no cancellation point */
+	/* Relaxed: as above. */
+	atomic_fetch_sub_explicit(&share->sleepers, 1, memory_order_relaxed);
+}
+
+void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
+{
+	struct apus_lock_habit *habit = &apus_lock_habit;
+
+	if (apus_lock_share_collide(share, habit, apus_thread_id(), apus_mono_now().ns)) {
+		if (!is_real_time())
+			step_aside(share);
+		habit->slice_ns = apus_mono_now().ns;
+		show_flood(share, apus_thread_id(), habit->slice_ns);
+	}
+	apus_lock_wait(lock);
+	habit->taken_ns = apus_mono_now().ns;
+}
+
+void apus_lock_share_done(void)
+{
+	apus_lock_habit.released_ns = apus_mono_now().ns;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files behind the public write calls share. */
+#ifndef APUS_DATAPLANE_API_WRITE_H
+#define APUS_DATAPLANE_API_WRITE_H
+
+#include "dataplane/api/entity.h"
+#include "dataplane/worker/write_ring.h"
+
+/** A write that waits for room; zero at first. */
+struct apus_dp_room_wait {
+	struct apus_mono deadline; /* the time runs from the first refusal on */
+	uint32_t polls;
+	struct apus_dp_wait sleep;
+};
+
+/** writer_wait.c: waits until the history may have room, and releases the worker lock meanwhile.
+ *  Returns 0, or the error of the write if it may not wait any longer. */
+int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait);
+/** writer.c: one attempt to write a payload of change->payload_bytes. is_own: this writer has
+ *  encoded it. Returns 0, APUS_EAGAIN or the error of the write. Needs the worker lock. */
+int apus_dp_try_write(struct apus_writer *w, const void *payload, bool is_own,
+		      const struct apus_dp_write *change, struct apus_mono now);
+
+/* --- write_ring.c; the caller holds no worker lock -------------------------------------------- */
+
+/** Gives a writer a ring of at least `bytes`. Returns 0 or APUS_ENOMEM. */
+int apus_dp_write_ring_create(struct apus_writer *w, uint32_t bytes);
+/** Frees the writer's ring, if it has one. */
+void apus_dp_write_ring_destroy(struct apus_writer *w);
+
+/** The ring cannot take this change, and has been emptied so that the caller can write it directly. */
+#define APUS_DP_NOT_QUEUED 1
+
+/** Queues a sample, or else a payload of change->payload_bytes. With neither, the call only makes way
+ *  for a direct write. Returns 0, APUS_DP_NOT_QUEUED or the error of the write. */
+int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *payload,
+		    const struct apus_dp_write *change);
+/** Moves all queued samples into the history. A deadline of 0 stands for max_blocking_ns. Returns 0,
+ *  also without a ring, or APUS_ETIMEDOUT, APUS_EDEADLK or the refusal of a queued sample. */
+int apus_dp_dequeue_all(struct apus_writer *w, struct apus_mono deadline);
+
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a worker finds the records in its writers' rings; see write_ring.h. */
+#include "dataplane/worker/write_ring.h"
+
+#include "dataplane/worker/worker.h"
+#include "dataplane/writer/writer.h"
+
+/* The control thread takes over after one to two such periods without a poll. */
+#define BACKSTOP_NS (25 * APUS_NS_PER_MS)
+
+static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
+{
+	return apus_dp_write_ring_is_empty(ring) ? 0 : ring->drain(ring, now);
+}
+
+int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	int count = 0;
+
+	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next)
+		count += drain(ring, now);
+	return count;
+}
+
+static void flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)
+{
+	const uint64_t end = apus_dp_write_ring_tail(ring);
+
+	while (apus_dp_write_ring_head(ring) < end &&
+	       ring->drain(ring, apus_quick_mono(&worker->clock)) > 0)
+		continue;
+}
+
+void apus_dp_write_rings_flush(struct apus_dp_worker *worker)
+{
+	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next)
+		flush(worker, ring);
+}
+
+static bool set_watched(struct apus_dp_worker *worker)
+{
+	/* Seq_cst, both: they pair with Q4. The load keeps the line in the writers' caches. */
+	return atomic_load(&worker->ring_watch.state) != APUS_DP_WATCHED &&
+	       atomic_exchange(&worker->ring_watch.state, APUS_DP_WATCHED) == APUS_DP_UNWATCHED;
+}
+
+bool apus_dp_write_rings_watch(struct apus_dp_worker *worker)
+{
+	_Atomic uint32_t *thread = &worker->ring_watch.thread;
+
+	/* Relaxed, both: a hint for a write that finds its ring full. */
+	if (atomic_load_explicit(thread, memory_order_relaxed) != apus_thread_id())
+		atomic_store_explicit(thread, apus_thread_id(), memory_order_relaxed);
+	return set_watched(worker);
+}
+
+bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker)
+{
+	for (const struct apus_dp_write_ring *r = worker->write_rings; r; r = r->next)
+		if (r->is_blocked && r->blocked_at != apus_dp_writer_progress(r->writer, 0))
+			return true;
+	return false;
+}
+
+bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
+{
+	/* Q3: seq_cst, pairs with Q4. */
+	atomic_store(&worker->ring_watch.state, APUS_DP_UNWATCHED);
+	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next) {
+		if (!ring->is_blocked && !apus_dp_write_ring_is_empty(ring))
+			return false;
+		if (ring->is_blocked && !ring->writer->stall.link)
+			apus_dp_writer_stall(ring->writer, apus_mono_now());
+	}
+	return !apus_dp_write_rings_can_resume(worker);
+}
+
+void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)
+{
+	if (!worker->spawned) {
+		apus_dp_worker_take_turn(worker);
+		flush(worker, ring);
+		apus_dp_worker_end_turn(worker);
+	} else if (set_watched(worker)) {
+		apus_dp_worker_wake(worker);
+	}
+}
+
+struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	const struct apus_mono never = {INT64_MAX};
+	uint32_t state = APUS_DP_WATCHED;
+
+	/* Seq_cst: pairs with the exchange in set_watched(). */
+	if (worker->spawned || atomic_load(&worker->ring_watch.state) == APUS_DP_UNWATCHED)
+		return never;
+	if (apus_mono_before(now, worker->ring_watch.due))
+		return worker->ring_watch.due;
+	worker->ring_watch.due = apus_mono_add(now, BACKSTOP_NS);
+	/* Seq_cst: as above. */
+	if (atomic_compare_exchange_strong(&worker->ring_watch.state, &state, APUS_DP_IN_DOUBT))
+		return worker->ring_watch.due;
+	apus_dp_worker_take_turn(worker);
+	if (!apus_dp_write_rings_unwatch(worker))
+		apus_dp_write_rings_flush(worker);
+	apus_dp_worker_end_turn(worker);
+	return never;
+}

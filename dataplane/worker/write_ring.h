@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The ring through which a writer's samples reach its worker, with `send.thread = worker`.
+ *
+ * The application appends records at the tail, and the holder of the worker lock consumes them at
+ * the head. The two share no lock. Positions count bytes and never wrap. A record is contiguous: one
+ * that passes the end of the ring continues in spare memory behind it. api/write_ring.c has the
+ * format of the records. This file has the worker's part: it makes sure that each record is found.
+ *
+ * A worker that stops watching its rings says so (Q3) and then reads the tails (Q2). A write stores
+ * its tail (Q1) and then reads the worker's state (Q4). All four are seq_cst, so one side sees the other.
+ */
+#ifndef APUS_DATAPLANE_WORKER_WRITE_RING_H
+#define APUS_DATAPLANE_WORKER_WRITE_RING_H
+
+#include "dataplane/core/context.h"
+
+enum apus_dp_ring_watch {
+	APUS_DP_UNWATCHED, /* the thread sleeps, or the application does not poll in a loop */
+	APUS_DP_WATCHED,
+	APUS_DP_IN_DOUBT, /* a driven worker has not been polled since the control thread's check */
+};
+
+struct apus_dp_write_ring {
+	/* Constant. */
+	uint8_t *memory;
+	uint32_t bytes;       /* a power of two */
+	uint32_t payload_max; /* at most half of that */
+	struct apus_writer *owner;
+	struct apus_dp_writer *writer;
+	/** Moves a bounded number of records into the history, and returns that number. */
+	int (*drain)(struct apus_dp_write_ring *ring, struct apus_mono now);
+	_Atomic int refusal; /* the error of a dropped record, until a call has returned it */
+
+	/* Of the threads that write. Only two threads that share this writer meet at the lock. */
+	struct apus_lock lock APUS_CACHE_ALIGNED;
+	uint64_t own_tail, seen_head;
+	struct apus_quick_clock clock;
+
+	_Atomic uint64_t tail APUS_CACHE_ALIGNED;
+
+	/* Written under the worker lock. */
+	_Atomic uint64_t head APUS_CACHE_ALIGNED;
+	struct apus_dp_write_ring *next;
+	bool is_blocked;     /* the history had no room for the record at the head */
+	uint64_t blocked_at; /* apus_dp_writer_progress() then */
+};
+
+static inline uint64_t apus_dp_write_ring_head(const struct apus_dp_write_ring *ring)
+{
+	/* Acquire: pairs with the release in the drain, which has read the records before the head. */
+	return atomic_load_explicit(&ring->head, memory_order_acquire);
+}
+
+static inline uint64_t apus_dp_write_ring_tail(const struct apus_dp_write_ring *ring)
+{
+	/* Q2: seq_cst, pairs with Q1, which publishes the records before the tail. */
+	return atomic_load(&ring->tail);
+}
+
+static inline bool apus_dp_write_ring_is_empty(const struct apus_dp_write_ring *ring)
+{
+	return apus_dp_write_ring_head(ring) == apus_dp_write_ring_tail(ring);
+}
+
+/** Wakes the worker's thread, or drains the ring in place of a driven worker. No lock held. */
+void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring);
+/** Takes over from an application that has stopped polling a driven worker. Returns when to call it
+ *  again. For the control thread, which holds no worker lock. */
+struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, struct apus_mono now);
+
+/* The rest needs the worker lock. */
+
+/** Drains a part of each ring, and returns the number of records. */
+int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now);
+/** Drains what the rings hold now, as far as the histories have room. */
+void apus_dp_write_rings_flush(struct apus_dp_worker *worker);
+/** The caller will poll again soon. Returns true if the rings were unwatched. */
+bool apus_dp_write_rings_watch(struct apus_dp_worker *worker);
+/** The caller is about to sleep. Returns false if a ring has work. */
+bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker);
+/** True if a history that had no room may have some now. */
+bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker);
+
+#endif
