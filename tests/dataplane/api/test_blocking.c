@@ -2,7 +2,7 @@
 /*
  * Goal: a write that finds a KEEP_ALL history full waits for room as long as max_blocking_ns says, to the
  * nanosecond and never longer, and goes on when room comes.
- * Method: the public calls over a writer of wire_pair.h. The linker puts this file's clock_gettime() and nanosleep() in
+ * Method: the public calls over a writer of wire_pair.h. The linker puts this file's clock_gettime() and ppoll() in
  * the place of the system's: time passes only in naps, by what was asked for, and an event of the test happens at
  * its instant. So nothing sleeps, and waiting times are exact.
  */
@@ -21,13 +21,14 @@
 
 #define ROOM 4 /* samples of the history */
 
-static int64_t clock_ns, nap_longest_ns;
+static int64_t clock_ns;
 static uint32_t nap_count;
 static int64_t event_ns; /* when `event` happens; 0: never */
 static void (*event)(void);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now_out);
-int __wrap_nanosleep(const struct timespec *nap, struct timespec *left_out);
+int __wrap_ppoll(struct pollfd *fds, nfds_t count, const struct timespec *nap,
+		 const sigset_t *mask);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now_out)
 {
@@ -36,19 +37,21 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *now_out)
 	return 0;
 }
 
-int __wrap_nanosleep(const struct timespec *nap, struct timespec *left_out)
+int __wrap_ppoll(struct pollfd *fds, nfds_t count, const struct timespec *nap, const sigset_t *mask)
 {
-	int64_t ns = nap->tv_sec * APUS_NS_PER_SEC + nap->tv_nsec;
+	const int64_t end_ns = clock_ns + nap->tv_sec * APUS_NS_PER_SEC + nap->tv_nsec;
 
-	(void)left_out;
-	assert_true(ns > 0);
+	(void)mask;
+	assert_true(end_ns > clock_ns);
 	nap_count++;
-	nap_longest_ns = ns > nap_longest_ns ? ns : nap_longest_ns;
-	clock_ns += ns;
-	if (event_ns && clock_ns >= event_ns) {
+	if (event_ns && end_ns >= event_ns) {
+		clock_ns = event_ns;
 		event_ns = 0;
 		event();
 	}
+	if (poll(fds, count, 0) > 0)
+		return 1;
+	clock_ns = end_ns;
 	return 0;
 }
 
@@ -62,7 +65,6 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 {
 	clock_ns = INT64_C(1000) * APUS_NS_PER_SEC;
 	nap_count = 0;
-	nap_longest_ns = 0;
 	event_ns = 0;
 	ack_count = 100;
 	options = (struct wire_options){
@@ -75,6 +77,7 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 	memset(&writer, 0, sizeof(writer));
 	writer.dp = ends.writer;
 	writer.worker = pair.a.worker;
+	writer.worker->spawned = true; /* so the worker's timers are not the waiter's job */
 	writer.type = &apus_shape_type;
 	writer.plan = &ends.plan;
 	writer.representation = APUS_XCDR1;
@@ -84,6 +87,7 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 
 static void close_writer(void)
 {
+	writer.worker->spawned = false;
 	wire_endpoints_fini(&pair, &ends);
 	wire_pair_fini(&pair);
 }
@@ -128,7 +132,7 @@ static void test_exactly(void **state)
 		begun = clock_ns;
 		assert_int_equal(write_x(9), APUS_ETIMEDOUT);
 		assert_int_equal(clock_ns - begun, limits_ns[i]);
-		assert_true(nap_longest_ns <= 100 * US);
+		assert_int_equal(nap_count, 1);
 		/* Nothing was written, and the next waits as long again. */
 		assert_int_equal(ends.writer->last, ROOM);
 		begun = clock_ns;
@@ -159,8 +163,7 @@ static void test_room_comes(void **state)
 	event_ns = begun + 30 * MS + 30 * US;
 	event = acknowledge;
 	assert_int_equal(write_x(5), 0);
-	/* With the first look behind it. */
-	assert_int_equal(clock_ns - begun, 30 * MS + 100 * US);
+	assert_int_equal(clock_ns - begun, 30 * MS + 30 * US);
 	assert_int_equal(ends.writer->last, ROOM + 1);
 	close_writer();
 }
