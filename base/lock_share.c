@@ -8,28 +8,31 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* A flood survives two pauses, such as preemptions, in a row. */
 #define STREAK_MIN 8
 #define STREAK_MAX 32
 /* A call that took longer was probably preempted, and says nothing of the others. */
 #define CALL_MAX_NS (20 * APUS_NS_PER_US)
+/* Longer than an interrupt. */
+#define PAUSE_NS (50 * APUS_NS_PER_US)
 /* The longest sleep, however many threads flood. */
 #define SLICES_MAX 16
 
 _Thread_local struct apus_lock_habit apus_lock_habit;
 
+/* Single measurements are noisy, so the majority decides. Only a clear pause ends a slice. */
 static bool floods(struct apus_lock_habit *h, int64_t now_ns)
 {
 	const int64_t call_ns = h->released_ns - h->taken_ns;
-	const int64_t period_ns = (now_ns - h->released_ns) / (h->calls ? h->calls : 1);
+	const int64_t idle_ns = now_ns - h->released_ns -
+				h->calls * (call_ns < CALL_MAX_NS ? call_ns : CALL_MAX_NS);
 
 	h->calls = 0;
-	if (period_ns < call_ns && period_ns < CALL_MAX_NS) {
+	if (idle_ns < 0)
 		h->streak += h->streak < STREAK_MAX;
-	} else {
-		h->streak /= 2;
+	else
+		h->streak -= h->streak > 0;
+	if (idle_ns > PAUSE_NS || h->streak < STREAK_MIN)
 		h->slice_ns = now_ns;
-	}
 	return h->streak >= STREAK_MIN;
 }
 
