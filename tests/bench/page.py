@@ -158,9 +158,9 @@ def check_topics():
             return json.loads(done.stdout)
         rows = run("--only", "topics", "--match", "market")
         check(rows and all(row["samples_per_second"] for row in rows), rows)
-        groups = {"subscribers": "market data to 16"}
+        groups = {"subscribers": "market data to 16", "write": "worker"}
         if os.geteuid() == 0:
-            groups.update(bypass="auto", loss="64 KiB", load="10.0 k/s offered at 1")
+            groups.update(bypass="auto", bursts="of 20", loss="64 KiB", load="10.0 k/s offered at 1")
         for group, match in groups.items():
             for row in run("--only", group, "--match", match):
                 check(any(row["spread"].values()) and any(row["ratio"].values()) == bool(row["reference"]), row)
