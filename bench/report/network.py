@@ -9,6 +9,7 @@ import bench_transports
 from compare import Column, Group, Link, Result, Row, settings
 
 STREAM = ("stream",)
+TOPICS: dict[str, list[str]] = {"market data": ["--market"], "plain": []}
 UDP = ["--route", "udp"]
 # The history covers some milliseconds of the fastest feed, so that a repair does not stop the writer.
 DEEP = ["--history", "8192"]
@@ -57,7 +58,7 @@ def write_rows(_: str) -> list[Row]:
     routes: dict[str, list[str]] = {
         "shared memory": [], "UDP, send.thread = caller": UDP, "UDP, send.thread = worker": ["--route", "worker"]}
     return [Row(topic, label, "apus", options + route, "shared memory" if route else "", ("fanout",))
-            for topic, options in (("plain", []), ("market data", ["--market"])) for label, route in routes.items()]
+            for topic, options in TOPICS.items() for label, route in routes.items()]
 
 
 def load_topic(loss: int, rate: int) -> str:

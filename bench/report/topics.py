@@ -26,7 +26,6 @@ TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local
         "reader sleeps in apus_reader_wait(). One way is half a round trip; the rate counts samples "
         "received. The brackets hold the lowest and the highest round. A ratio compares with the "
         "hand-written row of that route in the same round.")
-TOPICS: dict[str, list[str]] = {"market data": ["--market"], "plain": []}
 ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
 
@@ -44,7 +43,7 @@ def topic_rows(build: str) -> list[Row]:
     if network.has_dpdk(build):
         routes.append(("Apus, DPDK memif", "apus", network.over_port(bench_transports.memif("topics"), build), ""))
     return [*(Row(topic, label, program, options + route, reference)
-              for topic, options in TOPICS.items() for label, program, route, reference in routes),
+              for topic, options in network.TOPICS.items() for label, program, route, reference in routes),
             Row("default settings", WAKE_UP, "eventfd", [], "", ("latency",)),
             Row("default settings", "Apus", "apus", ["--defaults"], WAKE_UP, ("latency",))]
 
@@ -52,7 +51,7 @@ def topic_rows(build: str) -> list[Row]:
 def subscriber_rows(_: str) -> list[Row]:
     return [Row(f"{topic} to {count}", label, program, options + ["--readers", str(count)], reference,
                 ("fanout", "stream"))
-            for topic, options in TOPICS.items() for count in (1, 4, 16)
+            for topic, options in network.TOPICS.items() for count in (1, 4, 16)
             for label, program, reference in ((HAND_SHM, "raw", ""), ("Apus, shared memory", "apus", HAND_SHM))]
 
 
