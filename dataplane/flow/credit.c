@@ -8,8 +8,9 @@
 #define BLIND_MIN_BYTES (UINT32_C(64) << 10)
 /* Loss is evaluated once for each window, and over at least this many bytes. */
 #define ROUND_MIN_BYTES (INT64_C(64) << 10)
-/* Loss of more than this part of a round may be congestion. */
-#define LOSS_DIVISOR 16
+/* Loss is in parts of 1,024. This much more than the link's own may be congestion. */
+#define ALL_LOST    1024
+#define LOSS_MARGIN 48
 /* A route can change, so the least round trip is measured again after this time. */
 #define LEAST_AGE_NS (10 * APUS_NS_PER_SEC)
 
@@ -66,31 +67,49 @@ static int64_t follow_delay(const struct apus_dp_credit *c, const struct apus_dp
 
 	if (change < 0)
 		return window + change / 2;
-	if (!f->is_limited && window >= APUS_DP_WINDOW_FIRST_BYTES)
+	if (c->tested_loss || (!f->is_limited && window >= APUS_DP_WINDOW_FIRST_BYTES))
 		return window;
-	return window + (window < c->threshold_bytes ? change : change / 16);
+	return window + (window < c->threshold_bytes    ? change
+			 : c->rtt_ns > APUS_DP_QUEUE_NS ? change / 8
+							: change / 32);
+}
+
+/* Loss that stays when the window has shrunk, and that comes without a queue, is the link's own. */
+static bool is_random(const struct apus_dp_credit *c, int64_t loss)
+{
+	return c->tested_loss && loss > LOSS_MARGIN / 2 && loss < ALL_LOST / 2 &&
+	       (c->rtt_ns <= c->least_ns * 5 / 4 || c->window_bytes <= BLIND_MIN_BYTES);
 }
 
 static int64_t follow_loss(struct apus_dp_credit *c, const struct apus_dp_feedback *f,
 			   int64_t window)
 {
-	const int64_t round = larger(window, ROUND_MIN_BYTES);
-	int64_t kept;
+	const int64_t round = larger(window, ROUND_MIN_BYTES),
+		      tolerated = c->own_loss * 3 / 2 + LOSS_MARGIN;
+	int64_t loss;
 
 	/* After a reduction the round begins below 0, which leaves out the bytes that were under way. */
 	c->lost_bytes += c->round_bytes >= 0 ? f->lost_bytes : 0;
 	c->round_bytes += f->bytes;
-	if (c->lost_bytes <= round / LOSS_DIVISOR) {
-		if (c->round_bytes >= round)
-			c->round_bytes = c->lost_bytes = 0;
+	if (c->round_bytes < round &&
+	    (c->tested_loss || c->lost_bytes * ALL_LOST <= round * tolerated))
 		return window;
+	loss = smaller(larger(c->lost_bytes, 0) * ALL_LOST / larger(c->round_bytes, round / 2),
+		       ALL_LOST);
+	c->round_bytes = c->lost_bytes = 0;
+	if (is_random(c, loss)) {
+		c->own_loss = (uint32_t)smaller(loss, c->tested_loss);
+	} else if (loss > tolerated) {
+		c->tested_loss = (uint32_t)loss;
+		c->round_bytes = -window;
+		window -= window * smaller(loss - c->own_loss + ALL_LOST / 8, ALL_LOST / 2) /
+			  ALL_LOST;
+		c->threshold_bytes = (uint32_t)larger(window, c->rtt_ns ? 0 : BLIND_MIN_BYTES);
+		return c->threshold_bytes;
+	} else if (loss < c->own_loss) {
+		c->own_loss -= (uint32_t)(c->own_loss - loss + 7) / 8;
 	}
-	kept = window -
-	       window * smaller(c->lost_bytes, c->round_bytes / 2) / larger(c->round_bytes, 1);
-	c->round_bytes = -window;
-	c->lost_bytes = 0;
-	window = smaller(window, larger(kept * 7 / 8, c->rtt_ns ? pipe_bytes(c) : BLIND_MIN_BYTES));
-	c->threshold_bytes = (uint32_t)window;
+	c->tested_loss = 0;
 	return window;
 }
 
@@ -104,6 +123,8 @@ void apus_dp_credit_update(struct apus_dp_credit *c, const struct apus_dp_feedba
 	window = follow_loss(c, f, follow_delay(c, f));
 	if (window < c->window_bytes)
 		c->congested_until = apus_mono_add(now, APUS_NS_PER_SEC);
-	most = smaller(c->buffer_bytes + pipe_bytes(c), APUS_DP_WINDOW_MAX_BYTES);
+	/* A reader that stalls finds the whole window in its buffer. Only a long link is worth that risk. */
+	most = smaller(c->buffer_bytes + (c->least_ns > APUS_DP_QUEUE_NS / 4 ? pipe_bytes(c) : 0),
+		       APUS_DP_WINDOW_MAX_BYTES);
 	c->window_bytes = (uint32_t)larger(smaller(window, most), APUS_DP_WINDOW_MIN_BYTES);
 }

@@ -4,7 +4,7 @@
  *
  * The window follows delay. It moves toward the size at which a round trip takes twice the least one
  * plus APUS_DP_QUEUE_NS, so it settles near twice the bandwidth-delay product. Heavy loss shrinks the
- * window too, but not below that product: random loss on an idle link is not congestion.
+ * window too. Loss that persists then is random, and does not count as congestion again.
  */
 #ifndef APUS_DATAPLANE_FLOW_CREDIT_H
 #define APUS_DATAPLANE_FLOW_CREDIT_H
@@ -24,7 +24,10 @@ struct apus_dp_credit {
 	uint32_t threshold_bytes;        /* above this, the window grows slowly */
 	uint32_t buffer_bytes;           /* of the receiver */
 	int64_t round_bytes, lost_bytes; /* answered and lost since loss was last evaluated */
-	int64_t rtt_ns, variation_ns;    /* smoothed; 0: not known */
+	uint32_t own_loss;               /* what the link loses whatever the window */
+	uint32_t
+		tested_loss; /* what has caused the latest reduction, until a round shows its effect */
+	int64_t rtt_ns, variation_ns; /* smoothed; 0: not known */
 	int64_t least_ns;
 	struct apus_mono least_at;
 	struct apus_mono congested_until; /* the window has shrunk lately */

@@ -40,7 +40,9 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
-	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq <= APUS_DP_SEQ_MAX)
+	/* With a short history the window jumps to such a sample, so a forged one would be delivered. */
+	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq <= APUS_DP_SEQ_MAX &&
+	    (!s->kept || s->kept > APUS_DP_WINDOW_NUMBERS))
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq))
 		return v;
@@ -146,13 +148,14 @@ static void deliver_early(struct apus_dp_reader_state *s, apus_seq first, apus_s
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
 					  struct apus_mono now)
 {
+	const bool is_reported = s->reports.is_on && last <= s->window.highest;
+
 	if (!apus_wire_peer_is_apus(&s->peer))
 		return;
 	if (s->kept && apus_dp_window_infer(&s->window, last - s->kept + 1, last))
 		follow_window(s, now);
 	/* Below the highest number the DATA is a repair, and more repairs may be under way. */
-	if (!s->reports.is_on && last >= s->window.highest &&
-	    apus_dp_window_has_missing(&s->window))
+	if (!is_reported && last >= s->window.highest && apus_dp_window_has_missing(&s->window))
 		apus_dp_reader_ask(s, now, s->reader->worker->config.ack_delay_ns);
 }
 

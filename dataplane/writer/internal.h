@@ -36,6 +36,8 @@ static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknac
 
 /** A GAP names rejected samples within this time, or with the next sample that passes. */
 #define APUS_DP_GAP_FLUSH_NS APUS_NS_PER_MS
+/** The GAP timer serves so many destinations in that time. */
+#define APUS_DP_GAPS_A_TIME 64
 
 /** True if the state belongs to a destination on the network. */
 static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,

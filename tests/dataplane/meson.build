@@ -7,6 +7,7 @@ rig_dep = declare_dependency(dependencies: [apus_internal_dep, cmocka],
 subdir('io')
 subdir('filter')
 subdir('core')
+subdir('flow')
 subdir('whc')
 subdir('rhc')
 subdir('reader')

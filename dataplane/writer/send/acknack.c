@@ -106,7 +106,8 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
 	if (!apus_dp_writer_repair(w, s, a, now) && (is_news || !a->final)) {
 		const bool asks =
-			is_news || (!a->has_report && (s->reports || apus_dp_writer_acked_by(w, s) < w->sent));
+			is_news ||
+			(!a->has_report && (s->reports || apus_dp_writer_acked_by(w, s) < w->sent));
 
 		if (!asks)
 			apus_dp_writer_tally(w, s);

@@ -3,9 +3,6 @@
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/send/sender.h"
 
-/* The GAP timer serves so many destinations at a time. */
-#define GAPS_A_TIME 64
-
 /* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
  * a volatile writer has let go as soon as all had those. Without it a reader took that end for lost, and the set
  * for broken. */
@@ -148,7 +145,7 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, gap_timer);
 	uint32_t told = 0;
 
-	for (uint32_t n = 0; n < w->network_count && told < GAPS_A_TIME; n++) {
+	for (uint32_t n = 0; n < w->network_count && told < APUS_DP_GAPS_A_TIME; n++) {
 		struct apus_dp_destination *d =
 			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
 		const struct apus_dp_stream *st = &d->state->stream;
@@ -162,7 +159,7 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		d->flushed = w->sent;
 		told++;
 	}
-	if (told == GAPS_A_TIME)
+	if (told == APUS_DP_GAPS_A_TIME)
 		apus_dp_wheel_arm(&w->worker->wheel, timer,
 				  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
 }

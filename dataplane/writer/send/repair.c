@@ -32,7 +32,7 @@ struct answer {
 	struct apus_dp_gap_run gap;
 	int64_t budget_bytes, budget_samples;
 	uint32_t lost_bytes;
-	bool is_report, is_cut, has_sent, has_skipped;
+	bool is_report, is_cut, has_sent, has_skipped, has_multicast;
 	uint32_t part_count;
 	struct apus_dp_position parts[APUS_WIRE_SET_BITS]; /* the first that were sent */
 };
@@ -90,7 +90,7 @@ static void put_copy(struct answer *a, struct apus_dp_position at)
 
 	if (apus_dp_writer_find_change(a->w, at.seq, &slot) == at.seq &&
 	    (slot == NONE || !apus_dp_writer_is_rejected(a->w, slot, a->s->idx)))
-		(void)put(a, slot, &at, false);
+		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->announced);
 }
 
 static void put_part(struct answer *a, uint32_t slot, bool to_group)
@@ -123,25 +123,32 @@ static bool is_past_end(const struct answer *a, uint32_t slot)
 					apus_dp_writer_formed_bytes(a->w, slot, a->s->form));
 }
 
-static void skip_flight(struct answer *a, const struct apus_dp_flight *flight)
+/* Passes over the part of a flight that lies in front of `end`. */
+static void skip_flight(struct answer *a, const struct apus_dp_flight *flight,
+			struct apus_dp_position end)
 {
 	struct apus_dp_writer_state *s = a->s;
+	const struct apus_dp_position from = a->at;
 
+	a->at = (struct apus_dp_position){flight->last.seq, flight->last.fragment + 1};
+	if (is_past_end(a, apus_dp_cache_find(&a->w->cache, a->at.seq)))
+		a->at = (struct apus_dp_position){a->at.seq + 1, 0};
+	if (apus_dp_position_before(end, a->at))
+		a->at = end;
 	if (!a->is_report && !a->has_skipped &&
 	    a->now.ns - s->repaired_at.ns >= a->w->worker->config.nack_suppression_ns
 						     << s->retries) {
-		put_copy(a, a->at);
-		if (apus_dp_position_before(a->at, flight->last))
+		put_copy(a, from);
+		if (apus_dp_position_before(from, flight->last))
 			put_copy(a, flight->last);
 		apus_counter_add(&a->w->counters.repairs, 1);
 		s->retries += s->retries < RETRIES_MAX;
 	} else {
-		apus_counter_add(&a->w->counters.suppressed, 1);
+		apus_counter_add(&a->w->counters.suppressed,
+				 a->at.seq > from.seq ? (uint64_t)(a->at.seq - from.seq)
+						      : a->at.fragment - from.fragment);
 	}
 	a->has_skipped = true;
-	a->at = (struct apus_dp_position){flight->last.seq, flight->last.fragment + 1};
-	if (is_past_end(a, apus_dp_cache_find(&a->w->cache, a->at.seq)))
-		a->at = (struct apus_dp_position){a->at.seq + 1, 0};
 }
 
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
@@ -158,7 +165,7 @@ static void step(struct answer *a, struct apus_dp_position end, bool to_group)
 		!is_gone && slot != NONE && apus_dp_writer_is_rejected(a->w, slot, a->s->idx);
 
 	if (flight && (a->is_report || !(is_gone || is_rejected)))
-		skip_flight(a, flight);
+		skip_flight(a, flight, end);
 	else if (is_gone)
 		add_gap(a, apus_seq_min(seq, gap_end.seq + (gap_end.fragment != 0)));
 	else if (is_past_end(a, slot))
@@ -225,6 +232,7 @@ static void answer_range(struct answer *a, struct apus_wire_range range)
 	while (!a->is_cut && apus_dp_position_before(a->at, end))
 		step(a, end, shared);
 	if (shared && a->part_count > part_count) {
+		a->has_multicast = true;
 		shared->end = a->at;
 		shared->stamp = a->stamp;
 	}

@@ -180,6 +180,16 @@ static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 		 (d->filtered && !w->cache.limits.depth && w->cache.count / 2 >= w->ask_every)));
 }
 
+/* True if the reader could hold the newest sample back for a lost one that the writer does not have.
+ * Without a key, the reader infers that from the writer's depth. */
+static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	return w->expires || (w->cache.limits.depth &&
+			      apus_dp_cache_first(&w->cache, 0) > d->state->confirmed + 1 &&
+			      (d->state_count > 1 || d->filtered ||
+			       !apus_dp_keeps_last_numbers(w->eid, w->config.publisher)));
+}
+
 static void ask_after_data(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			   struct apus_mono now)
 {
@@ -206,9 +216,9 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w,
 	st->has_tail = true;
 	if (needs_answer(w, d) || (!d->reports && (had_fragments || d->state->heard.ns == 0)))
 		ask_after_data(w, d, now);
-	else if (!d->reports && w->worker->out.is_urgent)
+	else if (w->worker->out.is_urgent && (!d->reports || may_wait_in_vain(w, d)))
 		apus_dp_writer_heartbeat_all(w, d, 0, now);
-	if (!had_tail)
+	if (!had_tail || !st->has_tail)
 		arm(w, d, now);
 }
 

@@ -239,7 +239,9 @@ static void the_stream_goes_on(void **state)
 		burst();
 	assert_int_equal(mallinfo2().uordblks, before);
 	c = &e.reader->counters;
-	assert_true(apus_counter_get(&c->beyond) > 1000);
+	assert_true(apus_counter_get(&c->beyond) + apus_counter_get(&c->held) +
+			    apus_counter_get(&c->held_full) >
+		    1000);
 	assert_true(apus_counter_get(&c->late_fragments) > 1000);
 	assert_true(apus_counter_get(&c->gaps) > 1000);
 	assert_true(apus_counter_get(&p.b.worker->counters.rx_malformed) >= kinds[4]);

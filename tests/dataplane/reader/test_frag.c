@@ -164,6 +164,7 @@ static uint32_t cost(uint16_t vendor, uint32_t loss, uint32_t capacity)
 	begin(vendor, 1344, &reliable);
 	wire_set(&p, loss, 0, 0);
 	p.a_to_b.capacity = capacity;
+	p.b.queue.base.rcvbuf_bytes = capacity * 2304 / 2; /* as Linux counts and grants it */
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
 		needed += sizes[i];
 	transfer(sizes, sizeof(sizes) / sizeof(*sizes));
@@ -275,10 +276,10 @@ static void test_pace_is_a_setting(void **state)
 	p.a.worker->config.pace_bytes = 8 * 1344;
 	p.a_to_b.capacity = 16;
 	assert_int_equal(wire_write_blob(&p, &e, MB), 0);
-	assert_int_equal(apus_counter_get(&e.writer->counters.fragments), 12);
+	assert_int_equal(apus_counter_get(&e.writer->counters.fragments), 8);
 	wire_run(&p, 50 * APUS_NS_PER_MS);
-	/* A portion each second tick of the wheel. */
-	assert_in_range(apus_counter_get(&e.writer->counters.fragments), 12 + 8 * 23, 12 + 8 * 25);
+	/* A portion every 1.5 ms. */
+	assert_in_range(apus_counter_get(&e.writer->counters.fragments), 8 * 33, 8 * 35);
 	wire_run(&p, 200 * APUS_NS_PER_MS);
 	take_all();
 	assert_int_equal(taken_count, 1);
@@ -379,6 +380,7 @@ static void test_forged(void **state)
 	assert_int_equal(e.reader->states[0]->assembly_count, 0);
 
 	/* Six begun samples in four places: the last two have to wait, and drop nothing. */
+	e.reader->assembly_capacity = 4;
 	for (apus_seq seq = 3; seq < 9; seq++)
 		forge(seq, 1, 1344, 5012);
 	assert_int_equal(e.reader->states[0]->assembly_count, 4);
@@ -440,7 +442,9 @@ static void test_requests_are_not_amplified(void **state)
 	finish();
 }
 
-/* Asks for fragments from … 30 of samples 1 … 12, 5 ms later; returns how many are sent. */
+static uint32_t last_asked = 30;
+
+/* Asks for fragments from … last_asked of samples 1 … 12, 5 ms later; returns how many are sent. */
 static uint64_t ask_for_all(uint32_t from)
 {
 	static uint32_t count = 1000;
@@ -452,7 +456,7 @@ static uint64_t ask_for_all(uint32_t from)
 	for (apus_seq seq = 1; seq <= 12; seq++) {
 		struct apus_wire_nack_frag n = {.seq = seq, .set.base = from, .count = ++count};
 
-		for (uint32_t k = from; k <= 30; k++)
+		for (uint32_t k = from; k <= last_asked; k++)
 			assert_true(apus_wire_fragset_add(&n.set, k));
 		assert_true(apus_dp_writer_nack_frag(e.writer, &e.reader->config.guid, &n, p.now));
 	}
@@ -471,17 +475,15 @@ static void test_repeated_requests_get_probes(void **state)
 	for (int i = 0; i < 12; i++)
 		assert_int_equal(wire_write_blob(&p, &e, 50000), 0);
 	wire_run(&p, 50 * APUS_NS_PER_MS);
-	assert_int_equal(ask_for_all(1), 12 * 30);
-	/* A probe of two fragments comes after 5, 5, 5, 20 and 65 ms. */
+	/* One window of repairs is in flight. */
+	assert_in_range(ask_for_all(1), 48, 72);
+	/* A probe of two fragments comes after 5, 5, 5, 5, 10, 20 and 35 ms. */
 	for (int i = 0; i < 22; i++)
 		again += ask_for_all(1);
-	assert_int_equal(again, 5 * 2);
-	/* The answers begin to arrive. When that has stopped for 20 ms, the rest is lost. */
-	for (uint32_t from = 2; from <= 10; from++)
-		assert_int_equal(ask_for_all(from), 0);
-	for (int i = 0; i < 3; i++)
-		assert_int_equal(ask_for_all(10), 0);
-	assert_in_range(ask_for_all(10), 21, 12 * 21);
+	assert_int_equal(again, 7 * 2);
+	/* The last fragment of each answer has arrived, so the rest is lost. */
+	last_asked = 29;
+	assert_in_range(ask_for_all(1), 29, 72);
 	finish();
 }
 
@@ -510,28 +512,6 @@ static void test_heartbeats_after_an_answer(void **state)
 	finish();
 }
 
-static void begins_with(uint16_t vendor, uint32_t fragment_bytes, uint32_t limit_bytes)
-{
-	const struct apus_dp_writer_state *s;
-
-	begin(vendor, fragment_bytes, &reliable);
-	s = &e.writer->states[e.writer->order[0]];
-	assert_int_equal(s->push_bytes, 96 * 1024);
-	assert_int_equal(s->push_limit, limit_bytes);
-	finish();
-}
-
-/* How fast the window of a new reader opens: up to what its buffer holds of such datagrams. */
-static void test_window_opens(void **state)
-{
-	(void)state;
-	begins_with(APUS, 1344, MB);
-	begins_with(APUS, 16380, MB);
-	begins_with(APUS, 16384, MB / 4 * 7);
-	begins_with(APUS, 65000, MB / 4 * 7);
-	begins_with(FOREIGN, 65000, 96 * 1024);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -548,7 +528,6 @@ int main(void)
 		cmocka_unit_test(test_requests_are_not_amplified),
 		cmocka_unit_test(test_repeated_requests_get_probes),
 		cmocka_unit_test(test_heartbeats_after_an_answer),
-		cmocka_unit_test(test_window_opens),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

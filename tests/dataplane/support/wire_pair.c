@@ -241,6 +241,7 @@ static void make_writer(struct wire_pair *p, struct wire_endpoints *e, const str
 		.proof_secret = o->proof_secret,
 		.proof_bits = 13,
 		.cache = {.max_samples = o->max_samples,
+			  .detached_slots = o->blob_bytes ? APUS_DP_DETACHED_MAX : 0,
 			  .lent_slots = o->lent_slots,
 			  .max_instances = 16,
 			  .max_samples_per_instance = o->max_samples,

@@ -145,6 +145,7 @@ static void test_holes_are_asked_for(void **state)
 
 	(void)state;
 	wire_pair_init(&p, 5);
+	p.b.peer.features = 0; /* the writer sends no PINGs */
 	wire_endpoints_init(&p, &e, &o);
 	wire_match(&p, &e, true, &o);
 	wire_run(&p, 20 * APUS_NS_PER_MS);

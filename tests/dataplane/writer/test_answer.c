@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: requests for samples are answered after the response delay, merged, and by multicast when enough readers of
+ * Goal: requests for samples are answered at once, and by multicast when enough readers of
  * a group ask for the same; what has just been sent again is not sent once more.
  * Method: a writer of wire_pair.h with a snapshot built by hand; the test sends the readers' ACKNACKs, lets injected
  * time pass, and compares each DATA and HEARTBEAT with where it went.
@@ -30,7 +30,7 @@ static uint32_t ack_counts[READERS];
 static struct apus_dp_addr from; /* where ACKNACKs come from */
 
 struct setup {
-	int64_t delay_ns, group_delay_ns, suppression_ns;
+	int64_t group_delay_ns, suppression_ns;
 	uint32_t group_readers;
 	bool grouped;
 	uint16_t vendor; /* of the readers; 0: no known one */
@@ -104,7 +104,6 @@ static void open_writer(const struct setup *o)
 	options.proof_secret = o->secret;
 	wire_pair_init(&pair, 5);
 	c = &pair.a.worker->config;
-	c->nack_delay_ns = o->delay_ns;
 	c->nack_group_delay_ns = o->group_delay_ns;
 	c->nack_group_readers = o->group_readers;
 	c->nack_suppression_ns = o->suppression_ns;
@@ -163,13 +162,6 @@ static void pass(int64_t ns)
 	}
 }
 
-/* Until the answer has left, so that what follows comes right behind it; a tick of the wheel late at most. */
-static void pass_to_answer(void)
-{
-	for (int i = 0; i < 12 && pair.a_to_b.head == pair.a_to_b.tail; i++)
-		pass(100 * US);
-}
-
 static struct apus_dp_writer_state *state_of(uint32_t reader)
 {
 	return apus_dp_writer_find_state(ends.writer, &ends.writer_snapshot->match[reader].guid);
@@ -218,63 +210,6 @@ static void test_no_suppression(void **state)
 	close_writer();
 }
 
-static void test_delay(void **state)
-{
-	static const struct setup o = {.delay_ns = 10 * MS, .suppression_ns = 500 * US};
-
-	(void)state;
-	open_writer(&o);
-	REQUEST(0, 2, 3, 5);
-	pass(5 * MS);
-	assert_string_equal(sent(), "");
-	/* Number 3 has come meanwhile, 6 lacks as well; another reader asks, too. */
-	REQUEST(0, 4, 6);
-	REQUEST(1, 2, 2);
-	pass(4900 * US);
-	assert_string_equal(sent(), "");
-	/* Never early: all that waits, in one answer. */
-	pass_to_answer();
-	assert_string_equal(sent(), "5@100 6@100 2@101");
-	/* Crossed with that: taken off when it comes, not when its own delay has passed. */
-	REQUEST(0, 4, 5, 6);
-	assert_int_equal(suppressed(), 2);
-	pass(20 * MS);
-	assert_string_equal(sent(), "");
-	close_writer();
-}
-
-/* What is acknowledged while it waits is not sent, and nothing at all if that was everything. */
-static void test_acknowledged_meanwhile(void **state)
-{
-	static const struct setup o = {.delay_ns = 10 * MS};
-
-	(void)state;
-	open_writer(&o);
-	REQUEST(0, 2, 3);
-	pass(5 * MS);
-	request(0, SAMPLES + 1, NULL);
-	pass(10 * MS);
-	assert_string_equal(sent(), "");
-	close_writer();
-}
-
-/* The reader, or the writer, is gone when the delay is over. */
-static void test_gone_meanwhile(void **state)
-{
-	static const struct setup o = {.delay_ns = 10 * MS};
-
-	(void)state;
-	open_writer(&o);
-	REQUEST(0, 2, 3);
-	REQUEST(2, 2, 4);
-	pass(5 * MS);
-	publish(1, &o); /* the third is no longer matched */
-	pass(10 * MS);
-	assert_string_equal(sent(), "3@100");
-	REQUEST(0, 2, 3);
-	close_writer(); /* its timer goes with it */
-}
-
 /* Numbers that were never written, and 256 of them, change nothing. */
 static void test_nonsense(void **state)
 {
@@ -295,7 +230,7 @@ static void test_nonsense(void **state)
 		apus_dp_worker_end_turn(pair.a.worker);
 	}
 	pass(7 * MS);
-	assert_string_equal(sent(), "7@7401 8@7401");
+	assert_string_equal(sent(), "7@100 8@100 7@7401 8@7401");
 	/* Lower than before: what a reader that has begun anew says counts as it is. */
 	REQUEST(0, 1, 1);
 	REQUEST(1, 1, 1);
@@ -313,14 +248,10 @@ static void test_group(void **state)
 {
 	(void)state;
 	open_writer(&grouped);
-	REQUEST(0, 2, 2, 3);
-	pass(500 * US);
-	REQUEST(1, 3, 3, 4);
-	assert_string_equal(sent(), "");
-	pass(1400 * US);
-	assert_string_equal(sent(), "");
-	pass_to_answer();
-	assert_string_equal(sent(), "3@7401 2@100 4@101");
+	REQUEST(0, 1, 1, 3);
+	assert_string_equal(sent(), "1@100 3@100");
+	REQUEST(1, 3, 3, 5);
+	assert_string_equal(sent(), "3@7401 5@101");
 	assert_int_equal(group_repairs(), 1);
 	close_writer();
 }
@@ -332,10 +263,7 @@ static void test_group_suppression(void **state)
 	open_writer(&grouped);
 	REQUEST(0, 3, 3);
 	REQUEST(1, 3, 3);
-	pass(1900 * US);
-	assert_string_equal(sent(), "");
-	pass_to_answer();
-	assert_string_equal(sent(), "3@7401");
+	assert_string_equal(sent(), "3@100 3@7401");
 	pass(300 * US);
 	REQUEST(2, 3, 3);
 	assert_int_equal(suppressed(), 1);
@@ -358,9 +286,6 @@ static void test_too_few(void **state)
 	REQUEST(1, 3, 3);
 	pass(4 * MS);
 	assert_string_equal(sent(), "3@100 3@101");
-	pass(MS);
-	REQUEST(0, 3, 3);
-	REQUEST(1, 3, 3);
 	REQUEST(2, 3, 3);
 	pass(4 * MS);
 	assert_string_equal(sent(), "3@7401");
@@ -386,11 +311,11 @@ static void test_group_of_different_age(void **state)
 {
 	(void)state;
 	open_writer(&grouped);
-	ends.writer->states[2].relevant = 5;
+	ends.writer->destinations[0].announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	pass(4 * MS);
-	assert_string_equal(sent(), "6@7401 3@100 3@101");
+	assert_string_equal(sent(), "3@100 6@100 3@101 6@7401");
 	close_writer();
 }
 
@@ -405,41 +330,12 @@ static void test_group_of_late_askers(void **state)
 	REQUEST(0, 3, 3);
 	REQUEST(1, 3, 3);
 	pass(4 * MS);
-	assert_string_equal(sent(), "3@7401 3@7401 3@7401 3@7401");
+	assert_string_equal(sent(), "3@100 3@100 3@100 3@100 3@7401 3@7401 3@7401 3@7401");
 	assert_int_equal(group_repairs(), 1);
 	close_writer();
 }
 
-/* The most cautious reader's budget holds; what is beyond it is asked for again, and not sent aside. */
-static void test_group_budget(void **state)
-{
-	(void)state;
-	open_writer(&grouped);
-	ends.writer->states[1].push_bytes = 300;
-	REQUEST(0, 2, 2, 3, 4, 5, 6, 7);
-	REQUEST(1, 2, 2, 3, 4, 5, 6, 7);
-	pass(4 * MS);
-	assert_string_equal(sent(), "2@7401 3@7401 4@7401 5@7401");
-	close_writer();
-}
-
-/* The group is no more when the delay is over: each gets its own. */
-static void test_group_dissolved(void **state)
-{
-	struct setup o = grouped;
-
-	(void)state;
-	open_writer(&o);
-	REQUEST(0, 3, 3);
-	REQUEST(1, 3, 3);
-	o.grouped = false;
-	publish(READERS, &o);
-	pass(4 * MS);
-	assert_string_equal(sent(), "3@100 3@101");
-	close_writer();
-}
-
-/* Each request is one for the group; a delay of all is longer than the group's; what waits is less than its share. */
+/* Each request is one for the group, or none is. */
 static void test_odd_settings(void **state)
 {
 	struct setup o = grouped;
@@ -448,7 +344,6 @@ static void test_odd_settings(void **state)
 	o.group_readers = 1;
 	open_writer(&o);
 	REQUEST(0, 2, 2, 3);
-	assert_string_equal(sent(), "");
 	pass(4 * MS);
 	assert_string_equal(sent(), "2@7401 3@7401");
 	close_writer();
@@ -462,37 +357,15 @@ static void test_odd_settings(void **state)
 	assert_string_equal(sent(), "3@100 3@101 3@102");
 	close_writer();
 
-	o.group_readers = 2;
-	o.delay_ns = 10 * MS;
-	open_writer(&o);
-	REQUEST(0, 3, 3);
-	REQUEST(1, 3, 3);
-	pass(9 * MS);
-	assert_string_equal(sent(), "");
-	pass(3 * MS);
-	assert_string_equal(sent(), "3@7401");
-	close_writer();
-
-	/* No delay: nobody is waited for. */
-	o.delay_ns = o.group_delay_ns = 0;
-	open_writer(&o);
-	REQUEST(0, 3, 3);
-	REQUEST(1, 3, 3);
-	assert_string_equal(sent(), "3@100 3@101");
-	close_writer();
-
 	/* The longest: all within the second is taken off, and then it is there for the asking. */
 	o = grouped;
 	o.suppression_ns = APUS_NS_PER_SEC;
-	o.delay_ns = o.group_delay_ns = APUS_NS_PER_SEC;
+	o.group_delay_ns = APUS_NS_PER_SEC;
 	open_writer(&o);
 	REQUEST(0, 3, 3);
 	pass(500 * MS);
 	REQUEST(1, 3, 3);
-	pass(490 * MS);
-	assert_string_equal(sent(), "");
-	pass(20 * MS);
-	assert_string_equal(sent(), "3@7401");
+	assert_string_equal(sent(), "3@100 3@7401");
 	for (int i = 0; i < 9; i++) {
 		REQUEST(2, 3, 3);
 		pass(100 * MS);
@@ -570,9 +443,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_at_once),
 		cmocka_unit_test(test_no_suppression),
-		cmocka_unit_test(test_delay),
-		cmocka_unit_test(test_acknowledged_meanwhile),
-		cmocka_unit_test(test_gone_meanwhile),
 		cmocka_unit_test(test_nonsense),
 		cmocka_unit_test(test_group),
 		cmocka_unit_test(test_group_suppression),
@@ -580,8 +450,6 @@ int main(void)
 		cmocka_unit_test(test_group_off),
 		cmocka_unit_test(test_group_of_different_age),
 		cmocka_unit_test(test_group_of_late_askers),
-		cmocka_unit_test(test_group_budget),
-		cmocka_unit_test(test_group_dissolved),
 		cmocka_unit_test(test_odd_settings),
 		cmocka_unit_test(test_group_unproved),
 	};

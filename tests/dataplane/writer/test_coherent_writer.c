@@ -274,6 +274,7 @@ static void test_end_outlives_its_samples(void **state)
 		apus_dp_worker_take_turn(pair.a.worker);
 		apus_dp_writer_acknack(ends[0].writer, &ends[0].reader->config.guid, &a, NULL,
 				       pair.now);
+		apus_dp_writer_greet(ends[0].writer, &ends[0].reader->config.guid);
 		apus_dp_worker_end_turn(pair.a.worker);
 		write_one(0);
 		look();

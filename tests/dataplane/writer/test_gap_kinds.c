@@ -204,7 +204,8 @@ static void begin_beyond_the_window(void)
 	options.max_samples = 1024;
 	match_filtered_sets();
 	begin();
-	while (!ends.writer->states[ends.writer->order[0]].waiting_seq)
+	ends.writer->states[0].stream.path->credit.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
+	while (!ends.writer->states[0].stream.is_behind)
 		send_one("A", 0);
 }
 

@@ -149,7 +149,9 @@ static void test_late_reader_is_offered_no_past(void **state)
 				 .keep_all = true,
 				 .depth = 1,
 				 .max_samples = 64};
-	const struct apus_dp_writer *w;
+	const struct wire_datagram *d;
+	struct apus_wire_message m;
+	struct apus_wire_submessage sub = {0};
 
 	(void)state;
 	wire_pair_init(&pair, 3);
@@ -157,8 +159,11 @@ static void test_late_reader_is_offered_no_past(void **state)
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(wire_write(&pair, &ends, "RED", i, APUS_ALIVE), 0);
 	match(wanted, 1);
-	w = ends.writer;
-	assert_int_equal(apus_dp_writer_first(w, &w->states[w->order[0]]), 6);
+	d = &pair.a_to_b.ring[(pair.a_to_b.tail - 1) % WIRE_DATAGRAMS];
+	assert_int_equal(apus_wire_open(&m, d->bytes, d->length), APUS_WIRE_ACCEPT);
+	while (sub.id != APUS_WIRE_HEARTBEAT)
+		assert_int_equal(apus_wire_next(&m, &sub), APUS_WIRE_ACCEPT);
+	assert_int_equal(sub.heartbeat.first, 6);
 	close_writer();
 }
 

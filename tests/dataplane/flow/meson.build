@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+test('dataplane-flow', executable('test_flow', 'test_flow.c', dependencies: [apus_internal_dep, cmocka]),
+  suite: 'unit')

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the window fills a link without a long queue, flights forget nothing early, and paths serve by priority.
+ * Method: the pure modules against a model of a link with one queue.
+ */
+#include "dataplane/flow/path.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define MS APUS_NS_PER_MS
+
+/* Returns the window after 300 round trips of a sender that always has data. */
+static int64_t settle(int64_t bytes_per_ms, int64_t delay_ms, int64_t queue_bytes, int loss_percent)
+{
+	const int64_t pipe = bytes_per_ms * delay_ms;
+	struct apus_mono now = {1};
+	struct apus_dp_credit c;
+
+	apus_dp_credit_init(&c);
+	apus_dp_credit_update(&c, &(struct apus_dp_feedback){.rtt_ns = delay_ms * MS}, now);
+	for (int i = 0; i < 4 * 300; i++) {
+		const int64_t window = c.window_bytes, kept = apus_seq_min(window, pipe + queue_bytes);
+		const struct apus_dp_feedback f = {.rtt_ns = apus_seq_max(kept, pipe) * MS / bytes_per_ms,
+			.bytes = (uint32_t)window / 4, .lost_bytes = (int32_t)(window - kept + kept * loss_percent / 100) / 4, .is_limited = true};
+
+		now.ns += f.rtt_ns / 4;
+		apus_dp_credit_update(&c, &f, now);
+	}
+	return c.window_bytes;
+}
+
+static void the_window_fits_the_link(void **state)
+{
+	(void)state;
+	assert_in_range(settle(12500, 50, INT32_MAX, 0), 625000, 3 * 625000);
+	assert_in_range(settle(12500, 50, INT32_MAX, 10), 625000, 3 * 625000);
+	assert_int_equal(settle(1250, 1, INT32_MAX, 0), APUS_DP_WINDOW_MIN_BYTES);
+	assert_in_range(settle(125000, 1, 50000, 0), 125000, 175000 * 115 / 100);
+}
+
+static void merged_flights_end_with_the_later_one(void **state)
+{
+	struct apus_dp_flights f = {0};
+
+	(void)state;
+	for (int64_t stamp = 1; stamp <= 40; stamp++)
+		apus_dp_flights_add(&f, &(struct apus_dp_flight){{3 * stamp, 0}, {3 * stamp, 5}, stamp, 100, 1});
+	assert_int_equal(f.bytes, 4000);
+	for (int64_t stamp = 1; stamp <= 40; stamp++) {
+		assert_non_null(apus_dp_flights_find(&f, (struct apus_dp_position){3 * stamp, 5}));
+		apus_dp_flights_end(&f, stamp);
+	}
+	assert_int_equal(f.count + f.bytes + f.samples, 0);
+}
+
+static void streams_queue_by_priority_and_in_turn(void **state)
+{
+	static const int32_t priorities[] = {0, 5, 0, -1, 5, 9}, order[] = {5, 1, 4, 0, 2, 3};
+	struct apus_dp_stream streams[6];
+	struct apus_dp_path path = {0};
+
+	(void)state;
+	for (int i = 0; i < 6; i++) {
+		streams[i] = (struct apus_dp_stream){.path = &path, .priority = priorities[i]};
+		apus_dp_stream_enqueue(&streams[i]);
+	}
+	for (int i = 0; i < 6; i++) {
+		assert_ptr_equal(path.queue, &streams[order[i]]);
+		apus_dp_stream_dequeue(path.queue);
+	}
+	assert_null(path.queue);
+}
+
+static void a_path_in_use_keeps_its_address(void **state)
+{
+	static struct apus_dp_paths paths;
+	const struct apus_dp_addr first = apus_dp_addr_v4((uint8_t[]){127, 0, 0, 1}, 1);
+	struct apus_dp_path *kept = apus_dp_path_to(&paths, &first);
+
+	(void)state;
+	kept->stream_count = 1;
+	for (struct apus_dp_addr addr = first; ++addr.port < 3 * APUS_DP_PATHS_MAX;)
+		assert_true(apus_dp_addr_equal(&apus_dp_path_to(&paths, &addr)->addr, &addr));
+	assert_ptr_equal(apus_dp_path_to(&paths, &first), kept);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_window_fits_the_link),
+		cmocka_unit_test(merged_flights_end_with_the_later_one),
+		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
+		cmocka_unit_test(a_path_in_use_keeps_its_address),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
