@@ -17,6 +17,7 @@ subdir('bag')
 subdir('observe')
 subdir('perf')
 subdir('record')
+subdir('replay')
 subdir('ros')
 subdir('store')
 apus = executable('apus', command_sources,

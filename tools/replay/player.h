@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writer that publishes one track of a recording. One thread uses a player. */
-#ifndef APUS_TOOLS_RECORD_PLAYER_H
-#define APUS_TOOLS_RECORD_PLAYER_H
+#ifndef APUS_TOOLS_REPLAY_PLAYER_H
+#define APUS_TOOLS_REPLAY_PLAYER_H
 
-#include "tools/record/recording.h"
+#include "tools/replay/recording.h"
 
 struct player_options {
 	const char *topic;

@@ -3,10 +3,10 @@
  * What the durable writers of a recording hold at the point where a replay starts: maps, static
  * transforms, last values. Older values are left out, so a reader never gets a burst of stale ones.
  */
-#ifndef APUS_TOOLS_RECORD_PREROLL_H
-#define APUS_TOOLS_RECORD_PREROLL_H
+#ifndef APUS_TOOLS_REPLAY_PREROLL_H
+#define APUS_TOOLS_REPLAY_PREROLL_H
 
-#include "tools/record/player.h"
+#include "tools/replay/player.h"
 
 struct preroll_change {
 	struct preroll_change *next, *previous, *next_of_instance;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tracks of a recording; see track.h. */
-#include "tools/record/track.h"
+#include "tools/replay/track.h"
 
 #include "tools/bag/db3.h"
 #include "tools/bag/profiles.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which changes of a recording a command takes; see recording.h. */
-#include "tools/record/recording.h"
+#include "tools/replay/recording.h"
 
 #include "tools/apus/endpoint.h"
 #include "tools/common/display.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The durable state at the start of a replay; see preroll.h. */
-#include "tools/record/preroll.h"
+#include "tools/replay/preroll.h"
 
 #include <search.h>
 

@@ -10,7 +10,7 @@
 #include "tools/json/json.h"
 #include "tools/mcap/codec.h"
 #include "tools/record/layout.h"
-#include "tools/record/recording.h"
+#include "tools/replay/recording.h"
 
 #define NS_PER_SEC 1000000000
 /* The most that one sample may take as a value or as JSON text. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writer that publishes one track of a recording; see player.h. */
-#include "tools/record/player.h"
+#include "tools/replay/player.h"
 
 #include <search.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Merges the files of a recording; see recording.h. */
-#include "tools/record/recording.h"
+#include "tools/replay/recording.h"
 
 #include <errno.h>
 #include <sys/stat.h>

@@ -4,11 +4,11 @@
  * MCAP file with CDR messages. The files are merged in order of time. A file is read only while the
  * merge is within its times. Damage is reported on stderr and skipped.
  */
-#ifndef APUS_TOOLS_RECORD_RECORDING_H
-#define APUS_TOOLS_RECORD_RECORDING_H
+#ifndef APUS_TOOLS_REPLAY_RECORDING_H
+#define APUS_TOOLS_REPLAY_RECORDING_H
 
 #include "tools/mcap/codec.h"
-#include "tools/record/track.h"
+#include "tools/replay/track.h"
 
 /** One file. */
 struct recording_part {

@@ -15,7 +15,7 @@
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 #include "tools/record/layout.h"
-#include "tools/record/preroll.h"
+#include "tools/replay/preroll.h"
 #include "tools/record/ros.h"
 #include "tools/record/words.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a channel of a recording means in DDS: its names, QoS and type. */
-#ifndef APUS_TOOLS_RECORD_TRACK_H
-#define APUS_TOOLS_RECORD_TRACK_H
+#ifndef APUS_TOOLS_REPLAY_TRACK_H
+#define APUS_TOOLS_REPLAY_TRACK_H
 
 #include <apus/ros_types.h>
 
