@@ -199,7 +199,8 @@ struct apus_dp_payload_write {
 	int64_t source_time_ns; /* INT64_MIN: now */
 	const uint8_t *key;     /* the canonical key; NULL: it is taken from the payload */
 	uint32_t key_bytes;
-	const uint8_t *key_hash; /* with `key`; NULL: the instance is sent without one */
+	const uint8_t *key_hash;           /* with `key`; NULL: the instance is sent without one */
+	const struct apus_dp_marks *marks; /* NULL: none */
 };
 
 /** api/writer.c: writes a change without checking its payload. Blocks as apus_write() does. */

@@ -6,6 +6,8 @@
 #ifndef APUS_DATAPLANE_MARKS_H
 #define APUS_DATAPLANE_MARKS_H
 
+#include <apus/participant.h>
+
 #include "wire/rtps/message.h"
 
 /** All zero: nothing was said. Numbers from the wire are untrusted, and only ever compared. */
@@ -14,15 +16,39 @@ struct apus_dp_marks {
 	apus_seq group_coherent_seq; /* the set's first number in its publisher's count */
 	apus_seq group_seq;          /* this change's number in that count */
 	struct apus_guid related_writer; /* valid if related_seq */
-	apus_seq related_seq;
+	apus_seq related_seq;            /* or an original identity: wire/rtps/original.h */
 };
 
-/** True for a related identity that names a sample, or an endpoint without a sequence number. */
+/** True for a related identity that names a sample, or an endpoint without a sequence number,
+ *  and for an original identity. */
 static inline bool apus_dp_is_related(const struct apus_guid *guid, apus_seq seq)
 {
 	static const struct apus_guid unknown;
 
-	return seq > 0 || (seq == APUS_WIRE_SEQ_UNKNOWN && !apus_guid_equal(guid, &unknown));
+	return seq > 0 || apus_wire_is_original(seq) ||
+	       (seq == APUS_WIRE_SEQ_UNKNOWN && !apus_guid_equal(guid, &unknown));
+}
+
+/** The marks of a change that repeats change `seq` of `writer`. The tag is 0 unless a store sends it. */
+static inline struct apus_dp_marks apus_dp_marks_original(const struct apus_guid *writer,
+							  apus_seq seq, uint32_t tag)
+{
+	return (struct apus_dp_marks){.related_writer = *writer,
+				      .related_seq = apus_wire_original_pack(seq, tag)};
+}
+
+/** Completes a sample's info. An original identity replaces the sender's. */
+static inline void apus_dp_marks_show(const struct apus_dp_marks *marks,
+				      struct apus_sample_info *info)
+{
+	info->related_writer = marks->related_writer;
+	info->related_seq = marks->related_seq;
+	if (APUS_LIKELY(marks->related_seq >= 0) || !apus_wire_is_original(marks->related_seq))
+		return;
+	info->writer = marks->related_writer;
+	info->seq = apus_wire_original_seq(marks->related_seq);
+	info->related_writer = (struct apus_guid){{0}};
+	info->related_seq = 0;
 }
 
 /** As received, into marks that are all zero: most samples say nothing, and then nothing is written. */

@@ -88,9 +88,9 @@ static bool matches(void *context, const struct apus_dp_sample *e)
 	const struct apus_dp_marks *m = &apus_dp_history_extra(s->history, e)->marks;
 	const struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
 
-	if (s->related &&
-	    (!m->related_seq || !apus_guid_equal(&m->related_writer, s->related->related_writer) ||
-	     (s->related->related_seq && s->related->related_seq != m->related_seq)))
+	if (s->related && (!m->related_seq || apus_wire_is_original(m->related_seq) ||
+			   !apus_guid_equal(&m->related_writer, s->related->related_writer) ||
+			   (s->related->related_seq && s->related->related_seq != m->related_seq)))
 		return false;
 	return !s->query || (e->valid_data && apus_dp_predicate_eval(s->query, slot->payload,
 								     slot->bytes) == APUS_DP_PASS);
@@ -234,8 +234,7 @@ static APUS_ALWAYS_INLINE void lend(struct apus_dp_reader *r, uint32_t idx, stru
 	info->view_new = i->view_new;
 	info->disposed_generation_count = x->generations.disposed;
 	info->no_writers_generation_count = x->generations.no_writers;
-	info->related_writer = x->marks.related_writer;
-	info->related_seq = x->marks.related_seq;
+	apus_dp_marks_show(&x->marks, info);
 	info->filter_generation = e->record.filter_generation;
 	info->sample_rank = (int32_t)idx; /* until the access is finished */
 	if (APUS_LIKELY(e->valid_data))

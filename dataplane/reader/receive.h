@@ -124,10 +124,8 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 		.no_writers_generation_count = generations.no_writers,
 		.filter_generation = r->inbox.filter_generation,
 	};
-	if (APUS_UNLIKELY(a->marks)) {
-		out->info.related_writer = a->marks->related_writer;
-		out->info.related_seq = a->marks->related_seq;
-	}
+	if (APUS_UNLIKELY(a->marks))
+		apus_dp_marks_show(a->marks, &out->info);
 	batch->direct = NULL;
 	apus_dp_history_pin(&r->inbox.history, i);
 	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, apus_dp_instance_idx(i),

@@ -265,6 +265,14 @@ static uint8_t *put_related(uint8_t *p, uint32_t pid, const struct apus_wire_inl
 		       q->related_seq);
 }
 
+static uint8_t *put_original(uint8_t *p, const struct apus_wire_inline_out *q)
+{
+	p = put_bytes(put_parameter(p, APUS_WIRE_PID_ORIGINAL_WRITER, 28), q->related_guid, 16);
+	p = put_parameter(put_seq(p, apus_wire_original_seq(q->related_seq)), PID_SENTINEL, 0);
+	return put_u32(put_parameter(p, APUS_WIRE_PID_ORIGINAL_TAG, 4),
+		       apus_wire_original_tag(q->related_seq));
+}
+
 static APUS_NOINLINE uint8_t *put_marks(uint8_t *p, const struct apus_wire_inline_out *q)
 {
 	p = put_seq_parameter(p, PID_COHERENT_SET, q->coherent_seq);
@@ -272,6 +280,8 @@ static APUS_NOINLINE uint8_t *put_marks(uint8_t *p, const struct apus_wire_inlin
 	p = put_seq_parameter(p, PID_GROUP_SEQ_NUM, q->group_seq);
 	if (!q->related_guid)
 		return p;
+	if (apus_wire_is_original(q->related_seq))
+		return put_original(p, q);
 	/* Interop: Fast DDS 2.9 knows only its own id, and 2.14 reads only the standard one from other
 	 * vendors. */
 	return put_related(put_related(p, PID_RELATED_SAMPLE, q), PID_FASTDDS_RELATED, q);

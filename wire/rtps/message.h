@@ -21,6 +21,7 @@
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/guid.h"
+#include "wire/rtps/original.h"
 #include "wire/rtps/vendor.h"
 #include "wire/time.h"
 #include "wire/verdict.h"
@@ -407,7 +408,7 @@ struct apus_wire_inline_out {
 	uint32_t status_info;    /**< APUS_WIRE_STATUS_… bits */
 	const struct apus_guid
 		*related_guid;       /**< PID_RELATED_SAMPLE_IDENTITY, as 0x0083 and 0x800f */
-	apus_seq related_seq;        /**< with related_guid */
+	apus_seq related_seq;        /**< with related_guid; see also original.h */
 	const uint8_t *filter_info;  /**< little-endian ContentFilterInfo_t */
 	uint32_t filter_info_bytes;  /**< multiple of 4, ≤ 65532 */
 	apus_seq coherent_seq;       /**< PID_COHERENT_SET, > 0 or …_UNKNOWN */
@@ -506,6 +507,13 @@ static inline bool apus_wire_has_marks(const struct apus_wire_inline_out *q)
 	       (uint64_t)(q->coherent_seq | q->group_coherent_seq | q->group_seq);
 }
 
+static inline size_t apus_wire_identity_bytes(const struct apus_wire_inline_out *q)
+{
+	if (!q->related_guid)
+		return 0;
+	return apus_wire_is_original(q->related_seq) ? APUS_WIRE_ORIGINAL_BYTES : 2 * (4 + 24);
+}
+
 /** The size of inline QoS with its sentinel; 0 if there is no list. */
 static APUS_ALWAYS_INLINE size_t apus_wire_inline_bytes(const struct apus_wire_inline_out *q)
 {
@@ -515,7 +523,7 @@ static APUS_ALWAYS_INLINE size_t apus_wire_inline_bytes(const struct apus_wire_i
 		bytes += q->qos_list_bytes + (q->key_hash ? 4 + 16 : 0) +
 			 (q->status_info ? 4 + 4 : 0);
 	if (APUS_UNLIKELY(apus_wire_has_marks(q)))
-		bytes += (q->related_guid ? 2 * (4 + 24) : 0) +
+		bytes += apus_wire_identity_bytes(q) +
 			 (4 + 8) * (size_t)(!!q->coherent_seq + !!q->group_coherent_seq +
 					    !!q->group_seq);
 	return bytes ? bytes + 4 : 0;

@@ -135,6 +135,19 @@ static void take_related(struct apus_wire_cursor *r, struct apus_wire_inline_qos
 	apus_wire_take_bytes(r, qos->related_guid.bytes, 16);
 	qos->related_seq = take_seq(r);
 	qos->has_related = true;
+	if (apus_wire_is_original(qos->related_seq))
+		qos->related_seq = 0;
+}
+
+static void take_original(uint16_t pid, struct apus_wire_cursor *r,
+			  struct apus_wire_inline_qos *qos)
+{
+	if (pid == APUS_WIRE_PID_ORIGINAL_WRITER) {
+		take_related(r, qos);
+		qos->related_seq = apus_wire_original_pack(qos->related_seq, 0);
+	} else if (qos->has_related && apus_wire_is_original(qos->related_seq)) {
+		qos->related_seq = apus_wire_original_pack(qos->related_seq, apus_wire_take_u32(r));
+	}
 }
 
 /* Decodes one parameter; a value too short for its kind fails the cursor. */
@@ -145,6 +158,8 @@ static void take_parameter(uint16_t pid, struct apus_wire_cursor *r, uint16_t ve
 		/* Interop: Fast DDS (2.9.1) has this number for what became 0x0083. */
 		if (pid == PID_FASTDDS_RELATED && vendor == APUS_WIRE_VENDOR_FASTDDS)
 			take_related(r, qos);
+		else if (pid == APUS_WIRE_PID_ORIGINAL_TAG && vendor == APUS_WIRE_VENDOR)
+			take_original(pid, r, qos);
 		return;
 	}
 	switch (pid & ~PID_MUST_UNDERSTAND) {
@@ -156,6 +171,11 @@ static void take_parameter(uint16_t pid, struct apus_wire_cursor *r, uint16_t ve
 	case 0x0057:
 		qos->directed = r->at;
 		qos->directed_bytes = (uint32_t)apus_wire_cursor_left(r);
+		break;
+	case APUS_WIRE_PID_ORIGINAL_WRITER:
+		/* The routers of other vendors send it beside a related identity. */
+		if (vendor == APUS_WIRE_VENDOR)
+			take_original(APUS_WIRE_PID_ORIGINAL_WRITER, r, qos);
 		break;
 	case 0x0063: qos->group_coherent_seq = take_seq(r); break;
 	case 0x0064: qos->group_seq = take_seq(r); break;
