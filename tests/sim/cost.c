@@ -29,6 +29,16 @@ static uint32_t wanted_tags(const struct item *writer, const struct item *node, 
 	return tags;
 }
 
+/* A reader that exists already can match while the writer is still preloading. */
+static int64_t first_sent(const struct item *writer)
+{
+	EACH_OF (writer->parent, READER, r)
+		if (writer->preload &&
+		    r->start <= MAX(record_of(writer)->begun_ns[writer->preload - 1], 0))
+			return 0;
+	return writer->preload;
+}
+
 static int64_t writer_bytes(const struct item *writer, bool filters, bool multicasts)
 {
 	int64_t copies[TAGS] = {0}, bytes = 0;
@@ -39,13 +49,13 @@ static int64_t writer_bytes(const struct item *writer, bool filters, bool multic
 		for (int tag = 0; tag < TAGS; tag++)
 			copies[tag] += tags >> tag & 1 && !(multicasts && copies[tag]);
 	}
-	for (int64_t i = writer->preload; i < record_of(writer)->written; i++)
+	for (int64_t i = first_sent(writer); i < record_of(writer)->written; i++)
 		bytes += copies[sample_tag(writer, i)] *
 			 (sample_bytes(writer, i) + ENCAPSULATION_BYTES);
 	EACH_OF (writer->parent, READER, r)
 		if (r->durable && (r->start || writer->start || writer->preload))
 			bytes += MIN(record_of(writer)->written,
-				     MAX(writer->keys, 1) * writer->depth) *
+				     writer->depth ? MAX(writer->keys, 1) * writer->depth : NEVER) *
 				 (writer->large + ENCAPSULATION_BYTES);
 	return bytes;
 }
@@ -120,9 +130,9 @@ static void check_control(const struct item *topic)
 	int64_t allowed = 4 * t->datagrams;
 
 	EACH_OF (topic, WRITER, w)
-		allowed +=
-			count_of(topic, READER) *
-			(100 + 4 * MAX(record_of(w)->written - w->preload, 0) + now() / (20 * MS));
+		allowed += count_of(topic, READER) *
+			   (100 + 4 * MAX(record_of(w)->written - first_sent(w), 0) +
+			    now() / (20 * MS));
 	check(CONTROL, t->control + t->requests <= allowed, topic,
 	      "%jd datagrams of writers and %jd of readers carried no data; %jd are allowed",
 	      t->control, t->requests, allowed);

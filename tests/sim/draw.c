@@ -126,6 +126,10 @@ static void draw_node(int64_t idx)
 		word("worker.idle=poll");
 	if (with(THREADS, 15))
 		word("worker.count=2");
+	if (with(THREADS, 30))
+		word("send.thread=worker");
+	if (with(SHAPING, 20))
+		word("send.coalesce=off");
 }
 
 struct topic {

@@ -53,14 +53,6 @@ void ledger_init(void)
 	lay_out((char *)ledger);
 }
 
-int64_t monotonic_ns(void)
-{
-	struct timespec time;
-
-	clock_gettime(CLOCK_MONOTONIC, &time);
-	return time.tv_sec * SECOND + time.tv_nsec;
-}
-
 int64_t now(void)
 {
 	return ledger->phase == MATCHING ? -1 : monotonic_ns() - ledger->zero_ns;

@@ -42,8 +42,8 @@ struct traffic {
 /** One for each item of the scene. */
 struct record {
 	_Atomic enum state state;
-	/* Writers, and the writers of services and clients. */
-	struct apus_guid guid;
+	struct apus_guid guid; /* of an endpoint, or of a service's writer */
+			       /* Writers, services and clients. */
 	_Atomic int64_t begun, written;
 	_Atomic int64_t first_probe;
 	int64_t *begun_ns; /* by index */
@@ -70,6 +70,7 @@ struct ledger {
 extern struct ledger *ledger;
 
 void ledger_init(void);
+/** Each world defines this. */
 int64_t monotonic_ns(void);
 /** The time of the scene. */
 int64_t now(void);

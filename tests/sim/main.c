@@ -208,8 +208,8 @@ int main(int argc, char **argv)
 		case 'o': options.checks &= ~parse_checks("--without", optarg); break;
 		case 'u': cpu_seconds = (rlim_t)scene_number(optarg); break;
 		case 'n': stays_in_process = true; break;
-		case 'h': usage(argv[0]); return 0;
-		default: return 2;
+		case 'h': usage(argv[0]); _exit(0);
+		default: die("see --help");
 		}
 	}
 	if (seeds && (path || optind < argc))
@@ -226,5 +226,6 @@ int main(int argc, char **argv)
 	}
 	if (run_count > 1)
 		print_summary();
-	return failed_count > 0;
+	/* A sanitizer's check at exit would call the wrappers outside any scene. */
+	_exit(failed_count > 0);
 }

@@ -33,3 +33,7 @@ sim = executable('sim', 'packets.c', 'world_virtual.c', sim_socket_users,
   'kernel/files.c', 'kernel/network.c', 'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
   c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + '-Wl,-z,now')
 sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)
+
+sim_is_slow = get_option('b_sanitize') != 'none'
+test('sim-itself', find_program('test_sim.py'), args: sim, suite: 'unit', timeout: 300)
+test('sim-shm', sim_shm, args: ['--seed', sim_is_slow ? '1-20' : '1-100'], suite: ['stress', 'crash'], timeout: 600)

@@ -147,7 +147,21 @@ static void write_probes(struct actor *a, struct apus_writer *writer)
 					     (int64_t)(mix((uint64_t)now()) % (uint64_t)pause_ns));
 		pause_ns = MIN(pause_ns + pause_ns / (world_is_real ? 16 : 1), 200 * MS);
 	}
-	a->record->state = PROBED;
+}
+
+/* A real run would also pass over loopback UDP, and prove nothing about shared memory. */
+static void check_routes(const struct actor *a)
+{
+	const struct item *item = a->item;
+	struct apus_route route;
+
+	EACH_OF (item->parent, READER, r)
+		if (r->node != item->node && survives(r) &&
+		    apus_pair_route(a->participant, &a->record->guid, &record_of(r)->guid,
+				    &route) == 0 &&
+		    route.matched)
+			check(MATCHES, route.data_reason == APUS_ROUTE_SHM, r,
+			      "not in shared memory: %s", apus_shm_reason_text(route.shm_reason));
 }
 
 static void run_writer(struct actor *a)
@@ -177,8 +191,12 @@ static void run_writer(struct actor *a)
 	write_feed(a, writer);
 	a->record->state = FINISHED;
 	world_await(PROBING, item->leave);
-	if (survives(item))
+	if (survives(item)) {
 		write_probes(a, writer);
+		if (world_is_real)
+			check_routes(a);
+		a->record->state = PROBED;
+	}
 	world_await(ENDING, item->leave);
 	if (options.counters)
 		apus_visit_writer_stats(writer, print_counter, (void *)item);
@@ -231,6 +249,7 @@ static void run_reader(struct actor *a)
 	endpoint = endpoint_options(a, &qos);
 	endpoint.filter_expression = filter_text(a, filter);
 	must(item, apus_reader_create(a->participant, &endpoint, &reader));
+	a->record->guid = apus_reader_guid(reader);
 	must(item, apus_reader_wait_matched(reader, first_peers(item, WRITER), APUS_INFINITE_NS));
 	a->record->state = PROBED;
 	world_await(RUNNING, NEVER);

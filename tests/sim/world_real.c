@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 const bool world_is_real = true;
@@ -86,6 +87,14 @@ void world_fault(const struct item *fault, bool begins)
 
 void world_mend_links(void)
 {
+}
+
+int64_t monotonic_ns(void)
+{
+	struct timespec time;
+
+	clock_gettime(CLOCK_MONOTONIC, &time);
+	return time.tv_sec * SECOND + time.tv_nsec;
 }
 
 void world_spend(int64_t ns)

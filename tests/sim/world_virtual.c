@@ -74,6 +74,12 @@ void world_mend_links(void)
 	}
 }
 
+/* Unlike clock_gettime(), this takes no time, so a trace or a check does not change the run. */
+int64_t monotonic_ns(void)
+{
+	return sim_now;
+}
+
 void world_spend(int64_t ns)
 {
 	if (ns <= 0)

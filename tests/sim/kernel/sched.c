@@ -120,8 +120,10 @@ static void thread_main(void)
 	sim_sleep(NULL, NEVER);
 }
 
-/* swapcontext() makes a system call, so a context serves only to start a thread. */
-static void enter(struct thread *thread, void **fake_stack_out)
+/* swapcontext() makes a system call, so a context serves only to start a thread. This frame
+ * never returns, so AddressSanitizer must not put red zones into it. */
+__attribute__((no_sanitize_address, noinline)) static void enter(struct thread *thread,
+								 void **fake_stack_out)
 {
 	static ucontext_t start;
 

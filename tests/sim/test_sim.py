@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the simulator itself: runs repeat exactly, the network does what a scene says, and checks can fail."""
+import re
+import subprocess
+import sys
+import unittest
+
+SIM = sys.argv.pop(1)
+
+
+def run(words):
+    return subprocess.run([SIM, *words.split()], capture_output=True, text=True, timeout=120, check=False)
+
+
+def figure(name, words):
+    return float(re.search(rf"\b{name}=([\d.]+)", run(words).stdout)[1])
+
+
+class Simulator(unittest.TestCase):
+    def test_a_seed_repeats_alone_in_a_range_and_as_words(self):
+        digests = re.findall(r"digest \w+", run("--report --seed 1-10").stdout)
+        self.assertEqual(len(set(digests)), 10)
+        for seed, digest in enumerate(digests, 1):
+            trace = run(f"--trace --seed {seed}").stdout
+            self.assertIn(digest, trace)
+            again = run("--trace " + run(f"--print --seed {seed}").stdout).stdout
+            self.assertTrue(re.findall(r".* us .*", trace) == re.findall(r".* us .*", again), seed)
+
+    def test_links_delay_limit_and_lose(self):
+        feed = "reliable=0 rate=1k count=1000 "
+        self.assertAlmostEqual(figure("p50", feed + "delay=20ms"), 20000, delta=700)
+        self.assertAlmostEqual(figure("goodput", "size=8k count=200 link=10M"), 8.5, delta=1)
+        self.assertAlmostEqual(figure("received", feed + "loss=10%"), 900, delta=40)
+        self.assertAlmostEqual(figure("received", feed + "outage node=0 at=100ms for=300ms"), 700, delta=2)
+        self.assertEqual(figure("received", feed + "outage node=1 at=100ms for=300ms"), 1000)
+
+    def test_nodes_freeze_and_crash(self):
+        feed = "reliable=0 rate=1k count=1000 "
+        self.assertAlmostEqual(figure("max", feed + "freeze node=1 at=100ms for=300ms"), 300000, delta=10000)
+        self.assertAlmostEqual(figure("received", feed + "crash node=0 at=250ms"), 250, delta=2)
+
+    def test_broken_promises_fail(self):
+        for check, words in [
+            ("holes", "demote.after=100ms max_samples=8 rate=1k count=3000 outage node=0 at=1ms for=2s"),
+            ("stalls", "ack.delay=1s max_samples=8 count=30"),
+            ("bytes", "filter=10% filter.disable_writer_filtering=on"),
+            ("silence", "announce.burst_count=100 announce.burst_period=35ms readers=3"),
+            ("matches", "node domain=1 node domain=2"),
+            ("expectations", "p50<1us"),
+        ]:
+            result = run(words)
+            self.assertIn(f"FAIL {check} ", result.stdout)
+            self.assertEqual(result.returncode, 1)
+
+    def test_wrong_words_are_named(self):
+        for words in ["sise=1", "size=big", "loss=200%", "reader rate=1", "speed<1", "--with nothing"]:
+            result = run(words)
+            self.assertNotEqual(result.returncode, 0)
+            self.assertRegex(result.stderr, "sise|big|loss|rate|speed|nothing")
+
+
+if __name__ == "__main__":
+    unittest.main()
