@@ -195,31 +195,6 @@ bool apus_shm_ring_has_more(const struct apus_shm_ring_reader *ring)
 	       apus_shm_ring_exceeds(ring, 0);
 }
 
-void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payload_out,
-			   uint32_t payload_bytes)
-{
-	const apus_shm_word *words = apus_shm_ring_cell(ring, 0) + APUS_SHM_HEAD_WORDS;
-	uint32_t max = apus_shm_ring_inline_bytes(ring->cell_words);
-	uint8_t *out = payload_out;
-	uint64_t word;
-
-	if (payload_bytes > max)
-		payload_bytes = max;
-	/* Relaxed throughout: as in apus_shm_ring_read(). */
-	for (; payload_bytes >= 8; payload_bytes -= 8, out += 8) {
-		word = apus_shm_load(words++, relaxed);
-		memcpy(out, &word, 8);
-	}
-	if (payload_bytes == 0)
-		return;
-	word = apus_shm_load(words, relaxed);
-	/* As in put_payload(). */
-	if (payload_bytes == 4)
-		memcpy(out, &word, 4);
-	else
-		memcpy(out, &word, payload_bytes);
-}
-
 enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 					     struct apus_shm_desc *desc_out)
 {
@@ -232,35 +207,56 @@ enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 	return ring->broken ? APUS_SHM_BROKEN : APUS_SHM_NOTHING;
 }
 
-enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
-					     struct apus_shm_desc *desc_out)
+static bool copy_cell(const struct apus_shm_ring_reader *ring, uint32_t behind, uint64_t *to)
 {
-	const apus_shm_word *cell;
-	uint64_t head;
+	const apus_shm_word *cell = apus_shm_ring_cell(ring, behind);
+	const uint32_t words = ring->cell_words;
 
-	if (ring->broken)
-		return APUS_SHM_BROKEN;
-	/* Relaxed: what is read under a head that has moved is not claimed. */
-	head = apus_shm_load(&ring->in->head, relaxed);
-	if (head < ring->head) {
-		ring->broken = true;
-		return APUS_SHM_BROKEN;
-	}
-	ring->head = head;
-	cell = apus_shm_ring_cell(ring, 0);
-	/* Another stamp is of a lap before, or the writer has displaced this one and filled the
-	 * cell. */
-	return apus_shm_ring_read(ring, cell, desc_out) ? APUS_SHM_DONE : APUS_SHM_NOTHING;
+	/* Acquire: C, pairs with the release in apus_shm_ring_seal_cell(). */
+	if (apus_shm_load(cell, acquire) != ring->head + behind + 1)
+		return false;
+	for (uint32_t line = 0; line < words; line += APUS_SHM_CELL_ALIGN)
+#pragma GCC unroll 8
+		for (size_t i = 0; i < APUS_SHM_CELL_ALIGN; i++)
+			/* Relaxed: ordered by C before, and by H behind. */
+			to[line + i] = apus_shm_load(&cell[line + i], relaxed);
+	return true;
 }
 
-enum apus_shm_ring_result apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *lost_out)
+/* Returns false if the head is below `least`, where no displacing writer can have put it. */
+static bool follow_head(struct apus_shm_ring_reader *ring, uint64_t least)
 {
-	*lost_out = 0;
-	/* Release: H, what was read of the cell was read before; it is valid because nobody moved the head
-	 * meanwhile, and the writer writes this cell only behind a later head. */
-	if (!apus_shm_replace(&ring->in->head, ring->head, ring->head + 1, acq_rel))
-		return APUS_SHM_NOTHING;
-	*lost_out = ring->head - ring->claimed;
-	ring->claimed = ++ring->head;
-	return APUS_SHM_DONE;
+	/* Relaxed: what is read under a head that has moved is not claimed. */
+	const uint64_t head = apus_shm_load(&ring->in->head, relaxed);
+
+	ring->broken |= head < least || head > INT64_MAX;
+	if (!ring->broken)
+		ring->head = head;
+	return !ring->broken;
+}
+
+uint32_t apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *copies, uint32_t max,
+			     const uint64_t **first_out)
+{
+	uint32_t count = 0;
+	uint64_t from;
+
+	if (!follow_head(ring, ring->head))
+		return 0;
+	while (count < max && copy_cell(ring, count, copies + (size_t)count * ring->cell_words))
+		count++;
+	/* The writer overwrites only cells behind the head, so the later copies are still valid. */
+	for (from = ring->head; ring->head < from + count;) {
+		const uint32_t displaced = (uint32_t)(ring->head - from);
+
+		/* Release: H, pairs with the acquire in take_back() and refresh_head(). */
+		if (apus_shm_replace(&ring->in->head, ring->head, from + count, acq_rel)) {
+			ring->head = from + count;
+			*first_out = copies + (size_t)displaced * ring->cell_words;
+			return count - displaced;
+		}
+		if (!follow_head(ring, ring->head + 1))
+			break;
+	}
+	return 0;
 }

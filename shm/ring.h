@@ -84,9 +84,8 @@ struct apus_shm_ring_writer {
 struct apus_shm_ring_reader {
 	const struct apus_shm_ring_out *out;
 	struct apus_shm_ring_in *in;
-	uint64_t head;    /* the next position to take, as far as this side knows */
-	uint64_t given;   /* a ring that pushes back: the head as the writer may see it */
-	uint64_t claimed; /* behind the last one claimed: what lies between was displaced */
+	uint64_t head;  /* the next position to take, as far as this side knows */
+	uint64_t given; /* a ring that pushes back: the head as the writer may see it */
 	uint32_t capacity;
 	uint32_t cell_words;
 	bool broken;
@@ -316,9 +315,6 @@ static inline void apus_shm_ring_read_ahead(const struct apus_shm_ring_reader *r
 /** The oldest descriptor of a ring that pushes back; it stays until apus_shm_ring_advance(). */
 enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 					     struct apus_shm_desc *desc_out);
-/** Copies the payload in the cell of the descriptor that peek() or look() returned; at most what fits. */
-void apus_shm_ring_payload(const struct apus_shm_ring_reader *ring, void *payload_out,
-			   uint32_t payload_bytes);
 
 /** Passes over what peek returned. The writer may use its cell again after apus_shm_ring_give(). */
 static inline void apus_shm_ring_advance(struct apus_shm_ring_reader *ring)
@@ -337,18 +333,11 @@ static inline void apus_shm_ring_give(struct apus_shm_ring_reader *ring)
 }
 
 /**
- * The oldest descriptor of a ring that displaces. It and its payload are this reader's once apus_shm_ring_claim() has
- * returned DONE; until then they may be overwritten while they are read. NOTHING: there is none, or the writer
- * displaces it at this moment. Or BROKEN.
+ * Takes up to `max` of the oldest cells out of a ring that displaces, with one compare-exchange. The
+ * writer may overwrite a cell until then, so they are first copied to `copies`, cell_words apart.
+ * Returns how many cells the reader has won; *first_out is the copy of the oldest.
  */
-enum apus_shm_ring_result apus_shm_ring_look(struct apus_shm_ring_reader *ring,
-					     struct apus_shm_desc *desc_out);
-/**
- * Takes what look() returned out of the ring. *lost_out: how many were displaced since the last one taken. The reader
- * has the slot from then on. NOTHING: the writer was quicker, and what was read is to be forgotten. A reader comes
- * back a few times only: a writer that displaces as fast as its reader claims wins every contest.
- */
-enum apus_shm_ring_result apus_shm_ring_claim(struct apus_shm_ring_reader *ring,
-					      uint64_t *lost_out);
+uint32_t apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *copies, uint32_t max,
+			     const uint64_t **first_out);
 
 #endif

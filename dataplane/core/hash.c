@@ -4,7 +4,7 @@
 
 #include <apus/core.h>
 
-/* Items that an addition carries over. Each may touch a new page. */
+/* Buckets that an addition carries over. In their order, they touch the new pages one by one. */
 #define CARRIED 16
 
 static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
@@ -33,7 +33,8 @@ static void put(struct apus_dp_buckets *b, struct apus_dp_hash_owner owner, uint
 static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t count)
 {
 	for (; count && t->unmoved; count--)
-		put(&t->now, owner, --t->unmoved);
+		if (t->old.at[--t->unmoved])
+			put(&t->now, owner, idx_at(&t->old, t->unmoved));
 	if (t->unmoved == 0 && t->old.at) {
 		apus_dp_block_fini(&t->old.block, owner.budget);
 		t->old.at = NULL;
@@ -41,7 +42,7 @@ static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint3
 }
 
 int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t capacity,
-			 uint32_t used, struct apus_shm_arena *arena)
+			 struct apus_shm_arena *arena)
 {
 	struct apus_dp_buckets b = {.count = 2 * capacity,
 				    .idx_bits = 32 - (uint32_t)__builtin_clz(capacity)};
@@ -52,7 +53,7 @@ int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner
 	if (apus_dp_block_resize(&b.block, &array, 1, arena, t->now.count ? owner.budget : NULL))
 		return APUS_ENOMEM;
 	carry(t, owner, UINT32_MAX); /* a table that doubles has nothing left */
-	*t = (struct apus_dp_hash){.now = b, .old = t->now, .unmoved = used};
+	*t = (struct apus_dp_hash){.now = b, .old = t->now, .unmoved = t->now.count};
 	return 0;
 }
 

@@ -23,7 +23,7 @@ struct apus_dp_buckets {
 /** All zero is a table without room. */
 struct apus_dp_hash {
 	struct apus_dp_buckets now, old;
-	uint32_t unmoved; /* the items below this index may be in `old` only */
+	uint32_t unmoved; /* the first buckets of `old`, which have yet to be carried over */
 };
 
 /** How a table reaches its owner. */
@@ -34,10 +34,10 @@ struct apus_dp_hash_owner {
 	struct apus_budget *budget;
 };
 
-/** Makes room for `capacity` items, of which the first `used` may exist. The first call takes its
+/** Makes room for `capacity` items. The first call takes its
  *  memory from `arena` (may be NULL), and later calls charge the budget. Returns 0 or APUS_ENOMEM. */
 int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t capacity,
-			 uint32_t used, struct apus_shm_arena *arena);
+			 struct apus_shm_arena *arena);
 void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget);
 /** For both calls the owner must know the hash of the item. */
 void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx);

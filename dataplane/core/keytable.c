@@ -11,7 +11,7 @@ const uint8_t *apus_dp_keytable_key(const struct apus_dp_keytable *t, uint32_t i
 
 	if (l->key_bytes > APUS_SHORT_KEY_BYTES)
 		return t->long_keys + (size_t)idx * t->long_bytes;
-	apus_key_of_words(l->key_words, l->key_bytes, scratch);
+	apus_key_of_words(l->key_words, scratch);
 	return scratch;
 }
 
@@ -43,7 +43,7 @@ int apus_dp_keytable_reserve(struct apus_dp_keytable *t, uint32_t capacity, uint
 		{&t->long_keys, capacity, long_bytes, t->long_bytes ? t->used : 0, t->long_bytes},
 	};
 
-	if (apus_dp_hash_reserve(&t->hash, owner(t), capacity, t->used, arena) != 0 ||
+	if (apus_dp_hash_reserve(&t->hash, owner(t), capacity, arena) != 0 ||
 	    apus_dp_block_resize(&t->block, arrays, 2, arena, t->capacity ? t->budget : NULL) != 0)
 		return APUS_ENOMEM;
 	t->capacity = capacity;

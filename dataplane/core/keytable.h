@@ -16,6 +16,9 @@
 /** The key_bytes of a free line, whose key_words.first links the free lines. */
 #define APUS_DP_KEY_FREE UINT16_MAX
 
+/** With more instances than this, a sample probably misses the core's own cache. */
+#define APUS_DP_MANY_KEYS 1024
+
 #define APUS_DP_KEY_FIELDS                       \
 	struct apus_key_words key_words;         \
 	int64_t active_ns; /* see deadlines.h */ \
@@ -67,25 +70,64 @@ static inline bool apus_dp_keytable_fits(const struct apus_dp_keytable *t, size_
 	return key_bytes <= APUS_SHORT_KEY_BYTES || key_bytes <= t->long_bytes;
 }
 
-/** The index of a key, or APUS_DP_NO_KEY. The table has a capacity. */
-static APUS_ALWAYS_INLINE uint32_t apus_dp_keytable_find(const struct apus_dp_keytable *t,
-							 const uint8_t *key, uint32_t key_bytes)
+/** A key that is ready for a search. */
+struct apus_dp_key {
+	struct apus_key_words words;
+	const uint8_t *key;
+	uint32_t bytes, hash;
+};
+
+/** is_padded: see apus_key_of_words(). */
+static APUS_ALWAYS_INLINE struct apus_dp_key apus_dp_key_for(const struct apus_dp_keytable *t,
+							     const uint8_t *key, uint32_t bytes,
+							     bool is_padded)
 {
-	const struct apus_key_words words = apus_key_words_of(key, key_bytes);
-	struct apus_dp_hash_search s =
-		apus_dp_hash_begin(&t->hash, apus_key_hash(key, key_bytes, words, t->seed));
+	const struct apus_key_words words = is_padded ? apus_key_words_of(key, APUS_SHORT_KEY_BYTES)
+						      : apus_key_words_of(key, bytes);
+
+	return (struct apus_dp_key){words, key, bytes, apus_key_hash(key, bytes, words, t->seed)};
+}
+
+/** Starts to fetch the first cache line that a search will need… */
+static inline void apus_dp_keytable_prefetch(const struct apus_dp_keytable *t, uint32_t hash)
+{
+	__builtin_prefetch(&t->hash.now.at[apus_dp_buckets_home(&t->hash.now, hash)]);
+}
+
+/** …and, some time later, the second. */
+static APUS_ALWAYS_INLINE void apus_dp_keytable_prefetch_line(const struct apus_dp_keytable *t,
+							      uint32_t hash)
+{
+	struct apus_dp_hash_search s = apus_dp_hash_begin(&t->hash, hash);
+	const uint32_t idx = apus_dp_hash_next(&t->hash, &s);
+
+	if (idx != APUS_DP_HASH_END)
+		__builtin_prefetch(apus_dp_keytable_line(t, idx));
+}
+
+/** The index of a key, or APUS_DP_NO_KEY. The table has a capacity. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_keytable_search(const struct apus_dp_keytable *t,
+							   struct apus_dp_key k)
+{
+	struct apus_dp_hash_search s = apus_dp_hash_begin(&t->hash, k.hash);
 	uint32_t idx;
 
 	while ((idx = apus_dp_hash_next(&t->hash, &s)) != APUS_DP_HASH_END) {
 		const struct apus_dp_key_line *l = apus_dp_keytable_line(t, idx);
 
-		if (APUS_LIKELY(l->key_words.first == words.first &&
-				l->key_words.last == words.last && l->key_bytes == key_bytes) &&
-		    (key_bytes <= APUS_SHORT_KEY_BYTES ||
-		     memcmp(t->long_keys + (size_t)idx * t->long_bytes, key, key_bytes) == 0))
+		if (APUS_LIKELY(l->key_words.first == k.words.first &&
+				l->key_words.last == k.words.last && l->key_bytes == k.bytes) &&
+		    (APUS_LIKELY(k.bytes <= APUS_SHORT_KEY_BYTES) ||
+		     memcmp(t->long_keys + (size_t)idx * t->long_bytes, k.key, k.bytes) == 0))
 			break;
 	}
 	return idx;
+}
+
+static inline uint32_t apus_dp_keytable_find(const struct apus_dp_keytable *t, const uint8_t *key,
+					     uint32_t key_bytes)
+{
+	return apus_dp_keytable_search(t, apus_dp_key_for(t, key, key_bytes, false));
 }
 
 #endif

@@ -33,23 +33,18 @@ static const uint8_t *find_buffer(struct apus_dp_shm_in *end, const apus_shm_wor
 {
 	/* Relaxed: the stamp of the cell orders it, and it is checked before it is used. */
 	const uint64_t offset = apus_shm_load(&place[0], relaxed);
-	/* Acquire: the head is read behind it, below. */
-	const uint64_t grown_bytes = apus_shm_load(&place[1], acquire);
+	/* Relaxed: likewise. */
+	const uint64_t grown_bytes = apus_shm_load(&place[1], relaxed);
 	struct apus_shm_area *area = end->area;
 
-	if (offset % APUS_LINE_BYTES)
+	if (offset % sizeof(uint64_t))
 		return NULL;
 	if (!area)
 		return offset <= end->pool_bytes && bytes <= end->pool_bytes - offset
 			       ? end->pool + offset
 			       : NULL;
-	if (offset >= area->mapped_bytes && grown_bytes > offset) {
-		/* A displacing writer moves the head and then overwrites the cell. Its bytes must not
-		 * become the end of an extent. Relaxed: ordered by the load above. */
-		if (apus_shm_load(&end->ring.in->head, relaxed) > end->ring.head)
-			return NULL;
+	if (offset >= area->mapped_bytes && grown_bytes > offset)
 		(void)apus_shm_area_grow(area, grown_bytes - area->mapped_bytes);
-	}
 	return apus_shm_area_find(area, offset, bytes);
 }
 

@@ -36,8 +36,9 @@ void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_s
 
 /* ---- cells that are not the next sample in its cell ---------------------------------------- */
 
-bool apus_dp_cell_describe(struct apus_dp_shm_in *end, struct apus_shm_desc d,
-			   struct apus_dp_arrival *a, struct apus_dp_cell_extras *x)
+bool apus_dp_cell_describe(struct apus_dp_shm_in *end, const apus_shm_word *cell,
+			   struct apus_shm_desc d, struct apus_dp_arrival *a,
+			   struct apus_dp_cell_extras *x)
 {
 	if (apus_dp_cell_flags(&d) & APUS_DP_SHM_END) {
 		x->marks = (struct apus_dp_marks){.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
@@ -50,8 +51,7 @@ bool apus_dp_cell_describe(struct apus_dp_shm_in *end, struct apus_shm_desc d,
 		return true;
 	}
 	x->ticket = (uint32_t)d.word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	a->payload = apus_dp_shm_in_payload(end, apus_shm_ring_cell(&end->ring, 0), x->ticket,
-					    apus_dp_cell_bytes(&d));
+	a->payload = apus_dp_shm_in_payload(end, cell, x->ticket, apus_dp_cell_bytes(&d));
 	if (a->payload && apus_dp_cell_flags(&d) & APUS_DP_SHM_MARKED) {
 		memcpy(&x->marks, a->payload - APUS_DP_SLOT_PAYLOAD, sizeof(x->marks));
 		if (!apus_dp_is_related(&x->marks.related_writer, x->marks.related_seq)) {
@@ -76,10 +76,8 @@ void apus_dp_cell_settle_ticket(struct apus_dp_reader_state *s, struct apus_dp_a
 	}
 }
 
-enum apus_dp_cell_step apus_dp_cell_take_any(struct apus_dp_reader_state *s,
-					     const apus_shm_word *cell,
-					     const struct apus_shm_desc *d,
-					     struct apus_dp_batch *batch)
+bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, const apus_shm_word *cell,
+			   const struct apus_shm_desc *d, struct apus_dp_batch *batch)
 {
 	const uint32_t filter = s->reader->inbox.filter ? APUS_DP_STEP_FILTER : 0;
 

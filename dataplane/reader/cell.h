@@ -32,8 +32,6 @@ struct apus_dp_cell_extras {
 	struct apus_dp_marks marks;
 };
 
-enum apus_dp_cell_step { APUS_DP_CELL_STOP, APUS_DP_CELL_GO_ON, APUS_DP_CELL_CONTESTED };
-
 /* ---- cell.c and shm.c ----------------------------------------------------------------------- */
 
 /** Each assertion of liveliness counts once, whether it comes in the ring or in the page. */
@@ -46,16 +44,15 @@ void apus_dp_cell_note_totals(struct apus_dp_reader_state *s, uint64_t assertion
  *  numbers that did not concern the reader. */
 void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before);
 /** Describes a cell that has no inline payload. Returns false if the descriptor is nonsense. */
-bool apus_dp_cell_describe(struct apus_dp_shm_in *end, struct apus_shm_desc d,
-			   struct apus_dp_arrival *a, struct apus_dp_cell_extras *x);
+bool apus_dp_cell_describe(struct apus_dp_shm_in *end, const apus_shm_word *cell,
+			   struct apus_shm_desc d, struct apus_dp_arrival *a,
+			   struct apus_dp_cell_extras *x);
 /** After admission of a sample in a buffer of the writer's. stays: the cell stays in the ring. */
 void apus_dp_cell_settle_ticket(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 				uint32_t ticket, bool is_borrowed, bool stays);
 /** apus_dp_cell_take() for any cell and any plan. */
-enum apus_dp_cell_step apus_dp_cell_take_any(struct apus_dp_reader_state *s,
-					     const apus_shm_word *cell,
-					     const struct apus_shm_desc *d,
-					     struct apus_dp_batch *batch);
+bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, const apus_shm_word *cell,
+			   const struct apus_shm_desc *d, struct apus_dp_batch *batch);
 /** Drains each ring once, and stops at the ring that has delivered something directly. Returns how
  *  many samples that were. */
 uint32_t apus_dp_shm_fetch(struct apus_dp_reader *r, struct apus_sample *samples_out, uint32_t max,
@@ -110,22 +107,15 @@ static inline void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 	}
 }
 
-/* A hole may show before the writer has counted the displaced cell, so each claim looks at that count. */
-static APUS_ALWAYS_INLINE bool apus_dp_cell_claim(struct apus_dp_reader_state *s)
-{
-	uint64_t cells_displaced;
-
-	apus_dp_cell_count_lost(s);
-	return apus_shm_ring_claim(&s->shm->ring, &cells_displaced) == APUS_SHM_DONE;
-}
-
 /* Takes the cell at the head. A reliable ring keeps the cell until its sample is admitted, so the
- * head is the acknowledgement. A best-effort cell may be overwritten until it is claimed.
+ * head is the acknowledgement. A best-effort cell is a copy of a claimed one.
+ * Returns false if the reader cannot go on.
  * `steps` is the plan of a cell that satisfies apus_dp_cell_is_next(). For any other cell it has the rare steps. */
-static APUS_ALWAYS_INLINE enum apus_dp_cell_step
-apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-		  const apus_shm_word *cell, const struct apus_shm_desc d, const uint8_t flags,
-		  const uint32_t steps, struct apus_dp_batch *batch)
+static APUS_ALWAYS_INLINE bool apus_dp_cell_take(struct apus_dp_reader *r,
+						 struct apus_dp_reader_state *s,
+						 const apus_shm_word *cell,
+						 const struct apus_shm_desc d, const uint8_t flags,
+						 const uint32_t steps, struct apus_dp_batch *batch)
 {
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_arrival a = {
@@ -156,25 +146,20 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 			a.filter_word = APUS_DP_FILTER_PASSED;
 	} else if (!(flags & APUS_DP_SHM_ASSERTION)) {
 		x.ticket = APUS_DP_NONE;
-		is_sane = is_sane && apus_dp_cell_describe(end, d, &a, &x);
+		is_sane = is_sane && apus_dp_cell_describe(end, cell, d, &a, &x);
 		ticket = x.ticket;
-	}
-	if (APUS_UNLIKELY(!s->reliable) && !apus_dp_cell_claim(s)) {
-		if (a.slot_ref != APUS_DP_NONE)
-			apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
-		return APUS_DP_CELL_CONTESTED;
 	}
 	if (APUS_UNLIKELY(flags & APUS_DP_SHM_ASSERTION)) {
 		apus_dp_cell_note_totals(s, d.word[3], batch->now);
-		return APUS_DP_CELL_GO_ON;
+		return true;
 	}
 	if (APUS_UNLIKELY(!is_sane)) {
 		end->ring.broken = true;
-		return APUS_DP_CELL_STOP;
+		return false;
 	}
 	if (ticket != APUS_DP_NONE) {
 		if (s->reliable && apus_dp_lent_may_wait(s, apus_dp_cell_bytes(&d), batch->now))
-			return APUS_DP_CELL_STOP;
+			return false;
 		has_slot = apus_dp_cell_secure(r, s, &a, ticket);
 		is_borrowed = a.slot_ref != APUS_DP_NONE &&
 			      a.payload != apus_dp_slot_room(apus_dp_slot_of(a.slot_ref));
@@ -195,12 +180,12 @@ apus_dp_cell_take(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 		apus_dp_slot_release(r, apus_dp_slot_of(a.slot_ref));
 	if (APUS_UNLIKELY(stays)) {
 		s->shm_stalled = r->any_refused = true;
-		return APUS_DP_CELL_STOP;
+		return false;
 	}
 	s->shm_last = (apus_seq)d.word[0];
 	if (APUS_LIKELY(s->reliable))
 		apus_shm_ring_advance(&end->ring);
-	return APUS_DP_CELL_GO_ON;
+	return true;
 }
 
 /* True if a cell has a payload of a possible size, and follows the last cell without a hole. */
@@ -216,25 +201,23 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_is_next(const struct apus_dp_reader_
 
 /* The same is compiled again for the next sample in its cell, with and without steps, where most of it
  * falls away. The copies let the originals stay in registers. */
-static APUS_ALWAYS_INLINE enum apus_dp_cell_step
-apus_dp_cell_take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-		       const apus_shm_word *cell, struct apus_dp_batch *batch)
+static APUS_ALWAYS_INLINE bool apus_dp_cell_take_head(struct apus_dp_reader *r,
+						      struct apus_dp_reader_state *s,
+						      const apus_shm_word *cell,
+						      struct apus_dp_batch *batch)
 {
 	struct apus_shm_ring_reader *ring = &s->shm->ring;
 	struct apus_shm_desc d, copy;
 	struct apus_dp_batch same;
-	enum apus_dp_cell_step step;
+	bool goes_on;
 	uint32_t steps;
 
 	if (APUS_UNLIKELY(!s->reliable)) {
-		if (apus_shm_ring_look(ring, &copy) != APUS_SHM_DONE)
-			return APUS_DP_CELL_STOP;
-		cell = apus_shm_ring_cell(ring, 0);
-		d = copy;
+		memcpy(&d, (const void *)(cell + 1), sizeof(d));
 	} else if (!apus_shm_ring_read(ring, cell, &d)) {
 		/* Relaxed: only compared. A stamp of a later lap has been written too early. */
 		ring->broken |= apus_shm_load(cell, relaxed) > ring->head + 1;
-		return APUS_DP_CELL_STOP;
+		return false;
 	}
 	steps = apus_dp_reader_steps(r, s, apus_dp_cell_bytes(&d));
 	if (APUS_LIKELY(apus_dp_cell_flags(&d) == APUS_DP_SHM_INLINE &&
@@ -247,10 +230,10 @@ apus_dp_cell_take_head(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 	}
 	copy = (struct apus_shm_desc){{d.word[0], d.word[1], d.word[2], d.word[3]}};
 	same = *batch;
-	step = apus_dp_cell_take_any(s, cell, &copy, &same);
+	goes_on = apus_dp_cell_take_any(s, cell, &copy, &same);
 	batch->direct = same.direct;
 	batch->news = same.news;
-	return step;
+	return goes_on;
 }
 
 /* ---- a take --------------------------------------------------------------------------------- */
@@ -337,7 +320,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 	} else {
 		s->shm->drained_at = batch.now;
 	}
-	if (APUS_UNLIKELY(!apus_dp_reader_delivers_directly(reader) ||
+	if (APUS_UNLIKELY(!s->reliable || !apus_dp_reader_delivers_directly(reader) ||
 			  !apus_dp_loan_reserve(reader)))
 		return apus_dp_shm_fetch(reader, samples_out, max, batch.now);
 	/* A burst of one cell needs no loop. */

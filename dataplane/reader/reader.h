@@ -380,6 +380,9 @@ bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t matc
 /** True if the writer need not offer the samples that this generation of the filter rejects. */
 bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t match_id,
 				   uint64_t filter_generation, uint32_t payload_bytes_max);
+/** True if the reader's present filter rejects a sample, and the reader has no other use for it. */
+bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *payload,
+			    uint32_t payload_bytes);
 /** Counts such samples. */
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count);
 /** Has all its local writers call apus_dp_reader_skipped(). */

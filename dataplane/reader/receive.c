@@ -348,6 +348,15 @@ bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t
 	       find_match(reader, match_id);
 }
 
+bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *payload,
+			    uint32_t payload_bytes)
+{
+	const struct apus_dp_inbox *inbox = &reader->inbox;
+
+	return inbox->filter && !inbox->options.last_value &&
+	       inbox->filter(inbox->filter_context, payload, payload_bytes) == APUS_DP_REJECT;
+}
+
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count)
 {
 	apus_counter_add(&reader->counters.received, count);

@@ -139,14 +139,15 @@ apus_dp_reader_prepare(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 		       uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
 	a->key = key;
+	a->key_is_padded = true;
 	if (steps & APUS_DP_STEP_FILTER) {
 		a->filter_word = apus_dp_inbox_filter(&r->inbox, a);
 		if (a->filter_word == APUS_DP_FILTER_REJECTED && !(steps & APUS_DP_STEP_LAST_VALUE))
 			return APUS_DP_STORED; /* admission needs no more to reject it */
 	}
 	if (steps & APUS_DP_STEP_KEY) {
-		int bytes = apus_wire_key_path_extract(&r->key_path, r->plan, a->payload,
-						       a->payload_bytes, key);
+		int bytes = apus_wire_key_path_padded(&r->key_path, r->plan, a->payload,
+						      a->payload_bytes, key);
 
 		if (APUS_UNLIKELY(bytes < 0))
 			return apus_dp_reader_bad_key(s);

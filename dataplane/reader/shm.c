@@ -9,10 +9,65 @@
 #define BURST 64
 /* A best-effort writer that displaces as fast as the reader claims wins every contest. */
 #define CLAIM_ATTEMPTS 8
+/* Room for the best-effort cells that are claimed together. */
+#define CLAIM_WORDS 512
+/* How many cells ahead the reader fetches an instance. */
+#define AHEAD 2
 /* While the application keeps taking, a poll leaves a queue's samples in the ring for this long. */
 #define LEFT_NS (100 * APUS_NS_PER_US)
 
 /* ---- one ring ------------------------------------------------------------------------------- */
+
+/* The cells of a best-effort ring that the reader has claimed, and therefore has to admit. */
+struct claimed {
+	uint32_t count;
+	const uint64_t *next;
+	uint64_t copies[CLAIM_WORDS];
+};
+
+static bool claim(struct apus_dp_reader_state *s, struct claimed *c, uint32_t max)
+{
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+
+	if (max * ring->cell_words > CLAIM_WORDS)
+		max = CLAIM_WORDS / ring->cell_words;
+	for (int n = 0; n < CLAIM_ATTEMPTS && !c->count && apus_shm_ring_exceeds(ring, 0); n++)
+		c->count = apus_shm_ring_claim(ring, c->copies, max, &c->next);
+	/* A hole may show before the writer has counted the displaced cell. */
+	apus_dp_cell_count_lost(s);
+	return c->count != 0;
+}
+
+/* Fetches the bucket for a later cell, and the instance whose bucket has come meanwhile. The writer
+ * can change that cell at any time, so its key is only a hint. */
+static void fetch_ahead(const struct apus_dp_reader_state *s, const struct claimed *c,
+			uint32_t *hash)
+{
+	const struct apus_dp_keytable *keys = &s->reader->inbox.history.instances.keys;
+	const struct apus_shm_ring_reader *ring = &s->shm->ring;
+	const apus_shm_word *cell;
+	struct apus_key_words words;
+	uint64_t bytes;
+	int length;
+
+	apus_dp_keytable_prefetch_line(keys, *hash);
+	if (!s->reliable && c->count <= 2 * AHEAD)
+		return;
+	cell = s->reliable ? apus_shm_ring_cell(ring, 2 * AHEAD)
+			   : (const void *)(c->next + (size_t)2 * AHEAD * ring->cell_words);
+	/* Acquire: pairs with the release of the stamp, which orders the relaxed load below. */
+	if (s->reliable && apus_shm_load(cell, acquire) != ring->head + (2 * AHEAD + 1))
+		return;
+	bytes = apus_shm_load(&cell[3], relaxed) >> 32;
+	length = bytes > s->shm->inline_bytes
+			 ? -1
+			 : apus_wire_key_path_short(&s->reader->key_path,
+						    apus_shm_ring_content(cell), bytes, &words);
+	if (length < 0 || length > APUS_SHORT_KEY_BYTES)
+		return;
+	*hash = apus_key_hash(NULL, (size_t)length, words, keys->seed);
+	apus_dp_keytable_prefetch(keys, *hash);
+}
 
 /* Admits a burst, and returns how many cells it has consumed. It ends early when the taker has got
  * a sample directly and can take no more that way. */
@@ -21,25 +76,40 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 	struct apus_dp_reader *r = s->reader;
 	struct apus_shm_ring_reader *ring = &s->shm->ring;
 	struct apus_dp_batch batch = {.now = now};
-	const bool in_order = taker->max && apus_dp_shm_is_queue(s);
-	uint32_t taken = 0, contests = 0;
+	/* A take of a whole burst leaves no more in a ring that displaces than the history would. */
+	const bool in_order =
+		taker->max >= BURST ? r->is_queue : taker->max && apus_dp_shm_is_queue(s);
+	const bool is_large = r->inbox.history.instances.keys.count > APUS_DP_MANY_KEYS;
+	uint32_t taken = 0, hashes[AHEAD] = {0};
+	struct claimed c;
 
+	c.count = 0;
 	apus_dp_batch_begin(r, now);
 	do {
-		bool is_last = taker->max && !in_order && !apus_shm_ring_exceeds(ring, 1);
-		struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
-		enum apus_dp_cell_step step;
+		const apus_shm_word *cell = apus_shm_ring_cell(ring, 0);
+		struct apus_sample *direct;
+		bool is_last;
 
-		if (taker->count && !direct)
+		if (!c.count && taker->count && !apus_dp_taker_next(r, taker, in_order, false))
 			break;
-		batch.direct = direct;
-		step = apus_dp_cell_take_head(r, s, apus_shm_ring_cell(ring, 0), &batch);
+		if (!s->reliable && !c.count && !claim(s, &c, BURST - taken % BURST))
+			break;
+		if (is_large && taken > 1)
+			fetch_ahead(s, &c, &hashes[taken % AHEAD]);
+		if (!s->reliable) {
+			cell = (const void *)c.next;
+			c.next += ring->cell_words;
+			c.count--;
+		}
+		is_last = taker->max && !in_order && !c.count &&
+			  r->inbox.history.first == APUS_DP_NONE &&
+			  !apus_shm_ring_exceeds(ring, s->reliable);
+		batch.direct = direct = apus_dp_taker_next(r, taker, in_order, is_last);
+		if (!apus_dp_cell_take_head(r, s, cell, &batch))
+			break;
 		taker->count += direct != batch.direct;
-		if (APUS_LIKELY(step == APUS_DP_CELL_GO_ON))
-			apus_shm_ring_read_ahead(ring, ++taken);
-		else if (step == APUS_DP_CELL_STOP || ++contests == CLAIM_ATTEMPTS)
-			break;
-	} while (taken < BURST + taker->count);
+		apus_shm_ring_read_ahead(ring, ++taken);
+	} while (c.count || taken < BURST + taker->count);
 	r->worker->shm_busy |= taken != 0;
 	apus_dp_shm_end_burst(r, s, &batch, false);
 	return (int)taken;

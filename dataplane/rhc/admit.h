@@ -85,6 +85,7 @@ struct apus_dp_arrival {
 	uint32_t match_slot;
 	uint8_t change;      /* enum apus_dp_change */
 	uint8_t filter_word; /* enum apus_dp_filter_word */
+	bool key_is_padded;  /* see base/short_hash.h */
 	bool has_data;       /* the payload is a whole sample, not only a key */
 	uint8_t hash_form;   /* of `key_hash`; see apus_dp_instances_find_hash() */
 	bool reliable;       /* the writer offers a refused sample again */

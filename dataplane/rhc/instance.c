@@ -144,7 +144,7 @@ static void resize(struct apus_dp_instances *t, uint32_t n, uint32_t key_bytes,
 			continue;
 		arrays[count++] =
 			(struct apus_dp_array)APUS_DP_ARRAY(t->forms[form].hashes, n, used);
-		if (apus_dp_hash_reserve(&t->forms[form].table, owner_of(t, form), n, used, arena))
+		if (apus_dp_hash_reserve(&t->forms[form].table, owner_of(t, form), n, arena))
 			return;
 	}
 	if (apus_dp_block_resize(&t->block, arrays, count, arena, arena ? NULL : o->budget) == 0 &&

@@ -227,11 +227,13 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 {
 	struct apus_dp_history *h = &inbox->history;
 	struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
+	const struct apus_dp_keytable *keys = &h->instances.keys;
 	struct apus_mono expires_at = {INT64_MAX};
 	enum apus_dp_admit_result result;
 	enum apus_dp_refusal why;
 	struct apus_dp_instance *i;
 	bool is_active;
+	uint32_t idx;
 
 	if (steps & APUS_DP_STEP_FILTER) {
 		enum apus_dp_filter_word word = apus_dp_inbox_filter(inbox, a);
@@ -240,11 +242,14 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			return word == APUS_DP_FILTER_FAILED ? APUS_DP_MALFORMED
 							     : APUS_DP_REJECTED_FILTER;
 	}
-	if (steps & APUS_DP_STEP_KEY)
-		i = apus_dp_instances_find(&h->instances, a->key, a->key_bytes);
-	else
-		i = APUS_LIKELY(h->instances.keys.count) ? h->instances.items : NULL;
-	i = apus_dp_inbox_current(inbox, i);
+	idx = steps & APUS_DP_STEP_KEY
+		      ? apus_dp_keytable_search(keys, apus_dp_key_for(keys, a->key,
+								      (uint32_t)a->key_bytes,
+								      a->key_is_padded))
+		      : keys->count - 1;
+	i = APUS_LIKELY(idx != APUS_DP_NO_KEY)
+		    ? apus_dp_inbox_current(inbox, &h->instances.items[idx])
+		    : NULL;
 	if (APUS_UNLIKELY(!i))
 		apus_dp_instances_reserve(&h->instances, a->key_bytes);
 	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {

@@ -132,10 +132,8 @@ static void put(const struct apus_shm_desc *desc)
 
 static uint64_t payload_in_cell(void)
 {
-	uint64_t number;
-
-	apus_shm_ring_payload(&run.reader, &number, sizeof(number));
-	return number;
+	/* Relaxed: the stamp orders it. */
+	return apus_shm_load(apus_shm_ring_cell(&run.reader, 0) + APUS_SHM_HEAD_WORDS, relaxed);
 }
 
 /* --- a ring that pushes back --------------------------------------------------------------------- */
@@ -225,22 +223,23 @@ static void push_over_all(void)
 
 static bool claim_one(void)
 {
-	struct apus_shm_desc desc;
-	uint64_t lost, number;
-	uint32_t slot;
+	const uint32_t words = run.reader.cell_words;
+	uint64_t copies[2 * (APUS_SHM_HEAD_WORDS + APUS_SHM_CELL_ALIGN)];
+	const uint64_t head = run.reader.head, *cell;
+	const uint32_t count = apus_shm_ring_claim(&run.reader, copies, 2, &cell);
 
-	if (apus_shm_ring_look(&run.reader, &desc) != APUS_SHM_DONE)
-		return false;
-	number = payload_in_cell();
-	if (apus_shm_ring_claim(&run.reader, &lost) != APUS_SHM_DONE)
-		return false;
-	run.lost += lost;
-	slot = (uint32_t)desc.word[0] & 0xff;
-	check_sample(&desc, slot);
-	explore_check(number == run.last, "a torn payload");
-	if (slot < SLOTS)
-		apus_shm_return(returned, slot);
-	return true;
+	run.lost += run.reader.head - head - count;
+	for (uint32_t n = 0; n < count; n++, cell += words) {
+		const uint32_t slot = (uint32_t)cell[1] & 0xff;
+		struct apus_shm_desc desc;
+
+		memcpy(&desc, cell + 1, sizeof(desc));
+		check_sample(&desc, slot);
+		explore_check(cell[APUS_SHM_HEAD_WORDS] == run.last, "a torn payload");
+		if (slot < SLOTS)
+			apus_shm_return(returned, slot);
+	}
+	return count != 0;
 }
 
 static void claim_some(void)
@@ -369,7 +368,7 @@ static void test_broken(void **state)
 		{&pushes_back, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_held_collect", EXPLORE_EXCHANGE, EXPLORE_relaxed},
 		{&displaces, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
-		{&displaces, "apus_shm_ring_read", EXPLORE_LOAD, EXPLORE_relaxed},
+		{&displaces, "copy_cell", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&displaces, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
 		{&bells, "apus_shm_ring_has_more", EXPLORE_LOAD, EXPLORE_acquire},
 		{&bells, "apus_shm_ring_publish", EXPLORE_EXCHANGE, EXPLORE_release},

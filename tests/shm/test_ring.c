@@ -6,7 +6,7 @@
  */
 #include "shm/bell.h"
 #include "shm/returns.h"
-#include "shm/ring.h"
+#include "tests/shm/claim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,15 +47,6 @@ static int teardown(void **state)
 static struct apus_shm_desc desc(uint64_t n)
 {
 	return (struct apus_shm_desc){{n, n + 1, n + 2, n + 3}};
-}
-
-/* One attempt to claim. */
-static enum apus_shm_ring_result claim(struct apus_shm_ring_reader *ring, struct apus_shm_desc *d,
-				       uint64_t *lost)
-{
-	enum apus_shm_ring_result result = apus_shm_ring_look(ring, d);
-
-	return result == APUS_SHM_DONE ? apus_shm_ring_claim(ring, lost) : result;
 }
 
 static void push(struct pair *p, uint64_t n)
@@ -202,8 +193,6 @@ static void test_payloads(void **state)
 	struct apus_shm_ring_writer w;
 	struct apus_shm_ring_reader r;
 	uint8_t sent[MAX];
-	uint64_t words[MAX / 8 + 8];
-	uint8_t *got = (uint8_t *)words;
 
 	(void)state;
 	assert_non_null(out);
@@ -214,7 +203,6 @@ static void test_payloads(void **state)
 		struct apus_shm_desc d = desc(n), seen;
 
 		memset(sent, (int)n + 1, sizeof(sent));
-		memset(words, 0xee, sizeof(words));
 		assert_int_equal(apus_shm_ring_reserve(&w), APUS_SHM_DONE);
 		apus_shm_ring_put(&w, &d, sent, n);
 		/* Nobody sleeps, so nobody has to be told. */
@@ -223,9 +211,7 @@ static void test_payloads(void **state)
 			assert_true(apus_shm_ring_publish(&w));
 		assert_int_equal(apus_shm_ring_peek(&r, &seen), APUS_SHM_DONE);
 		assert_memory_equal(&seen, &d, sizeof(d));
-		apus_shm_ring_payload(&r, words, n);
-		assert_memory_equal(got, sent, n);
-		assert_int_equal(got[(n + 7) / 8 * 8], 0xee);
+		assert_memory_equal(apus_shm_ring_content(apus_shm_ring_cell(&r, 0)), sent, n);
 		apus_shm_ring_advance(&r);
 		/* The writer does not know yet. */
 		assert_int_equal(apus_shm_ring_waiting(&w), 1);
@@ -235,9 +221,6 @@ static void test_payloads(void **state)
 	assert_true(apus_shm_ring_publish(&w));
 	assert_false(apus_shm_ring_publish(&w));
 	assert_false(apus_shm_ring_has_more(&r));
-	memset(words, 0xee, sizeof(words));
-	apus_shm_ring_payload(&r, words, UINT32_MAX);
-	assert_int_equal(got[MAX], 0xee);
 	free(out);
 }
 

@@ -12,6 +12,7 @@
 #include "shm/link.h"
 #include "shm/pool.h"
 #include "shm/returns.h"
+#include "tests/shm/claim.h"
 #include "shm/ring.h"
 
 #include <dirent.h>
@@ -348,15 +349,6 @@ static void let_go(struct from *f, struct page *page)
 	f->done = true;
 }
 
-/* One attempt to claim the oldest of a ring that displaces. */
-static enum apus_shm_ring_result claim(struct apus_shm_ring_reader *ring, struct apus_shm_desc *d)
-{
-	enum apus_shm_ring_result result = apus_shm_ring_look(ring, d);
-	uint64_t lost;
-
-	return result == APUS_SHM_DONE ? apus_shm_ring_claim(ring, &lost) : result;
-}
-
 /* Takes one sample; false: there is none. */
 static bool take(struct from *f, int w, int r)
 {
@@ -364,7 +356,8 @@ static bool take(struct from *f, int w, int r)
 	enum apus_shm_ring_result result;
 	struct apus_shm_desc d;
 
-	result = is_reliable(r) ? apus_shm_ring_peek(&f->ring, &d) : claim(&f->ring, &d);
+	result = is_reliable(r) ? apus_shm_ring_peek(&f->ring, &d)
+				: claim(&f->ring, &d, &(uint64_t){0});
 	if (result == APUS_SHM_BROKEN)
 		_exit(23);
 	if (result == APUS_SHM_NOTHING)

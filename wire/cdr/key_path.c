@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compiles a type into a key path; see key_path.h. */
+/* Compiles a type into a key path, and follows it; see key_path.h. */
 #include "wire/cdr/key_path.h"
 
 /* An unbounded string takes the path up to this size, so that the key cannot exceed its limit. */
@@ -127,4 +127,100 @@ void apus_wire_key_path_init(struct apus_wire_key_path *path, const struct apus_
 {
 	compile(&path->xcdr[0], plan, false);
 	compile(&path->xcdr[1], plan, true);
+}
+
+/** True if the first NUL of `bytes` bytes (at least 1) is the last byte. The 8 bytes that end
+ *  there must be readable, which the encapsulation header and the length field ensure. */
+static inline bool is_terminated(const uint8_t *text, uint32_t bytes)
+{
+	uint64_t word;
+
+	if (bytes > 8)
+		return memchr(text, 0, bytes) == text + bytes - 1;
+	word = apus_wire_load_u64(text + bytes - 8, true) | UINT64_MAX >> (8 * (bytes - 1)) >> 8;
+	return apus_wire_zero_bytes(word) == UINT64_C(1) << 63;
+}
+
+/* Appends a little-endian number to a canonical key. Returns the new length of the key. */
+static APUS_ALWAYS_INLINE uint32_t key_put_number(uint8_t *key, uint32_t at, const uint8_t *number,
+						  uint32_t size)
+{
+	if (size == 1) {
+		key[at] = number[0];
+		return at + 1;
+	}
+	while (at & (size == 2 ? 1 : 3))
+		key[at++] = 0;
+	if (size == 4)
+		memcpy(key + at, &(uint32_t){htobe32(apus_wire_load_u32(number, true))}, 4);
+	else if (size == 8)
+		memcpy(key + at, &(uint64_t){htobe64(apus_wire_load_u64(number, true))}, 8);
+	else
+		memcpy(key + at, &(uint16_t){htobe16(apus_wire_load_u16(number, true))}, 2);
+	return at + size;
+}
+
+int apus_wire_key_follow(const struct apus_wire_key_steps *steps, const uint8_t *body, size_t end,
+			 uint8_t *key)
+{
+	const struct apus_wire_key_step *s = steps->step, *last = s + steps->count;
+	uint32_t length = 0;
+	size_t pos = 0;
+
+	if (steps->has_dheader) {
+		if (end < 4 || apus_wire_load_u32(body, true) > end - 4)
+			return -1;
+		end = (size_t)apus_wire_load_u32(body, true) + 4;
+	}
+	do {
+		uint32_t size = s->size;
+
+		pos = ((pos + s->align_mask) & ~(size_t)s->align_mask) + s->offset;
+		if (s->op == APUS_WIRE_KEY_NUMBER) {
+			if (pos + size > end)
+				return -1;
+			length = key_put_number(key, length, body + pos, size);
+			pos += size;
+			continue;
+		}
+		if (s->op == APUS_WIRE_KEY_STRING || s->op == APUS_WIRE_KEY_SKIP_STRING) {
+			if (pos + 4 > end)
+				return -1;
+			size = apus_wire_load_u32(body + pos, true);
+			if (size - 1 >= s->size || pos + 4 + size > end ||
+			    !is_terminated(body + pos + 4, size))
+				return -1;
+			if (s->op == APUS_WIRE_KEY_STRING)
+				length = key_put_number(key, length, body + pos, 4);
+			pos += 4;
+		} else if (pos + size > end) {
+			return -1;
+		}
+		if (s->op <= APUS_WIRE_KEY_STRING) {
+			apus_wire_copy_short(key + length, body + pos, size);
+			length += size;
+		}
+		pos += size;
+	} while (++s < last);
+	return (int)length;
+}
+
+int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
+			       const struct apus_wire_keyplan *plan, const uint8_t *payload,
+			       size_t bytes, uint8_t *key_out)
+{
+	if (APUS_LIKELY(bytes >= APUS_WIRE_ENCAP_BYTES + 3)) {
+		uint32_t encapsulation = apus_wire_load_u16(payload, false);
+		const struct apus_wire_key_steps *steps =
+			&path->xcdr[encapsulation != APUS_WIRE_CDR_LE];
+		size_t end = bytes - APUS_WIRE_ENCAP_BYTES - (payload[3] & 3);
+		int length = encapsulation != steps->encapsulation
+				     ? -1
+				     : apus_wire_key_follow(steps, payload + APUS_WIRE_ENCAP_BYTES,
+							    end, key_out);
+
+		if (APUS_LIKELY(length >= 0))
+			return length;
+	}
+	return apus_wire_key_extract(plan, payload, bytes, false, key_out, plan->max_bytes);
 }

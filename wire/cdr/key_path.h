@@ -12,6 +12,7 @@
 #ifndef APUS_WIRE_KEY_PATH_H
 #define APUS_WIRE_KEY_PATH_H
 
+#include "base/short_hash.h"
 #include "wire/cdr/key.h"
 
 #define APUS_WIRE_KEY_PATH_STEPS 6
@@ -47,105 +48,96 @@ struct apus_wire_key_path {
 /** Prepares the path for the type of `plan`. Never fails. */
 void apus_wire_key_path_init(struct apus_wire_key_path *path, const struct apus_wire_keyplan *plan);
 
-/** True if the first NUL of `bytes` bytes (at least 1) is the last byte. The 8 bytes that end
- *  there must be readable, which the encapsulation header and the length field ensure. */
-static inline bool apus_wire_is_terminated(const uint8_t *text, uint32_t bytes)
+/** Returns the length of the key, or -1 if the payload is not as the steps expect. */
+int apus_wire_key_follow(const struct apus_wire_key_steps *steps, const uint8_t *body, size_t end,
+			 uint8_t *key);
+/** As apus_wire_key_extract() for a whole sample. `key_out` has room for plan->max_bytes. */
+int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
+			       const struct apus_wire_keyplan *plan, const uint8_t *payload,
+			       size_t bytes, uint8_t *key_out);
+
+/** The lowest bit of the result marks the first zero byte of a word. */
+static inline uint64_t apus_wire_zero_bytes(uint64_t word)
 {
 	const uint64_t ones = UINT64_C(0x0101010101010101);
-	uint64_t word;
 
-	if (bytes > 8)
-		return memchr(text, 0, bytes) == text + bytes - 1;
-	word = apus_wire_load_u64(text + bytes - 8, true) | UINT64_MAX >> (8 * (bytes - 1)) >> 8;
-	/* The lowest bit of the result marks the first zero byte. */
-	return ((word - ones) & ~word & ones << 7) == UINT64_C(1) << 63;
+	return (word - ones) & ~word & ones << 7;
 }
 
-/* Appends a little-endian number to a canonical key. Returns the new length of the key. */
-static APUS_ALWAYS_INLINE uint32_t apus_wire_key_put_number(uint8_t *key, uint32_t at,
-							    const uint8_t *number, uint32_t size)
+/* The key of a string of 1 to 12 bytes. At least 8 bytes of the payload lie in front of its text. */
+static APUS_ALWAYS_INLINE int apus_wire_key_of_text(const uint8_t *text, uint32_t size,
+						    struct apus_key_words *out)
 {
-	if (size == 1) {
-		key[at] = number[0];
-		return at + 1;
+	const uint64_t end = apus_key_load(text + size - 8, 8);
+	uint64_t head, nul = UINT64_C(1) << 63, zeros;
+
+	if (APUS_LIKELY(size <= 8)) {
+		head = end >> 8 * (8 - size);
+		out->last = head >> 32;
+		zeros = apus_wire_zero_bytes(head) << 8 * (8 - size);
+	} else {
+		head = apus_key_load(text, 8);
+		out->last = end >> 8 * (12 - size);
+		zeros = apus_wire_zero_bytes(head) ? 0 : apus_wire_zero_bytes(end);
 	}
-	while (at & (size == 2 ? 1 : 3))
-		key[at++] = 0;
-	if (size == 4)
-		memcpy(key + at, &(uint32_t){htobe32(apus_wire_load_u32(number, true))}, 4);
-	else if (size == 8)
-		memcpy(key + at, &(uint64_t){htobe64(apus_wire_load_u64(number, true))}, 8);
-	else
-		memcpy(key + at, &(uint16_t){htobe16(apus_wire_load_u16(number, true))}, 2);
-	return at + size;
+	out->first = size << 24 | head << 32;
+	return APUS_LIKELY(zeros == nul) ? 4 + (int)size : -1;
 }
 
-/* Returns the length of the key, or -1 if the payload is not as the steps expect. */
-static APUS_ALWAYS_INLINE int apus_wire_key_follow(const struct apus_wire_key_steps *steps,
-						   const uint8_t *body, size_t end, uint8_t *key)
+/** Most keys are one number or one short string at a fixed offset, and need no memory. Returns the
+ *  length of such a key, or -1. Each byte that decides an access is read once. */
+static APUS_ALWAYS_INLINE int apus_wire_key_path_short(const struct apus_wire_key_path *path,
+						       const uint8_t *payload, size_t bytes,
+						       struct apus_key_words *out)
 {
-	const struct apus_wire_key_step *s = steps->step, *last = s + steps->count;
-	uint32_t length = 0;
-	size_t pos = 0;
+	const uint8_t *body = payload + APUS_WIRE_ENCAP_BYTES;
+	const struct apus_wire_key_steps *steps;
+	uint32_t header, size;
+	size_t end, at;
 
-	if (steps->has_dheader) {
-		if (end < 4 || apus_wire_load_u32(body, true) > end - 4)
-			return -1;
-		end = (size_t)apus_wire_load_u32(body, true) + 4;
-	}
-	do {
-		uint32_t size = s->size;
-
-		pos = ((pos + s->align_mask) & ~(size_t)s->align_mask) + s->offset;
-		if (s->op == APUS_WIRE_KEY_NUMBER) {
-			if (pos + size > end)
-				return -1;
-			length = apus_wire_key_put_number(key, length, body + pos, size);
-			pos += size;
-			continue;
-		}
-		if (s->op == APUS_WIRE_KEY_STRING || s->op == APUS_WIRE_KEY_SKIP_STRING) {
-			if (pos + 4 > end)
-				return -1;
-			size = apus_wire_load_u32(body + pos, true);
-			if (size - 1 >= s->size || pos + 4 + size > end ||
-			    !apus_wire_is_terminated(body + pos + 4, size))
-				return -1;
-			if (s->op == APUS_WIRE_KEY_STRING)
-				length = apus_wire_key_put_number(key, length, body + pos, 4);
-			pos += 4;
-		} else if (pos + size > end) {
-			return -1;
-		}
-		if (s->op <= APUS_WIRE_KEY_STRING) {
-			apus_wire_copy_short(key + length, body + pos, size);
-			length += size;
-		}
-		pos += size;
-	} while (++s < last);
-	return (int)length;
+	if (APUS_UNLIKELY(bytes < APUS_WIRE_ENCAP_BYTES + 4))
+		return -1;
+	header = apus_wire_load_u32(payload, false);
+	steps = &path->xcdr[header >> 16 != APUS_WIRE_CDR_LE];
+	end = bytes - APUS_WIRE_ENCAP_BYTES - (header & 3);
+	at = steps->step[0].offset;
+	if (APUS_UNLIKELY(header >> 16 != steps->encapsulation || steps->count != 1 ||
+			  at + 4 > end ||
+			  (steps->has_dheader && apus_wire_load_u32(body, true) != end - 4)))
+		return -1;
+	size = apus_wire_load_u32(body + at, true);
+	__asm__("" : "+r"(size)); /* keeps the compiler from loading it again */
+	if (steps->step[0].op == APUS_WIRE_KEY_STRING)
+		return APUS_LIKELY(size - 1 < 12 && size <= steps->step[0].size &&
+				   at + 4 + size <= end)
+			       ? apus_wire_key_of_text(body + at + 4, size, out)
+			       : -1;
+	size = steps->step[0].size;
+	if (steps->step[0].op != APUS_WIRE_KEY_NUMBER || size < 4 || at + size > end)
+		return -1;
+	*out = (struct apus_key_words){size == 4 ? apus_wire_load_u32(body + at, false)
+						 : apus_wire_load_u64(body + at, false),
+				       0};
+	return (int)size;
 }
 
-/** As apus_wire_key_extract() for a whole sample. `key_out` has room for plan->max_bytes. */
-static APUS_ALWAYS_INLINE int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
-							 const struct apus_wire_keyplan *plan,
-							 const uint8_t *payload, size_t bytes,
-							 uint8_t *key_out)
+/** As apus_wire_key_path_extract(), but the key is padded (base/short_hash.h). */
+static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_key_path *path,
+							const struct apus_wire_keyplan *plan,
+							const uint8_t *payload, size_t bytes,
+							uint8_t *key_out)
 {
-	if (APUS_LIKELY(bytes >= APUS_WIRE_ENCAP_BYTES + 3)) {
-		uint32_t encapsulation = apus_wire_load_u16(payload, false);
-		const struct apus_wire_key_steps *steps =
-			&path->xcdr[encapsulation != APUS_WIRE_CDR_LE];
-		size_t end = bytes - APUS_WIRE_ENCAP_BYTES - (payload[3] & 3);
-		int length = encapsulation != steps->encapsulation
-				     ? -1
-				     : apus_wire_key_follow(steps, payload + APUS_WIRE_ENCAP_BYTES,
-							    end, key_out);
+	struct apus_key_words words;
+	int length = apus_wire_key_path_short(path, payload, bytes, &words);
 
-		if (APUS_LIKELY(length >= 0))
+	if (length < 0) {
+		length = apus_wire_key_path_extract(path, plan, payload, bytes, key_out);
+		if (APUS_UNLIKELY(length < 0))
 			return length;
+		words = apus_key_words_of(key_out, (size_t)length);
 	}
-	return apus_wire_key_extract(plan, payload, bytes, false, key_out, plan->max_bytes);
+	apus_key_of_words(words, key_out);
+	return length;
 }
 
 #endif

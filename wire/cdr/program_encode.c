@@ -3,6 +3,7 @@
  * Writing a sample by a program; see program.h. The sample is the caller's own and its pointers are
  * trusted, its lengths are not.
  */
+#include "wire/cdr/key_path.h"
 #include "wire/cdr/program.h"
 
 /* A collection or appendable struct that is open. */
@@ -48,12 +49,6 @@ static inline void close_object(struct writer *w, size_t start)
 		memcpy(w->base + start - 4, &bytes, 4);
 }
 
-/* Nonzero if one of the eight bytes is zero; the lowest bit set is in the first of those. */
-static inline uint64_t zero_bytes(uint64_t v)
-{
-	return (v - UINT64_C(0x0101010101010101)) & ~v & UINT64_C(0x8080808080808080);
-}
-
 /* strnlen() without the call for short ones: all of char[room] may be read. Little-endian. */
 static inline size_t bounded_length(const char *chars, size_t room)
 {
@@ -61,7 +56,7 @@ static inline size_t bounded_length(const char *chars, size_t room)
 
 	for (size_t i = 0; i < 16 && room - i >= 8; i += 8) {
 		memcpy(&v, chars + i, 8);
-		v = zero_bytes(v);
+		v = apus_wire_zero_bytes(v);
 		if (v)
 			return i + (size_t)__builtin_ctzll(v) / 8;
 	}
@@ -168,9 +163,11 @@ static inline int put_member(struct writer *w, bool xcdr2, const struct apus_op 
 }
 
 /* Pads the body to whole words, and says so in the header. Returns the bytes of the payload. */
-static inline int finish(struct writer *w)
+static inline int finish(struct writer *w, uint8_t encapsulation)
 {
-	w->base[-1] = -w->pos & 3;
+	/* One store, from which the loads that follow can take the header. */
+	apus_wire_store_u32le(w->base - APUS_WIRE_ENCAP_BYTES,
+			      (uint32_t)(encapsulation << 8 | (-w->pos & 3) << 24));
 	return reserve(w, 4, 0) ? (int)(APUS_WIRE_ENCAP_BYTES + w->pos) : APUS_ELIMIT;
 }
 
@@ -183,7 +180,6 @@ int apus_wire_program_encode(const struct apus_op *op, const void *sample, bool 
 	const uint8_t *object = sample;
 	int rc = 0;
 
-	memcpy(payload_out, (const uint8_t[]){0, encapsulation, 0, 0}, APUS_WIRE_ENCAP_BYTES);
 	for (;; op++) {
 		const void *value = object + op->offset_bytes;
 
@@ -221,7 +217,7 @@ int apus_wire_program_encode(const struct apus_op *op, const void *sample, bool 
 			break;
 		case APUS_OP_OBJECT_END: close_object(&w, (--f)->start); break;
 		case APUS_OP_MEMBER: rc = put_member(&w, xcdr2, op, object); break;
-		default: return finish(&w);
+		default: return finish(&w, encapsulation);
 		}
 		if (rc)
 			return rc;

@@ -75,12 +75,15 @@ static void compare(const struct apus_wire_key_path *path, const struct apus_wir
 		    const uint8_t *payload, size_t bytes)
 {
 	uint8_t *copy = memcpy(malloc(bytes), payload, bytes), *key = malloc(plan->max_bytes);
-	uint8_t expected[256];
+	uint8_t expected[256], padded[256];
 	int n = apus_wire_key_extract(plan, copy, bytes, false, expected, sizeof(expected));
 
 	assert_int_equal(apus_wire_key_path_extract(path, plan, copy, bytes, key), n);
 	if (n > 0)
 		assert_memory_equal(key, expected, n);
+	assert_int_equal(apus_wire_key_path_padded(path, plan, copy, bytes, padded), n);
+	for (int i = 0; n > 0 && (i < n || i < APUS_SHORT_KEY_BYTES); i++)
+		assert_int_equal(padded[i], i < n ? expected[i] : 0);
 	free(key);
 	free(copy);
 }
