@@ -166,7 +166,8 @@ static void open_topic(int64_t deadline_ns, int64_t lifespan_ns)
 		must(apus_writer_create(sender, &options, writers[qos.strength]));
 	qos.strength = 0;
 	qos.autodispose = true;
-	while (apus_reader_matched(reader) < 3)
+	while (apus_reader_matched(reader) < 3 || !apus_writer_matched(owner) ||
+	       !apus_writer_matched(standby))
 		step();
 }
 
@@ -246,7 +247,8 @@ static void expire(void)
 	apus_reader_destroy(reader);
 	open_topic(period_ns, period_ns);
 	must(apus_reader_set_listener(
-		reader, &(struct apus_listener){.on_requested_deadline_missed = on_deadline}));
+		reader, &(struct apus_listener){.on = APUS_LISTEN_WORKER,
+						.on_requested_deadline_missed = on_deadline}));
 	feed = owner;
 	deadlines_missed = 0;
 	fill(owner);

@@ -267,24 +267,23 @@ static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *
 	return slot;
 }
 
-/* Returns the bytes of the canonical key, or an error. */
+/* Returns the bytes of the canonical key, which is padded, or an error. */
 static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct source *src,
 				       uint32_t slot, const struct apus_dp_write *change,
 				       uint8_t key[KEY_BYTES_MAX])
 {
-	if (src->is_own && w->key_path && !change->key_only)
-		return apus_wire_key_path_extract(w->key_path, w->plan, src->payload,
-						  src->payload_bytes, key);
-	if (!src->sample)
-		return apus_wire_key_extract(w->plan, src->payload, src->payload_bytes,
-					     change->key_only, key, KEY_BYTES_MAX);
-	if (w->plan->lone_bytes)
-		return apus_wire_key_of_number(w->plan, src->sample, w->plan->lone_bytes, key);
-	if (w->key_path && !change->key_only && !w->dp->outside)
-		return apus_wire_key_path_extract(w->key_path, w->plan,
-						  w->dp->cache.entries[slot].payload,
-						  change->payload_bytes, key);
-	return apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX);
+	int bytes;
+
+	if ((src->sample || src->is_own) && w->key_path && !change->key_only && !w->dp->outside)
+		return apus_wire_key_path_padded(w->key_path, w->plan,
+						 w->dp->cache.entries[slot].payload,
+						 change->payload_bytes, key);
+	bytes = src->sample ? apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX)
+			    : apus_wire_key_extract(w->plan, src->payload, src->payload_bytes,
+						    change->key_only, key, KEY_BYTES_MAX);
+	if (bytes >= 0)
+		apus_key_of_words(apus_key_words_of(key, (size_t)bytes), key);
+	return bytes;
 }
 
 /* --- writing --------------------------------------------------------------------------------- */
@@ -338,6 +337,7 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_wr
 		if (APUS_UNLIKELY(rc < 0))
 			return refuse(w, (uint32_t)slot, loan, rc, true);
 		change.key = key;
+		change.key_is_padded = true;
 		change.key_bytes = (uint32_t)rc;
 		change.plan = w->plan;
 	}

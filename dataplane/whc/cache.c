@@ -63,8 +63,8 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
-	return l->max_samples + 1 + l->lent_slots + l->loaned_slots + l->attached_slots +
-	       l->detached_slots;
+	return l->max_samples + 1 + (l->max_instances > APUS_DP_MANY_KEYS) + l->lent_slots +
+	       l->loaned_slots + l->attached_slots + l->detached_slots;
 }
 
 static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
@@ -99,12 +99,14 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 		all_slots(limits) - (arena || limits->shares_later ? limits->lent_slots : 0);
 	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
 	const uint32_t instances = has_few ? 1 : limits->max_instances;
+	int rc;
 
 	*cache = (struct apus_dp_cache){.limits = *limits,
 					.budget = budget,
 					.head = NONE,
 					.tail = NONE,
 					.first_free = NONE,
+					.replaced = NONE,
 					.keys.budget = budget};
 	apus_dp_deadlines_init(&cache->deadlines, &cache->keys);
 	if (!are_valid(limits))
@@ -117,7 +119,10 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 	apus_shm_reserve_touch(&cache->instance_block.memory, segment_flags);
 	apus_shm_reserve_touch(&cache->keys.block.memory, segment_flags);
 	apus_shm_reserve_touch(&cache->keys.hash.now.block.memory, segment_flags);
-	return init_payloads(cache, slots, arena, segment_flags);
+	rc = init_payloads(cache, slots, arena, segment_flags);
+	if (rc == 0 && !limits->loaned_slots)
+		apus_dp_pool_fit_line(&cache->pool, limits->payload_bytes_max);
+	return rc;
 }
 
 static void free_private_pool(struct apus_dp_cache *cache)
@@ -266,7 +271,10 @@ uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload
 	}
 	if (slot != NONE)
 		apus_dp_cache_abandon(cache, slot);
-	return NONE;
+	if (cache->replaced == NONE)
+		return NONE;
+	apus_dp_cache_free_replaced(cache);
+	return apus_dp_cache_acquire(cache, payload_bytes);
 }
 
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
@@ -401,6 +409,8 @@ uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq
 	if (cache->entries[cache->tail].seq == seq)
 		return cache->tail;
 	slot = apus_dp_order_find(&cache->order, cache->entries, seq);
+	if (slot == cache->replaced)
+		slot = apus_dp_cache_next(cache, slot);
 	apus_invariant(cache->entries[slot].seq >= seq);
 	apus_invariant(slot == cache->head ||
 		       cache->entries[apus_dp_cache_prev(cache, slot)].seq < seq);
@@ -466,6 +476,18 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	apus_dp_cache_abandon(cache, slot);
 }
 
+void apus_dp_cache_free_replaced(struct apus_dp_cache *cache)
+{
+	const uint32_t slot = cache->replaced;
+	const struct apus_dp_entry *e = &cache->entries[slot];
+
+	__builtin_prefetch(e->payload);
+	__builtin_prefetch(e->payload + e->payload_bytes - 1);
+	cache->replaced = NONE;
+	apus_dp_order_remove(&cache->order, cache->entries, e->position);
+	apus_dp_cache_abandon(cache, slot);
+}
+
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 {
 	remove_sample(cache, slot);
@@ -475,7 +497,10 @@ uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	uint32_t removed = 0;
 
-	for (; cache->head != NONE && cache->entries[cache->head].seq <= seq; removed++)
+	/* Removal in order costs half of what a step of a slice may. */
+	for (; removed < 2 * APUS_DP_SLICE && cache->head != NONE &&
+	       cache->entries[cache->head].seq <= seq;
+	     removed++)
 		remove_sample(cache, cache->head);
 	return removed;
 }

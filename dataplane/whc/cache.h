@@ -85,6 +85,7 @@ struct apus_dp_cache {
 	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT: empty */
 	uint32_t count;
 	uint32_t first_free;
+	uint32_t replaced;   /* see apus_dp_cache_replace(); APUS_SHM_NO_SLOT: none */
 	uint32_t keep_bytes; /* a free slot keeps a buffer of up to this size */
 	struct apus_dp_cache_limits limits;
 	struct apus_dp_keytable keys;
@@ -202,6 +203,18 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_cache_find_instance(const struct apus
 	return apus_dp_keytable_find(&cache->keys, key, key_bytes);
 }
 
+/** True if neither apus_dp_cache_add_instance() nor the acquiring of a slot can fail. */
+static inline bool apus_dp_cache_has_spares(const struct apus_dp_cache *cache, uint32_t key_bytes,
+					    uint32_t payload_bytes)
+{
+	return cache->keys.count < cache->keys.capacity &&
+	       key_bytes <= cache->limits.key_bytes_max &&
+	       apus_dp_keytable_fits(&cache->keys, key_bytes) &&
+	       (cache->pool.fixed_bytes ||
+		(cache->first_free != APUS_SHM_NO_SLOT &&
+		 cache->entries[cache->first_free].room_bytes >= payload_bytes + !payload_bytes));
+}
+
 /** Adds an instance, and evicts others first if the table is full. Returns its index, APUS_ELIMIT at
  *  max_instances, or APUS_ENOMEM. */
 int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
@@ -252,19 +265,52 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot);
 /** Takes a sample out of its instance and of `count`. It keeps its place among the sequence numbers
  *  until it is removed. At most limits.detached_slots samples may be detached at a time. */
 void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot);
-/** Removes all samples up to and including `seq`; returns how many. */
+/** Removes a slice of the samples up to and including `seq`; returns how many. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
+
+/** Completes apus_dp_cache_replace(), and starts to fetch the buffer for the next sample. */
+void apus_dp_cache_free_replaced(struct apus_dp_cache *cache);
+
+/** Removes the oldest sample of an instance. In a large cache the call does not wait for that sample's
+ *  entry to come from memory. The sample is only hidden, and the next write frees its slot. */
+static APUS_ALWAYS_INLINE void apus_dp_cache_replace(struct apus_dp_cache *cache,
+						     struct apus_dp_cache_instance *inst)
+{
+	const uint32_t slot = inst->oldest;
+
+	if (cache->keys.count <= APUS_DP_MANY_KEYS || slot == cache->tail ||
+	    cache->replaced != APUS_SHM_NO_SLOT) {
+		apus_dp_cache_remove(cache, slot);
+		return;
+	}
+	__builtin_prefetch(&cache->entries[slot]);
+	/* Instances that are written in turn always replace the head. */
+	if (slot == cache->head) {
+		cache->head = apus_dp_order_next(&cache->order, cache->entries[slot].position);
+		__builtin_prefetch(&cache->entries[cache->head]);
+	}
+	if (--inst->count)
+		inst->oldest = cache->entries[slot].link;
+	cache->count--;
+	cache->replaced = slot;
+}
 
 /** The next newer sample of the history, or APUS_SHM_NO_SLOT. */
 static inline uint32_t apus_dp_cache_next(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	return apus_dp_order_next(&cache->order, cache->entries[slot].position);
+	do
+		slot = apus_dp_order_next(&cache->order, cache->entries[slot].position);
+	while (slot == cache->replaced && slot != APUS_SHM_NO_SLOT);
+	return slot;
 }
 
 /** The next older one, or APUS_SHM_NO_SLOT. */
 static inline uint32_t apus_dp_cache_prev(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	return apus_dp_order_prev(&cache->order, cache->entries[slot].position);
+	do
+		slot = apus_dp_order_prev(&cache->order, cache->entries[slot].position);
+	while (slot == cache->replaced && slot != APUS_SHM_NO_SLOT);
+	return slot;
 }
 
 /** The lowest sequence number in the history, or `otherwise` if that is empty. */

@@ -102,8 +102,8 @@ static bool give_markers(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	return true;
 }
 
-/* Returns true if the reader has got everything. */
-static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+/* Returns true if the reader has got everything. Each sample counts *left down. */
+static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t *left,
 			 struct apus_mono now)
 {
 	uint32_t slot;
@@ -113,7 +113,7 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-		if (!give_markers(w, s, e->seq, now))
+		if (--*left == 0 || !give_markers(w, s, e->seq, now))
 			return false;
 		if (s->local ? !deliver(w, s, e, false, now)
 			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
@@ -127,32 +127,35 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	return !s->shm || !s->reliable || apus_dp_writer_show_losses(s->shm);
 }
 
-void apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     struct apus_mono now)
 {
-	if (give_backlog(w, s, now) && s->behind) {
+	uint32_t left = apus_dp_writer_slice(w) + 1;
+
+	if (give_backlog(w, s, &left, now) && s->behind) {
 		s->behind = false;
 		w->behind_count--;
 	}
+	if (left == 0)
+		apus_dp_writer_continue(w);
 	/* A local reader acknowledges what it takes. A ring is polled for that. */
 	if (!s->local || !s->reliable)
-		return;
+		return left == 0;
 	if (s->behind)
 		apus_dp_writer_owes(w, s, s->cursor + 1);
 	s->owed_last = w->sent;
 	apus_dp_writer_owing_acked(w, s, s->cursor);
+	return left == 0;
 }
 
 static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const struct apus_dp_predicate *filter =
-		s->indexed ? w->filtering.index->filters[s->filter_id] : NULL;
 
 	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
 		apus_dp_shm_out_lose(s->shm);
-	else if (filter && e->kind == APUS_ALIVE &&
-		 apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) == APUS_DP_REJECT)
+	else if (s->local && e->kind == APUS_ALIVE &&
+		 apus_dp_reader_rejects(s->local, e->payload, e->payload_bytes))
 		apus_dp_reader_skipped(s->local, 1);
 	else if (s->local)
 		apus_dp_reader_lost_local(s->local, s->match_id, 1);

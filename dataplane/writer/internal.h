@@ -57,6 +57,19 @@ static inline void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
 	w->credit_seq = 0;
 }
 
+/** The part of a slice for one of the readers that are behind. */
+static inline uint32_t apus_dp_writer_slice(const struct apus_dp_writer *w)
+{
+	return APUS_DP_SLICE / (w->behind_count + !w->behind_count) + 2;
+}
+
+/** Has the next poll continue what a slice has left: backlogs, and the removal of samples. */
+static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
+{
+	if (!apus_dp_timer_armed(&w->slice_timer))
+		apus_dp_wheel_arm(&w->worker->wheel, &w->slice_timer, (struct apus_mono){1});
+}
+
 /* writer/direct.c: local readers and rings */
 
 /** Hands a new sample to a local reader or a ring. The reader falls behind if it has no room. */
@@ -67,8 +80,8 @@ void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq);
 /** The samples from `seq` on wait for a reader, unless earlier ones do. */
 void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq);
-/** Gives a reader that is behind as many samples as it takes. */
-void apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+/** Gives a reader that is behind a slice of samples. Returns true if it would take more. */
+bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     struct apus_mono now);
 /** Removes a sample from the history. The readers that are still waiting for it have lost it. */
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot);

@@ -153,8 +153,11 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 	if (w->owing_count)
 		low = apus_seq_min(low, w->states[w->owing[0]].acked);
 	w->min_acked = low;
-	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
+	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low) {
 		apus_dp_cache_remove_to(&w->cache, low);
+		if (apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
+			apus_dp_writer_continue(w);
+	}
 }
 
 static bool asks_soon(const struct apus_dp_writer *w)

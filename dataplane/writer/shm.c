@@ -151,12 +151,13 @@ static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
 
 /* The samples from number `first` on wait in the history. Each is added to `owed` once, and neither
  * its later cell nor its loss changes that total. */
-static void note_backlog(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 apus_seq first)
 {
 	struct apus_dp_shm_out *end = s->shm;
 	const struct apus_dp_entry *entries = w->cache.entries;
 	uint64_t owed = end->owed;
+	uint32_t slot, left = apus_dp_writer_slice(w);
 
 	if (end->owed_to >= w->sent || first > w->sent)
 		return;
@@ -164,11 +165,17 @@ static void note_backlog(const struct apus_dp_writer *w, const struct apus_dp_wr
 		owed = end->ring.tail + end->lost;
 		end->owed_to = first - 1;
 	}
-	for (uint32_t slot = w->cache.tail; slot != NONE && entries[slot].seq > end->owed_to;
-	     slot = apus_dp_cache_prev(&w->cache, slot))
-		owed += entries[slot].seq <= w->sent &&
-			!apus_dp_writer_is_rejected(w, slot, s->idx);
+	slot = apus_dp_cache_find_from(&w->cache, end->owed_to + 1);
 	end->owed_to = w->sent;
+	for (; slot != NONE && entries[slot].seq <= w->sent;
+	     slot = apus_dp_cache_next(&w->cache, slot)) {
+		if (left-- == 0) {
+			end->owed_to = entries[slot].seq - 1;
+			apus_dp_writer_continue(w);
+			break;
+		}
+		owed += !apus_dp_writer_is_rejected(w, slot, s->idx);
+	}
 	set_owed(end, owed);
 }
 
@@ -181,7 +188,7 @@ static void put_control(struct apus_dp_shm_out *end, const struct apus_shm_desc 
 }
 
 /* Returns true if the ring is broken, so that nothing has to wait for it. */
-static bool find_no_room(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+static bool find_no_room(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 apus_seq seq)
 {
 	if (s->reliable)

@@ -175,7 +175,8 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 
 	if (!writer->expires)
 		return 0;
-	while (slot != APUS_SHM_NO_SLOT && c->entries[slot].seq <= writer->sent) {
+	while (count < APUS_DP_SLICE && slot != APUS_SHM_NO_SLOT &&
+	       c->entries[slot].seq <= writer->sent) {
 		uint32_t next = apus_dp_cache_next(c, slot);
 
 		if (apus_dp_cache_expiry(c, slot).ns <= now.ns) {
@@ -186,6 +187,8 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 		}
 		slot = next;
 	}
+	if (count == APUS_DP_SLICE)
+		apus_dp_writer_continue(writer);
 	apus_counter_add(&writer->counters.expired, count);
 	return count;
 }

@@ -235,22 +235,31 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	       w->min_acked >= w->unkept || w->demoted_count || w->expires;
 }
 
-/* Returns the index of a new instance, or an error. */
-static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
-			struct apus_mono now)
+/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. Two more are for
+ * apus_dp_cache_replace() and apus_dp_cache_has_spares(). Returns false if there is none. */
+static bool leave_spares(struct apus_dp_writer *w, uint32_t payload_bytes)
+{
+	struct apus_dp_cache *c = &w->cache;
+	const uint32_t wanted = c->keys.count < APUS_DP_MANY_KEYS || w->has_large ? 1 : 3;
+	uint32_t spares[3], count = 0;
+
+	if (!c->limits.depth || !c->keys.count || c->pool.fixed_bytes)
+		return true;
+	while (count < wanted &&
+	       (spares[count] = apus_dp_cache_acquire(c, payload_bytes + !payload_bytes)) != NONE)
+		count++;
+	for (uint32_t i = count; i > 0; i--)
+		apus_dp_cache_abandon(c, spares[i - 1]);
+	return count > 0;
+}
+
+int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
+				struct apus_mono now)
 {
 	struct apus_dp_cache *c = &w->cache;
 	struct apus_dp_cache_instance *inst;
 	int idx;
 
-	/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. */
-	if (c->limits.depth && c->keys.count && !c->pool.fixed_bytes) {
-		const uint32_t spare = apus_dp_cache_acquire(c, change->payload_bytes + 1);
-
-		if (spare == NONE)
-			return APUS_ENOMEM;
-		apus_dp_cache_abandon(c, spare);
-	}
 	idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	if (idx < 0 && w->shm_count) {
 		apus_dp_writer_look_at_shm(w, now);
@@ -258,6 +267,8 @@ static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *ch
 	}
 	if (idx < 0)
 		return idx;
+	if (c->keys.count > APUS_DP_MANY_KEYS)
+		(void)leave_spares(w, change->payload_bytes);
 	inst = &c->instances[idx];
 	inst->has_key_hash = change->key_bytes && (change->key_hash || change->plan);
 	if (inst->has_key_hash && change->key_hash)
@@ -323,9 +334,12 @@ static int64_t count_room(const struct apus_dp_writer *w)
 int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			   const struct apus_dp_write *change, struct apus_mono now)
 {
-	const int idx =
-		instance_idx != APUS_DP_NO_KEY ? (int)instance_idx : add_instance(w, change, now);
+	int idx = (int)instance_idx;
 
+	if (instance_idx == APUS_DP_NO_KEY)
+		idx = leave_spares(w, change->payload_bytes)
+			      ? apus_dp_writer_add_instance(w, change, now)
+			      : APUS_ENOMEM;
 	if (idx < 0) {
 		apus_counter_add(&w->counters.refused_instances, 1);
 		return idx;

@@ -14,6 +14,9 @@
  *  the next writes. Returns the index of the instance, or the error of the write. */
 int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			   const struct apus_dp_write *change, struct apus_mono now);
+/** Returns the index of a new instance, or the error of the write. */
+int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
+				struct apus_mono now);
 /** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
 bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
@@ -49,7 +52,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, ui
 		if (APUS_UNLIKELY(w->behind_count || w->has_large))
 			apus_dp_writer_replace(w, oldest);
 		else
-			apus_dp_cache_remove(c, oldest);
+			apus_dp_cache_replace(c, &c->instances[e->instance_idx]);
 		apus_counter_add(&w->counters.displaced, 1);
 	}
 	e->offset_bytes = w->written_bytes;
@@ -90,7 +93,10 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w,
 		struct apus_dp_destination *d = w->selected[i];
 
 		if (APUS_UNLIKELY(w->behind_count) && d->state->behind) {
-			apus_dp_writer_catch_up(w, d->state, now);
+			/* A batch is the work of the call that releases it, however long it is. */
+			while (apus_dp_writer_catch_up(w, d->state, now) &&
+			       d->state->cursor >= from)
+				continue;
 			w->awaits_acks = false;
 		}
 		if (APUS_LIKELY(d->ring) && !more)
@@ -102,24 +108,59 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w,
 		apus_dp_writer_await_acks(w, now);
 }
 
-/** See apus_dp_writer_write(). */
+/* What the slow steps need. A copy, field by field, lets the compiler keep the original in registers. */
+static APUS_ALWAYS_INLINE const struct apus_dp_write *
+apus_dp_write_copy(const struct apus_dp_write *change, struct apus_dp_write *out)
+{
+	*out = (struct apus_dp_write){.is_retry = change->is_retry,
+				      .payload_bytes = change->payload_bytes,
+				      .key_bytes = change->key_bytes,
+				      .key = change->key,
+				      .key_hash = change->key_hash,
+				      .plan = change->plan};
+	return out;
+}
+
+/* Returns the instance of a key, or APUS_DP_NO_KEY. Its bucket is on its way from memory. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_find(struct apus_dp_cache *c,
+						       struct apus_dp_key key)
+{
+	if (key.bytes == 0)
+		return c->keys.count - 1;
+	if (c->replaced != APUS_SHM_NO_SLOT)
+		apus_dp_cache_free_replaced(c);
+	return apus_dp_keytable_search(&c->keys, key);
+}
+
+/** See apus_dp_writer_write(). Only what precedes the hand-over delays the sample. So the search for
+ *  the instance comes later, unless its result could refuse the write or change the sample. */
 static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer *w, uint32_t slot,
 							  const struct apus_dp_write *change,
 							  struct apus_mono now)
 {
-	uint32_t idx = apus_dp_cache_find_instance(&w->cache, change->key, change->key_bytes);
+	struct apus_dp_cache *c = &w->cache;
+	const bool has_credit =
+		w->last < w->credit_seq && change->payload_bytes <= w->largest_bytes;
+	const bool has_details = change->marks || change->to || change->kind || w->has_details;
+	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
+	const bool packs = change->more && w->network_count;
+	struct apus_dp_key key = {0};
+	struct apus_dp_write copy;
 	struct apus_dp_entry *e;
+	bool finds_later = false;
+	uint32_t idx;
 
-	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || w->last >= w->credit_seq ||
-			  change->payload_bytes > w->largest_bytes)) {
-		/* A copy, field by field, lets the compiler keep the original in registers. */
-		const struct apus_dp_write copy = {.is_retry = change->is_retry,
-						   .payload_bytes = change->payload_bytes,
-						   .key_bytes = change->key_bytes,
-						   .key = change->key,
-						   .key_hash = change->key_hash,
-						   .plan = change->plan};
-		const int rc = apus_dp_writer_prepare(w, idx, &copy, now);
+	if (change->key_bytes) {
+		key = apus_dp_key_for(&c->keys, change->key, change->key_bytes,
+				      change->key_is_padded);
+		apus_dp_keytable_prefetch(&c->keys, key.hash);
+		finds_later = has_credit && !has_details && !packs && !w->holds &&
+			      apus_dp_cache_has_spares(c, key.bytes, change->payload_bytes);
+	}
+	idx = finds_later ? 0 : apus_dp_writer_find(c, key);
+	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_credit)) {
+		const int rc =
+			apus_dp_writer_prepare(w, idx, apus_dp_write_copy(change, &copy), now);
 
 		if (rc < 0)
 			return rc;
@@ -133,11 +174,10 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	e->kind = change->kind;
 	e->key_only = change->key_only;
 	e->marked = e->expires = e->passed_many = e->evaluated = e->unsure = false;
-	if (APUS_UNLIKELY(change->marks || change->to || change->kind || w->has_details))
+	if (APUS_UNLIKELY(has_details))
 		apus_dp_writer_add_details(w, e, change->marks, change->to, now);
 	apus_counter_add(&w->counters.written, 1);
-	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
-	if (APUS_UNLIKELY(w->holds || (change->more && w->network_count))) {
+	if (APUS_UNLIKELY(w->holds || packs)) {
 		apus_dp_writer_hold(w, slot, change->more, now);
 	} else {
 		if (w->has_filters) {
@@ -145,6 +185,13 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 			apus_dp_writer_select(w, slot, e->seq);
 		}
 		apus_dp_writer_hand_over(w, slot, e, !change->kind && !change->key_only, now);
+		if (finds_later) {
+			idx = apus_dp_writer_find(c, key);
+			if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY))
+				idx = (uint32_t)apus_dp_writer_add_instance(
+					w, apus_dp_write_copy(change, &copy), now);
+			c->entries[slot].instance_idx = idx;
+		}
 		w->sent = ++w->last;
 		if (w->keeps_all_samples || w->behind_count || change->kind != APUS_ALIVE) {
 			apus_dp_writer_store(w, slot);

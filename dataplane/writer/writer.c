@@ -38,6 +38,19 @@ static int init_memory(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 	return rc;
 }
 
+static void slice_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w =
+		(void *)((char *)timer - offsetof(struct apus_dp_writer, slice_timer));
+
+	apus_dp_writer_purge(w, now);
+	apus_dp_writer_retry_local(w, now);
+	apus_dp_writer_look_at_shm(w, now); /* also removes what is acknowledged */
+	if (apus_dp_timer_armed(timer))
+		apus_dp_wheel_arm(&w->worker->wheel, timer,
+				  apus_mono_add(now, APUS_DP_SLICE_PERIOD_NS));
+}
+
 int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena)
 {
@@ -52,6 +65,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
 	w->tally_timer.fn = apus_dp_writer_tally_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
+	w->slice_timer.fn = slice_timer_fn;
 	w->shm_timer.fn = apus_dp_writer_shm_fn;
 	w->first = 1;
 	if (config->proof_secret)
@@ -84,9 +98,9 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
 
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	struct apus_dp_timer *const timers[] = {&writer->hb_timer, &writer->gap_timer,
+	struct apus_dp_timer *const timers[] = {&writer->hb_timer,    &writer->gap_timer,
 						&writer->batch_timer, &writer->shm_timer,
-						&writer->tally_timer};
+						&writer->slice_timer, &writer->tally_timer};
 
 	apus_dp_writer_send_rest(writer, now);
 	for (uint32_t i = 0; i < writer->match_count; i++) {

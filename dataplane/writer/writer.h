@@ -371,6 +371,7 @@ struct apus_dp_writer {
 	struct apus_mono overdue_since;
 	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
 	struct apus_dp_timer tally_timer; /* sends final tallies */
+	struct apus_dp_timer slice_timer; /* continues work in slices */
 	struct apus_dp_timer batch_timer; /* what is held leaves then */
 	uint32_t filtered_count;          /* states with a predicate */
 	uint32_t indexed_count;           /* states that are indexed */
@@ -434,6 +435,7 @@ struct apus_dp_write {
 	uint8_t kind; /* enum apus_change */
 	bool key_only;
 	bool more;              /* apus_dp_writer_many_done() follows before the lock is released */
+	bool key_is_padded;     /* see base/short_hash.h */
 	bool is_retry;          /* a refusal of this change has been counted */
 	uint32_t payload_bytes; /* the payload is in the slot */
 	uint32_t key_bytes;
@@ -567,7 +569,7 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, uint32_t instance_idx, 
 /** When a sample written now with this source time expires. */
 struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now);
-/** Drops samples whose lifespan has ended: who asks for them gets a GAP. Those not sent yet are spared. */
+/** Drops a slice of the samples whose lifespan has ended. Those not sent yet are spared. */
 uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now);
 /** The application asserts a manual writer's liveliness; by topic, readers get a HEARTBEAT that says so. */
 void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now);

@@ -177,6 +177,29 @@ static void a_status_counts_all_missed_deadlines(void **state)
 	assert_int_equal(after.total, before.total);
 }
 
+/* The history has been overwritten in random order, so it is sparse. */
+static void a_joiner_gets_each_last_value_in_slices(void **state)
+{
+	static uint32_t last[KEYS];
+	struct apus_writer *w = feed(0, KEYS);
+
+	(void)state;
+	memset(last, 0, sizeof(last));
+	for (uint32_t n = 1; n < 3 * KEYS; n++) {
+		const uint32_t id = (uint32_t)random() % KEYS;
+
+		assert_int_equal(apus_write(w, &(struct tick){id, last[id] = n}), 0);
+	}
+	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	POLL_UNTIL(count("reader.received") > 0);
+	assert_true(count("reader.received") < KEYS / 2);
+	POLL_UNTIL(apus_writer_wait_acked(w, 0) == 0);
+	assert_int_equal(count("reader.received"), KEYS);
+	assert_int_equal(apus_take(reader, samples, 2 * KEYS, NULL), KEYS);
+	for (uint32_t i = 0; i < KEYS; i++)
+		assert_int_equal(tick_of(&samples[i]).number, last[tick_of(&samples[i]).id]);
+}
+
 #define BOTH(test)                                                \
 	cmocka_unit_test_setup_teardown(test, set_up, tear_down), \
 		cmocka_unit_test_prestate_setup_teardown(test, set_up, tear_down, "shm")
@@ -184,6 +207,7 @@ static void a_status_counts_all_missed_deadlines(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		BOTH(a_joiner_gets_each_last_value_in_slices),
 		BOTH(a_take_during_a_failover_gets_the_standby),
 		BOTH(a_departure_spares_what_a_new_writer_has_written),
 		BOTH(no_read_sees_an_instance_whose_purge_is_due),
