@@ -137,8 +137,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("transport.ipv6", "off", ipv6, "Use IPv6 instead of IPv4."),
 	WORD("transport", "auto", "auto | io_uring | socket | dpdk | worker", transport_words,
 	     transport,
-	     "How datagrams move. With auto, Apus uses io_uring if the kernel permits it, "
-	     "else sockets. dpdk bypasses the kernel, and worker uses the I/O daemon "
+	     "How datagrams move. auto means socket, but the I/O daemon prefers io_uring. "
+	     "dpdk bypasses the kernel, and worker uses the I/O daemon "
 	     "(docs/transports.md)."),
 	NUMBER("rx.buffers", "", "128", "16…16384", 16, 16384, rx_buffer_count,
 	       "Receive buffers per queue, rounded up to a power of two."),

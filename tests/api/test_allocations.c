@@ -135,10 +135,25 @@ static void test_worker_sends(void **state)
 	run("send.thread", "worker");
 }
 
-static void test_auto(void **state)
+static bool has_io_uring(void)
+{
+	struct apus_config *c = apus_config_create();
+	struct apus_participant *p = NULL;
+	const bool works = apus_config_set(c, "interfaces", "lo", NULL, 0) == 0 &&
+			   apus_config_set(c, "transport", "io_uring", NULL, 0) == 0 &&
+			   apus_participant_create(c, &p, NULL, 0) == 0;
+
+	apus_participant_destroy(p);
+	apus_config_destroy(c);
+	return works;
+}
+
+static void test_io_uring(void **state)
 {
 	(void)state;
-	run("transport", "auto");
+	if (!has_io_uring())
+		skip();
+	run("transport", "io_uring");
 }
 
 /* ---- many filters ------------------------------------------------------------------------------- */
@@ -311,7 +326,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_counter_counts), cmocka_unit_test(test_sockets),
-		cmocka_unit_test(test_auto),           cmocka_unit_test(test_worker_sends),
+		cmocka_unit_test(test_io_uring),       cmocka_unit_test(test_worker_sends),
 		cmocka_unit_test(test_many_filters),
 	};
 

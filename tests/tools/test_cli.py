@@ -334,7 +334,7 @@ def system():
     refused(["sub", "Square", "--set", "transport=io_uring", "--timeout", "1"], 3, "io_uring",
             preexec=no_io_uring)
     code, _, err = run("sub", "Square", "--timeout", "0.2", "--verbose", preexec=no_io_uring)
-    expect(code == 0 and "sockets because io_uring" in err, f"no fall-back from io_uring: {code} {err}")
+    expect(code == 0 and "sockets" in err and "io_uring" not in err, f"the default needs io_uring: {code} {err}")
     code, _, err = run("sub", "Square", "--timeout", "0.2", "--verbose")
     expect(code == 0 and "pages: " in err, f"--verbose tells nothing of pages: {err}")
 
