@@ -6,6 +6,7 @@
 #include "wire/cdr/fixed.h"
 #include "wire/cdr/program.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -308,6 +309,11 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 					    .owner = w,
 					    .writer = w->dp,
 					    .drain = drain};
+	ring->scratch = malloc(apus_dp_scratch_bytes(w->type));
+	if (!ring->scratch) {
+		munmap(ring, mapped_bytes(bytes, payload_max));
+		return APUS_ENOMEM;
+	}
 	apus_dp_writer_turn(w);
 	ring->next = w->worker->write_rings;
 	w->worker->write_rings = w->ring = ring;
@@ -327,5 +333,6 @@ void apus_dp_write_ring_destroy(struct apus_writer *w)
 	*link = ring->next;
 	w->ring = NULL;
 	apus_dp_worker_end_turn(w->worker);
+	free(ring->scratch);
 	munmap(ring, mapped_bytes(ring->bytes, ring->payload_max));
 }

@@ -644,12 +644,32 @@ static bool is_offered(const struct apus_writer *w, const void *payload, size_t 
 	       cdr.xcdr2 == (w->representation == APUS_XCDR2);
 }
 
+/* A view: what is not converted needs no room, however large it is. */
+static int check_payload(struct apus_writer *w, const void *payload, size_t payload_bytes)
+{
+	const size_t size = apus_dp_scratch_bytes(w->type) - APUS_DP_ARENA_BYTES;
+	uint8_t *scratch;
+	int rc;
+
+	if (w->ring)
+		apus_lock_take(&w->ring->lock);
+	else
+		apus_dp_writer_turn(w);
+	scratch = w->ring ? w->ring->scratch : w->worker->scratch;
+	rc = apus_type_view(w->type, payload, payload_bytes, false, scratch, scratch + size,
+			    APUS_DP_ARENA_BYTES);
+	if (w->ring)
+		apus_lock_release(&w->ring->lock);
+	else
+		apus_dp_worker_end_turn(w->worker);
+	return rc;
+}
+
 static int write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes,
 		     struct apus_dp_write *change, apus_seq *seq_out)
 {
 	const struct source src = {
 		.payload = payload, .payload_bytes = (uint32_t)payload_bytes, .seq_out = seq_out};
-	size_t size = (writer->type->size_bytes + 15) & ~(size_t)15;
 	int rc;
 
 	if (!writer || !payload)
@@ -661,12 +681,7 @@ static int write_cdr(struct apus_writer *writer, const void *payload, size_t pay
 			APUS_EENCODING,
 			"writer \"%s\": the payload is not in the representation that the writer offers",
 			writer->topic);
-	apus_dp_writer_turn(writer); /* the scratch memory is the turn's */
-	/* A view: what is not converted needs no room, however large it is. */
-	rc = apus_type_view(writer->type, payload, payload_bytes, false, writer->worker->scratch,
-			    (uint8_t *)writer->worker->scratch + size,
-			    apus_dp_scratch_bytes(writer->type) - size);
-	apus_dp_worker_end_turn(writer->worker);
+	rc = check_payload(writer, payload, payload_bytes);
 	if (rc < 0)
 		return apus_fail(
 			rc,

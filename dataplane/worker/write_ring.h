@@ -36,6 +36,7 @@ struct apus_dp_write_ring {
 	struct apus_lock lock APUS_CACHE_ALIGNED;
 	uint64_t own_tail, seen_head;
 	struct apus_quick_clock clock;
+	void *scratch; /* in which apus_write_cdr() checks a payload */
 
 	_Atomic uint64_t tail APUS_CACHE_ALIGNED;
 

@@ -112,7 +112,11 @@ static void a_write_does_not_need_the_worker_lock(void **state)
 	guid = apus_writer_guid(p.writer);
 	apus_dp_worker_take_turn(p.writer->worker);
 	for (int32_t x = 0; x < BURST; x++)
-		assert_int_equal(pair_write(&p, x), 0);
+		assert_int_equal(x > 4 && x < 10 ? write_some_way(&p,
+								  &(struct apus_shape_extended){
+									  .color = "RED", .x = x})
+						 : pair_write(&p, x),
+				 0);
 	assert_int_equal(apus_write_related(p.writer, &sample, APUS_ALIVE, 77, &guid, 5), 0);
 	assert_int_equal(p.writer->dp->last, 0);
 	apus_dp_worker_end_turn(p.writer->worker);
