@@ -155,6 +155,8 @@ enum apus_change {
 /**
  * Writes one sample (the in-memory image of the writer's type).
  * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns.
+ * With the setting send.thread = worker the sample is queued. APUS_ENOMEM, and APUS_ELIMIT for too many
+ * instances, then report an earlier sample that the worker has dropped; the call writes nothing.
  * Returns 0, APUS_EENCODING (a string or sequence beyond its bound), APUS_ELIMIT (sample too large, or too
  * many instances), APUS_ENOMEM (the history cannot grow), APUS_EINVAL (no sample), APUS_ETIMEDOUT,
  * APUS_EDEADLK (would wait inside a callback), APUS_ECLOSED.
@@ -175,6 +177,8 @@ APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, ui
 /**
  * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread; does not block
  * beyond the worker's lock. While the publisher is suspended nothing is sent.
+ * With send.thread = worker it first moves the queued samples into the history, and can wait and
+ * fail as apus_write() does.
  */
 APUS_API int apus_writer_flush(struct apus_writer *writer);
 /**
