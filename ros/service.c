@@ -169,6 +169,11 @@ static bool await_peers(const struct end *end, const struct apus_guid *client, i
 			struct peers *peers)
 {
 	for (;;) {
+		const uint32_t readers = apus_writer_matched(end->writer);
+		const uint32_t writers = apus_reader_matched(end->reader);
+		const int64_t left_ns = time_left(deadline);
+		const int64_t slice_ns = left_ns < NS_PER_SEC / 20 ? left_ns : NS_PER_SEC / 20;
+
 		*peers = (struct peers){.end = end,
 					.sent_topic = apus_writer_topic(end->writer),
 					.received_topic = apus_reader_topic(end->reader),
@@ -177,11 +182,13 @@ static bool await_peers(const struct end *end, const struct apus_guid *client, i
 		if (has_partner(peers) && apus_writer_matched(end->writer) >= peers->all_readers &&
 		    apus_reader_matched(end->reader) > 0)
 			return true;
-		if (time_left(deadline) == 0)
+		if (left_ns == 0)
 			return false;
-		/* This sleeps, or polls a driven worker, and ends early at a new match. */
-		apus_writer_wait_matched(end->writer, apus_writer_matched(end->writer) + 1,
-					 NS_PER_SEC / 200);
+		/* Sleeps until the end with fewer matches has another. The slice covers the rest. */
+		if (writers < readers)
+			apus_reader_wait_matched(end->reader, writers + 1, slice_ns);
+		else
+			apus_writer_wait_matched(end->writer, readers + 1, slice_ns);
 	}
 }
 

@@ -370,8 +370,9 @@ static int mismatch(struct apus_participant *participant, const struct apus_endp
 	int64_t end = session_deadline(LOOKUP_NS);
 	int policy = apus_pair_mismatch(participant, &writer->guid, &reader->guid, why, why_bytes);
 
-	while (policy == APUS_EAGAIN && session_now_ns() < end) {
-		nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+	for (long pause_ns = 2000000; policy == APUS_EAGAIN && session_now_ns() < end;
+	     pause_ns += pause_ns < 100000000 ? pause_ns : 0) {
+		nanosleep(&(struct timespec){.tv_nsec = pause_ns}, NULL);
 		policy = apus_pair_mismatch(participant, &writer->guid, &reader->guid, why,
 					    why_bytes);
 	}

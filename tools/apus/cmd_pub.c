@@ -198,6 +198,7 @@ static int complain_write(const struct publisher *p, int result)
 static int write_change(struct publisher *p, enum apus_change kind)
 {
 	int64_t deadline = session_deadline(p->values->timeout_ns);
+	int64_t pause_ns = NS_PER_SEC / 1000;
 	int rc;
 
 	for (;;) {
@@ -211,7 +212,8 @@ static int write_change(struct publisher *p, enum apus_change kind)
 		if (session_now_ns() >= deadline)
 			break;
 		/* A best-effort writer does not wait by itself. */
-		session_wait(&p->session, -1, session_deadline(NS_PER_SEC / 1000));
+		session_wait(&p->session, -1, session_deadline(pause_ns));
+		pause_ns = 2 * pause_ns < SLICE_NS ? 2 * pause_ns : SLICE_NS;
 	}
 	complain("sample %lld: the history is full and readers do not acknowledge",
 		 (long long)p->written + 1);

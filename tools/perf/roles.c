@@ -99,7 +99,12 @@ static int await_peer(struct perf *p, const char *peer)
 			return complain_no_peer(p, peer);
 		if (matched)
 			ready_ns = earlier(ready_ns, now_ns + SETTLE_NS);
-		idle(p, now_ns, now_ns + SETTLE_NS / 10);
+		if (matched)
+			idle(p, now_ns, ready_ns);
+		else if (apus_writer_wait_matched(p->writer, (uint32_t)p->values.readers,
+						  LOOK_NS) == 0 &&
+			 p->reader)
+			apus_reader_wait_matched(p->reader, 1, LOOK_NS);
 	}
 	return EXIT_DONE;
 }

@@ -2,11 +2,13 @@
 /* Names, types and QoS for the commands with --ros; see ros.h. */
 #include "tools/ros/ros.h"
 
+#include <apus/observe.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include "tools/common/terminal.h"
 
-#define LOOK_NS   INT64_C(10000000)
 #define SETTLE_NS INT64_C(300000000)
 
 int ros_load_type(const struct option_list *paths, const char *name, const char *suffix,
@@ -54,23 +56,45 @@ static bool note_writer(const struct apus_endpoint_info *info, void *user)
 	return true;
 }
 
+static void on_graph_change(const struct apus_graph_event *event, void *fd)
+{
+	if (event->endpoint && event->endpoint->is_writer)
+		eventfd_write(*(const int *)fd, 1);
+}
+
+static int await_first_writer(struct session *session, struct search *search, int fd,
+			      int64_t deadline_ns)
+{
+	do {
+		eventfd_read(fd, &(eventfd_t){0});
+		apus_visit_endpoints(session->participant, note_writer, search);
+		if (search->offer->type_name[0])
+			return EXIT_DONE;
+	} while (session_now_ns() < deadline_ns &&
+		 session_wait(session, fd, deadline_ns) != SESSION_STOPPED);
+	complain("nobody %s %s; `apus ls --ros` shows what there is",
+		 strncmp(search->topic, "rr/", 3) == 0 ? "serves" : "writes", search->topic);
+	return EXIT_TIMED_OUT;
+}
+
 int ros_await_writers(struct session *session, const char *topic, int64_t deadline_ns,
 		      struct ros_offer *offer_out)
 {
 	struct search search = {topic, offer_out};
+	struct apus_graph_watch *watch = NULL;
+	int fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), rc;
 
 	*offer_out = (struct ros_offer){.all_reliable = true, .all_latched = true};
-	for (;;) {
-		apus_visit_endpoints(session->participant, note_writer, &search);
-		if (offer_out->type_name[0])
-			break;
-		if (session_now_ns() >= deadline_ns ||
-		    session_wait(session, -1, session_deadline(LOOK_NS)) == SESSION_STOPPED) {
-			complain("nobody %s %s; `apus ls --ros` shows what there is",
-				 strncmp(topic, "rr/", 3) == 0 ? "serves" : "writes", topic);
-			return EXIT_TIMED_OUT;
-		}
-	}
+	if (fd >= 0 &&
+	    apus_graph_watch_create(session->participant, on_graph_change, &fd, &watch) == 0)
+		rc = await_first_writer(session, &search, fd, deadline_ns);
+	else
+		rc = complain_failed("cannot watch the domain: no memory or no descriptor is left");
+	apus_graph_watch_destroy(watch);
+	if (fd >= 0)
+		close(fd);
+	if (rc != EXIT_DONE)
+		return rc;
 	session_wait(session, -1, session_deadline(SETTLE_NS));
 	apus_visit_endpoints(session->participant, note_writer, &search);
 	return EXIT_DONE;
