@@ -217,9 +217,5 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline);
 /** api/writer_wait.c: returns APUS_EINVAL, with its sentence. */
 APUS_COLD int apus_dp_fail_no_writer(void);
-/** Passes time while a call waits: polls a driven worker, else sleeps a little. Not under the turn. */
-void apus_dp_pass_time(struct apus_dp_worker *worker);
-/** The same for a call that gives up at that instant: it is not slept through. */
-void apus_dp_pass_time_until(struct apus_dp_worker *worker, struct apus_mono until);
 
 #endif

@@ -20,7 +20,7 @@
 #include "tools/record/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
-#define LOOK_NS    (NS_PER_SEC / 100)
+#define SLICE_NS   (NS_PER_SEC / 10)
 /* The pause before the first sample, in which readers learn of the writers. */
 #define DISCOVERY_NS (NS_PER_SEC / 2)
 #define MATCHED_NS   (NS_PER_SEC / 5)
@@ -271,8 +271,8 @@ static struct apus_writer *writer_of(const struct track *t)
 	return ((const struct output *)t->user)->player.writer;
 }
 
-/* A topic none of whose writers has enough readers, or NULL. Its writers may differ in QoS. */
-static const char *unmatched_topic(const struct replay *r)
+/* A writer of a topic none of whose writers has enough readers, or NULL. They may differ in QoS. */
+static struct apus_writer *unmatched_writer(const struct replay *r)
 {
 	for (const struct track *t = r->recording.tracks; t; t = t->next) {
 		const struct track *other = t->user ? r->recording.tracks : NULL;
@@ -281,7 +281,7 @@ static const char *unmatched_topic(const struct replay *r)
 				  apus_writer_matched(writer_of(other)) >= r->values.readers))
 			other = other->next;
 		if (t->user && !other)
-			return apus_writer_topic(writer_of(t));
+			return writer_of(t);
 	}
 	return NULL;
 }
@@ -290,14 +290,15 @@ static int await_readers(struct replay *r)
 {
 	const struct values *v = &r->values;
 	int64_t end_ns = session_deadline(v->timeout_ns);
-	const char *topic;
+	struct apus_writer *writer;
 
-	while ((topic = unmatched_topic(r))) {
-		if (session_now_ns() < end_ns &&
-		    session_wait(&r->session, -1, session_deadline(LOOK_NS)) != SESSION_STOPPED)
+	while ((writer = unmatched_writer(r))) {
+		if (session_now_ns() < end_ns && !session_stopped(&r->session)) {
+			apus_writer_wait_matched(writer, (uint32_t)v->readers, SLICE_NS);
 			continue;
+		}
 		complain("topic %s has fewer than %" PRId64 " readers; `apus ls` shows why",
-			 shown(topic), v->readers);
+			 shown(apus_writer_topic(writer)), v->readers);
 		return EXIT_TIMED_OUT;
 	}
 	session_wait(&r->session, -1,
@@ -310,9 +311,9 @@ static int await_readers(struct replay *r)
 /* A writer that never had a store logs a warning, and does not fail. */
 static int wait_delivered(struct apus_writer *writer)
 {
-	int rc = apus_writer_wait_stored(writer, 10 * LOOK_NS);
+	int rc = apus_writer_wait_stored(writer, SLICE_NS);
 
-	return rc == 0 || rc == APUS_ENOENT ? apus_writer_wait_acked(writer, 10 * LOOK_NS) : rc;
+	return rc == 0 || rc == APUS_ENOENT ? apus_writer_wait_acked(writer, SLICE_NS) : rc;
 }
 
 static int await_acknowledgements(struct replay *r)
