@@ -111,7 +111,7 @@ static void *destroyer(void *arg)
 static void *maker(void *arg)
 {
 	struct scene *s = arg;
-	struct apus_qos qos;
+	struct apus_qos qos = {0};
 	struct apus_endpoint_options o = options(&qos);
 
 	apus_qos_reader_default(&qos);
