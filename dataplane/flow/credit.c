@@ -69,9 +69,9 @@ static int64_t follow_delay(const struct apus_dp_credit *c, const struct apus_dp
 		return window + change / 2;
 	if (c->tested_loss || (!f->is_limited && window >= APUS_DP_WINDOW_FIRST_BYTES))
 		return window;
-	return window + (window < c->threshold_bytes    ? change
-			 : c->rtt_ns > APUS_DP_QUEUE_NS ? change / 8
-							: change / 32);
+	if (c->rtt_ns && window < c->threshold_bytes)
+		return window + change;
+	return window + change / (c->rtt_ns > APUS_DP_QUEUE_NS ? 8 : 32);
 }
 
 /* Loss that stays when the window has shrunk, and that comes without a queue, is the link's own. */

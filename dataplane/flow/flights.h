@@ -31,6 +31,7 @@ struct apus_dp_flight {
 };
 
 struct apus_dp_flights {
+	int64_t probed; /* when parts of a flight were last sent as a probe */
 	uint32_t count;
 	uint32_t bytes, samples;                       /* of all flights */
 	struct apus_dp_flight at[APUS_DP_FLIGHTS_MAX]; /* by position; they do not overlap */

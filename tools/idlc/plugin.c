@@ -125,7 +125,8 @@ static bool is_usable_helper(const struct idl_unit *unit)
 		if (!n->problem || n->foreign)
 			continue;
 		if (idl_is_struct(n->node) ? !((const idl_struct_t *)n->node)->nested.value
-		    : idl_is_union(n->node) && !((const idl_union_t *)n->node)->nested.value)
+					   : idl_is_union(n->node) &&
+						     !((const idl_union_t *)n->node)->nested.value)
 			return false;
 		usable--;
 	}
@@ -155,8 +156,8 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 
 static bool translate(struct idl_unit *unit, const idlc_generator_config_t *config)
 {
-	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 && !has_topic_type(&unit->types) &&
-	    !is_usable_helper(unit))
+	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 &&
+	    !has_topic_type(&unit->types) && !is_usable_helper(unit))
 		return false;
 	if (!idl_names_distinct(&unit->types)) {
 		fprintf(stderr, "%s\n", unit->types.problem);

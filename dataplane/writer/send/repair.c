@@ -136,13 +136,14 @@ static void skip_flight(struct answer *a, const struct apus_dp_flight *flight,
 	if (apus_dp_position_before(end, a->at))
 		a->at = end;
 	if (!a->is_report && !a->has_skipped &&
-	    a->now.ns - s->repaired_at.ns >= a->w->worker->config.nack_suppression_ns
-						     << s->retries) {
+	    a->now.ns - apus_seq_max(flight->stamp, s->flights.probed) >=
+		    a->w->worker->config.nack_suppression_ns << s->retries) {
 		put_copy(a, from);
 		if (apus_dp_position_before(from, flight->last))
 			put_copy(a, flight->last);
 		apus_counter_add(&a->w->counters.repairs, 1);
 		s->retries += s->retries < RETRIES_MAX;
+		s->flights.probed = a->now.ns;
 	} else {
 		apus_counter_add(&a->w->counters.suppressed,
 				 a->at.seq > from.seq ? (uint64_t)(a->at.seq - from.seq)
@@ -224,8 +225,9 @@ static void answer_range(struct answer *a, struct apus_wire_range range)
 	}
 	if (apus_dp_position_before(a->at, first))
 		a->at = first;
+	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it. */
 	if (apus_dp_position_before(a->end, end))
-		end = a->end;
+		end = range.fragment && !a->is_report ? first : a->end;
 	if (a->is_cut || !apus_dp_position_before(a->at, end))
 		return;
 	shared = share_request(a);
@@ -276,7 +278,7 @@ static void begin(struct answer *a, struct apus_dp_writer *w, struct apus_dp_wri
 		window /= 2;
 	if (s->peer.quirks & APUS_QUIRK_ASKS_LATE)
 		window = apus_seq_max(window, LATE_BYTES);
-	a->budget_bytes = window - s->flights.bytes;
+	a->budget_bytes = window - (is_report ? s->flights.bytes : 0);
 	if (is_report || w->rate_limit)
 		a->budget_bytes =
 			apus_seq_min(a->budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));

@@ -23,9 +23,13 @@ static int64_t settle(int64_t bytes_per_ms, int64_t delay_ms, int64_t queue_byte
 	apus_dp_credit_init(&c);
 	apus_dp_credit_update(&c, &(struct apus_dp_feedback){.rtt_ns = delay_ms * MS}, now);
 	for (int i = 0; i < 4 * 300; i++) {
-		const int64_t window = c.window_bytes, kept = apus_seq_min(window, pipe + queue_bytes);
-		const struct apus_dp_feedback f = {.rtt_ns = apus_seq_max(kept, pipe) * MS / bytes_per_ms,
-			.bytes = (uint32_t)window / 4, .lost_bytes = (int32_t)(window - kept + kept * loss_percent / 100) / 4, .is_limited = true};
+		const int64_t window = c.window_bytes,
+			      kept = apus_seq_min(window, pipe + queue_bytes);
+		const struct apus_dp_feedback f = {
+			.rtt_ns = apus_seq_max(kept, pipe) * MS / bytes_per_ms,
+			.bytes = (uint32_t)window / 4,
+			.lost_bytes = (int32_t)(window - kept + kept * loss_percent / 100) / 4,
+			.is_limited = true};
 
 		now.ns += f.rtt_ns / 4;
 		apus_dp_credit_update(&c, &f, now);
@@ -48,7 +52,8 @@ static void merged_flights_end_with_the_later_one(void **state)
 
 	(void)state;
 	for (int64_t stamp = 1; stamp <= 40; stamp++)
-		apus_dp_flights_add(&f, &(struct apus_dp_flight){{3 * stamp, 0}, {3 * stamp, 5}, stamp, 100, 1});
+		apus_dp_flights_add(&f, &(struct apus_dp_flight){
+						{3 * stamp, 0}, {3 * stamp, 5}, stamp, 100, 1});
 	assert_int_equal(f.bytes, 4000);
 	for (int64_t stamp = 1; stamp <= 40; stamp++) {
 		assert_non_null(apus_dp_flights_find(&f, (struct apus_dp_position){3 * stamp, 5}));

@@ -475,15 +475,14 @@ static void test_repeated_requests_get_probes(void **state)
 	for (int i = 0; i < 12; i++)
 		assert_int_equal(wire_write_blob(&p, &e, 50000), 0);
 	wire_run(&p, 50 * APUS_NS_PER_MS);
-	/* One window of repairs is in flight. */
-	assert_in_range(ask_for_all(1), 48, 72);
+	assert_int_equal(ask_for_all(1), 12 * 30);
 	/* A probe of two fragments comes after 5, 5, 5, 5, 10, 20 and 35 ms. */
 	for (int i = 0; i < 22; i++)
 		again += ask_for_all(1);
 	assert_int_equal(again, 7 * 2);
 	/* The last fragment of each answer has arrived, so the rest is lost. */
 	last_asked = 29;
-	assert_in_range(ask_for_all(1), 29, 72);
+	assert_in_range(ask_for_all(1), 29, 12 * 29);
 	finish();
 }
 
