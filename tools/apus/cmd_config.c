@@ -64,7 +64,9 @@ static void print_text(const struct entry *e)
 	       unit ? s->unit : "", ink(stdout, INK_NONE));
 	if (is_set)
 		printf("# set by %.*s\n", (int)strcspn(e->place, "\r\n"), e->place);
-	printf("%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG), s->name);
+	/* Setting a default is a choice: it declares a size, or overrides a variable of ROS. */
+	printf("%s%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG),
+	       is_set || e->is_undeclared ? "" : "#", s->name);
 	print_value(e->is_undeclared ? "auto" : e->value);
 	printf("%s\n\n", ink(stdout, INK_NONE));
 }
@@ -135,6 +137,7 @@ const struct command cmd_config = {
 	"[--config FILE] [--set NAME=VALUE]... [--changed] [--json]",
 	"List every setting with its value, origin, default, range and meaning.",
 	"The listing is a file of settings: save it, edit it, name it by --config or APUS_CONFIG.\n"
+	"A default is shown as a comment. Remove the # in front of a setting to change it.\n"
 	"A limit that is shown as auto follows use. A number declares it, and it no longer grows.\n"
 	"With --config its names and ranges are checked, and the values an application gets are shown.\n"
 	"Whether settings fit each other is checked by whoever starts with them.\n",
