@@ -12,4 +12,10 @@
 void apus_process_lock(void);
 void apus_process_unlock(void);
 
+/**
+ * Has the child of a fork() close this socket or io_uring, so that its ports and names end with the
+ * process that uses them. The owner closes it as usual. Returns `fd`, which may be negative.
+ */
+int apus_close_on_fork(int fd);
+
 #endif

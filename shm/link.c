@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Connections between processes of one host; see link.h. */
 #include "shm/link.h"
+#include "base/process_lock.h"
 #include "base/page.h"
 #include "shm/atomic.h"
 
@@ -141,7 +142,7 @@ static int new_socket(void)
 {
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-	return fd < 0 ? APUS_EIO : fd;
+	return fd < 0 ? APUS_EIO : apus_close_on_fork(fd);
 }
 
 /* --- connections --------------------------------------------------------------------------------- */
@@ -206,9 +207,9 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 	}
 	APUS_SHM_POINT(true);
 	/* The directory keeps other users out. Its members can replace names, so no link is followed.
-	 * A draft that has been removed fails below. */
-	if (for_group)
-		(void)fchmodat(AT_FDCWD, draft->sun_path, 0666, AT_SYMLINK_NOFOLLOW);
+	 * A draft that has been removed fails below. The sticky bit tells cleaners to spare a file. */
+	(void)fchmodat(AT_FDCWD, draft->sun_path, S_ISVTX | (for_group ? 0666 : 0600),
+		       for_group ? AT_SYMLINK_NOFOLLOW : 0);
 	if (listen(fd, BACKLOG) != 0) {
 		(void)unlink(draft->sun_path);
 		close(fd);
@@ -254,6 +255,23 @@ int apus_shm_listen_for_group(const char *directory, const char *name)
 	return listen_at(directory, name, true);
 }
 
+bool apus_shm_relisten(const char *directory, const char *name, gid_t group, int *listener)
+{
+	struct sockaddr_un at;
+	int fd;
+
+	if (address_of(directory, name, &at) != 0 || access(at.sun_path, F_OK) == 0 ||
+	    poll(&(struct pollfd){.fd = *listener, .events = POLLIN}, 1, 0) != 0 ||
+	    apus_shm_group_directory(directory, group, at.sun_path, sizeof(at.sun_path)) != 0)
+		return false;
+	fd = listen_at(directory, name, group != APUS_SHM_NO_GROUP);
+	if (fd < 0)
+		return false;
+	close(*listener);
+	*listener = fd;
+	return true;
+}
+
 void apus_shm_unlisten(const char *directory, const char *name, int fd)
 {
 	struct sockaddr_un at;
@@ -276,7 +294,7 @@ int apus_shm_accept_for_group(int listener)
 	if (fd < 0)
 		return APUS_EAGAIN;
 	APUS_SHM_POINT(true);
-	return fd;
+	return apus_close_on_fork(fd);
 }
 
 int apus_shm_accept(int listener)
@@ -473,7 +491,14 @@ static bool answers(const char *directory, const char *name)
 	return fd != APUS_ENOENT;
 }
 
-static int sweep(const char *directory, bool remove_dead, bool (*is_spared)(const char *name),
+/* A socket of another type learns whether a name is in use, without waking its process. */
+static bool is_bound(int probe, const struct sockaddr_un *at)
+{
+	return probe >= 0 && connect(probe, (const struct sockaddr *)at, sizeof(*at)) != 0 &&
+	       errno == EPROTOTYPE;
+}
+
+static int sweep(const char *directory, bool remove_dead, int probe,
 		 void (*found)(void *user, const char *name, bool alive), void *user)
 {
 	DIR *dir = opendir(directory);
@@ -487,7 +512,7 @@ static int sweep(const char *directory, bool remove_dead, bool (*is_spared)(cons
 		bool alive;
 
 		if (address_of(directory, entry->d_name, &at) != 0 || entry->d_type != DT_SOCK ||
-		    (is_spared && is_spared(entry->d_name)))
+		    is_bound(probe, &at))
 			continue;
 		alive = answers(directory, entry->d_name);
 		/* It may have begun to listen meanwhile; one that begins only now looks again itself. */
@@ -504,10 +529,15 @@ static int sweep(const char *directory, bool remove_dead, bool (*is_spared)(cons
 int apus_shm_sweep(const char *directory, bool remove_dead,
 		   void (*found)(void *user, const char *name, bool alive), void *user)
 {
-	return sweep(directory, remove_dead, NULL, found, user);
+	return sweep(directory, remove_dead, -1, found, user);
 }
 
-void apus_shm_sweep_others(const char *directory, bool (*is_spared)(const char *name))
+void apus_shm_sweep_others(const char *directory)
 {
-	(void)sweep(directory, true, is_spared, NULL, NULL);
+	const int probe = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (probe < 0)
+		return;
+	(void)sweep(directory, true, probe, NULL, NULL);
+	close(probe);
 }

@@ -158,11 +158,13 @@ struct apus_ctl_config {
 	int64_t heartbeat_period_ns;
 	uint32_t pace_bytes;    /**< writer: of a large best-effort sample, at a time */
 	int32_t fragment_bytes; /**< -1 = what the interfaces' packets hold */
-	int64_t demote_ns;      /**< writer: a reader silent for so long is waited for no more */
-	int64_t linger_ns;      /**< writer: longest wait for acknowledgements at its deletion */
-	int64_t ack_delay_ns;   /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
-	bool coalesce;          /**< writer: samples share datagrams under load */
-	int64_t nack_delay_ns;  /**< accepted without effect */
+	bool shm_keeps_stopped;
+	bool reader_never_blocks;
+	int64_t demote_ns;     /**< writer: a reader silent for so long is waited for no more */
+	int64_t linger_ns;     /**< writer: longest wait for acknowledgements at its deletion */
+	int64_t ack_delay_ns;  /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
+	bool coalesce;         /**< writer: samples share datagrams under load */
+	int64_t nack_delay_ns; /**< accepted without effect */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */
 	uint32_t
 		nack_group_readers; /**< that ask for a sample before it goes to the group; 0: never */

@@ -270,6 +270,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "Which samples of 512 bytes or more a reader uses in the writer's memory, "
 	     "without a copy. fixed covers fixed-layout types. all covers every type, and "
 	     "trusts every process of this user."),
+	SWITCH("shm.keep_stopped", "off", shm_keeps_stopped,
+	       "For debugging: a peer that is connected by shared memory does not expire while its "
+	       "process exists. A stopped peer then keeps its instances, and can hold writers up."),
 	NUMBER("shm.slots", "samples", "1024", "16…65536", 16, 65536, shm_slots,
 	       "Samples per writer that shared-memory readers may hold beyond its history. "
 	       "Large samples get as many as fit 8 MiB, at least 16. Setting it also turns "
@@ -285,6 +288,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	DURATION("demote.after", "3s", "10ms…inf", 10 * MS, APUS_INFINITE_NS, demote_ns,
 		 "A reliable reader that has not answered for this long is unresponsive. Only "
 		 "if this is set do KEEP_ALL writers drop its samples to make room."),
+	SWITCH("reader.never_block", "off", reader_never_blocks,
+	       "Apus writers never wait for this participant's reliable readers. A reader that falls "
+	       "a whole history behind counts the samples as lost."),
 	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
 		 "Longest time that deleting a writer, or its participant, waits for "
 		 "acknowledgements."),
@@ -354,7 +360,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 
 	/* Capacities. */
 	NUMBER("memory.budget_mib", "MiB", "2048", "1…16777216", 1, 16777216, memory_budget_mib,
-	       "Memory that the participant may allocate for limits that neither a QoS nor a setting declares."),
+	       "Memory that the participant may allocate for limits that neither a QoS nor a setting declares. "
+	       "Unless it is set, the participants of a process also share half of the control group's limit."),
 	SWITCH("memory.growth", "on", memory_growth,
 	       "Whether undeclared limits follow use. With off, every limit has its default and is allocated at creation."),
 	LIMIT("limits.participants", "", "256", "1…65536", 1, 65536, participants,

@@ -134,6 +134,7 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *d,
 	if (result)
 		return result;
 	apus_ctl_graph_set_self(d->graph, self);
+	d->has_news = true;
 	d->next_announcement = earlier(d->next_announcement, now);
 	return 0;
 }
@@ -161,19 +162,13 @@ void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *d,
 	}
 }
 
-int apus_ctl_discovery_add_peers(struct apus_ctl_discovery *d, const struct apus_dp_addr *addrs,
-				 uint32_t count)
+void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *d, struct apus_dp_addr *addrs,
+				  uint32_t count)
 {
-	struct apus_dp_addr *peers =
-		reallocarray(d->peers, d->config.peer_count + count + 1, sizeof(*peers));
-
-	if (!peers)
-		return APUS_ENOMEM;
-	memcpy(peers + d->config.peer_count, addrs, count * sizeof(*addrs));
-	d->config.peers = d->peers = peers;
-	d->config.peer_count += count;
+	free(d->peers);
+	d->config.peers = d->peers = addrs;
+	d->config.peer_count = count;
 	d->next_announcement = earlier(d->next_announcement, d->last_turn);
-	return 0;
 }
 
 /* ---- announcing --------------------------------------------------------------------------------- */
@@ -220,9 +215,11 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 	for (uint32_t i = 0; i < d->config.peer_count; i++)
 		apus_ctl_discovery_send_to(d, &d->peers[i]);
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		if (!p->local && is_peer(p) && !hears_multicast(d, p) &&
+		if (!p->local && is_peer(p) &&
+		    (!hears_multicast(d, p) || (d->has_news && peer_of(d, p)->proved)) &&
 		    !is_configured(d, &p->metatraffic))
 			apus_ctl_discovery_send_directly(d, p);
+	d->has_news = false;
 }
 
 void apus_ctl_discovery_depart(struct apus_ctl_discovery *d)
@@ -346,6 +343,21 @@ static struct apus_mono look_again(const struct apus_ctl_discovery *d,
 	return expiry(p, peer);
 }
 
+/* Announcements are missing, perhaps only because multicast has failed. The probe renews our lease
+ * at the peer, and the answer to it renews the peer's lease here. */
+static void keep_alive(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p,
+		       struct apus_mono now)
+{
+	struct peer *peer = peer_of(d, p);
+
+	if (!apus_mono_before(now, keepalive_due(d, p, peer))) {
+		peer->probed = now;
+		apus_ctl_discovery_send_directly(d, p);
+		d->ops.greet(d->ops.user, &p->record.prefix);
+	}
+	d->next_expiry = earlier(d->next_expiry, keepalive_due(d, p, peer));
+}
+
 static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_next_participant(d->graph, NULL), *next;
@@ -360,6 +372,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 			end = look_again(d, p, peer_of(d, p), now);
 		if (apus_mono_before(now, end)) {
 			d->next_expiry = earlier(d->next_expiry, end);
+			keep_alive(d, p, now);
 			continue;
 		}
 		p->expired = true;
@@ -652,6 +665,7 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 	}
 	if (apus_mono_before(peer->heard, now))
 		peer->heard = now;
+	d->next_expiry = earlier(d->next_expiry, keepalive_due(d, p, peer));
 }
 
 /* Servers count each for itself, and anew after a restart: what comes without the number that its own participant

@@ -225,12 +225,11 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *discovery,
  *  addresses have to prove themselves there. */
 void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *discovery,
 				   const struct apus_ctl_locator_policy *policy);
-/** Adds addresses to announce to, from the next turn on. Returns 0 or APUS_ENOMEM. */
-int apus_ctl_discovery_add_peers(struct apus_ctl_discovery *discovery,
-				 const struct apus_dp_addr *addrs, uint32_t count);
-/** Gives its address to a server that was configured with family 0, because its name did not
- *  resolve then. Does nothing if that address is a server already. */
-void apus_ctl_discovery_add_server(struct apus_ctl_discovery *discovery,
+/** Replaces the addresses to announce to. Takes over `addrs`, which comes from malloc(). */
+void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *discovery, struct apus_dp_addr *addrs,
+				  uint32_t count);
+/** Moves a configured server to another address, or with family 0 to none. */
+void apus_ctl_discovery_set_server(struct apus_ctl_discovery *discovery, uint32_t idx,
 				   const struct apus_dp_addr *addr);
 
 /**

@@ -19,6 +19,7 @@
 struct candidate {
 	struct apus_dp_addr addr;
 	enum apus_ctl_address_state state;
+	bool is_translated; /* a source address that the participant could have announced, and has not */
 	struct apus_mono heard; /* when a datagram of the participant last came from there */
 };
 
@@ -45,13 +46,15 @@ struct departure {
 /* What discovery knows of a participant besides its record. */
 struct peer {
 	struct apus_mono arrived, heard;
-	struct apus_mono answer_due; /* 0: nothing is owed */
-	struct apus_dp_addr before;  /* scratch of apus_ctl_discovery_set_policy() */
-	uint64_t received_bytes;     /* since its address is known */
-	uint64_t sent_bytes;         /* to unvalidated addresses */
-	bool knows_us;               /* traffic of it for us has been seen */
-	bool proved;                 /* and it was an answer that only its address could give */
-	bool withheld;               /* something was not sent to it, for it could have amplified */
+	struct apus_mono source_heard; /* when it last announced itself from its `from` */
+	struct apus_mono probed;       /* the latest keep-alive probe; 0: none */
+	struct apus_mono answer_due;   /* 0: nothing is owed */
+	struct apus_dp_addr before;    /* scratch of apus_ctl_discovery_set_policy() */
+	uint64_t received_bytes;       /* since its address is known */
+	uint64_t sent_bytes;           /* to unvalidated addresses */
+	bool knows_us;                 /* traffic of it for us has been seen */
+	bool proved;                   /* and it was an answer that only its address could give */
+	bool withheld; /* something was not sent to it, for it could have amplified */
 	apus_seq refused
 		[2]; /* [is_writer] lowest number of a record there was no room for; 0: none */
 	struct apus_mono regressed; /* servers: first said to have written less; 0: never */
@@ -90,6 +93,7 @@ struct apus_ctl_discovery {
 	uint32_t peer_capacity;
 
 	struct payload self;
+	bool has_news;         /* `self` has changed since the last announcement */
 	struct payload client; /* what servers are told instead */
 	bool client_news;      /* and have not been told yet */
 	struct payload scratch;
@@ -180,6 +184,33 @@ static inline struct apus_mono expiry(const struct apus_ctl_participant *p, cons
 	return p->record.lease_ns > 0 ? apus_mono_add(peer->heard, p->record.lease_ns) : NEVER;
 }
 
+/* The shorter of the two leases that keep us and a participant together; 0 if neither ends. */
+static inline int64_t shared_lease_ns(const struct apus_ctl_discovery *d,
+				      const struct apus_ctl_participant *p)
+{
+	int64_t ns = d->lease_ns > 0 ? d->lease_ns : APUS_INFINITE_NS;
+
+	if (p->record.lease_ns > 0 && p->record.lease_ns < ns)
+		ns = p->record.lease_ns;
+	return ns == APUS_INFINITE_NS ? 0 : ns;
+}
+
+/* When a silent peer is next probed by unicast: up to seven times in the second half of the lease. */
+static inline struct apus_mono keepalive_due(const struct apus_ctl_discovery *d,
+					     const struct apus_ctl_participant *p,
+					     const struct peer *peer)
+{
+	const int64_t step_ns = shared_lease_ns(d, p) / 16;
+
+	if (step_ns < APUS_NS_PER_MS || !peer->proved || !is_peer(p) || !d->ops.greet)
+		return NEVER;
+	if (!apus_mono_before(peer->heard, peer->probed))
+		return apus_mono_add(peer->heard, 9 * step_ns);
+	return apus_mono_add(peer->probed, peer->probed.ns - peer->heard.ns < 16 * step_ns
+						   ? step_ns
+						   : 16 * step_ns);
+}
+
 /* ---- send.c ---- */
 
 /** Announces to all servers, or to those that have not answered. They come first with what is new: it gets its
@@ -199,6 +230,9 @@ void apus_ctl_discovery_cap_credit(struct peer *peer);
  *  in use stays if it is still listed. from: the source of its announcement; family 0: unknown. */
 void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
 				       const struct apus_dp_addr *from, struct apus_mono now);
+/** Follows a NAT that has given a participant another address or port. */
+void apus_ctl_discovery_follow_source(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+				      const struct apus_dp_addr *from, struct apus_mono now);
 /** A participant has answered at its present address. Call it before apus_ctl_graph_prove(). */
 void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
 				     const struct apus_ctl_participant *p, struct apus_mono now);

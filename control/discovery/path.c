@@ -16,6 +16,9 @@
  * validated only by an answer from that address. The side whose probes are still answered moves
  * when it has heard only another candidate for a while.
  *
+ * The source address of a participant behind NAT is a candidate too. It is tried once an announced
+ * address has failed, so that a participant's choice of interfaces holds where it can.
+ *
  * A participant with a single address, or on this host, costs no probes.
  */
 #include "control/discovery/internal.h"
@@ -135,13 +138,19 @@ static void await_probe(struct apus_ctl_discovery *d, const struct apus_ctl_part
 	check_after(d, path, lease_of(d, p) / 4, now);
 }
 
+static bool is_deferred(const struct path *path, int idx)
+{
+	return path->candidate[idx].is_translated &&
+	       path->candidate[0].state != APUS_CTL_ADDRESS_FAILED;
+}
+
 /* Returns a candidate that is still heard long after the one in use fell silent; -1 if none. */
 static int heard_instead(const struct path *path, int64_t silence_ns)
 {
 	struct apus_mono last = path->candidate[path->current].heard;
 
 	for (int i = 0; last.ns && i < path->count; i++)
-		if (path->candidate[i].heard.ns - last.ns > silence_ns)
+		if (path->candidate[i].heard.ns - last.ns > silence_ns && !is_deferred(path, i))
 			return i;
 	return -1;
 }
@@ -225,7 +234,7 @@ void apus_ctl_discovery_on_datagram(struct apus_ctl_discovery *d, const struct a
 	if (i == path->count)
 		return;
 	path->candidate[i].heard = now;
-	if (peer->proved || i == path->current)
+	if (peer->proved || i == path->current || is_deferred(path, i))
 		return;
 	if (now.ns - peer->arrived.ns < COPIES_NS) {
 		if (i < path->current && !peer->knows_us)
@@ -266,7 +275,11 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 				*c = old.candidate[k];
 		if (apus_dp_addr_same_host(&c->addr, from))
 			c->heard = now;
-		if (apus_mono_before(path->candidate[first].heard, c->heard))
+		c->is_translated = p->record.metatraffic_unicast.count < APUS_WIRE_LOCATORS_MAX &&
+				   apus_ctl_locators_is_translated(apus_ctl_graph_policy(d->graph),
+								   &p->record, &c->addr);
+		if (apus_mono_before(path->candidate[first].heard, c->heard) &&
+		    !is_deferred(path, i))
 			first = i;
 		if (apus_dp_addr_equal(&c->addr, &p->chosen)) {
 			path->current = i;
@@ -279,6 +292,24 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 		begin_trial(d, p, first, now);
 	else if (path->count > 1)
 		d->next_path = earlier(d->next_path, path->due);
+}
+
+void apus_ctl_discovery_follow_source(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+				      const struct apus_dp_addr *from, struct apus_mono now)
+{
+	struct peer *peer = peer_of(d, p);
+
+	if (!apus_dp_addr_equal(from, &p->from)) {
+		if (!is_peer(p) || now.ns - peer->source_heard.ns < lease_of(d, p) / 4 ||
+		    !apus_ctl_locators_is_translated(apus_ctl_graph_policy(d->graph), &p->record,
+						     from))
+			return;
+		p->from = *from;
+		apus_ctl_discovery_list_addresses(d, p, from, now);
+		apus_ctl_discovery_cap_credit(peer);
+		peer->proved = is_at_validated_address(p);
+	}
+	peer->source_heard = now;
 }
 
 uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *d)

@@ -123,8 +123,10 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 			peer->proved = is_at_validated_address(p);
 		}
 	}
+	apus_ctl_discovery_follow_source(d, p, &source->from, now);
 	peer->heard = now;
 	peer->received_bytes += heard->bytes;
-	d->next_expiry = earlier(d->next_expiry, expiry(p, peer));
+	d->next_expiry =
+		earlier(d->next_expiry, earlier(expiry(p, peer), keepalive_due(d, p, peer)));
 	return result;
 }

@@ -17,7 +17,7 @@
 void apus_ctl_discovery_tell_servers(struct apus_ctl_discovery *d, bool all)
 {
 	for (uint32_t i = 0; i < d->config.server_count; i++) {
-		if (!all && d->server[i].answered)
+		if (!all && (d->server[i].answered || !d->server[i].addr.family))
 			continue;
 		d->client_news = false;
 		d->ops.announce_client(d->ops.user, &d->server[i].addr, &d->guid, d->client.at,

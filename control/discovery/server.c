@@ -15,18 +15,21 @@
 #define PROBES_PER_LEASE 3
 #define PROBE_MIN_NS     (100 * APUS_NS_PER_MS)
 
-void apus_ctl_discovery_add_server(struct apus_ctl_discovery *d, const struct apus_dp_addr *addr)
+void apus_ctl_discovery_set_server(struct apus_ctl_discovery *d, uint32_t idx,
+				   const struct apus_dp_addr *addr)
 {
-	for (uint32_t i = 0; i < d->config.server_count; i++)
-		if (apus_dp_addr_equal(&d->server[i].addr, addr))
-			return;
-	for (uint32_t i = 0; i < d->config.server_count; i++) {
-		if (d->server[i].addr.family)
-			continue;
-		d->server[i].addr = *addr;
-		d->next_server_retry.ns = 0; /* at once */
+	struct apus_ctl_participant *next;
+
+	if (apus_dp_addr_equal(&d->server[idx].addr, addr))
 		return;
+	for (struct apus_ctl_participant *p = apus_ctl_graph_next_participant(d->graph, NULL); p;
+	     p = next) {
+		next = apus_ctl_graph_next_participant(d->graph, p);
+		if (apus_ctl_discovery_server_of(d, p) == &d->server[idx])
+			apus_ctl_discovery_forget(d, p);
 	}
+	d->server[idx] = (struct server){.addr = *addr};
+	d->next_server_retry.ns = 0; /* at once */
 }
 
 void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now)

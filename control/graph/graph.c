@@ -248,12 +248,13 @@ static struct apus_ctl_path path_of(const struct apus_ctl_graph *g,
 	const struct apus_ctl_locator_side side = {
 		.same_host = p->same_host,
 		.proof = g->config.await_proof && !p->local ? &p->proof : NULL,
-		.from = &p->from};
+		.from = &p->from,
+		.is_translated = apus_ctl_locators_is_translated(policy, &p->record, &p->proof)};
 	struct apus_ctl_path path = {.reason = APUS_CTL_REASON_NONE};
 
 	apus_ctl_locators_unicast(policy, &side, &own->unicast, &p->record.default_unicast,
 				  &path.unicast, &path.reason);
-	if (!is_writer)
+	if (!is_writer && !side.is_translated)
 		apus_ctl_locators_multicast(policy, &own->multicast, &p->record.default_multicast,
 					    &path.multicast);
 	return path;

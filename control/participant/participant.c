@@ -4,6 +4,7 @@
 #include "control/participant/core/participant.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
+#include "control/participant/status/stats_socket.h"
 
 #include "base/error.h"
 #include "base/log.h"
@@ -25,6 +26,9 @@
 #define RETRY_NS APUS_NS_PER_MS
 /* Matched writers of one worker's readers: buckets, not a limit. */
 #define CONTROL_ENDPOINTS 16
+/* A forked child tries a taken participant.index for 2 s. */
+#define PARENT_ATTEMPTS 100
+#define PARENT_PAUSE_US 20000
 
 /* The filters of remote readers can take this part of the memory budget. */
 #define REMOTE_FILTER_DIVISOR 16
@@ -122,6 +126,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 			is_control && p->config.server_count ? apus_ctl_domain_regressed : NULL,
 		.may_hear = is_control ? apus_ctl_domain_may_hear : NULL,
 		.reader_used = p->shm ? apus_ctl_domain_shm_reader_used : NULL,
+		.keepalive = is_control ? NULL : apus_ctl_nat_on_keepalive,
 		.control_user = p,
 		.has_bells = !is_control && p->shm,
 		.watch_fd = !is_control ? -1
@@ -165,6 +170,16 @@ static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
 	return rc;
 }
 
+/* The parent of a daemon may still be exiting, and the kernel closes its io_uring sockets later yet. */
+static bool awaits_parent(const struct apus_participant *p, int rc, int attempt, char *why)
+{
+	if (rc != APUS_EADDRINUSE || p->fork_count == 0 || attempt == PARENT_ATTEMPTS)
+		return false;
+	why[0] = '\0';
+	usleep(PARENT_PAUSE_US);
+	return true;
+}
+
 /* The control worker has the metatraffic port, worker 0 the user port, the others any. */
 static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 {
@@ -172,6 +187,8 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	struct apus_dp_queue_config q;
 	int rc = claim_ports(p, why, why_bytes, &claim);
 
+	for (int i = 0; awaits_parent(p, rc, i, why); i++)
+		rc = claim_ports(p, why, why_bytes, &claim);
 	if (rc != 0)
 		return rc;
 	p->ports = claim.ports;
@@ -225,6 +242,8 @@ static int open_relayed(struct apus_participant *p, char *why, size_t why_bytes)
 	queue_config(p, &meta);
 	user = meta;
 	rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
+	for (int i = 0; awaits_parent(p, rc, i, why); i++)
+		rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
 	if (rc != 0)
 		return rc;
 	rc = open_worker(p, &meta, true, queues[0], &p->control, why, why_bytes);
@@ -400,6 +419,7 @@ static int create_publisher(struct apus_participant *p)
 		.published = apus_ctl_domain_published,
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,
+		.translate = apus_ctl_nat_translate,
 		.match_ended = on_match_ended,
 		.user = p,
 	};
@@ -410,6 +430,19 @@ static int create_publisher(struct apus_participant *p)
 }
 
 /* --- the control thread -------------------------------------------------------------------------- */
+
+/* A cleaner may have removed the Unix sockets. A new peer is about to need them. */
+static void restore_sockets(struct apus_participant *p, struct apus_mono now)
+{
+	const uint32_t count = apus_ctl_graph_participant_count(p->graph);
+
+	if (count == p->net.sockets_peer_count && apus_mono_before(now, p->net.sockets_due))
+		return;
+	p->net.sockets_peer_count = count;
+	p->net.sockets_due = apus_mono_add(now, APUS_NS_PER_SEC);
+	apus_ctl_domain_shm_restore(p);
+	apus_ctl_stats_socket_restore(p);
+}
 
 /* One round: receive and act, announce, publish; then sleep until there is more. */
 static void control_round(struct apus_participant *p)
@@ -430,6 +463,7 @@ static void control_round(struct apus_participant *p)
 	       match == apus_ctl_graph_best_effort_match(p->graph));
 	apus_ctl_departure_obey(p, work == 0, now);
 	apus_ctl_peers_follow(p);
+	restore_sockets(p, now);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	next = apus_ctl_discovery_turn(p->discovery, now);
 	types_due = apus_ctl_domain_types_turn(p, now);
@@ -440,6 +474,9 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
+	alive = apus_ctl_nat_poll(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_mtu_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -594,6 +631,8 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	apus_ctl_domain_make_self(p);
 	rc = apus_ctl_mtu_open(p);
 	if (rc == 0)
+		rc = apus_ctl_nat_open(p);
+	if (rc == 0)
 		rc = apus_ctl_backlog_open(p);
 	if (rc == 0)
 		rc = apus_ctl_domain_open_types(p);
@@ -638,6 +677,7 @@ static void close_parts(struct apus_participant *p)
 	apus_dp_worker_destroy(p->control);
 	apus_ctl_bundle_close(p);
 	apus_ctl_mtu_close(p);
+	apus_ctl_nat_close(p);
 	apus_ctl_peers_close(p);
 	apus_ctl_domain_shm_close(p);
 	apus_ctl_domain_close_port(p);

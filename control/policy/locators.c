@@ -2,6 +2,8 @@
 /* Selection of addresses; see the header for the rules. */
 #include "control/policy/locators.h"
 
+#include "wire/rtps/vendor.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -212,6 +214,8 @@ static uint32_t collect(const struct apus_ctl_locator_policy *policy,
 		if (!apus_dp_addr_from_locator(&locators->at[i], &candidate.addr))
 			continue;
 		fill_wildcard(policy, side, &candidate.addr);
+		if (side->is_translated)
+			memcpy(candidate.addr.ip, side->proof->ip, sizeof(candidate.addr.ip));
 		if (apus_dp_addr_is_multicast(&candidate.addr) == multicast)
 			out[count++] = candidate;
 	}
@@ -286,6 +290,23 @@ bool apus_ctl_locators_unicast(const struct apus_ctl_locator_policy *policy,
 		      reason_out ? reason_out : &unread);
 }
 
+bool apus_ctl_locators_is_translated(const struct apus_ctl_locator_policy *policy,
+				     const struct apus_wire_participant_record *record,
+				     const struct apus_dp_addr *addr)
+{
+	const struct apus_wire_locators *list = &record->metatraffic_unicast;
+	struct apus_dp_addr announced;
+
+	if (record->vendor != APUS_WIRE_VENDOR || !(record->features & APUS_WIRE_FEATURE_NAT) ||
+	    !addr->family)
+		return false;
+	for (uint32_t i = 0; i < list->count; i++)
+		if (apus_dp_addr_from_locator(&list->at[i], &announced) &&
+		    same_ip(&announced, addr))
+			return false;
+	return !is_this_host(policy, addr) && !apus_dp_addr_is_multicast(addr);
+}
+
 uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *policy,
 				      const struct apus_ctl_locator_side *side,
 				      const struct apus_wire_participant_record *record,
@@ -304,7 +325,14 @@ uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *poli
 		for (uint32_t i = 0; i < count; i++)
 			if (is_this_host(policy, &candidates[i].addr) == ours)
 				addrs_out[n++] = candidates[i].addr;
-	return n;
+	if (!side->from || !apus_ctl_locators_is_translated(policy, record, side->from) ||
+	    !passes(policy, false, side->from))
+		return n;
+	count = 0;
+	while (count < n && !same_ip(&addrs_out[count], side->from))
+		count++;
+	addrs_out[count] = *side->from;
+	return n + (count == n);
 }
 
 bool apus_ctl_locators_multicast(const struct apus_ctl_locator_policy *policy,

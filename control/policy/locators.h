@@ -59,6 +59,7 @@ struct apus_ctl_locator_side {
 	 *  are passed over. */
 	const struct apus_dp_addr *proof;
 	const struct apus_dp_addr *from; /**< where it announced itself; NULL: unknown */
+	bool is_translated;              /**< `proof` stands for all its addresses */
 };
 
 /** One address that might be used. */
@@ -113,6 +114,12 @@ uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *poli
 				      const struct apus_ctl_locator_side *side,
 				      const struct apus_wire_participant_record *record,
 				      struct apus_dp_addr addrs_out[APUS_CTL_ADDRESSES_MAX]);
+
+/** True if `addr` is a NAT's address for a participant: of another host, and not announced. Only a
+ *  participant with APUS_WIRE_FEATURE_NAT can be reached at such an address. */
+bool apus_ctl_locators_is_translated(const struct apus_ctl_locator_policy *policy,
+				     const struct apus_wire_participant_record *record,
+				     const struct apus_dp_addr *addr);
 
 /** Likewise the multicast address; false if there is none or the policy is against multicast. */
 bool apus_ctl_locators_multicast(const struct apus_ctl_locator_policy *policy,

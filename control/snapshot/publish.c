@@ -542,6 +542,17 @@ static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 		snapshot->match[i].multicast = (struct apus_dp_addr){0};
 }
 
+static struct apus_dp_addr unicast_of(const struct apus_ctl_publisher *p,
+				      const struct apus_ctl_endpoint *local,
+				      const struct apus_ctl_endpoint *remote)
+{
+	struct apus_dp_addr addr = apus_ctl_endpoint_path(remote)->unicast;
+
+	if (p->config.translate && !local->is_builtin && !remote->is_local && addr.family)
+		p->config.translate(p->config.user, local, remote, &addr);
+	return addr;
+}
+
 /* False: the match has no route yet. */
 static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 			const struct apus_ctl_match *match, struct generation *g,
@@ -567,7 +578,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.local = reader->is_local,
 		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
-		.unicast = apus_ctl_endpoint_path(reader)->unicast,
+		.unicast = unicast_of(p, writer, reader),
 		.multicast = apus_ctl_endpoint_path(reader)->multicast,
 		.metatraffic = reader->participant->metatraffic,
 		.shm = shm,
@@ -609,7 +620,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		.local = writer->is_local,
 		.lease_ns = APUS_INFINITE_NS,
 		.lifespan_ns = APUS_INFINITE_NS,
-		.unicast = apus_ctl_endpoint_path(writer)->unicast,
+		.unicast = unicast_of(p, reader, writer),
 		.shm = shm,
 	};
 	if (!writer->is_builtin) {

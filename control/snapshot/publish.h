@@ -59,6 +59,9 @@ struct apus_ctl_publisher_config {
 					const struct apus_ctl_endpoint *writer,
 					const struct apus_ctl_endpoint *reader,
 					struct apus_dp_shm_in **in_out);
+	/** Corrects the address of a remote endpoint for a NAT in between. May be NULL. */
+	void (*translate)(void *user, const struct apus_ctl_endpoint *local,
+			  const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr);
 	/** A match has ended; with the next publication it is in no snapshot. May be NULL. */
 	void (*match_ended)(void *user, const struct apus_ctl_match *match);
 	void *user;

@@ -97,6 +97,9 @@ struct apus_dp_worker_config {
 	/** Takes the TALLYs that come to this worker, for readers of other workers; may be NULL. */
 	void (*tally)(void *user, const struct apus_guid *writer,
 		      const struct apus_wire_tally *tally);
+	/** Takes a NAT keep-alive, which a peer has sent from its own `port`; may be NULL. */
+	void (*keepalive)(struct apus_dp_worker *worker, const struct apus_prefix *source,
+			  uint16_t port, const struct apus_dp_addr *from);
 	/** A reader with idle matches is used for the first time; NULL without shared memory. */
 	void (*reader_used)(void *user);
 	void *control_user; /**< of these */

@@ -240,6 +240,9 @@ static void on_acknack(struct context *c, const struct apus_wire_acknack *acknac
 		answer = apus_dp_writer_acknack(w, &reader, acknack, c->origin.from, c->now);
 	if (answer)
 		note_evidence(c, answer & APUS_DP_ANSWER_PROVED);
+	else if (acknack->writer.value == APUS_WIRE_EID_KEEPALIVE && c->worker->config.keepalive)
+		c->worker->config.keepalive(c->worker, &c->receiver->source,
+					    (uint16_t)acknack->count, c->origin.from);
 	else
 		apus_counter_add(&c->worker->counters.rx_unmatched, 1);
 }

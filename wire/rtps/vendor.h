@@ -19,10 +19,15 @@
 enum apus_wire_feature {
 	/** Its readers report their missing ranges and their room, and its writers use the reports. */
 	APUS_WIRE_FEATURE_REPORTS = 1 << 0,
+	/** It receives on the ports that it sends from, and opens them through NAT. */
+	APUS_WIRE_FEATURE_NAT = 1 << 6,
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURE_REPORTS)
+#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS)
+
+/** An ACKNACK to this vendor-specific writer is a NAT keep-alive. Its count is the sender's own port. */
+#define APUS_WIRE_EID_KEEPALIVE 0x004e4143u
 
 /** True if a KEEP_LAST writer of ours has no more than its last `depth` numbers, whatever it has
  *  written: all are samples, and of one instance. Then each DATA tells what is gone. */

@@ -513,14 +513,13 @@ static void ask_again(void *user, const struct apus_guid *writer, apus_seq from)
 	apus_dp_reader_ask_from(p->builtin[which].reader, writer, from, apus_mono_now());
 }
 
-/* Workers are made before discovery takes its first turn, and stay. A process of this host that shares memory with us
- * may be stopped for as long as it likes: its end the kernel tells. */
+/* Workers are made before discovery takes its first turn, and stay. */
 static struct apus_mono heard(void *user, const struct apus_prefix *participant)
 {
 	const struct apus_participant *p = user;
 	struct apus_mono latest = {0};
 
-	if (apus_ctl_domain_shm_lives(p, participant))
+	if (p->config.shm_keeps_stopped && apus_ctl_domain_shm_lives(p, participant))
 		return apus_mono_now();
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_mono at = apus_dp_heard_at(&p->workers[i]->heard, participant);

@@ -3,6 +3,7 @@ control_sources += files(
   'backlog.c',
   'bundle.c',
   'mtu.c',
+  'nat.c',
   'net.c',
   'peers.c',
   'port.c',

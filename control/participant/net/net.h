@@ -26,12 +26,29 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 			   uint32_t *peer_count_out,
 			   struct apus_dp_addr servers_out[APUS_CTL_SERVERS_MAX],
 			   uint32_t *server_count_out, char *why, size_t why_bytes);
-/** Gives discovery the addresses that have resolved since the last call. */
+/** Gives discovery the addresses that have changed since the last call. */
 void apus_ctl_peers_follow(struct apus_participant *p);
+/** True if `peers` names this host. */
+bool apus_ctl_peers_include(const struct apus_participant *p, const struct apus_dp_addr *host);
 /** Returns the `idx`-th host name that has not resolved yet, or NULL. */
 const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx);
 /** Stops the retries. Does not wait for a name server. */
 void apus_ctl_peers_close(struct apus_participant *p);
+
+/* ---- nat.c ---- */
+
+/** Returns 0 or APUS_ENOMEM. */
+int apus_ctl_nat_open(struct apus_participant *p);
+/** The publisher's `translate` callback; `user` is the participant. */
+void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
+			    const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr);
+/** A worker's `keepalive` callback. It needs only that worker's lock, and does not wait. */
+void apus_ctl_nat_on_keepalive(struct apus_dp_worker *worker, const struct apus_prefix *source,
+			       uint16_t port, const struct apus_dp_addr *from);
+/** Applies and sends keep-alives. Returns when to call again. No worker lock is held. */
+struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now);
+/** Frees the state, once the workers are gone. */
+void apus_ctl_nat_close(struct apus_participant *p);
 
 /* ---- backlog.c ---- */
 

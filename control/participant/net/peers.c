@@ -2,9 +2,9 @@
 /*
  * Resolves the host names in `peers` and `discovery.servers`.
  *
- * A host may be switched off, or the name server not up yet, when a participant starts. A thread
- * of its own then retries those names, because getaddrinfo() can block for many seconds. The
- * control thread collects the results.
+ * A host may be switched off when a participant starts, or come back at another address. A thread
+ * of its own therefore resolves the names again and again, because getaddrinfo() can block for many
+ * seconds. The control thread collects the results. A name that stops resolving keeps its addresses.
  */
 #include "control/participant/net/net.h"
 
@@ -17,14 +17,23 @@
 #include <stdlib.h>
 
 /* Seconds between retries. The time doubles from 1, to spare the name server. */
-#define RETRY_MAX_S 8
+#define RETRY_MAX_S   8
+#define ADDRESSES_MAX 256
+
+/* The addresses of one name, without ports. They are sorted, because name servers rotate them. */
+struct addresses {
+	uint32_t count;
+	struct apus_dp_addr at[ADDRESSES_MAX];
+};
 
 struct name {
 	const char *setting;
 	struct apus_ctl_peer peer;
 	bool is_server;
-	bool is_applied;          /* discovery has the address; under the participant's lock */
-	struct apus_dp_addr addr; /* family 0: unresolved; under the resolver's lock */
+	bool is_literal;
+	bool has_changed; /* under the resolver's lock, as `found` is */
+	struct addresses found;
+	struct apus_dp_addr used; /* of a server; under the participant's lock */
 };
 
 struct apus_ctl_resolver {
@@ -39,23 +48,43 @@ struct apus_ctl_resolver {
 	struct name names[];
 };
 
-static bool resolve(uint16_t family, const char *host, struct apus_dp_addr *addr_out)
+static int by_ip(const void *a, const void *b)
+{
+	const struct apus_dp_addr *left = a, *right = b;
+
+	return memcmp(left->ip, right->ip, sizeof(left->ip));
+}
+
+static bool has_host(const struct addresses *list, const struct apus_dp_addr *addr)
+{
+	return bsearch(addr, list->at, list->count, sizeof(*addr), by_ip) != NULL;
+}
+
+/* Returns true if `host` is an address and no name. */
+static bool resolve(uint16_t family, const char *host, struct addresses *out)
 {
 	struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM}, *list;
 	struct apus_dp_addr addr = {.family = family};
 	uint8_t *ip = family == AF_INET6 ? addr.ip : addr.ip + 12;
 
-	if (inet_pton(family, host, ip) != 1) {
-		if (getaddrinfo(host, NULL, &hints, &list) != 0)
-			return false;
-		if (family == AF_INET6)
-			memcpy(ip, &((struct sockaddr_in6 *)(void *)list->ai_addr)->sin6_addr, 16);
-		else
-			memcpy(ip, &((struct sockaddr_in *)(void *)list->ai_addr)->sin_addr, 4);
-		freeaddrinfo(list);
+	memset(out, 0, sizeof(*out));
+	if (inet_pton(family, host, ip) == 1) {
+		out->at[out->count++] = addr;
+		return true;
 	}
-	*addr_out = addr;
-	return true;
+	if (getaddrinfo(host, NULL, &hints, &list) != 0)
+		return false;
+	for (const struct addrinfo *a = list; a && out->count < ADDRESSES_MAX; a = a->ai_next) {
+		if (family == AF_INET6)
+			memcpy(ip, &((struct sockaddr_in6 *)(void *)a->ai_addr)->sin6_addr, 16);
+		else
+			memcpy(ip, &((struct sockaddr_in *)(void *)a->ai_addr)->sin_addr, 4);
+		if (!has_host(out, &addr))
+			out->at[out->count++] = addr;
+		qsort(out->at, out->count, sizeof(addr), by_ip);
+	}
+	freeaddrinfo(list);
+	return false;
 }
 
 /* ---- the thread --------------------------------------------------------------------------------- */
@@ -67,24 +96,24 @@ static void destroy(struct apus_ctl_resolver *r)
 	free(r);
 }
 
-/* Returns how many names are left. Called with the lock held, which it releases for each name. */
-static uint32_t retry(struct apus_ctl_resolver *r)
+/* Called with the lock held, which it releases for each name. */
+static void refresh(struct apus_ctl_resolver *r)
 {
-	uint32_t left = 0;
+	for (struct name *name = r->names; name < r->names + r->count && !r->stop; name++) {
+		struct addresses found;
 
-	for (uint32_t i = 0; i < r->count && !r->stop; i++) {
-		struct apus_dp_addr addr = r->names[i].addr;
-
-		if (addr.family)
+		if (name->is_literal)
 			continue;
 		r->is_resolving = true;
 		pthread_mutex_unlock(&r->lock);
-		left += !resolve(r->family, r->names[i].peer.host, &addr);
+		(void)resolve(r->family, name->peer.host, &found);
 		pthread_mutex_lock(&r->lock);
 		r->is_resolving = r->stop;
-		r->names[i].addr = addr;
+		if (found.count == 0 || memcmp(&found, &name->found, sizeof(found)) == 0)
+			continue;
+		name->found = found;
+		name->has_changed = true;
 	}
-	return left;
 }
 
 static void *resolver_main(void *argument)
@@ -102,7 +131,8 @@ static void *resolver_main(void *argument)
 		pause_s = pause_s < RETRY_MAX_S ? 2 * pause_s : pause_s;
 		while (!r->stop && pthread_cond_timedwait(&r->stopped, &r->lock, &due) == 0)
 			;
-	} while (retry(r) > 0 && !r->stop);
+		refresh(r);
+	} while (!r->stop);
 	is_abandoned = r->is_resolving;
 	pthread_mutex_unlock(&r->lock);
 	if (is_abandoned)
@@ -134,92 +164,147 @@ void apus_ctl_peers_close(struct apus_participant *p)
 	destroy(r);
 }
 
-/* ---- at the start ------------------------------------------------------------------------------- */
+/* ---- what discovery gets ------------------------------------------------------------------------ */
 
-static int retry_later(struct apus_participant *p, const struct name *name)
-{
-	size_t capacity = p->config.peer_count + p->config.server_count;
-	struct apus_ctl_resolver *r = p->net.resolver;
-
-	if (!r) {
-		pthread_condattr_t attributes;
-
-		r = p->net.resolver = calloc(1, sizeof(*r) + capacity * sizeof(*name));
-		if (!r)
-			return APUS_ENOMEM;
-		r->family = apus_ctl_domain_family(p);
-		pthread_mutex_init(&r->lock, NULL);
-		pthread_condattr_init(&attributes);
-		pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-		pthread_cond_init(&r->stopped, &attributes);
-		pthread_condattr_destroy(&attributes);
-	}
-	r->names[r->count++] = *name;
-	apus_warn(
-		"%s: cannot resolve \"%s\"; Apus keeps trying, and uses the host once it resolves",
-		name->setting, name->peer.host);
-	return 0;
-}
-
-/* Returns why the settings rule out a resolved address, or NULL. */
-static const char *objection(const struct apus_participant *p, const struct name *name)
+/* Returns why the settings rule out an address of a name, or NULL. */
+static const char *objection(const struct apus_participant *p, const struct name *name,
+			     uint32_t idx)
 {
 	struct apus_ctl_locator_policy policy;
 
 	apus_ctl_domain_policy(p, &policy);
-	if (!apus_ctl_locators_allowed(&policy, &name->addr))
+	if (!apus_ctl_locators_allowed(&policy, &name->found.at[idx]))
 		return "is denied";
-	return name->is_server && apus_dp_addr_is_multicast(&name->addr) ? "is a group" : NULL;
+	return name->is_server && apus_dp_addr_is_multicast(&name->found.at[idx]) ? "is a group"
+										  : NULL;
 }
 
-/* Sets name->addr, or leaves it at family 0 for a later retry. */
-static int resolve_first(struct apus_participant *p, struct name *name, char *why, size_t why_bytes)
+/* Returns false, with a sentence, if the name has addresses and none of them may be used. */
+static bool check(const struct apus_participant *p, const struct name *name, char *why,
+		  size_t why_bytes)
 {
-	const char *host = name->peer.host, *reason;
+	if (name->found.count == ADDRESSES_MAX)
+		apus_warn(
+			"%s: Apus uses at most %d addresses of \"%s\"; give further hosts another name",
+			name->setting, ADDRESSES_MAX, name->peer.host);
+	if (name->found.count == 0)
+		return true;
+	for (uint32_t i = 0; i < name->found.count; i++)
+		if (!objection(p, name, i))
+			return true;
+	snprintf(why, why_bytes, "%s: the address of \"%s\" %s", name->setting, name->peer.host,
+		 objection(p, name, 0));
+	return false;
+}
+
+/* A server keeps its address while its name has it. Two names of one host give one server. */
+static void choose_server(const struct apus_participant *p, struct name *name)
+{
+	const struct name *names = p->net.resolver->names;
+
+	if (name->used.family && has_host(&name->found, &name->used))
+		return;
+	name->used = (struct apus_dp_addr){0};
+	for (uint32_t i = 0; i < name->found.count && !name->used.family; i++) {
+		struct apus_dp_addr addr = name->found.at[i];
+		bool is_free = !objection(p, name, i);
+
+		addr.port = name->peer.port;
+		for (uint32_t k = 0; k < p->config.server_count; k++)
+			is_free &= !apus_dp_addr_equal(&names[k].used, &addr);
+		if (is_free)
+			name->used = addr;
+	}
+}
+
+/* Returns the addresses to announce to, or NULL without memory. */
+static struct apus_dp_addr *list_peers(const struct apus_participant *p, uint32_t *count_out)
+{
+	const struct name *names = p->net.resolver->names + p->config.server_count;
+	const uint32_t ports = p->config.peers_max_index + 1;
+	struct apus_dp_addr *addrs;
+	size_t capacity = 1;
+
+	for (uint32_t i = 0; i < p->config.peer_count; i++)
+		capacity += (size_t)names[i].found.count * ports;
+	addrs = calloc(capacity, sizeof(*addrs));
+	*count_out = 0;
+	for (uint32_t i = 0; addrs && i < p->config.peer_count; i++)
+		for (uint32_t k = 0; k < names[i].found.count; k++)
+			if (!objection(p, &names[i], k))
+				*count_out += apus_ctl_peer_expand(
+					&names[i].found.at[k], names[i].peer.port, p->config.domain,
+					ports - 1, addrs + *count_out, ports);
+	return addrs;
+}
+
+/* ---- at the start ------------------------------------------------------------------------------- */
+
+/* The servers come first among the names. */
+static struct apus_ctl_resolver *create(const struct apus_participant *p)
+{
+	const struct apus_ctl_config *c = &p->config;
+	const uint32_t count = c->server_count + c->peer_count;
+	struct apus_ctl_resolver *r = calloc(1, sizeof(*r) + count * sizeof(r->names[0]));
+	pthread_condattr_t attributes;
+
+	if (!r)
+		return NULL;
+	r->family = apus_ctl_domain_family(p);
+	r->count = count;
+	pthread_mutex_init(&r->lock, NULL);
+	pthread_condattr_init(&attributes);
+	pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+	pthread_cond_init(&r->stopped, &attributes);
+	pthread_condattr_destroy(&attributes);
+	for (uint32_t i = 0; i < count; i++) {
+		struct name *name = &r->names[i];
+
+		name->is_server = i < c->server_count;
+		name->setting = name->is_server ? "discovery.servers" : "peers";
+		name->peer = name->is_server ? c->server[i] : c->peer[i - c->server_count];
+	}
+	return r;
+}
+
+static bool resolve_first(const struct apus_participant *p, struct name *name, char *why,
+			  size_t why_bytes)
+{
+	const char *host = name->peer.host;
 	uint8_t other[16];
 
 	if (inet_pton(p->config.ipv6 ? AF_INET : AF_INET6, host, other) == 1) {
 		snprintf(why, why_bytes, "%s: cannot resolve \"%s\" with transport.ipv6 = %s",
 			 name->setting, host, p->config.ipv6 ? "on" : "off");
-		return APUS_EINVAL;
+		return false;
 	}
-	if (!resolve(apus_ctl_domain_family(p), host, &name->addr))
-		return retry_later(p, name);
-	reason = objection(p, name);
-	if (!reason)
-		return 0;
-	snprintf(why, why_bytes, "%s: the address of \"%s\" %s", name->setting, host, reason);
-	return APUS_EINVAL;
+	name->is_literal = resolve(apus_ctl_domain_family(p), host, &name->found);
+	if (name->found.count == 0)
+		apus_warn(
+			"%s: cannot resolve \"%s\"; Apus keeps trying, and uses the host once it resolves",
+			name->setting, host);
+	return check(p, name, why, why_bytes);
 }
 
-static uint32_t expand(const struct apus_participant *p, const struct name *name,
-		       struct apus_dp_addr *addrs_out)
+/* Two participants that are both beyond the ports that `peers` tries never meet. */
+static void warn_of_index(const struct apus_participant *p)
 {
-	return apus_ctl_peer_expand(&name->addr, name->peer.port, p->config.domain,
-				    p->config.peers_max_index, addrs_out,
-				    p->config.peers_max_index + 1);
-}
+	const struct apus_ctl_config *c = &p->config;
+	bool is_sought =
+		c->multicast == APUS_CTL_MULTICAST_OFF && !c->server_count && !c->peer_count;
 
-/* Two names may be of one host: each address counts once. */
-static int resolve_servers(struct apus_participant *p, struct apus_dp_addr *servers,
-			   uint32_t *count, char *why, size_t why_bytes)
-{
-	for (uint32_t i = 0; i < p->config.server_count; i++) {
-		struct name name = {.setting = "discovery.servers",
-				    .peer = p->config.server[i],
-				    .is_server = true};
-		int rc = resolve_first(p, &name, why, why_bytes);
-		uint32_t k = 0;
-
-		if (rc != 0)
-			return rc;
-		name.addr.port = name.addr.family ? name.peer.port : 0;
-		servers[*count] = name.addr;
-		while (!apus_dp_addr_equal(&servers[k], &name.addr))
-			k++;
-		*count += k == *count || !name.addr.family;
-	}
-	return 0;
+	for (uint32_t i = 0; i < c->peer_count; i++)
+		is_sought |= c->peer[i].port == 0;
+	if (!is_sought || p->participant_idx <= c->peers_max_index)
+		return;
+	if (p->participant_idx > APUS_DP_PARTICIPANT_IDX_MAX)
+		apus_warn(
+			"all %d participant indexes of this host are taken, so programs that name the host in `peers` do not find this participant; use multicast or another domain",
+			APUS_DP_PARTICIPANT_IDX_MAX + 1);
+	else
+		apus_warn(
+			"participant index %u is above peers.max_index (%u), so programs that name this host in `peers` without a port do not find this participant; raise that setting on all hosts",
+			p->participant_idx, c->peers_max_index);
 }
 
 int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **peers_out,
@@ -227,24 +312,28 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 			   struct apus_dp_addr servers_out[APUS_CTL_SERVERS_MAX],
 			   uint32_t *server_count_out, char *why, size_t why_bytes)
 {
-	size_t capacity = (size_t)p->config.peer_count * (p->config.peers_max_index + 1);
-	struct apus_ctl_resolver *r;
+	struct apus_ctl_resolver *r = p->net.resolver = create(p);
+	bool has_names = false;
 	int rc;
 
-	*peer_count_out = *server_count_out = 0;
-	*peers_out = calloc(capacity + 1, sizeof(**peers_out));
-	rc = *peers_out ? resolve_servers(p, servers_out, server_count_out, why, why_bytes)
-			: APUS_ENOMEM;
-	for (uint32_t i = 0; rc == 0 && i < p->config.peer_count; i++) {
-		struct name name = {.setting = "peers", .peer = p->config.peer[i]};
-
-		rc = resolve_first(p, &name, why, why_bytes);
-		if (rc == 0 && name.addr.family)
-			*peer_count_out += expand(p, &name, *peers_out + *peer_count_out);
+	if (!r)
+		return APUS_ENOMEM;
+	warn_of_index(p);
+	for (uint32_t i = 0; i < r->count; i++) {
+		if (!resolve_first(p, &r->names[i], why, why_bytes))
+			return APUS_EINVAL;
+		has_names |= !r->names[i].is_literal;
 	}
-	r = p->net.resolver;
-	if (rc != 0 || !r)
-		return rc;
+	*server_count_out = p->config.server_count;
+	for (uint32_t i = 0; i < p->config.server_count; i++) {
+		choose_server(p, &r->names[i]);
+		servers_out[i] = r->names[i].used;
+	}
+	*peers_out = list_peers(p, peer_count_out);
+	if (!*peers_out)
+		return APUS_ENOMEM;
+	if (!has_names)
+		return 0;
 	rc = apus_thread_start("apus-resolve", p->config.control_core, 0, resolver_main, r,
 			       &r->thread);
 	r->has_thread = rc == 0;
@@ -256,42 +345,61 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 
 /* ---- later -------------------------------------------------------------------------------------- */
 
-static void apply(struct apus_participant *p, struct name *name)
+static void apply(struct apus_participant *p, uint32_t idx)
 {
-	struct apus_dp_addr addrs[APUS_DP_PARTICIPANT_IDX_MAX + 1];
-	const char *reason = objection(p, name);
+	struct name *name = &p->net.resolver->names[idx];
+	char why[APUS_CTL_HOST_BYTES + 64];
 
-	if (reason) {
-		apus_warn("%s: the address of \"%s\" %s", name->setting, name->peer.host, reason);
-	} else if (name->is_server) {
-		name->addr.port = name->peer.port;
-		apus_ctl_discovery_add_server(p->discovery, &name->addr);
-	} else if (apus_ctl_discovery_add_peers(p->discovery, addrs, expand(p, name, addrs)) != 0) {
-		return; /* no memory: the next round tries again */
+	if (name->is_server) {
+		choose_server(p, name);
+		apus_ctl_discovery_set_server(p->discovery, idx, &name->used);
+	} else {
+		uint32_t count;
+		struct apus_dp_addr *addrs = list_peers(p, &count);
+
+		if (!addrs)
+			return; /* the next round tries again */
+		apus_ctl_discovery_set_peers(p->discovery, addrs, count);
 	}
-	name->is_applied = true;
-	apus_log(APUS_LOG_INFO, "%s: \"%s\" resolves now", name->setting, name->peer.host);
+	name->has_changed = false;
+	if (!check(p, name, why, sizeof(why)))
+		apus_warn("%s", why);
+	apus_log(APUS_LOG_INFO, "%s: \"%s\" resolves now to new addresses (%u)", name->setting,
+		 name->peer.host, name->found.count);
 }
 
 void apus_ctl_peers_follow(struct apus_participant *p)
 {
 	struct apus_ctl_resolver *r = p->net.resolver;
 
-	if (!r)
-		return;
 	pthread_mutex_lock(&r->lock);
 	for (uint32_t i = 0; i < r->count; i++)
-		if (r->names[i].addr.family && !r->names[i].is_applied)
-			apply(p, &r->names[i]);
+		if (r->names[i].has_changed)
+			apply(p, i);
 	pthread_mutex_unlock(&r->lock);
+}
+
+bool apus_ctl_peers_include(const struct apus_participant *p, const struct apus_dp_addr *host)
+{
+	struct apus_ctl_resolver *r = p->net.resolver;
+	bool is_named = false;
+
+	pthread_mutex_lock(&r->lock);
+	for (uint32_t i = p->config.server_count; i < r->count; i++)
+		is_named |= has_host(&r->names[i].found, host);
+	pthread_mutex_unlock(&r->lock);
+	return is_named;
 }
 
 const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx)
 {
-	const struct apus_ctl_resolver *r = p->net.resolver;
+	struct apus_ctl_resolver *r = p->net.resolver;
+	const char *host = NULL;
 
-	for (uint32_t i = 0; r && i < r->count; i++)
-		if (!r->names[i].is_applied && idx-- == 0)
-			return r->names[i].peer.host;
-	return NULL;
+	pthread_mutex_lock(&r->lock);
+	for (uint32_t i = 0; i < r->count && !host; i++)
+		if (r->names[i].found.count == 0 && idx-- == 0)
+			host = r->names[i].peer.host;
+	pthread_mutex_unlock(&r->lock);
+	return host;
 }

@@ -130,6 +130,7 @@ struct apus_ctl_shm {
 	char directory[108];
 	char name[2 * sizeof(struct apus_prefix) + 1];
 	int listener, epoll, self;
+	gid_t group;
 	int spare;    /* makes room for a connection when descriptors have run out; -1: used */
 	bool is_deaf; /* a connection waits for a descriptor; the listener is not watched */
 	struct apus_ctl_shm_peer *peers;

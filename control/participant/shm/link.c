@@ -15,11 +15,8 @@
 #include "base/fresh.h"
 #include "base/log.h"
 
-#include <endian.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -688,18 +685,17 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 
 /* --- life ---------------------------------------------------------------------------------------- */
 
-/* A name begins with the vendor and the process id. Asking a live participant would wake it, and a
- * crowd that starts would do so N² times. In another PID namespace a wrong id only delays the sweep. */
-static bool seems_alive(const char *name)
+void apus_ctl_domain_shm_restore(struct apus_participant *p)
 {
-	char digits[9] = "";
-	pid_t pid;
+	struct apus_ctl_shm *s = p->shm;
 
-	if (strlen(name) != 2 * sizeof(struct apus_prefix))
-		return false;
-	memcpy(digits, name + 4, 8);
-	pid = (pid_t)be32toh((uint32_t)strtoul(digits, NULL, 16));
-	return pid > 0 && (kill(pid, 0) == 0 || errno == EPERM);
+	if (!s || !apus_shm_relisten(s->directory, s->name, s->group, &s->listener))
+		return;
+	s->is_deaf = false;
+	(void)watch(s, s->listener);
+	(void)apus_shm_place(s->directory, &s->place);
+	apus_ctl_domain_shm_announce(p, &p->self.shm);
+	(void)apus_ctl_discovery_set_self(p->discovery, &p->self, apus_mono_now());
 }
 
 static int open_directory(struct apus_participant *p, char *why, size_t why_bytes)
@@ -714,6 +710,7 @@ static int open_directory(struct apus_participant *p, char *why, size_t why_byte
 		snprintf(why, why_bytes, "shm.group: there is no group \"%.64s\"", c->shm_group);
 		return APUS_EINVAL;
 	}
+	s->group = group;
 	rc = apus_shm_group_directory(c->shm_directory[0] ? c->shm_directory : NULL, group,
 				      s->directory, sizeof(s->directory));
 	if (rc != 0)
@@ -741,7 +738,7 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 	if (rc != 0)
 		return rc;
 	/* Names of those that were killed. */
-	apus_shm_sweep_others(s->directory, seems_alive);
+	apus_shm_sweep_others(s->directory);
 	s->own = (struct apus_ctl_shm_peer){
 		.prefix = p->prefix, .out = -1, .pidfd = -1, .spare = -1};
 	name_of(&p->prefix, s->name);

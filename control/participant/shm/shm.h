@@ -15,6 +15,8 @@ struct apus_writer;
 /** Begins to listen, if configured. Returns 0, APUS_ENOMEM, APUS_EPERM (the directory), APUS_EIO … with a reason.
  *  With shm = auto it warns instead, returns 0 and leaves the participant without shared memory. */
 int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes);
+/** Listens again if the socket has been removed. */
+void apus_ctl_domain_shm_restore(struct apus_participant *p);
 /** Follows the graph's slots. Returns false without memory. */
 bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots);
 /** Frees everything; no worker and no endpoint is left. */
@@ -45,8 +47,8 @@ enum apus_ctl_route apus_ctl_domain_shm_in(void *user, const struct apus_ctl_mat
 					   struct apus_dp_shm_in **in_out);
 void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match);
 
-/** True if a participant of this host is linked to us and the kernel says that its process lives, running or stopped: then
- *  its lease does not run out. Under lock. */
+/** True if a participant of this host is linked to us and the kernel says that its process lives, running or stopped.
+ *  Under lock. */
 bool apus_ctl_domain_shm_lives(const struct apus_participant *p, const struct apus_prefix *prefix);
 /** Whether a match takes this route. */
 bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus_ctl_match *match);

@@ -57,6 +57,7 @@ static int start_listening(struct apus_participant *p, struct apus_ctl_stats_soc
 	for (size_t i = 0; i < sizeof(p->prefix.bytes); i++)
 		at += (size_t)snprintf(s->name + at, sizeof(s->name) - at, "%02x",
 				       p->prefix.bytes[i]);
+	apus_shm_sweep_others(s->directory);
 	s->listener = apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0)
 		return s->listener;
@@ -98,6 +99,14 @@ void apus_ctl_stats_socket_close(struct apus_participant *p)
 		close(s->epoll_fd);
 	free(s);
 	p->stats_socket = NULL;
+}
+
+void apus_ctl_stats_socket_restore(struct apus_participant *p)
+{
+	struct apus_ctl_stats_socket *s = p->stats_socket;
+
+	if (s && apus_shm_relisten(s->directory, s->name, APUS_SHM_NO_GROUP, &s->listener))
+		(void)watch(s->epoll_fd, s->listener, EPOLLIN | EPOLLET);
 }
 
 static bool has_request(const struct apus_ctl_stats_socket *s)

@@ -13,6 +13,8 @@
 void apus_ctl_stats_socket_open(struct apus_participant *p);
 /** Removes the socket, after the control thread has ended. */
 void apus_ctl_stats_socket_close(struct apus_participant *p);
+/** Listens again if the socket has been removed. Under the control lock. */
+void apus_ctl_stats_socket_restore(struct apus_participant *p);
 /** Answers the waiting requests. Under the control lock. */
 void apus_ctl_stats_socket_poll(struct apus_participant *p, struct apus_mono now);
 

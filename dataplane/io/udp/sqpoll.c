@@ -19,6 +19,7 @@
 
 #ifdef APUS_HAVE_URING
 
+#include "base/process_lock.h"
 #include "dataplane/io/backlog.h"
 
 #include <errno.h>
@@ -305,6 +306,8 @@ static int create_ring(struct apus_dp_udp *u, int wq_fd, struct io_uring *ring)
 		ring->ring_fd = -1;
 		return rc;
 	}
+	(void)io_uring_ring_dontfork(ring);
+	(void)apus_close_on_fork(ring->ring_fd);
 	return io_uring_register_files(ring, &u->socket[0].fd, 1);
 }
 

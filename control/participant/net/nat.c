@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * User traffic through NAT and stateful firewalls.
+ *
+ * Discovery validates a peer at the NAT's address (discovery/path.c). Samples use other sockets, and
+ * the NAT admits nothing to a socket until that socket has sent something. A flow is the pair of a
+ * local worker and a port that a matched peer announces. A participant sends keep-alives on its flows
+ * to the hosts that `peers` names. The receiver learns from them which port the NAT has chosen.
+ *
+ * A keep-alive changes only the port. The host is always the validated one.
+ */
+#include "control/participant/net/net.h"
+
+#include "base/log.h"
+
+#include <stdlib.h>
+
+/* The period starts short, since the peer may not know the match yet, and doubles. NATs keep an idle
+ * flow for about 30 s. */
+#define PERIOD_MIN_NS (4 * APUS_NS_PER_MS)
+#define PERIOD_MAX_NS (3 * APUS_NS_PER_SEC)
+#define FLOWS_MAX     16384
+#define ARRIVALS_MAX  64
+
+struct flow_key {
+	struct apus_dp_worker *worker;
+	struct apus_prefix peer;
+	uint16_t port; /* as announced */
+};
+
+struct flow {
+	struct flow_key key;
+	uint16_t public_port;
+	int64_t period_ns; /* 0: this side sends no keep-alives */
+	struct apus_mono due;
+};
+
+struct arrival {
+	struct flow_key key;
+	struct apus_dp_addr from;
+};
+
+struct apus_ctl_nat {
+	struct flow *flows;
+	uint32_t count, capacity;
+	bool has_warned;
+	struct apus_mono due;
+	pthread_mutex_t lock; /* of the arrivals; workers only try it */
+	uint32_t arrival_count;
+	struct arrival arrivals[ARRIVALS_MAX];
+};
+
+int apus_ctl_nat_open(struct apus_participant *p)
+{
+	p->net.nat = calloc(1, sizeof(*p->net.nat));
+	if (!p->net.nat)
+		return APUS_ENOMEM;
+	apus_mutex_init(&p->net.nat->lock, PTHREAD_MUTEX_NORMAL);
+	return 0;
+}
+
+void apus_ctl_nat_close(struct apus_participant *p)
+{
+	if (!p->net.nat)
+		return;
+	pthread_mutex_destroy(&p->net.nat->lock);
+	free(p->net.nat->flows);
+	free(p->net.nat);
+}
+
+static struct flow *find_flow(const struct apus_ctl_nat *n, const struct flow_key *key)
+{
+	for (uint32_t i = 0; i < n->count; i++) {
+		struct flow *f = &n->flows[i];
+
+		if (f->key.port == key->port && f->key.worker == key->worker &&
+		    apus_prefix_equal(&f->key.peer, &key->peer))
+			return f;
+	}
+	return NULL;
+}
+
+static struct flow *add_flow(struct apus_ctl_nat *n, const struct flow_key *key)
+{
+	if (n->count == n->capacity) {
+		const uint32_t capacity = n->capacity ? 2 * n->capacity : 8;
+		struct flow *flows = capacity <= FLOWS_MAX
+					     ? reallocarray(n->flows, capacity, sizeof(*flows))
+					     : NULL;
+
+		if (!flows) {
+			if (!n->has_warned)
+				apus_warn(
+					"no room for more than %u flows through NAT, so further peers may get no samples; use more participants",
+					n->count);
+			n->has_warned = true;
+			return NULL;
+		}
+		n->flows = flows;
+		n->capacity = capacity;
+	}
+	n->flows[n->count] = (struct flow){.key = *key, .public_port = key->port};
+	n->due.ns = 0;
+	return &n->flows[n->count++];
+}
+
+static bool is_translated(const struct apus_participant *p, const struct apus_ctl_participant *peer)
+{
+	return apus_ctl_locators_is_translated(apus_ctl_graph_policy(p->graph), &peer->record,
+					       &peer->proof);
+}
+
+void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
+			    const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr)
+{
+	struct apus_participant *p = user;
+	const struct apus_ctl_participant *peer = remote->participant;
+	const struct apus_writer *writer = local->own->local.owner;
+	const struct apus_reader *reader = local->own->local.owner;
+	const struct flow_key key = {local->is_writer ? writer->worker : reader->worker,
+				     peer->record.prefix, addr->port};
+	const bool is_named = p->config.peer_count && !peer->same_host &&
+			      peer->record.vendor == APUS_WIRE_VENDOR &&
+			      peer->record.features & APUS_WIRE_FEATURE_NAT &&
+			      apus_ctl_peers_include(p, addr);
+	struct flow *f;
+
+	if (!is_named && !is_translated(p, peer))
+		return;
+	f = find_flow(p->net.nat, &key);
+	if (!f)
+		f = add_flow(p->net.nat, &key);
+	if (!f)
+		return;
+	if (is_named && !f->period_ns) {
+		f->period_ns = PERIOD_MIN_NS;
+		apus_dp_worker_wake(p->control);
+	}
+	if (!is_translated(p, peer))
+		f->public_port = key.port;
+	addr->port = f->public_port;
+}
+
+void apus_ctl_nat_on_keepalive(struct apus_dp_worker *worker, const struct apus_prefix *source,
+			       uint16_t port, const struct apus_dp_addr *from)
+{
+	const struct apus_participant *p = worker->config.control_user;
+	struct apus_ctl_nat *n = p->net.nat;
+	bool is_first;
+
+	if (from->port == 0 || pthread_mutex_trylock(&n->lock) != 0)
+		return;
+	is_first = n->arrival_count == 0;
+	if (n->arrival_count < ARRIVALS_MAX)
+		n->arrivals[n->arrival_count++] = (struct arrival){{worker, *source, port}, *from};
+	pthread_mutex_unlock(&n->lock);
+	if (is_first)
+		apus_dp_worker_wake(p->control);
+}
+
+/* Has the local endpoints that are matched with a peer published again. */
+static void republish(struct apus_ctl_graph *g, const struct apus_ctl_participant *peer)
+{
+	for (uint32_t i = peer->first_endpoint; i != APUS_CTL_NONE;) {
+		const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint_at(g, i);
+		const struct apus_ctl_match *m = NULL;
+
+		while (!e->is_builtin && (m = apus_ctl_graph_next_match(g, e, m)))
+			apus_ctl_graph_mark_dirty(
+				g,
+				apus_ctl_graph_endpoint_at(g, e->is_writer ? m->reader : m->writer),
+				APUS_CTL_DIRTY_MATCHES);
+		i = e->of_participant_next;
+	}
+}
+
+static void learn(struct apus_participant *p, const struct arrival *a)
+{
+	const struct apus_ctl_participant *peer =
+		apus_ctl_graph_participant(p->graph, &a->key.peer);
+	struct flow *f;
+
+	if (!peer || !apus_dp_addr_same_host(&peer->proof, &a->from) || !is_translated(p, peer))
+		return;
+	f = find_flow(p->net.nat, &a->key);
+	if (!f || f->public_port == a->from.port)
+		return;
+	f->public_port = a->from.port;
+	republish(p->graph, peer);
+}
+
+static void send_keepalive(struct flow *f, struct apus_dp_addr to, struct apus_mono now)
+{
+	const uint32_t acknack_bytes = 28;
+	struct apus_dp_worker *w = f->key.worker;
+	const struct apus_wire_acknack message = {.writer = {APUS_WIRE_EID_KEEPALIVE},
+						  .set.base = 1,
+						  .count = w->config.queue->unicast_port,
+						  .final = true};
+
+	to.port = f->public_port;
+	apus_dp_worker_take_turn(w);
+	(void)apus_wire_acknack(apus_dp_out_at(&w->out, &to, &f->key.peer, acknack_bytes),
+				&message);
+	apus_dp_worker_end_turn(w);
+	/* Steady keep-alives share one wake-up. */
+	f->due = apus_mono_add(
+		now, f->period_ns - (f->period_ns == PERIOD_MAX_NS ? now.ns % PERIOD_MAX_NS : 0));
+	f->period_ns = 2 * f->period_ns < PERIOD_MAX_NS ? 2 * f->period_ns : PERIOD_MAX_NS;
+}
+
+struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_nat *n = p->net.nat;
+
+	pthread_mutex_lock(&n->lock);
+	for (uint32_t i = 0; i < n->arrival_count; i++)
+		learn(p, &n->arrivals[i]);
+	n->arrival_count = 0;
+	pthread_mutex_unlock(&n->lock);
+	if (apus_mono_before(now, n->due))
+		return n->due;
+	n->due = apus_mono_add(now, n->count ? PERIOD_MAX_NS : APUS_INFINITE_NS);
+	for (uint32_t i = n->count; i-- > 0;) {
+		struct flow *f = &n->flows[i];
+		const struct apus_ctl_participant *peer =
+			apus_ctl_graph_participant(p->graph, &f->key.peer);
+
+		if (!peer || !peer->proved) {
+			*f = n->flows[--n->count];
+			continue;
+		}
+		if (f->period_ns && !apus_mono_before(now, f->due))
+			send_keepalive(f, peer->proof, now);
+		if (f->period_ns && apus_mono_before(f->due, n->due))
+			n->due = f->due;
+	}
+	return n->due;
+}
