@@ -69,6 +69,13 @@ subdir('tools/mcap')
 subdir('tools')
 subdir('scripts/packaging') # headers, pkg-config, CMake, manual pages
 subdir('examples/market')
+
+# Fast DDS, for the peers of tests and benchmarks. The library of version 2 is called fastrtps.
+fastdds = cxx.find_library(cxx.has_header('fastdds/config.hpp') ? 'fastdds' : 'fastrtps',
+  has_headers: 'fastdds/dds/domain/DomainParticipant.hpp', required: get_option('peers'))
+if fastdds.found()
+  fastdds = declare_dependency(dependencies: [fastdds, cxx.find_library('fastcdr')], include_directories: root)
+endif
 subdir('bench')
 subdir('tests')
 if get_option('tests')

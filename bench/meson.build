@@ -69,8 +69,6 @@ if bench_cyclone.found() and bench_idlc.found()
   bench_peer_idl = custom_target('bench-peer-idl', input: 'peers/bench_peer.idl',
     output: ['bench_peer.c', 'bench_peer.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])
 endif
-bench_fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
-bench_fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
 
 # One implementation on one of its routes, a program each: what starts, and what memory it takes, is its own.
 routes_files = files('routes/routes.c', 'routes/latency.c', 'routes/stream.c', 'routes/start.c')
@@ -90,8 +88,8 @@ endif
 if bench_cyclone.found() and bench_idlc.found()
   routes_kinds += {'cyclone': [['peers/cyclone.c', bench_peer_idl], [bench_cyclone], ['-w']]}
 endif
-if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
-  routes_kinds += {'fastdds': [['peers/fastdds.cc'], [bench_fastrtps, bench_fastcdr], []]}
+if fastdds.found()
+  routes_kinds += {'fastdds': [['peers/fastdds.cc'], [fastdds], []]}
 endif
 # No pkg-config file, and headers in a folder of its version.
 bench_iceoryx = dependency('iceoryx_posh', method: 'cmake', modules: 'iceoryx_posh::iceoryx_posh',
@@ -113,9 +111,9 @@ if bench_cyclone.found() and bench_idlc.found()
     c_args: '-Wno-unused-parameter', dependencies: bench_cyclone,
     include_directories: root)
 endif
-if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
+if fastdds.found()
   executable('discovery_fastdds', 'discovery/fastdds.cc',
-    dependencies: [bench_fastrtps, bench_fastcdr],
+    dependencies: [fastdds],
     include_directories: root)
 endif
 
@@ -134,15 +132,15 @@ if bench_cyclone.found() and bench_idlc.found()
   filters_deps += bench_cyclone
   filters_args += ['-DBENCH_CYCLONE', '-Wno-unused-parameter']
 endif
-if bench_fastrtps.found() and bench_fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
+if fastdds.found()
   filters_objects += ['filters/fastdds.cc', '../tests/interop/peers/shape_fastdds.cc']
-  filters_deps += [bench_fastrtps, bench_fastcdr]
+  filters_deps += [fastdds]
   filters_args += '-DBENCH_FASTDDS'
 endif
 executable('filters', filters_objects, link_with: e2e_lib,
   include_directories: [root, include_directories('../tests/interop/peers')], c_args: filters_args,
   cpp_args: '-Wno-unused-parameter', dependencies: filters_deps,
-  link_language: bench_fastrtps.found() ? 'cpp' : 'c')
+  link_language: fastdds.found() ? 'cpp' : 'c')
 
 # Instructions for one sample, counted by callgrind (scripts/bench --only instructions).
 if have_idl

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Discovery in bulk, Fast DDS (2.9), UDP only on loopback; see discovery.h. */
+/* Discovery in bulk, Fast DDS, UDP only on loopback; see discovery.h. */
 #include "discovery.h"
 
 #include <vector>
@@ -12,25 +12,22 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/TopicDataType.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 using namespace eprosima::fastdds::dds;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::SerializedPayload_t;
+using rtps::InstanceHandle_t;
+using rtps::SerializedPayload_t;
 
 namespace
 {
 /* 16 bytes, as they are. */
-class PlainType : public TopicDataType
+class PlainType : public PeerType
 {
       public:
 	PlainType()
 	{
-		setName("Bench16");
-		m_typeSize = 20;
-		m_isGetKeyDefined = false;
-		auto_fill_type_object(false);
-		auto_fill_type_information(false);
+		describe("Bench16", 20, false);
 	}
 
 	bool serialize(void *, SerializedPayload_t *payload) override

@@ -17,12 +17,12 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/ContentFilteredTopic.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 #include "shape_fastdds.h"
 
 using namespace eprosima::fastdds::dds;
-using eprosima::fastrtps::types::ReturnCode_t;
 
 namespace
 {
@@ -107,14 +107,13 @@ void set(int which)
 {
 	current = which;
 	if (filtered->set_filter_expression(filters_expressions[which], parameters(which)) !=
-	    ReturnCode_t::RETCODE_OK)
+	    RETCODE_OK)
 		must<void>(nullptr, "new filter");
 }
 
 void set_parameter(const char *value)
 {
-	if (filtered->set_expression_parameters(parameters(current, value)) !=
-	    ReturnCode_t::RETCODE_OK)
+	if (filtered->set_expression_parameters(parameters(current, value)) != RETCODE_OK)
 		must<void>(nullptr, "new parameter");
 }
 
@@ -123,7 +122,7 @@ void write_one(int which, int32_t x)
 	static Shape shape{"RED", 0, 200, 30};
 
 	shape.x = x;
-	if (!writer[which]->write(&shape))
+	if (!write_sample(writer[which], &shape))
 		must<void>(nullptr, "write");
 }
 

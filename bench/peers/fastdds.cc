@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fast DDS (2.9) in the benchmarks: UDP on loopback unless another route is asked for, 1 MB of receive buffer, preallocated
+ * Fast DDS in the benchmarks: UDP on loopback unless another route is asked for, 1 MB of receive buffer, preallocated
  * samples. It writes synchronously, but for samples larger than a datagram, which it only fragments
  * asynchronously. Samples are taken by a listener. It has no batching.
  */
@@ -20,20 +20,17 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/TopicDataType.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
-#include <fastdds/rtps/transport/shared_mem/SharedMemTransportDescriptor.h>
-#include <fastrtps/config.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 using namespace eprosima::fastdds::dds;
-using eprosima::fastrtps::Duration_t;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::SerializedPayload_t;
-using eprosima::fastrtps::types::ReturnCode_t;
+using rtps::InstanceHandle_t;
+using rtps::SerializedPayload_t;
 
 namespace
 {
 /* The image is the CDR body: what its generator makes of plain types is a copy as well. */
-class PlainType : public TopicDataType
+class PlainType : public PeerType
 {
       public:
 	explicit PlainType(uint32_t bytes) : bytes_(bytes)
@@ -41,11 +38,7 @@ class PlainType : public TopicDataType
 		char name[32];
 
 		snprintf(name, sizeof(name), "Bench%u", bytes);
-		setName(name);
-		m_typeSize = bytes + 4;
-		m_isGetKeyDefined = false;
-		auto_fill_type_object(false);
-		auto_fill_type_information(false);
+		describe(name, bytes + 4, false);
 	}
 
 	bool serialize(void *data, SerializedPayload_t *payload) override
@@ -99,8 +92,7 @@ class QuoteType : public PlainType
       public:
 	QuoteType() : PlainType(sizeof(market_quote))
 	{
-		setName("BenchQuote");
-		m_isGetKeyDefined = true;
+		describe("BenchQuote", sizeof(market_quote) + 4, true);
 	}
 
 	bool serialize(void *data, SerializedPayload_t *payload) override
@@ -152,7 +144,7 @@ struct Endpoint : DataReaderListener {
 	{
 		SampleInfo info;
 
-		while (r->take_next_sample(sample, &info) == ReturnCode_t::RETCODE_OK)
+		while (r->take_next_sample(sample, &info) == RETCODE_OK)
 			/* Its SQL filter takes about 10 us, so the listener applies the filter. */
 			if (info.valid_data && (!options.market || market_passes(sample)))
 				options.on_sample(options.user, sample);
@@ -215,9 +207,8 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 	qos.resource_limits().max_instances = 1;
 	qos.resource_limits().max_samples_per_instance = static_cast<int32_t>(o.history);
 	qos.resource_limits().allocated_samples = static_cast<int32_t>(o.history);
-	qos.endpoint().history_memory_policy =
-		o.bytes > 60000 ? eprosima::fastrtps::rtps::DYNAMIC_REUSABLE_MEMORY_MODE
-				: eprosima::fastrtps::rtps::PREALLOCATED_MEMORY_MODE;
+	qos.endpoint().history_memory_policy = o.bytes > 60000 ? rtps::DYNAMIC_REUSABLE_MEMORY_MODE
+							       : rtps::PREALLOCATED_MEMORY_MODE;
 	if (o.market) {
 		qos.durability().kind = TRANSIENT_LOCAL_DURABILITY_QOS;
 		qos.history().kind = KEEP_LAST_HISTORY_QOS;
@@ -230,8 +221,7 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 	}
 	if (is_route(o, "sharing")) {
 		qos.data_sharing().automatic();
-		qos.endpoint().history_memory_policy =
-			eprosima::fastrtps::rtps::PREALLOCATED_MEMORY_MODE;
+		qos.endpoint().history_memory_policy = rtps::PREALLOCATED_MEMORY_MODE;
 	} else {
 		qos.data_sharing().off();
 	}
@@ -248,7 +238,7 @@ void make_endpoint(Endpoint *e, Topic *topic)
 		set_qos(o, qos);
 		qos.publish_mode().kind =
 			o.bytes > 60000 ? ASYNCHRONOUS_PUBLISH_MODE : SYNCHRONOUS_PUBLISH_MODE;
-		qos.reliable_writer_qos().times.heartbeatPeriod = Duration_t(0, 10000000);
+		heartbeat_period(qos) = Duration_t(0, 10000000);
 		if (o.market) {
 			qos.ownership_strength().value = MARKET_STANDBY;
 			publisher->create_datawriter(topic, qos);
@@ -281,7 +271,7 @@ void *fastdds_open(const peer_options *o)
 	/* One topic for all its readers. */
 	topic = dynamic_cast<Topic *>(participant->lookup_topicdescription(name));
 	if (!topic)
-		topic = participant->create_topic(name, type->getName(), TOPIC_QOS_DEFAULT);
+		topic = participant->create_topic(name, type.get_type_name(), TOPIC_QOS_DEFAULT);
 	if (topic)
 		make_endpoint(e, topic);
 	return e->writer || e->reader ? e : nullptr;
@@ -315,7 +305,7 @@ void fastdds_drain(void *endpoint)
 
 const char *fastdds_version()
 {
-	return FASTRTPS_VERSION_STR;
+	return FASTDDS_VERSION_STR;
 }
 
 const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: whatever Fast DDS 2.9.1 puts on the wire for a dispose or unregister, the Apus reader finds the
+ * Goal: whatever Fast DDS puts on the wire for a dispose or unregister, the Apus reader finds the
  * instance. The Fast DDS reader finds it for a dispose of Apus.
  * Method: both in one process. Its types are made as its generator makes them: keys in declaration order
  * through Fast CDR, big-endian, MD5 where the longest may exceed 16 bytes. Payloads are XCDR1, which
@@ -27,8 +27,8 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/TopicDataType.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
-#include <fastrtps/utils/md5.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 #include <apus/apus.h>
 
@@ -37,10 +37,8 @@
 using namespace eprosima::fastdds::dds;
 using eprosima::fastcdr::Cdr;
 using eprosima::fastcdr::FastBuffer;
-using eprosima::fastrtps::Duration_t;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::SerializedPayload_t;
-using eprosima::fastrtps::types::ReturnCode_t;
+using rtps::InstanceHandle_t;
+using rtps::SerializedPayload_t;
 
 namespace
 {
@@ -109,22 +107,18 @@ bool put_key(Cdr &cdr, const apus_type *type, const uint8_t *value, bool top, bo
 	return bounded;
 }
 
-class ShapeType : public TopicDataType
+class ShapeType : public PeerType
 {
       public:
 	ShapeType(const apus_type *type, const void *example) : type_(type)
 	{
 		std::vector<char> space(room);
 		FastBuffer buffer(space.data(), space.size());
-		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS);
+		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS, plain_cdr);
 
-		setName(type->name);
-		m_typeSize = room;
-		m_isGetKeyDefined = true;
-		auto_fill_type_object(false);
-		auto_fill_type_information(false);
+		describe(type->name, room, true);
 		clear_ = put_key(cdr, type, static_cast<const uint8_t *>(example), true, true) &&
-			 cdr.getSerializedDataLength() <= 16;
+			 serialized_bytes(cdr) <= 16;
 	}
 
 	bool serialize(void *data, SerializedPayload_t *payload) override
@@ -162,11 +156,11 @@ class ShapeType : public TopicDataType
 	{
 		std::vector<char> space(room);
 		FastBuffer buffer(space.data(), space.size());
-		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS);
+		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS, plain_cdr);
 		size_t bytes;
 
 		put_key(cdr, type_, static_cast<const uint8_t *>(data), true, false);
-		bytes = cdr.getSerializedDataLength();
+		bytes = serialized_bytes(cdr);
 		if (clear_) {
 			for (size_t i = 0; i < 16; i++)
 				handle->value[i] = i < bytes ? static_cast<uint8_t>(space[i]) : 0;
@@ -217,7 +211,7 @@ DataWriter *make_writer(DomainParticipant *participant, unsigned int i)
 	qos.history().kind = KEEP_ALL_HISTORY_QOS;
 	qos.durability().kind = VOLATILE_DURABILITY_QOS;
 	qos.writer_data_lifecycle().autodispose_unregistered_instances = false;
-	qos.reliable_writer_qos().times.heartbeatPeriod = Duration_t(0, 100000000);
+	heartbeat_period(qos) = Duration_t(0, 100000000);
 	qos.data_sharing().off();
 	return must(must(participant->create_publisher(PUBLISHER_QOS_DEFAULT), "publisher")
 			    ->create_datawriter(must(participant->create_topic(keys_live_topic(i),
@@ -248,11 +242,11 @@ void write_all(DataWriter *writer, unsigned int i)
 	for (unsigned int n = 0; n < KEYS_LIVE_SAMPLES; n++) {
 		samples[n] = const_cast<void *>(keys_live_sample(i, n));
 		handles[n] = writer->register_instance(samples[n]);
-		if (writer->write(samples[n], handles[n]) != ReturnCode_t::RETCODE_OK)
+		if (writer->write(samples[n], handles[n]) != RETCODE_OK)
 			fprintf(stderr, "%s: write failed\n", keys_live_topic(i));
 	}
-	if (writer->dispose(samples[1], handles[1]) != ReturnCode_t::RETCODE_OK ||
-	    writer->unregister_instance(samples[2], handles[2]) != ReturnCode_t::RETCODE_OK)
+	if (writer->dispose(samples[1], handles[1]) != RETCODE_OK ||
+	    writer->unregister_instance(samples[2], handles[2]) != RETCODE_OK)
 		fprintf(stderr, "%s: dispose failed\n", keys_live_topic(i));
 }
 
@@ -300,7 +294,7 @@ bool advance(Reverse &r, unsigned int i)
 			apus_write(r.writer, keys_live_sample(i, n));
 		r.written = true;
 	}
-	while (r.reader->take_next_sample(data, &info) == ReturnCode_t::RETCODE_OK) {
+	while (r.reader->take_next_sample(data, &info) == RETCODE_OK) {
 		if (!info.valid_data) {
 			r.disposed |= info.instance_handle == r.second &&
 				      info.instance_state == NOT_ALIVE_DISPOSED_INSTANCE_STATE;

@@ -52,11 +52,9 @@ keys_live_lib = static_library('keys_live', 'keys_live.c', 'sample.c', shapes_ta
   include_directories: root, dependencies: apus_internal_dep)
 executable('keys-cyclone', 'keys_cyclone.c', shapes_table,
   link_with: [keys_live_lib, cyc_lib, apus_shapes_lib], dependencies: [apus_internal_dep, ddsc])
-fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
-fastcdr = cxx.find_library('fastcdr', required: false)
-if fastrtps.found() and fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
+if fastdds.found()
   executable('keys-fastdds', 'keys_fastdds.cc', link_with: [keys_live_lib, apus_shapes_lib],
-    dependencies: [apus_internal_dep, fastrtps, fastcdr, threads])
+    dependencies: [apus_internal_dep, fastdds, threads])
 endif
 
 subdir('peers')

@@ -18,7 +18,7 @@ if is_variable('peer_cyclone')
     link_with: static_library('wire-types', wire_types, dependencies: cyclone, c_args: '-w'))
 endif
 if is_variable('peer_fastdds')
-  ros_programs += executable('node_fastdds', 'node_fastdds.cc', dependencies: [fastrtps, fastcdr, threads],
+  ros_programs += executable('node_fastdds', 'node_fastdds.cc', dependencies: [fastdds, threads],
     override_options: 'optimization=0')
 endif
 foreach name : ['types', 'nodes']

@@ -13,10 +13,10 @@
 #include <fastdds/dds/subscriber/DataReader.hpp>
 #include <fastdds/dds/subscriber/SampleInfo.hpp>
 #include <fastdds/dds/subscriber/Subscriber.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 using namespace eprosima::fastdds::dds;
-namespace rtps = eprosima::fastrtps::rtps;
 
 namespace
 {
@@ -51,14 +51,10 @@ struct Message {
 	}
 };
 
-struct MessageType : TopicDataType {
+struct MessageType : PeerType {
 	explicit MessageType(const char *name)
 	{
-		setName(name);
-		m_typeSize = 64;
-		m_isGetKeyDefined = false;
-		auto_fill_type_information(false);
-		auto_fill_type_object(false);
+		describe(name, 64, false);
 	}
 	bool serialize(void *data, rtps::SerializedPayload_t *payload) override
 	{
@@ -117,7 +113,7 @@ template <typename Qos> Qos profile(bool is_latched)
 DataWriter *writer(const char *name, const char *type, bool is_latched = false)
 {
 	auto qos = profile<DataWriterQos>(is_latched);
-	qos.reliable_writer_qos().times.heartbeatPeriod = {0, 100000000};
+	heartbeat_period(qos) = {0, 100000000};
 	return participant->create_publisher(PUBLISHER_QOS_DEFAULT)
 		->create_datawriter(topic(name, type), qos);
 }
@@ -131,9 +127,8 @@ DataReader *reader(const char *name, const char *type, bool is_latched = false)
 void send(DataWriter *to, Message message, rtps::WriteParams params = {})
 {
 	PublicationMatchedStatus status;
-	for (int i = 0;
-	     i < 2000 && to->get_publication_matched_status(status) == ReturnCode_t::RETCODE_OK &&
-	     status.current_count == 0;
+	for (int i = 0; i < 2000 && to->get_publication_matched_status(status) == RETCODE_OK &&
+			status.current_count == 0;
 	     i++)
 		usleep(10000);
 	to->write(&message, params);
@@ -142,8 +137,7 @@ void send(DataWriter *to, Message message, rtps::WriteParams params = {})
 bool take(DataReader *from, Message &message, SampleInfo &info)
 {
 	message.at = 4;
-	return from->take_next_sample(&message, &info) == ReturnCode_t::RETCODE_OK &&
-	       info.valid_data;
+	return from->take_next_sample(&message, &info) == RETCODE_OK && info.valid_data;
 }
 
 void print_nodes(Message &message)
@@ -202,7 +196,7 @@ int main(int argc, char **)
 	if (is_client) {
 		rtps::WriteParams params;
 		SubscriptionMatchedStatus status;
-		while (in->get_subscription_matched_status(status) == ReturnCode_t::RETCODE_OK &&
+		while (in->get_subscription_matched_status(status) == RETCODE_OK &&
 		       status.current_count == 0)
 			usleep(10000);
 		params.related_sample_identity().writer_guid() = in->guid();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fast DDS (2.9) publisher or subscriber of Blob; command line and output in blob.h. UDP only, on the
+ * Fast DDS publisher or subscriber of Blob; command line and output in blob.h. UDP only, on the
  * given interface. Publishing is asynchronous: Fast DDS fragments in no other mode.
  */
 #include "blob.h"
@@ -21,15 +21,14 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/TopicDataType.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 using namespace eprosima::fastdds::dds;
 using eprosima::fastcdr::Cdr;
 using eprosima::fastcdr::FastBuffer;
-using eprosima::fastrtps::Duration_t;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::SerializedPayload_t;
-using eprosima::fastrtps::types::ReturnCode_t;
+using rtps::InstanceHandle_t;
+using rtps::SerializedPayload_t;
 
 namespace
 {
@@ -38,29 +37,24 @@ struct BlobData {
 	std::vector<uint8_t> data;
 };
 
-class BlobType : public TopicDataType
+class BlobType : public PeerType
 {
       public:
 	explicit BlobType(uint32_t bytes)
 	{
-		setName("Blob");
-		m_typeSize = bytes + BLOB_OVERHEAD_BYTES;
-		m_isGetKeyDefined = true;
-		auto_fill_type_object(false);
-		auto_fill_type_information(false);
+		describe("Blob", bytes + BLOB_OVERHEAD_BYTES, true);
 	}
 
 	bool serialize(void *data, SerializedPayload_t *payload) override
 	{
 		BlobData *blob = static_cast<BlobData *>(data);
 		FastBuffer buffer(reinterpret_cast<char *>(payload->data), payload->max_size);
-		Cdr cdr(buffer, Cdr::LITTLE_ENDIANNESS, Cdr::DDS_CDR);
+		Cdr cdr(buffer, Cdr::LITTLE_ENDIANNESS, plain_cdr);
 
 		payload->encapsulation = CDR_LE;
 		cdr.serialize_encapsulation();
-		cdr << blob->kid << static_cast<uint32_t>(blob->data.size());
-		cdr.serializeArray(blob->data.data(), blob->data.size());
-		payload->length = static_cast<uint32_t>(cdr.getSerializedDataLength());
+		cdr << blob->kid << blob->data;
+		payload->length = static_cast<uint32_t>(serialized_bytes(cdr));
 		return true;
 	}
 
@@ -68,16 +62,11 @@ class BlobType : public TopicDataType
 	{
 		BlobData *blob = static_cast<BlobData *>(data);
 		FastBuffer buffer(reinterpret_cast<char *>(payload->data), payload->length);
-		Cdr cdr(buffer, Cdr::DEFAULT_ENDIAN, Cdr::DDS_CDR);
-		uint32_t bytes = 0;
+		Cdr cdr(buffer, Cdr::DEFAULT_ENDIAN, plain_cdr);
 
 		try {
 			cdr.read_encapsulation();
-			cdr >> blob->kid >> bytes;
-			if (bytes > payload->length)
-				return false;
-			blob->data.resize(bytes);
-			cdr.deserializeArray(blob->data.data(), bytes);
+			cdr >> blob->kid >> blob->data;
 		} catch (eprosima::fastcdr::exception::Exception &) {
 			return false;
 		}
@@ -156,8 +145,7 @@ template <typename Qos> void set_common(const blob_options &o, Qos &qos)
 	qos.resource_limits().max_instances = 2;
 	qos.resource_limits().max_samples = 2 * o.depth;
 	qos.resource_limits().allocated_samples = 1;
-	qos.endpoint().history_memory_policy =
-		eprosima::fastrtps::rtps::DYNAMIC_REUSABLE_MEMORY_MODE;
+	qos.endpoint().history_memory_policy = rtps::DYNAMIC_REUSABLE_MEMORY_MODE;
 	qos.data_sharing().off();
 }
 
@@ -175,7 +163,7 @@ void open_peer(Peer &p)
 		set_common(p.options, qos);
 		qos.durability().kind = VOLATILE_DURABILITY_QOS;
 		qos.publish_mode().kind = ASYNCHRONOUS_PUBLISH_MODE;
-		qos.reliable_writer_qos().times.heartbeatPeriod = Duration_t(0, 100000000);
+		heartbeat_period(qos) = Duration_t(0, 100000000);
 		p.writer = must(
 			must(p.participant->create_publisher(PUBLISHER_QOS_DEFAULT), "publisher")
 				->create_datawriter(p.topic, qos),
@@ -220,7 +208,7 @@ int publish(Peer &p)
 
 		blob.kid = 1;
 		blob.data.assign(pattern, pattern + o.sizes[i]);
-		if (!p.writer->write(&blob)) {
+		if (!write_sample(p.writer, &blob)) {
 			fprintf(stderr, "blob-fastdds: write failed at sample %d\n", i + 1);
 			exit(3);
 		}
@@ -228,8 +216,7 @@ int publish(Peer &p)
 			blob_sleep(1 / o.rate_hz);
 	}
 	while (!acked && !blob_stopped() && blob_now_ns() < p.give_up_ns)
-		acked = p.writer->wait_for_acknowledgments(Duration_t(0, 100000000)) ==
-			ReturnCode_t::RETCODE_OK;
+		acked = p.writer->wait_for_acknowledgments(Duration_t(0, 100000000)) == RETCODE_OK;
 	code = blob_print_done(o.size_count, !acked, begun_ns);
 	blob_sleep(o.linger_s);
 	return code;
@@ -245,7 +232,7 @@ int subscribe(Peer &p)
 	SampleInfo info;
 
 	while (taken < o.size_count && !blob_stopped() && blob_now_ns() < p.give_up_ns) {
-		if (p.reader->take_next_sample(&blob, &info) != ReturnCode_t::RETCODE_OK) {
+		if (p.reader->take_next_sample(&blob, &info) != RETCODE_OK) {
 			p.reader->wait_for_unread_message(Duration_t(0, 50000000));
 			continue;
 		}

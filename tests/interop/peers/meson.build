@@ -2,8 +2,6 @@
 # The peers: what Debian packages of Cyclone DDS and Fast DDS, driven by one command line.
 cyclone = dependency('CycloneDDS', required: get_option('peers'))
 idlc = find_program(idl_programs, required: get_option('peers'))
-fastrtps = cxx.find_library('fastrtps', required: get_option('peers'))
-fastcdr = cxx.find_library('fastcdr', required: get_option('peers'))
 
 peer_lib = static_library('peer', 'peer.c')
 executable('peer-apus', 'peer_apus.c', link_with: peer_lib, dependencies: apus_dep)
@@ -19,11 +17,11 @@ if cyclone.found() and idlc.found()
   executable('service-cyclone', 'service_cyclone.c', shape_idl[1], link_with: shape_lib, dependencies: cyclone)
 endif
 
-if fastrtps.found() and fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
+if fastdds.found()
   peer_fastdds = executable('peer-fastdds', 'peer_fastdds.cc', 'shape_fastdds.cc',
-    link_with: peer_lib, dependencies: [fastrtps, fastcdr, threads])
+    link_with: peer_lib, dependencies: [fastdds, threads])
   executable('service-fastdds', 'service_fastdds.cc', objects: peer_fastdds.extract_objects('shape_fastdds.cc'),
-    dependencies: [fastrtps, fastcdr, threads])
+    dependencies: [fastdds, threads])
 endif
 
 # The blob programs: samples of any size.
@@ -37,7 +35,7 @@ if cyclone.found() and idlc.found()
     link_with: [blob_lib, static_library('blob-type', blob_idl, dependencies: cyclone, c_args: '-w')])
 endif
 
-if fastrtps.found() and fastcdr.found() and cxx.has_header('fastdds/dds/domain/DomainParticipant.hpp')
+if fastdds.found()
   executable('blob-fastdds', 'blob_fastdds.cc', link_with: blob_lib,
-    dependencies: [fastrtps, fastcdr, threads])
+    dependencies: [fastdds, threads])
 endif

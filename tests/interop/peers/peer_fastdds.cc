@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fast DDS (2.9) publisher or subscriber of ShapeType, run by the interop tests.
+ * Fast DDS publisher or subscriber of ShapeType, run by the interop tests.
  * Command line and output: peer.h. One UDPv4 transport bound to the given interface, no shared memory,
  * no data sharing, so that every sample is on the wire.
  */
@@ -28,18 +28,15 @@
 #include <fastdds/dds/subscriber/Subscriber.hpp>
 #include <fastdds/dds/topic/ContentFilteredTopic.hpp>
 #include <fastdds/dds/topic/TypeSupport.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
-#include <fastdds/rtps/transport/UDPv6TransportDescriptor.h>
-#include <fastrtps/utils/IPLocator.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 #include "shape_fastdds.h"
 
 using namespace eprosima::fastdds::dds;
-using eprosima::fastrtps::Duration_t;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::IPLocator;
-using eprosima::fastrtps::rtps::Locator_t;
-using eprosima::fastrtps::types::ReturnCode_t;
+using rtps::InstanceHandle_t;
+using rtps::IPLocator;
+using rtps::Locator_t;
 
 namespace
 {
@@ -72,8 +69,8 @@ template <typename T> T *must(T *made, const char *what)
 
 void must_succeed(ReturnCode_t result, const char *what)
 {
-	if (result != ReturnCode_t::RETCODE_OK) {
-		fprintf(stderr, "peer-fastdds: %s: return code %u\n", what, result());
+	if (result != RETCODE_OK) {
+		fprintf(stderr, "peer-fastdds: %s failed\n", what);
 		exit(3);
 	}
 }
@@ -209,7 +206,7 @@ void open_writer(Peer &p)
 	qos.ownership_strength().value = static_cast<uint32_t>(o.strength);
 	qos.writer_data_lifecycle().autodispose_unregistered_instances = false;
 	if (o.heartbeat_ms)
-		qos.reliable_writer_qos().times.heartbeatPeriod = seconds(o.heartbeat_ms / 1e3);
+		heartbeat_period(qos) = seconds(o.heartbeat_ms / 1e3);
 	p.publisher = must(p.participant->create_publisher(publisher_qos), "publisher");
 	p.writer = must(p.publisher->create_datawriter(p.topic, qos), "writer");
 	p.writer->get_statuscondition().set_enabled_statuses(mask);
@@ -393,7 +390,7 @@ void take_all(Peer &p)
 	Shape shape;
 	SampleInfo info;
 
-	while (p.reader->take_next_sample(&shape, &info) == ReturnCode_t::RETCODE_OK)
+	while (p.reader->take_next_sample(&shape, &info) == RETCODE_OK)
 		report(p, shape, info);
 }
 
@@ -458,7 +455,7 @@ void write_samples(Peer &p)
 		shape.color = peer_color(&o, n);
 		shape.x = peer_x(&o, n), shape.y = 2 * shape.x, shape.shapesize = o.size;
 		peer_await_step(&o, n, &next_ns);
-		if (!p.writer->write(&shape)) {
+		if (!write_sample(p.writer, &shape)) {
 			fprintf(stderr, "peer-fastdds: write failed at sample %d\n", n);
 			exit(3);
 		}
@@ -501,8 +498,7 @@ int publish(Peer &p)
 		if (p.options.assert_ms)
 			p.options.liveliness == 1 ? p.participant->assert_liveliness()
 						  : p.writer->assert_liveliness();
-		acknowledged = p.writer->wait_for_acknowledgments(seconds(0.1)) ==
-			       ReturnCode_t::RETCODE_OK;
+		acknowledged = p.writer->wait_for_acknowledgments(seconds(0.1)) == RETCODE_OK;
 	}
 	linger_until = peer_mono_ns() + static_cast<int64_t>(p.options.linger_s * 1e9);
 	assert_until = peer_mono_ns() + static_cast<int64_t>(p.options.linger_s * 0.5e9);

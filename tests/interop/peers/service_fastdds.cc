@@ -17,11 +17,10 @@
 #include <fastdds/dds/subscriber/DataReader.hpp>
 #include <fastdds/dds/subscriber/SampleInfo.hpp>
 #include <fastdds/dds/subscriber/Subscriber.hpp>
-#include <fastdds/rtps/transport/UDPv4TransportDescriptor.h>
+
+#include "tests/interop/peers/fastdds_versions.h"
 
 using namespace eprosima::fastdds::dds;
-using eprosima::fastrtps::types::ReturnCode_t;
-namespace rtps = eprosima::fastrtps::rtps;
 
 namespace
 {
@@ -31,6 +30,26 @@ template <typename Policy> std::string text(const Policy &policy)
 }
 
 struct Printer : DomainParticipantListener {
+#if IS_FASTDDS_3
+	void on_participant_discovery(DomainParticipant * /*participant*/,
+				      rtps::ParticipantDiscoveryStatus /*status*/,
+				      const ParticipantBuiltinTopicData &found,
+				      bool &ignore) override
+	{
+		ignore = false;
+		printf("participant %s\n", text(found.user_data).c_str());
+	}
+
+	void on_data_writer_discovery(DomainParticipant * /*participant*/,
+				      rtps::WriterDiscoveryStatus /*status*/,
+				      const PublicationBuiltinTopicData &found,
+				      bool &ignore) override
+	{
+		ignore = false;
+		printf("writer %s %s %s\n", text(found.user_data).c_str(),
+		       text(found.topic_data).c_str(), text(found.group_data).c_str());
+	}
+#else
 	void on_participant_discovery(DomainParticipant * /*participant*/,
 				      rtps::ParticipantDiscoveryInfo &&found) override
 	{
@@ -45,6 +64,7 @@ struct Printer : DomainParticipantListener {
 		printf("writer %s %s %s\n", text(qos.m_userData).c_str(),
 		       text(qos.m_topicData).c_str(), text(qos.m_groupData).c_str());
 	}
+#endif
 };
 
 template <typename Qos> Qos service_qos()
@@ -61,8 +81,7 @@ template <typename Qos> Qos service_qos()
 
 void take(DataReader *reader, Shape &shape, SampleInfo &info)
 {
-	while (reader->take_next_sample(&shape, &info) != ReturnCode_t::RETCODE_OK ||
-	       !info.valid_data)
+	while (reader->take_next_sample(&shape, &info) != RETCODE_OK || !info.valid_data)
 		usleep(2000);
 }
 

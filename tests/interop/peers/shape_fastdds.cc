@@ -6,18 +6,25 @@
 
 #include <fastcdr/Cdr.h>
 #include <fastcdr/FastBuffer.h>
+#if IS_FASTDDS_3
+#include <fastdds/dds/domain/DomainParticipantFactory.hpp>
+#include <fastdds/dds/xtypes/dynamic_types/DynamicTypeBuilder.hpp>
+#include <fastdds/dds/xtypes/dynamic_types/DynamicTypeBuilderFactory.hpp>
+#include <fastdds/dds/xtypes/dynamic_types/MemberDescriptor.hpp>
+#include <fastdds/dds/xtypes/dynamic_types/TypeDescriptor.hpp>
+#else
 #include <fastrtps/types/DynamicDataFactory.h>
 #include <fastrtps/types/DynamicTypeBuilder.h>
 #include <fastrtps/types/DynamicTypeBuilderFactory.h>
 #include <fastrtps/types/DynamicTypeBuilderPtr.h>
 #include <fastrtps/types/DynamicTypePtr.h>
 #include <fastrtps/types/TypeObjectFactory.h>
-#include <fastrtps/utils/md5.h>
+#endif
 
 using eprosima::fastcdr::Cdr;
 using eprosima::fastcdr::FastBuffer;
-using eprosima::fastrtps::rtps::InstanceHandle_t;
-using eprosima::fastrtps::rtps::SerializedPayload_t;
+using rtps::InstanceHandle_t;
+using rtps::SerializedPayload_t;
 
 /* Bound of the key, and the largest payload: header, length, 128 bytes and NUL, padding, three longs. */
 static const uint32_t color_bound = 128;
@@ -25,18 +32,14 @@ static const uint32_t payload_max = 4 + 4 + (color_bound + 1) + 3 + 12;
 
 ShapeTypeSupport::ShapeTypeSupport()
 {
-	setName("ShapeType");
-	m_typeSize = payload_max;
-	m_isGetKeyDefined = true;
-	auto_fill_type_object(false);
-	auto_fill_type_information(false);
+	describe("ShapeType", payload_max, true);
 }
 
 bool ShapeTypeSupport::serialize(void *data, SerializedPayload_t *payload)
 {
 	Shape *shape = static_cast<Shape *>(data);
 	FastBuffer buffer(reinterpret_cast<char *>(payload->data), payload->max_size);
-	Cdr cdr(buffer, Cdr::LITTLE_ENDIANNESS, Cdr::DDS_CDR);
+	Cdr cdr(buffer, Cdr::LITTLE_ENDIANNESS, plain_cdr);
 
 	try {
 		payload->encapsulation = CDR_LE;
@@ -45,7 +48,7 @@ bool ShapeTypeSupport::serialize(void *data, SerializedPayload_t *payload)
 	} catch (eprosima::fastcdr::exception::Exception &) {
 		return false;
 	}
-	payload->length = static_cast<uint32_t>(cdr.getSerializedDataLength());
+	payload->length = static_cast<uint32_t>(serialized_bytes(cdr));
 	return true;
 }
 
@@ -53,7 +56,7 @@ bool ShapeTypeSupport::deserialize(SerializedPayload_t *payload, void *data)
 {
 	Shape *shape = static_cast<Shape *>(data);
 	FastBuffer buffer(reinterpret_cast<char *>(payload->data), payload->length);
-	Cdr cdr(buffer, Cdr::DEFAULT_ENDIAN, Cdr::DDS_CDR);
+	Cdr cdr(buffer, Cdr::DEFAULT_ENDIAN, plain_cdr);
 
 	try {
 		cdr.read_encapsulation();
@@ -99,6 +102,31 @@ bool ShapeTypeSupport::getKey(void *data, InstanceHandle_t *handle, bool)
 	return true;
 }
 
+#if IS_FASTDDS_3
+void register_shape_type_object()
+{
+	using namespace eprosima::fastdds::dds;
+	auto factory = DynamicTypeBuilderFactory::get_instance();
+	auto shape = traits<TypeDescriptor>::make_shared();
+	xtypes::TypeIdentifierPair identifiers;
+
+	shape->kind(TK_STRUCTURE);
+	shape->name("ShapeType");
+	auto builder = factory->create_type(shape);
+	for (const char *name : {"color", "x", "y", "shapesize"}) {
+		auto member = traits<MemberDescriptor>::make_shared();
+
+		member->name(name);
+		member->is_key(strcmp(name, "color") == 0);
+		member->type(member->is_key() ? factory->create_string_type(color_bound)->build()
+					      : factory->get_primitive_type(TK_INT32));
+		builder->add_member(member);
+	}
+	DomainParticipantFactory::get_instance()
+		->type_object_registry()
+		.register_typeobject_w_dynamic_type(builder->build(), identifiers);
+}
+#else
 void register_shape_type_object()
 {
 	using namespace eprosima::fastrtps::types;
@@ -116,3 +144,4 @@ void register_shape_type_object()
 	factory->build_type_object(type, object, true);
 	factory->delete_builder(builder);
 }
+#endif

@@ -9,25 +9,23 @@
 #include <cstdint>
 #include <string>
 
-#include <fastdds/dds/topic/TopicDataType.hpp>
+#include "tests/interop/peers/fastdds_versions.h"
 
 struct Shape {
 	std::string color;
 	int32_t x = 0, y = 0, shapesize = 0;
 };
 
-class ShapeTypeSupport : public eprosima::fastdds::dds::TopicDataType
+class ShapeTypeSupport : public PeerType
 {
       public:
 	ShapeTypeSupport();
-	bool serialize(void *data, eprosima::fastrtps::rtps::SerializedPayload_t *payload) override;
-	bool deserialize(eprosima::fastrtps::rtps::SerializedPayload_t *payload,
-			 void *data) override;
+	bool serialize(void *data, rtps::SerializedPayload_t *payload) override;
+	bool deserialize(rtps::SerializedPayload_t *payload, void *data) override;
 	std::function<uint32_t()> getSerializedSizeProvider(void *data) override;
 	void *createData() override;
 	void deleteData(void *data) override;
-	bool getKey(void *data, eprosima::fastrtps::rtps::InstanceHandle_t *handle,
-		    bool force_md5) override;
+	bool getKey(void *data, rtps::InstanceHandle_t *handle, bool force_md5) override;
 };
 
 /* Makes the type's members known inside this process, without which no SQL filter compiles. Nothing

@@ -26,7 +26,7 @@ test('dpdk-nic', executable('test_nic', 'test_nic.c', export_dynamic: true,
 # Debian's pkg-config file cannot link all of DPDK statically, so these programs name the parts.
 static_dpdk = ['-Wl,--whole-archive']
 foreach part : ['eal', 'ethdev', 'kvargs', 'mbuf', 'mempool', 'mempool_ring', 'meter', 'net', 'ring',
-                'telemetry', 'bus_vdev', 'net_null']
+                'telemetry', 'bus_vdev', 'net_null'] + (dpdk_dep.version().version_compare('>=23.11') ? ['log'] : [])
   static_dpdk += '-l:librte_@0@.a'.format(part)
 endforeach
 static_dpdk += ['-Wl,--no-whole-archive', '-lnuma', '-lbsd', '-lm']

@@ -40,6 +40,8 @@ EXPECTED = [
     (1, {"vlan.id": "42", "udp.length": "74"}),
 ]
 FIELDS = sorted({name for _, fields in EXPECTED for name in fields})
+# tshark 4.2 and later print flags as words.
+SPELLINGS = {"True": "1", "False": "0", "": None}
 
 
 def tshark(path, *arguments):
@@ -51,7 +53,7 @@ def fields_of(path):
     """A dictionary of each frame: the first value of each field."""
     chosen = [word for name in FIELDS for word in ("-e", name)]
     for line in tshark(path, "-T", "fields", "-E", "occurrence=f", *chosen):
-        yield {name: value or None for name, value in zip(FIELDS, line.split("\t"))}
+        yield {name: SPELLINGS.get(value, value) for name, value in zip(FIELDS, line.split("\t"))}
 
 
 def main():
