@@ -4,29 +4,44 @@
 
 #include "base/atomics.h"
 
-#include <sched.h>
+#include <errno.h>
 #include <signal.h>
+#include <stdbool.h>
 
-static void set_scheduling(pthread_attr_t *attributes, int core, int priority)
+static cpu_set_t default_cores;
+
+__attribute__((constructor(101))) static void note_default_cores(void)
 {
-	if (core >= 0) {
-		cpu_set_t cores;
-
-		CPU_ZERO(&cores);
-		CPU_SET(core, &cores);
-		pthread_attr_setaffinity_np(attributes, sizeof(cores), &cores);
-	}
-	if (priority > 0) {
-		struct sched_param parameters = {.sched_priority = priority};
-
-		pthread_attr_setinheritsched(attributes, PTHREAD_EXPLICIT_SCHED);
-		pthread_attr_setschedpolicy(attributes, SCHED_FIFO);
-		pthread_attr_setschedparam(attributes, &parameters);
-	}
+	sched_getaffinity(0, sizeof(default_cores), &default_cores);
 }
 
-int apus_thread_start(const char *name, int core, int priority, void *(*run)(void *),
-		      void *argument, pthread_t *thread_out)
+const cpu_set_t *apus_thread_default_cores(void)
+{
+	return &default_cores;
+}
+
+void apus_thread_set_default_cores(const cpu_set_t *cores)
+{
+	default_cores = *cores;
+}
+
+static void set_scheduling(pthread_attr_t *attributes, const cpu_set_t *cores, int priority)
+{
+	const struct sched_param parameters = {.sched_priority = priority > 0 ? priority : 0};
+	const int own = sched_getscheduler(0);
+
+	if (cores)
+		pthread_attr_setaffinity_np(attributes, sizeof(*cores), cores);
+	/* The other policies are inherited, because leaving SCHED_IDLE needs a privilege. */
+	if (priority <= 0 && own != SCHED_FIFO && own != SCHED_RR)
+		return;
+	pthread_attr_setinheritsched(attributes, PTHREAD_EXPLICIT_SCHED);
+	pthread_attr_setschedpolicy(attributes, priority > 0 ? SCHED_FIFO : SCHED_OTHER);
+	pthread_attr_setschedparam(attributes, &parameters);
+}
+
+static int start_on(const cpu_set_t *cores, int priority, void *(*run)(void *), void *argument,
+		    pthread_t *thread_out)
 {
 	static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
 	pthread_attr_t attributes;
@@ -37,13 +52,42 @@ int apus_thread_start(const char *name, int core, int priority, void *(*run)(voi
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(faults); i++)
 		sigdelset(&blocked, faults[i]);
 	pthread_attr_init(&attributes);
-	set_scheduling(&attributes, core, priority);
+	set_scheduling(&attributes, cores, priority);
 	/* The new thread inherits the mask, so no signal can reach it before it runs. */
 	pthread_sigmask(SIG_BLOCK, &blocked, &before);
 	error = pthread_create(thread_out, &attributes, run, argument);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
+	return error;
+}
+
+int apus_thread_start(const char *name, int core, int priority, void *(*run)(void *),
+		      void *argument, pthread_t *thread_out)
+{
+	cpu_set_t cores = default_cores, own;
+	bool must_move = core >= 0 ||
+			 (sched_getaffinity(0, sizeof(own), &own) == 0 && !CPU_EQUAL(&own, &cores));
+	int error;
+
+	if (core >= 0) {
+		CPU_ZERO(&cores);
+		CPU_SET(core, &cores);
+	}
+	/* A seccomp filter may forbid sched_setaffinity(), so it is called only where needed. */
+	error = start_on(must_move ? &cores : NULL, priority, run, argument, thread_out);
+	if (error == EINVAL && core < 0) /* the cpuset has lost all default cores */
+		error = start_on(NULL, priority, run, argument, thread_out);
 	if (error == 0)
 		pthread_setname_np(*thread_out, name);
+	return error;
+}
+
+int apus_thread_run(const char *name, void *(*work)(void *), void *argument)
+{
+	pthread_t thread;
+	int error = apus_thread_start(name, APUS_ANY_CORE, 0, work, argument, &thread);
+
+	if (error == 0)
+		pthread_join(thread, NULL);
 	return error;
 }
