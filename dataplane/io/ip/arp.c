@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ARP (RFC 826, RFC 5227): questions, answers, announcements. Packets whose sender is not the frame's source,
- * or not of our network, are refused.
+ * ARP (RFC 826, RFC 5227): questions, answers, announcements. The sender's MAC is the one in the packet.
+ * The frame may come from another, as that of a VRRP router does (RFC 5798 §8.1.2).
  */
 #include "dataplane/io/ip/config.h"
 #include "dataplane/io/ip/engine.h"
@@ -9,6 +9,7 @@
 #define ARP_BYTES   28
 #define ARP_REQUEST 1
 #define ARP_REPLY   2
+#define IEEE_802    6 /* a hardware type that counts as Ethernet, as in Linux */
 
 static const uint8_t everybody[6] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 /* Ethernet, IPv4, lengths 6 and 4. */
@@ -71,54 +72,56 @@ static void conflict(struct apus_ip *ip, const uint8_t *mac, struct apus_mono no
 		apus_ip_arp_announce(ip);
 }
 
-static bool is_well_formed(const uint8_t *p, uint32_t bytes, const uint8_t *source_mac)
+static bool is_well_formed(const uint8_t *p, uint32_t bytes)
 {
 	uint16_t operation = bytes >= ARP_BYTES ? apus_ip_get16(p + 6) : 0;
 
 	return (operation == ARP_REQUEST || operation == ARP_REPLY) &&
-	       memcmp(p, kind, sizeof(kind)) == 0 && memcmp(p + 8, source_mac, 6) == 0;
+	       (memcmp(p, kind, 2) == 0 || apus_ip_get16(p) == IEEE_802) &&
+	       memcmp(p + 2, kind + 2, sizeof(kind) - 2) == 0 && apus_ip_is_host_mac(p + 8);
 }
 
-/* A sender of our link, or one without an address yet that probes (RFC 5227 §2.1.1). */
-static bool is_of_link(const struct apus_ip *ip, const uint8_t sender[4], uint16_t operation)
+/* A host, or one without an address yet that probes (RFC 5227 §2.1.1). */
+static bool is_sender(const struct apus_ip *ip, const uint8_t sender[4], uint16_t operation)
 {
 	uint32_t address = apus_ip_load32(sender);
 
 	if (address == 0)
 		return operation == ARP_REQUEST;
-	return apus_ip_host4(sender) && ((address ^ ip->ipv4) & ip->ipv4_mask) == 0 &&
-	       address != ip->ipv4_broadcast;
+	return apus_ip_host4(sender) && address != ip->ipv4_broadcast;
 }
 
 enum apus_ip_verdict apus_ip_arp_input(struct apus_ip *ip, const uint8_t *packet, uint32_t bytes,
-				       const uint8_t *source_mac, struct apus_mono now)
+				       struct apus_mono now)
 {
 	if (!ip->ipv4)
 		return apus_ip_drop(ip, APUS_IP_DROP_ETHERTYPE);
-	if (!is_well_formed(packet, bytes, source_mac))
+	if (!is_well_formed(packet, bytes) || apus_ip_load_mac(packet + 8) == ip->mac)
 		return apus_ip_drop(ip, APUS_IP_DROP_ARP);
 	uint16_t operation = apus_ip_get16(packet + 6);
-	const uint8_t *sender = packet + 14;
+	const uint8_t *sender = packet + 14, *sender_mac = packet + 8;
 	struct apus_ip_endpoint from = apus_ip_endpoint_v4(sender, 0);
 	bool for_us = apus_ip_load32(packet + 24) == ip->ipv4;
 
-	if (!is_of_link(ip, sender, operation))
+	if (!is_sender(ip, sender, operation))
 		return apus_ip_drop(ip, APUS_IP_DROP_ARP);
 	apus_ip_count(ip, APUS_IP_RX_ARP);
 	/* Who probes for our address while we do wants it as well (RFC 5227 §2.1.1). */
 	if (apus_ip_load32(sender) == ip->ipv4 ||
 	    (ip->probing && for_us && apus_ip_load32(sender) == 0)) {
-		conflict(ip, source_mac, now);
+		conflict(ip, sender_mac, now);
 	} else if (operation == ARP_REPLY) {
 		apus_ip_note_neighbour(ip, for_us ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM,
-				       AF_INET, from.ip, source_mac, now);
+				       AF_INET, from.ip, sender_mac, now);
 	} else if (for_us) {
-		if (apus_ip_load32(sender))
+		/* A router may ask from its address in another network. It gets an answer, and no entry. */
+		if (((apus_ip_load32(sender) ^ ip->ipv4) & ip->ipv4_mask) == 0 &&
+		    apus_ip_load32(sender))
 			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET, from.ip,
-					       source_mac, now);
+					       sender_mac, now);
 		answer(ip, packet, now);
 	} else if (apus_ip_load32(sender)) {
-		apus_ip_note_neighbour(ip, APUS_IP_NOTICE_CLAIM, AF_INET, from.ip, source_mac, now);
+		apus_ip_note_neighbour(ip, APUS_IP_NOTICE_CLAIM, AF_INET, from.ip, sender_mac, now);
 	}
 	return APUS_IP_CONSUMED;
 }

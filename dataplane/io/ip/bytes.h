@@ -75,6 +75,12 @@ static inline uint64_t apus_ip_load_mac(const uint8_t *p)
 	return (uint64_t)apus_ip_load32(p) << 16 | apus_ip_get16(p + 4);
 }
 
+/** True for a MAC that one interface can have. */
+static inline bool apus_ip_is_host_mac(const uint8_t *mac)
+{
+	return !(mac[0] & 1) && apus_ip_load_mac(mac) != 0;
+}
+
 /** Two words at a time, which every processor has registers for; wider ones go through memory. */
 typedef uint64_t apus_ip_lanes __attribute__((vector_size(16)));
 

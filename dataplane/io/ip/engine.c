@@ -207,12 +207,17 @@ void apus_ip_destroy(struct apus_ip *ip)
 
 /* --- Time ----------------------------------------------------------------------------------------- */
 
+static void begin_announcing(struct apus_ip *ip, struct apus_mono now)
+{
+	ip->announce_left = ip->config.announce && ip->config.sibling_idx == 0 ? ANNOUNCE_COUNT : 0;
+	ip->announce_ns = now.ns;
+}
+
 static void start(struct apus_ip *ip, struct apus_mono now)
 {
 	ip->started = true;
 	ip->probing = false;
-	ip->announce_left = ip->config.announce && ip->config.sibling_idx == 0 ? ANNOUNCE_COUNT : 0;
-	ip->announce_ns = now.ns;
+	begin_announcing(ip, now);
 	for (uint32_t i = 0; i < ip->own6_count; i++)
 		apus_ip_group_solicited(ip, i, now);
 	if (!ip->config.detect_duplicates)
@@ -233,6 +238,17 @@ void apus_ip_probe(struct apus_ip *ip)
 	for (uint32_t i = 0; i < ip->own6_count; i++)
 		apus_ip_nd_probe(ip, i);
 	ip->probing = true;
+}
+
+void apus_ip_reconnect(struct apus_ip *ip, const uint8_t mac[6], struct apus_mono now)
+{
+	memcpy(ip->config.mac, mac, sizeof(ip->config.mac));
+	init_link(ip);
+	ip->sender.is_known = false;
+	begin_announcing(ip, now);
+	apus_ip_schedule(ip, now.ns);
+	apus_ip_neighbour_recheck(ip, now);
+	apus_ip_group_rejoin(ip, now);
 }
 
 bool apus_ip_rival(const struct apus_ip *ip, uint8_t mac_out[6])

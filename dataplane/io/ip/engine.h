@@ -338,6 +338,8 @@ void apus_ip_neighbour_claim(struct apus_ip *ip, uint16_t family, const uint8_t 
 void apus_ip_neighbour_learn(struct apus_ip *ip, uint16_t family, const uint8_t *ip16,
 			     const uint8_t mac[6], struct apus_mono now);
 void apus_ip_neighbour_tick(struct apus_ip *ip, struct apus_mono now);
+/** Asks all hosts again for each neighbour. */
+void apus_ip_neighbour_recheck(struct apus_ip *ip, struct apus_mono now);
 /** Keeps a datagram until the neighbour answers. False: no place for it. */
 bool apus_ip_park(struct apus_ip *ip, uint32_t neighbour_idx, const struct apus_ip_endpoint *to,
 		  uint16_t from_port, const struct iovec *parts, uint32_t part_count,
@@ -356,7 +358,7 @@ struct apus_ip_key apus_ip_next_hop(const struct apus_ip *ip, const struct apus_
 
 /* arp.c */
 enum apus_ip_verdict apus_ip_arp_input(struct apus_ip *ip, const uint8_t *packet, uint32_t bytes,
-				       const uint8_t *source_mac, struct apus_mono now);
+				       struct apus_mono now);
 /** Asks who has `target`; to one MAC or, if NULL, to all. */
 void apus_ip_arp_ask(struct apus_ip *ip, const uint8_t target[4], const uint8_t *mac);
 /** Tells everybody our address. */
@@ -387,6 +389,8 @@ void apus_ip_icmp6_seal(const uint8_t *packet, uint8_t *message, uint32_t bytes)
 /** Whether a group is joined; also the groups of all hosts. */
 bool apus_ip_group_has6(const struct apus_ip *ip, const uint8_t group[16]);
 void apus_ip_group_tick(struct apus_ip *ip, struct apus_mono now);
+/** Reports every group as newly joined. */
+void apus_ip_group_rejoin(struct apus_ip *ip, struct apus_mono now);
 /** A query has come: for one group, or all if NULL. */
 void apus_ip_group_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, int64_t max_ns,
 			 struct apus_mono now);

@@ -133,6 +133,17 @@ static int join(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, bool o
 	return 0;
 }
 
+void apus_ip_group_rejoin(struct apus_ip *ip, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < ip->group_room; i++) {
+		if (!ip->groups[i].family || !ip->groups[i].users)
+			continue;
+		tell_change(ip, &ip->groups[i], now);
+		/* Spread out, the reports fit the control queue. */
+		ip->groups[i].change_ns += i / 8 * APUS_NS_PER_MS;
+	}
+}
+
 /* The address as the table has it; false: no group. */
 static bool group_address(const struct apus_ip_endpoint *group, uint8_t ip16_out[16])
 {

@@ -51,7 +51,7 @@ enum apus_ip_verdict apus_ip_icmp_input(struct apus_ip *ip, const uint8_t *packe
 	if (bytes < ICMP_BYTES || apus_ip_fold(apus_ip_sum(0, message, bytes)) != UINT16_MAX)
 		return apus_ip_drop(ip, APUS_IP_DROP_ICMP);
 	/* RFC 1122 §3.2.2.6: to everybody it may be ignored, and had better be. */
-	if (!unicast || (message[0] == ECHO_REQUEST && message[1] != 0))
+	if (!unicast)
 		return apus_ip_drop(ip, APUS_IP_DROP_ICMP);
 	apus_ip_count(ip, APUS_IP_RX_ICMP);
 	if (message[0] == ECHO_REQUEST)
@@ -115,7 +115,7 @@ enum apus_ip_verdict apus_ip_icmp6_input(struct apus_ip *ip, const uint8_t *pack
 	/* Only neighbour discovery and MLD may come from nowhere. */
 	if (apus_ip_all_zero(packet + 8, 16))
 		return apus_ip_drop(ip, APUS_IP_DROP_SOURCE);
-	if (packet[24] == 0xff || (type == ECHO_REQUEST6 && message[1] != 0))
+	if (packet[24] == 0xff)
 		return apus_ip_drop(ip, APUS_IP_DROP_ICMP);
 	apus_ip_count(ip, APUS_IP_RX_ICMP);
 	if (type == ECHO_REQUEST6)

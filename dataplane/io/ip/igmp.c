@@ -90,10 +90,12 @@ static enum apus_ip_verdict query(struct apus_ip *ip, const uint8_t *packet, con
 	uint8_t version = bytes >= IGMP3_MIN_BYTES ? 3 : message[1] ? 2 : 1;
 	const uint8_t *group = message + 4;
 	bool general = apus_ip_load32(group) == 0;
-	const uint8_t *expected = general ? all_hosts : group;
+	/* RFC 3376 §4.1.12 allows any of our addresses; §9.1 excludes other groups for a general query. */
+	bool is_misdirected =
+		general && packet[16] >= 224 && memcmp(packet + 16, all_hosts, 4) != 0;
 
-	/* Nine to eleven bytes are no version's (RFC 3376 §7.1); one goes to the group it asks for. */
-	if ((bytes != IGMP_BYTES && version != 3) || memcmp(packet + 16, expected, 4) != 0)
+	/* Nine to eleven bytes are no version's (RFC 3376 §7.1). */
+	if ((bytes != IGMP_BYTES && version != 3) || is_misdirected)
 		return apus_ip_drop(ip, APUS_IP_DROP_GROUP);
 	struct apus_ip_endpoint e = apus_ip_endpoint_v4(group, 0);
 
@@ -106,8 +108,8 @@ enum apus_ip_verdict apus_ip_igmp_input(struct apus_ip *ip, const uint8_t *packe
 					const uint8_t *message, uint32_t bytes,
 					struct apus_mono now)
 {
-	/* Every message of IGMP has a TTL of 1: with another it was not sent on this link. */
-	if (bytes < IGMP_BYTES || packet[8] != 1 ||
+	/* Every message of IGMP should have a TTL of 1. No router forwards one to all hosts, whatever it has. */
+	if (bytes < IGMP_BYTES || (packet[8] != 1 && memcmp(packet + 16, all_hosts, 4) != 0) ||
 	    apus_ip_fold(apus_ip_sum(0, message, bytes)) != UINT16_MAX)
 		return apus_ip_drop(ip, APUS_IP_DROP_GROUP);
 	if (message[0] == QUERY)

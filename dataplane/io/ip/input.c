@@ -194,7 +194,7 @@ static inline enum apus_ip_count header_wrong(const struct apus_ip *ip, const ui
 	uint32_t total = apus_ip_get16(packet + 2);
 
 	if (APUS_UNLIKELY(packet[0] >> 4 != 4 || header_bytes < APUS_IP_IPV4_BYTES ||
-			  total < header_bytes || (packet[6] & 0x80)))
+			  total < header_bytes))
 		return APUS_IP_DROP_HEADER;
 	/* A super-frame that was cut to its buffer is one still. */
 	if (APUS_UNLIKELY(total > bytes))
@@ -270,7 +270,7 @@ any_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, uint32
 		return apus_ip_drop(ip, APUS_IP_DROP_NOT_OURS);
 	if (APUS_UNLIKELY(apus_ip_load_mac(source_mac) == ip->mac))
 		return apus_ip_drop(ip, APUS_IP_DROP_OWN);
-	if (APUS_UNLIKELY((source_mac[0] & 1) || apus_ip_load_mac(source_mac) == 0))
+	if (APUS_UNLIKELY(!apus_ip_is_host_mac(source_mac)))
 		return apus_ip_drop(ip, APUS_IP_DROP_LINK);
 	if (APUS_UNLIKELY(!is_our_vlan(ip, frame, frame_bytes, flags, &link_bytes, &type)))
 		return apus_ip_drop(ip, APUS_IP_DROP_VLAN);
@@ -282,7 +282,7 @@ any_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, uint32
 	if (type == APUS_IP_ETHER_IPV6 && ip->own6_count)
 		return apus_ip_ipv6_input(ip, packet, bytes, flags, to_all, source_mac, now, out);
 	if (type == APUS_IP_ETHER_ARP)
-		return apus_ip_arp_input(ip, packet, bytes, source_mac, now);
+		return apus_ip_arp_input(ip, packet, bytes, now);
 	return apus_ip_drop(ip, APUS_IP_DROP_ETHERTYPE);
 }
 

@@ -346,6 +346,10 @@ struct apus_mono apus_ip_tick(struct apus_ip *ip, struct apus_mono now);
  */
 void apus_ip_probe(struct apus_ip *ip);
 
+/** The link is back, perhaps with another MAC. The engine announces its addresses and groups again, and
+ *  checks its neighbours. */
+void apus_ip_reconnect(struct apus_ip *ip, const uint8_t mac[6], struct apus_mono now);
+
 /** The MAC that has last claimed one of our addresses. False: nobody has. */
 bool apus_ip_rival(const struct apus_ip *ip, uint8_t mac_out[6]);
 

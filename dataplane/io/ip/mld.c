@@ -93,8 +93,9 @@ static enum apus_ip_verdict query(struct apus_ip *ip, const uint8_t *packet, con
 	const uint8_t *group = message + 8;
 	bool general = apus_ip_all_zero(group, 16);
 
+	/* RFC 3810 §5.1.15 allows any of our addresses. */
 	if ((bytes != MLD1_BYTES && version != 2) ||
-	    memcmp(packet + 24, general ? all_nodes : group, 16) != 0)
+	    (general && packet[24] == 0xff && memcmp(packet + 24, all_nodes, 16) != 0))
 		return apus_ip_drop(ip, APUS_IP_DROP_GROUP);
 	apus_ip_count(ip, APUS_IP_RX_GROUP);
 	apus_ip_note_query(ip, AF_INET6, group, version,

@@ -85,7 +85,7 @@ void apus_ip_nd_probe(struct apus_ip *ip, uint32_t own_idx)
 	send_nd(ip, NULL, NULL, group, SOLICITATION, 0, ip->own6[own_idx].ip, 0);
 }
 
-/* Walks the options. False: one of length 0, or one that does not fit. */
+/* Walks the options. False: one of length 0, one that does not fit, or a MAC that is no host's. */
 static bool find_mac(const uint8_t *message, uint32_t bytes, uint8_t option,
 		     const uint8_t **mac_out)
 {
@@ -101,7 +101,7 @@ static bool find_mac(const uint8_t *message, uint32_t bytes, uint8_t option,
 			*mac_out = message + at + 2;
 		at += length;
 	}
-	return true;
+	return !*mac_out || apus_ip_is_host_mac(*mac_out);
 }
 
 static struct apus_ip_own6 *find_own(struct apus_ip *ip, const uint8_t *target)
@@ -144,7 +144,6 @@ static void solicited(struct apus_ip *ip, const uint8_t *packet, const uint8_t *
 			apus_ip_nd_announce(ip, (uint32_t)(own - ip->own6));
 		return;
 	}
-	apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET6, from, source_mac, now);
 	if (may_answer(ip, now))
 		send_nd(ip, source_mac, own->ip, from, ADVERTISEMENT,
 			FLAG_SOLICITED | FLAG_OVERRIDE, own->ip, OPTION_TARGET);
@@ -168,16 +167,19 @@ static enum apus_ip_verdict solicitation(struct apus_ip *ip, const uint8_t *pack
 	bool probe = apus_ip_all_zero(packet + 8, 16);
 	struct apus_ip_own6 *own = find_own(ip, target);
 
-	/* RFC 4861 §7.1.1; the option's MAC has to be the frame's. */
+	/* RFC 4861 §7.1.1. The option's MAC need not be the frame's (RFC 5798 §8.2.2). */
 	if (!find_mac(message, bytes, OPTION_SOURCE, &mac) || (probe && mac) ||
-	    (mac && memcmp(mac, source_mac, 6) != 0) || (probe && packet[24] != 0xff) ||
-	    (!probe && !is_on_link(ip, packet + 8)))
+	    (probe && packet[24] != 0xff))
 		return apus_ip_drop(ip, APUS_IP_DROP_ND);
 	apus_ip_count(ip, APUS_IP_RX_ND);
-	if (find_own(ip, packet + 8))
+	if (find_own(ip, packet + 8)) {
 		conflict(ip, find_own(ip, packet + 8), source_mac, now);
-	else if (own)
-		solicited(ip, packet, source_mac, own, now);
+	} else if (own) {
+		if (mac && own->usable && !ip->probing && is_on_link(ip, packet + 8))
+			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET6, packet + 8,
+					       mac, now);
+		solicited(ip, packet, mac ? mac : source_mac, own, now);
+	}
 	return APUS_IP_CONSUMED;
 }
 
@@ -188,18 +190,23 @@ static enum apus_ip_verdict advertisement(struct apus_ip *ip, const uint8_t *pac
 	const uint8_t *mac, *target = message + 8;
 	bool solicited_flag = message[4] & FLAG_SOLICITED, group = packet[24] == 0xff;
 	struct apus_ip_own6 *own = find_own(ip, target);
+	const struct apus_ip_endpoint neighbour = apus_ip_endpoint_v6(target, 0);
+	uint8_t known[6];
 
 	/* RFC 4861 §7.1.2 */
 	if (!find_mac(message, bytes, OPTION_TARGET, &mac) || (group && solicited_flag) ||
-	    (mac && memcmp(mac, source_mac, 6) != 0) || !is_on_link(ip, target))
+	    !is_on_link(ip, target))
 		return apus_ip_drop(ip, APUS_IP_DROP_ND);
 	apus_ip_count(ip, APUS_IP_RX_ND);
+	/* §7.2.5: without the option, an advertisement only confirms the known MAC. */
+	if (!mac && apus_ip_neighbour_get(ip, &neighbour, known) == 0)
+		mac = known;
 	if (own)
 		conflict(ip, own, source_mac, now);
-	else
+	else if (mac)
 		apus_ip_note_neighbour(
 			ip, solicited_flag ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM, AF_INET6,
-			target, source_mac, now);
+			target, mac, now);
 	return APUS_IP_CONSUMED;
 }
 

@@ -17,6 +17,7 @@
 #include <apus/core.h>
 
 #define ASK_NS       APUS_NS_PER_SEC
+#define SPREAD_NS    APUS_NS_PER_MS /* keeps the control queue from overflowing */
 #define ASK_COUNT    3
 #define REACHABLE_NS (30 * APUS_NS_PER_SEC)
 #define UNUSED_NS    (60 * APUS_NS_PER_SEC)
@@ -353,6 +354,21 @@ static void step(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 	case APUS_IP_FAILED: remove_entry(ip, idx); break;
 	case APUS_IP_FREE:
 	case APUS_IP_STATIC: break;
+	}
+}
+
+void apus_ip_neighbour_recheck(struct apus_ip *ip, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < ip->config.neighbour_count; i++) {
+		struct apus_ip_neighbour *n = &ip->neighbours[i];
+
+		if (n->state == APUS_IP_FREE || n->state == APUS_IP_STATIC)
+			continue;
+		if (n->state == APUS_IP_REACHABLE)
+			n->state = APUS_IP_PROBING;
+		n->doubted = n->state == APUS_IP_PROBING;
+		n->tries = 0;
+		set_due(ip, n, now.ns + i * SPREAD_NS);
 	}
 }
 

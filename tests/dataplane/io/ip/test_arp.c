@@ -258,6 +258,23 @@ static void moved_address_is_found(void **state)
 	assert_int_equal(mac_of(l, 2), 7);
 }
 
+/* A VRRP router names the virtual MAC in a frame from its own, and may ask from another network. */
+static void packets_of_routers(void **state)
+{
+	struct link *l = *state;
+	uint8_t frame[64];
+	uint32_t bytes = make_arp(2, 1, 2, 1, frame);
+
+	frame[15] = 6; /* IEEE 802 */
+	frame[27] = 9;
+	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_CONSUMED);
+	assert_int_equal(mac_of(l, 2), 9);
+	frame[28] = 11;
+	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_CONSUMED);
+	assert_int_equal(l->frame_count, 2);
+	assert_int_equal(l->frames[1].data[5], 9);
+}
+
 static void refused_packets(void **state)
 {
 	struct link *l = *state;
@@ -266,8 +283,8 @@ static void refused_packets(void **state)
 	static const struct {
 		uint8_t at, value;
 	} cases[] = {
-		{15, 6}, {16, 9}, {18, 8},  {19, 16},  {21, 0},
-		{21, 3}, {27, 9}, {28, 11}, {28, 224}, {31, 255},
+		{15, 7}, {16, 9}, {18, 8}, {19, 16},  {21, 0},
+		{21, 3}, {22, 3}, {27, 1}, {28, 224}, {31, 255},
 	};
 
 	for (uint32_t i = 0; i < APUS_ARRAY_LENGTH(cases); i++) {
@@ -422,6 +439,7 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(moved_address_is_found, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_packets, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(packets_of_routers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(our_address_is_defended, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(floods_are_bounded, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(probed_while_in_use, set_up, tear_down),

@@ -263,15 +263,18 @@ static void bad_queries(void **state)
 	struct link *l = *state;
 
 	join_quietly(l, 1);
-	assert_int_equal(input_igmp(l, "e0000001", "1164 0000 00000000", 2),
+	assert_int_equal(input_igmp(l, "efff0001", "1164 0000 efff0001", 2),
 			 APUS_IP_DROPPED); /* TTL */
 	assert_int_equal(input_igmp(l, "efff0001", "1164 0000 00000000", 1), APUS_IP_DROPPED);
-	assert_int_equal(input_igmp(l, "e0000001", "1164 0000 efff0001", 1), APUS_IP_DROPPED);
 	assert_int_equal(input_igmp(l, "e0000001", "1164 0000 00000000 0000", 1), APUS_IP_DROPPED);
 	assert_int_equal(input_igmp(l, "e0000001", "1164 0000 0000", 1), APUS_IP_DROPPED);
-	assert_int_equal(count(l, APUS_IP_DROP_GROUP), 5);
+	assert_int_equal(count(l, APUS_IP_DROP_GROUP), 4);
 	link_run(l, 20 * APUS_NS_PER_SEC);
 	assert_int_equal(l->frame_count, 0);
+	/* A query to all hosts counts with any group and TTL. */
+	assert_int_equal(input_igmp(l, "e0000001", "1164 0000 efff0001", 2), APUS_IP_CONSUMED);
+	link_run(l, 20 * APUS_NS_PER_SEC);
+	assert_int_equal(l->frame_count, 1);
 }
 
 /* --- MLD ------------------------------------------------------------------------------------------ */

@@ -83,6 +83,15 @@ static void echo_is_answered(void **state)
 	assert_int_equal(l->frames[1].bytes, 1514);
 }
 
+static void echo_with_a_code(void **state)
+{
+	struct link *l = *state;
+	uint8_t frame[128];
+
+	link_input(l, 0, frame, make_icmp("0801 0000 1234 0001", 10, frame));
+	assert_int_equal(l->frame_count, 1);
+}
+
 static void refused_messages(void **state)
 {
 	struct link *l = *state;
@@ -90,8 +99,6 @@ static void refused_messages(void **state)
 	uint32_t bytes = make_icmp("0800 0000 1234 0001", 10, frame);
 
 	frame[45] ^= 1;
-	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_DROPPED);
-	bytes = make_icmp("0801 0000 1234 0001", 10, frame);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_DROPPED);
 	bytes = make_icmp("0800 0000 1234", 0, frame);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_DROPPED);
@@ -101,7 +108,7 @@ static void refused_messages(void **state)
 	memset(frame + 30, 0xff, 4);
 	link_reseal4(frame);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_DROPPED);
-	assert_int_equal(count(l, APUS_IP_DROP_ICMP), 4);
+	assert_int_equal(count(l, APUS_IP_DROP_ICMP), 3);
 	/* An error, and an answer we have not asked for: noted. */
 	bytes = make_icmp("0303 0000 0000 0000", 28, frame);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_CONSUMED);
@@ -249,6 +256,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(echo_is_answered, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_messages, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(echo_with_a_code, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_flood_is_answered_at_a_rate, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(unused_ports, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(echo6_is_answered, set_up, tear_down),

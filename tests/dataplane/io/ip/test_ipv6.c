@@ -286,6 +286,21 @@ static void only_asked_answers_count(void **state)
 	assert_int_equal(l->frame_count, 3);
 }
 
+/* The option names the neighbour's MAC, whatever MAC the frame comes from. */
+static void discovery_by_routers(void **state)
+{
+	struct link *l = *state;
+
+	input_nd(l, THEIRS, NODE, 255, SOLICIT OURS "0101 020000000009");
+	input_nd(l, THEIRS, OURS, 255, ADVERTISED "40000000" THEIRS);
+	input_nd(l, THEIRS, OURS, 255, ADVERTISED "60000000" THEIRS "0201 020000000009");
+	assert_int_equal(mac_of(l, 2), 9);
+	assert_int_equal(count(l, 0, APUS_IP_NEIGHBOUR_REFUSED), 0);
+	input_nd(l, "20020db8000000000000000000000002", NODE, 255, SOLICIT OURS OPTION("01"));
+	assert_int_equal(count(l, 0, APUS_IP_DROP_ND), 0);
+	assert_int_equal(l->frame_count, 2);
+}
+
 static void refused_discovery(void **state)
 {
 	struct link *l = *state;
@@ -299,11 +314,10 @@ static void refused_discovery(void **state)
 		{THEIRS, NODE, 255, SOLICIT ALL_NODES OPTION("01")},   /* a group's address */
 		{THEIRS, NODE, 255, SOLICIT OURS "0100 020000000002"}, /* option without length */
 		{THEIRS, NODE, 255, SOLICIT OURS "0102 020000000002"}, /* beyond the end */
-		{THEIRS, NODE, 255, SOLICIT OURS "0101 020000000009"}, /* not the frame's source */
+		{THEIRS, NODE, 255, SOLICIT OURS "0101 030000000009"}, /* a group's MAC */
 		{THEIRS, NODE, 255, SOLICIT "20010db80000"},
 		{NOWHERE, NODE, 255, SOLICIT OURS OPTION("01")},
 		{NOWHERE, OURS, 255, SOLICIT OURS},
-		{"20020db8000000000000000000000002", NODE, 255, SOLICIT OURS OPTION("01")},
 		{THEIRS, ALL_NODES, 255, ADVERTISED "40000000" THEIRS OPTION("02")},
 	};
 
@@ -471,6 +485,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(refused_packets, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(only_asked_answers_count, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(refused_discovery, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(discovery_by_routers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(our_address_is_defended, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(duplicates_are_detected, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(probes_find_who_has_our_address, set_up, tear_down),

@@ -111,7 +111,6 @@ static void each_field_broken(void **state)
 		{17, 0xff, false, APUS_IP_DROP_SHORT},  /* longer than the frame */
 		{17, 19, false, APUS_IP_DROP_HEADER},   /* shorter than its header */
 		{16, 7, false, APUS_IP_DROP_SHORT},
-		{20, 0x80, true, APUS_IP_DROP_HEADER}, /* the reserved flag */
 		{22, 63, false, APUS_IP_DROP_IP_CHECKSUM},
 		{23, 6, true, APUS_IP_DROP_PROTOCOL}, /* TCP */
 		{26, 224, true, APUS_IP_DROP_SOURCE},
