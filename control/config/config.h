@@ -74,6 +74,7 @@ struct apus_ctl_config {
 	uint8_t user_data[APUS_PARTICIPANT_DATA_BYTES_MAX];
 	uint32_t user_data_bytes;
 	uint32_t dpdk_queues;
+	uint32_t dpdk_rx_descriptors;
 	char stats_file[APUS_CTL_TEXT_BYTES + 1];
 	bool stats_socket;
 	char stats_directory[APUS_CTL_TEXT_BYTES + 1];

@@ -14,8 +14,10 @@
 
 #include "dataplane/io/transport.h"
 
+#include <sched.h>
+
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 12
+#define APUS_DP_PLUGIN_VERSION 13
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -38,12 +40,14 @@ struct apus_dp_port_config {
 	uint32_t mtu_bytes;            /* 0: the device's own */
 	uint32_t multicast_ttl;        /* 0…255 */
 	bool accept_partial_checksums; /* of senders on the other end of a veth */
-	bool udp_checksum;      /* also where nothing can change a datagram on its way: memory */
-	bool hugepages;         /* take them where the host has some */
-	int64_t poll_period_ns; /* how often a sleeper looks at a port that nobody polls */
-	uint32_t hold_count;    /* datagrams that all its queues may hold together */
-	uint32_t user_count;    /* about so many queues will be opened on it; 0: a few */
-	uint32_t queue_count;   /* queue pairs of the device, 1…16 */
+	bool udp_checksum;       /* also where nothing can change a datagram on its way: memory */
+	bool hugepages;          /* take them where the host has some */
+	int64_t poll_period_ns;  /* how often a sleeper looks at a port that nobody polls */
+	uint32_t hold_count;     /* datagrams that all its queues may hold together */
+	uint32_t user_count;     /* about so many queues will be opened on it; 0: a few */
+	uint32_t queue_count;    /* queue pairs of the device, 1…16 */
+	uint32_t rx_descriptors; /* of each receive queue; 0: a default for the kind of device */
+	const cpu_set_t *cores;  /* for its threads; NULL: those of the thread that loaded it */
 };
 
 struct apus_dp_port;

@@ -36,8 +36,8 @@ entries = re.findall(r'COUNTER\(\s*(\w+),\s*([\w.]+)[^",]*,\s*"([^"]+)"', info)
 shown = {(struct, field.split(".")[-1]) for struct, field, _ in entries}
 names = {name for _, _, name in entries}
 names |= set(re.findall(r'put\(r, "([^"]+)"', stats)) | {"stats.dropped"}
-names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dataplane/io/dpdk/port.c")) if name != "field"}
-names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/port.c")))
+names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dataplane/io/dpdk/stats.c")) if name != "field"}
+names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/stats.c")))
 names |= {"ip." + name for name in re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c"))}
 # Only the first column names counters; the rest of the page may name settings.
 first_column = " ".join(re.findall(r"^\|([^|]*)\|", read("docs/counters.md"), re.M))

@@ -6,6 +6,8 @@
  */
 #include "control/participant/core/participant.h"
 
+#include "base/thread.h"
+
 #include "dataplane/io/relay/relay.h"
 
 #include <stdio.h>
@@ -28,6 +30,8 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.hugepages = c->dpdk_hugepages == 0,
 		.poll_period_ns = c->dpdk_poll_period_ns,
 		.queue_count = c->dpdk_queues,
+		.rx_descriptors = c->dpdk_rx_descriptors,
+		.cores = apus_thread_default_cores(),
 		.hold_count = (c->worker_count + 1) * c->rx_buffer_count,
 	};
 }

@@ -4,6 +4,8 @@
 
 #include "dataplane/io/dpdk/eal.h"
 #include "dataplane/io/dpdk/fanout.h"
+#include "dataplane/io/dpdk/kernel/listener.h"
+#include "dataplane/io/dpdk/kernel/privileges.h"
 #include "dataplane/io/dpdk/memif.h"
 #include "dataplane/io/dpdk/pci.h"
 #include "dataplane/io/dpdk/region.h"
@@ -28,6 +30,8 @@
 #define CARD_EXTRA_BYTES 32
 /* The AF_XDP driver wants so many buffers to be free when it starts. */
 #define FRAMES_MIN 4096
+/* It gives the kernel so many buffers to receive into, whatever the size of the ring. */
+#define AF_XDP_FILL_FRAMES 2048u
 /* It also takes the pool for one run of buffers without gaps, while a pool without huge pages never lets a buffer cross
  * a page: buffers outside what it thinks is the pool are lost. So a buffer with its heads (64 + 128 bytes) fills a page. */
 #define AF_XDP_ROOM_BYTES (4096 - 64 - 128)
@@ -73,7 +77,7 @@ static void read_mac(struct apus_dpdk_device *d)
 	struct rte_ether_addr mac = {0};
 
 	(void)rte_eth_macaddr_get(d->id, &mac);
-	if (!rte_is_valid_assigned_ether_addr(&mac) || strncmp(d->name, "net_tap", 7) == 0) {
+	if (!rte_is_valid_assigned_ether_addr(&mac) || d->is_tap) {
 		(void)!getrandom(mac.addr_bytes, sizeof(mac.addr_bytes), GRND_NONBLOCK);
 		mac.addr_bytes[0] = 0x02;
 	}
@@ -182,9 +186,14 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 	if (rc != 0)
 		return fail(why, "configuration refused", rc);
 	d->rx_descriptors = d->tx_descriptors = APUS_DPDK_DESCRIPTORS;
+	if (d->wanted_descriptors && (d->is_pci || d->is_af_xdp))
+		d->rx_descriptors = (uint16_t)RTE_MIN(d->wanted_descriptors,
+						      d->is_pci ? UINT16_MAX : AF_XDP_FILL_FRAMES);
 	if (d->attaches && d->is_pci)
 		d->tx_descriptors *= 2; /* such a frame takes two at least */
 	rc = rte_eth_dev_adjust_nb_rx_tx_desc(d->id, &d->rx_descriptors, &d->tx_descriptors);
+	if (!d->is_af_packet && !d->is_memif)
+		d->rx_ring_frames = d->rx_descriptors;
 	return rc == 0 ? 0 : fail(why, "number of descriptors", rc);
 }
 
@@ -240,15 +249,33 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 	return rc == 0 ? 0 : fail(why, "queues", rc);
 }
 
+struct queues {
+	struct apus_dpdk_device *device;
+	uint32_t frame_count;
+	struct reason why;
+	int result;
+};
+
+static void set_up_filtered(void *arg)
+{
+	struct queues *q = arg;
+
+	q->result = set_up_queues(q->device, q->frame_count, q->why);
+}
+
+/* If the filter is refused, the next attempt goes without it. */
 static int set_up_xdp_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
 {
-	struct apus_dpdk_xdp_sockets before;
-	int rc;
+	struct queues q = {d, frame_count, why, APUS_EIO};
 
-	apus_dpdk_xdp_list(&before);
-	rc = set_up_queues(d, frame_count, why);
-	apus_dpdk_xdp_list_new(&before, d->queue_count, &d->xdp_sockets);
-	return rc == APUS_EIO ? APUS_EAGAIN : rc;
+	if (d->unfiltered) {
+		q.result = set_up_queues(d, frame_count, why);
+	} else {
+		d->unfiltered = apus_dpdk_filter_attach(&d->filter, set_up_filtered, &q);
+		if (d->unfiltered && q.result == 0)
+			q.result = fail(why, d->unfiltered, EIO);
+	}
+	return q.result == APUS_EIO ? APUS_EAGAIN : q.result;
 }
 
 /* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
@@ -298,46 +325,62 @@ static void await_link(const struct apus_dpdk_device *d)
 /* Frames of AF_PACKET unless its arguments say otherwise. Where the kernel hands fragments over put together they must
  * fit, too: 65,407 bytes are the most that a buffer of DPDK holds. A block is made of whole pages, and the driver takes
  * frames to lie without a gap: blocks must hold a whole number of them. */
-#define AF_PACKET_ARGUMENTS       "blocksz=65536,framesz=2048,framecnt=4096"
-#define AF_PACKET_JUMBO_ARGUMENTS "blocksz=65536,framesz=16384,framecnt=1024"
-#define AF_PACKET_WHOLE_ARGUMENTS "blocksz=61440,framesz=61440,framecnt=128"
-
-static const char *af_packet_arguments(const struct apus_dpdk_settings *s,
-				       const struct apus_dpdk_device *d)
+static void add_af_packet_ring(const struct apus_dpdk_settings *s, const struct apus_dpdk_device *d,
+			       char *out, size_t bytes)
 {
-	unsigned mtu = s->mtu_bytes;
+	const unsigned mtu = s->mtu_bytes ? s->mtu_bytes : apus_dpdk_host_mtu(&d->host);
+	const bool is_jumbo = mtu + AF_PACKET_HEADER_BYTES > 2048;
+	const unsigned frame = d->reassembles ? 61440 : is_jumbo ? 16384 : 2048;
+	const unsigned count = d->reassembles ? 128 : is_jumbo ? 1024 : 4096;
 
-	if (d->reassembles)
-		return AF_PACKET_WHOLE_ARGUMENTS;
-	if (!mtu)
-		mtu = apus_dpdk_host_mtu(&d->host);
-	return mtu + AF_PACKET_HEADER_BYTES > 2048 ? AF_PACKET_JUMBO_ARGUMENTS
-						   : AF_PACKET_ARGUMENTS;
+	snprintf(out, bytes, ",blocksz=%u,framesz=%u", d->reassembles ? frame : 65536, frame);
+	if (!d->wanted_descriptors)
+		snprintf(out + strlen(out), bytes - strlen(out), ",framecnt=%u", count);
+}
+
+/* Returns the number that an argument has, or `fallback`. */
+static uint32_t number_of(const char *arguments, const char *key, uint32_t fallback)
+{
+	char given[16];
+
+	apus_dpdk_argument(arguments, key, given, sizeof(given));
+	return given[0] ? (uint32_t)strtoul(given, NULL, 10) : fallback;
 }
 
 static int tune_af_packet(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 			  char *arguments, size_t bytes, struct reason why)
 {
-	unsigned long frame = 2048; /* the driver's own default */
-	char given[16];
+	size_t used = strlen(arguments);
+	uint32_t frame;
 
-	apus_dpdk_argument(s->arguments, "blocksz=", given, sizeof(given));
-	if (!given[0])
-		apus_dpdk_argument(s->arguments, "framesz=", given, sizeof(given));
-	if (!given[0]) {
-		size_t used = strlen(arguments);
-
-		snprintf(arguments + used, bytes - used, ",%s", af_packet_arguments(s, d));
-	}
-	apus_dpdk_argument(arguments, "framesz=", given, sizeof(given));
-	if (given[0])
-		frame = strtoul(given, NULL, 10);
-	d->room_bytes = (uint32_t)frame + RTE_PKTMBUF_HEADROOM;
+	if (!number_of(arguments, "blocksz=", 0) && !number_of(arguments, "framesz=", 0))
+		add_af_packet_ring(s, d, arguments + used, bytes - used);
+	used = strlen(arguments);
+	if (d->wanted_descriptors)
+		snprintf(arguments + used, bytes - used, ",framecnt=%u", d->wanted_descriptors);
+	/* The fallbacks are the driver's. */
+	frame = number_of(arguments, "framesz=", 2048);
+	d->rx_ring_frames = d->wanted_descriptors ? d->wanted_descriptors
+						  : number_of(arguments, "framecnt=", 512);
+	d->room_bytes = frame + RTE_PKTMBUF_HEADROOM;
 	if (frame >= 2048 && frame <= UINT16_MAX - RTE_PKTMBUF_HEADROOM)
 		return 0;
 	snprintf(why.text, why.bytes, "dpdk.port: framesz must be 2048…%d",
 		 UINT16_MAX - RTE_PKTMBUF_HEADROOM);
 	return APUS_EINVAL;
+}
+
+static void add_filter(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, char *out,
+		       size_t bytes)
+{
+	if (strstr(s->arguments, "xdp_prog=") || number_of(s->arguments, "use_cni=", 0) ||
+	    number_of(s->arguments, "use_pinned_map=", 0))
+		d->unfiltered = "";
+	else if (!d->unfiltered)
+		d->unfiltered =
+			apus_dpdk_filter_open(&d->filter, (int)if_nametoindex(d->host.interface),
+					      (uint16_t)d->host.first_queue, s->vlan, out, bytes);
+	d->takes_all = d->unfiltered && *d->unfiltered;
 }
 
 /* The arguments a device gets: ours, those of several queues, and what makes the driver do. */
@@ -359,6 +402,11 @@ static int tune(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	used = strlen(arguments);
 	if (*queues && s->queue_count > 1)
 		snprintf(arguments + used, bytes - used, ",%s%u", queues, s->queue_count);
+	used = strlen(arguments);
+	if (d->is_af_xdp)
+		add_filter(s, d, arguments + used, bytes - used);
+	if (d->is_memif)
+		d->rx_ring_frames = 1u << RTE_MIN(number_of(arguments, "rsize=", 10), 14u);
 	return d->is_af_packet ? tune_af_packet(s, d, arguments, bytes, why) : 0;
 }
 
@@ -475,71 +523,146 @@ static int plug_kind(const struct apus_dpdk_settings *s, struct apus_dpdk_device
 	return p.result;
 }
 
-/* As apus_dpdk_device_open(), or APUS_EAGAIN: a queue of AF_XDP may be busy. */
-static int try_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why_text,
-		    size_t why_bytes, struct apus_dpdk_device *device_out)
+/* Replaces the reason for a failure if the process lacks a privilege. Returns the result then. */
+static int explain_privileges(const struct apus_dpdk_device *d, int rc, struct reason why)
 {
-	struct reason why = {why_text, why_bytes, s->device};
-	struct apus_dpdk_device d = {.is_pci = s->is_pci,
-				     .is_af_xdp = s->is_af_xdp,
-				     .is_af_packet = s->is_af_packet,
-				     .has_mac = s->has_mac,
-				     .queue_count = s->queue_count};
-	int rc;
+	uint64_t needed = APUS_CAP(NET_ADMIN) | (d->is_tap ? 0 : APUS_CAP(NET_RAW)),
+		 locked_bytes = 0;
+	char missing[160];
 
-	if (strlen(s->device) >= sizeof(d.name)) {
-		snprintf(why_text, why_bytes, "dpdk.port: a name of more than 63 bytes");
-		return APUS_EINVAL;
-	}
-	strcpy(d.name, s->device);
-	apus_dpdk_eal_clear_log();
-	rc = apus_dpdk_host_claim(s, why_text, why_bytes, &d.host);
-	if (rc == 0)
-		rc = plug_kind(s, &d, why);
-	if (rc != 0) {
-		apus_dpdk_host_release(&d.host);
+	if ((!apus_dpdk_device_enters_kernel(d) && !d->is_tap) || rc == APUS_EINVAL ||
+	    rc == APUS_EEXIST)
 		return rc;
+	if (d->is_af_packet) /* a receive and a transmit ring */
+		locked_bytes =
+			UINT64_C(2) * d->rx_ring_frames * (d->room_bytes - RTE_PKTMBUF_HEADROOM);
+	if (d->is_af_xdp) {
+		needed |= d->takes_all ? APUS_CAP(SYS_ADMIN) : APUS_CAP(BPF);
+		locked_bytes =
+			UINT64_C(4096) * ((d->pools[0] ? d->pools[0]->size : FRAMES_MIN) + 256);
 	}
-	if (s->has_mac)
-		memcpy(d.mac, s->mac, sizeof(d.mac));
-	else
-		read_mac(&d);
-	d.node = rte_eth_dev_socket_id(d.id);
-	d.found_mtu_bytes = RTE_MIN(read_mtu(&d), 9000u);
-	apus_dpdk_quiet_begin();
-	rc = claim(&d, why);
-	if (rc == 0)
-		rc = configure(&d, s->mtu_bytes, why);
-	if (rc == 0)
-		rc = settle_mtu(&d, s->mtu_bytes, why);
-	if (rc == 0)
-		rc = d.is_af_xdp ? set_up_xdp_queues(&d, frame_count, why)
-				 : set_up_queues(&d, frame_count, why);
-	if (rc == 0 && d.is_pci)
-		rc = apus_dpdk_pci_check_memory(d.name, why_text, why_bytes);
-	if (rc == 0)
-		rc = start(s, &d, why);
-	apus_dpdk_quiet_end();
-	if (rc != 0) {
-		apus_dpdk_device_close(&d);
+	/* Older kernels refuse the filter's pointer arithmetic without CAP_PERFMON. */
+	if (!apus_dpdk_lacks(needed, locked_bytes * d->queue_count, missing, sizeof(missing)) &&
+	    !(d->unfiltered && *d->unfiltered &&
+	      apus_dpdk_lacks(APUS_CAP(PERFMON), 0, missing, sizeof(missing))))
 		return rc;
-	}
-	if (d.is_pci)
-		await_link(&d);
-	*device_out = d;
-	return 0;
+	snprintf(why.text, why.bytes, "dpdk.port: %s needs %s%s%s", d->name, missing,
+		 d->takes_all ? "; " : "", d->takes_all ? d->unfiltered : "");
+	return APUS_EPERM;
 }
 
-int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why,
-			  size_t why_bytes, struct apus_dpdk_device *device_out)
+static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+		  uint32_t frame_count, struct reason why)
 {
-	int rc = try_open(s, frame_count, why, why_bytes, device_out);
+	int rc;
+
+	if (s->has_mac)
+		memcpy(d->mac, s->mac, sizeof(d->mac));
+	else
+		read_mac(d);
+	d->node = rte_eth_dev_socket_id(d->id);
+	d->found_mtu_bytes = RTE_MIN(read_mtu(d), 9000u);
+	apus_dpdk_quiet_begin();
+	rc = claim(d, why);
+	if (rc == 0)
+		rc = configure(d, s->mtu_bytes, why);
+	if (rc == 0)
+		rc = settle_mtu(d, s->mtu_bytes, why);
+	if (rc == 0)
+		rc = d->is_af_xdp ? set_up_xdp_queues(d, frame_count, why)
+				  : set_up_queues(d, frame_count, why);
+	if (rc == 0 && d->is_pci)
+		rc = apus_dpdk_pci_check_memory(d->name, why.text, why.bytes);
+	if (rc == 0)
+		rc = start(s, d, why);
+	apus_dpdk_quiet_end();
+	return rc;
+}
+
+/* As apus_dpdk_device_open(), but the pools stay. APUS_EAGAIN: a queue of AF_XDP may be busy. */
+static int try_open(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+		    uint32_t frame_count, const struct apus_dpdk_fds *before, struct reason why)
+{
+	int rc = apus_dpdk_host_claim(s, why.text, why.bytes, &d->host);
+
+	if (rc != 0)
+		return rc;
+	apus_dpdk_eal_clear_log();
+	rc = plug_kind(s, d, why);
+	d->is_plugged = rc == 0;
+	if (rc == 0)
+		rc = set_up(s, d, frame_count, why);
+	d->fds = apus_dpdk_fds_since(before);
+	apus_dpdk_fds_keep_devices(&d->fds, NULL);
+	if (rc == 0 && d->filter.ifindex) {
+		d->listener_fd = apus_dpdk_listener_open(d->filter.ifindex, s->vlan);
+		rc = d->listener_fd < 0 ? fail(why, "packet socket", d->listener_fd) : 0;
+	}
+	if (rc == 0)
+		return 0;
+	apus_dpdk_device_unplug(d);
+	return explain_privileges(d, rc, why);
+}
+
+static int open_patiently(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+			  uint32_t frame_count, const struct apus_dpdk_fds *before,
+			  struct reason why)
+{
+	int rc = try_open(s, d, frame_count, before, why);
 
 	for (int i = 0; i < AF_XDP_RETRIES && rc == APUS_EAGAIN; i++) {
 		usleep((AF_XDP_RETRY_MS << i) * 1000);
-		rc = try_open(s, frame_count, why, why_bytes, device_out);
+		/* Another port may have been attaching its filter just then. */
+		if (i < AF_XDP_RETRIES - 2)
+			d->unfiltered = NULL;
+		rc = try_open(s, d, frame_count, before, why);
 	}
 	return rc == APUS_EAGAIN ? APUS_EIO : rc;
+}
+
+int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count,
+			  const struct apus_dpdk_fds *before, char *why, size_t why_bytes,
+			  struct apus_dpdk_device *d)
+{
+	int rc;
+
+	*d = (struct apus_dpdk_device){
+		.is_pci = s->is_pci,
+		.is_af_xdp = s->is_af_xdp,
+		.is_af_packet = s->is_af_packet,
+		.is_memif = strncmp(s->device, "net_memif", 9) == 0,
+		.is_tap = strncmp(s->device, "net_tap", 7) == 0,
+		.has_mac = s->has_mac,
+		.queue_count = s->queue_count,
+		.wanted_descriptors =
+			s->rx_descriptors ? rte_align32pow2(RTE_MAX(s->rx_descriptors, 64u)) : 0,
+		.listener_fd = -1,
+	};
+	if (strlen(s->device) >= sizeof(d->name)) {
+		snprintf(why, why_bytes, "dpdk.port: a name of more than 63 bytes");
+		return APUS_EINVAL;
+	}
+	strcpy(d->name, s->device);
+	rc = open_patiently(s, d, frame_count, before, (struct reason){why, why_bytes, s->device});
+	if (rc != 0)
+		apus_dpdk_device_close(d);
+	else if (d->is_pci)
+		await_link(d);
+	return rc;
+}
+
+int apus_dpdk_device_replug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+			    char *why, size_t why_bytes)
+{
+	struct apus_dpdk_fds before = apus_dpdk_fds_list();
+	struct apus_dpdk_settings same = *s;
+	int rc;
+
+	same.mtu_bytes = d->mtu_bytes;
+	d->unfiltered = NULL;
+	rc = open_patiently(&same, d, 0, &before, (struct reason){why, why_bytes, d->name});
+	apus_dpdk_fds_free(&before);
+	return rc;
 }
 
 int apus_dpdk_device_reset(struct apus_dpdk_device *d, char *why_text, size_t why_bytes)
@@ -578,14 +701,15 @@ static void free_pools(struct apus_dpdk_device *d)
 	}
 }
 
-void apus_dpdk_device_close(struct apus_dpdk_device *d)
+static void remove_port(struct apus_dpdk_device *d, bool is_final)
 {
 	apus_dpdk_quiet_begin();
 	if (d->is_promiscuous)
 		rte_eth_promiscuous_disable(d->id);
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
-	apus_dpdk_regions_unmap(d);
+	if (is_final)
+		apus_dpdk_regions_unmap(d);
 	if (d->owner)
 		rte_eth_dev_owner_unset(d->id, d->owner);
 	if (!d->is_borrowed) {
@@ -593,12 +717,53 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 		rte_eal_hotplug_remove(d->is_pci ? "pci" : "vdev", d->name);
 	}
 	apus_dpdk_quiet_end();
-	apus_dpdk_xdp_close(&d->xdp_sockets);
 	if (rte_eth_dev_count_total() == 0)
 		apus_dpdk_eal_forget_unmapped();
+	d->is_plugged = d->is_started = d->is_promiscuous = false;
+	d->owner = 0;
+	d->card = NULL;
+}
+
+static void close_descriptors(struct apus_dpdk_device *d)
+{
+	if (d->listener_fd >= 0)
+		close(d->listener_fd);
+	d->listener_fd = -1;
+	apus_dpdk_filter_close(&d->filter);
+	apus_dpdk_host_release(&d->host);
+}
+
+void apus_dpdk_device_unplug(struct apus_dpdk_device *d)
+{
+	if (d->is_plugged)
+		remove_port(d, false);
+	/* DPDK 22.11 leaves its AF_XDP sockets open. If there are too many, some are the application's. */
+	if (d->is_af_xdp && apus_dpdk_fds_count(&d->fds, AF_XDP) <= d->queue_count)
+		apus_dpdk_fds_close(&d->fds, AF_XDP);
+	/* It also leaves a memif server listening, which another port may share. */
+	if (d->is_memif && rte_eth_dev_count_total() == 0)
+		apus_dpdk_fds_stop_listening(&d->fds);
+	apus_dpdk_fds_free(&d->fds);
+	close_descriptors(d);
+	for (uint32_t i = 0; i < d->queue_count && d->is_af_xdp && d->pools[i]; i++)
+		apus_dpdk_pool_reclaim(d->pools[i]);
+}
+
+void apus_dpdk_device_close(struct apus_dpdk_device *d)
+{
+	if (d->is_plugged)
+		remove_port(d, true);
+	else
+		apus_dpdk_regions_unmap(d);
+	apus_dpdk_device_unplug(d);
 	apus_dpdk_regions_free(d);
 	free_pools(d);
-	apus_dpdk_host_release(&d->host);
+}
+
+void apus_dpdk_device_disown(struct apus_dpdk_device *d)
+{
+	close_descriptors(d);
+	apus_dpdk_fds_close(&d->fds, AF_UNSPEC);
 }
 
 bool apus_dpdk_device_is_up(const struct apus_dpdk_device *d)

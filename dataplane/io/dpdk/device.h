@@ -9,10 +9,10 @@
 #define APUS_DPDK_DEVICE_H
 
 #include "dataplane/io/dpdk/host.h"
+#include "dataplane/io/dpdk/kernel/filter.h"
 #include "dataplane/io/dpdk/settings.h"
-#include "dataplane/io/dpdk/xdp.h"
 
-#include <rte_mempool.h>
+#include <rte_mbuf.h>
 
 /** Frames taken or given at once. */
 #define APUS_DPDK_BURST APUS_DP_PORT_BURST
@@ -22,7 +22,8 @@
 struct apus_dpdk_device {
 	uint16_t id;
 	bool is_pci, is_started, is_promiscuous;
-	bool is_af_xdp, is_af_packet;
+	bool is_plugged; /* `id` is valid */
+	bool is_af_xdp, is_af_packet, is_memif, is_tap;
 	bool is_borrowed;        /* the application probed it, and closes it */
 	bool has_mac;            /* `mac` is from the settings, not the device's */
 	uint64_t owner;          /* our id as its owner in DPDK; 0: it is not claimed */
@@ -43,7 +44,14 @@ struct apus_dpdk_device {
 	uint16_t rx_descriptors, tx_descriptors;
 	uint64_t tx_offloads;                            /* enabled, RTE_ETH_TX_OFFLOAD_… */
 	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
-	struct apus_dpdk_xdp_sockets xdp_sockets;
+	uint32_t wanted_descriptors;                     /* dpdk.rx_descriptors */
+	uint32_t rx_ring_frames;                         /* frames that can wait for one queue */
+	uint64_t missed;          /* drops that neither the driver nor the kernel still counts */
+	struct apus_dpdk_fds fds; /* those of the driver that keep the device busy */
+	struct apus_dpdk_filter filter;
+	const char *unfiltered; /* why an AF_XDP port has no filter; "": the user has a program */
+	bool takes_all;         /* the driver loads its default XDP program */
+	int listener_fd;        /* kernel/listener.h; negative: none */
 };
 
 /** True if its driver sends by a system call. A frame is then back by the time the next has left. */
@@ -55,14 +63,26 @@ static inline bool apus_dpdk_device_enters_kernel(const struct apus_dpdk_device 
 /**
  * Opens a device in the network namespace of the calling thread. frame_count: received frames that
  * queues may hold. Returns 0, APUS_ENODEV, APUS_EEXIST (another process has it; it, or the kernel, has our address), APUS_ENOMEM, APUS_EINVAL (an MTU or a number of queues it refuses), APUS_EIO; then nothing is left, and
- * `why` has a sentence.
+ * `why` has a sentence. `before` lists the descriptors from before EAL started.
  */
-int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count, char *why,
-			  size_t why_bytes, struct apus_dpdk_device *device_out);
+int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_count,
+			  const struct apus_dpdk_fds *before, char *why, size_t why_bytes,
+			  struct apus_dpdk_device *device_out);
 
 /** Stops and gives up what was opened, as far as it was. The pool must be full again, but for what the device
  *  itself holds. */
 void apus_dpdk_device_close(struct apus_dpdk_device *device);
+
+/** Closes a device that was removed, and keeps its pools. No thread may use them meanwhile, and only
+ *  queues may hold buffers. */
+void apus_dpdk_device_unplug(struct apus_dpdk_device *device);
+/** Opens it again, under the same conditions and with the same MTU. Its id and MAC may change. */
+int apus_dpdk_device_replug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *device,
+			    char *why, size_t why_bytes);
+/** In the child of a fork: closes the descriptors that would keep the device busy. */
+void apus_dpdk_device_disown(struct apus_dpdk_device *device);
+/** stats.c: frames that found the receive ring full. The caller serialises. */
+uint64_t apus_dpdk_device_missed(struct apus_dpdk_device *device);
 
 /** Brings a device back that has asked for a reset; no thread may poll it meanwhile. Its multicast
  *  addresses and flow rules are gone afterwards. Returns 0, or an error with a sentence in `why`. */
@@ -72,6 +92,16 @@ int apus_dpdk_device_reset(struct apus_dpdk_device *device, char *why, size_t wh
  *  else by one that takes and one that gives. It lies on `node` if that has the memory. NULL: no memory. */
 struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
 					  int node);
+
+/** How many queues hold a frame; under the claim. Valid only for AF_XDP, whose driver has no hash. */
+static inline uint32_t *apus_dpdk_holders(struct rte_mbuf *frame)
+{
+	return &frame->hash.usr;
+}
+
+/** Returns to a claimed pool every buffer that no queue holds. The AF_XDP driver closes without
+ *  freeing the buffers in its rings. */
+void apus_dpdk_pool_reclaim(struct rte_mempool *pool);
 
 struct rte_flow;
 

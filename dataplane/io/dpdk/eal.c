@@ -4,13 +4,14 @@
 
 #include "base/thread.h"
 #include "base/atomics.h"
+#include "dataplane/io/dpdk/kernel/privileges.h"
+#include "dataplane/io/dpdk/kernel/trial.h"
 #include "dataplane/io/dpdk/settings.h"
 
 #include <apus/core.h>
 
 #include <dlfcn.h>
 #include <errno.h>
-#include <glob.h>
 #include <pthread.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
@@ -30,9 +31,8 @@
 #define PAIR_MB 48
 /* And for each queue that is announced: what it stages and holds, in the longest frames. */
 #define USER_MB 6
-/* Free pages of 2 MiB that make huge pages worth trying: a port's pools and DPDK's own tables. */
-#define HUGE_PAGES_MIN 48
-#define HUGE_PAGES     "/sys/kernel/mm/hugepages/hugepages-"
+/* Memory that makes huge pages worth trying: a port's pools and DPDK's own tables. */
+#define HUGE_MB 96
 
 static bool started, was_tried, with_pci, has_unmapped, expects_refusal;
 static char first_log[256], last_log[256];
@@ -43,6 +43,7 @@ struct start {
 	int argc;
 	char *argv[ARGUMENTS_MAX + 1];
 	int result, error;
+	bool needs_trial, is_fatal;
 };
 
 /* --- what DPDK says ------------------------------------------------------------------------------- */
@@ -152,28 +153,6 @@ void apus_dpdk_quiet_end(void)
 
 /* --- arguments ------------------------------------------------------------------------------------ */
 
-/* Free huge pages of every size, in units of 2 MiB. */
-static unsigned long free_huge_pages(void)
-{
-	unsigned long kib = 0;
-	glob_t sizes;
-
-	if (glob(HUGE_PAGES "*kB/free_hugepages", 0, NULL, &sizes) != 0)
-		return 0;
-	for (size_t i = 0; i < sizes.gl_pathc; i++) {
-		FILE *file = fopen(sizes.gl_pathv[i], "re");
-		char count[32];
-
-		if (file && fgets(count, sizeof(count), file))
-			kib += strtoul(count, NULL, 10) *
-			       strtoul(sizes.gl_pathv[i] + strlen(HUGE_PAGES), NULL, 10);
-		if (file)
-			fclose(file);
-	}
-	globfree(&sizes);
-	return kib / 2048;
-}
-
 /* "0@(0,1)": one lcore that may run wherever the caller may, so that nothing is pinned. */
 static void core_list(char *out, size_t bytes)
 {
@@ -198,14 +177,32 @@ static void add(struct start *s, const char *word)
 		s->argv[s->argc++] = (char *)(uintptr_t)word;
 }
 
-static bool has(const char *extra, const char *word)
+/* Also finds "--name=value" and "-m512". */
+static bool has(const char *extra, const char *option)
 {
-	size_t length = strlen(word);
+	size_t length = strlen(option);
 
-	for (const char *at = extra; (at = strstr(at, word)); at += length)
-		if ((at == extra || at[-1] == ' ') && (at[length] == ' ' || at[length] == '\0'))
+	for (const char *at = extra; (at = strstr(at, option)); at += length)
+		if ((at == extra || at[-1] == ' ') && (length == 2 || strchr(" =", at[length])))
 			return true;
 	return false;
+}
+
+/* DPDK 25.11 refuses a repeated option, so the user's replaces ours. */
+static void add_default(struct start *s, const char *extra, const char *option, const char *value)
+{
+	if (has(extra, option))
+		return;
+	add(s, option);
+	if (value)
+		add(s, value);
+}
+
+/* True for an option without a value that comes again in `rest`. */
+static bool is_repeated_flag(const char *word, const char *rest)
+{
+	return rest && strncmp(word, "--", 2) == 0 && rest[strspn(rest, " ")] == '-' &&
+	       has(rest, word);
 }
 
 /* extra is cut up in place. */
@@ -216,45 +213,42 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 	static char card[APUS_DPDK_DEVICE_BYTES + 16];
 	unsigned more_mb = (config->pair_count - 1) * PAIR_MB;
 	bool huge = config->hugepages && !has(config->extra, "--no-huge") &&
-		    free_huge_pages() >= HUGE_PAGES_MIN + more_mb / 2;
+		    apus_dpdk_can_take_huge_pages((size_t)(HUGE_MB + more_mb) << 20);
 	char *rest = extra, *word;
 
 	add(s, "apus");
 	if (huge) {
-		add(s, "--in-memory");
+		add_default(s, extra, "--in-memory", NULL);
 	} else {
-		if (!has(config->extra, "--no-huge"))
-			add(s, "--no-huge");
-		add(s, "--no-shconf");
-		if (!has(config->extra, "-m")) {
-			add(s, "-m");
-			snprintf(memory_mb, sizeof(memory_mb), "%u",
-				 MEMORY_MB + more_mb + config->user_count * USER_MB);
-			add(s, memory_mb);
-		}
+		snprintf(memory_mb, sizeof(memory_mb), "%u",
+			 MEMORY_MB + more_mb + config->user_count * USER_MB);
+		add_default(s, extra, "--no-huge", NULL);
+		add_default(s, extra, "--no-shconf", NULL);
+		add_default(s, extra, "-m", memory_mb);
 	}
-	add(s, "--no-telemetry");
-	add(s, "--lcores");
-	add(s, cores);
+	if (!has(extra, "--telemetry"))
+		add_default(s, extra, "--no-telemetry", NULL);
+	if (!has(extra, "-l") && !has(extra, "-c"))
+		add_default(s, extra, "--lcores", cores);
 	/* A card without an IOMMU needs physical addresses, which only huge pages keep. */
 	if (!config->pci || !huge)
-		add(s, "--iova-mode=va");
+		add_default(s, extra, "--iova-mode", "va");
 	add(s, "--log-level=error");
 	if (config->pci) {
 		add(s, "-a");
 		snprintf(card, sizeof(card), "%s,%s", config->pci, config->pci_arguments);
 		add(s, card);
 	} else {
-		add(s, "--no-pci");
+		add_default(s, extra, "--no-pci", NULL);
 	}
 	while ((word = strsep(&rest, " ")))
-		if (*word)
+		if (*word && !is_repeated_flag(word, rest))
 			add(s, word);
 }
 
 /* --- the start ------------------------------------------------------------------------------------ */
 
-static void *start_thread(void *arg)
+static void *init(void *arg)
 {
 	struct start *s = arg;
 
@@ -263,15 +257,21 @@ static void *start_thread(void *arg)
 	return NULL;
 }
 
-/* Threads that EAL starts inherit the mask: no signal of the application is ever handled there. */
-static int run(struct start *s)
+static void clean_up(void *arg)
 {
-	pthread_t thread;
-	int rc = apus_thread_start("apus-dpdk", APUS_ANY_CORE, 0, start_thread, s, &thread);
+	const struct start *s = arg;
 
-	if (rc == 0)
-		pthread_join(thread, NULL);
-	return rc;
+	if (s->result >= 0)
+		rte_eal_cleanup();
+}
+
+/* Some arguments make EAL exit or panic, and they differ between versions. */
+static void *start_thread(void *arg)
+{
+	struct start *s = arg;
+
+	s->is_fatal = s->needs_trial && apus_dpdk_ends_process(init, clean_up, s);
+	return s->is_fatal ? NULL : init(s);
 }
 
 static int result_of(int error)
@@ -304,7 +304,7 @@ static void explain_failure(int error, char *why, size_t why_bytes)
 
 static int first_start(const struct apus_dpdk_eal_config *config, char *why, size_t why_bytes)
 {
-	struct start s = {.result = -1};
+	struct start s = {.result = -1, .needs_trial = config->extra[0] != '\0'};
 	char *extra = strdup(config->extra), *cores = malloc(CORES_BYTES);
 	int rc = APUS_ENOMEM;
 
@@ -320,7 +320,15 @@ static int first_start(const struct apus_dpdk_eal_config *config, char *why, siz
 		rc = APUS_EINVAL;
 		goto free_texts;
 	}
-	rc = run(&s) == 0 ? 0 : APUS_EIO;
+	rc = apus_thread_run("apus-dpdk", start_thread, &s) == 0 ? 0 : APUS_EIO;
+	if (s.is_fatal) {
+		snprintf(
+			why, why_bytes,
+			"dpdk.eal: DPDK would end the process on '%.100s'; remove --help, and unknown, repeated or conflicting options",
+			config->extra);
+		rc = APUS_EINVAL;
+		goto free_texts;
+	}
 	if (rc == 0 && s.result < 0)
 		rc = result_of(s.error);
 	if (rc != 0)

@@ -60,10 +60,6 @@ static void *run(void *arg)
 bool apus_dpdk_without_fanout(void (*work)(void *arg, bool ignored), void *arg)
 {
 	struct errand e = {work, arg};
-	pthread_t thread;
 
-	if (apus_thread_start("apus-dpdk", APUS_ANY_CORE, 0, run, &e, &thread) != 0)
-		return false;
-	pthread_join(thread, NULL);
-	return true;
+	return apus_thread_run("apus-dpdk", run, &e) == 0;
 }

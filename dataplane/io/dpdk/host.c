@@ -9,7 +9,9 @@
 #include <errno.h>
 #include <ifaddrs.h>
 #include <linux/ethtool.h>
+#include <linux/if_link.h>
 #include <linux/sockios.h>
+#include <netdb.h>
 #include <netpacket/packet.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -256,7 +258,7 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, siz
 			 struct apus_dpdk_host *host_out)
 {
 	struct reason why = {why_text, why_bytes};
-	struct apus_dpdk_host h = {.is_xdp = s->is_af_xdp};
+	struct apus_dpdk_host h = {.is_xdp = s->is_af_xdp, .watch_fd = -1};
 	unsigned flags;
 	int rc;
 
@@ -294,9 +296,65 @@ int apus_dpdk_host_hear_all(struct apus_dpdk_host *h)
 	if (fd < 0)
 		return -errno;
 	h->claim_fd[h->claim_count++] = fd;
-	if (setsockopt(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof(request)) != 0)
+	h->watch_fd = fd;
+	if (bind(fd, (void *)&(struct sockaddr_ll){AF_PACKET, 0, request.mr_ifindex},
+		 sizeof(struct sockaddr_ll)) != 0 ||
+	    setsockopt(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof(request)) != 0)
 		return -errno;
 	return 0;
+}
+
+bool apus_dpdk_host_was_removed(const struct apus_dpdk_host *h)
+{
+	struct sockaddr_ll link = {0};
+
+	return *h->interface &&
+	       getsockname(h->watch_fd, (void *)&link, &(socklen_t){sizeof(link)}) == 0 &&
+	       link.sll_ifindex <= 0;
+}
+
+bool apus_dpdk_host_is_running(const struct apus_dpdk_host *h)
+{
+	return flags_of(h->interface) & IFF_RUNNING;
+}
+
+void apus_dpdk_host_addresses(const struct apus_dpdk_host *h, char *text_out, size_t text_bytes)
+{
+	struct ifaddrs *list;
+
+	text_out[0] = '\0';
+	if (getifaddrs(&list) != 0)
+		return;
+	for (const struct ifaddrs *at = list; at; at = at->ifa_next) {
+		const size_t used = strlen(text_out);
+		char address[INET6_ADDRSTRLEN];
+
+		if (at->ifa_addr && strcmp(at->ifa_name, h->interface) == 0 &&
+		    getnameinfo(at->ifa_addr,
+				at->ifa_addr->sa_family == AF_INET ? sizeof(struct sockaddr_in)
+								   : sizeof(struct sockaddr_in6),
+				address, sizeof(address), NULL, 0, NI_NUMERICHOST) == 0)
+			snprintf(text_out + used, text_bytes - used, " %s", address);
+	}
+	freeifaddrs(list);
+}
+
+uint64_t apus_dpdk_host_tx_drops(unsigned ifindex)
+{
+	struct ifaddrs *list;
+	uint64_t drops = 0;
+
+	if (getifaddrs(&list) != 0)
+		return 0;
+	for (const struct ifaddrs *at = list; at; at = at->ifa_next) {
+		const struct sockaddr_ll *link = (const void *)at->ifa_addr;
+
+		if (at->ifa_data && link && link->sll_family == AF_PACKET &&
+		    (unsigned)link->sll_ifindex == ifindex)
+			drops = ((const struct rtnl_link_stats *)at->ifa_data)->tx_dropped;
+	}
+	freeifaddrs(list);
+	return drops;
 }
 
 bool apus_dpdk_host_is_promiscuous(const struct apus_dpdk_host *h)

@@ -20,6 +20,7 @@
 struct apus_dpdk_host {
 	char interface[IF_NAMESIZE]; /* "": there is none */
 	bool is_xdp;
+	int watch_fd; /* one of the claims, bound to the interface by apus_dpdk_host_hear_all() */
 	uint32_t first_queue, queue_count; /* taken, of an AF_XDP port */
 	uint32_t claim_count;
 	int claim_fd[APUS_DPDK_CLAIMS_MAX];
@@ -40,6 +41,18 @@ int apus_dpdk_host_hear_all(struct apus_dpdk_host *host);
 
 /** Whether that flag is set, as by `ip link set promisc on`. */
 bool apus_dpdk_host_is_promiscuous(const struct apus_dpdk_host *host);
+
+/** True if the interface has been deleted or moved since apus_dpdk_host_hear_all(), even if it is back. */
+bool apus_dpdk_host_was_removed(const struct apus_dpdk_host *host);
+
+/** True if the interface is up and has a carrier. */
+bool apus_dpdk_host_is_running(const struct apus_dpdk_host *host);
+
+/** Lists the kernel's addresses on the interface, each after a space. */
+void apus_dpdk_host_addresses(const struct apus_dpdk_host *host, char *text_out, size_t text_bytes);
+
+/** Frames that the kernel could not hand to an interface, which for a tap device means its reader. */
+uint64_t apus_dpdk_host_tx_drops(unsigned ifindex);
 
 /** Gives the claims up. */
 void apus_dpdk_host_release(struct apus_dpdk_host *host);

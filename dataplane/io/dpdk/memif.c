@@ -46,6 +46,16 @@ static void socket_name(const struct apus_dpdk_settings *s, char name_out[NAME_B
 		strcpy(name_out, "/run/memif.sock"); /* the driver's default */
 }
 
+void apus_dpdk_memif_list_fds(const struct apus_dpdk_settings *s, struct apus_dpdk_fds *fds)
+{
+	char name[NAME_BYTES];
+
+	socket_name(s, name);
+	apus_dpdk_fds_free(fds);
+	*fds = apus_dpdk_fds_list();
+	apus_dpdk_fds_keep_devices(fds, name);
+}
+
 /* What follows that name in a message: it looks like a file's in either case. */
 static const char *name_note(const struct apus_dpdk_settings *s, const char *of_a_file)
 {

@@ -9,9 +9,13 @@
 #ifndef APUS_DPDK_MEMIF_H
 #define APUS_DPDK_MEMIF_H
 
+#include "dataplane/io/dpdk/kernel/descriptors.h"
 #include "dataplane/io/dpdk/settings.h"
 
 struct apus_dp_port;
+
+/** Lists the descriptors of a memif anew, and keeps them from children. Each connection has others. */
+void apus_dpdk_memif_list_fds(const struct apus_dpdk_settings *s, struct apus_dpdk_fds *fds);
 
 bool apus_dpdk_memif_is_client(const struct apus_dpdk_settings *s);
 

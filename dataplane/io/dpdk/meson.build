@@ -6,12 +6,28 @@ if not dpdk_dep.found()
   subdir_done()
 endif
 dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
-  'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'xdp.c']
+  'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'stats.c',
+  'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']
+
+# The XDP program is compiled for BPF, and embedded as a list of bytes.
+bpf_clang = find_program('clang', 'clang-19', 'clang-14', native: true, required: false)
+libbpf = dependency('libbpf', version: '>=0.8', required: false)
+if bpf_clang.found() and libbpf.found()
+  filter_object = custom_target(input: 'kernel/filter.bpf.c', output: 'filter.bpf', depend_files: 'kernel/filter_maps.h',
+    command: [bpf_clang, '--target=bpf', '-O2', '-g', '-Wall', '-fdebug-compilation-dir=.',
+              '-idirafter', libbpf.get_variable('includedir'),
+              '-idirafter', '/usr/include' / host_machine.cpu_family() + '-linux-gnu', '-c', '@INPUT@', '-o', '@OUTPUT@'])
+  dpdk_sources += ['kernel/filter.c', custom_target(input: filter_object, output: 'filter_object.h', capture: true,
+    command: [find_program('python3'), '-c', 'import sys; print(*open(sys.argv[1], "rb").read(), sep=",")', '@INPUT@'])]
+else
+  warning('Without clang and libbpf, an AF_XDP port takes all traffic of its interface.')
+  dpdk_sources += 'kernel/filter_absent.c'
+endif
 # gcc 12 inlines nothing between files of different -march, and DPDK's flags have one. Where the linker optimises, the IP
 # layer is compiled with them.
 is_whole = is_lto or get_option('b_lto')
 dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [], pic: true,
-  include_directories: root, dependencies: [threads, dpdk_dep.as_system()])
+  include_directories: root, dependencies: [threads, libbpf, dpdk_dep.as_system()])
 dpdk_parts = [is_whole ? [] : ip_lib, base_lib]
 libapus_dpdk = shared_library('apus-dpdk', link_whole: dpdk_lib, link_with: dpdk_parts,
   dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args + stay_loaded, install: true)
@@ -23,13 +39,14 @@ dpdk_prelinked = custom_target('dpdk-prelinked', input: [dpdk_lib, dpdk_parts], 
             get_option('b_lto') and not is_lto ? ['-flto'] : [],
             '-Wl,-u,apus_dp_plugin_entry', '-o', '@OUTPUT@', '@INPUT@'])
 objcopy = find_program('objcopy', native: true)
-libapus_dpdk_static = static_library('apus-dpdk', install: true,
+libapus_dpdk_static = static_library('apus-dpdk', install: true, dependencies: libbpf,
   sources: custom_target('dpdk-localised', input: dpdk_prelinked, output: 'apus-dpdk.o',
     command: [objcopy, '--localize-hidden', '@INPUT@', '@OUTPUT@']))
 dpdk_static_flags = ['-Wl,-u,apus_dp_plugin_entry', '-Wl,--export-dynamic-symbol=apus_dp_plugin_entry']
+dpdk_static_libs = libbpf.found() ? ['-lbpf'] : []
 import('pkgconfig').generate(name: 'apus-dpdk', version: meson.project_version(),
   description: 'The DPDK transport of Apus, for programs that link DPDK themselves',
-  libraries: ['-L${libdir}', dpdk_static_flags, '-l:libapus-dpdk.a'])
+  libraries: ['-L${libdir}', dpdk_static_flags, '-l:libapus-dpdk.a', dpdk_static_libs])
 
 # For its unit tests: the library's inside.
 dpdk_internal_dep = declare_dependency(include_directories: root, link_with: base_lib,

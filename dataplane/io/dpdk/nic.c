@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a port programs into its NIC, and the recovery from a reset, which clears all of that.
+ * What a port programs into its NIC, and the recovery from a reset or a removal, which clear all that.
  *
  * A virtual function is reset when its physical function is, and ENA resets itself after a fault. The
  * driver tells by RTE_ETH_EVENT_INTR_RESET, in DPDK's interrupt thread, where the port must not be
- * reset. So each PCI port has a thread that sleeps until then.
+ * reset. So each port has a thread. It also checks whether the device is still there, and
+ * reads the socket of kernel/listener.h.
  */
 #include "dataplane/io/dpdk/port.h"
 
 #include "base/thread.h"
+#include "dataplane/io/dpdk/memif.h"
 
 #include <apus/core.h>
 #include <poll.h>
@@ -17,7 +19,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-/* Between two attempts to recover: a physical function takes about a second to come back. */
+/* Between two checks, and two attempts to recover: a physical function takes about a second to come back. */
 #define RETRY_MS 500
 /* Every group that an engine can have: its members, and those of the protocols. */
 #define GROUPS_MAX (APUS_DPDK_MEMBERS_MAX + 8)
@@ -29,7 +31,7 @@ void apus_dpdk_nic_set_groups(struct apus_dp_port *port)
 	struct rte_ether_addr list[GROUPS_MAX];
 	uint32_t count;
 
-	if (!port->device.is_pci)
+	if (!port->device.is_pci || port->pair[0].is_deaf)
 		return;
 	count = apus_ip_group_macs(port->pair[0].ip, macs, GROUPS_MAX);
 	memcpy(list, macs, count * sizeof(macs[0]));
@@ -44,7 +46,7 @@ void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q)
 	const struct apus_dp_port *port = q->port;
 	struct apus_dpdk_port_counters *counters = &q->home->counters;
 
-	for (int i = 0; i < 2 && port->device.queue_count > 1; i++) {
+	for (int i = 0; i < 2 && port->device.queue_count > 1 && !q->home->is_deaf; i++) {
 		if (port->own[i].family == 0)
 			continue;
 		q->flow[i] =
@@ -69,42 +71,20 @@ static void for_each_queue(struct apus_dp_port *port, void (*action)(struct apus
 			action(port->queue[i]);
 }
 
-/* No thread polls or sends meanwhile, because this one holds every claim. */
-static bool recover(struct apus_dp_port *port)
+void apus_dpdk_nic_program(struct apus_dp_port *port)
 {
-	char why[sizeof(port->nic.failure)] = "";
-	int rc;
+	const struct apus_dpdk_filter *filter = &port->device.filter;
 
-	apus_dpdk_port_take(port);
-	for_each_queue(port, apus_dpdk_nic_remove_rules);
-	rc = apus_dpdk_device_reset(&port->device, why, sizeof(why));
-	if (rc == 0) {
-		apus_dpdk_nic_set_groups(port);
-		for_each_queue(port, apus_dpdk_nic_add_rules);
-		apus_counter_add(&port->pair[0].counters.resets, 1);
+	for (int i = 0; i < 2; i++) {
+		const struct apus_dp_addr own = apus_dpdk_addr(&port->own[i]);
+
+		if (own.family != 0)
+			apus_dpdk_filter_change(filter, &own, 1);
 	}
-	apus_dpdk_port_give(port);
-	pthread_mutex_lock(&port->nic.lock);
-	memcpy(port->nic.failure, why, sizeof(why));
-	pthread_mutex_unlock(&port->nic.lock);
-	return rc == 0;
-}
-
-static void *await_resets(void *argument)
-{
-	struct apus_dp_port *port = argument;
-	struct pollfd event = {.fd = port->nic.event_fd, .events = POLLIN};
-	bool is_well = true;
-	eventfd_t count;
-
-	for (;;) {
-		poll(&event, 1, is_well ? -1 : RETRY_MS);
-		eventfd_read(event.fd, &count);
-		/* Seq_cst, pairs with the store in apus_dpdk_nic_unwatch(). */
-		if (atomic_load(&port->nic.stop))
-			return NULL;
-		is_well = recover(port);
-	}
+	for (uint32_t i = 0; i < port->member_count; i++)
+		apus_dpdk_filter_change(filter, &port->member[i].group, 1);
+	apus_dpdk_nic_set_groups(port);
+	for_each_queue(port, apus_dpdk_nic_add_rules);
 }
 
 static int on_reset(uint16_t id, enum rte_eth_event_type event, void *argument, void *unused)
@@ -115,15 +95,180 @@ static int on_reset(uint16_t id, enum rte_eth_event_type event, void *argument, 
 	return eventfd_write(port->nic.event_fd, 1);
 }
 
+static void subscribe(struct apus_dp_port *port)
+{
+	if (port->device.is_pci && port->device.is_plugged)
+		rte_eth_dev_callback_register(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset,
+					      port);
+}
+
+static void unsubscribe(struct apus_dp_port *port)
+{
+	while (port->device.is_pci && port->device.is_plugged &&
+	       rte_eth_dev_callback_unregister(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset,
+					       port) == -EAGAIN)
+		usleep(100); /* the callback is running */
+}
+
+/* Under all claims. Afterwards, only queues and the driver hold buffers. */
+static void go_deaf(struct apus_dp_port *port)
+{
+	for_each_queue(port, apus_dpdk_nic_remove_rules);
+	for (uint32_t i = 0; i < port->device.queue_count; i++) {
+		struct apus_dpdk_pair *pair = &port->pair[i];
+
+		apus_counter_add(&pair->counters.tx_refused, pair->tx_count);
+		rte_pktmbuf_free_bulk(pair->tx, pair->tx_count);
+		rte_pktmbuf_free(pair->spare);
+		rte_pktmbuf_free(pair->kept);
+		pair->spare = pair->kept = NULL;
+		pair->tx_count = 0;
+		pair->is_full = false;
+		pair->is_deaf = true;
+	}
+}
+
+/* Under all claims. Switches and neighbours may have forgotten the port. */
+static void resume(struct apus_dp_port *port)
+{
+	for (uint32_t i = 0; i < port->device.queue_count; i++) {
+		struct apus_dpdk_pair *pair = &port->pair[i];
+
+		pair->device_id = port->device.id;
+		pair->is_deaf = false;
+		apus_ip_reconnect(pair->ip, port->device.mac, pair->now);
+	}
+}
+
+static int replug(struct apus_dp_port *port, char *why, size_t why_bytes)
+{
+	struct apus_dpdk_device *d = &port->device;
+	int rc;
+
+	unsubscribe(port);
+	d->missed = apus_dpdk_device_missed(d);
+	apus_dpdk_device_unplug(d);
+	rc = apus_dpdk_device_replug(&port->settings, d, why, why_bytes);
+	subscribe(port);
+	return rc;
+}
+
+static void recover(struct apus_dp_port *port, bool is_removed)
+{
+	struct apus_dpdk_nic *nic = &port->nic;
+	char why[160] = "";
+	int rc;
+
+	apus_dpdk_port_take(port);
+	go_deaf(port);
+	rc = is_removed ? replug(port, why, sizeof(why))
+			: apus_dpdk_device_reset(&port->device, why, sizeof(why));
+	if (rc == 0) {
+		resume(port);
+		apus_dpdk_nic_program(port);
+		apus_counter_add(&port->pair[0].counters.resets, 1);
+		nic->failure[0] = '\0';
+		nic->needs_reset = nic->was_up = false;
+	} else {
+		snprintf(nic->failure, sizeof(nic->failure), "the NIC %s and is not back yet: %s",
+			 is_removed ? "is gone" : "was reset", why);
+	}
+	apus_dpdk_port_give(port);
+}
+
+static bool has_link(const struct apus_dpdk_device *d)
+{
+	return *d->host.interface ? apus_dpdk_host_is_running(&d->host) : apus_dpdk_device_is_up(d);
+}
+
+static void follow_link(struct apus_dp_port *port)
+{
+	struct apus_dpdk_device *d = &port->device;
+	const bool is_up = has_link(d);
+	const bool is_back = is_up && !port->nic.was_up;
+
+	port->nic.was_up = is_up;
+	if (d->is_memif) {
+		if (is_back || !apus_dpdk_fds_are_open(&d->fds))
+			apus_dpdk_memif_list_fds(&port->settings, &d->fds);
+	} else if (is_back) {
+		apus_dpdk_port_take(port);
+		resume(port);
+		apus_dpdk_port_give(port);
+	}
+}
+
+static void check_device(struct apus_dp_port *port)
+{
+	const struct apus_dpdk_device *d = &port->device;
+	bool is_removed;
+
+	/* The thread that closes the port holds this lock while it waits for us. */
+	if (pthread_mutex_trylock(&apus_dpdk_list_lock) != 0)
+		return;
+	pthread_mutex_lock(&port->nic.lock);
+	is_removed = !d->is_plugged || apus_dpdk_host_was_removed(&d->host) ||
+		     (d->is_pci && rte_eth_dev_is_removed(d->id));
+	if (is_removed || port->nic.needs_reset)
+		recover(port, is_removed);
+	else
+		follow_link(port);
+	pthread_mutex_unlock(&port->nic.lock);
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
+}
+
+/* If the ring is full, frames wait in the socket. */
+static void copy_frame(struct apus_dpdk_nic *nic, int fd)
+{
+	uint32_t place;
+	ssize_t length;
+
+	if (!apus_dpdk_ring_reserve(&nic->ring, &place)) {
+		usleep(1000);
+		return;
+	}
+	length = recv(fd, nic->copies[place].bytes, sizeof(nic->copies[place].bytes), 0);
+	if (length <= 0)
+		return;
+	nic->copies[place].length = (uint32_t)length;
+	apus_dpdk_ring_push_quietly(&nic->ring);
+}
+
+static void *watch_device(void *argument)
+{
+	struct apus_dp_port *port = argument;
+	struct apus_dpdk_nic *nic = &port->nic;
+	int64_t due_ns = 0;
+
+	for (;;) {
+		struct pollfd events[] = {{nic->event_fd, POLLIN},
+					  {port->device.listener_fd, POLLIN}};
+		eventfd_t count;
+
+		poll(events, APUS_ARRAY_LENGTH(events), RETRY_MS);
+		/* Seq_cst, pairs with the store in apus_dpdk_nic_unwatch(). */
+		if (atomic_load(&nic->stop))
+			return NULL;
+		if (events[1].revents)
+			copy_frame(nic, events[1].fd);
+		if (events[0].revents && eventfd_read(nic->event_fd, &count) == 0)
+			nic->needs_reset = true;
+		else if (apus_mono_now().ns < due_ns)
+			continue;
+		check_device(port);
+		due_ns = apus_mono_now().ns + RETRY_MS * APUS_NS_PER_MS;
+	}
+}
+
 int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes)
 {
 	struct apus_dpdk_nic *nic = &port->nic;
 
-	if (!port->device.is_pci)
-		return 0;
+	nic->was_up = has_link(&port->device);
+	apus_dpdk_ring_init(&nic->ring, APUS_ARRAY_LENGTH(nic->copies));
 	pthread_mutex_init(&nic->lock, NULL);
 	nic->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (nic->event_fd < 0 || apus_thread_start("apus-nic", APUS_ANY_CORE, 0, await_resets, port,
+	if (nic->event_fd < 0 || apus_thread_start("apus-nic", APUS_ANY_CORE, 0, watch_device, port,
 						   &nic->thread) != 0) {
 		if (nic->event_fd >= 0)
 			close(nic->event_fd);
@@ -131,36 +276,17 @@ int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes)
 			 port->device.name);
 		return APUS_EIO;
 	}
-	rte_eth_dev_callback_register(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset, port);
+	subscribe(port);
 	return 0;
 }
 
 void apus_dpdk_nic_unwatch(struct apus_dp_port *port)
 {
-	if (!port->device.is_pci)
-		return;
-	while (rte_eth_dev_callback_unregister(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset,
-					       port) == -EAGAIN)
-		usleep(100); /* the callback is running */
-	/* Seq_cst, pairs with the load in await_resets(). */
+	unsubscribe(port);
+	/* Seq_cst, pairs with the load in watch_device(). */
 	atomic_store(&port->nic.stop, true);
 	eventfd_write(port->nic.event_fd, 1);
 	pthread_join(port->nic.thread, NULL);
 	close(port->nic.event_fd);
 	pthread_mutex_destroy(&port->nic.lock);
-}
-
-bool apus_dpdk_nic_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
-{
-	bool has_failed;
-
-	if (!port->device.is_pci)
-		return false;
-	pthread_mutex_lock(&port->nic.lock);
-	has_failed = port->nic.failure[0] != '\0';
-	if (has_failed)
-		snprintf(text_out, text_bytes, "the NIC was reset and is not back yet: %s",
-			 port->nic.failure);
-	pthread_mutex_unlock(&port->nic.lock);
-	return has_failed;
 }

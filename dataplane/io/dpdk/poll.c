@@ -67,10 +67,19 @@ static inline void take_returns(struct apus_dpdk_pair *pair)
 		struct apus_dpdk_channel *c = pair->channel[i];
 
 		while (c && apus_dpdk_ring_peek(&c->returns, &place)) {
+			--*apus_dpdk_holders(c->returned[place]);
 			rte_pktmbuf_free(c->returned[place]);
 			apus_dpdk_ring_pop(&c->returns);
 		}
 	}
+}
+
+/* Takes back what a queue was given. */
+static void take_back(struct apus_dp_port *port, const struct apus_dpdk_hold *hold)
+{
+	if (hold->frame)
+		--*apus_dpdk_holders(hold->frame);
+	apus_dpdk_hold_drop(port, hold);
 }
 
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q)
@@ -82,12 +91,12 @@ void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q)
 
 		take_returns(&q->port->pair[i]);
 		while (apus_dpdk_ring_peek(&c->inbox, &place)) {
-			apus_dpdk_hold_drop(q->port, &c->inbox_items[place].hold);
+			take_back(q->port, &c->inbox_items[place].hold);
 			apus_dpdk_ring_pop(&c->inbox);
 		}
 	}
 	for (uint32_t i = 0; i < q->limit; i++)
-		apus_dpdk_hold_drop(q->port, &q->held[i]);
+		take_back(q->port, &q->held[i]);
 }
 
 /* --- to queues ------------------------------------------------------------------------------------ */
@@ -129,10 +138,12 @@ static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, 
 				struct apus_dpdk_item *item)
 {
 	item->socket_idx = socket_idx;
+	if (item->hold.frame)
+		++*apus_dpdk_holders(item->hold.frame);
 	if (hand_over(pair, place_idx, item))
 		return;
 	apus_counter_add(&pair->counters.rx_overflow, 1);
-	apus_dpdk_hold_drop(pair->port, &item->hold);
+	take_back(pair->port, &item->hold);
 }
 
 /* To all members of a group but the sender's own queue. Returns their number. */
@@ -230,6 +241,25 @@ static bool hear_siblings(struct apus_dpdk_pair *pair)
 	return any;
 }
 
+/* Gives the first pair's engine the control frames that went to the kernel. Returns whether there were any. */
+static bool hear_copies(struct apus_dpdk_pair *pair)
+{
+	struct apus_dpdk_nic *nic = &pair->port->nic;
+	struct apus_ip_datagram unheard;
+	uint32_t place, n = 0;
+
+	for (; pair->idx == 0 && n < APUS_DPDK_BURST && apus_dpdk_ring_peek(&nic->ring, &place);
+	     n++) {
+		if (apus_ip_input(pair->ip, nic->copies[place].bytes, nic->copies[place].length,
+				  APUS_IP_RX_VLAN_STRIPPED | pair->port->settings.vlan, pair->now,
+				  &unheard) == APUS_IP_UDP)
+			apus_ip_release(pair->ip, unheard.buffer_idx);
+		apus_dpdk_ring_pop(&nic->ring);
+		tell_siblings(pair);
+	}
+	return n > 0;
+}
+
 /* --- received frames ------------------------------------------------------------------------------ */
 
 static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbuf *m)
@@ -287,6 +317,7 @@ static APUS_ALWAYS_INLINE bool follow_flow(struct apus_dpdk_pair *pair, struct a
 		return false;
 	out->bytes = frame + APUS_IP_FLOW_HEAD_BYTES;
 	hold->frame = m;
+	*apus_dpdk_holders(m) = 1;
 	hold->pair_idx = pair->idx;
 	q->free_count--;
 	pair->direct_count++;
@@ -375,6 +406,8 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 
+	if (APUS_UNLIKELY(pair->is_deaf))
+		return false;
 	while ((n = rte_eth_rx_burst(device, idx, frames, APUS_DPDK_BURST)) == 0) {
 		if (--looks == 0)
 			return false;
@@ -542,7 +575,7 @@ static APUS_ALWAYS_INLINE bool keep_house(struct apus_dpdk_pair *pair)
 	bool busy;
 
 	take_returns(pair);
-	busy = APUS_UNLIKELY(pair->port->device.queue_count > 1) && hear_siblings(pair);
+	busy = APUS_UNLIKELY(pair->has_messengers) && (hear_siblings(pair) || hear_copies(pair));
 	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
@@ -560,7 +593,7 @@ static void attend_pair(struct apus_dpdk_pair *pair)
 		return;
 	advance(pair, apus_mono_now());
 	keep_house(pair);
-	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST; i++) {
+	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST && !pair->is_deaf; i++) {
 		n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
 		apus_counter_add(&pair->counters.rx_frames, n);
 		for (uint32_t k = 0; k < n; k++)

@@ -83,6 +83,21 @@ static const struct rte_mempool_ops stack_ops = {
 /* Registers the stack with DPDK when the library is loaded. */
 RTE_MEMPOOL_REGISTER_OPS(stack_ops)
 
+static void put_unless_held(struct rte_mempool *pool, void *unused, void *object, unsigned idx)
+{
+	(void)unused, (void)idx;
+	if (*apus_dpdk_holders(object) != 0)
+		return;
+	rte_mbuf_refcnt_set(object, 1);
+	stack_put(pool, &object, 1);
+}
+
+void apus_dpdk_pool_reclaim(struct rte_mempool *pool)
+{
+	((struct stack *)pool->pool_data)->count = 0;
+	rte_mempool_obj_iter(pool, put_unless_held, NULL);
+}
+
 static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool claimed, int node)
 {
 	static unsigned serial; /* creation is serialised */

@@ -5,6 +5,7 @@
  */
 #include "dataplane/io/dpdk/port.h"
 
+#include "base/thread.h"
 #include "dataplane/io/dpdk/eal.h"
 #include "dataplane/io/dpdk/memif.h"
 #include "dataplane/io/dpdk/region.h"
@@ -26,8 +27,10 @@
 #define PROBES   3
 #define PROBE_NS (40 * APUS_NS_PER_MS)
 
-static pthread_mutex_t list_lock = PTHREAD_MUTEX_INITIALIZER;
+pthread_mutex_t apus_dpdk_list_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct apus_dp_port *ports;
+/* This process is a child, which has DPDK's state without its threads. */
+static bool is_inherited;
 
 /* --- the engine ----------------------------------------------------------------------------------- */
 
@@ -52,6 +55,7 @@ static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dp
 		c->udp_checksum = APUS_IP_UDP_NONE;
 	c->ipv4_checksum_hardware = d->tx_offloads != 0;
 	c->group_count = 128;
+	c->fragment_min_bytes = 8; /* a router that fragments a fragment leaves short ones */
 	c->reassembly_count = APUS_DPDK_ASSEMBLIES;
 	c->reassembly_per_source_count = APUS_DPDK_ASSEMBLIES / 2;
 	(void)!getrandom(&c->seed, sizeof(c->seed), GRND_NONBLOCK);
@@ -117,6 +121,7 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 	pair->idx = idx;
 	pair->device_id = port->device.id;
 	pair->enters_kernel = apus_dpdk_device_enters_kernel(&port->device);
+	pair->has_messengers = count > 1 || port->device.is_af_xdp;
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
 	if (!pair->notices)
@@ -140,7 +145,7 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	char text[INET6_ADDRSTRLEN] = "";
 	uint8_t mac[6];
 
-	apus_dpdk_nic_set_groups(port);
+	apus_dpdk_nic_program(port);
 	for (int i = 0; i < PROBES && apus_dpdk_device_is_up(&port->device) &&
 			!apus_ip_rival(port->pair[0].ip, mac);
 	     i++)
@@ -188,7 +193,44 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 	free(port);
 }
 
-static void make_names(void);
+static void before_fork(void)
+{
+	pthread_mutex_lock(&apus_dpdk_list_lock);
+}
+
+static void after_fork(void)
+{
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
+}
+
+static void in_child(void)
+{
+	for (struct apus_dp_port *port = ports; port && !is_inherited; port = port->next)
+		apus_dpdk_device_disown(&port->device);
+	is_inherited = true;
+	after_fork();
+}
+
+static void watch_forks(void)
+{
+	pthread_atfork(before_fork, after_fork, in_child);
+}
+
+static int open_device(struct apus_dp_port *port, const struct apus_dpdk_eal_config *environment,
+		       char *why, size_t why_bytes)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	struct apus_dpdk_fds before = apus_dpdk_fds_list();
+	int rc = apus_dpdk_eal_start(environment, why, why_bytes);
+
+	if (rc == 0) {
+		pthread_once(&once, watch_forks); /* not earlier, because the start may fork */
+		rc = apus_dpdk_device_open(&port->settings, port->hold_left, &before, why,
+					   why_bytes, &port->device);
+	}
+	apus_dpdk_fds_free(&before);
+	return rc;
+}
 
 static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_config *config,
 		  char *why, size_t why_bytes, struct apus_dp_port **port_out)
@@ -205,13 +247,10 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 	if (!port)
 		return APUS_ENOMEM;
 	memset(port, 0, sizeof(*port));
-	make_names();
 	port->settings = *s;
 	port->references = 1;
 	port->hold_left = 2 * (s->hold_count > HOLDS_MIN ? s->hold_count : HOLDS_MIN);
-	rc = apus_dpdk_eal_start(&environment, why, why_bytes);
-	if (rc == 0)
-		rc = apus_dpdk_device_open(s, port->hold_left, why, why_bytes, &port->device);
+	rc = open_device(port, &environment, why, why_bytes);
 	if (rc != 0) {
 		free(port);
 		return rc;
@@ -228,6 +267,8 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 		return rc;
 	}
 	apus_dpdk_memif_watch(port);
+	if (port->device.is_memif)
+		apus_dpdk_memif_list_fds(s, &port->device.fds);
 	*port_out = port;
 	return 0;
 }
@@ -248,14 +289,26 @@ static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, 
 	return 0;
 }
 
-/* A child has DPDK's state without its threads, and shares the devices' rings with its parent. */
-static bool is_inherited(void)
-{
-	static _Atomic pid_t opener;
-	pid_t first = 0;
+struct creation {
+	const struct apus_dpdk_settings *settings;
+	const struct apus_dp_port_config *config;
+	char *why;
+	size_t why_bytes;
+	struct apus_dp_port *port;
+	int result;
+};
 
-	/* Any order would do: nothing goes with the number. */
-	return !atomic_compare_exchange_strong(&opener, &first, getpid()) && first != getpid();
+/* Runs on a library thread, because drivers start threads too. */
+static void *create_and_list(void *arg)
+{
+	struct creation *c = arg;
+
+	c->result = create(c->settings, c->config, c->why, c->why_bytes, &c->port);
+	if (c->result == 0) {
+		c->port->next = ports;
+		ports = c->port;
+	}
+	return NULL;
 }
 
 int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, size_t why_bytes,
@@ -267,22 +320,25 @@ int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, siz
 
 	if (rc != 0)
 		return rc;
-	if (is_inherited()) {
+	if (is_inherited) {
 		snprintf(why, why_bytes, "DPDK was started before fork(): a child cannot use it");
 		return APUS_ENOTSUP;
 	}
-	pthread_mutex_lock(&list_lock);
+	pthread_mutex_lock(&apus_dpdk_list_lock);
 	port = find(s.device);
 	if (port) {
 		rc = share(port, &s, why, why_bytes);
 	} else {
-		rc = create(&s, config, why, why_bytes, &port);
-		if (rc == 0) {
-			port->next = ports;
-			ports = port;
-		}
+		struct creation c = {&s, config, why, why_bytes, NULL, APUS_EIO};
+
+		if (config->cores)
+			apus_thread_set_default_cores(config->cores);
+		if (apus_thread_run("apus-dpdk", create_and_list, &c) != 0)
+			snprintf(why, why_bytes, "no thread to open %.100s on", s.device);
+		port = c.port;
+		rc = c.result;
 	}
-	pthread_mutex_unlock(&list_lock);
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
 	if (rc == 0)
 		*port_out = port;
 	return rc;
@@ -307,7 +363,7 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 {
 	struct apus_dp_port **at = &ports;
 
-	pthread_mutex_lock(&list_lock);
+	pthread_mutex_lock(&apus_dpdk_list_lock);
 	if (--port->references == 0 && !must_stay(port)) {
 		while (*at != port)
 			at = &(*at)->next;
@@ -316,7 +372,7 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 		apus_dpdk_nic_unwatch(port);
 		destroy(port, true);
 	}
-	pthread_mutex_unlock(&list_lock);
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
 }
 
 int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
@@ -366,152 +422,18 @@ struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, 
 	struct apus_dp_port *port = ((struct apus_dpdk_queue *)queue)->port;
 	struct apus_dp_region *region;
 
-	pthread_mutex_lock(&list_lock);
+	pthread_mutex_lock(&apus_dpdk_list_lock);
 	apus_dpdk_regions_sweep(&port->device);
 	region = apus_dpdk_region_create(&port->device, fd, base, bytes, slot_count);
 	apus_counter_add(&port->pair[0].counters.map_refused, !region);
-	pthread_mutex_unlock(&list_lock);
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
 	return region;
 }
 
 void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *region)
 {
-	pthread_mutex_lock(&list_lock);
+	pthread_mutex_lock(&apus_dpdk_list_lock);
 	apus_dpdk_region_give_up(region);
 	apus_dpdk_regions_sweep(&((struct apus_dpdk_queue *)queue)->port->device);
-	pthread_mutex_unlock(&list_lock);
-}
-
-/* --- counters ------------------------------------------------------------------------------------- */
-
-#define PORT(field)                                                             \
-	{                                                                       \
-		"port." #field, offsetof(struct apus_dpdk_port_counters, field) \
-	}
-
-static const struct {
-	const char *name;
-	size_t offset;
-} port_counters[] = {
-	PORT(rx_frames),   PORT(rx_bytes),     PORT(rx_segmented),  PORT(rx_overflow),
-	PORT(rx_no_queue), PORT(tx_frames),    PORT(tx_bytes),      PORT(tx_full),
-	PORT(tx_refused),  PORT(tx_no_buffer), PORT(local),         PORT(wakes),
-	PORT(resets),      PORT(polls),        PORT(rx_other_pair), PORT(notices_lost),
-	PORT(flow_rules),  PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
-	PORT(map_refused),
-};
-
-/* The engine's names with "ip." in front; made once, with the first port. */
-static char ip_names[APUS_IP_COUNT_MAX][40];
-
-static void make_names(void)
-{
-	for (uint32_t i = 0; i < APUS_IP_COUNT_MAX && !ip_names[0][0]; i++) {
-		uint32_t k = APUS_IP_COUNT_MAX - 1 - i;
-
-		snprintf(ip_names[k], sizeof(ip_names[k]), "ip.%s",
-			 apus_ip_count_name((enum apus_ip_count)k));
-	}
-}
-
-/* What the device says it had no buffer or place for: no counter of ours moves then. */
-static uint64_t rx_missed(const struct apus_dp_port *port)
-{
-	struct rte_eth_stats stats;
-
-	return rte_eth_stats_get(port->device.id, &stats) == 0 ? stats.imissed + stats.rx_nombuf
-							       : 0;
-}
-
-static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
-{
-	uint64_t sum = 0;
-
-	for (uint32_t i = 0; i < port->device.queue_count; i++)
-		sum += apus_counter_get(
-			(const void *)((const char *)&port->pair[i].counters + offset));
-	return sum;
-}
-
-static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_count counter)
-{
-	uint64_t sum = 0;
-
-	for (uint32_t i = 0; i < port->device.queue_count; i++)
-		sum += apus_ip_count_get(port->pair[i].ip, counter);
-	return sum;
-}
-
-bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
-			 struct apus_dp_port_stat *stat_out)
-{
-	const uint32_t own = APUS_ARRAY_LENGTH(port_counters) + 1;
-
-	if (idx == own - 1) {
-		stat_out->name = "port.rx_missed";
-		stat_out->value = rx_missed(port);
-		return true;
-	}
-	if (idx < own) {
-		stat_out->name = port_counters[idx].name;
-		stat_out->value = sum_of_pairs(port, port_counters[idx].offset);
-		return true;
-	}
-	if (idx - own >= APUS_IP_COUNT_MAX)
-		return false;
-	stat_out->name = ip_names[idx - own];
-	stat_out->value = sum_of_engines(port, (enum apus_ip_count)(idx - own));
-	return true;
-}
-
-/* --- warnings ------------------------------------------------------------------------------------- */
-
-/* What counters say of settings that do not fit the link, or NULL. Nothing matches then. */
-static const char *misfit(struct apus_dp_port *port)
-{
-	const uint64_t heard =
-		sum_of_engines(port, APUS_IP_RX_ARP) + sum_of_engines(port, APUS_IP_RX_ND);
-
-	if (!port->settings.accept_partial_checksums &&
-	    sum_of_engines(port, APUS_IP_DROP_UDP_CHECKSUM) > sum_of_engines(port, APUS_IP_RX_UDP))
-		return "most datagrams have a wrong UDP checksum; "
-		       "on a veth set dpdk.partial_checksums = accept";
-	/* With the interface's address, what its kernel sends looks the same. */
-	if (port->settings.has_mac && sum_of_engines(port, APUS_IP_DROP_OWN) > 0 &&
-	    sum_of_engines(port, APUS_IP_RX_UDP) == 0)
-		return "nobody is heard but under our own address; has a peer the same dpdk.mac?";
-	if (sum_of_engines(port, APUS_IP_NEIGHBOUR_FAILED) > 0 && heard == 0)
-		return "no neighbour has ever answered; are the port's address and dpdk.gateway right?";
-	if (sum_of_engines(port, APUS_IP_TX_NO_ROUTE) > 0)
-		return "a peer is outside the network of the port's address, and there is no gateway";
-	return NULL;
-}
-
-bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
-{
-	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
-	const char *advice = misfit(port);
-
-	if (apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
-	    apus_dpdk_nic_warning(port, text_out, text_bytes) ||
-	    apus_dpdk_memif_warning(port, text_out, text_bytes))
-		return true;
-	if (port->device.is_pci && !apus_dpdk_device_is_up(&port->device)) {
-		snprintf(text_out, text_bytes, "%s has no link", port->device.name);
-		return true;
-	}
-	if (conflicts > 0) {
-		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
-		return true;
-	}
-	if (advice) {
-		snprintf(text_out, text_bytes, "%s", advice);
-		return true;
-	}
-	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)
-		return false;
-	snprintf(text_out, text_bytes,
-		 "%s: a writer's memory could not be mapped (ulimit -l?); its samples are copied",
-		 port->device.name);
-	return true;
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
 }

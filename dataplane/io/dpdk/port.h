@@ -5,7 +5,8 @@
  *   port.c    opens and closes ports, one object a process and device
  *   poll.c    the claim: receives, steers to queues
  *   send.c    datagrams into frames, frames to the device
- *   nic.c     multicast addresses, flow rules, recovery from a reset
+ *   nic.c     multicast addresses, flow rules, recovery from a reset or a removal
+ *   stats.c   counters and warnings
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
@@ -38,6 +39,7 @@
 #include "dataplane/io/dpdk/ring.h"
 #include "dataplane/io/ip/flow.h"
 
+#include <rte_ether.h>
 #include <rte_mbuf.h>
 
 #include <pthread.h>
@@ -174,7 +176,7 @@ struct apus_dpdk_port_counters {
 	struct apus_counter
 		map_refused;         /* writers' pools; the first pair's, under the list's lock */
 	struct apus_counter tx_full; /* frames that the device would not take */
-	struct apus_counter resets;  /* recoveries from a reset of the NIC */
+	struct apus_counter resets;  /* recoveries from a reset or a removal */
 	struct apus_counter tx_refused;   /* datagrams without a way: no neighbour, no route */
 	struct apus_counter tx_no_buffer; /* frames for which no buffer was left */
 	struct apus_counter local;        /* datagrams handed over within this process */
@@ -192,11 +194,13 @@ struct apus_dpdk_pair {
 	_Atomic uint32_t staged;                   /* C2: an outbox may have something */
 	/* Until when others need not poll it. A line of its own: read by all, written seldom. */
 	APUS_CACHE_ALIGNED _Atomic int64_t attended_ns;
-	/* Constant. */
+	/* Changed only under all claims. */
 	APUS_CACHE_ALIGNED struct apus_dp_port *port;
 	uint16_t idx;
 	uint16_t device_id; /* these two as in the port's device, which is a page away */
 	bool enters_kernel;
+	bool is_deaf;        /* the device must not be used */
+	bool has_messengers; /* other pairs or the NIC thread leave it something */
 	struct rte_mempool *pool;
 	struct apus_ip *ip;
 	struct apus_dpdk_notices *notices; /* from each pair */
@@ -225,13 +229,23 @@ struct apus_dpdk_pair {
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
 
-/** The thread that brings a NIC back after a reset; see nic.c. */
+/** A frame of kernel/listener.h. */
+struct apus_dpdk_copy {
+	uint32_t length;
+	uint8_t bytes[RTE_ETHER_MAX_LEN];
+};
+
+/** The thread that watches the device; see nic.c. */
 struct apus_dpdk_nic {
 	pthread_t thread;
 	int event_fd;
 	_Atomic bool stop;
-	pthread_mutex_t lock; /* of `failure` */
-	char failure[256];    /* why the last attempt failed; "": it did not */
+	bool needs_reset, was_up; /* the thread's own */
+	/* Guards `failure`, and the device for those who hold no claim. Taken before the claims. */
+	pthread_mutex_t lock;
+	char failure[256];          /* why the port is deaf; "": it is not */
+	struct apus_dpdk_ring ring; /* from the thread to the first pair */
+	struct apus_dpdk_copy copies[2 * APUS_DPDK_BURST];
 };
 
 struct apus_dp_port {
@@ -256,6 +270,9 @@ struct apus_dp_port {
 	struct apus_dpdk_nic nic;
 	int knock_fd; /* memif.c's, on DPDK's own thread; negative: none */
 };
+
+/** port.c: guards the list of ports, and DPDK's calls at creation time. Taken before all other locks. */
+extern pthread_mutex_t apus_dpdk_list_lock;
 
 /** poll.c: takes all claims, waiting for them; never on the data path. */
 void apus_dpdk_port_take(struct apus_dp_port *port);
@@ -311,6 +328,7 @@ int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
 			 struct apus_dp_netif *netif_out);
 int apus_dpdk_port_reserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count);
 void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_ports, uint32_t count);
+/** stats.c; see plugin.h. */
 bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out);
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
@@ -378,13 +396,13 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 
 /** Programs the groups that the port has joined into the NIC. The caller holds every claim. */
 void apus_dpdk_nic_set_groups(struct apus_dp_port *port);
+/** Programs the port's addresses, groups and rules into a device that has none, likewise. */
+void apus_dpdk_nic_program(struct apus_dp_port *port);
 /** Adds and removes the flow rules of a queue. The caller holds every claim. */
 void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q);
 void apus_dpdk_nic_remove_rules(struct apus_dpdk_queue *q);
-/** Begins and ends watching for resets. Returns 0, or APUS_EIO with a sentence in `why`. */
+/** Begins and ends watching the device. Returns 0, or APUS_EIO with a sentence in `why`. */
 int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes);
 void apus_dpdk_nic_unwatch(struct apus_dp_port *port);
-/** Returns true, with a sentence, while the NIC has not recovered from a reset. */
-bool apus_dpdk_nic_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
 
 #endif

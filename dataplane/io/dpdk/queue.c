@@ -375,13 +375,16 @@ static int join_claimed(struct apus_dpdk_queue *q, int place, const struct apus_
 	struct apus_dp_port *port = q->port;
 	int rc = 0;
 
-	if (port->member_count == APUS_DPDK_MEMBERS_MAX)
+	if (port->member_count == APUS_DPDK_MEMBERS_MAX ||
+	    !apus_dpdk_filter_change(&port->device.filter, group, 1))
 		return APUS_ELIMIT;
 	/* All engines have the same groups, so the first refuses or none does. */
 	for (uint32_t i = 0; i < port->device.queue_count && rc == 0; i++)
 		rc = apus_ip_join(port->pair[i].ip, &address, port->pair[i].now);
-	if (rc != 0)
+	if (rc != 0) {
+		apus_dpdk_filter_change(&port->device.filter, group, -1);
 		return rc;
+	}
 	port->member[port->member_count++] = (struct apus_dpdk_member){
 		.group = *group, .place_idx = q->place_idx, .socket_idx = (uint8_t)(place + 1)};
 	q->group[place] = *group;
@@ -419,6 +422,7 @@ static void leave_claimed(struct apus_dpdk_queue *q, int place)
 			port->member[i--] = port->member[--port->member_count];
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_leave(port->pair[i].ip, &address, port->pair[i].now);
+	apus_dpdk_filter_change(&port->device.filter, &q->group[place], -1);
 	memset(&q->group[place], 0, sizeof(q->group[place]));
 	apus_dpdk_nic_set_groups(port);
 }
@@ -649,6 +653,8 @@ static int enter(struct apus_dp_port *port, const struct apus_dp_queue_config *c
 	q->q.unicast_port = udp_port;
 	q->frame_payload_bytes[0] = apus_ip_payload_bytes(q->home->ip, AF_INET);
 	q->frame_payload_bytes[1] = apus_ip_payload_bytes(q->home->ip, AF_INET6);
+	/* A datagram takes a whole frame, which packing leaves at least half full. */
+	q->q.rcvbuf_bytes = port->device.rx_ring_frames * (q->frame_payload_bytes[0] / 2);
 	port->hold_left -= 2 * q->limit;
 	port->by_port[udp_port] = (uint8_t)(idx + 1);
 	port->queue[idx] = q;

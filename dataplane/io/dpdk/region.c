@@ -106,7 +106,7 @@ static bool map(const struct apus_dpdk_device *d, struct apus_dpdk_region *r, in
 {
 	struct statfs fs;
 
-	if (fstatfs(fd, &fs) != 0)
+	if ((d->is_pci && !d->card) || fstatfs(fd, &fs) != 0)
 		return false;
 	r->page_bits = rte_log2_u64((uint64_t)fs.f_bsize);
 	r->alias = d->card ? map_low(r->bytes, (size_t)fs.f_bsize, fd)
@@ -122,9 +122,10 @@ static bool map(const struct apus_dpdk_device *d, struct apus_dpdk_region *r, in
 
 static void unmap(const struct apus_dpdk_device *d, struct apus_dpdk_region *r)
 {
-	if (d->card) {
+	if (d->is_pci) {
 		/* An address that the card still knows must not come to mean other pages. */
-		if (rte_dev_dma_unmap(d->card, r->alias, (uintptr_t)r->alias, r->bytes) != 0)
+		if (!d->card ||
+		    rte_dev_dma_unmap(d->card, r->alias, (uintptr_t)r->alias, r->bytes) != 0)
 			return;
 		rte_extmem_unregister(r->alias, r->bytes);
 	}

@@ -43,10 +43,11 @@ static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_off
 		apus_counter_add(&pair->counters.tx_offloaded, 1);
 }
 
-/* Lets the driver adapt a frame to its offloads, as ENA must. False: the driver rejects the frame. */
+/* Lets the driver adapt a frame to its offloads, as ENA must. False: it cannot be sent. */
 static inline bool prepare(const struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
-	return rte_eth_tx_prepare(pair->device_id, pair->idx, &m, 1) == 1;
+	return APUS_LIKELY(!pair->is_deaf) &&
+	       rte_eth_tx_prepare(pair->device_id, pair->idx, &m, 1) == 1;
 }
 
 static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)

@@ -151,6 +151,7 @@ int apus_dpdk_settings_parse(const struct apus_dp_port_config *config, char *why
 	out->hugepages = config->hugepages;
 	out->poll_period_ns = config->poll_period_ns;
 	out->hold_count = config->hold_count;
+	out->rx_descriptors = config->rx_descriptors;
 	out->queue_count = config->queue_count;
 	return 0;
 }

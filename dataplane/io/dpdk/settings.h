@@ -34,7 +34,8 @@ struct apus_dpdk_settings {
 	bool accept_partial_checksums, udp_checksum, hugepages;
 	int64_t poll_period_ns;
 	uint32_t hold_count;
-	uint32_t queue_count; /* 1…16 */
+	uint32_t queue_count;    /* 1…16 */
+	uint32_t rx_descriptors; /* 0: a default */
 };
 
 /** Parses. Returns 0 or APUS_EINVAL with a sentence in `why` (never NULL); *out is undefined then. The same texts

@@ -49,6 +49,8 @@ static struct {
 	rte_eth_dev_cb_fn on_reset;
 	void *on_reset_argument;
 	bool is_starting_eal;
+	bool grants_huge_pages;
+	_Atomic bool is_removed;
 } nic;
 
 STUB int rte_eal_init(int argc, char **argv)
@@ -70,6 +72,27 @@ STUB int rte_eal_init(int argc, char **argv)
 	return -1;
 }
 
+/* Huge pages are ordinary ones here, and present only if they are granted. */
+STUB int mincore(void *start, size_t len, unsigned char *vec)
+{
+	(void)start, (void)len;
+	*vec = nic.grants_huge_pages;
+	return 0;
+}
+
+STUB void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
+{
+	return REAL(mmap)(addr, len, prot,
+			  flags & MAP_HUGETLB ? MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE : flags,
+			  fd, offset);
+}
+
+STUB int rte_eth_dev_is_removed(uint16_t id)
+{
+	(void)id;
+	return nic.is_removed;
+}
+
 STUB int rte_eal_has_pci(void)
 {
 	return 1;
@@ -77,7 +100,7 @@ STUB int rte_eal_has_pci(void)
 
 STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *arguments)
 {
-	int rc = REAL(rte_eal_hotplug_add)("vdev", VDEV, "no-rx=1");
+	int rc = nic.is_removed ? -ENODEV : REAL(rte_eal_hotplug_add)("vdev", VDEV, "no-rx=1");
 
 	(void)bus, (void)name, (void)arguments;
 	return rc ? rc : rte_eth_dev_get_port_by_name(VDEV, &nic.id);
@@ -86,6 +109,7 @@ STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *argu
 STUB int rte_eal_hotplug_remove(const char *bus, const char *name)
 {
 	(void)bus, (void)name;
+	nic.group_count = 0;
 	return REAL(rte_eal_hotplug_remove)("vdev", VDEV);
 }
 
@@ -309,6 +333,36 @@ static void a_nic_comes_back_after_a_reset(void **state)
 	close_port();
 }
 
+static void a_nic_comes_back_after_its_removal(void **state)
+{
+	const struct apus_dp_group group = {
+		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
+	struct apus_dp_tx tx = {.to = group.group, .iov_count = 1, .iov = {{"ping", 4}}};
+	struct apus_dp_rx rx;
+	uint64_t sent;
+
+	(void)state;
+	assert_int_equal(open_port(), 0);
+	nic.is_removed = true;
+	while (!plugin->port_warning(port, why, sizeof(why)))
+		usleep(1000);
+	assert_non_null(strstr(why, "is gone"));
+	assert_int_equal(apus_dp_queue_join(queue, &group), 0);
+	assert_int_equal(apus_dp_queue_rx(queue, 1, &rx), 0);
+	apus_dp_queue_tx(queue, &tx, 1);
+	nic.is_removed = false;
+	while (plugin->port_warning(port, why, sizeof(why)))
+		usleep(1000);
+	assert_true(counter("port.tx_refused") > 0);
+	assert_true(listens_to_discovery());
+	assert_int_equal(nic.rules, 1);
+	sent = counter("port.tx_frames");
+	apus_dp_queue_tx(queue, &tx, 1);
+	while (counter("port.tx_frames") == sent)
+		usleep(1000);
+	close_port();
+}
+
 static void slots_are_mapped_within_39_bits(void **state)
 {
 	const size_t bytes = 65536;
@@ -371,7 +425,9 @@ static void the_applications_port_is_left_to_it(void **state)
 /* In a child, whose /sys has one free page of 1 GiB, the transport starts EAL twice in vain. */
 static int fail_to_start(void)
 {
-	const char *wanted = "DPDK does not start: huge cause (Cannot init memory)";
+	const char *wanted = nic.grants_huge_pages
+				     ? "DPDK does not start: huge cause (Cannot init memory)"
+				     : "DPDK does not start: cause (Cannot init memory)";
 	FILE *file;
 
 	if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
@@ -407,15 +463,19 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_failed_start_names_its_cause),
 		cmocka_unit_test(a_nic_is_set_up_as_its_driver_needs),
 		cmocka_unit_test(a_nic_comes_back_after_a_reset),
+		cmocka_unit_test(a_nic_comes_back_after_its_removal),
 		cmocka_unit_test(slots_are_mapped_within_39_bits),
 		cmocka_unit_test(the_applications_port_is_left_to_it),
 	};
 
 	if (argc != 2 || apus_dp_plugin_load(argv[1], why, sizeof(why), &plugin) != 0)
 		return 1;
-	if (fork() == 0)
-		_exit(fail_to_start());
-	wait(&start_status);
+	for (int i = 0; i < 2 && start_status == 0; i++) {
+		nic.grants_huge_pages = i;
+		if (fork() == 0)
+			_exit(fail_to_start());
+		wait(&start_status);
+	}
 	nic.is_starting_eal = true;
 	if (rte_eal_init(RTE_DIM(eal), eal) < 0)
 		return 77;

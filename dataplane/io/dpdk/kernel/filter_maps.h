@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the XDP program shares with filter.c. A change needs a new name for the program, because
+ * processes on one interface share its maps. */
+#ifndef APUS_DPDK_KERNEL_FILTER_MAPS_H
+#define APUS_DPDK_KERNEL_FILTER_MAPS_H
+
+#include <linux/types.h>
+
+#define APUS_XDP_QUEUES_MAX (4096 + 16)
+#define APUS_XDP_WANTED_MAX 65536
+
+/** The port that has a receive queue. */
+struct apus_xdp_owner {
+	__u16 id; /* the port's first queue */
+	__u16 vlan;
+};
+
+/** A destination that a port wants. The map's value counts its users. */
+struct apus_xdp_key {
+	__be32 ip[4]; /* IPv4: in the last word */
+	__be16 port;  /* 0: the port's own address, or a group at any UDP port */
+	__u16 owner;
+};
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Both the kernel and an AF_XDP port need group queries and the announcements of neighbours. XDP
+ * cannot duplicate a frame, so those frames go to the kernel, and a packet socket copies them.
+ */
+#ifndef APUS_DPDK_KERNEL_LISTENER_H
+#define APUS_DPDK_KERNEL_LISTENER_H
+
+#include <stdint.h>
+
+/** Opens a non-blocking socket that receives ARP, IGMP, MLD and neighbour discovery of one VLAN,
+ *  without the tag. Returns it, or a negative errno. */
+int apus_dpdk_listener_open(int ifindex, uint16_t vlan);
+
+#endif

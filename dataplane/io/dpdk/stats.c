@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The counters and warnings of a port. */
+#include "dataplane/io/dpdk/port.h"
+
+#include "dataplane/io/dpdk/memif.h"
+
+#include <rte_ethdev.h>
+#include <stdio.h>
+
+/* --- counters ------------------------------------------------------------------------------------- */
+
+#define PORT(field)                                                             \
+	{                                                                       \
+		"port." #field, offsetof(struct apus_dpdk_port_counters, field) \
+	}
+
+static const struct {
+	const char *name;
+	size_t offset;
+} port_counters[] = {
+	PORT(rx_frames),   PORT(rx_bytes),     PORT(rx_segmented),  PORT(rx_overflow),
+	PORT(rx_no_queue), PORT(tx_frames),    PORT(tx_bytes),      PORT(tx_full),
+	PORT(tx_refused),  PORT(tx_no_buffer), PORT(local),         PORT(wakes),
+	PORT(resets),      PORT(polls),        PORT(rx_other_pair), PORT(notices_lost),
+	PORT(flow_rules),  PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
+	PORT(map_refused),
+};
+
+/* The engine's names with "ip." in front. */
+static char ip_names[APUS_IP_COUNT_MAX][40];
+
+__attribute__((constructor)) static void make_names(void)
+{
+	for (uint32_t i = 0; i < APUS_IP_COUNT_MAX; i++)
+		snprintf(ip_names[i], sizeof(ip_names[i]), "ip.%s",
+			 apus_ip_count_name((enum apus_ip_count)i));
+}
+
+/* The drivers of the kernel's devices leave out most drops. For them, rx_nombuf counts frames that
+ * only wait in the ring. */
+uint64_t apus_dpdk_device_missed(struct apus_dpdk_device *d)
+{
+	struct rte_eth_stats stats = {0};
+	struct rte_eth_dev_info info;
+
+	if (!d->is_plugged)
+		return d->missed;
+	d->missed += apus_dpdk_fds_take_packet_drops(&d->fds);
+	rte_eth_stats_get(d->id, &stats);
+	if (d->is_tap && rte_eth_dev_info_get(d->id, &info) == 0)
+		stats.imissed += apus_dpdk_host_tx_drops(info.if_index);
+	return d->missed + stats.imissed + (d->is_pci ? stats.rx_nombuf : 0) +
+	       apus_dpdk_fds_xdp_drops(&d->fds);
+}
+
+static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_counter_get(
+			(const void *)((const char *)&port->pair[i].counters + offset));
+	return sum;
+}
+
+static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_count counter)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < port->device.queue_count; i++)
+		sum += apus_ip_count_get(port->pair[i].ip, counter);
+	return sum;
+}
+
+bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
+			 struct apus_dp_port_stat *stat_out)
+{
+	const uint32_t own = APUS_ARRAY_LENGTH(port_counters) + 1;
+
+	if (idx == own - 1) {
+		stat_out->name = "port.rx_missed";
+		pthread_mutex_lock(&port->nic.lock);
+		stat_out->value = apus_dpdk_device_missed(&port->device);
+		pthread_mutex_unlock(&port->nic.lock);
+		return true;
+	}
+	if (idx < own) {
+		stat_out->name = port_counters[idx].name;
+		stat_out->value = sum_of_pairs(port, port_counters[idx].offset);
+		return true;
+	}
+	if (idx - own >= APUS_IP_COUNT_MAX)
+		return false;
+	stat_out->name = ip_names[idx - own];
+	stat_out->value = sum_of_engines(port, (enum apus_ip_count)(idx - own));
+	return true;
+}
+
+/* --- warnings ------------------------------------------------------------------------------------- */
+
+/* What counters say of settings that do not fit the link, or NULL. Nothing matches then. */
+static const char *misfit(struct apus_dp_port *port)
+{
+	const uint64_t heard =
+		sum_of_engines(port, APUS_IP_RX_ARP) + sum_of_engines(port, APUS_IP_RX_ND);
+
+	if (!port->settings.accept_partial_checksums &&
+	    sum_of_engines(port, APUS_IP_DROP_UDP_CHECKSUM) > sum_of_engines(port, APUS_IP_RX_UDP))
+		return "most datagrams have a wrong UDP checksum; "
+		       "on a veth set dpdk.partial_checksums = accept";
+	/* With the interface's address, what its kernel sends looks the same. */
+	if (port->settings.has_mac && sum_of_engines(port, APUS_IP_DROP_OWN) > 0 &&
+	    sum_of_engines(port, APUS_IP_RX_UDP) == 0)
+		return "nobody is heard but under our own address; has a peer the same dpdk.mac?";
+	if (sum_of_engines(port, APUS_IP_NEIGHBOUR_FAILED) > 0 && heard == 0)
+		return "no neighbour has ever answered; are the port's address and dpdk.gateway right?";
+	if (sum_of_engines(port, APUS_IP_TX_NO_ROUTE) > 0)
+		return "a peer is outside the network of the port's address, and there is no gateway";
+	return NULL;
+}
+
+static bool cuts_host_off(const struct apus_dpdk_device *d, char *text_out, size_t text_bytes)
+{
+	char addresses[96];
+
+	if (!d->takes_all)
+		return false;
+	apus_dpdk_host_addresses(&d->host, addresses, sizeof(addresses));
+	snprintf(text_out, text_bytes,
+		 "the port takes all traffic of %s from the kernel%s%s, because %s",
+		 d->host.interface, *addresses ? " and cuts off" : "", addresses, d->unfiltered);
+	return true;
+}
+
+static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
+{
+	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
+	const char *advice = misfit(port);
+
+	if (port->nic.failure[0]) {
+		snprintf(text_out, text_bytes, "%s", port->nic.failure);
+		return true;
+	}
+	if (cuts_host_off(&port->device, text_out, text_bytes) ||
+	    apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
+	    apus_dpdk_memif_warning(port, text_out, text_bytes))
+		return true;
+	if (port->device.is_pci && !apus_dpdk_device_is_up(&port->device)) {
+		snprintf(text_out, text_bytes, "%s has no link", port->device.name);
+		return true;
+	}
+	if (conflicts > 0) {
+		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
+		return true;
+	}
+	if (advice) {
+		snprintf(text_out, text_bytes, "%s", advice);
+		return true;
+	}
+	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)
+		return false;
+	snprintf(text_out, text_bytes,
+		 "%s: a writer's memory could not be mapped (ulimit -l?); its samples are copied",
+		 port->device.name);
+	return true;
+}
+
+bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
+{
+	bool has_warning;
+
+	pthread_mutex_lock(&port->nic.lock);
+	has_warning = find_warning(port, text_out, text_bytes);
+	pthread_mutex_unlock(&port->nic.lock);
+	return has_warning;
+}
