@@ -7,6 +7,7 @@
 
 #include <apus/core.h>
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <string.h>
@@ -42,6 +43,9 @@ static int map_region(size_t bytes, bool huge, struct apus_shm_segment *out)
 	if (fd < 0)
 		return APUS_ENOMEM;
 	if (ftruncate(fd, (off_t)bytes) != 0)
+		goto close_fd;
+	/* A cgroup may refuse huge pages that the host has free. At a page fault that means SIGBUS. */
+	if (huge && TEMP_FAILURE_RETRY(fallocate(fd, 0, 0, (off_t)bytes)) != 0)
 		goto close_fd;
 	base = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (base == MAP_FAILED)
