@@ -34,8 +34,9 @@ struct apus_shm_packets {
 	uint8_t pad0[120];
 	apus_shm_word head; /* the consumer's */
 	uint8_t pad1[120];
-	apus_shm_word asleep; /* the consumer sleeps, or is about to */
-	uint8_t pad2[120];
+	apus_shm_word asleep;   /* the consumer sleeps, or is about to */
+	apus_shm_word notes[3]; /* the producer's, written seldom; the two ends define them */
+	uint8_t pad2[96];
 	uint8_t bytes[];
 };
 

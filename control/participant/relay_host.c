@@ -39,7 +39,7 @@ struct apus_relay {
 	struct apus_ctl_stats_file *stats;
 	struct apus_ctl_stats_keeper *stats_keeper;
 	struct apus_mono stats_due;
-	char warning[128];            /* of the port, told last; "": none */
+	char warning[256];            /* of the port, told last; "": none */
 	struct apus_mono warning_due; /* when the port is asked again */
 };
 

@@ -254,9 +254,10 @@ struct apus_dp_queue_counters {
 		foreign_calls;        /* io_uring: receive calls by other threads than the issuer */
 	struct apus_counter syscalls; /* made by receive and send */
 	struct apus_counter detached; /* of a worker process: times it was found gone, */
-	struct apus_counter reattached; /* and a successor there */
-	struct apus_counter tx_delayed; /* datagrams that waited in the backlog */
-	struct apus_counter lanes;      /* times a host got a send socket of its own */
+	struct apus_counter reattached;   /* and a successor there */
+	struct apus_counter tx_delayed;   /* datagrams that waited in the backlog */
+	struct apus_counter lanes;        /* times a host got a send socket of its own */
+	struct apus_counter rx_ring_full; /* datagrams that the I/O daemon had no room for */
 };
 
 struct apus_dp_backlog;
@@ -302,6 +303,8 @@ struct apus_dp_queue_ops {
 	/** Of kinds that learn only after tx that the kernel had no room: passes such datagrams to
 	 *  apus_dp_backlog_keep(). Returns true while results are outstanding. */
 	bool (*confirm)(struct apus_dp_queue *q);
+	/** Optional; see apus_dp_queue_overflows(). */
+	uint64_t (*overflows)(struct apus_dp_queue *q);
 };
 
 /**
@@ -343,7 +346,7 @@ struct apus_dp_queue {
 	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
 	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */
 	char fallback_reason[96];        /* constant: why AUTO is no io_uring; else "" */
-	/* Constant, and set by the kinds that use the kernel's sockets. */
+	/* Constant, and set by the kinds that use the kernel's sockets. The others set rcvbuf_bytes to what their receive ring holds. */
 	uint32_t sndbuf_bytes, rcvbuf_bytes; /* as granted */
 	bool lacks_segmentation;             /* the kernel has no UDP_SEGMENT */
 };
@@ -460,6 +463,12 @@ static inline void apus_dp_queue_set_interfaces(struct apus_dp_queue *q,
 static inline int apus_dp_queue_fd(struct apus_dp_queue *q)
 {
 	return q->ops->fd(q);
+}
+
+/** Datagrams that the kernel has dropped at the queue's sockets. Any thread; makes system calls. */
+static inline uint64_t apus_dp_queue_overflows(struct apus_dp_queue *q)
+{
+	return q->ops->overflows ? q->ops->overflows(q) : 0;
 }
 
 /** Closes a queue; held buffers become invalid. No other call may be under way. The port is free

@@ -51,7 +51,7 @@ static void report_refusal(struct text *t, const char *name, struct apus_dp_queu
 {
 	int outage = apus_dp_relay_queue_outage(q);
 
-	if (outage != 0 && outage != APUS_ENOENT)
+	if (outage != 0 && outage != APUS_ENOENT && outage != APUS_ETIMEDOUT)
 		line(t, "warning: the worker process '%s' refuses port %u: %s\n", name,
 		     q->unicast_port, apus_strerror(outage));
 }
@@ -62,6 +62,7 @@ static void report_outages(struct text *t, const struct apus_participant *p)
 {
 	struct apus_dp_queue *meta = p->control->config.queue;
 	const char *name = p->config.relay_name;
+	bool hangs;
 
 	if (meta->kind != APUS_DP_QUEUE_WORKER)
 		return;
@@ -69,8 +70,14 @@ static void report_outages(struct text *t, const struct apus_participant *p)
 		line(t, "warning: the worker process '%s' is gone, and the network with it\n",
 		     name);
 	report_refusal(t, name, meta);
-	for (uint32_t i = 0; i < p->worker_count; i++)
+	hangs = apus_dp_relay_queue_outage(meta) == APUS_ETIMEDOUT;
+	for (uint32_t i = 0; i < p->worker_count; i++) {
 		report_refusal(t, name, p->workers[i]->config.queue);
+		hangs |= apus_dp_relay_queue_outage(p->workers[i]->config.queue) == APUS_ETIMEDOUT;
+	}
+	if (hangs)
+		line(t, "warning: the I/O daemon '%s' does not respond; resume or restart it\n",
+		     name);
 }
 
 static void report_pages(struct text *t, const struct apus_participant *p)
@@ -206,6 +213,7 @@ static const struct named queue_counters[] = {
 	COUNTER(apus_dp_queue_counters, rx_bytes, "queue.rx_bytes"),
 	COUNTER(apus_dp_queue_counters, rx_truncated, "queue.rx_truncated"),
 	COUNTER(apus_dp_queue_counters, rx_starved, "queue.rx_starved"),
+	COUNTER(apus_dp_queue_counters, rx_ring_full, "queue.rx_ring_full"),
 	COUNTER(apus_dp_queue_counters, rx_placed, "queue.rx_placed"),
 	COUNTER(apus_dp_queue_counters, rx_errors, "queue.rx_errors"),
 	COUNTER(apus_dp_queue_counters, tx, "queue.tx"),
@@ -220,6 +228,14 @@ static const struct named queue_counters[] = {
 	COUNTER(apus_dp_queue_counters, syscalls, "queue.syscalls"),
 	COUNTER(apus_dp_queue_counters, detached, "queue.detached"),
 	COUNTER(apus_dp_queue_counters, reattached, "queue.reattached"),
+};
+
+struct kernel_counters {
+	struct apus_counter overflows;
+};
+
+static const struct named kernel_counters[] = {
+	COUNTER(kernel_counters, overflows, "queue.rx_overflow"),
 };
 
 static const struct named graph_counters[] = {
@@ -428,7 +444,8 @@ int apus_visit_stats(struct apus_participant *participant,
 {
 	struct apus_participant *p = participant;
 	const void *workers[APUS_CTL_CORES_MAX + 1], *queues[APUS_CTL_CORES_MAX + 1];
-	const void *one;
+	struct kernel_counters kernel = {0};
+	const void *one = &kernel;
 	int n;
 
 	if (!p || !visit)
@@ -440,9 +457,13 @@ int apus_visit_stats(struct apus_participant *participant,
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		workers[i + 1] = &p->workers[i]->counters;
 		queues[i + 1] = &p->workers[i]->config.queue->counters;
+		apus_counter_add(&kernel.overflows,
+				 apus_dp_queue_overflows(p->workers[i]->config.queue));
 	}
+	apus_counter_add(&kernel.overflows, apus_dp_queue_overflows(p->control->config.queue));
 	n = REPORT(worker_counters, workers, p->worker_count + 1);
 	n += REPORT(queue_counters, queues, p->worker_count + 1);
+	n += REPORT(kernel_counters, &one, 1);
 	one = apus_ctl_graph_counters(p->graph);
 	n += REPORT(graph_counters, &one, 1);
 	one = apus_ctl_discovery_counters(p->discovery);

@@ -802,7 +802,7 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 		return APUS_ENOMEM;
 	}
 	s->fd = fd;
-	s->pid = peer ? peer : head.pid;
+	s->pid = is_socket ? peer : head.pid; /* 0: it is outside our PID namespace */
 	s->is_answer = is_socket;
 	*stats_out = s;
 	return 0;

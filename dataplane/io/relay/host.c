@@ -17,7 +17,9 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 /* A guest that has not opened a queue by then is hung up on. */
@@ -30,6 +32,11 @@
 #define PORT_TRIES 4096
 /* Largest socket buffer an application may ask for. */
 #define SOCKET_BYTES_MAX (UINT32_C(1) << 24)
+
+#ifndef SO_PEERPIDFD
+#define SO_PEERPIDFD 77
+#endif
+#define PIDFS_MAGIC 0x50494446
 
 /* --- interfaces ---------------------------------------------------------------------------------- */
 
@@ -121,8 +128,36 @@ static bool queue_config(const struct apus_dp_relay *relay, const struct apus_dp
 	return apus_dp_relay_choose(relay, ask->ifindex, ask->interface_count, q->interfaces);
 }
 
-/* A slot, if the limits permit this process one more queue. */
-static struct apus_dp_relay_client *take_slot(struct apus_dp_relay *relay, uint32_t pid,
+/* A process outside our PID namespace has no id here. Since Linux 6.5 it has a pidfd. */
+static int open_pidfd(const struct apus_dp_relay_guest *g)
+{
+	int fd = -1;
+
+	if (g->pid)
+		return (int)syscall(SYS_pidfd_open, (pid_t)g->pid, 0);
+	getsockopt(g->fd, SOL_SOCKET, SO_PEERPIDFD, &fd, &(socklen_t){sizeof(fd)});
+	return fd;
+}
+
+/* Since Linux 6.9, the pidfds of a process have an inode of their own. */
+static uint64_t identify(const struct apus_dp_relay_guest *g)
+{
+	const int fd = g->pid ? -1 : open_pidfd(g);
+	uint64_t identity = g->pid;
+	struct statfs system;
+	struct stat file;
+
+	if (fd < 0)
+		return identity;
+	if (fstatfs(fd, &system) == 0 && system.f_type == PIDFS_MAGIC && fstat(fd, &file) == 0)
+		identity = UINT64_C(1) << 63 | file.st_ino;
+	close(fd);
+	return identity;
+}
+
+/* A slot, if the limits permit this process one more queue. Processes without an identity are limited
+ * only by the number of slots. */
+static struct apus_dp_relay_client *take_slot(struct apus_dp_relay *relay, uint64_t identity,
 					      const char **why)
 {
 	struct apus_dp_relay_client *free_slot = NULL;
@@ -137,10 +172,11 @@ static struct apus_dp_relay_client *take_slot(struct apus_dp_relay *relay, uint3
 			free_slot = free_slot ? free_slot : c;
 			continue;
 		}
-		own += c->pid == pid;
+		own += identity != 0 && c->identity == identity;
 		for (uint32_t k = 0; k < i && is_first; k++)
-			is_first = !relay->clients[k].used || relay->clients[k].pid != c->pid;
-		processes += is_first;
+			is_first = !relay->clients[k].used ||
+				   relay->clients[k].identity != c->identity;
+		processes += is_first && c->identity != 0;
 	}
 	if (own >= relay->config.queues)
 		*why = "this process has as many queues as worker.queues permits";
@@ -225,6 +261,7 @@ static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client 
 	if (rc != 0)
 		return rc;
 	apus_shm_packet_producer_init(&c->in, c->segment.base, c->ask.ring_bytes);
+	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_RCVBUF_BYTES, c->queue->rcvbuf_bytes);
 	apus_shm_packet_consumer_init(&c->out, (void *)((uint8_t *)c->segment.base + half),
 				      c->ask.ring_bytes);
 	return 0;
@@ -265,6 +302,7 @@ static void open_for(struct apus_dp_relay *relay, struct apus_dp_relay_guest *g,
 {
 	struct apus_dp_relay_client *c;
 	struct apus_dp_relay_open ask;
+	const uint64_t identity = identify(g);
 	const char *text = NULL;
 	char why[128] = "";
 	int rc;
@@ -276,13 +314,16 @@ static void open_for(struct apus_dp_relay *relay, struct apus_dp_relay_guest *g,
 		refuse(relay, g, ask.port, APUS_EINVAL, text);
 		return;
 	}
-	c = take_slot(relay, g->pid, &text);
+	c = take_slot(relay, identity, &text);
 	if (!c) {
 		refuse(relay, g, ask.port, APUS_ELIMIT, text);
 		return;
 	}
-	*c = (struct apus_dp_relay_client){.pid = g->pid, .fd = g->fd, .ask = ask, .pidfd = -1};
-	c->pidfd = g->pid ? (int)syscall(SYS_pidfd_open, (pid_t)g->pid, 0) : -1;
+	*c = (struct apus_dp_relay_client){.pid = g->pid,
+					   .fd = g->fd,
+					   .ask = ask,
+					   .identity = identity,
+					   .pidfd = open_pidfd(g)};
 	c->thread_idx = least_busy(relay)->idx;
 	rc = open_client(relay, c, why, sizeof(why));
 	if (rc == 0 && (rc = answer_open(c)) != 0)

@@ -20,6 +20,9 @@
 struct apus_dp_relay_client {
 	_Atomic bool used;    /* set by the host, cleared by the thread */
 	_Atomic uint32_t pid; /* 0: not known */
+	uint64_t identity;    /* the same for the queues of a process; 0: not known */
+	uint64_t ring_drops;
+	struct apus_mono drops_due; /* when the kernel is next asked for its drops */
 	uint32_t thread_idx;
 	int fd;    /* of the connection */
 	int pidfd; /* -1: the end of the connection has to do */

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -54,6 +55,25 @@ static void open_file(struct apus_dp_relay_ledger *ledger, const char *directory
 	ledger->fd = open(ledger->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | flags, 0600);
 }
 
+/* The ids in the file belong to the PID namespace that the place of port 0 names. */
+static void forget_foreign_ids(const struct apus_dp_relay_ledger *ledger)
+{
+	struct entry page[PAGE_COUNT], head = {0};
+	struct stat space = {0};
+
+	stat("/proc/self/ns/pid", &space);
+	(void)!pread(ledger->fd, &head, sizeof(head), 0);
+	for (uint32_t port = 0; port < PORT_COUNT && head.pid && head.pid != (uint32_t)space.st_ino;
+	     port += PAGE_COUNT) {
+		const ssize_t bytes = pread(ledger->fd, page, sizeof(page), place_of(port));
+
+		for (ssize_t i = 0; i < bytes / (ssize_t)sizeof(page[0]); i++)
+			if (page[i].pid && page[i].boot == ledger->boot)
+				apus_dp_relay_ledger_note(ledger, (uint16_t)(port + i), 0);
+	}
+	(void)!pwrite(ledger->fd, &(struct entry){.pid = (uint32_t)space.st_ino}, sizeof(head), 0);
+}
+
 int apus_dp_relay_ledger_open(struct apus_dp_relay_ledger *ledger, const char *directory,
 			      const char *name, char *why, size_t why_bytes)
 {
@@ -63,8 +83,10 @@ int apus_dp_relay_ledger_open(struct apus_dp_relay_ledger *ledger, const char *d
 	ledger->boot = (uint32_t)place.host | 1;
 	ledger->until = apus_mono_add(apus_mono_now(), KEPT_NS);
 	open_file(ledger, directory, name, O_CREAT);
-	if (ledger->fd >= 0)
+	if (ledger->fd >= 0) {
+		forget_foreign_ids(ledger);
 		return 0;
+	}
 	snprintf(why, why_bytes, "%s: %s", ledger->path, strerror(errno));
 	return APUS_EIO;
 }

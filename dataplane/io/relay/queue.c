@@ -17,11 +17,13 @@
 #include "base/clock.h"
 #include "dataplane/io/relay/ledger.h"
 
+#include <linux/sockios.h>
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -30,6 +32,9 @@
 #define ANSWER_NS APUS_NS_PER_SEC
 /* One that has refused is asked less often: it writes a line each time. */
 #define REFUSED_NS (APUS_NS_PER_SEC / 2)
+/* A daemon hangs if it has left a bell unread at so many checks in a row. */
+#define CHECK_NS    APUS_NS_PER_SEC
+#define HUNG_CHECKS 3
 /* Datagrams held at once. A power of two. */
 #define HELD_MAX 512u
 /* Somebody who polls looks at the connection every so many receive calls that find nothing: a system call. */
@@ -53,8 +58,14 @@ struct relay_queue {
 	enum state state;
 	int fd; /* of the connection; -1: none */
 	int epoll_fd, timer_fd;
-	bool sleeps;          /* somebody sleeps on epoll_fd: bells are wanted */
-	struct apus_mono due; /* LOST: to look again; ASKED: to give up */
+	bool sleeps; /* somebody sleeps on epoll_fd: bells are wanted */
+	struct apus_mono
+		due;         /* LOST: to look again; ASKED: to give up; OPEN: to check the daemon */
+	uint32_t bursts;     /* received since the last check */
+	uint32_t unanswered; /* checks in a row */
+	uint64_t checked_head;             /* of the outgoing ring at the last check */
+	uint64_t ring_drops, socket_drops; /* as this daemon noted them last */
+	struct apus_counter overflows;
 	uint32_t looked; /* receive calls that found nothing since the connection was looked at */
 	void *memory;
 	size_t memory_bytes;
@@ -73,10 +84,11 @@ static struct relay_queue *of(struct apus_dp_queue *q)
 
 /* --- connection ---------------------------------------------------------------------------------- */
 
-/* While it is lost the owner is to call again though nobody rings. */
-static void set_timer(struct relay_queue *r, bool runs)
+/* Makes a sleeping owner call again without a bell. */
+static void set_timer(struct relay_queue *r, int64_t period_ns)
 {
-	struct itimerspec at = {{0, runs ? RETRY_NS : 0}, {0, runs ? RETRY_NS : 0}};
+	const struct timespec period = {period_ns / APUS_NS_PER_SEC, period_ns % APUS_NS_PER_SEC};
+	const struct itimerspec at = {period, period};
 
 	timerfd_settime(r->timer_fd, 0, &at, NULL);
 }
@@ -107,7 +119,7 @@ static void lose(struct relay_queue *r)
 	r->state = LOST;
 	r->due = apus_mono_add(apus_mono_now(), RETRY_NS);
 	drop_memory(r);
-	set_timer(r, true);
+	set_timer(r, RETRY_NS);
 }
 
 static int watch(struct relay_queue *r, int fd)
@@ -154,13 +166,21 @@ static int attach(struct relay_queue *r, const struct apus_dp_relay_opened *o, i
 	apus_shm_packet_producer_init(&r->out, (void *)((uint8_t *)r->memory + half),
 				      o->ring_bytes);
 	r->held_first = 0;
-	if (r->q.unicast_port == 0) /* never written again: other threads read it */
+	if (r->q.unicast_port == 0) { /* never written again: other threads read these */
+		const uint64_t network =
+			apus_dp_relay_get_note(r->in.shared, APUS_DP_RELAY_RCVBUF_BYTES);
+		const uint32_t ring = o->ring_bytes / 4 * 3; /* less headers and padding */
+
+		r->q.rcvbuf_bytes = network && network < ring ? (uint32_t)network : ring;
 		r->ask.port = r->q.unicast_port = (uint16_t)o->port;
+	}
 	r->q.mtu_bytes = o->mtu_bytes < APUS_DP_DATAGRAM_MAX_BYTES ? o->mtu_bytes
 								   : APUS_DP_DATAGRAM_MAX_BYTES;
 	r->ask.is_back = true; /* whenever it asks again */
 	r->state = OPEN;
-	set_timer(r, false);
+	r->ring_drops = r->socket_drops = r->unanswered = 0;
+	r->due = apus_mono_add(apus_mono_now(), CHECK_NS);
+	set_timer(r, CHECK_NS);
 	return 0;
 }
 
@@ -230,6 +250,39 @@ static bool recover(struct relay_queue *r)
 	return false;
 }
 
+static void count_note(struct relay_queue *r, enum apus_dp_relay_note note, uint64_t *last,
+		       struct apus_counter *counter)
+{
+	const uint64_t value = apus_dp_relay_get_note(r->in.shared, note);
+
+	apus_counter_add(counter, value - *last);
+	*last = value;
+}
+
+/* A daemon that runs reads its bells, or takes datagrams. */
+static void check_daemon(struct relay_queue *r)
+{
+	const struct apus_mono now = apus_mono_now();
+	int unread_bytes = 0;
+	uint64_t head;
+
+	r->bursts = 0;
+	count_note(r, APUS_DP_RELAY_RING_DROPS, &r->ring_drops, &r->q.counters.rx_ring_full);
+	count_note(r, APUS_DP_RELAY_SOCKET_DROPS, &r->socket_drops, &r->overflows);
+	if (apus_mono_before(now, r->due))
+		return;
+	r->due = apus_mono_add(now, CHECK_NS);
+	set_timer(r, CHECK_NS);
+	/* Relaxed: only its change matters. */
+	head = apus_shm_load(&r->out.shared->head, relaxed);
+	ioctl(r->fd, SIOCOUTQ, &unread_bytes);
+	r->unanswered = unread_bytes > 0 && head == r->checked_head ? r->unanswered + 1 : 0;
+	r->checked_head = head;
+	note_outage(r, r->unanswered >= HUNG_CHECKS ? APUS_ETIMEDOUT : 0);
+	if (unread_bytes == 0)
+		(void)apus_dp_relay_say(r->fd, APUS_DP_RELAY_BELL);
+}
+
 /* Takes bells and news off the connection; finds out whether anybody is still there. */
 static void look(struct relay_queue *r)
 {
@@ -246,6 +299,8 @@ static void look(struct relay_queue *r)
 	apus_counter_add(&r->q.counters.syscalls, 1);
 	if (rc != APUS_EAGAIN)
 		lose(r);
+	else
+		check_daemon(r);
 }
 
 /* --- receiving ----------------------------------------------------------------------------------- */
@@ -295,6 +350,9 @@ static int relay_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 	if (APUS_UNLIKELY(r->state != OPEN) && !recover(r))
 		return 0;
 	n = take(r, max, out);
+	if (n > 0 &&
+	    APUS_UNLIKELY(++r->bursts == LOOK_AFTER)) /* an overloaded queue is never empty */
+		check_daemon(r);
 	if (n > 0 || r->state != OPEN)
 		return n;
 	if (!r->sleeps) {
@@ -514,7 +572,13 @@ static void relay_close(struct apus_dp_queue *q)
 	free(r);
 }
 
+static uint64_t relay_overflows(struct apus_dp_queue *q)
+{
+	return apus_counter_get(&of(q)->overflows);
+}
+
 static const struct apus_dp_queue_ops ops = {
+	.overflows = relay_overflows,
 	.rx = relay_rx,
 	.release = relay_release,
 	.tx = relay_tx,

@@ -178,6 +178,27 @@ static inline void apus_dp_relay_get_addr(const struct apus_shm_packet *packet,
 _Static_assert(sizeof(struct apus_dp_addr) <= APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
 	       "an address fits the words of a packet");
 
+/** The notes in the ring to the application. A daemon of release 0.2 leaves them 0. */
+enum apus_dp_relay_note {
+	APUS_DP_RELAY_RING_DROPS,
+	APUS_DP_RELAY_SOCKET_DROPS,
+	APUS_DP_RELAY_RCVBUF_BYTES
+};
+
+static inline void apus_dp_relay_put_note(struct apus_shm_packets *ring,
+					  enum apus_dp_relay_note note, uint64_t value)
+{
+	/* Relaxed: a number that publishes nothing else. */
+	apus_shm_store(&ring->notes[note], value, relaxed);
+}
+
+static inline uint64_t apus_dp_relay_get_note(struct apus_shm_packets *ring,
+					      enum apus_dp_relay_note note)
+{
+	/* Relaxed: see apus_dp_relay_put_note(). */
+	return apus_shm_load(&ring->notes[note], relaxed);
+}
+
 #define APUS_DP_RELAY_TRUNCATED UINT32_C(0x100)
 
 /* --- the application's side ---------------------------------------------------------------------- */
@@ -210,8 +231,8 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 /** True if interfaces of the process may have changed since the last call, or it is another one now. Any thread. */
 bool apus_dp_relay_queue_changed(struct apus_dp_queue *q);
 
-/** As far as its receive calls have found out: 0 while it is served, APUS_ENOENT while there is no process, else the
- *  result with which a successor refuses it. Any thread. */
+/** As far as its receive calls have found out: 0 while it is served, APUS_ENOENT while there is no process,
+ *  APUS_ETIMEDOUT while it hangs, else the result with which a successor refuses it. Any thread. */
 int apus_dp_relay_queue_outage(struct apus_dp_queue *q);
 
 /* --- the process --------------------------------------------------------------------------------- */

@@ -5,6 +5,8 @@
  * A round gives each client up to `burst` datagrams each way and then the next one its turn, and rounds begin with
  * another client each time: nobody waits for more than one burst of every other. A client whose ring is full keeps what
  * was taken for it and gets nothing more from the network, whose buffers fill then, as they do for any slow reader.
+ * The buffers of a DPDK port are common to all clients, so there the ring is a client's whole share,
+ * and what does not fit is dropped.
  *
  * A thread that blocks looks at those queues only of which the kernel says that they have something, and says in each
  * ring that it sleeps before it does; one that polls looks at all, and at connections now and then.
@@ -108,6 +110,20 @@ static void show(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c)
 	(void)apus_dp_relay_say(c->fd, APUS_DP_RELAY_BELL);
 }
 
+/* Drops what is still held, if it lies in buffers that other clients need too. */
+static void drop_common(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c)
+{
+	const uint32_t count = c->held_count - c->held_next;
+
+	if (APUS_LIKELY(count == 0) || c->queue->kind != APUS_DP_QUEUE_DPDK)
+		return;
+	apus_dp_queue_release(c->queue, c->held + c->held_next, (int)count);
+	c->held_count = c->held_next;
+	c->ring_drops += count;
+	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_RING_DROPS, c->ring_drops);
+	apus_counter_add(&t->counters.stalls, 1);
+}
+
 /* Puts what was taken from the network into the ring, until that is full. */
 static int hand_over(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c)
 {
@@ -125,6 +141,7 @@ static int hand_over(struct apus_dp_relay_thread *t, struct apus_dp_relay_client
 		apus_shm_packet_commit(&c->in, &packet);
 		c->held_next++;
 	}
+	drop_common(t, c);
 	if (c->held_next == first)
 		return 0;
 	show(t, c);
@@ -158,7 +175,8 @@ static int to_application(struct apus_dp_relay_thread *t, struct apus_dp_relay_c
 		c->readable = got > 0 || !blocks(t);
 	}
 	if (c->held_next < c->held_count) {
-		n = hand_over(t, c);
+		/* What is dropped is work too: the port may have more. */
+		n = hand_over(t, c) || c->held_next == c->held_count;
 		mute(t, c, c->held_next < c->held_count);
 	}
 	return n;
@@ -249,11 +267,24 @@ static void answer_group(struct apus_dp_relay_client *c, const struct apus_shm_m
 	(void)apus_shm_send(c->fd, &done, sizeof(done), NULL, 0);
 }
 
+/* An application rings at least once a second. */
+static void note_socket_drops(struct apus_dp_relay_client *c)
+{
+	const struct apus_mono now = apus_mono_now();
+
+	if (apus_mono_before(now, c->drops_due))
+		return;
+	c->drops_due = apus_mono_add(now, APUS_NS_PER_SEC / 2);
+	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_SOCKET_DROPS,
+			       apus_dp_queue_overflows(c->queue));
+}
+
 /* Takes messages off the connection. False: it said nonsense. */
 static bool hear(struct apus_dp_relay_client *c)
 {
 	bool failed = false;
 
+	note_socket_drops(c);
 	for (int i = 0; i < MESSAGES_AT_ONCE; i++) {
 		struct apus_shm_message m;
 		int rc = apus_shm_receive(c->fd, &m);

@@ -72,10 +72,14 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 {
 	struct apus_dp_udp *u = calloc(1, sizeof(*u));
+	pthread_mutexattr_t inheriting;
 
 	if (!u)
 		return NULL;
 	u->config = *config;
+	pthread_mutexattr_init(&inheriting);
+	pthread_mutexattr_setprotocol(&inheriting, PTHREAD_PRIO_INHERIT);
+	pthread_mutex_init(&u->sockets_lock, &inheriting);
 	u->family = family_of(config);
 	u->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
 	u->q.place_min_bytes = APUS_DP_UDP_PLACE_MIN_BYTES;

@@ -309,6 +309,7 @@ static const struct apus_dp_queue_ops socket_ops = {
 	.leave = socket_leave,
 	.fd = apus_dp_udp_fd,
 	.end_fd = apus_dp_udp_end_fd,
+	.overflows = apus_dp_udp_overflows,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = socket_close,
 };

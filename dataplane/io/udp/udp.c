@@ -11,6 +11,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/sock_diag.h>
 #include <netinet/udp.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
@@ -354,7 +355,9 @@ static int join(struct apus_dp_udp *u, const struct apus_dp_group *group, struct
 	place = free_place(u);
 	if (place < 0)
 		return APUS_ELIMIT;
+	pthread_mutex_lock(&u->sockets_lock);
 	rc = open_group(&u->config, group, why, &u->socket[place]);
+	pthread_mutex_unlock(&u->sockets_lock);
 	if (rc < 0)
 		return rc;
 	if (u->epoll_live && epoll_add(u, (uint32_t)place) != 0) {
@@ -389,10 +392,38 @@ int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *gr
 	return place;
 }
 
+/* Under sockets_lock. The kernel's count wraps at 32 bits. */
+static void collect_drops(struct apus_dp_udp *u, struct apus_dp_udp_socket *s)
+{
+	uint32_t memory[SK_MEMINFO_VARS] = {0};
+
+	if (s->fd < 0 ||
+	    getsockopt(s->fd, SOL_SOCKET, SO_MEMINFO, memory, &(socklen_t){sizeof(memory)}) != 0)
+		return;
+	u->overflows += memory[SK_MEMINFO_DROPS] - s->drops;
+	s->drops = memory[SK_MEMINFO_DROPS];
+}
+
+uint64_t apus_dp_udp_overflows(struct apus_dp_queue *q)
+{
+	struct apus_dp_udp *u = apus_dp_udp_of(q);
+	uint64_t sum;
+
+	pthread_mutex_lock(&u->sockets_lock);
+	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
+		collect_drops(u, &u->socket[i]);
+	sum = u->overflows;
+	pthread_mutex_unlock(&u->sockets_lock);
+	return sum;
+}
+
 void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx)
 {
+	pthread_mutex_lock(&u->sockets_lock);
+	collect_drops(u, &u->socket[socket_idx]);
 	apus_dp_udp_socket_close(&u->socket[socket_idx]);
 	u->socket[socket_idx] = (struct apus_dp_udp_socket){.fd = -1};
+	pthread_mutex_unlock(&u->sockets_lock);
 	while (u->socket_count > 1 && u->socket[u->socket_count - 1].fd < 0)
 		u->socket_count--;
 }

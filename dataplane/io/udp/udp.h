@@ -20,6 +20,7 @@
 #include "dataplane/io/udp/timestamps.h"
 
 #include <netinet/in.h>
+#include <pthread.h>
 
 /* Tokens with this bit name a buffer of the pool below, others one of the io_uring buffer ring. */
 #define APUS_DP_UDP_POOL_TOKEN UINT32_C(0x80000000)
@@ -54,10 +55,11 @@ union apus_dp_sockaddr {
 struct apus_dp_udp_socket {
 	int fd; /* -1: the place is free */
 	struct apus_dp_group group;
-	uint8_t guess; /* sockets kind: headers to offer at the next call, by what came last */
-	bool hot;      /* sockets kind: had something at the last look */
-	bool armed;    /* io_uring: a multishot receive is in the kernel */
-	bool leaving;  /* io_uring: left, and waiting for the kernel to end that receive */
+	uint32_t drops; /* the kernel's count when it was last read */
+	uint8_t guess;  /* sockets kind: headers to offer at the next call, by what came last */
+	bool hot;       /* sockets kind: had something at the last look */
+	bool armed;     /* io_uring: a multishot receive is in the kernel */
+	bool leaving;   /* io_uring: left, and waiting for the kernel to end that receive */
 	/* Sockets that hold the group's memberships for which `fd` has no room. */
 	uint8_t holder_count;
 	int holder_fd[APUS_DP_UDP_HOLDER_MAX];
@@ -114,6 +116,9 @@ struct apus_dp_udp {
 	uint16_t family; /* of all its sockets: AF_INET or AF_INET6 */
 	struct apus_dp_udp_socket socket[APUS_DP_UDP_SOCKET_MAX];
 	uint32_t socket_count; /* highest place in use, plus one */
+	/* Guards `overflows`, and changes of the places against apus_dp_udp_overflows(). */
+	pthread_mutex_t sockets_lock;
+	uint64_t overflows;
 	int epoll_fd;
 	bool epoll_live;        /* somebody sleeps on epoll_fd */
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
@@ -250,6 +255,7 @@ void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, uint32_t piece_
 
 /** Group and sleeping operations common to both kinds; contracts as in transport.h. */
 int apus_dp_udp_join(struct apus_dp_queue *q, const struct apus_dp_group *group);
+uint64_t apus_dp_udp_overflows(struct apus_dp_queue *q);
 int apus_dp_udp_fd(struct apus_dp_queue *q);
 void apus_dp_udp_end_fd(struct apus_dp_queue *q);
 void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,

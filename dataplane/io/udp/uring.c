@@ -459,6 +459,7 @@ const struct apus_dp_queue_ops apus_dp_uring_ops = {
 	.leave = uring_leave,
 	.fd = uring_fd,
 	.end_fd = apus_dp_udp_end_fd,
+	.overflows = apus_dp_udp_overflows,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = apus_dp_uring_close,
 };
@@ -472,6 +473,7 @@ const struct apus_dp_queue_ops apus_dp_uring_polled_ops = {
 	.leave = uring_leave,
 	.fd = uring_fd,
 	.end_fd = apus_dp_udp_end_fd,
+	.overflows = apus_dp_udp_overflows,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = apus_dp_uring_close,
 };

@@ -5,6 +5,7 @@
 #include "dataplane/io/udp/uring.h"
 
 #include "base/process_lock.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -144,6 +145,21 @@ static int create_ring(unsigned cq_entries, struct io_uring *ring)
 	return rc;
 }
 
+struct setup {
+	struct io_uring *ring;
+	struct io_uring_params *params;
+	int result;
+};
+
+/* Runs on a library thread, because the kernel's thread inherits its creator's priority. */
+static void *set_up_polled(void *argument)
+{
+	struct setup *s = argument;
+
+	s->result = io_uring_queue_init_params(QUEUE_ENTRIES, s->ring, s->params);
+	return NULL;
+}
+
 /* The same with a thread of the kernel on a core, and a table of files. */
 static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_entries,
 			 struct apus_dp_uring *r)
@@ -154,6 +170,7 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 		.cq_entries = cq_entries,
 		.sq_thread_idle = APUS_DP_SQPOLL_IDLE_MS,
 	};
+	struct setup setup = {&r->ring, &params, -EAGAIN};
 	int rc;
 
 	apus_process_lock();
@@ -167,7 +184,8 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 	}
 	for (int i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		r->file[i] = -1;
-	rc = io_uring_queue_init_params(QUEUE_ENTRIES, &r->ring, &params);
+	apus_thread_run("apus-uring", set_up_polled, &setup);
+	rc = setup.result;
 	if (rc == 0) {
 		r->opener = getpid();
 		r->core = config->sqpoll_core;
