@@ -12,6 +12,8 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #define TEXT_BYTES 1024
 /* Source addresses of multicast datagrams that are told apart. */
@@ -188,6 +190,85 @@ static void check_sockets(struct diagnosis *d)
 	     !c->segment             ? "not used because socket.segment = off"
 	     : q->lacks_segmentation ? "not used because the kernel lacks it (Linux 4.18)"
 				     : "used");
+}
+
+/* ---- workers ------------------------------------------------------------------------------------ */
+
+/* Returns the NUMA node of an interface's NIC, or -1. */
+static long node_of(const struct apus_participant *p, const struct apus_dp_netif *n)
+{
+	const char *argument = p->port ? strstr(p->config.dpdk_port, "iface=") : NULL;
+	const char *name = argument ? argument + strlen("iface=") : n->name;
+	char path[128], text[16];
+	long node = -1;
+	FILE *file;
+
+	if (p->port && !argument)
+		snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/numa_node", n->name);
+	else
+		snprintf(path, sizeof(path), "/sys/class/net/%.*s/device/numa_node",
+			 (int)strcspn(name, ","), name);
+	file = fopen(path, "re");
+	if (!file)
+		return -1;
+	if (fgets(text, sizeof(text), file))
+		node = strtol(text, NULL, 10);
+	fclose(file);
+	return node;
+}
+
+static void check_node(struct diagnosis *d, uint32_t worker_idx, const struct apus_dp_netif *n)
+{
+	const int core = d->p->config.worker_core[worker_idx];
+	const long node = node_of(d->p, n);
+	char path[128];
+
+	snprintf(path, sizeof(path), "/sys/devices/system/node/node%ld/cpu%d", node, core);
+	if (node < 0 || access(path, F_OK) == 0)
+		return;
+	fix(d, "cat /sys/devices/system/node/node%ld/cpulist   # choose worker.cores from these",
+	    node);
+	find(d, n->name, "is on NUMA node %ld, and core %d of worker %u is not", node, core,
+	     worker_idx);
+}
+
+/* Returns what else the settings put on a worker's core, or NULL. */
+static const char *core_mate(const struct apus_ctl_config *c, uint32_t worker_idx)
+{
+	const int core = c->worker_core[worker_idx];
+
+	for (uint32_t i = 0; i < c->worker_count; i++)
+		if (i != worker_idx && c->worker_core[i] == core)
+			return "another worker";
+	if (c->uring_sqpoll == core)
+		return "the polling thread of io_uring";
+	return c->control_core == core ? "the control thread" : NULL;
+}
+
+static void check_workers(struct diagnosis *d)
+{
+	const struct apus_ctl_config *c = &d->p->config;
+
+	d->area = "worker";
+	if (c->worker_idle == APUS_CTL_IDLE_BLOCK || c->worker_mode == APUS_CTL_DRIVEN)
+		return;
+	if (c->worker_core_count == 0) {
+		fix(d, "--set worker.cores=N   # a free core for each worker");
+		find(d, "not pinned", "a polling worker shares its core with any other thread");
+		return;
+	}
+	for (uint32_t i = 0; i < c->worker_count; i++) {
+		const char *mate = core_mate(c, i);
+		char name[32];
+
+		snprintf(name, sizeof(name), "worker %u", i);
+		if (mate)
+			fix(d, "--set worker.cores=N   # a free core for each worker");
+		find(d, name, "polls on core %u%s%s", c->worker_core[i],
+		     mate ? ", and shares it with " : "", mate ? mate : "");
+		for (size_t k = 0; k < d->p->interface_count; k++)
+			check_node(d, i, &d->p->interfaces[k]);
+	}
 }
 
 /* ---- multicast ---------------------------------------------------------------------------------- */
@@ -422,6 +503,7 @@ int apus_participant_diagnose(struct apus_participant *participant, int64_t list
 	pthread_mutex_lock(&participant->lock);
 	check_interfaces(&d);
 	check_sockets(&d);
+	check_workers(&d);
 	check_multicast(&d);
 	check_peers(&d);
 	check_shm(&d);

@@ -13,7 +13,7 @@ struct apus_participant;
 
 /** One observation. The library owns it, and may add members at its end. */
 struct apus_finding {
-	const char *area;    /**< "interface", "socket", "multicast", "peer" or "shm" */
+	const char *area;    /**< "interface", "socket", "worker", "multicast", "peer" or "shm" */
 	const char *subject; /**< such as the name of an interface */
 	const char *text;    /**< for people; may contain what a remote participant announced */
 	const char *fix;     /**< NULL if this is no problem; else the command that fixes it */

@@ -11,6 +11,7 @@
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/json/json.h"
+#include "tools/observe/findings.h"
 
 /* JSON may need six bytes for each byte of a finding's text. */
 #define JSON_TEXT_BYTES 8192
@@ -75,6 +76,19 @@ static void print_text(const struct apus_finding *finding, void *user)
 		printf("         fix: %s\n", finding->fix);
 }
 
+static void check_running(finding_fn *print, struct values *v)
+{
+	struct subject *all = NULL;
+	struct survey_scope scope;
+
+	if (survey_scope_init(&scope, NULL, 0) == EXIT_DONE)
+		survey_take(&scope, &all);
+	for (const struct subject *s = all; s; s = s->next)
+		find_drops(s, print, v);
+	survey_free(all);
+	find_shared_cores(print, v);
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct values v = {.wait_ns = 3500000000}; /* longer than the default announce.period */
@@ -93,6 +107,8 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc;
 	rc = apus_participant_diagnose(session.participant, v.wait_ns,
 				       v.json ? print_json : print_text, &v);
+	if (rc >= 0)
+		check_running(v.json ? print_json : print_text, &v);
 	session_close(&session);
 	if (rc < 0)
 		return complain("--wait: %s", apus_strerror(rc));
@@ -117,7 +133,8 @@ const struct command cmd_doctor = {
 	"Joins the domain with the given settings. Shows the interfaces and why each is used, the socket\n"
 	"buffers, whether multicast works, each peer's addresses and which answered, whether shared memory\n"
 	"is possible, and the host's tuning. Changes nothing. Run it as the user of your application.\n"
-	"The exit code is 1 if there is a problem; the host's tuning does not count for that.\n",
+	"Of running processes, it shows receive buffers that overflowed, and workers that share a core.\n"
+	"The exit code is 1 if there is a problem; running processes and the host's tuning do not count.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

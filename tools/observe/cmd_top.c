@@ -9,7 +9,7 @@
 #include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
-#include "tools/observe/survey.h"
+#include "tools/observe/findings.h"
 
 struct values {
 	int64_t count, interval_ms;
@@ -109,6 +109,13 @@ static int topic_width(const struct subject *all)
 	return width < 48 ? (int)width : 48;
 }
 
+static void print_drops(const struct apus_finding *finding, void *user)
+{
+	(void)user;
+	printf("  %s%s%s\n", finding->text, finding->fix ? "; " : "",
+	       finding->fix ? finding->fix : "");
+}
+
 static void print_screen(struct subject *all, const struct subject *before)
 {
 	int width = topic_width(all);
@@ -122,6 +129,7 @@ static void print_screen(struct subject *all, const struct subject *before)
 		find_rates(s, before);
 		for (const struct survey_row *r = s->rows; r && !s->stale; r = r->next)
 			print_row(all, s, r, width);
+		find_drops(s, print_drops, NULL);
 	}
 	fflush(stdout);
 }

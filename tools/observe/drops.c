@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells this host's overflow from loss in the network; see findings.h. */
+#include <inttypes.h>
+
+#include "tools/observe/findings.h"
+
+static const struct {
+	const char *counter, *buffer, *fix;
+} places[] = {
+	{"queue.rx_overflow", "a socket's receive buffer",
+	 "raise socket.receive_bytes and net.core.rmem_max"},
+	{"queue.rx_ring_full", "the ring from the I/O daemon",
+	 "raise rx.buffers, and the daemon's worker.ring_bytes"},
+	{"port.rx_missed", "the port's receive ring",
+	 "raise dpdk.rx_descriptors, or set worker.idle = poll"},
+	{"port.rx_overflow", "a worker's queue on the port", "raise rx.buffers"},
+};
+
+/* A reader holds samples back when earlier ones are missing. */
+static bool has_missed_samples(const struct subject *subject)
+{
+	for (const struct survey_row *r = subject->rows; r; r = r->next)
+		if (r->row.kind == APUS_STATS_READER &&
+		    (row_value(&r->row, "status.lost") || row_value(&r->row, "reader.held")))
+			return true;
+	return false;
+}
+
+void find_drops(const struct subject *subject, finding_fn *visit, void *user)
+{
+	char name[64], text[160];
+	struct apus_finding finding = {"drops", name, text, NULL};
+
+	if (!subject->rows || subject->stale)
+		return;
+	snprintf(name, sizeof(name), "%s[%u]", subject->process, subject->pid);
+	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+		const uint64_t drops = row_value(&subject->rows->row, places[i].counter);
+
+		if (drops == 0)
+			continue;
+		snprintf(text, sizeof(text),
+			 "overflow on this host: %" PRIu64 " packets found %s full", drops,
+			 places[i].buffer);
+		finding.fix = places[i].fix;
+		visit(&finding, user);
+	}
+	if (!finding.fix && has_missed_samples(subject)) {
+		finding.text =
+			"its receive buffers dropped nothing: samples went missing in the network or at their writer";
+		visit(&finding, user);
+	}
+}
