@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node: its participant, its endpoints, and the sample that lists them in the graph. */
+/* Contexts, their nodes and endpoints, and the sample that lists them in the graph. */
 #include "ros/node.h"
 
 #include <ctype.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <apus/log.h>
-#include <apus/user_data.h>
+#include <apus/raw.h>
 
 #include "ros/error.h"
-#include "ros/msg.h"
 
 #define GID_BYTES_MAX 24
-/* With "rq" and "Request", a name of this length fills the 255 bytes of a DDS topic. */
-#define NAME_BYTES_MAX 246
 
-/* The image of rmw_dds_common/msg/NodeEntitiesInfo. */
-struct node_info {
-	char name_space[257], name[257];
-	struct apus_sequence readers, writers;
-};
-
-struct apus_ros_node {
+struct apus_ros_context {
 	struct apus_participant *participant;
 	struct apus_ros_types *types;
 	const struct apus_type *graph_type;
 	struct apus_writer *graph_writer;
 	uint32_t gid_bytes;
-	pthread_mutex_t lock; /* for the lists of `info`, and the order of announcements */
-	struct node_info info;
+	pthread_mutex_t lock; /* for the nodes, and the order of announcements */
+	struct apus_ros_node *nodes;
+	uint32_t node_count;
 };
+
+int apus_ros_forward(int result)
+{
+	return result >= 0 ? result : apus_ros_fail(result, "%s", apus_last_error(result));
+}
+
+/* ---- the graph ---- */
 
 int apus_ros_graph_type(struct apus_ros_types *types, uint32_t gid_bytes,
 			const struct apus_type **type_out)
@@ -56,149 +56,141 @@ int apus_ros_graph_type(struct apus_ros_types *types, uint32_t gid_bytes,
 	return rc;
 }
 
-static int announce(struct apus_ros_node *node)
+static int announce(struct apus_ros_context *context)
 {
 	_Alignas(struct apus_sequence) uint8_t image[GID_BYTES_MAX + sizeof(struct apus_sequence)];
-	struct apus_guid guid = apus_participant_guid(node->participant);
-	struct apus_sequence nodes = {.length = 1, .data = &node->info};
+	struct apus_guid guid = apus_participant_guid(context->participant);
+	struct apus_ros_node_info *infos = calloc(context->node_count + 1, sizeof(*infos));
+	struct apus_sequence nodes = {.data = infos};
 	int rc;
 
+	if (!infos)
+		return apus_ros_fail(APUS_ENOMEM, "no memory");
+	for (const struct apus_ros_node *node = context->nodes; node; node = node->next)
+		infos[nodes.length++] = node->info;
 	memset(image, 0, sizeof(image));
 	memcpy(image, guid.bytes, sizeof(guid.bytes));
-	memcpy(image + node->graph_type->members[1].offset_bytes, &nodes, sizeof(nodes));
-	rc = apus_write(node->graph_writer, image);
-	return rc == 0 ? 0 : apus_ros_fail(rc, "%s", apus_last_error(rc));
+	memcpy(image + context->graph_type->members[1].offset_bytes, &nodes, sizeof(nodes));
+	rc = apus_write(context->graph_writer, image);
+	free(infos);
+	return apus_ros_forward(rc);
 }
 
-static int enlist(struct apus_ros_node *node, struct apus_sequence *gids, struct apus_guid guid)
+static bool add_gid(struct apus_sequence *gids, size_t stride, struct apus_guid guid)
 {
-	uint8_t *data;
-	int rc;
+	uint8_t *data = reallocarray(gids->data, gids->length + 1, stride);
 
-	pthread_mutex_lock(&node->lock);
-	data = reallocarray(gids->data, gids->length + 1, node->gid_bytes);
-	if (data) {
-		gids->data = data;
-		data += (size_t)gids->length++ * node->gid_bytes;
-		memset(data, 0, node->gid_bytes);
-		memcpy(data, guid.bytes, sizeof(guid.bytes));
-		rc = announce(node);
-		gids->length -= rc != 0;
-	} else {
-		rc = apus_ros_fail(APUS_ENOMEM, "no memory");
-	}
-	pthread_mutex_unlock(&node->lock);
-	return rc;
-}
-
-static void delist(struct apus_ros_node *node, struct apus_sequence *gids, struct apus_guid guid)
-{
-	size_t stride = node->gid_bytes;
-
-	pthread_mutex_lock(&node->lock);
-	for (size_t i = 0; i < gids->length; i++) {
-		uint8_t *gid = (uint8_t *)gids->data + i * stride;
-
-		if (memcmp(gid, guid.bytes, sizeof(guid.bytes)) != 0)
-			continue;
-		memmove(gid, gid + stride, (--gids->length - i) * stride);
-		announce(node); /* if this fails, peers still ignore an endpoint that has left */
-		break;
-	}
-	pthread_mutex_unlock(&node->lock);
-}
-
-/* True for "/a/b_2": words that do not begin with a digit, each after one slash. */
-static bool is_absolute_name(const char *name)
-{
-	if (strlen(name) > NAME_BYTES_MAX)
+	if (!data)
 		return false;
-	do {
-		size_t bytes = *name == '/' ? strspn(name + 1, APUS_ROS_WORD) : 0;
-
-		if (bytes == 0 || isdigit((unsigned char)name[1]))
-			return false;
-		name += bytes + 1;
-	} while (*name);
+	gids->data = data;
+	data += gids->length++ * stride;
+	memset(data, 0, stride);
+	memcpy(data, guid.bytes, sizeof(guid.bytes));
 	return true;
 }
 
-static int refuse_name(const char *what, const char *name)
+static void remove_gid(struct apus_sequence *gids, size_t stride, struct apus_guid guid)
 {
-	return apus_ros_fail(APUS_EINVAL,
-			     "\"%.250s\" is no ROS %s: its words have letters, digits and _, and "
-			     "begin with no digit; the full name has up to %d bytes",
-			     name, what, NAME_BYTES_MAX);
+	for (size_t i = 0; i < gids->length; i++) {
+		uint8_t *gid = (uint8_t *)gids->data + i * stride;
+
+		if (memcmp(gid, guid.bytes, sizeof(guid.bytes)) == 0)
+			memmove(gid, gid + stride, (--gids->length - i) * stride);
+	}
 }
 
-int apus_ros_resolve(const struct apus_ros_node *node, const char *name,
-		     char name_out[APUS_ROS_NAME_BYTES])
+int apus_ros_enlist(struct apus_ros_node *node, const struct apus_writer *writer,
+		    const struct apus_reader *reader)
 {
-	const char *space;
-	char full[3 * APUS_ROS_NAME_BYTES];
+	struct apus_ros_context *context = node->context;
+	int rc;
 
-	if (!node)
-		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	space = node->info.name_space[1] ? node->info.name_space : "";
-	if (!name)
-		return refuse_name("name", "");
-	if (name[0] == '/')
-		snprintf(full, sizeof(full), "%s", name);
-	else if (name[0] == '~' && (name[1] == '/' || name[1] == '\0'))
-		snprintf(full, sizeof(full), "%s/%s%s", space, node->info.name, name + 1);
+	pthread_mutex_lock(&context->lock);
+	if ((!writer ||
+	     add_gid(&node->info.writers, context->gid_bytes, apus_writer_guid(writer))) &&
+	    (!reader || add_gid(&node->info.readers, context->gid_bytes, apus_reader_guid(reader))))
+		rc = announce(context);
 	else
-		snprintf(full, sizeof(full), "%s/%s", space, name);
-	if (!is_absolute_name(full))
-		return refuse_name("name", name);
-	memcpy(name_out, full, strlen(full) + 1);
-	return 0;
+		rc = apus_ros_fail(APUS_ENOMEM, "no memory");
+	pthread_mutex_unlock(&context->lock);
+	return rc;
 }
 
-/* Creates an endpoint by its DDS name, with the hash of its type. */
-static int create_hashed(struct apus_ros_node *node, const char *label,
-			 const struct apus_endpoint_options *options,
-			 struct apus_writer **writer_out, struct apus_reader **reader_out)
+/* Peers ignore a listed endpoint that has left, so the next announcement is early enough. */
+void apus_ros_delist(struct apus_ros_node *node, const struct apus_writer *writer,
+		     const struct apus_reader *reader)
 {
-	char hash[APUS_ROS_HASH_BYTES], text[APUS_ROS_HASH_BYTES + 80];
-	struct apus_endpoint_data data = {.user_data.data = text};
+	struct apus_ros_context *context = node->context;
+
+	pthread_mutex_lock(&context->lock);
+	remove_gid(&node->info.writers, context->gid_bytes, apus_writer_guid(writer));
+	remove_gid(&node->info.readers, context->gid_bytes, apus_reader_guid(reader));
+	pthread_mutex_unlock(&context->lock);
+}
+
+/* ---- publishers and subscriptions ---- */
+
+int apus_ros_user_data(const char *label, const struct apus_endpoint_options *options,
+		       struct apus_ros_user_data *data_out)
+{
+	const bool is_opaque = options->type == apus_type_opaque(false);
+	char hash[APUS_ROS_HASH_BYTES] = "opaque";
 	int rc;
 
 	if (!options->type || apus_type_check(options->type) != 0)
 		return apus_ros_fail(APUS_EINVAL, "%s: the type is missing or invalid",
 				     options->topic);
-	rc = apus_ros_type_hash(options->type, hash);
-	if (rc != 0)
-		return rc;
-	data.user_data.bytes =
-		(uint32_t)snprintf(text, sizeof(text), "%.63stypehash=%s;", label, hash);
-	rc = writer_out
-		     ? apus_writer_create_with_data(node->participant, options, &data, writer_out)
-		     : apus_reader_create_with_data(node->participant, options, &data, reader_out);
-	return rc == 0 ? 0 : apus_ros_fail(rc, "%s", apus_last_error(rc));
+	rc = is_opaque ? 0 : apus_ros_type_hash(options->type, hash);
+	/* Jazzy on Cyclone DDS warns of an endpoint without USER_DATA. */
+	snprintf(data_out->text, sizeof(data_out->text), "%.63s%s=%s;", label,
+		 is_opaque ? "apus.type" : "typehash", hash);
+	data_out->data = (struct apus_endpoint_data){
+		.user_data = {.data = data_out->text, .bytes = (uint32_t)strlen(data_out->text)}};
+	return rc;
 }
 
-int apus_ros_endpoint_create(struct apus_ros_node *node, const char *prefix, const char *suffix,
-			     const char *label, const struct apus_endpoint_options *options,
+/* Creates an endpoint by its DDS name, with the hash of its type. */
+static int create_hashed(struct apus_participant *participant,
+			 const struct apus_endpoint_options *options, unsigned flags,
+			 struct apus_writer **writer_out, struct apus_reader **reader_out)
+{
+	struct apus_ros_user_data user;
+	int rc = apus_ros_user_data("", options, &user);
+
+	if (rc != 0)
+		return rc;
+	if (writer_out)
+		rc = apus_writer_create_with_data(participant, options, &user.data, writer_out);
+	else if (flags & APUS_ROS_IGNORE_LOCAL)
+		rc = apus_reader_create_ignoring_own(participant, options, &user.data, reader_out);
+	else
+		rc = apus_reader_create_with_data(participant, options, &user.data, reader_out);
+	return apus_ros_forward(rc);
+}
+
+int apus_ros_endpoint_create(struct apus_ros_node *node,
+			     const struct apus_endpoint_options *options, unsigned flags,
 			     struct apus_writer **writer_out, struct apus_reader **reader_out)
 {
-	char name[APUS_ROS_NAME_BYTES], topic[APUS_ROS_NAME_BYTES + 16];
-	struct apus_endpoint_options dds = *options;
+	char topic[APUS_ROS_NAME_BYTES];
+	struct apus_endpoint_options dds;
 	struct apus_writer *writer = NULL;
 	struct apus_reader *reader = NULL;
 	struct apus_qos qos;
-	int rc = apus_ros_resolve(node, options->topic, name);
+	int rc;
 
-	if (rc != 0)
-		return rc;
-	snprintf(topic, sizeof(topic), "%s%s%s", prefix, name, suffix);
+	if (!node || !options || (!writer_out && !reader_out))
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
 	apus_ros_qos(APUS_ROS_DEFAULT, writer_out != NULL, &qos);
+	dds = *options;
 	dds.topic = topic;
 	dds.qos = options->qos ? options->qos : &qos;
-	rc = create_hashed(node, label, &dds, writer_out ? &writer : NULL, &reader);
-	if (rc != 0)
-		return rc;
-	rc = writer_out ? enlist(node, &node->info.writers, apus_writer_guid(writer))
-			: enlist(node, &node->info.readers, apus_reader_guid(reader));
+	rc = apus_ros_node_topic(node, APUS_ROS_TOPIC, options->topic, flags, topic);
+	if (rc == 0)
+		rc = create_hashed(node->context->participant, &dds, flags,
+				   writer_out ? &writer : NULL, &reader);
+	if (rc == 0)
+		rc = apus_ros_enlist(node, writer, reader);
 	if (rc != 0) {
 		apus_ros_publisher_destroy(node, writer);
 		apus_ros_subscription_destroy(node, reader);
@@ -214,25 +206,21 @@ int apus_ros_publisher_create(struct apus_ros_node *node,
 			      const struct apus_endpoint_options *options,
 			      struct apus_writer **writer_out)
 {
-	if (!node || !options || !writer_out)
-		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	return apus_ros_endpoint_create(node, "rt", "", "", options, writer_out, NULL);
+	return apus_ros_endpoint_create(node, options, 0, writer_out, NULL);
 }
 
 int apus_ros_subscription_create(struct apus_ros_node *node,
 				 const struct apus_endpoint_options *options,
 				 struct apus_reader **reader_out)
 {
-	if (!node || !options || !reader_out)
-		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	return apus_ros_endpoint_create(node, "rt", "", "", options, NULL, reader_out);
+	return apus_ros_endpoint_create(node, options, 0, NULL, reader_out);
 }
 
 void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer)
 {
 	if (!node || !writer)
 		return;
-	delist(node, &node->info.writers, apus_writer_guid(writer));
+	apus_ros_delist(node, writer, NULL);
 	apus_writer_destroy(writer);
 }
 
@@ -240,119 +228,207 @@ void apus_ros_subscription_destroy(struct apus_ros_node *node, struct apus_reade
 {
 	if (!node || !reader)
 		return;
-	delist(node, &node->info.readers, apus_reader_guid(reader));
+	apus_ros_delist(node, NULL, reader);
 	apus_reader_destroy(reader);
 }
 
-static int set_names(struct node_info *info, const struct apus_ros_node_options *options)
-{
-	const char *name = options->name ? options->name : "";
-	const char *space = options->name_space ? options->name_space : "";
-
-	snprintf(info->name, sizeof(info->name), "/%s", name);
-	if (strchr(name, '/') || !is_absolute_name(info->name))
-		return refuse_name("node name", name);
-	snprintf(info->name, sizeof(info->name), "%s", name);
-	snprintf(info->name_space, sizeof(info->name_space), "/%s", space + (*space == '/'));
-	if (info->name_space[1] && !is_absolute_name(info->name_space))
-		return refuse_name("namespace", space);
-	return 0;
-}
+/* ---- contexts ---- */
 
 /* Distributions are named in alphabetical order, and Iron shortened the Gid. */
-static int set_distro(struct apus_ros_node *node, const char *distro)
+static int set_distro(struct apus_ros_context *context, const char *distro)
 {
-	int rc = apus_ros_types_create(NULL, 0, &node->types);
+	int rc = apus_ros_types_create(NULL, 0, &context->types);
 
 	if (!distro)
 		distro = secure_getenv("ROS_DISTRO");
-	node->gid_bytes = distro && *distro && tolower((unsigned char)*distro) < 'i' ? 24 : 16;
-	return rc == 0 ? apus_ros_graph_type(node->types, node->gid_bytes, &node->graph_type) : rc;
+	context->gid_bytes = distro && *distro && tolower((unsigned char)*distro) < 'i' ? 24 : 16;
+	return rc == 0 ? apus_ros_graph_type(context->types, context->gid_bytes,
+					     &context->graph_type)
+		       : rc;
 }
 
-static int join(struct apus_ros_node *node, struct apus_config *config, const char *enclave)
+static int join(struct apus_ros_context *context, struct apus_config *config,
+		const struct apus_ros_context_options *options)
 {
+	const char *enclave = options->enclave ? options->enclave : "/";
 	char text[APUS_PARTICIPANT_DATA_BYTES_MAX];
-	int rc = apus_ros_apply_environment(config);
+	int rc = apus_ros_apply_discovery(config, options);
 
+	if (rc == 0)
+		rc = apus_ros_check_path("enclave", enclave);
 	if (rc != 0)
 		return rc;
-	if (strcmp(enclave, "/") != 0 && !is_absolute_name(enclave))
-		return refuse_name("enclave", enclave);
 	snprintf(text, sizeof(text), "enclave=%s;", enclave);
 	apus_config_set_user_data(config, text, strlen(text));
-	rc = apus_participant_create(config, &node->participant, text, sizeof(text));
+	rc = apus_participant_create(config, &context->participant, text, sizeof(text));
 	return rc == 0 ? 0 : apus_ros_fail(rc, "%s", text);
 }
 
-static int join_by_default(struct apus_ros_node *node, const char *enclave)
+static int join_by_default(struct apus_ros_context *context,
+			   const struct apus_ros_context_options *options)
 {
 	struct apus_config *config = apus_config_create();
 	char why[256] = "no memory";
-	int rc = config ? apus_config_set(config, "participant.name", node->info.name, why,
-					  sizeof(why))
+	int rc = config ? apus_config_set(config, "participant.name",
+					  options->name ? options->name : "", why, sizeof(why))
 			: APUS_ENOMEM;
 
 	if (rc == 0)
 		rc = apus_config_load_environment(config, why, sizeof(why));
-	rc = rc == 0 ? join(node, config, enclave) : apus_ros_fail(rc, "%s", why);
+	rc = rc == 0 ? join(context, config, options) : apus_ros_fail(rc, "%s", why);
 	apus_config_destroy(config);
 	return rc;
 }
 
-static int enter_graph(struct apus_ros_node *node)
+static int enter_graph(struct apus_ros_context *context)
 {
 	struct apus_qos qos;
 	struct apus_endpoint_options options = {
-		.topic = APUS_ROS_GRAPH_TOPIC, .type = node->graph_type, .qos = &qos};
-	int rc;
+		.topic = APUS_ROS_GRAPH_TOPIC, .type = context->graph_type, .qos = &qos};
 
 	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
-	rc = create_hashed(node, "", &options, &node->graph_writer, NULL);
-	return rc == 0 ? announce(node) : rc;
+	return create_hashed(context->participant, &options, 0, &context->graph_writer, NULL);
 }
 
-int apus_ros_node_create(const struct apus_ros_node_options *options,
-			 struct apus_ros_node **node_out)
+int apus_ros_context_create(const struct apus_ros_context_options *options,
+			    struct apus_ros_context **context_out)
 {
-	struct apus_ros_node *node;
-	const char *enclave;
+	struct apus_ros_context *context;
 	int rc;
 
-	if (!options || !node_out)
+	if (!options || !context_out)
 		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	node = calloc(1, sizeof(*node));
-	if (!node)
+	context = calloc(1, sizeof(*context));
+	if (!context)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
-	pthread_mutex_init(&node->lock, NULL);
-	enclave = options->enclave ? options->enclave : "/";
-	rc = set_names(&node->info, options);
+	pthread_mutex_init(&context->lock, NULL);
+	rc = set_distro(context, options->distro);
 	if (rc == 0)
-		rc = set_distro(node, options->distro);
+		rc = options->config ? join(context, options->config, options)
+				     : join_by_default(context, options);
 	if (rc == 0)
-		rc = options->config ? join(node, options->config, enclave)
-				     : join_by_default(node, enclave);
+		rc = enter_graph(context);
 	if (rc == 0)
-		rc = enter_graph(node);
-	if (rc == 0)
-		*node_out = node;
+		*context_out = context;
 	else
-		apus_ros_node_destroy(node);
+		apus_ros_context_destroy(context);
 	return rc;
 }
 
-void apus_ros_node_destroy(struct apus_ros_node *node)
+static void remove_node(struct apus_ros_context *context, struct apus_ros_node **link)
 {
-	if (!node || apus_participant_destroy(node->participant) == APUS_EDEADLK)
-		return;
-	apus_ros_types_destroy(node->types);
-	pthread_mutex_destroy(&node->lock);
+	struct apus_ros_node *node = *link;
+
+	*link = node->next;
+	context->node_count--;
 	free(node->info.readers.data);
 	free(node->info.writers.data);
 	free(node);
 }
 
+void apus_ros_context_destroy(struct apus_ros_context *context)
+{
+	if (!context || apus_participant_destroy(context->participant) == APUS_EDEADLK)
+		return;
+	while (context->nodes)
+		remove_node(context, &context->nodes);
+	apus_ros_types_destroy(context->types);
+	pthread_mutex_destroy(&context->lock);
+	free(context);
+}
+
+struct apus_participant *apus_ros_context_participant(const struct apus_ros_context *context)
+{
+	return context ? context->participant : NULL;
+}
+
+const struct apus_type *apus_ros_context_graph_type(const struct apus_ros_context *context)
+{
+	return context ? context->graph_type : NULL;
+}
+
+/* ---- nodes ---- */
+
+/* The link to a node; for NULL, the end of the list. */
+static struct apus_ros_node **link_to(struct apus_ros_context *context,
+				      const struct apus_ros_node *node)
+{
+	struct apus_ros_node **link = &context->nodes;
+
+	while (*link && *link != node)
+		link = &(*link)->next;
+	return link;
+}
+
+int apus_ros_context_add_node(struct apus_ros_context *context, const char *name,
+			      const char *name_space, struct apus_ros_node **node_out)
+{
+	struct apus_ros_node *node, **link;
+	int rc;
+
+	if (!context || !node_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	node = calloc(1, sizeof(*node));
+	if (!node)
+		return apus_ros_fail(APUS_ENOMEM, "no memory");
+	node->context = context;
+	pthread_mutex_lock(&context->lock);
+	link = link_to(context, NULL);
+	*link = node;
+	context->node_count++;
+	rc = apus_ros_set_names(&node->info, name, name_space);
+	if (rc == 0)
+		rc = announce(context);
+	if (rc == 0)
+		*node_out = node;
+	else
+		remove_node(context, link);
+	pthread_mutex_unlock(&context->lock);
+	return rc;
+}
+
+int apus_ros_node_create(const struct apus_ros_node_options *options,
+			 struct apus_ros_node **node_out)
+{
+	struct apus_ros_context *context = NULL;
+	struct apus_ros_node_info names;
+	int rc;
+
+	if (!options || !node_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	rc = apus_ros_set_names(&names, options->name, options->name_space);
+	if (rc == 0)
+		rc = apus_ros_context_create(
+			&(struct apus_ros_context_options){.enclave = options->enclave,
+							   .distro = options->distro,
+							   .config = options->config,
+							   .name = options->name},
+			&context);
+	if (rc == 0)
+		rc = apus_ros_context_add_node(context, options->name, options->name_space,
+					       node_out);
+	if (rc == 0)
+		(*node_out)->owns_context = true;
+	else
+		apus_ros_context_destroy(context);
+	return rc;
+}
+
+void apus_ros_node_destroy(struct apus_ros_node *node)
+{
+	struct apus_ros_context *context = node ? node->context : NULL;
+
+	if (!node || node->owns_context) {
+		apus_ros_context_destroy(context);
+		return;
+	}
+	pthread_mutex_lock(&context->lock);
+	remove_node(context, link_to(context, node));
+	(void)announce(context); /* if this fails, the next announcement removes the node */
+	pthread_mutex_unlock(&context->lock);
+}
+
 struct apus_participant *apus_ros_node_participant(const struct apus_ros_node *node)
 {
-	return node ? node->participant : NULL;
+	return node ? node->context->participant : NULL;
 }

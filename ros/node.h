@@ -3,16 +3,48 @@
 #ifndef APUS_ROS_NODE_H
 #define APUS_ROS_NODE_H
 
-#include <apus/ros.h>
+#include <apus/ros_context.h>
 
-/** Applies ROS's environment variables to the settings that nothing has set. */
-int apus_ros_apply_environment(struct apus_config *config);
+/** The image of rmw_dds_common/msg/NodeEntitiesInfo. */
+struct apus_ros_node_info {
+	char name_space[257], name[257];
+	struct apus_sequence readers, writers;
+};
 
-/** Creates a writer (if `writer_out` is set) or a reader, and lists it in the graph. Its DDS topic
- *  is the resolved `options->topic` between `prefix` and `suffix`. Its USER_DATA begins with
- *  `label`, of up to 63 bytes. */
-int apus_ros_endpoint_create(struct apus_ros_node *node, const char *prefix, const char *suffix,
-			     const char *label, const struct apus_endpoint_options *options,
-			     struct apus_writer **writer_out, struct apus_reader **reader_out);
+struct apus_ros_node {
+	struct apus_ros_context *context;
+	struct apus_ros_node *next; /* under the context's lock, as are the lists of `info` */
+	bool owns_context;
+	struct apus_ros_node_info info;
+};
+
+/** The USER_DATA of an endpoint. */
+struct apus_ros_user_data {
+	struct apus_endpoint_data data;
+	char text[APUS_ROS_HASH_BYTES + 80];
+};
+
+/** settings.c: applies ROS's discovery options to the settings that nothing has set. */
+int apus_ros_apply_discovery(struct apus_config *config,
+			     const struct apus_ros_context_options *options);
+
+/** names.c: checks and stores the names of a node. */
+int apus_ros_set_names(struct apus_ros_node_info *info, const char *name, const char *name_space);
+/** Returns 0 for "/" or an absolute name; `what` names it in the error. */
+int apus_ros_check_path(const char *what, const char *path);
+/** The DDS topic of a name that a node uses. flags: enum apus_ros_flag. */
+int apus_ros_node_topic(const struct apus_ros_node *node, enum apus_ros_channel channel,
+			const char *name, unsigned flags, char topic_out[APUS_ROS_NAME_BYTES]);
+
+/** node.c: `label`, of up to 63 bytes, and the hash of the endpoint's type. */
+int apus_ros_user_data(const char *label, const struct apus_endpoint_options *options,
+		       struct apus_ros_user_data *data_out);
+/** Lists a writer, a reader or both under their node, with one announcement. Delist after a failure. */
+int apus_ros_enlist(struct apus_ros_node *node, const struct apus_writer *writer,
+		    const struct apus_reader *reader);
+void apus_ros_delist(struct apus_ros_node *node, const struct apus_writer *writer,
+		     const struct apus_reader *reader);
+/** Passes on the result of a call of Apus, and records the cause of a failure. */
+int apus_ros_forward(int result);
 
 #endif

@@ -3,13 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "ros/error.h"
 #include "ros/node.h"
 
-static const char *variable(const char *name)
+static const char *variable(const char *given, const char *name)
 {
-	const char *value = secure_getenv(name);
+	const char *value = given ? given : secure_getenv(name);
 
 	return value ? value : "";
 }
@@ -25,19 +26,39 @@ static int propose(struct apus_config *config, const char *setting, const char *
 	return apus_ros_fail(APUS_EINVAL, "%s: %s", source, why);
 }
 
-int apus_ros_apply_environment(struct apus_config *config)
+/* No other participant has this domain tag. */
+static int isolate(struct apus_config *config, const char *source)
+{
+	unsigned long long random;
+	char tag[32];
+	int rc = propose(config, "interfaces", "lo", source);
+
+	if (getentropy(&random, sizeof(random)) != 0)
+		return apus_ros_fail(APUS_EIO, "%s: the system has no random numbers", source);
+	snprintf(tag, sizeof(tag), "off-%llx", random);
+	return rc == 0 ? propose(config, "domain.tag", tag, source) : rc;
+}
+
+int apus_ros_apply_discovery(struct apus_config *config,
+			     const struct apus_ros_context_options *options)
 {
 	static const char range_name[] = "ROS_AUTOMATIC_DISCOVERY_RANGE";
-	bool is_local_only = strcmp(variable("ROS_LOCALHOST_ONLY"), "1") == 0;
-	const char *range = is_local_only ? "LOCALHOST" : variable(range_name);
-	const char *others = is_local_only ? "" : variable("ROS_STATIC_PEERS");
+	bool is_local_only =
+		!options->range && strcmp(variable(NULL, "ROS_LOCALHOST_ONLY"), "1") == 0;
+	const char *range = is_local_only ? "LOCALHOST" : variable(options->range, range_name);
+	const char *others =
+		is_local_only ? "" : variable(options->static_peers, "ROS_STATIC_PEERS");
 	bool is_local = strcmp(range, "LOCALHOST") == 0;
 	char peers[4096];
-	int rc = propose(config, "domain", variable("ROS_DOMAIN_ID"), "ROS_DOMAIN_ID");
+	int rc = propose(config, "domain", variable(options->domain, "ROS_DOMAIN_ID"),
+			 "ROS_DOMAIN_ID");
 
+	if (strcmp(range, "OFF") == 0)
+		return rc == 0 ? isolate(config, range_name) : rc;
 	if (*range && !is_local && strcmp(range, "SUBNET") != 0 &&
 	    strcmp(range, "SYSTEM_DEFAULT") != 0)
-		return apus_ros_fail(APUS_EINVAL, "%s=%s: use SUBNET, LOCALHOST or SYSTEM_DEFAULT",
+		return apus_ros_fail(APUS_EINVAL,
+				     "%s=%s: use SUBNET, LOCALHOST, OFF or SYSTEM_DEFAULT",
 				     range_name, range);
 	if ((size_t)snprintf(peers, sizeof(peers), "%s%s%s", is_local ? "127.0.0.1" : "",
 			     is_local && *others ? ";" : "", others) >= sizeof(peers))

@@ -172,6 +172,7 @@ struct apus_ctl_local {
 	struct apus_guid sole_peer;   /**< the only endpoint that it may match; zero: any */
 	uint32_t context;             /**< which worker evaluates custom filters for it */
 	uint32_t match_limit;         /**< 0: as its QoS says */
+	bool ignores_own;             /**< it matches no endpoint of this participant */
 };
 
 /** Why a local endpoint stands in the dirty list (bits). */

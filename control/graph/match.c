@@ -367,6 +367,8 @@ static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_c
 {
 	const struct apus_guid *sole = endpoint->own ? &endpoint->own->local.sole_peer : NULL;
 
+	if (endpoint->own && endpoint->own->local.ignores_own && other->is_local)
+		return false;
 	return !sole || apus_guid_equal(sole, &(struct apus_guid){{0}}) ||
 	       apus_guid_equal(sole, &other->guid);
 }

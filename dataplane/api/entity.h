@@ -113,6 +113,7 @@ struct apus_reader {
 	bool own_representations;   /* as in struct apus_writer */
 	bool deaf;                  /* likewise */
 	bool keeps_last_values;     /* its filter is not announced, so that it gets every sample */
+	bool ignores_own;           /* it matches no writer of its participant */
 	_Atomic bool is_unused;     /* see apus_dp_reader_turn() */
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;

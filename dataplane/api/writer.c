@@ -44,6 +44,7 @@ uint32_t apus_writer_matched(const struct apus_writer *writer)
 struct source {
 	const void *sample;
 	const void *payload;
+	const struct apus_encoder *encoder; /* makes the payload */
 	uint32_t payload_bytes;
 	bool is_loan;
 	bool is_own;       /* this writer has encoded the payload */
@@ -235,6 +236,22 @@ static APUS_NOINLINE void copy_rest(struct apus_writer *w)
 	dp->outside = NULL;
 }
 
+static APUS_NOINLINE int run_encoder(struct apus_writer *w, const struct apus_encoder *encoder,
+				     struct apus_mono now)
+{
+	struct apus_dp_cache *cache = &w->dp->cache;
+	const size_t bytes = encoder->payload_bytes;
+	const int slot = bytes > cache->limits.payload_bytes_max
+				 ? fail_too_large(w)
+				 : acquire(w, cache, (uint32_t)bytes, now);
+
+	if (slot < 0)
+		return slot;
+	encoder->encode(encoder, cache->entries[slot].payload);
+	memset(cache->entries[slot].payload + bytes, 0, -bytes & 3);
+	return slot;
+}
+
 /* Puts the payload of a change into a slot. Returns the slot, or an error. */
 static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *cache,
 				   const struct source *src, struct apus_dp_write *change,
@@ -253,6 +270,8 @@ static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *
 	if (src->sample && (bytes == 0 || change->key_only))
 		return encode(w, src->sample, change, now);
 	change->payload_bytes = bytes;
+	if (src->encoder)
+		return run_encoder(w, src->encoder, now);
 	if (!src->sample ||
 	    APUS_UNLIKELY(bytes > APUS_SHM_INLINE_MAX || bytes > cache->limits.payload_bytes_max))
 		return src->sample ? copy(w, src->sample, w->fixed.header, bytes, now)
@@ -272,6 +291,7 @@ static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct
 				       uint32_t slot, const struct apus_dp_write *change,
 				       uint8_t key[KEY_BYTES_MAX])
 {
+	const void *payload = src->encoder ? w->dp->cache.entries[slot].payload : src->payload;
 	int bytes;
 
 	if ((src->sample || src->is_own) && w->key_path && !change->key_only && !w->dp->outside)
@@ -279,7 +299,7 @@ static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct
 						 w->dp->cache.entries[slot].payload,
 						 change->payload_bytes, key);
 	bytes = src->sample ? apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX)
-			    : apus_wire_key_extract(w->plan, src->payload, src->payload_bytes,
+			    : apus_wire_key_extract(w->plan, payload, src->payload_bytes,
 						    change->key_only, key, KEY_BYTES_MAX);
 	if (bytes >= 0)
 		apus_key_of_words(apus_key_words_of(key, (size_t)bytes), key);
@@ -644,6 +664,15 @@ static bool is_offered(const struct apus_writer *w, const void *payload, size_t 
 	       cdr.xcdr2 == (w->representation == APUS_XCDR2);
 }
 
+/* Checks lengths and bounds without memory, for a sample that is too large to decode in the scratch. */
+static bool is_well_formed(const struct apus_writer *w, const void *payload, size_t payload_bytes)
+{
+	struct apus_wire_cdr cdr;
+
+	return apus_wire_cdr_open(&cdr, payload, payload_bytes) == 0 &&
+	       apus_wire_cdr_skip(&cdr, w->type, 0);
+}
+
 /* A view: what is not converted needs no room, however large it is. */
 static int check_payload(struct apus_writer *w, const void *payload, size_t payload_bytes)
 {
@@ -662,6 +691,8 @@ static int check_payload(struct apus_writer *w, const void *payload, size_t payl
 		apus_lock_release(&w->ring->lock);
 	else
 		apus_dp_worker_end_turn(w->worker);
+	if (rc == APUS_ELIMIT)
+		return is_well_formed(w, payload, payload_bytes) ? 0 : APUS_EENCODING;
 	return rc;
 }
 
@@ -683,10 +714,8 @@ static int write_cdr(struct apus_writer *writer, const void *payload, size_t pay
 			writer->topic);
 	rc = check_payload(writer, payload, payload_bytes);
 	if (rc < 0)
-		return apus_fail(
-			rc,
-			"writer \"%s\": the payload is no sample of the type, or too complex to check",
-			writer->topic);
+		return apus_fail(rc, "writer \"%s\": the payload is no sample of the type",
+				 writer->topic);
 	if (payload_bytes > APUS_DP_POOL_BYTES_MAX)
 		return fail_too_large(writer);
 	return write_any(writer, src, change);
@@ -714,6 +743,27 @@ int64_t apus_write_cdr_with(struct apus_writer *writer, const void *payload, siz
 				 writer->topic);
 	if (rc == 0)
 		rc = write_cdr(writer, payload, payload_bytes, &change, &seq);
+	return rc == 0 ? seq : rc;
+}
+
+int64_t apus_write_encoded(struct apus_writer *writer, const struct apus_encoder *encoder,
+			   const struct apus_write_options *options)
+{
+	const struct apus_write_options *o = options ? options : &no_options;
+	struct apus_dp_marks marks;
+	const struct apus_dp_write change = {.source = {source_time_of(o)},
+					     .marks = o->related.seq ? &marks : NULL};
+	apus_seq seq = 0;
+	struct source src = {.encoder = encoder, .seq_out = &seq};
+	int rc;
+
+	if (!writer || !encoder || !encoder->encode ||
+	    encoder->payload_bytes < APUS_WIRE_ENCAP_BYTES || o->kind != APUS_ALIVE)
+		return fail_no_sample(writer);
+	src.payload_bytes = (uint32_t)encoder->payload_bytes;
+	rc = marks_of(writer, o, &marks);
+	if (rc == 0)
+		rc = write_any(writer, src, &change);
 	return rc == 0 ? seq : rc;
 }
 

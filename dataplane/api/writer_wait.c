@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "dataplane/api/write.h"
+#include "dataplane/writer/replies.h"
 #include "dataplane/writer/write.h"
 
 /* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
@@ -27,16 +28,19 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 {
 	const struct apus_dp_cache *cache = &w->dp->cache;
 	const struct apus_mono now = apus_mono_now();
+	const int64_t blocking_ns = w->dp->config.reliable ? w->max_blocking_ns : 0;
 	const bool has_rings = w->dp->shm_count > 0;
 
+	if (wait->deadline.ns == 0)
+		wait->deadline = apus_mono_add(now, blocking_ns);
+	if (apus_dp_writes_replies(w->dp) &&
+	    apus_dp_replies_make_way(w->dp, blocking_ns, &wait->deadline, now))
+		return 0;
 	if (apus_dp_worker_thread)
 		return apus_fail(
 			APUS_EDEADLK,
 			"writer \"%s\": the history is full, and the worker's own thread cannot wait for acknowledgements",
 			w->topic);
-	if (wait->deadline.ns == 0)
-		wait->deadline =
-			apus_mono_add(now, w->dp->config.reliable ? w->max_blocking_ns : 0);
 	if (!apus_mono_before(now, wait->deadline) && apus_dp_writer_holds_too_many_bytes(w->dp))
 		return apus_fail(
 			APUS_ETIMEDOUT,

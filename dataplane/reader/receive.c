@@ -232,11 +232,13 @@ static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct 
 	return APUS_DP_STORED;
 }
 
-static bool is_addressed_to(const struct apus_dp_arrival *a, const struct apus_guid guids[2])
+static bool is_addressed_to(const struct apus_dp_arrival *a, const struct apus_dp_addressees *to)
 {
-	return a->marks && a->marks->related_seq &&
-	       (apus_guid_equal(&a->marks->related_writer, &guids[0]) ||
-		apus_guid_equal(&a->marks->related_writer, &guids[1]));
+	if (a->marks && a->marks->related_seq)
+		return apus_guid_equal(&a->marks->related_writer, &to->guids[0]) ||
+		       apus_guid_equal(&a->marks->related_writer, &to->guids[1]);
+	return to->correlate && a->has_data &&
+	       to->correlate(to->user, a->payload, a->payload_bytes) > 0;
 }
 
 enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state *s,

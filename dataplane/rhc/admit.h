@@ -166,6 +166,14 @@ struct apus_dp_sweep {
 	void *keep_context;
 };
 
+/** Admits the changes whose related identity has one of the GUIDs, or that `correlate` accepts. */
+struct apus_dp_addressees {
+	struct apus_guid guids[2];
+	int64_t (*correlate)(void *user, const void *payload,
+			     size_t payload_bytes); /* may be NULL */
+	void *user;
+};
+
 /** A history and the state of its admission. Must not move after init. */
 struct apus_dp_inbox {
 	struct apus_dp_peers peers; /* by match slot */
@@ -176,9 +184,8 @@ struct apus_dp_inbox {
 	uint64_t filter_generation;
 	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
-	/** Not NULL: two GUIDs. Only changes whose related identity has one of them are admitted. */
-	const struct apus_guid *addressees;
-	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
+	const struct apus_dp_addressees *addressees; /* NULL unless the reader is a requester's */
+	struct apus_dp_set *sets;                    /* by match slot; NULL unless coherent */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;
 	struct apus_dp_block block; /* of `peers` and `sets` */

@@ -73,7 +73,10 @@ struct apus_dp_cache_instance {
 	uint32_t oldest, newest; /* slots; valid if count is not 0 */
 	uint32_t count;
 	uint32_t next_listed;
-	uint8_t key_hash[16];
+	union {
+		uint8_t key_hash[16];
+		struct apus_mono moved; /* writer/replies.h: the share's last progress; 0: unused */
+	};
 };
 _Static_assert(sizeof(struct apus_dp_cache_instance) == APUS_LINE_BYTES, "a line of the key table");
 

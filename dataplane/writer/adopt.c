@@ -8,6 +8,7 @@
  */
 #include "dataplane/reader/reader.h"
 #include "dataplane/core/shm_match.h"
+#include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <string.h>
@@ -77,6 +78,8 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			const struct apus_dp_reader_match *m)
 {
 	bool history = w->config.transient_local && m->transient_local;
+	const apus_seq last =
+		apus_dp_writes_replies(w) ? apus_dp_replies_first_for(w, &m->guid) - 1 : w->last;
 
 	memset(s, 0, sizeof(*s));
 	s->idx = (uint32_t)(s - w->states);
@@ -88,11 +91,11 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
 	s->room = UINT32_MAX;
-	s->relevant = history ? 1 : w->last + 1;
-	s->matched_after = w->last;
+	s->relevant = history ? 1 : last + 1;
+	s->matched_after = last;
 	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
 	s->tallies.passed = w->sent;
-	s->acked = history ? 0 : w->last;
+	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
 	apus_dp_writer_owing_begin(s);
@@ -260,6 +263,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->worker->other_matches += writer->match_count - writer->shm_count;
 	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);
+	if (apus_dp_writes_replies(writer))
+		apus_dp_replies_sweep(writer, now);
 	apus_dp_writer_settle(writer);
 }
 

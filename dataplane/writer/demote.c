@@ -77,7 +77,7 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->owing_count; i++)
 		if (!w->states[w->owing[i]].demoted && w->states[w->owing[i]].acked < w->sent)
 			return true;
-	return false;
+	return w->service.parked != 0;
 }
 
 /* KEEP_ALL drops nothing for a matched reader unless the user has chosen so. A reader that has never
@@ -98,6 +98,11 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		inst->count >= w->config.cache.max_samples_per_instance ? inst->oldest : c->head;
 	bool is_loss = false, is_demoted = false, is_owed = false;
 
+	if (slot != NONE && c->entries[slot].seq <= w->service.answered) {
+		apus_dp_writer_drop(w, slot);
+		apus_counter_add(&w->counters.displaced, 1);
+		return true;
+	}
 	/* A slow link would deliver nothing if each sample gave way before its last fragment. */
 	if (slot != NONE && apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
 	    apus_dp_cache_next(c, slot) != NONE)

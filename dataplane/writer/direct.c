@@ -10,6 +10,7 @@
 #include "dataplane/core/shm_match.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/internal.h"
+#include "dataplane/writer/replies.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -102,6 +103,12 @@ static bool give_markers(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	return true;
 }
 
+static bool is_addressed(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
+			 const struct apus_dp_writer_state *s)
+{
+	return !apus_dp_writes_replies(w) || apus_dp_reply_is_for(e, s);
+}
+
 /* Returns true if the reader has got everything. Each sample counts *left down. */
 static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t *left,
 			 struct apus_mono now)
@@ -115,7 +122,7 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 
 		if (--*left == 0 || !give_markers(w, s, e->seq, now))
 			return false;
-		if (s->local ? !deliver(w, s, e, false, now)
+		if (s->local ? is_addressed(w, e, s) && !deliver(w, s, e, false, now)
 			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
 				       !apus_dp_writer_push_ring(w, s, slot))
 			return false;
@@ -157,7 +164,7 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	else if (s->local && e->kind == APUS_ALIVE &&
 		 apus_dp_reader_rejects(s->local, e->payload, e->payload_bytes))
 		apus_dp_reader_skipped(s->local, 1);
-	else if (s->local)
+	else if (s->local && is_addressed(w, e, s))
 		apus_dp_reader_lost_local(s->local, s->match_id, 1);
 }
 
@@ -220,7 +227,8 @@ static void set_indexed(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 {
 	w->indexed_count = w->indexed_count - s->indexed + indexed;
 	s->indexed = indexed;
-	apus_dp_writer_set_filtered(w, &w->destinations[s->destination], indexed || !s->local);
+	apus_dp_writer_set_filtered(w, &w->destinations[s->destination],
+				    indexed || !s->local || w->config.directed);
 }
 
 void apus_dp_writer_count_skipped(struct apus_dp_writer *writer,

@@ -10,6 +10,7 @@
  */
 #include "dataplane/filter/index.h"
 #include "dataplane/writer/internal.h"
+#include "dataplane/writer/replies.h"
 #include "wire/bytes.h"
 
 #include <string.h>
@@ -97,7 +98,7 @@ static void open_destination(struct apus_dp_writer *w, struct apus_dp_destinatio
 static void note_selection(struct apus_dp_writer *w)
 {
 	w->selected_count = w->open_count;
-	w->has_filters = w->filtered_count || w->indexed_count;
+	w->has_filters = w->filtered_count || w->indexed_count || apus_dp_writes_replies(w);
 }
 
 void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
@@ -122,6 +123,8 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->destination_count; i++) {
 		struct apus_dp_destination *d = &w->destinations[i];
 
+		if (apus_dp_writes_replies(w))
+			continue;
 		w->filtering.has_gaps |= d->filtered && d->reliable;
 		if (!d->filtered || w->config.directed)
 			open_destination(w, d);
@@ -159,6 +162,8 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 	const struct apus_dp_writer_state *s = &w->states[state_idx];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
+	if (apus_dp_writes_replies(w))
+		return !apus_dp_reply_is_for(e, s);
 	if (w->config.directed)
 		return memcmp(apus_dp_buffer_of(e->payload)->user, &s->prefix, sizeof(s->prefix)) !=
 		       0;
@@ -166,18 +171,6 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 		return e->evaluated && e->seq < s->filtered_to && !has_passed(w, slot, state_idx);
 	return s->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
 	       apus_dp_predicate_eval(s->predicate, e->payload, e->payload_bytes) == APUS_DP_REJECT;
-}
-
-/* Returns true if the sample is news for a filtered destination. */
-static bool pass(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq seq,
-		 apus_seq from)
-{
-	if (!d || !d->filtered || d->passed == seq)
-		return false;
-	if (d->passed < from)
-		w->selected[w->selected_count++] = d;
-	d->passed = seq;
-	return true;
 }
 
 static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
@@ -202,7 +195,7 @@ static APUS_ALWAYS_INLINE uint32_t follow(struct apus_dp_writer *w, uint32_t slo
 	uint32_t count = 0;
 
 	for (; it != end; it++) {
-		const bool is_news = pass(w, it->destination, seq, from);
+		const bool is_news = apus_dp_writer_pass(w, it->destination, seq, from);
 
 		if (it->destination && it->destination->kind >= APUS_DP_TO_LOCAL)
 			continue;
@@ -213,12 +206,16 @@ static APUS_ALWAYS_INLINE uint32_t follow(struct apus_dp_writer *w, uint32_t slo
 	return count;
 }
 
-static APUS_NOINLINE void select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+static APUS_NOINLINE void select_unevaluated(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
 	const apus_seq seq = slot != APUS_SHM_NO_SLOT ? w->cache.entries[slot].seq : w->last;
 
+	if (apus_dp_writes_replies(w) && slot != APUS_SHM_NO_SLOT) {
+		apus_dp_replies_select(w, slot, from);
+		return;
+	}
 	for (uint32_t i = 0; i < w->destination_count; i++)
-		(void)pass(w, &w->destinations[i], seq, from);
+		(void)apus_dp_writer_pass(w, &w->destinations[i], seq, from);
 }
 
 static APUS_NOINLINE uint32_t follow_index(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
@@ -243,7 +240,7 @@ void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fro
 
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT || w->cache.entries[slot].kind != APUS_ALIVE ||
 			  !f->index || !has_room_for_result(w, slot))) {
-		select_all(w, slot, from);
+		select_unevaluated(w, slot, from);
 		return;
 	}
 	e = &w->cache.entries[slot];

@@ -119,6 +119,17 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w);
 /** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
  *  the first number of the transmission. APUS_SHM_NO_SLOT, for the end of a set, selects all. */
 void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from);
+/** Selects a filtered destination. Returns true if the sample is news there. */
+static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				       apus_seq seq, apus_seq from)
+{
+	if (!d || !d->filtered || d->passed == seq)
+		return false;
+	if (d->passed < from)
+		w->selected[w->selected_count++] = d;
+	d->passed = seq;
+	return true;
+}
 /** True if the filter of a matched reader rejects the sample. */
 bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, uint32_t state_idx);
 /** Signatures that one DATA has room for, and the bytes of their information. */

@@ -9,6 +9,7 @@ dataplane_sources += files(
   'group.c',
   'owing.c',
   'plan.c',
+  'replies.c',
   'send/acknack.c',
   'send/data.c',
   'send/gap.c',

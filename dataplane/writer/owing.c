@@ -153,6 +153,11 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 	if (w->owing_count)
 		low = apus_seq_min(low, w->states[w->owing[0]].acked);
 	w->min_acked = low;
+	if (APUS_UNLIKELY(apus_dp_writes_replies(w))) {
+		if (w->service.parked)
+			w->min_acked = apus_seq_min(low, w->service.parked - 1);
+		return;
+	}
 	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low) {
 		apus_dp_cache_remove_to(&w->cache, low);
 		if (apus_dp_cache_first(&w->cache, INT64_MAX) <= low)

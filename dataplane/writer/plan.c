@@ -134,7 +134,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	uint32_t *place = find_addr(w, addr, addr_of_destination);
 	struct apus_dp_destination *d;
 
-	if (*place) {
+	if (*place && !w->config.role) {
 		s->destination = *place - 1;
 		d = &w->destinations[s->destination];
 		d->target.reader.value = 0;
@@ -186,7 +186,7 @@ static void group_by_destination(struct apus_dp_writer *w)
  * used while a reader is awaited, because that reader must not see samples yet. */
 static void derive_network(struct apus_dp_writer *w)
 {
-	const bool groups = !is_awaiting(w) && find_groups(w);
+	const bool groups = !w->config.role && !is_awaiting(w) && find_groups(w);
 
 	clear_table(w);
 	w->destination_count = 0;
@@ -207,7 +207,7 @@ static void derive_network(struct apus_dp_writer *w)
 static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	apus_dp_writer_skip_to(s, w->sent);
-	if (s->local)
+	if (s->local || apus_dp_writes_replies(w))
 		s->predicate = NULL; /* the reader's own test is just as near */
 	s->indexed = apus_dp_writer_may_index(w, s);
 	w->local_count += s->local != NULL;
@@ -226,7 +226,7 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
 
-	return w->config.transient_local || w->config.publisher ||
+	return w->config.transient_local || w->config.publisher || w->config.role ||
 	       w->match_count > w->local_count + w->shm_count ||
 	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
 }
@@ -234,7 +234,8 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 void apus_dp_writer_derive(struct apus_dp_writer *w)
 {
 	/* An index that names more filters than there is room for matches cannot be used. */
-	if (w->filtering.index && w->filtering.index->filter_count > w->match_capacity)
+	if (apus_dp_writes_replies(w) ||
+	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
 		w->filtering.index = NULL;
 	apus_dp_writer_pause_streams(w);
 	apus_dp_writer_owing_sync(w);

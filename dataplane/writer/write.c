@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps of a write that few samples need, and the samples that wait for a batch; see write.h. */
 #include "dataplane/writer/write.h"
+#include "dataplane/writer/replies.h"
 #include "wire/cdr/key_hash.h"
 
 #define NONE APUS_SHM_NO_SLOT
@@ -214,7 +215,7 @@ bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w)
 	const struct apus_dp_cache *c = &w->cache;
 
 	return c->limits.grows & APUS_GROWS_SAMPLES && !c->limits.depth &&
-	       !w->config.transient_local && c->count &&
+	       !w->config.transient_local && !apus_dp_writes_replies(w) && c->count &&
 	       w->written_bytes - c->entries[c->head].offset_bytes >= FLOW_CONTROL_BYTES;
 }
 
@@ -286,6 +287,8 @@ static uint32_t ask_every(const struct apus_dp_writer *w)
 	const uint64_t instances = l->key_bytes_max ? l->max_instances : 1;
 	const bool fits = l->grows & APUS_GROWS_SAMPLES || l->depth * instances <= l->max_samples;
 
+	if (apus_dp_writes_replies(w))
+		return (l->max_samples_per_instance + 3) / 4;
 	if (!l->depth)
 		return (apus_dp_cache_capacity(&w->cache) + 3) / 4;
 	return fits && !w->has_unregistered && !w->config.publisher ? UINT32_MAX : ASK_EVERY;
@@ -322,7 +325,7 @@ static int64_t count_room(const struct apus_dp_writer *w)
 				       : l->max_samples_per_instance;
 
 	/* The bytes of large samples count. */
-	if (w->has_large && !l->depth)
+	if ((w->has_large && !l->depth) || apus_dp_writes_replies(w))
 		return 0;
 	if (!l->depth)
 		return limit - apus_seq_max(w->cache.count, w->last - w->min_acked);
@@ -331,20 +334,47 @@ static int64_t count_room(const struct apus_dp_writer *w)
 		       : l->max_samples - w->cache.count;
 }
 
-int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-			   const struct apus_dp_write *change, struct apus_mono now)
+static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *marks,
+		      struct apus_mono now)
+{
+	const int share = apus_dp_replies_prepare(w, marks, now);
+
+	if (share != APUS_EAGAIN)
+		return share;
+	(void)apus_dp_writer_purge(w, now);
+	transmit_held(w, now);
+	apus_dp_writer_look_at_shm(w, now);
+	apus_dp_replies_sweep(w, now);
+	return apus_dp_replies_prepare(w, marks, now);
+}
+
+/* Returns the instance of a change, which has room for it, or an error. */
+static int find_room(struct apus_dp_writer *w, uint32_t instance_idx,
+		     const struct apus_dp_write *change, struct apus_mono now)
 {
 	int idx = (int)instance_idx;
 
+	if (apus_dp_writes_replies(w))
+		return find_share(w, change->marks, now);
 	if (instance_idx == APUS_DP_NO_KEY)
 		idx = leave_spares(w, change->payload_bytes)
 			      ? apus_dp_writer_add_instance(w, change, now)
 			      : APUS_ENOMEM;
-	if (idx < 0) {
+	if (idx < 0 || has_room(w, (uint32_t)idx) || make_room(w, (uint32_t)idx, now))
+		return idx;
+	return APUS_EAGAIN;
+}
+
+int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+			   const struct apus_dp_write *change, struct apus_mono now)
+{
+	const int idx = find_room(w, instance_idx, change, now);
+
+	if (idx < 0 && idx != APUS_EAGAIN) {
 		apus_counter_add(&w->counters.refused_instances, 1);
 		return idx;
 	}
-	if (!has_room(w, (uint32_t)idx) && !make_room(w, (uint32_t)idx, now)) {
+	if (idx == APUS_EAGAIN) {
 		apus_counter_add(&w->counters.refused_full, !change->is_retry);
 		apus_dp_writer_ask_now(w, now);
 		if (w->network_count)

@@ -117,7 +117,8 @@ apus_dp_write_copy(const struct apus_dp_write *change, struct apus_dp_write *out
 				      .key_bytes = change->key_bytes,
 				      .key = change->key,
 				      .key_hash = change->key_hash,
-				      .plan = change->plan};
+				      .plan = change->plan,
+				      .marks = change->marks};
 	return out;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and its HEARTBEAT timer; see writer.h. */
+#include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <apus/participant.h>
@@ -78,7 +79,8 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	apus_dp_writer_init_status(w);
 	w->holds = config->batch_bytes != 0;
 	w->has_details = config->publisher || w->expires;
-	w->keeps_all_samples = config->transient_local;
+	w->keeps_all_samples = config->transient_local || config->role;
+	w->has_filters = apus_dp_writes_replies(w);
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;
 }
 
@@ -221,6 +223,10 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_writer_settle(w);
 	if (w->local_count)
 		apus_dp_writer_retry_local(w, now);
+	if (apus_dp_writes_replies(w)) {
+		apus_dp_replies_sweep(w, now);
+		lagging |= w->cache.count > 0;
+	}
 	if (!lagging)
 		return;
 	w->hb_period_ns = w->hb_period_ns * 2 < longest_ns ? w->hb_period_ns * 2 : longest_ns;

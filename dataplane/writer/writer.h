@@ -35,12 +35,17 @@ struct apus_dp_worker;
 struct apus_dp_publisher;
 struct apus_wire_keyplan;
 
+/** The writers of services give each reader a stream of its own, so that none waits for another. */
+enum apus_dp_writer_role { APUS_DP_WRITES_TOPIC, APUS_DP_WRITES_REQUESTS, APUS_DP_WRITES_REPLIES };
+
 /** Fixed parameters of a writer. */
 struct apus_dp_writer_config {
 	struct apus_guid guid;
 	bool reliable;
 	bool transient_local;
-	bool directed; /* each sample is for the readers of one participant: apus_dp_write.to */
+	bool directed; /* each sample is for some readers only: apus_dp_write.to, or replies.h */
+	uint8_t role;  /* enum apus_dp_writer_role */
+	uint32_t reply_depth; /* KEEP_LAST for each client; 0: KEEP_ALL */
 	struct apus_dp_cache_limits cache;
 	uint32_t match_max;                  /* a ceiling if cache.grows has APUS_GROWS_MATCHES */
 	int64_t deadline_ns;                 /* offered; 0 or APUS_INFINITE_NS = none */
@@ -310,6 +315,14 @@ struct apus_dp_writer_forms {
 /** Replaced samples that a KEEP_LAST writer keeps until their fragments have arrived. */
 #define APUS_DP_DETACHED_MAX 3
 
+/** What the writers of requesters and repliers (replies.h) keep. */
+struct apus_dp_writer_service {
+	apus_seq answered;   /* some replier has all requests up to here, so these may be dropped */
+	apus_seq parked;     /* the oldest parked reply; 0: none */
+	int64_t parking_ns;  /* how long replies stay parked */
+	uint32_t full_share; /* + 1, if the latest write was refused for its own share */
+};
+
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	/* What each write needs comes first. */
@@ -361,6 +374,7 @@ struct apus_dp_writer {
 	uint32_t outside_slot;
 	struct apus_dp_attached attached;
 	struct apus_dp_stall stall;
+	struct apus_dp_writer_service service;
 	uint32_t frag_hb_count;
 	int64_t stamp;                           /* the latest; see apus_dp_writer_stamp() */
 	struct apus_mono paid_until;             /* the rate limit covers what was sent by then */
@@ -418,6 +432,11 @@ struct apus_dp_writer {
 	apus_seq
 		mixed_until; /* samples up to here may expire in another order than they were written */
 };
+
+static inline bool apus_dp_writes_replies(const struct apus_dp_writer *writer)
+{
+	return writer->config.role == APUS_DP_WRITES_REPLIES;
+}
 
 /** May a sample of so many payload bytes be sent from the application's memory, its slot being
  *  filled afterwards? Nobody must look at the slot before: no device, no filter, no reader of this

@@ -20,6 +20,7 @@
 #include <apus/relay.h>
 #include <apus/request.h>
 #include <apus/ros.h>
+#include <apus/ros_context.h>
 #include <apus/stats.h>
 #include <apus/status.h>
 #include <apus/type.h>

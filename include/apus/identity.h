@@ -41,6 +41,19 @@ APUS_API int64_t apus_write_cdr_with(struct apus_writer *writer, const void *pay
 				     size_t payload_bytes,
 				     const struct apus_write_options *options);
 
+/** A sample that the application serialises itself, straight into the memory that readers see. */
+struct apus_encoder {
+	size_t payload_bytes; /**< with the encapsulation header */
+	/** Fills all those bytes. It runs under the worker lock, so it must not call into the library.
+	 *  It runs again if the write has had to wait. */
+	void (*encode)(const struct apus_encoder *encoder, void *payload_out);
+	const void *user;
+};
+
+/** The same for a sample that an encoder produces. Only the key of the payload is checked. */
+APUS_API int64_t apus_write_encoded(struct apus_writer *writer, const struct apus_encoder *encoder,
+				    const struct apus_write_options *options);
+
 #ifdef __cplusplus
 }
 #endif

@@ -45,6 +45,22 @@ APUS_API void apus_requester_destroy(struct apus_requester *requester);
  *  Returns 0 or APUS_ETIMEDOUT. */
 APUS_API int apus_requester_wait_replier(struct apus_requester *requester, int64_t timeout_ns);
 
+/** Lists up to `max` repliers that are matched on both topics, by the GUIDs of their writers.
+ *  Returns how many there are, APUS_EINVAL or APUS_ECLOSED. Any thread. */
+APUS_API int apus_requester_repliers(struct apus_requester *requester,
+				     struct apus_guid *writers_out, uint32_t max);
+
+/**
+ * Also accepts replies without a related identity, for repliers that name the request in the payload.
+ * `correlate` returns the sequence number of the request, or 0 if the reply is for another requester.
+ * It may run under the worker lock on any thread, so it must not call into the library.
+ * Returns 0, APUS_EINVAL or APUS_ECLOSED.
+ */
+APUS_API int apus_requester_set_correlator(struct apus_requester *requester,
+					   int64_t (*correlate)(void *user, const void *payload,
+								size_t payload_bytes),
+					   void *user);
+
 /**
  * Waits for a replier, sends a request and waits for the first reply to it. What `*reply_out` holds
  * by pointer is valid until the requester's next call. A reply that comes too late is discarded.
@@ -61,6 +77,9 @@ APUS_API int64_t apus_requester_send(struct apus_requester *requester, const voi
 /** The same for a serialised request, as apus_write_cdr(). */
 APUS_API int64_t apus_requester_send_cdr(struct apus_requester *requester, const void *payload,
 					 size_t payload_bytes);
+/** The same with an encoder, as apus_write_encoded(). */
+APUS_API int64_t apus_requester_send_encoded(struct apus_requester *requester,
+					     const struct apus_encoder *encoder);
 /**
  * Waits for the first reply to the open request `seq`, or to any open request if `seq` is 0, and
  * closes that request. `*reply_out` is as above.
@@ -72,6 +91,8 @@ APUS_API int64_t apus_requester_receive(struct apus_requester *requester, int64_
 /** The same, but lends the reply. Give it back with apus_return() on apus_requester_reader(). */
 APUS_API int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
 					       struct apus_sample *reply_out, int64_t timeout_ns);
+/** The sequence number of the oldest open request, or 0 if none is open. */
+APUS_API int64_t apus_requester_oldest(const struct apus_requester *requester);
 /** Closes a request and discards its reply. The replier is not told. Returns 0 or APUS_ENOENT. */
 APUS_API int apus_requester_cancel(struct apus_requester *requester, int64_t seq);
 
@@ -107,15 +128,20 @@ APUS_API int apus_replier_receive(struct apus_replier *replier, void *request_ou
 APUS_API struct apus_request_id apus_request_id_of(const struct apus_sample_info *info);
 
 /**
- * Sends a reply. A request can arrive before its requester's reader is matched, and the call then
- * waits for that match up to timeout_ns.
- * Returns 0, APUS_ETIMEDOUT, APUS_ENOENT (the requester has gone), or an error of apus_write().
+ * Sends a reply to its requester only. If that requester's reader is not matched yet, the call returns,
+ * and the replier keeps the reply for timeout_ns or for 10 s, whichever is longer.
+ * Returns 0, APUS_ENOENT (the requester has gone), APUS_ETIMEDOUT (its share of the history is full), or
+ * another error of apus_write().
  */
 APUS_API int apus_replier_send(struct apus_replier *replier, const struct apus_request_id *id,
 			       const void *reply, int64_t timeout_ns);
 /** The same for a serialised reply, as apus_write_cdr(). */
 APUS_API int apus_replier_send_cdr(struct apus_replier *replier, const struct apus_request_id *id,
 				   const void *payload, size_t payload_bytes, int64_t timeout_ns);
+/** The same with an encoder, as apus_write_encoded(). */
+APUS_API int apus_replier_send_encoded(struct apus_replier *replier,
+				       const struct apus_request_id *id,
+				       const struct apus_encoder *encoder, int64_t timeout_ns);
 
 /** The replier's reader, for waitsets, listeners and takes. The replier owns it. Any thread. */
 APUS_API struct apus_reader *apus_replier_reader(const struct apus_replier *replier);

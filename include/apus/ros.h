@@ -97,7 +97,8 @@ struct apus_ros_service_options {
 	const char *name; /**< a ROS name */
 	const struct apus_type *request;
 	const struct apus_type *response;
-	uint32_t depth; /**< requests and responses that are kept; 0: 100 */
+	uint32_t
+		depth; /**< requests and responses that are kept; 0: 100, and a server keeps all requests */
 };
 
 /** Says whom to answer. Its fields are the library's. */
@@ -122,7 +123,7 @@ APUS_API struct apus_reader *apus_ros_service_reader(const struct apus_ros_servi
  */
 APUS_API int apus_ros_service_take(struct apus_ros_service *service, void *request_out,
 				   struct apus_ros_request_id *id_out, int64_t timeout_ns);
-/** Answers a request; in any order. Waits up to a second for a new client's reader to match.
+/** Answers a request; in any order. The response to a client that has left is dropped.
  *  Returns as apus_write(). */
 APUS_API int apus_ros_service_respond(struct apus_ros_service *service,
 				      const struct apus_ros_request_id *id, const void *response);
@@ -142,7 +143,7 @@ APUS_API struct apus_reader *apus_ros_client_reader(const struct apus_ros_client
  */
 APUS_API int64_t apus_ros_client_send(struct apus_ros_client *client, const void *request,
 				      int64_t timeout_ns);
-/** Takes the next response to this client, waiting up to timeout_ns. Returns the number of its
+/** Takes the first response to any request of this client, waiting up to timeout_ns. Returns the number of its
  *  request, APUS_ETIMEDOUT, APUS_EENCODING or APUS_ENOMEM. */
 APUS_API int64_t apus_ros_client_take(struct apus_ros_client *client, void *response_out,
 				      int64_t timeout_ns);

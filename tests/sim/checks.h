@@ -28,16 +28,16 @@ enum check {
 	SILENCE,
 	MEMORY,
 	EXPECTATIONS,
-	/* Apus does not keep the promises from here on yet. */
 	SICK_CLIENTS,
 	REPLY_ONCE,
+	/* Apus does not keep the promises from here on yet. */
 	MULTICAST_STOPS,
 	FILTER_COST,
 	BYSTANDERS,
 	CHECKS
 };
 
-#define FIRST_OPEN_CHECK SICK_CLIENTS
+#define FIRST_OPEN_CHECK MULTICAST_STOPS
 
 extern const struct check_name {
 	const char *name, *promise;

@@ -136,9 +136,7 @@ static int64_t work_ns(int64_t slowest_bps)
 				      (double)MIN(slowest_bps, w->limit ? w->limit * 8 : NEVER);
 	}
 	EACH (CLIENT, c)
-		ns += (double)((c->size + 200) * (is_on(REPLY_ONCE) ? 1 : c->count) *
-			       scene.count[CLIENT]) *
-		      16e9 / (double)slowest_bps;
+		ns += (double)((c->size + 200) * scene.count[CLIENT]) * 16e9 / (double)slowest_bps;
 	return (int64_t)MIN(ns, 1e13);
 }
 

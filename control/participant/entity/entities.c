@@ -252,11 +252,11 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 {
 	bool keyed = w->plan->max_bytes != 0;
 
-	memset(c, 0, sizeof(*c));
+	c->directed = c->role == APUS_DP_WRITES_REPLIES;
 	c->guid = next_guid(p, &p->writer_key,
 			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
-	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL;
+	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL && !c->directed;
 	c->match_max = qos->max_matches;
 	c->deadline_ns = qos->deadline_ns;
 	c->liveliness = qos->liveliness;
@@ -319,9 +319,11 @@ static bool needs_write_ring(const struct apus_participant *p, const struct apus
 }
 
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
-			  const struct apus_endpoint_options *o, const struct apus_qos *qos)
+			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			  struct apus_ctl_writer_purpose purpose)
 {
-	struct apus_dp_writer_config c;
+	struct apus_dp_writer_config c = {.role = (uint8_t)purpose.role,
+					  .reply_depth = purpose.reply_depth};
 	int rc;
 
 	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
@@ -333,7 +335,8 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	rc = prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;
-	if (c.cache.shares_later)
+	/* A first write waits for idle matches, and a service must not wait for a frozen peer. */
+	if (c.cache.shares_later && !c.role)
 		apus_ctl_domain_shm_allow_idle(p, w, NULL);
 	apus_dp_worker_take_turn(w->worker);
 	rc = apus_dp_worker_reserve_scratch(w->worker, apus_dp_scratch_bytes(w->type));
@@ -404,10 +407,10 @@ static void free_writer(struct apus_writer *w)
 	free(w);
 }
 
-static int create_writer(struct apus_participant *participant,
-			 const struct apus_endpoint_options *options,
-			 const struct apus_endpoint_data *data, const struct apus_guid *reader,
-			 struct apus_writer **writer_out)
+int apus_ctl_writer_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_endpoint_data *data,
+			   struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out)
 {
 	struct apus_writer *w;
 	struct apus_qos qos;
@@ -453,11 +456,11 @@ static int create_writer(struct apus_participant *participant,
 	pthread_mutex_lock(&participant->lock);
 	rc = apus_dp_keyplan_acquire(w->type, KEY_BYTES_MAX, &w->plan);
 	if (rc == 0)
-		rc = make_dp_writer(participant, w, options, &qos);
-	if (rc == 0 && needs_write_ring(participant, w))
+		rc = make_dp_writer(participant, w, options, &qos, purpose);
+	if (rc == 0 && !purpose.role && needs_write_ring(participant, w))
 		rc = apus_dp_write_ring_create(w, participant->config.send_ring_bytes);
 	if (rc == 0)
-		rc = register_writer(participant, w, options, &qos, data, reader);
+		rc = register_writer(participant, w, options, &qos, data, purpose.sole_reader);
 	if (rc == 0) {
 		w->next = participant->writers;
 		w->link = &participant->writers;
@@ -487,14 +490,16 @@ static int create_writer(struct apus_participant *participant,
 int apus_writer_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
 {
-	return create_writer(participant, options, NULL, NULL, writer_out);
+	return apus_writer_create_with_data(participant, options, NULL, writer_out);
 }
 
 int apus_writer_create_for(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
 			   const struct apus_guid *reader, struct apus_writer **writer_out)
 {
-	return create_writer(participant, options, NULL, reader, writer_out);
+	return apus_ctl_writer_create(participant, options, NULL,
+				      (struct apus_ctl_writer_purpose){.sole_reader = reader},
+				      writer_out);
 }
 
 int apus_writer_create_with_data(struct apus_participant *participant,
@@ -502,7 +507,8 @@ int apus_writer_create_with_data(struct apus_participant *participant,
 				 const struct apus_endpoint_data *data,
 				 struct apus_writer **writer_out)
 {
-	return create_writer(participant, options, data, NULL, writer_out);
+	return apus_ctl_writer_create(participant, options, data,
+				      (struct apus_ctl_writer_purpose){0}, writer_out);
 }
 
 static struct apus_mono linger_deadline(const struct apus_participant *p)
@@ -747,6 +753,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 				       .reader_port = &r->dp->port,
 				       .type = r->type,
 				       .match_limit = r->dp->config.match_max,
+				       .ignores_own = r->ignores_own,
 				       .board = &r->board};
 	int rc = reader_record(p, r, o, qos, data);
 
@@ -838,11 +845,14 @@ static int check_last_value(const char *topic, const struct apus_qos *qos)
 		"reader \"%s\": a last-value reader needs KEEP_LAST and no coherent access", topic);
 }
 
+enum reader_kind { ORDINARY, LAST_VALUE, IGNORING_OWN };
+
 static int create_reader(struct apus_participant *participant,
 			 const struct apus_endpoint_options *options,
 			 const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
-			 bool keeps_last_values, struct apus_reader **reader_out)
+			 enum reader_kind kind, struct apus_reader **reader_out)
 {
+	const bool keeps_last_values = kind == LAST_VALUE;
 	struct apus_reader *r;
 	struct apus_qos qos;
 	int rc;
@@ -872,6 +882,7 @@ static int create_reader(struct apus_participant *participant,
 	r->type = options->type;
 	r->subscriber = options->subscriber;
 	r->keeps_last_values = keeps_last_values;
+	r->ignores_own = kind == IGNORING_OWN;
 	r->own_representations = qos.representation_count > 0;
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
@@ -903,7 +914,7 @@ static int create_reader(struct apus_participant *participant,
 int apus_reader_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, NULL, NULL, false, reader_out);
+	return create_reader(participant, options, NULL, NULL, ORDINARY, reader_out);
 }
 
 int apus_reader_create_with_data(struct apus_participant *participant,
@@ -911,14 +922,22 @@ int apus_reader_create_with_data(struct apus_participant *participant,
 				 const struct apus_endpoint_data *data,
 				 struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, data, NULL, false, reader_out);
+	return create_reader(participant, options, data, NULL, ORDINARY, reader_out);
 }
 
 int apus_reader_create_last_value(struct apus_participant *participant,
 				  const struct apus_endpoint_options *options,
 				  struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, NULL, NULL, true, reader_out);
+	return create_reader(participant, options, NULL, NULL, LAST_VALUE, reader_out);
+}
+
+int apus_reader_create_ignoring_own(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    const struct apus_endpoint_data *data,
+				    struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, data, NULL, IGNORING_OWN, reader_out);
 }
 
 int apus_ctl_reader_create(struct apus_participant *participant,
@@ -926,7 +945,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
 			   struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, data, sink, false, reader_out);
+	return create_reader(participant, options, data, sink, ORDINARY, reader_out);
 }
 
 void apus_reader_destroy(struct apus_reader *reader)

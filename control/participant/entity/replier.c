@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Repliers (include/apus/request.h).
- *
- * The two topics of a service are matched independently. A volatile writer does not send a sample to
- * a reader that it matches later, so a reply waits until the writer serves the requester's reader.
- */
+/* Repliers (include/apus/request.h). dataplane/writer/replies.h does the addressing. */
 #include "base/error.h"
 #include "control/participant/entity/service.h"
+#include "dataplane/writer/replies.h"
 
 #include <stdlib.h>
-#include <string.h>
+
+#define PARKING_MIN_NS (10 * APUS_NS_PER_SEC)
 
 struct apus_replier {
 	struct apus_ctl_service service;
@@ -95,32 +92,6 @@ int apus_replier_receive(struct apus_replier *replier, void *request_out,
 
 /* ---- sending -------------------------------------------------------------------------------- */
 
-/* Without a named reader, any reader of the requester's participant counts. */
-static bool serves(const struct apus_dp_writer *w, const struct apus_request_id *id)
-{
-	const bool is_named = is_reader(&id->reader);
-
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (!s->awaited &&
-		    (is_named ? apus_guid_equal(&s->guid, &id->reader)
-			      : memcmp(&s->guid, &id->writer, sizeof(s->prefix)) == 0))
-			return true;
-	}
-	return false;
-}
-
-static bool is_reachable(struct apus_writer *w, const struct apus_request_id *id)
-{
-	bool result;
-
-	apus_dp_writer_turn(w);
-	result = serves(w->dp, id);
-	apus_dp_worker_end_turn(w->worker);
-	return result;
-}
-
 static bool has_gone(struct apus_participant *p, const struct apus_request_id *id)
 {
 	bool result;
@@ -131,68 +102,60 @@ static bool has_gone(struct apus_participant *p, const struct apus_request_id *i
 	return result;
 }
 
-static int await_requester(struct apus_writer *w, const struct apus_request_id *id,
-			   int64_t timeout_ns)
+/* The two topics of a service are matched independently, so a request can overtake the discovery of its
+ * reader. The writer then parks the reply. */
+static int address(struct apus_replier *replier, const struct apus_request_id *id,
+		   int64_t timeout_ns, struct apus_write_options *options_out)
 {
-	const struct apus_mono deadline = apus_ctl_service_deadline(timeout_ns);
+	struct apus_writer *w = apus_replier_writer(replier);
+	bool is_matched;
 
-	if (!id)
+	if (!w || !id)
 		return apus_fail_argument();
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
-	for (struct apus_dp_wait wait = apus_dp_writer_wait(w); !is_reachable(w, id);) {
-		if (apus_dp_worker_thread)
-			return apus_fail(
-				APUS_EDEADLK,
-				"replier \"%s\": the requester's reader is not matched, and the worker's own thread cannot wait for it",
-				w->topic);
-		if (has_gone(w->participant, id))
-			return apus_fail(APUS_ENOENT, "replier \"%s\": the requester has gone",
-					 w->topic);
-		if (apus_ctl_service_left_ns(deadline) == 0)
-			return apus_fail(
-				APUS_ETIMEDOUT,
-				"replier \"%s\": the requester's reader was not matched in time; check its topic, type and QoS",
-				w->topic);
-		apus_dp_wait(&wait, deadline);
-	}
-	return 0;
-}
-
-static struct apus_write_options answering(const struct apus_request_id *id)
-{
-	return (struct apus_write_options){
+	*options_out = (struct apus_write_options){
 		.related = {is_reader(&id->reader) ? id->reader : id->writer, id->seq}};
+	apus_dp_writer_turn(w);
+	is_matched = apus_dp_replies_can_reach(w->dp, &options_out->related.guid);
+	if (!is_matched || !w->dp->service.parked)
+		w->dp->service.parking_ns =
+			timeout_ns > PARKING_MIN_NS ? timeout_ns : PARKING_MIN_NS;
+	apus_dp_worker_end_turn(w->worker);
+	if (!is_matched && has_gone(w->participant, id))
+		return apus_fail(APUS_ENOENT, "replier \"%s\": the requester has gone", w->topic);
+	return 0;
 }
 
 int apus_replier_send(struct apus_replier *replier, const struct apus_request_id *id,
 		      const void *reply, int64_t timeout_ns)
 {
-	int64_t rc;
+	struct apus_write_options options;
+	int64_t rc = address(replier, id, timeout_ns, &options);
 
-	if (!replier)
-		return apus_fail_argument();
-	rc = await_requester(replier->service.writer, id, timeout_ns);
-	if (rc == 0) {
-		const struct apus_write_options options = answering(id);
-
+	if (rc == 0)
 		rc = apus_write_with(replier->service.writer, reply, &options);
-	}
 	return rc < 0 ? (int)rc : 0;
 }
 
 int apus_replier_send_cdr(struct apus_replier *replier, const struct apus_request_id *id,
 			  const void *payload, size_t payload_bytes, int64_t timeout_ns)
 {
-	int64_t rc;
+	struct apus_write_options options;
+	int64_t rc = address(replier, id, timeout_ns, &options);
 
-	if (!replier)
-		return apus_fail_argument();
-	rc = await_requester(replier->service.writer, id, timeout_ns);
-	if (rc == 0) {
-		const struct apus_write_options options = answering(id);
-
+	if (rc == 0)
 		rc = apus_write_cdr_with(replier->service.writer, payload, payload_bytes, &options);
-	}
+	return rc < 0 ? (int)rc : 0;
+}
+
+int apus_replier_send_encoded(struct apus_replier *replier, const struct apus_request_id *id,
+			      const struct apus_encoder *encoder, int64_t timeout_ns)
+{
+	struct apus_write_options options;
+	int64_t rc = address(replier, id, timeout_ns, &options);
+
+	if (rc == 0)
+		rc = apus_write_encoded(replier->service.writer, encoder, &options);
 	return rc < 0 ? (int)rc : 0;
 }

@@ -2,7 +2,7 @@
 /*
  * Requesters (include/apus/request.h).
  *
- * Every reader of the reply topic is sent every reply. This reader acknowledges the replies to other
+ * Other vendors send every reply to every reader. This reader acknowledges the replies to other
  * requesters without storing them, so an idle requester holds up no replier. Its own replies move
  * from the history to their open requests, as loans. Late and repeated replies have no open request,
  * and are discarded at that point.
@@ -14,6 +14,7 @@
 #include "control/participant/entity/service.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define PENDING_DEFAULT 1024
 #define PENDING_MAX     65536
@@ -26,7 +27,9 @@ struct pending {
 
 struct apus_requester {
 	struct apus_ctl_service service;
-	struct apus_guid addressees[2]; /* the reader and the writer; the reader points here */
+	struct apus_dp_addressees
+		addressees; /* the reader and the writer; the reader points here */
+	int64_t answered;   /* the latest request that has had a reply */
 	uint32_t count, capacity;
 	struct apus_sample *replies; /* by index in `pending`, where that is answered */
 	struct pending pending[];    /* in no order */
@@ -36,10 +39,10 @@ static void admit_only_own_replies(struct apus_requester *rq)
 {
 	struct apus_reader *r = rq->service.reader;
 
-	rq->addressees[0] = apus_reader_guid(r);
-	rq->addressees[1] = apus_writer_guid(rq->service.writer);
+	rq->addressees.guids[0] = apus_reader_guid(r);
+	rq->addressees.guids[1] = apus_writer_guid(rq->service.writer);
 	apus_dp_reader_turn(r);
-	r->dp->inbox.addressees = rq->addressees;
+	r->dp->inbox.addressees = &rq->addressees;
 	apus_dp_inbox_plan(&r->dp->inbox);
 	apus_dp_worker_end_turn(r->worker);
 }
@@ -111,6 +114,54 @@ int apus_requester_wait_replier(struct apus_requester *requester, int64_t timeou
 	return rc;
 }
 
+static bool is_served(const struct apus_dp_writer *w, const struct apus_guid *participant)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (!s->awaited && memcmp(&s->prefix, participant, sizeof(s->prefix)) == 0)
+			return true;
+	}
+	return false;
+}
+
+int apus_requester_repliers(struct apus_requester *requester, struct apus_guid *writers_out,
+			    uint32_t max)
+{
+	struct apus_reader *r = apus_requester_reader(requester);
+	uint32_t count = 0;
+
+	if (!r || (max && !writers_out))
+		return apus_fail_argument();
+	if (!apus_dp_alive(r->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_reader_turn(r);
+	for (uint32_t i = 0; i < r->dp->match_count; i++) {
+		const struct apus_guid *guid = &r->dp->matches[i]->guid;
+
+		if (is_served(requester->service.writer->dp, guid) && count++ < max)
+			writers_out[count - 1] = *guid;
+	}
+	apus_dp_worker_end_turn(r->worker);
+	return (int)count;
+}
+
+int apus_requester_set_correlator(struct apus_requester *requester,
+				  int64_t (*correlate)(void *, const void *, size_t), void *user)
+{
+	struct apus_reader *r = apus_requester_reader(requester);
+
+	if (!r)
+		return apus_fail_argument();
+	if (!apus_dp_alive(r->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_reader_turn(r);
+	requester->addressees.correlate = correlate;
+	requester->addressees.user = user;
+	apus_dp_worker_end_turn(r->worker);
+	return 0;
+}
+
 /* ---- open requests -------------------------------------------------------------------------- */
 
 /* The open request `seq`, or with 0 any that is answered. */
@@ -135,6 +186,16 @@ static int fail_not_open(const struct apus_requester *rq, int64_t seq)
 			 rq->service.writer->topic, (long long)seq);
 }
 
+int64_t apus_requester_oldest(const struct apus_requester *requester)
+{
+	int64_t seq = 0;
+
+	for (uint32_t i = 0; requester && i < requester->count; i++)
+		if (seq == 0 || requester->pending[i].seq < seq)
+			seq = requester->pending[i].seq;
+	return seq;
+}
+
 int apus_requester_cancel(struct apus_requester *requester, int64_t seq)
 {
 	uint32_t idx;
@@ -152,21 +213,30 @@ int apus_requester_cancel(struct apus_requester *requester, int64_t seq)
 
 /* ---- sending -------------------------------------------------------------------------------- */
 
-static int64_t send_request(struct apus_requester *rq, const void *request, size_t cdr_bytes,
-			    bool is_cdr)
+/* A full history drops answered requests, so that a stopped replier does not hold up the others. */
+static int begin_request(struct apus_requester *rq, struct apus_write_options *options_out)
 {
-	const struct apus_write_options options = {
-		.related = {rq->addressees[0], APUS_SEQ_UNKNOWN}};
-	struct apus_writer *w = rq->service.writer;
-	int64_t seq;
+	struct apus_writer *w = apus_requester_writer(rq);
 
+	if (!w)
+		return apus_fail_argument();
 	if (rq->count == rq->capacity)
 		return apus_fail(
 			APUS_ELIMIT,
 			"requester \"%s\": max_pending (%u) reached; receive or cancel open requests, or raise it",
 			w->topic, rq->capacity);
-	seq = is_cdr ? apus_write_cdr_with(w, request, cdr_bytes, &options)
-		     : apus_write_with(w, request, &options);
+	*options_out =
+		(struct apus_write_options){.related = {rq->addressees.guids[0], APUS_SEQ_UNKNOWN}};
+	if (!apus_dp_alive(w->fork_count))
+		return APUS_ECLOSED;
+	apus_dp_writer_turn(w);
+	w->dp->service.answered = rq->answered;
+	apus_dp_worker_end_turn(w->worker);
+	return 0;
+}
+
+static int64_t open_request(struct apus_requester *rq, int64_t seq)
+{
 	if (seq > 0)
 		rq->pending[rq->count++] = (struct pending){.seq = seq};
 	return seq;
@@ -174,29 +244,55 @@ static int64_t send_request(struct apus_requester *rq, const void *request, size
 
 int64_t apus_requester_send(struct apus_requester *requester, const void *request)
 {
-	return requester ? send_request(requester, request, 0, false) : apus_fail_argument();
+	struct apus_write_options options;
+	int64_t rc = begin_request(requester, &options);
+
+	if (rc == 0)
+		rc = apus_write_with(requester->service.writer, request, &options);
+	return open_request(requester, rc);
 }
 
 int64_t apus_requester_send_cdr(struct apus_requester *requester, const void *payload,
 				size_t payload_bytes)
 {
-	return requester ? send_request(requester, payload, payload_bytes, true)
-			 : apus_fail_argument();
+	struct apus_write_options options;
+	int64_t rc = begin_request(requester, &options);
+
+	if (rc == 0)
+		rc = apus_write_cdr_with(requester->service.writer, payload, payload_bytes,
+					 &options);
+	return open_request(requester, rc);
+}
+
+int64_t apus_requester_send_encoded(struct apus_requester *requester,
+				    const struct apus_encoder *encoder)
+{
+	struct apus_write_options options;
+	int64_t rc = begin_request(requester, &options);
+
+	if (rc == 0)
+		rc = apus_write_encoded(requester->service.writer, encoder, &options);
+	return open_request(requester, rc);
 }
 
 /* ---- receiving ------------------------------------------------------------------------------ */
 
 /* The open request that still needs this reply. The GUID is checked for the samples that the reader
  * stored before it had its addressees. */
-static uint32_t request_of(const struct apus_requester *rq, const struct apus_sample_info *info)
+static uint32_t request_of(const struct apus_requester *rq, const struct apus_sample *sample)
 {
+	const struct apus_dp_addressees *own = &rq->addressees;
+	int64_t seq = sample->info.related_seq;
 	uint32_t idx;
 
-	if (!info->valid_data || info->related_seq < 1 ||
-	    !(apus_guid_equal(&info->related_writer, &rq->addressees[0]) ||
-	      apus_guid_equal(&info->related_writer, &rq->addressees[1])))
+	if (!sample->info.valid_data)
 		return NOT_FOUND;
-	idx = find(rq, info->related_seq);
+	if (seq == 0 && own->correlate)
+		seq = own->correlate(own->user, sample->payload, sample->payload_bytes);
+	else if (!apus_guid_equal(&sample->info.related_writer, &own->guids[0]) &&
+		 !apus_guid_equal(&sample->info.related_writer, &own->guids[1]))
+		return NOT_FOUND;
+	idx = seq > 0 ? find(rq, seq) : NOT_FOUND;
 	return idx != NOT_FOUND && !rq->pending[idx].is_answered ? idx : NOT_FOUND;
 }
 
@@ -208,7 +304,7 @@ static int collect(struct apus_requester *rq, int64_t seq)
 	int taken;
 
 	while ((taken = apus_take(rq->service.reader, &sample, 1, NULL)) == 1) {
-		const uint32_t idx = request_of(rq, &sample.info);
+		const uint32_t idx = request_of(rq, &sample);
 
 		if (idx == NOT_FOUND) {
 			apus_return(rq->service.reader, &sample, 1);
@@ -216,6 +312,7 @@ static int collect(struct apus_requester *rq, int64_t seq)
 		}
 		rq->replies[idx] = sample;
 		rq->pending[idx].is_answered = true;
+		rq->answered = apus_seq_max(rq->answered, rq->pending[idx].seq);
 		if (seq == 0 || seq == rq->pending[idx].seq)
 			return (int)idx;
 	}
@@ -255,8 +352,9 @@ int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t 
 		idx = (uint32_t)rc;
 	}
 	*reply_out = requester->replies[idx];
+	seq = requester->pending[idx].seq;
 	close_request(requester, idx);
-	return reply_out->info.related_seq;
+	return seq;
 }
 
 int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq, void *reply_out,

@@ -3,6 +3,7 @@
 #include "control/participant/entity/service.h"
 
 #include "base/error.h"
+#include "control/participant/entity/writer_limits.h"
 
 #include <stdio.h>
 
@@ -30,9 +31,23 @@ static void complete(struct endpoint *e, const struct apus_service_options *o, b
 	}
 }
 
+/* The depth of a replier applies to each client. It is not announced, because a reader would infer
+ * from it that the replies to other clients have replaced its own. */
+static uint32_t take_depth(struct endpoint *e)
+{
+	if (e->options.qos->history != APUS_KEEP_LAST || apus_qos_check(e->options.qos, true, NULL))
+		return 0;
+	e->qos = *e->options.qos;
+	e->qos.history = APUS_KEEP_ALL;
+	e->options.qos = &e->qos;
+	return e->qos.depth;
+}
+
 int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
 			  const struct apus_service_options *options, bool is_requester)
 {
+	struct apus_ctl_writer_purpose purpose = {.role = is_requester ? APUS_DP_WRITES_REQUESTS
+								       : APUS_DP_WRITES_REPLIES};
 	struct endpoint in, out;
 	int rc;
 
@@ -44,9 +59,11 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 				 "both endpoints of a service need the same worker_idx");
 	complete(&out, options, is_requester, true);
 	complete(&in, options, !is_requester, false);
-	rc = apus_writer_create_with_data(
-		participant, &out.options,
-		is_requester ? options->request_data : options->reply_data, &service->writer);
+	if (!is_requester)
+		purpose.reply_depth = take_depth(&out);
+	rc = apus_ctl_writer_create(participant, &out.options,
+				    is_requester ? options->request_data : options->reply_data,
+				    purpose, &service->writer);
 	if (rc != 0)
 		return rc;
 	rc = apus_reader_create_with_data(

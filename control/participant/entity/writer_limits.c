@@ -48,6 +48,20 @@ static uint32_t attached_slots(const struct apus_participant *p,
 	return worker->config.lazy_memory ? 0 : quota;
 }
 
+/* Each client is an instance of a replier's history (dataplane/writer/replies.h). */
+static void divide_among_clients(struct apus_dp_cache_limits *l)
+{
+	if (l->key_bytes_max < sizeof(struct apus_guid))
+		l->key_bytes_max = sizeof(struct apus_guid);
+	l->grows &= ~(uint32_t)APUS_GROWS_INSTANCES;
+	l->max_instances = l->max_samples + 1;
+	if (!(l->grows & APUS_GROWS_SAMPLES))
+		return;
+	l->grows |= APUS_GROWS_INSTANCES;
+	l->max_instances = INSTANCES_MAX;
+	l->max_samples = SAMPLES_MAX;
+}
+
 void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_writer *w,
 			    const struct apus_endpoint_options *o, struct apus_dp_writer_config *c)
 {
@@ -79,6 +93,8 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 		if (l->attached_slots || (count_is_set && (l->depth || per_instance_is_set)))
 			l->grows &= ~(uint32_t)APUS_GROWS_SAMPLES;
 	}
+	if (c->role == APUS_DP_WRITES_REPLIES)
+		divide_among_clients(l);
 	if (l->depth && l->payload_bytes_max > w->worker->config.fragment_bytes)
 		l->detached_slots = APUS_DP_DETACHED_MAX;
 	/* A growing pool limits the bytes of large samples as they come. */

@@ -5,6 +5,19 @@
 
 #include "control/participant/core/participant.h"
 
+/** What a writer is for, beyond its public options. All zero: an ordinary topic. */
+struct apus_ctl_writer_purpose {
+	const struct apus_guid *sole_reader;
+	enum apus_dp_writer_role role;
+	uint32_t reply_depth;
+};
+
+/** apus_writer_create_with_data() for a purpose. */
+int apus_ctl_writer_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_endpoint_data *data,
+			   struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out);
+
 /** Completes a configuration whose limits are those of the completed QoS: raises the unset ones to
  *  their ceilings, and adds the slots for shared memory and devices. */
 void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_writer *w,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer receives ACKNACKs and NACK_FRAGs (RTPS 2.5 §8.4.9.2), and validates their readers. */
+#include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <string.h>
@@ -60,6 +61,8 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	if (a->set.base - 1 <= s->acked)
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
+	if (apus_dp_writes_replies(w))
+		apus_dp_replies_acked(w, s, now);
 	apus_dp_writer_settle(w);
 	/* A reader that makes no progress may be full, and is asked ever more rarely. */
 	if (a->set.num_bits)

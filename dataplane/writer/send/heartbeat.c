@@ -28,6 +28,8 @@ static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_w
 {
 	apus_seq first = first_kept(w);
 
+	if (apus_dp_writes_replies(w) && s->reliable)
+		return s->confirmed + 1;
 	if (first < s->relevant) /* kept for others */
 		first = s->relevant;
 	if (!may_lack_rejected(s) || s->confirmed + 1 >= first ||

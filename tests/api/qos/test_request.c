@@ -46,6 +46,14 @@ static int serve_one(struct apus_replier *rp)
 	return apus_replier_send(rp, &id, &tick, PATIENT);
 }
 
+static uint64_t lost_by(struct apus_requester *rq)
+{
+	struct apus_lost_status lost;
+
+	assert_true(apus_reader_lost_status(apus_requester_reader(rq), NULL, &lost) >= 0);
+	return lost.total;
+}
+
 struct client {
 	pthread_t thread;
 	struct apus_requester *requester;
@@ -65,7 +73,7 @@ static void *run_client(void *argument)
 	return NULL;
 }
 
-/* The idle requester has room for four replies, and is sent 1,200. */
+/* The idle requester has room for four replies, and is sent none of the 1,200. */
 static void many_clients_and_an_idle_one(void **state)
 {
 	struct apus_service_options small = service;
@@ -99,9 +107,15 @@ static void many_clients_and_an_idle_one(void **state)
 		for (int i = 0; i < CLIENTS; i++) {
 			pthread_join(clients[i].thread, NULL);
 			assert_int_equal(clients[i].correct, CALLS);
+			assert_int_equal(lost_by(clients[i].requester), 0);
 		}
 		assert_int_equal(apus_writer_wait_acked(apus_replier_writer(rp), PATIENT), 0);
 		assert_int_equal(apus_reader_wait(apus_requester_reader(idle), 0), APUS_ETIMEDOUT);
+		/* A reader of the same worker counts what it was spared as received and filtered. */
+		if (route != ROUTE_SAME)
+			assert_int_equal(
+				route_reader_stat(apus_requester_reader(idle), "reader.received"),
+				0);
 		for (int i = 0; i < CLIENTS; i++)
 			apus_requester_destroy(clients[i].requester);
 		apus_requester_destroy(idle);
@@ -177,9 +191,10 @@ static void late_and_repeated_replies_are_discarded(void **state)
 }
 
 /* The client is a plain writer and reader, and its reader comes late. */
-static void a_reply_waits_for_its_reader(void **state)
+static void reply_before_the_match(enum route route)
 {
 	struct apus_sample_info info;
+	struct apus_guid reader;
 	struct apus_request_id id;
 	struct apus_replier *rp;
 	struct route_pair p, clients;
@@ -187,17 +202,18 @@ static void a_reply_waits_for_its_reader(void **state)
 	struct apus_reader *r;
 	struct tick tick;
 
-	(void)state;
-	route_open(&p, ROUTE_UDP, DOMAIN, spawned);
+	route_open(&p, route, DOMAIN, spawned);
 	clients = (struct route_pair){.w = p.r, .r = p.r};
 	rp = make_replier(&p);
+	reader = apus_reader_guid(apus_replier_reader(rp));
 	w = tick_writer(&clients, "Double_Request", false);
 	assert_int_equal(apus_writer_wait_matched(w, 1, PATIENT), 0);
 	assert_int_equal(apus_write(w, &(struct tick){0}), 0);
 	assert_int_equal(apus_replier_receive(rp, &tick, &id, PATIENT), 0);
-	assert_int_equal(apus_replier_send(rp, &id, &tick, MSEC), APUS_ETIMEDOUT);
-	r = tick_reader(&clients, "Double_Reply", false, 0);
 	assert_int_equal(apus_replier_send(rp, &id, &tick, PATIENT), 0);
+	assert_int_equal(apus_writer_wait_acked(apus_replier_writer(rp), 20 * MSEC),
+			 APUS_ETIMEDOUT);
+	r = tick_reader(&clients, "Double_Reply", false, 0);
 	assert_int_equal(apus_reader_wait(r, PATIENT), 0);
 	assert_int_equal(apus_take_next(r, &tick, &info, NULL), 1);
 	assert_int_equal(info.related_seq, 1);
@@ -206,9 +222,109 @@ static void a_reply_waits_for_its_reader(void **state)
 	apus_reader_destroy(r);
 	apus_writer_destroy(w);
 	route_match(&p, apus_replier_writer(rp), 0, NULL, 0);
+	while (apus_pair_mismatch(p.w, &id.writer, &reader, NULL, 0) != APUS_ENOENT)
+		usleep(1000);
 	assert_int_equal(apus_replier_send(rp, &id, &tick, PATIENT), APUS_ENOENT);
 	apus_replier_destroy(rp);
 	route_close(&p);
+}
+
+static void a_reply_waits_for_its_reader(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTE_WORKERS; route++)
+		reply_before_the_match(route);
+}
+
+static struct apus_qos keeping(uint32_t samples, bool is_writer)
+{
+	struct apus_qos qos;
+
+	(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&qos);
+	qos.reliability = APUS_RELIABLE;
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = qos.max_samples_per_instance = samples;
+	return qos;
+}
+
+/* More calls than a history and a ring hold. */
+static void call_often(struct apus_requester *rq, struct apus_replier *rp)
+{
+	struct tick reply;
+
+	for (uint32_t i = 1; i <= 2500; i++) {
+		assert_int_equal(apus_requester_send(rq, &(struct tick){0, i}), i);
+		assert_int_equal(serve_one(rp), 0);
+		assert_int_equal(apus_requester_receive(rq, i, &reply, PATIENT), i);
+		assert_int_equal(reply.number, 2 * i);
+	}
+}
+
+/* One client takes no replies until its share is full. A growing history keeps these for it. */
+static void serve_beside_stuck_client(enum route route, uint32_t max_samples)
+{
+	const struct apus_qos few = keeping(4, false), limited = keeping(max_samples, true);
+	struct apus_service_options client = service, server = service;
+	struct apus_requester *stuck, *rq;
+	struct apus_replier *rp;
+	struct route_pair p;
+	int rc, sent = 0;
+
+	client.reply.qos = &few;
+	client.max_pending = 8192;
+	server.reply.qos = &limited;
+	route_open(&p, route, DOMAIN, spawned);
+	assert_int_equal(apus_replier_create(p.w, &server, &rp), 0);
+	stuck = make_requester(&p, client);
+	rq = make_requester(&p, service);
+	assert_int_equal(apus_requester_wait_replier(stuck, PATIENT), 0);
+	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+	do
+		assert_int_equal(apus_requester_send(stuck, &(struct tick){0}), ++sent);
+	while ((rc = serve_one(rp)) == 0);
+	assert_int_equal(rc, APUS_ETIMEDOUT);
+	call_often(rq, rp);
+	for (int i = 1; i < sent && !max_samples; i++)
+		assert_int_equal(apus_requester_receive(stuck, 0, &(struct tick){0}, PATIENT), i);
+	apus_requester_destroy(stuck);
+	apus_requester_destroy(rq);
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
+static void a_stuck_client_fills_only_its_share(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		serve_beside_stuck_client(route, 0);
+		serve_beside_stuck_client(route, 256);
+	}
+}
+
+static void a_stuck_server_delays_no_call(void **state)
+{
+	const struct apus_qos few = keeping(4, false);
+	struct apus_service_options small = service;
+
+	(void)state;
+	small.request.qos = &few;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_replier *stuck, *rp;
+		struct apus_requester *rq;
+		struct route_pair p;
+
+		route_open(&p, route, DOMAIN, spawned);
+		assert_int_equal(apus_replier_create(p.w, &small, &stuck), 0);
+		rp = make_replier(&p);
+		rq = make_requester(&p, service);
+		assert_int_equal(apus_writer_wait_matched(apus_requester_writer(rq), 2, PATIENT),
+				 0);
+		call_often(rq, rp);
+		apus_replier_destroy(stuck);
+		apus_requester_destroy(rq);
+		apus_replier_destroy(rp);
+		route_close(&p);
+	}
 }
 
 int main(void)
@@ -218,6 +334,8 @@ int main(void)
 		cmocka_unit_test(replies_are_received_in_any_order),
 		cmocka_unit_test(late_and_repeated_replies_are_discarded),
 		cmocka_unit_test(a_reply_waits_for_its_reader),
+		cmocka_unit_test(a_stuck_client_fills_only_its_share),
+		cmocka_unit_test(a_stuck_server_delays_no_call),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The writer of a replier; see replies.h. */
+#include "dataplane/writer/replies.h"
+
+#include "dataplane/writer/internal.h"
+
+#include <string.h>
+
+#define NONE APUS_SHM_NO_SLOT
+
+/* A share whose length is not declared is also full at this many bytes. */
+#define SHARE_BYTES ((uint64_t)64 << 20)
+
+/* --- addresses ------------------------------------------------------------------------------- */
+
+/* The readers whose GUIDs begin with the first `bytes` of `guid`. The rest of `guid` is zero. */
+struct address {
+	struct apus_guid guid;
+	size_t bytes;
+};
+
+static struct address participant_of(const struct apus_guid *guid)
+{
+	struct address a = {.bytes = sizeof(struct apus_prefix)};
+
+	memcpy(&a.guid, guid, a.bytes);
+	return a;
+}
+
+static struct address address_of(const struct apus_guid *related)
+{
+	const uint8_t kind = related->bytes[15] & 0x3f; /* RTPS 2.5 table 9.1 */
+
+	if (kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS)
+		return (struct address){*related, sizeof(*related)};
+	return participant_of(related);
+}
+
+static struct address address_in(const struct apus_dp_marks *marks)
+{
+	return marks && marks->related_seq ? address_of(&marks->related_writer)
+					   : (struct address){0};
+}
+
+/* Where the readers of an address begin in `order`. */
+static uint32_t first_reader(const struct apus_dp_writer *w, const struct address *a)
+{
+	uint32_t low = 0, high = w->match_count;
+
+	while (low < high) {
+		const uint32_t mid = (low + high) / 2;
+
+		if (apus_guid_compare(&w->states[w->order[mid]].guid, &a->guid) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+/* NULL behind the last reader of the address. */
+static const struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w,
+						    const struct address *a, uint32_t at)
+{
+	if (at >= w->match_count || memcmp(&w->states[w->order[at]].guid, &a->guid, a->bytes) != 0)
+		return NULL;
+	return &w->states[w->order[at]];
+}
+
+bool apus_dp_replies_can_reach(const struct apus_dp_writer *w, const struct apus_guid *related)
+{
+	const struct address a = address_of(related);
+
+	return reader_at(w, &a, first_reader(w, &a));
+}
+
+bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_writer_state *s)
+{
+	const struct address a = address_in(apus_dp_cache_marks(e));
+
+	return memcmp(&s->guid, &a.guid, a.bytes) == 0;
+}
+
+static void note_parked(struct apus_dp_writer *w, apus_seq seq)
+{
+	if (w->service.parked == 0 || seq < w->service.parked)
+		w->service.parked = seq;
+}
+
+void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+{
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct address a = address_in(apus_dp_cache_marks(e));
+	const struct apus_dp_writer_state *s;
+
+	e->passed = a.bytes == 0;
+	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
+		e->passed = true;
+		if (s->destination != UINT32_MAX)
+			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
+						  from);
+	}
+	if (!e->passed)
+		note_parked(w, e->seq);
+}
+
+/* --- shares ---------------------------------------------------------------------------------- */
+
+static uint32_t find_share(const struct apus_dp_writer *w, struct address a)
+{
+	return apus_dp_cache_find_instance(&w->cache, a.guid.bytes, sizeof(a.guid));
+}
+
+static apus_seq oldest_in(const struct apus_dp_writer *w, uint32_t share)
+{
+	if (share == APUS_DP_NO_KEY || w->cache.instances[share].count == 0)
+		return w->last + 1;
+	return w->cache.entries[w->cache.instances[share].oldest].seq;
+}
+
+apus_seq apus_dp_replies_first_for(const struct apus_dp_writer *w, const struct apus_guid *reader)
+{
+	return apus_seq_min(oldest_in(w, find_share(w, address_of(reader))),
+			    oldest_in(w, find_share(w, participant_of(reader))));
+}
+
+/* A ring holds its own reference to a sample. `passed` is false while the reply is parked. */
+static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t idle_ns)
+{
+	const struct address a = address_in(apus_dp_cache_marks(e));
+	const struct apus_dp_writer_state *s;
+
+	if (e->seq > w->sent)
+		return true;
+	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
+		e->passed = true;
+		if (s->local || s->shm ? s->behind && s->cursor < e->seq
+				       : apus_dp_writer_acked_by(w, s) < e->seq)
+			return true;
+	}
+	if (e->passed || idle_ns >= w->service.parking_ns)
+		return false;
+	note_parked(w, e->seq);
+	return true;
+}
+
+/* An empty share is left to the eviction of unregistered instances. */
+static void release(struct apus_dp_writer *w, uint32_t share, struct apus_mono now)
+{
+	struct apus_dp_cache *c = &w->cache;
+	struct apus_dp_cache_instance *inst;
+	int64_t idle_ns;
+
+	if (share == APUS_DP_NO_KEY || c->instances[share].moved.ns == 0)
+		return;
+	inst = &c->instances[share];
+	idle_ns = now.ns - inst->moved.ns;
+	while (inst->count && !is_needed(w, &c->entries[inst->oldest], idle_ns)) {
+		apus_dp_cache_remove(c, inst->oldest);
+		inst->moved = now;
+	}
+	if (inst->count)
+		return;
+	inst->moved.ns = 0;
+	if (apus_dp_deadlines_are_set(&c->deadlines))
+		apus_dp_deadlines_stop(&c->deadlines, share, now);
+	apus_dp_cache_unregister(c, share);
+}
+
+void apus_dp_replies_acked(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			   struct apus_mono now)
+{
+	release(w, find_share(w, address_of(&s->guid)), now);
+	release(w, find_share(w, participant_of(&s->guid)), now);
+}
+
+void apus_dp_replies_sweep(struct apus_dp_writer *w, struct apus_mono now)
+{
+	w->service.parked = 0;
+	for (uint32_t share = 0; share < w->cache.keys.used; share++)
+		release(w, share, now);
+	apus_dp_writer_settle(w);
+}
+
+/* --- room ------------------------------------------------------------------------------------ */
+
+static bool is_full(const struct apus_dp_writer *w, const struct apus_dp_cache_instance *inst)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	uint64_t bytes = 0;
+
+	if (w->config.reply_depth)
+		return inst->count >= w->config.reply_depth;
+	if (c->limits.grows & APUS_GROWS_SAMPLES &&
+	    (uint64_t)inst->count * w->largest_bytes >= SHARE_BYTES)
+		for (uint32_t n = 0, slot = inst->oldest; n < inst->count;
+		     n++, slot = c->entries[slot].link)
+			bytes += c->entries[slot].payload_bytes;
+	return inst->count >= c->limits.max_samples_per_instance || bytes >= SHARE_BYTES;
+}
+
+int apus_dp_replies_prepare(struct apus_dp_writer *w, const struct apus_dp_marks *marks,
+			    struct apus_mono now)
+{
+	const struct address a = address_in(marks);
+	struct apus_dp_cache *c = &w->cache;
+	uint32_t share = find_share(w, a);
+	struct apus_dp_cache_instance *inst;
+
+	apus_dp_writer_lagging(w, now); /* the timer sweeps */
+	release(w, share, now);
+	w->service.full_share = 0;
+	if (share == APUS_DP_NO_KEY) {
+		const int idx = apus_dp_cache_add_instance(c, a.guid.bytes, sizeof(a.guid), 0);
+
+		if (idx < 0)
+			return idx == APUS_ELIMIT ? APUS_EAGAIN : idx;
+		share = (uint32_t)idx;
+	}
+	inst = &c->instances[share];
+	inst->unregistered = false;
+	if (inst->count == 0)
+		inst->moved = now;
+	if (is_full(w, inst) && (w->config.reply_depth || !w->config.reliable) &&
+	    c->entries[inst->oldest].seq <= w->sent) {
+		apus_dp_cache_remove(&w->cache, inst->oldest);
+		apus_counter_add(&w->counters.displaced, 1);
+	}
+	if (!is_full(w, inst) && c->count < c->limits.max_samples)
+		return (int)share;
+	if (is_full(w, inst) || c->entries[c->head].instance_idx == share)
+		w->service.full_share = share + 1;
+	return APUS_EAGAIN;
+}
+
+bool apus_dp_replies_make_way(struct apus_dp_writer *w, int64_t patience_ns,
+			      struct apus_mono *deadline, struct apus_mono now)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const uint32_t own = w->service.full_share;
+	struct apus_mono end;
+
+	w->service.full_share = 0;
+	if (c->head == NONE)
+		return false;
+	end = apus_mono_add(c->instances[own ? own - 1 : c->entries[c->head].instance_idx].moved,
+			    patience_ns);
+	if (own || apus_mono_before(now, end)) {
+		deadline->ns = apus_seq_min(deadline->ns, end.ns);
+		return false;
+	}
+	apus_dp_cache_remove(&w->cache, c->head);
+	apus_counter_add(&w->counters.demoted_lost, 1);
+	w->has_given_up = true;
+	return true;
+}
