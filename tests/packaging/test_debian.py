@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: the Debian packages declare all that they need, and their services are safe to install.
 
-Method: debootstrap makes a minimal Debian 12 root. APT installs the packages there, without
+Method: debootstrap makes a minimal root of this Debian release. APT installs the packages there, without
 recommended packages. The tutorial then runs in that root, and so does each service's command, as
 the service's user. Both have a loopback interface only. Needs root.
 
@@ -10,6 +10,7 @@ Usage: test_debian.py PACKAGES_DIR
 """
 import configparser
 import os
+import platform
 import shlex
 import shutil
 import subprocess
@@ -81,7 +82,7 @@ def main():
         sys.exit(77)
     with tempfile.TemporaryDirectory(dir=packages) as name:
         root = Path(name).resolve() / "root"
-        run(*PRIVATE, "debootstrap", "--variant=minbase", "bookworm", root)
+        run(*PRIVATE, "debootstrap", "--variant=minbase", platform.freedesktop_os_release()["VERSION_CODENAME"], root)
         # One step at a time, so that no package hides a dependency that another lacks.
         install(root, packages, "libapus0", "apus-tools")
         inside(root, "echo 'struct T { long a; };' >t.idl; apus filter --check --idl t.idl 'a = 1'")

@@ -1,0 +1,37 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Goal: a new user of Debian 13 can run the README's commands and build the packages.
+# Method: runs a command in a copy of this checkout, in a minimal Debian 13 root. The first call
+# makes the root. Needs root, and 6 GB.
+#
+# Usage: debian_13.sh ROOT COMMAND...
+set -euo pipefail
+[ $# -ge 2 ] || { echo "Usage: debian_13.sh ROOT COMMAND..." >&2; exit 2; }
+[ "$(id -u)" -eq 0 ] || { echo "debootstrap needs root"; exit 77; }
+root=$(readlink -m "$1")
+shift
+cd "$(dirname "$(readlink -f "$0")")/../.."
+# Mounts exist in private namespaces only, so none can outlive the test.
+private=(unshare --mount --pid --fork --kill-child --mount-proc)
+
+if [ ! -e "$root/apus" ]; then
+	"${private[@]}" debootstrap --variant=minbase trixie "$root"
+	git clone --quiet --no-hardlinks . "$root/apus"
+fi
+cp /etc/hosts /etc/resolv.conf "$root/etc/"
+git -C "$root/apus" rm -rfq --ignore-unmatch .
+git ls-files -z | tar --create --null --ignore-failed-read --files-from=- |
+	tar --extract --no-same-owner -C "$root/apus"
+git -C "$root/apus" add --all
+
+# Under chroot, the tests could not make their own namespaces.
+# shellcheck disable=SC2016
+exec "${private[@]}" bash -ec '
+	mount --bind "$0" "$0"
+	cd "$0"
+	for folder in proc sys dev; do mount --rbind /$folder $folder; done
+	pivot_root . mnt
+	umount --lazy /mnt
+	cd /apus
+	exec env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin "$@"' "$root" "$@"
