@@ -35,6 +35,13 @@ static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
 	return seq < s->window.lost_end || seq < s->tallies.reached.end;
 }
 
+/* An Apus writer's first HEARTBEAT says where this reader's share begins. Earlier samples may still be
+ * on their way to other readers at the address, and do not contradict it. */
+static bool precedes_share(const struct apus_dp_reader_state *s, apus_seq seq)
+{
+	return seq < s->window.first && !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
+}
+
 enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
 					      struct apus_mono now)
 {
@@ -44,7 +51,8 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq <= APUS_DP_SEQ_MAX &&
 	    (!s->kept || s->kept > APUS_DP_WINDOW_NUMBERS))
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
-	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq))
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq) ||
+	    precedes_share(s, seq))
 		return v;
 	switch (apus_dp_window_deny(&s->window, seq)) {
 	case APUS_DP_DENY_NOTHING: return v;

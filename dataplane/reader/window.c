@@ -606,6 +606,8 @@ static bool lags_behind_hole(const struct apus_dp_window *w, apus_seq last)
 static void lose_below(struct apus_dp_window *w, apus_seq first)
 {
 	/* What was gone before a transient-local reader came was never owed to it. */
+	if (w->next < w->first) /* the window has gone back */
+		(void)give_up(w, w->next, apus_seq_min(first, w->first), true);
 	if (w->heartbeat_seen || w->delivered_end > 1)
 		lose(w, w->next, first, first - w->next > APUS_DP_WINDOW_NUMBERS);
 	else
@@ -658,7 +660,7 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 		believe(w, first, last);
 	}
 	note_jump(w, before);
-	if (!w->heartbeat_seen)
+	if (!w->heartbeat_seen || last + 1 < w->first)
 		w->first = first;
 	w->heartbeat_seen = true;
 	if (w->next > before)
