@@ -241,7 +241,8 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 	struct apus_mono deadline = {0};
 	int rc = 0;
 
-	if (!sample && !payload)
+	/* While no thread polls a driven worker, the caller has to send anyway, and then it can pack. */
+	if ((!sample && !payload) || (APUS_UNLIKELY(!is_watched(w->worker)) && !w->worker->spawned))
 		return make_way(w, deadline);
 	apus_prefetch_owned(&ring->tail, 1);
 	/* Relaxed: see note_refusal(). */

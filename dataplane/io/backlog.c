@@ -12,6 +12,11 @@
 /* Hosts that can have a list at once. */
 #define DESTINATIONS_MAX 64
 #define STALL_NS         (5 * APUS_DP_BACKLOG_DELAY_NS)
+/* The pause between retries doubles while nothing leaves, and is shortest once a retry has sent
+ * several datagrams. A lane's buffer lasts longer than the longest pause. */
+#define RETRY_MIN_NS    (250 * APUS_NS_PER_US)
+#define RETRY_MAX_NS    (4 * APUS_NS_PER_MS)
+#define RETRY_DATAGRAMS 8
 
 struct record {
 	struct apus_mono queued;
@@ -39,6 +44,8 @@ struct apus_dp_backlog {
 	struct apus_dp_backlog_config config;
 	struct chunk *spare;
 	size_t chunk_max, allocated_count, used_count;
+	int64_t retry_ns;
+	struct apus_mono retry_at;
 	uint32_t destination_count;
 	uint32_t first_served; /* rotates, for queues whose destinations share one ring */
 	struct destination destinations[DESTINATIONS_MAX];
@@ -243,6 +250,8 @@ void apus_dp_backlog_watch(struct apus_dp_queue *q)
 	if (q->is_backlogged || !q->backlog)
 		return;
 	q->is_backlogged = true;
+	q->backlog->retry_ns = RETRY_MIN_NS;
+	q->backlog->retry_at = apus_mono_add(apus_mono_now(), RETRY_MIN_NS);
 	if (q->backlog->config.on_waiting)
 		q->backlog->config.on_waiting(q->backlog->config.user);
 }
@@ -275,7 +284,18 @@ int apus_dp_backlog_resume(struct apus_dp_queue *q)
 	is_unconfirmed = q->ops->confirm && q->ops->confirm(q);
 	forget_empty(b);
 	q->is_backlogged = is_unconfirmed || b->destination_count > 0;
+	if (is_unconfirmed || sent >= RETRY_DATAGRAMS)
+		b->retry_ns = RETRY_MIN_NS;
+	else if (sent == 0 && b->retry_ns < RETRY_MAX_NS)
+		b->retry_ns *= 2;
+	b->retry_at = apus_mono_add(now, b->retry_ns);
 	return sent;
+}
+
+struct apus_mono apus_dp_backlog_retry_at(const struct apus_dp_queue *q, struct apus_mono now)
+{
+	return apus_mono_before(now, q->backlog->retry_at) ? q->backlog->retry_at
+							   : apus_mono_add(now, 1);
 }
 
 /* The queue has refused `tx`, whose host has no list yet. */

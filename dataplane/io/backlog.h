@@ -27,8 +27,8 @@ struct apus_dp_backlog_config {
 	size_t max_bytes;
 	bool preallocate;           /* allocate max_bytes now, and nothing later */
 	struct apus_budget *budget; /* charged for what is allocated later; may be NULL */
-	/* Called when datagrams begin to wait. The owner then calls apus_dp_backlog_resume() about
-	 * every millisecond, for as long as queue->is_backlogged. May be NULL. */
+	/* Called when datagrams begin to wait. The owner then calls apus_dp_backlog_resume() at
+	 * apus_dp_backlog_retry_at(), for as long as queue->is_backlogged. May be NULL. */
 	void (*on_waiting)(void *user);
 	void *user;
 };
@@ -41,6 +41,8 @@ void apus_dp_backlog_detach(struct apus_dp_queue *queue);
 
 /** Sends what waits, as far as the queue accepts it. Returns the number of datagrams sent. */
 int apus_dp_backlog_resume(struct apus_dp_queue *queue);
+/** When to try again, which is after `now`. The slower the link, the longer the pause. */
+struct apus_mono apus_dp_backlog_retry_at(const struct apus_dp_queue *queue, struct apus_mono now);
 
 /** For a queue with ops->confirm that has results outstanding: has its owner call
  *  apus_dp_backlog_resume() until they are in. */

@@ -27,7 +27,7 @@ static void arm(void *user)
 	struct apus_ctl_backlog_timer *t = user;
 
 	apus_dp_wheel_arm(&t->worker->wheel, &t->timer,
-			  apus_mono_add(apus_mono_now(), APUS_DP_WHEEL_TICK_NS / 4));
+			  apus_dp_backlog_retry_at(t->worker->config.queue, apus_mono_now()));
 }
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)

@@ -23,8 +23,6 @@
 /* The shortest probe timeouts. A sleeping worker pays a wake-up for each. */
 #define PROBE_POLLING_NS  (25 * APUS_NS_PER_US)
 #define PROBE_SLEEPING_NS APUS_NS_PER_MS
-/* How often a path looks at a full socket or ring. */
-#define BACKLOG_NS (250 * APUS_NS_PER_US)
 /* A stream with less than this in flight does not wait for other streams. */
 #define SPARSE_BYTES 1024
 /* One call serves a path for so many changes and fragments. A timer goes on with the rest. */
@@ -214,7 +212,8 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w,
 	if (!d->reports && st->sent_samples == st->asked_samples && st->next.fragment)
 		return;
 	st->has_tail = true;
-	if (needs_answer(w, d) || (!d->reports && (had_fragments || d->state->heard.ns == 0)))
+	if (needs_answer(w, d) ||
+	    (!d->reports && (had_fragments || (d->state->reliable && d->state->heard.ns == 0))))
 		ask_after_data(w, d, now);
 	else if (w->worker->out.is_urgent && (!d->reports || may_wait_in_vain(w, d)))
 		apus_dp_writer_heartbeat_all(w, d, 0, now);
@@ -349,7 +348,9 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 		if (steps >= SLICE_STEPS || is_backlogged(w, d)) {
 			apus_dp_wheel_arm_by(
 				&w->worker->wheel, &path->timer,
-				apus_mono_add(now, steps < SLICE_STEPS ? BACKLOG_NS : 0));
+				steps < SLICE_STEPS
+					? apus_dp_backlog_retry_at(w->worker->config.queue, now)
+					: now);
 			return;
 		}
 		if (may_send && d->reports && path->flight_bytes >= window_of(w, d, now))
