@@ -87,15 +87,28 @@ static bool repairs_follow_loss(void)
 	return !has_faults() && ledger->overflows == 0;
 }
 
+/* What is written before a new reader's first answer reaches each such reader as its own repair. */
+static int64_t joiner_bytes(const struct item *writer)
+{
+	int64_t bytes = 0;
+
+	EACH_OF (writer->parent, READER, r)
+		if (r->reliable && (writer->start || r->start || writer->preload) &&
+		    count_of(writer->parent, READER) > 1)
+			bytes += record_of(writer)->written * (writer->size + ENCAPSULATION_BYTES);
+	return bytes;
+}
+
 static void check_bytes(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
 	/* Each pair may waste a few datagrams until it has learnt round trip and room. */
-	const int64_t slack =
+	int64_t slack =
 		count_of(topic, WRITER) * count_of(topic, READER) * (8 * KIB + topic->large);
 	int64_t least = t->lost_bytes, needed = t->lost_bytes;
 
 	EACH_OF (topic, WRITER, w) {
+		slack += joiner_bytes(w);
 		least += writer_bytes(w, true, false);
 		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
 	}
@@ -110,11 +123,15 @@ static void check_packing(const struct item *topic)
 	const struct traffic *t = &record_of(topic)->traffic;
 	const int64_t samples = t->sent_bytes / (topic->size + ENCAPSULATION_BYTES);
 
+	/* Another thread's wait or lone sample sends what the worker holds. */
+	EACH_ITEM (item)
+		if (item->wait || item->kind == CLIENT ||
+		    (item->kind == WRITER && item->rate > 50000))
+			return;
 	EACH_ITEM (item)
 		if (item->parent == topic &&
-		    ((item->kind == WRITER && item->rate) || item->wait || item->max_samples ||
-		     item->batch || item->limit || item->take || item->filter < WHOLE ||
-		     link_of(item)->loss ||
+		    ((item->kind == WRITER && item->rate) || item->max_samples || item->batch ||
+		     item->limit || item->take || item->filter < WHOLE || link_of(item)->loss ||
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
 	if (6 * (topic->large + OVERHEAD_BYTES) <= scene.all.mtu)

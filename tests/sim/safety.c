@@ -12,13 +12,16 @@ static void check_owner(const struct item *writer, const struct item *reader, ui
 
 	if (may_lose_liveliness || reader->refilter != NEVER)
 		return;
-	EACH_OF (reader->parent, WRITER, owner)
-		if (owner->strength > writer->strength && pair_of(owner, reader)->next_by_key[key])
-			check(OWNERSHIP,
-			      may_expire(owner, reader) || now() >= owner->leave ||
-				      (!survives(owner) && disturbed_until(owner, owner) >= 0),
-			      reader, "writer %d displaced writer %d at key %u", writer->idx,
-			      owner->idx, key);
+	/* Once an owner has gone, the next sample of any writer takes the instance. */
+	EACH_OF (reader->parent, WRITER, w)
+		if (w->strength > writer->strength &&
+		    (may_expire(w, reader) || now() >= w->leave ||
+		     (!survives(w) && disturbed_until(w, w) >= 0)))
+			return;
+	EACH_OF (reader->parent, WRITER, w)
+		check(OWNERSHIP,
+		      w->strength <= writer->strength || !pair_of(w, reader)->next_by_key[key],
+		      reader, "writer %d displaced writer %d at key %u", writer->idx, w->idx, key);
 }
 
 static void check_sequence(const struct item *writer, const struct item *reader, int64_t index)
@@ -77,6 +80,10 @@ void check_sample(const struct item *reader, const struct sample *sample,
 /* docs/reliability.md lists the cases in which the count is an estimate. */
 static bool counts_exactly(const struct item *writer, const struct item *reader)
 {
+	/* A durable reader counts from its first HEARTBEAT, which the writer does not wait for. */
+	if (reader->durable && (link_of(reader)->loss || link_of(reader)->reorder || has_faults() ||
+				!scene.all.settle))
+		return false;
 	return survives(writer) && !writer->start && !reader->start && !writer->preload &&
 	       !reader->exclusive && reader->refilter == NEVER &&
 	       (reader->filter == WHOLE || reader->liveliness == NEVER);

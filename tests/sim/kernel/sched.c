@@ -18,6 +18,8 @@
  * last active. A polled timer is that much late, and an idle second stays cheap. */
 #define POLLS_BEFORE_DOZE 12
 #define DOZE_DIVISOR      4
+/* Earlier polls pay in groups, which saves switches. */
+#define POLLS_AT_ONCE 8
 
 /* These exist under AddressSanitizer only. */
 __attribute__((weak, visibility("default"))) void
@@ -209,7 +211,7 @@ bool sim_sleep(const void *awaited, int64_t deadline_ns)
 	}
 	if (awaited)
 		start_waiting(awaited);
-	self->is_asleep = true;
+	self->is_asleep = self->has_slept = true;
 	yield_until(deadline_ns + self->slack_ns + about(wake_latency_ns));
 	was_woken = !self->is_asleep;
 	stop_waiting(self);
@@ -219,10 +221,16 @@ bool sim_sleep(const void *awaited, int64_t deadline_ns)
 	return was_woken;
 }
 
+/* A thread that has slept before is only spinning on its way to sleep again. */
+static int polls_before_doze(void)
+{
+	return sim_self->has_slept ? 32 * POLLS_BEFORE_DOZE : POLLS_BEFORE_DOZE;
+}
+
 void sim_spin(const void *awaited)
 {
 	start_waiting(awaited);
-	if (sim_self->empty_polls < POLLS_BEFORE_DOZE)
+	if (sim_self->empty_polls < polls_before_doze())
 		sim_activity(sim_self->process);
 	yield_until(NEVER);
 }
@@ -256,10 +264,13 @@ int sim_wake_waiters(const void *awaited, int count)
 
 void sim_polled_in_vain(void)
 {
-	if (++sim_self->empty_polls < POLLS_BEFORE_DOZE)
+	if (++sim_self->empty_polls < polls_before_doze()) {
+		if (sim_self->empty_polls % POLLS_AT_ONCE == 0)
+			sim_spend(POLLS_AT_ONCE * CALL_NS);
 		return;
+	}
 	sim_self->is_dozing = true;
-	sim_spend((sim_now - sim_self->process->active_ns) / DOZE_DIVISOR);
+	sim_spend(CALL_NS + (sim_now - sim_self->process->active_ns) / DOZE_DIVISOR);
 	sim_self->is_dozing = false;
 }
 

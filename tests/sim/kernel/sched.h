@@ -42,7 +42,7 @@ struct thread {
 	uint32_t id;
 	void *(*run)(void *);
 	void *value; /* the argument, and then the result */
-	bool has_started, has_ended, is_asleep, is_dozing, is_parked;
+	bool has_started, has_slept, has_ended, is_asleep, is_dozing, is_parked;
 	const void *awaited;
 	struct pollfd *polled;
 	nfds_t polled_count;

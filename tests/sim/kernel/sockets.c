@@ -303,8 +303,10 @@ int __wrap_recvmmsg(int fd, struct mmsghdr *messages, unsigned max, int flags, v
 		cost_ns += RECEIVE_NS + messages[count].msg_len / BYTES_PER_NS;
 		sim_self->empty_polls = 0;
 	}
+	if (count == 0)
+		return sim_error(EAGAIN);
 	sim_spend(cost_ns);
-	return count ? (int)count : sim_error(EAGAIN);
+	return (int)count;
 }
 
 ssize_t __wrap_recvmsg(int fd, struct msghdr *message, int flags)
