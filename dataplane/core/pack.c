@@ -5,6 +5,9 @@
 /* A long gap in a busy spell, as an interrupt makes it, costs only this much of the streak. */
 #define STREAK_PENALTY 8
 #define STREAK_MAX     (APUS_DP_PACK_AFTER + 4 * STREAK_PENALTY)
+/* A gap of up to this many sends may be a wait for the worker lock. A worker that receives something for
+ * each datagram sent, such as its own multicast, would otherwise never begin to pack. */
+#define LOCK_WAIT_SENDS 4
 /* A send that took longer was interrupted. */
 #define SEND_MAX_NS (20 * APUS_NS_PER_US)
 /* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
@@ -31,9 +34,10 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 		w->out.is_packing |= p->streak >= APUS_DP_PACK_AFTER;
 		return;
 	}
-	p->streak = p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS
-			    ? p->streak - STREAK_PENALTY
-			    : 0;
+	if (p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS)
+		p->streak -= STREAK_PENALTY;
+	else
+		p->streak = p->streak && gap_ns < LOCK_WAIT_SENDS * p->send_ns ? p->streak - 1 : 0;
 	w->out.is_urgent = true;
 }
 

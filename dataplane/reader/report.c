@@ -11,6 +11,8 @@
 
 /* What the receive ring of a transport without sockets is taken to hold. */
 #define RING_BYTES (UINT32_C(512) << 10)
+/* Fewer numbers than this behind a hole are no sign that its report was lost. */
+#define REPEAT_NUMBERS 8
 
 struct ranges {
 	uint8_t *bytes;
@@ -165,13 +167,20 @@ void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mo
 	r->any_refused |= any_refused;
 }
 
+/* A report may be lost. It is repeated each time the numbers behind the first hole have doubled. */
+static bool has_doubled(apus_seq before, apus_seq after)
+{
+	return before >= REPEAT_NUMBERS && after > before && (before ^ after) > before;
+}
+
 void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, apus_seq last)
 {
 	struct apus_dp_window *w = &s->window;
 
 	if (!s->reports.is_on || last > APUS_DP_SEQ_MAX)
 		return;
-	if (first > apus_seq_max(w->highest + 1, w->next))
+	if (first > apus_seq_max(w->highest + 1, w->next) ||
+	    has_doubled(w->highest - w->next, last - w->next))
 		apus_dp_reader_queue_ack(s);
 	w->highest = apus_seq_max(w->highest, last);
 }

@@ -188,6 +188,16 @@ static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_d
 			       !apus_dp_keeps_last_numbers(w->eid, w->config.publisher)));
 }
 
+/* A repair may be lost with its PING. While data flows, asking again costs no wake-up. */
+static bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->state->stream;
+
+	return st->is_probing && d->state_count == 1 &&
+	       now.ns - st->asked_at.ns >
+		       2 * apus_dp_credit_timeout(&st->path->credit, PROBE_POLLING_NS);
+}
+
 static void ask_after_data(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			   struct apus_mono now)
 {
@@ -212,7 +222,7 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w,
 	if (!d->reports && st->sent_samples == st->asked_samples && st->next.fragment)
 		return;
 	st->has_tail = true;
-	if (needs_answer(w, d) ||
+	if (needs_answer(w, d) || is_repair_overdue(d, now) ||
 	    (!d->reports && (had_fragments || (d->state->reliable && d->state->heard.ns == 0))))
 		ask_after_data(w, d, now);
 	else if (w->worker->out.is_urgent && (!d->reports || may_wait_in_vain(w, d)))
