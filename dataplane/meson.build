@@ -3,6 +3,7 @@
 dataplane_sources = []
 subdir('io')
 subdir('filter')
+subdir('memory')
 subdir('core')
 subdir('flow')
 subdir('whc')

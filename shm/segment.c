@@ -12,9 +12,11 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #ifndef MADV_POPULATE_WRITE
+#define MADV_POPULATE_READ  22
 #define MADV_POPULATE_WRITE 23
 #endif
 
@@ -118,6 +120,15 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 	if (rc == 0 && (flags & APUS_SHM_TOUCH))
 		apus_shm_segment_touch(segment_out);
 	return rc;
+}
+
+/* Reading a hole would allocate it, and a peer may offer a sparse file of any size. */
+void apus_shm_premap(int fd, void *base, size_t bytes)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) == 0 && (uint64_t)st.st_blocks * 512 >= bytes)
+		(void)madvise(base, bytes, MADV_POPULATE_READ);
 }
 
 void apus_shm_segment_close_fd(struct apus_shm_segment *segment)

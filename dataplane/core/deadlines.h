@@ -13,7 +13,7 @@
 #ifndef APUS_DATAPLANE_CORE_DEADLINES_H
 #define APUS_DATAPLANE_CORE_DEADLINES_H
 
-#include "dataplane/core/keytable.h"
+#include "dataplane/memory/keytable.h"
 #include "dataplane/core/status.h"
 
 #define APUS_DP_DEADLINE_NONE   UINT32_MAX

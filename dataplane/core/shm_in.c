@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The memory that a reader maps for a match through shared memory; see shm_match.h. */
-#include "dataplane/core/pool.h"
+#include "dataplane/memory/pool.h"
 #include "dataplane/core/shm_match.h"
 
 #include <apus/core.h>

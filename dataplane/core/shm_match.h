@@ -44,7 +44,6 @@
 #include "base/guid.h"
 #include "shm/area.h"
 #include "shm/bell.h"
-#include "shm/pool.h"
 #include "shm/returns.h"
 #include "shm/ring.h"
 

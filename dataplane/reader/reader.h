@@ -17,7 +17,7 @@
 #define APUS_DATAPLANE_READER_H
 
 #include "dataplane/core/alarm.h"
-#include "dataplane/core/pool.h"
+#include "dataplane/memory/pool.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/reader/tally.h"
 #include "dataplane/reader/window.h"

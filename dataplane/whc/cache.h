@@ -17,9 +17,9 @@
 #include "base/clock.h"
 #include "base/guid.h"
 #include "dataplane/core/deadlines.h"
-#include "dataplane/core/keytable.h"
+#include "dataplane/memory/keytable.h"
 #include "dataplane/core/marks.h"
-#include "dataplane/core/pool.h"
+#include "dataplane/memory/pool.h"
 #include "dataplane/core/slice.h"
 #include "dataplane/whc/order.h"
 
@@ -62,6 +62,7 @@ struct apus_dp_entry {
 	bool expires : 1; /* it has an instant in `expiries` */
 	bool detached : 1;
 	bool passed_many : 1;
+	uint8_t passed_few : 3;
 } __attribute__((aligned(APUS_LINE_BYTES)));
 _Static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
 

@@ -12,7 +12,8 @@
 
 #include "base/atomics.h"
 #include "base/guid.h"
-#include "shm/pool.h"
+
+#define APUS_SHM_NO_SLOT UINT32_MAX
 
 #define APUS_DP_RUN_PLACES 64
 /** Any two neighbouring runs in front of the last one have more samples than this together. */

@@ -17,7 +17,7 @@
 
 /* Up to this many filters, evaluating each is cheaper than a look-up in the index. */
 #define FEW_FILTERS 2
-/* An entry has the results for so many states. Those for later states are valid with `passed_many`. */
+/* An entry has the results for so many states. It says whether `few` and `many` have more. */
 #define IN_ENTRY 32
 
 static uint64_t *many_of(const struct apus_dp_writer *w, uint32_t slot)
@@ -31,11 +31,14 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 	struct apus_dp_writer_filtering *f = &w->filtering;
 	const uint32_t slots = w->cache.slot_count,
 		       words = w->match_capacity > IN_ENTRY ? (w->match_capacity + 63) / 64 : 0;
-	const struct apus_dp_array many = {&f->many, slots, words * sizeof(*f->many),
-					   f->words ? f->slot_count : 0,
-					   f->words * sizeof(*f->many)};
+	const struct apus_dp_array arrays[] = {
+		{&f->many, slots, words * sizeof(*f->many), f->words ? f->slot_count : 0,
+		 f->words * sizeof(*f->many)},
+		APUS_DP_ARRAY(f->few, slots, f->few ? f->slot_count : 0),
+	};
+	const bool has_few = words * sizeof(*f->many) > sizeof(*f->few);
 
-	if (words && apus_dp_block_resize(&f->block, &many, 1, arena, budget) != 0)
+	if (words && apus_dp_block_resize(&f->block, arrays, 1 + has_few, arena, budget) != 0)
 		return APUS_ENOMEM;
 	f->slot_count = slots;
 	f->words = words;
@@ -140,6 +143,9 @@ static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t i
 
 	if (idx < IN_ENTRY)
 		return e->passed >> idx & 1;
+	for (uint32_t i = 0; i < e->passed_few; i++)
+		if (w->filtering.few[slot][i] == idx)
+			return true;
 	return e->passed_many && many_of(w, slot)[idx / 64] >> idx % 64 & 1;
 }
 
@@ -149,6 +155,11 @@ static inline void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t
 
 	if (APUS_LIKELY(idx < IN_ENTRY)) {
 		e->passed |= UINT32_C(1) << idx;
+		return;
+	}
+	if (w->filtering.few && e->passed_few < APUS_ARRAY_LENGTH(*w->filtering.few) &&
+	    idx <= UINT16_MAX) {
+		w->filtering.few[slot][e->passed_few++] = (uint16_t)idx;
 		return;
 	}
 	if (!e->passed_many)

@@ -36,6 +36,8 @@ static int init_memory(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 	if (rc == 0 && limits->attached_slots)
 		rc = apus_dp_attached_init(&w->attached, &w->worker->out, &w->cache,
 					   limits->attached_slots);
+	apus_shm_reserve_touch(&w->filtering.block.memory, worker->segment_flags);
+	apus_shm_reserve_touch(&w->forms.block.memory, worker->segment_flags);
 	return rc;
 }
 

@@ -6,6 +6,7 @@ rig_dep = declare_dependency(dependencies: [apus_internal_dep, cmocka],
 
 subdir('io')
 subdir('filter')
+subdir('memory')
 subdir('core')
 subdir('flow')
 subdir('whc')

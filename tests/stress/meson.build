@@ -6,10 +6,10 @@ test('adopt', executable('test_adopt', 'test_adopt.c', '../dataplane/support/wir
 
 # The suite 'crash' also runs under ASan. TSan sees no race between processes, and allows no thread after fork().
 if get_option('b_sanitize') != 'thread'
-  test('shm', executable('test_shm_crash', 'test_shm.c', dependencies: [apus_internal_dep, cmocka]),
+  test('shm', executable('test_shm_crash', 'test_shm.c', 'pool.c', dependencies: [apus_internal_dep, cmocka]),
     suite: ['stress', 'crash'], timeout: 300)
   test('shm-points', executable('test_shm_points',
-    ['test_shm_points.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c'],
+    ['test_shm_points.c', 'pool.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
     suite: ['stress', 'crash'], timeout: 300)
   test('shm-deaths', executable('test_shm_deaths',

@@ -9,7 +9,7 @@
  */
 #include "shm/bell.h"
 #include "shm/link.h"
-#include "shm/pool.h"
+#include "tests/stress/pool.h"
 #include "shm/returns.h"
 #include "shm/ring.h"
 
@@ -87,7 +87,6 @@ static void consume(const void *slots, const struct apus_shm_ring_out *cells, st
 	for (;;) {
 		switch (apus_shm_ring_peek(&ring, &d)) {
 		case APUS_SHM_NOTHING: sched_yield(); continue;
-		case APUS_SHM_RECALLED:
 		case APUS_SHM_BROKEN: _exit(5);
 		case APUS_SHM_DONE: break;
 		}

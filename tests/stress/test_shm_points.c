@@ -10,7 +10,7 @@
  */
 #include "shm/bell.h"
 #include "shm/link.h"
-#include "shm/pool.h"
+#include "tests/stress/pool.h"
 #include "shm/returns.h"
 #include "tests/shm/claim.h"
 #include "shm/ring.h"

@@ -302,7 +302,8 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	apus_dp_worker_end_turn(r->owner->worker);
 	if (rc != 0 ||
 	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
-				    r->deep_bytes ? APUS_SHM_OWN : flags, &r->cells) != 0 ||
+				    r->deep_bytes && m.pool_grows ? APUS_SHM_OWN : flags,
+				    &r->cells) != 0 ||
 	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), flags, &r->page) != 0 ||
 	    apus_shm_seal(&r->cells) != 0 ||
 	    (!m.pool_grows && apus_shm_seal(&pool->segment) != 0) ||
@@ -501,6 +502,10 @@ static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_messag
 		if (rc != 0)
 			return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
 		r->mapped_bytes[i] = bytes[i];
+		/* The reader of a small type has no use for the pool. */
+		if (!m->pool_grows &&
+		    (i > 0 || m->inline_bytes == 0 || m->inline_bytes == INLINE_TYPICAL))
+			apus_shm_premap(raw->fds[i], r->mapped[i], bytes[i]);
 	}
 	r->offer = m->offer;
 	if (apus_dp_shm_in_init(&r->in, r->mapped[1], r->mapped[2], m->capacity, m->inline_bytes,

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
   'deadlines',
-  'keytable',
-  'pool',
   'status',
 ]
   test('dataplane-core-' + name, executable('test_' + name, 'test_' + name + '.c',

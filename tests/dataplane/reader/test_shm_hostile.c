@@ -253,16 +253,16 @@ static void test_scribbling_reader(void **state)
 }
 
 /* In a process of its own: exits with what went wrong, or is killed by the store. */
-static void store_into(const struct apus_shm_pool *pool)
+static void store_into(const struct apus_shm_segment *pool)
 {
 	volatile uint8_t *slot;
 	void *base;
 
-	if (apus_shm_map(pool->segment.fd, pool->segment.bytes, true, &base) != APUS_EPERM)
+	if (apus_shm_map(pool->fd, pool->bytes, true, &base) != APUS_EPERM)
 		_exit(1);
-	if (apus_shm_map(pool->segment.fd, pool->segment.bytes, false, &base) != 0)
+	if (apus_shm_map(pool->fd, pool->bytes, false, &base) != 0)
 		_exit(2);
-	if (mprotect(base, pool->segment.bytes, PROT_READ | PROT_WRITE) == 0 || errno != EACCES)
+	if (mprotect(base, pool->bytes, PROT_READ | PROT_WRITE) == 0 || errno != EACCES)
 		_exit(3);
 	slot = base;
 	if (slot[APUS_DP_SLOT_PAYLOAD] != 42)
@@ -274,15 +274,15 @@ static void store_into(const struct apus_shm_pool *pool)
 
 static void test_payload_is_read_only(void **state)
 {
-	struct apus_shm_pool pool;
+	struct apus_shm_segment pool;
 	uint8_t *slot;
 	int status;
 	pid_t pid;
 
 	(void)state;
-	assert_int_equal(apus_shm_pool_init(&pool, 256, 4, APUS_SHM_OWN), 0);
-	assert_int_equal(apus_shm_seal(&pool.segment), 0);
-	slot = apus_shm_pool_slot(&pool, 0);
+	assert_int_equal(apus_shm_segment_create(1024, APUS_SHM_OWN, &pool), 0);
+	assert_int_equal(apus_shm_seal(&pool), 0);
+	slot = pool.base;
 	slot[APUS_DP_SLOT_PAYLOAD] = 42;
 	pid = fork();
 	assert_true(pid >= 0);
@@ -293,7 +293,7 @@ static void test_payload_is_read_only(void **state)
 	assert_int_equal(WTERMSIG(status), SIGSEGV);
 	slot[APUS_DP_SLOT_PAYLOAD]++; /* its owner goes on writing */
 	assert_int_equal(slot[APUS_DP_SLOT_PAYLOAD], 43);
-	apus_shm_pool_fini(&pool);
+	apus_shm_segment_destroy(&pool);
 }
 
 int main(void)

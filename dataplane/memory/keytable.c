@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Changes to a table of instances; see keytable.h. */
-#include "dataplane/core/keytable.h"
+#include "dataplane/memory/keytable.h"
 
 #include <apus/core.h>
 

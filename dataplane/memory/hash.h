@@ -10,7 +10,7 @@
 #ifndef APUS_DATAPLANE_CORE_HASH_H
 #define APUS_DATAPLANE_CORE_HASH_H
 
-#include "dataplane/core/block.h"
+#include "dataplane/memory/block.h"
 
 #define APUS_DP_HASH_END UINT32_MAX
 

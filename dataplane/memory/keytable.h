@@ -10,7 +10,7 @@
 #define APUS_DATAPLANE_CORE_KEYTABLE_H
 
 #include "base/short_hash.h"
-#include "dataplane/core/hash.h"
+#include "dataplane/memory/hash.h"
 
 #define APUS_DP_NO_KEY APUS_DP_HASH_END
 /** The key_bytes of a free line, whose key_words.first links the free lines. */

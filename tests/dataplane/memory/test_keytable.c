@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "dataplane/core/keytable.h"
+#include "dataplane/memory/keytable.h"
 
 #define CAPACITY 48
 #define KEYS     128

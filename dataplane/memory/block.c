@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Arrays that grow together; see block.h. */
-#include "dataplane/core/block.h"
+#include "dataplane/memory/block.h"
 
 #include "base/fresh.h"
 

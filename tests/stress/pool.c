@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Slot pools; see pool.h. */
-#include "shm/pool.h"
+#include "tests/stress/pool.h"
 
 #include <apus/core.h>
 

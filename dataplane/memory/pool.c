@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Buffers for payloads; see pool.h. */
-#include "dataplane/core/pool.h"
+#include "dataplane/memory/pool.h"
 
 #include "base/page.h"
 #include "shm/link.h"

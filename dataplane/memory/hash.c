@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Changes to a hash table of indices; see hash.h. */
-#include "dataplane/core/hash.h"
+#include "dataplane/memory/hash.h"
 
 #include <apus/core.h>
 
 /* Buckets that an addition carries over. In their order, they touch the new pages one by one. */
 #define CARRIED 16
+/* So many items get four buckets each instead of two. While a table fits the cache, the branches that
+ * its collisions mispredict cost more than its size. */
+#define SPARSE_ITEMS 4096
 
 static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
 {
@@ -44,8 +47,9 @@ static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint3
 int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t capacity,
 			 struct apus_shm_arena *arena)
 {
-	struct apus_dp_buckets b = {.count = 2 * capacity,
-				    .idx_bits = 32 - (uint32_t)__builtin_clz(capacity)};
+	struct apus_dp_buckets b = {
+		.count = 2 * capacity + 2 * (capacity < SPARSE_ITEMS ? capacity : SPARSE_ITEMS),
+		.idx_bits = 32 - (uint32_t)__builtin_clz(capacity)};
 	const struct apus_dp_array array = APUS_DP_ARRAY(b.at, b.count, 0);
 
 	if (b.count <= t->now.count)

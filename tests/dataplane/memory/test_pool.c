@@ -4,8 +4,8 @@
  * shared pool finds each buffer after any growth and cannot write; a block keeps its contents.
  * Method: random sizes with a pattern in each buffer, in private, shared and fixed pools.
  */
-#include "dataplane/core/block.h"
-#include "dataplane/core/pool.h"
+#include "dataplane/memory/block.h"
+#include "dataplane/memory/pool.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

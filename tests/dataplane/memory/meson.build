@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : [
+  'keytable',
+  'pool',
+]
+  test('dataplane-memory-' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
+endforeach
