@@ -59,6 +59,8 @@ __attribute__((format(printf, 3, 4))) bool fail(enum check check, const struct i
 /** False if the item's node crashes or the item leaves. */
 bool survives(const struct item *item);
 bool has_faults(void);
+/** Whether the topic has another writer of at least this strength. */
+bool has_rival(const struct item *writer, int64_t strength);
 /** Whether faults last long enough that one node's lease can expire at the other. */
 bool may_expire(const struct item *a, const struct item *b);
 /** Until when the faults that have begun may keep two endpoints apart; -1 if there are none. */

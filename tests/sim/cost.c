@@ -134,7 +134,7 @@ static void check_packing(const struct item *topic)
 		     item->limit || item->take || item->filter < WHOLE || link_of(item)->loss ||
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
-	if (6 * (topic->large + OVERHEAD_BYTES) <= scene.all.mtu)
+	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= scene.all.mtu)
 		check(PACKING,
 		      t->datagrams <=
 			      samples / 3 + 40 * count_of(topic, WRITER) * count_of(topic, READER),

@@ -134,7 +134,7 @@ static void draw_node(int64_t idx)
 
 struct topic {
 	int64_t bytes, keys, depth, strength;
-	bool is_reliable, is_durable, is_exclusive;
+	bool is_fixed, is_reliable, is_durable, is_exclusive;
 };
 
 static void draw_life(int start_percent)
@@ -170,6 +170,8 @@ static void draw_writer(struct topic *t)
 		number("priority", below(3));
 	if (t->is_reliable && chance(10))
 		word("wait=1");
+	if (t->is_fixed && chance(40))
+		word("loan=1");
 	draw_life(15);
 }
 
@@ -224,12 +226,15 @@ static void draw_topic(void)
 	word("\ntopic");
 	t.bytes =
 		number("size", PICK(24, 64, 64, 64, 200, 600, near_mtu, 3000, 8000, 20000, 100000));
-	if (chance(25))
+	t.is_fixed = chance(25);
+	if (t.is_fixed)
 		word("fixed=1");
 	else if (chance(20))
 		t.bytes += number("large", PICK(2000, 9000, 70000)) / 100;
 	t.keys = number("keys", PICK(0, 0, 0, 2, 10, 300));
 	t.depth = number("depth", PICK(0, 0, 0, 1, 1, 5));
+	if (t.keys && chance(30))
+		percent("ends", PICK(5, 50));
 	t.is_reliable = chance(85);
 	t.is_durable = t.is_reliable && t.depth && chance(40);
 	t.is_exclusive = with(RIVALS, 50);
@@ -300,7 +305,7 @@ void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
 	draw.out = fmemopen(text_out, text_bytes, "w");
 	if (!draw.out)
 		die("no memory");
-	density = (int)PICK(15, 35, 60);
+	density = (int)PICK(15, 40, 55, 75);
 	for (int i = 0; i < FEATURES; i++)
 		draw.has[i] = chance(density + (i == FAULTS || i == LOSS ? 10 : 0));
 	draw.span_ns = is_real ? PICK(20 * MS, 100 * MS)

@@ -31,9 +31,10 @@ static size_t lay_out(char *base)
 	}
 	EACH (READER, r) {
 		struct pair *pairs = carve(base, &used, scene.count[WRITER], sizeof(*pairs));
+		void *states = carve(base, &used, r->keys + 1, sizeof(bool));
 
 		if (base)
-			record_of(r)->pairs = pairs;
+			*record_of(r) = (struct record){.pairs = pairs, .is_alive = states};
 		EACH_OF (r->parent, WRITER, w) {
 			void *indexes = carve(base, &used, w->keys + 1, 4);
 

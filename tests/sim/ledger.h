@@ -49,7 +49,8 @@ struct record {
 	int64_t *begun_ns; /* by index */
 	int64_t acknowledged;
 	/* Readers. */
-	struct pair *pairs; /* see pair_of() */
+	struct pair *pairs;     /* see pair_of() */
+	_Atomic bool *is_alive; /* by key, as the latest take has shown it */
 	_Atomic int64_t lost;
 	int64_t filter_changes;
 	/* Topics and services. */

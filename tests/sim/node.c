@@ -97,6 +97,31 @@ static void keep_pace(const struct item *item, int64_t done)
 
 /* --- writers --- */
 
+static int write_loaned(const struct item *item, struct apus_writer *writer, int64_t index)
+{
+	void *sample;
+	int rc = apus_loan(writer, &sample);
+
+	if (rc != 0)
+		return rc;
+	sample_fill(item, index, sample);
+	rc = apus_write_loaned(writer, sample);
+	if (rc != 0)
+		apus_discard_loan(writer, sample);
+	return rc;
+}
+
+static void end_instance(const struct actor *a, struct apus_writer *writer)
+{
+	int rc;
+
+	do {
+		pay_for_call(a->item, 0);
+		rc = (a->sample->index % 2 ? apus_dispose : apus_unregister)(writer, a->sample);
+	} while (rc == APUS_ETIMEDOUT);
+	check(CALLS, rc == 0, a->item, "%s", apus_last_error(rc));
+}
+
 static bool write_next(struct actor *a, struct apus_writer *writer, int64_t until_ns)
 {
 	const struct item *item = a->item;
@@ -108,12 +133,14 @@ static bool write_next(struct actor *a, struct apus_writer *writer, int64_t unti
 	a->record->begun = index + 1;
 	do {
 		pay_for_call(item, sample_bytes(item, index));
-		rc = apus_write(writer, a->sample);
+		rc = item->loan ? write_loaned(item, writer, index) : apus_write(writer, a->sample);
 	} while (rc == APUS_ETIMEDOUT && now() < until_ns && ledger->phase < RESTING &&
 		 (!item->depth || world_is_real));
 	check(CALLS, rc == 0 || (rc == APUS_ETIMEDOUT && !item->depth), item, "%s",
 	      apus_last_error(rc));
 	a->record->begun = a->record->written = index + (rc == 0);
+	if (rc == 0 && sample_ends(item, index))
+		end_instance(a, writer);
 	return rc == 0;
 }
 
@@ -173,6 +200,7 @@ static void run_writer(struct actor *a)
 
 	apus_qos_writer_default(&qos);
 	endpoint = endpoint_options(a, &qos);
+	endpoint.loans = (uint32_t)item->loan;
 	qos.strength = (int32_t)item->strength;
 	qos.transport_priority = (int32_t)item->priority;
 	qos.batch_bytes = (uint32_t)item->batch;
@@ -222,6 +250,8 @@ static void take_or_wait(struct actor *a, struct apus_reader *reader, int64_t un
 
 	check(CALLS, rc >= 0, a->item, "%s", apus_last_error(rc));
 	pay_for_call(a->item, rc > 0 ? a->item->size : 0);
+	if (rc > 0 && check(CONTENT, a->sample->key <= a->item->keys, a->item, "a key is wrong"))
+		a->record->is_alive[a->sample->key] = info.instance_state == APUS_STATE_ALIVE;
 	if (rc > 0 && info.valid_data) {
 		check_sample(a->item, a->sample, &info);
 		if (a->item->take > MS)

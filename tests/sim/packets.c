@@ -80,6 +80,9 @@ static int64_t payload_bytes(const struct submessage *s)
 {
 	size_t at = 4 + (size_t)field(s, 2, 2);
 
+	if (s->id == DATA && !(s->flags & 4)) /* only a key */
+		return 0;
+
 	for (bool has_more = s->flags & 2; has_more && at < s->length;
 	     at += 4 + (size_t)field(s, at + 2, 2))
 		has_more = field(s, at, 2) != 1; /* PID_SENTINEL ends the inline QoS */

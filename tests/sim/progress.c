@@ -21,12 +21,30 @@ static int64_t find_missing(const struct item *writer, const struct item *reader
 		const uint32_t key = sample_key(writer, index);
 
 		if (!is_replaced[key] && pair->next_by_key[key] <= index &&
+		    (wants_all || !sample_ends(writer, index)) &&
 		    count_passing(writer, reader, index, index + 1))
 			break;
 		is_replaced[key] = !wants_all;
 	}
 	free(is_replaced);
 	return index >= first ? index : -1;
+}
+
+/* Returns a key that the only writer has ended and that the reader takes for alive, or -1. */
+static int64_t find_unended(const struct item *writer, const struct item *reader)
+{
+	bool *is_seen = allocate((size_t)writer->keys + 1);
+	int64_t found = -1;
+
+	for (int64_t index = record_of(writer)->written; index-- > 0;) {
+		const uint32_t key = sample_key(writer, index);
+
+		if (!is_seen[key] && sample_ends(writer, index) && record_of(reader)->is_alive[key])
+			found = key;
+		is_seen[key] = true;
+	}
+	free(is_seen);
+	return found;
 }
 
 static bool is_current(const struct item *writer, const struct item *reader, bool insists)
@@ -40,6 +58,9 @@ static bool is_current(const struct item *writer, const struct item *reader, boo
 		end = gets_all(writer, reader) && !writer->start && !reader->start
 			      ? record_of(writer)->acknowledged
 			      : 0;
+	else if (writer->ends && !has_rival(writer, 0) &&
+		 (missing = find_unended(writer, reader)) >= 0)
+		return insists && fail(CURRENT, reader, "key %jd has not ended", missing);
 	missing = find_missing(writer, reader, end);
 	return missing < 0 ||
 	       (insists && fail(CURRENT, reader,
@@ -86,7 +107,8 @@ void check_stall(const struct item *writer, const struct item *reader)
 	if (world_is_real || now() - since_ns <= patience_ns() || !gets_newest(writer, reader))
 		return;
 	if ((!pair->received && (writer->start || reader->start)) ||
-	    (writer->depth && reader->filter < WHOLE))
+	    (writer->depth && reader->filter < WHOLE) ||
+	    (writer->ends && !gets_all(writer, reader)))
 		return;
 	while (!count_passing(writer, reader, index, index + 1))
 		index++;

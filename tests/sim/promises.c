@@ -71,7 +71,7 @@ int64_t disturbed_until(const struct item *a, const struct item *b)
 	return until_ns >= 0 && may_expire(a, b) ? until_ns + REDISCOVERY_NS : until_ns;
 }
 
-static bool has_rival(const struct item *writer, int64_t strength)
+bool has_rival(const struct item *writer, int64_t strength)
 {
 	EACH_OF (writer->parent, WRITER, other)
 		if (other != writer && other->strength >= strength)

@@ -10,7 +10,7 @@ static void check_owner(const struct item *writer, const struct item *reader, ui
 		writer->liveliness != NEVER &&
 		(world_is_real || has_faults() || writer->liveliness < 3 * patience_ns());
 
-	if (may_lose_liveliness || reader->refilter != NEVER)
+	if (may_lose_liveliness || writer->ends || reader->refilter != NEVER)
 		return;
 	/* Once an owner has gone, the next sample of any writer takes the instance. */
 	EACH_OF (reader->parent, WRITER, w)
@@ -64,7 +64,7 @@ void check_sample(const struct item *reader, const struct sample *sample,
 		   reader, "sample %u is damaged", sample->index))
 		return;
 	check(CONTENT,
-	      info->seq == scene.all.first_seq + sample->index &&
+	      (writer->ends || info->seq == scene.all.first_seq + sample->index) &&
 		      memcmp(&info->writer, &record_of(writer)->guid, sizeof(info->writer)) == 0,
 	      reader, "sample %u of writer %d has a wrong identity, with the number %jd",
 	      sample->index, writer->idx, info->seq);
@@ -85,7 +85,7 @@ static bool counts_exactly(const struct item *writer, const struct item *reader)
 				!scene.all.settle))
 		return false;
 	return survives(writer) && !writer->start && !reader->start && !writer->preload &&
-	       !reader->exclusive && reader->refilter == NEVER &&
+	       !reader->exclusive && !writer->ends && reader->refilter == NEVER &&
 	       (reader->filter == WHOLE || reader->liveliness == NEVER);
 }
 
@@ -102,7 +102,7 @@ static bool reader_losses_add_up(const struct item *reader, bool insists)
 			return true;
 		received += pair_of(w, reader)->received;
 		least += counts_exactly(w, reader) ? passing : pair_of(w, reader)->received;
-		most += counts_exactly(w, reader) ? passing : begun;
+		most += counts_exactly(w, reader) ? passing : begun * (w->ends ? 2 : 1);
 	}
 	if (lost + received >= least && lost + received <= most)
 		return true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Types and contents of samples; see sample.h. */
-#include "tests/sim/sample.h"
+#include "tests/sim/ledger.h"
 
 #include <string.h>
 
@@ -85,6 +85,12 @@ int64_t sample_bytes(const struct item *writer, int64_t index)
 									       : writer->size;
 }
 
+bool sample_ends(const struct item *writer, int64_t index)
+{
+	return writer->ends && index < record_of(writer)->first_probe &&
+	       (int64_t)(hash(writer, index, 6) % WHOLE) < writer->ends;
+}
+
 static struct sample describe(const struct item *writer, int64_t index)
 {
 	const int64_t length = sample_bytes(writer, index) - HEAD_BYTES - (writer->fixed ? 0 : 4);
@@ -102,11 +108,11 @@ struct sample *sample_create(const struct item *writer)
 	return allocate(sizeof(struct sample) + (size_t)(writer->fixed ? writer->size : 0));
 }
 
-void sample_fill(const struct item *writer, int64_t index, struct sample *sample_out)
+void sample_fill(const struct item *writer, int64_t index, void *sample_out)
 {
 	const struct sample sample = describe(writer, index);
 
-	*sample_out = sample;
+	memcpy(sample_out, &sample, writer->fixed ? (size_t)HEAD_BYTES : sizeof(sample));
 	if (writer->fixed)
 		memcpy((char *)sample_out + HEAD_BYTES, sample.body.data, sample.body.length);
 }

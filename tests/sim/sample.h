@@ -22,9 +22,11 @@ uint32_t sample_key(const struct item *writer, int64_t index);
 uint32_t sample_tag(const struct item *writer, int64_t index);
 /** Returns the size of the serialised sample, without the encapsulation header. */
 int64_t sample_bytes(const struct item *writer, int64_t index);
+/** Whether the writer ends the instance after this sample. */
+bool sample_ends(const struct item *writer, int64_t index);
 /** Returns room for a sample; free() it. */
 struct sample *sample_create(const struct item *writer);
-void sample_fill(const struct item *writer, int64_t index, struct sample *sample_out);
+void sample_fill(const struct item *writer, int64_t index, void *sample_out);
 bool sample_is_intact(const struct item *writer, const struct sample *sample);
 
 /** The tags from `first` to `last` pass. */

@@ -45,10 +45,10 @@ struct item {
 	int64_t seed, mtu, wake, first_seq, settle, after;
 	struct link link;
 	int64_t host, node, start, leave;
-	int64_t size, large, large_share, keys, fixed, readers, exclusive, liveliness;
+	int64_t size, large, large_share, keys, ends, fixed, readers, exclusive, liveliness;
 	int64_t reliable, durable, depth, max_samples, declared;
 	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,
-		limit, wait;
+		limit, wait, loan;
 	int64_t take, filter, refilter;
 	int64_t at, length, to;
 };
