@@ -24,6 +24,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +70,7 @@ static struct apus_participant *join(const struct peer_options *o)
 		&participants[o->one_thread || is_route(o, "worker") ? o->side : 0];
 	const char *settings[32];
 	uint32_t n = 0;
-	char directory[64];
+	char directory[64], core[32];
 
 	/* Of one process there are two sides, each in a thread. */
 	pthread_mutex_lock(&joining);
@@ -82,6 +83,10 @@ static struct apus_participant *join(const struct peer_options *o)
 	settings[n++] = is_route(o, "process") ? "worker.count=2" : "worker.count=1";
 	if (is_route(o, "worker") && o->side == 0)
 		settings[n++] = "send.thread=worker";
+	/* The threads of the other libraries inherit the caller's core. */
+	snprintf(core, sizeof(core), "worker.cores=%d", sched_getcpu());
+	if (o->spawned && !is_route(o, "process"))
+		settings[n++] = core;
 	if (o->spawned)
 		settings[n++] = "worker.mode=spawned";
 	for (uint32_t i = 0; o->settings && o->settings[i]; i++)

@@ -9,7 +9,6 @@ pair. Plain sockets and bare frames stand beside Apus: what the kernel, and a DP
 import glob
 import json
 import os
-import re
 import subprocess
 
 from bench_routes import usual_placement
@@ -22,8 +21,7 @@ MODES = ("latency", "stream")
 LIMIT_S = 60
 
 # With the rings that Apus asks for by itself, so that the floors have them, too: the driver's own have 512 frames.
-with open(os.path.join(ROOT, "dataplane", "io", "dpdk", "device.c")) as source:
-    RINGS = re.search(r'#define AF_PACKET_ARGUMENTS +"(.*)"', source.read())[1]
+RINGS = "blocksz=65536,framesz=2048,framecnt=4096"
 PACKET = "|".join(f"net_af_packet0,iface={end},qdisc_bypass=1,{RINGS}" for end in ("va", "vb"))
 XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
 # Of the ports, not of the interfaces: behind AF_PACKET the kernel would take each frame through its own IP input.
