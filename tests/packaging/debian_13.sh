@@ -24,6 +24,10 @@ git -C "$root/apus" rm -rfq --ignore-unmatch .
 git ls-files -z | tar --create --null --ignore-failed-read --files-from=- |
 	tar --extract --no-same-owner -C "$root/apus"
 git -C "$root/apus" add --all
+if [ -d "${APUS_ORACLES:-}" ]; then # saves a second download
+	mkdir -p "$root/apus/build-test"
+	cp -aT "$APUS_ORACLES" "$root/apus/build-test/oracles"
+fi
 
 # Under chroot, the tests could not make their own namespaces.
 # shellcheck disable=SC2016
