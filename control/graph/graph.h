@@ -451,5 +451,7 @@ const struct apus_ctl_graph_counters *apus_ctl_graph_counters(const struct apus_
 
 /** True for a durability service. */
 bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant);
+/** True for a user endpoint of Apus that has one of APUS_TRAITS_FOR_PEERS. */
+bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint8_t trait);
 
 #endif

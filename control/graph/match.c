@@ -253,6 +253,12 @@ bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participan
 	return strncmp(participant->record.name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
 }
 
+bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *e, uint8_t trait)
+{
+	return !e->is_builtin && e->record->traits & trait &&
+	       e->participant->record.vendor == APUS_WIRE_VENDOR;
+}
+
 /* Appends a match to an endpoint's list and counts its arrival. */
 static void append(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e, struct apus_ctl_match *m)
 {
@@ -362,13 +368,20 @@ static void starve(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint)
 	g->starved_count++;
 }
 
-/* False if `endpoint` is ours and was created for another endpoint than `other`. */
+/* False if `endpoint` was created for another endpoint than `other`. */
 static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_ctl_endpoint *other)
 {
 	const struct apus_guid *sole = endpoint->own ? &endpoint->own->local.sole_peer : NULL;
 
 	if (endpoint->own && endpoint->own->local.ignores_own && other->is_local)
 		return false;
+	if (apus_ctl_endpoint_has_trait(endpoint, APUS_TRAIT_FEED)) {
+		const struct apus_bytes reader =
+			apus_wire_endpoint_record_data(endpoint->record).group_data;
+
+		return reader.bytes != sizeof(other->guid) ||
+		       memcmp(reader.data, &other->guid, reader.bytes) == 0;
+	}
 	return !sole || apus_guid_equal(sole, &(struct apus_guid){{0}}) ||
 	       apus_guid_equal(sole, &other->guid);
 }

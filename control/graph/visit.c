@@ -2,6 +2,9 @@
 /* The graph as the public API shows it, and the public rule of who matches. */
 #include "control/graph/visit.h"
 
+#include "wire/discovery/form.h"
+
+#include <apus/store.h>
 #include <string.h>
 
 #define LOCATOR_TEXT_BYTES   80
@@ -63,6 +66,11 @@ struct apus_bytes apus_participant_info_data(const struct apus_participant_info 
 struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_info *info)
 {
 	return apus_wire_endpoint_record_data(((const struct shown_endpoint *)info)->record);
+}
+
+bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info)
+{
+	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
 }
 
 bool apus_ctl_show_participant(const struct apus_ctl_participant *p,

@@ -2,6 +2,7 @@
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
 #include "control/participant/builtin/durability.h"
 #include "control/participant/core/participant.h"
+#include "control/participant/entity/resume.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
@@ -484,6 +485,9 @@ static void control_round(struct apus_participant *p)
 	if (alive.ns < next.ns)
 		next = alive;
 	alive = apus_ctl_reclaim_retry(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
+	alive = apus_ctl_resume_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
 	alive = apus_ctl_durability_poll(p, now);

@@ -576,6 +576,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 			    apus_ctl_endpoint_is_reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
+		.is_store = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES),
 		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = unicast_of(p, writer, reader),
@@ -629,6 +630,9 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 				     (quirks_of(writer) & APUS_QUIRK_SENDS_TALLIES);
 		out->past_unwanted = keeps_history(writer) && !keeps_history(reader) &&
 				     (quirks_of(writer) & APUS_QUIRK_RESENDS_PAST);
+		out->is_durable =
+			keeps_history(reader) && writer->record->qos.durability >= APUS_TRANSIENT;
+		out->is_feed = apus_ctl_endpoint_has_trait(writer, APUS_TRAIT_FEED);
 		out->xtypes_keys =
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));

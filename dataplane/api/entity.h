@@ -78,6 +78,7 @@ struct apus_writer {
 	uint32_t loan_count;      /* under the turn */
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
+	bool is_feed;             /* see <apus/store.h> */
 	_Atomic bool autodispose; /* set under control's lock */
 	bool deaf;                /* being deleted; under the listeners' lock */
 	struct apus_participant *participant;
@@ -112,6 +113,7 @@ struct apus_reader {
 	const char *filter_class;   /* a constant, or behind this struct */
 	bool own_representations;   /* as in struct apus_writer */
 	bool deaf;                  /* likewise */
+	bool resumes;               /* see <apus/resume.h>; its filter is not announced */
 	bool keeps_last_values;     /* its filter is not announced, so that it gets every sample */
 	bool ignores_own;           /* it matches no writer of its participant */
 	_Atomic bool is_unused;     /* see apus_dp_reader_turn() */

@@ -564,7 +564,8 @@ static int marks_of(const struct apus_writer *w, const struct apus_write_options
 {
 	const struct apus_sample_identity *id = &o->related;
 
-	if (id->seq && (!apus_dp_is_related(&id->guid, id->seq) || id->seq > APUS_WIRE_SEQ_MAX))
+	if (id->seq && (!apus_dp_is_related(&id->guid, id->seq) || apus_wire_is_original(id->seq) ||
+			id->seq > APUS_WIRE_SEQ_MAX))
 		return apus_fail(
 			APUS_EINVAL,
 			"writer \"%s\": a related identity needs a sequence number from 1, or a GUID and APUS_SEQ_UNKNOWN",
@@ -784,6 +785,7 @@ int apus_dp_write_payload(struct apus_writer *w, const struct apus_dp_payload_wr
 			 &(struct apus_dp_write){.kind = change->kind,
 						 .key_only = change->key_only,
 						 .source = {change->source_time_ns},
+						 .marks = change->marks,
 						 .key = change->key,
 						 .key_bytes = has_key ? change->key_bytes : 0,
 						 .key_hash = has_key ? change->key_hash : NULL});

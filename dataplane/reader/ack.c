@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests and acknowledgements of a reader, and when they leave (RTPS 2.5 §8.4.12.2). */
+#include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
 #include "wire/rtps/quirks.h"
@@ -71,13 +72,15 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	if (state->addr.family == 0)
 		return;
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
-	state->tells_room |= r->any_refused && !r->config.sink;
+	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
 	if (state->reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges);
 		bytes += APUS_WIRE_REPORT_BYTES + a.report.range_count * APUS_WIRE_RANGE_BYTES;
 	} else {
 		trim_request(state, &a, now);
 	}
+	if (r->defers_acks)
+		apus_dp_deferred_limit(state, &a);
 	a.count = ++state->ack_count;
 	if (a.set.num_bits) {
 		state->asked = now;

@@ -4,6 +4,7 @@
  * by GUID), and tests the samples that it has against a new filter.
  */
 #include "dataplane/reader/departure.h"
+#include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 
@@ -116,8 +117,10 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 
 	s->peer = m->peer;
 	s->addr = m->unicast;
-	if (m->shm != s->shm)
+	if (m->shm != s->shm) {
 		apus_dp_shm_set_ring(s, m->shm, now);
+		s->durable = (struct apus_dp_durable_match){0};
+	}
 	s->publisher = m->publisher;
 	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);
 	s->liveliness = m->liveliness;
@@ -129,6 +132,8 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
 	is_changed = !s->mark && peer->strength != m->strength;
+	peer->is_durable = s->durable.is_on = m->is_durable;
+	s->durable.is_feed = m->is_feed;
 	peer->converts = m->translated; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);
@@ -274,6 +279,8 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 		end_match(reader->matches[i], now);
 	reader->match_count = 0;
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
+	if (reader->durable.resume)
+		apus_dp_wheel_cancel(&reader->worker->wheel, &reader->durable.resume->timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
 

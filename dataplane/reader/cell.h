@@ -9,6 +9,7 @@
 #ifndef APUS_DATAPLANE_READER_CELL_H
 #define APUS_DATAPLANE_READER_CELL_H
 
+#include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/receive.h"
 
 /* A take that finds nothing polls this many rings more: that is quicker than the next call. */
@@ -261,7 +262,9 @@ static APUS_ALWAYS_INLINE void apus_dp_shm_end_burst(struct apus_dp_reader *r,
 {
 	struct apus_dp_shm_in *end = s->shm;
 
-	if (APUS_LIKELY(s->reliable && !defers))
+	if (APUS_UNLIKELY(r->defers_acks) && s->reliable)
+		apus_dp_deferred_give(s);
+	else if (APUS_LIKELY(s->reliable && !defers))
 		apus_dp_shm_in_acknowledge(end);
 	/* Relaxed: a flag that control finds sooner or later. */
 	if (APUS_UNLIKELY(end->ring.broken) &&

@@ -115,6 +115,8 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /** Counts samples of a writer that the application will never get. */
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
+/** The same for samples that no store can supply either. */
+void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count);
 /** Adds what a writer's window has given up to the reader's total. */
 static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life and the memory of a reader; see reader.h. */
 #include "dataplane/core/keyplan.h"
+#include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 #include "wire/cdr/key_hash.h"
@@ -192,6 +193,8 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			r->loan_mask = 2 * r->loan_mask + 1;
 	}
 	rc = init_tables(r, arena);
+	if (rc == 0)
+		rc = apus_dp_latest_init(r);
 	return rc ? rc : init_pool(r, arena);
 }
 
@@ -210,6 +213,7 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 	}
 	apus_dp_block_fini(&r->match_block, budget);
 	apus_dp_block_fini(&r->loan_block, budget);
+	apus_dp_durable_fini(r);
 	apus_dp_pool_fini(&r->pool);
 	apus_shm_unreserve(&r->memory);
 	if (r->event_fd >= 0)

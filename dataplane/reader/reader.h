@@ -19,6 +19,7 @@
 #include "dataplane/core/alarm.h"
 #include "dataplane/memory/pool.h"
 #include "dataplane/core/watch.h"
+#include "dataplane/reader/durable/state.h"
 #include "dataplane/reader/tally.h"
 #include "dataplane/reader/window.h"
 #include "dataplane/rhc/admit.h"
@@ -178,6 +179,8 @@ struct apus_dp_reader_state {
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */
 
+	struct apus_dp_durable_match durable;
+
 	/* The network. */
 	struct apus_dp_reader_state *chain_next; /* same bucket of worker->by_writer */
 	struct apus_dp_addr addr;
@@ -235,6 +238,7 @@ struct apus_dp_reader {
 	bool shm_spared;   /* rings wait until there is room for several samples */
 	bool event_raised; /* event_fd is readable */
 	bool is_queue;     /* keyless KEEP_ALL: a backlog may be delivered directly, in order */
+	bool defers_acks;  /* see durable/deferred.c */
 	bool is_taking;    /* the application has taken since the last poll */
 	bool has_taken;    /* the same since taken_at was set */
 	bool has_orphans;  /* loans hold memory of a writer that has left */
@@ -289,6 +293,7 @@ struct apus_dp_reader {
 	uint64_t window_lost;              /* samples that never came, of all writers */
 	int last_refusal;                  /* enum apus_dp_refusal */
 	apus_instance last_refused;
+	struct apus_dp_durable durable;
 	struct apus_shm_reserve memory;
 	struct apus_dp_block match_block, loan_block;
 };

@@ -2,6 +2,7 @@
 /* Reception of any kind of change (see receive.h), and from writers of the same worker. */
 #include "dataplane/reader/receive.h"
 
+#include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/group.h"
 #include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
@@ -93,6 +94,8 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		s->reader->inbox.counters.lost += !s->reliable;
 		return APUS_DP_REFUSED;
 	}
+	if (s->reader->defers_acks)
+		apus_dp_deferred_note(s, a->seq);
 	c->sink(c->sink_user, &sample, batch->now);
 	return APUS_DP_STORED;
 }
@@ -254,6 +257,8 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
 	a->may_bypass = batch->direct != NULL;
+	if (s->durable.is_on && (result = apus_dp_durable_screen(s, a, batch->now)))
+		return result;
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
 		return count(r, APUS_DP_REJECTED_FILTER);
 	if (a->payload_bytes > r->config.payload_bytes_max) {
@@ -281,7 +286,8 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
 		a->source_time = apus_quick_wall(&r->worker->clock); /* as if written on arrival */
 	a->may_bypass &= !a->change;
-	result = apus_dp_admit(&r->inbox, a, batch->now, &out);
+	result = s->durable.is_on ? apus_dp_durable_admit(s, a, batch->now, &out)
+				  : apus_dp_admit(&r->inbox, a, batch->now, &out);
 	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
 		note_admitted(s, a, batch->now);
 	apus_dp_reader_note_flips(r);
@@ -345,7 +351,7 @@ bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t
 	const struct apus_dp_inbox *inbox = &reader->inbox;
 
 	return inbox->filter && inbox->filter_generation == filter_generation && !inbox->sets &&
-	       !inbox->options.last_value &&
+	       !inbox->options.last_value && !reader->durable.resume &&
 	       reader->config.payload_bytes_max >= payload_bytes_max &&
 	       find_match(reader, match_id);
 }

@@ -7,6 +7,7 @@
  * for each new hole. It need not space its requests, because the PING tells the writer which repairs
  * are still in flight.
  */
+#include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
 /* What the receive ring of a transport without sockets is taken to hold. */
@@ -122,7 +123,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 
 	if (r->any_refused && apus_dp_window_was_refused(&s->window, s->window.next))
 		return 0;
-	if (r->config.sink || (s->replaces && !s->tells_room))
+	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
 		return UINT32_MAX;
 	room = apus_dp_reader_room(r);
 	return is_little(r, room) && base != s->reports.base ? 0 : room;
@@ -157,7 +158,7 @@ void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mo
 	if (!apus_dp_window_has_missing(&s->window)) {
 		if (!s->reports.is_full)
 			return;
-		if (!r->config.sink && is_little(r, apus_dp_reader_room(r))) {
+		if (apus_dp_room_limits(s) && is_little(r, apus_dp_reader_room(r))) {
 			r->any_refused = true;
 			return;
 		}

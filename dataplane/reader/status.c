@@ -70,6 +70,13 @@ int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
 
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
 {
+	/* A reader that resumes gets them from a store, or counts them when the store skips them. */
+	if (!r->durable.resume)
+		apus_dp_reader_count_lost(r, count);
+}
+
+void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
+{
 	if (count == 0)
 		return;
 	r->window_lost += count;

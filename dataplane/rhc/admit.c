@@ -93,6 +93,7 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 		      (o->coherent ? APUS_DP_STEP_SET : 0) |
 		      (has_deadline ? APUS_DP_STEP_DEADLINE : 0) |
 		      (inbox->addressees ? APUS_DP_STEP_ADDRESSEE : 0) |
+		      (peer->is_durable ? APUS_DP_STEP_DURABLE : 0) |
 		      (peer->converts ? APUS_DP_STEP_CONVERT : 0) |
 		      (o->last_value ? APUS_DP_STEP_LAST_VALUE : 0);
 }

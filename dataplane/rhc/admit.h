@@ -55,6 +55,7 @@ enum apus_dp_step {
 	APUS_DP_STEP_SINK = 1 << 9, /* the reader has no history; see reader/reader.h */
 	APUS_DP_STEP_ADDRESSEE = 1 << 10,
 	APUS_DP_STEP_CONVERT = 1 << 11,
+	APUS_DP_STEP_DURABLE = 1 << 12,
 };
 
 /** Bits of the status info (RTPS 2.5 §9.6.4.9). */

@@ -12,7 +12,7 @@
 /** The steps that only apus_dp_admit() prepares. */
 #define APUS_DP_STEPS_RARE                                                                     \
 	(APUS_DP_STEP_RATE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_LAST_VALUE | \
-	 APUS_DP_STEP_SINK | APUS_DP_STEP_ADDRESSEE | APUS_DP_STEP_CONVERT)
+	 APUS_DP_STEP_SINK | APUS_DP_STEP_ADDRESSEE | APUS_DP_STEP_CONVERT | APUS_DP_STEP_DURABLE)
 
 /* ---- admit.c. A result of APUS_DP_STORED means that the sample goes on. --------------------- */
 

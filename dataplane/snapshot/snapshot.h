@@ -56,6 +56,7 @@ struct apus_dp_reader_match {
 	bool transient_local; /**< it wants history from before the match */
 	bool inline_qos;      /**< it expects inline QoS */
 	bool local;       /**< same participant: delivered directly where the worker is the same */
+	bool is_store;    /**< it acknowledges what it has stored */
 	uint16_t form;    /**< enum apus_wire_form: how stored payloads are changed for it */
 	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr
@@ -98,6 +99,8 @@ struct apus_dp_writer_match {
 	 *  one of a volatile reader for samples from before its match, where others answer by GAP. A reader
 	 *  of such a writer must not ask below the first number it hears. */
 	bool past_unwanted;
+	bool is_durable;  /**< a store may have its samples, and the reader wants those */
+	bool is_feed;     /**< of a store; see <apus/store.h> */
 	bool xtypes_keys; /**< its key-only payloads are as XTypes has them, not by member id */
 	uint8_t dialect;  /**< enum apus_wire_dialect of its key hashes and samples */
 	bool translated;  /**< that dialect changes its samples */

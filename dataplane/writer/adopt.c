@@ -155,6 +155,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	uint32_t old = 0, n = 0;
 
 	w->dead_readers = snap->dead_readers;
+	w->has_store = false;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
@@ -183,6 +184,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 		if (is_new)
 			s->behind = (s->local || s->shm) && s->cursor < w->sent;
 		w->order_new[n++] = s->idx;
+		w->has_store |= m->is_store && s->reliable && w->config.is_stored;
 	}
 	while (old < w->match_count)
 		end_state(w, w->order[old++], died);

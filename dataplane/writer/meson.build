@@ -22,6 +22,7 @@ dataplane_sources += files(
   'shm.c',
   'stall.c',
   'status.c',
+  'stored.c',
   'write.c',
   'writer.c',
 )

@@ -2,6 +2,7 @@
 /* The steps of a write that few samples need, and the samples that wait for a batch; see write.h. */
 #include "dataplane/writer/write.h"
 #include "dataplane/writer/replies.h"
+#include "dataplane/writer/stored.h"
 #include "wire/cdr/key_hash.h"
 
 #define NONE APUS_SHM_NO_SLOT
@@ -311,7 +312,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 			apus_dp_cache_unregister(&w->cache, idx);
 	}
 	while (!has_room(w, idx))
-		if (!apus_dp_writer_give_up(w, idx))
+		if (!apus_dp_writer_shed_stored(w, idx) && !apus_dp_writer_give_up(w, idx))
 			return false;
 	return true;
 }
@@ -406,6 +407,8 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 	if (to)
 		memcpy(apus_dp_buffer_of(e->payload)->user, to, sizeof(*to));
 	w->cache.instances[e->instance_idx].unregistered = false;
+	if (w->config.is_stored)
+		apus_dp_writer_note_stored(w, e);
 	if (e->kind & APUS_UNREGISTER) {
 		apus_dp_cache_unregister(&w->cache, e->instance_idx);
 		w->has_unregistered = w->has_details = true;

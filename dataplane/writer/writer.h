@@ -42,6 +42,7 @@ enum apus_dp_writer_role { APUS_DP_WRITES_TOPIC, APUS_DP_WRITES_REQUESTS, APUS_D
 struct apus_dp_writer_config {
 	struct apus_guid guid;
 	bool reliable;
+	bool is_stored; /* TRANSIENT or PERSISTENT; see stored.h */
 	bool transient_local;
 	bool directed; /* each sample is for some readers only: apus_dp_write.to, or replies.h */
 	uint8_t role;  /* enum apus_dp_writer_role */
@@ -345,7 +346,7 @@ struct apus_dp_writer {
 	uint32_t shm_count;     /* matches through shared memory */
 	bool holds;             /* it batches, is suspended, or has held samples */
 	bool awaits_acks;       /* the timers run that wait for acknowledgements */
-	bool has_details; /* it has a publisher or a lifespan, or has unregistered an instance */
+	bool has_details;       /* it has a publisher, lifespan or store, or has unregistered */
 	bool has_filters; /* each sample has to be evaluated */
 	bool has_status;  /* it has a deadline or a lease of its own */
 	bool keeps_all_samples;        /* also those that all local readers and rings have taken */
@@ -416,6 +417,8 @@ struct apus_dp_writer {
 	/* Losses that apus_writer_wait_acked() has yet to report. */
 	uint32_t lost_reader_count;
 	bool has_given_up;
+	bool has_store;           /* a reliable reader of a store is matched */
+	uint32_t unchecked_bytes; /* of the largest sample since apus_writer_wait_stored() ended */
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
 
 	/* As a member of its publisher: writer/group.c. */

@@ -19,10 +19,12 @@
 #include <apus/raw.h>
 #include <apus/relay.h>
 #include <apus/request.h>
+#include <apus/resume.h>
 #include <apus/ros.h>
 #include <apus/ros_context.h>
 #include <apus/stats.h>
 #include <apus/status.h>
+#include <apus/store.h>
 #include <apus/type.h>
 #include <apus/user_data.h>
 #include <apus/waitset.h>

@@ -13,11 +13,11 @@ extern "C" {
 #define APUS_STORE_NAME "apus store"
 
 /**
- * Waits until a durability service has acknowledged all samples written before the call. A new
- * writer first waits for a service to match it (docs/durability.md); a best-effort writer waits only
- * for that. Returns 0, also for a writer below TRANSIENT; APUS_ENOENT if no service has matched the
- * writer; APUS_ELOST if its service has left or died; APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or
- * APUS_ECLOSED. Any thread.
+ * Waits until a durability service has synced all samples written before the call to its disk. A new
+ * writer first waits for a service to match it (docs/durability.md). Returns 0, also for a writer below
+ * TRANSIENT; APUS_ENOENT if no service has matched the writer, or the writer is best-effort; APUS_ELOST
+ * if its services have left or died; APUS_ELIMIT, once, if a sample was too large for them;
+ * APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or APUS_ECLOSED. Any thread.
  */
 APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns);
 

@@ -472,6 +472,26 @@ static void a_ros_client_calls_a_service()
 	server.join();
 }
 
+static void a_reader_resumes_from_its_position()
+{
+	const Participant participant;
+	const Qos qos = Qos().reliable().keep_all().durability(APUS_PERSISTENT);
+	const auto first =
+		Reader<test_Tick>::resume(participant, "Log", {nullptr, 123}, qos).value();
+	const std::string position = first.position().value();
+	const apus_start start = {position.c_str(), 0};
+
+	CHECK(first.resume_state().value() == APUS_RESUME_WAITING);
+	CHECK(Reader<test_Tick>::resume(participant, "Log", start, qos)
+		      .value()
+		      .position()
+		      .value() == position);
+	CHECK(!Reader<test_Tick>::resume(participant, "Other", start, qos));
+	CHECK(!Reader<test_Tick>(participant, "Log", qos).position());
+	CHECK(Writer<test_Tick>(participant, "Log", qos).wait_stored(patience).code() ==
+	      APUS_ENOENT);
+}
+
 int main()
 {
 	alarm(110);
@@ -484,6 +504,7 @@ int main()
 	samples_have_values_and_states();
 	loans_return_themselves_without_allocating();
 	a_last_value_reader_follows_its_filter();
+	a_reader_resumes_from_its_position();
 	a_sequence_is_filled_in_place();
 	code_of_release_0_1_works();
 	assignment_deletes_the_old_entity();

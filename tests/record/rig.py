@@ -103,9 +103,9 @@ class Rig:
     def run(self, *words, code=0, **options):
         return self.start(*words, **options).wait(code)
 
-    def publish(self, topic, samples, *words, qos=RELIABLE):
+    def publish(self, topic, samples, *words, qos=RELIABLE, readers=1):
         """Writes the samples once a reader is there, and waits until they are acknowledged."""
-        return self.start("pub", topic, "--qos", qos, "--wait-matched", 1, *words).feed(*samples).wait()
+        return self.start("pub", topic, "--qos", qos, "--wait-matched", readers, *words).feed(*samples).wait()
 
     def subscribe(self, topic, count, *words, qos=RELIABLE):
         return self.start("sub", topic, "--qos", qos, "--json", "--count", count, "--timeout", PATIENCE_S, *words)

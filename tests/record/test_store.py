@@ -5,8 +5,10 @@
 To show that a reader gets nothing more, a test lets a later reader be served and then sends a marker.
 """
 
+import contextlib
 import json
 import shutil
+import signal
 import sqlite3
 
 from rig import HERE, PATIENCE_S, RELIABLE, Process, equal, main, shape, wait_for
@@ -14,6 +16,8 @@ from test_recording import QUOTE, quote
 
 PERSISTENT = RELIABLE + ",durability=persistent"
 TRANSIENT = RELIABLE + ",durability=transient"
+LOG = PERSISTENT + ",history=keep_all"
+ROUTES = ((), ("--set", "shm=off"))
 QUOTES = [quote(0), quote(1)]
 FILTER = "symbol = 'S1'"
 BRIEF_LEASE = ("--set", "lease=2s", "--set", "announce.period=500ms")
@@ -57,7 +61,9 @@ def store_quotes(rig):
 
 def test_a_sample_that_is_too_large_fails_the_store(rig):
     store = start_store(rig, "--max-sample", 100)
-    rig.publish("Square", [shape("R" * 120, 0)], qos=PERSISTENT)
+    writer = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("R" * 120, 0), shape("RED", 1))
+    assert "--max-sample (100)" in writer.wait(3).err
+    equal(stored_count(rig), 1)
     assert "1 samples were too large" in store.stop(3).err
 
 
@@ -142,9 +148,78 @@ def test_a_short_lived_writer_reaches_the_store(rig):
     equal(alive(rig.subscribe("Square", 1, qos=PERSISTENT).wait()), [shape("RED", 1)])
 
 
+def ask(rig, sql, name="store.db"):
+    with contextlib.closing(sqlite3.connect(rig.dir / name, timeout=PATIENCE_S)) as db:
+        return db.execute(sql).fetchone()[0]
+
+
 def stored_count(rig):
-    with sqlite3.connect(rig.dir / "store.db") as db:
-        return db.execute("SELECT count(*) FROM samples").fetchone()[0]
+    return ask(rig, "SELECT count(*) FROM samples")
+
+
+def test_nothing_is_acknowledged_while_another_program_has_the_lock(rig):
+    store = start_store(rig)
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db", isolation_level=None, timeout=PATIENCE_S)) as db:
+        db.execute("BEGIN IMMEDIATE")
+        writers = [rig.start("pub", f"Other{n}", "--qos", PERSISTENT, *route, json.dumps(shape("RED", 2)))
+                   for n, route in enumerate(ROUTES)]
+        store.says("another program has locked")
+        equal(alive(rig.subscribe("Square", 1, "--type", "ShapeType", qos=PERSISTENT).wait()), [shape("RED", 1)])
+        equal([writer.child.poll() for writer in writers], [None, None])
+    for writer in writers:
+        writer.wait()
+    equal(stored_count(rig), 3)
+
+
+def test_a_backup_under_traffic(rig):
+    start_store(rig)
+    writer = rig.start("pub", "Square", "--qos", LOG, "--count", 10**6, "--rate", 2000, json.dumps(shape("RED", 1)))
+    wait_for(lambda: stored_count(rig) >= 1000, "samples")
+    rig.run("store", "--db", "store.db", "--backup", "copy.db")
+    writer.kill()
+    assert ask(rig, "SELECT count(*) >= 1000 AND count(*) = (SELECT heard_seq FROM writers) FROM samples", "copy.db")
+    assert "exists" in rig.run("store", "--db", "store.db", "--backup", "copy.db", code=3).err
+    rig.start("store", "--db", "copy.db").says("serving")
+
+
+def test_a_reader_gets_a_writer_that_it_has_missed(rig):
+    start_store(rig)
+    rig.start("store", "--db", "second.db").says("serving")
+    rig.publish("Square", [shape("RED", 1), shape("BLUE", 1)], readers=2, qos=PERSISTENT)
+    sub = listen(rig)
+    wait_for(lambda: len(alive(sub)) == 2, "stored samples")
+    sub.child.send_signal(signal.SIGSTOP)
+    rig.publish("Square", [shape("RED", 2)], "--dispose", '{"color":"BLUE"}', readers=2, qos=PERSISTENT)
+    sub.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: "disposed" in sub.out, "dispose")
+    equal(finish(rig, sub), [shape("RED", 1), shape("BLUE", 1), shape("RED", 2)])
+
+
+def test_a_stale_store_does_not_undo_a_value_or_a_dispose(rig):
+    stale = rig.start("store", "--db", "stale.db").says("serving")
+    rig.publish("Square", [shape(color, 1) for color in ("RED", "BLUE", "LAST")], qos=PERSISTENT)
+    stale.stop()
+    start_store(rig)
+    rig.publish("Square", [shape("RED", 2)], "--dispose", '{"color":"BLUE"}', qos=PERSISTENT)
+    sub = listen(rig)
+    wait_for(lambda: "no_writers" in sub.out, "end of the feed")
+    rig.start("store", "--db", "stale.db")
+    wait_for(lambda: "LAST" in sub.out, "stale store")
+    equal(alive(sub), [shape("RED", 2), shape("LAST", 1)])
+
+
+def test_a_dispose_outlasts_a_restart_and_its_own_row(rig):
+    store = start_store(rig, "--keep-disposed", 0.01)
+    writer = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1))
+    wait_for(lambda: stored_count(rig) == 1, "stored sample")
+    rig.publish("Square", [], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
+    wait_for(lambda: stored_count(rig) == 0, "end of the dispose")
+    store.stop()
+    start_store(rig)
+    writer.feed(shape("BLUE", 1))
+    wait_for(lambda: ask(rig, "SELECT max(seq) FROM samples") == 2, "next sample")
+    equal(stored_count(rig), 1)
 
 
 def test_an_unregistered_instance_keeps_its_value(rig):
@@ -211,6 +286,25 @@ def test_each_schema_version_keeps_opening(rig):
         store.stop()
     with sqlite3.connect(rig.dir / "store.db") as db:
         equal(path.name, f"store-{db.execute('PRAGMA user_version').fetchone()[0]}.db")
+
+
+def test_an_upgrade_that_is_killed(rig):
+    shutil.copy(HERE / "data" / "store-1.db", rig.dir / "store.db")
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db, db:
+        # More than SQLite's cache, so that the upgrade writes before it commits.
+        db.execute("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) INSERT INTO samples"
+                   " SELECT 100 + i, 99, 99, randomblob(16), NULL, zeroblob(16), i, i, NULL, zeroblob(1000) FROM n")
+    log = rig.dir / "store.db-wal"
+    # The limit keeps a store that outruns the test from committing.
+    store = rig.start("store", "--db", "store.db", prefix=("prlimit", "--fsize=45000000")).says("upgrading")
+    wait_for(lambda: store.child.poll() or (log.exists() and log.stat().st_size > 100000), "first pages")
+    store.child.kill()
+    store.child.wait()
+    equal((ask(rig, "PRAGMA user_version"), ask(rig, "PRAGMA quick_check")), (1, "ok"))
+    start_store(rig).says("with 50003 samples")
+    for start in ((), ("--since", 0)):
+        sub = rig.subscribe("Quotes", 3, *QUOTE, "--partition", "Desk", *start, qos=PERSISTENT)
+        equal(alive(sub.wait()), [quote(n) for n in range(3)])
 
 
 def test_other_files_are_left_alone(rig):

@@ -19,6 +19,7 @@
 #include <apus/user_data.h>
 #include <apus/status.h>
 
+#include "tools/apus/bookmark.h"
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
 #include "tools/apus/meter.h"
@@ -41,7 +42,7 @@
 struct values {
 	struct session_options session;
 	struct type_choice type;
-	const char *qos, *filter;
+	const char *qos, *filter, *resume, *since;
 	int64_t count, timeout_ns;
 	struct option_list msg_paths, partitions, parameters;
 	bool json, stats, rate, full;
@@ -61,6 +62,11 @@ static const struct option options[] = {
 	OPTION("filter", "EXPR", "take only samples that satisfy it", OPTION_TEXT, filter, 0, 0),
 	OPTION("param", "V", "value of %0, then of %1 … in the filter", OPTION_LIST, parameters, 0,
 	       0),
+	OPTION("resume", "FILE",
+	       "go on from the position in FILE, and keep it there; needs a store", OPTION_TEXT,
+	       resume, 0, 0),
+	OPTION("since", "TIME", "without a position, start at this source time in the store",
+	       OPTION_TEXT, since, 0, 0),
 	OPTION("count", "N", "end after N lines; with --rate, N samples", OPTION_NUMBER, count, 1,
 	       INT64_MAX),
 	OPTION("timeout", "S", "end after S seconds; 1 if --count is not reached", OPTION_SECONDS,
@@ -89,6 +95,7 @@ struct subscriber {
 	int64_t guess_ns; /* monotonic: when a guess or the placeholder is announced */
 	struct printer printer;
 	struct meter meter;
+	struct bookmark bookmark;
 	bool is_behind; /* the last drain() ended before the history was empty */
 	int64_t printed;
 	const struct qos_words *words;
@@ -102,6 +109,11 @@ struct subscriber {
 static bool enough(const struct subscriber *s)
 {
 	return s->values->count > 0 && s->printed >= s->values->count;
+}
+
+static bool resumes(const struct subscriber *s)
+{
+	return s->values->resume || s->values->since;
 }
 
 /* A reader that has gone away, as `head` does, is not worth a message of its own; a full disk is. */
@@ -171,6 +183,17 @@ static int drain(struct subscriber *s, int64_t until_ns)
 	if (session_now_ns() >= wake_time(s, APUS_INFINITE_NS))
 		print_rate(s);
 	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
+}
+
+/* Saves the position behind the lines that have been written out. */
+static int keep_position(struct subscriber *s)
+{
+	const int rc = bookmark_save(&s->bookmark, s->reader);
+	const int state = apus_reader_resume_state(s->reader);
+
+	return rc == EXIT_DONE && state < 0 && !s->is_behind
+		       ? complain_failed("%s", apus_last_error(state))
+		       : rc;
 }
 
 /* ---- a type nobody named ------------------------------------------------------------------------ */
@@ -334,9 +357,14 @@ static int receive(struct subscriber *s)
 		int64_t wake = wake_time(s, deadline);
 		int64_t until = next_look(s);
 
+		if (resumes(s) && s->reader && s->bookmark.due_ns < wake)
+			wake = s->bookmark.due_ns;
 		session_wait(&s->session, s->watch ? s->writer_fd : apus_reader_fd(s->reader),
 			     until < wake ? until : wake);
 		rc = drain(s, wake);
+		if (rc == EXIT_DONE && resumes(s) && s->reader &&
+		    session_now_ns() >= s->bookmark.due_ns)
+			rc = keep_position(s);
 		if (!is_guess(s))
 			stop_waiting(s);
 		if (rc == EXIT_DONE && is_guess(s) && !s->session.stopped &&
@@ -346,7 +374,7 @@ static int receive(struct subscriber *s)
 		 session_now_ns() < deadline);
 	if (s->meter.samples > 0)
 		print_rate(s);
-	return rc;
+	return rc == EXIT_DONE && resumes(s) && s->reader ? keep_position(s) : rc;
 }
 
 /* Discards the samples that arrived before the end and still wait, and returns their number. */
@@ -354,7 +382,7 @@ static uint64_t count_unprinted(struct subscriber *s)
 {
 	const int64_t end_ns = session_now_ns();
 	struct apus_sample sample;
-	bool is_older = s->is_behind && !enough(s);
+	bool is_older = s->is_behind && !enough(s) && !s->values->resume;
 	uint64_t count = 0;
 
 	while (is_older && apus_take(s->reader, &sample, 1, NULL) == 1) {
@@ -414,6 +442,9 @@ static int subscribe(struct subscriber *s)
 		complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
 			 s->session.stopped ? "stopped" : "time is over", s->printed,
 			 s->values->count, matched);
+	if (resumes(s) && s->reader && apus_reader_resume_state(s->reader) == APUS_RESUME_WAITING)
+		complain("no store has served topic %s; run `apus store --db FILE` in this domain",
+			 s->topic);
 	if (s->printed == 0 && matched == 0 && !s->session.stopped)
 		explain_unmatched(s->session.participant,
 				  s->reader ? apus_reader_topic(s->reader) : s->topic, NULL,
@@ -425,6 +456,17 @@ static int subscribe(struct subscriber *s)
 }
 
 /* ---- setting up --------------------------------------------------------------------------------- */
+
+static int create_reader(struct subscriber *s, const struct apus_endpoint_options *endpoint)
+{
+	if (s->session.node)
+		return apus_ros_subscription_create(s->session.node, endpoint, &s->reader);
+	if (resumes(s))
+		return apus_reader_create_resuming(s->session.participant, endpoint,
+						   &s->bookmark.start, &s->reader);
+	return apus_reader_create_with_data(s->session.participant, endpoint,
+					    s->watch ? &guessed : NULL, &s->reader);
+}
 
 static int open_reader(struct subscriber *s)
 {
@@ -439,15 +481,14 @@ static int open_reader(struct subscriber *s)
 		.filter_parameter_count = s->values->parameters.count,
 		.filter_error = &error,
 	};
-	int rc = s->session.node
-			 ? apus_ros_subscription_create(s->session.node, &endpoint, &s->reader)
-			 : apus_reader_create_with_data(s->session.participant, &endpoint,
-							s->watch ? &guessed : NULL, &s->reader);
+	int rc = create_reader(s, &endpoint);
 
 	if (rc == 0)
-		return EXIT_DONE;
+		return resumes(s) ? bookmark_save(&s->bookmark, s->reader) : EXIT_DONE;
 	if (rc == APUS_EFILTER)
 		return endpoint_complain_filter(s->values->filter, &error);
+	if (rc == APUS_EINVAL && s->values->resume)
+		return complain("--resume %s: %s", s->values->resume, apus_last_error(rc));
 	if (s->session.node)
 		return complain("cannot create the subscription: %s", apus_ros_error());
 	return endpoint_complain_create("reader", rc);
@@ -544,6 +585,12 @@ static int check_and_run(struct subscriber *s)
 	if (!s->type)
 		return EXIT_USAGE;
 	rc = check_filter(s);
+	if (rc == EXIT_DONE && resumes(s)) {
+		rc = bookmark_open(&s->bookmark, s->values->resume, s->values->since);
+		words.qos.reliability = APUS_RELIABLE;
+		if (words.qos.durability < APUS_TRANSIENT)
+			words.qos.durability = APUS_TRANSIENT;
+	}
 	if (rc != EXIT_DONE)
 		return rc;
 	/* A line for each sample is what the command is for. */
@@ -571,6 +618,8 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (values.session.ros ? values.type.idl != NULL : values.msg_paths.count > 0)
 		return complain("--ros takes its types from --msg-path, and others from --idl");
+	if (values.session.ros && resumes(&subscriber))
+		return complain("--ros: a store keeps no ROS 2 topics, so they cannot be resumed");
 	if (word_count == 0)
 		return complain("a topic is wanted: apus sub %s", command->words);
 	if (word_count > 1)
@@ -592,6 +641,7 @@ const struct command cmd_sub = {
 	"Without --type and --idl the type is ShapeType, until a writer of the topic says otherwise:\n"
 	"then it is that writer's, asked of it. The reader is created once a writer is known, or after a\n"
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
+	"--resume and --since make the reader reliable and at least transient.\n"
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
 	"it is being matched, or faster than it takes. reliability=reliable misses nothing, and the exit\n"
 	"code is 3 if a limit refused samples. The last lines on stderr count what was lost.\n",

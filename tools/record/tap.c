@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <apus/log.h>
+#include <apus/store.h>
 #include <apus/user_data.h>
 
 #include "tools/common/display.h"
@@ -31,7 +32,9 @@ struct subscription {
 	struct stream stream; /* of the first writer */
 	bool has_hash;        /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
+	bool has_unmarked; /* under the lock */
 	/* The rest belongs to the polling thread. */
+	bool has_marked;
 	struct apus_raw_reader *reader;
 	bool tried;
 	struct tap_losses losses;
@@ -319,7 +322,8 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 
 static bool has_room(void *user, uint32_t payload_bytes)
 {
-	struct tap *t = ((struct subscription *)user)->tap;
+	struct subscription *sub = user;
+	struct tap *t = sub->tap;
 	bool room;
 
 	(void)payload_bytes;
@@ -327,6 +331,9 @@ static bool has_room(void *user, uint32_t payload_bytes)
 		return true;
 	tap_lock(t);
 	room = t->handler->has_room(t->handler->user);
+	if (t->options->defers_acks && !sub->has_unmarked)
+		tap_wake(t);
+	sub->has_unmarked = true;
 	tap_unlock(t);
 	return room;
 }
@@ -400,9 +407,10 @@ static void subscribe(struct tap *t, const struct source *s)
 	}
 	if (*s->ros_hash || ros_owns_topic(o.topic))
 		data.user_data = ros_user_data(s->ros_hash, ros_data);
-	rc = apus_raw_reader_create_with_data(t->participant, &o, &data,
-					      &(struct apus_raw_handler){on_sample, has_room, sub},
-					      &sub->reader);
+	rc = (t->options->defers_acks ? apus_raw_reader_create_deferred
+				      : apus_raw_reader_create_with_data)(
+		t->participant, &o, &data, &(struct apus_raw_handler){on_sample, has_room, sub},
+		&sub->reader);
 	sub->losses.unsubscribed = rc != 0;
 	if (rc != 0)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
@@ -519,6 +527,28 @@ void tap_resume(struct tap *t)
 	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next)
 		if (sub->reader)
 			apus_raw_reader_resume(sub->reader);
+}
+
+void tap_mark(struct tap *t)
+{
+	tap_lock(t);
+	for (struct subscription *sub = t->subscriptions; sub; sub = sub->next) {
+		sub->has_marked |= sub->has_unmarked;
+		sub->has_unmarked = false;
+	}
+	tap_unlock(t);
+	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next)
+		if (sub->has_marked)
+			apus_raw_reader_mark(sub->reader);
+}
+
+void tap_acknowledge(struct tap *t)
+{
+	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next) {
+		if (sub->has_marked)
+			apus_raw_reader_acknowledge(sub->reader);
+		sub->has_marked = false;
+	}
 }
 
 struct tap_losses tap_losses(struct tap *t, const char *topic)

@@ -68,6 +68,7 @@ struct tap_options {
 	uint8_t max_durability;    /**< the most that a reader requests */
 	int64_t type_wait_ns;      /**< how long a writer may take to provide its type */
 	bool types_first;          /**< search the IDL files, too, before subscribing */
+	bool defers_acks;          /**< see tap_mark() */
 	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader. */
 	bool may_delay;
 };
@@ -93,6 +94,11 @@ void tap_wake(struct tap *tap);
 void tap_poll(struct tap *tap);
 /** Asks all writers for what has_room refused. The thread of tap_poll() only. */
 void tap_resume(struct tap *tap);
+/** With defers_acks: marks the changes so far. tap_fd() becomes readable at the next one. The thread
+ *  of tap_poll() only, as for the next call. */
+void tap_mark(struct tap *tap);
+/** Acknowledges the marked changes. */
+void tap_acknowledge(struct tap *tap);
 /** Waits until the type of a source is settled. Any other thread, without the lock. */
 void tap_await_type(struct tap *tap, const struct source *source);
 

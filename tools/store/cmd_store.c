@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "tools/apus/commands.h"
 #include "tools/common/display.h"
@@ -15,16 +14,19 @@
 
 /* After a start, the store first finds out which writers of its samples are still alive. */
 #define DISCOVERY_NS (1000 * NS_PER_MS)
-#define BUSY_NS      (10 * NS_PER_MS)
-#define MAINTAIN_NS  (500 * NS_PER_MS)
+#define DISPOSED_NS  (86400000 * NS_PER_MS)
+/* With its indices, a file needs some room before it holds any sample. */
+#define SIZE_MIN (UINT64_C(1) << 20)
 /* Less than the 2 s for which a new writer waits for the store to match it. */
 #define TYPE_WAIT_NS (1500 * NS_PER_MS)
 
 struct values {
 	struct session_options session;
 	struct catalog catalog;
-	const char *path, *max_sample;
+	const char *path, *max_sample, *max_size, *backup;
 	int64_t depth;
+	struct retention retention;
+	bool no_sync;
 };
 
 #define OPTION(name, argument, help, kind, field, min, max) \
@@ -35,6 +37,17 @@ static const struct option options[] = {
 	OPTION("depth", "N", "samples kept of each instance (default: as the writer's history)",
 	       OPTION_NUMBER, depth, 1, INT32_MAX),
 	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, max_sample, 0, 0),
+	OPTION("max-age", "S", "remove KEEP_ALL samples after S seconds (default: never)",
+	       OPTION_SECONDS, retention.age_ns, 0, 0),
+	OPTION("max-size", "SIZE",
+	       "remove the oldest KEEP_ALL samples beyond this size of the file", OPTION_TEXT,
+	       max_size, 0, 0),
+	OPTION("keep-disposed", "S", "remember a dispose for S seconds (default: a day)",
+	       OPTION_SECONDS, retention.disposed_ns, 0, 0),
+	OPTION("no-sync", NULL, "acknowledge before the disk has the samples", OPTION_FLAG, no_sync,
+	       0, 0),
+	OPTION("backup", "COPY", "only copy the file, which a store may be using", OPTION_TEXT,
+	       backup, 0, 0),
 	CATALOG_OPTIONS(struct values),
 	SESSION_OPTIONS(struct values),
 };
@@ -69,42 +82,45 @@ static void on_source(void *user, struct source *source)
 			shown(source->stream.type_name));
 }
 
-static int serve(struct service *s, int64_t serve_ns)
+static int serve(struct service *s)
 {
-	int64_t maintain_ns = 0;
-	bool busy = false;
+	struct store *store = &s->store;
+	int64_t until_ns = 0;
 
-	for (;;) {
-		int64_t until_ns = busy ? session_deadline(BUSY_NS) : maintain_ns;
+	while (!store->database.failed && !s->session.stopped) {
+		int64_t due_ns;
 
-		if (session_wait(&s->session, tap_fd(s->store.tap), until_ns) == SESSION_STOPPED)
-			return EXIT_DONE;
-		tap_poll(s->store.tap);
-		busy = session_now_ns() < serve_ns || courier_poll(&s->store);
-		if (session_now_ns() < maintain_ns)
-			continue;
-		if (!keeper_maintain(&s->store, !busy))
-			return complain_failed(STORE_STOPS);
-		maintain_ns = session_deadline(MAINTAIN_NS);
+		session_wait(&s->session, tap_fd(store->tap), until_ns);
+		tap_poll(store->tap);
+		until_ns = intake_poll(store);
+		due_ns = store->database.failed ? 0 : courier_poll(store);
+		until_ns = due_ns < until_ns ? due_ns : until_ns;
 	}
+	return store->database.failed
+		       ? complain_failed("the store stops; its file holds what it has acknowledged")
+		       : EXIT_DONE;
 }
 
 static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 {
 	const struct tap_options tap_options = {.catalog = &s->values.catalog,
 						.max_sample_bytes = max_sample_bytes,
-						.max_durability = APUS_PERSISTENT,
+						.max_durability = APUS_TRANSIENT,
 						.type_wait_ns = TYPE_WAIT_NS,
-						.types_first = true};
-	const struct tap_handler handler = {on_event,        keeper_on_end, keeper_on_sample,
-					    keeper_has_room, on_source,     s};
+						.types_first = true,
+						.defers_acks = true};
+	const struct tap_handler handler = {on_event,        intake_on_end, intake_on_sample,
+					    intake_has_room, on_source,     s};
 	struct store *store = &s->store;
 	int64_t count = database_count(&store->database);
-	struct timespec now;
 	int rc;
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	store->started_wall_ns = now.tv_sec * 1000 * NS_PER_MS + now.tv_nsec;
+	store->database.retention = s->values.retention;
+	store->maintained_id = store->database.last_id;
+	if (s->values.no_sync)
+		database_skip_syncs(&store->database);
+	store->started_wall_ns = wall_now_ns();
+	store->discovered_ns = store->database.shelves ? session_deadline(DISCOVERY_NS) : 0;
 	store->participant = s->session.participant;
 	store->depth = (uint32_t)s->values.depth;
 	rc = tap_create(store->participant, &tap_options, &handler, &store->tap);
@@ -113,16 +129,19 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 	session_report(&s->session, &s->values.session);
 	fprintf(stderr, "serving %s with %" PRId64 " sample%s\n", s->values.path, count,
 		count == 1 ? "" : "s");
-	rc = serve(s, count > 0 ? session_deadline(DISCOVERY_NS) : 0);
+	rc = serve(s);
 	tap_stop(store->tap);
+	intake_poll(store);
 	courier_fini(store);
-	if (!database_commit(&store->database))
+	if (store->database.failed)
 		rc = EXIT_FAILED;
 	if (tap_report_losses(store->tap) != EXIT_DONE)
 		rc = EXIT_FAILED;
 	for (struct source *source = tap_sources(store->tap); source; source = source->next)
 		free(source->user);
 	tap_destroy(store->tap);
+	free(store->incoming.buffer.data);
+	free(store->group.buffer.data);
 	return rc;
 }
 
@@ -154,11 +173,15 @@ static int run(const struct command *command, int argc, char **argv)
 
 	session_options_default(&s.values.session);
 	s.values.session.see_all = true;
+	s.values.retention = (struct retention){APUS_INFINITE_NS, DISPOSED_NS};
 	rc = options_parse(command, argc, argv, &s.values, &word_count);
 	if (rc == EXIT_DONE && !s.values.path)
 		rc = complain("a database is wanted: apus store %s", command->words);
 	if (rc == EXIT_DONE)
 		rc = read_max_sample(s.values.max_sample, &max_sample_bytes);
+	if (rc == EXIT_DONE)
+		rc = read_size("max-size", s.values.max_size, SIZE_MIN, INT64_MAX,
+			       &s.values.retention.bytes);
 	if (rc == EXIT_DONE)
 		rc = catalog_check(&s.values.catalog);
 	if (rc == EXIT_DONE)
@@ -168,6 +191,8 @@ static int run(const struct command *command, int argc, char **argv)
 	s.patterns = (const char *const *)argv;
 	s.pattern_count = (size_t)word_count;
 	signal(SIGXFSZ, SIG_IGN);
+	if (s.values.backup)
+		return database_back_up(s.values.path, s.values.backup);
 	rc = database_open(&s.store.database, s.values.path, &s.values.catalog)
 		     ? session_open(&s.session, &s.values.session, APUS_STORE_NAME)
 		     : EXIT_FAILED;
@@ -186,7 +211,8 @@ const struct command cmd_store = {
 	"Keep TRANSIENT and PERSISTENT topics for readers that join after their writers.",
 	"Keeps the last samples of each instance of the topics that match a shell PATTERN, or of all\n"
 	"topics. PERSISTENT samples survive a restart of the store; TRANSIENT samples do not.\n"
-	"It runs until SIGINT or SIGTERM. Run one store for each topic.\n",
+	"A writer gets its acknowledgement once the disk has the sample. Readers of a KEEP_ALL topic\n"
+	"can resume (apus sub --resume). It runs until SIGINT or SIGTERM.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -1,356 +1,443 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Gives stored samples to late joiners; see store.h.
+ * Follows the durable readers, and runs a feed for each that is owed something; see client.h.
  *
- * A reader is owed the instances whose latest writer was gone, or already silent, when the reader
- * joined. Each batch of them goes through a writer that is created for that reader alone and is
- * deleted once the batch is acknowledged. Readers that had the samples from the original writer
- * therefore never get them again, and the store holds no history in memory.
+ * An ordinary reader is served in rounds: when it joins, when a writer leaves, and when writers have
+ * stopped replacing each other's values. It gets a feed for each shelf, until it has acknowledged the
+ * rows. A reader that resumes keeps one feed. A slow reader holds up only its own feed.
  *
- * A reader that gets nothing because its QoS is incompatible is shown such a writer for a moment: a
- * *notice*. It never matches, but the reader's status and log then name the policy that differs.
+ * A reader that gets nothing because its QoS is incompatible is shown a feed for a moment: a *notice*.
+ * It never matches, but the reader's status and log then name the policy that differs.
  */
-#include "tools/store/store.h"
+#include "tools/store/client.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include <apus/log.h>
+#include <apus/status.h>
 
-#include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
-#include "tools/mcap/format.h"
 
-/* A batch ends when its writer would need this much memory, or has this many samples. */
-#define BATCH_BYTES   ((uint64_t)32 << 20)
-#define BATCH_SAMPLES 65536
-/* Deliveries at one time, which bounds the memory of all batches. */
-#define DELIVERIES_MAX 16
-#define MATCH_NS       (5000 * NS_PER_MS)
-/* After the match the reader, too, needs a moment to learn of the writer. */
-#define SETTLE_NS      (100 * NS_PER_MS)
-#define ACKNOWLEDGE_NS (30000 * NS_PER_MS)
-#define NOTICE_NS      (2000 * NS_PER_MS)
-
-enum phase { MATCHING, SETTLING, SENDING };
-
-struct late_joiner {
-	struct late_joiner *next;
-	struct apus_guid guid;
-	struct stream stream;      /* its names and partitions */
-	struct apus_qos requested; /* borrows the partitions of `stream` */
-	bool left;
-	int64_t joined_ns, last_id; /* it had later samples from their writers */
-
-	/* The rest is the main thread's. A round serves the departures after from_ns up to to_ns. */
-	int64_t from_ns, to_ns;
-	const struct shelf *shelf; /* NULL between rounds */
-	int64_t after_id;
-	bool answered;  /* it has had a batch, or there was no notice to give */
-	bool is_notice; /* the present batch */
-	struct apus_writer *writer;
-	enum phase phase;
-	int64_t phase_end_ns;
-	struct mcap_buffer batch; /* each struct apus_raw_sample is followed by its payload */
-	uint32_t batch_count, largest_bytes;
-};
+/* Rounds at one time. One that has stood still for STALL_NS does not count. */
+#define ROUNDS_MAX 16
+#define STALL_NS   (1000 * NS_PER_MS)
+/* A feed that has not matched by then is deleted, and tried again after RETRY_NS. */
+#define MATCH_NS  (5000 * NS_PER_MS)
+#define RETRY_NS  (1000 * NS_PER_MS)
+#define NOTICE_NS (2000 * NS_PER_MS)
+/* A best-effort reader answers nothing, so it gets this long to learn of a feed and to receive. */
+#define SETTLE_NS (100 * NS_PER_MS)
+/* How long the writers of an instance must leave each other's values alone before a round. */
+#define QUIET_NS    (500 * NS_PER_MS)
+#define POLL_MAX_NS (50 * NS_PER_MS)
+/* Steps for one reader between two commits. A reader must be able to gain on the writers. */
+#define STEPS_MAX 16
 
 /* ---- readers ---- */
 
-static struct late_joiner *find_reader(const struct store *store, const struct apus_guid *guid)
+static void end_feed(struct client *c)
 {
-	struct late_joiner *r = store->readers;
+	apus_writer_destroy(c->feed);
+	free(c->outbox.buffer.data);
+	c->feed = NULL;
+	c->outbox = (struct queue){0};
+}
 
-	while (r && (r->left || memcmp(&r->guid, guid, sizeof(*guid)) != 0))
-		r = r->next;
-	return r;
+static void free_client(struct client *c)
+{
+	stream_fini(&c->stream);
+	free(c);
+}
+
+static struct client *make_client(struct store *store, const struct apus_graph_event *event)
+{
+	const struct apus_endpoint_info *e = event->endpoint;
+	const bool takes_identities = apus_endpoint_info_takes_identities(e);
+	struct apus_feed_request request;
+	const bool resumes =
+		takes_identities &&
+		apus_feed_request_read(apus_endpoint_info_data(e).group_data, &request);
+	struct client *c = calloc(1, sizeof(*c) + (resumes ? 2 * sizeof(request) : 0));
+
+	if (!c || !stream_init(&c->stream, e->topic, e->type_name, event->keyed, e->qos)) {
+		complain("a reader of %s is not served: no memory", shown(e->topic));
+		free(c);
+		return NULL;
+	}
+	c->store = store;
+	c->guid = e->guid;
+	c->requested = *e->qos;
+	c->requested.partitions = c->stream.qos.partitions;
+	c->joined_ns = session_now_ns();
+	c->takes_identities = takes_identities;
+	c->resumes = c->has_announced = resumes;
+	c->due_ns = resumes ? 0 : store->discovered_ns;
+	c->is_urgent = true;
+	if (resumes) {
+		c->announced = memcpy(c + 1, &request, sizeof(request));
+		c->request = c->announced + 1;
+	}
+	return c;
 }
 
 void courier_on_reader(struct store *store, const struct apus_graph_event *event)
 {
-	const struct apus_endpoint_info *e = event->endpoint;
-	struct late_joiner *known = find_reader(store, &e->guid), *r = NULL;
+	struct client *c = event->change < APUS_GRAPH_LEFT ? make_client(store, event) : NULL;
+	struct client *known = store->clients;
 
-	if (event->change < APUS_GRAPH_LEFT) {
-		r = calloc(1, sizeof(*r));
-		if (!r || !stream_init(&r->stream, e->topic, e->type_name, event->keyed, e->qos)) {
-			complain("a reader of %s is not served: no memory", shown(e->topic));
-			free(r);
-			return;
+	while (known && (known->left ||
+			 memcmp(&known->guid, &event->endpoint->guid, sizeof(known->guid)) != 0))
+		known = known->next;
+	/* A reader that moves to other partitions joins anew. */
+	if (c && known && stream_same_place(&c->stream, &known->stream)) {
+		if (c->resumes && known->resumes) {
+			*known->announced = *c->announced;
+			known->has_announced = true;
 		}
-	}
-	/* A reader that moves to other partitions joins anew; other changes do not concern it. */
-	if (r && known && stream_same_place(&r->stream, &known->stream)) {
-		stream_fini(&r->stream);
-		free(r);
+		free_client(c);
 		return;
 	}
 	if (known)
 		known->left = true;
-	if (!r)
+	if (!c)
 		return;
-	r->guid = e->guid;
-	r->requested = *e->qos;
-	r->requested.partitions = r->stream.qos.partitions;
-	r->joined_ns = session_now_ns();
-	r->last_id = store->database.last_id;
-	r->next = store->readers;
-	store->readers = r;
+	c->next = store->clients;
+	store->clients = c;
 }
 
-/* ---- choosing samples, under the lock ---- */
-
-struct choice {
-	struct store *store;
-	struct late_joiner *reader;
-};
-
-static bool is_owed(const struct choice *c, const struct stored *stored)
+/* Frees the readers that have left, takes the new requests, and returns the first reader. Other threads
+ * add readers only at the head, so the list from there on stays as it is. */
+static struct client *update_clients(struct store *store)
 {
-	const struct source *own = tap_find(c->store->tap, &stored->sample.writer);
-	const struct source *latest = tap_find(c->store->tap, &stored->latest_writer);
-	const struct late_joiner *r = c->reader;
-	const struct writer_state *w = latest ? latest->user : NULL;
+	struct client *first, *gone = NULL, *c;
 
-	if ((own && !own->ended) || (latest && !latest->ended))
-		return false;
-	if (!w)
-		return r->from_ns == 0; /* it left long ago */
-	return w->ended_ns > r->from_ns && w->ended_ns <= r->to_ns && w->silent_ns <= r->joined_ns;
-}
-
-static bool add_to_batch(void *user, const struct stored *stored)
-{
-	const struct choice *c = user;
-	struct late_joiner *r = c->reader;
-	uint32_t bytes = stored->sample.payload_bytes;
-	uint32_t largest = bytes > r->largest_bytes ? bytes : r->largest_bytes;
-
-	if (is_owed(c, stored)) {
-		if (r->batch_count == (r->is_notice ? 1 : BATCH_SAMPLES) ||
-		    (r->batch_count > 0 && (uint64_t)largest * (r->batch_count + 1) > BATCH_BYTES))
-			return false;
-		mcap_put_bytes(&r->batch, &stored->sample, sizeof(stored->sample));
-		mcap_put_bytes(&r->batch, stored->sample.payload, bytes);
-		r->largest_bytes = largest;
-		r->batch_count++;
+	tap_lock(store->tap);
+	for (struct client **link = &store->clients; (c = *link);) {
+		if (c->left) {
+			*link = c->next;
+			c->next = gone;
+			gone = c;
+			continue;
+		}
+		if (c->has_announced) {
+			*c->request = *c->announced;
+			c->has_announced = c->has_sought = false;
+		}
+		link = &c->next;
 	}
-	r->after_id = stored->id;
-	return true;
+	first = store->clients;
+	tap_unlock(store->tap);
+	while ((c = gone)) {
+		gone = c->next;
+		end_feed(c);
+		free_client(c);
+	}
+	return first;
 }
 
-/* The type's name is not compared. A reader of another type never matches, but a program such as
- * `apus sub` learns the type from the writer's announcement and comes back with the right one. */
-static bool suits(const struct shelf *shelf, const struct late_joiner *r)
+static void plan_round(struct client *c, int64_t after_id, int64_t delay_ns, bool is_urgent)
 {
-	return strcmp(shelf->stream.topic, r->stream.topic) == 0 &&
-	       apus_qos_mismatch(&shelf->stream.qos, &r->requested) == APUS_POLICY_NONE;
+	if (after_id < c->due_id)
+		c->due_id = after_id;
+	if (!c->is_urgent)
+		c->due_ns = session_deadline(delay_ns);
+	c->is_urgent |= is_urgent;
+}
+
+void courier_on_writer(struct store *store, const struct writer_state *w)
+{
+	tap_lock(store->tap);
+	for (struct client *c = store->clients; c; c = c->next) {
+		if (!client_suits(c, w->shelf))
+			continue;
+		if (w->contested_id && c->takes_identities && !c->resumes)
+			plan_round(c, w->contested_id - 1, QUIET_NS, false);
+		if (w->ended_ns && w->origin.first_id &&
+		    (c->takes_identities || w->silent_ns <= c->joined_ns))
+			plan_round(c, c->takes_identities ? w->origin.first_id - 1 : 0, 0, true);
+	}
+	tap_unlock(store->tap);
+}
+
+/* A reader of another type never matches, but a program such as `apus sub` learns the type from the
+ * feed's announcement and comes back with the right one. */
+bool client_suits(const struct client *c, const struct shelf *shelf)
+{
+	return strcmp(shelf->stream.topic, c->stream.topic) == 0 &&
+	       apus_qos_mismatch(&shelf->stream.qos, &c->requested) == APUS_POLICY_NONE;
 }
 
 /* Partitions keep endpoints apart on purpose, so only other policies are worth a notice. */
-static bool conflicts(const struct shelf *shelf, const struct late_joiner *r)
+static bool conflicts(const struct client *c, const struct shelf *shelf)
 {
 	struct apus_qos placed = shelf->stream.qos;
 
-	placed.partitions = r->requested.partitions;
-	placed.partition_count = r->requested.partition_count;
-	return strcmp(shelf->stream.topic, r->stream.topic) == 0 && !suits(shelf, r) &&
+	placed.partitions = c->requested.partitions;
+	placed.partition_count = c->requested.partition_count;
+	return strcmp(shelf->stream.topic, c->stream.topic) == 0 && !client_suits(c, shelf) &&
 	       apus_qos_mismatch(&shelf->stream.qos, &placed) != APUS_POLICY_PARTITION;
 }
 
-/* Loads a batch from the reader's present shelf or a later one. Returns false if there is none. */
-static bool load_from_shelves(struct store *store, struct late_joiner *r)
+static bool has_type_of(const struct client *c, const struct shelf *shelf)
 {
-	for (; r->shelf; r->shelf = r->shelf->next, r->after_id = 0) {
-		if (r->is_notice ? conflicts(r->shelf, r) : suits(r->shelf, r))
-			database_visit(&store->database, r->shelf, r->after_id, r->last_id,
-				       add_to_batch, &(struct choice){store, r});
-		if (r->batch_count > 0)
-			return true;
+	return strcmp(shelf->stream.type_name, c->stream.type_name) == 0;
+}
+
+void client_note(struct client *c, unsigned tag, struct apus_sample_identity id, int64_t time_ns)
+{
+	queue_push(&c->outbox,
+		   &(struct queued){{id.guid, id.seq, .source_time_ns = time_ns}, NULL, tag});
+}
+
+bool client_pass(struct client *c, const struct row *row)
+{
+	c->after_id = row->id;
+	return ++c->step_rows < STEP_ROWS && c->outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* ---- rounds ---- */
+
+static void enter(struct client *c, enum phase phase, int64_t duration_ns)
+{
+	c->phase = phase;
+	c->progress_ns = session_now_ns();
+	c->phase_end_ns = c->progress_ns + duration_ns;
+}
+
+static const struct shelf *shelf_from(const struct client *c, const struct shelf *shelf)
+{
+	while (shelf && !(c->is_notice ? conflicts(c, shelf) : client_suits(c, shelf)))
+		shelf = shelf->next;
+	return shelf;
+}
+
+/* Goes on with this shelf or a later one, or ends the round. */
+static void search_from(struct client *c, const struct shelf *shelf)
+{
+	end_feed(c);
+	c->shelf = shelf_from(c, shelf);
+	if (!c->shelf && !c->is_answered) {
+		c->is_notice = c->is_answered = true;
+		c->shelf = shelf_from(c, c->store->database.shelves);
 	}
-	return false;
+	c->after_id = c->round.after_id;
+	enter(c, c->shelf ? SEARCHING : IDLE, 0);
 }
 
-/* Loads the reader's next batch, if it is owed any. */
-static void load_batch(struct store *store, struct late_joiner *r)
+/* The one feed of a reader that resumes has the newest version of the reader's type. */
+static const struct shelf *first_shelf(const struct client *c)
 {
-	if (!r->shelf && (r->to_ns == 0 || r->to_ns < store->last_departure_ns)) {
-		r->from_ns = r->to_ns;
-		r->to_ns = session_now_ns();
-		r->shelf = store->database.shelves;
-		r->after_id = 0;
+	const struct shelf *first = c->store->database.shelves;
+
+	for (const struct shelf *s = first; s && c->resumes; s = s->next)
+		if (client_suits(c, s) && has_type_of(c, s))
+			first = s;
+	return first;
+}
+
+static void begin_round(struct client *c)
+{
+	c->round = (struct round){c->resumes ? 0 : c->due_id, c->store->database.last_id,
+				  c->round.to_ns, session_now_ns()};
+	c->due_ns = INT64_MAX;
+	c->due_id = c->resumes ? 0 : INT64_MAX;
+	c->is_urgent = c->is_notice = c->has_sought = false;
+	c->removed_id = 0;
+	search_from(c, first_shelf(c));
+}
+
+static void warn(struct client *c, const char *why)
+{
+	if (!c->has_warned)
+		complain("warning: a reader of %s has not got all stored samples: %s",
+			 shown(c->stream.topic), shown(why));
+	c->has_warned = true;
+}
+
+/* A reader that drops duplicates gets the round again. */
+static void give_up(struct client *c, const char *why)
+{
+	if (!c->is_notice && has_type_of(c, c->shelf)) {
+		warn(c, why);
+		if (c->takes_identities) {
+			c->round.to_ns = c->round.from_ns;
+			plan_round(c, c->round.after_id, RETRY_NS, true);
+		}
 	}
-	r->is_notice = false;
-	if (!load_from_shelves(store, r) && !r->answered) {
-		r->is_notice = true;
-		r->shelf = store->database.shelves;
-		load_from_shelves(store, r);
-	}
-	r->answered = true;
+	search_from(c, c->is_notice || c->resumes ? NULL : c->shelf->next);
 }
 
-/* Whether a departure since the reader's last round can concern it. Spares a scan of its shelves. */
-static bool may_be_owed(const struct store *store, const struct late_joiner *r)
+/* ---- feeds ---- */
+
+static void create_feed(struct client *c)
 {
-	if (r->shelf || r->to_ns == 0)
-		return true;
-	if (r->to_ns >= store->last_departure_ns)
-		return false;
-	for (const struct source *s = tap_sources(store->tap); s; s = s->next) {
-		const struct writer_state *w = s->user;
-
-		if (w && w->ended_ns > r->to_ns && w->silent_ns <= r->joined_ns)
-			return true;
-	}
-	return false;
-}
-
-/* ---- delivering, without the lock ---- */
-
-static void end_batch(struct late_joiner *r)
-{
-	apus_writer_destroy(r->writer);
-	free(r->batch.data);
-	r->writer = NULL;
-	r->batch = (struct mcap_buffer){0};
-	r->batch_count = r->largest_bytes = 0;
-}
-
-static void give_up(struct late_joiner *r, const char *why)
-{
-	char guid[GUID_TEXT_BYTES];
-
-	if (!r->is_notice && strcmp(r->shelf->stream.type_name, r->stream.type_name) == 0)
-		complain("warning: reader %s of %s has not got all stored samples: %s",
-			 guid_to_text(&r->guid, guid), shown(r->stream.topic), shown(why));
-	r->after_id = INT64_MAX;
-	end_batch(r);
-}
-
-static void enter(struct late_joiner *r, enum phase phase, int64_t duration_ns)
-{
-	r->phase = phase;
-	r->phase_end_ns = session_deadline(duration_ns);
-}
-
-static void create_writer(struct store *store, struct late_joiner *r)
-{
-	const struct stream *s = &r->shelf->stream;
+	const struct stream *s = &c->shelf->stream;
 	struct apus_qos qos = s->qos;
 	struct apus_endpoint_options o = {
-		s->topic, r->shelf->type ? r->shelf->type : apus_type_opaque(s->keyed),
+		s->topic, c->shelf->type ? c->shelf->type : apus_type_opaque(s->keyed),
 		s->type_name, &qos};
 	int rc;
 
 	qos.history = APUS_KEEP_ALL;
-	qos.depth = 1;
-	qos.max_samples = qos.max_samples_per_instance = qos.max_instances = r->batch_count;
-	qos.max_sample_bytes = r->largest_bytes < 64 ? 64 : r->largest_bytes;
-	qos.max_matches = 1;
+	qos.depth = qos.max_matches = 1;
+	qos.max_blocking_ns = 0;
 	qos.autodispose = false;
 	if (qos.ownership == APUS_EXCLUSIVE)
 		qos.strength = INT32_MIN; /* any live writer takes precedence */
-	rc = r->batch.failed ? APUS_ENOMEM
-			     : apus_writer_create_for(store->participant, &o, &r->guid, &r->writer);
-	if (rc != 0)
-		give_up(r, apus_last_error(rc));
-	enter(r, MATCHING, r->is_notice ? NOTICE_NS : MATCH_NS);
+	if (c->resumes)
+		qos.lifespan_ns = APUS_INFINITE_NS;
+	queue_clear(&c->outbox);
+	c->heard = (struct heard){0};
+	c->is_answered = true;
+	rc = apus_feed_create(c->store->participant, &o, &c->guid, &c->feed);
+	if (rc == 0)
+		rc = apus_writer_set_demote_after(c->feed, APUS_INFINITE_NS);
+	if (rc == 0)
+		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);
+	else
+		give_up(c, apus_last_error(rc));
 }
 
-static void send_batch(struct late_joiner *r)
+static void search(struct client *c)
 {
-	struct apus_raw_sample sample;
-	int failure = 0;
+	if (!c->resumes && values_fill(c))
+		search_from(c, c->shelf->next);
+	else if (c->resumes || !queue_is_empty(&c->outbox))
+		create_feed(c);
+}
 
-	for (size_t at = 0; at < r->batch.bytes; at += sizeof(sample) + sample.payload_bytes) {
-		int rc;
+/* Returns false while the feed is full. */
+static bool flush(struct client *c)
+{
+	for (struct queued item; queue_peek(&c->outbox, &item); queue_pop(&c->outbox, &item)) {
+		const int rc =
+			item.detail ? apus_feed_write(c->feed, &item.sample, (unsigned)item.detail)
+				    : apus_write_raw(c->feed, &item.sample);
 
-		memcpy(&sample, r->batch.data + at, sizeof(sample));
-		sample.payload = r->batch.data + at + sizeof(sample);
-		rc = apus_write_raw(r->writer, &sample);
-		if (rc != 0 && failure++ == 0)
-			complain("warning: a stored sample of %s cannot be sent: %s",
-				 shown(r->stream.topic), shown(apus_last_error(rc)));
+		if (rc == APUS_EAGAIN || rc == APUS_ETIMEDOUT || rc == APUS_ENOMEM)
+			return false;
+		if (rc != 0)
+			warn(c, apus_last_error(rc));
+		c->progress_ns = session_now_ns();
 	}
-	/* A best-effort reader acknowledges nothing, so it gets a moment instead. */
-	enter(r, SENDING, r->requested.reliability == APUS_RELIABLE ? ACKNOWLEDGE_NS : SETTLE_NS);
+	return true;
 }
 
-static void advance(struct late_joiner *r)
+/* The feed is polled ever more rarely while nothing moves. */
+static int64_t soon(const struct client *c)
 {
-	bool over = session_now_ns() >= r->phase_end_ns;
-	bool reliable = r->requested.reliability == APUS_RELIABLE;
-	int acked = r->phase == SENDING && reliable ? apus_writer_wait_acked(r->writer, 0) : 0;
+	const int64_t pause_ns = NS_PER_MS / 4 + (session_now_ns() - c->progress_ns) / 4;
 
-	if (r->phase == MATCHING && apus_writer_matched(r->writer) > 0)
-		enter(r, SETTLING, SETTLE_NS);
-	else if (r->phase == SETTLING && over)
-		send_batch(r);
-	else if (acked != 0 && acked != APUS_ETIMEDOUT)
-		give_up(r, apus_last_error(acked));
-	else if (r->phase == SENDING && (reliable ? acked == 0 : over))
-		end_batch(r);
-	else if (over)
-		give_up(r, r->phase == MATCHING ? "it does not match"
-						: "it does not acknowledge them");
+	return session_deadline(pause_ns < POLL_MAX_NS ? pause_ns : POLL_MAX_NS);
 }
 
-static void free_reader(struct late_joiner *r)
+static int64_t send_step(struct client *c)
 {
-	end_batch(r);
-	stream_fini(&r->stream);
-	free(r);
+	bool is_done;
+
+	if (!flush(c))
+		return soon(c);
+	is_done = c->resumes ? log_fill(c) : values_fill(c);
+	if (!flush(c))
+		return soon(c);
+	if (c->outbox.buffer.failed)
+		give_up(c, "no memory");
+	else if (is_done && c->resumes)
+		return INT64_MAX;
+	else if (is_done)
+		enter(c, DRAINING, c->requested.reliability == APUS_RELIABLE ? 0 : SETTLE_NS);
+	return 0;
 }
 
-/* Unlinks one reader that has left, and returns it. Under the lock. */
-static struct late_joiner *take_leaver(struct store *store)
+/* A second match, as after a change of the route, lacks what the first had not delivered. */
+static bool has_lost_match(const struct client *c)
 {
-	for (struct late_joiner **link = &store->readers, *r; (r = *link); link = &r->next) {
-		if (r->left) {
-			*link = r->next;
-			return r;
+	struct apus_matched_status status;
+
+	return apus_writer_matched_status(c->feed, NULL, &status) >= 0 && status.total > 1;
+}
+
+/* Returns when the next step is due; 0: at once. */
+static int64_t step(struct client *c)
+{
+	const bool is_over = session_now_ns() >= c->phase_end_ns;
+	int rc;
+
+	c->step_rows = 0;
+	if (c->phase >= SENDING && has_lost_match(c))
+		give_up(c, "its match was interrupted");
+	switch (c->phase) {
+	case IDLE: return c->due_ns;
+	case SEARCHING: search(c); break;
+	case MATCHING:
+		if (apus_writer_matched(c->feed) > 0)
+			enter(c, SETTLING,
+			      c->requested.reliability == APUS_RELIABLE ? 0 : SETTLE_NS);
+		else if (is_over)
+			give_up(c, "it does not match");
+		else
+			return soon(c);
+		break;
+	case SETTLING:
+		if (!is_over)
+			return c->phase_end_ns;
+		enter(c, SENDING, 0);
+		break;
+	case SENDING: return send_step(c);
+	case DRAINING:
+		rc = is_over ? apus_writer_wait_acked(c->feed, 0) : APUS_ETIMEDOUT;
+		if (rc == APUS_ETIMEDOUT)
+			return soon(c);
+		if (rc == 0)
+			search_from(c, c->shelf->next);
+		else
+			give_up(c, apus_last_error(rc));
+		break;
+	}
+	return 0;
+}
+
+/* A reader that resumes waits for the first shelf of its topic and type. */
+static bool is_due(const struct client *c)
+{
+	const struct shelf *shelf;
+
+	if (c->due_ns != INT64_MAX || !c->resumes)
+		return session_now_ns() >= c->due_ns;
+	shelf = first_shelf(c);
+	return shelf && client_suits(c, shelf) && has_type_of(c, shelf);
+}
+
+int64_t courier_poll(struct store *store)
+{
+	struct client *first = update_clients(store);
+	int64_t next_ns = INT64_MAX;
+	unsigned rounds = 0;
+
+	for (const struct client *c = first; c; c = c->next)
+		rounds += c->phase != IDLE && !c->resumes && !c->is_notice &&
+			  session_now_ns() - c->progress_ns < STALL_NS;
+	for (struct client *c = first; c; c = c->next) {
+		int64_t due_ns = 0;
+
+		if (c->phase == IDLE && is_due(c)) {
+			if (rounds++ < ROUNDS_MAX)
+				begin_round(c);
+			else
+				due_ns = session_deadline(NS_PER_MS);
 		}
+		for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
+			due_ns = step(c);
+		next_ns = due_ns < next_ns ? due_ns : next_ns;
 	}
-	return NULL;
-}
-
-bool courier_poll(struct store *store)
-{
-	struct late_joiner *first, *r;
-	unsigned busy = 0, notices = 0; /* apart, so that notices delay no delivery */
-
-	tap_lock(store->tap);
-	while ((r = take_leaver(store))) {
-		tap_unlock(store->tap);
-		free_reader(r);
-		tap_lock(store->tap);
-	}
-	/* Other threads add readers only at the head, so the list from here on stays as it is. */
-	first = store->readers;
-	for (r = first; r; r = r->next)
-		*(r->is_notice ? &notices : &busy) += r->writer != NULL;
-	for (r = first; r && busy < DELIVERIES_MAX; r = r->next) {
-		if (r->writer || !may_be_owed(store, r))
-			continue;
-		load_batch(store, r);
-		*(r->is_notice ? &notices : &busy) += r->batch_count > 0;
-	}
-	tap_unlock(store->tap);
-	for (r = first; r; r = r->next) {
-		if (r->writer)
-			advance(r);
-		else if (r->batch_count > 0)
-			create_writer(store, r);
-	}
-	return busy + notices > 0;
+	return next_ns;
 }
 
 void courier_fini(struct store *store)
 {
-	for (struct late_joiner *r = store->readers; r; r = store->readers) {
-		store->readers = r->next;
-		free_reader(r);
-	}
+	for (struct client *c = store->clients; c; c = c->next)
+		c->left = true;
+	update_clients(store);
 }

@@ -85,7 +85,7 @@ static uint32_t record_traits(const uint8_t *payload, size_t payload_bytes)
 
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes)
 {
-	return record_traits(payload, payload_bytes) != 0;
+	return record_traits(payload, payload_bytes) & ~(uint32_t)APUS_TRAITS_FOR_PEERS;
 }
 
 /* A writer that has traits for XCDR2 lists one representation, XCDR1, after the list's length. */

@@ -23,7 +23,14 @@ enum apus_wire_trait {
 	APUS_TRAIT_OLD_OBJECTS = 1 << 2,
 	/** Its TypeObjects are the standard ones, and differ from those of idlc 0.10. */
 	APUS_TRAIT_NEW_OBJECTS = 1 << 3,
+	/** A store's writer for the one reader whose GUID is its GROUP_DATA; see <apus/store.h>. */
+	APUS_TRAIT_FEED = 1 << 4,
+	APUS_TRAIT_TAKES_IDENTITIES = 1 << 5, /**< a reader that understands such a writer */
+	APUS_TRAIT_STORES = 1 << 6,           /**< a reader that acknowledges after a commit */
 };
+
+/** The traits that Apus peers read. */
+#define APUS_TRAITS_FOR_PEERS (APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES)
 
 /** The traits for which some peer gets XCDR2. */
 #define APUS_TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)

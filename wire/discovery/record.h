@@ -162,7 +162,7 @@ struct apus_wire_endpoint_record {
 	struct apus_guid guid;
 	bool is_writer;
 	bool expects_inline_qos; /**< readers */
-	uint8_t traits;          /**< local endpoints: enum apus_wire_trait */
+	uint8_t traits;          /**< enum apus_wire_trait; of peers only APUS_TRAITS_FOR_PEERS */
 	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
 	uint8_t builtin_type;                    /**< APUS_PID_BUILTIN_TYPE, 0 if absent */

@@ -555,6 +555,8 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	put_type_information(&w, record);
 	if (record->builtin_type)
 		put_u32_param(&w, APUS_PID_BUILTIN_TYPE, record->builtin_type);
+	if (!record->is_writer && record->max_sample_bytes && record->traits)
+		put_u32_param(&w, APUS_PID_TYPE_MAX_SIZE_SERIALIZED, record->max_sample_bytes);
 	if (record->traits)
 		put_u32_param(&w, APUS_PID_TRAITS, record->traits);
 	return apus_wire_plist_finish(&w);

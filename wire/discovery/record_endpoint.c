@@ -7,6 +7,7 @@
  */
 #include <assert.h>
 
+#include "wire/discovery/form.h"
 #include "wire/discovery/record_walk.h"
 
 #define DEFAULT_BLOCKING_NS (INT64_C(100) * 1000000)
@@ -360,12 +361,16 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 	case APUS_PID_TYPE_MAX_SIZE_SERIALIZED:
 		record->max_sample_bytes = apus_wire_value_u32(value);
 		return APUS_WIRE_ACCEPT;
+	case APUS_PID_TRAITS:
 	case APUS_PID_BUILTIN_TYPE: {
 		/* A copy: another vendor may use this id for a value of any length. */
 		struct apus_wire_value copy = *value;
 		uint32_t number = apus_wire_value_u32(&copy);
 
-		record->builtin_type = number <= UINT8_MAX ? (uint8_t)number : 0;
+		if (id == APUS_PID_TRAITS)
+			record->traits = number & APUS_TRAITS_FOR_PEERS;
+		else
+			record->builtin_type = number <= UINT8_MAX ? (uint8_t)number : 0;
 		return APUS_WIRE_ACCEPT;
 	}
 	case APUS_PID_TYPE_CONSISTENCY: return read_consistency(value, &record->qos.consistency);

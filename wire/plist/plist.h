@@ -79,9 +79,8 @@ enum apus_wire_pid {
 	APUS_PID_FASTDDS_VERSION = 0x8000, /* four octets, the major version first */
 	APUS_PID_CYCLONE_VERSION = 0x8007, /* five uint32, then "host/version/system/system" */
 	APUS_PID_SHM = 0x8e01, /* ours, of participants of our vendor only: struct apus_wire_shm */
-	APUS_PID_VERSION = 0x8e02, /* ours, of participants: as APUS_PID_FASTDDS_VERSION */
-	APUS_PID_TRAITS =
-		0x8e03, /* ours, of endpoints: enum apus_wire_trait; only its sender reads it */
+	APUS_PID_VERSION = 0x8e02,      /* ours, of participants: as APUS_PID_FASTDDS_VERSION */
+	APUS_PID_TRAITS = 0x8e03,       /* ours, of endpoints: enum apus_wire_trait */
 	APUS_PID_BUILTIN_TYPE = 0x8e04, /* ours, of endpoints: see control/types/builtin.h */
 	APUS_PID_FEATURES = 0x8e05,     /* ours, of participants: enum apus_wire_feature */
 };

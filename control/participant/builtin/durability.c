@@ -31,19 +31,17 @@ static bool knows_store(const struct apus_participant *p)
 	return false;
 }
 
-/* The reader of the store that has matched last, or NULL. An earlier one may have died. */
-static const struct apus_ctl_endpoint *store_of(const struct apus_participant *p,
-						const struct apus_writer *w)
+/* The writer's next match with a store after `m` (NULL: the first), or NULL. */
+static const struct apus_ctl_match *next_store(const struct apus_writer *w,
+					       const struct apus_ctl_match *m)
 {
-	const struct apus_ctl_match *m = NULL, *last = NULL;
+	const struct apus_ctl_graph *g = w->participant->graph;
 
-	while ((m = apus_ctl_graph_next_match(p->graph, w->endpoint, m))) {
-		const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint_at(p->graph, m->reader);
-
-		if (apus_ctl_participant_is_store(e->participant) && (!last || m->id > last->id))
-			last = m;
-	}
-	return last ? apus_ctl_graph_endpoint_at(p->graph, last->reader) : NULL;
+	while ((m = apus_ctl_graph_next_match(g, w->endpoint, m)) &&
+	       !apus_ctl_participant_is_store(
+		       apus_ctl_graph_endpoint_at(g, m->reader)->participant))
+		continue;
+	return m;
 }
 
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *w)
@@ -74,43 +72,66 @@ static struct apus_mono search_limit(struct apus_participant *p, struct apus_mon
 	return apus_mono_before(end, deadline) ? end : deadline;
 }
 
-/* Returns 0 with the store's reader, APUS_EAGAIN, APUS_ENOENT or APUS_ELOST. Takes the lock. */
-static int find_store(struct apus_writer *w, struct apus_guid *reader_out)
-{
-	struct apus_participant *p = w->participant;
-	const struct apus_ctl_endpoint *reader;
-	int rc = 0;
+/* One call of apus_writer_wait_stored(). */
+struct inquiry {
+	apus_seq target;
+	uint32_t largest_bytes; /* of the samples up to there */
+	uint32_t limit_bytes;   /* of a store that has skipped that sample */
+};
 
-	pthread_mutex_lock(&p->lock);
-	reader = store_of(p, w);
-	if (reader)
-		*reader_out = reader->guid;
-	else if (w->endpoint->own->met_store)
-		rc = APUS_ELOST;
-	else
-		rc = is_searching(p, w) ? APUS_EAGAIN : APUS_ENOENT;
-	pthread_mutex_unlock(&p->lock);
-	return rc;
+/* Returns 0 if a store has all samples, APUS_ELIMIT if each store has skipped one, APUS_ETIMEDOUT if a
+ * store may yet acknowledge, and APUS_ELOST without a store. Under both locks. */
+static int ask_stores(const struct apus_writer *w, struct inquiry *q)
+{
+	int rc = APUS_ELOST;
+
+	for (const struct apus_ctl_match *m = NULL; (m = next_store(w, m));) {
+		const struct apus_ctl_endpoint *e =
+			apus_ctl_graph_endpoint_at(w->participant->graph, m->reader);
+		/* NULL until the worker applies the match. */
+		const struct apus_dp_writer_state *s = apus_dp_writer_find_state(w->dp, &e->guid);
+		const uint32_t limit_bytes = e->record->max_sample_bytes;
+
+		/* A store's best-effort reader is for other writers, and a reliable one follows it. */
+		if (!apus_ctl_endpoint_is_reliable(e)) {
+			rc = rc == APUS_ELOST ? APUS_EAGAIN : rc;
+		} else if (!s || apus_dp_writer_acked_by(w->dp, s) < q->target) {
+			rc = APUS_ETIMEDOUT;
+		} else if (limit_bytes == 0 || q->largest_bytes <= limit_bytes) {
+			return 0;
+		} else if (rc != APUS_ETIMEDOUT) {
+			q->limit_bytes = limit_bytes;
+			rc = APUS_ELIMIT;
+		}
+	}
+	return rc == APUS_EAGAIN ? APUS_ETIMEDOUT : rc;
 }
 
-/* The first call sends what waits in a batch, and sets `*target`, which is negative until then. */
-static bool has_acknowledged(struct apus_writer *w, const struct apus_guid *reader,
-			     apus_seq *target)
+/* As ask_stores(), or APUS_EAGAIN while the writer searches a store, or APUS_ENOENT. The first call sends
+ * what waits in a batch, and sets the target, which is negative until then. Takes both locks. */
+static int inquire(struct apus_writer *w, struct inquiry *q)
 {
-	const struct apus_dp_writer_state *s;
-	bool has_all;
+	struct apus_participant *p = w->participant;
+	int rc;
 
+	pthread_mutex_lock(&p->lock);
 	apus_dp_writer_turn(w);
-	if (*target < 0) {
+	if (q->target < 0) {
 		apus_dp_writer_release(w->dp, apus_mono_now());
-		*target = w->dp->last;
+		apus_dp_writer_ask_now(w->dp, apus_mono_now());
+		*q = (struct inquiry){w->dp->last, w->dp->unchecked_bytes};
 	}
 	if (w->dp->shm_count)
 		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
-	s = apus_dp_writer_find_state(w->dp, reader); /* NULL until the worker applies the match */
-	has_all = s && apus_dp_writer_acked_by(w->dp, s) >= *target;
+	if (!w->endpoint->own->met_store)
+		rc = is_searching(p, w) ? APUS_EAGAIN : APUS_ENOENT;
+	else
+		rc = w->dp->config.reliable ? ask_stores(w, q) : APUS_ENOENT;
+	if ((rc == 0 || rc == APUS_ELIMIT) && q->target == w->dp->last)
+		w->dp->unchecked_bytes = 0;
 	apus_dp_worker_end_turn(w->worker);
-	return has_all;
+	pthread_mutex_unlock(&p->lock);
+	return rc;
 }
 
 static int explain(const struct apus_writer *w, int rc)
@@ -119,6 +140,8 @@ static int explain(const struct apus_writer *w, int rc)
 
 	if (rc == APUS_ELOST)
 		cause = "its store has left or died, and may lack samples; start it and write them again";
+	else if (rc == APUS_ENOENT && !w->dp->config.reliable)
+		cause = "a store cannot confirm best-effort samples; make the writer reliable";
 	else if (rc == APUS_ENOENT)
 		cause = "no store keeps this topic; run `apus store --db FILE` in this domain";
 	else if (rc == APUS_EDEADLK)
@@ -129,7 +152,7 @@ static int explain(const struct apus_writer *w, int rc)
 int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
-	apus_seq target = -1;
+	struct inquiry q = {.target = -1};
 	struct apus_dp_wait wait;
 	bool is_needed;
 	int queued;
@@ -148,16 +171,21 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 	pthread_mutex_unlock(&writer->participant->lock);
 	wait = apus_dp_writer_wait(writer);
 	while (is_needed) {
-		struct apus_guid reader;
-		int rc = find_store(writer, &reader);
+		const int rc = inquire(writer, &q);
 
-		if (rc == 0 && has_acknowledged(writer, &reader, &target))
+		if (rc == 0)
 			break;
-		if (rc != 0 && rc != APUS_EAGAIN)
+		if (rc == APUS_ELIMIT)
+			return apus_fail(
+				rc,
+				"writer \"%s\": the store has skipped a sample of %u bytes; raise its --max-sample (%u)",
+				writer->topic, q.largest_bytes, q.limit_bytes);
+		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return explain(writer, rc);
 		if (!apus_mono_before(apus_mono_now(), deadline))
 			return explain(writer, APUS_ETIMEDOUT);
-		apus_dp_wait(&wait, rc ? search_limit(writer->participant, deadline) : deadline);
+		apus_dp_wait(&wait, rc == APUS_EAGAIN ? search_limit(writer->participant, deadline)
+						      : deadline);
 	}
 	return 0;
 }
@@ -183,7 +211,7 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
 {
-	if (!needs_store(w) || p->store_warned || store_of(p, w))
+	if (!needs_store(w) || p->store_warned || next_store(w, NULL))
 		return;
 	apus_warn_once(&p->store_warned,
 		       "writer \"%s\" is %s but finds no store, so its samples end with it; "

@@ -162,6 +162,7 @@ struct apus_participant {
 	struct apus_ctl_alive alive;
 	struct apus_mono store_search_due; /* builtin/durability.c; 0: none */
 	bool store_warned;
+	_Atomic bool has_new_request; /* entity/resume.c; workers set it */
 	struct apus_ctl_shm *shm; /* shm/shm.c; NULL: not configured */
 	struct apus_ctl_shm_counters shm_counters;
 	struct apus_ctl_stats_file *stats; /* status/stats.c; NULL: none is kept */

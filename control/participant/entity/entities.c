@@ -7,6 +7,7 @@
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
 #include "control/participant/entity/reader_limits.h"
+#include "control/participant/entity/resume.h"
 #include "control/participant/entity/user_data.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/shm/shm.h"
@@ -18,6 +19,7 @@
 #include "control/types/traits.h"
 #include "dataplane/api/write.h"
 #include "dataplane/core/keyplan.h"
+#include "dataplane/reader/durable/resume.h"
 #include "wire/discovery/form.h"
 #include "wire/cdr/in_place.h"
 #include "wire/cdr/transcode.h"
@@ -256,7 +258,8 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->guid = next_guid(p, &p->writer_key,
 			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
-	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL && !c->directed;
+	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL && !c->directed && !w->is_feed;
+	c->is_stored = c->transient_local && qos->durability >= APUS_TRANSIENT;
 	c->match_max = qos->max_matches;
 	c->deadline_ns = qos->deadline_ns;
 	c->liveliness = qos->liveliness;
@@ -361,7 +364,8 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
 		.data = *(data ? data : &no_data),
-		.traits = qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2,
+		.traits = (qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2) |
+			  (w->is_feed ? APUS_TRAIT_FEED : 0),
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
 		.max_sample_bytes = w->dp->config.cache.payload_bytes_max,
 		.topic = o->topic,
@@ -451,6 +455,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->own_representations = qos.representation_count > 0;
 	w->max_blocking_ns = qos.max_blocking_ns;
 	w->loan_max = options->loans;
+	w->is_feed = purpose.sole_reader && data; /* only apus_feed_create() has both */
 	w->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, true);
 	pthread_mutex_lock(&participant->lock);
@@ -500,6 +505,17 @@ int apus_writer_create_for(struct apus_participant *participant,
 	return apus_ctl_writer_create(participant, options, NULL,
 				      (struct apus_ctl_writer_purpose){.sole_reader = reader},
 				      writer_out);
+}
+
+int apus_feed_create(struct apus_participant *participant,
+		     const struct apus_endpoint_options *options, const struct apus_guid *reader,
+		     struct apus_writer **feed_out)
+{
+	const struct apus_endpoint_data data = {.group_data = {reader, sizeof(*reader)}};
+	const struct apus_ctl_writer_purpose purpose = {.sole_reader = reader};
+
+	return reader ? apus_ctl_writer_create(participant, options, &data, purpose, feed_out)
+		      : apus_fail_argument();
 }
 
 int apus_writer_create_with_data(struct apus_participant *participant,
@@ -589,7 +605,8 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	h->max_samples_per_instance = qos->max_samples_per_instance;
 	h->deadline_ns = qos->deadline_ns;
 	h->by_source = qos->destination_order == APUS_BY_SOURCE;
-	h->by_instance = !(qos->ordered_access && qos->access_scope > APUS_SCOPE_INSTANCE);
+	h->by_instance =
+		!r->resumes && !(qos->ordered_access && qos->access_scope > APUS_SCOPE_INSTANCE);
 	h->purge_no_writers_ns = apus_ctl_domain_purge_delay(qos->autopurge_no_writers_ns);
 	h->purge_disposed_ns = apus_ctl_domain_purge_delay(qos->autopurge_disposed_ns);
 	h->instances.capacity = qos->max_instances;
@@ -695,6 +712,11 @@ static void generate_filter_name(const struct apus_reader *r, const char *topic,
 		 apus_guid_eid(&guid).value >> 8);
 }
 
+static bool announces_filter(const struct apus_reader *r)
+{
+	return !r->keeps_last_values && !r->resumes;
+}
+
 static int reader_record(struct apus_participant *p, struct apus_reader *r,
 			 const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			 const struct apus_endpoint_data *data)
@@ -711,7 +733,13 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	};
 	int rc;
 
-	if (o->filter_expression && !r->keeps_last_values) {
+	if (r->dp->defers_acks) {
+		source.traits = APUS_TRAIT_STORES;
+		source.max_sample_bytes = r->dp->config.payload_bytes_max;
+	} else if (r->dp->config.transient_local && !r->dp->config.sink) {
+		source.traits = APUS_TRAIT_TAKES_IDENTITIES;
+	}
+	if (o->filter_expression && announces_filter(r)) {
 		source.filter_name = o->filter_name;
 		if (!o->filter_name) {
 			generate_filter_name(r, o->topic, name);
@@ -757,7 +785,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 				       .board = &r->board};
 	int rc = reader_record(p, r, o, qos, data);
 
-	if (rc == 0 && o->filter_name && o->filter_expression && !r->keeps_last_values)
+	if (rc == 0 && o->filter_name && o->filter_expression && announces_filter(r))
 		rc = apus_ctl_check_filter_name(p, p->scratch);
 	if (rc == 0) {
 		apus_dp_worker_take_turn(r->worker);
@@ -789,10 +817,17 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
+/* All zero: an ordinary reader. */
+struct reader_kind {
+	const struct apus_ctl_sink *sink;
+	struct apus_dp_resume **resume;
+	bool keeps_last_values, ignores_own;
+};
+
 /* Under lock. */
 static int build_reader(struct apus_participant *p, struct apus_reader *r,
 			const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink)
+			const struct apus_endpoint_data *data, struct reader_kind kind)
 {
 	struct apus_dp_predicate *predicate;
 	int rc = compile_for(p, r, o->topic, o->type_name ? o->type_name : o->type->name,
@@ -801,10 +836,15 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 
 	if (rc != 0)
 		return rc;
-	rc = make_dp_reader(p, r, o, qos, sink);
+	rc = make_dp_reader(p, r, o, qos, kind.sink);
 	if (rc != 0) {
 		apus_ctl_filter_free(predicate);
 		return rc;
+	}
+	r->dp->defers_acks = kind.sink && kind.sink->defers_acks;
+	if (kind.resume) {
+		apus_dp_resume_attach(r->dp, *kind.resume);
+		*kind.resume = NULL;
 	}
 	return register_reader(p, r, o, qos, data, predicate);
 }
@@ -845,14 +885,11 @@ static int check_last_value(const char *topic, const struct apus_qos *qos)
 		"reader \"%s\": a last-value reader needs KEEP_LAST and no coherent access", topic);
 }
 
-enum reader_kind { ORDINARY, LAST_VALUE, IGNORING_OWN };
-
 static int create_reader(struct apus_participant *participant,
 			 const struct apus_endpoint_options *options,
-			 const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
-			 enum reader_kind kind, struct apus_reader **reader_out)
+			 const struct apus_endpoint_data *data, struct reader_kind kind,
+			 struct apus_reader **reader_out)
 {
-	const bool keeps_last_values = kind == LAST_VALUE;
 	struct apus_reader *r;
 	struct apus_qos qos;
 	int rc;
@@ -870,7 +907,7 @@ static int create_reader(struct apus_participant *participant,
 		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
 	if (rc == 0)
 		rc = check_room(participant, options, &qos, false);
-	if (rc == 0 && keeps_last_values)
+	if (rc == 0 && kind.keeps_last_values)
 		rc = check_last_value(options->topic, &qos);
 	if (rc != 0)
 		return rc;
@@ -881,13 +918,14 @@ static int create_reader(struct apus_participant *participant,
 	r->worker = participant->workers[options->worker_idx];
 	r->type = options->type;
 	r->subscriber = options->subscriber;
-	r->keeps_last_values = keeps_last_values;
-	r->ignores_own = kind == IGNORING_OWN;
+	r->keeps_last_values = kind.keeps_last_values;
+	r->resumes = kind.resume != NULL;
+	r->ignores_own = kind.ignores_own;
 	r->own_representations = qos.representation_count > 0;
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
 	pthread_mutex_lock(&participant->lock);
-	rc = build_reader(participant, r, options, &qos, data, sink);
+	rc = build_reader(participant, r, options, &qos, data, kind);
 	if (rc == 0) {
 		r->next = participant->readers;
 		r->link = &participant->readers;
@@ -914,7 +952,7 @@ static int create_reader(struct apus_participant *participant,
 int apus_reader_create(struct apus_participant *participant,
 		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, NULL, NULL, ORDINARY, reader_out);
+	return create_reader(participant, options, NULL, (struct reader_kind){0}, reader_out);
 }
 
 int apus_reader_create_with_data(struct apus_participant *participant,
@@ -922,14 +960,15 @@ int apus_reader_create_with_data(struct apus_participant *participant,
 				 const struct apus_endpoint_data *data,
 				 struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, data, NULL, ORDINARY, reader_out);
+	return create_reader(participant, options, data, (struct reader_kind){0}, reader_out);
 }
 
 int apus_reader_create_last_value(struct apus_participant *participant,
 				  const struct apus_endpoint_options *options,
 				  struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, NULL, NULL, LAST_VALUE, reader_out);
+	return create_reader(participant, options, NULL,
+			     (struct reader_kind){.keeps_last_values = true}, reader_out);
 }
 
 int apus_reader_create_ignoring_own(struct apus_participant *participant,
@@ -937,7 +976,8 @@ int apus_reader_create_ignoring_own(struct apus_participant *participant,
 				    const struct apus_endpoint_data *data,
 				    struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, data, NULL, IGNORING_OWN, reader_out);
+	return create_reader(participant, options, data, (struct reader_kind){.ignores_own = true},
+			     reader_out);
 }
 
 int apus_ctl_reader_create(struct apus_participant *participant,
@@ -945,7 +985,17 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
 			   struct apus_reader **reader_out)
 {
-	return create_reader(participant, options, data, sink, ORDINARY, reader_out);
+	return create_reader(participant, options, data, (struct reader_kind){.sink = sink},
+			     reader_out);
+}
+
+int apus_ctl_reader_create_resuming(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    const struct apus_endpoint_data *data,
+				    struct apus_dp_resume **resume, struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, data, (struct reader_kind){.resume = resume},
+			     reader_out);
 }
 
 void apus_reader_destroy(struct apus_reader *reader)
@@ -1019,7 +1069,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 	int rc;
 
 	apus_wire_endpoint_record_qos(old, partitions, &qos);
-	if (expression && !r->keeps_last_values) {
+	if (expression && announces_filter(r)) {
 		/* A name that other readers share goes on meaning their filter. */
 		if (old->filter.present && !shares_filter_name(p, r))
 			snprintf(name, sizeof(name), "%s",

@@ -10,6 +10,7 @@ control_sources += files(
   'reader_limits.c',
   'replier.c',
   'requester.c',
+  'resume.c',
   'service.c',
   'user_data.c',
   'writer_limits.c',

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "control/participant/entity/check.h"
+#include "control/participant/entity/resume.h"
 #include "control/participant/entity/user_data.h"
 #include "dataplane/api/write.h"
 
@@ -325,6 +326,21 @@ int apus_reader_set_data(struct apus_reader *reader, const struct apus_endpoint_
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	return set_data(reader->participant, reader->endpoint, reader->topic, reader->worker, data);
+}
+
+int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes group_data)
+{
+	struct apus_endpoint_data data = apus_wire_endpoint_record_data(reader->endpoint->record);
+	const char *names[APUS_WIRE_PARTITIONS_MAX];
+	struct apus_qos qos;
+	int rc;
+
+	data.group_data = group_data;
+	apus_wire_endpoint_record_qos(reader->endpoint->record, names, &qos);
+	rc = announce(reader->participant, reader->endpoint, reader->worker, &qos, &data);
+	if (rc == 0)
+		apus_ctl_domain_changed(reader->participant);
+	return rc;
 }
 
 /* --- looking --------------------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "control/participant/entity/raw.h"
 
 #include "base/error.h"
+#include "dataplane/reader/durable/durable.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key_hash.h"
 
@@ -102,11 +103,9 @@ int apus_raw_reader_create(struct apus_participant *participant,
 	return apus_raw_reader_create_with_data(participant, o, NULL, handler, reader_out);
 }
 
-int apus_raw_reader_create_with_data(struct apus_participant *participant,
-				     const struct apus_endpoint_options *o,
-				     const struct apus_endpoint_data *data,
-				     const struct apus_raw_handler *handler,
-				     struct apus_raw_reader **reader_out)
+static int create(struct apus_participant *participant, const struct apus_endpoint_options *o,
+		  const struct apus_endpoint_data *data, const struct apus_raw_handler *handler,
+		  bool defers_acks, struct apus_raw_reader **reader_out)
 {
 	struct apus_raw_reader *r;
 	int rc = 0;
@@ -124,14 +123,33 @@ int apus_raw_reader_create_with_data(struct apus_participant *participant,
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, o->filter_error);
 	if (rc == 0)
-		rc = apus_ctl_reader_create(participant, o, data,
-					    &(struct apus_ctl_sink){deliver, accept_change, r},
-					    &r->reader);
+		rc = apus_ctl_reader_create(
+			participant, o, data,
+			&(struct apus_ctl_sink){deliver, accept_change, r, defers_acks},
+			&r->reader);
 	if (rc != 0)
 		apus_raw_reader_destroy(r);
 	else
 		*reader_out = r;
 	return rc;
+}
+
+int apus_raw_reader_create_with_data(struct apus_participant *participant,
+				     const struct apus_endpoint_options *o,
+				     const struct apus_endpoint_data *data,
+				     const struct apus_raw_handler *handler,
+				     struct apus_raw_reader **reader_out)
+{
+	return create(participant, o, data, handler, false, reader_out);
+}
+
+int apus_raw_reader_create_deferred(struct apus_participant *participant,
+				    const struct apus_endpoint_options *o,
+				    const struct apus_endpoint_data *data,
+				    const struct apus_raw_handler *handler,
+				    struct apus_raw_reader **reader_out)
+{
+	return create(participant, o, data, handler, true, reader_out);
 }
 
 void apus_raw_reader_destroy(struct apus_raw_reader *reader)
@@ -143,17 +161,42 @@ void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 	free(reader);
 }
 
+/* Takes the worker lock. Returns NULL, without the lock, for a handle that is NULL or dead. */
+static struct apus_dp_reader *lock(struct apus_raw_reader *reader)
+{
+	if (!reader || !apus_dp_alive(reader->reader->fork_count))
+		return NULL;
+	apus_dp_reader_turn(reader->reader);
+	return reader->reader->dp;
+}
+
 void apus_raw_reader_resume(struct apus_raw_reader *reader)
 {
-	struct apus_reader *r;
+	struct apus_dp_reader *r = lock(reader);
 
-	if (!reader)
+	if (!r)
 		return;
-	r = reader->reader;
-	if (!apus_dp_alive(r->fork_count))
+	apus_dp_reader_ask_again(r, false, apus_mono_now());
+	apus_dp_worker_end_turn(r->worker);
+}
+
+void apus_raw_reader_mark(struct apus_raw_reader *reader)
+{
+	struct apus_dp_reader *r = lock(reader);
+
+	if (!r)
 		return;
-	apus_dp_reader_turn(r);
-	apus_dp_reader_ask_again(r->dp, false, apus_mono_now());
+	apus_dp_deferred_mark(r);
+	apus_dp_worker_end_turn(r->worker);
+}
+
+void apus_raw_reader_acknowledge(struct apus_raw_reader *reader)
+{
+	struct apus_dp_reader *r = lock(reader);
+
+	if (!r)
+		return;
+	apus_dp_deferred_acknowledge(r, apus_mono_now());
 	apus_dp_worker_end_turn(r->worker);
 }
 
@@ -180,7 +223,8 @@ int apus_raw_reader_losses(struct apus_raw_reader *reader, struct apus_raw_losse
 
 /* ---- writing ---- */
 
-int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *s)
+static int write_raw(struct apus_writer *writer, const struct apus_raw_sample *s,
+		     const struct apus_dp_marks *marks)
 {
 	/* Shorter than a key hash, so no real instance has this key. */
 	static const uint8_t no_instance[4];
@@ -189,7 +233,8 @@ int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *s)
 					       .payload_bytes = has_payload ? s->payload_bytes : 0,
 					       .kind = s->kind,
 					       .key_only = has_payload && s->key_only,
-					       .source_time_ns = s->source_time_ns};
+					       .source_time_ns = s->source_time_ns,
+					       .marks = marks};
 
 	if (s->kind > APUS_DISPOSE_UNREGISTER ||
 	    (s->kind == APUS_ALIVE && (!has_payload || s->key_only)))
@@ -203,8 +248,34 @@ int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *s)
 		change.key = s->key_hash ? s->key_hash : no_instance;
 		change.key_bytes = s->key_hash ? APUS_KEY_HASH_BYTES : sizeof(no_instance);
 		change.key_hash = s->key_hash;
+	} else if (marks) {
+		/* A feed needs no instances, and a note has no key. */
+		change.key = no_instance;
+		change.key_bytes = 1;
 	}
 	return apus_dp_write_payload(writer, &change);
+}
+
+int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *sample)
+{
+	return writer && sample ? write_raw(writer, sample, NULL) : apus_fail_argument();
+}
+
+int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *sample, unsigned tag)
+{
+	/* A note travels as a dispose with an empty key, because that passes every filter. */
+	static const uint8_t empty[APUS_WIRE_ENCAP_BYTES] = {0, 1};
+	struct apus_raw_sample note = {.payload = empty,
+				       .payload_bytes = sizeof(empty),
+				       .kind = APUS_DISPOSE,
+				       .key_only = true};
+	struct apus_dp_marks marks;
+
+	if (!feed || !sample || !feed->is_feed || tag == 0 || tag > APUS_WIRE_ORIGINAL_TAG_MAX)
+		return apus_fail_argument();
+	marks = apus_dp_marks_original(&sample->writer, sample->seq, tag);
+	note.source_time_ns = sample->source_time_ns;
+	return write_raw(feed, tag <= APUS_FEED_CAUGHT_UP ? &note : sample, &marks);
 }
 
 int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,

@@ -10,6 +10,7 @@ struct apus_ctl_sink {
 	apus_dp_sink_fn *deliver;
 	bool (*accept)(void *user, uint32_t payload_bytes);
 	void *user;
+	bool defers_acks;
 };
 
 /** apus_reader_create_with_data(), with a sink unless that is NULL. */

@@ -6,6 +6,7 @@
 #include <apus/cpp/filter.hpp>
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>
+#include <apus/resume.h>
 
 #include <algorithm>
 
@@ -226,9 +227,58 @@ public:
 		return generation;
 	}
 
+	/** As apus_reader_position(), for a reader from Reader::resume(). */
+	Result<std::string> position() const
+	{
+		for (std::string text(255, '\0');;) {
+			const int length =
+				apus_reader_position(reader_, text.data(), text.size() + 1);
+
+			if (length < 0)
+				return Error(length);
+			const bool fits = static_cast<size_t>(length) <= text.size();
+
+			text.resize(static_cast<size_t>(length));
+			if (fits)
+				return text;
+		}
+	}
+	/** As apus_reader_resume_state(). */
+	Result<apus_resume_state> resume_state() const
+	{
+		const int state = apus_reader_resume_state(reader_);
+
+		if (state < 0)
+			return Error(state);
+		return static_cast<apus_resume_state>(state);
+	}
+
 private:
 	apus_reader *reader_;
 };
+
+namespace detail
+{
+
+/** Both the parent and the factory of a reader that resumes. */
+struct Resumption : DomainFactory {
+	const Participant &participant;
+	apus_start start;
+
+	const Resumption *native() const { return this; }
+	static int create_reader(const Resumption *self, const apus_endpoint_options *options, bool,
+				 apus_reader **reader_out)
+	{
+		return apus_reader_create_resuming(self->participant.native(), options,
+						   &self->start, reader_out);
+	}
+	static std::shared_ptr<void> parent(const Resumption &self, const Subscriber *group)
+	{
+		return DomainFactory::parent(self.participant, group);
+	}
+};
+
+} // namespace detail
 
 template <class T> class Reader : public detail::Owner<ReaderView<T>, apus_reader>
 {
@@ -241,6 +291,16 @@ public:
 				     const ReaderOptions &options = {})
 	{
 		return create_in<detail::DomainFactory>(participant, topic, qos, filter, options);
+	}
+	/** As apus_reader_create_resuming(). */
+	static Result<Reader> resume(const Participant &participant, const std::string &topic,
+				     const apus_start &start, const Qos &qos,
+				     const Filter &filter = {}, const ReaderOptions &options = {})
+	{
+		if (options.last_value)
+			return Error(APUS_EQOS, "a reader that resumes cannot have last_value");
+		return create_in<detail::Resumption>(detail::Resumption{{}, participant, start},
+						     topic, qos, filter, options);
 	}
 	/** create() for any kind of parent. */
 	template <class Factory, class Parent>

@@ -5,6 +5,7 @@
 
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>
+#include <apus/observe.h>
 
 namespace apus
 {
@@ -120,6 +121,11 @@ public:
 	Status wait_acked(Duration timeout) const noexcept
 	{
 		return Status(apus_writer_wait_acked(writer_, timeout.ns()));
+	}
+	/** As apus_writer_wait_stored(). */
+	Status wait_stored(Duration timeout) const noexcept
+	{
+		return Status(apus_writer_wait_stored(writer_, timeout.ns()));
 	}
 
 	/** `qos` is the whole QoS, not only what changes. */

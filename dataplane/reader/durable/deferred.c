@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Acknowledgements that wait for a commit; see durable.h. The reader goes on receiving and answering
+ * meanwhile, so its writers take it for slow and not for silent.
+ */
+#include "dataplane/reader/durable/durable.h"
+#include "dataplane/reader/internal.h"
+
+static uint64_t first_deferred(const struct apus_dp_reader_state *s)
+{
+	return s->durable.marked ? s->durable.marked : s->durable.unmarked;
+}
+
+void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq)
+{
+	if (s->reliable && !s->local && !s->durable.unmarked)
+		s->durable.unmarked = s->shm ? s->shm->ring.head + 1 : (uint64_t)seq;
+}
+
+/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
+void apus_dp_deferred_limit(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
+{
+	const apus_seq first = (apus_seq)first_deferred(s);
+
+	if (!first || first >= a->set.base)
+		return;
+	a->set.base = first;
+	a->set.num_bits = 0;
+	a->final = s->window.heartbeat_seen;
+}
+
+void apus_dp_deferred_give(struct apus_dp_reader_state *s)
+{
+	struct apus_shm_ring_reader *ring = &s->shm->ring;
+	const uint64_t head = ring->head, first = first_deferred(s);
+
+	if (first)
+		ring->head = first - 1;
+	apus_dp_shm_in_acknowledge(s->shm);
+	ring->head = head;
+}
+
+void apus_dp_deferred_mark(struct apus_dp_reader *r)
+{
+	for (uint32_t i = 0; i < r->match_count; i++) {
+		struct apus_dp_reader_state *s = r->matches[i];
+
+		s->durable.marked = first_deferred(s);
+		s->durable.unmarked = 0;
+	}
+}
+
+void apus_dp_deferred_acknowledge(struct apus_dp_reader *r, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < r->match_count; i++) {
+		struct apus_dp_reader_state *s = r->matches[i];
+
+		if (!s->durable.marked)
+			continue;
+		s->durable.marked = 0;
+		if (s->shm)
+			apus_dp_deferred_give(s);
+		else
+			apus_dp_reader_send_ack(s, now);
+	}
+}

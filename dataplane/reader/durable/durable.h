@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A reader's part in TRANSIENT and PERSISTENT topics (docs/durability.md).
+ *
+ *     latest.c    chooses between the values of stores and of live writers, for each instance
+ *     resume.c    merges both into one stream for each writer, for a reader that resumes
+ *     deferred.c  holds back the acknowledgements of a store's own readers
+ *
+ * Only the matches with such writers come here. All calls but init and fini need the worker lock.
+ */
+#ifndef APUS_DATAPLANE_READER_DURABLE_H
+#define APUS_DATAPLANE_READER_DURABLE_H
+
+#include "dataplane/reader/reader.h"
+
+/** The enum apus_feed_tag of a change; 0 unless a feed has sent it. */
+static inline uint32_t apus_dp_feed_tag(const struct apus_dp_reader_state *s,
+					const struct apus_dp_arrival *a)
+{
+	return s->durable.is_feed && a->marks && apus_wire_is_original(a->marks->related_seq)
+		       ? apus_wire_original_tag(a->marks->related_seq)
+		       : 0;
+}
+
+/** The identity that the application sees. */
+static inline struct apus_sample_identity
+apus_dp_identity_of(const struct apus_guid *sender, apus_seq seq, const struct apus_dp_marks *marks)
+{
+	if (!marks || !apus_wire_is_original(marks->related_seq))
+		return (struct apus_sample_identity){*sender, seq};
+	return (struct apus_sample_identity){marks->related_writer,
+					     apus_wire_original_seq(marks->related_seq)};
+}
+
+/* ---- durable.c ---- */
+
+/** Takes a feed's notes, and the changes that are not next for a resuming reader. Returns
+ *  APUS_DP_STORED if the change goes on. */
+enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
+						 const struct apus_dp_arrival *a,
+						 struct apus_mono now);
+/** Stands in for apus_dp_admit(). */
+enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
+						struct apus_dp_arrival *a, struct apus_mono now,
+						struct apus_dp_admission *out);
+void apus_dp_durable_fini(struct apus_dp_reader *r);
+
+/** The match with a writer, or NULL. */
+struct apus_dp_reader_state *apus_dp_durable_match_of(const struct apus_dp_reader *r,
+						      const struct apus_guid *writer);
+/** Counts a change that the reader has had, or that a later one replaces. Returns its result. */
+enum apus_dp_admit_result apus_dp_durable_drop(struct apus_dp_reader *r);
+
+/* ---- latest.c ---- */
+
+/** Allocates the table of a durable reader whose instances are declared. Returns 0 or APUS_ENOMEM. */
+int apus_dp_latest_init(struct apus_dp_reader *r);
+void apus_dp_latest_fini(struct apus_dp_reader *r);
+void apus_dp_latest_note_heard(struct apus_dp_reader_state *feed, uint32_t idx,
+			       struct apus_sample_identity heard);
+/** What is known of an instance. The pointer is valid until the next call. NULL without memory. */
+struct apus_dp_latest *apus_dp_latest_find(struct apus_dp_reader *r, const uint8_t *key,
+					   size_t key_bytes);
+/** True if a value or dispose is to be admitted. `instance` may be NULL. */
+bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			  const struct apus_dp_arrival *a, const struct apus_dp_instance *instance);
+/** Records that change. is_current: it is now the instance's value. */
+void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			 const struct apus_dp_arrival *a, bool is_current);
+
+/* ---- deferred.c ---- */
+
+/** The sink has got a change, which is not to be acknowledged yet. */
+void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq);
+/** Makes an ACKNACK end in front of those changes. */
+void apus_dp_deferred_limit(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
+/** Acknowledges the cells of a ring in front of those changes. */
+void apus_dp_deferred_give(struct apus_dp_reader_state *s);
+/** See apus_raw_reader_mark() and apus_raw_reader_acknowledge(). */
+void apus_dp_deferred_mark(struct apus_dp_reader *r);
+void apus_dp_deferred_acknowledge(struct apus_dp_reader *r, struct apus_mono now);
+
+#endif

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which value of an instance is the latest, among those of stores and of live writers; see durable.h.
+ *
+ * Sequence numbers order the values of one writer. A store orders those of several: with each value it
+ * says how far it had heard the instance's other writers. Source times decide only what both leave open.
+ *
+ * The table is apart from the history's instances, because it also needs those that the application
+ * has never seen: disposed ones, and those whose value the filter rejects.
+ */
+#include "base/short_hash.h"
+#include "dataplane/reader/durable/durable.h"
+#include "dataplane/reader/internal.h"
+
+#include <stdlib.h>
+
+#define VERSIONS (1 + APUS_FEED_HEARD_MAX)
+/* An instance that finds so many places taken replaces the instance in the first. */
+#define PROBES         64
+#define FIRST_CAPACITY 8
+/* Beyond this capacity the table grows only with the history's instances. */
+#define SPARE_CAPACITY 65536
+
+struct apus_dp_latest {
+	uint64_t key_hash;                         /* 0: free */
+	struct apus_wall source_time;              /* of the present value */
+	struct apus_dp_version versions[VERSIONS]; /* the present value's first; seq 0: none */
+};
+
+/* ---- the table ------------------------------------------------------------------------------ */
+
+static uint64_t hash_of(const struct apus_dp_reader *r, const uint8_t *bytes, size_t count)
+{
+	uint64_t hash = apus_hash_number(r->config.inbox.history.instances.seed + count);
+
+	for (size_t at = 0; at < count; at += 8) {
+		uint64_t word = 0;
+
+		memcpy(&word, bytes + at, count - at < 8 ? count - at : 8);
+		hash = apus_hash_number(hash ^ word);
+	}
+	return hash | 1;
+}
+
+static struct apus_dp_latest *place_of(const struct apus_dp_durable *d, uint64_t key_hash)
+{
+	const uint32_t home = (uint32_t)(key_hash >> 32), mask = d->capacity - 1;
+
+	for (uint32_t n = 0; n < PROBES; n++) {
+		struct apus_dp_latest *l = &d->latest[(home + n) & mask];
+
+		if (l->key_hash == key_hash || l->key_hash == 0)
+			return l;
+	}
+	return &d->latest[home & mask];
+}
+
+static bool grows(const struct apus_dp_reader *r)
+{
+	return r->config.grows & APUS_GROWS_INSTANCES;
+}
+
+static struct apus_budget *budget_of(const struct apus_dp_reader *r)
+{
+	return grows(r) ? r->worker->config.budget : NULL;
+}
+
+void apus_dp_latest_fini(struct apus_dp_reader *r)
+{
+	free(r->durable.latest);
+	apus_budget_refund(budget_of(r), r->durable.capacity * sizeof(struct apus_dp_latest));
+}
+
+static bool resize(struct apus_dp_reader *r, uint32_t capacity)
+{
+	struct apus_dp_durable d = r->durable;
+
+	if (!apus_budget_charge(budget_of(r), capacity * sizeof(*d.latest)))
+		return false;
+	d.capacity = capacity;
+	d.latest = calloc(capacity, sizeof(*d.latest));
+	if (!d.latest) {
+		apus_budget_refund(budget_of(r), capacity * sizeof(*d.latest));
+		return false;
+	}
+	for (uint32_t i = 0; i < r->durable.capacity; i++)
+		if (r->durable.latest[i].key_hash)
+			*place_of(&d, r->durable.latest[i].key_hash) = r->durable.latest[i];
+	apus_dp_latest_fini(r);
+	r->durable = d;
+	return true;
+}
+
+int apus_dp_latest_init(struct apus_dp_reader *r)
+{
+	uint32_t capacity = 2;
+
+	if (!r->config.transient_local || r->config.sink || grows(r))
+		return 0;
+	while (capacity / 2 < r->config.inbox.history.instances.capacity)
+		capacity *= 2;
+	return resize(r, capacity) ? 0 : APUS_ENOMEM;
+}
+
+struct apus_dp_latest *apus_dp_latest_find(struct apus_dp_reader *r, const uint8_t *key,
+					   size_t key_bytes)
+{
+	struct apus_dp_durable *d = &r->durable;
+	const uint64_t key_hash = hash_of(r, key, key_bytes);
+	struct apus_dp_latest *l;
+
+	if (d->count >= d->capacity / 2 && grows(r) &&
+	    d->capacity < SPARE_CAPACITY + 4 * r->inbox.history.instances.keys.count)
+		resize(r, d->capacity ? 2 * d->capacity : FIRST_CAPACITY);
+	if (!d->latest)
+		return NULL;
+	l = place_of(d, key_hash);
+	d->count += l->key_hash == 0;
+	if (l->key_hash != key_hash)
+		*l = (struct apus_dp_latest){.key_hash = key_hash};
+	return l;
+}
+
+/* ---- versions ------------------------------------------------------------------------------- */
+
+static struct apus_dp_version version_of(const struct apus_dp_reader *r,
+					 struct apus_sample_identity id)
+{
+	return (struct apus_dp_version){hash_of(r, id.guid.bytes, sizeof(id.guid)),
+					(uint64_t)id.seq & APUS_WIRE_ORIGINAL_SEQ_MAX};
+}
+
+/* The index of a writer's version, or `count`. */
+static uint32_t index_of(const struct apus_dp_version *versions, uint32_t count, uint64_t writer)
+{
+	uint32_t i = 0;
+
+	while (i < count && versions[i].writer != writer)
+		i++;
+	return i;
+}
+
+/* The version that includes `v`, or NULL. */
+static const struct apus_dp_version *covering(const struct apus_dp_version *versions,
+					      uint32_t count, struct apus_dp_version v)
+{
+	const uint32_t i = index_of(versions, count, v.writer);
+
+	return i < count && versions[i].seq >= v.seq ? &versions[i] : NULL;
+}
+
+/* Moves a writer's version to an index. The least recent writer makes room. */
+static void put(struct apus_dp_latest *l, uint32_t to, struct apus_dp_version v)
+{
+	for (uint32_t i = index_of(l->versions, VERSIONS - 1, v.writer); i > to; i--)
+		l->versions[i] = l->versions[i - 1];
+	l->versions[to] = v;
+}
+
+static void note_replaced(struct apus_dp_latest *l, struct apus_dp_version v)
+{
+	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
+
+	if (v.seq == 0 || v.writer == l->versions[0].writer || (known && known->seq > v.seq))
+		return;
+	v.is_stored = true;
+	v.is_received = known && known->is_received;
+	put(l, 1, v);
+}
+
+static uint32_t heard_count(uint32_t tag)
+{
+	const uint32_t count = tag % APUS_FEED_FLAG_EVENT;
+
+	return count < APUS_FEED_HEARD_MAX ? count : APUS_FEED_HEARD_MAX;
+}
+
+void apus_dp_latest_note_heard(struct apus_dp_reader_state *feed, uint32_t idx,
+			       struct apus_sample_identity heard)
+{
+	feed->durable.heard[idx] = version_of(feed->reader, heard);
+}
+
+void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			 const struct apus_dp_arrival *a, bool is_current)
+{
+	const uint32_t tag = apus_dp_feed_tag(s, a);
+	struct apus_dp_version v =
+		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+
+	if (is_current) {
+		v.is_stored = tag != 0;
+		v.is_received = true;
+		put(l, 0, v);
+		l->source_time = a->source_time;
+	}
+	for (uint32_t i = heard_count(tag); i > 0; i--)
+		note_replaced(l, s->durable.heard[i - 1]);
+	if (!is_current && tag && !(tag & APUS_FEED_FLAG_LIVE))
+		note_replaced(l, v);
+}
+
+/* ---- the choice ----------------------------------------------------------------------------- */
+
+static bool is_matched(const struct apus_dp_reader *r, uint64_t writer)
+{
+	for (uint32_t i = 0; i < r->match_count; i++)
+		if (hash_of(r, r->matches[i]->guid.bytes, sizeof(struct apus_guid)) == writer)
+			return true;
+	return false;
+}
+
+/* True if a TRANSIENT_LOCAL writer, which no store hears, has written the instance and lives. */
+static bool has_unstored_writer(const struct apus_dp_reader *r, const struct apus_dp_instance *i)
+{
+	for (uint32_t k = 0; i && k < r->match_count; k++)
+		if (!r->matches[k]->durable.is_on &&
+		    apus_dp_instances_is_registered(&r->inbox.history.instances, i,
+						    r->matches[k]->slot))
+			return true;
+	return false;
+}
+
+static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			 const struct apus_dp_arrival *a, struct apus_dp_version v)
+{
+	const uint32_t tag = apus_dp_feed_tag(s, a);
+	const struct apus_dp_version *present = l->versions;
+	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
+	const bool follows = covering(s->durable.heard, heard_count(tag), *present) != NULL;
+	const bool is_newer = a->source_time.ns > l->source_time.ns;
+
+	/* An older value has arrived after this one, or two stores disagree. */
+	if (known)
+		return follows && known != present && known->seq == v.seq &&
+		       !(tag & APUS_FEED_FLAG_EVENT) && (!known->is_stored || is_newer);
+	if (tag & APUS_FEED_FLAG_LIVE)
+		return false;
+	if (follows || present->seq == 0 || present->writer == v.writer)
+		return true;
+	/* The store has yet to hear the present value, or has missed its writer for good. */
+	return is_newer && !is_matched(s->reader, present->writer);
+}
+
+static bool wants_live(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+		       const struct apus_dp_instance *instance, struct apus_dp_version v)
+{
+	const struct apus_dp_inbox_options *o = &s->reader->inbox.options;
+	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
+
+	if (!known || !known->is_stored)
+		return true;
+	/* Only a sample tells the application that the instance has a writer again. */
+	if (known == l->versions)
+		return known->seq == v.seq && instance && instance->state == APUS_STATE_NO_WRITERS;
+	return !known->is_received && (o->exclusive || (o->history.keep_all && !s->replaces));
+}
+
+bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			  const struct apus_dp_arrival *a, const struct apus_dp_instance *instance)
+{
+	const struct apus_dp_version v =
+		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+
+	if (apus_dp_feed_tag(s, a))
+		return wants_stored(l, s, a, v) && !has_unstored_writer(s->reader, instance);
+	/* A coherent set needs all its members. */
+	return (s->reader->inbox.sets && a->marks && a->marks->coherent_seq) ||
+	       wants_live(l, s, instance, v);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The history of a writer whose samples a store keeps; see stored.h. */
+#include "dataplane/writer/stored.h"
+
+#include "dataplane/writer/internal.h"
+
+/* What a history without a declared length keeps for late joiners. */
+#define KEPT_SAMPLES 262144
+#define KEPT_BYTES   ((uint64_t)64 << 20)
+
+static bool may_go(const struct apus_dp_writer *w, uint32_t slot)
+{
+	return w->has_store && !w->cache.limits.depth && slot != APUS_SHM_NO_SLOT &&
+	       w->cache.entries[slot].seq <= w->min_acked;
+}
+
+void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_cache_instance *instance = &c->instances[e->instance_idx];
+
+	if (e->payload_bytes > w->unchecked_bytes)
+		w->unchecked_bytes = e->payload_bytes;
+	if (!(c->limits.grows & APUS_GROWS_SAMPLES))
+		return;
+	/* Two for one, so that the history shrinks again after a store's outage. */
+	for (int n = 0; n < 2 && instance->count > 1 && may_go(w, instance->oldest); n++)
+		if (c->count > KEPT_SAMPLES ||
+		    w->written_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES)
+			apus_dp_writer_drop(w, instance->oldest);
+}
+
+bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_cache_instance *instance = &c->instances[instance_idx];
+	uint32_t slot = instance->count > 1 ? instance->oldest : APUS_SHM_NO_SLOT;
+
+	if (!may_go(w, slot) && instance->count < c->limits.max_samples_per_instance)
+		for (slot = c->head;
+		     may_go(w, slot) && c->instances[c->entries[slot].instance_idx].count == 1;)
+			slot = apus_dp_cache_next(c, slot);
+	/* The write replaces the last sample of its own instance. */
+	if (!may_go(w, slot) && instance->count && !instance->unregistered)
+		slot = instance->oldest;
+	if (!may_go(w, slot))
+		return false;
+	apus_dp_writer_drop(w, slot);
+	return true;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The history of a TRANSIENT or PERSISTENT writer. With KEEP_ALL it would fill for good, so it gives up
+ * the old samples that a store and all other readers have acknowledged. Each instance keeps its last
+ * sample. The calls need the worker lock.
+ */
+#ifndef APUS_DATAPLANE_WRITER_STORED_H
+#define APUS_DATAPLANE_WRITER_STORED_H
+
+#include "dataplane/writer/writer.h"
+
+/** Notes a sample that is about to enter the history. */
+void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e);
+/** Drops one sample of a full history, for a write to that instance. Returns false if none may go. */
+bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx);
+
+#endif

@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""apus sub --resume and --since, and the retention of apus store. See rig.py for the usage."""
+
+import json
+import signal
+
+from rig import equal, main, shape, wait_for
+from test_recording import QUOTE, quote
+from test_store import BRIEF_LEASE, LOG, PERSISTENT, ROUTES, alive, ask, start_store, stored_count
+
+
+def stream(rig, first, count, *words, qos=LOG, topic="Square", readers=1):
+    return rig.start("pub", topic, "--qos", qos + ",max_blocking=30s", "--wait-matched", readers, "--count", count,
+                     "--increment", "x", *words, json.dumps(shape("RED", first)))
+
+
+def resume(rig, *words, topic="Square"):
+    return rig.start("sub", topic, "--type", "ShapeType", "--json", "--resume", topic + ".position", *words)
+
+
+def numbers(*subs):
+    return [sample["x"] for sub in subs for sample in alive(sub)]
+
+
+def reach(sub, x):
+    wait_for(lambda: f'"x":{x},' in sub.out[-2000:], f"sample {x}")
+    return sub
+
+
+def test_each_sample_comes_once_across_restarts(rig):
+    """The writer's history is far shorter than what the reader misses."""
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        topic = f"Square{n}"
+        stream(rig, 0, 1500, *route, topic=topic).wait()
+        writer = stream(rig, 1500, 4500, "--rate", 3000, *route, qos=LOG + ",max_samples=200", topic=topic)
+        subs = [resume(rig, "--count", count, *route, topic=topic).wait() for count in (1, 1100, 1000, 700)]
+        subs.append(reach(resume(rig, *route, topic=topic), 5999).stop())
+        writer.wait()
+        equal(numbers(*subs), list(range(6000)))
+        assert "lost" not in "".join(sub.err for sub in subs)
+
+
+def test_a_reader_that_has_caught_up_needs_no_store(rig):
+    store = start_store(rig)
+    writer = rig.start("pub", "Square", "--qos", LOG, "--wait-matched", 1).feed(shape("RED", 0))
+    sub = reach(resume(rig), 0)
+    writer.feed(shape("RED", 1))
+    reach(sub, 1)
+    store.stop()
+    writer.feed(shape("RED", 2))
+    equal(numbers(reach(sub, 2)), [0, 1, 2])
+
+
+def test_a_reader_that_takes_nothing_does_not_hold_up_the_writer(rig):
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        topic = f"Square{n}"
+        stream(rig, 0, 1, topic=topic).wait()
+        # The pipe takes one line, and the rest once the test has closed the shell's input.
+        stall = ("bash", "-c", 'exec 3<&0; exec "$@" > >(read -r line; echo "$line"; read -r _ <&3; cat)', "-")
+        sub = reach(rig.start("sub", topic, "--type", "ShapeType", "--json", "--since", 0, *route, prefix=stall), 0)
+        stream(rig, 1, 5000, *route, readers=2, qos=LOG + ",max_samples=200", topic=topic).wait()
+        sub.child.stdin.close()
+        equal(numbers(reach(sub, 5000).stop()), list(range(5001)))
+
+
+def test_a_writer_that_the_reader_never_saw(rig):
+    start_store(rig)
+    stream(rig, 0, 1).wait()
+    sub = reach(resume(rig), 0)
+    rig.run("sub", "Other", "--timeout", 2.5)  # the reader closes its request meanwhile
+    sub.child.send_signal(signal.SIGSTOP)
+    stream(rig, 1, 3).wait()
+    sub.child.send_signal(signal.SIGCONT)
+    equal(numbers(reach(sub, 3)), [0, 1, 2, 3])
+
+
+def test_stores_that_are_killed_under_traffic(rig):
+    def start(name):
+        return rig.start("store", "--db", name, *BRIEF_LEASE).says("serving")
+
+    stores = {name: start(name) for name in ("store.db", "second.db")}
+    stream(rig, 0, 3000, "--rate", 1500, "--linger", 60, readers=2)
+    subs = []
+    for name in 2 * list(stores):
+        subs.append(resume(rig, "--count", 600))
+        wait_for(subs[-1].lines, "sample")
+        stores[name].kill()
+        stores[name] = start(name)
+        subs[-1].wait()
+    equal(numbers(*subs, resume(rig, "--count", 600).wait()), list(range(3000)))
+    wait_for(lambda: stored_count(rig) == 3000, "whole log")
+
+
+def test_a_filter_and_a_type_from_the_store(rig):
+    start_store(rig)
+    rig.publish("Quotes", map(quote, range(10)), *QUOTE, qos=LOG)
+    sub = ("sub", "Quotes", "--json", "--resume", "position", "--filter", "symbol = 'S3' OR symbol = 'S7'")
+    for n in (3, 7):
+        equal(alive(rig.run(*sub, "--count", 1)), [quote(n)])
+
+
+def test_a_dispose_keeps_the_log(rig):
+    start_store(rig)
+    stream(rig, 0, 3, "--dispose", '{"color":"RED"}').wait()
+    rig.publish("Square", [shape("BLUE", 3)], qos=LOG)
+    lines = resume(rig, "--count", 5).wait().lines()
+    equal([line["seq"] for line in lines], [1, 2, 3, 4, 1])
+    equal(lines[3]["state"], "disposed")
+    equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", qos=LOG).wait()), [3])
+
+
+def test_a_start_from_a_time(rig):
+    start_store(rig)
+    stream(rig, 0, 5).wait()
+    stream(rig, 5, 2500).wait()
+    time_ns = ask(rig, "SELECT source_time FROM samples WHERE seq = 2100")
+    first = ask(rig, f"SELECT count(*) FROM samples WHERE source_time < {time_ns}")
+    subs = [resume(rig, "--since", time_ns, "--count", 2).wait() for _ in range(2)]
+    equal(numbers(*subs), list(range(first, first + 4)))
+    equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", "--since", "2001-02-03T04:05:06Z").wait()), [0])
+
+
+def test_a_position_that_has_aged_out(rig):
+    store = start_store(rig)
+    stream(rig, 0, 10).wait()
+    rig.publish("Values", [shape("RED", 1)], qos=PERSISTENT)
+    resume(rig, "--count", 4).wait()
+    rig.subscribe("Square", 10, "--type", "ShapeType", "--resume", "whole").wait()
+    store.stop()
+    store = start_store(rig, "--max-age", 0.01)
+    wait_for(lambda: stored_count(rig) == 1, "retention")
+    store.stop()
+    start_store(rig)
+    stream(rig, 10, 1).wait()
+    for _ in range(2):
+        sub = resume(rig).wait(3)
+        assert "aged out" in sub.err and "--max-age" in sub.err and not sub.out, sub.err
+    for start in (("--resume", "whole"), ("--since", 0)):
+        equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", *start).wait()), [10])
+
+
+def test_retention_by_size(rig):
+    store = start_store(rig, "--max-size", "1M")
+    stream(rig, 0, 20000, qos=LOG + ",max_samples=1000").wait()
+    kept = stored_count(rig)
+    assert 3000 < kept < 10000, kept
+    equal(numbers(resume(rig, "--count", kept).wait()), list(range(20000 - kept, 20000)))
+    store.stop()
+    assert (rig.dir / "store.db").stat().st_size < 1.3 * 2**20
+
+
+def test_bad_starts_are_refused(rig):
+    assert "no store" in resume(rig, "--timeout", 0.1).wait().err
+    good = (rig.dir / "Square.position").read_text()
+    for text, why in ((good, "another topic"), (good[:-3], "damaged"), ("precious\n", "damaged"),
+                      (good.replace(" end", " 12:1:1 end"), "damaged"), ("\0precious", "no position")):
+        (rig.dir / "Other.position").write_text(text)
+        assert why in resume(rig, topic="Other").wait(2).err
+        equal((rig.dir / "Other.position").read_text(), text)
+    assert "KEEP_ALL" in resume(rig, "--qos", "history=keep_last:1").wait(2).err
+    assert "nanoseconds" in resume(rig, "--since", "1700000000").wait(2).err
+    assert "cannot save" in resume(rig, topic="no/folder").wait(3).err
+
+
+if __name__ == "__main__":
+    main(globals())

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Group commit; see store.h. Changes queue up while the previous group is written and synced, so groups
+ * grow with the load and no timer delays a single sample.
+ */
+#include "tools/store/store.h"
+
+#include <stdlib.h>
+
+#include "tools/common/session.h"
+#include "tools/common/terminal.h"
+
+/* Beyond this, reliable writers wait and best-effort samples are lost. */
+#define QUEUE_BYTES ((size_t)16 << 20)
+/* A writer that leaves in order has served every reader that it had time to discover. */
+#define DISCOVERY_SKEW_NS (50 * NS_PER_MS)
+#define MAINTAIN_NS       (500 * NS_PER_MS)
+#define MAINTAIN_ROWS     4096
+#define FORGET_SOURCE_NS  (10000 * NS_PER_MS)
+#define FORGET_ORIGINS_NS (3600000 * NS_PER_MS)
+
+void intake_on_sample(void *user, struct source *source, const struct apus_raw_sample *sample)
+{
+	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source});
+}
+
+/* A departure is queued as a change without a sequence number, behind the writer's samples. */
+void intake_on_end(void *user, struct source *source, const struct apus_graph_event *event)
+{
+	const int64_t silence_ns = event->change == APUS_GRAPH_EXPIRED
+					   ? event->participant->lease_ns
+					   : DISCOVERY_SKEW_NS;
+
+	queue_push(&((struct store *)user)->incoming,
+		   &(struct queued){.source = source, .detail = session_now_ns() - silence_ns});
+}
+
+bool intake_has_room(void *user)
+{
+	struct store *store = user;
+
+	store->has_refused |= store->incoming.buffer.bytes >= QUEUE_BYTES;
+	return !store->has_refused;
+}
+
+static bool is_queued(struct queue rest, const struct source *s)
+{
+	for (struct queued item; queue_peek(&rest, &item); queue_pop(&rest, &item))
+		if (item.source == s)
+			return true;
+	return false;
+}
+
+static bool is_long_gone(void *user, struct source *s)
+{
+	struct writer_state *w = s->user;
+
+	if (keeper_is_live(s) || session_now_ns() - w->ended_ns < FORGET_SOURCE_NS ||
+	    is_queued(((struct store *)user)->incoming, s))
+		return false;
+	free(w);
+	return true;
+}
+
+/* The marks come first, so each marked change is in this group or in an earlier one. */
+static void take_group(struct store *store)
+{
+	const struct queue empty = store->group;
+	bool has_refused;
+
+	tap_mark(store->tap);
+	tap_lock(store->tap);
+	store->group = store->incoming;
+	store->incoming = empty;
+	has_refused = store->has_refused;
+	store->has_refused = false;
+	tap_unlock(store->tap);
+	if (has_refused)
+		tap_resume(store->tap);
+	if (store->group.buffer.failed) {
+		complain("no memory");
+		store->database.failed = true;
+	}
+}
+
+/* Retention removes more rows than have come, so that it keeps up with any rate. */
+static void maintain(struct store *store)
+{
+	struct database *d = &store->database;
+	const int64_t added = d->last_id - store->maintained_id;
+	const bool is_behind = database_expire(d, wall_now_ns(), MAINTAIN_ROWS + 2 * added);
+
+	store->maintained_id = d->last_id;
+	store->maintain_ns = session_deadline(is_behind ? 0 : MAINTAIN_NS);
+	tap_lock(store->tap);
+	tap_forget(store->tap, is_long_gone, store);
+	tap_unlock(store->tap);
+	if (session_now_ns() < store->forget_ns)
+		return;
+	database_forget_origins(d, wall_now_ns());
+	store->forget_ns = session_deadline(FORGET_ORIGINS_NS);
+}
+
+static bool commit_group(struct store *store, bool maintains)
+{
+	struct queued item;
+
+	if (!database_begin(&store->database))
+		return false;
+	for (; queue_peek(&store->group, &item); queue_pop(&store->group, &item)) {
+		if (item.sample.seq)
+			keeper_keep(store, item.source, &item.sample);
+		else
+			keeper_end(store, item.source, item.detail);
+	}
+	keeper_save(store);
+	if (maintains || store->database.retention.bytes)
+		maintain(store);
+	return database_commit(&store->database);
+}
+
+int64_t intake_poll(struct store *store)
+{
+	const bool is_retry = !queue_is_empty(&store->group);
+	const bool maintains = session_now_ns() >= store->maintain_ns;
+
+	if (!is_retry)
+		take_group(store);
+	if (store->database.failed ||
+	    ((maintains || !queue_is_empty(&store->group)) && !commit_group(store, maintains)))
+		return 0;
+	tap_acknowledge(store->tap);
+	return is_retry ? 0 : store->maintain_ns;
+}

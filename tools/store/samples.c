@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rows of the store's file; see database.h. A cache of each instance's newest row lets most samples
+ * cost one INSERT.
+ *
+ * The column `kind` is an enum apus_change, plus 4 if the payload is only a key, or empty. `heard` has a
+ * GUID and a little-endian sequence number of 8 bytes for each writer.
+ */
+#include "tools/store/sql.h"
+
+#include <endian.h>
+#include <stdlib.h>
+
+#include "tools/common/terminal.h"
+
+#define CACHE_BITS 16
+#define NO_DATA    4
+
+#define OF_INSTANCE " FROM samples WHERE place = ?1 AND instance = ?3"
+#define ROW         "SELECT id, shelf, instance, writer, seq, source_time, stored_time, kind, log, heard"
+#define MILESTONES  " FROM samples WHERE writer = ?3 AND seq % 1024 = 0"
+
+struct cached_instance {
+	int64_t place;
+	uint64_t epoch;
+	struct row latest; /* id 0: the instance has no row */
+	uint32_t depth;    /* that is yet to be applied; 0: none */
+	bool is_listed;    /* in d->untrimmed */
+	struct cached_instance *next;
+};
+
+bool samples_init(struct database *d)
+{
+	d->cache = calloc((size_t)1 << CACHE_BITS, sizeof(*d->cache));
+	if (!d->cache)
+		complain("no memory");
+	return d->cache != NULL;
+}
+
+/* Converts between the file's byte order and the host's. */
+static struct heard swapped(struct heard heard)
+{
+	for (uint32_t i = 0; i < heard.count; i++)
+		heard.writers[i].seq = (int64_t)htole64((uint64_t)heard.writers[i].seq);
+	return heard;
+}
+
+static void run_with_heard(struct database *d, sqlite3_stmt *s, int parameter,
+			   const struct heard *heard)
+{
+	const struct heard bytes = swapped(*heard);
+
+	sqlite3_bind_blob(s, parameter, bytes.count ? bytes.writers : NULL,
+			  (int)(bytes.count * sizeof(bytes.writers[0])), SQLITE_STATIC);
+	sql_run(d, s);
+}
+
+static void read_row(sqlite3_stmt *s, struct row *row)
+{
+	const void *heard = sqlite3_column_blob(s, 9);
+	const size_t heard_bytes = (size_t)sqlite3_column_bytes(s, 9);
+	const int kind = sqlite3_column_int(s, 7);
+
+	*row = (struct row){
+		.id = sqlite3_column_int64(s, 0),
+		.shelf = sqlite3_column_int64(s, 1),
+		.sample = {.seq = sqlite3_column_int64(s, 4),
+			   .source_time_ns = sqlite3_column_int64(s, 5),
+			   .reception_time_ns = sqlite3_column_int64(s, 6),
+			   .kind = kind & APUS_DISPOSE_UNREGISTER,
+			   .key_only = kind & NO_DATA},
+		.log = sqlite3_column_int(s, 8),
+	};
+	sql_read_id(s, 2, row->instance);
+	sql_read_id(s, 3, &row->sample.writer);
+	if (!heard || heard_bytes > sizeof(row->heard.writers))
+		return;
+	memcpy(row->heard.writers, heard, heard_bytes);
+	row->heard.count = (uint32_t)(heard_bytes / sizeof(row->heard.writers[0]));
+	row->heard = swapped(row->heard);
+}
+
+/* ---- instances ---- */
+
+static void trim(struct database *d, struct cached_instance *c)
+{
+	static const char sql[] = "DELETE" OF_INSTANCE " AND id <= (SELECT id" OF_INSTANCE
+				  " ORDER BY id DESC LIMIT 1 OFFSET ?2)";
+
+	if (c->depth)
+		sql_run(d,
+			sql_bind_id(STATEMENT(d, sql, c->place, c->depth), 3, c->latest.instance));
+	c->depth = 0;
+}
+
+void samples_trim(struct database *d)
+{
+	for (; d->untrimmed; d->untrimmed = d->untrimmed->next) {
+		trim(d, d->untrimmed);
+		d->untrimmed->is_listed = false;
+	}
+}
+
+static struct cached_instance *cached(struct database *d, int64_t place, const uint8_t *instance)
+{
+	const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15);
+	struct cached_instance *c;
+	uint64_t words[2], hash;
+	sqlite3_stmt *s;
+
+	memcpy(words, instance, sizeof(words));
+	hash = (words[0] + (uint64_t)place) * golden + words[1];
+	c = &d->cache[(hash ^ hash >> 32) * golden >> (64 - CACHE_BITS)];
+	if (c->place == place && c->epoch == d->cache_epoch &&
+	    memcmp(c->latest.instance, words, sizeof(words)) == 0)
+		return c;
+	trim(d, c);
+	c->place = place;
+	c->epoch = d->cache_epoch;
+	c->latest.id = 0;
+	memcpy(c->latest.instance, words, sizeof(words));
+	s = STATEMENT(d, ROW OF_INSTANCE " AND kind <> ?2 ORDER BY id DESC LIMIT 1", place,
+		      NO_DATA | APUS_UNREGISTER);
+	for (sql_bind_id(s, 3, words); sql_next(d, s);)
+		read_row(s, &c->latest);
+	return c;
+}
+
+const struct row *database_latest(struct database *d, const struct shelf *shelf,
+				  const uint8_t *instance)
+{
+	const struct row *row = &cached(d, shelf->place, instance)->latest;
+
+	return row->id && (row->log == ROW_VALUE || row->id > d->removed_id) ? row : NULL;
+}
+
+void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8_t *instance)
+{
+	sqlite3_stmt *s;
+
+	if (database_latest(d, shelf, instance))
+		return;
+	s = STATEMENT(d, "SELECT instance FROM samples WHERE place = ? AND alias = ?",
+		      shelf->place);
+	if (sql_next(d, sql_bind_id(s, 2, instance)))
+		sql_read_id(s, 0, instance);
+	sqlite3_reset(s);
+}
+
+bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	sqlite3_stmt *s = STATEMENT(d,
+				    "SELECT 1 FROM samples INDEXED BY by_dispose"
+				    " WHERE place = ?1 AND instance = ?3 AND kind & 1 AND id > ?2",
+				    shelf->place, row->id);
+
+	return sql_run(d, sql_bind_id(s, 3, row->instance));
+}
+
+/* ---- changing ---- */
+
+/* Returns false for a row that does not expire. */
+static bool find_expiry(const struct database *d, const struct shelf *shelf, const struct row *row,
+			int64_t *expires_out)
+{
+	const bool is_dispose = row->sample.kind & APUS_DISPOSE && row->log == ROW_VALUE;
+	const int64_t from_ns =
+		is_dispose ? row->sample.reception_time_ns : row->sample.source_time_ns;
+	const int64_t span_ns =
+		is_dispose ? d->retention.disposed_ns : shelf->stream.qos.lifespan_ns;
+
+	return span_ns != APUS_INFINITE_NS &&
+	       !__builtin_add_overflow(from_ns, span_ns, expires_out);
+}
+
+static void insert(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	const struct apus_raw_sample *c = &row->sample;
+	sqlite3_stmt *s = STATEMENT(
+		d,
+		"INSERT OR FAIL INTO samples (id, shelf, place, seq, source_time, stored_time, kind, log,"
+		" instance, alias, writer, expires, payload, heard)"
+		" VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		row->id, shelf->id, shelf->place, c->seq, c->source_time_ns, c->reception_time_ns,
+		c->kind | (c->key_only ? NO_DATA : 0), row->log);
+	int64_t expires_ns;
+
+	sql_bind_id(s, 9, row->instance);
+	sql_bind_id(s, 10, c->key_hash);
+	sql_bind_id(s, 11, &c->writer);
+	if (find_expiry(d, shelf, row, &expires_ns))
+		sqlite3_bind_int64(s, 12, expires_ns);
+	else
+		sqlite3_bind_null(s, 12);
+	sqlite3_bind_blob(s, 13, c->payload ? c->payload : "", (int)c->payload_bytes,
+			  SQLITE_STATIC);
+	run_with_heard(d, s, 14, &row->heard);
+}
+
+void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth)
+{
+	struct cached_instance *c = cached(d, shelf->place, row->instance);
+
+	if (c->depth != depth)
+		trim(d, c);
+	row->id = shelf->last_id = ++d->last_id;
+	row->shelf = shelf->id;
+	insert(d, shelf, row);
+	c->depth = c->latest.id ? depth : 0;
+	if (c->depth && !c->is_listed) {
+		c->is_listed = true;
+		c->next = d->untrimmed;
+		d->untrimmed = c;
+	}
+	if (row->sample.key_only && row->sample.kind == APUS_UNREGISTER)
+		return;
+	c->latest = *row;
+	c->latest.sample.payload = c->latest.sample.key_hash = NULL;
+}
+
+void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
+		    const struct heard *heard)
+{
+	struct row *row = &cached(d, shelf->place, instance)->latest;
+
+	row->heard = *heard;
+	run_with_heard(d, STATEMENT(d, "UPDATE samples SET heard = ?2 WHERE id = ?1", row->id), 2,
+		       heard);
+}
+
+/* ---- reading ---- */
+
+bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
+		    bool (*visit)(void *user, const struct row *row), void *user)
+{
+	sqlite3_stmt *s = STATEMENT(
+		d, ROW ", payload FROM samples WHERE shelf = ? AND id > ? AND id <= ? ORDER BY id",
+		shelf_id, after_id, last_id);
+	bool more = true;
+	struct row row;
+
+	while (more && sql_next(d, s)) {
+		read_row(s, &row);
+		row.sample.payload = sqlite3_column_blob(s, 10);
+		row.sample.payload_bytes = (uint32_t)sqlite3_column_bytes(s, 10);
+		row.sample.key_hash = row.sample.payload ? NULL : row.instance;
+		more = visit(user, &row);
+	}
+	sqlite3_reset(s);
+	return more;
+}
+
+int64_t database_seek(struct database *d, const struct origin *origin, int64_t seq, int64_t time_ns)
+{
+	sqlite3_stmt *s =
+		STATEMENT(d,
+			  "SELECT id" MILESTONES " AND seq < coalesce((SELECT seq" MILESTONES
+			  " AND seq > ?1 AND source_time >= ?2 ORDER BY seq LIMIT 1), 1 << 62)"
+			  " ORDER BY seq DESC LIMIT 1",
+			  seq, time_ns);
+	const int64_t id = sql_run(d, sql_bind_id(s, 3, &origin->guid));
+
+	return id ? id : origin->first_id - 1;
+}
+
+int64_t database_count(struct database *d)
+{
+	return sql_number(d, "SELECT (SELECT count(*) FROM samples) -"
+			     " (SELECT count(*) FROM samples WHERE kind & 1)");
+}

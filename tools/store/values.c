@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What an ordinary durable reader gets in one round; see client.h.
+ *
+ * A reader that takes identities drops what it has, so it gets the rows of every writer that has left.
+ * It also gets the values that have replaced another writer's, to put live writers in order. Any other
+ * reader gets only the instances whose latest writer was gone, or already silent, when it joined.
+ */
+#include "tools/store/client.h"
+
+static bool is_owed_by_identity(const struct client *c, const struct row *row,
+				const struct source *own)
+{
+	if (!own ||
+	    (row->heard.count && row->log == ROW_VALUE && c->requested.ownership != APUS_EXCLUSIVE))
+		return true;
+	return !keeper_is_live(own) &&
+	       ((const struct writer_state *)own->user)->ended_ns > c->round.from_ns;
+}
+
+static bool is_owed_by_time(const struct client *c, const struct row *row, const struct row *latest,
+			    const struct source *own)
+{
+	const struct source *last = keeper_find(c->store, &latest->sample.writer);
+	const struct writer_state *w = last ? last->user : NULL;
+
+	if (row->sample.kind & APUS_DISPOSE || keeper_is_live(own) || keeper_is_live(last))
+		return false;
+	if (!w)
+		return c->round.from_ns == 0; /* it left long ago */
+	return w->ended_ns > c->round.from_ns && w->ended_ns <= c->round.to_ns &&
+	       w->silent_ns <= c->joined_ns;
+}
+
+/* An instance is served from the shelf of its latest row, and from its last dispose on. */
+static bool is_owed(const struct client *c, const struct row *row, const struct source *own)
+{
+	struct database *d = &c->store->database;
+	const struct row *latest;
+
+	if ((row->sample.key_only && !(row->sample.kind & APUS_DISPOSE)) ||
+	    (c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)))
+		return false;
+	latest = database_latest(d, c->shelf, row->instance);
+	return latest && latest->shelf == row->shelf &&
+	       (c->takes_identities || is_owed_by_time(c, row, latest, own)) &&
+	       (latest->id == row->id || !database_is_disposed(d, c->shelf, row));
+}
+
+static void send_heard(struct client *c, const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++) {
+		const struct apus_sample_identity *id = &heard->writers[i];
+
+		if (id->seq != c->heard.writers[i].seq ||
+		    memcmp(&id->guid, &c->heard.writers[i].guid, sizeof(id->guid)) != 0)
+			client_note(c, APUS_FEED_HEARD + i, *id, INT64_MIN);
+		c->heard.writers[i] = *id;
+	}
+}
+
+static bool add_row(void *user, const struct row *row)
+{
+	struct client *c = user;
+	const struct source *own = keeper_find(c->store, &row->sample.writer);
+	struct queued item = {row->sample};
+
+	if (!is_owed(c, row, own))
+		return client_pass(c, row);
+	item.sample.kind &= APUS_DISPOSE;
+	if (c->takes_identities) {
+		send_heard(c, &row->heard);
+		item.detail = APUS_FEED_VALUE + row->heard.count +
+			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +
+			      (keeper_is_live(own) ? APUS_FEED_FLAG_LIVE : 0);
+	}
+	queue_push(&c->outbox, &item);
+	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
+	return c->phase != SEARCHING && client_pass(c, row);
+}
+
+bool values_fill(struct client *c)
+{
+	return database_visit(&c->store->database, c->shelf->id, c->after_id, c->round.last_id,
+			      add_row, c);
+}
