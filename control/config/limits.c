@@ -318,7 +318,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
 	       "off sends each write at once."),
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
-	       "Bytes of a large sample sent to best-effort readers every 1.5 ms. Lower it "
+	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),
 	AUTO("fragment.bytes", "bytes", "auto", "auto | 256…64000", 256, 64000, fragment_bytes,
 	     "Largest fragment of a sample. auto fits the MTU of every interface."),

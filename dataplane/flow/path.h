@@ -34,10 +34,11 @@ struct apus_dp_stream {
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
 	bool is_behind;
-	bool has_tail;   /* no HEARTBEAT has followed the latest data */
-	bool is_probing; /* some reader lacks data, or a thread waits for its acknowledgement */
-	bool had_timer;  /* when it was paused */
-	uint8_t probes;  /* since the last progress */
+	bool has_tail;      /* no HEARTBEAT has followed the latest data */
+	bool is_probing;    /* some reader lacks data, or a thread waits for its acknowledgement */
+	bool shares_losses; /* several readers of its group have had the latest loss */
+	bool had_timer;     /* when it was paused */
+	uint8_t probes;     /* since the last progress */
 	struct apus_mono sent_at, asked_at;
 	int64_t began;               /* a stamp; older PINGs were of another stream */
 	struct apus_mono period_end; /* without reports, the window opens again then */

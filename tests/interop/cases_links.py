@@ -239,7 +239,7 @@ def rate_limit(reliability):
         begun = time.monotonic()
         counters = stream.publish(1)
         stream.expect_all(sub)
-        expect(counters["queue.tx_delayed"] > 0, "nothing waited")
+        equal(counters["queue.tx_dropped"], 0, "datagrams dropped")
         sent = net.sent("a", "lan")["bytes"]
         expect(sent < 1.5 * 2000000, f"{sent} bytes: what waited was sent again")
         # A slow machine only lowers the rate. Ethernet headers and discovery are not limited.

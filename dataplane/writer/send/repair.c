@@ -5,8 +5,8 @@
  * The reader requests again what the budget leaves over.
  *
  * What is in flight (flow/flights.h) is not sent again. A report says which flights are over. For any
- * other reader, a flight is over when its last part is no longer requested. Until then the writer probes
- * at growing intervals, with the first and the last part.
+ * other reader, a flight is over when its last part is no longer requested, or when it has begun to
+ * arrive and then paused. Until then the writer probes at growing intervals, with the first and the last part.
  */
 #include "dataplane/writer/send/sender.h"
 
@@ -17,6 +17,8 @@
 /* After so many answers in vain, only a timer asks the reader again. */
 #define QUICK_RETRIES 3
 #define RETRIES_MAX   9
+/* Such a pause: the time that a full packet takes at 0.6 Mbit/s. */
+#define PAUSE_NS (20 * APUS_NS_PER_MS)
 /* Interop: a Cyclone DDS 0.10.2 reader waits 100 ms before it repeats a request. A large answer and a
  * second copy cost less than that pause. */
 #define LATE_BYTES     (INT64_C(192) << 10)
@@ -136,6 +138,7 @@ static void skip_flight(struct answer *a, const struct apus_dp_flight *flight,
 	if (apus_dp_position_before(end, a->at))
 		a->at = end;
 	if (!a->is_report && !a->has_skipped &&
+	    (!s->flights.arrived || s->retries < QUICK_RETRIES) &&
 	    a->now.ns - apus_seq_max(flight->stamp, s->flights.probed) >=
 		    a->w->worker->config.nack_suppression_ns << s->retries) {
 		put_copy(a, from);
@@ -182,16 +185,18 @@ static void step(struct answer *a, struct apus_dp_position end, bool to_group)
 /*
  * A datagram that is lost near the writer is missing at every reader of a group. The first readers that
  * request it get their own repairs. The nack.group_readers-th request is answered by multicast, which
- * serves the later ones too. Returns the record to complete in that case, or NULL.
+ * serves the later ones too. So is the first request after such a loss.
+ * Returns the record to complete in that case, or NULL.
  */
 static struct apus_dp_group_request *share_request(struct answer *a)
 {
 	const struct apus_dp_worker_config *config = &a->w->worker->config;
-	const struct apus_dp_stream *st = &a->d->state->stream;
+	struct apus_dp_stream *st = &a->d->state->stream;
 	struct apus_dp_group_request *r =
 		&a->w->worker->paths->requests[((uint64_t)a->at.seq + a->at.fragment) %
 					       APUS_DP_GROUP_REQUESTS];
 	const int64_t seen = a->is_report ? a->s->echo : a->now.ns - config->nack_group_delay_ns;
+	bool is_expected;
 
 	if (!apus_dp_addr_is_multicast(&a->d->addr) || !config->nack_group_readers ||
 	    a->d->mixed_forms || a->at.seq <= a->d->announced ||
@@ -202,13 +207,16 @@ static struct apus_dp_group_request *share_request(struct answer *a)
 		*r = (struct apus_dp_group_request){
 			.stream = st, .first = a->at, .reader_idx = UINT32_MAX};
 	if (r->end.seq) {
+		st->shares_losses = true;
 		apus_counter_add(&a->w->counters.suppressed, 1);
 		a->at = r->end;
 		return NULL;
 	}
 	r->reader_count += r->reader_idx != a->s->idx;
 	r->reader_idx = a->s->idx;
-	return r->reader_count >= config->nack_group_readers ? r : NULL;
+	is_expected = st->shares_losses;
+	st->shares_losses = r->reader_count >= config->nack_group_readers;
+	return is_expected || st->shares_losses ? r : NULL;
 }
 
 /* On the wire, the pieces of a fragment (core/path_mtu.h) count as fragments, from 1. */
@@ -320,7 +328,18 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 {
 	const uint32_t count = s->flights.count;
 	int64_t stamp = s->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
+	const struct apus_dp_position base = {
+		first.seq,
+		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
 
+	if (count && first.seq == s->confirmed + 1 &&
+	    apus_dp_position_before(s->flights.at[0].first, base) &&
+	    apus_dp_flights_find(&s->flights, base) == s->flights.at) {
+		s->flights.at[0].first = base;
+		s->flights.arrived = now.ns;
+	} else if (count && s->flights.arrived && now.ns - s->flights.arrived >= PAUSE_NS) {
+		stamp = apus_seq_max(stamp, s->flights.arrived);
+	}
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = s->flights.at[i].last;
 		const int64_t bit =
@@ -335,8 +354,10 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 			stamp = apus_seq_max(stamp, s->flights.at[i].stamp);
 	}
 	apus_dp_flights_end(&s->flights, w->worker->config.nack_suppression_ns ? stamp : INT64_MAX);
-	if (s->flights.count < count)
+	if (s->flights.count < count) {
 		s->retries /= 2;
+		s->flights.arrived = 0;
+	}
 }
 
 static void answer_report(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -379,6 +400,10 @@ bool apus_dp_writer_repair(struct apus_dp_writer *w, struct apus_dp_writer_state
 			answer_report(w, s, &acknack->report, now);
 		return s->lacks;
 	}
+	/* A reader without room has refused what was in flight. */
+	if (s->flights.is_refused && acknack->room)
+		apus_dp_flights_end(&s->flights, INT64_MAX);
+	s->flights.is_refused = acknack->has_room && acknack->room == 0;
 	end_flights(w, s, first, acknack->set.bitmap, now);
 	if (acknack->set.num_bits == 0)
 		return false;

@@ -16,7 +16,7 @@
 
 #define NONE APUS_SHM_NO_SLOT
 
-#define PERIOD_NS (1500 * APUS_NS_PER_US)
+#define PERIOD_NS (2 * APUS_NS_PER_MS)
 /* A stream asks for an answer at least this often. A group asks more rarely, because all its readers answer. */
 #define ASK_NS            (4 * APUS_NS_PER_MS)
 #define ASK_PER_READER_NS (200 * APUS_NS_PER_US)
@@ -30,6 +30,9 @@
 /* Interop: Cyclone DDS 0.10.2 reassembles 16 samples at a time, and discards others. */
 #define AHEAD_SAMPLES 12
 #define AHEAD_BYTES   (UINT32_C(1) << 20)
+/* Apus 0.1 and 0.2 reassemble 4, which matters for this long after a loss. */
+#define OLD_AHEAD_SAMPLES 4
+#define OLD_AHEAD_NS      (20 * APUS_NS_PER_MS)
 /* A rate limit saves the credit of this time, so that a late timer costs no bandwidth. */
 #define RATE_BURST_NS (10 * APUS_NS_PER_MS)
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
@@ -217,7 +220,6 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w,
 	struct apus_dp_stream *st = &d->state->stream;
 	const bool had_tail = st->has_tail;
 
-	st->sent_at = now;
 	st->probes = 0;
 	if (!d->reports && st->sent_samples == st->asked_samples && st->next.fragment)
 		return;
@@ -272,13 +274,17 @@ static bool seek(struct apus_dp_writer *w, const struct apus_dp_destination *d, 
 }
 
 static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			 uint32_t slot)
+			 uint32_t slot, struct apus_mono now)
 {
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
 	const apus_seq ahead = d->state->stream.covered - d->acked;
 
-	return bytes > w->worker->config.fragment_bytes && !w->cache.limits.depth &&
-	       ahead >= AHEAD_SAMPLES && ahead > AHEAD_BYTES / bytes;
+	if (bytes <= w->worker->config.fragment_bytes || w->cache.limits.depth)
+		return false;
+	if (apus_wire_peer_is_apus(&d->state->peer) &&
+	    now.ns - d->state->repaired_at.ns < OLD_AHEAD_NS)
+		return ahead >= OLD_AHEAD_SAMPLES;
+	return ahead >= AHEAD_SAMPLES && ahead > AHEAD_BYTES / bytes;
 }
 
 /* Sends up to `quantum` bytes. `slot` is the wanted sample at the cursor, or NONE if the caller does not
@@ -296,7 +302,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 	     steps++) {
 		if (!is_found && !seek(w, d, &slot))
 			continue;
-		if (!d->reports && d->has_window && is_far_ahead(w, d, slot)) {
+		if (!d->reports && d->has_window && is_far_ahead(w, d, slot, now)) {
 			st->room_end = st->sent_samples;
 			break;
 		}
@@ -313,6 +319,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		st->covered = st->next.seq - 1;
 	}
 	st->is_behind = st->next.seq <= w->sent;
+	st->sent_at = now;
 	apus_dp_writer_count_sent(d, bytes);
 	if (APUS_UNLIKELY(w->rate_limit) && bytes)
 		apus_dp_writer_charge_rate(w, st, bytes, now);
@@ -423,6 +430,14 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w,
 	w->needs_poll |= st->is_behind;
 }
 
+/* Such a sample waits behind a full socket, where KEEP_LAST does not replace it. */
+static bool is_occasional(const struct apus_dp_writer *w, const struct apus_dp_stream *st,
+			  uint32_t slot, struct apus_mono now)
+{
+	return slot != NONE && w->cache.entries[slot].payload_bytes < SPARSE_BYTES &&
+	       now.ns - st->sent_at.ns > ASK_NS;
+}
+
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
 			 uint32_t slot, struct apus_mono now)
 {
@@ -441,7 +456,8 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	}
 	if (APUS_LIKELY(!st->is_behind)) {
 		st->next.seq = from;
-		if (APUS_LIKELY(has_credit(w, d, now) && !is_backlogged(w, d) &&
+		if (APUS_LIKELY(has_credit(w, d, now) &&
+				(!is_backlogged(w, d) || is_occasional(w, st, slot, now)) &&
 				(st->sent_bytes - st->released_bytes < SPARSE_BYTES ||
 				 (!st->path->queue &&
 				  st->path->flight_bytes < window_of(w, d, now))))) {

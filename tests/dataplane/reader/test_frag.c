@@ -278,8 +278,8 @@ static void test_pace_is_a_setting(void **state)
 	assert_int_equal(wire_write_blob(&p, &e, MB), 0);
 	assert_int_equal(apus_counter_get(&e.writer->counters.fragments), 8);
 	wire_run(&p, 50 * APUS_NS_PER_MS);
-	/* A portion every 1.5 ms. */
-	assert_in_range(apus_counter_get(&e.writer->counters.fragments), 8 * 33, 8 * 35);
+	/* A portion every 2 ms. */
+	assert_in_range(apus_counter_get(&e.writer->counters.fragments), 8 * 25, 8 * 27);
 	wire_run(&p, 200 * APUS_NS_PER_MS);
 	take_all();
 	assert_int_equal(taken_count, 1);

@@ -250,9 +250,10 @@ static void test_group(void **state)
 	open_writer(&grouped);
 	REQUEST(0, 1, 1, 3);
 	assert_string_equal(sent(), "1@100 3@100");
-	REQUEST(1, 3, 3, 5);
-	assert_string_equal(sent(), "3@7401 5@101");
-	assert_int_equal(group_repairs(), 1);
+	REQUEST(1, 3, 3, 5, 7);
+	/* After a common loss, the next one is taken for common too. */
+	assert_string_equal(sent(), "3@7401 5@7401 7@101");
+	assert_int_equal(group_repairs(), 2);
 	close_writer();
 }
 
@@ -271,7 +272,7 @@ static void test_group_suppression(void **state)
 	assert_string_equal(sent(), "");
 	REQUEST(2, 3, 3);
 	pass(4 * MS);
-	assert_string_equal(sent(), "3@102");
+	assert_string_equal(sent(), "3@7401");
 	close_writer();
 }
 
@@ -375,7 +376,7 @@ static void test_odd_settings(void **state)
 	pass(200 * MS);
 	REQUEST(2, 3, 3);
 	pass(1010 * MS);
-	assert_string_equal(sent(), "3@102");
+	assert_string_equal(sent(), "3@7401");
 	close_writer();
 }
 
