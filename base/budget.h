@@ -30,7 +30,23 @@ struct apus_budget {
 	/** Refunds unused memory when a charge does not fit. Constant; may be NULL. It runs in the thread
 	 *  that charges, under any locks, and does not wait. */
 	void (*reclaim)(struct apus_budget *budget);
+	struct apus_budget *parent; /* is charged too; constant, may be NULL */
+	bool may_overdraw;          /* a charge need not fit the parent */
 };
+
+/** The largest charge that fits now. */
+static inline uint64_t apus_budget_left(const struct apus_budget *budget)
+{
+	uint64_t least = UINT64_MAX;
+
+	for (; budget; budget = budget->may_overdraw ? NULL : budget->parent) {
+		const uint64_t used = apus_counter_get(&budget->used_bytes);
+		const uint64_t left = used < budget->limit_bytes ? budget->limit_bytes - used : 0;
+
+		least = left < least ? left : least;
+	}
+	return least;
+}
 
 /** Charges `bytes`. Returns false, and charges nothing, if they do not fit. Free buffers of any pool
  *  of the participant may be released meanwhile. */
@@ -40,12 +56,12 @@ static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
 
 	if (!budget)
 		return true;
-	if (budget->reclaim && bytes > budget->limit_bytes - apus_counter_get(&budget->used_bytes))
+	if (budget->reclaim && bytes > apus_budget_left(budget))
 		budget->reclaim(budget);
 	/* Relaxed, here and below: see the struct. */
 	used = atomic_load_explicit(&budget->used_bytes.value, memory_order_relaxed);
 	do {
-		if (bytes > budget->limit_bytes - used) {
+		if (bytes > apus_budget_left(budget) || used + bytes > budget->limit_bytes) {
 			atomic_fetch_add_explicit(&budget->refusals.value, 1, memory_order_relaxed);
 			return false;
 		}
@@ -53,6 +69,9 @@ static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
 							used + bytes, memory_order_relaxed,
 							memory_order_relaxed));
 	atomic_fetch_add_explicit(&budget->growths.value, 1, memory_order_relaxed);
+	/* Relaxed: see the struct. */
+	while ((budget = budget->parent))
+		atomic_fetch_add_explicit(&budget->used_bytes.value, bytes, memory_order_relaxed);
 	return true;
 }
 
@@ -60,7 +79,7 @@ static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)
 static inline void apus_budget_refund(struct apus_budget *budget, size_t bytes)
 {
 	/* Relaxed: see the struct. */
-	if (budget)
+	for (; budget; budget = budget->parent)
 		atomic_fetch_sub_explicit(&budget->used_bytes.value, bytes, memory_order_relaxed);
 }
 

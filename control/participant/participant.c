@@ -484,6 +484,9 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_domain_shm_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
+	alive = apus_ctl_reclaim_idle(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_reclaim_retry(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -690,6 +693,7 @@ static void close_parts(struct apus_participant *p)
 	free(p->epoch);
 	apus_ctl_domain_listen_close(p);
 	pthread_mutex_destroy(&p->lock);
+	apus_budget_refund(&p->budget, apus_counter_get(&p->budget.used_bytes));
 	free(p);
 	apus_log_release();
 }
@@ -715,9 +719,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->config = *apus_ctl_config_of(config);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
-	p->budget.limit_bytes = (uint64_t)p->config.memory_budget_mib << 20;
-	p->budget.reclaim = apus_ctl_reclaim_memory;
-	p->value_budget.limit_bytes = p->budget.limit_bytes;
+	apus_ctl_reclaim_open(p);
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)

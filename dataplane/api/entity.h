@@ -106,6 +106,7 @@ struct apus_reader {
 	const struct apus_type *type;
 	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
 	uint8_t *values;
+	uint32_t small_values;            /* see value.c */
 	struct apus_budget *value_budget; /* NULL unless the arena follows use */
 	uint32_t value_bytes;
 	uint32_t fork_count;

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 
 #define FIRST_BYTES 1024
+/* A large arena is freed after so many values in a row that need less than a quarter of it. */
+#define LARGE_BYTES  (1 << 20)
+#define SMALL_VALUES 256
 
 /* apus_type_decode() or apus_type_view(). */
 typedef int decode_fn(const struct apus_type *type, const void *payload, size_t payload_bytes,
@@ -23,7 +26,7 @@ void apus_dp_free_values(struct apus_reader *r)
 	free(r->values);
 	apus_budget_refund(r->value_budget, r->value_bytes);
 	r->values = NULL;
-	r->value_bytes = 0;
+	r->value_bytes = r->small_values = 0;
 }
 
 /* Doubles the arena, to at least `least_bytes` and at most what the budget has left. Its contents
@@ -34,7 +37,10 @@ static bool grow(struct apus_reader *r, uint64_t least_bytes)
 	uint64_t bytes = 2 * old_bytes > least_bytes ? 2 * old_bytes : least_bytes, left_bytes;
 
 	apus_dp_free_values(r);
-	left_bytes = r->value_budget->limit_bytes - apus_counter_get(&r->value_budget->used_bytes);
+	/* Only a take frees a full budget, so the arena overdraws the budget if it must. */
+	left_bytes = apus_budget_left(r->value_budget->parent);
+	if (left_bytes <= old_bytes || left_bytes < least_bytes)
+		left_bytes = apus_budget_left(r->value_budget);
 	bytes = bytes < left_bytes ? bytes : left_bytes;
 	bytes = bytes < INT_MAX ? bytes : INT_MAX;
 	if (bytes <= old_bytes || !apus_budget_charge(r->value_budget, bytes))
@@ -95,6 +101,13 @@ static APUS_ALWAYS_INLINE int decode_with(struct apus_reader *r, const struct ap
 {
 	int rc = decode_once(r, s, value_out, decode);
 
+	if (APUS_UNLIKELY(r->value_bytes > LARGE_BYTES) && r->value_budget) {
+		r->small_values = (uint32_t)rc < r->value_bytes / 4 ? r->small_values + 1 : 0;
+		if (r->small_values == SMALL_VALUES) {
+			apus_dp_free_values(r);
+			rc = APUS_ELIMIT;
+		}
+	}
 	return rc < 0 ? grow_or_refuse(r, s, value_out, decode, rc) : 0;
 }
 

@@ -27,7 +27,8 @@ struct apus_dp_pool_chunk {
 	struct apus_shm_reserve memory;
 	size_t bytes;
 	size_t cut_bytes;  /* of its buffers */
-	size_t free_bytes; /* scratch of apus_dp_pool_trim() */
+	size_t free_bytes; /* of the buffers in `free` */
+	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
 };
 
 void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
@@ -146,15 +147,18 @@ void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *bu
 	pool->budget = budget;
 }
 
+void apus_dp_pool_free_chunks(struct apus_dp_pool_chunk *chunks)
+{
+	for (struct apus_dp_pool_chunk *next; chunks; chunks = next) {
+		next = chunks->next;
+		apus_shm_unreserve(&chunks->memory);
+		free(chunks);
+	}
+}
+
 void apus_dp_pool_fini(struct apus_dp_pool *pool)
 {
-	while (pool->chunks) {
-		struct apus_dp_pool_chunk *chunk = pool->chunks;
-
-		pool->chunks = chunk->next;
-		apus_shm_unreserve(&chunk->memory);
-		free(chunk);
-	}
+	apus_dp_pool_free_chunks(pool->chunks);
 	if (pool->area.next_page)
 		apus_shm_area_close(&pool->area);
 	else
@@ -165,14 +169,13 @@ void apus_dp_pool_fini(struct apus_dp_pool *pool)
 
 static uint8_t *allocate_private(struct apus_dp_pool *pool, size_t bytes)
 {
-	struct apus_dp_pool_chunk *chunk = malloc(sizeof(*chunk));
+	struct apus_dp_pool_chunk *chunk = calloc(1, sizeof(*chunk));
 
 	if (!chunk || apus_shm_reserve(bytes, APUS_SHM_LAZY, &chunk->memory) != 0) {
 		free(chunk);
 		return NULL;
 	}
 	chunk->bytes = bytes;
-	chunk->cut_bytes = 0;
 	chunk->next = pool->chunks;
 	pool->chunks = chunk;
 	return chunk->memory.base;
@@ -209,15 +212,35 @@ static bool grow(struct apus_dp_pool *pool, size_t stride)
 	return false;
 }
 
-static uint8_t *take_larger(struct apus_dp_pool *pool, uint32_t size_class)
+static struct apus_dp_pool_chunk *oldest_with(const struct apus_dp_pool *pool, uint32_t size_class)
 {
-	while (++size_class < APUS_DP_POOL_CLASSES)
-		if (pool->free[size_class]) {
-			struct apus_dp_buffer *buffer = pool->free[size_class];
+	struct apus_dp_pool_chunk *oldest = NULL;
 
+	for (struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
+		if (chunk->free[size_class])
+			oldest = chunk;
+	return oldest;
+}
+
+/* Takes a free buffer of the classes from `size_class` to before `end`; NULL if there is none. */
+static uint8_t *reuse(struct apus_dp_pool *pool, uint32_t size_class, uint32_t end)
+{
+	for (; size_class < end; size_class++) {
+		struct apus_dp_buffer *buffer = pool->free[size_class];
+		struct apus_dp_pool_chunk *chunk;
+
+		if (!buffer && pool->sorted >> size_class & 1 &&
+		    (chunk = oldest_with(pool, size_class))) {
+			buffer = chunk->free[size_class];
+			chunk->free[size_class] = NULL;
+			chunk->free_bytes -= buffer->listed_bytes;
+		}
+		if (buffer) {
 			pool->free[size_class] = buffer->next;
 			return buffer->payload;
 		}
+		pool->sorted &= ~(UINT64_C(1) << size_class);
+	}
 	return NULL;
 }
 
@@ -234,10 +257,13 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 	const uint32_t size_class = pool->fixed_bytes ? 0 : apus_dp_pool_class(payload_bytes);
 	const size_t stride = pool->fixed_bytes ? (size_t)pool->fixed_bytes + APUS_DP_SLOT_PAYLOAD
 						: class_bytes(size_class);
+	uint8_t *sorted = reuse(pool, size_class, size_class + 1);
 	struct apus_dp_buffer *buffer;
 
+	if (sorted)
+		return sorted;
 	if (pool->uncut_bytes < stride && (pool->is_capped || !grow(pool, stride)))
-		return take_larger(pool, size_class);
+		return reuse(pool, size_class, APUS_DP_POOL_CLASSES);
 	buffer = (void *)pool->uncut;
 	if (!pool->fixed_bytes && payload_bytes >= POPULATE_MIN_BYTES) {
 		size_t before = (uintptr_t)buffer % apus_page_bytes();
@@ -267,64 +293,67 @@ static struct apus_dp_pool_chunk *chunk_of(const struct apus_dp_pool *pool, cons
 	return chunk;
 }
 
-static bool is_unused(const struct apus_dp_pool_chunk *chunk)
+bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count)
 {
-	return chunk && chunk->free_bytes == chunk->cut_bytes;
+	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
+		for (struct apus_dp_buffer **link = &pool->free[size_class], *b; (b = *link);) {
+			struct apus_dp_pool_chunk *chunk = chunk_of(pool, b);
+			const size_t bytes = (size_t)b->room_bytes + APUS_DP_SLOT_PAYLOAD;
+
+			if (!chunk) {
+				link = &b->next;
+				continue;
+			}
+			if (count-- == 0)
+				return false;
+			*link = b->next;
+			b->next = chunk->free[size_class];
+			b->listed_bytes = bytes + (b->next ? b->next->listed_bytes : 0);
+			chunk->free[size_class] = b;
+			chunk->free_bytes += bytes;
+			pool->sorted |= UINT64_C(1) << size_class;
+		}
+	return true;
 }
 
-/* Sets free_bytes of all chunks. KEEP_LAST stores a sample before it frees the one that it replaces,
- * so one of the largest free buffers counts as used: that in the smallest chunk. */
-static void count_free(struct apus_dp_pool *pool)
+/* KEEP_LAST stores a sample before it frees the one that it replaces, so one of the largest free
+ * buffers stays. Returns its chunk, or NULL. */
+static const struct apus_dp_pool_chunk *find_spare(const struct apus_dp_pool *pool)
 {
-	struct apus_dp_pool_chunk *spare = NULL;
-	uint32_t spare_bytes = 0;
+	const struct apus_dp_pool_chunk *chunk;
 	bool is_idle = !pool->fixed_bytes;
 
-	for (struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
-		chunk->free_bytes = 0;
-	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
-		for (struct apus_dp_buffer *b = pool->free[size_class]; b; b = b->next) {
-			struct apus_dp_pool_chunk *chunk = chunk_of(pool, b);
+	for (chunk = pool->chunks; chunk; chunk = chunk->next)
+		is_idle &= chunk->free_bytes == chunk->cut_bytes;
+	for (uint32_t size_class = APUS_DP_POOL_CLASSES; size_class-- > 0;)
+		if (pool->sorted >> size_class & 1 && (chunk = oldest_with(pool, size_class)))
+			return is_idle && class_bytes(size_class) > IDLE_SPARE_BYTES ? NULL : chunk;
+	return NULL;
+}
 
-			if (!chunk)
-				continue;
-			chunk->free_bytes += (size_t)b->room_bytes + APUS_DP_SLOT_PAYLOAD;
-			if (!spare || b->room_bytes > spare_bytes || chunk->bytes < spare->bytes) {
-				spare = chunk;
-				spare_bytes = b->room_bytes;
-			}
+struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t kept_bytes)
+{
+	const struct apus_dp_pool_chunk *spare = find_spare(pool);
+	struct apus_dp_pool_chunk **link = &pool->chunks, *chunk, *unused = NULL;
+
+	while ((chunk = *link) && pool->bytes > kept_bytes) {
+		if (chunk == spare || chunk->free_bytes < chunk->cut_bytes) {
+			link = &chunk->next;
+			continue;
 		}
-	for (struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
-		is_idle &= is_unused(chunk);
-	if (spare && (!is_idle || spare_bytes <= IDLE_SPARE_BYTES))
-		spare->free_bytes = 0;
+		if (chunk == pool->chunks)
+			pool->uncut_bytes = 0;
+		*link = chunk->next;
+		chunk->next = unused;
+		unused = chunk;
+		pool->bytes -= chunk->bytes;
+		apus_budget_refund(pool->budget, chunk->bytes);
+	}
+	return unused;
 }
 
 void apus_dp_pool_trim(struct apus_dp_pool *pool)
 {
-	struct apus_dp_pool_chunk **link = &pool->chunks, *chunk;
-
-	if (!pool->chunks)
-		return;
-	count_free(pool);
-	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
-		for (struct apus_dp_buffer **b = &pool->free[size_class]; *b;) {
-			if (is_unused(chunk_of(pool, *b)))
-				*b = (*b)->next;
-			else
-				b = &(*b)->next;
-		}
-	if (is_unused(pool->chunks))
-		pool->uncut_bytes = 0;
-	while ((chunk = *link)) {
-		if (!is_unused(chunk)) {
-			link = &chunk->next;
-			continue;
-		}
-		*link = chunk->next;
-		pool->bytes -= chunk->bytes;
-		apus_budget_refund(pool->budget, chunk->bytes);
-		apus_shm_unreserve(&chunk->memory);
-		free(chunk);
-	}
+	if (pool->chunks && apus_dp_pool_sort(pool, SIZE_MAX))
+		apus_dp_pool_free_chunks(apus_dp_pool_detach(pool, 0));
 }

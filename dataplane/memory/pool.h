@@ -5,8 +5,8 @@
  * A fixed pool has a number of buffers of one size from its creation, and allocates nothing later. A
  * growing pool starts empty, takes chunks from the system as the participant's budget allows, and
  * cuts them into buffers of two size classes for each power of two. A free buffer waits in the list
- * of its class, the most recently used first. Memory goes back to the system with the pool, or
- * when the budget runs short (apus_dp_pool_trim()).
+ * of its class, the most recently used first. From time to time the free buffers are sorted back
+ * into their chunks. They are reused from the oldest chunk first, so that the others can be freed.
  *
  * All calls need the lock of the worker that owns the pool, except init and fini.
  */
@@ -30,8 +30,11 @@
 /** The start of a buffer. In a shared pool other processes can read it, but cannot change it. */
 struct apus_dp_buffer {
 	union {
-		uint8_t user[48];            /* belongs to the holder of the buffer */
-		struct apus_dp_buffer *next; /* while the buffer is free */
+		uint8_t user[48]; /* belongs to the holder of the buffer */
+		struct {          /* while the buffer is free */
+			struct apus_dp_buffer *next;
+			size_t listed_bytes; /* in a chunk's list: of this buffer and the rest */
+		};
 	};
 	uint32_t line; /* in a shared growing pool: the offset in the file, in cache lines */
 	uint32_t room_bytes;
@@ -54,6 +57,7 @@ struct apus_dp_pool {
 	struct apus_shm_area area;         /* of a shared pool without huge pages */
 	struct apus_shm_segment segment;   /* of a fixed pool; `fd` also of a shared growing one */
 	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
+	uint64_t sorted; /* as bits, the classes that may have free buffers in chunks */
 };
 
 /** Starts a growing pool in private memory. Allocates nothing. `budget` may be NULL. */
@@ -79,6 +83,12 @@ void apus_dp_pool_fini(struct apus_dp_pool *pool);
 /** Frees the private chunks that have no buffer in use, and refunds them. One spare buffer stays,
  *  unless it is large and the pool is otherwise idle. Takes time for each free buffer. */
 void apus_dp_pool_trim(struct apus_dp_pool *pool);
+/** Sorts up to `count` free buffers into their private chunks. Returns true if none is left. */
+bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count);
+/** Refunds the chunks whose buffers are all sorted, while the pool has more than `kept_bytes`. One
+ *  spare buffer stays as above. Returns them for apus_dp_pool_free_chunks(), which needs no lock. */
+struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t kept_bytes);
+void apus_dp_pool_free_chunks(struct apus_dp_pool_chunk *chunks);
 
 static inline bool apus_dp_pool_is_shared(const struct apus_dp_pool *pool)
 {

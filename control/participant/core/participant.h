@@ -106,8 +106,7 @@ struct apus_participant {
 	uint32_t participant_idx;
 
 	struct apus_budget budget;
-	/* For the readers' arenas of values, with the same limit. They are counted apart because
-	 * taking samples is what frees a full `budget`, so a take must not depend on it. */
+	/* The part of `budget` that the readers' arenas of values take. */
 	struct apus_budget value_budget;
 	struct apus_ctl_reclaim reclaim;
 	struct apus_dp_epoch *epoch;

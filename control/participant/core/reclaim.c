@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a participant recovers at its memory budget; see reclaim.h. */
+/* How a participant gives memory back; see reclaim.h. */
 #include "control/participant/core/participant.h"
 
+#include "base/machine.h"
+#include "dataplane/core/slice.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/writer.h"
 
@@ -12,6 +14,75 @@
 /* A search that finds nothing is followed by a pause of so many times its length, within a bound. */
 #define PAUSE_FACTOR 8
 #define PAUSE_MAX_NS APUS_NS_PER_SEC
+
+/* Bursts that come at least this often keep their memory. */
+#define IDLE_NS (4 * APUS_NS_PER_SEC)
+/* A pool keeps this much in any case. */
+#define KEPT_BYTES ((size_t)1 << 20)
+
+/* The participants with a default budget share half of the control group's limit. */
+static struct apus_budget process_budget;
+
+static void read_cgroup(void)
+{
+	process_budget.limit_bytes =
+		apus_machine_cgroup_bytes("/proc/self/cgroup", "/sys/fs/cgroup") / 2;
+}
+
+void apus_ctl_reclaim_open(struct apus_participant *p)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	uint32_t *mib = &p->config.memory_budget_mib;
+
+	if (!apus_ctl_config_is_set(&p->config, mib)) {
+		pthread_once(&once, read_cgroup);
+		p->budget.parent = &process_budget;
+		if (process_budget.limit_bytes >> 20 < *mib)
+			*mib = (uint32_t)(process_budget.limit_bytes >> 20);
+	}
+	p->budget.limit_bytes = p->value_budget.limit_bytes = (uint64_t)*mib << 20;
+	p->budget.reclaim = apus_ctl_reclaim_memory;
+	p->value_budget.parent = &p->budget;
+	p->value_budget.may_overdraw = true;
+}
+
+/* Needs the worker's lock, and releases it. */
+static void shrink(struct apus_dp_worker *w, struct apus_dp_pool *pool)
+{
+	struct apus_dp_pool_chunk *unused = NULL;
+
+	if (pool->chunks && pool->bytes > KEPT_BYTES) {
+		/* The worker may take buffers back as fast as they are sorted. */
+		size_t slices = pool->bytes / APUS_LINE_BYTES / APUS_DP_SLICE;
+
+		unused = apus_dp_pool_detach(pool, KEPT_BYTES);
+		while (!apus_dp_pool_sort(pool, APUS_DP_SLICE) && slices-- > 0) {
+			apus_dp_worker_end_turn(w);
+			apus_dp_worker_take_turn(w);
+		}
+	}
+	apus_dp_worker_end_turn(w);
+	apus_dp_pool_free_chunks(unused);
+}
+
+struct apus_mono apus_ctl_reclaim_idle(struct apus_participant *p, struct apus_mono now)
+{
+	if (apus_counter_get(&p->budget.used_bytes) <= KEPT_BYTES)
+		return (struct apus_mono){INT64_MAX};
+	if (apus_mono_before(now, p->reclaim.idle_due))
+		return p->reclaim.idle_due;
+	for (struct apus_reader *r = p->readers; r; r = r->next) {
+		apus_dp_worker_take_turn(r->worker);
+		shrink(r->worker, &r->dp->pool);
+	}
+	for (struct apus_writer *w = p->writers; w; w = w->next) {
+		struct apus_dp_cache *c = &w->dp->cache;
+
+		apus_dp_worker_take_turn(w->worker);
+		shrink(w->worker, c->private_pool ? c->private_pool : &c->pool);
+	}
+	return p->reclaim.idle_due = apus_mono_add(now, IDLE_NS);
+}
 
 static void trim_worker(struct apus_dp_worker *w)
 {

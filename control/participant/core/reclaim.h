@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How a participant recovers at its memory budget.
+ * How a participant gives memory back.
  *
- * Pools keep their free buffers until a charge does not fit. The thread that charges then trims the
+ * The control thread frees the chunks of large pools that have been unused for a whole period. It holds
+ * a worker's lock for one slice of buffers at a time, and unmaps without that lock.
+ *
+ * When a charge does not fit the budget, the thread that charges trims the
  * pools of all workers that it can lock without waiting. A reader that has refused a sample would
  * try again only when its own application takes one, so the control thread also retries for it, as
  * long as charges keep failing.
@@ -20,7 +23,14 @@ struct apus_ctl_reclaim {
 	_Atomic int64_t paused_until_ns; /* after a search that found nothing */
 	_Atomic bool is_short;           /* a charge has not fitted since the last retry */
 	struct apus_mono retry_due;      /* under the participant's lock */
+	struct apus_mono idle_due; /* the next search for unused chunks; under that lock too */
 };
+
+/** Sets the budgets up from the settings and the control group's limit. */
+void apus_ctl_reclaim_open(struct apus_participant *p);
+/** Frees memory that has been unused for a while. Returns when to call it next. The caller holds the
+ *  participant's lock, and no worker lock. */
+struct apus_mono apus_ctl_reclaim_idle(struct apus_participant *p, struct apus_mono now);
 
 /** The `reclaim` callback of a participant's budget. */
 void apus_ctl_reclaim_memory(struct apus_budget *budget);

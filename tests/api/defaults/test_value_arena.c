@@ -135,6 +135,36 @@ static void test_a_full_budget_does_not_stop_a_take(void **state)
 	apus_participant_destroy(s.p);
 }
 
+static void test_the_arena_is_counted_and_shrinks(void **state)
+{
+	struct stream s = open_stream(NULL, NULL);
+
+	(void)state;
+	assert_int_equal(pass(&s, 1, 1024), 1);
+	assert_true(participant_stat(s.p, "memory.used_bytes") >= 4 << 20);
+	for (int i = 0; i < 300; i++)
+		assert_int_equal(pass(&s, 1, 1), 1);
+	assert_true(participant_stat(s.p, "memory.used_bytes") < 2 << 20);
+	apus_participant_destroy(s.p);
+}
+
+static void test_payload_memory_goes_back_after_a_backlog(void **state)
+{
+	struct stream s = open_stream(NULL, NULL);
+	struct frame frame;
+
+	(void)state;
+	for (int i = 0; i < 200; i++)
+		assert_int_equal(write_frame(&s, 100000, 1), 0);
+	assert_true(participant_stat(s.p, "memory.used_bytes") >= 16 << 20);
+	for (int i = 0; i < 200; i++)
+		assert_int_equal(apus_take_next(s.r, &frame, NULL, NULL), 1);
+	/* A trickle of samples does not keep it. */
+	AWAIT(usleep(20000) == 0 && pass(&s, 100000, 1) == 1 &&
+	      participant_stat(s.p, "memory.used_bytes") < 3 << 20);
+	apus_participant_destroy(s.p);
+}
+
 static void test_without_growth_it_is_declared(void **state)
 {
 	struct stream s = open_stream("memory.growth", "off");
@@ -151,6 +181,8 @@ int main(void)
 		cmocka_unit_test(test_the_arena_follows_use),
 		cmocka_unit_test(test_the_budget_bounds_the_arena),
 		cmocka_unit_test(test_a_full_budget_does_not_stop_a_take),
+		cmocka_unit_test(test_the_arena_is_counted_and_shrinks),
+		cmocka_unit_test(test_payload_memory_goes_back_after_a_backlog),
 		cmocka_unit_test(test_without_growth_it_is_declared),
 	};
 
