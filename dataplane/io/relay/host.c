@@ -410,6 +410,7 @@ void apus_dp_relay_turn(struct apus_dp_relay *relay, int timeout_ms)
 	int64_t now_ns;
 	uint64_t count;
 
+	(void)apus_shm_relisten(relay->directory, relay->name, APUS_SHM_NO_GROUP, &relay->listener);
 	fds[0] = (struct pollfd){.fd = relay->listener, .events = POLLIN};
 	fds[1] = (struct pollfd){.fd = relay->wake_fd, .events = POLLIN};
 	for (uint32_t i = 0; i < APUS_DP_RELAY_GUESTS; i++)

@@ -52,7 +52,7 @@ static void open_file(struct apus_dp_relay_ledger *ledger, const char *directory
 {
 	/* No name of a socket begins with a dot. */
 	snprintf(ledger->path, sizeof(ledger->path), "%s/.%s.ports", directory, name);
-	ledger->fd = open(ledger->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | flags, 0600);
+	ledger->fd = open(ledger->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | flags, S_ISVTX | 0600);
 }
 
 /* The ids in the file belong to the PID namespace that the place of port 0 names. */

@@ -6,6 +6,7 @@
  * process) share a group's port without stealing each other's unicast datagrams, which SO_REUSEADDR
  * on one socket for both would allow.
  */
+#include "base/process_lock.h"
 #include "dataplane/io/udp/open.h"
 
 #include <arpa/inet.h>
@@ -127,7 +128,7 @@ static int bind_to(int fd, const struct apus_dp_addr *addr)
 
 int apus_dp_udp_socket_open(uint16_t family)
 {
-	int fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int fd = apus_close_on_fork(socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	int error;
 
 	if (fd < 0 || family != AF_INET6 || set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) == 0)
@@ -175,7 +176,7 @@ static int unicast_fd(const struct apus_dp_queue_config *config)
 	int fd, error;
 
 	if (config->adopt_fd)
-		return fcntl(config->unicast_fd, F_DUPFD_CLOEXEC, 0);
+		return apus_close_on_fork(fcntl(config->unicast_fd, F_DUPFD_CLOEXEC, 0));
 	fd = apus_dp_udp_socket_open(family_of(config));
 	if (fd < 0)
 		return -1;

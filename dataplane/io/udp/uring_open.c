@@ -261,6 +261,9 @@ static int make(struct apus_dp_udp *u, struct apus_dp_uring *r)
 		return rc;
 	entries = r->count + 4 * APUS_DP_UDP_SOCKET_MAX;
 	rc = r->polled ? create_polled(&u->config, entries, r) : create_ring(entries, &r->ring);
+	if (rc == 0) /* a child would keep the sockets open through the ring */
+		(void)io_uring_ring_dontfork(&r->ring);
+	(void)apus_close_on_fork(r->ring.ring_fd);
 	if (rc == 0)
 		rc = register_buffers(r);
 	if (rc == 0 && apus_dp_udp_pool_init(&u->config, &u->pool) < 0)
