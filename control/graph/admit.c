@@ -247,8 +247,9 @@ static void install(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 		    const struct apus_ctl_kept *kept, apus_seq generation)
 {
 	const struct apus_ctl_kept old = apus_ctl_graph_kept(e);
-	bool as_before =
-		!e->is_writer && e->record->expects_inline_qos == kept->record->expects_inline_qos;
+	bool as_before = !e->is_writer &&
+			 e->record->expects_inline_qos == kept->record->expects_inline_qos &&
+			 e->record->traits == kept->record->traits;
 
 	if (!same_protocol(e->record, kept->record))
 		apus_ctl_graph_unmatch(g, e, NULL, false);

@@ -562,10 +562,12 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		apus_ctl_graph_endpoint_at(p->graph, match->reader);
 	struct apus_ctl_shared_filter *filter;
 	struct apus_dp_shm_out *shm = NULL;
+	const enum apus_ctl_route route =
+		p->config.route_out && !writer->is_builtin
+			? p->config.route_out(p->config.user, match, writer, reader, &shm)
+			: APUS_CTL_ROUTE_NETWORK;
 
-	if (p->config.route_out && !writer->is_builtin &&
-	    p->config.route_out(p->config.user, match, writer, reader, &shm) ==
-		    APUS_CTL_ROUTE_PENDING)
+	if (route == APUS_CTL_ROUTE_PENDING)
 		return false;
 	filter = filter_of(p, match, writer, reader);
 	*out = (struct apus_dp_reader_match){
@@ -584,6 +586,11 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.metatraffic = reader->participant->metatraffic,
 		.shm = shm,
 	};
+	out->never_blocks = !reader->is_builtin && apus_wire_peer_is_apus(&out->peer) &&
+			    reader->record->traits & APUS_TRAIT_NEVER_BLOCKS;
+	out->is_unrouted = route == APUS_CTL_ROUTE_OVERDUE;
+	if (out->is_unrouted)
+		out->unicast = out->multicast = (struct apus_dp_addr){0};
 	if (says_filter(reader))
 		out->filter_generation = (uint64_t)reader->generation;
 	if (filter && reader->is_local) {

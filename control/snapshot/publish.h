@@ -26,7 +26,8 @@ struct apus_dp_shm_out;
 enum apus_ctl_route {
 	APUS_CTL_ROUTE_NETWORK,
 	APUS_CTL_ROUTE_PENDING, /**< not settled yet: the match is in no snapshot; the endpoint becomes dirty then */
-	APUS_CTL_ROUTE_SHM
+	APUS_CTL_ROUTE_SHM,
+	APUS_CTL_ROUTE_OVERDUE /**< pending, but the writer's history keeps the reader's samples */
 };
 
 /** What a publisher needs. */

@@ -6,6 +6,11 @@
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/write.h"
 
+#include <arpa/inet.h>
+#include <stdio.h>
+
+#define BLAME_BYTES 192
+
 /* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
 #define POLLS_BEFORE_NAP 64
 #define PAUSES_A_POLL    16
@@ -24,12 +29,36 @@ static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus
 	return apus_mono_before(expiry, deadline) ? expiry : deadline;
 }
 
+/* Names the reader that holds the writer up. An Apus GUID has the process id behind the vendor. */
+static const char *blame(const struct apus_dp_writer *w, char text[BLAME_BYTES])
+{
+	const struct apus_dp_writer_state *s = apus_dp_writer_slowest(w);
+	char host[INET6_ADDRSTRLEN] = "this host", process[32];
+	uint32_t pid;
+
+	if (!s)
+		return "the network";
+	memcpy(&pid, s->prefix.bytes + 2, sizeof(pid));
+	if (!s->local && !s->shm && s->addr.family)
+		inet_ntop(s->addr.family, s->addr.ip + (s->addr.family == AF_INET ? 12 : 0), host,
+			  sizeof(host));
+	if (apus_wire_peer_is_apus(&s->peer))
+		snprintf(process, sizeof(process), "process %u", pid);
+	else
+		snprintf(process, sizeof(process), "the process with UDP port %u", s->addr.port);
+	snprintf(text, BLAME_BYTES, "reader " APUS_GUID_FORMAT " of %s on %s",
+		 APUS_GUID_ARGS(s->guid), process, host);
+	return text;
+}
+
 int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 {
 	const struct apus_dp_cache *cache = &w->dp->cache;
 	const struct apus_mono now = apus_mono_now();
 	const int64_t blocking_ns = w->dp->config.reliable ? w->max_blocking_ns : 0;
 	const bool has_rings = w->dp->shm_count > 0;
+	const bool is_held = w->dp->min_acked < w->dp->sent;
+	char text[BLAME_BYTES];
 
 	if (wait->deadline.ns == 0)
 		wait->deadline = apus_mono_add(now, blocking_ns);
@@ -44,16 +73,16 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 	if (!apus_mono_before(now, wait->deadline) && apus_dp_writer_holds_too_many_bytes(w->dp))
 		return apus_fail(
 			APUS_ETIMEDOUT,
-			"writer \"%s\": 64 MiB stayed unacknowledged for max_blocking_ns, so a reliable reader is slow or has stopped. Raise max_blocking_ns, or declare max_samples in the QoS",
-			w->topic);
+			"writer \"%s\": 64 MiB stayed unacknowledged for max_blocking_ns, so a reliable reader is slow or has stopped: %s. Raise max_blocking_ns, or declare max_samples in the QoS",
+			w->topic, blame(w->dp, text));
 	if (!apus_mono_before(now, wait->deadline))
 		return apus_fail(
 			APUS_ETIMEDOUT,
-			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s",
+			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s%s",
 			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
-			w->dp->min_acked < w->dp->sent
-				? "A reliable reader is slow or has stopped"
-				: "Raise them in the QoS or set history.samples");
+			is_held ? "A reliable reader is slow or has stopped: "
+				: "Raise them in the QoS or set history.samples",
+			is_held ? blame(w->dp, text) : "");
 	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {
 		if (!wait->sleep.worker)
 			wait->sleep = apus_dp_writer_wait(w);
@@ -125,6 +154,7 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct apus_dp_writer *dp = writer ? writer->dp : NULL;
 	apus_seq target;
+	char text[BLAME_BYTES];
 	struct apus_dp_wait wait;
 	int rc = 0;
 
@@ -139,17 +169,17 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 	apus_dp_writer_release(dp, apus_mono_now());
 	target = dp->last;
 	wait = apus_dp_writer_wait(writer);
-	while (rc == 0 && !apus_dp_writer_acked(dp, target))
+	while (rc == 0 && apus_dp_writer_acked_enough(dp) < target)
 		rc = await_acks(&wait, deadline);
-	if (apus_dp_writer_acked(dp, target))
+	if (apus_dp_writer_acked_enough(dp) >= target)
 		rc = report_loss(writer);
 	else if (rc == APUS_EDEADLK)
 		rc = fail_own_thread(writer);
 	else
 		rc = apus_fail(
 			rc,
-			"writer \"%s\": not all samples are acknowledged; %u readers are unresponsive",
-			writer->topic, dp->demoted_count);
+			"writer \"%s\": not all samples are acknowledged; %u readers are unresponsive, and the writer waits for %s",
+			writer->topic, dp->demoted_count, blame(dp, text));
 	apus_dp_worker_end_turn(writer->worker);
 	return rc;
 }
@@ -164,7 +194,8 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
 		rc = await_acks(&wait, deadline);
-	is_cut_short = !apus_dp_writer_acked(w->dp, w->dp->sent) && w->dp->cache.limits.depth == 0;
+	is_cut_short =
+		apus_dp_writer_acked_enough(w->dp) < w->dp->sent && w->dp->cache.limits.depth == 0;
 	apus_dp_worker_end_turn(w->worker);
 	if (is_cut_short)
 		apus_warn(

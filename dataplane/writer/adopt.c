@@ -101,12 +101,36 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	apus_dp_writer_owing_begin(s);
 }
 
+/* A late reader has got its route. It catches up from the history, and loses what has left that. */
+static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			const struct apus_dp_reader_match *m)
+{
+	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->matched_after + 1);
+	apus_seq gone = w->last - s->matched_after;
+
+	s->mark = true;
+	s->demoted = false;
+	s->awaited = s->reliable && !m->transient_local;
+	s->cursor = s->acked;
+	s->behind = m->shm && s->cursor < w->sent;
+	for (; slot != APUS_SHM_NO_SLOT; slot = apus_dp_cache_next(&w->cache, slot))
+		gone--;
+	if (m->shm && gone > 0 && !m->predicate && !w->config.directed) {
+		m->shm->lost += (uint64_t)gone - 1;
+		apus_dp_shm_out_lose(m->shm);
+	}
+}
+
 /* What a refreshed match may change: where it is reached. */
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
 {
 	bool moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
+	if (s->is_unrouted && !m->is_unrouted)
+		begin_route(w, s, m);
+	s->is_unrouted = m->is_unrouted;
+	s->never_blocks = m->never_blocks;
 	s->peer = m->peer;
 	s->addr = m->unicast;
 	s->multicast = m->multicast;
@@ -133,7 +157,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (m->shm && (s->shm != m->shm || s->signed_from > w->sent))
 		apus_dp_shm_name_filter(m->shm->page, s->filter_signature, w->sent + 1);
 	s->shm = m->shm;
-	if (s->local || s->shm) {
+	if (s->local || s->shm || s->is_unrouted) {
 		s->awaited = false;
 		s->tallies.first = 0;
 	}

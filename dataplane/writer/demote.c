@@ -87,7 +87,8 @@ static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
 
-	return !s->reliable || (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen));
+	return !s->reliable || s->never_blocks ||
+	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen));
 }
 
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
@@ -119,12 +120,45 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 			return false;
 		is_owed = true;
 		is_demoted |= s->demoted;
-		is_loss |= s->demoted && !s->awaited;
+		is_loss |= s->demoted && !s->never_blocks && !s->awaited;
 	}
 	if (!is_owed && !w->demoted_count)
 		return false;
 	apus_dp_writer_drop(w, slot);
 	apus_counter_add(&w->counters.demoted_lost, is_demoted);
 	w->has_given_up |= is_loss;
+	return true;
+}
+
+const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_writer_state *slowest = NULL;
+
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		if (s->reliable && !s->never_blocks &&
+		    s->acked < (slowest ? slowest->acked : w->sent))
+			slowest = s;
+	}
+	return slowest;
+}
+
+apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_writer_state *s;
+
+	if (!w->may_drop)
+		return w->min_acked;
+	s = apus_dp_writer_slowest(w);
+	return s ? s->acked : w->sent;
+}
+
+bool apus_dp_writer_shed(struct apus_dp_writer *w)
+{
+	if (!w->may_drop || w->config.transient_local ||
+	    apus_dp_cache_first(&w->cache, INT64_MAX) > apus_dp_writer_acked_enough(w))
+		return false;
+	apus_dp_writer_drop(w, w->cache.head);
 	return true;
 }

@@ -217,6 +217,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
+	w->may_drop |= s->never_blocks && s->reliable;
 	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
@@ -241,7 +242,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	apus_dp_writer_owing_sync(w);
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = 0;
-	w->needs_slot = false;
+	w->needs_slot = w->may_drop = false;
 	for (uint32_t i = 0; i < w->match_count; i++)
 		count_reader(w, &w->states[w->order[i]]);
 	derive_network(w);

@@ -234,7 +234,7 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	/* A sample that is only in rings counts against the limits until it is acknowledged. */
 	return APUS_LIKELY(unacknowledged < c->limits.max_samples &&
 			   unacknowledged < c->limits.max_samples_per_instance) ||
-	       w->min_acked >= w->unkept || w->demoted_count || w->expires;
+	       w->min_acked >= w->unkept || w->demoted_count || w->may_drop || w->expires;
 }
 
 /* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. Two more are for
@@ -267,6 +267,11 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 		apus_dp_writer_look_at_shm(w, now);
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	}
+	while (idx < 0 && c->listed_count && apus_dp_writer_shed(w))
+		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+	if (idx < 0 && w->may_drop)
+		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
+						 apus_dp_writer_acked_enough(w));
 	if (idx < 0)
 		return idx;
 	if (c->keys.count > APUS_DP_MANY_KEYS)
@@ -307,7 +312,9 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 		const bool was_unregistered = w->cache.instances[idx].unregistered;
 
 		w->cache.instances[idx].unregistered = false;
-		(void)apus_dp_cache_evict(&w->cache, w->min_acked);
+		(void)apus_dp_cache_evict(&w->cache, w->config.transient_local
+							     ? apus_dp_writer_acked_enough(w)
+							     : w->min_acked);
 		if (was_unregistered)
 			apus_dp_cache_unregister(&w->cache, idx);
 	}

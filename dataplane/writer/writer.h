@@ -204,11 +204,12 @@ struct apus_dp_writer_state {
 	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
-	uint32_t asked;              /* HEARTBEATs that ask for an answer, since it was heard */
-	struct apus_mono asked_at;   /* the first of them */
-	struct apus_mono asked_last; /* the latest */
-	uint16_t form;               /* enum apus_wire_form */
-	bool inline_qos;             /* it wants key hash and QoS with every sample */
+	bool never_blocks, is_unrouted; /* as in its match */
+	uint32_t asked;                 /* HEARTBEATs that ask for an answer, since it was heard */
+	struct apus_mono asked_at;      /* the first of them */
+	struct apus_mono asked_last;    /* the latest */
+	uint16_t form;                  /* enum apus_wire_form */
+	bool inline_qos;                /* it wants key hash and QoS with every sample */
 	bool mark;
 	bool filter_info; /* its samples carry the verdict of its filter */
 	uint8_t filter_signature[16];
@@ -368,6 +369,7 @@ struct apus_dp_writer {
 	apus_seq first;      /* of the first sample: 1, but for writers that ask for proof */
 	uint32_t held_bytes; /* payload of sent + 1 … last */
 	struct apus_mono held_since; /* begin of a batch */
+	bool may_drop;               /* some reader never blocks it */
 	bool needs_slot;             /* some reader's form is made of the whole payload */
 	bool has_unregistered;       /* some instance, at some time */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
@@ -575,6 +577,13 @@ static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apu
 {
 	return writer->min_acked >= seq;
 }
+
+/** The reliable reader that lags most among those that can hold the writer up, or NULL. */
+const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_writer *w);
+/** What those readers have all acknowledged. */
+apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w);
+/** Drops the oldest sample if only readers that never block lack it. Returns false otherwise. */
+bool apus_dp_writer_shed(struct apus_dp_writer *w);
 
 /* ---- statuses: writer/status.c -------------------------------------------------------------- */
 

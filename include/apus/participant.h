@@ -240,6 +240,12 @@ APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_
  *  is full. With APUS_INFINITE_NS it keeps them. This replaces the setting `demote.after`. Any thread.
  *  Returns 0, APUS_EINVAL (after_ns is not positive) or APUS_ECLOSED. */
 APUS_API int apus_writer_set_demote_after(struct apus_writer *writer, int64_t after_ns);
+/** Declares that Apus writers must never wait for this reliable reader, in a write or in
+ *  apus_writer_wait_acked(). A writer that needs room drops what the reader lacks, and the reader counts
+ *  it as lost. Writers learn of it through discovery; the setting `reader.never_block` applies from a
+ *  reader's creation. Any thread. Returns 0, APUS_EINVAL, APUS_ELIMIT (the discovery history is full)
+ *  or APUS_ECLOSED. */
+APUS_API int apus_reader_set_never_block(struct apus_reader *reader, bool never_block);
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
  *  answered: from then on every sample written is for it. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);

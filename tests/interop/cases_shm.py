@@ -382,10 +382,10 @@ def _stopped_for(seconds, lease):
     with World() as world:
         shm = Shm(world)
         sub = shm.sub("sub", *RELIABLE, "--timeout", seconds + 120, "-s", f"lease={lease}",
-                      "-s", "announce.period=500ms")
+                      "-s", "announce.period=500ms", "-s", "shm.keep_stopped=on")
         pub = shm.pub("pub", "--qos", "reliability=reliable,history=keep_all", "--wait-matched", 1, "--timeout", seconds + 120,
                       "-s", "demote.after=inf", "-s", "history.samples=256", "-s", "history.samples_per_instance=256",
-                      "-s", f"lease={lease}", "-s", "announce.period=500ms")
+                      "-s", f"lease={lease}", "-s", "announce.period=500ms", "-s", "shm.keep_stopped=on")
         write(pub, 1, 100)
         await_taken(sub, 100, "before")
         sub.pause()

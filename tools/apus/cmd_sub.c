@@ -77,6 +77,7 @@ static const struct option options[] = {
 	       full, 0, 0),
 	OPTION("stats", NULL, "print the reader's counters on stderr at the end", OPTION_FLAG,
 	       stats, 0, 0),
+	NEVER_BLOCK_OPTION(struct values),
 	ROS_OPTIONS(struct values),
 	SESSION_OPTIONS(struct values),
 };

@@ -28,7 +28,7 @@ void session_options_default(struct session_options *options)
 	options->domain = -1;
 	options->config_path = NULL;
 	options->settings.count = 0;
-	options->verbose = false;
+	options->verbose = options->never_block = false;
 	options->section = APUS_CONFIG_APPLICATION;
 }
 
@@ -90,6 +90,8 @@ static int apply_options(struct apus_config *config, const struct session_option
 	if (options->section == APUS_CONFIG_APPLICATION &&
 	    (rc = apus_config_load_variables(config, NULL, 0)) != 0)
 		return complain("%s", apus_last_error(rc));
+	if (options->never_block)
+		apus_config_set(config, "reader.never_block", "on", NULL, 0);
 	if (options->domain >= 0) {
 		snprintf(domain, sizeof(domain), "%d", (int)options->domain);
 		apus_config_set(config, "domain", domain, NULL, 0);

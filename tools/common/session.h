@@ -22,11 +22,17 @@ struct session_options {
 	const char *config_path;
 	struct option_list settings; /**< "name=value" */
 	bool verbose;
+	bool never_block;
 	bool ros;                         /**< the participant is that of a ROS 2 node */
 	enum apus_config_section section; /**< not an option: whose part of a file counts */
 	bool drives;                      /**< not an option: the command polls worker 0 itself */
 	bool see_all; /**< not an option: Discovery Servers, if any, are to tell all they know */
 };
+
+/** The row for commands that read. */
+#define NEVER_BLOCK_OPTION(type)                                                           \
+	OPTION_ROW("never-block", NULL, "lose samples rather than hold up an Apus writer", \
+		   OPTION_FLAG, 0, offsetof(type, session.never_block), 0, 0)
 
 /** Rows of an option table for a struct with a member `session` of the type above: what makes a
  *  configuration, and what all commands that join a domain have besides. */

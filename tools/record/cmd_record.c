@@ -70,6 +70,7 @@ static const struct option options[] = {
 	       OPTION_TEXT, 0, buffer, 0, 0),
 	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, 0, max_sample, 0, 0),
 	OPTION("json", NULL, "print the summary as JSON", OPTION_FLAG, 0, json, 0, 0),
+	NEVER_BLOCK_OPTION(struct values),
 	CATALOG_OPTIONS(struct values),
 	SESSION_OPTIONS(struct values),
 };

@@ -27,10 +27,14 @@ enum apus_wire_trait {
 	APUS_TRAIT_FEED = 1 << 4,
 	APUS_TRAIT_TAKES_IDENTITIES = 1 << 5, /**< a reader that understands such a writer */
 	APUS_TRAIT_STORES = 1 << 6,           /**< a reader that acknowledges after a commit */
+	/** Readers: writers drop its samples rather than wait. */
+	APUS_TRAIT_NEVER_BLOCKS = 1 << 7,
 };
 
 /** The traits that Apus peers read. */
-#define APUS_TRAITS_FOR_PEERS (APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES)
+#define APUS_TRAITS_FOR_PEERS                                                \
+	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES | \
+	 APUS_TRAIT_NEVER_BLOCKS)
 
 /** The traits for which some peer gets XCDR2. */
 #define APUS_TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)

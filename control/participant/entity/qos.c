@@ -9,6 +9,7 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/entity/user_data.h"
+#include "wire/discovery/form.h"
 #include "dataplane/api/write.h"
 
 #include <stdlib.h>
@@ -149,20 +150,25 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 }
 
 /* Announces it again and matches it again, unless nothing that others see has changed. */
-static int announce(struct apus_participant *p, struct apus_ctl_endpoint *e,
-		    const struct apus_dp_worker *worker, const struct apus_qos *qos,
-		    const struct apus_endpoint_data *data)
+static int announce_record(struct apus_participant *p, struct apus_ctl_endpoint *e)
 {
-	int rc = make_record(p, e, worker, qos, data);
+	int rc;
 
-	if (rc != 0)
-		return rc;
 	if (apus_ctl_graph_says(p->graph, e, p->scratch))
 		return 0;
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_change_local(p->discovery, p->scratch, e->generation + 1);
 	apus_dp_worker_end_turn(p->control);
 	return rc < 0 ? rc : 0;
+}
+
+static int announce(struct apus_participant *p, struct apus_ctl_endpoint *e,
+		    const struct apus_dp_worker *worker, const struct apus_qos *qos,
+		    const struct apus_endpoint_data *data)
+{
+	const int rc = make_record(p, e, worker, qos, data);
+
+	return rc ? rc : announce_record(p, e);
 }
 
 /* --- writers --------------------------------------------------------------------------------------- */
@@ -340,6 +346,29 @@ int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes
 	rc = announce(reader->participant, reader->endpoint, reader->worker, &qos, &data);
 	if (rc == 0)
 		apus_ctl_domain_changed(reader->participant);
+	return rc;
+}
+
+int apus_reader_set_never_block(struct apus_reader *reader, bool never_block)
+{
+	struct apus_participant *p;
+	int rc;
+
+	if (!reader)
+		return apus_fail_argument();
+	if (!apus_dp_alive(reader->fork_count))
+		return APUS_ECLOSED;
+	p = reader->participant;
+	apus_ctl_domain_await_room(p, false);
+	pthread_mutex_lock(&p->lock);
+	apus_ctl_graph_record(p->graph, reader->endpoint, p->scratch);
+	apus_ctl_domain_add_locators(p, reader->worker, p->scratch);
+	p->scratch->traits &= (uint8_t)~APUS_TRAIT_NEVER_BLOCKS;
+	p->scratch->traits |= never_block ? APUS_TRAIT_NEVER_BLOCKS : 0;
+	rc = announce_record(p, reader->endpoint);
+	if (rc == 0)
+		apus_ctl_domain_changed(p);
+	pthread_mutex_unlock(&p->lock);
 	return rc;
 }
 

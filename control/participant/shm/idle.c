@@ -129,7 +129,7 @@ void apus_ctl_shm_start_used_readers(struct apus_participant *p)
 			apus_ctl_shm_start_endpoint(p, r->endpoint);
 }
 
-/* Gives idle matches to the network: all of them, or those with peers that are known to be slow. */
+/* Lets the samples of idle matches wait in the history: of all, or of those with slow peers. */
 static void stop_waiting(struct apus_participant *p, struct apus_ctl_endpoint *writer, bool all)
 {
 	const struct apus_ctl_match *m = NULL;
@@ -142,7 +142,8 @@ static void stop_waiting(struct apus_participant *p, struct apus_ctl_endpoint *w
 		if (!p->shm->matches[m->idx].is_idle || !peer || !(all || peer->is_overdue))
 			continue;
 		peer->is_overdue = true;
-		apus_ctl_shm_abandon(p, m, peer);
+		p->shm->matches[m->idx].overdue_id = m->id;
+		apus_ctl_graph_mark_dirty(p->graph, writer, APUS_CTL_DIRTY_MATCHES);
 	}
 }
 

@@ -69,7 +69,6 @@ struct apus_ctl_shm_peer {
 	bool is_eager;   /* no reader is idle for it; see idle.c */
 	bool is_overdue; /* a first write has waited for it in vain, and it has said nothing since */
 	struct apus_mono greet_due; /* when its HELLO should have come */
-	struct apus_mono offered;   /* when its last OFFER came */
 	uint32_t route_count;
 	struct apus_ctl_shm_queued *queue, **queue_end; /* queue.c */
 	uint64_t bells_sent, bells_held; /* by worker: of ours that it has; of its own in `bells` */
@@ -121,6 +120,7 @@ struct apus_ctl_shm_match {
 	uint64_t pending_id;  /* it had no route when it was last published */
 	uint64_t counted_id;  /* the matched status includes it */
 	uint64_t promised_id; /* it has been idle */
+	uint64_t overdue_id;  /* the first write has stopped waiting for its route */
 	uint64_t queued_id;   /* it waits to be offered */
 	bool is_idle;         /* it is promised, and has no route yet */
 	uint8_t why;          /* enum apus_shm_reason, of that match */
@@ -239,9 +239,6 @@ void apus_ctl_shm_tell(struct apus_participant *p, int fd);
 struct apus_ctl_match *apus_ctl_shm_match_of(const struct apus_participant *p,
 					     const struct apus_guid *writer,
 					     const struct apus_guid *reader);
-/** Gives the match of a local writer to the network, because its reader does not answer. */
-void apus_ctl_shm_abandon(struct apus_participant *p, const struct apus_ctl_match *match,
-			  struct apus_ctl_shm_peer *peer);
 /** True for a writer and a reader of this participant that different workers serve. */
 bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
 				  const struct apus_ctl_endpoint *reader);

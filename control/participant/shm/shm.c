@@ -11,7 +11,7 @@
  *              <------------ ACCEPT, eventfd --------   publishes the match
  *              publishes the match                      (REFUSE: both take the network)
  *
- * Until it is settled the match is in no snapshot. A reader waits WAIT_NS for an offer; a writer that will not make one
+ * Until it is settled the match is in no snapshot. A reader waits for an offer while the link lasts; a writer that will not make one
  * says so (NONE). When a match ends, the reader unmaps once no worker can look at it any more and sends DETACH; only
  * then, or when the reader's process is dead, the writer uses the slots again that were out. An application that has not
  * returned what it was lent in place delays that: the memory stays mapped, and the match counts against shm.matches.
@@ -33,7 +33,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define WAIT_NS           APUS_NS_PER_SEC /* for the offer of a process that gets to run now and then */
+#define WAIT_NS           APUS_NS_PER_SEC       /* between checks of the link to a silent peer */
 #define LOOK_NS           (20 * APUS_NS_PER_MS) /* whether an application has returned what it keeps */
 #define LENT_BYTES        ((size_t)8 << 20) /* of a writer's slots for readers; but at least … */
 #define LENT_MIN          16u
@@ -420,23 +420,6 @@ void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer
 		give_up(p, r, m->no_reader ? APUS_SHM_GONE : told(m));
 }
 
-void apus_ctl_shm_abandon(struct apus_participant *p, const struct apus_ctl_match *match,
-			  struct apus_ctl_shm_peer *peer)
-{
-	struct apus_ctl_endpoint *writer = apus_ctl_graph_endpoint_at(p->graph, match->writer);
-	struct apus_ctl_shm_route *r = route_of(p, match, true);
-
-	if ((r && r->state == APUS_CTL_SHM_READY) ||
-	    p->shm->matches[match->idx].network_id == match->id)
-		return;
-	say_none(p, peer, &writer->guid, &apus_ctl_graph_endpoint_at(p->graph, match->reader)->guid,
-		 APUS_SHM_UNREACHABLE);
-	if (r)
-		apus_ctl_shm_free_route(p->shm, r);
-	to_network(p, match, apus_ctl_shm_is_there(peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE);
-	apus_ctl_graph_mark_dirty(p->graph, writer, APUS_CTL_DIRTY_MATCHES);
-}
-
 /* NONE may have been said before the reader knew of the match. */
 void apus_ctl_shm_on_waits(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			   const struct apus_ctl_shm_message *m)
@@ -623,7 +606,6 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 	int why = APUS_SHM_REFUSED;
 	bool waiting;
 
-	peer->offered = apus_mono_now();
 	if (r && r->peer == peer && r->match_id == 0) {
 		apus_ctl_shm_free_route(p->shm, r);
 		r = NULL;
@@ -777,6 +759,8 @@ static enum apus_ctl_route publish_as(struct apus_participant *p,
 {
 	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
 
+	if (route == APUS_CTL_ROUTE_PENDING && m->overdue_id == match->id)
+		route = APUS_CTL_ROUTE_OVERDUE;
 	if (route == APUS_CTL_ROUTE_PENDING) {
 		m->pending_id = match->id;
 	} else if (m->pending_id == match->id) {
@@ -900,15 +884,6 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 	return true;
 }
 
-/* A reader waits longer while the peer works through its queue of offers. */
-static void extend_wait(struct apus_ctl_shm_route *r)
-{
-	const struct apus_mono later = apus_mono_add(r->peer->offered, WAIT_NS);
-
-	if (apus_mono_before(r->deadline, later))
-		r->deadline = later;
-}
-
 /* Acts on broken rings and on deadlines. Returns when to do so again. */
 static struct apus_mono scan_routes(struct apus_participant *p, struct apus_mono now)
 {
@@ -923,20 +898,18 @@ static struct apus_mono scan_routes(struct apus_participant *p, struct apus_mono
 			renew(p, r);
 		if (r->ended && !r->is_writer && is_looked_at(r) && now.ns + LOOK_NS < next_look.ns)
 			next_look = apus_mono_add(now, LOOK_NS);
-		if (r->state == APUS_CTL_SHM_WAITING && r->match_id && !r->ended) {
-			extend_wait(r);
-			if (!apus_mono_before(now, r->deadline))
-				give_up(p, r, APUS_SHM_SILENT);
-			else if (apus_mono_before(r->deadline, next_look))
-				next_look = r->deadline;
-		} else if (r->state == APUS_CTL_SHM_OFFERED && !r->ended &&
-			   !apus_mono_before(now, r->deadline) && !apus_ctl_shm_is_there(r->peer)) {
-			/* It has hung up, for it cannot reach us: no answer will come. */
-			give_up(p, r, APUS_SHM_UNREACHABLE);
-		} else if (r->state == APUS_CTL_SHM_OFFERED && apus_mono_before(now, r->deadline) &&
-			   apus_mono_before(r->deadline, next_look)) {
-			next_look = r->deadline;
+		if (r->state == APUS_CTL_SHM_READY || !r->match_id || r->ended)
+			continue;
+		if (!apus_mono_before(now, r->deadline)) {
+			/* A slow peer is waited for. One that has hung up will not answer. */
+			if (!apus_ctl_shm_is_there(r->peer)) {
+				give_up(p, r, APUS_SHM_UNREACHABLE);
+				continue;
+			}
+			r->deadline = apus_mono_add(now, WAIT_NS);
 		}
+		if (apus_mono_before(r->deadline, next_look))
+			next_look = r->deadline;
 	}
 	return next_look;
 }

@@ -103,6 +103,8 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	apus_seq last = apus_dp_writer_told(w, s);
 
+	if (s->is_unrouted)
+		return;
 	if (flags & APUS_DP_HB_ASK)
 		apus_dp_writer_tally(w, s);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */

@@ -47,11 +47,22 @@ static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
 	return takes_most == (a > b) ? a : b;
 }
 
+/* True if a reliable reader that may hold the writer up shares the stream. */
+static bool has_blocker(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	for (uint32_t i = 0; i < d->state_count; i++)
+		if (apus_dp_writer_member(w, d, i)->reliable &&
+		    !apus_dp_writer_member(w, d, i)->never_blocks)
+			return true;
+	return false;
+}
+
 /* A KEEP_ALL stream follows its slowest reader, and a KEEP_LAST stream its fastest. */
 static void follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_stream *st = &d->state->stream;
-	const bool fastest = w->cache.limits.depth;
+	const bool is_mixed = w->may_drop && has_blocker(w, d);
+	const bool fastest = w->cache.limits.depth || (w->may_drop && !is_mixed);
 	uint64_t answered = fastest ? 0 : st->sent_bytes;
 
 	st->room_end = fastest && d->has_window ? 0 : UINT64_MAX;
@@ -60,7 +71,7 @@ static void follow_readers(const struct apus_dp_writer *w, struct apus_dp_destin
 	for (uint32_t i = 0; d->has_window && i < d->state_count; i++) {
 		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 
-		if (!s->reliable)
+		if (!s->reliable || (is_mixed && s->never_blocks))
 			continue;
 		answered = pick(fastest, answered, s->answered_bytes);
 		st->room_end = pick(fastest, st->room_end, s->is_recovering ? 0 : s->room_end);
@@ -118,7 +129,8 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	path->stream_count++;
 	st->priority = w->config.priority;
 	st->has_tail &= d->reliable;
-	d->has_window = d->reports = d->reliable && !(d->best_effort && w->cache.limits.depth);
+	d->has_window = d->reports =
+		d->reliable && !(d->best_effort && (w->cache.limits.depth || !has_blocker(w, d)));
 	for (uint32_t i = 0; i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 

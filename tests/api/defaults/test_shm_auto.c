@@ -191,7 +191,7 @@ static int read_two_topics(void)
 	return apus_participant_destroy(receiver);
 }
 
-static void a_first_write_gives_up_on_a_stopped_reader(void **state)
+static void a_reader_that_is_stopped_at_the_first_write_gets_its_ring(void **state)
 {
 	pid_t child = fork();
 	int status;
@@ -210,14 +210,15 @@ static void a_first_write_gives_up_on_a_stopped_reader(void **state)
 	kill(child, SIGCONT);
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_int_equal(status, 0);
-	assert_int_equal(participant_stat(sender, "shm.fallbacks.unreachable"), 2);
+	assert_int_equal(participant_stat(sender, "shm.fallbacks"), 0);
+	assert_int_equal(participant_stat(sender, "shm.matches"), 2);
 	apus_participant_destroy(sender);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_first_write_gives_up_on_a_stopped_reader),
+		cmocka_unit_test(a_reader_that_is_stopped_at_the_first_write_gets_its_ring),
 		cmocka_unit_test(a_best_effort_reader_gets_a_whole_snapshot),
 		cmocka_unit_test_setup_teardown(a_match_is_idle_until_the_first_write, open_pair,
 						close_pair),

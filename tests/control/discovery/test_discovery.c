@@ -89,8 +89,7 @@ static void record_greeting(void *user, const struct apus_prefix *participant)
 	struct world *w = user;
 	struct apus_prefix one = fixture_prefix(1);
 
-	assert_true(apus_prefix_equal(participant, &one));
-	w->greeted++;
+	w->greeted += apus_prefix_equal(participant, &one);
 }
 
 static struct apus_dp_addr group(void)
@@ -726,6 +725,27 @@ static void a_lease_ends_at_its_instant(void **state)
 	close_world(&w);
 }
 
+static void a_silent_peer_is_probed_until_it_answers(void **state)
+{
+	struct apus_prefix one = fixture_prefix(1);
+	struct world w;
+
+	(void)state;
+	open_world(&w, false);
+	hear(&w, 1, at(0)); /* lease 10 s */
+	apus_ctl_discovery_on_evidence(w.d, &one, 0, true, at(0));
+	apus_ctl_discovery_turn(w.d, at(5 * SEC));
+	assert_int_equal(w.greeted, 0);
+	apus_ctl_discovery_turn(w.d, at(6 * SEC));
+	apus_ctl_discovery_turn(w.d, at(7 * SEC));
+	assert_int_equal(w.greeted, 2);
+	apus_ctl_discovery_on_evidence(w.d, &one, 0, false, at(7 * SEC));
+	apus_ctl_discovery_turn(w.d, at(12 * SEC));
+	assert_int_equal(w.greeted, 2);
+	assert_true(knows(&w, 1));
+	close_world(&w);
+}
+
 /* Announcements are lost, but samples come: the lease runs from the last of these. */
 static void a_lease_goes_on_while_traffic_is_heard(void **state)
 {
@@ -1020,6 +1040,7 @@ int main(void)
 		cmocka_unit_test(silent_addresses_are_tried_in_turn_within_one_budget),
 		cmocka_unit_test(vendors_that_may_stamp_repetitions_are_believed),
 		cmocka_unit_test(only_its_own_word_counts),
+		cmocka_unit_test(a_silent_peer_is_probed_until_it_answers),
 		cmocka_unit_test(a_lease_ends_at_its_instant),
 		cmocka_unit_test(a_lease_goes_on_while_traffic_is_heard),
 		cmocka_unit_test(workers_note_whom_they_hear),

@@ -101,6 +101,15 @@ class Network(World):
     def lose(self, host, percent):
         self._filter(host, "input", f"meta l4proto udp numgen random mod 100 < {percent} drop")
 
+    def drop_multicast(self, host):
+        self._filter(host, "input", "ip daddr 224.0.0.0/4 drop")
+
+    def masquerade(self, host, device):
+        """`host` gives each flow that leaves through `device` a random port, and admits only the answers."""
+        self._filter(host, "forward", f"iifname {device} ct state new drop")
+        self.on(host, "nft", "-f", "-", text="table ip nat { chain out { type nat hook postrouting priority 100; "
+                f"oifname {device} masquerade fully-random; }}; }}\n")
+
     def vanish(self, host, device, neighbours):
         """`host` loses its address without a word, and its neighbours' ARP entries for it expire."""
         self.ip(host, f"addr flush dev {device}")
