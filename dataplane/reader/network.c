@@ -264,6 +264,9 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	}
 	apus_counter_add(&state->reader->counters.heartbeats, 1);
+	if (!heartbeat->reader.value && heartbeat->last < APUS_DP_SEQ_MAX &&
+	    precedes_share(state, heartbeat->last + 1))
+		return;
 	if (apus_dp_window_sets_aside(&state->window, heartbeat->last, now, &ask_ns)) {
 		answer_later(state, now, ask_ns);
 		return;

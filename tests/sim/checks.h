@@ -30,14 +30,14 @@ enum check {
 	EXPECTATIONS,
 	SICK_CLIENTS,
 	REPLY_ONCE,
-	/* Apus does not keep the promises from here on yet. */
 	MULTICAST_STOPS,
+	/* Apus does not keep the promises from here on yet. */
 	FILTER_COST,
 	BYSTANDERS,
 	CHECKS
 };
 
-#define FIRST_OPEN_CHECK MULTICAST_STOPS
+#define FIRST_OPEN_CHECK FILTER_COST
 
 extern const struct check_name {
 	const char *name, *promise;

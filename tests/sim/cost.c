@@ -134,7 +134,7 @@ static void check_packing(const struct item *topic)
 		     item->limit || item->take || item->filter < WHOLE || link_of(item)->loss ||
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
-	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= scene.all.mtu)
+	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= MIN(scene.all.mtu, 1500))
 		check(PACKING,
 		      t->datagrams <=
 			      samples / 3 + 40 * count_of(topic, WRITER) * count_of(topic, READER),
@@ -196,7 +196,8 @@ static void check_memory(void)
 
 	EACH (WRITER, w)
 		allowed += (1 + count_of(w->parent, READER)) *
-			   (256 * KIB + 4 * MIN(w->count + w->keys + 64, 65536) * (w->large + 512));
+			   (256 * KIB + 4 * MIN(w->count + w->preload + w->keys + 64, 65536) *
+						(w->large + 512));
 	EACH (CLIENT, c)
 		allowed += 1024 * KIB + 4 * c->count * c->size;
 	check(MEMORY, world_heap_bytes() <= allowed, NULL, "%jd KiB are in use; %jd are allowed",

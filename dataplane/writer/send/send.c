@@ -23,6 +23,8 @@
 /* The shortest probe timeouts. A sleeping worker pays a wake-up for each. */
 #define PROBE_POLLING_NS  (25 * APUS_NS_PER_US)
 #define PROBE_SLEEPING_NS APUS_NS_PER_MS
+/* Two probes double the back-off, which must not overflow. */
+#define PROBES_MAX 48
 /* A stream with less than this in flight does not wait for other streams. */
 #define SPARSE_BYTES 1024
 /* One call serves a path for so many changes and fragments. A timer goes on with the rest. */
@@ -150,6 +152,9 @@ static struct apus_mono heartbeat_at(const struct apus_dp_writer *w,
 	if (d->reports && (st->answered_bytes < st->sent_bytes || st->is_probing || lacks_room) &&
 	    (st->probes == 0 || backoff_ns < w->worker->config.heartbeat_ns))
 		return apus_mono_add(st->asked_at, backoff_ns);
+	/* The reader that holds a shared stream up may owe nothing, and then gets no periodic HEARTBEAT. */
+	if (d->reports && st->is_behind && d->state_count > 1)
+		return apus_mono_add(st->asked_at, w->worker->config.heartbeat_ns);
 	return (struct apus_mono){INT64_MAX};
 }
 
@@ -524,7 +529,7 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	if (is_due && !st->has_tail && st->asked_bytes == st->sent_bytes) {
 		/* The stream goes on waiting, but leaves the path's window to the others. */
 		apus_dp_stream_release(st, st->sent_bytes);
-		st->probes++;
+		st->probes += st->probes < PROBES_MAX;
 	}
 	if (d->reports && st->has_tail && !apus_mono_before(now, routine_ask_at(d)))
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
