@@ -183,7 +183,7 @@ static void check_routes(const struct actor *a)
 	struct apus_route route;
 
 	EACH_OF (item->parent, READER, r)
-		if (r->node != item->node && survives(r) &&
+		if (r->node != item->node && survives(r) && pair_of(item, r)->received &&
 		    apus_pair_route(a->participant, &a->record->guid, &record_of(r)->guid,
 				    &route) == 0 &&
 		    route.matched)
