@@ -64,9 +64,8 @@ def saved_defaults():
     """A saved listing sets nothing, so a reliable stream loses nothing to a stopped reader."""
     with World() as world:
         saved = Path(world.directory, "saved.conf")
-        saved.write_text("\n".join(world.apus("config").wait(30)) + "\n")
-        before, after = ([json.loads(line) for line in world.apus("config", "--json", *words).wait(30)]
-                         for words in ([], ["--config", saved]))
+        world.start(["sh", "-c", '"$0" config > "$1"', Paths.program("apus"), str(saved)], "apus config").wait()
+        before, after = world.apus("config", "--json").wait(), world.apus("config", "--json", "--config", saved).wait()
         equal([row for row in after if not row["undeclared"]], [row for row in before if not row["undeclared"]],
               "values and origins")
         sub = world.sub("apus", "Square", count=3000)
