@@ -14,7 +14,8 @@ import time
 
 import compare
 
-HEAD = ("Store", "Samples/s", "Ratio to the plain file", "CPU for a sample", "Written for a sample", "Resuming, samples/s")
+HEAD = ("Store", "Samples/s", "Ratio to the plain file", "CPU for a sample", "Written for a sample",
+        "Resuming, samples/s")
 SAMPLE = '{"color":"RED","x":0,"y":0,"shapesize":30}'
 SAMPLE_BYTES = 24
 GROUP = 1024
@@ -53,7 +54,8 @@ def measure(apus: str, folder: str, shm: str, words: tuple[str, ...], count: int
             rate = rate_of([apus, "pub", "Square", "--qos", "durability=persistent,history=keep_all", "--wait-matched",
                             "1", "--increment", "x", *settings, SAMPLE], count)
             cost = cost_of(store.pid, count)
-            resumed = rate_of([apus, "sub", "Square", "--type", "ShapeType", "--since", "0", "--rate", *settings], count)
+            resumed = rate_of([apus, "sub", "Square", "--type", "ShapeType", "--since", "0", "--rate", *settings],
+                              count)
         finally:
             store.terminate()
     return {"samples_per_second": rate, **cost, "resumed_per_second": resumed,

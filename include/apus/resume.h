@@ -11,7 +11,7 @@
 #ifndef APUS_RESUME_H
 #define APUS_RESUME_H
 
-#include <apus/participant.h>
+#include <apus/user_data.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -36,12 +36,13 @@ enum apus_resume_state {
  * Creates a resuming reader. Its QoS must be reliable, KEEP_ALL, TRANSIENT or PERSISTENT, in order of
  * reception, and without coherent access or a subscriber.
  * Apus uses the reader's GROUP_DATA, so do not set that.
- * `start` is copied, and may be NULL.
- * Returns as apus_reader_create(); APUS_EQOS for another QoS; APUS_EINVAL for a position that is damaged
+ * `data` and `start` are copied, and may be NULL.
+ * Returns as apus_reader_create_with_data(); APUS_EQOS for another QoS; APUS_EINVAL for a position that is damaged
  * or belongs to another topic. Any thread.
  */
 APUS_API int apus_reader_create_resuming(struct apus_participant *participant,
 					 const struct apus_endpoint_options *options,
+					 const struct apus_endpoint_data *data,
 					 const struct apus_start *start,
 					 struct apus_reader **reader_out);
 

@@ -57,6 +57,20 @@ for source in PEERS:
     case(f"record/from-{source}")(round_trip)
 
 
+@case("record/resume-with-loss")
+def resume_with_loss():
+    """A reader on another host resumes twice beside a running writer, and gets each sample once."""
+    with World(two_hosts=True, loss=5) as world:
+        world.apus("store", "--db", os.path.join(world.directory, "store.db")).wait_error("serving")
+        world.apus("pub", "Square", "--qos", "durability=persistent,history=keep_all", "--wait-matched", 1,
+                   "--count", 900, "--rate", 300, "--increment", "x", '{"color":"RED","x":0,"y":2,"shapesize":30}',
+                   host="b")
+        sub = ("sub", "Square", "--type", "ShapeType", "--json", "--count", 300, "--timeout", 40, "--set", "shm=off",
+               "--resume", os.path.join(world.directory, "position"))
+        lines = [line for _ in range(3) for line in world.apus(*sub, host="b").wait()]
+        equal([line["data"]["x"] for line in lines], list(range(900)), "samples")
+
+
 @case("record/store-to-peers")
 def store_to_peers():
     """Transient-local readers of both peers get from the store what a writer left there."""

@@ -100,6 +100,8 @@ def test_a_filter_and_a_type_from_the_store(rig):
     sub = ("sub", "Quotes", "--json", "--resume", "position", "--filter", "symbol = 'S3' OR symbol = 'S7'")
     for n in (3, 7):
         equal(alive(rig.run(*sub, "--count", 1)), [quote(n)])
+    sub = rig.subscribe("Quotes", 1, "--since", 0).wait()
+    equal((alive(sub), sub.err), ([quote(0)], ""))
 
 
 def test_a_dispose_keeps_the_log(rig):

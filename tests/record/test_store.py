@@ -209,6 +209,39 @@ def test_a_stale_store_does_not_undo_a_value_or_a_dispose(rig):
     equal(alive(sub), [shape("RED", 2), shape("LAST", 1)])
 
 
+def test_an_old_history_does_not_replace_a_new_value(rig):
+    store = start_store(rig)
+    witness = listen(rig)
+    old = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1))
+    wait_for(lambda: stored_count(rig) == 1, "stored sample")
+    store.stop()
+    old.feed(shape("RED", 2))
+    wait_for(lambda: shape("RED", 2) in alive(witness), "second sample")
+    witness.stop(1)
+    old.child.send_signal(signal.SIGSTOP)
+    start_store(rig)
+    rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
+    old.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: ask(rig, "SELECT max(heard_seq) FROM writers") == 2, "history")
+    late = listen(rig)
+    old.feed(shape("BLUE", 1))
+    wait_for(lambda: shape("BLUE", 1) in alive(late) and shape("RED", 3) in alive(late), "both writers")
+    equal([sample["x"] for sample in alive(late) if sample["color"] == "RED"][-1], 3)
+
+
+def test_a_value_from_a_clock_that_was_ahead_is_replaced(rig):
+    store = start_store(rig)
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    store.stop()
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db, db:
+        db.execute("UPDATE samples SET source_time = source_time + 3600000000000")
+    writer = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 2)).says("finds no store")
+    start_store(rig)
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers") == 2, "history")
+    writer.wait()
+    equal(alive(rig.subscribe("Square", 1, "--type", "ShapeType", qos=PERSISTENT).wait()), [shape("RED", 2)])
+
+
 def test_a_dispose_outlasts_a_restart_and_its_own_row(rig):
     store = start_store(rig, "--keep-disposed", 0.01)
     writer = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1))

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Durable readers against a model, while writers, readers and two stores start, freeze and are killed.
 
-A seed chooses the steps. Each write waits until the running stores have it, so the model knows the latest
-value of each instance. One store always runs. STORE_SEEDS=FIRST-LAST runs other seeds; see also rig.py.
+A seed chooses the steps. Each step waits until the running stores have heard all writers, so the model knows the
+latest value of each instance. One store always runs. STORE_SEEDS=FIRST-LAST runs other seeds; see also rig.py.
 """
 
 import json
@@ -24,7 +24,7 @@ STEPS = 40
 class World:
     def __init__(self, rig, seed):
         self.rig, self.random, self.latest, self.count = rig, random.Random(seed), {}, 0
-        self.stores, self.writers, self.readers, self.steps = {}, [], [], []
+        self.stores, self.writers, self.readers, self.steps, self.last_writes = {}, [], [], [], {}
         self.start_stores()
 
     def start(self, *words):
@@ -39,14 +39,17 @@ class World:
         for name in FILES:
             if name not in self.stores:
                 self.stores[name] = self.start("store", "--db", name).says("serving")
+        for writer in self.writers:
+            if writer in self.last_writes:
+                self.await_row(f"hex(guid) || heard_seq = '{self.last_writes[writer]}'", "writers")
 
     def end_store(self):
         if len(self.stores) > 1:
             self.end(self.stores.pop(self.random.choice(FILES)))
 
-    def await_row(self, condition):
+    def await_row(self, condition, table="samples"):
         for name in self.stores:
-            wait_for(lambda: ask(self.rig, f"SELECT count(*) FROM samples WHERE {condition}", name), condition)
+            wait_for(lambda: ask(self.rig, f"SELECT count(*) FROM {table} WHERE {condition}", name), condition)
 
     def start_writer(self, *words):
         self.writers.append(self.start("pub", "Square", "--qos", PERSISTENT, "--set", "writer.linger=100ms", *words))
@@ -57,7 +60,10 @@ class World:
         color = self.random.choice(COLORS)
         self.latest[color] = self.count = self.count + 1
         writer = self.random.choice(self.writers).feed(shape(color, self.count))
-        self.await_row(f"substr(payload, -12, 4) = x'{struct.pack('<i', self.count).hex()}' AND kind = 0")
+        condition = f"substr(payload, -12, 4) = x'{struct.pack('<i', self.count).hex()}' AND kind = 0"
+        self.await_row(condition)
+        self.last_writes[writer] = ask(self.rig, f"SELECT hex(writer) || seq FROM samples WHERE {condition}",
+                                       min(self.stores))
         return color, self.count, writer.child.pid
 
     def dispose(self):
@@ -100,11 +106,12 @@ class World:
         for reader in self.readers:
             reader.child.send_signal(signal.SIGCONT)
         for reader in self.readers:
-            try:
-                wait_for(lambda: view(reader) == self.latest, f"{self.latest} at {reader.child.pid}")
-            except AssertionError:
-                print(*self.steps, reader.argv, reader.out, sep="\n")
-                raise
+            wait_for(lambda: view(reader) == self.latest, f"{self.latest} at {reader.child.pid}")
+
+    def describe(self):
+        print(*self.steps, sep="\n")
+        for process in (*self.stores.values(), *self.writers, *self.readers):
+            print(process.child.pid, process.child.poll(), *process.argv[1:], "\n" + process.err + process.out)
 
 
 def view(reader):
@@ -117,8 +124,7 @@ def view(reader):
     return values
 
 
-def play(rig, seed):
-    world = World(rig, seed)
+def play(world):
     world.start_reader()
     for _ in range(2):
         for _ in range(STEPS // 2):
@@ -131,7 +137,7 @@ def play(rig, seed):
     last = world.readers[-1]
     world.end_store()
     world.check()
-    rig.run("sub", "Other", "--timeout", 1.5)
+    world.rig.run("sub", "Other", "--timeout", 1.5)
     values = [line["data"]["x"] for line in last.lines() if line["state"] == "alive"]
     equal(len(values), len(set(values)))
     world.check()
@@ -139,7 +145,12 @@ def play(rig, seed):
 
 def seeded(seed):
     def test(rig):
-        play(rig, seed)
+        world = World(rig, seed)
+        try:
+            play(world)
+        except AssertionError:
+            world.describe()
+            raise
     test.__name__ = f"test_seed_{seed}"
     return test
 

@@ -464,7 +464,8 @@ static int create_reader(struct subscriber *s, const struct apus_endpoint_option
 		return apus_ros_subscription_create(s->session.node, endpoint, &s->reader);
 	if (resumes(s))
 		return apus_reader_create_resuming(s->session.participant, endpoint,
-						   &s->bookmark.start, &s->reader);
+						   s->watch ? &guessed : NULL, &s->bookmark.start,
+						   &s->reader);
 	return apus_reader_create_with_data(s->session.participant, endpoint,
 					    s->watch ? &guessed : NULL, &s->reader);
 }

@@ -77,6 +77,7 @@ static bool on_event(void *user, const struct apus_graph_event *event)
 
 static void on_source(void *user, struct source *source)
 {
+	keeper_begin(user, source);
 	if (((struct service *)user)->values.session.verbose)
 		fprintf(stderr, "keeping %s (%s)\n", shown(source->stream.topic),
 			shown(source->stream.type_name));

@@ -29,6 +29,9 @@
 #define NOTICE_NS (2000 * NS_PER_MS)
 /* A best-effort reader answers nothing, so it gets this long to learn of a feed and to receive. */
 #define SETTLE_NS (100 * NS_PER_MS)
+/* It cannot slow the feed either, so it gets bursts with pauses. */
+#define BURST_ROWS 128
+#define PAUSE_NS   (5 * NS_PER_MS)
 /* How long the writers of an instance must leave each other's values alone before a round. */
 #define QUIET_NS    (500 * NS_PER_MS)
 #define POLL_MAX_NS (50 * NS_PER_MS)
@@ -193,8 +196,11 @@ void client_note(struct client *c, unsigned tag, struct apus_sample_identity id,
 
 bool client_pass(struct client *c, const struct row *row)
 {
+	const bool is_paced = c->feed && c->requested.reliability != APUS_RELIABLE;
+
 	c->after_id = row->id;
-	return ++c->step_rows < STEP_ROWS && c->outbox.buffer.bytes < STEP_BYTES;
+	return ++c->step_rows < (is_paced ? BURST_ROWS : STEP_ROWS) &&
+	       c->outbox.buffer.bytes < STEP_BYTES;
 }
 
 /* ---- rounds ---- */
@@ -348,6 +354,8 @@ static int64_t send_step(struct client *c)
 		return INT64_MAX;
 	else if (is_done)
 		enter(c, DRAINING, c->requested.reliability == APUS_RELIABLE ? 0 : SETTLE_NS);
+	else if (c->requested.reliability != APUS_RELIABLE)
+		enter(c, SETTLING, PAUSE_NS);
 	return 0;
 }
 

@@ -11,6 +11,8 @@
 
 /* How long the histories of live writers take to reach a store that starts. */
 #define HISTORY_NS (3000 * NS_PER_MS)
+/* A sample that took longer than this has come from a history. */
+#define LATE_NS (100 * NS_PER_MS)
 
 /* ---- writers ---- */
 
@@ -31,13 +33,22 @@ bool keeper_is_live(const struct source *s)
 
 static struct writer_state *state_of(struct store *store, struct source *s)
 {
-	if (!s->user)
-		s->user = calloc(1, sizeof(struct writer_state));
-	if (!s->user && !store->database.failed) {
+	struct writer_state *w = s->user;
+
+	if (w || store->database.failed)
+		return w;
+	w = s->user = calloc(1, sizeof(*w));
+	if (w)
+		w->appeared_wall_ns = wall_now_ns();
+	else
 		complain("no memory");
-		store->database.failed = true;
-	}
-	return s->user;
+	store->database.failed = !w;
+	return w;
+}
+
+void keeper_begin(struct store *store, struct source *s)
+{
+	state_of(store, s);
 }
 
 /* A second writer's samples can arrive before its type is settled. It has the first one's then. */
@@ -228,19 +239,38 @@ static void add_heard(struct store *store, struct heard *h, const struct shelf *
 						      seq > change->seq ? seq : change->seq};
 }
 
-/* A store that starts gets the histories of the live writers in any order. It was not there to see which
- * value came last, so source times decide. A later writer's clock plays no part. */
-static bool is_old_history(const struct store *store, const struct writer_state *w,
+static bool has_left_before(struct store *store, const struct apus_guid *writer, int64_t wall_ns)
+{
+	const struct source *s = keeper_find(store, writer);
+
+	return !s || (!keeper_is_live(s) &&
+		      ((const struct writer_state *)s->user)->origin.ended_ns < wall_ns);
+}
+
+/*
+ * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
+ * It was not there to see which value came last, so source times decide. This tells such a history from
+ * the new samples of a writer whose clock is behind.
+ */
+static bool is_old_history(struct store *store, const struct writer_state *w,
 			   const struct apus_raw_sample *change,
 			   const struct apus_raw_sample *latest)
 {
-	if (change->source_time_ns >= store->started_wall_ns ||
-	    latest->reception_time_ns < store->started_wall_ns)
+	const int64_t started_ns = store->started_wall_ns;
+
+	if (change->source_time_ns >= started_ns ||
+	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
+	    (!w->known_seq && w->appeared_wall_ns > started_ns + HISTORY_NS))
 		return false;
-	return w->known_seq
-		       ? w->first_wall_ns > change->reception_time_ns - HISTORY_NS
-		       : latest->source_time_ns < store->started_wall_ns &&
-				 latest->reception_time_ns > change->reception_time_ns - HISTORY_NS;
+	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
+	if (latest->reception_time_ns < started_ns)
+		return latest->reception_time_ns > 0 &&
+		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
+	if (w->known_seq || latest->source_time_ns < started_ns ||
+	    w->appeared_wall_ns < latest->reception_time_ns)
+		return true;
+	return store->discovered_ns &&
+	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
 }
 
 /* True if the instance's latest row, which is another writer's, takes precedence over this one. */
@@ -355,8 +385,6 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	note_change(store, w);
 	if (sample->seq <= w->known_seq)
 		return; /* its history, sent again after a restart */
-	if (w->first_wall_ns == 0)
-		w->first_wall_ns = sample->reception_time_ns;
 	row.sample.key_only |= !sample->payload;
 	if (sample->source_time_ns == INT64_MIN)
 		row.sample.source_time_ns = sample->reception_time_ns;

@@ -24,7 +24,7 @@ struct writer_state {
 	const struct apus_type *key_type;
 	struct origin origin;
 	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
-	int64_t first_wall_ns; /**< when its first change came */
+	int64_t appeared_wall_ns;
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
 	bool has_skipped;  /**< the store has left out its last change */
@@ -39,7 +39,7 @@ struct store {
 	struct tap *tap;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
-	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive */
+	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */
 	struct writer_state *unsaved; /**< keeper.c's */
 	struct queue group;           /**< intake.c's, as are the next three */
 	int64_t maintain_ns, forget_ns;
@@ -65,6 +65,8 @@ bool intake_has_room(void *store);
 /** Commits and acknowledges one group. Returns when it is due again without a new change. */
 int64_t intake_poll(struct store *store);
 
+/** Notes that a writer has appeared. */
+void keeper_begin(struct store *store, struct source *source);
 /** Stores a change in the open transaction. */
 void keeper_keep(struct store *store, struct source *source, const struct apus_raw_sample *sample);
 /** Notes that a writer has left, after `silent_ns`. */

@@ -226,9 +226,11 @@ static bool suits(const struct apus_qos *qos)
 
 int apus_reader_create_resuming(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
+				const struct apus_endpoint_data *data,
 				const struct apus_start *start, struct apus_reader **reader_out)
 {
 	struct apus_dp_resume *p;
+	struct apus_endpoint_data all = data ? *data : (struct apus_endpoint_data){0};
 	struct request request;
 	int rc = 0;
 
@@ -250,11 +252,9 @@ int apus_reader_create_resuming(struct apus_participant *participant,
 	if (start && start->position && *start->position)
 		rc = parse_position(start->position, options->topic, p);
 	p->starts_anywhere = p->since_ns == INT64_MIN;
+	all.group_data = encode_request(p, &request);
 	if (rc == 0)
-		rc = apus_ctl_reader_create_resuming(
-			participant, options,
-			&(struct apus_endpoint_data){.group_data = encode_request(p, &request)}, &p,
-			reader_out);
+		rc = apus_ctl_reader_create_resuming(participant, options, &all, &p, reader_out);
 	free(p);
 	return rc;
 }

@@ -269,7 +269,7 @@ struct Resumption : DomainFactory {
 	static int create_reader(const Resumption *self, const apus_endpoint_options *options, bool,
 				 apus_reader **reader_out)
 	{
-		return apus_reader_create_resuming(self->participant.native(), options,
+		return apus_reader_create_resuming(self->participant.native(), options, nullptr,
 						   &self->start, reader_out);
 	}
 	static std::shared_ptr<void> parent(const Resumption &self, const Subscriber *group)
