@@ -253,7 +253,7 @@ static void expire(void)
 	deadlines_missed = 0;
 	fill(owner);
 	memset(longest, 0, sizeof(longest));
-	while (deadlines_missed < instances)
+	for (const uint64_t until = deadlines_missed + instances; deadlines_missed < until;)
 		step();
 }
 

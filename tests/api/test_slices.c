@@ -200,6 +200,30 @@ static void a_joiner_gets_each_last_value_in_slices(void **state)
 		assert_int_equal(tick_of(&samples[i]).number, last[tick_of(&samples[i]).id]);
 }
 
+/* The declared size keeps the filter out of a local writer's index. */
+static void a_replaced_sample_is_lost_only_if_it_passes(void **state)
+{
+	struct apus_lost_status lost;
+	struct apus_writer *w;
+	int taken = 0;
+
+	(void)state;
+	qos.max_sample_bytes = 64;
+	w = feed(0, 0);
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = qos.max_samples_per_instance = 4;
+	qos.max_sample_bytes = 32;
+	options.filter_expression = "number = 0";
+	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	route_match(&pair, w, 1, reader, 1);
+	for (uint32_t n = 1; n <= 1000; n++)
+		assert_int_equal(apus_write(w, &(struct tick){0, n % 10}), 0);
+	while (apus_take_next(reader, &(struct tick){0}, &samples[0].info, NULL) == 1)
+		taken++;
+	assert_true(apus_reader_lost_status(reader, NULL, &lost) >= 0);
+	assert_int_equal(lost.total + (uint64_t)taken, 100);
+}
+
 #define BOTH(test)                                                \
 	cmocka_unit_test_setup_teardown(test, set_up, tear_down), \
 		cmocka_unit_test_prestate_setup_teardown(test, set_up, tear_down, "shm")
@@ -208,6 +232,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		BOTH(a_joiner_gets_each_last_value_in_slices),
+		BOTH(a_replaced_sample_is_lost_only_if_it_passes),
 		BOTH(a_take_during_a_failover_gets_the_standby),
 		BOTH(a_departure_spares_what_a_new_writer_has_written),
 		BOTH(no_read_sees_an_instance_whose_purge_is_due),

@@ -56,12 +56,14 @@ static uint32_t put(struct apus_dp_cache *c, uint32_t key, apus_seq seq, uint32_
 
 	if (idx == APUS_DP_NO_KEY)
 		idx = (uint32_t)apus_dp_cache_add_instance(c, (const uint8_t *)&key, 4, 0);
-	assert_true(idx < INSTANCES);
+	assert_true(idx < c->limits.max_instances);
 	memset(payload, (int)seq, bytes);
 	slot = apus_dp_cache_keep(c, payload, bytes);
 	assert_int_not_equal(slot, NONE);
-	if (apus_dp_cache_would_replace(c, idx))
-		take_out(c, c->instances[idx].oldest);
+	if (apus_dp_cache_would_replace(c, idx)) {
+		sizes[c->entries[c->instances[idx].oldest].seq] = 0;
+		apus_dp_cache_replace(c, &c->instances[idx]);
+	}
 	c->entries[slot].seq = seq;
 	c->entries[slot].instance_idx = idx;
 	c->entries[slot].payload_bytes = sizes[seq] = bytes;
@@ -91,7 +93,7 @@ static void compare(const struct apus_dp_cache *c, apus_seq last)
 	}
 	assert_int_equal(c->head, next);
 	assert_int_equal(c->count, count);
-	assert_int_equal(apus_dp_cache_slots_in_use(c), count);
+	assert_int_equal(apus_dp_cache_slots_in_use(c), count + (c->replaced != NONE));
 }
 
 static void agrees_with_an_array(void **state)
@@ -197,6 +199,30 @@ static void a_detached_sample_keeps_its_number(void **state)
 	apus_dp_cache_fini(&c);
 }
 
+/* A large cache hides a replaced sample until the next write frees it. */
+static void a_replaced_sample_is_gone_at_once(void **state)
+{
+	const uint32_t keys = APUS_DP_MANY_KEYS + 9;
+	const struct apus_dp_cache_limits limits = {.max_samples = keys,
+						    .max_instances = keys,
+						    .depth = 1,
+						    .payload_bytes_max = 8,
+						    .key_bytes_max = 4};
+	struct apus_dp_cache c;
+
+	(void)state;
+	assert_int_equal(apus_dp_cache_init(&c, &limits, NULL, NULL, 0), 0);
+	for (apus_seq seq = 1; seq <= STEPS; seq++) {
+		if (c.replaced != NONE && seq % 5)
+			apus_dp_cache_free_replaced(&c);
+		put(&c, seq < STEPS / 3 ? (uint32_t)seq % keys : below(keys), seq, 8);
+		if (seq % 97 == 0)
+			compare(&c, seq);
+	}
+	assert_int_not_equal(c.replaced, NONE);
+	apus_dp_cache_fini(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -204,6 +230,7 @@ int main(void)
 		cmocka_unit_test(a_slot_with_a_reference_is_not_used_again),
 		cmocka_unit_test(an_unregistered_instance_makes_room_once_it_is_acknowledged),
 		cmocka_unit_test(a_detached_sample_keeps_its_number),
+		cmocka_unit_test(a_replaced_sample_is_gone_at_once),
 		cmocka_unit_test(a_loan_is_found_by_its_address_once),
 	};
 
