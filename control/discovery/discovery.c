@@ -200,6 +200,16 @@ static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 			peer_of(d, p)->answer_due.ns = 0;
 }
 
+/* Multicast may fail towards the peer only. Other vendors, and releases that announce no features, do
+ * not probe us then. */
+static bool needs_unicast(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
+{
+	const bool probes = p->record.vendor == APUS_WIRE_VENDOR && p->record.features;
+
+	return !hears_multicast(d, p) ||
+	       (peer_of(d, p)->proved && (d->has_news || (!probes && !p->same_host)));
+}
+
 /* One cycle: the group, the configured peers, and whom neither of them reaches. */
 static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 {
@@ -215,8 +225,7 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 	for (uint32_t i = 0; i < d->config.peer_count; i++)
 		apus_ctl_discovery_send_to(d, &d->peers[i]);
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		if (!p->local && is_peer(p) &&
-		    (!hears_multicast(d, p) || (d->has_news && peer_of(d, p)->proved)) &&
+		if (!p->local && is_peer(p) && needs_unicast(d, p) &&
 		    !is_configured(d, &p->metatraffic))
 			apus_ctl_discovery_send_directly(d, p);
 	d->has_news = false;

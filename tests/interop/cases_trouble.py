@@ -111,6 +111,19 @@ for _reader, _deaf in (("apus", "ab"), ("apus", "a"), ("cyclone", "ab"), ("fastd
     case(f"trouble/multicast-stops-{_reader}-{_deaf}")(lambda r=_reader, d=_deaf: multicast_stops(r, d))
 
 
+@case("trouble/multicast-stops-towards-a-writer")
+def writer_is_deaf():
+    """A best-effort reader sends nothing else that would renew its lease at Cyclone DDS."""
+    with Network() as net:
+        net.link("lan", LAN)
+        net.await_carrier("a", "lan")
+        sub = net.sub("apus", "Square", count=130, reliable=False, extra=SHORT_LEASE)
+        net.pub("cyclone", "Square", count=5000, rate=20, reliable=False)
+        sub.wait_sample()
+        net.drop_multicast("a")
+        equal(len(sub.finish()), 130, "samples")
+
+
 @case("trouble/name-moves")
 def name_moves():
     """The subscriber is at the last of the name's new addresses."""
