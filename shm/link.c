@@ -208,8 +208,8 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 	APUS_SHM_POINT(true);
 	/* The directory keeps other users out. Its members can replace names, so no link is followed.
 	 * A draft that has been removed fails below. The sticky bit tells cleaners to spare a file. */
-	(void)fchmodat(AT_FDCWD, draft->sun_path, S_ISVTX | (for_group ? 0666 : 0600),
-		       for_group ? AT_SYMLINK_NOFOLLOW : 0);
+	(void)!fchmodat(AT_FDCWD, draft->sun_path, S_ISVTX | (for_group ? 0666 : 0600),
+			for_group ? AT_SYMLINK_NOFOLLOW : 0);
 	if (listen(fd, BACKLOG) != 0) {
 		(void)unlink(draft->sun_path);
 		close(fd);

@@ -4,10 +4,11 @@
  * instance. The Fast DDS reader finds it for a dispose of Apus.
  * Method: both in one process. Its types are made as its generator makes them: keys in declaration order
  * through Fast CDR, big-endian, MD5 where the longest may exceed 16 bytes. Payloads are XCDR1, which
- * both agree on.
+ * both agree on. Version 3 hashes XCDR2 in the order of member ids, and counts some headers for the longest.
  *
  * Usage: keys_fastdds [SUFFIX]    see keys_live_begin()
  */
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -43,6 +44,11 @@ using rtps::SerializedPayload_t;
 namespace
 {
 constexpr size_t room = 4096;
+#if IS_FASTDDS_3
+constexpr auto key_cdr = eprosima::fastcdr::CdrVersion::XCDRv2;
+#else
+constexpr auto key_cdr = plain_cdr;
+#endif
 
 void put_scalar(Cdr &cdr, const apus_type *type, const uint8_t *value)
 {
@@ -77,6 +83,8 @@ const uint8_t *held(const apus_member *m, const uint8_t *object)
 /* Writes a key. longest: the longest one there can be instead; returns false if there is none. */
 bool put_key(Cdr &cdr, const apus_type *type, const uint8_t *value, bool top, bool longest)
 {
+	const bool counts_headers = IS_FASTDDS_3 && longest;
+	std::vector<const apus_member *> members;
 	bool any = false, bounded = true;
 
 	if (type->kind == APUS_KIND_STRING) {
@@ -88,6 +96,8 @@ bool put_key(Cdr &cdr, const apus_type *type, const uint8_t *value, bool top, bo
 		return type->bound > 0;
 	}
 	if (type->kind == APUS_KIND_ARRAY) {
+		if (counts_headers && type->element->kind > APUS_KIND_ENUM)
+			cdr << uint32_t{0};
 		for (uint32_t i = 0; i < type->bound; i++)
 			put_scalar(cdr, type->element, value + i * type->element->size_bytes);
 		return true;
@@ -96,11 +106,18 @@ bool put_key(Cdr &cdr, const apus_type *type, const uint8_t *value, bool top, bo
 		put_scalar(cdr, type, value);
 		return true;
 	}
-	for (uint32_t i = 0; i < type->member_count; i++)
-		any |= type->members[i].key;
 	for (uint32_t i = 0; i < type->member_count; i++) {
-		const apus_member *m = &type->members[i];
-
+		any |= type->members[i].key;
+		members.push_back(&type->members[i]);
+	}
+	if (IS_FASTDDS_3 && !longest)
+		std::sort(members.begin(), members.end(),
+			  [](auto a, auto b) { return a->id < b->id; });
+	if (counts_headers && !any && type->extensibility != APUS_FINAL)
+		cdr << uint32_t{0};
+	for (const apus_member *m : members) {
+		if (counts_headers && !any && type->extensibility == APUS_MUTABLE)
+			cdr << uint32_t{0};
 		if (m->key || (!any && !top))
 			bounded &= put_key(cdr, m->type, held(m, value), false, longest);
 	}
@@ -156,7 +173,7 @@ class ShapeType : public PeerType
 	{
 		std::vector<char> space(room);
 		FastBuffer buffer(space.data(), space.size());
-		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS, plain_cdr);
+		Cdr cdr(buffer, Cdr::BIG_ENDIANNESS, key_cdr);
 		size_t bytes;
 
 		put_key(cdr, type_, static_cast<const uint8_t *>(data), true, false);

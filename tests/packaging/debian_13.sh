@@ -35,6 +35,7 @@ exec "${private[@]}" bash -ec '
 	mount --bind "$0" "$0"
 	cd "$0"
 	for folder in proc sys dev; do mount --rbind /$folder $folder; done
+	mount -t tmpfs tmpfs run
 	pivot_root . mnt
 	umount --lazy /mnt
 	cd /apus

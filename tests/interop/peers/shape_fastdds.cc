@@ -122,9 +122,16 @@ void register_shape_type_object()
 					      : factory->get_primitive_type(TK_INT32));
 		builder->add_member(member);
 	}
-	DomainParticipantFactory::get_instance()
-		->type_object_registry()
-		.register_typeobject_w_dynamic_type(builder->build(), identifiers);
+	/* The filter looks a type up by its name, under which a dynamic type is not registered. */
+	auto &registry = DomainParticipantFactory::get_instance()->type_object_registry();
+	xtypes::TypeObject object;
+
+	registry.register_typeobject_w_dynamic_type(builder->build(), identifiers);
+	const auto &first = identifiers.type_identifier1();
+	registry.get_type_object(
+		first._d() == xtypes::EK_COMPLETE ? first : identifiers.type_identifier2(), object);
+	xtypes::TypeIdentifierPair named;
+	registry.register_type_object("ShapeType", object.complete(), named);
 }
 #else
 void register_shape_type_object()
