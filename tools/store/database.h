@@ -79,6 +79,7 @@ struct database {
 	struct shelf *shelves;
 	struct cached_instance *cache, *untrimmed; /* samples.c */
 	uint64_t cache_epoch;
+	struct pending_rows *pending;
 	struct retention retention;
 	int64_t last_id;
 	int64_t removed_id;      /**< retention has passed the rows up to here */
@@ -123,7 +124,8 @@ const struct row *database_latest(struct database *d, const struct shelf *shelf,
 				  const uint8_t *instance);
 /** Replaces a hash that no instance has by that of the instance whose alias it is, if any. */
 void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8_t *instance);
-/** Adds a row and sets its id. The instance keeps its last `depth` rows; 0 keeps all. */
+/** Adds a row and sets its id. The instance keeps its last `depth` rows; 0 keeps all. A whole
+ *  sample's payload is borrowed until the commit. */
 void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth);
 /** Changes `heard` of the row that database_latest() has returned. */
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,

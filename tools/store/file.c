@@ -282,6 +282,7 @@ void database_close(struct database *d)
 		sqlite3_finalize(d->statements[i].prepared);
 	sqlite3_close(d->db);
 	free(d->cache);
+	free(d->pending);
 	if (d->lock_fd >= 0)
 		close(d->lock_fd);
 	for (struct shelf *shelf = d->shelves; shelf; shelf = d->shelves) {

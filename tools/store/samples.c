@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The rows of the store's file; see database.h. A cache of each instance's newest row lets most samples
- * cost one INSERT.
+ * do without a query, and those share an INSERT.
  *
  * The column `kind` is an enum apus_change, plus 4 if the payload is only a key, or empty. `heard` has a
  * GUID and a little-endian sequence number of 8 bytes for each writer.
@@ -20,6 +20,24 @@
 #define ROW         "SELECT id, shelf, instance, writer, seq, source_time, stored_time, kind, log, heard"
 #define MILESTONES  " FROM samples WHERE writer = ?3 AND seq % 1024 = 0"
 
+#define COLUMNS 14
+#define INSERT                                                                                     \
+	"INSERT OR FAIL INTO samples (id, shelf, place, seq, source_time, stored_time, kind, log," \
+	" instance, alias, writer, expires, payload, heard) VALUES "
+#define VALUES     "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+#define FOUR(text) text "," text "," text "," text
+#define BATCH_ROWS 16
+
+/* Rows that wait for their INSERT. Every other statement on the table inserts them first. */
+struct pending_rows {
+	int count;
+	struct pending_row {
+		const struct shelf *shelf;
+		struct row row; /* with `heard` in the file's byte order */
+		uint8_t alias[APUS_KEY_HASH_BYTES];
+	} rows[BATCH_ROWS];
+};
+
 struct cached_instance {
 	int64_t place;
 	uint64_t epoch;
@@ -32,9 +50,10 @@ struct cached_instance {
 bool samples_init(struct database *d)
 {
 	d->cache = calloc((size_t)1 << CACHE_BITS, sizeof(*d->cache));
-	if (!d->cache)
+	d->pending = calloc(1, sizeof(*d->pending));
+	if (!d->cache || !d->pending)
 		complain("no memory");
-	return d->cache != NULL;
+	return d->cache && d->pending;
 }
 
 /* Converts between the file's byte order and the host's. */
@@ -45,14 +64,10 @@ static struct heard swapped(struct heard heard)
 	return heard;
 }
 
-static void run_with_heard(struct database *d, sqlite3_stmt *s, int parameter,
-			   const struct heard *heard)
+static void bind_heard(sqlite3_stmt *s, int parameter, const struct heard *bytes)
 {
-	const struct heard bytes = swapped(*heard);
-
-	sqlite3_bind_blob(s, parameter, bytes.count ? bytes.writers : NULL,
-			  (int)(bytes.count * sizeof(bytes.writers[0])), SQLITE_STATIC);
-	sql_run(d, s);
+	sqlite3_bind_blob(s, parameter, bytes->count ? bytes->writers : NULL,
+			  (int)(bytes->count * sizeof(bytes->writers[0])), SQLITE_STATIC);
 }
 
 static void read_row(sqlite3_stmt *s, struct row *row)
@@ -80,6 +95,76 @@ static void read_row(sqlite3_stmt *s, struct row *row)
 	row->heard = swapped(row->heard);
 }
 
+/* ---- inserting ---- */
+
+static void bind_expiry(const struct database *d, sqlite3_stmt *s, int parameter,
+			const struct pending_row *p)
+{
+	const struct apus_raw_sample *c = &p->row.sample;
+	const bool is_dispose = c->kind & APUS_DISPOSE && p->row.log == ROW_VALUE;
+	const int64_t from_ns = is_dispose ? c->reception_time_ns : c->source_time_ns;
+	const int64_t span_ns =
+		is_dispose ? d->retention.disposed_ns : p->shelf->stream.qos.lifespan_ns;
+	int64_t expires_ns;
+
+	if (span_ns == APUS_INFINITE_NS || __builtin_add_overflow(from_ns, span_ns, &expires_ns))
+		sqlite3_bind_null(s, parameter);
+	else
+		sqlite3_bind_int64(s, parameter, expires_ns);
+}
+
+static void bind_row(const struct database *d, sqlite3_stmt *s, int parameter,
+		     const struct pending_row *p)
+{
+	const struct apus_raw_sample *c = &p->row.sample;
+	const int64_t numbers[] = {p->row.id,
+				   p->shelf->id,
+				   p->shelf->place,
+				   c->seq,
+				   c->source_time_ns,
+				   c->reception_time_ns,
+				   c->kind | (c->key_only ? NO_DATA : 0),
+				   p->row.log};
+
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		sqlite3_bind_int64(s, parameter++, numbers[i]);
+	sql_bind_id(s, parameter++, p->row.instance);
+	sql_bind_id(s, parameter++, c->key_hash);
+	sql_bind_id(s, parameter++, &c->writer);
+	bind_expiry(d, s, parameter++, p);
+	sqlite3_bind_blob(s, parameter++, c->payload ? c->payload : "", (int)c->payload_bytes,
+			  SQLITE_STATIC);
+	bind_heard(s, parameter, &p->row.heard);
+}
+
+static void insert_pending(struct database *d)
+{
+	static const char one[] = INSERT VALUES, batch[] = INSERT FOUR(FOUR(VALUES));
+	const int step = d->pending->count == BATCH_ROWS ? BATCH_ROWS : 1;
+
+	for (int first = 0; first < d->pending->count; first += step) {
+		sqlite3_stmt *s = sql_statement(d, step == 1 ? one : batch, NULL, 0);
+
+		for (int i = 0; i < step; i++)
+			bind_row(d, s, 1 + i * COLUMNS, &d->pending->rows[first + i]);
+		sql_run(d, s);
+	}
+	d->pending->count = 0;
+}
+
+static void insert(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	struct pending_row *p = &d->pending->rows[d->pending->count++];
+
+	p->shelf = shelf;
+	p->row = *row;
+	p->row.heard = swapped(row->heard);
+	if (row->sample.key_hash)
+		p->row.sample.key_hash = memcpy(p->alias, row->sample.key_hash, sizeof(p->alias));
+	if (d->pending->count == BATCH_ROWS || row->sample.key_only)
+		insert_pending(d);
+}
+
 /* ---- instances ---- */
 
 static void trim(struct database *d, struct cached_instance *c)
@@ -87,6 +172,7 @@ static void trim(struct database *d, struct cached_instance *c)
 	static const char sql[] = "DELETE" OF_INSTANCE " AND id <= (SELECT id" OF_INSTANCE
 				  " ORDER BY id DESC LIMIT 1 OFFSET ?2)";
 
+	insert_pending(d);
 	if (c->depth)
 		sql_run(d,
 			sql_bind_id(STATEMENT(d, sql, c->place, c->depth), 3, c->latest.instance));
@@ -95,6 +181,7 @@ static void trim(struct database *d, struct cached_instance *c)
 
 void samples_trim(struct database *d)
 {
+	insert_pending(d);
 	for (; d->untrimmed; d->untrimmed = d->untrimmed->next) {
 		trim(d, d->untrimmed);
 		d->untrimmed->is_listed = false;
@@ -140,6 +227,7 @@ void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8
 
 	if (database_latest(d, shelf, instance))
 		return;
+	insert_pending(d);
 	s = STATEMENT(d, "SELECT instance FROM samples WHERE place = ? AND alias = ?",
 		      shelf->place);
 	if (sql_next(d, sql_bind_id(s, 2, instance)))
@@ -154,54 +242,17 @@ bool database_is_disposed(struct database *d, const struct shelf *shelf, const s
 				    " WHERE place = ?1 AND instance = ?3 AND kind & 1 AND id > ?2",
 				    shelf->place, row->id);
 
+	insert_pending(d);
 	return sql_run(d, sql_bind_id(s, 3, row->instance));
 }
 
 /* ---- changing ---- */
 
-/* Returns false for a row that does not expire. */
-static bool find_expiry(const struct database *d, const struct shelf *shelf, const struct row *row,
-			int64_t *expires_out)
-{
-	const bool is_dispose = row->sample.kind & APUS_DISPOSE && row->log == ROW_VALUE;
-	const int64_t from_ns =
-		is_dispose ? row->sample.reception_time_ns : row->sample.source_time_ns;
-	const int64_t span_ns =
-		is_dispose ? d->retention.disposed_ns : shelf->stream.qos.lifespan_ns;
-
-	return span_ns != APUS_INFINITE_NS &&
-	       !__builtin_add_overflow(from_ns, span_ns, expires_out);
-}
-
-static void insert(struct database *d, const struct shelf *shelf, const struct row *row)
-{
-	const struct apus_raw_sample *c = &row->sample;
-	sqlite3_stmt *s = STATEMENT(
-		d,
-		"INSERT OR FAIL INTO samples (id, shelf, place, seq, source_time, stored_time, kind, log,"
-		" instance, alias, writer, expires, payload, heard)"
-		" VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-		row->id, shelf->id, shelf->place, c->seq, c->source_time_ns, c->reception_time_ns,
-		c->kind | (c->key_only ? NO_DATA : 0), row->log);
-	int64_t expires_ns;
-
-	sql_bind_id(s, 9, row->instance);
-	sql_bind_id(s, 10, c->key_hash);
-	sql_bind_id(s, 11, &c->writer);
-	if (find_expiry(d, shelf, row, &expires_ns))
-		sqlite3_bind_int64(s, 12, expires_ns);
-	else
-		sqlite3_bind_null(s, 12);
-	sqlite3_bind_blob(s, 13, c->payload ? c->payload : "", (int)c->payload_bytes,
-			  SQLITE_STATIC);
-	run_with_heard(d, s, 14, &row->heard);
-}
-
 void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth)
 {
 	struct cached_instance *c = cached(d, shelf->place, row->instance);
 
-	if (c->depth != depth)
+	if (c->depth && c->depth != depth)
 		trim(d, c);
 	row->id = shelf->last_id = ++d->last_id;
 	row->shelf = shelf->id;
@@ -222,10 +273,13 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 		    const struct heard *heard)
 {
 	struct row *row = &cached(d, shelf->place, instance)->latest;
+	sqlite3_stmt *s = STATEMENT(d, "UPDATE samples SET heard = ?2 WHERE id = ?1", row->id);
+	const struct heard bytes = swapped(*heard);
 
 	row->heard = *heard;
-	run_with_heard(d, STATEMENT(d, "UPDATE samples SET heard = ?2 WHERE id = ?1", row->id), 2,
-		       heard);
+	insert_pending(d);
+	bind_heard(s, 2, &bytes);
+	sql_run(d, s);
 }
 
 /* ---- reading ---- */
@@ -239,6 +293,7 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 	bool more = true;
 	struct row row;
 
+	insert_pending(d);
 	while (more && sql_next(d, s)) {
 		read_row(s, &row);
 		row.sample.payload = sqlite3_column_blob(s, 10);

@@ -28,7 +28,7 @@ int64_t sql_number(struct database *d, const char *sql);
 
 bool shelves_load(struct database *d, struct catalog *catalog);
 bool samples_init(struct database *d);
-/** Applies the depths of database_put(). */
+/** Completes the calls of database_put(): inserts their rows, and applies their depths. */
 void samples_trim(struct database *d);
 
 #endif

@@ -25,6 +25,7 @@
  * unchecked: they can make us map memfds that cannot shrink, bounded in number, and refuse their own matches.
  */
 #include "control/participant/shm/internal.h"
+#include "wire/discovery/form.h"
 
 #include "base/log.h"
 #include "base/page.h"
@@ -253,7 +254,8 @@ static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
 }
 
 /* A best-effort reader loses what its ring cannot hold, and a snapshot of many instances comes faster
- * than the reader wakes. Its ring therefore holds about as many samples as a socket buffer would. */
+ * than the reader wakes. Its ring therefore holds about as many samples as a socket buffer would.
+ * A store frees its cells only after a sync, so its ring limits the samples of one commit. */
 static void deepen(struct apus_participant *p, struct apus_ctl_shm_route *r,
 		   struct apus_ctl_shm_message *m)
 {
@@ -262,10 +264,14 @@ static void deepen(struct apus_participant *p, struct apus_ctl_shm_route *r,
 	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
 	struct apus_budget *budget = p->shm->budget;
 
-	if (!reader || reader->record->qos.reliability == APUS_RELIABLE || !budget ||
-	    apus_ctl_config_is_set(&p->config, &p->config.shm_slots) || m->inline_bytes == 0 ||
-	    l->key_bytes_max == 0 || l->max_instances <= m->capacity ||
-	    apus_counter_get(&budget->used_bytes) + bytes > budget->limit_bytes / DEEP_SHARE ||
+	if (!reader || !budget || apus_ctl_config_is_set(&p->config, &p->config.shm_slots) ||
+	    m->inline_bytes == 0)
+		return;
+	if (!apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES) &&
+	    (reader->record->qos.reliability == APUS_RELIABLE || l->key_bytes_max == 0 ||
+	     l->max_instances <= m->capacity))
+		return;
+	if (apus_counter_get(&budget->used_bytes) + bytes > budget->limit_bytes / DEEP_SHARE ||
 	    !apus_budget_charge(budget, bytes))
 		return;
 	r->deep_bytes = bytes;
