@@ -19,7 +19,6 @@
 #include <apus/user_data.h>
 #include <apus/status.h>
 
-#include "tools/apus/bookmark.h"
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
 #include "tools/apus/meter.h"
@@ -30,6 +29,7 @@
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/ros/ros.h"
+#include "tools/store/bookmark.h"
 
 /* Samples printed between two looks at the clock and the signals. */
 #define BURST 64
