@@ -382,6 +382,17 @@ static bool renew_announcement(struct apus_participant *p, const struct apus_gui
 	return true;
 }
 
+/* Interop: a server of Fast DDS 3.1 also checks the vendor of the message. */
+static void name_servers_vendor(struct apus_participant *p, const struct apus_dp_addr *to)
+{
+	struct apus_dp_out *out = &p->control->out;
+
+	if (!to->family)
+		return;
+	apus_dp_out_flush(out); /* the announcement must follow in the same datagram */
+	apus_wire_info_src(apus_dp_out_at(out, to, NULL, 24), &p->prefix, APUS_WIRE_VENDOR_FASTDDS);
+}
+
 /* SPDP is stateless and repeats one sample: it is built straight into the datagram, always with the same
  * sequence number and source timestamp unless its contents changed. By these two others tell a repetition
  * from a participant that has started anew. */
@@ -405,6 +416,7 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 	if (to_server) {
 		d.qos.related_guid = &w->config.guid;
 		d.qos.related_seq = d.seq;
+		name_servers_vendor(p, to);
 	}
 	put_announcement(p, to, gone ? apus_wall_now() : p->spdp_stamp, &d);
 }
