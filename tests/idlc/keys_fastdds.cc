@@ -365,6 +365,7 @@ int main(int argc, char **argv)
 	for (unsigned int i = 0; i < count; i++)
 		write_all(writers[i], i);
 	code = check_reverse(participant, count) > 0;
+	keys_live_fastdds_version = IS_FASTDDS_3 ? 3 : 2;
 	code |= keys_live_finish();
 	participant->delete_contained_entities();
 	DomainParticipantFactory::get_instance()->delete_participant(participant);

@@ -106,6 +106,8 @@ static void choose(unsigned int index, struct sample_random *random)
 	chosen[chosen_count++] = s;
 }
 
+int keys_live_fastdds_version = 2;
+
 unsigned int keys_live_begin(char suffix)
 {
 	struct sample_random random = {.state = 11};
@@ -197,9 +199,13 @@ static void print_hashes(const struct shape *s)
 		size_t bytes = key_of(s, n, key);
 
 		apus_wire_key_hash(&s->plan, key, bytes, hash[0]);
-		apus_wire_key_hash_in(&s->plan, APUS_WIRE_FAST_DDS_2, key, bytes, hash[1]);
+		apus_wire_key_hash_in(&s->plan,
+				      keys_live_fastdds_version == 3 ? APUS_WIRE_FAST_DDS_3
+								     : APUS_WIRE_FAST_DDS_2,
+				      key, bytes, hash[1]);
 		printf("{\"shape\":\"%s\",\"n\":%u,\"key_bytes\":%zu", shapes[s->index].name, n,
 		       bytes);
+		printf(",\"fast_version\":%d", keys_live_fastdds_version);
 		for (int form = 0; form < 2; form++) {
 			printf(",\"%s\":\"", form ? "fast" : "rule");
 			for (int i = 0; i < 16; i++)

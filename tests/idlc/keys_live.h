@@ -18,6 +18,8 @@ extern "C" {
 /** Joins domain 0 and makes the readers. suffix: 'f', 'a' or 'm', which extensibility.
  *  Exits on failure. Returns the number of shapes. */
 unsigned int keys_live_begin(char suffix);
+/** The hashes that are printed as "fast" are those of this major version of Fast DDS; 2 by default. */
+extern int keys_live_fastdds_version;
 /** Topic and type name of shape i (of those chosen), its descriptor, index among all shapes, and sample n. */
 const char *keys_live_topic(unsigned int i);
 const struct apus_type *keys_live_type(unsigned int i);

@@ -31,7 +31,8 @@ def for_each(name, *kinds):
 class Site(Network):
     def __init__(self):
         super().__init__()
-        self.environment = dict(os.environ, XDG_RUNTIME_DIR=self.directory, APUS_STATS_DIRECTORY=self.directory + "/stats")
+        self.environment = dict(os.environ, XDG_RUNTIME_DIR=self.directory,
+                                APUS_STATS_DIRECTORY=self.directory + "/stats")
         self.plug()
 
     def plug(self):
@@ -92,7 +93,8 @@ def xdp_shares_the_nic():
     with Site() as site:
         sub = site.subscriber(settings("af_xdp"))
         host = site.python("a", "s = socket(AF_INET, SOCK_DGRAM); s.bind(('', 319))\n"
-                                "s.setsockopt(0, IP_ADD_MEMBERSHIP, inet_aton('239.255.0.1') + inet_aton('10.77.0.9'))\n"
+                                "group = inet_aton('239.255.0.1') + inet_aton('10.77.0.9')\n"
+                                "s.setsockopt(0, IP_ADD_MEMBERSHIP, group)\n"
                                 "print('ready'); print([len(s.recv(9999)) for _ in range(4)]); time.sleep(999)")
         host.wait_event(bool, "socket")
         for address, port in (("10.77.0.9", 319), ("239.255.0.1", 319), ("10.77.0.1", sub.port), ("239.255.0.1", 7400)):
@@ -265,7 +267,7 @@ def doctor_checks_cores():
     """A private /sys puts the NIC on a node without cores."""
     core = min(os.sched_getaffinity(0))
     with Site() as site:
-        site.start(["taskset", "-c", str(core), "sh", "-c", "echo up; exec sleep 99"], "sleep").wait_event(bool, "start")
+        site.start(["taskset", "-c", str(core), "sh", "-c", "echo up; exec sleep 99"], "sleep").wait_event(bool, "up")
         far = ("mount -t tmpfs tmpfs /sys/class/net && mkdir -p /sys/class/net/va/device && "
                'echo 99 > /sys/class/net/va/device/numa_node && exec "$@"')
         events = site.command("doctor --json --wait 0.3", ["worker.idle=poll", f"worker.cores={core}",

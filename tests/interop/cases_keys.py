@@ -69,7 +69,7 @@ for suffix, shapes in (("f", 26), ("a", 28)):
                 if sample["n"] > 0:
                     expect(sample["fast"] in sent, f"{sample['shape']}: no such key hash: {sample['fast']}")
             differ = {sample["shape"] for sample in samples if sample["fast"] != sample["rule"]}
-            expect(len(differ) >= 5, f"the hashes differ for {differ} only")
+            expect(len(differ) >= (5 if samples[0]["fast_version"] == 2 else 1), f"the hashes differ for {differ} only")
     case(f"keys/fastdds-{suffix}")(fastdds)
 
 
