@@ -129,6 +129,7 @@ static int use_market(struct endpoint *e, struct apus_endpoint_options *options,
 	q->history = APUS_KEEP_LAST;
 	q->ownership = APUS_EXCLUSIVE;
 	q->deadline_ns = MARKET_DEADLINE_S * NS_PER_SEC;
+	q->lease_ns = MARKET_LEASE_S * NS_PER_SEC;
 	q->max_instances = q->max_samples = MARKET_SYMBOLS;
 	if (!e->options.writer) {
 		options->filter_expression = MARKET_FILTER;

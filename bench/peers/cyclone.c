@@ -88,6 +88,7 @@ static void use_market(const struct peer_options *o, dds_entity_t topic, dds_qos
 	dds_qset_resource_limits(qos, MARKET_SYMBOLS, MARKET_SYMBOLS, 1);
 	dds_qset_ownership(qos, DDS_OWNERSHIP_EXCLUSIVE);
 	dds_qset_deadline(qos, DDS_SECS(MARKET_DEADLINE_S));
+	dds_qset_liveliness(qos, DDS_LIVELINESS_AUTOMATIC, DDS_SECS(MARKET_LEASE_S));
 	if (!o->writer) {
 		struct dds_topic_filter filter = {.mode = DDS_TOPIC_FILTER_SAMPLE,
 						  .f.sample = market_passes};

@@ -214,6 +214,8 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 		qos.history().kind = KEEP_LAST_HISTORY_QOS;
 		qos.ownership().kind = EXCLUSIVE_OWNERSHIP_QOS;
 		qos.deadline().period = Duration_t(MARKET_DEADLINE_S, 0);
+		qos.liveliness().lease_duration = Duration_t(MARKET_LEASE_S, 0);
+		qos.liveliness().announcement_period = Duration_t(MARKET_LEASE_S / 3, 0);
 		qos.resource_limits().max_samples = qos.resource_limits().max_instances =
 			MARKET_SYMBOLS;
 		qos.resource_limits().allocated_samples = MARKET_SYMBOLS;

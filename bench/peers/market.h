@@ -13,6 +13,7 @@
 
 #define MARKET_SYMBOLS    5000
 #define MARKET_DEADLINE_S 100
+#define MARKET_LEASE_S    10
 #define MARKET_FILTER     "size > 10 AND bid < 1000000"
 /* Ownership strengths. */
 #define MARKET_PRIMARY 10

@@ -20,7 +20,7 @@ from compare import Column, Group, Result, Row, is_chosen, report
 
 TITLE = "Real topics"
 TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local, KEEP_LAST 1, a "
-        "deadline, a filter of two terms, and exclusive ownership with a standby writer. Plain: "
+        "deadline, a lease, a filter of two terms, and exclusive ownership with a standby writer. Plain: "
         "reliable, KEEP_ALL, no key, no filter. Samples have 64 bytes. Apus polls; its peers answer "
         "from their listeners and evaluate the filter as a C function. With default settings the "
         "reader sleeps in apus_reader_wait(). One way is half a round trip; the rate counts samples "

@@ -87,6 +87,10 @@ struct apus_ctl_config {
 	bool addresses_wildcard; /**< 0.0.0.0 stands for where an announcement came from */
 	uint32_t multicast;      /**< enum apus_ctl_multicast */
 	uint32_t multicast_ttl;
+	char multicast_groups[APUS_CTL_TEXT_BYTES + 1];
+	char send_interfaces[APUS_CTL_TEXT_BYTES + 1];
+	uint32_t send_paths;
+	int64_t path_skew_ns;
 	char servers[APUS_CTL_TEXT_BYTES +
 		     1]; /**< Discovery Servers of Fast DDS to be a client of */
 	struct apus_ctl_peer server[APUS_CTL_SERVERS_MAX]; /**< each with a port */

@@ -106,7 +106,20 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "a locator is ignored."),
 	WORD("multicast", "discovery", "off | discovery | on", multicast_words, multicast,
 	     "Traffic that may use multicast: none, discovery only, or also samples for "
-	     "readers at several addresses (on hosts with one interface)."),
+	     "readers at several addresses."),
+	TEXT("multicast.groups", "", "[pattern=]address[/bits] | pattern=off,…", APUS_CTL_KIND_TEXT,
+	     multicast_groups,
+	     "The group that a reader joins. The first rule that matches its topic applies, and "
+	     "the topic is hashed into a range. Other topics use 239.255.64.0/18 or "
+	     "ff15::efff:4000/114."),
+	TEXT("send.interfaces", "auto", "auto | one or two names", APUS_CTL_KIND_TEXT,
+	     send_interfaces,
+	     "The interface for multicast samples and its standby, or the interfaces of the two "
+	     "paths. auto takes the one that reaches most peers, or the first two."),
+	NUMBER("send.paths", "", "1", "1…2", 1, 2, send_paths,
+	       "With 2, send each datagram on two networks, and merge the copies that arrive."),
+	DURATION("receive.path_skew", "50ms", "0ns…1s", 0, SEC, path_skew_ns,
+		 "Longest wait for the slower of two networks to bring what the faster has lost."),
 	NUMBER("multicast.ttl", "hops", "1", "0…255", 0, 255, multicast_ttl,
 	       "Time to live of multicast datagrams. 1 keeps them on the local network."),
 	TEXT("discovery.servers", "", "host[:port],…, up to 16", APUS_CTL_KIND_SERVERS, servers,

@@ -208,6 +208,9 @@ bool apus_ctl_discovery_may_hear(struct apus_ctl_discovery *discovery,
  *  received: it is met afresh. Others are not concerned. */
 void apus_ctl_discovery_on_regress(struct apus_ctl_discovery *discovery,
 				   const struct apus_prefix *source, struct apus_mono now);
+/** The link of policy->own[own_idx] has failed: peers that are reached there move to another address. */
+void apus_ctl_discovery_leave_link(struct apus_ctl_discovery *discovery, uint32_t own_idx,
+				   struct apus_mono now);
 /** How often relayed participants are to be sent something that they answer; 0: there are none. */
 int64_t apus_ctl_discovery_probe_ns(const struct apus_ctl_discovery *discovery);
 /** Whether a datagram of `bytes` may leave for a participant; if so, it is booked. False also for a

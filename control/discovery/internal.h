@@ -96,7 +96,10 @@ struct apus_ctl_discovery {
 	bool has_news;         /* `self` has changed since the last announcement */
 	struct payload client; /* what servers are told instead */
 	bool client_news;      /* and have not been told yet */
-	struct payload scratch;
+	struct {
+		size_t bytes;
+		uint8_t at[APUS_WIRE_LONG_PAYLOAD_MAX];
+	} scratch;
 	int64_t lease_ns; /* our own */
 	struct apus_mono last_turn;
 	struct apus_mono next_announcement;

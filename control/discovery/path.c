@@ -115,6 +115,18 @@ static void fail(struct apus_ctl_discovery *d, struct apus_ctl_participant *p, s
 	move_to(d, p, (uint8_t)next, now);
 }
 
+void apus_ctl_discovery_leave_link(struct apus_ctl_discovery *d, uint32_t own_idx,
+				   struct apus_mono now)
+{
+	struct apus_ctl_participant *p = NULL;
+
+	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
+		if (!p->local && peer_of(d, p)->path.count > 1 &&
+		    apus_ctl_locators_nearest_own(apus_ctl_graph_policy(d->graph),
+						  &p->metatraffic) == own_idx)
+			fail(d, p, now);
+}
+
 static void check_trial(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
 			struct apus_mono now)
 {

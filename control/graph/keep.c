@@ -158,8 +158,7 @@ void apus_ctl_graph_record(const struct apus_ctl_graph *g, const struct apus_ctl
 	memcpy(record_out, e->record, apus_wire_endpoint_record_bytes(e->record));
 	memset(&record_out->locators, 0, sizeof(record_out->locators));
 	record_out->guid = e->guid;
-	record_out->topic =
-		(struct apus_wire_text){(uint16_t)record_out->text_bytes, (uint16_t)bytes};
+	record_out->topic = (struct apus_wire_text){record_out->text_bytes, (uint32_t)bytes};
 	memcpy(record_out->text + record_out->text_bytes, topic, bytes + 1);
 	record_out->text_bytes += (uint32_t)bytes + 1;
 }

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
 #include "control/participant/builtin/durability.h"
+#include "control/participant/builtin/refilter.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/resume.h"
+#include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
 
 #include "base/error.h"
+#include "base/fresh.h"
 #include "base/log.h"
 #include "base/machine.h"
 #include "base/thread.h"
@@ -215,8 +218,6 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		q.adopt_fd = i == 0 && !p->port && claim.user_fd >= 0;
 		q.unicast_fd = claim.user_fd;
 		q.unicast_port = i == 0 ? claim.ports.user_unicast : 0;
-		if (p->config.multicast == APUS_CTL_MULTICAST_ON)
-			apus_ctl_domain_add_groups(p, &q, p->ports.user_multicast);
 		rc = open_worker(p, &q, false, NULL, &p->workers[i], why, why_bytes);
 		if (rc != 0)
 			break;
@@ -478,6 +479,9 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_nat_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
+	alive = apus_ctl_paths_turn(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_mtu_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -507,6 +511,9 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	alive = apus_mono_add(apus_mono_now(), RETRY_NS);
 	if (!apus_ctl_domain_shm_deliver(p) && alive.ns < next.ns)
+		next = alive;
+	alive = apus_ctl_refilter_turn(p, now);
+	if (alive.ns < next.ns)
 		next = alive;
 	if (!p->settle_due.ns && p->filters_due.ns && p->filters_due.ns < next.ns)
 		next = p->filters_due;
@@ -621,7 +628,7 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	if (rc != 0)
 		return rc;
 	p->epoch = aligned_alloc(APUS_CACHE_LINE, sizeof(*p->epoch));
-	p->scratch = malloc(sizeof(*p->scratch));
+	p->scratch = apus_fresh_alloc(1, sizeof(*p->scratch));
 	if (!p->epoch || !p->scratch)
 		return APUS_ENOMEM;
 	/* Relaxed: no other thread exists yet. */
@@ -635,8 +642,12 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 			     : open_workers(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
-	apus_ctl_domain_make_self(p);
 	rc = apus_ctl_mtu_open(p);
+	if (rc == 0)
+		rc = apus_ctl_paths_open(p, why, why_bytes);
+	if (rc == 0)
+		rc = apus_ctl_membership_check(p, why, why_bytes);
+	apus_ctl_domain_make_self(p);
 	if (rc == 0)
 		rc = apus_ctl_nat_open(p);
 	if (rc == 0)
@@ -684,12 +695,14 @@ static void close_parts(struct apus_participant *p)
 	apus_dp_worker_destroy(p->control);
 	apus_ctl_bundle_close(p);
 	apus_ctl_mtu_close(p);
+	apus_ctl_paths_close(p);
 	apus_ctl_nat_close(p);
 	apus_ctl_peers_close(p);
 	apus_ctl_domain_shm_close(p);
 	apus_ctl_domain_close_port(p);
 	apus_dp_netwatch_close(p->netwatch_fd);
-	free(p->scratch);
+	apus_ctl_refilter_close(p);
+	apus_fresh_free(p->scratch, 1, sizeof(*p->scratch));
 	free(p->epoch);
 	apus_ctl_domain_listen_close(p);
 	pthread_mutex_destroy(&p->lock);

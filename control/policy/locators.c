@@ -85,6 +85,22 @@ static uint32_t distance(const struct apus_ctl_locator_policy *policy,
 	return best;
 }
 
+uint32_t apus_ctl_shared_bits(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
+{
+	return shared_bits(a, b);
+}
+
+uint32_t apus_ctl_locators_nearest_own(const struct apus_ctl_locator_policy *policy,
+				       const struct apus_dp_addr *addr)
+{
+	uint32_t best = 0;
+
+	for (uint32_t i = 1; i < policy->own_count; i++)
+		if (shared_bits(&policy->own[i], addr) > shared_bits(&policy->own[best], addr))
+			best = i;
+	return best;
+}
+
 static bool in_list(const struct apus_ctl_address_list *list, const struct apus_dp_addr *addr)
 {
 	for (uint32_t i = 0; i < list->count; i++)

@@ -85,6 +85,12 @@ int apus_ctl_address_prefix_parse(const char *text, struct apus_ctl_address_pref
 bool apus_ctl_locators_allowed(const struct apus_ctl_locator_policy *policy,
 			       const struct apus_dp_addr *addr);
 
+/** The length of the common prefix of two addresses of one family. */
+uint32_t apus_ctl_shared_bits(const struct apus_dp_addr *a, const struct apus_dp_addr *b);
+/** The index of the address in policy->own that shares the longest prefix with `addr`. */
+uint32_t apus_ctl_locators_nearest_own(const struct apus_ctl_locator_policy *policy,
+				       const struct apus_dp_addr *addr);
+
 /** Why an address was chosen, or that none was; for people. */
 enum apus_ctl_locator_reason {
 	APUS_CTL_REASON_NONE = 0,    /**< it announces no address that could be used */

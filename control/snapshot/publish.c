@@ -264,19 +264,26 @@ static void on_match_end(void *user, const struct apus_ctl_match *match)
 		p->config.match_ended(p->config.user, match);
 }
 
+static bool knows_watch_lists(const struct apus_ctl_endpoint *e)
+{
+	return e->participant->record.vendor == APUS_WIRE_VENDOR &&
+	       e->participant->record.features & APUS_WIRE_FEATURE_WATCH_LISTS;
+}
+
 /* May this writer leave out what this reader rejects? */
 static bool may_filter(const struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 		       const struct apus_ctl_endpoint *reader)
 {
-	/* A reader of a writer with a finite lease takes every sample as a sign of life. For local ones
-	 * see may_index(). */
+	/* With a finite lease, readers of other vendors take a rejected sample as a sign of life. For
+	 * local readers see may_index(). */
 	return p->config.writer_filtering && writer->is_local && !reader->is_local &&
 	       writer->own->local.type && reader->record && reader->record->filter.present &&
-	       writer->record && writer->record->qos.lease_ns == APUS_INFINITE_NS;
+	       writer->record &&
+	       (writer->record->qos.lease_ns == APUS_INFINITE_NS || knows_watch_lists(reader));
 }
 
 /* May this writer find out for this reader of the same process what its filter rejects? Only by the same program
- * over the very same type. A reader of a writer with a finite lease takes every sample as a sign of life. */
+ * over the very same type. */
 static bool may_index(const struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 		      const struct apus_ctl_endpoint *reader)
 {
@@ -284,7 +291,7 @@ static bool may_index(const struct apus_ctl_publisher *p, const struct apus_ctl_
 
 	if (!writer->is_local || !reader->is_local || reader->is_builtin ||
 	    !writer->own->local.type || !p->published[reader->own->idx].filter ||
-	    !reader->record->filter.present || writer->record->qos.lease_ns != APUS_INFINITE_NS)
+	    !reader->record->filter.present)
 		return false;
 	complete = &reader->record->types.complete;
 	return reader->own->local.type == writer->own->local.type ||
@@ -506,7 +513,8 @@ static uint16_t form_of(const struct apus_ctl_endpoint *writer,
 	const uint32_t eid = apus_guid_eid(&writer->guid).value;
 
 	if (eid == APUS_CTL_EID_PUBLICATIONS_WRITER || eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER)
-		return apus_wire_record_form(quirks_of(reader));
+		return apus_wire_record_form(quirks_of(reader)) |
+		       (knows_watch_lists(reader) ? 0 : APUS_FORM_NO_PARTS);
 	if (writer->is_builtin || reader->is_local)
 		return 0;
 	return apus_wire_sample_form(quirks_of(reader), writer->record->traits) |

@@ -123,7 +123,9 @@ struct apus_reader {
 	struct apus_dp_idle_matches idle;
 	struct apus_subscriber *subscriber; /* NULL: a group of its own */
 	struct apus_reader *next, **link;
-	struct apus_dp_board board; /* as in struct apus_writer */
+	struct apus_ctl_watch_list *watch; /* NULL: it has none */
+	struct apus_dp_addr group;         /* that its worker has joined for it; family 0: none */
+	struct apus_dp_board board;        /* as in struct apus_writer */
 	struct apus_dp_listening *listening;
 	struct apus_condition *conditions;
 	const char *topic;

@@ -347,7 +347,7 @@ int apus_reader_liveliness_status(struct apus_reader *reader, struct apus_observ
 
 static uint64_t lost_total(const struct apus_dp_reader *r)
 {
-	return r->inbox.counters.lost + r->window_lost;
+	return apus_dp_lost_total(&r->inbox.counters);
 }
 
 int apus_reader_lost_status(struct apus_reader *reader, struct apus_observer *observer,

@@ -100,6 +100,9 @@ struct apus_dp_worker_config {
 	/** Takes a NAT keep-alive, which a peer has sent from its own `port`; may be NULL. */
 	void (*keepalive)(struct apus_dp_worker *worker, const struct apus_prefix *source,
 			  uint16_t port, const struct apus_dp_addr *from);
+	/** Takes the PROBEs between participants; may be NULL. */
+	void (*probe)(void *user, const struct apus_dp_addr *from,
+		      const struct apus_wire_probe *probe);
 	/** A reader with idle matches is used for the first time; NULL without shared memory. */
 	void (*reader_used)(void *user);
 	void *control_user; /**< of these */
@@ -188,6 +191,7 @@ struct apus_dp_worker {
 
 	struct apus_dp_registry readers, writers; /* under the turn */
 	const struct apus_dp_upcalls *upcalls;
+	struct apus_dp_merger *merger; /* flow/mirror.h; NULL with one path */
 
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
 	struct apus_dp_reader_state **by_writer;

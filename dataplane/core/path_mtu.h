@@ -30,7 +30,8 @@ static inline bool apus_dp_path_is_wide(const struct apus_dp_path_mtu *mtu,
 					const struct apus_dp_addr *to)
 {
 	for (uint32_t i = 0; i < mtu->wide_count; i++)
-		if (apus_dp_addr_same_host(&mtu->wide[i], to))
+		if (apus_dp_addr_same_host(&mtu->wide[i], to) ||
+		    (apus_dp_addr_is_multicast(to) && apus_dp_addr_is_multicast(&mtu->wide[i])))
 			return true;
 	return false;
 }

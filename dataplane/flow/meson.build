@@ -2,5 +2,7 @@
 dataplane_sources += files(
   'credit.c',
   'flights.c',
+  'merge.c',
+  'mirror.c',
   'path.c',
 )

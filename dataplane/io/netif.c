@@ -18,6 +18,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* IFF_LOWER_UP, which <net/if.h> lacks. IFF_RUNNING follows it up to a second later. */
+#define FLAG_LOWER_UP 0x10000
+
 /* What is collected before anything is handed out. */
 struct netif_list {
 	struct apus_dp_netif entry[APUS_DP_NETIF_MAX];
@@ -104,6 +107,7 @@ static bool add(struct netif_list *list, const struct ifaddrs *ifa)
 		memcpy(entry->ipv4, ipv4_of(ifa), 4);
 	entry->mtu_bytes = link_mtu(ifa->ifa_name);
 	entry->loopback = (ifa->ifa_flags & IFF_LOOPBACK) != 0;
+	entry->lacks_carrier = !(ifa->ifa_flags & (IFF_RUNNING | FLAG_LOWER_UP | IFF_LOOPBACK));
 	list->count++;
 	return true;
 }

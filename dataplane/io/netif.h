@@ -23,6 +23,7 @@ struct apus_dp_netif {
 	uint8_t ipv6[16];   /* with AF_INET6 */
 	uint32_t mtu_bytes; /* of the link, with IP header; 0 if unknown */
 	bool loopback;
+	bool lacks_carrier;
 };
 
 /**

@@ -37,7 +37,7 @@
 #include <sys/uio.h>
 
 /** Most multicast groups one queue listens to at once. */
-#define APUS_DP_GROUP_MAX 8
+#define APUS_DP_GROUP_MAX 30
 /** Most gather elements of one datagram. */
 #define APUS_DP_IOV_MAX 4
 /** Largest UDP payload over IPv4: 65535 less the IP and UDP headers. IPv6 would take 20 bytes more. */

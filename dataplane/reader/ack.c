@@ -16,6 +16,14 @@
 #define REPEAT_FIRST_NS (4 * APUS_NS_PER_MS)
 #define REPEAT_MAX_NS   (APUS_NS_PER_SEC / 2)
 
+void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	reader->holds_acks = false;
+	for (uint32_t i = 0; i < reader->match_count; i++)
+		if (reader->matches[i]->ack_is_held)
+			apus_dp_reader_send_ack(reader->matches[i], now);
+}
+
 void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 {
 	if (s->ack_queued)
@@ -69,7 +77,8 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 	uint32_t bytes = APUS_DP_ACKNACK_BYTES;
 
-	if (state->addr.family == 0)
+	state->ack_is_held = r->holds_acks;
+	if (state->addr.family == 0 || r->holds_acks)
 		return;
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
 	state->tells_room |= r->any_refused && apus_dp_room_limits(state);

@@ -273,6 +273,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	}
 	if (state->early_first && state->early_first->sample.seq > heartbeat->last)
 		apus_dp_reader_drop_early(state); /* they were forged */
+	if (!state->window.heartbeat_seen)
+		state->shared_after = heartbeat->last;
 	deliver_early(state, heartbeat->first, heartbeat->last, now);
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
@@ -300,6 +302,9 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 			struct apus_mono now)
 {
 	if (state->local || state->shm)
+		return;
+	/* What the filters of a group rejected before this reader joined may be history that it wants. */
+	if (!gap->reader.value && gap->filtered_count && gap->start <= state->shared_after)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);

@@ -187,11 +187,13 @@ struct apus_dp_reader_state {
 	struct apus_dp_window window;
 	uint64_t lost_seen; /* the part of window.lost that the reader's total accounts for */
 	struct apus_dp_tallies tallies;
-	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
-	bool replaces;   /* the writer is known to have KEEP_LAST */
-	bool is_deleted; /* the writer has said so */
-	bool tells_room; /* the history has been full, so ACKNACKs say how much room it has */
-	bool answer_due; /* a HEARTBEAT waits for its answer */
+	apus_seq shared_after; /* the last number of its first HEARTBEAT */
+	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
+	bool replaces;         /* the writer is known to have KEEP_LAST */
+	bool is_deleted;       /* the writer has said so */
+	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */
+	bool answer_due;       /* a HEARTBEAT waits for its answer */
+	bool ack_is_held;
 	bool ack_queued; /* it is in the worker's ack_list */
 	struct apus_dp_reader_state *ack_next;
 	struct apus_dp_timer timer;     /* repeats a request */
@@ -262,6 +264,7 @@ struct apus_dp_reader {
 	uint32_t warned;   /* mask of the warnings that have been logged */
 	/* Where the ACKNACK and NACK_FRAG counts of a new match begin. Its writer may not have
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
+	bool holds_acks; /* until apus_dp_reader_release_acks() */
 	uint32_t spent_count;
 	struct apus_mono unmatched; /* when it last lost a best-effort writer that may return */
 	uint8_t filter_signature[16];
@@ -290,8 +293,8 @@ struct apus_dp_reader {
 	int event_fd;                      /* -1 until it is first needed */
 	uint32_t event_interest;           /* event_fd is written only while this is above 0 */
 	bool event_wanted;                 /* the application has the descriptor */
-	uint64_t window_lost;              /* samples that never came, of all writers */
-	int last_refusal;                  /* enum apus_dp_refusal */
+
+	int last_refusal; /* enum apus_dp_refusal */
 	apus_instance last_refused;
 	struct apus_dp_durable durable;
 	struct apus_shm_reserve memory;
@@ -390,6 +393,8 @@ bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *
 			    uint32_t payload_bytes);
 /** Counts such samples. */
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count);
+/** Ends `holds_acks`, and sends the ACKNACKs that were due meanwhile. */
+void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now);
 /** Has all its local writers call apus_dp_reader_skipped(). */
 void apus_dp_reader_count_skipped(struct apus_dp_reader *reader);
 /** Counts samples that the writer has dropped before the reader accepted them. */

@@ -79,7 +79,7 @@ void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
 {
 	if (count == 0)
 		return;
-	r->window_lost += count;
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 }
 
@@ -98,7 +98,8 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 
 	s->damaged = true;
 	apus_counter_add(&r->counters.too_large, 1);
-	apus_dp_reader_lose(r, 1);
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_TOO_LARGE, 1);
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "

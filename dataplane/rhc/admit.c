@@ -88,6 +88,7 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 		      (inbox->filter ? APUS_DP_STEP_FILTER : 0) |
 		      (o->exclusive ? APUS_DP_STEP_OWNERSHIP : 0) |
 		      (o->separation_ns > 0 || o->late ? APUS_DP_STEP_RATE : 0) |
+		      (inbox->repeats_since.ns ? APUS_DP_STEP_RATE : 0) |
 		      (expires ? APUS_DP_STEP_LIFESPAN : 0) |
 		      (o->history.by_source ? APUS_DP_STEP_ORDER : 0) |
 		      (o->coherent ? APUS_DP_STEP_SET : 0) |

@@ -35,6 +35,16 @@ enum apus_dp_admit_result {
 	APUS_DP_ADMIT_RESULTS = 13,
 };
 
+/** Why a sample is lost. One that a filter rejects is not lost, on any route. */
+enum apus_dp_loss {
+	APUS_DP_LOST_ON_THE_WAY, /* the network or the writer has dropped it */
+	APUS_DP_LOST_TOO_LARGE,
+	APUS_DP_LOST_NO_ROOM,
+	APUS_DP_LOST_REPLACED, /* unread, by KEEP_LAST */
+	APUS_DP_LOST_WITH_SET,
+	APUS_DP_LOSS_CAUSES
+};
+
 /** False if the reader still wants this sequence number. */
 static inline bool apus_dp_admit_settles(enum apus_dp_admit_result result)
 {
@@ -130,16 +140,31 @@ struct apus_dp_inbox_options {
 struct apus_dp_inbox_counters {
 	uint64_t available; /* samples that became readable */
 	uint64_t rejected;  /* the sum of `refusals` */
-	uint64_t lost;      /* replaced unread, refused for good, or dropped with a coherent set */
 	uint64_t results[APUS_DP_ADMIT_RESULTS];
 	/* Other threads read the rest at any time. */
 	struct apus_counter refusals[APUS_DP_REFUSAL_KINDS]; /* once for each sequence number */
-	struct apus_counter replaced;                        /* unread, by KEEP_LAST */
-	struct apus_counter pruned;                          /* by a filter change */
-	struct apus_counter restored;                        /* last values */
+	struct apus_counter lost[APUS_DP_LOSS_CAUSES];
+	struct apus_counter pruned;   /* by a filter change */
+	struct apus_counter restored; /* last values */
 	struct apus_counter late;
 	struct apus_counter sets_released, sets_dropped;
 };
+
+/** Books lost samples. No other code changes the sample-lost status. */
+static inline void apus_dp_book_loss(struct apus_dp_inbox_counters *counters,
+				     enum apus_dp_loss cause, uint64_t count)
+{
+	apus_counter_add(&counters->lost[cause], count);
+}
+
+static inline uint64_t apus_dp_lost_total(const struct apus_dp_inbox_counters *counters)
+{
+	uint64_t total = 0;
+
+	for (int cause = 0; cause < APUS_DP_LOSS_CAUSES; cause++)
+		total += apus_counter_get(&counters->lost[cause]);
+	return total;
+}
 
 /** The open coherent set of one writer; sets.c. All zero: none. */
 struct apus_dp_set {
@@ -186,7 +211,9 @@ struct apus_dp_inbox {
 	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
 	const struct apus_dp_addressees *addressees; /* NULL unless the reader is a requester's */
-	struct apus_dp_set *sets;                    /* by match slot; NULL unless coherent */
+	/* Watch lists: the repeat of a sample that was accepted since then is dropped. 0: none come. */
+	struct apus_mono repeats_since;
+	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;
 	struct apus_dp_block block; /* of `peers` and `sets` */

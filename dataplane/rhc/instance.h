@@ -53,6 +53,7 @@ struct apus_dp_instance_cold {
 	uint32_t selected_generation;   /* of its last entry in the present access */
 	uint32_t withheld_count;        /* its samples in incomplete coherent sets */
 	struct apus_mono last_accepted; /* for the time-based filter; 0: never */
+	uint64_t last_identity;         /* of that sample; see apus_dp_late_is_repeat() */
 	uint32_t kept, kept_current;    /* last_value.c */
 	uint32_t idle_prev, idle_next;  /* not valid at the ends of the list */
 	uint32_t far_writers;           /* registered in `more_writers` */

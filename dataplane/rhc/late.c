@@ -97,7 +97,16 @@ bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct ap
 {
 	const struct apus_mono last = *last_accepted(inbox, i);
 
-	return last.ns && now.ns - last.ns < inbox->options.separation_ns;
+	return last.ns && inbox->options.separation_ns &&
+	       now.ns - last.ns < inbox->options.separation_ns;
+}
+
+bool apus_dp_late_is_repeat(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
+			    uint64_t identity)
+{
+	return inbox->repeats_since.ns &&
+	       !apus_mono_before(*last_accepted(inbox, i), inbox->repeats_since) &&
+	       apus_dp_instance_cold(&inbox->history.instances, i)->last_identity == identity;
 }
 
 void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
@@ -105,10 +114,10 @@ void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *
 {
 	if (inbox->late.items)
 		drop(inbox, instance);
-	if (inbox->options.separation_ns <= 0)
+	if (inbox->options.separation_ns <= 0 && !inbox->repeats_since.ns)
 		return;
 	*last_accepted(inbox, instance) = at;
-	if (inbox->late.items)
+	if (inbox->late.items && inbox->options.separation_ns > 0)
 		defer(&inbox->late, apus_dp_instance_idx(instance),
 		      apus_mono_add(at, inbox->options.separation_ns));
 }
@@ -207,7 +216,7 @@ static void flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint3
 	drop(inbox, i);
 	apus_counter_add(&inbox->counters.refusals[why], 1);
 	inbox->counters.rejected++;
-	inbox->counters.lost++;
+	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, 1);
 }
 
 void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,

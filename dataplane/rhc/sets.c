@@ -41,7 +41,7 @@ static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 		bool has_data = inbox->history.entries[set->head].valid_data;
 
 		inbox->counters.results[APUS_DP_REJECTED_SET] += has_data;
-		inbox->counters.lost += has_data;
+		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, has_data);
 		take_out(&inbox->history, set, &set->head, false);
 	}
 }
@@ -137,7 +137,7 @@ enum apus_dp_admit_result apus_dp_sets_follow(struct apus_dp_inbox *inbox,
 	}
 	if (!set->broken)
 		return APUS_DP_STORED;
-	inbox->counters.lost += a->has_data;
+	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
 	return APUS_DP_REJECTED_SET;
 }
 
@@ -173,7 +173,7 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 		if (a->reliable && (h->first != NONE || h->loan_count))
 			return apus_dp_inbox_refuse(inbox, a, why, out);
 		break_set(inbox, set);
-		inbox->counters.lost += a->has_data;
+		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
 		out->refusal = why;
 		return APUS_DP_REJECTED_SET;
 	}

@@ -36,6 +36,20 @@ size_t apus_dp_late_item_bytes(void);
 /** True if the time-based filter suppresses a sample of the instance. */
 bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
 			      struct apus_mono now);
+/** True for the repeat (writer/repeat.c) of a sample that has arrived by itself as well. */
+bool apus_dp_late_is_repeat(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
+			    uint64_t identity);
+
+/** The original number of a sample, and its match, in one word. */
+static inline uint64_t apus_dp_arrival_identity(const struct apus_dp_arrival *a)
+{
+	const bool is_original = a->marks && apus_wire_is_original(a->marks->related_seq);
+
+	return (uint64_t)(is_original ? apus_wire_original_seq(a->marks->related_seq) : a->seq)
+		       << 16 ^
+	       a->match_slot;
+}
+
 /** The time-based filter has suppressed a sample. With late delivery the sample waits. */
 enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
 						const struct apus_dp_arrival *a,
@@ -96,7 +110,7 @@ apus_dp_inbox_refuse(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *
 		inbox->counters.rejected++;
 	}
 	/* A reliable writer offers the sample again. It is lost only if the writer gives it up. */
-	inbox->counters.lost += !a->reliable;
+	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, !a->reliable);
 	out->refusal = why;
 	return APUS_DP_REFUSED;
 }
@@ -162,8 +176,7 @@ static inline void apus_dp_inbox_displace(struct apus_dp_inbox *inbox, struct ap
 {
 	bool was_unread = apus_dp_history_displace(&inbox->history, i);
 
-	inbox->counters.lost += was_unread;
-	apus_counter_add(&inbox->counters.replaced, was_unread);
+	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_REPLACED, was_unread);
 }
 
 /* Puts an accepted sample into the history. Its instance is alive and registered, or is made so. */
@@ -199,6 +212,7 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 
 /* What follows from a sample that the application can see, stored or delivered directly. */
 static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbox,
+						      const struct apus_dp_arrival *a,
 						      struct apus_dp_peer *peer,
 						      struct apus_dp_instance *i, uint32_t steps,
 						      struct apus_mono now)
@@ -208,8 +222,11 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 		apus_dp_peer_assert(&inbox->peers, peer, now);
 	else if (APUS_LIKELY(apus_mono_before(peer->lease.since, now)))
 		peer->lease.since = now;
-	if (steps & APUS_DP_STEP_RATE)
+	if (steps & APUS_DP_STEP_RATE) {
 		apus_dp_late_restart(inbox, i, now);
+		apus_dp_instance_cold(&inbox->history.instances, i)->last_identity =
+			apus_dp_arrival_identity(a);
+	}
 	if (steps & APUS_DP_STEP_DEADLINE)
 		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
 					   apus_dp_instance_idx(i), now);
@@ -258,8 +275,12 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
 			return APUS_DP_REJECTED_OWNERSHIP;
 	}
-	if (steps & APUS_DP_STEP_RATE && i && apus_dp_late_is_too_soon(inbox, i, now))
-		return apus_dp_late_suppress(inbox, a, i, now, out);
+	if (steps & APUS_DP_STEP_RATE && i) {
+		if (a->marks && apus_dp_late_is_repeat(inbox, i, apus_dp_arrival_identity(a)))
+			return APUS_DP_REJECTED_ORDER;
+		if (apus_dp_late_is_too_soon(inbox, i, now))
+			return apus_dp_late_suppress(inbox, a, i, now, out);
+	}
 	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN)) {
 		expires_at = apus_dp_inbox_expiry(inbox, a, now);
 		if (!apus_mono_before(now, expires_at))
@@ -280,7 +301,7 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	/* Stored and taken at once, such a sample would change nothing in the history. */
 	if (a->may_bypass && APUS_LIKELY(is_active && !i->view_new && h->first == APUS_DP_NONE) &&
 	    !(steps & APUS_DP_STEP_ORDER)) {
-		apus_dp_admit_activity(inbox, peer, i, steps, now);
+		apus_dp_admit_activity(inbox, a, peer, i, steps, now);
 		out->direct = i;
 		return APUS_DP_STORED;
 	}
@@ -292,7 +313,7 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 	if (APUS_UNLIKELY(!i))
 		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	result = apus_dp_admit_store(inbox, a, i, is_active, steps, now, expires_at, out);
-	apus_dp_admit_activity(inbox, peer, i, steps, now);
+	apus_dp_admit_activity(inbox, a, peer, i, steps, now);
 	return result;
 }
 

@@ -64,7 +64,7 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
 	return l->max_samples + 1 + (l->max_instances > APUS_DP_MANY_KEYS) + l->lent_slots +
-	       l->loaned_slots + l->attached_slots + l->detached_slots;
+	       l->loaned_slots + l->attached_slots + l->detached_slots + l->repeat_slots;
 }
 
 static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
@@ -451,6 +451,32 @@ static APUS_ALWAYS_INLINE void leave_instance(struct apus_dp_cache *cache, uint3
 	cache->count--;
 }
 
+uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original, apus_seq seq)
+{
+	const struct apus_dp_entry from = cache->entries[original];
+	const uint32_t slot = apus_dp_cache_keep(cache, from.payload, from.payload_bytes);
+	struct apus_dp_entry *e;
+
+	if (slot == APUS_SHM_NO_SLOT)
+		return slot;
+	e = &cache->entries[slot];
+	*e = (struct apus_dp_entry){.seq = seq,
+				    .source = from.source,
+				    .payload = e->payload,
+				    .room_bytes = e->room_bytes,
+				    .payload_bytes = from.payload_bytes,
+				    .instance_idx = from.instance_idx,
+				    .refs = 1,
+				    .marked = true,
+				    .detached = true,
+				    .is_repeat = true};
+	e->position = apus_dp_order_add(&cache->order, cache->entries, slot, seq);
+	if (from.expires)
+		apus_dp_cache_set_expiry(cache, slot, cache->expiries[original]);
+	cache->repeat_count++;
+	return cache->tail = slot;
+}
+
 void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot)
 {
 	leave_instance(cache, slot);
@@ -469,10 +495,12 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	if (slot == cache->head)
 		cache->head = apus_dp_cache_next(cache, slot);
 	apus_dp_order_remove(&cache->order, cache->entries, e->position);
-	if (APUS_UNLIKELY(e->detached))
-		e->detached = false;
-	else
+	if (APUS_UNLIKELY(e->detached)) {
+		cache->repeat_count -= e->is_repeat;
+		e->detached = e->is_repeat = false;
+	} else {
 		leave_instance(cache, slot);
+	}
 	apus_dp_cache_abandon(cache, slot);
 }
 

@@ -38,6 +38,7 @@ struct apus_dp_cache_limits {
 	uint32_t loaned_slots;   /* that the application may be filling */
 	uint32_t lent_slots;     /* that shared-memory readers may use, beyond the history */
 	uint32_t attached_slots; /* that a device may use (writer/attach.h) */
+	uint32_t repeat_slots;   /* see apus_dp_cache_add_repeat() */
 	uint32_t detached_slots; /* see apus_dp_cache_detach() */
 };
 
@@ -53,10 +54,11 @@ struct apus_dp_entry {
 	uint32_t position; /* in the order */
 	uint32_t link; /* the next newer sample of the instance, free slot, or loan of the bucket */
 	uint32_t refs;
-	uint32_t passed; /* the first filter results; see writer/filter.c */
-	uint8_t kind;    /* enum apus_change */
-	bool evaluated;  /* the writer has filter results for this sample */
-	bool unsure;     /* some filter could not be evaluated */
+	uint32_t passed;    /* the first filter results; see writer/filter.c */
+	uint8_t kind;       /* enum apus_change */
+	bool evaluated;     /* the writer has filter results for this sample */
+	bool unsure : 1;    /* some filter could not be evaluated */
+	bool is_repeat : 1; /* `passed` is then the state of its reader */
 	bool key_only : 1;
 	bool marked : 1;  /* inline QoS stands at the start of the buffer */
 	bool expires : 1; /* it has an instant in `expiries` */
@@ -98,7 +100,8 @@ struct apus_dp_cache {
 	uint32_t first_listed, last_listed, listed_count;
 	struct apus_mono *expiries; /* by slot */
 	uint32_t *loans;            /* buckets by address: slot + 1 */
-	uint32_t lent_count;        /* references of shared-memory readers */
+	uint32_t repeat_count;
+	uint32_t lent_count; /* references of shared-memory readers */
 	struct apus_budget *budget;
 	struct apus_dp_block slot_block, instance_block;
 	struct apus_dp_pool pool;
@@ -269,6 +272,9 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot);
 /** Takes a sample out of its instance and of `count`. It keeps its place among the sequence numbers
  *  until it is removed. At most limits.detached_slots samples may be detached at a time. */
 void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot);
+/** Adds a detached copy of a sample under the new highest number; the caller writes its inline QoS. There may
+ *  be limits.repeat_slots of them. Returns the slot, or APUS_SHM_NO_SLOT without memory. */
+uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original, apus_seq seq);
 /** Removes a slice of the samples up to and including `seq`; returns how many. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 

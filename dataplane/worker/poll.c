@@ -6,6 +6,7 @@
  */
 #include "dataplane/reader/receive.h"
 #include "dataplane/core/shm_match.h"
+#include "dataplane/flow/mirror.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/writer.h"
@@ -216,6 +217,38 @@ static void on_ping(struct context *c, const struct apus_wire_ping *ping)
 		apus_dp_reader_ping(s, ping);
 }
 
+static void on_probe(struct context *c, const struct apus_wire_probe *probe)
+{
+	const struct apus_dp_worker_config *config = &c->worker->config;
+	const struct apus_guid reader = source_guid(c, probe->reader);
+	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, probe->writer);
+	struct apus_dp_reader_state *s = NULL;
+
+	if (config->probe)
+		config->probe(config->control_user, c->origin.from, probe);
+	else if (!probe->is_echo)
+		s = first_for(c, probe->writer, probe->reader);
+	else if (w)
+		apus_dp_writer_echo(w, &reader, probe->token, c->now);
+	for (; s && s->addr.family; s = next_for(s->chain_next, &c->writer, probe->reader))
+		(void)apus_wire_probe(
+			apus_dp_out_at(&c->worker->out, &s->addr, NULL, APUS_WIRE_PROBE_BYTES),
+			&(struct apus_wire_probe){s->reader->eid, s->eid, probe->token, true});
+}
+
+/* True if the merger keeps or drops the datagram. What it delivers later does not return to it. */
+static APUS_NOINLINE bool is_merged(const struct context *c,
+				    const struct apus_wire_message *message,
+				    const struct apus_wire_submessage *m)
+{
+	const struct apus_dp_rx rx = {
+		.bytes = message->bytes, .length = message->length, .from = *c->origin.from};
+
+	return c->worker->merger && rx.bytes == c->worker->expected.datagram &&
+	       m->offset == APUS_WIRE_HEADER_BYTES &&
+	       apus_dp_merge(c->worker->merger, &rx, &m->copy, c->now);
+}
+
 static void on_tally(struct context *c, const struct apus_wire_tally *tally)
 {
 	const struct apus_dp_worker_config *config = &c->worker->config;
@@ -271,6 +304,7 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_sub
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
 	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
+	case APUS_WIRE_PROBE: on_probe(c, &m->probe); break;
 	case APUS_WIRE_PING: on_ping(c, &m->ping); break;
 	default: break;
 	}
@@ -284,8 +318,7 @@ static inline bool is_at_end(const struct apus_wire_message *m)
 	return left == 0 || (left == heartbeat_bytes && m->bytes[m->offset] == APUS_WIRE_HEARTBEAT);
 }
 
-static APUS_ALWAYS_INLINE void on_submessage(struct context *c,
-					     const struct apus_wire_message *message,
+static APUS_ALWAYS_INLINE void on_submessage(struct context *c, struct apus_wire_message *message,
 					     const struct apus_wire_submessage *m,
 					     bool is_last_datagram)
 {
@@ -302,8 +335,10 @@ static APUS_ALWAYS_INLINE void on_submessage(struct context *c,
 	c->origin.is_last = is_last_datagram && is_at_end(message);
 	if (m->id == APUS_WIRE_DATA)
 		on_data(c, &m->data);
-	else
+	else if (m->id != APUS_WIRE_COPY)
 		on_other(c, m);
+	else if (is_merged(c, message, m))
+		message->offset = message->length;
 }
 
 static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, bool is_last,

@@ -106,6 +106,8 @@ static bool give_markers(struct apus_dp_writer *w, struct apus_dp_writer_state *
 static bool is_addressed(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
 			 const struct apus_dp_writer_state *s)
 {
+	if (e->is_repeat)
+		return apus_dp_repeat_is_for(e, s);
 	return !apus_dp_writes_replies(w) || apus_dp_reply_is_for(e, s);
 }
 

@@ -17,6 +17,8 @@
 
 /* Up to this many filters, evaluating each is cheaper than a look-up in the index. */
 #define FEW_FILTERS 2
+/* The same holds for a list only while its hash table has up to this many places. */
+#define FEW_PLACES 16
 /* An entry has the results for so many states. It says whether `few` and `many` have more. */
 #define IN_ENTRY 32
 
@@ -117,10 +119,19 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 	note_selection(w);
 }
 
+static bool needs_index(const struct apus_dp_filter_index *index)
+{
+	for (uint32_t i = 0; i < index->column_count; i++)
+		if (index->columns[i].count > FEW_PLACES)
+			return true;
+	return index->filter_count > FEW_FILTERS;
+}
+
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	note_periods(w);
 	group_by_filter(w);
+	w->filtering.uses_index = w->filtering.index && needs_index(w->filtering.index);
 	w->filtering.has_gaps = false;
 	w->open_count = w->filtering.remote_count = 0;
 	for (uint32_t i = 0; i < w->destination_count; i++) {
@@ -178,6 +189,8 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 	if (w->config.directed)
 		return memcmp(apus_dp_buffer_of(e->payload)->user, &s->prefix, sizeof(s->prefix)) !=
 		       0;
+	if (e->is_repeat)
+		return !apus_dp_repeat_is_for(e, s);
 	if (e->seq >= s->filtered_from)
 		return e->evaluated && e->seq < s->filtered_to && !has_passed(w, slot, state_idx);
 	return s->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
@@ -233,9 +246,12 @@ static APUS_NOINLINE uint32_t follow_index(struct apus_dp_writer *w, uint32_t sl
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	struct apus_dp_entry *e = &w->cache.entries[slot];
+	bool is_unsure;
 	const uint32_t passed = apus_dp_filter_index_match(f->index, e->payload, e->payload_bytes,
-							   f->passed, &e->unsure);
+							   f->passed, &is_unsure);
 	uint32_t count = 0;
+
+	e->unsure = is_unsure;
 
 	for (uint32_t i = 0; i < passed; i++)
 		count += follow(w, slot, e->seq, f->passed[i], from);
@@ -258,7 +274,7 @@ void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fro
 	e->passed = 0;
 	e->evaluated = true;
 	w->filtering.evaluated++;
-	if (f->index->filter_count > FEW_FILTERS) {
+	if (f->uses_index) {
 		left_out -= follow_index(w, slot, from);
 	} else {
 		for (uint32_t id = 0; id < f->index->filter_count; id++) {

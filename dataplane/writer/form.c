@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
+#include "wire/discovery/record.h"
 
 /* The longest key with the headers of all its members and structs. */
 #define KEY_BYTES_MAX     1024
@@ -29,7 +30,7 @@ static size_t first_room(const struct apus_dp_writer_config *c)
 	size_t bound;
 
 	if (c->writes_records)
-		return c->cache.payload_bytes_max;
+		return APUS_WIRE_RECORD_PAYLOAD_MAX;
 	if (!c->plan)
 		return 0;
 	if (!c->may_transcode)

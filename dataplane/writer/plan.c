@@ -105,12 +105,53 @@ static bool find_groups(struct apus_dp_writer *w)
 	return any;
 }
 
-static bool is_awaiting(const struct apus_dp_writer *w)
+static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
 {
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (w->states[w->order[i]].awaited && !w->states[w->order[i]].demoted)
-			return true;
-	return false;
+	return !s->local && !s->shm && group->family && apus_dp_addr_equal(&s->multicast, group);
+}
+
+/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
+static void close_groups(struct apus_dp_writer *w)
+{
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		for (uint32_t k = 0; s->awaited && !s->demoted && !s->reports && k < w->match_count;
+		     k++)
+			if (listens_to(&w->states[w->order[k]], &s->multicast))
+				w->states[w->order[k]].group_pays = false;
+	}
+}
+
+/* Nothing repairs the losses of a best-effort reader, so it gets multicast only after an echo. */
+static bool takes_multicast(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	if (s->group_pays && !s->reach.is_known && s->peer.features & APUS_WIRE_FEATURE_PROBES) {
+		s->reach.is_known = s->reach.is_silent = true;
+		s->reach.is_unreached = !s->reliable;
+		apus_dp_writer_check_reach(w, (struct apus_mono){0});
+	}
+	return s->group_pays && !s->reach.is_unreached;
+}
+
+/* A GAP for the whole group is true only for the readers that the group serves. */
+static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
+{
+	const struct apus_dp_destination *d = &w->destinations[idx];
+
+	if (!apus_dp_addr_is_multicast(&d->addr) || !w->filtered_count)
+		return false;
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		const bool is_aware = s->peer.features & APUS_WIRE_FEATURE_PROBES;
+
+		/* A worker that has another group for this topic may be in this one for a second topic. */
+		if (is_aware ? listens_to(s, &s->multicast) && s->destination != idx
+			     : listens_to(s, &d->addr))
+			return false;
+	}
+	return true;
 }
 
 static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
@@ -154,6 +195,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	if (!s->reliable)
 		d->best_effort = s;
 	d->is_tallied |= s->tallies.is_wanted && (s->tallies.has_filter || !s->reliable);
+	d->is_tallied |= s->group_pays; /* that timer also keeps the probes going */
 	d->mixed_forms |= d->target.form ^ s->form;
 	d->target.form &= s->form;
 	d->target.inline_qos |= s->inline_qos;
@@ -170,7 +212,10 @@ static void group_by_destination(struct apus_dp_writer *w)
 		struct apus_dp_destination *d = &w->destinations[i];
 
 		d->target.states = w->by_destination + at;
-		d->target.state_count = d->target.state_count ? d->state_count : 0;
+		d->shares_gaps = may_share_gaps(w, i);
+		/* The filter results of a whole group would be longer than a sample. */
+		d->target.state_count =
+			d->target.state_count && !d->shares_gaps ? d->state_count : 0;
 		at += d->state_count;
 		d->first_idx = at;
 	}
@@ -182,11 +227,13 @@ static void group_by_destination(struct apus_dp_writer *w)
 	}
 }
 
-/* A reader's samples go to its multicast group if that reaches another address as well. No group is
- * used while a reader is awaited, because that reader must not see samples yet. */
+/* A reader's samples go to its multicast group if that reaches another address as well. */
 static void derive_network(struct apus_dp_writer *w)
 {
-	const bool groups = !w->config.role && !is_awaiting(w) && find_groups(w);
+	const bool groups = !w->config.role && find_groups(w);
+
+	if (groups)
+		close_groups(w);
 
 	clear_table(w);
 	w->destination_count = 0;
@@ -195,7 +242,7 @@ static void derive_network(struct apus_dp_writer *w)
 
 		s->destination = UINT32_MAX;
 		if (is_served(s))
-			add_to_address(w, s, groups && s->group_pays ? &s->multicast : &s->addr);
+			add_to_address(w, s, takes_multicast(w, s) ? &s->multicast : &s->addr);
 	}
 	w->network_count = w->destination_count;
 	group_by_destination(w);

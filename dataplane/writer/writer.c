@@ -66,6 +66,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->eid = apus_guid_eid(&config->guid);
 	w->hb_timer.fn = hb_timer_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
+	w->reach_timer.fn = apus_dp_writer_reach_fn;
 	w->tally_timer.fn = apus_dp_writer_tally_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
 	w->slice_timer.fn = slice_timer_fn;
@@ -116,6 +117,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 	apus_dp_writer_tally_last(writer, now);
 	apus_dp_writer_pause_streams(writer);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
+	apus_dp_wheel_cancel(&writer->worker->wheel, &writer->reach_timer);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);
 }

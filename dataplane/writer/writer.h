@@ -118,9 +118,11 @@ struct apus_dp_writer_counters {
 	struct apus_counter returns;       /* demoted readers that were heard again */
 	struct apus_counter
 		demoted_lost; /* samples removed for room that only demoted readers lacked */
-	struct apus_counter left_behind;     /* readers that died with unacknowledged samples */
-	struct apus_counter first_missed;    /* the first number that the first dead reader lacks */
-	struct apus_counter matches_refused; /* matches beyond match_max */
+	struct apus_counter left_behind;  /* readers that died with unacknowledged samples */
+	struct apus_counter first_missed; /* the first number that the first dead reader lacks */
+	struct apus_counter multicast_fallbacks; /* readers that multicast did not reach */
+	struct apus_counter current_values;      /* sent again for watch lists */
+	struct apus_counter matches_refused;     /* matches beyond match_max */
 };
 
 /** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
@@ -132,6 +134,16 @@ struct apus_dp_writer_tallies {
 	int64_t passed;       /* the count in its latest tally */
 	apus_seq first;       /* the match's first number; 0: some samples took another route */
 	struct apus_mono first_sent; /* when its first sample left */
+};
+
+/** Whether multicast reaches a reader; see send/reach.c. */
+struct apus_dp_reach {
+	apus_seq confirmed; /* at the last round */
+	uint32_t repairs;   /* since then */
+	uint8_t misses;
+	bool is_silent,
+		is_asked; /* in this round: no echo of the group's probe; probed by unicast */
+	bool is_known, is_unreached, has_warned;
 };
 
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
@@ -215,6 +227,7 @@ struct apus_dp_writer_state {
 	uint8_t filter_signature[16];
 	apus_seq signed_from; /* verdicts from here on are those of that signature */
 	struct apus_dp_writer_tallies tallies;
+	struct apus_dp_reach reach;
 	struct apus_dp_addr metatraffic; /* of its participant */
 	bool group_pays;    /* derivation: its multicast address reaches others as well */
 	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */
@@ -255,6 +268,7 @@ struct apus_dp_destination {
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	bool has_window;           /* its reliable readers can hold the stream back */
 	bool reports;              /* and all of them answer PINGs */
+	bool shares_gaps;          /* a group whose filtered readers need only one GAP */
 	apus_seq acked, announced; /* the lowest and the highest of its readers */
 	apus_seq flushed;          /* the GAP timer has served it up to here */
 	uint16_t mixed_forms; /* the bits of a form that some listeners need and others do not */
@@ -287,6 +301,7 @@ struct apus_dp_writer_filtering {
 	int64_t evaluated;     /* samples that the filters have been evaluated for */
 	uint32_t remote_count; /* filtered destinations that are not local */
 	uint32_t gap_cursor;   /* destination where the GAP timer goes on */
+	bool uses_index;       /* instead of evaluating each filter */
 	bool has_gaps;         /* some reliable destination on the network is filtered */
 	bool has_evaluated;    /* some reader has had a filter */
 	bool lacks_room;       /* for some results, so some samples are not evaluated */
@@ -348,13 +363,13 @@ struct apus_dp_writer {
 	bool holds;             /* it batches, is suspended, or has held samples */
 	bool awaits_acks;       /* the timers run that wait for acknowledgements */
 	bool has_details;       /* it has a publisher, lifespan or store, or has unregistered */
-	bool has_filters; /* each sample has to be evaluated */
-	bool has_status;  /* it has a deadline or a lease of its own */
-	bool keeps_all_samples;        /* also those that all local readers and rings have taken */
-	bool has_large;                /* some sample has needed fragments */
-	bool needs_poll;               /* a stream waits, and only a poll of the worker moves it */
-	uint32_t ask_every;            /* samples of a stream between two requests for an answer */
-	uint64_t rate_limit;           /* in bytes a second; 0: none */
+	bool has_filters;       /* each sample has to be evaluated */
+	bool has_status;        /* it has a deadline or a lease of its own */
+	bool keeps_all_samples; /* also those that all local readers and rings have taken */
+	bool has_large;         /* some sample has needed fragments */
+	bool needs_poll;        /* a stream waits, and only a poll of the worker moves it */
+	uint32_t ask_every;     /* samples of a stream between two requests for an answer */
+	uint64_t rate_limit;    /* in bytes a second; 0: none */
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
 	int64_t hb_period_ns;          /* present back-off */
 	struct apus_dp_timer hb_timer;
@@ -380,6 +395,7 @@ struct apus_dp_writer {
 	struct apus_dp_stall stall;
 	struct apus_dp_writer_service service;
 	uint32_t frag_hb_count;
+	apus_seq first_repeat;                   /* the history has no repeat below it */
 	int64_t stamp;                           /* the latest; see apus_dp_writer_stamp() */
 	struct apus_mono paid_until;             /* the rate limit covers what was sent by then */
 	apus_seq detached[APUS_DP_DETACHED_MAX]; /* see apus_dp_writer_replace(); 0: none */
@@ -388,6 +404,8 @@ struct apus_dp_writer {
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
 	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
+	struct apus_dp_timer reach_timer; /* send/reach.c */
+	apus_seq reach_seq;               /* `sent` at its last round */
 	struct apus_dp_timer tally_timer; /* sends final tallies */
 	struct apus_dp_timer slice_timer; /* continues work in slices */
 	struct apus_dp_timer batch_timer; /* what is held leaves then */
@@ -520,9 +538,30 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *writer, const struct apus
 /** True if the writer asks for proof, and this reader has given it at its present address. */
 bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader);
 
+/** Handles the echo of a PROBE that went to the reader's group, or to its own address. */
+void apus_dp_writer_echo(struct apus_dp_writer *writer, const struct apus_guid *reader,
+			 bool of_group, struct apus_mono now);
+
 /** Handles a NACK_FRAG from `reader`; false if no such reader is matched. */
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,
 			      const struct apus_wire_nack_frag *nack, struct apus_mono now);
+
+/** A reader's request for the newest sample of each instance that passes `keys`; see repeat.c. */
+struct apus_dp_repeat {
+	struct apus_guid reader;
+	struct apus_dp_predicate *keys;
+	apus_seq next, end; /* what is left to examine; 0 at first */
+};
+enum apus_dp_repeat_state { APUS_DP_REPEAT_DONE, APUS_DP_REPEAT_MORE, APUS_DP_REPEAT_BLOCKED };
+/** Does a slice of that work. */
+enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *writer,
+						struct apus_dp_repeat *job, struct apus_mono now);
+
+static inline bool apus_dp_repeat_is_for(const struct apus_dp_entry *repeat,
+					 const struct apus_dp_writer_state *s)
+{
+	return repeat->passed == s->idx && repeat->seq > s->matched_after;
+}
 
 /** The writer leaves its worker: sends what still waits, and stops the timers. */
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now);

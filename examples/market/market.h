@@ -15,6 +15,8 @@
 #define SECOND (1000 * MS)
 /* A feed promises a quote for each symbol this often. */
 #define MARKET_DEADLINE_NS (2 * SECOND)
+/* A feed that is frozen or cut off loses its symbols to the standby after this time. */
+#define MARKET_LEASE_NS SECOND
 /* Each program prints a line of JSON this often. */
 #define MARKET_REPORT_NS (500 * MS)
 

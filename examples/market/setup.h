@@ -63,6 +63,7 @@ static inline void set_market_qos(struct apus_qos *qos)
 	qos->depth = 1;
 	qos->ownership = APUS_EXCLUSIVE;
 	qos->deadline_ns = MARKET_DEADLINE_NS;
+	qos->lease_ns = MARKET_LEASE_NS;
 	qos->max_instances = qos->max_samples = MARKET_SYMBOLS;
 	qos->max_sample_bytes = 64;
 	qos->max_matches = 8;

@@ -28,5 +28,6 @@
 #include <apus/type.h>
 #include <apus/user_data.h>
 #include <apus/waitset.h>
+#include <apus/watch.h>
 
 #endif

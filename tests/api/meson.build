@@ -65,4 +65,5 @@ endif
 subdir('threads')
 subdir('random')
 subdir('qos')
+subdir('feeds')
 subdir('null')

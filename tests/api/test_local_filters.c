@@ -209,8 +209,7 @@ static void check_counters(void)
 		assert_int_equal(s.rejected, m->rejected);
 		if (!m->small) /* what is refused comes more than once */
 			assert_int_equal(s.received, m->received);
-		assert_int_equal(m->reader->dp->inbox.counters.lost, 0);
-		assert_int_equal(m->reader->dp->window_lost, 0);
+		assert_int_equal(apus_dp_lost_total(&m->reader->dp->inbox.counters), 0);
 	}
 }
 

@@ -14,6 +14,7 @@
 #include <csignal>
 #include <cstring>
 #include <future>
+#include <numeric>
 #include <optional>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -492,6 +493,41 @@ static void a_reader_resumes_from_its_position()
 	      APUS_ENOENT);
 }
 
+static void run_time_lists_and_algorithms_work()
+{
+	Participant participant(std::map<std::string, std::string>{{"shm", "off"}});
+	const Qos qos = Qos().reliable().transient_local();
+	Writer<test_Tick> writer(participant, "Lists", qos);
+	auto reader =
+		Reader<test_Tick>::create_watching(participant, "Lists", qos, Ids{1, 2}).value();
+	Reader<test_Tick> listed(participant, "Lists", qos, Filter::in("id", Ids{2, 4, 9}));
+	const auto is_third = [](const auto &tick) { return tick->id == 3; };
+
+	for (int id = 1; id <= 4; id++)
+		CHECK(writer.write({id, 10 * id}));
+	CHECK(listed.read().size() == 2 && listed.set_filter(Filter::with("id = %0", Ids{4})));
+	CHECK(listed.read().size() == 1 && !listed.watch({1}) && !reader.watch({"one", "two"}));
+	CHECK(reader.watch({3}) && reader.unwatch({"1"}) && reader.wait_filter(patience));
+	const auto ticks = reader.take();
+
+	CHECK(std::distance(ticks.begin(), ticks.end()) == 2);
+	CHECK(std::find_if(ticks.begin(), ticks.end(), is_third)->info().seq == 3);
+	CHECK(std::accumulate(ticks.begin(), ticks.end(), 0,
+			      [](int sum, auto tick) { return sum + tick->size; }) == 50);
+	CHECK(is_third(
+		*std::max_element(ticks.begin(), ticks.end(),
+				  [](const auto &a, const auto &b) { return a->size < b->size; })));
+	CHECK(writer.counters()->at("writer.current_values") == 1 &&
+	      participant.counters()->count("queue.tx"));
+	CHECK(reader.lost_status()->total == 0 && writer.matched_status()->total == 2);
+
+	apus::Requester<test_Tick, test_Tick> requester(
+		participant, "Lists",
+		apus::ServiceOptions().qos(Qos().keep_all()).topics("In", "Out").max_pending(1));
+	CHECK(std::string(requester.writer().topic()) == "In");
+	CHECK(requester.send({1, 1}) && requester.send({2, 2}).code() == APUS_ELIMIT);
+}
+
 int main()
 {
 	alarm(110);
@@ -505,6 +541,7 @@ int main()
 	loans_return_themselves_without_allocating();
 	a_last_value_reader_follows_its_filter();
 	a_reader_resumes_from_its_position();
+	run_time_lists_and_algorithms_work();
 	a_sequence_is_filled_in_place();
 	code_of_release_0_1_works();
 	assignment_deletes_the_old_entity();

@@ -192,7 +192,8 @@ static void check_node(const struct item *node)
 
 static void check_memory(void)
 {
-	int64_t allowed = scene.count[NODE] * (2048 * KIB + scene.count[NODE] * 32 * KIB);
+	/* Of this, over 3 MiB are address space for the longest filter, which no scene touches. */
+	int64_t allowed = scene.count[NODE] * (5376 * KIB + scene.count[NODE] * 32 * KIB);
 
 	EACH (WRITER, w)
 		allowed += (1 + count_of(w->parent, READER)) *

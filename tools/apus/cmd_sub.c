@@ -24,6 +24,7 @@
 #include "tools/apus/meter.h"
 #include "tools/apus/printer.h"
 #include "tools/apus/unmatched.h"
+#include "tools/common/watch_file.h"
 #include "tools/json/json.h"
 #include "tools/common/losses.h"
 #include "tools/common/session.h"
@@ -42,7 +43,7 @@
 struct values {
 	struct session_options session;
 	struct type_choice type;
-	const char *qos, *filter, *resume, *since;
+	const char *qos, *filter, *resume, *since, *watch, *watch_member;
 	int64_t count, timeout_ns;
 	struct option_list msg_paths, partitions, parameters;
 	bool json, stats, rate, full;
@@ -67,6 +68,10 @@ static const struct option options[] = {
 	       resume, 0, 0),
 	OPTION("since", "TIME", "without a position, start at this source time in the store",
 	       OPTION_TEXT, since, 0, 0),
+	OPTION("watch", "FILE", "take only the keys in FILE, one a line; follow its changes",
+	       OPTION_TEXT, watch, 0, 0),
+	OPTION("watch-member", "M", "the member that --watch lists (default: the key)", OPTION_TEXT,
+	       watch_member, 0, 0),
 	OPTION("count", "N", "end after N lines; with --rate, N samples", OPTION_NUMBER, count, 1,
 	       INT64_MAX),
 	OPTION("timeout", "S", "end after S seconds; 1 if --count is not reached", OPTION_SECONDS,
@@ -97,6 +102,7 @@ struct subscriber {
 	struct printer printer;
 	struct meter meter;
 	struct bookmark bookmark;
+	struct watch_file list;
 	bool is_behind; /* the last drain() ended before the history was empty */
 	int64_t printed;
 	const struct qos_words *words;
@@ -299,7 +305,7 @@ static int keep_guess(struct subscriber *s, bool confirmed)
 		return fits ? open_reader(s) : complain_unfit(s);
 	if (s->placeholder || session_now_ns() < s->guess_ns)
 		return EXIT_DONE;
-	return fits ? open_reader(s) : open_placeholder(s);
+	return fits && !s->list.path ? open_reader(s) : open_placeholder(s);
 }
 
 /* The first writer of the topic decides: where it writes another type, the reader is made anew with that.
@@ -342,7 +348,7 @@ static int follow_writer(struct subscriber *s)
 static int64_t next_look(const struct subscriber *s)
 {
 	if (!s->watch)
-		return is_guess(s) ? session_deadline(WATCH_NS) : APUS_INFINITE_NS;
+		return is_guess(s) || s->list.path ? session_deadline(WATCH_NS) : APUS_INFINITE_NS;
 	return s->reader || s->placeholder ? APUS_INFINITE_NS : s->guess_ns;
 }
 
@@ -362,7 +368,8 @@ static int receive(struct subscriber *s)
 			wake = s->bookmark.due_ns;
 		session_wait(&s->session, s->watch ? s->writer_fd : apus_reader_fd(s->reader),
 			     until < wake ? until : wake);
-		rc = drain(s, wake);
+		rc = drain(s, s->list.path && until < wake ? until : wake);
+		watch_file_follow(&s->list, s->reader);
 		if (rc == EXIT_DONE && resumes(s) && s->reader &&
 		    session_now_ns() >= s->bookmark.due_ns)
 			rc = keep_position(s);
@@ -466,6 +473,10 @@ static int create_reader(struct subscriber *s, const struct apus_endpoint_option
 		return apus_reader_create_resuming(s->session.participant, endpoint,
 						   s->watch ? &guessed : NULL, &s->bookmark.start,
 						   &s->reader);
+	if (s->list.path)
+		return apus_reader_create_watching(s->session.participant, endpoint,
+						   s->values->watch_member, s->list.keys,
+						   s->list.count, &s->reader);
 	return apus_reader_create_with_data(s->session.participant, endpoint,
 					    s->watch ? &guessed : NULL, &s->reader);
 }
@@ -485,6 +496,8 @@ static int open_reader(struct subscriber *s)
 	};
 	int rc = create_reader(s, &endpoint);
 
+	if (rc == APUS_EFILTER && s->list.path && !error.reason[0])
+		return complain("--watch %s: %s", s->list.path, apus_last_error(rc));
 	if (rc == 0)
 		return resumes(s) ? bookmark_save(&s->bookmark, s->reader) : EXIT_DONE;
 	if (rc == APUS_EFILTER)
@@ -626,8 +639,17 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("a topic is wanted: apus sub %s", command->words);
 	if (word_count > 1)
 		return complain("%s: one topic is wanted, and no further word", argv[1]);
+	if (values.watch && (values.session.ros || values.resume || values.since))
+		return complain(
+			"--watch does not go with --ros, --resume or --since; use --filter");
+	if (values.watch_member && !values.watch)
+		return complain("--watch-member %s: there is no --watch", values.watch_member);
 	subscriber.topic = argv[0];
-	rc = check_and_run(&subscriber);
+	subscriber.list.path = values.watch;
+	rc = values.watch ? watch_file_load(&subscriber.list) : EXIT_DONE;
+	if (rc == EXIT_DONE)
+		rc = check_and_run(&subscriber);
+	watch_file_free(&subscriber.list);
 	if (subscriber.session.participant)
 		session_close(&subscriber.session);
 	return rc;

@@ -69,6 +69,32 @@ static void print_match(const struct subject *all, const struct apus_stats_row *
 	       *row->problem ? row->problem : "ok");
 }
 
+static uint64_t path_value(const struct apus_stats_row *row, char path, const char *what)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), "path.%c.%s", path, what);
+	return row_value(row, name);
+}
+
+/* One of the two networks of send.paths = 2. */
+static void print_path(const struct apus_stats_row *row, char path)
+{
+	const uint64_t up = path_value(row, path, "hosts_up"),
+		       down = path_value(row, path, "hosts_down");
+
+	if (up + down)
+		printf("path %c %s: %" PRIu64 " of %" PRIu64
+		       " hosts answer; datagrams received %" PRIu64 ", first %" PRIu64
+		       ", missed %" PRIu64 "\n",
+		       path,
+		       down == 0 ? "ok"
+		       : up      ? "DEGRADED"
+				 : "DOWN",
+		       up, up + down, path_value(row, path, "received"),
+		       path_value(row, path, "first"), path_value(row, path, "missed"));
+}
+
 static void print_row(const struct subject *all, const struct subject *s,
 		      const struct survey_row *r, int width)
 {
@@ -95,6 +121,8 @@ static void print_row(const struct subject *all, const struct subject *s,
 		       row_value(row, "status.deadline_missed"), row_value(row, "status.not_alive"),
 		       row->problem);
 	putchar('\n');
+	print_path(row, 'a');
+	print_path(row, 'b');
 }
 
 /* The topic column grows with the names, up to a limit. Longer names push their row out. */

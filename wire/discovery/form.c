@@ -83,9 +83,28 @@ static uint32_t record_traits(const uint8_t *payload, size_t payload_bytes)
 	return 0;
 }
 
+/* The parts of a filter stand in a row. Returns their bytes. */
+static size_t find_parts(const uint8_t *payload, size_t payload_bytes, size_t *end_out)
+{
+	struct apus_wire_plist list;
+	struct apus_wire_param param;
+	size_t bytes = 0;
+
+	if (apus_wire_plist_open(&list, payload, payload_bytes) != APUS_WIRE_ACCEPT)
+		return 0;
+	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM) {
+		if (param.pid != APUS_PID_FILTER_PART)
+			continue;
+		bytes += PARAM_HEADER_BYTES + (size_t)param.value_bytes;
+		*end_out = (size_t)(param.value - payload) + param.value_bytes;
+	}
+	return bytes;
+}
+
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes)
 {
-	return record_traits(payload, payload_bytes) & ~(uint32_t)APUS_TRAITS_FOR_PEERS;
+	return find_parts(payload, payload_bytes, &(size_t){0}) ||
+	       record_traits(payload, payload_bytes) & ~(uint32_t)APUS_TRAITS_FOR_PEERS;
 }
 
 /* A writer that has traits for XCDR2 lists one representation, XCDR1, after the list's length. */
@@ -95,15 +114,18 @@ static int adapt_record(uint16_t form, const uint8_t *payload, size_t payload_by
 	const uint32_t traits = record_traits(payload, payload_bytes) & (form >> RECORD_SHIFT);
 	struct apus_wire_plist list;
 	struct apus_wire_param param;
-	size_t hidden_at = 0, hidden_bytes = 0;
+	size_t hidden_at = 0, hidden_bytes = 0, end = 0;
+	const size_t cut = form & APUS_FORM_NO_PARTS ? find_parts(payload, payload_bytes, &end) : 0;
 
-	if (payload_bytes > out_bytes)
+	if (payload_bytes - cut > out_bytes)
 		return APUS_ELIMIT;
-	if (apus_wire_plist_open(&list, payload, payload_bytes) != APUS_WIRE_ACCEPT)
+	memcpy(out, payload, end - cut);
+	memcpy(out + end - cut, payload + end, payload_bytes - end);
+	payload_bytes -= cut;
+	if (apus_wire_plist_open(&list, out, payload_bytes) != APUS_WIRE_ACCEPT)
 		return APUS_EENCODING;
-	memcpy(out, payload, payload_bytes);
 	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM) {
-		const size_t at = (size_t)(param.value - payload);
+		const size_t at = (size_t)(param.value - out);
 
 		if (param.pid == APUS_PID_DATA_REPRESENTATION && (traits & APUS_TRAITS_FOR_XCDR2))
 			out[at + sizeof(uint32_t)] = APUS_XCDR2;

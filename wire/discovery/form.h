@@ -47,7 +47,9 @@ enum apus_wire_form {
 	APUS_FORM_FAST_2_HASHES = 1 << 3, /**< key hashes in a dialect */
 	APUS_FORM_FAST_3_HASHES = 1 << 4,
 	APUS_FORM_FAST_SAMPLES = 1 << 5, /**< samples are translated for Fast DDS */
-	APUS_FORM_RECORDS = 0xf00,       /**< SEDP: the traits that matter to the peer, shifted */
+	APUS_FORM_NO_PARTS = 1 << 7,     /**< SEDP: without APUS_PID_FILTER_PART */
+	APUS_FORM_RECORDS =
+		0xf80, /**< SEDP: that, and the traits that matter to the peer, shifted */
 };
 
 /** The bits for key hashes in any dialect. */

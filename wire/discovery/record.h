@@ -40,8 +40,9 @@
 #define APUS_WIRE_LOCATORS_MAX 8
 /** Parameters of one content filter. */
 #define APUS_WIRE_FILTER_PARAMETERS_MAX 100
-/** All texts of one content filter together, each with its NUL. */
+/** All texts of one content filter together, each with its NUL: in the standard parameter, and in parts. */
 #define APUS_WIRE_FILTER_TEXT_BYTES 15360
+#define APUS_WIRE_LONG_FILTER_BYTES (1024 * 1024 + 1024)
 /** Longest TypeInformation announced as it is; of a longer one the dependencies are left out. */
 #define APUS_WIRE_INFORMATION_BYTES 4096
 /** USER_DATA that is kept of a participant. */
@@ -50,10 +51,11 @@
  *  and user, topic and group data, at their limits. */
 #define APUS_WIRE_RECORD_TEXT                                                                  \
 	(1 + 2 * (APUS_WIRE_NAME_BYTES + 1) +                                                  \
-	 APUS_WIRE_PARTITIONS_MAX * (APUS_WIRE_NAME_BYTES + 1) + APUS_WIRE_FILTER_TEXT_BYTES + \
+	 APUS_WIRE_PARTITIONS_MAX * (APUS_WIRE_NAME_BYTES + 1) + APUS_WIRE_LONG_FILTER_BYTES + \
 	 APUS_WIRE_INFORMATION_BYTES + 3 * (APUS_ENDPOINT_DATA_BYTES_MAX + 1))
-/** A buffer of this size holds every record the encoders can produce. */
+/** A buffer of this size holds every record the encoders can produce: without a filter in parts, and with one. */
 #define APUS_WIRE_RECORD_PAYLOAD_MAX 53312
+#define APUS_WIRE_LONG_PAYLOAD_MAX   (APUS_WIRE_RECORD_PAYLOAD_MAX + APUS_WIRE_LONG_FILTER_BYTES)
 
 /** Builtin endpoints that exist in a participant (RTPS 2.5 table 9.4, PID_BUILTIN_ENDPOINT_SET). */
 #define APUS_WIRE_BUILTIN_SPDP_WRITER          0x00000001u
@@ -133,8 +135,8 @@ struct apus_wire_participant_record {
 
 /** A text in the record's text area. */
 struct apus_wire_text {
-	uint16_t offset; /**< from text[0] */
-	uint16_t bytes;  /**< without the NUL behind it */
+	uint32_t offset; /**< from text[0] */
+	uint32_t bytes;  /**< without the NUL behind it */
 };
 
 /** USER_DATA, TOPIC_DATA or GROUP_DATA in the text area: any bytes, and a NUL behind them. */
@@ -143,18 +145,25 @@ struct apus_wire_octets {
 	bool truncated;
 };
 
-/** ContentFilterProperty_t (RTPS 2.5 §9.6.4.2). */
+/**
+ * ContentFilterProperty_t (RTPS 2.5 §9.6.4.2). A filter that is long, or has `added`, is announced in
+ * parts instead, and only to peers with APUS_WIRE_FEATURE_WATCH_LISTS. Each APUS_PID_FILTER_PART is a
+ * sequence of octets. Together they are the five texts and the parameters, each with its NUL.
+ */
 struct apus_wire_filter {
 	bool present;
 	/** One of our limits is exceeded: the endpoint is kept and gets everything, the texts that did
 	 *  not fit are empty and there are no parameters. Never compile such a filter. */
 	bool over_limit;
 	uint16_t parameter_count;
-	uint16_t parameters_offset;    /**< in the text area: the parameters, each with its NUL */
+	uint32_t parts_bytes;          /**< from `name` on; 0: the filter is not in parts */
+	uint32_t parameters_offset;    /**< in the text area: the parameters, each with its NUL */
 	struct apus_wire_text name;    /**< contentFilteredTopicName */
 	struct apus_wire_text related; /**< relatedTopicName */
 	struct apus_wire_text class_name; /**< filterClassName */
 	struct apus_wire_text expression;
+	/** Watch lists: a count of additions, a space, and an expression for the keys that lack their value. */
+	struct apus_wire_text added;
 };
 
 /** DiscoveredReaderData or DiscoveredWriterData (RTPS 2.5 §8.5.4.4). */
@@ -171,11 +180,11 @@ struct apus_wire_endpoint_record {
 	struct apus_wire_text topic;
 	struct apus_wire_text type;
 	uint16_t partition_count;   /**< 0 = the default partition */
-	uint16_t partitions_offset; /**< in the text area: the names, each with its NUL */
+	uint32_t partitions_offset; /**< in the text area: the names, each with its NUL */
 	struct apus_wire_filter filter;
 	struct apus_wire_octets user_data, topic_data, group_data;
 	/** Local endpoints: the serialised TypeInformation to announce, in the text area. No text. */
-	uint16_t information_offset, information_bytes;
+	uint32_t information_offset, information_bytes;
 	uint32_t text_bytes; /**< bytes of text in use */
 	char text[APUS_WIRE_RECORD_TEXT];
 	struct apus_wire_endpoint_locators locators; /**< not in a compact copy */
@@ -209,6 +218,7 @@ struct apus_wire_endpoint_source {
 	const char *filter_name;
 	const char *filter_class;
 	const char *filter_expression;
+	const char *filter_added; /**< NULL or "" = none */
 	const char *const *filter_parameters;
 	uint32_t filter_parameter_count;
 };

@@ -17,7 +17,7 @@ static void store(struct apus_wire_endpoint_record *record, struct apus_bytes va
 	if (value.bytes == 0)
 		return;
 	out->truncated = value.bytes > APUS_ENDPOINT_DATA_BYTES_MAX;
-	out->kept.offset = (uint16_t)record->text_bytes;
+	out->kept.offset = record->text_bytes;
 	out->kept.bytes = (uint16_t)(out->truncated ? APUS_ENDPOINT_DATA_BYTES_MAX : value.bytes);
 	memcpy(record->text + record->text_bytes, value.data, out->kept.bytes);
 	record->text_bytes += out->kept.bytes;

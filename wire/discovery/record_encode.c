@@ -14,6 +14,7 @@
 
 #define ENTITY_PARTICIPANT 0x000001c1u
 #define MUST_UNDERSTAND    0x4000u
+#define FILTER_PART_BYTES  32000u
 
 static const uint8_t protocol_version[2] = {2, 3};
 
@@ -81,6 +82,12 @@ static bool name_ok(const char *name)
 	       strnlen(name, APUS_WIRE_NAME_BYTES + 1) <= APUS_WIRE_NAME_BYTES;
 }
 
+static const char *added_of(const struct apus_wire_endpoint_source *source)
+{
+	return source->filter_added ? source->filter_added : "";
+}
+
+/* Returns the bytes of the filter's standard texts, or an error. */
 static int check_filter(const struct apus_wire_endpoint_source *source)
 {
 	size_t total;
@@ -94,13 +101,14 @@ static int check_filter(const struct apus_wire_endpoint_source *source)
 		return APUS_ELIMIT;
 	total = strlen(source->filter_name) + strlen(source->topic) + strlen(source->filter_class) +
 		3;
-	total += strnlen(source->filter_expression, APUS_WIRE_FILTER_TEXT_BYTES) + 1;
+	total += strnlen(source->filter_expression, APUS_WIRE_LONG_FILTER_BYTES) + 1;
 	for (uint32_t i = 0; i < source->filter_parameter_count; i++) {
 		if (!source->filter_parameters[i])
 			return APUS_EINVAL;
-		total += strnlen(source->filter_parameters[i], APUS_WIRE_FILTER_TEXT_BYTES) + 1;
+		total += strnlen(source->filter_parameters[i], APUS_WIRE_LONG_FILTER_BYTES) + 1;
 	}
-	return total <= APUS_WIRE_FILTER_TEXT_BYTES ? 0 : APUS_ELIMIT;
+	return total + strlen(added_of(source)) < APUS_WIRE_LONG_FILTER_BYTES ? (int)total
+									      : APUS_ELIMIT;
 }
 
 static int check_partitions(const struct apus_qos *qos)
@@ -120,26 +128,28 @@ static int check_partitions(const struct apus_qos *qos)
 static struct apus_wire_text store(struct apus_wire_endpoint_record *record, const char *text)
 {
 	size_t bytes = strlen(text);
-	struct apus_wire_text stored = {(uint16_t)record->text_bytes, (uint16_t)bytes};
+	struct apus_wire_text stored = {record->text_bytes, (uint32_t)bytes};
 
 	memcpy(record->text + record->text_bytes, text, bytes + 1);
 	record->text_bytes += (uint32_t)bytes + 1;
 	return stored;
 }
 
-static uint16_t store_all(struct apus_wire_endpoint_record *record, const char *const *texts,
+static uint32_t store_all(struct apus_wire_endpoint_record *record, const char *const *texts,
 			  uint32_t count)
 {
 	uint32_t offset = count > 0 ? record->text_bytes : 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		store(record, texts[i]);
-	return (uint16_t)offset;
+	return offset;
 }
 
 static void store_filter(const struct apus_wire_endpoint_source *source,
 			 struct apus_wire_endpoint_record *record)
 {
+	const bool has_parts =
+		*added_of(source) || check_filter(source) > APUS_WIRE_FILTER_TEXT_BYTES;
 	struct apus_wire_filter *filter = &record->filter;
 
 	if (!source->filter_name)
@@ -149,9 +159,12 @@ static void store_filter(const struct apus_wire_endpoint_source *source,
 	filter->related = store(record, source->topic);
 	filter->class_name = store(record, source->filter_class);
 	filter->expression = store(record, source->filter_expression);
+	if (has_parts)
+		filter->added = store(record, added_of(source));
 	filter->parameter_count = (uint16_t)source->filter_parameter_count;
 	filter->parameters_offset =
 		store_all(record, source->filter_parameters, source->filter_parameter_count);
+	filter->parts_bytes = has_parts ? record->text_bytes - filter->name.offset : 0;
 }
 
 /* A count of 0 is a local convenience (apus/qos.h); a record says what it means. */
@@ -177,7 +190,7 @@ static bool store_information(const struct apus_wire_endpoint_source *source,
 				     true);
 	if (!apus_wire_type_information_read(&value, &record->types))
 		return false;
-	record->information_offset = (uint16_t)record->text_bytes;
+	record->information_offset = record->text_bytes;
 	record->information_bytes = (uint16_t)source->type_information_bytes;
 	if (source->type_information_bytes <= APUS_WIRE_INFORMATION_BYTES)
 		memcpy(out, source->type_information, source->type_information_bytes);
@@ -509,8 +522,15 @@ static void put_filter(struct apus_wire_plist_writer *w,
 	const struct apus_wire_text texts[] = {filter->name, filter->related, filter->class_name,
 					       filter->expression};
 
+	for (uint32_t at = 0; at < filter->parts_bytes; at += FILTER_PART_BYTES) {
+		struct apus_bytes part = {.data = record->text + filter->name.offset + at,
+					  .bytes = filter->parts_bytes - at};
+
+		part.bytes = part.bytes < FILTER_PART_BYTES ? part.bytes : FILTER_PART_BYTES;
+		put_octets_param(w, APUS_PID_FILTER_PART, part);
+	}
 	/* An over-limit filter of somebody else is known only in part. */
-	if (!filter->present || filter->over_limit)
+	if (!filter->present || filter->over_limit || filter->parts_bytes)
 		return;
 	apus_wire_plist_open_param(w, APUS_PID_CONTENT_FILTER);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)

@@ -14,8 +14,6 @@
 /* The longest expression kept of a filter that is over another limit. */
 #define EXPRESSION_BYTES_MAX (APUS_WIRE_FILTER_TEXT_BYTES - 3 * (APUS_WIRE_NAME_BYTES + 1) - 1)
 
-static_assert(APUS_WIRE_RECORD_TEXT <= UINT16_MAX, "text references are 16 bits");
-
 /* --- Endpoints: policies ------------------------------------------------------------------------- */
 
 /* Reads an enumeration whose labels are 0 … last. */
@@ -208,6 +206,7 @@ struct endpoint_walk {
 	uint32_t partition_count;
 	struct filter_view filter;
 	struct apus_endpoint_data data;
+	size_t parts_bytes; /* of a filter in parts, which is collected from text[1] on */
 	bool has_participant, has_guid, has_key_hash;
 };
 
@@ -289,6 +288,17 @@ static enum apus_wire_verdict read_consistency(struct apus_wire_value *value,
 	return APUS_WIRE_ACCEPT;
 }
 
+static enum apus_wire_verdict read_filter_part(struct apus_wire_value value,
+					       struct endpoint_walk *walk)
+{
+	const struct apus_bytes part = apus_wire_record_octets(value);
+
+	if (part.bytes && walk->parts_bytes + part.bytes <= APUS_WIRE_LONG_FILTER_BYTES)
+		memcpy(walk->record->text + 1 + walk->parts_bytes, part.data, part.bytes);
+	walk->parts_bytes += part.bytes;
+	return APUS_WIRE_ACCEPT;
+}
+
 /* Known, and nothing in it is for us. */
 static enum apus_wire_verdict ignored_endpoint_param(uint16_t id)
 {
@@ -341,6 +351,7 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 	case APUS_PID_TOPIC_NAME: return read_name(value, &walk->topic);
 	case APUS_PID_TYPE_NAME: return read_name(value, &walk->type);
 	case APUS_PID_PARTITION: return read_partitions(value, walk);
+	case APUS_PID_FILTER_PART: return read_filter_part(*value, walk);
 	case APUS_PID_CONTENT_FILTER: return read_filter(value, &walk->filter);
 	case APUS_PID_USER_DATA:
 		walk->data.user_data = apus_wire_record_octets(*value);
@@ -391,7 +402,7 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 
 static struct apus_wire_text store(struct apus_wire_endpoint_record *record, struct view view)
 {
-	struct apus_wire_text text = {(uint16_t)record->text_bytes, (uint16_t)view.bytes};
+	struct apus_wire_text text = {record->text_bytes, (uint32_t)view.bytes};
 
 	assert(record->text_bytes + view.bytes + 1 <= sizeof(record->text));
 	memcpy(record->text + record->text_bytes, view.text, view.bytes + 1);
@@ -399,7 +410,7 @@ static struct apus_wire_text store(struct apus_wire_endpoint_record *record, str
 	return text;
 }
 
-static uint16_t store_sequence(struct apus_wire_endpoint_record *record,
+static uint32_t store_sequence(struct apus_wire_endpoint_record *record,
 			       struct apus_wire_value value, uint32_t count)
 {
 	uint32_t offset = count > 0 ? record->text_bytes : 0;
@@ -409,7 +420,7 @@ static uint16_t store_sequence(struct apus_wire_endpoint_record *record,
 		view.text = apus_wire_value_string(&value, &view.bytes);
 		store(record, view);
 	}
-	return (uint16_t)offset;
+	return offset;
 }
 
 static struct apus_wire_text store_if_fits(struct apus_wire_endpoint_record *record,
@@ -418,13 +429,42 @@ static struct apus_wire_text store_if_fits(struct apus_wire_endpoint_record *rec
 	return view.bytes <= limit ? store(record, view) : (struct apus_wire_text){0, 0};
 }
 
+/* Parts that make no filter are ignored, because another vendor may use their id. */
+static void split_parts(struct apus_wire_endpoint_record *record, size_t bytes)
+{
+	struct apus_wire_filter *f = &record->filter;
+	struct apus_wire_text *texts[] = {&f->name, &f->related, &f->class_name, &f->expression,
+					  &f->added};
+	bool is_valid = bytes <= APUS_WIRE_LONG_FILTER_BYTES && record->text[bytes] == '\0';
+	uint32_t at = 1, count = 0;
+
+	for (; is_valid && at <= bytes; count++) {
+		const uint32_t length = (uint32_t)strlen(record->text + at);
+
+		if (count < 5)
+			*texts[count] = (struct apus_wire_text){at, length};
+		else if (f->parameter_count++ == 0)
+			f->parameters_offset = at;
+		is_valid = (count > 2 || length <= APUS_WIRE_NAME_BYTES) && (count > 3 || length) &&
+			   f->parameter_count <= APUS_WIRE_FILTER_PARAMETERS_MAX;
+		at += length + 1;
+	}
+	if (!is_valid || count < 5 || record->is_writer) {
+		memset(f, 0, sizeof(*f));
+		return;
+	}
+	f->present = true;
+	f->parts_bytes = (uint32_t)bytes;
+	record->text_bytes = at;
+}
+
 static void store_filter(struct apus_wire_endpoint_record *record, const struct filter_view *filter)
 {
 	struct apus_wire_filter *out = &record->filter;
 	size_t expression_limit =
 		filter->over_limit ? EXPRESSION_BYTES_MAX : APUS_WIRE_FILTER_TEXT_BYTES;
 
-	if (!filter->expression.text)
+	if (!filter->expression.text || out->present)
 		return;
 	out->present = true;
 	out->over_limit = filter->over_limit;
@@ -481,6 +521,7 @@ enum apus_wire_verdict apus_wire_endpoint_decode(const uint8_t *payload, size_t 
 	if (!context.topic.text || !context.type.text || !endpoint_identity_ok(&context))
 		return APUS_WIRE_MALFORMED;
 	drop_contradicting_limits(&record_out->qos);
+	split_parts(record_out, context.parts_bytes);
 	record_out->type = store(record_out, context.type);
 	record_out->partition_count = (uint16_t)context.partition_count;
 	record_out->partitions_offset =

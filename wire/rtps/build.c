@@ -492,6 +492,28 @@ int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *pin
 	return 0;
 }
 
+int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *probe)
+{
+	struct apus_wire_sink w = reserve(b, APUS_WIRE_PROBE, (uint8_t)(probe->is_echo << 1),
+					  APUS_WIRE_PROBE_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
+
+	if (w.failed)
+		return APUS_ELIMIT;
+	sink_eid(&w, probe->reader);
+	sink_eid(&w, probe->writer);
+	sink_seq(&w, (apus_seq)probe->token);
+	return 0;
+}
+
+void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy)
+{
+	const uint8_t head[] = {APUS_WIRE_COPY, (uint8_t)(copy->path << 1 | 1),
+				APUS_WIRE_COPY_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0};
+
+	memcpy(out, head, sizeof(head));
+	put_u32(put_u32(out + sizeof(head), copy->flow), copy->number);
+}
+
 void apus_wire_range_store(uint8_t *ranges, uint32_t idx, struct apus_wire_range range)
 {
 	put_u32(put_u32(put_seq(ranges + (size_t)idx * APUS_WIRE_RANGE_BYTES, range.seq),

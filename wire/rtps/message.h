@@ -46,6 +46,8 @@ enum apus_wire_id {
 	APUS_WIRE_TALLY = 0x90, /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
 	APUS_WIRE_PING = 0x91,  /**< Apus only */
 	APUS_WIRE_REPORT = 0x92, /**< Apus only: stands in the place of a ROOM */
+	APUS_WIRE_PROBE = 0x93,  /**< Apus only */
+	APUS_WIRE_COPY = 0x94,   /**< Apus only: the first submessage, if any */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
@@ -53,6 +55,8 @@ enum apus_wire_id {
 #define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
 #define APUS_WIRE_TALLY_BYTES     68
 #define APUS_WIRE_PING_BYTES      44
+#define APUS_WIRE_PROBE_BYTES     20
+#define APUS_WIRE_COPY_BYTES      12
 #define APUS_WIRE_REPORT_BYTES    36 /* without its ranges */
 #define APUS_WIRE_RANGE_BYTES     16
 #define APUS_WIRE_RANGES_MAX      64
@@ -237,6 +241,20 @@ struct apus_wire_checkpoint {
 	uint32_t samples; /**< likewise; wraps */
 };
 
+/** PROBE: tests a path. The receiver returns it as an echo. Between participants both ids are 0. */
+struct apus_wire_probe {
+	struct apus_eid reader; /**< 0: all */
+	struct apus_eid writer;
+	uint64_t token;
+	bool is_echo;
+};
+
+/** COPY: this datagram is sent on two networks. */
+struct apus_wire_copy {
+	uint32_t flow, number;
+	uint8_t path; /**< 0 or 1 */
+};
+
 /** PING: asks for a REPORT at once. */
 struct apus_wire_ping {
 	struct apus_eid reader; /**< 0: all */
@@ -320,6 +338,8 @@ struct apus_wire_submessage {
 		struct apus_wire_nack_frag nack_frag;
 		struct apus_wire_tally tally;
 		struct apus_wire_ping ping;
+		struct apus_wire_probe probe;
+		struct apus_wire_copy copy;
 	};
 };
 
@@ -499,6 +519,9 @@ int apus_wire_nack_frag(struct apus_wire_builder *b, const struct apus_wire_nack
 int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *tally);
 
 int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *ping);
+int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *probe);
+/** Writes a whole COPY submessage. */
+void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy);
 
 /** True if inline QoS speaks of a coherent set or a related sample. */
 static inline bool apus_wire_has_marks(const struct apus_wire_inline_out *q)

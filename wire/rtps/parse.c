@@ -362,6 +362,21 @@ static bool parse_ping(struct apus_wire_cursor *r, struct apus_wire_ping *p)
 	return !r->failed && (p->fragments == 0 || apus_wire_seq_is_valid(p->seq));
 }
 
+static bool parse_probe_or_copy(struct apus_wire_cursor *r, struct apus_wire_submessage *s)
+{
+	if (s->id == APUS_WIRE_COPY) {
+		s->copy.flow = apus_wire_take_u32(r);
+		s->copy.number = apus_wire_take_u32(r);
+		s->copy.path = s->flags >> 1 & 1;
+		return s->bytes == APUS_WIRE_COPY_BYTES - APUS_WIRE_SUBHEADER_BYTES;
+	}
+	s->probe.reader = take_eid(r);
+	s->probe.writer = take_eid(r);
+	s->probe.token = (uint64_t)take_seq(r);
+	s->probe.is_echo = s->flags >> 1 & 1;
+	return !r->failed;
+}
+
 struct apus_wire_range apus_wire_range_load(const uint8_t *ranges, uint32_t idx)
 {
 	struct apus_wire_cursor r = apus_wire_cursor_make(
@@ -580,6 +595,11 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 	case APUS_WIRE_ACKNACK:
 		return malformed_unless(parse_room(m, body + s->bytes, s) &&
 					parse_acknack(s->flags, r, &s->acknack));
+	case APUS_WIRE_PROBE:
+	case APUS_WIRE_COPY:
+		return state->vendor == APUS_WIRE_VENDOR
+			       ? malformed_unless(parse_probe_or_copy(r, s))
+			       : APUS_WIRE_SKIP;
 	case APUS_WIRE_PING:
 		return state->vendor == APUS_WIRE_VENDOR ? malformed_unless(parse_ping(r, &s->ping))
 							 : APUS_WIRE_SKIP;

@@ -19,12 +19,18 @@
 enum apus_wire_feature {
 	/** Its readers report their missing ranges and their room, and its writers use the reports. */
 	APUS_WIRE_FEATURE_REPORTS = 1 << 0,
+	/** It echoes PROBEs, and its readers take a group's GAPs only from their first HEARTBEAT on. */
+	APUS_WIRE_FEATURE_PROBES = 1 << 4,
+	/** It reads APUS_PID_FILTER_PART, and acknowledges a reader's record only once its writers apply the filter. */
+	APUS_WIRE_FEATURE_WATCH_LISTS = 1 << 5,
 	/** It receives on the ports that it sends from, and opens them through NAT. */
 	APUS_WIRE_FEATURE_NAT = 1 << 6,
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS)
+#define APUS_WIRE_FEATURES                                                                        \
+	((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS | APUS_WIRE_FEATURE_PROBES | \
+	 APUS_WIRE_FEATURE_WATCH_LISTS)
 
 /** An ACKNACK to this vendor-specific writer is a NAT keep-alive. Its count is the sender's own port. */
 #define APUS_WIRE_EID_KEEPALIVE 0x004e4143u

@@ -5,6 +5,7 @@
  */
 #include "base/error.h"
 #include "base/log.h"
+#include "control/participant/builtin/refilter.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 #include "dataplane/writer/internal.h"
@@ -181,6 +182,9 @@ static void on_sedp(struct apus_participant *p, bool is_writer, const struct apu
 		    struct apus_mono now)
 {
 	struct apus_prefix source = apus_guid_prefix(&s->writer);
+	const struct apus_ctl_endpoint *e;
+	uint64_t additions;
+	bool has_filter;
 
 	if (s->change) {
 		on_endpoint_gone(p, s, now);
@@ -192,8 +196,14 @@ static void on_sedp(struct apus_participant *p, bool is_writer, const struct apu
 		count_malformed(p, s);
 		return;
 	}
+	e = is_writer ? NULL : apus_ctl_graph_endpoint(p->graph, &p->scratch->guid);
+	additions =
+		e ? apus_ctl_refilter_additions(e) : UINT64_MAX; /* a new reader gets the history */
+	has_filter = p->scratch->filter.present || (e && e->record && e->record->filter.present);
 	apus_ctl_discovery_on_relayed_endpoint(p->discovery, p->scratch, &source, s->seq,
 					       generation(s, &p->scratch->guid), now);
+	if (has_filter && (e = apus_ctl_graph_endpoint(p->graph, &p->scratch->guid)))
+		apus_ctl_refilter_begin(p, e, additions);
 }
 
 static void on_publication(void *user, const struct apus_dp_sink_sample *s, struct apus_mono now)
@@ -664,7 +674,9 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 			  .max_instances = instances,
 			  .max_samples_per_instance = 1,
 			  .depth = 1,
-			  .payload_bytes_max = APUS_WIRE_RECORD_PAYLOAD_MAX,
+			  .payload_bytes_max = eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER
+						       ? APUS_WIRE_LONG_PAYLOAD_MAX
+						       : APUS_WIRE_RECORD_PAYLOAD_MAX,
 			  .key_bytes_max = 16,
 			  .grows = BUILTIN_GROWS},
 	};
@@ -719,7 +731,9 @@ static int make_reader(struct apus_participant *p, uint32_t eid, bool reliable,
 		.reliable = reliable,
 		.transient_local = transient_local,
 		.stateless = !reliable,
-		.payload_bytes_max = RX_PAYLOAD_BYTES,
+		.payload_bytes_max = eid == APUS_CTL_EID_SUBSCRIPTIONS_READER
+					     ? APUS_WIRE_LONG_PAYLOAD_MAX
+					     : RX_PAYLOAD_BYTES,
 		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
 		.held_max = HELD_MAX,
 		.grows = APUS_GROWS_SAMPLES | (p->config.memory_growth ? APUS_GROWS_MATCHES : 0),

@@ -7,11 +7,10 @@
 
 #define WAIT_MAX_NS (500 * APUS_NS_PER_MS)
 
-/* The sequence number of the writer's SEDP record; 0 if there is none. */
-static apus_seq record_seq(const struct apus_dp_cache *records, const struct apus_guid *writer)
+apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint)
 {
 	const uint32_t idx =
-		apus_dp_cache_find_instance(records, writer->bytes, sizeof(writer->bytes));
+		apus_dp_cache_find_instance(records, endpoint->bytes, sizeof(endpoint->bytes));
 
 	if (idx == APUS_DP_NO_KEY || records->instances[idx].count == 0)
 		return 0;
@@ -28,7 +27,7 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 	apus_seq seq;
 
 	apus_dp_worker_take_turn(p->control);
-	seq = record_seq(&sedp->cache, &writer->guid);
+	seq = apus_ctl_record_seq(&sedp->cache, &writer->guid);
 	while (!is_awaited && (m = apus_ctl_graph_next_match(p->graph, writer, m))) {
 		const struct apus_ctl_endpoint *reader =
 			apus_ctl_graph_endpoint_at(p->graph, m->reader);

@@ -11,10 +11,14 @@
 #define APUS_CONTROL_PARTICIPANT_BUILTIN_INTRODUCTION_H
 
 #include "base/clock.h"
+#include "dataplane/whc/cache.h"
 
 struct apus_writer;
 
 /** Waits until the deadline, or for half a second at most. The caller holds no lock. */
 void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadline);
+
+/** The sequence number of an endpoint's record in the history of an SEDP writer; 0 if there is none. */
+apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint);
 
 #endif

@@ -5,6 +5,7 @@ control_sources += files(
   'durability.c',
   'introduction.c',
   'lookup.c',
+  'refilter.c',
   'type_copy.c',
   'types.c',
 )

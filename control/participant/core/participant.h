@@ -65,6 +65,11 @@ struct apus_ctl_shm_counters {
 	struct apus_counter malformed; /**< connections closed for what they said */
 };
 
+/** The health of the two networks of send.paths = 2. */
+struct apus_ctl_path_counters {
+	struct apus_counter hosts_up[2], hosts_down[2], received[2], first[2], missed[2], lost;
+};
+
 struct apus_ctl_filter_class;
 struct apus_ctl_type_credit;
 struct apus_ctl_type_verdict;
@@ -99,6 +104,9 @@ struct apus_participant {
 	struct apus_mono net_told; /* when we last announced because of them */
 	int netwatch_fd; /* tells that interfaces may have changed; -1: the kernel refused */
 	struct apus_ctl_net net;
+	struct apus_ctl_paths *paths; /* net/paths.c; NULL: samples go by unicast on one path */
+	struct apus_ctl_path_counters path_counters;
+	struct apus_ctl_membership *memberships; /* net/membership.c */
 	/* An interface of our own (net/port.c); NULL: the kernel's are used. */
 	const struct apus_dp_plugin *plugin;
 	struct apus_dp_port *port;
@@ -128,6 +136,11 @@ struct apus_participant {
 	/* All below: under lock. */
 	struct apus_ctl_departures departures;
 	struct apus_ctl_goodbyes goodbyes;
+	struct {
+		struct apus_mono since; /* acknowledgements are held; 0: they are not */
+		struct apus_ctl_repeat_job *jobs;
+		uint32_t bytes;
+	} refilter; /* builtin/refilter.h */
 	struct apus_ctl_graph *graph;
 	struct apus_ctl_discovery *discovery;
 	struct apus_ctl_publisher *publisher;
@@ -162,7 +175,7 @@ struct apus_participant {
 	struct apus_mono store_search_due; /* builtin/durability.c; 0: none */
 	bool store_warned;
 	_Atomic bool has_new_request; /* entity/resume.c; workers set it */
-	struct apus_ctl_shm *shm; /* shm/shm.c; NULL: not configured */
+	struct apus_ctl_shm *shm;     /* shm/shm.c; NULL: not configured */
 	struct apus_ctl_shm_counters shm_counters;
 	struct apus_ctl_stats_file *stats; /* status/stats.c; NULL: none is kept */
 	struct apus_ctl_stats_keeper *stats_keeper;
@@ -366,8 +379,10 @@ void apus_ctl_domain_policy(const struct apus_participant *p,
 void apus_ctl_domain_make_self(struct apus_participant *p);
 /** Follows what has become of the interfaces, if anything. Under lock, no turn held. */
 void apus_ctl_domain_follow_net(struct apus_participant *p);
-/** Where an endpoint of this worker is reachable, if the participant's default does not say so already. */
+/** Where an endpoint of this worker is reachable, if the participant's default does not say so already.
+ *  `reader` is NULL for a writer. */
 void apus_ctl_domain_add_locators(const struct apus_participant *p, const struct apus_dp_worker *w,
+				  const struct apus_reader *reader,
 				  struct apus_wire_endpoint_record *record);
 /** The groups of SPDP at a port: of IPv4 239.255.0.1 (RTPS 2.5 §9.6.2.4.1). Interop: the specification names none
  *  of IPv6; Cyclone DDS 0.10.2 uses ff02::ffff:239.255.0.1, Fast DDS 2.9.1 ff1e::ffff:239.255.0.1. Returns

@@ -3,13 +3,17 @@
 #include "control/participant/builtin/durability.h"
 #include "base/log.h"
 #include "control/participant/builtin/introduction.h"
+#include "control/participant/builtin/refilter.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
 #include "control/participant/entity/reader_limits.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/entity/user_data.h"
+#include "control/participant/entity/service.h"
+#include "control/participant/entity/watch.h"
 #include "control/participant/entity/writer_limits.h"
+#include "control/participant/net/feeds.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -152,7 +156,7 @@ static int make_record(struct apus_participant *p, const struct apus_wire_endpoi
 	if (rc == APUS_ELIMIT)
 		return apus_fail(
 			rc, "reader \"%s\": a filter with its parameters can have %d bytes at most",
-			source->topic, APUS_WIRE_FILTER_TEXT_BYTES);
+			source->topic, APUS_CTL_FILTER_BYTES_MAX);
 	if (rc != 0)
 		return apus_fail(
 			rc,
@@ -386,7 +390,7 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 
 	if (rc != 0)
 		return rc;
-	apus_ctl_domain_add_locators(p, w->worker, p->scratch);
+	apus_ctl_domain_add_locators(p, w->worker, NULL, p->scratch);
 	apus_dp_worker_take_turn(w->worker);
 	apus_dp_worker_make_room(w->worker);
 	rc = apus_dp_worker_add_writer(w->worker, w->dp);
@@ -752,7 +756,7 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	}
 	rc = make_record(p, &source);
 	if (rc == 0)
-		apus_ctl_domain_add_locators(p, r->worker, p->scratch);
+		apus_ctl_domain_add_locators(p, r->worker, r, p->scratch);
 	return rc;
 }
 
@@ -821,7 +825,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 struct reader_kind {
 	const struct apus_ctl_sink *sink;
 	struct apus_dp_resume **resume;
-	bool keeps_last_values, ignores_own;
+	bool keeps_last_values, ignores_own, is_of_service;
 };
 
 /* Under lock. */
@@ -873,6 +877,7 @@ static void free_reader(struct apus_reader *r)
 	apus_dp_reader_destroy(r->dp);
 	apus_dp_board_fini(&r->board);
 	apus_dp_free_values(r);
+	apus_ctl_watch_free(r->watch);
 	free(r);
 }
 
@@ -925,7 +930,11 @@ static int create_reader(struct apus_participant *participant,
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);
 	pthread_mutex_lock(&participant->lock);
+	if (!kind.is_of_service)
+		apus_ctl_membership_join(r, options->topic);
 	rc = build_reader(participant, r, options, &qos, data, kind);
+	if (rc != 0)
+		apus_ctl_membership_leave(r);
 	if (rc == 0) {
 		r->next = participant->readers;
 		r->link = &participant->readers;
@@ -980,6 +989,15 @@ int apus_reader_create_ignoring_own(struct apus_participant *participant,
 			     reader_out);
 }
 
+int apus_ctl_service_reader_create(struct apus_participant *participant,
+				   const struct apus_endpoint_options *options,
+				   const struct apus_endpoint_data *data,
+				   struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, data,
+			     (struct reader_kind){.is_of_service = true}, reader_out);
+}
+
 int apus_ctl_reader_create(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
 			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
@@ -1013,6 +1031,7 @@ void apus_reader_destroy(struct apus_reader *reader)
 		reader->next->link = reader->link;
 	unregister_reader(reader);
 	withdraw(p, reader->endpoint);
+	apus_ctl_membership_leave(reader);
 	if (reader->subscriber)
 		reader->subscriber->member_count--;
 	apus_ctl_domain_changed(p);
@@ -1049,7 +1068,8 @@ static bool shares_filter_name(const struct apus_participant *p, const struct ap
 
 /* The reader's present record with another filter, in p->scratch. */
 static int refilter_record(struct apus_participant *p, struct apus_reader *r,
-			   const char *expression, const char *const *parameters, uint32_t count)
+			   const char *expression, const char *const *parameters, uint32_t count,
+			   const char *added)
 {
 	const struct apus_wire_endpoint_record *old = r->endpoint->record;
 	const char *partitions[APUS_WIRE_PARTITIONS_MAX];
@@ -1079,12 +1099,13 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 		source.filter_name = name;
 		source.filter_class = r->filter_class;
 		source.filter_expression = expression;
+		source.filter_added = added;
 		source.filter_parameters = parameters;
 		source.filter_parameter_count = count;
 	}
 	rc = make_record(p, &source);
 	if (rc == 0)
-		apus_ctl_domain_add_locators(p, r->worker, p->scratch);
+		apus_ctl_domain_add_locators(p, r->worker, r, p->scratch);
 	return rc;
 }
 
@@ -1092,11 +1113,12 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
  * is announced, and what cannot fail any more is done last: a refused change leaves no trace. */
 static int install_filter(struct apus_participant *p, struct apus_reader *r,
 			  struct apus_dp_predicate *predicate, const char *expression,
-			  const char *const *parameters, uint32_t count)
+			  const char *const *parameters, uint32_t count, const char *added)
 {
 	uint64_t generation = r->filter_generation + 1;
 	struct apus_ctl_shared_filter *reserved = NULL;
-	int rc = refilter_record(p, r, expression, parameters, count);
+	const uint64_t additions = apus_ctl_refilter_additions(r->endpoint);
+	int rc = refilter_record(p, r, expression, parameters, count, added);
 
 	if (rc == 0)
 		rc = apus_ctl_publisher_reserve_filter(p->publisher, r->endpoint, predicate,
@@ -1107,6 +1129,7 @@ static int install_filter(struct apus_participant *p, struct apus_reader *r,
 	}
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_change_local(p->discovery, p->scratch, r->endpoint->generation + 1);
+	apus_ctl_refilter_begin(p, r->endpoint, additions);
 	apus_dp_worker_end_turn(p->control);
 	if (rc < 0) {
 		apus_ctl_publisher_cancel_filter(p->publisher, reserved);
@@ -1126,9 +1149,9 @@ static void await_adoption(struct apus_reader *r)
 	}
 }
 
-int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expression,
-			       const char *const *parameters, uint32_t parameter_count,
-			       struct apus_filter_error *error_out)
+int64_t apus_ctl_reader_set_filter(struct apus_reader *reader, const char *expression,
+				   const char *const *parameters, uint32_t parameter_count,
+				   const char *added, struct apus_filter_error *error_out)
 {
 	struct apus_participant *p;
 	struct apus_dp_predicate *predicate;
@@ -1150,7 +1173,7 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 		pthread_mutex_unlock(&p->lock);
 		return rc;
 	}
-	rc = install_filter(p, reader, predicate, expression, parameters, parameter_count);
+	rc = install_filter(p, reader, predicate, expression, parameters, parameter_count, added);
 	result = rc ? rc : (int64_t)reader->filter_generation;
 	for (struct apus_dp_wait wait = {.worker = reader->worker};
 	     rc == 0 && apus_ctl_domain_settle(p);) {

@@ -13,5 +13,6 @@ control_sources += files(
   'resume.c',
   'service.c',
   'user_data.c',
+  'watch.c',
   'writer_limits.c',
 )

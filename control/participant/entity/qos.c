@@ -142,10 +142,12 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		source.filter_parameter_count =
 			apus_wire_endpoint_record_parameters(old, parameters);
 		source.filter_parameters = parameters;
+		source.filter_added = apus_wire_record_text(old, old->filter.added);
 	}
 	rc = apus_wire_endpoint_record_make(&source, p->scratch);
 	if (rc == 0)
-		apus_ctl_domain_add_locators(p, worker, p->scratch);
+		apus_ctl_domain_add_locators(p, worker, e->is_writer ? NULL : e->own->local.owner,
+					     p->scratch);
 	return rc;
 }
 
@@ -362,7 +364,7 @@ int apus_reader_set_never_block(struct apus_reader *reader, bool never_block)
 	apus_ctl_domain_await_room(p, false);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_graph_record(p->graph, reader->endpoint, p->scratch);
-	apus_ctl_domain_add_locators(p, reader->worker, p->scratch);
+	apus_ctl_domain_add_locators(p, reader->worker, reader, p->scratch);
 	p->scratch->traits &= (uint8_t)~APUS_TRAIT_NEVER_BLOCKS;
 	p->scratch->traits |= never_block ? APUS_TRAIT_NEVER_BLOCKS : 0;
 	rc = announce_record(p, reader->endpoint);

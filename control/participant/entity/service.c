@@ -66,7 +66,7 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 				    purpose, &service->writer);
 	if (rc != 0)
 		return rc;
-	rc = apus_reader_create_with_data(
+	rc = apus_ctl_service_reader_create(
 		participant, &in.options,
 		is_requester ? options->reply_data : options->request_data, &service->reader);
 	if (rc != 0)

@@ -97,6 +97,9 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 		divide_among_clients(l);
 	if (l->depth && l->payload_bytes_max > w->worker->config.fragment_bytes)
 		l->detached_slots = APUS_DP_DETACHED_MAX;
+	/* With a declared history the repeats are preallocated, and go out in portions. */
+	if (c->transient_local && c->reliable && l->key_bytes_max)
+		l->repeat_slots = l->grows & APUS_GROWS_SAMPLES ? 32768 : 2 + l->max_samples / 32;
 	/* A growing pool limits the bytes of large samples as they come. */
 	l->lent_slots = apus_ctl_domain_shm_lent(
 		p, l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)

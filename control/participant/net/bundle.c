@@ -28,6 +28,7 @@ struct bundle {
 
 struct apus_ctl_bundler {
 	struct apus_dp_queue queue; /* first: what the control worker's output sends to */
+	struct apus_dp_queue *below;
 	struct apus_dp_worker *worker;
 	struct apus_dp_timer timer;
 	int64_t hold_ns;
@@ -46,7 +47,7 @@ static void send_bundle(struct apus_ctl_bundler *b, uint32_t idx)
 				      .iov = {{b->bytes[idx], bundle->length}}};
 
 	if (bundle->length)
-		(void)apus_dp_queue_tx(b->worker->config.queue, &tx, 1);
+		(void)apus_dp_queue_tx(b->below, &tx, 1);
 	bundle->length = 0;
 }
 
@@ -111,7 +112,7 @@ static void put(struct apus_ctl_bundler *b, const struct apus_dp_tx *tx)
 	uint32_t idx;
 
 	if (apus_dp_addr_is_multicast(&tx->to)) {
-		(void)apus_dp_queue_tx(b->worker->config.queue, tx, 1);
+		(void)apus_dp_queue_tx(b->below, tx, 1);
 		return;
 	}
 	idx = bundle_of(b, &tx->to);
@@ -120,7 +121,7 @@ static void put(struct apus_ctl_bundler *b, const struct apus_dp_tx *tx)
 	if (joins)
 		append(b, idx, tx->iov[0].iov_base, length);
 	else
-		(void)apus_dp_queue_tx(b->worker->config.queue, tx, 1);
+		(void)apus_dp_queue_tx(b->below, tx, 1);
 }
 
 static int bundler_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
@@ -140,6 +141,7 @@ static struct apus_ctl_bundler *create(struct apus_dp_worker *worker)
 	b->queue.ops = &ops;
 	b->queue.mtu_bytes = worker->config.queue->mtu_bytes;
 	b->worker = worker;
+	b->below = worker->out.queue;
 	b->timer.fn = on_timer;
 	return b;
 }
@@ -160,7 +162,7 @@ void apus_ctl_bundle_set_backoff(struct apus_participant *p, int64_t backoff_ns)
 	b->hold_ns = backoff_ns / HOLD_DIVISOR;
 	if (backoff_ns == 0)
 		send_all(b);
-	w->out.queue = backoff_ns ? &b->queue : w->config.queue;
+	w->out.queue = backoff_ns ? &b->queue : b->below;
 }
 
 void apus_ctl_bundle_close(struct apus_participant *p)

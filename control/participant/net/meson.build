@@ -2,9 +2,11 @@
 control_sources += files(
   'backlog.c',
   'bundle.c',
+  'membership.c',
   'mtu.c',
   'nat.c',
   'net.c',
+  'paths.c',
   'peers.c',
   'port.c',
   'relay.c',

@@ -60,9 +60,14 @@ static uint32_t udp_payload(const struct apus_participant *p, uint32_t mtu_bytes
 	return mtu_bytes - (p->config.ipv6 ? 48 : 28);
 }
 
+static uint32_t head_bytes(const struct apus_participant *p)
+{
+	return RTPS_HEAD_BYTES + (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
+}
+
 static uint32_t fragment_for(const struct apus_participant *p, uint32_t mtu_bytes)
 {
-	uint32_t bytes = (udp_payload(p, mtu_bytes) - RTPS_HEAD_BYTES) & ~3u;
+	uint32_t bytes = (udp_payload(p, mtu_bytes) - head_bytes(p)) & ~3u;
 
 	return bytes < FRAGMENT_MAX_BYTES ? bytes : FRAGMENT_MAX_BYTES;
 }
@@ -124,7 +129,7 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 	if (!m)
 		return APUS_ENOMEM;
 	m->p = p;
-	m->datagram_bytes = p->workers[0]->config.fragment_bytes + RTPS_HEAD_BYTES;
+	m->datagram_bytes = p->workers[0]->config.fragment_bytes + head_bytes(p);
 	p->control->out.pack_bytes = pack_bytes;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_dp_worker *w = p->workers[i];

@@ -7,7 +7,7 @@
  * and sent at once, endpoints whose own addresses changed are announced again, and the addresses of others
  * are chosen afresh. Ports and identities stay; so do matches and all their state.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/net/feeds.h"
 #include "control/participant/shm/shm.h"
 #include "wire/rtps/quirks.h"
 
@@ -43,8 +43,7 @@ void apus_ctl_domain_policy(const struct apus_participant *p,
 	/* Nothing of the kernel's reaches a port of our own, nor the other way round. */
 	if (!p->loopback_only && !p->port)
 		policy->own[policy->own_count++] = loopback;
-	/* A datagram leaves on one interface: with several, writers go by unicast. */
-	policy->multicast = p->config.multicast == APUS_CTL_MULTICAST_ON && p->interface_count == 1;
+	policy->multicast = p->config.multicast == APUS_CTL_MULTICAST_ON;
 	policy->no_loopback = !p->config.addresses_loopback || p->port;
 	policy->wildcard = p->config.addresses_wildcard;
 	policy->allow = p->config.allow;
@@ -90,19 +89,29 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 static void add_locator(struct apus_wire_locators *list, struct apus_dp_addr addr, uint16_t port)
 {
 	addr.port = port;
+	for (uint32_t i = 0; i < list->count; i++)
+		if (memcmp(list->at[i].address, addr.ip, sizeof(addr.ip)) == 0)
+			return;
 	if (list->count < APUS_WIRE_LOCATORS_MAX)
 		list->at[list->count++] = apus_dp_addr_to_locator(&addr);
 }
 
+/* Leaving out a link without carrier makes peers move at once. The addresses of two paths always stay,
+ * because nothing needs to move there. */
 static void add_own(const struct apus_participant *p, uint16_t port,
 		    struct apus_wire_locators *list)
 {
 	struct apus_ctl_locator_policy policy;
 
 	apus_ctl_domain_policy(p, &policy);
-	for (size_t i = 0; i < p->interface_count; i++)
-		if (apus_ctl_locators_allowed(&policy, &policy.own[i]))
-			add_locator(list, policy.own[i], port);
+	for (int k = 0; k < 2 && apus_ctl_paths_own(p, k); k++)
+		if (apus_ctl_locators_allowed(&policy, apus_ctl_paths_own(p, k)))
+			add_locator(list, *apus_ctl_paths_own(p, k), port);
+	for (int lacks_carrier = 0; lacks_carrier < 1 + (list->count == 0); lacks_carrier++)
+		for (size_t i = 0; i < p->interface_count; i++)
+			if (p->interfaces[i].lacks_carrier == lacks_carrier &&
+			    apus_ctl_locators_allowed(&policy, &policy.own[i]))
+				add_locator(list, policy.own[i], port);
 }
 
 void apus_ctl_domain_make_self(struct apus_participant *p)
@@ -132,18 +141,19 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	apus_ctl_domain_shm_announce(p, &r->shm);
 	add_own(p, p->control->config.queue->unicast_port, &r->metatraffic_unicast);
 	add_own(p, p->workers[0]->config.queue->unicast_port, &r->default_unicast);
-	for (uint32_t i = 0; i < group_count; i++) {
+	for (uint32_t i = 0; i < group_count; i++)
 		if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
 			add_locator(&r->metatraffic_multicast, groups[i], p->ports.meta_multicast);
-		if (p->config.multicast == APUS_CTL_MULTICAST_ON)
-			add_locator(&r->default_multicast, groups[i], p->ports.user_multicast);
-	}
 }
 
 void apus_ctl_domain_add_locators(const struct apus_participant *p, const struct apus_dp_worker *w,
+				  const struct apus_reader *reader,
 				  struct apus_wire_endpoint_record *record)
 {
-	if (w != p->workers[0])
+	if (reader && reader->group.family)
+		add_locator(&record->locators.multicast, reader->group, reader->group.port);
+	/* Other vendors use no default locator of an endpoint that announces a group. */
+	if (w != p->workers[0] || record->locators.multicast.count)
 		add_own(p, w->config.queue->unicast_port, &record->locators.unicast);
 }
 
@@ -159,6 +169,8 @@ static bool same_interfaces(const struct apus_participant *p, const struct apus_
 static void tell_queue(struct apus_participant *p, struct apus_dp_worker *w)
 {
 	apus_dp_worker_take_turn(w);
+	apus_dp_out_flush(&w->out);
+	apus_dp_out_interface(&w->out, -1); /* paths.c chooses again */
 	apus_dp_queue_set_interfaces(w->config.queue, p->interfaces, (uint32_t)p->interface_count);
 	apus_dp_worker_end_turn(w);
 }
@@ -167,11 +179,27 @@ static void tell_queue(struct apus_participant *p, struct apus_dp_worker *w)
 static void announce_again(struct apus_participant *p, struct apus_ctl_endpoint *e,
 			   const struct apus_dp_worker *w)
 {
-	if (w == p->workers[0])
+	if (w == p->workers[0] && !e->own_path)
 		return; /* the participant's own announcement says it */
 	apus_ctl_graph_record(p->graph, e, p->scratch);
-	apus_ctl_domain_add_locators(p, w, p->scratch);
+	apus_ctl_domain_add_locators(p, w, e->is_writer ? NULL : e->own->local.owner, p->scratch);
 	apus_ctl_discovery_change_local(p->discovery, p->scratch, e->generation + 1);
+}
+
+static void leave_failed_links(struct apus_participant *p, const struct apus_dp_netif *found,
+			       size_t count, struct apus_mono now)
+{
+	apus_dp_worker_take_turn(p->control);
+	for (uint32_t i = 0; i < p->interface_count && !apus_ctl_paths_own(p, 0); i++) {
+		bool has_failed = !p->interfaces[i].lacks_carrier && !p->interfaces[i].loopback;
+
+		for (size_t k = 0; k < count; k++)
+			has_failed &= found[k].ifindex != p->interfaces[i].ifindex ||
+				      found[k].lacks_carrier;
+		if (has_failed)
+			apus_ctl_discovery_leave_link(p->discovery, i, now);
+	}
+	apus_dp_worker_end_turn(p->control);
 }
 
 static void announce_all(struct apus_participant *p)
@@ -211,9 +239,11 @@ void apus_ctl_domain_follow_net(struct apus_participant *p)
 	p->net_told = now;
 	if (!same_interfaces(p, found, count))
 		apus_counter_add(&p->net_changes, 1);
+	leave_failed_links(p, found, count, now);
 	take_interfaces(p, found, count);
 	tell_queue(p, p->control);
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		tell_queue(p, p->workers[i]);
+	apus_ctl_paths_follow(p, now);
 	announce_all(p);
 }

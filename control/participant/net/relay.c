@@ -108,8 +108,6 @@ int apus_ctl_domain_claim_relayed(struct apus_participant *p, struct apus_dp_que
 		meta->group_count = user->group_count = 0;
 		if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
 			apus_ctl_domain_add_groups(p, meta, p->ports.meta_multicast);
-		if (p->config.multicast == APUS_CTL_MULTICAST_ON)
-			apus_ctl_domain_add_groups(p, user, p->ports.user_multicast);
 		meta->unicast_port = p->ports.meta_unicast;
 		user->unicast_port = p->ports.user_unicast;
 		rc = open_pair(p, meta, user, queues, why, why_bytes);

@@ -636,7 +636,7 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 	put(r, "status.incompatible", graph.incompatible);
 	put(r, "status.inconsistent", graph.inconsistent);
 	apus_dp_peers_observe(&rd->dp->inbox.peers, &none, now, &live);
-	put(r, "status.lost", rd->dp->inbox.counters.lost + rd->dp->window_lost);
+	put(r, "status.lost", apus_dp_lost_total(&rd->dp->inbox.counters));
 	put(r, "status.rejected", rd->dp->inbox.counters.rejected);
 	put(r, "status.available",
 	    rd->dp->config.sink ? apus_counter_get(&rd->dp->counters.results[APUS_DP_STORED])

@@ -90,7 +90,7 @@ static const char *fault(const struct apus_dp_relay *relay, const struct apus_dp
 		return "an address family that is none";
 	if (ask->port != 0 && ask->port < APUS_DP_RELAY_PORT_MIN)
 		return "ports below 1024 are not for applications";
-	if (ask->group_count > APUS_DP_GROUP_MAX)
+	if (ask->group_count > APUS_DP_RELAY_GROUP_MAX)
 		return "more than 8 groups";
 	if (ask->interface_count < 1 || ask->interface_count > APUS_DP_RELAY_NETIF_MAX)
 		return "no interface, or more than 8";

@@ -514,7 +514,7 @@ static int relay_join(struct apus_dp_queue *q, const struct apus_dp_group *group
 		return APUS_EINVAL;
 	if (find_group(r, group) < r->ask.group_count)
 		return APUS_EEXIST;
-	if (r->ask.group_count == APUS_DP_GROUP_MAX)
+	if (r->ask.group_count == APUS_DP_RELAY_GROUP_MAX)
 		return APUS_ELIMIT;
 	rc = change_group(r, APUS_DP_RELAY_JOIN, group);
 	if (rc == 0)
@@ -630,7 +630,7 @@ static int prepare(struct relay_queue *r, const struct apus_dp_queue_config *c)
 		.group_count = c->group_count,
 		.interface_count = c->interface_count,
 	};
-	if (c->group_count > APUS_DP_GROUP_MAX || c->interface_count < 1 ||
+	if (c->group_count > APUS_DP_RELAY_GROUP_MAX || c->interface_count < 1 ||
 	    c->interface_count > APUS_DP_RELAY_NETIF_MAX || c->adopt_fd)
 		return APUS_EINVAL;
 	for (uint32_t i = 0; i < c->interface_count; i++)

@@ -36,6 +36,8 @@
 /** First word and version of every message; another version is refused. */
 #define APUS_DP_RELAY_MAGIC   UINT32_C(0x72757041)
 #define APUS_DP_RELAY_VERSION 2
+/** Multicast groups of one queue. */
+#define APUS_DP_RELAY_GROUP_MAX 8
 /** Most interfaces of the I/O daemon. The layout of its messages depends on this. */
 #define APUS_DP_RELAY_NETIF_MAX 8
 
@@ -98,7 +100,7 @@ struct apus_dp_relay_open {
 	uint32_t group_count;
 	uint32_t interface_count;
 	uint32_t ifindex[APUS_DP_RELAY_NETIF_MAX];
-	struct apus_dp_addr groups[APUS_DP_GROUP_MAX];
+	struct apus_dp_addr groups[APUS_DP_RELAY_GROUP_MAX];
 };
 
 struct apus_dp_relay_opened {

@@ -44,7 +44,7 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 	if (c->interface_count < 1 || c->interface_count > APUS_DP_NETIF_MAX)
 		return "the number of interfaces must be 1 to 64";
 	if (c->group_count > APUS_DP_GROUP_MAX)
-		return "more than 8 multicast groups";
+		return "too many multicast groups";
 	if (c->rx_buffer_count < 1 || c->rx_buffer_count > 16384)
 		return "the number of receive buffers must be 1 to 16384";
 	if (c->rx_buffer_bytes < 64 || c->rx_buffer_bytes > 65535)

@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -243,13 +244,37 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 	return got;
 }
 
+/* With several groups, one call to epoll is cheaper than a look at each. Returns false if it is not. */
+static bool find_ready(struct apus_dp_udp *u)
+{
+	struct epoll_event ready[APUS_DP_UDP_SOCKET_MAX];
+	int count, cancel_state;
+
+	if (u->socket_count <= 3 || apus_dp_udp_fd(&u->q) < 0)
+		return false;
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
+	count = epoll_wait(u->epoll_fd, ready, APUS_DP_UDP_SOCKET_MAX, 0);
+	pthread_setcancelstate(cancel_state, NULL);
+	apus_counter_add(&u->q.counters.syscalls, 1);
+	for (int i = 0; i < count; i++)
+		u->socket[ready[i].data.u32].hot = true;
+	return count >= 0;
+}
+
 static int receive_groups(struct apus_dp_udp *u, bool all, int max, struct apus_dp_rx *out)
 {
 	int n = 0;
 
-	for (uint32_t i = 1; i < u->socket_count && n < max; i++)
+	all = all && !find_ready(u);
+
+	/* The groups take turns at being first, so that a busy one starves no other. */
+	u->first_group++;
+	for (uint32_t k = 1; k < u->socket_count && n < max; k++) {
+		const uint32_t i = 1 + (k + u->first_group) % (u->socket_count - 1);
+
 		if (u->socket[i].fd >= 0 && !u->socket[i].leaving && (all || u->socket[i].hot))
 			n += apus_dp_udp_receive(u, i, max - n, out + n);
+	}
 	return n;
 }
 

@@ -120,7 +120,8 @@ struct apus_dp_udp {
 	pthread_mutex_t sockets_lock;
 	uint64_t overflows;
 	int epoll_fd;
-	bool epoll_live;        /* somebody sleeps on epoll_fd */
+	bool epoll_live; /* somebody sleeps on epoll_fd */
+	uint8_t first_group;
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
 	uint32_t lane_count;

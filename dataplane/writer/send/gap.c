@@ -81,6 +81,9 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	const struct apus_dp_stream *st = &d->state->stream;
 
+	if (d->shares_gaps && st->covered >= d->announced &&
+	    (!d->best_effort || st->covered >= st->gone))
+		return true;
 	return !w->config.reliable ||
 	       (d->reports && !d->best_effort && !w->filtering.has_evaluated &&
 		!w->config.directed && st->covered >= d->announced);
@@ -94,7 +97,12 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destina
 	if (st->covered >= last)
 		return;
 	if (is_for_all(w, d)) {
-		put(w, &d->target, run_for(w, st, d->state, st->covered, last));
+		struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
+
+		if (d->shares_gaps && w->config.reliable)
+			run.kind =
+				st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
+		put(w, &d->target, run);
 	} else {
 		for (uint32_t i = 0; i < d->state_count; i++) {
 			struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);

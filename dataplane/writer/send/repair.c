@@ -74,6 +74,7 @@ static uint32_t put(struct answer *a, uint32_t slot, struct apus_dp_position *at
 	uint32_t bytes;
 
 	flush_gap(a);
+	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
 	bytes = apus_dp_writer_put(a->w, slot, at, to_group ? &a->d->target : &own);
 	if (to_group || a->d->state_count == 1)
 		apus_dp_writer_count_sent(a->d, bytes);
@@ -114,6 +115,7 @@ static void put_part(struct answer *a, uint32_t slot, bool to_group)
 	apus_dp_flights_add(&a->s->flights, &flight);
 	a->budget_samples -= a->at.fragment == 0;
 	a->lost_bytes += flight.first.seq > a->s->announced ? flight.bytes : 0;
+	a->s->reach.repairs += flight.samples;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
 	apus_counter_add(&a->w->counters.group_repairs, to_group && flight.samples);
 }

@@ -270,6 +270,10 @@ static bool seek(struct apus_dp_writer *w, const struct apus_dp_destination *d, 
 	}
 	if (seq > w->sent || *slot_out == NONE || st->next.fragment)
 		return seq <= w->sent;
+	if (w->cache.entries[*slot_out].is_repeat) {
+		apus_dp_writer_pass_repeats(w, d, *slot_out);
+		return false;
+	}
 	if (w->cache.entries[*slot_out].detached)
 		st->gone = seq;
 	else if (apus_dp_writer_wanted(w, *slot_out, d))

@@ -98,6 +98,10 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  apus_seq last, bool has_sample);
 
+/** Moves a cursor over the repeats for one reader that begin in `slot` (../repeat.c). Others get a GAP. */
+void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				 uint32_t slot);
+
 /* heartbeat.c */
 
 enum { APUS_DP_HB_ASK = 1, APUS_DP_HB_ALIVE = 2 };
@@ -144,6 +148,18 @@ void apus_dp_writer_learn(struct apus_dp_writer *w, struct apus_dp_writer_state 
 /** Sends what that ACKNACK has made room for. */
 void apus_dp_writer_go_on(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			  struct apus_mono now);
+
+/* reach.c */
+
+#define APUS_DP_REACH_ROUND_NS (200 * APUS_NS_PER_MS)
+apus_dp_timer_fn apus_dp_writer_reach_fn;
+
+/** Has the writer's groups probed within one round from `now`. */
+static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct apus_mono now)
+{
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
+			     apus_mono_add(now, APUS_DP_REACH_ROUND_NS));
+}
 
 /* repair.c */
 

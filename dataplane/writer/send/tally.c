@@ -139,6 +139,8 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 
 	for (uint32_t i = 0; i < d->state_count; i++)
 		repeats |= put_with_samples(w, d, apus_dp_writer_member(w, d, i), now);
+	if (d->state->group_pays)
+		apus_dp_writer_check_reach(w, now);
 	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	if (!d->best_effort)
 		return;

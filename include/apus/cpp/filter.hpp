@@ -28,6 +28,28 @@ public:
 	{
 	}
 
+	/** Takes the values of the parameters from a range. */
+	template <class Range>
+	[[nodiscard]] static Filter with(std::string expression, const Range &values)
+	{
+		Filter filter(std::move(expression));
+
+		for (const auto &value : values)
+			filter.parameters_.push_back(literal(value));
+		return filter;
+	}
+	/** `member IN (values)`, for a range of any length. An empty range passes nothing. */
+	template <class Range>
+	[[nodiscard]] static Filter in(const std::string &member, const Range &values)
+	{
+		std::string list;
+
+		for (const auto &value : values)
+			list.append(list.empty() ? "" : ",").append(literal(value));
+		return Filter(list.empty() ? member + " IS NULL AND " + member + " IS NOT NULL"
+					   : member + " IN (" + list + ")");
+	}
+
 	/** NULL for the default Filter. */
 	const char *expression() const noexcept { return is_set_ ? expression_.c_str() : nullptr; }
 	const std::vector<std::string> &parameters() const noexcept { return parameters_; }
@@ -70,6 +92,51 @@ private:
 	std::string expression_;
 	std::vector<std::string> parameters_;
 	bool is_set_ = false;
+};
+
+/** Keys of a watch list: strings, chars, integers or enums, in braces or from any range. */
+class Keys
+{
+public:
+	Keys() = default;
+	Keys(std::initializer_list<std::string> keys) : texts_(keys) {}
+	template <class Key,
+		  class = std::enable_if_t<std::is_integral_v<Key> || std::is_enum_v<Key>>>
+	Keys(std::initializer_list<Key> keys)
+	{
+		add(keys);
+	}
+	template <class Range, class = decltype(std::begin(std::declval<const Range &>())),
+		  class = std::enable_if_t<!std::is_convertible_v<const Range &, std::string_view>>>
+	Keys(const Range &keys)
+	{
+		add(keys);
+	}
+
+	[[nodiscard]] std::vector<const char *> native() const { return detail::c_strings(texts_); }
+	[[nodiscard]] uint32_t size() const noexcept
+	{
+		return static_cast<uint32_t>(texts_.size());
+	}
+
+private:
+	template <class Range> void add(const Range &keys)
+	{
+		for (const auto &key : keys) {
+			using Key = std::decay_t<decltype(key)>;
+
+			if constexpr (std::is_same_v<Key, char>)
+				texts_.emplace_back(1, key);
+			else if constexpr (std::is_enum_v<Key>)
+				texts_.push_back(std::to_string(static_cast<int64_t>(key)));
+			else if constexpr (std::is_integral_v<Key>)
+				texts_.push_back(std::to_string(key));
+			else
+				texts_.emplace_back(key);
+		}
+	}
+
+	std::vector<std::string> texts_;
 };
 
 namespace detail

@@ -10,6 +10,7 @@
 
 #include <apus/cpp/qos.hpp>
 #include <apus/cpp/result.hpp>
+#include <apus/cpp/status.hpp>
 #include <apus/cpp/type.hpp>
 #include <apus/group.h>
 #include <apus/status.h>
@@ -114,6 +115,12 @@ public:
 	/** Applies `settings` to the defaults, and then the environment. */
 	static Result<Participant> create(Settings settings = {})
 	{
+		return create<Settings>(settings);
+	}
+	/** The same for any range of pairs of strings, such as a std::map. */
+	template <class Range, class = decltype(std::declval<const Range &>().begin())>
+	static Result<Participant> create(const Range &settings)
+	{
 		const std::unique_ptr<apus_config, void (*)(apus_config *)> config(
 			apus_config_create(), apus_config_destroy);
 		char why[512] = "";
@@ -121,8 +128,9 @@ public:
 		if (!config)
 			return Error(APUS_ENOMEM, "there is no memory for a configuration");
 		for (const auto &[name, value] : settings)
-			if (int code = apus_config_set(config.get(), name.c_str(), value.c_str(),
-						       why, sizeof(why)))
+			if (int code =
+				    apus_config_set(config.get(), std::string(name).c_str(),
+						    std::string(value).c_str(), why, sizeof(why)))
 				return Error(code, why);
 		if (int code = apus_config_load_environment(config.get(), why, sizeof(why)))
 			return Error(code, why);
@@ -141,6 +149,10 @@ public:
 	}
 	Participant() : Participant(create().value()) {}
 	explicit Participant(Settings settings) : Participant(create(settings).value()) {}
+	template <class Range, class = decltype(std::declval<const Range &>().begin())>
+	explicit Participant(const Range &settings) : Participant(create(settings).value())
+	{
+	}
 	explicit Participant(const apus_config &config) : Participant(create(config).value()) {}
 
 	/** Shares a participant that a C call has created. */
@@ -150,6 +162,10 @@ public:
 	}
 
 	apus_guid guid() const noexcept { return apus_participant_guid(native()); }
+	Result<Counters> counters() const
+	{
+		return detail::counters_of(apus_visit_stats, native());
+	}
 	/** Runs a driven worker once. The code is the amount of work done. */
 	Status poll(uint32_t worker_idx = 0) const noexcept
 	{

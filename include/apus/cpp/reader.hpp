@@ -7,8 +7,10 @@
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>
 #include <apus/resume.h>
+#include <apus/watch.h>
 
 #include <algorithm>
+#include <iterator>
 
 namespace apus
 {
@@ -23,6 +25,26 @@ template <class T> const T *image_of(const apus_reader *reader, const apus_sampl
 	return reinterpret_cast<uintptr_t>(image) % alignof(T) == 0 ? static_cast<const T *>(image)
 								    : nullptr;
 }
+
+/** The factory, and the parent, of a reader with a watch list. */
+struct WatchFactory : DomainFactory {
+	const Participant &participant;
+	const char *member;
+	const Keys &keys;
+
+	const WatchFactory *native() const noexcept { return this; }
+	static int create_reader(const WatchFactory *self, const apus_endpoint_options *options,
+				 bool, apus_reader **reader_out)
+	{
+		return apus_reader_create_watching(self->participant.native(), options,
+						   self->member, self->keys.native().data(),
+						   self->keys.size(), reader_out);
+	}
+	static std::shared_ptr<void> parent(const WatchFactory &self, const Subscriber *group)
+	{
+		return DomainFactory::parent(self.participant, group);
+	}
+};
 
 } // namespace detail
 
@@ -41,7 +63,8 @@ public:
 	    : reader_(reader), sample_(sample)
 	{
 	}
-	Sample(const Sample &) = delete;
+	/** A copy refers to the same loan, and decodes the value for itself. */
+	Sample(const Sample &other) noexcept : Sample(other.reader_, other.sample_) {}
 	Sample &operator=(const Sample &) = delete;
 
 	/** Whether it has data. It has none after a dispose or an unregister, or if decoding
@@ -88,12 +111,25 @@ public:
 	class Iterator
 	{
 	public:
+		using iterator_category = std::forward_iterator_tag;
+		using value_type = Sample<T>;
+		using difference_type = std::ptrdiff_t;
+		using reference = Sample<T>;
+		struct pointer {
+			const Sample<T> *operator->() const noexcept { return &sample; }
+
+			Sample<T> sample;
+		};
+
+		Iterator() noexcept : samples_(nullptr), idx_(0) {}
 		Iterator(const Samples &samples, uint32_t idx) noexcept
 		    : samples_(&samples), idx_(idx)
 		{
 		}
 
 		Sample<T> operator*() const noexcept { return (*samples_)[idx_]; }
+		pointer operator->() const noexcept { return {**this}; }
+		Iterator operator++(int) noexcept { return {*samples_, idx_++}; }
 		Iterator &operator++() noexcept
 		{
 			++idx_;
@@ -209,6 +245,46 @@ public:
 		return Status(apus_reader_wait_matched(reader_, count, timeout.ns()));
 	}
 
+	/* The changes in a status count from the last call with the same `observer`. */
+	Result<apus_matched_status> matched_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_matched_status, reader_, observer);
+	}
+	Result<apus_incompatible_status>
+	incompatible_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_incompatible_status, reader_, observer);
+	}
+	Result<apus_inconsistent_status>
+	inconsistent_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_inconsistent_status, reader_, observer);
+	}
+	Result<apus_deadline_status> deadline_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_deadline_status, reader_, observer);
+	}
+	Result<apus_liveliness_status> liveliness_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_liveliness_status, reader_, observer);
+	}
+	Result<apus_lost_status> lost_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_lost_status, reader_, observer);
+	}
+	Result<apus_rejected_status> rejected_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_rejected_status, reader_, observer);
+	}
+	Result<apus_available_status> available_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_available_status, reader_, observer);
+	}
+	Result<Counters> counters() const
+	{
+		return detail::counters_of(apus_visit_reader_stats, reader_);
+	}
+
 	/** `qos` is the whole QoS, not only what changes. */
 	Result<> set_qos(const Qos &qos) const
 	{
@@ -225,6 +301,28 @@ public:
 		if (generation < 0)
 			return call.error_of(static_cast<int>(generation));
 		return generation;
+	}
+	/** Waits until all matched Apus writers apply the current filter or watch list. */
+	[[nodiscard]] Status wait_filter(Duration timeout) const noexcept
+	{
+		return Status(apus_reader_wait_filter(reader_, timeout.ns()));
+	}
+
+	/* For a reader of create_watching(); see <apus/watch.h>. */
+	Result<> watch(const Keys &keys) const
+	{
+		return detail::result_of(
+			apus_reader_watch(reader_, keys.native().data(), keys.size()));
+	}
+	Result<> unwatch(const Keys &keys) const
+	{
+		return detail::result_of(
+			apus_reader_unwatch(reader_, keys.native().data(), keys.size()));
+	}
+	Result<> set_watch_list(const Keys &keys) const
+	{
+		return detail::result_of(
+			apus_reader_set_watch_list(reader_, keys.native().data(), keys.size()));
 	}
 
 	/** As apus_reader_position(), for a reader from Reader::resume(). */
@@ -301,6 +399,22 @@ public:
 			return Error(APUS_EQOS, "a reader that resumes cannot have last_value");
 		return create_in<detail::Resumption>(detail::Resumption{{}, participant, start},
 						     topic, qos, filter, options);
+	}
+
+	/** Creates a reader with a watch list. `member` is NULL for the type's only key member. */
+	static Result<Reader> create_watching(const Participant &participant,
+					      const std::string &topic, const Qos &qos = {},
+					      const Keys &keys = {}, const char *member = nullptr,
+					      const Filter &filter = {},
+					      const ReaderOptions &options = {})
+	{
+		if (options.last_value)
+			return Error(
+				APUS_EINVAL,
+				"a last-value reader takes no watch list; give it a Filter::in()");
+		return create_in<detail::WatchFactory>(
+			detail::WatchFactory{{}, participant, member, keys}, topic, qos, filter,
+			options);
 	}
 	/** create() for any kind of parent. */
 	template <class Factory, class Parent>

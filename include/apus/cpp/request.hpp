@@ -7,11 +7,13 @@
 #include <apus/cpp/writer.hpp>
 #include <apus/request.h>
 
+#include <optional>
+
 namespace apus
 {
 
 /** A Status with the sequence number of the request concerned. */
-class RequestStatus : public Status
+class APUS_STATUS_ATTRIBUTE RequestStatus : public Status
 {
 public:
 	constexpr explicit RequestStatus(int64_t result) noexcept
@@ -24,6 +26,59 @@ public:
 
 private:
 	int64_t seq_;
+};
+
+/** Builds struct apus_service_options. Pass it wherever a call takes that struct. */
+class ServiceOptions
+{
+public:
+	ServiceOptions() = default;
+	ServiceOptions(const ServiceOptions &) = delete;
+	ServiceOptions &operator=(const ServiceOptions &) = delete;
+
+	/** For both topics. Unset policies have the defaults of a writer. */
+	ServiceOptions &qos(const Qos &qos) { return request_qos(qos).reply_qos(qos); }
+	ServiceOptions &request_qos(const Qos &qos)
+	{
+		native_.request.qos = request_.emplace(qos).native.get();
+		return *this;
+	}
+	ServiceOptions &reply_qos(const Qos &qos)
+	{
+		native_.reply.qos = reply_.emplace(qos).native.get();
+		return *this;
+	}
+	ServiceOptions &topics(const std::string &request, const std::string &reply)
+	{
+		native_.request.topic = request_topic_.assign(request).c_str();
+		native_.reply.topic = reply_topic_.assign(reply).c_str();
+		return *this;
+	}
+	ServiceOptions &worker(uint32_t idx) noexcept
+	{
+		native_.request.worker_idx = native_.reply.worker_idx = idx;
+		return *this;
+	}
+	ServiceOptions &max_pending(uint32_t count) noexcept
+	{
+		native_.max_pending = count;
+		return *this;
+	}
+
+	/** The struct is valid as long as this object. */
+	operator const apus_service_options &() const noexcept { return native_; }
+
+private:
+	struct Policies {
+		explicit Policies(Qos given) : qos(std::move(given)), native(qos.for_writer()) {}
+
+		Qos qos;
+		Qos::Native native;
+	};
+
+	std::optional<Policies> request_, reply_;
+	std::string request_topic_, reply_topic_;
+	apus_service_options native_ = {};
 };
 
 namespace detail

@@ -12,6 +12,13 @@
 #include <utility>
 #include <variant>
 
+/* Define APUS_NODISCARD_STATUS for the whole program to get a warning for each ignored Status. */
+#ifdef APUS_NODISCARD_STATUS
+#define APUS_STATUS_ATTRIBUTE [[nodiscard]]
+#else
+#define APUS_STATUS_ATTRIBUTE
+#endif
+
 namespace apus
 {
 
@@ -41,7 +48,7 @@ private:
 };
 
 /** What a call of the data path returned. True unless the code is negative. */
-class Status
+class APUS_STATUS_ATTRIBUTE Status
 {
 public:
 	constexpr explicit Status(int code) noexcept : code_(code) {}

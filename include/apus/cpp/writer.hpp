@@ -128,6 +128,35 @@ public:
 		return Status(apus_writer_wait_stored(writer_, timeout.ns()));
 	}
 
+	/* The changes in a status count from the last call with the same `observer`. */
+	Result<apus_matched_status> matched_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_writer_matched_status, writer_, observer);
+	}
+	Result<apus_incompatible_status>
+	incompatible_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_writer_incompatible_status, writer_, observer);
+	}
+	Result<apus_inconsistent_status>
+	inconsistent_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_writer_inconsistent_status, writer_, observer);
+	}
+	Result<apus_deadline_status> deadline_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_writer_deadline_status, writer_, observer);
+	}
+	Result<apus_liveliness_lost_status>
+	liveliness_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_writer_liveliness_status, writer_, observer);
+	}
+	Result<Counters> counters() const
+	{
+		return detail::counters_of(apus_visit_writer_stats, writer_);
+	}
+
 	/** `qos` is the whole QoS, not only what changes. */
 	Result<> set_qos(const Qos &qos) const
 	{

@@ -94,7 +94,6 @@ static inline void fixture_record(struct apus_wire_endpoint_record *record_out,
 	else
 		apus_qos_reader_default(&defaults);
 	source.qos = qos ? qos : &defaults;
-	memset(record_out, 0, sizeof(*record_out));
 	assert_int_equal(apus_wire_endpoint_record_make(&source, record_out), 0);
 }
 

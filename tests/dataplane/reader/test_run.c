@@ -169,7 +169,7 @@ static void a_run_larger_than_the_history(void **state)
 		wire_run(&pair, 20 * APUS_NS_PER_MS);
 	}
 	check_taken(1, 200);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }
 
@@ -250,7 +250,7 @@ static void best_effort_counts_what_is_lost(void **state)
 		assert_true(taken[i] > taken[i - 1]);
 	last = taken_seq[taken_count - 1];
 	assert_int_equal(taken[taken_count - 1], 3001);
-	assert_int_equal(ends.reader->window_lost,
+	assert_int_equal(lost_on_the_way(ends.reader),
 			 (uint64_t)(last - taken_seq[0] + 1 - taken_count));
 	close_pair();
 }

@@ -193,10 +193,10 @@ static void admission_table(void **state)
 	assert_int_equal(admit(&f, 0, "A", 0), APUS_DP_STORED);
 	assert_true(f.out.available);
 	assert_int_equal(c->available, 1);
-	assert_int_equal(c->lost, 0);
+	assert_int_equal(apus_dp_lost_total(c), 0);
 	assert_int_equal(admit(&f, 0, "A", 1), APUS_DP_DISPLACED);
 	assert_int_equal(c->available, 2);
-	assert_int_equal(c->lost, 1);
+	assert_int_equal(apus_dp_lost_total(c), 1);
 	assert_int_equal(c->rejected, 0);
 	fini(&f);
 
@@ -210,13 +210,13 @@ static void admission_table(void **state)
 	assert_false(f.out.available);
 	assert_false(apus_dp_admit_settles(f.out.result));
 	assert_int_equal(c->available, 1);
-	assert_int_equal(c->lost, 1);
+	assert_int_equal(apus_dp_lost_total(c), 1);
 	assert_int_equal(c->rejected, 1);
 	assert_int_equal(c->refusals[APUS_DP_REFUSED_SAMPLES].value, 1);
 	/* Reliable: offered again, so not lost yet, and rejected once a number. */
 	a.reliable = true;
 	offer(&f, &a, ms(2));
-	assert_int_equal(c->lost, 1);
+	assert_int_equal(apus_dp_lost_total(c), 1);
 	assert_int_equal(c->rejected, 2);
 	a.refused_before = true;
 	offer(&f, &a, ms(3));
@@ -848,7 +848,7 @@ static void what_waits_precedes_the_end(void **state)
 	assert_int_equal(apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "C"))
 				 ->last_accepted.ns,
 			 ms(60).ns);
-	assert_int_equal(f.inbox.counters.lost, 0);
+	assert_int_equal(apus_dp_lost_total(&f.inbox.counters), 0);
 	fini(&f);
 }
 
@@ -876,7 +876,7 @@ static void late_samples_may_come_to_nothing(void **state)
 	admit(&f, 0, "A", 210);
 	apus_dp_inbox_unmatch(&f.inbox, 0, ms(220));
 	assert_int_equal(f.inbox.counters.late.value, 1);
-	assert_int_equal(f.inbox.counters.lost, 1);
+	assert_int_equal(apus_dp_lost_total(&f.inbox.counters), 1);
 	assert_int_equal(f.inbox.counters.refusals[APUS_DP_REFUSED_SAMPLES].value, 1);
 	fini(&f);
 

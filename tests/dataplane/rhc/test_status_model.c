@@ -318,7 +318,7 @@ static void look(struct fixture *f, const struct model *m, struct observer *o, i
 	o->seen_missed += apus_dp_observe(
 		&o->missed, apus_dp_history_deadlines_missed(&f->inbox.history, at(now)));
 	assert_int_equal(o->seen_missed, m->missed);
-	o->seen_lost += apus_dp_observe(&o->lost, c->lost);
+	o->seen_lost += apus_dp_observe(&o->lost, apus_dp_lost_total(c));
 	o->seen_rejected += apus_dp_observe(&o->rejected, c->rejected);
 	o->seen_available += apus_dp_observe(&o->available, c->available);
 	assert_int_equal(o->seen_lost, m->lost);

@@ -123,4 +123,9 @@ static inline uint8_t wire_blob_byte(uint32_t i)
 	return (uint8_t)(31 * i + 7);
 }
 
+static inline uint64_t lost_on_the_way(const struct apus_dp_reader *reader)
+{
+	return apus_counter_get(&reader->inbox.counters.lost[APUS_DP_LOST_ON_THE_WAY]);
+}
+
 #endif

@@ -191,7 +191,7 @@ static void what_the_writer_still_has_is_waited_for(void **state)
 		wire_run(&pair, APUS_NS_PER_MS); /* less than the writer's timer takes */
 		for (int32_t x = newest - depth + 1; x <= newest; x++)
 			assert_int_equal(take_one(), x);
-		assert_int_equal(ends.reader->window_lost, newest - depth - 1);
+		assert_int_equal(lost_on_the_way(ends.reader), newest - depth - 1);
 		close_pair();
 	}
 }
@@ -299,7 +299,7 @@ static void a_very_late_datagram_has_nothing_delivered_again(void **state)
 		arrive(&late, 1 + i / 2);
 		wire_run(&pair, 100 * APUS_NS_PER_MS);
 		assert_int_equal(take_one(), 0);
-		assert_int_equal(ends.reader->window_lost, 98);
+		assert_int_equal(lost_on_the_way(ends.reader), 98);
 		close_pair();
 	}
 }
@@ -332,7 +332,7 @@ static void a_very_late_heartbeat_has_nothing_delivered_again(void **state)
 	arrive(&late, 3);
 	wire_run(&pair, 100 * APUS_NS_PER_MS);
 	assert_int_equal(take_one(), 0);
-	assert_int_equal(ends.reader->window_lost, 97);
+	assert_int_equal(lost_on_the_way(ends.reader), 97);
 	close_pair();
 }
 
@@ -354,7 +354,7 @@ static void the_next_sample_takes_a_forged_number_back(void **state)
 	assert_int_equal(take_one(), 0);
 	write_one(3);
 	assert_int_equal(take_one(), 3);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }
 
@@ -520,7 +520,7 @@ static void stream(bool reliable, uint32_t depth, int32_t burst, uint32_t max)
 			wire_run(&pair, 4 * APUS_NS_PER_MS * burst);
 	}
 	assert_int_equal(last, SAMPLES);
-	assert_int_equal(taken + ends.reader->window_lost, SAMPLES);
+	assert_int_equal(taken + lost_on_the_way(ends.reader), SAMPLES);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.delivered), taken);
 	assert_in_range(apus_counter_get(&ends.reader->counters.express), SAMPLES / 4, taken - 1);
 	assert_int_equal(ends.reader->inbox.history.loan_count, 0);

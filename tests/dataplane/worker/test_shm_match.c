@@ -193,7 +193,7 @@ static void test_pushes_back(void **state)
 	assert_int_equal(next, x);
 	/* All but the first four found no room when they came, and each got some in the end. */
 	assert_int_equal(f.e.reader->inbox.counters.rejected, 32);
-	assert_int_equal(f.e.reader->window_lost + f.e.reader->inbox.counters.lost, 0);
+	assert_int_equal(apus_dp_lost_total(&f.e.reader->inbox.counters), 0);
 	wire_run(&f.p, 52 * APUS_NS_PER_MS); /* no thread waits, so the slow timer finds it */
 	assert_true(apus_dp_writer_acked(f.e.writer, 36));
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
@@ -308,13 +308,13 @@ static void test_best_effort_displaces(void **state)
 	wire_run(&f.p, APUS_NS_PER_MS);
 	next = 21;
 	assert_int_equal(take(&f, 64, &next), 1);
-	assert_int_equal(f.e.reader->window_lost, 20 - few);
+	assert_int_equal(lost_on_the_way(f.e.reader), 20 - few);
 	for (int32_t x = 22; x <= 30; x++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	next = 31 - few;
 	assert_int_equal(take(&f, 64, &next), few);
-	assert_int_equal(f.e.reader->window_lost, 20 - few + 9 - few);
+	assert_int_equal(lost_on_the_way(f.e.reader), 20 - few + 9 - few);
 	end(&f);
 }
 

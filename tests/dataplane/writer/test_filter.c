@@ -176,7 +176,7 @@ static void lost_gaps_are_asked_for(void **state)
 	assert_int_equal(taken, 2);
 	settle(2);
 	assert_true(apus_counter_get(&ends.writer->counters.gaps) > gaps);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }
 
@@ -197,7 +197,7 @@ static void lost_gaps_of_a_filter_that_ends(void **state)
 	for (int i = 1; i < 4; i++)
 		write_one(i);
 	settle(4);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }
 
@@ -220,7 +220,7 @@ static void lost_sample_among_lost_gaps(void **state)
 	assert_int_equal(taken, 2);
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
 	assert_true(apus_dp_writer_acked(ends.writer, ends.writer->last));
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }
 

@@ -113,13 +113,13 @@ static void displaced_from_the_middle_is_lost(void **state)
 	send_one("BLUE", 4);
 	match();
 	assert_int_equal(taken(), 1 + 4);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	lose_one("BLUE", 8);
 	lose_one("BLUE", 16);
 	wire_set(&pair, 0, 100, 0);
 	send_one("BLUE", 32);
 	assert_int_equal(taken(), 32);
-	assert_int_equal(ends.reader->window_lost, 2);
+	assert_int_equal(lost_on_the_way(ends.reader), 2);
 }
 
 /* Without a key, what lies before the newest sample is gone; that does not make it lost. The filter is
@@ -144,7 +144,7 @@ static void rejected_is_not_lost(bool is_set_later)
 	wire_set(&pair, 0, 0, 0);
 	send_one("RED", 2);
 	assert_int_equal(taken(), 2);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 }
 
 static void a_filter_keeps_numbers_from_telling(void **state)
@@ -194,7 +194,7 @@ static void filtered_members_tear_nothing(void **state)
 	lose_one("E", 4);
 	end();
 	assert_int_equal(taken(), 1 + 2 + 4);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 }
 
 /* Begins a set of which the first part fills the reader's window. */

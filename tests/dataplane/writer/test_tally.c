@@ -114,7 +114,7 @@ static void write_without_faults(void)
 
 static uint64_t count_lost(void)
 {
-	return ends.reader->window_lost + ends.reader->inbox.counters.lost;
+	return apus_dp_lost_total(&ends.reader->inbox.counters);
 }
 
 /* Begins or ends the match at the reader alone. */
@@ -154,7 +154,7 @@ static void test_sum(void **state)
 		wire_set(&pair, 0, 0, 0);
 		run(1000 * MS);
 		assert_sum();
-		lost += ends.reader->window_lost;
+		lost += lost_on_the_way(ends.reader);
 		wire_match(&pair, &ends, false, &options);
 		assert_sum();
 		finish();
@@ -178,10 +178,10 @@ static void a_reader_asks_for_the_tally(void **state)
 	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
 	run(50 * MS);
 	assert_int_equal(ends.writer->min_acked, ends.writer->sent);
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = true;
 	run(500 * MS);
-	assert_int_equal(ends.reader->window_lost, 2);
+	assert_int_equal(lost_on_the_way(ends.reader), 2);
 	pair.b_to_a.sent = 0;
 	run(1000 * MS);
 	assert_int_equal(pair.b_to_a.sent, 0);
@@ -237,7 +237,7 @@ static void overtaken_samples_count_once(void **state)
 	write_one(0, -1);
 	wire_set(&pair, 0, 0, 0);
 	run(50 * MS);
-	assert_int_equal(ends.reader->window_lost, 100);
+	assert_int_equal(lost_on_the_way(ends.reader), 100);
 	while (first != end)
 		pair.a_to_b.ring[pair.a_to_b.tail++ % WIRE_DATAGRAMS] =
 			pair.a_to_b.ring[first++ % WIRE_DATAGRAMS];
@@ -379,7 +379,7 @@ static void a_writer_with_another_filter_hides_no_loss(void **state)
 	write_one(0, 1);
 	write_without_faults();
 	run(50 * MS);
-	assert_int_equal(ends.reader->window_lost, 1);
+	assert_int_equal(lost_on_the_way(ends.reader), 1);
 	finish();
 }
 
@@ -472,7 +472,7 @@ static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
 		write_without_faults();
 		run(50 * MS);
 	}
-	assert_int_equal(ends.reader->window_lost, 0);
+	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	wire_set(&pair, 100, 0, 0);
 	write_some(100, 1);
 	write_without_faults();

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <cmocka.h>
 
+#include "wire/discovery/form.h"
 #include "tests/wire/discovery/record_util.h"
 
 static struct apus_wire_endpoint_record record, second;
@@ -396,7 +397,8 @@ static void test_every_limit_at_once_fits(void **state)
 	static uint8_t octets[APUS_ENDPOINT_DATA_BYTES_MAX];
 	const struct apus_bytes data = {.data = octets, .bytes = sizeof(octets)};
 	static struct texts t;
-	static char expression[APUS_WIRE_FILTER_TEXT_BYTES], longest[256];
+	static char expression[APUS_WIRE_LONG_FILTER_BYTES], longest[256];
+	static uint8_t in_parts[APUS_WIRE_LONG_PAYLOAD_MAX];
 	struct apus_qos qos = {.partition_count = 64, .partitions = t.partition_list, .depth = 1};
 	struct apus_wire_endpoint_source source = {
 		.topic = longest,
@@ -424,7 +426,6 @@ static void test_every_limit_at_once_fits(void **state)
 	memcpy(source.guid.bytes, test_prefix, 12);
 	source.guid.bytes[15] = 7;
 	assert_int_equal(apus_wire_endpoint_record_make(&source, &record), 0);
-	assert_int_equal(record.text_bytes, APUS_WIRE_RECORD_TEXT);
 	for (uint32_t i = 0; i < 16; i++)
 		(i < 8 ? &record.locators.unicast : &record.locators.multicast)->at[i % 8] =
 			(struct apus_locator){1, 7400, {[15] = 1}};
@@ -434,6 +435,20 @@ static void test_every_limit_at_once_fits(void **state)
 	assert_int_equal(decode_endpoint(payload, (size_t)bytes, false, &second), APUS_WIRE_ACCEPT);
 	assert_memory_equal(record.text, second.text, record.information_offset);
 	assert_false(second.filter.over_limit);
+
+	/* A longer filter goes in parts, which other vendors do not get. */
+	memset(expression, 'e', APUS_WIRE_LONG_FILTER_BYTES - 3 * 256 - 2 - 100);
+	assert_int_equal(apus_wire_endpoint_record_make(&source, &record), 0);
+	assert_int_equal(record.text_bytes, APUS_WIRE_RECORD_TEXT);
+	bytes = apus_wire_endpoint_encode(&record, in_parts, sizeof(in_parts));
+	assert_int_equal(decode_endpoint(in_parts, (size_t)bytes, false, &second),
+			 APUS_WIRE_ACCEPT);
+	assert_string_equal(apus_wire_record_text(&second, second.filter.expression), expression);
+	assert_int_equal(second.filter.parameter_count, 100);
+	bytes = apus_wire_form_payload(APUS_FORM_NO_PARTS, NULL, false, in_parts, (size_t)bytes,
+				       payload, sizeof(payload));
+	assert_int_equal(decode_endpoint(payload, (size_t)bytes, false, &second), APUS_WIRE_ACCEPT);
+	assert_false(second.filter.present);
 
 	strcat(expression, "e");
 	assert_int_equal(apus_wire_endpoint_record_make(&source, &record), APUS_ELIMIT);

@@ -108,20 +108,20 @@ static void eight_groups_are_the_limit(void **state)
 	unsigned seen = 0;
 	struct apus_dp_rx rx;
 
-	for (uint8_t i = 0; i < 8; i++) {
+	for (uint8_t i = 0; i < APUS_DP_GROUP_MAX; i++) {
 		group = group_of((uint8_t)(30 + i), 17430);
 		assert_int_equal(apus_dp_queue_join(b, &group), 0);
 	}
-	group = group_of(38, 17430);
+	group = group_of(29, 17430);
 	assert_int_equal(apus_dp_queue_join(b, &group), APUS_ELIMIT);
-	for (uint8_t i = 0; i < 8; i++) {
+	for (uint8_t i = 0; i < APUS_DP_GROUP_MAX; i++) {
 		send_one(a, group_of((uint8_t)(30 + i), 17430).group, i);
 		assert_int_equal(receive(b, 1, &rx), 1);
 		assert_int_equal(rx.bytes[0], i);
 		seen |= 1u << rx.socket_idx;
 		apus_dp_queue_release(b, &rx, 1);
 	}
-	assert_int_equal(seen, 0x1fe);
+	assert_int_equal(seen, (2u << APUS_DP_GROUP_MAX) - 2);
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }
@@ -215,7 +215,7 @@ static void wrong_configurations_are_refused(void **state)
 	REFUSED(c.interface_count = 0, APUS_EINVAL);
 	REFUSED(c.interface_count = 9, APUS_EINVAL);
 	REFUSED(c.interfaces[0].ifindex = 0x7ffffff, APUS_ENODEV);
-	REFUSED(c.group_count = 9, APUS_EINVAL);
+	REFUSED(c.group_count = APUS_DP_GROUP_MAX + 1, APUS_EINVAL);
 	REFUSED(c.group_count = 1, APUS_EINVAL);
 	REFUSED((c.groups[0] = c.groups[1] = group_of(1, 17450), c.group_count = 2), APUS_EEXIST);
 	REFUSED(c.rx_buffer_count = 0, APUS_EINVAL);

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The moment at which a new filter takes effect; see refilter.h. */
+#include "control/participant/builtin/refilter.h"
+
+#include "base/error.h"
+#include "base/log.h"
+#include "control/filter/filter.h"
+#include "control/participant/builtin/introduction.h"
+#include "dataplane/writer/internal.h"
+
+#include <apus/watch.h>
+#include <stdlib.h>
+
+#define RETRY_NS     APUS_NS_PER_MS
+#define RETRY_MAX_NS (100 * APUS_NS_PER_MS)
+/* Writers with many matches put filters off. After this time they are published all the same. */
+#define HOLD_NS (50 * APUS_NS_PER_MS)
+/* What readers can make a participant keep: the text of their jobs, and a share for each. */
+#define JOBS_BYTES (UINT32_C(16) << 20)
+#define JOB_BYTES  1024
+
+/* The current values that one writer owes to one reader. */
+struct apus_ctl_repeat_job {
+	struct apus_ctl_repeat_job *next;
+	struct apus_guid writer;
+	struct apus_dp_repeat repeat;
+	uint32_t bytes;
+	struct apus_mono moved;
+};
+
+/* ---- at the writers -------------------------------------------------------------------------- */
+
+uint64_t apus_ctl_refilter_additions(const struct apus_ctl_endpoint *reader)
+{
+	if (!reader || !reader->record)
+		return 0;
+	return strtoull(apus_wire_record_text(reader->record, reader->record->filter.added), NULL,
+			10);
+}
+
+static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+		    const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
+	const uint32_t bytes = JOB_BYTES + reader->record->filter.added.bytes;
+	struct apus_ctl_repeat_job *job =
+		p->refilter.bytes + bytes <= JOBS_BYTES ? malloc(sizeof(*job)) : NULL;
+	struct apus_filter_error error = {.reason = "too many such requests wait"};
+	struct apus_dp_predicate *keys;
+
+	if (!job || apus_ctl_filter_compile(writer->own->local.type, text + strcspn(text, " "),
+					    NULL, 0, &limits, &keys, &error) != 0) {
+		apus_warn(
+			"writer \"%s\" cannot send the current values of the keys that reader " APUS_GUID_FORMAT
+			" has added: %s",
+			apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid),
+			error.reason);
+		free(job);
+		return;
+	}
+	*job = (struct apus_ctl_repeat_job){p->refilter.jobs,
+					    writer->guid,
+					    {.reader = reader->guid, .keys = keys},
+					    bytes,
+					    apus_mono_now()};
+	p->refilter.jobs = job;
+	p->refilter.bytes += bytes;
+}
+
+static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **link)
+{
+	struct apus_ctl_repeat_job *job = *link;
+
+	*link = job->next;
+	p->refilter.bytes -= job->bytes;
+	apus_ctl_filter_free(job->repeat.keys);
+	free(job);
+}
+
+void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_endpoint *reader,
+			     uint64_t additions)
+{
+	const bool has_added = apus_ctl_refilter_additions(reader) > additions;
+	const struct apus_ctl_match *m = NULL;
+
+	while (has_added && (m = apus_ctl_graph_next_match(p->graph, reader, m))) {
+		const struct apus_ctl_endpoint *writer =
+			apus_ctl_graph_endpoint_at(p->graph, m->writer);
+
+		if (writer->is_local)
+			add_job(p, writer, reader);
+	}
+	if ((reader->is_local ? !p->refilter.jobs : !reader->match_count) || p->refilter.since.ns)
+		return;
+	p->refilter.since = apus_mono_now();
+	p->builtin[APUS_CTL_SUBSCRIPTIONS].reader->holds_acks = true;
+}
+
+static enum apus_dp_repeat_state run_job(struct apus_participant *p,
+					 struct apus_ctl_repeat_job *job)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &job->writer);
+	struct apus_writer *w = e ? e->own->local.owner : NULL;
+	const apus_seq next = job->repeat.next;
+	enum apus_dp_repeat_state state;
+
+	if (!w || w->is_feed)
+		return APUS_DP_REPEAT_DONE;
+	apus_dp_worker_take_turn(w->worker);
+	state = apus_dp_writer_repeat(w->dp, &job->repeat, apus_mono_now());
+	apus_dp_worker_end_turn(w->worker);
+	if (job->repeat.next != next)
+		job->moved = apus_mono_now();
+	return state;
+}
+
+static void acknowledge(struct apus_participant *p, struct apus_mono now)
+{
+	p->refilter.since.ns = 0;
+	apus_dp_worker_take_turn(p->control);
+	apus_dp_reader_release_acks(p->builtin[APUS_CTL_SUBSCRIPTIONS].reader, now);
+	apus_dp_worker_end_turn(p->control);
+}
+
+struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_mono now)
+{
+	const bool is_overdue = now.ns - p->refilter.since.ns > HOLD_NS;
+	int64_t pause_ns = INT64_MAX;
+
+	if (p->refilter.since.ns && is_overdue)
+		(void)apus_ctl_publisher_turn(p->publisher);
+	if (p->refilter.since.ns && (apus_ctl_domain_settle(p) || p->filters_due.ns))
+		return apus_mono_add(now, RETRY_NS);
+	for (struct apus_ctl_repeat_job **link = &p->refilter.jobs; *link;) {
+		const enum apus_dp_repeat_state state = run_job(p, *link);
+		const int64_t blocked_ns = apus_seq_min(
+			apus_seq_max(now.ns - (*link)->moved.ns, RETRY_NS), RETRY_MAX_NS);
+
+		if (state == APUS_DP_REPEAT_DONE) {
+			end_job(p, link);
+			continue;
+		}
+		pause_ns = apus_seq_min(pause_ns, state == APUS_DP_REPEAT_MORE ? 0 : blocked_ns);
+		link = &(*link)->next;
+	}
+	/* Neither a stopped reader nor a flood of changes may hold up discovery. */
+	if (p->refilter.since.ns &&
+	    (pause_ns >= RETRY_MAX_NS || now.ns - p->refilter.since.ns > APUS_NS_PER_SEC))
+		acknowledge(p, now);
+	return apus_mono_add(now, pause_ns);
+}
+
+void apus_ctl_refilter_close(struct apus_participant *p)
+{
+	while (p->refilter.jobs)
+		end_job(p, &p->refilter.jobs);
+}
+
+/* ---- at the reader --------------------------------------------------------------------------- */
+
+static int check_writer(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+			apus_seq seq)
+{
+	const struct apus_wire_participant_record *record = &writer->participant->record;
+	const struct apus_guid peer = apus_guid_make(
+		&record->prefix, (struct apus_eid){APUS_CTL_EID_SUBSCRIPTIONS_READER});
+	const struct apus_dp_writer_state *s;
+
+	if (writer->is_local)
+		return p->refilter.since.ns && p->refilter.jobs ? APUS_ETIMEDOUT : 0;
+	if (record->vendor != APUS_WIRE_VENDOR ||
+	    !(record->features & APUS_WIRE_FEATURE_WATCH_LISTS))
+		return 0;
+	if (writer->participant->role == APUS_CTL_RELAYED)
+		return APUS_ENOTSUP;
+	s = apus_dp_writer_find_state(p->builtin[APUS_CTL_SUBSCRIPTIONS].writer, &peer);
+	return s && s->confirmed >= seq ? 0 : APUS_ETIMEDOUT;
+}
+
+static int check_writers(const struct apus_reader *r, bool hurries)
+{
+	struct apus_participant *p = r->participant;
+	struct apus_dp_writer *sedp = p->builtin[APUS_CTL_SUBSCRIPTIONS].writer;
+	const struct apus_ctl_match *m = NULL;
+	apus_seq seq;
+	int rc = 0;
+
+	pthread_mutex_lock(&p->lock);
+	apus_dp_worker_take_turn(p->control);
+	seq = apus_ctl_record_seq(&sedp->cache, &r->endpoint->guid);
+	while (rc == 0 && (m = apus_ctl_graph_next_match(p->graph, r->endpoint, m)))
+		rc = check_writer(p, apus_ctl_graph_endpoint_at(p->graph, m->writer), seq);
+	if (rc != 0 && hurries) {
+		apus_dp_writer_release(sedp, apus_mono_now());
+		apus_dp_writer_ask_now(sedp, apus_mono_now());
+	}
+	apus_dp_worker_end_turn(p->control);
+	pthread_mutex_unlock(&p->lock);
+	return rc;
+}
+
+int apus_ctl_refilter_poll(const struct apus_reader *r)
+{
+	return check_writers(r, false);
+}
+
+int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns)
+{
+	struct apus_dp_wait wait = {0};
+	struct apus_mono deadline;
+	int rc;
+
+	if (!reader || timeout_ns < 0)
+		return apus_fail_argument();
+	if (!apus_dp_alive(reader->fork_count))
+		return APUS_ECLOSED;
+	deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	wait.worker = reader->worker;
+	while ((rc = check_writers(reader, true)) == APUS_ETIMEDOUT &&
+	       apus_mono_before(apus_mono_now(), deadline))
+		apus_dp_wait(&wait, deadline);
+	if (rc == APUS_ENOTSUP)
+		return apus_fail(
+			rc,
+			"reader \"%s\": a writer behind a Discovery Server cannot confirm a filter; use `peers` or multicast discovery",
+			reader->topic);
+	return rc;
+}

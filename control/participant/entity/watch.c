@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Watch lists (apus/watch.h). A list is announced as the SQL filter `member IN (…)`.
+ *
+ * A durable reader also announces the keys that it has added, so that writers send their current values
+ * (builtin/refilter.h). Discovery may skip a version of the record, so a key counts as added until all
+ * writers have acknowledged it.
+ */
+#include "control/participant/entity/watch.h"
+
+#include "base/error.h"
+#include "base/thread.h"
+#include "control/filter/filter.h"
+#include "control/participant/builtin/refilter.h"
+
+#include <apus/predicate.h>
+#include <apus/watch.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct key {
+	char *literal; /* in SQL */
+	bool is_added;
+};
+
+struct keys {
+	struct key *at; /* sorted */
+	size_t count;
+};
+
+struct condition {
+	char *expression; /* NULL: none */
+	char *parameters[APUS_CTL_FILTER_PARAMETERS_MAX];
+	uint32_t parameter_count;
+};
+
+struct apus_ctl_watch_list {
+	pthread_mutex_t lock; /* comes before the participant's */
+	char *member;
+	bool takes_numbers, wants_values;
+	uint64_t additions;
+	struct apus_mono narrowed; /* when stored samples were last pruned */
+	struct keys keys;
+	struct condition condition;
+};
+
+enum edit { ADD, REMOVE, REPLACE };
+
+/* ---- keys ------------------------------------------------------------------------------------ */
+
+static char *make_literal(const struct apus_ctl_watch_list *list, const char *key)
+{
+	const char *digits = key + (*key == '-' || *key == '+');
+	char *literal = malloc(2 * strlen(key) + 3), *at = literal;
+
+	if (!literal)
+		return NULL;
+	if (list->takes_numbers && *digits && !digits[strspn(digits, "0123456789")]) {
+		while (digits[0] == '0' && digits[1])
+			digits++;
+		sprintf(literal, "%s%s", *key == '-' && *digits != '0' ? "-" : "", digits);
+		return literal;
+	}
+	for (*at++ = '\''; *key; *at++ = *key++)
+		if (*key == '\'')
+			*at++ = '\'';
+	memcpy(at, "'", 2);
+	return literal;
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	return strcmp(((const struct key *)a)->literal, ((const struct key *)b)->literal);
+}
+
+/* Frees a set, except the literals that `kept` shares with it. */
+static void free_keys(struct keys keys, struct keys kept)
+{
+	for (size_t i = 0, k = 0; i < keys.count; i++) {
+		while (k < kept.count && compare_keys(&kept.at[k], &keys.at[i]) < 0)
+			k++;
+		if (k == kept.count || kept.at[k].literal != keys.at[i].literal)
+			free(keys.at[i].literal);
+	}
+	free(keys.at);
+}
+
+/* The caller frees `*out`, also after an error. */
+static int make_keys(const struct apus_ctl_watch_list *list, const char *const *texts,
+		     uint32_t count, struct keys *out)
+{
+	size_t distinct = 0;
+
+	*out = (struct keys){calloc((size_t)count + 1, sizeof(*out->at)), 0};
+	if (!out->at)
+		return APUS_ENOMEM;
+	for (; out->count < count; out->count++) {
+		if (!texts || !texts[out->count])
+			return apus_fail(APUS_EINVAL, "key %zu of the watch list is NULL",
+					 out->count);
+		out->at[out->count].literal = make_literal(list, texts[out->count]);
+		if (!out->at[out->count].literal)
+			return APUS_ENOMEM;
+	}
+	qsort(out->at, count, sizeof(*out->at), compare_keys);
+	for (size_t i = 0; i < count; i++) {
+		if (distinct && compare_keys(&out->at[distinct - 1], &out->at[i]) == 0)
+			free(out->at[i].literal);
+		else
+			out->at[distinct++] = out->at[i];
+	}
+	out->count = distinct;
+	return 0;
+}
+
+/* Fills `next`, which shares the literals. Returns the number of new keys. */
+static size_t merge(struct keys old, struct keys given, enum edit edit, struct keys *next)
+{
+	size_t added = 0;
+
+	for (size_t i = 0, k = 0; i < old.count || k < given.count;) {
+		const int order = i == old.count     ? 1
+				  : k == given.count ? -1
+						     : compare_keys(&old.at[i], &given.at[k]);
+
+		if (order > 0 && edit != REMOVE) {
+			next->at[next->count++] = (struct key){given.at[k].literal, true};
+			added++;
+		} else if (order <= 0 && edit != (order ? REPLACE : REMOVE)) {
+			next->at[next->count++] = old.at[i];
+		}
+		i += order <= 0;
+		k += order >= 0;
+	}
+	return added;
+}
+
+/* ---- the filter ------------------------------------------------------------------------------ */
+
+static void free_condition(const struct condition *c)
+{
+	free(c->expression);
+	for (uint32_t i = 0; i < c->parameter_count; i++)
+		free(c->parameters[i]);
+}
+
+/* The caller frees `*out`, also after an error. */
+static int make_condition(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			  struct condition *out)
+{
+	struct apus_dp_predicate *predicate;
+	const int rc =
+		apus_ctl_domain_compile(p, o->type, o->filter_expression, o->filter_parameters,
+					o->filter_parameter_count, &predicate, o->filter_error);
+
+	*out = (struct condition){0};
+	if (rc != 0 || !o->filter_expression)
+		return rc;
+	apus_ctl_filter_free(predicate);
+	for (uint32_t i = 0; i < o->filter_parameter_count; i++) {
+		out->parameters[out->parameter_count++] = strdup(o->filter_parameters[i]);
+		if (!out->parameters[i])
+			return APUS_ENOMEM;
+	}
+	out->expression = strdup(o->filter_expression);
+	return out->expression ? 0 : APUS_ENOMEM;
+}
+
+/* The whole filter or, without a condition, the text of the added keys. Returns NULL without memory. */
+static char *make_text(const struct apus_ctl_watch_list *list, struct keys keys,
+		       const struct condition *condition)
+{
+	size_t bytes, count = 0;
+	char *text = NULL;
+	FILE *file = open_memstream(&text, &bytes);
+	bool has_failed;
+
+	if (!file)
+		return NULL;
+	if (!condition)
+		fprintf(file, "%ju ", (uintmax_t)list->additions);
+	fputs(list->member, file);
+	for (size_t i = 0; i < keys.count; i++)
+		if (condition || keys.at[i].is_added)
+			fprintf(file, "%s%s", count++ ? "," : " IN (", keys.at[i].literal);
+	if (count)
+		fputc(')', file);
+	else
+		fprintf(file, " IS NULL AND %s IS NOT NULL", list->member);
+	if (condition && condition->expression)
+		fprintf(file, " AND (%s)", condition->expression);
+	has_failed = ferror(file);
+	if (fclose(file) == 0 && !has_failed)
+		return text;
+	free(text);
+	return NULL;
+}
+
+static int blame_key(const char *topic, const char *text, const struct apus_filter_error *error)
+{
+	return apus_fail(APUS_EFILTER, "the watch list of reader \"%s\", at %.*s: %s", topic,
+			 error->length < 80 ? (int)error->length : 80,
+			 text + strnlen(text, error->position), error->reason);
+}
+
+static int64_t install(struct apus_reader *r, struct keys keys, const struct condition *c)
+{
+	const bool has_added = r->watch->additions != 0;
+	char *text = make_text(r->watch, keys, c),
+	     *added = has_added ? make_text(r->watch, keys, NULL) : NULL;
+	struct apus_filter_error error = {0};
+	int64_t result = APUS_ENOMEM;
+
+	if (text && (added || !has_added))
+		result = apus_ctl_reader_set_filter(r, text, (const char *const *)c->parameters,
+						    c->parameter_count, added, &error);
+	if (result == APUS_EFILTER)
+		result = blame_key(r->topic, text, &error);
+	free(text);
+	free(added);
+	return result;
+}
+
+/* ---- changes --------------------------------------------------------------------------------- */
+
+/* A value that the reader has received since the list last narrowed is not delivered again. */
+static void expect_values(struct apus_reader *r)
+{
+	r->watch->additions++;
+	apus_dp_worker_take_turn(r->worker);
+	r->dp->inbox.repeats_since = apus_mono_add(r->watch->narrowed, 1);
+	apus_dp_worker_end_turn(r->worker);
+}
+
+static void note_narrowed(struct apus_reader *r)
+{
+	apus_dp_worker_take_turn(r->worker);
+	r->watch->narrowed = apus_quick_mono(&r->worker->clock);
+	apus_dp_worker_end_turn(r->worker);
+}
+
+static int apply(struct apus_reader *r, struct keys given, enum edit edit)
+{
+	struct apus_ctl_watch_list *list = r->watch;
+	struct keys next = {calloc(list->keys.count + given.count + 1, sizeof(*next.at)), 0};
+	int64_t result = 0;
+	size_t added;
+
+	if (!next.at)
+		return APUS_ENOMEM;
+	if (list->additions && apus_ctl_refilter_poll(r) != APUS_ETIMEDOUT)
+		for (size_t i = 0; i < list->keys.count; i++)
+			list->keys.at[i].is_added = false;
+	added = merge(list->keys, given, edit, &next);
+	if (added && list->wants_values)
+		expect_values(r);
+	if (added || next.count != list->keys.count)
+		result = install(r, next, &list->condition);
+	if (result < 0) {
+		free(next.at);
+		return (int)result;
+	}
+	if (next.count < list->keys.count + added)
+		note_narrowed(r);
+	free_keys(list->keys, next);
+	list->keys = next;
+	return 0;
+}
+
+static int change(struct apus_reader *r, const char *const *keys, uint32_t count, enum edit edit)
+{
+	struct keys given;
+	int rc;
+
+	if (!r || !r->watch)
+		return apus_fail(
+			APUS_EINVAL,
+			"the reader has no watch list; create it with apus_reader_create_watching()");
+	if (!apus_dp_alive(r->fork_count))
+		return APUS_ECLOSED;
+	rc = make_keys(r->watch, keys, count, &given);
+	pthread_mutex_lock(&r->watch->lock);
+	if (rc == 0)
+		rc = apply(r, given, edit);
+	free_keys(given, r->watch->keys);
+	pthread_mutex_unlock(&r->watch->lock);
+	return rc;
+}
+
+int apus_reader_watch(struct apus_reader *reader, const char *const *keys, uint32_t key_count)
+{
+	return change(reader, keys, key_count, ADD);
+}
+
+int apus_reader_unwatch(struct apus_reader *reader, const char *const *keys, uint32_t key_count)
+{
+	return change(reader, keys, key_count, REMOVE);
+}
+
+int apus_reader_set_watch_list(struct apus_reader *reader, const char *const *keys,
+			       uint32_t key_count)
+{
+	return change(reader, keys, key_count, REPLACE);
+}
+
+int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expression,
+			       const char *const *parameters, uint32_t parameter_count,
+			       struct apus_filter_error *error_out)
+{
+	struct condition condition;
+	int64_t result;
+
+	if (!reader || !reader->watch || !apus_dp_alive(reader->fork_count))
+		return apus_ctl_reader_set_filter(reader, expression, parameters, parameter_count,
+						  NULL, error_out);
+	result = make_condition(
+		reader->participant,
+		&(struct apus_endpoint_options){.type = reader->type,
+						.filter_expression = expression,
+						.filter_parameters = parameters,
+						.filter_parameter_count = parameter_count,
+						.filter_error = error_out},
+		&condition);
+	pthread_mutex_lock(&reader->watch->lock);
+	if (result == 0)
+		result = install(reader, reader->watch->keys, &condition);
+	free_condition(result < 0 ? &condition : &reader->watch->condition);
+	if (result >= 0)
+		reader->watch->condition = condition;
+	pthread_mutex_unlock(&reader->watch->lock);
+	return result;
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static const char *only_key(const struct apus_type *type)
+{
+	const char *name = NULL;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (type->members[i].key && count++ == 0)
+			name = type->members[i].name;
+	return count == 1 ? name : NULL;
+}
+
+static int choose_member(struct apus_ctl_watch_list *list, const struct apus_endpoint_options *o,
+			 const char *member)
+{
+	const struct apus_value zero = {.kind = APUS_VALUE_SIGNED};
+	struct apus_predicate *test = NULL;
+	struct apus_filter_error error = {0};
+	int rc;
+
+	if (!member)
+		return apus_fail(
+			APUS_EINVAL,
+			"reader \"%s\": the type has no single key member; name the member of the watch list",
+			o->topic);
+	list->takes_numbers =
+		apus_predicate_compare(o->type, member, APUS_EQUAL, &zero, &test, NULL) == 0;
+	rc = list->takes_numbers ? 0 : apus_predicate_is_null(o->type, member, &test, &error);
+	apus_predicate_free(test);
+	if (rc != 0)
+		return rc == APUS_EFILTER ? blame_key(o->topic, member, &error) : rc;
+	list->member = strdup(member);
+	return list->member ? 0 : APUS_ENOMEM;
+}
+
+static int create(struct apus_participant *p, struct apus_endpoint_options o,
+		  struct apus_ctl_watch_list *list, struct apus_reader **reader_out)
+{
+	char *text = make_text(list, list->keys, &list->condition);
+	struct apus_filter_error error = {0};
+	int rc;
+
+	if (!text)
+		return APUS_ENOMEM;
+	o.filter_expression = text;
+	o.filter_parameter_count = list->condition.parameter_count;
+	o.filter_error = &error;
+	list->wants_values =
+		o.qos && o.qos->durability != APUS_VOLATILE && o.qos->reliability == APUS_RELIABLE;
+	rc = apus_reader_create(p, &o, reader_out);
+	if (rc == 0)
+		(*reader_out)->watch = list;
+	else if (rc == APUS_EFILTER)
+		rc = blame_key(o.topic, text, &error);
+	free(text);
+	return rc;
+}
+
+int apus_reader_create_watching(struct apus_participant *participant,
+				const struct apus_endpoint_options *options, const char *member,
+				const char *const *keys, uint32_t key_count,
+				struct apus_reader **reader_out)
+{
+	struct apus_ctl_watch_list *list;
+	int rc;
+
+	if (!participant || !options || !options->topic || !options->type || !reader_out ||
+	    apus_type_check(options->type) != 0)
+		return apus_fail_argument();
+	if (options->filter_class && strcmp(options->filter_class, APUS_CTL_FILTER_CLASS) != 0)
+		return apus_fail(
+			APUS_EINVAL,
+			"reader \"%s\": a watch list needs the filter class " APUS_CTL_FILTER_CLASS,
+			options->topic);
+	list = calloc(1, sizeof(*list));
+	if (!list)
+		return APUS_ENOMEM;
+	apus_mutex_init(&list->lock, PTHREAD_MUTEX_NORMAL);
+	rc = choose_member(list, options, member ? member : only_key(options->type));
+	if (rc == 0)
+		rc = make_condition(participant, options, &list->condition);
+	if (rc == 0)
+		rc = make_keys(list, keys, key_count, &list->keys);
+	if (rc == 0)
+		rc = create(participant, *options, list, reader_out);
+	if (rc != 0)
+		apus_ctl_watch_free(list);
+	return rc;
+}
+
+void apus_ctl_watch_free(struct apus_ctl_watch_list *list)
+{
+	if (!list)
+		return;
+	free_keys(list->keys, (struct keys){0});
+	free_condition(&list->condition);
+	free(list->member);
+	pthread_mutex_destroy(&list->lock);
+	free(list);
+}

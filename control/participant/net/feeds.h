@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The multicast groups and the networks that samples use. The caller holds the participant's lock, and
+ * no worker lock. */
+#ifndef APUS_CONTROL_PARTICIPANT_NET_FEEDS_H
+#define APUS_CONTROL_PARTICIPANT_NET_FEEDS_H
+
+#include "control/participant/core/participant.h"
+
+/* ---- membership.c ---- */
+
+/** Returns 0, or APUS_EINVAL with `why` if multicast.groups is invalid. */
+int apus_ctl_membership_check(const struct apus_participant *p, char *why, size_t why_bytes);
+/** Joins the group of a new reader's topic, and sets r->group. A refusal gives a warning, and unicast. */
+void apus_ctl_membership_join(struct apus_reader *r, const char *topic);
+/** Leaves r->group, unless another reader of the worker needs it. */
+void apus_ctl_membership_leave(const struct apus_reader *r);
+
+/* ---- paths.c ---- */
+
+/** Sets up send.paths and send.interfaces. Returns 0, APUS_EINVAL (with `why`) or APUS_ENOMEM. */
+int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes);
+/** Probes the networks and tells the workers. Returns when to call again. */
+struct apus_mono apus_ctl_paths_turn(struct apus_participant *p, struct apus_mono now);
+/** The same at once, after the interfaces may have changed. */
+void apus_ctl_paths_follow(struct apus_participant *p, struct apus_mono now);
+/** The address of this host on path 0 or 1, even while that is down. NULL unless two paths are in use. */
+const struct apus_dp_addr *apus_ctl_paths_own(const struct apus_participant *p, int path);
+/** Frees the state, once the workers are gone. */
+void apus_ctl_paths_close(struct apus_participant *p);
+
+#endif

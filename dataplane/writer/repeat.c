@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The current values of the keys that a reader has added to its watch list.
+ *
+ * The reader has passed the numbers of those samples, so the writer makes *repeats*: copies with new
+ * numbers and the original identity. A repeat is detached from its instance, and every other reader
+ * rejects it. Streams pass over repeats, and the reader on the network requests them like its history.
+ */
+#include "dataplane/writer/write.h"
+
+#define NONE APUS_SHM_NO_SLOT
+
+/* The samples that one call examines, and the bytes that it copies. */
+#define SLICE_SAMPLES 2048
+#define SLICE_BYTES   (UINT32_C(256) << 10)
+
+static bool is_owed(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
+{
+	const struct apus_dp_writer_state *s = &w->states[e->passed];
+
+	return s->match_id && apus_dp_repeat_is_for(e, s) && apus_dp_writer_acked_by(w, s) < e->seq;
+}
+
+/* Frees old repeats, and returns how many more a reader may have. A stopped reader leaves half of the
+ * slots to the others. While slots are plenty, a repeat stays until all readers have its GAP. */
+static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	struct apus_dp_cache *c = &w->cache;
+	uint32_t left = c->repeat_count, own = 0,
+		 slot = apus_dp_cache_find_from(c, w->first_repeat);
+
+	w->first_repeat = w->last + 1;
+	for (uint32_t next; left && slot != NONE; slot = next) {
+		const struct apus_dp_entry *e = &c->entries[slot];
+
+		next = apus_dp_cache_next(c, slot);
+		if (!e->is_repeat)
+			continue;
+		left--;
+		if (e->seq <= w->min_acked ||
+		    (c->repeat_count >= c->limits.repeat_slots / 4 && !is_owed(w, e))) {
+			apus_dp_cache_remove(c, slot);
+		} else {
+			w->first_repeat = apus_seq_min(w->first_repeat, e->seq);
+			own += e->passed == s->idx && is_owed(w, e);
+		}
+	}
+	return (uint32_t)apus_seq_max(
+		((int64_t)c->limits.repeat_slots - c->repeat_count - own + 1) / 2, 0);
+}
+
+static bool is_wanted(const struct apus_dp_cache *c, uint32_t slot,
+		      const struct apus_dp_predicate *keys, const struct apus_dp_predicate *filter)
+{
+	const struct apus_dp_entry *e = &c->entries[slot];
+
+	return !e->detached && e->kind == APUS_ALIVE &&
+	       c->instances[e->instance_idx].newest == slot &&
+	       apus_dp_predicate_eval(keys, e->payload, e->payload_bytes) == APUS_DP_PASS &&
+	       (!filter ||
+		apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) != APUS_DP_REJECT);
+}
+
+static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t state_idx)
+{
+	struct apus_dp_cache *c = &w->cache;
+	const uint32_t slot = apus_dp_cache_add_repeat(c, original, w->last + 1);
+	struct apus_dp_marks marks = *apus_dp_cache_marks(&c->entries[original]);
+
+	if (slot == NONE)
+		return false;
+	marks = apus_wire_is_original(marks.related_seq)
+			? apus_dp_marks_original(&marks.related_writer,
+						 apus_wire_original_seq(marks.related_seq), 0)
+			: apus_dp_marks_original(&w->config.guid, c->entries[original].seq, 0);
+	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &marks, sizeof(marks));
+	c->entries[slot].passed = state_idx;
+	w->last++;
+	return true;
+}
+
+/* A filtered stream covers the repeats of other readers with its next GAP. */
+static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
+		     struct apus_mono now)
+{
+	const apus_seq from = w->sent + 1;
+
+	apus_counter_add(&w->counters.current_values, (uint64_t)(w->last - w->sent));
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (s != to && s->tallies.has_filter)
+			s->rejected += w->last - w->sent;
+		if (s->reliable && apus_dp_writer_is_on_network(w, s) &&
+		    (s == to || !s->predicate)) {
+			apus_dp_writer_owes(w, s, from);
+			s->owed_last = w->last;
+		}
+	}
+	w->sent = w->last;
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		const struct apus_dp_destination *d = &w->destinations[i];
+		struct apus_dp_stream *st = &d->state->stream;
+
+		if (st->is_behind || (d->filtered && i != to->destination))
+			continue;
+		st->next.seq = from;
+		apus_dp_writer_pass_repeats(w, d, apus_dp_cache_find(&w->cache, from));
+		if (i == to->destination)
+			apus_dp_writer_heartbeat_all(w, d, 0, now);
+	}
+	if (to->local || to->shm) {
+		apus_dp_writer_fall_behind(w, to, from);
+		apus_dp_writer_catch_up(w, to, now);
+	}
+	if (to->shm)
+		apus_dp_ring_publish(w, to->shm);
+	w->worker->out.is_urgent = true;
+	apus_dp_writer_await_acks(w, now);
+}
+
+void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				 uint32_t slot)
+{
+	struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_entry *first = &w->cache.entries[slot], *all = w->cache.entries;
+
+	apus_dp_writer_cover(w, d, first->seq - 1, true);
+	for (; slot != NONE && all[slot].is_repeat && all[slot].seq == st->next.seq &&
+	       all[slot].passed == first->passed;
+	     slot = apus_dp_cache_next(&w->cache, slot))
+		st->covered = st->next.seq++;
+	for (uint32_t i = 0; i < d->state_count; i++)
+		if (!apus_dp_repeat_is_for(&all[apus_dp_cache_find(&w->cache, st->covered)],
+					   apus_dp_writer_member(w, d, i)))
+			apus_dp_writer_gap(w, apus_dp_writer_member(w, d, i), &d->addr,
+					   (struct apus_dp_gap_run){first->seq, st->next.seq,
+								    APUS_DP_GAP_FILTERED});
+}
+
+enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
+						struct apus_dp_repeat *job, struct apus_mono now)
+{
+	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &job->reader);
+	enum apus_dp_repeat_state state = APUS_DP_REPEAT_DONE;
+	struct apus_dp_cache *c = &w->cache;
+	uint32_t room, steps = 0, bytes = 0;
+
+	if (!s || !s->reliable || !c->limits.repeat_slots)
+		return APUS_DP_REPEAT_DONE;
+	job->end = job->end ? job->end : w->sent + 1;
+	apus_dp_writer_release(w, now);
+	if (w->sent != w->last || w->set_first)
+		return APUS_DP_REPEAT_BLOCKED;
+	(void)apus_dp_writer_purge(w, now);
+	if (w->shm_count)
+		apus_dp_writer_look_at_shm(w, now);
+	room = make_room(w, s);
+	for (uint32_t slot = apus_dp_cache_find_from(c, job->next);
+	     !state && slot != NONE && c->entries[slot].seq < job->end;
+	     slot = apus_dp_cache_next(c, slot)) {
+		job->next = c->entries[slot].seq;
+		if (++steps > SLICE_SAMPLES || bytes > SLICE_BYTES)
+			state = APUS_DP_REPEAT_MORE;
+		else if (!is_wanted(c, slot, job->keys, s->predicate))
+			continue;
+		else if (room-- == 0 || !add_repeat(w, slot, s->idx))
+			state = APUS_DP_REPEAT_BLOCKED;
+		bytes += c->entries[slot].payload_bytes;
+	}
+	if (w->sent != w->last)
+		announce(w, s, now);
+	return state;
+}

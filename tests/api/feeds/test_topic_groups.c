@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: multicast.groups chooses a topic's group, and readers work within and beyond a worker's groups. */
+#include "tests/api/support/route_pair.h"
+
+#include "control/policy/groups.h"
+
+#define TOPICS (APUS_DP_GROUP_MAX + 2)
+
+static uint32_t group_of(const char *rules, const char *topic)
+{
+	struct apus_dp_addr a;
+
+	assert_null(apus_ctl_topic_group(rules, topic, 0, AF_INET, &a));
+	return (uint32_t)a.ip[12] << 24 | (uint32_t)(a.ip[13] << 16 | a.ip[14] << 8 | a.ip[15]);
+}
+
+static void the_first_matching_rule_applies(void **state)
+{
+	static const char rules[] = "md/a=239.1.1.1, md/*=239.2.0.0/24,Orders=off";
+	static const char *const wrong[] = {"10.0.0.1", "a=", "ff15::1", "239.0.0.1/8", "on"};
+	struct apus_dp_addr a;
+
+	(void)state;
+	assert_int_equal(group_of(rules, "md/a"), 0xef010101);
+	assert_int_equal(group_of(rules, "md/b") >> 8, 0xef0200);
+	assert_int_equal(group_of(rules, "Orders"), 0);
+	assert_int_equal(group_of(rules, "abc"), 0xefff53ff); /* XXH32 gives 0x32d153ff */
+	assert_null(apus_ctl_topic_group("", "abc", 0, AF_INET6, &a));
+	assert_true(a.family == AF_INET6 && apus_dp_addr_is_multicast(&a));
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(wrong); i++)
+		assert_ptr_equal(apus_ctl_topic_group(wrong[i], "x", 0, AF_INET, &a), wrong[i]);
+}
+
+static void topics_beyond_the_limit_get_unicast(void **state)
+{
+	static const char *const settings[] = {"worker.mode", "spawned", "multicast", "on", NULL};
+	struct apus_participant *second;
+	struct apus_reader *readers[2];
+	struct apus_writer *writer;
+	struct route_pair pair;
+	struct apus_qos qos;
+	char topic[16];
+	const struct apus_endpoint_options o = {
+		.topic = topic, .type = &apus_shape_type, .qos = &qos};
+
+	(void)state;
+	route_open(&pair, ROUTE_UDP, 8, settings);
+	second = route_participant(&pair, 8, settings);
+	apus_qos_writer_default(&qos);
+	for (int i = 0; i < TOPICS; i++) {
+		snprintf(topic, sizeof(topic), "Group%d", i);
+		assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+		assert_int_equal(apus_reader_create(pair.r, &o, &readers[0]), 0);
+		assert_int_equal(apus_reader_create(second, &o, &readers[1]), 0);
+		assert_int_equal(apus_writer_wait_matched(writer, 2, 60 * SEC), 0);
+		assert_int_equal(apus_write(writer, &(struct apus_shape){.color = "A"}), 0);
+		for (int k = 0; k < 2; k++)
+			assert_int_equal(apus_reader_wait(readers[k], 60 * SEC), 0);
+		assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
+		assert_int_equal(route_writer_stat(writer, "writer.data") -
+					 route_writer_stat(writer, "writer.repairs"),
+				 i <= APUS_DP_GROUP_MAX ? 1 : 2);
+		/* The first topic gives its group back. */
+		for (int k = 0; k < 2 && i == 0; k++)
+			apus_reader_destroy(readers[k]);
+	}
+	apus_participant_destroy(second);
+	route_close(&pair);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_first_matching_rule_applies),
+		cmocka_unit_test(topics_beyond_the_limit_get_unicast),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a watch list selects keys, a change has a moment, and an added key brings its current value
+ * once, to that reader only. Method: each route, beside a reader without a filter.
+ */
+#include "tests/api/support/route_pair.h"
+
+#define PATIENCE (60 * SEC)
+#define MANY     10000
+#define KEYS(...)                           \
+	(const char *const[]){__VA_ARGS__}, \
+		sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *)
+
+static struct route_pair pair;
+static struct apus_writer *writer;
+static struct apus_reader *watcher, *bystander;
+static struct apus_sample_info info;
+
+static void open_feed(enum route route, uint32_t max_samples)
+{
+	struct apus_qos qos;
+	struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type, .qos = &qos};
+
+	print_message("%s\n", route_names[route]);
+	route_open(&pair, route, 7, (const char *const[]){"worker.mode", "spawned", NULL});
+	apus_qos_writer_default(&qos);
+	qos.durability = APUS_TRANSIENT_LOCAL;
+	qos.lease_ns = PATIENCE;
+	qos.max_samples = qos.max_instances = max_samples;
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	apus_qos_reader_default(&qos);
+	qos.durability = APUS_TRANSIENT_LOCAL;
+	qos.reliability = APUS_RELIABLE;
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = 2 * MANY;
+	o.worker_idx = pair.worker_idx;
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, NULL, 0, &watcher), 0);
+	assert_int_equal(apus_reader_create(pair.r, &o, &bystander), 0);
+	assert_int_equal(apus_writer_wait_matched(writer, 2, PATIENCE), 0);
+	assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
+}
+
+static void quote(const char *key, int x)
+{
+	struct apus_shape shape = {.x = x};
+
+	snprintf(shape.color, sizeof(shape.color), "%s", key);
+	assert_int_equal(apus_write(writer, &shape), 0);
+}
+
+static void settle(void)
+{
+	assert_int_equal(apus_reader_wait_filter(watcher, PATIENCE), 0);
+	assert_int_equal(apus_writer_wait_acked(writer, PATIENCE), 0);
+}
+
+static int next_x(struct apus_reader *reader)
+{
+	struct apus_shape shape;
+
+	while (apus_take_next(reader, &shape, &info, NULL) != 1)
+		assert_int_equal(apus_reader_wait(reader, PATIENCE), 0);
+	return shape.x;
+}
+
+/* The bystander has had the `written` samples in order, and nothing else has come or is lost. */
+static void close_feed(int written)
+{
+	struct apus_reader *readers[] = {watcher, bystander};
+	struct apus_lost_status lost;
+	struct apus_shape shape;
+
+	for (int x = 1; x <= written; x++)
+		assert_int_equal(next_x(bystander), x);
+	settle();
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(apus_take_next(readers[i], &shape, NULL, NULL), 0);
+	apus_writer_destroy(writer);
+	for (int i = 0; i < 2; i++) {
+		route_match(&pair, NULL, 0, readers[i], 0);
+		assert_int_equal(apus_reader_lost_status(readers[i], NULL, &lost), 0);
+		assert_int_equal(lost.total, 0);
+	}
+	route_close(&pair);
+}
+
+static void an_added_key_brings_its_value_and_then_its_updates(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		open_feed(route, 0);
+		quote("O'Neil", 1);
+		quote("B", 2);
+		settle();
+		assert_int_equal(apus_reader_watch(watcher, KEYS("O'Neil", "unknown", "O'Neil")),
+				 0);
+		assert_int_equal(apus_reader_wait_filter(watcher, PATIENCE), 0);
+		assert_int_equal(apus_reader_wait_filter(watcher, 0), 0);
+		quote("O'Neil", 3);
+		assert_int_equal(next_x(watcher), 1);
+		assert_int_equal(info.seq, 1);
+		assert_int_equal(next_x(watcher), 3);
+		/* The writer may never see the list without the key. */
+		assert_int_equal(apus_reader_unwatch(watcher, KEYS("O'Neil")), 0);
+		assert_int_equal(apus_reader_watch(watcher, KEYS("O'Neil")), 0);
+		assert_int_equal(next_x(watcher), 3);
+		assert_int_equal(apus_reader_set_watch_list(watcher, KEYS("B", "O'Neil")), 0);
+		assert_int_equal(next_x(watcher), 2);
+		assert_true(apus_reader_set_filter(watcher, "x > %0", KEYS("4"), NULL) > 0);
+		settle();
+		quote("B", 4);
+		quote("C", 5);
+		quote("O'Neil", 6);
+		assert_int_equal(next_x(watcher), 6);
+		close_feed(6);
+	}
+}
+
+static void watch_many(enum route route, uint32_t max_samples)
+{
+	static char names[MANY][24];
+	static const char *keys[MANY];
+
+	open_feed(route, max_samples);
+	for (int i = 0; i < MANY; i++) {
+		snprintf(names[i], sizeof(names[i]), "OPTION.2030.%06d", i);
+		quote(keys[i] = names[i], i + 1);
+	}
+	settle();
+	assert_int_equal(apus_reader_watch(watcher, keys + 1, MANY - 1), 0);
+	for (int x = 2; x <= MANY; x++)
+		assert_int_equal(next_x(watcher), x);
+	assert_int_equal(route_writer_stat(writer, "writer.current_values"), MANY - 1);
+	if (route == ROUTE_SHM) {
+		const uint64_t filtered = route_writer_stat(writer, "writer.filtered");
+
+		quote(keys[0], MANY + 1);
+		assert_int_equal(route_writer_stat(writer, "writer.filtered"), filtered + 1);
+	}
+	close_feed(MANY + (route == ROUTE_SHM));
+}
+
+static void ten_thousand_keys_work_with_any_limits(void **state)
+{
+	(void)state;
+	watch_many(ROUTE_SHM, 0);
+	watch_many(ROUTE_UDP, 0);
+	watch_many(ROUTE_UDP, MANY);
+}
+
+/* An update that races with the change must not arrive a second time as the current value. */
+static void a_busy_key_has_no_duplicate(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		open_feed(route, 0);
+		for (int x = 1; x <= 20; x++) {
+			const char key[] = {(char)('A' + x), '\0'};
+
+			assert_int_equal(apus_reader_watch(watcher, KEYS(key)), 0);
+			quote(key, x);
+			assert_int_equal(next_x(watcher), x);
+		}
+		close_feed(20);
+	}
+}
+
+static void a_wider_filter_has_a_moment(void **state)
+{
+	char filter[32];
+
+	(void)state;
+	open_feed(ROUTE_UDP, 0);
+	for (int x = 1; x <= 50; x++) {
+		snprintf(filter, sizeof(filter), "x <= %d", x);
+		assert_true(apus_reader_set_filter(bystander, filter, NULL, 0, NULL) > 0);
+		assert_int_equal(apus_reader_wait_filter(bystander, PATIENCE), 0);
+		quote(filter, x);
+	}
+	close_feed(50);
+}
+
+static void a_bad_key_changes_nothing(void **state)
+{
+	const struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type};
+	struct apus_reader *by_x;
+
+	(void)state;
+	open_feed(ROUTE_SAME, 0);
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, "z", NULL, 0, &by_x),
+			 APUS_EFILTER);
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, "x", KEYS("+02", "003"), &by_x),
+			 0);
+	assert_int_equal(apus_reader_watch(by_x, KEYS("1", "1) OR (x > 0")), APUS_EFILTER);
+	assert_non_null(strstr(apus_last_error(APUS_EFILTER), "1) OR"));
+	assert_int_equal(apus_reader_watch(by_x, KEYS("1", NULL)), APUS_EINVAL);
+	assert_int_equal(apus_reader_watch(bystander, KEYS("A")), APUS_EINVAL);
+	assert_int_equal(apus_reader_unwatch(by_x, KEYS("2")), 0);
+	quote("A", 1);
+	quote("B", 2);
+	quote("C", 3);
+	assert_int_equal(next_x(by_x), 3);
+	close_feed(3);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_added_key_brings_its_value_and_then_its_updates),
+		cmocka_unit_test(ten_thousand_keys_work_with_any_limits),
+		cmocka_unit_test(a_busy_key_has_no_duplicate),
+		cmocka_unit_test(a_wider_filter_has_a_moment),
+		cmocka_unit_test(a_bad_key_changes_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
