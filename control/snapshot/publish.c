@@ -652,6 +652,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));
 		out->translated = translation_of(reader, writer, writer) != 0;
+		out->never_blocks = reader->record->traits & APUS_TRAIT_NEVER_BLOCKS;
 		out->publisher = writer->record->group;
 		out->strength = writer->record->qos.strength;
 		if (writer->record->qos.history == APUS_KEEP_LAST)

@@ -123,6 +123,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	}
 	s->publisher = m->publisher;
 	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);
+	s->may_drop = m->never_blocks && apus_wire_peer_is_apus(&m->peer);
 	s->liveliness = m->liveliness;
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;

@@ -30,7 +30,7 @@ enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_
  * has been counted as lost then, and is no sign that those HEARTBEATs were forged. */
 static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
 {
-	if (!s->replaces || !s->tallies.is_shared)
+	if (!(s->replaces || s->may_drop) || !s->tallies.is_shared)
 		return false;
 	return seq < s->window.lost_end || seq < s->tallies.reached.end;
 }

@@ -32,7 +32,8 @@ static void check_sequence(const struct item *writer, const struct item *reader,
 	      "sample %jd of writer %d came after %jd", index, writer->idx, next - 1);
 	check(HOLES,
 	      count_passing(writer, reader, MAX(next, first_owed(writer, reader)), index) == 0 ||
-		      !gets_all(writer, reader),
+		      !gets_all(writer, reader) ||
+		      strcmp(scene_setting(&scene.all, "reader.never_block", "off"), "on") == 0,
 	      reader, "sample %jd of writer %d came after %jd", index, writer->idx, next - 1);
 }
 
