@@ -76,6 +76,8 @@ void losses_report(const struct reader_losses *l)
 	if (l->total == 0)
 		return;
 	apus_log_flush();
+	/* The command has stopped taking, so further drops are no news. */
+	apus_set_log_handler(NULL, NULL, APUS_LOG_ERROR);
 	complain("%" PRIu64 " samples were lost: %s", l->total, remedy(l));
 }
 

@@ -6,3 +6,5 @@ test('api-threads-write-ring', executable('test_write_ring', 'test_write_ring.c'
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
 test('api-threads-waits', executable('test_waits', 'test_waits.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
+test('api-threads-packing', executable('test_packing', 'test_packing.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)

@@ -4,6 +4,7 @@ foreach name : [
   'data',
   'info',
   'message',
+  'report',
 ]
   test('wire-rtps-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')

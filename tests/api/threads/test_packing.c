@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: a sample that is held for packing leaves without a further call, and KEEP_LAST does not replace it.
+ * Method: the worker is told that a send is very slow, so it packs however fast this machine writes.
+ */
+#include "tests/api/threads/pair.h"
+
+#include <sys/wait.h>
+
+#define BURST 25
+
+static void open_writer(struct pair *p, const char *mode, const char *domain)
+{
+	const char *const settings[] = {"shm", "off", "worker.mode", mode, "domain", domain, NULL};
+
+	pair_open(p, ROUTE_SAME, settings);
+	p->qos.history = APUS_KEEP_LAST;
+	assert_int_equal(apus_writer_create(p->route.w, &p->options, &p->writer), 0);
+	assert_int_equal(apus_writer_wait_matched(p->writer, 1, PATIENCE_NS), 0);
+}
+
+static void write_burst(const struct pair *p)
+{
+	struct apus_dp_worker *w = p->route.w->workers[0];
+
+	for (int32_t x = 0; x < BURST; x++) {
+		apus_dp_worker_take_turn(w);
+		w->pack.send_ns = PATIENCE_NS;
+		apus_dp_worker_end_turn(w);
+		assert_int_equal(pair_write(p, x), 0);
+	}
+	assert_true(w->pack.streak > APUS_DP_PACK_AFTER);
+}
+
+static void write_in_child(const char *domain)
+{
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0)
+		_exit(execl("/proc/self/exe", "writer", domain, (char *)NULL));
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
+static void held_samples_leave_by_themselves(void **state)
+{
+	static const char *const modes[] = {"spawned", "driven", NULL};
+	struct pair reading, writing;
+	char domain[16];
+
+	(void)state;
+	pair_open(&reading, ROUTE_SAME,
+		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
+	assert_int_equal(apus_reader_create(reading.route.r, &reading.options, &reading.reader), 0);
+	snprintf(domain, sizeof(domain), "%u", reading.route.r->config.domain);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(modes); i++) {
+		if (modes[i]) {
+			open_writer(&writing, modes[i], domain);
+			write_burst(&writing);
+		} else {
+			write_in_child(domain);
+		}
+		for (int32_t x = 0; x < BURST;) {
+			struct apus_shape_extended shape;
+			struct apus_sample_info info;
+
+			assert_int_equal(apus_reader_wait(reading.reader, PATIENCE_NS), 0);
+			if (apus_take_next(reading.reader, &shape, &info, NULL) == 1 &&
+			    info.valid_data)
+				assert_int_equal(shape.x, x++);
+		}
+		if (modes[i])
+			route_close(&writing.route);
+	}
+	route_close(&reading.route);
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(held_samples_leave_by_themselves)};
+	static struct pair p;
+
+	if (argc == 1)
+		return cmocka_run_group_tests(tests, NULL, NULL);
+	open_writer(&p, "driven", argv[1]);
+	write_burst(&p);
+	return 0;
+}
