@@ -18,6 +18,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#define REMOVAL_BUCKETS 2048
+
 struct key {
 	char *literal; /* in SQL */
 	bool is_added;
@@ -39,7 +44,8 @@ struct apus_ctl_watch_list {
 	char *member;
 	bool takes_numbers, wants_values;
 	uint64_t additions;
-	struct apus_mono narrowed; /* when stored samples were last pruned */
+	struct apus_mono
+		removed[REMOVAL_BUCKETS]; /* when a key with that hash last left the list */
 	struct keys keys;
 	struct condition condition;
 };
@@ -223,20 +229,44 @@ static int64_t install(struct apus_reader *r, struct keys keys, const struct con
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
-/* A value that the reader has received since the list last narrowed is not delivered again. */
-static void expect_values(struct apus_reader *r)
+static struct apus_mono *removal_of(struct apus_ctl_watch_list *list, const struct key *key)
 {
+	return &list->removed[XXH3_64bits(key->literal, strlen(key->literal)) % REMOVAL_BUCKETS];
+}
+
+static bool contains(struct keys keys, const struct key *key)
+{
+	return bsearch(key, keys.at, keys.count, sizeof(*key), compare_keys) != NULL;
+}
+
+/* The reader drops a value that it has had already, unless that may have been before its key left. */
+static void expect_values(struct apus_reader *r, struct keys given)
+{
+	struct apus_mono *since = &r->dp->inbox.repeats_since;
+	int64_t removed_ns = 0;
+
+	for (size_t i = 0; i < given.count; i++)
+		if (!contains(r->watch->keys, &given.at[i]))
+			removed_ns =
+				apus_seq_max(removed_ns, removal_of(r->watch, &given.at[i])->ns);
 	r->watch->additions++;
 	apus_dp_worker_take_turn(r->worker);
-	r->dp->inbox.repeats_since = apus_mono_add(r->watch->narrowed, 1);
+	since->ns = apus_seq_max(since->ns, removed_ns + 1);
 	apus_dp_worker_end_turn(r->worker);
 }
 
-static void note_narrowed(struct apus_reader *r)
+static void note_removals(struct apus_reader *r, struct keys next)
 {
+	const struct keys old = r->watch->keys;
+	struct apus_mono now;
+
+	/* Samples are timed by either clock. */
 	apus_dp_worker_take_turn(r->worker);
-	r->watch->narrowed = apus_quick_mono(&r->worker->clock);
+	now.ns = apus_seq_max(apus_quick_mono(&r->worker->clock).ns, apus_mono_now().ns);
 	apus_dp_worker_end_turn(r->worker);
+	for (size_t i = 0; i < old.count; i++)
+		if (!contains(next, &old.at[i]))
+			*removal_of(r->watch, &old.at[i]) = now;
 }
 
 static int apply(struct apus_reader *r, struct keys given, enum edit edit)
@@ -253,7 +283,7 @@ static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 			list->keys.at[i].is_added = false;
 	added = merge(list->keys, given, edit, &next);
 	if (added && list->wants_values)
-		expect_values(r);
+		expect_values(r, given);
 	if (added || next.count != list->keys.count)
 		result = install(r, next, &list->condition);
 	if (result < 0) {
@@ -261,7 +291,7 @@ static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 		return (int)result;
 	}
 	if (next.count < list->keys.count + added)
-		note_narrowed(r);
+		note_removals(r, next);
 	free_keys(list->keys, next);
 	list->keys = next;
 	return 0;

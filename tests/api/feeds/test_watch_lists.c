@@ -155,11 +155,14 @@ static void a_busy_key_has_no_duplicate(void **state)
 	for (enum route route = 0; route < ROUTES; route++) {
 		open_feed(route, 0);
 		for (int x = 1; x <= 20; x++) {
-			const char key[] = {(char)('A' + x), '\0'};
+			const char key[] = {(char)('A' + x), '\0'},
+				   previous[] = {(char)(*key - 1), '\0'};
 
 			assert_int_equal(apus_reader_watch(watcher, KEYS(key)), 0);
 			quote(key, x);
 			assert_int_equal(next_x(watcher), x);
+			/* Nor may the removal of another key bring it back. */
+			assert_int_equal(apus_reader_unwatch(watcher, KEYS(previous)), 0);
 		}
 		close_feed(20);
 	}
