@@ -45,9 +45,12 @@ int apus_ros_client_create_with(struct apus_ros_node *node,
 				const struct apus_service_options *options, unsigned flags,
 				struct apus_ros_client **client_out)
 {
-	struct apus_ros_client *client = calloc(1, sizeof(*client));
+	struct apus_ros_client *client;
 	int rc;
 
+	if (!client_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	client = calloc(1, sizeof(*client));
 	if (!client)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	rc = apus_ros_end_open(&client->end, node, options, flags, true);
@@ -80,6 +83,11 @@ void apus_ros_client_destroy(struct apus_ros_client *client)
 struct apus_reader *apus_ros_client_reader(const struct apus_ros_client *client)
 {
 	return client ? client->end.reader : NULL;
+}
+
+struct apus_writer *apus_ros_client_writer(const struct apus_ros_client *client)
+{
+	return client ? client->end.writer : NULL;
 }
 
 /* ---- sending ---- */

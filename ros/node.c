@@ -168,9 +168,9 @@ static int create_hashed(struct apus_participant *participant,
 	return apus_ros_forward(rc);
 }
 
-int apus_ros_endpoint_create(struct apus_ros_node *node,
-			     const struct apus_endpoint_options *options, unsigned flags,
-			     struct apus_writer **writer_out, struct apus_reader **reader_out)
+static int create_endpoint(struct apus_ros_node *node, const struct apus_endpoint_options *options,
+			   unsigned flags, struct apus_writer **writer_out,
+			   struct apus_reader **reader_out)
 {
 	char topic[APUS_ROS_NAME_BYTES];
 	struct apus_endpoint_options dds;
@@ -206,14 +206,28 @@ int apus_ros_publisher_create(struct apus_ros_node *node,
 			      const struct apus_endpoint_options *options,
 			      struct apus_writer **writer_out)
 {
-	return apus_ros_endpoint_create(node, options, 0, writer_out, NULL);
+	return create_endpoint(node, options, 0, writer_out, NULL);
 }
 
 int apus_ros_subscription_create(struct apus_ros_node *node,
 				 const struct apus_endpoint_options *options,
 				 struct apus_reader **reader_out)
 {
-	return apus_ros_endpoint_create(node, options, 0, NULL, reader_out);
+	return create_endpoint(node, options, 0, NULL, reader_out);
+}
+
+int apus_ros_publisher_create_with(struct apus_ros_node *node,
+				   const struct apus_endpoint_options *options, unsigned flags,
+				   struct apus_writer **writer_out)
+{
+	return create_endpoint(node, options, flags, writer_out, NULL);
+}
+
+int apus_ros_subscription_create_with(struct apus_ros_node *node,
+				      const struct apus_endpoint_options *options, unsigned flags,
+				      struct apus_reader **reader_out)
+{
+	return create_endpoint(node, options, flags, NULL, reader_out);
 }
 
 void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer)

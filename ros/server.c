@@ -14,9 +14,12 @@ int apus_ros_service_create_with(struct apus_ros_node *node,
 				 const struct apus_service_options *options, unsigned flags,
 				 struct apus_ros_service **service_out)
 {
-	struct apus_ros_service *service = calloc(1, sizeof(*service));
+	struct apus_ros_service *service;
 	int rc;
 
+	if (!service_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	service = calloc(1, sizeof(*service));
 	if (!service)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	rc = apus_ros_end_open(&service->end, node, options, flags, false);

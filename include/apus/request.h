@@ -91,7 +91,7 @@ APUS_API int64_t apus_requester_receive(struct apus_requester *requester, int64_
 /** The same, but lends the reply. Give it back with apus_return() on apus_requester_reader(). */
 APUS_API int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
 					       struct apus_sample *reply_out, int64_t timeout_ns);
-/** The sequence number of the oldest open request, or 0 if none is open. */
+/** The sequence number of the oldest open request; 0 if none is open, or APUS_EINVAL. */
 APUS_API int64_t apus_requester_oldest(const struct apus_requester *requester);
 /** Closes a request and discards its reply. The replier is not told. Returns 0 or APUS_ENOENT. */
 APUS_API int apus_requester_cancel(struct apus_requester *requester, int64_t seq);

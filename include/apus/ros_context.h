@@ -59,12 +59,14 @@ enum apus_ros_flag {
 	APUS_ROS_IGNORE_LOCAL = 2 /**< a subscription matches no publisher of its context */
 };
 
-/** Creates a publisher if `writer_out` is set, and else a subscription. Returns as
- *  apus_ros_publisher_create(). */
-APUS_API int apus_ros_endpoint_create(struct apus_ros_node *node,
-				      const struct apus_endpoint_options *options, unsigned flags,
-				      struct apus_writer **writer_out,
-				      struct apus_reader **reader_out);
+/** apus_ros_publisher_create() with flags. */
+APUS_API int apus_ros_publisher_create_with(struct apus_ros_node *node,
+					    const struct apus_endpoint_options *options,
+					    unsigned flags, struct apus_writer **writer_out);
+/** apus_ros_subscription_create() with flags. */
+APUS_API int apus_ros_subscription_create_with(struct apus_ros_node *node,
+					       const struct apus_endpoint_options *options,
+					       unsigned flags, struct apus_reader **reader_out);
 
 /* ---- services ---- */
 
@@ -93,6 +95,8 @@ APUS_API int apus_ros_service_respond_encoded(struct apus_ros_service *service,
 APUS_API int apus_ros_client_create_with(struct apus_ros_node *node,
 					 const struct apus_service_options *options, unsigned flags,
 					 struct apus_ros_client **client_out);
+/** The writer of the requests, whose GUID identifies the client. The client owns it. Any thread. */
+APUS_API struct apus_writer *apus_ros_client_writer(const struct apus_ros_client *client);
 /** True if a server is matched in both directions. Any thread. */
 APUS_API bool apus_ros_client_has_server(struct apus_ros_client *client);
 /** apus_ros_client_send() with such an encoder. It does not wait: without a server the request is lost. */

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+subdir('rmw')
 if not have_idl
   subdir_done()
 endif

@@ -190,7 +190,9 @@ int64_t apus_requester_oldest(const struct apus_requester *requester)
 {
 	int64_t seq = 0;
 
-	for (uint32_t i = 0; requester && i < requester->count; i++)
+	if (!requester)
+		return apus_fail_argument();
+	for (uint32_t i = 0; i < requester->count; i++)
 		if (seq == 0 || requester->pending[i].seq < seq)
 			seq = requester->pending[i].seq;
 	return seq;

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Contexts and nodes. An endpoint shares its node and a node its context, so ROS may end them in any order. */
+#ifndef RMW_APUS_CORE_CONTEXT_HPP
+#define RMW_APUS_CORE_CONTEXT_HPP
+
+#include "core/graph.hpp"
+#include "core/types.hpp"
+
+namespace rmw_apus
+{
+
+struct Locator {
+	bool is_ipv6;
+	std::string address;
+	uint16_t port;
+};
+
+struct Context {
+	/** The APUS_ variables take the place of `options.config`. */
+	explicit Context(const apus_ros_context_options &options);
+
+	/** Where the participant receives messages. */
+	std::vector<Locator> locators() const;
+
+	Types types;
+	const Owned<apus_ros_context, apus_ros_context_destroy> handle;
+	Graph graph;
+};
+
+struct Node {
+	Node(std::shared_ptr<Context> owner, const char *name, const char *name_space);
+
+	/** The options of an endpoint. They point into the arguments. */
+	apus_endpoint_options options_for(const char *name, const Layout &layout,
+					  const apus_qos &qos) const;
+
+	const std::shared_ptr<Context> context;
+	Owned<apus_ros_node, apus_ros_node_destroy> handle;
+};
+
+} // namespace rmw_apus
+
+#endif

@@ -1,0 +1,4 @@
+string frame
+float64 range
+Point[] points
+uint8[] data

@@ -1,0 +1,2 @@
+float32 x
+float32 y

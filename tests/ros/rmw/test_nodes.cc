@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the plug-in's topics, services, events, graph and wait sets work. Method: two contexts with
+ * default settings, and again as Humble without shared memory.
+ */
+#include "support.hpp"
+
+using namespace rmw_apus;
+using namespace test_msgs::msg;
+using Service = test_msgs::srv::BasicTypes;
+
+static constexpr int64_t ms = 1000000, patient_ns = 30000 * ms;
+static const char *distro = "jazzy";
+
+static std::shared_ptr<Node> make_node(const char *name, const char *range = "LOCALHOST")
+{
+	const apus_ros_context_options options{"/cell", distro, nullptr, nullptr, "9", range, ""};
+
+	return std::make_shared<Node>(std::make_shared<Context>(options), name, "/ns");
+}
+
+static apus_qos qos_of(bool is_writer, apus_ros_profile profile = APUS_ROS_DEFAULT)
+{
+	apus_qos qos;
+
+	apus_ros_qos(profile, is_writer, &qos);
+	return qos;
+}
+
+static bool is_ready(const Waitable &member, int64_t timeout_ns = patient_ns)
+{
+	WaitSet set;
+	void *slot = &set;
+
+	set.add(member, &slot);
+	return set.wait(timeout_ns);
+}
+
+/* ROS also looks again after each 100 ms. */
+template <class Condition> static void await(Graph &graph, Condition condition)
+{
+	for (int quiet = 0; !condition(); quiet += !is_ready(graph.guard(), 100 * ms))
+		assert_true(quiet < 300);
+}
+
+template <class Message> struct Pair {
+	explicit Pair(const Filter &filter = {}, const apus_qos &offered = qos_of(true),
+		      const apus_qos &requested = qos_of(false))
+	    : publisher(talker, layout<Message>(), "/t", offered),
+	      subscription(listener, layout<Message>(), "/t", requested, 0, filter)
+	{
+		check(apus_writer_wait_matched(publisher.writer(), 1, patient_ns));
+	}
+
+	Message next()
+	{
+		Message message;
+
+		do
+			assert_true(is_ready(subscription));
+		while (!subscription.take(&message, info));
+		return message;
+	}
+
+	std::shared_ptr<Node> talker = make_node("talker"), listener = make_node("listener");
+	Publisher publisher;
+	Subscription subscription;
+	MessageInfo info{};
+};
+
+static void large_serialised_and_malformed_messages(void **)
+{
+	Pair<Cloud> pair;
+	std::vector<uint8_t> payload;
+	Cloud cloud;
+
+	cloud.points.assign(1000, Point().set__y(2));
+	cloud.data.assign(6000001, 7);
+	pair.publisher.publish(&cloud);
+	assert_true(is_ready(pair.subscription));
+	assert_true(pair.subscription.take_serialised(
+		[&](size_t bytes) { return payload.resize(bytes), payload.data(); }, pair.info));
+	pair.publisher.publish_serialised(payload.data(), 100);
+	pair.publisher.publish_serialised(payload.data(), payload.size());
+	assert_true(pair.next() == cloud);
+	assert_int_equal(pair.info.sample.seq, 3);
+	assert_false(is_ready(pair.subscription, 0) || pair.publisher.loans());
+}
+
+static void a_type_that_only_idl_can_express(void **)
+{
+	Pair<Letter> pair;
+
+	pair.publisher.publish(&Letter().set__value('q'));
+	assert_int_equal(pair.next().value, 'q');
+}
+
+static void loans(void **)
+{
+	Pair<Grid> pair;
+	auto *grid = static_cast<Grid *>(pair.publisher.borrow());
+	std::vector<uint8_t> big_endian(encapsulation_bytes + sizeof(Grid));
+
+	grid->cells.fill(5);
+	pair.publisher.publish_loan(grid);
+	big_endian.back() = 5;
+	pair.publisher.publish_serialised(big_endian.data(), big_endian.size());
+	for (int i = 0; i < 2; i++) {
+		assert_true(is_ready(pair.subscription));
+		const void *taken = pair.subscription.take_loan(pair.info);
+
+		assert_int_equal(static_cast<const Grid *>(taken)->cells.back(), 5);
+		pair.subscription.return_loan(taken);
+		assert_int_equal(error_of([&] { pair.subscription.return_loan(taken); }),
+				 APUS_EINVAL);
+	}
+}
+
+static void the_writer_filters(void **)
+{
+	const auto pick = [](const apus_stat *stat, void *count) {
+		if (std::string(stat->name) == "writer.filtered")
+			*static_cast<uint64_t *>(count) = stat->value;
+	};
+	Pair<Point> pair({"x = %0", {"3.14159"}});
+	uint64_t filtered = 0;
+
+	assert_int_equal(error_of([&] {
+				 pair.subscription.set_filter({"z = 1", {}});
+			 }),
+			 APUS_EFILTER);
+	assert_string_equal(pair.subscription.filter().expression.c_str(), "x = %0");
+	pair.publisher.publish(&Point().set__x(3));
+	pair.publisher.publish(&Point().set__x(3.14159F));
+	assert_true(pair.next().x == 3.14159F);
+	apus_visit_writer_stats(pair.publisher.writer(), pick, &filtered);
+	assert_int_equal(filtered, 1);
+	pair.subscription.set_filter({});
+	do
+		pair.publisher.publish(&Point().set__x(4));
+	while (!is_ready(pair.subscription, 10 * ms));
+	assert_true(pair.next().x == 4);
+}
+
+static void local_publications_can_be_ignored(void **)
+{
+	Pair<Point> pair;
+	Subscription local(pair.talker, layout<Point>(), "/t", qos_of(false),
+			   APUS_ROS_IGNORE_LOCAL);
+	Subscription remote(pair.listener, layout<Point>(), "/t", qos_of(false),
+			    APUS_ROS_IGNORE_LOCAL);
+
+	check(apus_writer_wait_matched(pair.publisher.writer(), 2, patient_ns));
+	pair.publisher.publish(&Point().set__x(1));
+	assert_true(is_ready(remote));
+	assert_false(is_ready(local, 0));
+}
+
+struct Counter {
+	static void add(const void *user, size_t events)
+	{
+		static_cast<const Counter *>(user)->count += events;
+		static_cast<const Counter *>(user)->called.set();
+	}
+
+	mutable std::atomic<size_t> count{0};
+	Guard called;
+};
+
+static void callbacks_count_what_can_be_taken(void **)
+{
+	const Counter counter;
+	Pair<Point> pair;
+	Event &lost = pair.subscription.event(Event::lost);
+
+	for (int i = 0; i < 15; i++) {
+		pair.publisher.publish(&Point().set__x(1));
+		check(apus_writer_wait_acked(pair.publisher.writer(), patient_ns));
+	}
+	pair.next();
+	pair.subscription.set_callback({Counter::add, &counter});
+	assert_true(is_ready(counter.called, 0));
+	assert_int_equal(counter.count, 9);
+	pair.publisher.publish(&Point().set__x(1));
+	assert_true(is_ready(counter.called));
+	assert_int_equal(counter.count, 10);
+	assert_false(is_ready(lost, 0));
+	assert_int_equal(lost.take().first.total, 0);
+}
+
+static Event::Status next_event(Endpoint &endpoint, Event::Kind kind)
+{
+	assert_true(is_ready(endpoint.event(kind)));
+	return endpoint.event(kind).take().first;
+}
+
+static void events(void **)
+{
+	apus_qos offered = qos_of(true), requested = qos_of(false);
+	const Counter counter;
+
+	offered.deadline_ns = requested.deadline_ns = offered.lease_ns = 20 * ms;
+	offered.liveliness = APUS_MANUAL_BY_TOPIC;
+	Pair<Point> pair({}, offered, requested);
+	Subscription latched(pair.listener, layout<Point>(), "/t", qos_of(false, APUS_ROS_LATCHED));
+	Subscription other(pair.listener, layout<Grid>(), "/t", qos_of(false));
+
+	pair.publisher.event(Event::matched).set_callback({Counter::add, &counter});
+	assert_true(is_ready(counter.called));
+	assert_int_equal(next_event(pair.publisher, Event::matched).current, 1);
+	assert_false(is_ready(pair.publisher.event(Event::matched), 0));
+	assert_int_equal(next_event(pair.subscription, Event::matched).total, 1);
+	assert_int_equal(next_event(pair.publisher, Event::incompatible_qos).total, 1);
+	assert_int_equal(next_event(latched, Event::incompatible_qos).last_policy,
+			 APUS_POLICY_DURABILITY);
+	assert_true(next_event(pair.publisher, Event::incompatible_type).total > 0);
+	assert_true(next_event(other, Event::incompatible_type).total > 0);
+	pair.publisher.publish(&Point().set__x(1));
+	assert_true(next_event(pair.publisher, Event::deadline).total > 0);
+	assert_true(next_event(pair.subscription, Event::deadline).total > 0);
+	assert_true(next_event(pair.publisher, Event::liveliness).total > 0);
+	while (next_event(pair.subscription, Event::liveliness).not_alive != 1)
+		;
+}
+
+static ServiceLayout service_layout()
+{
+	return layout_of(
+		rosidl_typesupport_introspection_cpp::get_service_type_support_handle<Service>());
+}
+
+static RequestId take_request(Server &server, const char *expected)
+{
+	Service::Request request;
+	ServiceInfo info;
+
+	assert_true(is_ready(server) && server.take(&request, info));
+	assert_string_equal(request.string_value.c_str(), expected);
+	return info.id;
+}
+
+static void expect_response(Client &client, const RequestId &id, int value)
+{
+	Service::Response response;
+	ServiceInfo info;
+
+	assert_true(is_ready(client) && client.take(&response, info));
+	assert_true(info.id == id && response.int32_value == value);
+}
+
+static void services(void **)
+{
+	const ServiceQos qos{qos_of(true), qos_of(false)};
+	const auto node = make_node("client");
+	Client patient(node, service_layout(), "/s", qos);
+	auto busy = std::make_unique<Client>(make_node("busy"), service_layout(), "/s", qos);
+
+	assert_false(patient.has_server());
+	for (int i = 0; i < 8300; i++) /* more than a client keeps open */
+		patient.send(&Service::Request().set__string_value("lost"));
+	Server server(make_node("server"), service_layout(), "/s", qos);
+	Graph &graph = server.context().graph;
+
+	await(node->context->graph, [&] { return patient.has_server() && busy->has_server(); });
+	assert_int_equal(patient.send(&Service::Request().set__string_value("first")), 8301);
+	const RequestId first = take_request(server, "first");
+
+	/* Responses to another client displace nothing. */
+	server.respond(first, &Service::Response().set__int32_value(-1));
+	for (int i = 0; i < 30; i++) {
+		busy->send(&Service::Request().set__string_value("more"));
+		const RequestId id = take_request(server, "more");
+
+		server.respond(id, &Service::Response().set__int32_value(i));
+		expect_response(*busy, id, i);
+	}
+	expect_response(patient, first, -1);
+	assert_true(graph.names_and_types({Selection::services, false, true, "server", "/ns"}) ==
+		    (NamesAndTypes{{"/s", {"test_msgs/srv/BasicTypes"}}}));
+
+	busy->send(&Service::Request().set__string_value("last"));
+	assert_true(is_ready(server));
+	busy.reset();
+	await(graph, [&] { return graph.nodes().size() == 2; });
+	server.respond(take_request(server, "last"), &Service::Response().set__int32_value(0));
+}
+
+static void the_graph_follows_nodes(void **)
+{
+	const auto hermit = make_node("hermit", "OFF");
+	Pair<Point> pair;
+	auto second = std::make_shared<Node>(pair.talker->context, "second", "/");
+	Graph &graph = pair.listener->context->graph;
+	const Selection of_second{Selection::topics, true, false, "second", "/"};
+
+	await(graph, [&] { return graph.nodes().size() == 3 && graph.count("rt/t", true) == 1; });
+	const EndpointInfo info = graph.endpoints("/t", false, true).at(0);
+
+	assert_true(info.node_name == "talker" && info.node_name_space == "/ns");
+	assert_true(info.type == "test_msgs/msg/Point" && info.type_hash.size() == 71 &&
+		    info.qos.depth == 10);
+	assert_string_equal(graph.nodes()[0].enclave.c_str(), "/cell");
+	assert_true(graph.names_and_types({Selection::topics}) ==
+		    (NamesAndTypes{{"/t", {info.type}}}));
+	assert_int_equal(graph.names_and_types({Selection::dds_topics}).count("rt/t"), 1);
+	assert_true(graph.names_and_types(of_second).empty());
+	second.reset();
+	while (error_of([&] { graph.names_and_types(of_second); }) != APUS_ENOENT)
+		assert_true(is_ready(graph.guard()));
+	assert_int_equal(hermit->context->graph.nodes().size(), 1);
+	assert_string_equal(hermit->context->locators().at(0).address.c_str(), "127.0.0.1");
+}
+
+static void a_wait_reports_only_its_members(void **)
+{
+	const Guard often, rarely;
+	WaitSet set;
+	const auto wait_for = [&](const Guard &guard, int64_t timeout_ns) {
+		void *slot = &set;
+
+		set.add(guard, &slot);
+		const bool result = set.wait(timeout_ns);
+
+		assert_int_equal(result, slot != nullptr);
+		return result;
+	};
+
+	assert_false(wait_for(rarely, 0));
+	rarely.set();
+	assert_false(wait_for(often, ms));
+	for (int i = 0; i < 200; i++)
+		assert_false(wait_for(Guard(), 0));
+	assert_true(wait_for(rarely, 0));
+	assert_false(wait_for(rarely, 0));
+	std::thread other([&] { often.set(); });
+
+	assert_true(wait_for(often, APUS_INFINITE_NS));
+	other.join();
+}
+
+int main()
+{
+	const CMUnitTest tests[] = {
+		cmocka_unit_test(large_serialised_and_malformed_messages),
+		cmocka_unit_test(a_type_that_only_idl_can_express),
+		cmocka_unit_test(loans),
+		cmocka_unit_test(the_writer_filters),
+		cmocka_unit_test(local_publications_can_be_ignored),
+		cmocka_unit_test(callbacks_count_what_can_be_taken),
+		cmocka_unit_test(events),
+		cmocka_unit_test(services),
+		cmocka_unit_test(the_graph_follows_nodes),
+		cmocka_unit_test(a_wait_reports_only_its_members),
+	};
+	const int failed = run_codec_tests() + cmocka_run_group_tests(tests, nullptr, nullptr);
+
+	distro = "humble";
+	setenv("APUS_SHM", "off", 1);
+	return failed + cmocka_run_group_tests(tests, nullptr, nullptr);
+}
