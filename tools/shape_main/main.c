@@ -77,7 +77,7 @@ static int open_session(struct shape_run *run)
 {
 	const struct shape_options *options = run->options;
 	static char announce[48], lease[48], fragment[48];
-	struct session_options session;
+	struct session_options session = {0};
 
 	session_options_default(&session);
 	session.domain = options->domain;
