@@ -36,6 +36,8 @@ class Servers:
         self.running[index] = self.world.start(
             ["env", "-u", "ROS_DISCOVERY_SERVER", PROGRAM, "-i", str(index), "-l", self.address,
              "-p", str(PORTS[index])], f"server {index}")
+        # Fast DDS 3.1 can ignore a client for good that announces itself while the server starts.
+        self.running[index].wait_event(lambda event: "Server is running" in str(event), "start")
 
     def kill(self, index=0):
         """As if its host had lost power."""
