@@ -97,7 +97,11 @@ void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_write
 static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 		       const struct apus_dp_writer_state *s)
 {
-	return (d->filtered ? apus_seq_max(d->passed, s->covered) : w->sent) + 1;
+	/* A new plan forgets d->passed, and the stream may send or skip samples afterwards. */
+	const apus_seq served = apus_seq_max(d->state->stream.covered, d->state->stream.gone);
+
+	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->covered) : w->sent) +
+	       1;
 }
 
 /* Returns true if the reader may not know the present count yet. The caller then sends that count. */
