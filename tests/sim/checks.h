@@ -31,13 +31,10 @@ enum check {
 	SICK_CLIENTS,
 	REPLY_ONCE,
 	MULTICAST_STOPS,
-	/* Apus does not keep the promises from here on yet. */
 	FILTER_COST,
 	BYSTANDERS,
 	CHECKS
 };
-
-#define FIRST_OPEN_CHECK FILTER_COST
 
 extern const struct check_name {
 	const char *name, *promise;

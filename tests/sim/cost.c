@@ -145,10 +145,17 @@ static void check_control(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
 	int64_t allowed = 4 * t->datagrams;
+	bool has_small_reader = false;
+
+	/* A writer asks a full reader for room several times. */
+	EACH_OF (topic, READER, r)
+		has_small_reader |= r->max_samples && r->take;
 
 	EACH_OF (topic, WRITER, w)
 		allowed += count_of(topic, READER) *
-			   (100 + 4 * MAX(record_of(w)->written - first_sent(w), 0) +
+			   (100 +
+			    (has_small_reader ? 16 : 4) *
+				    MAX(record_of(w)->written - first_sent(w), 0) +
 			    now() / (20 * MS));
 	check(CONTROL, t->control + t->requests <= allowed, topic,
 	      "%jd datagrams of writers and %jd of readers carried no data; %jd are allowed",
@@ -231,16 +238,31 @@ static int64_t activity(void)
 	return count;
 }
 
+/* The samples of a standby writer can still be on their way, since no reader waits for them. */
+static void await_last_sample(void)
+{
+	for (int64_t seconds = 0, before = -1, sent = 0; sent != before && seconds < 300;
+	     seconds++) {
+		before = sent;
+		sent = 0;
+		sleep_for(SECOND);
+		EACH (TOPIC, topic)
+			sent += topic->exclusive * record_of(topic)->traffic.datagrams;
+	}
+}
+
 void check_silence(void)
 {
-	int64_t each_second = 4 * scene.count[NODE] * scene.count[NODE] + 10 * scene.item_count,
-		count = activity();
+	int64_t each_second = 4 * scene.count[NODE] * scene.count[NODE] + 10 * scene.item_count;
+	int64_t count;
 
 	EACH (WRITER, w)
 		each_second += 20 * count_of(w->parent, READER) +
 			       30 * scene.count[NODE] * SECOND / w->liveliness;
 	/* Writers go on asking a dead node until its lease ends. */
 	each_second += 60 * scene.count[CRASH] * scene.item_count;
+	await_last_sample();
+	count = activity();
 	sleep_for(SILENCE_SECONDS * SECOND);
 	count = (activity() - count) / SILENCE_SECONDS;
 	check(SILENCE, count <= each_second, NULL,

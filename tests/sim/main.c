@@ -12,11 +12,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define TEXT_BYTES  (1 << 18)
-#define ALL_CHECKS  ((UINT64_C(1) << CHECKS) - 1)
-#define KEPT_CHECKS ((UINT64_C(1) << FIRST_OPEN_CHECK) - 1)
+#define TEXT_BYTES (1 << 18)
+#define ALL_CHECKS ((UINT64_C(1) << CHECKS) - 1)
 
-struct options options = {.checks = KEPT_CHECKS};
+struct options options = {.checks = ALL_CHECKS};
 
 static char command[4096]; /* the program and the options that a failure repeats */
 static char text[TEXT_BYTES];
@@ -35,8 +34,8 @@ static void usage(const char *program)
 	     "  --counters      print the library's counters at the end\n"
 	     "  --report        print the figures of each scene, as for a single one\n"
 	     "  --print         print the words of the scene instead of running it\n"
-	     "  --with C,...    turn checks on; \"all\" and \"open\" name groups\n"
-	     "  --without C,... turn checks off\n"
+	     "  --without C,... turn checks off, or \"all\"\n"
+	     "  --with C,...    turn checks on again\n"
 	     "  --cpu SECONDS   end a scene that computes for longer (120)\n"
 	     "  --no-fork       run one scene in this process, for a debugger; the status is 0\n\n"
 	     "A word starts an item, or is KEY=VALUE for the current item. Keys before the first\n"
@@ -44,10 +43,9 @@ static void usage(const char *program)
 	scene_print_keys();
 	puts("\nFigures, for FIGURE<VALUE or FIGURE>VALUE on a topic or a reader:");
 	report_print_figures();
-	puts("\nChecks; the open ones are off by default:");
+	puts("\nChecks:");
 	for (int i = 0; i < CHECKS; i++)
-		printf("  %-16s %s%s\n", check_names[i].name, i >= FIRST_OPEN_CHECK ? "open: " : "",
-		       check_names[i].promise);
+		printf("  %-16s %s\n", check_names[i].name, check_names[i].promise);
 }
 
 static void append(char *to, size_t bytes, const char *word)
@@ -65,9 +63,7 @@ static uint64_t parse_checks(const char *option, char *list)
 	append(command, sizeof(command), option);
 	append(command, sizeof(command), list);
 	for (const char *name; (name = strsep(&list, ","));) {
-		uint64_t named = strcmp(name, "all") == 0    ? ALL_CHECKS
-				 : strcmp(name, "open") == 0 ? ALL_CHECKS & ~KEPT_CHECKS
-							     : 0;
+		uint64_t named = strcmp(name, "all") == 0 ? ALL_CHECKS : 0;
 
 		for (int i = 0; i < CHECKS; i++)
 			named |= (uint64_t)(strcmp(name, check_names[i].name) == 0) << i;

@@ -85,6 +85,9 @@ static bool counts_exactly(const struct item *writer, const struct item *reader)
 	if (reader->durable && (link_of(reader)->loss || link_of(reader)->reorder || has_faults() ||
 				!scene.all.settle))
 		return false;
+	/* A late sample can take the reader back behind a tally that it has counted. */
+	if (reader->filter < WHOLE && writer->depth && link_of(reader)->reorder)
+		return false;
 	return survives(writer) && !writer->start && !reader->start && !writer->preload &&
 	       !reader->exclusive && !writer->ends && reader->refilter == NEVER &&
 	       (reader->filter == WHOLE || reader->liveliness == NEVER);

@@ -11,7 +11,7 @@
 #define OF(kind)  (1u << (kind))
 #define WRITERS   (OF(TOPIC) | OF(WRITER))
 #define READERS   (OF(TOPIC) | OF(READER))
-#define ENDPOINTS (WRITERS | READERS)
+#define ENDPOINTS (WRITERS | OF(READER))
 #define CLIENTS   (OF(SERVICE) | OF(CLIENT))
 #define FAULTS    (OF(FREEZE) | OF(CRASH) | OF(OUTAGE) | OF(NO_MULTICAST))
 #define AT(field) offsetof(struct item, field)
