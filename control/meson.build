@@ -8,6 +8,7 @@ subdir('graph')
 subdir('discovery')
 subdir('snapshot')
 subdir('config')
+subdir('security')
 subdir('participant')
 control_lib = static_library('apus_control', control_sources,
   include_directories: root, dependencies: [xxhash, liburing, threads], pic: true)

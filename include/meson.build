@@ -5,7 +5,7 @@ is_static_subproject = meson.is_subproject() and get_option('default_library') =
 libapus = shared_library('apus', link_whole: modules,
   include_directories: root, dependencies: libapus_deps,
   version: meson.project_version(), install: not is_static_subproject, build_by_default: not is_static_subproject,
-  build_rpath: '$ORIGIN/../dataplane/io/dpdk', # installed, the plug-in lies beside it
+  build_rpath: '$ORIGIN/../dataplane/io/dpdk:$ORIGIN/../control/security', # installed, plug-ins lie beside it
   link_args: ['-Wl,--version-script=' + meson.current_source_dir() / 'libapus.map'] + lto_link_args + stay_loaded,
   link_depends: 'libapus.map')
 apus_dep = declare_dependency(link_with: libapus, include_directories: include_directories('.'))

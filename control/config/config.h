@@ -124,6 +124,7 @@ struct apus_ctl_config {
 	char dpdk_mac[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_neighbours[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_eal[APUS_CTL_TEXT_BYTES + 1];
+	char security_enclave[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_library[APUS_CTL_TEXT_BYTES + 1];
 	uint32_t dpdk_vlan;         /**< 0 = untagged */
 	uint32_t dpdk_mtu_bytes;    /**< 0 = the interface's */

@@ -226,6 +226,11 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "Path of the DPDK plug-in. Empty finds libapus-dpdk.so beside libapus or on the "
 	     "library path."),
 
+	/* Security. */
+	TEXT("security.enclave", "", "path, or none", APUS_CTL_KIND_TEXT, security_enclave,
+	     "Folder with the certificate, key, governance and permissions that turn DDS Security "
+	     "on. Empty follows the ROS_SECURITY variables."),
+
 	/* The worker process. */
 	TEXT("worker.name", "default", "up to 40 bytes, no slash", APUS_CTL_KIND_TEXT, relay_name,
 	     "Name of the I/O daemon. The daemon and its applications must use the same "

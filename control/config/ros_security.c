@@ -4,9 +4,11 @@
 
 #include "base/log.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* ROS accepts only the exact spelling. A program with file capabilities must see the variables too,
  * so this is not secure_getenv(). */
@@ -17,17 +19,34 @@ static bool is_set_to(const char *name, const char *expected)
 	return value && strcmp(value, expected) == 0;
 }
 
-int apus_ctl_check_ros_security(char *why, size_t why_bytes)
+int apus_ctl_find_enclave(const char *setting, char path_out[PATH_MAX], char *why, size_t why_bytes)
 {
-	if (!is_set_to("ROS_SECURITY_ENABLE", "true"))
+	const char *keystore = secure_getenv("ROS_SECURITY_KEYSTORE");
+	const char *name = secure_getenv("ROS_SECURITY_ENCLAVE_OVERRIDE");
+	const bool is_none = strcmp(setting, "none") == 0;
+	const char *lack =
+		is_none ? "security.enclave is none" : "ROS_SECURITY_KEYSTORE is not set";
+
+	snprintf(path_out, PATH_MAX, "%s", is_none ? "" : setting);
+	if (path_out[0] || !is_set_to("ROS_SECURITY_ENABLE", "true"))
 		return 0;
-	if (!is_set_to("ROS_SECURITY_STRATEGY", "Enforce")) {
-		apus_warn("ROS_SECURITY_ENABLE is true, but Apus has no DDS Security and runs "
-			  "unprotected; set ROS_SECURITY_STRATEGY=Enforce to forbid that");
-		return 0;
+	if (!is_none && keystore && keystore[0]) {
+		snprintf(path_out, PATH_MAX, "%s/enclaves/%s", keystore,
+			 name ? name + (name[0] == '/') : "");
+		if (access(path_out, F_OK) == 0 || errno != ENOENT)
+			return 0;
+		lack = "there is no folder ";
 	}
-	snprintf(why, why_bytes,
-		 "ROS_SECURITY_STRATEGY=Enforce requires DDS Security, which Apus does not have; "
-		 "unset ROS_SECURITY_ENABLE to run this program unprotected");
-	return APUS_ENOTSUP;
+	if (is_set_to("ROS_SECURITY_STRATEGY", "Enforce")) {
+		snprintf(
+			why, why_bytes,
+			"ROS_SECURITY_STRATEGY=Enforce requires an enclave for DDS Security, but %s%s",
+			lack, path_out);
+		return APUS_EPERM;
+	}
+	apus_warn("ROS_SECURITY_ENABLE is true, but %s%s, so Apus runs unprotected; set "
+		  "ROS_SECURITY_STRATEGY=Enforce to forbid that",
+		  lack, path_out);
+	path_out[0] = '\0';
+	return 0;
 }

@@ -44,6 +44,9 @@ static int encode_into(struct apus_ctl_discovery *d,
 {
 	int bytes = apus_wire_participant_encode(self, d->scratch.at, sizeof(d->scratch.at));
 
+	if (bytes >= 0 && d->ops.authorise)
+		bytes = d->ops.authorise(d->ops.user, NULL, d->scratch.at, (size_t)bytes,
+					 sizeof(d->scratch.at));
 	if (bytes < 0)
 		return bytes;
 	out->bytes = (size_t)bytes;
@@ -740,6 +743,9 @@ static int encode(struct apus_ctl_discovery *d, const struct apus_wire_endpoint_
 {
 	int bytes = apus_wire_endpoint_encode(record, d->scratch.at, sizeof(d->scratch.at));
 
+	if (bytes >= 0 && d->ops.authorise)
+		bytes = d->ops.authorise(d->ops.user, record, d->scratch.at, (size_t)bytes,
+					 sizeof(d->scratch.at));
 	if (bytes < 0)
 		return bytes;
 	d->scratch.bytes = (size_t)bytes;

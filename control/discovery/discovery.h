@@ -79,6 +79,10 @@ struct apus_ctl_discovery_ops {
 	/** Returns when a built-in reader of the participant last sent an ACKNACK; 0: never. May be
 	 *  NULL: then a validated address is not probed. */
 	struct apus_mono (*answered)(void *user, const struct apus_prefix *participant);
+	/** DDS Security: checks an endpoint of ours, or with NULL the participant, and extends its
+	 *  encoded record. Returns the new length or a negative APUS_E…. May be NULL. */
+	int (*authorise)(void *user, const struct apus_wire_endpoint_record *record,
+			 uint8_t *payload, size_t bytes, size_t room);
 };
 
 /** How to announce. */

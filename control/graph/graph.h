@@ -30,6 +30,7 @@
 
 struct apus_type;
 struct apus_ctl_graph;
+struct apus_ctl_endpoint;
 
 /** Index that stands for "none". */
 #define APUS_CTL_NONE UINT32_MAX
@@ -49,6 +50,10 @@ struct apus_ctl_graph;
 #define APUS_CTL_EID_TYPE_REQUEST_READER 0x000300c4u
 #define APUS_CTL_EID_TYPE_REPLY_WRITER   0x000301c3u
 #define APUS_CTL_EID_TYPE_REPLY_READER   0x000301c4u
+/* DDS Security 1.1 §7.3.7.1. */
+#define APUS_CTL_EID_SECURE(plain)      (0xff000000u | (plain))
+#define APUS_CTL_EID_SECURE_SPDP_WRITER 0xff0101c2u
+#define APUS_CTL_EID_SECURE_SPDP_READER 0xff0101c7u
 
 #define APUS_CTL_EXPLAIN_BYTES 160
 
@@ -97,6 +102,9 @@ struct apus_ctl_graph_config {
 	 *  Returns false without memory. May be NULL. */
 	bool (*reserve)(void *user, const struct apus_ctl_graph_slots *slots);
 	void *reserve_user;
+	/** Of a secured participant, with reserve_user: false while a compatible pair lacks its keys. */
+	bool (*may_match)(void *user, const struct apus_ctl_endpoint *a,
+			  const struct apus_ctl_endpoint *b);
 	struct apus_ctl_type_rule types;
 	/** Match the endpoints of a participant, and route to an address, only after
 	 *  apus_ctl_graph_prove(); false: everything counts as proved. */

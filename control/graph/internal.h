@@ -11,7 +11,8 @@
 #include "control/graph/slots.h"
 
 /** Built-in endpoints of one participant. */
-#define BUILTIN_COUNT 12
+#define BUILTIN_COUNT       20
+#define PLAIN_BUILTIN_COUNT 12 /* without DDS Security */
 
 /** All endpoints of one topic and type; members in four lists, [is_writer][is_local], oldest first. */
 struct apus_ctl_group {

@@ -401,6 +401,9 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 			apus_ctl_graph_warn_mismatch(g, other, endpoint, g->verdicts[i].policy);
 			continue;
 		}
+		if (g->config.may_match &&
+		    !g->config.may_match(g->config.reserve_user, endpoint, other))
+			continue;
 		if (has_room(endpoint) && has_room(other))
 			room = apus_ctl_graph_make_room(g, APUS_CTL_MATCHES, g->match_count + 1,
 							!endpoint->is_local || !other->is_local);

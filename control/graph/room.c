@@ -51,19 +51,23 @@ static uint32_t user_slots(const uint32_t room[APUS_CTL_LIMITS])
 	       room[APUS_CTL_REMOTE_READERS];
 }
 
-static struct apus_ctl_graph_slots slots_of(const uint32_t room[APUS_CTL_LIMITS])
+static struct apus_ctl_graph_slots slots_of(const struct apus_ctl_graph_config *c,
+					    const uint32_t room[APUS_CTL_LIMITS])
 {
+	const uint32_t builtins = c->may_match ? BUILTIN_COUNT : PLAIN_BUILTIN_COUNT;
+
 	return (struct apus_ctl_graph_slots){
 		.participants = room[APUS_CTL_PARTICIPANTS] + 1,
-		.endpoints = user_slots(room) + BUILTIN_COUNT * (room[APUS_CTL_PARTICIPANTS] + 1),
-		.owns = room[APUS_CTL_LOCAL_ENDPOINTS] + BUILTIN_COUNT,
-		.matches = room[APUS_CTL_MATCHES] + BUILTIN_COUNT * room[APUS_CTL_PARTICIPANTS],
+		.endpoints = user_slots(room) + builtins * (room[APUS_CTL_PARTICIPANTS] + 1),
+		.owns = room[APUS_CTL_LOCAL_ENDPOINTS] + builtins,
+		.matches = room[APUS_CTL_MATCHES] + builtins * room[APUS_CTL_PARTICIPANTS],
 	};
 }
 
-static uint64_t bytes_of(const uint32_t room[APUS_CTL_LIMITS])
+static uint64_t bytes_of(const struct apus_ctl_graph_config *c,
+			 const uint32_t room[APUS_CTL_LIMITS])
 {
-	const struct apus_ctl_graph_slots n = slots_of(room);
+	const struct apus_ctl_graph_slots n = slots_of(c, room);
 
 	return n.participants * (sizeof(struct apus_ctl_participant) + HASHED_BYTES +
 				 PARTICIPANT_EXTRA_BYTES) +
@@ -80,13 +84,13 @@ uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config)
 	uint32_t room[APUS_CTL_LIMITS];
 
 	first_room(config, room);
-	return bytes_of(room);
+	return bytes_of(config, room);
 }
 
 /* After a failure some tables are larger than they need to be, which does no harm. */
 static bool reserve_tables(struct apus_ctl_graph *g, const uint32_t room[APUS_CTL_LIMITS])
 {
-	const struct apus_ctl_graph_slots n = slots_of(room);
+	const struct apus_ctl_graph_slots n = slots_of(&g->config, room);
 	const uint32_t users = user_slots(room);
 
 	return apus_ctl_slots_reserve(&g->participants, n.participants,
@@ -150,8 +154,8 @@ static enum apus_ctl_room grow(struct apus_ctl_graph *g, enum apus_ctl_limit whi
 
 	memcpy(room, g->room, sizeof(room));
 	room[which] = count;
-	slots = slots_of(room);
-	bytes = bytes_of(room) - bytes_of(g->room);
+	slots = slots_of(&g->config, room);
+	bytes = bytes_of(&g->config, room) - bytes_of(&g->config, g->room);
 	if (is_for_peer && budget &&
 	    g->charged_bytes + bytes > budget->limit_bytes / REMOTE_SHARE_DIVISOR)
 		return APUS_CTL_AT_BUDGET;
@@ -199,5 +203,5 @@ uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limi
 
 struct apus_ctl_graph_slots apus_ctl_graph_slots(const struct apus_ctl_graph *g)
 {
-	return slots_of(g->room);
+	return slots_of(&g->config, g->room);
 }

@@ -396,6 +396,12 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 					   i ? ", " : "",
 					   apus_ctl_addr_text(&addresses[i].addr, text),
 					   state_of(d, peer, &addresses[i]));
+	if (!d->p->security && (peer->record.builtin_endpoints & APUS_SEC_HANDSHAKE) &&
+	    !peer->proved) {
+		fix(d, "--set security.enclave=FOLDER   # from the keystore of that participant");
+		find(d, name_of(peer, name), "requires DDS Security, and we have no enclave");
+		return;
+	}
 	if (count == 0)
 		fix(d, "apus ls   # compare its addresses with `interfaces`, `addresses.allow` and "
 		       "`addresses.deny`");
@@ -405,6 +411,19 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 	     apus_ctl_mtu_is_narrow(d->p, &peer->proof)
 		     ? "; gets small datagrams, because it has not answered one of our MTU"
 		     : "");
+}
+
+static void note_security_problem(const char *text, void *user)
+{
+	fix(user, "apus keys list KEYSTORE   # and compare the enclaves of both sides");
+	find(user, "enclave", "%s", text);
+}
+
+static void check_security(struct diagnosis *d)
+{
+	d->area = "security";
+	find(d, "on", "only authenticated participants are listed as peers");
+	d->p->security_ops->visit_problems(d->p->security, note_security_problem, d);
 }
 
 static void check_peers(struct diagnosis *d)
@@ -506,6 +525,8 @@ int apus_participant_diagnose(struct apus_participant *participant, int64_t list
 	check_workers(&d);
 	check_multicast(&d);
 	check_peers(&d);
+	if (participant->security)
+		check_security(&d);
 	check_shm(&d);
 	pthread_mutex_unlock(&participant->lock);
 	return d.problem_count;

@@ -2,6 +2,7 @@
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
 #include "control/participant/builtin/durability.h"
 #include "control/participant/builtin/refilter.h"
+#include "control/participant/builtin/security.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/net/feeds.h"
@@ -14,7 +15,6 @@
 #include "base/log.h"
 #include "base/machine.h"
 #include "base/thread.h"
-#include "control/config/ros_security.h"
 #include "control/policy/locators.h"
 #include "dataplane/worker/write_ring.h"
 #include "shm/kernel.h"
@@ -102,7 +102,8 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.epoch = p->epoch,
 		/* Discovery must go on at the budget. The graph's tables bound and pay for it. */
 		.budget = is_control ? NULL : &p->budget,
-		.endpoint_max = is_control || grows ? CONTROL_ENDPOINTS : p->config.local_endpoints,
+		.endpoint_max = is_control || grows ? CONTROL_ENDPOINTS * (p->security ? 2 : 1)
+						    : p->config.local_endpoints,
 		.endpoints_grow = grows,
 		.match_max = is_control ? 6 * p->config.participants : p->config.matches,
 		.heartbeat_ns = p->config.heartbeat_period_ns,
@@ -329,6 +330,7 @@ static struct apus_ctl_graph_config graph_config(struct apus_participant *p)
 		.budget = &p->budget,
 		.reserve = reserve_slots,
 		.reserve_user = p,
+		.may_match = p->security ? apus_ctl_security_may_match : NULL,
 		.await_proof = true,
 		.types = {.strict = p->config.type_matching == APUS_CTL_TYPES_STRICT,
 			  .assignable = apus_ctl_domain_assignable,
@@ -394,6 +396,8 @@ static void on_match_ended(void *user, const struct apus_ctl_match *match)
 {
 	struct apus_participant *p = user;
 
+	if (p->security)
+		apus_ctl_security_unmatched(p, match);
 	if (!apus_ctl_domain_shm_has(p, match))
 		apus_ctl_departure_note_match(p, match);
 	if (p->shm)
@@ -467,7 +471,10 @@ static void control_round(struct apus_participant *p)
 	apus_ctl_peers_follow(p);
 	restore_sockets(p, now);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
+	alive = p->security ? apus_ctl_security_poll(p, now) : (struct apus_mono){INT64_MAX};
 	next = apus_ctl_discovery_turn(p->discovery, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	types_due = apus_ctl_domain_types_turn(p, now);
 	if (apus_mono_before(types_due, next))
 		next = types_due;
@@ -633,7 +640,8 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 		return APUS_ENOMEM;
 	/* Relaxed: no other thread exists yet. */
 	atomic_store_explicit(&p->epoch->current, 1, memory_order_relaxed);
-	make_prefix(&p->prefix);
+	if (!p->security)
+		make_prefix(&p->prefix);
 	check_kernel(p);
 	rc = apus_ctl_domain_shm_open(p, why, why_bytes);
 	if (rc == 0)
@@ -642,7 +650,10 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 			     : open_workers(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
+	p->control_exit = p->control->config.queue;
 	rc = apus_ctl_mtu_open(p);
+	if (p->security)
+		apus_ctl_security_attach(p);
 	if (rc == 0)
 		rc = apus_ctl_paths_open(p, why, why_bytes);
 	if (rc == 0)
@@ -684,6 +695,7 @@ static void close_parts(struct apus_participant *p)
 	}
 	apus_ctl_backlog_close(p);
 	apus_ctl_discovery_destroy(p->discovery);
+	p->discovery = NULL; /* a built-in writer that ends may still try to send */
 	apus_ctl_publisher_destroy(p->publisher); /* before the ports it publishes to */
 	apus_ctl_departure_clear(&p->departures);
 	apus_ctl_domain_drop_classes(p);
@@ -693,6 +705,7 @@ static void close_parts(struct apus_participant *p)
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		apus_dp_worker_destroy(p->workers[i]);
 	apus_dp_worker_destroy(p->control);
+	apus_ctl_security_close(p);
 	apus_ctl_bundle_close(p);
 	apus_ctl_mtu_close(p);
 	apus_ctl_paths_close(p);
@@ -736,7 +749,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
 	rc = apus_ctl_domain_listen_open(p);
 	if (rc == 0)
-		rc = apus_ctl_check_ros_security(why, why_bytes);
+		rc = apus_ctl_security_open(p, why, why_bytes);
 	if (rc == 0)
 		rc = open_parts(p, why, why_bytes);
 	if (rc != 0) {
@@ -798,6 +811,8 @@ int apus_participant_destroy(struct apus_participant *participant)
 	apus_ctl_domain_send_records(participant, true);
 	apus_dp_worker_take_turn(participant->control);
 	apus_ctl_bundle_set_backoff(participant, 0);
+	if (participant->security)
+		apus_ctl_security_depart(participant);
 	apus_ctl_discovery_depart(participant->discovery);
 	apus_dp_worker_end_turn(participant->control);
 	pthread_mutex_unlock(&participant->lock);

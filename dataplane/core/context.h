@@ -105,6 +105,9 @@ struct apus_dp_worker_config {
 		      const struct apus_wire_probe *probe);
 	/** A reader with idle matches is used for the first time; NULL without shared memory. */
 	void (*reader_used)(void *user);
+	/** DDS Security: returns the authentic part of a datagram in clear, or NULL. */
+	const struct apus_dp_rx *(*unseal)(void *user, const struct apus_dp_rx *rx);
+	void *unseal_user;
 	void *control_user; /**< of these */
 	bool has_bells;     /**< writers of other processes may wake it */
 	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */

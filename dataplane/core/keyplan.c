@@ -56,7 +56,7 @@ static struct shared *add(const struct apus_wire_keyplan *plan, size_t bytes, ui
 	return s;
 }
 
-int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
+int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes, bool hides_keys,
 			    const struct apus_wire_keyplan **plan_out)
 {
 	struct apus_wire_keyplan plan;
@@ -72,6 +72,8 @@ int apus_dp_keyplan_acquire(const struct apus_type *type, size_t limit_bytes,
 			limit_bytes ? limit_bytes : (size_t)APUS_WIRE_KEY_LIMIT_DEFAULT);
 	if (rc != 0)
 		return rc;
+	for (int i = 0; hides_keys && plan.leaf_count && i < APUS_WIRE_DIALECTS; i++)
+		plan.hashes[i].md5 = true;
 	bytes = apus_wire_keyplan_bytes(&plan);
 	hash = XXH3_64bits(&plan, bytes);
 	apus_process_lock();

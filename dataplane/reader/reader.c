@@ -229,7 +229,8 @@ int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_re
 	int rc = r ? 0 : APUS_ENOMEM;
 
 	if (rc == 0 && !config->sink)
-		rc = apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, &plan);
+		rc = apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX,
+					     config->hides_keys, &plan);
 	if (rc != 0) {
 		free(r);
 		return rc;

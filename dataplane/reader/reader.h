@@ -59,9 +59,10 @@ struct apus_dp_reader_config {
 	struct apus_guid guid;
 	bool reliable;
 	bool transient_local;
-	bool stateless; /* it accepts the SPDP writer of any participant */
-	bool lend_any;  /* payloads of any type may stay in their writer's memory */
-	uint32_t grows; /* enum apus_grows: the limits that are only ceilings */
+	bool hides_keys; /* see apus_dp_keyplan_acquire() */
+	bool stateless;  /* it accepts the SPDP writer of any participant */
+	bool lend_any;   /* payloads of any type may stay in their writer's memory */
+	uint32_t grows;  /* enum apus_grows: the limits that are only ceilings */
 	struct apus_dp_inbox_options inbox; /* init fills in the callbacks and the key */
 	const struct apus_type *type;       /* NULL with a sink */
 	int representation;                 /* of the key-only payloads that the application gets */

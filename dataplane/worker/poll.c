@@ -350,8 +350,12 @@ static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx
 			    .receiver = &m.receiver,
 			    .origin = {.from = &rx->from, .datagram_bytes = rx->length},
 			    .now = now};
-	enum apus_wire_verdict v = apus_wire_open(&m, rx->bytes, rx->length);
+	enum apus_wire_verdict v;
 
+	if (APUS_UNLIKELY(worker->config.unseal) &&
+	    !(rx = worker->config.unseal(worker->config.unseal_user, rx)))
+		return;
+	v = apus_wire_open(&m, rx->bytes, rx->length);
 	if (worker->config.queue->has_timestamps)
 		c.origin.received.ns = rx->received_ns;
 	if (v != APUS_WIRE_ACCEPT) {

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/participant/builtin/refilter.h"
+#include "control/participant/builtin/security.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
 #include "dataplane/writer/internal.h"
@@ -38,7 +39,25 @@ static const struct {
 				   APUS_CTL_EID_TYPE_REQUEST_READER, false},
 	[APUS_CTL_TYPE_REPLY] = {APUS_CTL_EID_TYPE_REPLY_WRITER, APUS_CTL_EID_TYPE_REPLY_READER,
 				 false},
+	[APUS_CTL_SECURE_PUBLICATIONS] = {APUS_CTL_EID_SECURE(APUS_CTL_EID_PUBLICATIONS_WRITER),
+					  APUS_CTL_EID_SECURE(APUS_CTL_EID_PUBLICATIONS_READER),
+					  true},
+	[APUS_CTL_SECURE_SUBSCRIPTIONS] = {APUS_CTL_EID_SECURE(APUS_CTL_EID_SUBSCRIPTIONS_WRITER),
+					   APUS_CTL_EID_SECURE(APUS_CTL_EID_SUBSCRIPTIONS_READER),
+					   true},
+	[APUS_CTL_SECURE_MESSAGE] = {APUS_CTL_EID_SECURE(APUS_CTL_EID_MESSAGE_WRITER),
+				     APUS_CTL_EID_SECURE(APUS_CTL_EID_MESSAGE_READER), true},
+	[APUS_CTL_SECURE_SPDP] = {APUS_CTL_EID_SECURE_SPDP_WRITER, APUS_CTL_EID_SECURE_SPDP_READER,
+				  true},
 };
+
+/* The secure counterpart of an SEDP or liveliness topic. */
+#define SECURE(which) ((which) + APUS_CTL_SECURE_PUBLICATIONS)
+
+static int topic_count(const struct apus_participant *p)
+{
+	return p->security ? APUS_CTL_BUILTINS : APUS_CTL_SECURE_PUBLICATIONS;
+}
 
 /* --- what comes in ------------------------------------------------------------------------------- */
 
@@ -115,11 +134,32 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 	if (!s->from || !participant_record(p, s, &record) ||
 	    is_relayed(p, &record.prefix, &source))
 		return;
+	if (!p->security && (record.builtin_endpoints & APUS_SEC_HANDSHAKE) &&
+	    !apus_ctl_graph_participant(p->graph, &source))
+		apus_warn(
+			"participant " APUS_GUID_FORMAT
+			" requires DDS Security for its protected topics; set security.enclave to reach them",
+			APUS_GUID_ARGS(s->writer));
 	heard.seq = s->seq;
 	heard.stamp = s->source;
 	heard.from = *s->from;
 	heard.bytes = s->datagram_bytes;
 	apus_ctl_discovery_on_participant(p->discovery, &record, &heard, now);
+}
+
+/* The changes and the end of an authenticated participant. They come in order, within one life. */
+static void on_secure_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus_mono now)
+{
+	struct apus_participant *p = user;
+	const struct apus_prefix source = apus_guid_prefix(&s->writer);
+	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, &source);
+	struct apus_dp_sink_sample sample = *s;
+
+	if (!peer)
+		return;
+	sample.source = APUS_WALL_NONE;
+	sample.from = s->from ? s->from : &peer->from;
+	on_spdp(user, &sample, now);
 }
 
 /* What a matched Discovery Server tells of others. Of itself it has told on_spdp(). */
@@ -168,6 +208,8 @@ static void on_endpoint_gone(struct apus_participant *p, const struct apus_dp_si
 		count_malformed(p, s);
 		return;
 	}
+	if (p->security && !apus_ctl_security_accepts(p, s, &gone, NULL, now))
+		return;
 	/* See write_builtin(). Only a writer's own participant knows that number. */
 	if (s->related_seq > 0 && s->related_seq <= APUS_DP_SEQ_MAX &&
 	    apus_guid_equal(&s->related_writer, &gone) &&
@@ -196,6 +238,8 @@ static void on_sedp(struct apus_participant *p, bool is_writer, const struct apu
 		count_malformed(p, s);
 		return;
 	}
+	if (p->security && !apus_ctl_security_accepts(p, s, &p->scratch->guid, p->scratch, now))
+		return;
 	e = is_writer ? NULL : apus_ctl_graph_endpoint(p->graph, &p->scratch->guid);
 	additions =
 		e ? apus_ctl_refilter_additions(e) : UINT64_MAX; /* a new reader gets the history */
@@ -233,7 +277,8 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 		return;
 	}
 	apus_ctl_discovery_on_evidence(p->discovery, &source, 0, false, now);
-	apus_ctl_domain_on_alive(p, &message, now);
+	if (!p->security || apus_ctl_security_uses(p, apus_guid_eid(&s->writer).value, NULL))
+		apus_ctl_domain_on_alive(p, &message, now);
 }
 
 /* An address has to answer challenges of PROOF_BITS together (docs/security.md). Interop: a Fast
@@ -472,6 +517,16 @@ static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid
 		marks.related_writer = *key;
 		marks.related_seq = p->departures.own_last;
 	}
+	if (p->security && eid.value != APUS_CTL_EID_SECURE_SPDP_WRITER) {
+		const struct apus_eid secure = {APUS_CTL_EID_SECURE(eid.value)};
+		int rc = 0;
+
+		if (apus_ctl_security_uses(p, secure.value, key))
+			rc = write_marked(builtin_writer(p, secure), key, payload, payload_bytes,
+					  gone, &marks);
+		if (rc != 0 || !apus_ctl_security_uses(p, eid.value, key))
+			return rc;
+	}
 	return w ? write_marked(w, key, payload, payload_bytes, gone, &marks) : APUS_EINVAL;
 }
 
@@ -507,7 +562,7 @@ void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer)
 
 	for (;;) {
 		pthread_mutex_lock(&p->lock);
-		room = has_room(p, which);
+		room = has_room(p, which) && (!p->security || has_room(p, SECURE(which)));
 		pthread_mutex_unlock(&p->lock);
 		/* A worker's own thread would wait for itself. */
 		if (room || apus_dp_worker_thread || !apus_mono_before(apus_mono_now(), deadline))
@@ -521,6 +576,8 @@ void apus_ctl_domain_send_records(struct apus_participant *p, bool is_writer)
 	int which = is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS;
 
 	apus_dp_worker_take_turn(p->control);
+	if (p->security)
+		apus_dp_writer_release(p->builtin[SECURE(which)].writer, apus_mono_now());
 	apus_dp_writer_release(p->builtin[which].writer, apus_mono_now());
 	apus_dp_worker_end_turn(p->control);
 }
@@ -533,6 +590,13 @@ static void ask_again(void *user, const struct apus_guid *writer, apus_seq from)
 			    : APUS_CTL_SUBSCRIPTIONS;
 
 	apus_dp_reader_ask_from(p->builtin[which].reader, writer, from, apus_mono_now());
+	if (p->security) { /* the number may be that of either writer */
+		struct apus_guid secure = *writer;
+
+		secure.bytes[12] = 0xff;
+		apus_dp_reader_ask_from(p->builtin[SECURE(which)].reader, &secure, from,
+					apus_mono_now());
+	}
 }
 
 /* Workers are made before discovery takes its first turn, and stay. */
@@ -556,7 +620,7 @@ static void greet(void *user, const struct apus_prefix *participant)
 {
 	struct apus_participant *p = user;
 
-	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
+	for (int i = 0; i < topic_count(p); i++) {
 		struct apus_guid reader =
 			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
 
@@ -569,7 +633,7 @@ static struct apus_mono answered(void *user, const struct apus_prefix *participa
 	struct apus_participant *p = user;
 	struct apus_mono latest = {0};
 
-	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
+	for (int i = 0; i < topic_count(p); i++) {
 		struct apus_guid reader =
 			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
 		const struct apus_dp_writer_state *s =
@@ -583,14 +647,16 @@ static struct apus_mono answered(void *user, const struct apus_prefix *participa
 
 struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 {
-	return (struct apus_ctl_discovery_ops){.announce = announce,
-					       .write = write_builtin,
-					       .ask_again = ask_again,
-					       .user = p,
-					       .announce_client = announce_client,
-					       .heard = heard,
-					       .greet = greet,
-					       .answered = answered};
+	return (struct apus_ctl_discovery_ops){
+		.announce = announce,
+		.write = write_builtin,
+		.ask_again = ask_again,
+		.user = p,
+		.announce_client = announce_client,
+		.heard = heard,
+		.greet = greet,
+		.authorise = p->security ? apus_ctl_security_authorise : NULL,
+		.answered = answered};
 }
 
 /* --- life ---------------------------------------------------------------------------------------- */
@@ -664,10 +730,14 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.reliable = reliable,
 		.transient_local = transient_local,
 		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
-		.proof_secret = reliable && eid != APUS_CTL_EID_SPDP_WRITER ? random_secret() : 0,
+		.proof_secret =
+			reliable && eid != APUS_CTL_EID_SPDP_WRITER && !(eid & APUS_SEC_EID_SECURE)
+				? random_secret()
+				: 0,
 		.proof_bits = proof_bits(p, eid),
-		.writes_records = eid == APUS_CTL_EID_PUBLICATIONS_WRITER ||
-				  eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER,
+		.writes_records =
+			(eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_PUBLICATIONS_WRITER ||
+			(eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_SUBSCRIPTIONS_WRITER,
 		.batch_bytes = instances > 4 ? SEDP_BATCH_BYTES : 0,
 		.batch_delay_ns = SEDP_BATCH_DELAY_NS,
 		.cache = {.max_samples = instances,
@@ -708,7 +778,7 @@ static int make_pair_writer(struct apus_participant *p, int which,
 			    struct apus_dp_writer **writer_out)
 {
 	uint32_t instances =
-		which == APUS_CTL_MESSAGE
+		which == APUS_CTL_MESSAGE || which >= APUS_CTL_SECURE_MESSAGE
 			? 4
 			: 2 * apus_ctl_config_limit(&p->config, &p->config.local_endpoints);
 
@@ -753,6 +823,10 @@ static int open_pair(struct apus_participant *p, int which)
 		[APUS_CTL_MESSAGE] = on_message,
 		[APUS_CTL_TYPE_REQUEST] = apus_ctl_domain_on_type_request,
 		[APUS_CTL_TYPE_REPLY] = apus_ctl_domain_on_type_reply,
+		[APUS_CTL_SECURE_PUBLICATIONS] = on_publication,
+		[APUS_CTL_SECURE_SUBSCRIPTIONS] = on_subscription,
+		[APUS_CTL_SECURE_MESSAGE] = on_message,
+		[APUS_CTL_SECURE_SPDP] = on_secure_spdp,
 	};
 	struct apus_ctl_builtin_pair *b = &p->builtin[which];
 	struct apus_ctl_local local = {.owner = NULL};
@@ -804,7 +878,7 @@ int apus_ctl_domain_open_builtin(struct apus_participant *p)
 				 &p->spdp_reader);
 	if (rc == 0 && p->config.server_count)
 		rc = open_server_pair(p);
-	for (int i = 0; rc == 0 && i < APUS_CTL_BUILTINS; i++)
+	for (int i = 0; rc == 0 && i < topic_count(p); i++)
 		rc = open_pair(p, i);
 	apus_dp_worker_end_turn(p->control);
 	return rc;

@@ -6,6 +6,7 @@ control_sources += files(
   'introduction.c',
   'lookup.c',
   'refilter.c',
+  'security.c',
   'type_copy.c',
   'types.c',
 )

@@ -22,6 +22,7 @@
 #include "control/participant/core/departure.h"
 #include "control/participant/core/net_state.h"
 #include "control/participant/core/reclaim.h"
+#include "control/security/plugin.h"
 #include "control/snapshot/publish.h"
 #include "control/types/typebuild.h"
 #include "control/types/types.h"
@@ -40,7 +41,12 @@ enum apus_ctl_builtin {
 	APUS_CTL_MESSAGE = 2,
 	APUS_CTL_TYPE_REQUEST = 3,
 	APUS_CTL_TYPE_REPLY = 4,
-	APUS_CTL_BUILTINS = 5
+	/* The endpoints of the others are NULL without DDS Security. */
+	APUS_CTL_SECURE_PUBLICATIONS = 5,
+	APUS_CTL_SECURE_SUBSCRIPTIONS = 6,
+	APUS_CTL_SECURE_MESSAGE = 7,
+	APUS_CTL_SECURE_SPDP = 8,
+	APUS_CTL_BUILTINS = 9
 };
 
 /** Longest reply about types. */
@@ -112,6 +118,13 @@ struct apus_participant {
 	struct apus_dp_port *port;
 	struct apus_dp_ports ports;
 	uint32_t participant_idx;
+
+	/* DDS Security (builtin/security.h). */
+	struct apus_sec *security; /* NULL: it is off */
+	const struct apus_sec_plugin *security_ops;
+	struct apus_ctl_security_link *security_link;
+	uint32_t seal_message_bytes, seal_sample_bytes; /* what protection adds to each */
+	struct apus_dp_queue *control_exit; /* takes the control worker's finished datagrams */
 
 	struct apus_budget budget;
 	/* The part of `budget` that the readers' arenas of values take. */

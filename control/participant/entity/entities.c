@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/refilter.h"
+#include "control/participant/builtin/security.h"
 #include "control/participant/core/participant.h"
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
@@ -463,7 +464,8 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, true);
 	pthread_mutex_lock(&participant->lock);
-	rc = apus_dp_keyplan_acquire(w->type, KEY_BYTES_MAX, &w->plan);
+	rc = apus_dp_keyplan_acquire(w->type, KEY_BYTES_MAX,
+				     apus_ctl_security_hides_keys(participant, options), &w->plan);
 	if (rc == 0)
 		rc = make_dp_writer(participant, w, options, &qos, purpose);
 	if (rc == 0 && !purpose.role && needs_write_ring(participant, w))
@@ -638,6 +640,7 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 
 	configure_reader(p, r, qos, &c);
 	apus_ctl_reader_limits(p, o, &c);
+	c.hides_keys = apus_ctl_security_hides_keys(p, o);
 	if (sink) {
 		c.sink = sink->deliver;
 		c.sink_accept = sink->accept;

@@ -47,7 +47,7 @@ int apus_ctl_check_reader_fits(struct apus_dp_worker *worker, const char *topic,
 	int rc;
 
 	if (!config->sink &&
-	    apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, &plan) != 0)
+	    apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, false, &plan) != 0)
 		return 0;
 	rc = apus_dp_reader_init(&trial, worker, config, plan, &arena);
 	apus_dp_keyplan_release(plan);

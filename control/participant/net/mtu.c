@@ -62,12 +62,13 @@ static uint32_t udp_payload(const struct apus_participant *p, uint32_t mtu_bytes
 
 static uint32_t head_bytes(const struct apus_participant *p)
 {
-	return RTPS_HEAD_BYTES + (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
+	return RTPS_HEAD_BYTES + p->seal_sample_bytes +
+	       (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
 }
 
 static uint32_t fragment_for(const struct apus_participant *p, uint32_t mtu_bytes)
 {
-	uint32_t bytes = (udp_payload(p, mtu_bytes) - head_bytes(p)) & ~3u;
+	uint32_t bytes = (udp_payload(p, mtu_bytes) - head_bytes(p) - p->seal_message_bytes) & ~3u;
 
 	return bytes < FRAGMENT_MAX_BYTES ? bytes : FRAGMENT_MAX_BYTES;
 }
@@ -234,7 +235,7 @@ static int pad(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 	padded.ticket = NULL;
 	padded.iov[padded.iov_count++] = (struct iovec){head, sizeof(head)};
 	padded.iov[padded.iov_count++] = (struct iovec){zeros, bytes};
-	(void)apus_dp_queue_tx(m->p->control->config.queue, &padded, 1);
+	(void)apus_dp_queue_tx(m->p->control_exit, &padded, 1);
 	return n;
 }
 

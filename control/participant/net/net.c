@@ -130,7 +130,7 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->features = APUS_WIRE_FEATURES;
 	r->has_domain = true;
 	r->domain = p->config.domain;
-	r->builtin_endpoints = APUS_WIRE_BUILTIN_ALL;
+	r->builtin_endpoints = APUS_WIRE_BUILTIN_ALL | (p->security ? APUS_SEC_BUILTINS : 0);
 	r->lease_ns = p->config.lease_ns;
 	memcpy(r->name, p->config.participant_name,
 	       strnlen(p->config.participant_name, sizeof(r->name) - 1));

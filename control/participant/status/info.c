@@ -238,6 +238,15 @@ static const struct named kernel_counters[] = {
 	COUNTER(kernel_counters, overflows, "queue.rx_overflow"),
 };
 
+static const struct named security_counters[] = {
+	COUNTER(apus_sec_counters, handshakes, "security.handshakes"),
+	COUNTER(apus_sec_counters, refused_peers, "security.refused_peers"),
+	COUNTER(apus_sec_counters, refused_endpoints, "security.refused_endpoints"),
+	COUNTER(apus_sec_counters, rx_rejected, "security.rx_rejected"),
+	COUNTER(apus_sec_counters, rx_no_key, "security.rx_no_key"),
+	COUNTER(apus_sec_counters, tx_dropped, "security.tx_dropped"),
+};
+
 static const struct named graph_counters[] = {
 	COUNTER(apus_ctl_graph_counters, refused_participants, "discovery.refused.participants"),
 	COUNTER(apus_ctl_graph_counters, refused_local, "discovery.refused.local"),
@@ -462,6 +471,7 @@ int apus_visit_stats(struct apus_participant *participant,
 	struct apus_participant *p = participant;
 	const void *workers[APUS_CTL_CORES_MAX + 1], *queues[APUS_CTL_CORES_MAX + 1];
 	struct kernel_counters kernel = {0};
+	struct apus_sec_counters security = {0};
 	const void *one = &kernel;
 	int n;
 
@@ -489,6 +499,10 @@ int apus_visit_stats(struct apus_participant *participant,
 	n += REPORT(publisher_counters, &one, 1);
 	one = apus_ctl_types_counters(p->types);
 	n += REPORT(type_counters, &one, 1);
+	if (p->security)
+		p->security_ops->count(p->security, &security);
+	one = &security;
+	n += REPORT(security_counters, &one, 1);
 	one = p;
 	n += REPORT(domain_counters, &one, 1);
 	return n + apus_ctl_domain_visit_port(p->plugin, p->port, visit, user);

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Joins the security plug-in to a participant; see security.h. */
+#include "control/participant/builtin/security.h"
+
+#include "base/error.h"
+#include "base/log.h"
+#include "control/config/ros_security.h"
+
+#include <dlfcn.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Address validation credits so much to a participant that has completed the handshake. */
+#define HANDSHAKE_CREDIT_BYTES 8192
+
+struct lane {
+	struct apus_dp_queue queue; /* first: what the worker's output sends to */
+	struct apus_participant *p;
+	struct apus_dp_worker *worker;
+	uint32_t idx, limit_bytes;
+};
+
+struct apus_ctl_security_link {
+	struct apus_sec_facts facts;
+	uint8_t self[APUS_WIRE_RECORD_PAYLOAD_MAX]; /* our announcement */
+	size_t self_bytes;
+	bool has_new_self;
+	struct lane lanes[];
+};
+
+static struct apus_guid participant_guid(const struct apus_prefix *prefix)
+{
+	return apus_guid_make(prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
+}
+
+/* ---- what the plug-in calls ---- */
+
+static void warn(const char *text)
+{
+	apus_warn("security: %s", text);
+}
+
+static bool locate(void *user, const uint8_t *payload, size_t bytes,
+		   const struct apus_dp_addr *from, struct apus_dp_addr *to_out)
+{
+	struct apus_participant *p = user;
+	const struct apus_ctl_locator_policy *policy = apus_ctl_graph_policy(p->graph);
+	const struct apus_ctl_locator_side side = {
+		.same_host = apus_ctl_locators_same_host(policy, from), .from = from};
+	struct apus_wire_participant_record r;
+
+	if (apus_wire_participant_decode(payload, bytes, &r) != APUS_WIRE_ACCEPT ||
+	    (r.has_domain && r.domain != p->config.domain) ||
+	    strcmp(r.domain_tag, p->self.domain_tag) != 0)
+		return false;
+	*to_out = (struct apus_dp_addr){0};
+	apus_ctl_locators_unicast(policy, &side, &r.metatraffic_unicast, &r.default_unicast, to_out,
+				  NULL);
+	return to_out->family != 0;
+}
+
+/* The announcement must arrive before the handshake, so it bypasses the bundler. */
+static void announce(void *user, const struct apus_dp_addr *to)
+{
+	struct apus_participant *p = user;
+	const struct apus_guid key = participant_guid(&p->prefix);
+	struct apus_dp_out *out = &p->control->out;
+	struct apus_dp_queue *queue = out->queue;
+
+	apus_dp_out_flush(out);
+	out->queue = p->control_exit;
+	apus_ctl_domain_ops(p).announce(p, to, &key, p->security_link->self,
+					p->security_link->self_bytes, false);
+	apus_dp_out_flush(out);
+	out->queue = queue;
+}
+
+static void send_unsealed(void *user, const struct apus_dp_addr *to, const uint8_t *bytes,
+			  size_t count)
+{
+	const struct apus_participant *p = user;
+	const struct apus_dp_tx tx = {
+		.to = *to, .interface_idx = -1, .iov_count = 1, .iov = {{(void *)bytes, count}}};
+
+	(void)apus_dp_queue_tx(p->control->config.queue, &tx, 1);
+}
+
+static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
+		  size_t bytes, const struct apus_dp_addr *from)
+{
+	struct apus_participant *p = user;
+	const struct apus_ctl_heard heard = {.source = *prefix,
+					     .from = *from,
+					     .bytes = HANDSHAKE_CREDIT_BYTES,
+					     .stamp = APUS_WALL_NONE};
+	struct apus_wire_participant_record record;
+
+	return apus_wire_participant_decode(payload, bytes, &record) == APUS_WIRE_ACCEPT &&
+	       apus_ctl_discovery_on_participant(p->discovery, &record, &heard, apus_mono_now()) >
+		       0;
+}
+
+static void evict(void *user, const struct apus_prefix *prefix)
+{
+	struct apus_participant *p = user;
+	const struct apus_guid guid = participant_guid(prefix);
+
+	(void)apus_ctl_discovery_on_participant_gone(p->discovery, &guid, prefix, apus_mono_now());
+}
+
+static void rematch(void *user)
+{
+	apus_ctl_graph_types_changed(((struct apus_participant *)user)->graph);
+}
+
+static bool has_participant(void *user, const struct apus_prefix *prefix, struct apus_dp_addr *addr)
+{
+	const struct apus_participant *p = user;
+	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, prefix);
+
+	if (peer && peer->proof.family)
+		*addr = peer->proof;
+	return peer != NULL;
+}
+
+static bool has_endpoint(void *user, const struct apus_guid *guid)
+{
+	return apus_ctl_graph_endpoint(((struct apus_participant *)user)->graph, guid) != NULL;
+}
+
+/* ---- life ---- */
+
+static int load(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	const struct apus_sec_plugin *plugin;
+	const char *slash;
+	char path[PATH_MAX];
+	void *library = NULL;
+	Dl_info info;
+
+	if (dladdr((void *)(uintptr_t)load, &info) && (slash = strrchr(info.dli_fname, '/'))) {
+		snprintf(path, sizeof(path), "%.*s/" APUS_SEC_LIBRARY,
+			 (int)(slash - info.dli_fname), info.dli_fname);
+		library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+	}
+	if (!library)
+		library = dlopen(APUS_SEC_LIBRARY, RTLD_NOW | RTLD_LOCAL);
+	plugin = p->security_ops = library ? dlsym(library, APUS_SEC_SYMBOL) : NULL;
+	if (plugin && plugin->queue_bytes == sizeof(struct apus_dp_queue) &&
+	    plugin->config_bytes == sizeof(struct apus_sec_config))
+		return 0;
+	snprintf(why, why_bytes, "security.enclave needs the package libapus0-security: %s",
+		 library ? APUS_SEC_LIBRARY " belongs to another version of Apus" : dlerror());
+	return APUS_ENOTSUP;
+}
+
+int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	char enclave[PATH_MAX], reason[APUS_SEC_WHY_BYTES];
+	const struct apus_sec_config config = {.enclave = enclave,
+					       .domain = p->config.domain,
+					       .lane_count = p->config.worker_count + 1,
+					       .host = {p, warn, locate, announce, send_unsealed,
+							admit, evict, apus_ctl_domain_ops(p).greet,
+							rematch, has_participant, has_endpoint}};
+	int rc = apus_ctl_find_enclave(p->config.security_enclave, enclave, why, why_bytes);
+
+	if (rc != 0 || !enclave[0])
+		return rc;
+	if (p->config.server_count) {
+		snprintf(
+			why, why_bytes,
+			"DDS Security cannot authenticate what a Discovery Server relays; list the hosts as peers instead");
+		return APUS_ENOTSUP;
+	}
+	if (p->config.send_paths > 1) {
+		snprintf(why, why_bytes, "DDS Security needs send.paths = 1");
+		return APUS_ENOTSUP;
+	}
+	rc = load(p, why, why_bytes);
+	if (rc != 0)
+		return rc;
+	p->security_link =
+		calloc(1, sizeof(*p->security_link) + config.lane_count * sizeof(struct lane));
+	if (!p->security_link)
+		return APUS_ENOMEM;
+	p->security = p->security_ops->create(&config, &p->security_link->facts, reason);
+	if (!p->security) {
+		snprintf(why, why_bytes, "security.enclave: %s", reason);
+		return APUS_EPERM;
+	}
+	p->prefix = p->security_link->facts.prefix;
+	p->seal_message_bytes = p->security_link->facts.message_bytes;
+	p->seal_sample_bytes = p->security_link->facts.sample_bytes;
+	if (p->config.shm_group[0] && p->config.shm != APUS_CTL_SHM_OFF) {
+		snprintf(p->net.shm_refusal, sizeof(p->net.shm_refusal),
+			 "shm.group would show protected topics to other users");
+		apus_warn("shared memory is off: %s", p->net.shm_refusal);
+		p->config.shm = APUS_CTL_SHM_OFF;
+	}
+	return 0;
+}
+
+static void send_sealed(void *queue, const struct apus_dp_tx *tx, int n)
+{
+	(void)apus_dp_queue_tx(queue, tx, n);
+}
+
+static int seal(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
+{
+	const struct lane *l = (void *)queue;
+
+	l->p->security_ops->seal(l->p->security, l->idx, tx, n, l->limit_bytes, send_sealed,
+				 l->worker->config.queue);
+	return n;
+}
+
+static const struct apus_dp_rx *unseal(void *lane, const struct apus_dp_rx *rx)
+{
+	const struct lane *l = lane;
+
+	return l->p->security_ops->open(l->p->security, l->idx, rx);
+}
+
+void apus_ctl_security_attach(struct apus_participant *p)
+{
+	static const struct apus_dp_queue_ops ops = {.tx = seal};
+
+	for (uint32_t i = 0; i <= p->worker_count; i++) {
+		struct apus_dp_worker *w = i ? p->workers[i - 1] : p->control;
+		struct apus_dp_queue *real = w->config.queue;
+		struct lane *l = &p->security_link->lanes[i];
+
+		*l = (struct lane){.queue = {.ops = &ops,
+					     .mtu_bytes = real->mtu_bytes,
+					     .is_memory = real->is_memory},
+				   .p = p,
+				   .worker = w,
+				   .idx = i,
+				   .limit_bytes = w->out.pack_bytes};
+		/* Payloads pass through the plug-in, so the device neither reads nor writes slots. */
+		real->attached_max = real->place_min_bytes = 0;
+		w->out.pack_bytes -= p->seal_message_bytes;
+		w->out.queue = &l->queue;
+		w->config.unseal = unseal;
+		w->config.unseal_user = l;
+	}
+	p->control_exit = p->control->out.queue;
+}
+
+void apus_ctl_security_close(struct apus_participant *p)
+{
+	if (p->security)
+		p->security_ops->destroy(p->security);
+	free(p->security_link);
+}
+
+static int write_self(struct apus_participant *p, const uint8_t *payload, size_t bytes, bool gone)
+{
+	const struct apus_guid key = participant_guid(&p->prefix);
+
+	return apus_ctl_domain_ops(p).write(p, (struct apus_eid){APUS_CTL_EID_SECURE_SPDP_WRITER},
+					    &key, payload, bytes, gone);
+}
+
+struct apus_mono apus_ctl_security_poll(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_security_link *link = p->security_link;
+
+	if (link->has_new_self)
+		link->has_new_self = write_self(p, link->self, link->self_bytes, false) != 0;
+	return p->security_ops->poll(p->security, now);
+}
+
+void apus_ctl_security_depart(struct apus_participant *p)
+{
+	const struct apus_guid key = participant_guid(&p->prefix);
+	uint8_t payload[64];
+	const int bytes = apus_wire_participant_key_encode(&key, payload, sizeof(payload));
+
+	if (bytes > 0 && write_self(p, payload, (size_t)bytes, true) == 0)
+		apus_dp_writer_send_rest(p->builtin[APUS_CTL_SECURE_SPDP].writer, apus_mono_now());
+}
+
+/* ---- endpoints ---- */
+
+static struct apus_sec_endpoint endpoint_of(const struct apus_wire_endpoint_record *r,
+					    const char **partitions)
+{
+	return (struct apus_sec_endpoint){r->guid, r->is_writer, apus_wire_record_text(r, r->topic),
+					  partitions,
+					  apus_wire_endpoint_record_partitions(r, partitions)};
+}
+
+int apus_ctl_security_authorise(void *user, const struct apus_wire_endpoint_record *record,
+				uint8_t *payload, size_t bytes, size_t room)
+{
+	struct apus_participant *p = user;
+	const char *partitions[APUS_WIRE_PARTITIONS_MAX];
+	char why[APUS_SEC_WHY_BYTES];
+	struct apus_sec_endpoint e;
+	int rc;
+
+	if (record)
+		e = endpoint_of(record, partitions);
+	rc = p->security_ops->describe(p->security, record ? &e : NULL, payload, bytes, room, why);
+	if (rc < 0)
+		return apus_fail(rc, "%s", why);
+	if (!record) {
+		memcpy(p->security_link->self, payload, (size_t)rc);
+		p->security_link->self_bytes = (size_t)rc;
+		p->security_link->has_new_self = true;
+	}
+	return rc;
+}
+
+bool apus_ctl_security_may_match(void *user, const struct apus_ctl_endpoint *a,
+				 const struct apus_ctl_endpoint *b)
+{
+	struct apus_participant *p = user;
+	const bool may = p->security_ops->may_match(
+		p->security, apus_guid_eid(a->is_local ? &a->guid : &b->guid),
+		a->is_local ? &b->guid : &a->guid);
+
+	apus_dp_worker_wake(p->control); /* it sends the keys */
+	return may;
+}
+
+void apus_ctl_security_unmatched(struct apus_participant *p, const struct apus_ctl_match *match)
+{
+	const struct apus_ctl_endpoint *w = apus_ctl_graph_endpoint_at(p->graph, match->writer);
+	const struct apus_ctl_endpoint *r = apus_ctl_graph_endpoint_at(p->graph, match->reader);
+
+	if (!w->is_builtin && w->is_local != r->is_local)
+		p->security_ops->unmatched(p->security,
+					   apus_guid_eid(w->is_local ? &w->guid : &r->guid),
+					   w->is_local ? &r->guid : &w->guid);
+}
+
+bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_sink_sample *sample,
+			       const struct apus_guid *guid,
+			       const struct apus_wire_endpoint_record *record, struct apus_mono now)
+{
+	const struct apus_sec_plugin *ops = p->security_ops;
+	const struct apus_ctl_endpoint *known = apus_ctl_graph_endpoint(p->graph, guid);
+	const bool is_plain = !(apus_guid_eid(&sample->writer).value & APUS_SEC_EID_SECURE);
+	const struct apus_prefix source = apus_guid_prefix(&sample->writer);
+	const char *partitions[APUS_WIRE_PARTITIONS_MAX];
+	struct apus_sec_endpoint e;
+
+	if (memcmp(guid, &source, sizeof(source)) != 0 ||
+	    (known && is_plain &&
+	     ops->hides_topic(p->security, apus_ctl_graph_topic(p->graph, known))))
+		return false;
+	if (!record)
+		return true;
+	e = endpoint_of(record, partitions);
+	if (ops->permits(p->security, &e, sample->payload, sample->payload_bytes))
+		return !is_plain || !ops->hides_topic(p->security, e.topic);
+	if (known) /* it has moved to a forbidden partition */
+		(void)apus_ctl_discovery_on_endpoint_gone(p->discovery, guid, &source, now);
+	return false;
+}
+
+/* The key of a raw endpoint without a type is the hash itself. */
+bool apus_ctl_security_hides_keys(struct apus_participant *p, const struct apus_endpoint_options *o)
+{
+	return p->security &&
+	       !(o->type->member_count &&
+		 strcmp(o->type->members[0].name, "apus_opaque_key") == 0) &&
+	       p->security_ops->hides_keys(p->security, o->topic);
+}
+
+bool apus_ctl_security_uses(struct apus_participant *p, uint32_t writer,
+			    const struct apus_guid *key)
+{
+	const struct apus_sec_facts *facts = &p->security_link->facts;
+	const bool is_secure = writer & APUS_SEC_EID_SECURE;
+
+	if ((writer & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_MESSAGE_WRITER)
+		return is_secure ? facts->has_secure_liveliness : facts->has_plain_liveliness;
+	return is_secure == p->security_ops->hides_local(p->security, apus_guid_eid(key));
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The interface of libapus-security.so, which implements the built-in plug-ins of DDS Security 1.1.
+ *
+ * The plug-in stands between the workers and their queues. It seals each outgoing datagram, and
+ * reduces each incoming one to the submessages that are authentic and protected as the governance
+ * requires. It runs the handshake and the key exchange itself, so the rest of Apus sees only clear
+ * RTPS from authenticated participants.
+ *
+ * Each worker has a lane: its buffers, nonces and session keys. Lane 0 is the control worker's.
+ * seal() and open() need that worker's lock. All other calls, and open() on lane 0, need the
+ * participant's lock.
+ */
+#ifndef APUS_CONTROL_SECURITY_PLUGIN_H
+#define APUS_CONTROL_SECURITY_PLUGIN_H
+
+#include "dataplane/io/transport.h"
+
+#define APUS_SEC_LIBRARY   "libapus-security.so"
+#define APUS_SEC_SYMBOL    "apus_sec_plugin_1"
+#define APUS_SEC_WHY_BYTES 512
+
+/** The entity id of a secure built-in endpoint is that of the plain one with these bits. */
+#define APUS_SEC_EID_SECURE 0xff000000u
+/** The secure endpoints in PID_BUILTIN_ENDPOINT_SET. */
+#define APUS_SEC_BUILTINS  0x0fff0000u
+#define APUS_SEC_HANDSHAKE 0x00c00000u
+
+struct apus_sec;
+
+/** What the plug-in asks of its participant, from open() on lane 0 and from poll(). */
+struct apus_sec_host {
+	void *user;
+	void (*warn)(const char *text);
+	/** Finds where an announced participant is reached. False if it is of another domain. */
+	bool (*locate)(void *user, const uint8_t *payload, size_t bytes,
+		       const struct apus_dp_addr *from, struct apus_dp_addr *to_out);
+	/** Sends our SPDP announcement at once. */
+	void (*announce)(void *user, const struct apus_dp_addr *to);
+	/** Sends a datagram as it is. */
+	void (*send)(void *user, const struct apus_dp_addr *to, const uint8_t *bytes, size_t count);
+	/** Hands an authenticated participant to discovery, with its signed announcement. */
+	bool (*admit)(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
+		      size_t bytes, const struct apus_dp_addr *from);
+	void (*evict)(void *user, const struct apus_prefix *prefix);
+	/** Keys of a participant's built-in endpoints have arrived. */
+	void (*greet)(void *user, const struct apus_prefix *prefix);
+	/** may_match() may now give another answer. */
+	void (*rematch)(void *user);
+	/** False if discovery has forgotten a participant. Otherwise it updates the address. */
+	bool (*has_participant)(void *user, const struct apus_prefix *prefix,
+				struct apus_dp_addr *addr);
+	bool (*has_endpoint)(void *user, const struct apus_guid *guid);
+};
+
+struct apus_sec_config {
+	const char *enclave;
+	uint32_t domain, lane_count;
+	struct apus_sec_host host;
+};
+
+/** What follows from an enclave for the whole participant. */
+struct apus_sec_facts {
+	struct apus_prefix prefix;
+	uint32_t message_bytes, sample_bytes; /* what protection adds to each */
+	bool has_plain_liveliness, has_secure_liveliness;
+};
+
+struct apus_sec_endpoint {
+	struct apus_guid guid;
+	bool is_writer;
+	const char *topic;
+	const char *const *partitions;
+	uint32_t partition_count;
+};
+
+struct apus_sec_counters {
+	struct apus_counter handshakes, refused_peers, refused_endpoints, rx_rejected, rx_no_key,
+		tx_dropped;
+};
+
+typedef void apus_sec_text_fn(const char *text, void *user);
+
+/** Each `why` has APUS_SEC_WHY_BYTES. */
+struct apus_sec_plugin {
+	uint32_t queue_bytes, config_bytes; /* these sizes detect another version of Apus */
+	struct apus_sec *(*create)(const struct apus_sec_config *config,
+				   struct apus_sec_facts *facts_out, char *why);
+	void (*destroy)(struct apus_sec *s);
+	/** Does what is due, and returns when to call again. Also needs the control worker's lock. */
+	struct apus_mono (*poll)(struct apus_sec *s, struct apus_mono now);
+	/** Seals datagrams and passes them to `send`. It splits those that outgrow `limit_bytes`. */
+	void (*seal)(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
+		     uint32_t limit_bytes, void (*send)(void *, const struct apus_dp_tx *, int),
+		     void *user);
+	/** Returns the clear datagram, valid until the next call, or NULL if nothing is left. */
+	const struct apus_dp_rx *(*open)(struct apus_sec *s, uint32_t lane,
+					 const struct apus_dp_rx *rx);
+	/** Authorises a local endpoint, or with NULL the participant, and adds the security parameters
+	 *  to its discovery record. Returns the new length, APUS_EPERM, APUS_ELIMIT or APUS_ENOMEM. */
+	int (*describe)(struct apus_sec *s, const struct apus_sec_endpoint *e, uint8_t *payload,
+			size_t bytes, size_t room, char *why);
+	/** Checks a remote endpoint and its record against permissions and governance. */
+	bool (*permits)(struct apus_sec *s, const struct apus_sec_endpoint *e,
+			const uint8_t *payload, size_t bytes);
+	/** True if the secure built-in endpoints announce this topic, or this local endpoint. */
+	bool (*hides_topic)(struct apus_sec *s, const char *topic);
+	bool (*hides_local)(struct apus_sec *s, struct apus_eid eid);
+	/** True if all key hashes of a topic are MD5s, because its payloads are encrypted. */
+	bool (*hides_keys)(struct apus_sec *s, const char *topic);
+	/** Starts the key exchange of a compatible pair. True once it is complete. */
+	bool (*may_match)(struct apus_sec *s, struct apus_eid local,
+			  const struct apus_guid *remote);
+	void (*unmatched)(struct apus_sec *s, struct apus_eid local,
+			  const struct apus_guid *remote);
+	/** Visits a sentence for each refused peer, and for credentials that expire soon. */
+	void (*visit_problems)(struct apus_sec *s, apus_sec_text_fn *visit, void *user);
+	/** Adds to `sum`. Needs no lock. */
+	void (*count)(struct apus_sec *s, struct apus_sec_counters *sum);
+};
+
+#endif

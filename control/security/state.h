@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The state of a secured participant: peers, endpoints and their keys.
+ *
+ * A worker holds its lane's mutex while it seals or opens. The control plane changes what workers
+ * read only between lanes_lock() and lanes_unlock(), and never calls the host in between.
+ *
+ * The participant counts as one more endpoint, EID_PARTICIPANT, whose key protects whole messages.
+ */
+#ifndef APUS_CONTROL_SECURITY_STATE_H
+#define APUS_CONTROL_SECURITY_STATE_H
+
+#include "control/security/cipher.h"
+#include "control/security/enclave.h"
+#include "control/security/token.h"
+#include "wire/rtps/message.h"
+
+#include <pthread.h>
+
+#define EID_PARTICIPANT      0x000001c1u
+#define EID_SPDP_WRITER      0x000100c2u
+#define EID_STATELESS_WRITER 0x000201c3u
+#define EID_STATELESS_READER 0x000201c4u
+#define EID_VOLATILE_WRITER  0xff0202c3u
+#define EID_VOLATILE_READER  0xff0202c4u
+#define EID_BUILTIN          0xc0u
+/** Turns the id of a keyed built-in writer into that of its reader, and back. */
+#define EID_COUNTERPART 0x05u
+
+#define PID_IDENTITY_TOKEN    0x1001
+#define PID_PERMISSIONS_TOKEN 0x1002
+#define PID_ENDPOINT_INFO     0x1004
+#define PID_PARTICIPANT_INFO  0x1005
+#define INFO_IS_VALID         0x80000000u
+
+#define AUTH_CLASS "DDS:Auth:PKI-DH:1.0"
+
+#define LANE_BUFFER_BYTES ((size_t)128 * 1024)
+
+/** An array of pointers, sorted by a GUID or a number. */
+struct table {
+	struct row {
+		uint64_t high, low;
+		void *item;
+	} * rows;
+	uint32_t count, room;
+};
+
+struct local {
+	uint32_t eid;
+	struct topic_rule rule;
+	bool is_writer;
+	uint8_t absences; /* sweeps in a row that did not find it in the graph */
+	struct key *key, *payload_key;
+	struct table pairs; /* by the remote GUID */
+};
+
+struct remote {
+	struct peer *peer;
+	uint32_t eid;
+	struct topic_rule rule;
+	bool has_rule; /* it fits a local endpoint; until then its traffic is dropped */
+	uint8_t absences;
+	struct key *keys[TOKENS_MAX];
+	struct table pairs; /* by the local entity id */
+};
+
+struct pair {
+	struct local *local;
+	struct remote *remote;
+	struct key *our_specific, *their_specific;
+	apus_seq sent_seq; /* of our tokens; 0: they are still to be sent */
+	bool has_tokens;
+};
+
+/** The reliable stream of key messages with one peer. */
+struct channel {
+	struct key *seal_key, *open_key;
+	struct table unacked; /* struct encoder, by sequence number */
+	apus_seq last, sent, acked, received;
+	bool has_arrived[APUS_WIRE_SET_BITS]; /* beyond `received`, modulo the size */
+	uint32_t tries;
+	struct apus_mono due;
+};
+
+/** The latest handshake message for a peer, and the one that is arriving in fragments. */
+struct mailbox {
+	struct encoder out;
+	struct message_id related;
+	struct apus_mono sent, due;
+	uint32_t tries;
+	int64_t credit_bytes, borrowed_bytes;
+	uint8_t *in; /* the sample, and then a flag for each fragment */
+	apus_seq in_seq;
+	uint32_t in_bytes, fragment_bytes, missing_count;
+};
+
+struct peer {
+	struct apus_prefix prefix;
+	uint16_t vendor;
+	struct apus_dp_addr addr, from;
+	struct apus_mono heard;
+	struct mailbox mailbox;
+	struct handshake *handshake; /* under way, perhaps beside an older session */
+	char problem[APUS_SEC_WHY_BYTES];
+
+	/* The session, which only a completed handshake sets or replaces. */
+	struct identity *identity;
+	struct span announcement;        /* owned */
+	uint8_t challenge[SECRET_BYTES]; /* the peer's */
+	bool is_admitted, needs_greeting;
+	uint8_t absences;
+	struct channel channel;
+	struct table remotes, by_key;
+};
+
+struct lane {
+	pthread_mutex_t lock;
+	struct apus_counter rx_rejected, rx_no_key, tx_dropped;
+	struct apus_dp_rx rx;
+	struct apus_dp_tx tx[APUS_DP_BURST_MAX];
+	uint8_t received[UINT16_MAX + 1], opened[UINT16_MAX + 1], gathered[LANE_BUFFER_BYTES];
+	uint8_t sealed[2 * LANE_BUFFER_BYTES];
+};
+
+struct apus_sec {
+	struct apus_sec_host host;
+	char *folder;
+	struct enclave *enclave;
+	uint64_t enclave_version;
+	uint8_t rtps; /* the protection of messages */
+	struct apus_prefix prefix;
+	struct span announcement; /* owned */
+	struct table peers, locals;
+	struct local *participant;
+	struct peer *self;      /* for traffic between our own workers; NULL with one worker */
+	uint32_t key_id, count; /* the last key id; the last count of a HEARTBEAT or ACKNACK */
+	apus_seq stateless_seq;
+	int64_t spare_bytes, spare_checks; /* what unauthenticated peers may still cost */
+	bool needs_rematch;
+	struct apus_mono now, next_sweep, next_reminder;
+	struct apus_counter handshakes, refused_peers, refused_endpoints;
+	uint32_t lane_count;
+	struct lane *lanes;
+};
+
+/* ---- state.c ---- */
+
+static inline struct row number_row(uint64_t number)
+{
+	return (struct row){.low = number};
+}
+
+static inline struct row guid_row(const struct apus_prefix *prefix, uint32_t eid)
+{
+	return (struct row){apus_wire_load_u64(prefix->bytes, true),
+			    (uint64_t)apus_wire_load_u32(prefix->bytes + 8, true) << 32 | eid};
+}
+
+/** The index of the first row that is not below `key`. */
+static inline uint32_t table_position(const struct table *t, struct row key)
+{
+	uint32_t from = 0, to = t->count;
+
+	while (from < to) {
+		const uint32_t middle = (from + to) / 2;
+		const struct row *r = &t->rows[middle];
+
+		if (r->high < key.high || (r->high == key.high && r->low < key.low))
+			from = middle + 1;
+		else
+			to = middle;
+	}
+	return from;
+}
+
+static inline void *table_find(const struct table *t, struct row key)
+{
+	const uint32_t i = table_position(t, key);
+
+	return i < t->count && t->rows[i].high == key.high && t->rows[i].low == key.low
+		       ? t->rows[i].item
+		       : NULL;
+}
+
+/** False without memory, or if the key is taken. */
+bool table_add(struct table *t, struct row key, void *item);
+/** Removes the key if it leads to this item. An empty table holds no memory. */
+void table_remove(struct table *t, struct row key, const void *item);
+
+void lanes_lock(struct apus_sec *s);
+void lanes_unlock(struct apus_sec *s);
+
+/* These take the lanes themselves. Those that create return NULL without memory. */
+struct local *local_create(struct apus_sec *s, uint32_t eid, bool is_writer,
+			   const struct topic_rule *rule);
+void local_destroy(struct apus_sec *s, struct local *l);
+void remote_destroy(struct apus_sec *s, struct remote *r);
+/** Finds or creates a pair, and its remote endpoint. */
+struct pair *pair_get(struct apus_sec *s, struct local *l, struct peer *peer, uint32_t remote_eid);
+struct peer *peer_create(struct apus_sec *s, const struct apus_prefix *prefix);
+/** Takes a peer out of discovery, and wipes its keys. */
+void peer_end_session(struct apus_sec *s, struct peer *peer);
+void peer_destroy(struct apus_sec *s, struct peer *peer);
+/** Keeps the reason for `apus doctor`, and logs it if it is new. */
+void peer_refuse(struct apus_sec *s, struct peer *peer, const char *why);
+
+/* ---- stateless.c: announcements, and the transport of handshake messages ---- */
+
+void stateless_on_announcement(struct apus_sec *s, const struct apus_wire_receiver *source,
+			       struct span payload, const struct apus_dp_addr *from);
+void stateless_receive(struct apus_sec *s, struct peer *peer, const struct apus_wire_submessage *m);
+/** Sends a message, and repeats it while a handshake is under way. */
+void stateless_post(struct apus_sec *s, struct peer *peer, const char *class_id,
+		    const struct token *token);
+void stateless_repeat(struct apus_sec *s, struct peer *peer);
+/** Adds a second's allowance for unauthenticated peers, or fills it. */
+void stateless_refill(struct apus_sec *s, bool is_first);
+/** ParticipantSecurityInfo, and the comparison of an announcement with it. */
+void participant_info(const struct governance *g, uint32_t info_out[2]);
+bool check_participant_info(const struct apus_sec *s, struct span payload, char *why);
+
+/* ---- handshake.c ---- */
+
+void handshake_begin(struct apus_sec *s, struct peer *peer);
+void handshake_receive(struct apus_sec *s, struct peer *peer, const struct message *m);
+void handshake_drop(struct peer *peer);
+
+/* ---- exchange.c ---- */
+
+/** Offers the keys of the participant and the built-in endpoints. */
+void exchange_begin(struct apus_sec *s, struct peer *peer);
+/** Offers a local endpoint's keys, once. True when both sides have what they need. */
+bool exchange_offer(struct apus_sec *s, struct local *l, struct peer *peer, uint32_t remote_eid);
+void exchange_receive(struct apus_sec *s, struct peer *peer, const struct apus_wire_submessage *m);
+/** Sends what is due, and admits a peer whose first keys are in place. */
+void exchange_poll(struct apus_sec *s, struct peer *peer);
+void channel_acknowledge(struct channel *c, apus_seq seq);
+
+/* ---- seal.c and open.c ---- */
+
+void seal_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
+		    uint32_t limit_bytes, void (*send)(void *, const struct apus_dp_tx *, int),
+		    void *user);
+/** Encrypts one submessage of the key exchange to `out`, and returns the end. */
+uint8_t *seal_for_channel(struct key *key, struct span submessage, uint8_t *out);
+const struct apus_dp_rx *open_datagram(struct apus_sec *s, uint32_t lane,
+				       const struct apus_dp_rx *rx);
+
+extern __attribute__((visibility("default"))) const struct apus_sec_plugin apus_sec_plugin_1;
+
+#endif
