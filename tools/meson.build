@@ -14,6 +14,7 @@ script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_optio
 command_sources = files('common/display.c')
 command_deps = []
 subdir('bag')
+subdir('keys')
 subdir('observe')
 subdir('perf')
 subdir('record')

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -101,6 +102,17 @@ static int apply_options(struct apus_config *config, const struct session_option
 	return rc;
 }
 
+/* Recordings and stores hold the samples of protected topics in clear. */
+static void protect_files(const struct apus_config *config)
+{
+	const char *ros = getenv("ROS_SECURITY_ENABLE");
+	char enclave[1024] = "";
+
+	apus_config_get(config, "security.enclave", enclave, sizeof(enclave));
+	if (*enclave ? strcmp(enclave, "none") != 0 : ros && strcmp(ros, "true") == 0)
+		umask(S_IRWXG | S_IRWXO);
+}
+
 int session_configure(const struct session_options *options, const char *name,
 		      struct apus_config **config_out)
 {
@@ -112,6 +124,7 @@ int session_configure(const struct session_options *options, const char *name,
 	if (name)
 		apus_config_set(config, "participant.name", name, NULL, 0);
 	rc = apply_options(config, options);
+	protect_files(config);
 	apus_log_flush();
 	if (rc != EXIT_DONE)
 		apus_config_destroy(config);
