@@ -43,6 +43,12 @@ executable('fuzz_mcap', 'fuzz_mcap.c', mcap_sources, include_directories: root,
   implicit_include_directories: false,
   c_args: fuzz_flags, link_args: fuzz_flags, dependencies: mcap_libraries)
 
+if have_security
+  executable('fuzz_security', 'fuzz_security.c', security_sources, include_directories: root,
+    implicit_include_directories: false, c_args: fuzz_flags, link_args: fuzz_flags,
+    link_with: [security_rig, wire_lib], dependencies: security_deps)
+endif
+
 # Every construct of IDL, where the front end is there to generate the types (tests/idlc).
 if is_variable('idl_outputs')
   shapes_sources = {

@@ -27,6 +27,7 @@ import cases_shm_auto  # noqa: F401
 import cases_qos  # noqa: F401
 import cases_record  # noqa: F401
 import cases_release  # noqa: F401
+import cases_security  # noqa: F401
 import cases_server  # noqa: F401
 import cases_service  # noqa: F401
 import cases_stream  # noqa: F401

@@ -10,6 +10,8 @@
 #include "blob_type.h"
 #include "cyclone_leave.h"
 
+#include "cyclone_enclave.h"
+
 static dds_entity_t must(dds_entity_t result, const char *what)
 {
 	if (result < 0) {
@@ -30,7 +32,7 @@ static void create_domain(const struct blob_options *o)
 		"<Discovery><ParticipantIndex>auto</ParticipantIndex></Discovery>"
 		"<Internal><NackDelay>%d ms</NackDelay></Internal></Domain>",
 		o->interface, o->nack_delay_ms);
-	must(dds_create_domain((dds_domainid_t)o->domain, xml), "domain");
+	must(create_enclave_domain((dds_domainid_t)o->domain, xml), "domain");
 }
 
 static dds_entity_t open_endpoint(const struct blob_options *o)

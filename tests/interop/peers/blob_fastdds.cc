@@ -30,6 +30,8 @@ using eprosima::fastcdr::FastBuffer;
 using rtps::InstanceHandle_t;
 using rtps::SerializedPayload_t;
 
+#include "fastdds_enclave.h"
+
 namespace
 {
 struct BlobData {
@@ -129,6 +131,7 @@ void create_participant(Peer &p)
 		transport->maxMessageSize = static_cast<uint32_t>(p.options.message_bytes);
 	qos.transport().use_builtin_transports = false;
 	qos.transport().user_transports.push_back(transport);
+	use_enclave(qos);
 	p.participant = must(DomainParticipantFactory::get_instance()->create_participant(
 				     static_cast<DomainId_t>(p.options.domain), qos),
 			     "participant");

@@ -16,6 +16,8 @@
 #include "shape.h"
 #include "cyclone_leave.h"
 
+#include "cyclone_enclave.h"
+
 #define WRITERS_MAX 64
 #define TAKE_MAX    64
 
@@ -74,7 +76,7 @@ static void create_domain(const struct peer_options *o)
 		/* Unanswered, it would back off to 8 s, which is near its own lease. */
 		o->heartbeat_ms ? "<HeartbeatInterval max=\"1s\">" : "", o->heartbeat_ms,
 		o->heartbeat_ms ? "ms</HeartbeatInterval>" : "");
-	must(dds_create_domain((dds_domainid_t)o->domain, xml), "domain");
+	must(create_enclave_domain((dds_domainid_t)o->domain, xml), "domain");
 }
 
 static dds_qos_t *make_qos(const struct peer_options *o)

@@ -38,6 +38,8 @@ using rtps::InstanceHandle_t;
 using rtps::IPLocator;
 using rtps::Locator_t;
 
+#include "fastdds_enclave.h"
+
 namespace
 {
 struct Peer {
@@ -156,6 +158,7 @@ void create_participant(Peer &p)
 	}
 	if (!p.options.multicast)
 		use_unicast(p, qos);
+	use_enclave(qos);
 	p.participant = must(DomainParticipantFactory::get_instance()->create_participant(
 				     static_cast<DomainId_t>(p.options.domain), qos),
 			     "participant");

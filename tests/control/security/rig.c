@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See rig.h. */
+#include "tests/control/security/rig.h"
+
+#include "tools/keys/authority.h"
+#include "tools/keys/keystore.h"
+
+#include <ftw.h>
+#include <unistd.h>
+
+#define IN_FLIGHT_MAX 64
+
+struct node nodes[2];
+char last_warning[APUS_SEC_WHY_BYTES];
+void (*rig_meddle)(struct datagram *d);
+
+static const struct apus_sec_plugin *const ops = &apus_sec_plugin_1;
+static char folder[64], home[PATH_MAX];
+static struct {
+	int to;
+	struct datagram d;
+} flying[IN_FLIGHT_MAX];
+static unsigned int first, end;
+
+static void need(bool condition, const char *what)
+{
+	if (condition)
+		return;
+	fprintf(stderr, "security rig: %s\n", what);
+	abort();
+}
+
+void rig_keys(char **words)
+{
+	static const struct keys_options options = {.days = 100};
+	int count = 0;
+
+	while (words[count])
+		count++;
+	need(keystore_run(&options, count, words) == 0, "apus keys");
+}
+
+int rig_open(void **state)
+{
+	(void)state;
+	snprintf(folder, sizeof(folder), "/tmp/apus-keystore-XXXXXX");
+	need(getcwd(home, sizeof(home)) && mkdtemp(folder), "no directory");
+	KEYS("create", folder, "a", "b");
+	return 0;
+}
+
+static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *place)
+{
+	(void)info, (void)kind, (void)place;
+	return remove(path);
+}
+
+int rig_close(void **state)
+{
+	if (state)
+		rig_stop();
+	return chdir(home) | nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+void rig_replace(const char *path, const char *from, const char *to)
+{
+	char *text = load_text(path), *at = strstr(text, from), *changed = NULL;
+
+	need(at && asprintf(&changed, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from)) >
+			     0,
+	     from);
+	store_text(path, changed);
+	free(changed);
+	free(text);
+}
+
+void rig_govern(uint8_t rtps, uint8_t metadata, uint8_t data)
+{
+	static const char *const defaults[] = {"ENCRYPT</rtps", "ENCRYPT</metadata", "NONE</data"};
+	const uint8_t kinds[] = {rtps, metadata, data};
+	char text[80];
+
+	unlink("enclaves/governance.xml");
+	unlink("enclaves/governance.p7s");
+	KEYS("create", ".");
+	for (int i = 0; i < 3; i++) {
+		snprintf(text, sizeof(text), "%s%s", protection_name(kinds[i]),
+			 strchr(defaults[i], '<'));
+		rig_replace("enclaves/governance.xml", defaults[i], text);
+	}
+	KEYS("sign", ".");
+}
+
+/* ---- the host ---- */
+
+static void warn(const char *text)
+{
+	explain(last_warning, "%s", text);
+}
+
+static bool locate(void *user, const uint8_t *payload, size_t bytes,
+		   const struct apus_dp_addr *from, struct apus_dp_addr *to_out)
+{
+	(void)user, (void)payload, (void)bytes;
+	*to_out = *from;
+	return true;
+}
+
+static void post(void *user, const struct apus_dp_addr *to, const uint8_t *bytes, size_t count)
+{
+	struct datagram *d = &flying[end % IN_FLIGHT_MAX].d;
+
+	(void)to;
+	((struct node *)user)->sent_bytes += count;
+	if (end - first == IN_FLIGHT_MAX || count > sizeof(d->bytes))
+		return;
+	flying[end++ % IN_FLIGHT_MAX].to = user == nodes;
+	memcpy(d->bytes, bytes, d->length = count);
+	if (rig_meddle)
+		rig_meddle(d);
+}
+
+static void announce(void *user, const struct apus_dp_addr *to)
+{
+	const struct node *n = user;
+
+	post(user, to, n->announcement.bytes, n->announcement.length);
+}
+
+static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
+		  size_t bytes, const struct apus_dp_addr *from)
+{
+	(void)prefix, (void)payload, (void)bytes, (void)from;
+	return ((struct node *)user)->has_peer = true;
+}
+
+static void evict(void *user, const struct apus_prefix *prefix)
+{
+	(void)prefix;
+	((struct node *)user)->has_peer = false;
+	((struct node *)user)->evictions++;
+}
+
+static void greet(void *user, const struct apus_prefix *prefix)
+{
+	(void)user, (void)prefix;
+}
+
+static void rematch(void *user)
+{
+	(void)user;
+}
+
+static bool has_participant(void *user, const struct apus_prefix *prefix, struct apus_dp_addr *addr)
+{
+	(void)prefix, (void)addr;
+	return ((struct node *)user)->has_peer;
+}
+
+static bool has_endpoint(void *user, const struct apus_guid *guid)
+{
+	(void)user, (void)guid;
+	return true;
+}
+
+/* ---- the two nodes ---- */
+
+static void describe(int at, uint32_t eid)
+{
+	const struct apus_sec_endpoint e = {
+		apus_guid_make(&nodes[at].s->prefix, (struct apus_eid){eid}), at == 0, "Topic"};
+	struct apus_wire_plist_writer w;
+	uint8_t record[512];
+	int bytes;
+
+	apus_wire_plist_begin(&w, record, sizeof(record));
+	apus_wire_plist_open_param(&w, APUS_PID_PARTICIPANT_GUID);
+	apus_wire_plist_put_bytes(&w, &e.guid, sizeof(e.guid));
+	apus_wire_plist_close_param(&w);
+	bytes = ops->describe(nodes[at].s, eid == EID_PARTICIPANT ? NULL : &e, record,
+			      (size_t)apus_wire_plist_finish(&w), sizeof(record), last_warning);
+	need(bytes > 0, last_warning);
+	if (eid == EID_PARTICIPANT)
+		nodes[at].announcement =
+			rig_sample(at, EID_SPDP_WRITER, (struct span){record, (size_t)bytes});
+}
+
+void rig_start(void)
+{
+	struct apus_sec_config config = {.lane_count = 2,
+					 .host = {NULL, warn, locate, announce, post, admit, evict,
+						  greet, rematch, has_participant, has_endpoint}};
+	struct apus_sec_facts facts;
+	struct apus_sec *made[2];
+
+	rig_stop();
+	for (int i = 0; i < 2; i++) {
+		config.enclave = i ? "enclaves/b" : "enclaves/a";
+		made[i] = ops->create(&config, &facts, last_warning);
+		need(made[i], last_warning);
+	}
+	for (int i = 0; i < 2; i++) {
+		nodes[i].s = made[i ^ (memcmp(&made[0]->prefix, &made[1]->prefix,
+					      sizeof(facts.prefix)) > 0)];
+		nodes[i].s->host.user = &nodes[i];
+		describe(i, EID_PARTICIPANT);
+	}
+}
+
+void rig_stop(void)
+{
+	for (int i = 0; i < 2; i++)
+		if (nodes[i].s)
+			ops->destroy(nodes[i].s);
+	memset(nodes, 0, sizeof(nodes));
+	first = end = 0;
+	rig_meddle = NULL;
+}
+
+bool rig_run(void)
+{
+	announce(&nodes[0], NULL);
+	announce(&nodes[1], NULL);
+	for (; first != end; first++) {
+		(void)rig_receive(flying[first % IN_FLIGHT_MAX].to, 0,
+				  &flying[first % IN_FLIGHT_MAX].d);
+		for (int i = 0; i < 2; i++) /* no timer is due at this instant */
+			(void)ops->poll(nodes[i].s, (struct apus_mono){-3600 * APUS_NS_PER_SEC});
+	}
+	return nodes[0].has_peer && nodes[1].has_peer;
+}
+
+void rig_wait(int seconds)
+{
+	for (int i = 0; i < 2; i++) {
+		nodes[i].s->next_sweep.ns = 0;
+		(void)ops->poll(nodes[i].s,
+				apus_mono_add(apus_mono_now(), seconds * APUS_NS_PER_SEC));
+		if (rig_peer(i))
+			rig_peer(i)->mailbox.sent.ns = rig_peer(i)->mailbox.due.ns =
+				rig_peer(i)->channel.due.ns = 0;
+	}
+}
+
+struct peer *rig_peer(int at)
+{
+	return table_find(&nodes[at].s->peers, guid_row(&nodes[!at].s->prefix, 0));
+}
+
+void rig_match(uint32_t writer, uint32_t reader)
+{
+	const struct apus_eid eids[] = {{writer}, {reader}};
+
+	describe(0, writer);
+	describe(1, reader);
+	for (int round = 0; round < 2; round++) {
+		need(rig_run(), last_warning);
+		for (int i = 0; i < 2; i++) {
+			const struct apus_guid other =
+				apus_guid_make(&nodes[!i].s->prefix, eids[!i]);
+
+			need(ops->may_match(nodes[i].s, eids[i], &other) || round == 0, "no match");
+		}
+	}
+}
+
+struct datagram rig_sample(int from, uint32_t writer, struct span payload)
+{
+	struct apus_wire_builder b;
+	struct datagram d;
+
+	apus_wire_begin(&b, d.bytes, sizeof(d.bytes), &nodes[from].s->prefix);
+	apus_wire_data(&b, &(struct apus_wire_data_out){
+				   {0}, {writer}, 1, payload.at, (uint32_t)payload.bytes});
+	d.length = b.length;
+	return d;
+}
+
+static void keep(void *user, const struct apus_dp_tx *tx, int n)
+{
+	struct datagram *d = user;
+
+	if (n == 1 && tx->iov[0].iov_len <= sizeof(d->bytes))
+		memcpy(d->bytes, tx->iov[0].iov_base, d->length = tx->iov[0].iov_len);
+}
+
+struct datagram rig_seal(int from, uint32_t lane, const struct datagram *clear)
+{
+	const struct apus_dp_tx tx = {.iov_count = 1,
+				      .iov = {{(void *)clear->bytes, clear->length}}};
+	struct datagram d = {.length = 0};
+
+	ops->seal(nodes[from].s, lane, &tx, 1, sizeof(d.bytes), keep, &d);
+	return d;
+}
+
+const struct apus_dp_rx *rig_receive(int at, uint32_t lane, const struct datagram *d)
+{
+	return ops->open(nodes[at].s, lane, &(struct apus_dp_rx){d->bytes, (uint32_t)d->length});
+}

@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: Apache-2.0
+"""DDS Security between Apus and each peer, and between Apus programs.
+
+The subject decides who begins the handshake, so an exchange runs with the enclaves both ways round.
+"""
+
+import functools
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import cases_dpdk
+import cases_large
+from lib import capture
+from lib.runner import Skip, case, equal, eventually, expect
+from lib.world import Paths, World
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
+import enclaves  # noqa: E402
+
+ORIGIN = "_WITH_ORIGIN_AUTHENTICATION"
+KINDS = {
+    "sros2": enclaves.SROS2,
+    "sign": ("SIGN",) * 5,
+    "encrypt-origin": ("ENCRYPT" + ORIGIN,) * 4 + ("NONE",),
+    "sign-origin": ("SIGN" + ORIGIN,) * 4 + ("NONE",),
+    "messages": enclaves.MESSAGES,
+    "payloads": ("NONE", "NONE", "NONE", "NONE", "ENCRYPT"),
+    "authentication": ("NONE",) * 5,
+}
+PATIENCE = 60
+
+
+class Keystore:
+    def __init__(self, world, kind="sros2", *options, name="keys"):
+        if not os.path.exists(os.path.join(Paths.build, "control", "security", "libapus-security.so")):
+            raise Skip("built without DDS Security")
+        self.world, self.path = world, Path(world.directory, name)
+        self.keys("create", "a", "b", *options)
+        self.edit("governance.xml", **enclaves.governance(KINDS[kind]))
+
+    def keys(self, action, *words):
+        done = subprocess.run([Paths.program("apus"), "keys", action, self.path, *words], capture_output=True,
+                              text=True, timeout=60)
+        equal((done.returncode, done.stderr), (0, ""), "apus keys")
+        return done.stdout
+
+    def edit(self, file, **values):
+        enclaves.set_elements(self.path / "enclaves" / file, values)
+        self.keys("sign", *file.split("/")[:-1])
+
+    def use(self, name):
+        """Returns the world, in which programs of any vendor now start with this enclave."""
+        self.world.environment = os.environ | enclaves.environment(self.path, name)
+        return self.world
+
+
+def shapes(store, writer, reader, names="ab", pub=(), sub=()):
+    """Twenty samples and a disposal."""
+    taker = store.use(names[0]).sub(reader, "HiddenSquare", count=0, timeout=2 * PATIENCE, extra=sub)
+    giver = store.use(names[1]).pub(writer, "HiddenSquare", count=20, colors=("SECRETRED",), matched=1, keep_all=True,
+                                    dispose="SECRETRED", linger=PATIENCE, timeout=PATIENCE,
+                                    extra=pub)
+    taker.wait_states({"SECRETRED": "disposed"}, PATIENCE)
+    equal([s.x for s in taker.stop_at(20) if s.valid], list(range(1, 21)), f"{writer} to {reader}")
+    giver.process.stop()
+
+
+def blobs(store, writer, reader, names, sizes):
+    taker = cases_large.start(store.use(names[0]), reader, "sub", "b", sizes)
+    giver = cases_large.start(store.use(names[1]), writer, "pub", "a", sizes, "--linger", PATIENCE)
+    last = cases_large.expand(sizes)[-1]
+    taker.wait_event(lambda event: event.get("bytes") == last, f"large sample from {writer}", PATIENCE)
+    cases_large.exact(taker.events, sizes)
+    taker.kill()
+    giver.kill()
+
+
+def exchange(peer, kind, *options, loss=0):
+    # Fast DDS 2.9.1 signs a payload before it pads it.
+    sizes = "64,5000,100000" if (peer, kind) == ("fastdds", "sign") else "64,65,5000,100001"
+    with World(two_hosts=True, loss=loss) as world:
+        store = Keystore(world, kind, *options)
+        path = world.capture() if kind == "sros2" and not options and not loss else None
+        for writer, reader in dict.fromkeys([("apus", peer), (peer, "apus")]):
+            shapes(store, writer, reader)
+            blobs(store, writer, reader, "ba", sizes)
+        if path:
+            world.stop_captures()
+            expect(capture.check_ours(path) > 0, "the capture holds no message from Apus")
+            equal(re.findall(b"SECRETRED|HiddenSquare", Path(path).read_bytes()), [], "readable on the wire")
+
+
+for _peer in ("apus", "cyclone", "fastdds"):
+    for _kind in KINDS:
+        case(f"security/{_peer}/{_kind}", extended=_kind != "sros2")(functools.partial(exchange, _peer, _kind))
+    case(f"security/{_peer}/rsa", extended=True)(functools.partial(exchange, _peer, "sros2", "--rsa"))
+case("security/apus/loss", extended=True)(functools.partial(exchange, "apus", "sros2", loss=5))
+
+
+@case("security/transports", extended=True)
+def transports():
+    with World(two_hosts=True) as world:
+        words = ("-s", "transport=io_uring")
+        shapes(Keystore(world), "apus", "apus", pub=words, sub=words)
+    with cases_dpdk.world_of() as world:
+        shapes(Keystore(world), "apus", "apus", pub=cases_dpdk.config(world, "af_packet"))
+
+
+@case("security/multicast-and-filters")
+def multicast_and_filters():
+    with World(two_hosts=True) as world:
+        store, words = Keystore(world, "encrypt-origin"), ("-s", "multicast=on")
+        takers = [(first, store.use("a").sub("apus", "Square", count=0, timeout=PATIENCE, filter=text, extra=words))
+                  for first, text in ((1, None), (1, None), (1, None), (1501, "x > 1500"))]
+        store.use("b").pub("apus", "Square", count=2000, matched=4, keep_all=True, extra=words)
+        for first, taker in takers:
+            equal([s.x for s in taker.stop_at(2000)], list(range(first, 2001)), "samples")
+
+
+def stream(world, *words):
+    return world.apus("pub", "Square", "--rate", 20, "--count", 100000, "--increment", "x",
+                      '{"color":"RED","x":0,"y":0,"shapesize":1}', *words)
+
+
+def await_more(taker):
+    count = len(taker.samples())
+    expect(eventually(lambda: len(taker.samples()) > count + 5, PATIENCE), "no samples: " + taker.process.errors)
+
+
+@case("security/strangers-on-one-host")
+def strangers():
+    """Shared memory is no way round, and each side names the cause."""
+    with World() as world:
+        plain = world.sub("apus", "Square", count=0, timeout=200)
+        store = Keystore(world)
+        foreign = Keystore(world, name="foreign").use("a").sub("apus", "Square", count=0, timeout=200)
+        unequal = Keystore(world, "messages", name="unequal").use("a").sub("apus", "Square", count=0, timeout=200)
+        giver = stream(store.use("b"))
+        await_more(store.use("a").sub("apus", "Square", count=0, timeout=200))
+        giver.wait_error("does not use DDS Security")
+        unequal.process.wait_error("rtps_protection_kind SIGN, and ours has ENCRYPT")
+        plain.process.wait_error("requires DDS Security")
+        expect(eventually(lambda: "does not vouch" in giver.errors + foreign.process.errors, PATIENCE), giver.errors)
+        equal(plain.samples() + foreign.samples() + unequal.samples(), [], "samples of strangers")
+
+        for text in ("same governance.p7s", "security.enclave"):
+            findings = []
+            for seconds in (1, 4, 16):
+                if text not in str(findings):
+                    findings = world.apus("doctor", "--json", "--wait", seconds).wait(PATIENCE + seconds, None)
+            expect(text in str(findings), str([f for f in findings if f.get("area") in ("security", "peer")]))
+            world.environment = None
+
+
+@case("security/refusals")
+def refusals():
+    with World() as world:
+        store = Keystore(world, "sros2", "--subscribe", "Square", "--publish", "a<&>b", "--days", "3")
+        equal((store.path / "enclaves/a/key.pem").stat().st_mode & 0o777, 0o600, "mode of the key")
+        expect(re.search("[23] days  enclaves/a/permissions.p7s", store.keys("list")), "the list lacks a grant")
+        for process, text in ((stream(store.use("a")), 'CN=/a may not publish "Square"'),
+                              (stream(store.use("absent")), "no folder"),
+                              (stream(world, "-s", f"security.enclave={store.path}"), "cannot read identity_ca")):
+            process.wait(30, 3)
+            process.wait_error(text)
+        recording = Path(world.directory, "secret.mcap")
+        store.use("a").apus("record", "-o", recording, "Square").wait_error("expires on")
+        expect(eventually(recording.exists, PATIENCE), "no recording")
+        equal(recording.stat().st_mode & 0o777, 0o600, "mode of the recording")
+
+
+def outage(names):
+    """Only the subscriber sees a lease end."""
+    with World(two_hosts=True) as world:
+        store = Keystore(world)
+        taker = store.use(names[0]).sub("apus", "Square", count=0, timeout=200, extra=("-s", "lease=300s"))
+        giver = stream(store.use(names[1]), "-s", "lease=1s", "-s", "announce.period=200ms")
+        await_more(taker)
+        giver.pause()
+        taker.wait_states({"RED": "no_writers"}, PATIENCE)
+        giver.resume()
+        await_more(taker)
+
+
+for _names in ("ab", "ba"):
+    case("security/one-sided-outage-" + _names, extended=True)(functools.partial(outage, _names))
+
+
+@case("security/expiry-renewal-revocation", extended=True)
+def expiry():
+    with World(two_hosts=True) as world:
+        store = Keystore(world)
+        taker = store.use("a").sub("apus", "Square", count=0, timeout=200)
+        giver = stream(store.use("b"))
+        await_more(taker)
+
+        def shorten():
+            store.edit("b/permissions.xml", not_after=time.strftime("%FT%T", time.gmtime(time.time() + 3)))
+            return eventually(lambda: "permissions.p7s of CN=/b expired on" in giver.errors, 6)
+
+        expect(eventually(shorten, PATIENCE), giver.errors)
+        store.keys("renew", "b")
+        await_more(taker)
+        store.keys("revoke", "b")
+        taker.process.wait_error("certificate revoked")
+        expect(eventually(lambda: taker.samples()[-1].state == "no_writers", PATIENCE), "the writer stays")
