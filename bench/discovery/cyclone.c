@@ -6,6 +6,8 @@
 
 #include "bench_peer.h"
 
+#include "tests/interop/peers/cyclone_enclave.h"
+
 /* A crowd has more participants than Cyclone DDS tries indexes for. */
 static const char xml_format[] =
 	"<Domain Id=\"any\"><General><Interfaces><NetworkInterface address=\"127.0.0.1\" "
@@ -53,7 +55,7 @@ int main(int argc, char **argv)
 		return 2;
 	snprintf(xml, sizeof(xml), xml_format, o.crowd ? "none" : "auto");
 	begun = bulk_begin();
-	if (dds_create_domain((dds_domainid_t)o.domain, xml) < 0)
+	if (create_enclave_domain((dds_domainid_t)o.domain, xml) < 0)
 		return 3;
 	participant = dds_create_participant((dds_domainid_t)o.domain, NULL, NULL);
 	for (uint32_t i = 0; i < o.endpoints; i++) {

@@ -15,6 +15,11 @@ import json
 import os
 import statistics
 import subprocess
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
+import enclaves  # noqa: E402
 
 PROGRAMS = ("apus", "cyclone", "fastdds")
 FAILED = {"complete": False, "seconds": 0, "cpu_seconds": 0, "memory_kib": 0, "anonymous_kib": 0}
@@ -78,7 +83,10 @@ def main():
     parser.add_argument("--crowd-rounds", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", action="append")
+    parser.add_argument("--keystore", type=Path, help="use DDS Security, after: apus keys create KEYSTORE bench")
     options = parser.parse_args()
+    if options.keystore:
+        os.environ.update(enclaves.environment(options.keystore.resolve(), "bench"))
     programs = {name: os.path.join(options.build, "bench", "discovery_" + name)
                 for name in options.only or PROGRAMS}
     programs = {name: path for name, path in programs.items() if os.access(path, os.X_OK)}

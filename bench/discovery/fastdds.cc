@@ -15,6 +15,8 @@
 
 #include "tests/interop/peers/fastdds_versions.h"
 
+#include "tests/interop/peers/fastdds_enclave.h"
+
 using namespace eprosima::fastdds::dds;
 using rtps::InstanceHandle_t;
 using rtps::SerializedPayload_t;
@@ -72,6 +74,7 @@ DomainParticipant *join(uint32_t domain)
 	qos.wire_protocol().builtin.mutation_tries = 1000; /* a crowd needs more than 100 ports */
 	qos.transport().use_builtin_transports = false;
 	qos.transport().user_transports.push_back(udp);
+	use_enclave(qos);
 	return DomainParticipantFactory::get_instance()->create_participant(domain, qos);
 }
 

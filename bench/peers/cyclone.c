@@ -16,6 +16,8 @@
 
 #include "bench_peer.h"
 
+#include "tests/interop/peers/cyclone_enclave.h"
+
 #define TAKE_MAX 64
 
 struct endpoint {
@@ -110,7 +112,7 @@ static bool join(const struct peer_options *o)
 		return true;
 	snprintf(xml, sizeof(xml), XML, o->address ? o->address : "127.0.0.1",
 		 o->echoes ? ROOMY : "");
-	if (dds_create_domain(domain, xml) < 0)
+	if (create_enclave_domain(domain, xml) < 0)
 		return false;
 	participant = dds_create_participant(domain, NULL, NULL);
 	return participant > 0;

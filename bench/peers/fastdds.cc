@@ -27,6 +27,8 @@ using namespace eprosima::fastdds::dds;
 using rtps::InstanceHandle_t;
 using rtps::SerializedPayload_t;
 
+#include "tests/interop/peers/fastdds_enclave.h"
+
 namespace
 {
 /* The image is the CDR body: what its generator makes of plain types is a copy as well. */
@@ -188,6 +190,7 @@ bool join(const peer_options &o)
 	if (participant)
 		return true;
 	set_transports(o, qos);
+	use_enclave(qos);
 	participant = DomainParticipantFactory::get_instance()->create_participant(
 		static_cast<DomainId_t>(domain), qos);
 	if (!participant)

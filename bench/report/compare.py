@@ -37,6 +37,7 @@ class Row:
     reference: str = ""  # the label of a row of the same topic
     modes: tuple[str, ...] = ("latency", "stream")
     link: Optional[Link] = None  # None: loopback
+    environment: dict[str, str] = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass
@@ -120,7 +121,8 @@ def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[
                 for number, link in enumerate({row.link for row in rows})}
         for number in range(chosen.rounds):
             for row in rows[::-1] if number % 2 else rows:
-                command = [bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
+                command = ["env", *map("=".join, row.environment.items()),
+                           bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
                 rounds[row.topic, row.label].append({mode: run_block(command + ["--mode", mode]) for mode in row.modes})
     return rounds
 
