@@ -512,7 +512,9 @@ static uint16_t form_of(const struct apus_ctl_endpoint *writer,
 {
 	const uint32_t eid = apus_guid_eid(&writer->guid).value;
 
-	if (eid == APUS_CTL_EID_PUBLICATIONS_WRITER || eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER)
+	if (eid == APUS_CTL_EID_PUBLICATIONS_WRITER || eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER ||
+	    eid == APUS_CTL_EID_SECURE(APUS_CTL_EID_PUBLICATIONS_WRITER) ||
+	    eid == APUS_CTL_EID_SECURE(APUS_CTL_EID_SUBSCRIPTIONS_WRITER))
 		return apus_wire_record_form(quirks_of(reader)) |
 		       (knows_watch_lists(reader) ? 0 : APUS_FORM_NO_PARTS);
 	if (writer->is_builtin || reader->is_local)

@@ -744,9 +744,10 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 			  .max_instances = instances,
 			  .max_samples_per_instance = 1,
 			  .depth = 1,
-			  .payload_bytes_max = eid == APUS_CTL_EID_SUBSCRIPTIONS_WRITER
-						       ? APUS_WIRE_LONG_PAYLOAD_MAX
-						       : APUS_WIRE_RECORD_PAYLOAD_MAX,
+			  .payload_bytes_max =
+				  (eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_SUBSCRIPTIONS_WRITER
+					  ? APUS_WIRE_LONG_PAYLOAD_MAX
+					  : APUS_WIRE_RECORD_PAYLOAD_MAX,
 			  .key_bytes_max = 16,
 			  .grows = BUILTIN_GROWS},
 	};
@@ -801,9 +802,10 @@ static int make_reader(struct apus_participant *p, uint32_t eid, bool reliable,
 		.reliable = reliable,
 		.transient_local = transient_local,
 		.stateless = !reliable,
-		.payload_bytes_max = eid == APUS_CTL_EID_SUBSCRIPTIONS_READER
-					     ? APUS_WIRE_LONG_PAYLOAD_MAX
-					     : RX_PAYLOAD_BYTES,
+		.payload_bytes_max =
+			(eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_SUBSCRIPTIONS_READER
+				? APUS_WIRE_LONG_PAYLOAD_MAX
+				: RX_PAYLOAD_BYTES,
 		.match_max = apus_ctl_config_limit(&p->config, &p->config.participants),
 		.held_max = HELD_MAX,
 		.grows = APUS_GROWS_SAMPLES | (p->config.memory_growth ? APUS_GROWS_MATCHES : 0),

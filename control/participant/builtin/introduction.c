@@ -2,6 +2,7 @@
 /* Waiting until best-effort readers know a writer; see introduction.h. */
 #include "control/participant/builtin/introduction.h"
 
+#include "control/participant/builtin/security.h"
 #include "control/participant/core/participant.h"
 #include "dataplane/writer/writer.h"
 
@@ -21,7 +22,8 @@ apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct a
 static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
 		       struct apus_mono now)
 {
-	struct apus_dp_writer *sedp = p->builtin[APUS_CTL_PUBLICATIONS].writer;
+	const struct apus_ctl_builtin_pair *pair = apus_ctl_sedp_of(p, writer);
+	struct apus_dp_writer *sedp = pair->writer;
 	struct apus_ctl_match *m = NULL;
 	bool is_awaited = false;
 	apus_seq seq;
@@ -32,8 +34,7 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 		const struct apus_ctl_endpoint *reader =
 			apus_ctl_graph_endpoint_at(p->graph, m->reader);
 		const struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
-		const struct apus_guid peer = apus_guid_make(
-			&prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
+		const struct apus_guid peer = apus_guid_make(&prefix, pair->reader->eid);
 
 		is_awaited = !reader->is_local && !apus_ctl_endpoint_is_reliable(reader) &&
 			     apus_dp_writer_awaits_reader(sedp, &peer, seq,

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "control/filter/filter.h"
 #include "control/participant/builtin/introduction.h"
+#include "control/participant/builtin/security.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/watch.h>
@@ -95,6 +96,8 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 		return;
 	p->refilter.since = apus_mono_now();
 	p->builtin[APUS_CTL_SUBSCRIPTIONS].reader->holds_acks = true;
+	if (p->security)
+		p->builtin[APUS_CTL_SECURE_SUBSCRIPTIONS].reader->holds_acks = true;
 }
 
 static enum apus_dp_repeat_state run_job(struct apus_participant *p,
@@ -120,6 +123,8 @@ static void acknowledge(struct apus_participant *p, struct apus_mono now)
 	p->refilter.since.ns = 0;
 	apus_dp_worker_take_turn(p->control);
 	apus_dp_reader_release_acks(p->builtin[APUS_CTL_SUBSCRIPTIONS].reader, now);
+	if (p->security)
+		apus_dp_reader_release_acks(p->builtin[APUS_CTL_SECURE_SUBSCRIPTIONS].reader, now);
 	apus_dp_worker_end_turn(p->control);
 }
 
@@ -160,11 +165,10 @@ void apus_ctl_refilter_close(struct apus_participant *p)
 /* ---- at the reader --------------------------------------------------------------------------- */
 
 static int check_writer(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-			apus_seq seq)
+			const struct apus_ctl_builtin_pair *sedp, apus_seq seq)
 {
 	const struct apus_wire_participant_record *record = &writer->participant->record;
-	const struct apus_guid peer = apus_guid_make(
-		&record->prefix, (struct apus_eid){APUS_CTL_EID_SUBSCRIPTIONS_READER});
+	const struct apus_guid peer = apus_guid_make(&record->prefix, sedp->reader->eid);
 	const struct apus_dp_writer_state *s;
 
 	if (writer->is_local)
@@ -174,26 +178,27 @@ static int check_writer(struct apus_participant *p, const struct apus_ctl_endpoi
 		return 0;
 	if (writer->participant->role == APUS_CTL_RELAYED)
 		return APUS_ENOTSUP;
-	s = apus_dp_writer_find_state(p->builtin[APUS_CTL_SUBSCRIPTIONS].writer, &peer);
+	s = apus_dp_writer_find_state(sedp->writer, &peer);
 	return s && s->confirmed >= seq ? 0 : APUS_ETIMEDOUT;
 }
 
 static int check_writers(const struct apus_reader *r, bool hurries)
 {
 	struct apus_participant *p = r->participant;
-	struct apus_dp_writer *sedp = p->builtin[APUS_CTL_SUBSCRIPTIONS].writer;
+	const struct apus_ctl_builtin_pair *sedp;
 	const struct apus_ctl_match *m = NULL;
 	apus_seq seq;
 	int rc = 0;
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
-	seq = apus_ctl_record_seq(&sedp->cache, &r->endpoint->guid);
+	sedp = apus_ctl_sedp_of(p, r->endpoint);
+	seq = apus_ctl_record_seq(&sedp->writer->cache, &r->endpoint->guid);
 	while (rc == 0 && (m = apus_ctl_graph_next_match(p->graph, r->endpoint, m)))
-		rc = check_writer(p, apus_ctl_graph_endpoint_at(p->graph, m->writer), seq);
+		rc = check_writer(p, apus_ctl_graph_endpoint_at(p->graph, m->writer), sedp, seq);
 	if (rc != 0 && hurries) {
-		apus_dp_writer_release(sedp, apus_mono_now());
-		apus_dp_writer_ask_now(sedp, apus_mono_now());
+		apus_dp_writer_release(sedp->writer, apus_mono_now());
+		apus_dp_writer_ask_now(sedp->writer, apus_mono_now());
 	}
 	apus_dp_worker_end_turn(p->control);
 	pthread_mutex_unlock(&p->lock);

@@ -372,6 +372,15 @@ bool apus_ctl_security_hides_keys(struct apus_participant *p, const struct apus_
 	       p->security_ops->hides_keys(p->security, o->topic);
 }
 
+const struct apus_ctl_builtin_pair *apus_ctl_sedp_of(const struct apus_participant *p,
+						     const struct apus_ctl_endpoint *e)
+{
+	if (p->security && p->security_ops->hides_local(p->security, apus_guid_eid(&e->guid)))
+		return &p->builtin[e->is_writer ? APUS_CTL_SECURE_PUBLICATIONS
+						: APUS_CTL_SECURE_SUBSCRIPTIONS];
+	return &p->builtin[e->is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS];
+}
+
 bool apus_ctl_security_uses(struct apus_participant *p, uint32_t writer,
 			    const struct apus_guid *key)
 {

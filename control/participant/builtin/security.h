@@ -37,4 +37,8 @@ bool apus_ctl_security_uses(struct apus_participant *p, uint32_t writer,
 bool apus_ctl_security_hides_keys(struct apus_participant *p,
 				  const struct apus_endpoint_options *o);
 
+/** For any participant: the SEDP endpoints that announce a local endpoint. */
+const struct apus_ctl_builtin_pair *apus_ctl_sedp_of(const struct apus_participant *p,
+						     const struct apus_ctl_endpoint *e);
+
 #endif
