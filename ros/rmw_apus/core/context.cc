@@ -7,7 +7,7 @@
 namespace rmw_apus
 {
 
-static apus_ros_context *join(apus_ros_context_options options)
+static apus_ros_context *join(apus_ros_context_options options, const char *keys)
 {
 	const Owned<apus_config, apus_config_destroy> config(apus_config_create());
 	apus_ros_context *context;
@@ -16,19 +16,22 @@ static apus_ros_context *join(apus_ros_context_options options)
 	if (!config)
 		throw std::bad_alloc();
 	options.config = config.get();
-	/* The user's settings replace these two. decode() is safe in another process's memory. */
+	/* The user's settings replace these three. decode() is safe in another process's memory. */
+	(void)apus_config_set(options.config, "security.enclave", "none", why, sizeof(why));
 	(void)apus_config_set(options.config, "participant.name", program_invocation_short_name,
 			      why, sizeof(why));
 	if (apus_config_set(options.config, "shm.lend", "all", why, sizeof(why)) != 0 ||
 	    apus_config_load_environment(options.config, why, sizeof(why)) != 0 ||
+	    (keys &&
+	     apus_config_set(options.config, "security.enclave", keys, why, sizeof(why)) != 0) ||
 	    apus_config_set(options.config, "worker.mode", "spawned", why, sizeof(why)) != 0)
 		throw Error(APUS_EINVAL, why);
 	check_ros(apus_ros_context_create(&options, &context));
 	return context;
 }
 
-Context::Context(const apus_ros_context_options &options)
-    : handle(join(options)), graph(handle.get())
+Context::Context(const apus_ros_context_options &options, const char *keys)
+    : handle(join(options, keys)), graph(handle.get())
 {
 }
 

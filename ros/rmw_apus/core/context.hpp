@@ -16,8 +16,9 @@ struct Locator {
 };
 
 struct Context {
-	/** The APUS_ variables take the place of `options.config`. */
-	explicit Context(const apus_ros_context_options &options);
+	/** The APUS_ variables take the place of `options.config`. `keys` is the folder of the enclave
+	 *  for DDS Security, if ROS has found one. */
+	explicit Context(const apus_ros_context_options &options, const char *keys = nullptr);
 
 	/** Where the participant receives messages. */
 	std::vector<Locator> locators() const;

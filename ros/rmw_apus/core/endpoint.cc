@@ -2,7 +2,7 @@
 /* See endpoint.hpp. An endpoint listens only to what ROS has asked for, because a listener wakes the worker. */
 #include "core/endpoint.hpp"
 
-#include <rcutils/logging_macros.h>
+#include <rcutils/logging.h>
 
 #include <cstring>
 #include <utility>
@@ -197,7 +197,8 @@ void Endpoint::set_reader(apus_reader *reader)
 void Endpoint::warn_once(const char *text)
 {
 	std::call_once(warning_, [&] {
-		RCUTILS_LOG_WARN_NAMED("rmw_apus", "%s: %s", apus_reader_topic(reader_), text);
+		rcutils_log(nullptr, RCUTILS_LOG_SEVERITY_WARN, "rmw_apus", "%s: %s",
+			    apus_reader_topic(reader_), text);
 	});
 }
 

@@ -162,24 +162,16 @@ rmw_ret_t rmw_init_options_fini(rmw_init_options_t *init_options)
 
 /* ---- contexts ---- */
 
-static bool is_set_to(const char *variable, const char *expected)
-{
-	const char *value = std::getenv(variable);
-
-	return value && std::strcmp(value, expected) == 0;
-}
-
 static std::shared_ptr<Context> create_context(const rmw_init_options_t &from, size_t domain_id)
 {
 	const std::string domain = std::to_string(domain_id);
 	apus_ros_context_options options{};
+	const char *keys = from.security_options.security_root_path;
 	std::string peers;
 
-	/* Apus obeys ROS's variables by itself, and must not miss a demand that was made without them. */
-	require(from.security_options.enforce_security != RMW_SECURITY_ENFORCEMENT_ENFORCE ||
-			(is_set_to("ROS_SECURITY_ENABLE", "true") &&
-			 is_set_to("ROS_SECURITY_STRATEGY", "Enforce")),
-		"security is enforced, but not by ROS_SECURITY_ENABLE and ROS_SECURITY_STRATEGY, which rmw_apus needs",
+	require((keys && *keys) ||
+			from.security_options.enforce_security != RMW_SECURITY_ENFORCEMENT_ENFORCE,
+		"security is enforced, but the enclave has no folder; check ROS_SECURITY_KEYSTORE",
 		RMW_RET_ERROR);
 	options.enclave = from.enclave;
 	options.domain = domain.c_str();
@@ -200,7 +192,7 @@ static std::shared_ptr<Context> create_context(const rmw_init_options_t &from, s
 		peers.clear();
 	}
 	options.static_peers = peers.c_str();
-	return std::make_shared<Context>(options);
+	return std::make_shared<Context>(options, keys);
 }
 
 rmw_ret_t rmw_init(const rmw_init_options_t *options, rmw_context_t *context)

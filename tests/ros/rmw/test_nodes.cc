@@ -87,6 +87,34 @@ static void large_serialised_and_malformed_messages(void **)
 	assert_false(is_ready(pair.subscription, 0) || pair.publisher.loans());
 }
 
+/* Decoded, these strings do not fit the memory in which apus_write_cdr() checks a sample. */
+static void write_cdr_takes_long_sequences(void **)
+{
+	const Layout type = layout<UnboundedSequences>();
+	Pair<UnboundedSequences> pair;
+	UnboundedSequences message;
+
+	message.string_values.assign(50000, "a");
+	const Encoder encoder(type, &message);
+	std::vector<uint8_t> payload(encoder.payload_bytes);
+
+	encoder.encode(&encoder, payload.data());
+	assert_int_equal(
+		apus_write_cdr(pair.publisher.writer(), payload.data(), payload.size() - 8),
+		APUS_EENCODING);
+	assert_int_equal(apus_write_cdr(pair.publisher.writer(), payload.data(), payload.size()),
+			 0);
+	assert_true(pair.next() == message);
+}
+
+static void a_context_needs_the_keys_that_ros_names(void **)
+{
+	const apus_ros_context_options options{"/", distro, nullptr, nullptr, "9", "OFF", ""};
+
+	assert_int_not_equal(error_of([&] { const Context context(options, "/no/such/enclave"); }),
+			     0);
+}
+
 static void a_type_that_only_idl_can_express(void **)
 {
 	Pair<Letter> pair;
@@ -344,6 +372,8 @@ int main()
 		cmocka_unit_test(large_serialised_and_malformed_messages),
 		cmocka_unit_test(a_type_that_only_idl_can_express),
 		cmocka_unit_test(loans),
+		cmocka_unit_test(write_cdr_takes_long_sequences),
+		cmocka_unit_test(a_context_needs_the_keys_that_ros_names),
 		cmocka_unit_test(the_writer_filters),
 		cmocka_unit_test(local_publications_can_be_ignored),
 		cmocka_unit_test(callbacks_count_what_can_be_taken),
