@@ -99,6 +99,7 @@ bool apus_ros_client_has_server(struct apus_ros_client *client)
 
 /* The layouts of the endpoints that a server has. */
 struct survey {
+	const struct apus_ros_node *node;
 	const char *requests, *responses;
 	unsigned readers, writers;
 };
@@ -109,7 +110,7 @@ static bool note_endpoint(const struct apus_endpoint_info *info, void *user)
 
 	if (strcmp(info->topic, info->is_writer ? survey->responses : survey->requests) == 0)
 		*(info->is_writer ? &survey->writers : &survey->readers) |=
-			apus_ros_layout_of(&info->guid);
+			apus_ros_peer_layout(survey->node, &info->guid);
 	return true;
 }
 
@@ -117,13 +118,13 @@ static bool note_endpoint(const struct apus_endpoint_info *info, void *user)
  * A participant that only reads the requests counts only if there is no server. */
 static unsigned server_layouts(const struct apus_ros_end *end)
 {
-	struct survey survey = {apus_writer_topic(end->writer), apus_reader_topic(end->reader), 0,
-				0};
+	struct survey survey = {end->node, apus_writer_topic(end->writer),
+				apus_reader_topic(end->reader), 0, 0};
 	struct apus_guid servers[SERVERS_MAX];
 	const int count = apus_requester_repliers(end->requester, servers, SERVERS_MAX);
 
 	for (int i = 0; i < count && i < SERVERS_MAX; i++)
-		survey.writers |= apus_ros_layout_of(&servers[i]);
+		survey.writers |= apus_ros_peer_layout(end->node, &servers[i]);
 	if (count < 1 || count > SERVERS_MAX || (uint32_t)count < apus_reader_matched(end->reader))
 		apus_visit_endpoints(apus_ros_node_participant(end->node), note_endpoint, &survey);
 	if (survey.writers)

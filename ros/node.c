@@ -18,6 +18,7 @@
 struct apus_ros_context {
 	struct apus_participant *participant;
 	struct apus_ros_types *types;
+	struct apus_ros_vendors *vendors;
 	const struct apus_type *graph_type;
 	struct apus_writer *graph_writer;
 	uint32_t gid_bytes;
@@ -300,6 +301,9 @@ static int enter_graph(struct apus_ros_context *context)
 	struct apus_endpoint_options options = {
 		.topic = APUS_ROS_GRAPH_TOPIC, .type = context->graph_type, .qos = &qos};
 
+	context->vendors = apus_ros_vendors_create(context->participant);
+	if (!context->vendors)
+		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
 	return create_hashed(context->participant, &options, 0, &context->graph_writer, NULL);
 }
@@ -342,7 +346,11 @@ static void remove_node(struct apus_ros_context *context, struct apus_ros_node *
 
 void apus_ros_context_destroy(struct apus_ros_context *context)
 {
-	if (!context || apus_participant_destroy(context->participant) == APUS_EDEADLK)
+	if (!context)
+		return;
+	apus_ros_vendors_destroy(context->vendors);
+	context->vendors = NULL;
+	if (apus_participant_destroy(context->participant) == APUS_EDEADLK)
 		return;
 	while (context->nodes)
 		remove_node(context, &context->nodes);
@@ -440,6 +448,12 @@ void apus_ros_node_destroy(struct apus_ros_node *node)
 	remove_node(context, link_to(context, node));
 	(void)announce(context); /* if this fails, the next announcement removes the node */
 	pthread_mutex_unlock(&context->lock);
+}
+
+enum apus_ros_layout apus_ros_peer_layout(const struct apus_ros_node *node,
+					  const struct apus_guid *guid)
+{
+	return apus_ros_layout_of(node->context->vendors, guid);
 }
 
 struct apus_participant *apus_ros_node_participant(const struct apus_ros_node *node)

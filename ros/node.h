@@ -5,6 +5,8 @@
 
 #include <apus/ros_context.h>
 
+#include "ros/vendors.h"
+
 /** The image of rmw_dds_common/msg/NodeEntitiesInfo. */
 struct apus_ros_node_info {
 	char name_space[257], name[257];
@@ -44,6 +46,9 @@ int apus_ros_enlist(struct apus_ros_node *node, const struct apus_writer *writer
 		    const struct apus_reader *reader);
 void apus_ros_delist(struct apus_ros_node *node, const struct apus_writer *writer,
 		     const struct apus_reader *reader);
+/** The layout of services that a peer's endpoint uses. */
+enum apus_ros_layout apus_ros_peer_layout(const struct apus_ros_node *node,
+					  const struct apus_guid *guid);
 /** Passes on the result of a call of Apus, and records the cause of a failure. */
 int apus_ros_forward(int result);
 

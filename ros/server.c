@@ -53,14 +53,15 @@ struct apus_reader *apus_ros_service_reader(const struct apus_ros_service *servi
 }
 
 /* In the layout without a header, `header` holds the GUID of the client's reader. */
-static int identify(struct apus_ros_loan *request, struct apus_ros_request_id *id)
+static int identify(const struct apus_ros_node *node, struct apus_ros_loan *request,
+		    struct apus_ros_request_id *id)
 {
 	const struct apus_sample *sample = &request->sample;
 	const struct apus_request_id dds = apus_request_id_of(&sample->info);
 
 	*id = (struct apus_ros_request_id){.client = dds.writer,
 					   .seq = dds.seq,
-					   .layout = (int)apus_ros_layout_of(&dds.writer)};
+					   .layout = (int)apus_ros_peer_layout(node, &dds.writer)};
 	memcpy(id->header, &dds.reader, sizeof(id->header));
 	request->fields_offset = APUS_ROS_ENCAPSULATION_BYTES;
 	if (id->layout == APUS_ROS_RELATED)
@@ -88,7 +89,7 @@ int apus_ros_service_take_loan(struct apus_ros_service *service, struct apus_ros
 		apus_return(reader, &request_out->sample, 1);
 	if (rc != 1)
 		return apus_ros_forward(rc);
-	rc = identify(request_out, id_out);
+	rc = identify(service->end.node, request_out, id_out);
 	if (rc != 0)
 		apus_return(reader, &request_out->sample, 1);
 	return rc == 0 ? 1 : rc;

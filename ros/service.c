@@ -57,19 +57,6 @@ static bool reserve(struct apus_ros_buffer *buffer, size_t bytes)
 
 /* ---- layouts ---- */
 
-/* A GUID begins with the vendor id (RTPS 2.5 §9.3.1.5), which is thus known after the peer has left. */
-enum apus_ros_layout apus_ros_layout_of(const struct apus_guid *guid)
-{
-	enum { FAST_DDS = 0x010f, CYCLONE_DDS = 0x0110, APUS = 0x01ee };
-
-	switch (guid->bytes[0] << 8 | guid->bytes[1]) {
-	case CYCLONE_DDS: return APUS_ROS_HEADER;
-	case FAST_DDS:
-	case APUS: return APUS_ROS_RELATED;
-	default: return APUS_ROS_UNKNOWN_VENDOR;
-	}
-}
-
 /* The header is a multiple of every alignment, so the fields need not move. */
 static void encode_framed(const struct apus_encoder *encoder, void *payload_out)
 {

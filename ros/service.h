@@ -15,9 +15,6 @@
 #define APUS_ROS_ENCAPSULATION_BYTES 4
 #define APUS_ROS_HEADER_BYTES        16
 
-/** The values are bits, so that the layouts of several peers can be combined. */
-enum apus_ros_layout { APUS_ROS_HEADER = 1, APUS_ROS_RELATED = 2, APUS_ROS_UNKNOWN_VENDOR = 4 };
-
 struct apus_ros_buffer {
 	uint8_t *at;
 	size_t bytes;
@@ -64,8 +61,6 @@ int apus_ros_end_decode(struct apus_ros_end *end, struct apus_ros_loan *loan, vo
 /** Waits for a sample until a deadline. */
 int apus_ros_end_wait(struct apus_ros_end *end, int64_t deadline);
 
-/** The layout of an endpoint's vendor. */
-enum apus_ros_layout apus_ros_layout_of(const struct apus_guid *guid);
 /** The encoder of `framed`, whose other fields are set. */
 const struct apus_encoder *apus_ros_frame(struct apus_ros_framed *framed);
 /** Copies the header, as little-endian. False if the payload is too short to have one. */

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes and commands against stand-ins for ROS on both vendors. Usage: as tests/record/rig.py."""
 
+import pathlib
 import re
 
-from common import apus, equal, main, program, wait_for
+from common import Skip, apus, equal, main, program, wait_for
 from test_types import HASHES
 
 ONE = ("--json", "--count", 1, "--timeout", 30)
@@ -80,6 +81,14 @@ def test_one_server_answers_every_vendor(rig):
         prints(client, sees)
         client.kill()
     server.wait()
+
+
+def test_secured_nodes_know_the_vendor_that_their_guids_hide(rig):
+    if not (pathlib.Path(rig.apus).parent.parent / "control/security/libapus-security.so").exists():
+        raise Skip("built without DDS Security")
+    rig.spawn(rig.apus, "keys", "create", "keys", "a", "b").wait()
+    program(rig, "robot", "serve", 1, APUS_SECURITY_ENCLAVE="keys/enclaves/a")
+    equal(apus(rig, "call", *ADD, '{"b":3}', APUS_SECURITY_ENCLAVE="keys/enclaves/b").wait().lines(), [{"sum": 3}])
 
 
 def test_servers_of_different_layouts_get_no_request(rig):
