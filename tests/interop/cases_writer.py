@@ -157,7 +157,7 @@ def slow_wire():
 
 def multicast(writer):
     """Two readers of two vendors on one host, both in the group: every sample goes once, and arrives."""
-    on = ("--set", "multicast=on", "--set", "interfaces=10.77.0.2")
+    on = ("--set", "multicast=on", "--set", "interfaces=10.77.0.2", "--set", "multicast.groups=239.255.0.1")
     with World(two_hosts=True) as world:
         path = world.capture()
         subs = [world.sub("apus", "Square", count=500, extra=on),
