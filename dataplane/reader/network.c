@@ -307,6 +307,10 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	if (!gap->reader.value && gap->filtered_count && gap->start <= state->shared_after)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
+	/* This tells the reliable readers of a group of a loss, which a best-effort reader finds by itself. */
+	if (!state->reliable && gap->has_filtered_count && gap->filtered_count == 0 &&
+	    apus_wire_peer_is_apus(&state->peer))
+		return;
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
 	if (state->reports.is_on && gap->start - state->window.next >= APUS_DP_WINDOW_NUMBERS)
 		apus_dp_reader_hold_gap(state, gap);

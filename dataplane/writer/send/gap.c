@@ -81,8 +81,9 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	const struct apus_dp_stream *st = &d->state->stream;
 
+	/* A reader without a filter has no tallies, and must be told that samples are gone. */
 	if (d->shares_gaps && st->covered >= d->announced &&
-	    (!d->best_effort || st->covered >= st->gone))
+	    ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
 	return !w->config.reliable ||
 	       (d->reports && !d->best_effort && !w->filtering.has_evaluated &&
@@ -99,7 +100,8 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destina
 	if (is_for_all(w, d)) {
 		struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
 
-		if (d->shares_gaps && w->config.reliable)
+		if (d->shares_gaps && w->config.reliable &&
+		    (d->filtered || st->covered >= st->gone))
 			run.kind =
 				st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
 		put(w, &d->target, run);

@@ -108,6 +108,11 @@ static void merge_cursors(struct apus_dp_writer *w, struct apus_dp_destination *
 		st->gone = apus_seq_max(st->gone, s->stream.gone);
 		d->announced = apus_seq_max(d->announced, s->announced);
 	}
+	/* What one reader has passed over, another may still lack. No common GAP may name it. */
+	for (uint32_t i = 0; i < d->state_count; i++)
+		if (apus_dp_writer_member(w, d, i)->covered > st->covered)
+			d->announced =
+				apus_seq_max(d->announced, apus_dp_writer_member(w, d, i)->covered);
 	st->next = next;
 	st->is_behind = next.seq <= w->sent;
 }
