@@ -107,6 +107,9 @@ static void check_bytes(const struct item *topic)
 		count_of(topic, WRITER) * count_of(topic, READER) * (8 * KIB + topic->large);
 	int64_t least = t->lost_bytes, needed = t->lost_bytes;
 
+	/* Until a path is known to carry jumbo frames, a fragment leaves in pieces. Each reader that lacks one gets
+ * them all again. Readers at one address also get a repair each. */
+	slack += t->lost_bytes * (count_of(topic, READER) * MAX(scene.all.mtu / 1280, 1) - 1);
 	EACH_OF (topic, WRITER, w) {
 		slack += joiner_bytes(w);
 		least += writer_bytes(w, true, false);

@@ -7,6 +7,8 @@
 
 /* Percentiles of fewer samples say little. */
 #define SAMPLES_MIN 30
+/* The first burst on a slow link fills the default socket.send_bytes, where nothing replaces it. */
+#define SOCKET_BYTES 524288
 
 /* Returns the index of a sample that the reader still has to get, or -1. */
 static int64_t find_missing(const struct item *writer, const struct item *reader, int64_t end)
@@ -178,8 +180,9 @@ static void check_latency(const struct item *w, const struct item *r)
 
 	if (w->depth == 1 && !w->keys && !loss && !r->take && !w->limit &&
 	    link_of(w)->up_bps <= link_of(r)->down_bps)
-		check(FRESHNESS, median_ns <= 8 * due_ns + 256000 * SECOND * 8 / link_of(w)->up_bps,
-		      r, "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
+		check(FRESHNESS,
+		      median_ns <= 8 * due_ns + SOCKET_BYTES * SECOND * 8 / link_of(w)->up_bps, r,
+		      "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
 	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2)
 		return;
 	if (!loss)

@@ -119,6 +119,14 @@ int64_t count_passing(const struct item *writer, const struct item *reader, int6
 	return count;
 }
 
+/* A small reader gets one history of samples in each round trip. */
+static int64_t sample_ns(const struct item *writer, const struct item *reader)
+{
+	const int64_t delay_ns = MAX(link_of(writer)->delay_ns, link_of(reader)->delay_ns);
+
+	return reader->take + (reader->max_samples ? 2 * delay_ns / reader->max_samples : 0);
+}
+
 /* The time that all samples take if they pass the narrowest point one after another. */
 static int64_t work_ns(int64_t slowest_bps)
 {
@@ -131,7 +139,7 @@ static int64_t work_ns(int64_t slowest_bps)
 			2 * w->large;
 
 		EACH_OF (w->parent, READER, r)
-			ns += (double)(count * r->take) +
+			ns += (double)(count * sample_ns(w, r)) +
 			      (double)bytes * 8e9 /
 				      (double)MIN(slowest_bps, w->limit ? w->limit * 8 : NEVER);
 	}
