@@ -193,7 +193,8 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			r->loan_mask = 2 * r->loan_mask + 1;
 	}
 	rc = init_tables(r, arena);
-	if (rc == 0)
+	/* A pass that only counts bytes must not allocate. */
+	if (rc == 0 && (!arena || arena->base))
 		rc = apus_dp_latest_init(r);
 	return rc ? rc : init_pool(r, arena);
 }
