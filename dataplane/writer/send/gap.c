@@ -85,9 +85,9 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 	if (d->shares_gaps && st->covered >= d->announced &&
 	    ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
-	return !w->config.reliable ||
-	       (d->reports && !d->best_effort && !w->filtering.has_evaluated &&
-		!w->config.directed && st->covered >= d->announced);
+	return st->covered >= d->announced &&
+	       (!w->config.reliable || (d->reports && !d->best_effort &&
+					!w->filtering.has_evaluated && !w->config.directed));
 }
 
 void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
