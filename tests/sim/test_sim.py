@@ -43,9 +43,9 @@ class Simulator(unittest.TestCase):
     def test_broken_promises_fail(self):
         for check, words in [
             ("holes", "demote.after=100ms max_samples=8 rate=1k count=3000 outage node=0 at=1ms for=2s"),
-            ("stalls", "ack.delay=1s max_samples=8 count=30"),
+            ("stalls", "batch=60k batch_delay=1s count=1"),
             ("bytes", "filter=10% filter.disable_writer_filtering=on"),
-            ("silence", "announce.burst_count=100 announce.burst_period=35ms readers=3"),
+            ("silence", "heartbeat.period=1ms count=1 crash node=1"),
             ("matches", "node domain=1 node domain=2"),
             ("expectations", "p50<1us"),
         ]:
