@@ -28,11 +28,12 @@ static bool is_full(const struct ranges *r)
 
 static void add(struct ranges *r, apus_seq seq, uint32_t fragment, int64_t count)
 {
-	for (; count > 0 && !is_full(r); seq += INT32_MAX, count -= INT32_MAX)
+	for (int64_t done = 0, step; done < count && !is_full(r); done += step) {
+		step = apus_seq_min(count - done, INT32_MAX);
 		apus_wire_range_store(
 			r->bytes, r->count++,
-			(struct apus_wire_range){seq, fragment,
-						 (uint32_t)apus_seq_min(count, INT32_MAX)});
+			(struct apus_wire_range){seq + done, fragment, (uint32_t)step});
+	}
 }
 
 /* The first fragment from `k` on that has come, or that has not; `end` if there is none. */
