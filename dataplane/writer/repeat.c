@@ -119,25 +119,6 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 	apus_dp_writer_await_acks(w, now);
 }
 
-void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
-				 uint32_t slot)
-{
-	struct apus_dp_stream *st = &d->state->stream;
-	const struct apus_dp_entry *first = &w->cache.entries[slot], *all = w->cache.entries;
-
-	apus_dp_writer_cover(w, d, first->seq - 1, true);
-	for (; slot != NONE && all[slot].is_repeat && all[slot].seq == st->next.seq &&
-	       all[slot].passed == first->passed;
-	     slot = apus_dp_cache_next(&w->cache, slot))
-		st->covered = st->next.seq++;
-	for (uint32_t i = 0; i < d->state_count; i++)
-		if (!apus_dp_repeat_is_for(&all[apus_dp_cache_find(&w->cache, st->covered)],
-					   apus_dp_writer_member(w, d, i)))
-			apus_dp_writer_gap(w, apus_dp_writer_member(w, d, i), &d->addr,
-					   (struct apus_dp_gap_run){first->seq, st->next.seq,
-								    APUS_DP_GAP_FILTERED});
-}
-
 enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 						struct apus_dp_repeat *job, struct apus_mono now)
 {

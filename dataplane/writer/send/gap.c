@@ -121,3 +121,22 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destina
 	if (has_sample || !d->best_effort)
 		st->covered = last;
 }
+
+void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				 uint32_t slot)
+{
+	struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_entry *first = &w->cache.entries[slot], *all = w->cache.entries;
+
+	apus_dp_writer_cover(w, d, first->seq - 1, true);
+	for (; slot != APUS_SHM_NO_SLOT && all[slot].is_repeat && all[slot].seq == st->next.seq &&
+	       all[slot].passed == first->passed;
+	     slot = apus_dp_cache_next(&w->cache, slot))
+		st->covered = st->next.seq++;
+	for (uint32_t i = 0; i < d->state_count; i++)
+		if (!apus_dp_repeat_is_for(&all[apus_dp_cache_find(&w->cache, st->covered)],
+					   apus_dp_writer_member(w, d, i)))
+			apus_dp_writer_gap(w, apus_dp_writer_member(w, d, i), &d->addr,
+					   (struct apus_dp_gap_run){first->seq, st->next.seq,
+								    APUS_DP_GAP_FILTERED});
+}
