@@ -166,7 +166,7 @@ def test_a_replay_obeys_the_variables_of_ros(rig):
     for name in ("bag.mcap", "wire.mcap"):
         rig.spawn(rig.apus, "replay", name, "--wait-matched", 1,
                   env={"ROS_DOMAIN_ID": str(rig.domain), "ROS_LOCALHOST_ONLY": "1"}).wait()
-        assert "RANGE=OFF" in rig.run("replay", name, env={"ROS_AUTOMATIC_DISCOVERY_RANGE": "OFF"}, code=2).err
+        assert "RANGE=FAR" in rig.run("replay", name, env={"ROS_AUTOMATIC_DISCOVERY_RANGE": "FAR"}, code=2).err
     wait_for(lambda: values(line for line in sub.lines() if line["state"] == "alive") == [1, 2], "messages")
 
 

@@ -55,6 +55,19 @@ static inline struct apus_shape_extended pair_take(const struct pair *p)
 	return shape;
 }
 
+/** A process sets this if it leaves its participant to exit(). LeakSanitizer does not search the
+ * participant's mappings for pointers, and would report what they hold. */
+static bool pair_is_left_open;
+
+/* NOLINTNEXTLINE */
+int __lsan_is_turned_off(void);
+
+/* NOLINTNEXTLINE */
+__attribute__((visibility("default"))) int __lsan_is_turned_off(void)
+{
+	return pair_is_left_open;
+}
+
 /** How often the calling thread has slept. */
 static inline long thread_sleeps(void)
 {

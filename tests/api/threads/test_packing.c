@@ -83,6 +83,7 @@ int main(int argc, char **argv)
 
 	if (argc == 1)
 		return cmocka_run_group_tests(tests, NULL, NULL);
+	pair_is_left_open = true;
 	open_writer(&p, "driven", argv[1]);
 	write_burst(&p);
 	return 0;

@@ -204,6 +204,7 @@ static int write_and_exit(const char *domain)
 	const char *const list[] = {"domain", domain, "send.thread", "worker", NULL};
 	static struct pair p;
 
+	pair_is_left_open = true;
 	pair_open(&p, ROUTE_SAME, list);
 	p.qos.max_samples = 0;
 	if (apus_writer_create(p.route.w, &p.options, &p.writer) != 0 ||

@@ -29,10 +29,10 @@
 
 static const struct apus_dp_plugin *plugin;
 
-/* DPDK's AF_XDP driver loses these 80 bytes with each socket, where nobody can reach them. */
+/* DPDK's AF_XDP driver loses 80 bytes with each socket, and never frees a program that it loads. */
 __attribute__((visibility("default"))) const char *__lsan_default_suppressions(void)
 {
-	return "leak:xsk_umem__create\n";
+	return "leak:xsk_umem__create\nleak:libbpf\nleak:libxdp\n";
 }
 
 /* The port is 10.9.NET.1, the kernel 10.9.NET.2. */
