@@ -317,7 +317,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 		 "acknowledgements."),
 	DURATION("ack.delay", "0ns", "0ns…1s", 0, SEC, ack_delay_ns,
 		 "Time that a reader waits before it answers a HEARTBEAT, so that ACKNACKs "
-		 "merge."),
+		 "merge. Loss reports to Apus writers do not wait."),
 	DURATION("nack.delay", "0ns", "0ns…1s", 0, SEC, nack_delay_ns,
 		 "No effect: a writer repairs at once, and never repeats what is in flight."),
 	DURATION(

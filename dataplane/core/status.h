@@ -43,7 +43,7 @@ struct apus_dp_peer {
 	int64_t lifespan_ns; /* it offers */
 	int32_t strength;    /* ownership strength it offers; may change */
 	bool used;
-	bool converts; /* its samples are converted on arrival */
+	bool converts;   /* its samples are converted on arrival */
 	bool is_durable; /* see reader/durable/durable.h */
 	/* The rest belongs to dataplane/rhc. */
 	bool swept;                  /* its lapse has been carried to the instances */

@@ -23,13 +23,13 @@ struct writer_state {
 	struct shelf *shelf; /**< NULL before its first change */
 	const struct apus_type *key_type;
 	struct origin origin;
-	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
+	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
-	bool has_skipped;  /**< the store has left out its last change */
-	int64_t ended_ns;  /**< when it left; 0: it has not */
-	int64_t silent_ns; /**< a reader that joined after this may have had nothing from it */
+	bool has_skipped;     /**< the store has left out its last change */
+	int64_t ended_ns;     /**< when it left; 0: it has not */
+	int64_t silent_ns;    /**< a reader that joined after this may have had nothing from it */
 	int64_t contested_id; /**< its first row that has followed another writer's; 0: none is new */
 };
 
