@@ -79,6 +79,10 @@ struct apus_ctl_stats_keeper {
 #define NOT_ALIVE 2u
 #define SILENT    4u
 #define FULL      8u
+#define CONTINUES 16u /* the row has further counters of the row before it */
+
+/* A participant on DPDK has more counters than one row holds, and all releases share the row's size. */
+#define PARTICIPANT_ROWS 2
 
 /* --- keeping ------------------------------------------------------------------------------------- */
 
@@ -383,7 +387,8 @@ int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why
 	const struct apus_ctl_config *c = &p->config;
 	const bool endpoints_grow = apus_ctl_config_follows_use(c, &c->local_endpoints);
 	const bool matches_grow = apus_ctl_config_follows_use(c, &c->matches);
-	const uint32_t row_max = 1 + (endpoints_grow ? FIRST_ROWS / 2 : c->local_endpoints) +
+	const uint32_t row_max = PARTICIPANT_ROWS +
+				 (endpoints_grow ? FIRST_ROWS / 2 : c->local_endpoints) +
 				 (matches_grow ? FIRST_ROWS / 2 : match_rows(c->matches));
 
 	apus_ctl_stats_socket_open(p);
@@ -434,7 +439,7 @@ static bool extend(const struct apus_ctl_stats_keeper *k, struct apus_ctl_stats_
 static uint32_t count_rows(const struct apus_participant *p, uint64_t *matches_out)
 {
 	const struct apus_ctl_endpoint *e = NULL;
-	uint32_t own_rows = 1;
+	uint32_t own_rows = PARTICIPANT_ROWS;
 
 	*matches_out = 0;
 	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
@@ -651,6 +656,19 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 	apus_dp_worker_end_turn(rd->worker);
 }
 
+/* The first row keeps places for the two counters that put_all() adds, and for put()'s own. */
+static void put_participant_stat(const struct apus_stat *stat, void *user)
+{
+	struct apus_ctl_stats_file *f = user;
+
+	if (f->row_count == 1 && f->rows[0].stat_count == ROW_STATS - 3) {
+		f->rows[f->row_count++] = f->rows[0];
+		f->rows[1].stat_count = 0;
+		f->rows[1].flags = CONTINUES;
+	}
+	put(&f->rows[f->row_count - 1], stat->name, stat->value);
+}
+
 /* Fills p->stats, with up to p->stats_matches rows of matches. */
 static void put_all(struct apus_participant *p, struct apus_mono now)
 {
@@ -661,7 +679,7 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 	f->row_count = 0;
 	p->stats_unshown = 0;
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
-	apus_visit_stats(p, put_stat, r);
+	apus_visit_stats(p, put_participant_stat, f);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
 		put_writer(p, w);
 	for (struct apus_reader *rd = p->readers; rd; rd = rd->next)
@@ -899,38 +917,41 @@ static uint32_t copy_rows(struct apus_stats *s)
 	return 0;
 }
 
-static bool show(const struct row *r, bool (*visit)(const struct apus_stats_row *, void *),
-		 void *user)
+static bool show(const struct row *r, uint32_t rows,
+		 bool (*visit)(const struct apus_stats_row *, void *), void *user)
 {
-	struct apus_stat stats[ROW_STATS];
-	struct row copy = *r;
+	struct apus_stat stats[PARTICIPANT_ROWS * ROW_STATS];
+	struct row copy[PARTICIPANT_ROWS] = {*r};
 	struct apus_stats_row out = {
-		.kind = copy.kind <= APUS_STATS_RELAY ? (enum apus_stats_kind)copy.kind
-						      : APUS_STATS_PARTICIPANT,
-		.topic = copy.topic,
-		.problem = copy.flags & NOT_ALIVE ? "not alive"
-			   : copy.flags & SILENT  ? "silent"
-			   : copy.flags & FULL    ? "full"
-			   : copy.flags & BEHIND  ? "behind"
-						  : "",
-		.matched = copy.matched,
+		.kind = copy->kind <= APUS_STATS_RELAY ? (enum apus_stats_kind)copy->kind
+						       : APUS_STATS_PARTICIPANT,
+		.topic = copy->topic,
+		.problem = copy->flags & NOT_ALIVE ? "not alive"
+			   : copy->flags & SILENT  ? "silent"
+			   : copy->flags & FULL    ? "full"
+			   : copy->flags & BEHIND  ? "behind"
+						   : "",
+		.matched = copy->matched,
 		.stats = stats,
-		.stat_count = copy.stat_count < ROW_STATS ? copy.stat_count : ROW_STATS,
 	};
 
-	copy.topic[sizeof(copy.topic) - 1] = '\0';
-	memcpy(out.guid.bytes, copy.guid, 16);
-	for (uint32_t i = 0; i < out.stat_count; i++) {
-		copy.stats[i].name[NAME_BYTES - 1] = '\0';
-		stats[i] = (struct apus_stat){copy.stats[i].name, copy.stats[i].value};
-	}
+	copy->topic[sizeof(copy->topic) - 1] = '\0';
+	memcpy(out.guid.bytes, copy->guid, 16);
+	memcpy(copy + 1, r + 1, (rows - 1) * sizeof(*r));
+	for (struct row *c = copy; c < copy + rows; c++)
+		for (uint32_t i = 0; i < c->stat_count && i < ROW_STATS; i++) {
+			c->stats[i].name[NAME_BYTES - 1] = '\0';
+			stats[out.stat_count++] =
+				(struct apus_stat){c->stats[i].name, c->stats[i].value};
+		}
 	return visit(&out, user);
 }
 
 int apus_stats_visit(struct apus_stats *stats, bool (*visit)(const struct apus_stats_row *, void *),
 		     void *user)
 {
-	uint32_t count, i;
+	uint32_t count;
+	int shown = 0;
 
 	if (!stats || !visit)
 		return apus_fail_argument();
@@ -938,8 +959,10 @@ int apus_stats_visit(struct apus_stats *stats, bool (*visit)(const struct apus_s
 	count = copy_rows(stats);
 	if (count == 0)
 		return stats->lacks_memory ? APUS_ENOMEM : APUS_EAGAIN;
-	for (i = 0; i < count; i++)
-		if (!show(&stats->copy[i], visit, user))
+	for (uint32_t i = 0, rows; i < count; i += rows, shown++) {
+		rows = i + 1 < count && stats->copy[i + 1].flags & CONTINUES ? PARTICIPANT_ROWS : 1;
+		if (!show(&stats->copy[i], rows, visit, user))
 			break;
-	return (int)i;
+	}
+	return shown;
 }
