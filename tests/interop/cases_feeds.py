@@ -87,19 +87,19 @@ def survives(transport, multicast):
         feed = Feed(net, ["send.paths=2", "send.interfaces=red,blue", "receive.path_skew=1s", f"transport={transport}",
                           f"multicast={multicast}"], 1 + (multicast == "on"), daemon=transport == "worker")
         feed.flow(100)
-        feed.await_top("path a ok.*\npath b ok")
+        feed.await_top("path 1 ok.*\npath 2 ok")
         first = feed.numbers()[-1]
         # The slow link queues the copies that fill the other's holes.
         net.limit_rate("a", "blue", "700kbit", burst="1600")
         drop(net, "iifname red udp dport != 0 numgen random mod 100 < 5")
         feed.flow(400)
         drop(net, "iifname red")
-        feed.await_top("path a DOWN")
+        feed.await_top("path 1 DOWN")
         drop(net)
-        feed.await_top("path a ok")
+        feed.await_top("path 1 ok")
         net.stop_captures()
         net.ip("b", "link set blue down")
-        feed.await_top("path b DOWN")
+        feed.await_top("path 2 DOWN")
         feed.flow(200)
         feed.expect_whole(first)
         equal(count_packets(path, "_ws.malformed"), 0, "malformed packets")

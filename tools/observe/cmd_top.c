@@ -121,8 +121,8 @@ static void print_row(const struct subject *all, const struct subject *s,
 		       row_value(row, "status.deadline_missed"), row_value(row, "status.not_alive"),
 		       row->problem);
 	putchar('\n');
-	print_path(row, 'a');
-	print_path(row, 'b');
+	print_path(row, '1');
+	print_path(row, '2');
 }
 
 /* The topic column grows with the names, up to a limit. Longer names push their row out. */
