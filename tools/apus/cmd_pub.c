@@ -215,8 +215,8 @@ static int write_change(struct publisher *p, enum apus_change kind)
 		session_wait(&p->session, -1, session_deadline(pause_ns));
 		pause_ns = 2 * pause_ns < SLICE_NS ? 2 * pause_ns : SLICE_NS;
 	}
-	complain("sample %lld: the history is full and readers do not acknowledge",
-		 (long long)p->written + 1);
+	complain("sample %lld: the history is full and readers do not acknowledge: %s",
+		 (long long)p->written + 1, apus_last_error(rc));
 	return EXIT_TIMED_OUT;
 }
 
@@ -359,8 +359,11 @@ static void linger(struct publisher *p)
 		session_wait(&p->session, -1, session_deadline(p->values->linger_ns));
 }
 
-static int publish(struct publisher *p, bool reliable)
+static int publish(struct publisher *p, const struct apus_qos *qos)
 {
+	const bool reliable = qos->reliability == APUS_RELIABLE;
+	const char *unfinished = qos->durability >= APUS_TRANSIENT ? "not all samples stored"
+								   : "not all samples sent";
 	uint32_t wanted = (uint32_t)p->values->wait_matched;
 	int rc = EXIT_DONE;
 
@@ -374,11 +377,11 @@ static int publish(struct publisher *p, bool reliable)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
 	/* Under KEEP_LAST an unregister replaces the value that the store is to keep. */
 	if (rc == EXIT_DONE && p->values->endings.count)
-		rc = wait_for(p, wait_stored, 0, "not all samples stored");
+		rc = wait_for(p, wait_stored, 0, unfinished);
 	if (rc == EXIT_DONE)
 		rc = write_endings(p);
 	if (rc == EXIT_DONE)
-		rc = wait_for(p, wait_stored, 0, "not all samples stored");
+		rc = wait_for(p, wait_stored, 0, unfinished);
 	if (rc == EXIT_DONE && reliable)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
 	if (losses_check_writer(p->writer) != EXIT_DONE && rc == EXIT_DONE)
@@ -428,7 +431,7 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 		rc = endpoint_complain_create("writer", rc);
 	} else {
 		session_report(&p->session, &p->values->session);
-		rc = publish(p, words->qos.reliability == APUS_RELIABLE);
+		rc = publish(p, &words->qos);
 	}
 	session_close(&p->session);
 	return rc;

@@ -53,7 +53,7 @@ static const char *remedy(const struct reader_losses *l)
 		{l->total > known ? l->total - known : 0,
 		 l->is_reliable ? "a writer replaced them, gave them up or ended before they "
 				  "arrived; give it history=keep_all, and let it wait for "
-				  "acknowledgements"
+				  "acknowledgements (it does not wait for --never-block)"
 				: "they did not reach this best-effort reader; use "
 				  "--qos reliability=reliable"},
 		{l->no_room, "they came faster than they were taken; use --qos "
