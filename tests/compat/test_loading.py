@@ -44,7 +44,8 @@ class Loading(unittest.TestCase):
 
     def test_only_enforced_ros_security_refuses_a_participant(self):
         library = ctypes.CDLL(LIBRARIES[0])
-        for enable, strategy, expected in (("true", "Enforce", -18), ("true", "Permissive", 0), ("false", "Enforce", 0)):
+        for enable, strategy, expected in (("true", "Enforce", -18), ("true", "Permissive", 0),
+                                           ("false", "Enforce", 0)):
             with mock.patch.dict(os.environ, ROS_SECURITY_ENABLE=enable, ROS_SECURITY_STRATEGY=strategy):
                 code, participant, why = create(library)
             self.assertEqual((code, "DDS Security" in why), (expected, expected != 0))

@@ -33,7 +33,9 @@ static void the_first_matching_rule_applies(void **state)
 
 static void topics_beyond_the_limit_get_unicast(void **state)
 {
-	static const char *const settings[] = {"worker.mode", "spawned", "multicast", "on", NULL};
+	/* In some domains, two of these topics would share a group of the default range. */
+	static const char *const settings[] = {"worker.mode",      "spawned",     "multicast", "on",
+					       "multicast.groups", "239.0.0.0/8", NULL};
 	struct apus_participant *second;
 	struct apus_reader *readers[2];
 	struct apus_writer *writer;
