@@ -171,6 +171,10 @@ def refusals():
         store.use("a").apus("record", "-o", recording, "Square").wait_error("expires on")
         expect(eventually(recording.exists, PATIENCE), "no recording")
         equal(recording.stat().st_mode & 0o777, 0o600, "mode of the recording")
+        old = Path(world.directory, "old.mcap")
+        old.touch(0o644)
+        store.use("a").apus("record", "--force", "-o", old, "Square")
+        expect(eventually(lambda: old.stat().st_mode & 0o777 == 0o600, PATIENCE), "an overwritten file is not private")
 
 
 def outage(names):

@@ -176,7 +176,9 @@ def test_a_backup_under_traffic(rig):
     start_store(rig)
     writer = rig.start("pub", "Square", "--qos", LOG, "--count", 10**6, "--rate", 2000, json.dumps(shape("RED", 1)))
     wait_for(lambda: stored_count(rig) >= 1000, "samples")
+    (rig.dir / "store.db").chmod(0o600)
     rig.run("store", "--db", "store.db", "--backup", "copy.db")
+    equal((rig.dir / "copy.db").stat().st_mode & 0o777, 0o600)
     writer.kill()
     assert ask(rig, "SELECT count(*) >= 1000 AND count(*) = (SELECT heard_seq FROM writers) FROM samples", "copy.db")
     assert "exists" in rig.run("store", "--db", "store.db", "--backup", "copy.db", code=3).err

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/apus/guid.h"
@@ -86,6 +87,19 @@ static bool name_part(const struct archive_options *o, uint32_t part, char path_
 	       PATH_MAX;
 }
 
+/* A secured command creates private files. A file that it overwrites must become private too. */
+static int keep_private(int fd)
+{
+	const mode_t others = S_IRWXG | S_IRWXO, mask = umask(others);
+	struct stat st;
+
+	umask(mask);
+	if ((mask & others) != others || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+	    !(st.st_mode & others))
+		return 0;
+	return fchmod(fd, st.st_mode & S_IRWXU) == 0 ? 0 : -errno;
+}
+
 static bool open_part(struct archive *a)
 {
 	int rc;
@@ -101,6 +115,9 @@ static bool open_part(struct archive *a)
 	} while (a->fd < 0 && errno == EEXIST && a->file_count > 0);
 	if (a->fd < 0)
 		return fail(a, -errno);
+	rc = keep_private(a->fd);
+	if (rc != 0)
+		note("%s stays readable by other users: %s", a->path, strerror(-rc));
 	rc = mcap_writer_create(a->fd, &a->mcap, &a->writer);
 	if (rc != 0) {
 		close(a->fd);

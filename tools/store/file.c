@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/common/display.h"
@@ -305,10 +306,13 @@ static bool copy_pages(struct database *from, struct database *to)
 
 int database_back_up(const char *path, const char *copy_path)
 {
+	struct stat st;
+	/* The copy of a private file is private. */
+	const mode_t mode = 0600 | (stat(path, &st) == 0 ? st.st_mode & 0066 : 0);
 	struct database from = {.path = path, .lock_fd = -1};
 	struct database to = {.path = copy_path,
 			      .lock_fd =
-				      open(copy_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
+				      open(copy_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
 	bool good;
 
 	if (to.lock_fd < 0)
