@@ -9,7 +9,7 @@ _apus_words()
 	if [ "$COMP_CWORD" -eq 1 ]; then
 		"$program" --help | sed -nE '/^Commands:/,/^$/s/^  ([a-z]+) .*/\1/p'
 	elif [[ $previous == -s || $previous == --set ]]; then
-		APUS_CONFIG='' "$program" config | sed -nE 's/^([a-z][a-z0-9_.]*) =.*/\1=/p'
+		APUS_CONFIG='' "$program" config | sed -nE 's/^#?([a-z][a-z0-9_.]*) =.*/\1=/p'
 	elif [[ $current == -* ]]; then
 		"$program" "$command" --help | sed -nE 's/^  (-[a-zA-Z], )?(--[a-z-]+).*/\2/p'
 	elif [[ $COMP_CWORD -eq 2 && $command == shm ]]; then
