@@ -84,11 +84,14 @@ def test_one_server_answers_every_vendor(rig):
 
 
 def test_secured_nodes_know_the_vendor_that_their_guids_hide(rig):
-    if not (pathlib.Path(rig.apus).parent.parent / "control/security/libapus-security.so").exists():
+    folder = pathlib.Path(rig.apus).parent.parent / "control/security"
+    if not (folder / "libapus-security.so").exists():
         raise Skip("built without DDS Security")
+    found = {"LD_LIBRARY_PATH": str(folder)}  # AddressSanitizer's dlopen() ignores the library's run path
     rig.spawn(rig.apus, "keys", "create", "keys", "a", "b").wait()
-    program(rig, "robot", "serve", 1, APUS_SECURITY_ENCLAVE="keys/enclaves/a")
-    equal(apus(rig, "call", *ADD, '{"b":3}', APUS_SECURITY_ENCLAVE="keys/enclaves/b").wait().lines(), [{"sum": 3}])
+    program(rig, "robot", "serve", 1, APUS_SECURITY_ENCLAVE="keys/enclaves/a", **found)
+    call = apus(rig, "call", *ADD, '{"b":3}', APUS_SECURITY_ENCLAVE="keys/enclaves/b", **found)
+    equal(call.wait().lines(), [{"sum": 3}])
 
 
 def test_servers_of_different_layouts_get_no_request(rig):

@@ -159,9 +159,12 @@ static void test_payload_memory_goes_back_after_a_backlog(void **state)
 	assert_true(participant_stat(s.p, "memory.used_bytes") >= 16 << 20);
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(apus_take_next(s.r, &frame, NULL, NULL), 1);
-	/* A trickle of samples does not keep it. */
-	AWAIT(usleep(20000) == 0 && pass(&s, 100000, 1) == 1 &&
-	      participant_stat(s.p, "memory.used_bytes") < 3 << 20);
+	/* A trickle of samples does not keep it. A sample in flight defers the release by a period. */
+	for (int i = 0; participant_stat(s.p, "memory.used_bytes") >= 3 << 20; i++) {
+		assert_true(i < 200);
+		usleep(300000);
+		assert_int_equal(pass(&s, 100000, 1), 1);
+	}
 	apus_participant_destroy(s.p);
 }
 
