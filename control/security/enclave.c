@@ -105,6 +105,18 @@ static bool check_chain(const struct enclave *e, struct identity *id, char *why)
 	return ok;
 }
 
+/* PKCS7_verify() of OpenSSL 3.0 leaks memory if it cannot set up the digests that a peer names. */
+static bool has_known_digests(PKCS7 *signature)
+{
+	BIO *digests = PKCS7_type_is_signed(signature) && signature->d.sign
+			       ? PKCS7_dataInit(signature, NULL)
+			       : NULL;
+	const bool are_known = digests != NULL;
+
+	BIO_free_all(digests);
+	return are_known;
+}
+
 /* Only the CA itself may sign. A signer that merely chains to it could be any participant. */
 static struct element *open_document(const struct enclave *e, struct span smime,
 				     struct span *text_out, char *why)
@@ -116,6 +128,8 @@ static struct element *open_document(const struct enclave *e, struct span smime,
 
 	if (!signature || !out || !signers || !sk_X509_push(signers, e->permissions_ca))
 		explain(why, "it is no signed S/MIME document");
+	else if (!has_known_digests(signature))
+		explain(why, "its signature uses an unknown digest; sign it with SHA-256");
 	else if (PKCS7_verify(signature, signers, NULL, content, out,
 			      PKCS7_TEXT | PKCS7_NOINTERN | PKCS7_NOVERIFY) != 1)
 		explain(why, ERR_GET_REASON(ERR_peek_last_error()) == PKCS7_R_SMIME_TEXT_ERROR
