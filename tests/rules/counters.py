@@ -41,7 +41,7 @@ names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/s
 names |= {"ip." + name for name in re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c"))}
 # Only the first column names counters; the rest of the page may name settings.
 first_column = " ".join(re.findall(r"^\|([^|]*)\|", read("docs/counters.md"), re.M))
-documented = set(re.findall(r"`([a-z_]+\.[a-z_.]+)`", first_column))
+documented = set(re.findall(r"`([a-z_]+\.[a-z0-9_.]+)`", first_column))
 
 # Structs that a participant holds are reached through it.
 wrong = [f"{struct}.{field} is exported by no name" for struct, field in sorted(set(fields()))
