@@ -4,6 +4,9 @@
 
 #include <expat.h>
 
+/* Newer versions of Expat deprecate XML_GetCurrentLineNumber(), and older ones lack its successor. */
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
 #define BLANKS " \t\r\n"
 
 struct builder {

@@ -174,7 +174,7 @@ static void openssl_opens_what_the_cipher_seals(void **state)
 		EVP_DecryptUpdate(c, key_encrypts(key) ? text : NULL, &bytes, text, sizeof(text));
 		EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, TAG_BYTES, tag);
 		assert_int_equal(EVP_DecryptFinal(c, text, &bytes), 1);
-		assert_string_equal(text, "more than one block");
+		assert_string_equal((const char *)text, "more than one block");
 		EVP_CIPHER_CTX_free(c);
 		key_destroy(key);
 	}
