@@ -4,6 +4,7 @@
 
 import json
 import signal
+import threading
 
 from rig import equal, main, shape, wait_for
 from test_recording import QUOTE, quote
@@ -82,7 +83,11 @@ def test_stores_that_are_killed_under_traffic(rig):
         return rig.start("store", "--db", name, *BRIEF_LEASE).says("serving")
 
     stores = {name: start(name) for name in ("store.db", "second.db")}
-    stream(rig, 0, 3000, "--rate", 1500, "--linger", 60, readers=2)
+    # A restarted store catches up from the writer. Its input stays open, as a lost reader cancels --linger.
+    writer = rig.start("pub", "Square", "--qos", LOG + ",max_blocking=30s", "--wait-matched", 2, "--rate", 1500)
+    pipe = writer.child.stdin
+    text = "".join(json.dumps(shape("RED", x)) + "\n" for x in range(3000))
+    threading.Thread(target=lambda: (pipe.write(text.encode()), pipe.flush()), daemon=True).start()
     subs = []
     for name in 2 * list(stores):
         subs.append(resume(rig, "--count", 600))

@@ -42,7 +42,8 @@ def ours(dump, path):
 
 
 def number(field):
-    return int(field.get("show"), 0)
+    shown = field.get("show")  # newer versions of tshark show a flag as a word
+    return int({"False": "0", "True": "1"}.get(shown, shown), 0)
 
 
 def direct(submessage, name):
