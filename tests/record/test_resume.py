@@ -95,7 +95,8 @@ def test_stores_that_are_killed_under_traffic(rig):
         stores[name].kill()
         stores[name] = start(name)
         subs[-1].wait()
-    equal(numbers(*subs, resume(rig, "--count", 600).wait()), list(range(3000)))
+    # --count also counts the no_writers line that a killed store can cause, so the last share can be larger.
+    equal(numbers(*subs, reach(resume(rig), 2999)), list(range(3000)))
     wait_for(lambda: stored_count(rig) == 3000, "whole log")
 
 
