@@ -22,13 +22,24 @@ static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_wheel_arm(&w->wheel, timer, apus_mono_add(now, SPELL_CHECK_NS));
 }
 
+/* True if `now` is too soon after `since` for an answer to have come. */
+static bool is_prompt(const struct apus_dp_pack *p, struct apus_mono since, struct apus_mono now)
+{
+	return now.ns - since.ns < p->send_ns / 2;
+}
+
 void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
-	const int64_t gap_ns = now.ns - p->returned.ns;
+	int64_t gap_ns = now.ns - p->returned.ns;
 
 	if (!w->config.coalesces)
 		return;
+	if (APUS_UNLIKELY(p->idled.ns)) {
+		p->polls_between = is_prompt(p, p->idled, now);
+		gap_ns = p->polls_between ? now.ns - p->idled.ns : gap_ns;
+		p->idled.ns = 0;
+	}
 	if (APUS_LIKELY(gap_ns < p->send_ns)) {
 		p->streak += p->streak < STREAK_MAX;
 		w->out.is_packing |= p->streak >= APUS_DP_PACK_AFTER;
@@ -38,6 +49,7 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 		p->streak -= STREAK_PENALTY;
 	else
 		p->streak = p->streak && gap_ns < LOCK_WAIT_SENDS * p->send_ns ? p->streak - 1 : 0;
+	p->polls_between = false;
 	w->out.is_urgent = true;
 }
 
@@ -84,6 +96,20 @@ void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono now)
 }
 
 void apus_dp_pack_idle(struct apus_dp_worker *w)
+{
+	struct apus_dp_pack *p = &w->pack;
+
+	if (!w->out.count || p->thread != apus_thread_id())
+		return;
+	/* An application that has the worker's descriptor sleeps after an empty poll. */
+	if (p->polls_between && w->event_fd < 0 &&
+	    is_prompt(p, p->returned, apus_quick_mono(&w->clock)))
+		return;
+	apus_dp_out_send(&w->out);
+	p->idled = apus_quick_mono(&w->clock);
+}
+
+void apus_dp_pack_sleep(struct apus_dp_worker *w)
 {
 	if (w->out.count && w->pack.thread == apus_thread_id())
 		apus_dp_out_send(&w->out);

@@ -8,8 +8,11 @@
  *
  *   - after APUS_DP_PACK_NS, by a later write, a poll or a timer;
  *   - with anything urgent, such as a request for an acknowledgement;
- *   - when the writing thread polls, takes or waits, and finds nothing;
+ *   - when the writing thread waits, or polls or takes and finds nothing;
  *   - by the control thread, if the application has stopped polling a driven worker; and at exit().
+ *
+ * An event loop polls between its writes. If a write follows at once on a poll that has sent the
+ * datagrams, later polls leave them open until the writes have paused for half the time of a send.
  *
  * All calls need the worker lock.
  */
@@ -28,10 +31,13 @@ struct apus_dp_pack {
 	struct apus_mono
 		returned; /* the end of the latest write; INT64_MAX ns while it waits for room */
 	struct apus_mono due; /* when the datagrams that are held must leave */
-	int64_t send_ns;      /* what a write with its own send takes */
-	uint32_t streak;      /* short gaps in a row */
-	uint32_t thread;      /* that has written the held samples */
-	uint64_t burst;       /* of the output, + 1, for which `due` stands */
+	struct apus_mono
+		idled;      /* the end of an empty poll's send since the latest write; 0: none */
+	bool polls_between; /* the writes of this busy spell go on after empty polls */
+	int64_t send_ns;    /* what a write with its own send takes */
+	uint32_t streak;    /* short gaps in a row */
+	uint32_t thread;    /* that has written the held samples */
+	uint64_t burst;     /* of the output, + 1, for which `due` stands */
 	struct apus_dp_timer timer;
 	/* Of a driven worker: `due` for the control thread. 0 while that thread does not watch. */
 	_Atomic int64_t watched_ns;
@@ -41,7 +47,9 @@ struct apus_dp_pack {
 void apus_dp_pack_begin(struct apus_dp_worker *worker, struct apus_mono now);
 /** That write is complete. Sends the output, or holds it. */
 void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono now);
-/** The calling thread has found nothing to do, so no sample will join those that it has written. */
+/** The calling thread has polled or taken, and found nothing. */
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
+/** The calling thread is about to sleep, so no sample will join those that it has written. */
+void apus_dp_pack_sleep(struct apus_dp_worker *worker);
 
 #endif

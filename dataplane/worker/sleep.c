@@ -159,7 +159,7 @@ void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono
 	struct pollfd fds[FD_COUNT] = {{.fd = fd}, {.fd = -1}, {.fd = -1}, {.fd = -1}};
 	bool stands_in = apus_dp_worker_accepts_stand_in(worker);
 
-	apus_dp_pack_idle(worker);
+	apus_dp_pack_sleep(worker);
 	if (stands_in) {
 		set_gate(worker, fd);
 		fds[BELLS].fd = worker->bells_fd;

@@ -140,7 +140,7 @@ void apus_dp_sleeper_begin(struct apus_dp_sleeper *s, struct pollfd fds_out[APUS
 	const struct apus_mono now = apus_mono_now();
 
 	fds_out[0] = fds_out[1] = (struct pollfd){.fd = -1, .events = POLLIN};
-	apus_dp_pack_idle(w);
+	apus_dp_pack_sleep(w);
 	if (s->fd < 0)
 		wake_by(s, apus_mono_add(now, BLIND_NS));
 	if (s->wait && s->wait->writer)

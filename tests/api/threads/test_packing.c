@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: a sample that is held for packing leaves without a further call, and KEEP_LAST does not replace it.
+ *       Polls between the writes do not prevent packing.
  * Method: the worker is told that a send is very slow, so it packs however fast this machine writes.
  */
 #include "tests/api/threads/pair.h"
@@ -76,9 +77,51 @@ static void held_samples_leave_by_themselves(void **state)
 	route_close(&reading.route);
 }
 
+/* Does what a write and an empty poll do, but runs no timer. Returns true if the sample is still held. */
+static bool is_held_after_poll(struct apus_dp_worker *w)
+{
+	const struct apus_dp_addr own = {.family = AF_INET,
+					 .port = w->config.queue->unicast_port,
+					 .ip = {[12] = 127, [15] = 1}};
+	const struct apus_mono now = apus_quick_mono(&w->clock);
+
+	w->pack.send_ns = PATIENCE_NS;
+	w->pack.due.ns = INT64_MAX;
+	apus_dp_pack_begin(w, now);
+	apus_dp_out_among_samples(&w->out, &own, NULL, 4);
+	apus_dp_pack_end(w, now);
+	apus_dp_pack_idle(w);
+	return w->out.count != 0;
+}
+
+static void an_event_loop_packs(void **state)
+{
+	struct apus_dp_worker *w;
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_SAME,
+		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
+	w = p.route.w->workers[0];
+	apus_dp_worker_take_turn(w);
+	/* The first poll behind a packed sample may be the application's last call. */
+	while (w->pack.streak < APUS_DP_PACK_AFTER)
+		assert_false(is_held_after_poll(w));
+	assert_true(is_held_after_poll(w));
+	apus_dp_pack_sleep(w);
+	assert_int_equal(w->out.count, 0);
+	assert_true(is_held_after_poll(w));
+	w->pack.send_ns = 0; /* any time is a pause now */
+	apus_dp_pack_idle(w);
+	assert_int_equal(w->out.count, 0);
+	apus_dp_worker_end_turn(w);
+	route_close(&p.route);
+}
+
 int main(int argc, char **argv)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(held_samples_leave_by_themselves)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(held_samples_leave_by_themselves),
+					   cmocka_unit_test(an_event_loop_packs)};
 	static struct pair p;
 
 	if (argc == 1)
