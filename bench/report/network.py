@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows of scripts/bench about feeds between hosts. docs/benchmarks.md describes each group."""
 
+import glob
 import math
 import os
 
@@ -30,6 +31,17 @@ def over_port(device: str, build: str) -> list[str]:
     return UDP + settings(*bench_transports.over_port(device, build)[1])
 
 
+def filter_rows(build: str) -> list[Row]:
+    """Apus's XDP program beside libxdp's own, which gives every frame to the port."""
+    rows = []
+    for program in glob.glob("/usr/lib/*/bpf/xsk_def_xdp_prog.o")[:has_dpdk(build)]:
+        unfiltered = "|".join(f"{end},xdp_prog={program}" for end in bench_transports.XDP.split("|"))
+        rows += [Row("XDP program", label, "apus", over_port(device, build), reference, ("latency",), Link(True))
+                 for label, device, reference in (("takes all traffic", unfiltered, ""),
+                                                  ("filters", bench_transports.XDP, "takes all traffic"))]
+    return rows
+
+
 def bypass_rows(build: str) -> list[Row]:
     rows = [Row("kernel", "Apus, socket", "apus", SOCKETS + settings("transport=socket"), link=Link()),
             Row("kernel", "Apus, auto", "apus", SOCKETS + settings("transport=auto"), "Apus, socket", link=Link())]
@@ -37,7 +49,7 @@ def bypass_rows(build: str) -> list[Row]:
     for name, device, link in ports * has_dpdk(build):
         rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device), link=link),
                  Row(name, "Apus", "apus", over_port(device, build) + DEEP, "bare frames", link=link)]
-    return rows
+    return rows + filter_rows(build)
 
 
 def loss_rows(build: str) -> list[Row]:
