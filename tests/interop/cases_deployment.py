@@ -188,7 +188,7 @@ def eal_arguments():
         site.subscriber([*settings("af_packet"), "dpdk.eal=--no-pci --no-pci --iova-mode va --no-telemetry"])
 
 
-@for_each("overflow", "af_packet", "af_xdp", "tap", "socket", "auto", "worker")
+@for_each("overflow", "af_packet", "af_xdp", "tap", "socket", "io_uring", "worker")
 def overflow(kind):
     """Each datagram for a stopped process is received or counted, and the tools name the setting."""
     with Site() as site:
