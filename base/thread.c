@@ -7,6 +7,9 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 static cpu_set_t default_cores;
 
@@ -40,6 +43,33 @@ static void set_scheduling(pthread_attr_t *attributes, const cpu_set_t *cores, i
 	pthread_attr_setschedparam(attributes, &parameters);
 }
 
+/* The kernel's struct sched_attr, which older C libraries do not declare. */
+struct scheduling {
+	uint32_t bytes, policy;
+	uint64_t flags;
+	uint64_t parameters[4];
+};
+
+#define FLAG_RESET_ON_FORK 1
+
+/* The kernel lets a SCHED_DEADLINE thread create others only while they are reset to ordinary scheduling. */
+static int create(pthread_t *thread_out, const pthread_attr_t *attributes, void *(*run)(void *),
+		  void *argument)
+{
+	struct scheduling own = {0};
+	int error;
+
+	if (sched_getscheduler(0) != SCHED_DEADLINE ||
+	    syscall(SYS_sched_getattr, 0, &own, sizeof(own), 0) != 0)
+		return pthread_create(thread_out, attributes, run, argument);
+	own.flags |= FLAG_RESET_ON_FORK;
+	syscall(SYS_sched_setattr, 0, &own, 0);
+	error = pthread_create(thread_out, attributes, run, argument);
+	own.flags &= ~(uint64_t)FLAG_RESET_ON_FORK;
+	syscall(SYS_sched_setattr, 0, &own, 0);
+	return error;
+}
+
 static int start_on(const cpu_set_t *cores, int priority, void *(*run)(void *), void *argument,
 		    pthread_t *thread_out)
 {
@@ -55,7 +85,7 @@ static int start_on(const cpu_set_t *cores, int priority, void *(*run)(void *), 
 	set_scheduling(&attributes, cores, priority);
 	/* The new thread inherits the mask, so no signal can reach it before it runs. */
 	pthread_sigmask(SIG_BLOCK, &blocked, &before);
-	error = pthread_create(thread_out, &attributes, run, argument);
+	error = create(thread_out, &attributes, run, argument);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
 	return error;

@@ -8,3 +8,5 @@ test('log', executable('test_log', 'test_log.c', dependencies: [apus_internal_de
 
 test('lock', executable('test_lock', 'test_lock.c', dependencies: [apus_internal_dep, cmocka]),
   suite: ['unit', 'stress'], timeout: 120)
+test('thread', executable('test_thread', 'test_thread.c', dependencies: [apus_internal_dep, cmocka]),
+  suite: 'unit')

@@ -3,9 +3,32 @@
 #include "core/graph.hpp"
 
 #include <cstring>
+#include <pthread.h>
+#include <sched.h>
 
 namespace rmw_apus
 {
+
+static cpu_set_t own_cores() noexcept
+{
+	cpu_set_t cores{};
+
+	sched_getaffinity(0, sizeof(cores), &cores);
+	return cores;
+}
+
+static const cpu_set_t cores_at_load = own_cores();
+
+/* With its creator's core and real-time priority, a thread would never run while the creator spins. */
+static void leave_creator(std::thread &thread)
+{
+	const int policy = sched_getscheduler(0);
+	const sched_param ordinary{};
+
+	if (policy == SCHED_FIFO || policy == SCHED_RR)
+		pthread_setschedparam(thread.native_handle(), SCHED_OTHER, &ordinary);
+	pthread_setaffinity_np(thread.native_handle(), sizeof(cores_at_load), &cores_at_load);
+}
 
 Guid guid_at(const void *bytes)
 {
@@ -68,6 +91,7 @@ Graph::Graph(apus_ros_context *context)
 	check(apus_raw_reader_create_with_data(participant_, &options, &data, &handler, &reader));
 	reader_.reset(reader);
 	notifier_ = std::thread(&Graph::notify, this);
+	leave_creator(notifier_);
 }
 
 Graph::~Graph()

@@ -3,6 +3,9 @@
  * Goal: the plug-in's topics, services, events, graph and wait sets work. Method: two contexts with
  * default settings, and again as Humble without shared memory.
  */
+#include <filesystem> /* before cmocka, which defines fail() */
+#include <sched.h>
+
 #include "support.hpp"
 
 using namespace rmw_apus;
@@ -366,6 +369,29 @@ static void a_wait_reports_only_its_members(void **)
 	other.join();
 }
 
+/* Without the privilege for SCHED_FIFO, only the core is tested. */
+static void threads_leave_a_real_time_creator(void **)
+{
+	const sched_param urgent{1}, ordinary{0};
+	cpu_set_t all, one{}, cores;
+
+	sched_getaffinity(0, sizeof(all), &all);
+	CPU_SET(sched_getcpu(), &one);
+	sched_setaffinity(0, sizeof(one), &one);
+	sched_setscheduler(0, SCHED_FIFO, &urgent);
+	const auto node = make_node("loop");
+
+	sched_setscheduler(0, SCHED_OTHER, &ordinary);
+	sched_setaffinity(0, sizeof(all), &all);
+	for (const auto &task : std::filesystem::directory_iterator("/proc/self/task")) {
+		const pid_t id = std::stoi(task.path().filename());
+
+		assert_int_not_equal(sched_getscheduler(id), SCHED_FIFO);
+		assert_true(sched_getaffinity(id, sizeof(cores), &cores) != 0 ||
+			    CPU_EQUAL(&cores, &all));
+	}
+}
+
 int main()
 {
 	const CMUnitTest tests[] = {
@@ -381,6 +407,7 @@ int main()
 		cmocka_unit_test(services),
 		cmocka_unit_test(the_graph_follows_nodes),
 		cmocka_unit_test(a_wait_reports_only_its_members),
+		cmocka_unit_test(threads_leave_a_real_time_creator),
 	};
 	const int failed = run_codec_tests() + cmocka_run_group_tests(tests, nullptr, nullptr);
 
