@@ -689,6 +689,24 @@ static apus_seq next_generation(const struct apus_ctl_discovery *d, const struct
 	return e ? e->generation + 1 : 1;
 }
 
+/* Apus clients of a server announce their readers to each other. The server's copies come later, and may
+ * have other numbers. Returns true for such a copy. */
+static bool is_outdated_copy(struct apus_ctl_discovery *d, const struct apus_guid *reader,
+			     enum say say)
+{
+	const struct apus_prefix prefix = apus_guid_prefix(reader);
+	const struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, &prefix);
+
+	if (!p || !is_relayed(p))
+		return false;
+	if (say != SAY_OWN)
+		return peer_of(d, p)->tells_readers;
+	if (!peer_of(d, p)->tells_readers)
+		apus_ctl_graph_restart_generations(d->graph, p);
+	peer_of(d, p)->tells_readers = true;
+	return false;
+}
+
 int apus_ctl_discovery_on_relayed_endpoint(struct apus_ctl_discovery *d,
 					   const struct apus_wire_endpoint_record *record,
 					   const struct apus_prefix *source, apus_seq seq,
@@ -700,7 +718,7 @@ int apus_ctl_discovery_on_relayed_endpoint(struct apus_ctl_discovery *d,
 	if (say == SAY_NOTHING)
 		return refuse_foreign(d, APUS_EPERM);
 	apus_ctl_discovery_on_evidence(d, source, 0, false, now);
-	if (say == SAY_KNOWN)
+	if (say == SAY_KNOWN || (!record->is_writer && is_outdated_copy(d, &record->guid, say)))
 		return APUS_CTL_UNCHANGED;
 	if (generation == 0)
 		generation = next_generation(d, &record->guid);

@@ -515,9 +515,13 @@ static bool speaks_through(const struct apus_ctl_participant *p, int i)
 	case APUS_CTL_EID_SPDP_WRITER:
 	case APUS_CTL_EID_SPDP_READER: return p->role == APUS_CTL_SERVER;
 	case APUS_CTL_EID_PUBLICATIONS_WRITER:
-	case APUS_CTL_EID_PUBLICATIONS_READER:
+	case APUS_CTL_EID_PUBLICATIONS_READER: return p->role != APUS_CTL_RELAYED;
+	/* A server cannot acknowledge a reader's filter in the name of its writers. */
 	case APUS_CTL_EID_SUBSCRIPTIONS_WRITER:
-	case APUS_CTL_EID_SUBSCRIPTIONS_READER: return p->role != APUS_CTL_RELAYED;
+	case APUS_CTL_EID_SUBSCRIPTIONS_READER:
+		return p->role != APUS_CTL_RELAYED ||
+		       (p->record.vendor == APUS_WIRE_VENDOR &&
+			p->record.features & APUS_WIRE_FEATURE_WATCH_LISTS);
 	default: return true;
 	}
 }
@@ -563,15 +567,21 @@ static void resolve_participant(struct apus_ctl_graph *g, struct apus_ctl_partic
 	}
 }
 
+void apus_ctl_graph_restart_generations(struct apus_ctl_graph *g,
+					const struct apus_ctl_participant *p)
+{
+	for (uint32_t e = p->first_endpoint; e != APUS_CTL_NONE;
+	     e = endpoint_at(g, e)->of_participant_next)
+		endpoint_at(g, e)->generation = 0;
+}
+
 /* A participant that was known by the word of a server speaks for itself now, under numbers of its own: each of
  * its records is newer than what was told. */
 static void set_role(struct apus_ctl_graph *g, struct apus_ctl_participant *p,
 		     const struct apus_ctl_source *source)
 {
 	if (p->role == APUS_CTL_RELAYED && source->role != APUS_CTL_RELAYED)
-		for (uint32_t e = p->first_endpoint; e != APUS_CTL_NONE;
-		     e = endpoint_at(g, e)->of_participant_next)
-			endpoint_at(g, e)->generation = 0;
+		apus_ctl_graph_restart_generations(g, p);
 	p->role = source->role;
 	p->server = source->server;
 	p->from = source->from;

@@ -360,6 +360,9 @@ int apus_ctl_graph_add_endpoint(struct apus_ctl_graph *graph,
 				const struct apus_wire_endpoint_record *record,
 				const struct apus_ctl_local *local, apus_seq generation,
 				struct apus_ctl_endpoint **endpoint_out);
+/** Makes the next record of each endpoint of a remote participant count as newer, whatever its number. */
+void apus_ctl_graph_restart_generations(struct apus_ctl_graph *graph,
+					const struct apus_ctl_participant *participant);
 /** Removes an endpoint and its matches; it leaves the dirty list too. Returns 0 or APUS_ENOENT. */
 int apus_ctl_graph_remove_endpoint(struct apus_ctl_graph *graph, const struct apus_guid *guid);
 

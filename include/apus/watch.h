@@ -27,8 +27,8 @@ APUS_API int apus_reader_create_watching(struct apus_participant *participant,
 					 uint32_t key_count, struct apus_reader **reader_out);
 
 /**
- * Adds keys to the list. If the reader is reliable and durable, Apus writers send it the current value of
- * each new key, and then the updates.
+ * Adds keys to the list. If the reader is reliable and durable, Apus writers and stores send it the current
+ * value of each new key, and then the updates.
  * Returns 0; APUS_EINVAL if the reader has no watch list or a key is NULL; APUS_EFILTER if a key does not
  * fit the member; APUS_ELIMIT; APUS_ENOMEM; APUS_ECLOSED. After an error the list is unchanged.
  */
@@ -48,8 +48,7 @@ APUS_API int apus_reader_set_watch_list(struct apus_reader *reader, const char *
  * write afterwards is judged by it. The call does not wait for other vendors, or releases before 0.3.
  *
  * timeout_ns: 0 polls; APUS_INFINITE_NS waits without limit.
- * Returns 0; APUS_ETIMEDOUT; APUS_ENOTSUP if such a writer is known only through a Discovery Server;
- * APUS_EINVAL; APUS_ECLOSED.
+ * Returns 0, APUS_ETIMEDOUT, APUS_EINVAL or APUS_ECLOSED.
  */
 APUS_API int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns);
 

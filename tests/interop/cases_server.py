@@ -12,7 +12,7 @@ import time
 import checks
 from lib.capture import check_ours, tshark_fields
 from lib.runner import Skip, case, equal, eventually, expect
-from lib.world import World
+from lib.world import Paths, World
 
 PROGRAM = "fast-discovery-server"
 PORTS = (11811, 11821)
@@ -112,6 +112,16 @@ def reference():
         sub.wait_sample(30)
         print(f"     fastdds-fastdds: first sample after {time.monotonic() - begun:.2f} s")
         sub.finish()
+
+
+@case("server/a-wider-filter-has-a-moment")
+def wider_filter():
+    """The writer filters, and sends each sample that is written right after apus_reader_wait_filter()."""
+    with World() as world:
+        servers = Servers(world)
+        program = os.path.join(Paths.build, "tests", "interop", "feed_peer")
+        events = world.start([program, "moment", "50", "shm=off", *servers.extra("apus")[1::2]], "feed_peer").wait(90)
+        equal(events, [{"last": 50, "sent": 50}], "the last sample, and the DATA sent")
 
 
 def participants(world, servers, wait=4):

@@ -164,45 +164,51 @@ void apus_ctl_refilter_close(struct apus_participant *p)
 
 /* ---- at the reader --------------------------------------------------------------------------- */
 
-static int check_writer(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-			const struct apus_ctl_builtin_pair *sedp, apus_seq seq)
+/* True once a participant has acknowledged a reader's record, or if it knows no watch lists. */
+static bool has_confirmed(const struct apus_ctl_participant *peer,
+			  const struct apus_ctl_builtin_pair *sedp, apus_seq seq)
 {
-	const struct apus_wire_participant_record *record = &writer->participant->record;
-	const struct apus_guid peer = apus_guid_make(&record->prefix, sedp->reader->eid);
+	const struct apus_guid reader = apus_guid_make(&peer->record.prefix, sedp->reader->eid);
 	const struct apus_dp_writer_state *s;
 
-	if (writer->is_local)
-		return p->refilter.since.ns && p->refilter.jobs ? APUS_ETIMEDOUT : 0;
-	if (record->vendor != APUS_WIRE_VENDOR ||
-	    !(record->features & APUS_WIRE_FEATURE_WATCH_LISTS))
-		return 0;
-	if (writer->participant->role == APUS_CTL_RELAYED)
-		return APUS_ENOTSUP;
-	s = apus_dp_writer_find_state(sedp->writer, &peer);
-	return s && s->confirmed >= seq ? 0 : APUS_ETIMEDOUT;
+	if (peer->record.vendor != APUS_WIRE_VENDOR ||
+	    !(peer->record.features & APUS_WIRE_FEATURE_WATCH_LISTS))
+		return true;
+	s = apus_dp_writer_find_state(sedp->writer, &reader);
+	return s && s->confirmed >= seq;
 }
 
-static int check_writers(const struct apus_reader *r, bool hurries)
+/* A wait hurries the writers. A poll also asks the stores, which have no writer until they owe a value. */
+static int check_writers(const struct apus_reader *r, bool is_wait)
 {
 	struct apus_participant *p = r->participant;
+	const struct apus_ctl_participant *peer = NULL;
 	const struct apus_ctl_builtin_pair *sedp;
 	const struct apus_ctl_match *m = NULL;
+	bool is_done = true;
 	apus_seq seq;
-	int rc = 0;
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
 	sedp = apus_ctl_sedp_of(p, r->endpoint);
 	seq = apus_ctl_record_seq(&sedp->writer->cache, &r->endpoint->guid);
-	while (rc == 0 && (m = apus_ctl_graph_next_match(p->graph, r->endpoint, m)))
-		rc = check_writer(p, apus_ctl_graph_endpoint_at(p->graph, m->writer), sedp, seq);
-	if (rc != 0 && hurries) {
+	while (is_done && (m = apus_ctl_graph_next_match(p->graph, r->endpoint, m))) {
+		const struct apus_ctl_endpoint *writer =
+			apus_ctl_graph_endpoint_at(p->graph, m->writer);
+
+		is_done = writer->is_local ? !p->refilter.since.ns || !p->refilter.jobs
+					   : has_confirmed(writer->participant, sedp, seq);
+	}
+	while (is_done && !is_wait && (peer = apus_ctl_graph_next_participant(p->graph, peer)))
+		is_done = peer->local || !apus_ctl_participant_is_store(peer) ||
+			  has_confirmed(peer, sedp, seq);
+	if (!is_done && is_wait) {
 		apus_dp_writer_release(sedp->writer, apus_mono_now());
 		apus_dp_writer_ask_now(sedp->writer, apus_mono_now());
 	}
 	apus_dp_worker_end_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
-	return rc;
+	return is_done ? 0 : APUS_ETIMEDOUT;
 }
 
 int apus_ctl_refilter_poll(const struct apus_reader *r)
@@ -225,10 +231,5 @@ int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns)
 	while ((rc = check_writers(reader, true)) == APUS_ETIMEDOUT &&
 	       apus_mono_before(apus_mono_now(), deadline))
 		apus_dp_wait(&wait, deadline);
-	if (rc == APUS_ENOTSUP)
-		return apus_fail(
-			rc,
-			"reader \"%s\": a writer behind a Discovery Server cannot confirm a filter; use `peers` or multicast discovery",
-			reader->topic);
 	return rc;
 }

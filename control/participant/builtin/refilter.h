@@ -18,7 +18,7 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 			     uint64_t additions);
 /** Goes on once snapshots are published. Returns when to call again. Needs the participant's lock only. */
 struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_mono now);
-/** apus_reader_wait_filter() without a wait or a message. The caller holds no lock. */
+/** Returns 0 if all writers and stores have the current filter, else APUS_ETIMEDOUT. The caller holds no lock. */
 int apus_ctl_refilter_poll(const struct apus_reader *r);
 void apus_ctl_refilter_close(struct apus_participant *p);
 
