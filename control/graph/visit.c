@@ -2,6 +2,8 @@
 /* The graph as the public API shows it, and the public rule of who matches. */
 #include "control/graph/visit.h"
 
+#include <stdlib.h>
+
 #include "wire/discovery/form.h"
 
 #include <apus/store.h>
@@ -71,6 +73,22 @@ struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_inf
 bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info)
 {
 	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
+}
+
+const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,
+					  uint64_t *additions_out)
+{
+	const char *text = "";
+
+	if (info) {
+		const struct apus_wire_endpoint_record *r =
+			((const struct shown_endpoint *)info)->record;
+
+		text = apus_wire_record_text(r, r->filter.added);
+	}
+	if (additions_out)
+		*additions_out = strtoull(text, NULL, 10);
+	return text + strcspn(text, " ");
 }
 
 bool apus_ctl_show_participant(const struct apus_ctl_participant *p,

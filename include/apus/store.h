@@ -32,8 +32,8 @@ APUS_API void apus_raw_reader_acknowledge(struct apus_raw_reader *reader);
 /** How many other writers of its instance a stored value can name. */
 #define APUS_FEED_HEARD_MAX 4
 
-/** What a change of a feed means. The tags from APUS_FEED_HEARD to APUS_FEED_CAUGHT_UP are notes to the
- *  reader, which use only `writer`, `seq` and `source_time_ns`. */
+/** What a change of a feed means. APUS_FEED_REPEATS and the tags up to APUS_FEED_CAUGHT_UP are notes
+ *  to the reader, which use only `writer`, `seq` and `source_time_ns`. */
 enum apus_feed_tag {
 	/** Plus an index below APUS_FEED_HEARD_MAX: the store had heard `writer` up to `seq` when it
 	 *  got the values that follow. Each index holds until it is sent again. */
@@ -43,6 +43,7 @@ enum apus_feed_tag {
 	APUS_FEED_CAUGHT_UP = 7, /**< request number `seq` has had all that is stored */
 	APUS_FEED_NEXT = 8,      /**< for a resuming reader; skipped sequence numbers are lost */
 	APUS_FEED_LATER = 9,     /**< the same, where the QoS explains skipped numbers */
+	APUS_FEED_REPEATS = 10,  /**< the values that follow are those of keys that it has added */
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,
 	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */
@@ -62,6 +63,10 @@ APUS_API int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sam
 /** True if a reader understands apus_feed_write(). Others get apus_write_raw(). Call it as
  *  apus_endpoint_info_data(). */
 APUS_API bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info);
+/** An SQL expression for the keys whose values a reader with a watch list awaits; "" if there are none.
+ *  `*additions_out` grows each time it adds keys. Call it as apus_endpoint_info_data(). */
+APUS_API const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,
+						   uint64_t *additions_out);
 
 /** The most writers that a request names. */
 #define APUS_FEED_REQUEST_WRITERS 160

@@ -53,6 +53,33 @@ def test_a_late_joiner_gets_the_last_samples(rig):
     equal([sample for sample in alive(volatile) if sample["color"] != "END"], [])
 
 
+def test_an_added_key_brings_its_stored_value(rig):
+    """The writer is gone. The reader has had OLD before, and has never had NEW."""
+    def watch(*keys):
+        (rig.dir / "next").write_text("\n".join(("END", *keys, *(f"IDLE{n}" for n in range(9990)))))
+        (rig.dir / "next").rename(rig.dir / "list")
+
+    def has(*samples):
+        wait_for(lambda: len(alive(sub)) >= len(samples), "stored value")
+        equal(alive(sub), list(samples))
+
+    start_store(rig)
+    stay, old, new = shape("STAY", 1), shape("OLD", 1), shape("NEW", 1)
+    rig.publish("Square", [shape("NEW", 0), stay, old, new, shape("GONE", 1), shape("OTHER", 1)],
+                "--dispose", '{"color":"GONE"}', qos=PERSISTENT + ",history=keep_last:2")
+    for route in ROUTES:
+        watch("STAY", "OLD")
+        sub = rig.subscribe("Square", 99999, "--type", "ShapeType", "--watch", "list", *route, qos=PERSISTENT)
+        has(stay, old)
+        watch("STAY", "NEW", "GONE")
+        has(stay, old, new)
+        watch("STAY", "NEW", "OLD")
+        has(stay, old, new, old)
+        if route:
+            equal(finish(rig, sub), [stay, old, new, old])
+        sub.kill()
+
+
 def store_quotes(rig):
     store = start_store(rig)
     rig.publish("Quotes", QUOTES, *QUOTE, qos=PERSISTENT)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A durable reader, as the store sees it. values.c chooses the rows for an ordinary reader, and log.c
- * those for a reader that resumes. courier.c sends them through a feed (<apus/store.h>).
+ * those for a reader that resumes. added.c keeps what a reader has added to its watch list. courier.c
+ * sends the rows through a feed (<apus/store.h>).
  */
 #ifndef APUS_TOOLS_STORE_CLIENT_H
 #define APUS_TOOLS_STORE_CLIENT_H
@@ -25,6 +26,7 @@ enum phase {
 struct round {
 	int64_t after_id, last_id;
 	int64_t from_ns, to_ns; /**< it serves the departures in between; from_ns 0: all */
+	bool repeats;           /**< instead, it serves the current values of the client's `keys` */
 };
 
 struct client {
@@ -35,14 +37,19 @@ struct client {
 	struct apus_qos requested; /**< borrows the partitions of `stream` */
 	int64_t joined_ns;
 	bool takes_identities, resumes;
-	bool left; /**< under the tap's lock, like the next two */
+	bool left; /**< under the tap's lock, like the next five */
 	bool has_announced;
 	struct apus_feed_request *announced;
+	struct added *added; /**< to its watch list, since `keys` were taken */
+	size_t added_bytes;
+	uint64_t additions;
 
 	/* The rest is the main thread's. */
 	int64_t due_ns, due_id; /**< the next round, and the row behind which it starts */
 	bool is_urgent;         /**< later news does not put that round off */
 	struct round round;
+	struct added *keys;  /**< whose values it is owed, */
+	int64_t keys_due_ns; /**< from then on */
 	enum phase phase;
 	int64_t phase_end_ns, progress_ns;
 	const struct shelf *shelf; /**< of the feed */
@@ -66,6 +73,16 @@ bool client_suits(const struct client *c, const struct shelf *shelf);
 void client_note(struct client *c, unsigned tag, struct apus_sample_identity id, int64_t time_ns);
 /** Moves behind a row. Returns false when the step is over. */
 bool client_pass(struct client *c, const struct row *row);
+
+/** Keeps the keys that a reader's announcement adds, if it is new. Under the tap's lock. */
+void added_note(struct client *c, const struct apus_endpoint_info *reader);
+/** Moves the added keys to c->keys, unless that has some. Returns false if there are none. */
+bool added_take(struct client *c);
+/** Prepares added_selects() for c->keys and c->shelf. Returns false if the shelf has no type that fits. */
+bool added_compile(struct client *c);
+bool added_selects(const struct added *keys, const struct apus_raw_sample *sample);
+/** Frees a list, and sets it to NULL. */
+void added_free(struct added **keys);
 
 /** Each queues a step in the empty outbox. Returns true if nothing follows that. */
 bool values_fill(struct client *c);

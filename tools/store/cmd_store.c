@@ -123,6 +123,7 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 	store->started_wall_ns = wall_now_ns();
 	store->discovered_ns = store->database.shelves ? session_deadline(DISCOVERY_NS) : 0;
 	store->participant = s->session.participant;
+	store->catalog = &s->values.catalog;
 	store->depth = (uint32_t)s->values.depth;
 	rc = tap_create(store->participant, &tap_options, &handler, &store->tap);
 	if (rc != EXIT_DONE)

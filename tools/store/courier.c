@@ -3,8 +3,9 @@
  * Follows the durable readers, and runs a feed for each that is owed something; see client.h.
  *
  * An ordinary reader is served in rounds: when it joins, when a writer leaves, and when writers have
- * stopped replacing each other's values. It gets a feed for each shelf, until it has acknowledged the
- * rows. A reader that resumes keeps one feed. A slow reader holds up only its own feed.
+ * stopped replacing each other's values. Keys that it adds to its watch list get a round of their own. It
+ * gets a feed for each shelf, until it has acknowledged the rows. A reader that resumes keeps one feed.
+ * A slow reader holds up only its own feed.
  *
  * A reader that gets nothing because its QoS is incompatible is shown a feed for a moment: a *notice*.
  * It never matches, but the reader's status and log then name the policy that differs.
@@ -50,6 +51,8 @@ static void end_feed(struct client *c)
 
 static void free_client(struct client *c)
 {
+	added_free(&c->added);
+	added_free(&c->keys);
 	stream_fini(&c->stream);
 	free(c);
 }
@@ -77,6 +80,7 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	c->takes_identities = takes_identities;
 	c->resumes = c->has_announced = resumes;
 	c->due_ns = resumes ? 0 : store->discovered_ns;
+	c->keys_due_ns = store->discovered_ns;
 	c->is_urgent = true;
 	if (resumes) {
 		c->announced = memcpy(c + 1, &request, sizeof(request));
@@ -99,6 +103,7 @@ void courier_on_reader(struct store *store, const struct apus_graph_event *event
 			*known->announced = *c->announced;
 			known->has_announced = true;
 		}
+		added_note(known, event->endpoint);
 		free_client(c);
 		return;
 	}
@@ -106,6 +111,7 @@ void courier_on_reader(struct store *store, const struct apus_graph_event *event
 		known->left = true;
 	if (!c)
 		return;
+	added_note(c, event->endpoint);
 	c->next = store->clients;
 	store->clients = c;
 }
@@ -219,12 +225,24 @@ static const struct shelf *shelf_from(const struct client *c, const struct shelf
 	return shelf;
 }
 
+static void warn(struct client *c, const char *why)
+{
+	if (!c->has_warned)
+		complain("warning: a reader of %s has not got all stored samples: %s",
+			 shown(c->stream.topic), shown(why));
+	c->has_warned = true;
+}
+
 /* Goes on with this shelf or a later one, or ends the round. */
 static void search_from(struct client *c, const struct shelf *shelf)
 {
 	end_feed(c);
 	c->shelf = shelf_from(c, shelf);
-	if (!c->shelf && !c->is_answered) {
+	if (c->round.repeats && !c->shelf)
+		added_free(&c->keys);
+	else if (c->round.repeats && !added_compile(c))
+		warn(c, "its watch list needs the type of the samples; give the store --idl");
+	if (!c->shelf && !c->is_answered && !c->round.repeats) {
 		c->is_notice = c->is_answered = true;
 		c->shelf = shelf_from(c, c->store->database.shelves);
 	}
@@ -254,12 +272,12 @@ static void begin_round(struct client *c)
 	search_from(c, first_shelf(c));
 }
 
-static void warn(struct client *c, const char *why)
+static void begin_repeats(struct client *c)
 {
-	if (!c->has_warned)
-		complain("warning: a reader of %s has not got all stored samples: %s",
-			 shown(c->stream.topic), shown(why));
-	c->has_warned = true;
+	c->round =
+		(struct round){0, c->store->database.last_id, c->round.to_ns, c->round.to_ns, true};
+	c->is_notice = false;
+	search_from(c, c->store->database.shelves);
 }
 
 /* A reader that drops duplicates gets the round again. */
@@ -267,6 +285,12 @@ static void give_up(struct client *c, const char *why)
 {
 	if (!c->is_notice && has_type_of(c, c->shelf)) {
 		warn(c, why);
+		if (c->round.repeats) {
+			end_feed(c);
+			enter(c, IDLE, 0);
+			c->keys_due_ns = session_deadline(RETRY_NS);
+			return;
+		}
 		if (c->takes_identities) {
 			c->round.to_ns = c->round.from_ns;
 			plan_round(c, c->round.after_id, RETRY_NS, true);
@@ -297,6 +321,9 @@ static void create_feed(struct client *c)
 	queue_clear(&c->outbox);
 	c->heard = (struct heard){0};
 	c->is_answered = true;
+	if (c->round.repeats)
+		client_note(c, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},
+			    INT64_MIN);
 	rc = apus_feed_create(c->store->participant, &o, &c->guid, &c->feed);
 	if (rc == 0)
 		rc = apus_writer_set_demote_after(c->feed, APUS_INFINITE_NS);
@@ -377,7 +404,8 @@ static int64_t step(struct client *c)
 	if (c->phase >= SENDING && has_lost_match(c))
 		give_up(c, "its match was interrupted");
 	switch (c->phase) {
-	case IDLE: return c->due_ns;
+	case IDLE:
+		return added_take(c) && c->keys_due_ns < c->due_ns ? c->keys_due_ns + 1 : c->due_ns;
 	case SEARCHING: search(c); break;
 	case MATCHING:
 		if (apus_writer_matched(c->feed) > 0)
@@ -430,11 +458,14 @@ int64_t courier_poll(struct store *store)
 	for (struct client *c = first; c; c = c->next) {
 		int64_t due_ns = 0;
 
-		if (c->phase == IDLE && is_due(c)) {
-			if (rounds++ < ROUNDS_MAX)
+		if (c->phase == IDLE &&
+		    (is_due(c) || (session_now_ns() >= c->keys_due_ns && added_take(c)))) {
+			if (rounds++ >= ROUNDS_MAX)
+				due_ns = session_deadline(NS_PER_MS);
+			else if (is_due(c))
 				begin_round(c);
 			else
-				due_ns = session_deadline(NS_PER_MS);
+				begin_repeats(c);
 		}
 		for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
 			due_ns = step(c);

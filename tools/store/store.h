@@ -37,6 +37,7 @@ struct store {
 	struct apus_participant *participant;
 	struct database database;
 	struct tap *tap;
+	struct catalog *catalog;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
 	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */

@@ -47,6 +47,18 @@ static bool is_owed(const struct client *c, const struct row *row, const struct 
 	       (latest->id == row->id || !database_is_disposed(d, c->shelf, row));
 }
 
+/* A live writer repeats its own values, but it may die first. The reader drops the second copy. */
+static bool is_repeated(const struct client *c, const struct row *row)
+{
+	const struct row *latest;
+
+	if (row->sample.key_only || row->sample.kind & APUS_DISPOSE ||
+	    !added_selects(c->keys, &row->sample))
+		return false;
+	latest = database_latest(&c->store->database, c->shelf, row->instance);
+	return latest && latest->id == row->id;
+}
+
 static void send_heard(struct client *c, const struct heard *heard)
 {
 	for (uint32_t i = 0; i < heard->count; i++) {
@@ -65,7 +77,7 @@ static bool add_row(void *user, const struct row *row)
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
 	struct queued item = {row->sample};
 
-	if (!is_owed(c, row, own))
+	if (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, row, own))
 		return client_pass(c, row);
 	item.sample.kind &= APUS_DISPOSE;
 	if (c->takes_identities) {

@@ -275,7 +275,9 @@ int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *samp
 		return apus_fail_argument();
 	marks = apus_dp_marks_original(&sample->writer, sample->seq, tag);
 	note.source_time_ns = sample->source_time_ns;
-	return write_raw(feed, tag <= APUS_FEED_CAUGHT_UP ? &note : sample, &marks);
+	return write_raw(feed,
+			 tag <= APUS_FEED_CAUGHT_UP || tag == APUS_FEED_REPEATS ? &note : sample,
+			 &marks);
 }
 
 int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,

@@ -31,6 +31,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 		return apus_dp_resume_screen(s, a, now);
 	if (tag == 0 || tag & APUS_FEED_VALUE)
 		return APUS_DP_STORED;
+	s->durable.repeats |= tag == APUS_FEED_REPEATS;
 	if (tag - APUS_FEED_HEARD < APUS_FEED_HEARD_MAX)
 		apus_dp_latest_note_heard(s, tag - APUS_FEED_HEARD,
 					  apus_dp_identity_of(&s->guid, a->seq, a->marks));

@@ -230,6 +230,9 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	const bool follows = covering(s->durable.heard, heard_count(tag), *present) != NULL;
 	const bool is_newer = a->source_time.ns > l->source_time.ns;
 
+	/* The watch list may have rejected or removed the present value. Admission knows if it has. */
+	if (s->durable.repeats && known == present && known->seq == v.seq)
+		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
 		return follows && known != present && known->seq == v.seq &&

@@ -16,6 +16,7 @@ struct apus_dp_version {
 struct apus_dp_durable_match {
 	bool is_on; /* its changes go through durable.h */
 	bool is_feed;
+	bool repeats; /* see APUS_FEED_REPEATS */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed */
 		/* deferred.c: the first marked change and the first later one; 0: none. They are
