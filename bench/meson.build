@@ -141,6 +141,9 @@ executable('filters', filters_objects, link_with: e2e_lib,
   include_directories: [root, include_directories('../tests/interop/peers')], c_args: filters_args,
   cpp_args: '-Wno-unused-parameter', dependencies: filters_deps,
   link_language: fastdds.found() ? 'cpp' : 'c')
+watch_lists = executable('watch_lists', 'filters/watch_lists.c', link_with: e2e_lib, include_directories: root,
+  dependencies: apus_dep)
+test('bench_watch_lists', watch_lists, args: ['1'], suite: 'bench', timeout: 120)
 
 # Instructions for one sample, counted by callgrind (scripts/bench --only instructions).
 if have_idl
