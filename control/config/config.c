@@ -521,11 +521,42 @@ static int check_sqpoll(const struct apus_ctl_config *c, struct apus_ctl_complai
 	return 0;
 }
 
+static int check_port_address(const struct apus_ctl_config *c, const char *prefix, const char *ipv4,
+			      const char *ipv6, struct apus_ctl_complaint to)
+{
+	if (!*(c->ipv6 ? ipv6 : ipv4))
+		return complain(to, "%s.%s: is needed with transport = dpdk", prefix,
+				c->ipv6 ? "ipv6" : "address");
+	if (*(c->ipv6 ? ipv4 : ipv6))
+		return complain(to, "%s.%s: has no effect with transport.ipv6 = %s", prefix,
+				c->ipv6 ? "address" : "ipv6", c->ipv6 ? "on" : "off");
+	return 0;
+}
+
+static int check_second_port(const struct apus_ctl_config *c, struct apus_ctl_complaint to)
+{
+	static const char prefix[] = "dpdk.second";
+
+	if (*c->dpdk_second.port)
+		return check_port_address(c, prefix, c->dpdk_second.address, c->dpdk_second.ipv6,
+					  to);
+	if (c->send_paths > 1)
+		return complain(to, "send.paths = 2 with transport = dpdk needs a second port; set "
+				    "dpdk.second.port and its address");
+	for (size_t i = 0; i < apus_ctl_setting_count; i++)
+		if (strncmp(apus_ctl_settings[i].shown.name, prefix, strlen(prefix)) == 0 &&
+		    !is_default(c, &apus_ctl_settings[i]))
+			return complain(to, "%s: has no effect without dpdk.second.port",
+					apus_ctl_settings[i].shown.name);
+	return 0;
+}
+
 /* What is set but has no effect is refused: settings of a port without one, of sockets without any. */
 static int check_transport(const struct apus_ctl_config *c, struct apus_ctl_complaint to)
 {
 	bool dpdk = c->transport == APUS_CTL_TRANSPORT_DPDK;
 	const char *idle = dpdk ? "socket." : "dpdk.";
+	int rc;
 
 	for (size_t i = 0; i < apus_ctl_setting_count; i++)
 		if (strncmp(apus_ctl_settings[i].shown.name, idle, strlen(idle)) == 0 &&
@@ -540,13 +571,8 @@ static int check_transport(const struct apus_ctl_config *c, struct apus_ctl_comp
 				    "dpdk.port names the interface");
 	if (!c->dpdk_port[0])
 		return complain(to, "dpdk.port: is needed with transport = dpdk");
-	if (c->ipv6 ? !c->dpdk_ipv6[0] : !c->dpdk_address[0])
-		return complain(to, "%s: is needed with transport = dpdk",
-				c->ipv6 ? "dpdk.ipv6" : "dpdk.address");
-	if (c->ipv6 ? c->dpdk_address[0] : c->dpdk_ipv6[0])
-		return complain(to, "%s: has no effect with transport.ipv6 = %s",
-				c->ipv6 ? "dpdk.address" : "dpdk.ipv6", c->ipv6 ? "on" : "off");
-	return 0;
+	rc = check_port_address(c, "dpdk", c->dpdk_address, c->dpdk_ipv6, to);
+	return rc == 0 ? check_second_port(c, to) : rc;
 }
 
 int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_t why_bytes)

@@ -132,6 +132,12 @@ struct apus_ctl_config {
 	uint32_t dpdk_udp_checksum; /**< enum apus_ctl_udp_checksum */
 	uint32_t dpdk_hugepages;    /**< 0: where there are some */
 	int64_t dpdk_poll_period_ns;
+	struct {
+		char port[APUS_CTL_TEXT_BYTES + 1], address[APUS_CTL_TEXT_BYTES + 1];
+		char gateway[APUS_CTL_TEXT_BYTES + 1], ipv6[APUS_CTL_TEXT_BYTES + 1];
+		char mac[APUS_CTL_TEXT_BYTES + 1], neighbours[APUS_CTL_TEXT_BYTES + 1];
+		uint32_t vlan;
+	} dpdk_second;
 	int32_t dpdk_attached_slots; /**< -1 = as many as the device keeps */
 
 	char relay_name[APUS_CTL_TEXT_BYTES + 1];      /**< of a worker process */

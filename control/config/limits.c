@@ -225,6 +225,21 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("dpdk.library", "", "path", APUS_CTL_KIND_TEXT, dpdk_library,
 	     "Path of the DPDK plug-in. Empty finds libapus-dpdk.so beside libapus or on the "
 	     "library path."),
+	TEXT("dpdk.second.port", "", "device", APUS_CTL_KIND_TEXT, dpdk_second.port,
+	     "DPDK device on a second network. It shares the dpdk settings that have no "
+	     "dpdk.second form."),
+	TEXT("dpdk.second.address", "", "IPv4/bits", APUS_CTL_KIND_TEXT, dpdk_second.address,
+	     "dpdk.address of the second port."),
+	TEXT("dpdk.second.gateway", "", "IPv4", APUS_CTL_KIND_TEXT, dpdk_second.gateway,
+	     "dpdk.gateway of the second port."),
+	TEXT("dpdk.second.ipv6", "", "IPv6/bits", APUS_CTL_KIND_TEXT, dpdk_second.ipv6,
+	     "dpdk.ipv6 of the second port."),
+	NUMBER("dpdk.second.vlan", "", "0", "0…4094", 0, 4094, dpdk_second.vlan,
+	       "dpdk.vlan of the second port."),
+	TEXT("dpdk.second.mac", "", "MAC", APUS_CTL_KIND_TEXT, dpdk_second.mac,
+	     "dpdk.mac of the second port."),
+	TEXT("dpdk.second.neighbours", "", "IPv4=MAC,…", APUS_CTL_KIND_TEXT, dpdk_second.neighbours,
+	     "dpdk.neighbours of the second port."),
 
 	/* Security. */
 	TEXT("security.enclave", "", "path, or none", APUS_CTL_KIND_TEXT, security_enclave,

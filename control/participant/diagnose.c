@@ -197,7 +197,8 @@ static void check_sockets(struct diagnosis *d)
 /* Returns the NUMA node of an interface's NIC, or -1. */
 static long node_of(const struct apus_participant *p, const struct apus_dp_netif *n)
 {
-	const char *argument = p->port ? strstr(p->config.dpdk_port, "iface=") : NULL;
+	const char *device = n == p->interfaces ? p->config.dpdk_port : p->config.dpdk_second.port;
+	const char *argument = p->port ? strstr(device, "iface=") : NULL;
 	const char *name = argument ? argument + strlen("iface=") : n->name;
 	char path[128], text[16];
 	long node = -1;

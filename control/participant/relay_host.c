@@ -7,6 +7,7 @@
 #include "control/participant/net/net.h"
 
 #include "base/log.h"
+#include "dataplane/io/bond.h"
 #include "dataplane/io/netwatch.h"
 #include "dataplane/io/relay/relay.h"
 
@@ -103,6 +104,8 @@ static int look_up(struct apus_relay *r, struct apus_dp_netif found[APUS_DP_RELA
 	int rc;
 
 	memset(found, 0, APUS_DP_RELAY_NETIF_MAX * sizeof(*found));
+	if (r->port)
+		return apus_dp_bond_interfaces(r->plugin, r->port, family_of(r), found, count_out);
 	rc = apus_dp_netif_choose(family_of(r), r->config.interfaces, why, why_bytes,
 				  APUS_DP_RELAY_NETIF_MAX, found, count_out, &unused);
 	if (rc != 0)
@@ -124,24 +127,16 @@ static int open_on_port(void *user, const struct apus_dp_queue_config *q, char *
 	return r->plugin->queue_open(r->port, q, why, why_bytes, queue_out);
 }
 
-/* The port is the only interface then. */
 static int open_port(struct apus_relay *r, char *why, size_t why_bytes)
 {
 	struct apus_dp_port_config config = apus_ctl_domain_port_config(&r->config);
-	int rc = apus_dp_plugin_load(r->config.dpdk_library, why, why_bytes, &r->plugin);
 
-	if (rc != 0)
-		return rc;
 	/* An application has two queues, unless it has several workers. */
 	config.user_count = 2 * r->config.relay_applications;
 	if (config.user_count > APUS_DP_PORT_QUEUES_MAX)
 		config.user_count = APUS_DP_PORT_QUEUES_MAX;
 	config.hold_count = config.user_count * port_buffers(&r->config);
-	rc = r->plugin->port_open(&config, why, why_bytes, &r->port);
-	if (rc != 0)
-		return rc;
-	r->interface_count = 1;
-	return r->plugin->port_netif(r->port, family_of(r), &r->interfaces[0]);
+	return apus_ctl_port_open(&r->config, &config, why, why_bytes, &r->plugin, &r->port);
 }
 
 static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
@@ -222,13 +217,12 @@ static int create(const struct apus_config *config, struct apus_relay *r, char *
 			"transport = worker goes behind [application]");
 		rc = APUS_EINVAL;
 	}
-	if (rc == 0 && r->config.transport == APUS_CTL_TRANSPORT_DPDK) {
+	if (rc == 0 && r->config.transport == APUS_CTL_TRANSPORT_DPDK)
 		rc = open_port(r, why, why_bytes);
-	} else if (rc == 0) {
-		/* Watched first, so that no change falls between. */
+	else if (rc == 0) /* watched first, so that no change falls between */
 		r->netwatch_fd = apus_dp_netwatch_open();
+	if (rc == 0)
 		rc = look_up(r, r->interfaces, &r->interface_count, why, why_bytes);
-	}
 	if (rc == 0)
 		fill(r, &c);
 	if (rc == 0)
@@ -274,7 +268,8 @@ static bool follow_net(struct apus_relay *r)
 	struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX];
 	size_t count;
 
-	if (!apus_dp_netwatch_changed(r->netwatch_fd) || look_up(r, found, &count, NULL, 0) != 0 ||
+	if (!(r->port ? r->interface_count > 1 : apus_dp_netwatch_changed(r->netwatch_fd)) ||
+	    look_up(r, found, &count, NULL, 0) != 0 ||
 	    (count == r->interface_count && memcmp(found, r->interfaces, sizeof(found)) == 0))
 		return false;
 	memcpy(r->interfaces, found, sizeof(found));
@@ -316,6 +311,8 @@ int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 		return apus_fail_argument();
 	if (relay->stats && timeout_ns > STATS_TURN_NS)
 		timeout_ns = STATS_TURN_NS;
+	if (relay->port && relay->interface_count > 1 && timeout_ns > APUS_DP_BOND_CHECK_NS)
+		timeout_ns = APUS_DP_BOND_CHECK_NS;
 	if (relay->port && queue_count(relay) == 0) {
 		relay->plugin->port_attend(relay->port);
 		if (timeout_ns > IDLE_TURN_NS)

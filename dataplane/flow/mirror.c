@@ -2,6 +2,8 @@
 /* Sends each datagram on two networks; see mirror.h. */
 #include "dataplane/flow/mirror.h"
 
+#include "dataplane/io/backlog.h"
+
 #include <stdlib.h>
 
 #define XXH_INLINE_ALL
@@ -48,12 +50,28 @@ static void add_copy(struct apus_dp_tx *tx, uint8_t head[HEAD_BYTES],
 	tx->ticket = NULL;
 }
 
+static const struct apus_dp_twin *twin_of(const struct apus_dp_mirror *m,
+					  const struct apus_dp_addr *to)
+{
+	return m->twin_count ? bsearch(to, m->twins, m->twin_count, sizeof(*m->twins),
+				       apus_dp_twin_compare)
+			     : NULL;
+}
+
+/* Addresses a datagram for one path. `twin` is NULL for a group. Returns false if the path is not used. */
+static bool direct(const struct apus_dp_mirror *m, const struct apus_dp_twin *twin, int path,
+		   struct apus_dp_tx *tx)
+{
+	if (twin)
+		memcpy(tx->to.ip, twin->addrs[path].ip, sizeof(tx->to.ip));
+	else
+		tx->interface_idx = m->interfaces[path];
+	return twin ? twin->is_used[path] : tx->interface_idx >= 0;
+}
+
 static void put(struct apus_dp_mirror *m, const struct apus_dp_tx *tx, struct burst bursts[2])
 {
-	const struct apus_dp_twin *twin = m->twin_count
-						  ? bsearch(&tx->to, m->twins, m->twin_count,
-							    sizeof(*twin), apus_dp_twin_compare)
-						  : NULL;
+	const struct apus_dp_twin *twin = twin_of(m, &tx->to);
 	const bool is_group = apus_dp_addr_is_multicast(&tx->to) && tx->interface_idx < 0;
 	struct apus_wire_copy copy = {0};
 
@@ -64,18 +82,15 @@ static void put(struct apus_dp_mirror *m, const struct apus_dp_tx *tx, struct bu
 	for (uint8_t path = 0; path < 2; path++) {
 		struct burst *b = &bursts[path];
 		struct apus_dp_tx *out = &b->tx[b->count];
+		uint8_t *head = b->heads[b->count];
 
 		*out = *tx;
-		if (twin)
-			memcpy(out->to.ip, twin->addrs[path].ip, sizeof(out->to.ip));
-		else
-			out->interface_idx = m->interfaces[path];
+		b->count += direct(m, twin, path, out);
 		if (m->last_id && path == 0)
 			copy = number(m, &out->to);
 		copy.path = path;
 		if (m->last_id)
-			add_copy(out, b->heads[b->count], &copy);
-		b->count += twin ? twin->is_used[path] : out->interface_idx >= 0;
+			add_copy(out, head, &copy);
 	}
 }
 
@@ -92,6 +107,26 @@ static int mirror_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, i
 		if (bursts[path].count)
 			(void)apus_dp_queue_tx(m->below, bursts[path].tx, bursts[path].count);
 	return n;
+}
+
+bool apus_dp_mirror_is_blocked(const struct apus_dp_mirror *m, const struct apus_dp_queue *queue,
+			       const struct apus_dp_addr *to)
+{
+	const struct apus_dp_twin *twin = twin_of(m, to);
+	bool is_blocked = false;
+
+	if (!twin && !apus_dp_addr_is_multicast(to))
+		return apus_dp_backlog_is_waiting(queue, to);
+	for (int path = 0; path < 2; path++) {
+		struct apus_dp_tx tx = {.to = *to};
+
+		if (!direct(m, twin, path, &tx))
+			continue;
+		if (!apus_dp_backlog_holds(queue, &tx))
+			return false;
+		is_blocked = true;
+	}
+	return is_blocked;
 }
 
 void apus_dp_mirror_attach(struct apus_dp_mirror *mirror, struct apus_dp_out *out)

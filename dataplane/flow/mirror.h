@@ -44,6 +44,7 @@ struct apus_dp_held_copy;
 
 struct apus_dp_merger {
 	struct apus_dp_worker *worker;
+	const struct apus_dp_mirror *mirror; /* of the same worker */
 	void (*deliver)(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
 			const struct apus_dp_addr *from, struct apus_mono now);
 	int64_t hold_ns;
@@ -65,6 +66,10 @@ struct apus_dp_merger {
 int apus_dp_twin_compare(const void *a, const void *b);
 /** Puts a zeroed mirror in front of an output's queue. */
 void apus_dp_mirror_attach(struct apus_dp_mirror *mirror, struct apus_dp_out *out);
+/** True if datagrams for `to` wait in the backlog of `queue` on every path. One stalled network must
+ *  not hold a stream back. */
+bool apus_dp_mirror_is_blocked(const struct apus_dp_mirror *mirror,
+			       const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
 /** Takes a datagram that begins with a COPY. Returns false if it is next, and the caller interprets it. */
 bool apus_dp_merge(struct apus_dp_merger *merger, const struct apus_dp_rx *rx,
 		   const struct apus_wire_copy *copy, struct apus_mono now);

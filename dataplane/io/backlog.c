@@ -33,7 +33,7 @@ struct chunk {
 };
 
 struct destination {
-	struct apus_dp_addr host; /* the port does not matter: it does not change the path */
+	struct apus_dp_addr host; /* see apus_dp_route_of() */
 	struct chunk *head, *tail;
 	size_t chunk_count;
 	struct apus_mono progress; /* when the queue last accepted a datagram */
@@ -156,19 +156,32 @@ void apus_dp_backlog_detach(struct apus_dp_queue *q)
 
 /* ---- waiting ------------------------------------------------------------------------------------ */
 
-static struct destination *find(struct apus_dp_backlog *b, const struct apus_dp_addr *to)
+static struct destination *find(struct apus_dp_backlog *b, const struct apus_dp_tx *tx)
 {
+	const struct apus_dp_addr route = apus_dp_route_of(tx);
+
 	for (uint32_t i = 0; i < b->destination_count; i++)
-		if (apus_dp_addr_same_host(&b->destinations[i].host, to))
+		if (apus_dp_addr_equal(&b->destinations[i].host, &route))
 			return &b->destinations[i];
 	return NULL;
 }
 
-bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus_dp_addr *to)
+bool apus_dp_backlog_holds(const struct apus_dp_queue *q, const struct apus_dp_tx *tx)
 {
-	const struct destination *d = q->is_backlogged ? find(q->backlog, to) : NULL;
+	const struct destination *d = q->is_backlogged ? find(q->backlog, tx) : NULL;
 
 	return d && d->head;
+}
+
+bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus_dp_addr *to)
+{
+	for (uint32_t i = 0; q->is_backlogged && i < q->backlog->destination_count; i++) {
+		const struct destination *d = &q->backlog->destinations[i];
+
+		if (d->head && apus_dp_addr_same_host(&d->host, to))
+			return true;
+	}
+	return false;
 }
 
 static void drop(struct apus_dp_queue *q, struct destination *d)
@@ -303,7 +316,7 @@ static bool begin_waiting(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
 			  struct apus_mono now)
 {
 	struct apus_dp_backlog *b = q->backlog;
-	struct destination d = {.host = tx->to, .progress = now};
+	struct destination d = {.host = apus_dp_route_of(tx), .progress = now};
 
 	if (b->destination_count == DESTINATIONS_MAX) {
 		drop(q, &d);
@@ -315,7 +328,7 @@ static bool begin_waiting(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
 
 void apus_dp_backlog_keep(struct apus_dp_queue *q, const struct apus_dp_tx *tx)
 {
-	struct destination *d = find(q->backlog, &tx->to);
+	struct destination *d = find(q->backlog, tx);
 
 	if (d)
 		keep(q, d, tx, apus_mono_now());
@@ -331,13 +344,13 @@ int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int
 	int accepted = 0;
 
 	for (int at = 0, count; at < n; at += count) {
-		struct destination *d = find(q->backlog, &tx[at].to);
+		struct destination *d = find(q->backlog, &tx[at]);
 
 		count = 1;
 		if (q->refused_count) {
 			q->refused_count = 0;
 			accepted += d ? keep(q, d, &tx[at], now) : begin_waiting(q, &tx[at], now);
-			tried = find(q->backlog, &tx[at].to);
+			tried = find(q->backlog, &tx[at]);
 			continue;
 		}
 		/* A fast link may have room again long before the owner's timer fires. */
@@ -347,7 +360,7 @@ int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int
 			accepted += keep(q, d, &tx[at], now);
 			continue;
 		}
-		while (at + count < n && find(q->backlog, &tx[at + count].to) == d)
+		while (at + count < n && find(q->backlog, &tx[at + count]) == d)
 			count++;
 		accepted += q->ops->tx(q, tx + at, count);
 		count -= q->refused_count;

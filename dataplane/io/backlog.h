@@ -50,7 +50,20 @@ void apus_dp_backlog_watch(struct apus_dp_queue *queue);
 /** For the same queues, from any of their operations: adds a refused datagram to its host's list. */
 void apus_dp_backlog_keep(struct apus_dp_queue *queue, const struct apus_dp_tx *tx);
 
-/** True if datagrams wait for the host of `to`. */
+/** What datagrams have in common that leave by the same way: a host, or a group and an interface. */
+static inline struct apus_dp_addr apus_dp_route_of(const struct apus_dp_tx *tx)
+{
+	struct apus_dp_addr route = tx->to;
+
+	route.port = apus_dp_addr_is_multicast(&route) && tx->interface_idx > 0
+			     ? (uint16_t)tx->interface_idx
+			     : 0;
+	return route;
+}
+
+/** True if datagrams wait on the route of `tx`. */
+bool apus_dp_backlog_holds(const struct apus_dp_queue *queue, const struct apus_dp_tx *tx);
+/** True if datagrams wait for the host or group of `to`, on any interface. */
 bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
 
 #endif

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'backlog.c',
+  'bond.c',
   'netif.c',
   'netwatch.c',
   'plugin.c',

@@ -17,7 +17,7 @@
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 13
+#define APUS_DP_PLUGIN_VERSION 14
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -45,6 +45,7 @@ struct apus_dp_port_config {
 	int64_t poll_period_ns;  /* how often a sleeper looks at a port that nobody polls */
 	uint32_t hold_count;     /* datagrams that all its queues may hold together */
 	uint32_t user_count;     /* about so many queues will be opened on it; 0: a few */
+	uint32_t port_count;     /* ports like this one that the process will open; 0: one */
 	uint32_t queue_count;    /* queue pairs of the device, 1…16 */
 	uint32_t rx_descriptors; /* of each receive queue; 0: a default for the kind of device */
 	const cpu_set_t *cores;  /* for its threads; NULL: those of the thread that loaded it */
@@ -92,6 +93,8 @@ struct apus_dp_plugin {
 	/** A sentence on what keeps traffic away at present and may end by itself: no carrier, somebody else with our
 	 *  address. False: nothing. A few system calls; any thread. */
 	bool (*port_warning)(struct apus_dp_port *port, char *text_out, size_t text_bytes);
+	/** False while the link or the device is away. A system call; any thread. It waits for no recovery. */
+	bool (*port_has_carrier)(struct apus_dp_port *port);
 };
 
 /**

@@ -10,7 +10,7 @@
  *   else.
  * - What apus_dp_queue_tx() was given has been copied or sent when it returns, but for a part
  *   that has a ticket. It never waits.
- * - Nothing is allocated after open, except by a backlog (backlog.h) that may grow; join and leave create and close sockets but no memory of ours.
+ * - Nothing is allocated after open, except by a backlog (backlog.h) that may grow; a join may allocate, and create a socket.
  *
  * Concurrency: all calls on one queue are serialised by the caller, in practice by the turn word of
  * the worker that owns it, whose acquire and release order them; they may come from different
@@ -36,7 +36,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-/** Most multicast groups one queue listens to at once. */
+/** Most multicast groups that a queue is opened with. It can join more. */
 #define APUS_DP_GROUP_MAX 30
 /** Most gather elements of one datagram. */
 #define APUS_DP_IOV_MAX 4
@@ -429,8 +429,8 @@ static inline int apus_dp_queue_tx(struct apus_dp_queue *q, const struct apus_dp
 }
 
 /** Starts listening to a group. Returns 0, APUS_EEXIST, APUS_EINVAL, APUS_ELIMIT
- *  (APUS_DP_GROUP_MAX), APUS_ENODEV, APUS_EADDRINUSE, APUS_EIO. Under the turn; makes system
- *  calls. */
+ *  (APUS_DP_JOINED_MAX), APUS_ENODEV, APUS_EADDRINUSE, APUS_ENOMEM, APUS_EIO. Under the turn; makes
+ *  system calls. */
 static inline int apus_dp_queue_join(struct apus_dp_queue *q, const struct apus_dp_group *group)
 {
 	return q->ops->join(q, group);

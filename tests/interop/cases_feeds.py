@@ -7,6 +7,7 @@ import os
 import re
 import subprocess
 
+import cases_dpdk
 from lib.network import Network
 from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths
@@ -33,21 +34,75 @@ def drop(net, *rules):
            text=f"flush ruleset\ntable inet t {{ chain c {{ type filter hook input priority 0; {body}}}; }}\n")
 
 
+NETWORKS = ("red", "blue")
+TRANSPORTS = ("socket", "io_uring", "worker", "worker-af_packet", "worker-af_xdp")
+
+
+class Desk(Network):
+    """Hosts a and b on two switches, which host s holds. Both use one of TRANSPORTS."""
+
+    def __init__(self, transport):
+        super().__init__()
+        self.transport, self.daemons = transport, {}
+
+    def wire(self):
+        """Returns the settings of each host's applications."""
+        for number, name in enumerate(NETWORKS, 1):
+            self.ip("s", f"link add {name} type bridge", f"link set {name} up")
+            for last, host in enumerate("ab", 1):
+                self.ip("s", f"link add {name}{host} type veth peer name {name} netns {self.namespace(host)}",
+                        f"link set {name}{host} master {name} gso_max_segs 1 up")
+                self.ip(host, f"link set {name} gso_max_segs 1 up",
+                        *[f"addr add 10.{number}.0.{last}/24 dev {name}"] * ("af_" not in self.transport))
+        for host in "ab":
+            for name in NETWORKS:
+                self.await_carrier(host, name)
+        if self.transport == "io_uring":
+            probe = self.apus("ls", "--wait", 0, "-s", "transport=io_uring")
+            probe.wait(20, None)
+            if "io_uring" in probe.errors:
+                raise Skip(probe.errors.strip())
+        return {host: self.start_daemon(host) if "worker" in self.transport else self.own_settings(host)
+                for host in "ab"}
+
+    def own_settings(self, host):
+        driver = self.transport.split("-")[-1]
+        if "af_" not in driver:
+            return [] if driver == "worker" else ["transport=" + driver]
+        settings = ["transport=dpdk", "dpdk.library=" + cases_dpdk.library()]
+        for idx, prefix in enumerate(("dpdk", "dpdk.second")):
+            device = cases_dpdk.PORTS[driver].replace("0,iface=va", f"{idx},iface={NETWORKS[idx]}")
+            settings += [f"{prefix}.port={device}", f"{prefix}.address=10.{idx + 1}.0.{1 + (host == 'b')}/24"]
+        return settings
+
+    def start_daemon(self, host):
+        directory = "worker.directory=" + os.path.join(self.directory, host)
+        words = [word for setting in (directory, "worker.applications=2", *self.own_settings(host))
+                 for word in ("-s", setting)]
+        self.daemons[host] = self.apus("worker", "--json", *words, host=host)
+        self.daemons[host].wait_event(lambda event: event.get("event") == "ready", "ready")
+        return ["transport=worker", directory]
+
+    def lose_from_a(self, **percents):
+        """Each named switch drops so many percent of the UDP datagrams from host a."""
+        chains = "".join(f"chain {name} {{ type filter hook ingress device {name}a priority 0; ip protocol udp "
+                         + (f"numgen random mod 100 < {percent} " * (percent < 100)) + "drop; }; "
+                         for name, percent in percents.items())
+        self.on("s", "nft", "-f", "-", text=f"flush ruleset\ntable netdev t {{ {chains}}}\n")
+
+
 class Feed:
     """An endless stream from host a to Apus readers on host b."""
 
-    def __init__(self, net, settings, readers=1, reliable=False, daemon=False):
-        self.net, self.stats = net, os.path.join(net.directory, "feed.stats")
-        own = {host: list(settings) for host in "ab"}
-        for host in "ab" if daemon else "":
-            own[host] += ["transport=worker", "worker.directory=" + os.path.join(net.directory, host)]
-            net.apus("worker", "--json", "-s", own[host][-1], host=host).wait_event(
-                lambda event: event.get("event") == "ready", "ready")
+    def __init__(self, net, settings, readers=1, reliable=False, own=None, history="keep_all"):
+        self.net, self.stats = net, {host: os.path.join(net.directory, host + ".stats") for host in "ab"}
+        own = {host: [*settings, *(own[host] if own else ())] for host in "ab"}
         self.subs = [net.sub("apus", "Feed", count=0, timeout=120, reliable=reliable,
-                             extra=[*SHAPE, *options(*own["b"])]) for _ in range(readers)]
-        self.pub = net.apus("pub", "Feed", "--qos", "history=keep_all", "--wait-matched", readers, "--rate", 500,
+                             extra=[*SHAPE, *options(*own["b"], *["stats.file=" + self.stats["b"]] * (idx == 0))])
+                     for idx in range(readers)]
+        self.pub = net.apus("pub", "Feed", "--qos", "history=" + history, "--wait-matched", readers, "--rate", 500,
                             "--count", 100000, "--increment", "x", '{"color":"RED","x":0,"y":0,"shapesize":1}',
-                            *options("stats.file=" + self.stats, *own["a"]))
+                            *options("stats.file=" + self.stats["a"], *own["a"]))
 
     def numbers(self, idx=0):
         self.subs[idx].process.poll_events()
@@ -63,8 +118,8 @@ class Feed:
             numbers = [x for x in self.numbers(idx) if x >= first]
             equal([pair for pair in zip(numbers, numbers[1:]) if pair[0] + 1 != pair[1]], [], "holes")
 
-    def await_top(self, pattern):
-        top = [Paths.program("apus"), "top", "--count", 1, self.stats]
+    def await_top(self, pattern, host="a"):
+        top = [Paths.program("apus"), "top", "--count", 1, self.stats[host]]
         expect(eventually(lambda: re.search(pattern, self.net.on("a", *top)), 30),
                f"apus top does not show {pattern}")
 
@@ -76,53 +131,115 @@ def count_packets(path, condition):
 
 def survives(transport, multicast):
     """A best-effort stream loses nothing while at least one network brings each datagram."""
-    with Network() as net:
-        two_networks(net)
-        if transport == "io_uring":
-            probe = net.apus("ls", "--wait", 0, "-s", "transport=io_uring")
-            probe.wait(20, None)
-            if "io_uring" in probe.errors:
-                raise Skip(probe.errors.strip())
-        path = net.record("a", "blue")
-        feed = Feed(net, ["send.paths=2", "send.interfaces=red,blue", "receive.path_skew=1s", f"transport={transport}",
-                          f"multicast={multicast}"], 1 + (multicast == "on"), daemon=transport == "worker")
+    with Desk(transport) as net:
+        own = net.wire()
+        path = net.record("s", "bluea")
+        feed = Feed(net, ["send.paths=2", "receive.path_skew=1s", f"multicast={multicast}"], 1 + (multicast == "on"),
+                    own=own)
         feed.flow(100)
         feed.await_top("path 1 ok.*\npath 2 ok")
         first = feed.numbers()[-1]
         # The slow link queues the copies that fill the other's holes.
-        net.limit_rate("a", "blue", "700kbit", burst="1600")
-        drop(net, "iifname red udp dport != 0 numgen random mod 100 < 5")
+        net.limit_rate("s", "blueb", "700kbit", burst="1600")
+        net.lose_from_a(red=5)
         feed.flow(400)
-        drop(net, "iifname red")
+        net.lose_from_a(red=100)
         feed.await_top("path 1 DOWN")
-        drop(net)
+        net.lose_from_a()
         feed.await_top("path 1 ok")
-        net.stop_captures()
-        net.ip("b", "link set blue down")
-        feed.await_top("path 2 DOWN")
-        feed.flow(200)
+        for number, name in enumerate(NETWORKS, 1):
+            net.ip("s", f"link set {name}a down")
+            feed.await_top(f"path {number} DOWN")
+            feed.flow(200)
+            net.ip("s", f"link set {name}a up")
+            feed.await_top(f"path {number} ok")
+            feed.flow(200)
+            net.stop_captures()
         feed.expect_whole(first)
+        # One sample in 10,000 is lost on both networks.
+        first = feed.numbers()[-1]
+        net.lose_from_a(red=1, blue=1)
+        feed.flow(1500)
+        numbers = [x for x in feed.numbers() if x >= first]
+        equal(numbers, sorted(set(numbers)), "the order")
+        expect(numbers[-1] - first - len(numbers) < 6, f"{numbers[-1] + 1 - first - len(numbers)} samples are lost")
+        feed.await_top(r"path 1 ok.*missed [1-9].*\npath 2 ok.*missed [1-9]", "b")
         equal(count_packets(path, "_ws.malformed"), 0, "malformed packets")
         equal(count_packets(path, "ip.dst == 239.255.64.0/18") > 400, multicast == "on", "multicast")
 
 
-for _transport in ("socket", "io_uring", "worker"):
-    for _multicast in ("discovery", "on"):
-        case(f"feeds/two-networks-{_transport}-multicast-{_multicast}", extended=_transport != "socket")(
-            functools.partial(survives, _transport, _multicast))
-
-
-@case("feeds/lost-carrier-moves-traffic")
-def lost_carrier():
+def lost_carrier(transport):
     """Probes alone would need more than 3 s with this lease, which is 1,500 samples."""
-    with Network() as net:
-        two_networks(net)
-        feed = Feed(net, ["lease=20s"])
+    with Desk(transport) as net:
+        feed = Feed(net, ["lease=20s"], own=net.wire())
         feed.flow(200)
-        net.ip("b", f"link set {max(('red', 'blue'), key=lambda name: net.sent('a', name)['packets'])} down")
+        net.ip("s", f"link set {max(NETWORKS, key=lambda name: net.sent('s', name + 'b')['packets'])}a down")
         feed.flow(200)
         numbers = feed.numbers()
         expect(numbers[-1] - numbers[0] - len(numbers) < 1400, "the stream waited for the probes")
+
+
+def many_groups(transport):
+    """Each of 300 topics reaches its readers through a group of its own, on either network alone."""
+    def await_rounds():
+        pub.poll_events()
+        pub.events.clear()
+        pub.wait_event(lambda event: event["multicast"] == 300, "round with multicast only", 60)
+        sub.poll_events()
+        goal = len(sub.events) + 3
+        sub.wait_event(lambda event: event["round"] >= goal, "samples of all topics", 40)
+
+    with Desk(transport) as net:
+        own = net.wire()
+        # With a second link, the groups no longer fit the sockets that they share.
+        late = "ab" * ("af_" not in transport)
+        for host in late:
+            net.ip(host, "link set blue down")
+        program = os.path.join(Paths.build, "tests", "interop", "feed_peer")
+        sub, pub = (net.start([program, role, "300", "shm=off", "multicast=on", "send.paths=2", "lease=60s",
+                               "multicast.groups=239.0.0.0/8", *own[host]], role, host)
+                    for role, host in (("sub", "b"), ("pub", "a")))
+        await_rounds()
+        for host in late:
+            net.ip(host, "link set blue up")
+        for name in NETWORKS:
+            expect(eventually(lambda: len(re.findall(f"port {name}b grp 239", net.on("s", "bridge", "mdb"))) > 300, 30),
+                   f"the switch {name} has not heard of all groups")
+        for name in NETWORKS:
+            net.lose_from_a(**{name: 100})
+            await_rounds()
+        if net.daemons:
+            net.daemons["b"].child.terminate()
+            net.daemons["b"].wait()
+            net.start_daemon("b")
+            await_rounds()
+        expect("gets unicast" not in sub.errors, sub.errors[:300])
+
+
+@case("feeds/second-port-settings")
+def second_port_settings():
+    with Desk("af_packet") as net:
+        good = net.wire()["a"]
+        for settings, message in (
+                (good[:-2] + ["send.paths=2"], "needs a second port"),
+                (good[:-1], "dpdk.second.address: is needed"),
+                (good[:-2] + good[-1:], "has no effect without dpdk.second.port"),
+                (good + ["dpdk.second.address=blue"], "the second port"),
+                (good[:-2] + [word.replace("dpdk.", "dpdk.second.") for word in good[2:4]], "another device")):
+            tool = net.apus("ls", "--wait", 0, *options(*settings))
+            tool.wait(30, None)
+            expect(tool.child.returncode != 0 and message in tool.errors, f"{message}: {tool.errors}")
+
+
+for _transport in TRANSPORTS:
+    _more = {"extended": _transport != "socket", "long": _transport == "worker-af_xdp"}
+    for _multicast in ("discovery", "on"):
+        # One process has a port, so a second subscriber needs the daemon.
+        if _multicast != "on" or not _transport.startswith("af_"):
+            case(f"feeds/two-networks-{_transport}-multicast-{_multicast}", **_more)(
+                functools.partial(survives, _transport, _multicast))
+    case(f"feeds/lost-carrier-moves-traffic-{_transport}", **_more)(functools.partial(lost_carrier, _transport))
+    case(f"feeds/many-groups-{_transport}", **_more)(functools.partial(many_groups, _transport))
 
 
 @case("feeds/multicast-takes-the-named-interface")

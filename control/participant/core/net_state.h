@@ -23,6 +23,7 @@ struct apus_ctl_net {
 	struct apus_ctl_nat *nat;     /* constant while the workers run */
 	struct apus_mono sockets_due; /* the next check of the Unix sockets */
 	uint32_t sockets_peer_count;  /* participants at the last one */
+	struct apus_mono carrier_due; /* of the next look at two DPDK ports; 0: there are none */
 	struct apus_mono round_began; /* the time of the datagrams being handled */
 };
 

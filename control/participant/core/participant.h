@@ -409,8 +409,7 @@ uint16_t apus_ctl_domain_family(const struct apus_participant *p);
 /** net/port.c: what a port is opened with. Its texts are those of `config`. */
 struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_config *config);
 /** Opens the interface that the configuration names. Errors of apus_dp_plugin_load() and port_open(). */
-int apus_ctl_domain_open_port(struct apus_participant *p, struct apus_dp_netif *netif_out,
-			      char *why, size_t why_bytes);
+int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes);
 /** After all its queues are closed. Without a port: nothing. */
 void apus_ctl_domain_close_port(struct apus_participant *p);
 /** Chooses a participant index whose UDP ports are free on the port, and keeps them; no socket is bound. */

@@ -107,4 +107,6 @@ void apus_ctl_membership_leave(const struct apus_reader *r)
 	apus_dp_worker_take_turn(r->worker);
 	(void)apus_dp_queue_leave(r->worker->config.queue, &(struct apus_dp_group){r->group});
 	apus_dp_worker_end_turn(r->worker);
+	apus_dp_worker_wake(
+		r->worker); /* the exchange with the I/O daemon may have taken a doorbell */
 }

@@ -55,16 +55,15 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 	struct apus_dp_netif found[APUS_DP_NETIF_MAX];
 	struct apus_ctl_locator_policy policy;
 	size_t count = 1;
-	int rc;
+	int rc = 0;
 
-	if (p->config.transport == APUS_CTL_TRANSPORT_DPDK) {
-		rc = apus_ctl_domain_open_port(p, &found[0], why, why_bytes);
-	} else {
-		/* Watched first, so that no change falls between; those of a worker process it watches itself. */
-		if (p->config.transport != APUS_CTL_TRANSPORT_WORKER)
-			p->netwatch_fd = apus_dp_netwatch_open();
+	/* Watched first, so that no change falls between; those of a worker process it watches itself. */
+	if (p->config.transport == APUS_CTL_TRANSPORT_DPDK)
+		rc = apus_ctl_domain_open_port(p, why, why_bytes);
+	else if (p->config.transport != APUS_CTL_TRANSPORT_WORKER)
+		p->netwatch_fd = apus_dp_netwatch_open();
+	if (rc == 0)
 		rc = apus_ctl_domain_lookup(p, why, why_bytes, found, &count);
-	}
 	/* Until a named interface appears, the participant reaches its own host only. */
 	if (rc == 0 && count == 0)
 		rc = apus_dp_netif_lookup_family(apus_ctl_domain_family(p), "lo", why, why_bytes, 1,

@@ -15,6 +15,13 @@
 void apus_ctl_domain_warn_of_interfaces(struct apus_dp_netif_unused *known,
 					const struct apus_dp_netif_unused *found, uint32_t max);
 
+/* ---- port.c ---- */
+
+/** Loads the plug-in and opens `first`, in a bond with the second port if there is one. */
+int apus_ctl_port_open(const struct apus_ctl_config *config,
+		       const struct apus_dp_port_config *first, char *why, size_t why_bytes,
+		       const struct apus_dp_plugin **plugin_out, struct apus_dp_port **port_out);
+
 /* ---- peers.c ---- */
 
 /**

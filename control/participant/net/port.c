@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A participant on an interface that this process drives itself (transport = dpdk): what it has of dataplane/io/plugin.h
- * in place of the kernel's interfaces, ports and sockets. The port is its only interface, its queues are the port's,
+ * in place of the kernel's interfaces, ports and sockets. A port, or a bond of two, has its interfaces; its queues are the port's,
  * and its participant index is the first whose UDP ports are free there: other processes have ports of their own.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/net/net.h"
 
 #include "base/thread.h"
-
+#include "dataplane/io/bond.h"
 #include "dataplane/io/relay/relay.h"
 
 #include <stdio.h>
@@ -36,18 +36,28 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 	};
 }
 
-int apus_ctl_domain_open_port(struct apus_participant *p, struct apus_dp_netif *netif_out,
-			      char *why, size_t why_bytes)
+int apus_ctl_port_open(const struct apus_ctl_config *c, const struct apus_dp_port_config *first,
+		       char *why, size_t why_bytes, const struct apus_dp_plugin **plugin_out,
+		       struct apus_dp_port **port_out)
 {
-	struct apus_dp_port_config config = apus_ctl_domain_port_config(&p->config);
-	int rc = apus_dp_plugin_load(p->config.dpdk_library, why, why_bytes, &p->plugin);
+	struct apus_dp_port_config both[2] = {*first, *first};
+	int rc = apus_dp_plugin_load(c->dpdk_library, why, why_bytes, plugin_out);
 
-	if (rc != 0)
-		return rc;
-	rc = p->plugin->port_open(&config, why, why_bytes, &p->port);
-	if (rc != 0)
-		return rc;
-	return p->plugin->port_netif(p->port, apus_ctl_domain_family(p), netif_out);
+	both[1].device = c->dpdk_second.port;
+	both[1].address = c->dpdk_second.address;
+	both[1].gateway = c->dpdk_second.gateway;
+	both[1].ipv6 = c->dpdk_second.ipv6;
+	both[1].mac = c->dpdk_second.mac;
+	both[1].neighbours = c->dpdk_second.neighbours;
+	both[1].vlan = c->dpdk_second.vlan;
+	return rc == 0 ? apus_dp_bond_open(plugin_out, both, why, why_bytes, port_out) : rc;
+}
+
+int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes)
+{
+	const struct apus_dp_port_config config = apus_ctl_domain_port_config(&p->config);
+
+	return apus_ctl_port_open(&p->config, &config, why, why_bytes, &p->plugin, &p->port);
 }
 
 void apus_ctl_domain_close_port(struct apus_participant *p)

@@ -6,6 +6,7 @@
 #include "control/participant/net/net.h"
 
 #include "base/log.h"
+#include "dataplane/io/bond.h"
 #include "dataplane/io/relay/relay.h"
 
 #include <stdio.h>
@@ -55,6 +56,8 @@ int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_byt
 	struct apus_dp_netif_unused unused;
 	int rc;
 
+	if (p->port)
+		return apus_dp_bond_interfaces(p->plugin, p->port, family, found, count_out);
 	if (is_relayed(p))
 		return apus_dp_relay_lookup(p->config.relay_directory, p->config.relay_name, family,
 					    p->config.interfaces, why, why_bytes,
@@ -66,8 +69,25 @@ int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_byt
 	return rc;
 }
 
+/* A port has no events, so its carrier is polled. */
+static bool has_carrier_changed(struct apus_participant *p)
+{
+	const struct apus_mono now = apus_mono_now();
+	struct apus_dp_netif found[2];
+	size_t count;
+
+	if (p->interface_count < 2 || apus_mono_before(now, p->net.carrier_due))
+		return false;
+	p->net.carrier_due = apus_mono_add(now, APUS_DP_BOND_CHECK_NS);
+	return apus_dp_bond_interfaces(p->plugin, p->port, apus_ctl_domain_family(p), found,
+				       &count) == 0 &&
+	       memcmp(found, p->interfaces, sizeof(found)) != 0;
+}
+
 bool apus_ctl_domain_net_changed(struct apus_participant *p)
 {
+	if (p->port)
+		return has_carrier_changed(p);
 	return is_relayed(p) ? apus_dp_relay_queue_changed(p->control->config.queue)
 			     : apus_dp_netwatch_changed(p->netwatch_fd);
 }

@@ -211,9 +211,9 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 {
 	static char memory_mb[16]; /* EAL keeps pointers to its arguments */
 	static char card[APUS_DPDK_DEVICE_BYTES + 16];
-	unsigned more_mb = (config->pair_count - 1) * PAIR_MB;
+	unsigned more_mb = (config->pair_count - 1) * PAIR_MB, ports = 1 + config->more_ports;
 	bool huge = config->hugepages && !has(config->extra, "--no-huge") &&
-		    apus_dpdk_can_take_huge_pages((size_t)(HUGE_MB + more_mb) << 20);
+		    apus_dpdk_can_take_huge_pages((size_t)ports * (HUGE_MB + more_mb) << 20);
 	char *rest = extra, *word;
 
 	add(s, "apus");
@@ -221,7 +221,7 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 		add_default(s, extra, "--in-memory", NULL);
 	} else {
 		snprintf(memory_mb, sizeof(memory_mb), "%u",
-			 MEMORY_MB + more_mb + config->user_count * USER_MB);
+			 ports * (MEMORY_MB + more_mb + config->user_count * USER_MB));
 		add_default(s, extra, "--no-huge", NULL);
 		add_default(s, extra, "--no-shconf", NULL);
 		add_default(s, extra, "-m", memory_mb);

@@ -21,6 +21,7 @@ struct apus_dpdk_eal_config {
 	bool hugepages;            /* take them if the host has enough that are free */
 	unsigned pair_count;       /* queue pairs of that port, 1…: each has buffers of its own */
 	unsigned user_count;       /* queues that will be opened on it, likewise */
+	unsigned more_ports;       /* further ports like it */
 };
 
 /**

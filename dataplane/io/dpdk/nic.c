@@ -21,8 +21,8 @@
 
 /* Between two checks, and two attempts to recover: a physical function takes about a second to come back. */
 #define RETRY_MS 500
-/* Every group that an engine can have: its members, and those of the protocols. */
-#define GROUPS_MAX (APUS_DPDK_MEMBERS_MAX + 8)
+/* A NIC's list is short. Further groups arrive because the port asks for all multicast. */
+#define GROUPS_MAX 256
 
 /* The driver of an untrusted virtual function accepts all-multicast, and the NIC then ignores it. */
 void apus_dpdk_nic_set_groups(struct apus_dp_port *port)
@@ -81,8 +81,8 @@ void apus_dpdk_nic_program(struct apus_dp_port *port)
 		if (own.family != 0)
 			apus_dpdk_filter_change(filter, &own, 1);
 	}
-	for (uint32_t i = 0; i < port->member_count; i++)
-		apus_dpdk_filter_change(filter, &port->member[i].group, 1);
+	for (uint32_t i = 0; i < port->members.count; i++)
+		apus_dpdk_filter_change(filter, &port->members.at[i].group, 1);
 	apus_dpdk_nic_set_groups(port);
 	for_each_queue(port, apus_dpdk_nic_add_rules);
 }
@@ -179,6 +179,20 @@ static void recover(struct apus_dp_port *port, bool is_removed)
 static bool has_link(const struct apus_dpdk_device *d)
 {
 	return *d->host.interface ? apus_dpdk_host_is_running(&d->host) : apus_dpdk_device_is_up(d);
+}
+
+bool apus_dpdk_nic_has_carrier(struct apus_dp_port *port)
+{
+	struct apus_dpdk_nic *nic = &port->nic;
+
+	/* Relaxed, both: the flag publishes nothing. */
+	if (pthread_mutex_trylock(&nic->lock) == 0) {
+		atomic_store_explicit(&nic->lacked_carrier,
+				      *nic->failure || !has_link(&port->device),
+				      memory_order_relaxed);
+		pthread_mutex_unlock(&nic->lock);
+	}
+	return !atomic_load_explicit(&nic->lacked_carrier, memory_order_relaxed);
 }
 
 static void follow_link(struct apus_dp_port *port)

@@ -20,4 +20,5 @@ const struct apus_dp_plugin apus_dp_plugin_entry = {
 	.port_attend = apus_dpdk_port_attend,
 	.port_stat = apus_dpdk_port_stat,
 	.port_warning = apus_dpdk_port_warning,
+	.port_has_carrier = apus_dpdk_nic_has_carrier,
 };

@@ -150,18 +150,17 @@ static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, 
 static uint32_t steer_group(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
 			    const struct apus_dpdk_queue *except, struct apus_dpdk_item *item)
 {
-	uint8_t targets[APUS_DPDK_MEMBERS_MAX];
+	const struct apus_dp_members *all = &pair->port->members;
+	uint8_t targets[APUS_DPDK_PLACES_MAX];
 	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < pair->port->member_count; i++)
-		if (apus_dp_addr_equal(&pair->port->member[i].group, to) &&
-		    pair->port->queue[pair->port->member[i].place_idx] != except)
-			targets[n++] = (uint8_t)i;
+	for (uint32_t i = apus_dp_members_seek(all, to); apus_dp_members_is(all, i, to); i++)
+		if (pair->port->queue[all->at[i].owner] != except)
+			targets[n++] = all->at[i].owner;
 	if (n > 0)
 		hold_share(pair, &item->hold, n);
 	for (uint32_t i = 0; i < n; i++)
-		hand_or_drop(pair, pair->port->member[targets[i]].place_idx,
-			     pair->port->member[targets[i]].socket_idx, item);
+		hand_or_drop(pair, targets[i], 1, item);
 	return n;
 }
 

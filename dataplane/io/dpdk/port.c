@@ -54,7 +54,7 @@ static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dp
 	if (strncmp(s->device, "net_memif", 9) == 0 && !s->udp_checksum)
 		c->udp_checksum = APUS_IP_UDP_NONE;
 	c->ipv4_checksum_hardware = d->tx_offloads != 0;
-	c->group_count = 128;
+	c->group_count = APUS_DP_JOINED_MAX;
 	c->fragment_min_bytes = 8; /* a router that fragments a fragment leaves short ones */
 	c->reassembly_count = APUS_DPDK_ASSEMBLIES;
 	c->reassembly_per_source_count = APUS_DPDK_ASSEMBLIES / 2;
@@ -190,6 +190,7 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 		apus_ip_destroy(port->pair[i].ip);
 		free(port->pair[i].notices);
 	}
+	free(port->members.at);
 	free(port);
 }
 
@@ -240,6 +241,7 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 						   .pci = s->is_pci ? s->device : NULL,
 						   .pci_arguments = s->arguments,
 						   .hugepages = s->hugepages,
+						   .more_ports = config->port_count > 1,
 						   .pair_count = s->queue_count};
 	struct apus_dp_port *port = aligned_alloc(APUS_CACHE_LINE, sizeof(*port));
 	int rc;

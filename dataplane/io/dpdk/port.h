@@ -38,6 +38,7 @@
 #include "dataplane/io/dpdk/device.h"
 #include "dataplane/io/dpdk/ring.h"
 #include "dataplane/io/ip/flow.h"
+#include "dataplane/io/members.h"
 
 #include <rte_ether.h>
 #include <rte_mbuf.h>
@@ -49,7 +50,7 @@
 /** In by_port: kept for a queue that is about to be opened. */
 #define APUS_DPDK_RESERVED 255
 /** Most memberships in groups on one port. */
-#define APUS_DPDK_MEMBERS_MAX 256
+#define APUS_DPDK_MEMBERS_MAX (16 * APUS_DP_JOINED_MAX)
 /** Datagrams that a queue has staged and that wait for the claim. */
 #define APUS_DPDK_OUTBOX 256
 /** Frame buffers of what a queue stages: its outbox, and what local receivers hold. */
@@ -131,7 +132,6 @@ struct apus_dpdk_queue {
 	struct apus_dpdk_hold *held; /* by token */
 	uint32_t late_count;         /* released, but the returns were full */
 	uint32_t *late_tokens;
-	struct apus_dp_addr group[APUS_DP_GROUP_MAX]; /* family 0: free */
 	bool starved;
 	uint32_t next_inbox; /* the pair whose inbox is emptied first */
 	struct apus_quick_clock clock;
@@ -154,12 +154,6 @@ struct apus_dpdk_queue {
 
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
-};
-
-/** One membership of a queue. */
-struct apus_dpdk_member {
-	struct apus_dp_addr group;
-	uint8_t place_idx, socket_idx;
 };
 
 struct apus_dpdk_port_counters {
@@ -240,7 +234,8 @@ struct apus_dpdk_nic {
 	pthread_t thread;
 	int event_fd;
 	_Atomic bool stop;
-	bool needs_reset, was_up; /* the thread's own */
+	_Atomic bool lacked_carrier; /* when somebody last asked */
+	bool needs_reset, was_up;    /* the thread's own */
 	/* Guards `failure`, and the device for those who hold no claim. Taken before the claims. */
 	pthread_mutex_t lock;
 	char failure[256];          /* why the port is deaf; "": it is not */
@@ -256,9 +251,8 @@ struct apus_dp_port {
 	/* Read under any claim, written under all. */
 	uint32_t queue_count; /* places in use are below it */
 	struct apus_dpdk_queue *queue[APUS_DPDK_PLACES_MAX];
-	uint32_t member_count;
-	struct apus_dpdk_member member[APUS_DPDK_MEMBERS_MAX];
-	uint8_t by_port[65536]; /* place + 1, 0: nobody, or APUS_DPDK_RESERVED */
+	struct apus_dp_members members; /* owned by places */
+	uint8_t by_port[65536];         /* place + 1, 0: nobody, or APUS_DPDK_RESERVED */
 	struct apus_dpdk_place place[APUS_DPDK_PLACES_MAX];
 
 	/* Creation time, under the list's lock. */
@@ -401,6 +395,8 @@ void apus_dpdk_nic_program(struct apus_dp_port *port);
 /** Adds and removes the flow rules of a queue. The caller holds every claim. */
 void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q);
 void apus_dpdk_nic_remove_rules(struct apus_dpdk_queue *q);
+/** The plug-in's port_has_carrier. */
+bool apus_dpdk_nic_has_carrier(struct apus_dp_port *port);
 /** Begins and ends watching the device. Returns 0, or APUS_EIO with a sentence in `why`. */
 int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes);
 void apus_dpdk_nic_unwatch(struct apus_dp_port *port);

@@ -361,22 +361,28 @@ __attribute__((flatten)) static void queue_tx_built(struct apus_dp_queue *queue,
 
 /* --- groups --------------------------------------------------------------------------------------- */
 
-static int find_group(const struct apus_dpdk_queue *q, const struct apus_dp_addr *group)
+static struct apus_dp_member *find_member(const struct apus_dpdk_queue *q,
+					  const struct apus_dp_addr *group)
 {
-	for (int i = 0; i < APUS_DP_GROUP_MAX; i++)
-		if (apus_dp_addr_equal(&q->group[i], group))
-			return i;
-	return APUS_ENOENT;
+	const struct apus_dp_members *all = &q->port->members;
+
+	for (uint32_t i = apus_dp_members_seek(all, group); apus_dp_members_is(all, i, group); i++)
+		if (all->at[i].owner == q->place_idx)
+			return &all->at[i];
+	return NULL;
 }
 
-static int join_claimed(struct apus_dpdk_queue *q, int place, const struct apus_dp_addr *group)
+static int join_claimed(struct apus_dpdk_queue *q, const struct apus_dp_addr *group)
 {
 	struct apus_ip_endpoint address = apus_dpdk_endpoint(group);
 	struct apus_dp_port *port = q->port;
-	int rc = 0;
+	int rc = find_member(q, group)
+			 ? APUS_EEXIST
+			 : apus_dp_members_reserve(&port->members, APUS_DPDK_MEMBERS_MAX);
 
-	if (port->member_count == APUS_DPDK_MEMBERS_MAX ||
-	    !apus_dpdk_filter_change(&port->device.filter, group, 1))
+	if (rc != 0)
+		return rc;
+	if (!apus_dpdk_filter_change(&port->device.filter, group, 1))
 		return APUS_ELIMIT;
 	/* All engines have the same groups, so the first refuses or none does. */
 	for (uint32_t i = 0; i < port->device.queue_count && rc == 0; i++)
@@ -385,59 +391,47 @@ static int join_claimed(struct apus_dpdk_queue *q, int place, const struct apus_
 		apus_dpdk_filter_change(&port->device.filter, group, -1);
 		return rc;
 	}
-	port->member[port->member_count++] = (struct apus_dpdk_member){
-		.group = *group, .place_idx = q->place_idx, .socket_idx = (uint8_t)(place + 1)};
-	q->group[place] = *group;
+	apus_dp_members_add(&port->members, group, q->place_idx);
 	apus_dpdk_nic_set_groups(port);
 	return 0;
 }
 
 static int queue_join(struct apus_dp_queue *queue, const struct apus_dp_group *group)
 {
-	static const struct apus_dp_addr none;
 	struct apus_dpdk_queue *q = of(queue);
-	int place, rc;
+	int rc;
 
 	if (!apus_dp_addr_is_multicast(&group->group) || group->group.port == 0)
 		return APUS_EINVAL;
-	if (find_group(q, &group->group) >= 0)
-		return APUS_EEXIST;
-	place = find_group(q, &none);
-	if (place < 0)
-		return APUS_ELIMIT;
 	apus_dpdk_port_take(q->port);
-	rc = join_claimed(q, place, &group->group);
+	rc = join_claimed(q, &group->group);
 	apus_dpdk_port_give(q->port);
 	return rc;
 }
 
-static void leave_claimed(struct apus_dpdk_queue *q, int place)
+static void leave_claimed(struct apus_dp_port *port, struct apus_dp_member *member)
 {
-	struct apus_ip_endpoint address = apus_dpdk_endpoint(&q->group[place]);
-	struct apus_dp_port *port = q->port;
+	struct apus_ip_endpoint address = apus_dpdk_endpoint(&member->group);
 
-	for (uint32_t i = 0; i < port->member_count; i++)
-		if (port->member[i].place_idx == q->place_idx &&
-		    port->member[i].socket_idx == place + 1)
-			port->member[i--] = port->member[--port->member_count];
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_leave(port->pair[i].ip, &address, port->pair[i].now);
-	apus_dpdk_filter_change(&port->device.filter, &q->group[place], -1);
-	memset(&q->group[place], 0, sizeof(q->group[place]));
-	apus_dpdk_nic_set_groups(port);
+	apus_dpdk_filter_change(&port->device.filter, &member->group, -1);
+	apus_dp_members_remove(&port->members, member);
 }
 
 static int queue_leave(struct apus_dp_queue *queue, const struct apus_dp_group *group)
 {
 	struct apus_dpdk_queue *q = of(queue);
-	int place = find_group(q, &group->group);
+	struct apus_dp_member *member;
 
-	if (place < 0 || group->group.family == 0)
-		return APUS_ENOENT;
 	apus_dpdk_port_take(q->port);
-	leave_claimed(q, place);
+	member = find_member(q, &group->group);
+	if (member) {
+		leave_claimed(q->port, member);
+		apus_dpdk_nic_set_groups(q->port);
+	}
 	apus_dpdk_port_give(q->port);
-	return 0;
+	return member ? 0 : APUS_ENOENT;
 }
 
 /* --- sleeping ------------------------------------------------------------------------------------- */
@@ -504,9 +498,10 @@ static void queue_close(struct apus_dp_queue *queue)
 	struct apus_dp_port *port = q->port;
 
 	apus_dpdk_port_take(port);
-	for (int i = 0; i < APUS_DP_GROUP_MAX; i++)
-		if (q->group[i].family != 0)
-			leave_claimed(q, i);
+	for (uint32_t i = port->members.count; i-- > 0;)
+		if (port->members.at[i].owner == q->place_idx)
+			leave_claimed(port, &port->members.at[i]);
+	apus_dpdk_nic_set_groups(port);
 	apus_dpdk_send_staged(q->home); /* what it staged last leaves before it does */
 	apus_dpdk_nic_remove_rules(q);
 	port->by_port[queue->unicast_port] = 0;

@@ -185,11 +185,10 @@ static void send_local(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
 
 static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_addr *group)
 {
-	const struct apus_dp_port *port = q->port;
+	const struct apus_dp_members *all = &q->port->members;
 
-	for (uint32_t i = 0; i < port->member_count; i++)
-		if (port->member[i].place_idx != q->place_idx &&
-		    apus_dp_addr_equal(&port->member[i].group, group))
+	for (uint32_t i = apus_dp_members_seek(all, group); apus_dp_members_is(all, i, group); i++)
+		if (all->at[i].owner != q->place_idx)
 			return true;
 	return false;
 }

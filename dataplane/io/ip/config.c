@@ -117,8 +117,8 @@ static const char *wrong_capacity(const struct apus_ip_config *c)
 {
 	if (!within(c->neighbour_count, 4, 65536))
 		return "neighbour_count must be 4 to 65536";
-	if (!within(c->group_count, 1, 128))
-		return "group_count must be 1 to 128";
+	if (!within(c->group_count, 1, 4096))
+		return "group_count must be 1 to 4096";
 	if (!within(c->reassembly_count, 1, 256))
 		return "reassembly_count must be 1 to 256";
 	if (!within(c->reassembly_per_source_count, 1, c->reassembly_count))

@@ -46,7 +46,7 @@ static uint32_t bucket_count(uint32_t neighbours)
 /* Where everything lies behind the engine itself. */
 struct layout {
 	size_t total, neighbours, buckets, parked, parked_bytes, reassembly, buffers;
-	size_t groups, group4, control, control_bytes;
+	size_t groups, control, control_bytes;
 };
 
 static struct layout layout_of(const struct apus_ip_config *c, uint32_t group_room)
@@ -59,7 +59,6 @@ static struct layout layout_of(const struct apus_ip_config *c, uint32_t group_ro
 	l.parked = reserve(&l.total, c->parked_count, sizeof(struct apus_ip_parked));
 	l.parked_bytes = reserve(&l.total, c->parked_count, c->parked_bytes);
 	l.groups = reserve(&l.total, group_room, sizeof(struct apus_ip_group));
-	l.group4 = reserve(&l.total, c->group_count, sizeof(uint32_t));
 	l.control = reserve(&l.total, c->control_count, APUS_IP_CONTROL_MAX_BYTES);
 	l.control_bytes = reserve(&l.total, c->control_count, sizeof(uint16_t));
 	l.reassembly = reserve(&l.total, c->reassembly_count, sizeof(struct apus_ip_reassembly));
@@ -77,7 +76,6 @@ static void init_tables(struct apus_ip *ip, const struct layout *l)
 	ip->buckets = (uint32_t *)(base + l->buckets);
 	ip->parked = (struct apus_ip_parked *)(base + l->parked);
 	ip->groups = (struct apus_ip_group *)(base + l->groups);
-	ip->group4 = (uint32_t *)(base + l->group4);
 	ip->control = base + l->control;
 	ip->control_bytes = (uint16_t *)(base + l->control_bytes);
 	ip->reassembly = (struct apus_ip_reassembly *)(base + l->reassembly);

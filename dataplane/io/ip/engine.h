@@ -156,7 +156,7 @@ struct apus_ip_group {
 	uint8_t ip[16]; /* endpoint.ip */
 	uint32_t
 		users; /* joins less leaves; 0 with change_left > 0: still to be reported as left */
-	uint16_t family;     /* 0: free */
+	uint16_t family;
 	uint8_t change_left; /* reports of the change still to be sent */
 	uint8_t own;         /* of users, those that are our own addresses */
 	int64_t change_ns;
@@ -210,9 +210,7 @@ struct apus_ip {
 	uint32_t ipv4; /* as apus_ip_load32() reads it; 0: none */
 	uint32_t ipv4_mask;
 	uint32_t ipv4_broadcast;
-	uint32_t link_bytes;   /* of what is sent: 14 or 18 */
-	uint32_t group4_count; /* distinct, joined */
-	uint32_t *group4;      /* as apus_ip_load32() reads them */
+	uint32_t link_bytes; /* of what is sent: 14 or 18 */
 	uint32_t own6_count;
 	struct apus_ip_own6 own6[2]; /* link-local, then global */
 	struct apus_ip_config config;
@@ -240,7 +238,7 @@ struct apus_ip {
 	uint64_t reassembly_touches;
 	struct apus_ip_group
 		*groups; /* config.group_count of each family, and room for solicited nodes */
-	uint32_t group_room;
+	uint32_t group_room, group_used; /* those in use come first, sorted by address */
 	struct apus_ip_querier querier4, querier6;
 	/* Frames of our own: a ring. */
 	uint8_t *control;
@@ -387,6 +385,7 @@ void apus_ip_icmp6_seal(const uint8_t *packet, uint8_t *message, uint32_t bytes)
 
 /* group.c */
 /** Whether a group is joined; also the groups of all hosts. */
+bool apus_ip_group_has4(const struct apus_ip *ip, uint32_t group);
 bool apus_ip_group_has6(const struct apus_ip *ip, const uint8_t group[16]);
 void apus_ip_group_tick(struct apus_ip *ip, struct apus_mono now);
 /** Reports every group as newly joined. */

@@ -16,6 +16,8 @@
 #define OLDER_NS ((2 * 125 + 10) * APUS_NS_PER_SEC)
 /** No query is answered faster, so that a flood of them makes few reports. */
 #define DELAY_MIN_NS (50 * APUS_NS_PER_MS)
+/** Reports wait for so long while the control queue is nearly full. */
+#define PAUSE_NS APUS_NS_PER_MS
 
 static struct apus_ip_querier *querier_of(struct apus_ip *ip, uint16_t family)
 {
@@ -40,32 +42,47 @@ static bool is_reported(const struct apus_ip_group *g)
 
 /* --- The table ------------------------------------------------------------------------------------ */
 
-static struct apus_ip_group *find(struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+/* Returns the index of a group, or the index that it would have. No IPv6 group begins as IPv4 does. */
+static uint32_t seek(const struct apus_ip *ip, const uint8_t *ip16)
 {
-	for (uint32_t i = 0; i < ip->group_room; i++)
-		if (ip->groups[i].family == family && memcmp(ip->groups[i].ip, ip16, 16) == 0)
-			return &ip->groups[i];
-	return NULL;
+	uint32_t low = 0, high = ip->group_used;
+
+	while (low < high) {
+		const uint32_t middle = (low + high) / 2;
+
+		if (memcmp(ip->groups[middle].ip, ip16, 16) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static struct apus_ip_group *find(const struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+{
+	const uint32_t idx = seek(ip, ip16);
+	struct apus_ip_group *g = &ip->groups[idx];
+
+	return idx < ip->group_used && g->family == family && memcmp(g->ip, ip16, 16) == 0 ? g
+											   : NULL;
+}
+
+bool apus_ip_group_has4(const struct apus_ip *ip, uint32_t group)
+{
+	const struct apus_ip_group *g;
+	uint8_t ip16[16] = {0};
+
+	memcpy(ip16 + 12, &group, sizeof(group));
+	g = find(ip, AF_INET, ip16);
+	return (g && g->users) || group == htobe32(0xe0000001);
 }
 
 bool apus_ip_group_has6(const struct apus_ip *ip, const uint8_t group[16])
 {
 	static const uint8_t all_hosts6[16] = {0xff, 0x02, [15] = 1};
+	const struct apus_ip_group *g = find(ip, AF_INET6, group);
 
-	for (uint32_t i = 0; i < ip->group_room; i++)
-		if (ip->groups[i].family == AF_INET6 && ip->groups[i].users &&
-		    memcmp(ip->groups[i].ip, group, 16) == 0)
-			return true;
-	return memcmp(group, all_hosts6, 16) == 0;
-}
-
-/* What input compares with. */
-static void list_groups4(struct apus_ip *ip)
-{
-	ip->group4_count = 0;
-	for (uint32_t i = 0; i < ip->group_room; i++)
-		if (ip->groups[i].family == AF_INET && ip->groups[i].users)
-			ip->group4[ip->group4_count++] = apus_ip_load32(ip->groups[i].ip + 12);
+	return (g && g->users) || memcmp(group, all_hosts6, 16) == 0;
 }
 
 /* Those our own addresses take do not count. */
@@ -73,23 +90,36 @@ static uint32_t count_joined(const struct apus_ip *ip, uint16_t family)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < ip->group_room; i++)
+	for (uint32_t i = 0; i < ip->group_used; i++)
 		count += ip->groups[i].family == family && ip->groups[i].users > ip->groups[i].own;
 	return count;
 }
 
-/* A free entry, or one whose group is left and only reported as such once more. */
-static struct apus_ip_group *find_place(struct apus_ip *ip)
+/* Removes the groups that were left, and have no more than `reports_max` reports to go. */
+static void forget_left(struct apus_ip *ip, uint8_t reports_max)
 {
-	struct apus_ip_group *place = NULL;
+	uint32_t kept = 0;
 
-	for (uint32_t i = 0; i < ip->group_room; i++) {
-		if (ip->groups[i].family == 0)
-			return &ip->groups[i];
-		if (ip->groups[i].users == 0)
-			place = &ip->groups[i];
-	}
-	return place;
+	for (uint32_t i = 0; i < ip->group_used; i++)
+		if (ip->groups[i].users || ip->groups[i].change_left > reports_max)
+			ip->groups[kept++] = ip->groups[i];
+	ip->group_used = kept;
+}
+
+/* The table has room for all groups that may be joined. */
+static struct apus_ip_group *insert(struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+{
+	struct apus_ip_group *g;
+
+	if (ip->group_used == ip->group_room)
+		forget_left(ip, ROBUSTNESS);
+	if (ip->group_used == ip->group_room)
+		return NULL;
+	g = &ip->groups[seek(ip, ip16)];
+	memmove(g + 1, g, (size_t)(ip->groups + ip->group_used++ - g) * sizeof(*g));
+	*g = (struct apus_ip_group){.family = family};
+	memcpy(g->ip, ip16, 16);
+	return g;
 }
 
 static void tell_change(struct apus_ip *ip, struct apus_ip_group *g, struct apus_mono now)
@@ -100,10 +130,7 @@ static void tell_change(struct apus_ip *ip, struct apus_ip_group *g, struct apus
 	if (g->users == 0 && !is_newest(ip, g->family))
 		g->change_left = g->family == AF_INET && ip->querier4.version == 1 ? 0 : 1;
 	g->change_ns = now.ns;
-	if (g->users == 0 && g->change_left == 0)
-		g->family = 0;
-	else
-		apus_ip_schedule(ip, now.ns);
+	apus_ip_schedule(ip, now.ns);
 }
 
 static int join(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, bool own,
@@ -115,33 +142,21 @@ static int join(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, bool o
 	if (counts && count_joined(ip, family) >= ip->config.group_count)
 		return APUS_ELIMIT;
 	if (!g)
-		g = find_place(ip); /* there is one: room for all that may be joined */
+		g = insert(ip, family, ip16);
 	if (!g)
 		return APUS_ELIMIT;
-	if (g->family == 0 || g->users == 0) {
-		memcpy(g->ip, ip16, 16);
-		g->family = family;
-		g->users = 0;
-		g->own = 0;
-	}
 	g->users++;
 	g->own += own;
-	if (g->users == 1) {
+	if (g->users == 1)
 		tell_change(ip, g, now);
-		list_groups4(ip);
-	}
 	return 0;
 }
 
 void apus_ip_group_rejoin(struct apus_ip *ip, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < ip->group_room; i++) {
-		if (!ip->groups[i].family || !ip->groups[i].users)
-			continue;
-		tell_change(ip, &ip->groups[i], now);
-		/* Spread out, the reports fit the control queue. */
-		ip->groups[i].change_ns += i / 8 * APUS_NS_PER_MS;
-	}
+	for (uint32_t i = 0; i < ip->group_used; i++)
+		if (ip->groups[i].users)
+			tell_change(ip, &ip->groups[i], now);
 }
 
 /* The address as the table has it; false: no group. */
@@ -175,10 +190,8 @@ int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, stru
 		g = find(ip, group->family, ip16);
 	if (!g || g->users <= g->own)
 		return APUS_ENOENT;
-	if (--g->users == 0) {
+	if (--g->users == 0)
 		tell_change(ip, g, now);
-		list_groups4(ip);
-	}
 	return 0;
 }
 
@@ -227,7 +240,7 @@ void apus_ip_group_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip1
 		apus_ip_schedule(ip, querier->report_ns);
 		return;
 	}
-	for (uint32_t i = 0; i < ip->group_room; i++) {
+	for (uint32_t i = 0; i < ip->group_used; i++) {
 		struct apus_ip_group *g = &ip->groups[i];
 
 		if (g->family != family || !g->users || !is_reported(g) ||
@@ -259,19 +272,26 @@ static void report(struct apus_ip *ip, const struct apus_ip_group *const *groups
 		apus_ip_mld_report(ip, groups, count, type);
 }
 
+/* Hundreds of reports do not fit the control queue at once. */
+static bool may_report(const struct apus_ip *ip)
+{
+	return ip->control_used < ip->config.control_count * 3 / 4;
+}
+
 /* The answer to a general query: all groups, in as few reports as it takes. */
-static void report_all(struct apus_ip *ip, uint16_t family)
+static void report_all(struct apus_ip *ip, uint16_t family, struct apus_mono now)
 {
 	const struct apus_ip_group *groups[APUS_IP_REPORT_MAX];
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < ip->group_room; i++) {
+	for (uint32_t i = 0; i < ip->group_used; i++) {
 		struct apus_ip_group *g = &ip->groups[i];
 
 		if (g->family != family || !g->users || !is_reported(g))
 			continue;
-		groups[count++] = g;
-		g->report_ns = INT64_MAX;
+		g->report_ns = may_report(ip) ? INT64_MAX : now.ns;
+		if (g->report_ns == INT64_MAX)
+			groups[count++] = g;
 		if (count == APUS_IP_REPORT_MAX) {
 			report(ip, groups, count, APUS_IP_RECORD_IS_MEMBER);
 			count = 0;
@@ -289,7 +309,7 @@ static void querier_tick(struct apus_ip *ip, uint16_t family, uint8_t newest, st
 		querier->version = newest;
 	if (now.ns >= querier->report_ns) {
 		querier->report_ns = INT64_MAX;
-		report_all(ip, family);
+		report_all(ip, family, now);
 	}
 	if (querier->version != newest)
 		apus_ip_schedule(ip, querier->older_ns);
@@ -300,6 +320,10 @@ static void group_tick(struct apus_ip *ip, struct apus_ip_group *g, struct apus_
 {
 	const struct apus_ip_group *one = g;
 
+	if (!may_report(ip)) {
+		apus_ip_schedule(ip, now.ns + PAUSE_NS);
+		return;
+	}
 	if (g->change_left && now.ns >= g->change_ns) {
 		report(ip, &one, 1, g->users ? APUS_IP_RECORD_HAS_JOINED : APUS_IP_RECORD_HAS_LEFT);
 		g->change_left--;
@@ -308,10 +332,6 @@ static void group_tick(struct apus_ip *ip, struct apus_ip_group *g, struct apus_
 	if (now.ns >= g->report_ns) {
 		g->report_ns = INT64_MAX;
 		report(ip, &one, 1, APUS_IP_RECORD_IS_MEMBER);
-	}
-	if (!g->change_left && !g->users) {
-		g->family = 0;
-		return;
 	}
 	if (g->change_left)
 		apus_ip_schedule(ip, g->change_ns);
@@ -322,9 +342,9 @@ void apus_ip_group_tick(struct apus_ip *ip, struct apus_mono now)
 {
 	querier_tick(ip, AF_INET, 3, now);
 	querier_tick(ip, AF_INET6, 2, now);
-	for (uint32_t i = 0; i < ip->group_room; i++)
-		if (ip->groups[i].family)
-			group_tick(ip, &ip->groups[i], now);
+	for (uint32_t i = 0; i < ip->group_used; i++)
+		group_tick(ip, &ip->groups[i], now);
+	forget_left(ip, 0);
 }
 
 static uint32_t add_mac(uint8_t (*macs)[6], uint32_t count, uint32_t max, uint16_t family,
@@ -349,8 +369,8 @@ uint32_t apus_ip_group_macs(const struct apus_ip *ip, uint8_t (*macs_out)[6], ui
 	uint32_t count = add_mac(macs_out, 0, max, AF_INET, all_hosts);
 
 	count = add_mac(macs_out, count, max, AF_INET6, all_nodes);
-	for (uint32_t i = 0; i < ip->group_room; i++)
-		if (ip->groups[i].family && ip->groups[i].users)
+	for (uint32_t i = 0; i < ip->group_used; i++)
+		if (ip->groups[i].users)
 			count = add_mac(macs_out, count, max, ip->groups[i].family,
 					ip->groups[i].ip);
 	return count;

@@ -108,12 +108,9 @@ static inline enum reach reach_of(const struct apus_ip *ip, uint32_t to)
 {
 	if (APUS_LIKELY(to == ip->ipv4))
 		return REACH_US;
-	for (uint32_t i = 0; i < ip->group4_count; i++)
-		if (ip->group4[i] == to)
-			return REACH_GROUP;
 	if (to == UINT32_MAX || to == ip->ipv4_broadcast)
 		return REACH_ALL;
-	return to == htobe32(0xe0000001) ? REACH_GROUP : REACH_OTHER; /* all hosts */
+	return apus_ip_group_has4(ip, to) ? REACH_GROUP : REACH_OTHER;
 }
 
 /* Why a source cannot have sent this; APUS_IP_COUNT_MAX: it can. */

@@ -140,7 +140,7 @@ struct apus_ip_config {
 	bool ipv4_checksum_hardware; /* the port fills in the IPv4 header's checksum too */
 	/* Capacities, and what one of each costs. */
 	uint32_t neighbour_count;  /* 4…65536; default 256; 56 B */
-	uint32_t group_count;      /* 1…128 a family; default 32; 80 B */
+	uint32_t group_count;      /* 1…4096 a family; default 32; 80 B */
 	uint32_t reassembly_count; /* datagrams in pieces, 1…256; default 32; 65 KiB when used */
 	uint32_t reassembly_per_source_count; /* of them from one address, 1…; default 8 */
 	int64_t reassembly_timeout_ns;        /* 1 ms … 60 s after the first piece; default 2 s */

@@ -119,6 +119,7 @@ static int ask(int fd, uint16_t family, uint16_t idx, struct apus_dp_netif *out,
 	out->mtu_bytes = link.mtu_bytes;
 	out->family = family;
 	out->loopback = link.loopback != 0;
+	out->lacks_carrier = link.lacks_carrier != 0;
 	memcpy(out->ipv4, link.ip, 4);
 	if (family == AF_INET6) {
 		memset(out->ipv4, 0, 4);

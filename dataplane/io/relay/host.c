@@ -72,6 +72,7 @@ static int answer_look(const struct apus_dp_relay *relay, int fd, const struct a
 		link.ifindex = n->ifindex;
 		link.mtu_bytes = n->mtu_bytes;
 		link.loopback = n->loopback;
+		link.lacks_carrier = n->lacks_carrier;
 		memcpy(link.name, n->name, sizeof(link.name));
 		if (n->family == AF_INET6)
 			memcpy(link.ip, n->ipv6, 16);
@@ -250,6 +251,7 @@ static int open_client(struct apus_dp_relay *relay, struct apus_dp_relay_client 
 		return APUS_ENODEV;
 	}
 	q.worker_idx = c->thread_idx;
+	memcpy(c->interfaces, q.interfaces, sizeof(c->interfaces));
 	rc = apus_shm_segment_create(2 * half, APUS_SHM_OWN, &c->segment);
 	if (rc != 0) {
 		snprintf(why, why_bytes, "no memory for the rings");

@@ -27,7 +27,8 @@ struct apus_dp_relay_client {
 	int fd;    /* of the connection */
 	int pidfd; /* -1: the end of the connection has to do */
 	struct apus_dp_queue *queue;
-	struct apus_dp_relay_open ask; /* as validated */
+	struct apus_dp_relay_open ask;                            /* as validated */
+	struct apus_dp_netif interfaces[APUS_DP_RELAY_NETIF_MAX]; /* of `ask`, as last seen */
 	struct apus_shm_segment segment;
 	struct apus_shm_packet_producer in; /* to the application */
 	struct apus_shm_packet_consumer out;

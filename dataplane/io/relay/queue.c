@@ -15,6 +15,7 @@
 #include "dataplane/io/relay/client.h"
 
 #include "base/clock.h"
+#include "dataplane/io/members.h"
 #include "dataplane/io/relay/ledger.h"
 
 #include <linux/sockios.h>
@@ -53,6 +54,11 @@ struct held {
 struct relay_queue {
 	struct apus_dp_queue q;        /* first: the queue is this struct */
 	struct apus_dp_relay_open ask; /* what is asked for, and asked for again */
+	struct apus_dp_members groups;
+	/* The interfaces in use, and their indices in `ask`. A daemon's indices never change. */
+	uint32_t interface_count;
+	uint32_t ifindex[APUS_DP_RELAY_NETIF_MAX];
+	uint8_t asked_idx[APUS_DP_RELAY_NETIF_MAX];
 	char directory[128];
 	char name[APUS_SHM_LINK_NAME + 1];
 	enum state state;
@@ -129,6 +135,22 @@ static int watch(struct relay_queue *r, int fd)
 	return epoll_ctl(r->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0 ? 0 : APUS_EIO;
 }
 
+/* The request names the interfaces in use, and as many groups as it has room for. */
+static void renew_request(struct relay_queue *r)
+{
+	struct apus_dp_relay_open *a = &r->ask;
+
+	a->interface_count = r->interface_count;
+	for (uint32_t i = 0; i < r->interface_count; i++) {
+		a->ifindex[i] = r->ifindex[i];
+		r->asked_idx[i] = (uint8_t)i;
+	}
+	for (a->group_count = 0;
+	     a->group_count < r->groups.count && a->group_count < APUS_DP_RELAY_GROUP_MAX;
+	     a->group_count++)
+		a->groups[a->group_count] = r->groups.at[a->group_count].group;
+}
+
 /* Connects and asks. 0, or what was refused; nothing is left then. */
 static int ask(struct relay_queue *r)
 {
@@ -137,6 +159,7 @@ static int ask(struct relay_queue *r)
 	r->fd = apus_shm_connect(r->directory, r->name);
 	if (r->fd < 0)
 		return r->fd;
+	renew_request(r);
 	rc = apus_shm_send(r->fd, &r->ask, sizeof(r->ask), NULL, 0);
 	if (rc == 0)
 		rc = watch(r, r->fd);
@@ -204,6 +227,33 @@ static int answered(struct relay_queue *r, struct apus_shm_message *m, char *why
 	return rc;
 }
 
+/* Tells the process; while there is none, its successor will be asked for all groups at once. */
+static int change_group(struct relay_queue *r, enum apus_dp_relay_kind kind,
+			const struct apus_dp_addr *group)
+{
+	struct apus_dp_relay_group change = {apus_dp_relay_head(kind), *group};
+	struct apus_dp_relay_done done;
+	struct apus_shm_message m;
+	int rc;
+
+	if (r->state == ASKED)
+		lose(r); /* the request is out of date */
+	if (r->state != OPEN)
+		return 0;
+	rc = apus_shm_send(r->fd, &change, sizeof(change), NULL, 0);
+	if (rc == 0)
+		rc = apus_dp_relay_await(r->fd, &m);
+	if (rc != 0) {
+		lose(r);
+		return 0;
+	}
+	apus_shm_message_close(&m);
+	if (apus_dp_relay_kind_of(&m) != APUS_DP_RELAY_DONE || m.length != sizeof(done))
+		return APUS_EIO;
+	memcpy(&done, m.bytes, sizeof(done));
+	return done.result;
+}
+
 /* Takes a successor's answer. True: it is open again. */
 static bool come_back(struct relay_queue *r, struct apus_shm_message *m, struct apus_mono now)
 {
@@ -219,7 +269,9 @@ static bool come_back(struct relay_queue *r, struct apus_shm_message *m, struct 
 	apus_counter_add(&r->q.counters.reattached, 1);
 	/* Relaxed: a hint to look; what is found is asked for anew. */
 	atomic_store_explicit(&r->changed, true, memory_order_relaxed);
-	return true;
+	for (uint32_t i = r->ask.group_count; i < r->groups.count; i++)
+		(void)change_group(r, APUS_DP_RELAY_JOIN, &r->groups.at[i].group);
+	return r->state == OPEN;
 }
 
 /* One step towards being open again. True: it is. */
@@ -426,11 +478,23 @@ static uint32_t length_of(const struct relay_queue *r, const struct apus_dp_tx *
 	return bytes > r->q.mtu_bytes ? UINT32_MAX : (uint32_t)bytes;
 }
 
+/* Multicast names its interface, because our first need not be the daemon's. */
+static uint16_t mark_of(const struct relay_queue *r, const struct apus_dp_tx *tx)
+{
+	const uint32_t idx = tx->interface_idx < 0 ? 0 : (uint32_t)tx->interface_idx;
+
+	if (idx >= r->interface_count)
+		return UINT16_MAX;
+	if (tx->interface_idx < 0 && (r->asked_idx[0] == 0 || !apus_dp_addr_is_multicast(&tx->to)))
+		return 0;
+	return (uint16_t)(r->asked_idx[idx] + 1);
+}
+
 /* Returns 1 if the datagram was sent, 0 if it is none that can be, and -1 if the ring is full. */
 static int send_one(struct relay_queue *r, const struct apus_dp_tx *tx)
 {
 	uint32_t length = length_of(r, tx);
-	struct apus_shm_packet packet = {.mark = (uint16_t)(tx->interface_idx + 1)};
+	struct apus_shm_packet packet = {.mark = mark_of(r, tx)};
 	uint8_t *at;
 
 	if (length == UINT32_MAX)
@@ -470,40 +534,6 @@ static int relay_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 
 /* --- the rest ------------------------------------------------------------------------------------ */
 
-static uint32_t find_group(const struct relay_queue *r, const struct apus_dp_group *group)
-{
-	uint32_t i = 0;
-
-	while (i < r->ask.group_count && !apus_dp_addr_equal(&r->ask.groups[i], &group->group))
-		i++;
-	return i;
-}
-
-/* Tells the process; while there is none, its successor will be asked for all groups at once. */
-static int change_group(struct relay_queue *r, enum apus_dp_relay_kind kind,
-			const struct apus_dp_group *group)
-{
-	struct apus_dp_relay_group change = {apus_dp_relay_head(kind), group->group};
-	struct apus_dp_relay_done done;
-	struct apus_shm_message m;
-	int rc;
-
-	if (r->state != OPEN)
-		return 0;
-	rc = apus_shm_send(r->fd, &change, sizeof(change), NULL, 0);
-	if (rc == 0)
-		rc = apus_dp_relay_await(r->fd, &m);
-	if (rc != 0) {
-		lose(r);
-		return 0;
-	}
-	apus_shm_message_close(&m);
-	if (apus_dp_relay_kind_of(&m) != APUS_DP_RELAY_DONE || m.length != sizeof(done))
-		return APUS_EIO;
-	memcpy(&done, m.bytes, sizeof(done));
-	return done.result;
-}
-
 static int relay_join(struct apus_dp_queue *q, const struct apus_dp_group *group)
 {
 	struct relay_queue *r = of(q);
@@ -512,25 +542,25 @@ static int relay_join(struct apus_dp_queue *q, const struct apus_dp_group *group
 	if (!apus_dp_addr_is_multicast(&group->group) || group->group.port == 0 ||
 	    group->group.family != r->ask.family)
 		return APUS_EINVAL;
-	if (find_group(r, group) < r->ask.group_count)
+	if (apus_dp_members_find(&r->groups, &group->group))
 		return APUS_EEXIST;
-	if (r->ask.group_count == APUS_DP_RELAY_GROUP_MAX)
-		return APUS_ELIMIT;
-	rc = change_group(r, APUS_DP_RELAY_JOIN, group);
+	rc = apus_dp_members_reserve(&r->groups, APUS_DP_JOINED_MAX);
 	if (rc == 0)
-		r->ask.groups[r->ask.group_count++] = group->group;
+		rc = change_group(r, APUS_DP_RELAY_JOIN, &group->group);
+	if (rc == 0)
+		apus_dp_members_add(&r->groups, &group->group, 0);
 	return rc;
 }
 
 static int relay_leave(struct apus_dp_queue *q, const struct apus_dp_group *group)
 {
 	struct relay_queue *r = of(q);
-	uint32_t at = find_group(r, group);
+	struct apus_dp_member *member = apus_dp_members_find(&r->groups, &group->group);
 
-	if (at == r->ask.group_count)
+	if (!member)
 		return APUS_ENOENT;
-	r->ask.groups[at] = r->ask.groups[--r->ask.group_count];
-	return change_group(r, APUS_DP_RELAY_LEAVE, group);
+	apus_dp_members_remove(&r->groups, member);
+	return change_group(r, APUS_DP_RELAY_LEAVE, &group->group);
 }
 
 static int relay_fd(struct apus_dp_queue *q)
@@ -544,15 +574,37 @@ static void relay_end_fd(struct apus_dp_queue *q)
 	of(q)->sleeps = false;
 }
 
-/* They are the process's own; only which of them this queue uses is known here. */
+/* Returns the index of an interface in the request, or APUS_DP_RELAY_NETIF_MAX if that has no room. */
+static uint8_t enter_interface(struct apus_dp_relay_open *ask, uint32_t ifindex)
+{
+	uint8_t idx = 0;
+
+	while (idx < ask->interface_count && ask->ifindex[idx] != ifindex)
+		idx++;
+	if (idx == ask->interface_count && idx < APUS_DP_RELAY_NETIF_MAX)
+		ask->ifindex[ask->interface_count++] = ifindex;
+	return idx;
+}
+
+/* The daemon hears of new interfaces by a second OPEN. One of release 0.2 hangs up, and is asked anew. */
 static void relay_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				 uint32_t count)
 {
 	struct relay_queue *r = of(q);
+	const uint32_t asked_count = r->ask.interface_count;
+	bool fits = true;
 
-	r->ask.interface_count = count;
-	for (uint32_t i = 0; i < count; i++)
-		r->ask.ifindex[i] = interfaces[i].ifindex;
+	r->interface_count = count;
+	for (uint32_t i = 0; i < count; i++) {
+		r->ifindex[i] = interfaces[i].ifindex;
+		r->asked_idx[i] = enter_interface(&r->ask, interfaces[i].ifindex);
+		fits &= r->asked_idx[i] < APUS_DP_RELAY_NETIF_MAX;
+	}
+	if (r->state == LOST)
+		return;
+	if (!fits || (r->ask.interface_count > asked_count &&
+		      apus_shm_send(r->fd, &r->ask, sizeof(r->ask), NULL, 0) != 0))
+		lose(r);
 }
 
 static void relay_close(struct apus_dp_queue *q)
@@ -569,6 +621,7 @@ static void relay_close(struct apus_dp_queue *q)
 	if (r->timer_fd >= 0)
 		close(r->timer_fd);
 	apus_shm_unmap(r->memory, r->memory_bytes);
+	free(r->groups.at);
 	free(r);
 }
 
@@ -627,16 +680,18 @@ static int prepare(struct relay_queue *r, const struct apus_dp_queue_config *c)
 		.sndbuf_bytes = c->sndbuf_bytes,
 		.rcvbuf_bytes = c->rcvbuf_bytes,
 		.ring_bytes = ring_bytes_of(c),
-		.group_count = c->group_count,
-		.interface_count = c->interface_count,
 	};
 	if (c->group_count > APUS_DP_RELAY_GROUP_MAX || c->interface_count < 1 ||
 	    c->interface_count > APUS_DP_RELAY_NETIF_MAX || c->adopt_fd)
 		return APUS_EINVAL;
+	r->interface_count = c->interface_count;
 	for (uint32_t i = 0; i < c->interface_count; i++)
-		ask->ifindex[i] = c->interfaces[i].ifindex;
-	for (uint32_t i = 0; i < c->group_count; i++)
-		ask->groups[i] = c->groups[i].group;
+		r->ifindex[i] = c->interfaces[i].ifindex;
+	for (uint32_t i = 0; i < c->group_count; i++) {
+		if (apus_dp_members_reserve(&r->groups, APUS_DP_JOINED_MAX) != 0)
+			return APUS_ENOMEM;
+		apus_dp_members_add(&r->groups, &c->groups[i].group, 0);
+	}
 	r->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	r->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
 	return r->epoll_fd < 0 || r->timer_fd < 0 ? APUS_EIO : watch(r, r->timer_fd);

@@ -17,6 +17,7 @@
  *                               <-   OPENED(port, …) with the memory; or why not, and the end
  *   JOIN, LEAVE(group)          ->
  *                               <-   DONE(result)
+ *   OPEN(more interfaces)       ->
  *   BELL                       <->   BELL: whoever is asleep has something to take
  *   BYE, and the end            ->
  *
@@ -36,7 +37,7 @@
 /** First word and version of every message; another version is refused. */
 #define APUS_DP_RELAY_MAGIC   UINT32_C(0x72757041)
 #define APUS_DP_RELAY_VERSION 2
-/** Multicast groups of one queue. */
+/** Multicast groups in an OPEN. A JOIN adds each further one. */
 #define APUS_DP_RELAY_GROUP_MAX 8
 /** Most interfaces of the I/O daemon. The layout of its messages depends on this. */
 #define APUS_DP_RELAY_NETIF_MAX 8
@@ -81,8 +82,9 @@ struct apus_dp_relay_link {
 	uint32_t mtu_bytes;
 	uint16_t family;
 	uint16_t loopback;
-	char name[16];
-	uint8_t ip[16]; /* IPv4: in the first four bytes */
+	char name[15];         /* need not end in a NUL */
+	uint8_t lacks_carrier; /* a daemon of release 0.2 leaves it 0 */
+	uint8_t ip[16];        /* IPv4: in the first four bytes */
 };
 
 struct apus_dp_relay_open {

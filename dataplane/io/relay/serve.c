@@ -267,6 +267,37 @@ static void answer_group(struct apus_dp_relay_client *c, const struct apus_shm_m
 	(void)apus_shm_send(c->fd, &done, sizeof(done), NULL, 0);
 }
 
+/* An interface that is gone keeps its index, because the application's datagrams name indices. */
+static void renew_interfaces(struct apus_dp_relay *relay, struct apus_dp_relay_client *c)
+{
+	pthread_mutex_lock(&relay->lock);
+	for (uint32_t i = 0; i < c->ask.interface_count; i++)
+		(void)apus_dp_relay_choose(relay, &c->ask.ifindex[i], 1, &c->interfaces[i]);
+	pthread_mutex_unlock(&relay->lock);
+	apus_dp_queue_set_interfaces(c->queue, c->interfaces, c->ask.interface_count);
+}
+
+/* Only the interfaces of a second OPEN count. One that we do not have stands for the first. */
+static bool add_interfaces(struct apus_dp_relay *relay, struct apus_dp_relay_client *c,
+			   const struct apus_shm_message *m)
+{
+	struct apus_dp_relay_open ask;
+
+	if (m->length != sizeof(ask))
+		return false;
+	memcpy(&ask, m->bytes, sizeof(ask));
+	if (ask.interface_count <= c->ask.interface_count ||
+	    ask.interface_count > APUS_DP_RELAY_NETIF_MAX)
+		return false;
+	for (uint32_t i = c->ask.interface_count; i < ask.interface_count; i++) {
+		c->ask.ifindex[i] = ask.ifindex[i];
+		c->interfaces[i] = c->interfaces[0];
+	}
+	c->ask.interface_count = ask.interface_count;
+	renew_interfaces(relay, c);
+	return true;
+}
+
 /* An application rings at least once a second. */
 static void note_socket_drops(struct apus_dp_relay_client *c)
 {
@@ -280,7 +311,7 @@ static void note_socket_drops(struct apus_dp_relay_client *c)
 }
 
 /* Takes messages off the connection. False: it said nonsense. */
-static bool hear(struct apus_dp_relay_client *c)
+static bool hear(struct apus_dp_relay *relay, struct apus_dp_relay_client *c)
 {
 	bool failed = false;
 
@@ -311,7 +342,8 @@ static bool hear(struct apus_dp_relay_client *c)
 			answer_group(c, &m, kind);
 		else if (kind == APUS_DP_RELAY_BYE)
 			c->leaves = true;
-		else if (kind != APUS_DP_RELAY_BELL)
+		else if (kind == APUS_DP_RELAY_OPEN ? !add_interfaces(relay, c, &m)
+						    : kind != APUS_DP_RELAY_BELL)
 			return false;
 	}
 	return true;
@@ -324,7 +356,7 @@ static int serve(struct apus_dp_relay_thread *t, uint32_t at)
 	struct apus_dp_relay_counters *counters = &t->relay->counters;
 	int n;
 
-	if (APUS_UNLIKELY(c->spoken) && !hear(c)) {
+	if (APUS_UNLIKELY(c->spoken) && !hear(t->relay, c)) {
 		let_go(t, at, "it sent a message that is none", &counters->broken);
 		return -1;
 	}
@@ -366,7 +398,6 @@ static void empty_inbox(struct apus_dp_relay_thread *t)
 static void follow_interfaces(struct apus_dp_relay_thread *t)
 {
 	struct apus_dp_relay *relay = t->relay;
-	struct apus_dp_netif chosen[APUS_DP_RELAY_NETIF_MAX];
 	/* Relaxed: a hint to take the lock. */
 	uint64_t now = atomic_load_explicit(&relay->interfaces_generation, memory_order_relaxed);
 
@@ -375,13 +406,8 @@ static void follow_interfaces(struct apus_dp_relay_thread *t)
 	t->interfaces_seen = now;
 	for (uint32_t i = 0; i < t->client_count; i++) {
 		struct apus_dp_relay_client *c = t->clients[i];
-		bool whole;
 
-		pthread_mutex_lock(&relay->lock);
-		whole = apus_dp_relay_choose(relay, c->ask.ifindex, c->ask.interface_count, chosen);
-		pthread_mutex_unlock(&relay->lock);
-		if (whole)
-			apus_dp_queue_set_interfaces(c->queue, chosen, c->ask.interface_count);
+		renew_interfaces(relay, c);
 		(void)apus_dp_relay_say(c->fd, APUS_DP_RELAY_CHANGED);
 	}
 }

@@ -74,16 +74,17 @@ bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane 
 	return true;
 }
 
-bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to)
+bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 {
 	int fd;
 
 	for (uint32_t i = 0; i < u->lane_count && u->lane_count == APUS_DP_UDP_LANE_MAX; i++)
 		(void)apus_dp_udp_close_idle_lane(u, &u->lanes[i]);
-	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, *to) : -1;
+	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, tx->to) : -1;
 	if (fd < 0)
 		return false;
-	u->lanes[u->lane_count++] = (struct apus_dp_udp_lane){.host = *to, .fd = fd};
+	u->lanes[u->lane_count++] =
+		(struct apus_dp_udp_lane){.host = apus_dp_route_of(tx), .fd = fd};
 	apus_counter_add(&u->q.counters.lanes, 1);
 	return true;
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'gro.c',
+  'groups.c',
   'lanes.c',
   'open.c',
   'ports.c',

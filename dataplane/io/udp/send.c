@@ -305,9 +305,9 @@ static struct outcome send_chunk(struct apus_dp_udp *u, int fd, const struct apu
 	return (struct outcome){sent, n};
 }
 
-static int socket_for(struct apus_dp_udp *u, const struct apus_dp_addr *to)
+static int socket_for(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 {
-	const struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, to);
+	const struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, tx);
 
 	return lane ? lane->fd : u->socket[0].fd;
 }
@@ -318,22 +318,22 @@ int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 	int at = 0, sent = 0;
 
 	while (at < n) {
-		int fd = socket_for(u, &tx[at].to), count = 1;
+		int fd = socket_for(u, &tx[at]), count = 1;
 		const uint64_t before_bytes = apus_counter_get(&q->counters.tx_bytes);
 		struct outcome chunk;
 
 		while (at + count < n && count < APUS_DP_BURST_MAX &&
-		       socket_for(u, &tx[at + count].to) == fd)
+		       socket_for(u, &tx[at + count]) == fd)
 			count++;
 		chunk = send_chunk(u, fd, &tx[at], count);
 		if (APUS_UNLIKELY(fd != u->socket[0].fd))
-			apus_dp_udp_fit_lane(u, apus_dp_udp_lane_of(u, &tx[at].to),
+			apus_dp_udp_fit_lane(u, apus_dp_udp_lane_of(u, &tx[at]),
 					     apus_counter_get(&q->counters.tx_bytes) - before_bytes,
 					     chunk.done < count);
 		sent += chunk.sent;
 		at += chunk.done;
 		if (APUS_UNLIKELY(chunk.done < count) &&
-		    (fd != u->socket[0].fd || !apus_dp_udp_add_lane(u, &tx[at].to)))
+		    (fd != u->socket[0].fd || !apus_dp_udp_add_lane(u, &tx[at])))
 			break;
 	}
 	if (APUS_UNLIKELY(sent < n)) {

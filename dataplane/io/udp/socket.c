@@ -315,7 +315,7 @@ static int socket_leave(struct apus_dp_queue *q, const struct apus_dp_group *gro
 {
 	int place = apus_dp_udp_drop_group(apus_dp_udp_of(q), group);
 
-	if (place < 0)
+	if (place <= 0)
 		return place;
 	apus_dp_udp_close_socket(apus_dp_udp_of(q), (uint32_t)place);
 	return 0;
@@ -361,5 +361,6 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 	if (u->epoll_fd >= 0)
 		close(u->epoll_fd);
 	apus_dp_udp_pool_fini(&u->pool);
+	free(u->members.at);
 	free(u);
 }

@@ -84,7 +84,7 @@ static void send_singly(struct apus_dp_udp *u, const struct slot *slot)
 					.iov_count = 1,
 					.iov = {{at, bytes}}};
 
-		if (apus_dp_backlog_is_waiting(&u->q, &tx.to) ||
+		if (apus_dp_backlog_holds(&u->q, &tx) ||
 		    (apus_dp_udp_tx(&u->q, &tx, 1) == 0 && u->q.refused_count)) {
 			u->q.refused_count = 0;
 			apus_dp_backlog_keep(&u->q, &tx);
@@ -108,8 +108,11 @@ static void settle(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t idx
 		send_singly(u, slot);
 	} else if (apus_dp_udp_is_full(-result)) {
 		/* The lane comes first, so that new datagrams do not go to the thread meanwhile. */
-		if (!apus_dp_udp_lane_of(u, &slot->address))
-			(void)apus_dp_udp_add_lane(u, &slot->address);
+		const struct apus_dp_tx tx = {.to = slot->address,
+					      .interface_idx = slot->interface_idx};
+
+		if (!apus_dp_udp_lane_of(u, &tx))
+			(void)apus_dp_udp_add_lane(u, &tx);
 		send_singly(u, slot);
 	} else {
 		apus_counter_add(&u->q.counters.tx_dropped, slot->count);
@@ -220,9 +223,9 @@ static bool stage(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, const struct 
 }
 
 /* True if a host is to be sent to by plain calls. */
-static bool keeps_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to, int count)
+static bool keeps_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int count)
 {
-	struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, to);
+	struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, tx);
 
 	if (!lane)
 		return false;
@@ -230,7 +233,7 @@ static bool keeps_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to, int
 	if (lane->sent_count < LANE_CHECK_DATAGRAMS)
 		return true;
 	lane->sent_count = 0;
-	return apus_dp_backlog_is_waiting(&u->q, to) || !apus_dp_udp_close_idle_lane(u, lane);
+	return apus_dp_backlog_holds(&u->q, tx) || !apus_dp_udp_close_idle_lane(u, lane);
 }
 
 int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
@@ -250,7 +253,7 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 		count = n - i > 1 ? apus_dp_udp_run_length(u, &tx[i], n - i) : 1;
 		reap(u, s);
 		(void)await_slots(u, s, 1);
-		is_plain = keeps_lane(u, &tx[i].to, count);
+		is_plain = keeps_lane(u, &tx[i], count);
 		if (is_plain)
 			(void)await_slots(u, s, SLOTS); /* the thread may have earlier ones */
 		/* Refused datagrams have just gone to the backlog, and these belong behind them. */

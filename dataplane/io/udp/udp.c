@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The sockets of a UDP queue: the unicast socket, and a socket per group.
- *
- * Each group has a socket of its own, bound to the group's address, so that two queues (or a peer's
- * process) share a group's port without stealing each other's unicast datagrams, which SO_REUSEADDR
- * on one socket for both would allow.
+ * The sockets of a UDP queue: the unicast socket, and the places of the sockets that groups.c opens.
  */
 #include "base/process_lock.h"
 #include "dataplane/io/udp/open.h"
@@ -17,13 +13,6 @@
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
-
-#ifndef IP_MULTICAST_ALL
-#define IP_MULTICAST_ALL 49
-#endif
-#ifndef IPV6_MULTICAST_ALL
-#define IPV6_MULTICAST_ALL 29
-#endif
 
 int apus_dp_udp_result(int error)
 {
@@ -54,11 +43,6 @@ static void set_buffer(int fd, int force_option, int option, uint32_t bytes)
 void apus_dp_udp_set_sndbuf(int fd, uint32_t bytes)
 {
 	set_buffer(fd, SO_SNDBUFFORCE, SO_SNDBUF, bytes);
-}
-
-static int set_int(int fd, int level, int option, int value)
-{
-	return setsockopt(fd, level, option, &value, sizeof(value));
 }
 
 /* Where multicast leaves is set even if there is only one interface: without it the kernel takes
@@ -116,14 +100,6 @@ static void probe_kernel(struct apus_dp_udp *u, int fd)
 	u->q.lacks_segmentation = get_int(fd, SOL_UDP, UDP_SEGMENT) < 0;
 	if (u->q.lacks_segmentation)
 		u->segment_max_bytes = 0;
-}
-
-static int bind_to(int fd, const struct apus_dp_addr *addr)
-{
-	union apus_dp_sockaddr address;
-	socklen_t bytes = apus_dp_udp_sockaddr(addr, 0, &address);
-
-	return bind(fd, &address.any, bytes);
 }
 
 int apus_dp_udp_socket_open(uint16_t family)
@@ -215,127 +191,11 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 	return apus_dp_udp_result(error);
 }
 
-/* Joins or leaves a group on one link. */
-static int membership(int fd, bool joins, const struct apus_dp_netif *link,
-		      const struct apus_dp_addr *group)
-{
-	struct ipv6_mreq mreq6 = {.ipv6mr_interface = link->ifindex};
-	struct ip_mreqn mreq = {.imr_ifindex = (int)link->ifindex};
-
-	if (group->family == AF_INET6) {
-		memcpy(&mreq6.ipv6mr_multiaddr, group->ip, 16);
-		return setsockopt(fd, IPPROTO_IPV6,
-				  joins ? IPV6_ADD_MEMBERSHIP : IPV6_DROP_MEMBERSHIP, &mreq6,
-				  sizeof(mreq6));
-	}
-	memcpy(&mreq.imr_multiaddr, group->ip + 12, 4);
-	memcpy(&mreq.imr_address, link->ipv4, 4);
-	return setsockopt(fd, IPPROTO_IP, joins ? IP_ADD_MEMBERSHIP : IP_DROP_MEMBERSHIP, &mreq,
-			  sizeof(mreq));
-}
-
-/* A socket has room for net.ipv4.igmp_max_memberships links, 20 by default. Further sockets hold
- * the other memberships, and IP_MULTICAST_ALL lets the group's socket receive from those links. */
-static int join_link(struct apus_dp_udp_socket *s, const struct apus_dp_netif *link)
-{
-	const struct apus_dp_addr *group = &s->group.group;
-	int fd = s->fd;
-
-	for (uint32_t i = 0; membership(fd, true, link, group) != 0; fd = s->holder_fd[i++]) {
-		if (errno == EADDRINUSE) /* two addresses of one link are one membership */
-			return 0;
-		if (errno != ENOBUFS || group->family != AF_INET || i == APUS_DP_UDP_HOLDER_MAX)
-			return -1;
-		if (i < s->holder_count)
-			continue;
-		s->holder_fd[i] = apus_dp_udp_socket_open(AF_INET);
-		if (s->holder_fd[i] < 0)
-			return -1;
-		s->holder_count++;
-		set_int(s->fd, IPPROTO_IP, IP_MULTICAST_ALL, 1);
-	}
-	return 0;
-}
-
 void apus_dp_udp_socket_close(const struct apus_dp_udp_socket *s)
 {
 	for (uint32_t i = 0; i < s->holder_count; i++)
 		close(s->holder_fd[i]);
 	close(s->fd);
-}
-
-static void leave_link(const struct apus_dp_udp_socket *s, const struct apus_dp_netif *link)
-{
-	membership(s->fd, false, link, &s->group.group);
-	for (uint32_t i = 0; i < s->holder_count; i++)
-		membership(s->holder_fd[i], false, link, &s->group.group);
-}
-
-/* IP_MULTICAST_ALL off: otherwise a membership of another socket on a link we were not
- * configured for would deliver here as well. A link-local group of IPv6 can be bound on one link only, so
- * there it is every address, at a port that no unicast socket has. */
-static int bind_group(int fd, const struct apus_dp_addr *group)
-{
-	struct apus_dp_addr every = {.family = AF_INET6, .port = group->port};
-
-	if (set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1) != 0)
-		return -1;
-	if (group->family == AF_INET6)
-		return set_int(fd, IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0) != 0 ? -1
-									     : bind_to(fd, &every);
-	if (set_int(fd, IPPROTO_IP, IP_MULTICAST_ALL, 0) != 0)
-		return -1;
-	return bind_to(fd, group);
-}
-
-static int open_group(const struct apus_dp_queue_config *config, const struct apus_dp_group *group,
-		      struct reason why, struct apus_dp_udp_socket *socket_out)
-{
-	struct apus_dp_udp_socket s = {
-		.fd = apus_dp_udp_socket_open(group->group.family), .group = *group, .guess = 1};
-
-	if (s.fd < 0 || bind_group(s.fd, &group->group) != 0) {
-		int error = errno;
-
-		if (s.fd >= 0)
-			close(s.fd);
-		say(why, "multicast port %u: %s", group->group.port, strerror(error));
-		return apus_dp_udp_result(error);
-	}
-	set_buffer(s.fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
-	apus_dp_udp_want_timestamps(s.fd, config->timestamps);
-	for (uint32_t i = 0; i < config->interface_count; i++) {
-		if (join_link(&s, &config->interfaces[i]) == 0)
-			continue;
-		say(why, "no multicast on %s: %s", config->interfaces[i].name, strerror(errno));
-		apus_dp_udp_socket_close(&s);
-		return APUS_ENODEV;
-	}
-	*socket_out = s;
-	return 0;
-}
-
-static int find_group(const struct apus_dp_udp *u, const struct apus_dp_group *group)
-{
-	for (uint32_t i = 1; i < u->socket_count; i++)
-		if (u->socket[i].fd >= 0 && !u->socket[i].leaving &&
-		    apus_dp_addr_equal(&u->socket[i].group.group, &group->group))
-			return (int)i;
-	return APUS_ENOENT;
-}
-
-/* Returns a free place for one more group, or APUS_ELIMIT. */
-static int free_place(const struct apus_dp_udp *u)
-{
-	int free_idx = APUS_ELIMIT, listening = 0;
-
-	for (int i = APUS_DP_UDP_SOCKET_MAX - 1; i >= 1; i--) {
-		if (u->socket[i].fd < 0)
-			free_idx = i;
-		else if (!u->socket[i].leaving)
-			listening++;
-	}
-	return listening < APUS_DP_GROUP_MAX ? free_idx : APUS_ELIMIT;
 }
 
 static int epoll_add(const struct apus_dp_udp *u, uint32_t socket_idx)
@@ -345,52 +205,29 @@ static int epoll_add(const struct apus_dp_udp *u, uint32_t socket_idx)
 	return epoll_ctl(u->epoll_fd, EPOLL_CTL_ADD, u->socket[socket_idx].fd, &event);
 }
 
-static int join(struct apus_dp_udp *u, const struct apus_dp_group *group, struct reason why)
+int apus_dp_udp_add_socket(struct apus_dp_udp *u, const struct apus_dp_udp_socket *s)
 {
-	int place, rc;
+	uint32_t place = 1;
 
-	if (!group_valid(group))
-		return APUS_EINVAL;
-	if (find_group(u, group) >= 0)
-		return APUS_EEXIST;
-	place = free_place(u);
-	if (place < 0)
+	while (place < APUS_DP_UDP_SOCKET_MAX && u->socket[place].fd >= 0)
+		place++;
+	if (place == APUS_DP_UDP_SOCKET_MAX) {
+		apus_dp_udp_socket_close(s);
 		return APUS_ELIMIT;
+	}
+	set_buffer(s->fd, SO_RCVBUFFORCE, SO_RCVBUF, u->config.rcvbuf_bytes);
+	apus_dp_udp_want_timestamps(s->fd, u->config.timestamps);
 	pthread_mutex_lock(&u->sockets_lock);
-	rc = open_group(&u->config, group, why, &u->socket[place]);
+	u->socket[place] = *s;
 	pthread_mutex_unlock(&u->sockets_lock);
-	if (rc < 0)
-		return rc;
-	if (u->epoll_live && epoll_add(u, (uint32_t)place) != 0) {
-		apus_dp_udp_close_socket(u, (uint32_t)place);
+	if (u->epoll_live && epoll_add(u, place) != 0) {
+		apus_dp_udp_close_socket(u, place);
 		return APUS_EIO;
 	}
-	if ((uint32_t)place >= u->socket_count)
-		u->socket_count = (uint32_t)place + 1;
+	if (place >= u->socket_count)
+		u->socket_count = place + 1;
 	u->calls_to_sweep = 0;
-	return 0;
-}
-
-int apus_dp_udp_join(struct apus_dp_queue *q, const struct apus_dp_group *group)
-{
-	char unread[1];
-
-	return join(apus_dp_udp_of(q), group, (struct reason){unread, sizeof(unread)});
-}
-
-int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *group)
-{
-	int place = find_group(u, group);
-
-	if (place < 0)
-		return place;
-	/* Refused for the second address of a link; closing the socket leaves anyway. */
-	for (uint32_t i = 0; i < u->config.interface_count; i++)
-		leave_link(&u->socket[place], &u->config.interfaces[i]);
-	/* Explicit, because io_uring may keep the socket alive beyond our close. */
-	if (u->epoll_live)
-		epoll_ctl(u->epoll_fd, EPOLL_CTL_DEL, u->socket[place].fd, NULL);
-	return place;
+	return (int)place;
 }
 
 /* Under sockets_lock. The kernel's count wraps at 32 bits. */
@@ -429,44 +266,15 @@ void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx)
 		u->socket_count--;
 }
 
-static bool has_link(const struct apus_dp_netif *interfaces, uint32_t count, uint32_t ifindex)
-{
-	for (uint32_t i = 0; i < count; i++)
-		if (interfaces[i].ifindex == ifindex)
-			return true;
-	return false;
-}
-
-static void leave_links(const struct apus_dp_queue_config *old,
-			const struct apus_dp_netif *interfaces, uint32_t count,
-			const struct apus_dp_udp_socket *s)
-{
-	for (uint32_t i = 0; i < old->interface_count; i++) {
-		/* The link is named by its index: its address may be gone already. */
-		struct apus_dp_netif link = {.ifindex = old->interfaces[i].ifindex};
-
-		if (!has_link(interfaces, count, link.ifindex))
-			leave_link(s, &link);
-	}
-}
-
 void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				uint32_t count)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
-	struct apus_dp_queue_config now = u->config;
 
-	memcpy(now.interfaces, interfaces, count * sizeof(*interfaces));
-	now.interface_count = count;
-	for (uint32_t i = 1; i < u->socket_count; i++) {
-		if (u->socket[i].fd < 0 || u->socket[i].leaving)
-			continue;
-		leave_links(&u->config, interfaces, count, &u->socket[i]);
-		/* One link at a time: a refusal must not keep the others from being joined. */
-		for (uint32_t k = 0; k < count; k++)
-			join_link(&u->socket[i], &interfaces[k]);
-	}
-	u->config = now;
+	apus_dp_udp_leave_links(u, interfaces, count);
+	memcpy(u->config.interfaces, interfaces, count * sizeof(*interfaces));
+	u->config.interface_count = count;
+	apus_dp_udp_join_links(u);
 	apus_dp_udp_close_lanes(u); /* their source addresses are fixed */
 	set_multicast_out(&u->config, u->socket[0].fd);
 }
@@ -509,8 +317,10 @@ int apus_dp_udp_open_sockets(struct apus_dp_udp *u, struct reason why)
 		say(why, "no epoll descriptor");
 		return APUS_EIO;
 	}
+	if (rc == 0)
+		rc = apus_dp_members_reserve(&u->members, APUS_DP_JOINED_MAX);
 	for (uint32_t i = 0; rc == 0 && i < u->config.group_count; i++) {
-		rc = join(u, &u->config.groups[i], why);
+		rc = apus_dp_udp_join_group(u, &u->config.groups[i], why);
 		if (rc == APUS_EEXIST)
 			say(why, "a multicast group is listed twice");
 	}

@@ -3,7 +3,8 @@
  * What the two kinds of UDP queue share: the sockets themselves, the burst sender, and receiving
  * into a pool of buffers by plain calls. Internal to dataplane/io.
  *
- *   udp.c     opens, joins, leaves, closes; chooses the kind
+ *   udp.c     opens and closes sockets
+ *   groups.c  joins and leaves multicast groups
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
@@ -16,7 +17,8 @@
 #ifndef APUS_DATAPLANE_IO_UDP_H
 #define APUS_DATAPLANE_IO_UDP_H
 
-#include "dataplane/io/transport.h"
+#include "dataplane/io/backlog.h"
+#include "dataplane/io/members.h"
 #include "dataplane/io/udp/timestamps.h"
 
 #include <netinet/in.h>
@@ -25,9 +27,8 @@
 /* Tokens with this bit name a buffer of the pool below, others one of the io_uring buffer ring. */
 #define APUS_DP_UDP_POOL_TOKEN UINT32_C(0x80000000)
 
-/* Socket 0 is unicast. Twice the groups, because a group left may linger in the kernel for a
- * turn. */
-#define APUS_DP_UDP_SOCKET_MAX (1 + 2 * APUS_DP_GROUP_MAX)
+/* Socket 0 is unicast. A place fits the socket_idx of a datagram. */
+#define APUS_DP_UDP_SOCKET_MAX 256
 
 /* Kernel limits of one UDP_SEGMENT send: 64 pieces, and one IP datagram before they are cut. */
 #define APUS_DP_SEGMENT_MAX       64
@@ -54,7 +55,10 @@ union apus_dp_sockaddr {
 
 struct apus_dp_udp_socket {
 	int fd; /* -1: the place is free */
-	struct apus_dp_group group;
+	uint16_t port;
+	uint8_t group_count;
+	bool is_shared; /* further groups at that port may join it */
+	bool is_full;   /* the kernel has refused it a membership */
 	uint32_t drops; /* the kernel's count when it was last read */
 	uint8_t guess;  /* sockets kind: headers to offer at the next call, by what came last */
 	bool hot;       /* sockets kind: had something at the last look */
@@ -103,7 +107,7 @@ struct apus_dp_udp_burst {
 #define APUS_DP_UDP_LANE_MAX 64
 
 struct apus_dp_udp_lane {
-	struct apus_dp_addr host;
+	struct apus_dp_addr host; /* see apus_dp_route_of() */
 	int fd;
 	uint32_t sent_count;             /* datagrams since sqpoll.c last checked it */
 	uint64_t taken_bytes;            /* since `sized` */
@@ -115,7 +119,8 @@ struct apus_dp_udp {
 	struct apus_dp_queue_config config;
 	uint16_t family; /* of all its sockets: AF_INET or AF_INET6 */
 	struct apus_dp_udp_socket socket[APUS_DP_UDP_SOCKET_MAX];
-	uint32_t socket_count; /* highest place in use, plus one */
+	uint32_t socket_count;          /* highest place in use, plus one */
+	struct apus_dp_members members; /* owned by places */
 	/* Guards `overflows`, and changes of the places against apus_dp_udp_overflows(). */
 	pthread_mutex_t sockets_lock;
 	uint64_t overflows;
@@ -183,20 +188,21 @@ int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t po
 
 /** Sets the options of a socket that sends to other hosts. 0, or -1 with errno. */
 int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd);
-/** Gives the host of `to` a send socket of its own. Returns false if there can be no more. */
-bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_addr *to);
+/** Gives the route of `tx` a send socket of its own. Returns false if there can be no more. */
+bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx);
 /** A lane has taken so many bytes. If it is full then, its buffer is fitted to the rate of its link. */
 void apus_dp_udp_fit_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, uint64_t bytes,
 			  bool is_full);
 /** Closes a lane if it has nothing left to send. Returns false if it has. */
 bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane);
 
-/** Returns the lane of the host of `to`, or NULL. */
+/** Returns the lane of the route of `tx`, or NULL. */
 static inline struct apus_dp_udp_lane *apus_dp_udp_lane_of(struct apus_dp_udp *u,
-							   const struct apus_dp_addr *to)
+							   const struct apus_dp_tx *tx)
 {
 	for (uint32_t i = 0; i < u->lane_count; i++)
-		if (apus_dp_addr_same_host(&u->lanes[i].host, to))
+		if (apus_dp_addr_same_host(&u->lanes[i].host, &tx->to) &&
+		    u->lanes[i].host.port == apus_dp_route_of(tx).port)
 			return &u->lanes[i];
 	return NULL;
 }
@@ -262,8 +268,8 @@ void apus_dp_udp_end_fd(struct apus_dp_queue *q);
 void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				uint32_t count);
 
-/** Takes the group out of its interfaces and of epoll, but leaves the socket open. Returns its
- *  place, or APUS_ENOENT. */
+/** Leaves a group. Returns APUS_ENOENT, 0 if its socket has other groups, or else the place of the
+ *  socket, which is out of epoll but still open. */
 int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *group);
 /** Closes the socket in a place and frees the place. */
 void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx);

@@ -408,16 +408,27 @@ static void uring_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, 
 	r->starved = false;
 }
 
-static int uring_join(struct apus_dp_queue *q, const struct apus_dp_group *group)
+static void arm_new_sockets(struct apus_dp_udp *u)
 {
-	struct apus_dp_udp *u = apus_dp_udp_of(q);
-	int rc = apus_dp_udp_join(q, group);
-
 	u->uring->arm_pending = true;
 	/* A sleeper is not woken by the socket then, so it has to be armed before. */
-	if (rc == 0 && u->uring->polled && !u->uring->lost)
+	if (u->uring->polled && !u->uring->lost)
 		arm_all(u);
+}
+
+static int uring_join(struct apus_dp_queue *q, const struct apus_dp_group *group)
+{
+	int rc = apus_dp_udp_join(q, group);
+
+	arm_new_sockets(apus_dp_udp_of(q));
 	return rc;
+}
+
+static void uring_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
+				 uint32_t count)
+{
+	apus_dp_udp_set_interfaces(q, interfaces, count);
+	arm_new_sockets(apus_dp_udp_of(q));
 }
 
 static int uring_leave(struct apus_dp_queue *q, const struct apus_dp_group *group)
@@ -425,7 +436,7 @@ static int uring_leave(struct apus_dp_queue *q, const struct apus_dp_group *grou
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
 	int place = apus_dp_udp_drop_group(u, group);
 
-	if (place < 0)
+	if (place <= 0)
 		return place;
 	if (u->socket[place].armed && !u->uring->lost) {
 		u->socket[place].leaving = true;
@@ -460,7 +471,7 @@ const struct apus_dp_queue_ops apus_dp_uring_ops = {
 	.fd = uring_fd,
 	.end_fd = apus_dp_udp_end_fd,
 	.overflows = apus_dp_udp_overflows,
-	.set_interfaces = apus_dp_udp_set_interfaces,
+	.set_interfaces = uring_set_interfaces,
 	.close = apus_dp_uring_close,
 };
 
@@ -474,7 +485,7 @@ const struct apus_dp_queue_ops apus_dp_uring_polled_ops = {
 	.fd = uring_fd,
 	.end_fd = apus_dp_udp_end_fd,
 	.overflows = apus_dp_udp_overflows,
-	.set_interfaces = apus_dp_udp_set_interfaces,
+	.set_interfaces = uring_set_interfaces,
 	.close = apus_dp_uring_close,
 };
 

@@ -11,6 +11,7 @@
  * Readers that report return credit by answering PINGs. Other readers may answer late or never, so
  * their window also opens again in each PERIOD_NS.
  */
+#include "dataplane/flow/mirror.h"
 #include "dataplane/io/backlog.h"
 #include "dataplane/writer/send/sender.h"
 
@@ -84,7 +85,11 @@ static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_queue *queue = w->worker->config.queue;
 
-	return APUS_UNLIKELY(queue->is_backlogged) && apus_dp_backlog_is_waiting(queue, &d->addr);
+	if (APUS_LIKELY(!queue->is_backlogged))
+		return false;
+	return w->worker->merger && w->worker->merger->mirror
+		       ? apus_dp_mirror_is_blocked(w->worker->merger->mirror, queue, &d->addr)
+		       : apus_dp_backlog_is_waiting(queue, &d->addr);
 }
 
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)

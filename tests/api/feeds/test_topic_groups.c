@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: multicast.groups chooses a topic's group, and readers work within and beyond a worker's groups. */
+/* Goal: multicast.groups chooses a topic's group, and a worker joins many groups. */
 #include "tests/api/support/route_pair.h"
 
 #include "control/policy/groups.h"
 
-#define TOPICS (APUS_DP_GROUP_MAX + 2)
+#define TOPICS 50
 
 static uint32_t group_of(const char *rules, const char *topic)
 {
@@ -31,7 +31,7 @@ static void the_first_matching_rule_applies(void **state)
 		assert_ptr_equal(apus_ctl_topic_group(wrong[i], "x", 0, AF_INET, &a), wrong[i]);
 }
 
-static void topics_beyond_the_limit_get_unicast(void **state)
+static void each_topic_has_its_group(void **state)
 {
 	/* In some domains, two of these topics would share a group of the default range. */
 	static const char *const settings[] = {"worker.mode",      "spawned",     "multicast", "on",
@@ -61,9 +61,9 @@ static void topics_beyond_the_limit_get_unicast(void **state)
 		assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 		assert_int_equal(route_writer_stat(writer, "writer.data") -
 					 route_writer_stat(writer, "writer.repairs"),
-				 i <= APUS_DP_GROUP_MAX ? 1 : 2);
-		/* The first topic gives its group back. */
-		for (int k = 0; k < 2 && i == 0; k++)
+				 1);
+		/* Some topics give their groups back, which must not disturb the others of a socket. */
+		for (int k = 0; k < 2 && i % 7 == 0; k++)
 			apus_reader_destroy(readers[k]);
 	}
 	apus_participant_destroy(second);
@@ -74,7 +74,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_first_matching_rule_applies),
-		cmocka_unit_test(topics_beyond_the_limit_get_unicast),
+		cmocka_unit_test(each_topic_has_its_group),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

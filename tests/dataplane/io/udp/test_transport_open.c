@@ -7,6 +7,8 @@
  */
 #include "tests/dataplane/io/transport_util.h"
 
+#include "dataplane/io/members.h"
+
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -100,28 +102,40 @@ static void groups_are_joined_and_left(void **state)
 	apus_dp_queue_close(b);
 }
 
-/* The ninth group is refused and changes nothing; each of the eight is heard, at its own place. */
-static void eight_groups_are_the_limit(void **state)
+static struct apus_dp_group nth_group(uint32_t n)
+{
+	struct apus_dp_group group = group_of((uint8_t)n, 17430);
+
+	group.group.ip[14] = (uint8_t)(100 + (n >> 8));
+	return group;
+}
+
+/* The group beyond the limit is refused. Each of the others is heard once, until it is left. A shared
+ * socket takes no unicast. */
+static void thousands_of_groups_share_sockets(void **state)
 {
 	struct apus_dp_queue *a = open_home(kind_of(state)), *b = open_home(kind_of(state));
 	struct apus_dp_group group;
-	unsigned seen = 0;
 	struct apus_dp_rx rx;
 
-	for (uint8_t i = 0; i < APUS_DP_GROUP_MAX; i++) {
-		group = group_of((uint8_t)(30 + i), 17430);
-		assert_int_equal(apus_dp_queue_join(b, &group), 0);
+	for (uint32_t i = 0; i <= APUS_DP_JOINED_MAX; i++) {
+		group = nth_group(i);
+		assert_int_equal(apus_dp_queue_join(b, &group),
+				 i < APUS_DP_JOINED_MAX ? 0 : APUS_ELIMIT);
 	}
-	group = group_of(29, 17430);
-	assert_int_equal(apus_dp_queue_join(b, &group), APUS_ELIMIT);
-	for (uint8_t i = 0; i < APUS_DP_GROUP_MAX; i++) {
-		send_one(a, group_of((uint8_t)(30 + i), 17430).group, i);
+	for (uint32_t i = 0; i < APUS_DP_JOINED_MAX; i += 2) {
+		group = nth_group(i);
+		assert_int_equal(apus_dp_queue_leave(b, &group), 0);
+	}
+	send_one(a, apus_dp_addr_v4((const uint8_t[]){127, 0, 0, 1}, 17430), 0);
+	for (uint32_t i = 1; i < APUS_DP_JOINED_MAX; i += 2) {
+		send_one(a, nth_group(i - 1).group, 0);
+		send_one(a, nth_group(i).group, (uint8_t)i);
 		assert_int_equal(receive(b, 1, &rx), 1);
-		assert_int_equal(rx.bytes[0], i);
-		seen |= 1u << rx.socket_idx;
+		assert_int_equal(rx.bytes[0], (uint8_t)i);
+		assert_int_not_equal(rx.socket_idx, 0);
 		apus_dp_queue_release(b, &rx, 1);
 	}
-	assert_int_equal(seen, (2u << APUS_DP_GROUP_MAX) - 2);
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }
@@ -407,7 +421,7 @@ static enum apus_dp_queue_kind automatic = APUS_DP_QUEUE_AUTO;
 static const struct CMUnitTest tests[] = {
 	EACH(two_queues_share_a_group),
 	EACH(groups_are_joined_and_left),
-	EACH(eight_groups_are_the_limit),
+	EACH(thousands_of_groups_share_sockets),
 	EACH(a_busy_socket_does_not_starve_groups),
 	EACH(a_taken_port_is_refused),
 	EACH(loopback_only_stays_home),
