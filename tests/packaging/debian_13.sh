@@ -20,10 +20,11 @@ if [ ! -e "$root/apus" ]; then
 	git clone --quiet --no-hardlinks . "$root/apus"
 fi
 cp /etc/hosts /etc/resolv.conf "$root/etc/"
-git -C "$root/apus" rm -rfq --ignore-unmatch .
-git ls-files -z | tar --create --null --ignore-failed-read --files-from=- |
-	tar --extract --no-same-owner -C "$root/apus"
-git -C "$root/apus" add --all
+# Git rewrites only the files that differ, so a later call rebuilds exactly what has changed.
+in_copy=(env "GIT_INDEX_FILE=$root/apus/.git/next-index" git "--git-dir=$root/apus/.git" --work-tree=.)
+"${in_copy[@]}" read-tree --empty
+git ls-files -z | "${in_copy[@]}" update-index --add --remove -z --stdin
+git -C "$root/apus" read-tree --reset -u "$("${in_copy[@]}" write-tree)"
 if [ -d "${APUS_ORACLES:-}" ]; then # saves a second download
 	mkdir -p "$root/apus/build-test"
 	cp -aT "$APUS_ORACLES" "$root/apus/build-test/oracles"

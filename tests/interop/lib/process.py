@@ -117,6 +117,7 @@ class Process:
             self.child.stdin.write(text + "\n")
             self.child.stdin.flush()
         except BrokenPipeError:
+            self.close_input()  # Python 3.13 would report the unwritten line when it frees the pipe
             raise Failure(f"{self.name}: closed its input{self._tail()}")
 
     def close_input(self):
