@@ -32,7 +32,7 @@ void apus_ip_config_default(struct apus_ip_config *config)
 
 bool apus_ip_host4(const uint8_t a[4])
 {
-	return a[0] != 0 && a[0] != 127 && a[0] < 224;
+	return a[0] != 0 && a[0] != 127 && a[0] >> 4 != 14 && apus_ip_load32(a) != UINT32_MAX;
 }
 
 bool apus_ip_host6(const uint8_t a[16])
@@ -74,8 +74,10 @@ static const char *wrong_ipv4(const struct apus_ip_config *c)
 		return "the IPv4 prefix must have 1 to 32 bits";
 	if (!apus_ip_host4(c->ipv4) || !is_host_of(c->ipv4, c->ipv4_prefix_bits))
 		return "the IPv4 address cannot be a host's";
+	/* Clouds and container networks give a host a /32 address, and a gateway outside it. */
 	if (gateway &&
-	    (!apus_ip_same_prefix(c->ipv4, c->ipv4_gateway, c->ipv4_prefix_bits) ||
+	    ((c->ipv4_prefix_bits < 32 &&
+	      !apus_ip_same_prefix(c->ipv4, c->ipv4_gateway, c->ipv4_prefix_bits)) ||
 	     !apus_ip_host4(c->ipv4_gateway) || !is_host_of(c->ipv4_gateway, c->ipv4_prefix_bits) ||
 	     memcmp(c->ipv4, c->ipv4_gateway, 4) == 0))
 		return "the IPv4 gateway must be another host on the link";

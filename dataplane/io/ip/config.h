@@ -11,7 +11,8 @@
 /** What is wrong with a configuration, as a sentence; NULL: nothing. */
 const char *apus_ip_config_wrong(const struct apus_ip_config *config);
 
-/** Whether an IPv4 address can be that of another host: not 0/8, 127/8, a group, or above. */
+/** Whether an IPv4 address can be that of another host: not 0/8, 127/8, a group, or the broadcast
+ *  address. As in Linux, 240/4 can; clouds and container networks use it. */
 bool apus_ip_host4(const uint8_t address[4]);
 
 /** Whether an IPv6 address can be that of another host: no group, not ::/96, no mapped IPv4. */

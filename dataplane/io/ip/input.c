@@ -5,6 +5,7 @@
  * Every length is proved here against the frame before anything behind it is read; what the packet says of
  * its length decides, since short frames are padded.
  */
+#include "dataplane/io/ip/config.h"
 #include "dataplane/io/ip/engine.h"
 #include "dataplane/io/ip/flow.h"
 
@@ -121,7 +122,7 @@ static inline enum apus_ip_count source_wrong(const struct apus_ip *ip, const ui
 
 	if (APUS_UNLIKELY(address == ip->ipv4))
 		return APUS_IP_DROP_OWN;
-	if (APUS_LIKELY(from[0] != 0 && from[0] < 224 && from[0] != 127))
+	if (APUS_LIKELY(apus_ip_host4(from)))
 		return address == ip->ipv4_broadcast ? APUS_IP_DROP_SOURCE : APUS_IP_COUNT_MAX;
 	/* Snooping switches ask without an address of their own (RFC 4541 §2.1.1). */
 	return address == 0 && protocol == APUS_IP_PROTO_IGMP ? APUS_IP_COUNT_MAX

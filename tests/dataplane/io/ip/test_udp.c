@@ -114,8 +114,7 @@ static void each_field_broken(void **state)
 		{22, 63, false, APUS_IP_DROP_IP_CHECKSUM},
 		{23, 6, true, APUS_IP_DROP_PROTOCOL}, /* TCP */
 		{26, 224, true, APUS_IP_DROP_SOURCE},
-		{26, 240, true, APUS_IP_DROP_SOURCE},
-		{26, 255, true, APUS_IP_DROP_SOURCE},
+		{26, 239, true, APUS_IP_DROP_SOURCE},
 		{26, 127, true, APUS_IP_DROP_SOURCE},
 		{26, 0, true, APUS_IP_DROP_SOURCE},
 		{29, 255, true, APUS_IP_DROP_SOURCE}, /* the broadcast address */
