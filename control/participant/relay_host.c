@@ -278,6 +278,20 @@ static bool follow_net(struct apus_relay *r)
 	return true;
 }
 
+static void note_missed(const struct apus_stat *stat, void *state)
+{
+	if (strcmp(stat->name, "port.rx_missed") == 0)
+		((struct apus_dp_relay_port_state *)state)->missed = stat->value;
+}
+
+static void pass_on_port_state(struct apus_relay *r)
+{
+	struct apus_dp_relay_port_state state = {.is_deaf = !r->plugin->port_has_carrier(r->port)};
+
+	apus_ctl_domain_visit_port(r->plugin, r->port, note_missed, &state);
+	apus_dp_relay_set_port_state(r->relay, state);
+}
+
 /* True if there is something new to be told about the port. Asking takes system calls, so not at every poll. */
 static bool follow_port(struct apus_relay *r)
 {
@@ -287,6 +301,7 @@ static bool follow_port(struct apus_relay *r)
 	if (!r->port || apus_mono_before(now, r->warning_due))
 		return false;
 	r->warning_due = apus_mono_add(now, WARNING_NS);
+	pass_on_port_state(r);
 	if (!r->plugin->port_warning(r->port, text, sizeof(text)))
 		*text = '\0';
 	if (strcmp(text, r->warning) == 0)

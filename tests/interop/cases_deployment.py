@@ -235,6 +235,37 @@ def stopped_applications():
             site.await_count(sub, "rx.not_rtps queue.rx_ring_full", 200)
 
 
+@case("deployment/applications-hear-of-the-daemons-port")
+def daemons_port():
+    """An application is told of the port's overflow and of its lost device, as if it drove the port itself."""
+    with Site() as site:
+        daemon = site.daemon([*settings("af_packet"), "dpdk.rx_descriptors=500"])
+        sub = site.subscriber(["transport=worker"])
+        site.send("10.77.0.1", sub.port)
+        site.await_count(sub, "rx.not_rtps", 1)
+        daemon.pause()
+        site.send("10.77.0.1", sub.port, 3000, 1000)
+        daemon.resume()
+        site.await_count(sub, "port.rx_missed", 1000)
+        text = str(site.command("top --count 1").wait(code=None))
+        expect("overflow on this host" in text and "raise dpdk.rx_descriptors" in text, text)
+        site.ip("a", "link del va")
+        sub.wait_error("warning: the port of the I/O daemon 'default' has no link")
+        site.plug()
+        sub.wait_error("no longer so: the port of the I/O daemon")
+
+
+@case("deployment/cloud-addresses")
+def cloud_addresses():
+    """The port has a /32 address and a gateway outside it, and its peer's address lies in 240/4."""
+    with Site() as site:
+        site.ip("b", "addr flush dev va", "addr add 240.1.0.2/24 dev va", "route add 10.77.0.1 dev va")
+        sub = site.subscriber([*settings("af_packet"), "dpdk.address=10.77.0.1/32", "dpdk.gateway=240.1.0.2",
+                               "peers=240.1.0.2", "multicast=off"])
+        site.feed()
+        await_samples(sub)
+
+
 @case("deployment/daemon-hangs")
 def daemon_hangs():
     with Site() as site:

@@ -78,6 +78,10 @@ static void report_outages(struct text *t, const struct apus_participant *p)
 	if (hangs)
 		line(t, "warning: the I/O daemon '%s' does not respond; resume or restart it\n",
 		     name);
+	if (apus_dp_relay_queue_outage(meta) == 0 && apus_dp_relay_queue_port_state(meta).is_deaf)
+		line(t,
+		     "warning: the port of the I/O daemon '%s' has no link; the daemon's log says why\n",
+		     name);
 }
 
 static void report_pages(struct text *t, const struct apus_participant *p)
@@ -505,6 +509,14 @@ int apus_visit_stats(struct apus_participant *participant,
 	n += REPORT(security_counters, &one, 1);
 	one = p;
 	n += REPORT(domain_counters, &one, 1);
+	if (p->control->config.queue->kind == APUS_DP_QUEUE_WORKER) {
+		visit(
+			&(struct apus_stat){
+				"port.rx_missed",
+				apus_dp_relay_queue_port_state(p->control->config.queue).missed},
+			user);
+		n++;
+	}
 	return n + apus_ctl_domain_visit_port(p->plugin, p->port, visit, user);
 }
 

@@ -326,6 +326,8 @@ static void open_for(struct apus_dp_relay *relay, struct apus_dp_relay_guest *g,
 					   .ask = ask,
 					   .identity = identity,
 					   .pidfd = open_pidfd(g)};
+	/* Relaxed: this thread has stored it. */
+	c->missed_before = atomic_load_explicit(&relay->port_missed, memory_order_relaxed);
 	c->thread_idx = least_busy(relay)->idx;
 	rc = open_client(relay, c, why, sizeof(why));
 	if (rc == 0 && (rc = answer_open(c)) != 0)
@@ -548,6 +550,14 @@ void apus_dp_relay_destroy(struct apus_dp_relay *relay)
 	free(relay->clients);
 	free(relay->threads);
 	free(relay);
+}
+
+void apus_dp_relay_set_port_state(struct apus_dp_relay *relay,
+				  struct apus_dp_relay_port_state state)
+{
+	/* Relaxed: both pair with note_drops() in serve.c, and publish nothing else. */
+	atomic_store_explicit(&relay->port_missed, state.missed, memory_order_relaxed);
+	atomic_store_explicit(&relay->port_is_deaf, state.is_deaf, memory_order_relaxed);
 }
 
 const struct apus_dp_relay_counters *apus_dp_relay_counters(const struct apus_dp_relay *relay)

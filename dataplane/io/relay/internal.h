@@ -22,6 +22,7 @@ struct apus_dp_relay_client {
 	_Atomic uint32_t pid; /* 0: not known */
 	uint64_t identity;    /* the same for the queues of a process; 0: not known */
 	uint64_t ring_drops;
+	uint64_t missed_before;     /* the port's count when the queue was opened */
 	struct apus_mono drops_due; /* when the kernel is next asked for its drops */
 	uint32_t thread_idx;
 	int fd;    /* of the connection */
@@ -90,6 +91,9 @@ struct apus_dp_relay {
 	struct apus_dp_relay_event events[APUS_DP_RELAY_EVENTS];
 	uint32_t event_first, event_count;
 	_Atomic uint64_t interfaces_generation;
+	/* See apus_dp_relay_set_port_state(). */
+	_Atomic uint64_t port_missed;
+	_Atomic bool port_is_deaf;
 };
 
 /** Notes an event for apus_dp_relay_event(); the oldest makes way. `counter` (may be NULL) goes up. Any thread. */

@@ -69,9 +69,10 @@ struct relay_queue {
 		due;         /* LOST: to look again; ASKED: to give up; OPEN: to check the daemon */
 	uint32_t bursts;     /* received since the last check */
 	uint32_t unanswered; /* checks in a row */
-	uint64_t checked_head;             /* of the outgoing ring at the last check */
-	uint64_t ring_drops, socket_drops; /* as this daemon noted them last */
-	struct apus_counter overflows;
+	uint64_t checked_head;                         /* of the outgoing ring at the last check */
+	uint64_t ring_drops, socket_drops, port_drops; /* as this daemon noted them last */
+	struct apus_counter overflows, port_missed;
+	_Atomic bool port_is_deaf;
 	uint32_t looked; /* receive calls that found nothing since the connection was looked at */
 	void *memory;
 	size_t memory_bytes;
@@ -201,7 +202,7 @@ static int attach(struct relay_queue *r, const struct apus_dp_relay_opened *o, i
 								   : APUS_DP_DATAGRAM_MAX_BYTES;
 	r->ask.is_back = true; /* whenever it asks again */
 	r->state = OPEN;
-	r->ring_drops = r->socket_drops = r->unanswered = 0;
+	r->ring_drops = r->socket_drops = r->port_drops = r->unanswered = 0;
 	r->due = apus_mono_add(apus_mono_now(), CHECK_NS);
 	set_timer(r, CHECK_NS);
 	return 0;
@@ -321,6 +322,11 @@ static void check_daemon(struct relay_queue *r)
 	r->bursts = 0;
 	count_note(r, APUS_DP_RELAY_RING_DROPS, &r->ring_drops, &r->q.counters.rx_ring_full);
 	count_note(r, APUS_DP_RELAY_SOCKET_DROPS, &r->socket_drops, &r->overflows);
+	count_note(r, APUS_DP_RELAY_PORT_DROPS, &r->port_drops, &r->port_missed);
+	/* Relaxed: pairs with apus_dp_relay_queue_port_state(), and publishes nothing else. */
+	atomic_store_explicit(&r->port_is_deaf,
+			      apus_dp_relay_get_note(r->in.shared, APUS_DP_RELAY_PORT_IS_DEAF),
+			      memory_order_relaxed);
 	if (apus_mono_before(now, r->due))
 		return;
 	r->due = apus_mono_add(now, CHECK_NS);
@@ -653,6 +659,14 @@ int apus_dp_relay_queue_outage(struct apus_dp_queue *q)
 {
 	/* Relaxed: see note_outage(). */
 	return atomic_load_explicit(&of(q)->outage, memory_order_relaxed);
+}
+
+struct apus_dp_relay_port_state apus_dp_relay_queue_port_state(struct apus_dp_queue *q)
+{
+	/* Relaxed: see check_daemon(). */
+	const bool is_deaf = atomic_load_explicit(&of(q)->port_is_deaf, memory_order_relaxed);
+
+	return (struct apus_dp_relay_port_state){apus_counter_get(&of(q)->port_missed), is_deaf};
 }
 
 /* So many receive buffers, at 8 KiB each, as a ring. */

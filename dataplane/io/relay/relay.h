@@ -186,7 +186,9 @@ _Static_assert(sizeof(struct apus_dp_addr) <= APUS_SHM_PACKET_WORDS * sizeof(uin
 enum apus_dp_relay_note {
 	APUS_DP_RELAY_RING_DROPS,
 	APUS_DP_RELAY_SOCKET_DROPS,
-	APUS_DP_RELAY_RCVBUF_BYTES
+	APUS_DP_RELAY_RCVBUF_BYTES,
+	APUS_DP_RELAY_PORT_DROPS, /* since the queue was opened, and for any application */
+	APUS_DP_RELAY_PORT_IS_DEAF,
 };
 
 static inline void apus_dp_relay_put_note(struct apus_shm_packets *ring,
@@ -238,6 +240,15 @@ bool apus_dp_relay_queue_changed(struct apus_dp_queue *q);
 /** As far as its receive calls have found out: 0 while it is served, APUS_ENOENT while there is no process,
  *  APUS_ETIMEDOUT while it hangs, else the result with which a successor refuses it. Any thread. */
 int apus_dp_relay_queue_outage(struct apus_dp_queue *q);
+
+/** The state of the daemon's DPDK port. All zero with sockets. */
+struct apus_dp_relay_port_state {
+	uint64_t missed; /* frames that found its receive ring full */
+	bool is_deaf;    /* its link or its device is away */
+};
+
+/** What the queue has learnt of the port since it was opened, about two seconds late. Any thread. */
+struct apus_dp_relay_port_state apus_dp_relay_queue_port_state(struct apus_dp_queue *q);
 
 /* --- the process --------------------------------------------------------------------------------- */
 
@@ -321,6 +332,9 @@ bool apus_dp_relay_event(struct apus_dp_relay *relay, struct apus_dp_relay_event
 /** Other interfaces from now on: groups are joined there, and applications told. The thread of apus_dp_relay_turn(). */
 void apus_dp_relay_set_interfaces(struct apus_dp_relay *relay,
 				  const struct apus_dp_netif *interfaces, uint32_t count);
+/** Passes the port's state on to the applications. The thread of apus_dp_relay_turn(). */
+void apus_dp_relay_set_port_state(struct apus_dp_relay *relay,
+				  struct apus_dp_relay_port_state state);
 const struct apus_dp_relay_counters *apus_dp_relay_counters(const struct apus_dp_relay *relay);
 /** Of thread `idx`; NULL: there is no such thread. */
 const struct apus_dp_relay_thread_counters *

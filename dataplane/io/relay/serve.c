@@ -299,7 +299,7 @@ static bool add_interfaces(struct apus_dp_relay *relay, struct apus_dp_relay_cli
 }
 
 /* An application rings at least once a second. */
-static void note_socket_drops(struct apus_dp_relay_client *c)
+static void note_drops(struct apus_dp_relay *relay, struct apus_dp_relay_client *c)
 {
 	const struct apus_mono now = apus_mono_now();
 
@@ -308,6 +308,12 @@ static void note_socket_drops(struct apus_dp_relay_client *c)
 	c->drops_due = apus_mono_add(now, APUS_NS_PER_SEC / 2);
 	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_SOCKET_DROPS,
 			       apus_dp_queue_overflows(c->queue));
+	/* Relaxed: both pair with apus_dp_relay_set_port_state(). */
+	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_PORT_DROPS,
+			       atomic_load_explicit(&relay->port_missed, memory_order_relaxed) -
+				       c->missed_before);
+	apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_PORT_IS_DEAF,
+			       atomic_load_explicit(&relay->port_is_deaf, memory_order_relaxed));
 }
 
 /* Takes messages off the connection. False: it said nonsense. */
@@ -315,7 +321,7 @@ static bool hear(struct apus_dp_relay *relay, struct apus_dp_relay_client *c)
 {
 	bool failed = false;
 
-	note_socket_drops(c);
+	note_drops(relay, c);
 	for (int i = 0; i < MESSAGES_AT_ONCE; i++) {
 		struct apus_shm_message m;
 		int rc = apus_shm_receive(c->fd, &m);
