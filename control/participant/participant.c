@@ -656,6 +656,8 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 		apus_ctl_security_attach(p);
 	if (rc == 0)
 		rc = apus_ctl_paths_open(p, why, why_bytes);
+	if (p->security)
+		apus_ctl_security_enclose_mirrors(p);
 	if (rc == 0)
 		rc = apus_ctl_membership_check(p, why, why_bytes);
 	apus_ctl_domain_make_self(p);

@@ -69,6 +69,7 @@ static inline bool frame_is_data(const struct frame *f)
 static inline bool frame_address(struct frame *f)
 {
 	const uint32_t at = frame_is_data(f) ? 8 : 4;
+	bool is_from_reader = false;
 	uint32_t reader;
 
 	if (f->bytes < at + 8)
@@ -77,22 +78,20 @@ static inline bool frame_address(struct frame *f)
 	f->writer = apus_wire_load_u32(f->at + at + 4, false);
 	switch (f->at[0]) {
 	case APUS_WIRE_ACKNACK:
-	case APUS_WIRE_NACK_FRAG:
-		f->sender = reader;
-		f->receiver = f->writer;
-		return true;
+	case APUS_WIRE_NACK_FRAG: is_from_reader = true; break;
+	case APUS_WIRE_PROBE: is_from_reader = f->at[1] & 2; break; /* an echo */
 	case APUS_WIRE_DATA:
 	case APUS_WIRE_DATA_FRAG:
 	case APUS_WIRE_HEARTBEAT:
 	case APUS_WIRE_HEARTBEAT_FRAG:
 	case APUS_WIRE_GAP:
 	case APUS_WIRE_TALLY:
-	case APUS_WIRE_PING:
-		f->sender = f->writer;
-		f->receiver = reader;
-		return true;
+	case APUS_WIRE_PING: break;
 	default: return false;
 	}
+	f->sender = is_from_reader ? reader : f->writer;
+	f->receiver = is_from_reader ? f->writer : reader;
+	return true;
 }
 
 static inline bool frame_has_payload(const struct frame *f)
@@ -125,9 +124,14 @@ static inline uint32_t frame_payload_offset(const struct frame *f, uint32_t *has
 	return 0;
 }
 
-/** True for the built-in topics without keys: plain SEDP and liveliness, TypeLookup, NAT keep-alives. */
-static inline bool is_plain_builtin(uint32_t writer)
+/** True for the traffic that has no keys of its own: plain SEDP and liveliness, TypeLookup, NAT
+ *  keep-alives, and the probes between participants. */
+static inline bool frame_is_plain(const struct frame *f)
 {
+	const uint32_t writer = f->writer;
+
+	if (!(writer & EID_BUILTIN))
+		return writer == 0 && f->at[0] == APUS_WIRE_PROBE;
 	return writer == 0x000003c2 || writer == 0x000004c2 || writer == 0x000200c2 ||
 	       writer == 0x000300c3 || writer == 0x000301c3 || writer == APUS_WIRE_EID_KEEPALIVE;
 }

@@ -240,7 +240,7 @@ static enum outcome on_clear(struct opener *x, const struct frame *f)
 	if (!x->participant)
 		return NO_KEY;
 	/* Interop: Cyclone DDS never protects the messages of the plain built-in endpoints. */
-	if ((f->writer & EID_BUILTIN) && is_plain_builtin(f->writer))
+	if (frame_is_plain(f))
 		return lacks_wrapping && x->peer->vendor != APUS_WIRE_VENDOR_CYCLONE
 			       ? REJECTED
 			       : pass_from(x, NULL, f);
@@ -276,6 +276,9 @@ static inline bool on_submessage(struct opener *x, struct frame *f, uint8_t **at
 				    memcmp(f->at + 4, &everyone, sizeof(everyone)) != 0;
 		return pass(x, f) == TAKEN;
 	case APUS_WIRE_INFO_TS: return pass(x, f) == TAKEN;
+	case APUS_WIRE_COPY: /* it numbers the datagram, so the merger must see it even alone */
+		x->has_content |= x->is_wrapped;
+		return (x->s->rtps && !x->is_wrapped) || pass(x, f) == TAKEN;
 	case SEC_PREFIX:
 		if (!take_envelope(f, at, end, &e))
 			return false;

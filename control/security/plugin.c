@@ -482,6 +482,7 @@ const struct apus_sec_plugin apus_sec_plugin_1 = {
 	.destroy = destroy,
 	.poll = poll_peers,
 	.seal = seal_datagrams,
+	.wrap = wrap_datagrams,
 	.open = open_datagram,
 	.describe = describe,
 	.permits = permits,

@@ -79,6 +79,18 @@ struct apus_sec_counters {
 		tx_dropped;
 };
 
+/** Where protected datagrams go. */
+struct apus_sec_output {
+	void (*send)(void *user, const struct apus_dp_tx *tx, int n);
+	void *user;
+	uint32_t limit_bytes; /* a datagram that outgrows it is split */
+	/** seal() protects only payloads and submessages. It leaves room for a COPY and for wrap(), so
+	 *  that the COPY stands inside the protected message. */
+	bool wraps_later;
+};
+
+typedef void apus_sec_seal_fn(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
+			      const struct apus_sec_output *output);
 typedef void apus_sec_text_fn(const char *text, void *user);
 
 /** Each `why` has APUS_SEC_WHY_BYTES. */
@@ -89,10 +101,10 @@ struct apus_sec_plugin {
 	void (*destroy)(struct apus_sec *s);
 	/** Does what is due, and returns when to call again. Also needs the control worker's lock. */
 	struct apus_mono (*poll)(struct apus_sec *s, struct apus_mono now);
-	/** Seals datagrams and passes them to `send`. It splits those that outgrow `limit_bytes`. */
-	void (*seal)(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
-		     uint32_t limit_bytes, void (*send)(void *, const struct apus_dp_tx *, int),
-		     void *user);
+	apus_sec_seal_fn *seal;
+	/** Protects the messages that a seal() with `wraps_later` has sent. Only that call's `send` may
+	 *  call it. */
+	apus_sec_seal_fn *wrap;
 	/** Returns the clear datagram, valid until the next call, or NULL if nothing is left. */
 	const struct apus_dp_rx *(*open)(struct apus_sec *s, uint32_t lane,
 					 const struct apus_dp_rx *rx);

@@ -17,15 +17,14 @@ struct sealer {
 	struct apus_sec *s;
 	struct lane *lane;
 	uint32_t lane_idx, limit_bytes;
-	void (*send)(void *, const struct apus_dp_tx *, int);
-	void *user;
+	const struct apus_sec_output *output;
 	int count;
 	const struct apus_dp_tx *input;
 	const uint8_t *header; /* of the input */
 	struct context wanted, written;
 	const struct local *recent;
-	uint8_t *start, *at; /* the open datagram, or NULL; its end */
-	uint32_t footer_bytes;
+	uint8_t *start, *at;     /* the open datagram, or NULL; its end */
+	uint32_t reserved_bytes; /* for what is added to it later */
 	bool is_wrapped, is_overflow;
 };
 
@@ -98,10 +97,19 @@ uint8_t *seal_for_channel(struct key *key, struct span submessage, uint8_t *out)
 		    (struct audience){0});
 }
 
+/* Writes what precedes the submessages of a protected message, and returns the end. */
+static uint8_t *begin_message(const struct key *key, const uint8_t *header, uint8_t *out)
+{
+	out = text_behind(mempcpy(out, header, APUS_WIRE_HEADER_BYTES), key);
+	put_head(out, APUS_WIRE_INFO_SRC, APUS_WIRE_HEADER_BYTES);
+	put_big(out + 4, 0);
+	return mempcpy(out + 8, header + 4, APUS_WIRE_HEADER_BYTES - 4);
+}
+
 static void send_all(struct sealer *x)
 {
 	if (x->count)
-		x->send(x->user, x->lane->tx, x->count);
+		x->output->send(x->output->user, x->lane->tx, x->count);
 	x->count = 0;
 	x->at = x->lane->sealed;
 }
@@ -112,7 +120,7 @@ static void close_datagram(struct sealer *x)
 
 	if (!x->start)
 		return;
-	if (x->is_wrapped)
+	if (x->is_wrapped && !x->output->wraps_later)
 		x->at = wrap(l->key, x->lane_idx, SRTPS_PREFIX, x->start + APUS_WIRE_HEADER_BYTES,
 			     x->at, audience_of(l, &x->written.dest, 0));
 	x->lane->tx[x->count++].iov[0] = (struct iovec){x->start, (size_t)(x->at - x->start)};
@@ -130,17 +138,17 @@ static void begin_datagram(struct sealer *x, bool is_wrapped)
 	tx->interface_idx = x->input->interface_idx;
 	tx->iov_count = 1;
 	x->start = x->at;
-	x->at = mempcpy(x->at, x->header, APUS_WIRE_HEADER_BYTES);
 	x->written = (struct context){0};
 	x->is_wrapped = is_wrapped;
-	x->footer_bytes = 0;
-	if (!is_wrapped)
-		return;
-	x->footer_bytes = 4 + FOOTER_BYTES + audience_of(l, &x->wanted.dest, 0).count * MAC_BYTES;
-	x->at = text_behind(x->at, l->key);
-	put_head(x->at, APUS_WIRE_INFO_SRC, APUS_WIRE_HEADER_BYTES);
-	put_big(x->at + 4, 0);
-	x->at = mempcpy(x->at + 8, x->header + 4, APUS_WIRE_HEADER_BYTES - 4);
+	x->at = is_wrapped && !x->output->wraps_later
+			? begin_message(l->key, x->header, x->at)
+			: mempcpy(x->at, x->header, APUS_WIRE_HEADER_BYTES);
+	x->reserved_bytes = x->output->wraps_later ? APUS_WIRE_COPY_BYTES : 0;
+	if (is_wrapped)
+		x->reserved_bytes += APUS_WIRE_HEADER_BYTES + INFO_SRC_BYTES +
+				     wrapping_bytes(x->s->rtps & ~ORIGIN) +
+				     audience_of(l, &x->wanted.dest, 0).count * MAC_BYTES -
+				     (uint32_t)(x->at - x->start);
 }
 
 static inline bool needs_dest(const struct sealer *x)
@@ -157,7 +165,7 @@ static inline bool needs_timestamp(const struct sealer *x, const struct frame *f
 static inline size_t length_with(const struct sealer *x, const struct frame *f, size_t bytes)
 {
 	return (size_t)(x->at - x->start) + (needs_dest(x) ? INFO_DST_BYTES : 0) +
-	       (needs_timestamp(x, f) ? INFO_TS_BYTES : 0) + bytes + x->footer_bytes;
+	       (needs_timestamp(x, f) ? INFO_TS_BYTES : 0) + bytes + x->reserved_bytes;
 }
 
 /* Prepares a datagram for a submessage that has `bytes` when it is sealed. */
@@ -213,8 +221,7 @@ static inline const struct local *sender_of(struct sealer *x, const struct frame
 {
 	static const struct local plain;
 
-	if ((f->writer & EID_BUILTIN) &&
-	    (is_plain_builtin(f->writer) || f->writer == EID_SPDP_WRITER))
+	if (frame_is_plain(f) || f->writer == EID_SPDP_WRITER)
 		return &plain;
 	if (!x->recent || x->recent->eid != f->sender)
 		x->recent = table_find(&x->s->locals, number_row(f->sender));
@@ -294,16 +301,64 @@ static void put_datagram(struct sealer *x, const struct apus_dp_tx *tx)
 }
 
 void seal_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
-		    uint32_t limit_bytes, void (*send)(void *, const struct apus_dp_tx *, int),
-		    void *user)
+		    const struct apus_sec_output *output)
 {
 	struct sealer x = {
-		s, &s->lanes[lane], lane, limit_bytes, send, user, .at = s->lanes[lane].sealed};
+		s, &s->lanes[lane], lane, output->limit_bytes, output, .at = s->lanes[lane].sealed};
 
 	pthread_mutex_lock(&x.lane->lock);
 	for (int i = 0; i < n; i++)
 		put_datagram(&x, &tx[i]);
 	close_datagram(&x);
+	if (output->wraps_later) /* wrap_datagrams() relies on the lock */
+		send_all(&x);
 	pthread_mutex_unlock(&x.lane->lock);
 	send_all(&x);
+}
+
+/* With origin authentication a datagram has one destination, and begins with its INFO_DST. */
+static uint8_t *wrap_datagram(const struct local *l, uint32_t lane, const struct apus_dp_tx *tx,
+			      uint8_t *out)
+{
+	uint8_t *first = begin_message(l->key, tx->iov[0].iov_base, out), *end = first;
+	struct apus_prefix dest = everyone;
+
+	for (int i = 0; i < tx->iov_count; i++) {
+		const size_t skipped = i ? 0 : APUS_WIRE_HEADER_BYTES;
+
+		end = mempcpy(end, (uint8_t *)tx->iov[i].iov_base + skipped,
+			      tx->iov[i].iov_len - skipped);
+	}
+	first += *first == APUS_WIRE_COPY ? APUS_WIRE_COPY_BYTES : 0;
+	if (*first == APUS_WIRE_INFO_DST)
+		memcpy(&dest, first + 4, sizeof(dest));
+	return wrap(l->key, lane, SRTPS_PREFIX, out + APUS_WIRE_HEADER_BYTES, end,
+		    audience_of(l, &dest, 0));
+}
+
+void wrap_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
+		    const struct apus_sec_output *output)
+{
+	uint8_t *const buffer = s->lanes[lane].wrapped, *at = buffer;
+	struct apus_dp_tx wrapped[APUS_DP_BURST_MAX];
+	int count = 0;
+
+	if (!s->rtps) {
+		output->send(output->user, tx, n);
+		return;
+	}
+	for (int i = 0; i < n; i++) {
+		uint8_t *start = at;
+
+		at = wrap_datagram(s->participant, lane, &tx[i], start);
+		wrapped[count++] = (struct apus_dp_tx){.to = tx[i].to,
+						       .interface_idx = tx[i].interface_idx,
+						       .iov_count = 1,
+						       .iov = {{start, (size_t)(at - start)}}};
+		if (i == n - 1 || at > buffer + LANE_BUFFER_BYTES / 2) {
+			output->send(output->user, wrapped, count);
+			count = 0;
+			at = buffer;
+		}
+	}
 }

@@ -120,7 +120,7 @@ struct lane {
 	struct apus_dp_rx rx;
 	struct apus_dp_tx tx[APUS_DP_BURST_MAX];
 	uint8_t received[UINT16_MAX + 1], opened[UINT16_MAX + 1], gathered[LANE_BUFFER_BYTES];
-	uint8_t sealed[2 * LANE_BUFFER_BYTES];
+	uint8_t sealed[2 * LANE_BUFFER_BYTES], wrapped[LANE_BUFFER_BYTES];
 };
 
 struct apus_sec {
@@ -240,8 +240,9 @@ void channel_acknowledge(struct channel *c, apus_seq seq);
 /* ---- seal.c and open.c ---- */
 
 void seal_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
-		    uint32_t limit_bytes, void (*send)(void *, const struct apus_dp_tx *, int),
-		    void *user);
+		    const struct apus_sec_output *output);
+void wrap_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
+		    const struct apus_sec_output *output);
 /** Encrypts one submessage of the key exchange to `out`, and returns the end. */
 uint8_t *seal_for_channel(struct key *key, struct span submessage, uint8_t *out);
 const struct apus_dp_rx *open_datagram(struct apus_sec *s, uint32_t lane,

@@ -352,9 +352,6 @@ static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx
 			    .now = now};
 	enum apus_wire_verdict v;
 
-	if (APUS_UNLIKELY(worker->config.unseal) &&
-	    !(rx = worker->config.unseal(worker->config.unseal_user, rx)))
-		return;
 	v = apus_wire_open(&m, rx->bytes, rx->length);
 	if (worker->config.queue->has_timestamps)
 		c.origin.received.ns = rx->received_ns;
@@ -457,15 +454,20 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 	e->next.reader = NULL;
 	e->pausing -= e->pausing > 0;
 	for (int i = 0; i < n; i++) {
+		const struct apus_dp_rx *one = &rx[i];
+
 		if (rx[i].length > largest)
 			largest = rx[i].length;
 		if (rx[i].truncated)
 			apus_counter_add(&w->counters.rx_malformed, 1);
-		e->datagram = rx[i].bytes;
+		if (APUS_UNLIKELY(w->config.unseal) &&
+		    !(one = w->config.unseal(w->config.unseal_user, one)))
+			continue;
+		e->datagram = one->bytes;
 		if (i == 0 && q->place.buffer)
-			interpret_placed(w, rx, &guess, now);
-		else if (!rx[i].truncated)
-			interpret(w, &rx[i], i == n - 1, now);
+			interpret_placed(w, one, &guess, now);
+		else if (!one->truncated)
+			interpret(w, one, i == n - 1, now);
 	}
 	e->datagram = NULL;
 	apus_dp_queue_release(q, rx, n);

@@ -13,8 +13,11 @@ import time
 from pathlib import Path
 
 import cases_dpdk
+import cases_feeds
 import cases_large
+import cases_worker
 from lib import capture
+from lib.network import Network
 from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths, World
 
@@ -32,6 +35,7 @@ KINDS = {
     "authentication": ("NONE",) * 5,
 }
 PATIENCE = 60
+SIZES = "64,65,5000,100001"
 
 
 class Keystore:
@@ -72,8 +76,12 @@ def shapes(store, writer, reader, names="ab", pub=(), sub=()):
 def blobs(store, writer, reader, names, sizes):
     taker = cases_large.start(store.use(names[0]), reader, "sub", "b", sizes)
     giver = cases_large.start(store.use(names[1]), writer, "pub", "a", sizes, "--linger", PATIENCE)
+    await_blobs(taker, giver, sizes)
+
+
+def await_blobs(taker, giver, sizes):
     last = cases_large.expand(sizes)[-1]
-    taker.wait_event(lambda event: event.get("bytes") == last, f"large sample from {writer}", PATIENCE)
+    taker.wait_event(lambda event: event.get("bytes") == last, "the last large sample", PATIENCE)
     cases_large.exact(taker.events, sizes)
     taker.kill()
     giver.kill()
@@ -81,7 +89,7 @@ def blobs(store, writer, reader, names, sizes):
 
 def exchange(peer, kind, *options, loss=0):
     # Fast DDS 2.9.1 signs a payload before it pads it.
-    sizes = "64,5000,100000" if (peer, kind) == ("fastdds", "sign") else "64,65,5000,100001"
+    sizes = "64,5000,100000" if (peer, kind) == ("fastdds", "sign") else SIZES
     with World(two_hosts=True, loss=loss) as world:
         store = Keystore(world, kind, *options)
         path = world.capture() if kind == "sros2" and not options and not loss else None
@@ -101,24 +109,97 @@ for _peer in ("apus", "cyclone", "fastdds"):
 case("security/apus/loss", extended=True)(functools.partial(exchange, "apus", "sros2", loss=5))
 
 
-@case("security/transports", extended=True)
-def transports():
-    with World(two_hosts=True) as world:
-        words = ("-s", "transport=io_uring")
-        shapes(Keystore(world), "apus", "apus", pub=words, sub=words)
-    with cases_dpdk.world_of() as world:
-        shapes(Keystore(world), "apus", "apus", pub=cases_dpdk.config(world, "af_packet"))
+def transport_of(world, name):
+    """The settings of host a."""
+    if name == "dpdk":
+        return cases_dpdk.settings("af_packet")
+    if name == "worker":
+        return list(cases_worker.Behind(world).extra[1::2])
+    return ["transport=" + name]
 
 
-@case("security/multicast-and-filters")
-def multicast_and_filters():
-    with World(two_hosts=True) as world:
-        store, words = Keystore(world, "encrypt-origin"), ("-s", "multicast=on")
-        takers = [(first, store.use("a").sub("apus", "Square", count=0, timeout=PATIENCE, filter=text, extra=words))
-                  for first, text in ((1, None), (1, None), (1, None), (1501, "x > 1500"))]
-        store.use("b").pub("apus", "Square", count=2000, matched=4, keep_all=True, extra=words)
-        for first, taker in takers:
-            equal([s.x for s in taker.stop_at(2000)], list(range(first, 2001)), "samples")
+def transport(name):
+    """Host a has the transport. It writes and reads a multicast feed with a filtered reader, and fragments."""
+    with (cases_dpdk.world_of() if name == "dpdk" else World(two_hosts=True)) as world:
+        store, path = Keystore(world, "encrypt-origin" if name == "socket" else "sros2"), world.capture(host="b")
+        own = {"a": cases_feeds.options("multicast=on", *transport_of(world, name)),
+               "b": cases_feeds.options("multicast=on")}
+        for sender, receiver in ("ab", "ba"):
+            topic = "Secret" + sender
+            takers = [(first, store.use(host).sub("apus", topic, host, count=0, timeout=PATIENCE, filter=text,
+                                                  extra=own[host]))
+                      for host, first, text in ((receiver, 1, None), ("b", 1, None), ("b", 1501, "x > 1500"))]
+            giver = store.use(sender).pub("apus", topic, sender, count=2000, rate=4000, colors=("SECRETRED",),
+                                          matched=3, keep_all=True, extra=own[sender])
+            for first, taker in takers:
+                equal([s.x for s in taker.stop_at(2000) if s.valid], list(range(first, 2001)), "samples")
+            giver.process.stop()
+            taker = cases_large.start(store.use(receiver), "apus", "sub", receiver, SIZES, *own[receiver])
+            giver = cases_large.start(store.use(sender), "apus", "pub", sender, SIZES, "--linger", PATIENCE,
+                                      *own[sender])
+            await_blobs(taker, giver, SIZES)
+        world.stop_captures()
+        for source in ("10.77.0.1", "10.77.0.2"):
+            expect(cases_feeds.count_packets(path, f"ip.src == {source} && ip.dst == 239.255.64.0/18") > 20,
+                   f"{source} has not used multicast")
+        equal(cases_feeds.count_packets(path, "_ws.malformed"), 0, "malformed packets")
+        equal(re.findall(b"SECRETRED|Secret[ab]", Path(path).read_bytes()), [], "readable on the wire")
+
+
+for _name in ("socket", "io_uring", "dpdk", "worker"):
+    case("security/transport-" + _name, extended=_name != "socket")(functools.partial(transport, _name))
+
+
+@case("security/multicast-does-not-reach", extended=True)
+def unreached():
+    with Network() as net:
+        cases_feeds.two_networks(net)
+        cases_feeds.drop(net, "ip daddr 239.255.64.0/18")
+        feed = cases_feeds.Feed(Keystore(net, "encrypt-origin").use("a"), ["multicast=on"], 2)
+        feed.flow(200)
+        feed.expect_whole()
+
+
+def two_networks(kind, multicast):
+    """A best-effort stream loses nothing while one network works, and a peer can join over either."""
+    with Network() as net:
+        cases_feeds.two_networks(net)
+        path = net.record("a", "blue")
+        settings = ["send.paths=2", "send.interfaces=red,blue", "receive.path_skew=1s", "multicast=" + multicast]
+        feed = cases_feeds.Feed(Keystore(net, kind).use("a"), settings, 1 + (multicast == "on"))
+        feed.flow(100)
+        feed.await_top("path 1 ok.*\npath 2 ok")
+        first = feed.numbers()[-1]
+        cases_feeds.drop(net, "iifname red udp dport != 0 numgen random mod 100 < 20")
+        feed.flow(200)
+        for dead in ("blue", "red"):
+            cases_feeds.drop(net, "iifname " + dead)
+            await_more(net.sub("apus", "Feed", count=0, timeout=PATIENCE, extra=cases_feeds.options(*settings)))
+            cases_feeds.drop(net)
+            feed.await_top("path 1 ok.*\npath 2 ok")
+            feed.flow(100)
+        feed.expect_whole(first)
+        net.stop_captures()
+        equal(cases_feeds.count_packets(path, "_ws.malformed"), 0, "malformed packets")
+        expect(b"\0\0RED\0" not in Path(path).read_bytes(), "readable on the wire")
+
+
+for _kind, _multicast in (("sros2", "discovery"), ("encrypt-origin", "on"), ("payloads", "on")):
+    case(f"security/two-networks-{_kind}", extended=_kind != "sros2")(functools.partial(two_networks, _kind, _multicast))
+
+
+def reads_two_networks(peer):
+    with Network() as net:
+        cases_feeds.two_networks(net)
+        store = Keystore(net)
+        feed = cases_feeds.Feed(store.use("a"), ["multicast=on", "send.paths=2"], 2, True)
+        for sub in [store.use("b").sub(peer, "Feed", count=500, linger=0, timeout=PATIENCE) for _ in range(2)]:
+            sub.finish()
+        feed.expect_whole()
+
+
+for _peer in ("cyclone", "fastdds"):
+    case(f"security/{_peer}/reads-two-networks", extended=True)(functools.partial(reads_two_networks, _peer))
 
 
 def stream(world, *words):

@@ -14,11 +14,18 @@
 /* Address validation credits so much to a participant that has completed the handshake. */
 #define HANDSHAKE_CREDIT_BYTES 8192
 
-struct lane {
-	struct apus_dp_queue queue; /* first: what the worker's output sends to */
+/* A queue that has the plug-in protect what it is sent. */
+struct stage {
+	struct apus_dp_queue queue; /* first */
 	struct apus_participant *p;
-	struct apus_dp_worker *worker;
-	uint32_t idx, limit_bytes;
+	uint32_t lane;
+	apus_sec_seal_fn *protect; /* NULL: datagrams pass as they are */
+	struct apus_sec_output output;
+};
+
+/* With two networks, a worker sends to `upper`, which sends to the mirror, which sends to `lower`. */
+struct lane {
+	struct stage upper, lower;
 };
 
 struct apus_ctl_security_link {
@@ -26,6 +33,8 @@ struct apus_ctl_security_link {
 	uint8_t self[APUS_WIRE_RECORD_PAYLOAD_MAX]; /* our announcement */
 	size_t self_bytes;
 	bool has_new_self;
+	struct apus_dp_queue
+		*control_entry; /* the control worker's mirror, or else its lower stage */
 	struct lane lanes[];
 };
 
@@ -69,7 +78,7 @@ static void announce(void *user, const struct apus_dp_addr *to)
 	struct apus_dp_queue *queue = out->queue;
 
 	apus_dp_out_flush(out);
-	out->queue = p->control_exit;
+	out->queue = p->security_link->control_entry;
 	apus_ctl_domain_ops(p).announce(p, to, &key, p->security_link->self,
 					p->security_link->self_bytes, false);
 	apus_dp_out_flush(out);
@@ -80,10 +89,13 @@ static void send_unsealed(void *user, const struct apus_dp_addr *to, const uint8
 			  size_t count)
 {
 	const struct apus_participant *p = user;
+	struct stage *stage = &p->security_link->lanes[0].lower;
 	const struct apus_dp_tx tx = {
 		.to = *to, .interface_idx = -1, .iov_count = 1, .iov = {{(void *)bytes, count}}};
 
-	(void)apus_dp_queue_tx(p->control->config.queue, &tx, 1);
+	stage->protect = NULL;
+	(void)apus_dp_queue_tx(p->security_link->control_entry, &tx, 1);
+	stage->protect = p->security_ops->seal;
 }
 
 static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
@@ -174,10 +186,6 @@ int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_byt
 			"DDS Security cannot authenticate what a Discovery Server relays; list the hosts as peers instead");
 		return APUS_ENOTSUP;
 	}
-	if (p->config.send_paths > 1) {
-		snprintf(why, why_bytes, "DDS Security needs send.paths = 1");
-		return APUS_ENOTSUP;
-	}
 	rc = load(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
@@ -207,46 +215,72 @@ static void send_sealed(void *queue, const struct apus_dp_tx *tx, int n)
 	(void)apus_dp_queue_tx(queue, tx, n);
 }
 
-static int seal(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
+static int protect(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 {
-	const struct lane *l = (void *)queue;
+	const struct stage *stage = (void *)queue;
 
-	l->p->security_ops->seal(l->p->security, l->idx, tx, n, l->limit_bytes, send_sealed,
-				 l->worker->config.queue);
+	if (stage->protect)
+		stage->protect(stage->p->security, stage->lane, tx, n, &stage->output);
+	else
+		send_sealed(stage->output.user, tx, n);
 	return n;
 }
 
-static const struct apus_dp_rx *unseal(void *lane, const struct apus_dp_rx *rx)
+static const struct apus_dp_rx *unseal(void *user, const struct apus_dp_rx *rx)
 {
-	const struct lane *l = lane;
+	const struct stage *stage = user;
 
-	return l->p->security_ops->open(l->p->security, l->idx, rx);
+	return stage->p->security_ops->open(stage->p->security, stage->lane, rx);
+}
+
+static struct apus_dp_worker *worker_of(const struct apus_participant *p, uint32_t lane)
+{
+	return lane ? p->workers[lane - 1] : p->control;
 }
 
 void apus_ctl_security_attach(struct apus_participant *p)
 {
-	static const struct apus_dp_queue_ops ops = {.tx = seal};
+	static const struct apus_dp_queue_ops ops = {.tx = protect};
 
 	for (uint32_t i = 0; i <= p->worker_count; i++) {
-		struct apus_dp_worker *w = i ? p->workers[i - 1] : p->control;
+		struct apus_dp_worker *w = worker_of(p, i);
 		struct apus_dp_queue *real = w->config.queue;
-		struct lane *l = &p->security_link->lanes[i];
+		struct stage *lower = &p->security_link->lanes[i].lower;
 
-		*l = (struct lane){.queue = {.ops = &ops,
-					     .mtu_bytes = real->mtu_bytes,
-					     .is_memory = real->is_memory},
-				   .p = p,
-				   .worker = w,
-				   .idx = i,
-				   .limit_bytes = w->out.pack_bytes};
+		*lower = (struct stage){.queue = {.ops = &ops,
+						  .mtu_bytes = real->mtu_bytes,
+						  .is_memory = real->is_memory},
+					.p = p,
+					.lane = i,
+					.protect = p->security_ops->seal,
+					.output = {send_sealed, real, w->out.pack_bytes}};
 		/* Payloads pass through the plug-in, so the device neither reads nor writes slots. */
 		real->attached_max = real->place_min_bytes = 0;
 		w->out.pack_bytes -= p->seal_message_bytes;
-		w->out.queue = &l->queue;
+		w->out.queue = &lower->queue;
 		w->config.unseal = unseal;
-		w->config.unseal_user = l;
+		w->config.unseal_user = lower;
 	}
 	p->control_exit = p->control->out.queue;
+}
+
+/* Sealing may split a datagram, so it precedes the mirror's numbering. The protection of the message
+ * follows the numbering, so that it covers the COPY and stays the first submessage. */
+void apus_ctl_security_enclose_mirrors(struct apus_participant *p)
+{
+	p->security_link->control_entry = p->control->out.queue;
+	for (uint32_t i = 1; i <= p->worker_count; i++) {
+		struct apus_dp_out *out = &worker_of(p, i)->out;
+		struct lane *l = &p->security_link->lanes[i];
+
+		if (out->queue == &l->lower.queue)
+			continue;
+		l->upper = l->lower;
+		l->upper.output.user = out->queue;
+		l->upper.output.wraps_later = true;
+		l->lower.protect = p->security_ops->wrap;
+		out->queue = &l->upper.queue;
+	}
 }
 
 void apus_ctl_security_close(struct apus_participant *p)

@@ -11,6 +11,8 @@
 int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_bytes);
 /** Puts the plug-in between the workers and their queues, before anything is sent. */
 void apus_ctl_security_attach(struct apus_participant *p);
+/** Follows apus_ctl_paths_open(), which may have put mirrors between the workers and the plug-in. */
+void apus_ctl_security_enclose_mirrors(struct apus_participant *p);
 /** For any participant, after its workers are gone. */
 void apus_ctl_security_close(struct apus_participant *p);
 /** Returns when to call again. Needs the control worker's lock. */

@@ -140,7 +140,7 @@ static void send_probe(const struct apus_participant *p, const struct apus_dp_ad
 
 	apus_wire_begin(&builder, bytes, sizeof(bytes), &p->prefix);
 	(void)apus_wire_probe(&builder, probe);
-	(void)apus_dp_queue_tx(p->control->config.queue, &tx, 1);
+	(void)apus_dp_queue_tx(p->control_exit, &tx, 1);
 }
 
 static void note_echo(struct apus_ctl_paths *s, struct host *h, int k)

@@ -290,7 +290,8 @@ struct datagram rig_seal(int from, uint32_t lane, const struct datagram *clear)
 				      .iov = {{(void *)clear->bytes, clear->length}}};
 	struct datagram d = {.length = 0};
 
-	ops->seal(nodes[from].s, lane, &tx, 1, sizeof(d.bytes), keep, &d);
+	ops->seal(nodes[from].s, lane, &tx, 1,
+		  &(struct apus_sec_output){keep, &d, sizeof(d.bytes)});
 	return d;
 }
 
