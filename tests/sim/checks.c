@@ -34,6 +34,7 @@ const struct check_name check_names[CHECKS] = {
 	[MULTICAST_STOPS] = {"multicast-stops", "streams go on when only multicast fails"},
 	[FILTER_COST] = {"filter-cost", "a writer filters despite a liveliness lease or multicast"},
 	[BYSTANDERS] = {"bystanders", "a node receives only the topics that it reads"},
+	[SECRECY] = {"secrecy", "all traffic leaves with the protection that the governance names"},
 };
 
 bool fail(enum check check, const struct item *item, const char *format, ...)

@@ -205,6 +205,8 @@ static void check_memory(void)
 	/* Of this, over 3 MiB are address space for the longest filter, which no scene touches. */
 	int64_t allowed = scene.count[NODE] * (5376 * KIB + scene.count[NODE] * 32 * KIB);
 
+	/* Each worker has buffers for the plug-in, and each peer a certificate and keys. */
+	allowed += scene.all.secure * scene.count[NODE] * (2048 + scene.count[NODE] * 256) * KIB;
 	EACH (WRITER, w)
 		allowed += (1 + count_of(w->parent, READER)) *
 			   (256 * KIB + 4 * MIN(w->count + w->preload + w->keys + 64, 65536) *
@@ -277,6 +279,7 @@ void check_leaks(void)
 	/* The simulator keeps its threads, its files and the text of the samples. */
 	int64_t allowed = 256 * KIB + scene.item_count * 8 * KIB + scene.count[NODE] * 32 * KIB;
 
+	allowed += scene.all.secure * 128 * KIB; /* OpenSSL's caches */
 	EACH (TOPIC, topic)
 		allowed += topic->large;
 	EACH (NODE, node)

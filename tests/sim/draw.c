@@ -6,11 +6,14 @@
  * conditions of the tight checks, and those with many reach the combinations. No call has two draws
  * among its arguments, so that every compiler gives the same scene.
  */
+#include "tests/sim/security/keystore.h"
 #include "tests/sim/scene.h"
 
 #include <stdio.h>
 
 #define NODES_DRAWN 8
+/* A secured scene costs several times as much as another. */
+#define SECURE_EVERY 8
 /* Payload bytes of one writer. This keeps a seed cheap. */
 #define VOLUME_BYTES 600000
 
@@ -37,7 +40,7 @@ enum feature {
 static struct {
 	uint64_t random;
 	FILE *out;
-	bool is_real, has[FEATURES];
+	bool is_real, is_secure, has[FEATURES];
 	int64_t span_ns, node_count;
 	int64_t crashed, crash_ns; /* -1: no node crashes */
 	bool restarts;             /* as node number node_count */
@@ -118,6 +121,8 @@ static void draw_node(int64_t idx)
 		word("host=0");
 	else if (!draw.is_real)
 		draw_link();
+	if (draw.is_secure)
+		number("enclave", below(2));
 	if (idx > 0 && idx != draw.crashed && with(CHURN, 30))
 		span("start", moment());
 	if (with(THREADS, 30))
@@ -275,6 +280,26 @@ static void draw_fault(void)
 	span("for", draw.is_real || chance(60) ? moment() : PICK(SECOND, 4 * SECOND, 25 * SECOND));
 }
 
+/* Only one side's lease ends, so the other side still has the old session at the new handshake. */
+static void draw_one_sided_outage(void)
+{
+	const int64_t node = below(draw.node_count);
+
+	fprintf(draw.out, " \noutage node=%jd", node);
+	number("to", (node + 1 + below(draw.node_count - 1)) % draw.node_count);
+	span("at", moment() / 2);
+	span("for", PICK(19, 21, 23, 25, 45, 70) * SECOND);
+}
+
+static void draw_governance(void)
+{
+	word("secure=1");
+	number("protect_messages", PICK(NONE, SIGN, ENCRYPT, ENCRYPT, 3, 4));
+	number("protect_submessages", PICK(NONE, NONE, SIGN, ENCRYPT, ENCRYPT, 3, 4));
+	number("protect_payloads", PICK(NONE, NONE, SIGN, ENCRYPT));
+	number("protect_discovery", PICK(NONE, SIGN, ENCRYPT, ENCRYPT, 4));
+}
+
 static void draw_defaults(uint64_t seed)
 {
 	number("seed", (int64_t)seed);
@@ -286,6 +311,8 @@ static void draw_defaults(uint64_t seed)
 	/* Most of the real time of a short scene goes into touching receive buffers. */
 	if (chance(80))
 		word("rx.buffers=16");
+	if (draw.is_secure)
+		draw_governance();
 	if (draw.is_real)
 		return;
 	if (chance(25))
@@ -302,12 +329,14 @@ void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
 
 	draw.random = mix(seed);
 	draw.is_real = is_real;
+	draw.is_secure = keystore_exists && seed % SECURE_EVERY == 0;
 	draw.out = fmemopen(text_out, text_bytes, "w");
 	if (!draw.out)
 		die("no memory");
 	density = (int)PICK(15, 40, 55, 75);
 	for (int i = 0; i < FEATURES; i++)
 		draw.has[i] = chance(density + (i == FAULTS || i == LOSS ? 10 : 0));
+	draw.has[FAULTS] |= draw.is_secure && chance(40);
 	draw.span_ns = is_real ? PICK(20 * MS, 100 * MS)
 			       : PICK(2 * MS, 20 * MS, 20 * MS, 300 * MS, 300 * MS, 3 * SECOND,
 				      40 * SECOND);
@@ -321,6 +350,8 @@ void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
 	if (draw.restarts) {
 		fprintf(draw.out, " \nnode host=%jd", draw.crashed);
 		span("start", draw.crash_ns + moment() / 4);
+		if (draw.is_secure)
+			number("enclave", below(2));
 	}
 	for (int64_t i = PICK(1, 1, 1, 2, 3); i > 0; i--)
 		draw_topic();
@@ -332,5 +363,7 @@ void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
 	}
 	for (int i = 0; i < 3 && with(FAULTS, i || draw.crashed >= 0 ? 40 : 100); i++)
 		draw_fault();
+	if (draw.is_secure && !is_real && with(FAULTS, 40))
+		draw_one_sided_outage();
 	fclose(draw.out);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command line of the simulator. Each scene runs in a process of its own. */
 #include "tests/sim/checks.h"
+#include "tests/sim/security/keystore.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -86,6 +87,8 @@ static bool run_scene(void)
 	if (!failed)
 		failed = mmap(NULL, sizeof(*failed), PROT_READ | PROT_WRITE,
 			      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (strstr(text, "secure=1"))
+		world_prepare_security();
 	fflush(stdout);
 	child = failed == MAP_FAILED ? -1 : stays_in_process ? 0 : fork();
 	if (child == 0) {
@@ -222,6 +225,7 @@ int main(int argc, char **argv)
 	}
 	if (run_count > 1)
 		print_summary();
+	keystore_remove();
 	/* A sanitizer's check at exit would call the wrappers outside any scene. */
 	_exit(failed_count > 0);
 }

@@ -4,18 +4,25 @@ if get_option('b_sanitize').contains('thread')
   subdir_done()
 endif
 sim_args = ['-O2', '-Wno-unused-parameter'] # the wrappers keep the signatures of the C library
-sim_scenes = declare_dependency(dependencies: apus_internal_dep, link_args: '-Wl,--wrap=apus_dp_writer_create',
+sim_security = []
+if have_security
+  sim_security = declare_dependency(compile_args: '-DHAVE_SECURITY', link_with: [security_rig, security_lib],
+    dependencies: security_deps, link_args: ['-Wl,--wrap=dlopen', '-Wl,--wrap=dlsym'])
+endif
+sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
+  link_args: '-Wl,--wrap=apus_dp_writer_create',
   link_whole: static_library('sim_scenes',
-    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'ledger.c', 'main.c', 'node.c', 'play.c',
-    'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c',
-    include_directories: root, c_args: sim_args))
+    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'security/keystore.c', 'ledger.c', 'main.c', 'node.c',
+    'play.c', 'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c',
+    include_directories: root, c_args: sim_args, dependencies: sim_security))
 
 sim_wraps = []
 foreach name : [
   '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_lock_wait', 'apus_quick_clock_sync',
   'bind', 'clock_gettime', 'clock_nanosleep', 'close', 'connect', 'epoll_create1', 'epoll_ctl', 'epoll_wait',
   'eventfd', 'eventfd_read', 'eventfd_write', 'fcntl64', 'freeifaddrs', 'getaddrinfo', 'getifaddrs', 'getpid',
-  'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'nanosleep', 'poll', 'ppoll', 'prctl',
+  'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'key_create', 'nanosleep', 'poll',
+  'ppoll', 'prctl',
   'pthread_cond_broadcast', 'pthread_cond_clockwait', 'pthread_cond_signal', 'pthread_cond_timedwait',
   'pthread_cond_wait', 'pthread_create', 'pthread_detach', 'pthread_getcpuclockid', 'pthread_join',
   'pthread_mutex_lock', 'pthread_mutex_trylock', 'pthread_mutex_unlock', 'pthread_self',
@@ -29,7 +36,7 @@ endforeach
 # The users of udp/calls.h make their system calls inline. These copies replace them in the archive.
 sim_socket_users = files('../../dataplane/io/udp/gro.c', '../../dataplane/io/udp/send.c',
   '../../dataplane/io/udp/socket.c')
-sim = executable('sim', 'packets.c', 'world_virtual.c', sim_socket_users,
+sim = executable('sim', 'security/cipher.c', 'packets.c', 'security/unseal.c', 'world_virtual.c', sim_socket_users,
   'kernel/files.c', 'kernel/network.c', 'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
   c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + '-Wl,-z,now')
 sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)
@@ -38,6 +45,9 @@ sim_is_slow = get_option('b_sanitize') != 'none'
 test('sim-itself', find_program('test_sim.py'), args: sim, suite: 'unit', timeout: 300)
 test('sim-shm', sim_shm, args: ['--seed', sim_is_slow ? '1-20' : '1-100'], suite: ['stress', 'crash'], timeout: 600)
 test('sim-scenes', sim, args: ['--file', files('scenes.txt')], suite: 'unit', timeout: 600)
+if have_security
+  test('sim-secure-scenes', sim, args: ['--file', files('security/scenes.txt')], suite: 'unit', timeout: 600)
+endif
 # A seed takes about 20 ms, and ten times that under a sanitizer.
 foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-1000', '1001-2000', '2001-3000']
   test('sim-seeds-' + seeds, sim, args: ['--seed', seeds], suite: ['unit', 'slow'], timeout: 900)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The application on a node: one participant, and a thread for each of its items. */
 #include "tests/sim/checks.h"
+#include "tests/sim/security/keystore.h"
 
 #include <apus/request.h>
 
@@ -401,6 +402,8 @@ static struct apus_participant *create_participant(const struct item *node)
 			die("%s", why);
 	}
 	apus_config_set(config, "stats.socket", "off", NULL, 0);
+	apus_config_set(config, "security.enclave",
+			scene.all.secure ? keystore_enclave(node->enclave) : "none", NULL, 0);
 	world_configure(config);
 	if (apus_participant_create(config, &participant, why, sizeof(why)) != 0)
 		die("node %d: %s", node->idx, why);
@@ -426,6 +429,12 @@ static void drive(const struct actor *a)
 		else
 			world_spend(US);
 	}
+}
+
+static void check_counter(const struct apus_stat *counter, void *node)
+{
+	check(SECRECY, !counter->value || strcmp(counter->name, "security.tx_dropped") != 0, node,
+	      "it could not protect %ju submessages", counter->value);
 }
 
 void *node_main(void *argument)
@@ -456,6 +465,8 @@ void *node_main(void *argument)
 		world_await(ENDING, NEVER);
 	if (options.counters)
 		apus_visit_stats(participant, print_counter, argument);
+	if (scene.all.secure)
+		apus_visit_stats(participant, check_counter, argument);
 	apus_participant_destroy(participant);
 	free(actors);
 	record_of(node)->state = GONE;

@@ -3,6 +3,7 @@
 #include "tests/sim/packets.h"
 
 #include "tests/sim/checks.h"
+#include "tests/sim/security/unseal.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -20,7 +21,8 @@ enum {
 	NACK_FRAG = 18,
 	HEARTBEAT_FRAG,
 	DATA = 21,
-	DATA_FRAG
+	DATA_FRAG,
+	SEC_PREFIX = 0x31
 };
 
 struct submessage {
@@ -114,8 +116,9 @@ static bool takes_part(const struct item *topic, int node)
 }
 
 /* A datagram counts for the topic of its first sample, or else for the first topic that it names. */
-static void book(const struct packet *packet, enum fate fate, const struct process *process)
+static void book(const struct packet *sealed, enum fate fate, const struct process *process)
 {
+	const struct packet *packet = unseal(sealed);
 	const uint8_t *source = packet->bytes + 8, *destination = source;
 	struct traffic *owner = NULL;
 	int64_t *count = NULL;
@@ -144,7 +147,7 @@ static void book(const struct packet *packet, enum fate fate, const struct proce
 	}
 	if (owner && fate == FATE_SENT) {
 		++*count;
-		owner->wire_bytes += sim_wire_bytes(packet);
+		owner->wire_bytes += sim_wire_bytes(sealed);
 	}
 }
 
@@ -170,6 +173,7 @@ static void print_submessage(const struct submessage *s)
 	switch (s->id) {
 	case INFO_TS:
 	case INFO_DST: break;
+	case SEC_PREFIX: printf(" KEYS"); break;
 	case DATA: printf(" D%jd", seq_at(s, 12)); break;
 	case DATA_FRAG: printf(" D%jd.%jd", seq_at(s, 12), field(s, 20, 4)); break;
 	case HEARTBEAT:
@@ -209,6 +213,7 @@ static void print_packet(const struct packet *packet, enum fate fate)
 		printf("%d",
 		       is_group || is_local ? packet->host : (int)(packet->to.ip - FIRST_ADDRESS));
 	printf("%s:%u %u B", is_group ? "*" : "", packet->to.port, packet->length);
+	packet = unseal(packet);
 	for (struct submessage s = {0}; next_submessage(packet, &s);) {
 		const uint8_t *id = writer_id(&s);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leads a run through its phases: starts the nodes, brings on the faults, and calls the checks. */
 #include "tests/sim/checks.h"
+#include "tests/sim/security/keystore.h"
 
 #include <stdio.h>
 
@@ -176,6 +177,9 @@ static void *conduct(void *unused)
 void play(uint64_t *failed_out)
 {
 	verdict = failed_out;
+	if (scene.all.secure)
+		keystore_govern(scene.all.protect_messages, scene.all.protect_submessages,
+				scene.all.protect_payloads, scene.all.protect_discovery);
 	samples_init();
 	ledger_init();
 	world_run(conduct);

@@ -36,6 +36,13 @@ static const struct key {
 	 "first sequence number of each writer"},
 	{"settle", AT(settle), 0, "1ms", 0, 3600 * SECOND,
 	 "pause between the first matches and time 0"},
+	{"secure", AT(secure), 0, "0", 0, 1, "all nodes use DDS Security"},
+	{"protect_messages", AT(protect_messages), 0, "2", 0, 4,
+	 "0: none; 1: sign; 2: encrypt; 3 and 4: those with origin authentication"},
+	{"protect_submessages", AT(protect_submessages), 0, "2", 0, 4, "likewise"},
+	{"protect_payloads", AT(protect_payloads), 0, "0", 0, 2, "likewise"},
+	{"protect_discovery", AT(protect_discovery), 0, "2", 0, 4, "likewise, and liveliness"},
+	{"enclave", AT(enclave), OF(NODE), "0", 0, 1, "which of two certificates it has"},
 	{"host", AT(host), OF(NODE), "-1", -1, NODES_MAX - 1,
 	 "the node whose host and link it shares"},
 	{"link", AT(link.up_bps), OF(NODE), "10G", 1000, NEVER,
@@ -263,6 +270,6 @@ void scene_print_keys(void)
 					printf(" %s", kind_names[kind]);
 			puts(":");
 		}
-		printf("  %12s=%-6s %s\n", key->name, key->initial, key->meaning);
+		printf("  %19s=%-6s %s\n", key->name, key->initial, key->meaning);
 	}
 }

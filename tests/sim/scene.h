@@ -43,8 +43,9 @@ struct item {
 	struct words settings, expectations;
 
 	int64_t seed, mtu, wake, first_seq, settle, after;
+	int64_t secure, protect_messages, protect_submessages, protect_payloads, protect_discovery;
 	struct link link;
-	int64_t host, node, start, leave;
+	int64_t host, enclave, node, start, leave;
 	int64_t size, large, large_share, keys, ends, fixed, readers, exclusive, liveliness;
 	int64_t reliable, durable, depth, max_samples, declared;
 	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,

@@ -14,6 +14,8 @@ extern struct options {
 
 extern const bool world_is_real;
 
+/** Creates the keystore, outside any scene. */
+void world_prepare_security(void);
 /** Runs `conduct`, which ends with world_end(). */
 __attribute__((noreturn)) void world_run(void *(*conduct)(void *));
 __attribute__((noreturn)) void world_end(void);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scene in real processes on this host, which exchange samples in shared memory; see world.h. */
 #include "tests/sim/checks.h"
+#include "tests/sim/security/keystore.h"
 
 #include <ftw.h>
 #include <signal.h>
@@ -15,6 +16,11 @@ const bool world_is_real = true;
 
 static pid_t pids[NODES_MAX];
 static char directory[] = "/tmp/apus-sim-XXXXXX";
+
+void world_prepare_security(void)
+{
+	keystore_create();
+}
 
 void world_run(void *(*conduct)(void *))
 {

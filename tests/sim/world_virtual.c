@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scene on the virtual kernel; see world.h. */
 #include "base/fresh.h"
+#include "tests/sim/security/cipher.h"
+#include "tests/sim/security/keystore.h"
 #include "tests/sim/packets.h"
 #include "tests/sim/world.h"
 
@@ -15,6 +17,14 @@ const bool world_is_real = false;
 
 static struct process processes[NODES_MAX];
 
+/* Each scene starts with the same keystore and the same random numbers, whatever ran before it. */
+void world_prepare_security(void)
+{
+	cipher_seed(0);
+	keystore_create();
+	cipher_seed(0);
+}
+
 void world_run(void *(*conduct)(void *))
 {
 	sim_network.host_count = scene.count[NODE];
@@ -24,6 +34,8 @@ void world_run(void *(*conduct)(void *))
 		sim_network.hosts[node->idx].link = node->link;
 		processes[node->idx] = (struct process){node->idx, (int)node->host};
 	}
+	if (scene.all.secure)
+		cipher_seed((uint64_t)scene.all.seed);
 	ledger->zero_ns = sim_now;
 	sim_boot((uint64_t)scene.all.seed, scene.all.wake, conduct);
 }
@@ -115,5 +127,5 @@ int64_t world_heap_bytes(void)
 {
 	const struct mallinfo2 heap = mallinfo2();
 
-	return (int64_t)(heap.uordblks + heap.hblkhd + apus_fresh_mapped());
+	return (int64_t)(heap.uordblks + heap.hblkhd + apus_fresh_mapped()) - keystore_heap_bytes();
 }

@@ -74,21 +74,32 @@ void rig_replace(const char *path, const char *from, const char *to)
 	free(text);
 }
 
-void rig_govern(uint8_t rtps, uint8_t metadata, uint8_t data)
+void rig_govern_all(uint8_t rtps, uint8_t metadata, uint8_t data, uint8_t discovery)
 {
-	static const char *const defaults[] = {"ENCRYPT</rtps", "ENCRYPT</metadata", "NONE</data"};
-	const uint8_t kinds[] = {rtps, metadata, data};
+	static const char *const defaults[] = {"ENCRYPT</rtps", "ENCRYPT</metadata", "NONE</data",
+					       "ENCRYPT</discovery", "ENCRYPT</liveliness"};
+	const uint8_t kinds[] = {rtps, metadata, data, discovery, discovery};
+	const char *path = "enclaves/governance.xml";
 	char text[80];
 
-	unlink("enclaves/governance.xml");
+	unlink(path);
 	unlink("enclaves/governance.p7s");
 	KEYS("create", ".");
-	for (int i = 0; i < 3; i++) {
+	for (size_t i = 0; i < sizeof(kinds); i++) {
 		snprintf(text, sizeof(text), "%s%s", protection_name(kinds[i]),
 			 strchr(defaults[i], '<'));
-		rig_replace("enclaves/governance.xml", defaults[i], text);
+		rig_replace(path, defaults[i], text);
+	}
+	if (!discovery) {
+		rig_replace(path, "true</enable_discovery", "false</enable_discovery");
+		rig_replace(path, "true</enable_liveliness", "false</enable_liveliness");
 	}
 	KEYS("sign", ".");
+}
+
+void rig_govern(uint8_t rtps, uint8_t metadata, uint8_t data)
+{
+	rig_govern_all(rtps, metadata, data, PROTECTED | ENCRYPTED);
 }
 
 /* ---- the host ---- */

@@ -35,6 +35,8 @@ int rig_close(void **state);
 void rig_keys(char **words);
 /** Replaces the first occurrence of a text in a file. */
 void rig_replace(const char *path, const char *from, const char *to);
+/** Signs a governance with these protection kinds. Without `discovery`, that is ENCRYPT. */
+void rig_govern_all(uint8_t rtps, uint8_t metadata, uint8_t data, uint8_t discovery);
 void rig_govern(uint8_t rtps, uint8_t metadata, uint8_t data);
 
 void rig_start(void);
