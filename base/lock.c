@@ -17,11 +17,11 @@
 /* Between two attempts on a kernel without priority-inheritance futexes. */
 #define RETRY_NS 50000
 
-_Thread_local uint32_t apus_lock_thread;
+_Thread_local struct apus_lock_thread apus_lock_thread;
 
 static void forget_thread(void)
 {
-	apus_lock_thread = 0;
+	apus_lock_thread.id = 0;
 }
 
 __attribute__((constructor)) static void watch_forks(void)
@@ -36,8 +36,8 @@ uint32_t apus_lock_learn_thread(void)
 	/* The kernel's ABI puts the thread id into the id of the thread's CPU clock. The C library
 	 * knows that id, so even a thread's first write or take needs no system call. */
 	pthread_getcpuclockid(pthread_self(), &clock);
-	apus_lock_thread = ~(uint32_t)clock >> 3;
-	return apus_lock_thread;
+	apus_lock_thread.id = ~(uint32_t)clock >> 3;
+	return apus_lock_thread.id;
 }
 
 static bool spin_for(struct apus_lock *lock)
@@ -56,7 +56,7 @@ static bool sleep_for(struct apus_lock *lock)
 	if (syscall(SYS_futex, &lock->word, FUTEX_LOCK_PI_PRIVATE, 0, NULL, NULL, 0) < 0)
 		syscall(SYS_nanosleep, &(struct timespec){0, RETRY_NS}, NULL);
 	/* K1 for a lock that the kernel handed over: seq_cst, pairs with K3 and K4. */
-	return (atomic_fetch_or(&lock->word, 0) & FUTEX_TID_MASK) == apus_lock_thread;
+	return (atomic_fetch_or(&lock->word, 0) & FUTEX_TID_MASK) == apus_lock_thread.id;
 }
 
 void apus_lock_wait(struct apus_lock *lock)

@@ -24,9 +24,14 @@ struct apus_lock {
 	_Atomic uint32_t waiters; /* threads in apus_lock_wait() */
 };
 
-/** The id of the calling thread, or 0 before its first lock. No variable of the library may use the
- *  initial-exec model: that makes all thread-local storage static, and dlopen() then fails. */
-extern _Thread_local uint32_t apus_lock_thread __attribute__((visibility("hidden")));
+/** One variable, because each costs a call to find. No variable of the library may use the initial-exec
+ *  model: that makes all thread-local storage static, and dlopen() then fails. */
+struct apus_lock_thread {
+	uint32_t id;           /* 0 before the thread's first lock */
+	uint32_t shared_takes; /* since its last collision; see lock_share.h */
+};
+
+extern _Thread_local struct apus_lock_thread apus_lock_thread __attribute__((visibility("hidden")));
 
 /* The slow paths of the calls below. */
 APUS_COLD uint32_t apus_lock_learn_thread(void);
@@ -36,7 +41,7 @@ APUS_COLD void apus_lock_hand_over(struct apus_lock *lock);
 /** Returns the kernel's id of the calling thread. */
 static inline uint32_t apus_thread_id(void)
 {
-	return APUS_LIKELY(apus_lock_thread) ? apus_lock_thread : apus_lock_learn_thread();
+	return APUS_LIKELY(apus_lock_thread.id) ? apus_lock_thread.id : apus_lock_learn_thread();
 }
 
 /** Takes the lock if it is free. */

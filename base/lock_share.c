@@ -17,7 +17,7 @@
 /* The longest sleep, however many threads flood. */
 #define SLICES_MAX 16
 
-_Thread_local struct apus_lock_habit apus_lock_habit;
+static _Thread_local struct apus_lock_habit own_habit;
 
 /* Single measurements are noisy, so the majority decides. Only a clear pause ends a slice. */
 static bool floods(struct apus_lock_habit *h, int64_t now_ns)
@@ -81,8 +81,10 @@ static void step_aside(struct apus_lock_share *share)
 
 void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
 {
-	struct apus_lock_habit *habit = &apus_lock_habit;
+	struct apus_lock_habit *habit = &own_habit;
 
+	habit->calls = apus_lock_thread.shared_takes;
+	apus_lock_thread.shared_takes = 0;
 	if (apus_lock_share_collide(share, habit, apus_thread_id(), apus_mono_now().ns)) {
 		if (!is_real_time())
 			step_aside(share);
@@ -95,5 +97,5 @@ void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
 
 void apus_lock_share_done(void)
 {
-	apus_lock_habit.released_ns = apus_mono_now().ns;
+	own_habit.released_ns = apus_mono_now().ns;
 }

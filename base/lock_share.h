@@ -33,8 +33,6 @@ struct apus_lock_habit {
 	int64_t taken_ns, released_ns; /* of the last call that collided */
 };
 
-extern _Thread_local struct apus_lock_habit apus_lock_habit __attribute__((visibility("hidden")));
-
 /** Notes a collision, and returns true if the thread should sleep. Makes no system call. */
 bool apus_lock_share_collide(struct apus_lock_share *share, struct apus_lock_habit *habit,
 			     uint32_t thread, int64_t now_ns);
@@ -43,7 +41,7 @@ APUS_COLD void apus_lock_share_wait(struct apus_lock_share *share, struct apus_l
 /** Takes the lock. If it returns true, call apus_lock_share_done() after the release. */
 static inline bool apus_lock_share_take(struct apus_lock_share *share, struct apus_lock *lock)
 {
-	apus_lock_habit.calls++;
+	apus_lock_thread.shared_takes++;
 	if (APUS_LIKELY(apus_lock_try(lock)))
 		return false;
 	apus_lock_share_wait(share, lock);
