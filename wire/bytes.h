@@ -175,19 +175,12 @@ static inline void apus_wire_copy_short(void *to, const void *from, size_t bytes
 	if (bytes > 64) {
 		memcpy(dst, src, bytes);
 	} else if (bytes > 16) {
-		unsigned char first[32], last[32];
-
+		memcpy(dst, src, 16);
 		if (bytes > 32) {
-			memcpy(first, src, 32);
-			memcpy(last, src + bytes - 32, 32);
-			memcpy(dst, first, 32);
-			memcpy(dst + bytes - 32, last, 32);
-			return;
+			memcpy(dst + 16, src + 16, 16);
+			memcpy(dst + bytes - 32, src + bytes - 32, 16);
 		}
-		memcpy(first, src, 16);
-		memcpy(last, src + bytes - 16, 16);
-		memcpy(dst, first, 16);
-		memcpy(dst + bytes - 16, last, 16);
+		memcpy(dst + bytes - 16, src + bytes - 16, 16);
 	} else if (bytes >= 8) {
 		uint64_t first, last;
 

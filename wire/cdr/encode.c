@@ -594,7 +594,7 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 	e.end = (out_bytes > INT_MAX ? INT_MAX : out_bytes) - APUS_WIRE_ENCAP_BYTES;
 	ops = e.xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
 	if (ops && may_run && !key_only && !e.swap && !big_endian)
-		return apus_wire_program_encode(ops, sample, e.xcdr2,
+		return apus_wire_program_encode(ops, sample,
 						(uint8_t)apus_wire_encap_of(type, e.xcdr2), out,
 						(uint32_t)e.end + APUS_WIRE_ENCAP_BYTES);
 	rc = encode_value(&e, type, sample, 0);

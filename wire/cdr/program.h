@@ -24,8 +24,8 @@ bool apus_wire_program_is_of(const struct apus_op *ops, const struct apus_type *
  * Runs a program of a type that was checked: writes the payload of a whole sample in native order.
  * `room_bytes` is from APUS_WIRE_ENCAP_BYTES to INT_MAX. Returns what apus_type_encode() returns.
  */
-int apus_wire_program_encode(const struct apus_op *ops, const void *sample, bool xcdr2,
-			     uint8_t encapsulation, uint8_t *payload_out, uint32_t room_bytes);
+int apus_wire_program_encode(const struct apus_op *ops, const void *sample, uint8_t encapsulation,
+			     uint8_t *payload_out, uint32_t room_bytes);
 
 /** apus_type_encode() for a caller that has checked the arguments, with that much room. */
 static inline int apus_wire_encode_checked(const struct apus_type *type, const void *sample,
@@ -38,9 +38,8 @@ static inline int apus_wire_encode_checked(const struct apus_type *type, const v
 	if (!ops || key_only || __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__)
 		return apus_type_encode(type, sample, representation, key_only, payload_out,
 					room_bytes);
-	return apus_wire_program_encode(ops, sample, xcdr2,
-					(uint8_t)apus_wire_encap_of(type, xcdr2), payload_out,
-					room_bytes);
+	return apus_wire_program_encode(ops, sample, (uint8_t)apus_wire_encap_of(type, xcdr2),
+					payload_out, room_bytes);
 }
 
 /**

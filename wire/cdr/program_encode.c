@@ -21,15 +21,11 @@ struct writer {
 };
 
 /* Room for `bytes` at a multiple of `align`. */
-static inline bool reserve(struct writer *w, size_t align, size_t bytes)
+static APUS_ALWAYS_INLINE bool reserve(struct writer *w, size_t align, size_t bytes)
 {
-	size_t gap = -w->pos & (align - 1);
-
-	if (gap + bytes > w->end - w->pos)
-		return false;
-	for (; gap; gap--)
+	while (APUS_UNLIKELY(w->pos & (align - 1)) && w->pos < w->end)
 		w->base[w->pos++] = 0;
-	return true;
+	return APUS_LIKELY(w->pos + bytes <= w->end) && !(w->pos & (align - 1));
 }
 
 static inline bool put_u32(struct writer *w, uint32_t value)
@@ -163,7 +159,7 @@ static inline int put_member(struct writer *w, bool xcdr2, const struct apus_op 
 }
 
 /* Pads the body to whole words, and says so in the header. Returns the bytes of the payload. */
-static inline int finish(struct writer *w, uint8_t encapsulation)
+static APUS_ALWAYS_INLINE int finish(struct writer *w, uint8_t encapsulation)
 {
 	/* One store, from which the loads that follow can take the header. */
 	apus_wire_store_u32le(w->base - APUS_WIRE_ENCAP_BYTES,
@@ -171,25 +167,32 @@ static inline int finish(struct writer *w, uint8_t encapsulation)
 	return reserve(w, 4, 0) ? (int)(APUS_WIRE_ENCAP_BYTES + w->pos) : APUS_ELIMIT;
 }
 
-int apus_wire_program_encode(const struct apus_op *op, const void *sample, bool xcdr2,
-			     uint8_t encapsulation, uint8_t *payload_out, uint32_t room_bytes)
+static APUS_ALWAYS_INLINE int put_bytes(struct writer *w, const struct apus_op *op,
+					const void *value)
+{
+	if (!reserve(w, op->align, op->bytes))
+		return APUS_ELIMIT;
+	apus_wire_copy_short(w->base + w->pos, value, op->bytes);
+	w->pos += op->bytes;
+	return 0;
+}
+
+/* Runs the steps from `op` on. `start` is not 0 if the outermost struct is open and has a DHEADER. */
+static APUS_NOINLINE int run(const struct apus_op *op, const uint8_t *object, uint8_t encapsulation,
+			     uint8_t *base, size_t end, size_t pos, size_t start)
 {
 	struct frame frames[APUS_WIRE_OPS_DEPTH_MAX], *f = frames;
-	struct writer w = {.base = payload_out + APUS_WIRE_ENCAP_BYTES,
-			   .end = room_bytes - APUS_WIRE_ENCAP_BYTES};
-	const uint8_t *object = sample;
+	struct writer w = {base, end, pos};
+	const bool xcdr2 = encapsulation >= APUS_WIRE_CDR2_LE;
 	int rc = 0;
 
+	if (start)
+		f++->start = start;
 	for (;; op++) {
 		const void *value = object + op->offset_bytes;
 
 		switch (op->code) {
-		case APUS_OP_COPY:
-			if (!reserve(&w, op->align, op->bytes))
-				return APUS_ELIMIT;
-			apus_wire_copy_short(w.base + w.pos, value, op->bytes);
-			w.pos += op->bytes;
-			break;
+		case APUS_OP_COPY: rc = put_bytes(&w, op, value); break;
 		case APUS_OP_BOOLS: rc = put_bools(&w, value, op->bytes); break;
 		case APUS_OP_STRING: rc = put_string(&w, op, value); break;
 		case APUS_OP_NUMBERS: rc = put_numbers(&w, op, value); break;
@@ -222,4 +225,62 @@ int apus_wire_program_encode(const struct apus_op *op, const void *sample, bool 
 		if (rc)
 			return rc;
 	}
+}
+
+/* Writes a bounded string of up to 7 characters with one store, if its member and the room have a whole
+ * word. The zeros behind the NUL are the padding, or are overwritten. */
+static APUS_ALWAYS_INLINE bool put_short_string(struct writer *w, const struct apus_op *op,
+						const void *value)
+{
+	uint64_t text, zeros;
+	uint32_t size;
+
+	if (op->bytes < 7 || w->pos & 3 || w->pos + 12 > w->end)
+		return false;
+	memcpy(&text, value, 8);
+	zeros = apus_wire_zero_bytes(text);
+	if (!zeros)
+		return false;
+	text &= zeros ^ (zeros - 1);
+	size = (uint32_t)__builtin_ctzll(zeros) / 8 + 1;
+	memcpy(w->base + w->pos, &size, 4);
+	if (size > 4)
+		memcpy(w->base + w->pos + 4, &text, 8);
+	else
+		memcpy(w->base + w->pos + 4, &text, 4);
+	w->pos += 4 + size;
+	return true;
+}
+
+/* Many types are only numbers and short strings. Those steps need no stack and no call, so they run here,
+ * and run() goes on from the first other one. */
+int apus_wire_program_encode(const struct apus_op *op, const void *sample, uint8_t encapsulation,
+			     uint8_t *payload_out, uint32_t room_bytes)
+{
+	struct writer w = {.base = payload_out + APUS_WIRE_ENCAP_BYTES,
+			   .end = room_bytes - APUS_WIRE_ENCAP_BYTES};
+	const uint8_t *object = sample;
+	size_t start = 0;
+
+	if (op->code == APUS_OP_OBJECT && w.end >= 4) {
+		start = w.pos = 4;
+		op++;
+	}
+	for (;; op++) {
+		if (op->code == APUS_OP_COPY && op->bytes <= 64) {
+			if (put_bytes(&w, op, object + op->offset_bytes) != 0)
+				return APUS_ELIMIT;
+		} else if (op->code != APUS_OP_STRING ||
+			   !put_short_string(&w, op, object + op->offset_bytes)) {
+			break;
+		}
+	}
+	if (start && op->code == APUS_OP_OBJECT_END) {
+		close_object(&w, start);
+		start = 0;
+		op++;
+	}
+	return op->code == APUS_OP_END
+		       ? finish(&w, encapsulation)
+		       : run(op, object, encapsulation, w.base, w.end, w.pos, start);
 }
