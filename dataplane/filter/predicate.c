@@ -460,19 +460,27 @@ eval_any(const struct apus_dp_predicate *predicate, const uint8_t *payload, size
 	return run(predicate, slots, swap);
 }
 
+/* A function of its own, so that the forms without a string save no registers. */
+static APUS_NOINLINE enum apus_dp_verdict eval_with_string(const struct apus_dp_quick *quick,
+							   const uint8_t *body, size_t bytes)
+{
+	return apus_dp_quick_eval(quick, body, bytes, true);
+}
+
 enum apus_dp_verdict apus_dp_predicate_eval(const struct apus_dp_predicate *predicate,
 					    const uint8_t *payload, size_t payload_bytes)
 {
+	const struct apus_dp_quick *quick;
 	bool xcdr2;
 	size_t end;
 
-	if (APUS_LIKELY(is_plain(predicate, payload, payload_bytes, &xcdr2, &end)) &&
-	    predicate->quick_at[xcdr2])
-		return apus_dp_quick_eval(
-			(const struct apus_dp_quick *)((const char *)predicate +
-						       predicate->quick_at[xcdr2]),
-			payload + APUS_WIRE_ENCAP_BYTES, end);
-	return eval_any(predicate, payload, payload_bytes);
+	if (APUS_UNLIKELY(!is_plain(predicate, payload, payload_bytes, &xcdr2, &end) ||
+			  !predicate->quick_at[xcdr2]))
+		return eval_any(predicate, payload, payload_bytes);
+	quick = (const void *)((const char *)predicate + predicate->quick_at[xcdr2]);
+	payload += APUS_WIRE_ENCAP_BYTES;
+	return quick->string_limit ? eval_with_string(quick, payload, end)
+				   : apus_dp_quick_eval(quick, payload, end, false);
 }
 
 struct apus_dp_predicate *apus_dp_predicate_custom(

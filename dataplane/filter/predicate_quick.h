@@ -68,8 +68,8 @@ static inline bool apus_dp_quick_has_nul(const uint8_t *text, uint32_t length)
 
 /* `text_end` is the NUL of the string, which has `length` characters. */
 static APUS_ALWAYS_INLINE bool apus_dp_quick_holds(const struct apus_dp_quick_test *t,
-						   const uint8_t *field, const uint8_t *text_end,
-						   uint32_t length)
+						   bool has_string, const uint8_t *field,
+						   const uint8_t *text_end, uint32_t length)
 {
 	uint64_t word;
 	uint32_t half;
@@ -83,15 +83,17 @@ static APUS_ALWAYS_INLINE bool apus_dp_quick_holds(const struct apus_dp_quick_te
 		return (word ^ ((uint64_t)((int64_t)word >> 63) & t->negative_mask)) - t->low <=
 		       t->span;
 	}
-	if (t->op == APUS_DP_QUICK_NUMBER)
+	if (!has_string || t->op == APUS_DP_QUICK_NUMBER)
 		return apus_dp_predicate_key(t->load, field, false) - t->low <= t->span;
 	memcpy(&word, text_end - 8, sizeof(word));
 	return length == t->span && word >> t->text_bits == t->low;
 }
 
-/** Evaluates the `bytes` bytes behind an encapsulation header of this machine's byte order. */
-static APUS_ALWAYS_INLINE enum apus_dp_verdict
-apus_dp_quick_eval(const struct apus_dp_quick *q, const uint8_t *body, uint64_t bytes)
+/** Evaluates the `bytes` bytes behind an encapsulation header of this machine's byte order.
+ *  has_string: q->string_limit is not 0. */
+static APUS_ALWAYS_INLINE enum apus_dp_verdict apus_dp_quick_eval(const struct apus_dp_quick *q,
+								  const uint8_t *body,
+								  uint64_t bytes, bool has_string)
 {
 	const uint8_t *text_end = body, *tail = body;
 	uint64_t at = q->head_bytes;
@@ -99,7 +101,7 @@ apus_dp_quick_eval(const struct apus_dp_quick *q, const uint8_t *body, uint64_t 
 
 	if (APUS_UNLIKELY(at > bytes))
 		return APUS_DP_ERROR;
-	if (q->string_limit) {
+	if (has_string) {
 		memcpy(&length, body + at - 4, sizeof(length));
 		if (APUS_UNLIKELY(--length >= q->string_limit || length >= bytes - at))
 			return APUS_DP_ERROR;
@@ -114,8 +116,9 @@ apus_dp_quick_eval(const struct apus_dp_quick *q, const uint8_t *body, uint64_t 
 	do {
 		const struct apus_dp_quick_test *t = &q->test[i];
 
-		i = apus_dp_quick_holds(t, (t->is_behind ? tail : body) + t->offset, text_end,
-					length)
+		i = apus_dp_quick_holds(t, has_string,
+					(has_string && t->is_behind ? tail : body) + t->offset,
+					text_end, length)
 			    ? t->on_true
 			    : t->on_false;
 	} while (i < APUS_DP_TO_REJECT);
