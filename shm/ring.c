@@ -207,22 +207,6 @@ enum apus_shm_ring_result apus_shm_ring_peek(struct apus_shm_ring_reader *ring,
 	return ring->broken ? APUS_SHM_BROKEN : APUS_SHM_NOTHING;
 }
 
-static bool copy_cell(const struct apus_shm_ring_reader *ring, uint32_t behind, uint64_t *to)
-{
-	const apus_shm_word *cell = apus_shm_ring_cell(ring, behind);
-	const uint32_t words = ring->cell_words;
-
-	/* Acquire: C, pairs with the release in apus_shm_ring_seal_cell(). */
-	if (apus_shm_load(cell, acquire) != ring->head + behind + 1)
-		return false;
-	for (uint32_t line = 0; line < words; line += APUS_SHM_CELL_ALIGN)
-#pragma GCC unroll 8
-		for (size_t i = 0; i < APUS_SHM_CELL_ALIGN; i++)
-			/* Relaxed: ordered by C before, and by H behind. */
-			to[line + i] = apus_shm_load(&cell[line + i], relaxed);
-	return true;
-}
-
 /* Returns false if the head is below `least`, where no displacing writer can have put it. */
 static bool follow_head(struct apus_shm_ring_reader *ring, uint64_t least)
 {
@@ -243,7 +227,8 @@ uint32_t apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *copies
 
 	if (!follow_head(ring, ring->head))
 		return 0;
-	while (count < max && copy_cell(ring, count, copies + (size_t)count * ring->cell_words))
+	while (count < max &&
+	       apus_shm_ring_copy(ring, count, copies + (size_t)count * ring->cell_words))
 		count++;
 	/* The writer overwrites only cells behind the head, so the later copies are still valid. */
 	for (from = ring->head; ring->head < from + count;) {

@@ -340,4 +340,33 @@ static inline void apus_shm_ring_give(struct apus_shm_ring_reader *ring)
 uint32_t apus_shm_ring_claim(struct apus_shm_ring_reader *ring, uint64_t *copies, uint32_t max,
 			     const uint64_t **first_out);
 
+/** Copies the cell so many places behind the head. Returns false if it is not there. */
+static inline bool apus_shm_ring_copy(const struct apus_shm_ring_reader *ring, uint32_t behind,
+				      uint64_t *to)
+{
+	const apus_shm_word *cell = apus_shm_ring_cell(ring, behind);
+	const uint32_t words = ring->cell_words;
+
+	/* Acquire: C, pairs with the release in apus_shm_ring_seal_cell(). */
+	if (apus_shm_load(cell, acquire) != ring->head + behind + 1)
+		return false;
+	for (uint32_t line = 0; line < words; line += APUS_SHM_CELL_ALIGN)
+#pragma GCC unroll 8
+		for (size_t i = 0; i < APUS_SHM_CELL_ALIGN; i++)
+			/* Relaxed: ordered by C before, and by H behind. */
+			to[line + i] = apus_shm_load(&cell[line + i], relaxed);
+	return true;
+}
+
+/** Claims the cell at the head, unless the writer has displaced one since the last claim. */
+static inline bool apus_shm_ring_claim_head(struct apus_shm_ring_reader *ring, uint64_t *copy)
+{
+	/* Release: H, as in apus_shm_ring_claim(). */
+	if (ring->broken || !apus_shm_ring_copy(ring, 0, copy) ||
+	    !apus_shm_replace(&ring->in->head, ring->head, ring->head + 1, acq_rel))
+		return false;
+	ring->head++;
+	return true;
+}
+
 #endif

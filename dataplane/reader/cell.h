@@ -309,6 +309,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 {
 	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
 	struct apus_dp_batch batch = {.now = apus_quick_mono(&reader->worker->clock)};
+	uint64_t claimed[APUS_SHM_HEAD_WORDS + APUS_SHM_INLINE_MAX / 8];
 	const apus_shm_word *cell;
 	bool has_more;
 	struct apus_dp_reader_state *s = apus_dp_shm_find_ready(reader, &cell, &has_more);
@@ -323,9 +324,14 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 	} else {
 		s->shm->drained_at = batch.now;
 	}
-	if (APUS_UNLIKELY(!s->reliable || !apus_dp_reader_delivers_directly(reader) ||
-			  !apus_dp_loan_reserve(reader)))
+	if (APUS_UNLIKELY(!apus_dp_reader_delivers_directly(reader) ||
+			  !apus_dp_loan_reserve(reader) ||
+			  (!s->reliable && !apus_shm_ring_claim_head(&s->shm->ring, claimed))))
 		return apus_dp_shm_fetch(reader, samples_out, max, batch.now);
+	if (!s->reliable) {
+		cell = (const void *)claimed;
+		apus_dp_cell_count_lost(s);
+	}
 	/* A burst of one cell needs no loop. */
 	apus_dp_batch_begin(reader, batch.now);
 	batch.direct = samples_out;

@@ -221,12 +221,13 @@ static void push_over_all(void)
 	explore_check(!run.writer.broken, "the writer found the ring broken");
 }
 
-static bool claim_one(void)
+static bool claim(bool only_head)
 {
 	const uint32_t words = run.reader.cell_words;
 	uint64_t copies[2 * (APUS_SHM_HEAD_WORDS + APUS_SHM_CELL_ALIGN)];
-	const uint64_t head = run.reader.head, *cell;
-	const uint32_t count = apus_shm_ring_claim(&run.reader, copies, 2, &cell);
+	const uint64_t head = run.reader.head, *cell = copies;
+	const uint32_t count = only_head ? apus_shm_ring_claim_head(&run.reader, copies)
+					 : apus_shm_ring_claim(&run.reader, copies, 2, &cell);
 
 	run.lost += run.reader.head - head - count;
 	for (uint32_t n = 0; n < count; n++, cell += words) {
@@ -245,13 +246,13 @@ static bool claim_one(void)
 static void claim_some(void)
 {
 	for (int look = 0; look < 2; look++)
-		claim_one();
+		claim(false);
 	explore_check(!run.reader.broken, "the reader found the ring broken");
 }
 
 static void end_displacing(void)
 {
-	while (claim_one())
+	while (claim(false))
 		;
 	explore_check(run.received + run.displaced == run.sent, "a sample was lost or taken twice");
 	explore_check(run.lost == run.displaced,
@@ -262,6 +263,18 @@ static void end_displacing(void)
 
 static const struct explore_program displaces = {
 	"displaces", begin, {push_over_all, claim_some}, end_displacing};
+
+/* As a take does it. */
+static void claim_heads(void)
+{
+	for (int look = 0; look < 2; look++)
+		if (!claim(true))
+			claim(false);
+	explore_check(!run.reader.broken, "the reader found the ring broken");
+}
+
+static const struct explore_program displaces_heads = {
+	"displaces, one at a time", begin, {push_over_all, claim_heads}, end_displacing};
 
 /* --- a reader killed at any instruction ---------------------------------------------------------- */
 
@@ -338,8 +351,8 @@ static const struct explore_program bells = {
 
 static void test_holds(void **state)
 {
-	static const struct explore_program *const programs[] = {&pushes_back, &displaces, &killed,
-								 &killed_displacing, &bells};
+	static const struct explore_program *const programs[] = {
+		&pushes_back, &displaces, &displaces_heads, &killed, &killed_displacing, &bells};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
@@ -368,7 +381,7 @@ static void test_broken(void **state)
 		{&pushes_back, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
 		{&pushes_back, "apus_shm_held_collect", EXPLORE_EXCHANGE, EXPLORE_relaxed},
 		{&displaces, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
-		{&displaces, "copy_cell", EXPLORE_LOAD, EXPLORE_relaxed},
+		{&displaces, "apus_shm_ring_copy", EXPLORE_LOAD, EXPLORE_relaxed},
 		{&displaces, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
 		{&bells, "apus_shm_ring_has_more", EXPLORE_LOAD, EXPLORE_acquire},
 		{&bells, "apus_shm_ring_publish", EXPLORE_EXCHANGE, EXPLORE_release},
