@@ -25,19 +25,26 @@ static uint32_t locate(const struct apus_dp_buckets *b, uint32_t hash, uint32_t 
 	return at;
 }
 
-static void put(struct apus_dp_buckets *b, struct apus_dp_hash_owner owner, uint32_t idx)
+static void put(struct apus_dp_buckets *b, int64_t hash, uint32_t idx)
 {
-	const int64_t hash = owner.hash_of(owner.context, idx);
-
 	if (hash >= 0)
 		b->at[locate(b, (uint32_t)hash, idx)] = (uint32_t)hash << b->idx_bits | (idx + 1);
 }
 
-static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t count)
+/* The hashes come from all over the owner's memory. A loop of their own lets those misses overlap. */
+static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner)
 {
-	for (; count && t->unmoved; count--)
-		if (t->old.at[--t->unmoved])
-			put(&t->now, owner, idx_at(&t->old, t->unmoved));
+	uint32_t items[CARRIED], count = 0;
+	int64_t hashes[CARRIED];
+
+	for (uint32_t n = 0; n < CARRIED && t->unmoved; n++) {
+		items[count] = idx_at(&t->old, --t->unmoved);
+		count += t->old.at[t->unmoved] != 0;
+	}
+	for (uint32_t i = 0; i < count; i++)
+		hashes[i] = owner.hash_of(owner.context, items[i]);
+	for (uint32_t i = 0; i < count; i++)
+		put(&t->now, hashes[i], items[i]);
 	if (t->unmoved == 0 && t->old.at) {
 		apus_dp_block_fini(&t->old.block, owner.budget);
 		t->old.at = NULL;
@@ -56,7 +63,8 @@ int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner
 		return 0;
 	if (apus_dp_block_resize(&b.block, &array, 1, arena, t->now.count ? owner.budget : NULL))
 		return APUS_ENOMEM;
-	carry(t, owner, UINT32_MAX); /* a table that doubles has nothing left */
+	while (t->old.at) /* a table that doubles has nothing left */
+		carry(t, owner);
 	*t = (struct apus_dp_hash){.now = b, .old = t->now, .unmoved = t->now.count};
 	return 0;
 }
@@ -69,8 +77,8 @@ void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget)
 
 void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)
 {
-	put(&t->now, owner, idx);
-	carry(t, owner, CARRIED);
+	put(&t->now, owner.hash_of(owner.context, idx), idx);
+	carry(t, owner);
 }
 
 void apus_dp_hash_remove(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)

@@ -10,6 +10,8 @@
 #include "dataplane/rhc/steps.h"
 
 #define NONE APUS_DP_NONE
+/* An instance with last values takes about this many times the cache misses of another. */
+#define LAST_VALUE_STEPS 4
 
 static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 		  const struct apus_dp_event *event)
@@ -86,12 +88,16 @@ static void sweep_instances(struct apus_dp_inbox *inbox)
 {
 	struct apus_dp_instances *t = &inbox->history.instances;
 	struct apus_dp_sweep *s = &inbox->sweep;
+	const uint32_t slice = inbox->options.last_value && t->keys.used > APUS_DP_SLICE
+				       ? APUS_DP_SLICE / LAST_VALUE_STEPS
+				       : APUS_DP_SLICE;
 
 	if (s->next_instance == 0)
 		s->event_count = t->event_count;
 	for (uint32_t steps = 0; s->next_instance < t->keys.used; s->next_instance++) {
-		if ((steps += t->event_count) > APUS_DP_SLICE)
+		if (steps >= slice)
 			return;
+		steps += t->event_count;
 		if (t->items[s->next_instance].handle)
 			(void)apus_dp_inbox_refresh(inbox, &t->items[s->next_instance]);
 	}

@@ -12,8 +12,10 @@
 
 #define NONE APUS_SHM_NO_SLOT
 
-/* What passing over a rejected sample takes of the budget. */
+/* What a GAP takes of the budget. */
 #define SKIP_BYTES 32
+/* Rejected samples that one answer passes over. In their order, four cost what a step of a slice may. */
+#define SKIPS_MAX (4 * APUS_DP_SLICE)
 /* After so many answers in vain, only a timer asks the reader again. */
 #define QUICK_RETRIES 3
 #define RETRIES_MAX   9
@@ -33,7 +35,7 @@ struct answer {
 	struct apus_dp_position at, end; /* how far the answer has come, and can go */
 	struct apus_dp_gap_run gap;
 	int64_t budget_bytes, budget_samples;
-	uint32_t lost_bytes;
+	uint32_t skips_left, lost_bytes;
 	bool is_report, is_cut, has_sent, has_skipped, has_multicast;
 	uint32_t part_count;
 	struct apus_dp_position parts[APUS_WIRE_SET_BITS]; /* the first that were sent */
@@ -157,6 +159,22 @@ static void skip_flight(struct answer *a, const struct apus_dp_flight *flight,
 	a->has_skipped = true;
 }
 
+/* Passes over a rejected sample, and over the rejected ones that follow it without a hole in front of `end`. */
+static void skip_rejected(struct answer *a, uint32_t slot, struct apus_dp_position end)
+{
+	const struct apus_dp_cache *c = &a->w->cache;
+	apus_seq seq = a->at.seq + 1;
+
+	for (; a->skips_left && seq < end.seq; seq++, a->skips_left--) {
+		slot = apus_dp_cache_next(c, slot);
+		if (slot == NONE || c->entries[slot].seq != seq ||
+		    !apus_dp_writer_is_rejected(a->w, slot, a->s->idx))
+			break;
+	}
+	a->skips_left -= a->skips_left > 0;
+	add_gap(a, seq);
+}
+
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
  * next change. */
 static void step(struct answer *a, struct apus_dp_position end, bool to_group)
@@ -176,10 +194,10 @@ static void step(struct answer *a, struct apus_dp_position end, bool to_group)
 		add_gap(a, apus_seq_min(seq, gap_end.seq + (gap_end.fragment != 0)));
 	else if (is_past_end(a, slot))
 		a->at = (struct apus_dp_position){seq + 1, 0};
-	else if (a->budget_bytes <= 0 || (a->budget_samples <= 0 && !is_rejected))
+	else if (a->budget_bytes <= 0 || (is_rejected ? !a->skips_left : a->budget_samples <= 0))
 		a->is_cut = true;
 	else if (is_rejected)
-		add_gap(a, seq + 1);
+		skip_rejected(a, slot, end);
 	else
 		put_part(a, slot, to_group);
 }
@@ -294,6 +312,7 @@ static void begin(struct answer *a, struct apus_dp_writer *w, struct apus_dp_wri
 			apus_seq_min(a->budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));
 	if (apus_mono_before(now, st->not_before) && apus_mono_before(now, s->paid_until))
 		a->budget_bytes = 0;
+	a->skips_left = SKIPS_MAX;
 	a->budget_samples = (int64_t)s->room - (is_report ? s->flights.samples : 0);
 	apus_dp_writer_tally(w, s);
 }
