@@ -77,6 +77,7 @@ static APUS_NOINLINE int acquire_after_poll(struct apus_writer *w, uint32_t byte
 	struct apus_dp_writer *dp = w->dp;
 	uint32_t slot;
 
+	apus_dp_writer_complete_history(dp);
 	if (dp->shm_count)
 		apus_dp_writer_look_at_shm(dp, now);
 	do
@@ -297,9 +298,9 @@ static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct
 	int bytes;
 
 	if ((src->sample || src->is_own) && w->key_path && !change->key_only && !w->dp->outside)
-		return apus_wire_key_path_padded(w->key_path, w->plan,
-						 w->dp->cache.entries[slot].payload,
-						 change->payload_bytes, key);
+		return apus_wire_key_path_own(w->key_path, w->plan, w->representation == APUS_XCDR2,
+					      w->dp->cache.entries[slot].payload,
+					      change->payload_bytes, key);
 	bytes = src->sample ? apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX)
 			    : apus_wire_key_extract(w->plan, payload, src->payload_bytes,
 						    change->key_only, key, KEY_BYTES_MAX);
@@ -461,10 +462,11 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
 	}
 	has_collided = apus_lock_share_take(&w->worker->share, &w->worker->turn.lock);
-	apus_dp_worker_begin_turn(w->worker);
+	apus_dp_worker_begin_write(w->worker, dp);
 	wall = read_clock(w, dp, &now);
 	if (change.source.ns == INT64_MIN)
 		change.source = wall;
+	change.ends_turn = !src.has_key;
 	rc = try_write(w, dp, src, change, now);
 	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
 		rc = write_or_wait(w, src, change, &(struct apus_dp_room_wait){0});

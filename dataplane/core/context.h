@@ -171,6 +171,7 @@ struct apus_dp_worker {
 	/* Driven, once somebody has asked for a descriptor (worker/fd.c); under the turn. -1: nobody has. */
 	int event_fd, timer_fd;
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
+	struct apus_dp_writer *deferring; /* has deferred stores: writer/write.h */
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;

@@ -94,15 +94,24 @@ static inline void apus_dp_keytable_prefetch(const struct apus_dp_keytable *t, u
 	__builtin_prefetch(&t->hash.now.at[apus_dp_buckets_home(&t->hash.now, hash)]);
 }
 
-/** …and, some time later, the second. */
-static APUS_ALWAYS_INLINE void apus_dp_keytable_prefetch_line(const struct apus_dp_keytable *t,
-							      uint32_t hash)
+/** …and, some time later, the second. Returns the index that the key probably has, or APUS_DP_NO_KEY. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_keytable_prefetch_line(const struct apus_dp_keytable *t,
+								  uint32_t hash)
 {
 	struct apus_dp_hash_search s = apus_dp_hash_begin(&t->hash, hash);
 	const uint32_t idx = apus_dp_hash_next(&t->hash, &s);
 
 	if (idx != APUS_DP_HASH_END)
 		__builtin_prefetch(apus_dp_keytable_line(t, idx));
+	return idx;
+}
+
+/** True if the key of a line has this length and begins with these words. */
+static APUS_ALWAYS_INLINE bool apus_dp_key_line_has(const struct apus_dp_key_line *l,
+						    struct apus_key_words words, uint32_t bytes)
+{
+	return l->key_words.first == words.first && l->key_words.last == words.last &&
+	       l->key_bytes == bytes;
 }
 
 /** The index of a key, or APUS_DP_NO_KEY. The table has a capacity. */
@@ -115,8 +124,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_keytable_search(const struct apus_dp_
 	while ((idx = apus_dp_hash_next(&t->hash, &s)) != APUS_DP_HASH_END) {
 		const struct apus_dp_key_line *l = apus_dp_keytable_line(t, idx);
 
-		if (APUS_LIKELY(l->key_words.first == k.words.first &&
-				l->key_words.last == k.words.last && l->key_bytes == k.bytes) &&
+		if (APUS_LIKELY(apus_dp_key_line_has(l, k.words, k.bytes)) &&
 		    (APUS_LIKELY(k.bytes <= APUS_SHORT_KEY_BYTES) ||
 		     memcmp(t->long_keys + (size_t)idx * t->long_bytes, k.key, k.bytes) == 0))
 			break;

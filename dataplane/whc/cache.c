@@ -63,8 +63,10 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
-	return l->max_samples + 1 + (l->max_instances > APUS_DP_MANY_KEYS) + l->lent_slots +
-	       l->loaned_slots + l->attached_slots + l->detached_slots + l->repeat_slots;
+	const uint32_t late = l->max_instances > APUS_DP_MANY_KEYS ? 1 + APUS_DP_DEFERRED_MAX : 0;
+
+	return l->max_samples + 1 + late + l->lent_slots + l->loaned_slots + l->attached_slots +
+	       l->detached_slots + l->repeat_slots;
 }
 
 static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apus_shm_arena *arena,
@@ -501,18 +503,6 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	} else {
 		leave_instance(cache, slot);
 	}
-	apus_dp_cache_abandon(cache, slot);
-}
-
-void apus_dp_cache_free_replaced(struct apus_dp_cache *cache)
-{
-	const uint32_t slot = cache->replaced;
-	const struct apus_dp_entry *e = &cache->entries[slot];
-
-	__builtin_prefetch(e->payload);
-	__builtin_prefetch(e->payload + e->payload_bytes - 1);
-	cache->replaced = NONE;
-	apus_dp_order_remove(&cache->order, cache->entries, e->position);
 	apus_dp_cache_abandon(cache, slot);
 }
 

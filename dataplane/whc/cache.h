@@ -25,6 +25,9 @@
 
 #include <apus/participant.h>
 
+/** A writer with many instances keeps so many samples in front of its history (writer/write.h). */
+#define APUS_DP_DEFERRED_MAX 2
+
 /** Sizes of a cache. */
 struct apus_dp_cache_limits {
 	uint32_t max_samples;
@@ -210,11 +213,12 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_cache_find_instance(const struct apus
 	return apus_dp_keytable_find(&cache->keys, key, key_bytes);
 }
 
-/** True if neither apus_dp_cache_add_instance() nor the acquiring of a slot can fail. */
-static inline bool apus_dp_cache_has_spares(const struct apus_dp_cache *cache, uint32_t key_bytes,
-					    uint32_t payload_bytes)
+/** True if neither the acquiring of a slot can fail, nor apus_dp_cache_add_instance() after `pending`
+ *  other such calls. */
+static inline bool apus_dp_cache_has_spares(const struct apus_dp_cache *cache, uint32_t pending,
+					    uint32_t key_bytes, uint32_t payload_bytes)
 {
-	return cache->keys.count < cache->keys.capacity &&
+	return cache->keys.count + pending < cache->keys.capacity &&
 	       key_bytes <= cache->limits.key_bytes_max &&
 	       apus_dp_keytable_fits(&cache->keys, key_bytes) &&
 	       (cache->pool.fixed_bytes ||
@@ -279,7 +283,17 @@ uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 
 /** Completes apus_dp_cache_replace(), and starts to fetch the buffer for the next sample. */
-void apus_dp_cache_free_replaced(struct apus_dp_cache *cache);
+static APUS_ALWAYS_INLINE void apus_dp_cache_free_replaced(struct apus_dp_cache *cache)
+{
+	const uint32_t slot = cache->replaced;
+	const struct apus_dp_entry *e = &cache->entries[slot];
+
+	__builtin_prefetch(e->payload);
+	__builtin_prefetch(e->payload + e->payload_bytes - 1);
+	cache->replaced = APUS_SHM_NO_SLOT;
+	apus_dp_order_remove(&cache->order, cache->entries, e->position);
+	apus_dp_cache_abandon(cache, slot);
+}
 
 /** Removes the oldest sample of an instance. In a large cache the call does not wait for that sample's
  *  entry to come from memory. The sample is only hidden, and the next write frees its slot. */

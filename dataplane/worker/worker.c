@@ -209,8 +209,15 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 
 /* --- the turn ------------------------------------------------------------------------------------ */
 
+void apus_dp_worker_store_deferred(struct apus_dp_worker *worker)
+{
+	apus_dp_writer_store_deferred(worker->deferring);
+}
+
 void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
+	if (worker->deferring)
+		apus_dp_worker_store_deferred(worker);
 	/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
 	atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
 	adopt_news(worker, apus_mono_now());

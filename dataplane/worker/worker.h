@@ -38,10 +38,13 @@ void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, bool is_wanted)
 
 /** The rare halves of the calls below, which every sample pays for several times. */
 APUS_COLD void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
+void apus_dp_worker_store_deferred(struct apus_dp_worker *worker);
 void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
 
-/** Applies what control has published since the lock was last held. */
-static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *worker)
+/** Applies what control has published since the lock was last held, for a write of `writer`. The
+ *  deferred stores of that writer may stay. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_begin_write(struct apus_dp_worker *worker,
+							  const struct apus_dp_writer *writer)
 {
 	/* T3 for all ports at once: seq_cst, pairs with S2. */
 	uint64_t epoch = atomic_load(&worker->config.epoch->current);
@@ -49,6 +52,14 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *
 	/* Relaxed: only lock holders write the recorded epoch. */
 	if (APUS_UNLIKELY(epoch != atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed)))
 		apus_dp_worker_catch_up(worker, epoch);
+	if (worker->deferring != writer && APUS_UNLIKELY(worker->deferring))
+		apus_dp_worker_store_deferred(worker);
+}
+
+/** The same for any other work. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *worker)
+{
+	apus_dp_worker_begin_write(worker, NULL);
 }
 
 /** Takes the worker lock if it is free. */

@@ -11,6 +11,7 @@
 #include "dataplane/filter/index.h"
 #include "dataplane/writer/internal.h"
 #include "dataplane/writer/replies.h"
+#include "dataplane/writer/select.h"
 #include "wire/bytes.h"
 
 #include <string.h>
@@ -19,8 +20,6 @@
 #define FEW_FILTERS 2
 /* The same holds for a list only while its hash table has up to this many places. */
 #define FEW_PLACES 16
-/* An entry has the results for so many states. It says whether `few` and `many` have more. */
-#define IN_ENTRY 32
 
 static uint64_t *many_of(const struct apus_dp_writer *w, uint32_t slot)
 {
@@ -32,7 +31,9 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 	const uint32_t slots = w->cache.slot_count,
-		       words = w->match_capacity > IN_ENTRY ? (w->match_capacity + 63) / 64 : 0;
+		       words = w->match_capacity > APUS_DP_RESULTS_IN_ENTRY
+				       ? (w->match_capacity + 63) / 64
+				       : 0;
 	const struct apus_dp_array arrays[] = {
 		{&f->many, slots, words * sizeof(*f->many), f->words ? f->slot_count : 0,
 		 f->words * sizeof(*f->many)},
@@ -66,13 +67,13 @@ static void group_by_filter(struct apus_dp_writer *w)
 	for (uint32_t id = 1; id <= filters; id++)
 		f->first[id] += f->first[id - 1];
 	for (uint32_t i = filters ? w->match_count : 0; i-- > 0;) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+		struct apus_dp_destination *d =
+			s->destination == UINT32_MAX ? NULL : &w->destinations[s->destination];
 
 		if (is_follower(s))
 			f->followers[--f->first[s->filter_id]] = (struct apus_dp_writer_follower){
-				s->idx, s->destination == UINT32_MAX
-						? NULL
-						: &w->destinations[s->destination]};
+				d && d->kind >= APUS_DP_TO_LOCAL ? NULL : s, d};
 	}
 }
 
@@ -152,7 +153,7 @@ static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t i
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-	if (idx < IN_ENTRY)
+	if (idx < APUS_DP_RESULTS_IN_ENTRY)
 		return e->passed >> idx & 1;
 	for (uint32_t i = 0; i < e->passed_few; i++)
 		if (w->filtering.few[slot][i] == idx)
@@ -160,14 +161,10 @@ static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t i
 	return e->passed_many && many_of(w, slot)[idx / 64] >> idx % 64 & 1;
 }
 
-static inline void note_passed(struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
+void apus_dp_writer_note_passed(struct apus_dp_writer *w, struct apus_dp_entry *e, uint32_t idx)
 {
-	struct apus_dp_entry *e = &w->cache.entries[slot];
+	const uint32_t slot = (uint32_t)(e - w->cache.entries);
 
-	if (APUS_LIKELY(idx < IN_ENTRY)) {
-		e->passed |= UINT32_C(1) << idx;
-		return;
-	}
 	if (w->filtering.few && e->passed_few < APUS_ARRAY_LENGTH(*w->filtering.few) &&
 	    idx <= UINT16_MAX) {
 		w->filtering.few[slot][e->passed_few++] = (uint16_t)idx;
@@ -197,40 +194,17 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 	       apus_dp_predicate_eval(s->predicate, e->payload, e->payload_bytes) == APUS_DP_REJECT;
 }
 
-static bool has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
+bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 
-	if (APUS_LIKELY(w->states_used <= IN_ENTRY) ||
-	    (slot < f->slot_count && w->states_used <= 64 * f->words))
+	if (slot < f->slot_count && w->states_used <= 64 * f->words)
 		return true;
 	f->lacks_room = apus_dp_writer_reserve_results(w, NULL, w->cache.budget) != 0;
 	return !f->lacks_room;
 }
 
-/* Selects the destinations of a filter that the sample has passed. Returns for how many remote
- * destinations the sample is news. */
-static APUS_ALWAYS_INLINE uint32_t follow(struct apus_dp_writer *w, uint32_t slot, apus_seq seq,
-					  uint32_t id, apus_seq from)
-{
-	const struct apus_dp_writer_filtering *f = &w->filtering;
-	const struct apus_dp_writer_follower *it = f->followers + f->first[id],
-					     *end = f->followers + f->first[id + 1];
-	uint32_t count = 0;
-
-	for (; it != end; it++) {
-		const bool is_news = apus_dp_writer_pass(w, it->destination, seq, from);
-
-		if (it->destination && it->destination->kind >= APUS_DP_TO_LOCAL)
-			continue;
-		note_passed(w, slot, it->state);
-		w->states[it->state].rejected--;
-		count += is_news;
-	}
-	return count;
-}
-
-static APUS_NOINLINE void select_unevaluated(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
 	const apus_seq seq = slot != APUS_SHM_NO_SLOT ? w->cache.entries[slot].seq : w->last;
 
@@ -242,10 +216,10 @@ static APUS_NOINLINE void select_unevaluated(struct apus_dp_writer *w, uint32_t 
 		(void)apus_dp_writer_pass(w, &w->destinations[i], seq, from);
 }
 
-static APUS_NOINLINE uint32_t follow_index(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e,
+				     apus_seq from)
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
-	struct apus_dp_entry *e = &w->cache.entries[slot];
 	bool is_unsure;
 	const uint32_t passed = apus_dp_filter_index_match(f->index, e->payload, e->payload_bytes,
 							   f->passed, &is_unsure);
@@ -254,40 +228,17 @@ static APUS_NOINLINE uint32_t follow_index(struct apus_dp_writer *w, uint32_t sl
 	e->unsure = is_unsure;
 
 	for (uint32_t i = 0; i < passed; i++)
-		count += follow(w, slot, e->seq, f->passed[i], from);
+		count += apus_dp_writer_follow(w, e, f->passed[i], from);
 	return count;
 }
 
-/* A filter that cannot be evaluated passes. */
 void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
-	const struct apus_dp_writer_filtering *f = &w->filtering;
-	struct apus_dp_entry *e;
-	uint32_t left_out = f->remote_count;
-
-	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT || w->cache.entries[slot].kind != APUS_ALIVE ||
-			  !f->index || !has_room_for_result(w, slot))) {
-		select_unevaluated(w, slot, from);
-		return;
-	}
-	e = &w->cache.entries[slot];
-	e->passed = 0;
-	e->evaluated = true;
-	w->filtering.evaluated++;
-	if (f->uses_index) {
-		left_out -= follow_index(w, slot, from);
-	} else {
-		for (uint32_t id = 0; id < f->index->filter_count; id++) {
-			const enum apus_dp_verdict result = apus_dp_predicate_eval(
-				f->index->filters[id], e->payload, e->payload_bytes);
-
-			if (APUS_UNLIKELY(result == APUS_DP_ERROR))
-				e->unsure = true;
-			if (result != APUS_DP_REJECT)
-				left_out -= follow(w, slot, e->seq, id, from);
-		}
-	}
-	apus_counter_add(&w->counters.filtered, left_out);
+	if (slot == APUS_SHM_NO_SLOT)
+		apus_dp_writer_select_all(w, slot, from);
+	else
+		apus_dp_writer_select_inline(w, slot, &w->cache.entries[slot],
+					     w->cache.entries[slot].kind, from);
 }
 
 /* Signature i is spoken for by bit 31 - i of the one word of results (RTPS 2.5 §9.6.4.1). */

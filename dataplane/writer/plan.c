@@ -304,6 +304,8 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	w->credit_seq = 0;
 	w->awaits_acks = false;
 	w->keeps_all_samples = keeps_all_samples(w);
+	w->may_defer = w->match_count == w->shm_count && !w->config.role && w->config.plan &&
+		       (w->config.transient_local || !w->keeps_all_samples);
 	apus_dp_writer_filter_derive(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);

@@ -30,6 +30,7 @@ void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 
 	apus_dp_deadlines_set_period(deadlines, writer->config.deadline_ns, (struct apus_mono){0});
 	writer->alarm.fn = alarm_fn;
+	writer->has_lease = is_manual(writer);
 	writer->has_status = is_manual(writer) || apus_dp_deadlines_are_set(deadlines);
 	writer->expires = apus_dp_is_finite(writer->config.lifespan_ns);
 }
@@ -129,24 +130,17 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 	apus_dp_writer_want_alarm(writer, now);
 }
 
-void apus_dp_writer_wrote(struct apus_dp_writer *writer, uint32_t instance_idx, uint8_t kind,
-			  struct apus_mono now)
+void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
+	const struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
 
 	if (is_grouped(writer))
 		apus_dp_worker_manual(writer->worker, now);
 	else if (is_manual(writer))
 		assert_lease(writer, now);
-	if (!apus_dp_deadlines_are_set(deadlines))
-		return;
-	if (kind != APUS_ALIVE) {
-		apus_dp_deadlines_stop(deadlines, instance_idx, now);
-		return;
-	}
-	apus_dp_deadlines_activity(deadlines, instance_idx, now);
-	apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm,
-			   apus_mono_add(now, deadlines->period_ns));
+	if (apus_dp_deadlines_are_set(deadlines))
+		apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm,
+				   apus_mono_add(now, deadlines->period_ns));
 }
 
 /* --- lifespan ------------------------------------------------------------------------------------- */

@@ -237,13 +237,14 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	       w->min_acked >= w->unkept || w->demoted_count || w->may_drop || w->expires;
 }
 
-/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. Two more are for
- * apus_dp_cache_replace() and apus_dp_cache_has_spares(). Returns false if there is none. */
+/* KEEP_LAST replaces a sample by way of a spare slot, which new instances must leave. The others are for
+ * apus_dp_cache_replace(), apus_dp_cache_has_spares() and deferred stores. Returns false if there is none. */
 static bool leave_spares(struct apus_dp_writer *w, uint32_t payload_bytes)
 {
 	struct apus_dp_cache *c = &w->cache;
-	const uint32_t wanted = c->keys.count < APUS_DP_MANY_KEYS || w->has_large ? 1 : 3;
-	uint32_t spares[3], count = 0;
+	uint32_t spares[3 + APUS_DP_DEFERRED_MAX], count = 0;
+	const uint32_t wanted =
+		c->keys.count < APUS_DP_MANY_KEYS || w->has_large ? 1 : APUS_ARRAY_LENGTH(spares);
 
 	if (!c->limits.depth || !c->keys.count || c->pool.fixed_bytes)
 		return true;
@@ -424,6 +425,32 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 	if (w->expires)
 		apus_dp_cache_set_expiry(&w->cache, (uint32_t)(e - w->cache.entries),
 					 apus_dp_writer_expiry(w, e->source, now));
+}
+
+uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,
+				       const struct apus_dp_deferred_store *d)
+{
+	uint8_t key[APUS_SHORT_KEY_BYTES];
+	const struct apus_dp_write change = {
+		.key = key,
+		.key_bytes = d->key_bytes,
+		.plan = w->config.plan,
+		.payload_bytes = d->slot == NONE ? 0 : w->cache.entries[d->slot].payload_bytes};
+	uint32_t idx;
+
+	apus_key_of_words(d->words, key);
+	idx = apus_dp_keytable_search(&w->cache.keys,
+				      (struct apus_dp_key){d->words, key, d->key_bytes, d->hash});
+	if (idx != APUS_DP_NO_KEY)
+		return idx;
+	return (uint32_t)apus_dp_writer_add_instance(w, &change, d->written);
+}
+
+void apus_dp_writer_store_deferred(struct apus_dp_writer *writer)
+{
+	for (; writer->deferred_count; writer->deferred_count--)
+		apus_dp_writer_store_one(writer, writer->last + 1 - writer->deferred_count);
+	writer->worker->deferring = NULL;
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,

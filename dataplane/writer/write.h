@@ -3,11 +3,18 @@
  * The path of every sample out of a writer. It is in a header so that apus_write() can have a copy in
  * which its constants fold away. apus_dp_writer_write() is the copy for all other callers. The steps
  * that few samples need are in write.c.
+ *
+ * In a large history the search for an instance misses the cache twice: for the hash bucket, and then
+ * for the instance. A write that has reached all its readers through rings waits for neither, but
+ * *defers* its store. It prefetches its bucket, the next write prefetches its instance, and the write
+ * after that stores its sample. Every other holder of the worker lock stores those samples first
+ * (apus_dp_worker_begin_turn()), and so does a write that needs the history.
  */
 #ifndef APUS_DATAPLANE_WRITER_WRITE_H
 #define APUS_DATAPLANE_WRITER_WRITE_H
 
 #include "dataplane/writer/ring.h"
+#include "dataplane/writer/select.h"
 #include "dataplane/writer/send/sender.h"
 
 /** Does what a write needs first: adds the instance, makes room in the history, and grants credit for
@@ -17,6 +24,9 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 /** Returns the index of a new instance, or the error of the write. */
 int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
 				struct apus_mono now);
+/** Finds or adds the instance of a deferred store whose guess is wrong. */
+uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,
+				       const struct apus_dp_deferred_store *d);
 /** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
 bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
@@ -133,6 +143,79 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_find(struct apus_dp_cache *c,
 	return apus_dp_keytable_search(&c->keys, key);
 }
 
+/* Begins a new period of the instance's deadline, or ends the deadline. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_touch(struct apus_dp_writer *w, uint32_t idx,
+						    uint8_t kind, struct apus_mono now)
+{
+	struct apus_dp_deadlines *deadlines = &w->cache.deadlines;
+
+	if (!apus_dp_deadlines_are_set(deadlines))
+		return;
+	if (kind == APUS_ALIVE)
+		apus_dp_deadlines_activity(deadlines, idx, now);
+	else
+		apus_dp_deadlines_stop(deadlines, idx, now);
+}
+
+/** Stores the deferred sample with this number, which is the oldest. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_store_one(struct apus_dp_writer *w, apus_seq seq)
+{
+	const struct apus_dp_deferred_store *d = &w->deferred[(uint64_t)seq % APUS_DP_DEFERRED_MAX];
+	struct apus_dp_cache *c = &w->cache;
+	uint32_t idx = d->guess;
+
+	if (c->replaced != APUS_SHM_NO_SLOT)
+		apus_dp_cache_free_replaced(c);
+	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY ||
+			  !apus_dp_key_line_has(apus_dp_keytable_line(&c->keys, idx), d->words,
+						d->key_bytes)))
+		idx = apus_dp_writer_place_deferred(w, d);
+	if (d->slot != APUS_SHM_NO_SLOT) {
+		c->entries[d->slot].instance_idx = idx;
+		apus_dp_writer_store(w, d->slot);
+	}
+	apus_dp_writer_touch(w, idx, APUS_ALIVE, d->written);
+}
+
+/* Defers the store of the sample with the number `last`, and advances the two before it. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_defer(struct apus_dp_writer *w, uint32_t slot,
+						    struct apus_dp_key key, struct apus_mono now)
+{
+	const uint64_t seq = (uint64_t)w->last;
+	struct apus_dp_deferred_store *before = &w->deferred[(seq - 1) % APUS_DP_DEFERRED_MAX];
+
+	if (APUS_LIKELY(w->deferred_count))
+		before->guess = apus_dp_keytable_prefetch_line(&w->cache.keys, before->hash);
+	if (APUS_LIKELY(w->deferred_count == APUS_DP_DEFERRED_MAX)) {
+		apus_dp_writer_store_one(w, w->last - APUS_DP_DEFERRED_MAX);
+	} else {
+		w->deferred_count++;
+		w->worker->deferring = w;
+	}
+	w->deferred[seq % APUS_DP_DEFERRED_MAX] = (struct apus_dp_deferred_store){
+		key.words, now, key.bytes, key.hash, slot, APUS_DP_NO_KEY};
+}
+
+/** Precedes every use of the history in a write. */
+static inline void apus_dp_writer_complete_history(struct apus_dp_writer *w)
+{
+	if (APUS_UNLIKELY(w->deferred_count))
+		apus_dp_writer_store_deferred(w);
+}
+
+/* Numbers a sample that has been handed over. Returns its slot if the history has to keep it, and
+ * else frees the slot and returns APUS_SHM_NO_SLOT. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_number(struct apus_dp_writer *w, uint32_t slot,
+							 uint8_t kind)
+{
+	w->sent = ++w->last;
+	if (w->keeps_all_samples || w->behind_count || kind != APUS_ALIVE)
+		return slot;
+	w->unkept = w->last;
+	apus_dp_cache_abandon(&w->cache, slot);
+	return APUS_SHM_NO_SLOT;
+}
+
 /** See apus_dp_writer_write(). Only what precedes the hand-over delays the sample. So the search for
  *  the instance comes later, unless its result could refuse the write or change the sample. */
 static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer *w, uint32_t slot,
@@ -144,34 +227,36 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 		w->last < w->credit_seq && change->payload_bytes <= w->largest_bytes;
 	const bool has_details = change->marks || change->to || change->kind || w->has_details;
 	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
-	const bool packs = change->more && w->network_count;
+	const bool holds = w->holds || (change->more && w->network_count);
 	struct apus_dp_key key = {0};
 	struct apus_dp_write copy;
 	struct apus_dp_entry *e;
-	bool finds_later = false;
-	uint32_t idx;
+	uint32_t idx = APUS_DP_NO_KEY;
 
 	if (change->key_bytes) {
 		key = apus_dp_key_for(&c->keys, change->key, change->key_bytes,
 				      change->key_is_padded);
 		apus_dp_keytable_prefetch(&c->keys, key.hash);
-		finds_later = has_credit && !has_details && !packs && !w->holds &&
-			      apus_dp_cache_has_spares(c, key.bytes, change->payload_bytes);
 	}
-	idx = finds_later ? 0 : apus_dp_writer_find(c, key);
-	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_credit)) {
-		const int rc =
-			apus_dp_writer_prepare(w, idx, apus_dp_write_copy(change, &copy), now);
+	if (!change->key_bytes || !has_credit || has_details || holds ||
+	    !apus_dp_cache_has_spares(c, w->deferred_count, key.bytes, change->payload_bytes)) {
+		if (change->key_bytes)
+			apus_dp_writer_complete_history(w);
+		idx = apus_dp_writer_find(c, key);
+		if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_credit)) {
+			const int rc = apus_dp_writer_prepare(
+				w, idx, apus_dp_write_copy(change, &copy), now);
 
-		if (rc < 0)
-			return rc;
-		idx = (uint32_t)rc;
+			if (rc < 0)
+				return rc;
+			idx = (uint32_t)rc;
+		}
 	}
-	e = &w->cache.entries[slot];
+	e = &c->entries[slot];
 	e->seq = w->last + 1;
 	e->source = change->source;
 	e->payload_bytes = change->payload_bytes;
-	e->instance_idx = idx;
+	e->instance_idx = idx == APUS_DP_NO_KEY ? 0 : idx;
 	e->kind = change->kind;
 	e->key_only = change->key_only;
 	e->passed_few = 0;
@@ -179,32 +264,37 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	if (APUS_UNLIKELY(has_details))
 		apus_dp_writer_add_details(w, e, change->marks, change->to, now);
 	apus_counter_add(&w->counters.written, 1);
-	if (APUS_UNLIKELY(w->holds || packs)) {
+	if (APUS_UNLIKELY(holds)) {
 		apus_dp_writer_hold(w, slot, change->more, now);
+		apus_dp_writer_touch(w, idx, change->kind, now);
 	} else {
 		if (w->has_filters) {
 			w->selected_count = w->open_count;
-			apus_dp_writer_select(w, slot, e->seq);
+			apus_dp_writer_select_inline(w, slot, e, change->kind, e->seq);
 		}
 		apus_dp_writer_hand_over(w, slot, e, !change->kind && !change->key_only, now);
-		if (finds_later) {
-			idx = apus_dp_writer_find(c, key);
-			if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY))
-				idx = (uint32_t)apus_dp_writer_add_instance(
-					w, apus_dp_write_copy(change, &copy), now);
-			c->entries[slot].instance_idx = idx;
-		}
-		w->sent = ++w->last;
-		if (w->keeps_all_samples || w->behind_count || change->kind != APUS_ALIVE) {
-			apus_dp_writer_store(w, slot);
+		if (idx == APUS_DP_NO_KEY && change->ends_turn && w->may_defer &&
+		    !w->behind_count && c->keys.count > APUS_DP_MANY_KEYS &&
+		    key.bytes <= APUS_SHORT_KEY_BYTES) {
+			apus_dp_writer_defer(w, apus_dp_writer_number(w, slot, APUS_ALIVE), key,
+					     now);
 		} else {
-			w->unkept = w->last;
-			apus_dp_cache_abandon(&w->cache, slot);
+			if (idx == APUS_DP_NO_KEY) {
+				apus_dp_writer_complete_history(w);
+				idx = apus_dp_writer_find(c, key);
+				if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY))
+					idx = (uint32_t)apus_dp_writer_add_instance(
+						w, apus_dp_write_copy(change, &copy), now);
+				c->entries[slot].instance_idx = idx;
+			}
+			if (apus_dp_writer_number(w, slot, change->kind) == slot)
+				apus_dp_writer_store(w, slot);
+			apus_dp_writer_touch(w, idx, change->kind, now);
 		}
 		apus_dp_writer_transmit(w, w->last, slot, change->more, false, now);
 	}
-	if (w->has_status)
-		apus_dp_writer_wrote(w, idx, change->kind, now);
+	if (APUS_UNLIKELY(w->has_lease || w->alarm.wanted))
+		apus_dp_writer_wrote(w, now);
 	return 0;
 }
 

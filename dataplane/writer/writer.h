@@ -284,7 +284,7 @@ struct apus_dp_destination {
 
 /** A reader that has a given filter. */
 struct apus_dp_writer_follower {
-	uint32_t state;
+	struct apus_dp_writer_state *state;      /* NULL: its results are not kept */
 	struct apus_dp_destination *destination; /* NULL: none */
 };
 
@@ -341,6 +341,15 @@ struct apus_dp_writer_service {
 	uint32_t full_share; /* + 1, if the latest write was refused for its own share */
 };
 
+/** A sample that has reached its readers, and has yet to reach its instance; see write.h. */
+struct apus_dp_deferred_store {
+	struct apus_key_words words;
+	struct apus_mono written;
+	uint32_t key_bytes, hash;
+	uint32_t slot;  /* APUS_SHM_NO_SLOT: the history does not keep the sample */
+	uint32_t guess; /* of its instance, or APUS_DP_NO_KEY */
+};
+
 struct apus_dp_writer {
 	struct apus_dp_writer_port port;
 	/* What each write needs comes first. */
@@ -365,6 +374,9 @@ struct apus_dp_writer {
 	bool has_details;       /* it has a publisher, lifespan or store, or has unregistered */
 	bool has_filters;       /* each sample has to be evaluated */
 	bool has_status;        /* it has a deadline or a lease of its own */
+	bool has_lease;         /* a write asserts its manual liveliness */
+	bool may_defer;         /* no reader needs the history while it keeps up */
+	uint8_t deferred_count; /* the samples up to `last` that are in `deferred` */
 	bool keeps_all_samples; /* also those that all local readers and rings have taken */
 	bool has_large;         /* some sample has needed fragments */
 	bool needs_poll;        /* a stream waits, and only a poll of the worker moves it */
@@ -374,6 +386,7 @@ struct apus_dp_writer {
 	int64_t hb_period_ns;          /* present back-off */
 	struct apus_dp_timer hb_timer;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
+	struct apus_dp_deferred_store deferred[APUS_DP_DEFERRED_MAX]; /* by sequence number */
 	struct apus_dp_writer_counters counters;
 	struct apus_dp_cache cache;
 
@@ -479,6 +492,7 @@ struct apus_dp_write {
 	bool key_only;
 	bool more;              /* apus_dp_writer_many_done() follows before the lock is released */
 	bool key_is_padded;     /* see base/short_hash.h */
+	bool ends_turn;         /* the worker lock is released next; `plan` is the writer's */
 	bool is_retry;          /* a refusal of this change has been counted */
 	uint32_t payload_bytes; /* the payload is in the slot */
 	uint32_t key_bytes;
@@ -511,6 +525,8 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer);
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
 
+/** Completes the history of a writer that has deferred stores. */
+void apus_dp_writer_store_deferred(struct apus_dp_writer *writer);
 /** Sends what is held, unless the writer is suspended. Part of the turn: the datagrams leave with it. */
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now);
 /** After writes with `more`: sends what is held unless the batch has room and time left. */
@@ -634,9 +650,8 @@ void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now);
  *  one was running, else with the next sample. Samples written keep the lifespan they were written with. */
 void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_ns,
 			       int64_t lifespan_ns, struct apus_mono now);
-/** A sample of an instance was written: deadline, liveliness. kind: enum apus_change. */
-void apus_dp_writer_wrote(struct apus_dp_writer *writer, uint32_t instance_idx, uint8_t kind,
-			  struct apus_mono now);
+/** A change was written: asserts the liveliness, and has the alarm watch the new deadline. */
+void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now);
 /** When a sample written now with this source time expires. */
 struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now);

@@ -140,4 +140,25 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_k
 	return length;
 }
 
+/** The same for a payload that this process has encoded, and that therefore needs no checks. */
+static APUS_ALWAYS_INLINE int apus_wire_key_path_own(const struct apus_wire_key_path *path,
+						     const struct apus_wire_keyplan *plan,
+						     bool xcdr2, const uint8_t *payload,
+						     size_t bytes, uint8_t *key_out)
+{
+	const struct apus_wire_key_steps *steps = &path->xcdr[xcdr2];
+	const uint8_t *at = payload + APUS_WIRE_ENCAP_BYTES + steps->step[0].offset;
+	uint64_t size, text;
+
+	if (steps->count != 1 || steps->step[0].op != APUS_WIRE_KEY_STRING ||
+	    __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__ ||
+	    (size = apus_wire_load_u32(at, true)) > 8 || size > steps->step[0].size)
+		return apus_wire_key_path_padded(path, plan, payload, bytes, key_out);
+	/* The payload is padded to whole words. */
+	text = (size > 4 ? apus_key_load(at + 4, 8) : apus_key_load(at + 4, 4)) &
+	       UINT64_MAX >> (64 - 8 * size);
+	apus_key_of_words((struct apus_key_words){size << 24 | text << 32, text >> 32}, key_out);
+	return 4 + (int)size;
+}
+
 #endif
