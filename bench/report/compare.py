@@ -10,14 +10,18 @@ import os
 import statistics
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
 import bench_page
+import bench_ports
 import bench_routes
 import bench_transports
 
 Result = dict[str, Any]
+# A virtual machine's cores stay in their places for tens of seconds.
+PLACEMENT_WAIT_S = 120
 
 
 @dataclasses.dataclass(frozen=True)
@@ -102,7 +106,17 @@ def run_block(command: list[str]) -> Result:
             os.unlink(path)
     if done.returncode != 0:
         return {"failure": done.stderr.strip()[-300:] or f"exit code {done.returncode}"}
-    result: Result = json.loads(done.stdout)["results"][0]
+    output = json.loads(done.stdout)
+    is_near = output["cache_line_one_way_ns"] < bench_ports.NEAR_NS
+    return {**output["results"][0], "placement": "near" if is_near else "far"}
+
+
+def run_placed(command: list[str], placement: Optional[str]) -> Result:
+    """Repeats a block until the host has the two cores at that distance (None: at any)."""
+    end = time.monotonic() + PLACEMENT_WAIT_S
+    while (result := run_block(command)).get("placement") not in (None, placement) and placement:
+        if time.monotonic() > end:
+            return {"failure": f"the cores were not {placement} within {PLACEMENT_WAIT_S} s; leave out --placement"}
     return result
 
 
@@ -123,7 +137,8 @@ def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[
             for row in rows[::-1] if number % 2 else rows:
                 command = ["env", *map("=".join, row.environment.items()),
                            bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
-                rounds[row.topic, row.label].append({mode: run_block(command + ["--mode", mode]) for mode in row.modes})
+                rounds[row.topic, row.label].append(
+                    {mode: run_placed(command + ["--mode", mode], chosen.placement) for mode in row.modes})
     return rounds
 
 
@@ -133,9 +148,12 @@ def summarise(row: Row, columns: tuple[Column, ...], ours: list[Result], theirs:
                        "failures": [f"{row.topic}, {row.label}: {block['failure']}"
                                     for one in ours for block in one.values() if "failure" in block]}
     for column in columns:
-        own, other = ([one.get(column.mode, {}).get(column.key) for one in rounds] for rounds in (ours, theirs))
-        values = [value * column.scale for value in own if value]
-        ratios = [value / base for value, base in zip(own, other) if value and base]
+        own, other = ([one.get(column.mode, {}) for one in rounds] for rounds in (ours, theirs))
+        values = [block[column.key] * column.scale for block in own if block.get(column.key)]
+        pairs = [(block, base) for block, base in zip(own, other) if block.get(column.key) and base.get(column.key)]
+        # A ratio says little if the host has moved the cores between its two blocks.
+        pairs = [(block, base) for block, base in pairs if block["placement"] == base["placement"]] or pairs
+        ratios = [block[column.key] / base[column.key] for block, base in pairs]
         summary[column.key] = statistics.median(values) if values else None
         summary["spread"][column.key] = [min(values), max(values)] if values else None
         summary["ratio"][column.key] = statistics.median(ratios) if ratios else None
