@@ -325,6 +325,15 @@ static bool bond_warning(struct apus_dp_port *port, char *text_out, size_t text_
 	return false;
 }
 
+static bool bond_has_carrier(struct apus_dp_port *port)
+{
+	const struct bond *b = bond_of(port);
+
+	return b->plugin->port_has_carrier(b->sides[0].port) ||
+	       b->plugin->port_has_carrier(b->sides[1].port);
+}
+
+/* apus_dp_bond_open() and apus_dp_bond_interfaces() stand for port_open and port_netif. */
 static const struct apus_dp_plugin bond_plugin = {
 	.name = "DPDK",
 	.port_close = bond_close,
@@ -334,6 +343,7 @@ static const struct apus_dp_plugin bond_plugin = {
 	.port_attend = bond_attend,
 	.port_stat = bond_stat,
 	.port_warning = bond_warning,
+	.port_has_carrier = bond_has_carrier,
 };
 
 static int open_side(const struct apus_dp_plugin *plugin, struct apus_dp_port_config config,
