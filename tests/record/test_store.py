@@ -80,6 +80,22 @@ def test_an_added_key_brings_its_stored_value(rig):
         sub.kill()
 
 
+def test_an_added_key_comes_once_from_a_writer_and_a_store(rig):
+    start_store(rig)
+    (rig.dir / "list").write_text("END\nA\n")
+    sub = rig.subscribe("Square", 99999, "--type", "ShapeType", "--watch", "list", qos=PERSISTENT)
+    writer = rig.start("pub", "Square", "--qos", PERSISTENT, "--wait-matched", 2).feed(shape("B", 1), shape("A", 1))
+    wanted = [shape("A", 1)]
+    for key in "BAB":
+        wait_for(lambda: len(alive(sub)) >= len(wanted), "current value")
+        (rig.dir / "next").write_text(f"END\n{key}\n")
+        (rig.dir / "next").rename(rig.dir / "list")
+        wanted.append(shape(key, 1))
+    wait_for(lambda: len(alive(sub)) >= len(wanted), "current value")
+    writer.feed(shape("B", 2)).wait()
+    equal(finish(rig, sub), [*wanted, shape("B", 2)])
+
+
 def store_quotes(rig):
     store = start_store(rig)
     rig.publish("Quotes", QUOTES, *QUOTE, qos=PERSISTENT)
