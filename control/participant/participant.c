@@ -483,6 +483,8 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
+	if (p->net.carrier_due.ns && p->net.carrier_due.ns < next.ns)
+		next = p->net.carrier_due;
 	alive = apus_ctl_nat_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;

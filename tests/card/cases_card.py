@@ -12,10 +12,11 @@ import sys
 import cases_large
 import checks
 from cases_dpdk import IPV6, both_ways, library
+from cases_feeds import Feed
 from cases_worker import Behind
-from guest import HERE, MAC, PCI, Guest
+from guest import HERE, MAC, PCI, SECOND_PCI, Guest
 from lib import capture
-from lib.runner import case, equal, expect
+from lib.runner import case, equal, eventually, expect
 from lib.world import Paths
 
 CARDS = ("e1000", "e1000e", "igb", "virtio", "vmxnet3")
@@ -260,7 +261,7 @@ def lines(guest, script):
 @case("card/hugepages-script")
 def hugepages_script():
     """What no test may do to its own host: pages come and go, by hugeadm and without it."""
-    script, pool = f"'{Paths.source}/scripts/hugepages'", "/sys/kernel/mm/hugepages/hugepages-2048kB"
+    script, pool = f"'{Paths.source}/scripts/host/hugepages'", "/sys/kernel/mm/hugepages/hugepages-2048kB"
     with Guest("virtio") as guest:
         expect("hugeadm" in lines(guest, f"{script} reserve 1 --dry-run")[0], "hugeadm is not installed")
         for words in ("64", "16", "24 --node 0", "0"):
@@ -276,7 +277,7 @@ def hugepages_script():
 @case("card/isolate-script")
 def isolate_script():
     """Likewise, under both versions of cgroups: a core is cleared, and all is put back."""
-    script = f"'{Paths.source}/scripts/isolate'"
+    script = f"'{Paths.source}/scripts/host/isolate'"
     masks = "cat /proc/irq/default_smp_affinity /sys/devices/virtual/workqueue/cpumask"
     everything = masks + " /proc/irq/*/smp_affinity_list"
     hierarchies = {"cpuset/apus": "mount -t tmpfs none .; mkdir $PWD/cpuset; mount -t cgroup -o cpuset none $PWD/cpuset",
@@ -294,6 +295,23 @@ def isolate_script():
                   ["Cpus_allowed_list:\t1"], "a process in the cpuset")
             guest.shell(f"{script} --restore; test ! -e /sys/fs/cgroup/{cpuset}")
             equal(lines(guest, everything), before, "after --restore")
+
+
+@case("card/two-networks")
+def two_networks():
+    """A best-effort stream from two cards loses nothing when the cable of the first is pulled."""
+    with Guest("virtio", second=True) as guest:
+        own = {"a": settings("dpdk.second.port=" + SECOND_PCI, "dpdk.second.address=10.79.0.1/24"),
+               "b": ("interfaces=vb,vc",)}
+        feed = Feed(guest, ["send.paths=2", "receive.path_skew=1s"], own=own)
+        feed.subs[0].wait_sample(PATIENCE_S)
+        feed.flow(1000)
+        first = feed.numbers()[-1]
+        guest.set_link("off")
+        expect(eventually(lambda: f"through {PCI} to" in feed.pub.errors, PATIENCE_S), "no warning of the path")
+        feed.flow(1000)
+        feed.expect_whole(first)
+        guest.check_dma()
 
 
 def scheduling(guest, behind):

@@ -18,6 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 REMOTE = os.path.join(HERE, "remote.py")
 QEMU = "qemu-system-x86_64"
 PCI = "0000:00:0a.0"
+SECOND_PCI = "0000:00:0b.0"
 MAC = "02:00:00:00:00:01"
 # Without iommu_platform, virtio would not pass the IOMMU.
 VIRTIO = "virtio-net-pci,disable-legacy=on,iommu_platform=on,mq=on"
@@ -37,10 +38,10 @@ def need_emulator(model):
 
 class Guest(World):
     """card: of DEVICES, or QEMU's name. It is bound for DPDK, and huge pages are reserved. kernel: more words for its
-    command line."""
+    command line. second: another such card, whose cable is the tap `vc` with 10.79.0.2."""
 
-    def __init__(self, card, iommu=True, mtu=1500, ipv6=False, kernel=""):
-        self.card, self.iommu, self.mtu, self.kernel = card, iommu, mtu, kernel
+    def __init__(self, card, iommu=True, mtu=1500, ipv6=False, kernel="", second=False):
+        self.card, self.iommu, self.mtu, self.kernel, self.second = card, iommu, mtu, kernel, second
         self.device = DEVICES.get(card, card)
         need_emulator(self.device.split(",")[0])
         super().__init__(two_hosts=True, bare=True, ipv6=ipv6)
@@ -67,6 +68,9 @@ class Guest(World):
             -netdev {tap},id=remote,ifname=remote -device virtio-net-pci,netdev=remote,romfile=
             -netdev {tap},id=card,ifname=vb,{cable}
             -device {self.device},netdev=card,mac={MAC},addr={PCI[-4:]},romfile=""".split()
+        if self.second:
+            words += ["-netdev", f"{tap},id=second,ifname=vc,{cable}",
+                      "-device", f"{self.device},netdev=second,addr={SECOND_PCI[-4:]},romfile="]
         kernel = "console=ttyS0 quiet panic=-1 no_timer_check mitigations=off intel_iommu=on " + self.kernel
         self.machine = self.start(
             [*BOUNDED, QEMU, *words, "-kernel", image + "/vmlinuz", "-initrd", image + "/initramfs",
@@ -82,11 +86,15 @@ class Guest(World):
             ip addr add {self.interface["b"]}/{64 if self.ipv6 else 24} dev vb
             ip link set dev vb mtu {self.mtu} up
             ip route add 224.0.0.0/4 dev vb""", "b")
+        if self.second:
+            self.shell("ip addr add 10.79.0.2/24 dev vc; ip link set dev vc up", "b")
 
     def _prepare(self):
         self.shell(f"mount -t tmpfs scratch '{self.directory}'")
         # Debian's vfio has no mode without an IOMMU.
         self.bind("vfio-pci" if self.iommu else "uio_pci_generic")
+        if self.second:
+            self.bind("vfio-pci", SECOND_PCI)
         self.reserve(192)
 
     def prefix(self, host="a"):
@@ -99,15 +107,15 @@ class Guest(World):
         """Runs commands, all of which must succeed; returns the lines they print."""
         return self.start(["sh", "-ec", script], script, host).wait(60)
 
-    def bind(self, driver):
+    def bind(self, driver, address=PCI):
         self.shell(f"""
-            cd /sys/bus/pci/devices/{PCI}
-            [ ! -e driver ] || echo {PCI} >driver/unbind
+            cd /sys/bus/pci/devices/{address}
+            [ ! -e driver ] || echo {address} >driver/unbind
             echo {driver} >driver_override
-            echo {PCI} >/sys/bus/pci/drivers_probe""")
+            echo {address} >/sys/bus/pci/drivers_probe""")
 
     def reserve(self, page_count):
-        self.shell(f"'{Paths.source}/scripts/hugepages' reserve {page_count}")
+        self.shell(f"'{Paths.source}/scripts/host/hugepages' reserve {page_count}")
 
     def set_link(self, state):
         """Pulls the cable ("off") or plugs it in ("on"). Ctrl-A c leads to QEMU's monitor and back."""

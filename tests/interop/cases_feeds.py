@@ -35,7 +35,7 @@ def drop(net, *rules):
 
 
 NETWORKS = ("red", "blue")
-TRANSPORTS = ("socket", "io_uring", "worker", "worker-af_packet", "worker-af_xdp")
+TRANSPORTS = ("socket", "io_uring", "worker", "af_packet", "af_xdp", "worker-af_packet", "worker-af_xdp")
 
 
 class Desk(Network):
@@ -164,6 +164,8 @@ def survives(transport, multicast):
         equal(numbers, sorted(set(numbers)), "the order")
         expect(numbers[-1] - first - len(numbers) < 6, f"{numbers[-1] + 1 - first - len(numbers)} samples are lost")
         feed.await_top(r"path 1 ok.*missed [1-9].*\npath 2 ok.*missed [1-9]", "b")
+        metrics = net.on("b", Paths.program("apus"), "stats", "--prometheus", feed.stats["b"])
+        equal(len(re.findall(r"^apus\w*_path_[12]_(hosts_up|missed)\w*{.*} [1-9]", metrics, re.M)), 4, "the metrics")
         equal(count_packets(path, "_ws.malformed"), 0, "malformed packets")
         equal(count_packets(path, "ip.dst == 239.255.64.0/18") > 400, multicast == "on", "multicast")
 
@@ -214,6 +216,25 @@ def many_groups(transport):
             net.start_daemon("b")
             await_rounds()
         expect("gets unicast" not in sub.errors, sub.errors[:300])
+
+
+def stalled(multicast):
+    """A network that takes next to nothing fills its socket, and must not hold the stream back. A pause would
+    overrun the history."""
+    with Desk("socket") as net:
+        net.wire()
+        feed = Feed(net, ["send.paths=2", "socket.send_bytes=16384", f"multicast={multicast}"], 1 + (multicast == "on"),
+                    history="keep_last:100")
+        feed.flow(300)
+        feed.await_top("path 1 ok.*\npath 2 ok")
+        first = feed.numbers()[-1]
+        net.limit_rate("a", "red", "2kbit", burst="1600")
+        feed.flow(1000)
+        feed.expect_whole(first)
+
+
+case("feeds/one-network-stalls-unicast")(functools.partial(stalled, "discovery"))
+case("feeds/one-network-stalls-multicast")(functools.partial(stalled, "on"))
 
 
 @case("feeds/second-port-settings")

@@ -393,6 +393,7 @@ static void attach(const struct apus_participant *p, uint32_t idx, struct lane *
 		memset(&l->merger, 0, sizeof(l->merger));
 	l->mirror.last_id = (idx + 1) << 24;
 	l->merger.worker = w;
+	l->merger.mirror = &l->mirror;
 	l->merger.deliver = apus_dp_worker_datagram;
 	l->merger.hold_ns = p->config.path_skew_ns;
 	w->merger = &l->merger;
@@ -407,12 +408,6 @@ int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes)
 	p->control->config.probe = on_probe;
 	if (p->config.send_paths == 1 && p->config.multicast != APUS_CTL_MULTICAST_ON)
 		return 0;
-	if (p->config.send_paths == 2 && p->port) {
-		snprintf(
-			why, why_bytes,
-			"send.paths: a participant with transport = dpdk has one port; use another transport for two networks");
-		return APUS_EINVAL;
-	}
 	s = p->paths = apus_fresh_alloc(1, sizeof(*s));
 	rc = s ? name_interfaces(p, s, why, why_bytes) : APUS_ENOMEM;
 	if (rc != 0)

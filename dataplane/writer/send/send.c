@@ -87,7 +87,7 @@ static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
 
 	if (APUS_LIKELY(!queue->is_backlogged))
 		return false;
-	return w->worker->merger && w->worker->merger->mirror
+	return w->worker->merger
 		       ? apus_dp_mirror_is_blocked(w->worker->merger->mirror, queue, &d->addr)
 		       : apus_dp_backlog_is_waiting(queue, &d->addr);
 }
