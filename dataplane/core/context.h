@@ -186,7 +186,7 @@ struct apus_dp_worker {
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;
 	struct apus_dp_heard heard;
-	int rx_burst; /* datagrams taken at once next time, after how large the latest were; 0: not known */
+	int rx_burst; /* datagrams to take at once, by the size and work of the latest; 0: not known */
 
 	/* A take has received for other readers: who visits those when a poll finds work must
 	 * hear. */

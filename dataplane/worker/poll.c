@@ -443,12 +443,27 @@ static void interpret_placed(struct apus_dp_worker *w, const struct apus_dp_rx *
 	judge_guess(e, e->right);
 }
 
+/* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
+ * little, so the result at most doubles. */
+static int next_burst(const struct apus_dp_worker *w, int n, uint32_t largest, uint64_t submessages)
+{
+	const int64_t by_work = (int64_t)((uint64_t)n * APUS_DP_SLICE / (submessages + 1));
+	int64_t most = apus_seq_min(RX_BURST_BYTES / largest, by_work);
+
+	if (w->rx_burst)
+		most = apus_seq_min(most, 2 * (int64_t)w->rx_burst);
+	if (w->config.short_bursts)
+		most = apus_seq_min(most, RX_BURST_SHORT);
+	return most ? (int)most : 1;
+}
+
 static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
 			    struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	struct apus_dp_expected *e = &w->expected;
 	struct apus_dp_guess guess = e->next;
+	const uint64_t before = apus_counter_get(&w->counters.rx_submessages);
 	uint32_t largest = RX_BURST_BYTES / APUS_DP_RX_BURST;
 
 	e->next.reader = NULL;
@@ -471,11 +486,8 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 	}
 	e->datagram = NULL;
 	apus_dp_queue_release(q, rx, n);
-	w->rx_burst = RX_BURST_BYTES / (int)largest;
-	if (w->rx_burst == 0)
-		w->rx_burst = 1;
-	if (w->config.short_bursts && w->rx_burst > RX_BURST_SHORT)
-		w->rx_burst = RX_BURST_SHORT;
+	w->rx_burst =
+		next_burst(w, n, largest, apus_counter_get(&w->counters.rx_submessages) - before);
 }
 
 /* Interprets a burst, and returns its length. An empty queue is polled up to extra_polls times more. */
