@@ -4,7 +4,7 @@
 
 #include <apus/core.h>
 
-/* Buckets that an addition carries over. In their order, they touch the new pages one by one. */
+/* Buckets that an addition carries over. */
 #define CARRIED 16
 /* So many items get four buckets each instead of two. While a table fits the cache, the branches that
  * its collisions mispredict cost more than its size. */
@@ -38,16 +38,16 @@ static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner)
 	int64_t hashes[CARRIED];
 
 	for (uint32_t n = 0; n < CARRIED && t->unmoved; n++) {
-		items[count] = idx_at(&t->old, --t->unmoved);
-		count += t->old.at[t->unmoved] != 0;
+		items[count] = idx_at(&t->now, --t->unmoved);
+		count += t->now.at[t->unmoved] != 0;
 	}
 	for (uint32_t i = 0; i < count; i++)
 		hashes[i] = owner.hash_of(owner.context, items[i]);
 	for (uint32_t i = 0; i < count; i++)
-		put(&t->now, hashes[i], items[i]);
-	if (t->unmoved == 0 && t->old.at) {
-		apus_dp_block_fini(&t->old.block, owner.budget);
-		t->old.at = NULL;
+		put(&t->next, hashes[i], items[i]);
+	if (t->unmoved == 0) {
+		apus_dp_block_fini(&t->now.block, owner.budget);
+		*t = (struct apus_dp_hash){.now = t->next};
 	}
 }
 
@@ -56,34 +56,43 @@ int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner
 {
 	struct apus_dp_buckets b = {
 		.count = 2 * capacity + 2 * (capacity < SPARSE_ITEMS ? capacity : SPARSE_ITEMS),
-		.idx_bits = 32 - (uint32_t)__builtin_clz(capacity)};
+		/* While it is carried over, a table takes the indices of twice its capacity. */
+		.idx_bits = 33 - (uint32_t)__builtin_clz(capacity)};
 	const struct apus_dp_array array = APUS_DP_ARRAY(b.at, b.count, 0);
 
-	if (b.count <= t->now.count)
+	if (b.count <= t->now.count || b.count <= t->next.count)
 		return 0;
 	if (apus_dp_block_resize(&b.block, &array, 1, arena, t->now.count ? owner.budget : NULL))
 		return APUS_ENOMEM;
-	while (t->old.at) /* a table that doubles has nothing left */
+	while (t->unmoved) /* a table that doubles has nothing left */
 		carry(t, owner);
-	*t = (struct apus_dp_hash){.now = b, .old = t->now, .unmoved = t->now.count};
+	t->unmoved = t->now.count;
+	*(t->unmoved ? &t->next : &t->now) = b;
+	while (t->unmoved && capacity >> t->now.idx_bits)
+		carry(t, owner);
 	return 0;
 }
 
 void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget)
 {
 	apus_dp_block_fini(&t->now.block, budget);
-	apus_dp_block_fini(&t->old.block, budget);
+	apus_dp_block_fini(&t->next.block, budget);
 }
 
 void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)
 {
-	put(&t->now, owner.hash_of(owner.context, idx), idx);
-	carry(t, owner);
+	const uint32_t hash = (uint32_t)owner.hash_of(owner.context, idx);
+	bool stays;
+
+	if (t->unmoved)
+		carry(t, owner);
+	stays = !t->unmoved || apus_dp_hash_stays(t, hash, locate(&t->now, hash, APUS_DP_HASH_END));
+	put(stays ? &t->now : &t->next, hash, idx);
 }
 
 void apus_dp_hash_remove(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx)
 {
-	struct apus_dp_buckets *b = &t->now;
+	struct apus_dp_buckets *b = t->unmoved ? &t->next : &t->now;
 	uint32_t hole = locate(b, (uint32_t)owner.hash_of(owner.context, idx), idx);
 
 	if (b->at[hole] == 0)

@@ -4,8 +4,10 @@
  * and backward-shift deletion. A bucket has an index and the lowest bits of its hash, so a search
  * rarely visits a wrong item.
  *
- * Growth takes constant time. The previous buckets stay searchable, and each addition carries a few
- * items over. A search may meanwhile return the index of an item that has been removed.
+ * Growth takes constant time. Each addition carries a few buckets over to the next table, from the
+ * last one down. Until that is done the present table is searched first, and takes the new items that
+ * belong in front of the carried buckets. So the fresh pages of the next table are touched one by one.
+ * A search may meanwhile return the index of an item that has been removed.
  */
 #ifndef APUS_DATAPLANE_CORE_HASH_H
 #define APUS_DATAPLANE_CORE_HASH_H
@@ -22,8 +24,9 @@ struct apus_dp_buckets {
 
 /** All zero is a table without room. */
 struct apus_dp_hash {
-	struct apus_dp_buckets now, old;
-	uint32_t unmoved; /* the first buckets of `old`, which have yet to be carried over */
+	struct apus_dp_buckets now, next;
+	uint32_t
+		unmoved; /* during growth: the first buckets of `now`, which have yet to be carried over */
 };
 
 /** How a table reaches its owner. */
@@ -53,6 +56,13 @@ static inline uint32_t apus_dp_buckets_after(const struct apus_dp_buckets *b, ui
 	return APUS_LIKELY(at + 1 < b->count) ? at + 1 : 0;
 }
 
+/** True if the buckets from the home of a hash up to `end` have yet to be carried over. Then no item
+ *  with that hash needs the next table. */
+static inline bool apus_dp_hash_stays(const struct apus_dp_hash *t, uint32_t hash, uint32_t end)
+{
+	return apus_dp_buckets_home(&t->now, hash) <= end && end < t->unmoved;
+}
+
 struct apus_dp_hash_search {
 	const struct apus_dp_buckets *buckets;
 	uint32_t hash, at;
@@ -72,13 +82,13 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_hash_next(const struct apus_dp_hash *
 		const struct apus_dp_buckets *b = s->buckets;
 		const uint32_t bucket = b->at[s->at], place = bucket ^ s->hash << b->idx_bits;
 
-		s->at = apus_dp_buckets_after(b, s->at);
 		if (APUS_LIKELY(bucket)) {
+			s->at = apus_dp_buckets_after(b, s->at);
 			if (place >> b->idx_bits == 0)
 				return place - 1;
-		} else if (t->unmoved && b == &t->now) {
-			s->buckets = &t->old;
-			s->at = apus_dp_buckets_home(&t->old, s->hash);
+		} else if (t->unmoved && b == &t->now && !apus_dp_hash_stays(t, s->hash, s->at)) {
+			s->buckets = &t->next;
+			s->at = apus_dp_buckets_home(&t->next, s->hash);
 		} else {
 			return APUS_DP_HASH_END;
 		}
