@@ -94,9 +94,10 @@ def main():
         inside(root, INSTALL + "gcc pkg-config", has_network=True)
         follow_tutorial(root)
         inside(root, "cc -static publisher.c drone.c $(pkg-config --static --cflags --libs apus)")
-        install(root, packages, "libapus0-dpdk")
-        links = inside(root, "ldd -r /usr/lib/*/libapus-dpdk.so 2>&1")
-        assert "not found" not in links and "undefined" not in links, links
+        for plugin in ("security", "dpdk"):
+            install(root, packages, "libapus0-" + plugin)
+            links = inside(root, f"ldd -r /usr/lib/*/libapus-{plugin}.so 2>&1")
+            assert "not found" not in links and "undefined" not in links, links
 
 
 if __name__ == "__main__":
