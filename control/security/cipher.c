@@ -31,22 +31,12 @@ struct schedule {
 
 static IMB_MGR *manager; /* only its function pointers are used */
 
-static void choose_code(void)
+static bool choose_code(void)
 {
-	IMB_MGR *m = alloc_mb_mgr(0);
-
-	if (m)
-		init_mb_mgr_auto(m, NULL);
-	if (m && imb_get_errno(m) == 0)
-		manager = m;
-}
-
-bool cipher_init(void)
-{
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-	pthread_once(&once, choose_code);
-	return manager != NULL;
+	manager = alloc_mb_mgr(0);
+	if (manager)
+		init_mb_mgr_auto(manager, NULL);
+	return manager && imb_get_errno(manager) == 0;
 }
 
 static void expand(struct schedule *s, const uint8_t *key, bool is_long)
@@ -75,7 +65,7 @@ struct schedule {
 	} data;
 };
 
-bool cipher_init(void)
+static bool choose_code(void)
 {
 	return true;
 }
@@ -102,6 +92,27 @@ struct session {
 	uint8_t id[4];
 	bool is_ready;
 };
+
+uint32_t cipher_fork_count;
+static bool is_usable;
+
+static void note_fork(void)
+{
+	cipher_fork_count++;
+}
+
+static void set_up(void)
+{
+	is_usable = choose_code() && pthread_atfork(NULL, NULL, note_fork) == 0;
+}
+
+bool cipher_init(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, set_up);
+	return is_usable;
+}
 
 struct key *key_create(const struct material *material, bool is_specific, uint32_t lane_count)
 {

@@ -41,6 +41,8 @@ static inline uint32_t key_bytes_of(uint32_t kind)
 
 /** False if the cipher library cannot run on this processor. */
 bool cipher_init(void);
+/** Rises in the child of a fork(), which has its parent's keys and would repeat their nonces. */
+extern uint32_t cipher_fork_count;
 struct key *key_create(const struct material *material, bool is_specific, uint32_t lane_count);
 /** Wipes and frees a key. NULL is allowed. */
 void key_destroy(struct key *key);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <nettle/sha2.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs7.h>
@@ -258,6 +259,17 @@ static bool keep_certificate_only(struct identity *id)
 	return ok;
 }
 
+static void hash_trust(struct enclave *e, const struct span *files)
+{
+	struct sha256_ctx hash;
+
+	sha256_init(&hash);
+	for (int i = 0; i < FILES; i++)
+		if (files[i].at && (i == IDENTITY_CA || i == PERMISSIONS_CA || i == CRL))
+			sha256_update(&hash, files[i].bytes, files[i].at);
+	sha256_digest(&hash, sizeof(e->trust_hash), e->trust_hash);
+}
+
 static bool fill_enclave(struct enclave *e, const struct span *files, char *why)
 {
 	BIO *in = reader_of(files[KEY]);
@@ -300,6 +312,7 @@ struct enclave *enclave_load(const char *folder, uint32_t domain, char *why)
 		ok = read_file(e, folder, i, &files[i], why);
 	if (ok) {
 		e->domain = domain;
+		hash_trust(e, files);
 		ok = fill_enclave(e, files, why);
 	}
 	if (files[KEY].at)

@@ -77,8 +77,29 @@ static const char *class_of(uint32_t eid, bool is_writer)
 	return is_writer ? "dds.sec.datawriter_crypto_tokens" : "dds.sec.datareader_crypto_tokens";
 }
 
+static void install_keys(struct remote *r, struct key *first, struct key *second, apus_seq seq)
+{
+	struct table *by_key = &r->peer->by_key;
+	const struct row id = number_row(first->material.id);
+
+	if (seq < r->keys_seq) { /* a repair that newer keys have overtaken */
+		key_destroy(first);
+		key_destroy(second);
+		return;
+	}
+	if (r->keys[0])
+		table_remove(by_key, number_row(r->keys[0]->material.id), r);
+	replace(&r->keys[0], first);
+	replace(&r->keys[1], second);
+	r->keys_seq = seq;
+	/* A peer may give the key id of a deleted endpoint to a new one. */
+	table_remove(by_key, id, table_find(by_key, id));
+	if (!table_add(by_key, id, r))
+		replace(&r->keys[0], NULL);
+}
+
 /* Tokens may come before their endpoint is discovered. They always belong to the sending peer. */
-static void install(struct apus_sec *s, struct peer *peer, const struct message *m)
+static void install(struct apus_sec *s, struct peer *peer, const struct message *m, apus_seq seq)
 {
 	const bool is_participant = strcmp(m->class_id, class_of(EID_PARTICIPANT, false)) == 0;
 	struct local *l =
@@ -86,7 +107,6 @@ static void install(struct apus_sec *s, struct peer *peer, const struct message 
 			? s->participant
 			: table_find(&s->locals, number_row(apus_guid_eid(&m->to_endpoint).value));
 	struct key *first, *second, *specific = NULL;
-	struct remote *r;
 	struct pair *p;
 
 	if (!l || m->count == 0 || strcmp(m->class_id, class_of(l->eid, !l->is_writer)) != 0 ||
@@ -98,17 +118,10 @@ static void install(struct apus_sec *s, struct peer *peer, const struct message 
 	if (!first)
 		return;
 	second = m->count > 1 ? take_keys(s, &m->tokens[1], NULL) : NULL;
-	r = p->remote;
 	lanes_lock(s);
-	if (r->keys[0])
-		table_remove(&peer->by_key, number_row(r->keys[0]->material.id), r);
-	replace(&r->keys[0], first);
-	replace(&r->keys[1], second);
+	install_keys(p->remote, first, second, seq);
 	replace(&p->their_specific, specific);
-	/* A peer may give the key id of a deleted endpoint to a new one. */
-	table_remove(&peer->by_key, number_row(first->material.id),
-		     table_find(&peer->by_key, number_row(first->material.id)));
-	p->has_tokens = table_add(&peer->by_key, number_row(first->material.id), r);
+	p->has_tokens = p->remote->keys[0] != NULL;
 	lanes_unlock(s);
 	*(l->eid & EID_BUILTIN ? &peer->needs_greeting : &s->needs_rematch) = true;
 }
@@ -127,7 +140,8 @@ static apus_seq enqueue(struct channel *c, const struct message *m)
 	return 0;
 }
 
-static void send_tokens(struct apus_sec *s, struct pair *p)
+/* Returns the number of the message, or 0 without memory. */
+static apus_seq send_tokens(struct apus_sec *s, const struct pair *p)
 {
 	const struct local *l = p->local;
 	const struct key *keys[TOKENS_MAX] = {l->key, l->payload_key};
@@ -138,6 +152,7 @@ static void send_tokens(struct apus_sec *s, struct pair *p)
 		       (uint64_t)peer->channel.last + 1},
 		.participant = apus_guid_make(&peer->prefix, (struct apus_eid){EID_PARTICIPANT}),
 		.class_id = class_of(l->eid, l->is_writer)};
+	apus_seq seq = 1;
 
 	if (l != s->participant) {
 		m.to_endpoint = apus_guid_make(&peer->prefix, (struct apus_eid){p->remote->eid});
@@ -151,10 +166,12 @@ static void send_tokens(struct apus_sec *s, struct pair *p)
 			(struct token){KEY_CLASS, 1, {{KEY_PROPERTY, encoded(&materials[i])}}};
 	}
 	if (peer == s->self)
-		install(s, peer, &m);
-	p->sent_seq = peer == s->self ? 1 : enqueue(&peer->channel, &m);
+		install(s, peer, &m, seq);
+	else
+		seq = enqueue(&peer->channel, &m);
 	for (int i = 0; i < TOKENS_MAX; i++)
 		encoder_free(&materials[i]);
+	return seq;
 }
 
 bool exchange_offer(struct apus_sec *s, struct local *l, struct peer *peer, uint32_t remote_eid)
@@ -173,14 +190,69 @@ bool exchange_offer(struct apus_sec *s, struct local *l, struct peer *peer, uint
 		lanes_unlock(s);
 	}
 	if (sends && !p->sent_seq)
-		send_tokens(s, p);
+		p->sent_seq = send_tokens(s, p);
 	/* A writer also waits until the reader can open its first sample. */
 	return (!expects || p->has_tokens) &&
 	       (!sends || !l->is_writer || (p->sent_seq && p->sent_seq <= peer->channel.acked));
 }
 
+void exchange_limit_keys(struct apus_sec *s, time_t end)
+{
+	if (!s->keys_end || end < s->keys_end)
+		s->keys_end = end;
+}
+
+/* Interop: the standard has no change of master keys, so other vendors need not take a second set. */
+static bool has_only_apus_peers(const struct local *l)
+{
+	for (uint32_t i = 0; i < l->pairs.count; i++)
+		if (((struct pair *)l->pairs.rows[i].item)->remote->peer->vendor !=
+		    APUS_WIRE_VENDOR)
+			return false;
+	return true;
+}
+
+static bool renew_keys_of(struct apus_sec *s, struct local *l)
+{
+	bool ok = local_change_keys(s, l);
+
+	for (uint32_t i = 0; i < l->pairs.count; i++) {
+		const struct pair *p = l->pairs.rows[i].item;
+
+		ok &= !p->sent_seq || send_tokens(s, p);
+	}
+	return ok;
+}
+
+void exchange_renew_keys(struct apus_sec *s)
+{
+	bool has_kept = false;
+
+	if (!s->keys_end || time(NULL) < s->keys_end)
+		return;
+	s->keys_end = 0;
+	for (uint32_t i = 0; i < s->peers.count; i++) {
+		const struct peer *peer = s->peers.rows[i].item;
+
+		if (peer->identity)
+			exchange_limit_keys(s, peer->identity->end);
+	}
+	for (uint32_t i = 0; i < s->locals.count; i++) {
+		struct local *l = s->locals.rows[i].item;
+
+		if (!has_only_apus_peers(l))
+			has_kept = true;
+		else if (!renew_keys_of(s, l))
+			exchange_limit_keys(s, time(NULL));
+	}
+	if (has_kept)
+		s->host.warn(
+			"a peer may have lost its rights, but keys that are shared with other vendors cannot be replaced; restart this program to replace them");
+}
+
 void exchange_begin(struct apus_sec *s, struct peer *peer)
 {
+	exchange_limit_keys(s, peer->identity->end);
 	(void)exchange_offer(s, s->participant, peer, EID_PARTICIPANT);
 	for (uint32_t i = table_position(&s->locals, number_row(APUS_SEC_EID_SECURE));
 	     i < s->locals.count; i++) {
@@ -322,7 +394,7 @@ void exchange_receive(struct apus_sec *s, struct peer *peer, const struct apus_w
 	case APUS_WIRE_DATA:
 		if (m->data.seq > c->received &&
 		    message_parse((struct span){m->data.payload, m->data.payload_bytes}, &tokens))
-			install(s, peer, &tokens);
+			install(s, peer, &tokens, m->data.seq);
 		mark(c, m->data.seq, m->data.seq + 1);
 		break;
 	case APUS_WIRE_GAP:

@@ -58,6 +58,7 @@ static bool set_up(struct apus_sec *s, const struct apus_sec_config *config)
 	    !identity_mark_prefix(s->enclave->self, &s->prefix))
 		return false;
 	s->key_id >>= 1;
+	s->fork_count = cipher_fork_count;
 	pthread_mutexattr_init(&attributes);
 	pthread_mutexattr_setprotocol(&attributes, PTHREAD_PRIO_INHERIT);
 	while (s->lane_count < config->lane_count)
@@ -182,6 +183,9 @@ static void reload(struct apus_sec *s)
 		enclave_free(e);
 		return;
 	}
+	/* A peer that has left can be revoked too. */
+	if (memcmp(e->trust_hash, s->enclave->trust_hash, sizeof(e->trust_hash)) != 0)
+		exchange_limit_keys(s, time(NULL));
 	enclave_free(s->enclave);
 	s->enclave = e;
 	for (uint32_t i = 0; i < s->peers.count; i++)
@@ -250,6 +254,7 @@ static void sweep(struct apus_sec *s)
 		if (has_gone(s, &s->prefix, l->eid, &l->absences, GRACE_SWEEPS))
 			local_destroy(s, l);
 	}
+	exchange_renew_keys(s);
 }
 
 static struct apus_mono poll_peers(struct apus_sec *s, struct apus_mono now)
@@ -406,6 +411,9 @@ static bool permits(struct apus_sec *s, const struct apus_sec_endpoint *e, const
 	if (authorise(s, peer->identity, e, &rule, why) &&
 	    check_endpoint_info(&rule, e->topic, (struct span){payload, bytes}, why))
 		return true;
+	if (table_find(&peer->remotes, number_row(apus_guid_eid(&e->guid).value)) &&
+	    s->host.has_endpoint(s->host.user, &e->guid))
+		exchange_limit_keys(s, time(NULL));
 	apus_counter_add(&s->refused_endpoints, 1);
 	peer_refuse(s, peer, why);
 	return false;

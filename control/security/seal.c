@@ -306,6 +306,10 @@ void seal_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *
 	struct sealer x = {
 		s, &s->lanes[lane], lane, output->limit_bytes, output, .at = s->lanes[lane].sealed};
 
+	if (s->fork_count != cipher_fork_count) {
+		apus_counter_add(&x.lane->tx_dropped, (uint64_t)n);
+		return;
+	}
 	pthread_mutex_lock(&x.lane->lock);
 	for (int i = 0; i < n; i++)
 		put_datagram(&x, &tx[i]);

@@ -83,8 +83,9 @@ static void withdraw(struct apus_sec *s, struct table *t, struct row key, const 
 	lanes_unlock(s);
 }
 
-/* A receiver-specific key has the salt of the `common` key. */
-static struct key *generate(struct apus_sec *s, uint8_t protection, const struct key *common)
+/* A receiver-specific key has the salt of its `common` key, and so has the successor of that key. */
+static struct key *generate(struct apus_sec *s, uint8_t protection, const struct key *common,
+			    bool is_specific)
 {
 	struct material m = {.kind = protection & ENCRYPTED ? AES256_GCM : AES256_GMAC,
 			     .id = ++s->key_id};
@@ -94,7 +95,7 @@ static struct key *generate(struct apus_sec *s, uint8_t protection, const struct
 		memcpy(m.salt, common->material.salt, sizeof(m.salt));
 	if ((common || RAND_priv_bytes(m.salt, sizeof(m.salt)) == 1) &&
 	    RAND_priv_bytes(m.master, sizeof(m.master)) == 1)
-		key = key_create(&m, common != NULL, s->lane_count);
+		key = key_create(&m, is_specific, s->lane_count);
 	explicit_bzero(&m, sizeof(m));
 	return key;
 }
@@ -120,13 +121,32 @@ struct local *local_create(struct apus_sec *s, uint32_t eid, bool is_writer,
 	if (!l)
 		return NULL;
 	*l = (struct local){.eid = eid, .rule = *rule, .is_writer = is_writer};
-	l->key = has_key ? generate(s, rule->metadata, NULL) : NULL;
-	l->payload_key = has_payload_key ? generate(s, rule->data, NULL) : NULL;
+	l->key = has_key ? generate(s, rule->metadata, NULL, false) : NULL;
+	l->payload_key = has_payload_key ? generate(s, rule->data, NULL, false) : NULL;
 	if (!l->key != has_key && !l->payload_key != has_payload_key &&
 	    publish(s, &s->locals, number_row(eid), l))
 		return l;
 	local_destroy(s, l);
 	return NULL;
+}
+
+static bool change_key(struct apus_sec *s, struct key **place, uint8_t protection)
+{
+	struct key *old = *place, *key = old ? generate(s, protection, old, false) : NULL;
+
+	if (!key)
+		return !old;
+	lanes_lock(s);
+	*place = key;
+	lanes_unlock(s);
+	key_destroy(old);
+	return true;
+}
+
+bool local_change_keys(struct apus_sec *s, struct local *l)
+{
+	return change_key(s, &l->key, l->rule.metadata) &&
+	       change_key(s, &l->payload_key, l->rule.data);
 }
 
 void local_destroy(struct apus_sec *s, struct local *l)
@@ -173,7 +193,7 @@ struct pair *pair_get(struct apus_sec *s, struct local *l, struct peer *peer, ui
 		return p;
 	*p = (struct pair){.local = l, .remote = r};
 	if ((!(l->rule.metadata & ORIGIN) ||
-	     (p->our_specific = generate(s, l->rule.metadata, l->key))) &&
+	     (p->our_specific = generate(s, l->rule.metadata, l->key, true))) &&
 	    publish(s, &r->pairs, number_row(l->eid), p) &&
 	    publish(s, &l->pairs, guid_row(&peer->prefix, remote_eid), p))
 		return p;

@@ -62,6 +62,7 @@ struct remote {
 	bool has_rule; /* it fits a local endpoint; until then its traffic is dropped */
 	uint8_t absences;
 	struct key *keys[TOKENS_MAX];
+	apus_seq keys_seq;  /* of the message that brought them */
 	struct table pairs; /* by the local entity id */
 };
 
@@ -138,6 +139,8 @@ struct apus_sec {
 	apus_seq stateless_seq;
 	int64_t spare_bytes, spare_checks; /* what unauthenticated peers may still cost */
 	bool needs_rematch;
+	time_t keys_end;     /* when a peer that was given our keys loses its rights; 0: never */
+	uint32_t fork_count; /* as it was at creation */
 	struct apus_mono now, next_sweep, next_reminder;
 	struct apus_counter handshakes, refused_peers, refused_endpoints;
 	uint32_t lane_count;
@@ -194,6 +197,8 @@ void lanes_unlock(struct apus_sec *s);
 /* These take the lanes themselves. Those that create return NULL without memory. */
 struct local *local_create(struct apus_sec *s, uint32_t eid, bool is_writer,
 			   const struct topic_rule *rule);
+/** Gives an endpoint new master keys. False without memory. */
+bool local_change_keys(struct apus_sec *s, struct local *l);
 void local_destroy(struct apus_sec *s, struct local *l);
 void remote_destroy(struct apus_sec *s, struct remote *r);
 /** Finds or creates a pair, and its remote endpoint. */
@@ -232,6 +237,10 @@ void handshake_drop(struct peer *peer);
 void exchange_begin(struct apus_sec *s, struct peer *peer);
 /** Offers a local endpoint's keys, once. True when both sides have what they need. */
 bool exchange_offer(struct apus_sec *s, struct local *l, struct peer *peer, uint32_t remote_eid);
+/** Notes a time at which a holder of our keys loses its rights. */
+void exchange_limit_keys(struct apus_sec *s, time_t end);
+/** Once that time has come, replaces the keys and sends them to the peers that remain. */
+void exchange_renew_keys(struct apus_sec *s);
 void exchange_receive(struct apus_sec *s, struct peer *peer, const struct apus_wire_submessage *m);
 /** Sends what is due, and admits a peer whose first keys are in place. */
 void exchange_poll(struct apus_sec *s, struct peer *peer);

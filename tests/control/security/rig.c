@@ -188,6 +188,9 @@ static void describe(int at, uint32_t eid)
 	apus_wire_plist_open_param(&w, APUS_PID_PARTICIPANT_GUID);
 	apus_wire_plist_put_bytes(&w, &e.guid, sizeof(e.guid));
 	apus_wire_plist_close_param(&w);
+	apus_wire_plist_open_param(&w, APUS_PID_VENDOR_ID);
+	apus_wire_plist_put_bytes(&w, &(uint16_t){htobe16(APUS_WIRE_VENDOR)}, 2);
+	apus_wire_plist_close_param(&w);
 	bytes = ops->describe(nodes[at].s, eid == EID_PARTICIPANT ? NULL : &e, record,
 			      (size_t)apus_wire_plist_finish(&w), sizeof(record), last_warning);
 	need(bytes > 0, last_warning);
@@ -275,6 +278,13 @@ void rig_match(uint32_t writer, uint32_t reader)
 	}
 }
 
+void rig_connect(uint8_t rtps, uint8_t metadata, uint8_t data)
+{
+	rig_govern(rtps, metadata, data);
+	rig_start();
+	rig_match(WRITER, READER);
+}
+
 struct datagram rig_sample(int from, uint32_t writer, struct span payload)
 {
 	struct apus_wire_builder b;
@@ -304,6 +314,26 @@ struct datagram rig_seal(int from, uint32_t lane, const struct datagram *clear)
 	ops->seal(nodes[from].s, lane, &tx, 1,
 		  &(struct apus_sec_output){keep, &d, sizeof(d.bytes)});
 	return d;
+}
+
+struct datagram rig_secret(uint32_t writer)
+{
+	const struct datagram clear =
+		rig_sample(0, writer, (struct span){(const uint8_t *)SECRET, sizeof(SECRET)});
+
+	return rig_seal(0, 1, &clear);
+}
+
+bool rig_arrives(struct datagram d)
+{
+	const struct apus_dp_rx *rx = rig_receive(1, 1, &d);
+
+	return rx && memmem(rx->bytes, rx->length, SECRET, sizeof(SECRET));
+}
+
+struct local *rig_local(uint32_t eid)
+{
+	return table_find(&nodes[0].s->locals, number_row(eid));
 }
 
 const struct apus_dp_rx *rig_receive(int at, uint32_t lane, const struct datagram *d)

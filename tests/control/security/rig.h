@@ -47,10 +47,18 @@ bool rig_run(void);
 void rig_wait(int seconds);
 /** Matches a writer of nodes[0] with a reader of nodes[1]. */
 void rig_match(uint32_t writer, uint32_t reader);
+/** Starts both with this governance, and matches WRITER with READER. */
+void rig_connect(uint8_t rtps, uint8_t metadata, uint8_t data);
 struct peer *rig_peer(int at);
+/** An endpoint of nodes[0]. */
+struct local *rig_local(uint32_t eid);
 
 struct datagram rig_sample(int from, uint32_t writer, struct span payload);
 struct datagram rig_seal(int from, uint32_t lane, const struct datagram *clear);
+/** SECRET, as this writer of nodes[0] seals it. */
+struct datagram rig_secret(uint32_t writer);
+/** True if nodes[1] gets SECRET out of a datagram. */
+bool rig_arrives(struct datagram d);
 const struct apus_dp_rx *rig_receive(int at, uint32_t lane, const struct datagram *d);
 
 #endif

@@ -77,6 +77,17 @@ static void expired_and_revoked_certificates_are_refused(void **state)
 	assert_refused("revoked");
 }
 
+static void a_certificate_of_another_ca_is_refused(void **state)
+{
+	(void)state;
+	assert_int_equal(rename("public/ca.cert.pem", "kept"), 0);
+	create_key("private/ca.key.pem", false);
+	certify("public/ca.cert.pem", "private/ca.key.pem", "Apus CA", time(NULL) + 999, true);
+	certify("enclaves/a/cert.pem", "enclaves/a/key.pem", NULL, time(NULL) + 999, false);
+	assert_int_equal(rename("kept", "public/ca.cert.pem"), 0);
+	assert_refused("does not vouch");
+}
+
 static void doubtful_documents_are_refused(void **state)
 {
 	static const char *const edits[][4] = {
@@ -162,6 +173,29 @@ static void the_first_rule_that_applies_decides(void **state)
 	xml_free(tree);
 }
 
+static void the_first_topic_rule_decides_and_one_is_needed(void **state)
+{
+	struct topic_rule rule;
+	struct enclave *e;
+
+	(void)state;
+	rig_replace("enclaves/governance.xml", "<topic_expression>*", "<topic_expression>a*");
+	rig_replace("enclaves/governance.xml", "</topic_rule>",
+		    "</topic_rule><topic_rule><topic_expression>[ab]*</topic_expression>"
+		    "<enable_discovery_protection>0</enable_discovery_protection>"
+		    "<enable_liveliness_protection>0</enable_liveliness_protection>"
+		    "<enable_read_access_control>0</enable_read_access_control>"
+		    "<enable_write_access_control>0</enable_write_access_control>"
+		    "<metadata_protection_kind>NONE</metadata_protection_kind>"
+		    "<data_protection_kind>NONE</data_protection_kind></topic_rule>");
+	KEYS("sign", ".");
+	assert_non_null(e = enclave_load("enclaves/a", 0, why));
+	assert_true(governance_topic(&e->governance, "a1", &rule, why) && rule.metadata);
+	assert_true(governance_topic(&e->governance, "b1", &rule, why) && !rule.metadata);
+	assert_false(governance_topic(&e->governance, "c1", &rule, why));
+	enclave_free(e);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_open, rig_close)
 
 int main(void)
@@ -170,7 +204,9 @@ int main(void)
 		TEST(missing_and_damaged_files_are_named),
 		TEST(only_the_ca_may_sign_documents),
 		TEST(expired_and_revoked_certificates_are_refused),
+		TEST(a_certificate_of_another_ca_is_refused),
 		TEST(doubtful_documents_are_refused),
+		TEST(the_first_topic_rule_decides_and_one_is_needed),
 		cmocka_unit_test(the_first_rule_that_applies_decides),
 	};
 

@@ -2,9 +2,12 @@
 /* The handshake and the protection of traffic, with a peer or a network that misbehaves. */
 #include "control/security/public_key.h"
 #include "tests/control/security/rig.h"
+#include "tools/keys/authority.h"
 
 #include <openssl/hmac.h>
 #include <setjmp.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -13,32 +16,6 @@
 
 static const struct span secret = {(const uint8_t *)SECRET, sizeof(SECRET)};
 
-static void connect_with(uint8_t rtps, uint8_t metadata, uint8_t data)
-{
-	rig_govern(rtps, metadata, data);
-	rig_start();
-	rig_match(WRITER, READER);
-}
-
-static struct datagram sealed_sample(uint32_t writer)
-{
-	const struct datagram clear = rig_sample(0, writer, secret);
-
-	return rig_seal(0, 1, &clear);
-}
-
-static bool arrives(struct datagram d)
-{
-	const struct apus_dp_rx *rx = rig_receive(1, 1, &d);
-
-	return rx && memmem(rx->bytes, rx->length, secret.at, secret.bytes);
-}
-
-static struct local *local_of(uint32_t eid)
-{
-	return table_find(&nodes[0].s->locals, number_row(eid));
-}
-
 static void each_kind_stops_clear_changed_and_cut_samples(void **state)
 {
 	(void)state;
@@ -46,12 +23,12 @@ static void each_kind_stops_clear_changed_and_cut_samples(void **state)
 		const uint8_t kind = (uint8_t)(i % 4 * 2 + 1);
 		struct datagram good, d;
 
-		connect_with(i / 4 == 0 ? kind : 0, i / 4 == 1 ? kind : 0, i / 4 == 2 ? kind : 0);
-		good = sealed_sample(WRITER);
-		assert_true(arrives(good));
+		rig_connect(i / 4 == 0 ? kind : 0, i / 4 == 1 ? kind : 0, i / 4 == 2 ? kind : 0);
+		good = rig_secret(WRITER);
+		assert_true(rig_arrives(good));
 		assert_int_equal(!memmem(good.bytes, good.length, secret.at, secret.bytes),
 				 !!(kind & ENCRYPTED));
-		assert_false(arrives(rig_sample(0, WRITER, secret)));
+		assert_false(rig_arrives(rig_sample(0, WRITER, secret)));
 		for (size_t at = 0; at < good.length; at++) {
 			d = good;
 			d.length = at;
@@ -59,20 +36,21 @@ static void each_kind_stops_clear_changed_and_cut_samples(void **state)
 		}
 		d = good;
 		d.bytes[d.length - 5] ^= 1; /* in the last MAC */
-		assert_false(arrives(d));
-		assert_int_equal(sealed_sample(WRITER + 0x100).length, 0);
+		assert_false(rig_arrives(d));
+		assert_int_equal(rig_secret(WRITER + 0x100).length, 0);
 	}
 }
 
 static void no_kind_of_submessage_passes_in_clear(void **state)
 {
-	static const uint8_t ids[] = {
-		APUS_WIRE_DATA,           APUS_WIRE_DATA_FRAG, APUS_WIRE_HEARTBEAT,
-		APUS_WIRE_HEARTBEAT_FRAG, APUS_WIRE_GAP,       APUS_WIRE_TALLY,
-		APUS_WIRE_PING,           APUS_WIRE_ACKNACK,   APUS_WIRE_NACK_FRAG};
+	static const uint8_t ids[] = {APUS_WIRE_DATA,      APUS_WIRE_DATA_FRAG,
+				      APUS_WIRE_HEARTBEAT, APUS_WIRE_HEARTBEAT_FRAG,
+				      APUS_WIRE_GAP,       APUS_WIRE_TALLY,
+				      APUS_WIRE_PING,      APUS_WIRE_ACKNACK,
+				      APUS_WIRE_NACK_FRAG, APUS_WIRE_PROBE};
 
 	(void)state;
-	connect_with(0, SIGN, 0);
+	rig_connect(0, SIGN, 0);
 	for (size_t i = 0; i < sizeof(ids); i++) {
 		const int from = ids[i] == APUS_WIRE_ACKNACK || ids[i] == APUS_WIRE_NACK_FRAG;
 		struct datagram d = rig_sample(from, WRITER, secret);
@@ -84,7 +62,81 @@ static void no_kind_of_submessage_passes_in_clear(void **state)
 		d = rig_seal(from, 1, &d);
 		assert_non_null(rig_receive(!from, 1, &d));
 	}
-	assert_false(arrives(rig_sample(0, 0xff0101c2, secret))); /* secure SPDP */
+	assert_false(rig_arrives(rig_sample(0, 0xff0101c2, secret))); /* secure SPDP */
+}
+
+/* Tokens create an endpoint before discovery has checked it, and before its rule is known. */
+static void an_unmatched_endpoint_passes_nothing(void **state)
+{
+	(void)state;
+	rig_connect(0, SIGN, 0);
+	assert_non_null(pair_get(nodes[1].s, table_find(&nodes[1].s->locals, number_row(READER)),
+				 rig_peer(1), WRITER + 0x100));
+	assert_false(rig_arrives(rig_sample(0, WRITER + 0x100, secret)));
+	assert_false(rig_arrives(rig_sample(0, WRITER + 0x200, secret)));
+	((struct remote *)table_find(&rig_peer(1)->remotes, number_row(WRITER)))->has_rule = false;
+	assert_false(rig_arrives(rig_secret(WRITER)));
+}
+
+static void a_stranger_passes_nothing(void **state)
+{
+	(void)state;
+	rig_govern(0, 0, 0);
+	rig_start();
+	assert_null(rig_receive(1, 0, &nodes[0].announcement));
+	assert_false(rig_arrives(rig_sample(0, 0x3c2, secret))); /* plain SEDP */
+	assert_true(rig_run());
+	assert_true(rig_arrives(rig_sample(0, 0x3c2, secret)));
+}
+
+static void only_a_protected_message_has_a_number(void **state)
+{
+	struct datagram d, sample;
+	const struct apus_dp_rx *rx;
+
+	(void)state;
+	rig_connect(SIGN, 0, 0);
+	rig_peer(1)->vendor = APUS_WIRE_VENDOR_CYCLONE; /* its plain SEDP passes in clear */
+	d = sample = rig_sample(0, 0x3c2, secret);
+	apus_wire_copy_store(d.bytes + 20, &(struct apus_wire_copy){.number = 9});
+	memcpy(d.bytes + 20 + APUS_WIRE_COPY_BYTES, sample.bytes + 20, sample.length - 20);
+	d.length += APUS_WIRE_COPY_BYTES;
+	assert_non_null(rx = rig_receive(1, 1, &d));
+	assert_int_equal(rx->bytes[20], APUS_WIRE_DATA);
+}
+
+static void an_announcement_cannot_end_or_move_a_session(void **state)
+{
+	const struct apus_wire_data_out disposal = {.writer = {EID_SPDP_WRITER},
+						    .seq = 2,
+						    .qos.status_info = APUS_WIRE_STATUS_DISPOSED};
+	struct apus_dp_rx moved;
+	struct apus_wire_builder b;
+	struct datagram d;
+
+	(void)state;
+	rig_connect(0, SIGN, 0);
+	apus_wire_begin(&b, d.bytes, sizeof(d.bytes), &nodes[0].s->prefix);
+	assert_int_equal(apus_wire_data(&b, &disposal), 0);
+	d.length = b.length;
+	assert_null(rig_receive(1, 0, &d));
+	moved = (struct apus_dp_rx){nodes[0].announcement.bytes,
+				    (uint32_t)nodes[0].announcement.length, .from.port = 9};
+	assert_null(open_datagram(nodes[1].s, 0, &moved));
+	assert_int_equal(rig_peer(1)->addr.port, 0);
+	assert_null(rig_peer(1)->handshake);
+	assert_true(rig_arrives(rig_secret(WRITER)));
+	/* Not even a key that stood for the SPDP writer would make an announcement authentic. */
+	((struct remote *)table_find(&rig_peer(1)->remotes, number_row(WRITER)))->eid =
+		EID_SPDP_WRITER;
+	d = nodes[0].announcement;
+	d.length = (size_t)(seal_for_channel(
+				    rig_local(WRITER)->key,
+				    (struct span){nodes[0].announcement.bytes + 20, d.length - 20},
+				    d.bytes + 20) -
+			    d.bytes);
+	assert_null(rig_receive(1, 0, &d));
+	((struct remote *)table_find(&rig_peer(1)->remotes, number_row(WRITER)))->eid = WRITER;
 }
 
 static void a_peer_cannot_choose_less_protection(void **state)
@@ -93,22 +145,27 @@ static void a_peer_cannot_choose_less_protection(void **state)
 
 	(void)state;
 	for (int layer = 0; layer < 2; layer++) {
-		connect_with(0, ENCRYPT, ENCRYPT);
-		(layer ? local_of(WRITER)->payload_key : local_of(WRITER)->key)->material.kind =
+		rig_connect(0, ENCRYPT, ENCRYPT);
+		(layer ? rig_local(WRITER)->payload_key : rig_local(WRITER)->key)->material.kind =
 			AES256_GMAC;
 		reader = (struct apus_guid[]){
 			apus_guid_make(&nodes[1].s->prefix, (struct apus_eid){READER})};
 		apus_sec_plugin_1.unmatched(nodes[0].s, (struct apus_eid){WRITER}, reader);
 		rig_match(WRITER, READER);
-		assert_false(arrives(sealed_sample(WRITER)));
+		assert_false(rig_arrives(rig_secret(WRITER)));
 	}
-	connect_with(0, ENCRYPT | ORIGIN, 0);
-	local_of(WRITER)->rule.metadata = ENCRYPT;
-	assert_false(arrives(sealed_sample(WRITER)));
-	connect_with(SIGN, ENCRYPT, 0);
+	rig_govern(ENCRYPT, 0, 0);
+	rig_start();
+	nodes[0].s->participant->key->material.kind = AES256_GMAC;
+	rig_match(WRITER, READER);
+	assert_false(rig_arrives(rig_secret(WRITER)));
+	rig_connect(0, ENCRYPT | ORIGIN, 0);
+	rig_local(WRITER)->rule.metadata = ENCRYPT;
+	assert_false(rig_arrives(rig_secret(WRITER)));
+	rig_connect(SIGN, ENCRYPT, 0);
 	nodes[0].s->rtps = 0;
-	assert_false(arrives(sealed_sample(WRITER)));
-	assert_false(arrives(sealed_sample(0x3c2))); /* plain SEDP */
+	assert_false(rig_arrives(rig_secret(WRITER)));
+	assert_false(rig_arrives(rig_secret(0x3c2))); /* plain SEDP */
 }
 
 static void a_key_speaks_only_for_its_endpoint(void **state)
@@ -117,24 +174,24 @@ static void a_key_speaks_only_for_its_endpoint(void **state)
 	struct apus_wire_builder b;
 
 	(void)state;
-	connect_with(0, ENCRYPT, 0);
+	rig_connect(0, ENCRYPT, 0);
 	rig_match(WRITER + 0x100, READER);
 	for (uint32_t eid = WRITER; eid <= WRITER + 0x100; eid += 0x100) {
 		d = clear = rig_sample(0, WRITER, secret);
 		d.length = (size_t)(seal_for_channel(
-					    local_of(eid)->key,
+					    rig_local(eid)->key,
 					    (struct span){clear.bytes + 20, clear.length - 20},
 					    d.bytes + 20) -
 				    d.bytes);
-		assert_int_equal(arrives(d), eid == WRITER);
+		assert_int_equal(rig_arrives(d), eid == WRITER);
 	}
-	good = sealed_sample(WRITER);
+	good = rig_secret(WRITER);
 	for (int source = 0; source < 2; source++) {
 		apus_wire_begin(&b, d.bytes, sizeof(d.bytes), &nodes[0].s->prefix);
 		apus_wire_info_src(&b, &nodes[source].s->prefix, APUS_WIRE_VENDOR);
 		memcpy(d.bytes + b.length, good.bytes + 20, good.length - 20);
 		d.length = b.length + good.length - 20;
-		assert_int_equal(arrives(d), source == 0);
+		assert_int_equal(rig_arrives(d), source == 0);
 	}
 }
 
@@ -143,7 +200,7 @@ static void nonces_differ_between_lanes_repairs_and_sides(void **state)
 	struct datagram clear, d[3];
 
 	(void)state;
-	connect_with(ENCRYPT, 0, 0);
+	rig_connect(ENCRYPT, 0, 0);
 	clear = rig_sample(0, WRITER, secret);
 	for (int i = 0; i < 3; i++)
 		d[i] = rig_seal(0, i > 0, &clear);
@@ -152,6 +209,24 @@ static void nonces_differ_between_lanes_repairs_and_sides(void **state)
 	assert_true((rig_peer(0)->channel.seal_key->first_session ^
 		     rig_peer(1)->channel.seal_key->first_session) >>
 		    31);
+}
+
+static void a_restart_has_new_keys_and_a_forked_child_sends_nothing(void **state)
+{
+	struct material first;
+	int status;
+
+	(void)state;
+	rig_connect(0, ENCRYPT, 0);
+	first = rig_local(WRITER)->key->material;
+	rig_connect(0, ENCRYPT, 0);
+	assert_memory_not_equal(first.master, rig_local(WRITER)->key->material.master,
+				SECRET_BYTES);
+	if (fork() == 0)
+		_exit(rig_secret(WRITER).length != 0);
+	assert_true(wait(&status) > 0);
+	assert_int_equal(status, 0);
+	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
 static void openssl_opens_what_the_cipher_seals(void **state)
@@ -271,18 +346,100 @@ static void only_a_completed_handshake_replaces_a_session(void **state)
 			assert_true(rig_run());
 		}
 		assert_int_equal(nodes[0].evictions + nodes[1].evictions, 2);
-		assert_true(arrives(sealed_sample(WRITER)));
+		assert_true(rig_arrives(rig_secret(WRITER)));
 	}
 }
 
-static void an_expired_peer_loses_its_session(void **state)
+static void lose_reply(struct datagram *d)
+{
+	if (memmem(d->bytes, d->length, "+Reply", 6))
+		d->length = 0;
+}
+
+static void answers_to_an_old_challenge_are_ignored(void **state)
+{
+	uint8_t challenge[SECRET_BYTES];
+
+	(void)state;
+	assert_true(start_recording(SIZE_MAX));
+	memcpy(challenge, rig_peer(1)->challenge, sizeof(challenge));
+	for (int i = 0; i < 2; i++)
+		peer_destroy(nodes[i].s, rig_peer(i));
+	rig_meddle = lose_reply;
+	assert_false(rig_run());
+	for (size_t i = 0; i < recorded_count; i++) {
+		const int at = memmem(recorded[i].bytes, recorded[i].length, "+Final", 6) != NULL;
+		const int64_t checks = nodes[at].s->spare_checks;
+
+		assert_null(rig_receive(at, 0, &recorded[i]));
+		assert_int_equal(nodes[at].s->spare_checks, checks);
+		assert_null(rig_peer(at)->identity);
+	}
+	rig_meddle = NULL;
+	rig_wait(3);
+	assert_true(rig_run());
+	assert_memory_not_equal(challenge, rig_peer(1)->challenge, sizeof(challenge));
+}
+
+/* Both directions of the key exchange have one key, and no tag covers the sender's GUID. */
+static void a_reflected_key_message_is_rejected(void **state)
+{
+	size_t count = 0;
+
+	(void)state;
+	assert_true(start_recording(SIZE_MAX));
+	rig_meddle = NULL;
+	for (struct datagram *d = recorded; d < recorded + recorded_count; d++) {
+		const uint64_t rejected = apus_counter_get(&nodes[0].s->lanes[0].rx_rejected);
+
+		if (d->bytes[36] != SEC_PREFIX ||
+		    memcmp(d->bytes + 8, &nodes[0].s->prefix, 12) != 0)
+			continue;
+		memcpy(d->bytes + 8, &nodes[1].s->prefix, 12);
+		memcpy(d->bytes + 24, &nodes[0].s->prefix, 12);
+		assert_null(rig_receive(0, 0, d));
+		assert_true(apus_counter_get(&nodes[0].s->lanes[0].rx_rejected) > rejected);
+		count++;
+	}
+	assert_true(count > 0);
+}
+
+static void the_signed_announcement_must_fit_the_peer_and_our_governance(void **state)
 {
 	(void)state;
-	connect_with(0, SIGN, 0);
-	rig_peer(1)->identity->end = time(NULL);
-	rig_wait(1);
-	assert_false(nodes[1].has_peer);
-	assert_false(arrives(sealed_sample(WRITER)));
+	for (int i = 0; i < 2; i++) {
+		struct span signed_copy;
+		const uint8_t *at;
+
+		rig_start();
+		signed_copy = nodes[0].s->announcement;
+		at = parameter_find(signed_copy,
+				    i ? PID_PARTICIPANT_INFO : APUS_PID_PARTICIPANT_GUID)
+			     .start;
+		((uint8_t *)at)[0] ^= 1;
+		assert_false(rig_run());
+		assert_non_null(
+			strstr(last_warning, i ? "rtps_protection_kind" : "GUID does not belong"));
+	}
+}
+
+static void the_private_key_is_not_sent_even_from_a_combined_file(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		const char *folder = i ? "enclaves/b" : "enclaves/a";
+		char *key = load_text(path_in(folder, "key.pem").text), text[1024];
+
+		snprintf(text, sizeof(text), "%s-----BEGIN", key);
+		rig_replace(path_in(folder, "cert.pem").text, "-----BEGIN", text);
+		free(key);
+	}
+	assert_true(start_recording(SIZE_MAX));
+	for (size_t i = 0; i < recorded_count; i++) {
+		assert_null(memmem(recorded[i].bytes, recorded[i].length, "PRIVATE", 7));
+		assert_null(memmem(recorded[i].bytes, recorded[i].length,
+				   nodes[0].s->participant->key->material.master, SECRET_BYTES));
+	}
 }
 
 static void remote_endpoints_need_permission_and_our_governance(void **state)
@@ -296,11 +453,14 @@ static void remote_endpoints_need_permission_and_our_governance(void **state)
 	rig_replace("enclaves/a/permissions.xml", "<topic>*", "<topic>Topic");
 	rig_replace("enclaves/b/permissions.xml", "<topic>*", "<topic>Topic");
 	KEYS("sign", ".", "a", "b");
-	connect_with(0, SIGN, 0);
+	rig_connect(0, SIGN, 0);
 	e.guid = apus_guid_make(&nodes[0].s->prefix, (struct apus_eid){WRITER});
 	assert_true(apus_sec_plugin_1.permits(nodes[1].s, &e, plain, sizeof(plain)));
 	assert_false(apus_sec_plugin_1.permits(nodes[1].s, &e, unprotected, sizeof(unprotected)));
 	e.topic = "Other";
+	assert_false(apus_sec_plugin_1.permits(nodes[1].s, &e, plain, sizeof(plain)));
+	e.topic = "Topic";
+	e.guid.bytes[15] |= EID_BUILTIN;
 	assert_false(apus_sec_plugin_1.permits(nodes[1].s, &e, plain, sizeof(plain)));
 }
 
@@ -323,6 +483,21 @@ static void strangers_cost_bounded_memory_and_traffic(void **state)
 	assert_int_equal(nodes[0].s->peers.count, 0);
 }
 
+static void strangers_cost_bounded_public_key_operations(void **state)
+{
+	(void)state;
+	for (int at = 0; at < 2; at++) {
+		rig_start();
+		nodes[at].s->spare_checks = 0;
+		assert_false(rig_run());
+		assert_false(rig_peer(at)->identity);
+		rig_wait(1);
+		for (int i = 0; i < 5 && !rig_run(); i++)
+			rig_wait(3);
+		assert_true(rig_run());
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_open, rig_close)
 
 int main(void)
@@ -338,7 +513,16 @@ int main(void)
 		TEST(a_certificate_needs_its_key_and_its_guid),
 		TEST(any_lost_datagram_is_repeated),
 		TEST(only_a_completed_handshake_replaces_a_session),
-		TEST(an_expired_peer_loses_its_session),
+		TEST(an_unmatched_endpoint_passes_nothing),
+		TEST(a_stranger_passes_nothing),
+		TEST(only_a_protected_message_has_a_number),
+		TEST(an_announcement_cannot_end_or_move_a_session),
+		TEST(a_restart_has_new_keys_and_a_forked_child_sends_nothing),
+		TEST(answers_to_an_old_challenge_are_ignored),
+		TEST(a_reflected_key_message_is_rejected),
+		TEST(the_signed_announcement_must_fit_the_peer_and_our_governance),
+		TEST(the_private_key_is_not_sent_even_from_a_combined_file),
+		TEST(strangers_cost_bounded_public_key_operations),
 		TEST(remote_endpoints_need_permission_and_our_governance),
 		TEST(strangers_cost_bounded_memory_and_traffic),
 	};

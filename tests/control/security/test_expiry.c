@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rights that begin and end, on a clock that the tests move, and the keys of those who have lost them. */
+#include "tests/control/security/rig.h"
+#include "tools/keys/authority.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+#define ENCRYPT (PROTECTED | ENCRYPTED)
+
+static const struct {
+	const char *path, *key;
+	bool is_ca;
+} certificates[] = {{"enclaves/a/cert.pem", "enclaves/a/key.pem", false},
+		    {"public/identity_ca.cert.pem", "private/ca.key.pem", true},
+		    {"public/permissions_ca.cert.pem", "private/ca.key.pem", true}};
+
+static time_t offset;
+
+/* This replaces the C library's function for OpenSSL too. */
+__attribute__((visibility("default"))) time_t time(time_t *time_out)
+{
+	const time_t now = 1800000000 + offset;
+
+	if (time_out)
+		*time_out = now;
+	return now;
+}
+
+static int set_up(void **state)
+{
+	offset = 0;
+	setenv("TZ", "XYZ-9", true);
+	tzset();
+	return rig_open(state);
+}
+
+static void reissue(size_t i, time_t seconds)
+{
+	certify(certificates[i].path, certificates[i].key, NULL, time(NULL) + seconds,
+		certificates[i].is_ca);
+	KEYS("sign", ".", "a", "b");
+}
+
+static void assert_sessions_end_after(time_t seconds)
+{
+	rig_connect(0, ENCRYPT, 0);
+	offset += seconds - 1;
+	rig_wait(1);
+	assert_true(rig_arrives(rig_secret(WRITER)));
+	offset++;
+	rig_wait(1);
+	assert_false(nodes[0].has_peer || nodes[1].has_peer);
+	assert_false(rig_arrives(rig_secret(WRITER)));
+	assert_false(rig_run());
+}
+
+static void a_session_ends_with_the_first_certificate(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(certificates); i++) {
+		reissue(i, 1000);
+		assert_sessions_end_after(1000);
+		reissue(i, DAY_SECONDS);
+	}
+}
+
+static void a_session_ends_with_the_grant(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2; i++)
+		certify(i ? "enclaves/b/cert.pem" : "enclaves/a/cert.pem",
+			i ? "enclaves/b/key.pem" : "enclaves/a/key.pem", NULL,
+			time(NULL) + 200 * DAY_SECONDS, false);
+	assert_sessions_end_after(100 * DAY_SECONDS);
+}
+
+static void a_certificate_is_not_valid_before_its_start(void **state)
+{
+	char why[APUS_SEC_WHY_BYTES];
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(certificates); i++) {
+		offset = DAY_SECONDS + 1;
+		reissue(i, DAY_SECONDS);
+		offset = 0;
+		assert_null(enclave_load("enclaves/a", 0, why));
+		assert_non_null(strstr(why, "is not valid before"));
+		reissue(i, DAY_SECONDS);
+	}
+}
+
+static void a_revocation_ends_a_session(void **state)
+{
+	(void)state;
+	rig_connect(0, ENCRYPT, 0);
+	KEYS("revoke", ".", strrchr(nodes[0].s->folder, '/') + 1);
+	rig_wait(1);
+	assert_false(nodes[1].has_peer);
+	assert_false(rig_arrives(rig_secret(WRITER)));
+}
+
+struct master_keys {
+	struct material participant, submessages, payloads;
+};
+
+static struct master_keys master_keys(void)
+{
+	return (struct master_keys){nodes[0].s->participant->key->material,
+				    rig_local(WRITER)->key->material,
+				    rig_local(WRITER)->payload_key->material};
+}
+
+static int count_changed(struct master_keys old)
+{
+	const struct master_keys now = master_keys();
+
+	return !!memcmp(old.participant.master, now.participant.master, SECRET_BYTES) +
+	       !!memcmp(old.submessages.master, now.submessages.master, SECRET_BYTES) +
+	       !!memcmp(old.payloads.master, now.payloads.master, SECRET_BYTES);
+}
+
+static struct datagram held;
+
+static void hold_back(struct datagram *d)
+{
+	if (held.length || d->length < 400 || d->bytes[36] != SEC_PREFIX ||
+	    memcmp(d->bytes + 8, &nodes[0].s->prefix, 12) != 0)
+		return;
+	held = *d;
+	d->length = 0;
+}
+
+/* The revoked enclave is a third one, which may have been a reader and have left. */
+static void a_revocation_replaces_the_keys(void **state)
+{
+	struct master_keys old;
+	struct datagram earlier;
+
+	(void)state;
+	KEYS("create", ".", "c");
+	rig_connect(ENCRYPT | ORIGIN, ENCRYPT | ORIGIN, ENCRYPT);
+	old = master_keys();
+	earlier = rig_secret(WRITER);
+	KEYS("renew", ".", "a", "b");
+	rig_wait(1);
+	assert_int_equal(count_changed(old), 0);
+	KEYS("revoke", ".", "c");
+	rig_wait(1);
+	assert_int_equal(count_changed(old), 3);
+	assert_true(rig_run());
+	assert_true(rig_arrives(rig_secret(WRITER)));
+	assert_false(rig_arrives(earlier));
+	assert_int_equal(nodes[0].evictions + nodes[1].evictions, 0);
+}
+
+static void late_keys_do_not_displace_newer_ones(void **state)
+{
+	(void)state;
+	rig_connect(0, ENCRYPT, ENCRYPT);
+	rig_meddle = hold_back;
+	for (int i = 0; i < 2; i++) {
+		exchange_limit_keys(nodes[0].s, time(NULL));
+		exchange_renew_keys(nodes[0].s);
+		exchange_poll(nodes[0].s, rig_peer(0));
+	}
+	assert_true(held.length > 0);
+	assert_true(rig_run());
+	assert_null(rig_receive(1, 0, &held));
+	assert_true(rig_arrives(rig_secret(WRITER)));
+}
+
+static void the_expiry_of_a_peer_that_has_left_replaces_the_keys(void **state)
+{
+	struct master_keys old;
+
+	(void)state;
+	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
+	old = master_keys();
+	peer_destroy(nodes[0].s, rig_peer(0));
+	rig_wait(1);
+	assert_int_equal(count_changed(old), 0);
+	offset = 100 * DAY_SECONDS;
+	rig_wait(1);
+	assert_int_equal(count_changed(old), 3);
+}
+
+static void keys_that_another_vendor_holds_stay_with_a_warning(void **state)
+{
+	struct master_keys old;
+
+	(void)state;
+	KEYS("create", ".", "c");
+	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
+	old = master_keys();
+	rig_peer(0)->vendor = APUS_WIRE_VENDOR_FASTDDS;
+	KEYS("revoke", ".", "c");
+	rig_wait(1);
+	assert_int_equal(count_changed(old), 0);
+	assert_non_null(strstr(last_warning, "cannot be replaced"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, rig_close)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_session_ends_with_the_first_certificate),
+		TEST(a_session_ends_with_the_grant),
+		TEST(a_certificate_is_not_valid_before_its_start),
+		TEST(a_revocation_ends_a_session),
+		TEST(a_revocation_replaces_the_keys),
+		TEST(late_keys_do_not_displace_newer_ones),
+		TEST(the_expiry_of_a_peer_that_has_left_replaces_the_keys),
+		TEST(keys_that_another_vendor_holds_stay_with_a_warning),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

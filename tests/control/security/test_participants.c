@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Secured participants in one process. A sender misbehaves through a copy of the plug-in's table in
+ * which a check is replaced, so the receiver's checks must stop it.
+ */
+#include "control/participant/core/participant.h"
+#include "dataplane/writer/internal.h"
+#include "tests/api/support/allocations.h"
+#include "tests/control/security/rig.h"
+
+#include <apus/apus.h>
+
+#include <grp.h>
+#include <setjmp.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define PATIENCE_NS (60 * APUS_NS_PER_SEC)
+#define ENCRYPT     (PROTECTED | ENCRYPTED)
+#define AWAIT(condition)                             \
+	for (int tries = 0; !(condition); tries++) { \
+		assert_true(tries < 60000);          \
+		usleep(1000);                        \
+	}
+
+static struct apus_sec_plugin misused;
+static const struct apus_sec_plugin *next_plugin;
+static struct apus_participant *sender, *receiver;
+static char why[512];
+
+void *__real_dlsym(void *library, const char *name);
+void *__wrap_dlopen(const char *path, int flags);
+const void *__wrap_dlsym(void *library, const char *name);
+
+void *__wrap_dlopen(const char *path, int flags)
+{
+	(void)flags;
+	return next_plugin && strstr(path, APUS_SEC_LIBRARY) ? &misused : NULL;
+}
+
+const void *__wrap_dlsym(void *library, const char *name)
+{
+	return library == &misused ? next_plugin : __real_dlsym(library, name);
+}
+
+static int create(const char *enclave, const char *name, const char *value,
+		  struct apus_participant **out)
+{
+	const char *const settings[][2] = {{"interfaces", "lo"},          {"domain", "154"},
+					   {"shm", name ? "on" : "off"},  {"memory.growth", "off"},
+					   {"security.enclave", enclave}, {name, value}};
+	struct apus_config *c = apus_config_create();
+	int rc;
+
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(settings) && settings[i][0]; i++)
+		assert_int_equal(apus_config_set(c, settings[i][0], settings[i][1], NULL, 0), 0);
+	rc = apus_participant_create(c, out, why, sizeof(why));
+	apus_config_destroy(c);
+	return rc;
+}
+
+static void start(const char *name, const char *value)
+{
+	next_plugin = &misused;
+	if (create("enclaves/a", name, value, &sender) != 0)
+		fail_msg("%s", why);
+	next_plugin = &apus_sec_plugin_1;
+	if (create("enclaves/b", name, value, &receiver) != 0)
+		fail_msg("%s", why);
+}
+
+static int set_up(void **state)
+{
+	misused = apus_sec_plugin_1;
+	return rig_open(state);
+}
+
+static int tear_down(void **state)
+{
+	if (sender)
+		apus_participant_destroy(sender);
+	if (receiver)
+		apus_participant_destroy(receiver);
+	sender = receiver = NULL;
+	return rig_close(state);
+}
+
+static struct pairing {
+	struct apus_writer *writer;
+	struct apus_reader *reader;
+	struct apus_qos qos; /* of the writer */
+} make_pair(const char *topic, int64_t lease_ns)
+{
+	static const char *const partitions[] = {"Open", "Closed"};
+	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type};
+	struct apus_qos qos;
+	struct pairing p;
+
+	apus_qos_writer_default(&p.qos);
+	apus_qos_reader_default(&qos);
+	qos.reliability = APUS_RELIABLE;
+	p.qos.history = qos.history = APUS_KEEP_ALL;
+	p.qos.liveliness = APUS_MANUAL_BY_PARTICIPANT;
+	p.qos.lease_ns = lease_ns;
+	p.qos.max_blocking_ns = PATIENCE_NS;
+	p.qos.partitions = qos.partitions = partitions;
+	p.qos.partition_count = 1;
+	qos.partition_count = 2;
+	o.qos = &p.qos;
+	assert_int_equal(apus_writer_create(sender, &o, &p.writer), 0);
+	o.qos = &qos;
+	assert_int_equal(apus_reader_create(receiver, &o, &p.reader), 0);
+	return p;
+}
+
+static struct pairing match(const char *topic, int64_t lease_ns)
+{
+	const struct pairing p = make_pair(topic, lease_ns);
+
+	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
+	assert_int_equal(apus_reader_wait_matched(p.reader, 1, PATIENCE_NS), 0);
+	return p;
+}
+
+static void exchange(const struct pairing *p, int32_t count)
+{
+	struct apus_shape shape = {.color = "RED"};
+	struct apus_sample_info info;
+
+	for (int32_t written = 0, taken = 0; taken < count; taken++) {
+		for (; written < count && written < taken + 50; written++) {
+			shape.x = written;
+			assert_int_equal(apus_write(p->writer, &shape), 0);
+		}
+		while (apus_take_next(p->reader, &shape, &info, NULL) != 1)
+			assert_int_equal(apus_reader_wait(p->reader, PATIENCE_NS), 0);
+		assert_int_equal(shape.x, taken);
+	}
+}
+
+static void a_missing_file_or_library_stops_the_participant(void **state)
+{
+	(void)state;
+	next_plugin = NULL;
+	assert_int_equal(create("enclaves/a", NULL, NULL, &sender), APUS_ENOTSUP);
+	assert_non_null(strstr(why, "libapus0-security"));
+	misused.config_bytes++;
+	next_plugin = &misused;
+	assert_int_equal(create("enclaves/a", NULL, NULL, &sender), APUS_ENOTSUP);
+	next_plugin = &apus_sec_plugin_1;
+	assert_int_equal(unlink("enclaves/a/permissions.p7s"), 0);
+	assert_int_equal(create("enclaves/a", NULL, NULL, &sender), APUS_EPERM);
+	assert_non_null(strstr(why, "permissions.p7s"));
+}
+
+static void enforced_security_needs_an_enclave(void **state)
+{
+	int rc[3];
+
+	(void)state;
+	setenv("ROS_SECURITY_ENABLE", "true", true);
+	setenv("ROS_SECURITY_STRATEGY", "Enforce", true);
+	setenv("ROS_SECURITY_KEYSTORE", ".", true);
+	setenv("ROS_SECURITY_ENCLAVE_OVERRIDE", "/absent", true);
+	next_plugin = &apus_sec_plugin_1;
+	rc[0] = create("", NULL, NULL, &receiver);
+	setenv("ROS_SECURITY_ENCLAVE_OVERRIDE", "/a", true);
+	rc[1] = create("none", NULL, NULL, &receiver);
+	rc[2] = create("", NULL, NULL, &sender);
+	unsetenv("ROS_SECURITY_ENABLE");
+	assert_memory_equal(rc, ((int[]){APUS_EPERM, APUS_EPERM, 0}), sizeof(rc));
+	assert_non_null(sender->security);
+}
+
+static void samples_cost_no_allocation(void **state)
+{
+	unsigned long count;
+	struct pairing p;
+
+	(void)state;
+	rig_govern(PROTECTED, ENCRYPT, ENCRYPT); /* as sros2 has it */
+	start(NULL, NULL);
+	p = match("Topic", APUS_INFINITE_NS);
+	exchange(&p, 1);
+	/* Discovery goes on after the match, and may allocate. These locks stop it. */
+	pthread_mutex_lock(&sender->lock);
+	pthread_mutex_lock(&receiver->lock);
+	allocations_begin();
+	exchange(&p, 20000);
+	count = allocations_end();
+	pthread_mutex_unlock(&receiver->lock);
+	pthread_mutex_unlock(&sender->lock);
+	assert_int_equal(count, 0);
+}
+
+static bool hides_nothing(struct apus_sec *s, struct apus_eid eid)
+{
+	(void)s, (void)eid;
+	return false;
+}
+
+/* Returns once the receiver has read all that the sender has written with plain SEDP. */
+static void await_plain_records(void)
+{
+	struct apus_dp_writer *w = sender->builtin[APUS_CTL_PUBLICATIONS].writer;
+	const struct apus_guid reader = apus_guid_make(
+		&receiver->prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
+	bool is_read = false;
+
+	for (int tries = 0; !is_read; tries++) {
+		const struct apus_dp_writer_state *s;
+
+		assert_true(tries < 60000);
+		usleep(1000);
+		apus_dp_worker_take_turn(sender->control);
+		s = apus_dp_writer_find_state(w, &reader);
+		is_read = s && apus_dp_writer_acked_by(w, s) >= w->last;
+		apus_dp_worker_end_turn(sender->control);
+	}
+}
+
+static bool knows(const struct apus_guid *guid)
+{
+	bool is_known;
+
+	pthread_mutex_lock(&receiver->lock);
+	is_known = apus_ctl_graph_endpoint(receiver->graph, guid) != NULL;
+	pthread_mutex_unlock(&receiver->lock);
+	return is_known;
+}
+
+static void plain_discovery_cannot_change_a_protected_topic(void **state)
+{
+	struct pairing old, new;
+	struct apus_guid guid;
+
+	(void)state;
+	start(NULL, NULL);
+	old = match("Old", APUS_INFINITE_NS);
+	pthread_mutex_lock(&sender->lock);
+	misused.hides_local = hides_nothing;
+	pthread_mutex_unlock(&sender->lock);
+	new = make_pair("New", APUS_INFINITE_NS);
+	guid = apus_writer_guid(old.writer);
+	apus_writer_destroy(old.writer);
+	await_plain_records();
+	assert_true(knows(&guid));
+	guid = apus_writer_guid(new.writer);
+	assert_false(knows(&guid));
+}
+
+static struct apus_sec *create_with_plain_liveliness(const struct apus_sec_config *config,
+						     struct apus_sec_facts *facts_out, char *reason)
+{
+	struct apus_sec *s = apus_sec_plugin_1.create(config, facts_out, reason);
+
+	facts_out->has_plain_liveliness = true;
+	facts_out->has_secure_liveliness = false;
+	return s;
+}
+
+static void a_plain_assertion_keeps_no_writer_alive(void **state)
+{
+	struct apus_liveliness_status status = {0};
+	struct pairing p;
+
+	(void)state;
+	misused.create = create_with_plain_liveliness;
+	start(NULL, NULL);
+	p = match("Topic", 300 * APUS_NS_PER_MS);
+	exchange(&p, 1);
+	AWAIT(apus_participant_assert_liveliness(sender) == 0 &&
+	      apus_reader_liveliness_status(p.reader, NULL, &status) >= 0 && status.not_alive)
+}
+
+static int describe_as_open(struct apus_sec *s, const struct apus_sec_endpoint *e, uint8_t *payload,
+			    size_t bytes, size_t room, char *reason)
+{
+	struct apus_sec_endpoint open = e ? *e : (struct apus_sec_endpoint){0};
+
+	open.partitions = (const char *[]){"Open"};
+	return apus_sec_plugin_1.describe(s, e ? &open : NULL, payload, bytes, room, reason);
+}
+
+static uint32_t key_id_of(struct apus_reader *reader)
+{
+	const struct apus_guid guid = apus_reader_guid(reader);
+	const struct local *l;
+	uint32_t id;
+
+	pthread_mutex_lock(&receiver->lock);
+	l = table_find(&receiver->security->locals, number_row(apus_guid_eid(&guid).value));
+	id = l->key->material.id;
+	pthread_mutex_unlock(&receiver->lock);
+	return id;
+}
+
+static void both_sides_check_a_change_of_partition(void **state)
+{
+	struct pairing p;
+	uint32_t key_id;
+
+	(void)state;
+	rig_replace("enclaves/a/permissions.xml", "<partition>*", "<partition>Open");
+	KEYS("sign", ".", "a");
+	start(NULL, NULL);
+	p = match("Topic", APUS_INFINITE_NS);
+	key_id = key_id_of(p.reader);
+	p.qos.partitions++;
+	assert_int_equal(apus_writer_set_qos(p.writer, &p.qos, NULL), APUS_EPERM);
+	exchange(&p, 1);
+	pthread_mutex_lock(&sender->lock);
+	misused.describe = describe_as_open;
+	pthread_mutex_unlock(&sender->lock);
+	assert_int_equal(apus_writer_set_qos(p.writer, &p.qos, NULL), 0);
+	AWAIT(apus_reader_matched(p.reader) == 0 && key_id_of(p.reader) != key_id)
+}
+
+static int route_with(const char *name, const char *value)
+{
+	struct apus_guid writer, reader;
+	struct apus_route route;
+	struct pairing p;
+
+	start(name, value);
+	p = match("Topic", APUS_INFINITE_NS);
+	exchange(&p, 100);
+	writer = apus_writer_guid(p.writer);
+	reader = apus_reader_guid(p.reader);
+	assert_int_equal(apus_pair_route(sender, &writer, &reader, &route), 0);
+	return route.data_reason;
+}
+
+static void one_user_has_shared_memory(void **state)
+{
+	(void)state;
+	assert_int_equal(route_with("shm.group", ""), APUS_ROUTE_SHM);
+}
+
+static void a_group_of_users_has_none(void **state)
+{
+	(void)state;
+	assert_int_not_equal(route_with("shm.group", getgrgid(getegid())->gr_name), APUS_ROUTE_SHM);
+	assert_non_null(strstr(sender->net.shm_refusal, "other users"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_missing_file_or_library_stops_the_participant),
+		TEST(enforced_security_needs_an_enclave),
+		TEST(samples_cost_no_allocation),
+		TEST(plain_discovery_cannot_change_a_protected_topic),
+		TEST(a_plain_assertion_keeps_no_writer_alive),
+		TEST(both_sides_check_a_change_of_partition),
+		TEST(one_user_has_shared_memory),
+		TEST(a_group_of_users_has_none),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
