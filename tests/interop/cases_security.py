@@ -256,6 +256,41 @@ def refusals():
         old.touch(0o644)
         store.use("a").apus("record", "--force", "-o", old, "Square")
         expect(eventually(lambda: old.stat().st_mode & 0o777 == 0o600, PATIENCE), "an overwritten file is not private")
+        old = Path(world.directory, "old.db")
+        old.touch(0o644)
+        store.use("a").apus("store", "--db", old).wait_error("expires on")
+        equal({path.stat().st_mode & 0o777 for path in old.parent.glob("old.db*")}, {0o600}, "modes of a reused store")
+
+        signed = store.path / "enclaves/a/permissions.p7s"
+        before, text = signed.read_bytes(), signed.with_suffix(".xml").read_text()
+        for damaged, reason in ((b"", "line 1"), (text.replace("</topics>", "").encode(), "mismatched tag"),
+                                (text.encode("utf-16"), "UTF-8")):
+            signed.with_suffix(".xml").write_bytes(damaged)
+            process = world.apus("keys", "sign", store.path, "a")
+            process.wait(30, 3)
+            process.wait_error(reason)
+            equal(signed.read_bytes(), before, "the signed permissions")
+
+
+@case("security/every-command")
+def every_command():
+    """No command runs in clear if the setting or ROS's variables name an enclave that does not exist."""
+    with World() as world:
+        store, folder = Keystore(world), Path(world.directory)
+        taker = store.use("a").apus("record", "-o", folder / "in.mcap", "--count", 1, "Square")
+        giver = stream(store.use("b"))
+        taker.wait(PATIENCE)
+        giver.stop()
+        commands = [("pub", "Square"), ("sub", "Square"), ("ls",), ("doctor",), ("perf", "pong"),
+                    ("record", "--force", "-o", folder / "out.mcap", "Square"), ("replay", folder / "in.mcap"),
+                    ("store", "--db", folder / "out.db"), ("call", "--ros", "/add")]
+        for by_variables in (True, False):
+            world.environment = store.use("absent").environment if by_variables else None
+            setting = () if by_variables else ("-s", f"security.enclave={store.path}/absent")
+            for words in commands:
+                process = world.apus(*words, *setting)
+                process.wait(30, 3)
+                process.wait_error("enclave")
 
 
 def outage(names):

@@ -5,6 +5,7 @@
 #include "tools/common/terminal.h"
 
 #include <errno.h>
+#include <expat.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -154,12 +155,38 @@ void certify(const char *path, const char *key_path, const char *name, time_t en
 	EVP_PKEY_free(ca_key);
 }
 
+/* Newer versions of Expat deprecate XML_GetCurrentLineNumber(), and older ones lack its successor. */
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
+/* A damaged document must not replace one that works. Returns the file, at its start. */
+static FILE *open_document(const char *path)
+{
+	XML_Parser parser = XML_ParserCreate(NULL);
+	FILE *file = open_file(path);
+	char bytes[4096];
+
+	if (!parser)
+		give_up("parse", path);
+	for (size_t count = 1; count;) {
+		count = fread(bytes, 1, sizeof(bytes), file);
+		if (memchr(bytes, 0, count))
+			exit(complain_failed("%s is not signed: save it as UTF-8", path));
+		if (XML_Parse(parser, bytes, (int)count, count == 0) != XML_STATUS_OK)
+			exit(complain_failed("%s is not signed: line %lu: %s", path,
+					     XML_GetCurrentLineNumber(parser),
+					     XML_ErrorString(XML_GetErrorCode(parser))));
+	}
+	XML_ParserFree(parser);
+	rewind(file);
+	return file;
+}
+
 void sign_document(const char *xml_path, const char *signed_path)
 {
 	const int flags = PKCS7_DETACHED | PKCS7_TEXT | PKCS7_STREAM | PKCS7_NOSMIMECAP;
 	X509 *ca = load_certificate("public/permissions_ca.cert.pem");
 	EVP_PKEY *key = load_key("private/permissions_ca.key.pem");
-	BIO *in = BIO_new_fp(open_file(xml_path), BIO_CLOSE), *out = BIO_new(BIO_s_mem());
+	BIO *in = BIO_new_fp(open_document(xml_path), BIO_CLOSE), *out = BIO_new(BIO_s_mem());
 	PKCS7 *signature = in ? PKCS7_sign(ca, key, NULL, in, flags) : NULL;
 
 	if (!signature || !out || !SMIME_write_PKCS7(out, signature, in, flags))

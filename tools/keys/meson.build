@@ -2,5 +2,5 @@
 command_sources += files('cmd_keys.c')
 if have_security
   command_sources += files('authority.c', 'keystore.c')
-  command_deps += declare_dependency(dependencies: libcrypto, compile_args: '-DAPUS_HAVE_SECURITY')
+  command_deps += declare_dependency(dependencies: [libcrypto, expat], compile_args: '-DAPUS_HAVE_SECURITY')
 endif

@@ -13,6 +13,7 @@
 #include "tools/apus/guid.h"
 #include "tools/bag/db3.h"
 #include "tools/bag/profiles.h"
+#include "tools/common/private_file.h"
 #include "tools/common/terminal.h"
 #include "tools/record/layout.h"
 #include "tools/record/ros.h"
@@ -85,19 +86,6 @@ static bool name_part(const struct archive_options *o, uint32_t part, char path_
 		return snprintf(path_out, PATH_MAX, "%s", o->path) < PATH_MAX;
 	return snprintf(path_out, PATH_MAX, "%.*s_%04u%s", stem, o->path, part, o->path + stem) <
 	       PATH_MAX;
-}
-
-/* A secured command creates private files. A file that it overwrites must become private too. */
-static int keep_private(int fd)
-{
-	const mode_t others = S_IRWXG | S_IRWXO, mask = umask(others);
-	struct stat st;
-
-	umask(mask);
-	if ((mask & others) != others || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) ||
-	    !(st.st_mode & others))
-		return 0;
-	return fchmod(fd, st.st_mode & S_IRWXU) == 0 ? 0 : -errno;
 }
 
 static bool open_part(struct archive *a)

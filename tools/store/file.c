@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "tools/common/display.h"
+#include "tools/common/private_file.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
@@ -264,7 +265,8 @@ bool database_open(struct database *d, const char *path, struct catalog *catalog
 {
 	*d = (struct database){.path = path,
 			       .lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666)};
-	if (d->lock_fd < 0 || flock(d->lock_fd, LOCK_EX | LOCK_NB) != 0) {
+	if (d->lock_fd < 0 || flock(d->lock_fd, LOCK_EX | LOCK_NB) != 0 ||
+	    keep_private(d->lock_fd) != 0) {
 		complain("%s: %s", path,
 			 errno == EWOULDBLOCK ? "another store is using it" : strerror(errno));
 		return false;
