@@ -16,6 +16,7 @@ import os
 import statistics
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
@@ -31,7 +32,7 @@ def packets(namespace):
                               capture_output=True, text=True).stdout)
 
 
-def run(program, arguments):
+def run(program, arguments, keystore):
     """One run, with a process for each list of arguments; returns their figures and the packets."""
     namespace = f"apus-bulk-{os.getpid()}"
     subprocess.run(["ip", "netns", "add", namespace], check=True)
@@ -40,10 +41,11 @@ def run(program, arguments):
         subprocess.run(["ip", "-n", namespace, "link", "set", "lo", "up", "multicast", "on"],
                        check=True)
         subprocess.run(["ip", "-n", namespace, "route", "add", "224.0.0.0/4", "dev", "lo"], check=True)
-        for words in arguments:
+        for number, words in enumerate(arguments):
+            secured = enclaves.environment(keystore, f"node{number}") if keystore else {}
             processes.append(subprocess.Popen(["ip", "netns", "exec", namespace, program, "0", *map(str, words)],
                                               stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                              stderr=subprocess.DEVNULL, text=True))
+                                              stderr=subprocess.DEVNULL, text=True, env=os.environ | secured))
         for process in processes:
             process.stdout.readline() # it runs
         for process in processes:
@@ -59,12 +61,12 @@ def run(program, arguments):
         subprocess.run(["ip", "netns", "del", namespace], check=False)
 
 
-def crowd(programs, count, rounds):
+def crowd(programs, count, rounds, keystore):
     pairs = count * (count - 1) // 2
     results = {name: [] for name in programs}
     for _ in range(rounds):
         for name, path in programs.items():
-            results[name].append(run(path, [[2, 0, count]] * count))
+            results[name].append(run(path, [[2, 0, count]] * count, keystore))
     for name, runs in results.items():
         seconds = statistics.median(max(one["seconds"] for one in figures) for figures, _ in runs)
         cpu = statistics.median(sum(one["cpu_seconds"] for one in figures) for figures, _ in runs)
@@ -83,10 +85,16 @@ def main():
     parser.add_argument("--crowd-rounds", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", action="append")
-    parser.add_argument("--keystore", type=Path, help="use DDS Security, after: apus keys create KEYSTORE bench")
+    parser.add_argument("--secure", action="store_true", help="with sros2's governance, and an enclave for each process")
     options = parser.parse_args()
-    if options.keystore:
-        os.environ.update(enclaves.environment(options.keystore.resolve(), "bench"))
+    with tempfile.TemporaryDirectory() as folder:
+        if options.secure:
+            enclaves.create(Path(options.build), Path(folder), enclaves.SROS2,
+                            *(f"node{number}" for number in range(max([2, *options.participants]))))
+        measure(options, Path(folder) if options.secure else None)
+
+
+def measure(options, keystore):
     programs = {name: os.path.join(options.build, "bench", "discovery_" + name)
                 for name in options.only or PROGRAMS}
     programs = {name: path for name, path in programs.items() if os.access(path, os.X_OK)}
@@ -94,7 +102,7 @@ def main():
         results = {name: [] for name in programs}
         for _ in range(options.rounds):
             for name, path in programs.items():
-                results[name].append(run(path, [[endpoints, role] for role in (0, 1)]))
+                results[name].append(run(path, [[endpoints, role] for role in (0, 1)], keystore))
         for name, runs in results.items():
             def median(key):
                 return statistics.median(max(side[key] for side in pair) for pair, _ in runs)
@@ -105,7 +113,7 @@ def main():
                   f"{statistics.median(count for _, count in runs):8.0f} packets"
                   f"{'' if complete else '  NOT COMPLETE'}", flush=True)
     for count in options.participants:
-        crowd(programs, count, options.crowd_rounds)
+        crowd(programs, count, options.crowd_rounds, keystore)
 
 
 if __name__ == "__main__":

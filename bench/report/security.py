@@ -2,7 +2,6 @@
 """Measures market data over UDP with DDS Security, against the same implementation without it."""
 
 import argparse
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -18,19 +17,11 @@ GOVERNANCES = {"messages encrypted": enclaves.MESSAGES, "sros2's default": encla
 PROGRAMS = {"Apus": "apus", "Cyclone DDS": "cyclone", "Fast DDS": "fastdds"}
 
 
-def create_enclave(build: str, keystore: Path, kinds: tuple[str, ...]) -> dict[str, str]:
-    apus = Path(build, "tools", "apus")
-    subprocess.run([apus, "keys", "create", keystore, "bench"], check=True)
-    enclaves.set_elements(keystore / "enclaves" / "governance.xml", enclaves.governance(kinds))
-    subprocess.run([apus, "keys", "sign", keystore], check=True)
-    return enclaves.environment(keystore, "bench")
-
-
 def main(chosen: argparse.Namespace, build: str) -> int:
     with tempfile.TemporaryDirectory() as folder:
         environments: dict[str, dict[str, str]] = {"unsecured": {}}
         for number, (label, kinds) in enumerate(GOVERNANCES.items()):
-            environments[label] = create_enclave(build, Path(folder, str(number)), kinds)
+            environments[label] = enclaves.create(Path(build), Path(folder, str(number)), kinds)
         rows = [compare.Row("market data", f"{name}, {label}", program,
                             network.TOPICS["market data"] + (network.UDP if program == "apus" else []),
                             f"{name}, unsecured" if environment else "", environment=environment)

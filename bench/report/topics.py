@@ -11,12 +11,16 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 from typing import Optional
 
 import bench_transports
 import compare
 import network
 from compare import Column, Group, Result, Row, is_chosen, report
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
+import enclaves  # noqa: E402
 
 TITLE = "Real topics"
 TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local, KEEP_LAST 1, a "
@@ -27,6 +31,8 @@ TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local
         "received. The brackets hold the lowest and the highest round. A ratio compares with the "
         "hand-written row of that route in the same round.")
 ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
+# These workloads are market-udp with DDS Security.
+SECURED = {"market-udp-messages-encrypted": enclaves.MESSAGES, "market-udp-sros2": enclaves.SROS2}
 HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
 
 
@@ -75,11 +81,18 @@ def section(chosen: argparse.Namespace, build: str) -> Result:
             "rows": rows}
 
 
+def workloads(program: str) -> list[str]:
+    has_security = (Path(program).parents[1] / "control" / "security" / "libapus-security.so").exists()
+    return subprocess.check_output([program], text=True).split() + list(SECURED) * has_security
+
+
 def count_instructions(program: str, workload: str) -> Optional[int]:
-    with tempfile.NamedTemporaryFile() as profile:
+    with tempfile.TemporaryDirectory() as folder:
+        build, kinds = Path(program).parents[1], SECURED.get(workload)
+        secured = enclaves.create(build, Path(folder, "keys"), kinds) if kinds else {}
         done = subprocess.run([ALONE, "valgrind", "--tool=callgrind", "--toggle-collect=measured*",
-                               f"--callgrind-out-file={profile.name}", program, workload],
-                              capture_output=True, text=True, check=False)
+                               f"--callgrind-out-file={folder}/profile", program, "market-udp" if kinds else workload],
+                              capture_output=True, text=True, check=False, env=os.environ | secured)
     collected = re.search(r"Collected : (\d+)", done.stderr)
     if done.returncode != 0 or not collected:
         print(f"bench: failed: {workload}: {done.stderr[-500:]}", file=sys.stderr)
@@ -92,8 +105,7 @@ def main_instructions(chosen: argparse.Namespace, build: str) -> int:
     if not shutil.which("valgrind") or not os.path.exists(program):
         print("bench: counting needs valgrind and idlc; run scripts/setup and build again", file=sys.stderr)
         return 1
-    names = subprocess.run([program], capture_output=True, text=True, check=True).stdout.split()
-    counts = {name: count_instructions(program, name) for name in names if is_chosen(name, chosen)}
+    counts = {name: count_instructions(program, name) for name in workloads(program) if is_chosen(name, chosen)}
     report(chosen, ("Workload", "Instructions for one sample"),
            [[name, f"{count:,}"] for name, count in counts.items() if count], counts)
     return 0 if counts and all(counts.values()) else 1

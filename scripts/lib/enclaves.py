@@ -2,6 +2,7 @@
 """Secures the programs of the interop tests and the benchmarks, whichever vendor's library they use."""
 
 import re
+import subprocess
 from pathlib import Path
 
 LAYERS = ("rtps", "discovery", "liveliness", "metadata", "data")
@@ -40,3 +41,12 @@ def environment(keystore: Path, name: str) -> dict[str, str]:
     return {"ROS_SECURITY_ENABLE": "true", "ROS_SECURITY_STRATEGY": "Enforce", "ROS_SECURITY_KEYSTORE": str(keystore),
             "ROS_SECURITY_ENCLAVE_OVERRIDE": "/" + name, "PEER_ENCLAVE": str(folder),
             "PEER_CYCLONE_XML": f"<Security>{cyclone}</Security>"}
+
+
+def create(build: Path, keystore: Path, kinds: tuple[str, ...], *more: str) -> dict[str, str]:
+    """Creates a keystore with this governance, and returns the environment of its enclave "bench"."""
+    apus = build / "tools" / "apus"
+    subprocess.run([apus, "keys", "create", keystore, "bench", *more], check=True)
+    set_elements(keystore / "enclaves" / "governance.xml", governance(kinds))
+    subprocess.run([apus, "keys", "sign", keystore], check=True)
+    return environment(keystore, "bench")

@@ -17,7 +17,7 @@ from pathlib import Path
 
 BASELINE = Path(__file__).resolve().with_suffix(".json")
 sys.path.append(str(BASELINE.parents[2] / "bench/report"))
-from topics import count_instructions  # noqa: E402
+from topics import count_instructions, workloads  # noqa: E402
 
 RISE_MAX = 0.10
 RENEW = "scripts/test --renew-baseline"
@@ -38,7 +38,7 @@ def main():
     program = str(build / "bench/instructions")
     compiler = subprocess.check_output(["gcc", "-dumpversion"], text=True).strip()
     toolchain = f"gcc {compiler}, {platform.machine()}"
-    names = subprocess.check_output([program], text=True).split()
+    names = workloads(program)
     baselines = json.loads(BASELINE.read_text())
     if toolchain not in baselines and not renews:
         print(f"skip: no baseline for {toolchain}; run {RENEW}\n0 passed, 0 failed, {len(names)} skipped")

@@ -3,10 +3,22 @@
 #ifndef INTEROP_FASTDDS_ENCLAVE_H
 #define INTEROP_FASTDDS_ENCLAVE_H
 
+#include <cstdint>
 #include <cstdlib>
+#include <dlfcn.h>
 #include <string>
 
 #include <fastdds/dds/domain/qos/DomainParticipantQos.hpp>
+
+/* Fast DDS still encrypts in its static destructors, and would crash if OpenSSL had cleaned up. */
+inline void keep_openssl_at_exit()
+{
+	const uint64_t no_atexit = 0x80000; /* OPENSSL_INIT_NO_ATEXIT */
+	void *init = dlsym(RTLD_DEFAULT, "OPENSSL_init_crypto");
+
+	if (init)
+		reinterpret_cast<int (*)(uint64_t, const void *)>(init)(no_atexit, nullptr);
+}
 
 inline void use_enclave(eprosima::fastdds::dds::DomainParticipantQos &qos)
 {
@@ -14,6 +26,7 @@ inline void use_enclave(eprosima::fastdds::dds::DomainParticipantQos &qos)
 
 	if (!enclave)
 		return;
+	keep_openssl_at_exit();
 	const std::string folder = std::string("file://") + enclave + "/";
 	const std::string auth = "dds.sec.auth.builtin.PKI-DH.";
 	const std::string access = "dds.sec.access.builtin.Access-Permissions.";
