@@ -26,4 +26,5 @@ def main(chosen: argparse.Namespace, build: str) -> int:
                             network.TOPICS["market data"] + (network.UDP if program == "apus" else []),
                             f"{name}, unsecured" if environment else "", environment=environment)
                 for name, program in PROGRAMS.items() for label, environment in environments.items()]
+        rows[-1].modes = ("latency",)  # Fast DDS 2.9.1 fails an assertion of its own in a stream with sros2's default
         return compare.main(compare.Group(lambda _: rows, topics.GROUPS["topics"].columns), chosen, build)
