@@ -79,7 +79,10 @@ def contenders(port, qos, build):
     """Name: a row as bench_transports has them."""
     device = PORTS[port]
     ours = (*transports.over_port(device("a"), build), *("--" + word for word in qos))
-    return {"frames": transports.frames(device("f")), APUS: ours, "UDP frames": transports.frames(device("u"), UDP)}
+    rows = {"frames": transports.frames(device("f")), APUS: ours, "UDP frames": transports.frames(device("u"), UDP)}
+    for unfiltered in transports.unfiltered_xdp() * (port == "af_xdp"):
+        rows["Apus without its XDP filter"] = (*transports.over_port(unfiltered, build), *ours[3:])
+    return rows
 
 
 def in_order(rows, number):

@@ -28,6 +28,12 @@ XDP = "net_af_xdp0,iface=va,busy_budget=0|net_af_xdp0,iface=vb,busy_budget=0"
 MACS = {"a": "02:00:00:00:00:01", "b": "02:00:00:00:00:02"}
 
 
+def unfiltered_xdp() -> list[str]:
+    """XDP with libxdp's own program, which gives every frame to the port. Empty if that is not installed."""
+    return ["|".join(f"{end},xdp_prog={path}" for end in XDP.split("|"))
+            for path in glob.glob("/usr/lib/*/bpf/xsk_def_xdp_prog.o")[:1]]
+
+
 def memif(name):
     """Both ends of a memif: shared memory between two processes that find each other by a file (abstract names are
     each network namespace's own)."""

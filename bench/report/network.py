@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows of scripts/bench about feeds between hosts. docs/benchmarks.md describes each group."""
 
-import glob
 import math
 import os
 
@@ -34,8 +33,7 @@ def over_port(device: str, build: str) -> list[str]:
 def filter_rows(build: str) -> list[Row]:
     """Apus's XDP program beside libxdp's own, which gives every frame to the port."""
     rows = []
-    for program in glob.glob("/usr/lib/*/bpf/xsk_def_xdp_prog.o")[:has_dpdk(build)]:
-        unfiltered = "|".join(f"{end},xdp_prog={program}" for end in bench_transports.XDP.split("|"))
+    for unfiltered in bench_transports.unfiltered_xdp() * has_dpdk(build):
         rows += [Row("XDP program", label, "apus", over_port(device, build), reference, ("latency",), Link(True))
                  for label, device, reference in (("takes all traffic", unfiltered, ""),
                                                   ("filters", bench_transports.XDP, "takes all traffic"))]
