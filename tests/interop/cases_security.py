@@ -160,22 +160,25 @@ def unreached():
         feed.expect_whole()
 
 
-def two_networks(kind, multicast):
+def two_networks(transport, kind, multicast):
     """A best-effort stream loses nothing while one network works, and a peer can join over either."""
-    with Network() as net:
-        cases_feeds.two_networks(net)
-        path = net.record("a", "blue")
-        settings = ["send.paths=2", "send.interfaces=red,blue", "receive.path_skew=1s", "multicast=" + multicast]
-        feed = cases_feeds.Feed(Keystore(net, kind).use("a"), settings, 1 + (multicast == "on"))
+    with cases_feeds.Desk(transport) as net:
+        own, path = net.wire(), net.record("s", "bluea")
+        settings = ["send.paths=2", "receive.path_skew=1s", "multicast=" + multicast]
+        feed = cases_feeds.Feed(Keystore(net, kind).use("a"), settings, 1 + (multicast == "on"), own=own)
         feed.flow(100)
         feed.await_top("path 1 ok.*\npath 2 ok")
         first = feed.numbers()[-1]
-        cases_feeds.drop(net, "iifname red udp dport != 0 numgen random mod 100 < 20")
+        net.lose_from_a(red=20)
         feed.flow(200)
-        for dead in ("blue", "red"):
-            cases_feeds.drop(net, "iifname " + dead)
-            await_more(net.sub("apus", "Feed", count=0, timeout=PATIENCE, extra=cases_feeds.options(*settings)))
-            cases_feeds.drop(net)
+        for dead in cases_feeds.NETWORKS:
+            net.lose_from_a(**{dead: 100})
+            if "af_" in transport:  # a port has one process
+                feed.flow(200)
+            else:
+                await_more(net.sub("apus", "Feed", count=0, timeout=PATIENCE,
+                                   extra=cases_feeds.options(*settings, *own["b"])))
+            net.lose_from_a()
             feed.await_top("path 1 ok.*\npath 2 ok")
             feed.flow(100)
         feed.expect_whole(first)
@@ -184,8 +187,10 @@ def two_networks(kind, multicast):
         expect(b"\0\0RED\0" not in Path(path).read_bytes(), "readable on the wire")
 
 
-for _kind, _multicast in (("sros2", "discovery"), ("encrypt-origin", "on"), ("payloads", "on")):
-    case(f"security/two-networks-{_kind}", extended=_kind != "sros2")(functools.partial(two_networks, _kind, _multicast))
+for _row in (("socket", "sros2", "discovery"), ("io_uring", "encrypt-origin", "on"), ("socket", "payloads", "on"),
+             ("af_packet", "sros2", "discovery"), ("worker-af_packet", "messages", "on")):
+    case(f"security/two-networks-{_row[0]}-{_row[1]}", extended=_row[:2] != ("socket", "sros2"))(
+        functools.partial(two_networks, *_row))
 
 
 def reads_two_networks(peer):
@@ -328,3 +333,24 @@ def expiry():
         store.keys("revoke", "b")
         taker.process.wait_error("certificate revoked")
         expect(eventually(lambda: taker.samples()[-1].state == "no_writers", PATIENCE), "the writer stays")
+
+
+@case("security/revocation-keeps-the-others", extended=True)
+def revocation():
+    """The writer replaces its keys, unless Cyclone DDS holds them. The readers that remain miss nothing."""
+    for peer in ("apus", "cyclone"):
+        with World(two_hosts=True) as world:
+            store = Keystore(world, "encrypt-origin")
+            store.keys("create", "c")
+            revoked = store.use("c").sub("apus", "Square", count=0, timeout=200)
+            taker = store.use("a").sub(peer, "Square", count=100000, timeout=200)
+            giver = stream(store.use("b"), "--qos", "history=keep_all", "--wait-matched", 2, "-s", "worker.count=2")
+            await_more(revoked)
+            store.keys("revoke", "c")
+            giver.wait_error("certificate revoked")
+            if peer != "apus":
+                giver.wait_error("cannot be replaced")
+            for _ in range(5):
+                await_more(taker)
+            numbers = [sample.x for sample in taker.samples()]
+            equal(numbers, list(range(numbers[0], numbers[0] + len(numbers))), "samples")
