@@ -5,9 +5,11 @@
  */
 #include "tools/store/client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <apus/filter.h>
+#include <apus/log.h>
 
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
@@ -58,22 +60,33 @@ bool added_take(struct client *c)
 	return c->keys;
 }
 
-bool added_compile(struct client *c)
+const char *added_compile(struct client *c, char why[ADDED_WHY_BYTES])
 {
 	const struct apus_type *type = c->shelf->type;
-	bool is_whole = true;
+	const char *fault = NULL;
 
 	if (!type)
 		type = catalog_from_files(c->store->catalog, c->shelf->stream.type_name);
 	if (!type)
 		type = apus_type_builtin(c->shelf->stream.type_name);
 	for (struct added *a = c->keys; a; a = a->next) {
+		struct apus_filter_error error;
+		int rc;
+
 		apus_filter_close(a->filter);
 		a->filter = NULL;
-		is_whole &= type &&
-			    apus_filter_open(type, a->expression, NULL, 0, &a->filter, NULL) == 0;
+		if (!type)
+			continue;
+		rc = apus_filter_open_with(c->store->config, type, a->expression, NULL, 0,
+					   &a->filter, &error);
+		if (rc == 0)
+			continue;
+		snprintf(why, ADDED_WHY_BYTES,
+			 "the store cannot select the keys that it has added: %s",
+			 rc == APUS_EFILTER ? error.reason : apus_last_error(rc));
+		fault = why;
 	}
-	return is_whole;
+	return type ? fault : "its watch list needs the type of the samples; give the store --idl";
 }
 
 bool added_selects(const struct added *keys, const struct apus_raw_sample *sample)

@@ -13,6 +13,8 @@
 #define STEP_ROWS  1024
 #define STEP_BYTES ((size_t)1 << 20)
 
+#define ADDED_WHY_BYTES 256
+
 enum phase {
 	IDLE,
 	SEARCHING, /* for a first row that is worth a feed */
@@ -78,8 +80,8 @@ bool client_pass(struct client *c, const struct row *row);
 void added_note(struct client *c, const struct apus_endpoint_info *reader);
 /** Moves the added keys to c->keys, unless that has some. Returns false if there are none. */
 bool added_take(struct client *c);
-/** Prepares added_selects() for c->keys and c->shelf. Returns false if the shelf has no type that fits. */
-bool added_compile(struct client *c);
+/** Prepares added_selects() for c->keys and c->shelf. Returns NULL, or what is wrong, which may be in `why`. */
+const char *added_compile(struct client *c, char why[ADDED_WHY_BYTES]);
 bool added_selects(const struct added *keys, const struct apus_raw_sample *sample);
 /** Frees a list, and sets it to NULL. */
 void added_free(struct added **keys);

@@ -172,7 +172,6 @@ static int run(const struct command *command, int argc, char **argv)
 	static struct service s;
 	uint32_t max_sample_bytes = 0;
 	int word_count, rc;
-	struct apus_config *config;
 
 	session_options_default(&s.values.session);
 	s.values.session.see_all = true;
@@ -197,10 +196,9 @@ static int run(const struct command *command, int argc, char **argv)
 	if (s.values.backup)
 		return database_back_up(s.values.path, s.values.backup);
 	/* The settings decide who may read a new file. */
-	rc = session_configure(&s.values.session, NULL, &config);
+	rc = session_configure(&s.values.session, NULL, &s.store.config);
 	if (rc != EXIT_DONE)
 		return rc;
-	apus_config_destroy(config);
 	rc = database_open(&s.store.database, s.values.path, &s.values.catalog)
 		     ? session_open(&s.session, &s.values.session, APUS_STORE_NAME)
 		     : EXIT_FAILED;
@@ -209,6 +207,7 @@ static int run(const struct command *command, int argc, char **argv)
 		session_close(&s.session);
 	}
 	database_close(&s.store.database);
+	apus_config_destroy(s.store.config);
 	catalog_fini(&s.values.catalog);
 	return rc;
 }

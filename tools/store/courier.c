@@ -236,12 +236,15 @@ static void warn(struct client *c, const char *why)
 /* Goes on with this shelf or a later one, or ends the round. */
 static void search_from(struct client *c, const struct shelf *shelf)
 {
+	char why[ADDED_WHY_BYTES];
+	const char *fault;
+
 	end_feed(c);
 	c->shelf = shelf_from(c, shelf);
 	if (c->round.repeats && !c->shelf)
 		added_free(&c->keys);
-	else if (c->round.repeats && !added_compile(c))
-		warn(c, "its watch list needs the type of the samples; give the store --idl");
+	else if (c->round.repeats && (fault = added_compile(c, why)))
+		warn(c, fault);
 	if (!c->shelf && !c->is_answered && !c->round.repeats) {
 		c->is_notice = c->is_answered = true;
 		c->shelf = shelf_from(c, c->store->database.shelves);

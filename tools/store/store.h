@@ -35,6 +35,7 @@ struct writer_state {
 
 struct store {
 	struct apus_participant *participant;
+	struct apus_config *config; /**< its filter.* limits apply to the keys that readers add */
 	struct database database;
 	struct tap *tap;
 	struct catalog *catalog;
