@@ -7,6 +7,7 @@
 #include "control/filter/filter.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
+#include "dataplane/reader/reader.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/watch.h>
@@ -178,14 +179,38 @@ static bool has_confirmed(const struct apus_ctl_participant *peer,
 	return s && s->confirmed >= seq;
 }
 
-/* A wait hurries the writers. A poll also asks the stores, which have no writer until they owe a value. */
-static int check_writers(const struct apus_reader *r, bool is_wait)
+/* When a writer's liveliness lease ends at the reader, unless it is renewed; 0 if it has ended. The caller
+ * holds no worker lock. */
+static struct apus_mono alive_until(const struct apus_reader *r, const struct apus_guid *writer)
+{
+	const struct apus_dp_peers *peers = &r->dp->inbox.peers;
+	struct apus_mono until = {INT64_MAX};
+
+	apus_dp_worker_take_turn(r->worker);
+	apus_dp_reader_expire(r->dp, apus_mono_now());
+	for (uint32_t i = 0; peers->leased && i < peers->capacity; i++) {
+		const struct apus_dp_peer *peer = &peers->peers[i];
+
+		if (peer->used && apus_guid_equal(&peer->guid, writer))
+			until.ns = peer->lease.alive ? apus_dp_lease_due(&peer->lease).ns : 0;
+	}
+	apus_dp_worker_end_turn(r->worker);
+	return until;
+}
+
+/*
+ * A wait hurries the writers, and passes over those that are not alive. After APUS_ETIMEDOUT it must look
+ * again by `*due_out`. A poll (`due_out` is NULL) counts every writer, since one may come back. It also asks
+ * the stores, which have no writer until they owe a value.
+ */
+static int check_writers(const struct apus_reader *r, struct apus_mono *due_out)
 {
 	struct apus_participant *p = r->participant;
+	const bool is_wait = due_out != NULL;
 	const struct apus_ctl_participant *peer = NULL;
 	const struct apus_ctl_builtin_pair *sedp;
 	const struct apus_ctl_match *m = NULL;
-	bool is_done = true;
+	bool is_done = true, has_skipped = false;
 	apus_seq seq;
 
 	pthread_mutex_lock(&p->lock);
@@ -198,11 +223,18 @@ static int check_writers(const struct apus_reader *r, bool is_wait)
 
 		is_done = writer->is_local ? !p->refilter.since.ns || !p->refilter.jobs
 					   : has_confirmed(writer->participant, sedp, seq);
+		if (is_done || !is_wait)
+			continue;
+		apus_dp_worker_end_turn(p->control);
+		due_out->ns = writer->is_local ? INT64_MAX : alive_until(r, &writer->guid).ns;
+		apus_dp_worker_take_turn(p->control);
+		is_done = due_out->ns == 0;
+		has_skipped |= is_done;
 	}
 	while (is_done && !is_wait && (peer = apus_ctl_graph_next_participant(p->graph, peer)))
 		is_done = peer->local || !apus_ctl_participant_is_store(peer) ||
 			  has_confirmed(peer, sedp, seq);
-	if (!is_done && is_wait) {
+	if (is_wait && (!is_done || has_skipped)) {
 		apus_dp_writer_release(sedp->writer, apus_mono_now());
 		apus_dp_writer_ask_now(sedp->writer, apus_mono_now());
 	}
@@ -213,13 +245,13 @@ static int check_writers(const struct apus_reader *r, bool is_wait)
 
 int apus_ctl_refilter_poll(const struct apus_reader *r)
 {
-	return check_writers(r, false);
+	return check_writers(r, NULL);
 }
 
 int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns)
 {
 	struct apus_dp_wait wait = {0};
-	struct apus_mono deadline;
+	struct apus_mono deadline, due = {INT64_MAX};
 	int rc;
 
 	if (!reader || timeout_ns < 0)
@@ -228,8 +260,8 @@ int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns)
 		return APUS_ECLOSED;
 	deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	wait.worker = reader->worker;
-	while ((rc = check_writers(reader, true)) == APUS_ETIMEDOUT &&
+	while ((rc = check_writers(reader, &due)) == APUS_ETIMEDOUT &&
 	       apus_mono_before(apus_mono_now(), deadline))
-		apus_dp_wait(&wait, deadline);
+		apus_dp_wait(&wait, apus_mono_before(due, deadline) ? due : deadline);
 	return rc;
 }
