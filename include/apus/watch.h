@@ -2,7 +2,8 @@
 /*
  * Watch lists: a reader's filter as a set of keys that changes at run time (docs/filters.md).
  *
- * A key is plain text without quotes: a string, a character, an enum label or a decimal integer. All calls
+ * A key is plain text without quotes: a string, a character, an enum label or a decimal integer. It fits
+ * the member if that can have the value. An enum's label and its number are the same key. All calls
  * copy their arguments, may allocate, and may be made from any thread while the reader exists.
  */
 #ifndef APUS_WATCH_H
@@ -45,7 +46,8 @@ APUS_API int apus_reader_set_watch_list(struct apus_reader *reader, const char *
 
 /**
  * Waits until all matched Apus writers apply the reader's current filter or watch list. Whatever they
- * write afterwards is judged by it. The call does not wait for other vendors, or releases before 0.3.
+ * write afterwards is judged by it. The call does not wait for other vendors, for releases before 0.3, or
+ * for a writer whose liveliness lease has expired.
  *
  * timeout_ns: 0 polls; APUS_INFINITE_NS waits without limit.
  * Returns 0, APUS_ETIMEDOUT, APUS_EINVAL or APUS_ECLOSED.

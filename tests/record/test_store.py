@@ -7,6 +7,7 @@ To show that a reader gets nothing more, a test lets a later reader be served an
 
 import contextlib
 import json
+import re
 import shutil
 import signal
 import sqlite3
@@ -80,6 +81,29 @@ def test_an_added_key_brings_its_stored_value(rig):
         sub.kill()
 
 
+def test_ten_thousand_keys_can_be_added_at_once(rig):
+    keys = [f"KEY{n:05}" for n in range(10000)]
+    stored = [shape(key, 1) for key in ("FIRST", *keys[::1111])]
+
+    def add_keys():
+        (rig.dir / "list").write_text("FIRST")
+        sub = rig.subscribe("Square", 99999, "--type", "ShapeType", "--watch", "list", qos=PERSISTENT)
+        wait_for(lambda: alive(sub), "first value")
+        (rig.dir / "next").write_text("\n".join(("FIRST", *keys)))
+        (rig.dir / "next").rename(rig.dir / "list")
+        return sub
+
+    store = start_store(rig)
+    rig.publish("Square", [*stored, shape("OTHER", 1)], qos=PERSISTENT)
+    sub = add_keys()
+    wait_for(lambda: alive(sub) == stored, "stored values")
+    sub.kill()
+    assert "has not got" not in store.stop().err, store.err
+    store = start_store(rig, "--set", "filter.expression_max_length=4096")
+    add_keys()
+    store.says("(filter.expression_max_length)")
+
+
 def test_an_added_key_comes_once_from_a_writer_and_a_store(rig):
     start_store(rig)
     (rig.dir / "list").write_text("END\nA\n")
@@ -94,6 +118,18 @@ def test_an_added_key_comes_once_from_a_writer_and_a_store(rig):
     wait_for(lambda: len(alive(sub)) >= len(wanted), "current value")
     writer.feed(shape("B", 2)).wait()
     equal(finish(rig, sub), [*wanted, shape("B", 2)])
+
+
+def test_sub_names_the_line_of_a_doubtful_key(rig):
+    words = ("sub", "Square", "--type", "ShapeType", "--watch", "list")
+    (rig.dir / "list").write_text("# none\n")
+    sub = rig.start(*words).says("the file has no keys")
+    (rig.dir / "next").write_bytes(f'A B\r\n\r\n"A"\r\nA,B\rA # a\nA\u00a0\n{"X" * 129}'.encode())
+    (rig.dir / "next").rename(rig.dir / "list")
+    sub.says("the old list stays")
+    for said in (sub.err, rig.start(*words).wait(2).err):
+        equal(re.findall(r"line (\d+): .*(quotes|separator|comment|invisible|at most 128)", said),
+              [("3", "quotes"), ("4", "separator"), ("5", "comment"), ("6", "invisible"), ("7", "at most 128")])
 
 
 def store_quotes(rig):

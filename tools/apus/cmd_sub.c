@@ -497,7 +497,7 @@ static int open_reader(struct subscriber *s)
 	int rc = create_reader(s, &endpoint);
 
 	if (rc == APUS_EFILTER && s->list.path && !error.reason[0])
-		return complain("--watch %s: %s", s->list.path, apus_last_error(rc));
+		return watch_file_complain(&s->list, rc, "");
 	if (rc == 0)
 		return resumes(s) ? bookmark_save(&s->bookmark, s->reader) : EXIT_DONE;
 	if (rc == APUS_EFILTER)

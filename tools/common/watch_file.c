@@ -9,10 +9,12 @@
 
 #include <apus/log.h>
 
+#include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
 #define FILE_BYTES_MAX  ((size_t)4 << 20)
+#define WARNINGS_MAX    5
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Blanks around a key, empty lines and lines that begin with # do not count. */
@@ -20,15 +22,55 @@ static void split(struct watch_file *f)
 {
 	char *rest = f->text + (strncmp(f->text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0);
 
-	for (char *line; (line = strsep(&rest, "\r\n"));) {
-		char *end = strchr(line, '\0');
+	for (uint32_t number = 1; *rest; number++) {
+		char *line = rest, *end = line + strcspn(line, "\r\n");
 
+		rest = end + (*end != '\0') + (strncmp(end, "\r\n", 2) == 0);
+		*end = '\0';
 		while (end > line && strchr(" \t", end[-1]))
 			*--end = '\0';
 		line += strspn(line, " \t");
-		if (*line && *line != '#')
+		if (*line && *line != '#') {
+			f->lines[f->count] = number;
 			f->keys[f->count++] = line;
+		}
 	}
+}
+
+/* Returns the part of a key that is probably not meant to belong to it, or NULL. */
+static const char *oddity_of(const char *key)
+{
+	const size_t bytes = strlen(key);
+
+	if (bytes > 1 && strchr("\"'", *key) && key[bytes - 1] == *key)
+		return "the quotes";
+	if (strstr(key, " #") || strstr(key, "\t#"))
+		return "the comment";
+	if (strpbrk(key, ",;\t"))
+		return "the separator";
+	/* A no-break space, a zero-width space, or the mark of a file that was appended. */
+	if (strstr(key, "\xc2\xa0") || strstr(key, "\xe2\x80\x8b") || strstr(key, BYTE_ORDER_MARK))
+		return "an invisible character";
+	return NULL;
+}
+
+/* Any text can be a key, so these are only warnings. */
+static void warn_of_mistakes(const struct watch_file *f)
+{
+	uint32_t odd = 0;
+
+	if (f->count == 0)
+		complain("warning: --watch %s: the file has no keys, so no sample passes", f->path);
+	for (uint32_t i = 0; i < f->count; i++) {
+		const char *oddity = oddity_of(f->keys[i]);
+
+		if (oddity && odd++ < WARNINGS_MAX)
+			complain(
+				"warning: --watch %s: line %u: the whole line is one key, including %s: %.80s",
+				f->path, f->lines[i], oddity, shown(f->keys[i]));
+	}
+	if (odd > WARNINGS_MAX)
+		complain("warning: --watch %s: such lines in all: %u", f->path, odd);
 }
 
 /* Returns what is wrong, or NULL. */
@@ -47,9 +89,11 @@ static const char *read_keys(struct watch_file *f, FILE *stream)
 	if (bytes == FILE_BYTES_MAX)
 		return "the file must be smaller than 4 MiB";
 	f->keys = calloc(bytes / 2 + 1, sizeof(*f->keys));
-	if (!f->keys)
+	f->lines = calloc(bytes / 2 + 1, sizeof(*f->lines));
+	if (!f->keys || !f->lines)
 		return strerror(errno);
 	split(f);
+	warn_of_mistakes(f);
 	return NULL;
 }
 
@@ -64,6 +108,20 @@ int watch_file_load(struct watch_file *f)
 	if (stream)
 		fclose(stream);
 	return fault ? complain("--watch %s: %s", f->path, fault) : EXIT_DONE;
+}
+
+int watch_file_complain(const struct watch_file *f, int rc, const char *outcome)
+{
+	const char *error = apus_last_error(rc);
+	char named[128];
+
+	for (uint32_t i = 0; rc == APUS_EFILTER && i < f->count; i++) {
+		snprintf(named, sizeof(named), "key \"%.80s\" does not fit", f->keys[i]);
+		if (strstr(error, named))
+			return complain("--watch %s: line %u: %s%s", f->path, f->lines[i],
+					shown(error), outcome);
+	}
+	return complain("--watch %s: %s%s", f->path, error, outcome);
 }
 
 static bool is_same(const struct stat *a, const struct stat *b)
@@ -88,14 +146,16 @@ void watch_file_follow(struct watch_file *f, struct apus_reader *reader)
 	rc = watch_file_load(f) == EXIT_DONE ? apus_reader_set_watch_list(reader, f->keys, f->count)
 					     : 0;
 	if (rc != 0)
-		complain("--watch %s: %s; the old list stays", f->path, apus_last_error(rc));
+		watch_file_complain(f, rc, "; the old list stays");
 }
 
 void watch_file_free(struct watch_file *f)
 {
 	free(f->text);
 	free(f->keys);
+	free(f->lines);
 	f->text = NULL;
 	f->keys = NULL;
+	f->lines = NULL;
 	f->count = 0;
 }

@@ -12,9 +12,12 @@
 #include "base/thread.h"
 #include "control/filter/filter.h"
 #include "control/participant/builtin/refilter.h"
+#include "wire/cdr/access.h"
+#include "wire/cdr/cdr.h"
 
 #include <apus/predicate.h>
 #include <apus/watch.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -42,6 +45,7 @@ struct condition {
 struct apus_ctl_watch_list {
 	pthread_mutex_t lock; /* comes before the participant's */
 	char *member;
+	const struct apus_type *type; /* of the member */
 	bool takes_numbers, wants_values;
 	uint64_t additions;
 	struct apus_mono
@@ -54,14 +58,88 @@ enum edit { ADD, REMOVE, REPLACE };
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
-static char *make_literal(const struct apus_ctl_watch_list *list, const char *key)
+/* The digits of a decimal integer, or NULL for any other text. */
+static const char *digits_of(const char *key)
 {
 	const char *digits = key + (*key == '-' || *key == '+');
-	char *literal = malloc(2 * strlen(key) + 3), *at = literal;
 
+	return *digits && !digits[strspn(digits, "0123456789")] ? digits : NULL;
+}
+
+/* The label of an enum that a key gives by name or by value, or NULL. */
+static const struct apus_label *label_of(const struct apus_type *type, const char *key)
+{
+	const long long value = digits_of(key) ? strtoll(key, NULL, 10) : INT64_MAX;
+
+	for (uint32_t i = 0; type->kind == APUS_KIND_ENUM && i < type->label_count; i++)
+		if (type->labels[i].value == value || strcmp(type->labels[i].name, key) == 0)
+			return &type->labels[i];
+	return NULL;
+}
+
+#define MISFIT "key \"%.80s\" does not fit member %s: "
+
+static int check_integer(const struct apus_ctl_watch_list *list, const char *key)
+{
+	const uint8_t kind = list->type->kind;
+	const bool is_signed = kind == APUS_KIND_INT8 || kind == APUS_KIND_INT16 ||
+			       kind == APUS_KIND_INT32 || kind == APUS_KIND_INT64;
+	const size_t bits = kind == APUS_KIND_BITMASK ? list->type->bit_bound
+						      : 8 * apus_wire_scalar_bytes(list->type);
+	const uintmax_t max = UINT64_MAX >> (64 - bits + is_signed),
+			below = is_signed ? max + 1 : 0;
+	const char *digits = digits_of(key);
+
+	errno = 0;
+	if (digits && strtoull(digits, NULL, 10) <= (*key == '-' ? below : max) && errno == 0)
+		return 0;
+	return apus_fail(APUS_EFILTER, MISFIT "it takes decimal integers from %s%ju to %ju", key,
+			 list->member, is_signed ? "-" : "", below, max);
+}
+
+/* A filter may compare a member with a value that it never has, but such a key is a mistake. */
+static int check_key(const struct apus_ctl_watch_list *list, const char *key)
+{
+	const struct apus_type *type = list->type;
+
+	switch (type->kind) {
+	case APUS_KIND_STRING:
+		return !type->bound || strlen(key) <= type->bound
+			       ? 0
+			       : apus_fail(APUS_EFILTER, MISFIT "it holds at most %u bytes", key,
+					   list->member, type->bound);
+	case APUS_KIND_CHAR:
+		return strlen(key) == 1 ? 0
+					: apus_fail(APUS_EFILTER, MISFIT "it holds one byte", key,
+						    list->member);
+	case APUS_KIND_ENUM:
+		return label_of(type, key) ? 0
+					   : apus_fail(APUS_EFILTER,
+						       MISFIT "the enum has no such label or value",
+						       key, list->member);
+	case APUS_KIND_FLOAT32:
+	case APUS_KIND_FLOAT64:
+		return digits_of(key)
+			       ? 0
+			       : apus_fail(APUS_EFILTER, MISFIT "a key must be a decimal integer",
+					   key, list->member);
+	default: return list->takes_numbers ? check_integer(list, key) : 0;
+	}
+}
+
+/* Keys of the same value get the same literal. */
+static char *make_literal(const struct apus_ctl_watch_list *list, const char *key)
+{
+	const struct apus_label *label = label_of(list->type, key);
+	const char *digits = digits_of(key);
+	char *literal, *at;
+
+	if (label)
+		return asprintf(&literal, "%d", (int)label->value) < 0 ? NULL : literal;
+	literal = at = malloc(2 * strlen(key) + 3);
 	if (!literal)
 		return NULL;
-	if (list->takes_numbers && *digits && !digits[strspn(digits, "0123456789")]) {
+	if (list->takes_numbers && digits) {
 		while (digits[0] == '0' && digits[1])
 			digits++;
 		sprintf(literal, "%s%s", *key == '-' && *digits != '0' ? "-" : "", digits);
@@ -93,7 +171,7 @@ static void free_keys(struct keys keys, struct keys kept)
 
 /* The caller frees `*out`, also after an error. */
 static int make_keys(const struct apus_ctl_watch_list *list, const char *const *texts,
-		     uint32_t count, struct keys *out)
+		     uint32_t count, enum edit edit, struct keys *out)
 {
 	size_t distinct = 0;
 
@@ -104,6 +182,8 @@ static int make_keys(const struct apus_ctl_watch_list *list, const char *const *
 		if (!texts || !texts[out->count])
 			return apus_fail(APUS_EINVAL, "key %zu of the watch list is NULL",
 					 out->count);
+		if (edit != REMOVE && check_key(list, texts[out->count]) != 0)
+			return APUS_EFILTER;
 		out->at[out->count].literal = make_literal(list, texts[out->count]);
 		if (!out->at[out->count].literal)
 			return APUS_ENOMEM;
@@ -308,7 +388,7 @@ static int change(struct apus_reader *r, const char *const *keys, uint32_t count
 			"the reader has no watch list; create it with apus_reader_create_watching()");
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
-	rc = make_keys(r->watch, keys, count, &given);
+	rc = make_keys(r->watch, keys, count, edit, &given);
 	pthread_mutex_lock(&r->watch->lock);
 	if (rc == 0)
 		rc = apply(r, given, edit);
@@ -380,6 +460,8 @@ static int choose_member(struct apus_ctl_watch_list *list, const struct apus_end
 	const struct apus_value zero = {.kind = APUS_VALUE_SIGNED};
 	struct apus_predicate *test = NULL;
 	struct apus_filter_error error = {0};
+	struct apus_wire_path_error path_error;
+	struct apus_wire_path path;
 	int rc;
 
 	if (!member)
@@ -393,6 +475,10 @@ static int choose_member(struct apus_ctl_watch_list *list, const struct apus_end
 	apus_predicate_free(test);
 	if (rc != 0)
 		return rc == APUS_EFILTER ? blame_key(o->topic, member, &error) : rc;
+	if (apus_wire_path_resolve(o->type, member, strlen(member), &path, &path_error) != 0)
+		return apus_fail(APUS_EFILTER, "the watch list of reader \"%s\", at %.80s: %s",
+				 o->topic, member, path_error.reason);
+	list->type = path.leaf;
 	list->member = strdup(member);
 	return list->member ? 0 : APUS_ENOMEM;
 }
@@ -444,7 +530,7 @@ int apus_reader_create_watching(struct apus_participant *participant,
 	if (rc == 0)
 		rc = make_condition(participant, options, &list->condition);
 	if (rc == 0)
-		rc = make_keys(list, keys, key_count, &list->keys);
+		rc = make_keys(list, keys, key_count, ADD, &list->keys);
 	if (rc == 0)
 		rc = create(participant, *options, list, reader_out);
 	if (rc != 0)

@@ -5,6 +5,10 @@
  */
 #include "tests/api/support/route_pair.h"
 
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
 #define PATIENCE (60 * SEC)
 #define MANY     10000
 #define KEYS(...)                           \
@@ -206,6 +210,118 @@ static void a_bad_key_changes_nothing(void **state)
 	close_feed(3);
 }
 
+struct order {
+	int32_t side;
+	int8_t small;
+	uint64_t big;
+	char code[9];
+};
+
+static const struct apus_label sides[] = {{"BUY", 1}, {"SELL", 5}};
+static const struct apus_type side_type = {.kind = APUS_KIND_ENUM,
+					   .size_bytes = 4,
+					   .align_bytes = 4,
+					   .labels = sides,
+					   .label_count = 2};
+static const struct apus_type code_type = {
+	.kind = APUS_KIND_STRING, .size_bytes = 9, .align_bytes = 1, .bound = 8};
+static const struct apus_member order_members[] = {
+	{"side", &side_type, offsetof(struct order, side), 0, .key = true},
+	{"small", &apus_type_int8, offsetof(struct order, small), 1},
+	{"big", &apus_type_uint64, offsetof(struct order, big), 2},
+	{"code", &code_type, offsetof(struct order, code), 3},
+};
+static const struct apus_type order_type = {.name = "Order",
+					    .kind = APUS_KIND_STRUCT,
+					    .size_bytes = sizeof(struct order),
+					    .align_bytes = _Alignof(struct order),
+					    .members = order_members,
+					    .member_count = 4};
+
+static void a_key_must_be_a_value_of_the_member(void **state)
+{
+	static const char *const rows[][3] = {
+		/* member, fits, does not */
+		{"code", "12345678", "123456789"},
+		{"small", "127", "128"},
+		{"small", "-128", "-129"},
+		{"big", "18446744073709551615", "18446744073709551616"},
+		{"big", "-0", "-1"},
+		{"side", "5", "2"},
+		{"side", "BUY", "HOLD"},
+	};
+	const struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type};
+	struct apus_reader *r;
+	struct order order;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, 7, (const char *const[]){"worker.mode", "spawned", NULL});
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		assert_int_equal(
+			apus_reader_create_watching(pair.r, &o, rows[i][0], &rows[i][1], 2, &r),
+			APUS_EFILTER);
+		assert_int_equal(
+			apus_reader_create_watching(pair.r, &o, rows[i][0], &rows[i][1], 1, &r), 0);
+		assert_int_equal(apus_reader_watch(r, &rows[i][2], 1), APUS_EFILTER);
+		assert_non_null(strstr(apus_last_error(APUS_EFILTER), rows[i][2]));
+		assert_int_equal(apus_reader_unwatch(r, &rows[i][2], 1), 0);
+		apus_reader_destroy(r);
+	}
+	/* A label and its value are one key. */
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, KEYS("5", "BUY"), &r), 0);
+	assert_int_equal(apus_reader_unwatch(r, KEYS("SELL")), 0);
+	route_match(&pair, writer, 1, r, 1);
+	assert_int_equal(apus_write(writer, &(struct order){.side = 5}), 0);
+	assert_int_equal(apus_write(writer, &(struct order){.side = 1}), 0);
+	assert_int_equal(apus_reader_wait(r, PATIENCE), 0);
+	assert_int_equal(apus_take_next(r, &order, NULL, NULL), 1);
+	assert_int_equal(order.side, 1);
+	assert_int_equal(apus_take_next(r, &order, NULL, NULL), 0);
+	route_close(&pair);
+}
+
+/* The lease of the frozen writer ends during the first wait, and has ended before the second. */
+static void a_wait_passes_over_a_writer_that_is_not_alive(void **state)
+{
+	char domain[8];
+	const char *const settings[] = {"worker.mode", "spawned", "lease", "10min",
+					"domain",      domain,    NULL};
+	struct apus_qos qos;
+	struct apus_endpoint_options o = {.topic = "Frozen", .type = &apus_shape_type};
+	struct apus_liveliness_status liveliness;
+	pid_t child;
+
+	(void)state;
+	snprintf(domain, sizeof(domain), "%d", 7 + 12 * ((int)getpid() % 11));
+	pair = (struct route_pair){.route = ROUTE_UDP};
+	child = fork();
+	assert_true(child >= 0);
+	if (child == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		apus_qos_writer_default(&qos);
+		qos.lease_ns = SEC / 2;
+		o.qos = &qos;
+		if (apus_writer_create(route_participant(&pair, 7, settings), &o, &writer) == 0)
+			pause();
+		_exit(1);
+	}
+	pair.r = route_participant(&pair, 7, settings);
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, NULL, 0, &watcher), 0);
+	assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
+	kill(child, SIGSTOP);
+	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
+	assert_int_equal(apus_reader_watch(watcher, KEYS("A")), 0);
+	assert_int_equal(apus_reader_wait_filter(watcher, APUS_INFINITE_NS), 0);
+	assert_true(apus_reader_liveliness_status(watcher, NULL, &liveliness) >= 0);
+	assert_int_equal(liveliness.not_alive, 1);
+	assert_int_equal(apus_reader_watch(watcher, KEYS("B")), 0);
+	assert_int_equal(apus_reader_wait_filter(watcher, 0), 0);
+	kill(child, SIGKILL);
+	assert_int_equal(waitpid(child, NULL, 0), child);
+	apus_participant_destroy(pair.r);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -214,6 +330,8 @@ int main(void)
 		cmocka_unit_test(a_busy_key_has_no_duplicate),
 		cmocka_unit_test(a_wider_filter_has_a_moment),
 		cmocka_unit_test(a_bad_key_changes_nothing),
+		cmocka_unit_test(a_key_must_be_a_value_of_the_member),
+		cmocka_unit_test(a_wait_passes_over_a_writer_that_is_not_alive),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
