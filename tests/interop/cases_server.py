@@ -124,6 +124,20 @@ def wider_filter():
         equal(events, [{"last": 50, "sent": 50}], "the last sample, and the DATA sent")
 
 
+@case("server/a-store-learns-the-type")
+def store_learns_type():
+    """The store has no IDL, and the writer has gone when a reader without IDL asks."""
+    with World() as world:
+        client = (*Servers(world).extra("apus"), "--qos", "reliability=reliable,durability=persistent")
+        idl = os.path.join(world.directory, "quote.idl")
+        with open(idl, "w", encoding="utf-8") as file:
+            file.write("@final struct Quote { @key string<16> symbol; long price; };")
+        world.apus("store", "--db", os.path.join(world.directory, "store.db"), *client[:-2]).wait_error("serving")
+        world.apus("pub", "Quotes", "--idl", idl, *client, "--wait-matched", 1, '{"symbol":"A","price":1}').wait()
+        lines = world.apus("sub", "Quotes", "--json", "--count", 1, "--timeout", 30, *client).wait()
+        equal([line["data"] for line in lines], [{"symbol": "A", "price": 1}], "the stored sample")
+
+
 def participants(world, servers, wait=4):
     """What `apus ls` is told of, without itself."""
     rows = world.apus("ls", "--wait", wait, "--json", *servers.extra("apus")).wait(wait + 30)

@@ -145,14 +145,12 @@ static void spawn_workers(struct apus_config *config)
 	apus_config_set(config, "worker.mode", "spawned", NULL, 0);
 }
 
-/* Servers tell a client only of what matches its endpoints, and a command that lists has none. */
-static void ask_for_all(struct apus_config *config)
+static bool has_servers(const struct apus_config *config)
 {
 	char servers[1024] = "";
 
 	apus_config_get(config, "discovery.servers", servers, sizeof(servers));
-	if (*servers)
-		apus_config_set(config, "discovery.super_client", "on", NULL, 0);
+	return *servers;
 }
 
 /* ---- the participant and its end ---------------------------------------------------------------- */
@@ -223,9 +221,11 @@ int session_open(struct session *session, const struct session_options *options,
 		apus_config_set(config, "worker.mode", "driven", NULL, 0);
 	else
 		spawn_workers(config);
-	if (options->see_all)
-		ask_for_all(config);
-	*session = (struct session){.signal_fd = catch_signals()};
+	/* Servers tell a client only of what matches its endpoints, and a command that lists has none. */
+	if (options->see_all && has_servers(config))
+		apus_config_set(config, "discovery.super_client", "on", NULL, 0);
+	*session =
+		(struct session){.signal_fd = catch_signals(), .has_servers = has_servers(config)};
 	apus_config_get(config, "shm.directory", session->shm_directory,
 			sizeof(session->shm_directory));
 	if (session->signal_fd < 0)

@@ -64,7 +64,8 @@ struct session {
 	bool stopped;               /**< a signal has asked for the end */
 	char shm_directory[128];    /**< as configured; "" for the user's */
 	bool verbose;
-	int64_t look_ns; /**< when to look for news in the report; 0: it has not been asked for */
+	bool has_servers; /**< it is a client of Discovery Servers */
+	int64_t look_ns;  /**< when to look for news in the report; 0: it has not been asked for */
 	char told[SESSION_REPORT_BYTES]; /**< the report at the last look */
 };
 

@@ -396,6 +396,7 @@ static int read_words(struct recorder *r, uint64_t *buffer_bytes_out)
 					      &v->parameters,
 					      .max_durability = APUS_TRANSIENT_LOCAL,
 					      .type_wait_ns = TYPE_WAIT_NS,
+					      .has_servers = r->session.has_servers,
 					      .may_delay = true};
 	if (!v->archive.path)
 		return complain("an output file is wanted: apus record -o FILE [PATTERN...]");

@@ -24,6 +24,8 @@
 #define SLICE_NS INT64_C(5000000)
 /* The longest that a change waits for earlier ones of its writer. */
 #define HOLD_NS INT64_C(1000000000)
+/* The time that a Discovery Server may take to tell a writer of a new reader. */
+#define INTRODUCTION_NS INT64_C(3000000000)
 
 /* One raw reader. It stays after its writers have left, so that their successors match at once. */
 struct subscription {
@@ -36,6 +38,7 @@ struct subscription {
 	/* The rest belongs to the polling thread. */
 	bool has_marked;
 	struct apus_raw_reader *reader;
+	struct apus_reader *placeholder; /* see introduce() */
 	bool tried;
 	struct tap_losses losses;
 };
@@ -372,6 +375,31 @@ static bool filter_applies(const struct tap *t, const struct source *s)
 }
 
 /* The reader requests the writer's reliability and durability, and the least of all else. */
+/* A writer answers only participants that it knows, and a Discovery Server tells it only of those with a
+ * reader of its topic. Until the real reader exists, one in a partition of its own stands in. */
+static void introduce(struct subscription *sub)
+{
+	static const char *const partition = "apus.type_lookup";
+	struct apus_qos qos;
+	const struct apus_endpoint_options o = {sub->stream.topic,
+						apus_type_opaque(sub->stream.keyed),
+						sub->stream.type_name, &qos};
+
+	if (sub->tried || sub->placeholder)
+		return;
+	apus_qos_reader_default(&qos);
+	qos.partitions = &partition;
+	qos.partition_count = 1;
+	/* After a failure the type may stay unknown, which the commands report. */
+	(void)apus_reader_create(sub->tap->participant, &o, &sub->placeholder);
+}
+
+static void end_introduction(struct subscription *sub)
+{
+	apus_reader_destroy(sub->placeholder);
+	sub->placeholder = NULL;
+}
+
 static void subscribe(struct tap *t, const struct source *s)
 {
 	static char names[QOS_PARTITIONS_MAX][NAME_BYTES];
@@ -414,6 +442,7 @@ static void subscribe(struct tap *t, const struct source *s)
 	sub->losses.unsubscribed = rc != 0;
 	if (rc != 0)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
+	end_introduction(sub);
 }
 
 /* Asks the writer for its type, and waits up to `timeout_ns` of the time that the source has left.
@@ -424,7 +453,8 @@ static const struct apus_type *fetch(struct tap *t, struct source *s, int64_t ti
 	int64_t left_ns;
 
 	if (s->fetch_end_ns == 0)
-		s->fetch_end_ns = session_deadline(t->options->type_wait_ns);
+		s->fetch_end_ns = session_deadline(t->options->type_wait_ns +
+						   (t->options->has_servers ? INTRODUCTION_NS : 0));
 	left_ns = s->fetch_end_ns - session_now_ns();
 	if (timeout_ns > left_ns)
 		timeout_ns = left_ns > 0 ? left_ns : 0;
@@ -468,6 +498,8 @@ static void advance_fetches(struct tap *t)
 
 		wait_ns = 0;
 		if (s->is_fetching) {
+			if (t->options->has_servers)
+				introduce(s->home);
 			link = &s->next_pending;
 			continue;
 		}
@@ -615,6 +647,7 @@ void tap_stop(struct tap *t)
 	for (struct subscription *sub = t->subscriptions; sub; sub = sub->next) {
 		apus_raw_reader_destroy(sub->reader);
 		sub->reader = NULL;
+		end_introduction(sub);
 	}
 	tap_lock(t);
 	release_held(t, INT64_MAX);

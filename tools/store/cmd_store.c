@@ -108,6 +108,7 @@ static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
 						.max_sample_bytes = max_sample_bytes,
 						.max_durability = APUS_TRANSIENT,
 						.type_wait_ns = TYPE_WAIT_NS,
+						.has_servers = s->session.has_servers,
 						.types_first = true,
 						.defers_acks = true};
 	const struct tap_handler handler = {on_event,        intake_on_end, intake_on_sample,

@@ -15,6 +15,10 @@
 /* How long a new writer waits while no store is even known. */
 #define UNKNOWN_NS (APUS_NS_PER_SEC / 2)
 
+/* Replaces both times. A Discovery Server first tells the store of the writer, and then the writer of the
+ * store, and it takes seconds for that. */
+#define SERVER_PATIENCE_NS (6 * APUS_NS_PER_SEC)
+
 static bool needs_store(const struct apus_writer *w)
 {
 	return w->endpoint->record->qos.durability >= APUS_TRANSIENT &&
@@ -29,6 +33,12 @@ static bool knows_store(const struct apus_participant *p)
 		if (apus_ctl_participant_is_store(other))
 			return true;
 	return false;
+}
+
+/* The last part of the search, which a writer does not wait for. */
+static int64_t skipped_ns(const struct apus_participant *p)
+{
+	return p->config.server_count || knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS;
 }
 
 /* The writer's next match with a store after `m` (NULL: the first), or NULL. */
@@ -48,7 +58,8 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 {
 	if (!needs_store(w))
 		return;
-	p->store_search_due = apus_mono_add(apus_mono_now(), PATIENCE_NS);
+	p->store_search_due = apus_mono_add(
+		apus_mono_now(), p->config.server_count ? SERVER_PATIENCE_NS : PATIENCE_NS);
 	apus_dp_worker_wake(p->control);
 }
 
@@ -57,8 +68,7 @@ static bool is_searching(const struct apus_participant *p, const struct apus_wri
 {
 	int64_t left_ns = p->store_search_due.ns - apus_mono_now().ns;
 
-	return needs_store(w) && !w->endpoint->own->met_store &&
-	       left_ns > (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS);
+	return needs_store(w) && !w->endpoint->own->met_store && left_ns > skipped_ns(p);
 }
 
 /* The next instant at which is_searching() may turn false by itself, or an earlier deadline. */
@@ -67,7 +77,7 @@ static struct apus_mono search_limit(struct apus_participant *p, struct apus_mon
 	struct apus_mono end;
 
 	pthread_mutex_lock(&p->lock);
-	end.ns = p->store_search_due.ns - (knows_store(p) ? 0 : PATIENCE_NS - UNKNOWN_NS);
+	end.ns = p->store_search_due.ns - skipped_ns(p);
 	pthread_mutex_unlock(&p->lock);
 	return apus_mono_before(end, deadline) ? end : deadline;
 }
