@@ -86,14 +86,14 @@ static int check_integer(const struct apus_ctl_watch_list *list, const char *key
 			       kind == APUS_KIND_INT32 || kind == APUS_KIND_INT64;
 	const size_t bits = kind == APUS_KIND_BITMASK ? list->type->bit_bound
 						      : 8 * apus_wire_scalar_bytes(list->type);
-	const uintmax_t max = UINT64_MAX >> (64 - bits + is_signed),
-			below = is_signed ? max + 1 : 0;
+	const unsigned long long max = UINT64_MAX >> (64 - bits + is_signed),
+				 below = is_signed ? max + 1 : 0;
 	const char *digits = digits_of(key);
 
 	errno = 0;
 	if (digits && strtoull(digits, NULL, 10) <= (*key == '-' ? below : max) && errno == 0)
 		return 0;
-	return apus_fail(APUS_EFILTER, MISFIT "it takes decimal integers from %s%ju to %ju", key,
+	return apus_fail(APUS_EFILTER, MISFIT "it takes decimal integers from %s%llu to %llu", key,
 			 list->member, is_signed ? "-" : "", below, max);
 }
 

@@ -267,6 +267,9 @@ static void a_key_must_be_a_value_of_the_member(void **state)
 		assert_int_equal(apus_reader_unwatch(r, &rows[i][2], 1), 0);
 		apus_reader_destroy(r);
 	}
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, "small", KEYS("300"), &r),
+			 APUS_EFILTER);
+	assert_non_null(strstr(apus_last_error(APUS_EFILTER), "from -128 to 127"));
 	/* A label and its value are one key. */
 	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
 	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, KEYS("5", "BUY"), &r), 0);
