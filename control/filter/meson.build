@@ -5,6 +5,7 @@ control_sources += files(
   'describe.c',
   'filter.c',
   'index.c',
+  'keys.c',
   'leaf.c',
   'lex.c',
   'operand.c',

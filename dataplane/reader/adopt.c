@@ -251,6 +251,8 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 		return;
 	apus_dp_reader_count_skipped(reader); /* under the previous filter */
 	has_new_filter = adopt_filter(reader, snap);
+	if (has_new_filter)
+		apus_dp_inbox_unwatch(&reader->inbox, now);
 	has_new_strength = merge(reader, snap, now);
 	reader->adopted_generation = snap->generation;
 	has_new_local = tell_writers(reader, now);

@@ -212,6 +212,30 @@ static struct apus_dp_instance *instance_of(struct apus_dp_inbox *inbox,
 			   : NULL;
 }
 
+/* A writer that disposes an instance owns it, also if the reader has had no sample of it: a weaker
+ * writer's value may be yet to come. Returns the instance if the application is to see the dispose,
+ * which it is for a key of its watch list. Any other filter may exclude the instance. */
+static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
+					     const struct apus_dp_arrival *a,
+					     struct apus_dp_instance *i, struct apus_mono now)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+
+	if (!inbox->options.exclusive || a->change != APUS_DP_DISPOSE ||
+	    (!a->key && t->options.key_bytes_max) || apus_dp_arrival_is_in_set(a) ||
+	    (inbox->filter && !inbox->watch_list) ||
+	    apus_dp_inbox_is_unwatched(inbox, a->key, a->key_bytes))
+		return NULL;
+	if (!i) {
+		apus_dp_instances_reserve(t, a->key_bytes);
+		i = apus_dp_instances_insert(t, a->key, a->key_bytes);
+	}
+	if (!i || !takes_ownership(inbox, i, a->match_slot, now) || !inbox->watch_list)
+		return NULL;
+	apus_dp_history_activate(&inbox->history, i, a->match_slot);
+	return i;
+}
+
 /* A dispose or unregister without data. No filter, lifespan or limit applies. Only the owner
  * disposes, but every writer ends its own registration. */
 static enum apus_dp_admit_result admit_state_change(struct apus_dp_inbox *inbox,
@@ -225,6 +249,8 @@ static enum apus_dp_admit_result admit_state_change(struct apus_dp_inbox *inbox,
 	struct apus_dp_record record;
 
 	if (!i || (!i->ever_stored && apus_dp_instance_withheld(&inbox->history.instances, i) == 0))
+		i = claim_unseen(inbox, a, i, now);
+	if (!i)
 		return APUS_DP_IGNORED;
 	apus_dp_inbox_record(inbox, a, now, never, &record);
 	if (disposes && inbox->options.exclusive &&

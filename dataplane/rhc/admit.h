@@ -213,6 +213,8 @@ struct apus_dp_inbox {
 	const struct apus_dp_addressees *addressees; /* NULL unless the reader is a requester's */
 	/* Watch lists: the repeat of a sample that was accepted since then is dropped. 0: none come. */
 	struct apus_mono repeats_since;
+	/* Judges a canonical key. NULL unless the reader has a watch list on a member of the key. */
+	const struct apus_dp_predicate *watch_list;
 	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;
@@ -244,6 +246,16 @@ uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn
 /** With last_value: stores the latest value of each instance that the application should have and
  *  has not been given. Call it after a change of the filter or of a strength. */
 void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now);
+
+/** With a watch list: forgets the instances that are not on it. Call it after a change of the filter. */
+void apus_dp_inbox_unwatch(struct apus_dp_inbox *inbox, struct apus_mono now);
+/** True if the reader has a watch list that excludes a canonical key. */
+static inline bool apus_dp_inbox_is_unwatched(const struct apus_dp_inbox *inbox, const uint8_t *key,
+					      size_t key_bytes)
+{
+	return inbox->watch_list &&
+	       apus_dp_predicate_eval(inbox->watch_list, key, key_bytes) == APUS_DP_REJECT;
+}
 
 /** Queues a change for all instances, and begins to sweep them. */
 void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event);

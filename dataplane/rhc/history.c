@@ -373,6 +373,32 @@ void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_in
 		apus_dp_instances_drop(&h->instances, i);
 }
 
+void apus_dp_history_reset_instance(struct apus_dp_history *h, struct apus_dp_instance *i,
+				    struct apus_mono now)
+{
+	struct apus_dp_instances *t = &h->instances;
+
+	apus_dp_history_tick(h, now);
+	h->counters.pruned += i->sample_count;
+	while (i->first != NONE)
+		apus_dp_history_remove(h, i->first);
+	for (uint32_t slot = 0; i->writers && slot < t->options.match_count_max; slot++)
+		apus_dp_instances_unregister(t, i, slot);
+	apus_dp_deadlines_stop(&t->deadlines, apus_dp_instance_idx(i), h->clock);
+	i->owner = NONE;
+	i->view_new = true;
+	i->ever_stored = i->is_reborn = false;
+	set_state(h, i, APUS_STATE_ALIVE);
+	if (i->has_cold) {
+		struct apus_dp_instance_cold *c = apus_dp_instance_cold(t, i);
+
+		c->generations = (struct apus_dp_generations){0, 0};
+		c->last_accepted.ns = 0;
+		c->floor_time = APUS_WALL_NONE;
+	}
+	apus_dp_instances_settle(t, i);
+}
+
 void apus_dp_history_purge(struct apus_dp_history *h, struct apus_mono now)
 {
 	uint32_t steps = 0;

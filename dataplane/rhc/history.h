@@ -367,6 +367,11 @@ bool apus_dp_history_is_purge_due(const struct apus_dp_history *h,
 /** Removes the samples of an instance, and the instance itself if it has no writer. */
 void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i);
 
+/** Makes an instance one that the application has never been shown, without entries, writers or a
+ *  deadline. It is idle as soon as nothing pins it. */
+void apus_dp_history_reset_instance(struct apus_dp_history *h, struct apus_dp_instance *i,
+				    struct apus_mono now);
+
 /** True if work in slices has yet to reach the instance; see sweep.c. */
 static inline bool apus_dp_history_is_stale(const struct apus_dp_history *h,
 					    const struct apus_dp_instance *i)

@@ -68,7 +68,12 @@ struct apus_dp_instance_cold {
 
 /** A change that concerns all instances; sweep.c. */
 struct apus_dp_event {
-	enum { APUS_DP_EVENT_DEPARTURE, APUS_DP_EVENT_REFILTER, APUS_DP_EVENT_RESTORE } kind;
+	enum {
+		APUS_DP_EVENT_DEPARTURE,
+		APUS_DP_EVENT_REFILTER,
+		APUS_DP_EVENT_RESTORE,
+		APUS_DP_EVENT_UNWATCH
+	} kind;
 	uint32_t slot; /* of the writer that has left */
 	struct apus_guid writer;
 	struct apus_mono at;

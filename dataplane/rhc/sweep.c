@@ -13,6 +13,20 @@
 /* An instance with last values takes about this many times the cache misses of another. */
 #define LAST_VALUE_STEPS 4
 
+/* An instance that a loan pins keeps its place, and gives it up to the next new key after that. */
+static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+				struct apus_mono at)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+
+	if (!apus_dp_inbox_is_unwatched(inbox, apus_dp_instances_key(t, i), i->key_bytes))
+		return;
+	apus_counter_add(&inbox->counters.pruned, i->sample_count);
+	apus_dp_history_reset_instance(&inbox->history, i, at);
+	if (i->idle)
+		apus_dp_instances_drop(t, i);
+}
+
 static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 		  const struct apus_dp_event *event)
 {
@@ -20,6 +34,8 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 		apus_dp_late_prune(inbox, i);
 	} else if (event->kind == APUS_DP_EVENT_RESTORE) {
 		apus_dp_last_value_restore(inbox, i, event->at);
+	} else if (event->kind == APUS_DP_EVENT_UNWATCH) {
+		forget_if_unwatched(inbox, i, event->at);
 	} else {
 		const struct apus_dp_record record = {.writer = event->writer,
 						      .source_time = APUS_WALL_NONE,
@@ -41,9 +57,9 @@ struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
 	uint8_t missed = (uint8_t)(t->epoch - i->epoch);
 
 	apus_invariant(missed <= t->event_count);
-	for (i->epoch = t->epoch; missed; missed--)
+	for (i->epoch = t->epoch; missed && i->handle; missed--)
 		apply(inbox, i, &t->events[t->event_count - missed]);
-	if (apus_dp_history_is_purge_due(&inbox->history, i))
+	if (i->handle && apus_dp_history_is_purge_due(&inbox->history, i))
 		apus_dp_history_purge_instance(&inbox->history, i);
 	return i->handle ? i : NULL;
 }
@@ -150,6 +166,13 @@ uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn
 	else
 		apus_dp_inbox_sweep(inbox);
 	return (uint32_t)(apus_counter_get(&inbox->counters.pruned) - before);
+}
+
+void apus_dp_inbox_unwatch(struct apus_dp_inbox *inbox, struct apus_mono now)
+{
+	if (inbox->watch_list)
+		apus_dp_inbox_post(
+			inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_UNWATCH, .at = now});
 }
 
 void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now)

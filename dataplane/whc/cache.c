@@ -469,6 +469,8 @@ uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original
 				    .payload_bytes = from.payload_bytes,
 				    .instance_idx = from.instance_idx,
 				    .refs = 1,
+				    .kind = from.kind,
+				    .key_only = from.key_only,
 				    .marked = true,
 				    .detached = true,
 				    .is_repeat = true};

@@ -5,6 +5,8 @@
  * The reader has passed the numbers of those samples, so the writer makes *repeats*: copies with new
  * numbers and the original identity. A repeat is detached from its instance, and every other reader
  * rejects it. Streams pass over repeats, and the reader on the network requests them like its history.
+ *
+ * Under exclusive ownership a dispose is a current value too, because it overrules weaker writers.
  */
 #include "dataplane/writer/write.h"
 
@@ -50,13 +52,22 @@ static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_
 }
 
 static bool is_wanted(const struct apus_dp_cache *c, uint32_t slot,
-		      const struct apus_dp_predicate *keys, const struct apus_dp_predicate *filter)
+		      const struct apus_dp_repeat *job, const struct apus_dp_predicate *filter)
 {
 	const struct apus_dp_entry *e = &c->entries[slot];
 
-	return !e->detached && e->kind == APUS_ALIVE &&
-	       c->instances[e->instance_idx].newest == slot &&
-	       apus_dp_predicate_eval(keys, e->payload, e->payload_bytes) == APUS_DP_PASS &&
+	if (e->detached || c->instances[e->instance_idx].newest != slot)
+		return false;
+	if (e->kind == APUS_DISPOSE && job->disposed) {
+		uint8_t short_key[APUS_SHORT_KEY_BYTES];
+
+		return apus_dp_predicate_eval(
+			       job->disposed,
+			       apus_dp_keytable_key(&c->keys, e->instance_idx, short_key),
+			       c->instances[e->instance_idx].key_bytes) == APUS_DP_PASS;
+	}
+	return e->kind == APUS_ALIVE &&
+	       apus_dp_predicate_eval(job->keys, e->payload, e->payload_bytes) == APUS_DP_PASS &&
 	       (!filter ||
 		apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) != APUS_DP_REJECT);
 }
@@ -143,7 +154,7 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 		job->next = c->entries[slot].seq;
 		if (++steps > SLICE_SAMPLES || bytes > SLICE_BYTES)
 			state = APUS_DP_REPEAT_MORE;
-		else if (!is_wanted(c, slot, job->keys, s->predicate))
+		else if (!is_wanted(c, slot, job, s->predicate))
 			continue;
 		else if (room-- == 0 || !add_repeat(w, slot, s->idx))
 			state = APUS_DP_REPEAT_BLOCKED;

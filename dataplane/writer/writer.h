@@ -566,7 +566,8 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 struct apus_dp_repeat {
 	struct apus_guid reader;
 	struct apus_dp_predicate *keys;
-	apus_seq next, end; /* what is left to examine; 0 at first */
+	struct apus_dp_predicate *disposed; /* the same for canonical keys; NULL: no disposes */
+	apus_seq next, end;                 /* what is left to examine; 0 at first */
 };
 enum apus_dp_repeat_state { APUS_DP_REPEAT_DONE, APUS_DP_REPEAT_MORE, APUS_DP_REPEAT_BLOCKED };
 /** Does a slice of that work. */

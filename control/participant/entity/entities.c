@@ -19,6 +19,7 @@
 
 #include "base/error.h"
 #include "control/filter/filter.h"
+#include "control/filter/pool.h"
 #include "control/participant/entity/check.h"
 #include "control/types/builtin.h"
 #include "control/types/traits.h"
@@ -828,6 +829,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 struct reader_kind {
 	const struct apus_ctl_sink *sink;
 	struct apus_dp_resume **resume;
+	const struct apus_dp_predicate *watch_list;
 	bool keeps_last_values, ignores_own, is_of_service;
 };
 
@@ -849,6 +851,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 		return rc;
 	}
 	r->dp->defers_acks = kind.sink && kind.sink->defers_acks;
+	r->dp->inbox.watch_list = kind.watch_list;
 	if (kind.resume) {
 		apus_dp_resume_attach(r->dp, *kind.resume);
 		*kind.resume = NULL;
@@ -983,6 +986,15 @@ int apus_reader_create_last_value(struct apus_participant *participant,
 			     (struct reader_kind){.keeps_last_values = true}, reader_out);
 }
 
+int apus_ctl_reader_create_watching(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    const struct apus_dp_predicate *watch_list,
+				    struct apus_reader **reader_out)
+{
+	return create_reader(participant, options, NULL,
+			     (struct reader_kind){.watch_list = watch_list}, reader_out);
+}
+
 int apus_reader_create_ignoring_own(struct apus_participant *participant,
 				    const struct apus_endpoint_options *options,
 				    const struct apus_endpoint_data *data,
@@ -1112,6 +1124,18 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
+/* Makes a filtered reader judge arrivals by a predicate ahead of its snapshot. Returns the previous one. */
+static const void *judge_arrivals_by(struct apus_reader *r, const void *predicate)
+{
+	const void *previous;
+
+	apus_dp_worker_take_turn(r->worker);
+	previous = r->dp->inbox.filter_context;
+	r->dp->inbox.filter_context = predicate;
+	apus_dp_worker_end_turn(r->worker);
+	return previous;
+}
+
 /* Under lock. The predicate passes on, also on failure. Room in the publisher is reserved before the change
  * is announced, and what cannot fail any more is done last: a refused change leaves no trace. */
 static int install_filter(struct apus_participant *p, struct apus_reader *r,
@@ -1121,6 +1145,8 @@ static int install_filter(struct apus_participant *p, struct apus_reader *r,
 	uint64_t generation = r->filter_generation + 1;
 	struct apus_ctl_shared_filter *reserved = NULL;
 	const uint64_t additions = apus_ctl_refilter_additions(r->endpoint);
+	const bool adds_keys = added && strtoull(added, NULL, 10) > additions;
+	const void *previous = NULL;
 	int rc = refilter_record(p, r, expression, parameters, count, added);
 
 	if (rc == 0)
@@ -1130,11 +1156,16 @@ static int install_filter(struct apus_participant *p, struct apus_reader *r,
 		apus_ctl_filter_free(predicate);
 		return rc;
 	}
+	/* A writer sends the value of an added key once, and may do so before the snapshot is out. */
+	if (adds_keys)
+		previous = judge_arrivals_by(r, reserved->predicate);
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_change_local(p->discovery, p->scratch, r->endpoint->generation + 1);
 	apus_ctl_refilter_begin(p, r->endpoint, additions);
 	apus_dp_worker_end_turn(p->control);
 	if (rc < 0) {
+		if (adds_keys)
+			(void)judge_arrivals_by(r, previous);
 		apus_ctl_publisher_cancel_filter(p->publisher, reserved);
 		return rc;
 	}
