@@ -35,8 +35,8 @@ struct apus_shm_packets {
 	apus_shm_word head; /* the consumer's */
 	uint8_t pad1[120];
 	apus_shm_word asleep;   /* the consumer sleeps, or is about to */
-	apus_shm_word notes[5]; /* the producer's, written seldom; the two ends define them */
-	uint8_t pad2[80];
+	apus_shm_word notes[6]; /* the producer's, written seldom; the two ends define them */
+	uint8_t pad2[72];
 	uint8_t bytes[];
 };
 

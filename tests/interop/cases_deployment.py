@@ -235,6 +235,23 @@ def stopped_applications():
             site.await_count(sub, "rx.not_rtps queue.rx_ring_full", 200)
 
 
+@case("deployment/daemon-delivers-the-backlog-of-a-deleted-writer")
+def backlog_of_deleted_writer():
+    """More samples wait than the ring holds, and the news of the writer's end overtakes them."""
+    count = 3000
+    with Site() as site:
+        site.daemon([])
+        sub = site.command("sub T --type ShapeType --json --qos max_samples=9999,max_samples_per_instance=9999",
+                           ["transport=worker", "rx.buffers=32"])
+        pub = site.command("pub T --qos reliability=best_effort --wait-matched 1 --rate 1000 --increment x "
+                           f"--count {count} {SHAPE}", ["stats.socket=off"], host="b")
+        await_samples(sub)
+        sub.pause()
+        pub.wait()
+        sub.resume()
+        sub.wait_event(lambda event: f"'x': {count - 1}," in str(event), "the last sample", PATIENCE)
+
+
 @case("deployment/applications-hear-of-the-daemons-port")
 def daemons_port():
     """An application is told of the port's overflow and of its lost device, as if it drove the port itself."""

@@ -3,11 +3,17 @@
 #include "control/participant/core/participant.h"
 
 #include "base/fresh.h"
+#include "dataplane/io/relay/relay.h"
 #include "dataplane/reader/departure.h"
 
+#include <unistd.h>
+
 /* Enough for a full socket buffer. A queue that other writers keep filling is never empty. */
-#define BURSTS_MAX 512
-#define GOODBYE_NS (20 * APUS_NS_PER_MS)
+#define BURSTS_MAX 2048
+/* The I/O daemon refills a ring that was full within a millisecond, unless it hangs or has no core. */
+#define REFILL_US   1000
+#define REFILLS_MAX 200
+#define GOODBYE_NS  (20 * APUS_NS_PER_MS)
 /* Bounds the memory that a flood of tallies takes until the next publication. */
 #define WORDS_MAX 65536
 
@@ -67,12 +73,15 @@ void apus_ctl_departure_note_last(void *participant, const struct apus_guid *wri
 	d->is_due |= last->reader.value != 0; /* the disposal may come after the next publication */
 }
 
-/* Returns true if something has come. The worker's own thread may run between two bursts. */
-static bool receive_burst(struct apus_dp_worker *w)
+/* Returns true if something has come. The worker's own thread may run between two bursts.
+ * *is_behind_out: datagrams waited in the I/O daemon before the burst. */
+static bool receive_burst(struct apus_dp_worker *w, bool *is_behind_out)
 {
+	struct apus_dp_queue *q = w->config.queue;
 	uint64_t count;
 
 	apus_dp_worker_take_turn(w);
+	*is_behind_out = q->kind == APUS_DP_QUEUE_WORKER && apus_dp_relay_queue_is_behind(q);
 	count = apus_counter_get(&w->counters.rx_submessages);
 	w->net_looked.ns = 0;
 	(void)apus_dp_worker_poll(w, apus_mono_now());
@@ -83,8 +92,15 @@ static bool receive_burst(struct apus_dp_worker *w)
 
 static void settle_worker(const struct apus_ctl_departures *d, struct apus_dp_worker *w)
 {
-	for (int i = 0; i < BURSTS_MAX && receive_burst(w); i++)
-		continue;
+	bool is_behind;
+
+	for (int bursts = 0, refills = 0; bursts < BURSTS_MAX; bursts++) {
+		if (receive_burst(w, &is_behind))
+			continue;
+		if (!is_behind || refills++ == REFILLS_MAX)
+			break;
+		usleep(REFILL_US);
+	}
 	apus_dp_worker_take_turn(w);
 	for (uint32_t i = 0; i < d->count; i++)
 		apus_dp_worker_note_last(w, &d->words[i].writer, &d->words[i].last,

@@ -142,7 +142,7 @@ static void renew_request(struct relay_queue *r)
 	struct apus_dp_relay_open *a = &r->ask;
 
 	a->interface_count = r->interface_count;
-	for (uint32_t i = 0; i < r->interface_count; i++) {
+	for (uint32_t i = 0; i < r->interface_count && i < APUS_DP_RELAY_NETIF_MAX; i++) {
 		a->ifindex[i] = r->ifindex[i];
 		r->asked_idx[i] = (uint8_t)i;
 	}
@@ -653,6 +653,12 @@ bool apus_dp_relay_queue_changed(struct apus_dp_queue *q)
 {
 	/* Relaxed: a hint to look; what is found is asked for anew. */
 	return atomic_exchange_explicit(&of(q)->changed, false, memory_order_relaxed);
+}
+
+bool apus_dp_relay_queue_is_behind(struct apus_dp_queue *q)
+{
+	return of(q)->state == OPEN &&
+	       apus_dp_relay_get_note(of(q)->in.shared, APUS_DP_RELAY_IS_BEHIND);
 }
 
 int apus_dp_relay_queue_outage(struct apus_dp_queue *q)

@@ -189,6 +189,7 @@ enum apus_dp_relay_note {
 	APUS_DP_RELAY_RCVBUF_BYTES,
 	APUS_DP_RELAY_PORT_DROPS, /* since the queue was opened, and for any application */
 	APUS_DP_RELAY_PORT_IS_DEAF,
+	APUS_DP_RELAY_IS_BEHIND, /* from a full ring until the socket is empty again */
 };
 
 static inline void apus_dp_relay_put_note(struct apus_shm_packets *ring,
@@ -240,6 +241,9 @@ bool apus_dp_relay_queue_changed(struct apus_dp_queue *q);
 /** As far as its receive calls have found out: 0 while it is served, APUS_ENOENT while there is no process,
  *  APUS_ETIMEDOUT while it hangs, else the result with which a successor refuses it. Any thread. */
 int apus_dp_relay_queue_outage(struct apus_dp_queue *q);
+
+/** True if datagrams wait in the daemon, although the queue may be empty. Needs the worker lock. */
+bool apus_dp_relay_queue_is_behind(struct apus_dp_queue *q);
 
 /** The state of the daemon's DPDK port. All zero with sockets. */
 struct apus_dp_relay_port_state {

@@ -156,8 +156,10 @@ static void mute(struct apus_dp_relay_thread *t, struct apus_dp_relay_client *c,
 	if (c->muted == muted)
 		return;
 	c->muted = muted;
-	if (muted)
+	if (muted) {
 		apus_counter_add(&t->counters.stalls, 1);
+		apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_IS_BEHIND, true);
+	}
 	if (blocks(t))
 		watch(t, EPOLL_CTL_MOD, apus_dp_queue_fd(c->queue), c, FROM_NETWORK,
 		      muted ? 0 : EPOLLIN);
@@ -173,6 +175,8 @@ static int to_application(struct apus_dp_relay_thread *t, struct apus_dp_relay_c
 		c->held_next = 0;
 		c->held_count = (uint32_t)got;
 		c->readable = got > 0 || !blocks(t);
+		if (got == 0 && apus_dp_relay_get_note(c->in.shared, APUS_DP_RELAY_IS_BEHIND))
+			apus_dp_relay_put_note(c->in.shared, APUS_DP_RELAY_IS_BEHIND, false);
 	}
 	if (c->held_next < c->held_count) {
 		/* What is dropped is work too: the port may have more. */
