@@ -19,6 +19,20 @@ static bool is_set_to(const char *name, const char *expected)
 	return value && strcmp(value, expected) == 0;
 }
 
+static bool is_enabled(void)
+{
+	const char *value = getenv("ROS_SECURITY_ENABLE");
+
+	if (value && strcmp(value, "true") == 0)
+		return true;
+	if (value && (strcasecmp(value, "true") == 0 || strcmp(value, "1") == 0 ||
+		      strcasecmp(value, "yes") == 0 || strcasecmp(value, "on") == 0))
+		apus_warn("ROS_SECURITY_ENABLE is \"%s\", so Apus runs unprotected, as ROS 2 does; "
+			  "only \"true\" turns DDS Security on",
+			  value);
+	return false;
+}
+
 int apus_ctl_find_enclave(const char *setting, char path_out[PATH_MAX], char *why, size_t why_bytes)
 {
 	const char *keystore = secure_getenv("ROS_SECURITY_KEYSTORE");
@@ -28,7 +42,7 @@ int apus_ctl_find_enclave(const char *setting, char path_out[PATH_MAX], char *wh
 		is_none ? "security.enclave is none" : "ROS_SECURITY_KEYSTORE is not set";
 
 	snprintf(path_out, PATH_MAX, "%s", is_none ? "" : setting);
-	if (path_out[0] || !is_set_to("ROS_SECURITY_ENABLE", "true"))
+	if (path_out[0] || !is_enabled())
 		return 0;
 	if (!is_none && keystore && keystore[0]) {
 		snprintf(path_out, PATH_MAX, "%s/enclaves/%s", keystore,

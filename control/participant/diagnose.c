@@ -416,7 +416,8 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 
 static void note_security_problem(const char *text, void *user)
 {
-	fix(user, "apus keys list KEYSTORE   # and compare the enclaves of both sides");
+	fix(user,
+	    "apus keys list KEYSTORE   # renew what expires, and compare the enclaves of both sides");
 	find(user, "enclave", "%s", text);
 }
 

@@ -284,8 +284,9 @@ static bool fill_enclave(struct enclave *e, const struct span *files, char *why)
 	if (!e->permissions_ca || !e->identity_ca)
 		return FAIL(why, "permissions_ca.cert.pem holds no PEM certificate");
 	X509_VERIFY_PARAM_set_auth_level(X509_STORE_get0_param(e->identity_ca), AUTH_LEVEL);
+	e->has_crl = files[CRL].at != NULL;
 	if (!trust(e->identity_ca, files, IDENTITY_CA, why) ||
-	    (files[CRL].at && !trust(e->identity_ca, files, CRL, why)))
+	    (e->has_crl && !trust(e->identity_ca, files, CRL, why)))
 		return false;
 	e->governance_tree = open_document(e, files[GOVERNANCE], &e->governance_text, why);
 	if (!e->governance_tree ||

@@ -25,6 +25,7 @@ struct enclave {
 	X509_STORE *identity_ca;
 	X509 *permissions_ca;
 	uint8_t trust_hash[32]; /* of the two CAs and the revocation list */
+	bool has_crl;
 	EVP_PKEY *private_key;
 	bool is_key_exposed;         /* all users can read key.pem */
 	struct span governance_text; /* owned */

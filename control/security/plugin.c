@@ -113,6 +113,9 @@ static struct apus_sec *create(const struct apus_sec_config *config,
 
 /* ---- expiry and renewal ---- */
 
+/* This try leaves after 1.75 s, while `apus doctor` listens. The log waits for one more. */
+#define UNANSWERED_TRIES 4
+
 static void visit_own_problems(struct apus_sec *s, apus_sec_text_fn *visit, void *user)
 {
 	const struct identity *self = s->enclave->self;
@@ -135,6 +138,10 @@ static void visit_problems(struct apus_sec *s, apus_sec_text_fn *visit, void *us
 
 		if (peer->problem[0])
 			visit(peer->problem, user);
+		else if (!peer->identity && peer->mailbox.tries >= UNANSWERED_TRIES)
+			visit("a peer has not completed the handshake; its log may say why it refuses our "
+			      "certificate or permissions",
+			      user);
 	}
 }
 
@@ -169,14 +176,18 @@ static void reload(struct apus_sec *s)
 	struct apus_prefix prefix = s->prefix;
 	char why[APUS_SEC_WHY_BYTES];
 	struct enclave *e;
+	bool lacks_crl;
 
 	if (version == s->enclave_version)
 		return;
 	s->enclave_version = version;
 	e = enclave_load(s->folder, s->enclave->domain, why);
+	lacks_crl = e && s->enclave->has_crl && !e->has_crl;
 	if (e)
-		explain(why, "%s: a new subject or governance needs a restart", s->folder);
-	if (!e || !span_equal(e->governance_text, s->enclave->governance_text) ||
+		explain(why, "%s: %s needs a restart", s->folder,
+			lacks_crl ? "crl.pem is gone, and admitting revoked peers again"
+				  : "a new subject or governance");
+	if (!e || lacks_crl || !span_equal(e->governance_text, s->enclave->governance_text) ||
 	    !identity_mark_prefix(e->self, &prefix) || !apus_prefix_equal(&prefix, &s->prefix)) {
 		explain(why, "%s; the earlier files stay in use", why);
 		s->host.warn(why);

@@ -41,7 +41,7 @@ const struct command cmd_keys = {
 	"Without --publish and --subscribe, a new enclave may use every topic.\n"
 	"list shows when each certificate and each grant expires.\n"
 	"sign signs governance.xml, and the permissions.xml of each NAME, after you have edited them.\n"
-	"renew extends the certificate and the permissions of each NAME.\n"
+	"renew extends the certificate and the permissions of each NAME, and signs their edits too.\n"
 	"revoke puts each NAME on the revocation list, and links that list into every enclave.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),

@@ -101,6 +101,19 @@ static void a_revocation_ends_a_session(void **state)
 	assert_false(rig_arrives(rig_secret(WRITER)));
 }
 
+static void removing_the_revocation_list_readmits_no_peer(void **state)
+{
+	char path[PATH_MAX + 16];
+
+	a_revocation_ends_a_session(state);
+	snprintf(path, sizeof(path), "%s/crl.pem", nodes[1].s->folder);
+	assert_int_equal(remove(path), 0);
+	rig_wait(2);
+	assert_true(nodes[1].s->enclave->has_crl);
+	rig_run();
+	assert_false(nodes[1].has_peer);
+}
+
 struct master_keys {
 	struct material participant, submessages, payloads;
 };
@@ -210,6 +223,7 @@ int main(void)
 		TEST(a_session_ends_with_the_grant),
 		TEST(a_certificate_is_not_valid_before_its_start),
 		TEST(a_revocation_ends_a_session),
+		TEST(removing_the_revocation_list_readmits_no_peer),
 		TEST(a_revocation_replaces_the_keys),
 		TEST(late_keys_do_not_displace_newer_ones),
 		TEST(the_expiry_of_a_peer_that_has_left_replaces_the_keys),
