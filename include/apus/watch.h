@@ -36,7 +36,8 @@ APUS_API int apus_reader_create_watching(struct apus_participant *participant,
 APUS_API int apus_reader_watch(struct apus_reader *reader, const char *const *keys,
 			       uint32_t key_count);
 
-/** Removes keys, and their stored samples. Unknown keys are ignored. Returns as apus_reader_watch(). */
+/** Removes keys, with their stored samples and their instances. Loans stay valid. Unknown keys are ignored.
+ *  Returns as apus_reader_watch(). */
 APUS_API int apus_reader_unwatch(struct apus_reader *reader, const char *const *keys,
 				 uint32_t key_count);
 

@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "control/filter/filter.h"
+#include "control/filter/keys.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
 #include "dataplane/reader/reader.h"
@@ -66,6 +66,12 @@ static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *
 					    {.reader = reader->guid, .keys = keys},
 					    bytes,
 					    apus_mono_now()};
+	if (writer->record->qos.ownership == APUS_EXCLUSIVE &&
+	    apus_ctl_filter_compile_for_keys(writer->own->local.type, text + strcspn(text, " "),
+					     &limits, &job->repeat.disposed) != 0)
+		apus_warn("writer \"%s\" has no memory to tell reader " APUS_GUID_FORMAT
+			  " which of its added keys are disposed",
+			  apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
 	p->refilter.jobs = job;
 	p->refilter.bytes += bytes;
 }
@@ -77,6 +83,7 @@ static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **lin
 	*link = job->next;
 	p->refilter.bytes -= job->bytes;
 	apus_ctl_filter_free(job->repeat.keys);
+	apus_ctl_filter_free(job->repeat.disposed);
 	free(job);
 }
 

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/thread.h"
-#include "control/filter/filter.h"
+#include "control/filter/keys.h"
 #include "control/participant/builtin/refilter.h"
 #include "wire/cdr/access.h"
 #include "wire/cdr/cdr.h"
@@ -52,6 +52,7 @@ struct apus_ctl_watch_list {
 		removed[REMOVAL_BUCKETS]; /* when a key with that hash last left the list */
 	struct keys keys;
 	struct condition condition;
+	struct apus_dp_predicate *by_key; /* the reader's inbox.watch_list */
 };
 
 enum edit { ADD, REMOVE, REPLACE };
@@ -307,6 +308,47 @@ static int64_t install(struct apus_reader *r, struct keys keys, const struct con
 	return result;
 }
 
+/* `*out` is NULL if the member is not part of the key. */
+static int compile_by_key(const struct apus_participant *p, const struct apus_type *type,
+			  const struct apus_ctl_watch_list *list, struct keys keys,
+			  struct apus_dp_predicate **out)
+{
+	const struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+	char *text = make_text(list, keys, &(struct condition){0});
+	const int rc =
+		text ? apus_ctl_filter_compile_for_keys(type, text, &limits, out) : APUS_ENOMEM;
+
+	free(text);
+	return rc;
+}
+
+/* Returns the previous predicate. */
+static struct apus_dp_predicate *swap_by_key(struct apus_reader *r, struct apus_dp_predicate *next)
+{
+	struct apus_dp_predicate *previous = r->watch->by_key;
+
+	apus_dp_worker_take_turn(r->worker);
+	r->dp->inbox.watch_list = r->watch->by_key = next;
+	apus_dp_worker_end_turn(r->worker);
+	return previous;
+}
+
+/* The reader needs the new list when it adopts the filter, to forget the other instances. */
+static int64_t install_keys(struct apus_reader *r, struct keys keys)
+{
+	struct apus_dp_predicate *other = NULL;
+	int64_t result = 0;
+
+	if (r->watch->by_key)
+		result = compile_by_key(r->participant, r->type, r->watch, keys, &other);
+	if (result < 0)
+		return result;
+	other = swap_by_key(r, other);
+	result = install(r, keys, &r->watch->condition);
+	apus_ctl_filter_free(result < 0 ? swap_by_key(r, other) : other);
+	return result;
+}
+
 /* ---- changes --------------------------------------------------------------------------------- */
 
 static struct apus_mono *removal_of(struct apus_ctl_watch_list *list, const struct key *key)
@@ -365,7 +407,7 @@ static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 	if (added && list->wants_values)
 		expect_values(r, given);
 	if (added || next.count != list->keys.count)
-		result = install(r, next, &list->condition);
+		result = install_keys(r, next);
 	if (result < 0) {
 		free(next.at);
 		return (int)result;
@@ -497,7 +539,9 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 	o.filter_error = &error;
 	list->wants_values =
 		o.qos && o.qos->durability != APUS_VOLATILE && o.qos->reliability == APUS_RELIABLE;
-	rc = apus_reader_create(p, &o, reader_out);
+	rc = compile_by_key(p, o.type, list, list->keys, &list->by_key);
+	if (rc == 0)
+		rc = apus_ctl_reader_create_watching(p, &o, list->by_key, reader_out);
 	if (rc == 0)
 		(*reader_out)->watch = list;
 	else if (rc == APUS_EFILTER)
@@ -544,6 +588,7 @@ void apus_ctl_watch_free(struct apus_ctl_watch_list *list)
 		return;
 	free_keys(list->keys, (struct keys){0});
 	free_condition(&list->condition);
+	apus_ctl_filter_free(list->by_key);
 	free(list->member);
 	pthread_mutex_destroy(&list->lock);
 	free(list);
