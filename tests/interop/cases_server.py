@@ -124,14 +124,28 @@ def wider_filter():
         equal(events, [{"last": 50, "sent": 50}], "the last sample, and the DATA sent")
 
 
+def quote_idl(world):
+    path = os.path.join(world.directory, "quote.idl")
+    with open(path, "w", encoding="utf-8") as file:
+        file.write("@final struct Quote { @key string<16> symbol; long price; };")
+    return path
+
+
+@case("server/a-recorder-learns-the-type")
+def recorder_learns_type():
+    with World() as world:
+        client = Servers(world).extra("apus")
+        recorder = world.apus("record", "-o", os.path.join(world.directory, "quotes.mcap"), *client)
+        world.apus("pub", "Quotes", "--idl", quote_idl(world), *client, "--wait-matched", 1, '{"symbol":"A","price":1}')
+        recorder.wait_error("recording Quotes (Quote)")
+
+
 @case("server/a-store-learns-the-type")
 def store_learns_type():
     """The store has no IDL, and the writer has gone when a reader without IDL asks."""
     with World() as world:
         client = (*Servers(world).extra("apus"), "--qos", "reliability=reliable,durability=persistent")
-        idl = os.path.join(world.directory, "quote.idl")
-        with open(idl, "w", encoding="utf-8") as file:
-            file.write("@final struct Quote { @key string<16> symbol; long price; };")
+        idl = quote_idl(world)
         world.apus("store", "--db", os.path.join(world.directory, "store.db"), *client[:-2]).wait_error("serving")
         world.apus("pub", "Quotes", "--idl", idl, *client, "--wait-matched", 1, '{"symbol":"A","price":1}').wait()
         lines = world.apus("sub", "Quotes", "--json", "--count", 1, "--timeout", 30, *client).wait()

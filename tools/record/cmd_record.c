@@ -368,6 +368,7 @@ static int record(struct recorder *r)
 
 	steady_init(&r->clock);
 	r->handler = (struct tap_handler){is_wanted, on_end, on_sample, has_room, on_source, r};
+	r->tap_options.has_servers = r->session.has_servers;
 	rc = tap_create(r->session.participant, &r->tap_options, &r->handler, &r->tap);
 	if (rc != EXIT_DONE)
 		return rc;
@@ -396,7 +397,6 @@ static int read_words(struct recorder *r, uint64_t *buffer_bytes_out)
 					      &v->parameters,
 					      .max_durability = APUS_TRANSIENT_LOCAL,
 					      .type_wait_ns = TYPE_WAIT_NS,
-					      .has_servers = r->session.has_servers,
 					      .may_delay = true};
 	if (!v->archive.path)
 		return complain("an output file is wanted: apus record -o FILE [PATTERN...]");
