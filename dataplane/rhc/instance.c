@@ -217,7 +217,7 @@ void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
 
 	if (key_bytes > t->options.key_bytes_max)
 		return;
-	if (t->keys.count == capacity && t->idle_count < IDLE_KEPT)
+	if (t->keys.count == capacity && (t->idle_count < IDLE_KEPT || t->keeps_idle))
 		capacity = least(2 * capacity, t->options.capacity);
 	if (capacity != t->keys.capacity || !apus_dp_keytable_fits(&t->keys, key_bytes))
 		resize(t, capacity, (uint32_t)key_bytes, NULL);

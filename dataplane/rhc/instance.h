@@ -113,6 +113,7 @@ struct apus_dp_hash_form {
 struct apus_dp_instances {
 	struct apus_dp_instance *items; /* the lines of `keys` */
 	uint8_t epoch;                  /* events so far */
+	bool keeps_idle; /* a watch list bounds the table, so it grows rather than evict */
 	uint32_t event_count;
 	struct apus_dp_keytable keys;
 	struct apus_dp_deadlines deadlines;

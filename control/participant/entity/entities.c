@@ -852,6 +852,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 	}
 	r->dp->defers_acks = kind.sink && kind.sink->defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
+	r->dp->inbox.history.instances.keeps_idle = kind.watch_list && r->dp->plan->leaf_count == 1;
 	if (kind.resume) {
 		apus_dp_resume_attach(r->dp, *kind.resume);
 		*kind.resume = NULL;

@@ -282,6 +282,42 @@ static void a_dispose_overrules_the_standby_in_either_order(void **state)
 	}
 }
 
+/* The reader must remember the owner of each, although the instances are idle. */
+static void many_disposed_keys_stay_disposed(void **state)
+{
+	static struct apus_shape shapes[MANY];
+	static const char *keys[MANY];
+	struct apus_endpoint_options o = {
+		.topic = "WatchDisposed", .type = &apus_shape_type, .qos = &writer_qos};
+	struct apus_writer *primary, *standby;
+	struct apus_shape shape;
+	struct apus_reader *r;
+
+	(void)state;
+	open_pair(ROUTE_SAME, APUS_EXCLUSIVE);
+	assert_int_equal(apus_writer_create(pair.w, &o, &standby), 0);
+	writer_qos.strength = 1;
+	assert_int_equal(apus_writer_create(pair.w, &o, &primary), 0);
+	for (int i = 0; i < MANY; i++) {
+		snprintf(shapes[i].color, sizeof(shapes[i].color), "S%d", i);
+		keys[i] = shapes[i].color;
+	}
+	o.qos = &reader_qos;
+	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, keys, MANY, &r), 0);
+	route_match(&pair, primary, 1, r, 2);
+	for (int i = 0; i < MANY; i++) {
+		assert_int_equal(apus_write(primary, &shapes[i]), 0);
+		assert_int_equal(apus_dispose(primary, &shapes[i]), 0);
+		while (apus_take_next(r, &shape, NULL, NULL) == 1)
+			continue;
+	}
+	for (int i = 0; i < MANY; i++)
+		assert_int_equal(apus_write(standby, &shapes[i]), 0);
+	settle(standby, 1);
+	assert_int_equal(route_reader_stat(r, "reader.rejected.ownership"), MANY);
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +325,7 @@ int main(void)
 		cmocka_unit_test(a_loan_outlasts_its_key),
 		cmocka_unit_test(a_removed_key_misses_no_deadline),
 		cmocka_unit_test(a_dispose_overrules_the_standby_in_either_order),
+		cmocka_unit_test(many_disposed_keys_stay_disposed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
