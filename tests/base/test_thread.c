@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -65,5 +66,8 @@ int main(int argc, char **argv)
 					   cmocka_unit_test(deadline)};
 
 	program = argv[0];
-	return argc > 1 ? start_thread() : cmocka_run_group_tests(tests, NULL, NULL);
+	/* The leak check of exit() forks, which SCHED_DEADLINE forbids. */
+	if (argc > 1)
+		_exit(start_thread());
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }
