@@ -154,7 +154,7 @@ static APUS_NOINLINE uint32_t refresh(struct apus_dp_reader *r, const struct apu
 		for (current = 0; current < count; current++)
 			if (!apus_dp_inbox_is_current(inbox, scratch[current].reserved))
 				break;
-		if (current == count || (may_be_short && steps >= APUS_DP_SLICE))
+		if (current == count || (may_be_short && steps >= apus_dp_inbox_slice(inbox)))
 			break;
 		for (uint32_t n = current; n < count; n++)
 			apus_dp_inbox_refresh_entry(inbox, scratch[n].reserved);

@@ -261,6 +261,14 @@ static inline bool apus_dp_inbox_is_unwatched(const struct apus_dp_inbox *inbox,
 void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event);
 /** Runs a slice of what filter changes and departures have left to do. */
 void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox);
+/** The instances in such a slice. In a large table, one with last values has four times the cache
+ *  misses of another. */
+static inline uint32_t apus_dp_inbox_slice(const struct apus_dp_inbox *inbox)
+{
+	return inbox->options.last_value && inbox->history.instances.keys.used > APUS_DP_SLICE
+		       ? APUS_DP_SLICE / 4
+		       : APUS_DP_SLICE;
+}
 /** True if some entry or instance may not be current. */
 static inline bool apus_dp_inbox_is_sweeping(const struct apus_dp_inbox *inbox)
 {

@@ -10,8 +10,6 @@
 #include "dataplane/rhc/steps.h"
 
 #define NONE APUS_DP_NONE
-/* An instance with last values takes about this many times the cache misses of another. */
-#define LAST_VALUE_STEPS 4
 
 /* An instance that a loan pins keeps its place, and gives it up to the next new key after that. */
 static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
@@ -104,9 +102,7 @@ static void sweep_instances(struct apus_dp_inbox *inbox)
 {
 	struct apus_dp_instances *t = &inbox->history.instances;
 	struct apus_dp_sweep *s = &inbox->sweep;
-	const uint32_t slice = inbox->options.last_value && t->keys.used > APUS_DP_SLICE
-				       ? APUS_DP_SLICE / LAST_VALUE_STEPS
-				       : APUS_DP_SLICE;
+	const uint32_t slice = apus_dp_inbox_slice(inbox);
 
 	if (s->next_instance == 0)
 		s->event_count = t->event_count;
