@@ -117,7 +117,7 @@ if fastdds.found()
     include_directories: root)
 endif
 
-# What is declared costs so much memory; docs/limits.md quotes it.
+# What is declared costs so much memory; docs/reference/limits.md quotes it.
 executable('footprint', 'footprint/footprint.c', '../tests/dataplane/support/wire_pair.c', dependencies: apus_internal_dep)
 
 # Content filters in one process.

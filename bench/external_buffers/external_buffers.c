@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a sender pays for a frame whose payload is copied behind its headers, and for one whose
- * payload is attached as an external buffer (docs/dpdk.md). Both take turns; the least time
+ * payload is attached as an external buffer (docs/operate/dpdk.md). Both take turns; the least time
  * of each is printed. net_null reads no payload, as a card's driver does not.
  *
  * Usage: external_buffers DEVICE     such as net_null0, or net_af_packet0,iface=X,…

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Memory of a reader and a writer by what is declared: bytes of the heap and of mapped pools, per matched peer,
- * per instance and per sample, from differences of two sizes each. Prints one line a figure; docs/limits.md
+ * per instance and per sample, from differences of two sizes each. Prints one line a figure; docs/reference/limits.md
  * quotes them.
  */
 #include "base/fresh.h"

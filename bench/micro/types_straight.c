@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What generated code would be: straight-line, bounds checked, native order. The yardstick of the
- * programs that are run instead (docs/types.md).
+ * programs that are run instead (docs/internals/serialisation.md).
  */
 #include "bench/micro/types_subjects.h"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures what Apus adds to a DPDK port (docs/transports.md). Used by scripts/bench --only ports.
+"""Measures what Apus adds to a DPDK port (docs/operate/transports.md). Used by scripts/bench --only ports.
 
 That is a difference of 100 to 300 ns between figures of up to 8 us, on machines that change their speed by half within a
 second. So Apus and its floors run side by side, each on a veth pair of its own, and take turns in steps of a few

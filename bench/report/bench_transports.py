@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the transports over one veth pair between two network namespaces, in turns, and makes a table of them
-(docs/transports.md). Used by scripts/bench --only transports.
+(docs/operate/transports.md). Used by scripts/bench --only transports.
 
 Each contender is a process pair made by bench/routes_NAME: round trips of 64 bytes and 1 KiB, both sides polling
 where the implementation can, and a stream of each. memif joins the two processes by shared memory, without the veth
@@ -47,7 +47,7 @@ def frames(device, *settings):
 
 
 def over_port(device, build):
-    """Apus over a port, as docs/dpdk.md has it set up; but like the floors without huge pages."""
+    """Apus over a port, as docs/operate/dpdk.md has it set up; but like the floors without huge pages."""
     library = os.path.join(os.path.realpath(build), "dataplane", "io", "dpdk", "libapus-dpdk.so")
     return ("apus", ["transport=dpdk", f"dpdk.library={library}", f"dpdk.port={device}",
                      "dpdk.address=10.77.0.1/24|10.77.0.2/24", "dpdk.partial_checksums=accept", "dpdk.hugepages=no",

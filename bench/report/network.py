@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rows of scripts/bench about feeds between hosts. docs/benchmarks.md describes each group."""
+"""The rows of scripts/bench about feeds between hosts. docs/reference/benchmarks.md describes each group."""
 
 import math
 import os

@@ -152,7 +152,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     transport,
 	     "How datagrams move. auto means socket, but the I/O daemon prefers io_uring. "
 	     "dpdk bypasses the kernel, and worker uses the I/O daemon "
-	     "(docs/transports.md)."),
+	     "(docs/operate/transports.md)."),
 	NUMBER("rx.buffers", "", "128", "16…16384", 16, 16384, rx_buffer_count,
 	       "Receive buffers per queue, rounded up to a power of two."),
 	NUMBER("send.backlog_bytes", "bytes", "67108864", "0…1073741824", 0, 1073741824,
@@ -175,13 +175,13 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	OPTION("uring.sqpoll", "", "no", "no | 0…1023", 0, 1023, uring_sqpoll,
 	       "Core for a kernel thread that sends and receives for all workers; needs "
 	       "transport = io_uring. No other thread may poll on that core "
-	       "(docs/transports.md)."),
+	       "(docs/operate/transports.md)."),
 
 	/* An interface of our own; with transport = dpdk only. */
 	TEXT("dpdk.port", "", "device", APUS_CTL_KIND_TEXT, dpdk_port,
 	     "DPDK device: a PCI address, or a virtual device such as "
 	     "net_af_packet0,iface=eth1 or net_af_xdp0,iface=eth1,busy_budget=0 "
-	     "(docs/dpdk.md)."),
+	     "(docs/operate/dpdk.md)."),
 	TEXT("dpdk.address", "", "IPv4/bits", APUS_CTL_KIND_TEXT, dpdk_address,
 	     "IPv4 address of the port. The kernel must not have this address."),
 	TEXT("dpdk.gateway", "", "IPv4", APUS_CTL_KIND_TEXT, dpdk_gateway,
@@ -277,7 +277,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "core; block sleeps."),
 	WORD("send.thread", "caller", "caller | worker", send_thread_words, send_thread,
 	     "The thread that transmits a sample. With worker, a write only serialises the sample "
-	     "into its writer's ring (docs/tuning.md)."),
+	     "into its writer's ring (docs/operate/tuning.md)."),
 	NUMBER("send.ring_bytes", "bytes", "262144", "4096…1073741824", 4096, 1073741824,
 	       send_ring_bytes,
 	       "Size of that ring, rounded up to a power of two. A writer with declared limits "

@@ -24,7 +24,7 @@
  * the lowest number refused is kept, and when something has gone since, everything from there on is asked for
  * again, some time after the last time at the earliest.
  *
- * Discovery Servers of Fast DDS may be configured (docs/discovery.md). One is announced to at its address,
+ * Discovery Servers of Fast DDS may be configured (docs/operate/discovery.md). One is announced to at its address,
  * and often until it has proved itself there; then it may tell of participants and endpoints that are not its
  * own. Those prove themselves as everybody does, what the server told of them being the bytes received; their
  * leases last as long as they themselves answer, whatever becomes of the server; at a super client, until they

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Discovery Servers of Fast DDS (docs/discovery.md): which participants are servers of ours, when they are
+ * Discovery Servers of Fast DDS (docs/operate/discovery.md): which participants are servers of ours, when they are
  * announced to, and what they may tell of others.
  */
 #include "control/discovery/internal.h"

@@ -58,7 +58,7 @@ static void make_prefix(struct apus_prefix *prefix)
 static void queue_config(const struct apus_participant *p, struct apus_dp_queue_config *q)
 {
 	static const enum apus_dp_queue_kind kinds[] = {
-		/* io_uring adds about a tenth to a round trip (docs/benchmarks.md). */
+		/* io_uring adds about a tenth to a round trip (docs/reference/benchmarks.md). */
 		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_SOCKET,
 		[APUS_CTL_TRANSPORT_URING] = APUS_DP_QUEUE_URING,
 		[APUS_CTL_TRANSPORT_SOCKET] = APUS_DP_QUEUE_SOCKET,

@@ -79,7 +79,7 @@ struct apus_dp_reader_config {
 	void *user;                            /* the public handle, for apus_dp_group_list() */
 };
 
-/** Any thread may read them. docs/counters.md describes each. */
+/** Any thread may read them. docs/reference/counters.md describes each. */
 struct apus_dp_reader_counters {
 	struct apus_counter received, delivered, express;
 	struct apus_counter results[APUS_DP_ADMIT_RESULTS];

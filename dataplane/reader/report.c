@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reports: how a reader answers an Apus writer that sends PINGs (docs/reliability.md).
+ * Reports: how a reader answers an Apus writer that sends PINGs (docs/reference/reliability.md).
  *
  * An ACKNACK names 256 sequence numbers at most. A REPORT behind it names every missing range of
  * samples and of fragments, the reader's room, and the latest PING. The reader reports for each PING and

@@ -75,7 +75,7 @@ static struct apus_dp_reader_state *next_of(struct apus_dp_reader_state *s,
 	return s;
 }
 
-/* A writer of ours tells a reliable reader by name where its share begins (docs/reliability.md).
+/* A writer of ours tells a reliable reader by name where its share begins (docs/reference/reliability.md).
  * What names no reader before that is for others at this address. */
 static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 {

@@ -232,7 +232,7 @@ void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid 
 		(void)greet_one(writer, s, apus_mono_now());
 }
 
-/* A reader that has just matched learns at once what there is: see docs/reliability.md. */
+/* A reader that has just matched learns at once what there is: see docs/reference/reliability.md. */
 static void greet(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->match_count; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Slots of a writer that a device sends from where they lie (docs/dpdk.md).
+ * Slots of a writer that a device sends from where they lie (docs/operate/dpdk.md).
  *
  * A card reads a frame after the call that sent it, and its driver may say so only hundreds of
  * frames later, or never if nothing follows. So nobody waits for it: such a slot gets one more hold

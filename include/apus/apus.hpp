@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The C++17 interface of Apus: inline wrappers of the C API. docs/cpp.md is its guide.
+ * The C++17 interface of Apus: inline wrappers of the C API. docs/guides/cpp.md is its guide.
  *
  * Each member has the thread rule and the error codes of the C call that it wraps. Members that
  * are noexcept do not allocate either. A moved-from object can only be assigned to or destroyed.

@@ -14,7 +14,7 @@ extern "C" {
 
 /**
  * Waits until a durability service has synced all samples written before the call to its disk. A new
- * writer first waits for a service to match it (docs/durability.md). Returns 0, also for a writer below
+ * writer first waits for a service to match it (docs/guides/durability.md). Returns 0, also for a writer below
  * TRANSIENT; APUS_ENOENT if no service has matched the writer, or the writer is best-effort; APUS_ELOST
  * if its services have left or died; APUS_ELIMIT, once, if a sample was too large for them;
  * APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or APUS_ECLOSED. Any thread.

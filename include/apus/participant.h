@@ -317,7 +317,7 @@ APUS_API int apus_reader_create(struct apus_participant *participant,
 /**
  * Creates a reader whose history stays a current last-value cache. When the owner of an instance
  * leaves, the reader gets the latest sample of the strongest standby. After a filter change it gets
- * the latest sample of each instance that now passes. See docs/qos.md for the cost.
+ * the latest sample of each instance that now passes. See docs/reference/qos.md for the cost.
  *
  * Any thread. Returns as apus_reader_create(), and APUS_EINVAL with KEEP_ALL or coherent access.
  */

@@ -2,7 +2,7 @@
 /*
  * Request and reply over two topics. A reply names its request by the related sample identity, so
  * the types need no correlation field. A service can have any number of requesters, and each one
- * receives only its own replies. docs/request-reply.md has an example.
+ * receives only its own replies. docs/guides/request-reply.md has an example.
  *
  * Thread rule: one thread at a time for each requester. One thread at a time may receive from a
  * replier, while any threads send. Only the create calls allocate. Destroy requesters and repliers

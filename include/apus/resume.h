@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Readers that resume (docs/durability.md).
+ * Readers that resume (docs/guides/durability.md).
  *
  * A resuming reader gets from `apus store` what it has missed, and then the live stream. It gets each
  * sample once and in its writer's order. While it is too slow for the live stream, it reads from the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Watch lists: a reader's filter as a set of keys that changes at run time (docs/filters.md).
+ * Watch lists: a reader's filter as a set of keys that changes at run time (docs/reference/filters.md).
  *
  * A key is plain text without quotes: a string, a character, an enum label or a decimal integer. It fits
  * the member if that can have the value. An enum's label and its number are the same key. All calls

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The rmw plug-in, for colcon (docs/ros.md). tests/ros/rmw builds core/ without ROS.
+# The rmw plug-in, for colcon (docs/guides/ros.md). tests/ros/rmw builds core/ without ROS.
 cmake_minimum_required(VERSION 3.16)
 project(rmw_apus C CXX)
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Regenerates the tables of docs/configuration.md from the settings table.
+"""Regenerates the tables of docs/reference/configuration.md from the settings table.
 
 The settings come from `apus config --json`. The text above the page's marker line is written by
 hand and is kept.
@@ -18,7 +18,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "configuration.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/reference/configuration.md"
 MARKER = "<!-- Generated from control/config/limits.c by `ninja -C build update-docs`. Do not edit below. -->\n"
 
 # The first setting of each section. A new setting joins the section of its place in the table.
@@ -37,11 +37,11 @@ SECTIONS = {
 
 
 def cell(text: str) -> str:
-    """Escapes Markdown outside `code` spans, and turns docs/NAME.md into a link."""
+    """Escapes Markdown outside `code` spans, and turns docs/PART/NAME.md into a link."""
     parts = text.split("`")
     for i in range(0, len(parts), 2):
         escaped = re.sub(r"([*<\[\]$])", r"\\\1", parts[i])
-        parts[i] = re.sub(r"docs/([\w-]+)\.md", r"[\1](\1.md)", escaped)
+        parts[i] = re.sub(r"docs/(\w+)/([\w-]+)\.md", r"[\2](../\1/\2.md)", escaped)
     return "`".join(parts).replace("|", "\\|")
 
 
@@ -68,7 +68,7 @@ def tables(apus: str) -> str:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description="Regenerates docs/configuration.md.")
+    parser = argparse.ArgumentParser(description="Regenerates docs/reference/configuration.md.")
     parser.add_argument("--check", action="store_true", help="only report whether the page is current")
     parser.add_argument("apus", help="the apus command of an up-to-date build")
     arguments = parser.parse_args()
@@ -82,7 +82,7 @@ def main() -> int:
         return 0
     if arguments.check:
         sys.stdout.writelines(difflib.unified_diff(old.splitlines(True), new.splitlines(True), "page", "table", n=0))
-        print("docs/configuration.md is out of date: run `ninja -C build update-docs`")
+        print("docs/reference/configuration.md is out of date: run `ninja -C build update-docs`")
         return 1
     PAGE.write_text(new, encoding="utf-8")
     return 0

@@ -3,7 +3,7 @@
 """Goal: the examples in the manual compile, run, and print what the page shows.
 
 Method: follow each page as a reader would, in an empty directory, with a pkg-config file that points
-at the build tree. docs/contributing.md lists the kinds of block. Commands run in a private network
+at the build tree. docs/internals/contributing.md lists the kinds of block. Commands run in a private network
 namespace; without the right to create one, they are skipped and the test exits with 77.
 
 Usage: examples.py BUILD_DIR [PAGE...]

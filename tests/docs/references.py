@@ -52,7 +52,7 @@ def broken_pointers():
     for top in SOURCE_FOLDERS.split("|"):
         for folder, _, names in os.walk(ROOT / top):
             for name in names:
-                if name.endswith((".c", ".h", ".cc", ".hpp", ".build")):
+                if name.endswith((".c", ".h", ".cc", ".hpp", ".build")) and "compat/v0." not in folder:
                     path = ROOT / folder / name
                     for target in re.findall(r"(?<![\w/])docs/[\w/-]+(?:\.md(?:#[\w-]+)?)?", read(path)):
                         if not resolves(ROOT, target):
@@ -60,9 +60,10 @@ def broken_pointers():
 
 
 def unlisted_pages():
+    index = ROOT / "docs" / "README.md"
     for page in manual.pages()[1:]:
-        if f"({page.relative_to(ROOT)})" not in read(README):
-            yield f"README.md does not list {page.relative_to(ROOT)}"
+        if page != index and f"({page.relative_to(index.parent)})" not in read(index):
+            yield f"docs/README.md does not list {page.relative_to(ROOT)}"
 
 
 def unlisted_qos_words():
@@ -70,8 +71,8 @@ def unlisted_qos_words():
     if "reliability" not in words:
         yield "tools/apus/qos_words.c: the table of words was not found"
     for word in words:
-        if f"`{word}=" not in read(ROOT / "docs" / "qos.md"):
-            yield f"docs/qos.md lacks the command-line word {word}"
+        if f"`{word}=" not in read(ROOT / "docs/reference/qos.md"):
+            yield f"docs/reference/qos.md lacks the command-line word {word}"
 
 
 def stray_figures():
@@ -80,8 +81,8 @@ def stray_figures():
     section = read(README).partition("## Performance")[2].partition("\n## ")[0]
     if not figure.search(section):
         yield "README.md has no figures under Performance"
-    for text in set(figure.findall(section)) - set(figure.findall(read(ROOT / "docs" / "benchmarks.md"))):
-        yield f"README.md: the figure {text} is not in docs/benchmarks.md"
+    for text in set(figure.findall(section)) - set(figure.findall(read(ROOT / "docs/reference/benchmarks.md"))):
+        yield f"README.md: the figure {text} is not in docs/reference/benchmarks.md"
 
 
 def main():

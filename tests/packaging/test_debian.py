@@ -63,7 +63,7 @@ def check_service(root, path):
 
 def follow_tutorial(root):
     output, compared = "", 0
-    for block in manual.blocks(ROOT / "docs" / "tutorial.md"):
+    for block in manual.blocks(ROOT / "docs/start/tutorial.md"):
         if block.words[-1:] and block.words[-1].startswith("file="):
             (root / "root" / block.words[-1].removeprefix("file=")).write_text(block.text)
         elif block.words == ["sh", "run"]:

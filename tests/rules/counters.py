@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: every counter has a name that others see, and docs/counters.md tells when it moves.
+"""Goal: every counter has a name that others see, and docs/reference/counters.md tells when it moves.
 
 Method: the fields of all counter structs against the tables that export them; then the names that are exported, and those
 put into counter files, against the page, in both directions. Usage: counters.py SOURCE_DIR
@@ -40,13 +40,13 @@ names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("datapl
 names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/stats.c")))
 names |= {"ip." + name for name in re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c"))}
 # Only the first column names counters; the rest of the page may name settings.
-first_column = " ".join(re.findall(r"^\|([^|]*)\|", read("docs/counters.md"), re.M))
+first_column = " ".join(re.findall(r"^\|([^|]*)\|", read("docs/reference/counters.md"), re.M))
 documented = set(re.findall(r"`([a-z_]+\.[a-z0-9_.]+)`", first_column))
 
 # Structs that a participant holds are reached through it.
 wrong = [f"{struct}.{field} is exported by no name" for struct, field in sorted(set(fields()))
          if not {(struct, field), ("apus_participant", field)} & shown]
-wrong += [f"{name} is not in docs/counters.md" for name in sorted(names - documented)]
-wrong += [f"docs/counters.md lists {name}, which the code does not export" for name in sorted(documented - names)]
+wrong += [f"{name} is not in docs/reference/counters.md" for name in sorted(names - documented)]
+wrong += [f"docs/reference/counters.md lists {name}, which the code does not export" for name in sorted(documented - names)]
 print("\n".join(wrong))
 sys.exit(1 if wrong or len(names) < 100 else 0)

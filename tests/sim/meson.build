@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The simulator; see docs/simulator.md. ThreadSanitizer cannot follow its coroutines.
+# The simulator; see docs/internals/simulator.md. ThreadSanitizer cannot follow its coroutines.
 if get_option('b_sanitize').contains('thread')
   subdir_done()
 endif

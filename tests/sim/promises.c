@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the QoS and the faults of a scene promise, following docs/reliability.md; see checks.h. */
+/* What the QoS and the faults of a scene promise, following docs/reference/reliability.md; see checks.h. */
 #include "tests/sim/checks.h"
 
 /* Participants that have lost each other meet again within a few announcements. */

@@ -78,7 +78,7 @@ void check_sample(const struct item *reader, const struct sample *sample,
 	enter(writer, reader, sample);
 }
 
-/* docs/reliability.md lists the cases in which the count is an estimate. */
+/* docs/reference/reliability.md lists the cases in which the count is an estimate. */
 static bool counts_exactly(const struct item *writer, const struct item *reader)
 {
 	/* A durable reader counts from its first HEARTBEAT, which the writer does not wait for. */

@@ -172,9 +172,9 @@ const struct command cmd_worker = {
 	"Own the queues of the network for applications with transport = worker.",
 	"Runs until a signal. Settings that count: worker.name and .directory, where applications look for it;\n"
 	"interfaces, transport, transport.ipv6 and rx.buffers, what they get; with transport = dpdk the interface\n"
-	"it drives itself, dpdk.port, dpdk.address and what else begins with dpdk (docs/dpdk.md); worker.applications,\n"
+	"it drives itself, dpdk.port, dpdk.address and what else begins with dpdk (docs/operate/dpdk.md); worker.applications,\n"
 	".queues, .ring_bytes and .burst, their limits; worker.count, .cores, .priority and .idle, its threads;\n"
-	"stats.file, its counters for `apus stats`, which are also printed at the end (docs/counters.md).\n"
+	"stats.file, its counters for `apus stats`, which are also printed at the end (docs/reference/counters.md).\n"
 	"A file may serve this process and its applications: lines behind [worker] are this process's only, those\n"
 	"behind [application] theirs. Applications are given ports of their own, and lose what they have when they\n"
 	"die. If this process dies, they wait for the next of its name.\n"

@@ -21,7 +21,7 @@
 	"  ownership=shared|exclusive  strength=N (pub)  lifespan=5s  time_filter=100ms (sub)\n"    \
 	"  partition=A;B  max_samples=N  max_instances=N  representation=xcdr1|xcdr2\n"             \
 	"  max_samples_per_instance=N  max_sample_bytes=8M  max_matches=N  max_blocking=1s (pub)\n" \
-	"  Every field of struct apus_qos has a word; docs/qos.md lists the others.\n"
+	"  Every field of struct apus_qos has a word; docs/reference/qos.md lists the others.\n"
 
 /** What the options say of a type. */
 struct type_choice {

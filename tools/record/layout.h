@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How DDS data lies in an MCAP file; docs/recording.md has the table.
+ * How DDS data lies in an MCAP file; docs/guides/recording.md has the table.
  *
  * Each writer has a channel whose messages are its payloads, untouched, so that any MCAP tool can
  * decode them. Disposes and unregisters are no samples of the topic's type. They go to a second

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Every workaround for a peer, in one table by vendor and version. A peer that is not in the table
- * gets what the specifications say. docs/interoperability.md explains each entry to users.
+ * gets what the specifications say. docs/reference/interoperability.md explains each entry to users.
  */
 #ifndef APUS_WIRE_RTPS_QUIRKS_H
 #define APUS_WIRE_RTPS_QUIRKS_H

@@ -281,7 +281,7 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 		apus_ctl_domain_on_alive(p, &message, now);
 }
 
-/* An address has to answer challenges of PROOF_BITS together (docs/security.md). Interop: a Fast
+/* An address has to answer challenges of PROOF_BITS together (docs/internals/networks.md). Interop: a Fast
  * DDS 2.9.1 reader counts through every number it is told to skip, 0.7 us each, so two short ones
  * cost it far less than a long one. */
 #define PROOF_BITS       18

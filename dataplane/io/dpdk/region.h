@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A writer's slots as external buffers (docs/dpdk.md).
+ * A writer's slots as external buffers (docs/operate/dpdk.md).
  *
  * A region maps the writer's memfd once more, so it can outlive the writer: a driver may keep its
  * last frames for ever. A region that has been given up goes at the first sweep after those have

@@ -10,7 +10,7 @@
  * (EINVAL), and any piece at all if it cannot checksum (EIO).
  *
  * io_uring has no part in this, but for a kernel thread that polls (sqpoll.c): 64 sends in one submission take 8 to 20 % longer than one sendmmsg
- * of the same headers (docs/transports.md).
+ * of the same headers (docs/operate/transports.md).
  */
 #include "dataplane/io/udp/calls.h"
 #include "dataplane/io/udp/udp.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A reader's part in TRANSIENT and PERSISTENT topics (docs/durability.md).
+ * A reader's part in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
  *     resume.c    merges both into one stream for each writer, for a reader that resumes

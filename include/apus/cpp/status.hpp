@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Statuses and counters as values. <apus/status.h> and docs/counters.md describe them. */
+/* Statuses and counters as values. <apus/status.h> and docs/reference/counters.md describe them. */
 #ifndef APUS_CPP_STATUS_HPP
 #define APUS_CPP_STATUS_HPP
 
