@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# What users of the releases rely on. v0.1/ and v0.2/ hold copies from them, and never change.
+# What users of the releases rely on. The folders v0.N/ hold copies from them, and never change.
 # The programs are built by the tests themselves, without a sanitizer's run-time library.
 if get_option('b_sanitize') != 'none' or meson.is_cross_build()
   subdir_done()
 endif
 public_headers = meson.project_source_root() / 'include'
-foreach release : ['0.1', '0.2']
+foreach release : ['0.1', '0.2', '0.3']
   common = {'env': {'COMPAT_RELEASE': release}, 'timeout': 240}
   test('compat-abi-' + release, find_program('test_abi.py'), args: [libapus, public_headers],
     suite: 'compat', kwargs: common)

@@ -22,6 +22,8 @@ EXAMPLES = {
     "host": ["127.0.0.1:7400,localhost"], "device": ["net_memif0,role=server"], "IPv6": ["fd77::1/64"],
     "IPv4": ["10.77.0.1/24"], "MAC": ["02:00:00:00:00:01"], "arguments": ["--no-huge"], "core": ["0-3,5"],
     "name": ["0"], "dpdk.gateway": ["10.77.0.2"], "dpdk.neighbours": ["10.77.0.2=02:00:00:00:00:02"],
+    "dpdk.second.gateway": ["10.78.0.2"], "dpdk.second.neighbours": ["10.78.0.2=02:00:00:00:00:03"],
+    "multicast.groups": ["239.255.1.0/24", "Quotes*=239.255.2.1,Orders=off"], "send.interfaces": ["lo"],
 }
 
 
