@@ -11,10 +11,9 @@
 #define ASK_AGAIN_NS (2 * APUS_NS_PER_MS)
 /* The same while the next sample would be refused again; a take asks at once. */
 #define REFUSED_AGAIN_NS (20 * APUS_NS_PER_MS)
-/* A request, or its answer, may be lost: it is repeated after this time, which doubles while nothing comes. The
- * last pause is half a second; after that only the writer's HEARTBEATs say that it is still there. */
+/* A request or its answer may be lost, so the reader repeats it. The pause doubles up to a limit. */
 #define REPEAT_FIRST_NS (4 * APUS_NS_PER_MS)
-#define REPEAT_MAX_NS   (APUS_NS_PER_SEC / 2)
+#define REPEAT_MAX_NS   (256 * REPEAT_FIRST_NS)
 
 void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now)
 {
@@ -33,26 +32,24 @@ void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 	s->reader->worker->ack_list = s;
 }
 
-/* Something was asked for: if nothing has come by then, the timer asks again. What had been refused for want of
- * room comes with room, not with requests. */
+/*
+ * Times the repetition of a request. The reader never gives up while the match lasts: after a
+ * one-sided expiry the writer believes that all is acknowledged, and sends no HEARTBEAT (scenes
+ * one-way-outage/). A full reader repeats rarely, because a take makes it request at once.
+ */
 static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	apus_seq missing = s->window.next;
+	struct apus_dp_wheel *wheel = &s->reader->worker->wheel;
+	int64_t pause_ns;
 
-	if (missing != s->repeat_seq) {
-		s->repeat_seq = missing;
+	if (s->window.next != s->repeat_seq) {
+		s->repeat_seq = s->window.next;
 		s->repeat_ns = REPEAT_FIRST_NS;
-	} else if (s->repeat_ns <= REPEAT_MAX_NS) {
+	} else if (s->repeat_ns < REPEAT_MAX_NS) {
 		s->repeat_ns *= 2;
 	}
-	/* A writer sends no HEARTBEATs for a tally, so that request goes on. */
-	if ((s->repeat_ns > REPEAT_MAX_NS && !apus_dp_tally_is_missing(s)) ||
-	    s->reader->any_refused)
-		return;
-	if (!apus_dp_timer_armed(&s->timer))
-		apus_dp_wheel_arm(
-			&s->reader->worker->wheel, &s->timer,
-			apus_mono_add(now, s->repeat_ns + s->reader->worker->wheel.backoff_ns));
+	pause_ns = s->reader->any_refused ? REPEAT_MAX_NS : s->repeat_ns;
+	apus_dp_wheel_arm_by(wheel, &s->timer, apus_mono_add(now, pause_ns + wheel->backoff_ns));
 }
 
 /* Without reports, the ACKNACK's own set is the request, and fragments are requested aside. */
