@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/message.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 #include "shm/kernel.h"
@@ -64,12 +65,12 @@ static const char *ip_text(const struct apus_dp_addr *addr, char text_out[INET6_
 
 static bool uses_kernel(const struct apus_participant *p)
 {
-	return !p->port && p->config.transport != APUS_CTL_TRANSPORT_WORKER;
+	return !p->net->port && p->config.transport != APUS_CTL_TRANSPORT_WORKER;
 }
 
 static void fix_firewall(struct diagnosis *d, const char *where)
 {
-	uint32_t first = d->p->ports.meta_multicast;
+	uint32_t first = d->p->net->ports.meta_multicast;
 
 	fix(d, "%s -I INPUT -p udp --dport %u:%u -j ACCEPT   # %s",
 	    d->p->config.ipv6 ? "ip6tables" : "iptables", first,
@@ -86,10 +87,10 @@ static bool is_automatic(const struct apus_participant *p)
 static const char *why_used(const struct apus_participant *p, const struct apus_dp_netif *n)
 {
 	if (!uses_kernel(p))
-		return p->port ? "it is the DPDK port" : "the I/O daemon has it";
+		return p->net->port ? "it is the DPDK port" : "the I/O daemon has it";
 	if (n->loopback && is_automatic(p))
 		return "no other is up, so only this host is reached";
-	if (n->loopback && p->net.unused.absent_count)
+	if (n->loopback && p->net->unused.absent_count)
 		return "an interface that `interfaces` names is absent; it reaches only this host";
 	return is_automatic(p) ? "interfaces = auto takes all that are up"
 			       : "`interfaces` names it";
@@ -147,15 +148,15 @@ static void check_interfaces(struct diagnosis *d)
 		check_used(d, &p->interfaces[i]);
 	if (uses_kernel(p))
 		(void)apus_dp_netif_visit_links(apus_ctl_domain_family(p), check_link, d);
-	if (p->net.unused.absent_count) {
+	if (p->net->unused.absent_count) {
 		fix(d, "ip link set NAME up && ip address add ADDRESS/BITS dev NAME   # or correct "
 		       "`interfaces`");
-		find(d, "absent", "%s", p->net.unused.absent);
+		find(d, "absent", "%s", p->net->unused.absent);
 	}
-	if (p->net.unused.left_out_count) {
+	if (p->net->unused.left_out_count) {
 		fix(d, "--set interfaces=NAME,NAME");
 		find(d, "left out", "%u interfaces are beyond the limit of %u",
-		     p->net.unused.left_out_count, APUS_DP_NETIF_MAX);
+		     p->net->unused.left_out_count, APUS_DP_NETIF_MAX);
 	}
 }
 
@@ -198,13 +199,13 @@ static void check_sockets(struct diagnosis *d)
 static long node_of(const struct apus_participant *p, const struct apus_dp_netif *n)
 {
 	const char *device = n == p->interfaces ? p->config.dpdk_port : p->config.dpdk_second.port;
-	const char *argument = p->port ? strstr(device, "iface=") : NULL;
+	const char *argument = p->net->port ? strstr(device, "iface=") : NULL;
 	const char *name = argument ? argument + strlen("iface=") : n->name;
 	char path[128], text[16];
 	long node = -1;
 	FILE *file;
 
-	if (p->port && !argument)
+	if (p->net->port && !argument)
 		snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/numa_node", n->name);
 	else
 		snprintf(path, sizeof(path), "/sys/class/net/%.*s/device/numa_node",
@@ -297,7 +298,7 @@ static struct apus_dp_queue *begin_listening(struct apus_participant *p)
 	pthread_mutex_lock(&p->lock);
 	memcpy(q.interfaces, p->interfaces, sizeof(q.interfaces));
 	q.interface_count = (uint32_t)p->interface_count;
-	apus_ctl_domain_add_groups(p, &q, p->ports.meta_multicast);
+	apus_ctl_domain_add_groups(p, &q, p->net->ports.meta_multicast);
 	(void)apus_dp_queue_open(&q, NULL, 0, &queue);
 	(void)apus_ctl_discovery_set_self(p->discovery, &p->self, apus_mono_now());
 	pthread_mutex_unlock(&p->lock);
@@ -425,7 +426,7 @@ static void check_security(struct diagnosis *d)
 {
 	d->area = "security";
 	find(d, "on", "only authenticated participants are listed as peers");
-	d->p->security_ops->visit_problems(d->p->security, note_security_problem, d);
+	d->p->builtin->security_ops->visit_problems(d->p->security, note_security_problem, d);
 }
 
 static void check_peers(struct diagnosis *d)
@@ -465,9 +466,9 @@ static void fix_shm(struct diagnosis *d, int reason)
 static void check_shm_peer(struct diagnosis *d, const struct apus_ctl_participant *peer)
 {
 	const struct apus_participant *p = d->p;
-	int reason =
-		apus_ctl_domain_shm_why(p, NULL, p->builtin[APUS_CTL_PUBLICATIONS].writer_endpoint,
-					apus_ctl_graph_endpoint_at(p->graph, peer->first_endpoint));
+	int reason = apus_ctl_domain_shm_why(
+		p, NULL, p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer_endpoint,
+		apus_ctl_graph_endpoint_at(p->graph, peer->first_endpoint));
 	char name[TEXT_BYTES];
 
 	fix_shm(d, reason);
@@ -483,7 +484,7 @@ static void check_shm(struct diagnosis *d)
 
 	d->area = "shm";
 	apus_ctl_domain_shm_state(d->p, &shm);
-	if (d->p->net.shm_refusal[0]) {
+	if (d->p->shm_status->refusal[0]) {
 		char unused[1];
 
 		if (apus_shm_kernel_suffices(unused, sizeof(unused)))
@@ -491,7 +492,7 @@ static void check_shm(struct diagnosis *d)
 			    "--set shm.directory=PATH   # a directory that only this user may enter");
 		else
 			fix(d, "uname -r   # use Linux 5.8 or later, or allow the call in seccomp");
-		find(d, "unavailable", "%s", d->p->net.shm_refusal);
+		find(d, "unavailable", "%s", d->p->shm_status->refusal);
 		return;
 	}
 	if (!shm.directory) {

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/durability.h"
 #include "control/participant/builtin/refilter.h"
 #include "control/participant/builtin/security.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/entity/entities.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
+#include "control/participant/status/status.h"
 
 #include "base/error.h"
 #include "base/fresh.h"
@@ -36,6 +38,41 @@
 
 /* The filters of remote readers can take this part of the memory budget. */
 #define REMOTE_FILTER_DIVISOR 16
+
+/* A participant's one allocation: the shared state, that of each folder, and this file's own. */
+struct whole {
+	struct apus_participant shared;
+	struct apus_ctl_shm_status shm_status;
+	struct apus_ctl_builtins builtin;
+	struct apus_ctl_net net;
+	struct apus_ctl_monitor status;
+	struct apus_ctl_entities entities;
+
+	pthread_t thread;
+	bool thread_started;
+	_Atomic bool stop;
+	struct apus_mono sockets_due; /* the next check of the Unix sockets */
+	uint32_t sockets_peer_count;  /* participants at the last check */
+};
+
+static struct whole *whole_of(struct apus_participant *p)
+{
+	return (struct whole *)p;
+}
+
+static struct apus_participant *allocate(void)
+{
+	struct whole *w = calloc(1, sizeof(*w));
+
+	if (!w)
+		return NULL;
+	w->shared.shm_status = &w->shm_status;
+	w->shared.builtin = &w->builtin;
+	w->shared.net = &w->net;
+	w->shared.status = &w->status;
+	w->shared.entities = &w->entities;
+	return &w->shared;
+}
 
 /* --- names and addresses ------------------------------------------------------------------------- */
 
@@ -70,7 +107,7 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->kind = kinds[p->config.transport];
 	memcpy(q->interfaces, p->interfaces, p->interface_count * sizeof(q->interfaces[0]));
 	q->interface_count = (uint32_t)p->interface_count;
-	q->bind_any = !p->bind_home;
+	q->bind_any = !p->net->bind_home;
 	q->rx_buffer_count = p->config.rx_buffer_count;
 	q->sndbuf_bytes = p->config.socket_send_bytes;
 	q->rcvbuf_bytes = p->config.socket_receive_bytes;
@@ -159,12 +196,13 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
 		       struct apus_dp_port_claim *claim)
 {
-	int rc = p->port ? apus_ctl_domain_claim_on_port(p, why, why_bytes, claim)
+	int rc = p->net->port
+			 ? apus_ctl_domain_claim_on_port(p, why, why_bytes, claim)
 			 : apus_dp_port_claim_family(apus_ctl_domain_family(p), p->config.domain,
-						     p->config.participant_index, p->bind_home, why,
-						     why_bytes, claim);
+						     p->config.participant_index, p->net->bind_home,
+						     why, why_bytes, claim);
 
-	if (rc != APUS_EADDRINUSE || p->port || p->config.participant_index != APUS_CTL_AUTO)
+	if (rc != APUS_EADDRINUSE || p->net->port || p->config.participant_index != APUS_CTL_AUTO)
 		return rc;
 	apus_log(APUS_LOG_INFO, "%s; this participant uses ephemeral ports", why);
 	why[0] = '\0';
@@ -196,19 +234,19 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		rc = claim_ports(p, why, why_bytes, &claim);
 	if (rc != 0)
 		return rc;
-	p->ports = claim.ports;
-	p->participant_idx = claim.participant_idx;
+	p->net->ports = claim.ports;
+	p->net->participant_idx = claim.participant_idx;
 	queue_config(p, &q);
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
 	q.gro = false;
 	q.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	q.is_patient = true;
-	q.adopt_fd = !p->port && claim.meta_fd >= 0;
+	q.adopt_fd = !p->net->port && claim.meta_fd >= 0;
 	q.unicast_fd = claim.meta_fd;
 	q.unicast_port = claim.ports.meta_unicast;
 	if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
-		apus_ctl_domain_add_groups(p, &q, p->ports.meta_multicast);
+		apus_ctl_domain_add_groups(p, &q, p->net->ports.meta_multicast);
 	rc = open_worker(p, &q, true, NULL, &p->control, why, why_bytes);
 	if (rc != 0)
 		goto release;
@@ -216,7 +254,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	for (uint32_t i = 0; i < p->config.worker_count; i++) {
 		queue_config(p, &q);
 		q.worker_idx = i;
-		q.adopt_fd = i == 0 && !p->port && claim.user_fd >= 0;
+		q.adopt_fd = i == 0 && !p->net->port && claim.user_fd >= 0;
 		q.unicast_fd = claim.user_fd;
 		q.unicast_port = i == 0 ? claim.ports.user_unicast : 0;
 		rc = open_worker(p, &q, false, NULL, &p->workers[i], why, why_bytes);
@@ -227,10 +265,10 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		p->worker_count++;
 	}
 release:
-	if (p->port)
-		p->plugin->port_unreserve(p->port, &claim.ports.meta_unicast, 1);
-	if (p->port)
-		p->plugin->port_unreserve(p->port, &claim.ports.user_unicast, 1);
+	if (p->net->port)
+		p->net->plugin->port_unreserve(p->net->port, &claim.ports.meta_unicast, 1);
+	if (p->net->port)
+		p->net->plugin->port_unreserve(p->net->port, &claim.ports.user_unicast, 1);
 	apus_dp_port_claim_release(&claim);
 	return rc;
 }
@@ -382,7 +420,7 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 	d.servers = servers;
 	d.peers = peers;
 	if (p->config.multicast != APUS_CTL_MULTICAST_OFF) {
-		apus_ctl_domain_groups(p, p->ports.meta_multicast, groups);
+		apus_ctl_domain_groups(p, p->net->ports.meta_multicast, groups);
 		d.multicast = groups[0];
 	}
 	memcpy(&d.seed, p->prefix.bytes + 4, sizeof(d.seed));
@@ -442,10 +480,11 @@ static void restore_sockets(struct apus_participant *p, struct apus_mono now)
 {
 	const uint32_t count = apus_ctl_graph_participant_count(p->graph);
 
-	if (count == p->net.sockets_peer_count && apus_mono_before(now, p->net.sockets_due))
+	if (count == whole_of(p)->sockets_peer_count &&
+	    apus_mono_before(now, whole_of(p)->sockets_due))
 		return;
-	p->net.sockets_peer_count = count;
-	p->net.sockets_due = apus_mono_add(now, APUS_NS_PER_SEC);
+	whole_of(p)->sockets_peer_count = count;
+	whole_of(p)->sockets_due = apus_mono_add(now, APUS_NS_PER_SEC);
 	apus_ctl_domain_shm_restore(p);
 	apus_ctl_stats_socket_restore(p);
 }
@@ -459,7 +498,7 @@ static void control_round(struct apus_participant *p)
 
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
-	now = p->net.round_began = apus_mono_now();
+	now = p->builtin->round_began = apus_mono_now();
 	/* A new match of a best-effort reader is published at once. Its writer has been acknowledged,
 	 * and may write or even end before the next poll; see builtin/introduction.h. */
 	match = apus_ctl_graph_best_effort_match(p->graph);
@@ -483,8 +522,8 @@ static void control_round(struct apus_participant *p)
 		next = alive;
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
-	if (p->net.carrier_due.ns && p->net.carrier_due.ns < next.ns)
-		next = p->net.carrier_due;
+	if (p->net->carrier_due.ns && p->net->carrier_due.ns < next.ns)
+		next = p->net->carrier_due;
 	alive = apus_ctl_nat_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
@@ -550,7 +589,7 @@ static void *control_main(void *arg)
 	struct apus_participant *p = arg;
 
 	/* Acquire: pairs with the release in stop_control(). */
-	while (!atomic_load_explicit(&p->stop, memory_order_acquire))
+	while (!atomic_load_explicit(&whole_of(p)->stop, memory_order_acquire))
 		control_round(p);
 	return NULL;
 }
@@ -558,9 +597,9 @@ static void *control_main(void *arg)
 static int start_control(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	int rc = apus_thread_start("apus-control", p->config.control_core, 0, control_main, p,
-				   &p->thread);
+				   &whole_of(p)->thread);
 
-	p->thread_started = rc == 0;
+	whole_of(p)->thread_started = rc == 0;
 	if (rc == 0)
 		return 0;
 	snprintf(why, why_bytes, "cannot start the control thread%s: %s",
@@ -591,13 +630,13 @@ static int announce_and_start(struct apus_participant *p, char *why, size_t why_
 
 static void stop_control(struct apus_participant *p)
 {
-	if (!p->thread_started)
+	if (!whole_of(p)->thread_started)
 		return;
 	/* Release: pairs with the acquire in control_main(). */
-	atomic_store_explicit(&p->stop, true, memory_order_release);
+	atomic_store_explicit(&whole_of(p)->stop, true, memory_order_release);
 	apus_dp_worker_wake(p->control);
-	pthread_join(p->thread, NULL);
-	p->thread_started = false;
+	pthread_join(whole_of(p)->thread, NULL);
+	whole_of(p)->thread_started = false;
 }
 
 /* --- create and destroy -------------------------------------------------------------------------- */
@@ -622,9 +661,9 @@ static void reserve_descriptors(void)
 static void check_kernel(struct apus_participant *p)
 {
 	if (p->config.shm == APUS_CTL_SHM_OFF ||
-	    apus_shm_kernel_suffices(p->net.shm_refusal, sizeof(p->net.shm_refusal)))
+	    apus_shm_kernel_suffices(p->shm_status->refusal, sizeof(p->shm_status->refusal)))
 		return;
-	apus_warn("shared memory is unavailable: %s", p->net.shm_refusal);
+	apus_warn("shared memory is unavailable: %s", p->shm_status->refusal);
 	p->config.shm = APUS_CTL_SHM_OFF;
 }
 
@@ -652,7 +691,7 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 			     : open_workers(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
-	p->control_exit = p->control->config.queue;
+	p->builtin->control_exit = p->control->config.queue;
 	rc = apus_ctl_mtu_open(p);
 	if (p->security)
 		apus_ctl_security_attach(p);
@@ -736,7 +775,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 
 	if (rc != 0)
 		return rc;
-	p = calloc(1, sizeof(*p));
+	p = allocate();
 	if (!p)
 		return APUS_ENOMEM;
 	reserve_descriptors(); /* before the log thread starts */

@@ -5,6 +5,7 @@
  */
 #include "base/error.h"
 #include "control/participant/net/net.h"
+#include "control/participant/status/status.h"
 
 #include "base/log.h"
 #include "dataplane/io/bond.h"

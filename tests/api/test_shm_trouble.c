@@ -7,7 +7,9 @@
  * Also what a match need not wait for: a batch of records, pages it does not use.
  */
 #include "tests/api/support/block_type.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/shm/internal.h"
+#include "control/participant/shm/shm.h"
 #include "tests/api/support/route_pair.h"
 
 #include <fcntl.h>
@@ -186,7 +188,7 @@ static void test_bell_blocks_nobody(void **state)
 
 static uint64_t shared_matches(const struct apus_participant *p)
 {
-	return apus_counter_get(&p->shm_counters.matches);
+	return apus_counter_get(&p->shm_status->counters.matches);
 }
 
 static void match_on(const char *topic)
@@ -255,7 +257,7 @@ static void lose_descriptors(bool of_offer)
 	unlock_both();
 	await_flow();
 	expect_shared_match();
-	assert_int_equal(apus_counter_get(&pair.w->shm_counters.by_memory), 1);
+	assert_int_equal(apus_counter_get(&pair.w->shm_status->counters.by_memory), 1);
 	writer = first_writer;
 	reader = first_reader;
 	await_flow();
@@ -287,7 +289,7 @@ static void test_no_descriptor_for_hello(void **state)
 	serve_in_want(pair.r, true);
 	assert_false(apus_ctl_shm_is_there(pair.w->shm->peers));
 	unlock_both();
-	assert_int_equal(apus_counter_get(&pair.r->shm_counters.malformed), 0);
+	assert_int_equal(apus_counter_get(&pair.r->shm_status->counters.malformed), 0);
 	expect_shared_match();
 }
 
@@ -377,8 +379,8 @@ static void test_fallbacks_count_once(void **state)
 	shutdown(pair.w->shm->peers->out, SHUT_RDWR);
 	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_add(apus_mono_now(), 2 * SEC));
 	unlock_both();
-	assert_int_equal(apus_counter_get(&pair.w->shm_counters.by_unreachable), 1);
-	assert_int_equal(apus_counter_get(&pair.r->shm_counters.by_memory), 0);
+	assert_int_equal(apus_counter_get(&pair.w->shm_status->counters.by_unreachable), 1);
+	assert_int_equal(apus_counter_get(&pair.r->shm_status->counters.by_memory), 0);
 }
 
 /* --- what a match does not wait for ----------------------------------------------------------- */
@@ -386,7 +388,7 @@ static void test_fallbacks_count_once(void **state)
 static void test_lone_record_is_not_held(void **state)
 {
 	struct apus_endpoint_options o = {.topic = "Lone", .type = &block_type};
-	const struct apus_dp_writer *w = pair.r->builtin[APUS_CTL_SUBSCRIPTIONS].writer;
+	const struct apus_dp_writer *w = pair.r->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].writer;
 	apus_seq held;
 
 	(void)state;

@@ -7,7 +7,7 @@
  * AUTOMATIC: as long as this process runs, unasked. MANUAL_BY_PARTICIPANT: only if such a writer has written, or
  * the application asserted, since the last message.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 
 #include "base/error.h"
 
@@ -60,7 +60,7 @@ static void shorter(int64_t *period_ns, int64_t lease_ns)
 
 void apus_ctl_domain_alive_changed(struct apus_participant *p)
 {
-	struct apus_ctl_alive *a = &p->alive;
+	struct apus_ctl_alive *a = &p->builtin->alive;
 
 	a->automatic_ns = a->manual_ns = 0;
 	for (const struct apus_writer *w = p->writers; w; w = w->next) {
@@ -88,9 +88,9 @@ static void pass_manual(struct apus_participant *p, struct apus_mono now)
 		uint64_t count =
 			atomic_load_explicit(&p->workers[i]->manual_count, memory_order_relaxed);
 
-		if (count != p->alive.manual_seen[i])
+		if (count != p->builtin->alive.manual_seen[i])
 			active |= UINT64_C(1) << i;
-		p->alive.manual_seen[i] = count;
+		p->builtin->alive.manual_seen[i] = count;
 	}
 	if (!active)
 		return;
@@ -99,7 +99,7 @@ static void pass_manual(struct apus_participant *p, struct apus_mono now)
 		pulse.readers_only = active >> i & 1;
 		apus_dp_worker_post_pulse(p->workers[i], &pulse);
 		/* What we have just caused is no activity. Relaxed as above. */
-		p->alive.manual_seen[i] =
+		p->builtin->alive.manual_seen[i] =
 			atomic_load_explicit(&p->workers[i]->manual_count, memory_order_relaxed);
 	}
 	say(p, APUS_WIRE_LIVELINESS_MANUAL);
@@ -110,14 +110,14 @@ static void pass_manual(struct apus_participant *p, struct apus_mono now)
 static int64_t automatic_period(const struct apus_participant *p)
 {
 	int64_t probe_ns = apus_ctl_discovery_probe_ns(p->discovery);
-	int64_t own_ns = p->alive.automatic_ns;
+	int64_t own_ns = p->builtin->alive.automatic_ns;
 
 	return probe_ns && (own_ns == 0 || probe_ns < own_ns) ? probe_ns : own_ns;
 }
 
 struct apus_mono apus_ctl_domain_alive_turn(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_alive *a = &p->alive;
+	struct apus_ctl_alive *a = &p->builtin->alive;
 	struct apus_mono next = NEVER;
 	int64_t period_ns = automatic_period(p);
 

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "control/participant/builtin/refilter.h"
 #include "control/participant/builtin/security.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/shm/shm.h"
 #include "dataplane/writer/internal.h"
 
@@ -76,8 +76,8 @@ static bool gone_guid(const struct apus_dp_sink_sample *s,
 
 static void count_malformed(struct apus_participant *p, const struct apus_dp_sink_sample *s)
 {
-	apus_counter_add(&p->malformed_records, 1);
-	if (apus_counter_get(&p->malformed_records) == 1)
+	apus_counter_add(&p->builtin->malformed_records, 1);
+	if (apus_counter_get(&p->builtin->malformed_records) == 1)
 		apus_warn("discovery data from " APUS_GUID_FORMAT
 			  " is ignored: it is malformed or exceeds the limits of a record",
 			  APUS_GUID_ARGS(s->writer));
@@ -301,7 +301,7 @@ static bool has_proved(struct apus_participant *p, const struct apus_prefix *pre
 	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
 		struct apus_guid reader =
 			apus_guid_make(prefix, (struct apus_eid){topics[i].reader});
-		struct apus_dp_writer *w = p->builtin[i].writer;
+		struct apus_dp_writer *w = p->builtin->pairs[i].writer;
 
 		if (w && apus_dp_writer_has_proof(w, &reader))
 			bits += w->config.proof_bits;
@@ -343,7 +343,7 @@ bool apus_ctl_domain_may_hear(void *user, const struct apus_prefix *source,
 		return true;
 	if (!apus_ctl_discovery_may_hear(p->discovery, source, from))
 		return false;
-	apus_ctl_discovery_on_datagram(p->discovery, source, from, p->net.round_began);
+	apus_ctl_discovery_on_datagram(p->discovery, source, from, p->builtin->round_began);
 	return true;
 }
 
@@ -418,7 +418,7 @@ static void put_announcement(struct apus_participant *p, const struct apus_dp_ad
 static bool renew_announcement(struct apus_participant *p, const struct apus_guid *key,
 			       const uint8_t *payload, size_t payload_bytes)
 {
-	struct apus_dp_writer *w = p->spdp_writer;
+	struct apus_dp_writer *w = p->builtin->spdp_writer;
 	struct apus_dp_marks marks = {0};
 	bool same = w->cache.tail != APUS_SHM_NO_SLOT &&
 		    w->cache.entries[w->cache.tail].payload_bytes == payload_bytes &&
@@ -433,7 +433,7 @@ static bool renew_announcement(struct apus_participant *p, const struct apus_gui
 	}
 	if (write_marked(w, key, payload, payload_bytes, false, &marks) != 0)
 		return false;
-	p->spdp_stamp = apus_wall_now();
+	p->builtin->spdp_stamp = apus_wall_now();
 	return true;
 }
 
@@ -455,7 +455,7 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 		     const struct apus_guid *key, const uint8_t *payload, size_t payload_bytes,
 		     bool gone, bool to_server)
 {
-	struct apus_dp_writer *w = p->spdp_writer;
+	struct apus_dp_writer *w = p->builtin->spdp_writer;
 	struct apus_wire_data_out d = {
 		.writer = w->eid,
 		.seq = w->last + (gone ? 1 : 0),
@@ -473,7 +473,7 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 		d.qos.related_seq = d.seq;
 		name_servers_vendor(p, to);
 	}
-	put_announcement(p, to, gone ? apus_wall_now() : p->spdp_stamp, &d);
+	put_announcement(p, to, gone ? apus_wall_now() : p->builtin->spdp_stamp, &d);
 }
 
 /* With servers, the announcement for them is what decides about numbers: it changes whenever this one does, and
@@ -500,7 +500,7 @@ static struct apus_dp_writer *builtin_writer(struct apus_participant *p, struct 
 {
 	for (int i = 0; i < APUS_CTL_BUILTINS; i++)
 		if (topics[i].writer == eid.value)
-			return p->builtin[i].writer;
+			return p->builtin->pairs[i].writer;
 	return NULL;
 }
 
@@ -540,7 +540,7 @@ static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid
 /* Can a record that nobody has heard of yet be kept? Under lock. */
 static bool has_room(struct apus_participant *p, int which)
 {
-	struct apus_dp_writer *w = p->builtin[which].writer;
+	struct apus_dp_writer *w = p->builtin->pairs[which].writer;
 	bool room;
 
 	apus_dp_worker_take_turn(p->control);
@@ -577,8 +577,8 @@ void apus_ctl_domain_send_records(struct apus_participant *p, bool is_writer)
 
 	apus_dp_worker_take_turn(p->control);
 	if (p->security)
-		apus_dp_writer_release(p->builtin[SECURE(which)].writer, apus_mono_now());
-	apus_dp_writer_release(p->builtin[which].writer, apus_mono_now());
+		apus_dp_writer_release(p->builtin->pairs[SECURE(which)].writer, apus_mono_now());
+	apus_dp_writer_release(p->builtin->pairs[which].writer, apus_mono_now());
 	apus_dp_worker_end_turn(p->control);
 }
 
@@ -589,12 +589,12 @@ static void ask_again(void *user, const struct apus_guid *writer, apus_seq from)
 			    ? APUS_CTL_PUBLICATIONS
 			    : APUS_CTL_SUBSCRIPTIONS;
 
-	apus_dp_reader_ask_from(p->builtin[which].reader, writer, from, apus_mono_now());
+	apus_dp_reader_ask_from(p->builtin->pairs[which].reader, writer, from, apus_mono_now());
 	if (p->security) { /* the number may be that of either writer */
 		struct apus_guid secure = *writer;
 
 		secure.bytes[12] = 0xff;
-		apus_dp_reader_ask_from(p->builtin[SECURE(which)].reader, &secure, from,
+		apus_dp_reader_ask_from(p->builtin->pairs[SECURE(which)].reader, &secure, from,
 					apus_mono_now());
 	}
 }
@@ -624,7 +624,7 @@ static void greet(void *user, const struct apus_prefix *participant)
 		struct apus_guid reader =
 			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
 
-		apus_dp_writer_greet(p->builtin[i].writer, &reader);
+		apus_dp_writer_greet(p->builtin->pairs[i].writer, &reader);
 	}
 }
 
@@ -637,7 +637,7 @@ static struct apus_mono answered(void *user, const struct apus_prefix *participa
 		struct apus_guid reader =
 			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
 		const struct apus_dp_writer_state *s =
-			apus_dp_writer_find_state(p->builtin[i].writer, &reader);
+			apus_dp_writer_find_state(p->builtin->pairs[i].writer, &reader);
 
 		if (s && apus_mono_before(latest, s->heard))
 			latest = s->heard;
@@ -679,7 +679,7 @@ static uint64_t random_secret(void)
 /* Gives an arena that has measured an endpoint its memory: one mapping instead of up to eleven. */
 static int map_block(struct apus_participant *p, struct apus_shm_arena *arena)
 {
-	struct apus_shm_segment *block = &p->builtin_blocks[p->builtin_block_count++];
+	struct apus_shm_segment *block = &p->builtin->blocks[p->builtin->block_count++];
 	int rc = apus_shm_segment_create(arena->used_bytes, APUS_SHM_LAZY, block);
 
 	*arena = (struct apus_shm_arena){.base = block->base};
@@ -830,7 +830,7 @@ static int open_pair(struct apus_participant *p, int which)
 		[APUS_CTL_SECURE_MESSAGE] = on_message,
 		[APUS_CTL_SECURE_SPDP] = on_secure_spdp,
 	};
-	struct apus_ctl_builtin_pair *b = &p->builtin[which];
+	struct apus_ctl_builtin_pair *b = &p->builtin->pairs[which];
 	struct apus_ctl_local local = {.owner = NULL};
 	int rc = make_pair_writer(p, which, &b->writer);
 
@@ -853,17 +853,17 @@ static int open_pair(struct apus_participant *p, int which)
 /* With Discovery Servers SPDP is a reliable topic like the others. */
 static int open_server_pair(struct apus_participant *p)
 {
-	struct apus_ctl_local local = {.writer_port = &p->spdp_writer->port};
+	struct apus_ctl_local local = {.writer_port = &p->builtin->spdp_writer->port};
 	struct apus_ctl_endpoint *unread;
 	int rc = make_reader(p, APUS_CTL_EID_SPDP_READER, true, true, on_spdp_of_server,
-			     &p->spdp_server_reader);
+			     &p->builtin->spdp_server_reader);
 
 	if (rc == 0)
 		rc = apus_ctl_graph_add_builtin(
 			p->graph, (struct apus_eid){APUS_CTL_EID_SPDP_WRITER}, &local, &unread);
 	if (rc != 0)
 		return rc;
-	local = (struct apus_ctl_local){.reader_port = &p->spdp_server_reader->port};
+	local = (struct apus_ctl_local){.reader_port = &p->builtin->spdp_server_reader->port};
 	return apus_ctl_graph_add_builtin(p->graph, (struct apus_eid){APUS_CTL_EID_SPDP_READER},
 					  &local, &unread);
 }
@@ -874,10 +874,10 @@ int apus_ctl_domain_open_builtin(struct apus_participant *p)
 
 	apus_dp_worker_take_turn(p->control);
 	rc = make_writer(p, APUS_CTL_EID_SPDP_WRITER, p->config.server_count > 0, true, 1,
-			 &p->spdp_writer);
+			 &p->builtin->spdp_writer);
 	if (rc == 0)
 		rc = make_reader(p, APUS_CTL_EID_SPDP_READER, false, false, on_spdp,
-				 &p->spdp_reader);
+				 &p->builtin->spdp_reader);
 	if (rc == 0 && p->config.server_count)
 		rc = open_server_pair(p);
 	for (int i = 0; rc == 0 && i < topic_count(p); i++)
@@ -910,12 +910,12 @@ void apus_ctl_domain_close_builtin(struct apus_participant *p)
 	if (!p->control)
 		return;
 	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
-		drop_writer(p, p->builtin[i].writer);
-		drop_reader(p, p->builtin[i].reader);
+		drop_writer(p, p->builtin->pairs[i].writer);
+		drop_reader(p, p->builtin->pairs[i].reader);
 	}
-	drop_writer(p, p->spdp_writer);
-	drop_reader(p, p->spdp_reader);
-	drop_reader(p, p->spdp_server_reader);
-	while (p->builtin_block_count > 0)
-		apus_shm_segment_destroy(&p->builtin_blocks[--p->builtin_block_count]);
+	drop_writer(p, p->builtin->spdp_writer);
+	drop_reader(p, p->builtin->spdp_reader);
+	drop_reader(p, p->builtin->spdp_server_reader);
+	while (p->builtin->block_count > 0)
+		apus_shm_segment_destroy(&p->builtin->blocks[--p->builtin->block_count]);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writers and their durability service; see durability.h. */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/durability.h"
 
 #include "base/error.h"
@@ -58,7 +59,7 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 {
 	if (!needs_store(w))
 		return;
-	p->store_search_due = apus_mono_add(
+	p->builtin->store_search_due = apus_mono_add(
 		apus_mono_now(), p->config.server_count ? SERVER_PATIENCE_NS : PATIENCE_NS);
 	apus_dp_worker_wake(p->control);
 }
@@ -66,7 +67,7 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 /* True while a store may yet come for a writer that has had none. */
 static bool is_searching(const struct apus_participant *p, const struct apus_writer *w)
 {
-	int64_t left_ns = p->store_search_due.ns - apus_mono_now().ns;
+	int64_t left_ns = p->builtin->store_search_due.ns - apus_mono_now().ns;
 
 	return needs_store(w) && !w->endpoint->own->met_store && left_ns > skipped_ns(p);
 }
@@ -77,7 +78,7 @@ static struct apus_mono search_limit(struct apus_participant *p, struct apus_mon
 	struct apus_mono end;
 
 	pthread_mutex_lock(&p->lock);
-	end.ns = p->store_search_due.ns - skipped_ns(p);
+	end.ns = p->builtin->store_search_due.ns - skipped_ns(p);
 	pthread_mutex_unlock(&p->lock);
 	return apus_mono_before(end, deadline) ? end : deadline;
 }
@@ -208,7 +209,7 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 	if (apus_dp_worker_thread)
 		return;
 	pthread_mutex_lock(&p->lock);
-	is_young = needs_store(w) && p->store_search_due.ns;
+	is_young = needs_store(w) && p->builtin->store_search_due.ns;
 	while (is_searching(p, w)) {
 		pthread_mutex_unlock(&p->lock);
 		apus_dp_wait(&wait, search_limit(p, (struct apus_mono){INT64_MAX}));
@@ -221,9 +222,9 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
 {
-	if (!needs_store(w) || p->store_warned || next_store(w, NULL))
+	if (!needs_store(w) || p->builtin->store_warned || next_store(w, NULL))
 		return;
-	apus_warn_once(&p->store_warned,
+	apus_warn_once(&p->builtin->store_warned,
 		       "writer \"%s\" is %s but finds no store, so its samples end with it; "
 		       "run `apus store --db FILE` in this domain",
 		       w->topic,
@@ -233,12 +234,14 @@ void apus_ctl_durability_check(struct apus_participant *p, const struct apus_wri
 
 struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now)
 {
-	if (p->store_search_due.ns && !apus_mono_before(now, p->store_search_due)) {
-		p->store_search_due.ns = 0;
+	if (p->builtin->store_search_due.ns &&
+	    !apus_mono_before(now, p->builtin->store_search_due)) {
+		p->builtin->store_search_due.ns = 0;
 		/* A store that is known may still be busy with other topics. */
 		for (const struct apus_writer *w = knows_store(p) ? NULL : p->writers; w;
 		     w = w->next)
 			apus_ctl_durability_check(p, w);
 	}
-	return p->store_search_due.ns ? p->store_search_due : (struct apus_mono){INT64_MAX};
+	return p->builtin->store_search_due.ns ? p->builtin->store_search_due
+					       : (struct apus_mono){INT64_MAX};
 }

@@ -3,7 +3,7 @@
 #include "control/participant/builtin/introduction.h"
 
 #include "control/participant/builtin/security.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 #include "dataplane/writer/writer.h"
 
 #define WAIT_MAX_NS (500 * APUS_NS_PER_MS)

@@ -7,7 +7,7 @@
  */
 #include "base/error.h"
 #include "control/types/assign.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,12 +24,12 @@ struct apus_ctl_type_found {
 
 void apus_ctl_domain_forget_found(struct apus_participant *p)
 {
-	while (p->types_found) {
-		struct apus_ctl_type_found *next = p->types_found->next;
+	while (p->builtin->types_found) {
+		struct apus_ctl_type_found *next = p->builtin->types_found->next;
 
-		apus_ctl_built_free(p->types_found->built);
-		free(p->types_found);
-		p->types_found = next;
+		apus_ctl_built_free(p->builtin->types_found->built);
+		free(p->builtin->types_found);
+		p->builtin->types_found = next;
 	}
 }
 
@@ -38,7 +38,7 @@ void apus_ctl_domain_forget_found(struct apus_participant *p)
 static const struct apus_type *found(const struct apus_participant *p,
 				     const struct apus_wire_type_hash *complete)
 {
-	const struct apus_ctl_type_found *f = p->types_found;
+	const struct apus_ctl_type_found *f = p->builtin->types_found;
 
 	while (f && !apus_wire_type_hash_equal(&f->complete, complete))
 		f = f->next;
@@ -51,23 +51,23 @@ static int build(struct apus_participant *p, const struct apus_wire_type_informa
 	struct apus_ctl_type_found *f;
 	int rc;
 
-	if (p->types_found_count == FOUND_MAX)
+	if (p->builtin->types_found_count == FOUND_MAX)
 		return apus_fail(APUS_ELIMIT,
 				 "a participant can look up %d different types at most",
 				 (int)FOUND_MAX);
 	f = calloc(1, sizeof(*f));
 	if (!f)
 		return APUS_ENOMEM;
-	rc = apus_ctl_type_build(p->types, information, &f->built);
+	rc = apus_ctl_type_build(p->builtin->types, information, &f->built);
 	if (rc != 0) {
 		free(f);
 		return apus_fail(rc, "cannot make a descriptor of the remote type: %s",
 				 apus_strerror(rc));
 	}
 	f->complete = information->complete;
-	f->next = p->types_found;
-	p->types_found = f;
-	p->types_found_count++;
+	f->next = p->builtin->types_found;
+	p->builtin->types_found = f;
+	p->builtin->types_found_count++;
 	*type_out = apus_ctl_built_type(f->built);
 	return 0;
 }
@@ -94,9 +94,9 @@ static int look(struct apus_participant *p, const struct apus_guid *guid,
 	*type_out = found(p, &information->complete);
 	if (*type_out)
 		return 0;
-	if (apus_ctl_types_closure(p->types, &information->complete, &prefix, apus_mono_now()) !=
-	    APUS_CTL_CLOSURE_COMPLETE) {
-		if (apus_ctl_types_has_new_requests(p->types))
+	if (apus_ctl_types_closure(p->builtin->types, &information->complete, &prefix,
+				   apus_mono_now()) != APUS_CTL_CLOSURE_COMPLETE) {
+		if (apus_ctl_types_has_new_requests(p->builtin->types))
 			apus_dp_worker_wake(p->control);
 		return APUS_EAGAIN;
 	}
@@ -143,7 +143,7 @@ static int explain(struct apus_participant *p, const struct apus_wire_endpoint_r
 	bool wanted = false;
 
 	for (int i = 0; i < 2; i++)
-		wanted |= apus_ctl_types_closure(p->types, hash[i],
+		wanted |= apus_ctl_types_closure(p->builtin->types, hash[i],
 						 apus_prefix_equal(&from[i], &p->prefix) ? NULL
 											 : &from[i],
 						 apus_mono_now()) == APUS_CTL_CLOSURE_WANTED;
@@ -151,7 +151,7 @@ static int explain(struct apus_participant *p, const struct apus_wire_endpoint_r
 		apus_dp_worker_wake(p->control);
 		return APUS_EAGAIN;
 	}
-	apus_ctl_types_assignable(p->types, hash[1], hash[0], &r->qos.consistency, reason);
+	apus_ctl_types_assignable(p->builtin->types, hash[1], hash[0], &r->qos.consistency, reason);
 	snprintf(why, why_bytes, "%s", reason);
 	return APUS_POLICY_TYPE;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The moment at which a new filter takes effect; see refilter.h. */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/refilter.h"
 
 #include "base/error.h"
@@ -47,7 +48,7 @@ static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *
 	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
 	const uint32_t bytes = JOB_BYTES + reader->record->filter.added.bytes;
 	struct apus_ctl_repeat_job *job =
-		p->refilter.bytes + bytes <= JOBS_BYTES ? malloc(sizeof(*job)) : NULL;
+		p->builtin->refilter.bytes + bytes <= JOBS_BYTES ? malloc(sizeof(*job)) : NULL;
 	struct apus_filter_error error = {.reason = "too many such requests wait"};
 	struct apus_dp_predicate *keys;
 
@@ -61,7 +62,7 @@ static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *
 		free(job);
 		return;
 	}
-	*job = (struct apus_ctl_repeat_job){p->refilter.jobs,
+	*job = (struct apus_ctl_repeat_job){p->builtin->refilter.jobs,
 					    writer->guid,
 					    {.reader = reader->guid, .keys = keys},
 					    bytes,
@@ -72,8 +73,8 @@ static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *
 		apus_warn("writer \"%s\" has no memory to tell reader " APUS_GUID_FORMAT
 			  " which of its added keys are disposed",
 			  apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
-	p->refilter.jobs = job;
-	p->refilter.bytes += bytes;
+	p->builtin->refilter.jobs = job;
+	p->builtin->refilter.bytes += bytes;
 }
 
 static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **link)
@@ -81,7 +82,7 @@ static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **lin
 	struct apus_ctl_repeat_job *job = *link;
 
 	*link = job->next;
-	p->refilter.bytes -= job->bytes;
+	p->builtin->refilter.bytes -= job->bytes;
 	apus_ctl_filter_free(job->repeat.keys);
 	apus_ctl_filter_free(job->repeat.disposed);
 	free(job);
@@ -100,12 +101,13 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 		if (writer->is_local)
 			add_job(p, writer, reader);
 	}
-	if ((reader->is_local ? !p->refilter.jobs : !reader->match_count) || p->refilter.since.ns)
+	if ((reader->is_local ? !p->builtin->refilter.jobs : !reader->match_count) ||
+	    p->builtin->refilter.since.ns)
 		return;
-	p->refilter.since = apus_mono_now();
-	p->builtin[APUS_CTL_SUBSCRIPTIONS].reader->holds_acks = true;
+	p->builtin->refilter.since = apus_mono_now();
+	p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader->holds_acks = true;
 	if (p->security)
-		p->builtin[APUS_CTL_SECURE_SUBSCRIPTIONS].reader->holds_acks = true;
+		p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader->holds_acks = true;
 }
 
 static enum apus_dp_repeat_state run_job(struct apus_participant *p,
@@ -128,24 +130,25 @@ static enum apus_dp_repeat_state run_job(struct apus_participant *p,
 
 static void acknowledge(struct apus_participant *p, struct apus_mono now)
 {
-	p->refilter.since.ns = 0;
+	p->builtin->refilter.since.ns = 0;
 	apus_dp_worker_take_turn(p->control);
-	apus_dp_reader_release_acks(p->builtin[APUS_CTL_SUBSCRIPTIONS].reader, now);
+	apus_dp_reader_release_acks(p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader, now);
 	if (p->security)
-		apus_dp_reader_release_acks(p->builtin[APUS_CTL_SECURE_SUBSCRIPTIONS].reader, now);
+		apus_dp_reader_release_acks(p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader,
+					    now);
 	apus_dp_worker_end_turn(p->control);
 }
 
 struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_mono now)
 {
-	const bool is_overdue = now.ns - p->refilter.since.ns > HOLD_NS;
+	const bool is_overdue = now.ns - p->builtin->refilter.since.ns > HOLD_NS;
 	int64_t pause_ns = INT64_MAX;
 
-	if (p->refilter.since.ns && is_overdue)
+	if (p->builtin->refilter.since.ns && is_overdue)
 		(void)apus_ctl_publisher_turn(p->publisher);
-	if (p->refilter.since.ns && (apus_ctl_domain_settle(p) || p->filters_due.ns))
+	if (p->builtin->refilter.since.ns && (apus_ctl_domain_settle(p) || p->filters_due.ns))
 		return apus_mono_add(now, RETRY_NS);
-	for (struct apus_ctl_repeat_job **link = &p->refilter.jobs; *link;) {
+	for (struct apus_ctl_repeat_job **link = &p->builtin->refilter.jobs; *link;) {
 		const enum apus_dp_repeat_state state = run_job(p, *link);
 		const int64_t blocked_ns = apus_seq_min(
 			apus_seq_max(now.ns - (*link)->moved.ns, RETRY_NS), RETRY_MAX_NS);
@@ -158,16 +161,16 @@ struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_
 		link = &(*link)->next;
 	}
 	/* Neither a stopped reader nor a flood of changes may hold up discovery. */
-	if (p->refilter.since.ns &&
-	    (pause_ns >= RETRY_MAX_NS || now.ns - p->refilter.since.ns > APUS_NS_PER_SEC))
+	if (p->builtin->refilter.since.ns &&
+	    (pause_ns >= RETRY_MAX_NS || now.ns - p->builtin->refilter.since.ns > APUS_NS_PER_SEC))
 		acknowledge(p, now);
 	return apus_mono_add(now, pause_ns);
 }
 
 void apus_ctl_refilter_close(struct apus_participant *p)
 {
-	while (p->refilter.jobs)
-		end_job(p, &p->refilter.jobs);
+	while (p->builtin->refilter.jobs)
+		end_job(p, &p->builtin->refilter.jobs);
 }
 
 /* ---- at the reader --------------------------------------------------------------------------- */
@@ -228,8 +231,9 @@ static int check_writers(const struct apus_reader *r, struct apus_mono *due_out)
 		const struct apus_ctl_endpoint *writer =
 			apus_ctl_graph_endpoint_at(p->graph, m->writer);
 
-		is_done = writer->is_local ? !p->refilter.since.ns || !p->refilter.jobs
-					   : has_confirmed(writer->participant, sedp, seq);
+		is_done = writer->is_local
+				  ? !p->builtin->refilter.since.ns || !p->builtin->refilter.jobs
+				  : has_confirmed(writer->participant, sedp, seq);
 		if (is_done || !is_wait)
 			continue;
 		apus_dp_worker_end_turn(p->control);

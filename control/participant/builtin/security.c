@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Joins the security plug-in to a participant; see security.h. */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/security.h"
+#include "control/participant/shm/shm.h"
 
 #include "base/error.h"
 #include "base/log.h"
@@ -78,9 +80,9 @@ static void announce(void *user, const struct apus_dp_addr *to)
 	struct apus_dp_queue *queue = out->queue;
 
 	apus_dp_out_flush(out);
-	out->queue = p->security_link->control_entry;
-	apus_ctl_domain_ops(p).announce(p, to, &key, p->security_link->self,
-					p->security_link->self_bytes, false);
+	out->queue = p->builtin->security_link->control_entry;
+	apus_ctl_domain_ops(p).announce(p, to, &key, p->builtin->security_link->self,
+					p->builtin->security_link->self_bytes, false);
 	apus_dp_out_flush(out);
 	out->queue = queue;
 }
@@ -89,13 +91,13 @@ static void send_unsealed(void *user, const struct apus_dp_addr *to, const uint8
 			  size_t count)
 {
 	const struct apus_participant *p = user;
-	struct stage *stage = &p->security_link->lanes[0].lower;
+	struct stage *stage = &p->builtin->security_link->lanes[0].lower;
 	const struct apus_dp_tx tx = {
 		.to = *to, .interface_idx = -1, .iov_count = 1, .iov = {{(void *)bytes, count}}};
 
 	stage->protect = NULL;
-	(void)apus_dp_queue_tx(p->security_link->control_entry, &tx, 1);
-	stage->protect = p->security_ops->seal;
+	(void)apus_dp_queue_tx(p->builtin->security_link->control_entry, &tx, 1);
+	stage->protect = p->builtin->security_ops->seal;
 }
 
 static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
@@ -158,7 +160,7 @@ static int load(struct apus_participant *p, char *why, size_t why_bytes)
 	}
 	if (!library)
 		library = dlopen(APUS_SEC_LIBRARY, RTLD_NOW | RTLD_LOCAL);
-	plugin = p->security_ops = library ? dlsym(library, APUS_SEC_SYMBOL) : NULL;
+	plugin = p->builtin->security_ops = library ? dlsym(library, APUS_SEC_SYMBOL) : NULL;
 	if (plugin && plugin->queue_bytes == sizeof(struct apus_dp_queue) &&
 	    plugin->config_bytes == sizeof(struct apus_sec_config))
 		return 0;
@@ -189,22 +191,23 @@ int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_byt
 	rc = load(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
-	p->security_link =
-		calloc(1, sizeof(*p->security_link) + config.lane_count * sizeof(struct lane));
-	if (!p->security_link)
+	p->builtin->security_link = calloc(1, sizeof(*p->builtin->security_link) +
+						      config.lane_count * sizeof(struct lane));
+	if (!p->builtin->security_link)
 		return APUS_ENOMEM;
-	p->security = p->security_ops->create(&config, &p->security_link->facts, reason);
+	p->security = p->builtin->security_ops->create(&config, &p->builtin->security_link->facts,
+						       reason);
 	if (!p->security) {
 		snprintf(why, why_bytes, "security.enclave: %s", reason);
 		return APUS_EPERM;
 	}
-	p->prefix = p->security_link->facts.prefix;
-	p->seal_message_bytes = p->security_link->facts.message_bytes;
-	p->seal_sample_bytes = p->security_link->facts.sample_bytes;
+	p->prefix = p->builtin->security_link->facts.prefix;
+	p->builtin->seal_message_bytes = p->builtin->security_link->facts.message_bytes;
+	p->builtin->seal_sample_bytes = p->builtin->security_link->facts.sample_bytes;
 	if (p->config.shm_group[0] && p->config.shm != APUS_CTL_SHM_OFF) {
-		snprintf(p->net.shm_refusal, sizeof(p->net.shm_refusal),
+		snprintf(p->shm_status->refusal, sizeof(p->shm_status->refusal),
 			 "shm.group would show protected topics to other users");
-		apus_warn("shared memory is off: %s", p->net.shm_refusal);
+		apus_warn("shared memory is off: %s", p->shm_status->refusal);
 		p->config.shm = APUS_CTL_SHM_OFF;
 	}
 	return 0;
@@ -230,7 +233,7 @@ static const struct apus_dp_rx *unseal(void *user, const struct apus_dp_rx *rx)
 {
 	const struct stage *stage = user;
 
-	return stage->p->security_ops->open(stage->p->security, stage->lane, rx);
+	return stage->p->builtin->security_ops->open(stage->p->security, stage->lane, rx);
 }
 
 static struct apus_dp_worker *worker_of(const struct apus_participant *p, uint32_t lane)
@@ -245,40 +248,40 @@ void apus_ctl_security_attach(struct apus_participant *p)
 	for (uint32_t i = 0; i <= p->worker_count; i++) {
 		struct apus_dp_worker *w = worker_of(p, i);
 		struct apus_dp_queue *real = w->config.queue;
-		struct stage *lower = &p->security_link->lanes[i].lower;
+		struct stage *lower = &p->builtin->security_link->lanes[i].lower;
 
 		*lower = (struct stage){.queue = {.ops = &ops,
 						  .mtu_bytes = real->mtu_bytes,
 						  .is_memory = real->is_memory},
 					.p = p,
 					.lane = i,
-					.protect = p->security_ops->seal,
+					.protect = p->builtin->security_ops->seal,
 					.output = {send_sealed, real, w->out.pack_bytes}};
 		/* Payloads pass through the plug-in, so the device neither reads nor writes slots. */
 		real->attached_max = real->place_min_bytes = 0;
-		w->out.pack_bytes -= p->seal_message_bytes;
+		w->out.pack_bytes -= p->builtin->seal_message_bytes;
 		w->out.queue = &lower->queue;
 		w->config.unseal = unseal;
 		w->config.unseal_user = lower;
 	}
-	p->control_exit = p->control->out.queue;
+	p->builtin->control_exit = p->control->out.queue;
 }
 
 /* Sealing may split a datagram, so it precedes the mirror's numbering. The protection of the message
  * follows the numbering, so that it covers the COPY and stays the first submessage. */
 void apus_ctl_security_enclose_mirrors(struct apus_participant *p)
 {
-	p->security_link->control_entry = p->control->out.queue;
+	p->builtin->security_link->control_entry = p->control->out.queue;
 	for (uint32_t i = 1; i <= p->worker_count; i++) {
 		struct apus_dp_out *out = &worker_of(p, i)->out;
-		struct lane *l = &p->security_link->lanes[i];
+		struct lane *l = &p->builtin->security_link->lanes[i];
 
 		if (out->queue == &l->lower.queue)
 			continue;
 		l->upper = l->lower;
 		l->upper.output.user = out->queue;
 		l->upper.output.wraps_later = true;
-		l->lower.protect = p->security_ops->wrap;
+		l->lower.protect = p->builtin->security_ops->wrap;
 		out->queue = &l->upper.queue;
 	}
 }
@@ -286,8 +289,8 @@ void apus_ctl_security_enclose_mirrors(struct apus_participant *p)
 void apus_ctl_security_close(struct apus_participant *p)
 {
 	if (p->security)
-		p->security_ops->destroy(p->security);
-	free(p->security_link);
+		p->builtin->security_ops->destroy(p->security);
+	free(p->builtin->security_link);
 }
 
 static int write_self(struct apus_participant *p, const uint8_t *payload, size_t bytes, bool gone)
@@ -300,11 +303,11 @@ static int write_self(struct apus_participant *p, const uint8_t *payload, size_t
 
 struct apus_mono apus_ctl_security_poll(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_security_link *link = p->security_link;
+	struct apus_ctl_security_link *link = p->builtin->security_link;
 
 	if (link->has_new_self)
 		link->has_new_self = write_self(p, link->self, link->self_bytes, false) != 0;
-	return p->security_ops->poll(p->security, now);
+	return p->builtin->security_ops->poll(p->security, now);
 }
 
 void apus_ctl_security_depart(struct apus_participant *p)
@@ -314,7 +317,8 @@ void apus_ctl_security_depart(struct apus_participant *p)
 	const int bytes = apus_wire_participant_key_encode(&key, payload, sizeof(payload));
 
 	if (bytes > 0 && write_self(p, payload, (size_t)bytes, true) == 0)
-		apus_dp_writer_send_rest(p->builtin[APUS_CTL_SECURE_SPDP].writer, apus_mono_now());
+		apus_dp_writer_send_rest(p->builtin->pairs[APUS_CTL_SECURE_SPDP].writer,
+					 apus_mono_now());
 }
 
 /* ---- endpoints ---- */
@@ -338,13 +342,14 @@ int apus_ctl_security_authorise(void *user, const struct apus_wire_endpoint_reco
 
 	if (record)
 		e = endpoint_of(record, partitions);
-	rc = p->security_ops->describe(p->security, record ? &e : NULL, payload, bytes, room, why);
+	rc = p->builtin->security_ops->describe(p->security, record ? &e : NULL, payload, bytes,
+						room, why);
 	if (rc < 0)
 		return apus_fail(rc, "%s", why);
 	if (!record) {
-		memcpy(p->security_link->self, payload, (size_t)rc);
-		p->security_link->self_bytes = (size_t)rc;
-		p->security_link->has_new_self = true;
+		memcpy(p->builtin->security_link->self, payload, (size_t)rc);
+		p->builtin->security_link->self_bytes = (size_t)rc;
+		p->builtin->security_link->has_new_self = true;
 	}
 	return rc;
 }
@@ -353,7 +358,7 @@ bool apus_ctl_security_may_match(void *user, const struct apus_ctl_endpoint *a,
 				 const struct apus_ctl_endpoint *b)
 {
 	struct apus_participant *p = user;
-	const bool may = p->security_ops->may_match(
+	const bool may = p->builtin->security_ops->may_match(
 		p->security, apus_guid_eid(a->is_local ? &a->guid : &b->guid),
 		a->is_local ? &b->guid : &a->guid);
 
@@ -367,16 +372,16 @@ void apus_ctl_security_unmatched(struct apus_participant *p, const struct apus_c
 	const struct apus_ctl_endpoint *r = apus_ctl_graph_endpoint_at(p->graph, match->reader);
 
 	if (!w->is_builtin && w->is_local != r->is_local)
-		p->security_ops->unmatched(p->security,
-					   apus_guid_eid(w->is_local ? &w->guid : &r->guid),
-					   w->is_local ? &r->guid : &w->guid);
+		p->builtin->security_ops->unmatched(
+			p->security, apus_guid_eid(w->is_local ? &w->guid : &r->guid),
+			w->is_local ? &r->guid : &w->guid);
 }
 
 bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_sink_sample *sample,
 			       const struct apus_guid *guid,
 			       const struct apus_wire_endpoint_record *record, struct apus_mono now)
 {
-	const struct apus_sec_plugin *ops = p->security_ops;
+	const struct apus_sec_plugin *ops = p->builtin->security_ops;
 	const struct apus_ctl_endpoint *known = apus_ctl_graph_endpoint(p->graph, guid);
 	const bool is_plain = !(apus_guid_eid(&sample->writer).value & APUS_SEC_EID_SECURE);
 	const struct apus_prefix source = apus_guid_prefix(&sample->writer);
@@ -403,25 +408,26 @@ bool apus_ctl_security_hides_keys(struct apus_participant *p, const struct apus_
 	return p->security &&
 	       !(o->type->member_count &&
 		 strcmp(o->type->members[0].name, "apus_opaque_key") == 0) &&
-	       p->security_ops->hides_keys(p->security, o->topic);
+	       p->builtin->security_ops->hides_keys(p->security, o->topic);
 }
 
 const struct apus_ctl_builtin_pair *apus_ctl_sedp_of(const struct apus_participant *p,
 						     const struct apus_ctl_endpoint *e)
 {
-	if (p->security && p->security_ops->hides_local(p->security, apus_guid_eid(&e->guid)))
-		return &p->builtin[e->is_writer ? APUS_CTL_SECURE_PUBLICATIONS
-						: APUS_CTL_SECURE_SUBSCRIPTIONS];
-	return &p->builtin[e->is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS];
+	if (p->security &&
+	    p->builtin->security_ops->hides_local(p->security, apus_guid_eid(&e->guid)))
+		return &p->builtin->pairs[e->is_writer ? APUS_CTL_SECURE_PUBLICATIONS
+						       : APUS_CTL_SECURE_SUBSCRIPTIONS];
+	return &p->builtin->pairs[e->is_writer ? APUS_CTL_PUBLICATIONS : APUS_CTL_SUBSCRIPTIONS];
 }
 
 bool apus_ctl_security_uses(struct apus_participant *p, uint32_t writer,
 			    const struct apus_guid *key)
 {
-	const struct apus_sec_facts *facts = &p->security_link->facts;
+	const struct apus_sec_facts *facts = &p->builtin->security_link->facts;
 	const bool is_secure = writer & APUS_SEC_EID_SECURE;
 
 	if ((writer & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_MESSAGE_WRITER)
 		return is_secure ? facts->has_secure_liveliness : facts->has_plain_liveliness;
-	return is_secure == p->security_ops->hides_local(p->security, apus_guid_eid(key));
+	return is_secure == p->builtin->security_ops->hides_local(p->security, apus_guid_eid(key));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Descriptors that carry their TypeObjects, so that they can be stored (<apus/raw.h>). */
 #include "base/error.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/types/typebuild.h"
 #include "wire/rtps/quirks.h"
 
@@ -155,16 +155,17 @@ static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 		return APUS_ENOENT;
 	for (int i = 0; i < 2; i++)
 		known &= both[i]->kind == APUS_WIRE_EK_NONE ||
-			 apus_ctl_types_closure(p->types, both[i], &owner, apus_mono_now()) ==
-				 APUS_CTL_CLOSURE_COMPLETE;
+			 apus_ctl_types_closure(p->builtin->types, both[i], &owner,
+						apus_mono_now()) == APUS_CTL_CLOSURE_COMPLETE;
 	if (!known) {
-		if (apus_ctl_types_has_new_requests(p->types))
+		if (apus_ctl_types_has_new_requests(p->builtin->types))
 			apus_dp_worker_wake(p->control);
 		return can_answer(p, &owner) ? APUS_EAGAIN : APUS_ENOENT;
 	}
-	put_closure(m, p->types, &hashes->minimal);
-	put_closure(m, p->types, &hashes->complete);
-	put_closure(m, p->types, &(struct apus_wire_type_hash){0}); /* complete to minimal */
+	put_closure(m, p->builtin->types, &hashes->minimal);
+	put_closure(m, p->builtin->types, &hashes->complete);
+	put_closure(m, p->builtin->types,
+		    &(struct apus_wire_type_hash){0}); /* complete to minimal */
 	return m->bytes <= MAPPING_BYTES_MAX ? 0 : APUS_ELIMIT;
 }
 
@@ -174,7 +175,7 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 	struct apus_mono end = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct apus_dp_wait wait = {.worker = p ? p->control : NULL, .never_polls = true};
 	struct apus_wire_type_information hashes = {0};
-	struct mapping m = {.types = p ? p->types : NULL};
+	struct mapping m = {.types = p ? p->builtin->types : NULL};
 	uint8_t information[128];
 	int rc;
 

@@ -10,7 +10,7 @@
 #include "base/fresh.h"
 #include "base/log.h"
 #include "control/types/assign.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/types/traits.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
@@ -58,26 +58,28 @@ int apus_ctl_domain_open_types(struct apus_participant *p)
 	int rc;
 
 	memcpy(&c.seed, p->prefix.bytes + 4, sizeof(c.seed));
-	rc = apus_ctl_types_create(&c, &p->types);
+	rc = apus_ctl_types_create(&c, &p->builtin->types);
 	if (rc != 0)
 		return rc;
-	p->type_reply = malloc(APUS_CTL_TYPE_REPLY_BYTES);
-	p->type_verdicts = calloc(VERDICTS, sizeof(*p->type_verdicts));
-	return p->type_reply && p->type_verdicts ? 0 : APUS_ENOMEM;
+	p->builtin->type_reply = malloc(APUS_CTL_TYPE_REPLY_BYTES);
+	p->builtin->type_verdicts = calloc(VERDICTS, sizeof(*p->builtin->type_verdicts));
+	return p->builtin->type_reply && p->builtin->type_verdicts ? 0 : APUS_ENOMEM;
 }
 
 bool apus_ctl_domain_reserve_types(struct apus_participant *p, uint32_t participant_slots)
 {
-	return APUS_FRESH_RESERVE(p->type_credit, p->type_credit_capacity, participant_slots);
+	return APUS_FRESH_RESERVE(p->builtin->type_credit, p->builtin->type_credit_capacity,
+				  participant_slots);
 }
 
 void apus_ctl_domain_close_types(struct apus_participant *p)
 {
 	apus_ctl_domain_forget_found(p);
-	apus_ctl_types_destroy(p->types);
-	apus_fresh_free(p->type_credit, p->type_credit_capacity, sizeof(*p->type_credit));
-	free(p->type_reply);
-	free(p->type_verdicts);
+	apus_ctl_types_destroy(p->builtin->types);
+	apus_fresh_free(p->builtin->type_credit, p->builtin->type_credit_capacity,
+			sizeof(*p->builtin->type_credit));
+	free(p->builtin->type_reply);
+	free(p->builtin->type_verdicts);
 }
 
 /* --- sending ------------------------------------------------------------------------------------- */
@@ -133,12 +135,13 @@ static int encode_types(struct apus_participant *p, const struct apus_wire_type_
 		struct apus_wire_type_answer *a = &answers[count];
 
 		a->hash = r->hashes[i];
-		if (!apus_ctl_types_bytes(p->types, &a->hash, &a->object, &a->object_bytes))
+		if (!apus_ctl_types_bytes(p->builtin->types, &a->hash, &a->object,
+					  &a->object_bytes))
 			continue;
-		minimal[count++] = apus_ctl_types_minimal_of(p->types, &a->hash);
+		minimal[count++] = apus_ctl_types_minimal_of(p->builtin->types, &a->hash);
 	}
-	return apus_wire_type_reply_encode(r->identity, answers, minimal, count, p->type_reply,
-					   APUS_CTL_TYPE_REPLY_BYTES);
+	return apus_wire_type_reply_encode(r->identity, answers, minimal, count,
+					   p->builtin->type_reply, APUS_CTL_TYPE_REPLY_BYTES);
 }
 
 struct dependency_list {
@@ -173,14 +176,15 @@ static int encode_dependencies(struct apus_participant *p, const struct apus_wir
 {
 	struct dependency_list l;
 
-	l.types = p->types;
+	l.types = p->builtin->types;
 	l.skip = r->continuation;
 	l.count = 0;
 	l.more = false;
-	apus_ctl_types_dependencies(p->types, r->hashes, r->hash_count, list_dependency, &l);
-	return apus_wire_type_dependencies_encode(r->identity, l.answers, l.count,
-						  l.more ? r->continuation + l.count : 0,
-						  p->type_reply, APUS_CTL_TYPE_REPLY_BYTES);
+	apus_ctl_types_dependencies(p->builtin->types, r->hashes, r->hash_count, list_dependency,
+				    &l);
+	return apus_wire_type_dependencies_encode(
+		r->identity, l.answers, l.count, l.more ? r->continuation + l.count : 0,
+		p->builtin->type_reply, APUS_CTL_TYPE_REPLY_BYTES);
 }
 
 static void answer(struct apus_participant *p, const struct apus_wire_type_request *r,
@@ -192,23 +196,23 @@ static void answer(struct apus_participant *p, const struct apus_wire_type_reque
 	int bytes;
 
 	if (!asker || !apus_ctl_discovery_proved(p->discovery, asker)) {
-		apus_counter_add(&p->type_counters.withheld, 1);
+		apus_counter_add(&p->builtin->type_counters.withheld, 1);
 		return;
 	}
-	credit = &p->type_credit[asker->idx];
+	credit = &p->builtin->type_credit[asker->idx];
 	refill(credit, source, now);
 	if (credit->bytes < least) {
-		apus_counter_add(&p->type_counters.withheld, 1);
+		apus_counter_add(&p->builtin->type_counters.withheld, 1);
 		return;
 	}
 	bytes = r->dependencies ? encode_dependencies(p, r) : encode_types(p, r);
-	if (bytes > credit->bytes ||
-	    send_one(p->builtin[APUS_CTL_TYPE_REPLY].writer, source, p->type_reply, bytes) != 0) {
-		apus_counter_add(&p->type_counters.withheld, 1);
+	if (bytes > credit->bytes || send_one(p->builtin->pairs[APUS_CTL_TYPE_REPLY].writer, source,
+					      p->builtin->type_reply, bytes) != 0) {
+		apus_counter_add(&p->builtin->type_counters.withheld, 1);
 		return;
 	}
 	credit->bytes -= bytes > least ? bytes : least;
-	apus_counter_add(&p->type_counters.answered, 1);
+	apus_counter_add(&p->builtin->type_counters.answered, 1);
 }
 
 /* Interop: Cyclone DDS 0.10.2 sends requests to all; it names a participant, or one of all zeros and expects
@@ -222,7 +226,7 @@ static bool is_for_us(const struct apus_participant *p, const struct apus_wire_t
 	if (!apus_prefix_equal(&r->server, &anybody))
 		return false;
 	for (uint32_t i = 0; i < r->hash_count; i++)
-		if (apus_ctl_types_get(p->types, &r->hashes[i]))
+		if (apus_ctl_types_get(p->builtin->types, &r->hashes[i]))
 			return true;
 	return false;
 }
@@ -239,7 +243,7 @@ void apus_ctl_domain_on_type_request(void *user, const struct apus_dp_sink_sampl
 		return;
 	verdict = apus_wire_type_request_decode(s->payload, s->payload_bytes, &request);
 	if (verdict == APUS_WIRE_MALFORMED)
-		apus_counter_add(&p->malformed_records, 1);
+		apus_counter_add(&p->builtin->malformed_records, 1);
 	if (verdict != APUS_WIRE_ACCEPT)
 		return;
 	if (!request.has_server || !is_for_us(p, &request))
@@ -266,13 +270,13 @@ void apus_ctl_domain_on_type_reply(void *user, const struct apus_dp_sink_sample 
 	if (verdict == APUS_WIRE_ACCEPT) {
 		while (apus_wire_type_pairs_next(&pairs, &hash, &object, &object_bytes))
 			if (hash.kind != APUS_WIRE_EK_NONE)
-				apus_ctl_types_learn(p->types, &hash, object, object_bytes, &source,
-						     now);
+				apus_ctl_types_learn(p->builtin->types, &hash, object, object_bytes,
+						     &source, now);
 		if (apus_wire_value_bad(&pairs.value))
 			verdict = APUS_WIRE_MALFORMED;
 	}
 	if (verdict == APUS_WIRE_MALFORMED)
-		apus_counter_add(&p->malformed_records, 1);
+		apus_counter_add(&p->builtin->malformed_records, 1);
 }
 
 /* Whom to ask for a type: whoever announced it, unless that was ourselves. */
@@ -290,8 +294,8 @@ static bool is_there(struct apus_participant *p, const struct apus_wire_endpoint
 {
 	struct apus_prefix prefix;
 
-	return apus_ctl_types_closure(p->types, &record->types.minimal, owner(p, record, &prefix),
-				      now) == APUS_CTL_CLOSURE_COMPLETE;
+	return apus_ctl_types_closure(p->builtin->types, &record->types.minimal,
+				      owner(p, record, &prefix), now) == APUS_CTL_CLOSURE_COMPLETE;
 }
 
 static bool both_there(struct apus_participant *p, const struct apus_wire_endpoint_record *writer,
@@ -306,8 +310,9 @@ static bool both_there(struct apus_participant *p, const struct apus_wire_endpoi
 static int judge(struct apus_participant *p, const struct apus_wire_endpoint_record *writer,
 		 const struct apus_wire_endpoint_record *reader)
 {
-	return apus_ctl_types_assignable(p->types, &reader->types.minimal, &writer->types.minimal,
-					 &reader->qos.consistency, NULL) == APUS_CTL_ASSIGNABLE
+	return apus_ctl_types_assignable(p->builtin->types, &reader->types.minimal,
+					 &writer->types.minimal, &reader->qos.consistency,
+					 NULL) == APUS_CTL_ASSIGNABLE
 		       ? APUS_POLICY_NONE
 		       : APUS_POLICY_TYPE;
 }
@@ -328,8 +333,8 @@ int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_recor
 	struct apus_participant *p = user;
 	const struct apus_wire_type_hash *w = &writer->types.minimal, *r = &reader->types.minimal;
 	uint32_t at = (w->bytes[0] ^ r->bytes[0] << 3 ^ r->bytes[1]) % VERDICTS;
-	struct apus_ctl_type_verdict *v = &p->type_verdicts[at];
-	uint64_t version = apus_ctl_types_version(p->types);
+	struct apus_ctl_type_verdict *v = &p->builtin->type_verdicts[at];
+	uint64_t version = apus_ctl_types_version(p->builtin->types);
 
 	if (p->config.type_matching == APUS_CTL_TYPES_NAMES &&
 	    !reader->qos.consistency.force_type_validation &&
@@ -358,8 +363,8 @@ bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_r
 	struct apus_participant *p = user;
 
 	return both_there(p, writer, reader) &&
-	       apus_ctl_types_assignable(p->types, &reader->types.minimal, &writer->types.minimal,
-					 &reader->qos.consistency,
+	       apus_ctl_types_assignable(p->builtin->types, &reader->types.minimal,
+					 &writer->types.minimal, &reader->qos.consistency,
 					 why_out) == APUS_CTL_NOT_ASSIGNABLE;
 }
 
@@ -368,27 +373,27 @@ static void clear_out(struct apus_participant *p)
 {
 	struct apus_ctl_endpoint *e = NULL;
 
-	apus_ctl_types_keep_begin(p->types);
+	apus_ctl_types_keep_begin(p->builtin->types);
 	while ((e = apus_ctl_graph_next_endpoint(p->graph, e))) {
 		if (e->is_builtin)
 			continue;
-		apus_ctl_types_keep(p->types, &e->record->types.minimal);
-		apus_ctl_types_keep(p->types, &e->record->types.complete);
+		apus_ctl_types_keep(p->builtin->types, &e->record->types.minimal);
+		apus_ctl_types_keep(p->builtin->types, &e->record->types.complete);
 	}
-	apus_ctl_types_keep_end(p->types);
+	apus_ctl_types_keep_end(p->builtin->types);
 }
 
 int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type *type)
 {
-	int rc = apus_ctl_types_add_local(p->types, type);
+	int rc = apus_ctl_types_add_local(p->builtin->types, type);
 
 	/* Our own types go before what others told and nobody uses any more. */
 	if (rc == APUS_ELIMIT) {
 		clear_out(p);
-		rc = apus_ctl_types_add_local(p->types, type);
+		rc = apus_ctl_types_add_local(p->builtin->types, type);
 	}
-	while (rc == APUS_ELIMIT && apus_ctl_types_grow(p->types, false))
-		rc = apus_ctl_types_add_local(p->types, type);
+	while (rc == APUS_ELIMIT && apus_ctl_types_grow(p->builtin->types, false))
+		rc = apus_ctl_types_add_local(p->builtin->types, type);
 	if (rc == APUS_ELIMIT && apus_ctl_config_follows_use(&p->config, &p->config.types))
 		return apus_fail(rc, "type %s: memory.budget_mib (%u) reached; raise that setting",
 				 type->name, p->config.memory_budget_mib);
@@ -408,7 +413,8 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_AUTO)
 		wanted |= APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS;
-	record->traits = (apus_ctl_type_traits(p->types, type) | APUS_TRAITS_FOR_PEERS) & wanted;
+	record->traits =
+		(apus_ctl_type_traits(p->builtin->types, type) | APUS_TRAITS_FOR_PEERS) & wanted;
 	if (!record->is_writer && p->config.reader_never_blocks && !(wanted & APUS_TRAIT_STORES))
 		record->traits |= APUS_TRAIT_NEVER_BLOCKS;
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER) {
@@ -419,32 +425,32 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 
 struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_dp_writer *w = p->builtin[APUS_CTL_TYPE_REQUEST].writer;
+	struct apus_dp_writer *w = p->builtin->pairs[APUS_CTL_TYPE_REQUEST].writer;
 	struct apus_wire_type_hash hashes[ASK_MAX];
 	uint8_t payload[APUS_WIRE_TYPE_REQUEST_BYTES];
 	struct apus_prefix from;
 	struct apus_mono due;
 	uint32_t count;
 
-	if (apus_ctl_types_full(p->types)) {
+	if (apus_ctl_types_full(p->builtin->types)) {
 		apus_log(
 			APUS_LOG_INFO,
 			"limits.types (%u) or limits.type_bytes (%u) reached; dropping unused types",
 			p->config.types, p->config.type_bytes);
 		clear_out(p);
-		(void)apus_ctl_types_grow(p->types, true);
+		(void)apus_ctl_types_grow(p->builtin->types, true);
 	}
-	if (apus_ctl_types_news(p->types))
+	if (apus_ctl_types_news(p->builtin->types))
 		apus_ctl_graph_types_changed(p->graph);
-	while ((count = apus_ctl_types_next_request(p->types, now, &from, hashes, ASK_MAX, &due)) >
-	       0) {
+	while ((count = apus_ctl_types_next_request(p->builtin->types, now, &from, hashes, ASK_MAX,
+						    &due)) > 0) {
 		int bytes = apus_wire_type_request_encode(&w->config.guid, w->last + 1, &from,
 							  hashes, count, payload, sizeof(payload));
 
 		if (!apus_ctl_graph_participant(p->graph, &from))
-			apus_ctl_types_forget_source(p->types, &from);
+			apus_ctl_types_forget_source(p->builtin->types, &from);
 		else if (send_one(w, &from, payload, bytes) == 0)
-			apus_counter_add(&p->type_counters.asked, 1);
+			apus_counter_add(&p->builtin->type_counters.asked, 1);
 	}
 	return due;
 }

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
 #include "control/participant/builtin/durability.h"
+#include "control/participant/entity/entities.h"
+#include "control/participant/net/net.h"
+#include "control/participant/status/status.h"
 #include "base/log.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/refilter.h"
 #include "control/participant/builtin/security.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/entity/fit.h"
 #include "control/participant/entity/raw.h"
 #include "control/participant/entity/reader_limits.h"
@@ -230,13 +233,13 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
 	bool crowded = !e->is_writer && most >= CROWD_MIN;
 	struct apus_mono now = apus_mono_now();
 
-	if (now.ns - p->row_last.ns > ROW_PAUSE_NS)
-		p->row_count = 0;
-	p->row_last = now;
-	p->row_count += p->row_count < ROW_FIRST;
-	if (p->row_count < ROW_FIRST)
+	if (now.ns - p->entities->row_last.ns > ROW_PAUSE_NS)
+		p->entities->row_count = 0;
+	p->entities->row_last = now;
+	p->entities->row_count += p->entities->row_count < ROW_FIRST;
+	if (p->entities->row_count < ROW_FIRST)
 		apus_ctl_domain_send_records(p, e->is_writer);
-	if (!crowded && (p->row_count < ROW_FIRST || most)) {
+	if (!crowded && (p->entities->row_count < ROW_FIRST || most)) {
 		apus_ctl_domain_changed(p);
 	} else if (!p->settle_due.ns) {
 		p->settle_due =
@@ -249,7 +252,7 @@ static void created(struct apus_participant *p, const struct apus_ctl_endpoint *
  * shows the route of every match. */
 static bool allows_idle(const struct apus_participant *p, const struct apus_dp_worker *worker)
 {
-	return worker->config.lazy_memory && p->config.shm != APUS_CTL_SHM_ON && !p->stats;
+	return worker->config.lazy_memory && p->config.shm != APUS_CTL_SHM_ON && !p->status->stats;
 }
 
 /* --- writers ------------------------------------------------------------------------------------- */
@@ -261,7 +264,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	bool keyed = w->plan->max_bytes != 0;
 
 	c->directed = c->role == APUS_DP_WRITES_REPLIES;
-	c->guid = next_guid(p, &p->writer_key,
+	c->guid = next_guid(p, &p->entities->writer_key,
 			    keyed ? APUS_EID_WRITER_KEYED : APUS_EID_WRITER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
 	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL && !c->directed && !w->is_feed;
@@ -590,7 +593,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	bool keyed = apus_type_is_keyed(r->type);
 
 	memset(c, 0, sizeof(*c));
-	c->guid = next_guid(p, &p->reader_key,
+	c->guid = next_guid(p, &p->entities->reader_key,
 			    keyed ? APUS_EID_READER_KEYED : APUS_EID_READER_KEYLESS);
 	c->reliable = qos->reliability == APUS_RELIABLE;
 	c->transient_local = qos->durability >= APUS_TRANSIENT_LOCAL;
@@ -1063,10 +1066,10 @@ void apus_ctl_domain_delete_entities(struct apus_participant *p)
 		destroy_writer(p->writers, linger_until);
 	while (p->readers)
 		apus_reader_destroy(p->readers);
-	while (p->publishers)
-		apus_publisher_destroy(p->publishers);
-	while (p->subscribers)
-		apus_subscriber_destroy(p->subscribers);
+	while (p->entities->publishers)
+		apus_publisher_destroy(p->entities->publishers);
+	while (p->entities->subscribers)
+		apus_subscriber_destroy(p->entities->subscribers);
 }
 
 /* --- changing a filter ---------------------------------------------------------------------------- */

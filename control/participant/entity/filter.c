@@ -8,7 +8,7 @@
  *
  * A class counts its compiled forms; while there are any it stays.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/entity/entities.h"
 
 #include <apus/filter_class.h>
 #include <stdlib.h>
@@ -83,7 +83,7 @@ static void release(void *context)
 
 static struct apus_ctl_filter_class *find(const struct apus_participant *p, const char *name)
 {
-	struct apus_ctl_filter_class *class = p->filter_classes;
+	struct apus_ctl_filter_class *class = p->entities->filter_classes;
 
 	while (class && strcmp(class->c.name, name) != 0)
 		class = class->next;
@@ -194,7 +194,7 @@ static int check_class(const struct apus_participant *p, const struct apus_filte
 			c->name, apus_ctl_config_limit(&p->config, &p->config.filter_class_bytes));
 	if (apus_ctl_domain_knows_class(p, c->name))
 		return apus_fail(APUS_EEXIST, "filter class \"%s\" exists already", c->name);
-	for (const struct apus_ctl_filter_class *k = p->filter_classes; k; k = k->next)
+	for (const struct apus_ctl_filter_class *k = p->entities->filter_classes; k; k = k->next)
 		count++;
 	if (count < apus_ctl_config_limit(&p->config, &p->config.filter_classes))
 		return 0;
@@ -224,8 +224,8 @@ int apus_filter_class_register(struct apus_participant *participant,
 		result = class ? 0 : APUS_ENOMEM;
 	}
 	if (result == 0) {
-		class->next = p->filter_classes;
-		p->filter_classes = class;
+		class->next = p->entities->filter_classes;
+		p->entities->filter_classes = class;
 	}
 	pthread_mutex_unlock(&p->lock);
 	return result;
@@ -235,7 +235,7 @@ int apus_filter_class_register(struct apus_participant *participant,
 static int try_unregister(struct apus_participant *p, const char *name,
 			  struct apus_ctl_filter_class **class_out)
 {
-	struct apus_ctl_filter_class **link = &p->filter_classes;
+	struct apus_ctl_filter_class **link = &p->entities->filter_classes;
 
 	while (*link && strcmp((*link)->c.name, name) != 0)
 		link = &(*link)->next;
@@ -276,9 +276,10 @@ void apus_ctl_domain_drop_classes(struct apus_participant *p)
 {
 	struct apus_ctl_filter_class *next;
 
-	for (struct apus_ctl_filter_class *class = p->filter_classes; class; class = next) {
+	for (struct apus_ctl_filter_class *class = p->entities->filter_classes; class;
+	     class = next) {
 		next = class->next;
 		destroy_class(class);
 	}
-	p->filter_classes = NULL;
+	p->entities->filter_classes = NULL;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Publishers and subscribers: their life, and how endpoints join them (include/apus/group.h). */
-#include "control/participant/core/participant.h"
+#include "control/participant/entity/entities.h"
 
 #include "base/error.h"
 
@@ -46,12 +46,12 @@ int apus_publisher_create(struct apus_participant *participant,
 	g->worker_idx = o->worker_idx;
 	g->fork_count = participant->fork_count;
 	pthread_mutex_lock(&participant->lock);
-	g->dp.eid.value = (++participant->group_key & 0xffffff) << 8 | KIND_WRITER_GROUP;
-	g->next = participant->publishers;
-	g->link = &participant->publishers;
+	g->dp.eid.value = (++participant->entities->group_key & 0xffffff) << 8 | KIND_WRITER_GROUP;
+	g->next = participant->entities->publishers;
+	g->link = &participant->entities->publishers;
 	if (g->next)
 		g->next->link = &g->next;
-	participant->publishers = g;
+	participant->entities->publishers = g;
 	pthread_mutex_unlock(&participant->lock);
 	*publisher_out = g;
 	return 0;
@@ -107,11 +107,11 @@ int apus_subscriber_create(struct apus_participant *participant,
 	g->fork_count = participant->fork_count;
 	g->dp.stamp = 1;
 	pthread_mutex_lock(&participant->lock);
-	g->next = participant->subscribers;
-	g->link = &participant->subscribers;
+	g->next = participant->entities->subscribers;
+	g->link = &participant->entities->subscribers;
 	if (g->next)
 		g->next->link = &g->next;
-	participant->subscribers = g;
+	participant->entities->subscribers = g;
 	pthread_mutex_unlock(&participant->lock);
 	*subscriber_out = g;
 	return 0;

@@ -3,7 +3,9 @@
  * Changing the QoS of writers and readers that exist (DDS 1.4 §2.2.3, the column "changeable"): validated whole,
  * announced, then applied by the data plane, or refused whole.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
+#include "control/participant/entity/entities.h"
+#include "control/participant/net/net.h"
 
 #include "base/error.h"
 #include "control/participant/entity/check.h"

@@ -6,6 +6,7 @@
  * A request is GROUP_DATA: 16 bytes that mark it, its number, 1 if it is open, SINCE, and a GUID and a
  * sequence number for each recent writer. Its numbers have 8 bytes, little-endian.
  */
+#include "control/participant/entity/entities.h"
 #include "control/participant/entity/resume.h"
 
 #include "base/error.h"
@@ -81,7 +82,7 @@ static void on_request(void *user)
 	struct apus_participant *p = user;
 
 	/* Release: pairs with the acquire in apus_ctl_resume_poll(). */
-	atomic_store_explicit(&p->has_new_request, true, memory_order_release);
+	atomic_store_explicit(&p->entities->has_new_request, true, memory_order_release);
 	apus_dp_worker_wake(p->control);
 }
 
@@ -110,13 +111,13 @@ struct apus_mono apus_ctl_resume_poll(struct apus_participant *p, struct apus_mo
 	bool is_done = true;
 
 	/* Acquire: pairs with the release in on_request(). */
-	if (atomic_exchange_explicit(&p->has_new_request, false, memory_order_acquire))
+	if (atomic_exchange_explicit(&p->entities->has_new_request, false, memory_order_acquire))
 		for (struct apus_reader *r = p->readers; r; r = r->next)
 			is_done &= !r->resumes || announce(r);
 	if (is_done)
 		return (struct apus_mono){INT64_MAX};
 	/* Relaxed: for this thread's next call. */
-	atomic_store_explicit(&p->has_new_request, true, memory_order_relaxed);
+	atomic_store_explicit(&p->entities->has_new_request, true, memory_order_relaxed);
 	return apus_mono_add(now, RETRY_NS);
 }
 

@@ -3,7 +3,7 @@
 #include "control/participant/entity/user_data.h"
 
 #include "base/error.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/net/net.h"
 
 #include <string.h>
 

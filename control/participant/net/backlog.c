@@ -73,13 +73,13 @@ int apus_ctl_backlog_open(struct apus_participant *p)
 		      "socket.receive_bytes", "net.core.rmem_max");
 	if (config.max_bytes == 0)
 		return 0;
-	p->net.backlog_timers = calloc(p->worker_count + 1, sizeof(*p->net.backlog_timers));
-	if (!p->net.backlog_timers)
+	p->net->backlog_timers = calloc(p->worker_count + 1, sizeof(*p->net->backlog_timers));
+	if (!p->net->backlog_timers)
 		return APUS_ENOMEM;
 	config.budget = &p->budget;
 	config.on_waiting = arm;
 	for (uint32_t i = 0; rc == 0 && i <= p->worker_count; i++) {
-		struct apus_ctl_backlog_timer *t = config.user = &p->net.backlog_timers[i];
+		struct apus_ctl_backlog_timer *t = config.user = &p->net->backlog_timers[i];
 
 		t->timer.fn = on_timer;
 		t->worker = worker_at(p, i);
@@ -122,13 +122,13 @@ void apus_ctl_backlog_drain(struct apus_participant *p)
 
 void apus_ctl_backlog_close(struct apus_participant *p)
 {
-	for (uint32_t i = 0; p->net.backlog_timers && i <= p->worker_count; i++) {
+	for (uint32_t i = 0; p->net->backlog_timers && i <= p->worker_count; i++) {
 		struct apus_dp_worker *w = worker_at(p, i);
 
-		apus_dp_wheel_cancel(&w->wheel, &p->net.backlog_timers[i].timer);
+		apus_dp_wheel_cancel(&w->wheel, &p->net->backlog_timers[i].timer);
 		apus_dp_backlog_detach(w->config.queue);
 	}
-	free(p->net.backlog_timers);
+	free(p->net->backlog_timers);
 }
 
 int apus_writer_set_rate_limit(struct apus_writer *writer, uint64_t bytes_per_second)

@@ -154,9 +154,9 @@ void apus_ctl_bundle_set_backoff(struct apus_participant *p, int64_t backoff_ns)
 	if (backoff_ns == w->wheel.backoff_ns)
 		return;
 	w->wheel.backoff_ns = backoff_ns;
-	if (!p->net.bundler)
-		p->net.bundler = create(w);
-	b = p->net.bundler;
+	if (!p->net->bundler)
+		p->net->bundler = create(w);
+	b = p->net->bundler;
 	if (!b)
 		return; /* without memory, messages leave one by one */
 	b->hold_ns = backoff_ns / HOLD_DIVISOR;
@@ -167,5 +167,5 @@ void apus_ctl_bundle_set_backoff(struct apus_participant *p, int64_t backoff_ns)
 
 void apus_ctl_bundle_close(struct apus_participant *p)
 {
-	apus_fresh_free(p->net.bundler, 1, sizeof(*p->net.bundler));
+	apus_fresh_free(p->net->bundler, 1, sizeof(*p->net->bundler));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A worker is in the multicast group of a topic while it has a reader of that topic. */
 #include "control/participant/net/feeds.h"
+#include "control/participant/net/net.h"
 
 #include "base/log.h"
 #include "control/policy/groups.h"
@@ -40,7 +41,7 @@ static struct apus_ctl_membership **find(struct apus_participant *p,
 					 const struct apus_dp_worker *worker,
 					 const struct apus_dp_addr *group)
 {
-	struct apus_ctl_membership **link = &p->memberships;
+	struct apus_ctl_membership **link = &p->net->memberships;
 
 	while (*link && ((*link)->worker != worker || !apus_dp_addr_equal(&(*link)->group, group)))
 		link = &(*link)->next;
@@ -80,7 +81,7 @@ void apus_ctl_membership_join(struct apus_reader *r, const char *topic)
 	if (p->config.multicast != APUS_CTL_MULTICAST_ON || group_of(p, topic, &group) ||
 	    !group.family)
 		return;
-	group.port = p->ports.user_multicast;
+	group.port = p->net->ports.user_multicast;
 	rc = join(p, r->worker, &group);
 	if (rc == 0)
 		r->group = group;

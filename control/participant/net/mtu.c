@@ -8,6 +8,7 @@
  * to say to that reader, and counts only if that writer sent nothing else meanwhile. One probe is
  * under way at a time. Hosts are probed again and again, because paths change.
  */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/net/net.h"
 
 #include "dataplane/writer/internal.h"
@@ -62,13 +63,14 @@ static uint32_t udp_payload(const struct apus_participant *p, uint32_t mtu_bytes
 
 static uint32_t head_bytes(const struct apus_participant *p)
 {
-	return RTPS_HEAD_BYTES + p->seal_sample_bytes +
+	return RTPS_HEAD_BYTES + p->builtin->seal_sample_bytes +
 	       (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
 }
 
 static uint32_t fragment_for(const struct apus_participant *p, uint32_t mtu_bytes)
 {
-	uint32_t bytes = (udp_payload(p, mtu_bytes) - head_bytes(p) - p->seal_message_bytes) & ~3u;
+	uint32_t bytes =
+		(udp_payload(p, mtu_bytes) - head_bytes(p) - p->builtin->seal_message_bytes) & ~3u;
 
 	return bytes < FRAGMENT_MAX_BYTES ? bytes : FRAGMENT_MAX_BYTES;
 }
@@ -87,7 +89,7 @@ static uint32_t smallest_mtu(const struct apus_participant *p)
 		const struct apus_dp_netif *n = &p->interfaces[i];
 		uint32_t mtu = n->mtu_bytes;
 
-		if (mtu == 0 || (n->loopback && p->net.unused.absent_count))
+		if (mtu == 0 || (n->loopback && p->net->unused.absent_count))
 			mtu = 1500;
 		least = mtu < least ? mtu : least;
 	}
@@ -98,7 +100,7 @@ static uint32_t smallest_mtu(const struct apus_participant *p)
 static bool needs_care(const struct apus_participant *p)
 {
 	return p->config.fragment_bytes < 0 && smallest_mtu(p) > safe_mtu(p) &&
-	       (!p->loopback_only || p->net.unused.absent_count);
+	       (!p->net->loopback_only || p->net->unused.absent_count);
 }
 
 static uint32_t piece_count(const struct apus_participant *p)
@@ -126,7 +128,7 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 
 	if (count == 1)
 		return 0;
-	m = p->net.mtu = calloc(1, sizeof(*m) + p->worker_count * sizeof(m->wide[0]));
+	m = p->net->mtu = calloc(1, sizeof(*m) + p->worker_count * sizeof(m->wide[0]));
 	if (!m)
 		return APUS_ENOMEM;
 	m->p = p;
@@ -146,7 +148,7 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 
 void apus_ctl_mtu_close(struct apus_participant *p)
 {
-	free(p->net.mtu);
+	free(p->net->mtu);
 }
 
 /* ---- hosts -------------------------------------------------------------------------------------- */
@@ -217,7 +219,7 @@ static bool list_hosts(struct apus_ctl_mtu *m)
 
 bool apus_ctl_mtu_is_narrow(const struct apus_participant *p, const struct apus_dp_addr *addr)
 {
-	const struct host *h = p->net.mtu ? find_host(p->net.mtu, addr) : NULL;
+	const struct host *h = p->net->mtu ? find_host(p->net->mtu, addr) : NULL;
 
 	return h && !h->is_wide;
 }
@@ -235,7 +237,7 @@ static int pad(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 	padded.ticket = NULL;
 	padded.iov[padded.iov_count++] = (struct iovec){head, sizeof(head)};
 	padded.iov[padded.iov_count++] = (struct iovec){zeros, bytes};
-	(void)apus_dp_queue_tx(m->p->control_exit, &padded, 1);
+	(void)apus_dp_queue_tx(m->p->builtin->control_exit, &padded, 1);
 	return n;
 }
 
@@ -248,7 +250,7 @@ static bool choose_writer(struct apus_ctl_mtu *m, const struct host *h, struct a
 		[APUS_CTL_MESSAGE] = APUS_CTL_EID_MESSAGE_READER};
 
 	for (size_t i = APUS_ARRAY_LENGTH(readers); i-- > 0;) {
-		struct apus_dp_writer *w = m->p->builtin[i].writer;
+		struct apus_dp_writer *w = m->p->builtin->pairs[i].writer;
 		const struct apus_dp_writer_state *s;
 
 		m->reader = apus_guid_make(&h->participant, (struct apus_eid){readers[i]});
@@ -308,7 +310,7 @@ static bool conclude(struct apus_ctl_mtu *m, struct apus_mono now)
 
 struct apus_mono apus_ctl_mtu_turn(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_mtu *m = p->net.mtu;
+	struct apus_ctl_mtu *m = p->net->mtu;
 	struct host *first = NULL;
 	bool has_changed = false;
 	uint64_t validations;

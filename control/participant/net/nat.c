@@ -52,20 +52,20 @@ struct apus_ctl_nat {
 
 int apus_ctl_nat_open(struct apus_participant *p)
 {
-	p->net.nat = calloc(1, sizeof(*p->net.nat));
-	if (!p->net.nat)
+	p->net->nat = calloc(1, sizeof(*p->net->nat));
+	if (!p->net->nat)
 		return APUS_ENOMEM;
-	apus_mutex_init(&p->net.nat->lock, PTHREAD_MUTEX_NORMAL);
+	apus_mutex_init(&p->net->nat->lock, PTHREAD_MUTEX_NORMAL);
 	return 0;
 }
 
 void apus_ctl_nat_close(struct apus_participant *p)
 {
-	if (!p->net.nat)
+	if (!p->net->nat)
 		return;
-	pthread_mutex_destroy(&p->net.nat->lock);
-	free(p->net.nat->flows);
-	free(p->net.nat);
+	pthread_mutex_destroy(&p->net->nat->lock);
+	free(p->net->nat->flows);
+	free(p->net->nat);
 }
 
 static struct flow *find_flow(const struct apus_ctl_nat *n, const struct flow_key *key)
@@ -127,9 +127,9 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 
 	if (!is_named && !is_translated(p, peer))
 		return;
-	f = find_flow(p->net.nat, &key);
+	f = find_flow(p->net->nat, &key);
 	if (!f)
-		f = add_flow(p->net.nat, &key);
+		f = add_flow(p->net->nat, &key);
 	if (!f)
 		return;
 	if (is_named && !f->period_ns) {
@@ -145,7 +145,7 @@ void apus_ctl_nat_on_keepalive(struct apus_dp_worker *worker, const struct apus_
 			       uint16_t port, const struct apus_dp_addr *from)
 {
 	const struct apus_participant *p = worker->config.control_user;
-	struct apus_ctl_nat *n = p->net.nat;
+	struct apus_ctl_nat *n = p->net->nat;
 	bool is_first;
 
 	if (from->port == 0 || pthread_mutex_trylock(&n->lock) != 0)
@@ -182,7 +182,7 @@ static void learn(struct apus_participant *p, const struct arrival *a)
 
 	if (!peer || !apus_dp_addr_same_host(&peer->proof, &a->from) || !is_translated(p, peer))
 		return;
-	f = find_flow(p->net.nat, &a->key);
+	f = find_flow(p->net->nat, &a->key);
 	if (!f || f->public_port == a->from.port)
 		return;
 	f->public_port = a->from.port;
@@ -211,7 +211,7 @@ static void send_keepalive(struct flow *f, struct apus_dp_addr to, struct apus_m
 
 struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_nat *n = p->net.nat;
+	struct apus_ctl_nat *n = p->net->nat;
 
 	pthread_mutex_lock(&n->lock);
 	for (uint32_t i = 0; i < n->arrival_count; i++)

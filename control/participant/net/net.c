@@ -8,6 +8,7 @@
  * are chosen afresh. Ports and identities stay; so do matches and all their state.
  */
 #include "control/participant/net/feeds.h"
+#include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
 #include "wire/rtps/quirks.h"
 
@@ -25,7 +26,7 @@ static void take_interfaces(struct apus_participant *p, const struct apus_dp_net
 	memset(p->interfaces, 0, sizeof(p->interfaces));
 	memcpy(p->interfaces, found, count * sizeof(*found));
 	p->interface_count = count;
-	p->loopback_only = apus_dp_netif_all_loopback(p->interfaces, count);
+	p->net->loopback_only = apus_dp_netif_all_loopback(p->interfaces, count);
 }
 
 void apus_ctl_domain_policy(const struct apus_participant *p,
@@ -39,12 +40,12 @@ void apus_ctl_domain_policy(const struct apus_participant *p,
 	memset(policy, 0, sizeof(*policy));
 	for (size_t i = 0; i < p->interface_count; i++)
 		policy->own[policy->own_count++] = apus_dp_netif_addr(&p->interfaces[i]);
-	policy->loopback_only = p->loopback_only;
+	policy->loopback_only = p->net->loopback_only;
 	/* Nothing of the kernel's reaches a port of our own, nor the other way round. */
-	if (!p->loopback_only && !p->port)
+	if (!p->net->loopback_only && !p->net->port)
 		policy->own[policy->own_count++] = loopback;
 	policy->multicast = p->config.multicast == APUS_CTL_MULTICAST_ON;
-	policy->no_loopback = !p->config.addresses_loopback || p->port;
+	policy->no_loopback = !p->config.addresses_loopback || p->net->port;
 	policy->wildcard = p->config.addresses_wildcard;
 	policy->allow = p->config.allow;
 	policy->deny = p->config.deny;
@@ -71,8 +72,9 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 	if (rc != 0)
 		return rc;
 	take_interfaces(p, found, count);
-	p->bind_home = p->loopback_only && !is_automatic(p) && !p->net.unused.absent_count;
-	if (p->net.unused.absent_count)
+	p->net->bind_home =
+		p->net->loopback_only && !is_automatic(p) && !p->net->unused.absent_count;
+	if (p->net->unused.absent_count)
 		return 0; /* the address that is allowed may be of that interface */
 	apus_ctl_domain_policy(p, &policy);
 	for (uint32_t i = 0; i < policy.own_count; i++)
@@ -142,7 +144,8 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	add_own(p, p->workers[0]->config.queue->unicast_port, &r->default_unicast);
 	for (uint32_t i = 0; i < group_count; i++)
 		if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
-			add_locator(&r->metatraffic_multicast, groups[i], p->ports.meta_multicast);
+			add_locator(&r->metatraffic_multicast, groups[i],
+				    p->net->ports.meta_multicast);
 }
 
 void apus_ctl_domain_add_locators(const struct apus_participant *p, const struct apus_dp_worker *w,
@@ -233,11 +236,11 @@ void apus_ctl_domain_follow_net(struct apus_participant *p)
 	/* A link that was down and is up again looks the same, but what was sent meanwhile is lost: others
 	 * are told again, though not more often than at the start. */
 	if (same_interfaces(p, found, count) &&
-	    now.ns - p->net_told.ns < p->config.announce_burst_period_ns)
+	    now.ns - p->net->announced.ns < p->config.announce_burst_period_ns)
 		return;
-	p->net_told = now;
+	p->net->announced = now;
 	if (!same_interfaces(p, found, count))
-		apus_counter_add(&p->net_changes, 1);
+		apus_counter_add(&p->net->address_changes, 1);
 	leave_failed_links(p, found, count, now);
 	take_interfaces(p, found, count);
 	tell_queue(p, p->control);

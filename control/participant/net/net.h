@@ -9,14 +9,85 @@
 #include "control/participant/core/participant.h"
 #include "dataplane/io/backlog.h"
 
+/** The health of the two networks of send.paths = 2. */
+struct apus_ctl_path_counters {
+	struct apus_counter hosts_up[2], hosts_down[2], received[2], first[2], missed[2], lost;
+};
+
+/** The state of this folder. */
+struct apus_ctl_net {
+	struct apus_dp_netif_unused unused; /* as of the last lookup */
+	bool loopback_only;                 /* all interfaces are loopback at present */
+	bool bind_home;                     /* and will always be: sockets are bound to 127.0.0.1 */
+	struct apus_mono announced;         /* the last announcement for a change of interfaces */
+	struct apus_counter address_changes;
+	const struct apus_dp_plugin *plugin; /* NULL: the kernel's interfaces are used */
+	struct apus_dp_port *port;
+	struct apus_mono carrier_due; /* the next check of two DPDK ports; 0: there are none */
+	struct apus_dp_ports ports;
+	uint32_t participant_idx;
+
+	struct apus_ctl_resolver *resolver;
+	struct apus_ctl_bundler *bundler;              /* NULL until the first crowd */
+	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
+	struct apus_ctl_membership *memberships;
+	struct apus_ctl_mtu *mtu;     /* NULL: every host gets datagrams of one size */
+	struct apus_ctl_nat *nat;     /* constant while the workers run */
+	struct apus_ctl_paths *paths; /* NULL: samples go by unicast on one path */
+	struct apus_ctl_path_counters path_counters;
+};
+
+/* ---- net.c ---- */
+
+/** Looks interfaces up and begins to watch them. Errors of apus_dp_netif_lookup(), and
+ *  APUS_EINVAL if all their addresses are denied. */
+int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_bytes);
+/** What can be reached at present, and may be. */
+void apus_ctl_domain_policy(const struct apus_participant *p,
+			    struct apus_ctl_locator_policy *policy_out);
+/** Fills p->self from what is configured and where we are reachable now. */
+void apus_ctl_domain_make_self(struct apus_participant *p);
+/** Follows what has become of the interfaces, if anything. Under lock, no turn held. */
+void apus_ctl_domain_follow_net(struct apus_participant *p);
+/** Where an endpoint of this worker is reachable, if the participant's default does not say so already.
+ *  `reader` is NULL for a writer. */
+void apus_ctl_domain_add_locators(const struct apus_participant *p, const struct apus_dp_worker *w,
+				  const struct apus_reader *reader,
+				  struct apus_wire_endpoint_record *record);
+
 /* ---- relay.c ---- */
 
+/** Refuses settings of a worker process that have no effect on this participant. Returns 0 or
+ *  APUS_EINVAL. */
+int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, size_t why_bytes);
+/** Claims a participant index at the worker process, by opening both queues whose ports stand for it: `meta` and `user`
+ *  get ports and groups. As apus_dp_port_claim(); on failure nothing is open. */
+int apus_ctl_domain_claim_relayed(struct apus_participant *p, struct apus_dp_queue_config *meta,
+				  struct apus_dp_queue_config *user,
+				  struct apus_dp_queue *queues_out[2], char *why, size_t why_bytes);
+/** Interfaces as configured, of whoever has them. As apus_dp_netif_choose(); warns of absent ones. */
+int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_bytes,
+			   struct apus_dp_netif found_out[APUS_DP_NETIF_MAX], size_t *count_out);
+/** True if they may have changed since the last call. */
+bool apus_ctl_domain_net_changed(struct apus_participant *p);
 /** Warns of interfaces that cannot be used, if `found` differs from `*known`, and updates that. */
 void apus_ctl_domain_warn_of_interfaces(struct apus_dp_netif_unused *known,
 					const struct apus_dp_netif_unused *found, uint32_t max);
 
 /* ---- port.c ---- */
 
+/** What a port is opened with. Its texts are those of `config`. */
+struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_config *config);
+/** Opens the interface that the configuration names. Errors of apus_dp_plugin_load() and port_open(). */
+int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes);
+/** After all its queues are closed. Without a port: nothing. */
+void apus_ctl_domain_close_port(struct apus_participant *p);
+/** Chooses a participant index whose UDP ports are free on the port, and keeps them; no socket is bound. */
+int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t why_bytes,
+				  struct apus_dp_port_claim *claim_out);
+/** Opens a queue: of the port, of the worker process, or of the kernel's sockets. */
+int apus_ctl_domain_open_queue(struct apus_participant *p, const struct apus_dp_queue_config *q,
+			       char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
 /** Loads the plug-in and opens `first`, in a bond with the second port if there is one. */
 int apus_ctl_port_open(const struct apus_ctl_config *config,
 		       const struct apus_dp_port_config *first, char *why, size_t why_bytes,

@@ -7,7 +7,9 @@
  * token depends on the address and on a secret. So an echo validates the address, and shows that the
  * path works.
  */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/net/feeds.h"
+#include "control/participant/net/net.h"
 
 #include "base/fresh.h"
 #include "base/log.h"
@@ -117,7 +119,7 @@ static void choose_for_multicast(const struct apus_participant *p, const struct 
 
 const struct apus_dp_addr *apus_ctl_paths_own(const struct apus_participant *p, int path)
 {
-	const struct apus_ctl_paths *s = p->paths;
+	const struct apus_ctl_paths *s = p->net->paths;
 
 	return s && s->lanes && s->own[0].family && s->own[1].family ? &s->own[path] : NULL;
 }
@@ -140,7 +142,7 @@ static void send_probe(const struct apus_participant *p, const struct apus_dp_ad
 
 	apus_wire_begin(&builder, bytes, sizeof(bytes), &p->prefix);
 	(void)apus_wire_probe(&builder, probe);
-	(void)apus_dp_queue_tx(p->control_exit, &tx, 1);
+	(void)apus_dp_queue_tx(p->builtin->control_exit, &tx, 1);
 }
 
 static void note_echo(struct apus_ctl_paths *s, struct host *h, int k)
@@ -160,7 +162,7 @@ static void on_probe(void *user, const struct apus_dp_addr *from,
 		     const struct apus_wire_probe *probe)
 {
 	struct apus_participant *p = user;
-	struct apus_ctl_paths *s = p->paths;
+	struct apus_ctl_paths *s = p->net->paths;
 
 	if (!probe->is_echo && apus_ctl_locators_allowed(apus_ctl_graph_policy(p->graph), from))
 		send_probe(p, from,
@@ -180,8 +182,8 @@ static bool pair_addresses(const struct apus_participant *p,
 
 	for (uint32_t i = 0; i < count * count; i++) {
 		const struct apus_dp_addr *a = &all[i / count].addr, *b = &all[i % count].addr;
-		const uint32_t score = 1 + apus_ctl_shared_bits(a, &p->paths->own[0]) +
-				       apus_ctl_shared_bits(b, &p->paths->own[1]);
+		const uint32_t score = 1 + apus_ctl_shared_bits(a, &p->net->paths->own[0]) +
+				       apus_ctl_shared_bits(b, &p->net->paths->own[1]);
 
 		if (score <= best || apus_dp_addr_same_host(a, b))
 			continue;
@@ -195,7 +197,7 @@ static bool pair_addresses(const struct apus_participant *p,
 static void probe_host(const struct apus_participant *p, const struct apus_dp_addr pair[2],
 		       bool is_due)
 {
-	struct apus_ctl_paths *s = p->paths;
+	struct apus_ctl_paths *s = p->net->paths;
 	struct host *h = s->hosts;
 
 	while (h < s->hosts + s->host_count && !(apus_dp_addr_same_host(&h->addrs[0], &pair[0]) &&
@@ -282,8 +284,8 @@ static void count_hosts(struct apus_participant *p, const struct apus_ctl_paths 
 		else
 			up += h->is_valid[k];
 	}
-	set_counter(&p->path_counters.hosts_up[k], up);
-	set_counter(&p->path_counters.hosts_down[k], down);
+	set_counter(&p->net->path_counters.hosts_up[k], up);
+	set_counter(&p->net->path_counters.hosts_down[k], down);
 }
 
 static void collect(struct apus_counter *counter, uint64_t *count)
@@ -294,7 +296,7 @@ static void collect(struct apus_counter *counter, uint64_t *count)
 
 static void tell_workers(struct apus_participant *p, struct apus_ctl_paths *s)
 {
-	struct apus_ctl_path_counters *c = &p->path_counters;
+	struct apus_ctl_path_counters *c = &p->net->path_counters;
 	struct apus_dp_twin *table = s->tables[s->table_idx ^= 1];
 	const uint32_t count = make_table(s, table);
 
@@ -323,7 +325,7 @@ static void tell_workers(struct apus_participant *p, struct apus_ctl_paths *s)
 struct apus_mono apus_ctl_paths_turn(struct apus_participant *p, struct apus_mono now)
 {
 	const uint64_t changes = apus_ctl_discovery_validations(p->discovery) + 1;
-	struct apus_ctl_paths *s = p->paths;
+	struct apus_ctl_paths *s = p->net->paths;
 	bool is_due;
 
 	if (!s)
@@ -347,8 +349,8 @@ struct apus_mono apus_ctl_paths_turn(struct apus_participant *p, struct apus_mon
 
 void apus_ctl_paths_follow(struct apus_participant *p, struct apus_mono now)
 {
-	if (p->paths)
-		p->paths->changes_seen = 0;
+	if (p->net->paths)
+		p->net->paths->changes_seen = 0;
 	(void)apus_ctl_paths_turn(p, now);
 }
 
@@ -408,7 +410,7 @@ int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes)
 	p->control->config.probe = on_probe;
 	if (p->config.send_paths == 1 && p->config.multicast != APUS_CTL_MULTICAST_ON)
 		return 0;
-	s = p->paths = apus_fresh_alloc(1, sizeof(*s));
+	s = p->net->paths = apus_fresh_alloc(1, sizeof(*s));
 	rc = s ? name_interfaces(p, s, why, why_bytes) : APUS_ENOMEM;
 	if (rc != 0)
 		return rc;
@@ -431,7 +433,8 @@ int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes)
 
 void apus_ctl_paths_close(struct apus_participant *p)
 {
-	if (p->paths)
-		apus_fresh_free(p->paths->lanes, p->worker_count + 1, sizeof(*p->paths->lanes));
-	apus_fresh_free(p->paths, 1, sizeof(*p->paths));
+	if (p->net->paths)
+		apus_fresh_free(p->net->paths->lanes, p->worker_count + 1,
+				sizeof(*p->net->paths->lanes));
+	apus_fresh_free(p->net->paths, 1, sizeof(*p->net->paths));
 }

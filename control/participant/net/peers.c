@@ -142,13 +142,13 @@ static void *resolver_main(void *argument)
 
 void apus_ctl_peers_close(struct apus_participant *p)
 {
-	struct apus_ctl_resolver *r = p->net.resolver;
+	struct apus_ctl_resolver *r = p->net->resolver;
 	pthread_t thread;
 	bool is_abandoned;
 
 	if (!r)
 		return;
-	p->net.resolver = NULL;
+	p->net->resolver = NULL;
 	pthread_mutex_lock(&r->lock);
 	r->stop = true;
 	is_abandoned = r->is_resolving;
@@ -200,7 +200,7 @@ static bool check(const struct apus_participant *p, const struct name *name, cha
 /* A server keeps its address while its name has it. Two names of one host give one server. */
 static void choose_server(const struct apus_participant *p, struct name *name)
 {
-	const struct name *names = p->net.resolver->names;
+	const struct name *names = p->net->resolver->names;
 
 	if (name->used.family && has_host(&name->found, &name->used))
 		return;
@@ -220,7 +220,7 @@ static void choose_server(const struct apus_participant *p, struct name *name)
 /* Returns the addresses to announce to, or NULL without memory. */
 static struct apus_dp_addr *list_peers(const struct apus_participant *p, uint32_t *count_out)
 {
-	const struct name *names = p->net.resolver->names + p->config.server_count;
+	const struct name *names = p->net->resolver->names + p->config.server_count;
 	const uint32_t ports = p->config.peers_max_index + 1;
 	struct apus_dp_addr *addrs;
 	size_t capacity = 1;
@@ -295,16 +295,16 @@ static void warn_of_index(const struct apus_participant *p)
 
 	for (uint32_t i = 0; i < c->peer_count; i++)
 		is_sought |= c->peer[i].port == 0;
-	if (!is_sought || p->participant_idx <= c->peers_max_index)
+	if (!is_sought || p->net->participant_idx <= c->peers_max_index)
 		return;
-	if (p->participant_idx > APUS_DP_PARTICIPANT_IDX_MAX)
+	if (p->net->participant_idx > APUS_DP_PARTICIPANT_IDX_MAX)
 		apus_warn(
 			"all %d participant indexes of this host are taken, so programs that name the host in `peers` do not find this participant; use multicast or another domain",
 			APUS_DP_PARTICIPANT_IDX_MAX + 1);
 	else
 		apus_warn(
 			"participant index %u is above peers.max_index (%u), so programs that name this host in `peers` without a port do not find this participant; raise that setting on all hosts",
-			p->participant_idx, c->peers_max_index);
+			p->net->participant_idx, c->peers_max_index);
 }
 
 int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **peers_out,
@@ -312,7 +312,7 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 			   struct apus_dp_addr servers_out[APUS_CTL_SERVERS_MAX],
 			   uint32_t *server_count_out, char *why, size_t why_bytes)
 {
-	struct apus_ctl_resolver *r = p->net.resolver = create(p);
+	struct apus_ctl_resolver *r = p->net->resolver = create(p);
 	bool has_names = false;
 	int rc;
 
@@ -347,7 +347,7 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 
 static void apply(struct apus_participant *p, uint32_t idx)
 {
-	struct name *name = &p->net.resolver->names[idx];
+	struct name *name = &p->net->resolver->names[idx];
 	char why[APUS_CTL_HOST_BYTES + 64];
 
 	if (name->is_server) {
@@ -370,7 +370,7 @@ static void apply(struct apus_participant *p, uint32_t idx)
 
 void apus_ctl_peers_follow(struct apus_participant *p)
 {
-	struct apus_ctl_resolver *r = p->net.resolver;
+	struct apus_ctl_resolver *r = p->net->resolver;
 
 	pthread_mutex_lock(&r->lock);
 	for (uint32_t i = 0; i < r->count; i++)
@@ -381,7 +381,7 @@ void apus_ctl_peers_follow(struct apus_participant *p)
 
 bool apus_ctl_peers_include(const struct apus_participant *p, const struct apus_dp_addr *host)
 {
-	struct apus_ctl_resolver *r = p->net.resolver;
+	struct apus_ctl_resolver *r = p->net->resolver;
 	bool is_named = false;
 
 	pthread_mutex_lock(&r->lock);
@@ -393,7 +393,7 @@ bool apus_ctl_peers_include(const struct apus_participant *p, const struct apus_
 
 const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx)
 {
-	struct apus_ctl_resolver *r = p->net.resolver;
+	struct apus_ctl_resolver *r = p->net->resolver;
 	const char *host = NULL;
 
 	pthread_mutex_lock(&r->lock);

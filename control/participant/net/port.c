@@ -57,14 +57,15 @@ int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_
 {
 	const struct apus_dp_port_config config = apus_ctl_domain_port_config(&p->config);
 
-	return apus_ctl_port_open(&p->config, &config, why, why_bytes, &p->plugin, &p->port);
+	return apus_ctl_port_open(&p->config, &config, why, why_bytes, &p->net->plugin,
+				  &p->net->port);
 }
 
 void apus_ctl_domain_close_port(struct apus_participant *p)
 {
-	if (p->port)
-		p->plugin->port_close(p->port);
-	p->port = NULL;
+	if (p->net->port)
+		p->net->plugin->port_close(p->net->port);
+	p->net->port = NULL;
 }
 
 int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t why_bytes,
@@ -83,7 +84,7 @@ int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t 
 			break;
 		ports[0] = claim.ports.meta_unicast;
 		ports[1] = claim.ports.user_unicast;
-		if (p->plugin->port_reserve(p->port, ports, 2) == 0) {
+		if (p->net->plugin->port_reserve(p->net->port, ports, 2) == 0) {
 			*claim_out = claim;
 			return 0;
 		}
@@ -96,8 +97,8 @@ int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t 
 int apus_ctl_domain_open_queue(struct apus_participant *p, const struct apus_dp_queue_config *q,
 			       char *why, size_t why_bytes, struct apus_dp_queue **queue_out)
 {
-	if (p->port)
-		return p->plugin->queue_open(p->port, q, why, why_bytes, queue_out);
+	if (p->net->port)
+		return p->net->plugin->queue_open(p->net->port, q, why, why_bytes, queue_out);
 	if (p->config.transport == APUS_CTL_TRANSPORT_WORKER)
 		return apus_dp_relay_queue_open(q, p->config.relay_directory, p->config.relay_name,
 						why, why_bytes, queue_out);

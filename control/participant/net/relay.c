@@ -56,8 +56,9 @@ int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_byt
 	struct apus_dp_netif_unused unused;
 	int rc;
 
-	if (p->port)
-		return apus_dp_bond_interfaces(p->plugin, p->port, family, found, count_out);
+	if (p->net->port)
+		return apus_dp_bond_interfaces(p->net->plugin, p->net->port, family, found,
+					       count_out);
 	if (is_relayed(p))
 		return apus_dp_relay_lookup(p->config.relay_directory, p->config.relay_name, family,
 					    p->config.interfaces, why, why_bytes,
@@ -65,7 +66,7 @@ int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_byt
 	rc = apus_dp_netif_choose(family, p->config.interfaces, why, why_bytes, APUS_DP_NETIF_MAX,
 				  found, count_out, &unused);
 	if (rc == 0)
-		apus_ctl_domain_warn_of_interfaces(&p->net.unused, &unused, APUS_DP_NETIF_MAX);
+		apus_ctl_domain_warn_of_interfaces(&p->net->unused, &unused, APUS_DP_NETIF_MAX);
 	return rc;
 }
 
@@ -76,17 +77,17 @@ static bool has_carrier_changed(struct apus_participant *p)
 	struct apus_dp_netif found[2];
 	size_t count;
 
-	if (p->interface_count < 2 || apus_mono_before(now, p->net.carrier_due))
+	if (p->interface_count < 2 || apus_mono_before(now, p->net->carrier_due))
 		return false;
-	p->net.carrier_due = apus_mono_add(now, APUS_DP_BOND_CHECK_NS);
-	return apus_dp_bond_interfaces(p->plugin, p->port, apus_ctl_domain_family(p), found,
-				       &count) == 0 &&
+	p->net->carrier_due = apus_mono_add(now, APUS_DP_BOND_CHECK_NS);
+	return apus_dp_bond_interfaces(p->net->plugin, p->net->port, apus_ctl_domain_family(p),
+				       found, &count) == 0 &&
 	       memcmp(found, p->interfaces, sizeof(found)) != 0;
 }
 
 bool apus_ctl_domain_net_changed(struct apus_participant *p)
 {
-	if (p->port)
+	if (p->net->port)
 		return has_carrier_changed(p);
 	return is_relayed(p) ? apus_dp_relay_queue_changed(p->control->config.queue)
 			     : apus_dp_netwatch_changed(p->netwatch_fd);
@@ -121,15 +122,15 @@ int apus_ctl_domain_claim_relayed(struct apus_participant *p, struct apus_dp_que
 	int rc = APUS_EADDRINUSE;
 
 	for (uint32_t i = first; i <= last && rc == APUS_EADDRINUSE; i++) {
-		rc = apus_dp_ports_get(p->config.domain, i, &p->ports);
+		rc = apus_dp_ports_get(p->config.domain, i, &p->net->ports);
 		if (rc != 0)
 			break;
-		p->participant_idx = i;
+		p->net->participant_idx = i;
 		meta->group_count = user->group_count = 0;
 		if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
-			apus_ctl_domain_add_groups(p, meta, p->ports.meta_multicast);
-		meta->unicast_port = p->ports.meta_unicast;
-		user->unicast_port = p->ports.user_unicast;
+			apus_ctl_domain_add_groups(p, meta, p->net->ports.meta_multicast);
+		meta->unicast_port = p->net->ports.meta_unicast;
+		user->unicast_port = p->net->ports.user_unicast;
 		rc = open_pair(p, meta, user, queues, why, why_bytes);
 		for (int k = 0; !any && rc == APUS_EADDRINUSE && k < ATTEMPTS; k++) {
 			nanosleep(&(struct timespec){0, ATTEMPT_NS}, NULL);

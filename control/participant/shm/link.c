@@ -334,7 +334,7 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 		return NULL;
 	}
 	*why_out = APUS_SHM_POSSIBLE;
-	apus_counter_add(&p->shm_counters.links, 1);
+	apus_counter_add(&p->shm_status->counters.links, 1);
 	watch_listener(s, peer);
 	return peer;
 }
@@ -511,7 +511,7 @@ static bool serve(struct apus_participant *p, struct apus_ctl_shm_connection *c)
 		apus_shm_message_close(&raw);
 	}
 	if ((!good && !c->is_unanswerable) || rc == APUS_EENCODING)
-		apus_counter_add(&p->shm_counters.malformed, 1);
+		apus_counter_add(&p->shm_status->counters.malformed, 1);
 	return good && rc == 0;
 }
 
@@ -575,7 +575,7 @@ static void bury(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 	peer->pidfd = -1;
 	lose(p, peer);
 	if (!peer->left)
-		apus_counter_add(&p->shm_counters.deaths, 1);
+		apus_counter_add(&p->shm_status->counters.deaths, 1);
 	apus_dp_worker_take_turn(p->control);
 	apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &peer->prefix, apus_mono_now());
 	apus_dp_worker_end_turn(p->control);
@@ -758,17 +758,17 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 
 int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes)
 {
-	char *cause = p->net.shm_refusal;
+	char *cause = p->shm_status->refusal;
 	int rc;
 
 	if (p->config.shm != APUS_CTL_SHM_AUTO)
 		return p->config.shm == APUS_CTL_SHM_ON ? open_shm(p, why, why_bytes) : 0;
-	rc = open_shm(p, cause, sizeof(p->net.shm_refusal));
+	rc = open_shm(p, cause, sizeof(p->shm_status->refusal));
 	if (rc == 0)
 		return 0;
 	apus_ctl_domain_shm_close(p);
 	if (!cause[0])
-		snprintf(cause, sizeof(p->net.shm_refusal), "%s", apus_strerror(rc));
+		snprintf(cause, sizeof(p->shm_status->refusal), "%s", apus_strerror(rc));
 	apus_warn("shared memory is unavailable, so samples use the network: %s", cause);
 	return 0;
 }

@@ -119,11 +119,11 @@ static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
 
 static void count_fallback(struct apus_participant *p, const struct apus_ctl_match *match, int why)
 {
-	struct apus_counter *by_reason = counter_of(&p->shm_counters, why);
+	struct apus_counter *by_reason = counter_of(&p->shm_status->counters, why);
 
 	if (!by_reason)
 		return;
-	apus_counter_add(&p->shm_counters.fallbacks, 1);
+	apus_counter_add(&p->shm_status->counters.fallbacks, 1);
 	apus_counter_add(by_reason, 1);
 	if (apus_counter_get(by_reason) == 1)
 		apus_warn(
@@ -413,7 +413,7 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 		return;
 	}
 	r->state = APUS_CTL_SHM_READY;
-	apus_counter_add(&p->shm_counters.matches, 1);
+	apus_counter_add(&p->shm_status->counters.matches, 1);
 	mark_dirty(p, &r->writer);
 }
 
@@ -521,7 +521,7 @@ static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r
 	if (why != APUS_SHM_POSSIBLE)
 		return why;
 	r->state = APUS_CTL_SHM_READY;
-	apus_counter_add(&p->shm_counters.matches, 1);
+	apus_counter_add(&p->shm_status->counters.matches, 1);
 	return APUS_SHM_POSSIBLE;
 }
 
@@ -733,7 +733,7 @@ static void first_across(struct apus_participant *p, const struct apus_ctl_match
 		out->owner = writer->own->local.owner;
 		why = join(p, out, in, quota, reader->own->local.owner);
 		if (why == APUS_SHM_POSSIBLE) {
-			apus_counter_add(&p->shm_counters.matches, 1);
+			apus_counter_add(&p->shm_status->counters.matches, 1);
 			return;
 		}
 		apus_ctl_shm_free_route(p->shm, in);

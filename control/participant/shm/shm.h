@@ -12,6 +12,24 @@ struct apus_participant;
 struct apus_reader;
 struct apus_writer;
 
+/** What happened to matches through shared memory. */
+struct apus_ctl_shm_counters {
+	struct apus_counter links;   /**< participants of this host connected to */
+	struct apus_counter matches; /**< matches that took this route */
+	struct apus_counter
+		fallbacks; /**< matches with such a participant that go by the network, and by reason: */
+	struct apus_counter by_version, by_user, by_directory, by_unreachable, by_readers,
+		by_matches, by_size, by_memory, by_silent, by_refused;
+	struct apus_counter deaths;    /**< processes found dead */
+	struct apus_counter malformed; /**< connections closed for what they said */
+};
+
+/** The state of this folder that exists even while shared memory is off. */
+struct apus_ctl_shm_status {
+	struct apus_ctl_shm_counters counters;
+	char refusal[256]; /* why shared memory is unavailable; "": it is available */
+};
+
 /** Begins to listen, if configured. Returns 0, APUS_ENOMEM, APUS_EPERM (the directory), APUS_EIO … with a reason.
  *  With shm = auto it warns instead, returns 0 and leaves the participant without shared memory. */
 int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_bytes);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a participant tells about itself and its domain: reports, visits, counters. */
 #include "base/error.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
+#include "control/participant/net/net.h"
+#include "control/participant/status/status.h"
 
 #include "control/participant/shm/shm.h"
 #include "control/graph/visit.h"
@@ -101,8 +103,8 @@ static void report_shm(struct text *t, const struct apus_participant *p)
 
 	apus_ctl_domain_shm_state(p, &shm);
 	if (!shm.directory) {
-		line(t, "shm: off%s%s\n", p->net.shm_refusal[0] ? " because " : "",
-		     p->net.shm_refusal);
+		line(t, "shm: off%s%s\n", p->shm_status->refusal[0] ? " because " : "",
+		     p->shm_status->refusal);
 		return;
 	}
 	line(t, "shm: in %s with %u participants: %u matches written, %u read\n", shm.directory,
@@ -132,7 +134,7 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 		return APUS_ECLOSED;
 	text_out[0] = '\0';
 	pthread_mutex_lock(&p->lock);
-	line(&t, "domain: %u\nparticipant.index: %u\n", p->config.domain, p->participant_idx);
+	line(&t, "domain: %u\nparticipant.index: %u\n", p->config.domain, p->net->participant_idx);
 	for (size_t i = 0; i < p->interface_count; i++) {
 		const struct apus_dp_netif *n = &p->interfaces[i];
 		char address[INET6_ADDRSTRLEN];
@@ -142,7 +144,7 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 			       n->family == AF_INET6 ? n->ipv6 : n->ipv4, address, sizeof(address)),
 		     n->loopback ? " (loopback)" : "");
 	}
-	if (p->port && p->plugin->port_warning(p->port, warning, sizeof(warning)))
+	if (p->net->port && p->net->plugin->port_warning(p->net->port, warning, sizeof(warning)))
 		line(&t, "warning: %s\n", warning);
 	report_outages(&t, p);
 	line(&t, "metatraffic: port %u\n", p->control->config.queue->unicast_port);
@@ -300,41 +302,50 @@ static const struct named type_counters[] = {
 	COUNTER(apus_ctl_types_counters, given_up, "types.given_up"),
 };
 
-static const struct named domain_counters[] = {
-	COUNTER(apus_participant, type_counters.asked, "types.asked"),
-	COUNTER(apus_participant, type_counters.answered, "types.answered"),
-	COUNTER(apus_participant, type_counters.withheld, "types.withheld"),
-	COUNTER(apus_participant, malformed_records, "discovery.malformed"),
-	COUNTER(apus_participant, net_changes, "discovery.address_changes"),
-	COUNTER(apus_participant, path_counters.hosts_up[0], "path.1.hosts_up"),
-	COUNTER(apus_participant, path_counters.hosts_down[0], "path.1.hosts_down"),
-	COUNTER(apus_participant, path_counters.received[0], "path.1.received"),
-	COUNTER(apus_participant, path_counters.first[0], "path.1.first"),
-	COUNTER(apus_participant, path_counters.missed[0], "path.1.missed"),
-	COUNTER(apus_participant, path_counters.hosts_up[1], "path.2.hosts_up"),
-	COUNTER(apus_participant, path_counters.hosts_down[1], "path.2.hosts_down"),
-	COUNTER(apus_participant, path_counters.received[1], "path.2.received"),
-	COUNTER(apus_participant, path_counters.first[1], "path.2.first"),
-	COUNTER(apus_participant, path_counters.missed[1], "path.2.missed"),
-	COUNTER(apus_participant, path_counters.lost, "path.lost"),
+static const struct named builtin_counters[] = {
+	COUNTER(apus_ctl_builtins, type_counters.asked, "types.asked"),
+	COUNTER(apus_ctl_builtins, type_counters.answered, "types.answered"),
+	COUNTER(apus_ctl_builtins, type_counters.withheld, "types.withheld"),
+	COUNTER(apus_ctl_builtins, malformed_records, "discovery.malformed"),
+};
+
+static const struct named net_counters[] = {
+	COUNTER(apus_ctl_net, address_changes, "discovery.address_changes"),
+	COUNTER(apus_ctl_net, path_counters.hosts_up[0], "path.1.hosts_up"),
+	COUNTER(apus_ctl_net, path_counters.hosts_down[0], "path.1.hosts_down"),
+	COUNTER(apus_ctl_net, path_counters.received[0], "path.1.received"),
+	COUNTER(apus_ctl_net, path_counters.first[0], "path.1.first"),
+	COUNTER(apus_ctl_net, path_counters.missed[0], "path.1.missed"),
+	COUNTER(apus_ctl_net, path_counters.hosts_up[1], "path.2.hosts_up"),
+	COUNTER(apus_ctl_net, path_counters.hosts_down[1], "path.2.hosts_down"),
+	COUNTER(apus_ctl_net, path_counters.received[1], "path.2.received"),
+	COUNTER(apus_ctl_net, path_counters.first[1], "path.2.first"),
+	COUNTER(apus_ctl_net, path_counters.missed[1], "path.2.missed"),
+	COUNTER(apus_ctl_net, path_counters.lost, "path.lost"),
+};
+
+static const struct named memory_counters[] = {
 	COUNTER(apus_participant, budget.used_bytes, "memory.used_bytes"),
 	COUNTER(apus_participant, budget.growths, "memory.growths"),
 	COUNTER(apus_participant, budget.refusals, "memory.refusals"),
-	COUNTER(apus_participant, shm_counters.links, "shm.links"),
-	COUNTER(apus_participant, shm_counters.matches, "shm.matches"),
-	COUNTER(apus_participant, shm_counters.fallbacks, "shm.fallbacks"),
-	COUNTER(apus_participant, shm_counters.by_version, "shm.fallbacks.version"),
-	COUNTER(apus_participant, shm_counters.by_user, "shm.fallbacks.user"),
-	COUNTER(apus_participant, shm_counters.by_directory, "shm.fallbacks.directory"),
-	COUNTER(apus_participant, shm_counters.by_unreachable, "shm.fallbacks.unreachable"),
-	COUNTER(apus_participant, shm_counters.by_readers, "shm.fallbacks.readers"),
-	COUNTER(apus_participant, shm_counters.by_matches, "shm.fallbacks.matches"),
-	COUNTER(apus_participant, shm_counters.by_size, "shm.fallbacks.size"),
-	COUNTER(apus_participant, shm_counters.by_memory, "shm.fallbacks.memory"),
-	COUNTER(apus_participant, shm_counters.by_silent, "shm.fallbacks.silent"),
-	COUNTER(apus_participant, shm_counters.by_refused, "shm.fallbacks.refused"),
-	COUNTER(apus_participant, shm_counters.deaths, "shm.deaths"),
-	COUNTER(apus_participant, shm_counters.malformed, "shm.malformed"),
+};
+
+static const struct named shm_counters[] = {
+	COUNTER(apus_ctl_shm_counters, links, "shm.links"),
+	COUNTER(apus_ctl_shm_counters, matches, "shm.matches"),
+	COUNTER(apus_ctl_shm_counters, fallbacks, "shm.fallbacks"),
+	COUNTER(apus_ctl_shm_counters, by_version, "shm.fallbacks.version"),
+	COUNTER(apus_ctl_shm_counters, by_user, "shm.fallbacks.user"),
+	COUNTER(apus_ctl_shm_counters, by_directory, "shm.fallbacks.directory"),
+	COUNTER(apus_ctl_shm_counters, by_unreachable, "shm.fallbacks.unreachable"),
+	COUNTER(apus_ctl_shm_counters, by_readers, "shm.fallbacks.readers"),
+	COUNTER(apus_ctl_shm_counters, by_matches, "shm.fallbacks.matches"),
+	COUNTER(apus_ctl_shm_counters, by_size, "shm.fallbacks.size"),
+	COUNTER(apus_ctl_shm_counters, by_memory, "shm.fallbacks.memory"),
+	COUNTER(apus_ctl_shm_counters, by_silent, "shm.fallbacks.silent"),
+	COUNTER(apus_ctl_shm_counters, by_refused, "shm.fallbacks.refused"),
+	COUNTER(apus_ctl_shm_counters, deaths, "shm.deaths"),
+	COUNTER(apus_ctl_shm_counters, malformed, "shm.malformed"),
 };
 
 static const struct named reader_counters[] = {
@@ -501,14 +512,20 @@ int apus_visit_stats(struct apus_participant *participant,
 	n += REPORT(discovery_counters, &one, 1);
 	one = apus_ctl_publisher_counters(p->publisher);
 	n += REPORT(publisher_counters, &one, 1);
-	one = apus_ctl_types_counters(p->types);
+	one = apus_ctl_types_counters(p->builtin->types);
 	n += REPORT(type_counters, &one, 1);
 	if (p->security)
-		p->security_ops->count(p->security, &security);
+		p->builtin->security_ops->count(p->security, &security);
 	one = &security;
 	n += REPORT(security_counters, &one, 1);
+	one = p->builtin;
+	n += REPORT(builtin_counters, &one, 1);
+	one = p->net;
+	n += REPORT(net_counters, &one, 1);
 	one = p;
-	n += REPORT(domain_counters, &one, 1);
+	n += REPORT(memory_counters, &one, 1);
+	one = &p->shm_status->counters;
+	n += REPORT(shm_counters, &one, 1);
 	if (p->control->config.queue->kind == APUS_DP_QUEUE_WORKER) {
 		visit(
 			&(struct apus_stat){
@@ -517,7 +534,7 @@ int apus_visit_stats(struct apus_participant *participant,
 			user);
 		n++;
 	}
-	return n + apus_ctl_domain_visit_port(p->plugin, p->port, visit, user);
+	return n + apus_ctl_domain_visit_port(p->net->plugin, p->net->port, visit, user);
 }
 
 int apus_ctl_domain_visit_reader(struct apus_reader *reader, visit_fn *visit, void *user)

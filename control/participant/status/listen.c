@@ -7,7 +7,7 @@
  * and callbacks run with nothing else held. A worker whose callbacks would have to wait for another's goes to
  * sleep, and is woken by whoever gives the lock up.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/status/status.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -110,8 +110,8 @@ static void unlock(struct apus_participant *p)
 {
 	uint64_t missed;
 
-	pthread_mutex_unlock(&p->listen_lock);
-	missed = atomic_exchange(&p->listen_missed, 0); /* M1, seq_cst */
+	pthread_mutex_unlock(&p->status->listen_lock);
+	missed = atomic_exchange(&p->status->listen_missed, 0); /* M1, seq_cst */
 	for (uint32_t i = 0; missed; i++, missed >>= 1)
 		if (missed & 1)
 			apus_dp_worker_wake(p->workers[i]);
@@ -129,10 +129,10 @@ static uint64_t worker_bit(const struct apus_participant *p, const struct apus_d
 /* The lock, or false: the worker will be woken. */
 static bool try_lock(struct apus_participant *p, struct apus_dp_worker *worker)
 {
-	if (pthread_mutex_trylock(&p->listen_lock) == 0)
+	if (pthread_mutex_trylock(&p->status->listen_lock) == 0)
 		return true;
-	atomic_fetch_or(&p->listen_missed, worker_bit(p, worker)); /* M2, seq_cst */
-	return pthread_mutex_trylock(&p->listen_lock) == 0;
+	atomic_fetch_or(&p->status->listen_missed, worker_bit(p, worker)); /* M2, seq_cst */
+	return pthread_mutex_trylock(&p->status->listen_lock) == 0;
 }
 
 /* --- masks ---------------------------------------------------------------------------------------- */
@@ -164,7 +164,8 @@ static uint32_t mask_of(const struct apus_listener *l, bool is_writer)
 
 static struct apus_dp_target *target_of(struct apus_participant *p, const struct apus_listener *l)
 {
-	return l->on == APUS_LISTEN_WORKER ? &p->workers[l->worker_idx]->listeners : &p->dispatch;
+	return l->on == APUS_LISTEN_WORKER ? &p->workers[l->worker_idx]->listeners
+					   : &p->status->dispatch;
 }
 
 static bool is_sound(const struct apus_participant *p, const struct apus_listener *l)
@@ -200,12 +201,12 @@ static void begin_watch(struct apus_dp_listening *l, struct apus_dp_watch *w,
 static void apply(struct apus_participant *p, struct apus_dp_listening *l)
 {
 	uint32_t own = mask_of(&l->listener, l->is_writer);
-	uint32_t inherited = mask_of(&p->listener, l->is_writer) & ~own;
+	uint32_t inherited = mask_of(&p->status->listener, l->is_writer) & ~own;
 
 	end_watch(l, &l->own);
 	end_watch(l, &l->inherited);
 	begin_watch(l, &l->own, target_of(p, &l->listener), own);
-	begin_watch(l, &l->inherited, target_of(p, &p->listener), inherited);
+	begin_watch(l, &l->inherited, target_of(p, &p->status->listener), inherited);
 }
 
 /* Endpoints have one as soon as somebody listens, to them or to all. NULL without memory. Under the listeners'
@@ -219,11 +220,11 @@ static struct apus_dp_listening *join(struct apus_participant *p, struct apus_dp
 	l = calloc(1, sizeof(*l));
 	if (!l)
 		return NULL;
-	l->next = p->listenings;
-	l->link = &p->listenings;
+	l->next = p->status->listenings;
+	l->link = &p->status->listenings;
 	if (l->next)
 		l->next->link = &l->next;
-	p->listenings = l;
+	p->status->listenings = l;
 	*of = l;
 	return l;
 }
@@ -285,7 +286,7 @@ int apus_writer_set_listener(struct apus_writer *writer, const struct apus_liste
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	p = writer->participant;
-	pthread_mutex_lock(&p->listen_lock);
+	pthread_mutex_lock(&p->status->listen_lock);
 	l = listener ? join_writer(writer) : writer->listening;
 	if (l)
 		replace_listener(p, l, listener);
@@ -304,7 +305,7 @@ int apus_reader_set_listener(struct apus_reader *reader, const struct apus_liste
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	p = reader->participant;
-	pthread_mutex_lock(&p->listen_lock);
+	pthread_mutex_lock(&p->status->listen_lock);
 	l = listener ? join_reader(reader) : reader->listening;
 	if (l)
 		replace_listener(p, l, listener);
@@ -322,11 +323,11 @@ int apus_participant_set_listener(struct apus_participant *participant,
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
-	pthread_mutex_lock(&p->listen_lock);
+	pthread_mutex_lock(&p->status->listen_lock);
 	joined = !listener || !hears_anything(listener) || join_all(p);
 	if (joined) {
-		p->listener = listener ? *listener : (struct apus_listener){0};
-		for (struct apus_dp_listening *l = p->listenings; l; l = l->next)
+		p->status->listener = listener ? *listener : (struct apus_listener){0};
+		for (struct apus_dp_listening *l = p->status->listenings; l; l = l->next)
 			apply(p, l);
 	}
 	unlock(p);
@@ -339,8 +340,8 @@ int apus_ctl_domain_listen_begin(struct apus_writer *w, struct apus_reader *r)
 	struct apus_dp_listening *l = NULL;
 	bool heard;
 
-	pthread_mutex_lock(&p->listen_lock);
-	heard = hears_anything(&p->listener);
+	pthread_mutex_lock(&p->status->listen_lock);
+	heard = hears_anything(&p->status->listener);
 	if (heard)
 		l = w ? join_writer(w) : join_reader(r);
 	if (l)
@@ -354,7 +355,7 @@ void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_liste
 {
 	struct apus_dp_listening *l;
 
-	pthread_mutex_lock(&p->listen_lock);
+	pthread_mutex_lock(&p->status->listen_lock);
 	l = *of;
 	*of = NULL;
 	*deaf = true;
@@ -364,8 +365,8 @@ void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_liste
 		*l->link = l->next;
 		if (l->next)
 			l->next->link = l->link;
-		if (p->listen_current == l)
-			p->listen_current = NULL;
+		if (p->status->listen_current == l)
+			p->status->listen_current = NULL;
 	}
 	unlock(p);
 	free(l);
@@ -375,14 +376,14 @@ void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_liste
 
 /* One callback, if the listener has it, the watch is for it, and something changed. False: the entity is gone
  * or its listener was replaced. */
-#define CALL(field, bit, observe, ...)                  \
-	do {                                            \
-		if ((mask & (bit)) && observe > 0) {    \
-			c->field(__VA_ARGS__, c->user); \
-			(*calls)++;                     \
-			if (p->listen_current != l)     \
-				return;                 \
-		}                                       \
+#define CALL(field, bit, observe, ...)                      \
+	do {                                                \
+		if ((mask & (bit)) && observe > 0) {        \
+			c->field(__VA_ARGS__, c->user);     \
+			(*calls)++;                         \
+			if (p->status->listen_current != l) \
+				return;                     \
+		}                                           \
 	} while (0)
 
 static void call_writer(struct apus_participant *p, struct apus_dp_listening *l,
@@ -450,14 +451,14 @@ static int run(struct apus_participant *p, struct apus_dp_target *target)
 	while ((w = apus_dp_target_next(target))) {
 		struct apus_dp_listening *l = w->owner;
 		/* A copy: the callback may replace its own listener. */
-		struct apus_listener c = w == &l->own ? l->listener : p->listener;
+		struct apus_listener c = w == &l->own ? l->listener : p->status->listener;
 
-		p->listen_current = l;
+		p->status->listen_current = l;
 		if (l->is_writer)
 			call_writer(p, l, &c, w->mask, &calls);
 		else
 			call_reader(p, l, &c, w->mask, &calls);
-		p->listen_current = NULL;
+		p->status->listen_current = NULL;
 	}
 	return calls;
 }
@@ -471,13 +472,13 @@ void apus_ctl_domain_listen(void *user, struct apus_dp_worker *worker)
 		worker->listen_missed = !locked;
 	if (!locked)
 		return; /* another thread is calling */
-	if (p->listen_depth == 0) {
-		p->listen_depth = 1;
+	if (p->status->listen_depth == 0) {
+		p->status->listen_depth = 1;
 		run(p, &worker->listeners);
-		p->listen_depth = 0;
+		p->status->listen_depth = 0;
 	} else {
 		/* Inside a callback of its own: again when that has returned. M2. */
-		atomic_fetch_or(&p->listen_missed, worker_bit(p, worker));
+		atomic_fetch_or(&p->status->listen_missed, worker_bit(p, worker));
 	}
 	unlock(p);
 }
@@ -491,12 +492,12 @@ int apus_participant_dispatch(struct apus_participant *participant)
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
-	pthread_mutex_lock(&p->listen_lock);
-	if (p->listen_depth == 0) {
-		p->listen_depth = 1;
-		apus_dp_target_lower(&p->dispatch);
-		calls = run(p, &p->dispatch);
-		p->listen_depth = 0;
+	pthread_mutex_lock(&p->status->listen_lock);
+	if (p->status->listen_depth == 0) {
+		p->status->listen_depth = 1;
+		apus_dp_target_lower(&p->status->dispatch);
+		calls = run(p, &p->status->dispatch);
+		p->status->listen_depth = 0;
 	}
 	unlock(p);
 	return calls;
@@ -511,10 +512,10 @@ int apus_participant_fd(struct apus_participant *participant)
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
 	/* seq_cst: before the look, as watch.h wants it. */
-	atomic_store(&p->dispatch.interest, 1);
-	if (apus_dp_target_is_pending(&p->dispatch))
-		apus_dp_target_raise(&p->dispatch);
-	return p->dispatch.fd;
+	atomic_store(&p->status->dispatch.interest, 1);
+	if (apus_dp_target_is_pending(&p->status->dispatch))
+		apus_dp_target_raise(&p->status->dispatch);
+	return p->status->dispatch.fd;
 }
 
 bool apus_ctl_domain_is_calling(struct apus_participant *p)
@@ -522,8 +523,8 @@ bool apus_ctl_domain_is_calling(struct apus_participant *p)
 	bool is;
 
 	/* Another thread's callback ends first; what is left is ours. */
-	pthread_mutex_lock(&p->listen_lock);
-	is = p->listen_depth > 0;
+	pthread_mutex_lock(&p->status->listen_lock);
+	is = p->status->listen_depth > 0;
 	unlock(p);
 	return is;
 }
@@ -534,14 +535,14 @@ int apus_ctl_domain_listen_open(struct apus_participant *p)
 {
 	int fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 
-	apus_dp_target_init(&p->dispatch, fd);
-	apus_mutex_init(&p->listen_lock, PTHREAD_MUTEX_RECURSIVE);
+	apus_dp_target_init(&p->status->dispatch, fd);
+	apus_mutex_init(&p->status->listen_lock, PTHREAD_MUTEX_RECURSIVE);
 	return fd < 0 ? APUS_EIO : 0;
 }
 
 void apus_ctl_domain_listen_close(struct apus_participant *p)
 {
-	if (p->dispatch.fd >= 0)
-		close(p->dispatch.fd);
-	pthread_mutex_destroy(&p->listen_lock);
+	if (p->status->dispatch.fd >= 0)
+		close(p->status->dispatch.fd);
+	pthread_mutex_destroy(&p->status->listen_lock);
 }

@@ -10,7 +10,7 @@
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
 #include "base/error.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"
 
 #include "dataplane/api/observe.h"
@@ -394,16 +394,16 @@ int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why
 	apus_ctl_stats_socket_open(p);
 	if (p->config.stats_file[0] == '\0')
 		return 0;
-	return apus_ctl_stats_keep(p->config.stats_file, row_max, why, why_bytes, &p->stats,
-				   &p->stats_keeper);
+	return apus_ctl_stats_keep(p->config.stats_file, row_max, why, why_bytes, &p->status->stats,
+				   &p->status->stats_keeper);
 }
 
 void apus_ctl_domain_stats_close(struct apus_participant *p)
 {
 	apus_ctl_stats_socket_close(p);
-	apus_ctl_stats_drop(p->stats, p->stats_keeper);
-	p->stats_keeper = NULL;
-	p->stats = NULL;
+	apus_ctl_stats_drop(p->status->stats, p->status->stats_keeper);
+	p->status->stats_keeper = NULL;
+	p->status->stats = NULL;
 }
 
 /* A file that others have cut short, or made longer, gets its size back: no reader takes it otherwise. */
@@ -458,15 +458,15 @@ static uint32_t reserve_rows(struct apus_participant *p)
 	uint32_t own_rows = count_rows(p, &matches), wanted, spare;
 
 	wanted = own_rows + (matches < most ? (uint32_t)matches : most);
-	if (wanted > p->stats->row_max) {
+	if (wanted > p->status->stats->row_max) {
 		const uint32_t row_max = wanted + wanted / 2;
-		const size_t bytes = (row_max - p->stats->row_max) * sizeof(struct row);
+		const size_t bytes = (row_max - p->status->stats->row_max) * sizeof(struct row);
 
 		if (apus_budget_charge(&p->budget, bytes) &&
-		    !extend(p->stats_keeper, &p->stats, row_max))
+		    !extend(p->status->stats_keeper, &p->status->stats, row_max))
 			apus_budget_refund(&p->budget, bytes);
 	}
-	spare = p->stats->row_max > own_rows ? p->stats->row_max - own_rows : 0;
+	spare = p->status->stats->row_max > own_rows ? p->status->stats->row_max - own_rows : 0;
 	return spare < most ? spare : most;
 }
 
@@ -530,12 +530,12 @@ static struct row *begin_row(struct apus_ctl_stats_file *f, uint32_t kind,
 static struct row *begin_match(struct apus_participant *p, uint32_t kind,
 			       const struct apus_guid *guid, const char *topic)
 {
-	if (p->stats_matches == 0) {
-		p->stats_unshown++;
+	if (p->status->stats_matches == 0) {
+		p->status->stats_unshown++;
 		return NULL;
 	}
-	p->stats_matches--;
-	return begin_row(p->stats, kind, guid, topic, 1);
+	p->status->stats_matches--;
+	return begin_row(p->status->stats, kind, guid, topic, 1);
 }
 
 /* Samples in flight are no problem, so `behind` counts only if it reaches back to an overdue one. */
@@ -597,7 +597,8 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w)
 	uint32_t last;
 
 	apus_dp_board_mine(&w->board, &graph);
-	r = begin_row(p->stats, APUS_STATS_WRITER, &w->dp->config.guid, w->topic, graph.current);
+	r = begin_row(p->status->stats, APUS_STATS_WRITER, &w->dp->config.guid, w->topic,
+		      graph.current);
 
 	if (!r)
 		return;
@@ -616,7 +617,8 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w)
 	put_matched_readers(p, w);
 	apus_dp_worker_end_turn(w->worker);
 	/* A reader that the writer has given up no longer counts as behind, and is still a problem. */
-	for (const struct row *match = r + 1; match < p->stats->rows + p->stats->row_count; match++)
+	for (const struct row *match = r + 1;
+	     match < p->status->stats->rows + p->status->stats->row_count; match++)
 		r->flags |= match->flags;
 }
 
@@ -630,7 +632,8 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 	apus_instance last;
 
 	apus_dp_board_mine(&rd->board, &graph);
-	r = begin_row(p->stats, APUS_STATS_READER, &rd->dp->config.guid, rd->topic, graph.current);
+	r = begin_row(p->status->stats, APUS_STATS_READER, &rd->dp->config.guid, rd->topic,
+		      graph.current);
 
 	if (!r)
 		return;
@@ -669,15 +672,15 @@ static void put_participant_stat(const struct apus_stat *stat, void *user)
 	put(&f->rows[f->row_count - 1], stat->name, stat->value);
 }
 
-/* Fills p->stats, with up to p->stats_matches rows of matches. */
+/* Fills p->status->stats, with up to p->status->stats_matches rows of matches. */
 static void put_all(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_stats_file *f = p->stats;
+	struct apus_ctl_stats_file *f = p->status->stats;
 	struct apus_guid self = apus_participant_guid(p);
 	struct row *r;
 
 	f->row_count = 0;
-	p->stats_unshown = 0;
+	p->status->stats_unshown = 0;
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
 	apus_visit_stats(p, put_participant_stat, f);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
@@ -686,28 +689,29 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 		put_reader(p, rd);
 	for (uint32_t i = 1; i < f->row_count; i++)
 		r->matched += f->rows[i].kind <= APUS_STATS_READER ? f->rows[i].matched : 0;
-	put(r, "stats.unshown_matches", p->stats_unshown);
-	put(r, "stats.failed_updates", p->stats_keeper ? p->stats_keeper->failed : 0);
+	put(r, "stats.unshown_matches", p->status->stats_unshown);
+	put(r, "stats.failed_updates",
+	    p->status->stats_keeper ? p->status->stats_keeper->failed : 0);
 	f->mono_ns = now.ns;
 }
 
 int apus_ctl_stats_snapshot(struct apus_participant *p, struct apus_mono now)
 {
-	struct apus_ctl_stats_file *kept = p->stats, *f;
+	struct apus_ctl_stats_file *kept = p->status->stats, *f;
 	uint64_t matches;
 	uint32_t row_max = count_rows(p, &matches);
 	int fd = -1;
 
-	p->stats_matches = match_rows(matches);
-	row_max += p->stats_matches;
+	p->status->stats_matches = match_rows(matches);
+	row_max += p->status->stats_matches;
 	f = calloc(1, file_bytes(row_max));
 	if (!f)
 		return -1;
 	*f = (struct apus_ctl_stats_file){MAGIC, sizeof(struct row), row_max, (uint32_t)getpid(),
 					  .sequence = 2};
-	p->stats = f;
+	p->status->stats = f;
 	put_all(p, now);
-	p->stats = kept;
+	p->status->stats = kept;
 	if (is_permitted(file_bytes(row_max)))
 		fd = memfd_create("apus-stats", MFD_CLOEXEC);
 	if (fd >= 0 && !write_at(fd, f, file_bytes(row_max), 0)) {
@@ -721,15 +725,15 @@ int apus_ctl_stats_snapshot(struct apus_participant *p, struct apus_mono now)
 struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now)
 {
 	apus_ctl_stats_socket_poll(p, now);
-	if (!p->stats)
+	if (!p->status->stats)
 		return (struct apus_mono){INT64_MAX};
-	if (now.ns < p->stats_due.ns)
-		return p->stats_due;
-	p->stats_due = apus_mono_add(now, PERIOD_NS);
-	p->stats_matches = reserve_rows(p);
+	if (now.ns < p->status->stats_due.ns)
+		return p->status->stats_due;
+	p->status->stats_due = apus_mono_add(now, PERIOD_NS);
+	p->status->stats_matches = reserve_rows(p);
 	put_all(p, now);
-	p->stats_keeper->failed += !publish(p->stats_keeper, p->stats);
-	return p->stats_due;
+	p->status->stats_keeper->failed += !publish(p->status->stats_keeper, p->status->stats);
+	return p->status->stats_due;
 }
 
 struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counters on request; see stats_socket.h. */
 #include "control/participant/status/stats_socket.h"
+#include "control/participant/status/status.h"
 
 #include "base/error.h"
 #include "base/log.h"
@@ -74,22 +75,23 @@ void apus_ctl_stats_socket_open(struct apus_participant *p)
 {
 	int rc;
 
-	p->stats_socket = p->config.stats_socket ? malloc(sizeof(*p->stats_socket)) : NULL;
-	if (!p->stats_socket)
+	p->status->stats_socket =
+		p->config.stats_socket ? malloc(sizeof(*p->status->stats_socket)) : NULL;
+	if (!p->status->stats_socket)
 		return;
-	*p->stats_socket = (struct apus_ctl_stats_socket){.listener = -1, .epoll_fd = -1};
-	rc = start_listening(p, p->stats_socket);
+	*p->status->stats_socket = (struct apus_ctl_stats_socket){.listener = -1, .epoll_fd = -1};
+	rc = start_listening(p, p->status->stats_socket);
 	if (rc == 0)
 		return;
 	apus_log(*p->config.stats_directory ? APUS_LOG_WARNING : APUS_LOG_INFO,
 		 "`apus top` cannot find this participant: stats.directory \"%s\": %s",
-		 p->stats_socket->directory, apus_shm_directory_error(rc));
+		 p->status->stats_socket->directory, apus_shm_directory_error(rc));
 	apus_ctl_stats_socket_close(p);
 }
 
 void apus_ctl_stats_socket_close(struct apus_participant *p)
 {
-	struct apus_ctl_stats_socket *s = p->stats_socket;
+	struct apus_ctl_stats_socket *s = p->status->stats_socket;
 
 	if (!s)
 		return;
@@ -98,12 +100,12 @@ void apus_ctl_stats_socket_close(struct apus_participant *p)
 	if (s->epoll_fd >= 0)
 		close(s->epoll_fd);
 	free(s);
-	p->stats_socket = NULL;
+	p->status->stats_socket = NULL;
 }
 
 void apus_ctl_stats_socket_restore(struct apus_participant *p)
 {
-	struct apus_ctl_stats_socket *s = p->stats_socket;
+	struct apus_ctl_stats_socket *s = p->status->stats_socket;
 
 	if (s && apus_shm_relisten(s->directory, s->name, APUS_SHM_NO_GROUP, &s->listener))
 		(void)watch(s->epoll_fd, s->listener, EPOLLIN | EPOLLET);
@@ -122,9 +124,9 @@ void apus_ctl_stats_socket_poll(struct apus_participant *p, struct apus_mono now
 {
 	int snapshot = -1, fd;
 
-	if (!p->stats_socket || !has_request(p->stats_socket))
+	if (!p->status->stats_socket || !has_request(p->status->stats_socket))
 		return;
-	while ((fd = apus_shm_accept(p->stats_socket->listener)) >= 0) {
+	while ((fd = apus_shm_accept(p->status->stats_socket->listener)) >= 0) {
 		if (snapshot < 0)
 			snapshot = apus_ctl_stats_snapshot(p, now);
 		if (snapshot >= 0)

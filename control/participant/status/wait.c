@@ -7,7 +7,7 @@
  *
  * Lock order: `life`, waitset, condition, control's lock, turn.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/status/status.h"
 
 #include "base/error.h"
 #include "dataplane/api/observe.h"

@@ -9,7 +9,7 @@
 #include "tests/api/support/allocations.h"
 
 #include "base/machine.h"
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
 
 #include <apus/stats.h>
 #include <sys/mman.h>
@@ -95,7 +95,7 @@ static void deleted_endpoints_leave_the_discovery_history(void **state)
 	(void)state;
 	for (uint32_t i = 0; i < 3000; i++)
 		apus_writer_destroy(writer_on(p, i));
-	assert_in_range(p->builtin[APUS_CTL_PUBLICATIONS].writer->cache.keys.count, 0, 513);
+	assert_in_range(p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer->cache.keys.count, 0, 513);
 	apus_participant_destroy(p);
 }
 

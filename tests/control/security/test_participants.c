@@ -3,7 +3,8 @@
  * Secured participants in one process. A sender misbehaves through a copy of the plug-in's table in
  * which a check is replaced, so the receiver's checks must stop it.
  */
-#include "control/participant/core/participant.h"
+#include "control/participant/builtin/builtin.h"
+#include "control/participant/shm/shm.h"
 #include "dataplane/writer/internal.h"
 #include "tests/api/support/allocations.h"
 #include "tests/control/security/rig.h"
@@ -203,7 +204,7 @@ static bool hides_nothing(struct apus_sec *s, struct apus_eid eid)
 /* Returns once the receiver has read all that the sender has written with plain SEDP. */
 static void await_plain_records(void)
 {
-	struct apus_dp_writer *w = sender->builtin[APUS_CTL_PUBLICATIONS].writer;
+	struct apus_dp_writer *w = sender->builtin->pairs[APUS_CTL_PUBLICATIONS].writer;
 	const struct apus_guid reader = apus_guid_make(
 		&receiver->prefix, (struct apus_eid){APUS_CTL_EID_PUBLICATIONS_READER});
 	bool is_read = false;
@@ -342,7 +343,7 @@ static void a_group_of_users_has_none(void **state)
 {
 	(void)state;
 	assert_int_not_equal(route_with("shm.group", getgrgid(getegid())->gr_name), APUS_ROUTE_SHM);
-	assert_non_null(strstr(sender->net.shm_refusal, "other users"));
+	assert_non_null(strstr(sender->shm_status->refusal, "other users"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The application's writers, readers, groups and filter classes. */
+#ifndef APUS_CONTROL_PARTICIPANT_ENTITY_ENTITIES_H
+#define APUS_CONTROL_PARTICIPANT_ENTITY_ENTITIES_H
+
+#include "control/participant/core/participant.h"
+
+/** The state of this folder. The participant's lock guards all but the atomic. */
+struct apus_ctl_entities {
+	/* The last entity key of each kind. A kind counts by itself, so its keys are dense. */
+	uint32_t group_key, reader_key, writer_key;
+	struct apus_mono row_last; /* when the last endpoint was created */
+	uint32_t row_count;        /* endpoints created in quick succession */
+	struct apus_publisher *publishers;
+	struct apus_subscriber *subscribers;
+	struct apus_ctl_filter_class *filter_classes;
+	_Atomic bool has_new_request; /* resume.c; workers set it */
+};
+
+/** filter.c: compiles for a class of the application; `user` is the participant. Under lock. Returns 0,
+ *  APUS_ENOENT (no such class), what its compile() returns, APUS_ENOMEM. */
+int apus_ctl_domain_compile_custom(void *user, const char *class_name,
+				   const struct apus_filter_source *source, uint32_t context,
+				   struct apus_dp_predicate **predicate_out);
+/** Whether a class of that name is built in or registered. Under lock. */
+bool apus_ctl_domain_knows_class(const struct apus_participant *p, const char *name);
+/** Destroys all classes; nothing is compiled any more. */
+void apus_ctl_domain_drop_classes(struct apus_participant *p);
+
+/** entities.c: the QoS of an endpoint as it is created: with the presentation of its group, and capacities it
+ *  leaves open from the configuration; what the type bounds is bounded by it. Returns 0 or as apus_writer_create(). */
+int apus_ctl_domain_complete_qos(const struct apus_participant *p,
+				 const struct apus_endpoint_options *o, bool is_writer,
+				 struct apus_qos *qos);
+/** entities.c: deletes all writers and readers that are left. */
+void apus_ctl_domain_delete_entities(struct apus_participant *p);
+
+/** groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's
+ *  presentation. Returns 0 or APUS_EINVAL. */
+int apus_ctl_domain_join(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			 bool is_writer, struct apus_qos *qos);
+
+#endif
