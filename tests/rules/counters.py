@@ -45,7 +45,7 @@ documented = set(re.findall(r"`([a-z_]+\.[a-z0-9_.]+)`", first_column))
 
 # Structs that a participant holds are reached through it.
 wrong = [f"{struct}.{field} is exported by no name" for struct, field in sorted(set(fields()))
-         if not {(struct, field), ("apus_participant", field)} & shown]
+         if not {(struct, field), ("apus_ctl_net", field), ("apus_ctl_builtins", field)} & shown]
 wrong += [f"{name} is not in docs/reference/counters.md" for name in sorted(names - documented)]
 wrong += [f"docs/reference/counters.md lists {name}, which the code does not export" for name in sorted(documented - names)]
 print("\n".join(wrong))
