@@ -57,6 +57,9 @@ __attribute__((format(printf, 3, 4))) bool fail(enum check check, const struct i
 /** False if the item's node crashes or the item leaves. */
 bool survives(const struct item *item);
 bool has_faults(void);
+/** Whether all hosts are on one switch that does not change, with no policer or other traffic. */
+bool is_one_switch(void);
+bool has_other_vendor(void);
 /** Whether the topic has another writer of at least this strength. */
 bool has_rival(const struct item *writer, int64_t strength);
 /** Whether faults last long enough that one node's lease can expire at the other. */
@@ -100,6 +103,12 @@ void check_costs(void);
 /** Lets time pass, in which next to nothing may happen. */
 void check_silence(void);
 void check_leaks(void);
+
+/* --- share.c; report.c describes these figures --- */
+
+int64_t feed_share(const struct item *reader);
+int64_t tcp_share(const struct item *reader);
+int64_t overrun(const struct item *reader);
 
 /* --- report.c --- */
 

@@ -32,12 +32,15 @@ static inline int64_t random_below(uint64_t *state, int64_t bound)
 	return (int64_t)(mix(*state) % (uint64_t)bound);
 }
 
-/** A host's connection to the one switch. Loss, reordering and duplication hit what it receives. */
+/** A host's connection to a network. The table in scene.c describes the fields, which are all int64_t. */
 struct link {
-	int64_t up_bps, down_bps;
-	int64_t queue_bytes; /* of the switch's port; a full queue drops */
-	int64_t delay_ns;    /* a packet takes the longer delay of its two links */
+	int64_t up_bps, down_bps, queue_bytes;
+	int64_t uplink_bps, uplink_queue_bytes;
+	int64_t police_bps, multicast_bps, burst_bytes;
+	int64_t delay_ns; /* a packet takes the longer delay of its two links */
+	int64_t jitter_ns, late_ns;
 	int64_t loss, loss_run, reorder, duplicate;
+	int64_t mtu_bytes, icmp, floods, is_routed, nat;
 };
 
 /** Ends the run for a reason that is no fault of the library. */

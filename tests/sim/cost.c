@@ -82,9 +82,9 @@ static int64_t count_of(const struct item *topic, enum kind kind)
 static bool repairs_follow_loss(void)
 {
 	EACH (NODE, node)
-		if (node->link.reorder)
+		if (node->worst_link.reorder)
 			return false;
-	return !has_faults() && ledger->overflows == 0;
+	return !has_faults() && !has_other_vendor() && ledger->overflows == 0;
 }
 
 /* What is written before a new reader's first answer reaches each such reader as its own repair. */
@@ -180,7 +180,7 @@ static int64_t items_on(const struct item *node)
 	int64_t count = 0;
 
 	EACH_ITEM (item)
-		count += item->node == node->idx && item->kind < FREEZE && item->kind != TOPIC;
+		count += item->node == node->idx && item->kind < BACKUP && item->kind != TOPIC;
 	return count;
 }
 
@@ -264,6 +264,8 @@ void check_silence(void)
 	EACH (WRITER, w)
 		each_second += 20 * count_of(w->parent, READER) +
 			       30 * scene.count[NODE] * SECOND / w->liveliness;
+	/* Both networks are probed five times a second. */
+	each_second += 60 * (network_count() - 1) * scene.count[NODE] * scene.count[NODE];
 	/* Writers go on asking a dead node until its lease ends. */
 	each_second += 60 * scene.count[CRASH] * scene.item_count;
 	await_last_sample();

@@ -35,8 +35,15 @@ struct pair {
 
 /** What the network has carried for a topic or service. Bytes are those of payloads. */
 struct traffic {
-	int64_t datagrams, control, requests;
+	int64_t datagrams, control, requests, unheard;
 	int64_t sent_bytes, lost_bytes, wire_bytes;
+};
+
+/** What came a reader's way between its `after` and `until`. */
+struct path {
+	int64_t taken_bytes, tcp_bytes;       /* of payloads */
+	int64_t offered_bytes, dropped_bytes; /* on the wire, of all datagrams to its host */
+	uint32_t waits[LATENCY_BUCKETS];      /* of those datagrams in queues */
 };
 
 /** One for each item of the scene. */
@@ -53,6 +60,7 @@ struct record {
 	_Atomic bool *is_alive; /* by key, as the latest take has shown it */
 	_Atomic int64_t lost;
 	int64_t filter_changes;
+	struct path path;
 	/* Topics and services. */
 	struct traffic traffic;
 	/* Nodes; only the virtual world counts them. */
@@ -63,6 +71,7 @@ struct ledger {
 	_Atomic enum phase phase;
 	_Atomic uint64_t failed; /* a bit for each check */
 	int64_t zero_ns;         /* when RUNNING began */
+	int64_t downloads_end_ns;
 	int64_t packets, wire_bytes, lost_packets, overflows;
 	uint64_t digest; /* of all packets and their times */
 	struct record records[];
@@ -84,6 +93,11 @@ int64_t latency_at(const uint32_t *buckets, int64_t share);
 static inline struct record *record_of(const struct item *item)
 {
 	return &ledger->records[item - scene.items];
+}
+
+static inline bool is_measuring(const struct item *reader)
+{
+	return ledger->phase == RUNNING && now() >= reader->after && now() < reader->until;
 }
 
 static inline struct pair *pair_of(const struct item *writer, const struct item *reader)

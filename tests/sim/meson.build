@@ -12,13 +12,14 @@ endif
 sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
   link_args: '-Wl,--wrap=apus_dp_writer_create',
   link_whole: static_library('sim_scenes',
-    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'security/keystore.c', 'ledger.c', 'main.c', 'node.c',
-    'play.c', 'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c',
+    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'security/keystore.c', 'ledger.c', 'links.c',
+    'main.c', 'node.c', 'play.c', 'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c', 'share.c',
     include_directories: root, c_args: sim_args, dependencies: sim_security))
 
 sim_wraps = []
 foreach name : [
   '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_lock_wait', 'apus_quick_clock_sync',
+  'apus_wire_participant_decode',
   'bind', 'clock_gettime', 'clock_nanosleep', 'close', 'connect', 'epoll_create1', 'epoll_ctl', 'epoll_wait',
   'eventfd', 'eventfd_read', 'eventfd_write', 'fcntl64', 'freeifaddrs', 'getaddrinfo', 'getifaddrs', 'getpid',
   'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'key_create', 'nanosleep', 'poll',
@@ -37,8 +38,9 @@ endforeach
 sim_socket_users = files('../../dataplane/io/udp/gro.c', '../../dataplane/io/udp/send.c',
   '../../dataplane/io/udp/socket.c')
 sim = executable('sim', 'security/cipher.c', 'packets.c', 'security/unseal.c', 'world_virtual.c', sim_socket_users,
-  'kernel/files.c', 'kernel/network.c', 'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
-  c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + '-Wl,-z,now')
+  'vendor.c', 'kernel/files.c', 'kernel/nat.c', 'kernel/network.c', 'kernel/queue.c', 'kernel/tcp.c',
+  'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
+  c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
 sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)
 
 sim_is_slow = get_option('b_sanitize') != 'none'

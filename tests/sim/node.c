@@ -404,7 +404,7 @@ static struct apus_participant *create_participant(const struct item *node)
 	apus_config_set(config, "stats.socket", "off", NULL, 0);
 	apus_config_set(config, "security.enclave",
 			scene.all.secure ? keystore_enclave(node->enclave) : "none", NULL, 0);
-	world_configure(config);
+	world_configure(node, config);
 	if (apus_participant_create(config, &participant, why, sizeof(why)) != 0)
 		die("node %d: %s", node->idx, why);
 	apus_config_destroy(config);

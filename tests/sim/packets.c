@@ -4,6 +4,7 @@
 
 #include "tests/sim/checks.h"
 #include "tests/sim/security/unseal.h"
+#include "tests/sim/vendor.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -11,6 +12,8 @@
 
 #define HEADER_BYTES 20
 #define PREFIX_BYTES 12
+/* A TCP header with timestamps is this much longer than a UDP header. */
+#define TCP_EXTRA_BYTES 24
 
 enum {
 	ACKNACK = 6,
@@ -145,6 +148,8 @@ static void book(const struct packet *sealed, enum fate fate, const struct proce
 		else if (fate == FATE_RECEIVED && !takes_part(topic, process->id))
 			record_of(scene.nodes[process->id])->foreign_bytes += payload_bytes(&s);
 	}
+	if (owner && fate == FATE_UNHEARD)
+		owner->unheard += count == &owner->datagrams;
 	if (owner && fate == FATE_SENT) {
 		++*count;
 		owner->wire_bytes += sim_wire_bytes(sealed);
@@ -202,17 +207,15 @@ static void print_submessage(const struct submessage *s)
 
 static void print_packet(const struct packet *packet, enum fate fate)
 {
-	static const char *const fates[] = {"send", "recv", "LOST", "FULL"};
-	const bool is_local = packet->to.ip == INADDR_LOOPBACK,
-		   is_group = IN_MULTICAST(packet->to.ip);
+	static const char *const fates[] = {"send", "recv", "LOST", "VOID", "FULL", "RATE", "SIZE"};
 	const uint8_t *last_id = NULL;
 
 	printf("%12.3f us %s %d>", (double)(sim_now - ledger->zero_ns) / US, fates[fate],
-	       is_local ? packet->host : (int)(packet->from.ip - FIRST_ADDRESS));
-	if (!is_group || fate != FATE_SENT)
-		printf("%d",
-		       is_group || is_local ? packet->host : (int)(packet->to.ip - FIRST_ADDRESS));
-	printf("%s:%u %u B", is_group ? "*" : "", packet->to.port, packet->length);
+	       packet->source);
+	if (packet->host >= 0)
+		printf("%d", packet->host);
+	printf("%s%s:%u %u B", IN_MULTICAST(packet->to.ip) ? "*" : "", packet->network ? "b" : "",
+	       packet->to.port, packet->length);
 	packet = unseal(packet);
 	for (struct submessage s = {0}; next_submessage(packet, &s);) {
 		const uint8_t *id = writer_id(&s);
@@ -226,11 +229,34 @@ static void print_packet(const struct packet *packet, enum fate fate)
 	putchar('\n');
 }
 
-void observe_packet(const struct packet *packet, enum fate fate, const struct process *process)
+static void book_path(const struct packet *packet, enum fate fate, struct path *path)
 {
+	if (packet->tcp) {
+		path->tcp_bytes += fate == FATE_RECEIVED && !ledger->downloads_end_ns
+					   ? packet->length - TCP_EXTRA_BYTES
+					   : 0;
+		return;
+	}
+	path->offered_bytes += sim_wire_bytes(packet);
+	if (fate >= FATE_OVERFLOW)
+		path->dropped_bytes += sim_wire_bytes(packet);
+	else if (fate == FATE_RECEIVED)
+		latency_add(path->waits, packet->waited_ns);
+}
+
+void observe_packet(struct packet *packet, enum fate fate, const struct process *process)
+{
+	if (fate != FATE_SENT && ledger->phase == RUNNING)
+		EACH (READER, r)
+			if (node_of(r)->host == packet->host && is_measuring(r))
+				book_path(packet, fate, &record_of(r)->path);
+	if (packet->tcp)
+		return;
+	if (fate == FATE_RECEIVED)
+		vendor_disguise(packet, process);
 	ledger->digest = mix(ledger->digest + (uint64_t)sim_now) + packet->length;
 	ledger->lost_packets += fate == FATE_LOST;
-	ledger->overflows += fate == FATE_OVERFLOW;
+	ledger->overflows += fate >= FATE_OVERFLOW;
 	if (fate == FATE_SENT) {
 		ledger->packets++;
 		ledger->wire_bytes += sim_wire_bytes(packet);

@@ -5,6 +5,6 @@
 
 #include "tests/sim/kernel/network.h"
 
-void observe_packet(const struct packet *packet, enum fate fate, const struct process *process);
+void observe_packet(struct packet *packet, enum fate fate, const struct process *process);
 
 #endif

@@ -40,7 +40,7 @@ static bool all_are_in_state(bool insists)
 					    [GONE] = "ended"};
 
 	EACH_ITEM (item) {
-		if (item->kind == TOPIC || item->kind >= FREEZE || has_crashed[item->node] ||
+		if (item->kind == TOPIC || item->kind >= BACKUP || has_crashed[item->node] ||
 		    (awaited_state == READY && item->start))
 			continue;
 		if (record_of(item)->state < awaited_state)
@@ -62,7 +62,7 @@ static int64_t next_moment(int64_t after_ns)
 	int64_t next_ns = NEVER;
 
 	EACH_ITEM (item) {
-		const bool is_fault = item->kind >= FREEZE;
+		const bool is_fault = item->kind >= CHANGE;
 		const int64_t moments[] = {is_fault ? item->at : item->start,
 					   is_fault ? item->at + item->length : item->leave};
 
@@ -77,8 +77,9 @@ static void follow_script(void)
 {
 	for (int64_t at_ns = 0; at_ns < NEVER; at_ns = next_moment(at_ns)) {
 		sleep_for(at_ns - now());
-		EACH_FAULT (fault) {
-			if (fault->at != at_ns && fault->at + fault->length != at_ns)
+		EACH_ITEM (fault) {
+			if (fault->kind < CHANGE ||
+			    (fault->at != at_ns && fault->at + fault->length != at_ns))
 				continue;
 			if (options.trace)
 				printf("%12.3f us %s of node %jd %s\n", (double)now() / US,
@@ -120,6 +121,9 @@ static void run(void)
 	await_state(FINISHED, duration_ns);
 	/* check_stall() has the tighter bound, for each sample that does arrive. */
 	await(all_are_current, RECOVERY_NS + 10 * patience_ns());
+	EACH (TCP, tcp)
+		world_fault(tcp, false);
+	ledger->downloads_end_ns = now();
 	/* Best-effort samples may still be on their way. */
 	for (int64_t before = -2; received != before && !world_is_real;) {
 		before = received;

@@ -200,7 +200,7 @@ static void check_latency(const struct item *w, const struct item *r)
 
 void check_latencies(void)
 {
-	if (has_faults() || scene.first[SERVICE])
+	if (has_faults() || scene.first[SERVICE] || !is_one_switch() || has_other_vendor())
 		return;
 	EACH (WRITER, w)
 		EACH_OF (w->parent, READER, r)

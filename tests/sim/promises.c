@@ -26,6 +26,23 @@ bool has_faults(void)
 	       scene.first[NO_MULTICAST];
 }
 
+bool is_one_switch(void)
+{
+	EACH (NODE, node)
+		if (node->link.uplink_bps || node->link.police_bps || node->link.multicast_bps ||
+		    node->link.nat || node->link.mtu_bytes < scene.all.mtu)
+			return false;
+	return !scene.first[BACKUP] && !scene.first[CHANGE] && !scene.first[TCP];
+}
+
+bool has_other_vendor(void)
+{
+	EACH (NODE, node)
+		if (node->vendor)
+			return true;
+	return false;
+}
+
 static int64_t lease_ns(void)
 {
 	return scene_number(scene_setting(&scene.all, "lease", "20s"));
@@ -158,9 +175,11 @@ int64_t patience_ns(void)
 	if (patience)
 		return patience;
 	EACH (NODE, node) {
-		slowest_bps = MIN(slowest_bps, MIN(node->link.up_bps, node->link.down_bps));
-		delay_ns = MAX(delay_ns, node->link.delay_ns);
-		loss = MAX(loss, node->link.loss);
+		const struct link *link = &node->worst_link;
+
+		slowest_bps = MIN(slowest_bps, MIN(link->up_bps, link->down_bps));
+		delay_ns = MAX(delay_ns, link->delay_ns);
+		loss = MAX(loss, link->loss);
 	}
 	patience = 250 * MS + 30 * delay_ns + 2 * work_ns(slowest_bps);
 	if (loss)

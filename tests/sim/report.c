@@ -15,9 +15,15 @@ enum figure {
 	P99,
 	P999,
 	SLOWEST,
+	SHARE,
+	TCP_SHARE,
+	OVERRUN,
+	QUEUE50,
+	QUEUE99,
 	DATAGRAMS,
 	BARE,
 	REQUESTS,
+	UNHEARD,
 	SENT,
 	WOKEN,
 	FIGURES
@@ -35,12 +41,33 @@ static const struct {
 	[P99] = {"p99", "us", "its 99th percentile"},
 	[P999] = {"p99.9", "us", "its 99.9th percentile"},
 	[SLOWEST] = {"max", "us", "its maximum"},
+	[SHARE] = {"share", "%",
+		   "payload taken, against what the path can carry; of the worst reader"},
+	[TCP_SHARE] = {"tcp_share", "%", "likewise, of the downloads of its host while they run"},
+	[OVERRUN] = {"overrun", "%",
+		     "bytes sent to its host, against those that no queue, policer or MTU drops"},
+	[QUEUE50] = {"queue50", "ms", "median time that those datagrams wait in queues"},
+	[QUEUE99] = {"queue99", "ms", "its 99th percentile"},
 	[DATAGRAMS] = {"datagrams", "", "with samples of the topic"},
 	[BARE] = {"control", "", "other datagrams of its writers"},
 	[REQUESTS] = {"requests", "", "datagrams of its readers"},
+	[UNHEARD] = {"unheard", "", "multicast datagrams with samples that left a host for nobody"},
 	[SENT] = {"sent", "%", "payload bytes sent, against those needed plus those lost"},
 	[WOKEN] = {"wakeups", "", "of all threads of the scene"},
 };
+
+static void measure_path(const struct item *reader, bool is_first, int64_t *values)
+{
+	const uint32_t *waits = record_of(reader)->path.waits;
+
+	values[SHARE] = MIN(is_first ? NEVER : values[SHARE], feed_share(reader));
+	if (downloads_of(reader))
+		values[TCP_SHARE] =
+			MIN(values[TCP_SHARE] ? values[TCP_SHARE] : NEVER, tcp_share(reader));
+	values[OVERRUN] = MAX(values[OVERRUN], overrun(reader));
+	values[QUEUE50] = MAX(values[QUEUE50], latency_at(waits, WHOLE / 2));
+	values[QUEUE99] = MAX(values[QUEUE99], latency_at(waits, WHOLE - WHOLE / 100));
+}
 
 static void measure(const struct item *item, int64_t *values)
 {
@@ -52,7 +79,7 @@ static void measure(const struct item *item, int64_t *values)
 	EACH_OF (topic, READER, r) {
 		if (item != topic && item != r)
 			continue;
-		readers++;
+		measure_path(r, readers++ == 0, values);
 		EACH_OF (topic, WRITER, w) {
 			const struct pair *pair = pair_of(w, r);
 
@@ -79,6 +106,7 @@ static void measure(const struct item *item, int64_t *values)
 	values[DATAGRAMS] = t->datagrams;
 	values[BARE] = t->control;
 	values[REQUESTS] = t->requests;
+	values[UNHEARD] = t->unheard;
 	values[SENT] = t->sent_bytes * WHOLE / MAX(needed_bytes(topic) + t->lost_bytes, 1);
 }
 
@@ -116,8 +144,12 @@ static void print(const struct item *item, const int64_t *values)
 	const bool has_traffic = item->kind == TOPIC && !world_is_real;
 
 	printf("%s %d:", kind_names[item->kind], item->idx);
-	for (enum figure f = 0; f < (has_traffic ? FIGURES : DATAGRAMS); f++)
-		printf("%s %s", f == DATAGRAMS ? "\n        " : "", format(f, values[f]));
+	for (enum figure f = 0; f < (has_traffic     ? FIGURES
+				     : world_is_real ? SHARE
+						     : DATAGRAMS);
+	     f++)
+		printf("%s %s", f == SHARE || f == DATAGRAMS ? "\n        " : "",
+		       format(f, values[f]));
 	if (has_traffic)
 		printf("\n         bytes: %jd needed, %jd lost, %jd sent, %jd with headers and control",
 		       needed_bytes(item), t->lost_bytes, t->sent_bytes, t->wire_bytes);
@@ -145,7 +177,7 @@ void report(void)
 			expect(item, item->expectations.word[i], values);
 	}
 	if (options.report && !world_is_real)
-		printf("network: %jd packets, %jd lost, %jd dropped by full queues; digest %016jx\n",
+		printf("network: %jd packets, %jd lost, %jd dropped by queues, policers or MTUs; digest %016jx\n",
 		       ledger->packets, ledger->lost_packets, ledger->overflows, ledger->digest);
 }
 

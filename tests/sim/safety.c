@@ -46,7 +46,9 @@ static void enter(const struct item *writer, const struct item *reader, const st
 	pair->bytes += sample_bytes(writer, sample->index);
 	if (pair->received == 0)
 		pair->first_index = sample->index;
-	if (begun_ns >= MAX(reader->after, reader->start))
+	if (is_measuring(reader))
+		record_of(reader)->path.taken_bytes += sample_bytes(writer, sample->index);
+	if (begun_ns >= MAX(reader->after, reader->start) && begun_ns < reader->until)
 		latency_add(pair->latencies, pair->last_ns - begun_ns);
 	pair->next_by_key[sample->key] = sample->index + 1;
 	pair->next_index = MAX(pair->next_index, sample->index + 1);
@@ -81,6 +83,8 @@ void check_sample(const struct item *reader, const struct sample *sample,
 /* docs/reference/reliability.md lists the cases in which the count is an estimate. */
 static bool counts_exactly(const struct item *writer, const struct item *reader)
 {
+	if (node_of(writer)->vendor || node_of(reader)->vendor)
+		return false;
 	/* A durable reader counts from its first HEARTBEAT, which the writer does not wait for. */
 	if (reader->durable && (link_of(reader)->loss || link_of(reader)->reorder || has_faults() ||
 				!scene.all.settle))

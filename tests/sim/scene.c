@@ -13,13 +13,14 @@
 #define READERS   (OF(TOPIC) | OF(READER))
 #define ENDPOINTS (WRITERS | OF(READER))
 #define CLIENTS   (OF(SERVICE) | OF(CLIENT))
-#define FAULTS    (OF(FREEZE) | OF(CRASH) | OF(OUTAGE) | OF(NO_MULTICAST))
+#define LINKS     (OF(NODE) | OF(BACKUP) | OF(CHANGE))
+#define EVENTS    (OF(CHANGE) | OF(TCP) | OF(FREEZE) | OF(CRASH) | OF(OUTAGE) | OF(NO_MULTICAST))
 #define AT(field) offsetof(struct item, field)
 
 struct scene scene;
-const char *const kind_names[KINDS] = {"scene",  "node",    "topic",       "writer",
-				       "reader", "service", "client",      "freeze",
-				       "crash",  "outage",  "no_multicast"};
+const char *const kind_names[KINDS] = {"scene",   "node",   "topic",  "writer",      "reader",
+				       "service", "client", "backup", "change",      "tcp",
+				       "freeze",  "crash",  "outage", "no_multicast"};
 
 static const struct key {
 	const char *name;
@@ -43,22 +44,44 @@ static const struct key {
 	{"protect_payloads", AT(protect_payloads), 0, "0", 0, 2, "likewise"},
 	{"protect_discovery", AT(protect_discovery), 0, "2", 0, 4, "likewise, and liveliness"},
 	{"enclave", AT(enclave), OF(NODE), "0", 0, 1, "which of two certificates it has"},
+	{"vendor", AT(vendor), OF(NODE), "0", 0, APUS_0_2,
+	 "it poses as 1: an unknown product; 2: Cyclone DDS; 3: Fast DDS; 4: Apus 0.2"},
 	{"host", AT(host), OF(NODE), "-1", -1, NODES_MAX - 1,
 	 "the node whose host and link it shares"},
-	{"link", AT(link.up_bps), OF(NODE), "10G", 1000, NEVER,
+	{"link", AT(link.up_bps), LINKS, "10G", 1000, NEVER,
 	 "bits a second that the host can send"},
-	{"down", AT(link.down_bps), OF(NODE), "0", 0, NEVER,
-	 "bits a second that it can receive; 0: as link"},
-	{"queue", AT(link.queue_bytes), OF(NODE), "1M", 0, 1000000000,
-	 "bytes that the switch queues for it"},
-	{"delay", AT(link.delay_ns), OF(NODE), "5us", 0, 10 * SECOND, "one way, to and from it"},
-	{"loss", AT(link.loss), OF(NODE), "0%", 0, WHOLE, "of the frames to it"},
-	{"loss_run", AT(link.loss_run), OF(NODE), "1", 1, 1000,
-	 "mean number of frames lost in a row"},
-	{"reorder", AT(link.reorder), OF(NODE), "0%", 0, WHOLE, "of the datagrams to it come late"},
-	{"duplicate", AT(link.duplicate), OF(NODE), "0%", 0, WHOLE, "of them come twice"},
-	{"node", AT(node), OF(WRITER) | OF(READER) | CLIENTS | FAULTS, "0", 0, NODES_MAX - 1,
-	 "where it is"},
+	{"down", AT(link.down_bps), LINKS, "0", 0, NEVER,
+	 "bits a second of the bottleneck before it; 0: as link"},
+	{"queue", AT(link.queue_bytes), LINKS, "1M", 0, 1000000000,
+	 "bytes that this bottleneck queues"},
+	{"up", AT(link.uplink_bps), LINKS, "0", 0, NEVER,
+	 "bits a second of a bottleneck for what it sends; 0: none"},
+	{"up_queue", AT(link.uplink_queue_bytes), LINKS, "30k", 0, 1000000000,
+	 "bytes that this bottleneck queues"},
+	{"police", AT(link.police_bps), LINKS, "0", 0, NEVER,
+	 "bits a second that a policer lets through to it; 0: all"},
+	{"police_multicast", AT(link.multicast_bps), LINKS, "0", 0, NEVER,
+	 "likewise, of multicast"},
+	{"police_burst", AT(link.burst_bytes), LINKS, "64k", 0, 1000000000,
+	 "bytes of their buckets"},
+	{"flood", AT(link.floods), LINKS, "0", 0, 1, "the switch sends it all multicast"},
+	{"routed", AT(link.is_routed), LINKS, "0", 0, 1,
+	 "no multicast passes; it names the other hosts in `peers`"},
+	{"nat", AT(link.nat), LINKS, "0", 0, 7,
+	 "likewise, behind NAT; each value maps to other ports"},
+	{"path_mtu", AT(link.mtu_bytes), LINKS, "65536", 576, 65536, "of a hop to and from it"},
+	{"icmp", AT(link.icmp), LINKS, "0", 0, 1,
+	 "that hop fragments or reports a larger packet; 0: it only drops"},
+	{"delay", AT(link.delay_ns), LINKS, "5us", 0, 10 * SECOND, "one way, to and from it"},
+	{"jitter", AT(link.jitter_ns), LINKS, "0", 0, SECOND,
+	 "further delay to it at most, in order"},
+	{"loss", AT(link.loss), LINKS, "0%", 0, WHOLE, "of the frames to it"},
+	{"loss_run", AT(link.loss_run), LINKS, "1", 1, 1000, "mean number of frames lost in a row"},
+	{"reorder", AT(link.reorder), LINKS, "0%", 0, WHOLE, "of the datagrams to it come late"},
+	{"late", AT(link.late_ns), LINKS, "0", 0, SECOND, "by this time; 0: by up to the delay"},
+	{"duplicate", AT(link.duplicate), LINKS, "0%", 0, WHOLE, "of them come twice"},
+	{"node", AT(node), OF(WRITER) | OF(READER) | CLIENTS | OF(BACKUP) | EVENTS, "0", 0,
+	 NODES_MAX - 1, "where it is"},
 	{"start", AT(start), OF(NODE) | ENDPOINTS | CLIENTS, "0", 0, NEVER, "when it is created"},
 	{"leave", AT(leave), ENDPOINTS, "never", 0, NEVER, "when it is deleted"},
 	{"size", AT(size), OF(TOPIC) | OF(SERVICE), "64", 24, 16000000, "bytes of a sample"},
@@ -99,9 +122,12 @@ static const struct key {
 	{"refilter", AT(refilter), READERS, "never", 1, NEVER,
 	 "time between changes of the filter"},
 	{"after", AT(after), READERS, "0", 0, NEVER,
-	 "latency counts for samples written from then on"},
-	{"at", AT(at), FAULTS, "0", 0, NEVER, "when the fault begins"},
-	{"for", AT(length), FAULTS, "1s", 1, NEVER, "how long it lasts"},
+	 "latency and the figures of the path count from then on"},
+	{"until", AT(until), READERS, "never", 0, NEVER, "and up to then; never: the last sample"},
+	{"at", AT(at), EVENTS, "0", 0, NEVER, "when it begins"},
+	{"for", AT(length), EVENTS, "1s", 1, NEVER, "how long it lasts; change and tcp: for ever"},
+	{"network", AT(network), OF(CHANGE) | OF(OUTAGE) | OF(NO_MULTICAST), "-1", -1, 1,
+	 "1: the backup; -1: both, but the first for a change"},
 	{"to", AT(to), OF(OUTAGE), "-1", -1, NODES_MAX - 1,
 	 "the node that hears nothing from `node`; -1: all"},
 };
@@ -173,6 +199,10 @@ static struct item *add_item(enum kind kind, const struct item *parent)
 	item->idx = scene.count[kind]++;
 	if (kind != TOPIC)
 		item->expectations.count = 0;
+	if (kind == CHANGE)
+		memset(&item->link, -1, sizeof(item->link));
+	if (kind == CHANGE || kind == TCP)
+		item->length = NEVER;
 	if (kind == NODE) {
 		scene.nodes[item->idx] = item;
 		item->node = item->idx;
@@ -248,13 +278,15 @@ void scene_parse(char *text)
 		item->start = MAX(item->start, node_of(item)->start);
 		if (item->host < 0)
 			item->host = item->node;
-		if (!item->link.down_bps)
-			item->link.down_bps = item->link.up_bps;
+		if (item->vendor && item->secure)
+			die("a secured node cannot pose as another vendor");
 		if (item->kind == CRASH)
 			item->length = NEVER;
 		item->size = roundup(item->size, 4);
 		item->large = item->fixed ? item->size : MAX(item->size, roundup(item->large, 4));
 	}
+	EACH (NODE, node)
+		scene.nodes[node->idx]->worst_link = worst_link(node);
 }
 
 void scene_print_keys(void)

@@ -22,12 +22,17 @@ enum kind {
 	READER,
 	SERVICE,
 	CLIENT,
-	FREEZE,
+	BACKUP, /* from here on, items have no thread */
+	CHANGE, /* from here on, they begin and end */
+	TCP,
+	FREEZE, /* from here on, they are faults */
 	CRASH,
 	OUTAGE,
 	NO_MULTICAST,
 	KINDS
 };
+
+enum vendor { THIS_APUS, UNKNOWN_VENDOR, CYCLONE_DDS, FAST_DDS, APUS_0_2 };
 
 struct words {
 	int count;
@@ -42,16 +47,16 @@ struct item {
 	const struct item *parent;
 	struct words settings, expectations;
 
-	int64_t seed, mtu, wake, first_seq, settle, after;
+	int64_t seed, mtu, wake, first_seq, settle, after, until;
 	int64_t secure, protect_messages, protect_submessages, protect_payloads, protect_discovery;
-	struct link link;
-	int64_t host, enclave, node, start, leave;
+	struct link link, worst_link;
+	int64_t host, enclave, vendor, node, start, leave;
 	int64_t size, large, large_share, keys, ends, fixed, readers, exclusive, liveliness;
 	int64_t reliable, durable, depth, max_samples, declared;
 	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,
 		limit, wait, loan;
 	int64_t take, filter, refilter;
-	int64_t at, length, to;
+	int64_t at, length, to, network;
 };
 
 struct scene {
@@ -93,9 +98,25 @@ static inline const struct item *node_of(const struct item *item)
 	return scene.nodes[item->node];
 }
 
+/** The worst that the item's link ever is, in each respect. The checks take their bounds from it. */
 static inline const struct link *link_of(const struct item *item)
 {
-	return &scene.nodes[node_of(item)->host]->link;
+	return &scene.nodes[node_of(item)->host]->worst_link;
 }
+
+static inline int network_count(void)
+{
+	return scene.first[BACKUP] ? 2 : 1;
+}
+
+/* --- links.c --- */
+
+struct link link_at(int64_t host, int network, int64_t at_ns);
+struct link worst_link(const struct item *node);
+/** What the narrowest point between two items can carry in that time, on the first network. */
+int64_t path_bytes(const struct item *from, const struct item *to, int64_t begin_ns,
+		   int64_t end_ns);
+/** Counts the `tcp` items of the item's host. */
+int64_t downloads_of(const struct item *item);
 
 #endif

@@ -20,9 +20,10 @@ void world_prepare_security(void);
 __attribute__((noreturn)) void world_run(void *(*conduct)(void *));
 __attribute__((noreturn)) void world_end(void);
 /** Applies the settings that this world needs. */
-void world_configure(struct apus_config *config);
+void world_configure(const struct item *node, struct apus_config *config);
 /** Starts the node's process, which calls run(node). */
 void world_start(const struct item *node, void *(*run)(void *));
+/** Begins or ends a fault, a change of a link or a download. */
 void world_fault(const struct item *fault, bool begins);
 /** Makes all links fast and faultless. */
 void world_mend_links(void);

@@ -57,7 +57,7 @@ void world_end(void)
 	_exit(has_crashed);
 }
 
-void world_configure(struct apus_config *config)
+void world_configure(const struct item *node, struct apus_config *config)
 {
 	apus_config_set(config, "interfaces", "lo", NULL, 0);
 	apus_config_set(config, "transport", "socket", NULL, 0);
@@ -84,6 +84,8 @@ void world_fault(const struct item *fault, bool begins)
 {
 	static int freezes[NODES_MAX];
 
+	if (fault->kind < FREEZE)
+		die("real processes have no simulated network");
 	freezes[fault->node] += begins ? 1 : -1;
 	if (pids[fault->node])
 		kill(pids[fault->node], fault->kind == CRASH   ? SIGKILL

@@ -3,9 +3,11 @@
 #include "base/fresh.h"
 #include "tests/sim/security/cipher.h"
 #include "tests/sim/security/keystore.h"
+#include "tests/sim/kernel/tcp.h"
 #include "tests/sim/packets.h"
 #include "tests/sim/world.h"
 
+#include <arpa/inet.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -16,6 +18,14 @@
 const bool world_is_real = false;
 
 static struct process processes[NODES_MAX];
+static struct tcp downloads[ITEMS_MAX];
+
+static void set_links(int64_t host, int64_t at_ns)
+{
+	for (int network = 0; network < network_count(); network++)
+		sim_set_link(&sim_network.hosts[host].ports[network],
+			     link_at(host, network, at_ns));
+}
 
 /* Each scene starts with the same keystore and the same random numbers, whatever ran before it. */
 void world_prepare_security(void)
@@ -28,10 +38,11 @@ void world_prepare_security(void)
 void world_run(void *(*conduct)(void *))
 {
 	sim_network.host_count = scene.count[NODE];
+	sim_network.network_count = network_count();
 	sim_network.mtu_bytes = scene.all.mtu;
 	sim_network.observe = observe_packet;
 	EACH (NODE, node) {
-		sim_network.hosts[node->idx].link = node->link;
+		set_links(node->idx, -1);
 		processes[node->idx] = (struct process){node->idx, (int)node->host};
 	}
 	if (scene.all.secure)
@@ -46,8 +57,22 @@ void world_end(void)
 	_exit(0);
 }
 
-void world_configure(struct apus_config *config)
+static void name_peers(const struct item *node, struct apus_config *config)
 {
+	char list[NODES_MAX * INET_ADDRSTRLEN] = "", *end = list;
+
+	EACH (NODE, peer)
+		if (peer->host == peer->idx && peer->host != node->host && !peer->link.nat)
+			end += sprintf(
+				end, ",%s",
+				inet_ntoa((struct in_addr){htonl(sim_public_ip(peer->idx, 0))}));
+	apus_config_set(config, "peers", scene_setting(node, "peers", list + 1), NULL, 0);
+}
+
+void world_configure(const struct item *node, struct apus_config *config)
+{
+	if (link_of(node)->is_routed || link_of(node)->nat)
+		name_peers(node, config);
 	apus_config_set(config, "transport", "socket", NULL, 0);
 	apus_config_set(config, "shm", "off", NULL, 0);
 }
@@ -57,18 +82,33 @@ void world_start(const struct item *node, void *(*run)(void *))
 	sim_spawn(&processes[node->idx], run, (void *)node);
 }
 
+static void cut(const struct item *fault, int network, int step)
+{
+	const int64_t host = node_of(fault)->host;
+
+	if (fault->kind == NO_MULTICAST)
+		sim_network.hosts[host].ports[network].multicast_outages += step;
+	for (int to = 0; to < sim_network.host_count && fault->kind == OUTAGE; to++)
+		if (fault->to < 0 || to == scene.nodes[fault->to]->host)
+			sim_network.hosts[to].ports[network].outages[host] += step;
+}
+
 void world_fault(const struct item *fault, bool begins)
 {
 	static int freezes[NODES_MAX];
 	struct process *process = &processes[fault->node];
 	const int step = begins ? 1 : -1;
 
-	if (fault->kind == OUTAGE) {
-		for (int to = 0; to < sim_network.host_count; to++)
-			if (fault->to < 0 || to == scene.nodes[fault->to]->host)
-				sim_network.hosts[to].outages[process->host] += step;
-	} else if (fault->kind == NO_MULTICAST) {
-		sim_network.hosts[process->host].multicast_outages += step;
+	if (fault->kind == OUTAGE || fault->kind == NO_MULTICAST) {
+		for (int network = 0; network < network_count(); network++)
+			if (fault->network < 0 || fault->network == network)
+				cut(fault, network, step);
+	} else if (fault->kind == CHANGE) {
+		set_links(process->host, now());
+	} else if (fault->kind == TCP && begins) {
+		sim_tcp_start(&downloads[fault->idx], process->host);
+	} else if (fault->kind == TCP) {
+		sim_tcp_stop(&downloads[fault->idx]);
 	} else {
 		process->is_dead |= fault->kind == CRASH;
 		process->is_frozen = true;
@@ -80,9 +120,16 @@ void world_fault(const struct item *fault, bool begins)
 void world_mend_links(void)
 {
 	EACH (NODE, node) {
-		struct link *link = &sim_network.hosts[node->idx].link;
+		for (int network = 0; network < network_count(); network++) {
+			struct port *port = &sim_network.hosts[node->idx].ports[network];
 
-		*link = (struct link){FAST_BPS, FAST_BPS, DEEP_QUEUE_BYTES, link->delay_ns};
+			sim_set_link(port, (struct link){FAST_BPS, FAST_BPS, DEEP_QUEUE_BYTES,
+							 .uplink_queue_bytes = DEEP_QUEUE_BYTES,
+							 .delay_ns = port->link.delay_ns,
+							 .mtu_bytes = scene.all.mtu,
+							 .is_routed = port->link.is_routed,
+							 .nat = port->link.nat});
+		}
 	}
 }
 

@@ -2,6 +2,8 @@
 /* The way of a packet from socket to socket; see network.h. */
 #include "tests/sim/kernel/network.h"
 
+#include "tests/sim/kernel/tcp.h"
+
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +14,52 @@
 
 struct network sim_network;
 
+static struct port *port_of(int host, const struct packet *packet)
+{
+	return &sim_network.hosts[host].ports[packet->network];
+}
+
+void sim_set_link(struct port *port, struct link link)
+{
+	port->link = link;
+	port->own.bps = link.up_bps;
+	port->uplink.bps = link.uplink_bps ? link.uplink_bps : link.up_bps;
+	port->downlink.bps = link.down_bps;
+}
+
+uint32_t sim_public_ip(int host, int network)
+{
+	return (network ? 0xac100001 : 0x0a000001) + (uint32_t)host;
+}
+
+uint32_t sim_own_ip(int host, int network)
+{
+	return sim_network.hosts[host].ports[network].link.nat
+		       ? 0xc0a80001 + (uint32_t)(network * NODES_MAX + host)
+		       : sim_public_ip(host, network);
+}
+
+static int network_of(uint32_t ip)
+{
+	return sim_network.network_count > 1 && ip >> 16 == sim_public_ip(0, 1) >> 16;
+}
+
+/* Returns the host with this public address, or -1. */
+static int host_of(uint32_t ip)
+{
+	const uint32_t host = ip - sim_public_ip(0, network_of(ip));
+
+	return host < (uint32_t)sim_network.host_count ? (int)host : -1;
+}
+
+int64_t sim_known_mtu(int host, uint32_t to_ip)
+{
+	const uint16_t *learnt = sim_network.hosts[host].ports[network_of(to_ip)].learnt_mtu;
+	const int to = host_of(to_ip);
+
+	return to >= 0 && learnt[to] ? learnt[to] : sim_network.mtu_bytes;
+}
+
 static bool happens(int64_t share)
 {
 	return share > 0 && sim_random(WHOLE) < share;
@@ -19,7 +67,7 @@ static bool happens(int64_t share)
 
 static int64_t frame_count(const struct packet *packet)
 {
-	return howmany(packet->length + UDP_BYTES, sim_network.mtu_bytes - IP_BYTES);
+	return howmany(packet->length + UDP_BYTES, packet->frame_bytes - IP_BYTES);
 }
 
 int64_t sim_wire_bytes(const struct packet *packet)
@@ -50,7 +98,7 @@ static bool accepts(const struct socket *s, const struct packet *packet)
 	if (!IN_MULTICAST(packet->to.ip))
 		return true;
 	for (int i = 0; i < GROUPS_MAX; i++)
-		if (s->groups[i] == packet->to.ip)
+		if (s->groups[i] == sim_membership(packet->to.ip, packet->network))
 			return true;
 	return false;
 }
@@ -81,6 +129,11 @@ static void arrive(struct event *event)
 	struct packet *packet = (struct packet *)event;
 	struct socket *s = find_receiver(sim_network.hosts[packet->host].sockets, packet), *next;
 
+	if (packet->tcp) {
+		sim_network.observe(packet, FATE_RECEIVED, NULL);
+		sim_tcp_arrive(packet);
+		return;
+	}
 	if (!s) {
 		drop(packet, FATE_LOST);
 		return;
@@ -98,88 +151,176 @@ static void arrive_at(struct packet *packet, int64_t at_ns)
 
 /* Gilbert's model: losses come in runs with a mean length of loss_run frames. A pause of a
  * millisecond ends a run, which would otherwise last for seconds on an idle link. */
-static bool loses(struct host *host, const struct packet *packet)
+static bool loses(struct port *port, const struct packet *packet)
 {
-	const struct link *link = &host->link;
+	const struct link *link = &port->link;
 	bool is_lost = false;
 
-	host->is_in_loss_run &= sim_now - host->last_frame_ns < MS;
-	host->last_frame_ns = sim_now;
+	port->is_in_loss_run &= sim_now - port->last_frame_ns < MS;
+	port->last_frame_ns = sim_now;
 	for (int64_t i = frame_count(packet); i > 0 && link->loss; i--) {
-		host->is_in_loss_run = (host->is_in_loss_run && sim_random(link->loss_run) > 0) ||
+		port->is_in_loss_run = (port->is_in_loss_run && sim_random(link->loss_run) > 0) ||
 				       happens(link->loss / link->loss_run);
-		is_lost |= host->is_in_loss_run;
+		is_lost |= port->is_in_loss_run;
 	}
 	return is_lost;
 }
 
-static void forward(struct packet *packet, int from, int to)
+/* A router fragments what it may, and reports the rest by ICMP. A black hole does neither. */
+static bool fits(const struct link *link, struct packet *packet)
 {
-	struct host *host = &sim_network.hosts[to];
-	const struct link *link = &host->link;
-	int64_t delay_ns = MAX(link->delay_ns, sim_network.hosts[from].link.delay_ns);
+	if (MIN(packet->length + IP_UDP_BYTES, packet->frame_bytes) <= link->mtu_bytes)
+		return true;
+	packet->frame_bytes = link->mtu_bytes;
+	if (link->icmp && !packet->may_fragment)
+		port_of(packet->source, packet)->learnt_mtu[packet->host] =
+			(uint16_t)link->mtu_bytes;
+	return link->icmp && packet->may_fragment;
+}
 
-	packet->host = to;
-	if (host->outages[from] || (IN_MULTICAST(packet->to.ip) && host->multicast_outages) ||
-	    loses(host, packet)) {
-		drop(packet, FATE_LOST);
+static enum fate fate_at(struct port *port, struct packet *packet)
+{
+	const struct link *link = &port->link;
+	const bool is_multicast = IN_MULTICAST(packet->to.ip);
+
+	if (link->nat && !packet->tcp && !sim_nat_receive(port, packet))
+		return FATE_LOST;
+	if (!fits(&port_of(packet->source, packet)->link, packet) || !fits(link, packet))
+		return FATE_TOO_BIG;
+	if (port->outages[packet->source] || (is_multicast && port->multicast_outages) ||
+	    loses(port, packet))
+		return FATE_LOST;
+	if (!sim_policer_admits(&port->multicast_policer, is_multicast * link->multicast_bps,
+				link->burst_bytes, packet) ||
+	    !sim_policer_admits(&port->policer, link->police_bps, link->burst_bytes, packet))
+		return FATE_POLICED;
+	return sim_queue_is_full(&port->downlink, link->queue_bytes) ? FATE_OVERFLOW
+								     : FATE_RECEIVED;
+}
+
+static void propagate(struct event *event)
+{
+	struct packet *packet = (struct packet *)event;
+	struct port *port = port_of(packet->host, packet);
+	int64_t at_ns = sim_now + packet->delay_ns;
+
+	/* Jitter keeps the order, so packets arrive in clumps, as from a radio. */
+	if (port->link.jitter_ns && !packet->is_late) {
+		if (at_ns > port->last_arrival_ns)
+			port->last_arrival_ns = at_ns + sim_random(port->link.jitter_ns);
+		at_ns = port->last_arrival_ns;
+	}
+	if (packet->copy_ns)
+		arrive_at(copy_of(packet), sim_now + packet->copy_ns);
+	arrive_at(packet, at_ns);
+}
+
+void sim_forward(struct packet *packet)
+{
+	struct port *port = port_of(packet->host, packet);
+	const struct link *link = &port->link;
+	const enum fate fate = fate_at(port, packet);
+
+	if (fate != FATE_RECEIVED) {
+		drop(packet, fate);
 		return;
 	}
-	if (host->down_free_ns - sim_now > link->queue_bytes * 8 * SECOND / link->down_bps) {
-		drop(packet, FATE_OVERFLOW);
+	packet->delay_ns = MAX(link->delay_ns, port_of(packet->source, packet)->link.delay_ns);
+	if (!packet->tcp && happens(link->duplicate))
+		packet->copy_ns = packet->delay_ns + sim_random(packet->delay_ns + MS);
+	packet->is_late = !packet->tcp && happens(link->reorder);
+	if (packet->is_late)
+		packet->delay_ns +=
+			link->late_ns ? link->late_ns : sim_random(packet->delay_ns + 100 * US);
+	sim_queue_add(&port->downlink, packet, propagate);
+}
+
+static bool has_multicast(const struct port *port)
+{
+	return !port->link.is_routed && !port->link.nat;
+}
+
+static void replicate(struct packet *packet)
+{
+	bool is_heard = false;
+
+	for (int to = 0; to < sim_network.host_count; to++) {
+		const bool has_joined = find_receiver(sim_network.hosts[to].sockets, packet);
+
+		if (to == packet->source || !has_multicast(port_of(to, packet)) ||
+		    !has_multicast(port_of(packet->source, packet)))
+			continue;
+		is_heard |= has_joined;
+		packet->host = to;
+		if (has_joined || port_of(to, packet)->link.floods)
+			sim_forward(copy_of(packet));
+	}
+	packet->host = -1;
+	if (!is_heard)
+		sim_network.observe(packet, FATE_UNHEARD, NULL);
+}
+
+static void route(struct event *event)
+{
+	struct packet *packet = (struct packet *)event;
+
+	if (packet->host >= 0) {
+		sim_forward(packet);
 		return;
 	}
-	host->down_free_ns = MAX(host->down_free_ns, sim_now) +
-			     sim_wire_bytes(packet) * 8 * SECOND / link->down_bps;
-	if (happens(link->duplicate))
-		arrive_at(copy_of(packet),
-			  host->down_free_ns + delay_ns + sim_random(delay_ns + MS));
-	if (happens(link->reorder))
-		delay_ns += sim_random(delay_ns + 100 * US);
-	arrive_at(packet, host->down_free_ns + delay_ns);
+	if (IN_MULTICAST(packet->to.ip))
+		replicate(packet);
+	free(packet);
 }
 
 static void depart(struct event *event)
 {
 	struct packet *packet = (struct packet *)event;
+	struct port *port = port_of(packet->source, packet);
 	struct socket *s = packet->sender;
-	const int from = s->file.process->host;
 	const bool was_full = s->send_used >= s->send_limit / 2;
 
 	s->send_used -= sim_buffer_bytes(packet);
 	if (was_full)
 		sim_notify(s->file.process);
-	if (packet->to.ip - FIRST_ADDRESS < (uint32_t)sim_network.host_count) {
-		forward(packet, from, (int)(packet->to.ip - FIRST_ADDRESS));
-		return;
-	}
-	for (int to = 0; to < sim_network.host_count && IN_MULTICAST(packet->to.ip); to++)
-		if (to != from && find_receiver(sim_network.hosts[to].sockets, packet))
-			forward(copy_of(packet), from, to);
-	free(packet);
+	if (port->link.nat)
+		sim_nat_send(port, packet);
+	if (!port->link.uplink_bps && !port->uplink.first)
+		route(event);
+	else if (sim_queue_is_full(&port->uplink, port->link.uplink_queue_bytes))
+		drop(packet, FATE_OVERFLOW);
+	else
+		sim_queue_add(&port->uplink, packet, route);
 }
 
 void sim_transmit(struct packet *packet)
 {
 	struct socket *s = packet->sender;
 	const int from = s->file.process->host;
-	struct host *host = &sim_network.hosts[from];
+	const uint32_t to_ip = packet->to.ip;
 
-	packet->host = from;
-	packet->from.ip =
-		packet->to.ip == INADDR_LOOPBACK ? INADDR_LOOPBACK : FIRST_ADDRESS + (uint32_t)from;
+	if (!IN_MULTICAST(to_ip))
+		packet->network = network_of(to_ip);
+	packet->source = from;
+	packet->from.ip = to_ip == INADDR_LOOPBACK ? to_ip : sim_own_ip(from, packet->network);
 	packet->from.port = s->own.port;
+	packet->host = to_ip == packet->from.ip ? from : host_of(to_ip);
+	packet->frame_bytes = s->mtu_discovery < IP_PMTUDISC_PROBE ? sim_known_mtu(from, to_ip)
+								   : sim_network.mtu_bytes;
+	packet->may_fragment = s->mtu_discovery == IP_PMTUDISC_DONT ||
+			       s->mtu_discovery > IP_PMTUDISC_PROBE || frame_count(packet) > 1;
 	sim_network.observe(packet, FATE_SENT, s->file.process);
-	if (packet->to.ip == packet->from.ip) {
+	if (to_ip == packet->from.ip) {
 		arrive_at(packet, sim_now);
 		return;
 	}
-	if (IN_MULTICAST(packet->to.ip) && s->loops_multicast &&
-	    find_receiver(host->sockets, packet))
-		arrive_at(copy_of(packet), sim_now);
+	if (IN_MULTICAST(to_ip) && s->loops_multicast &&
+	    find_receiver(sim_network.hosts[from].sockets, packet)) {
+		struct packet *copy = copy_of(packet);
+
+		copy->host = from;
+		arrive_at(copy, sim_now);
+	}
 	s->send_used += sim_buffer_bytes(packet);
-	host->up_free_ns = MAX(host->up_free_ns, sim_now) +
-			   sim_wire_bytes(packet) * 8 * SECOND / host->link.up_bps;
-	packet->event.fire = depart;
-	sim_schedule(&packet->event, host->up_free_ns);
+	sim_queue_add(&port_of(from, packet)->own, packet, depart);
 }

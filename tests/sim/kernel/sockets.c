@@ -16,6 +16,7 @@
 #define DEFAULT_BUFFER_BYTES 212992
 #define DATAGRAM_MAX_BYTES   65507
 #define FIRST_FREE_PORT      32768
+#define ETH1_INDEX           3
 /* What Linux takes, roughly, for a message, for each datagram of it, and for copying. */
 #define SEND_NS      2500
 #define SEGMENT_NS   400
@@ -78,6 +79,7 @@ int __wrap_socket(int family, int type, int protocol)
 	fd = sim_open(&socket_kind, sizeof(*s));
 	s = sim_file(fd, NULL);
 	s->send_limit = s->receive_limit = DEFAULT_BUFFER_BYTES;
+	s->mtu_discovery = IP_PMTUDISC_WANT;
 	s->loops_multicast = s->file.is_kept = true;
 	return fd;
 }
@@ -127,7 +129,17 @@ int __wrap_getsockname(int fd, struct sockaddr_in *name_out, socklen_t *bytes)
 
 #define OPTION(level, name) ((level) << 16 | (name))
 
-static int replace_group(struct socket *s, uint32_t old, uint32_t group)
+static int network_named(const void *request)
+{
+	return ((const struct ip_mreqn *)request)->imr_ifindex == ETH1_INDEX;
+}
+
+static uint64_t membership(const int *request)
+{
+	return sim_membership(ntohl((uint32_t)*request), network_named(request));
+}
+
+static int replace_group(struct socket *s, uint64_t old, uint64_t group)
 {
 	for (int i = 0; i < GROUPS_MAX; i++) {
 		if (s->groups[i] == old) {
@@ -149,9 +161,10 @@ int __wrap_setsockopt(int fd, int level, int name, const int *value, socklen_t b
 	case OPTION(SOL_SOCKET, SO_RCVBUFFORCE): s->receive_limit = 2 * MIN(*value, 1 << 29); break;
 	case OPTION(SOL_SOCKET, SO_REUSEADDR): s->reuses_address = *value; break;
 	case OPTION(SOL_IP, IP_MULTICAST_LOOP): s->loops_multicast = *value; break;
-	case OPTION(SOL_IP, IP_ADD_MEMBERSHIP): return replace_group(s, 0, ntohl((uint32_t)*value));
-	case OPTION(SOL_IP, IP_DROP_MEMBERSHIP):
-		return replace_group(s, ntohl((uint32_t)*value), 0);
+	case OPTION(SOL_IP, IP_MULTICAST_IF): s->multicast_network = network_named(value); break;
+	case OPTION(SOL_IP, IP_MTU_DISCOVER): s->mtu_discovery = *value; break;
+	case OPTION(SOL_IP, IP_ADD_MEMBERSHIP): return replace_group(s, 0, membership(value));
+	case OPTION(SOL_IP, IP_DROP_MEMBERSHIP): return replace_group(s, membership(value), 0);
 	default: break;
 	}
 	return 0;
@@ -168,6 +181,9 @@ int __wrap_getsockopt(int fd, int level, int name, int *value_out, const socklen
 	case OPTION(SOL_SOCKET, SO_RCVBUF): *value_out = s->receive_limit; break;
 	case OPTION(SOL_SOCKET, SO_MEMINFO):
 		memcpy(value_out, memory, MIN(*bytes, sizeof(memory)));
+		break;
+	case OPTION(SOL_IP, IP_MTU):
+		*value_out = (int)sim_known_mtu(s->file.process->host, s->peer.ip);
 		break;
 	case OPTION(SOL_UDP, UDP_SEGMENT): *value_out = 0; break;
 	default: return sim_error(ENOPROTOOPT);
@@ -203,7 +219,28 @@ static size_t segment_bytes(struct msghdr *message)
 	return bytes;
 }
 
-static void transmit(struct socket *s, const struct msghdr *message, size_t piece_bytes)
+static int multicast_network(const struct socket *s, struct msghdr *message)
+{
+	for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c; c = CMSG_NXTHDR(message, c))
+		if (c->cmsg_level == SOL_IP && c->cmsg_type == IP_PKTINFO)
+			return ((struct in_pktinfo *)CMSG_DATA(c))->ipi_ifindex == ETH1_INDEX;
+	return s->multicast_network;
+}
+
+static struct address destination(const struct socket *s, const struct msghdr *message)
+{
+	return message->msg_name ? address_of(message->msg_name) : s->peer;
+}
+
+static int64_t largest_datagram(const struct socket *s, uint32_t to_ip)
+{
+	if (s->mtu_discovery == IP_PMTUDISC_DO)
+		return sim_known_mtu(s->file.process->host, to_ip) - IP_UDP_BYTES;
+	return s->mtu_discovery == IP_PMTUDISC_PROBE ? sim_network.mtu_bytes - IP_UDP_BYTES
+						     : DATAGRAM_MAX_BYTES;
+}
+
+static void transmit(struct socket *s, struct msghdr *message, size_t piece_bytes)
 {
 	static uint8_t all[DATAGRAM_MAX_BYTES];
 	size_t bytes = 0;
@@ -217,7 +254,8 @@ static void transmit(struct socket *s, const struct msghdr *message, size_t piec
 		struct packet *packet = allocate(sizeof(*packet) + length);
 
 		packet->sender = s;
-		packet->to = message->msg_name ? address_of(message->msg_name) : s->peer;
+		packet->to = destination(s, message);
+		packet->network = multicast_network(s, message);
 		packet->length = (uint32_t)length;
 		memcpy(packet->bytes, all + at, length);
 		sim_transmit(packet);
@@ -231,7 +269,8 @@ ssize_t __wrap_sendmsg(int fd, struct msghdr *message, int flags)
 
 	for (size_t i = 0; i < message->msg_iovlen; i++)
 		bytes += message->msg_iov[i].iov_len;
-	if (bytes > DATAGRAM_MAX_BYTES)
+	if (bytes > DATAGRAM_MAX_BYTES || (int64_t)(piece_bytes ? piece_bytes : bytes) >
+						  largest_datagram(s, destination(s, message).ip))
 		return sim_error(EMSGSIZE);
 	if ((int64_t)piece_bytes + IP_UDP_BYTES > sim_network.mtu_bytes)
 		return sim_error(EINVAL);
@@ -334,22 +373,29 @@ ssize_t __wrap_recv(int fd, void *out, size_t bytes, int flags)
 
 /* --- interfaces and names --- */
 
+static char *const interface_names[1 + NETWORKS_MAX] = {"lo", "eth0", "eth1"};
+
 int __wrap_getifaddrs(struct ifaddrs **list_out)
 {
-	const unsigned up = IFF_UP | IFF_RUNNING;
 	struct {
-		struct ifaddrs lo, eth0;
-		struct sockaddr_in loopback, own, mask;
-	} *l = allocate(sizeof(*l));
+		struct ifaddrs entry;
+		struct sockaddr_in own, mask;
+	} *list = allocate((1 + NETWORKS_MAX) * sizeof(*list));
 
-	l->loopback = name_of((struct address){INADDR_LOOPBACK});
-	l->own = name_of((struct address){FIRST_ADDRESS + (uint32_t)sim_self->process->host});
-	l->mask = name_of((struct address){IN_CLASSA_NET});
-	l->lo = (struct ifaddrs){&l->eth0, "lo", up | IFF_LOOPBACK, (void *)&l->loopback,
-				 (void *)&l->mask};
-	l->eth0 = (struct ifaddrs){NULL, "eth0", up | IFF_MULTICAST, (void *)&l->own,
-				   (void *)&l->mask};
-	*list_out = &l->lo;
+	for (int i = 0; i <= sim_network.network_count; i++) {
+		const uint32_t ip =
+			i ? sim_own_ip(sim_self->process->host, i - 1) : INADDR_LOOPBACK;
+
+		list[i].own = name_of((struct address){ip});
+		list[i].mask =
+			name_of((struct address){IN_CLASSA(ip) ? IN_CLASSA_NET : IN_CLASSB_NET});
+		list[i].entry =
+			(struct ifaddrs){i < sim_network.network_count ? &list[i + 1].entry : NULL,
+					 interface_names[i],
+					 IFF_UP | IFF_RUNNING | (i ? IFF_MULTICAST : IFF_LOOPBACK),
+					 (void *)&list[i].own, (void *)&list[i].mask};
+	}
+	*list_out = &list->entry;
 	return 0;
 }
 
@@ -360,7 +406,10 @@ void __wrap_freeifaddrs(struct ifaddrs *list)
 
 unsigned __wrap_if_nametoindex(const char *name)
 {
-	return strcmp(name, "lo") == 0 ? 1 : strcmp(name, "eth0") == 0 ? 2 : 0;
+	for (unsigned i = 0; i <= NETWORKS_MAX; i++)
+		if (strcmp(name, interface_names[i]) == 0)
+			return i + 1;
+	return 0;
 }
 
 int __real_getaddrinfo(const char *, const char *, const struct addrinfo *, struct addrinfo **);

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The queue in front of a link, and the token bucket of a policer; see network.h. */
+#include "tests/sim/kernel/network.h"
+
+static void start_first(struct queue *queue)
+{
+	struct packet *packet = queue->first;
+
+	queue->waiting_bytes -= sim_wire_bytes(packet);
+	packet->waited_ns += sim_now;
+	sim_schedule(&queue->event, sim_now + sim_wire_bytes(packet) * 8 * SECOND / queue->bps);
+}
+
+static void finish_first(struct event *event)
+{
+	struct queue *queue = (struct queue *)event;
+	struct packet *packet = queue->first;
+
+	queue->first = packet->next;
+	packet->next = NULL;
+	if (queue->first)
+		start_first(queue);
+	packet->event.fire(&packet->event);
+}
+
+bool sim_queue_is_full(const struct queue *queue, int64_t limit_bytes)
+{
+	const double sending_bytes =
+		(double)(queue->event.at_ns - sim_now) * (double)queue->bps / 8e9;
+
+	return queue->first && queue->waiting_bytes + (int64_t)sending_bytes > limit_bytes;
+}
+
+void sim_queue_add(struct queue *queue, struct packet *packet, void (*then)(struct event *))
+{
+	packet->event.fire = then;
+	packet->waited_ns -= sim_now;
+	queue->event.fire = finish_first;
+	queue->waiting_bytes += sim_wire_bytes(packet);
+	*(queue->first ? &queue->last->next : &queue->first) = packet;
+	queue->last = packet;
+	if (queue->first == packet)
+		start_first(queue);
+}
+
+bool sim_policer_admits(struct policer *policer, int64_t bps, int64_t burst_bytes,
+			const struct packet *packet)
+{
+	int64_t full_ns;
+
+	if (!bps)
+		return true;
+	full_ns = MAX(policer->full_ns, sim_now) + sim_wire_bytes(packet) * 8 * SECOND / bps;
+	if (full_ns - sim_now > burst_bytes * 8 * SECOND / bps)
+		return false;
+	policer->full_ns = full_ns;
+	return true;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Changes what nodes learn of each other's products; see vendor.h. */
+#include "tests/sim/vendor.h"
+
+#include "tests/sim/scene.h"
+#include "wire/discovery/record.h"
+#include "wire/rtps/quirks.h"
+
+#include <string.h>
+#include <unistd.h>
+
+static const struct product {
+	uint16_t vendor;
+	uint32_t version;
+} products[] = {
+	[UNKNOWN_VENDOR] = {0x01ed},
+	[CYCLONE_DDS] = {APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(11, 0, 1)},
+	[FAST_DDS] = {APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 6, 2)},
+	[APUS_0_2] = {APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 2, 0)},
+};
+
+/* Returns NULL if the receiver sees the sender as it is. */
+static const struct product *seen_as(int sender, int receiver)
+{
+	const int64_t theirs = scene.nodes[sender]->vendor, own = scene.nodes[receiver]->vendor;
+
+	if (sender == receiver || (!theirs && !own))
+		return NULL;
+	if (own && own != APUS_0_2)
+		return &products[UNKNOWN_VENDOR];
+	return &products[theirs ? theirs : APUS_0_2];
+}
+
+void vendor_disguise(struct packet *packet, const struct process *receiver)
+{
+	const struct product *product = seen_as(packet->sender->file.process->id, receiver->id);
+
+	if (product) {
+		packet->bytes[6] = (uint8_t)(product->vendor >> 8);
+		packet->bytes[7] = (uint8_t)product->vendor;
+	}
+}
+
+enum apus_wire_verdict __real_apus_wire_participant_decode(const uint8_t *, size_t,
+							   struct apus_wire_participant_record *);
+
+enum apus_wire_verdict
+__wrap_apus_wire_participant_decode(const uint8_t *payload, size_t payload_bytes,
+				    struct apus_wire_participant_record *record_out)
+{
+	const enum apus_wire_verdict verdict =
+		__real_apus_wire_participant_decode(payload, payload_bytes, record_out);
+	const int self = sim_self->process->id;
+	const struct product *product;
+	pid_t pid;
+
+	if (verdict != APUS_WIRE_ACCEPT || scene.all.secure)
+		return verdict;
+	/* A GUID prefix holds the process id, and process ids rise with the number of the node. */
+	memcpy(&pid, record_out->prefix.bytes + 2, sizeof(pid));
+	product = seen_as(self + pid - getpid(), self);
+	if (product) {
+		record_out->vendor = product->vendor;
+		record_out->product = product->version;
+		record_out->features = 0;
+	}
+	return verdict;
+}
