@@ -13,6 +13,7 @@
 #include <apus/identity.h>
 #include <apus/log.h>
 #include <apus/observe.h>
+#include <apus/options.h>
 #include <apus/participant.h>
 #include <apus/predicate.h>
 #include <apus/qos.h>

@@ -73,7 +73,8 @@ APUS_API int apus_worker_fd(struct apus_participant *participant, uint32_t idx);
 
 /* ---- writers ------------------------------------------------------------------------------- */
 
-/** How to create a writer or reader. Zero-initialise, then set topic, type and what else is needed. */
+/** The options of the older constructors, of services and of ROS nodes; <apus/options.h> has all options.
+ *  Zero-initialise, then set topic, type and what else is needed. */
 struct apus_endpoint_options {
 	const char *topic;            /**< 1…255 bytes; copied */
 	const struct apus_type *type; /**< must outlive the participant */

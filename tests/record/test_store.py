@@ -81,6 +81,17 @@ def test_an_added_key_brings_its_stored_value(rig):
         sub.kill()
 
 
+def test_a_reader_with_a_watch_list_resumes(rig):
+    (rig.dir / "list").write_text("RED")
+    start_store(rig)
+    for numbers in ((0, 1), (2, 3)):
+        rig.publish("Square", [shape(color, x) for x in numbers for color in ("BLUE", "RED")], qos=LOG)
+        sub = rig.subscribe("Square", 99999, "--type", "ShapeType", "--watch", "list", "--resume", "place", qos=LOG)
+        wait_for(lambda: len(alive(sub)) >= 2, "stored samples")
+        equal(alive(sub), [shape("RED", x) for x in numbers])
+        sub.stop(code=1)
+
+
 def test_ten_thousand_keys_can_be_added_at_once(rig):
     keys = [f"KEY{n:05}" for n in range(10000)]
     stored = [shape(key, 1) for key in ("FIRST", *keys[::1111])]

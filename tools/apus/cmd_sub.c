@@ -14,6 +14,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <apus/options.h>
 #include <apus/log.h>
 #include <apus/observe.h>
 #include <apus/user_data.h>
@@ -467,18 +468,15 @@ static int subscribe(struct subscriber *s)
 
 static int create_reader(struct subscriber *s, const struct apus_endpoint_options *endpoint)
 {
+	const struct apus_watch_list list = {s->list.keys, s->list.count, s->values->watch_member};
+	struct apus_reader_options options = apus_reader_options_of(endpoint);
+
 	if (s->session.node)
 		return apus_ros_subscription_create(s->session.node, endpoint, &s->reader);
-	if (resumes(s))
-		return apus_reader_create_resuming(s->session.participant, endpoint,
-						   s->watch ? &guessed : NULL, &s->bookmark.start,
-						   &s->reader);
-	if (s->list.path)
-		return apus_reader_create_watching(s->session.participant, endpoint,
-						   s->values->watch_member, s->list.keys,
-						   s->list.count, &s->reader);
-	return apus_reader_create_with_data(s->session.participant, endpoint,
-					    s->watch ? &guessed : NULL, &s->reader);
+	options.data = s->watch ? &guessed : NULL;
+	options.watch = s->list.path ? &list : NULL;
+	options.resume = resumes(s) ? &s->bookmark.start : NULL;
+	return apus_reader_new(s->session.participant, &options, &s->reader);
 }
 
 static int open_reader(struct subscriber *s)
@@ -639,9 +637,8 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("a topic is wanted: apus sub %s", command->words);
 	if (word_count > 1)
 		return complain("%s: one topic is wanted, and no further word", argv[1]);
-	if (values.watch && (values.session.ros || values.resume || values.since))
-		return complain(
-			"--watch does not go with --ros, --resume or --since; use --filter");
+	if (values.watch && values.session.ros)
+		return complain("--watch does not go with --ros; use --filter");
 	if (values.watch_member && !values.watch)
 		return complain("--watch-member %s: there is no --watch", values.watch_member);
 	subscriber.topic = argv[0];

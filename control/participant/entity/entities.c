@@ -10,7 +10,7 @@
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/entity/fit.h"
-#include "control/participant/entity/raw.h"
+#include "control/participant/entity/reader_kind.h"
 #include "control/participant/entity/reader_limits.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/entity/user_data.h"
@@ -464,7 +464,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->own_representations = qos.representation_count > 0;
 	w->max_blocking_ns = qos.max_blocking_ns;
 	w->loan_max = options->loans;
-	w->is_feed = purpose.sole_reader && data; /* only apus_feed_create() has both */
+	w->is_feed = purpose.is_feed;
 	w->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, true);
 	pthread_mutex_lock(&participant->lock);
@@ -500,41 +500,6 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	else
 		*writer_out = w;
 	return rc;
-}
-
-int apus_writer_create(struct apus_participant *participant,
-		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
-{
-	return apus_writer_create_with_data(participant, options, NULL, writer_out);
-}
-
-int apus_writer_create_for(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_guid *reader, struct apus_writer **writer_out)
-{
-	return apus_ctl_writer_create(participant, options, NULL,
-				      (struct apus_ctl_writer_purpose){.sole_reader = reader},
-				      writer_out);
-}
-
-int apus_feed_create(struct apus_participant *participant,
-		     const struct apus_endpoint_options *options, const struct apus_guid *reader,
-		     struct apus_writer **feed_out)
-{
-	const struct apus_endpoint_data data = {.group_data = {reader, sizeof(*reader)}};
-	const struct apus_ctl_writer_purpose purpose = {.sole_reader = reader};
-
-	return reader ? apus_ctl_writer_create(participant, options, &data, purpose, feed_out)
-		      : apus_fail_argument();
-}
-
-int apus_writer_create_with_data(struct apus_participant *participant,
-				 const struct apus_endpoint_options *options,
-				 const struct apus_endpoint_data *data,
-				 struct apus_writer **writer_out)
-{
-	return apus_ctl_writer_create(participant, options, data,
-				      (struct apus_ctl_writer_purpose){0}, writer_out);
 }
 
 static struct apus_mono linger_deadline(const struct apus_participant *p)
@@ -785,7 +750,7 @@ static void name_reader(struct apus_reader *r)
 /* Under lock. The predicate passes on, also on failure. */
 static int register_reader(struct apus_participant *p, struct apus_reader *r,
 			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			   const struct apus_endpoint_data *data,
+			   const struct apus_ctl_reader_kind *kind,
 			   struct apus_dp_predicate *predicate)
 {
 	struct apus_ctl_local local = {.owner = r,
@@ -794,8 +759,10 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 				       .match_limit = r->dp->config.match_max,
 				       .ignores_own = r->ignores_own,
 				       .board = &r->board};
-	int rc = reader_record(p, r, o, qos, data);
+	int rc = reader_record(p, r, o, qos, kind->data);
 
+	if (kind->never_blocks)
+		p->scratch->traits |= APUS_TRAIT_NEVER_BLOCKS;
 	if (rc == 0 && o->filter_name && o->filter_expression && announces_filter(r))
 		rc = apus_ctl_check_filter_name(p, p->scratch);
 	if (rc == 0) {
@@ -828,18 +795,10 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
-/* All zero: an ordinary reader. */
-struct reader_kind {
-	const struct apus_ctl_sink *sink;
-	struct apus_dp_resume **resume;
-	const struct apus_dp_predicate *watch_list;
-	bool keeps_last_values, ignores_own, is_of_service;
-};
-
 /* Under lock. */
 static int build_reader(struct apus_participant *p, struct apus_reader *r,
 			const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			const struct apus_endpoint_data *data, struct reader_kind kind)
+			struct apus_ctl_reader_kind kind)
 {
 	struct apus_dp_predicate *predicate;
 	int rc = compile_for(p, r, o->topic, o->type_name ? o->type_name : o->type->name,
@@ -853,14 +812,14 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 		apus_ctl_filter_free(predicate);
 		return rc;
 	}
-	r->dp->defers_acks = kind.sink && kind.sink->defers_acks;
+	r->dp->defers_acks = kind.defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
 	r->dp->inbox.history.instances.keeps_idle = kind.watch_list && r->dp->plan->leaf_count == 1;
 	if (kind.resume) {
 		apus_dp_resume_attach(r->dp, *kind.resume);
 		*kind.resume = NULL;
 	}
-	return register_reader(p, r, o, qos, data, predicate);
+	return register_reader(p, r, o, qos, &kind, predicate);
 }
 
 /* With its arena of values and the name of its filter class. NULL without memory. */
@@ -900,10 +859,9 @@ static int check_last_value(const char *topic, const struct apus_qos *qos)
 		"reader \"%s\": a last-value reader needs KEEP_LAST and no coherent access", topic);
 }
 
-static int create_reader(struct apus_participant *participant,
-			 const struct apus_endpoint_options *options,
-			 const struct apus_endpoint_data *data, struct reader_kind kind,
-			 struct apus_reader **reader_out)
+int apus_ctl_reader_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   struct apus_ctl_reader_kind kind, struct apus_reader **reader_out)
 {
 	struct apus_reader *r;
 	struct apus_qos qos;
@@ -917,7 +875,7 @@ static int create_reader(struct apus_participant *participant,
 	apus_error_clear();
 	rc = apus_ctl_check_options(participant, options, false);
 	if (rc == 0)
-		rc = apus_ctl_check_data(options->topic, data);
+		rc = apus_ctl_check_data(options->topic, kind.data);
 	if (rc == 0)
 		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
 	if (rc == 0)
@@ -942,7 +900,7 @@ static int create_reader(struct apus_participant *participant,
 	pthread_mutex_lock(&participant->lock);
 	if (!kind.is_of_service)
 		apus_ctl_membership_join(r, options->topic);
-	rc = build_reader(participant, r, options, &qos, data, kind);
+	rc = build_reader(participant, r, options, &qos, kind);
 	if (rc != 0)
 		apus_ctl_membership_leave(r);
 	if (rc == 0) {
@@ -966,73 +924,6 @@ static int create_reader(struct apus_participant *participant,
 	else
 		*reader_out = r;
 	return rc;
-}
-
-int apus_reader_create(struct apus_participant *participant,
-		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, NULL, (struct reader_kind){0}, reader_out);
-}
-
-int apus_reader_create_with_data(struct apus_participant *participant,
-				 const struct apus_endpoint_options *options,
-				 const struct apus_endpoint_data *data,
-				 struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, data, (struct reader_kind){0}, reader_out);
-}
-
-int apus_reader_create_last_value(struct apus_participant *participant,
-				  const struct apus_endpoint_options *options,
-				  struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, NULL,
-			     (struct reader_kind){.keeps_last_values = true}, reader_out);
-}
-
-int apus_ctl_reader_create_watching(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_dp_predicate *watch_list,
-				    struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, NULL,
-			     (struct reader_kind){.watch_list = watch_list}, reader_out);
-}
-
-int apus_reader_create_ignoring_own(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_endpoint_data *data,
-				    struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, data, (struct reader_kind){.ignores_own = true},
-			     reader_out);
-}
-
-int apus_ctl_service_reader_create(struct apus_participant *participant,
-				   const struct apus_endpoint_options *options,
-				   const struct apus_endpoint_data *data,
-				   struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, data,
-			     (struct reader_kind){.is_of_service = true}, reader_out);
-}
-
-int apus_ctl_reader_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_endpoint_data *data, const struct apus_ctl_sink *sink,
-			   struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, data, (struct reader_kind){.sink = sink},
-			     reader_out);
-}
-
-int apus_ctl_reader_create_resuming(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_endpoint_data *data,
-				    struct apus_dp_resume **resume, struct apus_reader **reader_out)
-{
-	return create_reader(participant, options, data, (struct reader_kind){.resume = resume},
-			     reader_out);
 }
 
 void apus_reader_destroy(struct apus_reader *reader)

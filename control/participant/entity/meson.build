@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'check.c',
+  'create.c',
   'entities.c',
   'filter.c',
   'fit.c',

@@ -3,7 +3,7 @@
  * Raw readers and writes (<apus/raw.h>). A raw reader is a reader with a sink in place of a history,
  * like the readers of discovery.
  */
-#include "control/participant/entity/raw.h"
+#include "control/participant/entity/reader_kind.h"
 
 #include "base/error.h"
 #include "dataplane/reader/durable/durable.h"
@@ -95,17 +95,11 @@ static bool accept_change(void *user, uint32_t payload_bytes)
 	return !r->handler.has_room || r->handler.has_room(r->handler.user, payload_bytes);
 }
 
-int apus_raw_reader_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *o,
-			   const struct apus_raw_handler *handler,
-			   struct apus_raw_reader **reader_out)
-{
-	return apus_raw_reader_create_with_data(participant, o, NULL, handler, reader_out);
-}
-
-static int create(struct apus_participant *participant, const struct apus_endpoint_options *o,
-		  const struct apus_endpoint_data *data, const struct apus_raw_handler *handler,
-		  bool defers_acks, struct apus_raw_reader **reader_out)
+int apus_ctl_raw_reader_create(struct apus_participant *participant,
+			       const struct apus_endpoint_options *o,
+			       struct apus_ctl_reader_kind kind,
+			       const struct apus_raw_handler *handler,
+			       struct apus_raw_reader **reader_out)
 {
 	struct apus_raw_reader *r;
 	int rc = 0;
@@ -122,34 +116,14 @@ static int create(struct apus_participant *participant, const struct apus_endpoi
 	if (o->filter_expression)
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, o->filter_error);
+	kind.sink = &(struct apus_ctl_sink){deliver, accept_change, r};
 	if (rc == 0)
-		rc = apus_ctl_reader_create(
-			participant, o, data,
-			&(struct apus_ctl_sink){deliver, accept_change, r, defers_acks},
-			&r->reader);
+		rc = apus_ctl_reader_create(participant, o, kind, &r->reader);
 	if (rc != 0)
 		apus_raw_reader_destroy(r);
 	else
 		*reader_out = r;
 	return rc;
-}
-
-int apus_raw_reader_create_with_data(struct apus_participant *participant,
-				     const struct apus_endpoint_options *o,
-				     const struct apus_endpoint_data *data,
-				     const struct apus_raw_handler *handler,
-				     struct apus_raw_reader **reader_out)
-{
-	return create(participant, o, data, handler, false, reader_out);
-}
-
-int apus_raw_reader_create_deferred(struct apus_participant *participant,
-				    const struct apus_endpoint_options *o,
-				    const struct apus_endpoint_data *data,
-				    const struct apus_raw_handler *handler,
-				    struct apus_raw_reader **reader_out)
-{
-	return create(participant, o, data, handler, true, reader_out);
 }
 
 void apus_raw_reader_destroy(struct apus_raw_reader *reader)

@@ -10,6 +10,7 @@
 #include "control/participant/entity/resume.h"
 
 #include "base/error.h"
+#include "control/participant/entity/reader_kind.h"
 #include "dataplane/reader/durable/resume.h"
 
 #include <ctype.h>
@@ -225,16 +226,19 @@ static bool suits(const struct apus_qos *qos)
 	       qos->destination_order != APUS_BY_SOURCE;
 }
 
-int apus_reader_create_resuming(struct apus_participant *participant,
-				const struct apus_endpoint_options *options,
-				const struct apus_endpoint_data *data,
-				const struct apus_start *start, struct apus_reader **reader_out)
+int apus_ctl_reader_create_resuming(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    struct apus_ctl_reader_kind kind,
+				    struct apus_reader **reader_out)
 {
+	const struct apus_start *start = kind.start;
 	struct apus_dp_resume *p;
-	struct apus_endpoint_data all = data ? *data : (struct apus_endpoint_data){0};
+	struct apus_endpoint_data all = kind.data ? *kind.data : (struct apus_endpoint_data){0};
 	struct request request;
 	int rc = 0;
 
+	if (!start)
+		return apus_ctl_reader_create(participant, options, kind, reader_out);
 	if (!participant || !options || !options->topic || !reader_out)
 		return apus_fail_argument();
 	if (!suits(options->qos) || options->subscriber)
@@ -249,13 +253,15 @@ int apus_reader_create_resuming(struct apus_participant *participant,
 	p->user = participant;
 	p->request = 1;
 	p->is_open = p->is_announced = true;
-	p->since_ns = start && start->time_ns ? start->time_ns : INT64_MIN;
-	if (start && start->position && *start->position)
+	p->since_ns = start->time_ns ? start->time_ns : INT64_MIN;
+	if (start->position && *start->position)
 		rc = parse_position(start->position, options->topic, p);
 	p->starts_anywhere = p->since_ns == INT64_MIN;
 	all.group_data = encode_request(p, &request);
+	kind.data = &all;
+	kind.resume = &p;
 	if (rc == 0)
-		rc = apus_ctl_reader_create_resuming(participant, options, &all, &p, reader_out);
+		rc = apus_ctl_reader_create(participant, options, kind, reader_out);
 	free(p);
 	return rc;
 }
@@ -268,10 +274,9 @@ static int check_reader(const struct apus_reader *reader)
 		return APUS_ECLOSED;
 	if (reader->resumes)
 		return 0;
-	return apus_fail(
-		APUS_EINVAL,
-		"reader \"%s\" does not resume; create it with apus_reader_create_resuming()",
-		reader->topic);
+	return apus_fail(APUS_EINVAL,
+			 "reader \"%s\" does not resume; create it with the option `resume`",
+			 reader->topic);
 }
 
 int apus_reader_position(struct apus_reader *reader, char *text_out, size_t bytes)

@@ -3,6 +3,7 @@
 #include "control/participant/entity/service.h"
 
 #include "base/error.h"
+#include "control/participant/entity/reader_kind.h"
 #include "control/participant/entity/writer_limits.h"
 
 #include <stdio.h>
@@ -48,6 +49,7 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 {
 	struct apus_ctl_writer_purpose purpose = {.role = is_requester ? APUS_DP_WRITES_REQUESTS
 								       : APUS_DP_WRITES_REPLIES};
+	struct apus_ctl_reader_kind kind = {.is_of_service = true};
 	struct endpoint in, out;
 	int rc;
 
@@ -66,9 +68,8 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 				    purpose, &service->writer);
 	if (rc != 0)
 		return rc;
-	rc = apus_ctl_service_reader_create(
-		participant, &in.options,
-		is_requester ? options->reply_data : options->request_data, &service->reader);
+	kind.data = is_requester ? options->reply_data : options->request_data;
+	rc = apus_ctl_reader_create(participant, &in.options, kind, &service->reader);
 	if (rc != 0)
 		apus_writer_destroy(service->writer);
 	return rc;

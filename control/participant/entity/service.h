@@ -31,10 +31,4 @@ static inline int64_t apus_ctl_service_left_ns(struct apus_mono deadline)
 	return left_ns > 0 ? left_ns : 0;
 }
 
-/** apus_reader_create_with_data() for a reader that joins no multicast group. */
-int apus_ctl_service_reader_create(struct apus_participant *participant,
-				   const struct apus_endpoint_options *options,
-				   const struct apus_endpoint_data *data,
-				   struct apus_reader **reader_out);
-
 #endif

@@ -9,6 +9,7 @@
 #include "control/participant/entity/watch.h"
 
 #include "base/error.h"
+#include "control/participant/entity/reader_kind.h"
 #include "base/thread.h"
 #include "control/filter/keys.h"
 #include "control/participant/builtin/refilter.h"
@@ -425,9 +426,8 @@ static int change(struct apus_reader *r, const char *const *keys, uint32_t count
 	int rc;
 
 	if (!r || !r->watch)
-		return apus_fail(
-			APUS_EINVAL,
-			"the reader has no watch list; create it with apus_reader_create_watching()");
+		return apus_fail(APUS_EINVAL,
+				 "the reader has no watch list; create it with the option `watch`");
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
 	rc = make_keys(r->watch, keys, count, edit, &given);
@@ -526,22 +526,27 @@ static int choose_member(struct apus_ctl_watch_list *list, const struct apus_end
 }
 
 static int create(struct apus_participant *p, struct apus_endpoint_options o,
-		  struct apus_ctl_watch_list *list, struct apus_reader **reader_out)
+		  struct apus_ctl_reader_kind kind, struct apus_ctl_watch_list *list,
+		  struct apus_reader **reader_out)
 {
 	char *text = make_text(list, list->keys, &list->condition);
 	struct apus_filter_error error = {0};
-	int rc;
+	int rc = 0;
 
 	if (!text)
 		return APUS_ENOMEM;
 	o.filter_expression = text;
 	o.filter_parameter_count = list->condition.parameter_count;
 	o.filter_error = &error;
-	list->wants_values =
-		o.qos && o.qos->durability != APUS_VOLATILE && o.qos->reliability == APUS_RELIABLE;
-	rc = compile_by_key(p, o.type, list, list->keys, &list->by_key);
+	/* A last-value reader keeps the values of all keys itself, and a resuming one follows a stream. */
+	list->wants_values = !kind.keeps_last_values && !kind.start && o.qos &&
+			     o.qos->durability != APUS_VOLATILE &&
+			     o.qos->reliability == APUS_RELIABLE;
+	if (!kind.keeps_last_values)
+		rc = compile_by_key(p, o.type, list, list->keys, &list->by_key);
+	kind.watch_list = list->by_key;
 	if (rc == 0)
-		rc = apus_ctl_reader_create_watching(p, &o, list->by_key, reader_out);
+		rc = apus_ctl_reader_create_resuming(p, &o, kind, reader_out);
 	if (rc == 0)
 		(*reader_out)->watch = list;
 	else if (rc == APUS_EFILTER)
@@ -550,14 +555,17 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 	return rc;
 }
 
-int apus_reader_create_watching(struct apus_participant *participant,
-				const struct apus_endpoint_options *options, const char *member,
-				const char *const *keys, uint32_t key_count,
-				struct apus_reader **reader_out)
+int apus_ctl_reader_create_watching(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    struct apus_ctl_reader_kind kind,
+				    struct apus_reader **reader_out)
 {
+	const struct apus_watch_list *watch = kind.watch;
 	struct apus_ctl_watch_list *list;
 	int rc;
 
+	if (!watch)
+		return apus_ctl_reader_create_resuming(participant, options, kind, reader_out);
 	if (!participant || !options || !options->topic || !options->type || !reader_out ||
 	    apus_type_check(options->type) != 0)
 		return apus_fail_argument();
@@ -570,13 +578,13 @@ int apus_reader_create_watching(struct apus_participant *participant,
 	if (!list)
 		return APUS_ENOMEM;
 	apus_mutex_init(&list->lock, PTHREAD_MUTEX_NORMAL);
-	rc = choose_member(list, options, member ? member : only_key(options->type));
+	rc = choose_member(list, options, watch->member ? watch->member : only_key(options->type));
 	if (rc == 0)
 		rc = make_condition(participant, options, &list->condition);
 	if (rc == 0)
-		rc = make_keys(list, keys, key_count, ADD, &list->keys);
+		rc = make_keys(list, watch->keys, watch->key_count, ADD, &list->keys);
 	if (rc == 0)
-		rc = create(participant, *options, list, reader_out);
+		rc = create(participant, *options, kind, list, reader_out);
 	if (rc != 0)
 		apus_ctl_watch_free(list);
 	return rc;

@@ -5,11 +5,6 @@
 
 #include "control/participant/core/participant.h"
 
-/** As apus_reader_create(). `watch_list` is as in struct apus_dp_inbox, and stays the caller's. */
-int apus_ctl_reader_create_watching(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_dp_predicate *watch_list,
-				    struct apus_reader **reader_out);
 /** Installs and announces a filter. `added` is as in struct apus_wire_filter, or NULL. Returns as
  *  apus_reader_set_filter(). */
 int64_t apus_ctl_reader_set_filter(struct apus_reader *reader, const char *expression,

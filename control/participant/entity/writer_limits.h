@@ -10,6 +10,7 @@ struct apus_ctl_writer_purpose {
 	const struct apus_guid *sole_reader;
 	enum apus_dp_writer_role role;
 	uint32_t reply_depth;
+	bool is_feed;
 };
 
 /** apus_writer_create_with_data() for a purpose. */

@@ -8,10 +8,12 @@
 #ifndef APUS_CPP_PARTICIPANT_HPP
 #define APUS_CPP_PARTICIPANT_HPP
 
+#include <apus/cpp/filter.hpp>
 #include <apus/cpp/qos.hpp>
 #include <apus/cpp/result.hpp>
 #include <apus/cpp/status.hpp>
 #include <apus/cpp/type.hpp>
+#include <apus/options.h>
 #include <apus/group.h>
 #include <apus/status.h>
 
@@ -240,13 +242,14 @@ public:
 	Status end_access() const noexcept { return Status(apus_subscriber_end_access(native())); }
 };
 
-/** The fields of struct apus_endpoint_options that few endpoints need. Used during creation
+/** The options of <apus/options.h> that few endpoints need. Used during creation
  *  only. */
 struct WriterOptions {
 	uint32_t loans = 0;
 	uint32_t worker_idx = 0;
 	const char *type_name = nullptr;
 	const Publisher *publisher = nullptr;
+	const apus_endpoint_data *data = nullptr;
 };
 
 struct ReaderOptions {
@@ -257,8 +260,13 @@ struct ReaderOptions {
 	const Subscriber *subscriber = nullptr;
 	const char *filter_name = nullptr;
 	const char *filter_class = nullptr;
-	/** As apus_reader_create_last_value(). */
 	bool last_value = false;
+	bool ignores_own = false;
+	bool never_blocks = false;
+	const apus_endpoint_data *data = nullptr;
+	const Keys *watch = nullptr;
+	const char *watch_member = nullptr;
+	const apus_start *resume = nullptr;
 };
 
 namespace detail
@@ -266,14 +274,29 @@ namespace detail
 
 /** Creates endpoints in a participant. <apus/cpp/ros.hpp> has a class like it for a node. */
 struct DomainFactory {
-	static constexpr auto create_writer = apus_writer_create;
-
-	static int create_reader(apus_participant *participant,
-				 const apus_endpoint_options *options, bool is_last_value,
-				 apus_reader **reader_out)
+	static int create_writer(apus_participant *participant, const apus_endpoint_options *common,
+				 const WriterOptions &more, apus_writer **writer_out)
 	{
-		return (is_last_value ? apus_reader_create_last_value
-				      : apus_reader_create)(participant, options, reader_out);
+		apus_writer_options options = apus_writer_options_of(common);
+
+		options.data = more.data;
+		return apus_writer_new(participant, &options, writer_out);
+	}
+	static int create_reader(apus_participant *participant, const apus_endpoint_options *common,
+				 const ReaderOptions &more, apus_reader **reader_out)
+	{
+		const auto keys = more.watch ? more.watch->native() : std::vector<const char *>();
+		const apus_watch_list watch = {keys.data(), static_cast<uint32_t>(keys.size()),
+					       more.watch_member};
+		apus_reader_options options = apus_reader_options_of(common);
+
+		options.data = more.data;
+		options.last_value = more.last_value;
+		options.ignores_own = more.ignores_own;
+		options.never_blocks = more.never_blocks;
+		options.watch = more.watch ? &watch : nullptr;
+		options.resume = more.resume;
+		return apus_reader_new(participant, &options, reader_out);
 	}
 	static void destroy(apus_writer *writer, void *) { apus_writer_destroy(writer); }
 	static void destroy(apus_reader *reader, void *) { apus_reader_destroy(reader); }

@@ -26,26 +26,6 @@ template <class T> const T *image_of(const apus_reader *reader, const apus_sampl
 								    : nullptr;
 }
 
-/** The factory, and the parent, of a reader with a watch list. */
-struct WatchFactory : DomainFactory {
-	const Participant &participant;
-	const char *member;
-	const Keys &keys;
-
-	const WatchFactory *native() const noexcept { return this; }
-	static int create_reader(const WatchFactory *self, const apus_endpoint_options *options,
-				 bool, apus_reader **reader_out)
-	{
-		return apus_reader_create_watching(self->participant.native(), options,
-						   self->member, self->keys.native().data(),
-						   self->keys.size(), reader_out);
-	}
-	static std::shared_ptr<void> parent(const WatchFactory &self, const Subscriber *group)
-	{
-		return DomainFactory::parent(self.participant, group);
-	}
-};
-
 } // namespace detail
 
 /**
@@ -355,29 +335,6 @@ private:
 	apus_reader *reader_;
 };
 
-namespace detail
-{
-
-/** Both the parent and the factory of a reader that resumes. */
-struct Resumption : DomainFactory {
-	const Participant &participant;
-	apus_start start;
-
-	const Resumption *native() const { return this; }
-	static int create_reader(const Resumption *self, const apus_endpoint_options *options, bool,
-				 apus_reader **reader_out)
-	{
-		return apus_reader_create_resuming(self->participant.native(), options, nullptr,
-						   &self->start, reader_out);
-	}
-	static std::shared_ptr<void> parent(const Resumption &self, const Subscriber *group)
-	{
-		return DomainFactory::parent(self.participant, group);
-	}
-};
-
-} // namespace detail
-
 template <class T> class Reader : public detail::Owner<ReaderView<T>, apus_reader>
 {
 public:
@@ -390,31 +347,31 @@ public:
 	{
 		return create_in<detail::DomainFactory>(participant, topic, qos, filter, options);
 	}
-	/** As apus_reader_create_resuming(). */
+	/** create() with the option `resume`. */
 	static Result<Reader> resume(const Participant &participant, const std::string &topic,
 				     const apus_start &start, const Qos &qos,
 				     const Filter &filter = {}, const ReaderOptions &options = {})
 	{
+		ReaderOptions all = options;
+
 		if (options.last_value)
 			return Error(APUS_EQOS, "a reader that resumes cannot have last_value");
-		return create_in<detail::Resumption>(detail::Resumption{{}, participant, start},
-						     topic, qos, filter, options);
+		all.resume = &start;
+		return create(participant, topic, qos, filter, all);
 	}
 
-	/** Creates a reader with a watch list. `member` is NULL for the type's only key member. */
+	/** create() with the option `watch`. `member` is NULL for the type's only key member. */
 	static Result<Reader> create_watching(const Participant &participant,
 					      const std::string &topic, const Qos &qos = {},
 					      const Keys &keys = {}, const char *member = nullptr,
 					      const Filter &filter = {},
 					      const ReaderOptions &options = {})
 	{
-		if (options.last_value)
-			return Error(
-				APUS_EINVAL,
-				"a last-value reader takes no watch list; give it a Filter::in()");
-		return create_in<detail::WatchFactory>(
-			detail::WatchFactory{{}, participant, member, keys}, topic, qos, filter,
-			options);
+		ReaderOptions all = options;
+
+		all.watch = &keys;
+		all.watch_member = member;
+		return create(participant, topic, qos, filter, all);
 	}
 	/** create() for any kind of parent. */
 	template <class Factory, class Parent>
@@ -437,8 +394,7 @@ public:
 		native.filter_error = &call.error;
 		if (options.subscriber)
 			native.subscriber = options.subscriber->native();
-		if (int code = Factory::create_reader(parent.native(), &native, options.last_value,
-						      &handle))
+		if (int code = Factory::create_reader(parent.native(), &native, options, &handle))
 			return code == APUS_EFILTER ? call.error_of(code) : Factory::error_of(code);
 		return Reader(handle, Factory::parent(parent, options.subscriber),
 			      Factory::destroy);

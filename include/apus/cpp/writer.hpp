@@ -204,7 +204,7 @@ public:
 		native.loans = options.loans;
 		if (options.publisher)
 			native.publisher = options.publisher->native();
-		if (int code = Factory::create_writer(parent.native(), &native, &handle))
+		if (int code = Factory::create_writer(parent.native(), &native, options, &handle))
 			return Factory::error_of(code);
 		return Writer(handle, Factory::parent(parent, options.publisher), Factory::destroy);
 	}

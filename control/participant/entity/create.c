@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The public calls that create endpoints: those of <apus/options.h>, and the older ones as wrappers. */
+#include "base/error.h"
+#include "control/participant/entity/reader_kind.h"
+#include "control/participant/entity/writer_limits.h"
+
+#include <apus/store.h>
+#include <apus/watch.h>
+#include <string.h>
+
+/* The sizes of the first structs. A new option must leave no padding at the end of its struct, because a
+ * later option would take that place within the same size. */
+#define WRITER_BYTES_MIN (offsetof(struct apus_writer_options, sole_reader) + sizeof(void *))
+#define READER_BYTES_MIN (offsetof(struct apus_reader_options, resume) + sizeof(void *))
+#define BYTES_MAX        1024
+
+/* Copies the options of a program of any release into a zeroed struct of this one. */
+static int read_options(const void *given, size_t min_bytes, void *out, size_t out_bytes)
+{
+	size_t bytes;
+
+	if (!given)
+		return apus_fail_argument();
+	memcpy(&bytes, given, sizeof(bytes));
+	if (bytes < min_bytes || bytes > BYTES_MAX)
+		return apus_fail(APUS_EINVAL, "options.size is %zu; set it to sizeof(options)",
+				 bytes);
+	for (size_t i = out_bytes; i < bytes; i++)
+		if (((const uint8_t *)given)[i])
+			return apus_fail(
+				APUS_ENOTSUP,
+				"the program sets an option that Apus %s lacks; install a newer library",
+				apus_version());
+	memcpy(out, given, bytes < out_bytes ? bytes : out_bytes);
+	return 0;
+}
+
+int apus_writer_new(struct apus_participant *participant, const struct apus_writer_options *options,
+		    struct apus_writer **writer_out)
+{
+	struct apus_writer_options o = {0};
+	const int rc = read_options(options, WRITER_BYTES_MIN, &o, sizeof(o));
+	const struct apus_endpoint_options common = {.topic = o.topic,
+						     .type = o.type,
+						     .type_name = o.type_name,
+						     .qos = o.qos,
+						     .worker_idx = o.worker_idx,
+						     .publisher = o.publisher,
+						     .loans = o.loans};
+	const struct apus_ctl_writer_purpose purpose = {.sole_reader = o.sole_reader};
+
+	return rc ? rc : apus_ctl_writer_create(participant, &common, o.data, purpose, writer_out);
+}
+
+static int read_reader_options(const struct apus_reader_options *given,
+			       struct apus_endpoint_options *common_out,
+			       struct apus_ctl_reader_kind *kind_out)
+{
+	struct apus_reader_options o = {0};
+	const int rc = read_options(given, READER_BYTES_MIN, &o, sizeof(o));
+
+	*common_out =
+		(struct apus_endpoint_options){.topic = o.topic,
+					       .type = o.type,
+					       .type_name = o.type_name,
+					       .qos = o.qos,
+					       .worker_idx = o.worker_idx,
+					       .subscriber = o.subscriber,
+					       .value_bytes = o.value_bytes,
+					       .filter_name = o.filter_name,
+					       .filter_class = o.filter_class,
+					       .filter_expression = o.filter_expression,
+					       .filter_parameters = o.filter_parameters,
+					       .filter_parameter_count = o.filter_parameter_count,
+					       .filter_error = o.filter_error};
+	*kind_out = (struct apus_ctl_reader_kind){.data = o.data,
+						  .watch = o.watch,
+						  .start = o.resume,
+						  .keeps_last_values = o.last_value,
+						  .ignores_own = o.ignores_own,
+						  .never_blocks = o.never_blocks,
+						  .defers_acks = o.defers_acks};
+	return rc;
+}
+
+int apus_reader_new(struct apus_participant *participant, const struct apus_reader_options *options,
+		    struct apus_reader **reader_out)
+{
+	struct apus_endpoint_options common;
+	struct apus_ctl_reader_kind kind;
+	const int rc = read_reader_options(options, &common, &kind);
+
+	if (kind.defers_acks)
+		return apus_fail(APUS_EINVAL,
+				 "defers_acks needs a raw reader; call apus_raw_reader_new()");
+	return rc ? rc : apus_ctl_reader_create_watching(participant, &common, kind, reader_out);
+}
+
+int apus_raw_reader_new(struct apus_participant *participant,
+			const struct apus_reader_options *options,
+			const struct apus_raw_handler *handler, struct apus_raw_reader **reader_out)
+{
+	struct apus_endpoint_options common;
+	struct apus_ctl_reader_kind kind;
+	const int rc = read_reader_options(options, &common, &kind);
+
+	if (kind.keeps_last_values || kind.watch || kind.start)
+		return apus_fail(
+			APUS_EINVAL,
+			"last_value, watch and resume need a history; call apus_reader_new()");
+	return rc ? rc
+		  : apus_ctl_raw_reader_create(participant, &common, kind, handler, reader_out);
+}
+
+/* ---- the constructors of releases 0.1 to 0.3 ---- */
+
+int apus_writer_create(struct apus_participant *participant,
+		       const struct apus_endpoint_options *options, struct apus_writer **writer_out)
+{
+	return apus_writer_create_with_data(participant, options, NULL, writer_out);
+}
+
+int apus_writer_create_for(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_guid *reader, struct apus_writer **writer_out)
+{
+	return apus_ctl_writer_create(participant, options, NULL,
+				      (struct apus_ctl_writer_purpose){.sole_reader = reader},
+				      writer_out);
+}
+
+int apus_feed_create(struct apus_participant *participant,
+		     const struct apus_endpoint_options *options, const struct apus_guid *reader,
+		     struct apus_writer **feed_out)
+{
+	const struct apus_endpoint_data data = {.group_data = {reader, sizeof(*reader)}};
+	const struct apus_ctl_writer_purpose purpose = {.sole_reader = reader, .is_feed = true};
+
+	return reader ? apus_ctl_writer_create(participant, options, &data, purpose, feed_out)
+		      : apus_fail_argument();
+}
+
+int apus_writer_create_with_data(struct apus_participant *participant,
+				 const struct apus_endpoint_options *options,
+				 const struct apus_endpoint_data *data,
+				 struct apus_writer **writer_out)
+{
+	return apus_ctl_writer_create(participant, options, data,
+				      (struct apus_ctl_writer_purpose){0}, writer_out);
+}
+
+int apus_reader_create(struct apus_participant *participant,
+		       const struct apus_endpoint_options *options, struct apus_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {0};
+
+	return apus_ctl_reader_create(participant, options, kind, reader_out);
+}
+
+int apus_reader_create_with_data(struct apus_participant *participant,
+				 const struct apus_endpoint_options *options,
+				 const struct apus_endpoint_data *data,
+				 struct apus_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {.data = data};
+
+	return apus_ctl_reader_create(participant, options, kind, reader_out);
+}
+
+int apus_reader_create_ignoring_own(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    const struct apus_endpoint_data *data,
+				    struct apus_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {.data = data, .ignores_own = true};
+
+	return apus_ctl_reader_create(participant, options, kind, reader_out);
+}
+
+int apus_reader_create_last_value(struct apus_participant *participant,
+				  const struct apus_endpoint_options *options,
+				  struct apus_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {.keeps_last_values = true};
+
+	return apus_ctl_reader_create(participant, options, kind, reader_out);
+}
+
+int apus_reader_create_watching(struct apus_participant *participant,
+				const struct apus_endpoint_options *options, const char *member,
+				const char *const *keys, uint32_t key_count,
+				struct apus_reader **reader_out)
+{
+	const struct apus_watch_list watch = {keys, key_count, member};
+	const struct apus_ctl_reader_kind kind = {.watch = &watch};
+
+	return apus_ctl_reader_create_watching(participant, options, kind, reader_out);
+}
+
+int apus_reader_create_resuming(struct apus_participant *participant,
+				const struct apus_endpoint_options *options,
+				const struct apus_endpoint_data *data,
+				const struct apus_start *start, struct apus_reader **reader_out)
+{
+	const struct apus_start oldest = {0};
+	const struct apus_ctl_reader_kind kind = {.data = data, .start = start ? start : &oldest};
+
+	return apus_ctl_reader_create_resuming(participant, options, kind, reader_out);
+}
+
+int apus_raw_reader_create(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_raw_handler *handler,
+			   struct apus_raw_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {0};
+
+	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+}
+
+int apus_raw_reader_create_with_data(struct apus_participant *participant,
+				     const struct apus_endpoint_options *options,
+				     const struct apus_endpoint_data *data,
+				     const struct apus_raw_handler *handler,
+				     struct apus_raw_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {.data = data};
+
+	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+}
+
+int apus_raw_reader_create_deferred(struct apus_participant *participant,
+				    const struct apus_endpoint_options *options,
+				    const struct apus_endpoint_data *data,
+				    const struct apus_raw_handler *handler,
+				    struct apus_raw_reader **reader_out)
+{
+	const struct apus_ctl_reader_kind kind = {.data = data, .defers_acks = true};
+
+	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the options of <apus/options.h> combine, and their structs can grow.
+ * Method: readers with several features on every route, and structs as other releases have them.
+ */
+#include "tests/api/support/tick_type.h"
+
+#define KEYS 4
+
+static struct route_pair pair;
+static const char *const keys[KEYS] = {"0", "1", "2", "3"};
+
+static struct apus_writer *writer_in(struct apus_participant *p, const struct apus_qos *qos)
+{
+	const struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "T", .type = &tick_types[1], .qos = qos};
+	struct apus_writer *w;
+
+	assert_int_equal(apus_writer_new(p, &o, &w), 0);
+	return w;
+}
+
+static struct apus_reader_options reliable_reader(struct apus_qos *qos)
+{
+	apus_qos_reader_default(qos);
+	qos->reliability = APUS_RELIABLE;
+	return (struct apus_reader_options){.size = sizeof(struct apus_reader_options),
+					    .topic = "T",
+					    .type = &tick_types[1],
+					    .qos = qos,
+					    .worker_idx = pair.worker_idx};
+}
+
+/* Returns the mask of the instances that had a sample. */
+static uint32_t take_all(struct apus_reader *r)
+{
+	struct tick tick;
+	uint32_t mask = 0;
+
+	route_settle(&pair);
+	while (apus_take_next(r, &tick, NULL, NULL) == 1)
+		mask |= 1U << tick.id;
+	return mask;
+}
+
+static bool count_desks(const struct apus_endpoint_info *info, void *count)
+{
+	*(int *)count += strcmp(apus_endpoint_info_data(info).user_data.data, "desk") == 0;
+	return true;
+}
+
+static void last_values_go_with_a_watch_list_a_filter_and_data(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_reader_options o;
+		struct apus_writer *w;
+		struct apus_reader *r;
+		struct apus_qos qos;
+		int desks = 0;
+
+		route_open(&pair, route, 87, NULL);
+		w = writer_in(pair.w, NULL);
+		o = reliable_reader(&qos);
+		o.last_value = true;
+		o.watch = &(struct apus_watch_list){keys, 1};
+		o.filter_expression = "number < 3";
+		o.data = &(struct apus_endpoint_data){.user_data = {"desk", 4}};
+		assert_int_equal(apus_reader_new(pair.r, &o, &r), 0);
+		route_match(&pair, w, 1, r, 1);
+		apus_visit_endpoints(pair.w, count_desks, &desks);
+		assert_int_equal(desks, 1);
+		for (uint32_t id = 0; id < KEYS; id++)
+			assert_int_equal(apus_write(w, &(struct tick){id, id}), 0);
+		assert_int_equal(take_all(r), 1 << 0);
+		/* The writer is volatile, so the value comes from the reader itself. */
+		assert_int_equal(apus_reader_watch(r, keys + 2, 2), 0);
+		assert_int_equal(take_all(r), 1 << 2);
+		route_close(&pair);
+	}
+}
+
+static void a_reader_never_blocks_from_its_creation(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_reader_options o;
+		struct apus_writer *w;
+		struct apus_reader *r;
+		struct apus_qos qos;
+
+		route_open(&pair, route, 87, NULL);
+		o = reliable_reader(&qos);
+		qos.history = APUS_KEEP_ALL;
+		qos.max_samples = 4;
+		o.never_blocks = true;
+		o.watch = &(struct apus_watch_list){keys, 1};
+		w = writer_in(pair.w, &qos);
+		assert_int_equal(apus_reader_new(pair.r, &o, &r), 0);
+		route_match(&pair, w, 1, r, 1);
+		for (uint32_t i = 0; i < 20000; i++)
+			assert_int_equal(apus_write(w, &(struct tick){0, i}), 0);
+		route_close(&pair);
+	}
+}
+
+static void the_size_says_which_options_a_program_knows(void **state)
+{
+	struct {
+		struct apus_reader_options known;
+		uint64_t later;
+	} o = {0};
+	struct apus_reader *r;
+	struct apus_qos qos;
+
+	(void)state;
+	route_open(&pair, 0, 87, NULL);
+	o.known = reliable_reader(&qos);
+	o.known.size = 0;
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "sizeof(options)"));
+	o.known.size = sizeof(o);
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), 0);
+	o.later = 1;
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), APUS_ENOTSUP);
+	o.known.size = sizeof(o.known);
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), 0);
+	o.known.defers_acks = true;
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), APUS_EINVAL);
+	route_close(&pair);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(last_values_go_with_a_watch_list_a_filter_and_data),
+		cmocka_unit_test(a_reader_never_blocks_from_its_creation),
+		cmocka_unit_test(the_size_says_which_options_a_program_knows),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
