@@ -8,18 +8,6 @@
 
 /* ---- room ----------------------------------------------------------------------------------- */
 
-uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
-{
-	const struct apus_dp_history *h = &reader->inbox.history;
-	uint32_t limit = h->options.max_samples, used = h->sample_count + h->withheld_count;
-
-	if (!h->options.keep_all)
-		return UINT32_MAX;
-	if (h->instances.options.key_bytes_max == 0 && h->options.max_samples_per_instance < limit)
-		limit = h->options.max_samples_per_instance;
-	return limit > used ? limit - used : 0;
-}
-
 /* Room for one sample at a time would cost a refusal for each take. An application that waits to
  * be told of samples does not come back by itself, so its rings are never spared. */
 static bool spares_rings(const struct apus_dp_reader *r)
@@ -186,6 +174,23 @@ bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono no
 		return true;
 	apus_dp_reader_lower_event(reader); /* what raised it has expired or was pruned */
 	return false;
+}
+
+int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	if (!reader->event_wanted && apus_dp_reader_watch_fd(reader, now) < 0)
+		return APUS_EIO;
+	reader->event_wanted = true;
+	if (apus_dp_reader_available(reader, now))
+		apus_dp_reader_raise_event(reader);
+	return reader->event_fd;
+}
+
+void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
+{
+	for (struct apus_dp_reader *r = g->first; r; r = r->group_next)
+		if (apus_dp_reader_available(r, now))
+			apus_dp_reader_raise(r);
 }
 
 /* ---- lending -------------------------------------------------------------------------------- */

@@ -23,15 +23,6 @@ void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono
 			apus_dp_reader_send_ack(reader->matches[i], now);
 }
 
-void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
-{
-	if (s->ack_queued)
-		return;
-	s->ack_queued = true;
-	s->ack_next = s->reader->worker->ack_list;
-	s->reader->worker->ack_list = s;
-}
-
 /*
  * Times the repetition of a request. The reader never gives up while the match lasts: after a
  * one-sided expiry the writer believes that all is acknowledged, and sends no HEARTBEAT (scenes
@@ -101,6 +92,18 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_counter_add(&r->counters.acknacks_sent, 1);
 	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
+}
+
+void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	const bool any_refused = r->any_refused;
+
+	if (!apus_dp_window_has_missing(&s->window) && !apus_dp_reader_owes_room(s))
+		return;
+	r->any_refused = false; /* another match may have raised it again */
+	apus_dp_reader_send_ack(s, now);
+	r->any_refused |= any_refused;
 }
 
 /* Between requests. What was refused for want of room, and nobody has taken anything since, is refused again. */

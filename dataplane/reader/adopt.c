@@ -3,7 +3,6 @@
  * A reader applies a new snapshot. It merges its matches with those of the snapshot (both are sorted
  * by GUID), and tests the samples that it has against a new filter.
  */
-#include "dataplane/reader/departure.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
@@ -52,13 +51,8 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_dp_shm_set_ring(s, NULL, now);
 	if (!s->reliable && s->window.started && !s->is_deleted && apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
-	/* What was refused will not be offered again. */
-	if (s->local)
-		apus_dp_reader_lose(r, s->refused != 0);
-	else
-		apus_dp_reader_count_outstanding(s);
+	apus_dp_reader_count_outstanding(s);
 	apus_dp_reader_drop_held(s);
-	apus_dp_reader_note_lost(s);
 	if (r->spent_count < s->ack_count)
 		r->spent_count = s->ack_count;
 	if (r->spent_count < s->frag_count)

@@ -269,10 +269,3 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 	}
 	return count;
 }
-
-void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
-{
-	for (struct apus_dp_reader *r = g->first; r; r = r->group_next)
-		if (apus_dp_reader_available(r, now))
-			apus_dp_reader_raise(r);
-}

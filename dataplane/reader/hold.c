@@ -267,24 +267,20 @@ static void enter_window(struct apus_dp_reader_state *s, struct apus_dp_held *h)
 		insert(s, h);
 }
 
-void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now)
+bool apus_dp_reader_take_held(struct apus_dp_reader_state *s, struct apus_dp_pending *sample_out)
 {
-	struct apus_dp_pending sample;
-	struct apus_dp_arrival a;
 	apus_seq seq;
 
-	do {
-		while (s->early_first && !is_early(s, s->early_first->sample.seq))
-			enter_window(s, pop_early(s));
-		/* A GAP or HEARTBEAT may have passed over held samples that are no longer wanted. */
-		while (s->held_first && s->held_first->sample.seq < s->window.next)
-			drop(s->reader, pop(s));
-		if (!s->held_first || !apus_dp_window_ready(&s->window, &seq))
-			return;
-		sample = s->held_first->sample;
-		release(s->reader, pop(s));
-		apus_dp_pending_arrival(&sample, &a);
-	} while (apus_dp_reader_deliver(s, &a, NULL, now));
+	while (s->early_first && !is_early(s, s->early_first->sample.seq))
+		enter_window(s, pop_early(s));
+	/* A GAP or HEARTBEAT may have passed over held samples that are no longer wanted. */
+	while (s->held_first && s->held_first->sample.seq < s->window.next)
+		drop(s->reader, pop(s));
+	if (!s->held_first || !apus_dp_window_ready(&s->window, &seq))
+		return false;
+	*sample_out = s->held_first->sample;
+	release(s->reader, pop(s));
+	return true;
 }
 
 void apus_dp_reader_drop_early(struct apus_dp_reader_state *s)

@@ -5,6 +5,7 @@
 
 #include <apus/status.h>
 
+#include "base/invariant.h"
 #include "dataplane/core/context.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/reader/slot.h"
@@ -17,6 +18,15 @@
 /** A hole that a DATA shows is requested after this time if no HEARTBEAT has come. Some writers
  *  heartbeat only every 3 s, and reordering closes most holes sooner. */
 #define APUS_DP_HOLE_NS (5 * APUS_NS_PER_MS)
+
+static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struct apus_dp_reader *r,
+								     uint64_t match_id)
+{
+	for (uint32_t i = 0; i < r->match_count; i++)
+		if (r->matches[i]->match_id == match_id)
+			return r->matches[i];
+	return NULL;
+}
 
 /* ---- reader.c ------------------------------------------------------------------------------- */
 
@@ -38,10 +48,8 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 /** A whole sample has come: admits it, holds it back or drops it. Releases a->slot_ref. */
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			   const struct apus_dp_origin *origin, struct apus_mono now);
-/** Admits the next sample in order and tells the window. Releases a->slot_ref. Returns false if
- *  the sample was refused. `origin` may be NULL. */
-bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			    const struct apus_dp_origin *origin, struct apus_mono now);
+/** Admits the held samples that are now in order. */
+void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- hold.c --------------------------------------------------------------------------------- */
 
@@ -49,8 +57,8 @@ bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arriv
 void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arrival *a);
 /** Keeps a sample that has come out of order, if there is room. Releases a->slot_ref if not. */
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** Admits the held samples that are now in order. */
-void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now);
+/** Takes the held sample that is next in order, with its slot. Returns false if there is none. */
+bool apus_dp_reader_take_held(struct apus_dp_reader_state *s, struct apus_dp_pending *sample_out);
 void apus_dp_reader_drop_held(struct apus_dp_reader_state *s);
 /** Keeps a GAP that begins beyond the window until the window gets there. */
 void apus_dp_reader_hold_gap(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap);
@@ -67,25 +75,43 @@ static inline bool apus_dp_reader_holds(const struct apus_dp_reader_state *s)
 	return s->held_first || s->early_first;
 }
 
+/* ---- report.c ------------------------------------------------------------------------------- */
+
 /** Adds the room and a REPORT to an ACKNACK. `ranges` has room for APUS_WIRE_RANGES_MAX. */
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *acknack,
 			   uint8_t *ranges);
-/** A take has made room: tells a writer on the network that waits for it. */
-void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
+/** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
+bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */
 void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, apus_seq last);
-/** The assembly of a writer's lowest number above `seq`, or NULL. */
-struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
-uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *config);
 
 /* ---- frag.c --------------------------------------------------------------------------------- */
 
+uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *config);
 /** Slot bytes for reassembling the first `room_bytes` of a sample in so many fragments. */
 uint32_t apus_dp_assembly_slot_bytes(uint32_t room_bytes, uint32_t fragment_count);
 /** The most fragments that the reader accepts for one sample. */
 uint32_t apus_dp_assembly_fragments_max(const struct apus_dp_reader *r);
+
+/* ---- assembly.c ----------------------------------------------------------------------------- */
+
+static inline bool apus_dp_assembly_has(const struct apus_dp_assembly *a, uint32_t k)
+{
+	return a->bits[k / 64] >> k % 64 & 1;
+}
+
+/** Returns the assembly of a writer's sample, or NULL. */
+struct apus_dp_assembly *apus_dp_assembly_find(struct apus_dp_reader *r,
+					       const struct apus_dp_reader_state *s, apus_seq seq);
+/** The assembly of a writer's lowest number above `seq`, or NULL. */
+struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
+/** Frees the place, and the slot if the assembly still has it. */
+void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
 /** Gives up the assemblies of samples that are no longer wanted, or of a match that has ended. */
 void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state);
+
+/* ---- nack_frag.c ---------------------------------------------------------------------------- */
+
 /** Removes from a request the samples that are being reassembled, or that cannot be begun now. */
 void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 				     struct apus_wire_seqset *set, struct apus_mono now);
@@ -96,9 +122,19 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 /* ---- ack.c ---------------------------------------------------------------------------------- */
 
 /** An ACKNACK leaves at the end of the burst. */
-void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s);
+static inline void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
+{
+	if (s->ack_queued)
+		return;
+	s->ack_queued = true;
+	s->ack_next = s->reader->worker->ack_list;
+	s->reader->worker->ack_list = s;
+}
+
 /** Requests what is missing after delay_ns, or later, so that requests keep their distance. */
 void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns);
+/** A take has made room: tells a writer on the network that waits for it. */
+void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Sends the first ACKNACK of a match. */
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now);
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now);
@@ -111,12 +147,8 @@ void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in 
 /** Admits a burst from the ring of a match. Returns how many cells it has consumed. */
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 
-/* ---- status.c ------------------------------------------------------------------------------- */
+/* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
-/** Counts samples of a writer that the application will never get. */
-void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
-/** The same for samples that no store can supply either. */
-void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count);
 /** Adds what a writer's window has given up to the reader's total. */
 static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 {
@@ -124,8 +156,7 @@ static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 		if (s->tallies.next.end)
 			apus_dp_tally_reach(s, s->window.next);
 	} else if (APUS_UNLIKELY(s->lost_seen != s->window.lost)) {
-		apus_dp_reader_lose(s->reader, s->window.lost - s->lost_seen);
-		s->lost_seen = s->window.lost;
+		apus_dp_reader_book_window(s);
 	}
 }
 /** The change `seq` has arrived in its order and will not come again. is_rejected: by the filter.
@@ -139,6 +170,9 @@ static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, a
 		apus_dp_tally_reach(s, seq);
 	s->tallies.arrived += !(is_rejected && s->tallies.is_shared);
 }
+
+/* ---- status.c ------------------------------------------------------------------------------- */
+
 /** Counts and reports a sample that is larger than the reader accepts. */
 void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes);
 /** Reports a sample that does not fit the type in its writer's dialect. */
@@ -152,6 +186,8 @@ void apus_dp_reader_note_flips(struct apus_dp_reader *r);
 /** Samples have been accepted at `now`: the alarm may have to ring earlier. */
 void apus_dp_reader_hint_alarm(struct apus_dp_reader *r, struct apus_mono now);
 struct apus_mono apus_dp_reader_alarm(struct apus_dp_alarm *alarm, struct apus_mono now);
+/** Makes the eventfd readable, if anybody waits on it and the history is not empty. */
+void apus_dp_reader_raise_event(struct apus_dp_reader *r);
 void apus_dp_reader_lower_event(struct apus_dp_reader *r);
 
 #endif

@@ -101,10 +101,22 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct ap
 	return result != APUS_DP_REFUSED;
 }
 
-bool apus_dp_reader_deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			    const struct apus_dp_origin *origin, struct apus_mono now)
+static APUS_NOINLINE bool deliver_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				      const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	return deliver(s, a, origin, false, now);
+}
+
+void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_pending sample;
+	struct apus_dp_arrival a;
+
+	while (apus_dp_reader_take_held(s, &sample)) {
+		apus_dp_pending_arrival(&sample, &a);
+		if (!deliver_any(s, &a, NULL, now))
+			return;
+	}
 }
 
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
@@ -114,7 +126,7 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq, now);
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
-		apus_dp_reader_deliver(s, a, origin, now);
+		deliver_any(s, a, origin, now);
 		if (apus_dp_reader_holds(s))
 			apus_dp_reader_drain(s, now);
 	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {

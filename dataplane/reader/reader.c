@@ -55,6 +55,17 @@ static void hash_key(const void *plan, int dialect, const uint8_t *key, size_t k
 
 /* ---- creation ------------------------------------------------------------------------------- */
 
+static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_reader *r =
+		(void *)((char *)timer - offsetof(struct apus_dp_reader, sweep_timer));
+
+	apus_dp_history_shed(&r->inbox.history, now);
+	if (apus_dp_reader_sweep(r, now))
+		apus_dp_reader_ask_again(r, false, now);
+	apus_dp_reader_plan_sweep(r, now);
+}
+
 static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limit, uint32_t first,
 			    uint32_t ceiling)
 {
@@ -177,6 +188,7 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->eid = apus_guid_eid(&config->guid);
 	r->plan = plan;
 	r->alarm.fn = apus_dp_reader_alarm;
+	r->sweep_timer.fn = sweep;
 	r->event_fd = -1;
 	r->loan_free = APUS_DP_NONE;
 	if (config->match_max == 0 || config->payload_bytes_max < 4)

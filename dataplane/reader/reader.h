@@ -20,7 +20,7 @@
 #include "dataplane/memory/pool.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/reader/durable/state.h"
-#include "dataplane/reader/tally.h"
+#include "dataplane/reader/loss.h"
 #include "dataplane/reader/window.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
@@ -425,8 +425,6 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 			const struct apus_dp_predicate *query, struct apus_mono now);
 /** True if there is something to take. Otherwise it lowers the eventfd. */
 bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono now);
-/** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
-uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);
 /** Requests refused samples again, after room was made. more: the application will take again
  *  soon, so rings may wait until there is room for several samples. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now);
@@ -447,6 +445,8 @@ struct apus_dp_reader_timing {
 /** Applies to samples that come from now on. Late samples that wait keep their due time. */
 void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 			       const struct apus_dp_reader_timing *timing, struct apus_mono now);
+/** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
+uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);
 /** Something has become readable: tells the watchers and raises the eventfd. */
 void apus_dp_reader_raise(struct apus_dp_reader *reader);
 /** Carries out expired leases and late samples. Two comparisons unless one is due. */

@@ -296,18 +296,10 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 
 /* ---- writers of the same worker ------------------------------------------------------------- */
 
-static struct apus_dp_reader_state *find_match(const struct apus_dp_reader *r, uint64_t match_id)
-{
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (r->matches[i]->match_id == match_id)
-			return r->matches[i];
-	return NULL;
-}
-
 bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_local_sample *sample,
 			  struct apus_mono now)
 {
-	struct apus_dp_reader_state *s = find_match(reader, sample->match_id);
+	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, sample->match_id);
 	struct apus_dp_batch batch = {.now = now};
 	struct apus_dp_arrival a = {
 		.seq = sample->seq,
@@ -341,7 +333,7 @@ bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_lo
 
 bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id)
 {
-	return find_match(reader, match_id) != NULL;
+	return apus_dp_reader_find_match(reader, match_id) != NULL;
 }
 
 /* A sample that is too large is lost whatever the filter says. Sets count every sequence number. */
@@ -353,7 +345,7 @@ bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t
 	return inbox->filter && inbox->filter_generation == filter_generation && !inbox->sets &&
 	       !inbox->options.last_value && !reader->durable.resume &&
 	       reader->config.payload_bytes_max >= payload_bytes_max &&
-	       find_match(reader, match_id);
+	       apus_dp_reader_find_match(reader, match_id);
 }
 
 bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *payload,
@@ -384,20 +376,10 @@ void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)
 	}
 }
 
-void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)
-{
-	struct apus_dp_reader_state *s = find_match(reader, match_id);
-
-	if (s && count) {
-		s->refused = 0; /* it is among them */
-		apus_dp_reader_lose(reader, count);
-	}
-}
-
 void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_id,
 				 struct apus_mono now)
 {
-	struct apus_dp_reader_state *s = find_match(reader, match_id);
+	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, match_id);
 
 	if (s)
 		apus_dp_reader_assert_writer(s, now);

@@ -151,22 +151,15 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 	s->reader->any_refused |= s->reports.is_full;
 }
 
-void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now)
+bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
-	const bool any_refused = r->any_refused;
 
-	if (!apus_dp_window_has_missing(&s->window)) {
-		if (!s->reports.is_full)
-			return;
-		if (apus_dp_room_limits(s) && is_little(r, apus_dp_reader_room(r))) {
-			r->any_refused = true;
-			return;
-		}
+	if (s->reports.is_full && apus_dp_room_limits(s) && is_little(r, apus_dp_reader_room(r))) {
+		r->any_refused = true;
+		return false;
 	}
-	r->any_refused = false; /* another match may have raised it again */
-	apus_dp_reader_send_ack(s, now);
-	r->any_refused |= any_refused;
+	return s->reports.is_full;
 }
 
 /* A report may be lost. It is repeated each time the numbers behind the first hole have doubled. */

@@ -21,7 +21,7 @@ static struct apus_dp_deadlines *deadlines_of(struct apus_dp_reader *r)
 
 /* ---- data available ------------------------------------------------------------------------- */
 
-static void raise_event(struct apus_dp_reader *r)
+void apus_dp_reader_raise_event(struct apus_dp_reader *r)
 {
 	if (!r->event_interest || r->event_raised || r->inbox.history.first == APUS_DP_NONE)
 		return;
@@ -33,7 +33,7 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader)
 {
 	reader->news++;
 	apus_dp_watched_tell(&reader->watched, APUS_STATUS_DATA_AVAILABLE);
-	raise_event(reader);
+	apus_dp_reader_raise_event(reader);
 }
 
 void apus_dp_reader_lower_event(struct apus_dp_reader *r)
@@ -56,31 +56,18 @@ int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now)
 	return reader->event_fd;
 }
 
-int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
-{
-	if (!reader->event_wanted && apus_dp_reader_watch_fd(reader, now) < 0)
-		return APUS_EIO;
-	reader->event_wanted = true;
-	if (apus_dp_reader_available(reader, now))
-		raise_event(reader);
-	return reader->event_fd;
-}
+/* ---- limits --------------------------------------------------------------------------------- */
 
-/* ---- losses and limits ---------------------------------------------------------------------- */
-
-void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
+uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 {
-	/* A reader that resumes gets them from a store, or counts them when the store skips them. */
-	if (!r->durable.resume)
-		apus_dp_reader_count_lost(r, count);
-}
+	const struct apus_dp_history *h = &reader->inbox.history;
+	uint32_t limit = h->options.max_samples, used = h->sample_count + h->withheld_count;
 
-void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
-{
-	if (count == 0)
-		return;
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	if (!h->options.keep_all)
+		return UINT32_MAX;
+	if (h->instances.options.key_bytes_max == 0 && h->options.max_samples_per_instance < limit)
+		limit = h->options.max_samples_per_instance;
+	return limit > used ? limit - used : 0;
 }
 
 /* True the first time for a kind of warning. A built-in reader logs nothing. */
@@ -190,17 +177,6 @@ bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now)
 	return !apus_dp_inbox_is_sweeping(inbox) && now.ns < inbox->late.due_ns;
 }
 
-static void sweep_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_reader *r =
-		(void *)((char *)timer - offsetof(struct apus_dp_reader, sweep_timer));
-
-	apus_dp_history_shed(&r->inbox.history, now);
-	if (apus_dp_reader_sweep(r, now))
-		apus_dp_reader_ask_again(r, false, now);
-	apus_dp_reader_plan_sweep(r, now);
-}
-
 /* A take removes all the expired samples that it meets, so a long history must not gather them. */
 void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono now)
 {
@@ -214,7 +190,6 @@ void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono n
 		due = now;
 	if (due.ns == INT64_MAX)
 		return;
-	reader->sweep_timer.fn = sweep_timer_fn;
 	apus_dp_wheel_arm_by(&reader->worker->wheel, &reader->sweep_timer,
 			     apus_mono_add(due, APUS_DP_SLICE_PERIOD_NS));
 }

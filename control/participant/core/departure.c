@@ -4,7 +4,7 @@
 
 #include "base/fresh.h"
 #include "dataplane/io/relay/relay.h"
-#include "dataplane/reader/departure.h"
+#include "dataplane/reader/reader.h"
 
 #include <unistd.h>
 

@@ -1,10 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The losses that tallies show; see tally.h. */
+/* Books the samples that a reader has lost on their way; see loss.h. */
 #include "dataplane/reader/internal.h"
 
 #include "wire/rtps/message.h"
 
 #include <string.h>
+
+void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
+{
+	if (count == 0)
+		return;
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+}
+
+void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
+{
+	/* A reader that resumes gets them from a store, or counts them when the store skips them. */
+	if (!r->durable.resume)
+		apus_dp_reader_count_lost(r, count);
+}
+
+void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)
+{
+	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, match_id);
+
+	if (s && count) {
+		s->refused = 0; /* it is among them */
+		apus_dp_reader_lose(reader, count);
+	}
+}
+
+void apus_dp_reader_book_window(struct apus_dp_reader_state *s)
+{
+	apus_invariant(s->lost_seen <= s->window.lost && !s->tallies.is_used);
+	apus_dp_reader_lose(s->reader, s->window.lost - s->lost_seen);
+	s->lost_seen = s->window.lost;
+}
+
+/* ---- tallies -------------------------------------------------------------------------------- */
 
 /* The losses between the tally that was reached and the next one. */
 static uint64_t count_lost(const struct apus_dp_reader_state *s)
@@ -54,7 +88,8 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 		t->matched.ns = 0;
 }
 
-void apus_dp_tally_end(struct apus_dp_reader_state *s)
+/* Returns to the window's count, from the last tally that was reached. */
+static void end_tallies(struct apus_dp_reader_state *s)
 {
 	s->tallies = (struct apus_dp_tallies){.is_shared = s->tallies.is_shared,
 					      .matched = s->tallies.matched};
@@ -67,7 +102,7 @@ void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool
 	if (is_expected && !s->tallies.is_used && !s->reader->inbox.addressees)
 		begin(s, has_history && s->reliable);
 	else if (!is_expected && s->tallies.is_used && !s->tallies.is_regular)
-		apus_dp_tally_end(s);
+		end_tallies(s);
 }
 
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
@@ -183,4 +218,58 @@ bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 	return s->tallies.is_used && s->reliable &&
 	       apus_seq_min(apus_seq_max(lost_end, w->hole_end), w->next) >
 		       apus_seq_max(s->tallies.reached.end, w->first);
+}
+
+/* ---- the end of a match --------------------------------------------------------------------- */
+
+/* True if a sequence number that has not come may be of a sample that the reader does not want. */
+static bool is_selective(const struct apus_dp_reader *r)
+{
+	return r->inbox.filter_generation || r->inbox.addressees;
+}
+
+void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
+			      const struct apus_wire_tally *last, struct apus_mono now)
+{
+	struct apus_dp_reader_state *s =
+		worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
+
+	for (; s; s = s->chain_next) {
+		if (!apus_guid_equal(&s->guid, writer))
+			continue;
+		s->is_deleted = true;
+		if (last->reader.value == s->reader->eid.value)
+			apus_dp_reader_tally(s, last, now);
+		else if (last->reader.value == 0 && !is_selective(s->reader))
+			s->tallies.announced_end = last->end;
+	}
+}
+
+/* One above the highest sequence number that is known to be meant for the reader. */
+static apus_seq known_end(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+	apus_seq end = s->tallies.announced_end;
+
+	if (is_selective(r))
+		return end;
+	if (s->window.highest >= end)
+		end = s->window.highest + 1;
+	for (uint32_t i = 0; s->assembly_count && i < r->assembly_end; i++)
+		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq >= end)
+			end = r->assemblies[i].sample.seq + 1;
+	return end;
+}
+
+/* A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
+ * may begin again, and the writer then repeats both samples in their order. */
+void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
+{
+	if (s->local) /* what was refused will not be offered again */
+		apus_dp_reader_lose(s->reader, s->refused != 0);
+	apus_dp_window_confirm_losses(&s->window);
+	apus_dp_window_add_lost(&s->window.lost,
+				apus_dp_window_outstanding(&s->window, known_end(s)));
+	apus_dp_tally_reach(s, INT64_MAX);
+	end_tallies(s);
 }

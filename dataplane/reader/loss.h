@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The losses that an Apus writer on the network reports in tallies; see writer/tally.c.
+ * The samples that a reader loses on their way. Only loss.c books them. A ring, a writer of the same
+ * worker and a store each report an exact count. On the network, the count comes from the window and
+ * from the tallies of an Apus writer (writer/send/tally.c).
  *
  * The window counts every number that it gives up, also if a filter would have rejected the sample.
  * Once a match has a filter, that count is held back. When all numbers below a tally's end are
@@ -11,13 +13,15 @@
  *
  * All calls need the worker lock.
  */
-#ifndef APUS_DATAPLANE_READER_TALLY_H
-#define APUS_DATAPLANE_READER_TALLY_H
+#ifndef APUS_DATAPLANE_READER_LOSS_H
+#define APUS_DATAPLANE_READER_LOSS_H
 
 #include "base/clock.h"
 #include "base/guid.h"
 
+struct apus_dp_reader;
 struct apus_dp_reader_state;
+struct apus_dp_worker;
 struct apus_wire_tally;
 
 struct apus_dp_tally {
@@ -39,6 +43,13 @@ struct apus_dp_tallies {
 	struct apus_mono matched; /* when the match began; 0 once a tally has come */
 };
 
+/** Counts samples of a writer that the application will never get. */
+void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
+/** The same for samples that no store can supply either. */
+void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count);
+/** Books what the window has given up since the last call. Only for a match without tallies. */
+void apus_dp_reader_book_window(struct apus_dp_reader_state *s);
+
 /** A snapshot says whether the reader has a filter that the writer sends tallies for. */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history);
 /** The reader's filter has changed. */
@@ -50,7 +61,12 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end);
 /** True if the window has given up numbers that no reached tally covers, so that the reader asks. */
 bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s);
-/** Returns to the window's count, from the last tally that was reached. */
-void apus_dp_tally_end(struct apus_dp_reader_state *s);
+
+/** Gives a reader of a worker the last tally of a writer that has been deleted. A tally that names no
+ *  reader has only its end, and is for all readers without a filter. */
+void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
+			      const struct apus_wire_tally *last, struct apus_mono now);
+/** Counts the samples that are known to have been written, and that the ending match still lacks. */
+void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s);
 
 #endif
