@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "control/config/internal.h"
+#include "control/policy/dscp.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -602,6 +603,10 @@ int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_
 			to,
 			"worker.%s: has no effect with worker.mode = driven: the threads are the application's",
 			config->worker_core_count ? "cores" : "priority");
+	if (apus_ctl_dscp_of(config->send_dscp, 0) < 0)
+		return complain(
+			to,
+			"send.dscp: write off, or rules such as 10=34,20=46; a DSCP is 0 to 63");
 	if (config->super_client && config->server_count == 0)
 		return complain(to, "discovery.super_client: there are no discovery.servers");
 	if (!*config->relay_name || strlen(config->relay_name) > 40 || *config->relay_name == '.' ||

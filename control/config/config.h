@@ -89,6 +89,7 @@ struct apus_ctl_config {
 	uint32_t multicast_ttl;
 	char multicast_groups[APUS_CTL_TEXT_BYTES + 1];
 	char send_interfaces[APUS_CTL_TEXT_BYTES + 1];
+	char send_dscp[APUS_CTL_TEXT_BYTES + 1];
 	uint32_t send_paths;
 	int64_t path_skew_ns;
 	char servers[APUS_CTL_TEXT_BYTES +

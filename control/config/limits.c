@@ -112,6 +112,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "The group that a reader joins. The first rule that matches its topic applies, and "
 	     "the topic is hashed into a range. Other topics use 239.255.64.0/18 or "
 	     "ff15::efff:4000/114."),
+	TEXT("send.dscp", "34=34,46=46", "off | priority=dscp,…", APUS_CTL_KIND_TEXT, send_dscp,
+	     "The DSCP of a stream's packets, from the highest rule that its writer's "
+	     "TRANSPORT_PRIORITY reaches. Readers mark their acknowledgements by their own setting."),
 	TEXT("send.interfaces", "auto", "auto | one or two names", APUS_CTL_KIND_TEXT,
 	     send_interfaces,
 	     "The interface for multicast samples and its standby, or the interfaces of the two "

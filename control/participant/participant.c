@@ -463,6 +463,7 @@ static int create_publisher(struct apus_participant *p)
 		.published = apus_ctl_domain_published,
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,
+		.dscp_rules = p->config.send_dscp,
 		.translate = apus_ctl_nat_translate,
 		.match_ended = on_match_ended,
 		.user = p,

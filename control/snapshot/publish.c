@@ -17,6 +17,7 @@
 
 #include "control/filter/index.h"
 #include "control/filter/pool.h"
+#include "control/policy/dscp.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -552,6 +553,17 @@ static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 		snapshot->match[i].multicast = (struct apus_dp_addr){0};
 }
 
+/* Everything that belongs to a writer's stream has its class, in both directions. */
+static struct apus_dp_addr marked(const struct apus_ctl_publisher *p,
+				  const struct apus_ctl_endpoint *writer, struct apus_dp_addr addr)
+{
+	if (addr.family && !writer->is_builtin && p->config.dscp_rules)
+		addr.marks = (uint8_t)(apus_ctl_dscp_of(p->config.dscp_rules,
+							writer->record->qos.transport_priority)
+				       << 2);
+	return addr;
+}
+
 static struct apus_dp_addr unicast_of(const struct apus_ctl_publisher *p,
 				      const struct apus_ctl_endpoint *local,
 				      const struct apus_ctl_endpoint *remote)
@@ -560,7 +572,7 @@ static struct apus_dp_addr unicast_of(const struct apus_ctl_publisher *p,
 
 	if (p->config.translate && !local->is_builtin && !remote->is_local && addr.family)
 		p->config.translate(p->config.user, local, remote, &addr);
-	return addr;
+	return marked(p, local->is_writer ? local : remote, addr);
 }
 
 /* False: the match has no route yet. */
@@ -592,7 +604,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = unicast_of(p, writer, reader),
-		.multicast = apus_ctl_endpoint_path(reader)->multicast,
+		.multicast = marked(p, writer, apus_ctl_endpoint_path(reader)->multicast),
 		.metatraffic = reader->participant->metatraffic,
 		.shm = shm,
 	};

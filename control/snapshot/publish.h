@@ -60,6 +60,7 @@ struct apus_ctl_publisher_config {
 					const struct apus_ctl_endpoint *writer,
 					const struct apus_ctl_endpoint *reader,
 					struct apus_dp_shm_in **in_out);
+	const char *dscp_rules; /**< valid for apus_ctl_dscp_of(), and not copied; may be NULL */
 	/** Corrects the address of a remote endpoint for a NAT in between. May be NULL. */
 	void (*translate)(void *user, const struct apus_ctl_endpoint *local,
 			  const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr);

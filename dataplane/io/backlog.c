@@ -178,7 +178,7 @@ bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus
 	for (uint32_t i = 0; q->is_backlogged && i < q->backlog->destination_count; i++) {
 		const struct destination *d = &q->backlog->destinations[i];
 
-		if (d->head && apus_dp_addr_same_host(&d->host, to))
+		if (d->head && apus_dp_addr_same_host(&d->host, to) && d->host.marks == to->marks)
 			return true;
 	}
 	return false;

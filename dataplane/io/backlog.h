@@ -55,6 +55,7 @@ static inline struct apus_dp_addr apus_dp_route_of(const struct apus_dp_tx *tx)
 {
 	struct apus_dp_addr route = tx->to;
 
+	route.marks &= APUS_DP_DSCP_MASK;
 	route.port = apus_dp_addr_is_multicast(&route) && tx->interface_idx > 0
 			     ? (uint16_t)tx->interface_idx
 			     : 0;

@@ -22,6 +22,14 @@ struct apus_dp_members {
 	uint32_t count, room;
 };
 
+/** Orders groups, whatever their marks. */
+static inline int apus_dp_members_compare(const struct apus_dp_addr *member,
+					  struct apus_dp_addr group)
+{
+	group.marks = member->marks;
+	return memcmp(member, &group, sizeof(group));
+}
+
 /** Returns the index of the group's first member, or the index that it would have. */
 static inline uint32_t apus_dp_members_seek(const struct apus_dp_members *m,
 					    const struct apus_dp_addr *group)
@@ -31,7 +39,7 @@ static inline uint32_t apus_dp_members_seek(const struct apus_dp_members *m,
 	while (low < high) {
 		const uint32_t middle = (low + high) / 2;
 
-		if (memcmp(&m->at[middle].group, group, sizeof(*group)) < 0)
+		if (apus_dp_members_compare(&m->at[middle].group, *group) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -43,7 +51,7 @@ static inline uint32_t apus_dp_members_seek(const struct apus_dp_members *m,
 static inline bool apus_dp_members_is(const struct apus_dp_members *m, uint32_t idx,
 				      const struct apus_dp_addr *group)
 {
-	return idx < m->count && apus_dp_addr_equal(&m->at[idx].group, group);
+	return idx < m->count && apus_dp_members_compare(&m->at[idx].group, *group) == 0;
 }
 
 /** Returns the group's first member, or NULL. It moves with the next change of the table. */

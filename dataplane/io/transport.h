@@ -45,11 +45,19 @@
 /** Longest burst handled by one system call; longer ones are split. */
 #define APUS_DP_BURST_MAX 64
 
-/** A transport address. Compare with apus_dp_addr_equal(): there is no padding to ignore. */
+/** The bits of apus_dp_addr.marks. The DSCP has the place that it has in an IP header. */
+#define APUS_DP_DSCP_MASK     0xfc
+#define APUS_DP_DONT_FRAGMENT 0x01
+
+/**
+ * A transport address. Compare with apus_dp_addr_equal(): there is no padding to ignore.
+ * The marks are part of a destination, so each traffic class has its own datagrams and paths.
+ */
 struct apus_dp_addr {
-	uint16_t family; /* AF_INET or AF_INET6; 0 = none */
-	uint16_t port;   /* host order */
-	uint8_t ip[16];  /* as in a locator: IPv4 in bytes 12…15, the others 0 */
+	uint8_t family; /* AF_INET or AF_INET6; 0 = none */
+	uint8_t marks;  /* for the IP header of what is sent there; 0 in a source address */
+	uint16_t port;  /* host order */
+	uint8_t ip[16]; /* as in a locator: IPv4 in bytes 12…15, the others 0 */
 };
 
 static inline bool apus_dp_addr_equal(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
@@ -57,7 +65,7 @@ static inline bool apus_dp_addr_equal(const struct apus_dp_addr *a, const struct
 	return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-/** True if the addresses differ at most in their ports. */
+/** True if the addresses differ at most in their ports and marks. */
 static inline bool apus_dp_addr_same_host(const struct apus_dp_addr *a,
 					  const struct apus_dp_addr *b)
 {
@@ -114,8 +122,7 @@ static inline bool apus_dp_addr_from_locator(const struct apus_locator *locator,
 	}
 	if (locator->kind != APUS_LOCATOR_UDPV6)
 		return false;
-	addr_out->family = AF_INET6;
-	addr_out->port = (uint16_t)locator->port;
+	*addr_out = (struct apus_dp_addr){.family = AF_INET6, .port = (uint16_t)locator->port};
 	memcpy(addr_out->ip, locator->address, sizeof(addr_out->ip));
 	return true;
 }

@@ -24,6 +24,7 @@ EXAMPLES = {
     "name": ["0"], "dpdk.gateway": ["10.77.0.2"], "dpdk.neighbours": ["10.77.0.2=02:00:00:00:00:02"],
     "dpdk.second.gateway": ["10.78.0.2"], "dpdk.second.neighbours": ["10.78.0.2=02:00:00:00:00:03"],
     "multicast.groups": ["239.255.1.0/24", "Quotes*=239.255.2.1,Orders=off"], "send.interfaces": ["lo"],
+    "send.dscp": ["off", "10=34,20=46"],
 }
 
 

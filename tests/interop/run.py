@@ -24,6 +24,7 @@ import cases_peers  # noqa: F401
 import cases_shape_main  # noqa: F401
 import cases_shm  # noqa: F401
 import cases_shm_auto  # noqa: F401
+import cases_priority  # noqa: F401
 import cases_qos  # noqa: F401
 import cases_record  # noqa: F401
 import cases_release  # noqa: F401

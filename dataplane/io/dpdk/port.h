@@ -372,8 +372,9 @@ static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)
 /** The engine's and the data plane's notion of an address are the same bytes. */
 static inline struct apus_ip_endpoint apus_dpdk_endpoint(const struct apus_dp_addr *a)
 {
-	struct apus_ip_endpoint e = {.family = a->family, .port = a->port};
+	struct apus_ip_endpoint e = {.family = a->family, .marks = a->marks, .port = a->port};
 
+	_Static_assert(APUS_IP_DONT_FRAGMENT == APUS_DP_DONT_FRAGMENT, "the marks have one layout");
 	memcpy(e.ip, a->ip, sizeof(e.ip));
 	return e;
 }

@@ -17,7 +17,7 @@ static inline void fill_endpoint(struct apus_ip_endpoint *e, uint16_t family,
 				 const uint8_t *address, const uint8_t *port)
 {
 	/* In two stores, as whoever copies it will read it: a load that spans stores stalls. */
-	uint16_t __attribute__((vector_size(4))) head = {family, apus_ip_get16(port)};
+	uint16_t __attribute__((vector_size(4))) head = {htole16(family), apus_ip_get16(port)};
 
 	memcpy(e, &head, sizeof(head));
 	if (family == AF_INET) {

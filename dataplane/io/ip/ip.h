@@ -48,11 +48,16 @@
 
 /* --- Addresses ------------------------------------------------------------------------------------ */
 
+/** The bits of apus_ip_endpoint.marks. */
+#define APUS_IP_DSCP_MASK     0xfc
+#define APUS_IP_DONT_FRAGMENT 0x01
+
 /** An address with a port. No padding: compare with apus_ip_endpoint_equal(). */
 struct apus_ip_endpoint {
-	uint16_t family; /* AF_INET or AF_INET6; 0 = none */
-	uint16_t port;   /* host order */
-	uint8_t ip[16];  /* IPv4 in bytes 12…15, the others 0 */
+	uint8_t family; /* AF_INET or AF_INET6; 0 = none */
+	uint8_t marks;  /* for the IP header of what is sent there */
+	uint16_t port;  /* host order */
+	uint8_t ip[16]; /* IPv4 in bytes 12…15, the others 0 */
 };
 
 static inline bool apus_ip_endpoint_equal(const struct apus_ip_endpoint *a,

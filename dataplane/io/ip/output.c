@@ -275,9 +275,11 @@ static uint8_t *write_ipv4(const struct apus_ip *ip, const struct apus_ip_send *
 			   uint32_t offset, uint32_t bytes, bool more)
 {
 	uint32_t ttl = apus_ip_is_multicast(&s->to) ? ip->config.multicast_ttl : ip->config.ttl;
-	uint32_t place = offset / 8 | (more ? 0x2000 : 0);
+	bool stays_whole = s->stage == STAGE_WHOLE && s->to.marks & APUS_IP_DONT_FRAGMENT;
+	uint32_t place = offset / 8 | (more ? 0x2000 : 0) | (stays_whole ? 0x4000 : 0);
+	uint32_t tos = s->to.marks & APUS_IP_DSCP_MASK;
 	uint32_t word[5] = {
-		htobe32(0x45000000 | (APUS_IP_IPV4_BYTES + bytes)),
+		htobe32(0x45000000 | tos << 16 | (APUS_IP_IPV4_BYTES + bytes)),
 		htobe32((s->packet_id & UINT16_MAX) << 16 | place),
 		htobe32(ttl << 24 | (uint32_t)APUS_IP_PROTO_UDP << 16),
 		ip->ipv4,
@@ -297,7 +299,7 @@ static uint8_t *write_ipv6(const struct apus_ip *ip, const struct apus_ip_send *
 {
 	bool whole = s->stage == STAGE_WHOLE;
 
-	apus_ip_put32(p, 0x60000000);
+	apus_ip_put32(p, 0x60000000 | (uint32_t)(s->to.marks & APUS_IP_DSCP_MASK) << 20);
 	apus_ip_put16(p + 4, bytes + (whole ? 0 : APUS_IP_FRAGMENT_BYTES));
 	p[6] = whole ? APUS_IP_PROTO_UDP : APUS_IP_PROTO_FRAGMENT;
 	p[7] = apus_ip_is_multicast(&s->to) ? ip->config.multicast_ttl : ip->config.ttl;
@@ -406,6 +408,7 @@ static void write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 				 .stage = STAGE_WHOLE,
 				 .to = apus_ip_endpoint_v4(to->ip + 12, to->port)};
 
+	s.to.marks = to->marks;
 	memcpy(s.mac, last_neighbour(ip)->mac, 6);
 	set_udp_sum(ip, &s);
 	(void)apus_ip_send_next(ip, &s, bytes_out, frame_out);

@@ -171,15 +171,19 @@ static inline void apus_dp_relay_put_addr(struct apus_shm_packet *packet,
 {
 	packet->word[2] = 0;
 	memcpy(packet->word, addr, sizeof(*addr));
+	/* The marks follow the address, where a daemon of an older release ignores them. */
+	((uint8_t *)packet->word)[offsetof(struct apus_dp_addr, marks)] = 0;
+	((uint8_t *)packet->word)[sizeof(*addr)] = addr->marks;
 }
 
 static inline void apus_dp_relay_get_addr(const struct apus_shm_packet *packet,
 					  struct apus_dp_addr *addr_out)
 {
 	memcpy(addr_out, packet->word, sizeof(*addr_out));
+	addr_out->marks = ((const uint8_t *)packet->word)[sizeof(*addr_out)];
 }
 
-_Static_assert(sizeof(struct apus_dp_addr) <= APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
+_Static_assert(sizeof(struct apus_dp_addr) < APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
 	       "an address fits the words of a packet");
 
 /** The notes in the ring to the application. A daemon of release 0.2 leaves them 0. */

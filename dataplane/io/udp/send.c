@@ -106,8 +106,14 @@ static void choose_interface(const struct apus_dp_udp *u, const struct apus_dp_t
 void apus_dp_udp_set_control(const struct apus_dp_udp *u, const struct apus_dp_tx *tx,
 			     uint16_t piece_bytes, struct msghdr *message)
 {
+	const int tos = tx->to.marks & APUS_DP_DSCP_MASK;
+
 	message->msg_controllen = 0;
 	choose_interface(u, tx, message);
+	if (tos && u->family == AF_INET6)
+		add_control(message, IPPROTO_IPV6, IPV6_TCLASS, &tos, sizeof(tos));
+	else if (tos)
+		add_control(message, IPPROTO_IP, IP_TOS, &tos, sizeof(tos));
 	if (piece_bytes > 0)
 		add_control(message, SOL_UDP, UDP_SEGMENT, &piece_bytes, sizeof(piece_bytes));
 	if (message->msg_controllen == 0)
@@ -209,15 +215,15 @@ static APUS_NOINLINE ssize_t send_message(struct apus_dp_udp *u, int fd,
 				 .msg_iovlen = tx->iov_count};
 	union {
 		struct cmsghdr align;
-		uint8_t bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+		uint8_t bytes[APUS_DP_UDP_CONTROL_BYTES];
 	} control;
 
-	if (tx->iov_count == 1 && tx->interface_idx <= 0)
+	if (tx->iov_count == 1 && tx->interface_idx <= 0 && !tx->to.marks)
 		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
 					  &to.any, to_bytes);
 	memset(&control, 0, sizeof(control));
 	message.msg_control = control.bytes;
-	choose_interface(u, tx, &message);
+	apus_dp_udp_set_control(u, tx, 0, &message);
 	return apus_dp_sys_sendmsg(fd, &message, MSG_DONTWAIT);
 }
 
@@ -305,6 +311,23 @@ static struct outcome send_chunk(struct apus_dp_udp *u, int fd, const struct apu
 	return (struct outcome){sent, n};
 }
 
+/* IPv4 has no control message for Don't Fragment. The PROBE modes ignore what ICMP has reported. */
+static APUS_COLD void forbid_fragments(const struct apus_dp_udp *u, int fd, bool forbids)
+{
+	const int v4 = forbids ? IP_PMTUDISC_PROBE : IP_PMTUDISC_DONT;
+	const int v6 = forbids ? IPV6_PMTUDISC_PROBE : IPV6_PMTUDISC_WANT;
+
+	if (u->family == AF_INET6)
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &v6, sizeof(v6));
+	else
+		(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &v4, sizeof(v4));
+}
+
+static bool is_probe(const struct apus_dp_tx *tx)
+{
+	return APUS_UNLIKELY(tx->to.marks & APUS_DP_DONT_FRAGMENT);
+}
+
 static int socket_for(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 {
 	const struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, tx);
@@ -323,9 +346,14 @@ int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 		struct outcome chunk;
 
 		while (at + count < n && count < APUS_DP_BURST_MAX &&
-		       socket_for(u, &tx[at + count]) == fd)
+		       socket_for(u, &tx[at + count]) == fd && !is_probe(&tx[at]) &&
+		       !is_probe(&tx[at + count]))
 			count++;
+		if (is_probe(&tx[at]))
+			forbid_fragments(u, fd, true);
 		chunk = send_chunk(u, fd, &tx[at], count);
+		if (is_probe(&tx[at]))
+			forbid_fragments(u, fd, false);
 		if (APUS_UNLIKELY(fd != u->socket[0].fd))
 			apus_dp_udp_fit_lane(u, apus_dp_udp_lane_of(u, &tx[at]),
 					     apus_counter_get(&q->counters.tx_bytes) - before_bytes,

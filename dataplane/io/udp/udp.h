@@ -37,9 +37,10 @@
 /* Smaller fragments come in bursts of many a call, and their copy is no great part of what they cost. */
 #define APUS_DP_UDP_PLACE_MIN_BYTES 16384
 
-/* Control data of a send: an interface and UDP_SEGMENT. */
-#define APUS_DP_UDP_CONTROL_BYTES \
-	(CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(uint16_t)))
+/* Control data of a send: an interface, the DSCP and UDP_SEGMENT. */
+#define APUS_DP_UDP_CONTROL_BYTES                                           \
+	(CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(int)) + \
+	 CMSG_SPACE(sizeof(uint16_t)))
 
 /* With 20 memberships a socket, so many more sockets cover APUS_DP_NETIF_MAX links. */
 #define APUS_DP_UDP_HOLDER_MAX 3
@@ -202,6 +203,7 @@ static inline struct apus_dp_udp_lane *apus_dp_udp_lane_of(struct apus_dp_udp *u
 {
 	for (uint32_t i = 0; i < u->lane_count; i++)
 		if (apus_dp_addr_same_host(&u->lanes[i].host, &tx->to) &&
+		    u->lanes[i].host.marks == apus_dp_route_of(tx).marks &&
 		    u->lanes[i].host.port == apus_dp_route_of(tx).port)
 			return &u->lanes[i];
 	return NULL;

@@ -323,7 +323,7 @@ static void prefixes_are_read_strictly(void **state)
 static void families_do_not_mix(void **state)
 {
 	struct apus_ctl_locator_policy policy = policy_of(10, 1, 0, 5);
-	struct apus_dp_addr six = {AF_INET6, 7, {0xfd, [15] = 1}};
+	struct apus_dp_addr six = {.family = AF_INET6, .port = 7, .ip = {0xfd, [15] = 1}};
 
 	(void)state;
 	assert_int_equal(passes(policy, false, six), 0); /* we have no such address */

@@ -265,10 +265,13 @@ static void locators_convert(void **state)
 	assert_memory_equal(back.ip, locator.address, 16);
 	bad = apus_dp_addr_to_locator(&back);
 	assert_memory_equal(&bad, &locator, sizeof(bad));
-	assert_true(apus_dp_addr_is_multicast(&(struct apus_dp_addr){AF_INET6, 1, {0xff, 2}}));
+	assert_true(apus_dp_addr_is_multicast(
+		&(struct apus_dp_addr){.family = AF_INET6, .port = 1, .ip = {0xff, 2}}));
 	assert_false(apus_dp_addr_is_multicast(&addr));
-	assert_true(apus_dp_addr_is_multicast(&(struct apus_dp_addr){AF_INET, 1, {[12] = 239}}));
-	assert_false(apus_dp_addr_is_multicast(&(struct apus_dp_addr){AF_INET, 1, {[12] = 240}}));
+	assert_true(apus_dp_addr_is_multicast(
+		&(struct apus_dp_addr){.family = AF_INET, .port = 1, .ip = {[12] = 239}}));
+	assert_false(apus_dp_addr_is_multicast(
+		&(struct apus_dp_addr){.family = AF_INET, .port = 1, .ip = {[12] = 240}}));
 }
 
 /* Runs a check in a child process, which may then ruin its environment. Returns its exit code. */
