@@ -179,6 +179,16 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 	r->worker->config.reader_used(r->worker->config.control_user);
 }
 
+/** Reads the clock only if the time matters to an access. Under the worker lock. */
+static inline struct apus_mono apus_dp_access_time(const struct apus_dp_reader *r)
+{
+	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused ||
+	    apus_dp_inbox_is_sweeping(&r->inbox) || r->inbox.peers.leased ||
+	    r->inbox.late.waiting_count)
+		return apus_quick_mono(&r->worker->clock);
+	return r->inbox.history.clock;
+}
+
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */
 extern uint32_t apus_dp_fork_count __attribute__((visibility("hidden")));
 

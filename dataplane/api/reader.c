@@ -27,16 +27,6 @@ uint32_t apus_reader_matched(const struct apus_reader *reader)
 				 atomic_load_explicit(&reader->dp->matched, memory_order_relaxed));
 }
 
-/* Reads the clock only if the time matters to an access. Under the worker lock. */
-static inline struct apus_mono access_time(const struct apus_dp_reader *r)
-{
-	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused ||
-	    apus_dp_inbox_is_sweeping(&r->inbox) || r->inbox.peers.leased ||
-	    r->inbox.late.waiting_count)
-		return apus_quick_mono(&r->worker->clock);
-	return r->inbox.history.clock;
-}
-
 /* True if an access would return 0 and change nothing. */
 static inline bool is_idle(const struct apus_dp_reader *r)
 {
@@ -68,7 +58,8 @@ static APUS_NOINLINE int take_other(struct apus_dp_reader *r, struct apus_sample
 		if (count || is_idle(r))
 			return (int)count;
 	}
-	return apus_dp_reader_access_where(r, NULL, NULL, true, access_time(r), samples_out, max);
+	return apus_dp_reader_access_where(r, NULL, NULL, true, apus_dp_access_time(r), samples_out,
+					   max);
 }
 
 /* An application that takes in a loop need not poll the worker in between. */
@@ -91,7 +82,8 @@ static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, struct apus_s
 
 	if (r->inbox.history.first == APUS_DP_NONE)
 		apus_dp_reader_fetch(r);
-	n = apus_dp_reader_access_where(r, select, query, take, access_time(r), samples_out, max);
+	n = apus_dp_reader_access_where(r, select, query, take, apus_dp_access_time(r), samples_out,
+					max);
 	if (!take && n > 0) /* conditions on read samples may be true now */
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_DATA_AVAILABLE);
 	return n;
@@ -253,7 +245,7 @@ static APUS_NOINLINE int return_any(struct apus_dp_reader *r, struct apus_sample
 	 * no take will follow that could ask for it. */
 	if (r->any_refused &&
 	    ((lacked && !lacks_a_place(r)) || r->inbox.history.first == APUS_DP_NONE))
-		apus_dp_reader_ask_again(r, false, access_time(r));
+		apus_dp_reader_ask_again(r, false, apus_dp_access_time(r));
 	return rc;
 }
 

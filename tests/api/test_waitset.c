@@ -301,12 +301,48 @@ static void no_wake_up_is_lost(void **state)
 	apus_participant_destroy(rally.ends.p);
 }
 
+/* The writer and the readers are in different participants, so only a poll brings a sample. */
+static void a_wait_drives_the_workers_that_remain(void **state)
+{
+	struct ends e = ends("spawned");
+	const struct apus_endpoint_options o = {.topic = apus_writer_topic(e.w),
+						.type = &apus_shape_type};
+	struct apus_participant *p[] = {participant("driven"), participant("driven")};
+	struct apus_condition *c[4], *out[4];
+	struct apus_reader *r[4];
+	struct apus_waitset *ws;
+
+	(void)state;
+	assert_int_equal(apus_waitset_create(&ws), 0);
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(apus_reader_create(p[i > 0], &o, &r[i]), 0);
+		assert_int_equal(apus_reader_read_condition(r[i], NULL, &c[i]), 0);
+		assert_int_equal(apus_waitset_attach(ws, c[i]), 0);
+	}
+	assert_int_equal(apus_participant_destroy(p[0]), 0);
+	assert_int_equal(apus_waitset_detach(ws, c[1]), 0);
+	apus_reader_destroy(r[2]);
+	for (int tries = 0; apus_waitset_wait(ws, out, 4, 10 * MS) != 1; tries++) {
+		assert_true(tries < 2000);
+		put(&e, "RED", tries);
+	}
+	assert_ptr_equal(out[0], c[3]);
+	assert_int_equal(apus_participant_destroy(p[1]), 0);
+	assert_int_equal(apus_waitset_wait(ws, out, 4, MS), APUS_ETIMEDOUT);
+	assert_int_equal(readable(apus_waitset_fd(ws)), 0);
+	for (int i = 0; i < 4; i++)
+		apus_condition_destroy(c[i]);
+	apus_waitset_destroy(ws);
+	apus_participant_destroy(e.p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(guard_conditions),
 		cmocka_unit_test(read_and_query_conditions),
 		cmocka_unit_test(status_conditions),
+		cmocka_unit_test(a_wait_drives_the_workers_that_remain),
 		cmocka_unit_test(no_wake_up_is_lost),
 	};
 

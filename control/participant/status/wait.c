@@ -5,7 +5,7 @@
  * A waitset is a target of watches (dataplane/core/watch.h): what fires is looked at, and stays in the ready list as
  * long as it is true, so that a wait costs what changed and what is true, not what is attached.
  *
- * Lock order: `life`, waitset, condition, control's lock, turn.
+ * Lock order: `life`, waitset, condition, control's lock, turn. A waitset's `driven_lock` is a leaf.
  */
 #include "control/participant/status/status.h"
 
@@ -28,7 +28,7 @@
 enum kind { GUARD, STATUS, READ };
 
 /* Held by whoever ends a condition, a waitset or the endpoint of a condition, so that two of these may go in
- * different threads at the same time; and by a wait that polls an endpoint's worker, which must not end meanwhile. */
+ * different threads at the same time. */
 static pthread_mutex_t life;
 
 /* Its holder is not there in a child, and all that it guarded is dead. */
@@ -43,6 +43,13 @@ __attribute__((constructor)) static void watch_forks(void)
 	pthread_atfork(NULL, NULL, in_child);
 }
 
+/* A driven worker that has endpoints with conditions in a waitset. */
+struct driven_use {
+	struct apus_dp_worker *worker;
+	uint32_t attachment_count;
+	struct driven_use *next;
+};
+
 /* One condition in one waitset. */
 struct attachment {
 	struct apus_dp_watch watch;
@@ -50,7 +57,7 @@ struct attachment {
 	struct apus_waitset *waitset;
 	struct attachment *of_condition;               /* next; under the condition's lock */
 	struct attachment *of_waitset, **waitset_link; /* next; under the waitset's lock */
-	bool driven;                                   /* the endpoint's worker is, or was */
+	struct driven_use *driven;                     /* or NULL; under the condition's lock */
 };
 
 struct apus_condition {
@@ -76,7 +83,9 @@ struct apus_waitset {
 	struct attachment *attachments;
 	/* The condition on data that was attached or true last; a wait receives for its worker. */
 	struct attachment *receiver;
-	uint32_t driven_count; /* attachments */
+	/* An endpoint leaves this list before its end, so the workers in the list exist. */
+	struct apus_lock driven_lock;
+	struct driven_use *driven;
 	uint32_t fork_count;
 	bool fd_used;
 	bool waiting; /* a thread is in apus_waitset_wait() */
@@ -239,7 +248,7 @@ static bool has_samples(struct apus_condition *c)
 	bool has;
 
 	apus_dp_reader_turn(r);
-	has = apus_dp_reader_has(r->dp, &c->select, c->query, apus_mono_now());
+	has = apus_dp_reader_has(r->dp, &c->select, c->query, apus_dp_access_time(r->dp));
 	apus_dp_worker_end_turn(r->worker);
 	return has;
 }
@@ -325,6 +334,49 @@ static void choose_receiver(struct attachment *a)
 		a->waitset->receiver = a;
 }
 
+/* Returns the link to a worker's entry, or the end of the list. Under `driven_lock`. */
+static struct driven_use **driven_link(struct apus_waitset *ws, const struct apus_dp_worker *worker)
+{
+	struct driven_use **link = &ws->driven;
+
+	while (*link && (*link)->worker != worker)
+		link = &(*link)->next;
+	return link;
+}
+
+/* Counts one more attachment of a driven worker. Returns NULL without memory. */
+static struct driven_use *add_driven(struct apus_waitset *ws, struct apus_dp_worker *worker)
+{
+	struct driven_use **link, *use;
+
+	apus_lock_take(&ws->driven_lock);
+	link = driven_link(ws, worker);
+	if (!*link)
+		*link = calloc(1, sizeof(**link));
+	use = *link;
+	if (use) {
+		use->worker = worker;
+		use->attachment_count++;
+	}
+	apus_lock_release(&ws->driven_lock);
+	return use;
+}
+
+/* Separates an attachment from its endpoint and that endpoint's worker. Under the condition's lock. */
+static void leave_endpoint(struct attachment *a)
+{
+	set_watch(a->condition, &a->watch, 0);
+	if (!a->driven)
+		return;
+	apus_lock_take(&a->waitset->driven_lock);
+	if (--a->driven->attachment_count == 0) {
+		*driven_link(a->waitset, a->driven->worker) = a->driven->next;
+		free(a->driven);
+	}
+	apus_lock_release(&a->waitset->driven_lock);
+	a->driven = NULL;
+}
+
 /* Under both locks. */
 static int join(struct apus_waitset *ws, struct apus_condition *c)
 {
@@ -335,6 +387,10 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	a = calloc(1, sizeof(*a));
 	if (!a)
 		return APUS_ENOMEM;
+	if (worker_of(c) && !worker_of(c)->spawned && !(a->driven = add_driven(ws, worker_of(c)))) {
+		free(a);
+		return APUS_ENOMEM;
+	}
 	a->watch.target = &ws->target;
 	a->watch.owner = a;
 	a->condition = c;
@@ -346,8 +402,6 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	ws->attachments = a;
 	a->of_condition = c->attachments;
 	c->attachments = a;
-	a->driven = worker_of(c) && !worker_of(c)->spawned;
-	ws->driven_count += a->driven;
 	choose_receiver(a);
 	set_watch(c, &a->watch, c->mask);
 	apus_dp_watch_fire(&a->watch); /* it may be true already */
@@ -382,10 +436,9 @@ static void part(struct attachment *a)
 	*a->waitset_link = a->of_waitset;
 	if (a->of_waitset)
 		a->of_waitset->waitset_link = a->waitset_link;
-	a->waitset->driven_count -= a->driven;
 	if (a->waitset->receiver == a)
 		a->waitset->receiver = NULL;
-	set_watch(c, &a->watch, 0);
+	leave_endpoint(a);
 	apus_dp_target_forget(&a->waitset->target, &a->watch);
 	free(a);
 }
@@ -452,7 +505,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 	while ((c = *list)) {
 		pthread_mutex_lock(&c->lock);
 		for (struct attachment *a = c->attachments; a; a = a->of_condition)
-			set_watch(c, &a->watch, 0);
+			leave_endpoint(a);
 		c->writer = NULL;
 		c->reader = NULL;
 		pthread_mutex_lock(&p->lock);
@@ -532,27 +585,15 @@ struct driven {
 	uint32_t count;
 };
 
-/* The driven workers of what is attached. Under the waitset's lock. */
-static void find_driven(struct apus_waitset *ws, struct driven *d)
+/* Retains the driven workers of what is attached. Returns true if there is one. */
+static bool retain_driven(struct apus_waitset *ws, struct driven *d)
 {
-	d->count = 0;
-	for (struct attachment *a = ws->attachments; a && d->count < DRIVEN_MAX;
-	     a = a->of_waitset) {
-		struct apus_dp_worker *w;
-		uint32_t i = 0;
-
-		if (!a->driven)
-			continue;
-		pthread_mutex_lock(&a->condition->lock);
-		w = worker_of(a->condition);
-		pthread_mutex_unlock(&a->condition->lock);
-		if (!w)
-			continue;
-		while (i < d->count && d->worker[i] != w)
-			i++;
-		if (i == d->count)
-			d->worker[d->count++] = w;
-	}
+	d->count = d->sleeper_count = 0;
+	apus_lock_take(&ws->driven_lock);
+	for (struct driven_use *use = ws->driven; use && d->count < DRIVEN_MAX; use = use->next)
+		apus_dp_worker_retain(d->worker[d->count++] = use->worker);
+	apus_lock_release(&ws->driven_lock);
+	return d->count > 0;
 }
 
 static void release_driven(void *driven)
@@ -568,18 +609,39 @@ static void release_driven(void *driven)
 		apus_dp_worker_release(d->worker[i]);
 }
 
-static void poll_or_sleep(struct apus_waitset *ws, struct driven *d, struct apus_mono until)
+/* Counts the threads and event loops that need the descriptor raised. */
+static void add_interest(struct apus_waitset *ws, int by)
 {
-	struct pollfd fds[1 + DRIVEN_MAX * APUS_DP_SLEEPER_FDS] = {{ws->target.fd, POLLIN, 0}};
+	/* Seq_cst, pairs with F2 of watch.h: it comes before anything is lowered or looked at. */
+	atomic_fetch_add(&ws->target.interest, (uint32_t)by);
+}
+
+/* Lowers the descriptor. Returns false if a watch has fired since the last look. */
+static bool lower(struct apus_waitset *ws)
+{
+	apus_dp_target_lower(&ws->target);
+	return !apus_dp_target_is_pending(&ws->target);
+}
+
+/* Returns true if a worker had work. */
+static bool poll_driven(struct driven *d)
+{
 	bool has_work = false;
 
 	for (uint32_t i = 0; i < d->count; i++) {
-		apus_dp_worker_take_turn(d->worker[i]);
-		has_work |= apus_dp_worker_poll(d->worker[i], apus_mono_now()) > 0;
-		apus_dp_worker_end_turn(d->worker[i]);
+		struct apus_dp_worker *w = d->worker[i];
+
+		apus_dp_worker_take_turn(w);
+		has_work |= apus_dp_worker_poll(w, apus_quick_mono(&w->clock)) > 0;
+		apus_dp_worker_end_turn(w);
 	}
-	if (has_work)
-		return;
+	return has_work;
+}
+
+static void sleep_on_driven(struct apus_waitset *ws, struct driven *d, struct apus_mono until)
+{
+	struct pollfd fds[1 + DRIVEN_MAX * APUS_DP_SLEEPER_FDS] = {{ws->target.fd, POLLIN, 0}};
+
 	for (uint32_t i = 0; i < d->count; i++) {
 		d->sleeper[i] = (struct apus_dp_sleeper){
 			.worker = d->worker[i], .fd = ws->target.fd, .until = until};
@@ -592,28 +654,18 @@ static void poll_or_sleep(struct apus_waitset *ws, struct driven *d, struct apus
 	apus_dp_poll_until(fds, 1 + d->count * APUS_DP_SLEEPER_FDS, until);
 }
 
-/* Runs the driven workers of what is attached. `life` keeps them until they are retained. */
-static void drive(struct apus_waitset *ws, struct apus_mono deadline)
+/* Polls the workers, sleeps if they had no work, and releases them. Only a sleep needs the
+ * descriptor, so a sample that is there already costs no system call. */
+static void drive(struct apus_waitset *ws, struct driven *d, struct apus_mono deadline)
 {
-	struct driven d = {0};
-
-	pthread_mutex_lock(&life);
-	pthread_mutex_lock(&ws->lock);
-	find_driven(ws, &d);
-	pthread_mutex_unlock(&ws->lock);
-	for (uint32_t i = 0; i < d.count; i++)
-		apus_dp_worker_retain(d.worker[i]);
-	pthread_mutex_unlock(&life);
-	pthread_cleanup_push(release_driven, &d);
-	poll_or_sleep(ws, &d, deadline);
+	pthread_cleanup_push(release_driven, d);
+	if (!poll_driven(d)) {
+		add_interest(ws, 1);
+		if (lower(ws))
+			sleep_on_driven(ws, d, deadline);
+		add_interest(ws, -1);
+	}
 	pthread_cleanup_pop(true);
-}
-
-/* Counts the threads and event loops that need the descriptor raised. */
-static void add_interest(struct apus_waitset *ws, int by)
-{
-	/* Seq_cst, pairs with F2 of watch.h: it comes before anything is lowered or looked at. */
-	atomic_fetch_add(&ws->target.interest, (uint32_t)by);
 }
 
 /* A waiter that is awake needs no system call to learn what it receives itself. */
@@ -662,40 +714,47 @@ static bool sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *wo
 	return accepted;
 }
 
-/* Sleeps, or polls driven workers, with the waitset unlocked; false if the time is over. */
-static bool pass(struct apus_waitset *ws, struct apus_mono deadline)
+/* Sleeps, or polls driven workers, with the waitset unlocked. */
+static void pass(struct apus_waitset *ws, struct apus_mono deadline)
 {
-	struct pollfd p = {.fd = ws->target.fd, .events = POLLIN};
-	bool driven = ws->driven_count > 0;
-	struct apus_dp_worker *receiver;
+	struct driven d;
 
-	if (!apus_mono_before(apus_mono_now(), deadline))
-		return false;
-	receiver = driven ? NULL : retain_receiver(ws);
-	pthread_mutex_unlock(&ws->lock);
-	if (driven)
-		drive(ws, deadline);
-	else if (!receiver || !sleep_as_receiver(ws, receiver, deadline))
-		apus_dp_poll_until(&p, 1, deadline);
-	pthread_mutex_lock(&ws->lock);
-	return true;
+	if (retain_driven(ws, &d)) {
+		pthread_mutex_unlock(&ws->lock);
+		drive(ws, &d, deadline);
+		pthread_mutex_lock(&ws->lock);
+		return;
+	}
+	add_interest(ws, 1);
+	if (lower(ws)) {
+		struct apus_dp_worker *receiver = retain_receiver(ws);
+
+		pthread_mutex_unlock(&ws->lock);
+		if (!receiver || !sleep_as_receiver(ws, receiver, deadline))
+			apus_dp_poll_until(&(struct pollfd){ws->target.fd, POLLIN, 0}, 1, deadline);
+		pthread_mutex_lock(&ws->lock);
+	}
+	add_interest(ws, -1);
 }
 
 /* Under the waitset's lock. */
 static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out, uint32_t max,
-			    struct apus_mono deadline)
+			    int64_t timeout_ns)
 {
+	struct apus_mono deadline = {0};
 	uint32_t count;
 
-	add_interest(ws, 1);
 	while ((count = look(ws, out, max)) == 0) {
-		apus_dp_target_lower(&ws->target);
-		if (apus_dp_target_is_pending(&ws->target))
+		if (ws->fd_used && !lower(ws))
 			continue;
-		if (!pass(ws, deadline))
+		if (timeout_ns == 0)
 			break;
+		if (deadline.ns == 0)
+			deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+		else if (!apus_mono_before(apus_mono_now(), deadline))
+			break;
+		pass(ws, deadline);
 	}
-	add_interest(ws, -1);
 	if (ws->fd_used && count)
 		apus_dp_target_raise(&ws->target); /* a level: true until a wait finds nothing */
 	return count;
@@ -704,7 +763,6 @@ static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out
 int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **conditions_out,
 		      uint32_t max, int64_t timeout_ns)
 {
-	struct apus_mono deadline;
 	uint32_t count;
 
 	if (!waitset || (!conditions_out && max) || timeout_ns < 0)
@@ -713,14 +771,13 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 		return APUS_ECLOSED;
 	if (timeout_ns && apus_dp_worker_thread)
 		return APUS_EDEADLK;
-	deadline = timeout_ns ? apus_mono_add(apus_mono_now(), timeout_ns) : (struct apus_mono){0};
 	pthread_mutex_lock(&waitset->lock);
 	if (waitset->waiting) {
 		pthread_mutex_unlock(&waitset->lock);
 		return APUS_EAGAIN;
 	}
 	waitset->waiting = true;
-	count = wait_locked(waitset, conditions_out, max, deadline);
+	count = wait_locked(waitset, conditions_out, max, timeout_ns);
 	waitset->waiting = false;
 	pthread_mutex_unlock(&waitset->lock);
 	return count ? (int)count : APUS_ETIMEDOUT;
@@ -735,6 +792,9 @@ int apus_waitset_fd(struct apus_waitset *waitset)
 	pthread_mutex_lock(&waitset->lock);
 	if (!waitset->fd_used)
 		add_interest(waitset, 1);
+	/* Waits have lowered the descriptor only to sleep. A thread that sleeps now still needs it. */
+	if (!waitset->fd_used && !waitset->waiting)
+		apus_dp_target_lower(&waitset->target);
 	waitset->fd_used = true;
 	if (apus_dp_target_is_pending(&waitset->target) || waitset->target.ready_first)
 		apus_dp_target_raise(&waitset->target);
