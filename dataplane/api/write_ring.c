@@ -163,6 +163,9 @@ static APUS_ALWAYS_INLINE int append(const struct apus_writer *w, const void *sa
 	ring->own_tail += bytes_of(r);
 	/* Q1: seq_cst, pairs with Q2. */
 	atomic_store(&ring->tail, ring->own_tail);
+	/* Q6: seq_cst, pairs with Q5. */
+	if (APUS_UNLIKELY(!atomic_load(&ring->is_polled)))
+		apus_dp_watch_fire(&ring->watch);
 	apus_prefetch_owned(at(ring, ring->own_tail + AHEAD_BYTES), 2 * APUS_LINE_BYTES);
 	return 0;
 }
@@ -304,12 +307,14 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 		    MAP_PRIVATE | MAP_ANONYMOUS | (is_declared ? MAP_POPULATE : 0), -1, 0);
 	if (ring == MAP_FAILED)
 		return APUS_ENOMEM;
-	*ring = (struct apus_dp_write_ring){.memory = (uint8_t *)(ring + 1),
-					    .bytes = bytes,
-					    .payload_max = payload_max,
-					    .owner = w,
-					    .writer = w->dp,
-					    .drain = drain};
+	*ring = (struct apus_dp_write_ring){
+		.memory = (uint8_t *)(ring + 1),
+		.bytes = bytes,
+		.payload_max = payload_max,
+		.owner = w,
+		.writer = w->dp,
+		.watch = {.target = &w->worker->busy_rings, .owner = ring},
+		.drain = drain};
 	ring->scratch = malloc(apus_dp_scratch_bytes(w->type));
 	if (!ring->scratch) {
 		munmap(ring, mapped_bytes(bytes, payload_max));
@@ -332,6 +337,7 @@ void apus_dp_write_ring_destroy(struct apus_writer *w)
 	while (*link != ring)
 		link = &(*link)->next;
 	*link = ring->next;
+	apus_dp_target_forget(&w->worker->busy_rings, &ring->watch);
 	w->ring = NULL;
 	apus_dp_worker_end_turn(w->worker);
 	free(ring->scratch);

@@ -7,18 +7,46 @@
 
 /* The control thread takes over after one to two such periods without a poll. */
 #define BACKSTOP_NS (25 * APUS_NS_PER_MS)
+/* So many polls of an empty ring cost about as much as dropping and queueing it. */
+#define EMPTY_POLLS 64
 
-static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
+static void collect(struct apus_dp_worker *worker)
 {
-	return apus_dp_write_ring_is_empty(ring) ? 0 : ring->drain(ring, now);
+	/* Seq_cst: pairs with F1 of watch.h, and takes the place of Q2 for a ring that is not polled. */
+	if (atomic_load(&worker->busy_rings.pending))
+		apus_dp_target_collect(&worker->busy_rings);
+}
+
+/* Returns true if polls need no longer visit a ring that has been found empty. */
+static bool try_drop(struct apus_dp_write_ring *ring)
+{
+	if (++ring->empty_polls < EMPTY_POLLS)
+		return false;
+	/* Q5: seq_cst, pairs with Q6. */
+	atomic_store(&ring->is_polled, false);
+	return apus_dp_write_ring_is_empty(ring);
 }
 
 int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now)
 {
+	struct apus_dp_target *busy = &worker->busy_rings;
 	int count = 0;
 
-	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next)
-		count += drain(ring, now);
+	collect(worker);
+	for (struct apus_dp_watch *last = busy->ready_last, *watch = NULL; watch != last;) {
+		struct apus_dp_write_ring *ring = (watch = apus_dp_target_next(busy))->owner;
+
+		if (!apus_dp_write_ring_is_empty(ring)) {
+			/* Seq_cst, both: they pair with Q6. The load keeps the line shared. */
+			if (!atomic_load(&ring->is_polled))
+				atomic_store(&ring->is_polled, true);
+			ring->empty_polls = 0;
+			count += ring->drain(ring, now);
+		} else if (try_drop(ring)) {
+			continue;
+		}
+		apus_dp_target_keep(busy, watch);
+	}
 	return count;
 }
 
@@ -56,9 +84,12 @@ bool apus_dp_write_rings_watch(struct apus_dp_worker *worker)
 
 bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker)
 {
-	for (const struct apus_dp_write_ring *r = worker->write_rings; r; r = r->next)
+	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
+		const struct apus_dp_write_ring *r = w->owner;
+
 		if (r->is_blocked && r->blocked_at != apus_dp_writer_progress(r->writer, 0))
 			return true;
+	}
 	return false;
 }
 
@@ -66,7 +97,10 @@ bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 {
 	/* Q3: seq_cst, pairs with Q4. */
 	atomic_store(&worker->ring_watch.state, APUS_DP_UNWATCHED);
-	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next) {
+	collect(worker);
+	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
+		struct apus_dp_write_ring *ring = w->owner;
+
 		if (!ring->is_blocked && !apus_dp_write_ring_is_empty(ring))
 			return false;
 		if (ring->is_blocked && !ring->writer->stall.link)

@@ -9,6 +9,9 @@
  *
  * A worker that stops watching its rings says so (Q3) and then reads the tails (Q2). A write stores
  * its tail (Q1) and then reads the worker's state (Q4). All four are seq_cst, so one side sees the other.
+ *
+ * A poll visits only the busy rings. It drops a ring that stays empty in the same way: it clears
+ * `is_polled` (Q5) and reads the tail. Between Q1 and Q4 a write reads that flag (Q6), and queues the ring.
  */
 #ifndef APUS_DATAPLANE_WORKER_WRITE_RING_H
 #define APUS_DATAPLANE_WORKER_WRITE_RING_H
@@ -31,6 +34,7 @@ struct apus_dp_write_ring {
 	/** Moves a bounded number of records into the history, and returns that number. */
 	int (*drain)(struct apus_dp_write_ring *ring, struct apus_mono now);
 	_Atomic int refusal; /* the error of a dropped record, until a call has returned it */
+	_Atomic bool is_polled;
 
 	/* Of the threads that write. Only two threads that share this writer meet at the lock. */
 	struct apus_lock lock APUS_CACHE_ALIGNED;
@@ -43,6 +47,8 @@ struct apus_dp_write_ring {
 	/* Written under the worker lock. */
 	_Atomic uint64_t head APUS_CACHE_ALIGNED;
 	struct apus_dp_write_ring *next;
+	struct apus_dp_watch watch; /* in the worker's busy_rings; writes fire it */
+	uint32_t empty_polls;
 	bool is_blocked;     /* the history had no room for the record at the head */
 	uint64_t blocked_at; /* apus_dp_writer_progress() then */
 };
@@ -72,7 +78,7 @@ struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, str
 
 /* The rest needs the worker lock. */
 
-/** Drains a part of each ring, and returns the number of records. */
+/** Drains a part of each busy ring, and returns the number of records. */
 int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now);
 /** Drains what the rings hold now, as far as the histories have room. */
 void apus_dp_write_rings_flush(struct apus_dp_worker *worker);

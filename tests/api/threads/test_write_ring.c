@@ -199,6 +199,27 @@ static void a_sample_leaves_after_the_last_poll(void **state)
 }
 
 /* Runs in a process of its own, which leaves its participant to exit(). */
+static void a_quiet_ring_is_not_polled(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_SAME, settings("driven"));
+	pair_match(&p);
+	for (int32_t x = 0; x < 3; x++) {
+		struct apus_dp_worker *worker = p.writer->worker;
+
+		for (int polls = 0; polls < 100;)
+			polls += apus_worker_poll(p.route.w, 0) >= 0;
+		apus_dp_worker_take_turn(worker);
+		assert_null(worker->busy_rings.ready_first);
+		apus_dp_worker_end_turn(worker);
+		assert_int_equal(pair_write(&p, x), 0);
+		assert_int_equal(pair_take(&p).x, x);
+	}
+	route_close(&p.route);
+}
+
 static int write_and_exit(const char *domain)
 {
 	const char *const list[] = {"domain", domain, "send.thread", "worker", NULL};
@@ -247,6 +268,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_full_ring_pushes_back),
 		cmocka_unit_test(a_refusal_fails_the_next_call),
 		cmocka_unit_test(a_sample_leaves_after_the_last_poll),
+		cmocka_unit_test(a_quiet_ring_is_not_polled),
 		cmocka_unit_test(exit_sends_what_is_queued),
 	};
 
