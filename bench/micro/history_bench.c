@@ -96,7 +96,7 @@ static void displace(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++)
 			bench_use(admit(&f, (uint32_t)f.seq % count));
-	if (f.inbox.counters.results[APUS_DP_DISPLACED] < (uint64_t)bench_iterations(s))
+	if (f.inbox.history.counters.displaced < (uint64_t)bench_iterations(s))
 		bench_skip(s, "samples were not displaced");
 	close_fixture(&f);
 }
@@ -117,7 +117,7 @@ static void store_and_take(struct bench_state *s)
 		for (uint32_t i = 0; i < BATCH; i++) {
 			admit(&f, (uint32_t)f.seq % count);
 			if (history_access(&f.inbox.history, &all, true, f.now, &loan, 1) == 1)
-				taken += history_return(&f.inbox.history, loan.entry_idx) == 0;
+				taken += history_return(&f.inbox.history, loan.token) == 0;
 		}
 	if (taken != bench_iterations(s))
 		bench_skip(s, "samples are missing");
@@ -136,7 +136,7 @@ static void reject_rate(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++)
 			bench_use(admit(&f, 0));
-	if (f.inbox.counters.results[APUS_DP_REJECTED_RATE] != (uint64_t)bench_iterations(s))
+	if (f.inbox.counters.available != 1)
 		bench_skip(s, "samples were not rejected");
 	close_fixture(&f);
 }

@@ -218,16 +218,18 @@ static APUS_NOINLINE struct apus_dp_slot *key_payload(struct apus_dp_reader *r,
 	return NULL;
 }
 
-/* Field by field, because the compiler would clear a compound literal first. */
-static APUS_ALWAYS_INLINE void lend(struct apus_dp_reader *r, uint32_t idx, struct apus_sample *out)
+/* Returns true if the walk has yet to finish the entry. Until then sample_rank is its index + 1. */
+static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_walk *walk,
+				    uint32_t idx, struct apus_sample *restrict out)
 {
 	struct apus_dp_history *h = &r->inbox.history;
-	struct apus_dp_sample *e = &h->entries[idx];
-	const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+	const struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 	struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
-	const struct apus_dp_sample_extra *x = apus_dp_history_extra(h, e);
 	struct apus_sample_info *info = &out->info;
+	const bool is_unfinished = apus_dp_walk_lend(h, walk, i, idx);
 
+	apus_dp_info_clear(info);
 	info->writer = e->record.writer;
 	info->seq = e->record.seq;
 	info->source_time_ns = e->record.source_time.ns;
@@ -236,18 +238,22 @@ static APUS_ALWAYS_INLINE void lend(struct apus_dp_reader *r, uint32_t idx, stru
 	info->instance_state = i->state;
 	info->valid_data = e->valid_data;
 	info->read_before = e->read;
-	info->view_new = i->view_new;
-	info->disposed_generation_count = x->generations.disposed;
-	info->no_writers_generation_count = x->generations.no_writers;
-	apus_dp_marks_show(&x->marks, info);
 	info->filter_generation = e->record.filter_generation;
-	info->sample_rank = (int32_t)idx; /* until the access is finished */
-	if (APUS_LIKELY(e->valid_data))
-		slot->holders++;
-	else
+	if (is_unfinished) {
+		info->view_new = i->view_new;
+		info->sample_rank = (int32_t)idx + 1;
+	}
+	if (APUS_UNLIKELY(e->has_extra)) {
+		info->disposed_generation_count = h->extras[idx].generations.disposed;
+		info->no_writers_generation_count = h->extras[idx].generations.no_writers;
+		apus_dp_marks_show(&h->extras[idx].marks, info);
+	}
+	if (APUS_UNLIKELY(!e->valid_data))
 		slot = key_payload(r, i);
-	apus_dp_history_lend(h, e);
-	apus_dp_loan_open(r, slot, idx, e->instance_idx, out);
+	else if (!walk->take)
+		slot->holders++;
+	apus_dp_loan_open(r, slot, e->instance_idx, out);
+	return is_unfinished;
 }
 
 static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
@@ -258,25 +264,33 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 	struct apus_dp_history *h = &r->inbox.history;
 	struct apus_dp_walk walk;
 	bool is_exhausted = false;
-	uint32_t count = 0, idx;
+	uint32_t count = 0, unfinished = 0, idx;
 
 	if (apus_dp_inbox_is_sweeping(&r->inbox))
 		max = refresh(r, select, take && !select, now, out, max);
 	walk = apus_dp_walk_begin(h, select, take, now);
-	while (count < max && !is_exhausted && apus_dp_loan_reserve(r)) {
-		is_exhausted = (idx = apus_dp_walk_next(h, &walk)) == APUS_DP_NONE;
-		if (!is_exhausted)
-			lend(r, idx, &out[count++]);
+	while (count < max && apus_dp_loan_reserve(r)) {
+		idx = apus_dp_walk_next(h, &walk);
+		if (idx == APUS_DP_NONE) {
+			is_exhausted = true;
+			break;
+		}
+		unfinished += lend(r, &walk, idx, &out[count++]);
 	}
-	for (uint32_t n = 0; n < count; n++) {
-		struct apus_sample_info *info = &out[n].info;
-		struct apus_dp_ranks ranks =
-			apus_dp_walk_finish(h, &walk, (uint32_t)info->sample_rank);
+	for (; unfinished; out++) {
+		struct apus_sample_info *info = &out->info;
+		struct apus_dp_ranks ranks;
 
+		if (info->sample_rank == 0)
+			continue;
+		unfinished--;
+		ranks = apus_dp_walk_finish(h, &walk, (uint32_t)info->sample_rank - 1);
 		info->sample_rank = ranks.sample;
 		info->generation_rank = ranks.generation;
 		info->absolute_generation_rank = ranks.absolute_generation;
 	}
+	if (APUS_INVARIANTS)
+		apus_dp_history_check(h);
 	if (APUS_UNLIKELY(r->event_raised) && is_exhausted)
 		apus_dp_reader_lower_event(r);
 	if (take && count)

@@ -220,7 +220,6 @@ struct apus_dp_reader_state {
 struct apus_dp_loan {
 	uint32_t token;     /* its index in the low bits, and a generation above them */
 	uint32_t next_free; /* APUS_DP_LOAN_OUT while it is lent */
-	uint32_t entry_idx; /* APUS_DP_NONE: the sample has bypassed the history */
 	uint32_t instance_idx;
 	struct apus_dp_slot *slot; /* held by the loan; NULL: no payload */
 };

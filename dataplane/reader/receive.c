@@ -361,7 +361,6 @@ void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count)
 {
 	apus_counter_add(&reader->counters.received, count);
 	apus_counter_add(&reader->counters.results[APUS_DP_REJECTED_FILTER], count);
-	reader->inbox.counters.results[APUS_DP_REJECTED_FILTER] += count;
 }
 
 void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)

@@ -47,6 +47,8 @@ static APUS_ALWAYS_INLINE void apus_dp_batch_begin(struct apus_dp_reader *r, str
 static APUS_ALWAYS_INLINE void apus_dp_batch_end(struct apus_dp_reader *r,
 						 const struct apus_dp_batch *batch)
 {
+	if (APUS_INVARIANTS && !r->config.sink)
+		apus_dp_history_check(&r->inbox.history);
 	if (APUS_LIKELY(batch->news)) {
 		apus_counter_add(&r->counters.delivered, batch->news);
 		r->news += batch->news;
@@ -109,27 +111,29 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 							struct apus_dp_batch *batch)
 {
 	struct apus_sample *out = batch->direct;
-	const struct apus_dp_generations generations =
-		apus_dp_instance_generations(&r->inbox.history.instances, i);
+	struct apus_sample_info *info = &out->info;
 
-	out->info = (struct apus_sample_info){
-		.writer = s->guid,
-		.seq = a->seq,
-		.source_time_ns = a->source_time.ns,
-		.reception_time_ns = a->received.ns ? a->received.ns : batch->now.ns,
-		.instance = apus_dp_history_handle(i),
-		.instance_state = APUS_STATE_ALIVE,
-		.valid_data = true,
-		.disposed_generation_count = generations.disposed,
-		.no_writers_generation_count = generations.no_writers,
-		.filter_generation = r->inbox.filter_generation,
-	};
+	apus_dp_info_clear(info);
+	info->writer = s->guid;
+	info->seq = a->seq;
+	info->source_time_ns = a->source_time.ns;
+	info->reception_time_ns = a->received.ns ? a->received.ns : batch->now.ns;
+	info->instance = apus_dp_history_handle(i);
+	info->instance_state = APUS_STATE_ALIVE;
+	info->valid_data = true;
+	info->filter_generation = r->inbox.filter_generation;
+	if (APUS_UNLIKELY(i->is_reborn)) {
+		const struct apus_dp_generations generations =
+			apus_dp_instance_generations(&r->inbox.history.instances, i);
+
+		info->disposed_generation_count = generations.disposed;
+		info->no_writers_generation_count = generations.no_writers;
+	}
 	if (APUS_UNLIKELY(a->marks))
 		apus_dp_marks_show(a->marks, &out->info);
 	batch->direct = NULL;
 	apus_dp_history_pin(&r->inbox.history, i);
-	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), APUS_DP_NONE, apus_dp_instance_idx(i),
-			  out);
+	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), apus_dp_instance_idx(i), out);
 }
 
 /* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
@@ -216,7 +220,6 @@ apus_dp_reader_receive_data(struct apus_dp_reader *r, struct apus_dp_reader_stat
 	if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
 		return result;
 	result = apus_dp_admit_data(&r->inbox, a, steps, batch->now, &out);
-	r->inbox.counters.results[result]++;
 	return apus_dp_reader_conclude(r, s, a, result, &out, batch);
 }
 

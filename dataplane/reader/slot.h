@@ -108,23 +108,34 @@ static inline bool apus_dp_loan_reserve(struct apus_dp_reader *r)
 	return APUS_LIKELY(r->loan_free != APUS_DP_NONE) || apus_dp_loans_refill(r);
 }
 
+/** Clears the members from instance_state to related_seq, which most samples leave zero. */
+static APUS_ALWAYS_INLINE void apus_dp_info_clear(struct apus_sample_info *info)
+{
+	const size_t from = offsetof(struct apus_sample_info, instance_state);
+
+	memset((char *)info + from, 0, offsetof(struct apus_sample_info, filter_generation) - from);
+}
+
 /** Lends a payload (NULL: none). The loan takes one hold of the slot over. */
 static APUS_ALWAYS_INLINE void apus_dp_loan_open(struct apus_dp_reader *r,
-						 struct apus_dp_slot *slot, uint32_t entry_idx,
-						 uint32_t instance_idx, struct apus_sample *out)
+						 struct apus_dp_slot *slot, uint32_t instance_idx,
+						 struct apus_sample *out)
 {
 	struct apus_dp_loan *loan = &r->loans[r->loan_free];
 
 	r->loan_free = loan->next_free;
 	loan->next_free = APUS_DP_LOAN_OUT;
-	loan->entry_idx = entry_idx;
 	loan->instance_idx = instance_idx;
 	loan->slot = slot;
 	out->reserved = loan->token;
-	out->payload = slot ? slot->payload : NULL;
-	out->payload_bytes = slot ? slot->bytes : 0;
-	if (slot)
+	if (APUS_LIKELY(slot)) {
+		out->payload = slot->payload;
+		out->payload_bytes = slot->bytes;
 		slot->loans++;
+	} else {
+		out->payload = NULL;
+		out->payload_bytes = 0;
+	}
 }
 
 /** Ends a loan that is out. */
@@ -136,10 +147,7 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint
 	loan->token += r->loan_mask + 1;
 	loan->next_free = r->loan_free;
 	r->loan_free = idx;
-	if (loan->entry_idx == APUS_DP_NONE)
-		apus_dp_history_unpin(h, &h->instances.items[loan->instance_idx]);
-	else
-		apus_dp_history_return(h, loan->entry_idx);
+	apus_dp_history_unpin(h, &h->instances.items[loan->instance_idx]);
 	if (APUS_LIKELY(loan->slot)) {
 		loan->slot->loans--;
 		apus_dp_slot_release(r, loan->slot);

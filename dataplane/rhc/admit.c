@@ -183,17 +183,15 @@ void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *i
 			 const struct apus_dp_record *record, uint8_t change, struct apus_mono at)
 {
 	struct apus_dp_history *h = &inbox->history;
-	bool displaces = apus_dp_history_displaces(h, instance), again;
 
-	if (displaces)
+	if (apus_dp_history_displaces(h, instance))
 		apus_dp_inbox_displace(inbox, instance);
-	apus_dp_history_store(h, instance, record, &again);
+	apus_dp_history_store(h, instance, record, &(bool){false});
 	apus_dp_late_restart(inbox, instance, at);
 	if (apus_dp_deadlines_are_set(&h->instances.deadlines))
 		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(instance),
 					   at);
 	inbox->counters.available++;
-	inbox->counters.results[displaces ? APUS_DP_DISPLACED : APUS_DP_STORED]++;
 	apus_dp_inbox_change_state(inbox, instance, record, change, true);
 }
 
@@ -331,7 +329,6 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 {
 	*out = (struct apus_dp_admission){0};
 	out->result = admit(inbox, arrival, now, out);
-	inbox->counters.results[out->result]++;
 	return out->result;
 }
 

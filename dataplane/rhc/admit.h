@@ -45,12 +45,6 @@ enum apus_dp_loss {
 	APUS_DP_LOSS_CAUSES
 };
 
-/** False if the reader still wants this sequence number. */
-static inline bool apus_dp_admit_settles(enum apus_dp_admit_result result)
-{
-	return result != APUS_DP_REFUSED;
-}
-
 /** The bits of a plan. */
 enum apus_dp_step {
 	APUS_DP_STEP_KEY = 1 << 0,
@@ -140,7 +134,6 @@ struct apus_dp_inbox_options {
 struct apus_dp_inbox_counters {
 	uint64_t available; /* samples that became readable */
 	uint64_t rejected;  /* the sum of `refusals` */
-	uint64_t results[APUS_DP_ADMIT_RESULTS];
 	/* Other threads read the rest at any time. */
 	struct apus_counter refusals[APUS_DP_REFUSAL_KINDS]; /* once for each sequence number */
 	struct apus_counter lost[APUS_DP_LOSS_CAUSES];

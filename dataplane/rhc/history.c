@@ -66,13 +66,13 @@ static void on_dropped(void *context, const struct apus_dp_instance *instance)
 
 /* ---- memory --------------------------------------------------------------------------------- */
 
-/* With declared limits: the samples, an entry without data for each instance, the loans, and one
+/* With declared limits: the samples, an entry without data for each instance, and one
  * for a sample that is about to displace another. */
 static uint32_t first_entry_count(const struct apus_dp_history_options *o)
 {
 	if (o->grows)
 		return FIRST_ENTRIES;
-	return o->max_samples + o->max_loans + 1 + (o->instances.grows ? 0 : o->instances.capacity);
+	return o->max_samples + 1 + (o->instances.grows ? 0 : o->instances.capacity);
 }
 
 size_t apus_dp_history_bytes(const struct apus_dp_history_options *o)
@@ -122,7 +122,7 @@ int apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history
 void apus_dp_history_fini(struct apus_dp_history *h)
 {
 	for (uint32_t idx = 0; idx < h->entries_used; idx++)
-		if (h->entries[idx].in_history || h->entries[idx].withheld || h->entries[idx].loans)
+		if (h->entries[idx].in_history || h->entries[idx].withheld)
 			apus_dp_history_free_entry(h, idx);
 	h->entries_used = 0;
 	apus_dp_block_fini(&h->block, h->options.instances.budget);
@@ -170,8 +170,7 @@ void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx)
 	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
 
 	apus_dp_history_unlink(h, i, idx);
-	if (h->entries[idx].loans == 0)
-		apus_dp_history_free_entry(h, idx);
+	apus_dp_history_free_entry(h, idx);
 	apus_dp_instances_settle(&h->instances, i);
 }
 
@@ -294,7 +293,6 @@ uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instanc
 	apus_dp_history_set_record(h, idx, record);
 	apus_dp_history_link(h, instance, idx, apus_dp_history_later(h, instance, &record->receipt),
 			     true);
-	h->counters.stored++;
 	return idx;
 }
 

@@ -4,11 +4,11 @@
  * of their instances (DDS 1.4 §2.2.2.5).
  *
  * All entries lie in one array. An entry in the history is in two lists: all entries by reception,
- * and the entries of its instance. An entry that was taken, displaced or pruned while on loan is in
- * no list and stays until its last loan returns. A history that follows use moves its array when it
- * grows, so a pointer to an entry is valid only until the next entry is added.
+ * and the entries of its instance. A history that follows use moves its array when it grows, so a
+ * pointer to an entry is valid only until the next entry is added. A loan needs no entry.
  *
- * An entry names its payload by an opaque `slot_ref`. The history calls `release` once for each.
+ * An entry names its payload by an opaque `slot_ref`. The history calls `release` once for each,
+ * unless a take passes it on.
  *
  * An entry without data reports that an instance was disposed or lost its last writer. It does not
  * count against the limits. An instance has at most one, and new data removes it.
@@ -47,9 +47,9 @@ struct apus_dp_history_options {
 	int64_t purge_no_writers_ns; /* these three: 0 or APUS_INFINITE_NS for none */
 	int64_t purge_disposed_ns;
 	int64_t deadline_ns;
-	struct apus_dp_instances_options instances; /* the history sets `dropped` */
 	void (*release)(void *context, uintptr_t slot_ref);
 	void *release_context;
+	struct apus_dp_instances_options instances; /* the history sets `dropped` */
 };
 
 #define APUS_DP_RECEIPT_FIELDS                              \
@@ -84,7 +84,6 @@ struct apus_dp_sample {
 	struct apus_dp_receipt record;
 	uint64_t stamp; /* position in the order of arrival */
 	uint32_t instance_idx;
-	uint32_t loans;
 	uint32_t prev, next; /* by reception; `next` also links free and withheld entries */
 	uint32_t instance_prev, instance_next;
 	uint16_t match_slot;
@@ -107,7 +106,6 @@ struct apus_dp_sample_extra {
 };
 
 struct apus_dp_history_counters {
-	uint64_t stored;
 	uint64_t displaced;      /* by KEEP_LAST */
 	uint64_t displaced_lost; /* those of them that had not been read */
 	uint64_t expired;        /* removed because of their lifespan */
@@ -118,7 +116,6 @@ struct apus_dp_history_counters {
 /** Must not move after init. */
 struct apus_dp_history {
 	struct apus_dp_sample *entries;
-	struct apus_dp_sample_extra *extras;
 	uint32_t first, last; /* by reception */
 	uint32_t free_first;
 	uint32_t sample_count;   /* entries with data */
@@ -128,13 +125,16 @@ struct apus_dp_history {
 	bool purges;            /* a purge delay is set */
 	bool is_purging;        /* a slice has not sufficed for the purges that are due */
 	bool any_expires;       /* a sample with a finite lifespan has been stored */
+	bool is_indexed;        /* see state_index.h */
 	struct apus_mono clock; /* the latest time seen */
 	uint64_t *stamp;        /* of the latest entry */
-	struct apus_dp_history_counters counters;
+	uint64_t own_stamp;
 	struct apus_dp_instances instances;
 	struct apus_dp_history_options options;
+	struct apus_dp_history_counters counters;
+	struct apus_dp_sample_extra *extras;
 	struct apus_dp_state_index index;
-	uint64_t own_stamp;
+	uint32_t unchecked;                     /* see check.c */
 	uint32_t entry_count, entries_used;     /* entries from entries_used on are untouched */
 	uint32_t purge_first[2], purge_last[2]; /* NO_WRITERS, DISPOSED: oldest first */
 	struct apus_dp_block block;
@@ -145,8 +145,10 @@ size_t apus_dp_history_bytes(const struct apus_dp_history_options *options);
 /** Lays the history out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
 int apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history_options *options,
 			 void *memory);
-/** Releases every slot, also those on loan, and frees what the history has allocated to grow. */
+/** Releases every slot, and frees what the history has allocated to grow. */
 void apus_dp_history_fini(struct apus_dp_history *h);
+/** Asserts the invariants. Call it between operations, behind `if (APUS_INVARIANTS)`. */
+void apus_dp_history_check(struct apus_dp_history *h);
 
 static inline struct apus_dp_instance *apus_dp_history_instance(const struct apus_dp_history *h,
 								const struct apus_dp_sample *e)
@@ -211,7 +213,7 @@ static inline bool apus_dp_history_reserve(struct apus_dp_history *h)
 	       apus_dp_history_refill(h, h->options.instances.budget);
 }
 
-/** Takes a reserved entry. Its loans, in_history and withheld are zero. */
+/** Takes a reserved entry. Its in_history and withheld are zero. */
 static inline uint32_t apus_dp_history_new_entry(struct apus_dp_history *h)
 {
 	uint32_t idx = h->free_first;
@@ -220,7 +222,7 @@ static inline uint32_t apus_dp_history_new_entry(struct apus_dp_history *h)
 	return idx;
 }
 
-/** Frees an entry that is in no list and not on loan, and releases its slot. */
+/** Frees an entry that is in no list, and releases its slot. */
 static inline void apus_dp_history_free_entry(struct apus_dp_history *h, uint32_t idx)
 {
 	struct apus_dp_sample *e = &h->entries[idx];
@@ -239,8 +241,9 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	struct apus_dp_sample *all = h->entries, *e = &all[idx];
 	uint32_t *prev = later == APUS_DP_NONE ? &h->last : &all[later].prev;
 	uint32_t *own_prev = later == APUS_DP_NONE ? &i->last : &all[later].instance_prev;
+	const uint32_t older = *prev, own_older = *own_prev;
 
-	apus_invariant(!e->in_history && !e->loans && !i->has_invalid && !i->selected);
+	apus_invariant(!e->in_history && !i->has_invalid && !i->selected);
 	e->stamp = ++*h->stamp;
 	if (APUS_UNLIKELY(i->is_reborn)) {
 		h->extras[idx] = *apus_dp_history_extra(h, e);
@@ -251,11 +254,11 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	e->valid_data = valid_data;
 	e->read = false;
 	e->in_history = true;
-	e->prev = *prev;
-	e->instance_prev = *own_prev;
+	e->prev = older;
+	e->instance_prev = own_older;
 	e->next = e->instance_next = later;
-	*(*prev == APUS_DP_NONE ? &h->first : &all[*prev].next) = idx;
-	*(*own_prev == APUS_DP_NONE ? &i->first : &all[*own_prev].instance_next) = idx;
+	*(older == APUS_DP_NONE ? &h->first : &all[older].next) = idx;
+	*(own_older == APUS_DP_NONE ? &i->first : &all[own_older].instance_next) = idx;
 	*prev = *own_prev = idx;
 	if (valid_data) {
 		i->sample_count++;
@@ -264,7 +267,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 		i->has_invalid = true;
 		h->invalid_count++;
 	}
-	if (APUS_UNLIKELY(h->index.is_on))
+	if (APUS_UNLIKELY(h->is_indexed))
 		apus_dp_index_add(h, idx);
 }
 
@@ -290,11 +293,11 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 		i->has_invalid = false;
 		h->invalid_count--;
 	}
-	if (APUS_UNLIKELY(h->index.is_on))
+	if (APUS_UNLIKELY(h->is_indexed))
 		apus_dp_index_remove(h, idx);
 }
 
-/** Takes an entry out of the history. An entry on loan stays valid until it returns. */
+/** Takes an entry out of the history. */
 void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx);
 
 /* ---- storing -------------------------------------------------------------------------------- */
@@ -388,11 +391,6 @@ void apus_dp_history_set_purge(struct apus_dp_history *h, int64_t no_writers_ns,
 /** Sets another deadline; see apus_dp_deadlines_set_period(). */
 void apus_dp_history_set_deadline(struct apus_dp_history *h, int64_t deadline_ns,
 				  struct apus_mono now);
-static inline uint64_t apus_dp_history_deadlines_missed(struct apus_dp_history *h,
-							struct apus_mono now)
-{
-	return apus_dp_deadlines_missed(&h->instances.deadlines, now, NULL);
-}
 
 /** Removes a slice of the oldest samples that have expired, if a sample limit may be reached or the
  *  history is longer than a slice. Returns how many. */

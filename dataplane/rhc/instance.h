@@ -144,12 +144,6 @@ void apus_dp_instances_fini(struct apus_dp_instances *t);
 /** Makes room for writers in `count` match slots. Returns false without memory. */
 bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count);
 
-static inline struct apus_dp_instance *apus_dp_instances_at(const struct apus_dp_instances *t,
-							    uint32_t idx)
-{
-	return &t->items[idx];
-}
-
 static inline uint32_t apus_dp_instance_idx(const struct apus_dp_instance *i)
 {
 	return (uint32_t)i->handle - 1;

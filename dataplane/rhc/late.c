@@ -167,7 +167,6 @@ static enum apus_dp_refusal deliver(struct apus_dp_inbox *inbox, struct apus_dp_
 
 	if (has_expired || !apus_dp_history_in_order(&inbox->history, i, &x.record, true)) {
 		drop(inbox, i);
-		inbox->counters.results[has_expired ? APUS_DP_EXPIRED : APUS_DP_REJECTED_ORDER]++;
 		return APUS_DP_REFUSED_NOT;
 	}
 	if ((why = apus_dp_inbox_room(inbox, i)))
@@ -203,27 +202,23 @@ void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now)
 	}
 }
 
-static void flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
-		  struct apus_mono now)
-{
-	const struct item *x = item_at(&inbox->late, apus_dp_instance_idx(i));
-	enum apus_dp_refusal why;
-
-	apus_dp_late_prune(inbox, i); /* the filter may have changed since the writer left */
-	if (!x->waits || (slot != NONE && x->record.match_slot != slot) ||
-	    !(why = deliver(inbox, i, now)))
-		return;
-	drop(inbox, i);
-	apus_counter_add(&inbox->counters.refusals[why], 1);
-	inbox->counters.rejected++;
-	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, 1);
-}
-
 void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 			uint32_t slot, struct apus_mono now)
 {
-	if (inbox->late.waiting_count)
-		flush(inbox, instance, slot, now);
+	const struct item *x;
+	enum apus_dp_refusal why;
+
+	if (!inbox->late.waiting_count)
+		return;
+	x = item_at(&inbox->late, apus_dp_instance_idx(instance));
+	apus_dp_late_prune(inbox, instance); /* the filter may have changed since the writer left */
+	if (!x->waits || (slot != NONE && x->record.match_slot != slot) ||
+	    !(why = deliver(inbox, instance, now)))
+		return;
+	drop(inbox, instance);
+	apus_counter_add(&inbox->counters.refusals[why], 1);
+	inbox->counters.rejected++;
+	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, 1);
 }
 
 void apus_dp_late_prune(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'admit.c',
+  'check.c',
   'history.c',
   'instance.c',
   'last_value.c',

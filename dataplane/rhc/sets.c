@@ -40,7 +40,6 @@ static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 	while (set->count) {
 		bool has_data = inbox->history.entries[set->head].valid_data;
 
-		inbox->counters.results[APUS_DP_REJECTED_SET] += has_data;
 		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, has_data);
 		take_out(&inbox->history, set, &set->head, false);
 	}
@@ -58,14 +57,10 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 	bool is_in_order = apus_dp_history_in_order(h, i, &record, e.valid_data);
 
 	take_out(h, set, &set->head, is_in_order);
-	if (!is_in_order) {
-		inbox->counters.results[APUS_DP_REJECTED_ORDER]++;
+	if (!is_in_order)
 		return false;
-	}
-	if (!e.valid_data) {
-		inbox->counters.results[APUS_DP_NOTICE]++;
+	if (!e.valid_data)
 		return apus_dp_inbox_change_state(inbox, i, &record, e.change, false);
-	}
 	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[record.match_slot], now);
 	apus_dp_inbox_store(inbox, i, &record, e.change, now);
 	return true;

@@ -57,7 +57,7 @@ void apus_dp_index_update(struct apus_dp_history *h, uint32_t idx)
 
 void apus_dp_index_update_instance(struct apus_dp_history *h, const struct apus_dp_instance *i)
 {
-	for (uint32_t idx = i->first; h->index.is_on && idx != NONE;
+	for (uint32_t idx = i->first; h->is_indexed && idx != NONE;
 	     idx = h->entries[idx].instance_next)
 		apus_dp_index_update(h, idx);
 }
@@ -109,8 +109,8 @@ static uint32_t select_classes(struct apus_dp_history *h, const struct apus_dp_s
 	struct apus_dp_state_index *x = &h->index;
 	uint32_t count = 0;
 
-	if (!x->is_on) {
-		x->is_on = true;
+	if (!h->is_indexed) {
+		h->is_indexed = true;
 		for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++)
 			x->classes[k] = (struct apus_dp_state_class){NONE, NONE, 0, NONE};
 		for (uint32_t idx = h->first; idx != NONE; idx = h->entries[idx].next)

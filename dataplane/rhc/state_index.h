@@ -21,8 +21,7 @@ struct apus_dp_select;
 struct apus_dp_state_index {
 	struct apus_dp_class_links {
 		uint32_t prev, next;
-	} * links; /* by entry */
-	bool is_on;
+	} * links;         /* by entry */
 	uint16_t unsorted; /* mask of classes */
 	uint16_t walking;  /* mask of the classes of the present access */
 	struct apus_dp_state_class {

@@ -230,7 +230,6 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 	if (steps & APUS_DP_STEP_DEADLINE)
 		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
 					   apus_dp_instance_idx(i), now);
-	inbox->history.counters.stored++;
 	inbox->counters.available++;
 }
 

@@ -4,7 +4,7 @@
  * selects. It then finishes them in the same order, which computes the ranks and changes
  * the states. So all samples of one access show the states from before the access.
  *
- *     begin();  while (next() != APUS_DP_NONE) lend();  finish() each entry
+ *     begin();  while (next() != APUS_DP_NONE) lend();  finish() each entry that needs it
  *
  * Nothing else may change the history in between.
  */
@@ -74,7 +74,8 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_step(struct apus_dp_history *h,
 		if (!h->options.by_instance)
 			return idx;
 		i = apus_dp_history_instance(h, &h->entries[idx]);
-		if (i->selected ||
+		/* A take of everything has left nothing of the instances that it has visited. */
+		if (((w->select || !w->take) && i->selected) ||
 		    (!w->take && w->now.ns >= h->entries[idx].record.expires_at.ns) ||
 		    (w->select && !apus_dp_select_wants(h, w->select, &h->entries[idx]))) {
 			idx = APUS_DP_NONE;
@@ -129,30 +130,33 @@ static inline uint32_t apus_dp_generation(struct apus_dp_generations g)
 	return g.disposed + g.no_writers;
 }
 
-/** Lends an entry that the walk has returned. The caller keeps to max_loans. */
-static inline void apus_dp_history_lend(struct apus_dp_history *h, struct apus_dp_sample *e)
+/** Lends an entry that the walk has returned; apus_dp_history_unpin() ends the loan. A take frees
+ *  the entry, and the caller inherits its slot. Returns false if all ranks are 0 and nothing is left to finish. */
+static APUS_ALWAYS_INLINE bool apus_dp_walk_lend(struct apus_dp_history *h, struct apus_dp_walk *w,
+						 struct apus_dp_instance *i, uint32_t idx)
 {
-	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+	struct apus_dp_sample *e = &h->entries[idx];
 
-	e->loans++;
+	apus_dp_history_pin(h, i);
+	if (w->take) {
+		if (w->all == idx)
+			w->all = e->next;
+		apus_dp_history_unlink(h, i, idx);
+		e->next = h->free_first;
+		h->free_first = idx;
+		if (APUS_UNLIKELY(h->options.by_source) && e->valid_data)
+			apus_dp_history_raise_floor(h, i, &e->record);
+		if (i->first == APUS_DP_NONE && !i->selected && !i->view_new && !i->is_reborn)
+			return false;
+	}
 	i->selected++;
 	if (APUS_UNLIKELY(i->is_reborn))
 		h->instances.cold[e->instance_idx].selected_generation =
 			apus_dp_generation(apus_dp_history_extra(h, e)->generations);
-	apus_dp_history_pin(h, i);
+	return true;
 }
 
-/** Ends one loan of an entry. */
-static inline void apus_dp_history_return(struct apus_dp_history *h, uint32_t idx)
-{
-	struct apus_dp_sample *e = &h->entries[idx];
-
-	if (--e->loans == 0 && !e->in_history)
-		apus_dp_history_free_entry(h, idx);
-	apus_dp_history_unpin(h, apus_dp_history_instance(h, e));
-}
-
-/** Marks a lent entry as read, or takes it out of the history. Returns its ranks. */
+/** Marks a lent entry as read and its instance as seen. Returns the entry's ranks. */
 static APUS_ALWAYS_INLINE struct apus_dp_ranks
 apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uint32_t idx)
 {
@@ -168,13 +172,8 @@ apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uin
 		ranks.absolute_generation = (int32_t)(apus_dp_generation(c->generations) - own);
 	}
 	e->read = true;
-	if (w->take) {
-		if (APUS_UNLIKELY(h->options.by_source) && e->valid_data)
-			apus_dp_history_raise_floor(h, i, &e->record);
-		apus_dp_history_unlink(h, i, idx);
-	} else if (h->index.is_on) {
+	if (!w->take && h->is_indexed)
 		apus_dp_index_update(h, idx);
-	}
 	if (APUS_UNLIKELY(i->view_new)) {
 		i->view_new = false;
 		apus_dp_index_update_instance(h, i);

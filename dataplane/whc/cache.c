@@ -2,8 +2,6 @@
 /* The writer history cache; see cache.h. */
 #include "dataplane/whc/cache.h"
 
-#include "base/invariant.h"
-
 #include <stdlib.h>
 
 #define NONE APUS_SHM_NO_SLOT
@@ -416,7 +414,6 @@ uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq
 	apus_invariant(cache->entries[slot].seq >= seq);
 	apus_invariant(slot == cache->head ||
 		       cache->entries[apus_dp_cache_prev(cache, slot)].seq < seq);
-	apus_invariant(cache->order.used <= apus_dp_order_runs(cache->slots_used));
 	return slot;
 }
 

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "base/invariant.h"
 #include "dataplane/core/deadlines.h"
 #include "dataplane/memory/keytable.h"
 #include "dataplane/core/marks.h"
@@ -101,6 +102,7 @@ struct apus_dp_cache {
 	struct apus_dp_deadlines deadlines; /* by instance */
 	uint32_t slot_count, slots_used;    /* slots from slots_used on have never been acquired */
 	uint32_t first_listed, last_listed, listed_count;
+	uint32_t unchecked;         /* see check.c */
 	struct apus_mono *expiries; /* by slot */
 	uint32_t *loans;            /* buckets by address: slot + 1 */
 	uint32_t repeat_count;
@@ -116,6 +118,8 @@ struct apus_dp_cache {
 int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_limits *limits,
 		       struct apus_shm_arena *arena, struct apus_budget *budget,
 		       unsigned segment_flags);
+/** Asserts the invariants. Call it between operations, behind `if (APUS_INVARIANTS)`. */
+void apus_dp_cache_check(struct apus_dp_cache *cache);
 /** A zeroed cache is allowed. */
 void apus_dp_cache_fini(struct apus_dp_cache *cache);
 /** Changes to a pool that other processes can map, unless the cache has one. No slot may be on loan
@@ -264,6 +268,8 @@ static APUS_ALWAYS_INLINE void apus_dp_cache_add(struct apus_dp_cache *cache, ui
 	*(inst->count++ ? &entries[inst->newest].link : &inst->oldest) = slot;
 	cache->tail = inst->newest = slot;
 	cache->count++;
+	if (APUS_INVARIANTS)
+		apus_dp_cache_check(cache);
 }
 
 /** Notes that an instance has been unregistered. */

@@ -233,7 +233,7 @@ static void a_set_comes_whole(void **state)
 	assert_int_equal(counters(0)->available, 3);
 	assert_int_equal(apus_dp_lost_total(counters(0)), 0);
 	assert_int_equal(counters(0)->sets_released.value, 1);
-	assert_int_equal(counters(0)->results[APUS_DP_WITHHELD], 2);
+	assert_int_equal(apus_counter_get(&reader[0]->counters.results[APUS_DP_WITHHELD]), 2);
 	/* Without marker: the next set, or a change outside sets, ends one. */
 	say(0, 5, "RED", 0, 5, 0, 0);
 	say(0, 6, "RED", 0, 6, 0, 0);
@@ -283,7 +283,7 @@ static void an_incomplete_set_is_dropped(void **state)
 	say(0, 5, NULL, 0, END, 0, 0);
 	NOTHING(0);
 	assert_int_equal(counters(0)->sets_dropped.value, 1);
-	assert_int_equal(counters(0)->results[APUS_DP_REJECTED_SET], 3);
+	assert_int_equal(apus_counter_get(&counters(0)->lost[APUS_DP_LOST_WITH_SET]), 3);
 	/* The end is lost: what came is not shown. The next set is whole. */
 	say(0, 6, "RED", 0, 6, 0, 0);
 	send_heartbeat(0, 8, 7);
@@ -347,7 +347,7 @@ static void sets_are_charged_to_the_limits(void **state)
 	say(0, 13, NULL, 0, END, 0, 0);
 	NOTHING(0);
 	assert_int_equal(counters(0)->sets_dropped.value, 1);
-	assert_int_equal(counters(0)->results[APUS_DP_REJECTED_SET], 6);
+	assert_int_equal(apus_counter_get(&counters(0)->lost[APUS_DP_LOST_WITH_SET]), 6);
 	say(0, 14, "RED", 0, 0, 0, 0);
 	EXPECT(0, 14);
 	close_readers();
@@ -493,7 +493,7 @@ static void others_ignore_sets(void **state)
 	say(0, 2, NULL, 0, END, 1, 2);
 	EXPECT(0, 1);
 	NOTHING(0);
-	assert_int_equal(counters(0)->results[APUS_DP_MALFORMED], 0);
+	assert_int_equal(apus_counter_get(&reader[0]->counters.results[APUS_DP_MALFORMED]), 0);
 	say(0, 3, "RED", 0, 0, 0, 3);
 	EXPECT(0, 3);
 	close_readers();

@@ -152,7 +152,7 @@ static uint32_t take_all(struct fixture *f, int64_t t)
 
 	assert_true(n >= 0);
 	for (int i = 0; i < n; i++)
-		assert_int_equal(history_return(&f->inbox.history, loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&f->inbox.history, loans[i].token), 0);
 	return (uint32_t)n;
 }
 
@@ -171,7 +171,6 @@ static void two_robots_at_100_ms(void **state)
 	assert_int_equal(admit(&f, 0, "A", 40), APUS_DP_REJECTED_RATE);
 	assert_int_equal(admit(&f, 0, "A", 120), APUS_DP_DISPLACED);
 	assert_int_equal(admit(&f, 1, "B", 150), APUS_DP_DISPLACED);
-	assert_int_equal(f.inbox.counters.results[APUS_DP_REJECTED_RATE], 1);
 	/* The boundary: exactly the separation, and one nanosecond less; and out of order. */
 	assert_int_equal(admit(&f, 0, "A", 220), APUS_DP_DISPLACED);
 	apus_dp_instance_cold(&f.inbox.history.instances, instance(&f, "A"))->last_accepted.ns++;
@@ -208,7 +207,7 @@ static void admission_table(void **state)
 	assert_int_equal(offer(&f, &a, ms(1)), APUS_DP_REFUSED);
 	assert_int_equal(f.out.refusal, APUS_DP_REFUSED_SAMPLES);
 	assert_false(f.out.available);
-	assert_false(apus_dp_admit_settles(f.out.result));
+	assert_int_equal(f.out.result, APUS_DP_REFUSED);
 	assert_int_equal(c->available, 1);
 	assert_int_equal(apus_dp_lost_total(c), 1);
 	assert_int_equal(c->rejected, 1);
@@ -497,7 +496,6 @@ static void arrivals_that_make_no_sense(void **state)
 	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
 	a.key = NULL;
 	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_MALFORMED);
-	assert_int_equal(f.inbox.counters.results[APUS_DP_MALFORMED], 4);
 	fini(&f);
 }
 
@@ -522,10 +520,10 @@ static void rejected_samples_are_no_activity(void **state)
 	for (int64_t t = 10; t < 450; t += 10)
 		assert_int_equal(admit(&f, 0, "A", t), APUS_DP_REJECTED_FILTER);
 	/* It lapsed at 250: from there on the instance has no writer, and nobody promises anything. */
-	assert_int_equal(apus_dp_history_deadlines_missed(&f.inbox.history, ms(450)), 2);
+	assert_int_equal(history_deadlines_missed(&f.inbox.history, ms(450)), 2);
 	verdict = APUS_DP_PASS;
 	assert_int_equal(admit(&f, 0, "A", 450), APUS_DP_DISPLACED);
-	assert_int_equal(apus_dp_history_deadlines_missed(&f.inbox.history, ms(450)), 2);
+	assert_int_equal(history_deadlines_missed(&f.inbox.history, ms(450)), 2);
 	/* It lapsed at 250 although nobody looked, and is alive again. */
 	assert_false(apus_dp_peers_observe(&f.inbox.peers, &cursor, ms(450), &alive));
 	assert_int_equal(alive.losses, 1);
@@ -570,19 +568,16 @@ static void only_what_is_shown_is_activity(void **state)
 		}
 		f.no_slots = kinds[i] == APUS_DP_REFUSED;
 		if (!o.exclusive)
-			assert_int_equal(apus_dp_history_deadlines_missed(&f.inbox.history, ms(99)),
-					 0);
+			assert_int_equal(history_deadlines_missed(&f.inbox.history, ms(99)), 0);
 		for (int64_t t = 10; t < 400; t += 10)
 			assert_int_equal(offer(&f, &a, ms(t)), kinds[i]);
 		if (!o.exclusive)
-			assert_int_equal(
-				apus_dp_history_deadlines_missed(&f.inbox.history, ms(399)), 3);
+			assert_int_equal(history_deadlines_missed(&f.inbox.history, ms(399)), 3);
 		assert_int_equal(f.inbox.peers.peers[0].lease.losses, 0);
 		apus_dp_inbox_catch_up(&f.inbox, ms(400));
 		assert_int_equal(f.inbox.peers.peers[0].lease.losses, 1);
 		if (!o.exclusive)
-			assert_int_equal(
-				apus_dp_history_deadlines_missed(&f.inbox.history, ms(400)), 4);
+			assert_int_equal(history_deadlines_missed(&f.inbox.history, ms(400)), 4);
 		fini(&f);
 	}
 }
@@ -677,8 +672,6 @@ static void random_rejections_leave_no_trace(void **state)
 			take_all(&f, now);
 	}
 	assert_int_equal(f.inbox.counters.available, seen[APUS_DP_STORED]);
-	for (int r = 0; r < APUS_DP_ADMIT_RESULTS; r++)
-		assert_int_equal(f.inbox.counters.results[r], seen[r]);
 	assert_true(seen[APUS_DP_STORED] > 1000 && seen[APUS_DP_REFUSED] > 1000 &&
 		    seen[APUS_DP_REJECTED_RATE] > 1000 && seen[APUS_DP_EXPIRED] > 100);
 	free(before);
@@ -701,16 +694,16 @@ static void a_deadline_changes(void **state)
 	admit(&f, 0, "A", 0);
 	admit(&f, 0, "B", 50);
 	assert_int_equal(notice(&f, 0, "B", APUS_DP_DISPOSE, 60), APUS_DP_NOTICE);
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(450)), 4);
+	assert_int_equal(history_deadlines_missed(h, ms(450)), 4);
 	apus_dp_history_set_deadline(h, 1000 * MS, ms(450));
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(1449)), 4);
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(1450)), 5);
+	assert_int_equal(history_deadlines_missed(h, ms(1449)), 4);
+	assert_int_equal(history_deadlines_missed(h, ms(1450)), 5);
 	apus_dp_history_set_deadline(h, APUS_INFINITE_NS, ms(1500));
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(100000)), 5);
+	assert_int_equal(history_deadlines_missed(h, ms(100000)), 5);
 	apus_dp_history_set_deadline(h, 10 * MS, ms(100000));
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(100500)), 5); /* none was running */
+	assert_int_equal(history_deadlines_missed(h, ms(100500)), 5); /* none was running */
 	admit(&f, 0, "A", 100500);
-	assert_int_equal(apus_dp_history_deadlines_missed(h, ms(100525)), 7);
+	assert_int_equal(history_deadlines_missed(h, ms(100525)), 7);
 	fini(&f);
 }
 
@@ -893,7 +886,6 @@ static void late_samples_may_come_to_nothing(void **state)
 	assert_int_equal(f.held, 2);
 	catch_up(&f, 100, 0);
 	assert_int_equal(f.held, 1);
-	assert_int_equal(f.inbox.counters.results[APUS_DP_EXPIRED], 1);
 	assert_int_equal(admit(&f, 0, "A", 100), APUS_DP_DISPLACED);
 	fini(&f);
 }

@@ -65,7 +65,7 @@ static void init(struct fixture *f, const struct apus_dp_history_options *o)
 /** Every slot must have come back exactly once. */
 static void fini(struct fixture *f)
 {
-	apus_dp_history_fini(&f->h);
+	history_fini(&f->h);
 	for (uint32_t i = 0; i < f->slots; i++)
 		assert_int_equal(f->released[i], 1);
 	free(f->memory);
@@ -131,7 +131,7 @@ static int access_all(struct fixture *f, bool take)
 static void return_all(struct fixture *f, int count)
 {
 	for (int i = 0; i < count; i++)
-		assert_int_equal(history_return(&f->h, f->loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&f->h, f->loans[i].token), 0);
 }
 
 static uint32_t slot_of(const struct fixture *f, int i)
@@ -179,7 +179,6 @@ static void keep_last_displaces_the_oldest_of_its_instance(void **state)
 	store(&f, 'a', 0); /* slot 2 goes, but had been read: not lost */
 	assert_int_equal(f.h.counters.displaced, 2);
 	assert_int_equal(f.h.counters.displaced_lost, 1);
-	assert_int_equal(f.h.counters.stored, 5);
 	fini(&f);
 }
 
@@ -448,9 +447,9 @@ static void loans_outlive_what_happens_to_the_history(void **state)
 	init(&f, &o);
 	store(&f, 'a', 0);
 	n = access_all(&f, false); /* lent by read */
-	first = f.loans[0].entry_idx;
+	first = f.loans[0].token;
 	assert_int_equal(access_all(&f, true), 1); /* taken besides: two loans of one entry */
-	assert_int_equal(f.loans[0].entry_idx, first);
+	assert_int_equal(f.loans[0].token, first);
 	store(&f, 'a', 0);
 	assert_int_equal(f.released[0], 0);
 	assert_int_equal(history_return(&f.h, first), 0);
@@ -546,13 +545,13 @@ static void deadlines_survive_their_instance(void **state)
 	i = instance(&f, 'a');
 	store_until(&f, 'a', 0, 0, ms(1));
 	apus_dp_deadlines_activity(&f.h.instances.deadlines, apus_dp_instance_idx(i), ms(0));
-	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(250)), 2);
+	assert_int_equal(history_deadlines_missed(&f.h, ms(250)), 2);
 	apus_dp_history_dispose(&f.h, i, &r, false);
-	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(9000)), 3);
+	assert_int_equal(history_deadlines_missed(&f.h, ms(9000)), 3);
 	assert_int_equal(history_access(&f.h, NULL, true, ms(400), f.loans, 16), 0);
 	store_until(&f, 'b', 0, 400, (struct apus_mono){INT64_MAX}); /* in a's place */
 	assert_int_equal(f.h.instances.deadlines.banked, 3);
-	assert_int_equal(apus_dp_history_deadlines_missed(&f.h, ms(9000)), 3);
+	assert_int_equal(history_deadlines_missed(&f.h, ms(9000)), 3);
 	fini(&f);
 }
 

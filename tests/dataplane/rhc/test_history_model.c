@@ -27,7 +27,7 @@ enum { SLOTS = MAX_SAMPLES + LOANS + 1, MODEL_MAX = 64 };
 
 struct model_sample {
 	uint32_t slot; /* APUS_DP_NONE: no data */
-	uint32_t key, dgc, nwgc, loans, entry_idx;
+	uint32_t key, dgc, nwgc, loans, token;
 	int64_t expires;
 	bool read, in_history;
 };
@@ -312,7 +312,7 @@ static void step_notice(struct apus_dp_history *h, int64_t now)
 
 		/* In the order of the table, which decides the order of the notices. */
 		for (uint32_t n = 0; n < CAPACITY; n++) {
-			struct apus_dp_instance *at = apus_dp_instances_at(&h->instances, n);
+			struct apus_dp_instance *at = &h->instances.items[n];
 
 			if (at->handle)
 				expected += model_unregister(
@@ -372,7 +372,7 @@ static void model_access(const struct apus_dp_select *s, uint32_t key, bool take
 		}
 		assert_true(n < count);
 		compare_loan(&loans[n], e);
-		e->entry_idx = loans[n].entry_idx;
+		e->token = loans[n].token;
 		e->loans++;
 		order[n++] = i;
 	}
@@ -426,7 +426,7 @@ static void step_return(struct apus_dp_history *h)
 
 		if (e->loans == 0)
 			continue;
-		assert_int_equal(history_return(h, e->entry_idx), 0);
+		assert_int_equal(history_return(h, e->token), 0);
 		m.loans--;
 		if (--e->loans == 0 && !e->in_history)
 			model_forget(idx);
@@ -511,7 +511,7 @@ static void run(bool keep_all, uint64_t seed)
 		compare_totals(&h);
 	}
 	assert_true(m.expired > 100 && m.pruned > 100 && (keep_all || m.displaced_lost > 1000));
-	apus_dp_history_fini(&h);
+	history_fini(&h);
 	for (uint32_t i = 0; i < SLOTS; i++)
 		assert_int_equal(released[i], m.slot_used[i]);
 	free(memory);

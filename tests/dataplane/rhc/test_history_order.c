@@ -49,7 +49,7 @@ static void init(const struct apus_dp_history_options *o)
 
 static void fini(void)
 {
-	apus_dp_history_fini(&h);
+	history_fini(&h);
 	assert_int_equal(released, slots);
 	free(memory);
 }
@@ -111,7 +111,7 @@ static int get(const struct apus_dp_select *s, bool take, uint32_t max)
 static void give_back(int n)
 {
 	for (int i = 0; i < n; i++)
-		assert_int_equal(history_return(&h, loans[i].entry_idx), 0);
+		assert_int_equal(history_return(&h, loans[i].token), 0);
 }
 
 /* What an access returns, as slots; -1 = no data; ends with -2. */

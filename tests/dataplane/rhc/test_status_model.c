@@ -315,8 +315,8 @@ static void look(struct fixture *f, const struct model *m, struct observer *o, i
 	uint32_t alive = 0, dead = 0;
 
 	apus_dp_inbox_catch_up(&f->inbox, at(now));
-	o->seen_missed += apus_dp_observe(
-		&o->missed, apus_dp_history_deadlines_missed(&f->inbox.history, at(now)));
+	o->seen_missed +=
+		apus_dp_observe(&o->missed, history_deadlines_missed(&f->inbox.history, at(now)));
 	assert_int_equal(o->seen_missed, m->missed);
 	o->seen_lost += apus_dp_observe(&o->lost, apus_dp_lost_total(c));
 	o->seen_rejected += apus_dp_observe(&o->rejected, c->rejected);

@@ -5,8 +5,57 @@
 
 #include "dataplane/rhc/admit.h"
 
+/* The samples on loan from the one history of a test. They hold their slots, as a reader's loans do. */
+static struct {
+	void (*release)(void *context, uintptr_t slot_ref); /* the test's own */
+	uint32_t used;
+	struct history_lent {
+		struct apus_dp_sample entry;
+		uint32_t loans;
+		bool owns_slot;
+	} at[1024];
+} history_lent;
+
+static inline void history_release(void *context, uintptr_t slot_ref)
+{
+	for (struct history_lent *l = history_lent.at; l < history_lent.at + history_lent.used; l++)
+		if (l->loans && !l->owns_slot && l->entry.record.slot_ref == slot_ref) {
+			l->owns_slot = true;
+			return;
+		}
+	history_lent.release(context, slot_ref);
+}
+
+/* Returns a token, which all loans of one entry share. */
+static inline uint32_t history_hold(struct apus_dp_history *h, const struct apus_dp_sample *e,
+				    bool take)
+{
+	uint32_t token;
+
+	if (h->options.release != history_release) {
+		history_lent.release = h->options.release;
+		history_lent.used = 0;
+		h->options.release = history_release;
+	}
+	token = history_lent.used;
+	for (uint32_t k = 0; k < history_lent.used; k++) {
+		if (history_lent.at[k].loans && history_lent.at[k].entry.stamp != e->stamp)
+			continue;
+		token = k;
+		if (history_lent.at[k].loans)
+			break;
+	}
+	assert(token < APUS_ARRAY_LENGTH(history_lent.at));
+	if (token == history_lent.used)
+		history_lent.at[history_lent.used++].loans = 0;
+	history_lent.at[token] =
+		(struct history_lent){*e, history_lent.at[token].loans + 1, take && e->valid_data};
+	return token;
+}
+
 struct history_loan {
-	uint32_t entry_idx;
+	uint32_t token;
+	uint32_t unfinished_idx;
 	const struct apus_dp_sample *entry;
 	struct apus_dp_generations generations;
 	apus_instance instance;
@@ -28,35 +77,59 @@ static inline int history_access(struct apus_dp_history *h, const struct apus_dp
 	while (count < max && h->loan_count < h->options.max_loans &&
 	       (idx = apus_dp_walk_next(h, &walk)) != APUS_DP_NONE) {
 		struct apus_dp_sample *e = &h->entries[idx];
-		const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+		struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+		const uint32_t token = history_hold(h, e, take);
 
-		out[count++] = (struct history_loan){
-			.entry_idx = idx,
-			.entry = e,
-			.generations = apus_dp_history_extra(h, e)->generations,
-			.instance = apus_dp_history_handle(i),
-			.instance_state = i->state,
-			.read_before = e->read,
-			.view_new = i->view_new};
-		apus_dp_history_lend(h, e);
+		out[count] = (struct history_loan){.token = token,
+						   .entry = &history_lent.at[token].entry,
+						   .generations =
+							   apus_dp_history_extra(h, e)->generations,
+						   .instance = apus_dp_history_handle(i),
+						   .instance_state = i->state,
+						   .read_before = e->read,
+						   .view_new = i->view_new};
+		out[count++].unfinished_idx =
+			apus_dp_walk_lend(h, &walk, i, idx) ? idx : APUS_DP_NONE;
 	}
 	for (uint32_t n = 0; n < count; n++) {
-		struct apus_dp_ranks ranks = apus_dp_walk_finish(h, &walk, out[n].entry_idx);
+		struct apus_dp_ranks ranks = {0};
 
+		if (out[n].unfinished_idx != APUS_DP_NONE)
+			ranks = apus_dp_walk_finish(h, &walk, out[n].unfinished_idx);
 		out[n].sample_rank = ranks.sample;
 		out[n].generation_rank = ranks.generation;
 		out[n].absolute_generation_rank = ranks.absolute_generation;
 	}
+	if (APUS_INVARIANTS)
+		apus_dp_history_check(h);
 	return (int)count;
 }
 
 /** Ends a loan. Returns 0, or APUS_EINVAL if the entry is not on loan. */
-static inline int history_return(struct apus_dp_history *h, uint32_t idx)
+static inline int history_return(struct apus_dp_history *h, uint32_t token)
 {
-	if (idx >= h->entries_used || h->entries[idx].loans == 0)
+	struct history_lent *l;
+
+	if (token >= history_lent.used || history_lent.at[token].loans == 0)
 		return APUS_EINVAL;
-	apus_dp_history_return(h, idx);
+	l = &history_lent.at[token];
+	if (--l->loans == 0 && l->owns_slot)
+		history_lent.release(h->options.release_context, l->entry.record.slot_ref);
+	apus_dp_history_unpin(h, apus_dp_history_instance(h, &l->entry));
 	return 0;
+}
+
+/** Ends the loans, and then the history. */
+static inline void history_fini(struct apus_dp_history *h)
+{
+	for (uint32_t token = 0; h->loan_count;)
+		token += history_return(h, token) != 0;
+	apus_dp_history_fini(h);
+}
+
+static inline uint64_t history_deadlines_missed(struct apus_dp_history *h, struct apus_mono now)
+{
+	return apus_dp_deadlines_missed(&h->instances.deadlines, now, NULL);
 }
 
 /** Unregisters a writer from all instances. Returns how many changed state. */

@@ -407,7 +407,7 @@ static void filter_changes_keep_the_count(void **state)
 		wire_set(&pair, 0, 0, 0);
 		run(2000 * MS);
 		/* A repair can come after the reader has a filter that rejects it. */
-		passed -= ends.reader->inbox.counters.results[APUS_DP_REJECTED_FILTER];
+		passed -= apus_counter_get(&ends.reader->counters.results[APUS_DP_REJECTED_FILTER]);
 		assert_sum();
 		finish();
 	}
@@ -432,7 +432,7 @@ static void a_filter_that_the_writer_learns_late_loses_nothing(void **state)
 	change_filter(1);
 	write_some(100, 4);
 	run(1000 * MS);
-	assert_true(ends.reader->inbox.counters.results[APUS_DP_REJECTED_FILTER] > 0);
+	assert_true(apus_counter_get(&ends.reader->counters.results[APUS_DP_REJECTED_FILTER]) > 0);
 	assert_int_equal(count_lost(), 0);
 	finish();
 }

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The invariants of a reader history cache. */
+#include "dataplane/rhc/history.h"
+
+#define NONE APUS_DP_NONE
+
+/* The list by reception is doubly linked, and has exactly the entries that the history counts. */
+static void check_order(const struct apus_dp_history *h)
+{
+	uint32_t samples = 0, invalid = 0, prev = NONE;
+
+	for (uint32_t idx = h->first; idx != NONE; prev = idx, idx = h->entries[idx].next) {
+		const struct apus_dp_sample *e = &h->entries[idx];
+
+		apus_invariant(e->in_history && !e->withheld && e->prev == prev);
+		apus_invariant(e->valid_data == (e->record.slot_ref != NONE));
+		apus_invariant(h->any_expires || e->record.expires_at.ns == INT64_MAX);
+		apus_invariant(e->stamp <= *h->stamp);
+		apus_invariant(prev == NONE || h->options.by_source ||
+			       h->entries[prev].stamp < e->stamp);
+		samples += e->valid_data;
+		invalid += !e->valid_data;
+	}
+	apus_invariant(h->last == prev && h->sample_count == samples &&
+		       h->invalid_count == invalid);
+	apus_invariant(samples + h->withheld_count <= h->options.max_samples);
+}
+
+/* Each entry is free, withheld or in the history. The index has those in the history. */
+static void check_entries(const struct apus_dp_history *h)
+{
+	const uint32_t listed = h->sample_count + h->invalid_count;
+	uint32_t unused = 0, withheld = 0, indexed = 0;
+
+	for (uint32_t idx = h->free_first; idx != NONE; idx = h->entries[idx].next, unused++)
+		apus_invariant(!h->entries[idx].in_history && !h->entries[idx].withheld &&
+			       unused < h->entries_used);
+	for (uint32_t idx = 0; idx < h->entries_used; idx++)
+		withheld += h->entries[idx].withheld;
+	apus_invariant(unused + withheld + listed == h->entries_used);
+	apus_invariant(h->withheld_count <= withheld && h->entries_used <= h->entry_count);
+	for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++)
+		indexed += h->index.classes[k].count;
+	apus_invariant(indexed == (h->is_indexed ? listed : 0));
+}
+
+static void check_instance(const struct apus_dp_history *h, const struct apus_dp_instance *i)
+{
+	const struct apus_dp_instances *t = &h->instances;
+	const uint32_t own = apus_dp_instance_idx(i);
+	uint32_t samples = 0, prev = NONE;
+
+	for (uint32_t idx = i->first; idx != NONE;
+	     prev = idx, idx = h->entries[idx].instance_next) {
+		const struct apus_dp_sample *e = &h->entries[idx];
+
+		apus_invariant(e->in_history && e->instance_idx == own && e->instance_prev == prev);
+		apus_invariant(e->valid_data != (i->has_invalid && idx == i->last));
+		samples += e->valid_data;
+	}
+	apus_invariant(i->last == prev && i->sample_count == samples && i->selected == 0);
+	apus_invariant(samples <= (h->options.keep_all ? h->options.max_samples_per_instance
+						       : h->options.depth));
+	apus_invariant(!i->has_invalid || i->state != APUS_STATE_ALIVE);
+	apus_invariant(i->ever_stored || i->first == NONE);
+	apus_invariant(i->idle == (i->first == NONE && i->pins == 0 &&
+				   (i->writers == 0 || i->state == APUS_STATE_DISPOSED)));
+	apus_invariant((uint8_t)(t->epoch - i->epoch) <= t->event_count);
+	apus_invariant(!h->is_indexed || (t->occupied[own / 64] >> own % 64 & 1) == (prev != NONE));
+	apus_invariant(apus_dp_instances_find(t, apus_dp_instances_key(t, i), i->key_bytes) == i);
+}
+
+void apus_dp_history_check(struct apus_dp_history *h)
+{
+	const struct apus_dp_instances *t = &h->instances;
+	uint32_t instances = 0, samples = 0, idle = 0, pins = 0;
+
+	/* A larger history is checked less often, so the cost of a call is constant on average. */
+	if (++h->unchecked < h->entries_used + t->keys.used)
+		return;
+	h->unchecked = 0;
+	check_order(h);
+	check_entries(h);
+	for (const struct apus_dp_instance *i = apus_dp_instances_from(t, 0); i;
+	     i = apus_dp_instances_from(t, apus_dp_instance_idx(i) + 1)) {
+		check_instance(h, i);
+		instances++;
+		samples += i->sample_count;
+		idle += i->idle;
+		pins += i->pins;
+	}
+	apus_invariant(instances == t->keys.count && instances <= t->options.capacity);
+	apus_invariant(samples == h->sample_count && idle == t->idle_count);
+	apus_invariant(pins >= h->loan_count + h->withheld_count);
+	apus_invariant(h->loan_count <= h->options.max_loans);
+}
