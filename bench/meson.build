@@ -156,6 +156,11 @@ if have_idl
     dependencies: apus_dep)
   stalls = executable('stalls', 'stalls/stalls.c', apus_idl.process('instructions/types.idl'),
     link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, dependency('threads')])
+  foreach name, words : {'readers': ['selective'], 'topics': ['active', 'shm', 'waitset']}
+    test('bench_scale_' + name, executable('scale_' + name, 'scale' / name + '.c',
+      apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+      dependencies: [apus_dep, threads]), args: ['1'] + words + ['1', '4'], suite: 'bench', timeout: 90)
+  endforeach
   test('bench_stalls', stalls, args: ['shm', '2000', '1'], suite: 'bench')
   test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif

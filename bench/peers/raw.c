@@ -16,7 +16,7 @@
 #include <sys/mman.h>
 
 #define CHANNELS    32
-#define READERS_MAX 16
+#define READERS_MAX 32
 #define TAKE_MAX    64
 
 /* One way of one size. Each position has a line, and a neighbour, of its own. */

@@ -54,18 +54,9 @@ def topic_rows(build: str) -> list[Row]:
             Row("default settings", "Apus", "apus", ["--defaults"], WAKE_UP, ("latency",))]
 
 
-def subscriber_rows(_: str) -> list[Row]:
-    return [Row(f"{topic} to {count}", label, program, options + ["--readers", str(count)], reference,
-                ("fanout", "stream"))
-            for topic, options in network.TOPICS.items() for count in (1, 4, 16)
-            for label, program, reference in ((HAND_SHM, "raw", ""), ("Apus, shared memory", "apus", HAND_SHM))]
-
-
 GROUPS = {
     "topics": Group(topic_rows, (Column("One way, p50", "latency", "p50_ns", 0.5),
                                  Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE)),
-    "subscribers": Group(subscriber_rows, (Column("Time inside a write", "fanout", "p50_ns"),
-                                           Column("Samples received by each", "stream", "samples_per_second"))),
 }
 
 

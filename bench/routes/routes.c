@@ -514,7 +514,7 @@ static const char usage[] =
 	"  --burst N          stream with a rate: N samples are due together, and the last is timed\n"
 	"  --feed             stream: readers take all that is waiting; plain sockets pack samples\n"
 	"  --history N        stream: samples that an endpoint holds, within 32 MiB (default 1024)\n"
-	"  --readers N        stream, fanout: 1 to 16 readers (default 1)\n"
+	"  --readers N        stream, fanout: 1 to 32 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
 	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
 	"                     (1 to 1000) times, so that several programs can take turns\n"

@@ -11,7 +11,7 @@
 #include "tools/common/histogram.h"
 #include "bench/peers/peer.h"
 
-#define READERS_MAX  16
+#define READERS_MAX  32
 #define SETTINGS_MAX 16
 #define BATCH        64 /* samples of one batched write, or taken at a time */
 
