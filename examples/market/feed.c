@@ -42,14 +42,14 @@ static void find_filtered(const struct apus_stat *stat, void *filtered)
 		*(uint64_t *)filtered = stat->value;
 }
 
-static void report(struct apus_writer *writer, uint64_t written)
+static void report(struct apus_writer *writer, uint64_t written, int64_t writing_ns)
 {
 	uint64_t filtered = 0;
 
 	apus_visit_writer_stats(writer, find_filtered, &filtered);
 	printf("{\"time_ns\":%" PRId64 ",\"count\":%" PRIu64 ",\"filtered\":%" PRIu64
-	       ",\"readers\":%u}\n",
-	       now_ns(), written, filtered, apus_writer_matched(writer));
+	       ",\"readers\":%u,\"writing_ns\":%" PRId64 "}\n",
+	       now_ns(), written, filtered, apus_writer_matched(writer), writing_ns);
 	fflush(stdout);
 }
 
@@ -60,7 +60,7 @@ int main(int argc, char **argv)
 		.topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
 	struct apus_writer *writer;
-	int64_t start, end, next_report, period_ns;
+	int64_t start, end, next_report, period_ns, writing_ns = 0;
 	uint64_t written = 0;
 
 	if (argc != 5 || number_of(argv[4]) < 1 || number_of(argv[4]) > SECOND) {
@@ -83,9 +83,10 @@ int main(int argc, char **argv)
 
 		for (int i = 0; i < WRITES_PER_POLL && written < due; i++)
 			publish(writer, written++);
+		writing_ns += now_ns() - now;
 		apus_worker_poll(participant, 0); /* acknowledgements and repairs */
 		if (now >= next_report) {
-			report(writer, written);
+			report(writer, written, writing_ns);
 			next_report += MARKET_REPORT_NS;
 		}
 		if (written == due)

@@ -66,7 +66,7 @@ static inline void set_market_qos(struct apus_qos *qos)
 	qos->lease_ns = MARKET_LEASE_NS;
 	qos->max_instances = qos->max_samples = MARKET_SYMBOLS;
 	qos->max_sample_bytes = 64;
-	qos->max_matches = 8;
+	qos->max_matches = 32;
 }
 
 #endif

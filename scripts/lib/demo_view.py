@@ -4,6 +4,7 @@
 
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
+Next a fast feed serves one subscribing process and then 16, each with its own filter.
 The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
 Exit codes: 0 every subscriber went over to the standby and the last one was current, 1 not, 130 interrupted.
 """
@@ -35,6 +36,7 @@ LOSSY_PATH = ["unshare", "--net", *["--map-root-user"] * (os.geteuid() != 0), "s
     """, "demo"]
 PRIMARY, STANDBY = 10, 5  # ownership strengths
 FILTERS = ("symbol LIKE 'A%'", "bid > 400 AND size >= 500")
+FAN_OUT_FILTERS = [f"bid BETWEEN {low} AND {low + 59}" for low in range(10, 458, 28)]  # an eighth of the symbols each
 PATIENCE_S = 20
 FRAME_S = 0.5
 BOLD, GREEN, RED, PLAIN = "\033[1m", "\033[32m", "\033[31m", "\033[0m"
@@ -127,13 +129,16 @@ class Demo:
         return [f"{subscriber.name:<19}{subscriber.rate('count'):>9,.0f}{times}   {source}",
                 f"  {note}"]
 
-    def draw(self, status: str) -> None:
+    def table(self) -> list[str]:
         lines = [self.paint(BOLD, f"{'feed':<19}{'quotes/s':>9}{'readers':>10}   saved by filters"),
                  *map(self.feed_line, self.feeds), "",
                  self.paint(BOLD, f"{'subscriber':<19}{'quotes/s':>9}{'p50':>10}{'p90':>10}{'p99':>10}   from")]
         for subscriber in self.subscribers:
             lines += self.subscriber_lines(subscriber)
-        lines += ["", status, ""]
+        return lines
+
+    def draw(self, status: str) -> None:
+        lines = [*self.table(), "", status, ""]
         if self.live:
             back = f"\033[{self.drawn_lines}F" if self.drawn_lines else ""
             lines = [back + lines[0], *lines[1:]]
@@ -206,6 +211,38 @@ class Demo:
         return True
 
 
+class FanOut(Demo):
+    """One feed, and more subscribing processes than most hosts have spare cores."""
+
+    def table(self) -> list[str]:
+        feed = self.feeds[0]
+        cost = feed.rate("writing_ns") / max(1, feed.rate("count"))
+        return [f"{feed.rate('count'):,.0f} quotes/s to {feed.last('readers')} readers, {cost:.0f} ns a write", "",
+                self.paint(BOLD, f"{'subscriber':<19}{'quotes/s':>9}   filter"),
+                *(f"{each.name:<19}{each.rate('count'):>9,.0f}   {each.note}" for each in self.subscribers)]
+
+    def run(self) -> bool:
+        print(f"\nThe same topic at {FAST_RATE:,} quotes/s, for processes that each have their own filter\n")
+        cores = sorted(os.sched_getaffinity(0))
+        spare = cores[1:] or cores
+        seconds = round(self.options.seconds + 2 * PATIENCE_S)
+        feed = self.start("primary", "", "feed", cores[0], seconds, PRIMARY, FAST_RATE)
+        self.feeds.append(feed)
+        costs = []
+        for count in (1, len(FAN_OUT_FILTERS)):
+            for number in range(len(self.subscribers), count):
+                core, expression = spare[number % len(spare)], FAN_OUT_FILTERS[number]
+                self.subscribers.append(self.start(f"Apus, shm, core {core}", expression, "subscriber", core,
+                                                   seconds, expression))
+            if not self.await_feed(PRIMARY, "Waiting for the subscribers."):
+                return False
+            written, spent = feed.last("count"), feed.last("writing_ns")
+            self.show(self.options.seconds / 2, "Timing the writes for {left:.0f} s.")
+            costs.append((feed.last("writing_ns") - spent) / max(1, feed.last("count") - written))
+        self.draw(f"A write took {costs[0]:.0f} ns with one subscribing process, and {costs[1]:.0f} ns with {count}.")
+        return True
+
+
 def continue_on_lossy_path() -> None:
     """Returns only if this host does not allow such a path."""
     trial = subprocess.run([*LOSSY_PATH, "true"], stderr=subprocess.PIPE, text=True)
@@ -225,15 +262,16 @@ def main() -> int:
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    with tempfile.TemporaryDirectory() as directory:
-        demo = Demo(options, directory)
-        try:
-            if not (demo.run_lossy() if options.lossy else demo.run()):
-                return 1
-        except KeyboardInterrupt:
-            return 130
-        finally:
-            demo.stop_all()
+    for part in (Demo,) if options.lossy else (Demo, FanOut):
+        with tempfile.TemporaryDirectory() as directory:
+            demo = part(options, directory)
+            try:
+                if not (demo.run_lossy() if options.lossy else demo.run()):
+                    return 1
+            except KeyboardInterrupt:
+                return 130
+            finally:
+                demo.stop_all()
     if not options.lossy:
         continue_on_lossy_path()
     return 0
