@@ -619,9 +619,6 @@ int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_
 		return complain(to,
 				"history.samples_per_instance: %u is more than history.samples, %u",
 				config->history_samples_per_instance, config->history_samples);
-	if (config->gro && config->transport != APUS_CTL_TRANSPORT_SOCKET)
-		return complain(to, "socket.gro: has no effect with transport = %s",
-				apus_ctl_setting_find("transport")->words[config->transport]);
 	if (check_sqpoll(config, to) != 0)
 		return APUS_EINVAL;
 	return check_transport(config, to);

@@ -172,9 +172,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("socket.segment", "on", segment,
 	       "Send bursts with UDP_SEGMENT. Turn this off if a capture or packet filter must "
 	       "see each datagram."),
-	SWITCH("socket.gro", "off", gro,
-	       "Receive bursts with UDP_GRO; needs transport = socket. This speeds up large "
-	       "samples, but single datagrams then take one system call each."),
+	SWITCH("socket.gro", "on", gro,
+	       "Let a socket receive a run of datagrams in one piece (UDP_GRO). This saves CPU time for "
+	       "large samples and at high rates. io_uring and DPDK do not use it."),
 	OPTION("uring.sqpoll", "", "no", "no | 0…1023", 0, 1023, uring_sqpoll,
 	       "Core for a kernel thread that sends and receives for all workers; needs "
 	       "transport = io_uring. No other thread may poll on that core "
@@ -353,6 +353,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("send.coalesce", "on", coalesce,
 	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
 	       "off sends each write at once."),
+	SWITCH("send.batch_submessage", "on", batch_submessage,
+	       "Send a run of small samples to Apus peers in one vendor submessage. With off, this "
+	       "participant sends standard DATA, and its peers send it the same."),
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
 	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),

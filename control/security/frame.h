@@ -62,7 +62,8 @@ static inline bool frame_next(uint8_t **at, const uint8_t *end, struct frame *f)
 
 static inline bool frame_is_data(const struct frame *f)
 {
-	return f->at[0] == APUS_WIRE_DATA || f->at[0] == APUS_WIRE_DATA_FRAG;
+	return f->at[0] == APUS_WIRE_DATA || f->at[0] == APUS_WIRE_DATA_FRAG ||
+	       f->at[0] == APUS_WIRE_BATCH;
 }
 
 /** Reads the entity ids. False unless the submessage is one that an endpoint sends. */
@@ -81,6 +82,7 @@ static inline bool frame_address(struct frame *f)
 	case APUS_WIRE_NACK_FRAG: is_from_reader = true; break;
 	case APUS_WIRE_PROBE: is_from_reader = f->at[1] & 2; break; /* an echo */
 	case APUS_WIRE_DATA:
+	case APUS_WIRE_BATCH:
 	case APUS_WIRE_DATA_FRAG:
 	case APUS_WIRE_HEARTBEAT:
 	case APUS_WIRE_HEARTBEAT_FRAG:
@@ -98,18 +100,18 @@ static inline bool frame_has_payload(const struct frame *f)
 {
 	const uint8_t data_or_key = 0x0c;
 
-	return f->at[0] == APUS_WIRE_DATA_FRAG ||
+	return f->at[0] == APUS_WIRE_DATA_FRAG || f->at[0] == APUS_WIRE_BATCH ||
 	       (f->at[0] == APUS_WIRE_DATA && (f->at[1] & data_or_key));
 }
 
-/** Where the inline QoS of a DATA or DATA_FRAG ends; 0 if it is malformed. Also finds the key hash. */
+/** Where the inline QoS of a DATA, BATCH or DATA_FRAG ends; 0 if it is malformed. Also finds the key hash. */
 static inline uint32_t frame_payload_offset(const struct frame *f, uint32_t *hash_at_out)
 {
 	const bool little = f->at[1] & 1;
 	uint32_t at = 8u + apus_wire_load_u16(f->at + 6, little);
 
 	*hash_at_out = 0;
-	if (at < (f->at[0] == APUS_WIRE_DATA ? 24 : 36))
+	if (at < (f->at[0] == APUS_WIRE_DATA_FRAG ? APUS_WIRE_FRAG_BYTES : APUS_WIRE_DATA_BYTES))
 		return 0;
 	if (!(f->at[1] & 2))
 		return at <= f->bytes ? at : 0;

@@ -106,6 +106,7 @@ static struct apus_sec *create(const struct apus_sec_config *config,
 		.message_bytes = g->rtps ? wrapping_bytes(g->rtps) + INFO_SRC_BYTES : 0,
 		.sample_bytes = wrapping_bytes(g->any_metadata | g->discovery) +
 				(g->any_data ? PAYLOAD_EXTRA_BYTES : 0),
+		.has_receiver_macs = (g->rtps | g->any_metadata) & ORIGIN,
 		.has_plain_liveliness = g->has_liveliness[false],
 		.has_secure_liveliness = g->has_liveliness[true]};
 	return s;

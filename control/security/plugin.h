@@ -63,6 +63,7 @@ struct apus_sec_config {
 struct apus_sec_facts {
 	struct apus_prefix prefix;
 	uint32_t message_bytes, sample_bytes; /* what protection adds to each */
+	bool has_receiver_macs; /* origin authentication adds more for each receiver */
 	bool has_plain_liveliness, has_secure_liveliness;
 };
 

@@ -65,6 +65,7 @@ struct apus_dp_worker_config {
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
 	bool coalesces;          /* samples share datagrams under load; see pack.h */
+	bool batches;            /* its writers may send BATCH submessages */
 	struct apus_dp_worker *backstop; /* the control thread's worker, or NULL */
 	int64_t nack_group_delay_ns; /* a multicast repair serves the standard requests of this time */
 	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
@@ -126,32 +127,6 @@ struct apus_dp_pulse {
 };
 #define APUS_DP_PULSES 64
 
-/** A fragment, and where its sample is put together. */
-struct apus_dp_guess {
-	struct apus_dp_reader *reader; /* NULL: none */
-	struct apus_dp_reader_state *state;
-	apus_seq seq;
-	uint32_t assembly_idx;
-	uint32_t fragment_idx;
-	uint32_t head_bytes; /* of its datagram, in front of the payload */
-};
-
-/**
- * The fragment that probably comes next is the one behind the latest. While it does, the kernel copies its payload to
- * where the sample is put together (struct apus_dp_rx_place). A wrong guess costs a copy more, so guessing pauses after
- * one, the longer the more were wrong in a row. Under the turn.
- */
-struct apus_dp_expected {
-	struct apus_dp_guess next;
-	uint32_t wrong, pausing; /* guesses in a row; datagrams to let pass */
-	/* The datagram under interpretation: where it begins; if its payload lies at `placed` instead of `payload`,
-	 * what was guessed, and whether it was right. */
-	const uint8_t *datagram, *payload;
-	const uint8_t *placed; /* NULL: nowhere else */
-	struct apus_dp_guess current;
-	bool right;
-};
-
 /** The calls that go from an endpoint to a folder above its own. The worker fills the table. */
 struct apus_dp_upcalls {
 	/* From a reader to a writer of the same worker; writer/writer.h describes them. */
@@ -191,7 +166,6 @@ struct apus_dp_worker {
 	/* A take has received for other readers: who visits those when a poll finds work must
 	 * hear. */
 	bool has_untold_work;
-	struct apus_dp_expected expected;
 
 	struct apus_dp_registry readers, writers; /* under the turn */
 	const struct apus_dp_upcalls *upcalls;

@@ -4,9 +4,8 @@
 
 #define INFO_TS_BYTES  12
 #define INFO_DST_BYTES 16
-/* The headers of DATA and DATA_FRAG, up to the inline QoS. */
-#define DATA_BYTES 24
-#define FRAG_BYTES 36
+/* Fragments with longer headers are built one by one. */
+#define RUN_HEAD_BYTES_MAX 144
 /* A datagram is padded by at most this part of its length. */
 #define PADDING_DIVISOR 10
 
@@ -24,6 +23,7 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 	out->packet_bytes = packet_bytes;
 	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
 	out->mtu = (struct apus_dp_path_mtu){.piece_bytes = UINT32_MAX, .piece_count = 1};
+	out->seal_bytes = out->macs_bytes = 0;
 	out->count = 0;
 	out->current = NULL;
 	out->interface_idx = -1;
@@ -153,7 +153,7 @@ static uint8_t *trim_newest(struct apus_dp_out *out)
 	d->is_open &= out->is_packing;
 	b->capacity = out->is_packing && !d->split && b->length < out->pack_bytes ? out->pack_bytes
 										  : b->length;
-	return b->bytes + ((b->capacity + 7) & ~7u);
+	return b->bytes + apus_wire_padded(b->capacity);
 }
 
 /* `before` is the open datagram of the same address, or NULL. */
@@ -295,7 +295,7 @@ static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		     struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket)
 {
 	bool copy = place_payload(out, to, dest, timestamp,
-				  FRAG_BYTES + apus_wire_inline_bytes(&frag->qos),
+				  APUS_WIRE_FRAG_BYTES + apus_wire_inline_bytes(&frag->qos),
 				  frag->payload_bytes, ticket);
 	const uint8_t *payload = frag->payload;
 
@@ -342,6 +342,37 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		put_frag(out, to, dest, timestamp, frag, ticket);
 }
 
+bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_frag_out *frag,
+			  const uint8_t *payload, uint32_t count)
+{
+	const struct apus_dp_datagram model = *out->current;
+	const uint32_t size = frag->payload_bytes, offset = APUS_WIRE_HEADER_BYTES +
+							    (model.has_dest ? INFO_DST_BYTES : 0) +
+							    INFO_TS_BYTES;
+	const size_t head_bytes =
+		offset + APUS_WIRE_FRAG_BYTES + apus_wire_inline_bytes(&frag->qos);
+	uint8_t head[RUN_HEAD_BYTES_MAX]; /* the model may leave, and its buffer be reused */
+
+	if (model.builder.length != head_bytes + size || head_bytes > sizeof(head) ||
+	    frag->qos.filter_info_bytes || !apus_wire_time_holds(model.timestamp) ||
+	    has_room(out, &model, APUS_WIRE_FRAG_BYTES + size, true))
+		return false;
+	memcpy(head, model.builder.bytes, sizeof(head));
+	for (uint32_t i = 1; i <= count; i++, payload += size) {
+		struct apus_dp_datagram *d = open_datagram(out, &model.to, out->current);
+
+		memcpy(d->builder.bytes, head, sizeof(head));
+		apus_wire_store_u32le(d->builder.bytes + offset + APUS_WIRE_FRAG_FIRST_AT,
+				      frag->first + i * frag->count);
+		memcpy(d->builder.bytes + head_bytes, payload, size);
+		d->builder.length = model.builder.length;
+		d->timestamp = model.timestamp;
+		d->dest = model.dest;
+		d->has_dest = model.has_dest;
+	}
+	return true;
+}
+
 /* Returns false, and sends nothing, if the host takes the sample in one datagram. */
 static APUS_NOINLINE bool put_in_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					const struct apus_prefix *dest, struct apus_wall timestamp,
@@ -374,10 +405,39 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 	    put_in_pieces(out, to, dest, timestamp, data))
 		return;
 	copy = place_payload(out, to, dest, timestamp,
-			     DATA_BYTES + apus_wire_inline_bytes(&data->qos), data->payload_bytes,
-			     ticket);
+			     APUS_WIRE_DATA_BYTES + apus_wire_inline_bytes(&data->qos),
+			     data->payload_bytes, ticket);
 	if (!copy)
 		data->payload = NULL;
 	if (apus_wire_data(&out->current->builder, data) == 0 && !copy)
 		refer_payload(out, payload, ticket);
+}
+
+static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
+				      const struct apus_prefix *dest, struct apus_wall timestamp,
+				      struct apus_wire_data_out *data, uint32_t reserved)
+{
+	struct apus_dp_datagram *d = reserved ? find_open(out, to) : NULL;
+
+	/* A DATA in the room that a full BATCH has left for its protection would split the datagram. */
+	if (d && d->batch.first != d->batch.last &&
+	    !has_room(out, d, 2 * reserved + data->payload_bytes, true) &&
+	    has_room(out, d, data->payload_bytes, true))
+		(void)open_datagram(out, to, d);
+	apus_dp_out_data(out, to, dest, timestamp, data, NULL);
+	if (data->payload && data->payload_bytes <= out->mtu.piece_bytes)
+		out->current->batch = apus_wire_batch_open(&out->current->builder, data, timestamp);
+}
+
+void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
+			 const struct apus_prefix *dest, struct apus_wall timestamp,
+			 struct apus_wire_data_out *data)
+{
+	const uint32_t reserved = out->seal_bytes + (data->reader.value ? 0 : out->macs_bytes);
+	struct apus_dp_datagram *d = find_open(out, to);
+
+	if (!d || !is_for(d, dest) || reserved >= out->pack_bytes ||
+	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp,
+				 out->pack_bytes - reserved))
+		begin_batch(out, to, dest, timestamp, data, reserved);
 }

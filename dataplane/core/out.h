@@ -16,7 +16,7 @@
 
 #include "dataplane/core/path_mtu.h"
 #include "dataplane/io/transport.h"
-#include "wire/rtps/message.h"
+#include "wire/rtps/batch.h"
 
 /** Datagrams of one burst: what one system call takes. */
 #define APUS_DP_OUT_BURST 64
@@ -38,6 +38,7 @@
 
 struct apus_dp_datagram {
 	struct apus_wire_builder builder;
+	struct apus_wire_open_batch batch;
 	struct apus_wall timestamp; /* INFO_TS in force */
 	struct apus_dp_addr to;
 	struct apus_prefix dest; /* INFO_DST in force */
@@ -71,6 +72,9 @@ struct apus_dp_out {
 	uint32_t pack_bytes;   /* a datagram takes no more submessages beyond it */
 	uint32_t packet_bytes; /* so many fit one packet: a longer datagram is not attached */
 	uint32_t arena_bytes;  /* so much of the arena is used; at least one datagram */
+	/* DDS Security cannot split a BATCH. It adds `seal_bytes` to one, and up to `macs_bytes` more if
+	 * that is for several readers. */
+	uint32_t seal_bytes, macs_bytes;
 	struct apus_dp_path_mtu mtu;
 	struct apus_dp_tx tx[APUS_DP_OUT_BURST];
 	struct apus_dp_datagram waiting[APUS_DP_OUT_DATAGRAMS];
@@ -103,10 +107,22 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
+/** The same for a sample that apus_wire_may_batch(), to receivers that take BATCH submessages. It joins
+ *  the sample before if it can. */
+void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
+			 const struct apus_prefix *dest, struct apus_wall timestamp,
+			 struct apus_wire_data_out *data);
+
 /** Adds a DATA_FRAG likewise; frag->payload is where its fragments start in the sample. */
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_frag_out *frag, struct apus_dp_ticket *ticket);
+
+/** Adds the `count` whole fragments at `payload` that follow `frag`, by repeating the headers of the
+ *  datagram that apus_dp_out_frag() has just put it in. Returns false, and adds none, unless `frag` was
+ *  copied, has no filter results, and fills that datagram. */
+bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_frag_out *frag,
+			  const uint8_t *payload, uint32_t count);
 
 /** Sets the interface through which multicast leaves from here on; -1, the default, is the first. */
 void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx);

@@ -231,79 +231,25 @@ static void note_filter_info(struct apus_dp_assembly *a, const struct apus_wire_
 	a->filter_generation = a->state->reader->inbox.filter_generation;
 }
 
-/* Guesses that the fragment behind this one is next. */
-static void expect_next(struct apus_dp_reader *r, const struct apus_dp_assembly *a,
-			const struct apus_wire_data_frag *f)
-{
-	struct apus_dp_expected *e = &r->worker->expected;
-	uint32_t least = r->worker->config.queue->place_min_bytes;
-	uint32_t k = f->first - 1 + f->count;
-
-	if (!e->datagram || least == 0 || f->fragment_bytes < least || f->qos.list ||
-	    k >= a->fragment_count || apus_dp_assembly_has(a, k))
-		return;
-	e->next = (struct apus_dp_guess){
-		.reader = r,
-		.state = a->state,
-		.seq = a->sample.seq,
-		.assembly_idx = (uint32_t)(a - r->assemblies),
-		.fragment_idx = k,
-		.head_bytes = (uint32_t)(f->payload - e->datagram),
-	};
-}
-
-void apus_dp_reader_place(const struct apus_dp_guess *guess, struct apus_dp_rx_place *place)
-{
-	const struct apus_dp_assembly *a = &guess->reader->assemblies[guess->assembly_idx];
-	uint32_t at = guess->fragment_idx * a->fragment_bytes, bytes;
-
-	/* It may have ended since. */
-	if (a->state != guess->state || a->sample.seq != guess->seq ||
-	    guess->fragment_idx >= a->fragment_count ||
-	    apus_dp_assembly_has(a, guess->fragment_idx))
-		return;
-	bytes = a->sample_bytes - at < a->fragment_bytes ? a->sample_bytes - at : a->fragment_bytes;
-	if (at + bytes > a->room_bytes)
-		return;
-	place->base = apus_dp_slot_room(a->sample.slot) + at;
-	place->room_bytes = bytes;
-	place->head_bytes = guess->head_bytes;
-}
-
-/* Is this the fragment that was placed where it belongs? If not, and it was placed all the same, its payload goes back
- * to its datagram: what follows may use that memory for something else. */
-static bool is_placed(const struct apus_dp_reader_state *s, const struct apus_wire_data_frag *f)
-{
-	struct apus_dp_expected *e = &s->reader->worker->expected;
-
-	if (APUS_LIKELY(!e->placed))
-		return false;
-	if (e->payload == f->payload && f->count == 1 && e->current.state == s &&
-	    e->current.seq == f->seq && e->current.fragment_idx == f->first - 1) {
-		e->right = true;
-		return true;
-	}
-	apus_dp_queue_unplace(s->reader->worker->config.queue);
-	e->placed = NULL;
-	return false;
-}
-
 /* Copies fragments that have not come yet into place; numbers and sizes were proved by the parser. */
-static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
-		 const struct apus_wire_data_frag *f, const uint8_t *payload, struct apus_mono now)
+static void copy_fragments(struct apus_dp_assembly *a, const struct apus_wire_data_frag *f,
+			   uint32_t first_idx, const uint8_t *payload)
 {
 	uint8_t *sample = apus_dp_slot_room(a->sample.slot);
+	const bool is_all_new = first_idx >= a->highest;
 
-	for (uint32_t k = f->first - 1; k < f->first - 1 + f->count; k++) {
-		size_t from = (size_t)(k - (f->first - 1)) * f->fragment_bytes;
+	if (is_all_new)
+		memcpy(sample + (size_t)first_idx * f->fragment_bytes, payload, f->payload_bytes);
+	for (uint32_t k = first_idx; k < first_idx + f->count; k++) {
+		size_t from = (size_t)(k - first_idx) * f->fragment_bytes;
 		size_t n = f->payload_bytes - from;
 		uint8_t *to = sample + (size_t)k * f->fragment_bytes;
 
 		if (apus_dp_assembly_has(a, k))
 			continue;
 		n = n < f->fragment_bytes ? n : f->fragment_bytes;
-		if (to != payload + from) /* which it is if it was placed there */
-			memmove(to, payload + from, n);
+		if (!is_all_new)
+			memcpy(to, payload + from, n);
 		/* Interop: Fast DDS 3 declares the padding at the end of a sample in its
 		 * encapsulation header, but leaves it out of the size of a fragmented one. */
 		if (k == 0 && n >= APUS_WIRE_ENCAP_BYTES && a->sample_bytes % 4 != 0)
@@ -313,16 +259,33 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		if (a->asked_left)
 			a->asked_left--;
 	}
+}
+
+/* Stores a run, as far as the slot may grow. */
+static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
+		 const struct apus_wire_data_frag *f, const uint8_t *const *payloads,
+		 uint32_t count, struct apus_mono now)
+{
+	uint32_t k = f->first - 1;
+
+	for (uint32_t i = 0; i < count; i++, k += f->count) {
+		const uint64_t end_bytes = (uint64_t)k * f->fragment_bytes + f->payload_bytes;
+
+		if (end_bytes > a->room_bytes && !make_room(r, a, end_bytes))
+			break;
+		copy_fragments(a, f, k, payloads[i]);
+	}
+	if (k < f->first)
+		return;
 	if (f->first - 1 > a->highest && a->state->reports.is_on)
 		apus_dp_reader_queue_ack(a->state); /* a new hole */
-	if (f->first - 1 + f->count > a->highest)
-		a->highest = f->first - 1 + f->count;
+	if (k > a->highest)
+		a->highest = k;
 	if (f->qos.filter_info)
 		note_filter_info(a, f);
 	note_answer(a, now);
 	a->last = now;
 	a->settled = false;
-	expect_next(r, a, f);
 }
 
 /* The whole sample is there: it goes the way of every other, in the slot it lies in. */
@@ -345,31 +308,33 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 	apus_dp_reader_sweep_fragments(s);
 }
 
-void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_wire_data_frag *f,
-			 const struct apus_dp_origin *origin, struct apus_mono now)
+void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_wire_data_frag *f,
+			  const uint8_t *const *payloads, uint32_t count,
+			  const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
 	enum apus_dp_seq_verdict v;
 	struct apus_dp_assembly *a;
-	const uint8_t *payload = is_placed(state, f) ? r->worker->expected.placed : f->payload;
-	uint64_t end_bytes;
+	const uint32_t window_bytes = count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
 
-	apus_counter_add(&r->counters.fragments, 1);
+	apus_counter_add(&r->counters.fragments, count);
 	if (state->local || state->shm)
 		return;
 	state->tallies.is_shared |= f->reader.value == 0;
 	v = apus_dp_reader_check(state, f->seq, now);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;
-	state->reports.kept_bytes += f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+	state->reports.kept_bytes += window_bytes;
 	if (v == APUS_DP_SEQ_DUPLICATE) {
-		apus_counter_add(&r->counters.late_fragments, 1);
+		apus_counter_add(&r->counters.late_fragments, count);
 		return;
 	}
 	apus_dp_reader_note_seen(state, f->seq, f->seq - 1);
 	if (!state->reliable)
 		apus_dp_window_begin_at(&state->window, f->seq);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
+		if (count > 1)
+			state->too_large_seq = f->seq;
 		settle_too_large(state, f->seq, f->sample_bytes, now);
 		return;
 	}
@@ -377,16 +342,14 @@ void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_w
 	if (!a)
 		a = begin(state, f, origin, now);
 	if (!a) {
-		state->reports.kept_bytes -= f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+		state->reports.kept_bytes -= window_bytes;
 		return;
 	}
 	if (a->sample_bytes != f->sample_bytes || a->fragment_bytes != f->fragment_bytes) {
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return;
 	}
-	end_bytes = (uint64_t)(f->first - 1) * f->fragment_bytes + f->payload_bytes;
-	if (end_bytes <= a->room_bytes || make_room(r, a, end_bytes))
-		fill(r, a, f, payload, now);
+	fill(r, a, f, payloads, count, now);
 	if (a->have == a->fragment_count)
 		complete(state, a, origin, now);
 	else if (state->reliable && a->asked && a->asked_left == 0)

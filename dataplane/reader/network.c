@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* DATA, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
+/* DATA, BATCH, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
 #include "dataplane/reader/receive.h"
 
 /* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
@@ -63,25 +63,23 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	return apus_dp_window_check(&s->window, seq);
 }
 
-static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				       const struct apus_dp_origin *origin, bool may_step,
-				       struct apus_mono now)
+static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				     struct apus_dp_batch *batch, bool may_step)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	const struct apus_dp_origin *origin = batch->origin;
 	struct apus_sample *direct = NULL;
 	enum apus_dp_admit_result result;
 
-	apus_dp_batch_begin(r, now);
 	if (r->taker)
 		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
 					    origin && origin->is_last && !apus_dp_reader_holds(s));
-	batch.direct = direct;
+	batch->direct = direct;
 	a->refused_before = !may_step && apus_dp_window_was_refused(&s->window, a->seq);
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
 		apus_counter_add(&r->counters.filter_info, 1);
-	result = apus_dp_reader_receive(s, a, &batch);
-	if (direct != batch.direct)
+	result = apus_dp_reader_receive(s, a, batch);
+	if (direct != batch->direct)
 		r->taker->count++;
 	if (a->slot_ref != APUS_DP_NONE)
 		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
@@ -97,8 +95,20 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct ap
 	}
 	if (result != APUS_DP_REFUSED || !s->reliable)
 		apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
-	apus_dp_batch_end(r, &batch);
 	return result != APUS_DP_REFUSED;
+}
+
+static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				       const struct apus_dp_origin *origin, bool may_step,
+				       struct apus_mono now)
+{
+	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	bool is_taken;
+
+	apus_dp_batch_begin(s->reader, now);
+	is_taken = admit(s, a, &batch, may_step);
+	apus_dp_batch_end(s->reader, &batch);
+	return is_taken;
 }
 
 static APUS_NOINLINE bool deliver_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
@@ -207,6 +217,12 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 		a->filter_word = apus_dp_reader_filter_word(s, &data->qos);
 }
 
+static APUS_ALWAYS_INLINE bool is_next(const struct apus_dp_reader_state *s, apus_seq seq)
+{
+	return seq == s->window.next && apus_dp_window_may_step(&s->window) &&
+	       !apus_dp_reader_holds(s);
+}
+
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
 			 const struct apus_dp_origin *origin, struct apus_mono now)
 {
@@ -220,8 +236,7 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 	state->tallies.is_shared |= data->reader.value == 0;
 	state->reports.kept_bytes += data->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	describe(state, data, origin, &marks, &a);
-	if (APUS_LIKELY(data->seq == state->window.next &&
-			apus_dp_window_may_step(&state->window) && !apus_dp_reader_holds(state))) {
+	if (APUS_LIKELY(is_next(state, data->seq))) {
 		apus_counter_add(&state->reader->counters.received, 1);
 		deliver(state, &a, origin, true, now);
 		apus_dp_reader_note_lost(state);
@@ -233,6 +248,54 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 	if (APUS_UNLIKELY(state->window.next <= data->seq) && data->reader.value && a.has_data &&
 	    !data->qos.list)
 		infer_heartbeat(state, data->seq, now);
+}
+
+/* The samples that are in order share one description, and the work before and after admission. Any
+ * other sample takes the path of a DATA. */
+void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_batch *samples,
+			  const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_wire_record record = apus_wire_batch_begin(samples, origin->timestamp);
+	struct apus_dp_reader *r = state->reader;
+	struct apus_dp_origin own = *origin;
+	struct apus_dp_batch batch = {.now = now, .origin = &own};
+	struct apus_dp_arrival shared;
+	struct apus_dp_marks marks;
+
+	if (APUS_UNLIKELY(state->local || state->shm)) {
+		apus_counter_add(&r->counters.other_route, samples->count);
+		return;
+	}
+	own.is_last = false;
+	state->tallies.is_shared |= samples->head.reader.value == 0;
+	describe(state, &samples->head, origin, &marks, &shared);
+	apus_dp_batch_begin(r, now);
+	while (apus_wire_batch_next(&record)) {
+		own.timestamp = record.timestamp;
+		if (APUS_UNLIKELY(record.skip)) {
+			const struct apus_wire_gap gap = apus_wire_batch_gap(samples, record);
+
+			apus_dp_reader_gap(state, &gap, now);
+		}
+		if (APUS_LIKELY(!shared.marks && !shared.change && is_next(state, record.seq))) {
+			struct apus_dp_arrival a = shared;
+
+			a.seq = record.seq;
+			a.source_time = record.timestamp;
+			a.payload = record.payload;
+			a.payload_bytes = record.payload_bytes;
+			state->reports.kept_bytes +=
+				record.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+			apus_counter_add(&r->counters.received, 1);
+			admit(state, &a, &batch, true);
+			apus_dp_reader_note_lost(state);
+		} else {
+			const struct apus_wire_data data = apus_wire_batch_data(samples, record);
+
+			apus_dp_reader_data(state, &data, &own, now);
+		}
+	}
+	apus_dp_batch_end(r, &batch);
 }
 
 void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,

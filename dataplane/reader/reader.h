@@ -31,7 +31,6 @@
 /** Longest canonical key that a reader handles, in bytes. */
 #define APUS_DP_KEY_BYTES_MAX 1024
 
-struct apus_dp_guess;
 struct apus_dp_slot;
 struct apus_dp_subscriber;
 struct apus_dp_worker;
@@ -344,8 +343,14 @@ struct apus_dp_origin {
 
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
 			 const struct apus_dp_origin *origin, struct apus_mono now);
-void apus_dp_reader_frag(struct apus_dp_reader_state *state, const struct apus_wire_data_frag *frag,
-			 const struct apus_dp_origin *origin, struct apus_mono now);
+void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_batch *samples,
+			  const struct apus_dp_origin *origin, struct apus_mono now);
+/** Takes a run of `count` DATA_FRAGs. `frag` is the first. The others differ from it only in their
+ *  payloads and their fragment numbers, which are consecutive. */
+void apus_dp_reader_frags(struct apus_dp_reader_state *state,
+			  const struct apus_wire_data_frag *frag, const uint8_t *const *payloads,
+			  uint32_t count, const struct apus_dp_origin *origin,
+			  struct apus_mono now);
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now);
 void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
@@ -358,8 +363,6 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			      const struct apus_wire_data *data,
 			      const struct apus_dp_origin *origin, struct apus_mono now);
-/** Says where the payload of an expected fragment belongs, if it is still expected. */
-void apus_dp_reader_place(const struct apus_dp_guess *guess, struct apus_dp_rx_place *place);
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now);
 /** Requests everything from an acknowledged sequence number on once more. Returns false if no such
  *  writer is matched over the network, or if the number has not been reached. */

@@ -26,6 +26,10 @@ struct context {
 	const struct apus_wire_receiver *receiver;
 	struct apus_dp_origin origin; /* datagram_bytes: those not yet credited to a participant */
 	struct apus_mono now;
+	/* The datagrams of the burst behind this one; NULL: this one does not come from the queue. */
+	const struct apus_dp_rx *rest;
+	uint32_t rest_count; /* of these, those that may continue a run of fragments */
+	uint32_t run_count;  /* those that have */
 	bool is_for_another; /* participant, as the latest INFO_DST says */
 	bool evidence;       /* matched traffic addressed to us has been seen, from: */
 	struct apus_prefix evident;
@@ -157,13 +161,41 @@ static void on_data(struct context *c, const struct apus_wire_data *data)
 		apus_dp_reader_data(s, data, &c->origin, c->now);
 }
 
-static void on_data_frag(struct context *c, const struct apus_wire_data_frag *frag)
+static void on_batch(struct context *c, const struct apus_wire_batch *batch)
 {
-	struct apus_dp_reader_state *s;
+	const struct apus_wire_data *head = &batch->head;
 
-	for (s = first_for(c, frag->writer, frag->reader); s;
-	     s = next_for(s->chain_next, &c->writer, frag->reader))
-		apus_dp_reader_frag(s, frag, &c->origin, c->now);
+	apus_counter_add(&c->worker->counters.rx_submessages, batch->count - 1);
+	for (struct apus_dp_reader_state *s = first_for(c, head->writer, head->reader); s;
+	     s = next_for(s->chain_next, &c->writer, head->reader))
+		apus_dp_reader_batch(s, batch, &c->origin, c->now);
+}
+
+/* Also takes the datagrams of the burst that continue this fragment. */
+static void on_data_frag(struct context *c, const struct apus_wire_message *message,
+			 const struct apus_wire_submessage *m)
+{
+	const struct apus_wire_data_frag *frag = &m->data_frag;
+	struct apus_dp_reader_state *s = first_for(c, frag->writer, frag->reader);
+	const uint8_t *payloads[APUS_DP_RX_BURST];
+	uint32_t count = 1;
+
+	payloads[0] = frag->payload;
+	for (; s && count <= c->rest_count; count++) {
+		const struct apus_dp_rx *rx = &c->rest[count - 1];
+
+		if (rx->truncated || !apus_dp_addr_equal(&rx->from, c->origin.from) ||
+		    !apus_wire_frag_is_continued(message, m, count, rx->bytes, rx->length))
+			break;
+		payloads[count] = rx->bytes + (frag->payload - message->bytes);
+		c->origin.datagram_bytes += rx->length;
+		if (c->origin.received.ns)
+			c->origin.received.ns = rx->received_ns;
+	}
+	c->run_count = count - 1;
+	apus_counter_add(&c->worker->counters.rx_submessages, c->run_count);
+	for (; s; s = next_for(s->chain_next, &c->writer, frag->reader))
+		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);
 }
 
 static void on_heartbeat_frag(struct context *c, const struct apus_wire_heartbeat_frag *hb)
@@ -244,8 +276,7 @@ static APUS_NOINLINE bool is_merged(const struct context *c,
 	const struct apus_dp_rx rx = {
 		.bytes = message->bytes, .length = message->length, .from = *c->origin.from};
 
-	return c->worker->merger && rx.bytes == c->worker->expected.datagram &&
-	       m->offset == APUS_WIRE_HEADER_BYTES &&
+	return c->worker->merger && c->rest && m->offset == APUS_WIRE_HEADER_BYTES &&
 	       apus_dp_merge(c->worker->merger, &rx, &m->copy, c->now);
 }
 
@@ -294,13 +325,15 @@ static inline bool concerns_us(const struct context *c)
 	return !c->is_for_another;
 }
 
-static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_submessage *m)
+static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_message *message,
+				   const struct apus_wire_submessage *m)
 {
 	switch (m->id) {
 	case APUS_WIRE_HEARTBEAT: on_heartbeat(c, &m->heartbeat); break;
 	case APUS_WIRE_GAP: on_gap(c, &m->gap); break;
 	case APUS_WIRE_ACKNACK: on_acknack(c, &m->acknack); break;
-	case APUS_WIRE_DATA_FRAG: on_data_frag(c, &m->data_frag); break;
+	case APUS_WIRE_DATA_FRAG: on_data_frag(c, message, m); break;
+	case APUS_WIRE_BATCH: on_batch(c, &m->batch); break;
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
 	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
@@ -336,20 +369,23 @@ static APUS_ALWAYS_INLINE void on_submessage(struct context *c, struct apus_wire
 	if (m->id == APUS_WIRE_DATA)
 		on_data(c, &m->data);
 	else if (m->id != APUS_WIRE_COPY)
-		on_other(c, m);
+		on_other(c, message, m);
 	else if (is_merged(c, message, m))
 		message->offset = message->length;
 }
 
-static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx, bool is_last,
-		      struct apus_mono now)
+/* Returns how many datagrams of `rest` it has taken too. */
+static uint32_t interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx,
+			  const struct apus_dp_rx *rest, uint32_t rest_count, struct apus_mono now)
 {
 	struct apus_wire_message m;
 	struct apus_wire_submessage sub;
 	struct context c = {.worker = worker,
 			    .receiver = &m.receiver,
 			    .origin = {.from = &rx->from, .datagram_bytes = rx->length},
-			    .now = now};
+			    .now = now,
+			    .rest = rest,
+			    .rest_count = worker->config.unseal ? 0 : rest_count};
 	enum apus_wire_verdict v;
 
 	v = apus_wire_open(&m, rx->bytes, rx->length);
@@ -359,23 +395,24 @@ static void interpret(struct apus_dp_worker *worker, const struct apus_dp_rx *rx
 		apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_not_rtps
 						     : &worker->counters.rx_malformed,
 				 1);
-		return;
+		return 0;
 	}
 	if (apus_prefix_equal(&m.receiver.source, &worker->config.prefix) &&
 	    !worker->config.hear_own) {
 		apus_counter_add(&worker->counters.rx_own, 1);
-		return;
+		return 0;
 	}
 	while (m.offset < m.length) {
 		v = apus_wire_next_inline(&m, &sub);
 		if (v == APUS_WIRE_ACCEPT)
-			on_submessage(&c, &m, &sub, is_last);
+			on_submessage(&c, &m, &sub, rest && rest_count == 0);
 		else
 			apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_skipped
 							     : &worker->counters.rx_malformed,
 					 1);
 	}
 	report_evidence(&c, false);
+	return c.run_count;
 }
 
 void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
@@ -385,62 +422,7 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 
 	if (from)
 		rx.from = *from;
-	interpret(worker, &rx, false, now);
-}
-
-/* After a wrong guess 1, 3, 7 … datagrams pass without one. */
-#define WRONG_MAX 6
-
-/* Tells the queue where the payload of the next datagram should go, if that can be guessed. */
-static void expect(struct apus_dp_worker *w)
-{
-	struct apus_dp_expected *e = &w->expected;
-	struct apus_dp_rx_place *place = &w->config.queue->place;
-
-	place->base = NULL;
-	place->buffer = NULL;
-	if (APUS_UNLIKELY(e->next.reader && e->pausing == 0))
-		apus_dp_reader_place(&e->next, place);
-}
-
-/* Is what was placed all payload, as far as its own bytes tell? It is handled first: after anything else the memory
- * there may be used for something else. */
-static bool stays_placed(const struct apus_dp_rx_place *place, const struct apus_dp_rx *first)
-{
-	return first->bytes == place->buffer && !first->truncated &&
-	       apus_wire_is_frag_payload(first->bytes, first->length, place->head_bytes,
-					 place->placed_bytes);
-}
-
-static void judge_guess(struct apus_dp_expected *e, bool right)
-{
-	if (right) {
-		e->wrong = 0;
-		return;
-	}
-	e->wrong += e->wrong < WRONG_MAX;
-	e->pausing = (UINT32_C(1) << e->wrong) - 1;
-}
-
-/* Handles the one whose payload was placed. */
-static void interpret_placed(struct apus_dp_worker *w, const struct apus_dp_rx *rx,
-			     const struct apus_dp_guess *guess, struct apus_mono now)
-{
-	struct apus_dp_expected *e = &w->expected;
-	struct apus_dp_rx_place *place = &w->config.queue->place;
-
-	e->right = false;
-	if (stays_placed(place, rx)) {
-		e->placed = place->base;
-		e->payload = rx->bytes + place->head_bytes;
-		e->current = *guess;
-	} else {
-		apus_dp_queue_unplace(w->config.queue);
-	}
-	if (!rx->truncated)
-		interpret(w, rx, false, now);
-	e->placed = NULL;
-	judge_guess(e, e->right);
+	interpret(worker, &rx, NULL, 0, now);
 }
 
 /* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
@@ -461,13 +443,9 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 			    struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
-	struct apus_dp_expected *e = &w->expected;
-	struct apus_dp_guess guess = e->next;
 	const uint64_t before = apus_counter_get(&w->counters.rx_submessages);
 	uint32_t largest = RX_BURST_BYTES / APUS_DP_RX_BURST;
 
-	e->next.reader = NULL;
-	e->pausing -= e->pausing > 0;
 	for (int i = 0; i < n; i++) {
 		const struct apus_dp_rx *one = &rx[i];
 
@@ -478,13 +456,9 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 		if (APUS_UNLIKELY(w->config.unseal) &&
 		    !(one = w->config.unseal(w->config.unseal_user, one)))
 			continue;
-		e->datagram = one->bytes;
-		if (i == 0 && q->place.buffer)
-			interpret_placed(w, one, &guess, now);
-		else if (!one->truncated)
-			interpret(w, one, i == n - 1, now);
+		if (!one->truncated)
+			i += (int)interpret(w, one, &rx[i + 1], (uint32_t)(n - 1 - i), now);
 	}
-	e->datagram = NULL;
 	apus_dp_queue_release(q, rx, n);
 	w->rx_burst =
 		next_burst(w, n, largest, apus_counter_get(&w->counters.rx_submessages) - before);
@@ -498,7 +472,6 @@ static int receive(struct apus_dp_worker *worker, uint32_t extra_polls, struct a
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;
 
-	expect(worker);
 	q->now = now;
 	q->looks_again = q->is_memory ? extra_polls : 0; /* such a queue repeats for less */
 	n = apus_dp_queue_rx(q, most, rx);

@@ -201,6 +201,8 @@ apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
 					      .reader = s->eid,
 					      .form = s->form,
 					      .inline_qos = s->inline_qos,
+					      .takes_batches =
+						      s->peer.features & APUS_WIRE_FEATURE_BATCHES,
 					      .states = &s->idx,
 					      .state_count = s->filter_info};
 }

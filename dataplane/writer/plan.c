@@ -199,6 +199,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->mixed_forms |= d->target.form ^ s->form;
 	d->target.form &= s->form;
 	d->target.inline_qos |= s->inline_qos;
+	d->target.takes_batches &= apus_dp_writer_target_of(s).takes_batches;
 	d->target.state_count |= s->filter_info; /* counted by group_by_destination() */
 	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
 		d->target.dest = NULL;

@@ -245,6 +245,7 @@ struct apus_dp_writer_target {
 	struct apus_eid reader; /* 0: several */
 	uint16_t form;          /* enum apus_wire_form */
 	bool inline_qos;        /* each sample has its key hash and the writer's QoS */
+	bool takes_batches;     /* all receivers have announced that */
 };
 
 enum apus_dp_route_kind {

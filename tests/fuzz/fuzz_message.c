@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/rtps/message.h"
+#include "wire/rtps/batch.h"
 
 static const struct apus_prefix own = {{1}};
 
@@ -256,6 +256,25 @@ static void check_inline(const struct apus_wire_message *m, const struct apus_wi
 	require(!q->list || at + 4 == q->list_bytes); /* the sentinel is last */
 }
 
+/* Each record must stand for a valid DATA and GAP. */
+static void check_batch(const struct apus_wire_message *m, const struct apus_wire_batch *batch)
+{
+	struct apus_wire_record r = apus_wire_batch_begin(batch, m->receiver.timestamp);
+	uint32_t count = 0;
+
+	check_inline(m, &batch->head.qos, true);
+	for (apus_seq before = r.seq; apus_wire_batch_next(&r); before = r.seq, count++) {
+		require(r.seq > before && apus_wire_time_holds(r.timestamp));
+		require_inside(m, r.payload, r.payload_bytes);
+		again(m, &(struct apus_wire_submessage){APUS_WIRE_DATA,
+							.data = apus_wire_batch_data(batch, r)});
+		if (r.skip)
+			again(m, &(struct apus_wire_submessage){
+					 APUS_WIRE_GAP, .gap = apus_wire_batch_gap(batch, r)});
+	}
+	require(count == batch->count);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
@@ -283,6 +302,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
 		if (s.id == APUS_WIRE_DATA) {
 			require_inside(&m, s.data.payload, s.data.payload_bytes);
 			check_inline(&m, &s.data.qos, s.flags & 1);
+		} else if (s.id == APUS_WIRE_BATCH) {
+			check_batch(&m, &s.batch);
 		} else if (s.id == APUS_WIRE_DATA_FRAG) {
 			require_inside(&m, s.data_frag.payload, s.data_frag.payload_bytes);
 			check_inline(&m, &s.data_frag.qos, s.flags & 1);

@@ -35,7 +35,7 @@ foreach name : [
   sim_wraps += '-Wl,--wrap=' + name
 endforeach
 # The users of udp/calls.h make their system calls inline. These copies replace them in the archive.
-sim_socket_users = files('../../dataplane/io/udp/gro.c', '../../dataplane/io/udp/send.c',
+sim_socket_users = files('../../dataplane/io/udp/send.c',
   '../../dataplane/io/udp/socket.c')
 sim = executable('sim', 'security/cipher.c', 'packets.c', 'security/unseal.c', 'world_virtual.c', sim_socket_users,
   'vendor.c', 'kernel/files.c', 'kernel/nat.c', 'kernel/network.c', 'kernel/queue.c', 'kernel/tcp.c',

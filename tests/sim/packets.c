@@ -25,7 +25,8 @@ enum {
 	HEARTBEAT_FRAG,
 	DATA = 21,
 	DATA_FRAG,
-	SEC_PREFIX = 0x31
+	SEC_PREFIX = 0x31,
+	BATCH = 0xa0
 };
 
 struct submessage {
@@ -64,7 +65,7 @@ static bool next_submessage(const struct packet *packet, struct submessage *s)
 
 static bool has_data(const struct submessage *s)
 {
-	return s->id == DATA || s->id == DATA_FRAG;
+	return s->id == DATA || s->id == DATA_FRAG || s->id == BATCH;
 }
 
 static bool is_request(const struct submessage *s)
@@ -81,17 +82,46 @@ static const uint8_t *writer_id(const struct submessage *s)
 		       : NULL;
 }
 
-static int64_t payload_bytes(const struct submessage *s)
+static size_t payload_offset(const struct submessage *s)
 {
 	size_t at = 4 + (size_t)field(s, 2, 2);
-
-	if (s->id == DATA && !(s->flags & 4)) /* only a key */
-		return 0;
 
 	for (bool has_more = s->flags & 2; has_more && at < s->length;
 	     at += 4 + (size_t)field(s, at + 2, 2))
 		has_more = field(s, at, 2) != 1; /* PID_SENTINEL ends the inline QoS */
-	return (int64_t)s->length - (int64_t)at;
+	return at;
+}
+
+/* Returns the bytes of the samples in a BATCH. Prints the DATAs and GAPs that it stands for, if asked. */
+static int64_t read_batch(const struct submessage *s, bool prints)
+{
+	int64_t seq = seq_at(s, 12), sum = 0;
+	size_t at = payload_offset(s) + 4;
+
+	for (; at < s->length; seq++) {
+		const int64_t word = field(s, at, 2), bytes = word % 1024 * 4;
+		const bool is_long_skip = word >> 12 == 15,
+			   is_long_step = field(s, at + 2, 2) == 65535;
+		const int64_t skipped = is_long_skip ? field(s, at + 4, 4) : word >> 12;
+
+		if (prints && (word >> 10 & 3))
+			printf("+GAP%jd-%jd", seq, seq + skipped - 1);
+		seq += skipped;
+		if (prints)
+			printf("%cD%jd", sum ? '+' : ' ', seq);
+		sum += bytes;
+		at += (size_t)bytes + 4 * ((size_t)1 + is_long_skip + is_long_step);
+	}
+	check(CONTENT, at == s->length, NULL, "a sample exceeds its BATCH");
+	return sum;
+}
+
+static int64_t payload_bytes(const struct submessage *s)
+{
+	if (s->id == DATA && !(s->flags & 4)) /* only a key */
+		return 0;
+	return s->id == BATCH ? read_batch(s, false)
+			      : (int64_t)s->length - (int64_t)payload_offset(s);
 }
 
 static const struct item *find_topic(const uint8_t *prefix, const uint8_t *id)
@@ -180,6 +210,7 @@ static void print_submessage(const struct submessage *s)
 	case INFO_DST: break;
 	case SEC_PREFIX: printf(" KEYS"); break;
 	case DATA: printf(" D%jd", seq_at(s, 12)); break;
+	case BATCH: read_batch(s, true); break;
 	case DATA_FRAG: printf(" D%jd.%jd", seq_at(s, 12), field(s, 20, 4)); break;
 	case HEARTBEAT:
 		printf(" HB%jd-%jd%s", seq_at(s, 8), seq_at(s, 16), s->flags & 2 ? "" : "?");

@@ -24,7 +24,6 @@
 #define FLAG_MULTICAST  0x02u
 
 #define PID_SENTINEL           0x0001u
-#define PID_FILTER_INFO        0x0055u
 #define PID_COHERENT_SET       0x0056u
 #define PID_GROUP_COHERENT_SET 0x0063u
 #define PID_GROUP_SEQ_NUM      0x0064u
@@ -293,7 +292,7 @@ static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inl
 	if (APUS_UNLIKELY(q->qos_list_bytes))
 		p = put_bytes(p, q->qos_list, q->qos_list_bytes);
 	if (q->filter_info_bytes)
-		p = put_bytes(put_parameter(p, PID_FILTER_INFO, q->filter_info_bytes),
+		p = put_bytes(put_parameter(p, APUS_WIRE_PID_FILTER_INFO, q->filter_info_bytes),
 			      q->filter_info, q->filter_info_bytes);
 	if (APUS_UNLIKELY(apus_wire_has_marks(q)))
 		p = put_marks(p, q);
@@ -304,6 +303,11 @@ static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inl
 		p = put_u32(put_parameter(p, PID_STATUS_INFO, 4),
 			    __builtin_bswap32(q->status_info));
 	put_parameter(p, PID_SENTINEL, 0);
+}
+
+void apus_wire_inline_store(uint8_t *out, const struct apus_wire_inline_out *q)
+{
+	put_inline(out, q);
 }
 
 /* What of a payload goes into the buffer, and what the caller gathers. */

@@ -48,11 +48,14 @@ enum apus_wire_id {
 	APUS_WIRE_REPORT = 0x92, /**< Apus only: stands in the place of a ROOM */
 	APUS_WIRE_PROBE = 0x93,  /**< Apus only */
 	APUS_WIRE_COPY = 0x94,   /**< Apus only: the first submessage, if any */
+	APUS_WIRE_BATCH = 0xa0,  /**< Apus only; see batch.h */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
 #define APUS_WIRE_SUBHEADER_BYTES 4
 #define APUS_WIRE_HEARTBEAT_BYTES 32 /* with that header */
+#define APUS_WIRE_DATA_BYTES      24 /* up to the inline QoS */
+#define APUS_WIRE_FRAG_BYTES      36
 #define APUS_WIRE_TALLY_BYTES     68
 #define APUS_WIRE_PING_BYTES      44
 #define APUS_WIRE_PROBE_BYTES     20
@@ -60,6 +63,9 @@ enum apus_wire_id {
 #define APUS_WIRE_REPORT_BYTES    36 /* without its ranges */
 #define APUS_WIRE_RANGE_BYTES     16
 #define APUS_WIRE_RANGES_MAX      64
+/** Where a DATA_FRAG has the number of its first fragment. */
+#define APUS_WIRE_FRAG_FIRST_AT   24
+#define APUS_WIRE_PID_FILTER_INFO 0x0055u
 /** What a DATA or DATA_FRAG counts beside its payload, in the byte counts of PING and REPORT. */
 #define APUS_WIRE_OVERHEAD_BYTES 40
 /** Highest sequence number accepted: sums with a set's 256 bits never overflow (our limit). */
@@ -185,6 +191,12 @@ struct apus_wire_data {
 	uint32_t payload_bytes;
 	bool key_only; /**< flag K: the payload is the serialised key */
 	struct apus_wire_inline_qos qos;
+};
+
+/** BATCH: the payload of `head` holds `count` samples, at least one. batch.h iterates over them. */
+struct apus_wire_batch {
+	struct apus_wire_data head;
+	uint32_t count;
 };
 
 /** DATA_FRAG (RTPS 2.5 §8.3.8.3): fragments first … first + count - 1 of one sample. */
@@ -330,6 +342,7 @@ struct apus_wire_submessage {
 	uint32_t bytes;  /**< behind the submessage header */
 	union {
 		struct apus_wire_data data;
+		struct apus_wire_batch batch;
 		struct apus_wire_data_frag data_frag;
 		struct apus_wire_heartbeat heartbeat;
 		struct apus_wire_heartbeat_frag heartbeat_frag;
@@ -373,12 +386,13 @@ enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m,
 				      struct apus_wire_submessage *out);
 
 /**
- * Is all from head_bytes to head_bytes + payload_bytes of a datagram of `bytes` bytes payload of one DATA_FRAG without
- * inline QoS? Only the first head_bytes are read; if true, apus_wire_next() reads nothing of the rest in question,
- * which may be anything. For receivers that scatter.
+ * True if `next` is the `steps`-th datagram behind `m` in a run of fragments: it has the same length and
+ * headers, but for the fragment number, and its fragments lie within the sample. `s` is the DATA_FRAG
+ * that was parsed last. The payload of `next` then has the same offset and length.
  */
-bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t head_bytes,
-			       uint32_t payload_bytes);
+bool apus_wire_frag_is_continued(const struct apus_wire_message *m,
+				 const struct apus_wire_submessage *s, uint32_t steps,
+				 const uint8_t *next, uint32_t next_bytes);
 
 /** Whether count a is newer than b (Count_t wraps: RTPS 2.5 §8.4.15.7). */
 static inline bool apus_wire_count_newer(uint32_t a, uint32_t b)
@@ -522,6 +536,9 @@ int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *pin
 int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *probe);
 /** Writes a whole COPY submessage. */
 void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy);
+
+/** Writes the apus_wire_inline_bytes() of a list, which are not 0. */
+void apus_wire_inline_store(uint8_t *out, const struct apus_wire_inline_out *q);
 
 /** True if inline QoS speaks of a coherent set or a related sample. */
 static inline bool apus_wire_has_marks(const struct apus_wire_inline_out *q)

@@ -4,6 +4,7 @@
  * ends in the validity rules of RTPS 2.5 §8.3.8; the iterator around them knows only headers and
  * lengths. Bytes behind the fields we know are passed over: later minor versions append there.
  */
+#include "wire/rtps/batch.h"
 #include "wire/rtps/next.h"
 
 #define FLAG_FRAG_Q     0x02u
@@ -281,6 +282,19 @@ static enum apus_wire_verdict parse_data_frag(const struct apus_wire_message *m,
 	f->key_only = (flags & FLAG_FRAG_K) != 0;
 	f->payload = r->at;
 	return flags & FLAG_FRAG_N ? APUS_WIRE_SKIP : verdict;
+}
+
+static enum apus_wire_verdict parse_batch(const struct apus_wire_message *m, const uint8_t *body,
+					  struct apus_wire_submessage *s)
+{
+	enum apus_wire_verdict verdict;
+
+	if (m->receiver.vendor != APUS_WIRE_VENDOR || !(s->flags & APUS_WIRE_FLAG_LITTLE))
+		return APUS_WIRE_SKIP;
+	verdict = apus_wire_parse_data(m, s->flags, body, s->bytes, &s->batch.head);
+	if (verdict == APUS_WIRE_ACCEPT && !apus_wire_batch_check(&s->batch, m->receiver.timestamp))
+		return APUS_WIRE_MALFORMED;
+	return verdict;
 }
 
 /* --- Protocol of the reliable endpoints ----------------------------------------------------------- */
@@ -586,6 +600,7 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 
 	switch (s->id) {
 	case APUS_WIRE_PAD: return APUS_WIRE_ACCEPT;
+	case APUS_WIRE_BATCH: return parse_batch(m, body, s);
 	case APUS_WIRE_DATA_FRAG: return parse_data_frag(m, s->flags, r, &s->data_frag);
 	case APUS_WIRE_HEARTBEAT:
 		return malformed_unless(parse_heartbeat(s->flags, r, &s->heartbeat));
@@ -621,32 +636,18 @@ enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_w
 	return apus_wire_next_inline(m, out);
 }
 
-bool apus_wire_is_frag_payload(const uint8_t *datagram, uint32_t bytes, uint32_t head_bytes,
-			       uint32_t payload_bytes)
+bool apus_wire_frag_is_continued(const struct apus_wire_message *m,
+				 const struct apus_wire_submessage *s, uint32_t steps,
+				 const uint8_t *next, uint32_t next_bytes)
 {
-	const uint32_t fixed = APUS_WIRE_SUBHEADER_BYTES + 4; /* extra flags, to inline QoS */
+	const struct apus_wire_data_frag *f = &s->data_frag;
+	const uint64_t first = f->first + (uint64_t)steps * f->count;
+	const size_t at = s->offset + APUS_WIRE_FRAG_FIRST_AT,
+		     head_bytes = (size_t)(f->payload - m->bytes);
 
-	if (head_bytes > bytes || payload_bytes > bytes - head_bytes)
-		return false;
-	for (uint32_t at = APUS_WIRE_HEADER_BYTES; at < head_bytes && head_bytes - at >= fixed;) {
-		const uint8_t *sub = datagram + at;
-		uint32_t left = bytes - at - APUS_WIRE_SUBHEADER_BYTES;
-		uint32_t stated = apus_wire_load_u16(sub + 2, sub[1] & APUS_WIRE_FLAG_LITTLE);
-		bool is_frag = sub[0] == APUS_WIRE_DATA_FRAG;
-
-		/* The last one may leave its length out; see next.h. */
-		if (stated == 0 && sub[0] != APUS_WIRE_PAD && sub[0] != APUS_WIRE_INFO_TS)
-			stated = left;
-		if (stated > left)
-			return false;
-		at += APUS_WIRE_SUBHEADER_BYTES + stated;
-		if (is_frag)
-			return !(sub[1] & FLAG_FRAG_Q) &&
-			       sub + fixed +
-					       apus_wire_load_u16(sub + 6,
-								  sub[1] & APUS_WIRE_FLAG_LITTLE) ==
-				       datagram + head_bytes &&
-			       at >= head_bytes + payload_bytes;
-	}
-	return false;
+	return next_bytes == m->length && m->offset == m->length &&
+	       apus_wire_load_u32(next + at, s->flags & APUS_WIRE_FLAG_LITTLE) == first &&
+	       (first - 1 + f->count) * f->fragment_bytes <= f->sample_bytes &&
+	       memcmp(next, m->bytes, at) == 0 &&
+	       memcmp(next + at + 4, m->bytes + at + 4, head_bytes - at - 4) == 0;
 }

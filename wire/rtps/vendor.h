@@ -25,12 +25,14 @@ enum apus_wire_feature {
 	APUS_WIRE_FEATURE_WATCH_LISTS = 1 << 5,
 	/** It receives on the ports that it sends from, and opens them through NAT. */
 	APUS_WIRE_FEATURE_NAT = 1 << 6,
+	/** Its readers of user topics take BATCH submessages. */
+	APUS_WIRE_FEATURE_BATCHES = 1 << 7,
 };
 
 /** The features of this release. */
 #define APUS_WIRE_FEATURES                                                                        \
 	((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS | APUS_WIRE_FEATURE_PROBES | \
-	 APUS_WIRE_FEATURE_WATCH_LISTS)
+	 APUS_WIRE_FEATURE_BATCHES | APUS_WIRE_FEATURE_WATCH_LISTS)
 
 /** An ACKNACK to this vendor-specific writer is a NAT keep-alive. Its count is the sender's own port. */
 #define APUS_WIRE_EID_KEEPALIVE 0x004e4143u

@@ -257,9 +257,14 @@ void apus_ctl_security_attach(struct apus_participant *p)
 					.lane = i,
 					.protect = p->builtin->security_ops->seal,
 					.output = {send_sealed, real, w->out.pack_bytes}};
-		/* Payloads pass through the plug-in, so the device neither reads nor writes slots. */
-		real->attached_max = real->place_min_bytes = 0;
+		/* Payloads pass through the plug-in, so the device does not read slots. */
+		real->attached_max = 0;
 		w->out.pack_bytes -= p->builtin->seal_message_bytes;
+		w->out.seal_bytes = p->builtin->seal_sample_bytes;
+		/* Each receiver's MAC takes 20 bytes, so this leaves room for about 30. */
+		w->out.macs_bytes = p->builtin->security_link->facts.has_receiver_macs
+					    ? w->out.pack_bytes / 2
+					    : 0;
 		w->out.queue = &lower->queue;
 		w->config.unseal = unseal;
 		w->config.unseal_user = lower;

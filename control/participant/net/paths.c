@@ -399,7 +399,6 @@ static void attach(const struct apus_participant *p, uint32_t idx, struct lane *
 	l->merger.deliver = apus_dp_worker_datagram;
 	l->merger.hold_ns = p->config.path_skew_ns;
 	w->merger = &l->merger;
-	w->config.queue->place_min_bytes = 0; /* a held datagram must be in one piece */
 }
 
 int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes)

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
-  'gro.c',
   'groups.c',
   'lanes.c',
   'open.c',

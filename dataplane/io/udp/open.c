@@ -55,9 +55,6 @@ static const char *config_fault(const struct apus_dp_queue_config *c)
 		return "the group poll interval must be at least 1";
 	if (c->sqpoll_core >= 0 && c->kind != APUS_DP_QUEUE_URING)
 		return "a kernel thread that polls needs io_uring";
-	if (c->gro &&
-	    (c->kind != APUS_DP_QUEUE_SOCKET || c->rx_buffer_bytes < APUS_DP_DATAGRAM_MAX_BYTES))
-		return "UDP_GRO needs plain sockets and receive buffers of 65507 bytes or more";
 	if (c->adopt_fd && c->unicast_fd < 0)
 		return "no socket to adopt";
 	for (uint32_t i = 1; i < c->interface_count; i++)
@@ -82,7 +79,7 @@ static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 	pthread_mutex_init(&u->sockets_lock, &inheriting);
 	u->family = family_of(config);
 	u->q.mtu_bytes = APUS_DP_DATAGRAM_MAX_BYTES;
-	u->q.place_min_bytes = APUS_DP_UDP_PLACE_MIN_BYTES;
+	u->rest_fd = -1;
 	u->segment_max_bytes = config->segment ? APUS_DP_SEGMENT_RUN_BYTES / 2 : 0;
 	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		u->socket[i].fd = -1;
@@ -108,9 +105,7 @@ static int attach_kind(struct apus_dp_udp *u, struct reason why)
 		memcpy(u->q.fallback_reason, refusal, sizeof(refusal));
 	}
 	rc = apus_dp_socket_attach(u);
-	if (rc == APUS_ENOTSUP)
-		say(why, "the kernel has no UDP_GRO");
-	else if (rc < 0)
+	if (rc < 0)
 		say(why, "no memory for %u receive buffers", u->config.rx_buffer_count);
 	return rc;
 }

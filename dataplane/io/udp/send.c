@@ -120,6 +120,18 @@ void apus_dp_udp_set_control(const struct apus_dp_udp *u, const struct apus_dp_t
 		message->msg_control = NULL;
 }
 
+/* Joins parts that touch, because the kernel copies one long part faster than many short ones. */
+static void add_part(struct msghdr *message, struct iovec part)
+{
+	struct iovec *end = message->msg_iov + message->msg_iovlen;
+
+	if (message->msg_iovlen &&
+	    (uintptr_t)end[-1].iov_base + end[-1].iov_len == (uintptr_t)part.iov_base)
+		end[-1].iov_len += part.iov_len;
+	else
+		message->msg_iov[message->msg_iovlen++] = part;
+}
+
 /* Appends one header for `count` datagrams from tx[first] on. */
 static void add_header(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int first, int count)
 {
@@ -134,11 +146,11 @@ static void add_header(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int f
 	message->msg_namelen = apus_dp_udp_sockaddr(&tx[first].to, 0, &b->to[h]);
 	message->msg_control = b->control[h].bytes;
 	message->msg_iov = &b->iov[b->iov_count];
-	for (int i = first; i < first + count; i++) {
-		memcpy(&b->iov[b->iov_count], tx[i].iov, tx[i].iov_count * sizeof(struct iovec));
-		b->iov_count += tx[i].iov_count;
-	}
-	message->msg_iovlen = (size_t)(&b->iov[b->iov_count] - message->msg_iov);
+	message->msg_iovlen = 0;
+	for (int i = first; i < first + count; i++)
+		for (unsigned k = 0; k < tx[i].iov_count; k++)
+			add_part(message, tx[i].iov[k]);
+	b->iov_count += (int)message->msg_iovlen;
 	apus_dp_udp_set_control(u, &tx[first], count > 1 ? piece_bytes : 0, message);
 }
 

@@ -6,15 +6,27 @@
  * socket is looked at each time, a group's socket only while it is busy or every few calls, and
  * each socket is offered about as many headers as it needed last time: a header offered in vain
  * costs a second look inside the kernel, which a ping-pong of single datagrams would pay each time.
+ *
+ * With UDP_GRO a message is a run of equal datagrams, which share its buffer. The datagrams that the
+ * caller has no room for wait in `rest`, and no socket is read until they are delivered. A run's datagram
+ * size comes as control data, which makes each call a tenth of a microsecond slower. So a socket gets the
+ * option when the first run arrives. It keeps the option, or the kernel would not describe queued runs.
  */
 #include "dataplane/io/udp/calls.h"
 #include "dataplane/io/udp/udp.h"
 
 #include <errno.h>
+#include <netinet/udp.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <unistd.h>
+
+/* Two datagrams of one size, at least this, are taken for a part of a run. */
+#define RUN_DATAGRAM_MIN_BYTES 512
+/* Runs fill the few buffers on top of the stack. */
+#define RUN_BUFFERS 8
 
 int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
 			  struct apus_dp_udp_pool *pool_out)
@@ -25,7 +37,8 @@ int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
 	pool.stride_bytes = ((size_t)config->rx_buffer_bytes + 63) & ~(size_t)63;
 	pool.free_idx = calloc(count, sizeof(pool.free_idx[0]));
 	pool.memory = apus_dp_udp_map(count * pool.stride_bytes);
-	if (!pool.free_idx || !pool.memory) {
+	pool.sharers = calloc(count, sizeof(pool.sharers[0]));
+	if (!pool.free_idx || !pool.sharers || !pool.memory) {
 		apus_dp_udp_pool_fini(&pool);
 		return APUS_ENOMEM;
 	}
@@ -33,7 +46,8 @@ int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
 		pool.free_idx[i] = count - 1 - i;
 		/* A first touch costs microseconds; most datagrams fit a page. */
 		if (!config->lazy_memory)
-			pool.memory[i * pool.stride_bytes] = 0;
+			memset(pool.memory + i * pool.stride_bytes, 0,
+			       config->gro && i < RUN_BUFFERS ? pool.stride_bytes : 1);
 	}
 	*pool_out = pool;
 	return 0;
@@ -52,7 +66,7 @@ void apus_dp_udp_pool_release(struct apus_dp_udp_pool *pool, uint32_t token)
 {
 	uint32_t idx = token & ~APUS_DP_UDP_POOL_TOKEN;
 
-	if (pool->sharers && pool->sharers[idx] > 0) {
+	if (pool->sharers[idx] > 0) {
 		pool->sharers[idx]--;
 		return;
 	}
@@ -78,40 +92,118 @@ void apus_dp_udp_headers_init(struct apus_dp_udp *u)
 
 /* Points the first `n` headers at the buffers on top of the stack, and restores the lengths that the
  * kernel overwrites. */
-static void offer(struct apus_dp_udp *u, int n)
+static void offer(struct apus_dp_udp *u, int n, bool has_control)
 {
 	for (int i = 0; i < n; i++) {
 		struct msghdr *message = &u->rx_header[i].msg_hdr;
 
+		u->rest.buffer_idx[i] = nth_free(&u->pool, i);
 		u->rx_iov[i].iov_base =
-			u->pool.memory + nth_free(&u->pool, i) * u->pool.stride_bytes;
+			u->pool.memory + u->rest.buffer_idx[i] * u->pool.stride_bytes;
 		message->msg_namelen = sizeof(u->rx_from[i]);
-		if (u->q.has_timestamps)
-			message->msg_controllen = sizeof(u->rx_control[i]);
+		message->msg_controllen = has_control ? sizeof(u->rx_control[i]) : 0;
 	}
 }
 
-static void deliver(struct apus_dp_udp *u, uint32_t socket_idx, int n, struct apus_dp_rx *out)
+/* Fills up to `n` headers by the cheapest call that can. Returns as recvmmsg does. */
+static int fetch(struct apus_dp_udp *u, int fd, int n)
 {
-	uint64_t bytes = 0, truncated = 0;
+	struct msghdr *first = &u->rx_header[0].msg_hdr;
+	const int flags = MSG_DONTWAIT | MSG_TRUNC; /* lengths are those before truncation */
+	ssize_t bytes;
 
-	for (int i = 0; i < n; i++) {
-		out[i].bytes = u->rx_iov[i].iov_base;
-		out[i].length = u->rx_header[i].msg_len;
-		out[i].token = nth_free(&u->pool, i) | APUS_DP_UDP_POOL_TOKEN;
-		out[i].socket_idx = (uint8_t)socket_idx;
-		out[i].truncated = (u->rx_header[i].msg_hdr.msg_flags & MSG_TRUNC) != 0;
-		apus_dp_udp_addr_of(&u->rx_from[i], &out[i].from);
-		if (u->q.has_timestamps)
-			out[i].received_ns = apus_dp_udp_timestamp(&u->rx_header[i].msg_hdr);
-		bytes += out[i].length;
-		truncated += out[i].truncated;
-	}
-	u->pool.free_count -= (uint32_t)n;
+	apus_counter_add(&u->q.counters.syscalls, 1);
+	if (n > 1)
+		return apus_dp_sys_recvmmsg(fd, u->rx_header, (unsigned)n, flags);
+	bytes = first->msg_controllen
+			? apus_dp_sys_recvmsg(fd, first, flags)
+			: apus_dp_sys_recvfrom(fd, u->rx_iov[0].iov_base, u->rx_iov[0].iov_len,
+					       flags, first->msg_name, &first->msg_namelen);
+	u->rx_header[0].msg_len = (unsigned)bytes;
+	return bytes < 0 ? -1 : 1;
+}
+
+/* The length of all datagrams of a message but the last. */
+static uint32_t datagram_bytes(struct mmsghdr *header)
+{
+	struct msghdr *message = &header->msg_hdr;
+	int bytes = 0;
+
+	for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c; c = CMSG_NXTHDR(message, c))
+		if (c->cmsg_level == SOL_UDP && c->cmsg_type == UDP_GRO)
+			memcpy(&bytes, CMSG_DATA(c), sizeof(bytes));
+	return bytes > 0 ? (uint32_t)bytes : header->msg_len;
+}
+
+/* Delivers from 1 to `max` datagrams of the next message. */
+static int split(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
+{
+	struct apus_dp_udp_rest *rest = &u->rest;
+	struct mmsghdr *header = &u->rx_header[rest->next];
+	const uint32_t idx = rest->buffer_idx[rest->next], size = datagram_bytes(header);
+	const uint8_t *buffer = u->rx_iov[rest->next].iov_base;
+	const bool truncated = header->msg_len > u->config.rx_buffer_bytes;
+	const uint32_t end = truncated ? u->config.rx_buffer_bytes : header->msg_len;
+	uint32_t at = rest->offset_bytes;
+	int n = 0;
+
+	out->token = idx | APUS_DP_UDP_POOL_TOKEN;
+	out->socket_idx = (uint8_t)rest->socket_idx;
+	out->truncated = false;
+	out->received_ns = u->q.has_timestamps ? apus_dp_udp_timestamp(&header->msg_hdr) : 0;
+	apus_dp_udp_addr_of(&u->rx_from[rest->next], &out->from);
+	do {
+		if (n > 0)
+			out[n] = out[0];
+		out[n].bytes = buffer + at;
+		out[n].length = end - at < size ? end - at : size;
+		at += out[n++].length;
+	} while (at < end && n < max);
 	apus_counter_add(&u->q.counters.rx, (uint64_t)n);
-	apus_counter_add(&u->q.counters.rx_bytes, bytes);
-	if (truncated)
-		apus_counter_add(&u->q.counters.rx_truncated, truncated);
+	apus_counter_add(&u->q.counters.rx_bytes, at - rest->offset_bytes);
+	if (APUS_UNLIKELY(truncated) && at == end) {
+		out[n - 1].truncated = true;
+		apus_counter_add(&u->q.counters.rx_truncated, 1);
+	}
+	/* The undelivered part holds the buffer, and passes that share to the last datagram. */
+	u->pool.sharers[idx] += (uint32_t)n - (at == end);
+	rest->offset_bytes = at < end ? at : 0;
+	rest->next += at == end;
+	return n;
+}
+
+static bool has_rest(const struct apus_dp_udp *u)
+{
+	return u->rest.next < u->rest.count;
+}
+
+/* Sets `run_count`, which falls slowly: a single datagram between runs is often followed by a run. */
+static int deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
+{
+	struct apus_dp_udp_socket *s = &u->socket[u->rest.socket_idx];
+	int n = 0;
+
+	while (n < max && has_rest(u)) {
+		const int count = split(u, max - n, out + n);
+
+		if (s->run_count)
+			s->run_count = count < (int)s->run_count ? s->run_count - 1 : (uint32_t)count;
+		n += count;
+	}
+	if (APUS_UNLIKELY(has_rest(u) || u->rest.is_shown))
+		apus_dp_udp_show_rest(u);
+	return n;
+}
+
+/* A kernel without UDP_GRO refuses, and goes on delivering single datagrams. */
+static void expect_runs(struct apus_dp_udp *u, struct apus_dp_udp_socket *s)
+{
+	const uint32_t bytes = u->rx_header[0].msg_len;
+
+	if (bytes < RUN_DATAGRAM_MIN_BYTES || bytes != u->rx_header[1].msg_len)
+		return;
+	(void)setsockopt(s->fd, SOL_UDP, UDP_GRO, &(int){1}, sizeof(int));
+	s->run_count = APUS_DP_BURST_MAX / RUN_BUFFERS;
 }
 
 /* Four times what was filled completely, one more than what was not. */
@@ -138,110 +230,31 @@ static void refused(struct apus_dp_udp *u, int error)
 		apus_counter_add(&u->q.counters.rx_errors, 1);
 }
 
-/* Receives one datagram into the buffer on top of the stack, without what headers and recvmmsg cost around
- * it: a tenth of a microsecond and more, which every single sample and every idle look would pay. */
-static int receive_one(struct apus_dp_udp *u, uint32_t socket_idx, struct apus_dp_rx *out)
-{
-	struct apus_dp_udp_socket *s = &u->socket[socket_idx];
-	uint32_t idx = nth_free(&u->pool, 0), room = u->config.rx_buffer_bytes;
-	uint8_t *memory = u->pool.memory + idx * u->pool.stride_bytes;
-	union apus_dp_sockaddr from;
-	socklen_t from_bytes = sizeof(from);
-	ssize_t bytes = apus_dp_sys_recvfrom(s->fd, memory, room, MSG_DONTWAIT | MSG_TRUNC,
-					     &from.any, &from_bytes);
-
-	apus_counter_add(&u->q.counters.syscalls, 1);
-	s->hot = bytes >= 0;
-	s->guess = next_guess(1, bytes >= 0);
-	if (bytes < 0) {
-		refused(u, errno);
-		return 0;
-	}
-	/* With MSG_TRUNC the kernel tells the datagram's own length. */
-	out->truncated = bytes > (ssize_t)room;
-	out->bytes = memory;
-	out->length = out->truncated ? room : (uint32_t)bytes;
-	out->token = idx | APUS_DP_UDP_POOL_TOKEN;
-	out->socket_idx = (uint8_t)socket_idx;
-	apus_dp_udp_addr_of(&from, &out->from);
-	u->pool.free_count--;
-	apus_counter_add(&u->q.counters.rx, 1);
-	apus_counter_add(&u->q.counters.rx_bytes, out->length);
-	if (out->truncated)
-		apus_counter_add(&u->q.counters.rx_truncated, 1);
-	return 1;
-}
-
-/* Receives one datagram, its payload to where it is expected. */
-static int receive_placed(struct apus_dp_udp *u, struct apus_dp_rx *out)
-{
-	struct apus_dp_rx_place *p = &u->q.place;
-	struct apus_dp_udp_socket *s = &u->socket[0];
-	uint32_t idx = nth_free(&u->pool, 0), behind = p->head_bytes + p->room_bytes;
-	uint8_t *memory = u->pool.memory + idx * u->pool.stride_bytes;
-	union apus_dp_sockaddr from;
-	struct iovec iov[3] = {{memory, p->head_bytes},
-			       {p->base, p->room_bytes},
-			       {memory + behind, u->config.rx_buffer_bytes - behind}};
-	struct msghdr message = {
-		.msg_name = &from, .msg_namelen = sizeof(from), .msg_iov = iov, .msg_iovlen = 3};
-	ssize_t bytes = apus_dp_sys_recvmsg(s->fd, &message, MSG_DONTWAIT);
-
-	apus_counter_add(&u->q.counters.syscalls, 1);
-	s->hot = bytes >= 0;
-	if (bytes < 0) {
-		refused(u, errno);
-		return 0;
-	}
-	out->bytes = memory;
-	out->length = (uint32_t)bytes;
-	out->token = idx | APUS_DP_UDP_POOL_TOKEN;
-	out->socket_idx = 0;
-	out->truncated = (message.msg_flags & MSG_TRUNC) != 0;
-	apus_dp_udp_addr_of(&from, &out->from);
-	u->pool.free_count--;
-	apus_counter_add(&u->q.counters.rx, 1);
-	apus_counter_add(&u->q.counters.rx_bytes, out->length);
-	if (out->truncated)
-		apus_counter_add(&u->q.counters.rx_truncated, 1);
-	if (out->length > p->head_bytes) {
-		apus_counter_add(&u->q.counters.rx_placed, 1);
-		p->buffer = memory;
-		p->placed_bytes = out->length - p->head_bytes;
-		if (p->placed_bytes > p->room_bytes)
-			p->placed_bytes = p->room_bytes;
-	}
-	return 1;
-}
-
 int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, struct apus_dp_rx *out)
 {
 	struct apus_dp_udp_socket *s = &u->socket[socket_idx];
-	int offered = max < s->guess ? max : s->guess;
-	int got;
+	int offered = s->run_count > 1 ? max / (int)s->run_count : max, got;
 
-	if (u->pool.sharers && socket_idx == 0 && max > 0 && (u->run.left_count || !starved(u)))
-		return apus_dp_udp_gro_receive(u, max, out);
 	if (max < 1 || starved(u))
 		return 0;
-	if (socket_idx == 0 && u->q.place.base && !u->q.place.buffer && !u->q.has_timestamps &&
-	    u->q.place.head_bytes + u->q.place.room_bytes <= u->config.rx_buffer_bytes)
-		return receive_placed(u, out);
+	offered = offered < 1 ? 1 : offered < s->guess ? offered : s->guess;
 	if ((uint32_t)offered > u->pool.free_count)
 		offered = (int)u->pool.free_count;
-	if (offered == 1 && !u->q.has_timestamps)
-		return receive_one(u, socket_idx, out);
-	offer(u, offered);
-	got = apus_dp_sys_recvmmsg(s->fd, u->rx_header, (unsigned)offered, MSG_DONTWAIT);
+	offer(u, offered, s->run_count || u->q.has_timestamps);
+	got = fetch(u, s->fd, offered);
 	if (got < 0)
 		refused(u, errno);
-	apus_counter_add(&u->q.counters.syscalls, 1);
 	s->hot = got > 0;
 	s->guess = next_guess(offered, got > 0 ? got : 0);
 	if (got < 1)
 		return 0;
-	deliver(u, socket_idx, got, out);
-	return got;
+	if (got > 1 && !s->run_count && u->rest_fd >= 0)
+		expect_runs(u, s);
+	u->pool.free_count -= (uint32_t)got;
+	u->rest.next = 0;
+	u->rest.count = (uint32_t)got;
+	u->rest.socket_idx = socket_idx;
+	return deliver(u, max, out);
 }
 
 /* With several groups, one call to epoll is cheaper than a look at each. Returns false if it is not. */
@@ -296,6 +309,8 @@ static APUS_NOINLINE int receive_with_groups(struct apus_dp_udp *u, int max, str
 
 int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 {
+	if (APUS_UNLIKELY(has_rest(u)))
+		return deliver(u, max, out);
 	return u->socket_count == 1 ? apus_dp_udp_receive(u, 0, max, out)
 				    : receive_with_groups(u, max, out);
 }
@@ -307,7 +322,8 @@ static int socket_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 
 static void socket_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, int n)
 {
-	for (int i = 0; i < n; i++)
+	/* In reverse, so that the stack keeps its order and runs use the same few buffers. */
+	for (int i = n; i-- > 0;)
 		apus_dp_udp_pool_release(&apus_dp_udp_of(q)->pool, rx[i].token);
 }
 
@@ -343,10 +359,10 @@ int apus_dp_socket_attach(struct apus_dp_udp *u)
 {
 	int rc = apus_dp_udp_pool_init(&u->config, &u->pool);
 
-	if (rc == 0 && u->config.gro)
-		rc = apus_dp_udp_gro_init(u);
 	if (rc < 0)
 		return rc;
+	if (u->config.gro && u->config.rx_buffer_bytes >= APUS_DP_DATAGRAM_MAX_BYTES)
+		u->rest_fd = eventfd(1, EFD_CLOEXEC);
 	u->q.ops = &socket_ops;
 	u->q.kind = APUS_DP_QUEUE_SOCKET;
 	return 0;
@@ -360,6 +376,8 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 	apus_dp_udp_close_lanes(u);
 	if (u->epoll_fd >= 0)
 		close(u->epoll_fd);
+	if (u->rest_fd >= 0)
+		close(u->rest_fd);
 	apus_dp_udp_pool_fini(&u->pool);
 	free(u->members.at);
 	free(u);

@@ -279,6 +279,18 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 	set_multicast_out(&u->config, u->socket[0].fd);
 }
 
+void apus_dp_udp_show_rest(struct apus_dp_udp *u)
+{
+	const bool shows = u->epoll_live && u->rest.next < u->rest.count;
+
+	if (u->rest.is_shown == shows)
+		return;
+	if (epoll_ctl(u->epoll_fd, shows ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, u->rest_fd,
+		      &(struct epoll_event){.events = EPOLLIN}) == 0)
+		u->rest.is_shown = shows;
+	apus_counter_add(&u->q.counters.syscalls, 1);
+}
+
 int apus_dp_udp_fd(struct apus_dp_queue *q)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
@@ -288,6 +300,7 @@ int apus_dp_udp_fd(struct apus_dp_queue *q)
 		    errno != EEXIST)
 			return APUS_EIO;
 	u->epoll_live = true;
+	apus_dp_udp_show_rest(u);
 	return u->epoll_fd;
 }
 
@@ -298,7 +311,7 @@ void apus_dp_udp_end_fd(struct apus_dp_queue *q)
 	for (uint32_t i = 0; u->epoll_live && i < u->socket_count; i++)
 		if (u->socket[i].fd >= 0)
 			epoll_ctl(u->epoll_fd, EPOLL_CTL_DEL, u->socket[i].fd, NULL);
-	u->epoll_live = u->run.is_shown = false;
+	u->epoll_live = false;
 }
 
 void *apus_dp_udp_map(size_t bytes)

@@ -8,7 +8,6 @@
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
- *   gro.c     runs of datagrams that the sockets kind receives in one piece
  *   uring.c   the io_uring kind: receives through a ring, falls back on the above for other threads
  *   sqpoll.c  sends of that kind where a thread of the kernel polls
  *
@@ -34,8 +33,8 @@
 #define APUS_DP_SEGMENT_MAX       64
 #define APUS_DP_SEGMENT_RUN_BYTES 65000
 
-/* Smaller fragments come in bursts of many a call, and their copy is no great part of what they cost. */
-#define APUS_DP_UDP_PLACE_MIN_BYTES 16384
+/* Control data of a receive: UDP_GRO and a timestamp. */
+#define APUS_DP_UDP_RX_CONTROL_BYTES (CMSG_SPACE(sizeof(int)) + APUS_DP_TIMESTAMP_BYTES)
 
 /* Control data of a send: an interface, the DSCP and UDP_SEGMENT. */
 #define APUS_DP_UDP_CONTROL_BYTES                                           \
@@ -58,13 +57,14 @@ struct apus_dp_udp_socket {
 	int fd; /* -1: the place is free */
 	uint16_t port;
 	uint8_t group_count;
-	bool is_shared; /* further groups at that port may join it */
-	bool is_full;   /* the kernel has refused it a membership */
-	uint32_t drops; /* the kernel's count when it was last read */
-	uint8_t guess;  /* sockets kind: headers to offer at the next call, by what came last */
-	bool hot;       /* sockets kind: had something at the last look */
-	bool armed;     /* io_uring: a multishot receive is in the kernel */
-	bool leaving;   /* io_uring: left, and waiting for the kernel to end that receive */
+	bool is_shared;     /* further groups at that port may join it */
+	bool is_full;       /* the kernel has refused it a membership */
+	uint32_t drops;     /* the kernel's count when it was last read */
+	uint8_t guess;      /* sockets kind: headers to offer at the next call, by what came last */
+	uint32_t run_count; /* datagrams to expect in a message; 0: it has no UDP_GRO */
+	bool hot;           /* sockets kind: had something at the last look */
+	bool armed;         /* io_uring: a multishot receive is in the kernel */
+	bool leaving;       /* io_uring: left, and waiting for the kernel to end that receive */
 	/* Sockets that hold the group's memberships for which `fd` has no room. */
 	uint8_t holder_count;
 	int holder_fd[APUS_DP_UDP_HOLDER_MAX];
@@ -77,15 +77,17 @@ struct apus_dp_udp_pool {
 	uint32_t count;
 	uint32_t free_count;
 	uint32_t *free_idx; /* a stack: the buffer released last is still in the cache */
-	uint32_t *sharers;  /* with UDP_GRO: unreleased datagrams of each buffer, less one */
+	uint32_t *sharers;  /* unreleased datagrams of each buffer, less one */
 	bool starved;       /* already counted */
 };
 
-/* What is left to deliver of the run received last; see gro.c. */
-struct apus_dp_udp_run {
-	struct apus_dp_rx next;
-	uint32_t left_count, left_bytes;
-	bool is_shown; /* epoll_fd has been made readable for it */
+/* The messages of the latest receive call, from `next` to `count`, that are not yet delivered. */
+struct apus_dp_udp_rest {
+	uint32_t next, count;
+	uint32_t offset_bytes; /* in message `next` */
+	uint32_t socket_idx;
+	bool is_shown; /* rest_fd is in the epoll set */
+	uint32_t buffer_idx[APUS_DP_BURST_MAX];
 };
 
 /* One burst being sent; see send.c. Header h stands for count[h] datagrams from first[h] on. */
@@ -134,10 +136,12 @@ struct apus_dp_udp {
 	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];
 
 	struct apus_dp_udp_pool pool;
-	struct apus_dp_udp_run run;
+	struct apus_dp_udp_rest rest;
+	int rest_fd; /* always readable; -1: the queue does not use UDP_GRO */
 	struct mmsghdr rx_header[APUS_DP_BURST_MAX];
 	struct iovec rx_iov[APUS_DP_BURST_MAX];
-	_Alignas(struct cmsghdr) uint8_t rx_control[APUS_DP_BURST_MAX][APUS_DP_TIMESTAMP_BYTES];
+	_Alignas(struct cmsghdr) uint8_t
+		rx_control[APUS_DP_BURST_MAX][APUS_DP_UDP_RX_CONTROL_BYTES];
 	union apus_dp_sockaddr rx_from[APUS_DP_BURST_MAX];
 
 	struct apus_dp_udp_burst burst;
@@ -215,10 +219,8 @@ void apus_dp_udp_close_lanes(struct apus_dp_udp *u);
 /** Asks for a send buffer of so many bytes; 0: the kernel's default. */
 void apus_dp_udp_set_sndbuf(int fd, uint32_t bytes);
 
-/** Turns UDP_GRO on, once the pool is there. 0, APUS_ENOTSUP or APUS_ENOMEM. */
-int apus_dp_udp_gro_init(struct apus_dp_udp *u);
-/** Delivers up to `max` datagrams of one run. A buffer must be free unless a run is under way. */
-int apus_dp_udp_gro_receive(struct apus_dp_udp *u, int max, struct apus_dp_rx *out);
+/** Keeps epoll_fd readable while received datagrams wait, of which the kernel knows nothing. */
+void apus_dp_udp_show_rest(struct apus_dp_udp *u);
 
 /** Maps an errno (positive) of a socket call to a result code. */
 int apus_dp_udp_result(int error);

@@ -300,8 +300,6 @@ int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 	u->uring = r;
 	u->q.ops = r->polled ? &apus_dp_uring_polled_ops : &apus_dp_uring_ops;
 	u->q.kind = APUS_DP_QUEUE_URING;
-	if (r->polled)
-		u->q.place_min_bytes = 0;
 	return 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The DATA and DATA_FRAG submessages of the changes in a history. */
+/* The DATA, BATCH and DATA_FRAG submessages of the changes in a history. */
 #include "dataplane/writer/send/sender.h"
 
 static void fill_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
@@ -27,6 +27,8 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
+	const bool batches = target->takes_batches && w->worker->config.batches;
+	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {
 		.reader = target->reader,
 		.writer = w->eid,
@@ -45,15 +47,20 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 			d.payload_bytes = 0;
 		d.key_only &= d.payload_bytes != 0;
 	}
-	if (e->evaluated && target->state_count) {
+	/* The results of several filters differ from sample to sample, and each change would end a BATCH. */
+	if (e->evaluated && target->state_count &&
+	    (target->state_count == 1 || !batches || !w->worker->out.count)) {
 		d.qos.filter_info = info;
 		d.qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
 								     target->state_count, info);
 		apus_counter_add(&w->counters.filter_info, d.qos.filter_info_bytes > 0);
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
-	apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d,
-			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes));
+	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
+	if (batches && !ticket && apus_wire_may_batch(&d, e->source))
+		apus_dp_out_batched(&w->worker->out, target->to, target->dest, e->source, &d);
+	else
+		apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d, ticket);
 }
 
 /* The payload from `offset` on, a multiple of the fragment size. */
@@ -65,9 +72,10 @@ static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot,
 	return payload + offset;
 }
 
-/* `n` counts from 1. */
-static APUS_NOINLINE void put_fragment(struct apus_dp_writer *w, uint32_t slot, uint32_t n,
-				       const struct apus_dp_writer_target *target)
+/* Puts fragment `n`, counted from 1. If `more` whole fragments can follow as a run, it puts them too.
+ * Returns the number of fragments. */
+static uint32_t put_fragments(struct apus_dp_writer *w, uint32_t slot, uint32_t n, uint32_t more,
+			      const struct apus_dp_writer_target *target)
 {
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
@@ -87,7 +95,7 @@ static APUS_NOINLINE void put_fragment(struct apus_dp_writer *w, uint32_t slot, 
 	};
 
 	if (!formed.payload || offset >= formed.bytes)
-		return;
+		return 1;
 	f.payload = payload_at(w, slot, formed.payload, offset);
 	fill_inline_qos(w, e, target, &f.qos);
 	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
@@ -100,8 +108,34 @@ static APUS_NOINLINE void put_fragment(struct apus_dp_writer *w, uint32_t slot, 
 	}
 	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
 			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, f.payload_bytes));
-	apus_counter_add(&w->counters.fragments, 1);
+	if (more && !apus_dp_out_frag_run(&w->worker->out, &f,
+					  payload_at(w, slot, formed.payload, offset + size), more))
+		more = 0;
+	apus_counter_add(&w->counters.fragments, 1 + more);
 	apus_counter_add(&w->counters.data_sent, n == 1);
+	return 1 + more;
+}
+
+static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
+					struct apus_dp_position *at,
+					const struct apus_dp_writer_target *target,
+					uint32_t budget_bytes)
+{
+	const uint32_t size = w->worker->config.fragment_bytes,
+		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
+		       bytes = apus_dp_writer_formed_bytes(w, slot, target->form),
+		       left = offset < bytes ? bytes - offset : 0;
+	/* The last fragment may be shorter, so it is no part of a run. */
+	const uint32_t most =
+		(uint32_t)apus_seq_min(left ? (left - 1) / size : 0, budget_bytes / each);
+	const uint32_t count =
+		put_fragments(w, slot, at->fragment + 1, most ? most - 1 : 0, target);
+
+	at->fragment += count;
+	if (left > size)
+		return count * each;
+	*at = (struct apus_dp_position){at->seq + 1, 0};
+	return apus_wire_padded(left) + APUS_WIRE_OVERHEAD_BYTES;
 }
 
 static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,
@@ -116,23 +150,18 @@ static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,
 }
 
 uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
-			    const struct apus_dp_writer_target *target)
+			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
 {
-	const uint32_t size = w->worker->config.fragment_bytes, offset = at->fragment * size;
 	uint32_t bytes = 0;
 
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT)) {
 		put_marker(w, at->seq, target);
 	} else {
 		bytes = apus_dp_writer_formed_bytes(w, slot, target->form);
-		if (APUS_LIKELY(bytes <= size))
-			put_sample(w, slot, target);
-		else
-			put_fragment(w, slot, ++at->fragment, target);
-		bytes -= offset < bytes ? offset : bytes;
+		if (APUS_UNLIKELY(bytes > w->worker->config.fragment_bytes))
+			return put_large(w, slot, at, target, budget_bytes);
+		put_sample(w, slot, target);
 	}
-	if (bytes > size)
-		return size + APUS_WIRE_OVERHEAD_BYTES;
 	*at = (struct apus_dp_position){at->seq + 1, 0};
 	return apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
 }

@@ -77,7 +77,7 @@ static uint32_t put(struct answer *a, uint32_t slot, struct apus_dp_position *at
 
 	flush_gap(a);
 	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
-	bytes = apus_dp_writer_put(a->w, slot, at, to_group ? &a->d->target : &own);
+	bytes = apus_dp_writer_put(a->w, slot, at, to_group ? &a->d->target : &own, 0);
 	if (to_group || a->d->state_count == 1)
 		apus_dp_writer_count_sent(a->d, bytes);
 	else

@@ -257,7 +257,7 @@ static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w,
 			apus_dp_writer_target_of(apus_dp_writer_member(w, d, i));
 
 		for (*next = (struct apus_dp_position){seq, 0}; next->seq == seq;)
-			(void)apus_dp_writer_put(w, slot, next, &target);
+			(void)apus_dp_writer_put(w, slot, next, &target, UINT32_MAX);
 	}
 	return w->cache.entries[slot].payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 }
@@ -326,7 +326,8 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		    apus_dp_writer_needs_each(w, d, slot))
 			bytes += put_to_each(w, d, slot);
 		else
-			bytes += apus_dp_writer_put(w, slot, &st->next, &d->target);
+			bytes +=
+				apus_dp_writer_put(w, slot, &st->next, &d->target, quantum - bytes);
 		is_found = st->next.fragment;
 		had_fragments |= is_found;
 		st->sent_samples += !is_found;
@@ -339,7 +340,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		apus_dp_writer_charge_rate(w, st, bytes, now);
 	if (d->reliable)
 		follow_up(w, d, had_fragments, now);
-	return steps;
+	return steps + (had_fragments ? bytes / w->worker->config.fragment_bytes : 0);
 }
 
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d)

@@ -74,10 +74,11 @@ static inline void apus_dp_writer_count_sent(const struct apus_dp_destination *d
 
 /* data.c */
 
-/** Puts the DATA or DATA_FRAG at a position, and moves the position on. Returns the bytes that it takes
- *  of a window. The output may refer to the slot until it is flushed. */
+/** Puts the sample or fragment at a position, and moves the position on. Further fragments may follow
+ *  within `budget_bytes`. Returns the bytes that they take of a window. The output may refer to the slot
+ *  until it is flushed. */
 uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
-			    const struct apus_dp_writer_target *target);
+			    const struct apus_dp_writer_target *target, uint32_t budget_bytes);
 
 /* gap.c */
 

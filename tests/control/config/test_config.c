@@ -590,7 +590,7 @@ static void a_kernel_thread_needs_a_ring_and_a_core(void **state)
 	checked(c, "uring.sqpoll", "2", NULL);
 	checked(c, "uring.sqpoll", "no", NULL);
 	checked(c, "transport", "auto", NULL);
-	checked(c, "socket.gro", "on", "socket.gro: has no effect with transport = auto");
+	checked(c, "socket.gro", "on", NULL);
 	checked(c, "transport", "socket", NULL);
 	apus_config_destroy(c);
 }

@@ -134,24 +134,20 @@ static void test_edges_bad_wire(void **state)
 	edges(FOREIGN, 3072, 30, 0, 0);
 }
 
-/* What was expected is received where it belongs, and whatever comes instead on a bad wire is none the worse for it,
- * which the other tests show, too. The wire gives bursts, of which only the first can be expected. */
-static void test_placed(void **state)
+/* Only the first datagram of a run is parsed, so most count as one submessage instead of three. */
+static void test_runs(void **state)
 {
 	static const uint32_t sizes[] = {MB, 300000, 3000, MB};
-	const struct apus_dp_queue *q = &p.b.queue.base;
 
 	(void)state;
 	begin(APUS, 1344, &reliable);
 	transfer(sizes, 4);
 	assert_in_range(apus_counter_get(&e.reader->counters.fragments), 1780, 1800);
-	assert_in_range(apus_counter_get(&q->counters.rx_placed), 5, 1800);
-	assert_int_equal(p.b.worker->expected.wrong, 0);
+	assert_in_range(apus_counter_get(&p.b.worker->counters.rx_submessages), 1780, 2500);
 	finish();
 	begin(APUS, 1344, &reliable);
 	wire_set(&p, 10, 5, 10);
 	transfer(sizes, 4);
-	assert_in_range(apus_counter_get(&q->counters.rx_placed), 5, 1800);
 	finish();
 }
 
@@ -331,7 +327,7 @@ static void forge(apus_seq seq, uint32_t first, uint16_t fragment_bytes, uint32_
 	f.payload_bytes = sample_bytes - from < fragment_bytes ? (uint32_t)(sample_bytes - from)
 							       : fragment_bytes;
 	apus_dp_worker_take_turn(p.b.worker);
-	apus_dp_reader_frag(e.reader->matches[0], &f, &origin, p.now);
+	apus_dp_reader_frags(e.reader->matches[0], &f, &f.payload, 1, &origin, p.now);
 	apus_dp_worker_end_turn(p.b.worker);
 }
 
@@ -516,7 +512,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_edges),
 		cmocka_unit_test(test_edges_bad_wire),
-		cmocka_unit_test(test_placed),
+		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_repair_cost),
 		cmocka_unit_test(test_best_effort),
 		cmocka_unit_test(test_best_effort_is_paced),

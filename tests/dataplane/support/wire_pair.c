@@ -62,23 +62,6 @@ static int queue_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 	return n;
 }
 
-/* Puts the payload of a datagram where it is expected, and nonsense where it was. */
-static void place(struct apus_dp_queue *q, struct wire_datagram *d)
-{
-	struct apus_dp_rx_place *p = &q->place;
-
-	if (!p->base || d->length <= p->head_bytes)
-		return;
-	p->placed_bytes = d->length - p->head_bytes;
-	if (p->placed_bytes > p->room_bytes)
-		p->placed_bytes = p->room_bytes;
-	memcpy(p->base, d->bytes + p->head_bytes, p->placed_bytes);
-	memset(d->bytes + p->head_bytes, 0xa5, p->placed_bytes);
-	p->buffer = d->bytes;
-	apus_counter_add(&q->counters.rx_placed, 1);
-}
-
-/* The first of a burst may be placed. */
 static int queue_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 {
 	struct wire *w = ((struct wire_queue *)q)->in;
@@ -87,8 +70,6 @@ static int queue_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 	for (; n < max && w->head + (uint32_t)n != w->tail; n++) {
 		struct wire_datagram *d = &w->ring[(w->head + (uint32_t)n) % WIRE_DATAGRAMS];
 
-		if (n == 0)
-			place(q, d);
 		out[n] = (struct apus_dp_rx){.bytes = d->bytes, .length = d->length};
 	}
 	return n;
@@ -136,7 +117,6 @@ static void side_init(struct wire_pair *p, struct wire_side *s, uint8_t id, uint
 	s->queue.base.ops = &ops;
 	s->queue.base.kind = APUS_DP_QUEUE_OTHER;
 	s->queue.base.mtu_bytes = WIRE_BYTES;
-	s->queue.base.place_min_bytes = 1;
 	s->queue.in = in;
 	s->queue.out = out;
 	memset(s->prefix.bytes, id, sizeof(s->prefix.bytes));

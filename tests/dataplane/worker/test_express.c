@@ -32,7 +32,6 @@ static void open_pair_as(uint16_t vendor, struct wire_options o)
 	o.keep_all = o.depth == 0;
 	wire_pair_init_as(&pair, 5, vendor, 1344);
 	pair.b.queue.base.is_memory = true;
-	pair.b.queue.base.place_min_bytes = 0;
 	wire_endpoints_init(&pair, &ends, &o);
 	wire_match(&pair, &ends, true, &o);
 	wire_run(&pair, 10 * APUS_NS_PER_MS);

@@ -22,7 +22,8 @@ enum {
 	DATA = 21,
 	DATA_FRAG,
 	SEC_PREFIX = 0x31,
-	SRTPS_PREFIX = 0x33
+	SRTPS_PREFIX = 0x33,
+	BATCH = 0xa0
 };
 
 static union {
@@ -85,7 +86,7 @@ static void put_with_payload(uint8_t *at, uint32_t writer)
 
 static void put_submessage(uint8_t *at, int message, int submessage)
 {
-	const bool is_data = *at == DATA || *at == DATA_FRAG;
+	const bool is_data = *at == DATA || *at == DATA_FRAG || *at == BATCH;
 	const bool has_writer = *at != PAD && *at != INFO_TS && *at != INFO_SRC && *at != INFO_DST;
 	const uint32_t writer = has_writer ? big(at + (is_data ? 12 : 8)) : SPDP_WRITER;
 	const bool is_user = writer && !(writer & 0xc0);

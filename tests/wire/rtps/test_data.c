@@ -429,49 +429,35 @@ static void test_data_frag_octets_to_inline_qos(void **state)
 	}
 }
 
-/* Fragment 2 of 2 between INFO_TS and HEARTBEAT: payload is what lies from where it begins to where it ends. */
-static void test_is_frag_payload(void **state)
+/* Fragments 1 and 2 of a sample that has six, of which the last is short. */
+static void test_frag_is_continued(void **state)
 {
-	struct raw w;
-	struct apus_wire_message m;
 	struct apus_wire_submessage s;
-	static const struct frag_row row = {1, 2, 1, 100, 180, 80, APUS_WIRE_ACCEPT, 80};
-	uint32_t head, length;
+	struct apus_wire_message m;
+	struct raw w, next;
 
 	(void)state;
-	for (int i = 0; i < 4; i++) {
-		bool little = i & 1, empty_ts = i & 2;
-		struct raw frag;
+	for (int little = 0; little < 2; little++) {
+		struct frag_row row = {1, 1, 2, 20, 116, 40, APUS_WIRE_ACCEPT, 40};
+		const uint32_t length = APUS_WIRE_HEADER_BYTES + APUS_WIRE_FRAG_BYTES + 40;
 
-		raw_begin(&w, little);
-		raw_open(&w, APUS_WIRE_INFO_TS, empty_ts ? 2 : 0);
-		raw_fill(&w, 1, empty_ts ? 0 : 8);
-		raw_close(&w);
-		raw_data_frag(&frag, little, 0, &row);
-		memcpy(w.bytes + w.length, frag.bytes + 20, frag.length - 20);
-		w.length += frag.length - 20;
-		length = (uint32_t)w.length;
-		head = length - 80;
-		for (uint32_t h = 0; h <= length + 4; h++)
-			for (uint32_t n = 0; n <= 84; n++)
-				assert_int_equal(apus_wire_is_frag_payload(w.bytes, length, h, n),
-						 h == head && n <= 80);
-		/* With another submessage behind it, which is no payload. */
-		raw_open(&w, APUS_WIRE_HEARTBEAT, 0);
-		raw_fill(&w, 1, 28);
-		raw_close(&w);
-		length = (uint32_t)w.length;
-		assert_true(apus_wire_is_frag_payload(w.bytes, length, head, 80));
-		assert_false(apus_wire_is_frag_payload(w.bytes, length, head, 81));
-		memset(w.bytes + head, 0xff, 80); /* may be anything */
+		raw_data_frag(&w, little, 0, &row);
 		assert_int_equal(apus_wire_open(&m, w.bytes, w.length), APUS_WIRE_ACCEPT);
 		assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_ACCEPT);
-		assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_ACCEPT);
-		assert_ptr_equal(s.data_frag.payload, w.bytes + head);
+		row.first = 3;
+		raw_data_frag(&next, little, 0, &row);
+		for (uint32_t at = 0; at < length; at++) {
+			next.bytes[at] ^= 1;
+			assert_int_equal(apus_wire_frag_is_continued(&m, &s, 1, next.bytes, length),
+					 at >= length - 40);
+			next.bytes[at] ^= 1;
+		}
+		assert_false(apus_wire_frag_is_continued(&m, &s, 1, next.bytes, length - 4));
+		assert_false(apus_wire_frag_is_continued(&m, &s, 2, next.bytes, length));
+		row.first = 5;
+		raw_data_frag(&next, little, 0, &row);
+		assert_false(apus_wire_frag_is_continued(&m, &s, 2, next.bytes, length));
 	}
-	raw_data_frag(&w, true, 0x02, &row); /* inline QoS is not */
-	for (uint32_t h = 0; h <= w.length; h++)
-		assert_false(apus_wire_is_frag_payload(w.bytes, (uint32_t)w.length, h, 1));
 }
 
 int main(void)
@@ -489,7 +475,7 @@ int main(void)
 		cmocka_unit_test(test_data_frag),
 		cmocka_unit_test(test_data_frag_rules),
 		cmocka_unit_test(test_data_frag_octets_to_inline_qos),
-		cmocka_unit_test(test_is_frag_payload),
+		cmocka_unit_test(test_frag_is_continued),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * BATCH: a run of one writer's samples in one vendor submessage. It means exactly what the INFO_TS,
+ * DATA and GAP submessages mean that it replaces.
+ *
+ * A BATCH has the layout of a little-endian DATA. Its inline QoS holds for all samples, except that an
+ * original sequence number advances with the writer's. Its payload is a marker, and then one record
+ * for each sample:
+ *
+ *	bits 0-9	length of the sample in words
+ *	bits 10-11	enum apus_wire_skip: what the numbers are that this sample skips
+ *	bits 12-15	how many it skips; 15: a uint32 follows
+ *	bits 16-31	nanoseconds since the sample before, or since INFO_TS; 65535: an int32 follows
+ *	the sample, with its encapsulation header, so that a reader uses it where it lies
+ *
+ * DDS Security may protect the payload and not the submessage id. The marker is no valid
+ * encapsulation, so the payload of a DATA cannot pass for that of a BATCH, nor the reverse.
+ */
+#ifndef APUS_WIRE_RTPS_BATCH_H
+#define APUS_WIRE_RTPS_BATCH_H
+
+#include "wire/bytes.h"
+#include "wire/rtps/message.h"
+
+#define APUS_WIRE_BATCH_MARKER           0x0000a080u
+#define APUS_WIRE_BATCH_SAMPLE_BYTES_MAX 4092u
+#define APUS_WIRE_BATCH_LONG_SKIP        15u
+#define APUS_WIRE_BATCH_LONG_STEP        0xffffu
+
+enum apus_wire_skip {
+	APUS_WIRE_SKIP_NO_GAP,   /**< they are merely not in this BATCH */
+	APUS_WIRE_SKIP_GAP,      /**< a GAP without a filtered count */
+	APUS_WIRE_SKIP_FILTERED, /**< a GAP of filtered samples */
+	APUS_WIRE_SKIP_GONE,     /**< a GAP with a filtered count of 0 */
+};
+
+/* --- Receiving ------------------------------------------------------------------------------- */
+
+/** One sample of a BATCH, and the iterator over all. */
+struct apus_wire_record {
+	const uint8_t *payload, *end;
+	uint32_t payload_bytes;
+	uint32_t skipped; /**< sequence numbers in front of `seq` */
+	enum apus_wire_skip skip;
+	apus_seq seq;
+	struct apus_wall timestamp;
+};
+
+/** An iterator in front of the first sample. */
+static inline struct apus_wire_record apus_wire_batch_begin(const struct apus_wire_batch *batch,
+							    struct apus_wall timestamp)
+{
+	return (struct apus_wire_record){.payload = batch->head.payload,
+					 .end = batch->head.payload + batch->head.payload_bytes,
+					 .payload_bytes = 4,
+					 .seq = batch->head.seq - 1,
+					 .timestamp = timestamp};
+}
+
+/** Moves to the next sample. Returns false at the end, and at a malformed record. Every pass checks the
+ *  bounds, because another process may be able to change a receive buffer. */
+static APUS_ALWAYS_INLINE bool apus_wire_batch_next(struct apus_wire_record *r)
+{
+	const uint8_t *at = r->payload + r->payload_bytes;
+	uint32_t word, bytes;
+	int32_t step_ns;
+
+	if (r->end - at < 8)
+		return false;
+	word = apus_wire_load_u32(at, true);
+	at += 4;
+	bytes = (word & 0x3ff) * 4;
+	r->skip = (enum apus_wire_skip)(word >> 10 & 3);
+	r->skipped = word >> 12 & 15;
+	step_ns = (int32_t)(word >> 16);
+	if (APUS_UNLIKELY(r->skipped == APUS_WIRE_BATCH_LONG_SKIP)) {
+		r->skipped = apus_wire_load_u32(at, true);
+		at += 4;
+	}
+	if (APUS_UNLIKELY(step_ns == APUS_WIRE_BATCH_LONG_STEP) && r->end - at >= 4) {
+		step_ns = (int32_t)apus_wire_load_u32(at, true);
+		at += 4;
+	}
+	if (APUS_UNLIKELY(bytes == 0 || bytes > r->end - at ||
+			  r->skipped >= APUS_WIRE_SEQ_MAX - r->seq))
+		return false;
+	r->seq += (apus_seq)r->skipped + 1;
+	r->timestamp.ns += step_ns;
+	r->payload = at;
+	r->payload_bytes = bytes;
+	return true;
+}
+
+/** The DATA that a record stands for. */
+struct apus_wire_data apus_wire_batch_data(const struct apus_wire_batch *batch,
+					   struct apus_wire_record record);
+/** The GAP in front of that DATA. Only for a record whose `skip` names one. */
+struct apus_wire_gap apus_wire_batch_gap(const struct apus_wire_batch *batch,
+					 struct apus_wire_record record);
+/** For the parser: checks and counts the records behind `head`. Returns false if one is malformed. */
+bool apus_wire_batch_check(struct apus_wire_batch *batch, struct apus_wall timestamp);
+
+/* --- Sending --------------------------------------------------------------------------------- */
+
+/** The latest DATA or BATCH of a builder that more samples may join. All zero: there is none. */
+struct apus_wire_open_batch {
+	struct apus_eid reader, writer;
+	uint32_t offset, end; /* in the builder */
+	uint32_t list_bytes;  /* of its inline QoS */
+	apus_seq first, last;
+	struct apus_wall timestamp; /* of the last sample */
+};
+
+/** True for a sample with data that a record can describe. */
+static inline bool apus_wire_may_batch(const struct apus_wire_data_out *data,
+				       struct apus_wall timestamp)
+{
+	return data->payload_bytes >= 4 &&
+	       data->payload_bytes <= APUS_WIRE_BATCH_SAMPLE_BYTES_MAX && !data->key_only &&
+	       apus_wire_time_holds(timestamp);
+}
+
+/** Notes the DATA that has just been written, with a copied payload. */
+static inline struct apus_wire_open_batch
+apus_wire_batch_open(const struct apus_wire_builder *b, const struct apus_wire_data_out *data,
+		     struct apus_wall timestamp)
+{
+	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(&data->qos);
+
+	return (struct apus_wire_open_batch){.reader = data->reader,
+					     .writer = data->writer,
+					     .offset = b->length -
+						       apus_wire_padded(data->payload_bytes) -
+						       list_bytes - APUS_WIRE_DATA_BYTES,
+					     .end = b->length,
+					     .list_bytes = list_bytes,
+					     .first = data->seq,
+					     .last = data->seq,
+					     .timestamp = timestamp};
+}
+
+/**
+ * Adds a sample that may batch to the open submessage. A DATA becomes a BATCH by that. A GAP behind it
+ * is absorbed if it names exactly the numbers between the two samples.
+ *
+ * Returns false, and changes nothing, if the sample needs a DATA of its own, or the datagram would
+ * exceed `limit_bytes`. That limit is at most the builder's capacity, and below 64 KiB.
+ */
+bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batch *open,
+			 const struct apus_wire_data_out *data, struct apus_wall timestamp,
+			 uint32_t limit_bytes);
+
+#endif
