@@ -29,6 +29,7 @@ foreach name : ['apusConfig.cmake', 'apusConfigVersion.cmake']
     configuration: cmake_values, install_dir: cmake_dir)
 endforeach
 install_data('apusAddTypes.cmake', install_dir: cmake_dir)
+install_data('../../tools/wireshark/apus.lua', install_dir: get_option('datadir') / 'apus/wireshark')
 install_data('completion.bash', rename: 'apus', install_dir: get_option('datadir') / 'bash-completion/completions')
 
 # The pages come from the commands' help, so the build must be able to run them.

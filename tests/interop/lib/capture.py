@@ -2,7 +2,10 @@
 """Recording of a test's own traffic, and tshark's opinion of it."""
 
 import collections
+import functools
+import pathlib
 import subprocess
+import tempfile
 import time
 
 from .process import Failure, Process
@@ -12,6 +15,8 @@ APUS_VENDOR = "0x01ee"
 # tshark's expert-info severities (epan/proto.h).
 SEVERITY_ERROR = 0x00800000
 GAP, ACKNACK, HEARTBEAT, DATA = 0x08, 0x06, 0x07, 0x15
+BATCH = 0xa0
+DISSECTOR = pathlib.Path(__file__).resolve().parents[3] / "tools/wireshark/apus.lua"
 
 Message = collections.namedtuple("Message", "frame vendor kinds")
 
@@ -36,11 +41,20 @@ class Capture:
         self._process.stop()
 
 
+@functools.cache
+def has_dissector():
+    """False if tshark has no Lua, or runs no scripts for this user."""
+    with tempfile.NamedTemporaryFile("w", suffix=".lua") as script:
+        print('print("Lua runs")', file=script, flush=True)
+        return "Lua runs" in subprocess.run(["tshark", "-X", "lua_script:" + script.name, "-r", "/dev/null"],
+                                            capture_output=True, text=True, timeout=180).stdout
+
+
 def tshark_fields(path, display_filter, fields, options=()):
     """One list of strings a frame that passes the filter."""
     # Peers send from random ports, and tshark has other protocols registered for some of those.
     argv = ["tshark", "-n", "-o", "udp.try_heuristic_first:TRUE", *options, "-r", path, "-Y", display_filter,
-            "-T", "fields", "-E", "separator=|"]
+            "-T", "fields", "-E", "separator=|", "-X", f"lua_script:{DISSECTOR}"]
     for field in fields:
         argv += ["-e", field]
     done = subprocess.run(argv, capture_output=True, text=True, timeout=180)

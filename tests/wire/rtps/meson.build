@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
+  'batch',
   'build',
   'data',
   'info',
@@ -9,6 +10,9 @@ foreach name : [
   test('wire-rtps-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
 endforeach
+
+test('wire-rtps-dissector', find_program('check_dissector.py'), suite: 'unit', timeout: 120,
+  args: executable('write_extensions', 'write_extensions.c', dependencies: apus_internal_dep))
 
 # Every recording, submessage by submessage, against tshark.
 dump_captures = executable('dump_captures', 'dump_captures.c', dependencies: apus_internal_dep)
