@@ -43,6 +43,12 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_dp_wheel_arm_by(wheel, &s->timer, apus_mono_add(now, pause_ns + wheel->backoff_ns));
 }
 
+void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	if (!apus_dp_timer_armed(&s->timer) && apus_dp_window_has_missing(&s->window))
+		repeat_later(s, now);
+}
+
 /* Without reports, the ACKNACK's own set is the request, and fragments are requested aside. */
 static void trim_request(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
 			 struct apus_mono now)
@@ -66,8 +72,10 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	uint32_t bytes = APUS_DP_ACKNACK_BYTES;
 
 	state->ack_is_held = r->holds_acks;
-	if (state->addr.family == 0 || r->holds_acks)
+	if (state->addr.family == 0 || r->holds_acks) {
+		apus_dp_reader_keep_asking(state, now);
 		return;
+	}
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
 	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
 	if (state->reports.is_on) {
@@ -92,6 +100,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_counter_add(&r->counters.acknacks_sent, 1);
 	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
+	apus_dp_reader_keep_asking(state, now); /* also if this ACKNACK could name nothing */
 }
 
 void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -155,7 +164,6 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 			continue;
 		if (s->local || s->shm || !apus_dp_window_reopen(&s->window, from))
 			return false;
-		apus_dp_reader_drop_held(s);
 		s->asked.ns = 0;
 		recall(s);
 		apus_dp_reader_ask(s, now, 0);

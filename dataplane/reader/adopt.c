@@ -52,7 +52,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (!s->reliable && s->window.started && !s->is_deleted && apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
-	apus_dp_reader_drop_held(s);
+	apus_dp_ranges_remove(&s->window.ahead, 1, INT64_MAX);
 	if (r->spent_count < s->ack_count)
 		r->spent_count = s->ack_count;
 	if (r->spent_count < s->frag_count)
@@ -92,7 +92,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
 	s->timer.fn = apus_dp_reader_timer;
 	s->mark = true;
-	apus_dp_window_init(&s->window, s->window.bits, s->reliable,
+	apus_dp_window_init(&s->window, &r->range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->tallies.matched = published;
 	chain(s);

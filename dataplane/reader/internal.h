@@ -28,9 +28,12 @@ static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struc
 	return NULL;
 }
 
+/** invariants.c: asserts what holds for a reliable network match between two submessages. */
+void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s);
+
 /* ---- reader.c ------------------------------------------------------------------------------- */
 
-/** A free match state, whose window.bits is set. NULL at match_max, and without memory. */
+/** A free match state. NULL at match_max, and without memory. */
 struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r);
 /** Grows the tables towards `count` matches, as far as the limit and the budget allow. */
 void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count);
@@ -59,20 +62,14 @@ void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arr
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Takes the held sample that is next in order, with its slot. Returns false if there is none. */
 bool apus_dp_reader_take_held(struct apus_dp_reader_state *s, struct apus_dp_pending *sample_out);
-void apus_dp_reader_drop_held(struct apus_dp_reader_state *s);
-/** Keeps a GAP that begins beyond the window until the window gets there. */
-void apus_dp_reader_hold_gap(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap);
-/** Passes a GAP to the window. */
-void apus_dp_reader_apply_gap(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap);
-/** Drops what waits beyond the window. */
-void apus_dp_reader_drop_early(struct apus_dp_reader_state *s);
+/** The `drop` of a reader's range_pool. */
+void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_held_link *link);
 /** True if one more sample of this writer may wait, whole or in fragments. */
 bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s);
-void apus_dp_reader_free_held(struct apus_dp_reader *r);
 
 static inline bool apus_dp_reader_holds(const struct apus_dp_reader_state *s)
 {
-	return s->held_first || s->early_first;
+	return s->window.ahead.held_count != 0;
 }
 
 /* ---- report.c ------------------------------------------------------------------------------- */
@@ -133,6 +130,8 @@ static inline void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 
 /** Requests what is missing after delay_ns, or later, so that requests keep their distance. */
 void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns);
+/** Times a request, if something is missing and none is timed. */
+void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now);
 /** A take has made room: tells a writer on the network that waits for it. */
 void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Sends the first ACKNACK of a match. */

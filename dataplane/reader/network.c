@@ -48,7 +48,7 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
 	/* With a short history the window jumps to such a sample, so a forged one would be delivered. */
-	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq <= APUS_DP_SEQ_MAX &&
+	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq > 0 && seq <= APUS_DP_SEQ_MAX &&
 	    (!s->kept || s->kept > APUS_DP_WINDOW_NUMBERS))
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq) ||
@@ -59,7 +59,6 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	case APUS_DP_DENY_ASK: apus_dp_reader_ask(s, now, 0); return v;
 	case APUS_DP_DENY_RESTORED: break;
 	}
-	apus_dp_reader_drop_held(s); /* the window has forgotten them */
 	return apus_dp_window_check(&s->window, seq);
 }
 
@@ -139,6 +138,7 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 		deliver_any(s, a, origin, now);
 		if (apus_dp_reader_holds(s))
 			apus_dp_reader_drain(s, now);
+		apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
 	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
 		apus_dp_reader_note_seen(s, a->seq, a->seq);
 		apus_dp_reader_hold_back(s, a);
@@ -161,16 +161,6 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_dp_reader_note_lost(s);
 	if (apus_dp_tally_is_missing(s))
 		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
-}
-
-/* The writer has nothing below `first`. The window moves there in steps, so that it delivers the early
- * samples on its way. */
-static void deliver_early(struct apus_dp_reader_state *s, apus_seq first, apus_seq last,
-			  struct apus_mono now)
-{
-	while (s->early_first && s->early_first->sample.seq < first &&
-	       apus_dp_window_infer(&s->window, s->early_first->sample.seq, last))
-		follow_window(s, now);
 }
 
 /* A DATA of an Apus writer that names this reader also stands for a final HEARTBEAT. The reader
@@ -338,6 +328,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			apus_dp_reader_assert_writer(state, now);
 		return;
 	}
+	if (APUS_INVARIANTS)
+		apus_dp_reader_check_invariants(state);
 	apus_counter_add(&state->reader->counters.heartbeats, 1);
 	if (!heartbeat->reader.value && heartbeat->last < APUS_DP_SEQ_MAX &&
 	    precedes_share(state, heartbeat->last + 1))
@@ -346,16 +338,11 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		answer_later(state, now, ask_ns);
 		return;
 	}
-	if (state->early_first && state->early_first->sample.seq > heartbeat->last)
-		apus_dp_reader_drop_early(state); /* they were forged */
 	if (!state->window.heartbeat_seen)
 		state->shared_after = heartbeat->last;
-	deliver_early(state, heartbeat->first, heartbeat->last, now);
 	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
 					  (int32_t)heartbeat->count, heartbeat->final,
 					  heartbeat->liveliness, now);
-	if (result & APUS_DP_HB_RESTORED)
-		apus_dp_reader_drop_held(state); /* the window has forgotten them */
 	if (result & APUS_DP_HB_ADVANCED)
 		follow_window(state, now);
 	apus_dp_reader_note_lost(state);
@@ -373,6 +360,20 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		answer_later(state, now, delay_ns);
 }
 
+/* An Apus writer says why a range will not come; see writer/send/gap.c. */
+static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap)
+{
+	uint64_t lost = s->window.lost + s->window.lost_pending;
+
+	if (!s->reliable || (s->reader->config.sink && !s->reader->topic) ||
+	    !apus_wire_peer_is_apus(&s->peer) ||
+	    (gap->has_filtered_count && gap->filtered_count != 0))
+		return;
+	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);
+	/* These losses have their own place, which need not be in front of the next sample. */
+	s->lost_before += s->window.lost + s->window.lost_pending - lost;
+}
+
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now)
 {
@@ -387,9 +388,8 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	    apus_wire_peer_is_apus(&state->peer))
 		return;
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
-	if (state->reports.is_on && gap->start - state->window.next >= APUS_DP_WINDOW_NUMBERS)
-		apus_dp_reader_hold_gap(state, gap);
-	else
-		apus_dp_reader_apply_gap(state, gap);
+	note_hole(state, gap);
+	apus_dp_window_gap(&state->window, gap->start, &gap->set);
 	follow_window(state, now);
+	apus_dp_reader_keep_asking(state, now);
 }

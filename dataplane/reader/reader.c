@@ -12,12 +12,8 @@
 /* What a reader begins with where a limit follows use. */
 #define FIRST_MATCHES 2
 #define FIRST_LOANS   8
-
-/* A match state beyond those that came with the reader. */
-struct added_state {
-	struct apus_dp_reader_state state;
-	struct apus_dp_window_bits bits;
-};
+/* Ranges for each match beside one for each held sample: those that GAPs alone make. */
+#define SPARE_RANGES 8
 
 /* ---- what the history calls ----------------------------------------------------------------- */
 
@@ -105,6 +101,17 @@ static void complete_options(struct apus_dp_reader *r)
 	t->key_hash_context = r->plan;
 }
 
+static struct apus_dp_free_list lay_out_list(const struct apus_dp_reader *r, void *base, size_t *at,
+					     uint32_t count, uint32_t item_bytes)
+{
+	return (struct apus_dp_free_list){
+		.unused = apus_shm_reserve_part(base, at, count, item_bytes),
+		.unused_count = count,
+		.item_bytes = item_bytes,
+		.grows = r->config.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES),
+		.budget = r->worker->config.budget};
+}
+
 /* Returns the memory of the inbox. The parts that an idle reader touches come first. */
 static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, size_t *bytes_out)
 {
@@ -116,13 +123,14 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 	r->matches = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->matches_new = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->first_states = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_states));
-	r->first_bits = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_bits));
 	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
 	r->assembly_capacity = apus_dp_assembly_capacity(&r->config);
 	r->assemblies =
 		apus_shm_reserve_part(base, &at, r->assembly_capacity, sizeof(*r->assemblies));
-	r->held_memory =
-		apus_shm_reserve_part(base, &at, r->config.held_max, sizeof(*r->held_memory));
+	r->range_pool.ranges = lay_out_list(r, base, &at, r->config.held_max + SPARE_RANGES * n,
+					    sizeof(struct apus_dp_range));
+	r->range_pool.drop = apus_dp_reader_drop_held;
+	r->held_pool = lay_out_list(r, base, &at, r->config.held_max, sizeof(struct apus_dp_held));
 	*bytes_out = at;
 	return inbox;
 }
@@ -222,7 +230,7 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 		apus_dp_inbox_fini(&r->inbox);
 	for (uint32_t slot = r->first_state_count; slot < r->states_used; slot++) {
 		free(r->states[slot]);
-		apus_budget_refund(budget, sizeof(struct added_state));
+		apus_budget_refund(budget, sizeof(struct apus_dp_reader_state));
 	}
 	apus_dp_block_fini(&r->match_block, budget);
 	apus_dp_block_fini(&r->loan_block, budget);
@@ -231,7 +239,8 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 	apus_shm_unreserve(&r->memory);
 	if (r->event_fd >= 0)
 		close(r->event_fd);
-	apus_dp_reader_free_held(r);
+	apus_dp_free_list_fini(&r->held_pool);
+	apus_dp_free_list_fini(&r->range_pool.ranges);
 }
 
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,
@@ -290,13 +299,12 @@ static bool add_state(struct apus_dp_reader *r)
 {
 	struct apus_budget *budget = r->worker->config.budget;
 	uint32_t slot = r->states_used;
-	struct added_state *added;
+	struct apus_dp_reader_state *added;
 
 	if (slot == r->match_capacity)
 		return false;
 	if (slot < r->first_state_count) {
 		r->states[slot] = &r->first_states[slot];
-		r->states[slot]->window.bits = &r->first_bits[slot];
 	} else {
 		if (!apus_budget_charge(budget, sizeof(*added)))
 			return false;
@@ -305,8 +313,7 @@ static bool add_state(struct apus_dp_reader *r)
 			apus_budget_refund(budget, sizeof(*added));
 			return false;
 		}
-		added->state.window.bits = &added->bits;
-		r->states[slot] = &added->state;
+		r->states[slot] = added;
 	}
 	r->states_used++;
 	return true;
@@ -320,7 +327,6 @@ struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r)
 		slot++;
 	if (slot == r->states_used && !add_state(r))
 		return NULL;
-	*r->states[slot] = (struct apus_dp_reader_state){
-		.reader = r, .slot = slot, .window.bits = r->states[slot]->window.bits};
+	*r->states[slot] = (struct apus_dp_reader_state){.reader = r, .slot = slot};
 	return r->states[slot];
 }

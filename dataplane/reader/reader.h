@@ -103,14 +103,8 @@ struct apus_dp_pending {
 
 /** A sample that waits for those in front of it; hold.c. */
 struct apus_dp_held {
-	struct apus_dp_held *next;
-	union {
-		struct apus_dp_held *prev;     /* within the window */
-		struct apus_dp_held *run_last; /* beyond it, in the first of consecutive entries */
-	};
+	struct apus_dp_held_link link; /* first */
 	struct apus_dp_pending sample;
-	apus_seq end; /* beyond the window: one above its last number */
-	bool is_gap, has_filtered_count, is_filtered; /* a GAP waits there like a sample */
 };
 
 /** What a reader tells a writer that sends PINGs; report.c. */
@@ -209,9 +203,7 @@ struct apus_dp_reader_state {
 	struct apus_mono whole_asked;       /* when whole samples were requested beside fragments */
 	apus_seq too_large_seq;             /* a fragment has claimed that this one is; 0: none */
 	uint32_t assembly_count;
-	uint32_t largest_bytes;                      /* of the samples that have been reassembled */
-	struct apus_dp_held *held_first, *held_last; /* by sequence number */
-	struct apus_dp_held *early_first, *early_run; /* beyond the window; the last run */
+	uint32_t largest_bytes; /* of the samples that have been reassembled */
 	struct apus_dp_reports reports;
 };
 
@@ -275,13 +267,12 @@ struct apus_dp_reader {
 	uint32_t states_used, match_capacity;
 	uint32_t first_state_count; /* these come with the reader; the others are allocated */
 	struct apus_dp_reader_state *first_states;
-	struct apus_dp_window_bits *first_bits;
 
 	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
 	uint32_t assembly_capacity, assembly_end; /* none from assembly_end on is in use */
-	struct apus_dp_held_chunk *held_chunks; /* entries beyond held_max, if memory follows use */
-	struct apus_dp_held *held_memory, *held_free;
-	uint32_t held_used, held_count;
+	struct apus_dp_range_pool range_pool;
+	struct apus_dp_free_list held_pool;
+	uint32_t held_count;
 	uint64_t held_bytes;
 	struct apus_dp_slot *borrowed; /* list of the payloads in writers' memory */
 	uint32_t borrowed_count;

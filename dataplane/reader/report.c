@@ -93,18 +93,10 @@ static void add_all(struct ranges *r)
 	const apus_seq end = apus_seq_max(w->highest + 1, w->next);
 	apus_seq seq = w->next;
 
-	while (seq < apus_seq_min(end, w->next + APUS_DP_WINDOW_NUMBERS)) {
-		const apus_seq first = apus_dp_window_find(w, seq, true);
-
-		seq = apus_dp_window_find(w, first, false);
-		add_samples(r, first, seq);
-	}
-	if (w->far_first == seq)
-		seq = w->far_end;
-	for (const struct apus_dp_held *h = r->state->early_first; h && !is_full(r);
-	     h = h->run_last->next) {
-		add_samples(r, seq, apus_seq_min(h->sample.seq, end));
-		seq = apus_seq_max(seq, h->run_last->end);
+	for (const struct apus_dp_range *had = w->ahead.first; had && !is_full(r);
+	     had = had->next) {
+		add_samples(r, seq, apus_seq_min(had->first, end));
+		seq = had->end;
 	}
 	add_samples(r, seq, end);
 	add_partial(r, end);

@@ -1,240 +1,78 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The reader's sequence window. The bitmaps are rings: number s has bit s mod NUMBERS, and only the bits of
- * [next, next + NUMBERS) may be set. Invariants between calls:
- *   - settled and held are disjoint, refused is disjoint from both;
- *   - `next` itself is not settled, so it is missing, held, or above everything known;
- *   - the far range is empty or starts at or above next + NUMBERS.
- */
+/* The sequence window of a reliable match; see window.h. invariants.c states its rules. */
 #include "dataplane/reader/window.h"
 
 #include <string.h>
 
 #include "wire/rtps/message.h"
 
-/* ---- bit ranges on a ring ------------------------------------------------------------------- */
-
-struct span {
-	uint32_t pos, left; /* what remains */
-	uint32_t word;
-	uint64_t mask;
-};
-
-static struct span span_begin(apus_seq first, uint32_t count)
-{
-	return (struct span){.pos = apus_dp_window_index(first), .left = count};
-}
-
-static bool span_next(struct span *s)
-{
-	uint32_t bit = s->pos & 63;
-	uint32_t n = 64 - bit;
-
-	if (s->left == 0)
-		return false;
-	if (n > s->left)
-		n = s->left;
-	s->word = s->pos / 64;
-	s->mask = (n == 64 ? UINT64_MAX : (UINT64_C(1) << n) - 1) << bit;
-	s->pos = (s->pos + n) & (APUS_DP_WINDOW_NUMBERS - 1);
-	s->left -= n;
-	return true;
-}
-
-static bool bit_test(const uint64_t *bits, apus_seq seq)
-{
-	uint32_t i = apus_dp_window_index(seq);
-
-	return bits[i / 64] >> (i & 63) & 1;
-}
-
-static void bit_set(uint64_t *bits, apus_seq seq)
-{
-	uint32_t i = apus_dp_window_index(seq);
-
-	bits[i / 64] |= UINT64_C(1) << (i & 63);
-}
-
-static void bit_clear(uint64_t *bits, apus_seq seq)
-{
-	uint32_t i = apus_dp_window_index(seq);
-
-	bits[i / 64] &= ~(UINT64_C(1) << (i & 63));
-}
+/* ---- moving --------------------------------------------------------------------------------- */
 
 static void clear_all(struct apus_dp_window *w)
 {
-	memset(w->bits, 0, sizeof(*w->bits));
-	w->hole_first = w->hole_end = 0;
-	w->far_first = w->far_end = 0;
+	apus_dp_ranges_remove(&w->ahead, 1, INT64_MAX);
+	w->hole_first = w->hole_end = w->refused = 0;
 }
 
-/** Forgets the bits of [first, end), which need not be smaller than the ring. */
-static void clear_range(struct apus_dp_window *w, apus_seq first, apus_seq end)
+/* The reader no longer needs [first, end). Returns how many of these numbers were missing. */
+static apus_seq settle(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
-	apus_seq n = end - first;
-	struct span s = span_begin(first, n < APUS_DP_WINDOW_NUMBERS ? (uint32_t)n
-								     : APUS_DP_WINDOW_NUMBERS);
+	apus_seq count = end - w->next;
 
-	while (span_next(&s)) {
-		/* What is clear is not written: a match without samples has not touched it. */
-		if (!((w->bits->settled[s.word] | w->bits->held[s.word] |
-		       w->bits->refused[s.word]) &
-		      s.mask))
-			continue;
-		w->bits->settled[s.word] &= ~s.mask;
-		w->bits->held[s.word] &= ~s.mask;
-		w->bits->refused[s.word] &= ~s.mask;
-	}
-}
-
-static apus_seq window_end(const struct apus_dp_window *w)
-{
-	return w->next + APUS_DP_WINDOW_NUMBERS;
-}
-
-static bool in_window(const struct apus_dp_window *w, apus_seq seq)
-{
-	return seq >= w->next && seq < window_end(w);
-}
-
-static apus_seq seq_max(apus_seq a, apus_seq b)
-{
-	return a > b ? a : b;
-}
-
-/* ---- moving --------------------------------------------------------------------------------- */
-
-/** Moves `next` over the settled numbers that follow it directly. */
-static void slide(struct apus_dp_window *w)
-{
-	for (;;) {
-		uint32_t i = apus_dp_window_index(w->next);
-		uint64_t open = ~w->bits->settled[i / 64] >> (i & 63);
-		uint32_t rest = 64 - (i & 63);
-		uint32_t run = open ? (uint32_t)__builtin_ctzll(open) : rest;
-
-		if (run == 0)
-			return;
-		if (run > rest)
-			run = rest;
-		clear_range(w, w->next, w->next + run);
-		w->next += run;
-	}
-}
-
-/** The part of the far range that the window has reached becomes bits. */
-static void absorb_far(struct apus_dp_window *w)
-{
-	apus_seq end = apus_seq_min(w->far_end, window_end(w));
-	struct span s;
-
-	if (w->far_first >= end)
-		return;
-	s = span_begin(w->far_first, (uint32_t)(end - w->far_first));
-	while (span_next(&s))
-		w->bits->settled[s.word] |= s.mask; /* none is held: they were beyond */
-	w->far_first = end;
-	if (w->far_first >= w->far_end)
-		w->far_first = w->far_end = 0;
-}
-
-/** Restores the invariants after numbers were settled. */
-static void advance(struct apus_dp_window *w)
-{
-	slide(w);
-	if (w->far_end > 0 && w->next >= w->far_first) {
-		/* Everything up to the far range is settled, so the ring is empty. */
-		w->next = seq_max(w->next, w->far_end);
-		w->far_first = w->far_end = 0;
-	}
-	absorb_far(w);
-}
-
-/** Adds [first, end) above the window to the far range; of two that do not touch, the lower is kept,
- *  since the higher will be told again by the time it matters. */
-static void far_add(struct apus_dp_window *w, apus_seq first, apus_seq end)
-{
-	if (w->far_end == 0 || end < w->far_first) {
-		w->far_first = first;
-		w->far_end = end;
-	} else if (first <= w->far_end) {
-		w->far_first = apus_seq_min(w->far_first, first);
-		w->far_end = seq_max(w->far_end, end);
-	}
-}
-
-static uint64_t far_overlap(const struct apus_dp_window *w, apus_seq first, apus_seq end)
-{
-	apus_seq a = seq_max(first, w->far_first), b = apus_seq_min(end, w->far_end);
-
-	return a < b ? (uint64_t)(b - a) : 0;
-}
-
-/**
- * Settles all missing numbers of [first, end). Returns how many of them count as lost: with `lost` all,
- * else those that had been refused before.
- */
-static uint64_t give_up(struct apus_dp_window *w, apus_seq first, apus_seq end, bool lost)
-{
-	apus_seq near_end, far;
-	uint64_t count = 0;
-
-	first = seq_max(first, w->next);
-	near_end = apus_seq_min(end, window_end(w));
-	if (first < near_end) {
-		struct span s = span_begin(first, (uint32_t)(near_end - first));
-
-		while (span_next(&s)) {
-			uint64_t m = s.mask & ~w->bits->settled[s.word] & ~w->bits->held[s.word];
-			uint64_t counted = lost ? m : m & w->bits->refused[s.word];
-
-			count += (uint64_t)__builtin_popcountll(counted);
-			w->bits->settled[s.word] |= m;
-			w->bits->refused[s.word] &= ~m;
-		}
-	}
-	far = seq_max(first, window_end(w));
-	if (far < end) {
-		if (lost)
-			count += (uint64_t)(end - far) - far_overlap(w, far, end);
-		far_add(w, far, end);
-	}
-	advance(w);
+	first = apus_seq_max(first, w->next);
+	if (first >= end)
+		return 0;
+	/* A full set must not keep `next` from moving. */
+	if (first == w->next && (!w->ahead.first || w->ahead.first->first > end))
+		w->next = end;
+	else
+		count = apus_dp_ranges_add(&w->ahead, first, end, NULL);
+	if (w->ahead.first && w->ahead.first->first == w->next)
+		w->next = apus_dp_ranges_skip(&w->ahead);
+	if (count && w->refused >= first && w->refused < end)
+		w->refused = 0;
 	return count;
+}
+
+/* Settles numbers that are irrelevant. Returns 1 if that loses a sample which was refused. */
+static apus_seq skip(struct apus_dp_window *w, apus_seq first, apus_seq end)
+{
+	const bool was_wanted = w->refused && !w->is_excused;
+
+	(void)settle(w, first, end);
+	return was_wanted && !w->refused;
 }
 
 static void mark_hole(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
 	w->hole_first = w->hole_end < w->delivered_end ? first : apus_seq_min(w->hole_first, first);
-	w->hole_end = seq_max(w->hole_end, end);
+	w->hole_end = apus_seq_max(w->hole_end, end);
 }
 
 /* Gives [first, end) up as lost. is_large: the count waits for confirmation. */
 static void lose(struct apus_dp_window *w, apus_seq first, apus_seq end, bool is_large)
 {
 	const apus_seq counted_end = apus_seq_min(end, w->recount_end);
-	uint64_t count = 0;
+	apus_seq count = 0;
 
 	/* Many deliveries show that the earlier count rested on a forged message. */
 	if (first < counted_end && w->delivered_end - w->recount_first <= APUS_DP_WINDOW_JUMP) {
 		mark_hole(w, first, counted_end);
-		count = give_up(w, first, counted_end, false);
+		count = skip(w, first, counted_end);
 		first = counted_end;
 	}
-	if (first < end)
-		count += give_up(w, first, end, true);
-	apus_dp_window_add_lost(is_large ? &w->lost_pending : &w->lost, count);
+	count += settle(w, first, end);
+	apus_dp_window_add_lost(is_large ? &w->lost_pending : &w->lost, (uint64_t)count);
 	if (count && is_large)
 		w->pending_end = end;
 	else if (count)
-		w->lost_end = seq_max(w->lost_end, end);
+		w->lost_end = apus_seq_max(w->lost_end, end);
 }
 
 void apus_dp_window_confirm_losses(struct apus_dp_window *w)
 {
 	if (w->lost_pending)
-		w->lost_end = seq_max(w->lost_end, w->pending_end);
+		w->lost_end = apus_seq_max(w->lost_end, w->pending_end);
 	apus_dp_window_add_lost(&w->lost, w->lost_pending);
 	w->lost_pending = 0;
 }
@@ -248,23 +86,6 @@ static void forget_jump(struct apus_dp_window *w)
 	w->recount_end = w->lost_end;
 }
 
-/* The writer says they do not concern us. What had been refused is lost then, unless that was for another filter. */
-static uint64_t give_up_irrelevant(struct apus_dp_window *w, apus_seq first, apus_seq end)
-{
-	apus_seq excused_end = apus_seq_min(end, w->excused_to + 1);
-
-	if (first < excused_end) {
-		(void)give_up(w, first, excused_end, false);
-		first = excused_end;
-	}
-	return first < end ? give_up(w, first, end, false) : 0;
-}
-
-void apus_dp_window_excuse(struct apus_dp_window *w)
-{
-	w->excused_to = window_end(w) - 1;
-}
-
 static void start_at(struct apus_dp_window *w, apus_seq next, bool movable)
 {
 	w->next = next;
@@ -273,28 +94,12 @@ static void start_at(struct apus_dp_window *w, apus_seq next, bool movable)
 	w->start_movable = movable;
 }
 
-/** True if a DATA below `next` may still move the start: nothing of the ring it needs is in use. */
-static bool can_move_start(const struct apus_dp_window *w, apus_seq seq)
-{
-	apus_seq n = apus_seq_min(w->next - seq, APUS_DP_WINDOW_NUMBERS);
-	struct span s = span_begin(seq, (uint32_t)n);
-
-	if (!w->start_movable)
-		return false;
-	while (span_next(&s)) {
-		if ((w->bits->settled[s.word] | w->bits->held[s.word] | w->bits->refused[s.word]) &
-		    s.mask)
-			return false;
-	}
-	return true;
-}
-
 /** A number has shown up: starts the window there if need be, and confirms what came before it. */
 static void appeared(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->started || (seq < w->next && w->start_movable))
 		start_at(w, seq, false);
-	w->highest = seq_max(w->highest, seq);
+	w->highest = apus_seq_max(w->highest, seq);
 	apus_dp_window_confirm_losses(w);
 }
 
@@ -324,22 +129,11 @@ bool apus_dp_count_accept(struct apus_dp_count *c, int32_t count, struct apus_mo
 	return true;
 }
 
-static bool is_clear(const struct apus_dp_window_bits *bits)
-{
-	uint64_t any = 0;
-
-	for (size_t i = 0; i < APUS_DP_WINDOW_WORDS; i++)
-		any |= bits->settled[i] | bits->held[i] | bits->refused[i];
-	return any == 0;
-}
-
-void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_window_bits *bits, bool reliable,
+void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *pool, bool reliable,
 			 enum apus_dp_window_start start)
 {
 	memset(w, 0, sizeof(*w));
-	w->bits = bits;
-	if (!is_clear(bits))
-		memset(bits, 0, sizeof(*bits));
+	w->ahead.pool = pool;
 	w->next = 1;
 	w->delivered_end = 1;
 	w->reliable = reliable;
@@ -363,31 +157,23 @@ enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w, ap
 {
 	if (seq < 1 || seq > APUS_DP_SEQ_MAX)
 		return APUS_DP_SEQ_BEYOND;
-	if (!w->started || seq == w->next)
-		return w->started && bit_test(w->bits->held, seq) ? APUS_DP_SEQ_DUPLICATE
-								  : APUS_DP_SEQ_NEW_IN_ORDER;
-	if (seq < w->next)
-		return can_move_start(w, seq) ? APUS_DP_SEQ_NEW_IN_ORDER : APUS_DP_SEQ_DUPLICATE;
-	if (!w->reliable)
-		return APUS_DP_SEQ_NEW_IN_ORDER;
-	if (seq >= window_end(w))
-		return APUS_DP_SEQ_BEYOND;
-	if (bit_test(w->bits->settled, seq) || bit_test(w->bits->held, seq))
+	if (w->started && seq < w->next && !w->start_movable)
 		return APUS_DP_SEQ_DUPLICATE;
-	return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
+	if (!w->started || !w->reliable)
+		return APUS_DP_SEQ_NEW_IN_ORDER;
+	if (apus_dp_ranges_find(&w->ahead, seq))
+		return APUS_DP_SEQ_DUPLICATE;
+	if (seq <= w->next)
+		return APUS_DP_SEQ_NEW_IN_ORDER;
+	return seq - w->next < APUS_DP_WINDOW_NUMBERS ? APUS_DP_SEQ_NEW_OUT_OF_ORDER
+						      : APUS_DP_SEQ_BEYOND;
 }
 
-/** Settles one number of the window. */
-static void settle(struct apus_dp_window *w, apus_seq seq)
+static void settle_one(struct apus_dp_window *w, apus_seq seq)
 {
-	apus_seq before = w->next;
+	const apus_seq before = w->next;
 
-	if (!in_window(w, seq))
-		return;
-	bit_clear(w->bits->held, seq);
-	bit_clear(w->bits->refused, seq);
-	bit_set(w->bits->settled, seq);
-	advance(w);
+	(void)settle(w, seq, seq + 1);
 	note_jump(w, before);
 }
 
@@ -395,7 +181,7 @@ void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->started || seq < w->next)
 		start_at(w, seq, true);
-	settle(w, seq);
+	settle_one(w, seq);
 }
 
 void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
@@ -406,41 +192,38 @@ void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
 	}
 	appeared(w, seq);
 	w->start_movable = false;
-	w->delivered_end = seq_max(w->delivered_end, seq + 1);
+	w->delivered_end = apus_seq_max(w->delivered_end, seq + 1);
 	w->since_jump += w->since_jump < APUS_DP_WINDOW_NUMBERS;
-	settle(w, seq);
+	settle_one(w, seq);
 }
 
-void apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq)
+bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held)
 {
-	if (!w->started || !in_window(w, seq))
-		return;
+	if (!apus_dp_ranges_add(&w->ahead, seq, seq + 1, held))
+		return false;
 	appeared(w, seq);
-	bit_clear(w->bits->refused, seq);
-	bit_set(w->bits->held, seq);
+	if (w->refused == seq)
+		w->refused = 0;
+	return true;
 }
 
 bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq)
 {
-	bool first;
-
 	if (!w->reliable) {
 		apus_dp_window_pass(w, seq);
 		return true;
 	}
 	appeared(w, seq);
-	if (!in_window(w, seq))
+	if (w->refused == seq)
 		return false;
-	first = !bit_test(w->bits->refused, seq);
-	bit_clear(w->bits->held, seq);
-	bit_set(w->bits->refused, seq);
-	return first;
+	w->refused = seq;
+	w->is_excused = false;
+	return true;
 }
 
 uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end)
 {
 	uint64_t count = w->lost_pending;
-	struct span s;
 
 	end = apus_seq_min(end, APUS_DP_SEQ_MAX + 1);
 	if (!w->reliable)
@@ -448,43 +231,17 @@ uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end
 	/* Before the first HEARTBEAT or sample it is not known where the reader's share begins. */
 	if (end < w->next || !w->started || (!w->heartbeat_seen && w->delivered_end == 1))
 		end = w->next;
-	s = span_begin(w->next, (uint32_t)(apus_seq_min(end, window_end(w)) - w->next));
-	for (uint32_t i = 0; i < APUS_DP_WINDOW_WORDS; i++)
-		count += (uint64_t)__builtin_popcountll(w->bits->held[i] | w->bits->refused[i]);
-	while (span_next(&s))
-		count += (uint64_t)__builtin_popcountll(s.mask & ~w->bits->settled[s.word] &
-							~w->bits->held[s.word] &
-							~w->bits->refused[s.word]);
-	if (end > window_end(w))
-		apus_dp_window_add_lost(&count, (uint64_t)(end - window_end(w)) -
-							far_overlap(w, window_end(w), end));
+	apus_dp_window_add_lost(
+		&count, (uint64_t)(end - w->next - apus_dp_ranges_count_below(&w->ahead, end)) +
+				w->ahead.held_count + (w->refused >= end));
 	return count;
-}
-
-bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq)
-{
-	return w->started && in_window(w, seq) && bit_test(w->bits->refused, seq);
-}
-
-bool apus_dp_window_is_held(const struct apus_dp_window *w, apus_seq seq)
-{
-	return w->started && in_window(w, seq) && bit_test(w->bits->held, seq);
-}
-
-bool apus_dp_window_ready(const struct apus_dp_window *w, apus_seq *seq_out)
-{
-	if (!apus_dp_window_is_held(w, w->next))
-		return false;
-	*seq_out = w->next;
-	return true;
 }
 
 bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 			const struct apus_wire_seqset *list)
 {
 	apus_seq end = apus_seq_min(list->base, APUS_DP_SEQ_MAX + 1);
-	apus_seq before;
-	uint64_t lost;
+	apus_seq before, lost;
 
 	if (start < 1 || list->base < start || start > APUS_DP_SEQ_MAX)
 		return false;
@@ -495,12 +252,12 @@ bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 	if (!w->started)
 		start_at(w, start, false);
 	before = w->next;
-	lost = give_up_irrelevant(w, start, end);
+	lost = skip(w, start, end);
 	for (uint32_t i = 0; i < list->num_bits && i < APUS_WIRE_SET_BITS; i++) {
 		if (end + i <= APUS_DP_SEQ_MAX && apus_wire_bit_test(list->bitmap, i))
-			lost += give_up_irrelevant(w, end + i, end + i + 1);
+			lost += skip(w, end + i, end + i + 1);
 	}
-	apus_dp_window_add_lost(&w->lost, lost);
+	apus_dp_window_add_lost(&w->lost, (uint64_t)lost);
 	note_jump(w, before);
 	return w->next != before;
 }
@@ -509,15 +266,13 @@ void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end,
 {
 	apus_seq before = w->next;
 
-	first = seq_max(first, w->next);
+	first = apus_seq_max(first, w->next);
 	end = apus_seq_min(end, APUS_DP_SEQ_MAX + 1);
 	if (!w->started || first >= end)
 		return;
 	mark_hole(w, first, end);
-	/* Beyond the window nothing was asked for, and the same could be counted twice. */
-	if (!lost || first >= window_end(w))
-		return;
-	lose(w, first, end, end > window_end(w));
+	if (lost)
+		lose(w, first, end, end - w->next > APUS_DP_WINDOW_NUMBERS);
 	note_jump(w, before);
 }
 
@@ -538,9 +293,9 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 	/* Nothing that came after a jump it denies was the writer's. */
 	bool denied = w->jump_to > last + 1;
 	apus_seq end = denied ? apus_seq_min(w->delivered_end, w->jump_from) : w->delivered_end;
-	apus_seq target = seq_max(first, end);
+	apus_seq target = apus_seq_max(first, end);
 	/* The numbers that this HEARTBEAT still skips go on waiting for confirmation. */
-	const uint64_t skipped = (uint64_t)seq_max(target - seq_max(end, w->lost_end), 0);
+	const uint64_t skipped = (uint64_t)apus_seq_max(target - apus_seq_max(end, w->lost_end), 0);
 	const uint64_t pending = skipped < w->lost_pending ? skipped : w->lost_pending;
 
 	if (w->start_movable) {
@@ -607,11 +362,11 @@ static void lose_below(struct apus_dp_window *w, apus_seq first)
 {
 	/* What was gone before a transient-local reader came was never owed to it. */
 	if (w->next < w->first) /* the window has gone back */
-		(void)give_up(w, w->next, apus_seq_min(first, w->first), true);
+		(void)settle(w, w->next, apus_seq_min(first, w->first));
 	if (w->heartbeat_seen || w->delivered_end > 1)
 		lose(w, w->next, first, first - w->next > APUS_DP_WINDOW_NUMBERS);
 	else
-		(void)give_up(w, w->next, first, true);
+		(void)settle(w, w->next, first);
 }
 
 /* The writer has [first, last], and nothing contradicts that. */
@@ -620,7 +375,7 @@ static void believe(struct apus_dp_window *w, apus_seq first, apus_seq last)
 	apus_dp_window_confirm_losses(w);
 	if (first > w->next)
 		lose_below(w, first);
-	w->highest = seq_max(last, w->delivered_end - 1);
+	w->highest = apus_seq_max(last, w->delivered_end - 1);
 }
 
 bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq last)
@@ -629,7 +384,7 @@ bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq las
 
 	if (!w->reliable || !w->heartbeat_seen || last < w->next || last > APUS_DP_SEQ_MAX)
 		return false;
-	believe(w, first, seq_max(last, w->highest));
+	believe(w, first, apus_seq_max(last, w->highest));
 	note_jump(w, before);
 	return w->next > before;
 }
@@ -650,6 +405,9 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 	last = apus_seq_min(last, APUS_DP_SEQ_MAX);
 	if (w->hole_end - last > APUS_DP_WINDOW_JUMP)
 		w->hole_end = last + 1; /* a forged GAP must not break sets for ever */
+	/* Nothing overtakes a HEARTBEAT by so many numbers, so these ranges were forged. */
+	apus_dp_ranges_remove(&w->ahead, apus_seq_max(last, w->next) + APUS_DP_WINDOW_NUMBERS,
+			      INT64_MAX);
 	if (!w->started)
 		start_at(w, last + 1, true);
 	before = w->next;
@@ -670,37 +428,21 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
 	return result;
 }
 
-/** One above the highest number that can be asked for. */
-static apus_seq ask_end(const struct apus_dp_window *w)
+static apus_seq first_missing(const struct apus_dp_window *w)
 {
-	return seq_max(w->next, apus_seq_min(w->highest + 1, window_end(w)));
-}
-
-apus_seq apus_dp_window_find(const struct apus_dp_window *w, apus_seq seq, bool is_missing)
-{
-	const apus_seq end = ask_end(w);
-	struct span s = span_begin(seq, (uint32_t)(end - seq));
-
-	while (span_next(&s)) {
-		const uint64_t present = w->bits->settled[s.word] | w->bits->held[s.word];
-		const uint64_t m = s.mask & (is_missing ? ~present : present);
-
-		if (m)
-			return seq + __builtin_ctzll(m) - __builtin_ctzll(s.mask);
-		seq += __builtin_popcountll(s.mask);
-	}
-	return end;
+	return apus_dp_window_is_ready(w) ? w->ahead.first->end : w->next;
 }
 
 bool apus_dp_window_has_missing(const struct apus_dp_window *w)
 {
-	return w->reliable && w->started && apus_dp_window_find(w, w->next, true) <= w->highest;
+	return w->reliable && w->started && first_missing(w) <= w->highest;
 }
 
 void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seqset *set_out,
 			    bool *final_out)
 {
-	apus_seq end = ask_end(w);
+	const struct apus_dp_range *r = w->ahead.first;
+	apus_seq end;
 
 	memset(set_out, 0, sizeof(*set_out));
 	if (w->denied && w->jump_to && w->since_jump < APUS_DP_WINDOW_NUMBERS) {
@@ -708,12 +450,15 @@ void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seq
 		*final_out = false;
 		return;
 	}
-	set_out->base = w->started ? apus_dp_window_find(w, w->next, true) : 1;
-	for (apus_seq seq = set_out->base; seq < end && w->started; seq++) {
-		if (seq - set_out->base >= APUS_WIRE_SET_BITS)
-			break;
-		if (!bit_test(w->bits->settled, seq) && !bit_test(w->bits->held, seq))
-			(void)apus_wire_seqset_add(set_out, seq);
+	set_out->base = first_missing(w);
+	end = w->started ? apus_seq_min(w->highest + 1, set_out->base + APUS_WIRE_SET_BITS) : 0;
+	for (apus_seq seq = w->next; seq < end;) {
+		if (r && r->first == seq) {
+			seq = r->end;
+			r = r->next;
+		} else {
+			(void)apus_wire_seqset_add(set_out, seq++);
+		}
 	}
 	*final_out = w->heartbeat_seen && !apus_dp_window_has_missing(w);
 }

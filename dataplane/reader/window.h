@@ -5,17 +5,15 @@
  * Pure: no clock, memory or datagram of its own. Every call costs the same whatever span of numbers a
  * GAP or HEARTBEAT names.
  *
- *     below `next`                    done with: delivered, irrelevant or lost
- *     next … next + NUMBERS - 1       one bit each: settled, held, refused; none of them = missing
- *     far_first … far_end - 1         one range above, known to be irrelevant or lost
- *     `highest`                       the highest number known to exist
+ *     below `next`    done with: delivered, irrelevant or lost
+ *     in `ahead`      held, irrelevant or lost (ranges.h)
+ *     all others      missing, up to `highest`, the highest number known to exist
  *
- * A *held* number has arrived out of order: the caller keeps the sample (in an array indexed by
- * apus_dp_window_index()) and delivers it when apus_dp_window_ready() says so. A *refused* number has
- * arrived, found no room and stays missing, so that the writer offers it again.
+ * A *refused* number has arrived in order and found no room. It stays missing, so that the writer
+ * offers it again.
  *
- *     v = check(seq)   NEW_IN_ORDER -> admit -> done(seq) or refuse(seq); then while ready(): the same
- *                      NEW_OUT_OF_ORDER -> keep the sample, hold(seq)
+ *     v = check(seq)   NEW_IN_ORDER -> admit -> done(seq) or refuse(seq); then while take(): the same
+ *                      NEW_OUT_OF_ORDER -> hold(seq)
  *                      DUPLICATE, BEYOND -> drop
  *
  * Where a reader starts. FROM_FIRST (both sides transient-local): at 1; what the first HEARTBEAT
@@ -45,13 +43,12 @@
 #define APUS_DATAPLANE_WINDOW_H
 
 #include "base/clock.h"
-#include "base/guid.h"
+#include "dataplane/reader/ranges.h"
 
 struct apus_wire_seqset;
 
-/** Numbers above `next` that are kept track of one by one. */
+/** A number this far above `next` is *beyond the window*, and may well be forged. */
 #define APUS_DP_WINDOW_NUMBERS 1024
-#define APUS_DP_WINDOW_WORDS   (APUS_DP_WINDOW_NUMBERS / 64)
 /** A jump of `next` over more numbers than this is in doubt until a window's worth is delivered behind it. */
 #define APUS_DP_WINDOW_JUMP 64
 /** So long a writer has to contradict a HEARTBEAT that may be late: many round trips. */
@@ -83,21 +80,13 @@ enum apus_dp_seq_verdict {
 	APUS_DP_SEQ_BEYOND = 3,           /* too far ahead to be kept, or below 1 */
 };
 
-/** A bit a number. Apart from the rest, because a match without samples has no use for them. */
-struct apus_dp_window_bits {
-	uint64_t settled[APUS_DP_WINDOW_WORDS];
-	uint64_t held[APUS_DP_WINDOW_WORDS];
-	uint64_t refused[APUS_DP_WINDOW_WORDS];
-};
-
 /** State; fields are private except where a comment says otherwise. */
 struct apus_dp_window {
 	apus_seq next;               /* readable */
 	apus_seq highest;            /* readable; 0 = none known */
 	apus_seq delivered_end;      /* one above the highest number delivered or first owed */
-	apus_seq far_first, far_end; /* best effort: the GAP that is remembered */
-	uint64_t skipped;     /* best effort: numbers below far_first that other ones named… */
-	apus_seq skipped_end; /* …and where the last of those ended */
+	apus_seq refused;            /* 0: none */
+	struct apus_dp_ranges ahead; /* readable */
 	apus_seq jump_from, jump_to; /* the earliest large jump not confirmed yet; 0 = none */
 	uint32_t since_jump;         /* numbers delivered since, up to NUMBERS */
 	bool denied;                 /* a HEARTBEAT is to tell whether there was that jump; */
@@ -106,13 +95,12 @@ struct apus_dp_window {
 	uint64_t lost; /* readable: numbers given up; only grows. What refuse() counted and then
 				* went away is included. */
 	uint64_t lost_pending; /* awaiting confirmation */
-	apus_seq excused_to;   /* up to here a GAP takes nothing away that was refused */
 	struct apus_dp_count heartbeat_count;
 	bool reliable;
 	bool started;       /* `next` means something */
 	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
 	bool heartbeat_seen;
-	struct apus_dp_window_bits *bits;
+	bool is_excused;                /* `refused` had passed an earlier filter */
 	apus_seq hole_first, hole_end;  /* spans the holes behind the last sample delivered */
 	apus_seq lost_end, pending_end; /* one above the highest number in lost, in lost_pending */
 	apus_seq recount_first, recount_end; /* were counted as lost before the window went back */
@@ -120,8 +108,8 @@ struct apus_dp_window {
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
- *  skipped ones as lost, ignoring `start`. bits: memory that lives as long; cleared, but not written if it is clear. */
-void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_window_bits *bits, bool reliable,
+ *  skipped ones as lost, ignoring `start`. The pool must outlive the window. */
+void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *pool, bool reliable,
 			 enum apus_dp_window_start start);
 
 /** Judges the number of an arriving sample. Changes nothing. */
@@ -154,51 +142,58 @@ bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct a
 			       int64_t *ask_ns_out);
 
 /** The sample has been delivered, or rejected for good (by a filter, as expired …): it will never be
- *  wanted again. Only for a number check() called new, or ready() returned. */
+ *  wanted again. Only for a number check() called new, or take() returned. */
 void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq);
 
 /** The sample has come and is of no use: it is settled, but is no proof that its number exists, for whoever forges
- *  numbers sends such samples. Reliable; only for a number check() called new, or ready() returned. */
+ *  numbers sends such samples. Reliable; only for a number check() called new, or take() returned. */
 void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq);
 
-/** The caller keeps this out-of-order sample. Only after NEW_OUT_OF_ORDER. */
-void apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq);
+/** Keeps the sample of a missing number above `next`. Returns false if `ahead` is full. */
+bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held);
 
-/** No room for this sample now: it stays missing (a held one becomes missing). Best effort: it is gone.
+/** No room for this sample now: it stays missing. Best effort: it is gone.
  *  Returns true the first time for this number, when the refusal is to be counted. */
 bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
 
 /** Another filter judges from now on: that a GAP takes away what has been refused so far is no loss any more, for its
  *  writer may know that the filter rejects it. */
-void apus_dp_window_excuse(struct apus_dp_window *w);
+static inline void apus_dp_window_excuse(struct apus_dp_window *w)
+{
+	w->is_excused = true;
+}
 
 /** Moves the losses that await confirmation into `lost`. */
 void apus_dp_window_confirm_losses(struct apus_dp_window *w);
 
 /** True if refuse() has been called for this number and it is still missing. */
-bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq);
+static inline bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq)
+{
+	return w->refused == seq;
+}
+
 /** What is lost, and not in `lost` yet, if the match ends now: the samples that are held or were
  *  refused, and the missing numbers below `end`. */
 uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end);
 
-/** True if `next` is held: deliver it, then call done() or refuse(). After anything that can advance:
- *  done(), a GAP, a HEARTBEAT. */
-bool apus_dp_window_ready(const struct apus_dp_window *w, apus_seq *seq_out);
-
-/** Where the caller keeps a held sample: unique among the numbers held at one time. */
-static inline uint32_t apus_dp_window_index(apus_seq seq)
+/** True if `next` is held. That can be so after done(), a GAP or a HEARTBEAT. */
+static inline bool apus_dp_window_is_ready(const struct apus_dp_window *w)
 {
-	return (uint32_t)((uint64_t)seq & (APUS_DP_WINDOW_NUMBERS - 1));
+	return w->ahead.held_count && w->ahead.first->first == w->next;
+}
+
+/** Returns the sample of `next` if it is held, or NULL. Deliver it, then call done() or refuse(). */
+static inline struct apus_dp_held_link *apus_dp_window_take(struct apus_dp_window *w)
+{
+	return apus_dp_window_is_ready(w) ? apus_dp_ranges_take(&w->ahead) : NULL;
 }
 
 /** True if `next` is new and in order, and delivering it would settle no other number and confirm
  *  no loss. Then apus_dp_window_step() does what apus_dp_window_done() would. */
 static inline bool apus_dp_window_may_step(const struct apus_dp_window *w)
 {
-	uint32_t i = apus_dp_window_index(w->next), behind = apus_dp_window_index(w->next + 1);
-
-	return w->started && w->next < APUS_DP_SEQ_MAX && !w->far_end && !w->lost_pending &&
-	       !(w->bits->held[i / 64] | w->bits->refused[i / 64] | w->bits->settled[behind / 64]);
+	return w->started && w->next < APUS_DP_SEQ_MAX && !w->ahead.first && !w->refused &&
+	       !w->lost_pending;
 }
 
 static inline void apus_dp_window_step(struct apus_dp_window *w)
@@ -215,9 +210,6 @@ static inline void apus_dp_window_step(struct apus_dp_window *w)
 	w->since_jump += w->since_jump < APUS_DP_WINDOW_NUMBERS;
 	w->delivered_end = w->next = seq + 1;
 }
-
-/** True if a sample is held (its sample is with the caller, to be given back on unmatch). */
-bool apus_dp_window_is_held(const struct apus_dp_window *w, apus_seq seq);
 
 /** `*lost` and n more; stays at the most it can hold. */
 static inline void apus_dp_window_add_lost(uint64_t *lost, uint64_t n)
@@ -266,8 +258,8 @@ enum apus_dp_heartbeat_result {
 	APUS_DP_HB_ACK = 2, /* an ACKNACK is due: asked for (not final), or something is missing */
 	APUS_DP_HB_LIVELINESS = 4, /* it asserts the writer (MANUAL_BY_TOPIC) */
 	APUS_DP_HB_ADVANCED = 8,   /* `next` moved up */
-	APUS_DP_HB_RESTORED = 16, /* `next` moved back, see the head of this file: no number is held
-				    * any more, and the caller gives its held samples back */
+	APUS_DP_HB_RESTORED =
+		16, /* `next` moved back, see the head of this file: held samples are dropped */
 };
 
 /** HEARTBEAT (RTPS 2.5 §8.3.7.5): numbers below `first` are gone, `last` is the highest that exists
@@ -279,13 +271,9 @@ unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus
  *  As a HEARTBEAT that says so, but it takes nothing back, and is ignored before the first. Returns true if `next` moved. */
 bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq last);
 
-/** Everything from `from` on is wanted once more, though it was done with. Reliable, and the caller keeps no samples
- *  any more. False, and nothing changed, unless `from` was done with. */
+/** Everything from `from` on is wanted once more, though it was done with. Reliable; held samples are
+ *  dropped. False, and nothing changed, unless `from` was done with. */
 bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from);
-
-/** The first number from `seq` on that is missing, or that is not. The search begins within the window,
- *  and ends with it or behind `highest`. */
-apus_seq apus_dp_window_find(const struct apus_dp_window *w, apus_seq seq, bool is_missing);
 
 /** True if a number up to `highest` is missing. */
 bool apus_dp_window_has_missing(const struct apus_dp_window *w);

@@ -3,55 +3,27 @@
  * The sequence window of a best-effort match: what a sample skips is lost, unless GAPs said that it is irrelevant
  * (a writer that filters sends them in front of the next sample that passes).
  *
- * Remembered are one range, [far_first, far_end), and of earlier ones below it how many numbers they had and where
- * the last of them ended. They excuse nothing to a sample below that end, for then it is not known how many of them lie
- * below the sample. Nothing is remembered below `next`, nor across a sample that the range names: then that was a lie.
- * The later of two ranges is believed where they contradict each other.
+ * GAPs wait in `ahead`. A range is dropped as forged if a sample lies in it, or a later GAP ends in it.
  */
 #include "dataplane/reader/window.h"
 
 #include "wire/rtps/message.h"
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
-static void forget(struct apus_dp_window *w)
-{
-	w->far_first = w->far_end = 0;
-	w->skipped = 0;
-	w->skipped_end = 0;
-}
-
-/* [first, end) below the range that is remembered; only their number is kept. */
-static void remember_below(struct apus_dp_window *w, apus_seq first, apus_seq end)
-{
-	if (first < w->skipped_end)
-		w->skipped = 0;
-	w->skipped += (uint64_t)(end - first);
-	w->skipped_end = end;
-}
-
 static void remember(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
-	if (first < w->next)
-		first = w->next;
+	const struct apus_dp_range *denied = apus_dp_ranges_find(&w->ahead, end);
+
+	first = apus_seq_max(first, w->next);
 	if (first >= end)
 		return;
-	if (end <=
-	    w->far_first) { /* overtaken by the one above, or that one is a lie: room for both */
-		remember_below(w, first, end);
+	if (denied)
+		apus_dp_ranges_remove(&w->ahead, denied->first, denied->end);
+	if (apus_dp_ranges_add(&w->ahead, first, end, NULL) ||
+	    apus_dp_ranges_find(&w->ahead, first))
 		return;
-	}
-	if (first > w->far_end)
-		remember_below(w, w->far_first, w->far_end);
-	else if (end >= w->far_end)
-		first = apus_seq_min(first, w->far_first);
-	if (first < w->skipped_end)
-		w->skipped = 0;
-	w->far_first = first;
-	w->far_end = end;
+	/* The set is full. The samples may never get to the higher ranges. */
+	apus_dp_ranges_remove(&w->ahead, end, INT64_MAX);
+	(void)apus_dp_ranges_add(&w->ahead, first, end, NULL);
 }
 
 void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
@@ -69,14 +41,13 @@ void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
 
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq)
 {
-	uint64_t n, named = seq >= w->skipped_end ? w->skipped : 0;
+	apus_seq count = seq - w->next;
 
-	if (!w->started || seq <= w->next)
+	if (!w->started || count <= 0)
 		return 0;
-	n = (uint64_t)(seq - w->next);
-	if (seq >= w->far_end)
-		named += (uint64_t)(w->far_end - w->far_first);
-	return n - least(n, named);
+	for (const struct apus_dp_range *r = w->ahead.first; r && r->end <= seq; r = r->next)
+		count -= r->end - r->first;
+	return (uint64_t)count;
 }
 
 void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
@@ -91,12 +62,8 @@ void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
 static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
 {
 	apus_dp_window_add_lost(&w->lost, apus_dp_window_skips(w, seq));
-	if (end > w->far_first)
-		forget(w);
-	else if (end >= w->skipped_end)
-		w->skipped = 0;
-	else
-		w->skipped = least(w->skipped, (uint64_t)(w->skipped_end - end));
+	if (w->ahead.first)
+		apus_dp_ranges_remove(&w->ahead, 1, end);
 	if (!w->started || seq < w->next)
 		w->first = seq;
 	w->started = true;

@@ -21,14 +21,39 @@ static struct apus_mono at(int64_t ns)
 	return (struct apus_mono){1000 * SEC + ns};
 }
 
+static unsigned dropped;
+
+static void count_drop(struct apus_dp_range_pool *from, struct apus_dp_held_link *held)
+{
+	(void)from;
+	(void)held;
+	dropped++;
+}
+
+static struct apus_dp_range_pool pool = {
+	{.item_bytes = sizeof(struct apus_dp_range), .grows = true}, count_drop};
+
+static bool hold(struct apus_dp_window *w, apus_seq seq)
+{
+	static struct apus_dp_held_link links[1 << 16];
+
+	return apus_dp_window_hold(w, seq, &links[seq % (1 << 16)]);
+}
+
+static bool take(struct apus_dp_window *w, apus_seq *seq_out)
+{
+	const struct apus_dp_held_link *held = apus_dp_window_take(w);
+
+	if (held)
+		*seq_out = held->seq;
+	return held != NULL;
+}
+
 static struct apus_dp_window started(enum apus_dp_window_start start)
 {
-	/* More than a test has at a time. */
-	static struct apus_dp_window_bits bits[16];
-	static unsigned used;
 	struct apus_dp_window w;
 
-	apus_dp_window_init(&w, &bits[used++ % 16], true, start);
+	apus_dp_window_init(&w, &pool, true, start);
 	return w;
 }
 
@@ -49,7 +74,7 @@ static unsigned heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq las
 static void deliver(struct apus_dp_window *w, apus_seq seq)
 {
 	apus_dp_window_done(w, seq);
-	while (apus_dp_window_ready(w, &seq))
+	while (take(w, &seq))
 		apus_dp_window_done(w, seq);
 }
 
@@ -94,7 +119,7 @@ static void what_is_outstanding_at_the_end(void **state)
 	heartbeat(&w, 1, 10);
 	deliver(&w, 1);
 	apus_dp_window_refuse(&w, 2);
-	apus_dp_window_hold(&w, 4);
+	hold(&w, 4);
 	gap(&w, 6, 8);
 	gap(&w, 3000, 3100);
 	gap(&w, 5001, 5001);
@@ -114,13 +139,13 @@ static void in_order_out_of_order_duplicate(void **state)
 	deliver(&w, 1);
 	assert_int_equal(apus_dp_window_check(&w, 1), APUS_DP_SEQ_DUPLICATE);
 	assert_int_equal(apus_dp_window_check(&w, 3), APUS_DP_SEQ_NEW_OUT_OF_ORDER);
-	apus_dp_window_hold(&w, 3);
-	assert_true(apus_dp_window_is_held(&w, 3));
+	hold(&w, 3);
+	assert_int_equal(w.ahead.held_count, 1);
 	assert_int_equal(apus_dp_window_check(&w, 3), APUS_DP_SEQ_DUPLICATE);
-	assert_false(apus_dp_window_ready(&w, &seq));
+	assert_false(take(&w, &seq));
 	assert_int_equal(seq, -7);
 	apus_dp_window_done(&w, 2);
-	assert_true(apus_dp_window_ready(&w, &seq));
+	assert_true(take(&w, &seq));
 	assert_int_equal(seq, 3);
 	apus_dp_window_done(&w, 3);
 	assert_int_equal(w.next, 4);
@@ -164,20 +189,56 @@ static void start_of_a_volatile_reader(void **state)
 	assert_int_equal(apus_dp_window_check(&w, 9), APUS_DP_SEQ_DUPLICATE);
 }
 
-static void moving_the_start_never_aliases_held_numbers(void **state)
+static void moving_the_start_keeps_held_samples(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_MATCH);
 
 	(void)state;
-	heartbeat(&w, 1, 2000); /* next 2001 */
-	apus_dp_window_hold(&w, 2001 + 1023);
-	assert_int_equal(apus_dp_window_check(&w, 2000), APUS_DP_SEQ_DUPLICATE);
-	w = started(APUS_DP_FROM_MATCH);
 	heartbeat(&w, 1, 2000);
+	hold(&w, 3024);
 	assert_int_equal(apus_dp_window_check(&w, 3), APUS_DP_SEQ_NEW_IN_ORDER);
-	apus_dp_window_hold(&w, 2001); /* not in use by 3 … but its ring place is */
-	assert_int_equal(apus_dp_window_check(&w, 3), APUS_DP_SEQ_DUPLICATE);
-	assert_int_equal(apus_dp_window_check(&w, 2000), APUS_DP_SEQ_NEW_IN_ORDER);
+	deliver(&w, 3);
+	gap(&w, 4, 3023);
+	deliver(&w, 3023);
+	assert_int_equal(w.next, 3025);
+}
+
+/** What does not fit stays missing and is not counted. What joins a range, or moves `next`, fits. */
+static void a_full_set_loses_nothing(void **state)
+{
+	const apus_seq top = 10 * (apus_seq)APUS_DP_RANGES_MAX;
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	heartbeat(&w, 1, top);
+	for (apus_seq seq = top; seq > 0; seq -= 10)
+		assert_true(hold(&w, seq));
+	assert_false(hold(&w, 15));
+	gone(&w, 15, 17);
+	assert_int_equal(apus_dp_window_check(&w, 15), APUS_DP_SEQ_NEW_OUT_OF_ORDER);
+	assert_int_equal(w.lost, 0);
+	assert_true(hold(&w, 19) && hold(&w, 21));
+	deliver(&w, 1);
+	heartbeat(&w, top + 1, top);
+	assert_int_equal(w.next, 10);
+	for (apus_seq seq; take(&w, &seq);)
+		apus_dp_window_done(&w, seq);
+	assert_int_equal(w.next, top + 1);
+	assert_int_equal(w.lost, top - APUS_DP_RANGES_MAX - 3);
+}
+
+static void a_heartbeat_drops_what_lies_far_above_it(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	dropped = 0;
+	hold(&w, 20);
+	hold(&w, 5000);
+	gap(&w, 6000, 7000);
+	heartbeat(&w, 1, 10);
+	assert_int_equal(dropped, 1);
+	assert_int_equal(w.ahead.count, 1);
 }
 
 static void history_before_the_match_is_not_lost(void **state)
@@ -193,7 +254,7 @@ static void history_before_the_match_is_not_lost(void **state)
 	assert_int_equal(heartbeat(&w, 95, 100), APUS_DP_HB_ACK | APUS_DP_HB_ADVANCED);
 	assert_int_equal(w.lost, 3);
 	/* Held samples survive the writer's forgetting them. */
-	apus_dp_window_hold(&w, 97);
+	hold(&w, 97);
 	heartbeat(&w, 101, 100);
 	assert_int_equal(w.next, 97);
 	assert_int_equal(w.lost, 8); /* and 95, 96, 98, 99, 100 */
@@ -255,7 +316,7 @@ static void acknack_names_what_is_missing(void **state)
 	assert_int_equal(set.num_bits, 0);
 	assert_false(final);
 	deliver(&w, 1);
-	apus_dp_window_hold(&w, 4);
+	hold(&w, 4);
 	heartbeat(&w, 1, 6);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 2);
@@ -287,7 +348,7 @@ static void acknack_base_is_the_first_missing(void **state)
 
 	(void)state;
 	for (apus_seq s = 2; s <= 300; s++)
-		apus_dp_window_hold(&w, s);
+		hold(&w, s);
 	heartbeat(&w, 1, 302);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 1);
@@ -387,7 +448,7 @@ static void refused_numbers(void **state)
 	assert_true(apus_dp_window_was_refused(&w, 1));
 	assert_true(apus_dp_window_has_missing(&w));
 	assert_int_equal(apus_dp_window_check(&w, 1), APUS_DP_SEQ_NEW_IN_ORDER);
-	apus_dp_window_hold(&w, 2);
+	hold(&w, 2);
 	deliver(&w, 1);
 	assert_false(apus_dp_window_was_refused(&w, 1));
 	assert_int_equal(w.next, 3);
@@ -405,25 +466,22 @@ static void refused_numbers(void **state)
 static void refused_numbers_of_an_older_filter(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
-	apus_seq behind;
 
 	(void)state;
 	heartbeat(&w, 1, 2);
 	assert_true(apus_dp_window_refuse(&w, 1));
-	assert_true(apus_dp_window_refuse(&w, 2));
 	apus_dp_window_excuse(&w);
-	behind = w.excused_to + 1;
 	gap(&w, 1, 2);
 	assert_int_equal(w.lost, 0);
+	assert_true(apus_dp_window_refuse(&w, 2));
+	apus_dp_window_excuse(&w);
 	heartbeat(&w, 3, 2);
 	assert_int_equal(w.lost, 1);
-	/* Only what could have been refused till then. */
-	gap(&w, 3, behind - 1);
-	assert_true(apus_dp_window_refuse(&w, behind - 1));
-	assert_true(apus_dp_window_refuse(&w, behind));
-	gap(&w, behind - 1, behind + 1);
+	/* A later refusal is one under the new filter. */
+	assert_true(apus_dp_window_refuse(&w, 3));
+	gap(&w, 3, 5);
 	assert_int_equal(w.lost, 2);
-	assert_int_equal(w.next, behind + 1);
+	assert_int_equal(w.next, 5);
 }
 
 /** GAP 2 … 2^40 and HEARTBEAT far ahead, forged; then true ones. */
@@ -466,12 +524,11 @@ static void forged_data_after_a_forged_jump(void **state)
 {
 	const apus_seq far = INT64_C(1) << 40;
 	struct apus_wire_seqset to_far = {.base = far};
-	struct apus_dp_window_bits bits = {0};
 	struct apus_dp_window w;
 	int32_t count = 0;
 
 	(void)state;
-	apus_dp_window_init(&w, &bits, true, APUS_DP_FROM_FIRST);
+	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
 		apus_dp_window_done(&w, seq);
 	apus_dp_window_gap(&w, 11, &to_far);
@@ -551,12 +608,11 @@ static void forged_heartbeat_after_forged_data(void **state)
 	const apus_seq far = INT64_C(1) << 40;
 	struct apus_wire_seqset small = {.base = 200}, large = {.base = far},
 				end = {.base = far + 900};
-	struct apus_dp_window_bits bits = {0};
 	struct apus_dp_window w;
 	int32_t count = 0;
 
 	(void)state;
-	apus_dp_window_init(&w, &bits, true, APUS_DP_FROM_FIRST);
+	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
 		apus_dp_window_done(&w, seq);
 	apus_dp_window_gap(&w, 11, &small);
@@ -618,18 +674,17 @@ static void numbers_done_with_are_wanted_once_more(void **state)
 	assert_int_equal(w.next, 5);
 	deliver(&w, 5);
 	assert_int_equal(w.next, 6);
-	apus_dp_window_init(&w, w.bits, false, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&w, &pool, false, APUS_DP_FROM_MATCH);
 	deliver(&w, 3);
 	assert_false(apus_dp_window_reopen(&w, 2));
 }
 
 static void best_effort(void **state)
 {
-	struct apus_dp_window_bits bits = {0};
 	struct apus_dp_window w;
 
 	(void)state;
-	apus_dp_window_init(&w, &bits, false, APUS_DP_FROM_FIRST);
+	apus_dp_window_init(&w, &pool, false, APUS_DP_FROM_FIRST);
 	assert_int_equal(apus_dp_window_check(&w, 50), APUS_DP_SEQ_NEW_IN_ORDER);
 	apus_dp_window_done(&w, 50);
 	assert_int_equal(w.lost, 0);
@@ -663,10 +718,9 @@ static uint32_t rnd(uint32_t n)
 /** A best-effort window that has had sample 10. */
 static struct apus_dp_window best_effort_at_10(void)
 {
-	static struct apus_dp_window_bits bits; /* of the one a test has at a time */
 	struct apus_dp_window w;
 
-	apus_dp_window_init(&w, &bits, false, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&w, &pool, false, APUS_DP_FROM_MATCH);
 	gap(&w, 1, 7); /* before anything has come it says nothing */
 	apus_dp_window_done(&w, 10);
 	assert_int_equal(w.lost, 0);
@@ -808,6 +862,17 @@ static void best_effort_gaps_beyond(void **state)
 	pass(&w, 75, 3); /* 67…69 */
 }
 
+static void best_effort_full_set(void **state)
+{
+	struct apus_dp_window w = best_effort_at_10();
+
+	(void)state;
+	for (apus_seq i = 0; i <= APUS_DP_RANGES_MAX; i++)
+		gap(&w, 1000000 + 2 * i, 1000001 + 2 * i);
+	gap(&w, 11, 20);
+	pass(&w, 21, 1);
+}
+
 /** A writer that filters, each of whose datagrams, a GAP and a sample, may be lost: then what it spoke of is. With
  *  forged GAPs between them every sample is taken all the same, and no more than that is lost. */
 static void best_effort_stream(bool forged)
@@ -854,7 +919,7 @@ enum { MISSING, SETTLED, HELD };
 struct model {
 	uint8_t state[UNIVERSE];
 	bool refused[UNIVERSE];
-	apus_seq next, highest, delivered_end, far_first, far_end, jump_from, jump_to, since_jump;
+	apus_seq next, highest, delivered_end, jump_from, jump_to, since_jump;
 	apus_seq lost_end, pending_end, recount_first, recount_end;
 	uint64_t lost, pending;
 	bool heartbeat_seen;
@@ -864,40 +929,19 @@ static void model_advance(struct model *m)
 {
 	while (m->state[m->next] == SETTLED)
 		m->next++;
-	if (m->far_end && m->next >= m->far_first) {
-		if (m->far_end > m->next)
-			m->next = m->far_end;
-		m->far_first = m->far_end = 0;
-	}
-	for (; m->far_first < m->far_end && m->far_first < m->next + APUS_DP_WINDOW_NUMBERS;
-	     m->far_first++)
-		m->state[m->far_first] = SETTLED;
-	if (m->far_first >= m->far_end)
-		m->far_first = m->far_end = 0;
 }
 
 static uint64_t model_give_up(struct model *m, apus_seq first, apus_seq end, bool lost)
 {
-	apus_seq limit = m->next + APUS_DP_WINDOW_NUMBERS, n = first < m->next ? m->next : first;
+	apus_seq n = first < m->next ? m->next : first;
 	uint64_t count = 0;
 
-	for (; n < end && n < limit; n++) {
+	for (; n < end; n++) {
 		if (m->state[n] != MISSING)
 			continue;
 		count += lost || m->refused[n];
 		m->state[n] = SETTLED;
 		m->refused[n] = false;
-	}
-	if (n < end) {
-		for (apus_seq i = n; lost && i < end; i++)
-			count += !(i >= m->far_first && i < m->far_end);
-		if (m->far_end == 0 || end < m->far_first) {
-			m->far_first = n;
-			m->far_end = end;
-		} else if (n <= m->far_end) {
-			m->far_first = n < m->far_first ? n : m->far_first;
-			m->far_end = end > m->far_end ? end : m->far_end;
-		}
 	}
 	model_advance(m);
 	return count;
@@ -978,7 +1022,7 @@ static void step_data(struct apus_dp_window *w, struct model *m)
 
 	if (rnd(2))
 		seq = m->next;
-	if (seq < 1 || seq >= m->next + APUS_DP_WINDOW_NUMBERS)
+	if (seq < 1 || (seq >= m->next + APUS_DP_WINDOW_NUMBERS && m->state[seq] == MISSING))
 		want = APUS_DP_SEQ_BEYOND;
 	else if (seq < m->next || m->state[seq] != MISSING)
 		want = APUS_DP_SEQ_DUPLICATE;
@@ -986,7 +1030,7 @@ static void step_data(struct apus_dp_window *w, struct model *m)
 		want = APUS_DP_SEQ_NEW_IN_ORDER;
 	assert_int_equal(apus_dp_window_check(w, seq), want);
 	if (want == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
-		apus_dp_window_hold(w, seq);
+		hold(w, seq);
 		model_appeared(m, seq);
 		m->state[seq] = HELD;
 		m->refused[seq] = false;
@@ -1003,14 +1047,14 @@ static void step_ready(struct apus_dp_window *w, struct model *m)
 	apus_seq seq;
 
 	while (m->state[m->next] == HELD) {
-		assert_true(apus_dp_window_ready(w, &seq));
+		assert_true(take(w, &seq));
 		assert_int_equal(seq, m->next);
 		if (rnd(20))
 			both_done(w, m, seq);
 		else
 			both_refuse(w, m, seq);
 	}
-	assert_false(apus_dp_window_ready(w, &seq));
+	assert_false(take(w, &seq));
 }
 
 static void step_gap(struct apus_dp_window *w, struct model *m)
@@ -1037,8 +1081,11 @@ static void step_gap(struct apus_dp_window *w, struct model *m)
 
 static void model_heartbeat(struct model *m, apus_seq first, apus_seq last)
 {
-	apus_seq before = m->next;
+	apus_seq before = m->next, forged = apus_seq_max(last, m->next) + APUS_DP_WINDOW_NUMBERS;
 
+	while (m->state[forged - 1] != MISSING)
+		forged++;
+	memset(m->state + forged, MISSING, (size_t)(UNIVERSE - forged));
 	if (last + 1 < m->next) {
 		bool denied = m->jump_to > last + 1;
 		apus_seq end =
@@ -1059,7 +1106,6 @@ static void model_heartbeat(struct model *m, apus_seq first, apus_seq last)
 				m->jump_to = large ? target : 0;
 				m->since_jump = 0;
 			}
-			m->far_first = m->far_end = 0;
 			for (apus_seq n = end > m->lost_end ? end : m->lost_end; n < target; n++)
 				skipped++;
 			m->pending = skipped < m->pending ? skipped : m->pending;
@@ -1117,7 +1163,6 @@ static void compare_acknack(const struct apus_dp_window *w, const struct model *
 static void random_operations(void **state)
 {
 	static struct model m;
-	struct apus_dp_window_bits bits = {0};
 	struct apus_dp_window w;
 	uint64_t held_steps = 0, restarts = 0;
 	int32_t count = 0;
@@ -1130,7 +1175,7 @@ static void random_operations(void **state)
 			memset(&m, 0, sizeof(m));
 			m.next = m.delivered_end = 1;
 			count = 0;
-			apus_dp_window_init(&w, &bits, true, APUS_DP_FROM_FIRST);
+			apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 			apus_dp_window_heartbeat(&w, 1, 0, ++count, true, false, at(0));
 			m.heartbeat_seen = true;
 			restarts++;
@@ -1157,7 +1202,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(in_order_out_of_order_duplicate),
 		cmocka_unit_test(start_of_a_volatile_reader),
-		cmocka_unit_test(moving_the_start_never_aliases_held_numbers),
+		cmocka_unit_test(moving_the_start_keeps_held_samples),
+		cmocka_unit_test(a_full_set_loses_nothing),
+		cmocka_unit_test(a_heartbeat_drops_what_lies_far_above_it),
+		cmocka_unit_test(best_effort_full_set),
 		cmocka_unit_test(a_late_heartbeat_counts_nothing_twice),
 		cmocka_unit_test(what_is_outstanding_at_the_end),
 		cmocka_unit_test(history_before_the_match_is_not_lost),
