@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: no change makes a sample cost 10 % more instructions unnoticed.
 
-Method: count each workload of bench/instructions in the gcc build of scripts/test, and compare with
+Method: count each workload of bench/instructions in an -O2 build without invariants, and compare with
 instructions.json. Counts depend on the compiler and the architecture, so each such pair has its own baseline.
 
 Usage: instructions.py BUILD [--renew]
