@@ -5,6 +5,10 @@
 /* A long gap in a busy spell, as an interrupt makes it, costs only this much of the streak. */
 #define STREAK_PENALTY 8
 #define STREAK_MAX     (APUS_DP_PACK_AFTER + 4 * STREAK_PENALTY)
+/* So many writes in a row earn one interruption, such as a time slice of another thread. */
+#define SPELL_WRITES    128
+#define SPELL_MAX       (2 * SPELL_WRITES)
+#define INTERRUPTION_NS (10 * APUS_NS_PER_MS)
 /* A gap of up to this many sends may be a wait for the worker lock. A worker that receives something for
  * each datagram sent, such as its own multicast, would otherwise never begin to pack. */
 #define LOCK_WAIT_SENDS 4
@@ -42,13 +46,18 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 	}
 	if (APUS_LIKELY(gap_ns < p->send_ns)) {
 		p->streak += p->streak < STREAK_MAX;
+		p->spell += p->spell < SPELL_MAX;
 		w->out.is_packing |= p->streak >= APUS_DP_PACK_AFTER;
 		return;
 	}
-	if (p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS)
+	if (p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS) {
 		p->streak -= STREAK_PENALTY;
-	else
+	} else if (p->spell >= SPELL_WRITES && gap_ns < INTERRUPTION_NS) {
+		p->spell -= SPELL_WRITES;
+	} else {
 		p->streak = p->streak && gap_ns < LOCK_WAIT_SENDS * p->send_ns ? p->streak - 1 : 0;
+		p->spell = 0;
+	}
 	p->polls_between = false;
 	w->out.is_urgent = true;
 }

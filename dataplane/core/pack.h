@@ -11,6 +11,9 @@
  *   - when the writing thread waits, or polls or takes and finds nothing;
  *   - by the control thread, if the application has stopped polling a driven worker; and at exit().
  *
+ * On busy cores a writer loses its core after many a send. So a long spell outlasts a gap of some
+ * milliseconds: the write after the gap sends at once, and those that follow it closely are packed.
+ *
  * An event loop polls between its writes. If a write follows at once on a poll that has sent the
  * datagrams, later polls leave them open until the writes have paused for half the time of a send.
  *
@@ -36,6 +39,7 @@ struct apus_dp_pack {
 	bool polls_between; /* the writes of this busy spell go on after empty polls */
 	int64_t send_ns;    /* what a write with its own send takes */
 	uint32_t streak;    /* short gaps in a row */
+	uint32_t spell;     /* likewise, less what interruptions have used up */
 	uint32_t thread;    /* that has written the held samples */
 	uint64_t burst;     /* of the output, + 1, for which `due` stands */
 	struct apus_dp_timer timer;
