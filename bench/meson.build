@@ -161,6 +161,8 @@ if have_idl
       apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
       dependencies: [apus_dep, threads]), args: ['1'] + words + ['1', '4'], suite: 'bench', timeout: 90)
   endforeach
+  routes_programs += executable('wire_cost', 'wire/cost.c', apus_idl.process('wire/cost.idl'),
+    link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, threads])
   test('bench_stalls', stalls, args: ['shm', '2000', '1'], suite: 'bench')
   test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif

@@ -2,13 +2,15 @@
 /*
  * Plain UDP sockets in the benchmark of routes: what the kernel does when nobody asks for more than datagrams. One
  * socket a topic, polled; nothing is repeated, so streams lose what the reader's buffer does not hold. A feed
- * fills each datagram with samples.
+ * fills each datagram with samples. On the route `offloads` it also sends and receives runs of
+ * datagrams (UDP_SEGMENT, UDP_GRO).
  */
 #include "bench/common/common.h"
 #include "last_values.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/udp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,13 +20,14 @@
 #define PORTS         20000
 #define RECEIVE_BYTES (1 << 20)
 #define PACKED_BYTES  1472 /* what an MTU of 1,500 carries */
+#define RUN_DATAGRAMS 44
 #define BURST         64
 
 struct endpoint {
 	struct peer_options options;
 	int fd;
 	struct market_quote *last_values;
-	uint32_t packed_bytes;
+	uint32_t packed_bytes, send_bytes_max;
 	_Alignas(8) uint8_t datagram[BYTES_MAX];
 };
 
@@ -47,6 +50,17 @@ static struct sockaddr_in address_of(const struct peer_options *o, const char *t
 	return a;
 }
 
+/* No sample spans two datagrams, so a loss leaves the others whole. */
+static void use_offloads(struct endpoint *e)
+{
+	const uint32_t bytes = PACKED_BYTES / e->options.bytes * e->options.bytes;
+
+	if (setsockopt(e->fd, SOL_UDP, UDP_SEGMENT, &bytes, sizeof(bytes)) != 0 ||
+	    setsockopt(e->fd, SOL_UDP, UDP_GRO, &(int){1}, sizeof(int)) != 0)
+		die("the kernel has no UDP offloads");
+	e->send_bytes_max = RUN_DATAGRAMS * bytes;
+}
+
 static void *socket_open(const struct peer_options *o)
 {
 	struct endpoint *e = calloc(1, sizeof(*e));
@@ -62,6 +76,9 @@ static void *socket_open(const struct peer_options *o)
 	if (e->fd < 0 || (o->writer ? connect : bind)(e->fd, (struct sockaddr *)&a, sizeof(a)) != 0)
 		return NULL;
 	setsockopt(e->fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
+	e->send_bytes_max = PACKED_BYTES;
+	if (o->route && strcmp(o->route, "offloads") == 0)
+		use_offloads(e);
 	return e;
 }
 
@@ -87,7 +104,7 @@ static bool socket_write(void *endpoint, const void *sample)
 
 	memcpy(e->datagram + e->packed_bytes, sample, e->options.bytes);
 	e->packed_bytes += e->options.bytes;
-	if (!e->options.feed || e->packed_bytes + e->options.bytes > PACKED_BYTES)
+	if (!e->options.feed || e->packed_bytes + e->options.bytes > e->send_bytes_max)
 		socket_drain(e);
 	if (e->last_values)
 		last_values_store(e->last_values, sample);
@@ -115,7 +132,7 @@ static const char *socket_version(void)
 	return "";
 }
 
-static const char *const routes[] = {"udp", NULL};
+static const char *const routes[] = {"udp", "offloads", NULL};
 
 static const struct peer plain = {.name = "socket",
 				  .has_market = true,

@@ -70,8 +70,8 @@ def contenders(build, cores):
     rows = {
         "plain sockets": ("socket", [], "dressed"),
         "Apus, socket": ("apus", sockets + ["transport=socket"], "dressed"),
-        "Apus, socket with GRO": ("apus", sockets + ["transport=socket", "socket.gro=on"],
-                                  "dressed"),
+        "Apus, socket without GRO": ("apus", sockets + ["transport=socket", "socket.gro=off"],
+                                     "dressed"),
         "Apus, io_uring": ("apus", uring, "dressed"),
         **({"Apus, SQPOLL": ("apus", uring + [f"uring.sqpoll={spare[0]}|{spare[1]}"], "dressed")}
            if spare else {}),

@@ -42,6 +42,7 @@ class Row:
     modes: tuple[str, ...] = ("latency", "stream")
     link: Optional[Link] = None  # None: loopback
     environment: dict[str, str] = dataclasses.field(default_factory=dict)
+    limit: str = ""  # the label of a second reference
 
 
 @dataclasses.dataclass
@@ -164,11 +165,14 @@ def measure(group: Group, chosen: argparse.Namespace, build: str) -> list[Result
     """Measures the chosen rows whose programs are built, and their references."""
     rows = [row for row in group.rows(build) if os.path.exists(bench_routes.program(row.program, build))]
     wanted = {(row.topic, label) for row in rows if is_chosen(f"{row.topic}, {row.label}", chosen)
-              for label in (row.label, row.reference)}
+              for label in (row.label, row.reference, row.limit)}
     rows = [row for row in rows if (row.topic, row.label) in wanted]
     rounds = run_rounds(rows, chosen, build)
-    return [summarise(row, group.columns, rounds[row.topic, row.label], rounds.get((row.topic, row.reference), []))
-            for row in rows]
+
+    def against(row: Row, label: str) -> Result:
+        return summarise(row, group.columns, rounds[row.topic, row.label], rounds.get((row.topic, label), []))
+
+    return [against(row, row.reference) | {"limit_ratio": against(row, row.limit)["ratio"]} for row in rows]
 
 
 def cells(group: Group, row: Result) -> list[str]:
@@ -179,7 +183,8 @@ def cells(group: Group, row: Result) -> list[str]:
         found.append(say(value) if value else "")
         if column.has_ratio:
             found[-1] += f" ({say(spread[0])} … {say(spread[1])})" if value and spread[0] < spread[1] else ""
-            found.append(f"{ratio:.2f}" if ratio and ratio >= 0.1 else f"{ratio:.2g}" if ratio else "")
+            found.append(" / ".join(f"{one:.2f}" if one >= 0.1 else f"{one:.2g}"
+                                    for one in (ratio, row["limit_ratio"][column.key]) if one))
     return found
 
 

@@ -29,11 +29,12 @@ TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local
         "from their listeners and evaluate the filter as a C function. With default settings the "
         "reader sleeps in apus_reader_wait(). One way is half a round trip; the rate counts samples "
         "received. The brackets hold the lowest and the highest round. A ratio compares with the "
-        "hand-written row of that route in the same round.")
+        "hand-written row of that route in the same round; over UDP first without offloads, then with them.")
 ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 # These workloads are market-udp with DDS Security.
 SECURED = {"market-udp-messages-encrypted": enclaves.MESSAGES, "market-udp-sros2": enclaves.SROS2}
 HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
+HAND_OFFLOADS = "by hand, UDP with offloads"
 
 
 def topic_rows(build: str) -> list[Row]:
@@ -42,13 +43,14 @@ def topic_rows(build: str) -> list[Row]:
         ("Apus, shared memory", "apus", [], HAND_SHM),
         ("Fast DDS, shared memory", "fastdds", ["--route", "shm"], HAND_SHM),
         (HAND_UDP, "socket", [], ""),
+        (HAND_OFFLOADS, "socket", ["--route", "offloads"], ""),
         ("Apus, UDP", "apus", network.UDP, HAND_UDP),
         ("Cyclone DDS, UDP", "cyclone", [], HAND_UDP),
         ("Fast DDS, UDP", "fastdds", [], HAND_UDP),
     ]
     if network.has_dpdk(build):
         routes.append(("Apus, DPDK memif", "apus", network.over_port(bench_transports.memif("topics"), build), ""))
-    return [*(Row(topic, label, program, options + route, reference)
+    return [*(Row(topic, label, program, options + route, reference, limit=HAND_OFFLOADS if reference == HAND_UDP else "")
               for topic, options in network.TOPICS.items() for label, program, route, reference in routes),
             Row("default settings", WAKE_UP, "eventfd", [], "", ("latency",)),
             Row("default settings", "Apus", "apus", ["--defaults"], WAKE_UP, ("latency",))]

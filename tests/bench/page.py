@@ -158,6 +158,9 @@ def check_topics():
             return json.loads(done.stdout)
         rows = run("--only", "topics", "--match", "market")
         check(rows and all(row["samples_per_second"] for row in rows), rows)
+        check(any(row["limit_ratio"]["samples_per_second"] for row in rows), "no ratio to UDP with offloads")
+        costs = run("--only", "cost")
+        check(all(row["bytes"] > 52 and all(row["ratios"]) == (row["topic"] == "6 MB") for row in costs), costs)
         groups = {"subscribers": "market data to 16", "write": "worker"}
         if os.geteuid() == 0:
             groups.update(bypass="auto", bursts="of 20", loss="64 KiB", load="10.0 k/s offered at 1")
