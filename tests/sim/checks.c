@@ -35,6 +35,12 @@ const struct check_name check_names[CHECKS] = {
 	[FILTER_COST] = {"filter-cost", "a writer filters despite a liveliness lease or multicast"},
 	[BYSTANDERS] = {"bystanders", "a node receives only the topics that it reads"},
 	[SECRECY] = {"secrecy", "all traffic leaves with the protection that the governance names"},
+	[SHARES] = {"shares",
+		    "a feed fills 80 % of its path; it and a download each get a quarter"},
+	[OVERRUNS] = {"overruns", "a feed sends at most 1.25 times what its path carries"},
+	[QUEUES] = {"queues", "a feed that has a path to itself keeps the queue short"},
+	[REPEATS] = {"repeats", "a steady feed repeats only what the network has dropped"},
+	[STRAY_MULTICAST] = {"stray-multicast", "a feed stays on its host if all its readers do"},
 };
 
 bool fail(enum check check, const struct item *item, const char *format, ...)

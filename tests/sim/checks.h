@@ -34,6 +34,11 @@ enum check {
 	FILTER_COST,
 	BYSTANDERS,
 	SECRECY,
+	SHARES,
+	OVERRUNS,
+	QUEUES,
+	REPEATS,
+	STRAY_MULTICAST,
 	CHECKS
 };
 
@@ -109,6 +114,8 @@ void check_leaks(void);
 int64_t feed_share(const struct item *reader);
 int64_t tcp_share(const struct item *reader);
 int64_t overrun(const struct item *reader);
+/** For a scene with saturates=1. */
+void check_shares(void);
 
 /* --- report.c --- */
 

@@ -6,93 +6,26 @@
  * conditions of the tight checks, and those with many reach the combinations. No call has two draws
  * among its arguments, so that every compiler gives the same scene.
  */
-#include "tests/sim/security/keystore.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/draw.h"
 
-#include <stdio.h>
+#include "tests/sim/security/keystore.h"
 
 #define NODES_DRAWN 8
 /* A secured scene costs several times as much as another. */
 #define SECURE_EVERY 8
+/* So does one that keeps a path full for seconds. */
+#define SATURATED_EVERY 16
 /* Payload bytes of one writer. This keeps a seed cheap. */
 #define VOLUME_BYTES 600000
 
-#define PICK(...)                            \
-	pick((const int64_t[]){__VA_ARGS__}, \
-	     sizeof((const int64_t[]){__VA_ARGS__}) / sizeof(int64_t))
-
-enum feature {
-	LOSS,
-	DISORDER,
-	SLOW_LINKS,
-	FAR_LINKS,
-	FAULTS,
-	CHURN,
-	FILTERS,
-	SLOW_READERS,
-	LIMITS,
-	THREADS,
-	SHAPING,
-	RIVALS,
-	FEATURES
-};
-
-static struct {
-	uint64_t random;
-	FILE *out;
-	bool is_real, is_secure, has[FEATURES];
-	int64_t span_ns, node_count;
-	int64_t crashed, crash_ns; /* -1: no node crashes */
-	bool restarts;             /* as node number node_count */
-} draw;
-
-static int64_t below(int64_t bound)
-{
-	return random_below(&draw.random, bound);
-}
-
-static bool chance(int percent)
-{
-	return below(100) < percent;
-}
+struct draw draw;
 
 static bool with(enum feature feature, int percent)
 {
 	return draw.has[feature] && chance(percent);
 }
 
-static int64_t pick(const int64_t *values, size_t count)
-{
-	return values[below((int64_t)count)];
-}
-
-static void word(const char *text)
-{
-	fprintf(draw.out, " %s", text);
-}
-
-static int64_t number(const char *key, int64_t value)
-{
-	fprintf(draw.out, " %s=%jd", key, value);
-	return value;
-}
-
-static void span(const char *key, int64_t ns)
-{
-	fprintf(draw.out, " %s=%jd%s", key, ns % MS ? ns / US : ns / MS, ns % MS ? "us" : "ms");
-}
-
-static void percent(const char *key, int64_t value)
-{
-	fprintf(draw.out, " %s=%jd%%", key, value);
-}
-
-static int64_t moment(void)
-{
-	return (1 + below(draw.span_ns / US)) * US;
-}
-
-static void draw_link(void)
+static void draw_link(int64_t node)
 {
 	if (with(SLOW_LINKS, 60))
 		fprintf(draw.out, " link=%jdM", PICK(2, 10, 100, 1000));
@@ -112,6 +45,7 @@ static void draw_link(void)
 		number("socket.receive_bytes", PICK(65536, 212992));
 	if (with(LIMITS, 15))
 		number("socket.send_bytes", PICK(16384, 212992));
+	draw_network_link(node);
 }
 
 static void draw_node(int64_t idx)
@@ -120,7 +54,7 @@ static void draw_node(int64_t idx)
 	if (idx > 0 && chance(10))
 		word("host=0");
 	else if (!draw.is_real)
-		draw_link();
+		draw_link(idx);
 	if (draw.is_secure)
 		number("enclave", below(2));
 	if (idx > 0 && idx != draw.crashed && with(CHURN, 30))
@@ -300,9 +234,8 @@ static void draw_governance(void)
 	number("protect_discovery", PICK(NONE, SIGN, ENCRYPT, ENCRYPT, 4));
 }
 
-static void draw_defaults(uint64_t seed)
+static void draw_defaults(void)
 {
-	number("seed", (int64_t)seed);
 	span("duration", 3 * draw.span_ns);
 	if (chance(30))
 		word("settle=0");
@@ -321,30 +254,24 @@ static void draw_defaults(uint64_t seed)
 		span("wake", PICK(US, 60 * US));
 	if (chance(25))
 		word("multicast=on");
+	draw_network_defaults();
 }
 
-void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
+static void draw_mixed(void)
 {
-	int density;
+	const int density = (int)PICK(15, 40, 55, 75);
 
-	draw.random = mix(seed);
-	draw.is_real = is_real;
-	draw.is_secure = keystore_exists && seed % SECURE_EVERY == 0;
-	draw.out = fmemopen(text_out, text_bytes, "w");
-	if (!draw.out)
-		die("no memory");
-	density = (int)PICK(15, 40, 55, 75);
 	for (int i = 0; i < FEATURES; i++)
 		draw.has[i] = chance(density + (i == FAULTS || i == LOSS ? 10 : 0));
 	draw.has[FAULTS] |= draw.is_secure && chance(40);
-	draw.span_ns = is_real ? PICK(20 * MS, 100 * MS)
-			       : PICK(2 * MS, 20 * MS, 20 * MS, 300 * MS, 300 * MS, 3 * SECOND,
-				      40 * SECOND);
+	draw.span_ns = draw.is_real ? PICK(20 * MS, 100 * MS)
+				    : PICK(2 * MS, 20 * MS, 20 * MS, 300 * MS, 300 * MS, 3 * SECOND,
+					   40 * SECOND);
 	draw.node_count = chance(2) ? NODES_DRAWN : PICK(2, 2, 2, 3, 3, 4);
 	draw.crashed = with(FAULTS, 35) ? below(draw.node_count) : -1;
 	draw.crash_ns = moment();
 	draw.restarts = draw.crashed >= 0 && chance(60);
-	draw_defaults(seed);
+	draw_defaults();
 	for (int64_t i = 0; i < draw.node_count; i++)
 		draw_node(i);
 	if (draw.restarts) {
@@ -363,7 +290,26 @@ void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes)
 	}
 	for (int i = 0; i < 3 && with(FAULTS, i || draw.crashed >= 0 ? 40 : 100); i++)
 		draw_fault();
-	if (draw.is_secure && !is_real && with(FAULTS, 40))
+	if (draw.is_secure && !draw.is_real && with(FAULTS, 40))
 		draw_one_sided_outage();
+	draw_network_events();
+}
+
+void scene_draw(uint64_t seed, bool is_real, uint32_t networks, char *text_out, size_t text_bytes)
+{
+	draw = (struct draw){.random = mix(seed),
+			     .out = fmemopen(text_out, text_bytes, "w"),
+			     .is_real = is_real,
+			     .is_secure = keystore_exists && seed % SECURE_EVERY == 0};
+	if (!draw.out)
+		die("no memory");
+	number("seed", (int64_t)seed);
+	if (!is_real && networks >> SATURATION & 1 && seed % SATURATED_EVERY == 1) {
+		draw_saturated(networks);
+	} else {
+		if (!is_real && seed % 3 == 0)
+			draw_network_kinds(networks);
+		draw_mixed();
+	}
 	fclose(draw.out);
 }

@@ -36,7 +36,7 @@ struct pair {
 /** What the network has carried for a topic or service. Bytes are those of payloads. */
 struct traffic {
 	int64_t datagrams, control, requests, unheard;
-	int64_t sent_bytes, lost_bytes, wire_bytes;
+	int64_t sent_bytes, lost_bytes, dropped_bytes, wire_bytes;
 };
 
 /** What came a reader's way between its `after` and `until`. */

@@ -21,13 +21,14 @@ struct options options = {.checks = ALL_CHECKS};
 static char command[4096]; /* the program and the options that a failure repeats */
 static char text[TEXT_BYTES];
 static bool prints_only, stays_in_process;
+static uint32_t networks = 0;
 static rlim_t cpu_seconds = 120;
 static int run_count, failed_count, failures[CHECKS];
 
 static void usage(const char *program)
 {
 	printf("usage: %s [OPTION...] WORD...          run the scene that the words state\n"
-	       "       %s [OPTION...] --seed N[-M]     run the scenes that seeds draw\n"
+	       "       %s [OPTION...] --seed N[-M[/S]] run the scenes that seeds draw, in steps of S\n"
 	       "       %s [OPTION...] --file F [NAME]  run the scenes of a file\n",
 	       program, program, program);
 	puts("  --trace         print each packet\n"
@@ -37,6 +38,7 @@ static void usage(const char *program)
 	     "  --print         print the words of the scene instead of running it\n"
 	     "  --without C,... turn checks off, or \"all\"\n"
 	     "  --with C,...    turn checks on again\n"
+	     "  --draw K,...    let seeds draw these kinds of network, or \"all\"\n"
 	     "  --cpu SECONDS   end a scene that computes for longer (120)\n"
 	     "  --no-fork       run one scene in this process, for a debugger; the status is 0\n\n"
 	     "A word starts an item, or is KEY=VALUE for the current item. Keys before the first\n"
@@ -44,7 +46,10 @@ static void usage(const char *program)
 	scene_print_keys();
 	puts("\nFigures, for FIGURE<VALUE or FIGURE>VALUE on a topic or a reader:");
 	report_print_figures();
-	puts("\nChecks:");
+	printf("\nKinds of network; seeds draw those in brackets only on request:\n ");
+	for (int i = 0; i < NETWORK_KINDS; i++)
+		printf(networks >> i & 1 ? " %s" : " [%s]", network_kind_names[i]);
+	puts("\n\nChecks:");
 	for (int i = 0; i < CHECKS; i++)
 		printf("  %-16s %s\n", check_names[i].name, check_names[i].promise);
 }
@@ -57,22 +62,34 @@ static void append(char *to, size_t bytes, const char *word)
 		die("the scene or command is longer than %zu bytes", bytes);
 }
 
-static uint64_t parse_checks(const char *option, char *list)
+static const char *check_name(int idx)
 {
-	uint64_t checks = 0;
+	return idx < CHECKS ? check_names[idx].name : NULL;
+}
+
+static const char *network_name(int idx)
+{
+	return idx < NETWORK_KINDS ? network_kind_names[idx] : NULL;
+}
+
+/* Returns a bit for each name of the list. */
+static uint64_t parse_names(const char *option, char *list, const char *(*name_of)(int))
+{
+	uint64_t bits = 0;
 
 	append(command, sizeof(command), option);
 	append(command, sizeof(command), list);
 	for (const char *name; (name = strsep(&list, ","));) {
-		uint64_t named = strcmp(name, "all") == 0 ? ALL_CHECKS : 0;
+		uint64_t named = 0;
 
-		for (int i = 0; i < CHECKS; i++)
-			named |= (uint64_t)(strcmp(name, check_names[i].name) == 0) << i;
+		for (int i = 0; name_of(i); i++)
+			if (strcmp(name, name_of(i)) == 0 || strcmp(name, "all") == 0)
+				named |= UINT64_C(1) << i;
 		if (!named)
-			die("no check is named \"%s\"; see --help", name);
-		checks |= named;
+			die("%s does not know \"%s\"; see --help", option, name);
+		bits |= named;
 	}
-	return checks;
+	return bits;
 }
 
 /* Runs the scene in `text`. Returns whether it has passed. */
@@ -109,16 +126,18 @@ static bool run_scene(void)
 	return *failed == 0;
 }
 
-static void run_seeds(char *range)
+static void run_seeds(char *steps)
 {
+	char *range = strsep(&steps, "/");
 	const int64_t first = scene_number(strsep(&range, "-")),
-		      last = range ? scene_number(range) : first;
+		      last = range ? scene_number(range) : first,
+		      step = steps ? scene_number(steps) : 1;
 
-	if (last < first)
+	if (last < first || step < 1)
 		die("the range of seeds is empty");
 	options.report |= first == last;
-	for (int64_t seed = first; seed <= last; seed++) {
-		scene_draw((uint64_t)seed, world_is_real, text, sizeof(text));
+	for (int64_t seed = first; seed <= last; seed += step) {
+		scene_draw((uint64_t)seed, world_is_real, networks, text, sizeof(text));
 		if (!run_scene())
 			printf("  repeat with: %s--seed %jd\n", command, seed);
 	}
@@ -175,19 +194,13 @@ static void print_summary(void)
 
 int main(int argc, char **argv)
 {
-	static const struct option known[] = {{"seed", 1, NULL, 's'},
-					      {"file", 1, NULL, 'f'},
-					      {"trace", 0, NULL, 't'},
-					      {"log", 0, NULL, 'l'},
-					      {"counters", 0, NULL, 'c'},
-					      {"report", 0, NULL, 'r'},
-					      {"print", 0, NULL, 'p'},
-					      {"with", 1, NULL, 'w'},
-					      {"without", 1, NULL, 'o'},
-					      {"cpu", 1, NULL, 'u'},
-					      {"no-fork", 0, NULL, 'n'},
-					      {"help", 0, NULL, 'h'},
-					      {0}};
+	static const struct option known[] = {{"seed", 1, NULL, 's'},     {"file", 1, NULL, 'f'},
+					      {"trace", 0, NULL, 't'},    {"log", 0, NULL, 'l'},
+					      {"counters", 0, NULL, 'c'}, {"report", 0, NULL, 'r'},
+					      {"print", 0, NULL, 'p'},    {"with", 1, NULL, 'w'},
+					      {"without", 1, NULL, 'o'},  {"draw", 1, NULL, 'd'},
+					      {"cpu", 1, NULL, 'u'},      {"no-fork", 0, NULL, 'n'},
+					      {"help", 0, NULL, 'h'},     {0}};
 	static char output[BUFSIZ];
 	char *seeds = NULL, *path = NULL;
 
@@ -203,8 +216,9 @@ int main(int argc, char **argv)
 		case 'c': options.counters = true; break;
 		case 'r': options.report = true; break;
 		case 'p': prints_only = true; break;
-		case 'w': options.checks |= parse_checks("--with", optarg); break;
-		case 'o': options.checks &= ~parse_checks("--without", optarg); break;
+		case 'w': options.checks |= parse_names("--with", optarg, check_name); break;
+		case 'o': options.checks &= ~parse_names("--without", optarg, check_name); break;
+		case 'd': networks = (uint32_t)parse_names("--draw", optarg, network_name); break;
 		case 'u': cpu_seconds = (rlim_t)scene_number(optarg); break;
 		case 'n': stays_in_process = true; break;
 		case 'h': usage(argv[0]); _exit(0);

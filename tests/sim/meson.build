@@ -12,7 +12,8 @@ endif
 sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
   link_args: '-Wl,--wrap=apus_dp_writer_create',
   link_whole: static_library('sim_scenes',
-    'checks.c', 'common.c', 'cost.c', 'draw.c', 'first_seq.c', 'security/keystore.c', 'ledger.c', 'links.c',
+    'checks.c', 'common.c', 'cost.c', 'draw.c', 'draw_network.c',
+    'first_seq.c', 'security/keystore.c', 'ledger.c', 'links.c',
     'main.c', 'node.c', 'play.c', 'progress.c', 'promises.c', 'report.c', 'safety.c', 'sample.c', 'scene.c', 'share.c',
     include_directories: root, c_args: sim_args, dependencies: sim_security))
 

@@ -175,6 +175,8 @@ static void book(const struct packet *sealed, enum fate fate, const struct proce
 			t->sent_bytes += payload_bytes(&s);
 		else if (fate == FATE_LOST)
 			t->lost_bytes += payload_bytes(&s);
+		else if (fate >= FATE_OVERFLOW)
+			t->dropped_bytes += payload_bytes(&s);
 		else if (fate == FATE_RECEIVED && !takes_part(topic, process->id))
 			record_of(scene.nodes[process->id])->foreign_bytes += payload_bytes(&s);
 	}
@@ -277,7 +279,7 @@ static void book_path(const struct packet *packet, enum fate fate, struct path *
 
 void observe_packet(struct packet *packet, enum fate fate, const struct process *process)
 {
-	if (fate != FATE_SENT && ledger->phase == RUNNING)
+	if (fate != FATE_SENT && packet->network == 0 && ledger->phase == RUNNING)
 		EACH (READER, r)
 			if (node_of(r)->host == packet->host && is_measuring(r))
 				book_path(packet, fate, &record_of(r)->path);

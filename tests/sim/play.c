@@ -137,6 +137,8 @@ static void run(void)
 	if (!world_is_real) {
 		check_latencies();
 		check_costs();
+		if (scene.all.saturates)
+			check_shares();
 	}
 }
 

@@ -4,6 +4,8 @@
 
 /* Participants that have lost each other meet again within a few announcements. */
 #define REDISCOVERY_NS (10 * SECOND)
+/* Without ICMP, a writer finds the size that a path carries within this time. */
+#define SIZE_SEARCH_NS (5 * SECOND)
 /* Real processes have no bound on a busy host. This one only ends a run that hangs. */
 #define REAL_PATIENCE_NS (40 * SECOND)
 
@@ -169,6 +171,7 @@ int64_t patience_ns(void)
 {
 	static int64_t patience;
 	int64_t slowest_bps = NEVER, delay_ns = 0, loss = 0;
+	bool has_black_hole = false;
 
 	if (world_is_real)
 		return REAL_PATIENCE_NS;
@@ -180,9 +183,11 @@ int64_t patience_ns(void)
 		slowest_bps = MIN(slowest_bps, MIN(link->up_bps, link->down_bps));
 		delay_ns = MAX(delay_ns, link->delay_ns);
 		loss = MAX(loss, link->loss);
+		has_black_hole |= link->mtu_bytes < scene.all.mtu && !link->icmp;
 	}
 	patience = 250 * MS + 30 * delay_ns + 2 * work_ns(slowest_bps);
 	if (loss)
 		patience *= 3 + loss * 50 / WHOLE;
+	patience += has_black_hole ? SIZE_SEARCH_NS : 0;
 	return patience;
 }

@@ -37,6 +37,8 @@ static const struct key {
 	 "first sequence number of each writer"},
 	{"settle", AT(settle), 0, "1ms", 0, 3600 * SECOND,
 	 "pause between the first matches and time 0"},
+	{"saturates", AT(saturates), 0, "0", 0, 1,
+	 "the one feed is steady from `after` to `until`, and its use of the path is checked"},
 	{"secure", AT(secure), 0, "0", 0, 1, "all nodes use DDS Security"},
 	{"protect_messages", AT(protect_messages), 0, "2", 0, 4,
 	 "0: none; 1: sign; 2: encrypt; 3 and 4: those with origin authentication"},

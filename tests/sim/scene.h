@@ -47,7 +47,7 @@ struct item {
 	const struct item *parent;
 	struct words settings, expectations;
 
-	int64_t seed, mtu, wake, first_seq, settle, after, until;
+	int64_t seed, mtu, wake, first_seq, settle, after, until, saturates;
 	int64_t secure, protect_messages, protect_submessages, protect_payloads, protect_discovery;
 	struct link link, worst_link;
 	int64_t host, enclave, vendor, node, start, leave;
@@ -90,8 +90,28 @@ int64_t scene_number(const char *text);
 /** Returns the node's value of a setting of the library, or `otherwise`. */
 const char *scene_setting(const struct item *node, const char *name, const char *otherwise);
 
-/** Writes the scene of a seed. `is_real` leaves out networks and long waits. */
-void scene_draw(uint64_t seed, bool is_real, char *text_out, size_t text_bytes);
+/** What seeds draw beyond one plain switch. */
+enum network_kind {
+	BOTTLENECKS,
+	RADIOS,
+	DOWNLOADS,
+	POLICERS,
+	ROUTE_CHANGES,
+	TUNNELS,
+	NATS,
+	BACKUPS,
+	GROUP_PORTS,
+	VENDORS,
+	LONG_OUTAGES,
+	SATURATION,
+	NETWORK_KINDS
+};
+
+extern const char *const network_kind_names[NETWORK_KINDS];
+
+/** Writes the scene of a seed. `is_real` leaves out networks and long waits. `networks` has a bit for
+ *  each kind that may be drawn. */
+void scene_draw(uint64_t seed, bool is_real, uint32_t networks, char *text_out, size_t text_bytes);
 
 static inline const struct item *node_of(const struct item *item)
 {

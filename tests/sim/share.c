@@ -2,6 +2,11 @@
 /* How a feed uses its path; see checks.h. */
 #include "tests/sim/checks.h"
 
+/* Payloads are this share of the bytes on the wire, with fragments, headers and requests for reports. */
+#define PAYLOAD_SHARE 0.84
+/* 20 ms at 20 Mbit/s. */
+#define QUEUE_BYTES 50000
+
 static const struct item *first_writer(const struct item *reader)
 {
 	EACH_OF (reader->parent, WRITER, writer)
@@ -44,4 +49,78 @@ int64_t overrun(const struct item *reader)
 	const struct path *path = &record_of(reader)->path;
 
 	return path->offered_bytes * WHOLE / MAX(path->offered_bytes - path->dropped_bytes, 1);
+}
+
+static int64_t room_bytes(const struct item *writer, const struct item *reader)
+{
+	return path_bytes(writer, reader, reader->after, reader->until);
+}
+
+/* The payload that the reader is owed, if the feed offers so much. */
+static int64_t fair_bytes(const struct item *writer, const struct item *reader)
+{
+	const struct link link = link_at(node_of(reader)->host, 0, reader->after);
+	double share = PAYLOAD_SHARE * (downloads_of(reader) ? 0.25 : 0.8);
+
+	share *= 1 - (double)link.loss / (double)WHOLE;
+	/* A sample that is replaced cannot be repaired, so a lost fragment may cost all the others. */
+	for (int64_t bytes = 0; writer->depth && bytes < writer->size; bytes += 1200)
+		share *= 1 - (double)link_of(reader)->loss / (double)WHOLE;
+	return (int64_t)(share * (double)room_bytes(writer, reader));
+}
+
+static void check_share(const struct item *w, const struct item *reader)
+{
+	const int64_t taken = record_of(reader)->path.taken_bytes;
+	int64_t owed =
+		w->rate ? w->rate * w->size * (w->until - w->after) / SECOND * 8 / 10 : NEVER;
+
+	/* A KEEP_ALL writer waits for its slowest reader. */
+	EACH (READER, r)
+		if (r == reader || !w->depth)
+			owed = MIN(owed, fair_bytes(w, r));
+	check(SHARES, taken + w->size >= owed, reader,
+	      "the feed has brought %jd kB; its share is %jd kB", taken / 1000, owed / 1000);
+	check(SHARES, !downloads_of(reader) || tcp_share(reader) >= WHOLE / 4, reader,
+	      "the download has got %jd %% of the path", tcp_share(reader) * 100 / WHOLE);
+}
+
+/* A sender sees a queue one round trip late, so a longer path may queue more. */
+static void check_queue(const struct item *w, const struct item *r)
+{
+	const int64_t wait_ns = latency_at(record_of(r)->path.waits, WHOLE / 2);
+	const int64_t allowed_ns =
+		MAX(QUEUE_BYTES * (r->until - r->after) / room_bytes(w, r), 20 * MS) +
+		link_of(r)->delay_ns;
+
+	check(QUEUES, downloads_of(r) || wait_ns <= allowed_ns, r,
+	      "datagrams wait for %jd ms; %jd ms are allowed", wait_ns / MS, allowed_ns / MS);
+}
+
+void check_shares(void)
+{
+	const struct item *w = scene.first[WRITER];
+	const struct traffic *t;
+	bool is_local = true;
+	int64_t needed;
+
+	if (scene.count[WRITER] != 1 || w->until == NEVER || w->until <= w->after)
+		die("saturates=1 needs one writer, and `until` beyond `after`");
+	t = &record_of(w->parent)->traffic;
+	needed = needed_bytes(w->parent) + t->lost_bytes + t->dropped_bytes;
+	EACH (READER, r) {
+		check_share(w, r);
+		check_queue(w, r);
+		check(OVERRUNS, overrun(r) <= WHOLE * 5 / 4, r,
+		      "%jd bytes were sent for 100 that passed", overrun(r) * 100 / WHOLE);
+		is_local &= node_of(r)->host == node_of(w)->host;
+	}
+	check(STRAY_MULTICAST, !is_local || t->unheard == 0, w, "%jd datagrams have left the host",
+	      t->unheard);
+	/* A standard ACKNACK does not say whether a repair could have arrived yet. */
+	if (scene.count[READER] == 1 && network_count() == 1)
+		check(REPEATS,
+		      t->sent_bytes <=
+			      needed * (has_other_vendor() ? 125 : 102) / 100 + QUEUE_BYTES,
+		      w, "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
 }
