@@ -205,6 +205,13 @@ static void check_memory(void)
 	/* Of this, over 3 MiB are address space for the longest filter, which no scene touches. */
 	int64_t allowed = scene.count[NODE] * (5376 * KIB + scene.count[NODE] * 32 * KIB);
 
+	/* With two paths each worker, and that of discovery, reserves address space for merging them. */
+	EACH (NODE, node) {
+		const int64_t workers = scene_number(scene_setting(node, "worker.count", "1"));
+		const int64_t paths = scene_number(scene_setting(node, "send.paths", "1"));
+
+		allowed += ((workers - 1) * 512 + (paths - 1) * (workers + 1) * 5120) * KIB;
+	}
 	/* Each worker has buffers for the plug-in, and each peer a certificate and keys. */
 	allowed += scene.all.secure * scene.count[NODE] * (2048 + scene.count[NODE] * 256) * KIB;
 	EACH (WRITER, w)

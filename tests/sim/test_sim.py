@@ -35,6 +35,27 @@ class Simulator(unittest.TestCase):
         self.assertAlmostEqual(figure("received", feed + "outage node=0 at=100ms for=300ms"), 700, delta=2)
         self.assertEqual(figure("received", feed + "outage node=1 at=100ms for=300ms"), 1000)
 
+    def test_paths_have_policers_tunnels_and_changes(self):
+        # 8.8 Mbit/s on the wire, to a reader that gives no feedback.
+        feed = "reliable=0 size=960 rate=1k count=1000 node node vendor=1 "
+        self.assertAlmostEqual(figure("overrun", feed + "police=4.4M police_burst=3k"), 200, delta=10)
+        self.assertAlmostEqual(figure("queue50", feed + "down=4M queue=50k"), 100, delta=5)
+        self.assertAlmostEqual(figure("share", feed + "down=4M"), 87, delta=3)
+        self.assertAlmostEqual(figure("received", "up=4.4M up_queue=3k " + feed), 500, delta=25)
+        self.assertAlmostEqual(figure("p50", feed + "change node=1 at=300ms delay=20ms"), 20000, delta=700)
+        self.assertEqual(figure("received", feed + "path_mtu=900"), 0)
+        self.assertEqual(figure("received", feed + "path_mtu=900 icmp=1"), 1000)
+
+    def test_a_download_fills_a_deep_queue_as_cubic_does(self):
+        scene = "count=80 rate=10 after=2s node node down=20M queue=500k tcp node=1"
+        self.assertGreater(figure("tcp_share", scene), 90)
+        self.assertAlmostEqual(figure("queue50", scene), 170, delta=25)
+
+    def test_nat_admits_only_answers_and_a_backup_outlasts_an_outage(self):
+        self.assertEqual(figure("received", "node node nat=1"), 1000)
+        self.assertIn("FAIL matches", run("node peers=10.0.0.2 node nat=1 peers=").stdout)
+        self.assertEqual(figure("received", "reliable=0 rate=1k settle=1s send.paths=2 backup outage network=0"), 1000)
+
     def test_nodes_freeze_and_crash(self):
         feed = "reliable=0 rate=1k count=1000 "
         self.assertAlmostEqual(figure("max", feed + "freeze node=1 at=100ms for=300ms"), 300000, delta=10000)
@@ -47,6 +68,9 @@ class Simulator(unittest.TestCase):
             ("bytes", "filter=10% filter.disable_writer_filtering=on"),
             ("silence", "heartbeat.period=1ms count=1 crash node=1"),
             ("matches", "node domain=1 node domain=2"),
+            ("shares", "saturates=1 until=1s link=10M size=1k limit=500k"),
+            ("overruns", "saturates=1 until=1s reliable=0 size=1k rate=1k node node vendor=1 police=2M"),
+            ("queues", "saturates=1 until=1s reliable=0 size=1k rate=1k node node vendor=1 down=2M"),
             ("expectations", "p50<1us"),
         ]:
             result = run(words)

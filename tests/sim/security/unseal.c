@@ -23,6 +23,8 @@ enum {
 	DATA_FRAG,
 	SEC_PREFIX = 0x31,
 	SRTPS_PREFIX = 0x33,
+	PROBE = 0x93,
+	COPY,
 	BATCH = 0xa0
 };
 
@@ -110,6 +112,9 @@ static void put_all(uint8_t *at, const uint8_t *end, int message, int submessage
 		const uint8_t *prefix = at, *header = at + 4;
 		uint8_t *text;
 
+		/* These belong to the networks, below the protection, and name no endpoint. */
+		if (*at == COPY || (*at == PROBE && !big(at + 8)))
+			continue;
 		if (*at != SEC_PREFIX && *at != SRTPS_PREFIX) {
 			put_submessage(at, message, submessage);
 			continue;
