@@ -95,7 +95,10 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	d->burst_left = config->burst_count;
 	d->next_announcement = d->last_turn = now;
 	d->lease_ns = self->lease_ns;
-	d->next_expiry = d->next_answer = d->next_path = NEVER;
+	d->next_expiry = d->next_answer = d->next_probe = NEVER;
+	apus_ctl_discovery_set_prober(d, APUS_CTL_PROBE_CHOICE, apus_ctl_discovery_probe_choice, d);
+	apus_ctl_discovery_set_prober(d, APUS_CTL_PROBE_SILENCE, apus_ctl_discovery_probe_silence,
+				      d);
 	d->next_server_retry = config->server_count ? now : NEVER;
 	for (uint32_t i = 0; i < config->server_count; i++)
 		d->server[i].addr = config->servers[i];
@@ -355,21 +358,6 @@ static struct apus_mono look_again(const struct apus_ctl_discovery *d,
 	return expiry(p, peer);
 }
 
-/* Announcements are missing, perhaps only because multicast has failed. The probe renews our lease
- * at the peer, and the answer to it renews the peer's lease here. */
-static void keep_alive(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p,
-		       struct apus_mono now)
-{
-	struct peer *peer = peer_of(d, p);
-
-	if (!apus_mono_before(now, keepalive_due(d, p, peer))) {
-		peer->probed = now;
-		apus_ctl_discovery_send_directly(d, p);
-		d->ops.greet(d->ops.user, &p->record.prefix);
-	}
-	d->next_expiry = earlier(d->next_expiry, keepalive_due(d, p, peer));
-}
-
 static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_next_participant(d->graph, NULL), *next;
@@ -384,7 +372,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 			end = look_again(d, p, peer_of(d, p), now);
 		if (apus_mono_before(now, end)) {
 			d->next_expiry = earlier(d->next_expiry, end);
-			keep_alive(d, p, now);
+			apus_ctl_discovery_await_silence(d, p);
 			continue;
 		}
 		p->expired = true;
@@ -454,8 +442,8 @@ struct apus_mono apus_ctl_discovery_turn(struct apus_ctl_discovery *d, struct ap
 	d->backoff_ns = apus_ctl_discovery_backoff_ns(d, now);
 	if (!apus_mono_before(now, d->next_expiry))
 		expire(d, now);
-	if (!apus_mono_before(now, d->next_path))
-		apus_ctl_discovery_check_paths(d, now);
+	if (!apus_mono_before(now, d->next_probe))
+		apus_ctl_discovery_run_probes(d, now);
 	if (!apus_mono_before(now, d->next_server_retry))
 		apus_ctl_discovery_retry_servers(d, now);
 	if (!apus_mono_before(now, d->next_announcement)) {
@@ -472,7 +460,7 @@ struct apus_mono apus_ctl_discovery_turn(struct apus_ctl_discovery *d, struct ap
 	refused = ask_refused(d, now);
 	return earlier(
 		earlier(d->next_announcement, d->next_server_retry),
-		earlier(earlier(d->next_expiry, d->next_answer), earlier(d->next_path, refused)));
+		earlier(earlier(d->next_expiry, d->next_answer), earlier(d->next_probe, refused)));
 }
 
 /* ---- what comes in ------------------------------------------------------------------------------ */
@@ -677,7 +665,7 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 	}
 	if (apus_mono_before(peer->heard, now))
 		peer->heard = now;
-	d->next_expiry = earlier(d->next_expiry, keepalive_due(d, p, peer));
+	apus_ctl_discovery_await_silence(d, p);
 }
 
 /* Servers count each for itself, and anew after a restart: what comes without the number that its own participant

@@ -39,9 +39,7 @@
 #ifndef APUS_CONTROL_DISCOVERY_H
 #define APUS_CONTROL_DISCOVERY_H
 
-#include "control/graph/graph.h"
-
-struct apus_ctl_discovery;
+#include "control/discovery/address.h"
 
 /** Most Discovery Servers. */
 #define APUS_CTL_SERVERS_MAX 16
@@ -260,21 +258,6 @@ int apus_ctl_discovery_change_local(struct apus_ctl_discovery *discovery,
 int apus_ctl_discovery_remove_local(struct apus_ctl_discovery *discovery,
 				    const struct apus_guid *guid);
 
-enum apus_ctl_address_state {
-	APUS_CTL_ADDRESS_UNTRIED = 0, /**< not tried, or its first trial is under way */
-	APUS_CTL_ADDRESS_ANSWERED,
-	APUS_CTL_ADDRESS_FAILED,
-};
-
-struct apus_ctl_address {
-	struct apus_dp_addr addr;
-	enum apus_ctl_address_state state;
-};
-
-/** Lists the usable addresses of a remote participant, and returns their number. */
-uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *discovery,
-				      const struct apus_ctl_participant *participant,
-				      struct apus_ctl_address out[APUS_CTL_ADDRESSES_MAX]);
 /** Counts the times that an address was validated. */
 uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *discovery);
 /** True once the participant has proved that it receives at its address. */

@@ -2,6 +2,7 @@
 /*
  * What the parts of discovery share. Each file calls only those above it:
  *
+ *   address.c    the records of addresses, and the schedule of probes
  *   send.c       sends announcements, within the budget of an unvalidated address
  *   path.c       chooses among a participant's addresses, and fails over
  *   peer.c       adds and removes participants
@@ -15,23 +16,16 @@
 
 #define NEVER ((struct apus_mono){INT64_MAX})
 
-/* An address at which a participant may be reached. */
-struct candidate {
-	struct apus_dp_addr addr;
-	enum apus_ctl_address_state state;
-	bool is_translated; /* a source address that the participant could have announced, and has not */
-	struct apus_mono heard; /* when a datagram of the participant last came from there */
-};
-
 /* The choice among a participant's addresses; see path.c. */
 struct path {
-	struct candidate candidate[APUS_CTL_ADDRESSES_MAX];
-	uint8_t count; /* 0: the graph's choice stands */
-	uint8_t current;
-	uint8_t attempts;       /* probes, or periods of a trial, since `began` */
-	uint8_t rounds;         /* times that every candidate has failed since the last answer */
-	struct apus_mono began; /* of the trial or the probes under way; 0: there are none */
-	struct apus_mono due;
+	uint8_t count, current;
+	uint8_t rounds; /* times that every candidate has failed since the last answer */
+	struct apus_ctl_address candidate[APUS_CTL_ADDRESSES_MAX];
+};
+
+struct prober {
+	apus_ctl_prober_fn *run;
+	void *user;
 };
 
 /* A participant that has said good-bye. */
@@ -47,7 +41,6 @@ struct departure {
 struct peer {
 	struct apus_mono arrived, heard;
 	struct apus_mono source_heard; /* when it last announced itself from its `from` */
-	struct apus_mono probed;       /* the latest keep-alive probe; 0: none */
 	struct apus_mono answer_due;   /* 0: nothing is owed */
 	struct apus_dp_addr before;    /* scratch of apus_ctl_discovery_set_policy() */
 	uint64_t received_bytes;       /* since its address is known */
@@ -109,14 +102,15 @@ struct apus_ctl_discovery {
 	struct apus_mono
 		crowd_since; /* answers that a multicast could have stood for are counted */
 	uint32_t crowd_answers;
-	struct apus_mono answers_since;  /* begin of the present ANSWER_PAUSE_NS */
-	uint32_t answers_sent;           /* in it */
-	struct apus_mono next_expiry;    /* not after the first lease that can run out */
-	struct apus_mono next_answer;    /* not after the first answer due */
-	struct apus_mono next_path;      /* not after the first path that is due */
-	uint32_t arrival_count;          /* participants in the present crowd */
-	struct apus_mono last_handshake; /* the latest arrival or first validation */
-	int64_t backoff_ns;              /* for that crowd, as of the last turn */
+	struct apus_mono answers_since; /* begin of the present ANSWER_PAUSE_NS */
+	uint32_t answers_sent;          /* in it */
+	struct apus_mono next_expiry;   /* not after the first lease that can run out */
+	struct apus_mono next_answer;   /* not after the first answer due */
+	struct apus_mono next_probe;    /* not after the first probe that is due */
+	struct prober probers[APUS_CTL_PROBE_KINDS];
+	uint32_t arrival_count;                      /* participants in the present crowd */
+	struct apus_mono last_handshake;             /* the latest arrival or first validation */
+	int64_t backoff_ns;                          /* for that crowd, as of the last turn */
 	struct departure departures[DEPARTURES_MAX]; /* a ring of the latest */
 	uint32_t departure_count;
 	uint64_t validation_count;
@@ -188,32 +182,9 @@ static inline struct apus_mono expiry(const struct apus_ctl_participant *p, cons
 	return p->record.lease_ns > 0 ? apus_mono_add(peer->heard, p->record.lease_ns) : NEVER;
 }
 
-/* The shorter of the two leases that keep us and a participant together; 0 if neither ends. */
-static inline int64_t shared_lease_ns(const struct apus_ctl_discovery *d,
-				      const struct apus_ctl_participant *p)
-{
-	int64_t ns = d->lease_ns > 0 ? d->lease_ns : APUS_INFINITE_NS;
+/* ---- address.c ---- */
 
-	if (p->record.lease_ns > 0 && p->record.lease_ns < ns)
-		ns = p->record.lease_ns;
-	return ns == APUS_INFINITE_NS ? 0 : ns;
-}
-
-/* When a silent peer is next probed by unicast: up to seven times in the second half of the lease. */
-static inline struct apus_mono keepalive_due(const struct apus_ctl_discovery *d,
-					     const struct apus_ctl_participant *p,
-					     const struct peer *peer)
-{
-	const int64_t step_ns = shared_lease_ns(d, p) / 16;
-
-	if (step_ns < APUS_NS_PER_MS || !peer->proved || !is_peer(p) || !d->ops.greet)
-		return NEVER;
-	if (!apus_mono_before(peer->heard, peer->probed))
-		return apus_mono_add(peer->heard, 9 * step_ns);
-	return apus_mono_add(peer->probed, peer->probed.ns - peer->heard.ns < 16 * step_ns
-						   ? step_ns
-						   : 16 * step_ns);
-}
+void apus_ctl_discovery_run_probes(struct apus_ctl_discovery *d, struct apus_mono now);
 
 /* ---- send.c ---- */
 
@@ -240,8 +211,11 @@ void apus_ctl_discovery_follow_source(struct apus_ctl_discovery *d, struct apus_
 /** A participant has answered at its present address. Call it before apus_ctl_graph_prove(). */
 void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
 				     const struct apus_ctl_participant *p, struct apus_mono now);
-/** Sends the probes that are due, and moves on from addresses that have not answered. */
-void apus_ctl_discovery_check_paths(struct apus_ctl_discovery *d, struct apus_mono now);
+/** Schedules the probe of a participant for the case that it stays silent. */
+void apus_ctl_discovery_await_silence(struct apus_ctl_discovery *d,
+				      const struct apus_ctl_participant *p);
+/** `user` is the discovery. */
+apus_ctl_prober_fn apus_ctl_discovery_probe_choice, apus_ctl_discovery_probe_silence;
 
 /* ---- peer.c ---- */
 

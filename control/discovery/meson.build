@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
+  'address.c',
   'discovery.c',
   'path.c',
   'peer.c',

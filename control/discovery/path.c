@@ -45,13 +45,64 @@ static int64_t lease_of(const struct apus_ctl_discovery *d, const struct apus_ct
 	return ns > APUS_NS_PER_SEC ? ns : APUS_NS_PER_SEC;
 }
 
+/* The shorter of the two leases that keep us and a participant together; 0 if neither ends. */
+static int64_t shared_lease_ns(const struct apus_ctl_discovery *d,
+			       const struct apus_ctl_participant *p)
+{
+	int64_t ns = d->lease_ns > 0 ? d->lease_ns : APUS_INFINITE_NS;
+
+	if (p->record.lease_ns > 0 && p->record.lease_ns < ns)
+		ns = p->record.lease_ns;
+	return ns == APUS_INFINITE_NS ? 0 : ns;
+}
+
+/* A silent peer is probed by unicast up to seven times in the second half of the lease. */
+void apus_ctl_discovery_await_silence(struct apus_ctl_discovery *d,
+				      const struct apus_ctl_participant *p)
+{
+	struct peer *peer = peer_of(d, p);
+	struct apus_ctl_probe *probe =
+		&peer->path.candidate[peer->path.current].probes[APUS_CTL_PROBE_SILENCE];
+	const int64_t step_ns = shared_lease_ns(d, p) / 16;
+	const int64_t silent_ns = probe->sent.ns - peer->heard.ns;
+	struct apus_mono due;
+
+	if (step_ns < APUS_NS_PER_MS || !peer->proved || !is_peer(p) || !d->ops.greet)
+		due = NEVER;
+	else if (silent_ns <= 0)
+		due = apus_mono_add(peer->heard, 9 * step_ns);
+	else
+		due = apus_mono_add(probe->sent, silent_ns < 16 * step_ns ? step_ns : 16 * step_ns);
+	apus_ctl_discovery_schedule(d, probe, due);
+}
+
+/* Announcements are missing, perhaps only because multicast has failed. The probe renews our lease
+ * at the peer, and the answer to it renews the peer's lease here. */
+void apus_ctl_discovery_probe_silence(void *user, struct apus_ctl_participant *p,
+				      struct apus_ctl_address *a, struct apus_mono now)
+{
+	struct apus_ctl_discovery *d = user;
+
+	if (!apus_dp_addr_equal(&a->addr, &p->metatraffic))
+		return;
+	a->probes[APUS_CTL_PROBE_SILENCE].sent = now;
+	apus_ctl_discovery_send_directly(d, p);
+	d->ops.greet(d->ops.user, &p->record.prefix);
+	apus_ctl_discovery_await_silence(d, p);
+}
+
+static struct apus_ctl_probe *choice_of(struct path *path)
+{
+	return &path->candidate[path->current].probes[APUS_CTL_PROBE_CHOICE];
+}
+
 /* In a crowd, answers are late although the path works. */
 static void check_after(struct apus_ctl_discovery *d, struct path *path, int64_t ns,
 			struct apus_mono now)
 {
-	path->due = apus_mono_add(now, ns + d->backoff_ns);
 	if (path->count > 1)
-		d->next_path = earlier(d->next_path, path->due);
+		apus_ctl_discovery_schedule(d, choice_of(path),
+					    apus_mono_add(now, ns + d->backoff_ns));
 }
 
 static void await_validation(struct apus_ctl_discovery *d, struct path *path, struct apus_mono now)
@@ -69,8 +120,8 @@ static void begin_trial(struct apus_ctl_discovery *d, struct apus_ctl_participan
 	struct path *path = &peer_of(d, p)->path;
 
 	path->current = idx;
-	path->began = now;
-	path->attempts = 0;
+	choice_of(path)->sent = now;
+	choice_of(path)->count = 0;
 	apus_ctl_graph_choose_address(d->graph, p, &path->candidate[idx].addr);
 	await_validation(d, path, now);
 }
@@ -84,6 +135,7 @@ static void move_to(struct apus_ctl_discovery *d, struct apus_ctl_participant *p
 	begin_trial(d, p, idx, now);
 	apus_ctl_discovery_cap_credit(peer);
 	peer->proved = is_at_validated_address(p);
+	apus_ctl_discovery_await_silence(d, p);
 	peer->withheld = false; /* the writers greet a reader that has moved */
 	if (is_peer(p))
 		apus_ctl_discovery_send_directly(d, p);
@@ -132,8 +184,8 @@ static void check_trial(struct apus_ctl_discovery *d, struct apus_ctl_participan
 {
 	struct path *path = &peer_of(d, p)->path;
 
-	if (!apus_mono_before(path->candidate[path->current].heard, path->began) &&
-	    ++path->attempts < ATTEMPTS_MAX)
+	if (!apus_mono_before(path->candidate[path->current].heard, choice_of(path)->sent) &&
+	    ++choice_of(path)->count < ATTEMPTS_MAX)
 		await_validation(d, path, now);
 	else
 		fail(d, p, now);
@@ -145,8 +197,9 @@ static void await_probe(struct apus_ctl_discovery *d, const struct apus_ctl_part
 	struct path *path = &peer_of(d, p)->path;
 
 	path->candidate[path->current].state = APUS_CTL_ADDRESS_ANSWERED;
-	path->began.ns = 0;
-	path->attempts = path->rounds = 0;
+	choice_of(path)->sent.ns = 0;
+	choice_of(path)->count = 0;
+	path->rounds = 0;
 	check_after(d, path, lease_of(d, p) / 4, now);
 }
 
@@ -174,39 +227,34 @@ static void check_validated(struct apus_ctl_discovery *d, struct apus_ctl_partic
 	int64_t lease_ns = lease_of(d, p);
 	int other = heard_instead(path, lease_ns * 3 / 8);
 
-	if (path->began.ns == 0 && other >= 0) {
+	if (choice_of(path)->sent.ns == 0 && other >= 0) {
 		move_to(d, p, (uint8_t)other, now);
-	} else if (path->began.ns &&
+	} else if (choice_of(path)->sent.ns &&
 		   !apus_mono_before(d->ops.answered(d->ops.user, &p->record.prefix),
-				     path->began)) {
+				     choice_of(path)->sent)) {
 		await_probe(d, p, now);
-	} else if (path->attempts == ATTEMPTS_MAX) {
+	} else if (choice_of(path)->count == ATTEMPTS_MAX) {
 		fail(d, p, now);
 	} else {
-		if (path->attempts++ == 0)
-			path->began = now;
+		if (choice_of(path)->count++ == 0)
+			choice_of(path)->sent = now;
 		d->ops.greet(d->ops.user, &p->record.prefix);
 		check_after(d, path, lease_ns / 20, now);
 	}
 }
 
-void apus_ctl_discovery_check_paths(struct apus_ctl_discovery *d, struct apus_mono now)
+void apus_ctl_discovery_probe_choice(void *user, struct apus_ctl_participant *p,
+				     struct apus_ctl_address *a, struct apus_mono now)
 {
-	struct apus_ctl_participant *p = NULL;
+	struct apus_ctl_discovery *d = user;
+	const struct peer *peer = peer_of(d, p);
 
-	d->next_path = NEVER;
-	while ((p = apus_ctl_graph_next_participant(d->graph, p))) {
-		struct peer *peer = peer_of(d, p);
-
-		if (p->local || peer->path.count < 2)
-			continue;
-		if (apus_mono_before(now, peer->path.due))
-			d->next_path = earlier(d->next_path, peer->path.due);
-		else if (!peer->proved)
-			check_trial(d, p, now);
-		else if (d->ops.answered && d->ops.greet)
-			check_validated(d, p, now);
-	}
+	if (peer->path.count < 2 || a != &peer->path.candidate[peer->path.current])
+		return;
+	if (!peer->proved)
+		check_trial(d, p, now);
+	else if (d->ops.answered && d->ops.greet)
+		check_validated(d, p, now);
 }
 
 void apus_ctl_discovery_on_validated(struct apus_ctl_discovery *d,
@@ -278,10 +326,17 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 	if (has_choice(p))
 		path->count = (uint8_t)apus_ctl_locators_candidates(apus_ctl_graph_policy(d->graph),
 								    &side, &p->record, addrs);
+	if (path->count == 0) { /* the graph's choice stands */
+		apus_ctl_graph_choose_address(d->graph, p, &nearest);
+		addrs[0] = p->metatraffic;
+		path->count = p->metatraffic.family != 0;
+		path->current = 0;
+		stays = true;
+	}
 	for (uint8_t i = 0; i < path->count; i++) {
-		struct candidate *c = &path->candidate[i];
+		struct apus_ctl_address *c = &path->candidate[i];
 
-		*c = (struct candidate){.addr = addrs[i]};
+		*c = (struct apus_ctl_address){.addr = addrs[i]};
 		for (uint8_t k = 0; k < old.count; k++)
 			if (apus_dp_addr_equal(&old.candidate[k].addr, &c->addr))
 				*c = old.candidate[k];
@@ -298,12 +353,10 @@ void apus_ctl_discovery_list_addresses(struct apus_ctl_discovery *d, struct apus
 			stays = true;
 		}
 	}
-	if (path->count == 0)
-		apus_ctl_graph_choose_address(d->graph, p, &nearest);
-	else if (!stays)
+	if (!stays)
 		begin_trial(d, p, first, now);
-	else if (path->count > 1)
-		d->next_path = earlier(d->next_path, path->due);
+	else if (!choice_of(path)->due.ns)
+		await_validation(d, path, now);
 }
 
 void apus_ctl_discovery_follow_source(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
@@ -327,22 +380,4 @@ void apus_ctl_discovery_follow_source(struct apus_ctl_discovery *d, struct apus_
 uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *d)
 {
 	return d->validation_count;
-}
-
-uint32_t apus_ctl_discovery_addresses(const struct apus_ctl_discovery *d,
-				      const struct apus_ctl_participant *p,
-				      struct apus_ctl_address out[APUS_CTL_ADDRESSES_MAX])
-{
-	const struct peer *peer = &d->peer[p->idx];
-
-	if (peer->path.count < 2) {
-		out[0] = (struct apus_ctl_address){p->metatraffic,
-						   peer->proved ? APUS_CTL_ADDRESS_ANSWERED
-								: APUS_CTL_ADDRESS_UNTRIED};
-		return p->metatraffic.family != 0;
-	}
-	for (uint32_t i = 0; i < peer->path.count; i++)
-		out[i] = (struct apus_ctl_address){peer->path.candidate[i].addr,
-						   peer->path.candidate[i].state};
-	return peer->path.count;
 }

@@ -126,7 +126,7 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 	apus_ctl_discovery_follow_source(d, p, &source->from, now);
 	peer->heard = now;
 	peer->received_bytes += heard->bytes;
-	d->next_expiry =
-		earlier(d->next_expiry, earlier(expiry(p, peer), keepalive_due(d, p, peer)));
+	d->next_expiry = earlier(d->next_expiry, expiry(p, peer));
+	apus_ctl_discovery_await_silence(d, p);
 	return result;
 }

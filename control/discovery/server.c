@@ -153,6 +153,7 @@ void apus_ctl_discovery_on_regress(struct apus_ctl_discovery *d, const struct ap
 		return;
 	peer = peer_of(d, p);
 	memset(peer, 0, sizeof(*peer));
+	apus_ctl_discovery_list_addresses(d, p, &as.from, now);
 	peer->heard = now;
 	peer->stamp = APUS_WALL_NONE;
 	/* It is where the configuration says: nobody is flooded in its name. */

@@ -388,8 +388,11 @@ static const char *state_of(const struct diagnosis *d, const struct apus_ctl_par
 
 static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *peer)
 {
-	struct apus_ctl_address addresses[APUS_CTL_ADDRESSES_MAX];
-	uint32_t count = apus_ctl_discovery_addresses(d->p->discovery, peer, addresses);
+	uint32_t count;
+	const struct apus_ctl_address *addresses =
+		apus_ctl_discovery_addresses(d->p->discovery, peer, &count);
+	const struct apus_ctl_address *used = apus_ctl_discovery_validated(d->p->discovery, peer);
+	char narrow[80] = "";
 	char name[TEXT_BYTES], list[TEXT_BYTES] = "", text[APUS_LOCATOR_TEXT_BYTES];
 	size_t length = 0;
 
@@ -409,10 +412,11 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 		       "`addresses.deny`");
 	else if (!apus_ctl_discovery_proved(d->p->discovery, peer))
 		fix_firewall(d, "on both hosts");
+	if (used && used->size.bytes < used->size.max_bytes)
+		snprintf(narrow, sizeof(narrow), "; gets small datagrams, of at most %u bytes",
+			 used->size.bytes);
 	find(d, name_of(peer, name), "%s%s", count ? list : "announces no address that may be used",
-	     apus_ctl_mtu_is_narrow(d->p, &peer->proof)
-		     ? "; gets small datagrams, because it has not answered one of our MTU"
-		     : "");
+	     narrow);
 }
 
 static void note_security_problem(const char *text, void *user)

@@ -428,7 +428,26 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 	rc = apus_ctl_discovery_create(&d, &ops, p->graph, &p->self, apus_mono_now(),
 				       &p->discovery);
 	free(peers);
-	return rc;
+	if (rc != 0)
+		return rc;
+	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_NETWORK, apus_ctl_paths_probe,
+				      p);
+	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_SIZE, apus_ctl_mtu_probe, p);
+	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_NAT, apus_ctl_nat_probe, p);
+	return 0;
+}
+
+/* A snapshot is about to name the address of a remote endpoint. */
+static void on_route(void *user, const struct apus_ctl_endpoint *local,
+		     const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr)
+{
+	struct apus_participant *p = user;
+
+	apus_ctl_nat_translate(p, local, remote, addr);
+	if (local->is_writer)
+		apus_ctl_mtu_watch(p,
+				   apus_ctl_discovery_validated(p->discovery, remote->participant),
+				   apus_ctl_endpoint_path(remote)->multicast.family);
 }
 
 static void on_match_ended(void *user, const struct apus_ctl_match *match)
@@ -465,7 +484,7 @@ static int create_publisher(struct apus_participant *p)
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,
 		.dscp_rules = p->config.send_dscp,
-		.translate = apus_ctl_nat_translate,
+		.translate = on_route,
 		.match_ended = on_match_ended,
 		.user = p,
 	};
@@ -526,15 +545,11 @@ static void control_round(struct apus_participant *p)
 	apus_ctl_domain_follow_net(p);
 	if (p->net->carrier_due.ns && p->net->carrier_due.ns < next.ns)
 		next = p->net->carrier_due;
-	alive = apus_ctl_nat_poll(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	apus_ctl_nat_poll(p, now);
 	alive = apus_ctl_paths_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
-	alive = apus_ctl_mtu_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	apus_ctl_mtu_publish(p);
 	alive = apus_ctl_domain_shm_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;

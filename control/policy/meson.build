@@ -4,5 +4,6 @@ control_sources += files(
   'groups.c',
   'locators.c',
   'partition.c',
+  'path_size.c',
   'qos.c',
 )

@@ -13,7 +13,7 @@
 #define WINDOW         64
 #define RETRY_NS       (50 * APUS_NS_PER_MS)
 #define DOUBLINGS_MAX  5
-#define DATAGRAM_BYTES 1232
+#define DATAGRAM_BYTES 1152
 #define SEALING_BYTES  56
 
 /* ---- tokens ---- */

@@ -15,7 +15,7 @@
 #define SPARE_BYTES_RATE  16384
 #define SPARE_CHECKS_MAX  512
 #define SPARE_CHECKS_RATE 64
-#define FRAGMENT_BYTES    1152
+#define FRAGMENT_BYTES    1056
 #define WHOLE_BYTES_MAX   65000
 /* The IP, UDP and RTPS headers around a payload. */
 #define HEAD_BYTES    128

@@ -22,7 +22,8 @@ void apus_dp_out_init(struct apus_dp_out *out, struct apus_dp_queue *queue,
 				  : APUS_DP_OUT_COPY_BYTES;
 	out->packet_bytes = packet_bytes;
 	out->arena_bytes = APUS_DP_OUT_ARENA_BYTES;
-	out->mtu = (struct apus_dp_path_mtu){.piece_bytes = UINT32_MAX, .piece_count = 1};
+	out->mtu = (struct apus_dp_path_mtu){
+		.piece_bytes = UINT32_MAX, .piece_count = 1, .sizes.usual_bytes = UINT32_MAX};
 	out->seal_bytes = out->macs_bytes = 0;
 	out->count = 0;
 	out->current = NULL;
@@ -55,12 +56,12 @@ static bool send_in_place(struct apus_dp_out *out)
 }
 
 /* UDP_SEGMENT needs datagrams of equal size, so nearly full ones are padded to the longest. */
-static void equalise(const struct apus_dp_out *out, struct apus_dp_datagram *first)
+static void equalise(struct apus_dp_datagram *first)
 {
 	uint32_t longest = 0;
 
 	for (const struct apus_dp_datagram *d = first; d; d = d->next)
-		if (d->builder.length > longest && d->builder.length <= out->pack_bytes)
+		if (d->builder.length > longest && d->builder.length <= d->pack_bytes)
 			longest = d->builder.length;
 	for (struct apus_dp_datagram *d = first; d->next; d = d->next) {
 		const uint32_t lack = longest - d->builder.length;
@@ -92,6 +93,8 @@ static bool describe(struct apus_dp_out *out, const struct apus_dp_datagram *d,
 			tx->iov[tx->iov_count++] =
 				(struct iovec){b->bytes + d->split, b->length - d->split};
 	}
+	if (apus_wire_datagram_bytes(b) > out->mtu.piece_bytes)
+		apus_dp_path_note_large(&out->mtu, &d->to);
 	apus_counter_add(&out->datagrams, 1);
 	apus_counter_add(&out->bytes, apus_wire_datagram_bytes(b));
 	return true;
@@ -111,7 +114,7 @@ static void transmit(struct apus_dp_out *out)
 		if (first->follows)
 			continue;
 		if (first->next && out->is_packing && !out->queue->is_memory)
-			equalise(out, first);
+			equalise(first);
 		for (const struct apus_dp_datagram *d = first; d; d = d->next) {
 			n += describe(out, d, &out->tx[n]);
 			if (n == APUS_DP_OUT_BURST) {
@@ -156,12 +159,19 @@ static uint8_t *trim_newest(struct apus_dp_out *out)
 	return b->bytes + apus_wire_padded(b->capacity);
 }
 
+/* The longest datagram to an address, before it is sealed and numbered. */
+static uint32_t path_room(const struct apus_dp_out *out, const struct apus_dp_addr *to)
+{
+	return apus_dp_path_bytes(&out->mtu, to) - out->mtu.added_bytes;
+}
+
 /* `before` is the open datagram of the same address, or NULL. */
 static struct apus_dp_datagram *open_datagram(struct apus_dp_out *out,
 					      const struct apus_dp_addr *to,
 					      struct apus_dp_datagram *before)
 {
 	uint8_t *buffer = out->count ? trim_newest(out) : out->arena;
+	const uint32_t path_bytes = path_room(out, to);
 	struct apus_dp_datagram *d;
 
 	if (buffer + room_of(out) > out->arena + out->arena_bytes ||
@@ -174,6 +184,8 @@ static struct apus_dp_datagram *open_datagram(struct apus_dp_out *out,
 	d = out->current = &out->waiting[out->count++];
 	*d = (struct apus_dp_datagram){.timestamp = APUS_WALL_NONE,
 				       .to = *to,
+				       .pack_bytes = path_bytes < out->pack_bytes ? path_bytes
+										  : out->pack_bytes,
 				       .is_open = true,
 				       .follows = before != NULL,
 				       .interface_idx = out->interface_idx};
@@ -220,9 +232,10 @@ static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_out *out,
 					bool has_payload)
 {
 	if (APUS_LIKELY(!d->split))
-		return d->builder.length + bytes <= out->pack_bytes;
+		return d->builder.length + bytes <= d->pack_bytes;
 	return !has_payload && d->builder.length + bytes <= d->builder.capacity &&
-	       apus_wire_datagram_bytes(&d->builder) + bytes <= out->packet_bytes;
+	       apus_wire_datagram_bytes(&d->builder) + bytes <= out->packet_bytes &&
+	       apus_wire_datagram_bytes(&d->builder) + bytes <= path_room(out, &d->to);
 }
 
 /* Returns a datagram with room for `bytes`. Its first submessage may be as large as the buffer. Under
@@ -305,22 +318,34 @@ static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		refer_payload(out, payload, ticket);
 }
 
-/* Sends each piece of `whole` in a datagram of its own. */
+/* The payload that one datagram takes to an address; at least one piece. */
+static uint32_t payload_room(const struct apus_dp_out *out, const struct apus_dp_addr *to,
+			     const struct apus_wire_inline_out *qos)
+{
+	const int64_t bytes = (int64_t)apus_dp_path_bytes(&out->mtu, to) - out->mtu.head_bytes -
+			      (int64_t)apus_wire_inline_bytes(qos);
+
+	return bytes > out->mtu.piece_bytes ? (uint32_t)bytes : out->mtu.piece_bytes;
+}
+
+/* Spreads the pieces of `whole` over as few datagrams as the path allows. */
 static void put_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		       const struct apus_prefix *dest, struct apus_wall timestamp,
 		       const struct apus_wire_data_frag_out *whole)
 {
 	const uint32_t size = out->mtu.piece_bytes;
+	const uint32_t step = payload_room(out, to, &whole->qos) / size * size;
 
-	for (uint32_t at = 0; at < whole->payload_bytes; at += size) {
+	for (uint32_t at = 0; at < whole->payload_bytes; at += step) {
 		struct apus_wire_data_frag_out piece = *whole;
 
 		piece.first += at / size;
-		piece.count = 1;
 		piece.fragment_bytes = (uint16_t)size;
 		piece.payload += at;
 		piece.payload_bytes =
-			whole->payload_bytes - at < size ? whole->payload_bytes - at : size;
+			whole->payload_bytes - at < step ? whole->payload_bytes - at : step;
+		piece.count = (uint16_t)((piece.payload_bytes - 1) / size + 1);
+		out->mtu.split_count += at > 0;
 		put_frag(out, to, dest, timestamp, &piece, NULL);
 	}
 }
@@ -336,7 +361,7 @@ void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		frag->count = (uint16_t)((frag->payload_bytes - 1) / mtu->piece_bytes + 1);
 		frag->fragment_bytes = (uint16_t)mtu->piece_bytes;
 	}
-	if (frag->count > 1 && !apus_dp_path_is_wide(mtu, to))
+	if (frag->count > 1 && frag->payload_bytes > payload_room(out, to, &frag->qos))
 		put_pieces(out, to, dest, timestamp, frag);
 	else
 		put_frag(out, to, dest, timestamp, frag, ticket);
@@ -373,8 +398,7 @@ bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_f
 	return true;
 }
 
-/* Returns false, and sends nothing, if the host takes the sample in one datagram. */
-static APUS_NOINLINE bool put_in_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
+static APUS_NOINLINE void put_in_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					const struct apus_prefix *dest, struct apus_wall timestamp,
 					const struct apus_wire_data_out *data)
 {
@@ -388,10 +412,7 @@ static APUS_NOINLINE bool put_in_pieces(struct apus_dp_out *out, const struct ap
 						      .key_only = data->key_only,
 						      .qos = data->qos};
 
-	if (apus_dp_path_is_wide(&out->mtu, to))
-		return false;
 	put_pieces(out, to, dest, timestamp, &whole);
-	return true;
 }
 
 void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
@@ -402,8 +423,10 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 	bool copy;
 
 	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
-	    put_in_pieces(out, to, dest, timestamp, data))
+	    data->payload_bytes > payload_room(out, to, &data->qos)) {
+		put_in_pieces(out, to, dest, timestamp, data);
 		return;
+	}
 	copy = place_payload(out, to, dest, timestamp,
 			     APUS_WIRE_DATA_BYTES + apus_wire_inline_bytes(&data->qos),
 			     data->payload_bytes, ticket);
@@ -436,8 +459,7 @@ void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
 	const uint32_t reserved = out->seal_bytes + (data->reader.value ? 0 : out->macs_bytes);
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (!d || !is_for(d, dest) || reserved >= out->pack_bytes ||
-	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp,
-				 out->pack_bytes - reserved))
+	if (!d || !is_for(d, dest) || reserved >= d->pack_bytes ||
+	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp, d->pack_bytes - reserved))
 		begin_batch(out, to, dest, timestamp, data, reserved);
 }

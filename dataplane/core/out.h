@@ -46,7 +46,8 @@ struct apus_dp_datagram {
 	bool is_open;
 	bool follows; /* another datagram's `next` */
 	int16_t interface_idx;
-	uint32_t split; /* buffer bytes in front of an external payload; 0: none */
+	uint32_t pack_bytes; /* the output's, or less on a narrow path */
+	uint32_t split;      /* buffer bytes in front of an external payload; 0: none */
 	const uint8_t *external;
 	struct apus_dp_ticket *ticket;
 	struct apus_dp_datagram *next; /* to the same address; they leave as one run */

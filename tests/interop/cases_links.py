@@ -3,6 +3,7 @@
 
 import functools
 import os
+import shutil
 import time
 
 import cases_large
@@ -193,9 +194,48 @@ def small_hop_ipv6():
     small_hop("fd01::", "fd02::", ["transport.ipv6=on"])
 
 
+def black_hole(reader):
+    """The first samples are under way before the writer knows that only 1,300 bytes pass."""
+    sizes = "1300,4000x4,100000"
+    with Network() as net:
+        net.link("lan", LAN, mtu={"b": 1300})
+        net.await_carrier("b", "lan")
+        capture = net.record("b", "lan")
+        sub = cases_large.start(net, reader, "sub", "b", sizes)
+        cases_large.start(net, "apus", "pub", "a", sizes)
+        sub.wait_event(lambda event: event.get("bytes") == 100000, "last sample", 60)
+        cases_large.exact(sub.events, sizes)
+        checks.traffic_is_clean(net, capture)
+
+
+@case("links/two-sites-through-wireguard")
+def two_sites():
+    """The network of docs/guides/two-sites.md. The gateways send no ICMP, and pass no IP fragments."""
+    if not (shutil.which("wireguard-go") and shutil.which("wg") and os.path.exists("/dev/net/tun")):
+        raise Skip("needs wireguard-go, wireguard-tools and /dev/net/tun")
+    with Network() as net:
+        net.link("wan", {"r": "203.0.113.1/24", "s": "203.0.113.2/24"})
+        keys = {site: net.on("r", "wg", "genkey") for site in (1, 2)}
+        for host, gateway, site, far in (("a", "r", 1, 2), ("b", "s", 2, 1)):
+            device = f"wg{site}-{os.urandom(4).hex()}"  # all namespaces share the folder of its socket
+            net.link("lan", {host: f"10.{site}.0.2/24", gateway: f"10.{site}.0.1/24"})
+            net.router(gateway, {host: f"10.{site}.0.1"}, icmp=False)
+            net.drop_fragments(gateway)
+            net.start(["wireguard-go", "--foreground", device], "wireguard-go", gateway)
+            expect(eventually(functools.partial(os.path.exists, f"/run/wireguard/{device}.sock")), "no tunnel")
+            net.on(gateway, "wg", "set", device, "listen-port", 51820, "private-key", "/dev/stdin",
+                   "peer", net.on(gateway, "wg", "pubkey", text=keys[far]).strip(),
+                   "endpoint", f"203.0.113.{far}:51820", "allowed-ips", f"10.{far}.0.0/24", text=keys[site])
+            net.ip(gateway, f"link set {device} up", f"route add 10.{far}.0.0/24 dev {device}")
+        stream = Stream(net, "reliable", 8000, 50, 50)
+        sub = stream.start("sub", "b")
+        stream.publish(1, ["peers=10.2.0.2"])
+        stream.expect_all(sub)
+
+
 def jumbo_sender(reader, receiver_mtu):
-    """Sizes around a piece (1,260 bytes) and a fragment (8,820), and large ones, with a little loss."""
-    sizes = "100,1244-1252:4,2508,5000,8804-8812:4,17628,100000x4,1000000"
+    """Sizes around a full packet (1,388 bytes), four pieces and a fragment (8,792), and large ones, with a little loss."""
+    sizes = "100,1372-1380:4,2500,5000,8776-8784:4,17572,100000x4,1000000"
     with Network() as net:
         net.link("lan", LAN, mtu={"a": 9000, "b": receiver_mtu})
         net.lose("b", 2)
@@ -207,6 +247,7 @@ def jumbo_sender(reader, receiver_mtu):
 
 
 for peer in ("apus", "cyclone", "fastdds"):
+    case(f"links/black-hole-to-{peer}")(functools.partial(black_hole, peer))
     case(f"links/jumbo-sender-to-{peer}")(functools.partial(jumbo_sender, peer, 1500))
     case(f"links/jumbo-frames-to-{peer}")(functools.partial(jumbo_sender, peer, 9000))
 

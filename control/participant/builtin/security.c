@@ -218,14 +218,34 @@ static void send_sealed(void *queue, const struct apus_dp_tx *tx, int n)
 	(void)apus_dp_queue_tx(queue, tx, n);
 }
 
+static struct apus_dp_worker *worker_of(const struct apus_participant *p, uint32_t lane)
+{
+	return lane ? p->workers[lane - 1] : p->control;
+}
+
+/* A probe of a path's size must keep its length. */
+static uint32_t limit_for(const struct stage *stage, const struct apus_dp_addr *to)
+{
+	const uint32_t bytes = apus_dp_path_bytes(&worker_of(stage->p, stage->lane)->out.mtu, to);
+
+	if (to->marks & APUS_DP_DONT_FRAGMENT)
+		return APUS_DP_DATAGRAM_MAX_BYTES;
+	return bytes < stage->output.limit_bytes ? bytes : stage->output.limit_bytes;
+}
+
 static int protect(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 {
 	const struct stage *stage = (void *)queue;
+	struct apus_sec_output output = stage->output;
 
-	if (stage->protect)
-		stage->protect(stage->p->security, stage->lane, tx, n, &stage->output);
-	else
-		send_sealed(stage->output.user, tx, n);
+	if (!stage->protect)
+		send_sealed(output.user, tx, n);
+	for (int first = 0, end = 0; stage->protect && first < n; first = end) {
+		output.limit_bytes = limit_for(stage, &tx[end++].to);
+		while (end < n && limit_for(stage, &tx[end].to) == output.limit_bytes)
+			end++;
+		stage->protect(stage->p->security, stage->lane, tx + first, end - first, &output);
+	}
 	return n;
 }
 
@@ -234,11 +254,6 @@ static const struct apus_dp_rx *unseal(void *user, const struct apus_dp_rx *rx)
 	const struct stage *stage = user;
 
 	return stage->p->builtin->security_ops->open(stage->p->security, stage->lane, rx);
-}
-
-static struct apus_dp_worker *worker_of(const struct apus_participant *p, uint32_t lane)
-{
-	return lane ? p->workers[lane - 1] : p->control;
 }
 
 void apus_ctl_security_attach(struct apus_participant *p)

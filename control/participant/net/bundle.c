@@ -13,8 +13,8 @@
 
 #include "base/fresh.h"
 
-/* Fits every IPv4 and IPv6 path: the minimum MTU of IPv6, less the IP and UDP headers. */
-#define BUNDLE_BYTES 1232
+/* Fits every path: the base size of mtu.c. */
+#define BUNDLE_BYTES 1172
 /* Addresses that are bundled for at once. A power of two, and twice limits.participants' default. */
 #define BUNDLE_COUNT 512
 /* Messages are held for this fraction of the back-off, so no retry is due before they leave. */

@@ -19,7 +19,8 @@ void apus_ctl_membership_leave(const struct apus_reader *r);
 
 /** Sets up send.paths and send.interfaces. Returns 0, APUS_EINVAL (with `why`) or APUS_ENOMEM. */
 int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes);
-/** Probes the networks and tells the workers. Returns when to call again. */
+apus_ctl_prober_fn apus_ctl_paths_probe;
+/** Tells the workers which networks reach each host. Returns when to call again. */
 struct apus_mono apus_ctl_paths_turn(struct apus_participant *p, struct apus_mono now);
 /** The same at once, after the interfaces may have changed. */
 void apus_ctl_paths_follow(struct apus_participant *p, struct apus_mono now);

@@ -9,5 +9,6 @@ control_sources += files(
   'paths.c',
   'peers.c',
   'port.c',
+  'probe.c',
   'relay.c',
 )

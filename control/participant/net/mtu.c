@@ -1,83 +1,68 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Chooses the fragment size, and finds the hosts that receive datagrams of that size
- * (dataplane/core/path_mtu.h). The method is that of RFC 8899, which needs no ICMP.
+ * Chooses the fragment size, and finds the size that the path to each reader carries
+ * (policy/path_size.h, dataplane/core/path_mtu.h).
  *
- * A probe is a HEARTBEAT of a built-in writer, padded to the full size, so any peer answers it. An
- * ACKNACK does not say which HEARTBEAT it answers. A probe therefore uses a writer that has nothing
- * to say to that reader, and counts only if that writer sent nothing else meanwhile. One probe is
- * under way at a time. Hosts are probed again and again, because paths change.
+ * A round of probes follows the first match, and each period in which long datagrams went to the host.
+ * A small probe follows each large one that gets no answer, which tells a narrow path from a dead one.
+ * Discovery itself uses the base size, so it needs no probes.
  */
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/net/net.h"
 
-#include "dataplane/writer/internal.h"
-
 #include <stdlib.h>
+#include <sys/param.h>
 
-/* Any path carries so much, if need be after IPv4 routers have fragmented it. */
-#define SAFE_MTU_IPV4 1500
-#define SAFE_MTU_IPV6 1280
-/* Around a fragment: RTPS header (20), INFO_DST (16), INFO_TS (12), DATA_FRAG (36) and inline QoS.
- * The longest usual one has a related sample identity under both ids, and the sentinel (60). */
-#define RTPS_HEAD_BYTES    144
+/* Every path carries the base size, and an unknown path is taken to carry the usual size. */
+#define BASE_MTU       1200
+#define USUAL_MTU_IPV4 1500
+#define USUAL_MTU_IPV6 1280
+/* Around a fragment: RTPS header (20), INFO_DST (16), INFO_TS (12) and DATA_FRAG (36). */
+#define RTPS_HEAD_BYTES 84
+/* The longest usual inline QoS has a related sample identity under both ids, and the sentinel. */
+#define INLINE_QOS_BYTES   60
 #define FRAGMENT_MAX_BYTES 64000
 
-#define ANSWER_NS (200 * APUS_NS_PER_MS)
-/* A reader counts as quiet when its last ACKNACK is so old. Also the pause within a series. */
-#define QUIET_NS   (20 * APUS_NS_PER_MS)
-#define REPEAT_NS  (5 * APUS_NS_PER_SEC)
-#define CHANGES_AT 3 /* probes in a row that contradict a host's state */
-
-struct host {
-	struct apus_dp_addr addr;
-	struct apus_prefix participant; /* one that was validated there */
-	struct apus_mono due;
-	uint8_t contradictions;
-	bool is_wide, is_listed;
-};
+#define PERIOD_NS (2 * APUS_NS_PER_SEC)
+/* An echo may take this much beyond two round trips. ACKNACKs are polled for at this interval. */
+#define ECHO_NS (10 * APUS_NS_PER_MS)
+/* Other vendors may delay an ACKNACK. */
+#define ACKNACK_NS (200 * APUS_NS_PER_MS)
+/* ACKNACKs that prove a larger size, because a single one may have another cause. */
+#define ACKNACKS_NEEDED 3
+/* The wait for a small probe doubles. After so many attempts the round is given up. */
+#define ATTEMPTS_MAX 8
 
 struct apus_ctl_mtu {
-	struct apus_dp_queue padder; /* first; stands in for the control worker's queue */
-	struct apus_participant *p;
-	uint32_t datagram_bytes;
-	struct apus_mono next_listing;
-	uint64_t validations_seen;
-	/* The probe under way, if `writer` is set. */
-	struct apus_dp_writer *writer;
-	struct apus_guid reader;
-	uint32_t heartbeat_count;
-	struct apus_mono sent;
-	struct host *probed;
-	uint32_t host_count;
-	struct host hosts[APUS_DP_WIDE_HOSTS_MAX];
-	struct apus_dp_addr wide[][APUS_DP_WIDE_HOSTS_MAX]; /* for each worker, under its lock */
+	struct apus_ctl_path_size first; /* of a new address */
+	struct apus_dp_path_sizes sizes; /* what the workers have */
+	uint64_t changes_seen;
+	bool has_news;
 };
 
 /* ---- sizes -------------------------------------------------------------------------------------- */
 
 static uint32_t udp_payload(const struct apus_participant *p, uint32_t mtu_bytes)
 {
-	return mtu_bytes - (p->config.ipv6 ? 48 : 28);
+	return (mtu_bytes - (p->config.ipv6 ? 48 : 28)) & ~3u;
+}
+
+/* What is added to a datagram after it has been packed. */
+static uint32_t added_bytes(const struct apus_participant *p)
+{
+	return p->builtin->seal_message_bytes +
+	       (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
 }
 
 static uint32_t head_bytes(const struct apus_participant *p)
 {
-	return RTPS_HEAD_BYTES + p->builtin->seal_sample_bytes +
-	       (p->config.send_paths > 1 ? APUS_WIRE_COPY_BYTES : 0);
+	return RTPS_HEAD_BYTES + p->builtin->seal_sample_bytes + added_bytes(p);
 }
 
 static uint32_t fragment_for(const struct apus_participant *p, uint32_t mtu_bytes)
 {
-	uint32_t bytes =
-		(udp_payload(p, mtu_bytes) - head_bytes(p) - p->builtin->seal_message_bytes) & ~3u;
-
-	return bytes < FRAGMENT_MAX_BYTES ? bytes : FRAGMENT_MAX_BYTES;
-}
-
-static uint32_t safe_mtu(const struct apus_participant *p)
-{
-	return p->config.ipv6 ? SAFE_MTU_IPV6 : SAFE_MTU_IPV4;
+	return MIN((udp_payload(p, mtu_bytes) - head_bytes(p) - INLINE_QOS_BYTES) & ~3u,
+		   FRAGMENT_MAX_BYTES);
 }
 
 /* Loopback stands in for a named interface that is still to come. */
@@ -96,18 +81,13 @@ static uint32_t smallest_mtu(const struct apus_participant *p)
 	return least > 576 ? least : 576;
 }
 
-/* The user vouches for fragment.bytes. */
-static bool needs_care(const struct apus_participant *p)
-{
-	return p->config.fragment_bytes < 0 && smallest_mtu(p) > safe_mtu(p) &&
-	       (!p->net->loopback_only || p->net->unused.absent_count);
-}
-
+/* Two pieces fit an Ethernet frame, so one fits any path. The user vouches for fragment.bytes. */
 static uint32_t piece_count(const struct apus_participant *p)
 {
-	uint32_t safe = fragment_for(p, safe_mtu(p));
-
-	return needs_care(p) ? (fragment_for(p, smallest_mtu(p)) + safe - 1) / safe : 1;
+	if (p->config.fragment_bytes >= 0 || smallest_mtu(p) < BASE_MTU + 4 ||
+	    (p->net->loopback_only && !p->net->unused.absent_count))
+		return 1;
+	return howmany(2 * fragment_for(p, smallest_mtu(p)), fragment_for(p, USUAL_MTU_IPV4));
 }
 
 uint32_t apus_ctl_mtu_fragment_bytes(const struct apus_participant *p, bool is_control)
@@ -117,224 +97,284 @@ uint32_t apus_ctl_mtu_fragment_bytes(const struct apus_participant *p, bool is_c
 	if (p->config.fragment_bytes >= 0)
 		return (uint32_t)p->config.fragment_bytes & ~3u;
 	if (is_control && count > 1)
-		return fragment_for(p, safe_mtu(p));
+		return fragment_for(p, BASE_MTU);
 	return (fragment_for(p, smallest_mtu(p)) / count & ~3u) * count;
 }
 
 int apus_ctl_mtu_open(struct apus_participant *p)
 {
-	uint32_t count = piece_count(p), pack_bytes = udp_payload(p, safe_mtu(p));
+	const uint32_t count = piece_count(p), max_bytes = udp_payload(p, smallest_mtu(p));
+	const uint32_t usual_bytes =
+		udp_payload(p, p->config.ipv6 ? USUAL_MTU_IPV6 : USUAL_MTU_IPV4);
 	struct apus_ctl_mtu *m;
 
 	if (count == 1)
 		return 0;
-	m = p->net->mtu = calloc(1, sizeof(*m) + p->worker_count * sizeof(m->wide[0]));
+	m = p->net->mtu = calloc(1, sizeof(*m));
 	if (!m)
 		return APUS_ENOMEM;
-	m->p = p;
-	m->datagram_bytes = p->workers[0]->config.fragment_bytes + head_bytes(p);
-	p->control->out.pack_bytes = pack_bytes;
+	m->first = (struct apus_ctl_path_size){.base_bytes = (uint16_t)udp_payload(p, BASE_MTU),
+					       .max_bytes = (uint16_t)max_bytes,
+					       .bytes = (uint16_t)MIN(usual_bytes, max_bytes)};
+	m->sizes.usual_bytes = m->sizes.group_bytes = m->first.bytes;
+	p->control->out.pack_bytes = m->first.base_bytes;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_dp_worker *w = p->workers[i];
 
-		w->out.pack_bytes = pack_bytes;
+		w->out.pack_bytes = APUS_DP_OUT_PACK_BYTES;
 		w->out.mtu =
 			(struct apus_dp_path_mtu){.piece_bytes = w->config.fragment_bytes / count,
 						  .piece_count = count,
-						  .wide = m->wide[i]};
+						  .added_bytes = added_bytes(p),
+						  .head_bytes = head_bytes(p),
+						  .sizes = m->sizes};
 	}
 	return 0;
 }
 
 void apus_ctl_mtu_close(struct apus_participant *p)
 {
+	if (p->net->mtu)
+		free(p->net->mtu->sizes.hosts);
 	free(p->net->mtu);
 }
 
-/* ---- hosts -------------------------------------------------------------------------------------- */
+/* ---- the workers' table ------------------------------------------------------------------------- */
 
-static struct host *find_host(struct apus_ctl_mtu *m, const struct apus_dp_addr *addr)
+static bool is_in_use(const struct apus_ctl_participant *peer, const struct apus_ctl_address *a)
 {
-	for (uint32_t i = 0; i < m->host_count; i++)
-		if (apus_dp_addr_same_host(&m->hosts[i].addr, addr))
-			return &m->hosts[i];
-	return NULL;
+	return a->size.bytes && (a->is_twin || apus_dp_addr_equal(&a->addr, &peer->proof));
 }
 
-/* A multicast group is wide if all hosts are. */
-static void tell_workers(struct apus_ctl_mtu *m)
+/* A datagram that goes on two networks must fit both. */
+static uint32_t least_bytes(const struct apus_participant *p,
+			    const struct apus_ctl_participant *peer)
 {
-	struct apus_dp_addr groups[APUS_CTL_GROUPS_MAX];
+	uint32_t count, bytes = UINT32_MAX;
+	const struct apus_ctl_address *all =
+		apus_ctl_discovery_addresses(p->discovery, peer, &count);
 
-	apus_ctl_domain_groups(m->p, 0, groups);
-	for (uint32_t k = 0; k < m->p->worker_count; k++) {
-		struct apus_dp_worker *w = m->p->workers[k];
-		uint32_t count = 0;
-
-		apus_dp_worker_take_turn(w);
-		for (uint32_t i = 0; i < m->host_count; i++)
-			if (m->hosts[i].is_wide)
-				m->wide[k][count++] = m->hosts[i].addr;
-		if (count == m->host_count && count < APUS_DP_WIDE_HOSTS_MAX)
-			m->wide[k][count++] = groups[0];
-		w->out.mtu.wide_count = count;
-		apus_dp_worker_end_turn(w);
-	}
+	for (uint32_t i = 0; i < count; i++)
+		if (is_in_use(peer, &all[i]))
+			bytes = MIN(bytes, all[i].size.bytes);
+	return bytes;
 }
 
-/* Follows the hosts of validated participants. Returns true if they have changed. */
-static bool list_hosts(struct apus_ctl_mtu *m)
+/* Only counts the hosts if `hosts` is NULL. */
+static struct apus_dp_path_sizes list_sizes(const struct apus_participant *p,
+					    struct apus_dp_host_size *hosts)
 {
-	const struct apus_ctl_participant *peer = NULL;
-	bool has_changed = false;
+	struct apus_dp_path_sizes s = {.usual_bytes = p->net->mtu->first.bytes, .hosts = hosts};
+	struct apus_ctl_address_cursor at = {0};
+	const struct apus_ctl_address *a;
 
-	for (uint32_t i = 0; i < m->host_count; i++)
-		m->hosts[i].is_listed = false;
-	while ((peer = apus_ctl_graph_next_participant(m->p->graph, peer))) {
-		const struct apus_dp_addr *addr = peer->local ? &peer->metatraffic : &peer->proof;
-		struct host *h = addr->family ? find_host(m, addr) : NULL;
+	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
+		uint32_t bytes;
 
-		if (!h && addr->family && m->host_count < APUS_DP_WIDE_HOSTS_MAX) {
-			h = &m->hosts[m->host_count++];
-			*h = (struct host){.addr = *addr};
-			h->is_wide = apus_ctl_locators_same_host(apus_ctl_graph_policy(m->p->graph),
-								 addr);
-			h->due.ns = h->is_wide ? INT64_MAX : 0;
-			has_changed = true;
-		}
-		if (!h)
+		if (!is_in_use(at.participant, a))
 			continue;
-		h->is_listed = true;
-		h->participant = peer->record.prefix;
-	}
-	for (uint32_t i = m->host_count; i-- > 0;) {
-		if (m->hosts[i].is_listed)
-			continue;
-		m->hosts[i] = m->hosts[--m->host_count];
-		m->writer = NULL; /* the probed host may have gone or moved in the table */
-		has_changed = true;
-	}
-	return has_changed;
-}
-
-bool apus_ctl_mtu_is_narrow(const struct apus_participant *p, const struct apus_dp_addr *addr)
-{
-	const struct host *h = p->net->mtu ? find_host(p->net->mtu, addr) : NULL;
-
-	return h && !h->is_wide;
-}
-
-/* ---- probes ------------------------------------------------------------------------------------- */
-
-static int pad(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
-{
-	static uint8_t zeros[APUS_DP_DATAGRAM_MAX_BYTES]; /* never written */
-	struct apus_ctl_mtu *m = (void *)queue;
-	size_t bytes = m->datagram_bytes - tx->iov[0].iov_len - 4;
-	uint8_t head[4] = {APUS_WIRE_PAD, 1, (uint8_t)bytes, (uint8_t)(bytes >> 8)};
-	struct apus_dp_tx padded = *tx;
-
-	padded.ticket = NULL;
-	padded.iov[padded.iov_count++] = (struct iovec){head, sizeof(head)};
-	padded.iov[padded.iov_count++] = (struct iovec){zeros, bytes};
-	(void)apus_dp_queue_tx(m->p->builtin->control_exit, &padded, 1);
-	return n;
-}
-
-/* Finds a built-in writer whose reader at this host has acknowledged everything, and is quiet. */
-static bool choose_writer(struct apus_ctl_mtu *m, const struct host *h, struct apus_mono now)
-{
-	static const uint32_t readers[] = {
-		[APUS_CTL_PUBLICATIONS] = APUS_CTL_EID_PUBLICATIONS_READER,
-		[APUS_CTL_SUBSCRIPTIONS] = APUS_CTL_EID_SUBSCRIPTIONS_READER,
-		[APUS_CTL_MESSAGE] = APUS_CTL_EID_MESSAGE_READER};
-
-	for (size_t i = APUS_ARRAY_LENGTH(readers); i-- > 0;) {
-		struct apus_dp_writer *w = m->p->builtin->pairs[i].writer;
-		const struct apus_dp_writer_state *s;
-
-		m->reader = apus_guid_make(&h->participant, (struct apus_eid){readers[i]});
-		s = apus_dp_writer_find_state(w, &m->reader);
-		if (s && !s->awaited && apus_dp_addr_same_host(&s->addr, &h->addr) &&
-		    apus_dp_writer_acked_by(w, s) >= w->last && now.ns - s->heard.ns >= QUIET_NS) {
-			m->writer = w;
-			return true;
+		bytes = least_bytes(p, at.participant);
+		if (a->is_in_group && (!s.group_bytes || bytes < s.group_bytes))
+			s.group_bytes = bytes;
+		if (bytes != s.usual_bytes && hosts) {
+			memcpy(hosts[s.host_count].ip, a->addr.ip, sizeof(a->addr.ip));
+			hosts[s.host_count].bytes = bytes;
 		}
+		s.host_count += bytes != s.usual_bytes;
 	}
-	return false;
+	s.group_bytes = s.group_bytes ? s.group_bytes : s.usual_bytes;
+	return s;
 }
 
-static void send_probe(struct apus_ctl_mtu *m, struct host *h, struct apus_mono now)
+void apus_ctl_mtu_publish(struct apus_participant *p)
 {
-	static const struct apus_dp_queue_ops ops = {.tx = pad};
-	struct apus_dp_out *out = &m->p->control->out;
-	struct apus_dp_queue *queue = out->queue;
+	struct apus_ctl_mtu *m = p->net->mtu;
+	const uint64_t changes =
+		apus_ctl_graph_freed(p->graph) + apus_ctl_discovery_validations(p->discovery);
+	struct apus_dp_path_sizes sizes;
 
-	h->due = apus_mono_add(now, QUIET_NS);
-	if (!choose_writer(m, h, now))
+	if (!m || !(m->has_news || m->changes_seen != changes))
 		return;
-	apus_dp_out_flush(out);
-	m->padder.ops = &ops;
-	out->queue = &m->padder;
-	apus_dp_writer_greet(m->writer, &m->reader);
-	apus_dp_out_flush(out);
-	out->queue = queue;
-	m->heartbeat_count = m->writer->hb_count;
-	m->sent = now;
-	m->probed = h;
+	sizes = list_sizes(p, NULL);
+	if (sizes.host_count) {
+		sizes = list_sizes(p, calloc(sizes.host_count, sizeof(*sizes.hosts)));
+		if (!sizes.hosts)
+			return; /* the next round tries again */
+		qsort(sizes.hosts, sizes.host_count, sizeof(*sizes.hosts),
+		      apus_dp_host_size_compare);
+	}
+	for (uint32_t i = 0; i < p->worker_count && (sizes.hosts || m->sizes.hosts); i++) {
+		apus_dp_worker_take_turn(p->workers[i]);
+		p->workers[i]->out.mtu.sizes = sizes;
+		apus_dp_worker_end_turn(p->workers[i]);
+	}
+	free(m->sizes.hosts);
+	m->sizes = sizes;
+	m->has_news = false;
+	m->changes_seen = changes;
 }
 
-/* Ends the probe under way if it is answered or overdue. Returns true if a host has changed. */
-static bool conclude(struct apus_ctl_mtu *m, struct apus_mono now)
-{
-	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(m->writer, &m->reader);
-	bool is_answered = s && apus_mono_before(m->sent, s->heard);
-	bool is_conclusive = s && m->writer->hb_count == m->heartbeat_count;
-	struct host *h = m->probed;
+/* ---- rounds ------------------------------------------------------------------------------------- */
 
-	if (!is_answered && now.ns - m->sent.ns < ANSWER_NS)
-		return false;
-	m->writer = NULL;
-	h->due = apus_mono_add(now, QUIET_NS);
-	if (!is_conclusive)
-		return false;
-	h->contradictions = is_answered == h->is_wide ? 0 : h->contradictions + 1;
-	if (h->contradictions % CHANGES_AT == 0)
-		h->due = apus_mono_add(now, REPEAT_NS);
-	if (h->contradictions < CHANGES_AT)
-		return false;
-	h->contradictions = 0;
-	h->is_wide = is_answered;
+static void schedule(const struct apus_participant *p, struct apus_ctl_address *a,
+		     struct apus_mono due)
+{
+	apus_ctl_discovery_schedule(p->discovery, &a->probes[APUS_CTL_PROBE_SIZE], due);
+}
+
+static void end_round(const struct apus_participant *p, struct apus_ctl_address *a,
+		      int skipped_periods, struct apus_mono now)
+{
+	a->size.probe_bytes = 0;
+	a->is_probe_small = false;
+	a->probes[APUS_CTL_PROBE_SIZE] = (struct apus_ctl_probe){0};
+	schedule(p, a,
+		 apus_mono_add(apus_ctl_next_period(now, PERIOD_NS), skipped_periods * PERIOD_NS));
+}
+
+/* One participant answers for its host. The others get their turn only if it falls silent. */
+static void share(const struct apus_participant *p, const struct apus_ctl_address *a,
+		  struct apus_mono now)
+{
+	struct apus_ctl_address_cursor at = {0};
+	struct apus_ctl_address *other;
+
+	while ((other = apus_ctl_discovery_next_address(p->discovery, &at))) {
+		if (other == a || other->token != a->token || !other->size.bytes)
+			continue;
+		other->size.bytes = a->size.bytes;
+		other->large_count = a->large_count;
+		end_round(p, other, 1, now);
+	}
+}
+
+static uint32_t count_large(const struct apus_participant *p,
+			    const struct apus_ctl_participant *peer,
+			    const struct apus_ctl_address *a)
+{
+	uint32_t sum = 0;
+
+	for (uint32_t i = 0; i < p->worker_count; i++)
+		sum += apus_dp_path_large_count(&p->workers[i]->out.mtu, &peer->proof,
+						a->is_in_group);
+	return sum;
+}
+
+void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
+			bool is_in_group)
+{
+	struct apus_ctl_mtu *m = p->net->mtu;
+	struct apus_ctl_address_cursor at = {0};
+	const struct apus_ctl_address *known;
+
+	if (!m || !a)
+		return;
+	m->has_news |= !a->size.bytes || (is_in_group && !a->is_in_group);
+	a->is_in_group |= is_in_group;
+	if (a->size.bytes)
+		return;
+	a->size = m->first;
+	if (apus_ctl_locators_same_host(apus_ctl_graph_policy(p->graph), &a->addr)) {
+		a->size.bytes = a->size.max_bytes;
+		return;
+	}
+	a->token = apus_ctl_token_of(p, &a->addr);
+	while ((known = apus_ctl_discovery_next_address(p->discovery, &at)))
+		if (known->token == a->token && known->size.bytes && known != a)
+			a->size.bytes = known->size.bytes;
+	apus_ctl_path_size_begin(&a->size);
+	schedule(p, a, apus_mono_now());
+	apus_dp_worker_wake(p->control);
+}
+
+static void note_answer(const struct apus_participant *p, struct apus_ctl_address *a, bool is_large,
+			struct apus_mono now)
+{
+	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
+	const uint16_t old_bytes = a->size.bytes;
+
+	a->round_trip_ns = MIN(now.ns - probe->sent.ns, APUS_NS_PER_SEC);
+	a->is_probe_small = false;
+	a->size_answers = 0;
+	*probe = (struct apus_ctl_probe){0};
+	apus_ctl_path_size_note(&a->size, is_large);
+	p->net->mtu->has_news |= a->size.bytes != old_bytes;
+	share(p, a, now);
+	if (a->size.probe_bytes)
+		schedule(p, a, now);
+	else
+		end_round(p, a, 0, now);
+}
+
+void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
+{
+	struct apus_ctl_address_cursor at = {0};
+	struct apus_ctl_address *a;
+
+	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
+		const bool is_large = token == (a->token | a->size.probe_bytes | 1);
+
+		if (a->probes[APUS_CTL_PROBE_SIZE].sent.ns &&
+		    (is_large || (a->is_probe_small && token == (a->token | 1))))
+			note_answer(p, a, is_large, apus_mono_now());
+	}
+}
+
+/* Returns false if the time for an ACKNACK is over. */
+static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl_participant *peer,
+			 struct apus_ctl_address *a, struct apus_mono now)
+{
+	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
+	const enum apus_ctl_answer answer = apus_ctl_size_probe_answer(p, peer, a);
+
+	if (answer == APUS_CTL_NO_ANSWER) {
+		if (now.ns - probe->sent.ns > (2 * a->round_trip_ns + ACKNACK_NS) * probe->count)
+			return false;
+	} else if (a->is_probe_small ||
+		   (answer == APUS_CTL_ANSWERED && (a->size.probe_bytes == a->size.bytes ||
+						    ++a->size_answers >= ACKNACKS_NEEDED))) {
+		note_answer(p, a, !a->is_probe_small, now);
+		if (!a->size.probe_bytes)
+			return true;
+	} else {
+		probe->sent.ns = 0;
+	}
+	schedule(p, a, apus_mono_add(now, ECHO_NS));
 	return true;
 }
 
-struct apus_mono apus_ctl_mtu_turn(struct apus_participant *p, struct apus_mono now)
+void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
+			struct apus_mono now)
 {
-	struct apus_ctl_mtu *m = p->net->mtu;
-	struct host *first = NULL;
-	bool has_changed = false;
-	uint64_t validations;
+	struct apus_participant *p = user;
+	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
+	const bool echoes = apus_ctl_echoes_probes(peer);
+	int64_t wait_ns;
 
-	if (!m)
-		return (struct apus_mono){INT64_MAX};
-	validations = apus_ctl_discovery_validations(p->discovery);
-	if (validations != m->validations_seen || !apus_mono_before(now, m->next_listing)) {
-		m->validations_seen = validations;
-		m->next_listing = apus_mono_add(now, APUS_NS_PER_SEC);
-		has_changed = list_hosts(m);
+	if (!is_in_use(peer, a) ||
+	    (!a->size.probe_bytes && a->large_count == count_large(p, peer, a))) {
+		end_round(p, a, 0, now);
+		return;
 	}
-	apus_dp_worker_take_turn(p->control);
-	if (m->writer)
-		has_changed |= conclude(m, now);
-	for (uint32_t i = 0; i < m->host_count; i++)
-		if (!first || apus_mono_before(m->hosts[i].due, first->due))
-			first = &m->hosts[i];
-	if (!m->writer && first && !apus_mono_before(now, first->due))
-		send_probe(m, first, now);
-	apus_dp_worker_end_turn(p->control);
-	if (has_changed)
-		tell_workers(m);
-	if (m->writer)
-		return apus_mono_add(m->sent, ANSWER_NS);
-	return first ? first->due : m->next_listing;
+	if (!a->size.probe_bytes) {
+		a->large_count = count_large(p, peer, a);
+		apus_ctl_path_size_begin(&a->size);
+	}
+	if (probe->sent.ns && !echoes && poll_acknack(p, peer, a, now))
+		return;
+	if (probe->count == ATTEMPTS_MAX) {
+		end_round(p, a, 0, now);
+		return;
+	}
+	wait_ns = 2 * a->round_trip_ns + (ECHO_NS << probe->count++);
+	a->is_probe_small = probe->sent.ns != 0;
+	if (!apus_ctl_size_probe_send(p, peer, a, a->is_probe_small ? 0 : a->size.probe_bytes,
+				      now)) {
+		schedule(p, a, apus_mono_add(now, wait_ns));
+		return;
+	}
+	/* An echo may answer any of the small probes, so the round trip counts from the first. */
+	if (!echoes || probe->count <= 2)
+		probe->sent = now;
+	schedule(p, a, apus_mono_add(now, echoes ? wait_ns : ECHO_NS));
 }

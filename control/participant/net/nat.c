@@ -19,6 +19,7 @@
  * flow for about 30 s. */
 #define PERIOD_MIN_NS (4 * APUS_NS_PER_MS)
 #define PERIOD_MAX_NS (3 * APUS_NS_PER_SEC)
+#define DOUBLINGS     10
 #define FLOWS_MAX     16384
 #define ARRIVALS_MAX  64
 
@@ -31,8 +32,7 @@ struct flow_key {
 struct flow {
 	struct flow_key key;
 	uint16_t public_port;
-	int64_t period_ns; /* 0: this side sends no keep-alives */
-	struct apus_mono due;
+	bool is_kept_alive; /* by this side */
 };
 
 struct arrival {
@@ -44,7 +44,7 @@ struct apus_ctl_nat {
 	struct flow *flows;
 	uint32_t count, capacity;
 	bool has_warned;
-	struct apus_mono due;
+	bool is_due;          /* the probe of some address */
 	pthread_mutex_t lock; /* of the arrivals; workers only try it */
 	uint32_t arrival_count;
 	struct arrival arrivals[ARRIVALS_MAX];
@@ -80,8 +80,13 @@ static struct flow *find_flow(const struct apus_ctl_nat *n, const struct flow_ke
 	return NULL;
 }
 
-static struct flow *add_flow(struct apus_ctl_nat *n, const struct flow_key *key)
+static struct flow *add_flow(const struct apus_participant *p, const struct flow_key *key)
 {
+	struct apus_ctl_nat *n = p->net->nat;
+
+	for (uint32_t i = n->count == n->capacity ? n->count : 0; i-- > 0;)
+		if (!apus_ctl_graph_participant(p->graph, &n->flows[i].key.peer))
+			n->flows[i] = n->flows[--n->count];
 	if (n->count == n->capacity) {
 		const uint32_t capacity = n->capacity ? 2 * n->capacity : 8;
 		struct flow *flows = capacity <= FLOWS_MAX
@@ -100,7 +105,6 @@ static struct flow *add_flow(struct apus_ctl_nat *n, const struct flow_key *key)
 		n->capacity = capacity;
 	}
 	n->flows[n->count] = (struct flow){.key = *key, .public_port = key->port};
-	n->due.ns = 0;
 	return &n->flows[n->count++];
 }
 
@@ -123,17 +127,21 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 			      peer->record.vendor == APUS_WIRE_VENDOR &&
 			      peer->record.features & APUS_WIRE_FEATURE_NAT &&
 			      apus_ctl_peers_include(p, addr);
+	struct apus_ctl_address *a = apus_ctl_discovery_validated(p->discovery, peer);
 	struct flow *f;
 
 	if (!is_named && !is_translated(p, peer))
 		return;
 	f = find_flow(p->net->nat, &key);
 	if (!f)
-		f = add_flow(p->net->nat, &key);
+		f = add_flow(p, &key);
 	if (!f)
 		return;
-	if (is_named && !f->period_ns) {
-		f->period_ns = PERIOD_MIN_NS;
+	if (is_named && a && !(f->is_kept_alive && a->probes[APUS_CTL_PROBE_NAT].due.ns)) {
+		f->is_kept_alive = true;
+		a->probes[APUS_CTL_PROBE_NAT].count = 0;
+		apus_ctl_discovery_schedule(p->discovery, &a->probes[APUS_CTL_PROBE_NAT],
+					    apus_mono_now());
 		apus_dp_worker_wake(p->control);
 	}
 	if (!is_translated(p, peer))
@@ -189,7 +197,7 @@ static void learn(struct apus_participant *p, const struct arrival *a)
 	republish(p->graph, peer);
 }
 
-static void send_keepalive(struct flow *f, struct apus_dp_addr to, struct apus_mono now)
+static void send_keepalive(const struct flow *f, struct apus_dp_addr to)
 {
 	const uint32_t acknack_bytes = 28;
 	struct apus_dp_worker *w = f->key.worker;
@@ -203,13 +211,26 @@ static void send_keepalive(struct flow *f, struct apus_dp_addr to, struct apus_m
 	(void)apus_wire_acknack(apus_dp_out_at(&w->out, &to, &f->key.peer, acknack_bytes),
 				&message);
 	apus_dp_worker_end_turn(w);
-	/* Steady keep-alives share one wake-up. */
-	f->due = apus_mono_add(
-		now, f->period_ns - (f->period_ns == PERIOD_MAX_NS ? now.ns % PERIOD_MAX_NS : 0));
-	f->period_ns = 2 * f->period_ns < PERIOD_MAX_NS ? 2 * f->period_ns : PERIOD_MAX_NS;
 }
 
-struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now)
+/* The keep-alives need the locks of other workers, so apus_ctl_nat_poll() sends them. */
+void apus_ctl_nat_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
+			struct apus_mono now)
+{
+	const struct apus_participant *p = user;
+	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_NAT];
+
+	if (!apus_dp_addr_equal(&a->addr, &peer->proof))
+		return;
+	p->net->nat->is_due = true;
+	probe->sent = now;
+	apus_ctl_discovery_schedule(p->discovery, probe,
+				    probe->count < DOUBLINGS
+					    ? apus_mono_add(now, PERIOD_MIN_NS << probe->count++)
+					    : apus_ctl_next_period(now, PERIOD_MAX_NS));
+}
+
+void apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_ctl_nat *n = p->net->nat;
 
@@ -218,22 +239,15 @@ struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono 
 		learn(p, &n->arrivals[i]);
 	n->arrival_count = 0;
 	pthread_mutex_unlock(&n->lock);
-	if (apus_mono_before(now, n->due))
-		return n->due;
-	n->due = apus_mono_add(now, n->count ? PERIOD_MAX_NS : APUS_INFINITE_NS);
-	for (uint32_t i = n->count; i-- > 0;) {
-		struct flow *f = &n->flows[i];
+	for (uint32_t i = 0; n->is_due && i < n->count; i++) {
+		const struct flow *f = &n->flows[i];
 		const struct apus_ctl_participant *peer =
 			apus_ctl_graph_participant(p->graph, &f->key.peer);
+		const struct apus_ctl_address *a =
+			peer ? apus_ctl_discovery_validated(p->discovery, peer) : NULL;
 
-		if (!peer || !peer->proved) {
-			*f = n->flows[--n->count];
-			continue;
-		}
-		if (f->period_ns && !apus_mono_before(now, f->due))
-			send_keepalive(f, peer->proof, now);
-		if (f->period_ns && apus_mono_before(f->due, n->due))
-			n->due = f->due;
+		if (f->is_kept_alive && a && a->probes[APUS_CTL_PROBE_NAT].sent.ns == now.ns)
+			send_keepalive(f, a->addr);
 	}
-	return n->due;
+	n->is_due = false;
 }

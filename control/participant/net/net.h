@@ -27,6 +27,8 @@ struct apus_ctl_net {
 	struct apus_dp_ports ports;
 	uint32_t participant_idx;
 
+	uint64_t token_secret;
+	uint32_t probe_heartbeats[3]; /* sent by each built-in writer that probe.c uses */
 	struct apus_ctl_resolver *resolver;
 	struct apus_ctl_bundler *bundler;              /* NULL until the first crowd */
 	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
@@ -123,8 +125,9 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 /** A worker's `keepalive` callback. It needs only that worker's lock, and does not wait. */
 void apus_ctl_nat_on_keepalive(struct apus_dp_worker *worker, const struct apus_prefix *source,
 			       uint16_t port, const struct apus_dp_addr *from);
-/** Applies and sends keep-alives. Returns when to call again. No worker lock is held. */
-struct apus_mono apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now);
+apus_ctl_prober_fn apus_ctl_nat_probe;
+/** Applies and sends keep-alives, after the turn of discovery at `now`. No worker lock is held. */
+void apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now);
 /** Frees the state, once the workers are gone. */
 void apus_ctl_nat_close(struct apus_participant *p);
 
@@ -140,17 +143,40 @@ void apus_ctl_backlog_drain(struct apus_participant *p);
 /** Frees the backlogs, once no thread runs the workers. */
 void apus_ctl_backlog_close(struct apus_participant *p);
 
+/* ---- probe.c ---- */
+
+/** These bits of a PROBE's token name the size that it tests. */
+#define APUS_CTL_TOKEN_SIZE_MASK UINT64_C(0xffff)
+
+/** The other bits. Only a receiver at that host can know them. */
+uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_dp_addr *host);
+/** True if a peer answers PROBE submessages. */
+bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer);
+/** Sends a datagram of `bytes` that may not be fragmented; 0 means a small one. Returns false if the peer
+ *  cannot be asked now. Needs the control worker's lock, like the next call. */
+bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_participant *peer,
+			      struct apus_ctl_address *a, uint32_t bytes, struct apus_mono now);
+
+enum apus_ctl_answer { APUS_CTL_NO_ANSWER, APUS_CTL_ANSWERED, APUS_CTL_MAYBE_ANSWERED };
+
+/** What has become of that datagram, for a peer that echoes no PROBE. */
+enum apus_ctl_answer apus_ctl_size_probe_answer(const struct apus_participant *p,
+						const struct apus_ctl_participant *peer,
+						const struct apus_ctl_address *a);
+
 /* ---- mtu.c ---- */
 
 /** The largest payload that a worker puts into one datagram. */
 uint32_t apus_ctl_mtu_fragment_bytes(const struct apus_participant *p, bool is_control);
-/** Has the workers send small datagrams to hosts that are not known to take large ones, if the
- *  interfaces call for that. Returns 0 or APUS_ENOMEM. */
+/** Sets the workers up for paths of different sizes. Returns 0 or APUS_ENOMEM. */
 int apus_ctl_mtu_open(struct apus_participant *p);
-/** Probes hosts. Returns when to call again. No worker lock is held. */
-struct apus_mono apus_ctl_mtu_turn(struct apus_participant *p, struct apus_mono now);
-/** True if a host gets smaller datagrams than the interfaces allow. */
-bool apus_ctl_mtu_is_narrow(const struct apus_participant *p, const struct apus_dp_addr *addr);
+/** Follows the size of the path to an address from now on, because a writer sends there. */
+void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
+			bool is_in_group);
+apus_ctl_prober_fn apus_ctl_mtu_probe;
+void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token);
+/** Tells the workers the sizes that have changed. No worker lock is held. */
+void apus_ctl_mtu_publish(struct apus_participant *p);
 /** Frees the state, once the workers are gone. */
 void apus_ctl_mtu_close(struct apus_participant *p);
 

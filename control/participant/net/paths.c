@@ -5,7 +5,7 @@
  *
  * Of a peer's addresses, the two that are nearest to our two interfaces get a PROBE in each period. Its
  * token depends on the address and on a secret. So an echo validates the address, and shows that the
- * path works.
+ * path works. One participant answers for its host, and the others are asked only if it is silent.
  */
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/net/feeds.h"
@@ -17,10 +17,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #define PERIOD_NS (200 * APUS_NS_PER_MS)
 /* After this many unanswered probes a path counts as down. */
@@ -30,10 +26,11 @@
 /* Hosts beyond this number are reached on one network. */
 #define HOSTS_MAX 1024
 
+/* What the addresses of all participants of a host say together. */
 struct host {
 	struct apus_dp_addr addrs[2]; /* with the discovery port of some participant there */
 	uint32_t unanswered[2];
-	bool is_valid[2], is_listed;
+	bool is_valid[2];
 };
 
 struct lane {
@@ -45,7 +42,7 @@ struct apus_ctl_paths {
 	char names[2][sizeof(((struct apus_dp_netif *)0)->name)]; /* "": not chosen yet */
 	struct apus_dp_addr own[2];
 	int16_t interfaces[2]; /* -1: down */
-	uint64_t secret, changes_seen;
+	uint64_t changes_seen;
 	struct apus_mono due;
 	bool has_news;
 	struct lane *lanes; /* for each worker, and for control; NULL with one path */
@@ -126,11 +123,6 @@ const struct apus_dp_addr *apus_ctl_paths_own(const struct apus_participant *p, 
 
 /* ---- hosts ----------------------------------------------------------------------------------- */
 
-static uint64_t token_of(const struct apus_ctl_paths *s, const struct apus_dp_addr *addr)
-{
-	return XXH3_64bits_withSeed(addr->ip, sizeof(addr->ip), s->secret);
-}
-
 /* Probes pass by the mirror, because each tests one network. */
 static void send_probe(const struct apus_participant *p, const struct apus_dp_addr *to,
 		       const struct apus_wire_probe *probe)
@@ -145,16 +137,43 @@ static void send_probe(const struct apus_participant *p, const struct apus_dp_ad
 	(void)apus_dp_queue_tx(p->builtin->control_exit, &tx, 1);
 }
 
-static void note_echo(struct apus_ctl_paths *s, struct host *h, int k)
+void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
+			  struct apus_mono now)
 {
-	char text[APUS_LOCATOR_TEXT_BYTES];
+	const struct apus_participant *p = user;
 
-	if (h->is_valid[k] && h->unanswered[k] > DOWN_PROBES)
-		apus_log(APUS_LOG_INFO, "the path through %s to %s works again", s->names[k],
-			 apus_ctl_addr_text(&h->addrs[k], text));
-	s->has_news |= !h->is_valid[k] || h->unanswered[k] > DOWN_PROBES;
-	h->is_valid[k] = true;
-	h->unanswered[k] = 0;
+	(void)peer;
+	p->net->paths->has_news = true; /* add_pair() schedules the next probe */
+	a->probes[APUS_CTL_PROBE_NETWORK].sent = now;
+	a->probes[APUS_CTL_PROBE_NETWORK].count++;
+	send_probe(p, &a->addr, &(struct apus_wire_probe){.token = a->token});
+}
+
+static void note_echo(const struct apus_participant *p, uint64_t token)
+{
+	struct apus_ctl_paths *s = p->net->paths;
+	struct apus_ctl_address_cursor at = {0};
+	char text[APUS_LOCATOR_TEXT_BYTES];
+	struct apus_ctl_address *a;
+	bool is_first = true;
+
+	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
+		struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_NETWORK];
+
+		if (a->token != token || !probe->due.ns)
+			continue;
+		if (is_first && a->is_twin && probe->count > DOWN_PROBES)
+			apus_log(APUS_LOG_INFO, "the path through %s to %s works again",
+				 s->names[apus_ctl_shared_bits(&a->addr, &s->own[1]) >
+					  apus_ctl_shared_bits(&a->addr, &s->own[0])],
+				 apus_ctl_addr_text(&a->addr, text));
+		s->has_news |= !a->is_twin || probe->count > DOWN_PROBES;
+		a->is_twin = true;
+		probe->count = !is_first;
+		apus_ctl_discovery_schedule(p->discovery, probe,
+					    apus_mono_add(s->due, is_first ? 0 : PERIOD_NS));
+		is_first = false;
+	}
 }
 
 /* An echo is no longer than its probe, so it cannot amplify. */
@@ -162,22 +181,23 @@ static void on_probe(void *user, const struct apus_dp_addr *from,
 		     const struct apus_wire_probe *probe)
 {
 	struct apus_participant *p = user;
-	struct apus_ctl_paths *s = p->net->paths;
 
 	if (!probe->is_echo && apus_ctl_locators_allowed(apus_ctl_graph_policy(p->graph), from))
 		send_probe(p, from,
 			   &(struct apus_wire_probe){.token = probe->token, .is_echo = true});
-	for (uint32_t i = 0; probe->is_echo && s && i < 2 * s->host_count; i++)
-		if (token_of(s, &s->hosts[i / 2].addrs[i % 2]) == probe->token)
-			note_echo(s, &s->hosts[i / 2], (int)(i % 2));
+	if (probe->is_echo && probe->token & APUS_CTL_TOKEN_SIZE_MASK)
+		apus_ctl_mtu_on_echo(p, probe->token);
+	else if (probe->is_echo && p->net->paths)
+		note_echo(p, probe->token);
 }
 
 /* Returns false unless the peer has two addresses. */
 static bool pair_addresses(const struct apus_participant *p,
-			   const struct apus_ctl_participant *peer, struct apus_dp_addr pair_out[2])
+			   const struct apus_ctl_participant *peer,
+			   struct apus_ctl_address *pair_out[2])
 {
-	struct apus_ctl_address all[APUS_CTL_ADDRESSES_MAX];
-	const uint32_t count = apus_ctl_discovery_addresses(p->discovery, peer, all);
+	uint32_t count;
+	struct apus_ctl_address *all = apus_ctl_discovery_addresses(p->discovery, peer, &count);
 	uint32_t best = 0;
 
 	for (uint32_t i = 0; i < count * count; i++) {
@@ -188,63 +208,71 @@ static bool pair_addresses(const struct apus_participant *p,
 		if (score <= best || apus_dp_addr_same_host(a, b))
 			continue;
 		best = score;
-		pair_out[0] = *a;
-		pair_out[1] = *b;
+		pair_out[0] = &all[i / count];
+		pair_out[1] = &all[i % count];
 	}
 	return best != 0;
 }
 
-static void probe_host(const struct apus_participant *p, const struct apus_dp_addr pair[2],
-		       bool is_due)
+/* Only the addresses of a pair stay on the schedule. */
+static void add_pair(const struct apus_participant *p, struct apus_ctl_address *pair[2],
+		     struct apus_mono now)
 {
 	struct apus_ctl_paths *s = p->net->paths;
 	struct host *h = s->hosts;
 
-	while (h < s->hosts + s->host_count && !(apus_dp_addr_same_host(&h->addrs[0], &pair[0]) &&
-						 apus_dp_addr_same_host(&h->addrs[1], &pair[1])))
+	while (h < s->hosts + s->host_count &&
+	       !(apus_dp_addr_same_host(&h->addrs[0], &pair[0]->addr) &&
+		 apus_dp_addr_same_host(&h->addrs[1], &pair[1]->addr)))
 		h++;
 	if (h == s->hosts + HOSTS_MAX)
 		return;
-	if (h == s->hosts + s->host_count) {
-		s->hosts[s->host_count++] = (struct host){.addrs = {pair[0], pair[1]}};
-		is_due = true;
+	if (h == s->hosts + s->host_count)
+		s->hosts[s->host_count++] = (struct host){.addrs = {pair[0]->addr, pair[1]->addr},
+							  .unanswered = {UINT32_MAX, UINT32_MAX}};
+	for (int k = 0; k < 2; k++) {
+		struct apus_ctl_probe *probe = &pair[k]->probes[APUS_CTL_PROBE_NETWORK];
+
+		if (!probe->due.ns) {
+			pair[k]->token = apus_ctl_token_of(p, &pair[k]->addr);
+			apus_ctl_discovery_schedule(p->discovery, probe,
+						    probe->sent.ns ? s->due : now);
+			if (!probe->sent.ns)
+				apus_dp_worker_wake(p->control);
+		}
+		if (pair[k]->is_twin && pair[!k]->size.bytes)
+			apus_ctl_mtu_watch(p, pair[k], pair[!k]->is_in_group);
+		/* A participant that is new on a host does not revive a path. */
+		if (pair[k]->is_twin == h->is_valid[k] ? probe->count < h->unanswered[k]
+						       : pair[k]->is_twin)
+			h->unanswered[k] = probe->count;
+		h->is_valid[k] |= pair[k]->is_twin;
 	}
-	/* Further participants of the host are asked only if the first may be stopped. */
-	for (int k = 0; k < 2 && is_due; k++) {
-		if (!h->is_listed || h->unanswered[k] > 1)
-			send_probe(p, &pair[k],
-				   &(struct apus_wire_probe){.token = token_of(s, &pair[k])});
-		h->unanswered[k] += !h->is_listed;
-	}
-	h->is_listed = true;
 }
 
-static void probe_hosts(const struct apus_participant *p, struct apus_ctl_paths *s, bool is_due)
+static void list_hosts(const struct apus_participant *p, struct apus_ctl_paths *s,
+		       struct apus_mono now)
 {
 	const struct apus_ctl_participant *peer = NULL;
-	char text[APUS_LOCATOR_TEXT_BYTES];
-	struct apus_dp_addr pair[2];
+	struct apus_ctl_address *pair[2];
 
-	apus_dp_worker_take_turn(p->control);
+	s->host_count = 0;
 	while (apus_ctl_paths_own(p, 0) && (peer = apus_ctl_graph_next_participant(p->graph, peer)))
-		if (!peer->local && peer->proved && peer->record.vendor == APUS_WIRE_VENDOR &&
-		    peer->record.features & APUS_WIRE_FEATURE_PROBES &&
-		    pair_addresses(p, peer, pair))
-			probe_host(p, pair, is_due);
-	apus_dp_worker_end_turn(p->control);
-	for (uint32_t i = s->host_count; i-- > 0;) {
-		struct host *h = &s->hosts[i];
+		if (peer->proved && apus_ctl_echoes_probes(peer) && pair_addresses(p, peer, pair))
+			add_pair(p, pair, now);
+}
 
-		for (int k = 0; k < 2 && is_due && h->is_listed; k++)
+static void warn_of_hosts(const struct apus_ctl_paths *s)
+{
+	char text[APUS_LOCATOR_TEXT_BYTES];
+
+	for (const struct host *h = s->hosts; h < s->hosts + s->host_count; h++)
+		for (int k = 0; k < 2; k++)
 			if (h->unanswered[k] == DOWN_PROBES + 1 && h->unanswered[!k] < DOWN_PROBES)
 				apus_warn(
 					"the path through %s to %s does not answer; only %s reaches that host",
 					s->names[k], apus_ctl_addr_text(&h->addrs[k], text),
 					s->names[!k]);
-		if (!h->is_listed)
-			*h = s->hosts[--s->host_count];
-		h->is_listed = false;
-	}
 }
 
 /* ---- workers --------------------------------------------------------------------------------- */
@@ -337,13 +365,15 @@ struct apus_mono apus_ctl_paths_turn(struct apus_participant *p, struct apus_mon
 		s->changes_seen = changes;
 		s->has_news = s->lanes;
 		follow_interfaces(p, s);
-		if (s->lanes)
-			probe_hosts(p, s, is_due);
-		else
+		if (!s->lanes)
 			choose_for_multicast(p, s);
 	}
-	if (s->has_news)
+	if (s->has_news) {
+		list_hosts(p, s, now);
 		tell_workers(p, s);
+	}
+	if (is_due)
+		warn_of_hosts(s);
 	return s->due;
 }
 
@@ -420,7 +450,6 @@ int apus_ctl_paths_open(struct apus_participant *p, char *why, size_t why_bytes)
 	s->lanes = apus_fresh_alloc(p->worker_count + 1, sizeof(*s->lanes));
 	if (!s->lanes)
 		return APUS_ENOMEM;
-	(void)!getrandom(&s->secret, sizeof(s->secret), 0);
 	for (uint32_t i = 0; i <= p->worker_count; i++)
 		attach(p, i, &s->lanes[i]);
 	follow_interfaces(p, s);

@@ -6,7 +6,7 @@
  * address (the last may be shorter) form a run that the kernel cuts up itself (UDP_SEGMENT), which
  * costs about a quarter of a sendmmsg of the same datagrams; everything else is a header of its
  * own. The headers then go out in order. Where the kernel refuses a run the same datagrams are sent
- * singly, and the size it refused is not tried again: a link refuses pieces longer than its MTU
+ * singly, and the size it refused is not tried for a while: a link refuses pieces longer than its MTU
  * (EINVAL), and any piece at all if it cannot checksum (EIO).
  *
  * io_uring has no part in this, but for a kernel thread that polls (sqpoll.c): 64 sends in one submission take 8 to 20 % longer than one sendmmsg
@@ -21,6 +21,9 @@
 #ifndef UDP_SEGMENT
 #define UDP_SEGMENT 103
 #endif
+
+/* A refused size may be that of one route only, so it is forgotten after so many bursts. */
+#define REFUSAL_BURSTS 1024
 
 static uint32_t total_bytes(const struct apus_dp_tx *tx)
 {
@@ -159,6 +162,8 @@ static void plan(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n)
 {
 	int count;
 
+	if (++u->burst_count % REFUSAL_BURSTS == 0 && u->segment_max_bytes)
+		u->segment_max_bytes = APUS_DP_SEGMENT_RUN_BYTES / 2;
 	u->burst.header_count = 0;
 	u->burst.iov_count = 0;
 	for (int i = 0; i < n; i += count) {

@@ -131,6 +131,7 @@ struct apus_dp_udp {
 	bool epoll_live; /* somebody sleeps on epoll_fd */
 	uint8_t first_group;
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
+	uint32_t burst_count;
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
 	uint32_t lane_count;
 	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];

@@ -149,8 +149,10 @@ static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,
 	apus_dp_out_data(&w->worker->out, target->to, target->dest, marker->source, &d, NULL);
 }
 
-uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
-			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
+static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, uint32_t slot,
+					    struct apus_dp_position *at,
+					    const struct apus_dp_writer_target *target,
+					    uint32_t budget_bytes)
 {
 	uint32_t bytes = 0;
 
@@ -164,4 +166,14 @@ uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus
 	}
 	*at = (struct apus_dp_position){at->seq + 1, 0};
 	return apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
+}
+
+/* The reader counts the overhead of each submessage, and a narrow path makes more of them. */
+uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
+			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
+{
+	const uint32_t splits = w->worker->out.mtu.split_count;
+	const uint32_t bytes = put_next(w, slot, at, target, budget_bytes);
+
+	return bytes + (w->worker->out.mtu.split_count - splits) * APUS_WIRE_OVERHEAD_BYTES;
 }

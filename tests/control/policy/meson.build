@@ -3,6 +3,7 @@ foreach name : [
   'dscp',
   'locators',
   'partition',
+  'path_size',
   'qos',
 ]
   test('control-policy-' + name, executable('test_' + name, 'test_' + name + '.c',

@@ -104,6 +104,9 @@ class Network(World):
     def drop_multicast(self, host):
         self._filter(host, "input", "ip daddr 224.0.0.0/4 drop")
 
+    def drop_fragments(self, host):
+        self._filter(host, "prerouting", "ip frag-off & 0x3fff != 0 drop")
+
     def masquerade(self, host, device):
         """`host` gives each flow that leaves through `device` a random port, and admits only the answers."""
         self._filter(host, "forward", f"iifname {device} ct state new drop")
