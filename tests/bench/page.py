@@ -170,6 +170,8 @@ def check_topics():
         if "load" in groups:
             plot = xml.etree.ElementTree.parse(os.path.join(out, "load.svg"))
             check(plot.findall(".//{*}circle"), "the plot has no point")
+            paths = run("--only", "paths", "--match", "Apus,kernel")
+            check(all(0 < row["mbit_per_second"] < 100 for row in paths), paths)
         check(run("--only", "instructions", "--match", "market-udp")["market-udp"] > 100, "nothing counted")
 
 
