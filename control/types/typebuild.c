@@ -160,6 +160,28 @@ static const struct apus_type *build_wstring(struct build *b, uint32_t bound)
 	return sized(b, type, sizeof(struct apus_sequence), _Alignof(struct apus_sequence));
 }
 
+/* Gives an array its dimensions, followed by those of its element if that is an array too. */
+static bool keep_dimensions(struct build *b, struct apus_type *type, const uint32_t *dims,
+			    uint32_t count)
+{
+	const struct apus_type *inner = type->element;
+	const uint32_t inner_count =
+		inner->dim_count ? inner->dim_count : inner->kind == APUS_KIND_ARRAY;
+	uint32_t *all;
+
+	if (count + inner_count < 2)
+		return true;
+	all = take(b, (count + inner_count) * sizeof(*all));
+	if (!all)
+		return false;
+	memcpy(all, dims, count * sizeof(*all));
+	memcpy(all + count, inner->dim_count ? inner->dims : &inner->bound,
+	       inner_count * sizeof(*all));
+	type->dims = all;
+	type->dim_count = count + inner_count;
+	return true;
+}
+
 /* All dimensions together, row-major. */
 static const struct apus_type *build_array(struct build *b, const uint32_t *dims, uint8_t dim_count,
 					   const struct apus_wire_type_ref *element)
@@ -170,7 +192,7 @@ static const struct apus_type *build_array(struct build *b, const uint32_t *dims
 	if (!type)
 		return NULL;
 	type->element = build_ref(b, element);
-	if (!type->element)
+	if (!type->element || !keep_dimensions(b, type, dims, dim_count))
 		return NULL;
 	for (uint8_t i = 0; i < dim_count; i++) {
 		count *= dims[i];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A type as IDL text, for people: what apus_type_to_idl() prints compiles to a type of the same layout,
- * though not of the same hash (typedefs are gone, arrays have one dimension).
+ * though not of the same hash (typedefs are gone).
  *
  * Named types are printed before what uses them, each once, in its module; a module is left only for another.
  */
@@ -93,9 +93,7 @@ static void put_type(struct printer *p, const struct apus_type *type)
 		put_type(p, type->element);
 		put(p, type->bound ? ", %" PRIu32 ">" : ">", type->bound);
 	} else if (type->kind == APUS_KIND_ARRAY) {
-		/* An array in a sequence; IDL would want a typedef. */
-		put_type(p, type->element);
-		put(p, "[%" PRIu32 "]", type->bound);
+		put(p, "array_%d", index_of(p, type));
 	} else {
 		put(p, "%s", names[type->kind]);
 	}
@@ -150,12 +148,18 @@ static const char *enter_modules(struct printer *p, const char *name)
 
 /* ---- declarations ------------------------------------------------------------------------------- */
 
+static void put_dimensions(struct printer *p, const struct apus_type *type)
+{
+	for (; type->kind == APUS_KIND_ARRAY; type = type->element)
+		for (uint32_t i = 0; i == 0 || i < type->dim_count; i++)
+			put(p, "[%" PRIu32 "]", type->dim_count ? type->dims[i] : type->bound);
+}
+
 static void put_member_name(struct printer *p, const struct apus_member *m)
 {
 	put_type(p, behind_arrays(m->type));
 	put(p, " %s", m->name);
-	for (const struct apus_type *t = m->type; t->kind == APUS_KIND_ARRAY; t = t->element)
-		put(p, "[%" PRIu32 "]", t->bound);
+	put_dimensions(p, m->type);
 	put(p, ";\n");
 }
 
@@ -262,6 +266,19 @@ static bool remember(struct printer *p, const struct apus_type *type)
 	return true;
 }
 
+/* IDL needs a name for an array that is the element of a sequence. */
+static void declare_array(struct printer *p, const struct apus_type *type)
+{
+	if (index_of(p, type) >= 0 || !remember(p, type))
+		return;
+	enter_modules(p, "");
+	put(p, "typedef ");
+	put_type(p, behind_arrays(type));
+	put(p, " array_%d", index_of(p, type));
+	put_dimensions(p, type);
+	put(p, ";\n");
+}
+
 /* What a type uses, then itself. A checked descriptor nests at most 16 deep. */
 static void declare(struct printer *p, const struct apus_type *type)
 {
@@ -271,6 +288,8 @@ static void declare(struct printer *p, const struct apus_type *type)
 	if (!type || index_of(p, type) >= 0 || p->failed)
 		return;
 	declare(p, type->element);
+	if (type->kind == APUS_KIND_SEQUENCE && type->element->kind == APUS_KIND_ARRAY)
+		declare_array(p, type->element);
 	for (uint32_t i = 0; i < type->member_count; i++)
 		declare(p, type->members[i].type);
 	if (!is_declared(type) || !remember(p, type))

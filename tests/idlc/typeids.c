@@ -380,7 +380,8 @@ static bool same_types(const struct apus_type *a, const struct apus_type *b)
 {
 	bool same = same_kind(a->kind, b->kind) && a->size_bytes == b->size_bytes &&
 		    a->align_bytes == b->align_bytes && a->bound == b->bound &&
-		    a->extensibility == b->extensibility && a->label_count == b->label_count &&
+		    a->dim_count == b->dim_count && a->extensibility == b->extensibility &&
+		    a->label_count == b->label_count &&
 		    (a->bit_bound ? a->bit_bound : 32) == (b->bit_bound ? b->bit_bound : 32) &&
 		    a->member_count == b->member_count && !a->element == !b->element &&
 		    a->plain_xcdr1 == b->plain_xcdr1 && a->plain_xcdr2 == b->plain_xcdr2;

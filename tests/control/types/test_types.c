@@ -415,6 +415,35 @@ static void test_text(void **state)
 	}
 }
 
+static void test_text_of_arrays(void **state)
+{
+	static const uint32_t dims[] = {2, 4};
+	static const struct apus_type grid = {.kind = APUS_KIND_ARRAY,
+					      .element = &apus_type_octet,
+					      .bound = 8,
+					      .size_bytes = 8,
+					      .align_bytes = 1,
+					      .dims = dims,
+					      .dim_count = 2};
+	static const struct apus_type grids = {
+		.kind = APUS_KIND_SEQUENCE, .element = &grid, .size_bytes = 16, .align_bytes = 8};
+	static const struct apus_member members[] = {
+		{.name = "one", .type = &grid},
+		{.name = "many", .type = &grids, .offset_bytes = 8, .id = 1}};
+	static const struct apus_type type = {.name = "T",
+					      .kind = APUS_KIND_STRUCT,
+					      .size_bytes = 24,
+					      .align_bytes = 8,
+					      .members = members,
+					      .member_count = 2};
+	char text[256];
+
+	(void)state;
+	assert_true(apus_type_to_idl(&type, text, sizeof(text)) > 0);
+	assert_string_equal(text, "typedef octet array_0[2][4];\n\n@final struct T {\n"
+				  "  octet one[2][4];\n  sequence<array_0> many;\n};\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -427,6 +456,7 @@ int main(void)
 		cmocka_unit_test(test_another_peer_is_asked_once_the_first_has_left),
 		cmocka_unit_test(test_budgets),
 		cmocka_unit_test(test_text),
+		cmocka_unit_test(test_text_of_arrays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
