@@ -109,6 +109,7 @@ enum apus_op_code {
 	APUS_OP_OBJECT,   /**< an appendable struct with its DHEADER begins; offset: none */
 	APUS_OP_OBJECT_END, /**< and ends */
 	APUS_OP_MEMBER, /**< member `index` of `parent`, which lies at `offset_bytes`: by descriptor */
+	APUS_OP_CODEC, /**< no program: the step is the head of generated code, see <apus/codec.h> */
 };
 
 /**
@@ -187,7 +188,7 @@ enum apus_representation {
  * list each value once, in range, and at most one is the default. The type itself must be a struct
  * with a name. `plain_*` may only be set where memory and wire really agree: no padding, no bools,
  * bitmasks, strings, pointers, members in declaration order. `ops_*` must be the steps the library
- * itself would make of the type.
+ * itself would make of the type, or generated code.
  * Returns 0 or APUS_EINVAL. Any thread; does not block or allocate.
  */
 APUS_API int apus_type_check(const struct apus_type *type);
@@ -258,7 +259,7 @@ APUS_API int apus_type_view(const struct apus_type *type, const void *payload, s
 
 /**
  * Writes a type as IDL: the types it uses, each in its module, then itself. For people: it compiles to the same
- * layout, but typedefs are gone, and arrays have one dimension.
+ * layout, but typedefs are gone.
  * Returns the length without NUL, APUS_ELIMIT if text_bytes is too small (then the text is cut short),
  * APUS_EINVAL for a bad descriptor, APUS_ENOMEM. Any thread; allocates while it runs.
  */

@@ -3,8 +3,7 @@ if not have_idl
   subdir_done()
 endif
 # It leaves its few allocations to the end of the process, so it gets no sanitizer.
-apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', ros_type_sources,
-  files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c', '../../wire/cdr/type.c'),
+apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', ros_type_sources, link_with: idl_codec_lib,
   include_directories: root, dependencies: libmd,
   c_args: [idl_path_args, '-DAPUS_LIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)],
   link_depends: idlc_plugin, override_options: ['b_sanitize=none'], install: not meson.is_subproject())

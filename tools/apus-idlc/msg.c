@@ -4,6 +4,7 @@
  * and descriptors are weak symbols, so that one program can combine any outputs.
  */
 #include "tools/apus-idlc/msg.h"
+#include "tools/idlc/codec/codec.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -234,7 +235,12 @@ static void print_program(FILE *out, const struct apus_op *op)
 static void print_descriptor(FILE *out, const struct apus_type *type)
 {
 	struct name name = struct_name(type);
+	char symbol[sizeof(name.text) + sizeof("_type")];
 
+	snprintf(symbol, sizeof(symbol), "%s_type", name.text);
+	fputs("\n#if APUS_CODECS\n", out);
+	codec_print_tables(out, type, name.text, symbol);
+	fputs("#endif\n", out);
 	fprintf(out,
 		"\n_Static_assert(sizeof(struct %s) == %u, \"generated for another ABI\");\n"
 		"__attribute__((weak)) const struct apus_type %s_type = {\n"
@@ -257,15 +263,27 @@ static void print_descriptor(FILE *out, const struct apus_type *type)
 		}
 		fputs("},\n", out);
 	}
-	fputs("\t},\n", out);
+	fputs("\t},\n#if APUS_CODECS\n", out);
+	codec_print_fields(out, type, name.text);
+	fputs("#else\n", out);
 	if (type->ops_xcdr1)
 		print_program(out, type->ops_xcdr1);
-	fputs("};\n", out);
+	fputs("#endif\n};\n", out);
 }
 
 void msg_print_source(FILE *out, const struct apus_ros_types *types, const char *stem)
 {
-	fprintf(out, BANNER "#include \"%s.h\"\n", stem);
+	struct codec_file file;
+
+	fputs(BANNER, out);
+	file = codec_begin_file(out);
+	for (size_t i = 0; apus_ros_types_at(types, i); i++) {
+		const struct apus_type *type = apus_ros_types_at(types, i)->type;
+
+		codec_print_functions(&file, type, struct_name(type).text);
+	}
+	codec_end_file(&file);
+	fprintf(out, "#include \"%s.h\"\n", stem);
 	for (size_t i = 0; apus_ros_types_at(types, i); i++)
 		print_descriptor(out, apus_ros_types_at(types, i)->type);
 }

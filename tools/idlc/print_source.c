@@ -3,6 +3,7 @@
  * The source file: one descriptor a type, in dependency order. Sizes and offsets are left to the C
  * compiler; what was computed while building is asserted against them.
  */
+#include "tools/idlc/codec/codec.h"
 #include "tools/idlc/names.h"
 #include "tools/idlc/print.h"
 #include <inttypes.h>
@@ -224,6 +225,21 @@ static void print_program_use(FILE *out, const struct idl_type_node *n, const st
 			version, n->c_name, n->type.size_bytes, sizeof(void *), n->symbol, version);
 }
 
+static bool has_codec(const struct idl_type_node *n)
+{
+	return n->topic && !n->foreign && n->type.kind == APUS_KIND_STRUCT;
+}
+
+static void print_codec_functions(FILE *out, const struct idl_types *types)
+{
+	struct codec_file file = codec_begin_file(out);
+
+	for (const struct idl_type_node *n = types->first; n; n = n->next)
+		if (has_codec(n))
+			codec_print_functions(&file, &n->type, n->c_name);
+	codec_end_file(&file);
+}
+
 static void print_c_type(FILE *out, const struct apus_type *type)
 {
 	struct idl_c_type c = idl_c_type(type);
@@ -290,8 +306,14 @@ static void print_descriptor(FILE *out, const struct idl_type_node *n, bool info
 			type->size_bytes);
 	if (type->plain_xcdr1 || type->plain_xcdr2)
 		fputs("#endif\n", out);
-	print_program_use(out, n, type->ops_xcdr1, 1);
-	print_program_use(out, n, type->ops_xcdr2, 2);
+	if (has_codec(n)) {
+		fputs("#if APUS_CODECS\n", out);
+		codec_print_fields(out, type, n->c_name);
+		fputs("#else\n", out);
+		print_program_use(out, n, type->ops_xcdr1, 1);
+		print_program_use(out, n, type->ops_xcdr2, 2);
+		fputs("#endif\n", out);
+	}
 	if (informed)
 		fprintf(out,
 			"\t.type_information = %s_information,\n\t.type_mapping = %s_mapping,\n"
@@ -311,10 +333,9 @@ bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 	bool informed;
 
 	mark_used(types);
-	fprintf(out,
-		"/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n#include \"%s\"\n\n"
-		"#include <stdalign.h>\n",
-		header);
+	fputs("/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n", out);
+	print_codec_functions(out, types);
+	fprintf(out, "#include \"%s\"\n\n#include <stdalign.h>\n", header);
 	for (n = types->first; n; n = n->next) {
 		if (!n->used || n->foreign || n->predefined)
 			continue;
@@ -324,8 +345,14 @@ bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 			print_members(out, n);
 		if (!print_information(out, types, n, config, &informed))
 			return false;
-		print_program(out, n, n->type.ops_xcdr1, 1);
-		print_program(out, n, n->type.ops_xcdr2, 2);
+		if (has_codec(n)) {
+			fputs("\n#if APUS_CODECS\n", out);
+			codec_print_tables(out, &n->type, n->c_name, n->symbol);
+			fputs("#else\n", out);
+			print_program(out, n, n->type.ops_xcdr1, 1);
+			print_program(out, n, n->type.ops_xcdr2, 2);
+			fputs("#endif\n", out);
+		}
 		print_descriptor(out, n, informed);
 	}
 	return true;

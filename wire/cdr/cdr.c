@@ -88,6 +88,27 @@ bool apus_wire_cdr_discriminator(struct apus_wire_cdr *c, const struct apus_type
 	return element->kind != APUS_KIND_BOOL || value[0] <= 1;
 }
 
+unsigned int apus_wire_length_code(const struct apus_type *type)
+{
+	static const uint8_t by_size[] = {[1] = 0, [2] = 1, [4] = 2, [8] = 3};
+	static const uint8_t by_element[] = {[1] = 5, [2] = 4, [4] = 6, [8] = 7};
+	size_t scalar = apus_wire_scalar_bytes(type);
+
+	if (scalar)
+		return by_size[scalar];
+	switch (type->kind) {
+	case APUS_KIND_STRING: return 5;
+	case APUS_KIND_SEQUENCE:
+	case APUS_KIND_ARRAY:
+		if (apus_wire_needs_dheader(type->element))
+			return 5;
+		return type->kind == APUS_KIND_ARRAY
+			       ? 4
+			       : by_element[apus_wire_scalar_bytes(type->element)];
+	default: return 4;
+	}
+}
+
 static bool read_u16(struct apus_wire_cdr *c, uint16_t *value_out)
 {
 	uint16_t v;

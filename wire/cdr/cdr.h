@@ -179,6 +179,11 @@ static inline bool apus_wire_cdr_dheader(struct apus_wire_cdr *c, size_t *end_ou
 	return true;
 }
 
+/** EMHEADER length code of a value that starts with its own length in bytes or elements (XTypes 1.3
+ * §7.4.3.4.2), or has a fixed size; 4 where a NEXTINT is needed. Interop: the codes Cyclone 0.10.2
+ * chooses. */
+unsigned int apus_wire_length_code(const struct apus_type *type);
+
 /** What a member header says: an EMHEADER, or an XCDR1 parameter header. */
 struct apus_wire_member_header {
 	uint32_t id; /* UINT32_MAX: nobody's */

@@ -515,6 +515,8 @@ static int decode_mutable(struct apus_wire_decoder *d, const struct apus_type *t
 			break;
 		rc = decode_listed(d, type, object, &header, &next, seen, depth);
 	}
+	if (type->member_count < 64 && seen[0] + 1 == UINT64_C(1) << type->member_count)
+		return rc;
 	for (uint32_t i = 0; i < type->member_count && !rc; i++) {
 		if (seen[i / 64] >> (i % 64) & 1)
 			continue;
@@ -669,14 +671,6 @@ static bool decode_plain(struct apus_wire_decoder *d, const struct apus_type *ty
 	return true;
 }
 
-static bool run(struct apus_wire_decoder *d, const struct apus_type *type, void *sample)
-{
-	const struct apus_op *ops = d->c.xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
-
-	return ops && !d->c.swap && apus_wire_program_decode(ops, d, sample) &&
-	       end_acceptable(d, type) && d->arena_used <= INT_MAX;
-}
-
 /* Interop: key-only payloads of Cyclone 0.10.2 are ordered by member id and lack the DHEADERs of
  * structs; XTypes has both otherwise. A string's NULs and the exact end tell the two apart, in the same
  * order as apus_wire_key_extract() has it, so that sample and instance agree. */
@@ -696,7 +690,7 @@ static int decode_key_only(struct apus_wire_decoder *d, const struct apus_type *
 }
 
 static int decode(struct apus_wire_decoder *d, const struct apus_type *type, const void *payload,
-		  size_t payload_bytes, bool may_run, void *sample)
+		  size_t payload_bytes, void *sample)
 {
 	const bool key_only = d->key_only;
 	int rc;
@@ -712,8 +706,6 @@ static int decode(struct apus_wire_decoder *d, const struct apus_type *type, con
 	}
 	if (!key_only && decode_plain(d, type, sample))
 		return 0;
-	if (!key_only && may_run && run(d, type, sample))
-		return (int)d->arena_used;
 	return key_only ? decode_key_only(d, type, sample) : decode_once(d, type, sample);
 }
 
@@ -723,25 +715,85 @@ int apus_wire_cdr_decode(const struct apus_type *type, const void *payload, size
 	struct apus_wire_decoder d = {
 		.arena = arena, .arena_bytes = arena ? arena_bytes : 0, .key_only = key_only};
 
-	return decode(&d, type, payload, payload_bytes, false, sample);
+	return decode(&d, type, payload, payload_bytes, sample);
+}
+
+/* Returns false if the program leaves the payload to the walk. */
+static APUS_ALWAYS_INLINE bool run(struct apus_wire_decoder *d, const struct apus_type *type,
+				   const uint8_t *payload, size_t payload_bytes, void *sample)
+{
+	const bool xcdr2 = payload[1] >= APUS_WIRE_CDR2_LE;
+	const struct apus_op *ops = xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
+	const size_t frame_bytes = APUS_WIRE_ENCAP_BYTES + (payload[3] & 3);
+
+	if (!apus_wire_is_program(ops) || apus_wire_says_plain(type, xcdr2) ||
+	    payload_bytes < frame_bytes ||
+	    apus_wire_load_u16(payload, false) != apus_wire_encap_of(type, xcdr2))
+		return false;
+	d->c.base = payload + APUS_WIRE_ENCAP_BYTES;
+	d->c.end = payload_bytes - frame_bytes;
+	d->c.align_max = xcdr2 ? 4 : 8;
+	d->c.xcdr2 = xcdr2;
+	return apus_wire_program_decode(ops, d, sample) && end_acceptable(d, type) &&
+	       d->arena_used <= INT_MAX;
+}
+
+/* True if the payload is a fixed layout in native order, without padding. */
+static APUS_ALWAYS_INLINE bool is_image(const struct apus_type *type, const uint8_t *payload,
+					size_t payload_bytes)
+{
+	if (payload_bytes != APUS_WIRE_ENCAP_BYTES + (size_t)type->size_bytes)
+		return false;
+	switch (apus_wire_load_u32(payload, true)) {
+	case APUS_WIRE_CDR_LE << 8: return type->plain_xcdr1;
+	case APUS_WIRE_CDR2_LE << 8: return type->plain_xcdr2;
+	default: return false;
+	}
+}
+
+static APUS_ALWAYS_INLINE int decode_or_view(const struct apus_type *type, const uint8_t *payload,
+					     size_t payload_bytes, bool key_only, void *sample,
+					     void *arena, size_t arena_bytes, bool borrow)
+{
+	const size_t room = arena ? arena_bytes : 0;
+	const bool is_whole = !key_only && payload_bytes >= APUS_WIRE_ENCAP_BYTES;
+	struct apus_wire_decoder d;
+
+	if (APUS_UNLIKELY(!type) || APUS_UNLIKELY(!payload) || APUS_UNLIKELY(!sample))
+		return APUS_EINVAL;
+	if (APUS_LIKELY(is_whole)) {
+		const struct apus_codec *codec;
+		int used;
+
+		if (is_image(type, payload, payload_bytes)) {
+			apus_wire_copy_short(sample, payload + APUS_WIRE_ENCAP_BYTES,
+					     type->size_bytes);
+			return 0;
+		}
+		codec = apus_wire_codec_for(type, payload, payload_bytes);
+		used = codec ? codec->decode(payload, payload_bytes, sample, arena,
+					     room > INT_MAX ? INT_MAX : room, borrow)
+			     : APUS_CODEC_DECLINED;
+		if (APUS_LIKELY(used >= 0))
+			return used;
+	}
+	d = (struct apus_wire_decoder){
+		.arena = arena, .arena_bytes = room, .key_only = key_only, .borrow = borrow};
+	if (is_whole && run(&d, type, payload, payload_bytes, sample))
+		return (int)d.arena_used;
+	return decode(&d, type, payload, payload_bytes, sample);
 }
 
 int apus_type_decode(const struct apus_type *type, const void *payload, size_t payload_bytes,
 		     bool key_only, void *sample, void *arena, size_t arena_bytes)
 {
-	struct apus_wire_decoder d = {
-		.arena = arena, .arena_bytes = arena ? arena_bytes : 0, .key_only = key_only};
-
-	return decode(&d, type, payload, payload_bytes, true, sample);
+	return decode_or_view(type, payload, payload_bytes, key_only, sample, arena, arena_bytes,
+			      false);
 }
 
 int apus_type_view(const struct apus_type *type, const void *payload, size_t payload_bytes,
 		   bool key_only, void *sample, void *arena, size_t arena_bytes)
 {
-	struct apus_wire_decoder d = {.arena = arena,
-				      .arena_bytes = arena ? arena_bytes : 0,
-				      .key_only = key_only,
-				      .borrow = true};
-
-	return decode(&d, type, payload, payload_bytes, true, sample);
+	return decode_or_view(type, payload, payload_bytes, key_only, sample, arena, arena_bytes,
+			      true);
 }

@@ -280,30 +280,6 @@ static void end_object(struct apus_wire_encoder *e, size_t start)
 	apus_wire_store_u32(e, start - 4, (uint32_t)(e->pos - start));
 }
 
-/* EMHEADER length code of a value that starts with its own length in bytes or elements (XTypes 1.3
- * §7.4.3.4.2), or has a fixed size; 4 where a NEXTINT is needed. Interop: the codes Cyclone 0.10.2
- * chooses. */
-static unsigned int length_code(const struct apus_type *type)
-{
-	static const uint8_t by_size[] = {[1] = 0, [2] = 1, [4] = 2, [8] = 3};
-	static const uint8_t by_element[] = {[1] = 5, [2] = 4, [4] = 6, [8] = 7};
-	size_t scalar = apus_wire_scalar_bytes(type);
-
-	if (scalar)
-		return by_size[scalar];
-	switch (type->kind) {
-	case APUS_KIND_STRING: return 5;
-	case APUS_KIND_SEQUENCE:
-	case APUS_KIND_ARRAY:
-		if (apus_wire_needs_dheader(type->element))
-			return 5;
-		return type->kind == APUS_KIND_ARRAY
-			       ? 4
-			       : by_element[apus_wire_scalar_bytes(type->element)];
-	default: return 4;
-	}
-}
-
 static void store_u16(const struct apus_wire_encoder *e, size_t pos, uint32_t value)
 {
 	uint16_t v = (uint16_t)value;
@@ -343,7 +319,7 @@ int apus_wire_begin_member(struct apus_wire_encoder *e, const struct apus_member
 	*open_out = (struct apus_wire_open_member){.outer_origin = e->origin};
 	if (e->xcdr2) {
 		const uint32_t must_understand = m->must_understand || m->key;
-		const unsigned int code = length_code(m->type);
+		const unsigned int code = apus_wire_length_code(m->type);
 
 		rc = apus_wire_write_u32(e, must_understand << 31 | code << 28 | m->id);
 		return rc || code != 4 ? rc : begin_object(e, &open_out->start);
@@ -570,9 +546,9 @@ static inline void write_encapsulation(uint8_t *out, const struct apus_type *typ
 	memcpy(out, header, sizeof(header));
 }
 
-/* Everything: by the program where the type has one and the caller allows it. */
+/* A payload by the descriptor alone. */
 static inline int encode(const struct apus_type *type, const void *sample, int representation,
-			 bool key_only, bool big_endian, bool may_run, void *out, size_t out_bytes)
+			 bool key_only, bool big_endian, void *out, size_t out_bytes)
 {
 	struct apus_wire_encoder e = {
 		.base = (uint8_t *)out + APUS_WIRE_ENCAP_BYTES,
@@ -581,7 +557,6 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 		.swap = big_endian != (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__),
 		.key_only = key_only,
 	};
-	const struct apus_op *ops;
 	size_t body;
 	int rc;
 
@@ -592,11 +567,6 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 		return APUS_ELIMIT;
 	/* The result is an int and DHEADERs are 32 bits: larger payloads do not exist. */
 	e.end = (out_bytes > INT_MAX ? INT_MAX : out_bytes) - APUS_WIRE_ENCAP_BYTES;
-	ops = e.xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
-	if (ops && may_run && !key_only && !e.swap && !big_endian)
-		return apus_wire_program_encode(ops, sample,
-						(uint8_t)apus_wire_encap_of(type, e.xcdr2), out,
-						(uint32_t)e.end + APUS_WIRE_ENCAP_BYTES);
 	rc = encode_value(&e, type, sample, 0);
 	if (rc)
 		return rc;
@@ -611,7 +581,7 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 int apus_wire_cdr_encode(const struct apus_type *type, const void *sample, int representation,
 			 bool key_only, bool big_endian, void *out, size_t out_bytes)
 {
-	return encode(type, sample, representation, key_only, big_endian, false, out, out_bytes);
+	return encode(type, sample, representation, key_only, big_endian, out, out_bytes);
 }
 
 static int encode_in_place(const struct apus_type *type, const void *sample, bool xcdr2,
@@ -670,28 +640,54 @@ int apus_wire_cdr_encode_key(const struct apus_type *type, const void *sample, u
 	return rc ? rc : (int)e.pos;
 }
 
-/* True if the memory image is the body, padding included; such types are final. */
-static inline bool is_copied_whole(const struct apus_type *type, int representation)
+static APUS_NOINLINE int walk(const struct apus_type *type, const void *sample, int representation,
+			      bool key_only, void *out, size_t out_bytes)
 {
-	bool plain = representation == APUS_XCDR1
-			     ? type->plain_xcdr1
-			     : representation == APUS_XCDR2 && type->plain_xcdr2;
+	return encode(type, sample, representation, key_only, false, out, out_bytes);
+}
 
-	return plain && type->size_bytes % 4 == 0;
+/* A fixed layout without padding behind it. Such types are final. */
+static APUS_NOINLINE int copy_whole(size_t bytes, const void *sample, unsigned int encapsulation,
+				    uint8_t *out)
+{
+	apus_wire_store_u32le(out, encapsulation << 8);
+	apus_wire_copy_short(out + APUS_WIRE_ENCAP_BYTES, sample, bytes);
+	return (int)(APUS_WIRE_ENCAP_BYTES + bytes);
+}
+
+/* A whole sample by the fastest means that the type has. */
+static APUS_ALWAYS_INLINE int encode_whole(const struct apus_type *type, const void *sample,
+					   bool xcdr2, uint8_t *out, size_t out_bytes)
+{
+	const struct apus_op *ops = xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
+	const struct apus_codec *codec;
+
+	if (apus_wire_says_plain(type, xcdr2) && type->size_bytes % 4 == 0 &&
+	    out_bytes >= APUS_WIRE_ENCAP_BYTES + (size_t)type->size_bytes)
+		return copy_whole(type->size_bytes, sample,
+				  xcdr2 ? APUS_WIRE_CDR2_LE : APUS_WIRE_CDR_LE, out);
+	if (ops && APUS_LIKELY(out_bytes >= APUS_WIRE_ENCAP_BYTES)) {
+		out_bytes = out_bytes > INT_MAX ? INT_MAX : out_bytes;
+		codec = apus_wire_codec(type, ops);
+		if (APUS_LIKELY(codec))
+			return codec->encode(sample, out, out_bytes);
+		if (apus_wire_is_program(ops))
+			return apus_wire_program_encode(ops, sample,
+							(uint8_t)apus_wire_encap_of(type, xcdr2),
+							out, (uint32_t)out_bytes);
+	}
+	return walk(type, sample, xcdr2 ? APUS_XCDR2 : APUS_XCDR1, false, out, out_bytes);
 }
 
 int apus_type_encode(const struct apus_type *type, const void *sample, int representation,
 		     bool key_only, void *out, size_t out_bytes)
 {
-	/* A fixed layout whole: the copy, and nothing that comes before a walk. */
-	if (type && sample && out && !key_only && is_copied_whole(type, representation) &&
-	    out_bytes >= APUS_WIRE_ENCAP_BYTES + (size_t)type->size_bytes) {
-		const uint8_t header[4] = {0, representation == APUS_XCDR1 ? APUS_WIRE_CDR_LE
-									   : APUS_WIRE_CDR2_LE};
-
-		memcpy(out, header, sizeof(header));
-		apus_wire_copy_short((uint8_t *)out + sizeof(header), sample, type->size_bytes);
-		return (int)(APUS_WIRE_ENCAP_BYTES + type->size_bytes);
+	if (APUS_LIKELY(type) && APUS_LIKELY(sample) && APUS_LIKELY(out) &&
+	    APUS_LIKELY(!key_only)) {
+		if (representation == APUS_XCDR1)
+			return encode_whole(type, sample, false, out, out_bytes);
+		if (representation == APUS_XCDR2)
+			return encode_whole(type, sample, true, out, out_bytes);
 	}
-	return encode(type, sample, representation, key_only, false, true, out, out_bytes);
+	return walk(type, sample, representation, key_only, out, out_bytes);
 }

@@ -183,14 +183,26 @@ static void finish_plan(struct apus_wire_keyplan *plan)
 
 		plan->string_only = leaf->wire_bytes == 0 &&
 				    (plan->step_count == 1 ||
-				     (plan->step_count == 2 && steps[0].op == STEP_OPEN));
-		if (leaf->count == 1 && !plan->indirect && leaf->type->kind <= APUS_KIND_ENUM &&
-		    leaf->type->kind != APUS_KIND_BOOL) {
+				     (plan->step_count == 2 && steps[0].op == STEP_OPEN &&
+				      steps[0].type == plan->type));
+		if (leaf->count == 1 && !leaf->dheader && !plan->indirect &&
+		    leaf->type->kind <= APUS_KIND_ENUM && leaf->type->kind != APUS_KIND_BOOL) {
 			plan->lone_bytes = leaf->wire_bytes;
 			plan->lone_offset = leaf->offset_bytes;
 			plan->image[0] = apus_wire_fixed_of(plan->type, APUS_XCDR1);
 			plan->image[1] = apus_wire_fixed_of(plan->type, APUS_XCDR2);
 		}
+	}
+}
+
+static void find_codecs(struct apus_wire_keyplan *plan)
+{
+	const struct apus_codec *xcdr1 = apus_wire_codec(plan->type, plan->type->ops_xcdr1);
+	const struct apus_codec *xcdr2 = apus_wire_codec(plan->type, plan->type->ops_xcdr2);
+
+	if (xcdr1 && xcdr2 && xcdr1->key_of_payload) {
+		plan->codecs[0] = xcdr1;
+		plan->codecs[1] = xcdr2;
 	}
 }
 
@@ -210,6 +222,7 @@ int apus_wire_keyplan_init(struct apus_wire_keyplan *plan, const struct apus_typ
 	if (k.rc)
 		return k.rc;
 	finish_plan(plan);
+	find_codecs(plan);
 	longest = apus_wire_key_longest(plan, APUS_WIRE_STANDARD);
 	if (!limit_bytes)
 		limit_bytes = APUS_WIRE_KEY_LIMIT_DEFAULT;
@@ -539,6 +552,13 @@ int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *p
 
 	if (plan->leaf_count == 0)
 		return 0;
+	if (!key_only) {
+		const int bytes = apus_wire_key_by_codec(plan, payload, payload_bytes, key_out,
+							 key_bytes_max);
+
+		if (bytes >= 0)
+			return bytes;
+	}
 	if (apus_wire_cdr_open(&c, payload, payload_bytes) || !apus_wire_cdr_fits(&c, plan->type))
 		return APUS_EENCODING;
 	if (plan->string_only && !c.delimited)
@@ -573,11 +593,16 @@ int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *
 
 	if (plan->lone_bytes && key_bytes_max >= plan->lone_bytes)
 		return apus_wire_key_of_number(plan, sample, plan->lone_bytes, key_out);
-	if (plan->indirect) {
-		if (key_bytes_max > plan->max_bytes)
-			key_bytes_max = plan->max_bytes;
-		return apus_wire_cdr_encode_key(plan->type, sample, key_out, key_bytes_max);
+	if (key_bytes_max > plan->max_bytes)
+		key_bytes_max = plan->max_bytes;
+	if (plan->codecs[0]) {
+		const int bytes = plan->codecs[0]->key_of_sample(sample, key_out, key_bytes_max);
+
+		if (bytes >= 0)
+			return bytes;
 	}
+	if (plan->indirect)
+		return apus_wire_cdr_encode_key(plan->type, sample, key_out, key_bytes_max);
 	if (!leaves_from_sample(plan, sample, refs))
 		return APUS_EENCODING;
 	return emit_canonical(plan, refs, __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__, key_out,

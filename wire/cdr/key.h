@@ -16,6 +16,7 @@
 
 #include "base/atomics.h"
 #include "wire/bytes.h"
+#include "wire/cdr/codec.h"
 #include "wire/cdr/dialect.h"
 #include "wire/cdr/fixed.h"
 
@@ -53,6 +54,8 @@ struct apus_wire_hash_plan {
  *  `has_strings` and `hashes`. */
 struct apus_wire_keyplan {
 	const struct apus_type *type;
+	const struct apus_codec
+		*codecs[2];        /* with key extractors, for XCDR1 and XCDR2; both or none */
 	uint32_t max_bytes;        /* = apus_wire_key_max() */
 	uint16_t step_count;       /* as far as the last key */
 	uint16_t step_count_whole; /* to the end of the body: for payloads of keys alone */
@@ -106,6 +109,18 @@ static inline size_t apus_wire_key_max(const struct apus_wire_keyplan *plan)
 int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *payload,
 			  size_t payload_bytes, bool key_only, uint8_t *key_out,
 			  size_t key_bytes_max);
+
+/** The key of a whole sample by generated code. Negative if the type has none, or the code declines. */
+static inline int apus_wire_key_by_codec(const struct apus_wire_keyplan *plan,
+					 const uint8_t *payload, size_t payload_bytes,
+					 uint8_t *key_out, size_t key_bytes_max)
+{
+	if (!plan->codecs[0] || payload_bytes < APUS_WIRE_ENCAP_BYTES)
+		return APUS_CODEC_DECLINED;
+	return plan->codecs[payload[1] >= APUS_WIRE_CDR2_LE]->key_of_payload(
+		payload, payload_bytes, key_out,
+		key_bytes_max < plan->max_bytes ? key_bytes_max : plan->max_bytes);
+}
 
 /** As apus_wire_key_extract() with `key_only`, for a peer that follows XTypes: declaration order
  *  comes first where the bytes fit both forms. */

@@ -209,6 +209,11 @@ int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
 			       const struct apus_wire_keyplan *plan, const uint8_t *payload,
 			       size_t bytes, uint8_t *key_out)
 {
+	const int generated =
+		apus_wire_key_by_codec(plan, payload, bytes, key_out, plan->max_bytes);
+
+	if (generated >= 0)
+		return generated;
 	if (APUS_LIKELY(bytes >= APUS_WIRE_ENCAP_BYTES + 3)) {
 		uint32_t encapsulation = apus_wire_load_u16(payload, false);
 		const struct apus_wire_key_steps *steps =

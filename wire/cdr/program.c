@@ -259,8 +259,11 @@ bool apus_wire_program_is_of(const struct apus_op *ops, const struct apus_type *
 			     int representation)
 {
 	struct apus_op mine[APUS_OPS_MAX];
-	uint32_t count = apus_type_program(type, representation, mine);
+	uint32_t count;
 
+	if (ops->code == APUS_OP_CODEC)
+		return ops->parent != NULL;
+	count = apus_type_program(type, representation, mine);
 	for (uint32_t i = 0; i < count; i++)
 		if (!same_op(&ops[i], &mine[i]))
 			return false;

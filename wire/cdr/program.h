@@ -11,12 +11,19 @@
 #ifndef APUS_WIRE_PROGRAM_H
 #define APUS_WIRE_PROGRAM_H
 
+#include "wire/cdr/codec.h"
 #include "wire/cdr/coder.h"
 
 /** Most collections and appendable structs open at once: the type's own nesting. */
 #define APUS_WIRE_OPS_DEPTH_MAX APUS_WIRE_TYPE_DEPTH_MAX
 
-/** True if `ops` are the steps apus_type_program() makes of the type. Pure. */
+/** True if `ops` is a program that this host can run. */
+static inline bool apus_wire_is_program(const struct apus_op *ops)
+{
+	return ops && ops->code != APUS_OP_CODEC && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__;
+}
+
+/** True if `ops` are the steps apus_type_program() makes of the type, or a codec. Pure. */
 bool apus_wire_program_is_of(const struct apus_op *ops, const struct apus_type *type,
 			     int representation);
 
@@ -34,8 +41,11 @@ static inline int apus_wire_encode_checked(const struct apus_type *type, const v
 {
 	const bool xcdr2 = representation == APUS_XCDR2;
 	const struct apus_op *ops = xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1;
+	const struct apus_codec *codec = apus_wire_codec(type, ops);
 
-	if (!ops || key_only || __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__)
+	if (codec && !key_only)
+		return codec->encode(sample, payload_out, room_bytes);
+	if (!apus_wire_is_program(ops) || key_only)
 		return apus_type_encode(type, sample, representation, key_only, payload_out,
 					room_bytes);
 	return apus_wire_program_encode(ops, sample, (uint8_t)apus_wire_encap_of(type, xcdr2),
