@@ -63,6 +63,10 @@ if is_variable('idl_outputs')
     endforeach
     executable('fuzz_' + name, shapes_files, include_directories: [root, include_directories('../idlc')],
       implicit_include_directories: false,
-      c_args: fuzz_flags, link_args: fuzz_flags, link_with: fuzz_cdr_lib, dependencies: [libmd, jansson])
+      c_args: [fuzz_flags, '-DAPUS_CODECS=0'], link_args: fuzz_flags, link_with: fuzz_cdr_lib,
+      dependencies: [libmd, jansson])
   endforeach
+  executable('fuzz_codec', 'fuzz_codec.c', codec_comparison, random_types,
+    include_directories: [root, include_directories('../idlc/codec')], implicit_include_directories: false,
+    c_args: [fuzz_flags, quick_codecs], link_args: fuzz_flags, link_with: fuzz_cdr_lib, dependencies: libmd)
 endif

@@ -162,7 +162,8 @@ def check_accepted(name, text):
             return
         for other in FILES.get(name, {}):
             compile_idl(folder, other[:-4], FILES[name][other])
-        flags = ["-Wall", "-Wextra", "-Wno-missing-field-initializers", "-Werror", "-I", INCLUDE, "-fsyntax-only"]
+        flags = ["-Wall", "-Wextra", "-Wno-missing-field-initializers", "-Werror", "-I", INCLUDE, "-fsyntax-only",
+                 "-O2"]
         if name == "floats":  # a macro is looked at where it is used
             write(folder, "use.c", '#include "floats.h"\nfloat f = F + G; double d = D / 2 + E + H;\n_Static_assert(D / 2 == 1.5, "");')
         problem = run(folder, "cc", "-std=c11", *flags, "use.c") if name == "floats" else None

@@ -82,7 +82,7 @@ class UserFiles(unittest.TestCase):
         return done.stdout
 
     def compiles(self, source, *flags):
-        flags = ["-fsyntax-only", "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-I", INCLUDE, *flags]
+        flags = ["-fsyntax-only", "-O2", "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-I", INCLUDE, *flags]
         self.quietly("cc", *flags, source)
         self.quietly("c++", "-x", "c++", *flags, source)
 

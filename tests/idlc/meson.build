@@ -18,8 +18,10 @@ foreach side, back_end : {'apus': idlc_plugin, 'cyc': 'c'}
 endforeach
 # Cyclone's own output, with whatever warnings it gives.
 cyc_lib = static_library('cyc_shapes', idl_outputs['cyc'], c_args: ['-w'], dependencies: ddsc)
+# Optimising the codecs of hundreds of types would take long.
+quick_codecs = ['-DAPUS_CODECS=1', '-O0', '-g1', '-fno-lto']
 apus_shapes_lib = static_library('apus_shapes', idl_outputs['apus'], include_directories: root,
-  dependencies: apus_dep)
+  c_args: quick_codecs, dependencies: apus_dep)
 differential = executable('differential', 'differential.c', 'cyclone.c', 'describe.c', 'sample.c', shapes_table,
   include_directories: root, link_with: [cyc_lib, apus_shapes_lib, json_lib],
   dependencies: [apus_internal_dep, ddsc, jansson])
@@ -57,6 +59,7 @@ if fastdds.found()
     dependencies: [apus_internal_dep, fastdds, threads])
 endif
 
+subdir('codec')
 subdir('peers')
 
 # Pairs of versions of a type.
@@ -72,7 +75,7 @@ foreach side, back_end : {'apus': idlc_plugin, 'cyc': 'c'}
     command: [idlc, '-l', back_end, '-o', '@OUTDIR@', '@INPUT@'])}
 endforeach
 versions_lib = static_library('versions', 'versions.c', 'cyclone.c', 'sample.c', evolutions_table,
-  evolution_outputs['apus'], include_directories: root,
+  evolution_outputs['apus'], include_directories: root, c_args: quick_codecs,
   link_with: static_library('cyc_evolutions', evolution_outputs['cyc'], c_args: ['-w'], dependencies: ddsc),
   dependencies: [apus_internal_dep, ddsc])
 evolution = executable('evolution', 'evolution.c', 'describe.c', include_directories: root,
@@ -86,5 +89,6 @@ test('idlc-evolution-oracle', find_program('oracle.py'), args: evolution, suite:
 assign_types = custom_target('assign-idl', input: 'assign.idl', output: ['assign.c', 'assign.h'],
   command: [idlc, '-l', idlc_plugin, '-o', '@OUTDIR@', '@INPUT@'])
 test('idlc-assign', executable('test_assign', 'test_assign.c', assign_types, shapes_table,
+    c_args: '-DAPUS_CODECS=0',
     include_directories: root, link_with: apus_shapes_lib, dependencies: [apus_internal_dep, cmocka]),
   suite: 'unit')
