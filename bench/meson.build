@@ -57,6 +57,11 @@ if gbench.found()
   endif
 endif
 
+if have_idl
+  test('bench_codec_ratio', executable('codec_ratio', 'micro/codec_ratio.c', apus_idl.process('micro/codec_book.idl'),
+    include_directories: root, dependencies: apus_dep), args: '1', suite: 'bench')
+endif
+
 # The public API only; what plain sockets do stands beside it in the same run.
 e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', '../tools/common/histogram.c',
   include_directories: root,
