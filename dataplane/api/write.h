@@ -13,6 +13,8 @@ struct apus_dp_room_wait {
 	struct apus_dp_wait sleep;
 };
 
+/** writer_wait.c: the deadline of a write that starts to wait now, within apus_limit_blocking(). */
+struct apus_mono apus_dp_blocking_end(int64_t blocking_ns, struct apus_mono now);
 /** writer_wait.c: waits until the history may have room, and releases the worker lock meanwhile.
  *  Returns 0, or the error of the write if it may not wait any longer. */
 int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait);

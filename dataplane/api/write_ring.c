@@ -218,7 +218,7 @@ static APUS_NOINLINE int await_worker(struct apus_writer *w, uint64_t head,
 	if (spin_for_worker(w, head))
 		return 0;
 	if (deadline->ns == 0)
-		*deadline = apus_mono_add(apus_mono_now(), w->max_blocking_ns);
+		*deadline = apus_dp_blocking_end(w->max_blocking_ns, apus_mono_now());
 	wait.deadline = *deadline;
 	apus_dp_writer_turn(w);
 	while (w->worker->spawned && !apus_dp_worker_thread &&

@@ -15,6 +15,22 @@
 #define POLLS_BEFORE_NAP 64
 #define PAUSES_A_POLL    16
 
+static _Thread_local int64_t blocking_limit_ns = APUS_INFINITE_NS;
+
+int64_t apus_limit_blocking(int64_t limit_ns)
+{
+	const int64_t previous_ns = blocking_limit_ns;
+
+	blocking_limit_ns = limit_ns > 0 ? limit_ns : 0;
+	return previous_ns;
+}
+
+struct apus_mono apus_dp_blocking_end(int64_t blocking_ns, struct apus_mono now)
+{
+	return apus_mono_add(now,
+			     blocking_ns < blocking_limit_ns ? blocking_ns : blocking_limit_ns);
+}
+
 /* A sample that expires makes room without any event. */
 static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
 				    struct apus_mono now)
@@ -61,7 +77,7 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 	char text[BLAME_BYTES];
 
 	if (wait->deadline.ns == 0)
-		wait->deadline = apus_mono_add(now, blocking_ns);
+		wait->deadline = apus_dp_blocking_end(blocking_ns, now);
 	if (apus_dp_writes_replies(w->dp) &&
 	    apus_dp_replies_make_way(w->dp, blocking_ns, &wait->deadline, now))
 		return 0;

@@ -54,6 +54,13 @@ struct apus_encoder {
 APUS_API int64_t apus_write_encoded(struct apus_writer *writer, const struct apus_encoder *encoder,
 				    const struct apus_write_options *options);
 
+/**
+ * Lets the calling thread's writes wait for room for at most `limit_ns`, even if max_blocking_ns is longer.
+ * With 0, an event loop can try a write without blocking. A thread starts with APUS_INFINITE_NS.
+ * Returns the previous limit. Any thread; cannot fail, block or allocate.
+ */
+APUS_API int64_t apus_limit_blocking(int64_t limit_ns);
+
 #ifdef __cplusplus
 }
 #endif
