@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "tools/apus-idlc/msg.h"
+#include "tools/idlc/print_python.h"
 
 #define PLUGIN    "libcycloneddsidlapus.so"
 #define FILES_MAX 4096
@@ -31,6 +32,7 @@ static const char help[] =
 	"  -I DIRECTORY             look for included files there too\n"
 	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
+	"  --python                 write the typed Python module FILE.py in place of C\n"
 	"  --package-folders        write a ROS type to PKG/msg/FILE.h and .c below it\n"
 	"  --output PATH/FILE.c     write to the directory of this file\n"
 	"  --depfile PATH           also write a Make rule that names all included files\n"
@@ -41,7 +43,7 @@ static const char help[] =
 struct job {
 	const char *input, *output, *depfile;
 	const char *directory;
-	bool package_folders;
+	bool package_folders, python;
 	const char **include_directories;
 	size_t include_count;
 	char *files[FILES_MAX]; /* the input and what it includes, as canonical paths */
@@ -173,6 +175,11 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 			job->package_folders = true;
 			continue;
 		}
+		if (strcmp(word, "--python") == 0) {
+			job->python = true;
+			passed[count++] = "-fpython";
+			continue;
+		}
 		if (strcmp(word, "--output") == 0)
 			value = &job->output;
 		else if (strcmp(word, "--depfile") == 0)
@@ -247,18 +254,38 @@ static char *name_of_file(struct job *job)
 	return allocated(name);
 }
 
+static void print_ros_python(FILE *out, const struct apus_ros_types *types)
+{
+	const struct apus_ros_definition *d;
+	struct python_item *items = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; (d = apus_ros_types_at(types, i)); i++) {
+		items = allocated(
+			reallocarray(items, count + 1 + d->constant_count, sizeof(*items)));
+		items[count++] = (struct python_item){d->type->name, d->type};
+		for (const struct apus_ros_constant *c = d->constants;
+		     c < d->constants + d->constant_count; c++)
+			items[count++] = (struct python_item){c->name, c->type, c->value, true};
+	}
+	print_python(out, items, count);
+	free(items);
+}
+
 static void write_ros_file(const struct job *job, const struct apus_ros_types *types,
-			   const char *stem, char extension)
+			   const char *stem, const char *extension)
 {
 	char path[PATH_MAX];
 	FILE *out;
 
-	snprintf(path, sizeof(path), "%s/%s.%c",
+	snprintf(path, sizeof(path), "%s/%s.%s",
 		 job->output ? directory_of(job->output) : job->directory, stem, extension);
 	out = fopen(path, "we");
 	if (!out)
 		quit(3, path, strerror(errno));
-	if (extension == 'h')
+	if (job->python)
+		print_ros_python(out, types);
+	else if (*extension == 'h')
 		msg_print_header(out, types);
 	else
 		msg_print_source(out, types, stem);
@@ -296,8 +323,9 @@ static int generate_ros(struct job *job, const struct ros_kind *kind)
 	}
 	if (job->package_folders)
 		enter_package_folders(job, name);
-	write_ros_file(job, types, strrchr(name, '/') + 1, 'h');
-	write_ros_file(job, types, strrchr(name, '/') + 1, 'c');
+	if (!job->python)
+		write_ros_file(job, types, strrchr(name, '/') + 1, "h");
+	write_ros_file(job, types, strrchr(name, '/') + 1, job->python ? "py" : "c");
 	for (size_t i = 0; apus_ros_types_at(types, i); i++)
 		add_file(job, allocated(realpath(apus_ros_types_at(types, i)->path, NULL)));
 	if (job->depfile)

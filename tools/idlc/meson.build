@@ -49,11 +49,12 @@ idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_so
   include_directories: root, implicit_include_directories: false, dependencies: idl_headers)
 # Never with sanitizers: idlc, which loads it, has none.
 idl_codec_lib = static_library('idl_codec', 'codec/decode.c', 'codec/encode.c', 'codec/function.c', 'codec/key.c',
-  'codec/structure.c', files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c',
+  'codec/structure.c', 'print_python.c',
+  files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c',
   '../../wire/cdr/type.c'), include_directories: root, implicit_include_directories: false, pic: true,
   override_options: ['b_sanitize=none'])
 idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'print_header.c',
-  'print_source.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,
+  'print_source.c', 'python_module.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,
   override_options: ['b_sanitize=none'], dependencies: [idl_front, dependency('dl')], install: true,
   install_rpath: idl_rpath, link_args: '-Wl,-soname,libcycloneddsidlapus.so')

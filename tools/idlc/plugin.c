@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/** idlc calls this before it reads its options. Returns those of the back-end: none. */
+/** idlc calls this before it reads its options. Returns those of the back-end. */
 __attribute__((visibility("default"))) const idlc_option_t **generator_options(void);
 
 /** idlc calls this after parsing. Returns 0, or ends the process after messages. */
@@ -27,6 +27,7 @@ __attribute__((visibility("default"))) int generate(const idl_pstate_t *pstate,
 						    const idlc_generator_config_t *config);
 
 static struct idl_input input;
+static int wants_python;
 
 /* Without -b, an absolute path keeps the directories of the input out of the output's name. */
 static const char *output_name(const idlc_generator_config_t *config, const char *extension)
@@ -135,13 +136,16 @@ static bool is_usable_helper(const struct idl_unit *unit)
 
 static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *config)
 {
-	const char *header = output_name(config, "h"), *source = output_name(config, "c");
+	const char *header = output_name(config, "h"),
+		   *source = output_name(config, wants_python ? "py" : "c");
 	FILE *out = header && source ? fopen(source, "we") : NULL;
 
 	if (!out) {
 		fprintf(stderr, "cannot write %s\n", source ? source : "the output");
 		return false;
 	}
+	if (wants_python)
+		return finish(out, source, idl_print_python(out, &unit->types, config));
 	if (!finish(out, source, idl_print_source(out, &unit->types, base_name(header), config)))
 		return false;
 	out = fopen(header, "we");
@@ -168,11 +172,14 @@ static bool translate(struct idl_unit *unit, const idlc_generator_config_t *conf
 
 const idlc_option_t **generator_options(void)
 {
-	static const idlc_option_t *none[] = {NULL};
+	static const idlc_option_t python = {IDLC_FLAG, {.flag = &wants_python},
+					     'f',       "python",
+					     "",        "Write a Python module in place of C."};
+	static const idlc_option_t *options[] = {&python, NULL};
 
 	idl_require_own_version();
 	idl_take_input(&input);
-	return none;
+	return options;
 }
 
 int generate(const idl_pstate_t *pstate, const idlc_generator_config_t *config)

@@ -19,6 +19,9 @@ void idl_print_header(FILE *out, struct idl_types *types, const struct idl_inclu
 bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 		      const idlc_generator_config_t *config);
 
+/** Writes a Python module. Returns false as idl_print_source(). */
+bool idl_print_python(FILE *out, struct idl_types *types, const idlc_generator_config_t *config);
+
 /** Writes text as a C string literal. */
 void idl_print_text(FILE *out, const char *text);
 

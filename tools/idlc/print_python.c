@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* See print_python.h. The module's own names begin with an underscore, which no name of IDL or ROS does. */
+#include "tools/idlc/print_python.h"
+
+#include <apus/ros_types.h>
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+#define KEYWORDS                                                                                    \
+	" False None True and as assert async await break class continue def del elif else except " \
+	"finally for from global if import in is lambda nonlocal not or pass raise return try while with yield "
+#define BUILT_INS " bool bytes float list str "
+
+struct module {
+	FILE *out;
+	const struct python_item *items, *end;
+};
+
+static const char *const primitives[] = {"",      "bool",   "octet",   "char",   "int8",
+					 "uint8", "int16",  "uint16",  "int32",  "uint32",
+					 "int64", "uint64", "float32", "float64"};
+
+/* ---- names ---- */
+
+static bool is_among(const char *words, const char *name, int length)
+{
+	char word[16];
+
+	return snprintf(word, sizeof(word), " %.*s ", length, name) < (int)sizeof(word) &&
+	       strstr(words, word);
+}
+
+static void print_attribute(FILE *out, const char *name)
+{
+	fprintf(out, "    %s%s", name, is_among(KEYWORDS, name, (int)strlen(name)) ? "_" : "");
+}
+
+static const char *last_part(const char *name)
+{
+	return strrchr(name, ':') ? strrchr(name, ':') + 1 : name;
+}
+
+/* An item has its own name if no other item has that too, and otherwise its scoped name with underscores. */
+static void print_name(const struct module *m, const char *scoped)
+{
+	const char *name = last_part(scoped);
+	int length;
+
+	for (const struct python_item *i = m->items; i < m->end; i++)
+		if (!i->is_in_class && strcmp(last_part(i->name), last_part(scoped)) == 0 &&
+		    strcmp(i->name, scoped) != 0)
+			name = scoped;
+	length = (int)strlen(name);
+	if (strstr(scoped, "::dds_::") && name[length - 1] == '_')
+		length--;
+	for (int i = 0; i < length; i += 1 + (name[i] == ':'))
+		fputc(name[i] == ':' ? '_' : name[i], m->out);
+	if (is_among(KEYWORDS BUILT_INS, name, length))
+		fputc('_', m->out);
+}
+
+/* ---- values ---- */
+
+static void print_text(FILE *out, const char *text)
+{
+	bool is_ascii = true;
+
+	for (const char *c = text; *c; c++)
+		is_ascii &= (unsigned char)*c < 0x80;
+	fputs(is_ascii ? "\"" : "b\"", out);
+	for (const unsigned char *c = (const unsigned char *)text; *c; c++)
+		fprintf(out, *c < ' ' || *c > '~' || *c == '"' || *c == '\\' ? "\\x%02x" : "%c",
+			*c);
+	fputs(is_ascii ? "\"" : "\".decode(errors=\"surrogateescape\")", out);
+}
+
+static void print_float(FILE *out, double value)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "%.17g", value);
+	fprintf(out,
+		!isfinite(value)      ? "float(\"%s\")"
+		: strpbrk(text, ".e") ? "%s"
+				      : "%s.0",
+		text);
+}
+
+static void print_integer(FILE *out, const struct apus_type *t, const void *value)
+{
+	const uint64_t sign = UINT64_C(1) << (8 * t->size_bytes - 1);
+	const uint64_t bits = t->size_bytes == 1   ? *(const uint8_t *)value
+			      : t->size_bytes == 2 ? *(const uint16_t *)value
+			      : t->size_bytes == 4 ? *(const uint32_t *)value
+						   : *(const uint64_t *)value;
+
+	if (t->kind == APUS_KIND_ENUM ||
+	    (t->kind < APUS_KIND_ENUM && primitives[t->kind][0] == 'i'))
+		fprintf(out, "%" PRId64, (int64_t)((bits ^ sign) - sign));
+	else
+		fprintf(out, "%" PRIu64, bits);
+}
+
+static void print_value(FILE *out, const struct apus_type *t, const void *value);
+
+static void print_elements(FILE *out, const struct apus_type *t, const char *at, size_t count)
+{
+	const bool is_text = apus_ros_is_wstring(t);
+
+	fputc(is_text ? '"' : '[', out);
+	for (size_t i = 0; i < count; i++, at += t->element->size_bytes) {
+		if (is_text) {
+			fprintf(out, "\\u%04" PRIx32, *(const uint32_t *)(const void *)at);
+			continue;
+		}
+		fputs(i ? ", " : "", out);
+		print_value(out, t->element, at);
+	}
+	fputc(is_text ? '"' : ']', out);
+}
+
+static void print_value(FILE *out, const struct apus_type *t, const void *value)
+{
+	const struct apus_sequence *sequence = value;
+
+	switch (t->kind) {
+	case APUS_KIND_BOOL: fputs(*(const bool *)value ? "True" : "False", out); break;
+	case APUS_KIND_CHAR: fprintf(out, "\"\\x%02x\"", *(const uint8_t *)value); break;
+	case APUS_KIND_FLOAT32: print_float(out, *(const float *)value); break;
+	case APUS_KIND_FLOAT64: print_float(out, *(const double *)value); break;
+	case APUS_KIND_STRING:
+		value = t->bound ? value : *(char *const *)value;
+		print_text(out, value ? value : "");
+		break;
+	case APUS_KIND_ARRAY: print_elements(out, t, value, t->bound); break;
+	case APUS_KIND_SEQUENCE: print_elements(out, t, sequence->data, sequence->length); break;
+	default: print_integer(out, t, value);
+	}
+}
+
+/* ---- annotations ---- */
+
+static bool is_text(const struct apus_type *t)
+{
+	return t->kind == APUS_KIND_STRING || apus_type_is_wstring(t) || apus_ros_is_wstring(t);
+}
+
+static bool holds(const struct apus_type *t, enum apus_kind kind)
+{
+	return t->element && t->kind != APUS_KIND_UNION && t->element->kind == kind;
+}
+
+static void print_hint(const struct module *m, const struct apus_type *t);
+
+static void print_bare_hint(const struct module *m, const struct apus_type *t)
+{
+	const uint32_t levels = t->dim_count ? t->dim_count : 1;
+
+	if (t->kind < APUS_KIND_ENUM) {
+		fprintf(m->out, t->kind == APUS_KIND_BOOL ? "%s" : "_apus.%s", primitives[t->kind]);
+	} else if (is_text(t)) {
+		fputs(!t->element               ? "str"
+		      : apus_type_is_wstring(t) ? "_apus.wstring"
+						: "_apus.ros_wstring",
+		      m->out);
+	} else if (t->kind != APUS_KIND_ARRAY && t->kind != APUS_KIND_SEQUENCE) {
+		print_name(m, t->name);
+	} else if (t->element->kind < APUS_KIND_ENUM && !holds(t, APUS_KIND_CHAR)) {
+		fprintf(m->out, "_NDArray[_np.%s]",
+			holds(t, APUS_KIND_BOOL)    ? "bool_"
+			: holds(t, APUS_KIND_OCTET) ? "uint8"
+						    : primitives[t->element->kind]);
+	} else {
+		for (uint32_t i = 0; i < levels; i++)
+			fputs("list[", m->out);
+		print_hint(m, t->element);
+		for (uint32_t i = 0; i < levels; i++)
+			fputc(']', m->out);
+	}
+}
+
+static bool has_marks(const struct apus_type *t)
+{
+	return t->bound || holds(t, APUS_KIND_UINT8);
+}
+
+static void print_marks(FILE *out, const struct apus_type *t)
+{
+	if (holds(t, APUS_KIND_UINT8))
+		fputs(", _apus.Kind.UINT8", out);
+	if (!t->bound)
+		return;
+	fprintf(out, ", _apus.%s(%" PRIu32, t->kind == APUS_KIND_ARRAY ? "Shape" : "Bound",
+		t->dim_count ? t->dims[0] : t->bound >> apus_type_is_wstring(t));
+	for (uint32_t i = 1; i < t->dim_count; i++)
+		fprintf(out, ", %" PRIu32, t->dims[i]);
+	fputc(')', out);
+}
+
+static void print_hint(const struct module *m, const struct apus_type *t)
+{
+	fputs(has_marks(t) ? "_Annotated[" : "", m->out);
+	print_bare_hint(m, t);
+	print_marks(m->out, t);
+	fputs(has_marks(t) ? "]" : "", m->out);
+}
+
+static void print_member(const struct module *m, const struct apus_member *field, uint32_t next_id,
+			 bool is_case)
+{
+	const bool is_marked = has_marks(field->type) || field->id != next_id || field->key ||
+			       field->external || field->must_understand || is_case;
+	const bool may_be_none = field->optional || is_case;
+
+	print_attribute(m->out, field->name);
+	fputs(is_marked ? ": _Annotated[" : ": ", m->out);
+	print_bare_hint(m, field->type);
+	fputs(may_be_none ? " | None" : "", m->out);
+	print_marks(m->out, field->type);
+	if (field->id != next_id)
+		fprintf(m->out, ", _apus.Id(%" PRIu32 ")", field->id);
+	for (uint32_t i = 0; i < field->case_count; i++)
+		fprintf(m->out, ", %s%" PRId64 "%s", i ? "" : "_apus.Case(", field->cases[i],
+			i + 1 < field->case_count ? "" : ")");
+	fprintf(m->out, "%s%s%s%s%s = %s", field->key ? ", _apus.Key" : "",
+		field->external ? ", _apus.External" : "",
+		field->must_understand ? ", _apus.MustUnderstand" : "",
+		field->is_default ? ", _apus.DefaultCase" : "", is_marked ? "]" : "",
+		may_be_none ? "None" : "_apus.default(");
+	if (field->default_value && !may_be_none)
+		print_value(m->out, field->type, field->default_value);
+	fputs(may_be_none ? "\n" : ")\n", m->out);
+}
+
+/* ---- items ---- */
+
+static void print_bytes(FILE *out, const uint8_t *data, size_t bytes)
+{
+	fputs(bytes ? "bytes.fromhex(" : "None", out);
+	for (size_t i = 0; i < bytes; i++)
+		fprintf(out, "%s%02x%s", i % 48 ? "" : "\n    \"", data[i],
+			i + 1 == bytes ? "\")"
+			: i % 48 == 47 ? "\""
+				       : "");
+}
+
+static void print_class(const struct module *m, const struct apus_type *t)
+{
+	static const char *const extensibilities[] = {"final", "appendable", "mutable"};
+	const bool is_union = t->kind == APUS_KIND_UNION;
+
+	fprintf(m->out, "\n\n@_apus.%s(name=\"%s\", extensibility=\"%s\"",
+		is_union ? "union" : "struct", t->name, extensibilities[t->extensibility]);
+	if (!is_union) {
+		fputs(", identity=(", m->out);
+		print_bytes(m->out, t->type_information, t->type_information_bytes);
+		fputs(", ", m->out);
+		print_bytes(m->out, t->type_mapping, t->type_mapping_bytes);
+		fputc(')', m->out);
+	}
+	fputs(")\n@_dataclass(slots=True, eq=False)\nclass ", m->out);
+	print_name(m, t->name);
+	fputs(is_union ? ":\n    discriminator: " : t->member_count ? ":" : ":\n    pass", m->out);
+	if (is_union)
+		print_hint(m, t->element);
+	fputc('\n', m->out);
+	for (uint32_t i = 0; i < t->member_count; i++)
+		print_member(m, &t->members[i], i ? t->members[i - 1].id + 1 : 0, is_union);
+}
+
+static void print_enum(const struct module *m, const struct apus_type *t)
+{
+	const bool is_mask = t->kind == APUS_KIND_BITMASK;
+
+	fprintf(m->out, "\n\n@_apus.enum(name=\"%s\", bits=%d, default=%" PRIu32 ")\nclass ",
+		t->name, t->bit_bound ? t->bit_bound : 32, t->default_label);
+	print_name(m, t->name);
+	fputs(is_mask ? "(_enum.IntFlag):\n" : "(_enum.IntEnum):\n", m->out);
+	for (uint32_t i = 0; i < t->label_count; i++) {
+		print_attribute(m->out, t->labels[i].name);
+		fprintf(m->out, " = %s%" PRId32 "\n", is_mask ? "1 << " : "", t->labels[i].value);
+	}
+}
+
+static void print_constant(const struct module *m, const struct python_item *item)
+{
+	if (item->is_in_class) {
+		print_attribute(m->out, item->name);
+	} else {
+		fputs(item > m->items && item[-1].value ? "" : "\n\n", m->out);
+		print_name(m, item->name);
+	}
+	fputs(" = ", m->out);
+	print_value(m->out, item->type, item->value);
+	fputc('\n', m->out);
+}
+
+void print_python(FILE *out, const struct python_item *items, size_t count)
+{
+	const struct module m = {out, items, items + count};
+
+	fputs("# Generated by apus-idlc. Do not edit.\n# flake8: noqa\nfrom __future__ import annotations\n\n"
+	      "import enum as _enum\nfrom dataclasses import dataclass as _dataclass\n"
+	      "from typing import Annotated as _Annotated\n\n"
+	      "import apus as _apus\nimport numpy as _np\nfrom numpy.typing import NDArray as _NDArray\n",
+	      out);
+	for (const struct python_item *item = items; item < m.end; item++)
+		if (item->value)
+			print_constant(&m, item);
+		else if (item->type->kind >= APUS_KIND_STRUCT)
+			print_class(&m, item->type);
+		else
+			print_enum(&m, item->type);
+}
