@@ -67,6 +67,7 @@ endif
 jansson = dependency('jansson')
 subdir('tools/mcap')
 subdir('tools')
+subdir('python')
 subdir('scripts/packaging') # headers, pkg-config, CMake, manual pages
 subdir('examples/market')
 

@@ -53,8 +53,9 @@ def make_environment(build, scratch):
         f"Cflags: -I{manual.ROOT}/include -Wall -Wextra -Werror {sanitize}\n"
         f"Libs: -L{build}/include -Wl,-rpath,{build}/include -lapus\n")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
-    environment.update(PATH=f"{build}/tools:{build}/tools/apus-idlc:{os.environ['PATH']}",
-                       PKG_CONFIG_PATH=str(scratch))
+    (scratch / "python3").symlink_to(os.environ.get("BUILD_PYTHON", "/usr/bin/python3"))
+    environment.update(PATH=f"{scratch}:{build}/tools:{build}/tools/apus-idlc:{os.environ['PATH']}",
+                       PKG_CONFIG_PATH=str(scratch), PYTHONPATH=f"{build}/python")
     return environment
 
 

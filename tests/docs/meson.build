@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The manual against the code. These tests run with the rules, and alone as the suite `docs`.
 docs_suites = ['rules', 'docs']
-docs_environment = {'PYTHONDONTWRITEBYTECODE': '1', 'APUS_SANITIZE':
+docs_environment = {'PYTHONDONTWRITEBYTECODE': '1', 'BUILD_PYTHON': get_option('python_program'), 'APUS_SANITIZE':
   get_option('b_sanitize') == 'none' ? '' : get_option('b_sanitize')}
 settings_page = find_program('../../scripts/lib/settings_page.py')
 

@@ -94,6 +94,8 @@ def main():
         inside(root, INSTALL + "gcc pkg-config", has_network=True)
         follow_tutorial(root)
         inside(root, "cc -static publisher.c drone.c $(pkg-config --static --cflags --libs apus)")
+        install(root, packages, "python3-apus")
+        inside(root, """python3 -c 'import apus; apus.Participant().writer("T", apus.load_idl("t.idl").T)'""")
         for plugin in ("security", "dpdk"):
             install(root, packages, "libapus0-" + plugin)
             links = inside(root, f"ldd -r /usr/lib/*/libapus-{plugin}.so 2>&1")

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Types from IDL and .msg files, from peers and from recordings."""
+from __future__ import annotations
+
+import array
+import dataclasses
+import enum
+import hashlib
+import keyword
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import types
+import warnings
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+from . import _native
+from ._declare import Identity, equal_fields
+from ._errors import InvalidError, NotFoundError
+from ._model import PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
+
+StrPath = str | os.PathLike[str]
+_imported: dict[object, Type] = {}
+_loading = threading.Lock()
+
+
+def _identifier(name: str, taken: set[str]) -> str:
+    """A name may come from a peer, and dataclasses put names into source code."""
+    name = re.sub(r"^(?![A-Za-z])", "x", re.sub(r"\W", "_", name, flags=re.ASCII))
+    while keyword.iskeyword(name) or name in taken:
+        name += "_"
+    taken.add(name)
+    return name
+
+
+def _class_of(model: Type) -> Any:
+    name = _identifier((model.name or "").rpartition("::")[2].rstrip("_"), set())
+    if model.kind in (Kind.ENUM, Kind.BITMASK):
+        is_mask, taken = model.kind == Kind.BITMASK, {"mro"}
+        base: Any = enum.IntFlag if is_mask else enum.IntEnum
+        return base(name, [(_identifier(label, taken), 1 << n if is_mask else n) for label, n in model.labels])
+    fields: list[Any] = [(m.attribute, Any, None if model.inner else dataclasses.field(default_factory=m.initial))
+                         for m in model.members]
+    return dataclasses.make_dataclass(name, ["discriminator"] * bool(model.inner) + fields, slots=True,
+                                      namespace={"__eq__": equal_fields})
+
+
+def import_type(kind: int, name: str | None, extensibility: int, bit_bound: int, bound: int, default_label: int,
+                dims: bytes | None, inner: Type | None, rows: list[Any], identity: Identity) -> Type:
+    """The extension calls this for each part of a descriptor, inner parts first. Equal types share a class."""
+    key = (kind, name, extensibility, bit_bound, bound, default_label, dims, inner, identity,
+           *((*row[:-1], repr(row[-1])) for row in rows))
+    if key in _imported:
+        return _imported[key]
+    has_members, taken = kind >= Kind.STRUCT, {"discriminator"} if inner else set()
+    members = [Member(row[0], _identifier(row[0], taken), *row[1:8]) for row in rows * has_members]
+    for member, (*_, cases, default) in zip(members, rows):
+        member.cases, member.default = tuple(array.array("q", cases or b"")), default
+    shape = tuple(array.array("I", dims)) if dims else (bound,) * (kind == Kind.ARRAY)
+    model = Type(Kind(kind), name, extensibility, bit_bound, bound, default_label, shape, inner, members,
+                 [] if has_members else rows, identity)
+    if has_members or kind in (Kind.ENUM, Kind.BITMASK):
+        model.cls = _class_of(model)
+        model.cls.__apus_type__ = model
+    elif bit_bound == WSTRING_BITS or name == "wstring":
+        model.form = Form.TEXT
+    elif inner and inner.kind in PRIMITIVES and inner.kind != Kind.CHAR:
+        model.form = Form.ARRAY
+    return _imported.setdefault(key, model)
+
+
+def _folders(path: StrPath | Iterable[StrPath]) -> tuple[str, ...]:
+    return tuple(os.path.abspath(each) for each in ([path] if isinstance(path, (str, os.PathLike)) else path))
+
+
+def load_msg(name: StrPath, path: StrPath | Iterable[StrPath] = ()) -> Any:
+    """The class of a ROS 2 message, such as "sensor_msgs/msg/Image" or "src/demo/msg/Scan.msg".
+
+    The files are looked for in the folders of `path`, and then in those of AMENT_PREFIX_PATH.
+    """
+    name, folders = os.fspath(name), _folders(path)
+    if name.endswith(".msg"):
+        file = Path(name).resolve(strict=True)
+        if file.parent.name != "msg":
+            raise InvalidError(f"{name} must lie in PKG/msg, which names its package")
+        name, folders = f"{file.parent.parent.name}/msg/{file.stem}", (str(file.parent.parent.parent), *folders)
+    return _native.ros_type(name, None, folders, import_type).cls
+
+
+def _compile(file: Path, folders: tuple[str, ...], output: str) -> None:
+    back_end = Path(_native.__file__).with_name("libcycloneddsidlapus.so")
+    command = ["idlc", "-l", str(back_end), "-f", "python"] if back_end.exists() else ["apus-idlc", "--python"]
+    try:
+        done = subprocess.run([*command, "-xfinal", *(f"-I{folder}" for folder in folders), "-o", output, file],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
+    except FileNotFoundError:
+        packages = "cyclonedds-tools" if back_end.exists() else "cyclonedds-tools libapus-dev"
+        raise NotFoundError(f"loading {file.name} needs {command[0]} (Debian: apt install {packages}). A module that "
+                            "`apus-idlc --python` has written needs no compiler") from None
+    if done.returncode:
+        raise InvalidError(done.stderr.strip())
+    if done.stderr:
+        warnings.warn(done.stderr.strip(), stacklevel=3)
+
+
+def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = ()) -> Any:
+    """The types and constants of an IDL file, as the module that `apus-idlc --python` would write."""
+    with tempfile.TemporaryDirectory() as folder:
+        _compile(Path(file).resolve(strict=True), _folders(include), folder)
+        source = next(Path(folder).glob("*.py"))
+        name = f"apus_idl_{_identifier(source.stem, set())}_{hashlib.sha256(source.read_bytes()).hexdigest()[:16]}"
+        with _loading:
+            if name not in sys.modules:
+                module = sys.modules[name] = types.ModuleType(name)
+                try:
+                    exec(compile(source.read_bytes(), source.name, "exec"), vars(module))
+                except BaseException:
+                    del sys.modules[name]
+                    raise
+            return sys.modules[name]

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Turns Python values into the words of settings, QoS and filters."""
+from __future__ import annotations
+
+import datetime
+import enum
+import math
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
+from ._errors import InvalidError
+
+Value = bool | int | float | str | os.PathLike[str] | datetime.timedelta | Sequence[str] | Sequence[int] | None
+Parameter = bool | int | float | str | bytes
+DURATIONS = {"deadline", "lifespan", "time_filter", "latency_budget", "max_blocking", "autopurge_no_writers",
+             "autopurge_disposed"}
+
+
+def word(value: Value, is_duration: bool = False, separator: str = ",") -> str:
+    """A number is a duration in seconds where the setting needs one."""
+    if isinstance(value, bool):
+        return "on" if value else "off"
+    if isinstance(value, datetime.timedelta):
+        value, is_duration = value.total_seconds(), True
+    if isinstance(value, (int, float)) and is_duration:
+        return f"{round(value * 1e9)}ns" if math.isfinite(value) else str(value)
+    return separator.join(map(str, value)) if isinstance(value, (list, tuple)) else str(value)
+
+
+def qos_words(qos: Mapping[str, Value]) -> tuple[str, ...]:
+    """The words of `apus pub --qos`, followed by the partitions."""
+    words: dict[str, str] = {}
+    partitions: Any = ()
+    for name, value in qos.items():
+        if value is None:
+            continue
+        if name == "partition":
+            partitions = (value,) if isinstance(value, str) else value
+        elif name == "reliable" and isinstance(value, bool):
+            words["reliability"] = "reliable" if value else "best_effort"
+        elif name == "history" and (value == "all" or isinstance(value, int)):
+            words[name] = "keep_all" if value == "all" else f"keep_last:{value}"
+        else:
+            words[name] = word(value, name in DURATIONS, ";")
+            if "," in words[name]:
+                raise InvalidError(f"the QoS {name}={value!r} has a comma; give each policy its own keyword")
+    return ",".join(f"{name}={text}" for name, text in words.items()), *partitions
+
+
+def _text(value: Any) -> str:
+    if isinstance(value, enum.Enum):
+        return str(value.value)
+    return value.decode() if isinstance(value, bytes) else str(value)
+
+
+def _listed(values: Iterable[Parameter]) -> Iterable[Parameter]:
+    return [values] if isinstance(values, (str, bytes)) else values
+
+
+def keys(values: Iterable[Parameter]) -> tuple[str, ...]:
+    return tuple(map(_text, _listed(values)))
+
+
+def literals(values: Iterable[Parameter]) -> tuple[str, ...]:
+    """The parameters of a filter. A string is always a string, and never SQL."""
+    return tuple("'" + _text(value).replace("'", "''") + "'" if isinstance(value, (str, bytes))
+                 else str(value).upper() if isinstance(value, (bool, np.bool_)) else _text(value)
+                 for value in _listed(values))

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+# The Python package. In a build tree, PYTHONPATH=BUILD/python finds it.
+python = import('python').find_installation(get_option('python_program'), required: get_option('python'))
+have_python = python.found() and python.language_version().version_compare('>=3.11') and not meson.is_cross_build()
+if have_python
+  python_headers = declare_dependency(compile_args: ['-isystem', python.get_path('include')])
+  have_python = cc.has_header('Python.h', dependencies: python_headers)
+endif
+if not have_python
+  assert(not get_option('python').enabled(), 'the Python package needs Python 3.11 and its headers (python3-dev)')
+  subdir_done()
+endif
+python_lib = static_library('apus_python', 'native/endpoint.c', 'native/from_python.c', 'native/handle.c',
+  'native/module.c', 'native/node.c', 'native/participant.c', 'native/recording.c', 'native/status.c',
+  'native/take.c', 'native/to_python.c', 'native/write.c', '../tools/apus/qos_words.c', '../tools/common/text.c',
+  c_args: '-fno-plt', include_directories: root, implicit_include_directories: false, dependencies: python_headers)
+python_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'native/exports.map'] + lto_link_args
+subdir('apus')
+
+# The extension of a wheel carries libapus and its dependencies, so it needs only the C library. Objects are
+# linked in place of the archives, which would bring the shared dependencies along.
+wheel_objects = []
+foreach module : modules + [python_lib, mcap_lib]
+  wheel_objects += module.extract_all_objects(recursive: true)
+endforeach
+wheel_deps = [threads]
+foreach name : ['md', 'xxhash', 'zstd', 'lz4', 'deflate'] + (liburing.found() ? ['uring'] : [])
+  archive = cc.find_library(name, static: true, required: false)
+  wheel_deps += archive.found() ? archive : cc.find_library(name, required: false)
+endforeach
+wheel_parts = [shared_module('wheel_native', objects: wheel_objects, dependencies: wheel_deps, link_language: 'c',
+  link_args: python_link_args + stay_loaded, build_by_default: false)]
+wheel_parts += [get_variable('libapus_security', []), get_variable('idlc_plugin', [])]
+alias_target('wheel-parts', wheel_parts)

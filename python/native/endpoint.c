@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Creates and changes writers, readers and services. */
+#include "python/native/native.h"
+
+#include "tools/apus/qos_words.h"
+
+/* A QoS comes as a tuple of its words and its partitions. */
+static int parse_qos(PyObject *tuple, bool is_writer, struct qos_words *out)
+{
+	struct qos_error error;
+	struct texts texts;
+	bool is_good = texts_of(tuple, &texts) && (texts.count || PyErr_BadArgument());
+
+	qos_words_init(out, is_writer);
+	if (is_good && texts.at && qos_words_parse(out, texts.at[0], is_writer, &error) != 0)
+		is_good = raise_error(APUS_EQOS, error.reason);
+	for (uint32_t i = 1; is_good && i < texts.count; i++)
+		if (qos_words_add_partition(out, texts.at[i]) != 0)
+			is_good = raise_error(APUS_EQOS, "an endpoint has up to 64 partitions");
+	free(texts.at);
+	return is_good;
+}
+
+static int as_writer_qos(PyObject *tuple, void *out)
+{
+	return parse_qos(tuple, true, out);
+}
+
+static int as_reader_qos(PyObject *tuple, void *out)
+{
+	return parse_qos(tuple, false, out);
+}
+
+static int as_texts(PyObject *tuple, void *out)
+{
+	return texts_of(tuple, out);
+}
+
+static int as_user_data(PyObject *object, void *out)
+{
+	struct apus_bytes *data = &((struct apus_endpoint_data *)out)->user_data;
+	Py_ssize_t bytes = 0;
+	const int is_good = PyArg_Parse(object, "y#", &data->data, &bytes);
+
+	data->bytes = bytes < INT32_MAX ? (uint32_t)bytes : INT32_MAX;
+	return is_good;
+}
+
+static void destroy(struct handle *h)
+{
+	struct apus_ros_node *ros = h->parent->ros;
+
+	if (h->kind == REQUESTER)
+		apus_requester_destroy(h->entity);
+	else if (h->kind == REPLIER)
+		apus_replier_destroy(h->entity);
+	else if (h->kind == WRITER)
+		ros ? apus_ros_publisher_destroy(ros, h->entity) : apus_writer_destroy(h->entity);
+	else
+		ros ? apus_ros_subscription_destroy(ros, h->entity)
+		    : apus_reader_destroy(h->entity);
+}
+
+static struct handle *child_of(PyObject *participant, int kind, struct node *node)
+{
+	struct handle *parent = pin(participant, PARTICIPANT);
+	struct handle *h = parent ? handle_create(kind, parent, node) : NULL;
+
+	if (parent)
+		unpin(parent);
+	if (h)
+		h->destroy = destroy;
+	return h;
+}
+
+static PyObject *open_writer(struct handle *h, const struct apus_writer_options *o)
+{
+	const struct apus_endpoint_options common = {o->topic, o->type, o->type_name, o->qos,
+						     o->worker_idx};
+	struct apus_ros_node *ros = h->parent->ros;
+	struct apus_writer *writer = NULL;
+	int rc;
+
+	WITHOUT_GIL(rc = ros ? apus_ros_publisher_create(ros, &common, &writer)
+			     : apus_writer_new(h->parent->entity, o, &writer));
+	h->entity = writer;
+	return handle_finish(h, rc, ros ? apus_ros_error() : NULL);
+}
+
+static PyObject *writer(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_endpoint_data data = {0};
+	struct qos_words qos;
+	struct apus_writer_options o = {.size = sizeof(o), .qos = &qos.qos, .data = &data};
+	PyObject *participant;
+	struct handle *h;
+	struct node *n;
+
+	if (!PyArg_ParseTuple(arguments, "OsO&zO&O&i", &participant, &o.topic, as_topic_node, &n,
+			      &o.type_name, as_writer_qos, &qos, as_user_data, &data,
+			      &o.worker_idx) ||
+	    !(h = child_of(participant, WRITER, n)))
+		return NULL;
+	o.type = &n->type;
+	return open_writer(h, &o);
+}
+
+static PyObject *open_reader(struct handle *h, const struct apus_reader_options *o)
+{
+	const struct apus_endpoint_options common = {o->topic,
+						     o->type,
+						     o->type_name,
+						     o->qos,
+						     o->worker_idx,
+						     .filter_expression = o->filter_expression,
+						     .filter_parameters = o->filter_parameters,
+						     .filter_parameter_count =
+							     o->filter_parameter_count};
+	struct apus_ros_node *ros = h->parent->ros;
+	struct apus_reader *reader = NULL;
+	int rc;
+
+	WITHOUT_GIL(rc = ros ? apus_ros_subscription_create(ros, &common, &reader)
+			     : apus_reader_new(h->parent->entity, o, &reader));
+	h->entity = reader;
+	h->resumes = o->resume;
+	return handle_finish(h, rc, ros ? apus_ros_error() : NULL);
+}
+
+static PyObject *reader(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_endpoint_data data = {0};
+	struct qos_words qos;
+	struct apus_reader_options o = {.size = sizeof(o), .qos = &qos.qos, .data = &data};
+	struct texts parameters = {0}, keys = {0};
+	PyObject *participant, *result = NULL;
+	struct apus_watch_list watch;
+	struct apus_start start;
+	struct handle *h;
+	struct node *n;
+	int watches;
+
+	if (PyArg_ParseTuple(arguments, "OsO&zO&O&i(zO&)(pO&z)(zL)(bbb)", &participant, &o.topic,
+			     as_topic_node, &n, &o.type_name, as_reader_qos, &qos, as_user_data,
+			     &data, &o.worker_idx, &o.filter_expression, as_texts, &parameters,
+			     &watches, as_texts, &keys, &watch.member, &start.position,
+			     &start.time_ns, &o.last_value, &o.ignores_own, &o.never_blocks) &&
+	    (h = child_of(participant, READER, n))) {
+		watch.keys = keys.at;
+		watch.key_count = keys.count;
+		o.type = &n->type;
+		o.filter_parameters = parameters.at;
+		o.filter_parameter_count = parameters.count;
+		o.watch = watches ? &watch : NULL;
+		o.resume = start.position ? &start : NULL;
+		result = open_reader(h, &o);
+	}
+	free(parameters.at);
+	free(keys.at);
+	return result;
+}
+
+/* Returns the handles of the service, its writer and its reader, and takes over all three. */
+static PyObject *open_service(struct handle *h, struct handle *out, struct handle *in,
+			      const struct apus_service_options *o)
+{
+	PyObject *all = Py_BuildValue("NNN", h, out, in);
+	struct apus_requester *requester = NULL;
+	struct apus_replier *replier = NULL;
+	int rc;
+
+	if (!all || !out || !in)
+		return NULL;
+	WITHOUT_GIL(rc = h->kind == REQUESTER
+				 ? apus_requester_create(h->parent->entity, o, &requester)
+				 : apus_replier_create(h->parent->entity, o, &replier));
+	if (rc != 0) {
+		raise_error(rc, NULL);
+		Py_DECREF(all);
+		return NULL;
+	}
+	h->entity = requester ? (void *)requester : replier;
+	out->entity = requester ? apus_requester_writer(requester) : apus_replier_writer(replier);
+	in->entity = requester ? apus_requester_reader(requester) : apus_replier_reader(replier);
+	return all;
+}
+
+static PyObject *service(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_service_options o = {.max_pending = 65536};
+	struct node *request, *reply;
+	struct handle *h, *out;
+	PyObject *participant;
+	int is_requester;
+
+	if (!PyArg_ParseTuple(arguments, "OsO&O&p", &participant, &o.name, as_topic_node, &request,
+			      as_topic_node, &reply, &is_requester) ||
+	    !(h = child_of(participant, is_requester ? REQUESTER : REPLIER, NULL)))
+		return NULL;
+	o.request.type = &request->type;
+	o.reply.type = &reply->type;
+	out = handle_create(WRITER, h, is_requester ? request : reply);
+	return open_service(
+		h, out, out ? handle_create(READER, h, is_requester ? reply : request) : NULL, &o);
+}
+
+/* ---- changes ---- */
+
+static PyObject *set_qos(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *words;
+	struct qos_words qos;
+	struct handle *h;
+	int rc;
+
+	if (!PyArg_ParseTuple(arguments, "OO", &handle, &words) ||
+	    !(h = pin(handle, WRITER | READER)))
+		return NULL;
+	if (!parse_qos(words, h->kind == WRITER, &qos))
+		return unpinned(h, NULL);
+	WITHOUT_GIL(rc = h->kind == WRITER ? apus_writer_set_qos(h->entity, &qos.qos, NULL)
+					   : apus_reader_set_qos(h->entity, &qos.qos, NULL));
+	return unpinned(h, result_of(rc));
+}
+
+static int64_t select_by(struct apus_reader *r, const char *how, const char *expression,
+			 struct texts texts)
+{
+	if (strcmp(how, "filter") == 0)
+		return apus_reader_set_filter(r, expression, texts.at, texts.count, NULL);
+	if (strcmp(how, "watch") == 0)
+		return apus_reader_watch(r, texts.at, texts.count);
+	if (strcmp(how, "unwatch") == 0)
+		return apus_reader_unwatch(r, texts.at, texts.count);
+	return apus_reader_set_watch_list(r, texts.at, texts.count);
+}
+
+static PyObject *select_samples(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	const char *how, *expression = NULL;
+	PyObject *handle, *result = NULL;
+	struct texts texts = {0};
+	struct handle *h;
+	int64_t rc;
+
+	if (PyArg_ParseTuple(arguments, "OsO&|z", &handle, &how, as_texts, &texts, &expression) &&
+	    (h = pin(handle, READER))) {
+		WITHOUT_GIL(rc = select_by(h->entity, how, expression, texts));
+		result = unpinned(h, result_of(rc));
+	}
+	free(texts.at);
+	return result;
+}
+
+static PyObject *position(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, READER);
+	char *text = h ? malloc(APUS_POSITION_BYTES_MAX) : NULL;
+	PyObject *result;
+	int rc;
+
+	if (!h)
+		return NULL;
+	rc = text ? apus_reader_position(h->entity, text, APUS_POSITION_BYTES_MAX) : APUS_ENOMEM;
+	result = rc < 0 ? raise_error(rc, NULL) : text_of(text);
+	free(text);
+	return unpinned(h, result);
+}
+
+PyMethodDef endpoint_functions[] = {
+	{"writer", writer, METH_VARARGS},
+	{"reader", reader, METH_VARARGS},
+	{"service", service, METH_VARARGS},
+	{"set_qos", set_qos, METH_VARARGS},
+	{"select", select_samples, METH_VARARGS},
+	{"position", position, METH_O},
+	{0},
+};

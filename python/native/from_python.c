@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Converts Python objects to native samples. A value that does not fit is refused, never truncated. */
+#include "python/native/native.h"
+
+#include <math.h>
+
+/* Where a value lies in its sample. */
+struct place {
+	const struct place *outer;
+	PyObject *attribute; /* NULL: an element of a collection */
+	size_t idx;
+};
+
+struct conversion {
+	struct scratch *scratch;
+	const char *type_name;
+	bool is_blamed; /* the exception names its field already */
+};
+
+static bool convert(struct conversion *c, const struct apus_type *type, PyObject *object, void *out,
+		    const struct place *place);
+
+/* Takes over a reference, which may be NULL after an error. */
+static bool keep(struct scratch *s, PyObject *object)
+{
+	if (object && !s->kept && !(s->kept = PyList_New(0)))
+		Py_CLEAR(object);
+	return append_new(s->kept, object);
+}
+
+void *scratch_take(struct scratch *s, size_t bytes)
+{
+	PyObject *block;
+
+	bytes = (bytes + 15) & ~(size_t)15;
+	if (bytes <= sizeof(s->memory) - s->used) {
+		s->used += bytes;
+		return s->memory + s->used - bytes;
+	}
+	s->borrowed_bytes += bytes;
+	block = PyByteArray_FromStringAndSize(NULL, (Py_ssize_t)bytes);
+	return keep(s, block) ? PyByteArray_AsString(block) : NULL;
+}
+
+static void *take_zeros(struct scratch *s, size_t bytes)
+{
+	void *memory = scratch_take(s, bytes);
+
+	return memory ? memset(memory, 0, bytes) : NULL;
+}
+
+/* ---- errors ---- */
+
+static PyObject *path_of(const struct conversion *c, const struct place *place)
+{
+	PyObject *path = place ? path_of(c, place->outer) : text_of(c->type_name);
+
+	if (place && path)
+		PyUnicode_AppendAndDel(
+			&path, place->attribute ? PyUnicode_FromFormat(".%U", place->attribute)
+						: PyUnicode_FromFormat("[%zu]", place->idx));
+	return path;
+}
+
+/* Puts the path of the field in front of the pending exception. Returns false. */
+static bool blame(struct conversion *c, const struct place *place)
+{
+	const bool is_type = PyErr_ExceptionMatches(PyExc_TypeError) ||
+			     PyErr_ExceptionMatches(PyExc_AttributeError);
+	PyObject *kind, *error, *trace, *path;
+
+	if (c->is_blamed || !(is_type || PyErr_ExceptionMatches(PyExc_ValueError) ||
+			      PyErr_ExceptionMatches(PyExc_OverflowError)))
+		return false;
+	c->is_blamed = true;
+	PyErr_Fetch(&kind, &error, &trace);
+	PyErr_NormalizeException(&kind, &error, &trace);
+	path = path_of(c, place);
+	if (path)
+		PyErr_Format(is_type ? PyExc_TypeError : PyExc_ValueError, "%U: %S", path, error);
+	Py_XDECREF(path);
+	Py_XDECREF(kind);
+	Py_XDECREF(error);
+	Py_XDECREF(trace);
+	return false;
+}
+
+static bool wrong_type(const char *wanted, PyObject *object)
+{
+	return PyErr_Format(PyExc_TypeError, "expected %s, got %.80R", wanted, object);
+}
+
+/* ---- scalars ---- */
+
+static bool convert_integer(const struct apus_type *type, PyObject *object, void *out)
+{
+	const unsigned bits =
+		type->kind == APUS_KIND_BITMASK ? type->bit_bound : 8 * type->size_bytes;
+	const uint64_t max = UINT64_MAX >> (64 - bits + is_signed(type));
+	const int64_t min = is_signed(type) ? -(int64_t)max - 1 : 0;
+	PyObject *number = PyNumber_Index(object);
+	uint64_t value;
+
+	if (!number)
+		return false;
+	value = min ? (uint64_t)PyLong_AsLongLong(number) : PyLong_AsUnsignedLongLong(number);
+	Py_DECREF(number);
+	if ((value == UINT64_MAX && PyErr_Occurred()) ||
+	    value - (uint64_t)min > max - (uint64_t)min)
+		return PyErr_Format(PyExc_ValueError, "%.80S is not between %lld and %llu", object,
+				    (long long)min, (unsigned long long)max);
+	switch (type->size_bytes) {
+	case 1: *(uint8_t *)out = (uint8_t)value; break;
+	case 2: *(uint16_t *)out = (uint16_t)value; break;
+	case 4: *(uint32_t *)out = (uint32_t)value; break;
+	default: *(uint64_t *)out = value;
+	}
+	return true;
+}
+
+static bool convert_enum(const struct node *n, PyObject *object, void *out)
+{
+	if (!convert_integer(&n->type, object, out))
+		return false;
+	return PyDict_GetItem(n->labels, object) ||
+	       PyErr_Format(PyExc_ValueError, "%.80R is no value of %s", object, n->type.name);
+}
+
+static bool convert_float(const struct apus_type *type, PyObject *object, void *out)
+{
+	const double value = PyFloat_AsDouble(object);
+
+	if (value == -1 && PyErr_Occurred())
+		return false;
+	if (type->kind == APUS_KIND_FLOAT64)
+		*(double *)out = value;
+	else if (isinf(*(float *)out = (float)value) && !isinf(value))
+		return PyErr_Format(PyExc_ValueError, "%.80S is too large for a float32", object);
+	return true;
+}
+
+/* NumPy's booleans and the numbers 0 and 1 are equal to Python's booleans. */
+static bool convert_bool(PyObject *object, bool *out)
+{
+	int is_equal = object == Py_False ? 0 : PyObject_RichCompareBool(object, Py_True, Py_EQ);
+
+	*out = is_equal > 0;
+	if (is_equal == 0)
+		is_equal = PyObject_RichCompareBool(object, Py_False, Py_EQ);
+	return is_equal == 0 ? wrong_type("True or False", object) : is_equal > 0;
+}
+
+static bool convert_char(PyObject *object, uint8_t *out)
+{
+	if (!PyUnicode_Check(object) || PyUnicode_GetLength(object) != 1 ||
+	    PyUnicode_ReadChar(object, 0) > UINT8_MAX)
+		return wrong_type("one character of Latin-1", object);
+	*out = (uint8_t)PyUnicode_ReadChar(object, 0);
+	return true;
+}
+
+/* Text that was received with invalid bytes is written with the same bytes. */
+static const char *bytes_of_text(struct scratch *s, PyObject *object, Py_ssize_t *bytes_out)
+{
+	const char *text = PyUnicode_AsUTF8AndSize(object, bytes_out);
+
+	if (text)
+		return text;
+	PyErr_Clear();
+	object = PyUnicode_AsEncodedString(object, "utf-8", "surrogateescape");
+	if (!keep(s, object))
+		return NULL;
+	*bytes_out = PyBytes_Size(object);
+	return PyBytes_AsString(object);
+}
+
+static bool convert_string(struct scratch *s, const struct apus_type *type, PyObject *object,
+			   void *out)
+{
+	const char *text;
+	Py_ssize_t bytes;
+
+	if (!PyUnicode_Check(object))
+		return wrong_type("a str", object);
+	text = bytes_of_text(s, object, &bytes);
+	if (!text)
+		return false;
+	if (strlen(text) != (size_t)bytes)
+		return PyErr_Format(PyExc_ValueError, "a string cannot hold a NUL character");
+	if (type->bound && bytes > type->bound)
+		return PyErr_Format(PyExc_ValueError,
+				    "the string has %zd bytes, and its bound is %u", bytes,
+				    type->bound);
+	if (!type->bound)
+		out = *(char **)out = scratch_take(s, (size_t)bytes + 1);
+	return out && memcpy(out, text, (size_t)bytes + 1);
+}
+
+/* ---- collections ---- */
+
+static bool check_length(const struct apus_type *type, size_t count, uint32_t bound)
+{
+	if (type->kind == APUS_KIND_ARRAY && count != bound)
+		return PyErr_Format(PyExc_ValueError, "the array needs %u elements, and has %zu",
+				    bound, count);
+	bound = bound ? bound : INT32_MAX;
+	return count <= bound ||
+	       PyErr_Format(PyExc_ValueError, "the sequence has %zu elements, and its bound is %u",
+			    count, bound);
+}
+
+/* `pack` checks the values and returns a contiguous memoryview. A sequence points into that. */
+static bool convert_buffer(struct scratch *s, const struct node *n, PyObject *object, void *out)
+{
+	PyObject *packed = PyObject_CallFunctionObjArgs(n->pack, object, NULL);
+	Py_buffer buffer;
+	size_t count;
+	void *data;
+
+	if (!keep(s, packed) || PyObject_GetBuffer(packed, &buffer, PyBUF_SIMPLE) != 0)
+		return false;
+	data = buffer.buf;
+	count = (size_t)buffer.len / n->type.element->size_bytes;
+	s->borrowed_bytes += (size_t)buffer.len;
+	PyBuffer_Release(&buffer);
+	if (!check_length(&n->type, count, n->type.bound))
+		return false;
+	if (n->type.kind == APUS_KIND_ARRAY)
+		memcpy(out, data, n->type.size_bytes);
+	else
+		*(struct apus_sequence *)out = (struct apus_sequence){(uint32_t)count, 0, data};
+	return true;
+}
+
+/* Converts one dimension. A conversion may change the list, so each access is checked. */
+static bool convert_list(struct conversion *c, const struct apus_type *type, uint32_t level,
+			 PyObject *object, void *out, const struct place *place)
+{
+	size_t stride = type->element->size_bytes;
+	Py_ssize_t count;
+
+	if (PyUnicode_Check(object) || !PySequence_Check(object))
+		return wrong_type("a list", object);
+	count = PySequence_Size(object);
+	if (count < 0 ||
+	    !check_length(type, (size_t)count, type->dim_count ? type->dims[level] : type->bound))
+		return false;
+	for (uint32_t i = level + 1; i < type->dim_count; i++)
+		stride *= type->dims[i];
+	if (type->kind == APUS_KIND_SEQUENCE) {
+		struct apus_sequence *sequence = out;
+
+		sequence->length = (uint32_t)count;
+		out = sequence->data = take_zeros(c->scratch, (size_t)count * stride);
+	}
+	for (struct place at = {place}; out && at.idx < (size_t)count; at.idx++) {
+		PyObject *item = PySequence_GetItem(object, (Py_ssize_t)at.idx);
+		char *to = (char *)out + at.idx * stride;
+		const bool is_good =
+			item && (level + 1 < type->dim_count
+					 ? convert_list(c, type, level + 1, item, to, &at)
+					 : convert(c, type->element, item, to, &at));
+
+		Py_XDECREF(item);
+		if (!is_good)
+			return blame(c, &at);
+	}
+	return out;
+}
+
+/* ---- structs and unions ---- */
+
+static bool convert_member(struct conversion *c, const struct apus_member *m, PyObject *object,
+			   char *parent, const struct place *place)
+{
+	void *out = parent + m->offset_bytes;
+
+	if (m->optional && object == Py_None)
+		return true;
+	if (is_indirect(m))
+		out = *(void **)out = take_zeros(c->scratch, m->type->size_bytes);
+	return out && convert(c, m->type, object, out, place);
+}
+
+static bool convert_discriminator(struct conversion *c, const struct node *n, PyObject *object,
+				  void *out)
+{
+	PyObject *value = PyObject_GetAttrString(object, "discriminator");
+	const bool is_good = value && convert(c, n->type.element, value, out, NULL);
+
+	Py_XDECREF(value);
+	return is_good;
+}
+
+/* Any object with the right attributes will do, such as one of the same type from another source. */
+static bool convert_members(struct conversion *c, const struct node *n, PyObject *object, void *out,
+			    const struct place *place)
+{
+	const bool is_union = n->type.kind == APUS_KIND_UNION;
+	const struct apus_member *selected = is_union ? selected_case(&n->type, out) : NULL;
+
+	for (uint32_t i = 0; i < n->type.member_count; i++) {
+		const struct apus_member *m = &n->type.members[i];
+		const struct place at = {place, n->fields[i].attribute};
+		PyObject *value = PyObject_GetAttr(object, at.attribute);
+		bool is_good = value;
+
+		if (value && (!is_union || m == selected))
+			is_good = convert_member(c, m, value, out, &at);
+		else if (value && value != Py_None)
+			is_good = PyErr_Format(
+				PyExc_ValueError,
+				"the discriminator does not select this case, so it must be None");
+		Py_XDECREF(value);
+		if (!is_good)
+			return blame(c, &at);
+	}
+	return true;
+}
+
+static bool convert(struct conversion *c, const struct apus_type *type, PyObject *object, void *out,
+		    const struct place *place)
+{
+	const struct node *n = node_of(type);
+
+	switch (type->kind) {
+	case APUS_KIND_BOOL: return convert_bool(object, out);
+	case APUS_KIND_CHAR: return convert_char(object, out);
+	case APUS_KIND_FLOAT32:
+	case APUS_KIND_FLOAT64: return convert_float(type, object, out);
+	case APUS_KIND_ENUM: return convert_enum(n, object, out);
+	case APUS_KIND_STRING: return convert_string(c->scratch, type, object, out);
+	case APUS_KIND_ARRAY:
+	case APUS_KIND_SEQUENCE:
+		if (n->form == FORM_TEXT ||
+		    (node_of(type->element)->is_flat && PyObject_CheckBuffer(object)))
+			return convert_buffer(c->scratch, n, object, out);
+		return convert_list(c, type, 0, object, out, place);
+	case APUS_KIND_UNION:
+		return convert_discriminator(c, n, object, out) &&
+		       convert_members(c, n, object, out, place);
+	case APUS_KIND_STRUCT: return convert_members(c, n, object, out, place);
+	default: return convert_integer(type, object, out);
+	}
+}
+
+void *from_python(const struct apus_type *type, PyObject *object, struct scratch *s)
+{
+	struct conversion c = {s, type->name ? type->name : "the default"};
+	void *value = take_zeros(s, type->size_bytes);
+
+	return value && (convert(&c, type, object, value, NULL) || blame(&c, NULL)) ? value : NULL;
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The lifetime of entities; see struct handle. */
+#include "python/native/native.h"
+
+static unsigned fork_count;
+
+void handle_after_fork(void)
+{
+	fork_count++;
+}
+
+struct handle *handle_create(int kind, struct handle *parent, struct node *node)
+{
+	struct handle *h = (struct handle *)PyType_GenericAlloc(handle_class, 0);
+
+	if (!h)
+		return NULL;
+	h->kind = kind;
+	h->fork_count = fork_count;
+	h->node = (struct node *)Py_XNewRef((PyObject *)node);
+	h->parent = (struct handle *)Py_XNewRef((PyObject *)parent);
+	if (parent)
+		parent->pins++;
+	h->nodes = parent ? Py_NewRef(parent->nodes) : PySet_New(NULL);
+	if (h->nodes && (!node || PySet_Add(h->nodes, (PyObject *)node) == 0))
+		return h;
+	Py_DECREF((PyObject *)h);
+	return NULL;
+}
+
+PyObject *handle_finish(struct handle *h, int result, const char *text)
+{
+	if (result >= 0)
+		return (PyObject *)h;
+	raise_error(result, text);
+	Py_DECREF((PyObject *)h);
+	return NULL;
+}
+
+static void delete_entity(struct handle *h)
+{
+	struct handle *parent = h->parent;
+
+	if (h->entity && h->destroy && h->fork_count == fork_count)
+		WITHOUT_GIL(h->destroy(h));
+	free(h->batch);
+	h->entity = h->batch = NULL;
+	h->parent = NULL;
+	if (parent)
+		unpin(parent);
+	Py_XDECREF((PyObject *)parent);
+}
+
+/* A handle that was being created while its participant closed is closed too. */
+static bool is_closed(const struct handle *h)
+{
+	return h->is_closed || (h->parent && is_closed(h->parent));
+}
+
+struct handle *pin(PyObject *object, int kinds)
+{
+	struct handle *h = (struct handle *)object;
+
+	if (Py_TYPE(object) != handle_class || !(h->kind & kinds)) {
+		PyErr_SetString(PyExc_TypeError, "this kind of entity does not have that call");
+	} else if (h->fork_count != fork_count) {
+		raise_error(
+			APUS_ECLOSED,
+			"the entity belongs to the parent process; create a new Participant after fork()");
+	} else if (is_closed(h)) {
+		raise_error(APUS_ECLOSED, "the entity or its participant is closed");
+	} else {
+		h->pins++;
+		return h;
+	}
+	return NULL;
+}
+
+void unpin(struct handle *h)
+{
+	if (--h->pins == 0 && h->is_closed)
+		delete_entity(h);
+}
+
+PyObject *unpinned(struct handle *h, PyObject *result)
+{
+	unpin(h);
+	return result;
+}
+
+static void close_handle(struct handle *h)
+{
+	if (h->is_closed)
+		return;
+	h->is_closed = true;
+	/* A view may keep the reader for a long time, and its writers must not wait for it. */
+	if (h->pins++ && h->kind == READER)
+		WITHOUT_GIL((void)apus_reader_set_never_block(h->entity, true));
+	unpin(h);
+}
+
+static PyObject *close_method(PyObject *self, PyObject *Py_UNUSED(arguments))
+{
+	close_handle((struct handle *)self);
+	Py_RETURN_NONE;
+}
+
+static void deallocate(struct handle *h)
+{
+	close_handle(h);
+	Py_XDECREF((PyObject *)h->node);
+	Py_XDECREF(h->nodes);
+	Py_XDECREF(h->postponed);
+	free_object(h);
+}
+
+static PyMethodDef methods[] = {{"close", close_method, METH_NOARGS}, {0}};
+static PyType_Slot slots[] = {{Py_tp_dealloc, deallocate},
+			      {Py_tp_methods, methods},
+			      {Py_tp_iter, PyObject_SelfIter},
+			      {Py_tp_iternext, take_one},
+			      {0}};
+PyType_Spec handle_spec = {"apus._native.Handle", sizeof(struct handle), 0,
+			   Py_TPFLAGS_DISALLOW_INSTANTIATION, slots};

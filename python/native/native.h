@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The extension module apus._native, on CPython's limited API and the public API of Apus.
+ * python/apus/_native.pyi gives the signatures.
+ *
+ * The GIL guards all state. Almost any call into Python can run other code, which may close a handle or
+ * take from the same reader. So a function pins the handles that it uses, and keeps its scratch memory to
+ * itself. No Python code runs on a thread of the library or under one of its locks.
+ */
+#ifndef APUS_PYTHON_NATIVE_H
+#define APUS_PYTHON_NATIVE_H
+
+#define Py_LIMITED_API 0x030b0000
+#define PY_SSIZE_T_CLEAN
+#include <Python.h>
+
+#include <apus/apus.h>
+#include <fcntl.h>
+#include <stdalign.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/** The longest time for which a call blocks before it checks for signals and for close(). */
+#define SLICE_NS INT64_C(50000000)
+
+#define WITHOUT_GIL(statement)                                     \
+	do {                                                       \
+		PyThreadState *thread_state = PyEval_SaveThread(); \
+		statement;                                         \
+		PyEval_RestoreThread(thread_state);                \
+	} while (0)
+
+/* ---- module.c ---- */
+
+extern PyTypeObject *handle_class, *node_class, *loan_class;
+
+/** Raises the exception of a result code, with apus_last_error() if `text` is NULL. Returns NULL. */
+PyObject *raise_error(int code, const char *text);
+/** Returns a result as an int, or raises it if it is negative. */
+PyObject *result_of(int64_t result);
+/** Decodes UTF-8 so that invalid bytes survive. NULL gives None. */
+PyObject *text_of(const char *text);
+/** Appends a new reference to a list and releases it. `item` may be NULL after an error. */
+bool append_new(PyObject *list, PyObject *item);
+void free_object(void *object);
+
+/** The strings of a tuple, which must outlive them. Free `at`. */
+struct texts {
+	const char **at;
+	uint32_t count;
+};
+bool texts_of(PyObject *tuple, struct texts *out);
+
+/* ---- node.c: types ---- */
+
+/** How an array or a sequence appears in Python; as Form in _model.py. */
+enum form { FORM_LIST, FORM_ARRAY, FORM_BYTES, FORM_TEXT };
+
+struct field {
+	PyObject *attribute;
+	Py_ssize_t slot; /* the offset of the attribute in an instance; 0 if it has no slot */
+	uint64_t default_value;
+};
+
+/** A descriptor with its Python side. All descriptors that it refers to belong to nodes too. */
+struct node {
+	PyObject ob_base;
+	struct apus_type type;
+	struct field *fields; /* one for each member */
+	int form;
+	bool is_flat;     /* the value holds no pointer and no union */
+	bool has_strings; /* it holds a bounded string */
+	bool is_topic;    /* apus_type_check() has accepted it */
+	PyObject *kept;   /* owns all objects that the node points into */
+	PyObject *cls, *labels, *pack, *unpack;
+};
+
+static inline const struct node *node_of(const struct apus_type *type)
+{
+	return (const void *)((const char *)type - offsetof(struct node, type));
+}
+
+/** True if the member holds a pointer to its value. An unbounded string is that pointer itself. */
+static inline bool is_indirect(const struct apus_member *m)
+{
+	return (m->optional || m->external) &&
+	       (m->type->kind != APUS_KIND_STRING || m->type->bound);
+}
+
+static inline bool is_signed(const struct apus_type *type)
+{
+	return type->kind == APUS_KIND_INT8 || type->kind == APUS_KIND_INT16 ||
+	       type->kind == APUS_KIND_INT32 || type->kind == APUS_KIND_INT64 ||
+	       type->kind == APUS_KIND_ENUM;
+}
+
+extern PyType_Spec node_spec;
+extern PyMethodDef node_functions[];
+/** An "O&" converter to a node that can be the type of a topic. */
+int as_topic_node(PyObject *object, void *node_out);
+/** Builds the Python model of a descriptor of the library, which is not needed afterwards. */
+PyObject *import_type(const struct apus_type *type, PyObject *make);
+
+/* ---- to_python.c, from_python.c: values ---- */
+
+/** Memory for one conversion. */
+struct scratch {
+	PyObject *kept; /* a list of the objects that the value points into, or NULL */
+	size_t used, borrowed_bytes;
+	alignas(16) uint8_t memory[4096];
+};
+
+static inline void scratch_init(struct scratch *s)
+{
+	s->kept = NULL;
+	s->used = s->borrowed_bytes = 0;
+}
+
+static inline void scratch_fini(struct scratch *s)
+{
+	Py_XDECREF(s->kept);
+}
+
+/** Returns uninitialised memory, or NULL with an exception. */
+void *scratch_take(struct scratch *s, size_t bytes);
+
+/** A sample that stays lent while its payload has views. */
+struct loan {
+	PyObject ob_base;
+	struct handle *reader;
+	struct apus_sample sample;
+};
+
+/** The member of a union that its discriminator selects, or NULL. */
+const struct apus_member *selected_case(const struct apus_type *type, const void *value);
+/** With a loan, arrays that lie in its payload become views. */
+PyObject *to_python(const struct apus_type *type, const void *value, struct loan *loan);
+/** Decodes a sample into scratch memory. Returns NULL with an exception. */
+const void *decode(const struct apus_type *type, const struct apus_sample *sample,
+		   struct scratch *s);
+/** Checks and converts an object. Returns NULL with an exception that names the field. */
+void *from_python(const struct apus_type *type, PyObject *object, struct scratch *s);
+
+/* ---- handle.c ---- */
+
+enum handle_kind {
+	PARTICIPANT = 1,
+	WRITER = 2,
+	READER = 4,
+	REQUESTER = 8,
+	REPLIER = 16,
+	RECORDING = 32
+};
+
+/** An entity of the library. It is deleted once it is closed and no call, child or loan pins it. */
+struct handle {
+	PyObject ob_base;
+	int kind;
+	void *entity;
+	void (*destroy)(
+		struct handle *); /* runs without the GIL; NULL: the parent owns the entity */
+	struct handle *parent;
+	struct node *node;
+	Py_ssize_t pins;
+	unsigned fork_count;
+	bool is_closed;
+	bool resumes; /* the reader takes no sample ahead, because its position would pass that sample */
+	struct apus_ros_node *ros; /* of a participant, or NULL */
+	PyObject *nodes;           /* a participant's set of the types that must outlive it */
+	PyObject *postponed;       /* an exception for the next take */
+	struct batch *batch;       /* of a reader or a recording */
+};
+
+extern PyType_Spec handle_spec;
+void handle_after_fork(void);
+/** Makes a handle without an entity. The caller has pinned the parent, if there is one. */
+struct handle *handle_create(int kind, struct handle *parent, struct node *node);
+/** Returns the handle, or releases it and raises `result` if that is an error. */
+PyObject *handle_finish(struct handle *h, int result, const char *text);
+/** Returns the open handle of one of the `kinds`, or NULL with an exception. */
+struct handle *pin(PyObject *object, int kinds);
+void unpin(struct handle *h);
+/** Unpins the handle and passes the result on. */
+PyObject *unpinned(struct handle *h, PyObject *result);
+
+/* ---- the calls ---- */
+
+#define BATCH_SAMPLES 256
+
+/** The samples that a reader has taken ahead. Every kind of take draws from them, so they stay in order. */
+struct batch {
+	uint32_t at, count;
+	struct apus_sample samples[BATCH_SAMPLES];
+	uint32_t done_count; /* samples that are converted, but not yet returned */
+	struct apus_sample done[BATCH_SAMPLES];
+};
+
+extern PyType_Spec loan_spec;
+extern PyMethodDef participant_functions[], endpoint_functions[], status_functions[],
+	take_functions[], write_functions[], recording_functions[];
+/** take.c: the next sample with data; NULL without an exception if there is none now. */
+PyObject *take_one(PyObject *handle);
+/** recording.c: the next selected message, which is valid until the next call. */
+bool recording_next(struct handle *h, struct apus_sample *sample_out);
+
+#endif

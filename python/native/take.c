@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Takes samples from a reader or a recording: as objects, as rows of an array, or as loans. */
+#include "python/native/native.h"
+
+#define SOURCES (READER | RECORDING)
+
+/* As INFO in _arrays.py. */
+struct info_row {
+	int64_t source_time_ns, reception_time_ns, seq;
+	struct apus_guid writer;
+};
+
+/* ---- the batch ---- */
+
+static void return_done(struct handle *h)
+{
+	if (h->batch->done_count)
+		(void)apus_return(h->entity, h->batch->done, h->batch->done_count);
+	h->batch->done_count = 0;
+}
+
+/* Returns how many samples the batch has, after taking up to `wanted` into an empty one. -1: an exception. */
+static int fill(struct handle *h, size_t wanted)
+{
+	struct batch *b = h->batch ? h->batch : (h->batch = calloc(1, sizeof(*b)));
+	int count;
+
+	if (!b) {
+		PyErr_NoMemory();
+		return -1;
+	}
+	if (b->at < b->count)
+		return (int)(b->count - b->at);
+	count = h->kind == RECORDING
+			? recording_next(h, b->samples)
+			: apus_take(h->entity, b->samples,
+				    wanted < BATCH_SAMPLES ? (uint32_t)wanted : BATCH_SAMPLES,
+				    NULL);
+	if (count < 0) {
+		raise_error(
+			count,
+			count == APUS_ELIMIT
+				? "the reader has lent all that it can; delete the arrays of earlier loans, or copy them"
+				: NULL);
+		return -1;
+	}
+	b->at = 0;
+	b->count = (uint32_t)count;
+	return count;
+}
+
+static inline void finish(struct handle *h, const struct apus_sample *sample)
+{
+	struct batch *b = h->batch;
+
+	if (h->kind == RECORDING)
+		return;
+	b->done[b->done_count++] = *sample;
+	if (b->done_count == BATCH_SAMPLES || b->at == b->count)
+		return_done(h);
+}
+
+/* ---- objects ---- */
+
+static inline const void *image_of(const struct handle *h, const struct apus_sample *sample)
+{
+	const struct apus_type *type = &h->node->type;
+
+	return (type->plain_xcdr1 || type->plain_xcdr2) && h->kind == READER &&
+			       sample->info.valid_data
+		       ? apus_sample_image(h->entity, sample)
+		       : NULL;
+}
+
+static PyObject *object_of(const struct node *n, const struct apus_sample *sample,
+			   const void *value, struct loan *loan)
+{
+	struct scratch s;
+	PyObject *object;
+
+	scratch_init(&s);
+	if (!value)
+		value = decode(&n->type, sample, &s);
+	object = value ? to_python(&n->type, value, loan) : NULL;
+	scratch_fini(&s);
+	return object;
+}
+
+/* A recording has wall times already. */
+static int64_t reception_of(const struct handle *h, const struct apus_sample_info *info)
+{
+	return h->kind == READER ? apus_reception_wall_time(info) : info->reception_time_ns;
+}
+
+/* The fields of Sample in _arrays.py. */
+static PyObject *with_info(const struct handle *h, PyObject *object,
+			   const struct apus_sample_info *info)
+{
+	const struct apus_request_id id = apus_request_id_of(info);
+
+	if (!object)
+		return NULL;
+	return Py_BuildValue("NNiLLLy#y#", object, PyBool_FromLong(info->valid_data),
+			     info->instance_state, (long long)info->source_time_ns,
+			     (long long)reception_of(h, info), (long long)info->seq, &info->writer,
+			     (Py_ssize_t)sizeof(info->writer), &id, (Py_ssize_t)sizeof(id));
+}
+
+/* Without information, samples that have no data are skipped. */
+static inline PyObject *next_object(struct handle *h, size_t wanted, bool has_info)
+{
+	while (fill(h, wanted) > 0) {
+		const struct apus_sample sample = h->batch->samples[h->batch->at++];
+		const bool is_wanted = has_info || sample.info.valid_data;
+		PyObject *object =
+			is_wanted ? object_of(h->node, &sample, image_of(h, &sample), NULL) : NULL;
+
+		finish(h, &sample);
+		if (is_wanted)
+			return has_info ? with_info(h, object, &sample.info) : object;
+	}
+	return NULL;
+}
+
+/* A take that fails half way returns what it has, and the next take raises the exception. */
+static bool postpone_error(struct handle *h, size_t count)
+{
+	PyObject *kind, *trace;
+
+	if (!PyErr_Occurred())
+		return true;
+	if (count == 0 || h->postponed || !PyErr_ExceptionMatches(PyExc_Exception))
+		return false;
+	PyErr_Fetch(&kind, &h->postponed, &trace);
+	PyErr_NormalizeException(&kind, &h->postponed, &trace);
+	Py_XDECREF(kind);
+	Py_XDECREF(trace);
+	return true;
+}
+
+static inline struct handle *pin_source(PyObject *handle, int kinds)
+{
+	struct handle *h = pin(handle, kinds);
+
+	if (!h || !h->postponed)
+		return h;
+	PyErr_SetObject((PyObject *)Py_TYPE(h->postponed), h->postponed);
+	Py_CLEAR(h->postponed);
+	unpin(h);
+	return NULL;
+}
+
+PyObject *take_one(PyObject *handle)
+{
+	struct handle *h = pin_source(handle, SOURCES);
+
+	return h ? unpinned(h, next_object(h, h->resumes ? 1 : BATCH_SAMPLES, false)) : NULL;
+}
+
+static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *list;
+	Py_ssize_t max, count = 0;
+	struct handle *h;
+	int has_info;
+
+	if (!PyArg_ParseTuple(arguments, "Onp", &handle, &max, &has_info) ||
+	    !(h = pin_source(handle, SOURCES)))
+		return NULL;
+	list = PyList_New(0);
+	while (list && count < max &&
+	       append_new(list, next_object(h, (size_t)(max - count), has_info)))
+		count++;
+	if (!postpone_error(h, (size_t)count))
+		Py_CLEAR(list);
+	return unpinned(h, list);
+}
+
+/* Reads the samples of the instance behind `previous`, and leaves them in the history. */
+static PyObject *read_instance(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_sample *samples;
+	unsigned long long previous;
+	PyObject *handle, *list;
+	struct handle *h;
+	unsigned max;
+	int count;
+
+	if (!PyArg_ParseTuple(arguments, "OKI", &handle, &previous, &max) ||
+	    !(h = pin(handle, READER)))
+		return NULL;
+	samples = malloc(max * sizeof(*samples));
+	count = samples ? apus_read_next_instance(h->entity, samples, max, previous, NULL)
+			: APUS_ENOMEM;
+	list = count < 0 ? raise_error(count, NULL) : PyList_New(0);
+	previous = count > 0 ? samples->info.instance : APUS_INSTANCE_NONE;
+	for (int i = 0; list && i < count; i++)
+		if (!append_new(list, with_info(h, object_of(h->node, &samples[i], NULL, NULL),
+						&samples[i].info)))
+			Py_CLEAR(list);
+	if (count > 0)
+		(void)apus_return(h->entity, samples, (uint32_t)count);
+	free(samples);
+	return unpinned(h, Py_BuildValue("KN", previous, list));
+}
+
+static PyObject *take_reply(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, REQUESTER);
+	struct apus_sample sample;
+	PyObject *payload;
+	int64_t seq;
+
+	if (!h)
+		return NULL;
+	seq = apus_requester_receive_sample(h->entity, 0, &sample, 0);
+	if (seq < 0)
+		return unpinned(h, seq == APUS_ETIMEDOUT ? Py_NewRef(Py_None) : result_of(seq));
+	payload = PyBytes_FromStringAndSize(sample.payload, sample.payload_bytes);
+	(void)apus_return(apus_requester_reader(h->entity), &sample, 1);
+	return unpinned(h, Py_BuildValue("LN", (long long)seq, payload));
+}
+
+static PyObject *deserialize(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_sample sample = {.info.valid_data = true};
+	Py_ssize_t bytes;
+	struct node *n;
+
+	if (!PyArg_ParseTuple(arguments, "O&y#", as_topic_node, &n, &sample.payload, &bytes))
+		return NULL;
+	sample.payload_bytes = bytes < INT32_MAX ? (uint32_t)bytes : 0;
+	return object_of(n, &sample, NULL, NULL);
+}
+
+/* ---- arrays ---- */
+
+/* NumPy shows all bytes of a string field, and the decoder leaves those behind the NUL undefined. */
+static void pad_strings(const struct apus_type *type, char *value)
+{
+	if (type->kind == APUS_KIND_STRING) {
+		const size_t length = strlen(value);
+
+		memset(value + length, 0, type->size_bytes - length);
+		return;
+	}
+	for (size_t i = 0; i < type->bound; i++)
+		pad_strings(type->element, value + i * type->element->size_bytes);
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (node_of(type->members[i].type)->has_strings)
+			pad_strings(type->members[i].type, value + type->members[i].offset_bytes);
+}
+
+static inline bool decode_row(const struct handle *h, const struct apus_sample *sample, char *row)
+{
+	const struct apus_type *type = &h->node->type;
+	const void *image = image_of(h, sample);
+
+	if (image)
+		return memcpy(row, image, type->size_bytes);
+	if (!sample->info.valid_data ||
+	    apus_type_decode(type, sample->payload, sample->payload_bytes, false, row, NULL, 0) < 0)
+		return false;
+	if (h->node->has_strings)
+		pad_strings(type, row);
+	return true;
+}
+
+/* Decodes samples of the batch until one has no data or is damaged. No Python code runs meanwhile. */
+static uint32_t decode_run(struct handle *h, char *rows, struct info_row *infos, size_t max)
+{
+	struct batch *b = h->batch;
+	struct apus_sample *first = &b->samples[b->at];
+	const int64_t wall_offset_ns =
+		reception_of(h, &first->info) - first->info.reception_time_ns;
+	uint32_t count = 0;
+
+	for (; count < max && b->at < b->count && decode_row(h, &first[count], rows);
+	     count++, b->at++) {
+		const struct apus_sample_info *info = &first[count].info;
+
+		infos[count] = (struct info_row){info->source_time_ns,
+						 info->reception_time_ns + wall_offset_ns,
+						 info->seq, info->writer};
+		rows += h->node->type.size_bytes;
+	}
+	if (h->kind == READER && count) {
+		(void)apus_return(h->entity, first, count);
+		return_done(h);
+	}
+	return count;
+}
+
+static PyObject *fill_rows(struct handle *h, const Py_buffer *rows, const Py_buffer *infos,
+			   PyObject *ended)
+{
+	const size_t row_bytes = h->node->type.size_bytes, max = (size_t)rows->len / row_bytes;
+	size_t count = 0, ended_count = 0;
+
+	if (!h->node->is_flat || (size_t)infos->len < max * sizeof(struct info_row))
+		return raise_error(APUS_EINVAL, "the arrays do not fit the type");
+	while (count + ended_count < max && fill(h, max - count - ended_count) > 0) {
+		const uint32_t run = decode_run(h, (char *)rows->buf + count * row_bytes,
+						(struct info_row *)infos->buf + count, max - count);
+
+		if (run == 0 && !append_new(ended, next_object(h, 1, true)))
+			break;
+		count += run;
+		ended_count += run == 0;
+	}
+	return postpone_error(h, count + ended_count) ? PyLong_FromSize_t(count) : NULL;
+}
+
+static PyObject *take_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *ended, *result;
+	Py_buffer rows, infos;
+	struct handle *h;
+
+	if (!PyArg_ParseTuple(arguments, "Ow*w*O!", &handle, &rows, &infos, &PyList_Type, &ended))
+		return NULL;
+	h = pin_source(handle, SOURCES);
+	result = h ? unpinned(h, fill_rows(h, &rows, &infos, ended)) : NULL;
+	PyBuffer_Release(&rows);
+	PyBuffer_Release(&infos);
+	return result;
+}
+
+/* ---- loans ---- */
+
+static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin_source(handle, READER);
+	PyObject *object = NULL;
+
+	if (!h)
+		return NULL;
+	while (!object && !PyErr_Occurred() && fill(h, 1) > 0) {
+		struct loan *loan = PyObject_New(struct loan, loan_class);
+
+		if (!loan)
+			break;
+		loan->sample = h->batch->samples[h->batch->at++];
+		loan->reader = (struct handle *)Py_NewRef(handle);
+		h->pins++;
+		return_done(h);
+		if (loan->sample.info.valid_data)
+			object =
+				object_of(h->node, &loan->sample, image_of(h, &loan->sample), loan);
+		Py_DECREF((PyObject *)loan);
+	}
+	return unpinned(h, object || PyErr_Occurred() ? object : Py_NewRef(Py_None));
+}
+
+static int view_loan(struct loan *loan, Py_buffer *view, int flags)
+{
+	return PyBuffer_FillInfo(view, (PyObject *)loan, (void *)loan->sample.payload,
+				 loan->sample.payload_bytes, true, flags);
+}
+
+static void end_loan(struct loan *loan)
+{
+	(void)apus_return(loan->reader->entity, &loan->sample, 1);
+	unpin(loan->reader);
+	Py_DECREF((PyObject *)loan->reader);
+	free_object(loan);
+}
+
+static PyType_Slot slots[] = {{Py_tp_dealloc, end_loan}, {Py_bf_getbuffer, view_loan}, {0}};
+PyType_Spec loan_spec = {"apus._native.Loan", sizeof(struct loan), 0,
+			 Py_TPFLAGS_DISALLOW_INSTANTIATION, slots};
+PyMethodDef take_functions[] = {
+	{"take", take, METH_VARARGS},
+	{"take_rows", take_rows, METH_VARARGS},
+	{"take_loan", take_loan, METH_O},
+	{"take_reply", take_reply, METH_O},
+	{"read_instance", read_instance, METH_VARARGS},
+	{"deserialize", deserialize, METH_VARARGS},
+	{0},
+};

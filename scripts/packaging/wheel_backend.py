@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Builds the wheel for pip (PEP 517).
+
+meson-python would put all of an installation into the wheel, and the version of Debian 12 cannot tag a wheel for the
+stable ABI. The setting `build-dir` names a Meson build directory to use in place of a new one.
+"""
+import base64
+import hashlib
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import tomllib
+import zipfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+VERSION = re.findall(r"^  version: '(.*)'", (ROOT / "meson.build").read_text(encoding="utf-8"), re.M)[0]
+TAG = f"cp311-abi3-linux_{platform.machine()}"
+BINARIES = {"_native.abi3.so": "python/libwheel_native.so",
+            "libapus-security.so": "control/security/libapus-security.so",
+            "libcycloneddsidlapus.so": "tools/idlc/libcycloneddsidlapus.so"}
+Settings = dict[str, str] | None
+
+
+def get_requires_for_build_wheel(config_settings: Settings = None) -> list[str]:
+    return [tool for tool in ("meson", "ninja") if not shutil.which(tool)]
+
+
+def metadata() -> bytes:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    lines = ["Metadata-Version: 2.1", "Name: apus", f"Version: {VERSION}", f"Summary: {project['description']}",
+             f"License: {project['license']['text']}", f"Requires-Python: {project['requires-python']}",
+             *(f"Requires-Dist: {name}" for name in project["dependencies"])]
+    return "\n".join(lines).encode() + b"\n"
+
+
+def compile_binaries(build: Path) -> dict[str, bytes]:
+    # pip hides the installed Python packages through these variables, and Debian's Meson is one of them.
+    clean = ["env", "-u", "PYTHONPATH", "-u", "PYTHONNOUSERSITE"] * ("pip-build-env" not in str(shutil.which("meson")))
+    setup = ["meson", "setup", str(build), str(ROOT), "-Dpython=enabled", f"-Dpython_program={sys.executable}",
+             "-Db_lto=true", "-Dtests=false", "-Dbench=disabled", "-Dpeers=disabled", "-Ddpdk=disabled"]
+    if not (build / "build.ninja").exists() and subprocess.run([*clean, *setup]).returncode:
+        sys.exit("Apus lacks a package to build with; on Debian, run: sudo scripts/setup --build-only")
+    subprocess.run([*clean, "ninja", "-C", build, "wheel-parts"], check=True)
+    return {f"apus/{name}": (build / path).read_bytes() for name, path in BINARIES.items() if (build / path).exists()}
+
+
+def build_wheel(wheel_directory: str, config_settings: Settings = None, metadata_directory: str | None = None) -> str:
+    with tempfile.TemporaryDirectory() as scratch:
+        files = compile_binaries(Path((config_settings or {}).get("build-dir", scratch)))
+    files |= {f"apus/{path.name}": path.read_bytes() for path in sorted((ROOT / "python/apus").iterdir())
+              if path.suffix in (".py", ".pyi", ".typed")}
+    info, name = f"apus-{VERSION}.dist-info", f"apus-{VERSION}-{TAG}.whl"
+    files |= {f"{info}/METADATA": metadata(), f"{info}/LICENSE": (ROOT / "LICENSE").read_bytes(),
+              f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: apus\nRoot-Is-Purelib: false\nTag: {TAG}\n".encode()}
+    record = [f"{path},sha256={base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode()[:-1]},{len(data)}\n"
+              for path, data in files.items()]
+    files[f"{info}/RECORD"] = "".join([*record, f"{info}/RECORD,,\n"]).encode()
+    with zipfile.ZipFile(Path(wheel_directory, name), "w", zipfile.ZIP_DEFLATED) as wheel:
+        for path, data in files.items():
+            wheel.writestr(path, data)
+    return name
+
+
+def build_sdist(sdist_directory: str, config_settings: Settings = None) -> str:
+    name = f"apus-{VERSION}"
+    subprocess.run(["git", "-C", ROOT, "archive", f"--prefix={name}/",
+                    f"--add-virtual-file={name}/PKG-INFO:{metadata().decode()}",
+                    "-o", Path(sdist_directory, f"{name}.tar.gz").resolve(), "HEAD"], check=True)
+    return f"{name}.tar.gz"

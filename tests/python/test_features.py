@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: settings, statuses, services, stores, recordings, security and ROS nodes work from Python."""
+import asyncio
+import concurrent.futures
+import json
+import subprocess
+from pathlib import Path
+
+import pandas
+import pytest
+from common import ALL, PATIENCE, ROOT, Point, Quote, Scan, connect, take, until
+
+import apus
+
+
+def test_wrong_keywords_name_the_remedy(desk):
+    with pytest.raises(ValueError, match="Did you mean domain"):
+        apus.Participant(domian=1)
+    with pytest.raises(ValueError, match="0…232"):
+        apus.Participant(domain=999)
+    with pytest.raises(ValueError, match="transient_local"):
+        desk.writer("T", Point, durability="long")
+    with pytest.raises(ValueError, match="relable"):
+        desk.reader("T", Point, relable=True)
+
+
+def test_discovery_and_statuses(pair):
+    writer = pair[0].writer("T", Point, deadline=5, partition="a,b", user_data=b"\0\xff")
+    reader = pair[1].reader("T", Point, deadline=1.5, partition=["a,b"])
+    assert until(lambda: reader.status.incompatible_policy) == "deadline"
+    seen, = [e for e in pair[1].endpoints() if not e.is_local]
+    assert (seen.guid, seen.user_data, seen.is_writer, seen.topic) == (writer.guid, b"\0\xff", True, "T")
+    assert {p.guid for p in pair[1].participants()} == {p.guid for p in pair}
+    statuses = []
+    reader.on_status(statuses.append)
+    writer.set_qos(deadline=1)
+    until(lambda: pair[1].spin(0.01) or statuses and statuses[-1].matched == 1)
+    assert reader.counters()["reader.lost.no_room"] == reader.lost == 0
+
+
+def test_threads_and_tasks_share_a_requester(pair):
+    client = pair[0].requester("Swap", Point, Point)
+    with pytest.raises(TimeoutError, match="no replier"):
+        client.call(Point(0, 0), 0)
+    server = pair[1].replier("Swap", Point, Point)
+
+    def serve():
+        for request in server:
+            if request.data.x >= 0:
+                request.reply(Point(request.data.y, request.data.x))
+
+    async def call_all():
+        return await asyncio.gather(*(client.call_async(Point(x, 0), PATIENCE) for x in range(50)))
+
+    with concurrent.futures.ThreadPoolExecutor(5) as pool, server:
+        serving = pool.submit(serve)
+        wanted = [Point(0, x) for x in range(50)]
+        assert list(pool.map(lambda x: client.call(Point(x, 0), PATIENCE), range(50))) == wanted
+        assert asyncio.run(call_all()) == wanted
+        with pytest.raises(TimeoutError, match="has not replied"):
+            client.call(Point(-1, 0), 0.05)
+    assert isinstance(serving.exception(), apus.ClosedError)
+
+
+def test_a_reader_resumes_behind_the_last_sample_that_it_returned(desk, start):
+    start("apus", "store", "--db", "store.db")
+    with desk.writer("T", Quote, durability="persistent", **ALL) as writer:
+        writer.wait_matched(1, PATIENCE)
+        for size in range(10):
+            writer.write(Quote("A", size=size))
+        writer.wait_stored(PATIENCE)
+    position = ""
+    for sizes in ([0, 1, 2], [3, 4, 5]):
+        with desk.reader("T", Quote, resume=position) as reader:
+            assert [quote.size for quote in take(reader, 3)] == sizes
+            position = reader.position
+
+
+def test_a_recording_loads_into_pandas(desk, start):
+    recorder = start("apus", "record", "Quotes", "Scans", "-o", "run.mcap", "--count", "4")
+    for topic, samples in {"Quotes": [Quote("A", n) for n in range(3)], "Scans": [Scan("é", Point(1, 2))]}.items():
+        writer = desk.writer(topic, type(samples[0]), **ALL)
+        writer.wait_matched(1, PATIENCE)
+        for sample in samples:
+            writer.write(sample, source_time=10**18)
+    assert recorder.wait(PATIENCE) == 0
+    recording = apus.read_recording("run.mcap")
+    assert recording.topics == {"Quotes": 3, "Scans": 1}
+    quotes = recording.to_pandas("Quotes")
+    assert list(quotes.bid) == [0, 1, 2] and quotes.index[0].year == 2001
+    assert pandas.DataFrame(recording.to_array("Scans")).loc[0, ["name", "origin.y"]].tolist() == ["é", 2]
+    assert [(s.data, s.writer) for s in recording.samples("Scans", Scan)] == [(samples[0], writer.guid)]
+    with pytest.raises(LookupError, match="Quotes"):
+        recording.load()
+    Path("cut.mcap").write_bytes(Path("run.mcap").read_bytes()[:-40])
+    with pytest.warns(UserWarning, match="cut.mcap"):
+        assert len(apus.read_recording("cut.mcap").load("Quotes")) == 3
+    with pytest.raises(ValueError, match="not an MCAP file"):
+        apus.read_recording(__file__)
+
+
+def test_the_first_format_of_recordings_opens():
+    recording = apus.read_recording(ROOT / "tests/record/data/recording-1.mcap")
+    assert recording.topics and {topic: len(recording.load(topic)) for topic in recording.topics} == recording.topics
+
+
+def test_secured_participants_talk():
+    subprocess.run(["apus", "keys", "create", "keys", "a", "b"], check=True)
+    with apus.Participant(security_enclave=Path("keys/enclaves/a")) as a, \
+            apus.Participant(security_enclave="keys/enclaves/b") as b:
+        writer, reader = connect((a, b), Point)
+        writer.write(Point(1, 2))
+        assert take(reader, 1) == [Point(1, 2)]
+    with pytest.raises(PermissionError, match="nowhere"):
+        apus.Participant(security_enclave="nowhere")
+
+
+def test_a_ros_node_publishes(start):
+    share = ROOT / "tests/ros/share"
+    text = apus.load_msg("std_msgs/msg/String", share)
+    with apus.Participant(ros_node="/robot/talker") as node:
+        writer = node.writer("chatter", text)
+        sub = start("apus", "sub", "--ros", "/robot/chatter", "--msg-path", share, "--json", "--count", "1")
+        until(lambda: writer.write(text("hello")) or sub.poll() is not None)
+        assert json.loads(sub.stdout.read())["data"] == {"data": "hello"}

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: pip builds and installs a wheel that works outside the checkout, and needs no installed libapus."""
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from common import BUILD, ROOT
+
+
+@pytest.mark.parametrize("python", filter(None, [sys.executable, os.environ.get("APUS_TEST_PYTHON")]))
+def test_the_wheel_is_enough(python, monkeypatch):
+    site = Path("site").resolve()
+    monkeypatch.setenv("PYTHONPATH", str(site))
+    subprocess.run([sys.executable, "-m", "pip", "wheel", "--no-index", "--no-deps", "--config-settings",
+                    f"build-dir={BUILD}", ROOT], check=True)
+    subprocess.run([python, "-m", "pip", "install", "--no-index", "--no-deps", "--target", site,
+                    *Path().glob("*.whl")], check=True)
+    dynamic = subprocess.check_output(["readelf", "-d", site / "apus/_native.abi3.so"], text=True)
+    assert set(re.findall(r"NEEDED.*\[lib(\w+)", dynamic)) <= {"c", "m"}
+    chosen = "announces or secured or recording or long_array" if python == sys.executable else "not (wheel or hints)"
+    subprocess.run([python, "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / "tests/python", "-k", chosen],
+                   check=True)
