@@ -123,6 +123,11 @@ if fastdds.found()
     include_directories: root)
 endif
 
+if have_idl
+  python_reference = executable('python_reference', 'python/feed_side.c', apus_idl.process('python/feed.idl'),
+    dependencies: apus_dep)
+endif
+
 # What is declared costs so much memory; docs/reference/limits.md quotes it.
 executable('footprint', 'footprint/footprint.c', '../tests/dataplane/support/wire_pair.c', dependencies: apus_internal_dep)
 
