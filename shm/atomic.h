@@ -49,6 +49,12 @@ void apus_shm_point(const char *file, int line, bool after);
 	APUS_SHM_STEP(atomic_exchange_explicit(word, value, memory_order_##order))
 #define apus_shm_fetch_or(word, value, order) \
 	APUS_SHM_STEP(atomic_fetch_or_explicit(word, value, memory_order_##order))
+#if defined(__SANITIZE_THREAD__) && !defined(__clang__)
+/* GCC warns of a C11 fence under ThreadSanitizer. */
+#define apus_shm_fence(order) __sync_synchronize()
+#else
+#define apus_shm_fence(order) atomic_thread_fence(memory_order_##order)
+#endif
 /** One attempt, strong; `expected` is a value. Relaxed on failure. */
 #define apus_shm_replace(word, expected, value, order)                                         \
 	(__extension__({                                                                       \

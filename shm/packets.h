@@ -20,7 +20,15 @@
 #ifndef APUS_SHM_PACKETS_H
 #define APUS_SHM_PACKETS_H
 
-#include "shm/ring.h"
+#include "base/atomics.h"
+#include "shm/atomic.h"
+
+/** What a call found; the positive value is success. */
+enum apus_shm_ring_result {
+	APUS_SHM_DONE = 1,
+	APUS_SHM_NOTHING = 0, /* empty for the reader, full for the writer */
+	APUS_SHM_BROKEN = -1, /* the other side wrote nonsense */
+};
 
 /** Bytes of a record's header, and what records are padded to. */
 #define APUS_SHM_PACKET_HEADER 32u

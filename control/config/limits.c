@@ -314,8 +314,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "process exists. A stopped peer then keeps its instances, and can hold writers up."),
 	NUMBER("shm.slots", "samples", "1024", "16…65536", 16, 65536, shm_slots,
 	       "Samples per writer that shared-memory readers may hold beyond its history. "
-	       "Large samples get as many as fit 8 MiB, at least 16. Setting it also turns "
-	       "the deep rings of best-effort readers off."),
+	       "Large samples get as many as fit 8 MiB, at least 16. Setting it also keeps "
+	       "every writer's log short."),
 	LIMIT("shm.readers", "readers", "8", "1…1024", 1, 1024, shm_readers,
 	      "Shared-memory readers per writer. Further readers use the network."),
 	LIMIT("shm.matches", "matches", "256", "1…65536", 1, 65536, shm_matches,

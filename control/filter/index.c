@@ -122,6 +122,10 @@ static size_t block_bytes(const struct build *b)
 		else
 			bytes += places_for(n) * sizeof(struct apus_dp_index_value) +
 				 (n + 2) * sizeof(uint32_t) + b->columns[i].text_bytes + 8;
+		if (b->count <= APUS_DP_INDEX_SET_MAX)
+			bytes += (b->columns[i].like->kind == APUS_CTL_TERM_RANGE ? 4 * n + 2
+										  : places_for(n)) *
+				 sizeof(uint64_t);
 	}
 	return bytes;
 }
@@ -318,6 +322,64 @@ static void fill_columns(struct build *b)
 	}
 }
 
+/* ---- sets -------------------------------------------------------------------------------------- */
+
+static uint64_t bit_of(uint32_t marked_id)
+{
+	return UINT64_C(1) << (marked_id & ~APUS_DP_INDEX_WHOLE);
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	const uint64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+/* An interval that ends with the largest key adds a step at 0, which does no harm. */
+static void fill_range_sets(struct build *b, struct apus_dp_index_column *c)
+{
+	const size_t bytes = (2 * (size_t)c->count + 1) * sizeof(uint64_t);
+	uint64_t *steps = carve(b, bytes), *sets = carve(b, bytes);
+
+	c->step_count = 1;
+	for (uint32_t i = 0; i < c->count; i++) {
+		steps[c->step_count++] = c->intervals[i].low;
+		steps[c->step_count++] = c->intervals[i].high + 1;
+	}
+	qsort(steps, c->step_count, sizeof(*steps), compare_keys);
+	for (uint32_t k = 0; k < c->step_count; k++)
+		for (uint32_t i = 0; i < c->count; i++)
+			if (c->intervals[i].low <= steps[k] && steps[k] <= c->intervals[i].high)
+				sets[k] |= bit_of(c->intervals[i].filter);
+	c->steps = steps;
+	c->sets = sets;
+}
+
+static void fill_value_sets(struct build *b, struct apus_dp_index_column *c)
+{
+	uint64_t *sets = carve(b, c->count * sizeof(*sets));
+
+	for (uint32_t place = 0; place < c->count; place++)
+		for (uint32_t i = 0; c->values[place].count > 1 && i < c->values[place].count; i++)
+			sets[place] |= bit_of(c->ids[c->values[place].first + i]);
+	c->sets = sets;
+}
+
+static void fill_sets(struct build *b)
+{
+	for (uint32_t i = 0; i < b->count; i++)
+		if (b->column_of[i] == NONE)
+			b->index->rest_set |= bit_of(i);
+		else if (b->filters[i].term->whole)
+			b->index->whole_set |= bit_of(i);
+	for (uint32_t i = 0; i < b->column_count; i++)
+		if (b->index->columns[i].kind == APUS_DP_INDEX_RANGES)
+			fill_range_sets(b, &b->index->columns[i]);
+		else
+			fill_value_sets(b, &b->index->columns[i]);
+}
+
 /* ---- the whole --------------------------------------------------------------------------------- */
 
 /* One program that finds the fields of all columns. */
@@ -365,6 +427,8 @@ static int build_index(struct build *b)
 	b->index->rest_count = n;
 	b->index->column_count = b->column_count;
 	fill_columns(b);
+	if (b->count <= APUS_DP_INDEX_SET_MAX)
+		fill_sets(b);
 	return b->column_count ? make_locator(b) : 0;
 }
 

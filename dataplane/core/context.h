@@ -175,8 +175,11 @@ struct apus_dp_worker {
 	struct apus_dp_reader_state **by_writer;
 	uint32_t by_writer_mask;
 
-	/* Matches of readers through shared memory. */
-	struct apus_dp_reader_state *shm_first;
+	/* Matches of readers through shared memory; see reader/ready.c. */
+	struct apus_dp_shm_bitmap *shm_first;
+	struct apus_dp_shm_in *shm_polled;
+	uint64_t shm_round;
+	struct apus_dp_timer shm_timer;
 	struct apus_dp_writer *stalled;         /* writer/stall.h */
 	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
 	struct apus_dp_target busy_rings;       /* those of them that a poll visits */

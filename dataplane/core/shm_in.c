@@ -1,40 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The memory that a reader maps for a match through shared memory; see shm_match.h. */
-#include "dataplane/memory/pool.h"
+/* The reader's end of a match through shared memory; see shm_match.h. */
+#include "base/page.h"
+#include "dataplane/core/context.h"
 #include "dataplane/core/shm_match.h"
+#include "dataplane/memory/pool.h"
 
 #include <apus/core.h>
 
-#include <string.h>
+/* A write reads a word of each reader's page. Different offsets keep them out of one cache set. */
+#define PAGE_OFFSETS 16
 
-int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_shm_ring_out *out,
-			struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			const uint8_t *pool, size_t pool_bytes, struct apus_shm_area *area,
-			uint32_t quota)
+bool apus_dp_shm_lay_out(const struct apus_dp_shm_terms *terms, struct apus_dp_shm_layout *out)
 {
-	memset(end, 0, sizeof(*end));
-	if (apus_shm_ring_bytes(capacity, inline_bytes) == 0 || quota == 0 ||
-	    quota >= APUS_DP_SHM_SLOTS_MAX)
+	if (!apus_shm_log_shape(terms->capacity, terms->inline_bytes, &out->shape) ||
+	    terms->quota == 0 || terms->quota > terms->ticket_max ||
+	    terms->ticket_max > APUS_SHM_TICKETS_MAX || terms->bit_idx >= APUS_SHM_LOG_READERS ||
+	    terms->start > INT64_MAX)
+		return false;
+	out->page_offset = terms->bit_idx % PAGE_OFFSETS * APUS_CACHE_LINE;
+	out->spill_offset = apus_page_round_up(out->page_offset + sizeof(struct apus_dp_shm_page) +
+					       APUS_SHM_PIN_WORDS(terms->ticket_max) * 8);
+	out->bytes = out->spill_offset + apus_shm_spill_bytes(out->shape);
+	return true;
+}
+
+struct apus_dp_shm_page *apus_dp_shm_page_in(void *memory, const struct apus_dp_shm_layout *layout,
+					     struct apus_shm_seating *seating_out)
+{
+	struct apus_dp_shm_page *page = (void *)((uint8_t *)memory + layout->page_offset);
+
+	*seating_out = (struct apus_shm_seating){
+		&page->seat, (void *)((uint8_t *)memory + layout->spill_offset), page->pins};
+	return page;
+}
+
+int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_dp_shm_terms *terms,
+			const void *log, void *memory)
+{
+	struct apus_dp_shm_layout layout;
+
+	if (!apus_dp_shm_lay_out(terms, &layout))
 		return APUS_EINVAL;
-	end->page = page;
-	end->bell_fd = -1;
-	end->pool = pool;
-	end->pool_bytes = pool_bytes;
-	end->area = area;
-	end->quota = quota;
-	end->lend_max = quota / 2;
-	apus_shm_ring_reader_init(&end->ring, out, &page->ring, capacity, inline_bytes);
-	end->inline_bytes = apus_shm_ring_inline_bytes(end->ring.cell_words);
+	*end = (struct apus_dp_shm_in){.log = {.memory = log,
+					       .shape = layout.shape,
+					       .next.position = terms->start,
+					       .bit = UINT64_C(1) << terms->bit_idx},
+				       .quota = terms->quota,
+				       .ticket_max = terms->ticket_max,
+				       .lend_max = terms->quota / 2,
+				       .bell_fd = -1};
+	end->page = apus_dp_shm_page_in(memory, &layout, &end->log.at);
 	return 0;
 }
 
-static const uint8_t *find_buffer(struct apus_dp_shm_in *end, const apus_shm_word *place,
+static const uint8_t *find_buffer(struct apus_dp_shm_in *end, uint64_t offset, uint64_t grown_bytes,
 				  size_t bytes)
 {
-	/* Relaxed: the stamp of the cell orders it, and it is checked before it is used. */
-	const uint64_t offset = apus_shm_load(&place[0], relaxed);
-	/* Relaxed: likewise. */
-	const uint64_t grown_bytes = apus_shm_load(&place[1], relaxed);
 	struct apus_shm_area *area = end->area;
 
 	if (offset % sizeof(uint64_t))
@@ -48,20 +69,17 @@ static const uint8_t *find_buffer(struct apus_dp_shm_in *end, const apus_shm_wor
 	return apus_shm_area_find(area, offset, bytes);
 }
 
-const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const apus_shm_word *cell,
-				      uint32_t slot, uint32_t payload_bytes)
+const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
+				      uint32_t payload_bytes)
 {
-	const uint8_t *buffer = NULL;
+	const uint8_t *buffer =
+		find_buffer(end, place[0], place[1], (size_t)APUS_DP_SLOT_PAYLOAD + payload_bytes);
 
-	if (slot < end->quota)
-		buffer = find_buffer(end, apus_shm_ring_content(cell),
-				     (size_t)APUS_DP_SLOT_PAYLOAD + payload_bytes);
 	if (!buffer)
 		return NULL;
 	end->lend_max = apus_dp_shm_share(end->quota, payload_bytes) / 2;
 	/* All that is needed from the writer's core is requested at once. */
 	apus_prefetch(buffer, apus_dp_shm_warm_bytes(payload_bytes));
-	apus_prefetch_owned(&end->page->returned[slot / 64], 1);
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }
 
@@ -70,16 +88,39 @@ uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end)
 	/* Relaxed, both: totals of a writer that has ended; they publish nothing else. */
 	const uint64_t owed = apus_shm_load(&end->page->owed, relaxed);
 	const uint64_t lost = apus_shm_load(&end->page->lost, relaxed);
-	struct apus_shm_ring_reader own = end->ring;
-	struct apus_shm_desc d;
-	uint64_t count = 0;
+	struct apus_shm_log_reader log = end->log;
+	uint64_t count = 0, cell[APUS_SHM_CELL_WORDS_MAX];
 
-	for (uint32_t n = 0; n < own.capacity && apus_shm_ring_peek(&own, &d) == APUS_SHM_DONE;
-	     n++) {
-		count += !(d.word[2] >> 24 & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END));
-		apus_shm_ring_advance(&own);
+	for (uint32_t n = 0; n <= log.shape.last_cell && apus_shm_log_read(&log, cell); n++) {
+		count += !(cell[APUS_SHM_DESC + 1] & (APUS_DP_SHM_EMPTY | APUS_DP_SHM_END));
+		apus_shm_log_advance(&log);
 	}
-	if (!own.broken && owed > own.head + lost)
-		count += owed - own.head - lost;
+	if (!log.broken && owed > log.next.ordinal + lost)
+		count += owed - log.next.ordinal - lost;
 	return count;
+}
+
+void apus_dp_shm_in_poll(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
+{
+	if (end->is_polled)
+		return;
+	end->is_polled = true;
+	end->next_polled = worker->shm_polled;
+	worker->shm_polled = end;
+}
+
+void apus_dp_shm_in_keep_polling(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
+{
+	if (worker->shm_dozing)
+		return;
+	end->polls_from = UINT64_MAX;
+	apus_shm_seat_attend(end->log.at.seat, APUS_SHM_POLLS);
+	apus_dp_shm_in_poll(worker, end);
+}
+
+void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
+{
+	apus_dp_shm_in_poll(worker, end);
+	if (worker->shm_dozing)
+		apus_dp_worker_wake(worker);
 }

@@ -55,37 +55,50 @@ static inline void try_filter(struct matching *m, uint32_t id)
 	m->unsure |= verdict == APUS_DP_ERROR;
 }
 
-/* text: of a column of texts, else without length. */
-static void look_up_value(struct matching *m, const struct apus_dp_index_column *c, uint64_t key,
-			  const struct apus_wire_slot *text)
+/* The place of a field's value in a hash column; an empty place if no filter wants it. */
+static inline const struct apus_dp_index_value *
+find_value(const struct apus_dp_index_column *c, const struct apus_wire_slot *field, bool swap)
 {
-	uint32_t place = apus_dp_index_place(key, c->count);
+	const bool is_text = c->kind == APUS_DP_INDEX_TEXTS;
+	const size_t length = is_text ? field->length : 0;
+	const uint64_t key = is_text ? apus_dp_index_hash(field->bytes, length)
+				     : apus_dp_predicate_key(c->load, field->bytes, swap);
 
-	for (; c->values[place].count; place = (place + 1) & (c->count - 1)) {
+	for (uint32_t place = apus_dp_index_place(key, c->count);;
+	     place = (place + 1) & (c->count - 1)) {
 		const struct apus_dp_index_value *v = &c->values[place];
 
-		if (v->key != key || v->text_bytes != text->length ||
-		    (text->length > APUS_DP_INDEX_EXACT_BYTES &&
-		     memcmp(c->texts + v->text_at, text->bytes, text->length) != 0))
-			continue;
-		if (v->count == 1)
-			try_filter(m, v->first);
-		for (uint32_t i = 0; v->count > 1 && i < v->count; i++)
-			try_filter(m, c->ids[v->first + i]);
-		return;
+		if (!v->count || (v->key == key && v->text_bytes == length &&
+				  (length <= APUS_DP_INDEX_EXACT_BYTES ||
+				   memcmp(c->texts + v->text_at, field->bytes, length) == 0)))
+			return v;
 	}
 }
 
-/* The one interval that can hold the key, where none overlap: the last that does not begin behind it. The loop
- * has no branch that could be mispredicted. */
+static void try_value(struct matching *m, const struct apus_dp_index_column *c,
+		      const struct apus_dp_index_value *v)
+{
+	if (v->count == 1)
+		try_filter(m, v->first);
+	for (uint32_t i = 0; v->count > 1 && i < v->count; i++)
+		try_filter(m, c->ids[v->first + i]);
+}
+
+/* The last of the sorted keys that is not above `key`, or the first. No branch can be mispredicted. */
+static inline size_t find_last(const uint64_t *keys, uint32_t count, uint64_t key)
+{
+	const uint64_t *low = keys;
+
+	for (uint32_t n = count; n > 1; n -= n / 2)
+		low = low[n / 2] <= key ? low + n / 2 : low;
+	return (size_t)(low - keys);
+}
+
+/* The one interval that can hold the key, where none overlap: the last that does not begin behind it. */
 static void look_up_disjoint(struct matching *m, const struct apus_dp_index_column *c, uint64_t key)
 {
-	const uint64_t *low = c->lows;
-	const struct apus_dp_index_interval *i;
+	const struct apus_dp_index_interval *i = &c->intervals[find_last(c->lows, c->count, key)];
 
-	for (uint32_t n = c->count; n > 1; n -= n / 2)
-		low = low[n / 2] <= key ? low + n / 2 : low;
-	i = &c->intervals[low - c->lows];
 	if (i->low <= key && i->high >= key)
 		try_filter(m, i->filter);
 }
@@ -130,7 +143,7 @@ static void look_up(struct matching *m, const struct apus_wire_slot *slots, bool
 {
 	for (uint32_t i = 0; i < m->index->column_count; i++) {
 		const struct apus_dp_index_column *c = &m->index->columns[i];
-		const struct apus_wire_slot *s = &slots[c->slot], none = {s->bytes, 0};
+		const struct apus_wire_slot *s = &slots[c->slot];
 
 		if (!s->bytes)
 			continue; /* absent: no term on it holds */
@@ -138,10 +151,8 @@ static void look_up(struct matching *m, const struct apus_wire_slot *slots, bool
 			look_up_disjoint(m, c, apus_dp_predicate_key(c->load, s->bytes, swap));
 		else if (c->kind == APUS_DP_INDEX_RANGES)
 			look_up_range(m, c, apus_dp_predicate_key(c->load, s->bytes, swap));
-		else if (c->kind == APUS_DP_INDEX_TEXTS)
-			look_up_value(m, c, apus_dp_index_hash(s->bytes, s->length), s);
 		else
-			look_up_value(m, c, apus_dp_predicate_key(c->load, s->bytes, swap), &none);
+			try_value(m, c, find_value(c, s, swap));
 	}
 }
 
@@ -172,4 +183,44 @@ uint32_t apus_dp_filter_index_match(const struct apus_dp_filter_index *index,
 	if (unsure_out)
 		*unsure_out = m.unsure;
 	return m.count;
+}
+
+static uint64_t look_up_set(const struct apus_dp_index_column *c,
+			    const struct apus_wire_slot *field, bool swap)
+{
+	const struct apus_dp_index_value *v;
+
+	if (!field->bytes)
+		return 0;
+	if (c->kind == APUS_DP_INDEX_RANGES)
+		return c->sets[find_last(c->steps, c->step_count,
+					 apus_dp_predicate_key(c->load, field->bytes, swap))];
+	v = find_value(c, field, swap);
+	/* A value of one filter needs no second cache line. */
+	return v->count > 1 ? c->sets[v - c->values]
+			    : (uint64_t)v->count << (v->first & ~APUS_DP_INDEX_WHOLE);
+}
+
+struct apus_dp_filter_set apus_dp_filter_index_match_set(const struct apus_dp_filter_index *index,
+							 const uint8_t *payload,
+							 size_t payload_bytes)
+{
+	struct apus_wire_slot slots[APUS_DP_FIELDS_MAX];
+	struct apus_dp_filter_set set = {0};
+	uint64_t found = index->rest_set;
+	bool swap;
+
+	if (index->locator &&
+	    apus_dp_predicate_locate(index->locator, payload, payload_bytes, slots, &swap)) {
+		for (uint32_t i = 0; i < index->column_count; i++)
+			found |= look_up_set(&index->columns[i], &slots[index->columns[i].slot],
+					     swap);
+		set.passed = found & index->whole_set;
+	} else if (index->locator) {
+		found = UINT64_MAX >> (64 - index->filter_count);
+	}
+	for (found &= ~set.passed; found; found &= found - 1)
+		apus_dp_filter_set_try(&set, index, (size_t)__builtin_ctzll(found), payload,
+				       payload_bytes);
+	return set;
 }

@@ -18,6 +18,9 @@
 /** Marks the id of a filter that is nothing but its term: who is found has passed. */
 #define APUS_DP_INDEX_WHOLE (UINT32_C(1) << 31)
 
+/** An index of up to so many filters also has them in ready-made sets, with a bit for each id. */
+#define APUS_DP_INDEX_SET_MAX 64
+
 /** One value of a hash column: filters ids[first … first + count), or `first` itself if it is one. count 0: an
  *  empty place. */
 struct apus_dp_index_value {
@@ -45,12 +48,16 @@ struct apus_dp_index_column {
 	const uint32_t *ids; /* with marks */
 	const char *texts;
 	const struct apus_dp_index_interval *intervals;
-	const uint64_t *lows; /* intervals without overlap: their `low`; else NULL */
+	const uint64_t *lows;  /* intervals without overlap: their `low`; else NULL */
+	const uint64_t *sets;  /* by place, or by step */
+	const uint64_t *steps; /* the keys at which the set of intervals changes, from 0 upwards */
+	uint32_t step_count;
 };
 
 /** The whole. Pointers lead into the block or to predicates that live at least as long. */
 struct apus_dp_filter_index {
 	uint32_t filter_count, column_count, rest_count;
+	uint64_t whole_set, rest_set;                   /* the marked filters; those of `rest` */
 	const struct apus_dp_predicate *const *filters; /* by id */
 	const uint32_t *rest;                           /* ids of those no column has */
 	const struct apus_dp_predicate
@@ -68,6 +75,29 @@ struct apus_dp_filter_index {
 uint32_t apus_dp_filter_index_match(const struct apus_dp_filter_index *index,
 				    const uint8_t *payload, size_t payload_bytes,
 				    uint32_t *passed_out, bool *unsure_out);
+
+/** The result for an index of up to APUS_DP_INDEX_SET_MAX filters. */
+struct apus_dp_filter_set {
+	uint64_t passed;
+	bool is_unsure;
+};
+
+/** apus_dp_filter_index_match() for such an index. A filter that is only its term costs nothing. */
+struct apus_dp_filter_set apus_dp_filter_index_match_set(const struct apus_dp_filter_index *index,
+							 const uint8_t *payload,
+							 size_t payload_bytes);
+
+/** Evaluates one filter, and adds the result to a set. */
+static inline void apus_dp_filter_set_try(struct apus_dp_filter_set *set,
+					  const struct apus_dp_filter_index *index, size_t id,
+					  const uint8_t *payload, size_t payload_bytes)
+{
+	const enum apus_dp_verdict verdict =
+		apus_dp_predicate_eval(index->filters[id], payload, payload_bytes);
+
+	set->passed |= (uint64_t)(verdict != APUS_DP_REJECT) << id;
+	set->is_unsure |= verdict == APUS_DP_ERROR;
+}
 
 /** Texts of up to so many bytes are equal where their lengths and hashes are. */
 #define APUS_DP_INDEX_EXACT_BYTES 8

@@ -36,13 +36,20 @@ void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
 	*pool = (struct apus_dp_pool){.budget = budget};
 }
 
-/* Pools of one participant ask for the same size, so that their areas can share files. */
+/* The areas of one participant ask for the same size, so that they can share files. */
+int apus_dp_area_create(struct apus_shm_area *area, const struct apus_budget *owner,
+			uint64_t min_bytes)
+{
+	const uint64_t bytes = owner && owner->limit_bytes < SHARED_BYTES_MAX ? owner->limit_bytes
+									      : SHARED_BYTES_MAX;
+
+	return apus_shm_area_create(area, owner, bytes > min_bytes ? bytes : min_bytes);
+}
+
 static int open_area(struct apus_dp_pool *pool, const struct apus_budget *budget,
 		     uint64_t min_bytes)
 {
-	uint64_t bytes = budget && budget->limit_bytes < SHARED_BYTES_MAX ? budget->limit_bytes
-									  : SHARED_BYTES_MAX;
-	int fd = apus_shm_area_create(&pool->area, budget, bytes > min_bytes ? bytes : min_bytes);
+	int fd = apus_dp_area_create(&pool->area, budget, min_bytes);
 
 	if (fd < 0)
 		return fd;

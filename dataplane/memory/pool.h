@@ -60,6 +60,10 @@ struct apus_dp_pool {
 	uint64_t sorted; /* as bits, the classes that may have free buffers in chunks */
 };
 
+/** apus_shm_area_create() in the files of a participant's pools. `owner` is its budget. */
+int apus_dp_area_create(struct apus_shm_area *area, const struct apus_budget *owner,
+			uint64_t min_bytes);
+
 /** Starts a growing pool in private memory. Allocates nothing. `budget` may be NULL. */
 void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Starts a growing pool that other processes can map. Returns 0 or APUS_ENOMEM. */

@@ -39,8 +39,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 		} else if (s->shm_stalled && spare) {
 			reader->any_refused = reader->shm_spared = true;
 		} else if (s->shm_stalled) {
-			apus_dp_shm_unstall(s);
-			apus_dp_shm_drain(s, now);
+			apus_dp_shm_retry(s, now);
 		} else if (s->reliable) {
 			apus_dp_reader_announce_room(s, now);
 		}

@@ -1,86 +1,192 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The steps that few cells of a shared-memory ring need; see cell.h. */
+/* Taking any record of a shared-memory log, from a copy of its cell; see cell.h. */
 #include "dataplane/reader/cell.h"
 
-/* ---- control cells -------------------------------------------------------------------------- */
-
-void apus_dp_cell_note_assertions(struct apus_dp_reader_state *s, uint64_t total,
-				  struct apus_mono now)
+void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 {
-	if (total <= s->shm->assertions)
-		return;
-	s->shm->assertions = total;
-	apus_dp_reader_assert_writer(s, now);
+	struct apus_dp_shm_in *end = s->shm;
+	/* Relaxed: ordered by the stamp of the record that follows the loss. */
+	const uint64_t total = apus_shm_load(&end->page->lost, relaxed);
+
+	if (total > end->lost) {
+		end->log.lost += total - end->lost;
+		end->lost = total;
+	}
+	if (end->log.lost)
+		apus_dp_reader_lose(s->reader, end->log.lost);
+	end->log.lost = 0;
 }
 
-void apus_dp_cell_note_totals(struct apus_dp_reader_state *s, uint64_t assertions,
-			      struct apus_mono now)
+static void note_hole(struct apus_dp_reader_state *s)
 {
-	if (s->reliable)
-		apus_shm_ring_advance(&s->shm->ring);
-	apus_dp_cell_note_assertions(s, assertions, now);
+	s->shm->has_hole = true;
+	s->shm->fast_bytes = 0;
 	apus_dp_cell_count_lost(s);
 }
 
-/* ---- losses --------------------------------------------------------------------------------- */
-
-void apus_dp_cell_note_hole(struct apus_dp_reader_state *s, apus_seq seq, apus_seq before)
+/* Tells admission what lies before a sample, and opens the fast path for those behind it. */
+static void close_hole(struct apus_dp_reader_state *s, apus_seq seq)
 {
+	struct apus_dp_shm_in *end = s->shm;
+	/* Relaxed: set before the reader's first record, whose stamp orders it. */
+	const uint64_t began = apus_shm_load(&end->page->began, relaxed);
+	size_t bytes = apus_shm_inline_bytes(end->log.shape);
+
 	if (s->began == 0)
-		s->began = (uint64_t)before < (uint64_t)seq ? before + 1 : seq;
-	if (before <= s->shm_last)
-		return;
-	s->damaged |= s->shm_last != 0;
-	apus_dp_cell_count_lost(s);
+		s->began = end->has_hole || began > (uint64_t)seq ? seq : (apus_seq)began;
+	s->damaged |= end->has_hole && end->last;
+	end->has_hole = false;
+	if (bytes > s->reader->config.payload_bytes_max)
+		bytes = s->reader->config.payload_bytes_max;
+	if (bytes >= APUS_WIRE_ENCAP_BYTES)
+		end->fast_bytes = (uint32_t)bytes + 1 - APUS_WIRE_ENCAP_BYTES;
 }
 
-/* ---- cells that are not the next sample in its cell ---------------------------------------- */
-
-bool apus_dp_cell_describe(struct apus_dp_shm_in *end, const apus_shm_word *cell,
-			   struct apus_shm_desc d, struct apus_dp_arrival *a,
-			   struct apus_dp_cell_extras *x)
+static bool fail(struct apus_dp_shm_in *end)
 {
-	if (apus_dp_cell_flags(&d) & APUS_DP_SHM_END) {
-		x->marks = (struct apus_dp_marks){.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
-						  .group_seq = (apus_seq)d.word[3]};
-		if (apus_dp_cell_bytes(&d))
-			x->marks.group_coherent_seq =
-				(apus_seq)(d.word[3] + 1 - apus_dp_cell_bytes(&d));
-		*a = (struct apus_dp_arrival){
-			.seq = a->seq, .slot_ref = APUS_DP_NONE, .marks = &x->marks};
+	end->log.broken = true;
+	return false;
+}
+
+static bool is_readable(const struct apus_dp_reader *r, const struct apus_dp_arrival *a)
+{
+	return a->payload_bytes && a->payload_bytes <= r->config.payload_bytes_max;
+}
+
+/* Moves the payload out of its writer's reach unless it is borrowed, and admits the change. */
+static bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+		  struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	const apus_seq seq = a->seq;
+	const bool is_borrowed = a->slot_ref != APUS_DP_NONE;
+	enum apus_dp_admit_result result;
+
+	if (s->shm->fast_bytes == 0)
+		close_hole(s, seq);
+	if (!is_readable(r, a)) {
+		a->payload = NULL;
+		a->has_data = false;
+	} else if (!is_borrowed) {
+		struct apus_dp_slot *slot =
+			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
+
+		if (!slot)
+			return apus_dp_cell_conclude(
+				r, s, a, seq, apus_dp_reader_lack_slot(s, seq, a->refused_before));
+		a->payload = apus_dp_slot_room(slot);
+		a->slot_ref = (uintptr_t)slot;
+	}
+	result = apus_dp_reader_receive(s, a, batch);
+	apus_counter_add(&r->counters.lent, is_borrowed && a->slot_ref == APUS_DP_NONE);
+	return apus_dp_cell_conclude(r, s, a, seq, result);
+}
+
+static bool take_end_of_set(struct apus_dp_reader_state *s, struct apus_shm_desc d,
+			    struct apus_dp_batch *batch)
+{
+	const uint64_t length = d.word[1] >> 32;
+	const struct apus_dp_marks marks = {
+		.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
+		.group_seq = (apus_seq)d.word[2],
+		.group_coherent_seq = length ? (apus_seq)(d.word[2] + 1 - length) : 0};
+	struct apus_dp_arrival a = {
+		.seq = (apus_seq)d.word[0], .slot_ref = APUS_DP_NONE, .marks = &marks};
+
+	return admit(s, &a, batch);
+}
+
+static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
+{
+	memcpy(marks, payload - APUS_DP_SLOT_PAYLOAD, sizeof(*marks));
+	if (!apus_dp_is_related(&marks->related_writer, marks->related_seq)) {
+		marks->related_seq = 0;
+		marks->related_writer = (struct apus_guid){0};
+	}
+	return marks;
+}
+
+static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arrival a, uint32_t flags,
+			   const uint64_t place[2], struct apus_dp_batch *batch)
+{
+	const uint32_t ticket = flags >> APUS_DP_SHM_TICKET_SHIFT,
+		       bytes = (uint32_t)a.payload_bytes;
+	struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_slot *borrowed = NULL;
+	struct apus_dp_marks marks;
+	bool goes_on;
+
+	if (ticket >= end->ticket_max)
+		return fail(end);
+	if (!s->reliable && !apus_shm_try_pin(&end->log, ticket)) {
+		end->log.lost++;
+		note_hole(s);
+		apus_shm_log_advance(&end->log);
 		return true;
 	}
-	x->ticket = (uint32_t)d.word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	a->payload = apus_dp_shm_in_payload(end, cell, x->ticket, apus_dp_cell_bytes(&d));
-	if (a->payload && apus_dp_cell_flags(&d) & APUS_DP_SHM_MARKED) {
-		memcpy(&x->marks, a->payload - APUS_DP_SLOT_PAYLOAD, sizeof(x->marks));
-		if (!apus_dp_is_related(&x->marks.related_writer, x->marks.related_seq)) {
-			x->marks.related_seq = 0;
-			x->marks.related_writer = (struct apus_guid){0};
-		}
-		a->marks = &x->marks;
-	}
-	return a->payload != NULL;
+	a.payload = apus_dp_shm_in_payload(end, place, bytes);
+	if (!a.payload)
+		return fail(end);
+	if (s->reliable && apus_dp_lent_may_wait(s, bytes, batch->now))
+		return false;
+	if (flags & APUS_DP_SHM_MARKED)
+		a.marks = copy_marks(a.payload, &marks);
+	if (a.has_data && is_readable(s->reader, &a))
+		borrowed = apus_dp_slot_borrow(s, ticket, a.payload, bytes);
+	if (borrowed)
+		a.slot_ref = (uintptr_t)borrowed;
+	goes_on = admit(s, &a, batch);
+	if (!s->reliable && !borrowed)
+		apus_shm_pin(&end->log, ticket, false);
+	return goes_on;
 }
 
-void apus_dp_cell_settle_ticket(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				uint32_t ticket, bool is_borrowed, bool stays)
+/* Reads the next record that has something for the reader. A run of revoked records can be as long as
+ * the log, and must not make a take come back empty. */
+static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 {
-	if (!is_borrowed && !stays)
-		apus_shm_return(s->shm->page->returned, ticket);
-	if (is_borrowed && a->slot_ref == APUS_DP_NONE)
-		apus_counter_add(&s->reader->counters.lent, 1);
-	if (is_borrowed && stays) {
-		apus_dp_slot_cancel(s->reader, apus_dp_slot_of(a->slot_ref));
-		a->slot_ref = APUS_DP_NONE;
+	struct apus_shm_log_reader *log = &s->shm->log;
+	uint32_t skipped = 0;
+	bool is_there;
+
+	while ((is_there = apus_shm_log_read(log, cell)) && !s->reliable &&
+	       cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT && apus_shm_is_revoked(log) &&
+	       ++skipped <= 2 * log->shape.last_cell) {
+		log->lost++;
+		apus_shm_log_advance(log);
 	}
+	if (log->lost || (is_there && cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_AFTER_HOLE))
+		note_hole(s);
+	return is_there;
 }
 
-bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, const apus_shm_word *cell,
-			   const struct apus_shm_desc *d, struct apus_dp_batch *batch)
+bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
 {
-	const uint32_t filter = s->reader->inbox.filter ? APUS_DP_STEP_FILTER : 0;
+	struct apus_dp_shm_in *end = s->shm;
+	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
+	struct apus_dp_arrival a;
+	struct apus_shm_desc d;
+	uint32_t flags;
 
-	return apus_dp_cell_take(s->reader, s, cell, *d, apus_dp_cell_flags(d),
-				 APUS_DP_STEPS_RARE | filter, batch);
+	if (!read_record(s, cell))
+		return false;
+	memcpy(&d, cell + APUS_SHM_DESC, sizeof(d));
+	flags = (uint32_t)d.word[1];
+	if (flags & APUS_DP_SHM_EMPTY) {
+		apus_shm_log_advance(&end->log);
+		return true;
+	}
+	if ((apus_seq)d.word[0] <= end->last)
+		return fail(end);
+	if (flags & APUS_DP_SHM_END)
+		return take_end_of_set(s, d, batch);
+	a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
+	a.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
+	a.has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
+	if (flags & APUS_DP_SHM_IN_SLOT)
+		return take_from_slot(s, a, flags, cell + APUS_SHM_HEAD_WORDS, batch);
+	if (a.payload_bytes > apus_shm_inline_bytes(end->log.shape))
+		return fail(end);
+	a.payload = (const uint8_t *)(cell + APUS_SHM_HEAD_WORDS);
+	return admit(s, &a, batch);
 }

@@ -86,8 +86,9 @@ static void settle(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_dp_reader_raise(r);
 	}
 	/* What came behind the set had to wait: it is asked for again. */
-	if (s->shm)
-		apus_dp_shm_unstall(s);
+	if (s->shm_stalled)
+		apus_dp_shm_in_resume(s->reader->worker, s->shm);
+	s->shm_stalled = false;
 	if (s->reliable && !s->local && !s->shm && apus_dp_window_has_missing(&s->window))
 		apus_dp_reader_ask(s, now, 0);
 	r->any_refused = true;

@@ -138,13 +138,15 @@ void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mo
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now);
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now);
 
-/* ---- shm.c ---------------------------------------------------------------------------------- */
+/* ---- shm.c, ready.c ------------------------------------------------------------------------- */
 
 /** Gives a match another ring, or none. The reader first admits what is in the previous ring. */
 void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm,
 			  struct apus_mono now);
 /** Admits a burst from the ring of a match. Returns how many cells it has consumed. */
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
+/** The same for a match that had no room. */
+void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 

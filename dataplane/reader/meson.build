@@ -18,6 +18,7 @@ dataplane_sources += files(
   'network.c',
   'ranges.c',
   'reader.c',
+  'ready.c',
   'receive.c',
   'report.c',
   'shm.c',

@@ -140,20 +140,14 @@ struct apus_dp_assembly {
 
 /** One matched writer. It never moves. */
 struct apus_dp_reader_state {
-	/* Shared memory. A poll reads only the first three fields of an idle ring. */
-	struct apus_dp_reader_state *shm_next;  /* in the worker's list */
-	const apus_shm_word *idle_cell;         /* the ring is empty while this word… */
-	uint64_t idle_head;                     /* …is not above this position */
 	struct apus_dp_shm_in *shm;             /* NULL: the match has another route */
 	struct apus_dp_reader_state *ring_next; /* in the reader's circular list */
-	apus_seq shm_last;                      /* the last sequence number out of the ring */
 
 	struct apus_dp_reader *reader;
 	uint32_t slot; /* its index in the reader and in the inbox */
 	bool reliable;
 	bool local;       /* the writer is on the same worker */
 	bool shm_stalled; /* the ring waits for room in the history */
-	bool shm_armed;   /* its doorbell has been armed since a poll last found something */
 	bool damaged;     /* since last_admitted a sample was lost or not understood */
 	apus_seq refused; /* without a window: the sequence number that waits for room; 0: none */
 	struct apus_guid guid;

@@ -46,6 +46,7 @@ struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_
 				      .link = &r->borrowed};
 	if (slot->next)
 		slot->next->link = &slot->next;
+	apus_shm_pin(&s->shm->log, ticket, true);
 	r->borrowed = slot;
 	r->borrowed_count++;
 	/* Relaxed: control reads it only after the match has ended; see end_borrowing(). */
@@ -53,12 +54,11 @@ struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_
 	return slot;
 }
 
-static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot, bool gives_back)
+static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 {
 	struct apus_dp_shm_in *shm = slot->source;
 
-	if (gives_back)
-		apus_shm_return(shm->page->returned, slot->ticket);
+	apus_shm_pin(&shm->log, slot->ticket, false);
 	*slot->link = slot->next;
 	if (slot->next)
 		slot->next->link = slot->link;
@@ -68,16 +68,10 @@ static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot, b
 	atomic_store_explicit(&shm->lent, borrowed_from(shm) - 1, memory_order_release);
 }
 
-void apus_dp_slot_cancel(struct apus_dp_reader *r, struct apus_dp_slot *slot)
-{
-	end_borrowing(r, slot, false);
-	apus_dp_pool_put(&r->pool, apus_dp_slot_room(slot));
-}
-
 void apus_dp_slot_release_payload(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 {
 	if (slot->source)
-		end_borrowing(r, slot, true);
+		end_borrowing(r, slot);
 	else
 		apus_dp_pool_put(&r->pool, slot->payload);
 }
@@ -92,7 +86,7 @@ static bool copy_home(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 	if (!room)
 		return false;
 	slot->payload = memcpy(room, slot->payload, slot->bytes);
-	end_borrowing(r, slot, true);
+	end_borrowing(r, slot);
 	return true;
 }
 

@@ -24,7 +24,7 @@ struct apus_dp_slot {
 	uint32_t holders;
 	uint32_t loans; /* holders that are loans */
 	/* Valid if the payload does not lie in the slot's own buffer. */
-	uint32_t ticket;               /* gives the writer's buffer back */
+	uint32_t ticket;               /* pins the writer's buffer */
 	struct apus_dp_shm_in *source; /* NULL: the payload was copied into a second buffer */
 	struct apus_dp_slot *next, **link;
 };
@@ -78,13 +78,11 @@ apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload, uint32_t byt
 /** A borrowed slot for a payload of the match; NULL if the payload has to be copied. */
 struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_t ticket,
 					 const uint8_t *payload, uint32_t bytes);
-/** Frees a borrowed slot that was not used. The writer does not get its buffer back. */
-void apus_dp_slot_cancel(struct apus_dp_reader *r, struct apus_dp_slot *slot);
 /** Lets go of a payload that does not lie in the slot's own buffer. */
 void apus_dp_slot_release_payload(struct apus_dp_reader *r, struct apus_dp_slot *slot);
 /** Copies the borrowed payloads of matches that have ended, unless they are on loan. */
 void apus_dp_slots_copy_orphans(struct apus_dp_reader *r);
-/** True if a sample should wait in its ring rather than be copied: the reader has borrowed all
+/** True if a sample should wait in its log rather than be copied: the reader has borrowed all
  *  that it may, and the application is taking. A copy would make a slow reader slower. */
 bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
 			   struct apus_mono now);

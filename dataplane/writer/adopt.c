@@ -7,7 +7,7 @@
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
 #include "dataplane/reader/reader.h"
-#include "dataplane/core/shm_match.h"
+#include "dataplane/writer/log.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
@@ -148,14 +148,6 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, s->eid) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
-	if (m->shm && s->shm != m->shm) {
-		m->shm->before = s->cursor;
-		m->shm->displaces = !s->reliable;
-		/* Relaxed: see apus_dp_shm_in_pushes_back(). */
-		apus_shm_store(&m->shm->page->keeps_all, w->config.cache.depth == 0, relaxed);
-	}
-	if (m->shm && (s->shm != m->shm || s->signed_from > w->sent))
-		apus_dp_shm_name_filter(m->shm->page, s->filter_signature, w->sent + 1);
 	s->shm = m->shm;
 	if (s->local || s->shm || s->is_unrouted) {
 		s->awaited = false;

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Readers that the writer hands samples to directly: those of its own worker, and those behind a
- * shared-memory ring. Such a reader is behind from a sample that it has no room for until it has caught
+ * Readers that the writer hands samples to directly: those of its own worker, and those of a
+ * shared-memory log. Such a reader is behind from a sample that it has no room for until it has caught
  * up from the history.
  *
  * A local reader whose present filter is in the writer's index is indexed. A sample that this filter
  * rejects does not touch the reader, which counts all such samples later in one step.
  */
-#include "dataplane/core/shm_match.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/writer/internal.h"
 #include "dataplane/writer/replies.h"
+#include "dataplane/writer/select.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -59,6 +58,8 @@ void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_
 	apus_dp_writer_skip_to(s, seq - 1);
 	w->behind_count += !s->behind;
 	s->behind = true;
+	if (s->shm)
+		s->shm->log->behind |= s->shm->member.bit;
 }
 
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
@@ -67,21 +68,43 @@ void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destina
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_state *s = d->state;
 
-	if (s->behind || (!d->ring && !s->local))
+	if (s->behind || !s->local)
 		return;
 	apus_dp_writer_skip_to(s, e->seq - 1);
-	if (d->ring ? apus_dp_writer_push_ring(w, s, slot)
-		    : deliver(w, s, e, d->filtered && e->evaluated && !e->unsure, now))
+	if (deliver(w, s, e, d->filtered && e->evaluated && !e->unsure, now))
 		apus_counter_add(&w->counters.express, 1);
 	else
 		apus_dp_writer_fall_behind(w, s, e->seq);
 }
 
-/* The next number for a ring is `seq`. The numbers between it and the cursor are gone. */
+void apus_dp_writer_offer_log(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			      apus_seq seq, uint64_t mask)
+{
+	struct apus_dp_entry *e = slot != NONE ? &w->cache.entries[slot] : NULL;
+	const struct apus_dp_marker *marker = e ? NULL : apus_dp_writer_marker(w, seq, seq);
+	uint64_t left_out = mask & ~log->behind;
+
+	if (left_out && e)
+		left_out = apus_dp_log_put(w, log, slot, left_out, apus_dp_log_filter_flag(e));
+	else if (left_out && marker)
+		left_out = apus_dp_log_put_marker(w, log, marker, left_out, 0);
+	left_out |= mask & log->behind;
+	log->left_out |= left_out;
+	apus_counter_add(&w->counters.express, e ? apus_dp_count_readers(mask & ~left_out) : 0);
+	for (; left_out; left_out &= left_out - 1) {
+		struct apus_dp_writer_state *s = apus_dp_log_end(log, left_out)->state;
+
+		apus_dp_writer_fall_behind(w, s, seq);
+		if (e && e->evaluated)
+			apus_dp_writer_keep_result(w, e, s);
+	}
+}
+
+/* The next number for a reader is `seq`. The numbers between it and the cursor are gone. */
 static void reach(struct apus_dp_writer_state *s, apus_seq seq)
 {
 	if (s->shm && seq > s->cursor + 1)
-		s->shm->before = seq - 1;
+		s->shm->has_hole = true;
 }
 
 /* Gives a reader the ends of sets below a number. Returns false if it has no room. */
@@ -126,14 +149,14 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			return false;
 		if (s->local ? is_addressed(w, e, s) && !deliver(w, s, e, false, now)
 			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
-				       !apus_dp_writer_push_ring(w, s, slot))
+				       !apus_dp_writer_push_sample(w, s, slot))
 			return false;
 		s->cursor = e->seq;
 	}
 	if (!give_markers(w, s, w->sent + 1, now))
 		return false;
 	s->cursor = apus_seq_max(s->cursor, w->sent);
-	return !s->shm || !s->reliable || apus_dp_writer_show_losses(s->shm);
+	return !s->shm || apus_dp_writer_show_losses(w, s);
 }
 
 bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -144,10 +167,12 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	if (give_backlog(w, s, &left, now) && s->behind) {
 		s->behind = false;
 		w->behind_count--;
+		if (s->shm)
+			s->shm->log->behind &= ~s->shm->member.bit;
 	}
 	if (left == 0)
 		apus_dp_writer_continue(w);
-	/* A local reader acknowledges what it takes. A ring is polled for that. */
+	/* A local reader acknowledges what it takes. The cursor of a log is polled for that. */
 	if (!s->local || !s->reliable)
 		return left == 0;
 	if (s->behind)
@@ -161,6 +186,8 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
+	if (s->cursor >= e->seq)
+		return;
 	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
 		apus_dp_shm_out_lose(s->shm);
 	else if (s->local && e->kind == APUS_ALIVE &&
@@ -172,12 +199,13 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 {
-	for (uint32_t i = w->network_count; w->behind_count && i < w->destination_count; i++) {
-		struct apus_dp_writer_state *s = w->destinations[i].state;
-
-		if (s->behind && s->cursor < w->cache.entries[slot].seq)
-			count_lost(w, s, slot);
-	}
+	for (uint32_t i = w->network_count;
+	     w->behind_count && w->local_count && i < w->destination_count; i++)
+		if (w->destinations[i].state->local && w->destinations[i].state->behind)
+			count_lost(w, w->destinations[i].state, slot);
+	for (const struct apus_dp_log *log = w->logs; log; log = log->next)
+		for (uint64_t rest = log->behind; rest; rest &= rest - 1)
+			count_lost(w, apus_dp_log_end(log, rest)->state, slot);
 	apus_dp_cache_remove(&w->cache, slot);
 }
 

@@ -3,7 +3,8 @@
  * Filtering at the writer. The snapshot's index has each distinct filter once. A sample is looked up
  * there, and only the readers whose filters it passes are touched. The result stays with the sample, so
  * a repair is answered by that result and not by a later filter. The history from before a match has
- * no result for that reader, and is evaluated when it is sent.
+ * no result for that reader, and is evaluated when it is sent. The result for a reader of a log is in
+ * its record, and stays with the sample only while that reader is behind.
  *
  * A reliable network reader behind a filtered destination learns of the samples that it
  * has rejected from one GAP: with the next sample, in front of a HEARTBEAT, or by a timer (send/gap.c).
@@ -48,10 +49,12 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 	return 0;
 }
 
-/* A local reader stays a follower while it is not indexed, so that such a change needs no derivation. */
-static bool is_follower(const struct apus_dp_writer_state *s)
+/* A local reader stays a follower while it is not indexed, so that such a change needs no derivation.
+ * The readers of a log are selected by its masks, if the index gives sets. */
+static bool is_follower(const struct apus_dp_writer_state *s, uint32_t filters)
 {
-	return s->predicate || s->local_generation;
+	return (s->predicate || s->local_generation) &&
+	       (!s->shm || filters > APUS_DP_INDEX_SET_MAX);
 }
 
 /* A counting sort: the readers of a filter are followers[first[id] … first[id + 1]). */
@@ -62,8 +65,11 @@ static void group_by_filter(struct apus_dp_writer *w)
 
 	memset(f->first, 0, (filters + 1) * sizeof(*f->first));
 	for (uint32_t i = 0; filters && i < w->match_count; i++)
-		if (is_follower(&w->states[w->order[i]]))
+		if (is_follower(&w->states[w->order[i]], filters))
 			f->first[w->states[w->order[i]].filter_id]++;
+	f->followed = 0;
+	for (uint32_t id = 0; id < filters && id < APUS_DP_INDEX_SET_MAX; id++)
+		f->followed |= (uint64_t)(f->first[id] != 0) << id;
 	for (uint32_t id = 1; id <= filters; id++)
 		f->first[id] += f->first[id - 1];
 	for (uint32_t i = filters ? w->match_count : 0; i-- > 0;) {
@@ -71,9 +77,9 @@ static void group_by_filter(struct apus_dp_writer *w)
 		struct apus_dp_destination *d =
 			s->destination == UINT32_MAX ? NULL : &w->destinations[s->destination];
 
-		if (is_follower(s))
+		if (is_follower(s, filters))
 			f->followers[--f->first[s->filter_id]] = (struct apus_dp_writer_follower){
-				d && d->kind >= APUS_DP_TO_LOCAL ? NULL : s, d};
+				d && d->kind != APUS_DP_TO_NETWORK ? NULL : s, d};
 	}
 }
 
@@ -141,10 +147,10 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 		if (apus_dp_writes_replies(w))
 			continue;
 		w->filtering.has_gaps |= d->filtered && d->reliable;
-		if (!d->filtered || w->config.directed)
-			open_destination(w, d);
-		else
+		if (d->filtered && !w->config.directed)
 			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
+		else if (d->kind != APUS_DP_TO_LOG)
+			open_destination(w, d);
 	}
 	note_selection(w);
 }
@@ -212,8 +218,11 @@ void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq
 		apus_dp_replies_select(w, slot, from);
 		return;
 	}
-	for (uint32_t i = 0; i < w->destination_count; i++)
-		(void)apus_dp_writer_pass(w, &w->destinations[i], seq, from);
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		log->selected = log->matched;
+	for (uint32_t i = 0; w->destination_count > w->shm_count && i < w->destination_count; i++)
+		if (w->destinations[i].kind != APUS_DP_TO_LOG)
+			(void)apus_dp_writer_pass(w, &w->destinations[i], seq, from);
 }
 
 uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e,

@@ -72,7 +72,7 @@ static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
 
 /* writer/direct.c: local readers and rings */
 
-/** Hands a new sample to a local reader or a ring. The reader falls behind if it has no room. */
+/** Hands a new sample to a local reader. The reader falls behind if it has no room. */
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  uint32_t slot, struct apus_mono now);
 /** A reader that is not behind has no use for the samples up to `seq` that it has not been given. */
@@ -90,20 +90,8 @@ bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_
 
 /* writer/shm.c */
 
-/** Puts a sample, or the end of a set, into a reader's ring. Returns false if there is no room. */
-bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			      uint32_t slot);
-bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				const struct apus_dp_marker *marker);
-/** Takes back the slots that a ring's reader has returned. */
-void apus_dp_shm_out_collect(struct apus_dp_shm_out *end);
-/** What is left to do for a ring that has broken, or whose reader holds slots. */
-void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring);
-/** Makes a reliable reader count its losses, which no later sample may come to show. Returns false if
- *  its ring has no room. */
-bool apus_dp_writer_show_losses(struct apus_dp_shm_out *end);
 /** Tells a reader that the writer is alive. */
-void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *state);
+void apus_dp_writer_assert_shm(struct apus_dp_writer_state *state);
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* writer/filter.c */
@@ -125,7 +113,9 @@ static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_
 {
 	if (!d || !d->filtered || d->passed == seq)
 		return false;
-	if (d->passed < from)
+	if (d->selection)
+		*d->selection |= d->bit;
+	else if (d->passed < from)
 		w->selected[w->selected_count++] = d;
 	d->passed = seq;
 	return true;

@@ -3,6 +3,7 @@
  * The plan: which destinations a writer has, and what is the same for all samples to each of them.
  * It is derived anew when a snapshot is applied and when a reader starts or stops answering.
  */
+#include "dataplane/writer/log.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <string.h>
@@ -163,7 +164,6 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 	s->destination = w->destination_count++;
 	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
 					  .state = s,
-					  .ring = s->shm,
 					  .filtered =
 						  s->predicate || s->indexed || w->config.directed};
 	return d;
@@ -269,7 +269,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
-/* A volatile writer needs no copy of what all its local readers and rings have taken. A limit for
+/* A volatile writer needs no copy of what all its local readers and logs have taken. A limit for
  * each instance has to count that copy, and the ends of sets are kept by their samples. */
 static bool keeps_all_samples(const struct apus_dp_writer *w)
 {
@@ -298,7 +298,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
 		if (s->local || s->shm)
-			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_RING);
+			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
 	}
 	apus_dp_writer_owing_derive(w);
 	apus_dp_writer_resume_streams(w);
@@ -308,6 +308,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	w->may_defer = w->match_count == w->shm_count && !w->config.role && w->config.plan &&
 		       (w->config.transient_local || !w->keeps_all_samples);
 	apus_dp_writer_filter_derive(w);
+	apus_dp_writer_derive_logs(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
 }

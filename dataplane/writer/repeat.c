@@ -124,8 +124,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		apus_dp_writer_fall_behind(w, to, from);
 		apus_dp_writer_catch_up(w, to, now);
 	}
-	if (to->shm)
-		apus_dp_ring_publish(w, to->shm);
+	apus_dp_writer_flush_logs(w);
 	w->worker->out.is_urgent = true;
 	apus_dp_writer_await_acks(w, now);
 }

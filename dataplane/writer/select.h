@@ -3,7 +3,7 @@
 #ifndef APUS_DATAPLANE_WRITER_SELECT_H
 #define APUS_DATAPLANE_WRITER_SELECT_H
 
-#include "dataplane/writer/internal.h"
+#include "dataplane/writer/log.h"
 
 /** An entry has the results for so many states. It says whether `few` and `many` have more. */
 #define APUS_DP_RESULTS_IN_ENTRY 32
@@ -16,6 +16,16 @@ void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq
 /** apus_dp_writer_follow() for each filter that the index finds. */
 uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e,
 				     apus_seq from);
+
+/** Notes that a sample has passed the filter of a reader. */
+static inline void apus_dp_writer_keep_result(struct apus_dp_writer *w, struct apus_dp_entry *e,
+					      const struct apus_dp_writer_state *s)
+{
+	if (APUS_LIKELY(s->idx < APUS_DP_RESULTS_IN_ENTRY))
+		e->passed |= UINT32_C(1) << s->idx;
+	else
+		apus_dp_writer_note_passed(w, e, s->idx);
+}
 
 /** Selects the destinations of a filter that the sample has passed. Returns for how many remote
  *  destinations the sample is news. */
@@ -32,15 +42,32 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow(struct apus_dp_writer *
 		struct apus_dp_writer_state *s = it->state;
 		const bool is_news = apus_dp_writer_pass(w, it->destination, e->seq, from);
 
+		count += is_news && (s || it->destination->selection);
 		if (APUS_UNLIKELY(!s))
 			continue;
-		if (APUS_LIKELY(s->idx < APUS_DP_RESULTS_IN_ENTRY))
-			e->passed |= UINT32_C(1) << s->idx;
-		else
-			apus_dp_writer_note_passed(w, e, s->idx);
+		apus_dp_writer_keep_result(w, e, s);
 		s->rejected--;
-		count += is_news;
 	}
+	return count;
+}
+
+/** The same for a set of filters, and for the readers of logs. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writer *w,
+							     struct apus_dp_entry *e, uint64_t set,
+							     apus_seq from)
+{
+	uint32_t count = 0;
+
+	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+		uint64_t mask = 0;
+
+		for (uint64_t rest = set; rest; rest &= rest - 1)
+			mask |= log->by_filter[(unsigned)__builtin_ctzll(rest)];
+		log->selected |= mask;
+		count += apus_dp_count_readers(mask);
+	}
+	for (set &= w->filtering.followed; set; set &= set - 1)
+		count += apus_dp_writer_follow(w, e, (size_t)__builtin_ctzll(set), from);
 	return count;
 }
 
@@ -51,6 +78,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_write
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	const struct apus_dp_filter_index *index = f->index;
+	struct apus_dp_filter_set set = {0};
 	uint32_t news = 0;
 
 	if (APUS_UNLIKELY(kind != APUS_ALIVE || !index ||
@@ -62,19 +90,18 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_write
 	e->passed = 0;
 	e->evaluated = true;
 	w->filtering.evaluated++;
-	if (f->uses_index) {
-		news = apus_dp_writer_follow_index(w, e, from);
+	if (!f->uses_index) {
+		for (size_t id = 0; id < index->filter_count; id++)
+			apus_dp_filter_set_try(&set, index, id, e->payload, e->payload_bytes);
+	} else if (index->filter_count <= APUS_DP_INDEX_SET_MAX) {
+		set = apus_dp_filter_index_match_set(index, e->payload, e->payload_bytes);
 	} else {
-		for (size_t id = 0; id < index->filter_count; id++) {
-			const enum apus_dp_verdict result = apus_dp_predicate_eval(
-				index->filters[id], e->payload, e->payload_bytes);
-
-			if (APUS_UNLIKELY(result == APUS_DP_ERROR))
-				e->unsure = true;
-			if (result != APUS_DP_REJECT)
-				news += apus_dp_writer_follow(w, e, id, from);
-		}
+		news = apus_dp_writer_follow_index(w, e, from);
 	}
+	if (APUS_UNLIKELY(set.is_unsure))
+		e->unsure = true;
+	if (set.passed)
+		news = apus_dp_writer_follow_set(w, e, set.passed, from);
 	apus_counter_add(&w->counters.filtered, f->remote_count - news);
 }
 

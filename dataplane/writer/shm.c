@@ -1,146 +1,303 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The writer's end of matches through shared memory; see shm_match.h. */
-#include "dataplane/writer/ring.h"
-
-#include <stdlib.h>
+/* The writer's end of matches through shared memory; see log.h. */
+#include "dataplane/writer/log.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
-size_t apus_dp_shm_page_bytes(uint32_t quota)
+/* Readers that catch up share the log, so that they do not overwrite each other's records. Each may
+ * have at least so many. */
+#define BACKLOG_MIN 128
+
+/* --- logs and ends --------------------------------------------------------------------------- */
+
+static void release_slot(void *user, uint32_t slot)
 {
-	return sizeof(struct apus_dp_shm_page) +
-	       (size_t)APUS_SHM_RETURN_WORDS(quota) * sizeof(apus_shm_word);
+	struct apus_dp_cache *cache = user;
+
+	apus_invariant(cache->lent_count && cache->entries[slot].refs);
+	cache->lent_count--;
+	apus_dp_cache_release(cache, slot);
 }
 
-int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_shm_ring_out *out,
-			 struct apus_dp_shm_page *page, uint32_t capacity, uint32_t inline_bytes,
-			 struct apus_dp_cache *cache, uint32_t quota, int bell_fd)
+int apus_dp_log_init(struct apus_dp_log *log, const struct apus_dp_shm_terms *terms, void *memory,
+		     struct apus_dp_cache *cache)
 {
-	*end = (struct apus_dp_shm_out){
-		.cache = cache, .page = page, .quota = quota, .bell_fd = bell_fd};
-	if (apus_shm_ring_bytes(capacity, inline_bytes) == 0 || quota == 0 ||
-	    quota >= APUS_DP_SHM_SLOTS_MAX)
+	struct apus_dp_shm_layout layout;
+
+	*log = (struct apus_dp_log){0};
+	if (!apus_dp_shm_lay_out(terms, &layout))
 		return APUS_EINVAL;
-	apus_shm_ring_writer_init(&end->ring, out, &page->ring, capacity, inline_bytes);
-	/* The rest of a cell's last line is free, but a ring that was asked for without payloads has none. */
-	if (inline_bytes)
-		end->inline_bytes = apus_shm_ring_inline_bytes(end->ring.cell_words);
-	end->slots = calloc(quota, sizeof(*end->slots));
-	return end->slots ? apus_shm_held_init(&end->held, quota, page->returned) : APUS_ENOMEM;
+	if (apus_shm_reserve(terms->ticket_max * sizeof(struct apus_shm_ticket), APUS_SHM_LAZY,
+			     &log->ticket_memory) != 0)
+		return APUS_ENOMEM;
+	apus_shm_log_init(&log->records, memory, layout.shape);
+	/* The rest of a cell's last line is free, but a log that was asked for without payloads has none. */
+	if (terms->inline_bytes)
+		log->body_limit = apus_shm_inline_bytes(layout.shape) + 1 - APUS_WIRE_ENCAP_BYTES;
+	log->tickets = (struct apus_shm_tickets){.log = &log->records,
+						 .items = log->ticket_memory.base,
+						 .max = terms->ticket_max,
+						 .quota = terms->quota,
+						 .release = release_slot,
+						 .user = cache};
+	return 0;
 }
 
-static void take_back(void *user, uint32_t ticket)
+void apus_dp_log_fini(struct apus_dp_log *log)
 {
-	struct apus_dp_shm_out *end = user;
+	apus_invariant(log->records.present == 0 && log->tickets.count == 0);
+	apus_shm_unreserve(&log->ticket_memory);
+}
 
-	end->cache->lent_count--;
-	apus_dp_cache_release(end->cache, end->slots[ticket]);
+int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_dp_log *log,
+			 const struct apus_dp_shm_terms *terms, void *memory)
+{
+	struct apus_dp_shm_layout layout;
+
+	if (!apus_dp_shm_lay_out(terms, &layout))
+		return APUS_EINVAL;
+	*end = (struct apus_dp_shm_out){
+		.member.bit = UINT64_C(1) << terms->bit_idx, .log = log, .bell_fd = -1};
+	end->page = apus_dp_shm_page_in(memory, &layout, &end->member.at);
+	apus_shm_seat_attend(&end->page->seat, APUS_SHM_AWAKE);
+	return 0;
 }
 
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end)
 {
-	apus_shm_held_drop(&end->held, take_back, end);
+	apus_shm_log_leave(&end->log->records, &end->member);
+	apus_shm_tickets_collect(&end->log->tickets);
 }
 
-void apus_dp_shm_out_fini(struct apus_dp_shm_out *end)
+/* --- the plan -------------------------------------------------------------------------------- */
+
+static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	apus_shm_held_fini(&end->held);
-	free(end->slots);
-	memset(end, 0, sizeof(*end));
+	struct apus_dp_shm_out *end = s->shm;
+
+	apus_shm_log_join(&end->log->records, &end->member, s->reliable);
+	end->log->joined_after = w->last;
+	/* Relaxed, both: the stamp of the reader's first record orders them. */
+	apus_shm_store(&end->page->keeps_all, w->config.cache.depth == 0, relaxed);
+	apus_shm_store(&end->page->began, (uint64_t)s->cursor + 1, relaxed);
 }
 
-void apus_dp_shm_out_collect(struct apus_dp_shm_out *end)
+/* Names the filter that the writer applies for a reader from the next sample on. */
+static void name_filter(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	apus_shm_held_collect(&end->held, end->held.words, take_back, end, &end->false_returns);
+	const uint64_t word = s->predicate ? apus_dp_shm_filter_word(s->filter_signature) : 0;
+
+	if (word == s->shm->filter)
+		return;
+	s->shm->filter = word;
+	/* Release, pairs with apus_dp_shm_is_judged(), and orders the relaxed store. */
+	apus_shm_store(&s->shm->page->filter_from, (uint64_t)w->sent + 1, relaxed);
+	apus_shm_store(&s->shm->page->filter, word, release);
 }
 
-/* --- putting samples into a ring ------------------------------------------------------------- */
+static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_dp_writer_state *s = d->state;
+	struct apus_dp_log *log = s->shm->log;
+	const uint64_t bit = s->shm->member.bit;
+
+	if (!log->matched) {
+		log->next = w->logs;
+		w->logs = log;
+	}
+	if (!(log->records.present & bit))
+		join(w, s);
+	apus_invariant(!(log->matched & bit) && apus_dp_log_end(log, bit) == s->shm);
+	s->shm->state = s;
+	d->selection = &log->selected;
+	d->bit = bit;
+	name_filter(w, s);
+	log->matched |= bit;
+	log->behind |= s->behind ? bit : 0;
+	log->selected = log->open |= d->filtered ? 0 : bit;
+	if (s->predicate && s->filter_id < APUS_DP_INDEX_SET_MAX)
+		log->by_filter[s->filter_id] |= bit;
+}
+
+void apus_dp_writer_derive_logs(struct apus_dp_writer *w)
+{
+	apus_dp_writer_flush_logs(w);
+	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+		log->matched = log->open = log->behind = log->left_out = 0;
+		memset(log->by_filter, 0, sizeof(log->by_filter));
+	}
+	w->logs = NULL;
+	for (uint32_t i = w->network_count; i < w->destination_count; i++)
+		if (w->destinations[i].kind == APUS_DP_TO_LOG)
+			add_reader(w, &w->destinations[i]);
+}
+
+/* --- signals --------------------------------------------------------------------------------- */
+
+void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
+{
+	if (apus_shm_ready_set(end->ready, end->ready_bit) && end->bell_fd >= 0)
+		(void)apus_shm_bell_ring(end->bell_fd);
+}
+
+void apus_dp_log_wake(const struct apus_dp_log *log, uint64_t mask)
+{
+	for (mask = apus_shm_log_disarm(&log->records, mask); mask; mask &= mask - 1)
+		apus_dp_shm_out_wake(apus_dp_log_end(log, mask));
+}
+
+void apus_dp_writer_flush_logs(struct apus_dp_writer *w)
+{
+	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+		apus_invariant(!(log->matched & ~log->records.present));
+		apus_invariant(!((log->open | log->behind | log->unsignalled) & ~log->matched));
+		if (log->unsignalled && !apus_shm_log_is_polled(&log->records, log->unsignalled))
+			apus_dp_log_wake(log, log->unsignalled);
+		apus_counter_add(&w->counters.shm_displaced, log->records.displaced);
+		log->unsignalled = log->records.displaced = 0;
+		for (uint64_t rest = log->records.broken & log->matched; rest; rest &= rest - 1)
+			/* Relaxed: a flag that the control thread finds sooner or later. */
+			if (!atomic_exchange_explicit(&apus_dp_log_end(log, rest)->failed, true,
+						      memory_order_relaxed))
+				apus_counter_add(&w->counters.shm_broken, 1);
+	}
+}
+
+void apus_dp_writer_assert_shm(struct apus_dp_writer_state *s)
+{
+	/* Relaxed: the ready bit orders it. */
+	apus_shm_store(&s->shm->page->assertions, ++s->shm->assertions, relaxed);
+	apus_dp_shm_out_wake(s->shm);
+}
+
+/* --- records --------------------------------------------------------------------------------- */
+
+/* Returns the readers that the next record will be for. */
+static uint64_t reserve_cell(struct apus_dp_log *log, uint64_t mask)
+{
+	if (mask && !apus_shm_log_has_room(&log->records, mask))
+		mask = apus_shm_log_reserve(&log->records, mask);
+	log->unsignalled |= mask;
+	return mask;
+}
+
+/* A reader that has broken its match is owed nothing. */
+static uint64_t left_out(const struct apus_dp_log *log, uint64_t mask, uint64_t served)
+{
+	return mask & ~served & ~log->records.broken;
+}
+
+/* The logs of a writer share the spare slots of a fixed pool. */
+static bool may_lend(struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	if (!c->pool.fixed_bytes || c->lent_count < c->limits.lent_slots)
+		return true;
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		apus_shm_tickets_collect(&log->tickets);
+	return c->lent_count < c->limits.lent_slots;
+}
+
+static uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			       uint64_t mask)
+{
+	const uint32_t quota = log->tickets.quota;
+	const uint32_t share = apus_dp_shm_share(quota, w->cache.entries[slot].payload_bytes);
+
+	mask = apus_shm_tickets_reserve(&log->tickets, mask, share == quota ? quota : share / 2);
+	return mask && may_lend(w) && apus_dp_cache_share_slot(&w->cache, slot) ? mask : 0;
+}
+
+/* While a sample travels, the buffer of the next one is fetched from the readers' cores. */
+static void prefetch_next_slot(const struct apus_dp_cache *c)
+{
+	const struct apus_dp_entry *next =
+		c->first_free == NONE ? NULL : &c->entries[c->first_free];
+
+	if (next && next->payload)
+		apus_prefetch_owned(apus_dp_buffer_of(next->payload),
+				    apus_dp_shm_warm_bytes(next->payload_bytes));
+}
+
+/* A best-effort reader without a ticket gets the record as a revoked one, and counts the loss. */
+static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			    uint64_t mask, uint32_t flags)
+{
+	struct apus_dp_cache *c = &w->cache;
+	struct apus_dp_entry *e = &c->entries[slot];
+	const uint64_t holders = reserve_ticket(w, log, slot, mask);
+	apus_shm_word *cell = apus_shm_log_free_cell(&log->records);
+
+	mask = reserve_cell(log, holders | (mask & ~log->records.reliable));
+	if (!mask)
+		return 0;
+	for (uint64_t rest = mask & ~holders; rest; rest &= rest - 1) {
+		struct apus_shm_member *m = apus_shm_log_member(&log->records, rest);
+
+		apus_shm_tickets_revoke(m, log->records.tail + 1);
+		apus_shm_log_displace(&log->records, m, true, 1);
+	}
+	if (mask & holders) {
+		flags |= apus_shm_tickets_issue(&log->tickets, mask & holders, slot)
+			 << APUS_DP_SHM_TICKET_SHIFT;
+		e->refs++;
+		c->lent_count++;
+		/* Relaxed, both: the stamp orders them. */
+		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS],
+			       apus_dp_pool_offset(&c->pool, e->payload), relaxed);
+		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS + 1], c->pool.bytes, relaxed);
+	}
+	flags |= APUS_DP_SHM_IN_SLOT | (e->marked ? APUS_DP_SHM_MARKED : 0);
+	apus_dp_log_append(w, log, cell, mask,
+			   apus_dp_shm_describe(e->seq, flags, e->payload_bytes, e->source), 0);
+	prefetch_next_slot(c);
+	return mask;
+}
+
+uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			 uint64_t mask, uint32_t flags)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	uint64_t served;
+
+	flags |= e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0);
+	if (!apus_dp_log_fits(log, e))
+		return left_out(log, mask, put_in_slot(w, log, slot, mask, flags));
+	served = reserve_cell(log, mask);
+	if (served)
+		apus_dp_log_put_inline(w, log, e, served, flags);
+	return left_out(log, mask, served);
+}
+
+static uint64_t put_bare(struct apus_dp_writer *w, struct apus_dp_log *log, uint64_t mask,
+			 struct apus_shm_desc desc)
+{
+	const uint64_t served = reserve_cell(log, mask);
+
+	if (served)
+		apus_dp_log_append(w, log, apus_shm_log_free_cell(&log->records), served, desc, 0);
+	return left_out(log, mask, served);
+}
+
+uint64_t apus_dp_log_put_marker(struct apus_dp_writer *w, struct apus_dp_log *log,
+				const struct apus_dp_marker *marker, uint64_t mask, uint32_t flags)
+{
+	const struct apus_dp_marks *m = &marker->marks;
+	const uint64_t length =
+		m->group_coherent_seq ? (uint64_t)(m->group_seq - m->group_coherent_seq) + 1 : 0;
+
+	return put_bare(w, log, mask,
+			apus_dp_shm_describe(marker->seq, flags | APUS_DP_SHM_END, length,
+					     (struct apus_wall){m->group_seq}));
+}
+
+/* --- readers that are behind ----------------------------------------------------------------- */
 
 void apus_dp_shm_out_lose(struct apus_dp_shm_out *end)
 {
-	/* Relaxed: the stamp of the next cell orders it. */
+	/* Relaxed: the stamp of the reader's next record orders it. */
 	apus_shm_store(&end->page->lost, ++end->lost, relaxed);
-}
-
-static void note_displaced(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
-			   const struct apus_shm_desc *old)
-{
-	const uint32_t ticket = (uint32_t)old->word[2] & (APUS_DP_SHM_SLOTS_MAX - 1);
-	const uint64_t flags = old->word[2] >> 24;
-
-	if (flags & (APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END))
-		return;
-	if (!(flags & APUS_DP_SHM_INLINE) && apus_shm_held_remove(&end->held, ticket))
-		take_back(end, ticket);
-	apus_dp_shm_out_lose(end);
-	apus_counter_add(&w->counters.shm_displaced, 1);
-}
-
-/* A best-effort ring displaces its oldest cell to make room. */
-static bool reserve_cell(struct apus_dp_writer *w, struct apus_dp_shm_out *end)
-{
-	struct apus_shm_desc old;
-	bool has_old = false, has_room;
-
-	if (!end->displaces)
-		return apus_shm_ring_has_room(&end->ring);
-	has_room = apus_shm_ring_reserve_over(&end->ring, &old, &has_old) == APUS_SHM_DONE;
-	if (has_old)
-		note_displaced(w, end, &old);
-	return has_room;
-}
-
-static bool has_ticket(struct apus_dp_shm_out *end, uint32_t payload_bytes)
-{
-	const struct apus_dp_cache *c = end->cache;
-	const uint32_t share = apus_dp_shm_share(end->quota, payload_bytes);
-
-	if (end->held.count >= end->quota ||
-	    (c->pool.fixed_bytes && c->lent_count >= c->limits.lent_slots))
-		return false;
-	return share == end->quota || end->held.count < share / 2 ||
-	       apus_shm_ring_waiting(&end->ring) < share / 2;
-}
-
-/* A best-effort reader gives up its oldest samples for a ticket. */
-static bool reserve_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end,
-			   uint32_t payload_bytes)
-{
-	struct apus_shm_desc old;
-
-	if (has_ticket(end, payload_bytes))
-		return true;
-	apus_dp_shm_out_collect(end);
-	while (!has_ticket(end, payload_bytes)) {
-		if (!end->displaces || apus_shm_ring_take_back(&end->ring, &old) != APUS_SHM_DONE)
-			return has_ticket(end, payload_bytes);
-		note_displaced(w, end, &old);
-	}
-	return true;
-}
-
-/* Puts a cell that says where the payload lies. The slot is held until the ticket comes back. */
-static void put_by_ticket(struct apus_dp_writer *w, struct apus_dp_shm_out *end, uint32_t slot)
-{
-	struct apus_dp_cache *c = end->cache;
-	struct apus_dp_entry *e = &c->entries[slot];
-	apus_shm_word *place = apus_shm_ring_room(&end->ring);
-	struct apus_shm_desc desc;
-	uint32_t word = 0, ticket;
-
-	while (end->held.bits[word] == UINT64_MAX)
-		word++;
-	ticket = 64 * word + (uint32_t)__builtin_ctzll(~end->held.bits[word]);
-	apus_shm_held_add(&end->held, ticket);
-	end->slots[ticket] = slot;
-	e->refs++;
-	c->lent_count++;
-	desc = apus_dp_ring_describe(e, end->before, e->marked ? APUS_DP_SHM_MARKED : 0, ticket);
-	/* Relaxed, both: the stamp of the cell orders them. */
-	apus_shm_store(&place[0], apus_dp_pool_offset(&c->pool, e->payload), relaxed);
-	apus_shm_store(&place[1], c->pool.bytes, relaxed);
-	apus_shm_ring_seal(&end->ring, &desc, 2 * sizeof(*place));
-	apus_dp_ring_note_next(w, &end->ring);
 }
 
 static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
@@ -150,7 +307,7 @@ static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
 }
 
 /* The samples from number `first` on wait in the history. Each is added to `owed` once, and neither
- * its later cell nor its loss changes that total. */
+ * its later record nor its loss changes that total. */
 static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 apus_seq first)
 {
@@ -162,7 +319,8 @@ static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_s
 	if (end->owed_to >= w->sent || first > w->sent)
 		return;
 	if (first > end->owed_to) {
-		owed = end->ring.tail + end->lost;
+		owed = end->member.taken + apus_shm_log_unread(&end->log->records, &end->member) +
+		       end->lost;
 		end->owed_to = first - 1;
 	}
 	slot = apus_dp_cache_find_from(&w->cache, end->owed_to + 1);
@@ -179,118 +337,88 @@ static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_s
 	set_owed(end, owed);
 }
 
-/* Puts a cell that is no sample. It moves the tail, which `owed` has to make up for. */
-static void put_control(struct apus_dp_shm_out *end, const struct apus_shm_desc *desc)
+static bool is_below_share(struct apus_dp_shm_out *end)
 {
-	apus_shm_ring_put(&end->ring, desc, NULL, 0);
-	if (!end->displaces)
-		set_owed(end, end->owed + 1);
+	const uint64_t capacity = end->log->records.shape.last_cell + 1;
+	const uint64_t unread = apus_shm_log_unread(&end->log->records, &end->member);
+
+	if (unread && end->refused_at == end->member.taken + 1)
+		return false;
+	return unread < BACKLOG_MIN || unread * apus_dp_count_readers(end->log->behind) < capacity;
 }
 
-/* Returns true if the ring is broken, so that nothing has to wait for it. */
-static bool find_no_room(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			 apus_seq seq)
+/* The samples of an unresponsive reader wait in a KEEP_ALL history, where its limits apply. */
+static bool is_suspended(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	if (s->reliable)
-		note_backlog(w, s, seq);
-	return s->shm->ring.broken;
+	return s->demoted && !w->cache.limits.depth && !w->config.role;
 }
 
-bool apus_dp_writer_push_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			      uint32_t slot)
+/* False if a record is not worth a try. This is all that a frozen reader costs a write. */
+static bool may_have_room(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const bool is_inline = apus_dp_ring_fits(e, end->inline_bytes);
 
-	/* A reader that has broken its ring is owed nothing; its match is about to end. */
-	if (end->ring.broken)
-		return true;
-	if (!is_inline && (!reserve_ticket(w, end, e->payload_bytes) ||
-			   !apus_dp_cache_share_slot(&w->cache, slot))) {
-		if (s->reliable)
-			return find_no_room(w, s, e->seq);
-		/* The reader's application holds all tickets. */
-		apus_dp_shm_out_lose(end);
-		apus_counter_add(&w->counters.shm_displaced, 1);
-	} else if (!reserve_cell(w, end)) {
-		return find_no_room(w, s, e->seq);
-	} else if (is_inline) {
-		apus_dp_ring_put(w, &end->ring, e, end->before, false);
-	} else {
-		put_by_ticket(w, end, slot);
+	apus_invariant(s->behind && end->log->behind & end->member.bit);
+	if (is_suspended(w, s))
+		return false;
+	return !s->reliable || is_below_share(end) ||
+	       !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end);
+}
+
+static uint32_t hole_flag(const struct apus_dp_shm_out *end)
+{
+	return end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0;
+}
+
+/* Returns true if the record has left no reader out. */
+static bool note_push(struct apus_dp_shm_out *end, uint64_t refused)
+{
+	if (refused) {
+		end->refused_at = end->member.taken + 1;
+		return false;
 	}
-	end->before = e->seq;
+	if (end->has_hole)
+		end->lost_shown = end->lost;
+	end->has_hole = false;
+	end->refused_at = 0;
 	return true;
+}
+
+bool apus_dp_writer_push_sample(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				uint32_t slot)
+{
+	struct apus_dp_shm_out *end = s->shm;
+
+	if (may_have_room(w, s) &&
+	    note_push(end, apus_dp_log_put(w, end->log, slot, end->member.bit, hole_flag(end))))
+		return true;
+	note_backlog(w, s, w->cache.entries[slot].seq);
+	return false;
 }
 
 bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				const struct apus_dp_marker *marker)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	const struct apus_dp_marks *m = &marker->marks;
-	const uint64_t began =
-		m->group_coherent_seq ? (uint64_t)(m->group_seq - m->group_coherent_seq) + 1 : 0;
-	const struct apus_shm_desc desc =
-		apus_dp_shm_describe(marker->seq, end->before, APUS_DP_SHM_END, APUS_DP_SHM_NO_SLOT,
-				     began, (struct apus_wall){m->group_seq});
 
-	if (!reserve_cell(w, end))
-		return find_no_room(w, s, marker->seq);
-	put_control(end, &desc);
-	end->before = marker->seq;
-	return true;
+	if (may_have_room(w, s) &&
+	    note_push(end, apus_dp_log_put_marker(w, end->log, marker, end->member.bit,
+						  hole_flag(end)))) {
+		set_owed(end, end->owed + 1); /* the record is no sample */
+		return true;
+	}
+	note_backlog(w, s, marker->seq);
+	return false;
 }
 
-void apus_dp_writer_tend_ring(struct apus_dp_writer *w, struct apus_dp_shm_out *ring)
-{
-	const struct apus_dp_entry *next;
-
-	/* Relaxed: a flag that the control thread finds sooner or later. */
-	if (ring->ring.broken &&
-	    !atomic_exchange_explicit(&ring->failed, true, memory_order_relaxed))
-		apus_counter_add(&w->counters.shm_broken, 1);
-	/* While a sample travels, what the next one needs is fetched from the reader's core. */
-	if (ring->held.count >= ring->quota)
-		apus_dp_shm_out_collect(ring);
-	if (w->cache.first_free == NONE)
-		return;
-	next = &w->cache.entries[w->cache.first_free];
-	if (next->payload)
-		apus_prefetch_owned(apus_dp_buffer_of(next->payload),
-				    apus_dp_shm_warm_bytes(next->payload_bytes));
-}
-
-/* --- acknowledgements ------------------------------------------------------------------------ */
-
-/* The cell makes the reader look at the totals of assertions and of losses. */
-static bool put_totals(struct apus_dp_shm_out *end)
-{
-	const struct apus_shm_desc desc = {
-		{(uint64_t)end->before, 0,
-		 (uint64_t)APUS_DP_SHM_ASSERTION << 24 | APUS_DP_SHM_NO_SLOT, end->assertions}};
-
-	if (apus_shm_ring_reserve(&end->ring) != APUS_SHM_DONE)
-		return false;
-	put_control(end, &desc);
-	end->lost_shown = end->lost;
-	return true;
-}
-
-bool apus_dp_writer_show_losses(struct apus_dp_shm_out *end)
-{
-	return end->lost_shown == end->lost || put_totals(end) || end->ring.broken;
-}
-
-void apus_dp_writer_assert_shm(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
+	const struct apus_shm_desc empty = apus_dp_shm_describe(
+		s->cursor, APUS_DP_SHM_EMPTY | APUS_DP_SHM_AFTER_HOLE, 0, (struct apus_wall){0});
 
-	/* Relaxed: a number; the system call orders it before the reader wakes. */
-	apus_shm_store(&end->page->assertions, ++end->assertions, relaxed);
-	/* One that has no room sleeps without its bell up. */
-	if (s->reliable && s->acked < w->sent)
-		apus_dp_shm_out_wake(end);
-	if (put_totals(end))
-		apus_dp_shm_out_publish(end);
+	if (is_suspended(w, s))
+		return false;
+	end->has_hole |= end->lost_shown != end->lost;
+	return !end->has_hole || note_push(end, put_bare(w, end->log, end->member.bit, empty));
 }

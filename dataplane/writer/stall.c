@@ -2,8 +2,7 @@
 /* A writer that waits for readers in shared memory; see stall.h. */
 #include "dataplane/writer/stall.h"
 
-#include "dataplane/core/shm_match.h"
-#include "dataplane/writer/ring.h"
+#include "dataplane/writer/log.h"
 
 #define FIRST_NS APUS_NS_PER_MS
 #define SLOW_NS  (50 * APUS_NS_PER_MS)
@@ -24,8 +23,8 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 	return hash;
 }
 
-/* The ring of a match if its reader acknowledges, or NULL. */
-static struct apus_dp_shm_out *ring_at(const struct apus_dp_writer *w, uint32_t i)
+/* The end of a match if its reader acknowledges, or NULL. */
+static struct apus_dp_shm_out *end_at(const struct apus_dp_writer *w, uint32_t i)
 {
 	const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
@@ -47,19 +46,24 @@ static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono 
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, ns));
 }
 
-void apus_dp_writer_watch_rings(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
 {
 	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : slow_ns(w), now);
 }
 
-/* A reader acknowledges a sample by taking it out of the ring. */
+/* A reader acknowledges a sample by passing its record. */
 static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	struct apus_dp_shm_out *end = s->shm;
+	const struct apus_shm_log *log = &s->shm->log->records;
+	const apus_shm_word *oldest = apus_shm_log_oldest(log, &s->shm->member);
+	const uint64_t given = (uint64_t)(s->behind ? s->cursor : w->sent);
+	uint64_t before;
 
-	if (apus_shm_ring_waiting(&end->ring) > 0 && !end->ring.broken)
-		return (apus_seq)apus_shm_ring_oldest(&end->ring) - 1;
-	return s->behind ? s->cursor : w->sent;
+	if (!oldest || log->broken & s->shm->member.bit)
+		return (apus_seq)given;
+	/* Relaxed: the writer's own word. The reader can forge it in its spill ring. */
+	before = apus_shm_load(&oldest[APUS_SHM_DESC], relaxed) - 1;
+	return (apus_seq)(before < given ? before : given);
 }
 
 /* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
@@ -79,7 +83,7 @@ static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end
 	end->asked_at = now;
 	if (end->asked == 0)
 		end->asked = ++end->questions;
-	/* Relaxed: as above; the system call orders it before the reader wakes. */
+	/* Relaxed: as above; the ready bit orders it. */
 	apus_shm_store(&end->page->asked, end->asked, relaxed);
 	apus_dp_shm_out_wake(end);
 	return false;
@@ -106,20 +110,21 @@ static bool judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (s->demoted || now.ns - end->moved.ns < apus_dp_writer_demote_ns(w))
 		return false;
 	s->demoted = true;
+	apus_dp_writer_fall_behind(w, s, w->sent + 1);
 	apus_counter_add(&w->counters.demotions, 1);
 	apus_dp_writer_derive(w);
 	return true;
 }
 
-static void poll_ring(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		      struct apus_mono now)
+static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			struct apus_mono now)
 {
 	const apus_seq before = s->acked;
 
-	apus_dp_shm_out_collect(s->shm);
+	s->shm->refused_at = 0; /* it may have unpinned a slot */
 	if (s->behind)
 		apus_dp_writer_catch_up(w, s, now);
-	apus_dp_ring_publish(w, s->shm);
+	(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
 	if (!s->reliable)
 		return;
 	s->acked = apus_seq_max(before, acknowledged(w, s));
@@ -132,17 +137,20 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool is_waiting = false;
 
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		apus_shm_tickets_collect(&log->tickets);
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
 		if (!s->shm)
 			continue;
-		poll_ring(w, s, now);
+		poll_reader(w, s, now);
 		is_waiting |= s->reliable && s->acked < w->sent;
 	}
+	apus_dp_writer_flush_logs(w);
 	apus_dp_writer_settle(w);
 	if (is_waiting)
-		apus_dp_writer_watch_rings(w, now);
+		apus_dp_writer_watch_cursors(w, now);
 }
 
 /* A reader that is moving rings after half of its backlog, so that one wake-up serves many samples. */
@@ -151,17 +159,17 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 	struct apus_dp_stall *stall = &w->stall;
 
 	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_shm_out *end = ring_at(w, i);
-		uint64_t backlog, step;
+		struct apus_dp_shm_out *end = end_at(w, i);
+		uint64_t backlog, wake_at;
 
 		if (!end)
 			continue;
-		backlog = end->ring.tail - end->ring.head;
-		step = is_moving && backlog > 1 ? backlog / 2 : 1;
-		end->awaits_doorbell = !end->ring.broken;
-		/* Seq_cst: it precedes the load of the head, which the reader may have moved. */
-		(void)apus_shm_exchange(&end->page->wake_at, end->ring.head + step, seq_cst);
-		if (apus_shm_ring_waiting(&end->ring) + step <= backlog)
+		backlog = apus_shm_log_unread(&end->log->records, &end->member);
+		wake_at = end->member.taken + (is_moving && backlog > 1 ? backlog / 2 : 1);
+		/* Seq_cst: it precedes the load of the cursor, which the reader may have moved. */
+		(void)apus_shm_exchange(&end->page->wake_at, wake_at, seq_cst);
+		end->awaits_doorbell = apus_shm_log_refresh(&end->log->records, &end->member);
+		if (end->member.taken >= wake_at)
 			check_within(w, 0, now);
 	}
 	stall->period_ns = is_moving || !stall->period_ns ? FIRST_NS : 4 * stall->period_ns;
@@ -178,21 +186,21 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 }
 
 /* True if a reader has moved since the last call. */
-static bool note_heads(struct apus_dp_writer *w)
+static bool note_cursors(struct apus_dp_writer *w)
 {
-	const uint64_t before = w->stall.heads;
+	const uint64_t before = w->stall.taken;
 
-	w->stall.heads = 0;
+	w->stall.taken = 0;
 	for (uint32_t i = 0; i < w->match_count; i++)
-		if (ring_at(w, i))
-			w->stall.heads += ring_at(w, i)->ring.head;
-	return w->stall.heads != before;
+		if (end_at(w, i))
+			w->stall.taken += end_at(w, i)->member.taken;
+	return w->stall.taken != before;
 }
 
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->shm_count && apus_dp_timer_armed(&w->shm_timer))
-		request_doorbells(w, note_heads(w) || !w->stall.link, now);
+		request_doorbells(w, note_cursors(w) || !w->stall.link, now);
 }
 
 void apus_dp_writer_end_stall(struct apus_dp_writer *w)
@@ -208,7 +216,7 @@ void apus_dp_writer_end_stall(struct apus_dp_writer *w)
 	stall->period_ns = 0;
 }
 
-static void check_rings(struct apus_dp_writer *w, struct apus_mono now)
+static void check_cursors(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const uint64_t before = apus_dp_writer_progress(w, 0);
 	const bool is_writing = w->stall.last != w->last;
@@ -217,10 +225,10 @@ static void check_rings(struct apus_dp_writer *w, struct apus_mono now)
 	w->stall.last = w->last;
 	w->awaits_acks = false;
 	apus_dp_wheel_cancel(&w->worker->wheel, &w->shm_timer);
-	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a ring lags */
-	is_moving = note_heads(w);
+	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a reader lags */
+	is_moving = note_cursors(w);
 	/* Progress wakes the sleepers, which stall the writer again if they must. In a stream, the
-	 * writes themselves refill the rings. */
+	 * writes themselves serve the readers that are behind. */
 	is_awaited = (w->stall.link && before == apus_dp_writer_progress(w, 0)) ||
 		     (w->behind_count && !(is_writing && is_moving));
 	if (!apus_dp_timer_armed(&w->shm_timer)) {
@@ -229,19 +237,19 @@ static void check_rings(struct apus_dp_writer *w, struct apus_mono now)
 		request_doorbells(w, is_moving, now);
 	} else {
 		apus_dp_writer_end_stall(w);
-		apus_dp_writer_watch_rings(w, now);
+		apus_dp_writer_watch_cursors(w, now);
 	}
 }
 
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	check_rings((void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer)), now);
+	check_cursors((void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer)), now);
 }
 
 static bool is_answered(const struct apus_dp_writer *w)
 {
 	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_shm_out *end = ring_at(w, i);
+		const struct apus_dp_shm_out *end = end_at(w, i);
 
 		/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
 		if (end && end->awaits_doorbell && apus_shm_load(&end->page->wake_at, acquire) == 0)
@@ -266,7 +274,7 @@ int apus_dp_stalls_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		next = w->stall.next;
 		if (!is_answered(w))
 			continue;
-		check_rings(w, now);
+		check_cursors(w, now);
 		count++;
 	}
 	return count;

@@ -2,10 +2,10 @@
 /*
  * How a writer learns that its readers in shared memory have moved on.
  *
- * A reader acknowledges by moving the head of its ring, which tells the writer nothing. Usually that
- * is fine: a write looks at the heads when it lacks room, and a slow timer does the rest. A writer is
- * *stalled* while a thread or a sample waits for a reader. It then names a position in the shared
- * page. The reader that reaches the position clears it and rings the doorbell of the writer's worker.
+ * A reader acknowledges by moving its cursor, which tells the writer nothing. Usually that
+ * is fine: a write looks at the cursors when it lacks room, and a slow timer does the rest. A writer is
+ * *stalled* while a thread or a sample waits for a reader. It then names an ordinal in the shared
+ * page. The reader that reaches the ordinal clears it and rings the doorbell of the writer's worker.
  *
  * The reader uses no fence, so it can miss a request that crosses its last acknowledgement. The
  * timer finds that after a millisecond, and then backs off. All calls need the worker lock.
@@ -19,15 +19,15 @@
 struct apus_dp_stall {
 	struct apus_dp_writer *next, **link; /* in the worker's list; `link` NULL: not stalled */
 	int64_t period_ns;                   /* of the timer */
-	uint64_t heads;                      /* their sum at the last check */
+	uint64_t taken;                      /* by all readers, at the last check */
 	apus_seq last;                       /* the writer's at the last check */
 };
 
 /** Returns a hash of `seed` and of all that a thread may wait for: acknowledgements and room. */
 uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed);
 
-/** Starts the timer for samples that rings have not acknowledged. */
-void apus_dp_writer_watch_rings(struct apus_dp_writer *w, struct apus_mono now);
+/** Starts the timer for samples that readers of logs have not acknowledged. */
+void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now);
 /** Asks the readers to ring when they have got further than the writer last saw. */
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now);
 /** Takes the writer out of the worker's list, if it is there. */

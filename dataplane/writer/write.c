@@ -25,8 +25,31 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 	if (!w->awaits_acks)
 		return;
 	if (w->shm_count)
-		apus_dp_writer_watch_rings(w, now);
+		apus_dp_writer_watch_cursors(w, now);
 	apus_dp_writer_lagging(w, now);
+}
+
+/* --- readers that are behind ----------------------------------------------------------------- */
+
+/* A batch is the work of the call that releases it, however long it is. */
+static void catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq from,
+		     struct apus_mono now)
+{
+	while (apus_dp_writer_catch_up(w, s, now) && s->cursor >= from)
+		continue;
+	w->awaits_acks = false;
+}
+
+void apus_dp_writer_to_behind(struct apus_dp_writer *w, apus_seq from, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < w->selected_count; i++)
+		if (w->selected[i]->state->behind)
+			catch_up(w, w->selected[i]->state, from, now);
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		for (; log->left_out; log->left_out &= log->left_out - 1)
+			if (apus_dp_log_end(log, log->left_out)->state->behind)
+				catch_up(w, apus_dp_log_end(log, log->left_out)->state, from, now);
+	apus_dp_writer_flush_logs(w);
 }
 
 /* --- the network ----------------------------------------------------------------------------- */
@@ -102,6 +125,19 @@ void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
 
 /* --- held samples ---------------------------------------------------------------------------- */
 
+/* A reader that was matched while samples were held must not get those. */
+static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
+{
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		for (uint64_t rest = log->joined_after >= from ? log->matched : 0; rest;
+		     rest &= rest - 1) {
+			if (apus_dp_log_end(log, rest)->state->cursor < from)
+				continue;
+			apus_dp_writer_fall_behind(w, apus_dp_log_end(log, rest)->state, from);
+			log->left_out |= rest & -rest;
+		}
+}
+
 static void transmit_held(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->sent + 1;
@@ -114,20 +150,25 @@ static void transmit_held(struct apus_dp_writer *w, struct apus_mono now)
 	apus_counter_add(&w->counters.batches, from != w->last);
 	w->held_bytes = 0;
 	w->selected_count = w->open_count;
-	for (apus_seq seq = from; seq <= w->last && w->has_filters; seq++) {
+	leave_out_newcomers(w, from);
+	for (apus_seq seq = from; seq <= w->last && (w->has_filters || w->logs); seq++) {
 		/* A number without a sample is the end of a set. */
 		const uint32_t slot =
 			next != NONE && w->cache.entries[next].seq == seq ? next : NONE;
 
-		apus_dp_writer_select(w, slot, from);
+		if (w->has_filters)
+			apus_dp_writer_select(w, slot, from);
+		for (struct apus_dp_log *log = w->logs; log; log = log->next)
+			apus_dp_writer_offer_log(w, log, slot, seq,
+						 apus_dp_log_take_selection(log));
 		next = slot != NONE ? apus_dp_cache_next(&w->cache, slot) : next;
 	}
 	for (uint32_t i = 0; i < w->selected_count; i++)
-		if (w->selected[i]->kind == APUS_DP_TO_RING ||
-		    w->selected[i]->kind == APUS_DP_TO_LOCAL)
+		if (w->selected[i]->kind == APUS_DP_TO_LOCAL)
 			apus_dp_writer_fall_behind(w, w->selected[i]->state, from);
 	w->sent = w->last;
-	apus_dp_writer_transmit(w, from, first, false, true, now);
+	apus_dp_writer_flush_logs(w);
+	apus_dp_writer_transmit(w, from, first, true, now);
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
@@ -146,10 +187,7 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 {
 	if (writer->config.batch_bytes == 0)
 		apus_dp_writer_release(writer, now);
-	for (uint32_t i = writer->network_count; writer->shm_count && i < writer->destination_count;
-	     i++)
-		if (writer->destinations[i].ring)
-			apus_dp_ring_publish(writer, writer->destinations[i].ring);
+	apus_dp_writer_flush_logs(writer);
 }
 
 void apus_dp_writer_suspend(struct apus_dp_writer *writer)
@@ -231,7 +269,7 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	if (count >= c->limits.max_samples_per_instance || c->count >= c->limits.max_samples ||
 	    apus_dp_writer_holds_too_many_bytes(w))
 		return false;
-	/* A sample that is only in rings counts against the limits until it is acknowledged. */
+	/* A sample that is only in a log counts against the limits until it is acknowledged. */
 	return APUS_LIKELY(unacknowledged < c->limits.max_samples &&
 			   unacknowledged < c->limits.max_samples_per_instance) ||
 	       w->min_acked >= w->unkept || w->demoted_count || w->may_drop || w->expires;

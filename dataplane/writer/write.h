@@ -5,7 +5,7 @@
  * that few samples need are in write.c.
  *
  * In a large history the search for an instance misses the cache twice: for the hash bucket, and then
- * for the instance. A write that has reached all its readers through rings waits for neither, but
+ * for the instance. A write that has reached all its readers through a log waits for neither, but
  * *defers* its store. It prefetches its bucket, the next write prefetches its instance, and the write
  * after that stores its sample. Every other holder of the worker lock stores those samples first
  * (apus_dp_worker_begin_turn()), and so does a write that needs the history.
@@ -13,7 +13,7 @@
 #ifndef APUS_DATAPLANE_WRITER_WRITE_H
 #define APUS_DATAPLANE_WRITER_WRITE_H
 
-#include "dataplane/writer/ring.h"
+#include "dataplane/writer/log.h"
 #include "dataplane/writer/select.h"
 #include "dataplane/writer/send/sender.h"
 
@@ -37,6 +37,8 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now);
 /** KEEP_LAST replaces a sample. If its fragments are under way, the sample is only detached. */
 void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot);
+/** Lets the selected readers that are behind catch up. */
+void apus_dp_writer_to_behind(struct apus_dp_writer *w, apus_seq from, struct apus_mono now);
 /** Offers the numbers from `from` on to the selected destinations on the network. */
 void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
 			       bool is_batch, struct apus_mono now);
@@ -70,48 +72,28 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, ui
 	apus_dp_cache_add(c, slot);
 }
 
-/** Hands a new sample to the selected local readers and rings. Those without credit fall behind.
- *  is_data: the change is a whole sample. */
+/** Hands a new sample to the selected readers on this host. Those without room fall behind. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_hand_over(struct apus_dp_writer *w, uint32_t slot,
-							const struct apus_dp_entry *e, bool is_data,
+							const struct apus_dp_entry *e,
+							const struct apus_dp_write *change,
 							struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->selected_count; i++) {
-		const struct apus_dp_destination *d = w->selected[i];
-		struct apus_dp_shm_out *end = d->ring;
-
-		if (APUS_LIKELY(end && is_data && !d->state->behind &&
-				apus_dp_ring_fits(e, end->inline_bytes) &&
-				apus_shm_ring_has_room(&end->ring))) {
-			apus_dp_ring_put_as(w, &end->ring, e, end->before, APUS_ALIVE,
-					    d->filtered && e->evaluated && !e->unsure);
-			end->before = e->seq;
-			apus_counter_add(&w->counters.express, 1);
-		} else if (d->kind != APUS_DP_TO_NETWORK) {
-			apus_dp_writer_offer(w, d, slot, now);
-		}
-	}
+	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+		apus_dp_log_hand_over(w, log, slot, e, !change->kind && !change->key_only,
+				      change->more);
+	for (uint32_t i = 0; i < w->selected_count; i++)
+		if (w->selected[i]->kind != APUS_DP_TO_NETWORK)
+			apus_dp_writer_offer(w, w->selected[i], slot, now);
 }
 
 /** Completes the transmission of the numbers from `from` to `sent`, whose first sample is in the slot
- *  `first`. If `more` follow, sleeping readers are woken later. is_batch: they were held. */
+ *  `first`. is_batch: they were held. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, apus_seq from,
-						       uint32_t first, bool more, bool is_batch,
+						       uint32_t first, bool is_batch,
 						       struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->selected_count; i++) {
-		struct apus_dp_destination *d = w->selected[i];
-
-		if (APUS_UNLIKELY(w->behind_count) && d->state->behind) {
-			/* A batch is the work of the call that releases it, however long it is. */
-			while (apus_dp_writer_catch_up(w, d->state, now) &&
-			       d->state->cursor >= from)
-				continue;
-			w->awaits_acks = false;
-		}
-		if (APUS_LIKELY(d->ring) && !more)
-			apus_dp_ring_publish(w, d->ring);
-	}
+	if (APUS_UNLIKELY(w->behind_count))
+		apus_dp_writer_to_behind(w, from, now);
 	if (w->network_count)
 		apus_dp_writer_to_network(w, from, first, is_batch, now);
 	if (!w->awaits_acks || !w->owing_count)
@@ -272,7 +254,7 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 			w->selected_count = w->open_count;
 			apus_dp_writer_select_inline(w, slot, e, change->kind, e->seq);
 		}
-		apus_dp_writer_hand_over(w, slot, e, !change->kind && !change->key_only, now);
+		apus_dp_writer_hand_over(w, slot, e, change, now);
 		if (idx == APUS_DP_NO_KEY && change->ends_turn && w->may_defer &&
 		    !w->behind_count && c->keys.count > APUS_DP_MANY_KEYS &&
 		    key.bytes <= APUS_SHORT_KEY_BYTES) {
@@ -291,7 +273,7 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 				apus_dp_writer_store(w, slot);
 			apus_dp_writer_touch(w, idx, change->kind, now);
 		}
-		apus_dp_writer_transmit(w, w->last, slot, change->more, false, now);
+		apus_dp_writer_transmit(w, w->last, slot, false, now);
 	}
 	if (APUS_UNLIKELY(w->has_lease || w->alarm.wanted))
 		apus_dp_writer_wrote(w, now);

@@ -4,9 +4,9 @@
  * repairs and GAPs (RTPS 2.5 §8.4.7, §8.4.9).
  *
  * Applying a snapshot turns the matches into destinations (plan.c): a reader of the same worker, a
- * shared-memory ring, or a network address with the readers behind it. Every write takes one path
+ * reader of a shared-memory log, or a network address with the readers behind it. Every write takes one path
  * (write.h): find the instance, check for room, evaluate the filters, hand the sample to local readers
- * and rings (direct.c), do the bookkeeping, and offer it to the network (send/send.c). A sample enters
+ * and logs (direct.c), do the bookkeeping, and offer it to the network (send/send.c). A sample enters
  * the history only if a reader may need it later.
  *
  * `sent` is the last sequence number that was offered to the destinations. A batch, a suspended
@@ -248,23 +248,17 @@ struct apus_dp_writer_target {
 	bool takes_batches;     /* all receivers have announced that */
 };
 
-enum apus_dp_route_kind {
-	APUS_DP_TO_NETWORK,
-	APUS_DP_TO_RING,
-	APUS_DP_TO_LOCAL,
-	APUS_DP_TO_NOBODY
-};
+enum apus_dp_route_kind { APUS_DP_TO_NETWORK, APUS_DP_TO_LOG, APUS_DP_TO_LOCAL, APUS_DP_TO_NOBODY };
 
-/** One way out with its plan. A ring's credit is its free cells. A local reader has credit until it
- *  refuses a sample. */
+/** One way out with its plan. A local reader has credit until it refuses a sample. */
 struct apus_dp_destination {
 	uint8_t kind;     /* enum apus_dp_route_kind */
 	bool filtered;    /* it gets only samples that pass some reader's filter */
 	bool reliable;    /* some reader is */
 	uint32_t open_at; /* not filtered: its place in `selected` */
 	struct apus_dp_writer_state *state; /* of its first reader */
-	struct apus_dp_shm_out *ring;
-	apus_seq passed; /* the latest sample that passed one of its filters */
+	uint64_t *selection, bit; /* a reader of a log: that log's `selected`, and its bit there */
+	apus_seq passed;          /* the latest sample that passed one of its filters */
 	/* The network only. */
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	bool has_window;           /* its reliable readers can hold the stream back */
@@ -299,6 +293,7 @@ struct apus_dp_writer_filtering {
 	uint32_t *passed; /* scratch: the filters that a sample passes */
 	uint32_t *first;  /* by filter id: where its part of `followers` begins */
 	struct apus_dp_writer_follower *followers;
+	uint64_t followed;     /* if the index gives sets: the filters that have followers */
 	int64_t evaluated;     /* samples that the filters have been evaluated for */
 	uint32_t remote_count; /* filtered destinations that are not local */
 	uint32_t gap_cursor;   /* destination where the GAP timer goes on */
@@ -358,9 +353,10 @@ struct apus_dp_writer {
 	/** The destinations of the present transmission. The first open_count take every sample. */
 	struct apus_dp_destination **selected;
 	uint32_t open_count, selected_count;
-	apus_seq last;          /* the last sequence number written; first - 1: none */
-	apus_seq sent;          /* the last one that was offered to the destinations */
-	apus_seq min_acked;     /* the lowest `acked` in `owing`; `sent` if that is empty */
+	struct apus_dp_log *logs; /* log.h; their readers are not in `selected` */
+	apus_seq last;            /* the last sequence number written; first - 1: none */
+	apus_seq sent;            /* the last one that was offered to the destinations */
+	apus_seq min_acked;       /* the lowest `acked` in `owing`; `sent` if that is empty */
 	apus_seq credit_seq;    /* the history is sure to have room for samples up to this number */
 	apus_seq unkept;        /* the last sample that did not enter the history */
 	uint64_t written_bytes; /* payload of all samples in the history, ever */

@@ -46,11 +46,12 @@ struct apus_host_row {
 	uint32_t pid;               /**< process; LENT, BORROWED: the other side's; 0: not known */
 	struct apus_guid writer;    /**< POOL, LENT, BORROWED, NETWORK */
 	struct apus_guid reader;    /**< LENT, BORROWED, NETWORK */
-	uint64_t bytes; /**< of memory: mapped for a process, of the pool, of the ring and page */
+	uint64_t
+		bytes; /**< of memory: mapped for a process, of the pool, of the page and, once, the log */
 	uint32_t slot_bytes; /**< POOL */
 	uint32_t slots;      /**< POOL: all; LENT: that the reader may have at a time */
 	uint32_t slots_used; /**< POOL: by history and readers; LENT: that the reader has */
-	uint32_t waiting;    /**< LENT, BORROWED: samples in the ring that it has not taken */
+	uint32_t waiting;    /**< LENT, BORROWED: samples in the log that it has not taken */
 	int reason;          /**< NETWORK: why, enum apus_shm_reason of <apus/participant.h> */
 };
 

@@ -179,7 +179,7 @@ static void test_descriptor_is_raised(void **state)
 
 /* --- best effort ------------------------------------------------------------------------------ */
 
-#define RING_CELLS 1024 /* for ticks */
+#define LOG_CELLS 1024 /* for ticks */
 
 static uint32_t lost;
 
@@ -195,7 +195,7 @@ static int set_up_best_effort(void **state)
 	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
 	apus_qos_reader_default(&q);
 	q.history = APUS_KEEP_ALL;
-	q.max_samples = q.max_samples_per_instance = 2 * RING_CELLS;
+	q.max_samples = q.max_samples_per_instance = 2 * LOG_CELLS;
 	for (int k = 0; k < READERS; k++) {
 		q.reliability = *state && k == READERS - 1 ? APUS_RELIABLE : APUS_BEST_EFFORT;
 		assert_int_equal(apus_reader_create(pair.r, &o, &readers[k]), 0);
@@ -206,17 +206,20 @@ static int set_up_best_effort(void **state)
 	return 0;
 }
 
-/* Reader 0 has rested: it gets the newest that a ring holds, and both ends have counted the rest. */
+/* Reader 0 has rested: it gets the newest, at least 7/8 of the log, and both ends count the rest. */
 static void take_newest(void)
 {
 	struct apus_observer seen = {0};
 	struct apus_lost_status status;
 
-	if (written - taken[0] > RING_CELLS) {
-		lost += written - RING_CELLS - taken[0];
-		taken[0] = written - RING_CELLS;
+	if (written - taken[0] > LOG_CELLS) {
+		const uint32_t total = (uint32_t)route_writer_stat(writer, "writer.shm_displaced");
+
+		taken[0] += total - lost;
+		lost = total;
+		assert_in_range(written - taken[0], LOG_CELLS - LOG_CELLS / 8, LOG_CELLS + 1);
 	}
-	for (int i = 0; i < RING_CELLS && taken[0] < written; i++)
+	for (int i = 0; i < LOG_CELLS && taken[0] < written; i++)
 		take(0, 32);
 	assert_int_equal(taken[0], written);
 	assert_true(apus_reader_lost_status(readers[0], &seen, &status) >= 0);
@@ -224,7 +227,7 @@ static void take_newest(void)
 	assert_int_equal(route_writer_stat(writer, "writer.shm_displaced"), lost);
 }
 
-/* Rests end around a full ring. */
+/* Rests end around a full log. */
 static void test_best_effort_loses_the_oldest(void **state)
 {
 	struct apus_guid guid = apus_writer_guid(writer);
@@ -232,7 +235,7 @@ static void test_best_effort_loses_the_oldest(void **state)
 	(void)state;
 	for (uint32_t round = 0; round < 140; round++) {
 		stream(1 + (uint32_t)rand() % 70, 0);
-		stream(RING_CELLS - 3 + round % 7, 1);
+		stream(LOG_CELLS - 3 + round % 7, 1);
 		if (round % 5 == 0) { /* in a slot */
 			assert_int_equal(apus_write_related(writer, &(struct tick){0, written++},
 							    APUS_ALIVE, INT64_MIN, &guid, 1),
@@ -253,7 +256,7 @@ static void test_best_effort_holds_nobody_up(void **state)
 	stream(100, 0);
 	stream(129, 1);
 	stream(100, 1);
-	stream(3 * RING_CELLS, 1);
+	stream(3 * LOG_CELLS, 1);
 	take_newest();
 	stream(100, 0);
 	express = route_writer_stat(writer, "writer.express");
@@ -263,16 +266,16 @@ static void test_best_effort_holds_nobody_up(void **state)
 	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 }
 
-static void test_broken_ring_is_noticed(void **state)
+static void test_broken_cursor_is_noticed(void **state)
 {
 	(void)state;
 	stream(100, 0);
 	pthread_mutex_lock(&pair.w->lock);
 	for (struct apus_ctl_shm_route *r = pair.w->shm->routes; r; r = r->next)
 		if (apus_guid_equal(&r->reader, &readers[0]->endpoint->guid))
-			r->out.page->ring.head = UINT32_MAX;
+			r->out.page->seat.cursor = UINT64_C(1) << 60;
 	pthread_mutex_unlock(&pair.w->lock);
-	stream(2 * RING_CELLS, 1);
+	stream(2 * LOG_CELLS, 1);
 	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
 }
 
@@ -320,7 +323,7 @@ int main(void)
 		BEST_EFFORT(test_best_effort_holds_nobody_up, "mixed"),
 		BEST_EFFORT(test_descriptor_is_raised, NULL),
 		BEST_EFFORT(test_descriptor_is_raised, "mixed"),
-		BEST_EFFORT(test_broken_ring_is_noticed, NULL),
+		BEST_EFFORT(test_broken_cursor_is_noticed, NULL),
 		BEST_EFFORT(test_waiting_is_told, "mixed"),
 	};
 

@@ -104,7 +104,7 @@ static void test_broken_ring_is_replaced(void **state)
 	write_some(1);
 	assert_int_equal(take_all(), 1);
 	pthread_mutex_lock(&pair.r->lock);
-	pair.r->shm->routes->in.page->ring.head = UINT64_MAX;
+	pair.r->shm->routes->in.page->seat.cursor = UINT64_MAX;
 	pthread_mutex_unlock(&pair.r->lock);
 	write_some(1);
 	assert_int_equal(apus_writer_wait_acked(writer, 20 * SEC), 0);

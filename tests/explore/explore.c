@@ -47,6 +47,8 @@ struct op {
 
 struct thread {
 	struct view view;
+	struct view read,
+		released; /* for fences: the views of its reads; its own at the last one */
 	struct op op;     /* what it wants to do next */
 	uint64_t history; /* hash of what it has seen: its local state follows from it */
 	bool started, ended;
@@ -62,6 +64,7 @@ struct choice {
 static struct word words[WORDS];
 static uint32_t word_count;
 static struct view consistent; /* what sequentially consistent accesses have seen */
+static struct view fenced;     /* and such fences */
 static struct thread threads[EXPLORE_THREADS];
 static int running = ALONE;
 static struct view alone;
@@ -168,6 +171,8 @@ static void read_write(struct view *view, const struct op *op, uint32_t which)
 	view->seen[op->word] = (uint8_t)which;
 	if (acquires(op->order))
 		join(view, &words[op->word].writes[which].view);
+	else if (running != ALONE)
+		join(&threads[running].read, &words[op->word].writes[which].view);
 	if (op->order == EXPLORE_seq_cst && consistent.seen[op->word] < which)
 		consistent.seen[op->word] = (uint8_t)which;
 }
@@ -185,6 +190,8 @@ static void append(struct view *view, const struct op *op, uint64_t value, const
 	new->value = value;
 	if (releases(op->order))
 		new->view = *view;
+	else if (running != ALONE)
+		new->view = threads[running].released;
 	new->view.seen[op->word] = (uint8_t)w->count;
 	if (from)
 		join(&new->view, from);
@@ -260,8 +267,26 @@ static void check_race(const struct view *view, const struct op *op)
 	(writes ? w->written_at : w->read_at)[running] = view->clock[running];
 }
 
+static void do_fence(struct thread *t, enum explore_order order)
+{
+	if (acquires(order))
+		join(&t->view, &t->read);
+	if (order == EXPLORE_seq_cst) {
+		join(&t->view, &fenced);
+		/* They decide what is seen, and make nothing happen before. */
+		memcpy(fenced.seen, t->view.seen, sizeof(fenced.seen));
+	}
+	if (releases(order))
+		t->released = t->view;
+}
+
 static uint64_t perform(struct view *view, const struct op *op)
 {
+	if (op->kind == EXPLORE_FENCE) {
+		if (running != ALONE)
+			do_fence(&threads[running], op->order);
+		return 0;
+	}
 	if (running != ALONE) {
 		view->clock[running]++;
 		if (words[op->word].watched)
@@ -289,7 +314,7 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 {
 	struct op op = {.function = function,
 			.kind = kind,
-			.word = word_of(word),
+			.word = word ? word_of(word) : 0,
 			.value = value,
 			.expected = expected,
 			.order = order};
@@ -299,6 +324,8 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 	if (running == ALONE)
 		return perform(&alone, &op);
 	t = &threads[running];
+	if (kind == EXPLORE_FENCE && op.order != EXPLORE_seq_cst) /* no other thread notices when */
+		return perform(&t->view, &op);
 	t->op = op;
 	if (_setjmp(t->at) == 0)
 		_longjmp(scheduler, 1);
@@ -337,7 +364,7 @@ static void resume(int i, const struct explore_program *p)
 
 static uint64_t state_hash(void)
 {
-	uint64_t h = hash_view(&consistent);
+	uint64_t h = mix(hash_view(&consistent), hash_view(&fenced));
 
 	for (uint32_t i = 0; i < word_count; i++) {
 		h = mix(h, mix(words[i].hash, (uintptr_t)words[i].at));
@@ -345,7 +372,9 @@ static uint64_t state_hash(void)
 			h = mix(h, (uint32_t)words[i].read_at[k] << 16 | words[i].written_at[k]);
 	}
 	for (int i = 0; i < EXPLORE_THREADS; i++)
-		h = mix(mix(h, threads[i].history), hash_view(&threads[i].view));
+		h = mix(mix(h, threads[i].history),
+			mix(hash_view(&threads[i].view), hash_view(&threads[i].read)) +
+				hash_view(&threads[i].released));
 	return h ? h : 1;
 }
 
@@ -370,11 +399,12 @@ static void reset(const struct explore_program *p)
 {
 	word_count = 0;
 	memset(&consistent, 0, sizeof(consistent));
+	memset(&fenced, 0, sizeof(fenced));
 	memset(&alone, 0, sizeof(alone));
 	trail_at = 0;
 	p->begin();
 	for (int i = 0; i < EXPLORE_THREADS; i++) {
-		threads[i].view = alone;
+		threads[i].view = threads[i].read = threads[i].released = alone;
 		threads[i].history = 1;
 		threads[i].started = false;
 		threads[i].ended = !p->thread[i];

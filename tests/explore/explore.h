@@ -13,6 +13,9 @@
  * than x86: stale values, and stores that pass loads. Not covered: plain stores by two threads to the same
  * word that happen in another order than they become visible, and reads from the future (load buffering).
  *
+ * An acquire fence takes over the views of all earlier reads, and all writes behind a release fence carry its
+ * view. Sequentially consistent fences also pass their views on to each other.
+ *
  * Broken variants: explore_weaken() gives the operations of one function another order; a program that still
  * holds then does not need that order, or does not test it.
  */
@@ -30,7 +33,14 @@ enum explore_order {
 	EXPLORE_acq_rel,
 	EXPLORE_seq_cst
 };
-enum explore_kind { EXPLORE_LOAD, EXPLORE_STORE, EXPLORE_EXCHANGE, EXPLORE_OR, EXPLORE_REPLACE };
+enum explore_kind {
+	EXPLORE_LOAD,
+	EXPLORE_STORE,
+	EXPLORE_EXCHANGE,
+	EXPLORE_OR,
+	EXPLORE_REPLACE,
+	EXPLORE_FENCE
+};
 
 /** One atomic operation; `function` names the place in the source. Returns the value read, or for REPLACE whether
  *  it succeeded. Only inside a thread, or in a program's begin and end. */
@@ -44,6 +54,8 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 	explore_op(__func__, EXPLORE_EXCHANGE, word, value, 0, EXPLORE_##order)
 #define apus_shm_fetch_or(word, value, order) \
 	explore_op(__func__, EXPLORE_OR, word, value, 0, EXPLORE_##order)
+#define apus_shm_fence(order) \
+	((void)explore_op(__func__, EXPLORE_FENCE, NULL, 0, 0, EXPLORE_##order))
 #define apus_shm_replace(word, expected, value, order) \
 	(explore_op(__func__, EXPLORE_REPLACE, word, value, expected, EXPLORE_##order) != 0)
 

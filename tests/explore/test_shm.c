@@ -1,408 +1,334 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: the shared-memory protocol is right under the C11 memory model: no descriptor is lost, duplicated, torn or
- * out of order, no slot is written while a reader reads it, every slot has exactly one owner, and no wake-up
- * is lost.
- * Method: the sources themselves, run in every order by explore.c, on rings of two cells. Then each order of
- * an operation that carries weight is weakened, and the explorer must find what that breaks. (Not the release of the
- * compare-exchanges of a ring that displaces: it keeps reads of a cell in front of it, and the explorer lets no
- * read see the future.)
+ * Goal: the log, its tickets and the ready bitmap are right under the C11 memory model. A reader gets only
+ * its own records, whole, once and in order. A reliable reader loses none, and a best-effort reader counts
+ * what it loses. No slot is written while a reader uses it, and no wake-up is lost.
+ * Method: explore.c runs the sources themselves in every order, on logs of two and four cells. Readers do
+ * not interact, so the second reader is only a bit in the masks. Then each order that carries weight is
+ * weakened, and the explorer must find what that breaks.
  */
 #include "explore.h"
 
 #define APUS_SHM_DESC_WORDS 1
 #define APUS_SHM_CELL_ALIGN 1
 
-#include "shm/bell.h"
-#include "shm/returns.h"
-#include "shm/ring.h"
+#include "shm/ready.h"
 
 /* Compiled here once more, with the explorer's operations. */
-#include "shm/returns.c"
-#include "shm/ring.c"
+#include "shm/log.c"
+#include "shm/tickets.c"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
-#define CAPACITY 2
-#define SLOTS    3
-#define SAMPLES  4
-#define LOOKS    4 /* of a thread that polls */
-#define WORDS    3 /* of a cell: stamp, descriptor, and as many of payload as asked for */
+#define CAPACITY_MAX 4
+#define QUOTA        1
+#define SLOTS        2
+#define READY_BIT    70
+
+enum { OWN = 1, OTHER = 2 };
+enum { NOBODY, READER, WRITER };
+
+struct scene {
+	const char *name;
+	const char *records; /* x: for the reader; s: likewise, in a slot; -: for another reader */
+	uint32_t capacity;
+	bool is_reliable;
+	int looks; /* of the reader */
+	int mortal;
+	bool sleeps, polls;
+};
+
+static const struct scene *scene;
 
 static struct {
-	struct apus_shm_ring_writer writer;
-	struct apus_shm_ring_reader reader;
-	struct apus_shm_held held;
-	uint64_t held_bits[1];
-	uint32_t free_slots;      /* bits; the writer's */
-	uint32_t sent, displaced; /* the writer's */
-	uint32_t last, received;  /* the reader's */
-	uint64_t lost;
+	struct apus_shm_log log;
+	struct apus_shm_member member;
+	struct apus_shm_tickets tickets;
+	struct apus_shm_ticket items[SLOTS];
+	uint32_t used_slots; /* bits */
+	uint32_t sent, rung;
+	struct apus_shm_log_reader reader;
+	uint64_t received;
+	bool is_asleep;
 } run;
 
 static union {
-	struct apus_shm_ring_out out;
-	apus_shm_word room[16 + CAPACITY * WORDS];
-} half;
-static struct apus_shm_ring_in in;
-static apus_shm_word returned[1];
-static apus_shm_word payload[SLOTS];
+	struct apus_shm_log_memory memory;
+	apus_shm_word room[32 + CAPACITY_MAX * (APUS_SHM_HEAD_WORDS + 1)];
+} shared;
+static struct apus_shm_seat seat;
+static struct apus_shm_ready ready;
+static apus_shm_word spill_cells[CAPACITY_MAX * APUS_SHM_HEAD_WORDS], pins[1], payload[SLOTS];
 
-/* A fixed order of words makes equal states look equal. */
-static void begin(void)
-{
-	memset(&run, 0, sizeof(run));
-	apus_shm_ring_writer_init(&run.writer, &half.out, &in, CAPACITY, 8);
-	apus_shm_ring_reader_init(&run.reader, &half.out, &in, CAPACITY, 8);
-	run.held = (struct apus_shm_held){.bits = run.held_bits, .returned = returned, .words = 1};
-	run.free_slots = (1u << SLOTS) - 1;
-	apus_shm_store(&half.out.tail, 0, relaxed);
-	apus_shm_store(&in.head, 0, relaxed);
-	apus_shm_store(&returned[0], 0, relaxed);
-	for (int i = 0; i < CAPACITY * WORDS; i++)
-		apus_shm_store(&half.out.cells[i], 0, relaxed);
-	for (int i = 0; i < SLOTS; i++) {
-		apus_shm_store(&payload[i], 0, relaxed);
-		explore_watch(&payload[i]);
-	}
-}
-
-/* In a ring that pushes back nobody reads a cell that is being written. */
-static void begin_push_back(void)
-{
-	begin();
-	for (int i = 0; i < CAPACITY * WORDS; i++)
-		if (i % WORDS) /* a stamp is read whenever anybody looks */
-			explore_watch(&half.out.cells[i]);
-}
-
-static void slot_back(void *user, uint32_t slot)
+static void release_slot(void *user, uint32_t slot)
 {
 	(void)user;
-	explore_check(!(run.free_slots & 1u << slot), "a slot came back twice");
-	run.free_slots |= 1u << slot;
+	explore_check(run.used_slots >> slot & 1, "a slot came back twice");
+	run.used_slots &= ~(1u << slot);
 }
 
-/* Fills a free slot with the next sample; the descriptor says both. */
-static struct apus_shm_desc fill(uint32_t *slot_out)
+/* A fixed order of words makes equal states look equal. */
+static void introduce(const apus_shm_word *words, uint32_t count)
 {
-	uint32_t slot = (uint32_t)__builtin_ctz(run.free_slots);
-
-	/* Relaxed: plain memory of the slot; the ring orders it. */
-	apus_shm_store(&payload[slot], run.sent + 1, relaxed);
-	*slot_out = slot;
-	return (struct apus_shm_desc){{(run.sent + 1) << 8 | slot}};
+	for (uint32_t i = 0; i < count; i++)
+		(void)word_at(&words[i]);
 }
 
-static void sent(uint32_t slot)
+static void begin(void)
 {
-	run.free_slots &= ~(1u << slot);
-	apus_shm_held_add(&run.held, slot);
-	run.sent++;
+	const struct apus_shm_seating at = {&seat, spill_cells, pins};
+	struct apus_shm_log_shape shape = {0};
+
+	memset(&run, 0, sizeof(run));
+	(void)apus_shm_log_shape(scene->capacity, 0, &shape);
+	apus_shm_log_init(&run.log, &shared, shape);
+	run.member = (struct apus_shm_member){.at = at, .bit = OWN};
+	apus_shm_log_join(&run.log, &run.member, scene->is_reliable);
+	run.tickets = (struct apus_shm_tickets){&run.log, run.items, SLOTS, QUOTA, release_slot};
+	run.reader = (struct apus_shm_log_reader){&shared.memory, shape, .bit = OWN, .at = at};
+	apus_shm_seat_attend(&seat, scene->polls ? APUS_SHM_POLLS : APUS_SHM_AWAKE);
+	introduce(&shared.memory.floor, 1);
+	introduce(&shared.memory.tail, 1);
+	introduce(shared.memory.cells, scene->capacity * (APUS_SHM_HEAD_WORDS + 1));
+	introduce(&seat.cursor, 1);
+	introduce(&seat.spill_floor, 1);
+	introduce(&seat.spill_tail, 1);
+	introduce(&seat.revoked, 1);
+	introduce(pins, 1);
+	for (int i = 0; i < SLOTS; i++)
+		explore_watch(&payload[i]);
 }
 
-/* The reader's view of a sample it has: still what was written, and newer than the one before. */
-static void check_sample(const struct apus_shm_desc *desc, uint32_t slot)
+/* --- the writer ------------------------------------------------------------------------------ */
+
+/* A descriptor has the sample's number, its ticket, and its slot + 1, each in a byte. */
+static uint64_t fill_slot(uint64_t holders)
 {
-	uint32_t number = (uint32_t)(desc->word[0] >> 8);
+	const uint32_t slot = (uint32_t)__builtin_ctz(~run.used_slots);
 
-	explore_check(slot < SLOTS && number >= 1 && number <= SAMPLES, "a torn descriptor");
-	if (slot >= SLOTS)
-		return;
-	explore_check(number > run.last, "out of order or twice");
-	/* Relaxed: as the writer's. */
-	explore_check(apus_shm_load(&payload[slot], relaxed) == number,
-		      "the payload is not this sample's");
-	run.last = number;
-	run.received++;
-}
-
-/* The payload in the cell is the sample's number, too. */
-static void put(const struct apus_shm_desc *desc)
-{
-	uint64_t number = run.sent + 1;
-
-	apus_shm_ring_put(&run.writer, desc, &number, sizeof(number));
-	(void)apus_shm_ring_publish(&run.writer);
-}
-
-static uint64_t payload_in_cell(void)
-{
-	/* Relaxed: the stamp orders it. */
-	return apus_shm_load(apus_shm_ring_cell(&run.reader, 0) + APUS_SHM_HEAD_WORDS, relaxed);
-}
-
-/* --- a ring that pushes back --------------------------------------------------------------------- */
-
-static void push_all(void)
-{
-	for (int look = 0; look < SAMPLES + LOOKS && run.sent < SAMPLES; look++) {
-		struct apus_shm_desc desc;
-		uint32_t slot;
-
-		apus_shm_held_collect(&run.held, 1, slot_back, NULL, NULL);
-		if (run.free_slots == 0)
-			continue;
-		desc = fill(&slot);
-		if (apus_shm_ring_reserve(&run.writer) != APUS_SHM_DONE)
-			continue;
-		put(&desc);
-		sent(slot);
+	if (!holders) {
+		apus_shm_tickets_revoke(&run.member, run.log.tail + 1);
+		return 1;
 	}
-	explore_check(!run.writer.broken, "the writer found the ring broken");
+	run.used_slots |= 1u << slot;
+	/* Relaxed: plain memory, which the protocol orders. */
+	apus_shm_store(&payload[slot], run.sent + 1, relaxed);
+	return apus_shm_tickets_issue(&run.tickets, OWN, slot) << 8 | (slot + 1);
 }
 
+static void write_one(char kind)
+{
+	const uint64_t mask = kind == '-' ? OTHER : OWN;
+	const uint64_t holders =
+		kind == 's' ? apus_shm_tickets_reserve(&run.tickets, OWN, QUOTA) : mask;
+	struct apus_shm_desc desc = {{mask == OWN ? (run.sent + 1) << 16 : 0}};
+
+	if ((!holders && scene->is_reliable) ||
+	    (!apus_shm_log_has_room(&run.log, mask) && !apus_shm_log_reserve(&run.log, mask)))
+		return;
+	if (kind == 's')
+		desc.word[0] |= fill_slot(holders);
+	run.log.present |= OTHER;
+	apus_shm_log_append(&run.log, apus_shm_log_free_cell(&run.log), mask, desc);
+	run.log.present = OWN;
+	run.sent += mask == OWN;
+	if (scene->sleeps && mask == OWN && !apus_shm_log_is_polled(&run.log, OWN) &&
+	    apus_shm_log_disarm(&run.log, OWN))
+		run.rung += apus_shm_ready_set(&ready, READY_BIT);
+}
+
+static void write_all(void)
+{
+	for (const char *kind = scene->records; *kind; kind++)
+		write_one(*kind);
+	explore_check(!run.log.broken, "the writer found the match broken");
+}
+
+/* --- the reader ------------------------------------------------------------------------------ */
+
+/* As the data plane reads: a sample in its cell directly, and any other record by the general call. */
+static bool read_desc(uint64_t *desc_out)
+{
+	const apus_shm_word *cell = apus_shm_log_cell(&run.reader, 0);
+	uint64_t copy[APUS_SHM_CELL_WORDS_MAX];
+
+	if (apus_shm_log_is_next(&run.reader, cell)) {
+		*desc_out = word_at(&cell[APUS_SHM_DESC]);
+		if (apus_shm_log_is_intact(&run.reader))
+			return true;
+	}
+	if (!apus_shm_log_read(&run.reader, copy))
+		return false;
+	*desc_out = copy[APUS_SHM_DESC];
+	return true;
+}
+
+/* A payload is used behind the acknowledgement, as a loan is. */
 static bool take_one(void)
 {
-	struct apus_shm_desc desc;
-	uint32_t slot, before = run.last;
+	uint64_t desc;
+	uint32_t slot, ticket;
 
-	if (apus_shm_ring_peek(&run.reader, &desc) != APUS_SHM_DONE)
+	if (!read_desc(&desc))
 		return false;
-	slot = (uint32_t)desc.word[0] & 0xff;
-	check_sample(&desc, slot);
-	explore_check(payload_in_cell() == run.last, "a torn payload");
-	explore_check(run.last == before + 1, "a sample was skipped");
-	apus_shm_ring_advance(&run.reader);
-	apus_shm_ring_give(&run.reader);
-	if (slot < SLOTS)
-		apus_shm_return(returned, slot);
+	slot = desc & 0xff;
+	ticket = desc >> 8 & 0xff;
+	explore_check(desc >> 16 == ++run.received + run.reader.lost,
+		      "a record is torn, foreign, repeated, or lost without a count");
+	explore_check(!scene->is_reliable || !run.reader.lost, "a reliable reader lost a record");
+	if (slot && scene->is_reliable)
+		apus_shm_pin(&run.reader, ticket, true);
+	else if (slot && !apus_shm_try_pin(&run.reader, ticket))
+		slot = 0;
+	apus_shm_log_advance(&run.reader);
+	apus_shm_log_acknowledge(&run.reader, apus_shm_cursor_word(run.reader.next));
+	if (slot) {
+		explore_check(word_at(&payload[slot - 1]) == desc >> 16,
+			      "another sample's payload");
+		apus_shm_pin(&run.reader, ticket, false);
+	}
 	return true;
 }
 
 static void take_some(void)
 {
-	for (int look = 0; look < LOOKS; look++)
+	for (int look = 0; look < scene->looks; look++)
 		take_one();
-	explore_check(!run.reader.broken, "the reader found the ring broken");
 }
 
-static void end_push_back(void)
+/* A worker's loop, until it sleeps for good. */
+static void take_and_sleep(void)
 {
-	while (take_one())
-		;
-	explore_check(run.received == run.sent, "a sample was lost");
-	apus_shm_held_collect(&run.held, 1, slot_back, NULL, NULL);
-	explore_check(run.free_slots == (1u << SLOTS) - 1 && run.held.count == 0,
-		      "a slot did not come back");
-}
+	bool is_listed = true;
 
-static const struct explore_program pushes_back = {
-	"pushes back", begin_push_back, {push_all, take_some}, end_push_back};
-
-/* --- a ring that displaces ----------------------------------------------------------------------- */
-
-static void push_over_all(void)
-{
-	for (int look = 0; look < SAMPLES + 1 && run.sent < SAMPLES; look++) {
-		struct apus_shm_desc desc, old;
-		uint32_t slot;
-		bool displaced;
-
-		apus_shm_held_collect(&run.held, 1, slot_back, NULL, NULL);
-		if (run.free_slots == 0)
-			continue;
-		desc = fill(&slot);
-		if (apus_shm_ring_reserve_over(&run.writer, &old, &displaced) != APUS_SHM_DONE)
-			continue;
-		put(&desc);
-		sent(slot);
-		if (!displaced)
-			continue;
-		run.displaced++;
-		explore_check(apus_shm_held_remove(&run.held, (uint32_t)old.word[0] & 0xff),
-			      "displaced what the reader did not have");
-		slot_back(NULL, (uint32_t)old.word[0] & 0xff);
-	}
-	explore_check(!run.writer.broken, "the writer found the ring broken");
-}
-
-static bool claim(bool only_head)
-{
-	const uint32_t words = run.reader.cell_words;
-	uint64_t copies[2 * (APUS_SHM_HEAD_WORDS + APUS_SHM_CELL_ALIGN)];
-	const uint64_t head = run.reader.head, *cell = copies;
-	const uint32_t count = only_head ? apus_shm_ring_claim_head(&run.reader, copies)
-					 : apus_shm_ring_claim(&run.reader, copies, 2, &cell);
-
-	run.lost += run.reader.head - head - count;
-	for (uint32_t n = 0; n < count; n++, cell += words) {
-		const uint32_t slot = (uint32_t)cell[1] & 0xff;
-		struct apus_shm_desc desc;
-
-		memcpy(&desc, cell + 1, sizeof(desc));
-		check_sample(&desc, slot);
-		explore_check(cell[APUS_SHM_HEAD_WORDS] == run.last, "a torn payload");
-		if (slot < SLOTS)
-			apus_shm_return(returned, slot);
-	}
-	return count != 0;
-}
-
-static void claim_some(void)
-{
-	for (int look = 0; look < 2; look++)
-		claim(false);
-	explore_check(!run.reader.broken, "the reader found the ring broken");
-}
-
-static void end_displacing(void)
-{
-	while (claim(false))
-		;
-	explore_check(run.received + run.displaced == run.sent, "a sample was lost or taken twice");
-	explore_check(run.lost == run.displaced,
-		      "the reader does not know how many were displaced");
-	apus_shm_held_collect(&run.held, 1, slot_back, NULL, NULL);
-	explore_check(run.free_slots == (1u << SLOTS) - 1, "a slot did not come back");
-}
-
-static const struct explore_program displaces = {
-	"displaces", begin, {push_over_all, claim_some}, end_displacing};
-
-/* As a take does it. */
-static void claim_heads(void)
-{
-	for (int look = 0; look < 2; look++)
-		if (!claim(true))
-			claim(false);
-	explore_check(!run.reader.broken, "the reader found the ring broken");
-}
-
-static const struct explore_program displaces_heads = {
-	"displaces, one at a time", begin, {push_over_all, claim_heads}, end_displacing};
-
-/* --- a reader killed at any instruction ---------------------------------------------------------- */
-
-/* The writer learns of the death and drops what the reader held; some of it may have come back already. */
-static void end_killed(void)
-{
-	apus_shm_held_drop(&run.held, slot_back, NULL);
-	explore_check(run.free_slots == (1u << SLOTS) - 1 && run.held.count == 0,
-		      "a slot of the dead did not come back");
-	apus_shm_held_collect(&run.held, 1, slot_back, NULL, NULL);
-}
-
-static const struct explore_program killed = {
-	"killed", begin_push_back, {push_all, take_some}, end_killed, 1};
-static const struct explore_program killed_displacing = {
-	"killed, displacing", begin, {push_over_all, claim_some}, end_killed, 1};
-
-/* --- the bell ------------------------------------------------------------------------------------ */
-
-static struct apus_shm_bell bell;
-static bool slept;
-static uint32_t rung, dozes;
-
-static void begin_bell(void)
-{
-	begin();
-	slept = false;
-	rung = dozes = 0;
-	apus_shm_store(&bell.asleep, 0, relaxed);
-}
-
-static void push_and_signal(void)
-{
-	for (int i = 0; i < 2; i++) {
-		struct apus_shm_desc desc;
-		uint32_t slot;
-
-		desc = fill(&slot);
-		put(&desc);
-		sent(slot);
-		rung += apus_shm_bell_signal(&bell);
+	for (int look = 0; look < scene->looks && !run.is_asleep; look++) {
+		if (look && apus_shm_ready_has_bits(&ready) &&
+		    apus_shm_ready_take(&ready.summary) >> READY_BIT / 64 & 1)
+			is_listed |= apus_shm_ready_take(&ready.words[READY_BIT / 64]) != 0;
+		if (look && is_listed)
+			take_one();
+		is_listed = is_listed && !apus_shm_log_arm(&run.reader);
+		run.is_asleep = !is_listed && apus_shm_ready_doze(&ready);
 	}
 }
 
-/* Drains what is ready, then goes to sleep for good. */
-static void drain_and_sleep(void)
+static void end(void)
 {
-	for (int look = 0; look < 3; look++) {
-		while (take_one())
-			;
-		dozes++;
-		if (apus_shm_bell_doze(&bell, &run.reader)) {
-			slept = true;
-			return;
-		}
-		apus_shm_bell_wake(&bell);
+	/* A reader that has polled reads the log again when the writer's stores are visible. */
+	if (run.is_asleep && run.received < run.sent && !run.rung && scene->mortal != WRITER)
+		explore_check(scene->polls && !apus_shm_log_arm(&run.reader),
+			      "the reader sleeps, and nobody rang");
+	explore_check(run.rung <= run.is_asleep, "the doorbell rang without a sleep");
+	if (scene->mortal == READER) {
+		apus_shm_log_leave(&run.log, &run.member);
+	} else {
+		for (const char *kind = scene->records; *kind; kind++)
+			take_one();
+		explore_check(!run.reader.broken, "the reader found the log broken");
+		explore_check(run.received + run.reader.lost >= run.sent, "a record never came");
 	}
+	if (scene->mortal == WRITER)
+		return;
+	apus_shm_tickets_collect(&run.tickets);
+	explore_check(run.used_slots == 0, "a slot did not come back");
 }
 
-static void end_bell(void)
+/* --- tests ----------------------------------------------------------------------------------- */
+
+enum { FULL, SPILLS, SKIPS, LOSES, OVERFLOWS, LENDS, REVOKES, SLEEPS };
+
+static const struct scene scenes[] = {
+	[FULL] = {"pushes back", "xxxx", 2, true, 3},
+	[SPILLS] = {"spills", "x--x", 2, true, 2},
+	[SKIPS] = {"skips", "--x-x", 4, true, 2},
+	[LOSES] = {"loses", "xxxx", 2, false, 2},
+	[OVERFLOWS] = {"overflows the spill ring", "x-x-x--", 2, false, 1},
+	[LENDS] = {"lends", "sss", 2, true, 2},
+	[REVOKES] = {"revokes", "sss", 4, false, 2},
+	[SLEEPS] = {"sleeps", "xx", 2, true, 3, .sleeps = true},
+	{"sleeps behind other records", "--x", 4, true, 2, .sleeps = true},
+	{"stops polling", "xx", 2, true, 2, .sleeps = true, .polls = true},
+	{"lends from the spill ring", "s--s", 2, true, 1},
+	{"revokes what is lost", "sxxxs", 2, false, 1},
+	{"killed reader", "sss", 2, true, 2, READER},
+	{"killed best-effort reader", "ss", 2, false, 2, READER},
+	{"killed writer", "x--x", 2, true, 1, WRITER},
+	{"killed best-effort writer", "xxxx", 2, false, 1, WRITER},
+	{"killed before the bit", "xx", 2, true, 2, WRITER, .sleeps = true},
+};
+
+static struct explore_result explore_scene(const struct scene *s)
 {
-	if (slept && run.received < run.sent)
-		explore_check(rung > 0, "it sleeps and nobody rang");
-	explore_check(rung <= dozes, "rung twice for one sleep");
-	while (take_one())
-		;
-	explore_check(run.received == run.sent, "a sample was lost");
+	struct explore_program program = {s->name, begin, .end = end, .mortal = s->mortal};
+
+	scene = s;
+	program.thread[READER] = s->sleeps ? take_and_sleep : take_some;
+	program.thread[WRITER] = write_all;
+	return explore(&program);
 }
-
-static const struct explore_program bells = {
-	"bell", begin_bell, {push_and_signal, drain_and_sleep}, end_bell};
-
-/* --- tests --------------------------------------------------------------------------------------- */
 
 static void test_holds(void **state)
 {
-	static const struct explore_program *const programs[] = {
-		&pushes_back, &displaces, &displaces_heads, &killed, &killed_displacing, &bells};
-
 	(void)state;
-	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
-		struct explore_result r = explore(programs[i]);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(scenes); i++) {
+		const struct explore_result r = explore_scene(&scenes[i]);
 
-		print_message("%s: %llu states, %llu executions\n", programs[i]->name,
+		print_message("%s: %llu states, %llu executions\n", scenes[i].name,
 			      (unsigned long long)r.states, (unsigned long long)r.runs);
 		if (r.failed)
-			fail_msg("%s: %s", programs[i]->name, r.why);
-		assert_true(r.states > 500);
+			fail_msg("%s: %s", scenes[i].name, r.why);
+		assert_true(r.states > 200);
 	}
 }
 
 static void test_broken(void **state)
 {
 	static const struct {
-		const struct explore_program *program;
+		int scene;
 		const char *function;
 		enum explore_kind kind;
 		enum explore_order order;
 	} variants[] = {
-		{&pushes_back, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
-		{&pushes_back, "apus_shm_ring_read", EXPLORE_LOAD, EXPLORE_relaxed},
-		{&pushes_back, "apus_shm_ring_give", EXPLORE_STORE, EXPLORE_relaxed},
-		{&pushes_back, "refresh_head", EXPLORE_LOAD, EXPLORE_relaxed},
-		{&pushes_back, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
-		{&pushes_back, "apus_shm_held_collect", EXPLORE_EXCHANGE, EXPLORE_relaxed},
-		{&displaces, "apus_shm_ring_seal_cell", EXPLORE_STORE, EXPLORE_relaxed},
-		{&displaces, "apus_shm_ring_copy", EXPLORE_LOAD, EXPLORE_relaxed},
-		{&displaces, "apus_shm_return", EXPLORE_OR, EXPLORE_relaxed},
-		{&bells, "apus_shm_ring_has_more", EXPLORE_LOAD, EXPLORE_acquire},
-		{&bells, "apus_shm_ring_publish", EXPLORE_EXCHANGE, EXPLORE_release},
-		{&bells, "apus_shm_bell_signal", EXPLORE_LOAD, EXPLORE_acquire},
-		{&bells, "apus_shm_bell_doze", EXPLORE_EXCHANGE, EXPLORE_acq_rel},
+		{FULL, "apus_shm_log_append", EXPLORE_STORE},
+		{FULL, "apus_shm_log_stamp", EXPLORE_LOAD},
+		{SPILLS, "raise_floor", EXPLORE_STORE},
+		{SPILLS, "raise_floor", EXPLORE_FENCE},
+		{SPILLS, "apus_shm_log_is_intact", EXPLORE_FENCE},
+		{SPILLS, "leave_lap", EXPLORE_LOAD},
+		{SKIPS, "skip_others", EXPLORE_LOAD},
+		{LOSES, "raise_spill_floor", EXPLORE_STORE},
+		{LOSES, "read_spilled", EXPLORE_LOAD},
+		{OVERFLOWS, "raise_spill_floor", EXPLORE_FENCE},
+		{OVERFLOWS, "read_spilled", EXPLORE_FENCE},
+		{LENDS, "apus_shm_log_acknowledge", EXPLORE_STORE},
+		{LENDS, "apus_shm_log_refresh", EXPLORE_LOAD},
+		{LENDS, "apus_shm_pin", EXPLORE_STORE},
+		{LENDS, "note_pins", EXPLORE_LOAD},
+		{REVOKES, "apus_shm_try_pin", EXPLORE_FENCE, EXPLORE_acq_rel},
+		{REVOKES, "apus_shm_tickets_revoke", EXPLORE_FENCE, EXPLORE_acq_rel},
+		{SLEEPS, "apus_shm_log_arm", EXPLORE_FENCE, EXPLORE_acq_rel},
+		{SLEEPS, "apus_shm_log_disarm", EXPLORE_FENCE, EXPLORE_acq_rel},
 	};
+	int unnoticed = 0;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(variants) / sizeof(variants[0]); i++) {
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(variants); i++) {
 		struct explore_result r;
 
 		explore_weaken(variants[i].function, variants[i].kind, variants[i].order);
-		r = explore(variants[i].program);
+		r = explore_scene(&scenes[variants[i].scene]);
 		explore_weaken(NULL, EXPLORE_LOAD, EXPLORE_relaxed);
-		print_message("%s, %s weaker: %s (%llu states)\n", variants[i].program->name,
+		print_message("%s, %s weaker: %s (%llu states)\n", scene->name,
 			      variants[i].function, r.failed ? r.why : "holds",
 			      (unsigned long long)r.states);
-		if (!r.failed)
-			fail_msg("%s: a weaker %s is not noticed", variants[i].program->name,
-				 variants[i].function);
+		unnoticed += !r.failed;
 	}
+	assert_int_equal(unnoticed, 0);
 }
 
 int main(void)

@@ -9,13 +9,13 @@ if get_option('b_sanitize') != 'thread'
   test('shm', executable('test_shm_crash', 'test_shm.c', 'pool.c', dependencies: [apus_internal_dep, cmocka]),
     suite: ['stress', 'crash'], timeout: 300)
   test('shm-points', executable('test_shm_points',
-    ['test_shm_points.c', 'pool.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c'],
+    ['test_shm_points.c', 'pool.c', '../../shm/log.c', '../../shm/tickets.c', '../../shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
     suite: ['stress', 'crash'], timeout: 300)
   test('shm-deaths', executable('test_shm_deaths',
-    ['test_shm_deaths.c', '../../shm/ring.c', '../../shm/returns.c', '../../shm/link.c', '../../shm/segment.c',
+    ['test_shm_deaths.c', '../../shm/log.c', '../../shm/tickets.c', '../../shm/link.c', '../../shm/segment.c',
      '../../dataplane/reader/shm.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
-     '../../dataplane/reader/cell.c',
+     '../../dataplane/reader/cell.c', '../../dataplane/reader/ready.c',
      '../../dataplane/api/writer.c', '../../dataplane/writer/write.c',
      '../../dataplane/core/shm_in.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],

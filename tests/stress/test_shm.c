@@ -7,11 +7,9 @@
  * through a socket; the reader to die gets SIGKILL after a random time of up to some milliseconds. Each payload is
  * a number repeated, so that a torn one shows.
  */
-#include "shm/bell.h"
 #include "shm/link.h"
+#include "tests/shm/log_ends.h"
 #include "tests/stress/pool.h"
-#include "shm/returns.h"
-#include "shm/ring.h"
 
 #include <apus/core.h>
 
@@ -28,30 +26,22 @@
 
 #include <cmocka.h>
 
-#define CAPACITY 16
-#define SLOTS    40
-#define WORDS    32 /* of a payload */
-#define READERS  2
-#define ROUNDS   150
-#define LAST     UINT64_MAX /* the descriptor that ends a stream */
-
-struct page {
-	struct apus_shm_ring_in ring;
-	struct apus_shm_bell bell;
-	apus_shm_word returned[APUS_SHM_RETURN_WORDS(SLOTS)];
-};
+#define SLOTS   40
+#define WORDS   32 /* of a payload */
+#define READERS 2
+#define ROUNDS  150
 
 /* The writer's view of one reader. */
 struct reader {
 	pid_t pid;
 	int socket; /* to the reader, -1: none */
 	int pidfd;
-	struct apus_shm_segment cells, page;
-	struct apus_shm_ring_writer ring;
-	struct apus_shm_held held;
+	struct apus_shm_segment page;
 };
 
 static struct apus_shm_pool pool;
+static struct apus_shm_segment cells;
+static struct log_writer out;
 static char directory[64];
 
 static void nap(long us)
@@ -77,34 +67,29 @@ static void check_payload(const void *slots, uint64_t slot, uint64_t number)
 }
 
 /* Takes everything in order; exits with 0 at the end of the stream, else with what was wrong. */
-static void consume(const void *slots, const struct apus_shm_ring_out *cells, struct page *page)
+static void consume(const void *slots, struct apus_shm_log_reader in)
 {
-	struct apus_shm_ring_reader ring;
-	struct apus_shm_desc d;
-	uint64_t next = 1;
+	struct log_record d;
 
-	apus_shm_ring_reader_init(&ring, cells, &page->ring, CAPACITY, 0);
-	for (;;) {
-		switch (apus_shm_ring_peek(&ring, &d)) {
-		case APUS_SHM_NOTHING: sched_yield(); continue;
-		case APUS_SHM_BROKEN: _exit(5);
-		case APUS_SHM_DONE: break;
+	for (uint64_t next = 1; !in.broken;) {
+		if (!log_take(&in, &d)) {
+			sched_yield();
+			continue;
 		}
-		if (d.word[0] == LAST)
-			_exit(d.word[1] == next - 1 ? 0 : 6);
-		if (d.word[0] != next++)
+		if (d.number != next++)
 			_exit(7);
-		check_payload(slots, d.word[1], d.word[0]);
-		apus_shm_return(page->returned, (uint32_t)d.word[1]);
-		apus_shm_ring_advance(&ring);
-		apus_shm_ring_give(&ring);
+		if (d.slot == LOG_NO_SLOT)
+			_exit(0);
+		check_payload(slots, d.slot, d.number);
+		apus_shm_pin(&in, (uint32_t)d.ticket, false);
 	}
+	_exit(5);
 }
 
-static void reader_main(void)
+static void reader_main(int idx)
 {
 	struct apus_shm_message m;
-	void *slots, *cells, *page;
+	void *slots, *log, *page;
 	int fd = apus_shm_connect(directory, "writer"), self = apus_shm_self();
 
 	alarm(100);
@@ -114,15 +99,15 @@ static void reader_main(void)
 		sched_yield();
 	if (m.fd_count != 3 ||
 	    apus_shm_map(m.fds[0], (size_t)SLOTS * pool.slot_bytes, false, &slots) != 0 ||
-	    apus_shm_map(m.fds[1], apus_shm_ring_bytes(CAPACITY, 0), false, &cells) != 0 ||
-	    apus_shm_map(m.fds[2], sizeof(struct page), true, &page) != 0)
+	    apus_shm_map(m.fds[1], apus_shm_log_bytes(log_shape), false, &log) != 0 ||
+	    apus_shm_map(m.fds[2], sizeof(struct log_page), true, &page) != 0)
 		_exit(2);
-	consume(slots, cells, page);
+	consume(slots, log_reader(log, page, idx));
 }
 
 /* --- the writer's -------------------------------------------------------------------------------- */
 
-static void start_reader(struct reader *r, int listener)
+static void start_reader(struct reader *r, int idx, int listener)
 {
 	struct apus_shm_message m;
 	int fds[3];
@@ -130,15 +115,10 @@ static void start_reader(struct reader *r, int listener)
 	r->pid = fork();
 	assert_true(r->pid >= 0);
 	if (r->pid == 0)
-		reader_main();
-	assert_int_equal(
-		apus_shm_segment_create(apus_shm_ring_bytes(CAPACITY, 0), APUS_SHM_OWN, &r->cells),
-		0);
-	assert_int_equal(apus_shm_segment_create(sizeof(struct page), APUS_SHM_OWN, &r->page), 0);
-	assert_int_equal(apus_shm_seal(&r->cells), 0);
-	apus_shm_ring_writer_init(&r->ring, r->cells.base, r->page.base, CAPACITY, 0);
-	assert_int_equal(
-		apus_shm_held_init(&r->held, SLOTS, ((struct page *)r->page.base)->returned), 0);
+		reader_main(idx);
+	assert_int_equal(apus_shm_segment_create(sizeof(struct log_page), APUS_SHM_OWN, &r->page),
+			 0);
+	log_join(&out, r->page.base, idx, true);
 	while ((r->socket = apus_shm_accept(listener)) < 0)
 		nap(100);
 	while (apus_shm_receive(r->socket, &m) == APUS_EAGAIN)
@@ -146,7 +126,7 @@ static void start_reader(struct reader *r, int listener)
 	assert_int_equal(m.fd_count, 1);
 	r->pidfd = m.fds[0];
 	fds[0] = pool.segment.fd;
-	fds[1] = r->cells.fd;
+	fds[1] = cells.fd;
 	fds[2] = r->page.fd;
 	assert_int_equal(apus_shm_send(r->socket, "memory", 6, fds, 3), 0);
 }
@@ -157,11 +137,18 @@ static void slot_back(void *user, uint32_t slot)
 	apus_shm_pool_release(&pool, slot);
 }
 
-static void end_reader(struct reader *r)
+static void begin_log(void)
 {
-	apus_shm_held_drop(&r->held, slot_back, NULL);
-	apus_shm_held_fini(&r->held);
-	apus_shm_segment_destroy(&r->cells);
+	apus_shm_segment_destroy(&cells);
+	assert_int_equal(
+		apus_shm_segment_create(apus_shm_log_bytes(log_shape), APUS_SHM_OWN, &cells), 0);
+	assert_int_equal(apus_shm_seal(&cells), 0);
+	log_writer_init(&out, cells.base, LOG_CELLS, slot_back, NULL);
+}
+
+static void end_reader(struct reader *r, int idx)
+{
+	log_leave(&out, idx);
 	apus_shm_segment_destroy(&r->page);
 	close(r->socket);
 	close(r->pidfd);
@@ -172,28 +159,26 @@ static void end_reader(struct reader *r)
 static void publish(struct reader *readers, uint64_t number)
 {
 	uint32_t slot = apus_shm_pool_acquire(&pool);
-	struct apus_shm_desc d = {{number, slot}};
 	uint64_t *payload;
 
 	assert_int_not_equal(slot, APUS_SHM_NO_SLOT);
 	payload = apus_shm_pool_slot(&pool, slot);
 	for (int i = 0; i < WORDS; i++)
 		payload[i] = number;
-	for (int i = 0; i < READERS; i++) {
-		struct reader *r = &readers[i];
+	for (uint64_t left = out.log.present; left; left &= out.log.present) {
+		const uint64_t served = log_put(&out, left, number, slot);
+		int idx;
 
-		while (r->pid && apus_shm_ring_push(&r->ring, &d) != APUS_SHM_DONE) {
-			apus_shm_held_collect(&r->held, r->held.words, slot_back, NULL, NULL);
-			if (apus_shm_is_dead(r->pidfd)) {
-				waitpid(r->pid, NULL, 0);
-				end_reader(r);
-			}
+		if (served)
+			apus_shm_pool_hold(&pool, slot);
+		if (!(left &= ~served))
+			break;
+		idx = __builtin_ctzll(left);
+		sched_yield();
+		if (apus_shm_is_dead(readers[idx].pidfd)) {
+			waitpid(readers[idx].pid, NULL, 0);
+			end_reader(&readers[idx], idx);
 		}
-		if (!r->pid)
-			continue;
-		apus_shm_held_add(&r->held, slot);
-		apus_shm_pool_hold(&pool, slot);
-		apus_shm_held_collect(&r->held, r->held.words, slot_back, NULL, NULL);
 	}
 	apus_shm_pool_release(&pool, slot);
 }
@@ -204,23 +189,22 @@ static void kill_a_reader(int listener)
 	struct reader readers[READERS] = {0};
 	uint64_t number = 0, until = 400 + (uint64_t)(rand() % 400);
 	uint64_t kill_at = (uint64_t)rand() % until;
-	struct apus_shm_desc last = {{LAST, 0}};
 	int status, victim = rand() % READERS;
 
+	begin_log();
 	for (int i = 0; i < READERS; i++)
-		start_reader(&readers[i], listener);
+		start_reader(&readers[i], i, listener);
 	while (number < until) {
 		publish(readers, ++number);
 		if (number == kill_at)
 			kill(readers[victim].pid, SIGKILL);
 	}
-	last.word[1] = number;
 	for (int i = 0; i < READERS; i++) {
 		struct reader *r = &readers[i];
 
 		if (!r->pid)
 			continue;
-		while (apus_shm_ring_push(&r->ring, &last) == APUS_SHM_NOTHING &&
+		while (!log_put(&out, 1u << i, number + 1, LOG_NO_SLOT) &&
 		       !apus_shm_is_dead(r->pidfd))
 			sched_yield();
 		assert_int_equal(waitpid(r->pid, &status, 0), r->pid);
@@ -228,7 +212,7 @@ static void kill_a_reader(int listener)
 			assert_true(WIFSIGNALED(status) || WEXITSTATUS(status) == 0);
 		else if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
 			fail_msg("the living reader ended with %x", status);
-		end_reader(r);
+		end_reader(r, i);
 	}
 	assert_int_equal(pool.free_count, SLOTS);
 }
@@ -257,48 +241,35 @@ static void kill_the_writer(void)
 {
 	struct reader readers[READERS] = {0};
 	struct reader *r = &readers[0];
-	struct apus_shm_ring_reader ring;
-	struct page *page;
-	struct apus_shm_desc d;
+	struct apus_shm_log_reader in;
+	struct log_record d;
 	uint64_t next = 1;
 	pid_t writer;
 	bool dead = false;
 
-	assert_int_equal(
-		apus_shm_segment_create(apus_shm_ring_bytes(CAPACITY, 0), APUS_SHM_OWN, &r->cells),
-		0);
-	assert_int_equal(apus_shm_segment_create(sizeof(struct page), APUS_SHM_OWN, &r->page), 0);
-	page = r->page.base;
-	apus_shm_ring_writer_init(&r->ring, r->cells.base, &page->ring, CAPACITY, 0);
-	assert_int_equal(apus_shm_held_init(&r->held, SLOTS, page->returned), 0);
+	begin_log();
+	assert_int_equal(apus_shm_segment_create(sizeof(struct log_page), APUS_SHM_OWN, &r->page),
+			 0);
+	log_join(&out, r->page.base, 0, true);
 	r->pid = getpid();
 	r->pidfd = apus_shm_self();
 	writer = fork();
 	if (writer == 0)
 		writer_main(readers);
-	apus_shm_ring_reader_init(&ring, r->cells.base, &page->ring, CAPACITY, 0);
-	for (int kill_in = rand() % 3000;;) {
-		enum apus_shm_ring_result result = apus_shm_ring_peek(&ring, &d);
-
-		assert_int_not_equal(result, APUS_SHM_BROKEN);
+	in = log_reader(cells.base, r->page.base, 0);
+	for (int kill_in = rand() % 3000; !dead || apus_shm_log_seek(&in);) {
 		if (!dead && kill_in-- == 0) {
 			kill(writer, SIGKILL);
 			waitpid(writer, NULL, 0);
 			dead = true;
-			continue; /* it may have published until then */
 		}
-		if (result == APUS_SHM_NOTHING && dead)
-			break;
-		if (result == APUS_SHM_NOTHING)
+		if (!log_take(&in, &d))
 			continue;
-		assert_int_equal(d.word[0], next++);
-		check_payload(pool.segment.base, d.word[1], d.word[0]);
-		apus_shm_return(page->returned, (uint32_t)d.word[1]);
-		apus_shm_ring_advance(&ring);
-		apus_shm_ring_give(&ring);
+		assert_int_equal(d.number, next++);
+		check_payload(pool.segment.base, d.slot, d.number);
+		apus_shm_pin(&in, (uint32_t)d.ticket, false);
 	}
-	apus_shm_held_fini(&r->held);
-	apus_shm_segment_destroy(&r->cells);
+	assert_false(in.broken);
 	apus_shm_segment_destroy(&r->page);
 	close(r->pidfd);
 }

@@ -8,12 +8,9 @@
  * often each is passed; the others go through all of them in turn, at a random one of the passages, and every fourth
  * kills at a random instant instead. APUS_CRASH_ROUNDS: how many (300).
  */
-#include "shm/bell.h"
 #include "shm/link.h"
+#include "tests/shm/log_ends.h"
 #include "tests/stress/pool.h"
-#include "shm/returns.h"
-#include "tests/shm/claim.h"
-#include "shm/ring.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -33,16 +30,15 @@
 
 #include <cmocka.h>
 
-#define SIDE     4 /* processes of each kind at most */
-#define CAPACITY 8
-#define SLOTS    48
-#define QUOTA    10
-#define WORDS    8 /* of a payload */
-#define SAMPLES  60
-#define HANDFUL  3 /* slots a reader keeps */
-#define ROUNDS   300
-#define POINTS   128
-#define LAST     UINT64_MAX
+#define SIDE    4 /* processes of each kind at most */
+#define SLOTS   (LOG_TICKETS + 1)
+#define QUOTA   12
+#define WORDS   8 /* of a payload */
+#define SAMPLES 60
+#define HANDFUL 3 /* slots a reader keeps */
+#define ROUNDS  300
+#define POINTS  128
+#define LAST    UINT64_MAX
 
 /* --- points -------------------------------------------------------------------------------------- */
 
@@ -108,16 +104,10 @@ void apus_shm_point(const char *file, int line, bool after)
 
 /* --- what they share ----------------------------------------------------------------------------- */
 
-struct page {
-	struct apus_shm_ring_in ring;
-	struct apus_shm_bell bell;
-	apus_shm_word returned[APUS_SHM_RETURN_WORDS(SLOTS)];
-};
-
 /* One writer's memory, and that of each of its pairs. Even readers are reliable, odd ones displace. */
 struct writer {
 	struct apus_shm_pool pool;
-	struct apus_shm_segment cells[SIDE], pages[SIDE];
+	struct apus_shm_segment cells, pages[SIDE];
 };
 
 static struct writer writers[SIDE];
@@ -130,7 +120,7 @@ static bool is_reliable(int reader)
 	return reader % 2 == 0;
 }
 
-static struct page *page_of(int w, int r)
+static struct log_page *page_of(int w, int r)
 {
 	return writers[w].pages[r].base;
 }
@@ -147,14 +137,15 @@ static void make_memory(void)
 		assert_int_equal(apus_shm_pool_init(&writers[w].pool, WORDS * sizeof(uint64_t),
 						    SLOTS, APUS_SHM_OWN),
 				 0);
+		assert_int_equal(apus_shm_segment_create(apus_shm_log_bytes(log_shape),
+							 APUS_SHM_OWN, &writers[w].cells),
+				 0);
 		for (int r = 0; r < reader_count; r++) {
-			assert_int_equal(apus_shm_segment_create(apus_shm_ring_bytes(CAPACITY, 0),
+			assert_int_equal(apus_shm_segment_create(sizeof(struct log_page),
 								 APUS_SHM_OWN,
-								 &writers[w].cells[r]),
-					 0);
-			assert_int_equal(apus_shm_segment_create(sizeof(struct page), APUS_SHM_OWN,
 								 &writers[w].pages[r]),
 					 0);
+			page_of(w, r)->seat.attention = APUS_SHM_AWAKE;
 		}
 	}
 	for (int r = 0; r < reader_count; r++)
@@ -165,10 +156,9 @@ static void free_memory(void)
 {
 	for (int w = 0; w < writer_count; w++) {
 		apus_shm_pool_fini(&writers[w].pool);
-		for (int r = 0; r < reader_count; r++) {
-			apus_shm_segment_destroy(&writers[w].cells[r]);
+		apus_shm_segment_destroy(&writers[w].cells);
+		for (int r = 0; r < reader_count; r++)
 			apus_shm_segment_destroy(&writers[w].pages[r]);
-		}
 	}
 	for (int r = 0; r < reader_count; r++)
 		close(bells[r]);
@@ -176,95 +166,59 @@ static void free_memory(void)
 
 /* --- a writer's process; exits with 0, or what was wrong ----------------------------------------- */
 
-struct to {
-	struct apus_shm_ring_writer ring;
-	struct apus_shm_held held;
-	bool gone;
-};
-
 static void slot_back(void *user, uint32_t slot)
 {
 	apus_shm_pool_release(user, slot);
 }
 
-static void collect(struct writer *me, struct to *to)
+static void look_for_deaths(struct log_writer *to)
 {
-	uint64_t false_returns = 0;
-
-	apus_shm_held_collect(&to->held, to->held.words, slot_back, &me->pool, &false_returns);
-	if (false_returns)
+	for (int r = 0; r < reader_count; r++)
+		if (to->log.present >> r & 1 && is_gone(&board->dead_readers, r))
+			log_leave(to, r);
+	if (to->log.broken)
 		_exit(11);
+	sched_yield();
 }
 
-static void look_for_death(struct writer *me, struct to *to, int r)
+static void ring_bells(int w, struct log_writer *to, uint64_t mask)
 {
-	if (!to->gone && is_gone(&board->dead_readers, r)) {
-		apus_shm_held_drop(&to->held, slot_back, &me->pool);
-		to->gone = true;
+	const uint64_t one = 1;
+
+	for (mask = apus_shm_log_disarm(&to->log, mask); mask; mask &= mask - 1)
+		if (apus_shm_ready_set(&page_of(w, __builtin_ctzll(mask))->ready, 0))
+			(void)!write(bells[__builtin_ctzll(mask)], &one, sizeof(one));
+}
+
+/* A reader without room gets a record of its own later. */
+static void give(struct writer *me, int w, struct log_writer *to, uint64_t number, uint32_t slot)
+{
+	for (uint64_t left = to->log.present; left; left &= to->log.present) {
+		const uint64_t served = log_put(to, left, number, slot);
+
+		if (served && slot != LOG_NO_SLOT)
+			apus_shm_pool_hold(&me->pool, slot);
+		ring_bells(w, to, served);
+		left &= ~served;
+		if (left)
+			look_for_deaths(to);
 	}
 }
 
-static void displaced(struct writer *me, struct to *to, const struct apus_shm_desc *old)
+/* Records for a reader that is not there, so that those of slow readers go to their spill rings. */
+static void pass_by(struct log_writer *to)
 {
-	if (!apus_shm_held_remove(&to->held, (uint32_t)old->word[1]))
-		_exit(12);
-	apus_shm_pool_release(&me->pool, (uint32_t)old->word[1]);
+	static struct log_page page;
+
+	log_join(to, &page, SIDE, false);
+	for (int i = 0; i < LOG_CELLS + 4; i++)
+		log_put(to, 1 << SIDE, 0, LOG_NO_SLOT);
+	log_leave(to, SIDE);
 }
 
-/* False: no room. */
-static bool push(struct writer *me, struct to *to, int r, const struct apus_shm_desc *d)
-{
-	struct apus_shm_desc old;
-	bool has_old = false, done;
-
-	if (to->held.count >= QUOTA) {
-		collect(me, to);
-		if (to->held.count >= QUOTA && !is_reliable(r) &&
-		    apus_shm_ring_take_back(&to->ring, &old) == APUS_SHM_DONE)
-			displaced(me, to, &old);
-		if (to->held.count >= QUOTA)
-			return false;
-	}
-	if (is_reliable(r))
-		return apus_shm_ring_push(&to->ring, d) == APUS_SHM_DONE;
-	done = apus_shm_ring_push_over(&to->ring, d, &old, &has_old) == APUS_SHM_DONE;
-	if (has_old)
-		displaced(me, to, &old);
-	return done;
-}
-
-static void ring_bell(int w, int r)
-{
-	uint64_t one = 1;
-
-	if (apus_shm_bell_signal(&page_of(w, r)->bell))
-		(void)!write(bells[r], &one, sizeof(one));
-}
-
-static void give(struct writer *me, int w, struct to *to, int r, const struct apus_shm_desc *d,
-		 bool is_last)
-{
-	/* The end of the stream has no slot, and must not be displaced: nothing comes behind it. */
-	while (!to->gone && !(is_last ? apus_shm_ring_push(&to->ring, d) == APUS_SHM_DONE
-				      : push(me, to, r, d))) {
-		look_for_death(me, to, r);
-		if (!is_reliable(r) && !is_last)
-			return;
-		sched_yield();
-	}
-	if (to->gone)
-		return;
-	if (!is_last) {
-		apus_shm_held_add(&to->held, (uint32_t)d->word[1]);
-		apus_shm_pool_hold(&me->pool, (uint32_t)d->word[1]);
-	}
-	ring_bell(w, r);
-}
-
-static void publish(struct writer *me, int w, struct to *to, uint64_t number)
+static void publish(struct writer *me, int w, struct log_writer *to, uint64_t number)
 {
 	uint32_t slot = apus_shm_pool_acquire(&me->pool);
-	struct apus_shm_desc d = {{number, slot}};
 	uint64_t *payload;
 
 	if (slot == APUS_SHM_NO_SLOT)
@@ -272,39 +226,25 @@ static void publish(struct writer *me, int w, struct to *to, uint64_t number)
 	payload = apus_shm_pool_slot(&me->pool, slot);
 	for (int i = 0; i < WORDS; i++)
 		payload[i] = number;
-	for (int r = 0; r < reader_count; r++)
-		give(me, w, &to[r], r, &d, false);
+	give(me, w, to, number, slot);
+	if (number % 16 == 0)
+		pass_by(to);
 	apus_shm_pool_release(&me->pool, slot);
 }
 
 static void write_all(int w)
 {
 	struct writer *me = &writers[w];
-	struct apus_shm_desc last = {{LAST, 0}};
-	struct to to[SIDE] = {0};
-	uint32_t held = 1;
+	static struct log_writer to;
 
-	for (int r = 0; r < reader_count; r++) {
-		apus_shm_ring_writer_init(&to[r].ring, me->cells[r].base, &page_of(w, r)->ring,
-					  CAPACITY, 0);
-		if (apus_shm_held_init(&to[r].held, SLOTS, page_of(w, r)->returned) != 0)
-			_exit(14);
-	}
-	for (uint64_t number = 1; number <= SAMPLES; number++)
-		publish(me, w, to, number);
-	last.word[1] = SAMPLES;
+	log_writer_init(&to, me->cells.base, QUOTA, slot_back, &me->pool);
 	for (int r = 0; r < reader_count; r++)
-		give(me, w, &to[r], r, &last, true);
-	while (held) {
-		held = 0;
-		for (int r = 0; r < reader_count; r++) {
-			look_for_death(me, &to[r], r);
-			if (!to[r].gone)
-				collect(me, &to[r]);
-			held += to[r].held.count;
-		}
-		sched_yield();
-	}
+		log_join(&to, page_of(w, r), r, is_reliable(r));
+	for (uint64_t number = 1; number <= SAMPLES; number++)
+		publish(me, w, &to, number);
+	give(me, w, &to, LAST, LOG_NO_SLOT);
+	for (; to.tickets.count; look_for_deaths(&to))
+		apus_shm_tickets_collect(&to.tickets);
 	if (me->pool.free_count != SLOTS)
 		_exit(15);
 }
@@ -312,9 +252,10 @@ static void write_all(int w)
 /* --- a reader's ---------------------------------------------------------------------------------- */
 
 struct from {
-	struct apus_shm_ring_reader ring;
+	struct apus_shm_log_reader log;
 	uint64_t last; /* number */
-	uint32_t kept[HANDFUL], kept_count;
+	struct log_record kept[HANDFUL];
+	uint32_t kept_count;
 	bool done;
 };
 
@@ -330,60 +271,43 @@ static void check_payload(int w, uint64_t slot, uint64_t number)
 			_exit(22);
 }
 
-/* Keeps a slot, and gives the oldest back. */
-static void keep(struct from *f, struct page *page, uint32_t slot)
+static void unpin_oldest(struct from *f, int w)
 {
-	if (f->kept_count == HANDFUL) {
-		apus_shm_return(page->returned, f->kept[0]);
-		memmove(f->kept, f->kept + 1, sizeof(f->kept) - sizeof(f->kept[0]));
-		f->kept_count--;
-	}
-	f->kept[f->kept_count++] = slot;
+	check_payload(w, f->kept[0].slot, f->kept[0].number);
+	apus_shm_pin(&f->log, (uint32_t)f->kept[0].ticket, false);
+	memmove(f->kept, f->kept + 1, sizeof(f->kept) - sizeof(f->kept[0]));
+	f->kept_count--;
 }
 
-static void let_go(struct from *f, struct page *page)
+static void let_go(struct from *f, int w)
 {
-	for (uint32_t i = 0; i < f->kept_count; i++)
-		apus_shm_return(page->returned, f->kept[i]);
-	f->kept_count = 0;
+	while (f->kept_count)
+		unpin_oldest(f, w);
 	f->done = true;
 }
 
-/* Takes one sample; false: there is none. */
+/* Takes one sample, and keeps its slot for a while; false: there is none. */
 static bool take(struct from *f, int w, int r)
 {
-	struct page *page = page_of(w, r);
-	enum apus_shm_ring_result result;
-	struct apus_shm_desc d;
+	struct log_record d;
+	const bool has_one = log_take(&f->log, &d);
 
-	result = is_reliable(r) ? apus_shm_ring_peek(&f->ring, &d)
-				: claim(&f->ring, &d, &(uint64_t){0});
-	if (result == APUS_SHM_BROKEN)
+	if (f->log.broken || (is_reliable(r) && f->log.lost))
 		_exit(23);
-	if (result == APUS_SHM_NOTHING)
+	if (!has_one)
 		return false;
-	if (d.word[0] == LAST) {
-		if (is_reliable(r) && f->last != d.word[1])
-			_exit(24);
-		let_go(f, page);
-		if (is_reliable(r)) {
-			apus_shm_ring_advance(&f->ring);
-			apus_shm_ring_give(&f->ring);
-		}
+	f->last += f->log.lost + 1;
+	f->log.lost = 0;
+	if (f->last != (d.number == LAST ? SAMPLES + 1 : d.number))
+		_exit(25);
+	if (d.number == LAST) {
+		let_go(f, w);
 		return true;
 	}
-	if (is_reliable(r) ? d.word[0] != f->last + 1 : d.word[0] <= f->last)
-		_exit(25);
-	f->last = d.word[0];
-	check_payload(w, d.word[1], d.word[0]);
-	for (uint32_t i = 0; i < f->kept_count; i++)
-		if (f->kept[i] == d.word[1])
-			_exit(26); /* ours already */
-	keep(f, page, (uint32_t)d.word[1]);
-	if (is_reliable(r)) {
-		apus_shm_ring_advance(&f->ring);
-		apus_shm_ring_give(&f->ring);
-	}
+	check_payload(w, d.slot, d.number);
+	if (f->kept_count == HANDFUL)
+		unpin_oldest(f, w);
+	f->kept[f->kept_count++] = d;
 	return true;
 }
 
@@ -395,13 +319,14 @@ static void doze(struct from *from, int r)
 
 	for (int w = 0; w < writer_count; w++)
 		if (!from[w].done)
-			quiet &= apus_shm_bell_doze(&page_of(w, r)->bell, &from[w].ring);
+			quiet &= apus_shm_log_arm(&from[w].log) &&
+				 apus_shm_ready_doze(&page_of(w, r)->ready);
 	/* Long, for a lost bell is to show; not for ever, for the parent tells of deaths by other means. */
 	if (quiet)
 		(void)poll(&p, 1, 50);
 	(void)!read(bells[r], &count, sizeof(count));
 	for (int w = 0; w < writer_count; w++)
-		apus_shm_bell_wake(&page_of(w, r)->bell);
+		(void)apus_shm_ready_take(&page_of(w, r)->ready.summary);
 }
 
 static void read_all(int r)
@@ -410,8 +335,7 @@ static void read_all(int r)
 	int left = writer_count;
 
 	for (int w = 0; w < writer_count; w++)
-		apus_shm_ring_reader_init(&from[w].ring, writers[w].cells[r].base,
-					  &page_of(w, r)->ring, CAPACITY, 0);
+		from[w].log = log_reader(writers[w].cells.base, page_of(w, r), r);
 	while (left) {
 		bool any = false;
 
@@ -425,7 +349,7 @@ static void read_all(int r)
 			if (take(&from[w], w, r))
 				any = true;
 			else if (dead) /* asked before the ring was looked at */
-				let_go(&from[w], page_of(w, r));
+				let_go(&from[w], w);
 		}
 		if (!any && left)
 			doze(from, r);

@@ -7,7 +7,8 @@
 
 #include <unistd.h>
 
-static uint32_t index_of(const struct apus_participant *p, const struct apus_dp_worker *worker)
+uint32_t apus_ctl_shm_worker_idx(const struct apus_participant *p,
+				 const struct apus_dp_worker *worker)
 {
 	uint32_t i = 0;
 
@@ -32,7 +33,7 @@ int apus_ctl_shm_doorbell_of(const struct apus_ctl_shm_peer *peer, uint32_t work
 
 int apus_ctl_shm_own_doorbell(struct apus_participant *p, const struct apus_dp_worker *worker)
 {
-	const uint32_t idx = index_of(p, worker);
+	const uint32_t idx = apus_ctl_shm_worker_idx(p, worker);
 
 	if (apus_ctl_shm_doorbell_of(&p->shm->own, idx) < 0)
 		keep(&p->shm->own, idx, apus_shm_bells_add(worker->bells_fd));
@@ -54,7 +55,7 @@ int apus_ctl_shm_say_with_doorbell(struct apus_participant *p, struct apus_ctl_s
 {
 	int fd = -1, rc;
 
-	m->worker = index_of(p, worker);
+	m->worker = apus_ctl_shm_worker_idx(p, worker);
 	if (!(peer->bells_sent >> m->worker & 1)) {
 		fd = apus_shm_bells_add(worker->bells_fd);
 		if (fd < 0)

@@ -8,7 +8,7 @@
 
 #include "control/participant/core/participant.h"
 #include "control/participant/shm/shm.h"
-#include "dataplane/core/shm_match.h"
+#include "dataplane/writer/log.h"
 #include "shm/link.h"
 
 enum apus_ctl_shm_kind {
@@ -21,24 +21,25 @@ enum apus_ctl_shm_kind {
 	APUS_CTL_SHM_WITHDRAW,
 	APUS_CTL_SHM_ASK, /* of no participant: what do you share? */
 	APUS_CTL_SHM_TOLD,
-	APUS_CTL_SHM_BYE,     /* the last one of a participant that is destroyed */
-	APUS_CTL_SHM_WAITS,   /* a reader has a match and no offer */
-	APUS_CTL_SHM_DOORBELL /* of a writer's worker, ahead of its first offer */
+	APUS_CTL_SHM_BYE,      /* the last one of a participant that is destroyed */
+	APUS_CTL_SHM_WAITS,    /* a reader has a match and no offer */
+	APUS_CTL_SHM_DOORBELL, /* of a writer's worker, ahead of its first offer */
+	APUS_CTL_SHM_BITMAP /* the ready bitmap of a reader's worker, ahead of its first ACCEPT */
 };
 
 struct apus_ctl_shm_message {
 	uint32_t magic;
 	uint16_t version, kind;
 	struct apus_prefix sender;
-	uint32_t capacity; /* of the ring */
+	uint32_t ready_bit; /* ACCEPT */
 	struct apus_guid writer, reader;
 	uint64_t offer; /* the writer's number for it */
 	uint64_t pool_offset,
-		pool_bytes; /* in the pool's file; of a growing pool, its most bytes */
+		pool_bytes;  /* in the pool's file; of a growing pool, its most bytes */
+	uint64_t log_offset; /* in the log's file */
+	struct apus_dp_shm_terms terms;
 	uint32_t pool_grows;
-	uint32_t quota;        /* slots the reader may have */
-	uint32_t inline_bytes; /* of payload, that cells of the ring have room for */
-	uint32_t reason;       /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
+	uint32_t reason;    /* REFUSE, NONE: why, enum apus_shm_reason; 0: not told */
 	uint32_t worker;    /* the sender's; an ACCEPT brings its doorbell if the peer lacks it */
 	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
 	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
@@ -53,6 +54,24 @@ struct apus_ctl_shm_letter {
 };
 
 struct apus_ctl_shm_queued;
+
+/* The ready bitmap of a worker and a peer, in either process; see bitmap.c. */
+struct apus_ctl_shm_bitmap {
+	struct apus_shm_segment memory;
+	struct apus_dp_shm_bitmap *dp; /* in the reader's process */
+	uint32_t refs;                 /* of routes, and of the peer while new routes get it */
+	uint32_t next_bit;
+};
+
+/* A log of one of our writers. It lives as long as a route has a bit in it. */
+struct apus_ctl_shm_log {
+	struct apus_dp_log dp;
+	struct apus_dp_shm_terms terms;
+	struct apus_shm_area area;
+	int fd; /* the area's */
+	uint64_t bits;
+	size_t charged_bytes;
+};
 
 /* A participant on this host. */
 struct apus_ctl_shm_peer {
@@ -73,6 +92,9 @@ struct apus_ctl_shm_peer {
 	struct apus_ctl_shm_queued *queue, **queue_end; /* queue.c */
 	uint64_t bells_sent, bells_held; /* by worker: of ours that it has; of its own in `bells` */
 	int bells[APUS_CTL_CORES_MAX];
+	/* By worker: of ours that reads its logs; of its own that reads ours. */
+	struct apus_ctl_shm_bitmap *our_bitmaps[APUS_CTL_CORES_MAX],
+		*its_bitmaps[APUS_CTL_CORES_MAX];
 	bool left; /* it has said BYE: what its process does now is no death of a participant */
 };
 
@@ -102,12 +124,14 @@ struct apus_ctl_shm_route {
 	uint64_t epoch; /* when no worker can see it any more; 0: not published yet */
 	struct apus_mono deadline;
 	struct apus_writer *owner; /* writer */
+	struct apus_ctl_shm_bitmap *bitmap;
 	/* Writer. */
-	size_t deep_bytes; /* charged for a deep ring, whose pages are touched only by use */
-	struct apus_shm_segment cells, page;
+	struct apus_ctl_shm_log *log;
+	uint64_t bit; /* in the log */
+	struct apus_shm_segment page;
 	struct apus_dp_shm_out out;
 	/* Reader. */
-	void *mapped[3]; /* pool, cells, page */
+	void *mapped[3]; /* pool, log, page */
 	size_t mapped_bytes[3];
 	struct apus_shm_area pool; /* instead of mapped[0], if the pool grows */
 	struct apus_dp_shm_in in;
@@ -197,6 +221,32 @@ struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
 						   const struct apus_guid *writer,
 						   const struct apus_ctl_shm_route *after);
 
+/* ---- shm/memory.c --------------------------------------------------------------------------- */
+
+/** Gives a writer's route its memory, and describes that in an offer. The descriptors stay the route's.
+ *  Returns false without memory. */
+bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
+			struct apus_ctl_shm_message *offer, struct apus_shm_message *raw_out);
+/** Maps what was offered. The descriptors stay the message's. Returns APUS_SHM_POSSIBLE, or why not. */
+int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
+			const struct apus_shm_message *raw);
+/** Takes a route out of the list, and frees what it maps. */
+void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
+
+/* ---- shm/bitmap.c --------------------------------------------------------------------------- */
+
+/** Gives a reader's route a ready bit, and sends the bitmap if the peer lacks it. Returns
+ *  APUS_SHM_POSSIBLE, or why not. */
+int apus_ctl_shm_give_bit(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			  const struct apus_dp_worker *worker);
+/** Lets a writer's route set that bit. Returns false if `bitmap` is NULL. */
+bool apus_ctl_shm_use_bit(struct apus_ctl_shm_route *r, struct apus_ctl_shm_bitmap *bitmap,
+			  uint32_t bit);
+void apus_ctl_shm_on_bitmap(struct apus_ctl_shm_peer *peer, const struct apus_ctl_shm_message *m,
+			    const struct apus_shm_message *raw);
+/** Drops `count` references, which may be NULL, and clears them. */
+void apus_ctl_shm_release_bitmaps(struct apus_ctl_shm_bitmap **refs, size_t count);
+
 /* ---- shm/queue.c ---------------------------------------------------------------------------- */
 
 /** True if a match has to wait before it is offered. Its writer becomes dirty in its turn. */
@@ -252,7 +302,9 @@ void apus_ctl_shm_on_doorbell(struct apus_ctl_shm_peer *peer, const struct apus_
 			      struct apus_shm_message *raw);
 /* doorbell.c. The doorbell of a peer's worker, or -1. */
 int apus_ctl_shm_doorbell_of(const struct apus_ctl_shm_peer *peer, uint32_t worker_idx);
-/* The same for a worker of this participant; it is created on first use. */
+uint32_t apus_ctl_shm_worker_idx(const struct apus_participant *p,
+				 const struct apus_dp_worker *worker);
+/* The doorbell of a worker of this participant; it is created on first use. */
 int apus_ctl_shm_own_doorbell(struct apus_participant *p, const struct apus_dp_worker *worker);
 /* Sets m->worker, and sends `m` with that worker's doorbell if the peer lacks it. A DOORBELL is only
  * sent then. Returns APUS_SHM_POSSIBLE, or why not. */
@@ -269,7 +321,5 @@ void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_pe
 			      const struct apus_ctl_shm_message *m);
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m);
-/** Takes a route out of the list, and frees what it maps. */
-void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
 
 #endif

@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 #define MAGIC       0x53555041u /* "APUS" */
-#define VERSION     9
+#define VERSION     10
 #define CONNECTIONS 256  /* that others made, besides one for each peer; more are hung up on */
 #define EVENTS      64   /* descriptors served in a round */
 #define MESSAGES    64   /* read of one connection in a round */
@@ -485,6 +485,7 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 	case APUS_CTL_SHM_WITHDRAW: apus_ctl_shm_on_withdraw(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_WAITS: apus_ctl_shm_on_waits(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_DOORBELL: apus_ctl_shm_on_doorbell(c->peer, &m, raw); return true;
+	case APUS_CTL_SHM_BITMAP: apus_ctl_shm_on_bitmap(c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_ACCEPT: apus_ctl_shm_on_accept(p, c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_REFUSE: apus_ctl_shm_on_refuse(p, c->peer, &m); return true;
 	case APUS_CTL_SHM_DETACH: apus_ctl_shm_on_detach(p, c->peer, &m); return true;
@@ -641,8 +642,10 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 	}
 }
 
-static void close_bells(const struct apus_ctl_shm_peer *peer)
+static void close_bells(struct apus_ctl_shm_peer *peer)
 {
+	apus_ctl_shm_release_bitmaps(peer->our_bitmaps, APUS_CTL_CORES_MAX);
+	apus_ctl_shm_release_bitmaps(peer->its_bitmaps, APUS_CTL_CORES_MAX);
 	for (uint32_t i = 0; i < APUS_CTL_CORES_MAX; i++)
 		if (peer->bells_held >> i & 1)
 			close(peer->bells[i]);

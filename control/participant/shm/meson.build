@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
+  'bitmap.c',
   'doorbell.c',
   'host.c',
   'idle.c',
   'link.c',
+  'memory.c',
   'queue.c',
   'reason.c',
   'routes.c',

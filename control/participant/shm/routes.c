@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #define FIRST_BUCKETS 16u
-/* What a route is charged if shm.matches follows use: about one ring. */
-#define ROUTE_BYTES ((size_t)64 << 10)
+/* What a route is charged if shm.matches follows use: its page and its state. */
+#define ROUTE_BYTES ((size_t)8 << 10)
 /* A route has up to five mappings, and routes may take half of what Linux allows a process. */
 #define MAPPINGS_PER_ROUTE    10
 #define DEFAULT_MAX_MAP_COUNT 65530
@@ -115,7 +115,7 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 		r->next->link = r->link;
 	s->route_count--;
 	r->peer->route_count--;
-	apus_budget_refund(s->budget, ROUTE_BYTES + r->deep_bytes);
+	apus_budget_refund(s->budget, ROUTE_BYTES);
 	free(r);
 }
 

@@ -7,7 +7,7 @@
  * made itself and reads those that others made, so the two need no agreement on who connects. A match is born on
  * one route and stays on it:
  *
- *     writer   OFFER ------ pool, cells, page ------>   reader maps them
+ *     writer   OFFER ------ pool, log, page -------->   reader maps them
  *              <------------ ACCEPT, eventfd --------   publishes the match
  *              publishes the match                      (REFUSE: both take the network)
  *
@@ -34,16 +34,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define WAIT_NS           APUS_NS_PER_SEC       /* between checks of the link to a silent peer */
-#define LOOK_NS           (20 * APUS_NS_PER_MS) /* whether an application has returned what it keeps */
-#define LENT_BYTES        ((size_t)8 << 20) /* of a writer's slots for readers; but at least … */
-#define LENT_MIN          16u
-#define SLOTS_MAX         APUS_DP_SHM_SLOTS_MAX
-#define CAPACITY_MAX      4096u
-#define DEEP_CAPACITY     8192u
-#define DEEP_SHARE        8 /* deep rings take no more than this part of the memory budget */
-#define INLINE_RING_BYTES ((uint32_t)64 << 10) /* of a ring whose cells have payloads */
-#define INLINE_TYPICAL    216u /* of a type without a size: what four cache lines have room for */
+#define WAIT_NS    APUS_NS_PER_SEC       /* between checks of the link to a silent peer */
+#define LOOK_NS    (20 * APUS_NS_PER_MS) /* whether an application has returned what it keeps */
+#define LENT_BYTES ((size_t)8 << 20)     /* of a writer's slots for readers; but at least … */
+#define LENT_MIN   16u
 
 /* From so many routes on, control pauses between two visits of all, this long for each. */
 #define PACED_ROUTES  256
@@ -79,17 +73,6 @@ static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
 static void end_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
 {
 	r->ended = s->has_ended_routes = true;
-}
-
-void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
-{
-	apus_dp_shm_out_fini(&r->out);
-	apus_shm_segment_destroy(&r->cells);
-	apus_shm_segment_destroy(&r->page);
-	apus_shm_area_close(&r->pool);
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(r->mapped); i++)
-		apus_shm_unmap(r->mapped[i], r->mapped_bytes[i]);
-	apus_ctl_shm_remove_route(s, r);
 }
 
 static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
@@ -229,106 +212,20 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
 
-/* Bytes of payload that go in a ring's cells: all there are of a small type, what is short of one that has no size. */
-static uint32_t inline_of(const struct apus_writer *w)
-{
-	uint32_t max = w->dp->config.cache.payload_bytes_max;
-
-	if (max <= APUS_SHM_INLINE_MAX)
-		return max;
-	return w->fixed.payload_bytes ? 0 : INLINE_TYPICAL;
-}
-
-/* Cells of a ring: for all the slots there are, and for more payloads that need none. */
-static uint32_t capacity_of(uint32_t quota, uint32_t inline_bytes)
-{
-	uint32_t capacity = 1;
-
-	while (capacity < quota && capacity < CAPACITY_MAX)
-		capacity *= 2;
-	while (inline_bytes && capacity < CAPACITY_MAX &&
-	       apus_shm_ring_bytes(2 * capacity, inline_bytes) <=
-		       INLINE_RING_BYTES + sizeof(struct apus_shm_ring_out))
-		capacity *= 2;
-	return capacity;
-}
-
-/* A best-effort reader loses what its ring cannot hold, and a snapshot of many instances comes faster
- * than the reader wakes. Its ring therefore holds about as many samples as a socket buffer would.
- * A store frees its cells only after a sync, so its ring limits the samples of one commit. */
-static void deepen(struct apus_participant *p, struct apus_ctl_shm_route *r,
-		   struct apus_ctl_shm_message *m)
-{
-	const struct apus_dp_cache_limits *l = &r->owner->dp->config.cache;
-	const size_t bytes = apus_shm_ring_bytes(DEEP_CAPACITY, m->inline_bytes);
-	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
-	struct apus_budget *budget = p->shm->budget;
-
-	if (!reader || !budget || apus_ctl_config_is_set(&p->config, &p->config.shm_slots) ||
-	    m->inline_bytes == 0)
-		return;
-	if (!apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES) &&
-	    (reader->record->qos.reliability == APUS_RELIABLE || l->key_bytes_max == 0 ||
-	     l->max_instances <= m->capacity))
-		return;
-	if (apus_counter_get(&budget->used_bytes) + bytes > budget->limit_bytes / DEEP_SHARE ||
-	    !apus_budget_charge(budget, bytes))
-		return;
-	r->deep_bytes = bytes;
-	m->capacity = DEEP_CAPACITY;
-}
-
 /* Makes what a match shares, and the offer of it; the descriptors stay the route's. False: no
  * memory. */
 static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
 		       struct apus_ctl_shm_message *offer_out, struct apus_shm_message *raw_out)
 {
-	struct apus_dp_cache *cache = &r->owner->dp->cache;
-	const struct apus_dp_pool *pool = &cache->pool;
-	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_OFFER,
-					 .writer = r->writer,
-					 .reader = r->reader,
-					 .capacity = capacity_of(quota, inline_of(r->owner)),
-					 .inline_bytes = inline_of(r->owner),
-					 .quota = quota};
-	const unsigned flags =
-		APUS_SHM_OWN | (r->owner->worker->config.lazy_memory ? 0 : APUS_SHM_TOUCH);
-	int *fds = raw_out->fds, rc;
-
 	r->is_writer = true;
 	r->state = APUS_CTL_SHM_OFFERED;
 	r->deadline = apus_mono_add(apus_mono_now(), WAIT_NS);
-	m.offer = r->offer = ++p->shm->offers;
-	deepen(p, r, &m);
-	apus_dp_worker_take_turn(r->owner->worker);
-	rc = apus_dp_cache_share(cache);
-	m.pool_grows = !pool->fixed_bytes;
-	m.pool_offset = pool->area.file_offset;
-	m.pool_bytes = m.pool_grows ? pool->area.max_bytes : pool->segment.bytes;
-	apus_dp_worker_end_turn(r->owner->worker);
-	if (rc != 0 ||
-	    apus_shm_segment_create(apus_shm_ring_bytes(m.capacity, m.inline_bytes),
-				    r->deep_bytes && m.pool_grows ? APUS_SHM_OWN : flags,
-				    &r->cells) != 0 ||
-	    apus_shm_segment_create(apus_dp_shm_page_bytes(quota), flags, &r->page) != 0 ||
-	    apus_shm_seal(&r->cells) != 0 ||
-	    (!m.pool_grows && apus_shm_seal(&pool->segment) != 0) ||
-	    apus_dp_shm_out_init(&r->out, r->cells.base, r->page.base, m.capacity, m.inline_bytes,
-				 cache, quota, -1) != 0)
-		return false;
-	fds[0] = pool->segment.fd;
-	fds[1] = r->cells.fd;
-	fds[2] = r->page.fd;
-	raw_out->fd_count = 3;
-	*offer_out = m;
-	return true;
-}
-
-/* Only one reader ever gets the ring and the page. */
-static void close_offered(struct apus_ctl_shm_route *r)
-{
-	apus_shm_segment_close_fd(&r->cells);
-	apus_shm_segment_close_fd(&r->page);
+	r->offer = ++p->shm->offers;
+	*offer_out = (struct apus_ctl_shm_message){.kind = APUS_CTL_SHM_OFFER,
+						   .writer = r->writer,
+						   .reader = r->reader,
+						   .offer = r->offer};
+	return apus_ctl_shm_share(p, r, quota, offer_out, raw_out);
 }
 
 /* Returns APUS_SHM_POSSIBLE, or why not. */
@@ -345,7 +242,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	(void)apus_ctl_shm_say_with_doorbell(p, r->peer, r->owner->worker, &m);
 	m.kind = APUS_CTL_SHM_OFFER;
 	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
-	close_offered(r);
+	apus_shm_segment_close_fd(&r->page);
 	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
 }
 
@@ -407,7 +304,10 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 	if (!r || r->state != APUS_CTL_SHM_OFFERED || r->ended)
 		return;
 	r->out.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
-	if (r->out.bell_fd < 0) { /* there was no room for the bell */
+	/* There may have been no room for their descriptors. */
+	if (r->out.bell_fd < 0 ||
+	    !apus_ctl_shm_use_bit(r, peer->its_bitmaps[m->worker % APUS_CTL_CORES_MAX],
+				  m->ready_bit)) {
 		say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
 		give_up(p, r, APUS_SHM_MEMORY);
 		return;
@@ -468,42 +368,6 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 
 /* --- the reader's side --------------------------------------------------------------------------- */
 
-/* Maps what was offered. The descriptors stay the message's. Returns APUS_SHM_POSSIBLE, or why not. */
-static int attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
-		  const struct apus_shm_message *raw)
-{
-	const uint64_t offsets[3] = {m->pool_offset};
-	size_t bytes[3] = {m->pool_bytes, apus_shm_ring_bytes(m->capacity, m->inline_bytes), 0};
-
-	if (raw->fd_count == 0) /* there was no room for them */
-		return APUS_SHM_MEMORY;
-	if (raw->fd_count != 3 || m->quota == 0 || bytes[1] == 0)
-		return APUS_SHM_REFUSED;
-	if (m->quota >= SLOTS_MAX || m->capacity > DEEP_CAPACITY)
-		return APUS_SHM_SIZE;
-	bytes[2] = apus_dp_shm_page_bytes(m->quota);
-	for (uint32_t i = 0; i < raw->fd_count; i++) {
-		int rc = i == 0 && m->pool_grows ? apus_shm_area_open(&r->pool, raw->fds[0],
-								      m->pool_offset, m->pool_bytes)
-						 : apus_shm_map_at(raw->fds[i], offsets[i],
-								   bytes[i], i == 2, &r->mapped[i]);
-
-		if (rc != 0)
-			return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
-		r->mapped_bytes[i] = bytes[i];
-		/* The reader of a small type has no use for the pool. */
-		if (!m->pool_grows &&
-		    (i > 0 || m->inline_bytes == 0 || m->inline_bytes == INLINE_TYPICAL))
-			apus_shm_premap(raw->fds[i], r->mapped[i], bytes[i]);
-	}
-	r->offer = m->offer;
-	if (apus_dp_shm_in_init(&r->in, r->mapped[1], r->mapped[2], m->capacity, m->inline_bytes,
-				r->mapped[0], bytes[0], m->pool_grows ? &r->pool : NULL,
-				m->quota) != 0)
-		return APUS_SHM_REFUSED;
-	return APUS_SHM_POSSIBLE;
-}
-
 /* Returns APUS_SHM_POSSIBLE, or why not. */
 static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r)
 {
@@ -517,7 +381,10 @@ static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r
 
 	if (!reader)
 		return APUS_SHM_GONE;
-	why = apus_ctl_shm_say_with_doorbell(p, r->peer, reader->worker, &m);
+	why = apus_ctl_shm_give_bit(p, r, reader->worker);
+	m.ready_bit = r->in.ready_bit;
+	if (why == APUS_SHM_POSSIBLE)
+		why = apus_ctl_shm_say_with_doorbell(p, r->peer, reader->worker, &m);
 	if (why != APUS_SHM_POSSIBLE)
 		return why;
 	r->state = APUS_CTL_SHM_READY;
@@ -635,7 +502,7 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 		return;
 	}
 	waiting = r->match_id != 0;
-	why = attach(r, m, raw);
+	why = apus_ctl_shm_attach(r, m, raw);
 	r->in.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
 	if (why == APUS_SHM_POSSIBLE && waiting)
 		why = accept_offer(p, r);
@@ -656,8 +523,10 @@ void apus_ctl_shm_on_none(struct apus_participant *p, struct apus_ctl_shm_peer *
 	const struct apus_ctl_match *match = apus_ctl_shm_match_of(p, &m->writer, &m->reader);
 
 	apus_ctl_shm_start_peer(p, peer);
-	if (told(m) == APUS_SHM_MEMORY) /* it may have had no room for a doorbell */
+	if (told(m) == APUS_SHM_MEMORY) { /* it may have had no room for a doorbell */
 		peer->bells_sent = 0;
+		apus_ctl_shm_release_bitmaps(peer->our_bitmaps, APUS_CTL_CORES_MAX);
+	}
 	if (!r || r->peer != peer)
 		return;
 	if (r->state == APUS_CTL_SHM_WAITING) {
@@ -702,11 +571,13 @@ static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 
 	if (!make_offer(p, out, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
-	why = attach(in, &m, &raw);
-	close_offered(out);
+	why = apus_ctl_shm_attach(in, &m, &raw);
+	apus_shm_segment_close_fd(&out->page);
 	out->out.bell_fd = apus_ctl_shm_own_doorbell(p, reader->worker);
-	if (out->out.bell_fd < 0)
+	if (out->out.bell_fd < 0 ||
+	    apus_ctl_shm_give_bit(p, in, reader->worker) != APUS_SHM_POSSIBLE)
 		return APUS_SHM_MEMORY;
+	(void)apus_ctl_shm_use_bit(out, in->bitmap, in->in.ready_bit);
 	in->in.bell_fd = apus_ctl_shm_own_doorbell(p, out->owner->worker);
 	out->state = in->state = APUS_CTL_SHM_READY;
 	return why;

@@ -38,26 +38,6 @@ static struct apus_ctl_shm_report_row *new_row(struct apus_ctl_shm_report *repor
 	return row;
 }
 
-/* Slots that this reader has given back and that are not collected yet, of 64: the writer does that when it needs them. */
-static uint64_t returned_of(const struct apus_ctl_shm_route *r, uint32_t word)
-{
-	const struct apus_shm_held *held = &r->out.held;
-
-	/* Relaxed: a number to show. */
-	return held->returned && word < held->words
-		       ? apus_shm_load(&held->returned[word], relaxed) & held->bits[word]
-		       : 0;
-}
-
-static uint32_t count_returned(const struct apus_ctl_shm_route *r)
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < r->out.held.words; i++)
-		count += (uint32_t)__builtin_popcountll(returned_of(r, i));
-	return count;
-}
-
 /* Iterates the routes from a writer to its readers. */
 static struct apus_ctl_shm_route *next_reader(const struct apus_participant *p,
 					      const struct apus_writer *w,
@@ -71,38 +51,25 @@ static struct apus_ctl_shm_route *next_reader(const struct apus_participant *p,
 	return r;
 }
 
-/* Slots of a writer that are in use, not counting those whose tickets have all been returned. */
-static uint32_t count_used(const struct apus_participant *p, const struct apus_writer *w)
+/* The page of a writer's route, and its log if the route is the first there. The spill ring has
+ * memory only while the reader lags. */
+static size_t bytes_of(const struct apus_ctl_shm_route *r)
 {
-	const struct apus_dp_cache *cache = &w->dp->cache;
-	uint32_t *returned = calloc((size_t)cache->slots_used + 1, sizeof(*returned));
-	uint32_t count = apus_dp_cache_slots_in_use(cache);
-
-	for (const struct apus_ctl_shm_route *r = NULL; returned && (r = next_reader(p, w, r));)
-		for (uint32_t i = 0; i < r->out.held.words; i++)
-			for (uint64_t bits = returned_of(r, i); bits; bits &= bits - 1) {
-				uint32_t slot =
-					r->out.slots[64 * i + (uint32_t)__builtin_ctzll(bits)];
-
-				count -= ++returned[slot] == cache->entries[slot].refs;
-			}
-	free(returned);
-	return count;
+	if (!r->log)
+		return 0;
+	return r->page.bytes - apus_shm_spill_bytes(r->log->dp.records.shape) +
+	       (r->log->bits & (r->bit - 1) ? 0 : r->log->area.mapped_bytes);
 }
 
-/* Of a copy of the writer's end: looking changes nothing. */
-static uint32_t count_samples(struct apus_shm_ring_writer ring)
+static uint32_t count_waiting(struct apus_ctl_shm_route *r)
 {
-	const uint64_t no_sample = APUS_DP_SHM_ASSERTION | APUS_DP_SHM_END;
-	uint32_t count = 0;
+	struct apus_shm_log *log = &r->log->dp.records;
+	struct apus_shm_member *m = &r->out.member;
 
-	for (uint32_t back = apus_shm_ring_waiting(&ring); back > 0; back--) {
-		const apus_shm_word *desc = apus_shm_ring_own_cell(&ring, ring.tail - back) + 1;
-
-		/* Relaxed: cells are this side's own. */
-		count += !(apus_shm_load(&desc[2], relaxed) >> 24 & no_sample);
-	}
-	return count;
+	if (!(log->present & r->bit) || !apus_shm_log_refresh(log, m))
+		return 0;
+	return (uint32_t)(apus_shm_log_unread(log, m) -
+			  (m->spill_floor > m->taken ? m->spill_floor - m->taken : 0));
 }
 
 static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
@@ -119,13 +86,14 @@ static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
 	row->pid = is_own ? (uint32_t)getpid() : pid_of(r->peer);
 	row->dead = !is_own && r->peer->out < 0;
 	if (!r->is_writer) {
-		row->bytes = r->mapped_bytes[1] + r->mapped_bytes[2];
+		row->bytes = r->mapped_bytes[1] + r->mapped_bytes[2] -
+			     apus_shm_spill_bytes(r->in.log.shape);
 		return;
 	}
-	row->bytes = r->cells.bytes + r->page.bytes;
-	row->slots = r->out.quota;
-	row->slots_used = r->out.held.count - count_returned(r);
-	row->waiting = count_samples(r->out.ring);
+	row->bytes = bytes_of(r);
+	row->slots = r->log->terms.quota;
+	row->slots_used = apus_shm_tickets_held(&r->log->dp.tickets, &r->out.member);
+	row->waiting = count_waiting(r);
 	report->bytes += row->bytes;
 }
 
@@ -145,7 +113,9 @@ static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *r
 	row->slot_bytes = APUS_DP_SLOT_PAYLOAD +
 			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->largest_bytes);
 	row->slots = w->dp->cache.slot_count;
-	row->slots_used = count_used(p, w);
+	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
+		apus_shm_tickets_collect(&r->log->dp.tickets);
+	row->slots_used = apus_dp_cache_slots_in_use(&w->dp->cache);
 	report->bytes += row->bytes;
 	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
 		add_route(report, max, r, w->topic);
@@ -237,7 +207,7 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 		if (r->state != APUS_CTL_SHM_READY || r->ended)
 			continue;
 		*(r->is_writer ? &out->written : &out->read) += 1;
-		out->bytes += r->cells.bytes + r->page.bytes;
+		out->bytes += bytes_of(r);
 	}
 	for (const struct apus_writer *w = p->writers; w; w = w->next) {
 		if (!next_reader(p, w, NULL))

@@ -14,7 +14,8 @@ static uint64_t first_deferred(const struct apus_dp_reader_state *s)
 void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq)
 {
 	if (s->reliable && !s->local && !s->durable.unmarked)
-		s->durable.unmarked = s->shm ? s->shm->ring.head + 1 : (uint64_t)seq;
+		s->durable.unmarked =
+			s->shm ? apus_shm_cursor_word(s->shm->log.next) + 1 : (uint64_t)seq;
 }
 
 /* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
@@ -31,13 +32,10 @@ void apus_dp_deferred_limit(const struct apus_dp_reader_state *s, struct apus_wi
 
 void apus_dp_deferred_give(struct apus_dp_reader_state *s)
 {
-	struct apus_shm_ring_reader *ring = &s->shm->ring;
-	const uint64_t head = ring->head, first = first_deferred(s);
+	const uint64_t first = first_deferred(s);
 
-	if (first)
-		ring->head = first - 1;
-	apus_dp_shm_in_acknowledge(s->shm);
-	ring->head = head;
+	apus_dp_shm_in_acknowledge(s->shm,
+				   first ? first - 1 : apus_shm_cursor_word(s->shm->log.next));
 }
 
 void apus_dp_deferred_mark(struct apus_dp_reader *r)

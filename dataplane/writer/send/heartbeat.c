@@ -176,7 +176,7 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 		if (s->local)
 			apus_dp_reader_assert_local(s->local, s->match_id, now);
 		else if (s->shm)
-			apus_dp_writer_assert_shm(w, s);
+			apus_dp_writer_assert_shm(s);
 		else
 			apus_dp_writer_heartbeat(
 				w, s, APUS_DP_HB_ALIVE | (s->awaited ? APUS_DP_HB_ASK : 0), now);

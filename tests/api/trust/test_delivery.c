@@ -239,7 +239,7 @@ static void test_deletion_waits_for_the_last_burst(void **state)
 	}
 }
 
-/* Local readers and rings count what KEEP_LAST replaces while they are full. */
+/* Local readers and those of a log count what KEEP_LAST replaces while they are full. */
 static void test_lost_and_received_add_up(void **state)
 {
 	(void)state;
@@ -256,7 +256,7 @@ static void test_lost_and_received_add_up(void **state)
 		qos.depth = 2;
 		assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
 		route_match(&f.p, f.w, 1, f.r, 1);
-		for (int i = 0; i < 2000; i++, route_poll(&f.p))
+		for (int i = 0; i < (route == ROUTE_UDP ? 2000 : 10000); i++, route_poll(&f.p))
 			assert_int_equal(write_next(&f), 0);
 		assert_int_equal(drain(&f), 0);
 		apus_reader_lost_status(f.r, NULL, &lost);
@@ -275,7 +275,9 @@ static void test_what_a_deleted_writer_still_held_is_lost(void **state)
 		struct apus_lost_status lost;
 		struct fixture f;
 
-		begin(&f, route, HISTORY, (const char *[]){"writer.linger", "0ns", NULL});
+		begin(&f, route, HISTORY,
+		      (const char *[]){"writer.linger", "0ns", "shm.slots", "1024",
+				       NULL}); /* a short log */
 		apus_writer_destroy(f.w);
 		route_match(&f.p, NULL, 0, f.r, 0);
 		assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);

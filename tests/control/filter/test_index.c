@@ -121,12 +121,16 @@ static void compare(const struct apus_dp_filter_index *index, const uint8_t *pay
 {
 	uint32_t count = apus_dp_filter_index_match(index, payload, bytes, passed, NULL);
 	bool got[FILTERS] = {false};
+	uint64_t set = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		assert_true(passed[i] < index->filter_count);
 		assert_false(got[passed[i]]);
 		got[passed[i]] = true;
+		set |= UINT64_C(1) << passed[i] % 64;
 	}
+	if (index->filter_count <= APUS_DP_INDEX_SET_MAX)
+		assert_int_equal(apus_dp_filter_index_match_set(index, payload, bytes).passed, set);
 	for (uint32_t i = 0; i < index->filter_count; i++) {
 		bool wanted =
 			apus_dp_predicate_eval(index->filters[i], payload, bytes) != APUS_DP_REJECT;
@@ -171,6 +175,21 @@ static void same_as_one_by_one(void **state)
 	/* Bytes that hold no sample pass: whoever the filters are for decides. */
 	assert_int_equal(apus_dp_filter_index_match(index, payload, 7, passed, &unsure), FILTERS);
 	assert_true(unsure);
+	apus_ctl_filter_index_free(index);
+	/* The first filters alone have ready-made sets. */
+	assert_int_equal(apus_ctl_filter_index_build(&apus_shape_type, filters,
+						     APUS_DP_INDEX_SET_MAX, &index),
+			 0);
+	for (int i = 0; i < 3000; i++) {
+		struct apus_shape s = {
+			.x = rand() % 130 - 60, .y = rand() % 8, .shapesize = rand() % 120};
+
+		snprintf(s.color, sizeof(s.color), "X%04d", rand() % 8);
+		n = apus_type_encode(&apus_shape_type, &s, APUS_XCDR2, false, payload,
+				     sizeof(payload));
+		compare(index, payload, i ? (size_t)n : 7, passed);
+	}
+	assert_true(apus_dp_filter_index_match_set(index, payload, 7).is_unsure);
 	apus_ctl_filter_index_free(index);
 	for (uint32_t i = 0; i < FILTERS; i++)
 		apus_ctl_filter_free(made[i].predicate);

@@ -7,8 +7,8 @@
  * have everything once and in order, and all slots have to be free at the end. Then a process that stores into a
  * writer's payload, which has to fault.
  */
-#include "dataplane/core/shm_match.h"
 #include "shm/link.h"
+#include "tests/dataplane/support/shm_ends.h"
 #include "tests/dataplane/support/wire_pair.h"
 
 #include <errno.h>
@@ -34,8 +34,8 @@ static const struct wire_options options = {
 
 /* One reader's end and what it shares. */
 struct end {
-	struct apus_shm_ring_out *cells;
-	struct apus_dp_shm_page *page;
+	void *page;
+	struct shm_ready ready;
 	struct apus_dp_shm_out out;
 	struct apus_dp_shm_in in;
 	struct apus_dp_reader_snapshot *snapshot;
@@ -46,7 +46,9 @@ struct fixture {
 	struct wire_endpoints e[2]; /* both readers are of the first one's writer */
 	struct end ends[2];
 	struct apus_dp_writer_snapshot *snapshot;
-	size_t page_bytes;
+	struct apus_dp_log log;
+	void *cells;
+	struct apus_dp_shm_layout layout; /* of the second reader */
 	uint64_t matches;
 	bool is_best_effort; /* the second reader */
 };
@@ -69,11 +71,11 @@ static void begin(struct fixture *f)
 		o.number = i;
 		wire_endpoints_init(&f->p, &f->e[i], &o);
 	}
-	f->page_bytes = apus_dp_shm_page_bytes(QUOTA);
-	for (int i = 0; i < 2; i++) {
-		f->ends[i].cells = shared(apus_shm_ring_bytes(CAPACITY, INLINE));
-		f->ends[i].page = shared(f->page_bytes);
-	}
+	f->layout =
+		shm_layout(&(struct apus_dp_shm_terms){CAPACITY, INLINE, 2 * QUOTA, QUOTA, 0, 1});
+	f->cells = shared(apus_shm_log_bytes(f->layout.shape));
+	for (int i = 0; i < 2; i++)
+		f->ends[i].page = shared(f->layout.bytes);
 }
 
 /* Publishes matches, or their end, to all three. */
@@ -115,21 +117,17 @@ static void publish(struct fixture *f, bool matched)
 
 static void connect_ends(struct fixture *f, uint32_t inline_bytes)
 {
-	struct apus_dp_cache *cache = &f->e[0].writer->cache;
-	const struct apus_dp_pool *pool = &cache->pool;
+	struct apus_dp_shm_terms terms = {CAPACITY, inline_bytes, 2 * QUOTA, QUOTA};
 
-	for (int i = 0; i < 2; i++) {
-		struct end *end = &f->ends[i];
+	memset(f->cells, 0, apus_shm_log_bytes(f->layout.shape));
+	assert_int_equal(apus_dp_log_init(&f->log, &terms, f->cells, &f->e[0].writer->cache), 0);
+	for (; terms.bit_idx < 2; terms.bit_idx++) {
+		struct end *end = &f->ends[terms.bit_idx];
 
-		memset(end->cells, 0, apus_shm_ring_bytes(CAPACITY, INLINE));
-		memset(end->page, 0, f->page_bytes);
-		assert_int_equal(apus_dp_shm_out_init(&end->out, end->cells, end->page, CAPACITY,
-						      inline_bytes, cache, QUOTA, -1),
-				 0);
-		assert_int_equal(apus_dp_shm_in_init(&end->in, end->cells, end->page, CAPACITY,
-						     inline_bytes, pool->segment.base,
-						     pool->segment.bytes, NULL, QUOTA),
-				 0);
+		memset(end->page, 0, f->layout.bytes);
+		assert_int_equal(
+			shm_connect(&f->log, &terms, end->page, &end->ready, &end->out, &end->in),
+			0);
 	}
 	publish(f, true);
 }
@@ -138,10 +136,9 @@ static void disconnect(struct fixture *f)
 {
 	publish(f, false);
 	apus_dp_worker_take_turn(f->p.a.worker);
-	for (int i = 0; i < 2; i++) {
+	for (int i = 0; i < 2; i++)
 		apus_dp_shm_out_drop(&f->ends[i].out);
-		apus_dp_shm_out_fini(&f->ends[i].out);
-	}
+	apus_dp_log_fini(&f->log);
 	apus_dp_worker_end_turn(f->p.a.worker);
 }
 
@@ -172,8 +169,12 @@ static int take(struct fixture *f, int i, int32_t *next)
 
 static void scribble(struct fixture *f, uint64_t *random)
 {
-	uint64_t *words = (uint64_t *)f->ends[1].page;
-	uint32_t count = (uint32_t)(f->page_bytes / sizeof(*words));
+	const bool is_spill = wire_random(random, 4) == 0;
+	uint64_t *words = (uint64_t *)f->ends[1].page +
+			  (is_spill ? f->layout.spill_offset : f->layout.page_offset) / 8;
+	uint32_t count = (uint32_t)(is_spill ? apus_shm_spill_bytes(f->layout.shape)
+					     : sizeof(struct apus_dp_shm_page) + 8) /
+			 8;
 	uint32_t at = wire_random(random, count);
 
 	switch (wire_random(random, 5)) {
@@ -222,6 +223,8 @@ static void test_scribbling_reader(void **state)
 		f.is_best_effort = round % 5 < 2;
 		connect_ends(&f, round % 3 ? INLINE : 0);
 		for (int32_t x = 1; x <= SAMPLES; x++) {
+			if (x > round % 8) /* the reader has just restored its cursor */
+				scribble(&f, &random);
 			assert_int_equal(wire_write(&f.p, &f.e[0], "RED", x, APUS_ALIVE), 0);
 			if (x > round % 8) /* whether the other gets to run or not */
 				scribble(&f, &random);
@@ -231,9 +234,8 @@ static void test_scribbling_reader(void **state)
 		}
 		assert_int_equal(next, SAMPLES + 1);
 		(void)take(&f, 1, NULL);
-		broken += f.ends[1].out.ring.broken;
-		assert_false(f.ends[0].out.ring.broken);
-		assert_int_equal(f.ends[0].out.false_returns, 0);
+		broken += f.log.records.broken != 0;
+		assert_false(f.log.records.broken & 1);
 		disconnect(&f);
 		(void)take(&f, 0, NULL);
 		(void)take(&f, 1, NULL);
@@ -243,11 +245,11 @@ static void test_scribbling_reader(void **state)
 	assert_int_equal(waitpid(scribbler, NULL, 0), scribbler);
 	assert_true(broken > ROUNDS / 10);
 	for (int i = 0; i < 2; i++) {
-		munmap(f.ends[i].cells, apus_shm_ring_bytes(CAPACITY, INLINE));
-		munmap(f.ends[i].page, f.page_bytes);
+		munmap(f.ends[i].page, f.layout.bytes);
 		wire_endpoints_fini(&f.p, &f.e[i]);
 		free(f.ends[i].snapshot);
 	}
+	munmap(f.cells, apus_shm_log_bytes(f.layout.shape));
 	free(f.snapshot);
 	wire_pair_fini(&f.p);
 }

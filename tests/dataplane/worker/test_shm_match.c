@@ -8,7 +8,7 @@
  */
 #include "control/filter/filter.h"
 #include "dataplane/reader/internal.h"
-#include "dataplane/core/shm_match.h"
+#include "tests/dataplane/support/shm_ends.h"
 #include "tests/dataplane/support/wire_pair.h"
 
 #include <setjmp.h>
@@ -40,9 +40,9 @@ struct fixture {
 	struct wire_pair p;
 	struct wire_endpoints e;
 	struct wire_options o;
-	struct apus_shm_ring_out *ring;
-	struct apus_dp_shm_page *page;
-	size_t page_bytes;
+	void *ring, *page;
+	struct apus_dp_log log;
+	struct shm_ready ready;
 	struct apus_dp_shm_out out;
 	struct apus_dp_shm_in in;
 	uint32_t free_slots; /* of the writer's pool when nothing is written */
@@ -55,6 +55,7 @@ static uint32_t free_slots(const struct fixture *f)
 
 static void begin(struct fixture *f, const struct wire_options *o)
 {
+	const struct apus_dp_shm_terms terms = {CAPACITY, inline_bytes, LENT, QUOTA};
 	struct apus_dp_cache *cache;
 
 	memset(f, 0, sizeof(*f));
@@ -64,16 +65,10 @@ static void begin(struct fixture *f, const struct wire_options *o)
 	wire_endpoints_init(&f->p, &f->e, &f->o);
 	cache = &f->e.writer->cache;
 	f->free_slots = free_slots(f);
-	f->page_bytes = apus_dp_shm_page_bytes(QUOTA);
-	f->ring = calloc(1, apus_shm_ring_bytes(CAPACITY, inline_bytes));
-	f->page = calloc(1, f->page_bytes);
-	assert_int_equal(apus_dp_shm_out_init(&f->out, f->ring, f->page, CAPACITY, inline_bytes,
-					      cache, QUOTA, -1),
-			 0);
-	assert_int_equal(apus_dp_shm_in_init(&f->in, f->ring, f->page, CAPACITY, inline_bytes,
-					     cache->pool.segment.base, cache->pool.segment.bytes,
-					     NULL, QUOTA),
-			 0);
+	f->ring = calloc(1, apus_shm_log_bytes(shm_layout(&terms).shape));
+	f->page = calloc(1, shm_layout(&terms).bytes);
+	assert_int_equal(apus_dp_log_init(&f->log, &terms, f->ring, cache), 0);
+	assert_int_equal(shm_connect(&f->log, &terms, f->page, &f->ready, &f->out, &f->in), 0);
 	f->o.shm_out = &f->out;
 	f->o.shm_in = &f->in;
 }
@@ -96,7 +91,7 @@ static void end(struct fixture *f)
 	drop(f);
 	wire_endpoints_fini(&f->p, &f->e);
 	wire_pair_fini(&f->p);
-	apus_dp_shm_out_fini(&f->out);
+	apus_dp_log_fini(&f->log);
 	free(f->ring);
 	free(f->page);
 }
@@ -146,7 +141,7 @@ static void test_in_order_once(void **state)
 	assert_true(apus_dp_writer_acked(f.e.writer, 1000));
 	assert_int_equal(f.p.a_to_b.sent, 0);
 	assert_int_equal(f.p.b_to_a.sent, 0);
-	assert_int_equal(f.out.held.count, 0);
+	assert_int_equal(f.log.tickets.count, 0);
 	assert_int_equal(free_slots(&f), f.free_slots);
 	end(&f);
 }
@@ -170,8 +165,8 @@ static void test_pushes_back(void **state)
 	}
 	/* 4 with the reader; 32 not acknowledged. */
 	assert_int_equal(x - 1, 36);
-	assert_int_equal(apus_shm_ring_waiting(&f.out.ring), room());
-	assert_int_equal(f.out.held.count, slots_for(QUOTA));
+	assert_int_equal(apus_shm_log_unread(&f.log.records, &f.out.member), room());
+	assert_int_equal(f.log.tickets.count, slots_for(QUOTA));
 	/* However often it is tried again, it is rejected once. */
 	assert_int_equal(f.e.reader->inbox.counters.rejected, 1);
 	for (int i = 0; i < 3; i++) {
@@ -292,7 +287,7 @@ static void test_best_effort_displaces(void **state)
 {
 	static const struct wire_options o = {.max_samples = 64, .depth = 1, .reader_depth = 64};
 	struct fixture f;
-	int32_t next, few = (int32_t)room();
+	int32_t next, few = (int32_t)room() + !!inline_bytes; /* one more is in the spill ring */
 
 	(void)state;
 	begin(&f, &o);
@@ -378,7 +373,7 @@ static void test_death(void **state)
 	match(&f);
 	for (; x <= 20; x++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
-	assert_int_equal(f.out.held.count, slots_for(QUOTA));
+	assert_int_equal(f.log.tickets.count, slots_for(QUOTA));
 	wire_match(&f.p, &f.e, false, &f.o);
 	/* Until it is known to have let go, its slots are not written again. */
 	assert_int_equal(f.e.writer->cache.count, 0);
@@ -406,7 +401,7 @@ static void test_writer_leaves(void **state)
 	wire_endpoints_fini(&f.p, &f.e);
 	wire_run(&f.p, 10 * APUS_NS_PER_MS);
 	wire_pair_fini(&f.p);
-	apus_dp_shm_out_fini(&f.out);
+	apus_dp_log_fini(&f.log);
 	free(f.ring);
 	free(f.page);
 }
@@ -433,7 +428,7 @@ static void test_scribbling_reader(void **state)
 		match(&f);
 		for (int32_t x = 1; x <= 30; x++) {
 			wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE);
-			scribble(&f, f.page, f.page_bytes, &random);
+			scribble(&f, f.page, sizeof(struct apus_dp_shm_page) + 8, &random);
 			wire_run(&f.p, APUS_NS_PER_MS);
 		}
 		wire_match(&f.p, &f.e, false, &f.o);
@@ -459,7 +454,7 @@ static void test_scribbling_writer(void **state)
 		match(&f);
 		for (int32_t x = 1; x <= 30; x++) {
 			wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE);
-			scribble(&f, f.ring, apus_shm_ring_bytes(CAPACITY, inline_bytes), &random);
+			scribble(&f, f.ring, apus_shm_log_bytes(f.log.records.shape), &random);
 			scribble(&f, f.e.writer->cache.pool.segment.base,
 				 f.e.writer->cache.pool.segment.bytes, &random);
 			wire_run(&f.p, APUS_NS_PER_MS);
@@ -469,8 +464,8 @@ static void test_scribbling_writer(void **state)
 		for (int i = 0; i < n; i++)
 			apus_dp_reader_return(f.e.reader, &s[i]);
 		apus_dp_worker_end_turn(f.p.b.worker);
-		broken += f.in.ring.broken;
-		assert_int_equal(f.in.ring.broken, f.e.reader->counters.shm_broken.value);
+		broken += f.in.log.broken;
+		assert_int_equal(f.in.log.broken, f.e.reader->counters.shm_broken.value);
 		end(&f);
 	}
 	assert_true(broken > 50);
@@ -478,35 +473,51 @@ static void test_scribbling_writer(void **state)
 
 static void test_refuses_sizes(void **state)
 {
-	struct apus_dp_cache pool = {0};
-	struct apus_dp_shm_page *page = calloc(1, apus_dp_shm_page_bytes(4));
-	struct apus_shm_ring_out *ring = calloc(1, apus_shm_ring_bytes(8, 0));
+	static const struct apus_dp_shm_terms good = {8, 0, 8, 8},
+					      bad[] = {{7, 0, 8, 2},
+						       {0, 0, 8, 2},
+						       {8, 473, 8, 2},
+						       {8, 0, 8, 0},
+						       {8, 0, 8, 9},
+						       {8, 0, APUS_SHM_TICKETS_MAX + 1, 2},
+						       {8, 0, 8, 2, UINT64_MAX},
+						       {8, 0, 8, 2, 0, 64}};
+	void *page = calloc(1, shm_layout(&good).bytes);
+	struct apus_dp_log log;
 	struct apus_dp_shm_out out;
 	struct apus_dp_shm_in in;
 	uint8_t slots[512];
 
 	(void)state;
-	assert_int_equal(apus_dp_shm_out_init(&out, ring, page, 7, 0, &pool, 2, -1), APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_out_init(&out, ring, page, 8, 0, &pool, 0, -1), APUS_EINVAL);
-	assert_int_equal(
-		apus_dp_shm_out_init(&out, ring, page, 8, 0, &pool, APUS_DP_SHM_SLOTS_MAX, -1),
-		APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 0, 0, slots, 512, NULL, 8),
-			 APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, NULL, 0),
-			 APUS_EINVAL);
-	assert_int_equal(apus_dp_shm_in_init(&in, ring, page, 8, 0, slots, 512, NULL, 8), 0);
-	/* A cell names an offset and a size within the pool, and a ticket within the quota. */
-	ring->cells[APUS_SHM_HEAD_WORDS] = 384;
-	assert_ptr_equal(apus_dp_shm_in_payload(&in, ring->cells, 7, 68), slots + 444);
-	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 69));
-	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 8, 68));
-	ring->cells[APUS_SHM_HEAD_WORDS] = 380;
-	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 4));
-	ring->cells[APUS_SHM_HEAD_WORDS] = -UINT64_C(64);
-	assert_null(apus_dp_shm_in_payload(&in, ring->cells, 7, 68));
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(bad); i++) {
+		assert_int_equal(apus_dp_log_init(&log, &bad[i], NULL, NULL), APUS_EINVAL);
+		assert_int_equal(apus_dp_shm_out_init(&out, &log, &bad[i], page), APUS_EINVAL);
+		assert_int_equal(apus_dp_shm_in_init(&in, &bad[i], NULL, page), APUS_EINVAL);
+	}
+	assert_int_equal(apus_dp_shm_in_init(&in, &good, NULL, page), 0);
+	in.pool = slots;
+	in.pool_bytes = sizeof(slots);
+	/* A cell names an offset and a size within the pool. */
+	assert_ptr_equal(apus_dp_shm_in_payload(&in, (uint64_t[2]){384}, 68), slots + 444);
+	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){384}, 69));
+	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){380}, 4));
+	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){-UINT64_C(64)}, 68));
 	free(page);
-	free(ring);
+}
+
+static void test_refuses_ticket(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	begin(&f, &keep_all);
+	match(&f);
+	assert_int_equal(wire_write(&f.p, &f.e, "RED", 1, APUS_ALIVE), 0);
+	f.log.records.memory->cells[APUS_SHM_DESC + 1] |=
+		APUS_DP_SHM_IN_SLOT | LENT << APUS_DP_SHM_TICKET_SHIFT;
+	wire_run(&f.p, APUS_NS_PER_MS);
+	assert_true(f.in.failed);
+	end(&f);
 }
 
 static int in_the_ring(void **state)
@@ -531,6 +542,7 @@ int main(void)
 		cmocka_unit_test(test_scribbling_reader),
 		cmocka_unit_test(test_scribbling_writer),
 		cmocka_unit_test(test_refuses_sizes),
+		cmocka_unit_test(test_refuses_ticket),
 	};
 
 	int failed = cmocka_run_group_tests_name("in slots", tests, NULL, NULL);

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The memory of a route: the writer's pool and log, and the page of the match. */
+#include "base/page.h"
+#include "control/participant/shm/internal.h"
+
+#include <stdlib.h>
+
+/* The cells of an ordinary log take about so many bytes, if they have payloads. */
+#define ORDINARY_BYTES ((size_t)64 << 10)
+/* A participant makes longer logs until it has used this part of its memory budget. */
+#define LONG_SHARE 8
+/* The payload in a cell of a type without a size: what four cache lines have room for. */
+#define INLINE_TYPICAL 216u
+
+enum { POOL, LOG, PAGE, PARTS };
+
+/* --- logs ------------------------------------------------------------------------------------ */
+
+static uint32_t inline_bytes_of(const struct apus_writer *w)
+{
+	const uint32_t max = w->dp->config.cache.payload_bytes_max;
+
+	if (max <= APUS_SHM_INLINE_MAX)
+		return max;
+	return w->fixed.payload_bytes ? 0 : INLINE_TYPICAL;
+}
+
+static struct apus_shm_log_shape shape_for(uint64_t records, uint32_t inline_bytes)
+{
+	struct apus_shm_log_shape shape = {0};
+	uint32_t capacity = 2;
+
+	while (capacity < records && capacity < APUS_SHM_CAPACITY_MAX)
+		capacity *= 2;
+	(void)apus_shm_log_shape(capacity, inline_bytes, &shape);
+	return shape;
+}
+
+/* A snapshot of many instances comes faster than a reader wakes, and a store acknowledges only after
+ * a sync. No reader of a KEEP_ALL writer falls behind if the log is as long as the history. */
+static uint32_t wanted_records(const struct apus_dp_writer_config *c, uint32_t ordinary)
+{
+	if (c->role)
+		return 0;
+	if (c->is_stored || (c->cache.key_bytes_max && c->cache.max_instances > ordinary))
+		return APUS_SHM_CAPACITY_MAX;
+	return c->cache.depth ? 0 : c->cache.max_samples;
+}
+
+static struct apus_shm_log_shape choose_shape(const struct apus_participant *p,
+					      const struct apus_writer *w, uint32_t quota)
+{
+	const uint32_t inline_bytes = inline_bytes_of(w);
+	const struct apus_budget *budget = p->shm->budget;
+	struct apus_shm_log_shape shape = shape_for(quota, inline_bytes), longer;
+
+	if (inline_bytes == 0) /* the tickets are the limit */
+		return shape_for(2 * (uint64_t)quota, 0);
+	while (2 * apus_shm_spill_bytes(shape) <= ORDINARY_BYTES)
+		shape.last_cell = 2 * shape.last_cell + 1;
+	longer = shape_for(wanted_records(&w->dp->config, shape.last_cell + 1), inline_bytes);
+	if (longer.last_cell < shape.last_cell || !budget ||
+	    apus_ctl_config_is_set(&p->config, &p->config.shm_slots) ||
+	    apus_counter_get(&budget->used_bytes) + apus_shm_log_bytes(longer) >
+		    budget->limit_bytes / LONG_SHARE)
+		return shape;
+	return longer;
+}
+
+static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
+{
+	apus_dp_log_fini(&log->dp);
+	apus_shm_area_close(&log->area);
+	apus_budget_refund(s->budget, log->charged_bytes);
+	free(log);
+}
+
+static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
+					   uint32_t quota, bool pool_grows)
+{
+	const struct apus_shm_log_shape shape = choose_shape(p, w, quota);
+	struct apus_shm_segment memory = {.bytes = apus_page_round_up(apus_shm_log_bytes(shape))};
+	struct apus_ctl_shm_log *log = calloc(1, sizeof(*log));
+
+	if (!log || !apus_budget_charge(p->shm->budget, memory.bytes)) {
+		free(log);
+		return NULL;
+	}
+	log->charged_bytes = memory.bytes;
+	log->terms = (struct apus_dp_shm_terms){.capacity = shape.last_cell + 1,
+						.inline_bytes = inline_bytes_of(w),
+						.ticket_max =
+							pool_grows ? quota * APUS_SHM_LOG_READERS
+								   : w->dp->config.cache.lent_slots,
+						.quota = quota};
+	log->fd = apus_dp_area_create(&log->area, &p->budget, memory.bytes);
+	memory.base = log->fd < 0 ? NULL : apus_shm_area_grow(&log->area, memory.bytes);
+	if (!memory.base ||
+	    apus_dp_log_init(&log->dp, &log->terms, memory.base, &w->dp->cache) != 0) {
+		destroy_log(p->shm, log);
+		return NULL;
+	}
+	if (w->worker->config.lazy_memory)
+		return log;
+	apus_shm_segment_touch(&memory);
+	if (!pool_grows)
+		apus_shm_reserve_touch(&log->dp.ticket_memory, APUS_SHM_TOUCH);
+	return log;
+}
+
+/* A log of the route's writer that has a free bit, or NULL. */
+static struct apus_ctl_shm_log *find_log(const struct apus_ctl_shm *s,
+					 const struct apus_ctl_shm_route *r)
+{
+	for (const struct apus_ctl_shm_route *other = NULL;
+	     (other = apus_ctl_shm_next_route(s, &r->writer, other));)
+		if (other->log && other->log->bits != UINT64_MAX)
+			return other->log;
+	return NULL;
+}
+
+/* --- routes ---------------------------------------------------------------------------------- */
+
+bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
+			struct apus_ctl_shm_message *offer, struct apus_shm_message *raw_out)
+{
+	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
+	struct apus_ctl_shm_log *log = find_log(p->shm, r);
+	struct apus_dp_shm_layout layout;
+	uint64_t start;
+	int rc;
+
+	apus_dp_worker_take_turn(r->owner->worker);
+	rc = apus_dp_cache_share(&r->owner->dp->cache);
+	offer->pool_grows = !pool->fixed_bytes;
+	offer->pool_offset = pool->area.file_offset;
+	offer->pool_bytes = offer->pool_grows ? pool->area.max_bytes : pool->segment.bytes;
+	start = log ? log->dp.records.tail : 0;
+	apus_dp_worker_end_turn(r->owner->worker);
+	if (rc != 0 || (!offer->pool_grows && apus_shm_seal(&pool->segment) != 0))
+		return false;
+	r->log = log = log ? log : create_log(p, r->owner, quota, offer->pool_grows);
+	if (!log)
+		return false;
+	r->bit = ~log->bits & (log->bits + 1);
+	log->bits |= r->bit;
+	offer->log_offset = log->area.file_offset;
+	offer->terms = log->terms;
+	offer->terms.start = start;
+	offer->terms.bit_idx = (uint64_t)__builtin_ctzll(r->bit);
+	if (!apus_dp_shm_lay_out(&offer->terms, &layout) ||
+	    apus_shm_segment_create(layout.bytes, APUS_SHM_OWN, &r->page) != 0)
+		return false;
+	raw_out->fds[POOL] = pool->segment.fd;
+	raw_out->fds[LOG] = log->fd;
+	raw_out->fds[PAGE] = r->page.fd;
+	raw_out->fd_count = PARTS;
+	return apus_dp_shm_out_init(&r->out, &log->dp, &offer->terms, r->page.base) == 0;
+}
+
+static int map_part(struct apus_ctl_shm_route *r, const struct apus_shm_message *raw, int part,
+		    uint64_t offset, size_t bytes)
+{
+	r->mapped_bytes[part] = bytes;
+	return apus_shm_map_at(raw->fds[part], offset, bytes, part == PAGE, &r->mapped[part]);
+}
+
+int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
+			const struct apus_shm_message *raw)
+{
+	struct apus_dp_shm_layout layout;
+	int rc;
+
+	if (raw->fd_count != PARTS) /* with none, there was no room for them */
+		return raw->fd_count ? APUS_SHM_REFUSED : APUS_SHM_MEMORY;
+	if (!apus_dp_shm_lay_out(&m->terms, &layout))
+		return APUS_SHM_SIZE;
+	rc = m->pool_grows
+		     ? apus_shm_area_open(&r->pool, raw->fds[POOL], m->pool_offset, m->pool_bytes)
+		     : map_part(r, raw, POOL, m->pool_offset, m->pool_bytes);
+	if (rc == 0)
+		rc = map_part(r, raw, LOG, m->log_offset, apus_shm_log_bytes(layout.shape));
+	if (rc == 0)
+		rc = map_part(r, raw, PAGE, 0, layout.bytes);
+	if (rc == 0)
+		rc = apus_dp_shm_in_init(&r->in, &m->terms, r->mapped[LOG], r->mapped[PAGE]);
+	if (rc != 0)
+		return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
+	r->offer = m->offer;
+	r->in.pool = r->mapped[POOL];
+	r->in.pool_bytes = m->pool_bytes;
+	r->in.area = m->pool_grows ? &r->pool : NULL;
+	if (m->pool_grows)
+		return APUS_SHM_POSSIBLE;
+	apus_shm_premap(raw->fds[LOG], r->mapped[LOG], r->mapped_bytes[LOG]);
+	/* The reader of a small type has no use for the pool. */
+	if (m->terms.inline_bytes == 0 || m->terms.inline_bytes == INLINE_TYPICAL)
+		apus_shm_premap(raw->fds[POOL], r->mapped[POOL], m->pool_bytes);
+	return APUS_SHM_POSSIBLE;
+}
+
+void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	if (r->log && (r->log->bits &= ~r->bit) == 0)
+		destroy_log(s, r->log);
+	apus_ctl_shm_release_bitmaps(&r->bitmap, 1);
+	apus_shm_segment_destroy(&r->page);
+	apus_shm_area_close(&r->pool);
+	for (int part = 0; part < PARTS; part++)
+		apus_shm_unmap(r->mapped[part], r->mapped_bytes[part]);
+	apus_ctl_shm_remove_route(s, r);
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which logs a worker reads (shm/ready.h). It polls a short list of busy logs. Every other match is
+ * armed, and enters that list when its writer sets its ready bit. A match that has no room is neither
+ * polled nor armed; its writer sets the bit for a probe or an assertion.
+ *
+ * Time counts in rounds, one for each log in which a poll has found progress. An idle worker thus
+ * keeps its list, and the list has at most about QUIET_ROUNDS logs.
+ */
+#include "dataplane/reader/cell.h"
+
+/* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
+#define BUSY_ROUNDS  48
+#define QUIET_ROUNDS 128
+/* After so many records without arming, a reader says that it polls. */
+#define POLLING_RECORDS 1024
+/* When it arms again, it polls on for far longer than a store stays in a store buffer. */
+#define UNSURE_NS (200 * APUS_NS_PER_US)
+/* While the application keeps taking, a poll leaves a queue's samples in the log for this long. */
+#define LEFT_NS (100 * APUS_NS_PER_US)
+
+/* ---- arming --------------------------------------------------------------------------------- */
+
+static void end_doubts(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_worker *worker = APUS_CONTAINER_OF(timer, struct apus_dp_worker, shm_timer);
+
+	(void)now;
+	for (struct apus_dp_shm_in *end = worker->shm_polled; end; end = end->next_polled)
+		end->is_unsure = false;
+}
+
+/* Returns false if the log has a record for the reader. */
+static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
+{
+	bool is_empty;
+
+	if (end->state->shm_stalled)
+		return true;
+	is_empty = apus_shm_log_arm(&end->log);
+	if (end->polls_from == UINT64_MAX) {
+		end->is_unsure = true;
+		worker->shm_timer.fn = end_doubts;
+		apus_dp_wheel_arm(&worker->wheel, &worker->shm_timer,
+				  apus_mono_add(apus_mono_now(), UNSURE_NS));
+	}
+	end->polls_from = end->log.next.ordinal + POLLING_RECORDS;
+	apus_dp_shm_acknowledge(end->state->reader, end->state);
+	return is_empty;
+}
+
+/* Takes a match out of the list, and returns the link to its successor. A drain may have put other
+ * matches between `link` and the match. */
+static struct apus_dp_shm_in **unlist(struct apus_dp_shm_in **link, struct apus_dp_shm_in *end)
+{
+	while (*link != end)
+		link = &(*link)->next_polled;
+	*link = end->next_polled;
+	end->is_polled = false;
+	return link;
+}
+
+bool apus_dp_shm_doze(struct apus_dp_worker *worker)
+{
+	worker->shm_dozing = false;
+	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
+		if (!arm(worker, end))
+			return false;
+		link = end->is_unsure ? &end->next_polled : unlist(link, end);
+	}
+	for (struct apus_dp_shm_bitmap *b = worker->shm_first; b; b = b->next)
+		if (!apus_shm_ready_doze(b->shared))
+			return false;
+	worker->shm_dozing = worker->shm_first != NULL;
+	return true;
+}
+
+void apus_dp_shm_awake(struct apus_dp_worker *worker)
+{
+	worker->shm_dozing = false;
+}
+
+/* ---- polling -------------------------------------------------------------------------------- */
+
+/* Answers a probe, and acts on assertions of liveliness. The ready bit orders the relaxed accesses. */
+static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
+{
+	/* Relaxed, all four: see above. */
+	const uint64_t asked = apus_shm_load(&end->page->asked, relaxed);
+	const uint64_t assertions = apus_shm_load(&end->page->assertions, relaxed);
+
+	if (asked != apus_shm_load(&end->page->answered, relaxed)) /* relaxed: likewise */
+		apus_shm_store(&end->page->answered, asked, relaxed);
+	if (assertions > end->assertions) {
+		end->assertions = assertions;
+		apus_dp_reader_assert_writer(end->state, now);
+	}
+}
+
+static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_dp_shm_bitmap *b,
+				     struct apus_mono now)
+{
+	uint64_t words = apus_shm_ready_take(&b->shared->summary) & ~APUS_SHM_ASLEEP;
+
+	for (; words; words &= words - 1) {
+		const int word = __builtin_ctzll(words);
+		uint64_t bits = apus_shm_ready_take(&b->shared->words[word]);
+
+		for (; bits; bits &= bits - 1) {
+			struct apus_dp_shm_in *end = b->by_bit[64 * word + __builtin_ctzll(bits)];
+
+			for (; end; end = end->next_of_bit) {
+				__builtin_prefetch(apus_shm_log_cell(&end->log, 0));
+				apus_dp_shm_in_poll(worker, end);
+				read_page(end, now);
+			}
+		}
+	}
+}
+
+/* Samples reach an application that keeps taking sooner from the log than through the history. */
+static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	bool is_taking = r->is_taking;
+
+	r->is_taking = false;
+	return is_taking && now.ns - s->shm->drained_at.ns < LEFT_NS && apus_dp_shm_is_queue(s) &&
+	       !r->watched.mask && !r->event_interest;
+}
+
+static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono now)
+{
+	struct apus_dp_reader_state *s = end->state;
+
+	if (s->shm_stalled)
+		return 0;
+	if (apus_dp_shm_has_record(end))
+		return is_left_to_takes(s, now) ? 1 : apus_dp_shm_drain(s, now);
+	apus_dp_shm_acknowledge(s->reader, s);
+	return 0;
+}
+
+/* Notes the reader's progress, which its takes may have made. Returns true if the log is worth polling. */
+static bool is_busy(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
+{
+	const uint64_t rounds = worker->shm_round - end->active_round;
+
+	if (end->active_ordinal == end->log.next.ordinal)
+		return rounds < QUIET_ROUNDS;
+	end->active_ordinal = end->log.next.ordinal;
+	end->active_round = ++worker->shm_round;
+	return rounds < BUSY_ROUNDS;
+}
+
+int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	int work = 0;
+
+	for (struct apus_dp_shm_bitmap *b = worker->shm_first; b; b = b->next)
+		if (APUS_UNLIKELY(apus_shm_ready_has_bits(b->shared)))
+			list_ready(worker, b, now);
+	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
+		apus_invariant(end->is_polled && end->state->shm == end && !end->ended);
+		if (apus_shm_log_exceeds(&end->log, 0))
+			work += poll_log(end, now);
+		if (is_busy(worker, end) || end->is_unsure || !arm(worker, end) || end->is_unsure)
+			link = &end->next_polled;
+		else
+			link = unlist(link, end);
+	}
+	return work;
+}
+
+/* ---- matches -------------------------------------------------------------------------------- */
+
+static void join(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_worker *worker = r->worker;
+	struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_shm_bitmap *b = end->bitmap;
+
+	if (r->shm_count++ == 0)
+		r->ring = s->ring_next = s;
+	s->ring_next = r->ring->ring_next;
+	r->ring->ring_next = s;
+	if (b->match_count++ == 0) {
+		b->next = worker->shm_first;
+		worker->shm_first = b;
+	}
+	end->next_of_bit = b->by_bit[end->ready_bit];
+	b->by_bit[end->ready_bit] = end;
+	end->state = s;
+	end->polls_from = POLLING_RECORDS;
+	end->active_round = worker->shm_round - QUIET_ROUNDS;
+	worker->other_matches--;
+	worker->has_shared = true;
+	/* The writer may have set the bit already, when it named no match. */
+	(void)apus_shm_ready_set(b->shared, end->ready_bit);
+	apus_dp_worker_wake(worker);
+}
+
+/* A killed writer may have appended a record without setting the bit. */
+static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	const struct apus_shm_log_reader *log = &s->shm->log;
+
+	s->shm->ended = true;
+	for (uint32_t n = 0; n < 4 * log->shape.last_cell && !s->shm_stalled && !log->broken &&
+			     apus_shm_log_exceeds(log, 0);)
+		n += 1 + (uint32_t)apus_dp_shm_drain(s, now);
+	apus_dp_cell_count_lost(s);
+	if (s->reliable)
+		apus_dp_reader_lose(s->reader, apus_dp_shm_in_outstanding(s->shm));
+	apus_dp_slots_copy_orphans(s->reader);
+}
+
+static void leave(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_reader_state *before = s;
+	struct apus_dp_shm_in *end = s->shm, **of_bit = &end->bitmap->by_bit[end->ready_bit];
+	struct apus_dp_shm_bitmap **bitmap = &r->worker->shm_first;
+
+	if (end->is_polled)
+		(void)unlist(&r->worker->shm_polled, end);
+	while (*of_bit != end)
+		of_bit = &(*of_bit)->next_of_bit;
+	*of_bit = end->next_of_bit;
+	while (*bitmap != end->bitmap)
+		bitmap = &(*bitmap)->next;
+	if (--end->bitmap->match_count == 0)
+		*bitmap = end->bitmap->next;
+	while (before->ring_next != s)
+		before = before->ring_next;
+	before->ring_next = s->ring_next;
+	r->ring = --r->shm_count ? before : NULL;
+	r->worker->other_matches++;
+	s->shm_stalled = false;
+}
+
+void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm,
+			  struct apus_mono now)
+{
+	if (s->shm) {
+		read_rest(s, now);
+		leave(s);
+	}
+	s->shm = shm;
+	if (shm)
+		join(s);
+}

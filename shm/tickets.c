@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The holders of a writer's slots; see tickets.h. */
+#include "shm/tickets.h"
+
+/* A collection follows after at least so many tickets, so that slots return while they are cached. */
+#define COLLECT_EVERY 32
+/* A best-effort reader that has no room loses this part of its window at once. */
+#define REVOKED_PART 8
+
+static struct apus_shm_ticket *of_age(const struct apus_shm_tickets *t, uint32_t age)
+{
+	return &t->items[t->items[age].by_age];
+}
+
+/* The age of the first ticket from a position on. */
+static uint32_t age_at(const struct apus_shm_tickets *t, uint64_t position)
+{
+	uint32_t low = 0, high = t->count;
+
+	while (low < high) {
+		const uint32_t middle = (low + high) / 2;
+
+		if (of_age(t, middle)->position < position)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static uint32_t count_from(const struct apus_shm_tickets *t, uint32_t age, uint64_t bit)
+{
+	uint32_t count = 0;
+
+	for (; age < t->count; age++)
+		count += (of_age(t, age)->holders & bit) != 0;
+	return count;
+}
+
+uint32_t apus_shm_tickets_held(const struct apus_shm_tickets *t, const struct apus_shm_member *m)
+{
+	return count_from(t, 0, m->bit);
+}
+
+/* Before this position a reader holds only what it pins. It may be reading a record that it has lost. */
+static uint64_t first_unread(const struct apus_shm_log *log, const struct apus_shm_member *m)
+{
+	uint64_t position = m->next.position;
+
+	if (m->taken < m->spill_floor)
+		return m->revoked;
+	/* Relaxed: the writer's own word. A reader that forges it affects only its own tickets. */
+	if (m->taken < m->next.ordinal)
+		position = apus_shm_load(&apus_shm_log_oldest(log, m)[APUS_SHM_MASK], relaxed);
+	return position > m->revoked ? position : m->revoked;
+}
+
+/* Marks and counts the tickets before a position that a reader holds and pins. */
+static uint32_t note_pins(struct apus_shm_tickets *t, const struct apus_shm_member *m,
+			  uint64_t position)
+{
+	uint32_t count = 0;
+
+	for (uint32_t word = 0; word < APUS_SHM_PIN_WORDS(t->used); word++) {
+		/* Acquire, pairs with apus_shm_pin(): an unpinned slot may be written again. */
+		for (uint64_t pins = apus_shm_load(&m->at.pins[word], acquire); pins;
+		     pins &= pins - 1) {
+			const uint32_t ticket = 64 * word + (uint32_t)__builtin_ctzll(pins);
+
+			if (ticket >= t->used || !(t->items[ticket].holders & m->bit) ||
+			    t->items[ticket].position >= position)
+				continue;
+			t->items[ticket].pins |= m->bit;
+			count++;
+		}
+	}
+	return count;
+}
+
+static void note_reader(struct apus_shm_tickets *t, const struct apus_shm_member *m)
+{
+	const uint64_t position = first_unread(t->log, m);
+	const uint32_t age = age_at(t, position), idx = (uint32_t)__builtin_ctzll(m->bit);
+
+	t->pinned[idx] = note_pins(t, m, position);
+	t->unread[idx] = t->count - age;
+	if (age == t->count)
+		return;
+	of_age(t, age)->oldest_of |= m->bit;
+	if (t->unread[idx] + t->pinned[idx] >= t->window - t->window / 4)
+		t->unread[idx] = count_from(t, age, m->bit);
+}
+
+void apus_shm_tickets_collect(struct apus_shm_tickets *t)
+{
+	uint64_t unread;
+
+	if (t->count == 0)
+		return;
+	for (uint64_t rest = t->log->present; rest; rest &= rest - 1)
+		if (apus_shm_log_refresh(t->log, apus_shm_log_member(t->log, rest)))
+			note_reader(t, apus_shm_log_member(t->log, rest));
+	unread = t->log->broken; /* such a reader keeps its tickets until it leaves */
+	t->kept = 0;
+	for (uint32_t age = 0; age < t->count; age++) {
+		const uint32_t ticket = t->items[age].by_age;
+		struct apus_shm_ticket *item = &t->items[ticket];
+
+		apus_invariant(item->holders && item->position < t->log->tail);
+		apus_invariant(t->kept == 0 || of_age(t, t->kept - 1)->position < item->position);
+		unread |= item->oldest_of;
+		item->holders &= unread | item->pins;
+		item->oldest_of = item->pins = 0;
+		if (item->holders) {
+			t->items[age].by_age = t->items[t->kept].by_age;
+			t->items[t->kept++].by_age = ticket;
+		} else {
+			t->release(t->user, item->slot);
+		}
+	}
+	t->count = t->kept;
+}
+
+/* Those readers of `mask` that may be at a limit. After a collection they are. */
+static uint64_t find_full(const struct apus_shm_tickets *t, uint64_t mask)
+{
+	uint64_t full = 0;
+
+	if (t->count == t->max)
+		return mask;
+	for (uint64_t rest = t->count < t->window ? 0 : mask; rest; rest &= rest - 1) {
+		const int idx = __builtin_ctzll(rest);
+		const uint32_t unread = t->unread[idx] + t->count - t->kept;
+
+		if (unread >= t->window || unread + t->pinned[idx] >= t->quota)
+			full |= rest & -rest;
+	}
+	return full;
+}
+
+void apus_shm_tickets_revoke(struct apus_shm_member *m, uint64_t position)
+{
+	apus_invariant(position > m->revoked);
+	m->revoked = position;
+	/* Seq_cst, pairs with apus_shm_try_pin(), and orders the relaxed store. */
+	apus_shm_store(&m->at.seat->revoked, position, relaxed);
+	apus_shm_fence(seq_cst);
+}
+
+/* Returns false if the reader has no unread ticket. */
+static bool revoke_oldest(struct apus_shm_tickets *t, struct apus_shm_member *m)
+{
+	uint32_t left = 1 + (t->window - 1) / REVOKED_PART;
+	uint64_t position = 0;
+
+	for (uint32_t age = age_at(t, first_unread(t->log, m)); left && age < t->count; age++) {
+		if (!(of_age(t, age)->holders & m->bit))
+			continue;
+		position = of_age(t, age)->position + 1;
+		apus_shm_log_displace(t->log, m, true, 1);
+		left--;
+	}
+	if (position)
+		apus_shm_tickets_revoke(m, position);
+	return position != 0;
+}
+
+uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window)
+{
+	bool has_revoked = true;
+	uint64_t full;
+
+	apus_invariant(t->kept <= t->count && t->count <= t->used && t->used <= t->max);
+	apus_invariant(window >= 1 && window <= t->quota);
+	t->window = window;
+	full = find_full(t, mask);
+	if (!full && t->count < 2 * t->kept + COLLECT_EVERY)
+		return mask;
+	while (has_revoked) {
+		apus_shm_tickets_collect(t);
+		mask &= ~t->log->broken;
+		full = find_full(t, mask);
+		has_revoked = false;
+		for (uint64_t rest = full & ~t->log->reliable; rest; rest &= rest - 1)
+			has_revoked |= revoke_oldest(t, apus_shm_log_member(t->log, rest));
+	}
+	return mask & ~full;
+}
+
+uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot)
+{
+	struct apus_shm_ticket *item;
+
+	apus_invariant(t->count < t->max && holders);
+	if (t->count == t->used)
+		t->items[t->count].by_age = t->used++;
+	item = of_age(t, t->count);
+	apus_invariant(!item->holders);
+	item->position = t->log->tail;
+	item->holders = holders;
+	item->slot = slot;
+	return t->items[t->count++].by_age;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which readers of a log may still use a slot of the writer.
+ *
+ * A record whose payload lies in a slot has one *ticket* for all its readers. A reader holds the ticket
+ * until its cursor has passed the record, and then for as long as it *pins* the ticket by a bit in its
+ * own memory. The holders are the writer's private knowledge. A pin can only keep what its reader was
+ * given, and a reader gets no ticket beyond its quota. A killed reader leaves nothing to repair.
+ *
+ * The writer *revokes* the oldest tickets of a slow best-effort reader. It names a position, fences, and
+ * reads the pins. Such a reader pins, fences, and reads that position before it uses a slot. A reliable
+ * reader needs no fence, and no pin for a slot that it only copies.
+ *
+ * One thread at a time may use each end. No call allocates or waits.
+ */
+#ifndef APUS_SHM_TICKETS_H
+#define APUS_SHM_TICKETS_H
+
+#include "shm/log.h"
+
+#define APUS_SHM_TICKETS_MAX           (UINT32_C(1) << 22)
+#define APUS_SHM_PIN_WORDS(ticket_max) (((size_t)(ticket_max) + 63) / 64)
+
+/** An item of the writer's table, which is indexed in two ways. */
+struct apus_shm_ticket {
+	/* By ticket. */
+	uint64_t position, holders;
+	uint64_t pins, oldest_of; /* masks of readers during a collection; otherwise 0 */
+	uint32_t slot;
+	/* By age: the issued tickets, and behind them the free ones. */
+	uint32_t by_age;
+};
+
+/** The owner sets the first six fields, and zeroes the rest. */
+struct apus_shm_tickets {
+	struct apus_shm_log *log;
+	struct apus_shm_ticket *items; /* `max`, zeroed */
+	uint32_t max, quota;
+	void (*release)(void *user, uint32_t slot);
+	void *user;
+	uint32_t count, used; /* tickets that are issued; that have ever been */
+	uint32_t window;      /* of the latest reservation */
+	/* At the latest collection. `unread` is an upper bound, and exact near a limit. */
+	uint32_t kept;
+	uint32_t unread[APUS_SHM_LOG_READERS], pinned[APUS_SHM_LOG_READERS];
+};
+
+/** Releases the slots that no reader holds, also those of readers that have left the log. Takes time
+ *  for each reader and for each issued ticket. */
+void apus_shm_tickets_collect(struct apus_shm_tickets *t);
+/** Returns those readers of `mask` that can hold the next ticket. A reader may have `window` unread
+ *  tickets, from 1 to the quota. Best-effort readers lose their oldest ones to make room. */
+uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window);
+/** Returns the ticket for the log's next record. `holders` are reserved, and not 0. */
+uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot);
+/** Takes the tickets of the records before `position` from a best-effort reader, unless it pins them. */
+void apus_shm_tickets_revoke(struct apus_shm_member *m, uint64_t position);
+/** The number of tickets that a reader may hold. It is exact after a collection. */
+uint32_t apus_shm_tickets_held(const struct apus_shm_tickets *t, const struct apus_shm_member *m);
+
+/** Sets a pin before the record is acknowledged, or clears it. `ticket` is below the writer's `max`. */
+static inline void apus_shm_pin(const struct apus_shm_log_reader *r, uint32_t ticket, bool is_set)
+{
+	apus_shm_word *word = &r->at.pins[ticket / 64];
+	/* Relaxed: only this reader writes its pins. */
+	const uint64_t others = apus_shm_load(word, relaxed) & ~(UINT64_C(1) << ticket % 64);
+
+	/* Release, pairs with note_pins(): the reader has finished with a slot that it unpins. */
+	apus_shm_store(word, others | (uint64_t)is_set << ticket % 64, release);
+}
+
+/** True if a best-effort reader has lost the ticket of its next record, or never had one. */
+static inline bool apus_shm_is_revoked(const struct apus_shm_log_reader *r)
+{
+	/* Relaxed: S orders a revocation that precedes the record, and a fence any other. */
+	return apus_shm_load(&r->at.seat->revoked, relaxed) > r->next.position;
+}
+
+/** A best-effort reader pins the ticket of its next record. Returns false if the ticket is revoked. */
+static inline bool apus_shm_try_pin(const struct apus_shm_log_reader *r, uint32_t ticket)
+{
+	if (apus_shm_is_revoked(r))
+		return false;
+	apus_shm_pin(r, ticket, true);
+	/* Seq_cst, pairs with apus_shm_tickets_revoke(): one side sees the relaxed store of the other. */
+	apus_shm_fence(seq_cst);
+	if (!apus_shm_is_revoked(r))
+		return true;
+	apus_shm_pin(r, ticket, false);
+	return false;
+}
+
+#endif
