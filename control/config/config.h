@@ -263,6 +263,8 @@ bool apus_ctl_config_is_default(const struct apus_ctl_config *config, const char
  * Returns 0 or APUS_EINVAL.
  */
 int apus_ctl_config_check(const struct apus_ctl_config *config, char *why, size_t why_bytes);
+/** Logs a warning for each accepted setting that has no effect with the others. */
+void apus_ctl_config_warn_idle(const struct apus_config *config);
 
 /**
  * Parses a duration: a decimal number, at most nine digits behind the point, and a unit of ns, us, ms,

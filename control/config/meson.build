@@ -2,6 +2,7 @@
 control_sources += files(
   'config.c',
   'filter.c',
+  'idle.c',
   'limits.c',
   'load.c',
   'ros_security.c',

@@ -802,6 +802,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 		free(p);
 		return APUS_EIO;
 	}
+	apus_ctl_config_warn_idle(config);
 	p->config = *apus_ctl_config_of(config);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;

@@ -21,6 +21,9 @@ from pathlib import Path
 PAGE = Path(__file__).resolve().parents[2] / "docs/reference/configuration.md"
 MARKER = "<!-- Generated from control/config/limits.c by `ninja -C build update-docs`. Do not edit below. -->\n"
 
+# The page leads with these.
+FIRST = ("domain", "participant.name", "interfaces", "peers", "multicast", "lease", "shm", "worker.idle",
+         "memory.budget_mib", "security.enclave")
 # The first setting of each section. A new setting joins the section of its place in the table.
 SECTIONS = {
     "domain": "Participant and addresses",
@@ -50,21 +53,28 @@ def row(setting: dict[str, str]) -> str:
     default = f"`{setting['default']}`" if setting["default"] else "empty"
     if setting["undeclared"]:
         default = f"`auto` ({setting['default']})"
+    if setting["name"] == "demote.after":  # Writing its default has an effect too.
+        default = f"unset ({setting['default']})"
     values = f"{setting['range']} {unit}".strip()
     return f"| `{setting['name']}` | {default} | {cell(values)} | {cell(setting['help'])} |\n"
+
+
+def heading(title: str) -> str:
+    return f"\n## {title}\n\n| Setting | Default | Values | Meaning |\n| --- | --- | --- | --- |\n"
 
 
 def tables(apus: str) -> str:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
     listing = subprocess.run([apus, "config", "--json"], env=environment, check=True, stdout=subprocess.PIPE)
-    text = ""
-    for line in listing.stdout.splitlines():
-        setting = json.loads(line)
-        if setting["name"] in SECTIONS or not text:
-            text += f"\n## {SECTIONS.get(setting['name'], 'General')}\n\n"
-            text += "| Setting | Default | Values | Meaning |\n| --- | --- | --- | --- |\n"
-        text += row(setting)
-    return text
+    settings = {setting["name"]: setting for setting in map(json.loads, listing.stdout.splitlines())}
+    idle = [name for name, setting in settings.items() if setting["help"].startswith("No effect")]
+    text = heading("The first ten") + "".join(row(settings[name]) for name in FIRST)
+    for name, setting in settings.items():
+        if name in SECTIONS:
+            text += heading(SECTIONS[name])
+        if name not in (*FIRST, *idle):
+            text += row(setting)
+    return text + "\n## Without effect\n\nThese are still accepted: " + ", ".join(f"`{name}`" for name in idle) + ".\n"
 
 
 def main() -> int:

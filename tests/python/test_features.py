@@ -24,6 +24,15 @@ def test_wrong_keywords_name_the_remedy(desk):
         desk.reader("T", Point, relable=True)
 
 
+@pytest.mark.parametrize("idle, other, cure", [
+    ("multicast.groups=T=239.10.0.1", "multicast=discovery", "multicast=on"), ("shm.lend=all", "shm=off", "shm=auto"),
+    ("send.ring_bytes=1M", "send.thread=caller", "send.thread=worker")])
+def test_a_setting_without_effect_gets_a_warning(idle, other, cure):
+    for setting in (other, cure):
+        done = subprocess.run(["apus", "ls", "--wait", "0", "-s", idle, "-s", setting], check=True, capture_output=True)
+        assert (f"{idle.split('=')[0]} has no effect".encode() in done.stderr) == (setting == other)
+
+
 def test_discovery_and_statuses(pair):
     writer = pair[0].writer("T", Point, deadline=5, partition="a,b", user_data=b"\0\xff")
     reader = pair[1].reader("T", Point, deadline=1.5, partition=["a,b"])

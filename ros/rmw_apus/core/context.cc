@@ -26,6 +26,11 @@ static apus_ros_context *join(apus_ros_context_options options, const char *keys
 	     apus_config_set(options.config, "security.enclave", keys, why, sizeof(why)) != 0) ||
 	    apus_config_set(options.config, "worker.mode", "spawned", why, sizeof(why)) != 0)
 		throw Error(APUS_EINVAL, why);
+	/* Without shared memory, the plug-in's own choice would cause a warning. */
+	if (apus_config_origin(options.config, "shm.lend", nullptr, 0) == APUS_ORIGIN_CALL &&
+	    apus_config_get(options.config, "shm", why, sizeof(why)) == 0 &&
+	    std::string(why) == "off")
+		(void)apus_config_set(options.config, "shm.lend", "fixed", why, sizeof(why));
 	check_ros(apus_ros_context_create(&options, &context));
 	return context;
 }
