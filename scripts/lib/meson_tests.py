@@ -13,10 +13,12 @@ import re
 import shlex
 import subprocess
 import sys
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+PROGRESS_SECONDS = 15
 ALONE = Path(__file__).resolve().with_name("alone")
 # Of a long output, so many lines are shown from its start and from its end.
 EXCERPT_LINES = 40
@@ -78,20 +80,33 @@ def result_of(record: Any) -> Result:
     return Result(record["name"].rpartition(" / ")[2], record["result"], record["duration"], f"{output}\n{ending}")
 
 
+def follow(meson: "subprocess.Popen[str]") -> str:
+    """Returns Meson's output, and meanwhile shows how far it is."""
+    lines, shown = [], time.monotonic()
+    with meson:
+        for line in meson.stdout or ():
+            lines.append(line)
+            if (count := re.match(r" *(\d+)/(\d+) ", line)) and time.monotonic() > shown + PROGRESS_SECONDS:
+                print(f"...  {count[1]} of {count[2]} tests", flush=True)
+                shown = time.monotonic()
+    return "".join(lines)
+
+
 def run(options: argparse.Namespace, names: list[str], jobs: int, log_name: str) -> list[Result]:
     """Returns a result for each name, also if Meson ends early."""
     logs = options.build / "meson-logs"
     for stale in logs.glob(f"{log_name}-alone.*"):
         stale.unlink()
-    done = subprocess.run(
+    meson = subprocess.Popen(
         ["meson", "test", "-C", str(options.build), "--no-rebuild", "--suite", options.suite, "--logbase", log_name,
          "--num-processes", str(jobs), "--timeout-multiplier", str(options.timeout_multiplier),
          "--wrapper", shlex.quote(str(ALONE)), *names],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    output = follow(meson)
     log = logs / f"{log_name}-alone.json"  # Meson adds the wrapper's name
     results = [result_of(json.loads(line)) for line in (log.open() if log.exists() else [])]
-    if len(results) < len(names) or (done.returncode and not any(result.has_failed for result in results)):
-        results.append(Result("meson test", "ERROR", 0, done.stdout))
+    if len(results) < len(names) or (meson.returncode and not any(result.has_failed for result in results)):
+        results.append(Result("meson test", "ERROR", 0, output))
     return results
 
 
