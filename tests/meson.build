@@ -23,9 +23,13 @@ subdir('explore')
 subdir('tools')
 subdir('record')
 subdir('idlc')
+subdir('api/contracts')
+unchecked_dep = apus_internal_dep
+apus_internal_dep = contracts_dep
 subdir('api')
 subdir('api/defaults')
 subdir('api/trust')
+apus_internal_dep = unchecked_dep
 subdir('cpp')
 subdir('python')
 subdir('rules')

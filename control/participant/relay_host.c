@@ -76,8 +76,7 @@ static int refuse_idle_settings(const struct apus_config *config, char *why, siz
 		if (strcmp(value, s->default_value) == 0)
 			continue;
 		apus_ctl_config_where(config, s->name, where, sizeof(where));
-		snprintf(why, why_bytes, "%s%s: has no effect on a worker process%s", where,
-			 s->name,
+		snprintf(why, why_bytes, "%s%s: has no effect on an I/O daemon%s", where, s->name,
 			 strncmp(s->name, "dpdk.", 5) == 0
 				 ? ", which copies what it sends"
 				 : "; what is for its applications goes behind [application]");
@@ -214,7 +213,7 @@ static int create(const struct apus_config *config, struct apus_relay *r, char *
 	if (rc == 0 && r->config.transport == APUS_CTL_TRANSPORT_WORKER) {
 		snprintf(
 			why, why_bytes,
-			"transport: a worker process needs one of its own; in a file that serves both, "
+			"transport: an I/O daemon needs one of its own; in a file that serves both, "
 			"transport = worker goes behind [application]");
 		rc = APUS_EINVAL;
 	}

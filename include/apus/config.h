@@ -2,7 +2,7 @@
 /*
  * Configuration of a participant: a table of named settings with defaults, ranges and units.
  * `apus config` prints the table; files hold one `name = value` a line, `#` starts a comment. Lines behind a line
- * `[application]` or `[worker]` are for participants or for the worker process only (enum apus_config_section).
+ * `[application]` or `[worker]` are for participants or for the I/O daemon only (enum apus_config_section).
  */
 #ifndef APUS_CONFIG_H
 #define APUS_CONFIG_H
@@ -38,11 +38,11 @@ APUS_API void apus_config_destroy(struct apus_config *config);
 APUS_API int apus_config_set(struct apus_config *config, const char *name, const char *value,
 			     char *error, size_t error_bytes);
 
-/** Who reads a file, so that one file can serve both sides of a worker process: lines above the first section are
+/** Who reads a file, so that one file can serve both sides of an I/O daemon: lines above the first section are
  *  everybody's, those of another's section are checked and not applied. */
 enum apus_config_section {
 	APUS_CONFIG_APPLICATION = 0, /**< [application]: participants */
-	APUS_CONFIG_WORKER = 1,      /**< [worker]: the worker process, <apus/relay.h> */
+	APUS_CONFIG_WORKER = 1,      /**< [worker]: the I/O daemon, <apus/relay.h> */
 };
 
 /**

@@ -11,7 +11,7 @@
  * nothing. A call that creates a handle checks its options and its output in the same way. The data
  * path need not check: the handle of a write, dispose, unregister or loan call, of
  * apus_worker_poll() and of apus_filter_match() must be valid. So must every other pointer, unless
- * its comment allows NULL.
+ * its comment allows NULL. After fork(), a call on a handle of the parent returns APUS_ECLOSED.
  */
 #ifndef APUS_CORE_H
 #define APUS_CORE_H
@@ -43,7 +43,7 @@ extern "C" {
 enum apus_result {
 	APUS_OK = 0,
 	APUS_EINVAL = -1,      /**< an argument is outside its documented range */
-	APUS_ENOMEM = -2,      /**< the operating system refused memory at creation time */
+	APUS_ENOMEM = -2,      /**< the system refused memory, or memory.budget_mib is used up */
 	APUS_ELIMIT = -3,      /**< a declared capacity is exhausted */
 	APUS_ETIMEDOUT = -4,   /**< the stated time passed first */
 	APUS_EAGAIN = -5,      /**< nothing to do now; try again later */
@@ -59,7 +59,7 @@ enum apus_result {
 	APUS_EENCODING = -15, /**< bytes that do not decode as the type requires */
 	APUS_ENOENT = -16,    /**< no such entity, setting, type or instance */
 	APUS_EEXIST = -17,    /**< the name or identity is already taken */
-	APUS_EPERM = -18,     /**< the operating system denies the right */
+	APUS_EPERM = -18,     /**< the operating system or DDS Security denies the right */
 	APUS_ELOST = -19,     /**< samples did not reach a reliable reader, and never will */
 };
 

@@ -4,7 +4,8 @@
  *
  * Thread rule for the whole file unless a call says otherwise: any thread may call; a call on an
  * entity that another thread is deleting is the caller's error. Data calls (write, take, read …) run
- * in the caller's thread and hold the worker's lock. They allocate only while a history
+ * in the caller's thread and hold the worker's lock, except a write with send.thread = worker.
+ * They allocate only while a history
  * grows, which declared limits prevent. <apus/core.h> has the rule for NULL handles.
  *
  * After fork() every handle is dead in the child: calls return APUS_ECLOSED. The child may create
@@ -36,13 +37,16 @@ struct apus_subscriber; /* <apus/group.h> */
  * config is copied; NULL means the defaults with apus_config_load_environment() applied.
  * why/why_bytes (may be NULL/0) receive a sentence on failure.
  * Returns 0, APUS_EINVAL, APUS_ENODEV (interface), APUS_EADDRINUSE (ports), APUS_ENOMEM, APUS_EIO,
- * APUS_EEXIST (stats.file is kept by another participant), APUS_ENOTSUP (ROS enforces security).
+ * APUS_EEXIST (stats.file is kept by another participant), APUS_ENOTSUP (a plug-in or kernel feature is missing),
+ * APUS_EPERM (the enclave is missing or invalid, or a privilege), APUS_ENOENT (no I/O daemon or settings file),
+ * APUS_ELIMIT, or APUS_EAGAIN, APUS_ETIMEDOUT and APUS_EENCODING (the I/O daemon is busy, silent or of another version).
  */
 APUS_API int apus_participant_create(const struct apus_config *config,
 				     struct apus_participant **participant_out, char *why,
 				     size_t why_bytes);
 /** Deletes the participant and all its entities; announces the departure. Waits for acknowledgements
- *  (writer.linger), for the send backlog (1 s at most), for a store (2 s at most), and as long as a
+ *  (writer.linger), for the send backlog (1 s at most), for a store (2 s at most, or 6 s with
+ *  discovery.servers), and as long as a
  *  listener is being called by another thread. Returns 0 (NULL included), APUS_EDEADLK (inside a callback of one
  *  of its listeners: nothing is done), APUS_ECLOSED. */
 APUS_API int apus_participant_destroy(struct apus_participant *participant);
@@ -52,7 +56,7 @@ APUS_API struct apus_guid apus_participant_guid(const struct apus_participant *p
 APUS_API uint32_t apus_participant_worker_count(const struct apus_participant *participant);
 /** What was chosen and why (transport kind, fall-backs, interfaces, ports, huge pages), one `key: value`
  *  a line, as text for people and logs. Lines with the key `warning` say what is wrong at present, such as a port
- *  without a carrier or a worker process that is gone. Returns 0 or APUS_ELIMIT. */
+ *  without a carrier or an I/O daemon that is gone. Returns 0 or APUS_ELIMIT. */
 APUS_API int apus_participant_report(const struct apus_participant *participant, char *text_out,
 				     size_t text_bytes);
 
@@ -109,14 +113,16 @@ struct apus_endpoint_options {
 /**
  * Creates a writer. Returns 0, APUS_EINVAL (topic, type, worker), APUS_EQOS, APUS_ENOTSUP (a policy this
  * version cannot honour), APUS_ELIMIT (endpoints of the participant; or a type all of whose samples are of one size,
- * which is above max_sample_bytes), APUS_ENOMEM. Endpoints that come and go
+ * which is above max_sample_bytes), APUS_EPERM (the permissions forbid the topic), APUS_ENOMEM.
+ * Endpoints that come and go
  * faster than the other participants acknowledge make it wait, for a second at most; then APUS_ELIMIT.
  */
 APUS_API int apus_writer_create(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
 				struct apus_writer **writer_out);
 /** Deletes a writer and announces its end; it unregisters nothing. It first waits up to the setting
- *  `writer.linger` for acknowledgements, except on a worker's own thread. */
+ *  `writer.linger` for acknowledgements, except on a worker's own thread. A new TRANSIENT or PERSISTENT
+ *  writer also waits for a store: until it is 2 s old, or 6 s with discovery.servers. */
 APUS_API void apus_writer_destroy(struct apus_writer *writer);
 /** GUID of the writer. */
 APUS_API struct apus_guid apus_writer_guid(const struct apus_writer *writer);
@@ -251,7 +257,7 @@ APUS_API int apus_reader_set_never_block(struct apus_reader *reader, bool never_
  *  answered: from then on every sample written is for it. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);
 /** Waits until at least `count` readers are matched. Within the timeout, it then gives new best-effort
- *  readers up to 500 ms to discover this writer. Returns 0 or APUS_ETIMEDOUT. */
+ *  readers up to 500 ms to discover this writer. Returns 0, APUS_ETIMEDOUT or APUS_EDEADLK. */
 APUS_API int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count,
 				      int64_t timeout_ns);
 
@@ -310,7 +316,8 @@ struct apus_select {
 	int64_t related_seq;
 };
 
-/** Creates a reader. Returns as apus_writer_create(), APUS_EFILTER with *options->filter_error, and
+/** Creates a reader. Returns as apus_writer_create(), APUS_EFILTER with *options->filter_error,
+ *  APUS_ENOENT for a filter class that is not registered, and
  *  APUS_EEXIST if another reader of the participant has the same filter_name for a different filter. */
 APUS_API int apus_reader_create(struct apus_participant *participant,
 				const struct apus_endpoint_options *options,
@@ -405,8 +412,8 @@ APUS_API const void *apus_sample_image(const struct apus_reader *reader,
 /** Gives lent samples back. Returns 0, APUS_EINVAL if one was not lent (the others are returned).
  *  That includes a copy of a sample that has been returned. */
 APUS_API int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_t count);
-/** Waits until the reader has samples, up to timeout_ns. Returns 0 or APUS_ETIMEDOUT. Sleeps, unless the
- *  reader's worker is driven: then it polls the worker. */
+/** Waits until the reader has samples, up to timeout_ns. The call sleeps, and runs a driven worker when that has
+ *  work. Returns 0, APUS_ETIMEDOUT, APUS_EDEADLK (on a worker's thread) or APUS_EIO (no descriptor). */
 APUS_API int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns);
 /** An eventfd that is readable while the reader may have something new, for epoll and io_uring loops
  *  (level-triggered). Owned by the reader: only wait for it; a take or read that returns fewer samples than
@@ -414,7 +421,7 @@ APUS_API int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns);
 APUS_API int apus_reader_fd(struct apus_reader *reader);
 /** Number of writers matched now. */
 APUS_API uint32_t apus_reader_matched(const struct apus_reader *reader);
-/** Waits until at least `count` writers are matched. Returns 0 or APUS_ETIMEDOUT. */
+/** Waits until at least `count` writers are matched. Returns 0, APUS_ETIMEDOUT or APUS_EDEADLK. */
 APUS_API int apus_reader_wait_matched(struct apus_reader *reader, uint32_t count,
 				      int64_t timeout_ns);
 
@@ -486,7 +493,7 @@ APUS_API int apus_visit_endpoints(struct apus_participant *participant,
  * §7.6.3.3), which its participant must offer. The descriptor may be used to create readers and writers of
  * this participant, and lives as long as that. Waits up to timeout_ns for answers.
  * Returns 0; APUS_ENOENT (no such endpoint, or it does not announce its type), APUS_ETIMEDOUT (not
- * answered), APUS_ENOTSUP (a type a descriptor cannot express, as with wstring), APUS_ELIMIT, APUS_ENOMEM.
+ * answered), APUS_ENOTSUP (a type a descriptor cannot express, such as a map), APUS_ELIMIT, APUS_ENOMEM.
  * Any thread but that of a callback.
  */
 APUS_API int apus_type_lookup(struct apus_participant *participant,

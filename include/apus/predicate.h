@@ -65,17 +65,17 @@ APUS_API int apus_predicate_compare(const struct apus_type *type, const char *me
 				    enum apus_compare_op op, const struct apus_value *value,
 				    struct apus_predicate **predicate_out,
 				    struct apus_filter_error *error_out);
-/** `member BETWEEN low AND high`, ends included. */
+/** `member BETWEEN low AND high`, ends included. Returns as apus_predicate_compare(). */
 APUS_API int apus_predicate_between(const struct apus_type *type, const char *member,
 				    const struct apus_value *low, const struct apus_value *high,
 				    struct apus_predicate **predicate_out,
 				    struct apus_filter_error *error_out);
-/** `member IN (values)`; at least one, no members. They are copied and sorted: order does not matter. */
+/** `member IN (values)`; at least one, no members. They are copied and sorted: order does not matter. Returns as apus_predicate_compare(). */
 APUS_API int apus_predicate_in(const struct apus_type *type, const char *member,
 			       const struct apus_value *values, uint32_t value_count,
 			       struct apus_predicate **predicate_out,
 			       struct apus_filter_error *error_out);
-/** `member LIKE pattern`, with `ESCAPE escape` unless escape is NUL. */
+/** `member LIKE pattern`, with `ESCAPE escape` unless escape is NUL. Returns as apus_predicate_compare(). */
 APUS_API int apus_predicate_like(const struct apus_type *type, const char *member,
 				 const char *pattern, char escape,
 				 struct apus_predicate **predicate_out,
@@ -84,7 +84,7 @@ APUS_API int apus_predicate_like(const struct apus_type *type, const char *membe
 APUS_API int apus_predicate_match(const struct apus_type *type, const char *member,
 				  const char *pattern, struct apus_predicate **predicate_out,
 				  struct apus_filter_error *error_out);
-/** `member IS NULL`. */
+/** `member IS NULL`. Returns as apus_predicate_compare(). */
 APUS_API int apus_predicate_is_null(const struct apus_type *type, const char *member,
 				    struct apus_predicate **predicate_out,
 				    struct apus_filter_error *error_out);

@@ -98,7 +98,8 @@ struct apus_qos {
 
 	uint32_t depth; /**< keep last: samples kept per instance, 1…; default 1 */
 
-	/* Resource limits: capacities reserved at creation. 0 = take the participant's configured default. */
+	/* Resource limits: a declared one is reserved at creation. With 0 it follows use, unless a setting
+	 * declares it. */
 	uint32_t max_samples;              /**< samples of all instances together */
 	uint32_t max_instances;            /**< instances; keyed topics only */
 	uint32_t max_samples_per_instance; /**< must not be smaller than depth */
@@ -120,8 +121,8 @@ struct apus_qos {
 	bool time_filter_late;
 	int32_t strength; /**< writer: ownership strength; default 0 */
 
-	/** Writer: samples are gathered until their payloads reach batch_bytes (4…65536; 0, the default: each
-	 *  leaves at once), at most for batch_delay_ns, which is kept to a millisecond or two;
+	/** Writer: samples are gathered until their payloads reach batch_bytes (4…65536; 0, the default:
+	 *  only samples written in fast succession share datagrams), at most for batch_delay_ns;
 	 *  APUS_INFINITE_NS: until apus_writer_flush(). Both or neither. A batch also ends where keep last or
 	 *  a full history would give up a sample that has not been sent: keep at least as many samples as
 	 *  are to be gathered. Samples gathered in fast succession share a source time: it

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The worker process (`apus worker`): it owns the queues of the network and serves applications of this host and user
+ * The I/O daemon (`apus worker`): it owns the queues of the network and serves applications of this host and user
  * that are configured with `transport = worker`. Nothing else changes for them.
  *
  * An application is given UDP ports of its own and can neither send from nor listen at another's; what one has dies with
- * it. If the worker process ends, applications look for its successor by themselves.
+ * it. If the I/O daemon ends, applications look for its successor by themselves.
  *
  * Thread rule: one thread for all calls on a handle; it moves datagrams on threads of its own.
  */

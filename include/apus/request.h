@@ -5,7 +5,8 @@
  * receives only its own replies. docs/guides/request-reply.md has an example.
  *
  * Thread rule: one thread at a time for each requester. One thread at a time may receive from a
- * replier, while any threads send. Only the create calls allocate. Destroy requesters and repliers
+ * replier, while any threads send. With declared limits only the create calls allocate.
+ * Destroy requesters and repliers
  * before their participant. A time-out of 0 polls, and APUS_INFINITE_NS waits for ever. Every call
  * that waits can return APUS_EDEADLK on a worker's thread, and APUS_ECLOSED after fork().
  */

@@ -24,20 +24,20 @@ enum apus_stats_kind {
 	APUS_STATS_READER = 2,
 	APUS_STATS_MATCHED_READER = 3, /**< of the writer before it */
 	APUS_STATS_MATCHED_WRITER = 4, /**< of the reader before it */
-	APUS_STATS_RELAY = 5, /**< a worker process (`apus worker`): the only row of its file */
+	APUS_STATS_RELAY = 5, /**< an I/O daemon (`apus worker`): the only row of its file */
 };
 
 /** One participant, endpoint or match. Pointers are valid during the callback. */
 struct apus_stats_row {
 	enum apus_stats_kind kind;
 	struct apus_guid guid; /**< of a match: the other side's */
-	const char *topic;     /**< of a participant or a worker process: its name */
+	const char *topic;     /**< of a participant or an I/O daemon: its name */
 	/** "" or what stands out: "behind", "not alive", "silent" (unresponsive), "full" (a reader
 	 *  that refuses samples). */
 	const char *problem;
 	uint32_t
 		matched; /**< endpoints matched; of a participant: with all its endpoints together; of a
-			    worker process: queues it serves */
+			    I/O daemon: queues it serves */
 	const struct apus_stat *stats;
 	uint32_t stat_count;
 };

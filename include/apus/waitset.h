@@ -52,7 +52,7 @@ APUS_API int apus_reader_query_condition(struct apus_reader *reader,
 					 const char *const *parameters, uint32_t parameter_count,
 					 struct apus_filter_error *error_out,
 					 struct apus_condition **condition_out);
-/** True when the application says so. */
+/** True when the application says so. Returns 0 or APUS_ENOMEM. */
 APUS_API int apus_guard_condition(struct apus_condition **condition_out);
 /** Sets a guard condition; any thread. Returns 0, or APUS_EINVAL if it is no guard condition. */
 APUS_API int apus_guard_set(struct apus_condition *guard, bool triggered);
@@ -82,8 +82,8 @@ APUS_API int apus_waitset_detach(struct apus_waitset *waitset, struct apus_condi
 /**
  * Waits until a condition is true, up to timeout_ns (0: looks once; APUS_INFINITE_NS). Returns how many are
  * true (1…max, stored in conditions_out, which may be NULL if max is 0), APUS_ETIMEDOUT, APUS_EAGAIN (another
- * thread waits on it), APUS_EDEADLK (on a worker's thread, with a timeout other than 0). Sleeps; if a condition belongs to a driven worker, polls that
- * worker instead.
+ * thread waits on it), APUS_EDEADLK (on a worker's thread, with a timeout other than 0). The call sleeps, and runs the
+ * driven worker of a condition when that has work.
  */
 APUS_API int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **conditions_out,
 			       uint32_t max, int64_t timeout_ns);

@@ -112,7 +112,7 @@ def exchange(peer, loss, *settings):
         equal((counters["relay.reclaimed"], counters["relay.broken"], counters["relay.bad"]),
               (0, 0, 0), "reclaimed, broken, bad")
         expect(counters["relay.in"] > COUNT // 20 and counters["relay.out"] > COUNT // 20,
-               "hardly anything went through the worker process")
+               "hardly anything went through the I/O daemon")
         checks.traffic_is_clean(world, path)
 
 
@@ -210,7 +210,7 @@ def one_host():
         for process in (sub.process, pub.process):
             equal(behind.sockets_of(process.pid), [], "UDP sockets of an application")
             equal(len(behind.attached(process.pid)), 2, "queues of an application")
-        expect(len(behind.sockets_of(behind.process.pid)) >= 4, "the worker process has none")
+        expect(len(behind.sockets_of(behind.process.pid)) >= 4, "the I/O daemon has none")
         checks.complete(sub.finish(), COUNT, ("RED",))
         pub.finish()
         behind.await_detached(pub.process.pid, "closed")
@@ -387,9 +387,9 @@ def port_is_taken():
         thief = world.start([sys.executable, "-uc", BIND, str(port)], "thief")
         thief.wait_event(lambda event: True, "bound", 20)
         behind.start()
-        sub.process.wait_error(f"warning: the worker process 'default' refuses port {port}: ")
+        sub.process.wait_error(f"warning: the I/O daemon 'default' refuses port {port}: ")
         thief.stop()
-        sub.process.wait_error("no longer so: the worker process 'default' refuses")
+        sub.process.wait_error("no longer so: the I/O daemon 'default' refuses")
         equal(len(behind.attached(sub.process.pid)), 2, "queues of the application")
         sub.process.stop()
 
@@ -403,9 +403,9 @@ def outages_are_told():
         sub.wait_error("metatraffic")
         for outage in (1, 2):
             behind.kill()
-            sub.wait_error("warning: the worker process 'default' is gone", outage)
+            sub.wait_error("warning: the I/O daemon 'default' is gone", outage)
             behind.start()
-            sub.wait_error("no longer so: the worker process 'default' is gone", outage)
+            sub.wait_error("no longer so: the I/O daemon 'default' is gone", outage)
         time.sleep(1)
         equal(sub.errors.count("is gone"), 4, "lines about it")
         sub.stop()
@@ -440,7 +440,7 @@ def nobody_there():
                 raise Failure(f"'{text}' is not in: {process.errors}")
 
         refused(("sub", "Square", "-s", "transport=worker", "-s", f"worker.directory={directory}"), 3,
-                f"no worker process of the name 'default' runs in {directory}")
+                f"no I/O daemon of the name 'default' runs in {directory}")
         refused(("sub", "Square", "-s", "transport=worker", "-s", f"worker.directory={directory}/no/such"), 3,
                 f"worker.directory {directory}/no/such: cannot be made")
         refused(("sub", "Square", "-s", "worker.queues=3"), 2, "worker.queues: has no effect")
@@ -451,9 +451,9 @@ def nobody_there():
         refused(("worker", "-s", "worker.core=1"), 2, "did you mean worker.cores?")
         refused(("sub", "Square", "-s", "worker.cores=1023"), 2, "worker.cores: there is no core 1023")
         refused(("worker", "-s", "transport=worker"), 2, "needs one of its own")
-        refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on a worker process")
+        refused(("worker", "-s", "lease=30s"), 2, "lease: has no effect on an I/O daemon")
         refused(("worker", "-s", "interfaces=eth77"), 3, "no interface is named 'eth77'")
         behind = Behind(world)
         refused(("worker", "-s", f"worker.directory={behind.directory}"), 3,
-                "another worker process of that name runs")
+                "another I/O daemon of that name runs")
         behind.end()

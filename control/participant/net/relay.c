@@ -27,7 +27,7 @@ int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, siz
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++) {
 		if (apus_ctl_config_is_default(c, names[i]))
 			continue;
-		snprintf(why, why_bytes, "%s: has no effect but on the worker process", names[i]);
+		snprintf(why, why_bytes, "%s: has no effect but on the I/O daemon", names[i]);
 		return APUS_EINVAL;
 	}
 	if (is_relayed(p) || (apus_ctl_config_is_default(c, "worker.name") && !*c->relay_directory))

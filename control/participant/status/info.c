@@ -54,8 +54,8 @@ static void report_refusal(struct text *t, const char *name, struct apus_dp_queu
 	int outage = apus_dp_relay_queue_outage(q);
 
 	if (outage != 0 && outage != APUS_ENOENT && outage != APUS_ETIMEDOUT)
-		line(t, "warning: the worker process '%s' refuses port %u: %s\n", name,
-		     q->unicast_port, apus_strerror(outage));
+		line(t, "warning: the I/O daemon '%s' refuses port %u: %s\n", name, q->unicast_port,
+		     apus_strerror(outage));
 }
 
 /* Whether there is a process the control thread knows best: it sleeps on its queue, while a driven
@@ -69,8 +69,7 @@ static void report_outages(struct text *t, const struct apus_participant *p)
 	if (meta->kind != APUS_DP_QUEUE_WORKER)
 		return;
 	if (apus_dp_relay_queue_outage(meta) == APUS_ENOENT)
-		line(t, "warning: the worker process '%s' is gone, and the network with it\n",
-		     name);
+		line(t, "warning: the I/O daemon '%s' is gone, and the network with it\n", name);
 	report_refusal(t, name, meta);
 	hangs = apus_dp_relay_queue_outage(meta) == APUS_ETIMEDOUT;
 	for (uint32_t i = 0; i < p->worker_count; i++) {

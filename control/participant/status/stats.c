@@ -272,8 +272,7 @@ static int refuse(int rc, const char *path, char *why, size_t why_bytes)
 {
 	if (rc == APUS_EEXIST)
 		snprintf(why, why_bytes,
-			 "stats.file: \"%s\" is kept by another participant or worker process",
-			 path);
+			 "stats.file: \"%s\" is kept by another participant or I/O daemon", path);
 	else if (rc == APUS_EINVAL)
 		snprintf(why, why_bytes, "stats.file: \"%s\" is there, and is no counter file",
 			 path);

@@ -76,14 +76,14 @@ int apus_dp_relay_say_why(int rc, const char *path, const char *name, char *why,
 		int rc;
 		const char *text;
 	} reasons[] = {
-		{APUS_ENOENT, "no worker process of the name '%s' runs in %s "
+		{APUS_ENOENT, "no I/O daemon of the name '%s' runs in %s "
 			      "(apus worker; worker.name, worker.directory)"},
-		{APUS_EAGAIN, "the worker process '%s' is busy with others"},
-		{APUS_ETIMEDOUT, "the worker process '%s' does not answer"},
-		{APUS_ECLOSED, "the worker process '%s' has hung up"},
-		{APUS_EENCODING, "the worker process '%s' is of another version"},
+		{APUS_EAGAIN, "the I/O daemon '%s' is busy with others"},
+		{APUS_ETIMEDOUT, "the I/O daemon '%s' does not answer"},
+		{APUS_ECLOSED, "the I/O daemon '%s' has hung up"},
+		{APUS_EENCODING, "the I/O daemon '%s' is of another version"},
 	};
-	const char *text = "no worker process '%s' in %s";
+	const char *text = "no I/O daemon '%s' in %s";
 
 	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (reasons[i].rc == rc)
@@ -170,8 +170,7 @@ static int choose(const char *spec, const struct apus_dp_netif *all, size_t all_
 		while (i < all_count && !is_named(&all[i], item))
 			i++;
 		if (i == all_count) {
-			snprintf(why, why_bytes, "the worker process has no interface '%.64s'",
-				 item);
+			snprintf(why, why_bytes, "the I/O daemon has no interface '%.64s'", item);
 			return APUS_ENODEV;
 		}
 		if (n == max)
@@ -205,7 +204,7 @@ int apus_dp_relay_lookup(const char *directory, const char *name, uint16_t famil
 	if (rc != 0)
 		return apus_dp_relay_say_why(rc, path, name, why, why_bytes);
 	if (count == 0) {
-		snprintf(why, why_bytes, "the worker process '%s' has no interface of IPv%d", name,
+		snprintf(why, why_bytes, "the I/O daemon '%s' has no interface of IPv%d", name,
 			 family == AF_INET6 ? 6 : 4);
 		return APUS_ENODEV;
 	}

@@ -466,7 +466,7 @@ static int listen_at(struct apus_dp_relay *relay, const char *directory, char *w
 		return apus_dp_relay_ledger_open(&relay->ledger, relay->directory, relay->name, why,
 						 why_bytes);
 	snprintf(why, why_bytes, "%s/%s: %s", relay->directory, relay->name,
-		 relay->listener == APUS_EADDRINUSE ? "another worker process of that name runs"
+		 relay->listener == APUS_EADDRINUSE ? "another I/O daemon of that name runs"
 						    : apus_strerror(relay->listener));
 	return relay->listener;
 }

@@ -332,7 +332,7 @@ static void ports_and_limits(void **state)
 		apus_dp_relay_queue_open(&config, h->directory, "other", why, sizeof(why), &none),
 		APUS_ENOENT);
 	snprintf(expected, sizeof(expected),
-		 "no worker process of the name 'other' runs in %s "
+		 "no I/O daemon of the name 'other' runs in %s "
 		 "(apus worker; worker.name, worker.directory)",
 		 h->directory);
 	assert_string_equal(why, expected);
@@ -358,11 +358,11 @@ static void interfaces_are_told(void **state)
 	assert_int_equal(apus_dp_relay_lookup(h->directory, "test", AF_INET, "eth77", why, 128,
 					      APUS_DP_NETIF_MAX, found, &count),
 			 APUS_ENODEV);
-	assert_string_equal(why, "the worker process has no interface 'eth77'");
+	assert_string_equal(why, "the I/O daemon has no interface 'eth77'");
 	assert_int_equal(apus_dp_relay_lookup(h->directory, "test", AF_INET6, NULL, why, 128,
 					      APUS_DP_NETIF_MAX, found, &count),
 			 APUS_ENODEV);
-	assert_string_equal(why, "the worker process 'test' has no interface of IPv6");
+	assert_string_equal(why, "the I/O daemon 'test' has no interface of IPv6");
 }
 
 /* --- hostile applications ------------------------------------------------------------------------ */
