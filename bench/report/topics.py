@@ -50,7 +50,8 @@ def topic_rows(build: str) -> list[Row]:
     ]
     if network.has_dpdk(build):
         routes.append(("Apus, DPDK memif", "apus", network.over_port(bench_transports.memif("topics"), build), ""))
-    return [*(Row(topic, label, program, options + route, reference, limit=HAND_OFFLOADS if reference == HAND_UDP else "")
+    return [*(Row(topic, label, program, options + route, reference,
+                  limit=HAND_OFFLOADS if reference == HAND_UDP else "")
               for topic, options in network.TOPICS.items() for label, program, route, reference in routes),
             Row("default settings", WAKE_UP, "eventfd", [], "", ("latency",)),
             Row("default settings", "Apus", "apus", ["--defaults"], WAKE_UP, ("latency",))]

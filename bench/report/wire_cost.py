@@ -27,7 +27,8 @@ ROWS: dict[tuple[str, str], tuple[str, dict[str, str]]] = {
     (LARGE, "Apus, without GRO"): ("images", {"APUS_SOCKET_GRO": "off"}),
     (LARGE, "Apus, single frames"): ("images", {"APUS_SOCKET_SEGMENT": "off"}),
 }
-HEAD = ("Workload", "Implementation", "UDP payload bytes", "CPU time of both sides", "Ratio to UDP", "To UDP with offloads")
+HEAD = ("Workload", "Implementation", "UDP payload bytes", "CPU time of both sides",
+        "Ratio to UDP", "To UDP with offloads")
 
 
 def measure(row: tuple[str, str], chosen: argparse.Namespace, build: str) -> Result:

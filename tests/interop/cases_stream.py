@@ -11,8 +11,8 @@ import functools
 import checks
 from lib import capture
 from lib.process import Failure
-from lib.runner import case, equal, expect
-from lib.world import World
+from lib.runner import Skip, case, equal, expect
+from lib.world import Paths, World
 
 COUNT = 1000
 COLORS = ("RED", "GREEN")
@@ -174,3 +174,22 @@ def two_hosts(writer, reader):
         checks.complete(sub.finish(), COUNT, COLORS)
         pub.finish()
         checks.traffic_is_clean(world, path)
+
+
+@each_pair("batches", [("apus", "apus"), ("apus", "cyclone")])
+def batches(writer, reader):
+    """A history travels in BATCH submessages only to Apus, and the dissector finds its samples."""
+    if Paths.shm or not capture.has_dissector():
+        raise Skip("needs samples on the network, and a tshark that runs Lua scripts")
+    with World() as world:
+        path = world.capture()
+        options = {"count": 200, "transient_local": True, "keep_all": True}
+        first = world.sub(reader, "Square", **options)
+        pub = world.pub(writer, "Square", matched=1, **options)
+        first.finish()
+        checks.complete(world.sub(reader, "Square", **options).finish(), 200, ("RED",))
+        pub.finish()
+        checks.traffic_is_clean(world, path)
+        found = {seq for row in capture.tshark_fields(path, "apus.sample.seq", ["apus.sample.seq"])
+                 for seq in row[0].split(",")}
+        expect(150 < len(found) <= 200 if reader == "apus" else not found, f"{len(found)} samples in batches")

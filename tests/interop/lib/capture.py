@@ -15,7 +15,6 @@ APUS_VENDOR = "0x01ee"
 # tshark's expert-info severities (epan/proto.h).
 SEVERITY_ERROR = 0x00800000
 GAP, ACKNACK, HEARTBEAT, DATA = 0x08, 0x06, 0x07, 0x15
-BATCH = 0xa0
 DISSECTOR = pathlib.Path(__file__).resolve().parents[3] / "tools/wireshark/apus.lua"
 
 Message = collections.namedtuple("Message", "frame vendor kinds")
