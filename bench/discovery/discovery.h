@@ -10,7 +10,8 @@
  * that the other may finish, and leaves. Run by discovery.py.
  *
  * A crowd is many such processes, each with a writer and a reader on one topic. Every endpoint
- * then waits for as many matches as there are processes.
+ * then waits for as many matches as there are processes. With role 2 they stay apart instead: each
+ * process has topics of its own, and waits for no match.
  */
 #ifndef APUS_BENCH_DISCOVERY_H
 #define APUS_BENCH_DISCOVERY_H
@@ -22,11 +23,13 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <time.h>
+#include <unistd.h>
 
 /** Most endpoints of one process. */
 #define BULK_MAX 20000
 /** Give up after this time. */
 #define BULK_TIMEOUT_S 60
+#define BULK_APART     2
 
 struct bulk_options {
 	uint32_t domain, endpoints, role;
@@ -50,7 +53,8 @@ static inline bool bulk_parse(int argc, char **argv, struct bulk_options *o)
 	o->domain = (uint32_t)strtoul(argv[1], NULL, 10);
 	o->endpoints = (uint32_t)strtoul(argv[2], NULL, 10);
 	o->role = (uint32_t)strtoul(argv[3], NULL, 10);
-	return o->domain <= 232 && o->endpoints >= 1 && o->endpoints <= BULK_MAX && o->role <= 1;
+	return o->domain <= 232 && o->endpoints >= 1 && o->endpoints <= BULK_MAX &&
+	       o->role <= BULK_APART;
 }
 
 /** Says that the process runs and waits for the start. Returns the time. */
@@ -74,12 +78,17 @@ static inline bool bulk_is_writer(const struct bulk_options *o, uint32_t i)
 /** How many matches each endpoint waits for. */
 static inline uint32_t bulk_matches(const struct bulk_options *o)
 {
+	if (o->role == BULK_APART)
+		return 0;
 	return o->crowd ? o->crowd : 1;
 }
 
 static inline void bulk_topic(const struct bulk_options *o, uint32_t i, char name[32])
 {
-	snprintf(name, 32, "Bulk%u", o->crowd ? 0 : i);
+	if (o->role == BULK_APART)
+		snprintf(name, 32, "Apart%07d_%u", (int)getpid(), i);
+	else
+		snprintf(name, 32, "Bulk%u", o->crowd ? 0 : i);
 }
 
 /** A crowd polls less often, or the polling would be most of its CPU time. */

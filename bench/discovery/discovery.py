@@ -8,6 +8,9 @@ of the rounds: seconds and CPU seconds of the slower process, its memory, and pa
 
 Then crowds: so many processes with a writer and a reader each, until every writer has matched every reader.
 Prints the seconds of the slowest process, and the CPU time and packets for each pair of participants.
+
+Then processes that share no topic, with ten endpoints each. Prints the bytes of their first seconds, and of the idle
+time after that.
 """
 
 import argparse
@@ -17,22 +20,24 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
 import enclaves  # noqa: E402
 
 PROGRAMS = ("apus", "cyclone", "fastdds")
+START_SECONDS, IDLE_SECONDS = 10, 60
 FAILED = {"complete": False, "seconds": 0, "cpu_seconds": 0, "memory_kib": 0, "anonymous_kib": 0}
 
 
-def packets(namespace):
-    path = "/sys/class/net/lo/statistics/rx_packets"
+def packets(namespace, unit="packets"):
+    path = "/sys/class/net/lo/statistics/rx_" + unit
     return int(subprocess.run(["ip", "netns", "exec", namespace, "cat", path], check=True,
                               capture_output=True, text=True).stdout)
 
 
-def run(program, arguments, keystore):
+def run(program, arguments, keystore, count=packets):
     """One run, with a process for each list of arguments; returns their figures and the packets."""
     namespace = f"apus-bulk-{os.getpid()}"
     subprocess.run(["ip", "netns", "add", namespace], check=True)
@@ -52,7 +57,7 @@ def run(program, arguments, keystore):
             process.stdin.write("go\n")
             process.stdin.flush()
         lines = [process.stdout.readline() for process in processes]
-        return [json.loads(line) if line else FAILED for line in lines], packets(namespace)
+        return [json.loads(line) if line else FAILED for line in lines], count(namespace)
     finally:
         for process in processes:
             process.kill()
@@ -77,11 +82,27 @@ def crowd(programs, count, rounds, keystore):
               f"{'' if done == count else f'  ONLY {done} COMPLETE'}", flush=True)
 
 
+def start_and_idle_bytes(namespace: str) -> tuple[int, int]:
+    time.sleep(START_SECONDS)
+    start = packets(namespace, "bytes")
+    time.sleep(IDLE_SECONDS)
+    return start, packets(namespace, "bytes") - start
+
+
+def apart(programs: dict[str, str], count: int, keystore: Path | None) -> None:
+    for name, path in programs.items():
+        figures, (start, idle) = run(path, [[10, 2, count]] * count, keystore, start_and_idle_bytes)
+        print(f"{count:4d} apart        {name:8s} {start / 1000:8.0f} kB in the first {START_SECONDS} s, then "
+              f"{idle / IDLE_SECONDS / 1000:6.1f} kB/s"
+              f"{'' if all(one['complete'] for one in figures) else '  NOT COMPLETE'}", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", default="build")
     parser.add_argument("--endpoints", type=int, nargs="*", default=[500, 2000])
     parser.add_argument("--participants", type=int, nargs="*", default=[25, 100, 250], help="sizes of crowds")
+    parser.add_argument("--apart", type=int, nargs="*", default=[30], help="numbers of processes that share no topic")
     parser.add_argument("--crowd-rounds", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", action="append")
@@ -90,7 +111,7 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         if options.secure:
             enclaves.create(Path(options.build), Path(folder), enclaves.SROS2,
-                            *(f"node{number}" for number in range(max([2, *options.participants]))))
+                            *(f"node{number}" for number in range(max([2, *options.participants, *options.apart]))))
         measure(options, Path(folder) if options.secure else None)
 
 
@@ -114,6 +135,8 @@ def measure(options, keystore):
                   f"{'' if complete else '  NOT COMPLETE'}", flush=True)
     for count in options.participants:
         crowd(programs, count, options.crowd_rounds, keystore)
+    for count in options.apart:
+        apart(programs, count, keystore)
 
 
 if __name__ == "__main__":

@@ -433,19 +433,27 @@ static void put_representations(struct apus_wire_plist_writer *w, const struct a
 	apus_wire_plist_close_param(w);
 }
 
-/* The policies of both kinds of endpoint. */
+/* The policies of both kinds of endpoint. Every participant gets every record, so a policy is left out if it
+ * has a default on which all vendors agree. */
 static void put_common_qos(struct apus_wire_plist_writer *w, const struct apus_qos *qos)
 {
 	put_u32_param(w, APUS_PID_DURABILITY, qos->durability);
-	put_presentation(w, qos);
-	put_duration_param(w, APUS_PID_DEADLINE, qos->deadline_ns);
-	put_duration_param(w, APUS_PID_LATENCY_BUDGET, qos->latency_budget_ns);
-	put_u32_param(w, APUS_PID_OWNERSHIP, qos->ownership);
-	put_kind_param(w, APUS_PID_LIVELINESS, qos->liveliness, qos->lease_ns);
+	if (qos->access_scope || qos->coherent_access || qos->ordered_access)
+		put_presentation(w, qos);
+	if (qos->deadline_ns != APUS_INFINITE_NS)
+		put_duration_param(w, APUS_PID_DEADLINE, qos->deadline_ns);
+	if (qos->latency_budget_ns)
+		put_duration_param(w, APUS_PID_LATENCY_BUDGET, qos->latency_budget_ns);
+	if (qos->ownership)
+		put_u32_param(w, APUS_PID_OWNERSHIP, qos->ownership);
+	if (qos->liveliness || qos->lease_ns != APUS_INFINITE_NS)
+		put_kind_param(w, APUS_PID_LIVELINESS, qos->liveliness, qos->lease_ns);
 	put_kind_param(w, APUS_PID_RELIABILITY, qos->reliability == APUS_RELIABLE ? 2 : 1,
 		       qos->max_blocking_ns);
-	put_u32_param(w, APUS_PID_DESTINATION_ORDER, qos->destination_order);
-	put_history(w, qos);
+	if (qos->destination_order)
+		put_u32_param(w, APUS_PID_DESTINATION_ORDER, qos->destination_order);
+	if (qos->history == APUS_KEEP_ALL || qos->depth != 1)
+		put_history(w, qos);
 	put_representations(w, qos);
 }
 
@@ -462,9 +470,13 @@ static void put_group(struct apus_wire_plist_writer *w, struct apus_eid group)
 static void put_writer_qos(struct apus_wire_plist_writer *w,
 			   const struct apus_wire_endpoint_record *record)
 {
-	put_u32_param(w, APUS_PID_OWNERSHIP_STRENGTH, (uint32_t)record->qos.strength);
-	put_u32_param(w, APUS_PID_TRANSPORT_PRIORITY, (uint32_t)record->qos.transport_priority);
-	put_duration_param(w, APUS_PID_LIFESPAN, record->qos.lifespan_ns);
+	if (record->qos.strength)
+		put_u32_param(w, APUS_PID_OWNERSHIP_STRENGTH, (uint32_t)record->qos.strength);
+	if (record->qos.transport_priority)
+		put_u32_param(w, APUS_PID_TRANSPORT_PRIORITY,
+			      (uint32_t)record->qos.transport_priority);
+	if (record->qos.lifespan_ns != APUS_INFINITE_NS)
+		put_duration_param(w, APUS_PID_LIFESPAN, record->qos.lifespan_ns);
 	if (record->group.value)
 		put_group(w, record->group);
 	if (record->max_sample_bytes > 0)
@@ -499,8 +511,10 @@ static void put_type_information(struct apus_wire_plist_writer *w,
 static void put_reader_qos(struct apus_wire_plist_writer *w,
 			   const struct apus_wire_endpoint_record *record)
 {
-	put_duration_param(w, APUS_PID_TIME_BASED_FILTER, record->qos.time_filter_ns);
-	put_bool_param(w, APUS_PID_EXPECTS_INLINE_QOS, record->expects_inline_qos);
+	if (record->qos.time_filter_ns)
+		put_duration_param(w, APUS_PID_TIME_BASED_FILTER, record->qos.time_filter_ns);
+	if (record->expects_inline_qos)
+		put_bool_param(w, APUS_PID_EXPECTS_INLINE_QOS, record->expects_inline_qos);
 	put_type_consistency(w, &record->qos.consistency);
 }
 
@@ -565,7 +579,8 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 		put_writer_qos(&w, record);
 	else
 		put_reader_qos(&w, record);
-	put_partitions(&w, record);
+	if (record->partition_count)
+		put_partitions(&w, record);
 	put_locators(&w, APUS_PID_UNICAST_LOCATOR, &record->locators.unicast);
 	put_locators(&w, APUS_PID_MULTICAST_LOCATOR, &record->locators.multicast);
 	put_filter(&w, record);
