@@ -28,6 +28,10 @@
  * newer in between, it is of a new life on a clock set back. */
 #define SUSPICION_NS (APUS_NS_PER_SEC / 2)
 
+/* What a client under DDS Security shows a server: SPDP, the writers of SEDP and of liveliness, the
+ * handshake, the key exchange and secure SPDP. The server then sends it no endpoints. */
+#define SECURE_CLIENT_BUILTINS 0x0fc00417u
+
 /* Room may come and go often: refused records are asked for again at most so often. */
 #define ASK_REFUSED_NS APUS_NS_PER_SEC
 
@@ -65,6 +69,8 @@ static int encode_self(struct apus_ctl_discovery *d,
 		/* A server and what it tells others of us go by unicast. */
 		client.client = d->config.super_client ? APUS_WIRE_SUPER_CLIENT : APUS_WIRE_CLIENT;
 		memset(&client.metatraffic_multicast, 0, sizeof(client.metatraffic_multicast));
+		if (d->ops.authorise)
+			client.builtin_endpoints &= SECURE_CLIENT_BUILTINS;
 		result = encode_into(d, &client, &d->client);
 		d->client_news = true;
 	}
@@ -207,13 +213,16 @@ static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 }
 
 /* Multicast may fail towards the peer only. Other vendors, and releases that announce no features, do
- * not probe us then. */
+ * not probe us then. Nor does a peer beyond a router that has let our lease expire. */
 static bool needs_unicast(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
 {
 	const bool probes = p->record.vendor == APUS_WIRE_VENDOR && p->record.features;
+	const bool is_routed = peer_of(d, p)->source_heard.ns - peer_of(d, p)->group_heard.ns >
+			       p->record.lease_ns / 2;
 
 	return !hears_multicast(d, p) ||
-	       (peer_of(d, p)->proved && (d->has_news || (!probes && !p->same_host)));
+	       (peer_of(d, p)->proved &&
+		(d->has_news || ((!probes || is_routed) && !p->same_host)));
 }
 
 /* One cycle: the group, the configured peers, and whom neither of them reaches. */
@@ -525,7 +534,7 @@ static int on_own_word(struct apus_ctl_discovery *d,
 		       const struct apus_ctl_heard *heard, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, &heard->source);
-	const struct apus_ctl_source source = apus_ctl_discovery_source_of(d, record, &heard->from);
+	const struct apus_ctl_source source = apus_ctl_discovery_source_of(d, record, heard, now);
 	struct peer *peer;
 	bool was_relayed;
 	int result;
@@ -535,7 +544,8 @@ static int on_own_word(struct apus_ctl_discovery *d,
 		return APUS_ENOENT;
 	}
 	/* Whoever used its name before spoke from elsewhere. */
-	if (p && source.role == APUS_CTL_SERVER && is_peer(p)) {
+	if (p && source.role == APUS_CTL_SERVER &&
+	    (is_peer(p) || (is_server(p) && !apus_dp_addr_equal(&p->server, &source.server)))) {
 		apus_ctl_discovery_forget(d, p);
 		p = NULL;
 	}
@@ -550,6 +560,8 @@ static int on_own_word(struct apus_ctl_discovery *d,
 		return result;
 	apus_counter_add(&d->counters.participants_heard, 1);
 	peer = peer_of(d, p);
+	if (!heard->is_unicast)
+		peer->group_heard = now;
 	peer->suspected.ns = 0;
 	peer->seq = heard->seq;
 	peer->stamp = heard->stamp;

@@ -153,6 +153,8 @@ struct apus_ctl_heard {
 	uint32_t bytes;            /**< of the datagram, to be credited to it */
 	apus_seq seq;              /**< 0: unknown */
 	struct apus_wall stamp;    /**< source timestamp; APUS_WALL_NONE: none */
+	bool is_unicast;
+	bool is_server; /**< its record says that it is a Discovery Server */
 };
 
 /**
@@ -233,6 +235,14 @@ void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *discovery,
 /** Replaces the addresses to announce to. Takes over `addrs`, which comes from malloc(). */
 void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *discovery, struct apus_dp_addr *addrs,
 				  uint32_t count);
+/** The address of a configured server; family 0: it has none yet. */
+const struct apus_dp_addr *apus_ctl_discovery_server(const struct apus_ctl_discovery *discovery,
+						     uint32_t idx);
+/** Where to try a participant that calls itself a server; family 0: no server is configured. */
+struct apus_dp_addr
+apus_ctl_discovery_locate_server(const struct apus_ctl_discovery *discovery,
+				 const struct apus_wire_participant_record *record,
+				 const struct apus_dp_addr *from, struct apus_mono now);
 /** Moves a configured server to another address, or with family 0 to none. */
 void apus_ctl_discovery_set_server(struct apus_ctl_discovery *discovery, uint32_t idx,
 				   const struct apus_dp_addr *addr);

@@ -41,6 +41,7 @@ struct departure {
 struct peer {
 	struct apus_mono arrived, heard;
 	struct apus_mono source_heard; /* when it last announced itself from its `from` */
+	struct apus_mono group_heard;  /* its last announcement by multicast, or its arrival */
 	struct apus_mono answer_due;   /* 0: nothing is owed */
 	struct apus_dp_addr before;    /* scratch of apus_ctl_discovery_set_policy() */
 	uint64_t received_bytes;       /* since its address is known */
@@ -246,12 +247,12 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 
 /** Announces to servers that have not answered, more often than to those that have; sets when to look again. */
 void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now);
-/** What becomes of a participant by its own word. It is taken for a server if it speaks from the host of one and
- *  says that it listens at its port; it is believed as such when it has answered there. */
+/** The role of a participant that announces itself. A server is believed only once it has answered at its configured
+ *  address. */
 struct apus_ctl_source
-apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
+apus_ctl_discovery_source_of(struct apus_ctl_discovery *d,
 			     const struct apus_wire_participant_record *record,
-			     const struct apus_dp_addr *from);
+			     const struct apus_ctl_heard *heard, struct apus_mono now);
 /** A server has answered at its address. Whoever was there before under another name has gone. */
 void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
 					 const struct apus_ctl_participant *p);

@@ -113,7 +113,7 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 	peer = peer_of(d, p);
 	if (result == APUS_CTL_ADMITTED) {
 		memset(peer, 0, sizeof(*peer));
-		peer->arrived = now;
+		peer->arrived = peer->group_heard = now;
 		count_arrival(d, now);
 	}
 	if (result != APUS_CTL_UNCHANGED) {

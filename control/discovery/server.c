@@ -2,11 +2,16 @@
 /*
  * Discovery Servers of Fast DDS (docs/operate/discovery.md): which participants are servers of ours, when they are
  * announced to, and what they may tell of others.
+ *
+ * A server behind a service address or NAT speaks from another host, and announces an address that we may not reach.
+ * Such a server is challenged at each configured address in turn. Only the right one brings the challenge to it.
  */
 #include "control/discovery/internal.h"
 
 /* A server that has not answered is announced to so often; its own clients do the same. */
 #define SERVER_RETRY_NS (450 * APUS_NS_PER_MS)
+/* A server is challenged at one address for this time. */
+#define GUESS_NS (2 * APUS_NS_PER_SEC)
 /* After so long a writer that says it wrote less than it did is no straggler of the network. */
 #define REGRESS_NS (50 * APUS_NS_PER_MS)
 /* What a server that is met afresh may be sent before it proves itself: a third of it comes back. */
@@ -32,16 +37,10 @@ void apus_ctl_discovery_set_server(struct apus_ctl_discovery *d, uint32_t idx,
 	d->next_server_retry.ns = 0; /* at once */
 }
 
-void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now)
+const struct apus_dp_addr *apus_ctl_discovery_server(const struct apus_ctl_discovery *d,
+						     uint32_t idx)
 {
-	int64_t period = d->config.announce_period_ns;
-
-	apus_ctl_discovery_tell_servers(d, false);
-	d->next_server_retry = NEVER;
-	for (uint32_t i = 0; i < d->config.server_count; i++)
-		if (!d->server[i].answered && d->server[i].addr.family)
-			d->next_server_retry = apus_mono_add(
-				now, period < SERVER_RETRY_NS ? period : SERVER_RETRY_NS);
+	return &d->server[idx].addr;
 }
 
 static bool same_ip(const struct apus_dp_addr *a, const struct apus_dp_addr *b)
@@ -70,22 +69,99 @@ static bool announces_port(const struct apus_wire_participant_record *record, ui
 	return false;
 }
 
-struct apus_ctl_source
-apus_ctl_discovery_source_of(const struct apus_ctl_discovery *d,
-			     const struct apus_wire_participant_record *record,
-			     const struct apus_dp_addr *from)
+/* The configured server whose host and port a participant has, or NULL. */
+static const struct server *direct_server(const struct apus_ctl_discovery *d,
+					  const struct apus_wire_participant_record *record,
+					  const struct apus_dp_addr *from)
 {
-	struct apus_ctl_source source = {.role = APUS_CTL_PEER, .from = *from};
+	for (const struct server *s = d->server; s < d->server + d->config.server_count; s++)
+		if (is_from(d, &s->addr, from) && announces_port(record, s->addr.port))
+			return s;
+	return NULL;
+}
 
-	for (uint32_t i = 0; i < d->config.server_count && source.role == APUS_CTL_PEER; i++) {
-		const struct apus_dp_addr *server = &d->server[i].addr;
+/* If all addresses have answered, the participant may be the successor of a server. */
+struct apus_dp_addr
+apus_ctl_discovery_locate_server(const struct apus_ctl_discovery *d,
+				 const struct apus_wire_participant_record *record,
+				 const struct apus_dp_addr *from, struct apus_mono now)
+{
+	const struct server *open[APUS_CTL_SERVERS_MAX] = {direct_server(d, record, from)};
+	uint32_t count = open[0] != NULL;
 
-		if (is_from(d, server, from) && announces_port(record, server->port)) {
-			source.role = APUS_CTL_SERVER;
-			source.server = *server;
-		}
-	}
+	for (int answered = 0; answered < 2 && !count; answered++)
+		for (const struct server *s = d->server; s < d->server + d->config.server_count;
+		     s++)
+			if (s->addr.family && s->answered == answered)
+				open[count++] = s;
+	return count ? open[now.ns / GUESS_NS % count]->addr : (struct apus_dp_addr){0};
+}
+
+struct apus_ctl_source
+apus_ctl_discovery_source_of(struct apus_ctl_discovery *d,
+			     const struct apus_wire_participant_record *record,
+			     const struct apus_ctl_heard *heard, struct apus_mono now)
+{
+	const struct apus_ctl_participant *p =
+		apus_ctl_graph_participant(d->graph, &record->prefix);
+	struct apus_ctl_source source = {.from = heard->from};
+
+	if (direct_server(d, record, &heard->from) || (heard->is_server && !p))
+		source.server = apus_ctl_discovery_locate_server(d, record, &heard->from, now);
+	else if (heard->is_server)
+		source.server = is_relayed(p) ? apus_ctl_discovery_locate_server(d, record,
+										 &heard->from, now)
+					      : p->server;
+	source.role = source.server.family ? APUS_CTL_SERVER : APUS_CTL_PEER;
+	if (source.server.family)
+		d->next_server_retry = earlier(d->next_server_retry, apus_mono_add(now, GUESS_NS));
 	return source;
+}
+
+static void meet_afresh(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+			struct apus_dp_addr at, struct apus_mono now)
+{
+	const struct apus_wire_participant_record record = p->record;
+	const struct apus_ctl_source as = {.role = APUS_CTL_SERVER, .from = p->from, .server = at};
+	/* It is where the configuration says, so the credit floods no third party. */
+	const struct apus_ctl_heard heard = {.bytes = SERVER_CREDIT_BYTES};
+
+	apus_ctl_discovery_forget(d, p);
+	p = NULL;
+	if (apus_ctl_discovery_keep(d, &record, &as, &heard, now, &p) >= 0)
+		peer_of(d, p)->stamp = APUS_WALL_NONE;
+}
+
+/* Returns true while some server has not been validated. */
+static bool guess_again(struct apus_ctl_discovery *d, struct apus_mono now)
+{
+	struct apus_ctl_participant *p = apus_ctl_graph_next_participant(d->graph, NULL), *next;
+	bool is_open = false;
+
+	for (; p; p = next) {
+		struct apus_dp_addr at;
+
+		next = apus_ctl_graph_next_participant(d->graph, p);
+		if (!is_server(p) || peer_of(d, p)->proved)
+			continue;
+		is_open = true;
+		at = apus_ctl_discovery_locate_server(d, &p->record, &p->from, now);
+		if (at.family && !apus_dp_addr_equal(&at, &p->server))
+			meet_afresh(d, p, at, peer_of(d, p)->heard); /* its lease runs on */
+	}
+	return is_open;
+}
+
+void apus_ctl_discovery_retry_servers(struct apus_ctl_discovery *d, struct apus_mono now)
+{
+	int64_t period = d->config.announce_period_ns;
+
+	apus_ctl_discovery_tell_servers(d, false);
+	d->next_server_retry = guess_again(d, now) ? apus_ctl_next_period(now, GUESS_NS) : NEVER;
+	for (uint32_t i = 0; i < d->config.server_count; i++)
+		if (!d->server[i].answered && d->server[i].addr.family)
+			d->next_server_retry = apus_mono_add(
+				now, period < SERVER_RETRY_NS ? period : SERVER_RETRY_NS);
 }
 
 void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
@@ -120,9 +196,14 @@ bool apus_ctl_discovery_trusts(struct apus_ctl_discovery *d, const struct apus_p
 bool apus_ctl_discovery_may_hear(struct apus_ctl_discovery *d, const struct apus_prefix *source,
 				 const struct apus_dp_addr *from)
 {
-	const struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, source);
+	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, source);
 
-	if (!p || !is_server(p) || is_from(d, &p->server, from))
+	if (!p || !is_server(p))
+		return true;
+	/* The host of a translated server is the one that answers the challenge. */
+	if (!peer_of(d, p)->proved && !direct_server(d, &p->record, &p->from))
+		p->from = *from;
+	if (is_from(d, &p->server, from) || same_ip(&p->from, from))
 		return true;
 	apus_counter_add(&d->counters.impostors, 1);
 	return false;
@@ -132,8 +213,6 @@ void apus_ctl_discovery_on_regress(struct apus_ctl_discovery *d, const struct ap
 				   struct apus_mono now)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, source);
-	struct apus_wire_participant_record record;
-	struct apus_ctl_source as;
 	struct peer *peer;
 
 	if (!p || !is_server(p))
@@ -145,20 +224,8 @@ void apus_ctl_discovery_on_regress(struct apus_ctl_discovery *d, const struct ap
 			peer->regressed = now;
 		return;
 	}
-	record = p->record;
-	as = (struct apus_ctl_source){.role = p->role, .from = p->from, .server = p->server};
 	apus_counter_add(&d->counters.restarted, 1);
-	apus_ctl_discovery_forget(d, p);
-	if (apus_ctl_graph_add_participant_as(d->graph, &record, &as, &p) < 0)
-		return;
-	peer = peer_of(d, p);
-	memset(peer, 0, sizeof(*peer));
-	apus_ctl_discovery_list_addresses(d, p, &as.from, now);
-	peer->heard = now;
-	peer->stamp = APUS_WALL_NONE;
-	/* It is where the configuration says: nobody is flooded in its name. */
-	peer->received_bytes = SERVER_CREDIT_BYTES;
-	d->next_expiry = earlier(d->next_expiry, expiry(p, peer));
+	meet_afresh(d, p, p->server, now);
 }
 
 int64_t apus_ctl_discovery_probe_ns(const struct apus_ctl_discovery *d)

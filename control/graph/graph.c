@@ -505,12 +505,19 @@ link_participant(struct apus_ctl_graph *g, const struct apus_wire_participant_re
 }
 
 /* Do we speak with a participant through row `i`? */
-static bool speaks_through(const struct apus_ctl_participant *p, int i)
+static bool speaks_through(const struct apus_ctl_graph *g, const struct apus_ctl_participant *p,
+			   int i)
 {
 	/* What a server reports is believed only once its address is validated. A reader that
 	 * acknowledged it earlier would never be sent it again. */
 	if (p->role == APUS_CTL_SERVER && !p->proved && !(i & 1))
 		return false;
+	/* Under DDS Security a server only tells of participants; see builtin/rendezvous.h. The two
+	 * readers validate its address. */
+	if (p->role == APUS_CTL_SERVER && g->config.may_match)
+		return builtins[i].eid == APUS_CTL_EID_SECURE_SPDP_WRITER ||
+		       builtins[i].eid == APUS_CTL_EID_PUBLICATIONS_READER ||
+		       builtins[i].eid == APUS_CTL_EID_MESSAGE_READER;
 	switch (builtins[i].eid) {
 	case APUS_CTL_EID_SPDP_WRITER:
 	case APUS_CTL_EID_SPDP_READER: return p->role == APUS_CTL_SERVER;
@@ -532,7 +539,7 @@ static void sync_builtin(struct apus_ctl_graph *g, struct apus_ctl_participant *
 	struct apus_eid eid = {builtins[i].eid};
 	struct apus_guid guid = apus_guid_make(&p->record.prefix, eid);
 	struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(g, &guid);
-	bool present = p->record.builtin_endpoints & builtins[i].bit && speaks_through(p, i);
+	bool present = p->record.builtin_endpoints & builtins[i].bit && speaks_through(g, p, i);
 
 	if (e && !present)
 		drop_endpoint(g, e);

@@ -407,7 +407,7 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 		.announce_period_ns = p->config.announce_period_ns,
 		.burst_period_ns = p->config.announce_burst_period_ns,
 		.burst_count = p->config.announce_burst_count,
-		.super_client = p->config.super_client,
+		.super_client = p->config.super_client || p->security,
 	};
 	struct apus_dp_addr *peers = NULL, groups[APUS_CTL_GROUPS_MAX];
 	struct apus_dp_addr servers[APUS_CTL_SERVERS_MAX];

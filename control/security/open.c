@@ -168,6 +168,9 @@ static enum outcome consume(struct opener *x, const struct frame *f)
 
 	if (x->lane_idx != 0 || apus_wire_next(&m, &sub) != APUS_WIRE_ACCEPT)
 		return REJECTED;
+	if (f->writer == EID_SPDP_WRITER && x->s->host.on_spdp &&
+	    x->s->host.on_spdp(x->s->host.user, &x->source, &sub, &x->rx->from))
+		return TAKEN;
 	x->s->now = apus_mono_now();
 	if (f->writer == EID_VOLATILE_WRITER)
 		exchange_receive(x->s, x->peer, &sub);
@@ -218,9 +221,11 @@ static enum outcome on_protected(struct opener *x, const struct envelope *e)
 		return NO_KEY;
 	if (key_id == 0)
 		return on_key_exchange(x, e);
-	if (x->s->rtps && !x->is_wrapped)
-		return REJECTED;
 	r = table_find(&x->peer->by_key, number_row(key_id));
+	/* Interop: a Discovery Server of Fast DDS 3.1 protects only the submessages of secure SPDP. */
+	if (x->s->rtps && !x->is_wrapped &&
+	    !(x->s->host.on_spdp && r && r->eid >> 8 == EID_SECURE_SPDP_WRITER >> 8))
+		return REJECTED;
 	outcome = unwrap(x, r, e);
 	if (outcome != TAKEN)
 		return outcome;

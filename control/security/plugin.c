@@ -70,7 +70,8 @@ static bool set_up(struct apus_sec *s, const struct apus_sec_config *config)
 		local_create(s, EID_PARTICIPANT, false, &(struct topic_rule){.metadata = g->rtps});
 	if (!s->participant || !add_builtin(s, 0xff0003c2, g->discovery) ||
 	    !add_builtin(s, 0xff0004c2, g->discovery) ||
-	    !add_builtin(s, 0xff0101c2, g->discovery) || !add_builtin(s, 0xff0200c2, g->liveliness))
+	    !add_builtin(s, EID_SECURE_SPDP_WRITER, g->discovery) ||
+	    !add_builtin(s, 0xff0200c2, g->liveliness))
 		return false;
 	if (s->lane_count <= 2)
 		return true;

@@ -27,6 +27,7 @@
 #define APUS_SEC_HANDSHAKE 0x00c00000u
 
 struct apus_sec;
+struct apus_wire_submessage;
 
 /** What the plug-in asks of its participant, from open() on lane 0 and from poll(). */
 struct apus_sec_host {
@@ -51,6 +52,10 @@ struct apus_sec_host {
 	bool (*has_participant)(void *user, const struct apus_prefix *prefix,
 				struct apus_dp_addr *addr);
 	bool (*has_endpoint)(void *user, const struct apus_guid *guid);
+	/** Sees each submessage of plain SPDP, none of which is authentic. True: the plug-in is to
+	 *  ignore it. May be NULL. */
+	bool (*on_spdp)(void *user, const struct apus_prefix *source,
+			const struct apus_wire_submessage *m, const struct apus_dp_addr *from);
 };
 
 struct apus_sec_config {

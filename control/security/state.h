@@ -17,13 +17,14 @@
 
 #include <pthread.h>
 
-#define EID_PARTICIPANT      0x000001c1u
-#define EID_SPDP_WRITER      0x000100c2u
-#define EID_STATELESS_WRITER 0x000201c3u
-#define EID_STATELESS_READER 0x000201c4u
-#define EID_VOLATILE_WRITER  0xff0202c3u
-#define EID_VOLATILE_READER  0xff0202c4u
-#define EID_BUILTIN          0xc0u
+#define EID_PARTICIPANT        0x000001c1u
+#define EID_SECURE_SPDP_WRITER 0xff0101c2u
+#define EID_SPDP_WRITER        0x000100c2u
+#define EID_STATELESS_WRITER   0x000201c3u
+#define EID_STATELESS_READER   0x000201c4u
+#define EID_VOLATILE_WRITER    0xff0202c3u
+#define EID_VOLATILE_READER    0xff0202c4u
+#define EID_BUILTIN            0xc0u
 /** Turns the id of a keyed built-in writer into that of its reader, and back. */
 #define EID_COUNTERPART 0x05u
 

@@ -46,6 +46,7 @@ struct apus_dp_sink_sample {
 	const uint8_t *key_hash;         /* 16 bytes or NULL */
 	const struct apus_dp_addr *from; /* NULL unless it has just come in a datagram */
 	uint32_t datagram_bytes;         /* of that datagram, for its first sample; else 0 */
+	bool is_unicast;                 /* that datagram was not for a group */
 	struct apus_wall source;         /* APUS_WALL_NONE: no source timestamp */
 	struct apus_mono received;
 	struct apus_guid related_writer; /* valid if related_seq is not 0 */
@@ -321,6 +322,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now);
 struct apus_dp_origin {
 	const struct apus_dp_addr *from;
 	uint32_t datagram_bytes;
+	bool is_unicast;
 	bool is_last; /* no other sample waits behind this one */
 	struct apus_wall timestamp;
 	struct apus_mono received; /* 0: now */

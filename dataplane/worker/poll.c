@@ -382,7 +382,9 @@ static uint32_t interpret(struct apus_dp_worker *worker, const struct apus_dp_rx
 	struct apus_wire_submessage sub;
 	struct context c = {.worker = worker,
 			    .receiver = &m.receiver,
-			    .origin = {.from = &rx->from, .datagram_bytes = rx->length},
+			    .origin = {.from = &rx->from,
+				       .datagram_bytes = rx->length,
+				       .is_unicast = rx->socket_idx == 0},
 			    .now = now,
 			    .rest = rest,
 			    .rest_count = worker->config.unseal ? 0 : rest_count};

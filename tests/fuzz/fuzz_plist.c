@@ -106,6 +106,7 @@ static void fuzz_participant(const uint8_t *data, size_t size)
 	static struct apus_wire_participant_record first, again;
 	int bytes;
 
+	(void)apus_wire_participant_is_server(data, size);
 	if (apus_wire_participant_decode(data, size, &first) != APUS_WIRE_ACCEPT)
 		return;
 	require(strnlen(first.name, sizeof(first.name)) < sizeof(first.name));

@@ -5,6 +5,7 @@
 import sys
 
 import cases_address  # noqa: F401  (importing registers the cases)
+import cases_cluster  # noqa: F401
 import cases_deployment  # noqa: F401
 import cases_discovery  # noqa: F401
 import cases_doctor  # noqa: F401

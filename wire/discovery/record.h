@@ -284,6 +284,8 @@ void apus_wire_endpoint_record_qos(const struct apus_wire_endpoint_record *recor
 enum apus_wire_verdict
 apus_wire_participant_decode(const uint8_t *payload, size_t payload_bytes,
 			     struct apus_wire_participant_record *record_out);
+/** True if a participant's record says that it is a Discovery Server of Fast DDS. */
+bool apus_wire_participant_is_server(const uint8_t *payload, size_t payload_bytes);
 
 /**
  * Decodes an SEDP payload. is_writer: from the publications (true) or the subscriptions writer; an

@@ -282,6 +282,32 @@ enum apus_wire_verdict apus_wire_participant_decode(const uint8_t *payload, size
 	return context.foreign ? APUS_WIRE_SKIP : APUS_WIRE_ACCEPT;
 }
 
+static enum apus_wire_verdict server_param(void *context, uint16_t id,
+					   struct apus_wire_value *value)
+{
+	for (uint32_t count = id == APUS_PID_PROPERTY_LIST ? apus_wire_value_u32(value) : 0;
+	     count > 0; count--) {
+		size_t bytes;
+		const char *name = apus_wire_value_string(value, &bytes);
+		const char *text = apus_wire_value_string(value, &bytes);
+
+		if (!name || !text)
+			return APUS_WIRE_MALFORMED;
+		if (strcmp(name, "PARTICIPANT_TYPE") == 0)
+			*(bool *)context =
+				strcmp(text, "SERVER") == 0 || strcmp(text, "BACKUP") == 0;
+	}
+	return APUS_WIRE_ACCEPT;
+}
+
+bool apus_wire_participant_is_server(const uint8_t *payload, size_t payload_bytes)
+{
+	bool is_server = false;
+
+	(void)apus_wire_record_walk(payload, payload_bytes, server_param, &is_server);
+	return is_server;
+}
+
 /* --- Keys and liveliness ------------------------------------------------------------------------- */
 
 struct key_walk {

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/participant/builtin/refilter.h"
+#include "control/participant/builtin/rendezvous.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/shm/shm.h"
@@ -129,11 +130,17 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 			return;
 		if (!is_relayed(p, &prefix, &source))
 			apus_ctl_discovery_on_participant_gone(p->discovery, &gone, &source, now);
+		else if (p->security)
+			apus_ctl_rendezvous_note(p, &prefix, NULL);
 		return;
 	}
-	if (!s->from || !participant_record(p, s, &record) ||
-	    is_relayed(p, &record.prefix, &source))
+	if (!s->from || !participant_record(p, s, &record))
 		return;
+	if (is_relayed(p, &record.prefix, &source)) {
+		if (p->security && !apus_wire_participant_is_server(s->payload, s->payload_bytes))
+			apus_ctl_rendezvous_note(p, &record.prefix, &record);
+		return;
+	}
 	if (!p->security && (record.builtin_endpoints & APUS_SEC_HANDSHAKE) &&
 	    !apus_ctl_graph_participant(p->graph, &source))
 		apus_warn(
@@ -143,6 +150,9 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 	heard.seq = s->seq;
 	heard.stamp = s->source;
 	heard.from = *s->from;
+	heard.is_unicast = s->is_unicast;
+	heard.is_server = p->config.server_count &&
+			  apus_wire_participant_is_server(s->payload, s->payload_bytes);
 	heard.bytes = s->datagram_bytes;
 	apus_ctl_discovery_on_participant(p->discovery, &record, &heard, now);
 }
@@ -290,20 +300,27 @@ static void on_message(void *user, const struct apus_dp_sink_sample *s, struct a
 /* Whom a Discovery Server tells of, only the writer of liveliness speaks to. */
 static uint8_t proof_bits(const struct apus_participant *p, uint32_t eid)
 {
-	return p->config.server_count && eid == topics[APUS_CTL_MESSAGE].writer ? PROOF_BITS
-										: SHORT_PROOF_BITS;
+	return p->config.server_count && !p->security && eid == topics[APUS_CTL_MESSAGE].writer
+		       ? PROOF_BITS
+		       : SHORT_PROOF_BITS;
 }
 
+/* Discovery may have moved to another address while an answer was on its way. */
 static bool has_proved(struct apus_participant *p, const struct apus_prefix *prefix)
 {
+	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, prefix);
 	int bits = 0;
 
+	if (!peer || apus_ctl_discovery_proved(p->discovery, peer))
+		return peer != NULL;
 	for (int i = 0; i < APUS_CTL_BUILTINS; i++) {
 		struct apus_guid reader =
 			apus_guid_make(prefix, (struct apus_eid){topics[i].reader});
 		struct apus_dp_writer *w = p->builtin->pairs[i].writer;
 
-		if (w && apus_dp_writer_has_proof(w, &reader))
+		if (w && apus_dp_writer_has_proof(w, &reader) &&
+		    apus_dp_addr_equal(&apus_dp_writer_find_state(w, &reader)->addr,
+				       &peer->metatraffic))
 			bits += w->config.proof_bits;
 	}
 	return bits >= PROOF_BITS;
@@ -314,8 +331,8 @@ void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint
 {
 	struct apus_participant *p = user;
 
-	apus_ctl_discovery_on_evidence(p->discovery, source, bytes, proved && has_proved(p, source),
-				       now);
+	(void)proved; /* the writers remember an answer that came while another address was tried */
+	apus_ctl_discovery_on_evidence(p->discovery, source, bytes, has_proved(p, source), now);
 }
 
 /* While the built-in endpoints are being made there is no discovery, and nobody to send to. */
@@ -471,6 +488,10 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 	if (to_server) {
 		d.qos.related_guid = &w->config.guid;
 		d.qos.related_seq = d.seq;
+		if (p->security) {
+			apus_ctl_rendezvous_announce(p, to, &d);
+			return;
+		}
 		name_servers_vendor(p, to);
 	}
 	put_announcement(p, to, gone ? apus_wall_now() : p->builtin->spdp_stamp, &d);
@@ -878,7 +899,7 @@ int apus_ctl_domain_open_builtin(struct apus_participant *p)
 	if (rc == 0)
 		rc = make_reader(p, APUS_CTL_EID_SPDP_READER, false, false, on_spdp,
 				 &p->builtin->spdp_reader);
-	if (rc == 0 && p->config.server_count)
+	if (rc == 0 && p->config.server_count && !p->security)
 		rc = open_server_pair(p);
 	for (int i = 0; rc == 0 && i < topic_count(p); i++)
 		rc = open_pair(p, i);

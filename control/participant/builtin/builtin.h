@@ -76,6 +76,7 @@ struct apus_ctl_builtins {
 	struct apus_mono store_search_due; /* 0: no search is due */
 	bool store_warned;
 
+	struct apus_ctl_rendezvous *rendezvous; /* only with DDS Security and Discovery Servers */
 	struct apus_ctl_alive alive;
 	struct {
 		struct apus_mono since; /* acknowledgements are held; 0: they are not */

@@ -6,6 +6,7 @@ control_sources += files(
   'introduction.c',
   'lookup.c',
   'refilter.c',
+  'rendezvous.c',
   'security.c',
   'type_copy.c',
   'types.c',

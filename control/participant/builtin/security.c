@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Joins the security plug-in to a participant; see security.h. */
 #include "control/participant/builtin/builtin.h"
+#include "control/participant/builtin/rendezvous.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/shm/shm.h"
 
@@ -60,14 +61,19 @@ static bool locate(void *user, const uint8_t *payload, size_t bytes,
 	const struct apus_ctl_locator_side side = {
 		.same_host = apus_ctl_locators_same_host(policy, from), .from = from};
 	struct apus_wire_participant_record r;
+	struct apus_dp_addr addrs[APUS_CTL_ADDRESSES_MAX];
 
 	if (apus_wire_participant_decode(payload, bytes, &r) != APUS_WIRE_ACCEPT ||
 	    (r.has_domain && r.domain != p->config.domain) ||
 	    strcmp(r.domain_tag, p->self.domain_tag) != 0)
 		return false;
 	*to_out = (struct apus_dp_addr){0};
-	apus_ctl_locators_unicast(policy, &side, &r.metatraffic_unicast, &r.default_unicast, to_out,
-				  NULL);
+	/* The source is the one address that is known to work, also through NAT. */
+	for (uint32_t i = 0, n = apus_ctl_locators_candidates(policy, &side, &r, addrs); i < n; i++)
+		if (i == 0 || apus_dp_addr_same_host(&addrs[i], from))
+			*to_out = addrs[i];
+	if (p->config.server_count && apus_wire_participant_is_server(payload, bytes))
+		*to_out = apus_ctl_discovery_locate_server(p->discovery, &r, from, apus_mono_now());
 	return to_out->family != 0;
 }
 
@@ -104,10 +110,12 @@ static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *p
 		  size_t bytes, const struct apus_dp_addr *from)
 {
 	struct apus_participant *p = user;
-	const struct apus_ctl_heard heard = {.source = *prefix,
-					     .from = *from,
-					     .bytes = HANDSHAKE_CREDIT_BYTES,
-					     .stamp = APUS_WALL_NONE};
+	const struct apus_ctl_heard heard = {
+		.source = *prefix,
+		.from = *from,
+		.bytes = HANDSHAKE_CREDIT_BYTES,
+		.stamp = APUS_WALL_NONE,
+		.is_server = apus_wire_participant_is_server(payload, bytes)};
 	struct apus_wire_participant_record record;
 
 	return apus_wire_participant_decode(payload, bytes, &record) == APUS_WIRE_ACCEPT &&
@@ -172,23 +180,20 @@ static int load(struct apus_participant *p, char *why, size_t why_bytes)
 int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	char enclave[PATH_MAX], reason[APUS_SEC_WHY_BYTES];
-	const struct apus_sec_config config = {.enclave = enclave,
-					       .domain = p->config.domain,
-					       .lane_count = p->config.worker_count + 1,
-					       .host = {p, warn, locate, announce, send_unsealed,
-							admit, evict, apus_ctl_domain_ops(p).greet,
-							rematch, has_participant, has_endpoint}};
+	const struct apus_sec_config config = {
+		.enclave = enclave,
+		.domain = p->config.domain,
+		.lane_count = p->config.worker_count + 1,
+		.host = {p, warn, locate, announce, send_unsealed, admit, evict,
+			 apus_ctl_domain_ops(p).greet, rematch, has_participant, has_endpoint,
+			 p->config.server_count ? apus_ctl_rendezvous_receive : NULL}};
 	int rc = apus_ctl_find_enclave(p->config.security_enclave, enclave, why, why_bytes);
 
 	if (rc != 0 || !enclave[0])
 		return rc;
-	if (p->config.server_count) {
-		snprintf(
-			why, why_bytes,
-			"DDS Security cannot authenticate what a Discovery Server relays; list the hosts as peers instead");
-		return APUS_ENOTSUP;
-	}
 	rc = load(p, why, why_bytes);
+	if (rc == 0 && p->config.server_count)
+		rc = apus_ctl_rendezvous_open(p);
 	if (rc != 0)
 		return rc;
 	p->builtin->security_link = calloc(1, sizeof(*p->builtin->security_link) +
@@ -310,6 +315,7 @@ void apus_ctl_security_close(struct apus_participant *p)
 {
 	if (p->security)
 		p->builtin->security_ops->destroy(p->security);
+	apus_ctl_rendezvous_close(p);
 	free(p->builtin->security_link);
 }
 
@@ -324,10 +330,13 @@ static int write_self(struct apus_participant *p, const uint8_t *payload, size_t
 struct apus_mono apus_ctl_security_poll(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_ctl_security_link *link = p->builtin->security_link;
+	const struct apus_mono contacts = apus_ctl_rendezvous_poll(p, announce, now);
+	struct apus_mono next;
 
 	if (link->has_new_self)
 		link->has_new_self = write_self(p, link->self, link->self_bytes, false) != 0;
-	return p->builtin->security_ops->poll(p->security, now);
+	next = p->builtin->security_ops->poll(p->security, now);
+	return apus_mono_before(contacts, next) ? contacts : next;
 }
 
 void apus_ctl_security_depart(struct apus_participant *p)
