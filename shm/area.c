@@ -10,6 +10,7 @@
 #include <apus/core.h>
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -27,6 +28,7 @@ struct apus_shm_file {
 	const void *owner;
 	pid_t creator; /* a forked child must not hand out its parent's windows */
 	int fd;
+	bool may_shrink; /* as its areas were created; a seal may have ended that */
 	uint32_t window_count, given_count, open_count;
 	uint64_t asked_bytes, window_bytes, dead_bytes;
 	uint8_t *first_pages[]; /* of the windows, mapped before the file was sealed */
@@ -55,10 +57,12 @@ static bool map_windows(struct apus_shm_file *f, uint32_t count)
 			return false;
 		f->first_pages[f->window_count++] = page;
 	}
-	return fcntl(f->fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE) == 0;
+	return fcntl(f->fd, F_ADD_SEALS,
+		     F_SEAL_SHRINK | F_SEAL_GROW | (f->may_shrink ? 0 : F_SEAL_FUTURE_WRITE)) == 0;
 }
 
-static struct apus_shm_file *add_file(const void *owner, uint64_t max_bytes, uint32_t count)
+static struct apus_shm_file *add_file(const void *owner, uint64_t max_bytes, bool may_shrink,
+				      uint32_t count)
 {
 	const size_t page = apus_page_bytes();
 	uint64_t window_bytes = apus_page_round_up(max_bytes) + page;
@@ -75,6 +79,7 @@ static struct apus_shm_file *add_file(const void *owner, uint64_t max_bytes, uin
 	if (!f)
 		return NULL;
 	f->owner = owner;
+	f->may_shrink = may_shrink;
 	f->creator = getpid();
 	f->asked_bytes = max_bytes;
 	f->window_bytes = window_bytes;
@@ -90,13 +95,14 @@ static struct apus_shm_file *add_file(const void *owner, uint64_t max_bytes, uin
 
 /* A new file has a window for each area that the owner has already, so the number of files follows
  * the logarithm of the number of areas. */
-static struct apus_shm_file *file_with_room(const void *owner, uint64_t max_bytes)
+static struct apus_shm_file *file_with_room(const void *owner, uint64_t max_bytes, bool may_shrink)
 {
 	const pid_t self = getpid();
 	uint32_t count = 0;
 
 	for (struct apus_shm_file *f = files; f; f = f->next) {
-		if (f->owner != owner || f->creator != self || f->asked_bytes != max_bytes)
+		if (f->owner != owner || f->creator != self || f->asked_bytes != max_bytes ||
+		    f->may_shrink != may_shrink)
 			continue;
 		if (f->given_count < f->window_count && f->dead_bytes < DEAD_BYTES_MAX)
 			return f;
@@ -104,15 +110,16 @@ static struct apus_shm_file *file_with_room(const void *owner, uint64_t max_byte
 	}
 	if (count < ALONE_MAX)
 		count = 1;
-	return add_file(owner, max_bytes, count < WINDOWS_MAX ? count : WINDOWS_MAX);
+	return add_file(owner, max_bytes, may_shrink, count < WINDOWS_MAX ? count : WINDOWS_MAX);
 }
 
-int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t max_bytes)
+int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t max_bytes,
+			 bool may_shrink)
 {
 	struct apus_shm_file *f;
 
 	apus_process_lock();
-	f = file_with_room(owner, max_bytes);
+	f = file_with_room(owner, max_bytes, may_shrink);
 	if (f) {
 		*area = (struct apus_shm_area){.max_bytes = f->window_bytes - apus_page_bytes(),
 					       .next_page = f->first_pages[f->given_count],
@@ -123,6 +130,25 @@ int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t
 	}
 	apus_process_unlock();
 	return f ? f->fd : APUS_ENOMEM;
+}
+
+bool apus_shm_area_may_shrink(const struct apus_shm_area *area)
+{
+	return area->file->may_shrink &&
+	       !(fcntl(area->file->fd, F_GET_SEALS) & F_SEAL_FUTURE_WRITE);
+}
+
+int apus_shm_area_export(const struct apus_shm_area *area, bool is_same_sandbox)
+{
+	const int own = area->file->fd;
+	char path[40];
+	int fd;
+
+	if (!apus_shm_area_may_shrink(area))
+		return own;
+	snprintf(path, sizeof(path), "/proc/thread-self/fd/%d", own);
+	fd = is_same_sandbox ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	return fd < 0 && fcntl(own, F_ADD_SEALS, F_SEAL_FUTURE_WRITE) == 0 ? own : fd;
 }
 
 static void leave_file(struct apus_shm_file *f, uint64_t used_bytes)

@@ -8,9 +8,13 @@
  * page with mremap(). Growth therefore needs no descriptor, and the owner can still grow the area
  * after it has sealed the file against new writable mappings.
  *
- * The areas of one owner share a few files, so that descriptors do not grow with areas. The seal
- * also forbids punching holes: the memory of a closed area goes back to the system with the last
- * area of its file. An owner's first areas have a file each. Offsets count from the window's start.
+ * The areas of one owner share a few files, so that descriptors do not grow with areas. The memory
+ * of a closed area goes back to the system with the last area of its file, because a reader may still
+ * use it. An owner's first areas have a file each. Offsets count from the window's start.
+ *
+ * The seal against writing also forbids punching holes. The file of an area that *may shrink* gets it
+ * only when a process outside our sandbox is to map it. The others, which are not isolated from this
+ * process anyway, get a read-only descriptor.
  *
  * Growth changes nothing that another process can see. A process that dies while it grows the area
  * leaves nothing to repair. One thread at a time may use an area.
@@ -46,9 +50,16 @@ struct apus_shm_area {
 };
 
 /** Creates an area that can grow to about `max_bytes`; RLIMIT_FSIZE may lower that. Returns the
- *  memfd, which is open as long as the area is, or APUS_ENOMEM. Other processes can only read the
- *  file. `owner` is only compared: a process that gets one of its areas can read the others. */
-int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t max_bytes);
+ *  memfd, which is open as long as the area is, or APUS_ENOMEM. `owner`
+ *  is only compared: a process that gets one of its areas can read the others. */
+int apus_shm_area_create(struct apus_shm_area *area, const void *owner, uint64_t max_bytes,
+			 bool may_shrink);
+
+/** Returns a descriptor through which another process can only read the area's file, or -1. Unless it
+ *  is the area's own memfd, the caller closes it. Any thread. */
+int apus_shm_area_export(const struct apus_shm_area *area, bool is_same_sandbox);
+/** True if MADV_REMOVE frees the area's pages. */
+bool apus_shm_area_may_shrink(const struct apus_shm_area *area);
 
 /** Opens another process's area for reading. `fd` stays the caller's. Returns 0, or an error of
  *  apus_shm_map(). */

@@ -428,6 +428,26 @@ int apus_shm_listener_process(int fd)
 		       : APUS_ENOTSUP;
 }
 
+static bool has_our_namespace(pid_t pid, const char *kind)
+{
+	char its_path[48], our_path[48];
+	struct stat its, ours;
+
+	snprintf(its_path, sizeof(its_path), "/proc/%d/ns/%s", (int)pid, kind);
+	snprintf(our_path, sizeof(our_path), "/proc/self/ns/%s", kind);
+	return stat(its_path, &its) == 0 && stat(our_path, &ours) == 0 && its.st_ino == ours.st_ino;
+}
+
+bool apus_shm_is_same_sandbox(int fd)
+{
+	struct ucred peer;
+	socklen_t bytes = sizeof(peer);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0 &&
+	       peer.uid == geteuid() && has_our_namespace(peer.pid, "mnt") &&
+	       has_our_namespace(peer.pid, "pid") && has_our_namespace(peer.pid, "user");
+}
+
 bool apus_shm_is_dead(int pidfd)
 {
 	struct pollfd p = {.fd = pidfd, .events = POLLIN};

@@ -109,6 +109,9 @@ int apus_shm_self(void);
 int apus_shm_listener_process(int fd);
 /** True if the process behind such a descriptor is dead. */
 bool apus_shm_is_dead(int pidfd);
+/** True if the process at the other end of a connection has our user and our mount, PID and user
+ *  namespaces. False if that is not known. */
+bool apus_shm_is_same_sandbox(int fd);
 
 /**
  * Maps memory that came in a message: at least `bytes` bytes, read-only or writable. Takes no part of the descriptor,

@@ -205,6 +205,7 @@ static void spill(struct apus_shm_log *log, struct apus_shm_member *m, uint64_t 
 	/* P release, pairs with leave_lap(): the cells are complete. */
 	apus_shm_store(&m->at.seat->spill_tail, m->next.ordinal, release);
 	log->checked |= log->reliable & m->bit;
+	m->has_spilled = true;
 }
 
 static void raise_floor(struct apus_shm_log *log, uint64_t floor)

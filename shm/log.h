@@ -101,6 +101,7 @@ struct apus_shm_member {
 	struct apus_shm_cursor next;    /* earlier records are taken, spilled or lost */
 	struct apus_shm_cursor counted; /* by apus_shm_log_unread() */
 	uint64_t spill_floor, revoked;  /* as in the seat */
+	bool has_spilled;               /* since the owner last cleared this */
 	uint64_t losses[2];             /* since the cursor last moved: of cells, and of tickets */
 };
 

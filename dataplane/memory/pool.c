@@ -26,6 +26,11 @@ struct apus_dp_pool_chunk {
 	struct apus_dp_pool_chunk *next;
 	struct apus_shm_reserve memory;
 	size_t bytes;
+	/* In a shared pool. Its extent may be longer than `bytes`. */
+	struct apus_shm_extent extent;
+	struct apus_dp_pool_chunk *next_vacated;
+	_Atomic bool is_hole;
+	/* In any pool. */
 	size_t cut_bytes;  /* of its buffers */
 	size_t free_bytes; /* of the buffers in `free` */
 	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
@@ -36,20 +41,22 @@ void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget)
 	*pool = (struct apus_dp_pool){.budget = budget};
 }
 
-/* The areas of one participant ask for the same size, so that they can share files. */
+/* The areas of one participant ask for the same size, so that they can share files. Holes take room
+ * there, but no budget. */
 int apus_dp_area_create(struct apus_shm_area *area, const struct apus_budget *owner,
-			uint64_t min_bytes)
+			uint64_t min_bytes, bool may_shrink)
 {
-	const uint64_t bytes = owner && owner->limit_bytes < SHARED_BYTES_MAX ? owner->limit_bytes
-									      : SHARED_BYTES_MAX;
+	const uint64_t bytes = owner && owner->limit_bytes < SHARED_BYTES_MAX / 4
+				       ? 4 * owner->limit_bytes
+				       : SHARED_BYTES_MAX;
 
-	return apus_shm_area_create(area, owner, bytes > min_bytes ? bytes : min_bytes);
+	return apus_shm_area_create(area, owner, bytes > min_bytes ? bytes : min_bytes, may_shrink);
 }
 
 static int open_area(struct apus_dp_pool *pool, const struct apus_budget *budget,
-		     uint64_t min_bytes)
+		     uint64_t min_bytes, bool may_shrink)
 {
-	int fd = apus_dp_area_create(&pool->area, budget, min_bytes);
+	int fd = apus_dp_area_create(&pool->area, budget, min_bytes, may_shrink);
 
 	if (fd < 0)
 		return fd;
@@ -57,10 +64,10 @@ static int open_area(struct apus_dp_pool *pool, const struct apus_budget *budget
 	return 0;
 }
 
-int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget)
+int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget, bool may_shrink)
 {
 	apus_dp_pool_init(pool, budget);
-	return open_area(pool, budget, 0);
+	return open_area(pool, budget, 0, may_shrink);
 }
 
 static size_t fixed_stride(uint32_t payload_bytes)
@@ -98,7 +105,7 @@ int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_b
 
 	apus_dp_pool_init(pool, NULL);
 	if (!map_huge(pool, bytes, segment_flags)) {
-		if (open_area(pool, owner, bytes) == 0)
+		if (open_area(pool, owner, bytes, false) == 0)
 			pool->segment.base = apus_shm_area_grow(&pool->area, bytes);
 		pool->segment.bytes = bytes;
 	}
@@ -158,23 +165,39 @@ void apus_dp_pool_free_chunks(struct apus_dp_pool_chunk *chunks)
 {
 	for (struct apus_dp_pool_chunk *next; chunks; chunks = next) {
 		next = chunks->next;
-		apus_shm_unreserve(&chunks->memory);
-		free(chunks);
+		if (chunks->extent.base) {
+			(void)madvise(chunks->extent.base, chunks->bytes, MADV_REMOVE);
+			/* Release, pairs with reuse_hole(): this thread has finished with the chunk. */
+			atomic_store_explicit(&chunks->is_hole, true, memory_order_release);
+		} else {
+			apus_shm_unreserve(&chunks->memory);
+			free(chunks);
+		}
 	}
+}
+
+/* Readers may still use the pages. */
+static void close_shared(struct apus_dp_pool *pool)
+{
+	for (struct apus_dp_pool_chunk *chunk; (chunk = pool->chunks); free(chunk))
+		pool->chunks = chunk->next;
+	for (struct apus_dp_pool_chunk *chunk; (chunk = pool->vacated); free(chunk))
+		pool->vacated = chunk->next_vacated;
+	apus_shm_area_close(&pool->area);
 }
 
 void apus_dp_pool_fini(struct apus_dp_pool *pool)
 {
-	apus_dp_pool_free_chunks(pool->chunks);
 	if (pool->area.next_page)
-		apus_shm_area_close(&pool->area);
+		close_shared(pool);
 	else
 		apus_shm_segment_destroy(&pool->segment);
+	apus_dp_pool_free_chunks(pool->chunks);
 	apus_budget_refund(pool->budget, pool->bytes);
 	apus_dp_pool_init(pool, NULL);
 }
 
-static uint8_t *allocate_private(struct apus_dp_pool *pool, size_t bytes)
+static struct apus_dp_pool_chunk *allocate_private(size_t bytes)
 {
 	struct apus_dp_pool_chunk *chunk = calloc(1, sizeof(*chunk));
 
@@ -182,27 +205,66 @@ static uint8_t *allocate_private(struct apus_dp_pool *pool, size_t bytes)
 		free(chunk);
 		return NULL;
 	}
-	chunk->bytes = bytes;
-	chunk->next = pool->chunks;
-	pool->chunks = chunk;
-	return chunk->memory.base;
+	return chunk;
+}
+
+/* Takes the smallest hole of `bytes` to `max_bytes`, or returns NULL. */
+static struct apus_dp_pool_chunk *reuse_hole(struct apus_dp_pool *pool, size_t bytes,
+					     size_t max_bytes)
+{
+	struct apus_dp_pool_chunk **best = NULL, *chunk;
+
+	for (struct apus_dp_pool_chunk **link = &pool->vacated; (chunk = *link);
+	     link = &chunk->next_vacated) {
+		/* Acquire, pairs with apus_dp_pool_free_chunks(). */
+		if (!atomic_load_explicit(&chunk->is_hole, memory_order_acquire) ||
+		    chunk->extent.bytes < bytes || chunk->extent.bytes > max_bytes)
+			continue;
+		best = link;
+		max_bytes = chunk->extent.bytes;
+	}
+	if (!best)
+		return NULL;
+	chunk = *best;
+	*best = chunk->next_vacated;
+	*chunk = (struct apus_dp_pool_chunk){.memory = chunk->memory, .extent = chunk->extent};
+	return chunk;
+}
+
+/* A small chunk takes a large hole only if the area is full. */
+static struct apus_dp_pool_chunk *allocate_shared(struct apus_dp_pool *pool, size_t bytes)
+{
+	struct apus_dp_pool_chunk *chunk = reuse_hole(pool, bytes, 2 * bytes);
+
+	if (chunk || !(chunk = calloc(1, sizeof(*chunk))))
+		return chunk;
+	chunk->memory.base = apus_shm_area_grow(&pool->area, bytes);
+	if (!chunk->memory.base) {
+		free(chunk);
+		return reuse_hole(pool, bytes, SIZE_MAX);
+	}
+	chunk->extent = pool->area.extents[pool->area.extent_count - 1];
+	return chunk;
 }
 
 static bool add_chunk(struct apus_dp_pool *pool, size_t bytes)
 {
 	const bool is_shared = pool->area.next_page != NULL;
-	uint8_t *base;
+	struct apus_dp_pool_chunk *chunk;
 
 	if (is_shared)
 		bytes = apus_page_round_up(bytes);
 	if (!apus_budget_charge(pool->budget, bytes))
 		return false;
-	base = is_shared ? apus_shm_area_grow(&pool->area, bytes) : allocate_private(pool, bytes);
-	if (!base) {
+	chunk = is_shared ? allocate_shared(pool, bytes) : allocate_private(bytes);
+	if (!chunk) {
 		apus_budget_refund(pool->budget, bytes);
 		return false;
 	}
-	pool->uncut = base;
+	chunk->bytes = bytes;
+	chunk->next = pool->chunks;
+	pool->chunks = chunk;
+	pool->uncut = chunk->memory.base;
 	pool->uncut_bytes = bytes;
 	pool->bytes += bytes;
 	return true;
@@ -259,6 +321,13 @@ static size_t class_bytes(uint32_t size_class)
 	return lines * APUS_LINE_BYTES;
 }
 
+static uint32_t uncut_line(const struct apus_dp_pool *pool)
+{
+	const struct apus_dp_pool_chunk *chunk = pool->chunks;
+
+	return chunk ? (uint32_t)((chunk->extent.offset + chunk->cut_bytes) / APUS_LINE_BYTES) : 0;
+}
+
 uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 {
 	const uint32_t size_class = pool->fixed_bytes ? 0 : apus_dp_pool_class(payload_bytes);
@@ -277,10 +346,7 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 
 		(void)madvise(pool->uncut - before, before + payload_bytes, MADV_POPULATE_WRITE);
 	}
-	buffer->line = apus_dp_pool_is_shared(pool)
-			       ? (uint32_t)((pool->bytes - pool->uncut_bytes) / APUS_LINE_BYTES) &
-					 INT32_MAX
-			       : APUS_DP_PRIVATE_LINE;
+	buffer->line = apus_dp_pool_is_shared(pool) ? uncut_line(pool) : APUS_DP_PRIVATE_LINE;
 	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
 	buffer->size_class = size_class;
 	if (pool->chunks)
@@ -343,6 +409,8 @@ struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t
 	const struct apus_dp_pool_chunk *spare = find_spare(pool);
 	struct apus_dp_pool_chunk **link = &pool->chunks, *chunk, *unused = NULL;
 
+	if (pool->area.next_page && !apus_shm_area_may_shrink(&pool->area))
+		return NULL;
 	while ((chunk = *link) && pool->bytes > kept_bytes) {
 		if (chunk == spare || chunk->free_bytes < chunk->cut_bytes) {
 			link = &chunk->next;
@@ -353,6 +421,10 @@ struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t
 		*link = chunk->next;
 		chunk->next = unused;
 		unused = chunk;
+		if (chunk->extent.base) {
+			chunk->next_vacated = pool->vacated;
+			pool->vacated = chunk;
+		}
 		pool->bytes -= chunk->bytes;
 		apus_budget_refund(pool->budget, chunk->bytes);
 	}

@@ -7,6 +7,7 @@
  * cuts them into buffers of two size classes for each power of two. A free buffer waits in the list
  * of its class, the most recently used first. From time to time the free buffers are sorted back
  * into their chunks. They are reused from the oldest chunk first, so that the others can be freed.
+ * A freed chunk of a shared pool is a hole in its file, and keeps its addresses for a later chunk.
  *
  * All calls need the lock of the worker that owns the pool, except init and fini.
  */
@@ -53,21 +54,23 @@ struct apus_dp_pool {
 	size_t uncut_bytes;
 	size_t bytes; /* of all chunks that growth has added */
 	struct apus_budget *budget;
-	struct apus_dp_pool_chunk *chunks; /* of a private growing pool */
-	struct apus_shm_area area;         /* of a shared pool without huge pages */
-	struct apus_shm_segment segment;   /* of a fixed pool; `fd` also of a shared growing one */
+	struct apus_dp_pool_chunk *chunks;  /* of a growing pool */
+	struct apus_dp_pool_chunk *vacated; /* of a shared one: extents whose pages are freed */
+	struct apus_shm_area area;          /* of a shared pool without huge pages */
+	struct apus_shm_segment segment;    /* of a fixed pool; `fd` also of a shared growing one */
 	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
 	uint64_t sorted; /* as bits, the classes that may have free buffers in chunks */
 };
 
 /** apus_shm_area_create() in the files of a participant's pools. `owner` is its budget. */
 int apus_dp_area_create(struct apus_shm_area *area, const struct apus_budget *owner,
-			uint64_t min_bytes);
+			uint64_t min_bytes, bool may_shrink);
 
 /** Starts a growing pool in private memory. Allocates nothing. `budget` may be NULL. */
 void apus_dp_pool_init(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Starts a growing pool that other processes can map. Returns 0 or APUS_ENOMEM. */
-int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget);
+int apus_dp_pool_init_shared(struct apus_dp_pool *pool, struct apus_budget *budget,
+			     bool may_shrink);
 /** Creates a fixed pool in `arena`, or with NULL in a segment of its own that has `segment_flags`.
  *  Returns 0, APUS_EINVAL or APUS_ENOMEM. */
 int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, uint32_t count,
@@ -84,13 +87,14 @@ void apus_dp_pool_fit_line(struct apus_dp_pool *pool, uint32_t payload_bytes);
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Frees the memory, also of buffers that are in use. */
 void apus_dp_pool_fini(struct apus_dp_pool *pool);
-/** Frees the private chunks that have no buffer in use, and refunds them. One spare buffer stays,
+/** Frees the chunks that have no buffer in use, and refunds them. One spare buffer stays,
  *  unless it is large and the pool is otherwise idle. Takes time for each free buffer. */
 void apus_dp_pool_trim(struct apus_dp_pool *pool);
-/** Sorts up to `count` free buffers into their private chunks. Returns true if none is left. */
+/** Sorts up to `count` free buffers into their chunks. Returns true if none is left. */
 bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count);
 /** Refunds the chunks whose buffers are all sorted, while the pool has more than `kept_bytes`. One
- *  spare buffer stays as above. Returns them for apus_dp_pool_free_chunks(), which needs no lock. */
+ *  spare buffer stays as above. Returns them for apus_dp_pool_free_chunks(), which needs no lock, but
+ *  precedes fini. */
 struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t kept_bytes);
 void apus_dp_pool_free_chunks(struct apus_dp_pool_chunk *chunks);
 

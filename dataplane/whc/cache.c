@@ -194,7 +194,8 @@ int apus_dp_cache_share(struct apus_dp_cache *cache)
 	rc = cache->pool.fixed_bytes
 		     ? apus_dp_pool_init_fixed_shared(&shared, l->payload_bytes_max, all_slots(l),
 						      cache->budget, 0)
-		     : apus_dp_pool_init_shared(&shared, cache->budget);
+		     : apus_dp_pool_init_shared(&shared, cache->budget,
+						l->payload_bytes_max > KEEP_BYTES);
 	if (rc != 0)
 		return rc;
 	cache->private_pool = malloc(sizeof(*cache->private_pool));
@@ -212,14 +213,14 @@ int apus_dp_cache_share(struct apus_dp_cache *cache)
 /* Free slots keep their small buffers, which would pin every chunk. The first keeps its own. */
 void apus_dp_cache_trim(struct apus_dp_cache *cache)
 {
-	struct apus_dp_pool *pool = cache->private_pool ? cache->private_pool : &cache->pool;
-
-	if (!pool->chunks)
+	if (!cache->pool.chunks && !cache->private_pool)
 		return;
 	for (uint32_t slot = cache->first_free; slot != NONE; slot = cache->entries[slot].link)
 		if (slot != cache->first_free)
 			apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
-	apus_dp_pool_trim(pool);
+	apus_dp_pool_trim(&cache->pool);
+	if (cache->private_pool)
+		apus_dp_pool_trim(cache->private_pool);
 }
 
 /* --- slots ----------------------------------------------------------------------------------- */

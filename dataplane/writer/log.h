@@ -47,6 +47,7 @@ struct apus_dp_shm_out {
 	uint64_t lost_shown; /* `lost` when a record last made the reader count */
 	apus_seq owed_to;    /* the last number that `owed` includes */
 	uint64_t refused_at; /* member.taken + 1 when it last had no room */
+	bool has_spill_pages;
 	bool has_hole;       /* before its next record */
 	_Atomic bool failed; /* its cursor is impossible; for the control plane */
 	/* writer/stall.c */
@@ -74,6 +75,8 @@ void apus_dp_shm_out_lose(struct apus_dp_shm_out *end);
 
 /** Part of apus_dp_writer_derive(): lists the logs, and works out their masks. */
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w);
+/** Takes unused slots back, and frees the spill rings that have been empty since the last call. */
+void apus_dp_writer_trim_logs(struct apus_dp_writer *w);
 /** These append a sample or the end of a set. They return the readers that have no room for it. */
 uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 uint64_t mask, uint32_t flags);

@@ -2,6 +2,8 @@
 /* The writer's end of matches through shared memory; see log.h. */
 #include "dataplane/writer/log.h"
 
+#include <sys/mman.h>
+
 #define NONE APUS_SHM_NO_SLOT
 
 /* Readers that catch up share the log, so that they do not overwrite each other's records. Each may
@@ -67,6 +69,36 @@ void apus_dp_shm_out_drop(struct apus_dp_shm_out *end)
 {
 	apus_shm_log_leave(&end->log->records, &end->member);
 	apus_shm_tickets_collect(&end->log->tickets);
+}
+
+/* Returns true if it has made a system call. */
+static bool trim_spill(struct apus_dp_shm_out *end)
+{
+	struct apus_shm_log *log = &end->log->records;
+	struct apus_shm_member *m = &end->member;
+
+	if (m->has_spilled) {
+		m->has_spilled = false;
+		end->has_spill_pages = true;
+		return false;
+	}
+	if (!end->has_spill_pages || !apus_shm_log_refresh(log, m) || m->taken < m->next.ordinal)
+		return false;
+	end->has_spill_pages = false;
+	(void)madvise(m->at.spill, apus_shm_spill_bytes(log->shape), MADV_REMOVE);
+	return true;
+}
+
+/* One ring at a time keeps the worker lock short. A writer with declared limits keeps its pages. */
+void apus_dp_writer_trim_logs(struct apus_dp_writer *w)
+{
+	bool is_done = w->cache.pool.fixed_bytes != 0;
+
+	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+		apus_shm_tickets_collect(&log->tickets);
+		for (uint64_t rest = log->matched; rest && !is_done; rest &= rest - 1)
+			is_done = trim_spill(apus_dp_log_end(log, rest));
+	}
 }
 
 /* --- the plan -------------------------------------------------------------------------------- */
@@ -246,7 +278,7 @@ static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, u
 		/* Relaxed, both: the stamp orders them. */
 		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS],
 			       apus_dp_pool_offset(&c->pool, e->payload), relaxed);
-		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS + 1], c->pool.bytes, relaxed);
+		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS + 1], c->pool.area.mapped_bytes, relaxed);
 	}
 	flags |= APUS_DP_SHM_IN_SLOT | (e->marked ? APUS_DP_SHM_MARKED : 0);
 	apus_dp_log_append(w, log, cell, mask,

@@ -5,7 +5,7 @@
 #include "base/machine.h"
 #include "dataplane/core/slice.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/writer/writer.h"
+#include "dataplane/writer/log.h"
 
 #include <linux/futex.h>
 #include <stddef.h>
@@ -79,7 +79,12 @@ struct apus_mono apus_ctl_reclaim_idle(struct apus_participant *p, struct apus_m
 		struct apus_dp_cache *c = &w->dp->cache;
 
 		apus_dp_worker_take_turn(w->worker);
-		shrink(w->worker, c->private_pool ? c->private_pool : &c->pool);
+		apus_dp_writer_trim_logs(w->dp);
+		shrink(w->worker, &c->pool);
+		if (!c->private_pool)
+			continue;
+		apus_dp_worker_take_turn(w->worker);
+		shrink(w->worker, c->private_pool);
 	}
 	return p->reclaim.idle_due = apus_mono_add(now, IDLE_NS);
 }

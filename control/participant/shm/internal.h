@@ -80,12 +80,13 @@ struct apus_ctl_shm_peer {
 		**letters_end; /* first written, first sent; NULL: none */
 	uint32_t letter_count;
 	struct apus_prefix prefix;
-	int out;         /* our connection to it; -1: it is gone */
-	int pidfd;       /* of its process; -1: not known yet, or dead */
-	int spare;       /* keeps a place for its connection to us until it has greeted; else -1 */
-	bool greeted;    /* its HELLO has come */
-	bool told;       /* pidfd came with its HELLO; else it is of who listened */
-	bool is_eager;   /* no reader is idle for it; see idle.c */
+	int out;      /* our connection to it; -1: it is gone */
+	int pidfd;    /* of its process; -1: not known yet, or dead */
+	int spare;    /* keeps a place for its connection to us until it has greeted; else -1 */
+	bool greeted; /* its HELLO has come */
+	bool told;    /* pidfd came with its HELLO; else it is of who listened */
+	bool is_same_sandbox; /* see shm/area.h */
+	bool is_eager;        /* no reader is idle for it; see idle.c */
 	bool is_overdue; /* a first write has waited for it in vain, and it has said nothing since */
 	struct apus_mono greet_due; /* when its HELLO should have come */
 	uint32_t route_count;

@@ -324,6 +324,7 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	}
 	*peer = (struct apus_ctl_shm_peer){
 		.next = s->peers, .prefix = *prefix, .out = fd, .pidfd = -1, .spare = spare};
+	peer->is_same_sandbox = apus_shm_is_same_sandbox(fd);
 	s->peers = peer;
 	s->peer_count++;
 	peer->greet_due = apus_mono_add(apus_mono_now(), GREET_NS);

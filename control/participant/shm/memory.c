@@ -93,7 +93,7 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 							pool_grows ? quota * APUS_SHM_LOG_READERS
 								   : w->dp->config.cache.lent_slots,
 						.quota = quota};
-	log->fd = apus_dp_area_create(&log->area, &p->budget, memory.bytes);
+	log->fd = apus_dp_area_create(&log->area, &p->budget, memory.bytes, false);
 	memory.base = log->fd < 0 ? NULL : apus_shm_area_grow(&log->area, memory.bytes);
 	if (!memory.base ||
 	    apus_dp_log_init(&log->dp, &log->terms, memory.base, &w->dp->cache) != 0) {

@@ -231,6 +231,7 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 /* Returns APUS_SHM_POSSIBLE, or why not. */
 static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
 {
+	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
 	int rc;
@@ -241,7 +242,13 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	m.kind = APUS_CTL_SHM_DOORBELL;
 	(void)apus_ctl_shm_say_with_doorbell(p, r->peer, r->owner->worker, &m);
 	m.kind = APUS_CTL_SHM_OFFER;
+	if (m.pool_grows)
+		raw.fds[0] = apus_shm_area_export(&pool->area, r->peer->is_same_sandbox);
+	if (raw.fds[0] < 0)
+		return APUS_SHM_MEMORY;
 	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
+	if (raw.fds[0] != pool->segment.fd)
+		close(raw.fds[0]);
 	apus_shm_segment_close_fd(&r->page);
 	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
 }

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 #include <apus/core.h>
 #include <cmocka.h>
@@ -74,7 +75,7 @@ static void a_shared_pool_can_be_followed_but_not_written(void **state)
 	struct apus_dp_pool pool;
 
 	(void)state;
-	assert_int_equal(apus_dp_pool_init_shared(&pool, NULL), 0);
+	assert_int_equal(apus_dp_pool_init_shared(&pool, NULL, false), 0);
 	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, 0, pool.area.max_bytes + 1),
 			 APUS_EINVAL);
 	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, 0, pool.area.max_bytes), 0);
@@ -83,6 +84,56 @@ static void a_shared_pool_can_be_followed_but_not_written(void **state)
 	assert_null(apus_shm_area_grow(&view, view.max_bytes));
 	assert_int_equal(mprotect(view.extents->base, 1, PROT_READ | PROT_WRITE), -1);
 	apus_shm_area_close(&view);
+	apus_dp_pool_fini(&pool);
+}
+
+/* A sample grows to 4 MB, and each version replaces the last. Returns the bytes that the file then has. */
+static size_t grow_and_trim(struct apus_dp_pool *pool, int fd)
+{
+	uint8_t *last = NULL, byte = 0;
+	struct stat st;
+
+	for (uint32_t bytes = 250000; bytes <= 4000000; bytes += 250000) {
+		uint8_t *next = memset(apus_dp_pool_get(pool, bytes), 7, bytes);
+
+		if (last)
+			apus_dp_pool_put(pool, last);
+		last = next;
+	}
+	last[0] = 42;
+	apus_dp_pool_trim(pool);
+	assert_int_equal(
+		pread(fd, &byte, 1, (off_t)apus_dp_pool_offset(pool, last) + APUS_DP_SLOT_PAYLOAD),
+		1);
+	assert_int_equal(byte, 42);
+	apus_dp_pool_put(pool, last);
+	assert_int_equal(fstat(fd, &st), 0);
+	assert_true((size_t)st.st_blocks * 512 <= apus_counter_get(&pool->budget->used_bytes));
+	return (size_t)st.st_blocks * 512;
+}
+
+static void a_shared_pool_shrinks_until_it_is_sealed(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 64 << 20};
+	struct apus_dp_pool pool;
+	uint64_t mapped_bytes = 0;
+	int fd;
+
+	(void)state;
+	assert_int_equal(apus_dp_pool_init_shared(&pool, &budget, true), 0);
+	fd = apus_shm_area_export(&pool.area, true);
+	assert_ptr_equal(mmap(NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0), MAP_FAILED);
+	for (int round = 0; round < 3; round++) {
+		assert_in_range(grow_and_trim(&pool, fd), 4000000, 8500000); /* and one spare */
+		assert_true(round == 0 || pool.area.mapped_bytes == mapped_bytes);
+		mapped_bytes = pool.area.mapped_bytes;
+		apus_dp_pool_trim(&pool);
+		assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
+	}
+	assert_int_equal(apus_shm_area_export(&pool.area, false), pool.segment.fd);
+	assert_ptr_equal(mmap(NULL, 1, PROT_WRITE, MAP_SHARED, pool.segment.fd, 0), MAP_FAILED);
+	assert_true(grow_and_trim(&pool, fd) > 16000000);
+	close(fd);
 	apus_dp_pool_fini(&pool);
 }
 
@@ -98,7 +149,7 @@ static void many_shared_pools_have_few_descriptors(void **state)
 	(void)state;
 	close(lowest_fd);
 	for (int i = 0; i < POOLS; i++) {
-		assert_int_equal(apus_dp_pool_init_shared(&pools[i], &budget), 0);
+		assert_int_equal(apus_dp_pool_init_shared(&pools[i], &budget, false), 0);
 		files += i == 0 || pools[i].segment.fd != pools[i - 1].segment.fd;
 		memcpy(apus_dp_pool_get(&pools[i], 5000), &i, sizeof(i));
 	}
@@ -212,6 +263,7 @@ int main(void)
 		cmocka_unit_test(trimming_refunds_unused_chunks),
 		cmocka_unit_test(a_private_pool_reuses_its_buffers),
 		cmocka_unit_test(a_shared_pool_can_be_followed_but_not_written),
+		cmocka_unit_test(a_shared_pool_shrinks_until_it_is_sealed),
 		cmocka_unit_test(many_shared_pools_have_few_descriptors),
 		cmocka_unit_test(at_the_budget_a_larger_buffer_serves),
 		cmocka_unit_test(a_fixed_pool_has_its_count),
