@@ -185,7 +185,7 @@ static void run_fanout(struct side *s, struct histogram *h)
 		for (uint32_t i = 0; i < BURST; i++)
 			write_single(s);
 		now = now_ns();
-		if (s->number > WARM_UP)
+		if (s->number > WARM_UP || now > end + NS_PER_SEC / 2)
 			histogram_add(h, (uint64_t)(now - start) / BURST);
 		await_all(s);
 	} while (now < end || (s->number < 2 * WARM_UP && now < end + NS_PER_SEC));
