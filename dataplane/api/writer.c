@@ -2,7 +2,7 @@
 /* The public data calls of a writer (include/apus/participant.h). */
 #include "base/error.h"
 #include "dataplane/api/write.h"
-#include "dataplane/writer/write.h"
+#include "dataplane/writer/unkept.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/program.h"
 
@@ -46,6 +46,7 @@ struct source {
 	const void *payload;
 	const struct apus_encoder *encoder; /* makes the payload */
 	uint32_t payload_bytes;
+	bool is_plain; /* a sample, and nothing else: the call is apus_write() */
 	bool is_loan;
 	bool is_own;       /* this writer has encoded the payload */
 	bool has_key;      /* the change comes with its key */
@@ -405,6 +406,72 @@ static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
 	return rc;
 }
 
+static APUS_ALWAYS_INLINE int write_locked(struct apus_writer *w, struct source src,
+					   struct apus_dp_write change, struct apus_mono now)
+{
+	const int rc = try_write(w, w->dp, src, change, now);
+
+	return APUS_LIKELY(rc != APUS_EAGAIN)
+		       ? rc
+		       : write_or_wait(w, src, change, &(struct apus_dp_room_wait){0});
+}
+
+static APUS_NOINLINE __attribute__((nonnull)) int write_by_slot(struct apus_writer *w,
+								const void *sample,
+								struct apus_wall source,
+								struct apus_mono now)
+{
+	return write_locked(w, (struct source){.sample = sample},
+			    (struct apus_dp_write){.source = source, .ends_turn = true}, now);
+}
+
+/* Encodes on the stack. Returns false if the sample needs a slot, or is refused. */
+static APUS_NOINLINE bool try_unkept(struct apus_writer *w, const void *sample,
+				     struct apus_wall source, struct apus_mono now)
+{
+	_Alignas(16) uint8_t room[16 + APUS_SHM_INLINE_MAX], key[KEY_BYTES_MAX];
+	uint8_t *payload = room + 16 - APUS_WIRE_ENCAP_BYTES;
+	int bytes = (int)w->fixed.payload_bytes, key_bytes = 0;
+
+	if (bytes == 0 && apus_dp_writer_fits_unkept(w->dp, w->last_bytes))
+		bytes = apus_wire_encode_checked(w->type, sample, w->representation, false, payload,
+						 APUS_SHM_INLINE_MAX);
+	if (!apus_dp_writer_fits_unkept(w->dp, (uint32_t)bytes))
+		return false;
+	if (w->fixed.payload_bytes)
+		apus_wire_join(payload, apus_wire_fixed_parts(&w->fixed, sample));
+	if (w->plan->max_bytes)
+		key_bytes = w->key_path ? apus_wire_key_path_own(w->key_path, w->plan,
+								 w->representation == APUS_XCDR2,
+								 payload, (size_t)bytes, key)
+					: -1;
+	return key_bytes >= 0 &&
+	       apus_dp_writer_try_unkept(w->dp, payload,
+					 &(struct apus_dp_write){.source = source,
+								 .payload_bytes = (uint32_t)bytes,
+								 .key = key,
+								 .key_bytes = (uint32_t)key_bytes,
+								 .plan = w->plan},
+					 now);
+}
+
+/* apus_write() under the worker lock. */
+static APUS_ALWAYS_INLINE int write_sample(struct apus_writer *w, struct apus_dp_writer *dp,
+					   const void *sample, struct apus_wall source,
+					   struct apus_mono now)
+{
+	if (!apus_dp_writer_may_skip_history(dp))
+		return write_by_slot(w, sample, source, now);
+	if (dp->has_filters || w->plan->max_bytes ||
+	    !apus_dp_writer_fits_unkept(dp, w->fixed.payload_bytes))
+		return try_unkept(w, sample, source, now) ? 0
+							  : write_by_slot(w, sample, source, now);
+	apus_dp_writer_publish_unkept(dp, apus_wire_fixed_parts(&w->fixed, sample), dp->logs->open,
+				      0, source);
+	apus_dp_writer_finish_unkept(dp, 0, now);
+	return 0;
+}
+
 /* The source time of a sample that is given none, and the monotonic time from the same reading of the
  * clock. The samples of a fast batch share one reading. */
 static APUS_ALWAYS_INLINE struct apus_wall
@@ -412,7 +479,8 @@ read_clock(struct apus_writer *w, const struct apus_dp_writer *dp, struct apus_m
 {
 	struct apus_quick_clock *clock = &w->worker->clock;
 
-	if (APUS_LIKELY(!dp->config.batch_bytes) || dp->config.batch_delay_ns == APUS_INFINITE_NS)
+	if (APUS_LIKELY(!dp->holds) || !dp->config.batch_bytes ||
+	    dp->config.batch_delay_ns == APUS_INFINITE_NS)
 		return apus_quick_both(clock, now_out);
 	if (dp->sent != dp->last && !dp->has_status &&
 	    apus_dp_batch_time_serves(w->batch_time, w->worker->wheel.tick))
@@ -467,9 +535,8 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 	if (change.source.ns == INT64_MIN)
 		change.source = wall;
 	change.ends_turn = !src.has_key;
-	rc = try_write(w, dp, src, change, now);
-	if (APUS_UNLIKELY(rc == APUS_EAGAIN))
-		rc = write_or_wait(w, src, change, &(struct apus_dp_room_wait){0});
+	rc = src.is_plain ? write_sample(w, dp, src.sample, wall, now)
+			  : write_locked(w, src, change, now);
 	apus_dp_worker_end_turn(w->worker);
 	if (APUS_UNLIKELY(has_collided))
 		apus_lock_share_done();
@@ -489,7 +556,7 @@ int apus_write(struct apus_writer *writer, const void *sample)
 		return apus_dp_fail_no_writer();
 	if (APUS_UNLIKELY(!sample))
 		return fail_no_sample(writer);
-	return write_change(writer, (struct source){.sample = sample},
+	return write_change(writer, (struct source){.sample = sample, .is_plain = true},
 			    (struct apus_dp_write){.source = {INT64_MIN}});
 }
 

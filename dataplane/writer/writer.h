@@ -347,7 +347,6 @@ struct apus_dp_deferred_store {
 };
 
 struct apus_dp_writer {
-	struct apus_dp_writer_port port;
 	/* What each write needs comes first. */
 	struct apus_dp_worker *worker;
 	/** The destinations of the present transmission. The first open_count take every sample. */
@@ -378,15 +377,17 @@ struct apus_dp_writer {
 	bool has_large;         /* some sample has needed fragments */
 	bool needs_poll;        /* a stream waits, and only a poll of the worker moves it */
 	uint32_t ask_every;     /* samples of a stream between two requests for an answer */
-	uint64_t rate_limit;    /* in bytes a second; 0: none */
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
-	int64_t hb_period_ns;          /* present back-off */
+	struct apus_dp_alarm alarm;
+	struct apus_dp_writer_counters counters;
+	int64_t hb_period_ns; /* present back-off */
 	struct apus_dp_timer hb_timer;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
 	struct apus_dp_deferred_store deferred[APUS_DP_DEFERRED_MAX]; /* by sequence number */
-	struct apus_dp_writer_counters counters;
 	struct apus_dp_cache cache;
 
+	struct apus_dp_writer_port port;
+	uint64_t rate_limit; /* in bytes a second; 0: none */
 	uint32_t hb_count;
 	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
 	struct apus_dp_writer_config config;
@@ -460,7 +461,6 @@ struct apus_dp_writer {
 
 	/* Statuses: writer/status.c. */
 	struct apus_dp_watched watched;
-	struct apus_dp_alarm alarm;
 	struct apus_dp_lease lease; /* of a manual writer */
 	bool expires;               /* some sample may have a lifespan */
 	apus_seq
