@@ -25,6 +25,7 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "dataplane/core/slip.h"
 #include "shm/area.h"
 #include "shm/bell.h"
 #include "shm/ready.h"
@@ -160,6 +161,7 @@ struct apus_dp_shm_in {
 	bool is_unsure; /* the writer may have missed that the seat is armed */
 	bool has_hole;  /* before the next sample */
 	bool ended;     /* the match has; under the worker lock */
+	struct apus_dp_slip slip;
 	uint32_t quota, ticket_max;
 	uint32_t lend_max; /* slots that may stay with the reader's history */
 	uint64_t lost;     /* of the page's, those that have been counted */

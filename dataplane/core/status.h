@@ -59,14 +59,14 @@ struct apus_dp_peer {
  * told (remove) instead of found out by a sweep.
  */
 struct apus_dp_peers {
-	struct apus_dp_peer *peers;
-	uint32_t capacity;
 	uint64_t
 		losses_gone; /* lapses of writers that have left since; keeps the total from falling */
-	uint64_t flips;      /* arrivals, departures, lapses and revivals so far */
 	struct apus_guid last; /* writer of the last of them */
-	uint32_t leased;       /* writers with a lease that can lapse */
-	int64_t due_ns;        /* no lease lapses before; INT64_MAX = none will */
+	struct apus_dp_peer *peers;
+	uint32_t capacity;
+	uint32_t leased; /* writers with a lease that can lapse */
+	uint64_t flips;  /* arrivals, departures, lapses and revivals so far */
+	int64_t due_ns;  /* no lease lapses before; INT64_MAX = none will */
 };
 
 void apus_dp_peers_init(struct apus_dp_peers *p, struct apus_dp_peer *memory, uint32_t capacity);

@@ -50,7 +50,8 @@ struct apus_dp_pool_chunk;
 struct apus_dp_pool {
 	uint32_t fixed_bytes; /* payload room of each buffer of a fixed pool; 0: the pool grows */
 	bool is_capped;       /* a fixed pool that may not grow */
-	uint8_t *uncut;       /* the rest of the newest chunk */
+	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
+	uint8_t *uncut; /* the rest of the newest chunk */
 	size_t uncut_bytes;
 	size_t bytes; /* of all chunks that growth has added */
 	struct apus_budget *budget;
@@ -58,7 +59,6 @@ struct apus_dp_pool {
 	struct apus_dp_pool_chunk *vacated; /* of a shared one: extents whose pages are freed */
 	struct apus_shm_area area;          /* of a shared pool without huge pages */
 	struct apus_shm_segment segment;    /* of a fixed pool; `fd` also of a shared growing one */
-	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
 	uint64_t sorted; /* as bits, the classes that may have free buffers in chunks */
 };
 

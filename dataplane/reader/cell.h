@@ -88,6 +88,18 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_admit(struct apus_dp_reader *r,
 				     apus_dp_reader_receive_data(r, s, &a, steps, batch));
 }
 
+/* Copies a descriptor. Returns true for a whole sample in its cell, with a number above `last`. */
+static APUS_ALWAYS_INLINE bool apus_dp_cell_read(const struct apus_dp_shm_in *end, const apus_shm_word *cell, apus_seq last, struct apus_shm_desc *d)
+{
+#pragma GCC unroll 3
+	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
+		/* Relaxed: the stamp orders the descriptor, and the floor validates it. */
+		d->word[i] = apus_shm_load(&cell[APUS_SHM_DESC + i], relaxed);
+	return APUS_LIKELY(!((uint32_t)d->word[1] & ~(uint32_t)APUS_DP_SHM_PASSED)) &&
+	       APUS_LIKELY((uint32_t)(d->word[1] >> 32) - APUS_WIRE_ENCAP_BYTES < end->fast_bytes) &&
+	       APUS_LIKELY((apus_seq)d->word[0] > last);
+}
+
 /* Copies the payload of the next record, if that is a whole sample in its cell. Otherwise returns NULL. */
 static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_cell_copy(struct apus_dp_reader *r,
 								 const struct apus_dp_shm_in *end,
@@ -95,18 +107,10 @@ static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_cell_copy(struct apus_dp_
 								 struct apus_shm_desc *d)
 {
 	struct apus_dp_slot *slot;
-	uint32_t bytes;
 
-#pragma GCC unroll 3
-	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
-		/* Relaxed: the stamp orders the descriptor, and the floor validates it. */
-		d->word[i] = apus_shm_load(&cell[APUS_SHM_DESC + i], relaxed);
-	bytes = (uint32_t)(d->word[1] >> 32);
-	if (APUS_UNLIKELY((uint32_t)d->word[1] & ~(uint32_t)APUS_DP_SHM_PASSED) ||
-	    APUS_UNLIKELY(bytes - APUS_WIRE_ENCAP_BYTES >= end->fast_bytes) ||
-	    APUS_UNLIKELY((apus_seq)d->word[0] <= end->last))
+	if (!apus_dp_cell_read(end, cell, end->last, d))
 		return NULL;
-	slot = apus_dp_slot_copy(r, (const void *)(cell + APUS_SHM_HEAD_WORDS), bytes);
+	slot = apus_dp_slot_copy(r, (const void *)(cell + APUS_SHM_HEAD_WORDS), d->word[1] >> 32);
 	if (APUS_UNLIKELY(!slot) || APUS_LIKELY(apus_shm_log_is_intact(&end->log)))
 		return slot;
 	apus_dp_slot_release(r, slot);

@@ -21,6 +21,7 @@ dataplane_sources += files(
   'ready.c',
   'receive.c',
   'report.c',
+  'run.c',
   'shm.c',
   'slot.c',
   'status.c',

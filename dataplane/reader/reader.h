@@ -66,11 +66,11 @@ struct apus_dp_reader_config {
 	struct apus_dp_inbox_options inbox; /* init fills in the callbacks and the key */
 	const struct apus_type *type;       /* NULL with a sink */
 	int representation;                 /* of the key-only payloads that the application gets */
-	uint32_t payload_bytes_max;         /* with the encapsulation header */
 	uint32_t match_max;
 	uint32_t held_max;     /* samples that wait out of order, of all writers together */
 	uint32_t assembly_max; /* fragmented samples being reassembled; 0: none is accepted */
 	uint32_t lent_max;     /* payloads that stay in their writer's memory; 0: all are copied */
+	uint32_t payload_bytes_max; /* with the encapsulation header */
 	apus_dp_sink_fn *sink;
 	/** May be NULL. Asked before the sink; false refuses the sample, as a full history does. */
 	bool (*sink_accept)(void *user, uint32_t payload_bytes);
@@ -232,10 +232,10 @@ struct apus_dp_reader {
 	bool has_taken;    /* the same since taken_at was set */
 	bool has_orphans;  /* loans hold memory of a writer that has left */
 	uint64_t news;     /* how often something has become readable */
-	struct apus_dp_watched watched;
-	struct apus_dp_alarm alarm;
-	struct apus_dp_timer sweep_timer;
 	uint64_t flips_told, lapsed_told; /* of inbox.peers.flips and inbox.lapsed */
+	uint32_t event_interest;          /* event_fd is written only while this is above 0 */
+	struct apus_dp_alarm alarm;
+	struct apus_dp_watched watched;
 	struct apus_dp_reader_counters counters;
 	struct apus_dp_inbox inbox;
 	const struct apus_wire_keyplan *plan; /* shared; NULL with a sink */
@@ -243,6 +243,7 @@ struct apus_dp_reader {
 	struct apus_dp_reader_config config;
 	struct apus_dp_pool pool;
 
+	struct apus_dp_timer sweep_timer;
 	struct apus_dp_reader_port port;
 	uint64_t adopted_generation; /* of the snapshot that has been applied; 0: none */
 	_Atomic uint32_t matched;
@@ -277,7 +278,6 @@ struct apus_dp_reader {
 	struct apus_dp_reader *group_next; /* in its subscriber's list */
 	uint32_t group_head;               /* scratch of apus_dp_group_list() */
 	int event_fd;                      /* -1 until it is first needed */
-	uint32_t event_interest;           /* event_fd is written only while this is above 0 */
 	bool event_wanted;                 /* the application has the descriptor */
 
 	int last_refusal; /* enum apus_dp_refusal */

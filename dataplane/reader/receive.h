@@ -88,13 +88,13 @@ static APUS_ALWAYS_INLINE struct apus_sample *apus_dp_taker_next(struct apus_dp_
 	return is_allowed && apus_dp_loan_reserve(r) ? &taker->samples[taker->count] : NULL;
 }
 
-/** Ends the take, and returns how many samples it has got. Several are all of one instance. */
+/** Ends the take, and returns how many samples it has got. Only those of a queue share an instance. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 						     const struct apus_dp_taker *taker)
 {
 	if (taker->count == 0)
 		return 0;
-	for (uint32_t i = 0; i + 1 < taker->count; i++)
+	for (uint32_t i = 0; i + 1 < taker->count && r->is_queue; i++)
 		taker->samples[i].info.sample_rank = (int32_t)(taker->count - 1 - i);
 	apus_counter_add(&r->counters.express, taker->count);
 	r->is_taking = r->has_taken = true;
@@ -103,21 +103,15 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 	return taker->count;
 }
 
-/* Lends a sample that has bypassed the history, as a take from the history would describe it. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r,
-							const struct apus_dp_reader_state *s,
-							const struct apus_dp_arrival *a,
-							struct apus_dp_instance *i,
-							struct apus_dp_batch *batch)
+/* Describes a sample that has bypassed the history, as a take from the history would. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_describe(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
+	const struct apus_dp_arrival *a, const struct apus_dp_instance *i, struct apus_mono now, struct apus_sample_info *info)
 {
-	struct apus_sample *out = batch->direct;
-	struct apus_sample_info *info = &out->info;
-
 	apus_dp_info_clear(info);
 	info->writer = s->guid;
 	info->seq = a->seq;
 	info->source_time_ns = a->source_time.ns;
-	info->reception_time_ns = a->received.ns ? a->received.ns : batch->now.ns;
+	info->reception_time_ns = a->received.ns ? a->received.ns : now.ns;
 	info->instance = apus_dp_history_handle(i);
 	info->instance_state = APUS_STATE_ALIVE;
 	info->valid_data = true;
@@ -130,10 +124,7 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_hand_over(struct apus_dp_reader *r
 		info->no_writers_generation_count = generations.no_writers;
 	}
 	if (APUS_UNLIKELY(a->marks))
-		apus_dp_marks_show(a->marks, &out->info);
-	batch->direct = NULL;
-	apus_dp_history_pin(&r->inbox.history, i);
-	apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), apus_dp_instance_idx(i), out);
+		apus_dp_marks_show(a->marks, info);
 }
 
 /* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
@@ -177,7 +168,10 @@ apus_dp_reader_conclude(struct apus_dp_reader *r, struct apus_dp_reader_state *s
 			const struct apus_dp_admission *out, struct apus_dp_batch *batch)
 {
 	if (out->direct) {
-		apus_dp_reader_hand_over(r, s, a, out->direct, batch);
+		apus_dp_reader_describe(r, s, a, out->direct, batch->now, &batch->direct->info);
+		apus_dp_history_pin(&r->inbox.history, out->direct);
+		apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), apus_dp_instance_idx(out->direct), batch->direct);
+		batch->direct = NULL;
 		a->slot_ref = APUS_DP_NONE;
 		batch->news++;
 		apus_counter_add(&r->counters.results[APUS_DP_STORED], 1);

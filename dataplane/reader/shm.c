@@ -1,49 +1,130 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Taking a burst of records out of a shared-memory log. cell.h takes each record. */
+/* Taking a burst of records out of a shared-memory log. run.h takes small samples, and cell.h any record. */
 #include "dataplane/reader/cell.h"
+#include "dataplane/reader/run.h"
 
 /* Records taken from one log before the next log is polled. */
-#define BURST 64
-/* How many cells ahead the reader fetches an instance. */
-#define AHEAD 2
+#define BURST APUS_DP_RUN_MAX
+/* A reader with a long backlog fetches the cell so many positions ahead. */
+#define FAR_AHEAD (APUS_DP_SLIP_RECORDS - BURST)
+/* A slipping reader checks the log this seldom, because a check may take a line from the writer. */
+#define SLIP_CHECK_NS 1000
 
-/* Fetches the bucket for a later cell, and the instance whose bucket has come meanwhile. The writer
- * can change that cell at any time, so its key is only a hint. */
-static void fetch_ahead(const struct apus_dp_reader_state *s, uint32_t *hash)
+/* Returns the position of the reader's first record from `position` on, or UINT64_MAX. */
+static APUS_NOINLINE uint64_t look_ahead(const struct apus_shm_log_reader *log, uint64_t position,
+					 uint32_t passed)
 {
-	const struct apus_dp_keytable *keys = &s->reader->inbox.history.instances.keys;
-	const struct apus_shm_log_reader *log = &s->shm->log;
-	const apus_shm_word *cell = apus_shm_log_cell(log, 2 * AHEAD);
-	struct apus_key_words words;
-	uint64_t bytes;
-	int length;
+	struct apus_shm_log_reader further = *log;
 
-	apus_dp_keytable_prefetch_line(keys, *hash);
-	/* Relaxed, both: the stamp orders them. */
-	if (apus_shm_log_stamp(cell) != log->next.position + (2 * AHEAD + 1) ||
-	    !(apus_shm_load(&cell[APUS_SHM_MASK], relaxed) & log->bit))
-		return;
-	bytes = apus_shm_load(&cell[APUS_SHM_DESC + 1], relaxed) >> 32; /* relaxed: likewise */
-	if (bytes > apus_shm_inline_bytes(log->shape))
-		return;
-	length = apus_wire_key_path_short(
-		&s->reader->key_path, (const void *)(cell + APUS_SHM_HEAD_WORDS), bytes, &words);
-	if (length < 0 || length > APUS_SHORT_KEY_BYTES)
-		return;
-	*hash = apus_key_hash(NULL, (size_t)length, words, keys->seed);
-	apus_dp_keytable_prefetch(keys, *hash);
+	further.next = (struct apus_shm_cursor){position, log->next.ordinal + passed};
+	return apus_shm_log_seek(&further) ? further.next.position : UINT64_MAX;
 }
 
-/* True if the reader has no record behind its next one. */
-static bool is_at_last(struct apus_dp_shm_in *end)
+/* Returns how far to prefetch in a backlog, and begins with the cells in between. */
+static APUS_ALWAYS_INLINE uint32_t begin_reading_ahead(const struct apus_shm_log_reader *log)
 {
-	struct apus_shm_log_reader further;
+	const uint32_t ahead =
+		apus_shm_log_exceeds(log, APUS_DP_SLIP_RECORDS - 2) ? FAR_AHEAD : APUS_DP_SHM_AHEAD;
 
-	if (!apus_shm_log_exceeds(&end->log, 1) || !apus_dp_shm_has_record(end))
-		return true;
-	further = end->log;
-	apus_shm_log_advance(&further);
-	return !apus_shm_log_seek(&further);
+	for (uint32_t i = 1; i < ahead; i++)
+		apus_dp_shm_read_ahead(log, i);
+	return ahead;
+}
+
+/* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The
+ * cursor stays. Returns false if the run ends before a record of another kind. */
+static APUS_NOINLINE bool gather(struct apus_dp_reader_state *s, uint32_t max,
+				 struct apus_dp_sample_run *run)
+{
+	struct apus_dp_reader *r = s->reader;
+	const struct apus_dp_shm_in *end = s->shm;
+	struct apus_shm_log_reader log = end->log;
+	struct apus_dp_run_item *it = run->items, *const stop = it + max;
+	uint64_t flags = APUS_DP_SHM_PASSED;
+	apus_seq last = end->last;
+	uint32_t ahead = 0;
+
+	for (; it < stop; it++) {
+		const apus_shm_word *cell = apus_shm_log_cell(&log, 0);
+		struct apus_shm_desc d;
+		uint8_t *room;
+
+		if (APUS_UNLIKELY(!apus_shm_log_is_next(&log, cell))) {
+			log.next.position = apus_shm_log_exceeds(&log, 0)
+						    ? look_ahead(&end->log, log.next.position,
+								 (uint32_t)(it - run->items))
+						    : UINT64_MAX;
+			cell = apus_shm_log_cell(&log, 0);
+			if (log.next.position == UINT64_MAX || !apus_shm_log_is_next(&log, cell))
+				break;
+		}
+		if (APUS_UNLIKELY(it == run->items + 2))
+			ahead = begin_reading_ahead(&log);
+		apus_dp_shm_read_ahead(&log, ahead);
+		if (!apus_dp_cell_read(end, cell, last, &d) ||
+		    APUS_UNLIKELY(!(room = apus_dp_pool_get(&r->pool, d.word[1] >> 32))))
+			break;
+		flags &= d.word[1];
+		it->seq = last = (apus_seq)d.word[0];
+		it->source_time.ns = (int64_t)d.word[2];
+		it->position = log.next.position++;
+		it->slot = apus_dp_slot_init(room, d.word[1] >> 32);
+		apus_wire_join(room, apus_wire_parts_of((const void *)(cell + APUS_SHM_HEAD_WORDS),
+							d.word[1] >> 32));
+	}
+	run->count = (uint32_t)(it - run->items);
+	if (APUS_UNLIKELY(!apus_shm_log_is_intact(&end->log)))
+		apus_dp_run_drop(r, run, 0);
+	run->has_passed = run->count && flags && s->filter_trusted &&
+			  apus_dp_shm_is_judged(end->page, r->filter_signature, run->items[0].seq);
+	return it == stop || log.next.position == UINT64_MAX;
+}
+
+/* Takes a run of up to `max` records, and returns how many it has consumed. */
+static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct apus_dp_taker *taker,
+			 bool in_order, struct apus_dp_batch *batch, bool *is_over_out)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_sample_run run;
+	const bool is_whole = gather(s, max, &run);
+	const uint32_t gathered = run.count;
+	uint32_t count;
+
+	if (gathered == 0)
+		return 0;
+	run.is_in_order = in_order;
+	batch->direct = NULL;
+	count = apus_dp_reader_receive_run(
+		s, &run, in_order || (is_whole && taker->max) ? taker : NULL, batch);
+	if (count) {
+		end->last = run.items[count - 1].seq;
+		end->log.next.position = run.items[count - 1].position + 1;
+		end->log.next.ordinal += count;
+	}
+	if (count < gathered)
+		s->shm_stalled = r->any_refused = true;
+	apus_counter_add(&r->counters.received, count + s->shm_stalled);
+	*is_over_out = s->shm_stalled || (is_whole && gathered < max);
+	return count;
+}
+
+/* Takes one record of any kind. Returns false if there is none, or if the reader cannot go on. */
+static bool take_one(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, bool in_order,
+		     struct apus_dp_batch *batch)
+{
+	struct apus_dp_reader *r = s->reader;
+	const struct apus_shm_log_reader *log = &s->shm->log;
+	const bool is_last = !in_order && taker->max && r->inbox.history.first == APUS_DP_NONE &&
+			     (!apus_shm_log_exceeds(log, 1) ||
+			      look_ahead(log, log->next.position + 1, 1) == UINT64_MAX);
+	struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
+
+	batch->direct = direct;
+	if (!apus_dp_cell_take(r, s, apus_shm_log_cell(log, 0), batch))
+		return false;
+	taker->count += direct != batch->direct;
+	return true;
 }
 
 /* Admits a burst, and returns how many records it has consumed. It ends early when the taker has got
@@ -56,29 +137,32 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 	/* A take of a whole burst leaves no more in a log that overwrites than the history would. */
 	const bool in_order =
 		taker->max >= BURST ? r->is_queue : taker->max && apus_dp_shm_is_queue(s);
-	const bool is_large = r->inbox.history.instances.keys.count > APUS_DP_MANY_KEYS;
-	uint32_t taken = 0, hashes[AHEAD] = {0};
+	/* A history that has refused a sample would probably refuse most of a run. */
+	bool has_runs = s->refused <= s->shm->last &&
+			apus_dp_steps_allow_runs(apus_dp_reader_steps(r, s, 0));
+	bool is_over = false;
+	uint32_t taken = 0;
 
 	apus_dp_batch_begin(r, now);
-	do {
-		const bool is_last = !in_order && taker->max && !taker->count &&
-				     r->inbox.history.first == APUS_DP_NONE && is_at_last(s->shm);
-		struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
+	while (!is_over && taken < BURST + taker->count &&
+	       (!taker->count || apus_dp_taker_next(r, taker, in_order, false)) &&
+	       apus_dp_shm_has_record(s->shm)) {
+		uint32_t max = BURST + taker->count - taken, count = 0;
 
-		if (!direct && taker->count)
-			break;
-		if (is_large && taken > 1)
-			fetch_ahead(s, &hashes[taken % AHEAD]);
-		batch.direct = direct;
-		if (!apus_dp_cell_take(r, s, apus_shm_log_cell(log, 0), &batch))
-			break;
-		taker->count += direct != batch.direct;
-		if (APUS_LIKELY(++taken > 2))
-			apus_dp_shm_read_ahead(log, APUS_DP_SHM_AHEAD);
-		else
-			for (uint32_t i = 0; taken == 2 && i <= APUS_DP_SHM_AHEAD; i++)
-				apus_dp_shm_read_ahead(log, i);
-	} while (taken < BURST + taker->count);
+		if (in_order && max > taker->max - taker->count)
+			max = taker->max - taker->count;
+		if (has_runs && s->shm->fast_bytes && apus_shm_log_exceeds(log, 1)) {
+			count = take_run(s, max, taker, in_order, &batch, &is_over);
+			has_runs = count != 0;
+		}
+		if (count == 0 && !is_over) {
+			count = take_one(s, taker, in_order, &batch);
+			is_over = count == 0;
+			if (taken > 1)
+				apus_dp_shm_read_ahead(log, APUS_DP_SHM_AHEAD);
+		}
+		taken += count;
+	}
 	r->worker->shm_busy |= taken != 0;
 	apus_dp_shm_acknowledge(r, s);
 	apus_dp_batch_end(r, &batch);
@@ -100,6 +184,25 @@ void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_dp_shm_in_resume(s->reader->worker, s->shm);
 }
 
+/* Lets a writer at full speed get a burst ahead, if that pays (core/slip.h). Returns the time. */
+static struct apus_mono slip(struct apus_dp_worker *worker, struct apus_dp_shm_in *end,
+			     struct apus_mono now)
+{
+	const int64_t until_ns =
+		now.ns + apus_dp_slip_wait_ns(&end->slip, end->log.next.position, now);
+
+	while (end->slip.period_ns && !apus_shm_log_exceeds(&end->log, APUS_DP_SLIP_RECORDS)) {
+		const int64_t check_ns = now.ns + SLIP_CHECK_NS;
+
+		if (now.ns >= until_ns || apus_lock_waiters(&worker->turn.lock))
+			apus_dp_slip_fail(&end->slip);
+		else
+			while ((now = apus_quick_mono(&worker->clock)).ns < check_ns)
+				apus_cpu_relax();
+	}
+	return now;
+}
+
 uint32_t apus_dp_shm_fetch(struct apus_dp_reader *r, struct apus_sample *samples_out, uint32_t max,
 			   struct apus_mono now)
 {
@@ -109,8 +212,11 @@ uint32_t apus_dp_shm_fetch(struct apus_dp_reader *r, struct apus_sample *samples
 		struct apus_dp_reader_state *s = r->ring;
 
 		r->ring = s->ring_next;
-		if (apus_shm_log_exceeds(&s->shm->log, 0) && !s->shm_stalled)
-			drain(s, &taker, now);
+		if (!apus_shm_log_exceeds(&s->shm->log, 0) || s->shm_stalled)
+			continue;
+		if (max >= BURST)
+			now = slip(r->worker, s->shm, now);
+		drain(s, &taker, now);
 	}
 	return apus_dp_taker_end(r, &taker);
 }

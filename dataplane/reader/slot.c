@@ -130,7 +130,7 @@ bool apus_dp_loans_refill(struct apus_dp_reader *r)
 	/* Readers begin at different generations, so that one reader refuses another's token. */
 	r->loans[idx] = (struct apus_dp_loan){
 		.token = ((uint32_t)apus_guid_hash(&r->config.guid) & ~r->loan_mask) | idx,
-		.next_free = APUS_DP_NONE};
+		.next_free = r->loan_free};
 	r->loan_free = r->loans_used++;
 	return true;
 }

@@ -197,10 +197,10 @@ struct apus_dp_addressees {
 struct apus_dp_inbox {
 	struct apus_dp_peers peers; /* by match slot */
 	struct apus_dp_late late;
+	uint64_t filter_generation;
 	struct apus_dp_sweep sweep;
 	apus_dp_filter_fn *filter; /* NULL: everything passes */
 	const void *filter_context;
-	uint64_t filter_generation;
 	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
 	const struct apus_dp_addressees *addressees; /* NULL unless the reader is a requester's */

@@ -210,6 +210,15 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
 }
 
+static APUS_ALWAYS_INLINE void apus_dp_admit_renew(struct apus_dp_inbox *inbox, struct apus_dp_peer *peer, struct apus_mono now)
+{
+	/* The caller has caught up, so a lease that is marked alive has not expired. */
+	if (APUS_UNLIKELY(!peer->lease.alive))
+		apus_dp_peer_assert(&inbox->peers, peer, now);
+	else if (APUS_LIKELY(apus_mono_before(peer->lease.since, now)))
+		peer->lease.since = now;
+}
+
 /* What follows from a sample that the application can see, stored or delivered directly. */
 static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbox,
 						      const struct apus_dp_arrival *a,
@@ -217,11 +226,7 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 						      struct apus_dp_instance *i, uint32_t steps,
 						      struct apus_mono now)
 {
-	/* The caller has caught up, so a lease that is marked alive has not expired. */
-	if (APUS_UNLIKELY(!peer->lease.alive))
-		apus_dp_peer_assert(&inbox->peers, peer, now);
-	else if (APUS_LIKELY(apus_mono_before(peer->lease.since, now)))
-		peer->lease.since = now;
+	apus_dp_admit_renew(inbox, peer, now);
 	if (steps & APUS_DP_STEP_RATE) {
 		apus_dp_late_restart(inbox, i, now);
 		apus_dp_instance_cold(&inbox->history.instances, i)->last_identity =

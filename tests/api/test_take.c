@@ -12,6 +12,7 @@
 
 #define STEPS 20000
 #define MOST  5
+#define BURST 12
 
 #define SAME(field) assert_int_equal(a->field, b->field)
 
@@ -52,7 +53,7 @@ static uint32_t catch_up(struct apus_reader *walker, uint32_t max, int shown)
 static void access_both(struct apus_reader *r[2], bool take, uint32_t max)
 {
 	static const struct apus_select any;
-	struct apus_sample s[2][MOST];
+	struct apus_sample s[2][BURST];
 	int n[2];
 
 	for (int k = 0; k < 2; k++) {
@@ -123,9 +124,65 @@ static void test_as_the_walk(void **state)
 	route_close(&p);
 }
 
+static void compare_bursts(struct apus_writer *w[2], struct apus_reader *r[2])
+{
+	for (int step = 0; step < 400; step++) {
+		struct apus_writer *writer = w[rand() % 8 == 0];
+
+		for (int left = rand() % BURST; left > 0; left--) {
+			struct apus_shape shape = {.x = rand() % 20};
+			const int key = rand() % 30;
+
+			snprintf(shape.color, sizeof(shape.color), "%0*d", key % 5 ? 2 : 30, key);
+			assert_int_equal((rand() % 50 ? apus_write : apus_dispose)(writer, &shape),
+					 0);
+		}
+		access_both(r, true, rand() % 4 ? BURST : 2);
+		for (int i = 0; i < BURST; i++)
+			access_both(r, true, BURST);
+	}
+}
+
+/* A lifespan makes the second reader admit each sample by itself. */
+static void runs_are_received_as_single_samples_are(void **state)
+{
+	struct route_pair p;
+
+	(void)state;
+	route_open(&p, ROUTE_SHM, 9, NULL);
+	for (int variant = 0; variant < 16; variant++) {
+		const char topic[] = {'R', (char)('a' + variant), 0};
+		struct apus_qos qos;
+		struct apus_endpoint_options o = {
+			.topic = topic, .type = &apus_shape_type, .qos = &qos};
+		struct apus_writer *w[2];
+		struct apus_reader *r[2];
+
+		apus_qos_writer_default(&qos);
+		qos.history = variant & 1 ? APUS_KEEP_ALL : APUS_KEEP_LAST;
+		qos.ownership = variant & 2 ? APUS_EXCLUSIVE : APUS_SHARED;
+		qos.deadline_ns = 1000 * SEC;
+		for (int k = 0; k < 2; k++)
+			assert_int_equal(apus_writer_create(p.w, &o, &w[k]), 0);
+		o.filter_expression = variant & 4 ? "x > 1" : NULL;
+		if (variant & 8)
+			qos.max_samples = 6;
+		for (int k = 0; k < 2; k++, qos.lifespan_ns = 1000 * SEC)
+			assert_int_equal(apus_reader_create(p.r, &o, &r[k]), 0);
+		for (int k = 0; k < 2; k++)
+			route_match(&p, w[k], 2, r[k], 2);
+		compare_bursts(w, r);
+		apus_visit_reader_stats(r[0], same_counter, r[1]);
+		assert_true(variant & 2 || route_reader_stat(r[0], "reader.express") > 100);
+	}
+	route_close(&p);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_as_the_walk)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_as_the_walk),
+		cmocka_unit_test(runs_are_received_as_single_samples_are)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
