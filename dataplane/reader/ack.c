@@ -7,9 +7,11 @@
 
 #include <stddef.h>
 
-/* Requests for the same holes are at least this far apart: what was asked for may be on its way. */
+/* Requests for the same holes are at least this far apart: what was asked for may be on its way
+ * (scene reader/spaced-requests). */
 #define ASK_AGAIN_NS (2 * APUS_NS_PER_MS)
-/* The same while the next sample would be refused again; a take asks at once. */
+/* The same while the next sample would be refused again; a take asks at once
+ * (scene reader/full-asks-rarely). */
 #define REFUSED_AGAIN_NS (20 * APUS_NS_PER_MS)
 /* A request or its answer may be lost, so the reader repeats it. The pause doubles up to a limit. */
 #define REPEAT_FIRST_NS (4 * APUS_NS_PER_MS)
@@ -49,21 +51,6 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 		repeat_later(s, now);
 }
 
-/* Without reports, the ACKNACK's own set is the request, and fragments are requested aside. */
-static void trim_request(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
-			 struct apus_mono now)
-{
-	a->room = s->tells_room ? apus_dp_reader_room(s->reader) : UINT32_MAX;
-	a->has_room = a->room != UINT32_MAX && apus_wire_peer_is_apus(&s->peer);
-	/* More would only be refused again. One request stays, so that its refusal is noted. */
-	if (a->has_room && a->set.num_bits > a->room)
-		a->set.num_bits = a->room ? a->room : 1;
-	if (s->assembly_count) {
-		apus_dp_reader_spare_fragmented(s, &a->set, now);
-		a->final = a->set.num_bits == 0;
-	}
-}
-
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
@@ -81,8 +68,9 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	if (state->reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges);
 		bytes += APUS_WIRE_REPORT_BYTES + a.report.range_count * APUS_WIRE_RANGE_BYTES;
-	} else {
-		trim_request(state, &a, now);
+	} else if (state->assembly_count) {
+		apus_dp_reader_spare_fragmented(state, &a.set, now);
+		a.final = a.set.num_bits == 0;
 	}
 	if (r->defers_acks)
 		apus_dp_deferred_limit(state, &a);

@@ -2,9 +2,8 @@
 /* The memory of samples that have come out of order. The window keeps their order (ranges.h). */
 #include "dataplane/reader/internal.h"
 
-/* Held samples take no more memory than this, but a few of any size may wait. */
+/* Held samples take this much memory, and one sample more at most. */
 #define HELD_BYTES_MAX (UINT64_C(16) << 20)
-#define HELD_ALWAYS    4
 #define HELD_COUNT_MAX (UINT32_C(1) << 17)
 
 void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arrival *a)
@@ -29,7 +28,7 @@ bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s)
 	const bool grows = s->reports.is_on && !r->pool.fixed_bytes;
 
 	return r->held_count < (grows ? HELD_COUNT_MAX : r->config.held_max) &&
-	       (r->held_count < HELD_ALWAYS || r->held_bytes < HELD_BYTES_MAX);
+	       r->held_bytes < HELD_BYTES_MAX;
 }
 
 static void release(struct apus_dp_reader *r, struct apus_dp_held *h)

@@ -2,8 +2,8 @@
 /*
  * Requests for fragments, to a writer that gets no reports (RTPS 2.5 §8.3.7.10).
  *
- * A NACK_FRAG names up to 256 missing fragments, and no more than fit a small socket buffer unless
- * the writer paces itself, as an Apus writer does. The next request leaves when those have come,
+ * A NACK_FRAG names up to 256 missing fragments, and no more than fit a small socket buffer.
+ * The next request leaves when those have come,
  * when a HEARTBEAT says that no more are on their way, or after a pause.
  */
 #include "dataplane/reader/internal.h"
@@ -21,7 +21,7 @@
 /* While samples are being put together others are asked for as a whole no more often than that. Interop: a Fast DDS
  * 2.9.1 writer sends all of them again each time. */
 #define WHOLE_AGAIN_NS (50 * APUS_NS_PER_MS)
-/* Asked of foreign writers at a time, which answer at full speed. */
+/* Requested at a time, because a writer may answer at full speed. */
 #define ASK_BYTES       ((uint32_t)128 * 1024)
 #define NACK_FRAG_BYTES 72
 
@@ -150,32 +150,10 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 		state->whole_asked = now;
 }
 
-void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
-				   const struct apus_wire_heartbeat_frag *heartbeat,
-				   struct apus_mono now)
-{
-	struct apus_dp_assembly *a;
-	uint32_t budget = UINT32_MAX;
-
-	if (!state->reliable || state->local || state->shm)
-		return;
-	/* Other writers send them in the middle of a sample, where they tell us nothing. */
-	if (!apus_wire_peer_is_apus(&state->peer) ||
-	    !apus_dp_count_accept(&state->frag_hb_count, (int32_t)heartbeat->count, now))
-		return;
-	a = apus_dp_assembly_find(state->reader, state, heartbeat->seq);
-	if (!a)
-		return;
-	a->settled = true;
-	if (ask_for(state, a, &budget, now))
-		apus_counter_add(&state->reader->counters.nack_frags_sent, 1);
-}
-
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
-	uint32_t budget = apus_wire_peer_is_apus(&state->peer) ? UINT32_MAX : ASK_BYTES;
-
+	uint32_t budget = ASK_BYTES;
 	int64_t wait_ns = SILENT_MAX_NS;
 	struct apus_mono due;
 

@@ -27,7 +27,7 @@ enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_
 /* ---- samples -------------------------------------------------------------------------------- */
 
 /* A sample can wait in the multicast socket while later HEARTBEATs are read from the unicast one. It
- * has been counted as lost then, and is no sign that those HEARTBEATs were forged. */
+ * has been counted as lost then, and is no sign that those HEARTBEATs were forged (scene found/never-block). */
 static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
 {
 	if (!(s->replaces || s->may_drop) || !s->tallies.is_shared)
@@ -36,7 +36,8 @@ static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
 }
 
 /* An Apus writer's first HEARTBEAT says where this reader's share begins. Earlier samples may still be
- * on their way to other readers at the address, and do not contradict it. */
+ * on their way to other readers at the address, and do not contradict it
+ * (scenes found/joiner-beside-backlog and found/joiner-on-long-link). */
 static bool precedes_share(const struct apus_dp_reader_state *s, apus_seq seq)
 {
 	return seq < s->window.first && !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
@@ -163,20 +164,16 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 }
 
-/* A DATA of an Apus writer that names this reader also stands for a final HEARTBEAT. The reader
- * requests what is missing in front of it, or gives up what the writer cannot have any more. */
+/* The DATA of a writer that keeps only its last numbers also says what is gone. The sample then need
+ * not wait a round trip for a GAP (scene reader/data-tells-what-is-gone). */
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
 					  struct apus_mono now)
 {
-	const bool is_reported = s->reports.is_on && last <= s->window.highest;
-
-	if (!apus_wire_peer_is_apus(&s->peer))
+	if (!s->kept || !apus_wire_peer_is_apus(&s->peer))
 		return;
-	if (s->kept && apus_dp_window_infer(&s->window, last - s->kept + 1, last))
+	if (apus_dp_window_infer(&s->window, last - s->kept + 1, last))
 		follow_window(s, now);
-	/* Below the highest number the DATA is a repair, and more repairs may be under way. */
-	if (!is_reported && last >= s->window.highest && apus_dp_window_has_missing(&s->window))
-		apus_dp_reader_ask(s, now, s->reader->worker->config.ack_delay_ns);
+	apus_dp_reader_keep_asking(s, now);
 }
 
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
@@ -383,7 +380,8 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	if (!gap->reader.value && gap->filtered_count && gap->start <= state->shared_after)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
-	/* This tells the reliable readers of a group of a loss, which a best-effort reader finds by itself. */
+	/* This tells the reliable readers of a group of a loss, which a best-effort reader finds by itself
+	 * (scene found/group-losses-best-effort). */
 	if (!state->reliable && gap->has_filtered_count && gap->filtered_count == 0 &&
 	    apus_wire_peer_is_apus(&state->peer))
 		return;

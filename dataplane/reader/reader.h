@@ -194,9 +194,8 @@ struct apus_dp_reader_state {
 	int64_t repeat_ns;              /* …and the back-off of its repetition */
 	uint32_t ack_count, frag_count; /* of ACKNACKs and NACK_FRAGs */
 	int64_t frag_answer_ns;         /* how long a NACK_FRAG's answer takes; 0: not known */
-	struct apus_dp_count frag_hb_count; /* of its HEARTBEAT_FRAGs */
-	struct apus_mono whole_asked;       /* when whole samples were requested beside fragments */
-	apus_seq too_large_seq;             /* a fragment has claimed that this one is; 0: none */
+	struct apus_mono whole_asked;   /* when whole samples were requested beside fragments */
+	apus_seq too_large_seq;         /* a fragment has claimed that this one is; 0: none */
 	uint32_t assembly_count;
 	uint32_t largest_bytes; /* of the samples that have been reassembled */
 	struct apus_dp_reports reports;
@@ -340,9 +339,6 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state,
 			  struct apus_mono now);
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now);
-void apus_dp_reader_heartbeat_frag(struct apus_dp_reader_state *state,
-				   const struct apus_wire_heartbeat_frag *heartbeat,
-				   struct apus_mono now);
 void apus_dp_reader_ping(struct apus_dp_reader_state *state, const struct apus_wire_ping *ping);
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now);

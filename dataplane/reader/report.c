@@ -102,13 +102,15 @@ static void add_all(struct ranges *r)
 	add_partial(r, end);
 }
 
-/* Less room than an eighth of the history would cost an exchange for every few samples. */
+/* Less room than an eighth of the history would cost an exchange for every few samples
+ * (scene reader/room-in-portions). */
 static bool is_little(const struct apus_dp_reader *r, uint32_t room)
 {
 	return room <= r->inbox.history.sample_count / 8;
 }
 
-/* A KEEP_LAST writer replaces what it holds back, so it is told of room only once that has run out. */
+/* A KEEP_LAST writer replaces what it holds back, so it is told of room only once that has run out
+ * (scene reader/keep-last-is-not-held-back). */
 static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq base)
 {
 	const struct apus_dp_reader *r = s->reader;
@@ -154,7 +156,8 @@ bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s)
 	return s->reports.is_full;
 }
 
-/* A report may be lost. It is repeated each time the numbers behind the first hole have doubled. */
+/* A report may be lost. It is repeated each time the numbers behind the first hole have doubled
+ * (scene time/loss-in-feed). */
 static bool has_doubled(apus_seq before, apus_seq after)
 {
 	return before >= REPEAT_NUMBERS && after > before && (before ^ after) > before;

@@ -198,15 +198,6 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);
 }
 
-static void on_heartbeat_frag(struct context *c, const struct apus_wire_heartbeat_frag *hb)
-{
-	struct apus_dp_reader_state *s;
-
-	for (s = first_for(c, hb->writer, hb->reader); s;
-	     s = next_for(s->chain_next, &c->writer, hb->reader))
-		apus_dp_reader_heartbeat_frag(s, hb, c->now);
-}
-
 static void on_nack_frag(struct context *c, const struct apus_wire_nack_frag *nack)
 {
 	struct apus_guid reader = source_guid(c, nack->reader);
@@ -335,7 +326,6 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_mes
 	case APUS_WIRE_DATA_FRAG: on_data_frag(c, message, m); break;
 	case APUS_WIRE_BATCH: on_batch(c, &m->batch); break;
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
-	case APUS_WIRE_HEARTBEAT_FRAG: on_heartbeat_frag(c, &m->heartbeat_frag); break;
 	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
 	case APUS_WIRE_PROBE: on_probe(c, &m->probe); break;
 	case APUS_WIRE_PING: on_ping(c, &m->ping); break;

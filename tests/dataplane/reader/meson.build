@@ -7,6 +7,7 @@ foreach name : [
   'sets',
   'shm_hostile',
   'sink',
+  'special_cases',
   'window',
 ]
   test('dataplane-reader-' + name, executable('test_' + name, 'test_' + name + '.c',

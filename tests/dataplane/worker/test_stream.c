@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-/* Of one hole, when nothing comes: after pauses of 4, 8 … 256 ms, and the first. */
-#define REQUESTS 8
+/* Of one hole, when nothing comes for 3 s: after pauses of 4, 8 … 1,024 ms, and the first. */
+#define REQUESTS 10
 
 /* What a reader has taken so far. */
 struct taken {
@@ -133,8 +133,8 @@ static void data_comes(struct wire_pair *p, struct wire_endpoints *e, apus_seq s
 	apus_dp_worker_end_turn(p->b.worker);
 }
 
-/* A hole is asked for, and again if nothing comes, ever more rarely: after 5 (a hole), 4, 8 … 256 ms, and then no
- * more until something is heard. Once it is closed nobody asks. */
+/* A hole is asked for, and again if nothing comes, ever more rarely: after 5 (a hole), 4, 8 … 1,024 ms, and then
+ * once a second. Once it is closed nobody asks. */
 static void test_holes_are_asked_for(void **state)
 {
 	struct wire_options o = {.reliable = true, .keep_all = true, .depth = 1, .max_samples = 64};
