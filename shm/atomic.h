@@ -4,7 +4,7 @@
  *
  * Words that two processes share are touched through these and nothing else, so that the same source runs on
  * the processor and inside the explorer of tests/model, which replaces them to try every order the C11 memory
- * model permits. All are of 64 bits: no operation is ever split.
+ * model permits. All but one are of 64 bits, and no operation is ever split.
  */
 #ifndef APUS_SHM_ATOMIC_H
 #define APUS_SHM_ATOMIC_H
@@ -45,6 +45,11 @@ void apus_shm_point(const char *file, int line, bool after);
 		atomic_store_explicit(word, value, memory_order_##order); \
 		APUS_SHM_POINT(true);                                     \
 	} while (0)
+/** Stores bits 8 * (idx % 8) and up of words[idx / 8], relaxed. Only one thread stores to these words. */
+#define apus_shm_store_byte(words, idx, value)                                             \
+	apus_shm_store((_Atomic uint8_t *)(words) +                                        \
+			       ((idx) ^ (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 7 : 0)), \
+		       (uint8_t)(value), relaxed)
 #define apus_shm_exchange(word, value, order) \
 	APUS_SHM_STEP(atomic_exchange_explicit(word, value, memory_order_##order))
 #define apus_shm_fetch_or(word, value, order) \

@@ -7,6 +7,10 @@
 /* A reader gives up for the moment if the writer overwrites its record so many times. */
 #define READ_ATTEMPTS 8
 
+#define EACH_BYTE UINT64_C(0x0101010101010101)
+
+static apus_shm_word no_attention;
+
 bool apus_shm_log_shape(uint32_t capacity, uint32_t inline_bytes,
 			struct apus_shm_log_shape *shape_out)
 {
@@ -28,25 +32,61 @@ static inline uint64_t word_at(const apus_shm_word *word)
 	return apus_shm_load(word, relaxed);
 }
 
-/* The first position from `at` on whose mask has `bit`, or `end`. */
-static inline uint64_t find_bit(const apus_shm_word *masks, uint32_t last_cell, uint64_t bit,
-				uint64_t at, uint64_t end)
-{
-	while (at < end) {
-		const apus_shm_word *m = &masks[at & last_cell];
-		const uint64_t to_wrap = last_cell + 1 - (at & last_cell);
-		const uint64_t stop = end - at < to_wrap ? end : at + to_wrap;
+/* Where a reader's bits are in the planes. */
+struct lane {
+	const apus_shm_word *plane;
+	uint32_t shift, last_cell;
+};
 
-		for (; stop - at >= 8; at += 8, m += 8)
-			if ((word_at(m) | word_at(m + 1) | word_at(m + 2) | word_at(m + 3) |
-			     word_at(m + 4) | word_at(m + 5) | word_at(m + 6) | word_at(m + 7)) &
-			    bit)
-				break;
-		for (; at < stop; at++, m++)
-			if (word_at(m) & bit)
-				return at;
+static inline struct lane lane_of(const struct apus_shm_log_memory *memory,
+				  struct apus_shm_log_shape shape, uint64_t bit)
+{
+	const uint32_t idx = (uint32_t)__builtin_ctzll(bit);
+
+	return (struct lane){memory->cells + apus_shm_spill_bytes(shape) / 8 +
+				     idx / 8 * apus_shm_plane_words(shape),
+			     idx % 8, shape.last_cell};
+}
+
+/* A byte of 0 or 1 for each position from `at` to next_word(). */
+static inline uint64_t bits_from(struct lane lane, uint64_t at)
+{
+	at &= lane.last_cell;
+	return word_at(&lane.plane[at / 8]) >> (at % 8 * 8 + lane.shift) & EACH_BYTE;
+}
+
+static inline uint64_t next_word(struct lane lane, uint64_t at)
+{
+	return (at | (lane.last_cell & 7)) + 1;
+}
+
+/* The reader's first position from `at` on, or `end`. */
+static inline uint64_t find_bit(struct lane lane, uint64_t at, uint64_t end)
+{
+	const uint64_t own = EACH_BYTE << lane.shift;
+	uint64_t bits;
+
+	if (at >= end)
+		return at;
+	for (bits = bits_from(lane, at); !bits;
+	     bits = word_at(&lane.plane[(at & lane.last_cell) / 8]) & own) {
+		at = next_word(lane, at);
+		if (at >= end)
+			return end;
 	}
-	return at;
+	at += (uint32_t)__builtin_ctzll(bits) / 8;
+	return at < end ? at : end;
+}
+
+static uint64_t count_bits(struct lane lane, uint64_t at, uint64_t end)
+{
+	uint64_t count = 0;
+
+	for (; at < end; at = next_word(lane, at))
+		count += (bits_from(lane, at) << (end - at < 8 ? 64 - 8 * (end - at) : 0)) *
+				 EACH_BYTE >>
+			 56;
+	return count;
 }
 
 /* --- the writer ------------------------------------------------------------------------------ */
@@ -59,8 +99,10 @@ static uint64_t capacity_of(const struct apus_shm_log *log)
 void apus_shm_log_init(struct apus_shm_log *log, void *memory, struct apus_shm_log_shape shape)
 {
 	*log = (struct apus_shm_log){.memory = memory, .shape = shape};
-	log->masks = log->memory->cells + apus_shm_spill_bytes(shape) / 8;
+	log->planes = log->memory->cells + apus_shm_spill_bytes(shape) / 8;
 	log->limit = capacity_of(log);
+	for (int i = 0; i < APUS_SHM_LOG_READERS; i++)
+		log->attention[i] = &no_attention;
 }
 
 void apus_shm_log_join(struct apus_shm_log *log, struct apus_shm_member *m, bool is_reliable)
@@ -69,12 +111,15 @@ void apus_shm_log_join(struct apus_shm_log *log, struct apus_shm_member *m, bool
 	m->next.position = log->tail;
 	log->members[__builtin_ctzll(m->bit)] = m;
 	log->attention[__builtin_ctzll(m->bit)] = &m->at.seat->attention;
+	while (log->plane_count <= (uint32_t)__builtin_ctzll(m->bit) / 8)
+		log->plane_count++;
 	log->present |= m->bit;
 	log->reliable |= is_reliable ? m->bit : 0;
 }
 
 void apus_shm_log_leave(struct apus_shm_log *log, const struct apus_shm_member *m)
 {
+	log->attention[__builtin_ctzll(m->bit)] = &no_attention;
 	log->present &= ~m->bit;
 	log->reliable &= ~m->bit;
 	log->broken &= ~m->bit;
@@ -84,7 +129,7 @@ void apus_shm_log_leave(struct apus_shm_log *log, const struct apus_shm_member *
 static void find_next(const struct apus_shm_log *log, struct apus_shm_member *m)
 {
 	m->next.position =
-		find_bit(log->masks, log->shape.last_cell, m->bit, m->next.position, log->tail);
+		find_bit(lane_of(log->memory, log->shape, m->bit), m->next.position, log->tail);
 }
 
 /* A cursor that has not passed `next` may be very old, so only its ordinal counts. */
@@ -133,9 +178,8 @@ uint64_t apus_shm_log_unread(const struct apus_shm_log *log, struct apus_shm_mem
 		return 0;
 	if (c.position <= m->next.position || c.ordinal < m->next.ordinal)
 		c = m->next;
-	for (; c.position < log->tail; c.position++)
-		c.ordinal +=
-			(word_at(&log->masks[c.position & log->shape.last_cell]) & m->bit) != 0;
+	c.ordinal += count_bits(lane_of(log->memory, log->shape, m->bit), c.position, log->tail);
+	c.position = log->tail;
 	m->counted = c;
 	return c.ordinal - m->taken;
 }
@@ -289,8 +333,9 @@ static enum found leave_lap(struct apus_shm_log_reader *r)
 }
 
 /* The next record is for other readers. Finds the reader's own next position, or the end of the log.
- * A reader that keeps up reads no dense mask, so the writer keeps those cache lines. */
-static bool skip_others(const struct apus_shm_log_reader *r, uint64_t *position_out)
+ * A reader that keeps up reads no plane, so the writer keeps those cache lines. */
+static APUS_ALWAYS_INLINE bool skip_others(const struct apus_shm_log_reader *r,
+					   uint64_t *position_out)
 {
 	const apus_shm_word *second = apus_shm_log_cell(r, 1);
 	const uint64_t at = *position_out = r->next.position + 1;
@@ -304,12 +349,11 @@ static bool skip_others(const struct apus_shm_log_reader *r, uint64_t *position_
 	tail = apus_shm_load(&r->memory->tail, acquire);
 	if (tail > at + r->shape.last_cell)
 		tail = at + r->shape.last_cell;
-	*position_out = find_bit(r->memory->cells + apus_shm_spill_bytes(r->shape) / 8,
-				 r->shape.last_cell, r->bit, at + 1, tail);
+	*position_out = find_bit(lane_of(r->memory, r->shape, r->bit), at + 1, tail);
 	return *position_out < tail;
 }
 
-static enum found find_record(struct apus_shm_log_reader *r)
+static APUS_ALWAYS_INLINE enum found find_record(struct apus_shm_log_reader *r)
 {
 	const apus_shm_word *cell = apus_shm_log_cell(r, 0);
 	const uint64_t stamp = apus_shm_log_stamp(cell);
@@ -329,9 +373,11 @@ static enum found find_record(struct apus_shm_log_reader *r)
 
 bool apus_shm_log_seek(struct apus_shm_log_reader *r)
 {
-	const enum found found = find_record(r);
+	enum found found = FOUND_LAPPED;
 
-	return (found == FOUND_LAPPED ? find_record(r) : found) != FOUND_NOTHING;
+	for (int n = 0; n < 2 && found == FOUND_LAPPED; n++)
+		found = find_record(r);
+	return found != FOUND_NOTHING;
 }
 
 static void copy_cell(uint64_t *to, const apus_shm_word *cell, uint32_t words)

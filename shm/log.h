@@ -4,7 +4,8 @@
  *
  * Only the writer can write the log. A record lies in the cell of its position, and has a stamp (its
  * position + 1), a mask of the readers that it is for, a descriptor and a small payload. The writer
- * stores the stamp last. A dense copy of the masks lets a reader skip the records of other readers.
+ * stores the stamp last. A dense copy of the masks lets a reader skip the records of other readers:
+ * each eight readers have a *plane*, with a byte for each cell.
  *
  * Each reader has a *seat* in memory that only it and the writer share. Its cursor there is a position
  * and an *ordinal*: the number of its own records before that position. The writer reads the cursors
@@ -59,9 +60,9 @@ struct apus_shm_desc {
 struct apus_shm_log_memory {
 	apus_shm_word floor;
 	uint8_t pad[120];
-	apus_shm_word tail; /* the dense masks are valid below it */
+	apus_shm_word tail; /* the planes are valid below it */
 	uint8_t pad2[120];
-	apus_shm_word cells[]; /* the dense masks follow */
+	apus_shm_word cells[]; /* the planes follow */
 };
 
 struct apus_shm_seat {
@@ -108,13 +109,15 @@ struct apus_shm_member {
 /** The writer's end, in private memory. */
 struct apus_shm_log {
 	struct apus_shm_log_memory *memory;
-	apus_shm_word *masks;
+	apus_shm_word *planes;
 	struct apus_shm_log_shape shape;
 	uint64_t tail;
-	uint64_t limit;   /* the floor + the capacity */
-	uint64_t checked; /* readers that may lack room although the log has some */
-	apus_shm_word *attention[APUS_SHM_LOG_READERS]; /* of the seats */
-	uint64_t present, reliable, broken;             /* masks of readers */
+	uint64_t limit;       /* the floor + the capacity */
+	uint64_t checked;     /* readers that may lack room although the log has some */
+	uint32_t plane_count; /* that have had a reader */
+	apus_shm_word
+		*attention[APUS_SHM_LOG_READERS]; /* of the seats; a zero word for a free bit */
+	uint64_t present, reliable, broken;       /* masks of readers */
 	uint64_t displaced; /* records that best-effort readers have probably lost */
 	struct apus_shm_member *members[APUS_SHM_LOG_READERS];
 };
@@ -150,10 +153,16 @@ static inline size_t apus_shm_spill_bytes(struct apus_shm_log_shape shape)
 	return ((size_t)shape.last_cell + 1) * shape.cell_words * 8;
 }
 
+/** The extra line keeps the bytes of one cell out of one cache set. */
+static inline size_t apus_shm_plane_words(struct apus_shm_log_shape shape)
+{
+	return ((size_t)shape.last_cell + 1 + APUS_LINE_BYTES) / 8;
+}
+
 static inline size_t apus_shm_log_bytes(struct apus_shm_log_shape shape)
 {
 	return sizeof(struct apus_shm_log_memory) + apus_shm_spill_bytes(shape) +
-	       ((size_t)shape.last_cell + 1) * 8;
+	       apus_shm_plane_words(shape) * APUS_SHM_LOG_READERS;
 }
 
 /* --- the writer ------------------------------------------------------------------------------ */
@@ -205,7 +214,7 @@ static APUS_ALWAYS_INLINE void apus_shm_log_append(struct apus_shm_log *log, apu
 						   uint64_t mask, struct apus_shm_desc desc)
 {
 	const uint64_t position = log->tail++;
-	apus_shm_word *dense = &log->masks[position & log->shape.last_cell];
+	const size_t idx = position & log->shape.last_cell;
 
 	apus_invariant(position < log->limit && mask && !(mask & ~log->present));
 	/* Relaxed: S orders these words. */
@@ -215,8 +224,18 @@ static APUS_ALWAYS_INLINE void apus_shm_log_append(struct apus_shm_log *log, apu
 		apus_shm_store(&cell[APUS_SHM_DESC + i], desc.word[i], relaxed);
 	/* S release, pairs with apus_shm_log_stamp(). */
 	apus_shm_store(&cell[APUS_SHM_STAMP], position + 1, release);
-	/* T release, pairs with skip_others(), and orders the relaxed mask. */
-	apus_shm_store(dense, mask, relaxed);
+	apus_shm_store_byte(log->planes, idx, mask);
+	if (log->plane_count > 1) {
+		const size_t words = apus_shm_plane_words(log->shape);
+		apus_shm_word *plane = log->planes;
+
+		for (uint32_t left = log->plane_count - 1; left > 0; left--) {
+			plane += words;
+			mask >>= 8;
+			apus_shm_store_byte(plane, idx, mask);
+		}
+	}
+	/* T release, pairs with skip_others(), and orders the planes. */
 	apus_shm_store(&log->memory->tail, position + 1, release);
 }
 

@@ -31,11 +31,27 @@ struct apus_shm_ready {
 
 /* --- the writer ------------------------------------------------------------------------------ */
 
+/** True if all readers of the log poll. No branch depends on a mask. */
+static inline bool apus_shm_log_all_poll(const struct apus_shm_log *log)
+{
+	apus_shm_word *const *seat = log->attention;
+	uint64_t any = 0;
+
+	for (uint32_t left = log->plane_count; left > 0; left--, seat += 8)
+#pragma GCC unroll 8
+		for (int i = 0; i < 8; i++)
+			/* Relaxed: see apus_shm_log_is_polled(). */
+			any |= apus_shm_load(seat[i], relaxed);
+	return any == APUS_SHM_POLLS;
+}
+
 /** After records for the readers of `mask`, which is not 0: true if all of them poll. */
 static inline bool apus_shm_log_is_polled(const struct apus_shm_log *log, uint64_t mask)
 {
 	/* The compiler must not move the loads in front of the record. */
 	atomic_signal_fence(memory_order_seq_cst);
+	if (mask & (mask - 1) && apus_shm_log_all_poll(log))
+		return true;
 	do {
 		/* Relaxed: a reader that stops polling makes up for a stale value. */
 		if (apus_shm_load(log->attention[(unsigned)__builtin_ctzll(mask)], relaxed))

@@ -267,6 +267,15 @@ static void check_race(const struct view *view, const struct op *op)
 	(writes ? w->written_at : w->read_at)[running] = view->clock[running];
 }
 
+/* `expected` is the shift of the byte. */
+static uint64_t with_byte(const struct op *op)
+{
+	const struct word *w = &words[op->word];
+
+	return (w->writes[w->count - 1].value & ~(UINT64_C(0xff) << op->expected)) |
+	       op->value << op->expected;
+}
+
 static void do_fence(struct thread *t, enum explore_order order)
 {
 	if (acquires(order))
@@ -295,6 +304,7 @@ static uint64_t perform(struct view *view, const struct op *op)
 	switch (op->kind) {
 	case EXPLORE_LOAD: return do_load(view, op);
 	case EXPLORE_STORE: append(view, op, op->value, NULL); return 0;
+	case EXPLORE_BYTE: append(view, op, with_byte(op), NULL); return 0;
 	case EXPLORE_REPLACE: return do_replace(view, op);
 	default: return do_modify(view, op);
 	}

@@ -39,7 +39,8 @@ enum explore_kind {
 	EXPLORE_EXCHANGE,
 	EXPLORE_OR,
 	EXPLORE_REPLACE,
-	EXPLORE_FENCE
+	EXPLORE_FENCE,
+	EXPLORE_BYTE
 };
 
 /** One atomic operation; `function` names the place in the source. Returns the value read, or for REPLACE whether
@@ -50,6 +51,9 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 #define apus_shm_load(word, order) explore_op(__func__, EXPLORE_LOAD, word, 0, 0, EXPLORE_##order)
 #define apus_shm_store(word, value, order) \
 	((void)explore_op(__func__, EXPLORE_STORE, word, value, 0, EXPLORE_##order))
+#define apus_shm_store_byte(words, idx, value)                                           \
+	((void)explore_op(__func__, EXPLORE_BYTE, &(words)[(idx) / 8], (uint8_t)(value), \
+			  (idx) % 8 * 8, EXPLORE_relaxed))
 #define apus_shm_exchange(word, value, order) \
 	explore_op(__func__, EXPLORE_EXCHANGE, word, value, 0, EXPLORE_##order)
 #define apus_shm_fetch_or(word, value, order) \

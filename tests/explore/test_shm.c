@@ -94,7 +94,7 @@ static void begin(void)
 	apus_shm_seat_attend(&seat, scene->polls ? APUS_SHM_POLLS : APUS_SHM_AWAKE);
 	introduce(&shared.memory.floor, 1);
 	introduce(&shared.memory.tail, 1);
-	introduce(shared.memory.cells, scene->capacity * (APUS_SHM_HEAD_WORDS + 1));
+	introduce(shared.memory.cells, scene->capacity * APUS_SHM_HEAD_WORDS + 1);
 	introduce(&seat.cursor, 1);
 	introduce(&seat.spill_floor, 1);
 	introduce(&seat.spill_tail, 1);

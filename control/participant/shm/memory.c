@@ -47,23 +47,28 @@ static uint32_t wanted_records(const struct apus_dp_writer_config *c, uint32_t o
 	return c->cache.depth ? 0 : c->cache.max_samples;
 }
 
+/* The readers of a long log need not divide the slots of a growing pool, which they mostly share. */
 static struct apus_shm_log_shape choose_shape(const struct apus_participant *p,
-					      const struct apus_writer *w, uint32_t quota)
+					      const struct apus_writer *w, bool pool_grows,
+					      uint32_t *quota)
 {
 	const uint32_t inline_bytes = inline_bytes_of(w);
 	const struct apus_budget *budget = p->shm->budget;
-	struct apus_shm_log_shape shape = shape_for(quota, inline_bytes), longer;
+	struct apus_shm_log_shape shape = shape_for((inline_bytes ? 1 : 2) * (uint64_t)*quota,
+						    inline_bytes),
+				  longer;
 
-	if (inline_bytes == 0) /* the tickets are the limit */
-		return shape_for(2 * (uint64_t)quota, 0);
-	while (2 * apus_shm_spill_bytes(shape) <= ORDINARY_BYTES)
+	while (inline_bytes && 2 * apus_shm_spill_bytes(shape) <= ORDINARY_BYTES)
 		shape.last_cell = 2 * shape.last_cell + 1;
 	longer = shape_for(wanted_records(&w->dp->config, shape.last_cell + 1), inline_bytes);
-	if (longer.last_cell < shape.last_cell || !budget ||
+	if (longer.last_cell < shape.last_cell || (!inline_bytes && !pool_grows) || !budget ||
 	    apus_ctl_config_is_set(&p->config, &p->config.shm_slots) ||
 	    apus_counter_get(&budget->used_bytes) + apus_shm_log_bytes(longer) >
 		    budget->limit_bytes / LONG_SHARE)
 		return shape;
+	if (pool_grows && w->dp->config.cache.payload_bytes_max > APUS_SHM_INLINE_MAX &&
+	    !apus_ctl_config_is_set(&p->config, &p->config.shm_readers))
+		*quota = w->dp->config.cache.lent_slots;
 	return longer;
 }
 
@@ -78,7 +83,7 @@ static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
 static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
 					   uint32_t quota, bool pool_grows)
 {
-	const struct apus_shm_log_shape shape = choose_shape(p, w, quota);
+	const struct apus_shm_log_shape shape = choose_shape(p, w, pool_grows, &quota);
 	struct apus_shm_segment memory = {.bytes = apus_page_round_up(apus_shm_log_bytes(shape))};
 	struct apus_ctl_shm_log *log = calloc(1, sizeof(*log));
 
