@@ -332,25 +332,45 @@ static enum found leave_lap(struct apus_shm_log_reader *r)
 	return FOUND_LAPPED;
 }
 
+/* The planes are valid from `position` to the result. */
+static inline uint64_t planes_end(const struct apus_shm_log_reader *r, uint64_t position)
+{
+	/* T acquire, pairs with apus_shm_log_append(). */
+	const uint64_t tail = apus_shm_load(&r->memory->tail, acquire);
+
+	return tail > position + r->shape.last_cell ? position + r->shape.last_cell : tail;
+}
+
+uint32_t apus_shm_log_list(const struct apus_shm_log_reader *r, uint64_t position,
+			   uint64_t *positions_out, uint32_t max)
+{
+	const struct lane lane = lane_of(r->memory, r->shape, r->bit);
+	const uint64_t end = planes_end(r, position);
+	uint32_t count = 0;
+
+	for (; count < max && (position = find_bit(lane, position, end)) < end; position++) {
+		apus_prefetch(&r->memory->cells[apus_shm_cell_at(r->shape, position)],
+			      (size_t)2 * APUS_LINE_BYTES);
+		positions_out[count++] = position;
+	}
+	positions_out[count] = position;
+	return count;
+}
+
 /* The next record is for other readers. Finds the reader's own next position, or the end of the log.
  * A reader that keeps up reads no plane, so the writer keeps those cache lines. */
-static APUS_ALWAYS_INLINE bool skip_others(const struct apus_shm_log_reader *r,
-					   uint64_t *position_out)
+static APUS_ALWAYS_INLINE bool skip_others(const struct apus_shm_log_reader *r, uint64_t *position)
 {
 	const apus_shm_word *second = apus_shm_log_cell(r, 1);
-	const uint64_t at = *position_out = r->next.position + 1;
-	uint64_t tail;
+	uint64_t end;
 
-	if (apus_shm_log_stamp(second) <= at)
+	if (apus_shm_log_stamp(second) <= ++*position)
 		return false;
 	if (word_at(&second[APUS_SHM_MASK]) & r->bit)
 		return true;
-	/* T acquire, pairs with apus_shm_log_append(). */
-	tail = apus_shm_load(&r->memory->tail, acquire);
-	if (tail > at + r->shape.last_cell)
-		tail = at + r->shape.last_cell;
-	*position_out = find_bit(lane_of(r->memory, r->shape, r->bit), at + 1, tail);
-	return *position_out < tail;
+	end = planes_end(r, *position);
+	*position = find_bit(lane_of(r->memory, r->shape, r->bit), *position + 1, end);
+	return *position < end;
 }
 
 static APUS_ALWAYS_INLINE enum found find_record(struct apus_shm_log_reader *r)

@@ -235,7 +235,7 @@ static APUS_ALWAYS_INLINE void apus_shm_log_append(struct apus_shm_log *log, apu
 			apus_shm_store_byte(plane, idx, mask);
 		}
 	}
-	/* T release, pairs with skip_others(), and orders the planes. */
+	/* T release, pairs with planes_end(), and orders the planes. */
 	apus_shm_store(&log->memory->tail, position + 1, release);
 }
 
@@ -281,6 +281,10 @@ static inline bool apus_shm_log_is_intact(const struct apus_shm_log_reader *r)
 
 /** Skips the records of other readers. Returns false if the reader has no record. */
 bool apus_shm_log_seek(struct apus_shm_log_reader *r);
+/** Lists up to `max` positions of the reader's records from `position` on, and fetches their cells. One more
+ *  item says where the search has ended. apus_shm_log_is_intact() validates the list. */
+uint32_t apus_shm_log_list(const struct apus_shm_log_reader *r, uint64_t position,
+			   uint64_t *positions_out, uint32_t max);
 /** Copies the cell of the reader's next record, from the log or the spill ring, and moves the reader
  *  to its position. Returns false if there is none, or if the writer kept overwriting it. */
 bool apus_shm_log_read(struct apus_shm_log_reader *r, uint64_t *copy_out);

@@ -106,11 +106,11 @@ static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apu
 	return marks;
 }
 
-static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arrival a, uint32_t flags,
-			   const uint64_t place[2], struct apus_dp_batch *batch)
+static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			   uint32_t flags, const uint64_t place[2], struct apus_dp_batch *batch)
 {
 	const uint32_t ticket = flags >> APUS_DP_SHM_TICKET_SHIFT,
-		       bytes = (uint32_t)a.payload_bytes;
+		       bytes = (uint32_t)a->payload_bytes;
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_slot *borrowed = NULL;
 	struct apus_dp_marks marks;
@@ -124,18 +124,18 @@ static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arriva
 		apus_shm_log_advance(&end->log);
 		return true;
 	}
-	a.payload = apus_dp_shm_in_payload(end, place, bytes);
-	if (!a.payload)
+	a->payload = apus_dp_shm_in_payload(end, place, bytes);
+	if (!a->payload)
 		return fail(end);
 	if (s->reliable && apus_dp_lent_may_wait(s, bytes, batch->now))
 		return false;
 	if (flags & APUS_DP_SHM_MARKED)
-		a.marks = copy_marks(a.payload, &marks);
-	if (a.has_data && is_readable(s->reader, &a))
-		borrowed = apus_dp_slot_borrow(s, ticket, a.payload, bytes);
+		a->marks = copy_marks(a->payload, &marks);
+	if (a->has_data && is_readable(s->reader, a))
+		borrowed = apus_dp_slot_borrow(s, ticket, a->payload, bytes);
 	if (borrowed)
-		a.slot_ref = (uintptr_t)borrowed;
-	goes_on = admit(s, &a, batch);
+		a->slot_ref = (uintptr_t)borrowed;
+	goes_on = admit(s, a, batch);
 	if (!s->reliable && !borrowed)
 		apus_shm_pin(&end->log, ticket, false);
 	return goes_on;
@@ -170,7 +170,8 @@ bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch 
 
 	if (!read_record(s, cell))
 		return false;
-	memcpy(&d, cell + APUS_SHM_DESC, sizeof(d));
+	d = (struct apus_shm_desc){
+		{cell[APUS_SHM_DESC], cell[APUS_SHM_DESC + 1], cell[APUS_SHM_DESC + 2]}};
 	flags = (uint32_t)d.word[1];
 	if (flags & APUS_DP_SHM_EMPTY) {
 		apus_shm_log_advance(&end->log);
@@ -184,7 +185,7 @@ bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch 
 	a.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
 	a.has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
 	if (flags & APUS_DP_SHM_IN_SLOT)
-		return take_from_slot(s, a, flags, cell + APUS_SHM_HEAD_WORDS, batch);
+		return take_from_slot(s, &a, flags, cell + APUS_SHM_HEAD_WORDS, batch);
 	if (a.payload_bytes > apus_shm_inline_bytes(end->log.shape))
 		return fail(end);
 	a.payload = (const uint8_t *)(cell + APUS_SHM_HEAD_WORDS);

@@ -31,53 +31,89 @@ static APUS_ALWAYS_INLINE uint32_t begin_reading_ahead(const struct apus_shm_log
 	return ahead;
 }
 
-/* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The
- * cursor stays. Returns false if the run ends before a record of another kind. */
-static APUS_NOINLINE bool gather(struct apus_dp_reader_state *s, uint32_t max,
-				 struct apus_dp_sample_run *run)
+/* The state of gather(). */
+struct gathering {
+	struct apus_dp_run_item *next;
+	uint64_t flags; /* that all records have */
+	apus_seq last;
+};
+
+/* Returns false unless the record at a position is a whole sample in its cell, and has got a slot. */
+static APUS_ALWAYS_INLINE bool gather_one(struct apus_dp_reader *r,
+					  const struct apus_dp_shm_in *end,
+					  const apus_shm_word *cell, uint64_t position,
+					  struct gathering *g)
+{
+	struct apus_dp_run_item *it = g->next;
+	struct apus_shm_desc d;
+	uint8_t *room;
+
+	if (!apus_dp_cell_read(end, cell, g->last, &d) ||
+	    APUS_UNLIKELY(!(room = apus_dp_pool_get(&r->pool, d.word[1] >> 32))))
+		return false;
+	g->flags &= d.word[1];
+	it->seq = g->last = (apus_seq)d.word[0];
+	it->source_time.ns = (int64_t)d.word[2];
+	it->position = position;
+	it->slot = apus_dp_slot_init(room, d.word[1] >> 32);
+	apus_wire_join(room, apus_wire_parts_of((const void *)(cell + APUS_SHM_HEAD_WORDS),
+						d.word[1] >> 32));
+	g->next++;
+	return true;
+}
+
+/* Goes on behind another reader's record, and touches only the reader's own cells. */
+static APUS_ALWAYS_INLINE uint64_t gather_scattered(struct apus_dp_reader_state *s,
+						    uint64_t position, uint32_t max,
+						    struct gathering *g)
+{
+	const struct apus_shm_log_reader *log = &s->shm->log;
+	uint64_t positions[BURST + 1];
+	const uint32_t count = apus_shm_log_list(log, position, positions, max);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!gather_one(s->reader, s->shm,
+				&log->memory->cells[apus_shm_cell_at(log->shape, positions[i])],
+				positions[i], g))
+			return 0;
+	return positions[count];
+}
+
+/* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The cursor
+ * stays. Returns the position behind the run, or 0 if the run ends before a record of another kind. */
+static APUS_NOINLINE uint64_t gather(struct apus_dp_reader_state *s, uint32_t max,
+				     struct apus_dp_sample_run *run)
 {
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_dp_shm_in *end = s->shm;
 	struct apus_shm_log_reader log = end->log;
-	struct apus_dp_run_item *it = run->items, *const stop = it + max;
-	uint64_t flags = APUS_DP_SHM_PASSED;
-	apus_seq last = end->last;
+	struct gathering g = {run->items, APUS_DP_SHM_PASSED, end->last};
+	struct apus_dp_run_item *const stop = run->items + max;
 	uint32_t ahead = 0;
 
-	for (; it < stop; it++) {
+	for (; g.next < stop; log.next.position++) {
 		const apus_shm_word *cell = apus_shm_log_cell(&log, 0);
-		struct apus_shm_desc d;
-		uint8_t *room;
 
 		if (APUS_UNLIKELY(!apus_shm_log_is_next(&log, cell))) {
-			log.next.position = apus_shm_log_exceeds(&log, 0)
-						    ? look_ahead(&end->log, log.next.position,
-								 (uint32_t)(it - run->items))
-						    : UINT64_MAX;
-			cell = apus_shm_log_cell(&log, 0);
-			if (log.next.position == UINT64_MAX || !apus_shm_log_is_next(&log, cell))
-				break;
+			if (apus_shm_log_exceeds(&log, 1))
+				log.next.position = gather_scattered(s, log.next.position,
+								     (uint32_t)(stop - g.next), &g);
+			break;
 		}
-		if (APUS_UNLIKELY(it == run->items + 2))
+		if (APUS_UNLIKELY(g.next == run->items + 2))
 			ahead = begin_reading_ahead(&log);
 		apus_dp_shm_read_ahead(&log, ahead);
-		if (!apus_dp_cell_read(end, cell, last, &d) ||
-		    APUS_UNLIKELY(!(room = apus_dp_pool_get(&r->pool, d.word[1] >> 32))))
+		if (!gather_one(r, end, cell, log.next.position, &g)) {
+			log.next.position = 0;
 			break;
-		flags &= d.word[1];
-		it->seq = last = (apus_seq)d.word[0];
-		it->source_time.ns = (int64_t)d.word[2];
-		it->position = log.next.position++;
-		it->slot = apus_dp_slot_init(room, d.word[1] >> 32);
-		apus_wire_join(room, apus_wire_parts_of((const void *)(cell + APUS_SHM_HEAD_WORDS),
-							d.word[1] >> 32));
+		}
 	}
-	run->count = (uint32_t)(it - run->items);
+	run->count = (uint32_t)(g.next - run->items);
 	if (APUS_UNLIKELY(!apus_shm_log_is_intact(&end->log)))
 		apus_dp_run_drop(r, run, 0);
-	run->has_passed = run->count && flags && s->filter_trusted &&
+	run->has_passed = run->count && g.flags && s->filter_trusted &&
 			  apus_dp_shm_is_judged(end->page, r->filter_signature, run->items[0].seq);
-	return it == stop || log.next.position == UINT64_MAX;
+	return log.next.position;
 }
 
 /* Takes a run of up to `max` records, and returns how many it has consumed. */
@@ -87,7 +123,8 @@ static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct ap
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_sample_run run;
-	const bool is_whole = gather(s, max, &run);
+	const uint64_t behind = gather(s, max, &run);
+	const bool is_whole = behind != 0;
 	const uint32_t gathered = run.count;
 	uint32_t count;
 
@@ -99,7 +136,8 @@ static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct ap
 		s, &run, in_order || (is_whole && taker->max) ? taker : NULL, batch);
 	if (count) {
 		end->last = run.items[count - 1].seq;
-		end->log.next.position = run.items[count - 1].position + 1;
+		end->log.next.position =
+			is_whole && count == gathered ? behind : run.items[count - 1].position + 1;
 		end->log.next.ordinal += count;
 	}
 	if (count < gathered)

@@ -140,6 +140,8 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 {
 	uint32_t slot;
 
+	if (s->shm && apus_dp_writer_is_stuck(w, s))
+		return false;
 	slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);
 	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
 	     slot = apus_dp_cache_next(&w->cache, slot)) {

@@ -89,6 +89,8 @@ bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_
 				const struct apus_dp_marker *marker);
 /** Likewise: makes a reader that has caught up count its losses, which no new sample would show. */
 bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** True if such a reader has no room, so that a search of the history is in vain. */
+bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
 /** Wakes the armed readers of a mask. */
 void apus_dp_log_wake(const struct apus_dp_log *log, uint64_t mask);
 /** Follows those calls: signals the readers, and counts what has gone wrong. */
@@ -106,9 +108,14 @@ static inline struct apus_dp_shm_out *apus_dp_log_end(const struct apus_dp_log *
 				 member);
 }
 
+/* Without -mpopcnt the built-in is a call. */
 static inline uint32_t apus_dp_count_readers(uint64_t mask)
 {
-	return mask & (mask - 1) ? (uint32_t)__builtin_popcountll(mask) : mask != 0;
+	if (!(mask & (mask - 1)))
+		return mask != 0;
+	mask -= mask >> 1 & UINT64_MAX / 3;
+	mask = (mask & UINT64_MAX / 5) + (mask >> 2 & UINT64_MAX / 5);
+	return (uint32_t)(((mask + (mask >> 4)) & UINT64_MAX / 17) * (UINT64_MAX / 255) >> 56);
 }
 
 /** Returns the readers of the present sample, and prepares the selection for the next one. */

@@ -82,7 +82,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_write
 	uint32_t news = 0;
 
 	if (APUS_UNLIKELY(kind != APUS_ALIVE || !index ||
-			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY &&
+			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY && slot != APUS_SHM_NO_SLOT &&
 			   !apus_dp_writer_has_room_for_result(w, slot)))) {
 		apus_dp_writer_select_all(w, slot, from);
 		return;

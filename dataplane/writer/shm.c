@@ -385,7 +385,7 @@ static bool is_suspended(const struct apus_dp_writer *w, const struct apus_dp_wr
 	return s->demoted && !w->cache.limits.depth && !w->config.role;
 }
 
-/* False if a record is not worth a try. This is all that a frozen reader costs a write. */
+/* False if a record is not worth a try. */
 static bool may_have_room(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	struct apus_dp_shm_out *end = s->shm;
@@ -395,6 +395,14 @@ static bool may_have_room(const struct apus_dp_writer *w, const struct apus_dp_w
 		return false;
 	return !s->reliable || is_below_share(end) ||
 	       !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end);
+}
+
+bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	if (may_have_room(w, s))
+		return false;
+	note_backlog(w, s, s->cursor + 1);
+	return true;
 }
 
 static uint32_t hole_flag(const struct apus_dp_shm_out *end)
@@ -449,8 +457,6 @@ bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_
 	const struct apus_shm_desc empty = apus_dp_shm_describe(
 		s->cursor, APUS_DP_SHM_EMPTY | APUS_DP_SHM_AFTER_HOLE, 0, (struct apus_wall){0});
 
-	if (is_suspended(w, s))
-		return false;
 	end->has_hole |= end->lost_shown != end->lost;
 	return !end->has_hole || note_push(end, put_bare(w, end->log, end->member.bit, empty));
 }

@@ -77,7 +77,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_try_unkept(struct apus_dp_writer *
 	struct apus_dp_key key = {0};
 	struct apus_dp_write copy;
 
-	if (w->has_filters && (!w->filtering.index || w->states_used > APUS_DP_RESULTS_IN_ENTRY))
+	if (w->has_filters && !w->filtering.index)
 		return false;
 	if (change->key_bytes) {
 		apus_dp_writer_complete_history(w);

@@ -300,7 +300,7 @@ static void test_broken(void **state)
 		{SPILLS, "raise_floor", EXPLORE_FENCE},
 		{SPILLS, "apus_shm_log_is_intact", EXPLORE_FENCE},
 		{SPILLS, "leave_lap", EXPLORE_LOAD},
-		{SKIPS, "skip_others", EXPLORE_LOAD},
+		{SKIPS, "planes_end", EXPLORE_LOAD},
 		{LOSES, "raise_spill_floor", EXPLORE_STORE},
 		{LOSES, "read_spilled", EXPLORE_LOAD},
 		{OVERFLOWS, "raise_spill_floor", EXPLORE_FENCE},
